@@ -20,14 +20,14 @@ TIMEOUT     ?= 15m
 # How many packages are tested at a time: more than there are cores, since most tests wait.
 PARALLEL    ?= 6
 # Packages whose tests wait longest. They start first, and the others run meanwhile.
-SLOW        := ./internal/e2e ./lease/kubernetes ./lease/etcd ./lease/consul ./internal/storetest ./agent ./gossip \
-	./scheduler/run ./internal/monitoring ./internal/uitest
+SLOW        := ./test/e2e ./lease/kubernetes ./lease/etcd ./lease/consul ./test/storetest ./agent ./gossip \
+	./scheduler/run ./test/monitoring ./test/uitest
 # Packages whose goroutines share data: their long tests run under the race detector.
-RACED       ?= ./internal/e2e ./lease/... ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/roster ./agent/watch ./api ./command ./gossip/... ./ledger
+RACED       ?= ./test/e2e ./lease/... ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/roster ./agent/watch ./api ./command ./gossip/... ./ledger
 # Packages that run only their short tests under the race detector, since the long ones take minutes there.
 RACEDSHORT  ?= ./scheduler/...
 # Packages with long tests that only compute: they pass however little CPU time they get.
-COMPUTING   := ./core ./internal/simulation ./election ./agent/alarm ./scheduler/schedule ./internal/release
+COMPUTING   := ./core ./test/simulation ./election ./agent/alarm ./scheduler/schedule ./tools/release
 # Tests that measure the memory of agents, need goroutines in their usual order, or build agents
 # themselves: the race detector would falsify the first two and slow down the last. It also makes a write of
 # 10,000 states outlast the store's time limit.
@@ -61,7 +61,7 @@ MINUTES     ?= 5
 # How many nodes the clusters have that make scale runs in one process.
 SCALE       ?= 3,9,25,51,101
 # Packages that need network namespaces, and the duration of random network faults.
-NETPKGS     := ./internal/netcluster ./internal/nettest ./internal/deploy
+NETPKGS     := ./test/netcluster ./test/nettest ./test/deploy
 NETCHAOS_TIME ?= 10m
 # The container engine, its options and the image name. If BASE names a Debian suite, the base
 # image is built from Debian's packages instead of being pulled from a registry.
@@ -91,7 +91,7 @@ dev: build ## Run a single agent in memory with a sample job, API on 127.0.0.1:8
 
 .PHONY: demo
 demo: build ## Run a cluster of three agents on loopback until Ctrl-C
-	@$(GO) build -o bin/demo ./internal/demo
+	@$(GO) build -o bin/demo ./tools/demo
 	@exec bin/demo -binary $(BIN) -dir demo
 
 # make vet runs all checks of go vet, so go test need not repeat some of them.
@@ -116,7 +116,7 @@ test-cpu: ## Run the long tests that only compute: simulations, mutants, reprodu
 
 .PHONY: test-long
 test-long: ## Run the long tests that test-cpu, race and netns leave out
-	$(GOTEST) -run '$(UNRACED)' ./internal/e2e ./lease/etcd ./lease/consul
+	$(GOTEST) -run '$(UNRACED)' ./test/e2e ./lease/etcd ./lease/consul
 	$(GOTEST) -p 3 $(filter-out $(shell $(GO) list $(RACED) $(COMPUTING) $(NETPKGS)),$(shell $(GO) list $(LONG)))
 
 .PHONY: race
@@ -127,27 +127,27 @@ race: ## Run tests under the race detector, agents included; needs a C compiler
 
 .PHONY: bench
 bench: ## Run the benchmarks (BENCH, BENCHTIME, BENCHCOUNT) and print one table
-	@$(GO) run ./internal/benchtable -$(TABLE) -run '^$$' -bench '$(BENCH)' -skip '$(BENCHSKIP)' -benchtime $(BENCHTIME) \
+	@$(GO) run ./tools/benchtable -$(TABLE) -run '^$$' -bench '$(BENCH)' -skip '$(BENCHSKIP)' -benchtime $(BENCHTIME) \
 		-count $(BENCHCOUNT) -benchmem -timeout 0 $(BENCHPKGS)
 
 .PHONY: figures
-figures: ## Run the benchmarks and put their table into internal/benchtable/README.md
+figures: ## Run the benchmarks and put their table into tools/benchtable/README.md
 	@mkdir -p bin
 	@$(MAKE) -s bench >bin/figures.md
-	@sed '/^## The table$$/q' internal/benchtable/README.md >bin/figures.head
-	@{ cat bin/figures.head; echo; cat bin/figures.md; } >internal/benchtable/README.md
+	@sed '/^## The table$$/q' tools/benchtable/README.md >bin/figures.head
+	@{ cat bin/figures.head; echo; cat bin/figures.md; } >tools/benchtable/README.md
 
 .PHONY: scale
 scale: ## Measure what a node costs in clusters of SCALE nodes, all in one process
-	@YACRON2_SCALE=$(SCALE) $(GO) run ./internal/benchtable -columns -run '^$$' -bench '^BenchmarkScale$$' \
+	@YACRON2_SCALE=$(SCALE) $(GO) run ./tools/benchtable -columns -run '^$$' -bench '^BenchmarkScale$$' \
 		-benchtime 1x -timeout 0 ./gossip
 
-bin/supercronic: tools/peers/go.mod tools/peers/go.sum
-	cd tools/peers && $(GO) build -o ../../bin/supercronic github.com/aptible/supercronic
+bin/supercronic: tools/supercronic/go.mod tools/supercronic/go.sum
+	cd tools/supercronic && $(GO) build -o ../../bin/supercronic github.com/aptible/supercronic
 
 .PHONY: peers
 peers: build bin/supercronic ## Compare starts and memory with supercronic, Debian's cron and a bare loop
-	@$(GO) run ./internal/peers -minutes $(MINUTES)
+	@$(GO) run ./tools/peers -minutes $(MINUTES)
 
 .PHONY: fuzz
 fuzz: ## Run each fuzz target for FUZZTIME
@@ -155,22 +155,22 @@ fuzz: ## Run each fuzz target for FUZZTIME
 
 .PHONY: sim
 sim: ## Simulate each scenario with SIM_RUNS seeds and print the speed; check the election with SIM_CHECKS random histories
-	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -v -timeout 0 -run '^TestScenarios$$' ./internal/simulation
+	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -v -timeout 0 -run '^TestScenarios$$' ./test/simulation
 	$(GO) test -count=1 -timeout 0 ./election/... -rapid.checks=$(SIM_CHECKS)
 
 .PHONY: chaos
 chaos: ## Check real agents from outside, with all features and faults (CHAOS_SETUP, CHAOS_TIME, CHAOS_SEED)
 	YACRON2_CHAOS_SETUP='$(CHAOS_SETUP)' YACRON2_CHAOS_TIME=$(CHAOS_TIME) YACRON2_CHAOS_SEED=$(CHAOS_SEED) \
-		$(GO) test -count=1 -v -timeout 0 -parallel 16 -run '^TestChaos$$' ./internal/chaos
+		$(GO) test -count=1 -v -timeout 0 -parallel 16 -run '^TestChaos$$' ./test/chaos
 
 .PHONY: stores
 stores: ## Build the real etcd and kube-apiserver that tests run, once, and print where they are
-	@$(GO) run ./internal/realstore/build
+	@$(GO) run ./test/realstore/build
 
 .PHONY: soak
 soak: ## Run 3 agents with 200 jobs and faults for SOAK; resource usage must not grow
 	YACRON2_SOAK=$(SOAK) YACRON2_SOAK_SEED=$(CHAOS_SEED) \
-		$(GO) test -count=1 -v -timeout 0 -run '^TestSoak$$' ./internal/soak
+		$(GO) test -count=1 -v -timeout 0 -run '^TestSoak$$' ./test/soak
 
 .PHONY: netns
 netns: ## Test real agents in networks that fail; needs Linux, root, ip and nft
@@ -179,26 +179,26 @@ netns: ## Test real agents in networks that fail; needs Linux, root, ip and nft
 .PHONY: netchaos
 netchaos: ## Inject random network and process faults for NETCHAOS_TIME (and CHAOS_SEED)
 	YACRON2_NETNS=1 YACRON2_NETCHAOS_TIME=$(NETCHAOS_TIME) YACRON2_NETCHAOS_SEED=$(CHAOS_SEED) \
-		$(GO) test -count=1 -v -timeout 0 -run '^TestChaos' ./internal/nettest
+		$(GO) test -count=1 -v -timeout 0 -run '^TestChaos' ./test/nettest
 
 .PHONY: site
 site: ## Build the documentation as a static website into site/
-	$(GO) run ./internal/site -out site
+	$(GO) run ./tools/site -out site
 	@echo 'open site/index.html'
 
 RELEASETOOLS := bin/nfpm bin/govulncheck
 
-$(RELEASETOOLS): tools/release/go.mod tools/release/go.sum
-	cd tools/release && $(GO) build -o ../../bin/nfpm github.com/goreleaser/nfpm/v2/cmd/nfpm
-	cd tools/release && $(GO) build -o ../../bin/govulncheck golang.org/x/vuln/cmd/govulncheck
+$(RELEASETOOLS): tools/vuln/go.mod tools/vuln/go.sum
+	cd tools/vuln && $(GO) build -o ../../bin/nfpm github.com/goreleaser/nfpm/v2/cmd/nfpm
+	cd tools/vuln && $(GO) build -o ../../bin/govulncheck golang.org/x/vuln/cmd/govulncheck
 
 .PHONY: systemd
 systemd: bin/nfpm ## Test the Debian package under a real systemd; needs Linux, root and debootstrap
-	YACRON2_SYSTEMD=1 $(GO) test -count=1 -parallel 3 -timeout 30m ./internal/hosttest
+	YACRON2_SYSTEMD=1 $(GO) test -count=1 -parallel 3 -timeout 30m ./test/hosttest
 
 .PHONY: release
 release: bin/nfpm ## Build archives, Debian packages and their sums into dist/ (VERSION, TARGET)
-	$(GO) run ./internal/release -out dist -version '$(VERSION)' -target '$(TARGET)'
+	$(GO) run ./tools/release -out dist -version '$(VERSION)' -target '$(TARGET)'
 	@cat dist/SHA256SUMS
 
 .PHONY: image
@@ -209,7 +209,7 @@ image: build ## Build the container image IMAGE with ENGINE, docker or podman
 .PHONY: containers
 containers: ## Run podman's image IMAGE, alone and as clusters; needs Linux and root
 	YACRON2_IMAGE=$(IMAGE) sh scripts/containers $(GO) test -count=1 -v -parallel 1 -timeout 30m \
-		-run '^Test(Image|Compose(Cluster|Acme|Large)$$)' ./internal/deploy
+		-run '^Test(Image|Compose(Cluster|Acme|Large)$$)' ./test/deploy
 
 .PHONY: lines
 lines: ## Count the lines of Go that the binary links, without blanks and comments, by package
@@ -219,7 +219,7 @@ lines: ## Count the lines of Go that the binary links, without blanks and commen
 
 .PHONY: licenses
 licenses: ## List the licenses of all linked modules
-	@$(GO) run ./internal/release -licenses
+	@$(GO) run ./tools/release -licenses
 
 .PHONY: vuln
 vuln: bin/govulncheck ## Check for known vulnerabilities; an unreachable database is no error
@@ -250,8 +250,8 @@ cross: ## Check that everything compiles for other systems, and the program for 
 .PHONY: tools
 tools: $(LINTER) ## Build the pinned linter into bin/
 
-$(LINTER): tools/go.mod tools/go.sum
-	cd tools && $(GO) build -o ../$(LINTER) github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+$(LINTER): tools/lint/go.mod tools/lint/go.sum
+	cd tools/lint && $(GO) build -o ../../$(LINTER) github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 
 .PHONY: lint
 lint: $(LINTER) ## Run the linter with .golangci.yml
@@ -272,7 +272,7 @@ ui: uitools ## Check the types and the style of the dashboard's modules
 .PHONY: uicheck
 uicheck:
 	tools/ui/node_modules/.bin/tsc --project tools/ui
-	tools/ui/node_modules/.bin/eslint --config tools/ui/eslint.config.js --max-warnings 0 ui/*.js internal/site/theme/*.js
+	tools/ui/node_modules/.bin/eslint --config tools/ui/eslint.config.js --max-warnings 0 ui/*.js tools/site/theme/*.js
 	node tools/ui/bundle.js --check
 	node --test tools/ui/test/*.test.js
 
@@ -282,7 +282,7 @@ bundle: $(UITOOLS) ## Rebuild ui/bundle after a change to the dashboard; needs N
 
 .PHONY: screenshots
 screenshots: ## Take pictures of the dashboard into .cache, and update those of the website; needs chromium
-	YACRON2_SCREENSHOTS=$(CURDIR)/.cache/screenshots $(GO) test -count=1 -run '^Test(Screenshots|Chain|StartForm|History)$$' ./internal/uitest
+	YACRON2_SCREENSHOTS=$(CURDIR)/.cache/screenshots $(GO) test -count=1 -run '^Test(Screenshots|Chain|StartForm|History)$$' ./test/uitest
 	for used in website/screenshots/*.png; do cp .cache/screenshots/$${used##*/} $$used; done
 
 .PHONY: check

@@ -17,7 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestMain(m *testing.M) {

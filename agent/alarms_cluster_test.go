@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // An external monitor gets a heartbeat while the cluster works. When the majority is lost, the

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // newReceiver returns the URL of a server, and a function that returns the bodies that it has got.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/yacron2/yacron2/internal/consuldouble"
+	"github.com/yacron2/yacron2/test/consuldouble"
 )
 
 // A run takes too long. One node reports it for the cluster; after that node has left, another reports

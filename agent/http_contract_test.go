@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/openapi"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/openapi"
 )
 
 // contractRun exchanges requests with agents, holds the answers to the description, and

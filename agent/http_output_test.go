@@ -12,8 +12,8 @@ import (
 
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/consuldouble"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/consuldouble"
 )
 
 // sequence returns what seq prints.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/consuldouble"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/consuldouble"
 )
 
 func withDataDir(t *testing.T) func(*Options) {

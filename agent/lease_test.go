@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/internal/consuldouble"
+	"github.com/yacron2/yacron2/test/consuldouble"
 )
 
 // leaseholder runs an agent that leads by a lease, and has claimed a firing.

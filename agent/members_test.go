@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/agent/roster"
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // members changes the members of a cluster of one, and of one whose two other voters are lost.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // applyingAgent starts an agent with a job of its own that accepts some keys. It returns the environment for

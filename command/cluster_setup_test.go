@@ -10,7 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestClusterInit(t *testing.T) {

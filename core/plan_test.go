@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The tests of internal/simulation combine all features under faults. These pin down single rules.
+// The tests of test/simulation combine all features under faults. These pin down single rules.
 
 const hour Time = 3_600_000
 

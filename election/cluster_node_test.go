@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/simfault"
+	"github.com/yacron2/yacron2/test/simfault"
 )
 
 // The jobs of the simulated cluster: the first ones fire every second.

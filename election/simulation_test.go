@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/yacron2/yacron2/internal/simfault"
+	"github.com/yacron2/yacron2/test/simfault"
 )
 
 // drawScenario draws a run with faults.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/simfault"
+	"github.com/yacron2/yacron2/test/simfault"
 )
 
 // The transcripts in testdata/transcripts are stories of small clusters: commands, a

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/simfault"
+	"github.com/yacron2/yacron2/test/simfault"
 )
 
 // This file is the world of the simulation: true time, the network, and the events in

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/testutil"
 	"github.com/yacron2/yacron2/scheduler/schedule"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // jobOf is a job that has nothing but a schedule.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // begins moves the wall clock of a bubble to an instant.

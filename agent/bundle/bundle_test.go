@@ -19,7 +19,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 var (

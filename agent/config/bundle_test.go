@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const bundledJob = "jobs: [{name: a, command: x, schedule: '@daily'%s}]\n"

@@ -14,10 +14,10 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/internal/testutil"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // paging is a job that reports to a simulated PagerDuty, and the nodes that run it.

@@ -16,8 +16,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/internal/testutil"
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // founder is the only voter of a cluster, on a real port.

@@ -11,11 +11,11 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"github.com/yacron2/yacron2/internal/consuldouble"
-	"github.com/yacron2/yacron2/internal/realstore"
-	"github.com/yacron2/yacron2/internal/testutil"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
+	"github.com/yacron2/yacron2/test/consuldouble"
+	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // doubles are the kinds of servers that the suite runs on: a Consul of today, and the

@@ -11,11 +11,11 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/internal/consuldouble"
-	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/consuldouble"
+	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 const testKey = "yacron2/leader"

@@ -7,7 +7,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 func TestMain(m *testing.M) {

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/consuldouble"
-	"github.com/yacron2/yacron2/internal/testcluster"
+	"github.com/yacron2/yacron2/test/consuldouble"
+	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 // watching is a watch under way.

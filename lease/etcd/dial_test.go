@@ -8,7 +8,7 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 
-	"github.com/yacron2/yacron2/internal/realstore"
+	"github.com/yacron2/yacron2/test/realstore"
 )
 
 // proxiedStream behaves like a stream through etcd's gRPC proxy: responses that are outstanding when

@@ -11,10 +11,10 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/yacron2/yacron2/internal/notify"
-	"github.com/yacron2/yacron2/internal/realstore"
-	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
+	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 // hold acquires the record of a test for a process, each member by a link of its own.

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/pki"
-	"github.com/yacron2/yacron2/internal/realstore"
-	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
+	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 // write makes a file of a test and returns its path.

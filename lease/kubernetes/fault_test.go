@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/realstore"
-	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 // asked returns how many requests of a method a call makes.

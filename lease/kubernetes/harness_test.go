@@ -15,9 +15,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 	coordination "k8s.io/api/coordination/v1"
 
-	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
+	"github.com/yacron2/yacron2/test/realstore"
 )
 
 // node is a process with its Lease on the real API server, behind a proxy of its own.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/realstore"
 	"github.com/yacron2/yacron2/lease/leasetest"
+	"github.com/yacron2/yacron2/test/realstore"
 )
 
 func TestManagers(t *testing.T) {

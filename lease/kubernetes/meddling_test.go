@@ -12,11 +12,11 @@ import (
 
 	coordination "k8s.io/api/coordination/v1"
 
-	"github.com/yacron2/yacron2/internal/realstore"
-	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
 	"github.com/yacron2/yacron2/lease/leasetest"
+	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 // meddle changes the Lease as kubectl would, and retries after conflicts.

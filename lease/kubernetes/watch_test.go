@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/realstore"
-	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease/leasetest"
+	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 // watched counts the watches that are asked for, and answers them unless f leaves them to

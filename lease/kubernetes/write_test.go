@@ -11,7 +11,7 @@ import (
 
 	coordination "k8s.io/api/coordination/v1"
 
-	"github.com/yacron2/yacron2/internal/realstore"
+	"github.com/yacron2/yacron2/test/realstore"
 )
 
 // The holder writes no states where versions are no numbers: no later holder's would be higher.

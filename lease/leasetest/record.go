@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/notify"
-	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 func testAcquire(t *testing.T, s *Setup) {

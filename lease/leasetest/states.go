@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/store/storetest"
+	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 // RunStates runs the suite of package storetest on three Managers. Its fault resets the connections of one of them.

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/realstore"
-	"github.com/yacron2/yacron2/internal/testcluster"
 	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 // RunUnreachable checks that a store which cannot be reached is reported with the cause.

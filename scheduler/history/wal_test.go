@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/testutil"
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // crashed returns a copy of a history file as a crash at this moment would leave it.

@@ -19,8 +19,8 @@ import (
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
-	"github.com/yacron2/yacron2/internal/testutil"
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/internal/smtptest"
+	"github.com/yacron2/yacron2/test/smtptest"
 )
 
 // fakeSendmail puts a sendmail into PATH and returns the file that gets its arguments and

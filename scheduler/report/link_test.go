@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/internal/smtptest"
+	"github.com/yacron2/yacron2/test/smtptest"
 )
 
 const testLink = "https://cron.example/#job/j/run/1"

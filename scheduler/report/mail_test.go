@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/smtptest"
+	"github.com/yacron2/yacron2/test/smtptest"
 )
 
 func mailTo(port int) *Mail {

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // startNtfy runs a real ntfy server on which anyone may read, and only the token may publish.

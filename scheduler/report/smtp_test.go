@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/smtptest"
+	"github.com/yacron2/yacron2/test/smtptest"
 )
 
 // count returns how many of the lines begin with a text.

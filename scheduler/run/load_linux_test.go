@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func openDescriptors(t *testing.T) int {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func mustParse(t testing.TB, text string, rule DayMatch) *Schedule {

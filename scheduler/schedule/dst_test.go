@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // TestScheduleClockChanges lists the firings around clock changes in local time, one row per schedule

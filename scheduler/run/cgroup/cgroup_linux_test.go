@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/yacron2/yacron2/internal/testutil"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestLocate(t *testing.T) {

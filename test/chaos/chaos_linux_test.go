@@ -1,0 +1,139 @@
+package chaos
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/test/chaos/judge"
+	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 8)) }
+
+// longestRun divides a long time into runs with consecutive seeds, so that each can be repeated quickly.
+const longestRun = 3 * time.Minute
+
+// TestChaos is "make chaos". It checks the setups in YACRON2_CHAOS_SETUP, all at once, for YACRON2_CHAOS_TIME.
+func TestChaos(t *testing.T) {
+	setups := strings.Fields(os.Getenv("YACRON2_CHAOS_SETUP"))
+	if len(setups) == 0 {
+		t.Skip("only in make chaos")
+	}
+	duration, err := time.ParseDuration(os.Getenv("YACRON2_CHAOS_TIME"))
+	if err != nil || duration <= 0 {
+		t.Fatalf("CHAOS_TIME must be a duration such as 3m: %v", err)
+	}
+	first, err := strconv.ParseUint(os.Getenv("YACRON2_CHAOS_SEED"), 10, 64)
+	if err != nil {
+		t.Fatalf("CHAOS_SEED must be a number: %v", err)
+	}
+	for _, name := range setups {
+		s, err := parseSetup(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			seed := cmp.Or(first, 1+rand.Uint64N(1e9))
+			for left := duration; left > 0; left, seed = left-longestRun, seed+1 {
+				t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { check(t, s, seed, min(left, longestRun)) })
+			}
+		})
+	}
+}
+
+// TestRelease020Fails shows that the checker finds a real defect. That version orders pauses and resumes by a
+// counter, so an older resume undoes the newer pause of a node that did not hear of it. Each step waits for
+// the one before it, and the pause outlasts the test, so the result does not depend on timing.
+func TestRelease020Fails(t *testing.T) {
+	testutil.Long(t, "it builds version 0.2.0")
+	s, err := parseSetup("gossip3")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := newRun(t, s, testcluster.BinaryOf020(t))
+	a, b := r.cluster.Node("a"), r.cluster.Node("b")
+	job := pausedJobs[1] // it runs on every node, so also on the one that accepts the pause
+	pause := judge.Request{Action: judge.Pause, Job: job, Length: time.Hour}
+
+	heal := r.cut(step{nodes: []string{a.NodeName}, reset: true})()
+	r.must(r.send(b, pause))
+	r.must(r.send(b, judge.Request{Action: judge.Resume, Job: job}))
+	r.must(r.send(a, pause))
+	heal()
+
+	testcluster.Eventually(t, "the checker finds a run in the pause", func() error {
+		findings := judge.Judge(r.snapshot())
+		if !slices.ContainsFunc(findings, func(f judge.Finding) bool { return f.Rule == "ran-in-pause" && f.Node == a.NodeName }) {
+			return fmt.Errorf("the findings are %v", findings)
+		}
+		return nil
+	})
+}
+
+// check makes one run, and keeps its evidence if it fails.
+func check(t *testing.T, s setup, seed uint64, duration time.Duration) {
+	r := newRun(t, s, testcluster.Binary(t))
+	var e *judge.Evidence
+	var findings []judge.Finding
+	defer func() {
+		if e == nil { // the run was aborted
+			e = r.snapshot()
+		}
+		if t.Failed() || os.Getenv("YACRON2_CHAOS_KEEP") != "" {
+			t.Logf("the evidence is in %s; repeat the faults with\nmake chaos CHAOS_SETUP=%s CHAOS_SEED=%d CHAOS_TIME=%v",
+				r.keep(e, findings), s.Name, seed, duration)
+		}
+	}()
+	e, findings = r.play(plan(s, seed, duration))
+	report(t, e, findings)
+}
+
+// report fails the test with the first findings of each rule.
+func report(t *testing.T, e *judge.Evidence, findings []judge.Finding) {
+	const shown = 5
+	faults, broken := map[judge.Kind]int{}, map[string]int{}
+	for _, f := range e.Faults {
+		faults[f.Kind]++
+	}
+	t.Logf("%d runs, %d requests, %d reports, faults %v", len(e.Runs), len(e.Requests), len(e.Reports), faults)
+	for _, f := range findings {
+		if broken[f.Rule]++; broken[f.Rule] <= shown {
+			t.Error(f)
+		}
+	}
+	if len(broken) > 0 {
+		t.Logf("findings: %v\n%s", broken, timeline(e))
+	}
+}
+
+// TestEvidence judges the kept evidence in the directories YACRON2_CHAOS_EVIDENCE again, after a change of the rules.
+func TestEvidence(t *testing.T) {
+	dirs := strings.Fields(os.Getenv("YACRON2_CHAOS_EVIDENCE"))
+	if len(dirs) == 0 {
+		t.Skip("YACRON2_CHAOS_EVIDENCE is not set")
+	}
+	for _, dir := range dirs {
+		t.Run(filepath.Base(dir), func(t *testing.T) {
+			var e judge.Evidence
+			data, err := os.ReadFile(filepath.Join(dir, evidenceFile))
+			if err == nil {
+				err = json.Unmarshal(data, &e)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			report(t, &e, judge.Judge(&e))
+		})
+	}
+}

@@ -1,0 +1,155 @@
+package chaos
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/chaos/judge"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// hookVariable holds the URL of the webhook, which names the sender. The job files stay the same on all nodes.
+const hookVariable = "CHAOS_WEBHOOK"
+
+// hook returns the configuration of a hook that sends a judge.Report.
+func hook() object {
+	var fields []string
+	for _, name := range strings.Fields("report_id hook name firing run_id fail_reason lost trouble recovered") {
+		fields = append(fields, fmt.Sprintf(`"%s": {{ %[1]s|default(none)|tojson }}`, name))
+	}
+	return object{"report": object{"webhook": object{
+		"url": object{"fromEnvVar": hookVariable}, "body": "{" + strings.Join(fields, ", ") + "}"}}}
+}
+
+// ServeHTTP is the webhook. It mends the broken job when that is reported as late.
+func (r *run) ServeHTTP(_ http.ResponseWriter, request *http.Request) {
+	var m judge.Report
+	if err := json.NewDecoder(request.Body).Decode(&m); err != nil {
+		return // the sender was killed; a malformed report counts as missing
+	}
+	r.note(func(e *judge.Evidence) {
+		m.At, m.Sender = now(), path.Base(request.URL.Path)
+		e.Reports = append(e.Reports, m)
+	})
+	if m.Hook == "onLate" && m.Job == brokenJob {
+		if err := os.WriteFile(r.file(mendedFile), nil, 0o600); err != nil {
+			r.t.Error(err)
+		}
+	}
+}
+
+// watchHistory collects records before newer ones displace them.
+func (r *run) watchHistory() {
+	r.every(10*time.Second, func() {
+		for _, n := range r.up(r.setup.Nodes) {
+			r.collect(n, false)
+		}
+	})
+}
+
+// collect adds a node's history of the cluster to the evidence, as far as the node answers.
+func (r *run) collect(n *testcluster.Node, final bool) {
+	answers := map[string]api.Runs{}
+	for _, j := range r.jobs {
+		ctx, cancel := context.WithTimeout(r.ctx, 5*time.Second)
+		answer, err := n.Client.AllNodes().Runs(ctx, j.Name)
+		cancel()
+		if err != nil {
+			return
+		}
+		if r.setup.single() { // it has the name of the host
+			for i := range answer.Runs {
+				answer.Runs[i].Node = n.NodeName
+			}
+			for i := range answer.Missed {
+				answer.Missed[i].Node = n.NodeName
+			}
+		}
+		answers[j.Name] = answer
+	}
+	r.note(func(e *judge.Evidence) {
+		if final && e.Final[n.NodeName] == nil {
+			e.Final[n.NodeName] = map[string]judge.Records{}
+		}
+		for job, answer := range answers {
+			e.Shown[job] = judge.Records{
+				Runs:   merge(e.Shown[job].Runs, answer.Runs, func(r api.Run) string { return r.ID + r.Outcome + r.Firing.String() }),
+				Missed: merge(e.Shown[job].Missed, answer.Missed, func(m api.Missed) string { return m.Node + m.Code + m.First.String() + m.Firing.String() + m.Reason }),
+			}
+			if final {
+				// Runs of earlier answers stay, or a difference between nodes would leave the history with time.
+				runs := merge(e.Final[n.NodeName][job].Runs, answer.Runs, func(r api.Run) string { return r.ID + r.Firing.String() })
+				e.Final[n.NodeName][job] = judge.Records{Runs: runs, Missed: answer.Missed}
+			}
+		}
+	})
+}
+
+// audit adds a node's own audit of the judged firings to the evidence.
+func (r *run) audit(n *testcluster.Node) {
+	var from, to time.Time
+	r.note(func(e *judge.Evidence) { from, to = e.From, e.To })
+	ctx, cancel := context.WithTimeout(r.ctx, 30*time.Second)
+	defer cancel()
+	if result, err := n.Client.Audit(ctx, "", from, to); api.StatusOf(err) != http.StatusNotFound {
+		r.note(func(e *judge.Evidence) { e.Audits[n.NodeName] = result }) // after an error it is empty, which is a finding
+	}
+}
+
+// merge returns the old values whose keys are not among the fresh ones, followed by those.
+func merge[T any](old, fresh []T, key func(T) string) []T {
+	keys := map[string]bool{}
+	for _, v := range fresh {
+		keys[key(v)] = true
+	}
+	return append(slices.DeleteFunc(old, func(v T) bool { return keys[key(v)] }), fresh...)
+}
+
+const evidenceFile = "evidence.json"
+
+// keep copies the evidence, the journal, and each node's log and configuration into a new directory.
+func (r *run) keep(e *judge.Evidence, findings []judge.Finding) string {
+	dir, err := os.MkdirTemp("", "yacron2-chaos-"+r.setup.Name+"-")
+	r.must(err)
+	write := func(name, content string) { r.must(os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600)) }
+	write(evidenceFile, toJSON(e))
+	write("faults.txt", timeline(e))
+	var lines strings.Builder
+	for _, f := range findings {
+		fmt.Fprintln(&lines, f)
+	}
+	write("findings.txt", lines.String())
+	journal, err := os.ReadFile(r.file(journalFile))
+	r.must(err)
+	write(journalFile, string(journal))
+	for _, n := range r.cluster.Nodes {
+		write(n.NodeName+".log", n.Log())
+		r.must(os.CopyFS(filepath.Join(dir, n.NodeName+".config"), os.DirFS(r.file(filepath.Join(n.NodeName, "config")))))
+	}
+	return dir
+}
+
+// timeline lists the faults and pauses in the order of their start.
+func timeline(e *judge.Evidence) string {
+	const layout = "15:04:05.000"
+	var lines []string
+	for _, f := range e.Faults {
+		lines = append(lines, fmt.Sprintf("%s to %s %s %v\n", f.From.Format(layout), f.To.Format(layout), f.Kind, f.Nodes))
+	}
+	for _, q := range e.Requests {
+		if q.Action == judge.Pause || q.Action == judge.Resume {
+			lines = append(lines, fmt.Sprintf("%s to %s   %s job %s at %s %s\n", q.Sent.Format(layout), q.Done.Add(q.Length).Format(layout), q.Action, q.Job, q.Node, q.Error))
+		}
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "")
+}

@@ -1,0 +1,203 @@
+package chaos
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/yacron2/yacron2/test/chaos/judge"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// perform sends a request, or injects a fault and schedules its end.
+func (r *run) perform(s step) {
+	if s.request != "" {
+		r.request(s)
+		return
+	}
+	if s.atLeader {
+		s.nodes = []string{r.leader()}
+	}
+	switch s.fault {
+	case judge.Cut:
+		r.during(s, r.cut(s))
+	case judge.StoreDown:
+		r.during(s, func() func() { r.store.pause(); return r.store.resume })
+	case judge.Reload:
+		if !r.setup.apply {
+			r.reload(s)
+		}
+	default:
+		for _, n := range r.up(s.nodes) {
+			switch {
+			case !r.expectRunning(n):
+			case r.setup.join && s.fault == judge.Wipe:
+				r.leave(n, s)
+			default:
+				s.nodes = []string{n.NodeName}
+				r.during(s, func() func() { return r.halt(n, s.fault) })
+			}
+		}
+	}
+}
+
+// during injects a fault, and records it when it has been undone after its length.
+func (r *run) during(s step, inject func() (undo func())) {
+	from := now()
+	undo := inject()
+	r.schedule(now().Add(s.length), func() {
+		undo()
+		r.note(func(e *judge.Evidence) {
+			e.Faults = append(e.Faults, judge.Fault{Kind: s.fault, Nodes: s.nodes, From: from, To: now()})
+		})
+	})
+}
+
+func (r *run) cut(s step) func() func() {
+	links := slices.DeleteFunc(slices.Clone(r.links), func(l *link) bool {
+		if s.oneLink {
+			return !slices.Contains(s.nodes, l.from) || !slices.Contains(s.nodes, l.to)
+		}
+		return !l.crosses(s.nodes)
+	})
+	return func() func() {
+		for _, l := range links {
+			if l.cuts++; s.reset {
+				l.Cut()
+			} else {
+				l.Block()
+			}
+		}
+		return func() {
+			for _, l := range links {
+				if l.cuts--; l.cuts == 0 {
+					l.Heal()
+				}
+			}
+		}
+	}
+}
+
+// reload adds or removes the extra job on one node after the other. Agents notice changed files themselves.
+func (r *run) reload(s step) {
+	r.extra = !r.extra
+	for i, name := range s.nodes {
+		r.schedule(now().Add(time.Duration(i)*s.length), func() { r.writeJobs(r.cluster.Node(name), r.extra) })
+	}
+	s.length *= time.Duration(len(s.nodes))
+	r.during(s, func() func() { return func() {} })
+}
+
+// halt ends or freezes an agent, and returns the function that brings it back.
+func (r *run) halt(n *testcluster.Node, kind judge.Kind) (undo func()) {
+	setHalted := func(halted bool) { r.note(func(*judge.Evidence) { r.halted[n.NodeName] = halted }) }
+	setHalted(true)
+	switch kind {
+	case judge.Freeze:
+		n.Pause()
+		return func() { n.Resume(); setHalted(false) }
+	case judge.Stop:
+		n.Terminate()
+	case judge.Crash:
+		r.crash(n)
+	default:
+		n.Kill()
+	}
+	if kind == judge.PowerOff || kind == judge.Wipe {
+		r.killJobs(n.NodeName)
+	}
+	if kind == judge.Wipe {
+		r.must(os.RemoveAll(n.DataDir))
+	}
+	return func() {
+		if n.Await(); kind == judge.Stop && n.ExitCode() != 0 {
+			r.problem("%s exited with %d after SIGTERM", n.NodeName, n.ExitCode())
+		}
+		r.start(n)
+		setHalted(false)
+	}
+}
+
+// start starts an agent and waits until it answers. Before that, it may have no signal handlers.
+func (r *run) start(n *testcluster.Node) {
+	n.Start()
+	r.pids.Store(n.NodeName, n.PID())
+	if err := testcluster.Poll(testcluster.Patience, 20*time.Millisecond, func() error { _, err := n.Cluster(); return err }); err != nil {
+		r.problem("%s does not answer after its start: %v", n.NodeName, err)
+	}
+}
+
+// crash lets the next job that starts on a node kill its agent. If none starts soon, it kills the agent itself.
+func (r *run) crash(n *testcluster.Node) {
+	file, pid := r.file(crashFile+n.NodeName), n.PID()
+	r.must(os.WriteFile(file, []byte(strconv.Itoa(pid)+"\n"), 0o600))
+	err := testcluster.Poll(3*time.Second, 5*time.Millisecond, func() error { return testcluster.Expect("running", n.Running(), false) })
+	r.must(os.Remove(file))
+	if err != nil {
+		_ = syscall.Kill(pid, syscall.SIGKILL) // fails if a job was faster
+	}
+	n.Await()
+}
+
+// killJobs kills the processes that a node's agents have started, which it knows by their environment.
+func (r *run) killJobs(node string) {
+	mark := []byte(dirVariable + "=" + r.cluster.Dir + "\x00")
+	own := []byte(nodeVariable + "=" + node + "\x00")
+	testcluster.Eventually(r.t, "the end of the jobs of "+node, func() error {
+		files, err := filepath.Glob("/proc/[0-9]*/environ")
+		for _, file := range files {
+			if env, _ := os.ReadFile(file); bytes.Contains(env, mark) && bytes.Contains(env, own) {
+				pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
+				// The whole group at once, or a shell would go on after its child. Each run has its own.
+				if group, err := syscall.Getpgid(pid); err == nil && group > 1 && group != syscall.Getpgrp() {
+					_ = syscall.Kill(-group, syscall.SIGKILL) // fails if it has ended
+				}
+				err = fmt.Errorf("process %d exists", pid)
+			}
+		}
+		return err
+	})
+}
+
+// expectRunning reports whether an agent is running. If it is not, that is a problem, and it is started again.
+func (r *run) expectRunning(n *testcluster.Node) bool {
+	if n.Running() {
+		return true
+	}
+	r.problem("%s had exited by itself with %d before %s", n.NodeName, n.ExitCode(), now().Format(time.TimeOnly))
+	r.start(n)
+	return false
+}
+
+func (r *run) problem(format string, args ...any) {
+	r.note(func(e *judge.Evidence) { e.Problems = append(e.Problems, fmt.Sprintf(format, args...)) })
+}
+
+// watchStalls records the times at which the machine was too busy to run the checker or sync a file promptly.
+// To the agents, that is like a freeze of all nodes.
+func (r *run) watchStalls() {
+	const interval, tolerated = 250 * time.Millisecond, 200 * time.Millisecond
+	probe, err := os.OpenFile(r.file("probe"), os.O_CREATE|os.O_WRONLY|os.O_SYNC, 0o600)
+	if err != nil {
+		r.t.Error(err)
+		return
+	}
+	defer probe.Close()
+	last := now()
+	r.every(interval, func() {
+		if _, err := probe.Write([]byte{0}); err != nil {
+			r.t.Error(err)
+		}
+		if from, to := last, now(); to.Sub(from) > interval+tolerated {
+			r.note(func(e *judge.Evidence) {
+				e.Faults = append(e.Faults, judge.Fault{Kind: judge.Stall, Nodes: r.setup.Nodes, From: from, To: to})
+			})
+		}
+		last = now()
+	})
+}

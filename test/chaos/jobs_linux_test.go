@@ -1,0 +1,195 @@
+package chaos
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/test/chaos/judge"
+)
+
+// job is a job of the workload.
+type job struct {
+	judge.Job
+	// fails is a shell expression that is not 0 if a run fails. s is the second of the firing, and a the attempt.
+	fails string
+}
+
+// The jobs that the checker acts on.
+const (
+	tickJob   = "tick"
+	brokenJob = "broken"
+	firstStep = "dump"
+	gateStep  = "gate"
+)
+
+var (
+	pausedJobs = []string{"paused", "paused-every"}
+	manualJobs = []string{"forbid", "forbid", "flaky", "slot-1"}
+)
+
+const limit = "db"
+
+// workload returns jobs with all features. Periods divide a minute.
+func workload(s setup) []job {
+	const second = time.Second
+	type spec = judge.Job
+	jobs := []job{
+		{Job: spec{Name: tickJob, Period: 2 * second}},
+		{Job: spec{Name: "patient", Period: 3 * second, Deadline: 30 * second, MaxSinceSuccess: 20 * second}},
+		{Job: spec{Name: "all", Period: 3 * second, OnMissed: judge.RunAll, Lasts: second / 5}},
+		{Job: spec{Name: "once", Period: 4 * second, OnMissed: judge.RunOnce}},
+		{Job: spec{Name: "prefer", Period: 2 * second, Policy: judge.PreferLeader, Deadline: 30 * second}},
+		{Job: spec{Name: "every", Period: 5 * second, Policy: judge.EveryNode}},
+		{Job: spec{Name: "flaky", Period: 6 * second, Retries: 2}, fails: "a <= s / 6 % 4"},
+		{Job: spec{Name: "forbid", Period: 3 * second, Forbid: true, Retries: 1, Lasts: 3 * second / 2}, fails: "s % 4 == 1 && a == 1"},
+		{Job: spec{Name: pausedJobs[0], Period: 2 * second, OnMissed: judge.RunAll}},
+		{Job: spec{Name: pausedJobs[1], Period: 5 * second, OnMissed: judge.RunAll, Policy: judge.EveryNode}},
+		{Job: spec{Name: brokenJob, Period: 4 * second, Broken: true, MaxSinceSuccess: 15 * second}},
+
+		{Job: spec{Name: firstStep, Period: 5 * second, Lasts: second / 5}},
+		{Job: spec{Name: "left", After: []string{firstStep}, Retries: 2, Lasts: second / 2}, fails: "s % 15 == 0 && a == 1"},
+		{Job: spec{Name: "right", After: []string{firstStep}, Lasts: second / 5}, fails: "s % 20 == 10"},
+		{Job: spec{Name: "join", After: []string{"left", "right"}}},
+		{Job: spec{Name: "tidy", After: []string{"left", "right"}, AllDone: true}},
+		{Job: spec{Name: gateStep, After: []string{firstStep}, Approval: true}},
+		{Job: spec{Name: "ship", After: []string{gateStep}}},
+
+		{Job: spec{Name: "slot-1", Period: 4 * second, Uses: limit, Lasts: second / 2}},
+		{Job: spec{Name: "slot-2", Period: 6 * second, Uses: limit, Lasts: second / 2, OnMissed: judge.RunAll}},
+	}
+	if !s.single() {
+		jobs = append(jobs, job{Job: spec{Name: "pinned", Period: 3 * second, Nodes: tagged}},
+			job{Job: spec{Name: "pinned-every", Period: 6 * second, Nodes: tagged, Policy: judge.EveryNode}})
+	}
+	for i := range jobs {
+		j := &jobs[i]
+		j.Policy, j.Deadline = cmp.Or(j.Policy, judge.Leader), cmp.Or(j.Deadline, 5*second)
+	}
+	return jobs
+}
+
+// The agent's environment, which its jobs inherit, names the node and its working directory, with these files.
+const (
+	nodeVariable = "CHAOS_NODE"
+	dirVariable  = "CHAOS_DIR"
+
+	journalFile = "journal"
+	mendedFile  = "mended" // broken jobs succeed once it exists
+	crashFile   = "crash-" // followed by a node's name: the next job there kills the process with the ID in it
+)
+
+// command returns the job's script. A short echo is a single write, so lines of the journal do not interleave.
+func (j job) command() string {
+	script := `f=${YACRON2_FIRING:--}; a=$YACRON2_ATTEMPT; s=0
+echo "start $YACRON2_RUN_ID $(date +%s%N) $YACRON2_JOB_NAME $f $a $` + nodeVariable + `" >>` + journalFile + `
+{ read -r agent <` + crashFile + `$` + nodeVariable + ` && kill -9 "$agent"; } 2>/dev/null
+[ "$f" = - ] || { s=${f##*:}; s=$((1${s%Z} - 100)); }
+code=$((` + cmp.Or(j.fails, "0") + `))
+`
+	if j.Broken {
+		script += "[ -e " + mendedFile + " ] || code=1\n"
+	}
+	if j.Lasts > 0 {
+		script += fmt.Sprintf("sleep %g\n", j.Lasts.Seconds())
+	}
+	return script + `echo "end $YACRON2_RUN_ID $(date +%s%N) $code" >>` + journalFile + "\nexit $code"
+}
+
+type object = map[string]any
+
+// keys returns the job's configuration, with hook as the value of all its hooks.
+func (j job) keys(hook object) object {
+	keys := object{"name": j.Name, "clusterPolicy": j.Policy}
+	set := func(condition bool, key string, value any) {
+		if condition {
+			keys[key] = value
+		}
+	}
+	onFailure := object{"report": hook["report"]}
+	if j.Retries > 0 {
+		delay := judge.RetryDelay.Seconds()
+		onFailure["retry"] = object{"maximumRetries": j.Retries, "initialDelay": delay, "maximumDelay": delay, "backoffMultiplier": 1}
+	}
+	set(j.Period > 0, "schedule", fmt.Sprintf("*/%g * * * * * *", j.Period.Seconds()))
+	set(j.Period > 0, "startingDeadline", j.Deadline.Seconds())
+	set(j.OnMissed != "", "onMissed", j.OnMissed)
+	set(j.Forbid, "concurrencyPolicy", "Forbid")
+	set(j.Uses != "", "uses", []string{j.Uses})
+	set(j.Nodes != nil, "nodes", []string{tag})
+	set(j.After != nil, "after", j.After)
+	set(j.AllDone, "triggerRule", "all_done")
+	set(j.Approval, "approval", true)
+	set(!j.Approval, "command", j.command())
+	set(!j.Approval, "onFailure", onFailure)
+	set(!j.Approval, "onSuccess", hook)
+	set(!j.Approval, "onMiss", hook)
+	set(j.MaxSinceSuccess > 0, "sla", object{"maxTimeSinceSuccessSeconds": j.MaxSinceSuccess.Seconds()})
+	set(j.MaxSinceSuccess > 0, "onLate", hook)
+	return keys
+}
+
+// jobsFile returns a configuration file with the jobs. extra adds one that changes only the job-set ID.
+func jobsFile(jobs []job, limits map[string]int, hook object, extra bool) string {
+	var list []object
+	for _, j := range jobs {
+		list = append(list, j.keys(hook))
+	}
+	if extra {
+		list = append(list, object{"name": "extra", "schedule": "0 0 1 1 *", "command": "true"})
+	}
+	file := object{"jobs": list}
+	if limits != nil {
+		file["limits"] = limits
+	}
+	return toJSON(file)
+}
+
+func toJSON(v any) string {
+	var b strings.Builder
+	encoder := json.NewEncoder(&b)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(v); err != nil {
+		panic(err) // only plain values are passed
+	}
+	return b.String()
+}
+
+// readJournal returns the runs that the jobs have logged, by start time.
+func readJournal(path string) ([]judge.Run, error) {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	var runs []judge.Run
+	index := map[string]int{}
+	for line := range strings.Lines(string(data)) {
+		var r judge.Run
+		var at int64
+		var firing string
+		if !strings.HasSuffix(line, "\n") {
+			break // still being written
+		}
+		if _, err := fmt.Sscanf(line, "end %s %d %d\n", &r.ID, &at, &r.Exit); err == nil {
+			started := &runs[index[r.ID]]
+			started.End, started.Exit = time.Unix(0, at).UTC(), r.Exit
+			continue
+		}
+		if _, err := fmt.Sscanf(line, "start %s %d %s %s %d %s\n", &r.ID, &at, &r.Job, &firing, &r.Attempt, &r.Node); err != nil {
+			return nil, fmt.Errorf("%s: line %q: %w", path, line, err)
+		}
+		if firing != "-" {
+			if r.Firing, err = time.Parse(time.RFC3339, firing); err != nil {
+				return nil, fmt.Errorf("%s: line %q: %w", path, line, err)
+			}
+		}
+		r.Start, index[r.ID] = time.Unix(0, at).UTC(), len(runs)
+		runs = append(runs, r)
+	}
+	slices.SortStableFunc(runs, func(a, b judge.Run) int { return a.Start.Compare(b.Start) })
+	return runs, nil
+}

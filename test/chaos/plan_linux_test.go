@@ -1,0 +1,169 @@
+package chaos
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/test/chaos/judge"
+)
+
+// step is a fault or a request of a plan.
+type step struct {
+	at, length time.Duration // at counts from an even second, when jobs are due
+
+	fault judge.Kind
+	// nodes have the fault, or the first of them that is up gets the request.
+	nodes []string
+	// atLeader replaces the only node with the one that ran the newest Leader firing.
+	atLeader bool
+	// A cut separates the nodes from all others, or only from each other if oneLink is set. It resets
+	// connections if reset is set, and otherwise holds their data back.
+	// With +join, reset makes a wipe remove its node while that still runs.
+	oneLink, reset bool
+
+	request, job string
+}
+
+// planner draws a plan.
+type planner struct {
+	*rand.Rand
+	setup setup
+}
+
+// plan returns the steps of a run, in order. They depend only on the arguments.
+func plan(s setup, seed uint64, duration time.Duration) []step {
+	p := planner{rand.New(rand.NewPCG(seed, 0)), s}
+	steps := slices.Concat(p.faults(duration), p.pauses(duration), p.starts(duration), p.drains(duration), p.leaves(duration))
+	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
+	return steps
+}
+
+// between returns a time from least to most seconds.
+func (p planner) between(least, most float64) time.Duration {
+	return time.Duration((least + p.Float64()*(most-least)) * float64(time.Second))
+}
+
+func (p planner) shuffled() []string {
+	nodes := slices.Clone(p.setup.Nodes)
+	p.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
+	return nodes
+}
+
+// faults draws from a shuffled deck, so that a short run has different kinds. Faults can overlap.
+func (p planner) faults(duration time.Duration) []step {
+	var steps, deck []step
+	longOutage := !p.setup.single() && duration >= 3*judge.QuorumAlarm && p.IntN(3) == 0
+	for at := p.between(1, 3); at < duration; at += p.between(1, 10) {
+		if len(deck) == 0 {
+			deck = p.deck()
+		}
+		s := deck[0]
+		deck = deck[1:]
+		if longOutage && at > duration/2 {
+			s, longOutage = p.longOutage(), false
+		}
+		// Most races are around the start of a firing.
+		if s.at = at; p.IntN(2) == 0 {
+			s.at = at.Truncate(2*time.Second) + 2*time.Second + p.between(-0.01, 0.04)
+		}
+		s.length = min(s.length, max(duration-s.at, time.Second))
+		steps = append(steps, s)
+		if len(s.nodes) > len(p.setup.Nodes)/2 || p.IntN(2) == 0 {
+			at += s.length
+		}
+	}
+	return steps
+}
+
+func (p planner) deck() []step {
+	all := p.setup.Nodes
+	one := func(kind judge.Kind) step {
+		return step{fault: kind, nodes: p.shuffled()[:1], atLeader: p.IntN(2) == 0, reset: p.IntN(2) == 0}
+	}
+	deck := []step{
+		one(judge.Kill), one(judge.Crash), one(judge.PowerOff), one(judge.Stop), one(judge.Freeze), one(judge.Freeze),
+		{fault: []judge.Kind{judge.Kill, judge.PowerOff, judge.Stop}[p.IntN(3)], nodes: all},
+		{fault: judge.Reload, nodes: p.shuffled()},
+	}
+	switch {
+	case p.setup.gossip():
+		deck = append(deck, one(judge.Cut), step{fault: judge.Cut, nodes: p.shuffled()[:len(all)/2]},
+			step{fault: judge.Cut, nodes: p.shuffled()[:2], oneLink: true, reset: p.IntN(2) == 0})
+	case p.setup.Store != "":
+		deck = append(deck, one(judge.Cut), one(judge.Cut), step{fault: judge.StoreDown, nodes: all})
+	}
+	if p.setup.wipe {
+		deck = append(deck, one(judge.Wipe), one(judge.Wipe), one(judge.Wipe))
+	}
+	for i := range deck {
+		// Some faults end before the cluster notices them, and others outlast a failover and a deadline.
+		if deck[i].length = p.between(0.2, 3); p.IntN(3) > 0 && deck[i].fault != judge.Reload {
+			deck[i].length = p.between(3, p.setup.Failover.Seconds()+8)
+		}
+	}
+	p.Shuffle(len(deck), func(i, j int) { deck[i], deck[j] = deck[j], deck[i] })
+	return deck
+}
+
+// longOutage takes the quorum away until onTrouble must have reported it.
+func (p planner) longOutage() step {
+	s := step{fault: judge.StoreDown, nodes: p.setup.Nodes, length: judge.QuorumAlarm + time.Second}
+	if p.setup.gossip() {
+		s.fault, s.nodes = judge.Kill, p.shuffled()[:len(p.setup.Nodes)/2+1]
+	}
+	return s
+}
+
+// pauses returns pauses that follow each other. Some expire, and others are resumed on any node.
+func (p planner) pauses(duration time.Duration) []step {
+	var steps []step
+	for _, job := range pausedJobs {
+		for at := p.between(1, 10); at < duration; at += p.between(3, 15) {
+			length := min(p.between(6, 25), max(duration-at, time.Second))
+			steps = append(steps, step{at: at, length: length, request: judge.Pause, job: job, nodes: p.shuffled()})
+			if p.IntN(3) > 0 {
+				length = length * 2 / 3
+				steps = append(steps, step{at: at + length, request: judge.Resume, job: job, nodes: p.shuffled()})
+			}
+			at += length
+		}
+	}
+	return steps
+}
+
+// leaves returns losses of members, independent of the other faults so that they overlap.
+func (p planner) leaves(duration time.Duration) []step {
+	var steps []step
+	for at := p.between(1, 5); p.setup.join && at < duration; at += p.between(5, 12) {
+		steps = append(steps, step{at: at, length: p.between(0.2, 3), fault: judge.Wipe, nodes: p.shuffled()[:1], atLeader: p.IntN(2) == 0, reset: p.IntN(2) == 0})
+	}
+	return steps
+}
+
+func (p planner) starts(duration time.Duration) []step {
+	var steps []step
+	for at := p.between(1, 5); at < duration; at += p.between(1, 6) {
+		steps = append(steps, step{at: at, request: judge.Start, job: manualJobs[p.IntN(len(manualJobs))], nodes: p.shuffled()})
+	}
+	return steps
+}
+
+func TestPlanDependsOnlyOnTheSeed(t *testing.T) {
+	s, err := parseSetup("gossip5+spread+wipe")
+	if err != nil {
+		t.Fatal(err)
+	}
+	steps := plan(s, 1, 10*time.Minute)
+	if !reflect.DeepEqual(steps, plan(s, 1, 10*time.Minute)) || reflect.DeepEqual(steps, plan(s, 2, 10*time.Minute)) {
+		t.Error("equal seeds must give equal plans, and other seeds other plans")
+	}
+	for _, kind := range []judge.Kind{judge.Kill, judge.Crash, judge.PowerOff, judge.Wipe, judge.Stop, judge.Freeze, judge.Cut, judge.Reload} {
+		if !slices.ContainsFunc(steps, func(s step) bool { return s.fault == kind }) {
+			t.Errorf("the plan has no %s", kind)
+		}
+	}
+}

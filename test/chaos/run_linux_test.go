@@ -1,0 +1,278 @@
+package chaos
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/chaos/judge"
+	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+const (
+	// calmTime is how long firings are still judged once the cluster has had time to adapt to the last fault.
+	calmTime = 6 * time.Second
+	// settleLimit is how long records, catch-up runs and reports may take after that. A node without a
+	// majority waits two minutes before it records a miss.
+	settleLimit = 150 * time.Second
+)
+
+// run is one cluster under test. Only the test's goroutine injects faults.
+type run struct {
+	t       *testing.T
+	setup   setup
+	jobs    []job
+	cluster *testcluster.Cluster
+	store   store
+	links   []*link
+	webhook string // URL
+	extra   bool   // the newest job set has the extra job
+	out     bool   // a node is not a member
+	agenda  []task
+	pids    sync.Map // of the newest agents, by node
+
+	ctx        context.Context // of the background goroutines
+	background sync.WaitGroup
+
+	mu       sync.Mutex // guards what follows
+	evidence judge.Evidence
+	halted   map[string]bool // nodes that are down or frozen
+}
+
+// newRun starts a cluster of agents, and waits until it runs jobs.
+func newRun(t *testing.T, s setup, binary string) *run {
+	r := &run{t: t, setup: s, jobs: workload(s), halted: map[string]bool{}}
+	r.evidence = judge.Evidence{Setup: s.Setup, Shown: map[string]judge.Records{}, Final: map[string]map[string]judge.Records{}, Audits: map[string]api.Audit{}}
+	for _, j := range r.jobs {
+		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)
+	}
+	r.evidence.Limits = map[string]int{limit: 1}
+	if s.Store != "" {
+		r.store = startStore(t, s.Store)
+	}
+	webhook := httptest.NewServer(r)
+	t.Cleanup(webhook.Close)
+	r.webhook = webhook.URL
+
+	r.cluster = testcluster.New(t, testcluster.Options{Names: s.Nodes, Durable: true, Joined: s.join, Binary: binary, OmitLogs: true})
+	r.must(os.WriteFile(r.file(journalFile), nil, 0o600))
+	for _, n := range r.cluster.Nodes {
+		r.configure(n)
+	}
+	var cancel context.CancelFunc
+	r.ctx, cancel = context.WithCancel(context.Background())
+	t.Cleanup(func() {
+		cancel()
+		r.background.Wait()
+		r.cluster.Kill()
+		for _, name := range s.Nodes {
+			r.killJobs(name)
+		}
+	})
+	if s.join {
+		for _, n := range r.cluster.Nodes {
+			r.advertise(n)
+		}
+		r.form()
+	} else if s.apply {
+		r.startApplying()
+	} else {
+		r.cluster.Start()
+	}
+	r.background.Go(r.watchStalls)
+	r.awaitStart()
+	r.background.Go(r.approve)
+	r.background.Go(r.watchHistory)
+	return r
+}
+
+// configure writes the files of a node. It reaches each peer, or the store, through a proxy of its own.
+func (r *run) configure(n *testcluster.Node) {
+	connect := func(to, url string) string {
+		l := &link{Proxy: realstore.NewProxy(r.t, url), from: n.NodeName, to: to}
+		r.links = append(r.links, l)
+		return l.URL()
+	}
+	n.Peers = nil
+	if r.setup.Store != "" {
+		n.Store = r.store.section(connect("", r.store.url))
+	}
+	for _, peer := range r.cluster.Nodes {
+		if peer != n && r.setup.gossip() {
+			n.Peers = append(n.Peers, strings.TrimPrefix(connect(peer.NodeName, "tcp://"+peer.Listen), "tcp://"))
+		}
+	}
+	if slices.Contains(tagged, n.NodeName) {
+		n.Tags = []string{tag}
+	}
+	if r.setup.spread {
+		n.Distribution = "spread"
+	}
+	n.OnTrouble = toJSON(hook())
+	n.Prepare = func(cmd *exec.Cmd) {
+		cmd.Dir = r.cluster.Dir
+		cmd.Env = append(cmd.Environ(), dirVariable+"="+r.cluster.Dir, nodeVariable+"="+n.NodeName, hookVariable+"="+r.webhook+"/"+n.NodeName)
+	}
+	n.WriteConfig()
+	r.writeJobs(n, r.extra)
+}
+
+func (r *run) writeJobs(n *testcluster.Node, extra bool) {
+	n.WriteFile("jobs.yaml", jobsFile(r.jobs, r.evidence.Limits, hook(), extra))
+}
+
+// awaitStart waits until all agents answer and a Leader job has run. Firings are judged from then on.
+func (r *run) awaitStart() {
+	testcluster.EventuallyWithin(r.t, 2*testcluster.Patience, "the cluster runs jobs", func() error {
+		for _, n := range r.cluster.Nodes {
+			if !n.Running() {
+				r.t.Fatalf("%s has exited:\n%s", n.NodeName, n.Log())
+			}
+			if v, err := n.Cluster(); err != nil || v.Enabled && !v.Quorate {
+				return errors.Join(err, fmt.Errorf("%s has no quorum", n.NodeName))
+			}
+		}
+		if r.leader() == "" {
+			return errors.New("no Leader job has run")
+		}
+		return nil
+	})
+	r.note(func(e *judge.Evidence) { e.From = now() })
+}
+
+// play executes a plan, ends all faults, and returns the findings once nothing is outstanding.
+func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
+	start := now().Truncate(2 * time.Second).Add(2 * time.Second)
+	for _, s := range steps {
+		r.schedule(start.Add(s.at), func() { r.perform(s) })
+	}
+	for len(r.agenda) > 0 {
+		next := r.agenda[0]
+		r.agenda = r.agenda[1:]
+		testcluster.SleepUntil(next.at)
+		next.do()
+	}
+	healed := now()
+	to := healed.Add(r.setup.Failover + calmTime)
+	r.note(func(e *judge.Evidence) { e.Healed, e.To = healed, to })
+	testcluster.SleepUntil(to)
+	if r.setup.apply {
+		r.expectOneVersion()
+	}
+	return r.settle()
+}
+
+// settle judges the evidence repeatedly, until there is no finding or the time is up.
+func (r *run) settle() (*judge.Evidence, []judge.Finding) {
+	for {
+		for _, n := range r.cluster.Nodes {
+			r.expectRunning(n)
+			r.collect(n, true)
+			r.audit(n)
+		}
+		e := r.snapshot()
+		findings := judge.Judge(e)
+		limit := settleLimit
+		if slices.ContainsFunc(findings, func(f judge.Finding) bool { return !f.Eventual }) {
+			limit /= 10 // the run has failed; this only removes findings about the last firings
+		}
+		if len(findings) == 0 || time.Since(e.To) > limit {
+			return e, findings
+		}
+		<-time.After(4 * time.Second)
+	}
+}
+
+// snapshot returns a copy of the evidence, so that judging it does not delay the webhook.
+func (r *run) snapshot() *judge.Evidence {
+	var data string
+	r.note(func(e *judge.Evidence) { data = toJSON(e) })
+	e := new(judge.Evidence)
+	r.must(json.Unmarshal([]byte(data), e))
+	// The journal is read last, so that it has the runs of all records and reports.
+	var err error
+	e.Runs, err = readJournal(r.file(journalFile))
+	r.must(err)
+	// Requests are read after it, so that they explain all runs.
+	r.note(func(live *judge.Evidence) { e.Requests = slices.Clone(live.Requests) })
+	return e
+}
+
+// task is something to do at a time.
+type task struct {
+	at time.Time
+	do func()
+}
+
+func (r *run) schedule(at time.Time, do func()) {
+	r.agenda = append(r.agenda, task{at, do})
+	slices.SortStableFunc(r.agenda, func(a, b task) int { return a.at.Compare(b.at) })
+}
+
+// leader returns the node of the newest run of a Leader job, or "".
+func (r *run) leader() string {
+	runs, err := readJournal(r.file(journalFile))
+	r.must(err)
+	for _, run := range slices.Backward(runs) {
+		if run.Job == tickJob {
+			return run.Node
+		}
+	}
+	return ""
+}
+
+// note reads or changes the evidence.
+func (r *run) note(change func(*judge.Evidence)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	change(&r.evidence)
+}
+
+// up returns those of the named nodes that are neither down nor frozen.
+func (r *run) up(names []string) []*testcluster.Node {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var nodes []*testcluster.Node
+	for _, name := range names {
+		if !r.halted[name] {
+			nodes = append(nodes, r.cluster.Node(name))
+		}
+	}
+	return nodes
+}
+
+// every calls do at an interval until the run ends.
+func (r *run) every(interval time.Duration, do func()) {
+	for {
+		select {
+		case <-r.ctx.Done():
+			return
+		case <-time.After(interval):
+			do()
+		}
+	}
+}
+
+func (r *run) file(name string) string { return filepath.Join(r.cluster.Dir, name) }
+
+func (r *run) must(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// now returns the time as the jobs and the agents read it: without a monotonic part.
+func now() time.Time { return time.Now().UTC().Round(0) }

@@ -1,0 +1,106 @@
+package chaos
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/test/chaos/judge"
+	"github.com/yacron2/yacron2/test/realstore"
+)
+
+// setup is a kind of cluster. All its nodes have a dataDir.
+type setup struct {
+	judge.Setup
+	spread, wipe bool
+	join         bool // its members come and go with commands; a wipe is then the loss of a member
+	apply        bool // its jobs come from yacron2 apply, which replaces the reloads
+}
+
+// parseSetup reads a name such as gossip5+spread+wipe.
+func parseSetup(name string) (setup, error) {
+	backend, options, _ := strings.Cut(name, "+")
+	s := setup{Setup: judge.Setup{Name: name, Nodes: []string{"a", "b", "c"}, Failover: 6 * time.Second}}
+	switch backend {
+	case "single":
+		s.Nodes, s.Failover = []string{"a"}, 3*time.Second
+	case "gossip3":
+	case "gossip5":
+		s.Nodes = []string{"a", "b", "c", "d", "e"}
+	case "etcd", "kubernetes":
+		s.Store, s.Failover = backend, 12*time.Second
+	case "consul": // its shortest session lasts up to 20 s
+		s.Store, s.Failover = backend, 25*time.Second
+	default:
+		return s, fmt.Errorf("setup %q: want single, gossip3, gossip5, etcd, consul or kubernetes", name)
+	}
+	for option := range strings.FieldsFuncSeq(options, func(r rune) bool { return r == '+' }) {
+		switch {
+		case option == "spread" && s.gossip():
+			s.spread = true
+		case option == "wipe" && !s.single():
+			s.wipe = true
+		case option == "join" && s.gossip():
+			s.join, s.wipe = true, true
+		case option == "apply" && s.Store == "":
+			s.apply = true
+		default:
+			return s, fmt.Errorf("setup %q: the options are +spread and +join for gossip, +wipe for any cluster, and +apply without a store", name)
+		}
+	}
+	if s.apply && s.wipe {
+		return s, fmt.Errorf("setup %q: the rules expect a wiped node to keep its jobs, which it does not with +apply", name)
+	}
+	return s, nil
+}
+
+func (s setup) single() bool { return len(s.Nodes) == 1 }
+func (s setup) gossip() bool { return !s.single() && s.Store == "" }
+
+// tag is given to the nodes in tagged.
+const tag = "db"
+
+var tagged = []string{"b", "c"}
+
+// link is a proxy through which a node reaches another node or the store.
+type link struct {
+	*realstore.Proxy
+	from, to string // to is "" for the store
+	cuts     int    // faults in effect
+}
+
+// crosses reports whether a link leads into or out of a group of nodes.
+func (l *link) crosses(group []string) bool {
+	return slices.Contains(group, l.from) != slices.Contains(group, l.to)
+}
+
+// store is a running etcd, Consul or Kubernetes API server.
+type store struct {
+	url           string
+	section       func(url string) string // the keys of a cluster section that uses the store at a URL
+	pause, resume func()
+}
+
+func startStore(t *testing.T, name string) store {
+	switch name {
+	case "etcd":
+		e := realstore.StartEtcd(t, realstore.EtcdOptions{})
+		return store{e.Endpoints()[0], func(url string) string {
+			return "backend: etcd\netcd: {ttl: 6, endpoints: [" + url + "]}\n"
+		}, func() { e.Pause() }, func() { e.Resume() }}
+	case "consul":
+		c := realstore.StartConsul(t)
+		return store{c.URL, func(url string) string {
+			return "backend: consul\nconsul: {sessionTTL: 10, address: " + url + "}\n"
+		}, c.Pause, c.Resume}
+	}
+	server := realstore.StartAPIServer(t)
+	namespace := server.Namespace(t)
+	token := namespace.Account(t, "agent", realstore.WatcherRules("yacron2-leader")...)
+	return store{server.URL, func(url string) string {
+		return "backend: kubernetes\nkubernetes: {leaseDurationSeconds: 6, renewDeadlineSeconds: 4, retryPeriodSeconds: 1, " +
+			"leaseNamespace: " + namespace.Name + ", kubeconfig: " + namespace.Kubeconfig(t, url, token) + "}\n"
+	}, func() { server.Pause(t) }, func() { server.Resume(t) }}
+}

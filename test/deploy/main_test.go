@@ -1,0 +1,13 @@
+package deploy
+
+import (
+	"os"
+	"testing"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 3)) }
+
+// root is the source tree.
+const root = "../.."

@@ -1,0 +1,53 @@
+package deploy
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// systemd-analyze reports no problem with the unit.
+func TestUnit(t *testing.T) {
+	text, err := os.ReadFile(filepath.Join(root, "example", "systemd", "yacron2.service"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	unit := string(text)
+	for _, line := range []string{"Type=notify", "KillMode=process", "RestartKillSignal=SIGINT", "OOMPolicy=continue", "WatchdogSec=30", "WantedBy=multi-user.target"} {
+		if !strings.Contains(unit, "\n"+line+"\n") {
+			t.Errorf("the unit lacks %s", line)
+		}
+	}
+	if strings.Count(unit, "/usr/bin/yacron2 ") != 2 {
+		t.Errorf("the unit does not name the program twice")
+	}
+	// These restrict jobs too. Most also create a mount namespace, which hides a job's mounts from the host.
+	for line := range strings.Lines(unit) {
+		for _, prefix := range []string{"Protect", "Private", "Restrict", "SystemCall", "LockPersonality", "NoNewPrivileges", "ReadOnly", "Inaccessible", "Device", "Capability"} {
+			if strings.HasPrefix(line, prefix) {
+				t.Errorf("jobs cannot do what they can do under cron: %s", strings.TrimSpace(line))
+			}
+		}
+	}
+	if _, err := exec.LookPath("systemd-analyze"); err != nil {
+		t.Skip("needs systemd-analyze")
+	}
+	file := filepath.Join(t.TempDir(), "yacron2.service")
+	if err := os.WriteFile(file, []byte(strings.ReplaceAll(unit, "/usr/bin/yacron2", testcluster.Binary(t))), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	// Ignore findings about other units.
+	out, err := exec.Command("systemd-analyze", "verify", "--man=no", file).CombinedOutput()
+	for line := range strings.Lines(string(out)) {
+		if strings.Contains(line, "yacron2") {
+			t.Errorf("systemd-analyze: %s", strings.TrimSpace(line))
+		}
+	}
+	if err != nil && len(out) == 0 {
+		t.Errorf("systemd-analyze: %v", err)
+	}
+}

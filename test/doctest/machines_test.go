@@ -1,0 +1,228 @@
+package doctest
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// prelude replaces the programs that would leave the test's directory. systemctl passes its
+// arguments to machines.systemctl, and waits until that is done.
+const prelude = `
+exec 3>&1 1>&2
+ssh() (cd "$ROOT/$1"; shift; eval "$*")
+scp() { cp $(echo "$*" | sed "s|\([a-z-]*\):|$ROOT/\1/|"); }
+systemctl() { echo "${PWD##*/} $*" >&3; read -r _; }
+yacron2() {
+	case "$1 $2" in "cluster init" | "cluster join") set -- "$@" -config-dir etc/yacron2.d -name "${PWD##*/}" ;; esac
+	YACRON2_HTTP_ADDR="unix://$PWD/run/yacron2/api.sock" usr/bin/yacron2 "$@"
+}
+`
+
+const (
+	workstation = "workstation"
+	// patience limits one block or condition. It allows for several restarts on a busy machine.
+	patience = 4 * testcluster.Patience
+)
+
+var (
+	nodes      = []string{"yacron-a", "yacron-b", "yacron-c"}
+	systemPath = regexp.MustCompile(`/(etc|run|usr/bin|var)/`)
+	hostName   = regexp.MustCompile(`[$\w-]+\.example\.org`)
+	fileName   = regexp.MustCompile(`^# (/etc/\S+)\n`)
+)
+
+// machines are the workstation and the three nodes that the pages describe.
+type machines struct {
+	t         *testing.T
+	root      string
+	addresses map[string]string // from the address on a page to the one in the test
+	agents    map[string]*testcluster.Run
+}
+
+// newMachines returns machines on which binary is installed as install.md describes.
+func newMachines(t *testing.T, binary string) *machines {
+	root, err := os.MkdirTemp("", "doc") // t.TempDir can be too long for a socket path
+	must(t, err)
+	m := &machines{t: t, root: root, addresses: map[string]string{}, agents: map[string]*testcluster.Run{}}
+	t.Cleanup(m.close)
+	must(t, os.Symlink(binary, m.path(workstation, "/usr/bin/yacron2")))
+	for i, port := range testcluster.FreePorts(t, len(nodes)) {
+		m.addresses[nodes[i]+".example.org:9443"] = fmt.Sprintf("localhost:%d", port)
+		must(t, os.Symlink(binary, m.path(nodes[i], "/usr/bin/yacron2")))
+	}
+	for _, b := range readBlocks(t, "install.md") {
+		if b.language == "yaml" {
+			m.configure(b)
+		}
+	}
+	return m
+}
+
+func (m *machines) close() {
+	for node, agent := range m.agents {
+		_ = agent.Cmd.Process.Kill() // it may have exited
+		<-agent.Exited
+		if m.t.Failed() {
+			m.t.Logf("log of %s:\n%s", node, readFile(m.t, m.path(node, "log")))
+		}
+	}
+	// A job can still be writing there.
+	m.await("cleanup", func() error { return os.RemoveAll(m.root) })
+}
+
+// path returns the real path of a machine's file, and creates its directory.
+func (m *machines) path(machine, name string) string {
+	path := filepath.Join(m.root, machine, name)
+	must(m.t, os.MkdirAll(filepath.Dir(path), 0o700))
+	return path
+}
+
+// distribute writes the same file to all nodes.
+func (m *machines) distribute(name, content string) {
+	for _, node := range nodes {
+		must(m.t, os.WriteFile(m.path(node, name), []byte(content), 0o600))
+	}
+}
+
+// configure adapts a YAML block to each node and writes it there.
+func (m *machines) configure(b block) {
+	name := fileName.FindStringSubmatch(b.text)
+	if name == nil {
+		m.t.Fatalf("%s: the YAML block does not name its file", b.heading)
+	}
+	for _, node := range nodes {
+		text := strings.NewReplacer(nodes[0], node, node, nodes[0], "0.0.0.0", node+".example.org").Replace(b.text)
+		for from, to := range m.addresses {
+			text = strings.ReplaceAll(text, from, to)
+		}
+		if host := hostName.FindString(text); host != "" {
+			m.t.Fatalf("%s: the test has no address for %s", b.heading, host)
+		}
+		text = systemPath.ReplaceAllString(text, m.path(node, "")+"$0")
+		must(m.t, os.WriteFile(m.path(node, name[1]), []byte(text), 0o600))
+	}
+}
+
+// follow carries out blocks of a page on a machine.
+func (m *machines) follow(machine string, blocks ...block) {
+	for _, b := range blocks {
+		switch {
+		case b.language == "hcl": // tools/confdoc compares it with the YAML
+		case b.language == "yaml":
+			m.configure(b)
+		case b.prints != nil:
+			m.await(b.heading, func() error { return m.shell(machine, b) })
+		default:
+			must(m.t, m.shell(machine, b))
+		}
+	}
+}
+
+// shell runs a block of commands. Their output goes to the shell's standard error, which
+// leaves standard input and output for systemctl.
+func (m *machines) shell(machine string, b block) error {
+	ctx, cancel := context.WithTimeout(m.t.Context(), patience)
+	defer cancel()
+	script := systemPath.ReplaceAllString(b.text, ".$0")
+	for from, to := range m.addresses {
+		script = strings.ReplaceAll(script, "-advertise "+from, "-advertise "+to+" -listen "+to)
+	}
+	script = hostName.ReplaceAllString(script, "localhost")
+	cmd := exec.CommandContext(ctx, "sh", "-ec", prelude+script)
+	var output strings.Builder
+	cmd.Dir, cmd.Stderr, cmd.WaitDelay = m.path(machine, ""), &output, time.Minute
+	cmd.Env = []string{"ROOT=" + m.root, "PATH=" + os.Getenv("PATH")}
+	replies, err := cmd.StdinPipe()
+	must(m.t, err)
+	requests, err := cmd.StdoutPipe()
+	must(m.t, err)
+	must(m.t, cmd.Start())
+	for lines := bufio.NewScanner(requests); lines.Scan(); {
+		node, args, _ := strings.Cut(lines.Text(), " ")
+		m.systemctl(node, args)
+		_, err := fmt.Fprintln(replies)
+		must(m.t, err)
+	}
+	if err = cmd.Wait(); err == nil && b.prints != nil && !b.prints.MatchString(output.String()) {
+		err = fmt.Errorf("the output does not match %s", b.prints)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w\n%s\n%s", b.heading, err, b.text, &output)
+	}
+	return nil
+}
+
+// systemctl returns when the agent is ready or has exited, as with a unit of Type=notify.
+func (m *machines) systemctl(node, args string) {
+	switch args {
+	case "start yacron2", "enable --now yacron2":
+		m.start(node)
+	case "stop yacron2":
+		m.stop(node)
+	case "restart yacron2":
+		m.stop(node)
+		m.start(node)
+	default:
+		m.t.Fatalf("unsupported: systemctl %s", args)
+	}
+}
+
+func (m *machines) start(node string) {
+	if m.agents[node].Running() {
+		return
+	}
+	client := m.client(node)
+	cmd := exec.Command(m.path(node, "/usr/bin/yacron2"), "agent", "-config-dir", m.path(node, "/etc/yacron2.d"))
+	cmd.SysProcAttr = testcluster.ProcessAttributes()
+	agent, err := testcluster.Launch(cmd, m.path(node, "log"), nil)
+	must(m.t, err)
+	m.agents[node] = agent
+	m.await(node+" is ready", func() error {
+		_, err := client.Ready(m.t.Context())
+		return err
+	})
+}
+
+func (m *machines) stop(node string) {
+	agent := m.agents[node]
+	must(m.t, agent.Cmd.Process.Signal(syscall.SIGTERM))
+	m.await(node+" exits", func() error { return testcluster.Expect("running", agent.Running(), false) })
+}
+
+func (m *machines) client(node string) *api.Client {
+	client, err := api.NewClient(api.ClientConfig{Address: "unix://" + m.path(node, "/run/yacron2/api.sock")})
+	must(m.t, err)
+	m.t.Cleanup(client.Close)
+	return client
+}
+
+func (m *machines) await(what string, check func() error) {
+	m.t.Helper()
+	testcluster.EventuallyWithin(m.t, patience, what, check)
+}
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	must(t, err)
+	return string(content)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

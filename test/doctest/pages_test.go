@@ -1,0 +1,182 @@
+package doctest
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/version"
+	"github.com/yacron2/yacron2/test/consuldouble"
+	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 6)) }
+
+func TestQuickStartAndGoProgram(t *testing.T) {
+	t.Parallel()
+	m := newMachines(t, testcluster.Binary(t))
+	// agent -dev needs a fixed port and runs until it is interrupted.
+	m.follow(nodes[0], slices.DeleteFunc(readBlocks(t, "quickstart.md"), func(b block) bool { return b.text == "yacron2 agent -dev\n" })...)
+
+	program := m.path(workstation, "status.go")
+	must(t, os.WriteFile(program, []byte(readBlocks(t, "go-api.md")[0].text), 0o600))
+	cmd := exec.Command("go", "run", program)
+	cmd.Env = append(os.Environ(), "YACRON2_HTTP_ADDR="+m.client(nodes[0]).Address())
+	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "disk-usage: success on ") {
+		t.Errorf("the program of go-api.md: %v\n%s", err, out)
+	}
+}
+
+func TestCluster(t *testing.T) {
+	t.Parallel()
+	buildCluster(t, testcluster.Binary(t), readBlocks(t, "cluster.md"))
+}
+
+func TestClusterOfReadme(t *testing.T) {
+	t.Parallel()
+	blocks := slices.DeleteFunc(readBlocks(t, "../README.md"), func(b block) bool { return !strings.Contains(b.text, "cluster init") })
+	m := newMachines(t, testcluster.Binary(t))
+	// The README has shorter names, and one address for two nodes.
+	blocks[0].text = strings.NewReplacer("ssh a ", "ssh yacron-a ", " a:9443", " yacron-a.example.org:9443", "in b c;", "in yacron-b yacron-c;",
+		"-advertise $n:9443", "$([ $n = yacron-b ] && echo -advertise yacron-b.example.org:9443 || echo -advertise yacron-c.example.org:9443)").Replace(blocks[0].text)
+	m.follow(workstation, blocks[0])
+	cluster{machines: m}.awaitVotes()
+}
+
+func TestCertificates(t *testing.T) {
+	t.Parallel()
+	c := buildByHand(t, testcluster.Binary(t))
+	oldCA := readFile(t, c.path(workstation, "tls/ca.pem"))
+	for _, b := range slices.DeleteFunc(readBlocks(t, "certificates.md"), setsUp) {
+		c.follow(workstation, b)
+		c.awaitAgreement("gossip")
+	}
+	c.awaitFiring()
+	for _, node := range nodes {
+		if strings.Contains(readFile(t, c.path(node, "/etc/yacron2/tls/ca.pem")), oldCA) {
+			t.Errorf("%s still trusts the old CA", node)
+		}
+	}
+}
+
+// The long version starts from the released binary, which has to be built first.
+func TestUpgrade(t *testing.T) {
+	t.Parallel()
+	old := testcluster.Binary(t)
+	if !testing.Short() {
+		old = testcluster.ReleasedBinary(t)
+	}
+	c := buildByHand(t, old)
+	must(t, os.Symlink(testcluster.Binary(t), c.path(workstation, "yacron2_"+version.Version+"_linux_amd64/yacron2")))
+	c.follow(workstation, readBlocks(t, "upgrade.md")...)
+	c.awaitAgreement("gossip")
+	c.awaitFiring()
+	for _, node := range nodes {
+		got, err := c.client(node).Version(t.Context())
+		must(t, errors.Join(err, testcluster.Expect("the version of "+node, got, version.Version)))
+	}
+}
+
+func TestBackends(t *testing.T) {
+	testutil.Long(t, "it starts a cluster and a server for each store")
+	t.Parallel()
+	stores := map[string]func(*machines){"etcd": startEtcd, "Kubernetes": startKubernetes, "Consul": startConsul}
+	for heading, start := range stores {
+		t.Run(heading, func(t *testing.T) {
+			t.Parallel()
+			c := buildCluster(t, testcluster.Binary(t), readBlocks(t, "cluster.md"))
+			start(c.machines)
+			otherStore := func(b block) bool { return stores[b.heading] != nil && b.heading != heading }
+			c.follow(workstation, slices.DeleteFunc(readBlocks(t, "backends.md"), otherStore)...)
+			c.awaitAgreement(strings.ToLower(heading))
+			c.awaitFiring()
+		})
+	}
+}
+
+func startEtcd(m *machines) {
+	etcd := realstore.StartEtcd(m.t, realstore.EtcdOptions{TLS: true})
+	m.addresses["https://etcd-0.example.org:2379"] = etcd.Endpoints()[0]
+	m.addresses["https://etcd-1.example.org:2379"] = etcd.Endpoints()[0]
+	files := etcd.Certificates.Client(m.t, "yacron2")
+	m.distribute("/etc/yacron2/etcd-ca.pem", readFile(m.t, files.CA))
+	m.distribute("/etc/yacron2/etcd-client.pem", readFile(m.t, files.Cert))
+	m.distribute("/etc/yacron2/etcd-client-key.pem", readFile(m.t, files.Key))
+}
+
+func startKubernetes(m *machines) {
+	n := realstore.StartAPIServer(m.t).Namespace(m.t)
+	token := n.Account(m.t, "agent", realstore.LeaderRules("yacron2-leader")...)
+	m.distribute("/etc/yacron2/kubeconfig", readFile(m.t, n.Kubeconfig(m.t, n.Server.URL, token)))
+}
+
+func startConsul(m *machines) {
+	server, err := consuldouble.Start(consuldouble.Options{})
+	must(m.t, err)
+	m.t.Cleanup(server.Close)
+	m.addresses["https://consul.example.org:8501"] = server.URL()
+}
+
+// cluster is the result of a page, with an extra Leader job that fires every second.
+type cluster struct {
+	*machines
+	journal testcluster.Journal
+}
+
+func setsUp(b block) bool { return b.heading == "Set up the nodes" }
+
+// buildByHand follows the beginning of certificates.md, which also works with the released versions.
+func buildByHand(t *testing.T, binary string) cluster {
+	return buildCluster(t, binary, slices.DeleteFunc(readBlocks(t, "certificates.md"), func(b block) bool { return !setsUp(b) }))
+}
+
+func buildCluster(t *testing.T, binary string, blocks []block) cluster {
+	m := newMachines(t, binary)
+	c := cluster{m, testcluster.Journal(m.path(workstation, "journal"))}
+	c.distribute("/etc/yacron2.d/tick.yaml", fmt.Sprintf(`jobs: [{name: tick, schedule: "* * * * * * *", command: %q}]`, c.journal.Write()))
+	c.follow(workstation, blocks...)
+	c.awaitAgreement("gossip")
+	c.awaitFiring()
+	return c
+}
+
+// awaitAgreement waits until every node has a quorum on the backend, and no problems.
+func (c cluster) awaitAgreement(backend string) {
+	for _, node := range nodes {
+		client := c.client(node)
+		c.await(node+" is healthy", func() error {
+			view, err := client.Cluster(c.t.Context())
+			return errors.Join(err, testcluster.Expect("backend", view.Backend, backend),
+				testcluster.Expect("quorate", view.Quorate, true),
+				testcluster.Expect("troubles", strings.Join(view.Troubles, "; "), ""))
+		})
+	}
+}
+
+// awaitVotes waits until all nodes count for the quorum.
+func (c cluster) awaitVotes() {
+	client := c.client(nodes[0])
+	c.await("all nodes have a vote", func() error {
+		view, err := client.Cluster(c.t.Context())
+		return errors.Join(err, testcluster.Expect("agreeing", view.Agreeing, len(nodes)))
+	})
+}
+
+// awaitFiring waits for a new firing to run, and checks that none has run twice.
+func (c cluster) awaitFiring() {
+	now := time.Now()
+	c.await("a firing", func() error {
+		entries, err := c.journal.Read()
+		if twice := entries.Duplicates(); len(twice) > 0 {
+			c.t.Fatalf("firings that ran twice: %v", twice)
+		}
+		return errors.Join(err, testcluster.Expect("ran", len(entries.Between(now, now.Add(time.Hour))) > 0, true))
+	})
+}

@@ -1,0 +1,142 @@
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// moreThanRecent is a number of runs of one job that only the archive keeps.
+const moreThanRecent = 60
+
+func archiveCluster(t *testing.T, names ...string) *testcluster.Cluster {
+	return testcluster.New(t, testcluster.Options{Durable: true, NoElection: true, Names: names, Jobs: func(j testcluster.Journal) []testcluster.Job {
+		return []testcluster.Job{{Name: "often", Schedule: manualOnly, Command: j.Write()}}
+	}})
+}
+
+// runOften starts the job "often" n times, and waits until all runs have ended.
+func runOften(t *testing.T, c *testcluster.Cluster, node *testcluster.Node, n int) {
+	t.Helper()
+	node.AwaitAPI()
+	want := len(c.Entries()) + n
+	for range n {
+		if err := node.Client.Start(t.Context(), "often"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	testcluster.Eventually(t, "the runs end", func() error {
+		if job, err := node.Job("often"); err != nil || job.Running {
+			return fmt.Errorf("still running: %w", err)
+		}
+		return testcluster.Expect("runs", len(c.Entries()), want)
+	})
+}
+
+// awaitListed waits until yacron2 runs lists n runs, and returns their IDs and its notes.
+func awaitListed(t *testing.T, node *testcluster.Node, n int) (ids []string, notes string) {
+	t.Helper()
+	testcluster.Eventually(t, "the runs on "+node.NodeName, func() error {
+		out, stderr, _ := node.Command("runs", "-format=json", "-job=of*")
+		var records []api.RunRecord
+		if err := json.Unmarshal([]byte(out), &records); err != nil {
+			return fmt.Errorf("%w: %s", err, stderr)
+		}
+		ids, notes = nil, stderr
+		for _, r := range records {
+			ids = append(ids, r.Run.ID)
+		}
+		return testcluster.Expect("records", len(ids), n)
+	})
+	return ids, notes
+}
+
+func TestArchiveReachesNewNodesAndReturnsFromSnapshot(t *testing.T) {
+	t.Parallel()
+	c := archiveCluster(t, "yacron-a", "yacron-b")
+	a, b := c.Nodes[0], c.Nodes[1]
+	a.Start()
+	runOften(t, c, a, moreThanRecent)
+	want, _ := awaitListed(t, a, moreThanRecent)
+	b.Start()
+	if got, _ := awaitListed(t, b, moreThanRecent); !slices.Equal(got, want) {
+		t.Errorf("the new node lists %v, want %v", got, want)
+	}
+
+	snapshot := filepath.Join(c.Dir, "history.snap")
+	if _, stderr, code := b.Command("snapshot", "save", snapshot); code != 0 {
+		t.Fatal(stderr)
+	}
+	for _, n := range c.Nodes {
+		n.Kill()
+		if err := os.RemoveAll(n.DataDir); err != nil {
+			t.Fatal(err)
+		}
+	}
+	a.Start()
+	awaitListed(t, a, 0)
+	if out, stderr, code := a.Command("snapshot", "restore", snapshot); code != 0 || !strings.HasPrefix(out, "Added ") {
+		t.Fatal(out, stderr)
+	}
+	b.Start()
+	if got, _ := awaitListed(t, b, moreThanRecent); !slices.Equal(got, want) || len(c.Entries()) != moreThanRecent {
+		t.Errorf("after the restore, %d runs were made and the other node lists %v", len(c.Entries()), got)
+	}
+}
+
+func TestArchiveTakesOverFromReleasesAndLetsThemReturn(t *testing.T) {
+	testutil.Long(t, "it builds the released versions")
+	t.Parallel()
+	for name, binary := range map[string]func(testing.TB) string{"0.1.0": testcluster.ReleasedBinary, "0.2.0": testcluster.BinaryOf020} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := archiveCluster(t, "yacron-a")
+			n := c.Nodes[0]
+			start := func(binary string) {
+				n.Prepare = nil
+				if binary != "" {
+					n.Prepare = func(cmd *exec.Cmd) { cmd.Path = binary }
+				}
+				n.Start()
+			}
+			start(binary(t))
+			runOften(t, c, n, 30)
+			n.Stop()
+
+			start("")
+			for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); { // kill it during the migration
+				if _, err := os.Stat(filepath.Join(n.DataDir, "archive.db")); err == nil {
+					break
+				}
+				<-time.After(time.Millisecond)
+			}
+			n.Kill()
+			start("")
+			awaitListed(t, n, 30)
+			runOften(t, c, n, 30)
+			awaitListed(t, n, 60)
+			n.Stop()
+
+			start(testcluster.BinaryOf020(t))
+			runOften(t, c, n, 5)
+			if runs, err := n.Client.Runs(t.Context(), "often"); err != nil || len(runs.Runs) != 50 {
+				t.Fatalf("version 0.2.0 has %d runs: %v", len(runs.Runs), err)
+			}
+			n.Stop()
+			start("")
+			if _, notes := awaitListed(t, n, 65); !strings.Contains(notes, "may be missing") {
+				t.Errorf("the time of the downgrade is not named: %q", notes)
+			}
+		})
+	}
+}

@@ -1,0 +1,122 @@
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// awaitStored returns when the node's history is on disk. A start is written in the background,
+// while a pause waits for everything before it.
+func awaitStored(t *testing.T, n *testcluster.Node, job string) {
+	t.Helper()
+	for _, verb := range []string{"pause", "resume"} {
+		if out, hint, code := n.Command("job", verb, job); code != 0 {
+			t.Fatalf("job %s: exit status %d\n%s%s", verb, code, out, hint)
+		}
+	}
+}
+
+// A job survives a kill of its agent, and the next agent adopts it.
+func TestJobOutlivesItsAgent(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	a := newAlone(t, testcluster.Options{Durable: true}, testcluster.Job{Name: "long", Schedule: manualOnly,
+		Command: "cd " + dir + "; echo start >> starts; echo one; until [ -e go ]; do sleep 0.05; done; echo two; touch printed; until [ -e end ]; do sleep 0.05; done; echo three",
+		More:    captured + "concurrencyPolicy: Forbid\n"})
+	a.begin()
+	a.launch("long")
+	exists := func(name string) func() error {
+		return func() error { _, err := os.Stat(filepath.Join(dir, name)); return err }
+	}
+	testcluster.Eventually(t, "the job", exists("starts"))
+	awaitStored(t, a.Node, "long")
+	a.Kill()
+	write(t, filepath.Join(dir, "go"), "", 0o600)
+	testcluster.Eventually(t, "output without an agent", exists("printed"))
+	a.restart()
+
+	job, err := a.Job("long")
+	if err != nil || !job.Running {
+		t.Errorf("the job is not running: %+v, %v", job, err)
+	}
+	// Forbid: this starts nothing, whatever the answer is.
+	_, _, _ = a.Command("job", "run", "long")
+	write(t, filepath.Join(dir, "end"), "", 0o600)
+	testcluster.Eventually(t, "the end of the job", func() error {
+		job, err := a.Job("long")
+		if err == nil && job.Running {
+			err = errors.New("it runs")
+		}
+		return err
+	})
+	if starts, err := os.ReadFile(filepath.Join(dir, "starts")); string(starts) != "start\n" {
+		t.Errorf("starts: %q, %v", starts, err)
+	}
+	runs := a.runs("long")
+	if len(runs) != 1 || runs[0].Outcome != api.OutcomeSuccess && (runs[0].Outcome != api.OutcomeLost || runs[0].ExitCode != nil) {
+		t.Errorf("runs %+v", runs)
+	}
+	lines := a.output("long")
+	if !slices.Equal(lines[max(0, len(lines)-2):], []string{"two", "three"}) {
+		t.Errorf("output %q", lines)
+	}
+}
+
+// A restarted node announces its adopted run, so that other nodes do not start the job concurrently.
+func TestJobOfARestartedNodeRunsNowhereElse(t *testing.T) {
+	t.Parallel()
+	var end string // the job runs until this file exists
+	var job testcluster.Job
+	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: func(j testcluster.Journal) []testcluster.Job {
+		end = filepath.Join(filepath.Dir(string(j)), "end")
+		job = testcluster.Job{Name: "long", Policy: "Leader", Schedule: manualOnly, More: "concurrencyPolicy: Forbid\n",
+			Command: j.Write() + "; until [ -e " + end + " ]; do sleep 0.05; done"}
+		return []testcluster.Job{job}
+	}})
+	leader, restarted := c.Nodes[0], c.Nodes[2]
+	c.Start()
+	c.AwaitAgreement("yacron-a")
+	if err := restarted.Client.Start(t.Context(), "long"); err != nil {
+		t.Fatal(err)
+	}
+	testcluster.Eventually(t, "the job", c.Journal.RanOn("long", "yacron-c", time.Time{}))
+	awaitStored(t, restarted, "long")
+	restarted.Kill()
+	restarted.Start()
+	c.AwaitAgreement("yacron-a")
+
+	job.Schedule = testcluster.EverySecond
+	for _, n := range c.Nodes {
+		n.WriteJobs(job)
+		n.Reload()
+	}
+	testcluster.Eventually(t, "firings that are held", func() error {
+		why, err := leader.Client.Why(t.Context(), "long", time.Time{})
+		if err != nil {
+			return err
+		}
+		held := 0
+		for _, d := range why.Decisions {
+			if d.Code == "running-elsewhere" && d.Owner == "yacron-c" {
+				held += d.Count
+			}
+		}
+		if held < 3 {
+			return fmt.Errorf("%d: %+v", held, why.Decisions)
+		}
+		return nil
+	})
+	if runs := c.Entries(); len(runs) != 1 {
+		t.Errorf("runs of the job overlapped: %v", runs)
+	}
+	write(t, end, "", 0o600)
+	testcluster.Eventually(t, "the next run", c.Journal.RanOn("long", "yacron-a", time.Time{}))
+}

@@ -1,0 +1,93 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// What a job has printed survives a kill of its agent, whether the job survives it too or is lost. The next
+// agent masks the same secrets.
+func TestOutputSurvivesACrash(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	script := "cd " + dir + "; echo $$ >$YACRON2_JOB_NAME; seq 2000; until [ -e go ]; do sleep 0.05; done; echo $API_TOKEN; exit 1"
+	more := captured + "parameters: [{name: API_TOKEN}]\n"
+	a := newAlone(t, testcluster.Options{Durable: true},
+		testcluster.Job{Name: "adopted", Schedule: manualOnly, Command: script, More: more},
+		testcluster.Job{Name: "lost", Schedule: manualOnly, Command: script, More: more})
+	a.begin()
+	var before strings.Builder
+	for n := 1; n <= 2000; n++ {
+		fmt.Fprintln(&before, n)
+	}
+	ids := map[string]string{}
+	prints := func(job, want string, options ...string) func() error {
+		return func() error {
+			out, hint, code := a.Command(append([]string{"job", "logs", job}, options...)...)
+			if code != 0 || !strings.HasSuffix(out, want) || len(options) > 0 && out != want {
+				return fmt.Errorf("exit status %d, %d bytes: %s", code, len(out), hint)
+			}
+			return nil
+		}
+	}
+	for _, name := range []string{"adopted", "lost"} {
+		started, hint, _ := a.Command("job", "run", name, "-set", "API_TOKEN=only-for-this-run")
+		if ids[name] = regexp.MustCompile(`[0-9a-f]{32}`).FindString(started); ids[name] == "" {
+			t.Fatalf("%s did not start: %s%s", name, started, hint)
+		}
+		testcluster.Eventually(t, "the output so far", prints(name, before.String(), "-run", ids[name]))
+		awaitStored(t, a.Node, name)
+	}
+	a.Kill()
+	var pid int
+	text, _ := os.ReadFile(filepath.Join(dir, "lost"))
+	if _, err := fmt.Sscan(string(text), &pid); err != nil || syscall.Kill(-pid, syscall.SIGKILL) != nil {
+		t.Fatalf("cannot kill the job %q: %v", text, err)
+	}
+	a.restart()
+	write(t, filepath.Join(dir, "go"), "", 0o600)
+	for name, want := range map[string]string{"adopted": before.String() + "***\n", "lost": before.String()} {
+		if err := prints(name, want, "-run", ids[name], "-f")(); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		testcluster.Eventually(t, "the last lines of "+name, prints(name, want[len(want)-400:]))
+	}
+}
+
+// A job that prints more than the disk holds leaves room for the journal and the history.
+func TestOutputDoesNotFillTheDisk(t *testing.T) {
+	t.Parallel()
+	asRoot(t)
+	if out, err := exec.Command("unshare", "-m", "mount", "-t", "tmpfs", "none", t.TempDir()).CombinedOutput(); err != nil {
+		t.Skipf("no mount namespaces here: %s", out)
+	}
+	// $4 is the agent's configuration directory.
+	const smallDisk = `d=$4/../data; mkdir -p "$d" && mount -t tmpfs -o size=40m none "$d" && head -c 36M /dev/zero >"$d/other" && exec "$@"`
+	a := newAlone(t, testcluster.Options{Durable: true, OmitLogs: true, Places: func(string) testcluster.Place {
+		return testcluster.Place{Prefix: []string{"unshare", "-m", "sh", "-c", smallDisk, "sh"}}
+	}},
+		testcluster.Job{Name: "loud", Schedule: manualOnly, Command: "head -c 5000000 /dev/urandom | base64; echo last", More: captured},
+		testcluster.Job{Name: "next", Schedule: manualOnly, Command: "true"})
+	a.begin()
+	loud := a.run("loud")
+	if next := a.run("next"); loud.Outcome != api.OutcomeSuccess || next.Outcome != api.OutcomeSuccess {
+		t.Errorf("the runs are %+v and %+v", loud, next)
+	}
+	awaitStored(t, a.Node, "next")
+	out, notes, code := a.Command("job", "logs", "loud", "-run", loud.ID)
+	if code != 0 || !strings.HasSuffix(out, "\nlast\n") || !strings.Contains(notes, "lines left out: not kept") {
+		t.Errorf("exit status %d, %d bytes: %s", code, len(out), notes)
+	}
+	if log := a.Log(); strings.Contains(log, "no space left") || !strings.Contains(log, "output of jobs is not stored") {
+		t.Error("the disk was full, or the log has no warning")
+	}
+}

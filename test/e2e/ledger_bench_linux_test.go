@@ -1,0 +1,214 @@
+package e2e
+
+import (
+	"fmt"
+	"os/exec"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// manyJobs returns n copies of a job.
+func manyJobs(n int, job testcluster.Job) []testcluster.Job {
+	jobs := slices.Repeat([]testcluster.Job{job}, n)
+	for i := range jobs {
+		jobs[i].Name = fmt.Sprintf("job-%04d", i)
+	}
+	return jobs
+}
+
+// From the end of a step to the start of the next, on three nodes. Under spread, only steps that follow
+// one on another node count.
+func BenchmarkNextStep(b *testing.B) {
+	for _, distribution := range []string{"single-leader", "spread"} {
+		b.Run(distribution, func(b *testing.B) {
+			jobs := manyJobs(60, testcluster.Job{Schedule: "0 0 1 1 * 2099", Command: "true"})
+			for i := range jobs[1:] {
+				jobs[i+1].After = jobs[i].Name
+			}
+			c := testcluster.New(b, testcluster.Options{Durable: true, Distribution: distribution, Jobs: func(testcluster.Journal) []testcluster.Job { return jobs }})
+			c.Start()
+			awaitVotes(c, map[string]string{"single-leader": "yacron-a"}[distribution])
+			client := c.Nodes[0].Client
+			var gaps []time.Duration
+			for b.Loop() {
+				<-time.After(time.Second) // a chain has one round a second
+				start, err := client.StartChain(b.Context(), jobs[0].Name)
+				if err != nil {
+					b.Fatal(err)
+				}
+				var round api.Chain
+				testcluster.Eventually(b, "the end of the round", func() error {
+					if round, err = client.Chain(b.Context(), jobs[0].Name, start.Firing.Time); err != nil {
+						return err
+					}
+					return testcluster.Expect("unfinished", slices.ContainsFunc(round.Steps, func(s api.Step) bool { return s.State != api.StepSucceeded }), false)
+				})
+				for i, step := range round.Steps[1:] {
+					if before := round.Steps[i].Run; distribution != "spread" || before.Node != step.Node {
+						gaps = append(gaps, step.StartedAt.Sub(before.FinishedAt.Time))
+					}
+				}
+			}
+			testcluster.Report(b, gaps, 100*time.Millisecond)
+		})
+	}
+}
+
+// Three nodes with 200 jobs a minute are killed for a minute: from their start to the first and the last owed firing.
+func BenchmarkOwedAfterOutage(b *testing.B) {
+	const jobs = 200
+	c := testcluster.New(b, testcluster.Options{Durable: true, Jobs: func(j testcluster.Journal) []testcluster.Job {
+		list := manyJobs(jobs, testcluster.Job{Command: j.Write(), More: "onMissed: run-all"})
+		for i := range list {
+			list[i].Schedule = fmt.Sprintf("%d * * * * * *", i%60)
+		}
+		return list
+	}})
+	c.Start()
+	for b.Loop() {
+		awaitVotes(c, "yacron-a")
+		testcluster.SleepUntil(testcluster.NextSecond().Add(time.Second / 2))
+		from := testcluster.NextSecond()
+		c.Kill()
+		<-time.After(time.Minute)
+		back := time.Now()
+		c.Start()
+		lost := jobs
+		until := func(left int) float64 {
+			_ = testcluster.Poll(time.Minute, 10*time.Millisecond, func() error { // the rest is reported as lost
+				lost = jobs - len(c.Entries().Between(from, from.Add(59*time.Second)))
+				return testcluster.Expect("enough", lost <= left, true)
+			})
+			return float64(time.Since(back).Milliseconds())
+		}
+		b.ReportMetric(until(jobs-1), "first-ms")
+		b.ReportMetric(5000, "goal:first-ms")
+		b.ReportMetric(until(0), "all-ms")
+		reportOnce(b, c, lost)
+	}
+}
+
+// reportOnce reports how many firings were lost or doubled, and fails unless none was.
+func reportOnce(b *testing.B, c *testcluster.Cluster, lost int) {
+	doubled := c.Entries().Duplicates()
+	if lost != 0 || len(doubled) > 0 {
+		b.Errorf("%d lost; doubled: %+v", lost, doubled)
+	}
+	b.ReportMetric(float64(lost), "lost")
+	b.ReportMetric(float64(len(doubled)), "doubled")
+	b.ReportMetric(0, "ns/op")
+}
+
+// Ten rolling restarts of three nodes, with a Leader and a PreferLeader job every second.
+func BenchmarkRollingRestarts(b *testing.B) {
+	c := testcluster.New(b, testcluster.Options{Durable: true, Jobs: func(j testcluster.Journal) []testcluster.Job {
+		return []testcluster.Job{{Name: leaderJob, Policy: "Leader", Command: j.Write()}, {Name: preferJob, Policy: "PreferLeader", Command: j.Write()}}
+	}})
+	c.Start()
+	awaitVotes(c, "yacron-a")
+	from := testcluster.NextSecond()
+	for b.Loop() {
+		for i := range 10 * len(c.Nodes) {
+			n := c.Nodes[i%len(c.Nodes)]
+			n.Stop()
+			n.Start()
+			c.AwaitAgreement("yacron-a")
+			<-time.After(time.Duration(i) * 47 * time.Millisecond) // so that stops hit all parts of a second
+		}
+	}
+	to := testcluster.NextSecond()
+	due, lost := 2*int(to.Sub(from)/time.Second+1), 0
+	_ = testcluster.Poll(time.Minute, time.Second, func() error { // the rest is reported as lost
+		lost = due - len(c.Entries().Between(from, to))
+		return testcluster.Expect("lost", lost, 0)
+	})
+	b.ReportMetric(float64(due), "firings")
+	reportOnce(b, c, lost)
+}
+
+// The cost of history replication on three nodes, compared with the released version, which has none.
+// Both clusters run at the same time, because the speed of a shared machine changes from minute to
+// minute.
+func BenchmarkRecords(b *testing.B) {
+	compare := func(name string, jobs func(turn int) []testcluster.Job, measure func(*testing.B, []*testcluster.Cluster)) {
+		b.Run(name, func(b *testing.B) {
+			var clusters []*testcluster.Cluster
+			for turn, binary := range []string{testcluster.ReleasedBinary(b), testcluster.StaticBinary(b)} {
+				c := testcluster.New(b, testcluster.Options{Durable: true, Jobs: func(testcluster.Journal) []testcluster.Job { return jobs(turn) }})
+				for _, n := range c.Nodes {
+					n.Prepare = func(cmd *exec.Cmd) { cmd.Path = binary }
+				}
+				c.Start()
+				awaitVotes(c, "yacron-a")
+				clusters = append(clusters, c)
+			}
+			for b.Loop() {
+				measure(b, clusters)
+			}
+			b.ReportMetric(0, "ns/op")
+		})
+	}
+	compare("due=1000", func(turn int) []testcluster.Job {
+		return manyJobs(dueJobs, testcluster.Job{Schedule: fmt.Sprintf("%d-59/6 * * * * * *", 3*turn), Command: "true"})
+	}, measureDelays)
+	compare("idle", func(int) []testcluster.Job { return idleJobs(10) }, measureUsage)
+	compare("runs=10000", func(int) []testcluster.Job { return manyJobs(10000/60+1, testcluster.Job{Command: "true"}) }, measureUsage)
+}
+
+// versions are the prefixes of the figures of the two clusters.
+var versions = [...]string{"released-", "current-"}
+
+// measureDelays reports the 99th percentile of the start delays: the median of nine instants, at which
+// the clusters take turns.
+func measureDelays(b *testing.B, clusters []*testcluster.Cluster) {
+	var p99 [len(versions)][]time.Duration
+	at := time.Now().Truncate(6 * time.Second).Add(6 * time.Second)
+	for range 9 {
+		for turn, c := range clusters {
+			testcluster.SleepUntil(at.Add(2500 * time.Millisecond))
+			jobs, err := c.Nodes[0].Client.Jobs(b.Context())
+			if err != nil {
+				b.Fatal(err)
+			}
+			var delays []time.Duration
+			for _, j := range jobs {
+				if j.LastRun == nil || !j.LastRun.Firing.Equal(at) {
+					b.Fatalf("%s has not run within 2.5 s", j.Name)
+				}
+				delays = append(delays, j.LastRun.StartedAt.Sub(at))
+			}
+			slices.Sort(delays)
+			p99[turn] = append(p99[turn], delays[len(delays)*99/100])
+			at = at.Add(3 * time.Second)
+		}
+	}
+	for turn, all := range p99 {
+		slices.Sort(all)
+		b.Log(versions[turn], all)
+		b.ReportMetric(float64(all[len(all)/2].Milliseconds()), versions[turn]+"p99-ms")
+	}
+}
+
+// measureUsage reports the share of one core that the leader and a member use, without their jobs.
+func measureUsage(b *testing.B, clusters []*testcluster.Cluster) {
+	const window = time.Minute
+	before := make(map[*testcluster.Node]time.Duration)
+	for _, c := range clusters {
+		for _, n := range c.Nodes {
+			before[n] = n.CPU()
+		}
+	}
+	<-time.After(window)
+	for turn, c := range clusters {
+		for i, role := range []string{"leader", "member"} {
+			n := c.Nodes[i]
+			b.ReportMetric(100*(n.CPU()-before[n]).Seconds()/window.Seconds(), versions[turn]+role+"-cpu-%")
+		}
+		b.ReportMetric(float64(c.Nodes[1].RSS())/1e6, versions[turn]+"member-rss-MB")
+		b.ReportMetric(float64(c.Nodes[1].DataRSS())/1e6, versions[turn]+"member-anon-MB")
+	}
+}

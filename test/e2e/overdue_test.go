@@ -1,0 +1,78 @@
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// The node that reports an overdue job is killed before the receiver answers. Another node repeats the
+// report with the same ID, and later reports the recovery.
+func TestOverdueJobWhoseReporterIsKilled(t *testing.T) {
+	testutil.Long(t, "agents report nothing in their first 10 s")
+	t.Parallel()
+	var mu sync.Mutex
+	var got []string
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		mu.Lock()
+		got = append(got, string(body))
+		first := len(got) == 1
+		mu.Unlock()
+		if first {
+			<-r.Context().Done() // until the sender is killed
+		}
+	}))
+	defer receiver.Close()
+	c := testcluster.New(t, testcluster.Options{Jobs: func(testcluster.Journal) []testcluster.Job {
+		return []testcluster.Job{{Name: "stuck", Schedule: manualOnly, Command: "exec sleep 300", More: `sla: {maxRuntimeSeconds: 1}
+onLate: {report: {webhook: {url: {value: "` + receiver.URL + `"}, timeout: 60, body: "{{ report_id }} {{ node }} {{ recovered }}"}}}
+`}}
+	}})
+	c.Start()
+	c.AwaitAgreement("yacron-a")
+	runner := c.Node("yacron-c")
+	if err := runner.Client.Start(t.Context(), "stuck"); err != nil {
+		t.Fatal(err)
+	}
+	message := func(n int) (id, node, recovered string) {
+		t.Helper()
+		testcluster.Eventually(t, fmt.Sprint("message ", n), func() error {
+			mu.Lock()
+			defer mu.Unlock()
+			if len(got) < n {
+				return errors.New("it has not come")
+			}
+			words := strings.Fields(got[n-1])
+			id, node, recovered = words[0], words[1], words[2]
+			return nil
+		})
+		return id, node, recovered
+	}
+	id, node, recovered := message(1)
+	if node != "yacron-a" || recovered != "False" {
+		t.Errorf("the first message is from %s, recovered: %s", node, recovered)
+	}
+	killed := time.Now()
+	c.Node("yacron-a").Kill()
+	again, node, recovered := message(2)
+	t.Logf("reported again after %v", time.Since(killed))
+	if again != id || node != "yacron-b" || recovered != "False" {
+		t.Errorf("the second message is %s from %s, recovered: %s; the first one was %s", again, node, recovered, id)
+	}
+	if err := runner.Client.Cancel(t.Context(), "stuck"); err != nil {
+		t.Fatal(err)
+	}
+	if end, node, recovered := message(3); end == id || node != "yacron-b" || recovered != "True" {
+		t.Errorf("the last message is %s from %s, recovered: %s", end, node, recovered)
+	}
+}

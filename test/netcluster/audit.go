@@ -1,0 +1,161 @@
+package netcluster
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// Audit holds all evidence about a job's firings in a time range.
+type Audit struct {
+	From, To time.Time // both included
+	Period   time.Duration
+	Nodes    int
+
+	Ran       testcluster.Entries // from the journal
+	Missed    []Record            // firings recorded as missed or lost
+	Skipped   []Record            // firings skipped because the job was still running
+	Crashes   []Crash
+	Downtimes []Downtime
+	// Deadline is the job's startingDeadline.
+	Deadline time.Duration
+	// RunTime is the duration of a run if the job forbids overlapping runs, and otherwise 0.
+	RunTime time.Duration
+	// InMemory is set if no node has a data directory, so that a restart loses states and records.
+	InMemory bool
+}
+
+// Report is the result of an Audit.
+type Report struct {
+	Firings int
+	Ran     int
+	// Duplicates are the entries of firings that ran more than once.
+	Duplicates testcluster.Entries
+	Lost       []Loss
+	// LongestGap is the longest time between two firings that ran.
+	LongestGap time.Duration
+}
+
+// Loss is a firing that did not run.
+type Loss struct {
+	Firing time.Time
+	Cause  string // "" if nothing explains it
+}
+
+// Kind returns the cause without node names and durations, so that losses can be grouped.
+func (l Loss) Kind() string {
+	cause := l.Cause
+	if _, reason, found := strings.Cut(cause, ": "); found {
+		cause = reason
+	}
+	return durations.ReplaceAllString(cause, "a while")
+}
+
+var durations = regexp.MustCompile(`\b[0-9.]+m?s\b`)
+
+// Report compares the runs with the records. A firing that did not run is explained if:
+//
+//   - a node recorded it as missed or lost, or as skipped because the job was still running;
+//   - the job was still running and a process was killed, because skips are kept only in memory;
+//   - a majority was killed and no node has a data directory; or
+//   - every node was down at some time between the due time and the deadline.
+func (a *Audit) Report() Report {
+	b := Report{Duplicates: a.Ran.Duplicates()}
+	times := a.Ran.Times(a.From, a.To, a.Period)
+	last := a.From
+	for _, at := range slices.SortedFunc(maps.Keys(times), time.Time.Compare) {
+		b.Firings++
+		if times[at] > 0 {
+			b.Ran++
+			b.LongestGap = max(b.LongestGap, at.Sub(last))
+			last = at
+			continue
+		}
+		b.Lost = append(b.Lost, Loss{Firing: at, Cause: a.cause(at)})
+	}
+	b.LongestGap = max(b.LongestGap, a.To.Sub(last))
+	return b
+}
+
+// cause returns why a firing did not run, or "" if that is unknown.
+func (a *Audit) cause(at time.Time) string {
+	for _, r := range slices.Concat(a.Missed, a.Skipped) {
+		if r.covers(at) {
+			return fmt.Sprintf("%s: %s", r.Node, r.Reason)
+		}
+	}
+	if crashes := a.crashesDuring(at); len(crashes) > 0 && a.overlapsRun(at) {
+		return "the previous run was in progress, and the record of the skip was lost with " + crashes[0].Node
+	}
+	if n := a.killed(at); a.InMemory && n > a.Nodes/2 {
+		return fmt.Sprintf("%d nodes were killed and lost their records", n)
+	}
+	if a.allWereDown(at) {
+		return "all agents were down before its deadline"
+	}
+	return ""
+}
+
+// overlapsRun reports whether an earlier run may have been in progress when the firing was due.
+func (a *Audit) overlapsRun(at time.Time) bool {
+	return a.RunTime > 0 && len(a.Ran.Between(at.Add(-a.RunTime-a.Deadline), at.Add(-1))) > 0
+}
+
+// crashesDuring returns the crashes between a firing's due time and its deadline.
+func (a *Audit) crashesDuring(at time.Time) []Crash {
+	return slices.DeleteFunc(slices.Clone(a.Crashes), func(d Crash) bool {
+		return d.At.Before(at) || d.At.After(at.Add(a.Deadline))
+	})
+}
+
+// killed counts the nodes that were killed between a firing's due time and its deadline.
+func (a *Audit) killed(at time.Time) int {
+	nodes := map[string]bool{}
+	for _, d := range a.crashesDuring(at) {
+		nodes[d.Node] = true
+	}
+	return len(nodes)
+}
+
+// allWereDown reports whether each agent was down at some time between a firing's due time and its
+// deadline.
+func (a *Audit) allWereDown(at time.Time) bool {
+	down := map[string]bool{}
+	for _, x := range a.Downtimes {
+		if x.From.Before(at.Add(a.Deadline)) && (x.To.IsZero() || x.To.After(at)) {
+			down[x.Node] = true
+		}
+	}
+	return len(down) == a.Nodes
+}
+
+// Unexplained returns the lost firings without a known cause.
+func (b *Report) Unexplained() []time.Time {
+	var firings []time.Time
+	for _, l := range b.Lost {
+		if l.Cause == "" {
+			firings = append(firings, l.Firing)
+		}
+	}
+	return firings
+}
+
+// String returns a summary, with the lost firings grouped by cause.
+func (b *Report) String() string {
+	causes := map[string]int{}
+	for _, l := range b.Lost {
+		causes[cmp.Or(l.Kind(), "unexplained")]++
+	}
+	var s strings.Builder
+	fmt.Fprintf(&s, "%d firings: %d ran, %d duplicates, %d lost; longest gap %v", b.Firings, b.Ran, len(b.Duplicates), len(b.Lost), b.LongestGap)
+	for _, c := range slices.Sorted(maps.Keys(causes)) {
+		fmt.Fprintf(&s, "\n\t%4d  %s", causes[c], c)
+	}
+	return s.String()
+}

@@ -1,0 +1,100 @@
+package netcluster
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// noon returns a time that is some seconds after a fixed noon.
+func noon(seconds float64) time.Time {
+	return time.Date(2026, 7, 1, 12, 0, 0, 0, time.UTC).Add(time.Duration(seconds * float64(time.Second)))
+}
+
+func TestReport(t *testing.T) {
+	a := Audit{
+		From: noon(0), To: noon(9), Period: time.Second, Deadline: 10 * time.Second, Nodes: 3,
+		Missed: []Record{{Node: "b", First: noon(2), Last: noon(2), Code: "no-quorum", Reason: "no quorum"}, {Node: "a", First: noon(3), Last: noon(5), Reason: "lost"}},
+		Downtimes: []Downtime{
+			{Node: "a", From: noon(-9), To: noon(8.5)}, {Node: "b", From: noon(17.9)}, {Node: "c", From: noon(8.1), To: noon(8.2)},
+		},
+	}
+	ran := func(seconds float64, node string) {
+		a.Ran = append(a.Ran, testcluster.Entry{Job: "x", Firing: noon(seconds), Node: node, Attempt: 1})
+	}
+	ran(0, "a")
+	ran(1, "a")
+	ran(1, "b")
+	ran(9, "b")
+	b := a.Report()
+	if b.Firings != 10 || b.Ran != 3 || len(b.Duplicates) != 2 || b.LongestGap != 8*time.Second {
+		t.Errorf("report %+v", b)
+	}
+	causes := map[float64]string{
+		2: "b: no quorum",
+		3: "a: lost", 4: "a: lost", 5: "a: lost",
+		6: "", 7: "",
+		8: "all agents were down before its deadline",
+	}
+	if len(b.Lost) != len(causes) {
+		t.Errorf("%d losses, want %d", len(b.Lost), len(causes))
+	}
+	for _, l := range b.Lost {
+		if want := causes[l.Firing.Sub(noon(0)).Seconds()]; l.Cause != want {
+			t.Errorf("cause of %v is %q, want %q", l.Firing, l.Cause, want)
+		}
+	}
+	if got := b.Unexplained(); len(got) != 2 || !got[0].Equal(noon(6)) || !got[1].Equal(noon(7)) {
+		t.Errorf("unexplained: %v", got)
+	}
+	if text := b.String(); !strings.Contains(text, "10 firings: 3 ran") || !strings.Contains(text, "2  unexplained") {
+		t.Errorf("summary %q", text)
+	}
+}
+
+// An overlapping run explains a lost firing only if a crash may have lost the record of the skip.
+func TestReportOfForbidJob(t *testing.T) {
+	a := Audit{
+		From: noon(0), To: noon(2), Period: time.Second, Deadline: 10 * time.Second, Nodes: 3,
+		Ran: testcluster.Entries{{Job: "x", Firing: noon(0), Node: "a", Attempt: 1}},
+	}
+	for _, c := range []struct {
+		runTime     time.Duration
+		crashes     []Crash
+		unexplained int
+	}{
+		{0, []Crash{{Node: "a", At: noon(2.5)}}, 2},
+		{5 * time.Second, nil, 2},
+		{5 * time.Second, []Crash{{Node: "a", At: noon(0.5)}}, 2},
+		{5 * time.Second, []Crash{{Node: "a", At: noon(1.5)}}, 1},
+		{5 * time.Second, []Crash{{Node: "a", At: noon(2.5)}}, 0},
+	} {
+		a.RunTime, a.Crashes = c.runTime, c.crashes
+		b := a.Report()
+		if got := b.Unexplained(); len(got) != c.unexplained {
+			t.Errorf("%v, %v: unexplained %v, want %d", c.runTime, c.crashes, got, c.unexplained)
+		}
+	}
+}
+
+// Without data directories, a firing leaves no trace if a majority that knew of it is killed.
+func TestReportWithoutDataDirs(t *testing.T) {
+	for _, c := range []struct {
+		inMemory    bool
+		crashes     []Crash
+		unexplained int
+	}{
+		{true, []Crash{{Node: "a", At: noon(5)}, {Node: "c", At: noon(8)}}, 0},
+		{true, []Crash{{Node: "a", At: noon(5)}, {Node: "a", At: noon(8)}}, 1},
+		{true, []Crash{{Node: "a", At: noon(5)}, {Node: "c", At: noon(11)}}, 1},
+		{false, []Crash{{Node: "a", At: noon(5)}, {Node: "c", At: noon(8)}}, 1},
+	} {
+		a := Audit{From: noon(0), To: noon(0), Period: time.Second, Deadline: 10 * time.Second, Nodes: 3, Crashes: c.crashes, InMemory: c.inMemory}
+		b := a.Report()
+		if got := b.Unexplained(); len(got) != c.unexplained {
+			t.Errorf("%v, in memory %v: unexplained %v", c.crashes, c.inMemory, got)
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package simulation
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// mutant is a broken rule, and a scenario that must notice it.
+type mutant struct {
+	rule, file, old, new, scenario string
+}
+
+// off breaks a rule by making a condition false.
+func off(rule, file, condition, scenario string) mutant {
+	return mutant{rule, file, condition, "(!MUTANT && " + condition + ")", scenario}
+}
+
+// on breaks a rule by making a condition true.
+func on(rule, file, condition, scenario string) mutant {
+	return mutant{rule, file, condition, "(MUTANT || " + condition + ")", scenario}
+}
+
+const (
+	wiped      = "gossip, disks lost"
+	wrongClock = "gossip, disks lost, a clock wrong"
+	changing   = "gossip, members change"
+	setBack    = "single, clock ahead and back"
+)
+
+var mutants = []mutant{
+	// Plan.
+	on("work is granted", "grant.go", "!p.ready(r, w, j, l)", "single"),
+	off("only the owner grants", "grant.go", "p.role(j) != Here", "gossip"),
+	{"a run in the journal stays held", "plan.go", "		case e != nil:\n", "case e != nil && MUTANT:\nw.Holder = 0\ncase e != nil:\n", "single"},
+	off("runs of a holder that is gone are lost", "settle.go", "p.Presence(w.Holder) == Gone", "store, disks lost, one dies"),
+	{"runs on other nodes count", "grant.go", "l.elsewhere = true", "l.elsewhere = !MUTANT", "gossip"},
+	on("steps need a success", "grant.go", "w.Result == Succeeded", "single"),
+	on("retries are bounded", "chain.go", "j.Retry.Maximum < 0", "single"),
+	off("runs keep their slots", "loop.go", "len(e.Uses) > 0 && e.Result == 0", "single"),
+	off("a limit is full", "slots.go", "taken[limit] >= size", "single"),
+	off("a silent holder keeps its slots", "slots.go", "presence == Silent", "store"),
+	off("a lost state frees no slots", "loop_slots.go", "fence != 0", wiped),
+	{"silence counts only with a majority", "roster.go", "case majority:", "case MUTANT || majority:", wiped},
+	off("a request is applied once", "request.go", "r.ID == q.ID", "store"),
+	off("a backfill runs once", "request.go", "!p.unrun(q)", "single"),
+	off("the gap is planned again", "due.go", "p.Now+SetBack < p.Gap.Last", setBack),
+	off("fenced rounds are not granted", "state.go", "r.earliest(w) <= s.Fence", wiped),
+	{"steps wait for the jobs before them", "grant.go", "case !w.Settled:\n", "case MUTANT && w.Held():\ncase !w.Settled:\n", "single"},
+	{"a chain starts when it was loaded", "due.go", "	p.Decided = max(p.Decided, since)\n", "if MUTANT && p.Timetable == 0 {\nsince -= 5000\n}\n	p.Decided = max(p.Decided, since)\n", "single"},
+	{"each attempt has an outcome", "settle.go", "	if w.Settled = true; retry {\n", "if MUTANT && retry {\np.Outbox = p.Outbox[:len(p.Outbox)-1]\n}\n	if w.Settled = true; retry {\n", "single"},
+	{"tokens rise after a lost state", "grant.go", "	w.Holder, w.Token, p.State.Token =", "if MUTANT {\ntoken = p.State.Token + 1\n}\n	w.Holder, w.Token, p.State.Token =", wiped},
+	{"pauses apply by firing time", "plan.go", "func Plan(c *Chain, s State, in Input) Decision {\n", `type inForce struct {
+	Cluster
+	now Time
+}
+
+func (c inForce) Pauses(job string) []Span {
+	return slices.DeleteFunc(c.Cluster.Pauses(job), func(s Span) bool { return s.Last < c.now })
+}
+
+func Plan(c *Chain, s State, in Input) Decision {
+	if MUTANT {
+		in.Cluster = inForce{in.Cluster, in.Now}
+	}
+`, "store"},
+
+	// The loop.
+	{"write, then act", "loop.go", "	k.pause = min(", "if MUTANT && name != SlotsKey && l.units[name].decision != nil {\nl.act(l.units[name])\n}\n	k.pause = min(", "store"},
+	on("outcomes stay until they are delivered", "state.go", "delivered[o]", "store"),
+	off("a late grant is not used", "loop.go", "l.clock.Wall > s.Until", "gossip"),
+
+	// The register.
+	on("promises are kept", "register/acceptor.go", "!c.Promised.above(r.Ballot)", "gossip"),
+	off("empty acceptors refuse old epochs", "register/acceptor.go", "r.Ballot.Epoch < horizon", wiped),
+	off("a time that is behind is refused", "register/acceptor.go", "r.Now < now-n.cfg.Skew", wrongClock),
+	off("a time that is ahead is refused", "register/acceptor.go", "r.Now > now+n.cfg.Skew", wrongClock),
+	off("old lists are refused", "register/acceptor.go", "r.List < n.members.Version", changing),
+	{"an inexact read is fenced", "register/proposer.go", "		if !exact {\n", "		if !exact && !MUTANT {\n", wiped},
+	off("a replaced list is fenced", "register/proposer.go", "newest.Ballot.Epoch < a.members.Fence", "gossip, a majority dies"),
+	off("empty members are refilled", "register/beat.go", "k.asking == nil && p.lacks(k)", "quiet, rolling restart without disks"),
+	off("keys are written before the list changes", "register/members.go", "!n.sweep()", changing),
+	off("nothing wedges", "register/members.go", "c.recover()", "gossip, a majority dies"),
+}
+
+// mutantRuns is how many seeds a scenario has to notice a mutant.
+const mutantRuns = "60"
+
+// Each rule matters: once it is broken in the source, the simulation fails.
+func TestMutantsAreCaught(t *testing.T) {
+	testutil.Long(t, "it builds and runs the simulation for each rule")
+	var changes []testutil.Mutant
+	for _, m := range mutants {
+		changes = append(changes, testutil.Mutant{Rule: m.rule, File: "core/" + m.file, Old: m.old, New: m.new})
+	}
+	binary := testutil.BuildMutants(t, "../..", changes)
+	for _, m := range mutants {
+		t.Run(m.rule, func(t *testing.T) {
+			t.Parallel()
+			cmd := exec.Command(binary, "-test.run", "^TestScenarios$/^"+regexp.QuoteMeta(strings.ReplaceAll(m.scenario, " ", "_"))+"$")
+			cmd.Env = append(os.Environ(), testutil.MutantVariable+"="+m.rule, "YACRON2_SIM_SEED=0", "YACRON2_SIM_RUNS="+mutantRuns)
+			out, err := cmd.CombinedOutput()
+			_, found, caught := bytes.Cut(out, []byte(": seed "))
+			if err == nil || !caught {
+				t.Fatalf("not noticed: %v\n%s", err, out)
+			}
+			t.Logf("seed %s", found[:min(len(found), 60)])
+		})
+	}
+}

@@ -1,0 +1,12 @@
+//go:build linux
+
+package soak
+
+import (
+	"os"
+	"testing"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 1)) }

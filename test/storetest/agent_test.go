@@ -1,0 +1,137 @@
+package storetest
+
+import (
+	"cmp"
+	"fmt"
+	"testing"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// A leader is stopped, killed, or frozen for longer than its lease. Another node takes over and
+// nothing runs twice, even after the frozen node resumes.
+func TestLeaderFailover(t *testing.T) {
+	t.Parallel()
+	rounds := 2
+	if testing.Short() {
+		rounds = 1
+	}
+	for name, change := range map[string]struct{ inject, restore func(*testcluster.Node) }{
+		"stopped": {(*testcluster.Node).Stop, (*testcluster.Node).Start},
+		"killed":  {(*testcluster.Node).Kill, (*testcluster.Node).Start},
+		"frozen":  {(*testcluster.Node).Pause, (*testcluster.Node).Resume},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			onEach(t, false, func(t *testing.T, build builder) {
+				f := build(t, steady, ticks)
+				f.Start()
+				for range rounds {
+					leader := f.awaitLeader(t, f.Nodes...)
+					f.awaitRuns(t, leaderJob, leader)
+					change.inject(leader)
+					next := f.awaitLeader(t, f.others(leader)...)
+					f.awaitRuns(t, leaderJob, next)
+					change.restore(leader)
+					if now := f.awaitLeader(t, f.Nodes...); now != next {
+						t.Errorf("%s leads, not %s any more", now.NodeName, next.NodeName)
+					}
+				}
+				f.check(t)
+			})
+		})
+	}
+}
+
+// A leader that is cut off from the store loses its Leader jobs to another node and keeps running
+// PreferLeader jobs.
+func TestLeaderCutOff(t *testing.T) {
+	t.Parallel()
+	onEach(t, false, func(t *testing.T, build builder) {
+		f := build(t, fastest, ticks)
+		f.Start()
+		leader := f.awaitLeader(t, f.Nodes...)
+		f.awaitRuns(t, leaderJob, leader)
+		for _, link := range f.links[leader.NodeName] {
+			link.Block()
+		}
+		next := f.awaitLeader(t, f.others(leader)...)
+		f.awaitRuns(t, leaderJob, next)
+		f.awaitRuns(t, preferJob, leader, next)
+		for _, link := range f.links[leader.NodeName] {
+			link.Heal()
+		}
+		f.awaitLeader(t, f.Nodes...)
+		f.check(t)
+	})
+}
+
+// The store is killed, then frozen. During each outage no Leader job runs and every node runs
+// PreferLeader jobs. Afterwards one node leads.
+func TestStoreOutage(t *testing.T) {
+	t.Parallel()
+	onEach(t, true, func(t *testing.T, build builder) {
+		f := build(t, fastest, ticks)
+		f.Start()
+		for _, outage := range []struct{ begin, end func() }{{f.kill, f.start}, {f.pause, f.resume}} {
+			leader := f.awaitLeader(t, f.Nodes...)
+			f.awaitRuns(t, leaderJob, leader)
+			outage.begin()
+			for _, n := range f.Nodes {
+				testcluster.Eventually(t, n.NodeName+" is without a store", func() error {
+					v, err := n.Cluster()
+					if err == nil && (v.IsLeader || v.Quorate) {
+						err = fmt.Errorf("leads %t, quorate %t", v.IsLeader, v.Quorate)
+					}
+					return err
+				})
+			}
+			f.awaitRuns(t, preferJob, f.Nodes...)
+			outage.end()
+			f.awaitRuns(t, leaderJob, f.awaitLeader(t, f.Nodes...))
+		}
+		f.check(t)
+	})
+}
+
+// Any node accepts a decision.
+func TestApprovalOnAFollower(t *testing.T) {
+	t.Parallel()
+	testutil.Long(t, "it starts three agents for each store")
+	onEach(t, false, func(t *testing.T, build builder) {
+		f := build(t, steady, ticks)
+		for _, n := range f.Nodes {
+			n.WriteFile("dag.yaml", "dags: [{name: d, schedule: '* * * * * * *', tasks: [{id: ask, type: approval}]}]")
+		}
+		f.Start()
+		follower := f.others(f.awaitLeader(t, f.Nodes...))[0]
+		testcluster.Eventually(t, "a confirmed decision", func() error {
+			_, hint, code := follower.Command("chain", "approve", "d.ask")
+			return testcluster.Expect(hint, code, 0)
+		})
+	})
+}
+
+// Rounds of a chain run in order and once, before and after a change of leader.
+func TestChain(t *testing.T) {
+	t.Parallel()
+	testutil.Long(t, "it starts three agents for each store")
+	onEach(t, false, func(t *testing.T, build builder) {
+		f := build(t, steady, func(j testcluster.Journal) []testcluster.Job {
+			return []testcluster.Job{{Name: leaderJob, Command: j.Write()}, {Name: "step", After: leaderJob, Command: j.Write()}}
+		})
+		f.Start()
+		leader := f.awaitLeader(t, f.Nodes...)
+		f.awaitRuns(t, "step", leader)
+		leader.Stop()
+		f.awaitRuns(t, "step", f.awaitLeader(t, f.others(leader)...))
+		next := map[int64]string{}
+		for _, e := range f.Entries() {
+			if want := cmp.Or(next[e.Firing.Unix()], leaderJob); e.Job != want {
+				t.Errorf("%+v ran in place of %s", e, want)
+			}
+			next[e.Firing.Unix()] = map[string]string{leaderJob: "step", "step": "nothing"}[e.Job]
+		}
+	})
+}

@@ -1,0 +1,275 @@
+package storetest
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// fixture is a cluster and its store. Each agent reaches the store through its own proxies.
+type fixture struct {
+	*testcluster.Cluster
+	links  map[string][]*realstore.Proxy // by node name
+	etcd   *realstore.Etcd               // nil on other stores
+	consul *realstore.Consul             // nil on other stores
+	kube   *realstore.Namespace          // nil on other stores
+
+	// These act on the store's processes.
+	kill, start, pause, resume func()
+}
+
+// speed is how the lease of a cluster is configured.
+type speed string
+
+const (
+	byDefault speed = "default"
+	fastest   speed = "fastest" // the shortest valid settings
+	// steady allows several renewals to be late on a busy machine, for tests in which the leader must
+	// not change.
+	steady speed = "steady"
+)
+
+// Both jobs fire every second and write to the journal.
+const (
+	leaderJob = "leader"
+	preferJob = "prefer"
+)
+
+func ticks(j testcluster.Journal) []testcluster.Job {
+	return []testcluster.Job{
+		{Name: leaderJob, Policy: "Leader", Command: j.Write()},
+		{Name: preferJob, Policy: "PreferLeader", Command: j.Write()},
+	}
+}
+
+// builder creates a fixture.
+type builder func(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture
+
+// builders returns a builder for each store. Tests that kill or freeze the store need an exclusive
+// one; the others share the API server, which starts slowly.
+func builders(exclusive bool) map[string]builder {
+	if exclusive {
+		return map[string]builder{"etcd": onEtcd, "consul": onConsul, "kubernetes": onKubernetes}
+	}
+	return map[string]builder{"etcd": onEtcd, "consul": onConsul, "kubernetes": onSharedKubernetes}
+}
+
+// onEach runs a test on each store.
+func onEach(t *testing.T, exclusive bool, test func(t *testing.T, build builder)) {
+	t.Helper()
+	for name, build := range builders(exclusive) {
+		t.Run(name, func(t *testing.T) {
+			switch name {
+			case "kubernetes":
+				testutil.Long(t, "lease/kubernetes already starts an API server")
+			case "consul":
+				testutil.Long(t, "sessions take 20 s to expire")
+			}
+			t.Parallel()
+			test(t, build)
+		})
+	}
+}
+
+// onKeyValueStores runs a test on etcd and on Consul, also with -short.
+func onKeyValueStores(t *testing.T, test func(t *testing.T, build builder)) {
+	t.Helper()
+	for name, build := range map[string]builder{"etcd": onEtcd, "consul": onConsul} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, build)
+		})
+	}
+}
+
+func onConsul(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
+	tb.Helper()
+	c := realstore.StartConsul(tb)
+	f := &fixture{links: map[string][]*realstore.Proxy{}, consul: c, kill: c.Kill, start: c.Start, pause: c.Pause, resume: c.Resume}
+	f.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
+		link := realstore.NewProxy(tb, c.URL)
+		f.links[name] = []*realstore.Proxy{link}
+		lines := "backend: consul\nconsul:\n  address: " + link.URL() + "\n"
+		if s != byDefault {
+			lines += "  sessionTTL: 10\n"
+		}
+		return lines
+	}})
+	return f
+}
+
+func onEtcd(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
+	tb.Helper()
+	e := realstore.StartEtcd(tb, realstore.EtcdOptions{})
+	f := &fixture{links: map[string][]*realstore.Proxy{}, etcd: e,
+		kill: func() { e.Kill() }, start: func() { e.Start() }, pause: func() { e.Pause() }, resume: func() { e.Resume() }}
+	f.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
+		var urls []string
+		for _, endpoint := range e.Endpoints() {
+			link := realstore.NewProxy(tb, endpoint)
+			f.links[name] = append(f.links[name], link)
+			urls = append(urls, link.URL())
+		}
+		lines := "backend: etcd\netcd:\n  endpoints: [" + strings.Join(urls, ", ") + "]\n"
+		switch s {
+		case fastest:
+			lines += "  ttl: 3\n"
+		case steady:
+			lines += "  ttl: 9\n"
+		}
+		return lines
+	}})
+	return f
+}
+
+func onKubernetes(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
+	tb.Helper()
+	return onServer(tb, realstore.StartAPIServer(tb), realstore.LeaderRules(leaseName), s, jobs)
+}
+
+func onSharedKubernetes(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
+	tb.Helper()
+	return onServer(tb, kube.Get(tb), realstore.LeaderRules(leaseName), s, jobs)
+}
+
+// onWatchedKubernetes gives agents the right to watch the Lease too.
+func onWatchedKubernetes(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
+	tb.Helper()
+	return onServer(tb, kube.Get(tb), realstore.WatcherRules(leaseName), s, jobs)
+}
+
+// leaseName is the configuration's default.
+const leaseName = "yacron2-leader"
+
+func onServer(tb testing.TB, server *realstore.APIServer, rules []realstore.Rule, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
+	tb.Helper()
+	n := server.Namespace(tb)
+	token := n.Account(tb, "agent", rules...)
+	f := &fixture{links: map[string][]*realstore.Proxy{}, kube: n,
+		kill: server.Kill, start: func() { server.Start(tb) },
+		pause: func() { server.Pause(tb) }, resume: func() { server.Resume(tb) }}
+	f.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
+		link := realstore.NewProxy(tb, server.URL)
+		f.links[name] = []*realstore.Proxy{link}
+		lines := "backend: kubernetes\nkubernetes:\n  leaseNamespace: " + n.Name +
+			"\n  kubeconfig: " + n.Kubeconfig(tb, link.URL(), token) + "\n"
+		switch s {
+		case fastest:
+			lines += "  leaseDurationSeconds: 4\n  renewDeadlineSeconds: 2\n  retryPeriodSeconds: 1\n"
+		case steady:
+			lines += "  leaseDurationSeconds: 9\n  renewDeadlineSeconds: 6\n  retryPeriodSeconds: 1\n"
+		}
+		return lines
+	}})
+	return f
+}
+
+// durable keeps the first n nodes, and gives each a data directory.
+func (f *fixture) durable(n int) *fixture {
+	f.Nodes = f.Nodes[:n]
+	for _, node := range f.Nodes {
+		node.DataDir = filepath.Join(f.Dir, node.NodeName, "data")
+		node.WriteConfig()
+	}
+	return f
+}
+
+// oneLeader returns the condition that exactly one of the nodes leads and all of them see it. It
+// stores that node in leader.
+func oneLeader(nodes []*testcluster.Node, leader **testcluster.Node) func() error {
+	return func() error {
+		seen := map[string]bool{}
+		*leader = nil
+		for _, n := range nodes {
+			v, err := n.Cluster()
+			if err != nil {
+				return err
+			}
+			if v.IsLeader && *leader != nil {
+				return fmt.Errorf("%s and %s lead", n.NodeName, (*leader).NodeName)
+			}
+			if v.IsLeader {
+				*leader = n
+			}
+			seen[string(v.Leader)] = true
+		}
+		if *leader == nil || len(seen) != 1 || !seen[(*leader).NodeName] {
+			return fmt.Errorf("the nodes see %v lead", seen)
+		}
+		return nil
+	}
+}
+
+// awaitLeader waits until one of these nodes leads and returns it. A Consul session takes 20 s to
+// expire, and longer on a busy machine.
+func (f *fixture) awaitLeader(tb testing.TB, nodes ...*testcluster.Node) *testcluster.Node {
+	tb.Helper()
+	var leader *testcluster.Node
+	testcluster.EventuallyWithin(tb, 2*testcluster.Patience, "one node leads", oneLeader(nodes, &leader))
+	return leader
+}
+
+// others returns all nodes except one.
+func (f *fixture) others(but *testcluster.Node) []*testcluster.Node {
+	return slices.DeleteFunc(slices.Clone(f.Nodes), func(n *testcluster.Node) bool { return n == but })
+}
+
+// awaitRuns waits until each of the nodes has run two new firings of a job.
+func (f *fixture) awaitRuns(tb testing.TB, job string, nodes ...*testcluster.Node) {
+	tb.Helper()
+	from := time.Now()
+	testcluster.Eventually(tb, job+" runs", func() error {
+		var errs []error
+		entries := f.Entries().Of(job).Between(from, from.Add(time.Hour))
+		for _, n := range nodes {
+			if len(entries.On(n.NodeName)) < 2 {
+				errs = append(errs, fmt.Errorf("%s has not run it", n.NodeName))
+			}
+		}
+		return errors.Join(errs...)
+	})
+}
+
+// awaitAccounted waits until each firing in a time range has run, or has a record on a running node. The job fires
+// every second, and from is a whole one.
+func (f *fixture) awaitAccounted(tb testing.TB, job string, from, to time.Time) {
+	tb.Helper()
+	testcluster.Eventually(tb, "each firing of "+job+" has a run or a record", func() error {
+		recorded := map[time.Time]int{}
+		for _, n := range f.Running() {
+			runs, err := n.Client.AllNodes().Runs(tb.Context(), job)
+			if err != nil {
+				return err
+			}
+			for _, m := range runs.Missed {
+				for at := m.Firing.Time; at.Equal(m.Firing.Time) || !m.First.IsZero() && !at.Before(m.First.Time); at = at.Add(-time.Second) {
+					recorded[at.UTC()] = 1
+				}
+			}
+			for _, r := range runs.Runs {
+				recorded[r.Firing.UTC()] = 1
+			}
+		}
+		return f.Entries().Of(job).Each(from, to, 1, recorded)
+	})
+}
+
+// check fails the test if a Leader firing ran twice.
+func (f *fixture) check(tb testing.TB) {
+	tb.Helper()
+	ran := f.Entries().Of(leaderJob)
+	if doubled := ran.Duplicates(); len(doubled) > 0 {
+		tb.Errorf("doubled firings: %v", doubled)
+	}
+	if len(ran) == 0 {
+		tb.Error("no Leader firing ran at all")
+	}
+}

@@ -1,0 +1,85 @@
+package storetest
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// A Leader job runs on the first matching node, unless the leader matches.
+func TestNodes(t *testing.T) {
+	t.Parallel()
+	onEach(t, false, func(t *testing.T, build builder) {
+		f := build(t, steady, func(j testcluster.Journal) []testcluster.Job {
+			return []testcluster.Job{{Name: leaderJob, Command: j.Write(), More: "nodes: [db]\nstartingDeadline: 2"}}
+		})
+		a, b, c := f.Nodes[0], f.Nodes[1], f.Nodes[2]
+		tag := func(n *testcluster.Node) {
+			n.Tags = []string{"db"}
+			n.WriteConfig()
+		}
+		tag(a)
+		tag(b)
+		c.Start()
+		f.awaitLeader(t, c)
+		testcluster.Eventually(t, "a miss for lack of a node", func() error {
+			runs, err := c.Client.Runs(t.Context(), leaderJob)
+			if err == nil && !slices.ContainsFunc(runs.Missed, func(m api.Missed) bool { return m.Code == "no-node" }) {
+				err = fmt.Errorf("missed: %+v", runs.Missed)
+			}
+			return err
+		})
+		b.Start()
+		f.awaitRuns(t, leaderJob, b)
+		a.Start()
+		f.awaitRuns(t, leaderJob, a)
+		a.Kill()
+		f.awaitRuns(t, leaderJob, b)
+		tagged := time.Now()
+		tag(c)
+		c.Reload()
+		f.awaitRuns(t, leaderJob, c)
+		if early := f.Entries().On(c.NodeName).Between(time.Time{}, tagged.Add(-3*time.Second)); len(early) > 0 {
+			t.Errorf("it ran on a node that did not match: %+v", early)
+		}
+		f.check(t)
+	})
+}
+
+// The runs of all nodes share the slot of a limit.
+func TestUses(t *testing.T) {
+	t.Parallel()
+	onEach(t, false, func(t *testing.T, build builder) {
+		f := build(t, steady, func(j testcluster.Journal) []testcluster.Job {
+			command := fmt.Sprintf("echo begin >> %[1]s.slot; %s; sleep 0.2; echo end >> %[1]s.slot", string(j), j.Write())
+			const more = "uses: [db]\nconcurrencyPolicy: Forbid"
+			return []testcluster.Job{{Name: leaderJob, Command: command, More: more}, {Name: "each", Policy: "EveryNode", Command: command, More: more}}
+		}).durable(3)
+		for _, n := range f.Nodes {
+			n.WriteFile("limits.yaml", "limits: {db: 1}")
+		}
+		f.Start()
+		f.awaitRuns(t, leaderJob, f.awaitLeader(t, f.Nodes...))
+		f.awaitRuns(t, "each", f.Nodes...)
+		events, err := os.ReadFile(string(f.Journal) + ".slot")
+		if err != nil || strings.Contains(string(events), "begin\nbegin") {
+			t.Errorf("runs overlap: %q, %v", events, err)
+		}
+		f.check(t)
+	})
+}
+
+func TestDrain(t *testing.T) {
+	t.Parallel()
+	onEach(t, false, func(t *testing.T, build builder) {
+		f := build(t, steady, testcluster.DrainJobs).durable(3)
+		f.Start()
+		testcluster.CheckDrain(t, f.Cluster, f.awaitLeader(t, f.Nodes...))
+	})
+}

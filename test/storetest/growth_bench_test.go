@@ -1,0 +1,93 @@
+package storetest
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// BenchmarkGrowth measures what 1,000 Leader firings a minute add to an etcd that is never
+// compacted: transactions, bytes of keys and values by kind of key, and bytes of the
+// database.
+func BenchmarkGrowth(b *testing.B) {
+	spread := func(i int) string { return strconv.Itoa(i%60) + " * * * * * *" }
+	for _, load := range []struct {
+		name, concurrency, command string
+		schedule                   func(i int) string
+	}{
+		{"together", "Allow", "true", func(int) string { return "0 * * * * * *" }},
+		{"spread", "Allow", "true", spread},
+		{"spread-forbid", "Forbid", "sleep 20", spread},
+	} {
+		b.Run(load.name, func(b *testing.B) {
+			for b.Loop() {
+				f := onEtcd(b, byDefault, func(testcluster.Journal) []testcluster.Job {
+					var jobs []testcluster.Job
+					for i := range 1000 {
+						jobs = append(jobs, testcluster.Job{Name: "job-" + strconv.Itoa(i), Policy: "Leader", Schedule: load.schedule(i),
+							Command: load.command, More: "concurrencyPolicy: " + load.concurrency})
+					}
+					return jobs
+				})
+				f.Start()
+				f.awaitLeader(b, f.Nodes...)
+				measureGrowth(b, f)
+			}
+		})
+	}
+}
+
+func measureGrowth(b *testing.B, f *fixture) {
+	b.Helper()
+	const period = 2 * time.Minute
+	<-time.After(time.Minute) // until the number of running jobs is steady
+	from, before := size(b, f)
+	<-time.After(period)
+	to, after := size(b, f)
+
+	perMinute := 1 / period.Minutes()
+	bytes := map[string]int{}
+	f.etcd.Do(func(ctx context.Context, admin *clientv3.Client) error {
+		for r := range admin.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(from+1)) {
+			if err := r.Err(); err != nil {
+				return err
+			}
+			for _, e := range r.Events {
+				kind, _, _ := strings.Cut(strings.TrimPrefix(string(e.Kv.Key), "yacron2/leader/"), "/")
+				bytes[kind] += len(e.Kv.Key) + len(e.Kv.Value)
+			}
+			if n := len(r.Events); n > 0 && r.Events[n-1].Kv.ModRevision >= to {
+				return nil
+			}
+		}
+		return ctx.Err()
+	})
+	for kind, n := range bytes {
+		b.ReportMetric(float64(n)*perMinute, kind+"-B/min")
+	}
+	b.ReportMetric(float64(to-from)*perMinute, "transactions/min")
+	b.ReportMetric(float64(after-before)*perMinute, "database-B/min")
+	b.ReportMetric(0, "ns/op")
+}
+
+// size returns etcd's revision and how large its database is without free pages.
+func size(b *testing.B, f *fixture) (revision, bytes int64) {
+	b.Helper()
+	f.etcd.Do(func(ctx context.Context, admin *clientv3.Client) error {
+		if _, err := admin.Defragment(ctx, f.etcd.Endpoints()[0]); err != nil {
+			return err
+		}
+		s, err := admin.Status(ctx, f.etcd.Endpoints()[0])
+		if err == nil {
+			revision, bytes = s.Header.Revision, s.DbSizeInUse
+		}
+		return err
+	})
+	return revision, bytes
+}

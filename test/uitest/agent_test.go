@@ -1,0 +1,83 @@
+package uitest
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/yacron2/yacron2/test/browser"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// A configuration error is shown with its file, line and reason until it is fixed.
+func TestReloadError(t *testing.T) {
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
+	p := open(t, n, browser.Options{})
+	p.Gone(banner("reload"))
+	n.WriteFile("jobs.yaml", "jobs:\n  - name: job\n    schedule: \"@yearly\"\n    comand: \"true\"\n")
+	n.Reload()
+	p.See(banner("reload"))
+	p.SeeText(banner("reload"), "jobs.yaml", "comand")
+	p.See(row("job"))
+
+	n.WriteJobs(testcluster.Job{Name: "renamed", Schedule: never, Command: "true"})
+	n.Reload()
+	p.Gone(banner("reload"))
+	p.See(row("renamed"))
+	p.Gone(row("job"))
+}
+
+// A hidden page shows no false alarm in its title, and updates as soon as it is visible.
+func TestBackground(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "exit 1"})
+	p := browser.Open(t, browser.Options{})
+	p.Inject(`(() => {
+		let [hidden, skipped] = [false, 0];
+		const now = Date.now.bind(Date);
+		Date.now = () => now() + skipped;
+		Object.defineProperty(document, 'hidden', {get: () => hidden});
+		window.yacron2TestHide = (on) => { hidden = on; document.dispatchEvent(new Event('visibilitychange')); return true; };
+		window.yacron2TestSkip = (ms) => { skipped += ms; return true; };
+	})()`)
+	n.AwaitAPI()
+	p.Visit(n.API() + "/")
+	p.SeeText(row("job"), "has not run yet")
+	const ticks = "new Promise((done) => setTimeout(() => done(true), 2500))"
+	browser.Eval[bool](p, "yacron2TestHide(true)")
+	browser.Eval[bool](p, ticks) // let earlier requests finish
+	browser.Eval[bool](p, "yacron2TestSkip(60000)")
+	browser.Eval[bool](p, ticks)
+	if got := browser.Eval[string](p, "document.title"); strings.Contains(got, "no signal") {
+		t.Errorf("after a minute in the background the title is %q", got)
+	}
+	command(t, n, "job", "run", "job")
+	testcluster.Eventually(t, "the run", lastOutcome(n, "job", "failure"))
+	browser.Eval[bool](p, "yacron2TestHide(false)")
+	p.SeeText(row("job"), "failed")
+	p.Await("the title tells", "document.title.startsWith('✗ 1 job')")
+	p.Gone(banner("stale"))
+}
+
+// A stopping agent shows that it waits for its last run, and rejects new starts.
+func TestStopping(t *testing.T) {
+	long(t)
+	t.Parallel()
+	g := newGate(t)
+	n := alone(t,
+		testcluster.Job{Name: "last", Schedule: never, Command: g.wait()},
+		testcluster.Job{Name: "late", Schedule: never, Command: "true"})
+	p := open(t, n, browser.Options{})
+	press(p, "last", "run-button")
+	p.SeeText(row("last"), "running")
+	p.Expect(refused)
+	n.Signal(syscall.SIGTERM)
+	p.See(banner("stopping"))
+	press(p, "late", "run-button")
+	p.SeeText(toast, "late", "stopping")
+	g.open(t)
+	n.AwaitExit()
+	p.See(banner("stale"))
+}

@@ -1,0 +1,328 @@
+package uitest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/test/browser"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// lastOutcome returns the condition that a job's newest run has the given outcome.
+func lastOutcome(n *testcluster.Node, job, outcome string) func() error {
+	return func() error {
+		j, err := n.Job(job)
+		if err != nil {
+			return err
+		}
+		if j.LastRun == nil {
+			return fmt.Errorf("%s has not run", job)
+		}
+		return testcluster.Expect(job+": outcome", string(j.LastRun.Outcome), outcome)
+	}
+}
+
+// A job is started and cancelled with two clicks, on the node that serves the page.
+func TestRunAndCancel(t *testing.T) {
+	t.Parallel()
+	c := three(t,
+		testcluster.Job{Name: "hello", Schedule: never, Command: "echo hello"},
+		testcluster.Job{Name: "broken", Schedule: never, Command: "echo no >&2; exit 3"},
+		testcluster.Job{Name: "long", Schedule: never, Command: "exec sleep 600"})
+	b := c.Nodes[1]
+	p := open(t, b, browser.Options{})
+	p.SeeText(row("hello"), "has not run yet", "2099")
+
+	press(p, "hello", "run-button")
+	testcluster.Eventually(t, "the run", lastOutcome(b, "hello", "success"))
+	p.SeeText(row("hello"), "done")
+
+	press(p, "broken", "run-button")
+	testcluster.Eventually(t, "the failure", lastOutcome(b, "broken", "failure"))
+	p.SeeText(row("broken"), "failed at", "no")
+
+	// Buttons do not change places, so a double click cannot cancel the run that it started.
+	p.Click(row("long"))
+	places := browser.Eval[string](p, `['run', 'cancel'].map((id) => one('[data-testid=' + id + '-button]').getBoundingClientRect().x).join()`)
+	p.Click(button(jobPage, "run-button"))
+	p.SeeText(jobPage, "running")
+	if got := browser.Eval[string](p, `['run', 'cancel'].map((id) => one('[data-testid=' + id + '-button]').getBoundingClientRect().x).join()`); got != places {
+		t.Errorf("the buttons moved from %s to %s", places, got)
+	}
+	browser.Eval[bool](p, "one('[data-testid=run-button]').dispatchEvent(new MouseEvent('click', {detail: 2}))")
+	p.Click(button(jobPage, "cancel-button"))
+	testcluster.Eventually(t, "the end", lastOutcome(b, "long", "cancelled"))
+	p.SeeText(jobPage, "cancelled via")
+	if starts := strings.Count(strings.Join(p.Requests(), " "), "/jobs/long/start"); starts != 1 {
+		t.Errorf("a double click sent %d starts", starts)
+	}
+	p.Press("\x1b")
+	p.SeeText(row("long"), "cancelled")
+
+	for _, other := range []*testcluster.Node{c.Nodes[0], c.Nodes[2]} {
+		if j, err := other.Job("long"); err != nil || j.LastRun != nil {
+			t.Errorf("%s has run it too: %+v, %v", other.NodeName, j.LastRun, err)
+		}
+	}
+}
+
+// Output appears live, also for the next run.
+func TestFollowLog(t *testing.T) {
+	t.Parallel()
+	g := newGate(t)
+	n := alone(t, testcluster.Job{
+		Name: "talk", Schedule: never, More: "captureStdout: true\ncaptureStderr: true\nfailsWhen:\n  producesStdout: false\n  producesStderr: false\n  nonzeroReturn: true",
+		Command: "echo first line; echo trouble >&2; " + g.wait() + "; echo last line",
+	})
+	p := openAt(t, n, "/#job/talk", browser.Options{})
+	p.See(jobPage)
+	p.See(logView)
+	p.Click(button(jobPage, "run-button"))
+	p.SeeText(logView, "first line", "trouble")
+	if got := p.Text(logView); strings.Contains(got, "last line") {
+		t.Errorf("the log tells the future: %q", got)
+	}
+	g.open(t)
+	p.SeeText(logView, "first line", "trouble", "last line")
+	testcluster.Eventually(t, "the end of the run", lastOutcome(n, "talk", "success"))
+	p.SeeText(jobPage, "done")
+
+	// The page follows the next run automatically.
+	if _, _, code := n.Command("job", "run", "talk"); code != 0 {
+		t.Fatalf("job run: exit code %d", code)
+	}
+	p.Await("the lines of both runs", `['first line', 'last line'].every((line) => text(`+browser.Quote(logView)+`).split(line).length === 3)`)
+	p.SeeText(logView, "end of run output")
+	// The separator appears once and outside the lines, however late the page learns that the run has
+	// ended.
+	if got := browser.Eval[string](p, "all('.rule').length + ' ' + all('.rule .line').length"); got != "1 0" {
+		t.Errorf("ends of runs, and lines within them: %s, want 1 0", got)
+	}
+}
+
+// A search steps through its matches, and no expression blocks the page.
+func TestSearchLog(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := alone(t, testcluster.Job{
+		Name: "talk", Schedule: never, More: "captureStdout: true",
+		Command: "for i in 1 2 3; do echo \"order $i (paid)\"; done; printf 'a%.0s' $(seq 3000); echo; echo 'Order 4 [open]'",
+	})
+	p := openAt(t, n, "/#job/talk", browser.Options{})
+	p.Click(button(jobPage, "run-button"))
+	p.SeeText(logView, "order 1", "order 4")
+	search := browser.TestID("log-search")
+	marked := func(want int, hits string) {
+		t.Helper()
+		p.Await(fmt.Sprintf("%d lines are marked", want), fmt.Sprintf("all('.line.match').length === %d", want))
+		p.SeeText(logView, hits)
+	}
+	p.Type(search, "order")
+	marked(4, "4 matches")
+	p.Type(search, "(paid)")
+	marked(3, "3 matches") // as text, not as an expression
+	p.Press("\r")
+	p.SeeText(logView, "1 of 3")
+	p.Press("\r")
+	p.SeeText(logView, "2 of 3")
+	p.Await("the second one is shown", "one('.line.current').innerText.includes('order 2')")
+	p.Type(search, "order")
+	p.Press("\r")
+	p.SeeText(logView, "1 of 4")
+	p.ClickButton(logView, "Matches only")
+	p.Await("only matches", "all("+browser.Quote(browser.TestID("log-lines")+" .line")+").filter(visible).length === 4")
+	p.ClickButton(logView, "Matches only")
+
+	p.ClickButton(logView, "Regex")
+	p.Type(search, "order [13]|open")
+	marked(3, "3 matches")
+	p.Type(search, "(order")
+	p.SeeText(logView, "invalid expression")
+	p.Type(search, "(a+)+b")
+	p.SeeText(logView, "too complex")
+	p.Type(search, "a{20}")
+	marked(1, "1 match")
+
+	// Display options are kept for the next job.
+	lines := browser.TestID("log-lines")
+	look := "getComputedStyle(one('.line')).whiteSpace + ' ' + one(" + browser.Quote(lines) + ").classList.contains('monochrome') + ' ' + !!one('.line .stamp')"
+	if got := browser.Eval[string](p, look); got != "pre-wrap false true" {
+		t.Errorf("at first the output looks so: %s", got)
+	}
+	for _, label := range []string{"Wrap", "Colours", "Times"} {
+		p.ClickButton(logView, label)
+	}
+	p.Await("it looks otherwise", look+" === 'pre true false'")
+	p.Reload()
+	p.SeeText(logView, "order 1")
+	p.Await("and after a reload", look+" === 'pre true false'")
+}
+
+// If no stream is captured, the log view says so and names the setting.
+func TestNothingCaptured(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "quiet", Schedule: never, Command: "echo nothing", More: "captureStderr: false"})
+	p := openAt(t, n, "/#job/quiet", browser.Options{})
+	p.SeeText(jobPage, "captureStdout", "captureStderr")
+}
+
+// A pause of one or many jobs applies to all nodes, and every page shows it.
+func TestPauseAndResume(t *testing.T) {
+	t.Parallel()
+	c := three(t,
+		testcluster.Job{Name: "pausing", Schedule: never, Command: "true"},
+		testcluster.Job{Name: "backup-disk", Schedule: "30 4 * * *", Command: "true"},
+		testcluster.Job{Name: "backup-mail", Schedule: "35 4 * * *", Command: "true"})
+	n, other := c.Nodes[0], c.Nodes[1]
+	paused := func(job, note string) {
+		t.Helper()
+		testcluster.Eventually(t, job+" is paused for "+note, func() error {
+			j, err := other.Job(job)
+			if err != nil {
+				return err
+			}
+			got := "-"
+			if j.Paused != nil {
+				got = string(j.Paused.Note)
+			}
+			return testcluster.Expect("note", got, note)
+		})
+	}
+	p := openAt(t, n, "/#job/pausing", browser.Options{})
+	p.Click(button(jobPage, "pause-button"))
+	form := browser.TestID("maintenance")
+	p.SeeText(form, "yacron2 job pause -for=2h -cluster pausing")
+	p.Type(browser.TestID("pause-note"), "the disk is <full>")
+	p.Click(browser.TestID("pause-submit"))
+	paused("pausing", "the disk is <full>")
+	p.SeeText(banner("maintenance"), "pausing is paused until", "the disk is <full>")
+	p.Press("1")
+	p.SeeText(row("pausing"), "paused until", "the disk is <full>")
+	p.Click(row("pausing"))
+	p.Click(button(jobPage, "pause-button"))
+	paused("pausing", "-")
+	p.SeeText(jobPage, "has not run yet")
+	p.Gone(banner("maintenance"))
+
+	there := open(t, other, browser.Options{})
+	p.Press("3")
+	p.Type(browser.TestID("pause-which"), "backup-*")
+	p.Choose(browser.TestID("pause-length"), "4")
+	p.SeeText(form, "2 jobs would have run", "yacron2 job pause -for=168h -match='backup-*'", "Pause 2 jobs until")
+	p.Click(browser.TestID("pause-submit"))
+	paused("backup-mail", "")
+	there.SeeText(banner("maintenance"), "backup-*: 2 jobs are paused until")
+	p.ClickButton(browser.TestID("pauses"), "Resume")
+	paused("backup-mail", "-")
+	there.Gone(banner("maintenance"))
+	p.Gone(banner("maintenance")) // until then, the key p would resume
+	// The key p fills in the selected job, also when the form was used before.
+	p.Press("1")
+	p.Click(row("backup-disk"))
+	p.See(jobPage)
+	p.Press("p")
+	p.SeeText(form, "Pause backup-disk until")
+
+	p.Type(browser.TestID("pause-which"), "*")
+	p.Choose(browser.TestID("pause-length"), "until")
+	browser.Eval[string](p, "one('[data-testid=pause-until]').value = new Date(Date.now() + 3 * 864e5).toISOString().slice(0, 11) + '12:34'")
+	p.SeeText(form, "Pause 3 jobs until 12:3")
+	p.Click(browser.TestID("pause-submit"))
+	there.SeeText(headline, "Everything is paused until 12:3")
+}
+
+// A run that passes a limit of its job is late, like one that takes much longer than usual.
+func TestOverdue(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "long", Schedule: never, Command: "exec sleep 600", More: "sla:\n  maxRuntimeSeconds: 1"})
+	p := open(t, n, browser.Options{})
+	command(t, n, "job", "run", "long")
+	testcluster.Eventually(t, "it is late", func() error {
+		j, err := n.Job("long")
+		if err != nil {
+			return err
+		}
+		return testcluster.Expect("limits", len(j.Overdue), 1)
+	})
+	p.Reload()
+	p.SeeText(row("long"), "Overdue: running longer than its limit")
+	p.SeeText(headline, "1 job needs a look")
+	command(t, n, "job", "cancel", "long")
+}
+
+// The filter matches names and commands, and is part of the URL.
+func TestFilter(t *testing.T) {
+	t.Parallel()
+	n := alone(t,
+		testcluster.Job{Name: "backup-disk", Schedule: never, Command: "echo tape"},
+		testcluster.Job{Name: "backup-mail", Schedule: never, Command: "echo box"},
+		testcluster.Job{Name: "report", Schedule: never, Command: "echo backup of numbers"},
+		testcluster.Job{Name: "other", Schedule: never, Command: "echo nothing"})
+	p := open(t, n, browser.Options{})
+	rows := func(want int) {
+		t.Helper()
+		p.Await(fmt.Sprintf("%d rows", want), fmt.Sprintf("all(%s).filter(visible).length === %d", browser.Quote(anyRow), want))
+	}
+	rows(4)
+	p.Press("/")
+	p.Await("the filter has the focus", "focused().matches("+browser.Quote(filterBox)+")")
+	p.Press("BACKUP")
+	rows(3)
+	p.Gone(row("other"))
+	p.Type(filterBox, "backup -mai")
+	p.Type(filterBox, "backup mail")
+	rows(1)
+	p.See(row("backup-mail"))
+	p.Reload()
+	p.See(row("backup-mail"))
+	rows(1)
+	p.Type(filterBox, "no such job")
+	rows(0)
+	p.Type(filterBox, " ")
+	rows(4)
+}
+
+// A URL opens a job, Back closes it, and the URL of an unknown job causes no error.
+func TestOpenByAddress(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := alone(t,
+		testcluster.Job{Name: "a/b ü #1", Schedule: never, Command: "true"},
+		testcluster.Job{Name: "plain", Schedule: never, Command: "true"})
+	p := openAt(t, n, "/#job/a%2Fb%20%C3%BC%20%231", browser.Options{})
+	p.SeeText(jobPage, "a/b ü #1")
+	p.Press("\x1b")
+	p.Gone(jobPage)
+	p.Await("the address is of no job", "!location.hash.startsWith('#job/')")
+
+	p.Click(row("plain"))
+	p.SeeText(jobPage, "plain")
+	p.Await("the address is of the job", "location.hash === '#job/plain'")
+	p.Reload()
+	p.SeeText(jobPage, "plain", "has not run yet")
+
+	// The page of a removed job says that it was removed.
+	p.Expect("status 404|status of 404")
+	n.WriteJobs(testcluster.Job{Name: "a/b ü #1", Schedule: never, Command: "true"})
+	n.Reload()
+	p.SeeText(jobPage, "There is no such job")
+	p.Press("\x1b")
+	p.Gone(row("plain"))
+	p.Visit(n.API() + "/#job/none")
+	p.SeeText(jobPage, "There is no such job")
+
+	// Browsers shorten paths that have such names.
+	n.WriteJobs(testcluster.Job{Name: "..", Schedule: never, Command: "echo dots", More: "captureStdout: true"})
+	n.Reload()
+	p.Visit(n.API() + "/")
+	p.Click(row(".."))
+	p.Click(button(jobPage, "run-button"))
+	p.SeeText(logView, "dots")
+	p.Click(browser.TestID("run-list") + " a")
+	p.SeeText(logView, "dots", "End of the output of this run.")
+	p.Click(browser.TestID("tab-why"))
+	p.SeeText(jobPage, "a firing now would run")
+}

@@ -1,0 +1,108 @@
+package uitest
+
+import (
+	"testing"
+
+	"github.com/chromedp/chromedp/kb"
+
+	"github.com/yacron2/yacron2/test/browser"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// All main actions work without a mouse, and the focus is never lost.
+func TestKeyboard(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := alone(t,
+		testcluster.Job{Name: "one", Schedule: never, Command: "true"},
+		testcluster.Job{Name: "two", Schedule: never, Command: "exec sleep 600"},
+		testcluster.Job{Name: "three", Schedule: never, Command: "true"})
+	p := open(t, n, browser.Options{})
+
+	on := func(job string) {
+		t.Helper()
+		p.Await("the focus is on "+job, "focused().closest("+browser.Quote(row(job))+")")
+	}
+	p.Press("j")
+	on("one")
+	p.Press("j")
+	on("two")
+	p.Press("r")
+	p.SeeText(row("two"), "running")
+	p.Press("x")
+	testcluster.Eventually(t, "the end", lastOutcome(n, "two", "cancelled"))
+	p.SeeText(row("two"), "cancelled")
+	on("two") // wherever its row has moved
+	for !browser.Eval[bool](p, "!!focused().closest("+browser.Quote(row("one"))+")") {
+		p.Press("k")
+	}
+	p.Press(kb.Enter)
+	p.SeeText(jobPage, "one")
+	p.Await("the focus is in the page of the job", "inside(focused(), one("+browser.Quote(jobPage)+"))")
+	p.Press(kb.Escape)
+	p.Gone(jobPage)
+	on("one")
+
+	p.Press("?")
+	p.See(helpSheet)
+	p.Press(kb.Escape)
+	p.Gone(helpSheet)
+	on("one")
+	// Keys typed while the palette opens go to the palette: "r" would start the job.
+	p.PressControl("k")
+	p.Press("rw")
+	p.See(palette)
+	p.Await("it has every letter", "one('[data-testid=palette-input]').value === 'rw'")
+	p.Press(kb.Escape)
+	p.Gone(palette)
+	on("one")
+	if j, err := n.Job("one"); err != nil || j.Running || j.LastRun != nil {
+		t.Errorf("a letter for the palette started the job: %+v, %v", j, err)
+	}
+
+	// In a field the same keys are letters.
+	p.Press("/")
+	p.Await("the filter has the focus", "focused().matches("+browser.Quote(filterBox)+")")
+	p.Press("three")
+	p.See(row("three"))
+	p.Gone(row("two"))
+	testcluster.Eventually(t, "nothing was started", func() error {
+		j, err := n.Job("three")
+		if err != nil {
+			return err
+		}
+		return testcluster.Expect("running or run", j.Running || j.LastRun != nil, false)
+	})
+	p.Press(kb.Escape)
+
+	// The palette finds actions.
+	p.PressControl("k")
+	p.See(palette)
+	p.Await("the focus is in the palette", "inside(focused(), one("+browser.Quote(palette)+"))")
+	p.Press("run thr")
+	p.SeeText(palette, "three")
+	p.Press(kb.Enter)
+	p.Gone(palette)
+	testcluster.Eventually(t, "the run", lastOutcome(n, "three", "success"))
+
+	// Tab reaches every clickable element, and the focus is visible.
+	seen := map[string]bool{}
+	for range 40 {
+		p.Press(kb.Tab)
+		seen[browser.Eval[string](p, `(() => {
+			const e = focused();
+			if (!e || e === document.body) return '';
+			const [s, after] = [getComputedStyle(e), getComputedStyle(e, '::after')];
+			if (e.matches(':focus-visible') && s.outlineStyle === 'none' && after.outlineStyle === 'none' && s.boxShadow === 'none') return 'no outline: ' + e.outerHTML.slice(0, 200);
+			return e.localName + ' ' + (e.dataset.testid ?? e.id);
+		})()`)] = true
+	}
+	for what := range seen {
+		if len(what) > 10 && what[:10] == "no outline" {
+			t.Error(what)
+		}
+	}
+	if !seen["input filter-input"] || len(seen) < 6 {
+		t.Errorf("the tab key reaches %v", seen)
+	}
+}

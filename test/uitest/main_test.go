@@ -1,0 +1,141 @@
+package uitest
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/test/browser"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+func TestMain(m *testing.M) {
+	code := testcluster.Main(m, 3)
+	browser.Close()
+	os.Exit(code)
+}
+
+// Selectors for the parts of the page.
+var (
+	anyRow     = browser.TestID("job-row")
+	jobPage    = browser.TestID("job-page")
+	logView    = browser.TestID("log-view")
+	filterBox  = browser.TestID("filter-input")
+	panel      = browser.TestID("cluster-panel")
+	summary    = browser.TestID("cluster-summary")
+	headline   = browser.TestID("headline")
+	timeline   = browser.TestID("timeline")
+	palette    = browser.TestID("palette")
+	helpSheet  = browser.TestID("help-sheet")
+	toast      = browser.TestID("toast")
+	tokenBox   = browser.TestID("token-dialog")
+	tokenInput = browser.TestID("token-input")
+)
+
+// row is the row of a job in the table.
+func row(job string) string { return browser.TestID("job-row", "data-job", job) }
+
+// member is a node in the cluster panel.
+func member(node string) string { return browser.TestID("member-node", "data-node", node) }
+
+// button is a button within a part of the page.
+func button(within, id string) string { return within + " " + browser.TestID(id) }
+
+// banner is one of the warnings on top.
+func banner(kind string) string { return browser.TestID(kind + "-banner") }
+
+// press opens the page of a job, presses a button there and goes back to the list.
+func press(p *browser.Page, job, id string) {
+	p.Click(row(job))
+	p.Click(button(jobPage, id))
+	p.Press("\x1b")
+	p.Gone(jobPage)
+}
+
+// never is a schedule that does not fire during tests, even on the last day of a year.
+const never = "0 0 1 1 * 2099"
+
+// open opens a node's dashboard and waits until it shows the jobs.
+func open(t testing.TB, n *testcluster.Node, o browser.Options) *browser.Page {
+	t.Helper()
+	return openAt(t, n, "/", o)
+}
+
+// openAt is like open, with a path.
+func openAt(t testing.TB, n *testcluster.Node, path string, o browser.Options) *browser.Page {
+	t.Helper()
+	p := browser.Open(t, o)
+	n.AwaitAPI()
+	p.Visit(n.API() + path)
+	p.See(browser.TestID("link-state") + ".is-ok")
+	if !strings.Contains(path, "#") {
+		p.See(anyRow)
+	}
+	return p
+}
+
+// command waits for the agent's API and runs a CLI command, which must succeed.
+func command(t testing.TB, n *testcluster.Node, args ...string) {
+	t.Helper()
+	n.AwaitAPI()
+	if _, stderr, code := n.Command(args...); code != 0 {
+		t.Fatalf("%q: exit code %d: %s", args, code, stderr)
+	}
+}
+
+// alone starts one agent without a cluster.
+func alone(t testing.TB, jobs ...testcluster.Job) *testcluster.Node {
+	t.Helper()
+	return start(t, testcluster.Options{Names: []string{"solo"}}, jobs...).Nodes[0]
+}
+
+// three starts three agents that agree.
+func three(t testing.TB, jobs ...testcluster.Job) *testcluster.Cluster {
+	t.Helper()
+	c := start(t, testcluster.Options{Interval: 1}, jobs...)
+	c.AwaitAgreement("yacron-a")
+	return c
+}
+
+func start(t testing.TB, o testcluster.Options, jobs ...testcluster.Job) *testcluster.Cluster {
+	t.Helper()
+	browser.Require(t)
+	if len(jobs) > 0 {
+		o.Jobs = func(testcluster.Journal) []testcluster.Job { return jobs }
+	}
+	c := testcluster.New(t, o)
+	c.Start()
+	return c
+}
+
+// gate is a file that a job waits for.
+type gate string
+
+func newGate(t testing.TB) gate {
+	t.Helper()
+	return gate(filepath.Join(t.TempDir(), "gate"))
+}
+
+// wait is the shell command that waits; it gives up once the test's folder is gone.
+func (g gate) wait() string {
+	return fmt.Sprintf("while [ -d %s ] && [ ! -e %s ]; do sleep 0.25; done", filepath.Dir(string(g)), g)
+}
+
+// open releases the job.
+func (g gate) open(t testing.TB) {
+	t.Helper()
+	if err := os.WriteFile(string(g), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// long skips a test with -short. Each browser test costs one to three seconds of CPU, so -short covers
+// only the main workflows.
+func long(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("runs without -short")
+	}
+}

@@ -1,0 +1,76 @@
+package uitest
+
+import (
+	"testing"
+
+	"github.com/yacron2/yacron2/test/browser"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// The list shows pending retries, and missed and owed firings. The Why tab follows the cluster.
+func TestRetriesMissedAndOwed(t *testing.T) {
+	long(t)
+	t.Parallel()
+	c := start(t, testcluster.Options{Interval: 1, Durable: true},
+		testcluster.Job{Name: "backup", After: "idle", Command: "echo 'disk full' >&2; exit 1",
+			More: "onFailure:\n  retry: {maximumRetries: 5, initialDelay: 1, maximumDelay: 3600, backoffMultiplier: 3600}"},
+		testcluster.Job{Name: "train", Schedule: "*/3 * * * * * *", Command: "true", More: "startingDeadline: 2\nnodes: [gpu]"},
+		testcluster.Job{Name: "billing", Schedule: "*/3 * * * * * *", Command: "true", More: "startingDeadline: 2\nonMissed: run-all"},
+		testcluster.Job{Name: "idle", Schedule: never, Command: "true"})
+	c.AwaitAgreement("yacron-a")
+	testcluster.Eventually(t, "the new cluster grants firings", lastOutcome(c.Nodes[0], "billing", "success"))
+	command(t, c.Nodes[0], "chain", "run", "idle")
+	p := open(t, c.Nodes[0], browser.Options{})
+	p.SeeText(row("backup"), "Failed 2 times since", "Tries again in", "min on yacron-", "disk full")
+	p.SeeText(row("train"), "Missed")
+	p.Click(row("backup"))
+	p.Click(".attempts a")
+	p.SeeText(".attempts [aria-current=true]", "Attempt 1", "on yacron-a")
+	p.SeeText(logView, "disk full")
+	p.SeeText(jobPage, "The next attempt is due", "CPU time")
+	examine(t, p, "attempts", "light")
+
+	p.Visit(c.Nodes[0].API() + "/#job/idle/why")
+	p.SeeText(jobPage, "would run on yacron-a")
+	c.Nodes[1].Kill()
+	c.Nodes[2].Kill()
+	p.SeeText(jobPage, "would not run on yacron-a")
+	p.Press("1")
+	p.SeeText(row("billing"), "owed since")
+	examine(t, p, "owed", "light")
+	p.Click(browser.TestID("show-missed"))
+	p.Gone(row("idle"))
+	p.See(row("train"))
+}
+
+// The output of a run on another node is live, and says where it is cut.
+func TestLongOutput(t *testing.T) {
+	long(t)
+	t.Parallel()
+	g := newGate(t)
+	c := three(t, testcluster.Job{Name: "talk", Schedule: never, Command: "seq 6000; " + g.wait() + "; echo finished", More: "captureStdout: true"})
+	command(t, c.Nodes[1], "job", "run", "talk")
+	p := openAt(t, c.Nodes[0], "/#job/talk", browser.Options{})
+	p.SeeText(logView, "6000", "earlier lines not shown")
+	g.open(t)
+	p.SeeText(logView, "finished", "End of the output")
+}
+
+// Each schedule of a job is put into words, and dates that are left out are noted.
+func TestSeveralSchedules(t *testing.T) {
+	long(t)
+	t.Parallel()
+	browser.Require(t)
+	c := testcluster.New(t, testcluster.Options{Names: []string{"solo"}})
+	c.Nodes[0].WriteFile("jobs.yaml", `jobs:
+  - name: report
+    command: "true"
+    schedule: ["0 6 * 1 * 2099", "0 12 * 1 sat 2099"]
+    timezone: Pacific/Chatham
+    except: ["2099-01-02"]
+`)
+	c.Start()
+	p := openAt(t, c.Nodes[0], "/#job/report/schedule", browser.Options{})
+	p.SeeText("job-schedule", "At 06:00 in January", "At 12:00 on Saturday", "Pacific/Chatham", "Sat 2099-01-03 12:00:00", "except")
+	examine(t, p, "schedules", "light")
+}

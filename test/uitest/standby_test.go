@@ -1,0 +1,61 @@
+package uitest
+
+import (
+	"testing"
+
+	"github.com/yacron2/yacron2/test/browser"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// A drained node is shown on every node, first with the runs that it waits for. It is not a problem.
+func TestDrained(t *testing.T) {
+	long(t)
+	t.Parallel()
+	g := newGate(t)
+	c := start(t, testcluster.Options{Interval: 1, Durable: true}, testcluster.Job{Name: "backup", Schedule: never, Command: g.wait()})
+	c.AwaitAgreement("yacron-a")
+	b := c.Nodes[1]
+	command(t, b, "job", "run", "backup")
+	command(t, b, "node", "drain", "-detach")
+	p := open(t, b, browser.Options{})
+	p.SeeText(banner("standby"), "yacron-b is draining", "waits for backup")
+	p.Gone(banner("stopping"))
+	g.open(t)
+	p.SeeText(banner("standby"), "yacron-b is drained")
+	p.SeeText(headline, "All is well")
+
+	p.Visit(c.Nodes[0].API() + "/#nodes")
+	p.Await("the graph marks the node", "one("+browser.Quote(member("yacron-b"))+")?.textContent.includes('drained')")
+	p.SeeText(browser.TestID("peer-table"), "drained")
+	examineEverywhere(t, p, "drained")
+	command(t, b, "node", "undrain")
+	p.Gone(banner("standby"))
+}
+
+// The second node of a cluster waits without a vote. Both nodes say so, and neither raises an alarm.
+func TestNoVote(t *testing.T) {
+	long(t)
+	t.Parallel()
+	browser.Require(t)
+	c := testcluster.New(t, testcluster.Options{Names: []string{"first", "second"}, Joined: true, Jobs: func(testcluster.Journal) []testcluster.Job {
+		return []testcluster.Job{{Name: "backup", Schedule: never, Command: "true"}}
+	}})
+	first, second := c.Nodes[0], c.Nodes[1]
+	testcluster.Form(first)
+	second.Join(first.Invite(second))
+	second.Start()
+	second.AwaitAPI()
+	atFirst, atSecond := behind(t, first), behind(t, second) // their API is on a socket
+	p := browser.Open(t, browser.Options{})
+	p.Visit(atFirst.URL + "/#nodes")
+	p.SeeText(banner("standby"), "second waits without a vote", "third")
+	p.SeeText(browser.TestID("peer-table"), "second", "no vote")
+	examine(t, p, "no-vote-first", "light")
+
+	p.Visit(atSecond.URL + "/#nodes")
+	p.SeeText(banner("vote"), "no vote", "third")
+	p.SeeText(panel+" h1", "This node has no vote")
+	p.SeeText(browser.TestID("peer-table"), "first")
+	p.Gone(".alert.alarm, .alert.bad")
+	examineEverywhere(t, p, "no-vote")
+}

@@ -1,0 +1,76 @@
+package uitest
+
+import (
+	"testing"
+
+	"github.com/yacron2/yacron2/test/browser"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// The form starts a job with its parameters on the chosen nodes.
+func TestStartForm(t *testing.T) {
+	t.Parallel()
+	c := three(t,
+		testcluster.Job{Name: "resize-images", Schedule: never, Command: `echo "resizing $SIZE images of the last $SINCE"`, More: `captureStdout: true
+nodes: ["!mail"]
+parameters:
+  - {name: SINCE, default: 1 hour, description: Images changed since, pattern: "[0-9]+ (hour|day)s?"}
+  - {name: SIZE, default: all, description: Sizes to write, values: [small, all]}`},
+		testcluster.Job{Name: "trim", Schedule: never, Command: "true", Policy: "EveryNode"})
+	c.Nodes[2].Tags = []string{"mail"}
+	c.Nodes[2].WriteConfig()
+	c.Nodes[2].Reload()
+	p := openAt(t, c.Nodes[0], "/#job/resize-images", browser.Options{})
+	const form = "start-page"
+	submit := browser.TestID("start-submit")
+	p.SeeText(jobPage, "!mail")
+	p.Press("r")
+	p.SeeText(form, "SINCE='1 hour'", "SIZE=all", "job run -node owner -wait resize-images")
+	p.SeeText("label:has(#node-yacron-c:disabled)", "does not match")
+
+	p.Click("#node-yacron-b")
+	p.Choose("#parameter-SIZE", "small")
+	p.SeeText(form, "-node yacron-b -set SIZE=small -wait")
+	examineEverywhere(t, p, "start")
+
+	p.Expect(`status (of )?400`)
+	p.Type("#parameter-SINCE", "it's\r")
+	p.SeeText(form+" [role=alert]", "Not started", "SINCE")
+	p.SeeText(form, `-set 'SINCE=it'\''s'`)
+	p.Type("#parameter-SINCE", "2 days")
+	p.Click(submit)
+	p.SeeText(logView, "resizing small images of the last 2 days")
+	testcluster.Eventually(t, "the run", lastOutcome(c.Nodes[1], "resize-images", "success"))
+
+	p.Press("2")
+	p.SeeText(browser.TestID("peer-table"), "mail")
+	p.Press("1")
+	p.Click(row("trim"))
+	p.Click(browser.TestID("start-button"))
+	p.Click("#node-all")
+	p.Click(submit)
+	for _, n := range c.Nodes {
+		testcluster.Eventually(t, "the run on "+n.NodeName, lastOutcome(n, "trim", "success"))
+	}
+}
+
+// A run that waits for a shared limit names the job that has the slot.
+func TestSharedLimit(t *testing.T) {
+	long(t)
+	t.Parallel()
+	browser.Require(t)
+	g := newGate(t)
+	c := testcluster.New(t, testcluster.Options{Names: []string{"solo"}})
+	n := c.Nodes[0]
+	n.WriteFile("jobs.yaml", "limits: {db: 1}\n"+testcluster.Jobs(
+		testcluster.Job{Name: "export", Schedule: never, Command: g.wait(), More: "uses: [db]"},
+		testcluster.Job{Name: "report", Schedule: never, Command: "true", More: "uses: [db]"}))
+	c.Start()
+	command(t, n, "job", "run", "export")
+	p := open(t, n, browser.Options{})
+	p.SeeText(row("export"), "Running since")
+	press(p, "report", "run-button")
+	p.SeeText(row("report"), "Waiting for a slot", "limit db", "export")
+	g.open(t)
+	p.SeeText(row("report"), "Done")
+}

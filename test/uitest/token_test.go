@@ -1,0 +1,75 @@
+package uitest
+
+import (
+	"testing"
+
+	"github.com/yacron2/yacron2/test/browser"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// The page loads without a token, asks for one, keeps it per tab, and shows its scope.
+func TestToken(t *testing.T) {
+	t.Parallel()
+	c := start(t, testcluster.Options{
+		Names: []string{"solo"}, Token: "to-work",
+		Web: "tokens:\n  - {name: look, scope: read, value: to-look}\n  - {name: work, scope: operate, value: to-work}",
+	}, testcluster.Job{Name: "guarded", Schedule: never, Command: "true"})
+	n := c.Nodes[0]
+	n.AwaitAPI()
+	p := browser.Open(t, browser.Options{})
+	p.Expect(`(status 40[13]|status of 40[13])`)
+	p.Visit(n.API() + "/")
+	p.See(tokenBox)
+	p.Gone(anyRow)
+	examine(t, p, "token", "light")
+
+	p.Type(tokenInput, "wrong")
+	p.Press("\r")
+	p.See(tokenBox)
+	p.Type(tokenInput, "to-look")
+	p.Press("\r")
+	p.See(row("guarded"))
+	p.Gone(tokenBox)
+
+	p.SeeText("header-bar", "Token: read")
+	p.Click(row("guarded"))
+	p.SeeText(jobPage, "Copy link")
+	p.Gone(button(jobPage, "run-button"))
+	p.Press("1")
+	p.Reload()
+	p.See(row("guarded"))
+	p.Gone(tokenBox)
+	if browser.Eval[bool](p, "Object.values(localStorage).concat(document.cookie, location.href).join().includes('to-look')") {
+		t.Error("the token is kept beyond the tab")
+	}
+
+	// The token can be removed.
+	p.ClickButton("header-bar", "Token: read")
+	p.ClickButton(tokenBox, "Forget the token")
+	p.SeeText(tokenBox, "requires a token")
+	p.Press("\x1b")
+	p.Gone(tokenBox)
+	p.See(banner("locked"))
+	p.ClickButton(banner("locked"), "Enter token")
+	p.Type(tokenInput, "to-look\r")
+	p.Gone(banner("locked"))
+
+	other := browser.Open(t, browser.Options{})
+	other.Expect(`(status 401|status of 401)`)
+	other.Visit(n.API() + "/")
+	other.See(tokenBox)
+	other.Type(tokenInput, "to-work")
+	other.Press("\r")
+	press(other, "guarded", "run-button")
+	testcluster.Eventually(t, "the run", lastOutcome(n, "guarded", "success"))
+
+	// The run and the events name the token.
+	other.Click(row("guarded"))
+	other.SeeText(jobPage+" dl", "work")
+	command(t, n, "job", "pause", "-token", "to-work", "-for", "1h", "guarded")
+	command(t, n, "reload", "-token", "to-work")
+	other.Press("2")
+	for _, event := range []string{"guarded started", "guarded paused", "configuration loaded"} {
+		other.Await(event, "/"+event+" by .*work/.test(text('cluster-story'))")
+	}
+}

@@ -1,0 +1,38 @@
+package main
+
+const head = `<!-- Written by "go generate ./tools/confdoc" from the schema. Do not edit. -->
+
+# Reference of all keys
+
+This page lists each key with its type, range and default. Unknown keys are errors. For their spelling in HCL,
+see [HCL](hcl.md).
+
+- A *string* is used as written, quoted or not.
+- A *boolean* also accepts yes, on, 1, y and no, off, 0, n, in any case.
+- A *duration* is seconds, or has units: ` + "`90s`, `1h30m`, `7d`" + `. A *number* allows fractions, and ` + "`_`" + ` between digits.
+- A *secret* is [read from a file, a variable or the configuration](configuration.md#secrets).
+- *Required* keys must be set if their parent mapping is present.
+- The keys of jobs and their reports make up the [job-set ID](configuration.md#the-job-set-id).
+`
+
+const reportPath = "jobs.onFailure.report"
+
+var parts = []part{
+	{title: "Top level", path: "", skip: map[string]string{"defaults": ""}, omit: []string{"jobs", "web", "cluster", "logging", "crontabs"},
+		intro: "Besides these keys, a file can have [`jobs`](#jobs) and the sections below. Each section can appear in only one file."},
+	{title: "Jobs", path: "jobs", skip: map[string]string{
+		"onFailure.report": "See [reports](#reports)",
+		"schedule":         "A mapping has `second`, `minute`, `hour`, `dayOfMonth`, `month`, `dayOfWeek` and `year`",
+	}, plain: []string{"onFailure", "onFailure.retry", "sla", "statsd"}, intro: "All but `name`, `command` and `schedule` can also be set in `defaults`."},
+	{title: "Reports", path: reportPath, plain: []string{"mail", "sentry", "shell", "webhook", "ntfy", "pagerduty"},
+		intro: "The keys of `report`, in every hook. Templates are [Jinja2](reporting.md#templates-and-variables)."},
+	{title: "web", path: "web"},
+	{title: "cluster", path: "cluster", omit: []string{"kubernetes", "etcd", "consul"}},
+	{title: "cluster.kubernetes", path: "cluster.kubernetes"},
+	{title: "cluster.etcd", path: "cluster.etcd", plain: []string{"tls"}},
+	{title: "cluster.consul", path: "cluster.consul", plain: []string{"tls"}},
+	{title: "crontabs", path: "crontabs", intro: "Runs the machine's crontabs [in place](from-cron.md#replace-cron-in-place)."},
+	{title: "logging", path: "logging",
+		omit:  []string{"version", "incremental", "disable_existing_loggers", "formatters", "filters", "handlers", "loggers", "root"},
+		intro: "With `version: 1`, this section is a [Python dictConfig](from-yacron2.md#changed-behaviour) instead."},
+}
