@@ -56,8 +56,8 @@ SIM_RUNS    ?= 200
 CHAOS_SETUP ?= single gossip3 gossip5+spread gossip3+wipe gossip5+join gossip3+apply etcd consul kubernetes
 CHAOS_TIME  ?= 3m
 CHAOS_SEED  ?= 0
-# How long make peers measures. Each minute has one turn for cron and four for the others.
-MINUTES     ?= 5
+# How long make peers measures. A minute has five rounds; with cron, that takes one of them.
+MINUTES     ?= 4
 # How many nodes the clusters have that make scale runs in one process.
 SCALE       ?= 3,9,25,51,101
 # Packages that need network namespaces, and the duration of random network faults.
@@ -145,8 +145,13 @@ scale: ## Measure what a node costs in clusters of SCALE nodes, all in one proce
 bin/supercronic: tools/supercronic/go.mod tools/supercronic/go.sum
 	cd tools/supercronic && $(GO) build -o ../../bin/supercronic github.com/aptible/supercronic
 
+bin/yacron2-0.2.0:
+	mkdir -p $@.src && git archive e72164a1 | tar -xC $@.src
+	cd $@.src && CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false -o ../$(@F) .
+	rm -r $@.src
+
 .PHONY: peers
-peers: build bin/supercronic ## Compare starts and memory with supercronic, Debian's cron and a bare loop
+peers: build bin/yacron2-0.2.0 bin/supercronic ## Compare starts and memory with 0.2.0, supercronic, Debian's cron and a bare loop
 	@$(GO) run ./tools/peers -minutes $(MINUTES)
 
 .PHONY: fuzz

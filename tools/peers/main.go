@@ -1,8 +1,8 @@
 //go:build linux
 
 // Command peers runs the same shell jobs, all due at one instant, through the agent and other schedulers. It
-// prints their costs relative to a bare fork/exec loop. The schedulers take turns, and the loop runs a few
-// seconds after each, under similar conditions.
+// prints their costs relative to a bare fork/exec loop. They take turns, and each figure is compared
+// with that of the loop in the same round, under similar conditions.
 package main
 
 import (
@@ -13,9 +13,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"slices"
-	"strconv"
-	"strings"
 	"time"
 )
 
@@ -31,14 +28,15 @@ func main() {
 func run(ctx context.Context, args []string) error {
 	fs := flag.NewFlagSet("peers", flag.ContinueOnError)
 	agent := fs.String("agent", "bin/yacron2", "`PROGRAM` of the agent")
+	release := fs.String("release", "bin/yacron2-0.2.0", "`PROGRAM` of the agent's last release")
 	supercronic := fs.String("supercronic", "bin/supercronic", "`PROGRAM` of supercronic")
 	jobs := fs.Int("jobs", 1000, "`NUMBER` of jobs that are due at one instant")
-	minutes := fs.Int("minutes", 5, "`NUMBER` of minutes to measure, 1 to 50")
+	minutes := fs.Int("minutes", 4, "`NUMBER` of minutes to measure")
 	if err := fs.Parse(args); err != nil {
 		return err
 	}
-	if *jobs < 1 || *minutes < 1 || *minutes > 50 {
-		return errors.New("-jobs must be positive and -minutes from 1 to 50")
+	if *jobs < 1 || *minutes < 1 {
+		return errors.New("-jobs and -minutes must be positive")
 	}
 	dir, err := os.MkdirTemp("", "yacron2-peers-")
 	if err != nil {
@@ -51,29 +49,20 @@ func run(ctx context.Context, args []string) error {
 	}
 	defer starts.close()
 
-	list := schedulers(*agent, *supercronic)
-	begin := time.Now().Add(10 * time.Second).Truncate(time.Minute).Add(time.Minute)
-	var due []string
-	for m := range *minutes {
-		due = append(due, strconv.Itoa(begin.Add(time.Duration(m)*time.Minute).UTC().Minute()))
-	}
+	list := schedulers(*agent, *release, *supercronic)
 	for _, s := range list {
-		line := s.schedule(strings.Join(due, ",")) + " " + starts.command() + "\n"
-		if err := s.start(ctx, filepath.Join(dir, s.name), strings.Repeat(line, *jobs)); err != nil {
-			return fmt.Errorf("%s: %w", s.name, err)
-		}
 		defer s.stop()
 	}
-	for second := range *minutes * 60 {
-		at := begin.Add(time.Duration(second) * time.Second)
-		for _, s := range list {
-			if !slices.Contains(s.seconds, second%60) {
-				continue
-			}
-			fmt.Fprintln(os.Stderr, at.Format(time.TimeOnly), s.name)
-			if err := s.measure(ctx, starts, at, *jobs); err != nil {
-				return fmt.Errorf("%s: %w", s.name, err)
-			}
+	b := bench{dir: dir, starts: starts, jobs: *jobs}
+	begin := time.Now().Truncate(round).Add(round)
+	if err := b.start(ctx, list, begin); err != nil {
+		return err
+	}
+	for n := 1; n <= *minutes*int(time.Minute/round); n++ {
+		at := begin.Add(time.Duration(n) * round)
+		fmt.Fprintln(os.Stderr, at.Format(time.TimeOnly), "round", n)
+		if err := b.round(ctx, list, at); err != nil {
+			return err
 		}
 	}
 	report(os.Stdout, list)

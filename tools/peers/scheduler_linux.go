@@ -2,12 +2,11 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -15,52 +14,67 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// scheduler is a program that runs the jobs of a crontab.
+// scheduler is a program that runs the jobs of a crontab, or a loop in this process.
 type scheduler struct {
-	name    string
-	seconds []int         // of each minute at which the jobs are due
-	turn    time.Duration // from then until the bare loop runs
+	name string
 	// prepare writes the crontab where the program looks for it, below dir, and returns
-	// how to start the program there.
+	// how to start the program there. It is nil for a loop.
 	prepare func(dir, crontab string) ([]string, error)
+	session bool // the loop starts each job in its own session
+	minutes bool // the program has no field for seconds
+
+	due     []int // the seconds of each minute at which its turns begin
 	cmd     *exec.Cmd
+	used    time.Duration     // processor time until the end of the last turn
 	idle    procfs.ProcStatus // before the first firing
 	rested  procfs.ProcStatus // at the end of the last turn
 	samples []sample
-}
-
-// sample is one firing of all jobs, and the bare loop that ran after it.
-type sample struct{ own, bare figures }
-
-// figures are the costs of starting all jobs once.
-type figures struct {
-	span  time.Duration // from the first start to the last
-	delay time.Duration // until 99 % have started, from the instant at which they were due
-	cpu   time.Duration // processor time of the scheduler and its jobs
 }
 
 // environment is that of the schedulers and of the bare loop. A larger one would slow down only the shells
 // that inherit it.
 var environment = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "TZ=UTC"}
 
-func schedulers(agent, supercronic string) []*scheduler {
-	list := []*scheduler{
-		{name: "yacron2", seconds: []int{12, 24, 36, 48}, turn: 3 * time.Second, prepare: func(dir, crontab string) ([]string, error) {
-			return []string{agent, "agent", "-config-dir", dir}, write(filepath.Join(dir, "jobs.crontab"), crontab)
-		}},
-		{name: "supercronic", seconds: []int{18, 30, 42, 54}, turn: 3 * time.Second, prepare: func(dir, crontab string) ([]string, error) {
+// schedulers returns the bare loop, followed by what is compared with it. Each has its turns.
+func schedulers(agent, release, supercronic string) []*scheduler {
+	yacron2 := func(program string) func(dir, crontab string) ([]string, error) {
+		return func(dir, crontab string) ([]string, error) {
+			file := filepath.Join(dir, "jobs.crontab")
+			return []string{program, "agent", "-config-file", file, "-data-dir", filepath.Join(dir, "data")}, write(file, crontab)
+		}
+	}
+	withOptions := func(options ...string) func(dir, crontab string) ([]string, error) {
+		return func(dir, crontab string) ([]string, error) {
 			file := filepath.Join(dir, "crontab")
-			return []string{supercronic, "-passthrough-logs", "-quiet", file}, write(file, crontab)
-		}},
+			return append(append([]string{supercronic}, options...), file), write(file, crontab)
+		}
 	}
-	if cron, err := exec.LookPath("cron"); err == nil && os.Geteuid() == 0 {
-		list = append(list, &scheduler{name: "cron", seconds: []int{0}, turn: 9 * time.Second, prepare: func(dir, crontab string) ([]string, error) {
-			return cronAlone(cron, dir), write(filepath.Join(dir, "crontabs", "root"), crontab)
-		}})
-	} else {
+	list := []*scheduler{
+		{name: "bare loop"},
+		{name: "yacron2", prepare: yacron2(agent)},
+		{name: filepath.Base(release), prepare: yacron2(release)},
+		{name: "supercronic", prepare: withOptions()},
+		{name: "supercronic -passthrough-logs -quiet", prepare: withOptions("-passthrough-logs", "-quiet")},
+		{name: "loop with a session for each job", session: true},
+	}
+	first := time.Duration(0)
+	cron, err := exec.LookPath("cron")
+	if err == nil && os.Geteuid() == 0 {
+		first = round // cron needs the first round of each minute for itself
+	}
+	for i, s := range list {
+		for at := first + time.Duration(i)*turn; at < time.Minute; at += round {
+			s.due = append(s.due, int(at.Seconds()))
+		}
+	}
+	if first == 0 {
 		fmt.Fprintln(os.Stderr, "Debian's cron is left out: it needs its package and root")
+		return list
 	}
-	return list
+	list[0].due = append(list[0].due, int((round - turn).Seconds()))
+	return append(list, &scheduler{name: "cron", minutes: true, due: []int{0}, prepare: func(dir, crontab string) ([]string, error) {
+		return cronAlone(cron, dir), write(filepath.Join(dir, "crontabs", "root"), crontab)
+	}})
 }
 
 // cronAlone starts cron with mounts of its own, in which it sees no crontab of this machine.
@@ -81,17 +95,21 @@ func write(file, text string) error {
 	return os.WriteFile(file, []byte(text), 0o600)
 }
 
-// schedule returns the time fields for the given minutes: five for cron, which has no seconds, else seven.
-func (s *scheduler) schedule(minutes string) string {
-	if slices.Equal(s.seconds, []int{0}) {
-		return minutes + " * * * *"
+// schedule returns the time fields: five for cron, else seven.
+func (s *scheduler) schedule() string {
+	if s.minutes {
+		return "* * * * *"
 	}
-	return strings.ReplaceAll(strings.Trim(fmt.Sprint(s.seconds), "[]"), " ", ",") + " " + minutes + " * * * * *"
+	var seconds []string
+	for _, second := range s.due {
+		seconds = append(seconds, strconv.Itoa(second))
+	}
+	return strings.Join(seconds, ",") + " * * * * * *"
 }
 
-// start starts the scheduler with its jobs. Its output goes nowhere.
-func (s *scheduler) start(ctx context.Context, dir, crontab string) error {
-	args, err := s.prepare(dir, crontab)
+// start starts the scheduler with so many jobs. Its output goes nowhere.
+func (s *scheduler) start(ctx context.Context, dir, command string, jobs int) error {
+	args, err := s.prepare(dir, strings.Repeat(s.schedule()+" "+command+"\n", jobs))
 	if err != nil {
 		return err
 	}
@@ -101,114 +119,8 @@ func (s *scheduler) start(ctx context.Context, dir, crontab string) error {
 }
 
 func (s *scheduler) stop() {
-	_ = s.cmd.Process.Signal(syscall.SIGTERM)
-	_ = s.cmd.Wait()
-}
-
-// bareLimit is how long the bare loop may take. The next turn begins soon after.
-const bareLimit = 2800 * time.Millisecond
-
-// measure waits for the firing at the given instant, and runs the bare loop after it.
-func (s *scheduler) measure(ctx context.Context, starts *starts, at time.Time, jobs int) error {
-	ctx, cancel := context.WithDeadline(ctx, at.Add(s.turn+bareLimit))
-	defer cancel()
-	if err := until(ctx, at.Add(-100*time.Millisecond)); err != nil {
-		return err
-	}
-	before, memory, err := usage(s.cmd.Process.Pid)
-	if err != nil {
-		return err
-	}
-	if len(s.samples) == 0 {
-		s.idle = memory
-	}
-	times, err := starts.take(ctx, jobs)
-	if err != nil {
-		return err
-	}
-	if err := until(ctx, at.Add(s.turn)); err != nil { // all have been waited for
-		return err
-	}
-	after, memory, err := usage(s.cmd.Process.Pid)
-	if err != nil {
-		return err
-	}
-	s.rested = memory
-	bare, err := bareLoop(ctx, starts, jobs)
-	if err != nil {
-		return fmt.Errorf("bare loop: %w", err)
-	}
-	s.samples = append(s.samples, sample{own: newFigures(at, times, after-before), bare: bare})
-	return nil
-}
-
-func newFigures(due time.Time, starts []time.Time, cpu time.Duration) figures {
-	return figures{
-		span:  starts[len(starts)-1].Sub(starts[0]),
-		delay: starts[len(starts)*99/100].Sub(due),
-		cpu:   cpu,
-	}
-}
-
-// bareLoop starts the same shells with nothing but fork and exec, and waits for them.
-func bareLoop(ctx context.Context, starts *starts, jobs int) (figures, error) {
-	before, _, err := usage(os.Getpid())
-	if err != nil {
-		return figures{}, err
-	}
-	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
-	if err != nil {
-		return figures{}, err
-	}
-	defer null.Close()
-	attr := &syscall.ProcAttr{Env: environment, Files: []uintptr{null.Fd(), null.Fd(), null.Fd()}}
-	begin := time.Now()
-	var pids []int
-	for range jobs {
-		pid, forkErr := syscall.ForkExec("/bin/sh", []string{"/bin/sh", "-c", starts.command()}, attr)
-		if forkErr != nil {
-			err = forkErr
-			break
-		}
-		pids = append(pids, pid)
-	}
-	for _, pid := range pids {
-		_, waitErr := syscall.Wait4(pid, nil, 0, nil)
-		err = errors.Join(err, waitErr)
-	}
-	if err != nil {
-		return figures{}, err
-	}
-	times, err := starts.take(ctx, jobs)
-	if err != nil {
-		return figures{}, err
-	}
-	after, _, err := usage(os.Getpid())
-	return newFigures(begin, times, after-before), err
-}
-
-// usage returns the processor time of a process and of the children that it has waited for,
-// and its memory.
-func usage(pid int) (cpu time.Duration, memory procfs.ProcStatus, err error) {
-	p, err := procfs.NewProc(pid)
-	if err != nil {
-		return 0, memory, err
-	}
-	stat, err := p.Stat()
-	if err != nil {
-		return 0, memory, err
-	}
-	const tick = 10 * time.Millisecond
-	ticks := int(stat.UTime+stat.STime) + stat.CUTime + stat.CSTime
-	memory, err = p.NewStatus()
-	return time.Duration(ticks) * tick, memory, err
-}
-
-func until(ctx context.Context, at time.Time) error {
-	select {
-	case <-time.After(time.Until(at)):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
+	if s.cmd != nil && s.cmd.Process != nil {
+		_ = s.cmd.Process.Signal(syscall.SIGTERM)
+		_ = s.cmd.Wait()
 	}
 }
