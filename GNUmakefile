@@ -46,6 +46,8 @@ BENCHPKGS   ?= $(shell grep -rl --include='*_test.go' '^func Benchmark' . | xarg
 BENCHTIME   ?= 1s
 BENCHCOUNT  ?= 1
 TABLE       ?= markdown
+# Benchmarks of test/storetest that count bytes or wait for leases. make figures runs them side by side.
+WAITING     := KilledLeader/etcd KilledLeader/kubernetes RestartedStore LoadOnStore Growth/together Growth/spread
 # How many random histories each property of the election is checked with, and how long
 # whole clusters are simulated.
 SIM_CHECKS  ?= 20000
@@ -125,22 +127,27 @@ race: ## Run tests under the race detector, agents included; needs a C compiler
 	CGO_ENABLED=1 $(GOTEST) -race -p 3 -skip '$(UNRACED)' $(RACED)
 	CGO_ENABLED=1 $(GOTEST) -race -short -skip '$(UNRACED)' $(RACEDSHORT)
 
+GOBENCH = $(GO) test -run '^$$' -benchtime $(BENCHTIME) -count $(BENCHCOUNT) -benchmem -timeout 0
+
 .PHONY: bench
 bench: ## Run the benchmarks (BENCH, BENCHTIME, BENCHCOUNT) and print one table
-	@$(GO) run ./tools/benchtable -$(TABLE) -run '^$$' -bench '$(BENCH)' -skip '$(BENCHSKIP)' -benchtime $(BENCHTIME) \
-		-count $(BENCHCOUNT) -benchmem -timeout 0 $(BENCHPKGS)
+	@$(GOBENCH) -bench '$(BENCH)' -skip '$(BENCHSKIP)' $(BENCHPKGS) | $(GO) run ./tools/benchtable -$(TABLE)
 
 .PHONY: figures
 figures: ## Run the benchmarks and put their table into tools/benchtable/README.md
 	@mkdir -p bin
-	@$(MAKE) -s bench >bin/figures.md
+	@{ $(GOBENCH) -bench . -skip '$(BENCHSKIP)$(subst $() ,,$(WAITING:%=|%))' $(BENCHPKGS); \
+		$(MAKE) -s -j --output-sync $(WAITING:%=waiting/%); } | $(GO) run ./tools/benchtable >bin/figures.md
 	@sed '/^## The table$$/q' tools/benchtable/README.md >bin/figures.head
 	@{ cat bin/figures.head; echo; cat bin/figures.md; } >tools/benchtable/README.md
 
+$(WAITING:%=waiting/%): waiting/%:
+	@$(GOBENCH) -bench '$*' ./test/storetest
+
 .PHONY: scale
 scale: ## Measure what a node costs in clusters of SCALE nodes, all in one process
-	@YACRON2_SCALE=$(SCALE) $(GO) run ./tools/benchtable -columns -run '^$$' -bench '^BenchmarkScale$$' \
-		-benchtime 1x -timeout 0 ./gossip
+	@YACRON2_SCALE=$(SCALE) $(GO) test -run '^$$' -bench '^BenchmarkScale$$' -benchtime 1x -timeout 0 ./gossip | \
+		$(GO) run ./tools/benchtable -columns
 
 bin/supercronic: tools/supercronic/go.mod tools/supercronic/go.sum
 	cd tools/supercronic && $(GO) build -o ../../bin/supercronic github.com/aptible/supercronic

@@ -67,9 +67,9 @@ func (d *discard) Write(p []byte) (int, error) { d.size += len(p); return len(p)
 // BenchmarkAPI asks for what dashboards and scrapers poll, with many jobs, and reports
 // the 99th percentile beside the average.
 func BenchmarkAPI(b *testing.B) {
-	for _, jobs := range []int{10, 1000, 10_000} {
+	for _, jobs := range []int{1000, 10_000} {
 		a := agentWithHistory(b, jobs)
-		for _, path := range []string{"/status", "/jobs", "/jobs?scope=cluster", "/cluster", "/metrics"} {
+		for _, path := range []string{"/jobs", "/metrics"} {
 			b.Run(fmt.Sprintf("jobs=%d%s", jobs, path), func(b *testing.B) {
 				r := httptest.NewRequest("GET", path, nil)
 				var took []time.Duration
@@ -99,22 +99,18 @@ const apiGoal = 20
 // slowest of a hundred takes. One operation is one answer. Bare is a server that has
 // nothing to do for answers of the same size.
 func BenchmarkAPIClients(b *testing.B) {
-	for _, jobs := range []int{10, 1000, 10_000} {
-		a := agentWithHistory(b, jobs)
-		socket := serveSocket(b, a)
-		for _, path := range []string{"/jobs", "/metrics", "/cluster"} {
-			b.Run(fmt.Sprintf("jobs=%d%s/agent", jobs, path), func(b *testing.B) {
-				benchmarkClients(b, socket, path)
-				if jobs == 1000 {
-					b.ReportMetric(apiGoal, "goal:p99-ms")
-				}
-			})
-			b.Run(fmt.Sprintf("jobs=%d%s/bare", jobs, path), func(b *testing.B) {
-				answer := httptest.NewRecorder()
-				a.web.ServeHTTP(answer, httptest.NewRequest("GET", path, nil))
-				benchmarkClients(b, serveSame(b, answer.Body.Bytes()), path)
-			})
-		}
+	a := agentWithHistory(b, 1000)
+	socket := serveSocket(b, a)
+	for _, path := range []string{"/jobs", "/metrics", "/cluster"} {
+		b.Run("jobs=1000"+path+"/agent", func(b *testing.B) {
+			benchmarkClients(b, socket, path)
+			b.ReportMetric(apiGoal, "goal:p99-ms")
+		})
+		b.Run("jobs=1000"+path+"/bare", func(b *testing.B) {
+			answer := httptest.NewRecorder()
+			a.web.ServeHTTP(answer, httptest.NewRequest("GET", path, nil))
+			benchmarkClients(b, serveSame(b, answer.Body.Bytes()), path)
+		})
 	}
 }
 

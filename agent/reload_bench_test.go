@@ -9,9 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -75,49 +73,5 @@ func BenchmarkReload10000(b *testing.B) {
 	b.ReportMetric(float64((cpuTime(b)-before).Milliseconds())/float64(b.N), "cpu-ms/op")
 	if n := len(a.config.Load().Jobs); n != 10_000 {
 		b.Fatal(n)
-	}
-}
-
-// BenchmarkFiringBesideReload10000 measures the start delay of a job that fires every second among
-// 10,000 others, with and without continuous reloads.
-func BenchmarkFiringBesideReload10000(b *testing.B) {
-	const tick = "  - {name: tick, schedule: \"* * * * * * *\", command: [\"true\"]}\n"
-	for _, reloading := range []bool{false, true} {
-		name := "quiet"
-		if reloading {
-			name = "reloading"
-		}
-		b.Run(name, func(b *testing.B) {
-			a, write := benchAgent(b, manyJobs(10_000, 0)+tick, io.Discard)
-			stop, reloads := make(chan struct{}), 0
-			var load sync.WaitGroup
-			if reloading {
-				load.Go(func() {
-					for ; ; reloads++ {
-						select {
-						case <-stop:
-							return
-						default:
-						}
-						write(manyJobs(10_000, reloads%2+1) + tick)
-						if err := a.Reload(context.Background()); err != nil {
-							b.Error(err)
-							return
-						}
-					}
-				})
-			}
-			var delays []time.Duration
-			for b.Loop() {
-				delays = append(delays, watchFirings(a, "tick", firingsWatched)...)
-			}
-			close(stop)
-			load.Wait()
-			slices.Sort(delays)
-			b.ReportMetric(float64(delays[len(delays)/2].Microseconds())/1000, "p50-late-ms")
-			b.ReportMetric(float64(delays[len(delays)-1].Microseconds())/1000, "max-late-ms")
-			b.ReportMetric(float64(reloads), "reloads")
-			b.ReportMetric(0, "ns/op") // so many seconds, by the clock
-		})
 	}
 }

@@ -83,21 +83,3 @@ func FuzzMarshal(f *testing.F) {
 		}
 	})
 }
-
-func BenchmarkMarshalJobs(b *testing.B) {
-	jobs := make([]Job, 1000)
-	for i := range jobs {
-		jobs[i] = sampleJob()
-	}
-	data, err := Marshal(jobs)
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.SetBytes(int64(len(data)))
-	b.ReportAllocs()
-	for b.Loop() {
-		if _, err := Marshal(jobs); err != nil {
-			b.Fatal(err)
-		}
-	}
-}

@@ -165,18 +165,6 @@ func TestNextMergesManyJobs(t *testing.T) {
 	}
 }
 
-// BenchmarkNext lists n firings of n jobs.
-func BenchmarkNext(b *testing.B) {
-	for _, n := range []int{100, 1000} {
-		b.Run(fmt.Sprint("n=", n), func(b *testing.B) {
-			from, jobs := time.Now(), hourlyJobs(n)
-			for b.Loop() {
-				nextFirings(jobs, bound{Time: from}, n)
-			}
-		})
-	}
-}
-
 func TestNextTriesH(t *testing.T) {
 	run(t, nil, "next", "-schedule=H 3 * * *", "-job=backup", "-n=1").expect(t, exitOK, []string{"2026-03-02 03:27:00Z"}, nil)
 	run(t, nil, "next", "-schedule=H 3 * * *").expect(t, exitFailed, nil, []string{"H depends on the name of the job"})

@@ -75,23 +75,6 @@ func TestBusiest(t *testing.T) {
 	}
 }
 
-func BenchmarkBusiest(b *testing.B) {
-	const jobs = 10_000
-	list := make([]*Job, jobs)
-	berlin := testutil.Zone(b, "Europe/Berlin")
-	for i := range list {
-		list[i] = jobOf(b, fmt.Sprint("job-", i), fmt.Sprintf("%d %d * * %d", i%60, i/60%24, i%7), "Europe/Berlin")
-		list[i].Location = berlin // as those of one configuration
-	}
-	var instants []time.Time
-	for i := range 12 {
-		instants = append(instants, testutil.Time(b, "2026-05-01T00:00:00Z").Add(time.Duration(i)*time.Hour))
-	}
-	for b.Loop() {
-		Busiest(list, instants)
-	}
-}
-
 func mustParse(t testing.TB, text string, rule schedule.DayMatch) *schedule.Schedule {
 	t.Helper()
 	s, err := schedule.Parse(text, rule)

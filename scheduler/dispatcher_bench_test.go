@@ -199,50 +199,6 @@ func reportDelays(b *testing.B, all []time.Duration, cpu time.Duration) {
 	b.ReportMetric(cpu.Seconds()/float64(b.N), "cpu-s/op")
 }
 
-// BenchmarkIdle is what an idle agent does again and again: look at the clock. The CPU
-// seconds are those of a minute of it.
-func BenchmarkIdle(b *testing.B) {
-	for _, n := range []int{10, 10000} {
-		b.Run(fmt.Sprintf("jobs=%d", n), func(b *testing.B) {
-			a := newBenchAgent(b, noProcess{}, true, n)
-			b.ReportAllocs()
-			for b.Loop() {
-				a.pass()
-			}
-			perPass := b.Elapsed().Seconds() / float64(b.N)
-			b.ReportMetric(perPass*float64(time.Minute/clockCheck), "cpu-s/min")
-		})
-	}
-}
-
-// BenchmarkFollower is one instant of a node that runs none of its 10,000 due jobs.
-func BenchmarkFollower(b *testing.B) {
-	a := newBenchAgent(b, noProcess{}, true, 10000)
-	a.stores.coordinator.(*fakeCoordinator).set(following())
-	b.ReportAllocs()
-	for b.Loop() {
-		a.clock.Add(int64(time.Minute))
-		a.pass()
-	}
-}
-
-// BenchmarkReload applies a configuration of 10,000 jobs that has not changed.
-func BenchmarkReload(b *testing.B) {
-	a := newBenchAgent(b, noProcess{}, true, 10000)
-	for b.Loop() {
-		a.Apply(a.applied)
-	}
-}
-
-// BenchmarkStatus is what one poll of a dashboard asks for with 10,000 jobs.
-func BenchmarkStatus(b *testing.B) {
-	a := newBenchAgent(b, noProcess{}, true, 10000)
-	b.ReportAllocs()
-	for b.Loop() {
-		a.Jobs()
-	}
-}
-
 // backlogs are ways in which many jobs wait at once. The name of job i is i.
 var backlogs = []struct {
 	name string

@@ -276,21 +276,3 @@ func TestAuditProperty(t *testing.T) {
 		}
 	})
 }
-
-// BenchmarkAudit audits 90 days of a job that runs each minute in a zone with daylight saving time.
-func BenchmarkAudit(b *testing.B) {
-	w, d := newWorld(), every(1)
-	d.Schedule.Text, d.Zone, w.now, w.loads = "* * * * *", "Europe/Berlin", 90*24*60+0.5, nil
-	w.progress.Pending = nil
-	for minute := 21.0; minute < w.now; minute++ {
-		w.run("tick", minute, "a")
-	}
-	for minute := 0.5; minute <= w.now; minute += 60 {
-		w.load(minute, "", d, "a", "b", "c")
-	}
-	for b.Loop() {
-		if got := w.audit("tick"); got.Ran != 90*24*60 {
-			b.Fatal(summary(got))
-		}
-	}
-}

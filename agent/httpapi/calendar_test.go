@@ -95,14 +95,3 @@ func TestCalendarKeepsEarliestFirings(t *testing.T) {
 		t.Errorf("got %d firings (truncated: %v), want the first %d (%v)", len(got.Firings), got.Truncated, len(want.Firings), want.Truncated)
 	}
 }
-
-func BenchmarkCalendar(b *testing.B) {
-	for _, n := range []int{1000, 10_000} {
-		b.Run(fmt.Sprint("jobs=", n), func(b *testing.B) {
-			jobs, from := hourlyJobs(n), time.Now()
-			for b.Loop() {
-				calendarOf(jobs, "*", from, from.AddDate(0, 0, defaultDays))
-			}
-		})
-	}
-}

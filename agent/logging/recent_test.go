@@ -3,12 +3,10 @@ package logging
 import (
 	"encoding/json"
 	"errors"
-	"io"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/feed"
 	"github.com/yacron2/yacron2/api"
 )
@@ -71,19 +69,4 @@ func FuzzLine(f *testing.F) {
 			t.Errorf("%d lines", len(got))
 		}
 	})
-}
-
-// BenchmarkRunLines logs the two lines of a successful run.
-func BenchmarkRunLines(b *testing.B) {
-	l := New(io.Discard, io.Discard, "e")
-	target, err := l.Open(config.Logging{})
-	if err != nil {
-		b.Fatal(err)
-	}
-	l.Use(target)
-	log, id := l.Root.Named("scheduler"), strings.Repeat("a", 32)
-	for b.Loop() {
-		log.Info("job started", "job", "backup", "run", id, "trigger", "schedule", "attempt", 1, "pid", 4711)
-		log.Info("job succeeded", "job", "backup", "run", id, "outcome", "success", "exit_code", 0, "duration", time.Second)
-	}
 }

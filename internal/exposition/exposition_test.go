@@ -1,7 +1,6 @@
 package exposition
 
 import (
-	"fmt"
 	"math"
 	"regexp"
 	"strings"
@@ -203,25 +202,6 @@ func FuzzText(f *testing.F) {
 			t.Fatalf("became %v", b)
 		}
 	})
-}
-
-// BenchmarkWriter writes two samples for each of 10,000 jobs.
-func BenchmarkWriter(b *testing.B) {
-	var jobs []string
-	for i := range 10_000 {
-		jobs = append(jobs, fmt.Sprint("some-job-with-a-name-", i))
-	}
-	var out []byte
-	b.ReportAllocs()
-	for b.Loop() {
-		p := Page{}
-		for i, job := range jobs {
-			p.Counter("yacron2_job_runs_total", "Runs.", float64(i), "job_name", job, "status", "success")
-			p.Counter("yacron2_job_runs_total", "Runs.", 0, "job_name", job, "status", "failure")
-		}
-		out = p.Bytes(Text)
-	}
-	b.SetBytes(int64(len(out)))
 }
 
 // Names that differ only in a suffix must not give one family twice in OpenMetrics.

@@ -381,40 +381,6 @@ func TestLostRunEndsAtLastHeartbeat(t *testing.T) {
 	}
 }
 
-func BenchmarkFile(b *testing.B) {
-	b.Run("AddRun", func(b *testing.B) {
-		f, err := OpenFile(DefaultFileConfig(filepath.Join(b.TempDir(), "history.db")))
-		if err != nil {
-			b.Fatal(err)
-		}
-		defer f.Close()
-		b.ReportAllocs()
-		for i := 0; b.Loop(); i++ {
-			r := finished("j", i)
-			f.AddStarted(r)
-			f.AddRun(r)
-		}
-	})
-	b.Run("Open100000", func(b *testing.B) {
-		path := filepath.Join(b.TempDir(), "history.db")
-		f, err := OpenFile(DefaultFileConfig(path))
-		if err != nil {
-			b.Fatal(err)
-		}
-		for i := range 100_000 {
-			f.AddRun(finished(fmt.Sprint("job", i%5000), i))
-		}
-		f.Close()
-		for b.Loop() {
-			f, err := OpenFile(DefaultFileConfig(path))
-			if err != nil {
-				b.Fatal(err)
-			}
-			f.Close()
-		}
-	})
-}
-
 // Searches and job lists read the output of thousands of runs, most of which have none.
 func TestOutputCommitsOnlyForUnwrittenLines(t *testing.T) {
 	cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
@@ -437,18 +403,6 @@ func TestOutputCommitsOnlyForUnwrittenLines(t *testing.T) {
 				t.Fatalf("%d lines after %d commits, want %d of each: %v", len(lines), commits, n, err)
 			}
 		}
-	}
-}
-
-func BenchmarkEmptyOutput(b *testing.B) {
-	f, err := OpenFile(DefaultFileConfig(filepath.Join(b.TempDir(), "history.db")))
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer f.Close()
-	f.AddRun(finished("j", 0))
-	for b.Loop() {
-		f.Output("j", "j-0")
 	}
 }
 

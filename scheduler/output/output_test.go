@@ -327,24 +327,3 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
-
-func BenchmarkShortRun(b *testing.B) {
-	s := open(b, b.TempDir(), 16<<20)
-	for n := 0; b.Loop(); n++ {
-		w := s.Create("job", runID(n))
-		record(w, 0, 2, 10)
-		w.Finish(true)
-	}
-}
-
-func BenchmarkRecord(b *testing.B) {
-	w := open(b, b.TempDir(), 16<<20).Create("job", runID(1))
-	lines := make([]run.Line, 4096)
-	for i := range lines {
-		lines[i].Text = fmt.Sprintf("2026-01-01T00:00:00Z INFO copied file %08x to the bucket in %5d ms", uint32(i)*2654435761, i)
-	}
-	b.SetBytes(int64(len(lines[0].Text)) + 1)
-	for n := uint64(0); b.Loop(); n++ {
-		w.Record(n, lines[n%4096], false)
-	}
-}

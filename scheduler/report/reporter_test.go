@@ -3,7 +3,6 @@ package report
 import (
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -162,24 +161,4 @@ func TestQueueHoldsBurst(t *testing.T) {
 	}
 	close(hang)
 	l.wait()
-}
-
-func BenchmarkDefaultMessage(b *testing.B) {
-	r := failed("j")
-	for b.Loop() {
-		if _, _, err := r.variables().message(nil, nil); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
-func BenchmarkGroupID(b *testing.B) {
-	for _, n := range []int{1000, 10_000} {
-		b.Run(fmt.Sprint("reports=", n), func(b *testing.B) {
-			r := &Report{Group: slices.Repeat([]*Report{failed("j")}, n)}
-			for b.Loop() {
-				r.ID()
-			}
-		})
-	}
 }

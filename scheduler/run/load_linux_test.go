@@ -250,29 +250,3 @@ func TestNoDescriptorsLeft(t *testing.T) {
 		t.Errorf("with descriptors again: %+v", r)
 	}
 }
-
-// BenchmarkFlood measures the throughput of output that is captured and re-emitted.
-func BenchmarkFlood(b *testing.B) {
-	const size = 256 << 20
-	f, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0)
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer f.Close()
-	spec := Spec{
-		JobName:       "flood",
-		Argv:          []string{"/bin/sh", "-c", fmt.Sprintf("yes 'the quick brown fox jumps over the lazy dog 0123' | head -c %d", size)},
-		Env:           os.Environ(),
-		CaptureStdout: true,
-		SaveLimit:     4096,
-		MaxLineLength: 16 << 20,
-		StreamPrefix:  "[{job_name} {stream_name}] ",
-		Stdout:        f,
-	}
-	b.SetBytes(size)
-	for b.Loop() {
-		if r := Start(spec).Result(); r.ExitCode != 0 {
-			b.Fatal(r)
-		}
-	}
-}

@@ -162,35 +162,6 @@ func TestExpandPrefix(t *testing.T) {
 	}
 }
 
-// BenchmarkStream measures the processing of output, without reading it from a pipe.
-func BenchmarkStream(b *testing.B) {
-	for name, line := range map[string]string{
-		"50B":    "the quick brown fox jumps over the lazy dog 0123",
-		"1KB":    strings.Repeat("x", 1023),
-		"binary": strings.Repeat("\xff\xe2", 25),
-	} {
-		for _, emit := range []bool{false, true} {
-			kind := "/silent"
-			if emit {
-				kind = "/emitted"
-			}
-			b.Run(name+kind, func(b *testing.B) {
-				chunk := bytes.Repeat([]byte(line+"\n"), chunkSize/(len(line)+1)+1)[:chunkSize]
-				spec := Spec{JobName: "j", StreamPrefix: "[{job_name} {stream_name}] ", SaveLimit: 4096, MaxLineLength: 16 << 20}
-				if emit {
-					spec.Stdout = discard{}
-				}
-				s := newStream(&spec, 0, newProcess(&spec))
-				b.SetBytes(int64(len(chunk)))
-				b.ReportAllocs()
-				for b.Loop() {
-					s.take(chunk)
-				}
-			})
-		}
-	}
-}
-
 // discard is io.Discard without its other methods.
 type discard struct{}
 

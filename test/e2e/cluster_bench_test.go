@@ -12,24 +12,10 @@ import (
 
 // repetitions is the number of samples in one benchmark iteration. Their median and maximum are
 // reported.
-const repetitions = 20
+const repetitions = 9
 
 // failoverGoal is the target for the median time without a leader.
 const failoverGoal = time.Second
-
-// From the start of three processes at once to agreement of all on the leader.
-func BenchmarkColdStart(b *testing.B) {
-	for b.Loop() {
-		c := testcluster.New(b, testcluster.Options{})
-		var times []time.Duration
-		for range repetitions {
-			c.Start()
-			times = append(times, testcluster.Measure(b, "agreement", c.Agrees("yacron-a")))
-			c.Kill()
-		}
-		testcluster.Report(b, times, 0)
-	}
-}
 
 // From the SIGKILL of the leader until both other nodes see the next one. It also reports the mean
 // number of lost firings of a job that fires every second.
@@ -74,25 +60,5 @@ func benchmarkFailover(b *testing.B, end os.Signal) {
 		if doubled := c.Entries().Of(leaderJob).Duplicates(); len(doubled) > 0 {
 			b.Errorf("doubled firings: %v", doubled)
 		}
-	}
-}
-
-// From the SIGHUP of a node with a different job set until all nodes agree.
-func BenchmarkReloadToAgreement(b *testing.B) {
-	for b.Loop() {
-		c := testcluster.New(b, testcluster.Options{Jobs: ticks})
-		other := c.Nodes[2]
-		c.Start()
-		var times []time.Duration
-		for range repetitions {
-			c.AwaitAgreement("yacron-a")
-			other.WriteJobs(ticks(c.Journal)[:1]...)
-			other.Reload()
-			testcluster.Eventually(b, "disagreement", c.Nodes[0].SeesPeer(other, "syncing", "drifted"))
-			other.WriteJobs(ticks(c.Journal)...)
-			other.Reload()
-			times = append(times, testcluster.Measure(b, "agreement", c.Agrees("yacron-a")))
-		}
-		testcluster.Report(b, times, 0)
 	}
 }

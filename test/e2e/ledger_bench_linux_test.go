@@ -58,13 +58,13 @@ func BenchmarkNextStep(b *testing.B) {
 	}
 }
 
-// Three nodes with 200 jobs a minute are killed for a minute: from their start to the first and the last owed firing.
+// Three nodes are killed until 200 jobs have missed a firing: from their start to the first and the last owed firing.
 func BenchmarkOwedAfterOutage(b *testing.B) {
-	const jobs = 200
+	const jobs, period = 200, 15 // seconds
 	c := testcluster.New(b, testcluster.Options{Durable: true, Jobs: func(j testcluster.Journal) []testcluster.Job {
 		list := manyJobs(jobs, testcluster.Job{Command: j.Write(), More: "onMissed: run-all"})
 		for i := range list {
-			list[i].Schedule = fmt.Sprintf("%d * * * * * *", i%60)
+			list[i].Schedule = fmt.Sprintf("%d-59/%d * * * * * *", i%period, period)
 		}
 		return list
 	}})
@@ -74,13 +74,13 @@ func BenchmarkOwedAfterOutage(b *testing.B) {
 		testcluster.SleepUntil(testcluster.NextSecond().Add(time.Second / 2))
 		from := testcluster.NextSecond()
 		c.Kill()
-		<-time.After(time.Minute)
+		<-time.After(period * time.Second)
 		back := time.Now()
 		c.Start()
 		lost := jobs
 		until := func(left int) float64 {
 			_ = testcluster.Poll(time.Minute, 10*time.Millisecond, func() error { // the rest is reported as lost
-				lost = jobs - len(c.Entries().Between(from, from.Add(59*time.Second)))
+				lost = jobs - len(c.Entries().Between(from, from.Add((period-1)*time.Second)))
 				return testcluster.Expect("enough", lost <= left, true)
 			})
 			return float64(time.Since(back).Milliseconds())
@@ -101,33 +101,6 @@ func reportOnce(b *testing.B, c *testcluster.Cluster, lost int) {
 	b.ReportMetric(float64(lost), "lost")
 	b.ReportMetric(float64(len(doubled)), "doubled")
 	b.ReportMetric(0, "ns/op")
-}
-
-// Ten rolling restarts of three nodes, with a Leader and a PreferLeader job every second.
-func BenchmarkRollingRestarts(b *testing.B) {
-	c := testcluster.New(b, testcluster.Options{Durable: true, Jobs: func(j testcluster.Journal) []testcluster.Job {
-		return []testcluster.Job{{Name: leaderJob, Policy: "Leader", Command: j.Write()}, {Name: preferJob, Policy: "PreferLeader", Command: j.Write()}}
-	}})
-	c.Start()
-	awaitVotes(c, "yacron-a")
-	from := testcluster.NextSecond()
-	for b.Loop() {
-		for i := range 10 * len(c.Nodes) {
-			n := c.Nodes[i%len(c.Nodes)]
-			n.Stop()
-			n.Start()
-			c.AwaitAgreement("yacron-a")
-			<-time.After(time.Duration(i) * 47 * time.Millisecond) // so that stops hit all parts of a second
-		}
-	}
-	to := testcluster.NextSecond()
-	due, lost := 2*int(to.Sub(from)/time.Second+1), 0
-	_ = testcluster.Poll(time.Minute, time.Second, func() error { // the rest is reported as lost
-		lost = due - len(c.Entries().Between(from, to))
-		return testcluster.Expect("lost", lost, 0)
-	})
-	b.ReportMetric(float64(due), "firings")
-	reportOnce(b, c, lost)
 }
 
 // The cost of history replication on three nodes, compared with the released version, which has none.
@@ -155,19 +128,18 @@ func BenchmarkRecords(b *testing.B) {
 	compare("due=1000", func(turn int) []testcluster.Job {
 		return manyJobs(dueJobs, testcluster.Job{Schedule: fmt.Sprintf("%d-59/6 * * * * * *", 3*turn), Command: "true"})
 	}, measureDelays)
-	compare("idle", func(int) []testcluster.Job { return idleJobs(10) }, measureUsage)
 	compare("runs=10000", func(int) []testcluster.Job { return manyJobs(10000/60+1, testcluster.Job{Command: "true"}) }, measureUsage)
 }
 
 // versions are the prefixes of the figures of the two clusters.
 var versions = [...]string{"released-", "current-"}
 
-// measureDelays reports the 99th percentile of the start delays: the median of nine instants, at which
+// measureDelays reports the 99th percentile of the start delays: the median of five instants, at which
 // the clusters take turns.
 func measureDelays(b *testing.B, clusters []*testcluster.Cluster) {
 	var p99 [len(versions)][]time.Duration
 	at := time.Now().Truncate(6 * time.Second).Add(6 * time.Second)
-	for range 9 {
+	for range 5 {
 		for turn, c := range clusters {
 			testcluster.SleepUntil(at.Add(2500 * time.Millisecond))
 			jobs, err := c.Nodes[0].Client.Jobs(b.Context())
@@ -195,7 +167,7 @@ func measureDelays(b *testing.B, clusters []*testcluster.Cluster) {
 
 // measureUsage reports the share of one core that the leader and a member use, without their jobs.
 func measureUsage(b *testing.B, clusters []*testcluster.Cluster) {
-	const window = time.Minute
+	const window = 20 * time.Second
 	before := make(map[*testcluster.Node]time.Duration)
 	for _, c := range clusters {
 		for _, n := range c.Nodes {

@@ -16,22 +16,17 @@ import (
 // compacted: transactions, bytes of keys and values by kind of key, and bytes of the
 // database.
 func BenchmarkGrowth(b *testing.B) {
-	spread := func(i int) string { return strconv.Itoa(i%60) + " * * * * * *" }
 	for _, load := range []struct {
-		name, concurrency, command string
-		schedule                   func(i int) string
-	}{
-		{"together", "Allow", "true", func(int) string { return "0 * * * * * *" }},
-		{"spread", "Allow", "true", spread},
-		{"spread-forbid", "Forbid", "sleep 20", spread},
-	} {
+		name    string
+		seconds int // over which the firings of a minute are spread
+	}{{"together", 1}, {"spread", 60}} {
 		b.Run(load.name, func(b *testing.B) {
 			for b.Loop() {
 				f := onEtcd(b, byDefault, func(testcluster.Journal) []testcluster.Job {
 					var jobs []testcluster.Job
 					for i := range 1000 {
-						jobs = append(jobs, testcluster.Job{Name: "job-" + strconv.Itoa(i), Policy: "Leader", Schedule: load.schedule(i),
-							Command: load.command, More: "concurrencyPolicy: " + load.concurrency})
+						jobs = append(jobs, testcluster.Job{Name: "job-" + strconv.Itoa(i), Policy: "Leader",
+							Schedule: strconv.Itoa(i%load.seconds) + " * * * * * *", Command: "true"})
 					}
 					return jobs
 				})
@@ -46,7 +41,7 @@ func BenchmarkGrowth(b *testing.B) {
 func measureGrowth(b *testing.B, f *fixture) {
 	b.Helper()
 	const period = 2 * time.Minute
-	<-time.After(time.Minute) // until the number of running jobs is steady
+	<-time.After(time.Minute) // until each job has run once
 	from, before := size(b, f)
 	<-time.After(period)
 	to, after := size(b, f)

@@ -35,7 +35,7 @@ func BenchmarkDashboardLoad(b *testing.B) {
 	b.ReportMetric(weight, "page-bytes")
 }
 
-// The cost of an open page for one minute, with 1,000 jobs of which some are always running.
+// The cost of an open page per minute, with 1,000 jobs of which some are always running.
 func BenchmarkDashboardMinute(b *testing.B) {
 	jobs := manyJobs(990)
 	for range 10 {
@@ -43,25 +43,17 @@ func BenchmarkDashboardMinute(b *testing.B) {
 	}
 	n := start(b, testcluster.Options{Names: []string{"solo"}}, jobs...).Nodes[0]
 	p := open(b, n, browser.Options{})
+	const window = 20 * time.Second
 	var w browser.Work
 	for b.Loop() {
 		before := p.Work()
-		<-time.After(time.Minute)
+		<-time.After(window)
 		w = p.Work().Minus(before)
 	}
-	b.ReportMetric(w.Page*1000, "ms-page/min")
-	b.ReportMetric(w.Script*1000, "ms-script/min")
-	b.ReportMetric(w.Layout*1000, "ms-layout/min")
-	b.ReportMetric(w.All*1000, "ms-browser/min")
+	scale := 1000 / window.Minutes()
+	b.ReportMetric(w.Page*scale, "ms-page/min")
+	b.ReportMetric(w.Script*scale, "ms-script/min")
+	b.ReportMetric(w.Layout*scale, "ms-layout/min")
+	b.ReportMetric(w.All*scale, "ms-browser/min")
 	b.ReportMetric(browser.Eval[float64](p, "performance.memory.usedJSHeapSize"), "heap-bytes")
-}
-
-// The main thread's work for each frame while 10,000 jobs scroll by. At 60 frames a second it has 16 ms.
-func BenchmarkDashboardScroll(b *testing.B) {
-	p := open(b, alone(b, manyJobs(10_000)...), browser.Options{})
-	before := p.Work()
-	for b.Loop() {
-		browser.Eval[bool](p, "new Promise((done) => { scrollTo(0, (scrollY + 120) % 300000); requestAnimationFrame(() => done(true)); })")
-	}
-	b.ReportMetric(p.Work().Minus(before).Page*1000/float64(b.N), "ms-page/frame")
 }

@@ -12,8 +12,9 @@ import (
 
 // table collects benchmark results.
 type table struct {
-	units []string // in order of first appearance
-	rows  []*row
+	units  []string // in order of first appearance
+	rows   []*row
+	failed bool // a benchmark or its build
 }
 
 // row holds the results of one benchmark.
@@ -42,6 +43,7 @@ func read(in io.Reader, progress, other io.Writer) (*table, error) {
 			pkg = name[strings.LastIndex(name, "yacron2/")+len("yacron2/"):]
 			continue
 		}
+		t.failed = t.failed || strings.HasPrefix(line, "FAIL")
 		to := other
 		if t.add(pkg, line) {
 			to, line = progress, pkg+" "+line

@@ -43,8 +43,8 @@ func TestColumns(t *testing.T) {
 		t.Errorf("table:\n%s\nwant:\n%s", got, want)
 	}
 	// Failures must appear in the output.
-	if want := "--- FAIL: BenchmarkBroken\n    broken_test.go:9: no leader\nFAIL\n"; other.String() != want {
-		t.Errorf("other lines %q, want %q", other.String(), want)
+	if want := "--- FAIL: BenchmarkBroken\n    broken_test.go:9: no leader\nFAIL\n"; other.String() != want || !table.failed {
+		t.Errorf("other lines %q, want %q; failed: %v", other.String(), want, table.failed)
 	}
 	if lines := strings.Split(progress.String(), "\n"); len(lines) != 4 || !strings.HasPrefix(lines[2], "test/e2e BenchmarkColdStart ") {
 		t.Errorf("progress %q", lines)
