@@ -10,8 +10,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-
-	"github.com/yacron2/yacron2/test/consuldouble"
 )
 
 // A run takes too long. One node reports it for the cluster; after that node has left, another reports
@@ -28,16 +26,10 @@ func TestOverdueJobIsToldOfOnce(t *testing.T) {
 	})
 	t.Run("lease", func(t *testing.T) {
 		t.Parallel()
-		store, err := consuldouble.Start(consuldouble.Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(store.Close)
+		section := onConsul(t)
 		testOverdueJob(t, func(jobs string) (agents []*testAgent) {
 			for _, name := range []string{"node-a", "node-b"} {
-				agents = append(agents, startNode(t, name, jobs, "", map[string]string{
-					"cluster.yaml": "cluster:\n  nodeName: " + name + "\n  backend: consul\n  consul: {address: '" + store.URL() + "', sessionTTL: 10}\n",
-				}))
+				agents = append(agents, startNode(t, name, jobs, "", map[string]string{"cluster.yaml": section(name)}))
 			}
 			return agents
 		})

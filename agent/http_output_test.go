@@ -13,7 +13,6 @@ import (
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/consuldouble"
 )
 
 // sequence returns what seq prints.
@@ -185,15 +184,10 @@ func TestWholeOutputWithoutDataDir(t *testing.T) {
 
 func TestWholeOutputOnALeaseBackend(t *testing.T) {
 	t.Parallel()
-	d, err := consuldouble.Start(consuldouble.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(d.Close)
+	section := onConsul(t)
 	var nodes []*testAgent
 	for _, name := range []string{"node-a", "node-b"} {
-		cluster := "cluster: {nodeName: " + name + ", backend: consul, consul: {address: '" + d.URL() + "'}}\n"
-		nodes = append(nodes, startNode(t, name, outputJobs+cluster, "", nil, func(o *Options) { o.DataDir, o.Stdout = t.TempDir(), &lockedBuffer{} }))
+		nodes = append(nodes, startNode(t, name, outputJobs+section(name), "", nil, func(o *Options) { o.DataDir, o.Stdout = t.TempDir(), &lockedBuffer{} }))
 	}
 	id := nodes[0].finishedRun("many", nodes[1])
 	nodes[0].wantWhole("many", id, sequence(1, 20000))

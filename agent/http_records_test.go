@@ -13,7 +13,6 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/consuldouble"
 )
 
 func withDataDir(t *testing.T) func(*Options) {
@@ -129,13 +128,9 @@ func TestSnapshotThroughAPI(t *testing.T) {
 
 func TestLeaseNodeNamesItsGap(t *testing.T) {
 	t.Parallel()
-	d, err := consuldouble.Start(consuldouble.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(d.Close)
+	section := onConsul(t)
 	start := func(name, dir string) *testAgent {
-		cluster := "cluster: {nodeName: " + name + ", backend: consul, consul: {address: '" + d.URL() + "'}}\ndataDir: '" + dir + "'\n"
+		cluster := section(name) + "dataDir: '" + dir + "'\n"
 		return startNode(t, name, "jobs: []\n", "", map[string]string{"cluster.yaml": cluster})
 	}
 	dir := t.TempDir()

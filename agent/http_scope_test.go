@@ -14,7 +14,6 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/test/consuldouble"
 )
 
 const scopeJobs = `
@@ -259,16 +258,10 @@ func TestDifferences(t *testing.T) {
 // node has what is not there.
 func TestScopeOverALease(t *testing.T) {
 	t.Parallel()
-	store, err := consuldouble.Start(consuldouble.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(store.Close)
+	section := onConsul(t)
 	var nodes []*api.Client
 	for _, name := range []string{"node-a", "node-b"} {
-		nodes = append(nodes, startNode(t, name, scopeJobs, "", map[string]string{
-			"cluster.yaml": "cluster:\n  nodeName: " + name + "\n  backend: consul\n  consul: {address: '" + store.URL() + "', sessionTTL: 10}\n",
-		}).client)
+		nodes = append(nodes, startNode(t, name, scopeJobs, "", map[string]string{"cluster.yaml": section(name)}).client)
 	}
 	ctx, here, there := t.Context(), nodes[0], nodes[1]
 	start, err := there.StartRun(ctx, "fail")

@@ -4,20 +4,24 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/consuldouble"
+	"github.com/yacron2/yacron2/test/realstore"
 )
+
+// onConsul starts a Consul, and returns a function that writes the cluster section of a node on it.
+func onConsul(t *testing.T) func(name string) string {
+	t.Helper()
+	url := realstore.StartConsul(t, realstore.ConsulOptions{}).URL
+	return func(name string) string {
+		return "cluster: {nodeName: " + name + ", backend: consul, consul: {address: '" + url + "', sessionTTL: 10}}\n"
+	}
+}
 
 // leaseholder runs an agent that leads by a lease, and has claimed a firing.
 func leaseholder(t *testing.T) *testAgent {
 	t.Helper()
-	d, err := consuldouble.Start(consuldouble.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(d.Close)
 	a := startNode(t, "node-l", `jobs:
 - {name: tick, schedule: "* * * * * * *", command: "true", clusterPolicy: Leader}
-`, "", map[string]string{"cluster.yaml": "cluster:\n  nodeName: node-l\n  backend: consul\n  consul: {address: '" + d.URL() + "', sessionTTL: 10}\n"})
+`, "", map[string]string{"cluster.yaml": onConsul(t)("node-l")})
 	eventually(t, "a firing is claimed", func() bool {
 		_, text := a.request("GET", "/metrics", nil)
 		return strings.Contains(text, "yacron2_lease_claim_count ")

@@ -9,36 +9,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/consul/api"
 
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/store"
-	"github.com/yacron2/yacron2/test/consuldouble"
+	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
 )
-
-const testKey = "yacron2/leader"
-
-// open returns a store with nothing between it and the double.
-func (d *double) open(t *testing.T, adapt func(*Config)) *Store {
-	t.Helper()
-	cfg := Config{Identity: lease.Identity{NodeName: "node-a", InstanceID: "a"}, Address: d.URL(), ElectionKey: testKey, TTL: MinTTL,
-		ConnectTimeout: 10 * time.Second, Logger: hclog.New(&hclog.LoggerOptions{Level: hclog.Debug, Output: t.Output()})}
-	if adapt != nil {
-		adapt(&cfg)
-	}
-	s, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return s
-}
 
 func limited(t *testing.T) context.Context {
 	t.Helper()
@@ -50,13 +28,9 @@ func limited(t *testing.T) context.Context {
 func acquire(t *testing.T, s *Store) lease.Hold {
 	t.Helper()
 	seen, err := s.Read(limited(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	hold, err := s.Acquire(limited(t), seen.Record)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return hold
 }
 
@@ -64,20 +38,18 @@ func acquire(t *testing.T, s *Store) lease.Hold {
 // limited.
 func TestLockDelay(t *testing.T) {
 	t.Parallel()
-	d := newDouble(t, consuldouble.Options{})
+	d := newServer(t)
 	const delay = 6 * time.Second
-	s := d.setup(t)
-	s.Open = opener(d.URL(), func(c *Config) { c.ElectionKey, c.LockDelay = testKey, delay })
-	c := leasetest.Start(t, s, 3, nil)
+	c := leasetest.Start(t, d.record(t, testKey, delay), 3, nil)
 	for range 2 {
 		c.AwaitLeader()
 		c.AwaitFirings()
 		held := d.Holder(testKey)
-		if asked := d.LockDelay(held); asked != delay {
+		if asked := d.Session(held).LockDelay; asked != delay {
 			t.Errorf("the session has a lock delay of %v, want %v", asked, delay)
 		}
-		before, start := d.Requests(), time.Now()
-		d.Invalidate(held)
+		writes, start := d.count(writesKey), time.Now()
+		d.Destroy(held)
 		testcluster.Eventually(t, "somebody has the key", func() error {
 			if d.Holder(testKey) == "" {
 				return errors.New("nobody has")
@@ -89,7 +61,7 @@ func TestLockDelay(t *testing.T) {
 			t.Errorf("it was locked again after %v, want %v at least", took, delay)
 		}
 		// Each node tries once per pause, and again after a watch event.
-		tried := d.Requests()["PUT kv"] - before["PUT kv"]
+		tried := int(writes.Load())
 		if most := 3 * (3 + int(took/Timing(MinTTL).Retry)); tried > most {
 			t.Errorf("%d attempts to lock it in %v, want at most %d", tried, took, most)
 		}
@@ -101,9 +73,9 @@ func TestLockDelay(t *testing.T) {
 // A lock delay of 0 does not select Consul's default of 15 s.
 func TestNoLockDelay(t *testing.T) {
 	t.Parallel()
-	d := newDouble(t, consuldouble.Options{})
+	d := newServer(t)
 	acquire(t, d.open(t, nil))
-	if asked := d.LockDelay(d.Holder(testKey)); asked > 10*time.Millisecond {
+	if asked := d.Session(d.Holder(testKey)).LockDelay; asked > 10*time.Millisecond {
 		t.Errorf("the session has a lock delay of %v, want none", asked)
 	}
 }
@@ -112,17 +84,29 @@ func TestNoLockDelay(t *testing.T) {
 // not registered any more, and with it the hold.
 func TestNodeOfTheSession(t *testing.T) {
 	t.Parallel()
-	d := newDouble(t, consuldouble.Options{})
+	d := newServer(t)
 	s := d.open(t, nil)
 	hold := acquire(t, s)
-	d.FailNode()
+	// The types of the client library have fields that Consul 1.7 rejects.
+	register := func(check any) {
+		_, err := d.Admin.Raw().Write("/v1/catalog/register", map[string]any{"Node": realstore.ConsulNode, "Address": "127.0.0.1", "Check": check}, nil, nil)
+		must(t, err)
+	}
+	checked, _, err := d.Admin.Session().Create(nil, nil)
+	must(t, err)
+	register(map[string]string{"CheckID": "serfHealth", "Name": "Serf Health Status", "Status": api.HealthCritical})
+	if d.Session(checked) != nil {
+		t.Fatal("a session with the node's check has outlived its failure")
+	}
 	if _, err := s.Renew(limited(t), hold); err != nil {
 		t.Errorf("renewing while the check of the node fails: %v", err)
 	}
-	d.Deregister()
+	_, err = d.Admin.Catalog().Deregister(&api.CatalogDeregistration{Node: realstore.ConsulNode}, nil)
+	must(t, err)
 	if _, err := s.Renew(limited(t), hold); !errors.Is(err, lease.ErrLost) {
 		t.Errorf("renewing after the node is gone: %v, want ErrLost", err)
 	}
+	register(nil)
 	testcluster.Eventually(t, "the next hold", func() error {
 		seen, err := s.Read(limited(t))
 		if err != nil {
@@ -139,33 +123,35 @@ func TestNodeOfTheSession(t *testing.T) {
 // Rejections have clear messages and are not treated as a lost hold.
 func TestRefusalsInWords(t *testing.T) {
 	t.Parallel()
+	// Consul 1.7 has no rate limits, and the other answers come from proxies.
+	answer := func(status int, kind, text string) func(*testing.T, *server) {
+		return func(_ *testing.T, d *server) { d.refusal(status, kind, text).Begin() }
+	}
 	for _, test := range []struct {
 		name, want string
-		begin      func(*double)
+		begin      func(*testing.T, *server)
 	}{
-		{"another token", `its policy needs key_prefix "yacron2/leader" and session_prefix "" with write: `, func(d *double) { d.RequireToken("another") }},
-		{"no token any more", "rejected this node's token", func(d *double) { d.Refuse(http.StatusForbidden, "text/plain", "rpc error making call: ACL not found") }},
-		{"no leader", "has no cluster leader", func(d *double) { d.SetLeader(false) }},
-		{"rate limit", "is rate limiting requests", func(d *double) {
-			d.Refuse(http.StatusTooManyRequests, "text/plain", "rate limit exceeded, try again later")
+		{"no rights", `its policy needs key_prefix "yacron2/leader" and session_prefix "" with write: `, func(_ *testing.T, d *server) { d.SetPolicy("") }},
+		{"no token any more", "rejected this node's token", func(t *testing.T, d *server) {
+			token, _, err := d.Admin.ACL().TokenReadSelf(&api.QueryOptions{Token: d.token})
+			must(t, err)
+			_, err = d.Admin.ACL().TokenDelete(token.AccessorID, nil)
+			must(t, err)
 		}},
-		{"rate limit of a leader", "is rate limiting requests", func(d *double) {
-			d.Refuse(http.StatusServiceUnavailable, "text/plain", "rate limit exceeded for operation that can only be performed by the leader")
-		}},
-		{"gateway", "502", func(d *double) {
-			d.Refuse(http.StatusBadGateway, "text/html", "<html>\n<h1>502 Bad Gateway</h1>\n"+strings.Repeat("<br>", 5000))
-		}},
-		{"elsewhere", "302", func(d *double) { d.Refuse(http.StatusFound, "text/html", "") }},
-		{"a page", "the address is not a Consul agent", func(d *double) {
-			d.Refuse(http.StatusOK, "text/html", "<html>Sign in, won't you? true</html>")
-		}},
+		{"no leader", "has no cluster leader", func(_ *testing.T, d *server) { d.LoseLeader() }},
+		{"rate limit", "is rate limiting requests", answer(http.StatusTooManyRequests, "text/plain", "rate limit exceeded, try again later")},
+		{"rate limit of a leader", "is rate limiting requests",
+			answer(http.StatusServiceUnavailable, "text/plain", "rate limit exceeded for operation that can only be performed by the leader")},
+		{"gateway", "502", answer(http.StatusBadGateway, "text/html", "<html>\n<h1>502 Bad Gateway</h1>\n"+strings.Repeat("<br>", 5000))},
+		{"elsewhere", "302", answer(http.StatusFound, "text/html", "")},
+		{"a page", "the address is not a Consul agent", answer(http.StatusOK, "text/html", "<html>Sign in, won't you? true</html>")},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			d := newDouble(t, consuldouble.Options{})
+			d := startServer(t, test.name == "no leader")
 			s := d.open(t, nil)
 			hold := acquire(t, s)
-			test.begin(d)
+			test.begin(t, d)
 			for name, do := range map[string]func() error{
 				"read":   func() error { _, err := s.Read(limited(t)); return err },
 				"renew":  func() error { _, err := s.Renew(limited(t), hold); return err },
@@ -193,17 +179,17 @@ func TestRefusalsInWords(t *testing.T) {
 // A missing permission on any key is not treated as a lost hold.
 func TestPolicyThatIsTooNarrow(t *testing.T) {
 	t.Parallel()
-	d := newDouble(t, consuldouble.Options{})
+	d := newServer(t)
 	s := d.open(t, nil)
 	hold := acquire(t, s)
 	for _, key := range []string{testKey, testKey + "-state/head", testKey + "/floor"} {
-		d.Deny(key)
+		d.SetPolicy(policy + ` key "` + key + `" { policy = "deny" }`)
 		err := write(t, s, hold)
 		if err == nil || errors.Is(err, lease.ErrLost) || !strings.Contains(err.Error(), "its policy needs key_prefix") {
 			t.Errorf("without a right on %s: %v", key, err)
 		}
 	}
-	d.Deny()
+	d.SetPolicy(policy)
 	if err := write(t, s, hold); err != nil {
 		t.Errorf("with all rights: %v", err)
 	}
@@ -218,10 +204,13 @@ func write(t *testing.T, s *Store, hold lease.Hold) error {
 // An expired session does not prevent a new one, even if destroying it fails.
 func TestSessionIsGone(t *testing.T) {
 	t.Parallel()
-	d := newDouble(t, consuldouble.Options{UnknownSession: true})
+	d := newServer(t)
+	// Older servers with ACLs answer like this.
+	d.proxy.SetFault(realstore.Answer(-1, func(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, "/v1/session/destroy/") },
+		http.StatusInternalServerError, "rpc error making call: Unknown session"))
 	s := d.open(t, nil)
 	hold := acquire(t, s)
-	d.Invalidate(d.Holder(testKey))
+	d.Destroy(d.Holder(testKey))
 	if _, err := s.Renew(limited(t), hold); !errors.Is(err, lease.ErrLost) {
 		t.Errorf("renewing a session that is gone: %v, want ErrLost", err)
 	}
@@ -232,8 +221,8 @@ func TestSessionIsGone(t *testing.T) {
 		}
 		return err
 	})
-	if n := d.Sessions(); n != 1 {
-		t.Errorf("there are %d sessions", n)
+	if all, _, err := d.Admin.Session().List(nil); len(all) != 1 {
+		t.Errorf("there are %d sessions: %v", len(all), err)
 	}
 }
 
@@ -241,23 +230,13 @@ func TestSessionIsGone(t *testing.T) {
 // for its full duration.
 func TestAnswerToTheLockIsLost(t *testing.T) {
 	t.Parallel()
-	d := newDouble(t, consuldouble.Options{Expiry: consuldouble.Early})
-	lost := make(chan struct{}, 1)
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !r.URL.Query().Has("acquire") || len(lost) > 0 {
-			d.ServeHTTP(w, r)
-			return
-		}
-		d.ServeHTTP(httptest.NewRecorder(), r)
-		lost <- struct{}{}
-		panic(http.ErrAbortHandler)
-	}))
-	t.Cleanup(proxy.Close)
-	s := d.open(t, func(c *Config) { c.Address = proxy.URL })
+	d := newServer(t)
+	lose := d.proxy.LoseAnswers(1, writesKey)
+	d.proxy.SetFault(func(w http.ResponseWriter, r *http.Request) bool { return halveTTL(w, r) || lose(w, r) })
+	s := d.open(t, nil)
 	seen, err := s.Read(limited(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	half := time.After(MinTTL / 2)
 	if hold, err := s.Acquire(limited(t), seen.Record); err == nil {
 		t.Fatalf("acquired without an answer: %+v", hold)
 	}
@@ -265,7 +244,7 @@ func TestAnswerToTheLockIsLost(t *testing.T) {
 	if session == "" {
 		t.Fatal("nobody has locked the key")
 	}
-	<-time.After(MinTTL / 2)
+	<-half
 	if seen, err = s.Read(limited(t)); err != nil || !seen.Record.Own {
 		t.Fatalf("the record reads %+v, %v", seen.Record, err)
 	}
@@ -281,7 +260,7 @@ func TestAnswerToTheLockIsLost(t *testing.T) {
 	}
 	// An expired session cannot be recovered.
 	s.spent = false
-	d.Invalidate(session)
+	d.Destroy(session)
 	if hold, err := s.Acquire(limited(t), seen.Record); !errors.Is(err, lease.ErrHeld) {
 		t.Errorf("acquiring with a session that is gone: %+v, %v", hold, err)
 	}
@@ -289,23 +268,21 @@ func TestAnswerToTheLockIsLost(t *testing.T) {
 
 // The CONSUL_ environment variables have no effect.
 func TestEnvironmentIsIgnored(t *testing.T) {
+	d := newServer(t)
 	other := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(other.Close)
 	for name, value := range map[string]string{
-		"CONSUL_HTTP_TOKEN": "of others", "CONSUL_HTTP_TOKEN_FILE": "/nowhere/token", "CONSUL_HTTP_ADDR": other.URL,
+		"CONSUL_HTTP_TOKEN": d.token, "CONSUL_HTTP_TOKEN_FILE": "/nowhere/token", "CONSUL_HTTP_ADDR": other.URL,
 		"CONSUL_HTTP_SSL": "true", "CONSUL_HTTP_AUTH": "user:password", "CONSUL_NAMESPACE": "theirs", "CONSUL_PARTITION": "theirs",
 	} {
 		t.Setenv(name, value)
 	}
-	d := newDouble(t, consuldouble.Options{})
 	acquire(t, d.open(t, nil))
-	d.RequireToken("ours")
-	s := d.open(t, func(c *Config) { c.Token = func() (string, error) { return "ours", nil } })
-	if _, err := s.Read(limited(t)); err != nil {
-		t.Errorf("with a token: %v", err)
+	s := d.open(t, func(c *Config) { c.Token = nil })
+	if _, err := s.Read(limited(t)); err == nil || !strings.Contains(err.Error(), "Permission denied") {
+		t.Errorf("without a token: %v", err)
 	}
 	s = d.open(t, func(c *Config) { c.Namespace = "ours" })
-	d.RequireToken("")
 	if _, err := s.Read(limited(t)); err == nil || !strings.Contains(err.Error(), "Enterprise") {
 		t.Errorf("with a namespace on a server that has none: %v", err)
 	}
@@ -314,8 +291,8 @@ func TestEnvironmentIsIgnored(t *testing.T) {
 // The address may be that of a proxy that serves Consul below a path.
 func TestAddressWithAPath(t *testing.T) {
 	t.Parallel()
-	d := newDouble(t, consuldouble.Options{})
-	proxy := httptest.NewServer(http.StripPrefix("/consul", d.Server))
+	d := newServer(t)
+	proxy := httptest.NewServer(http.StripPrefix("/consul", d.proxy))
 	t.Cleanup(proxy.Close)
 	for _, address := range []string{proxy.URL + "/consul", proxy.URL + "/consul/"} {
 		s := d.open(t, func(c *Config) { c.Address = address })

@@ -1,15 +1,20 @@
 package consul
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/test/consuldouble"
+	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
 )
 
@@ -32,30 +37,31 @@ func watch(t *testing.T, s *Store) *watching {
 	return w
 }
 
-// questions is how often the double was asked for the key.
-func questions(d *double) int {
-	sum := 0
-	for kind, n := range d.Requests() {
-		if strings.HasPrefix(kind, "GET kv") {
-			sum += n
-		}
-	}
-	return sum
-}
+// questions is how often the server was asked for the key.
+func questions(d *server) int { return d.proxy.Requests()[http.MethodGet] }
 
 // A server that mishandles blocking queries causes no busy loop and no false events.
 func TestWatchDoesNotSpin(t *testing.T) {
 	t.Parallel()
-	for name, mode := range map[string]consuldouble.Blocking{
-		"index 0":         consuldouble.ZeroIndex,
-		"same index":      consuldouble.SameIndex,
-		"growing index":   consuldouble.GrowingIndex,
-		"index goes back": consuldouble.FallingIndex,
+	for name, next := range map[string]func(index int) int{
+		"index 0":         func(int) int { return 0 },
+		"same index":      func(i int) int { return i },
+		"growing index":   func(i int) int { return i + 1 },
+		"index goes back": func(i int) int { return i - 1 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			d := newDouble(t, consuldouble.Options{})
-			d.SetBlocking(mode)
+			d := newServer(t)
+			d.proxy.SetFault(func(w http.ResponseWriter, r *http.Request) bool {
+				index, err := strconv.Atoi(r.URL.Query().Get("index"))
+				if err != nil { // not a blocking query
+					index = 100
+				}
+				w.Header().Set("X-Consul-Index", strconv.Itoa(next(index)))
+				w.Header().Set("X-Consul-LastContact", "0")
+				w.WriteHeader(http.StatusNotFound)
+				return true
+			})
 			start := time.Now()
 			w := watch(t, d.open(t, nil))
 			const asked = watchBurst + 2
@@ -79,13 +85,18 @@ func TestWatchDoesNotSpin(t *testing.T) {
 // Only changes of the election key are reported, also after a deletion or a restore.
 func TestWatchTells(t *testing.T) {
 	t.Parallel()
-	d := newDouble(t, consuldouble.Options{})
+	d := newServer(t)
 	s := d.open(t, nil)
 	// A question that arrives after the servers were restored knows an index of the future,
 	// and waits until its time is over.
 	s.blocking = 3 * time.Second
+	stale := d.count(func(r *http.Request) bool { return !r.URL.Query().Has("consistent") })
 	w, start := watch(t, s), time.Now()
-	restore := d.Snapshot()
+	saved, _, err := d.Admin.Snapshot().Save(nil)
+	must(t, err)
+	defer saved.Close()
+	snapshot, err := io.ReadAll(saved)
+	must(t, err)
 	var told int32
 	step := func(what string, do func()) {
 		t.Helper()
@@ -99,31 +110,36 @@ func TestWatchTells(t *testing.T) {
 		told++
 	}
 	step("the beginning is told", func() {})
-	for i := range 50 {
-		d.Put(fmt.Sprintf("yacron2/leader/running/%d", i), "x")
-		d.Put(fmt.Sprintf("yacron2/leader-claims/x/%d", i), "x")
+	for _, prefix := range []string{s.Running, s.Claims} {
+		var writes []lease.KeyWrite
+		for i := range 50 {
+			writes = append(writes, lease.KeyWrite{Key: prefix + strconv.Itoa(i), Value: []byte("x")})
+		}
+		_, err := s.KV.Commit(limited(t), nil, writes)
+		must(t, err)
 	}
-	step("a key by hand", func() { d.Put(testKey, "by hand") })
+	step("a key by hand", func() { d.put(t, testKey, "by hand") })
 	asked := questions(d)
-	step("a deletion", func() { d.Delete(testKey) })
-	step("a key again", func() { d.Put(testKey, "again") })
-	step("the servers are restored", restore)
-	step("a key after that", func() { d.Put(testKey, "after") })
+	step("a deletion", func() {
+		_, err := d.Admin.KV().Delete(testKey, nil)
+		must(t, err)
+	})
+	step("a key again", func() { d.put(t, testKey, "again") })
+	step("the servers are restored", func() { must(t, d.Admin.Snapshot().Restore(nil, bytes.NewReader(snapshot))) })
+	step("a key after that", func() { d.put(t, testKey, "after") })
 	// One more where the index went back, and where a wait was over.
 	if n, most := questions(d)-asked, 5+int(time.Since(start)/s.blocking); n > most {
 		t.Errorf("%d questions for 4 changes, want at most %d", n, most)
 	}
-	for kind, n := range d.Requests() {
-		if strings.Contains(kind, "?stale") {
-			t.Errorf("%d times %s: a watch must go by what the servers agree on", n, kind)
-		}
+	if n := stale.Load(); n > 0 {
+		t.Errorf("%d reads were not consistent: a watch must go by what the servers agree on", n)
 	}
 }
 
 // A blocking query that times out is repeated and reports no change.
 func TestWatchWaits(t *testing.T) {
 	t.Parallel()
-	d := newDouble(t, consuldouble.Options{})
+	d := newServer(t)
 	s := d.open(t, nil)
 	s.blocking = 10 * time.Millisecond
 	w := watch(t, s)
@@ -141,8 +157,10 @@ func TestWatchWaits(t *testing.T) {
 // The watch ends if the server does not respond.
 func TestWatchIsNotAnswered(t *testing.T) {
 	t.Parallel()
-	d := newDouble(t, consuldouble.Options{})
-	d.SetBlocking(consuldouble.NeverAnswered)
+	d := newServer(t)
+	d.proxy.SetFault(func(w http.ResponseWriter, r *http.Request) bool {
+		return r.URL.Query().Has("index") && realstore.Stall(time.Hour)(w, r)
+	})
 	s := d.open(t, nil)
 	s.blocking = time.Millisecond // and the grace
 	w := watch(t, s)

@@ -91,7 +91,7 @@ func startStore(t *testing.T, name string) store {
 			return "backend: etcd\netcd: {ttl: 6, endpoints: [" + url + "]}\n"
 		}, func() { e.Pause() }, func() { e.Resume() }}
 	case "consul":
-		c := realstore.StartConsul(t)
+		c := realstore.StartConsul(t, realstore.ConsulOptions{Durable: true})
 		return store{c.URL, func(url string) string {
 			return "backend: consul\nconsul: {sessionTTL: 10, address: " + url + "}\n"
 		}, c.Pause, c.Resume}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/version"
-	"github.com/yacron2/yacron2/test/consuldouble"
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -118,10 +117,7 @@ func startKubernetes(m *machines) {
 }
 
 func startConsul(m *machines) {
-	server, err := consuldouble.Start(consuldouble.Options{})
-	must(m.t, err)
-	m.t.Cleanup(server.Close)
-	m.addresses["https://consul.example.org:8501"] = server.URL()
+	m.addresses["https://consul.example.org:8501"] = realstore.StartConsul(m.t, realstore.ConsulOptions{}).URL
 }
 
 // cluster is the result of a page, with an extra Leader job that fires every second.

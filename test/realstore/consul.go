@@ -2,38 +2,94 @@ package realstore
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/consul/api"
 
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// Consul is a single Consul server on loopback. It keeps its data when it is killed.
+// ConsulOptions describe a Consul server. The zero value keeps its data in memory and allows every request.
+type ConsulOptions struct {
+	// Durable keeps the data on disk, as Start and LoseLeader need. Such a server takes two seconds to start.
+	Durable bool
+	// Policy turns ACLs on, and holds the rules of ConsulToken. Everything else is denied.
+	Policy string
+}
+
+// ConsulToken is the token that has the rights of ConsulOptions.Policy.
+const ConsulToken = "00000000-0000-4000-8000-00000000000a" //nolint:gosec // of a test server
+
+// ConsulNode is the server's name in the catalog.
+const ConsulNode = "test"
+
+const (
+	consulAdmin = "00000000-0000-4000-8000-00000000000b" // a token
+	consulID    = "00000000-0000-4000-8000-00000000000c" // in Raft
+)
+
+// Consul is a single Consul server on loopback. It accepts sessions with a TTL from 5 s, and ends
+// them after twice their TTL.
 type Consul struct {
 	// URL is the address of its HTTP API.
 	URL string
+	// Admin is a client with all rights.
+	Admin *api.Client
 
 	tb     testing.TB
 	server *process
+	dir    string
+	voters []string // Raft addresses: its own, and one at which nothing listens
+	policy *api.ACLPolicy
 }
 
 // StartConsul runs the program consul from the PATH until the test ends, and waits until it accepts
-// sessions. Without that program the test is skipped.
-func StartConsul(tb testing.TB) *Consul {
+// sessions. Without that program the test is skipped, or fails on a CI machine.
+func StartConsul(tb testing.TB, o ConsulOptions) *Consul {
 	tb.Helper()
 	program, err := exec.LookPath("consul")
 	if err != nil {
-		tb.Skip("no consul in the PATH")
+		missing(tb, "needs consul in the PATH")
 	}
-	dir, ports := tb.TempDir(), testcluster.FreePorts(tb, 3)
-	c := &Consul{URL: fmt.Sprintf("http://127.0.0.1:%d", ports[0]), tb: tb}
-	c.server = newProcess("consul", dir, program, "agent", "-server", "-bootstrap", "-node=test", "-bind=127.0.0.1", "-data-dir="+dir,
-		"-hcl", fmt.Sprintf("ports { http = %d, server = %d, serf_lan = %d, serf_wan = -1, dns = -1 }", ports[0], ports[1], ports[2]),
-		"-hcl", "performance { raft_multiplier = 1 }", "-hcl", "disable_update_check = true")
-	tb.Cleanup(c.Kill)
+	dir, ports := tb.TempDir(), testutil.FreePorts(tb, 4)
+	c := &Consul{URL: "http://" + loopback(ports[0]), tb: tb, dir: dir, voters: []string{loopback(ports[1]), loopback(ports[3])}}
+	argv := []string{program, "agent", "-node=" + ConsulNode, "-node-id=" + consulID, "-bind=127.0.0.1", "-log-level=info",
+		"-hcl", fmt.Sprintf("ports { http = %d, server = %d, serf_lan = %d, serf_wan = -1, dns = -1, grpc = -1 }", ports[0], ports[1], ports[2]),
+		"-hcl", `disable_update_check = true, session_ttl_min = "5s", connect { enabled = false }`}
+	if o.Durable {
+		// Without a leader, the server would hold each request for 7 s before it says so.
+		argv = append(argv, "-server", "-bootstrap", "-data-dir="+dir, "-hcl", `performance { raft_multiplier = 1, rpc_hold_timeout = "100ms" }`)
+	} else {
+		argv = append(argv, "-dev")
+	}
+	if o.Policy != "" {
+		argv = append(argv, "-hcl", fmt.Sprintf(`acl { enabled = true, default_policy = "deny", tokens { master = %q, agent = %[1]q } }`, consulAdmin))
+	}
+	c.server = newProcess("consul", dir, argv...)
+	config := api.DefaultNonPooledConfig()
+	config.Address, config.Token = c.URL, consulAdmin
+	c.Admin, err = api.NewClient(config)
+	c.must(err)
+	tb.Cleanup(func() {
+		c.Kill()
+		if tb.Failed() {
+			tb.Logf("log of consul:\n%s", c.server.logTail(30))
+		}
+	})
 	c.Start()
+	if o.Policy != "" {
+		c.await(func() (err error) { // ACLs start a moment after sessions
+			c.policy, _, err = c.Admin.ACL().PolicyCreate(&api.ACLPolicy{Name: "yacron2", Rules: o.Policy}, nil)
+			return err
+		})
+		_, _, err = c.Admin.ACL().TokenCreate(&api.ACLToken{SecretID: ConsulToken, Policies: []*api.ACLTokenPolicyLink{{ID: c.policy.ID}}}, nil)
+		c.must(err)
+	}
 	return c
 }
 
@@ -41,28 +97,81 @@ func StartConsul(tb testing.TB) *Consul {
 func (c *Consul) Start() {
 	c.tb.Helper()
 	c.must(c.server.start())
+	c.await(func() error {
+		id, _, err := c.Admin.Session().Create(nil, nil) // it needs the node and its check in the catalog
+		if err == nil {
+			_, err = c.Admin.Session().Destroy(id, nil)
+		}
+		return err
+	})
+}
+
+func (c *Consul) await(ready func() error) {
+	c.tb.Helper()
 	testcluster.EventuallyWithin(c.tb, startLimit, "consul", func() error {
 		_, err := c.server.current()
 		c.must(err)
-		_, _, err = c.sessions().CreateNoChecks(nil, nil)
-		return err
+		return ready()
 	})
 	c.server.raisePriority()
 }
 
-func (c *Consul) sessions() *api.Session {
+// LoseLeader restarts the server as one of two voters, of which the other does not exist.
+func (c *Consul) LoseLeader() {
 	c.tb.Helper()
-	config := api.DefaultNonPooledConfig()
-	config.Address = c.URL
-	client, err := api.NewClient(config)
+	c.stopWithVoters(fmt.Sprintf(`{"id": %q, "address": %q}, {"id": "absent", "address": %q}`, consulID, c.voters[0], c.voters[1]))
+	c.must(c.server.start())
+	c.await(func() error {
+		_, _, err := c.Admin.KV().Get("any", nil)
+		return testcluster.Expect(fmt.Sprintf("no leader (%v)", err), strings.Contains(fmt.Sprint(err), "No cluster leader"), true)
+	})
+}
+
+// RegainLeader ends LoseLeader. The TTL of each session starts again.
+func (c *Consul) RegainLeader() {
+	c.tb.Helper()
+	c.stopWithVoters(fmt.Sprintf(`{"id": %q, "address": %q}`, consulID, c.voters[0]))
+	c.Start()
+}
+
+// stopWithVoters kills the server and replaces its Raft configuration, as in Consul's outage recovery.
+func (c *Consul) stopWithVoters(voters string) {
+	c.tb.Helper()
+	c.Kill()
+	c.must(os.WriteFile(filepath.Join(c.dir, "raft", "peers.json"), []byte("["+voters+"]"), 0o600))
+}
+
+// SetPolicy replaces the rules of ConsulToken.
+func (c *Consul) SetPolicy(rules string) {
+	c.tb.Helper()
+	c.policy.Rules = rules
+	_, _, err := c.Admin.ACL().PolicyUpdate(c.policy, nil)
 	c.must(err)
-	return client.Session()
+}
+
+// Holder returns the session that holds a key, "" if none does.
+func (c *Consul) Holder(key string) string {
+	c.tb.Helper()
+	pair, _, err := c.Admin.KV().Get(key, nil)
+	c.must(err)
+	if pair == nil {
+		return ""
+	}
+	return pair.Session
+}
+
+// Session returns a session, or nil if it has ended.
+func (c *Consul) Session(id string) *api.SessionEntry {
+	c.tb.Helper()
+	entry, _, err := c.Admin.Session().Info(id, nil)
+	c.must(err)
+	return entry
 }
 
 // Destroy ends a session.
 func (c *Consul) Destroy(session string) {
 	c.tb.Helper()
-	_, err := c.sessions().Destroy(session, nil)
+	_, err := c.Admin.Session().Destroy(session, nil)
 	c.must(err)
 }
 

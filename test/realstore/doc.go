@@ -1,5 +1,5 @@
 // Package realstore runs real coordination stores for tests: etcd as one process or as
-// three members, and kube-apiserver. All of them listen on the loopback interface, are
+// three members, Consul, and kube-apiserver. All of them listen on the loopback interface, are
 // processes of their own, so that a test can kill, stop and restart them, and end with
 // the test, also when it fails or panics.
 //

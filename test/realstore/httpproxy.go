@@ -44,7 +44,7 @@ func NewHTTPProxy(tb testing.TB, store string, ca *pki.CA) *HTTPProxy {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	transport := &http.Transport{ForceAttemptHTTP2: true}
+	transport := &http.Transport{ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 32}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		tb.Fatal(err)
@@ -87,6 +87,13 @@ func NewHTTPProxy(tb testing.TB, store string, ca *pki.CA) *HTTPProxy {
 
 // ServeHTTP counts a request, and forwards it unless the fault responds.
 func (p *HTTPProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	// The server detects a disconnected client only after the body was read. It also closes the body when
+	// the response begins, which would break a forwarded request that has not yet seen the end of it.
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		panic(http.ErrAbortHandler)
+	}
+	r.Body = io.NopCloser(bytes.NewReader(body))
 	p.mu.Lock()
 	p.requests[r.Method]++
 	fault := p.fault
@@ -142,12 +149,6 @@ func kubernetesStatus(code int, reason, message string) string {
 // Stall returns a fault that delays every request. Cancelled requests are not forwarded.
 func Stall(d time.Duration) Fault {
 	return func(_ http.ResponseWriter, r *http.Request) bool {
-		// The server detects a disconnected client only after the body was read.
-		body, err := io.ReadAll(r.Body)
-		if err != nil {
-			panic(http.ErrAbortHandler)
-		}
-		r.Body = io.NopCloser(bytes.NewReader(body))
 		timer := time.NewTimer(d)
 		defer timer.Stop()
 		select {

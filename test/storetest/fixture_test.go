@@ -92,7 +92,7 @@ func onKeyValueStores(t *testing.T, test func(t *testing.T, build builder)) {
 
 func onConsul(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
 	tb.Helper()
-	c := realstore.StartConsul(tb)
+	c := realstore.StartConsul(tb, realstore.ConsulOptions{Durable: true})
 	f := &fixture{links: map[string][]*realstore.Proxy{}, consul: c, kill: c.Kill, start: c.Start, pause: c.Pause, resume: c.Resume}
 	f.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
 		link := realstore.NewProxy(tb, c.URL)

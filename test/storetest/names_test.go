@@ -17,7 +17,7 @@ func TestUnusualKeys(t *testing.T) {
 	for store, start := range map[string]func(testing.TB) string{
 		"consul": func(tb testing.TB) string {
 			tb.Helper()
-			return "backend: consul\nconsul: {address: '" + realstore.StartConsul(tb).URL + "', key: %q}"
+			return "backend: consul\nconsul: {address: '" + realstore.StartConsul(tb, realstore.ConsulOptions{}).URL + "', key: %q}"
 		},
 		"etcd": func(tb testing.TB) string {
 			tb.Helper()

@@ -1,0 +1,165 @@
+package consul
+
+import (
+	"bytes"
+	"crypto/rand"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/lease/leasetest"
+	"github.com/yacron2/yacron2/test/realstore"
+)
+
+const (
+	testKey = "yacron2/leader"
+	// policy is the one that the manual asks for.
+	policy = `key_prefix "yacron2/leader" { policy = "write" } session_prefix "" { policy = "write" }`
+)
+
+// server is a real Consul with ACLs.
+type server struct {
+	*realstore.Consul
+	proxy      *realstore.HTTPProxy
+	url, token string // of the stores
+}
+
+func startServer(t *testing.T, durable bool) *server {
+	t.Helper()
+	c := realstore.StartConsul(t, realstore.ConsulOptions{Durable: durable, Policy: policy})
+	proxy := realstore.NewHTTPProxy(t, c.URL, nil)
+	return &server{Consul: c, proxy: proxy, url: proxy.URL(), token: realstore.ConsulToken}
+}
+
+// newServer starts a server that keeps its data in memory.
+func newServer(t *testing.T) *server { t.Helper(); return startServer(t, false) }
+
+// earlyServer is a newServer whose sessions end after their TTL, which is as early as Consul's manual allows.
+func earlyServer(t *testing.T) *server {
+	t.Helper()
+	c := newServer(t)
+	c.proxy.SetFault(halveTTL)
+	return c
+}
+
+// halveTTL changes the request for a session. The server ends sessions after twice their TTL.
+func halveTTL(_ http.ResponseWriter, r *http.Request) bool {
+	if r.URL.Path == "/v1/session/create" {
+		body, _ := io.ReadAll(r.Body)
+		half := bytes.Replace(body, []byte(`"TTL":"10s"`), []byte(`"TTL":"05s"`), 1)
+		if bytes.Equal(half, body) {
+			panic("no TTL of 10 s in " + string(body))
+		}
+		r.Body = io.NopCloser(bytes.NewReader(half))
+	}
+	return false
+}
+
+// refusal returns an outage in which the proxy answers every request.
+func (c *server) refusal(status int, kind, text string) leasetest.Outage {
+	return leasetest.Outage{End: func() { c.proxy.SetFault(nil) }, Begin: func() {
+		c.proxy.SetFault(func(w http.ResponseWriter, _ *http.Request) bool {
+			w.Header().Set("Content-Type", kind)
+			w.WriteHeader(status)
+			io.WriteString(w, text)
+			return true
+		})
+	}}
+}
+
+// count counts the matching requests from now on.
+func (c *server) count(match func(*http.Request) bool) *atomic.Int64 {
+	var n atomic.Int64
+	c.proxy.SetFault(func(_ http.ResponseWriter, r *http.Request) bool {
+		if match(r) {
+			n.Add(1)
+		}
+		return false
+	})
+	return &n
+}
+
+func writesKey(r *http.Request) bool {
+	return r.Method == http.MethodPut && strings.HasPrefix(r.URL.Path, "/v1/kv/")
+}
+
+func (c *server) config(who lease.Identity, log hclog.Logger) Config {
+	return Config{Identity: who, Address: c.url, Token: func() (string, error) { return c.token, nil },
+		ElectionKey: testKey, TTL: MinTTL, ConnectTimeout: 10 * time.Second, Logger: log}
+}
+
+// open returns a store for testKey. adapt may be nil.
+func (c *server) open(t *testing.T, adapt func(*Config)) *Store {
+	t.Helper()
+	cfg := c.config(lease.Identity{NodeName: "node-a", InstanceID: "a"}, hclog.New(&hclog.LoggerOptions{Level: hclog.Debug, Output: t.Output()}))
+	if adapt != nil {
+		adapt(&cfg)
+	}
+	s, err := New(cfg)
+	must(t, err)
+	t.Cleanup(func() { must(t, s.Close()) })
+	return s
+}
+
+// setup creates a new record.
+func (c *server) setup(t *testing.T) *leasetest.Setup {
+	return c.record(t, testKey+"-test-"+rand.Text(), 0)
+}
+
+// record describes the record at a key, whose keys are removed when the test ends.
+func (c *server) record(t *testing.T, key string, lockDelay time.Duration) *leasetest.Setup {
+	kv := c.Admin.KV()
+	t.Cleanup(func() {
+		_, err := kv.DeleteTree(key, nil)
+		must(t, err)
+	})
+	return &leasetest.Setup{
+		Backend: "consul",
+		Timing:  Timing(MinTTL),
+		Open: func(tb testing.TB, p leasetest.Process) leasetest.Client {
+			cfg, link := c.config(p.Identity, p.Logger), realstore.NewProxy(tb, c.url)
+			cfg.Address, cfg.ElectionKey, cfg.LockDelay = link.URL(), key, lockDelay
+			store, err := New(cfg)
+			must(tb, err)
+			return leasetest.Client{Store: store, Links: []*realstore.Proxy{link}}
+		},
+		Delete: func(tb testing.TB) {
+			_, err := kv.Delete(key, nil)
+			must(tb, err)
+		},
+		Revoke: func(tb testing.TB) {
+			pair, _, err := kv.Get(key, nil)
+			if pair != nil && pair.Session != "" { // else its holder gave it back at the same moment
+				_, err = c.Admin.Session().Destroy(pair.Session, nil)
+			}
+			must(tb, err)
+		},
+		Kill: c.Kill, Start: c.Start, Pause: c.Pause, Resume: c.Resume,
+		Outages: []leasetest.Outage{
+			{Begin: c.LoseLeader, End: c.RegainLeader},
+			{Begin: func() { c.SetPolicy("") }, End: func() { c.SetPolicy(policy) }},
+			c.refusal(http.StatusTooManyRequests, "text/plain", "rate limit exceeded, try again later or against a different server"),
+			c.refusal(http.StatusOK, "text/html", "<html><body>Sign in to go on</body></html>"),
+		},
+	}
+}
+
+func (c *server) put(t *testing.T, key, value string) {
+	t.Helper()
+	_, err := c.Admin.KV().Put(&api.KVPair{Key: key, Value: []byte(value)}, nil)
+	must(t, err)
+}
+
+func must(tb testing.TB, err error) {
+	tb.Helper()
+	if err != nil {
+		tb.Fatal(err)
+	}
+}
