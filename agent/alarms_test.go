@@ -87,7 +87,7 @@ jobs:
 	eventually(t, "all nodes know that the message has arrived, and show the problem", func() bool {
 		for _, a := range agents {
 			job, err := a.client.AllNodes().Job(t.Context(), "stuck")
-			if err != nil || !slices.Equal(job.Overdue, []string{"maxRuntime"}) || !a.history.Alarm("stuck", "maxRuntime", "").Told ||
+			if err != nil || !slices.Equal(job.Overdue, []string{"maxRuntime"}) || !a.history.Alarms.Get("stuck", "maxRuntime", "").Told ||
 				a.scrape()[`yacron2_job_late{check="maxRuntime",job_name="stuck"}`] != "1" {
 				return false
 			}
@@ -101,7 +101,7 @@ jobs:
 		t.Fatal(err)
 	}
 	eventually(t, "somebody is told that it is over", func() bool { return len(messages()) > 1 })
-	eventually(t, "that is known, too", func() bool { return other.history.Alarm("stuck", "maxRuntime", "").Over })
+	eventually(t, "that is known, too", func() bool { return other.history.Alarms.Get("stuck", "maxRuntime", "").Over })
 	all := messages()
 	if len(all) != 2 || strings.HasPrefix(all[1], leader.node()) || !strings.HasSuffix(all[1], " stuck maxRuntime 1 True the run has ended") {
 		t.Errorf("messages %q", all)

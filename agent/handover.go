@@ -235,7 +235,7 @@ func (a *Agent) takeOver() error {
 		if err := os.Remove(handoverPath(a.dataInUse)); err != nil && h != nil {
 			return fmt.Errorf("state of the previous agent: %w", err)
 		}
-		if old := a.history.Legacy(); h != nil && old != nil && old.Until.After(h.Written) {
+		if old := a.history.Values.Legacy(); h != nil && old != nil && old.Until.After(h.Written) {
 			h = nil // a version that does not know the file has run since
 		}
 	}

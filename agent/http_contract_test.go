@@ -139,7 +139,7 @@ func (x *contractRun) answers() {
 		runs, err := a.client.Runs(t.Context(), "boot")
 		return err == nil && runs.Stats.Total == 1
 	})
-	a.history.Merge(history.Batch{Origin: "there", Node: "node-b", Upto: 4, Entries: []history.Entry{
+	a.history.Replica.Merge(history.Batch{Origin: "there", Node: "node-b", Upto: 4, Entries: []history.Entry{
 		{Number: 1, Run: &history.Run{ID: "failed", Job: "off", Node: "node-b", Trigger: "manual", Attempt: 1, Outcome: history.Failure, FinishedAt: time.Now().Add(-time.Minute)}, Output: []history.Line{{Stream: "stderr", Text: "no"}}},
 		{Number: 2, Run: &history.Run{ID: "fine", Job: "off", Node: "node-b", Trigger: "manual", Attempt: 1, Outcome: history.Success, StartedAt: time.Now(), FinishedAt: time.Now()}},
 		{Number: 3, Run: &history.Run{ID: "silent", Job: "boot", Node: "node-b", Trigger: "manual", Attempt: 1, Outcome: history.Failure, FinishedAt: time.Now()}},
@@ -471,7 +471,7 @@ func (x *contractRun) withTooManyPauses() {
 	a := startCluster(x.t, 1, contractJobs, "")[0]
 	for i := range 100 {
 		large := history.Pause{Job: strings.Repeat("j", 1+i), Since: time.Now(), Until: time.Now().Add(time.Hour), Note: strings.Repeat("x", 4000)}
-		if _, err := a.history.PauseEverywhere(large, false); err != nil {
+		if _, err := a.history.Pauses.SetEverywhere(large, false); err != nil {
 			x.t.Fatal(err)
 		}
 	}

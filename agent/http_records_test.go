@@ -144,7 +144,7 @@ func TestLeaseNodeNamesItsGap(t *testing.T) {
 	}
 	addPastRuns(t, writer, "seen", 5, rand.Text)
 	origin, number := writer.history.Origin()
-	eventually(t, "no page is missing", func() bool { return reader.history.Marks()[origin] >= number })
+	eventually(t, "no page is missing", func() bool { return reader.history.Replica.Marks()[origin] >= number })
 	if page := await("seen", 5); len(page.Gaps) > 0 {
 		t.Errorf("gaps without an absence: %v", page.Gaps)
 	}

@@ -146,14 +146,14 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	}, dispatcher.AwaitClaims)
 	const drainedValue = "drained"
 	a.drains = drain.New(drain.Config{
-		Settings: a.settings, Saved: hist.Values()[drainedValue], Save: func(list []byte) { hist.SetValue(drainedValue, list) },
+		Settings: a.settings, Saved: hist.Values.Get(drainedValue), Save: func(list []byte) { hist.Values.Set(drainedValue, list) },
 		Node: a.node, View: a.coordination.View, AwaitRuns: dispatcher.AwaitRuns, Logger: log.Named("cluster"),
 	})
 	a.ledger = ledger.New(ledger.Config{
 		Node: a.node, Store: hist, Logger: log, Output: a.output, Answer: a.answer, Compared: a.archive.CatchUp,
 		Removed: func(node string) bool { return scheduler.Removed(a.coordination.View(), node) },
 		Seen: func() *history.Seen {
-			return &history.Seen{Volatile: a.dataInUse == "", Until: time.Now(), Current: true, Legacy: hist.Legacy()}
+			return &history.Seen{Volatile: a.dataInUse == "", Until: time.Now(), Current: true, Legacy: hist.Values.Legacy()}
 		},
 		Paused: func(news []history.ClusterPause) {
 			dispatcher.PausesChanged()

@@ -25,25 +25,6 @@ const (
 	retryMax     = 30 * time.Second
 )
 
-// Store keeps the records of this node and of all others. history.DB is one.
-type Store interface {
-	Origin() (name string, number uint64)
-	Marks() map[string]uint64
-	Batch(origin string, after uint64, limit int) history.Batch
-	Page(limit, entryLimit int) history.Batch
-	Merge(b history.Batch) (news []history.Entry, missing bool)
-	Lose(over func(node, origin string) bool) (lost []history.Run)
-	ClusterStarted() []history.Run
-	Resume(number uint64)
-	PauseEverywhere(pause history.Pause, over bool) (history.ClusterPause, error)
-	MergePauses(pauses []history.ClusterPause) (news []history.ClusterPause)
-	ClusterPauses() []history.ClusterPause
-	OnChange(changed func())
-	Output(job, id string) ([]history.Line, error)
-}
-
-var _ Store = (*history.DB)(nil)
-
 // Peer is another node that can be asked.
 type Peer struct {
 	Process string // its instance ID
@@ -64,8 +45,8 @@ var ErrSilent = errors.New("the node does not share its records")
 // Config is what a Ledger needs.
 type Config struct {
 	Node   func() string // the name of this node; a reload can change it
-	Store  Store
-	Logger hclog.Logger // nil: none
+	Store  *history.DB   // has the records of this node and of all others
+	Logger hclog.Logger  // nil: none
 	// Output returns the end of what a run of this node has printed, or of another one as far
 	// as this node keeps it. nil: Store.Output.
 	Output func(job, run string) ([]history.Line, error)
@@ -92,11 +73,11 @@ type Ledger struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
-	changed  chan struct{} // this node has recorded something
-	urgent   chan struct{} // see hurryPage
-	began    time.Time
-	synced   sync.Map // origin → when its records were last complete
-	outdated sync.Map // job or pattern → when another node last sent a pause that has ended
+	changed chan struct{} // this node has recorded something
+	urgent  chan struct{} // see hurryPage
+	began   time.Time
+	synced  sync.Map // origin → when its records were last complete
+	pauses  *pauses
 
 	mu      sync.Mutex              // guards what follows
 	seen    map[string]history.Seen // reports of other nodes, by process, or by node for pages
@@ -135,7 +116,7 @@ func New(cfg Config) *Ledger {
 		urgent: make(chan struct{}, 1),
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
-	cfg.Store.OnChange(func() { notify.Send(l.changed) })
+	l.pauses = &pauses{store: cfg.Store.Pauses, onNews: cfg.Paused, changed: l.changed}
 	l.done.Go(l.run)
 	return l
 }
@@ -153,9 +134,17 @@ func (l *Ledger) Connect(n Network) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.network = n
-	if n != nil {
-		notify.Send(l.changed)
+	l.listen()
+}
+
+// listen follows the changes of the store while there is a way to send them; mu is held.
+func (l *Ledger) listen() {
+	var changed func()
+	if l.network != nil || l.board.Board != nil {
+		changed = func() { notify.Send(l.changed) }
+		changed()
 	}
+	l.cfg.Store.Replica.OnChange(changed)
 }
 
 // Met signals that a connection to a process was made.
@@ -213,7 +202,7 @@ func (l *Ledger) markSynced(node, origin string) {
 
 // markLost records active runs as lost if over reports that their store is gone.
 func (l *Ledger) markLost(over func(node, origin string) bool) {
-	if lost := l.cfg.Store.Lose(over); len(lost) > 0 {
+	if lost := l.cfg.Store.Replica.Lose(over); len(lost) > 0 {
 		news := make([]history.Entry, len(lost))
 		for i := range lost {
 			news[i].Run = &lost[i]

@@ -240,7 +240,7 @@ func TestRestoredCopy(t *testing.T) {
 		a.run("1")
 		b.knows(t, "1")
 		origin, number := a.store.Origin()
-		b.store.Merge(history.Batch{Origin: origin, Node: "a", After: number, Upto: number + 1000}) // what the copy lacks
+		b.store.Replica.Merge(history.Batch{Origin: origin, Node: "a", After: number, Upto: number + 1000}) // what the copy lacks
 		net.set(b, true)
 		wait(time.Minute)
 		net.set(b, false)

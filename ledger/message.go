@@ -66,9 +66,9 @@ func (l *Ledger) Serve(process string, body json.RawMessage) (answer json.RawMes
 		if missing && len(m.Changes.Entries) > 0 {
 			l.Met(process) // asks for what is missing
 		}
-		r.Has = store.Marks()[m.Changes.Origin]
+		r.Has = store.Replica.Marks()[m.Changes.Origin]
 	}
-	l.mergePauses(m.Pauses)
+	l.pauses.merge(m.Pauses)
 	if m.Marks != nil {
 		r.Pauses, r.Seen = l.state()
 		r.Changes, r.More = l.missingChanges(m.Marks, max(maxBody-size(r), minChanges))
@@ -88,7 +88,7 @@ func (l *Ledger) Serve(process string, body json.RawMessage) (answer json.RawMes
 
 // missingChanges returns the changes that a node with the given marks is missing, in about room bytes.
 func (l *Ledger) missingChanges(marks map[string]uint64, room int) (batches []history.Batch, more bool) {
-	for origin, upto := range l.cfg.Store.Marks() {
+	for origin, upto := range l.cfg.Store.Replica.Marks() {
 		if marks[origin] >= upto {
 			continue
 		}
@@ -112,21 +112,11 @@ func (l *Ledger) merge(b *history.Batch) (missing bool, err error) {
 	if !wellFormed(b) {
 		return false, errMalformed
 	}
-	news, missing := l.cfg.Store.Merge(*b)
+	news, missing := l.cfg.Store.Replica.Merge(*b)
 	if len(news) > 0 {
 		l.cfg.OnRemoteRecords(news)
 	}
 	return missing, nil
-}
-
-func (l *Ledger) mergePauses(pauses []history.ClusterPause) {
-	if len(pauses) == 0 || slices.ContainsFunc(pauses, malformedPause) {
-		return
-	}
-	if news := l.cfg.Store.MergePauses(pauses); len(news) > 0 {
-		l.cfg.Paused(news)
-	}
-	l.noteOutdated(pauses)
 }
 
 // Limits on input from other nodes.

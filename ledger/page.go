@@ -41,11 +41,9 @@ type posting struct {
 // Post sets the Board used to reach other nodes in place of a Network; nil removes it.
 func (l *Ledger) Post(b Board) {
 	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.board.Board, l.board.whole = b, time.Time{}
-	l.mu.Unlock()
-	if b != nil {
-		notify.Send(l.changed)
-	}
+	l.listen()
 }
 
 // hurryPage asks for a page without the delay of a busy node.
@@ -90,10 +88,10 @@ func (l *Ledger) publish(whole bool) time.Duration {
 	if b.Board == nil || b.PageLimit() == 0 {
 		return 0
 	}
-	pauses, seen := l.pauses(b.PageLimit()), l.cfg.Seen()
+	pauses, seen := l.pauses.within(b.PageLimit()), l.cfg.Seen()
 	for limit := min(wholePage, b.PageLimit()); limit > 0; limit = limit * 3 / 4 { // batch sizes are estimates
 		seen = shortened(seen, limit/4)
-		changes := l.cfg.Store.Page(limit, b.PageLimit()/4)
+		changes := l.cfg.Store.Replica.Page(limit, b.PageLimit()/4)
 		changes.Node, changes.Entries = l.cfg.Node(), slices.DeleteFunc(changes.Entries, malformedEntry)
 		if size(changes.Running) > (b.PageLimit()-size(pauses))*3/4 {
 			changes.Whole, changes.Running = false, nil // the list would leave no room for records
@@ -135,7 +133,7 @@ func (l *Ledger) Received(page []byte) error {
 	if err != nil {
 		return err
 	}
-	l.mergePauses(m.Pauses)
+	l.pauses.merge(m.Pauses)
 	l.storeSeen(m.Changes.Node, m.Seen)
 	l.markSynced(m.Changes.Node, m.Changes.Origin)
 	wanted := slices.Contains(m.Lacks, l.cfg.Node())

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -136,7 +137,7 @@ func (l *Ledger) fetch(ctx context.Context, p *peer) error {
 		pauses, seen := l.state()
 		r, err := l.ask(ctx, p.process, message{
 			Changes: &history.Batch{Origin: origin, Node: l.cfg.Node(), After: number, Upto: number}, // empty: asks for reply.Has
-			Marks:   store.Marks(), Pauses: pauses, Seen: seen,
+			Marks:   store.Replica.Marks(), Pauses: pauses, Seen: seen,
 		})
 		if err != nil {
 			return err
@@ -146,10 +147,10 @@ func (l *Ledger) fetch(ctx context.Context, p *peer) error {
 				return err
 			}
 		}
-		l.mergePauses(r.Pauses)
+		l.pauses.merge(r.Pauses)
 		l.storeSeen(p.process, r.Seen)
 		p.acked.Store(r.Has)
-		store.Resume(r.Has)
+		store.Replica.Resume(r.Has)
 		if !r.More {
 			l.markSynced(r.Node, r.Origin)
 			p.known.Store(true)
@@ -198,10 +199,14 @@ func (l *Ledger) flush(ctx context.Context) {
 // history.ErrTooManyPauses or that of the store.
 func (l *Ledger) Pause(ctx context.Context, pause history.Pause, over bool) (acked []string, err error) {
 	pause = pause.Shortened()
-	if !over && !pause.Pattern && !l.hasRoomFor(pause) {
+	limit := maxState
+	if _, board := l.links(); board != nil {
+		limit = cmp.Or(board.PageLimit(), limit)
+	}
+	if !over && !pause.Pattern && !l.pauses.hasRoomFor(pause, limit) {
 		return nil, history.ErrTooManyPauses
 	}
-	p, err := l.cfg.Store.PauseEverywhere(pause, over)
+	p, err := l.cfg.Store.Pauses.SetEverywhere(pause, over)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 
 func (n *node) addResumed(count int) {
 	for _, job := range names("resumed-", count) {
-		n.store.PauseEverywhere(history.Pause{Job: job, Since: time.Now().Add(-2 * time.Hour), By: "operator"}, true)
+		n.store.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now().Add(-2 * time.Hour), By: "operator"}, true)
 	}
 }
 
@@ -74,7 +74,7 @@ func TestPagesFit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				writer, reader := newNetwork(t, "writer").nodes[0], newNetwork(t, "reader").nodes[0]
-				writer.store.PauseEverywhere(history.Pause{Job: "paused", Since: time.Now().Add(-24 * time.Hour)}, false)
+				writer.store.Pauses.SetEverywhere(history.Pause{Job: "paused", Since: time.Now().Add(-24 * time.Hour)}, false)
 				fill(writer)
 				writer.store.AddRun(history.Run{ID: "1", Job: "j", FinishedAt: time.Now(), Outcome: history.Failure,
 					Output: slices.Repeat([]history.Line{{Text: strings.Repeat("x", 100)}}, history.OutputLines)})
@@ -143,8 +143,8 @@ func TestReturningNodeLearnsOfOldResumes(t *testing.T) {
 		stayed, returned := newNetwork(t, "stayed").nodes[0], newNetwork(t, "returned").nodes[0]
 		jobs := names("resumed-", 50)
 		for _, job := range jobs {
-			p, _ := stayed.store.PauseEverywhere(history.Pause{Job: job, Since: time.Now().Add(-3 * time.Hour)}, false)
-			returned.store.MergePauses([]history.ClusterPause{p})
+			p, _ := stayed.store.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now().Add(-3 * time.Hour)}, false)
+			returned.store.Pauses.Merge([]history.ClusterPause{p})
 		}
 		stayed.addResumed(len(jobs))
 		stayed.Post(directBoard{12 << 10, returned})
@@ -195,7 +195,7 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 	}
 	pause := func(p history.Pause) func(*node) {
 		p.Since = now.Add(time.Minute)
-		return func(n *node) { n.store.PauseEverywhere(p, false) }
+		return func(n *node) { n.store.Pauses.SetEverywhere(p, false) }
 	}
 	hasRun := func(db *history.DB) bool { return len(db.ClusterRuns("odd", 1)) == 1 }
 	for name, c := range map[string]struct {
@@ -219,8 +219,8 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 			func(db *history.DB) bool { return len(db.ClusterMissed("odd", 1)) == 1 },
 		},
 		"alarm": {
-			func(n *node) { n.store.SetAlarm(history.Alarm{Check: "odd", Problem: huge}) },
-			func(db *history.DB) bool { return db.Alarm("", "odd", "").Problem != "" },
+			func(n *node) { n.store.Alarms.Set(history.Alarm{Check: "odd", Problem: huge}) },
+			func(db *history.DB) bool { return db.Alarms.Get("", "odd", "").Problem != "" },
 		},
 		"pause": {
 			pause(history.Pause{Job: "odd", Note: huge, By: huge}),
@@ -234,7 +234,7 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					net := newNetwork(t, "a")
 					a := net.nodes[0]
-					a.store.PauseEverywhere(history.Pause{Job: "paused", Since: now}, false)
+					a.store.Pauses.SetEverywhere(history.Pause{Job: "paused", Since: now}, false)
 					a.run("1")
 					c.add(a)
 					a.run("2")

@@ -45,7 +45,7 @@ func TestNothingIsOwed(t *testing.T) {
 		"of a new job":      func(t *testing.T, _ *harness) *Job { return testJob(t, "new", "0 * * * *", all) },
 		"of a new schedule": func(t *testing.T, _ *harness) *Job { return testJob(t, "j", "30 * * * *", all) },
 		"during a pause": func(t *testing.T, h *harness) *Job {
-			must(t, h.cfg.History.SetPause(history.Pause{Job: "j", Since: time.Now().Add(-10 * time.Hour), Until: time.Now()}))
+			must(t, h.cfg.History.Pauses.Set(history.Pause{Job: "j", Since: time.Now().Add(-10 * time.Hour), Until: time.Now()}))
 			return testJob(t, "j", "0 * * * *", all)
 		},
 	} {

@@ -143,7 +143,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		cfg.Synced = func() bool { return true }
 	}
 	if cfg.Legacy == nil {
-		cfg.Legacy = cfg.History.Legacy
+		cfg.Legacy = cfg.History.Values.Legacy
 	}
 	if cfg.Environ == nil {
 		cfg.Environ = os.Environ()
@@ -165,7 +165,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 
 	states, journal := d.runs.load()
 	d.loop = core.NewLoop(d.me, &d.roles, journal, d.reading())
-	d.stores = stores{d: d, local: store.NewLocal(states, d.history.SetValue), memory: store.NewLocal(nil, nil)}
+	d.stores = stores{d: d, local: store.NewLocal(states, d.history.Values.Set), memory: store.NewLocal(nil, nil)}
 	for key, value := range states {
 		d.loop.Observe(key, value)
 	}

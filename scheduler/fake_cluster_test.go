@@ -242,7 +242,7 @@ func inCluster(t *testing.T, test func(t *testing.T, c *cluster)) {
 func (c *cluster) node(name string, db *history.DB) *harness {
 	h := newHarness(c.t, name, db)
 	h.co, h.cfg.Durable, h.cfg.ClockSet = c.connect(viewOf(name)), true, make(chan struct{})
-	db.OnChange(func() { notify.Send(c.changed) })
+	db.Replica.OnChange(func() { notify.Send(c.changed) })
 	return h
 }
 
@@ -255,10 +255,10 @@ func (c *cluster) exchange() {
 	})
 	for _, to := range connected {
 		for _, from := range connected {
-			for origin := range from.history.Marks() {
-				b := from.history.Batch(origin, to.history.Marks()[origin], 1<<30)
+			for origin := range from.history.Replica.Marks() {
+				b := from.history.Replica.Batch(origin, to.history.Replica.Marks()[origin], 1<<30)
 				b.Node = cmp.Or(b.Node, from.node())
-				to.history.Merge(b)
+				to.history.Replica.Merge(b)
 			}
 		}
 		to.co.tell()

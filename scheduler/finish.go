@@ -57,7 +57,7 @@ func (s *supervisor) finish(inst *instance) {
 func (s *supervisor) ended(inst *instance, result core.Result, at time.Time) {
 	if inst.run.Chain != "" {
 		if name, value := inst.journalValue(result, millis(at)); name != "" {
-			s.d.history.SetValue(name, value)
+			s.d.history.Values.Set(name, value)
 		}
 		s.d.loop.Ended(inst.run, result, millis(at))
 	}

@@ -48,7 +48,7 @@ func TestRunIsOnDiskBeforeItStarts(t *testing.T) {
 				reason = "it was granted to node b, and there is no record of a start"
 			}
 			equal(t, "runs", h.history.of("j"), []string{"lost 1 " + reason})
-			for name := range h.history.Values() {
+			for name := range h.history.Values.All() {
 				if strings.HasPrefix(name, journalPrefix) {
 					t.Errorf("the journal still has %q", name)
 				}

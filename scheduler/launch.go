@@ -29,7 +29,7 @@ func (s *supervisor) apply(e *core.Effects) {
 		}
 	}
 	for _, run := range e.Forget {
-		s.d.history.SetValue(journalName(run), nil)
+		s.d.history.Values.Set(journalName(run), nil)
 	}
 }
 

@@ -31,7 +31,7 @@ func (d *Dispatcher) PauseJob(pause history.Pause) error {
 	if _, ok := d.Job(pause.Job); !ok {
 		return ErrUnknownJob
 	}
-	err := d.history.SetPause(pause)
+	err := d.history.Pauses.Set(pause)
 	if held, _ := d.history.Pause(pause.Job); err != nil && held != pause {
 		return err
 	}
@@ -52,7 +52,7 @@ func (d *Dispatcher) ResumeJob(name string) error {
 	if _, known := d.Job(name); !known && !ok {
 		return ErrUnknownJob
 	}
-	found, err := d.history.ClearPause(name)
+	found, err := d.history.Pauses.Clear(name)
 	switch left, held := d.history.Pause(name); {
 	case held && left.Everywhere && left.Active(d.now()):
 		return ErrPausedEverywhere

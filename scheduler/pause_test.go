@@ -111,12 +111,12 @@ func TestPauseDefersRetriesAndOneShots(t *testing.T) {
 // on if that is zero.
 func (h *harness) hearOfPause(pause history.Pause, until time.Time) {
 	other := history.NewMemory()
-	_, _ = other.PauseEverywhere(pause, false)
+	_, _ = other.Pauses.SetEverywhere(pause, false)
 	if !until.IsZero() {
 		pause.Since = until
-		_, _ = other.PauseEverywhere(pause, true)
+		_, _ = other.Pauses.SetEverywhere(pause, true)
 	}
-	h.history.MergePauses(other.ClusterPauses())
+	h.history.Pauses.Merge(other.Pauses.Cluster())
 	h.PausesChanged()
 }
 
@@ -171,7 +171,7 @@ func TestFiringsDuringAPauseWithoutMajorityAreNotOwed(t *testing.T) {
 		co := newFakeCoordinator(cutOff())
 		h.begin(true, co, testJob(t, "j", everyHour, leader, onMissed(MissedRunAll)))
 		wait(time.Hour + time.Second/2)
-		if _, err := h.history.PauseEverywhere(history.Pause{Job: "j", Since: time.Now(), Until: time.Now().Add(90 * time.Minute)}, false); err != nil {
+		if _, err := h.history.Pauses.SetEverywhere(history.Pause{Job: "j", Since: time.Now(), Until: time.Now().Add(90 * time.Minute)}, false); err != nil {
 			t.Error(err)
 		}
 		wait(150 * time.Minute)

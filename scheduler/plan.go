@@ -118,7 +118,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 		d.loop.Reset(func(key string) bool { return laneOf(key) == shared })
 	}
 	p.elect, p.jobSet, p.applied = plan.Elect, plan.JobSet, true
-	p.backend = d.history.UseBackend(plan.Backend, d.now())
+	p.backend = d.history.Values.UseBackend(plan.Backend, d.now())
 	previous, keys := make(map[string]*jobChain, len(p.chains)), make(map[*entry][]string)
 	for _, c := range p.chains {
 		previous[c.key()] = c

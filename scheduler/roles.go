@@ -43,7 +43,7 @@ type roles struct {
 func newRoles(d *Dispatcher) roles {
 	return roles{d: d, roster: core.Roster{
 		SilentAfter: core.Time(silentAfter.Milliseconds()), GoneAfter: core.Time(goneAfter.Milliseconds()),
-		Node:    func(h core.Holder) string { return d.history.NodeOf(fmt.Sprintf("%016x", uint64(h))) },
+		Node:    func(h core.Holder) string { return d.history.Replica.NodeOf(fmt.Sprintf("%016x", uint64(h))) },
 		Removed: func(node string) bool { return Removed(d.roles.view, node) },
 	}}
 }
@@ -135,7 +135,7 @@ func (r *roles) hears(node string) bool {
 
 // Pauses implements core.Cluster.
 func (r *roles) Pauses(job string) []core.Span {
-	periods := r.d.history.PausedPeriods(job)
+	periods := r.d.history.Pauses.Periods(job)
 	if p, ok := r.d.history.Pause(job); ok && !p.Everywhere {
 		periods = append(periods, p.Period())
 	}
@@ -257,7 +257,7 @@ func (r *roles) Holders(before core.Time) (holders []core.Holder) {
 		return nil
 	}
 	nodes, wiped := make(map[string]bool), false
-	for origin := range r.d.history.Marks() {
+	for origin := range r.d.history.Replica.Marks() {
 		h := HolderOf(origin)
 		node := r.nodeOf(h)
 		wiped, nodes[node] = wiped || nodes[node], true

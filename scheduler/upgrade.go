@@ -53,8 +53,8 @@ func (u *upgrade) review() time.Duration {
 			u.leading = now
 		}
 	}
-	if !u.usable.IsZero() && now.Sub(u.usable) > legacyKept && d.history.Legacy() != nil {
-		d.history.DropLegacy()
+	if !u.usable.IsZero() && now.Sub(u.usable) > legacyKept && d.history.Values.Legacy() != nil {
+		d.history.Values.DropLegacy()
 	}
 	for key := range u.watching {
 		s := d.loop.State(key)
@@ -126,7 +126,7 @@ func (u *upgrade) leave() {
 				spans = append(spans, history.Span{First: timeOf(s.Backlog[i].First), Last: timeOf(s.Backlog[i].Last)})
 			}
 			if slices.SortFunc(spans, func(a, b history.Span) int { return a.First.Compare(b.First) }); len(spans) > 0 {
-				u.d.history.LeaveOwed(history.Owed{Job: e.name, Schedule: e.job.ScheduleSum(), Spans: spans})
+				u.d.history.Values.LeaveOwed(history.Owed{Job: e.name, Schedule: e.job.ScheduleSum(), Spans: spans})
 			}
 		}
 	}
@@ -230,7 +230,7 @@ func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
 
 // legacy returns how far the old version had got in the lane of a chain, nil if that is not known.
 func (u *upgrade) legacy(c *jobChain) *history.Legacy {
-	old := u.d.history.Legacy()
+	old := u.d.history.Values.Legacy()
 	if c.lane == shared {
 		old = u.d.cfg.Legacy()
 	}

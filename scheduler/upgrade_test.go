@@ -60,7 +60,7 @@ func TestUpgradeOfASingleAgent(t *testing.T) {
 		end := stillRunning(t, db)
 		text, err := json.Marshal(old)
 		must(t, err)
-		db.SetValue("legacy", text) // as history.OpenFile does
+		db.Values.Set("legacy", text) // as history.OpenFile does
 		for _, want := range []map[string][]string{
 			{"backlog": {"02:00/1", "03:00/1"}, "ready": {"03:00/1"}, "retry now": {"03:00/2"}},
 			{"retry later": {"03:00/2"}, "send": {"03:00/1"}, "next": {"03:00/1"}}, // after a restart
@@ -80,7 +80,7 @@ func TestUpgradeOfASingleAgent(t *testing.T) {
 			}
 			h.stop()
 		}
-		if db.Legacy() != nil {
+		if db.Values.Legacy() != nil {
 			t.Error("the progress of the old version is still kept")
 		}
 	})

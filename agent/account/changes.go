@@ -28,11 +28,11 @@ func (s Actions) Compare(a *api.Action, old, cfg *config.Config) bool {
 		now.JobSetID = ""
 	}
 	var before loadedJobs
-	known := json.Unmarshal(s.History.Values()[jobsValue], &before) == nil
+	known := json.Unmarshal(s.History.Values.Get(jobsValue), &before) == nil
 	if now.Sums = before.Sums; now.JobSetID == "" || now.JobSetID != before.JobSetID {
 		now.Sums = config.AllSums(cfg.Jobs)
 		data, _ := json.Marshal(now) // it has only text
-		s.History.SetValue(jobsValue, data)
+		s.History.Values.Set(jobsValue, data)
 	}
 	if !known {
 		return false

@@ -72,9 +72,9 @@ func (s *Schedules) Start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	event := audit.Started
-	if s.History.Values()[notedValue] == nil {
+	if s.History.Values.Get(notedValue) == nil {
 		event = audit.Fresh
-		s.History.SetValue(notedValue, []byte("true"))
+		s.History.Values.Set(notedValue, []byte("true"))
 	}
 	s.write(event, time.Now())
 	s.timer = time.AfterFunc(audit.NoteEvery, func() {

@@ -52,7 +52,7 @@ func (w *Watcher) announce(job *scheduler.Job, node string, rounds []scheduler.A
 		records[roundID(round)] = history.Alarm{}
 	}
 	taken := make(map[string]bool)
-	for _, r := range slices.DeleteFunc(w.cfg.Store.Alarms(job.Name), func(r history.Alarm) bool { return r.Node != node || !strings.HasPrefix(r.Check, approvalSlot) }) {
+	for _, r := range slices.DeleteFunc(w.cfg.Store.Alarms.Of(job.Name), func(r history.Alarm) bool { return r.Node != node || !strings.HasPrefix(r.Check, approvalSlot) }) {
 		_, waits := records[r.Problem]
 		if taken[r.Check] = waits || w.sending[keyOf(r)]; waits {
 			records[r.Problem] = r
@@ -69,7 +69,7 @@ func (w *Watcher) announce(job *scheduler.Job, node string, rounds []scheduler.A
 		}
 		after, send := w.transition(before, &problem{id: id}, now)
 		if send || after.Told && now.Sub(after.At) >= approvalRefresh {
-			w.cfg.Store.SetAlarm(after)
+			w.cfg.Store.Alarms.Set(after)
 		}
 		if send {
 			what := report.Alarm{Check: report.Approval, Node: node, Problem: id, Round: round.At}

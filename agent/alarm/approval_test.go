@@ -44,7 +44,7 @@ func TestWaitingRoundsAreReportedOnce(t *testing.T) {
 				t.Errorf("seed %d: round %s was reported %d times", seed, id, count)
 			}
 		}
-		if records := w.nodes[2].store.Alarms("ask"); len(records) > 4 {
+		if records := w.nodes[2].store.Alarms.Of("ask"); len(records) > 4 {
 			t.Errorf("seed %d: %d records", seed, len(records))
 		}
 	}
@@ -62,7 +62,7 @@ func TestLocalRoundStaysReported(t *testing.T) {
 			w.step()
 		}
 	}
-	if records := m.store.Alarms("ask"); len(w.sent) != 1 || w.sent[0].Node != "a" || len(records) != 1 || w.now.Sub(records[0].At) > approvalRefresh {
+	if records := m.store.Alarms.Of("ask"); len(w.sent) != 1 || w.sent[0].Node != "a" || len(records) != 1 || w.now.Sub(records[0].At) > approvalRefresh {
 		t.Errorf("sent %+v, recorded %+v", w.sent, records)
 	}
 }

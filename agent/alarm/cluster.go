@@ -44,7 +44,7 @@ type finding struct {
 // evaluateCluster returns the functions that report new and resolved cluster problems. mu is held.
 func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (notify []func()) {
 	records := make(map[troubleKey]history.Alarm)
-	for _, a := range slices.Concat(w.cfg.Store.Alarms(""), w.cfg.Store.Alarms(clusterJob)) {
+	for _, a := range slices.Concat(w.cfg.Store.Alarms.Of(""), w.cfg.Store.Alarms.Of(clusterJob)) {
 		if ends[a.Check] != "" && (isOpen(a) || !a.Told) {
 			records[troubleKey{a.Check, a.Node}] = a
 		}
@@ -74,7 +74,7 @@ func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (noti
 		}
 		before, ok := records[key]
 		if !ok {
-			before = w.cfg.Store.Alarm(clusterJob, key.check, key.node)
+			before = w.cfg.Store.Alarms.Get(clusterJob, key.check, key.node)
 		}
 		w.observe(before, found.trouble != nil)
 		if !w.due(before, found, reports, now) {
@@ -91,11 +91,11 @@ func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (noti
 			// The ID is equal on nodes with the same record, and differs from those of version 0.2.0.
 			current, reason = &problem{id: fmt.Sprint("revision ", before.Revision+1)}, found.trouble.Reason
 			if !isOpen(before) && before.Job != clusterJob {
-				before = w.cfg.Store.Alarm(clusterJob, key.check, key.node)
+				before = w.cfg.Store.Alarms.Get(clusterJob, key.check, key.node)
 			}
 		}
 		if after, changed := w.transition(before, current, now); changed {
-			w.cfg.Store.SetAlarm(after)
+			w.cfg.Store.Alarms.Set(after)
 			alarm := report.Alarm{Check: key.check, Node: key.node, Problem: after.Problem, Over: after.Over}
 			notify = append(notify, func() { w.cfg.Report(nil, alarm, reason, func() { w.markSent(after) }) })
 		}

@@ -83,7 +83,7 @@ func TestMessagesWhileNodesFail(t *testing.T) {
 			}
 		}
 		for _, m := range w.nodes {
-			if a := m.store.Alarm("backup", "lateAfter", ""); a.Problem != "" && (!a.Over || !a.Told) {
+			if a := m.store.Alarms.Get("backup", "lateAfter", ""); a.Problem != "" && (!a.Over || !a.Told) {
 				t.Errorf("seed %d: in the end node %s knows %+v", seed, m.name(), a)
 			}
 		}

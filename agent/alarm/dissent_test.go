@@ -194,9 +194,9 @@ func TestRecordsOfVersion020(t *testing.T) {
 	old := w.nodes[2]
 	old.watcher.Apply(Settings{})
 	old.jobSet = "other"
-	old.store.SetAlarm(history.Alarm{Check: NoQuorum, Problem: "1", By: old.process, Told: true})
+	old.store.Alarms.Set(history.Alarm{Check: NoQuorum, Problem: "1", By: old.process, Told: true})
 	w.expect("the old node differs, and has reported that it has no quorum", 5*time.Minute, "jobs-differ")
-	if seen := old.store.Alarms(""); len(seen) != 1 || seen[0].Over {
+	if seen := old.store.Alarms.Of(""); len(seen) != 1 || seen[0].Over {
 		t.Errorf("the old node sees %+v", seen)
 	}
 	old.jobSet = ""
@@ -205,7 +205,7 @@ func TestRecordsOfVersion020(t *testing.T) {
 		t.Errorf("when it agrees again: %q", got)
 	}
 	old.jobSet = "other"
-	old.store.SetAlarm(history.Alarm{Check: JobsDiffer, Problem: "1", By: old.process, Told: true})
+	old.store.Alarms.Set(history.Alarm{Check: JobsDiffer, Problem: "1", By: old.process, Told: true})
 	w.expect("it reports the difference first", 5*time.Minute, "")
 }
 
@@ -213,7 +213,7 @@ func TestRecordsOfVersion020(t *testing.T) {
 func TestUnknownProcessInsists(t *testing.T) {
 	w := newCluster(t, 1, 3)
 	for _, want := range []string{"no-quorum over", "", ""} {
-		w.nodes[1].store.SetAlarm(history.Alarm{Check: NoQuorum, Problem: fmt.Sprint(w.now), By: "unknown", Told: true})
+		w.nodes[1].store.Alarms.Set(history.Alarm{Check: NoQuorum, Problem: fmt.Sprint(w.now), By: "unknown", Told: true})
 		w.expect("it reports", time.Minute, want)
 	}
 	w.now = w.now.Add(disputeLimit)

@@ -70,9 +70,9 @@ func (w *Watcher) markSent(a history.Alarm) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.sending, keyOf(a))
-	now := w.cfg.Store.Alarm(a.Job, a.Check, a.Node)
+	now := w.cfg.Store.Alarms.Get(a.Job, a.Check, a.Node)
 	if now.Problem == a.Problem && now.Over == a.Over && !now.Told {
 		now.Told = true
-		w.cfg.Store.SetAlarm(now)
+		w.cfg.Store.Alarms.Set(now)
 	}
 }

@@ -24,22 +24,11 @@ const (
 	minorityDelay = 5 * time.Second
 )
 
-// Store is the part of the history that all nodes share.
-type Store interface {
-	SetAlarm(a history.Alarm)
-	Alarm(job, check, node string) history.Alarm
-	Alarms(job string) []history.Alarm
-	ClusterRuns(job string, n int) []history.Run
-	RunsVersion(job string) [4]uint64
-	Running(job string) []history.Run
-	Pause(job string) (history.Pause, bool)
-}
-
 // Config holds the dependencies of a Watcher. All fields are required.
 type Config struct {
 	Process string // the instance ID of this process
 	Node    func() string
-	Store   Store
+	Store   *history.DB
 	Role    func() Role
 	// Findings returns the current cluster problems.
 	Findings func() Findings
@@ -261,7 +250,7 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 // check evaluates one limit of a job. It returns a function that reports a new or resolved problem, or
 // nil if there is nothing to report. mu is held.
 func (w *Watcher) check(j *watched, c *check, node string, reports bool, now time.Time) func() {
-	limit, before := c.limit(j.job), w.cfg.Store.Alarm(j.job.Name, c.name, node)
+	limit, before := c.limit(j.job), w.cfg.Store.Alarms.Get(j.job.Name, c.name, node)
 	after, current := c.evaluate(&j.state, limit, before, now)
 	j.late[c.name] = current != nil
 	w.observe(before, current != nil)
@@ -280,7 +269,7 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 	if !notify && (after == before || alone) {
 		return nil
 	}
-	w.cfg.Store.SetAlarm(after)
+	w.cfg.Store.Alarms.Set(after)
 	if !notify {
 		return nil
 	}

@@ -227,14 +227,14 @@ func (w *world) step() {
 			}
 			m.look()
 		}
-		marks := m.store.Marks()
+		marks := m.store.Replica.Marks()
 		for _, o := range w.nodes {
 			if !m.reaches(o) || !m.lists(o) || !o.lists(m) {
 				continue
 			}
-			for origin, upto := range o.store.Marks() {
+			for origin, upto := range o.store.Replica.Marks() {
 				if marks[origin] < upto && m.random.IntN(4) > 0 {
-					m.store.Merge(o.store.Batch(origin, m.store.Marks()[origin], 1<<20))
+					m.store.Replica.Merge(o.store.Replica.Batch(origin, m.store.Replica.Marks()[origin], 1<<20))
 				}
 			}
 		}

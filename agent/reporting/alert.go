@@ -55,7 +55,7 @@ func (a alert) perNode() bool {
 	return c == nil || !c.ElectLeader || a.job.ClusterPolicy == election.EveryNode || a.job.Crontab != nil
 }
 
-func (a alert) state() history.Alarm { return a.History.Alarm(a.job.Name, alertCheck, a.node) }
+func (a alert) state() history.Alarm { return a.History.Alarms.Get(a.job.Name, alertCheck, a.node) }
 
 // setState records whether the alert may be open, and the time of the outcome that is sent, if any.
 func (a alert) setState(open bool, outcome time.Time) {
@@ -65,7 +65,7 @@ func (a alert) setState(open bool, outcome time.Time) {
 		after.Since = outcome
 	}
 	if after != before || before.Revision == 0 {
-		a.History.SetAlarm(after)
+		a.History.Alarms.Set(after)
 	}
 }
 

@@ -72,7 +72,7 @@ func (p *paging) share() {
 	for _, from := range p.nodes {
 		for _, to := range p.nodes {
 			if origin, _ := from.History.Origin(); to.History != from.History {
-				to.History.Merge(from.History.Batch(origin, to.History.Marks()[origin], 1<<20))
+				to.History.Replica.Merge(from.History.Replica.Batch(origin, to.History.Replica.Marks()[origin], 1<<20))
 			}
 		}
 	}

@@ -2,7 +2,6 @@ package history
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -44,71 +43,76 @@ func (a *Alarm) compare(b *Alarm) int {
 	return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(rank(a.Told), rank(b.Told)), a.At.Compare(b.At), strings.Compare(a.By, b.By))
 }
 
-// storedAlarm is an Alarm in the file.
+// storedAlarm is an Alarm with the origin and the number of a record.
 type storedAlarm struct {
 	Origin string `json:"origin,omitempty"`
 	Number uint64 `json:"n"`
 	Alarm
 }
 
-// SetAlarm replaces the state of a check on all nodes. Revision and At are filled in.
-func (h *DB) SetAlarm(a Alarm) {
-	_ = h.change(func() {
-		a.Revision, a.At = 1, h.now()
-		if known := h.alarms[a.key()]; known != nil {
-			a.Revision = known.value.Revision + 1
+// Alarms holds the newest state of each check.
+type Alarms struct {
+	*changes
+	limit int                     // of byKey, for the records of other nodes
+	byKey map[string]*storedAlarm // the values never change
+}
+
+// Set replaces the state of a check on all nodes. Revision and At are filled in.
+func (s *Alarms) Set(a Alarm) {
+	_ = s.change(func() {
+		a.Revision, a.At = 1, s.now()
+		if known := s.byKey[a.key()]; known != nil {
+			a.Revision = known.Revision + 1
 		}
-		k := &record[Alarm]{number: h.nextNumber(), value: a}
-		h.keepAlarm(k)
-		h.publish(Entry{Number: k.number, Alarm: &k.value})
+		k := &storedAlarm{Number: s.nextNumber(), Alarm: a}
+		s.put(k)
+		s.publish(Entry{Number: k.Number, Alarm: &k.Alarm})
 	})
 }
 
-func (h *DB) keepAlarm(k *record[Alarm]) {
-	h.alarms[k.value.key()] = k
-	h.writer.put(clusterKey(kindAlarm, k.value.key()), &storedAlarm{k.origin, k.number, k.value})
+func (s *Alarms) put(k *storedAlarm) {
+	s.byKey[k.key()] = k
+	s.writer.put(clusterKey(kindAlarm, k.key()), k)
 }
 
-// mergeAlarm merges a record of another store and reports whether it was kept; mu is held.
-func (h *DB) mergeAlarm(k *record[Alarm]) bool {
-	known := h.alarms[k.value.key()]
-	if known != nil && known.value.compare(&k.value) >= 0 || known == nil && len(h.alarms) >= h.limits.Runs {
+// merge merges a record of another store and reports whether it was kept; mu is held.
+func (s *Alarms) merge(k *storedAlarm) bool {
+	known := s.byKey[k.key()]
+	if known != nil && known.compare(&k.Alarm) >= 0 || known == nil && len(s.byKey) >= s.limit {
 		return false
 	}
-	h.keepAlarm(k)
+	s.put(k)
 	return true
 }
 
-// expireAlarms forgets what has not changed since an instant; mu is held.
-func (h *DB) expireAlarms(oldest time.Time) {
-	maps.DeleteFunc(h.alarms, func(key string, k *record[Alarm]) bool {
-		old := k.value.At.Before(oldest)
-		if old {
-			h.writer.delete(clusterKey(kindAlarm, key))
+// expire forgets what has not changed since an instant; mu is held.
+func (s *Alarms) expire(oldest time.Time) {
+	for key, k := range s.byKey {
+		if k.At.Before(oldest) {
+			delete(s.byKey, key)
+			s.writer.delete(clusterKey(kindAlarm, key))
 		}
-		return old
-	})
+	}
 }
 
-// Alarm returns the state of a check. Without a record, only the arguments are set.
-func (h *DB) Alarm(job, check, node string) Alarm {
+// Get returns the state of a check. Without a record, only the arguments are set.
+func (s *Alarms) Get(job, check, node string) Alarm {
 	a := Alarm{Job: job, Check: check, Node: node}
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	if known := h.alarms[a.key()]; known != nil {
-		return known.value
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if known := s.byKey[a.key()]; known != nil {
+		return known.Alarm
 	}
 	return a
 }
 
-// Alarms returns the checks of a job, or of the cluster if job is "".
-func (h *DB) Alarms(job string) []Alarm {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	var all []Alarm
-	for _, k := range h.alarms {
-		if k.value.Job == job {
-			all = append(all, k.value)
+// Of returns the checks of a job, or of the cluster if job is "".
+func (s *Alarms) Of(job string) (all []Alarm) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, k := range s.byKey {
+		if k.Job == job {
+			all = append(all, k.Alarm)
 		}
 	}
 	slices.SortFunc(all, func(a, b Alarm) int { return strings.Compare(a.key(), b.key()) })

@@ -13,8 +13,7 @@ import (
 
 // batch is what one transaction writes.
 type batch struct {
-	changes    map[key]any // a nil value deletes
-	unreported map[key]any // the changes to bucketUnreported, which a snapshot can't restore
+	changes map[key]any // a nil value deletes
 	// rewrite replaces the content of the file by a snapshot, after a failed write or too many changes.
 	rewrite bool
 	failed  bool // the write before this one failed
@@ -25,12 +24,12 @@ type batch struct {
 	waiting     []chan<- error // receive the result
 }
 
-func newBatch() *batch { return &batch{changes: make(map[key]any), unreported: make(map[key]any)} }
+func newBatch() *batch { return &batch{changes: make(map[key]any)} }
 
 // snapshot returns all stored values that are in memory; mu is held.
 func (h *DB) snapshot() map[key]any {
-	all := map[key]any{clusterKey(kindBackend, ""): h.backend}
-	for _, r := range []records{h.own, h.others.records} {
+	all := map[key]any{clusterKey(kindBackend, ""): h.Values.backend}
+	for _, r := range h.book.both() {
 		for k := range r.runs.all {
 			all[runKey(k)] = &k.value
 		}
@@ -41,34 +40,30 @@ func (h *DB) snapshot() map[key]any {
 	for k := range h.notes.all {
 		all[noteKey(k)] = &k.value
 	}
-	for id, k := range h.own.started.byID {
+	for id, k := range h.book.own.started.byID {
 		all[key{bucketStarted, id}] = &k.value
 	}
-	for id, run := range h.starting {
-		all[key{bucketStarted, id}] = run
-	}
-	for _, k := range h.others.started.byID {
+	addAll(all, key{bucketStarted, ""}, h.starting)
+	for _, k := range h.book.others.started.byID {
 		all[runKey(k)] = &k.value
 	}
-	for id := range h.outputs.byID {
-		all[key{bucketOutput, id}] = h.outputs.get(id)
+	for id := range h.book.outputs.byID {
+		all[key{bucketOutput, id}] = h.book.outputs.get(id)
 	}
-	for job, pause := range h.pauses {
-		all[key{bucketPauses, job}] = pause
-	}
-	for name, pause := range h.others.pauses {
-		all[clusterKey(kindPause, name)] = pause
-	}
-	for name, value := range h.values {
-		all[key{bucketValues, name}] = value
-	}
-	for name, k := range h.alarms {
-		all[clusterKey(kindAlarm, name)] = storedAlarm{k.origin, k.number, k.value}
-	}
-	for origin, mark := range h.others.marks {
-		all[clusterKey(kindWatermark, origin)] = mark
-	}
+	addAll(all, key{bucketPauses, ""}, h.Pauses.own)
+	addAll(all, key{bucketValues, ""}, h.Values.byName)
+	addAll(all, key{bucketUnreported, ""}, h.unreported)
+	addAll(all, clusterKey(kindPause, ""), h.Pauses.cluster)
+	addAll(all, clusterKey(kindAlarm, ""), h.Alarms.byKey)
+	addAll(all, clusterKey(kindWatermark, ""), h.Replica.marks)
 	return all
+}
+
+// addAll adds values to a snapshot, each under a prefix followed by its name.
+func addAll[T any](all map[key]any, prefix key, values map[string]T) {
+	for name, value := range values {
+		all[key{prefix.bucket, prefix.name + name}] = value
+	}
 }
 
 func (b *batch) write(tx *bolt.Tx) error {
@@ -77,7 +72,6 @@ func (b *batch) write(tx *bolt.Tx) error {
 			return err
 		}
 	}
-	maps.Copy(b.changes, b.unreported)
 	bucket(tx, bucketRuns).FillPercent, bucket(tx, bucketMissed).FillPercent = 0.9, 0.9 // keys only grow
 	// bbolt splits pages only at the commit, so inserts in random order would take quadratic time.
 	for _, k := range slices.SortedFunc(maps.Keys(b.changes), compareNames) {
@@ -105,7 +99,7 @@ func (k key) write(tx *bolt.Tx, value any) error {
 // empty removes what a snapshot replaces. The output of retained runs stays, because only the newest is
 // in memory.
 func (b *batch) empty(tx *bolt.Tx) error {
-	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketCluster, bucketValues, bucketNotes} {
+	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketCluster, bucketValues, bucketNotes, bucketUnreported} {
 		if err := tx.DeleteBucket([]byte(name)); err != nil {
 			return err
 		}

@@ -19,18 +19,18 @@ func TestSnapshotIsComplete(t *testing.T) {
 		must(t, h.AddRun(run))
 		must(t, h.AddStarted(Run{ID: job, Job: job}))
 		h.AddMissed(Missed{Job: job, Firing: epoch, At: epoch})
-		h.SetAlarm(Alarm{Job: job, Check: "lateAfter"})
+		h.Alarms.Set(Alarm{Job: job, Check: "lateAfter"})
 	}
 	catchUp(t, here, there)
-	here.MergePauses([]ClusterPause{{Pause: Pause{Job: "*", Pattern: true}}})
-	here.SetValue("state", []byte{1})
-	here.UseBackend("etcd", epoch)
-	must(t, here.SetPause(Pause{Job: "local"}))
+	here.Pauses.Merge([]ClusterPause{{Pause: Pause{Job: "*", Pattern: true}}})
+	here.Values.Set("state", []byte{1})
+	here.Values.UseBackend("etcd", epoch)
+	must(t, here.Pauses.Set(Pause{Job: "local"}))
 
 	content := func() map[key]string {
-		must(t, here.Flush(t.Context()))
+		must(t, here.flush(t.Context()))
 		all := make(map[key]string)
-		must(t, here.view(func(tx *bolt.Tx) error {
+		must(t, here.writer.view(func(tx *bolt.Tx) error {
 			return tx.ForEach(func(from []byte, b *bolt.Bucket) error {
 				return b.ForEach(func(name, data []byte) error {
 					all[key{string(from), string(name)}] = string(data)

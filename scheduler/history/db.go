@@ -1,16 +1,15 @@
 package history
 
 import (
-	"container/list"
+	"cmp"
 	"context"
-	"errors"
+	"crypto/rand"
+	"encoding/hex"
+	"encoding/json"
 	"slices"
-	"sync"
+	"strings"
 	"time"
 )
-
-// ErrClosed is returned after Close.
-var ErrClosed = errors.New("history is closed")
 
 // Limits bound what a store keeps.
 type Limits struct {
@@ -36,47 +35,22 @@ func DefaultLimits() Limits {
 	}
 }
 
-// DB stores runs, missed firings and pauses. Its methods are safe for concurrent use, and wait for the
-// disk only if their comment says so. After Close, changes return ErrClosed or have no effect.
+// DB stores runs, missed firings and notes, and has a part for each other kind of data. All methods are safe for
+// concurrent use, and wait for the disk only if their comment says so. After Close, changes return ErrClosed or have
+// no effect.
 type DB struct {
-	limits Limits
-	now    func() time.Time
-	origin string  // identifies this store to the other nodes
-	writer *writer // nil without a file
+	Alarms  *Alarms
+	Pauses  *Pauses
+	Values  *Values
+	Replica *Replica
 
-	mu         sync.RWMutex // guards what follows
-	number     uint64       // number of the newest record
-	own        records
-	starting   map[string]*Run // by ID; see AddStarting
-	outputs    outputs
-	pauses     map[string]Pause
-	others     others
-	recent     recent
-	alarms     map[string]*record[Alarm]
+	*changes
+	limits     Limits
+	book       *book
 	notes      notes
-	sink       Sink              // nil: none
-	unreported map[string]any    // in place of bucketUnreported, without a file
-	values     map[string][]byte // see SetValue
-	backend    Backend
-	legacy     *Legacy   // nil: none
-	swept      time.Time // when records were last checked for their age
-	closed     bool
-}
-
-// others are the records of the other nodes, and what all nodes have decided together.
-type others struct {
-	records
-	marks  map[string]watermark    // by origin
-	pauses map[string]ClusterPause // by Pause.key
-
-	patterns []ClusterPause // those of pauses that are about many jobs
-}
-
-// watermark says how much is known of the records of one origin.
-type watermark struct {
-	Node string    `json:"node"`
-	Upto uint64    `json:"upto"`
-	At   time.Time `json:"at,omitzero"` // when Upto was reached
+	starting   map[string]*Run // by ID; see AddStarting
+	unreported map[string]any  // bucketUnreported; the records of an earlier agent are json.RawMessage
+	swept      time.Time       // when records were last checked for their age
 }
 
 // sweepEvery is how often records are checked for their age.
@@ -87,60 +61,28 @@ func NewMemory() *DB { return NewMemoryWith(DefaultLimits(), time.Now) }
 
 // NewMemoryWith returns an empty DB without a file; now is the clock used to age records.
 func NewMemoryWith(limits Limits, now func() time.Time) *DB {
+	var origin [8]byte
+	rand.Read(origin[:]) // never fails
+	c := &changes{now: now, origin: hex.EncodeToString(origin[:])}
 	h := &DB{
-		limits:   limits,
-		now:      now,
-		origin:   newOrigin(),
-		outputs:  outputs{limit: limits.Output, byID: make(map[string]*list.Element)},
-		pauses:   make(map[string]Pause),
-		starting: make(map[string]*Run),
-		values:   make(map[string][]byte),
-		alarms:   make(map[string]*record[Alarm]),
+		Alarms:  &Alarms{changes: c, limit: limits.Runs, byKey: make(map[string]*storedAlarm)},
+		Pauses:  &Pauses{changes: c, own: make(map[string]Pause), cluster: make(map[string]ClusterPause)},
+		Values:  &Values{changes: c, byName: make(map[string][]byte)},
+		changes: c, limits: limits, book: newBook(c, limits), notes: newNotes(c),
+		starting: make(map[string]*Run), unreported: make(map[string]any),
 	}
-	h.unreported = make(map[string]any)
-	h.own = h.newRecords()
-	h.others = others{records: h.newRecords(), marks: make(map[string]watermark), pauses: make(map[string]ClusterPause)}
-	h.others.runs.compare, h.others.missed.compare = compareRuns, compareMissed
-	h.notes = newNotes(func(k *record[Note]) { h.evict(noteKey(k), Record{Note: &k.value}) })
+	h.Replica = &Replica{changes: c, book: h.book, notes: h.notes, alarms: h.Alarms, sweep: h.sweep, marks: make(map[string]watermark)}
 	return h
 }
 
-func (h *DB) newRecords() records {
-	return records{
-		runs:    newJobIndex(h.limits.RunsPerJob, h.limits.Runs, h.evictRun),
-		missed:  newJobIndex(h.limits.MissedPerJob, h.limits.Missed, func(k *record[Missed]) { h.evict(missedKey(k), Record{Missed: &k.value}) }),
-		started: startedRuns{byID: make(map[string]*record[Run]), byJob: make(map[string][]*record[Run])},
-	}
+// Origin returns the name of this store among the nodes of the cluster, and the number of its newest change.
+func (h *DB) Origin() (name string, number uint64) {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return h.origin, h.number
 }
 
-// recordsOf returns the indexes for a value of record.origin.
-func (h *DB) recordsOf(origin string) *records {
-	if origin == "" {
-		return &h.own
-	}
-	return &h.others.records
-}
-
-// change makes a change under the lock unless the store is closed.
-func (h *DB) change(do func()) error {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.closed {
-		return ErrClosed
-	}
-	do()
-	return nil
-}
-
-// changeDurably is change followed by Flush. If only Flush fails, the change is in effect in memory.
-func (h *DB) changeDurably(do func()) error {
-	if err := h.change(do); err != nil {
-		return err
-	}
-	return h.Flush(context.Background())
-}
-
-// Starting is a run whose process is about to start, with a value for SetValue unless Name is "".
+// Starting is a run whose process is about to start, with a value for Values.Set unless Name is "".
 type Starting struct {
 	Run
 	Name  string `json:"value_name,omitempty"`
@@ -149,14 +91,14 @@ type Starting struct {
 
 // AddStarting notes runs for the next agent, which sees them as if they had been passed to AddStarted. AddStarted,
 // AddRun or DropStarted replaces the note. It waits until the notes would survive a crash of this process, and
-// with sync also one of the machine, like Flush. After a failed write it does not wait for that, because the
+// with sync also one of the machine. After a failed write it does not wait for that, because the
 // writer retries by itself.
 func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error {
 	err := h.change(func() {
 		for i := range runs {
 			s := &runs[i]
 			if s.Name != "" {
-				h.setValue(s.Name, s.Value)
+				h.Values.set(s.Name, s.Value)
 			}
 			if h.writer == nil {
 				continue
@@ -172,7 +114,7 @@ func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error 
 		h.writer.awaitWAL()
 		return err
 	}
-	return h.Flush(ctx)
+	return h.flush(ctx)
 }
 
 // AddStarted records a run in progress. If the agent dies, the next one finds it in Started while its
@@ -181,29 +123,21 @@ func (h *DB) AddStarted(run Run) error {
 	run.Output = nil
 	return h.change(func() {
 		k := &record[Run]{number: h.nextNumber(), value: run}
-		h.own.started.add(k)
+		h.book.own.started.add(k)
 		delete(h.starting, run.ID)
 		h.writer.put(key{bucketStarted, run.ID}, &k.value)
 		if run.Process != nil {
 			h.writer.writeAhead(&k.value)
 		}
-		h.dropMissed(&k.value)
+		h.book.dropMissed(&k.value)
 		h.publish(Entry{Number: k.number, Run: &k.value})
 	})
-}
-
-// nextNumber returns the number of the next record; mu is held.
-func (h *DB) nextNumber() uint64 {
-	if h.number++; h.number%(numberGap/2) == 0 {
-		h.writer.requestCommit()
-	}
-	return h.number
 }
 
 // DropStarted ends a run that leaves no record.
 func (h *DB) DropStarted(id string) error {
 	return h.change(func() {
-		if k := h.own.started.end(id); k != nil {
+		if k := h.book.own.started.end(id); k != nil {
 			h.publish(Entry{Number: h.nextNumber(), Run: &Run{ID: id, Job: k.value.Job}, Dropped: true})
 		}
 		delete(h.starting, id)
@@ -217,13 +151,13 @@ func (h *DB) AddRun(run Run) error {
 	output := LastOutput(run.Output)
 	run.Output = nil
 	return h.change(func() {
-		if run.Inferred && h.outdated(&record[Run]{value: run}) {
+		if run.Inferred && h.book.outdated(&record[Run]{value: run}) {
 			return
 		}
-		h.dropOthers(&run)
+		h.book.dropOthers(&run)
 		k := h.endRun(run, output)
 		h.writer.writeAhead(&k.value)
-		h.dropMissed(&k.value)
+		h.book.dropMissed(&k.value)
 		h.publish(Entry{Number: k.number, Run: &k.value})
 		h.sweep()
 	})
@@ -231,49 +165,54 @@ func (h *DB) AddRun(run Run) error {
 
 // endRun replaces a started run of this node by its final record; mu is held.
 func (h *DB) endRun(run Run, output []Line) *record[Run] {
-	h.own.started.end(run.ID)
+	h.book.own.started.end(run.ID)
 	delete(h.starting, run.ID)
 	h.writer.delete(key{bucketStarted, run.ID})
 	k := &record[Run]{number: h.nextNumber(), value: run}
 	if run.Unreported {
 		h.setUnreported(run.ID, &k.value)
 	}
-	h.keepRun(k, output)
+	h.book.keepRun(k, output)
 	return k
-}
-
-// keepRun stores an ended run of any node; mu is held.
-func (h *DB) keepRun(k *record[Run], output []Line) {
-	h.writer.put(runKey(k), &k.value)
-	h.feed(Record{Run: &k.value})
-	if len(output) > 0 {
-		k.hasOutput = true
-		h.outputs.add(k.value.ID, output)
-		h.writer.put(key{bucketOutput, k.value.ID}, output)
-	}
-	h.recordsOf(k.origin).runs.add(k.value.Job, k) // last, because it can be too old to be kept
-}
-
-func (h *DB) evictRun(k *record[Run]) {
-	h.outputs.drop(k.value.ID)
-	h.evict(runKey(k), Record{Run: &k.value})
-	h.writer.delete(key{bucketOutput, k.value.ID})
 }
 
 // Reported clears pending notifications; keys are run IDs and ReportKeys.
 func (h *DB) Reported(keys ...string) {
 	_ = h.change(func() {
 		for _, name := range keys {
-			h.setUnreported(name, nil)
+			delete(h.unreported, name)
+			h.writer.delete(key{bucketUnreported, name})
 		}
 	})
+}
+
+// setUnreported notes that the report of a record is pending; mu is held.
+func (h *DB) setUnreported(name string, value any) {
+	h.unreported[name] = value
+	h.writer.put(key{bucketUnreported, name}, value)
+}
+
+// Unreported returns the runs and missed firings that an earlier agent had to report and did not pass to
+// Reported, and the runs that were lost with it.
+func (h *DB) Unreported() (runs []Run, missed []Missed, err error) {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	for name, value := range h.unreported {
+		if data, earlier := value.(json.RawMessage); earlier && strings.HasPrefix(name, "missed ") {
+			err = cmp.Or(err, appendJSON(&missed, data))
+		} else if earlier {
+			err = cmp.Or(err, appendJSON(&runs, data))
+		}
+	}
+	slices.SortFunc(runs, func(a, b Run) int { return cmp.Or(a.StartedAt.Compare(b.StartedAt), strings.Compare(a.ID, b.ID)) })
+	slices.SortFunc(missed, func(a, b Missed) int { return cmp.Or(a.Firing.Compare(b.Firing), strings.Compare(a.Job, b.Job)) })
+	return runs, missed, err
 }
 
 // AddMissed records a firing that did not run. It reports false if it has a run or such a record already.
 func (h *DB) AddMissed(missed Missed) (added bool) {
 	_ = h.change(func() {
-		same := func(k *record[Missed]) bool { return k.value.Same(&missed) }
-		if h.ran(&missed) || slices.ContainsFunc(h.own.missed.of(missed.Job), same) || slices.ContainsFunc(h.others.missed.of(missed.Job), same) {
+		if h.book.ran(&missed) || h.book.hasMissed(missed.Job, missed.Same) {
 			return
 		}
 		added = true
@@ -281,18 +220,11 @@ func (h *DB) AddMissed(missed Missed) (added bool) {
 		if missed.Unreported {
 			h.setUnreported(missed.ReportKey(), &k.value)
 		}
-		h.keepMissed(k)
+		h.book.keepMissed(k)
 		h.publish(Entry{Number: k.number, Missed: &k.value})
 		h.sweep()
 	})
 	return added
-}
-
-// keepMissed stores a missed firing of any node; mu is held.
-func (h *DB) keepMissed(k *record[Missed]) {
-	h.writer.put(missedKey(k), &k.value)
-	h.feed(Record{Missed: &k.value})
-	h.recordsOf(k.origin).missed.add(k.value.Job, k)
 }
 
 // sweep drops what is too old, once in a while; mu is held.
@@ -306,12 +238,12 @@ func (h *DB) sweep() {
 	}
 	h.swept = now
 	oldest := now.Add(-h.limits.Age)
-	for _, r := range []records{h.own, h.others.records} {
+	for _, r := range h.book.both() {
 		r.runs.expire(func(run *Run) bool { return run.FinishedAt.Before(oldest) })
 		r.missed.expire(func(x *Missed) bool { return x.At.Before(oldest) })
 	}
-	for _, index := range []*jobIndex[Note]{h.notes.general, h.notes.ofJobs} {
+	for _, index := range h.notes.indexes {
 		index.expire(func(n *Note) bool { return n.At.Before(oldest) })
 	}
-	h.expireAlarms(oldest)
+	h.Alarms.expire(oldest)
 }

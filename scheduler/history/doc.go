@@ -10,6 +10,6 @@
 //
 // These are the recent records. Package archive keeps all of them for longer; see [DB.Feed].
 //
-// In a cluster, each DB numbers its own changes. [DB.Batch] exports them, and [DB.Merge] imports those
-// of other nodes.
+// In a cluster, each DB numbers its own changes. [Replica.Batch] exports them, and [Replica.Merge] imports
+// those of other nodes.
 package history

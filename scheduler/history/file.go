@@ -2,21 +2,15 @@ package history
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/yacron2/yacron2/internal/boltfile"
-	"github.com/yacron2/yacron2/internal/notify"
 )
 
 var (
@@ -125,62 +119,6 @@ func openFile(cfg FileConfig) (*DB, error) {
 	go log.work() // Close waits for both
 	go h.writer.loop()
 	return h, nil
-}
-
-// view runs a read transaction, if there is a file.
-func (h *DB) view(read func(*bolt.Tx) error) error {
-	if h.writer == nil {
-		return nil
-	}
-	err := boltfile.Guard(func() error { return h.writer.db.View(read) })
-	if errors.Is(err, bolterrors.ErrDatabaseNotOpen) {
-		return ErrClosed
-	}
-	return err
-}
-
-// Unreported returns the runs and missed firings that an earlier agent had to report and did not pass to
-// Reported, and the runs that were lost with it. It reads from the disk.
-func (h *DB) Unreported() (runs []Run, missed []Missed, err error) {
-	err = h.readUnreported(func(name string, data []byte) error {
-		if strings.HasPrefix(name, "missed ") {
-			return appendJSON(&missed, data)
-		}
-		return appendJSON(&runs, data)
-	})
-	slices.SortFunc(runs, func(a, b Run) int { return a.StartedAt.Compare(b.StartedAt) })
-	slices.SortFunc(missed, func(a, b Missed) int { return a.Firing.Compare(b.Firing) })
-	return runs, missed, err
-}
-
-func appendJSON[T any](values *[]T, data []byte) error {
-	var value T
-	if err := json.Unmarshal(data, &value); err != nil {
-		return err
-	}
-	*values = append(*values, value)
-	return nil
-}
-
-// Flush waits until all earlier changes are on disk. It returns the write error, that of ctx, or
-// ErrClosed. Without a file it does nothing.
-func (h *DB) Flush(ctx context.Context) error {
-	w := h.writer
-	if w == nil {
-		return nil
-	}
-	result := make(chan error, 1)
-	if err := h.change(func() { w.pending.waiting = append(w.pending.waiting, result) }); err != nil {
-		return err
-	}
-	notify.Send(w.flushNow)
-	notify.Send(w.wake)
-	select {
-	case err := <-result:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // Close writes the pending changes and closes the file. It is idempotent.

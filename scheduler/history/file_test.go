@@ -38,11 +38,11 @@ func writeUntilKilled(path string) {
 		fmt.Println(err)
 		os.Exit(1)
 	}
-	f.SetPause(Pause{Job: "paused", Since: epoch, Note: "still"})
+	f.Pauses.Set(Pause{Job: "paused", Since: epoch, Note: "still"})
 	f.AddStarted(Run{ID: "going-on", Job: "long", Trigger: "schedule", Attempt: 1, StartedAt: time.Now()})
 	for i := 0; ; i++ {
 		f.AddRun(finished("j", i))
-		if err := f.Flush(context.Background()); err != nil {
+		if err := f.flush(context.Background()); err != nil {
 			fmt.Println(err)
 			os.Exit(1)
 		}
@@ -115,13 +115,13 @@ func TestTornWrites(t *testing.T) {
 	for i := range 40 {
 		must(t, f.AddRun(finished("j", i)))
 	}
-	must(t, f.Flush(t.Context()))
+	must(t, f.flush(t.Context()))
 	before, err := os.ReadFile(path)
 	must(t, err)
 	for i := 40; i < 80; i++ {
 		must(t, f.AddRun(finished("j", i)))
 	}
-	must(t, f.Flush(t.Context()))
+	must(t, f.flush(t.Context()))
 	after, err := os.ReadFile(path)
 	must(t, err)
 	must(t, f.Close())
@@ -276,7 +276,7 @@ func TestTooManyChangesAtOnce(t *testing.T) {
 			f.AddMissed(Missed{Job: "j", Firing: epoch.Add(time.Duration(i) * time.Second), At: epoch})
 		}
 		must(t, f.AddStarted(finished("going-on", from)))
-		must(t, f.SetPause(Pause{Job: fmt.Sprint("p", from), Since: epoch}))
+		must(t, f.Pauses.Set(Pause{Job: fmt.Sprint("p", from), Since: epoch}))
 	}
 	write(0, 3) // within the limit
 	write(3, 60)
@@ -294,7 +294,7 @@ func TestTooManyChangesAtOnce(t *testing.T) {
 	if got := ids(f.Runs("going-on")); !slices.Equal(got, []string{"going-on-3", "going-on-60"}) {
 		t.Errorf("lost runs %v", got)
 	}
-	if got := f.pauses; len(got) != 3 {
+	if got := f.Pauses.own; len(got) != 3 {
 		t.Errorf("pauses %v", got)
 	}
 	if got, err := f.Output("j", "j-42"); err != nil || len(got) != 1 || got[0].Text != "output 42" {
@@ -314,8 +314,8 @@ func TestFailedWritesAreRetried(t *testing.T) {
 	f, err := OpenFile(cfg)
 	must(t, err)
 	must(t, f.AddRun(finished("j", 0)))
-	f.SetValue("removed", []byte("x"))
-	must(t, f.Flush(t.Context()))
+	f.Values.Set("removed", []byte("x"))
+	must(t, f.flush(t.Context()))
 
 	// Simulate a full disk: MaxSize is below the current file size.
 	f.writer.db.MaxSize = 1
@@ -324,12 +324,12 @@ func TestFailedWritesAreRetried(t *testing.T) {
 		r.FailReason = strings.Repeat("x", 10_000)
 		must(t, f.AddRun(r)) // continues in memory
 	}
-	f.SetValue("kept", []byte{0, 0xff})
-	f.SetValue("removed", nil)
-	if err := f.Flush(t.Context()); err == nil {
+	f.Values.Set("kept", []byte{0, 0xff})
+	f.Values.Set("removed", nil)
+	if err := f.flush(t.Context()); err == nil {
 		t.Error("written, though there is no room")
 	}
-	if err := f.SetPause(Pause{Job: "p", Since: epoch}); err == nil {
+	if err := f.Pauses.Set(Pause{Job: "p", Since: epoch}); err == nil {
 		t.Error("a pause was promised to last")
 	}
 	if p, ok := f.Pause("p"); !ok || !p.Active(epoch) {
@@ -339,7 +339,7 @@ func TestFailedWritesAreRetried(t *testing.T) {
 		t.Errorf("%d runs in memory", len(f.Runs("j")))
 	}
 	f.writer.db.MaxSize = 0
-	must(t, f.Flush(t.Context()))
+	must(t, f.flush(t.Context()))
 	must(t, f.Close())
 	if n := strings.Count(log.String(), "failed to write history"); n != 1 {
 		t.Errorf("logged %d times: %s", n, log.String())
@@ -389,7 +389,7 @@ func TestOutputCommitsOnlyForUnwrittenLines(t *testing.T) {
 	must(t, err)
 	defer f.Close()
 	transaction := func() (id int) {
-		must(t, f.view(func(tx *bolt.Tx) error { id = tx.ID(); return nil }))
+		must(t, f.writer.view(func(tx *bolt.Tx) error { id = tx.ID(); return nil }))
 		return id
 	}
 	opened := transaction()
@@ -423,9 +423,9 @@ func TestOpenReturnsFreePages(t *testing.T) {
 		return info.Size()
 	}
 	large := size(func(h *DB) error {
-		h.SetValue("large", make([]byte, 3<<20))
-		err := errors.Join(h.AddNote(Note{Kind: "action", At: time.Now()}), h.Flush(t.Context()))
-		h.SetValue("large", nil)
+		h.Values.Set("large", make([]byte, 3<<20))
+		err := errors.Join(h.AddNote(Note{Kind: "action", At: time.Now()}), h.flush(t.Context()))
+		h.Values.Set("large", nil)
 		return err
 	})
 	small := size(func(h *DB) error {

@@ -15,29 +15,29 @@ type Gap struct {
 
 // noteGap tells the sink which records lie between what is known of an origin and its page. A later page that has
 // them removes the gap, because the watermark and therefore the ID stay the same until then; mu is held.
-func (h *DB) noteGap(page *Batch, known watermark) {
-	if h.sink == nil || page.Upto <= known.Upto {
+func (r *Replica) noteGap(page *Batch, known watermark) {
+	if r.sink == nil || page.Upto <= known.Upto {
 		return
 	}
 	gap := Gap{ID: fmt.Sprint(page.Origin, " ", known.Upto), Node: page.Node, From: known.At}
 	if absent := max(page.After, page.Floor); known.Upto < absent {
-		gap.To = h.now()
+		gap.To = r.now()
 		for _, e := range page.Entries {
 			if at := e.recorded(); e.Number > absent && !at.IsZero() {
 				gap.To = at
 				break
 			}
 		}
-		for _, k := range h.activeRuns(page.Origin) {
+		for _, k := range r.book.activeRuns(page.Origin) {
 			if k.value.StartedAt.Before(gap.From) {
 				gap.From = k.value.StartedAt
 			}
 		}
 		if !gap.From.IsZero() && !gap.To.After(gap.From) { // the clocks differ
-			gap.From, gap.To = gap.To, h.now()
+			gap.From, gap.To = gap.To, r.now()
 		}
 	}
-	h.sink.SetGap(gap)
+	r.sink.SetGap(gap)
 }
 
 // recorded returns when an ended run or a missed firing was recorded; zero for other entries.

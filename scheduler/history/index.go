@@ -14,13 +14,6 @@ type record[T any] struct {
 	hasOutput bool // output was queued for the file since it was opened
 }
 
-// records indexes the runs and missed firings of this node, or those of all other nodes.
-type records struct {
-	runs    *jobIndex[Run]
-	missed  *jobIndex[Missed]
-	started startedRuns
-}
-
 // jobIndex keeps records by job, oldest first, within a limit for each job and one for
 // all. When there are too many in all, the job that has the most loses its oldest, so
 // that a job which runs every second does not push out one which runs once a month.

@@ -21,9 +21,9 @@ const (
 	bucketStarted    = "started"    // by run ID
 	bucketOutput     = "output"     // by run ID, of all nodes
 	bucketPauses     = "pauses"     // by job
-	bucketUnreported = "unreported" // runs by ID and missed firings by ReportKey; not kept in memory
+	bucketUnreported = "unreported" // runs by ID and missed firings by ReportKey
 	bucketCluster    = "cluster"    // by kind and name
-	bucketValues     = "values"     // see DB.SetValue
+	bucketValues     = "values"     // see Values.Set
 	bucketNotes      = "notes"      // by origin and number
 )
 
@@ -34,7 +34,7 @@ const (
 	kindWatermark = 'h' // by origin
 	kindPause     = 'p' // a ClusterPause, by Pause.key
 	kindAlarm     = 'a' // of any node, by Alarm.key
-	kindBackend   = 'b' // DB.Backend
+	kindBackend   = 'b' // Backend
 )
 
 // The keys in bucketMeta.
@@ -104,8 +104,11 @@ func prepare(tx *bolt.Tx) error {
 	return nil
 }
 
+// decoder takes in a value of a bucket. data is valid only during the call.
+type decoder func(name string, data []byte) error
+
 // read calls decode for the values of a bucket, in key order. It wraps errors in ErrDamaged.
-func read(tx *bolt.Tx, from string, decode func(name string, data []byte) error) error {
+func read(tx *bolt.Tx, from string, decode decoder) error {
 	return bucket(tx, from).ForEach(func(name, data []byte) error {
 		if err := decode(string(name), data); err != nil {
 			return fmt.Errorf("%w: record %q: %w", ErrDamaged, name, err)
@@ -114,8 +117,8 @@ func read(tx *bolt.Tx, from string, decode func(name string, data []byte) error)
 	})
 }
 
-// into returns a function for read that fills a map.
-func into[T any](values map[string]T) func(name string, data []byte) error {
+// into returns a decoder that fills a map.
+func into[T any](values map[string]T) decoder {
 	return func(name string, data []byte) error {
 		var value T
 		err := json.Unmarshal(data, &value)
@@ -128,4 +131,13 @@ func into[T any](values map[string]T) func(name string, data []byte) error {
 func readTime(tx *bolt.Tx, name []byte) time.Time {
 	at, _ := time.Parse(time.RFC3339Nano, string(bucket(tx, bucketMeta).Get(name)))
 	return at
+}
+
+func appendJSON[T any](values *[]T, data []byte) error {
+	var value T
+	if err := json.Unmarshal(data, &value); err != nil {
+		return err
+	}
+	*values = append(*values, value)
+	return nil
 }

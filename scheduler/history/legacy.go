@@ -37,7 +37,7 @@ type Seen struct {
 	Until   time.Time `json:"until"`
 	Owed    []Owed    `json:"owed,omitempty"`
 	Current bool      `json:"current,omitempty"`
-	Legacy  *Legacy   `json:"legacy,omitempty"` // DB.Legacy of the node
+	Legacy  *Legacy   `json:"legacy,omitempty"` // Values.Legacy of the node
 }
 
 // Old returns the progress of an old version that the node knows of, or nil.
@@ -51,10 +51,10 @@ func (s Seen) Old() *Legacy {
 // legacyName is the name of the Legacy among the values.
 const legacyName = "legacy"
 
-// loadLegacy moves the progress of an old version into the values if that has written the file last. The other
+// upgrade moves the progress of an old version into the values if that has written the file last. The other
 // values are outdated then. After a downgrade, the old version finds only what LeaveOwed has
 // stored, so it repeats nothing.
-func (h *DB) loadLegacy(tx *bolt.Tx) error {
+func upgrade(tx *bolt.Tx) error {
 	meta, cluster := bucket(tx, bucketMeta), bucket(tx, bucketCluster)
 	old := Legacy{Until: readTime(tx, []byte("watched"))}
 	var obsolete []string
@@ -83,24 +83,24 @@ func (h *DB) loadLegacy(tx *bolt.Tx) error {
 }
 
 // LeaveOwed stores owed firings for version 0.2, in case that opens the file next. This version deletes them.
-func (h *DB) LeaveOwed(o Owed) {
-	_ = h.change(func() { h.writer.put(clusterKey('w', o.Job), &o) })
+func (v *Values) LeaveOwed(o Owed) {
+	_ = v.change(func() { v.writer.put(clusterKey('w', o.Job), &o) })
 }
 
 // Legacy returns the progress of an old version that used the file, or nil. It must not be changed.
-func (h *DB) Legacy() *Legacy {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if text := h.values[legacyName]; h.legacy == nil && text != nil {
-		_ = json.Unmarshal(text, &h.legacy) // loadLegacy has written it
+func (v *Values) Legacy() *Legacy {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if text := v.byName[legacyName]; v.legacy == nil && text != nil {
+		_ = json.Unmarshal(text, &v.legacy) // upgrade has written it
 	}
-	return h.legacy
+	return v.legacy
 }
 
 // DropLegacy says that the progress of the old version was taken over.
-func (h *DB) DropLegacy() {
-	_ = h.change(func() {
-		h.legacy = nil
-		h.setValue(legacyName, nil)
+func (v *Values) DropLegacy() {
+	_ = v.change(func() {
+		v.legacy = nil
+		v.set(legacyName, nil)
 	})
 }

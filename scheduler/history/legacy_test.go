@@ -48,24 +48,24 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 	f := openNode(t, path, "a")
 	must(t, f.AddRun(finished("j", 0)))
 	for round := range 3 {
-		f.SetValue("state", []byte("outdated"))
+		f.Values.Set("state", []byte("outdated"))
 		must(t, f.Close())
 		until := epoch.Add(time.Duration(round) * time.Hour)
 		useAsOldVersion(t, path, until)
 		for range 2 {
 			f = openNode(t, path, "a")
-			if got := f.Legacy(); !reflect.DeepEqual(got, oldLegacy(until)) || f.Values()["state"] != nil || len(f.Runs("j")) != 1 {
-				t.Errorf("upgrade %d: legacy %+v, values %q, runs %v", round, got, f.Values(), ids(f.Runs("j")))
+			if got := f.Values.Legacy(); !reflect.DeepEqual(got, oldLegacy(until)) || f.Values.All()["state"] != nil || len(f.Runs("j")) != 1 {
+				t.Errorf("upgrade %d: legacy %+v, values %q, runs %v", round, got, f.Values.All(), ids(f.Runs("j")))
 			}
 			must(t, f.Close())
 		}
 		if f = openNode(t, path, "a"); round == 0 {
 			continue // the downgrade comes before the import has ended
 		}
-		f.DropLegacy()
-		f.SetValue("state", []byte("new"))
+		f.Values.DropLegacy()
+		f.Values.Set("state", []byte("new"))
 		for range 2 {
-			if got := f.Legacy(); got != nil {
+			if got := f.Values.Legacy(); got != nil {
 				t.Errorf("after DropLegacy: %+v", got)
 			}
 			wantValues(t, f, map[string]string{"state": "new"})

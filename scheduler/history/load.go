@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"io"
 	"maps"
 	"slices"
@@ -22,28 +23,52 @@ const numberGap = 1 << 20
 // maxLostLogged is how many lost runs the log names.
 const maxLostLogged = 20
 
+// decoders returns the functions that take in the values of the buckets, apart from bucketOutput. The runs that were in
+// progress go to started.
+func (h *DB) decoders(started map[string]Run) map[string]decoder {
+	cluster := map[byte]decoder{
+		kindRun: h.book.loadRun, kindMissed: h.book.loadMissed, kindWatermark: into(h.Replica.marks), kindAlarm: into(h.Alarms.byKey),
+		kindBackend: func(_ string, data []byte) error { return json.Unmarshal(data, &h.Values.backend) },
+		kindPause: func(_ string, data []byte) error {
+			var p ClusterPause
+			err := json.Unmarshal(data, &p)
+			h.Pauses.index(p)
+			return err
+		},
+	}
+	return map[string]decoder{
+		bucketRuns: h.book.loadRun, bucketMissed: h.book.loadMissed, bucketNotes: h.notes.load, bucketPauses: into(h.Pauses.own),
+		bucketValues: into(h.Values.byName), bucketStarted: into(started),
+		bucketUnreported: func(name string, data []byte) error {
+			h.unreported[name] = json.RawMessage(bytes.Clone(data))
+			return nil
+		},
+		bucketCluster: func(name string, data []byte) error {
+			if name == "" || cluster[name[0]] == nil {
+				return errors.New("unknown kind")
+			}
+			return cluster[name[0]](name[1:], data)
+		},
+	}
+}
+
 // load reads the file into a new DB, and recovers the runs that were in progress.
 func (h *DB) load(tx *bolt.Tx) error {
 	if err := prepare(tx); err != nil {
 		return err
 	}
 	started := make(map[string]Run)
-	if err := cmp.Or(
-		read(tx, bucketRuns, h.loadRun),
-		read(tx, bucketMissed, h.loadMissed),
-		read(tx, bucketNotes, h.loadNote),
-		read(tx, bucketPauses, into(h.pauses)),
-		h.loadLegacy(tx),
-		read(tx, bucketCluster, h.loadCluster),
-		read(tx, bucketValues, into(h.values)),
-		read(tx, bucketStarted, into(started)),
-	); err != nil {
+	decoders, err := h.decoders(started), upgrade(tx)
+	for name, decode := range decoders {
+		err = cmp.Or(err, read(tx, name, decode))
+	}
+	if err != nil {
 		return err
 	}
 	meta, w := bucket(tx, bucketMeta), h.writer
 	// A crash may have lost the newest changes, whose numbers other nodes know.
 	h.number = max(h.number, decodeNumber(meta.Get(keyNumber))) + numberGap
-	h.recent.before = h.number
+	h.before = h.number
 	// A new file, or a copy of another node's, gets a new origin.
 	if origin, node, _ := strings.Cut(string(meta.Get(keyOrigin)), " "); origin != "" && node == w.cfg.Node {
 		h.origin = origin
@@ -53,60 +78,8 @@ func (h *DB) load(tx *bolt.Tx) error {
 	}
 	h.recoverRuns(started, readTime(tx, keyAlive))
 	h.sweep()
-	return cmp.Or(meta.Put(keyOrigin, []byte(h.origin+" "+w.cfg.Node)), w.take().write(tx))
-}
-
-func (h *DB) loadRun(name string, data []byte) error {
-	k := new(record[Run])
-	switch err := k.decode(name, data); {
-	case err != nil:
-		return err
-	case k.origin == "":
-		h.number = max(h.number, k.number)
-		h.own.runs.add(k.value.Job, k)
-	case k.value.Outcome == "":
-		h.others.started.add(k)
-	default:
-		h.others.runs.add(k.value.Job, k)
-	}
-	return nil
-}
-
-func (h *DB) loadMissed(name string, data []byte) error {
-	k := new(record[Missed])
-	if err := k.decode(name, data); err != nil {
-		return err
-	}
-	if k.origin == "" {
-		h.number = max(h.number, k.number)
-	}
-	h.recordsOf(k.origin).missed.add(k.value.Job, k)
-	return nil
-}
-
-func (h *DB) loadCluster(name string, data []byte) error {
-	switch kind, name := name[0], name[1:]; kind {
-	case kindBackend:
-		return json.Unmarshal(data, &h.backend)
-	case 'j', 'w', 's': // see loadLegacy
-		return nil
-	case kindWatermark:
-		return into(h.others.marks)(name, data)
-	case kindAlarm:
-		var a storedAlarm
-		err := json.Unmarshal(data, &a)
-		h.alarms[name] = &record[Alarm]{origin: a.Origin, number: a.Number, value: a.Alarm}
-		return err
-	case kindPause:
-		var p ClusterPause
-		err := json.Unmarshal(data, &p)
-		h.others.setPause(p)
-		return err
-	case kindMissed:
-		return h.loadMissed(name, data)
-	default:
-		return h.loadRun(name, data)
-	}
+	// The recovered runs are those of an earlier agent too, so their pending reports are read back.
+	return cmp.Or(meta.Put(keyOrigin, []byte(h.origin+" "+w.cfg.Node)), w.take().write(tx), read(tx, bucketUnreported, decoders[bucketUnreported]))
 }
 
 // replayWAL applies the starts and ends in the write-ahead log. It ignores damaged lines, and runs that
@@ -119,11 +92,11 @@ func (h *DB) replayWAL(started map[string]Run) error {
 	for line := range bytes.Lines(text) {
 		var note Starting
 		err := json.Unmarshal(line, &note)
-		if _, known := h.values[note.Name]; err == nil && note.Name != "" && !known {
-			h.setValue(note.Name, note.Value)
+		if _, known := h.Values.byName[note.Name]; err == nil && note.Name != "" && !known {
+			h.Values.set(note.Name, note.Value)
 		}
 		switch run := note.Run; {
-		case err != nil, run.ID == "", h.hasRun(run.Job, run.ID):
+		case err != nil, run.ID == "", slices.ContainsFunc(h.book.own.runs.of(run.Job), func(k *record[Run]) bool { return k.value.ID == run.ID }):
 		case run.Job == "": // see DropStarted
 			delete(started, run.ID)
 			h.writer.delete(key{bucketStarted, run.ID})
@@ -149,7 +122,7 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 			h.writer.put(key{bucketStarted, id}, run)
 		}
 		if h.writer.cfg.HandedOver[id] || run.Process != nil && run.Process.Alive() {
-			h.own.started.add(&record[Run]{number: h.nextNumber(), value: run})
+			h.book.own.started.add(&record[Run]{number: h.nextNumber(), value: run})
 			continue
 		}
 		run.markLost()
@@ -157,7 +130,7 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 			run.FinishedAt = alive
 		}
 		h.endRun(run, nil)
-		h.writer.put(key{bucketUnreported, id}, run)
+		h.setUnreported(id, run)
 		if lost++; lost <= maxLostLogged {
 			log.Warn("run lost: it was in progress when the previous agent stopped", "job", run.Job, "run", id, "started", run.StartedAt)
 		}

@@ -19,7 +19,7 @@ func TestInferredRecords(t *testing.T) {
 		runner, observer := NewMemory(), NewMemory()
 		others := []*DB{NewMemory(), NewMemory()}
 		var sent []Batch
-		send := func(h *DB) { sent = append(sent, h.Batch(h.origin, 0, 10_000)) }
+		send := func(h *DB) { sent = append(sent, h.Replica.Batch(h.origin, 0, 10_000)) }
 		runner.AddStarted(started)
 		send(runner)
 		ended := started
@@ -29,7 +29,7 @@ func TestInferredRecords(t *testing.T) {
 		want := ended.Outcome
 		for i, h := range others {
 			for _, b := range sent[:rapid.IntRange(0, len(sent)).Draw(t, "known before")] {
-				h.Merge(b)
+				h.Replica.Merge(b)
 			}
 			r := Run{
 				ID: rapid.SampledFrom([]string{"real", fmt.Sprint("new", i)}).Draw(t, "ID"), Node: rapid.SampledFrom([]string{"a", ""}).Draw(t, "node"),
@@ -42,7 +42,7 @@ func TestInferredRecords(t *testing.T) {
 		}
 		for i, h := range append(others, observer) {
 			for _, b := range rapid.Permutation(slices.Concat(sent, sent)).Draw(t, "order") {
-				h.Merge(b)
+				h.Replica.Merge(b)
 			}
 			got := h.ClusterRuns("j", 10)
 			if len(got) != 1 || got[0].Outcome != want || got[0].Inferred != (ended.Outcome == Lost) || len(h.Running("j")) > 0 {
@@ -50,7 +50,7 @@ func TestInferredRecords(t *testing.T) {
 			}
 		}
 		for _, b := range sent {
-			runner.Merge(b)
+			runner.Replica.Merge(b)
 		}
 		if got := runner.ClusterRuns("j", 10); len(got) != 1 || got[0].Inferred {
 			t.Fatalf("the node that ran it has %+v", got)

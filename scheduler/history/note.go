@@ -14,23 +14,22 @@ const MaxNoteData = 16 << 10
 
 // notes are the recent notes of all nodes, by Note.list. Those about jobs can be as frequent as runs, so they have
 // their own limits.
-type notes struct{ general, ofJobs *jobIndex[Note] }
+type notes struct {
+	*changes
+	indexes [2]*jobIndex[Note] // without and with a job
+}
 
-func newNotes(evicted func(*record[Note])) notes {
-	n := notes{newJobIndex(1000, 5000, evicted), newJobIndex(50, 20_000, evicted)}
-	n.general.compare, n.ofJobs.compare = compareNotes, compareNotes
+func newNotes(c *changes) notes {
+	evicted := func(k *record[Note]) { c.evict(noteKey(k), Record{Note: &k.value}) }
+	n := notes{c, [2]*jobIndex[Note]{newJobIndex(1000, 5000, evicted), newJobIndex(50, 20_000, evicted)}}
+	n.indexes[0].compare, n.indexes[1].compare = compareNotes, compareNotes
 	return n
 }
 
-func (n notes) indexOf(note *Note) *jobIndex[Note] {
-	if note.Job == "" {
-		return n.general
-	}
-	return n.ofJobs
-}
+func (n notes) indexOf(note *Note) *jobIndex[Note] { return n.indexes[min(len(note.Job), 1)] }
 
 func (n notes) all(yield func(*record[Note]) bool) {
-	for _, index := range []*jobIndex[Note]{n.general, n.ofJobs} {
+	for _, index := range n.indexes {
 		for k := range index.all {
 			if !yield(k) {
 				return
@@ -71,29 +70,28 @@ func (h *DB) AddNote(n Note) (err error) {
 		return fmt.Errorf("a note needs a kind, and JSON of at most %d bytes", MaxNoteData)
 	}
 	return h.change(func() {
-		if k := (&record[Note]{number: h.nextNumber(), value: n}); h.keepNote(k) {
+		if k := (&record[Note]{number: h.nextNumber(), value: n}); h.notes.add(k) {
 			h.publish(Entry{Number: k.number, Note: &k.value})
 		}
 	})
 }
 
-// keepNote stores a note of any node, and reports whether it was new; mu is held.
-func (h *DB) keepNote(k *record[Note]) bool {
-	n := &k.value
-	if slices.ContainsFunc(h.notes.indexOf(n).of(n.list()), func(other *record[Note]) bool { return other.value.ID == n.ID }) {
+// add stores a note of any node, and reports whether it was new; mu is held.
+func (n notes) add(k *record[Note]) bool {
+	index, list := n.indexOf(&k.value), k.value.list()
+	if slices.ContainsFunc(index.of(list), func(other *record[Note]) bool { return other.value.ID == k.value.ID }) {
 		return false
 	}
-	h.writer.put(noteKey(k), n)
-	h.feed(Record{Note: n})
-	h.notes.indexOf(n).add(n.list(), k)
+	n.keep(noteKey(k), Record{Note: &k.value})
+	index.add(list, k)
 	return true
 }
 
-func (h *DB) loadNote(name string, data []byte) error {
+func (n notes) load(name string, data []byte) error {
 	k := new(record[Note])
 	err := k.decode(name, data)
 	if err == nil {
-		h.notes.indexOf(&k.value).add(k.value.list(), k)
+		n.indexOf(&k.value).add(k.value.list(), k)
 	}
 	return err
 }

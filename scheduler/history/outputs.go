@@ -58,21 +58,23 @@ func (o *outputs) get(id string) []Line {
 // Output returns the last lines of a retained run, if they are still kept. It may wait for the disk.
 func (h *DB) Output(job, id string) ([]Line, error) {
 	h.mu.RLock()
-	lines := slices.Clone(h.outputs.get(id))
-	queued := slices.ContainsFunc(h.own.runs.of(job), func(k *record[Run]) bool { return k.hasOutput && k.value.ID == id })
+	lines := slices.Clone(h.book.outputs.get(id))
+	queued := slices.ContainsFunc(h.book.own.runs.of(job), func(k *record[Run]) bool { return k.hasOutput && k.value.ID == id })
 	h.mu.RUnlock()
-	if len(lines) > 0 {
+	if len(lines) > 0 || h.writer == nil {
 		return lines, nil
 	}
-	read := func(tx *bolt.Tx) error {
-		if data := bucket(tx, bucketOutput).Get([]byte(id)); data != nil {
-			return json.Unmarshal(data, &lines)
-		}
-		return nil
+	read := func() error {
+		return h.writer.view(func(tx *bolt.Tx) error {
+			if data := bucket(tx, bucketOutput).Get([]byte(id)); data != nil {
+				return json.Unmarshal(data, &lines)
+			}
+			return nil
+		})
 	}
-	err := h.view(read)
+	err := read()
 	if err == nil && len(lines) == 0 && queued { // it may not be written yet
-		err = cmp.Or(h.Flush(context.Background()), h.view(read))
+		err = cmp.Or(h.flush(context.Background()), read())
 	}
 	return lines, err
 }

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -72,46 +73,55 @@ func (p Pause) Period() Span {
 	return Span{p.Since, p.Until.Add(-1)}
 }
 
-// SetPause pauses a job, replacing an earlier pause, and waits for the disk. After a write error the pause
-// is in effect, but may not survive a restart.
-func (h *DB) SetPause(pause Pause) error {
-	return h.changeDurably(func() {
-		h.pauses[pause.Job] = pause
-		h.writer.put(key{bucketPauses, pause.Job}, pause)
-	})
+// Pauses holds the pauses of this node, and those that all nodes have decided together.
+type Pauses struct {
+	*changes
+	own      map[string]Pause
+	cluster  map[string]ClusterPause // by Pause.key
+	patterns []ClusterPause          // those of cluster that are about many jobs
 }
 
-// ClearPause ends the pause of a job, reports whether there was one, and waits for the disk. After a write
+// Set pauses a job, replacing an earlier pause, and waits for the disk. After a write error the pause
+// is in effect, but may not survive a restart.
+func (s *Pauses) Set(pause Pause) error {
+	err := s.change(func() {
+		s.own[pause.Job] = pause
+		s.writer.put(key{bucketPauses, pause.Job}, pause)
+	})
+	return cmp.Or(err, s.flush(context.Background()))
+}
+
+// Clear ends the pause of a job, reports whether there was one, and waits for the disk. After a write
 // error the pause has ended, but may return after a restart.
-func (h *DB) ClearPause(job string) (found bool, err error) {
-	err = h.change(func() {
-		if _, found = h.pauses[job]; found {
-			delete(h.pauses, job)
-			h.writer.delete(key{bucketPauses, job})
+func (s *Pauses) Clear(job string) (found bool, err error) {
+	err = s.change(func() {
+		if _, found = s.own[job]; found {
+			delete(s.own, job)
+			s.writer.delete(key{bucketPauses, job})
 		}
 	})
 	if found {
-		err = h.Flush(context.Background())
+		err = s.flush(context.Background())
 	}
 	return found, err
 }
 
-// Pause returns the pause of a job, active or over.
-func (h *DB) Pause(job string) (Pause, bool) {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	p, ok := h.pauses[job]
-	if len(h.others.pauses) == 0 || ok && p.Active(h.now()) {
+// of is DB.Pause.
+func (s *Pauses) of(job string) (Pause, bool) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	p, ok := s.own[job]
+	if len(s.cluster) == 0 || ok && p.Active(s.now()) {
 		return p, ok
 	}
-	everywhere, decided := h.others.pauses[job]
+	everywhere, decided := s.cluster[job]
 	if decided && !everywhere.Over {
 		p, ok = everywhere.Pause, true
 	}
-	for _, q := range h.others.patterns {
+	for _, q := range s.patterns {
 		// A job that was resumed since is left out.
 		resumed := decided && everywhere.Over && everywhere.Since.After(q.Since)
-		if !q.Over && !resumed && q.Active(h.now()) && Match(q.Job, job) && (!ok || !p.Active(h.now()) || q.outlasts(p)) {
+		if !q.Over && !resumed && q.Active(s.now()) && Match(q.Job, job) && (!ok || !p.Active(s.now()) || q.outlasts(p)) {
 			p, ok = q.Pause, true
 		}
 	}

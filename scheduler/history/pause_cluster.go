@@ -66,16 +66,16 @@ func (p ClusterPause) appendPeriods(periods []Span, own []decision) []Span {
 	return periods
 }
 
-// PausedPeriods returns the periods in which a job was or is paused on all nodes, by name or by a pattern.
+// Periods returns the periods in which a job was or is paused on all nodes, by name or by a pattern.
 // They are in no order and may overlap.
-func (h *DB) PausedPeriods(job string) (periods []Span) {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
+func (s *Pauses) Periods(job string) (periods []Span) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
 	var own []decision
-	if p, ok := h.others.pauses[job]; ok {
+	if p, ok := s.cluster[job]; ok {
 		own, periods = p.decisions(), p.appendPeriods(periods, nil)
 	}
-	for _, p := range h.others.patterns {
+	for _, p := range s.patterns {
 		if Match(p.Job, job) {
 			periods = p.appendPeriods(periods, own)
 		}
@@ -89,74 +89,74 @@ func (p ClusterPause) compare(q ClusterPause) int {
 		cmp.Compare(p.By+"\x00"+p.Note, q.By+"\x00"+q.Note))
 }
 
-// setPause keeps the newest decision on a pause.
-func (o *others) setPause(p ClusterPause) {
-	o.pauses[p.key()] = p
+// index keeps the newest decision on a pause.
+func (s *Pauses) index(p ClusterPause) {
+	s.cluster[p.key()] = p
 	if !p.Pattern {
 		return
 	}
-	o.patterns = append(slices.DeleteFunc(o.patterns, func(q ClusterPause) bool { return q.Job == p.Job }), p)
+	s.patterns = append(slices.DeleteFunc(s.patterns, func(q ClusterPause) bool { return q.Job == p.Job }), p)
 }
 
-// pauseSyncWait is how long PauseEverywhere waits for the disk.
+// pauseSyncWait is how long SetEverywhere waits for the disk.
 const pauseSyncWait = 2 * time.Second
 
-// PauseEverywhere pauses a job on all nodes, or ends its pauses on all nodes, and waits for the disk. It
+// SetEverywhere pauses a job on all nodes, or ends its pauses on all nodes, and waits for the disk. It
 // returns the decision, to be sent to them.
-func (h *DB) PauseEverywhere(pause Pause, over bool) (ClusterPause, error) {
+func (s *Pauses) SetEverywhere(pause Pause, over bool) (ClusterPause, error) {
 	pause.Everywhere = true
 	var p ClusterPause
-	err := h.change(func() {
-		known, ok := h.others.pauses[pause.key()]
+	err := s.change(func() {
+		known, ok := s.cluster[pause.key()]
 		p = ClusterPause{Pause: pause, Revision: max(known.Revision+1, uint64(max(0, pause.Since.UnixMilli()))), Over: over}
 		if ok {
 			p = p.replacing(known)
 		}
-		h.applyPause(p)
+		s.apply(p)
 	})
 	if err == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), pauseSyncWait)
 		defer cancel()
-		_ = h.Flush(ctx) // the writer logs errors, and the other nodes store the decision too
+		_ = s.flush(ctx) // the writer logs errors, and the other nodes store the decision too
 	}
 	return p, err
 }
 
-// MergePauses merges decisions of other nodes and returns those that are in effect now and
+// Merge merges decisions of other nodes and returns those that are in effect now and
 // were not before.
-func (h *DB) MergePauses(pauses []ClusterPause) (news []ClusterPause) {
-	_ = h.change(func() {
+func (s *Pauses) Merge(pauses []ClusterPause) (news []ClusterPause) {
+	_ = s.change(func() {
 		for _, p := range pauses {
 			p.Earlier = tail(p.Earlier, earlierKept)
-			switch known, ok := h.others.pauses[p.key()]; {
+			switch known, ok := s.cluster[p.key()]; {
 			case !ok:
 			case p.compare(known) > 0:
 				p = p.replacing(known)
 			default:
 				if p = known.replacing(p); !slices.Equal(p.Earlier, known.Earlier) {
-					h.applyPause(p)
+					s.apply(p)
 				}
 				continue
 			}
-			h.applyPause(p)
+			s.apply(p)
 			news = append(news, p)
 		}
 	})
 	return news
 }
 
-func (h *DB) applyPause(p ClusterPause) {
-	h.others.setPause(p)
-	h.writer.put(clusterKey(kindPause, p.key()), &p)
-	if own, here := h.pauses[p.Job]; here && p.Over && !p.Pattern && !own.Since.After(p.Since) {
-		delete(h.pauses, p.Job)
-		h.writer.delete(key{bucketPauses, p.Job})
+func (s *Pauses) apply(p ClusterPause) {
+	s.index(p)
+	s.writer.put(clusterKey(kindPause, p.key()), &p)
+	if own, here := s.own[p.Job]; here && p.Over && !p.Pattern && !own.Since.After(p.Since) {
+		delete(s.own, p.Job)
+		s.writer.delete(key{bucketPauses, p.Job})
 	}
 }
 
-// ClusterPauses returns the newest decision on each job that was ever paused on all nodes.
-func (h *DB) ClusterPauses() []ClusterPause {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	return slices.SortedFunc(maps.Values(h.others.pauses), func(a, b ClusterPause) int { return strings.Compare(a.key(), b.key()) })
+// Cluster returns the newest decision on each job that was ever paused on all nodes.
+func (s *Pauses) Cluster() []ClusterPause {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return slices.SortedFunc(maps.Values(s.cluster), func(a, b ClusterPause) int { return strings.Compare(a.key(), b.key()) })
 }

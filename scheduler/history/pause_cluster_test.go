@@ -15,7 +15,7 @@ func minute(n int) time.Time { return epoch.Add(time.Duration(n) * time.Minute) 
 // decide pauses a job, or all for "*", from one minute to another; it resumes if they are equal.
 func decide(t testing.TB, h *DB, job string, since, until int) {
 	t.Helper()
-	if _, err := h.PauseEverywhere(Pause{Job: job, Pattern: job == "*", Since: minute(since), Until: minute(until)}, since == until); err != nil {
+	if _, err := h.Pauses.SetEverywhere(Pause{Job: job, Pattern: job == "*", Since: minute(since), Until: minute(until)}, since == until); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -27,9 +27,9 @@ func TestNewerPauseOutranksDecisionsThatItsNodeMissed(t *testing.T) {
 	decide(t, others, "everywhere", 2, 2)
 	decide(t, others, "here", 2, 2)
 	decide(t, away, "everywhere", 3, 60)
-	must(t, away.SetPause(Pause{Job: "here", Since: minute(3)}))
-	away.MergePauses(others.ClusterPauses())
-	others.MergePauses(away.ClusterPauses())
+	must(t, away.Pauses.Set(Pause{Job: "here", Since: minute(3)}))
+	away.Pauses.Merge(others.Pauses.Cluster())
+	others.Pauses.Merge(away.Pauses.Cluster())
 	for _, c := range []struct {
 		store *DB
 		job   string
@@ -40,7 +40,7 @@ func TestNewerPauseOutranksDecisionsThatItsNodeMissed(t *testing.T) {
 	}
 
 	decide(t, others, "everywhere", 0, 0) // by a clock that is behind
-	away.MergePauses(others.ClusterPauses())
+	away.Pauses.Merge(others.Pauses.Cluster())
 	if p, ok := away.Pause("everywhere"); ok {
 		t.Errorf("a resume that knew the pause left %+v", p)
 	}
@@ -55,17 +55,17 @@ func TestPausedPeriods(t *testing.T) {
 	decide(t, h, "j", 12, 12)   // earlier for one job
 	decide(t, h, "*", 14, 14)   // than for the others
 	decide(t, h, "j", 16, 1000) // is in force
-	data, err := json.Marshal(h.ClusterPauses())
+	data, err := json.Marshal(h.Pauses.Cluster())
 	must(t, err)
 	var sent []ClusterPause
 	must(t, json.Unmarshal(data, &sent))
 	late := NewMemory()
-	late.MergePauses(sent)
+	late.Pauses.Merge(sent)
 	for job, want := range map[string]string{"j": "xxx..xxx..xx....xx", "other": "..........xxxx...."} {
 		got := ""
 		for n := range len(want) {
 			at := minute(n).Add(time.Second)
-			got += map[bool]string{true: "x", false: "."}[slices.ContainsFunc(late.PausedPeriods(job), func(s Span) bool {
+			got += map[bool]string{true: "x", false: "."}[slices.ContainsFunc(late.Pauses.Periods(job), func(s Span) bool {
 				return !at.Before(s.First) && !at.After(s.Last)
 			})]
 		}
@@ -82,13 +82,13 @@ func TestPausesConvergeInAnyOrder(t *testing.T) {
 		for i := range rapid.IntRange(1, 3*earlierKept).Draw(r, "steps") {
 			since := i + rapid.IntRange(0, 3).Draw(r, "skew")
 			decide(t, node.Draw(r, "decides"), "j", since, since+rapid.IntRange(0, 2).Draw(r, "length"))
-			node.Draw(r, "to").MergePauses(node.Draw(r, "from").ClusterPauses())
+			node.Draw(r, "to").Pauses.Merge(node.Draw(r, "from").Pauses.Cluster())
 		}
 		for i := range 2 * len(nodes) {
-			nodes[(i+1)%3].MergePauses(nodes[i%3].ClusterPauses())
+			nodes[(i+1)%3].Pauses.Merge(nodes[i%3].Pauses.Cluster())
 		}
 		for _, n := range nodes {
-			if got, want := n.ClusterPauses(), nodes[0].ClusterPauses(); fmt.Sprint(got) != fmt.Sprint(want) || len(got[0].Earlier) > earlierKept {
+			if got, want := n.Pauses.Cluster(), nodes[0].Pauses.Cluster(); fmt.Sprint(got) != fmt.Sprint(want) || len(got[0].Earlier) > earlierKept {
 				r.Fatalf("one node has %v, another %v", got, want)
 			}
 		}

@@ -38,7 +38,7 @@ func TestPauseOfManyJobs(t *testing.T) {
 	m := NewMemoryWith(DefaultLimits(), func() time.Time { return now })
 	decide := func(job string, pattern, over bool, length time.Duration) {
 		t.Helper()
-		if _, err := m.PauseEverywhere(Pause{Job: job, Pattern: pattern, Since: now, Until: now.Add(length)}, over); err != nil {
+		if _, err := m.Pauses.SetEverywhere(Pause{Job: job, Pattern: pattern, Since: now, Until: now.Add(length)}, over); err != nil {
 			t.Fatal(err)
 		}
 		now = now.Add(time.Second)
@@ -63,7 +63,7 @@ func TestPauseOfManyJobs(t *testing.T) {
 	expect("the longest", "backup-db", "backup-*")
 
 	other := NewMemoryWith(DefaultLimits(), func() time.Time { return now })
-	if news := other.MergePauses(m.ClusterPauses()); len(news) != 4 {
+	if news := other.Pauses.Merge(m.Pauses.Cluster()); len(news) != 4 {
 		t.Errorf("another node learns %+v", news)
 	}
 	m = other

@@ -2,7 +2,6 @@ package history
 
 import (
 	"cmp"
-	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -12,14 +11,14 @@ import (
 func (h *DB) Started() []Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return values(slices.Collect(maps.Values(h.own.started.byID)))
+	return values(slices.Collect(maps.Values(h.book.own.started.byID)))
 }
 
 // LastRun returns the newest run of the job.
 func (h *DB) LastRun(job string) (Run, bool) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	last := tail(h.own.runs.of(job), 1)
+	last := tail(h.book.own.runs.of(job), 1)
 	if len(last) == 0 {
 		return Run{}, false
 	}
@@ -33,44 +32,21 @@ func (h *DB) Runs(job string) []Run { return h.RecentRuns(job, h.limits.RunsPerJ
 func (h *DB) RecentRuns(job string, n int) []Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return h.own.runs.last(job, n)
+	return h.book.own.runs.last(job, n)
 }
 
 // Missed returns the last n missed firings of the job, oldest first.
 func (h *DB) Missed(job string, n int) []Missed {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return h.own.missed.last(job, n)
-}
-
-// ran reports whether a run is known that shows that a firing was not missed; mu is held.
-func (h *DB) ran(x *Missed) bool {
-	for k := range h.allRuns(x.Job) {
-		if x.Disproved(&k.value) {
-			return true
-		}
-	}
-	return false
-}
-
-// allRuns yields the ended and the running runs of a job on all nodes; mu is held.
-func (h *DB) allRuns(job string) iter.Seq[*record[Run]] {
-	return func(yield func(*record[Run]) bool) {
-		for _, runs := range [][]*record[Run]{h.own.runs.of(job), h.others.runs.of(job), h.own.started.byJob[job], h.others.started.byJob[job]} {
-			for _, k := range runs {
-				if !yield(k) {
-					return
-				}
-			}
-		}
-	}
+	return h.book.own.missed.last(job, n)
 }
 
 // Handled returns the firings of a job, from an instant on, that a run stands for: on any node, or only on the one named.
 func (h *DB) Handled(job string, from time.Time, node string) (periods []Span) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	for k := range h.allRuns(job) {
+	for k := range h.book.allRuns(job) {
 		switch r := &k.value; {
 		case r.Firing.Before(from), node != "" && r.Node != node:
 		case r.AloneSince.IsZero():
@@ -82,18 +58,13 @@ func (h *DB) Handled(job string, from time.Time, node string) (periods []Span) {
 	return periods
 }
 
-// hasRun reports whether an ended run of this node is retained; mu is held.
-func (h *DB) hasRun(job, id string) bool {
-	return slices.ContainsFunc(h.own.runs.of(job), func(k *record[Run]) bool { return k.value.ID == id })
-}
-
 // Attempt returns the newest attempt of a firing, ended or running, on any node or only on the one named;
 // nil if none is known.
 func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	var newest *Run
-	for k := range h.allRuns(job) {
+	for k := range h.book.allRuns(job) {
 		if r := &k.value; r.Firing.Equal(firing) && (node == "" || r.Node == node) && (newest == nil || compareAttempts(newest, r) < 0) {
 			newest = r
 		}
@@ -108,7 +79,7 @@ func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
 func (h *DB) RecordOf(job string, firing, repeat time.Time, attempt int) (found *Run) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	for k := range h.allRuns(job) {
+	for k := range h.book.allRuns(job) {
 		if r := &k.value; r.Firing.Equal(firing) && r.Repeat.Equal(repeat) && r.Attempt == attempt {
 			found = new(*r)
 		}
@@ -126,21 +97,21 @@ func compareAttempts(a, b *Run) int {
 func (h *DB) Running(job string) []Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return byStart(slices.Concat(h.own.started.byJob[job], h.others.started.byJob[job]))
+	return byStart(slices.Concat(h.book.own.started.byJob[job], h.book.others.started.byJob[job]))
 }
 
 // Ran reports whether a run of a firing is known: on any node, or only on the one named.
 func (h *DB) Ran(job string, firing time.Time, node string) bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return h.ran(&Missed{Job: job, Firing: firing, Node: node, Once: node == ""})
+	return h.book.ran(&Missed{Job: job, Firing: firing, Node: node, Once: node == ""})
 }
 
 // ClusterRuns returns the last n ended runs of a job on any node, oldest first.
 func (h *DB) ClusterRuns(job string, n int) []Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	all := slices.Concat(h.own.runs.last(job, n), h.others.runs.last(job, n))
+	all := slices.Concat(h.book.own.runs.last(job, n), h.book.others.runs.last(job, n))
 	slices.SortFunc(all, func(a, b Run) int { return compareRuns(&a, &b) })
 	return tail(all, n)
 }
@@ -149,7 +120,7 @@ func (h *DB) ClusterRuns(job string, n int) []Run {
 func (h *DB) ClusterMissed(job string, n int) []Missed {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	all := slices.Concat(h.own.missed.last(job, n), h.others.missed.last(job, n))
+	all := slices.Concat(h.book.own.missed.last(job, n), h.book.others.missed.last(job, n))
 	slices.SortFunc(all, func(a, b Missed) int { return compareMissed(&a, &b) })
 	all = slices.CompactFunc(all, func(a, b Missed) bool { return a.Same(&b) })
 	return tail(all, n)
@@ -158,7 +129,7 @@ func (h *DB) ClusterMissed(job string, n int) []Missed {
 // ClusterStarted returns the active runs of all nodes, sorted by start time.
 func (h *DB) ClusterStarted() []Run {
 	h.mu.RLock()
-	runs := slices.AppendSeq(slices.Collect(maps.Values(h.own.started.byID)), maps.Values(h.others.started.byID))
+	runs := slices.AppendSeq(slices.Collect(maps.Values(h.book.own.started.byID)), maps.Values(h.book.others.started.byID))
 	h.mu.RUnlock()
 	return byStart(runs)
 }
@@ -176,13 +147,15 @@ func byStart(runs []*record[Run]) []Run {
 func (h *DB) RunsVersion(job string) [4]uint64 {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return [4]uint64{h.own.runs.version(job), h.others.runs.version(job), h.own.missed.version(job), h.others.missed.version(job)}
+	return [4]uint64{h.book.own.runs.version(job), h.book.others.runs.version(job), h.book.own.missed.version(job), h.book.others.missed.version(job)}
 }
 
 // MissedEarlier reports whether the same firing has an earlier record, which another node has made.
 func (h *DB) MissedEarlier(x *Missed) bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	earlier := func(k *record[Missed]) bool { return k.value.Same(x) && compareMissed(&k.value, x) < 0 }
-	return slices.ContainsFunc(h.own.missed.of(x.Job), earlier) || slices.ContainsFunc(h.others.missed.of(x.Job), earlier)
+	return h.book.hasMissed(x.Job, func(other *Missed) bool { return other.Same(x) && compareMissed(other, x) < 0 })
 }
+
+// Pause returns the pause of a job, active or over.
+func (h *DB) Pause(job string) (Pause, bool) { return h.Pauses.of(job) }

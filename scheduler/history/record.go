@@ -16,6 +16,17 @@ type Record struct {
 // StatusMissed is the status of a missed firing.
 const StatusMissed = "missed"
 
+// value returns the field that is set.
+func (r Record) value() any {
+	switch {
+	case r.Run != nil:
+		return r.Run
+	case r.Missed != nil:
+		return r.Missed
+	}
+	return r.Note
+}
+
 // Job returns the name of the job; "" for a note that is about none.
 func (r Record) Job() string {
 	switch {
@@ -104,27 +115,12 @@ func (h *DB) Feed(sink Sink) {
 	h.sink = sink
 }
 
-// feed passes a record to the sink, if there is one; mu is held.
-func (h *DB) feed(r Record) {
-	if h.sink != nil {
-		h.sink.Keep(r)
-	}
-}
-
-// evict removes a record from the file, and tells the sink; mu is held.
-func (h *DB) evict(k key, r Record) {
-	h.writer.delete(k)
-	if h.sink != nil {
-		h.sink.Evicted(r)
-	}
-}
-
 // Records returns the retained records of all nodes, unordered.
 func (h *DB) Records() []Record {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	var all []Record
-	for _, r := range []records{h.own, h.others.records} {
+	for _, r := range h.book.both() {
 		for k := range r.runs.all {
 			all = append(all, Record{Run: &k.value})
 		}
@@ -143,7 +139,7 @@ func (h *DB) Trimmed() map[string]time.Time {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	since := make(map[string]time.Time)
-	h.eachOldest(func(_ string, _ uint64, r Record) {
+	eachOldest(h.book, h.notes, func(_ string, _ uint64, r Record) {
 		if r.Time().After(since[r.Job()]) {
 			since[r.Job()] = r.Time()
 		}
@@ -152,8 +148,8 @@ func (h *DB) Trimmed() map[string]time.Time {
 }
 
 // eachOldest visits the oldest record of each list that is at its limit; mu is held.
-func (h *DB) eachOldest(visit func(origin string, number uint64, r Record)) {
-	for _, r := range []records{h.own, h.others.records} {
+func eachOldest(b *book, n notes, visit func(origin string, number uint64, r Record)) {
+	for _, r := range b.both() {
 		for k := range r.runs.oldestOfFull {
 			visit(k.origin, k.number, Record{Run: &k.value})
 		}
@@ -161,7 +157,7 @@ func (h *DB) eachOldest(visit func(origin string, number uint64, r Record)) {
 			visit(k.origin, k.number, Record{Missed: &k.value})
 		}
 	}
-	for _, index := range []*jobIndex[Note]{h.notes.general, h.notes.ofJobs} {
+	for _, index := range n.indexes {
 		for k := range index.oldestOfFull {
 			visit(k.origin, k.number, Record{Note: &k.value})
 		}

@@ -18,21 +18,21 @@ func openNode(t *testing.T, path, node string) *DB {
 	cfg.Node, cfg.Limits.Age = node, 0
 	f, err := OpenFile(cfg)
 	must(t, err)
-	f.OnChange(func() {})
+	f.Replica.OnChange(func() {})
 	return f
 }
 
 // copyFile copies a file that is in use.
 func copyFile(t *testing.T, f *DB, to string) {
 	t.Helper()
-	must(t, f.Flush(context.Background()))
+	must(t, f.flush(context.Background()))
 	must(t, f.writer.db.View(func(tx *bolt.Tx) error { return tx.CopyFile(to, 0o600) }))
 }
 
 func TestRestartKeepsRemoteRecords(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history.db")
 	here, there := openNode(t, path, "a"), NewMemory()
-	there.OnChange(func() {})
+	there.Replica.OnChange(func() {})
 	for i := range 120 { // more than is kept
 		run := finished("j", i)
 		run.Node, run.Output = "b", []Line{{Stream: "stderr", Text: fmt.Sprint("line ", i)}}
@@ -40,20 +40,20 @@ func TestRestartKeepsRemoteRecords(t *testing.T) {
 		there.AddMissed(Missed{Job: "k", Firing: run.Firing, At: run.Firing, Code: "late", Node: "b", Once: true})
 	}
 	must(t, there.AddStarted(Run{ID: "long", Job: "long", Node: "b", StartedAt: epoch}))
-	_, err := there.PauseEverywhere(Pause{Job: "j", Since: epoch, Note: "no space"}, false)
+	_, err := there.Pauses.SetEverywhere(Pause{Job: "j", Since: epoch, Note: "no space"}, false)
 	must(t, err)
-	there.SetAlarm(Alarm{Job: "backup", Check: "lateAfter", By: "b"})
-	here.SetAlarm(Alarm{Job: "backup", Check: "maxRuntime", By: "a", Told: true})
+	there.Alarms.Set(Alarm{Job: "backup", Check: "lateAfter", By: "b"})
+	here.Alarms.Set(Alarm{Job: "backup", Check: "maxRuntime", By: "a", Told: true})
 	catchUp(t, here, there)
 	catchUp(t, there, here)
-	here.MergePauses(there.ClusterPauses())
+	here.Pauses.Merge(there.Pauses.Cluster())
 	jobs := []string{"j", "k", "long"}
 	want := sharedView(here, jobs)
 	if known := sharedView(there, jobs); want != known {
 		t.Fatalf("learnt %s\nfrom a node that knows %s", want, known)
 	}
 
-	must(t, here.Flush(context.Background()))
+	must(t, here.flush(context.Background()))
 	must(t, here.writer.db.View(func(tx *bolt.Tx) error {
 		// 50 runs, 50 missed firings, one run in progress, one pause, one mark, two alarms
 		if shared, outputs := bucket(tx, bucketCluster).Stats().KeyN, bucket(tx, bucketOutput).Stats().KeyN; shared != 105 || outputs > 50 {
@@ -61,14 +61,14 @@ func TestRestartKeepsRemoteRecords(t *testing.T) {
 		}
 		return nil
 	}))
-	marks := here.Marks()[there.origin]
+	marks := here.Replica.Marks()[there.origin]
 	must(t, here.Close())
 	here = openNode(t, path, "a")
 	defer here.Close()
 	if got := sharedView(here, jobs); got != want {
 		t.Errorf("after a restart it knows %s\ninstead of %s", got, want)
 	}
-	if got := here.Marks()[there.origin]; got != marks {
+	if got := here.Replica.Marks()[there.origin]; got != marks {
 		t.Errorf("after a restart it asks for changes after %d instead of %d", got, marks)
 	}
 	if p, paused := here.Pause("j"); !paused || p.Note != "no space" {

@@ -22,7 +22,7 @@ func sharedView(m *DB, jobs []string) string {
 			view += fmt.Sprintf(" %d %s %s,", x.Firing.Unix()-epoch.Unix(), x.Node, x.Code)
 		}
 	}
-	for _, a := range m.Alarms("backup") {
+	for _, a := range m.Alarms.Of("backup") {
 		view += fmt.Sprintf("\n%s %d %s %v", a.Check, a.Revision, a.By, a.Told)
 	}
 	view += "\nrunning:"
@@ -34,10 +34,10 @@ func sharedView(m *DB, jobs []string) string {
 
 // catchUp makes a store fetch everything that it lacks from another one, in small batches.
 func catchUp(t interface{ Fatalf(string, ...any) }, m, from *DB) {
-	for origin, upto := range from.Marks() {
-		for m.Marks()[origin] < upto {
-			b := from.Batch(origin, m.Marks()[origin], 1000)
-			if _, missing := m.Merge(b); missing || b.Upto <= b.After {
+	for origin, upto := range from.Replica.Marks() {
+		for m.Replica.Marks()[origin] < upto {
+			b := from.Replica.Batch(origin, m.Replica.Marks()[origin], 1000)
+			if _, missing := m.Replica.Merge(b); missing || b.Upto <= b.After {
 				t.Fatalf("a store that asks for what it lacks gets %+v", b)
 			}
 		}
@@ -57,7 +57,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 		for i := range nodes {
 			nodes[i] = NewMemoryWith(limits, now)
 			if rapid.Bool().Draw(t, "connected") {
-				nodes[i].OnChange(func() {})
+				nodes[i].Replica.OnChange(func() {})
 			}
 		}
 		observers := []*DB{NewMemoryWith(limits, now), NewMemoryWith(limits, now)}
@@ -88,28 +88,28 @@ func TestMergeInAnyOrder(t *testing.T) {
 					node.AddRun(run)
 				}
 			case "alarm":
-				a := node.Alarm("backup", rapid.SampledFrom([]string{"lateAfter", "maxRuntime"}).Draw(t, "check"), "")
+				a := node.Alarms.Get("backup", rapid.SampledFrom([]string{"lateAfter", "maxRuntime"}).Draw(t, "check"), "")
 				a.By, a.Told = name, rapid.Bool().Draw(t, "told")
-				node.SetAlarm(a)
+				node.Alarms.Set(a)
 			case "miss":
 				if limits.RunsPerJob > 3 { // a run that is no longer kept disproves nothing
 					node.AddMissed(Missed{Job: job, Firing: firing, At: at, Code: "late", Node: name, Once: job == "backup"})
 				}
 			case "send":
 				origin, newest := node.Origin()
-				b := node.Batch(origin, rapid.Uint64Range(0, newest).Draw(t, "after"), rapid.SampledFrom([]int{500, 100_000}).Draw(t, "limit"))
+				b := node.Replica.Batch(origin, rapid.Uint64Range(0, newest).Draw(t, "after"), rapid.SampledFrom([]int{500, 100_000}).Draw(t, "limit"))
 				b.Node = name
 				sent = append(sent, b)
 			case "deliver": // to a node that goes on
 				if len(sent) > 0 {
-					node.Merge(rapid.SampledFrom(sent).Draw(t, "batch"))
+					node.Replica.Merge(rapid.SampledFrom(sent).Draw(t, "batch"))
 				}
 			}
 		}
 		for _, m := range observers {
 			for _, b := range rapid.Permutation(slices.Concat(sent, sent)).Draw(t, "order") {
 				if rapid.Bool().Draw(t, "arrives") {
-					m.Merge(b)
+					m.Replica.Merge(b)
 				}
 			}
 		}
@@ -124,7 +124,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 				t.Fatalf("one node knows %s\nanother one %s", want, got)
 			}
 			for _, b := range sent {
-				m.Merge(b)
+				m.Replica.Merge(b)
 			}
 			if got := sharedView(m, jobs); got != want {
 				t.Fatalf("old batches have changed %s\nto %s", want, got)

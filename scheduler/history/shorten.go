@@ -93,3 +93,29 @@ func runeSize(r rune) int {
 	}
 	return utf8.RuneLen(r)
 }
+
+// size estimates the length of the entry as JSON.
+func (e *Entry) size() int {
+	n := 64
+	if r := e.Run; r != nil {
+		n += 320 + textSize(r.Job, r.FailReason, r.By) + textSize(r.Notes...) + 3*len(r.Notes)
+		for _, limit := range r.Uses {
+			n += 32 + textSize(limit.Name)
+		}
+	}
+	if x := e.Missed; x != nil {
+		n += 160 + len(x.Job) + 2*len(x.Reason)
+	}
+	if a := e.Alarm; a != nil {
+		n += 360 + textSize(a.Job, a.Node, a.Problem)
+	}
+	if note := e.Note; note != nil {
+		n += 100 + textSize(note.ID, note.Kind, note.Job, note.Node) + len(note.Data)
+	}
+	for _, line := range e.Output {
+		n += lineSize(line)
+	}
+	return n
+}
+
+func lineSize(line Line) int { return 40 + textSize(line.Text) }

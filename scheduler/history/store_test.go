@@ -314,8 +314,8 @@ func TestOutputInMemoryIsBounded(t *testing.T) {
 		must(t, err)
 		kept += len(got)
 	}
-	if kept != 9 || s.outputs.size > 10_000 {
-		t.Errorf("output of %d runs kept in %d bytes", kept, s.outputs.size)
+	if kept != 9 || s.book.outputs.size > 10_000 {
+		t.Errorf("output of %d runs kept in %d bytes", kept, s.book.outputs.size)
 	}
 }
 
@@ -328,16 +328,16 @@ func TestPauses(t *testing.T) {
 			{Job: "c", Since: epoch.Add(time.Minute), Note: "second"},
 			{Job: "d", Since: epoch},
 		} {
-			must(t, s.SetPause(p))
+			must(t, s.Pauses.Set(p))
 		}
-		if found, err := s.ClearPause("d"); !found || err != nil {
+		if found, err := s.Pauses.Clear("d"); !found || err != nil {
 			t.Errorf("found %v, %v", found, err)
 		}
-		if found, err := s.ClearPause("d"); found || err != nil {
+		if found, err := s.Pauses.Clear("d"); found || err != nil {
 			t.Errorf("found %v, %v", found, err)
 		}
 		for range 2 {
-			all := s.pauses
+			all := s.Pauses.own
 			if len(all) != 3 || all["a"].Job != "a" || all["b"].Job != "b" || all["c"].Note != "second" {
 				t.Errorf("pauses %+v", all)
 			}
@@ -364,7 +364,7 @@ func TestStartedRunsThatEnd(t *testing.T) {
 		for i := range 3 {
 			must(t, s.AddStarted(finished("j", i)))
 		}
-		must(t, s.Flush(t.Context())) // so that they are in the file
+		must(t, s.flush(t.Context())) // so that they are in the file
 		must(t, s.AddRun(finished("j", 0)))
 		must(t, s.DropStarted("j-1"))
 		must(t, s.AddRun(finished("j", 2)))
@@ -383,10 +383,10 @@ func TestClosedStore(t *testing.T) {
 		must(t, s.AddRun(finished("j", 0)))
 		must(t, s.Close())
 		must(t, s.Close())
-		_, clearErr := s.ClearPause("j")
+		_, clearErr := s.Pauses.Clear("j")
 		for _, err := range []error{
 			s.AddRun(finished("j", 1)), s.AddStarted(finished("j", 2)),
-			s.DropStarted("x"), s.SetPause(Pause{Job: "j"}), clearErr,
+			s.DropStarted("x"), s.Pauses.Set(Pause{Job: "j"}), clearErr,
 		} {
 			if !errors.Is(err, ErrClosed) {
 				t.Errorf("error %v, want %v", err, ErrClosed)

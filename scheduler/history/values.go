@@ -5,28 +5,43 @@ import (
 	"time"
 )
 
-// SetValue stores a value of the scheduler, or removes it if it is empty. It reaches the disk together with the
+// Values holds what a node stores for itself, apart from records and pauses.
+type Values struct {
+	*changes
+	byName  map[string][]byte
+	backend Backend
+	legacy  *Legacy // nil: none, or not decoded yet
+}
+
+// Set stores a value of the scheduler, or removes it if it is empty. It reaches the disk together with the
 // records before it, so one sync covers the state of a local job, its grant and its run. Values are not shared
 // with other nodes, and must not change afterwards.
-func (h *DB) SetValue(name string, value []byte) {
-	_ = h.change(func() { h.setValue(name, value) })
+func (v *Values) Set(name string, value []byte) {
+	_ = v.change(func() { v.set(name, value) })
 }
 
-func (h *DB) setValue(name string, value []byte) {
+func (v *Values) set(name string, value []byte) {
 	if len(value) == 0 {
-		delete(h.values, name)
-		h.writer.delete(key{bucketValues, name})
+		delete(v.byName, name)
+		v.writer.delete(key{bucketValues, name})
 		return
 	}
-	h.values[name] = value
-	h.writer.put(key{bucketValues, name}, value)
+	v.byName[name] = value
+	v.writer.put(key{bucketValues, name}, value)
 }
 
-// Values returns what SetValue has stored. It is empty after a version before 0.3 has used the file.
-func (h *DB) Values() map[string][]byte {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	return maps.Clone(h.values)
+// Get returns what Set has stored under a name, or nil. It must not be changed.
+func (v *Values) Get(name string) []byte {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return v.byName[name]
+}
+
+// All returns what Set has stored. It is empty after a version before 0.3 has used the file.
+func (v *Values) All() map[string][]byte {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return maps.Clone(v.byName)
 }
 
 // Backend says where the states of the cluster's jobs are kept.
@@ -38,15 +53,15 @@ type Backend struct {
 }
 
 // UseBackend notes the backend that is in use from now on, and returns it.
-func (h *DB) UseBackend(name string, now time.Time) (b Backend) {
-	_ = h.change(func() {
-		if before := h.backend.Name; before != name {
-			if h.backend.Name = name; before != "" || !h.backend.Since.IsZero() {
-				h.backend.Since = now
+func (v *Values) UseBackend(name string, now time.Time) (b Backend) {
+	_ = v.change(func() {
+		if before := v.backend.Name; before != name {
+			if v.backend.Name = name; before != "" || !v.backend.Since.IsZero() {
+				v.backend.Since = now
 			}
-			h.writer.put(clusterKey(kindBackend, ""), h.backend)
+			v.writer.put(clusterKey(kindBackend, ""), v.backend)
 		}
-		b = h.backend
+		b = v.backend
 	})
 	return b
 }

@@ -9,7 +9,7 @@ import (
 
 func wantValues(t *testing.T, h *DB, want map[string]string) {
 	t.Helper()
-	if got := h.Values(); !maps.EqualFunc(got, want, func(a []byte, b string) bool { return string(a) == b }) {
+	if got := h.Values.All(); !maps.EqualFunc(got, want, func(a []byte, b string) bool { return string(a) == b }) {
 		t.Errorf("values %q, want %q", got, want)
 	}
 }
@@ -31,22 +31,22 @@ func handOver(t *testing.T, h *DB) *DB {
 
 func TestValues(t *testing.T) {
 	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
-		s.SetValue("\x00\xff", []byte{0, 0xff, '"'})
-		s.SetValue("replaced", []byte("first"))
-		s.SetValue("removed", []byte("x"))
+		s.Values.Set("\x00\xff", []byte{0, 0xff, '"'})
+		s.Values.Set("replaced", []byte("first"))
+		s.Values.Set("removed", []byte("x"))
 		s = reopen()
-		s.SetValue("replaced", []byte("second"))
-		s.SetValue("removed", nil)
-		s.SetValue("empty", []byte{})
-		clear(s.Values())
+		s.Values.Set("replaced", []byte("second"))
+		s.Values.Set("removed", nil)
+		s.Values.Set("empty", []byte{})
+		clear(s.Values.All())
 		want := map[string]string{"\x00\xff": "\x00\xff\"", "replaced": "second"}
 		wantValues(t, s, want)
 		if s = reopen(); s.writer == nil {
 			s = handOver(t, s)
 		}
 		wantValues(t, s, want)
-		if origin, number := s.Origin(); s.Legacy() != nil || len(s.Batch(origin, 0, 1000).Entries) > 0 {
-			t.Errorf("legacy %+v, or values are among the changes up to %d", s.Legacy(), number)
+		if origin, number := s.Origin(); s.Values.Legacy() != nil || len(s.Replica.Batch(origin, 0, 1000).Entries) > 0 {
+			t.Errorf("legacy %+v, or values are among the changes up to %d", s.Values.Legacy(), number)
 		}
 	})
 }
@@ -56,7 +56,7 @@ func TestUseBackend(t *testing.T) {
 	eachStore(t, DefaultLimits(), func(t *testing.T, s *DB, reopen func() *DB) {
 		at := func(hour int) time.Time { return epoch.Add(time.Duration(hour) * time.Hour) }
 		for hour, want := range []Backend{{}, {Name: "gossip"}, {Name: "gossip"}, {"etcd", at(3)}, {"etcd", at(3)}, {"", at(5)}, {"etcd", at(6)}} {
-			if got := s.UseBackend(want.Name, at(hour)); got.Name != want.Name || !got.Since.Equal(want.Since) {
+			if got := s.Values.UseBackend(want.Name, at(hour)); got.Name != want.Name || !got.Since.Equal(want.Since) {
 				t.Errorf("hour %d: %+v, want %+v", hour, got, want)
 			}
 			s = reopen()

@@ -69,7 +69,7 @@ func TestStartedProcessIsKnownAtOnce(t *testing.T) {
 	unwritten := crashed(t, path)
 	check("before the commit", unwritten)
 	check("after another crash", unwritten)
-	must(t, f.Flush(t.Context()))
+	must(t, f.flush(t.Context()))
 	testutil.Await(t, "an empty log after the commit", func() bool { return size() == 0 })
 	written := crashed(t, path)
 	check("after the commit", written)
@@ -91,7 +91,7 @@ func TestEndIsKnownAtOnce(t *testing.T) {
 	for _, id := range []string{"succeeded", "replaced"} {
 		must(t, f.AddStarted(Run{ID: id, Job: "j", StartedAt: epoch}))
 	}
-	must(t, f.Flush(t.Context()))
+	must(t, f.flush(t.Context()))
 	for _, id := range []string{"short", "short, replaced"} {
 		must(t, f.AddStarted(Run{ID: id, Job: "j", StartedAt: epoch, Process: &run.Identity{PID: 1}}))
 	}
@@ -150,9 +150,9 @@ func TestPublishedRunIsLogged(t *testing.T) {
 		origin, number := f.Origin()
 		must(t, f.AddRun(Run{ID: id, Job: "job", Outcome: Success, FinishedAt: time.Now()}))
 		if i%2 == 0 {
-			f.Batch(origin, number, 1000)
+			f.Replica.Batch(origin, number, 1000)
 		} else {
-			f.Page(1000, 1000)
+			f.Replica.Page(1000, 1000)
 		}
 		if text, err := os.ReadFile(walPath(path)); err != nil || !strings.Contains(string(text), id) {
 			t.Fatalf("run %d was published before it was stored: %v", i, err)
@@ -186,7 +186,7 @@ func startingRunsSurviveACrash(t *testing.T, sync bool) {
 	if got := next.Started(); len(got) != 1 || got[0].ID != id("alive") || got[0].Process.PID != sleep.PID() {
 		t.Errorf("started: %+v", got)
 	}
-	if got := string(next.Values()["grant"]); got != "value" {
+	if got := string(next.Values.All()["grant"]); got != "value" {
 		t.Errorf("value: %q", got)
 	}
 	if got := next.Runs("j"); len(got) != 1 || got[0].ID != id("gone") || got[0].Outcome != Lost {
@@ -196,7 +196,7 @@ func startingRunsSurviveACrash(t *testing.T, sync bool) {
 
 func TestAcceptedClusterPauseSurvivesACrash(t *testing.T) {
 	f, path := openUncommitted(t)
-	_, err := f.PauseEverywhere(Pause{Job: "j", Since: time.Now()}, false)
+	_, err := f.Pauses.SetEverywhere(Pause{Job: "j", Since: time.Now()}, false)
 	must(t, err)
 	testutil.Await(t, "the pause on disk", func() bool { // without the flush, nothing is written for an hour
 		next := openPath(t, crashed(t, path))

@@ -1,10 +1,11 @@
 package history
 
 import (
-	"maps"
+	"errors"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/yacron2/yacron2/internal/boltfile"
 	"github.com/yacron2/yacron2/internal/notify"
@@ -39,8 +40,6 @@ func (w *writer) put(k key, value any) {
 		return
 	}
 	switch b := w.pending; {
-	case k.bucket == bucketUnreported:
-		b.unreported[k] = value
 	case len(b.changes) >= w.cfg.QueueLimit:
 		b.changes, b.rewrite = nil, true
 	case !b.rewrite:
@@ -50,13 +49,6 @@ func (w *writer) put(k key, value any) {
 }
 
 func (w *writer) delete(k key) { w.put(k, nil) }
-
-// requestCommit makes the writer store the change number, even without other changes.
-func (w *writer) requestCommit() {
-	if w != nil {
-		notify.Send(w.wake)
-	}
-}
 
 func (w *writer) writeAhead(run *Run) {
 	if w != nil {
@@ -68,6 +60,15 @@ func (w *writer) awaitWAL() {
 	if w != nil {
 		w.wal.await()
 	}
+}
+
+// view runs a read transaction.
+func (w *writer) view(read func(*bolt.Tx) error) error {
+	err := boltfile.Guard(func() error { return w.db.View(read) })
+	if errors.Is(err, bolterrors.ErrDatabaseNotOpen) {
+		return ErrClosed
+	}
+	return err
 }
 
 // loop commits batches until Close, and then a last one.
@@ -90,7 +91,7 @@ func (w *writer) loop() {
 func (w *writer) await() bool {
 	var alive <-chan time.Time
 	w.memory.mu.RLock()
-	if len(w.memory.own.started.byID) > 0 {
+	if len(w.memory.book.own.started.byID) > 0 {
 		alive = time.After(w.cfg.AliveEvery)
 	}
 	w.memory.mu.RUnlock()
@@ -122,8 +123,7 @@ func (w *writer) commit() {
 		w.wal.committed(b.walPosition)
 	} else {
 		w.memory.mu.Lock()
-		maps.Copy(b.unreported, w.pending.unreported)
-		w.pending = &batch{rewrite: true, failed: true, unreported: b.unreported, waiting: w.pending.waiting}
+		w.pending = &batch{rewrite: true, failed: true, waiting: w.pending.waiting}
 		w.memory.mu.Unlock()
 	}
 	switch {

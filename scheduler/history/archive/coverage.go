@@ -165,7 +165,7 @@ func (g *gaps) after(at time.Time) []history.Gap {
 func (a *Archive) loadGaps(t *txn) error {
 	t.getJSON(bucketMeta, keyGaps, &a.gaps.list)
 	a.gaps.began, a.puller.synced = t.time(keyBegan), later(t.time(keyBegan), t.time(keyAlive))
-	if old, alive := a.cfg.Recent.Legacy(), t.time(keyAlive); old != nil && !alive.IsZero() && (old.Until.IsZero() || old.Until.After(alive)) {
+	if old, alive := a.cfg.Recent.Values.Legacy(), t.time(keyAlive); old != nil && !alive.IsZero() && (old.Until.IsZero() || old.Until.After(alive)) {
 		a.SetGap(history.Gap{ID: "downgrade " + alive.String(), From: alive, To: a.created})
 		t.putJSON(bucketMeta, keyGaps, a.gaps.list)
 	}

@@ -101,13 +101,13 @@ func TestGapsBetweenPages(t *testing.T) {
 	}
 	// read merges a page with the last n changes, or a whole one.
 	read := func(n int) (gaps []string) {
-		page := writer.Page(1<<20, 1<<20)
+		page := writer.Replica.Page(1<<20, 1<<20)
 		page.Node, page.Paged, page.After = "node-a", true, 0
 		if n > 0 {
 			page.Entries = page.Entries[len(page.Entries)-n:]
 			page.After = page.Entries[0].Number - 1
 		}
-		a.cfg.Recent.Merge(page)
+		a.cfg.Recent.Replica.Merge(page)
 		for _, gap := range must(a.Coverage()).Gaps {
 			gaps = append(gaps, fmt.Sprint(gap.Node, " ", int(gap.From.Sub(epoch).Minutes()), "-", int(gap.To.Sub(epoch).Minutes())))
 		}

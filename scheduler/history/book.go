@@ -1,0 +1,218 @@
+package history
+
+import (
+	"cmp"
+	"container/list"
+	"iter"
+	"slices"
+)
+
+// book holds the runs and missed firings of all nodes, and keeps the best record of each. The lock is held for all
+// its methods.
+type book struct {
+	*changes
+	own, others records
+	outputs     outputs
+}
+
+// records indexes the runs and missed firings of this node, or those of all other nodes.
+type records struct {
+	runs    *jobIndex[Run]
+	missed  *jobIndex[Missed]
+	started startedRuns
+}
+
+func newBook(c *changes, limits Limits) *book {
+	b := &book{changes: c, outputs: outputs{limit: limits.Output, byID: make(map[string]*list.Element)}}
+	for _, r := range b.both() {
+		r.runs = newJobIndex(limits.RunsPerJob, limits.Runs, b.evictRun)
+		r.missed = newJobIndex(limits.MissedPerJob, limits.Missed, func(k *record[Missed]) { c.evict(missedKey(k), Record{Missed: &k.value}) })
+		r.started = startedRuns{byID: make(map[string]*record[Run]), byJob: make(map[string][]*record[Run])}
+	}
+	b.others.runs.compare, b.others.missed.compare = compareRuns, compareMissed
+	return b
+}
+
+func (b *book) both() [2]*records { return [2]*records{&b.own, &b.others} }
+
+// recordsOf returns the indexes for a value of record.origin.
+func (b *book) recordsOf(origin string) *records {
+	if origin == "" {
+		return &b.own
+	}
+	return &b.others
+}
+
+// keepRun stores an ended run of any node.
+func (b *book) keepRun(k *record[Run], output []Line) {
+	b.keep(runKey(k), Record{Run: &k.value})
+	if len(output) > 0 {
+		k.hasOutput = true
+		b.outputs.add(k.value.ID, output)
+		b.writer.put(key{bucketOutput, k.value.ID}, output)
+	}
+	b.recordsOf(k.origin).runs.add(k.value.Job, k) // last, because it can be too old to be kept
+}
+
+func (b *book) evictRun(k *record[Run]) {
+	b.outputs.drop(k.value.ID)
+	b.evict(runKey(k), Record{Run: &k.value})
+	b.writer.delete(key{bucketOutput, k.value.ID})
+}
+
+// keepMissed stores a missed firing of any node.
+func (b *book) keepMissed(k *record[Missed]) {
+	b.keep(missedKey(k), Record{Missed: &k.value})
+	b.recordsOf(k.origin).missed.add(k.value.Job, k)
+}
+
+// hasMissed reports whether match holds for a missed firing of a job, on any node.
+func (b *book) hasMissed(job string, match func(*Missed) bool) bool {
+	found := func(k *record[Missed]) bool { return match(&k.value) }
+	return slices.ContainsFunc(b.own.missed.of(job), found) || slices.ContainsFunc(b.others.missed.of(job), found)
+}
+
+// mergeRun merges an ended or running run of another store, and reports whether it was kept.
+func (b *book) mergeRun(k *record[Run], output []Line) bool {
+	if b.outdated(k) {
+		return false
+	}
+	b.dropOthers(&k.value)
+	if k.value.Outcome == "" {
+		b.writer.put(runKey(k), &k.value)
+		b.others.started.add(k)
+	} else {
+		b.keepRun(k, LastOutput(output))
+	}
+	b.dropMissed(&k.value)
+	return true
+}
+
+// outdated reports whether a record of the same run is known that k does not supersede.
+func (b *book) outdated(k *record[Run]) bool {
+	for other := range b.allRuns(k.value.Job) {
+		// A store that began as a copy of this one has its runs too.
+		if k.value.Same(&other.value) && (other.origin == "" && !other.value.Inferred || !replaces(k, other)) {
+			return true
+		}
+	}
+	return false
+}
+
+// dropOthers removes what a record supersedes, apart from this node's own runs.
+func (b *book) dropOthers(run *Run) {
+	same := func(other *record[Run]) bool { return run.Same(&other.value) }
+	if i := slices.IndexFunc(b.others.started.byJob[run.Job], same); i >= 0 {
+		b.endRemote(b.others.started.byJob[run.Job][i].value.ID)
+	}
+	b.others.runs.remove(run.Job, same)
+	b.own.runs.remove(run.Job, func(other *record[Run]) bool { return other.value.Inferred && same(other) })
+}
+
+// replaces reports whether k supersedes another record of the same run. A known outcome supersedes Lost.
+func replaces(k, other *record[Run]) bool {
+	ended, lost := k.value.Outcome != "", k.value.Outcome == Lost
+	switch {
+	case ended && other.value.Outcome == "":
+		return true
+	case ended && lost != (other.value.Outcome == Lost):
+		return !lost
+	case other.value.Inferred:
+		return ended && !lost && !k.value.Inferred
+	case k.value.Inferred:
+		return lost // it shows that the loss was reported
+	}
+	return k.number > other.number
+}
+
+// mergeMissed merges a missed firing of another store. All nodes keep the same one of several records of a
+// firing.
+func (b *book) mergeMissed(k *record[Missed]) bool {
+	x := &k.value
+	earlier := func(other *record[Missed]) bool { return other.value.Same(x) && compareMissed(&other.value, x) <= 0 }
+	if b.ran(x) || slices.ContainsFunc(b.others.missed.of(x.Job), earlier) {
+		return false
+	}
+	b.others.missed.remove(x.Job, func(other *record[Missed]) bool { return other.value.Same(x) })
+	b.keepMissed(k)
+	return true
+}
+
+// endRemote removes a run of another node from the active runs.
+func (b *book) endRemote(id string) bool {
+	k := b.others.started.end(id)
+	if k == nil {
+		return false
+	}
+	b.writer.delete(runKey(k))
+	return true
+}
+
+// dropMissed removes the records that say a firing was missed, since it ran.
+func (b *book) dropMissed(run *Run) {
+	wrong := func(k *record[Missed]) bool { return k.value.Disproved(run) }
+	b.own.missed.remove(run.Job, wrong)
+	b.others.missed.remove(run.Job, wrong)
+}
+
+// ran reports whether a run is known that shows that a firing was not missed.
+func (b *book) ran(x *Missed) bool {
+	for k := range b.allRuns(x.Job) {
+		if x.Disproved(&k.value) {
+			return true
+		}
+	}
+	return false
+}
+
+// allRuns yields the ended and the running runs of a job on all nodes.
+func (b *book) allRuns(job string) iter.Seq[*record[Run]] {
+	return func(yield func(*record[Run]) bool) {
+		for _, runs := range [][]*record[Run]{b.own.runs.of(job), b.others.runs.of(job), b.own.started.byJob[job], b.others.started.byJob[job]} {
+			for _, k := range runs {
+				if !yield(k) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// activeRuns returns the runs in progress for a value of record.origin, sorted by ID.
+func (b *book) activeRuns(origin string) (runs []*record[Run]) {
+	for _, k := range b.recordsOf(origin).started.byID {
+		if k.origin == origin {
+			runs = append(runs, k)
+		}
+	}
+	slices.SortFunc(runs, func(a, b *record[Run]) int { return cmp.Compare(a.value.ID, b.value.ID) })
+	return runs
+}
+
+func (b *book) loadRun(name string, data []byte) error {
+	k := new(record[Run])
+	switch err := k.decode(name, data); {
+	case err != nil:
+		return err
+	case k.origin == "":
+		b.number = max(b.number, k.number)
+		b.own.runs.add(k.value.Job, k)
+	case k.value.Outcome == "":
+		b.others.started.add(k)
+	default:
+		b.others.runs.add(k.value.Job, k)
+	}
+	return nil
+}
+
+func (b *book) loadMissed(name string, data []byte) error {
+	k := new(record[Missed])
+	if err := k.decode(name, data); err != nil {
+		return err
+	}
+	if k.origin == "" {
+		b.number = max(b.number, k.number)
+	}
+	b.recordsOf(k.origin).missed.add(k.value.Job, k)
+	return nil
+}

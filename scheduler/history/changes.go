@@ -1,0 +1,105 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/notify"
+)
+
+// ErrClosed is returned after Close.
+var ErrClosed = errors.New("history is closed")
+
+// changes orders the changes of all parts of a DB, and passes them on to the file, the sink and the other nodes.
+// The parts have one lock, so that each transaction of the file has a state in which all of them were at once.
+type changes struct {
+	now    func() time.Time
+	origin string  // identifies this store to the other nodes
+	writer *writer // nil without a file
+
+	mu     sync.RWMutex // guards what follows, and the parts
+	closed bool
+	sink   Sink   // nil: none
+	number uint64 // of the newest change that is shared
+
+	// recent holds the newest changes, so that peers that are up to date can be sent them without a search.
+	recent  []Entry
+	before  uint64 // the number of the newest change that is not in recent
+	changed func() // see Replica.OnChange; may be nil
+}
+
+// recentKept bounds changes.recent.
+const recentKept = 4096
+
+// change makes a change under the lock unless the store is closed.
+func (c *changes) change(do func()) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return ErrClosed
+	}
+	do()
+	return nil
+}
+
+// flush waits until all earlier changes are on disk. It returns the write error, that of ctx, or
+// ErrClosed. Without a file it does nothing.
+func (c *changes) flush(ctx context.Context) error {
+	w := c.writer
+	if w == nil {
+		return nil
+	}
+	result := make(chan error, 1)
+	if err := c.change(func() { w.pending.waiting = append(w.pending.waiting, result) }); err != nil {
+		return err
+	}
+	notify.Send(w.flushNow)
+	notify.Send(w.wake)
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// nextNumber returns the number of the next record; mu is held.
+func (c *changes) nextNumber() uint64 {
+	if c.number++; c.number%(numberGap/2) == 0 && c.writer != nil {
+		notify.Send(c.writer.wake) // it stores the number, even without other changes
+	}
+	return c.number
+}
+
+// publish notes a change for the other nodes; mu is held.
+func (c *changes) publish(e Entry) {
+	if c.changed == nil {
+		c.before = e.Number
+		return
+	}
+	if len(c.recent) == recentKept {
+		c.before = c.recent[recentKept/2-1].Number
+		c.recent = slices.Delete(c.recent, 0, recentKept/2)
+	}
+	c.recent = append(c.recent, e)
+	c.changed()
+}
+
+// keep passes a record to the file and the sink; mu is held.
+func (c *changes) keep(k key, r Record) {
+	c.writer.put(k, r.value())
+	if c.sink != nil {
+		c.sink.Keep(r)
+	}
+}
+
+// evict removes a record from the file, and tells the sink; mu is held.
+func (c *changes) evict(k key, r Record) {
+	c.writer.delete(k)
+	if c.sink != nil {
+		c.sink.Evicted(r)
+	}
+}
