@@ -100,17 +100,15 @@ func checkText(src *source) Diagnostics {
 		}
 		i += size
 	}
-	for i, c := range text {
-		if c < ' ' && c != '\n' && c != '\r' && c != '\t' || c == 0x7f {
-			return problems(src.position(i), fmt.Sprintf("control character %#x", c), "remove it")
-		}
-	}
 	values := 1 // estimated by their separators
 	for i, c := range text {
-		if strings.IndexByte("\n,:[{", c) >= 0 || c == ' ' && i > 0 && text[i-1] == '-' {
+		switch {
+		case c == '\n', c == ',', c == ':', c == '[', c == '{', c == ' ' && i > 0 && text[i-1] == '-':
 			if values++; values > maxValues {
 				return problems(src.position(i), fmt.Sprintf("the file has more than the limit of %d values, lines and brackets", maxValues), "split it")
 			}
+		case c < ' ' && c != '\r' && c != '\t', c == 0x7f:
+			return problems(src.position(i), fmt.Sprintf("control character %#x", c), "remove it")
 		}
 	}
 	return nil

@@ -22,22 +22,35 @@ func parseYAML(src *source) (*node, Diagnostics) {
 	if ps := checkText(src); ps != nil {
 		return nil, ps
 	}
-	loader, err := yaml.NewLoader(bytes.NewReader(src.text), yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
-	if err != nil {
-		return nil, problems(pos{src: src}, err.Error(), "")
+	if root := parseYAMLParts(src, yamlPartSize); root != nil {
+		return root, nil
 	}
-	c := yamlConverter{treeBuilder: treeBuilder{src: src, index: map[mappingKey]int{}}, anchors: map[*yaml.Node]*anchor{}}
+	c := newYAMLConverter(src)
+	root, err := c.document(bytes.NewReader(src.text))
+	if err != nil {
+		p := explainYAML(src, err)
+		p.hidden = src.belowSecret(int(p.at.line)) // what looks like a key may be part of a secret
+		return nil, Diagnostics{p}
+	}
+	return root, c.problems
+}
+
+// document converts the only document of a text. The error is one of the YAML library.
+func (c *yamlConverter) document(text io.Reader) (*node, error) {
 	var doc, second yaml.Node
-	if err = loader.Load(&doc); err == nil {
+	loader, err := yaml.NewLoader(text, yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
+	if err == nil {
+		err = loader.Load(&doc)
+	}
+	if err == nil {
 		err = loader.Load(&second)
 	}
 	switch {
 	case err == nil:
-		return nil, problems(c.pos(&second), "unexpected second YAML document", "only one document per file is supported: remove the --- or split the file")
+		c.fail(c.pos(&second), "unexpected second YAML document", "only one document per file is supported: remove the --- or split the file")
+		return nil, nil
 	case !errors.Is(err, io.EOF):
-		p := explainYAML(src, err)
-		p.hidden = src.belowSecret(int(p.at.line)) // what looks like a key may be part of a secret
-		return nil, Diagnostics{p}
+		return nil, err
 	case len(doc.Content) == 0:
 		return nil, nil
 	}
@@ -45,11 +58,10 @@ func parseYAML(src *source) (*node, Diagnostics) {
 	if root.Kind == yaml.ScalarNode && root.Value == "" && root.Style == 0 && root.Anchor == "" {
 		return nil, nil // nothing but ---
 	}
-	n := c.convert(root, 0)
-	if c.broken {
-		return nil, c.problems
+	if n := c.convert(root, 0); !c.broken {
+		return n, nil
 	}
-	return n, c.problems
+	return nil, nil
 }
 
 // explainYAML turns a syntax error of the YAML library into a problem with a hint.
@@ -124,6 +136,14 @@ type yamlConverter struct {
 	values   int  // keys and values so far, with every alias written out
 	expanded int  // those that come from aliases
 	broken   bool // the tree is incomplete and must not be validated
+
+	// Of a part of a file; see parseYAMLParts.
+	headLines, skipped int  // lines of the head, and those between it and the part
+	anchorBelow        bool // an anchor is defined below the head
+}
+
+func newYAMLConverter(src *source) *yamlConverter {
+	return &yamlConverter{treeBuilder: treeBuilder{src: src, index: map[mappingKey]int{}}, anchors: map[*yaml.Node]*anchor{}}
 }
 
 // anchor is a converted node that aliases can refer to.
@@ -132,7 +152,12 @@ type anchor struct {
 	values int
 }
 
-func (c *yamlConverter) pos(n *yaml.Node) pos { return pos{c.src, int32(n.Line), int32(n.Column)} }
+func (c *yamlConverter) pos(n *yaml.Node) pos {
+	if n.Line > c.headLines {
+		return pos{c.src, int32(n.Line + c.skipped), int32(n.Column)}
+	}
+	return pos{c.src, int32(n.Line), int32(n.Column)}
+}
 
 // abort is fail for errors after which the tree is not validated.
 func (c *yamlConverter) abort(n *yaml.Node, message string) *node {
@@ -148,7 +173,7 @@ func (c *yamlConverter) convert(n *yaml.Node, depth int) *node {
 	a, before := c.anchors[n], c.values
 	if a == nil {
 		a = &anchor{}
-		c.anchors[n] = a
+		c.anchors[n], c.anchorBelow = a, c.anchorBelow || n.Line > c.headLines
 		a.node = c.value(n, depth)
 		a.values = c.values - before
 	}
@@ -206,6 +231,7 @@ func (c *yamlConverter) mapping(n *yaml.Node, out *node, depth int) {
 	var merges []*yaml.Node
 	for pair := range slices.Chunk(n.Content, 2) {
 		k, at := cmp.Or(pair[0].Alias, pair[0]), c.pos(pair[0])
+		c.anchorBelow = c.anchorBelow || pair[0].Anchor != "" && pair[0].Line > c.headLines
 		switch first := c.find(out, k.Value); {
 		case k.Kind != yaml.ScalarNode:
 			c.fail(at, "a key must be a string", "put a value that begins with [ or { in quotes")
