@@ -33,19 +33,19 @@ func (b *jobBuilder) account() {
 	if gn != nil {
 		b.job.Group = identityOf(gn.text)
 	}
-	if b.job.Excluded || b.portable {
+	if b.job.Excluded || b.disk.portable {
 		return // only the nodes that run the job need its account
 	}
 	if runtime.GOOS == "windows" {
 		b.fail(at.pos, key, key+" cannot be set on Windows", "")
 		return
 	}
-	b.watch(passwdFile)
-	b.watch(groupFile)
+	b.disk.watch(passwdFile)
+	b.disk.watch(groupFile)
 	var as Account
 	if un != nil {
 		var err error
-		if as, err = b.lookupUser(b.job.User); err != nil {
+		if as, err = b.host.lookupUser(b.job.User); err != nil {
 			b.disable(un, "user", "there is no user "+quote(un.text)+" on this machine", err)
 			return
 		}
@@ -58,7 +58,7 @@ func (b *jobBuilder) account() {
 		}
 	}
 	if gn != nil {
-		gid, err := b.lookupGroup(b.job.Group)
+		gid, err := b.host.lookupGroup(b.job.Group)
 		if err != nil {
 			b.disable(gn, "group", "there is no group "+quote(gn.text)+" on this machine", err)
 			return
@@ -94,13 +94,13 @@ func (b *jobBuilder) disable(n *node, key, reason string, cause error) {
 // AccountsReturned reports whether a missing user or group that disabled a job or a crontab now
 // exists. It queries the machine's name services, which is slow if they are remote.
 func AccountsReturned(cfg *Config) bool {
-	l := newLoader(Sources{})
+	h := newHostCache(System{})
 	found := func(_ any, err error) bool { return err == nil }
-	exists := func(name string) bool { return found(l.lookupUser(&scheduler.Identity{Name: name})) }
+	exists := func(name string) bool { return found(h.lookupUser(&scheduler.Identity{Name: name})) }
 	runnable := func(j *scheduler.Job) bool {
-		return j.DisabledReason != "" && (j.User == nil || found(l.lookupUser(j.User))) && (j.Group == nil || found(l.lookupGroup(j.Group)))
+		return j.DisabledReason != "" && (j.User == nil || found(h.lookupUser(j.User))) && (j.Group == nil || found(h.lookupGroup(j.Group)))
 	}
-	return l.host.Root() && (slices.ContainsFunc(cfg.AbsentAccounts, exists) || slices.ContainsFunc(cfg.Jobs, runnable))
+	return h.Root() && (slices.ContainsFunc(cfg.AbsentAccounts, exists) || slices.ContainsFunc(cfg.Jobs, runnable))
 }
 
 // parseID reads the number of a user or group.
@@ -119,19 +119,19 @@ func identityOf(text string) *scheduler.Identity {
 
 // lookupUser is a cached Host.LookupUser. It accepts a numeric ID without an account, which has neither a
 // group nor a login name.
-func (l *loader) lookupUser(id *scheduler.Identity) (Account, error) {
-	as, err := l.users.get(cmp.Or(id.Name, strconv.FormatUint(uint64(id.ID), 10)), l.host.LookupUser)
+func (h *hostCache) lookupUser(id *scheduler.Identity) (Account, error) {
+	as, err := h.users.get(cmp.Or(id.Name, strconv.FormatUint(uint64(id.ID), 10)), h.LookupUser)
 	if id.IsID && as.UID == nil {
 		return Account{UID: &id.ID}, nil
 	}
 	return as, err
 }
 
-func (l *loader) lookupGroup(id *scheduler.Identity) (uint32, error) {
+func (h *hostCache) lookupGroup(id *scheduler.Identity) (uint32, error) {
 	if id.IsID {
 		return id.ID, nil
 	}
-	return l.groups.get(id.Name, l.host.LookupGroup)
+	return h.groups.get(id.Name, h.LookupGroup)
 }
 
 // The binary is static and cannot load the modules by which the C library reaches LDAP or

@@ -32,7 +32,7 @@ esac`,
 		}
 	}
 	t.Setenv("PATH", dir+string(filepath.ListSeparator)+os.Getenv("PATH"))
-	l := newLoader(Sources{})
+	l := newHostCache(System{})
 	uid, gid := uint32(70001), uint32(70002)
 	want := scheduler.RunAs{UID: &uid, GID: &gid, Groups: []uint32{70002, 70003}, Login: "y2-remote", Home: "/home/remote", Shell: "/bin/zsh"}
 	for _, text := range []string{"y2-remote", "70001"} {

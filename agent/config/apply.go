@@ -3,8 +3,6 @@ package config
 import (
 	"bytes"
 	"cmp"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"golang.org/x/crypto/ssh"
@@ -48,7 +46,7 @@ func (l *loader) applied(all *node) []*file {
 		return nil
 	}
 	l.origin.bundle, l.cfg.Version = b, b.Version
-	return l.bundle(b)
+	return l.files.bundle(b)
 }
 
 // apply reads the apply section, which may be nil.
@@ -70,42 +68,38 @@ func (l *loader) apply(e *entry) *Apply {
 	if a.Cluster != "" && !clusterID().MatchString(a.Cluster) {
 		l.must(e.value.get("cluster"), "apply.cluster", "at most 128 letters, digits, _, ., : or -")
 	}
-	name := n.text
-	if !filepath.IsAbs(name) {
-		name = filepath.Join(filepath.Dir(n.src.name), name)
-	}
-	a.Signers = absolute(name)
-	l.watch(a.Signers)
+	a.Signers = absolute(n.path())
+	l.disk.watch(a.Signers)
 	text, err := readfile.Regular(a.Signers, MaxSignersSize)
 	if err != nil {
 		l.warn(n.pos, "apply.signers", "cannot read "+quote(n.text)+", so no key is accepted: "+reason(err), "the path is relative to this file's directory")
 		a.Unusable = a.Signers + ": " + reason(err)
 		return a
 	}
-	l.checkWriters(a.Signers, false)
-	if info, err := l.stats.get(a.Signers, os.Stat); err == nil {
+	l.disk.checkWriters(a.Signers, false)
+	if info, err := l.disk.stat(a.Signers); err == nil {
 		if message, hint := othersCanChange(a.Signers, info, false); message != "" {
 			a.Unusable = a.Signers + ": " + message + " (" + hint + ")"
 		}
 	}
-	a.Text, a.Keys = text, l.signers(name, text)
+	a.Text, a.Keys = text, signers(l.collector, n.path(), text)
 	return a
 }
 
 // ParseSigners reads the text of a file with one SSH public key per line. name appears in the diagnostics. Blank
 // lines and comments are skipped.
 func ParseSigners(name string, text []byte) ([]Signer, Diagnostics) {
-	l := newLoader(Sources{})
-	keys := l.signers(name, text)
-	return keys, l.out.result(pos{})
+	out := newCollector()
+	keys := signers(out, name, text)
+	return keys, out.result(pos{})
 }
 
-func (l *loader) signers(name string, text []byte) (keys []Signer) {
+func signers(out *collector, name string, text []byte) (keys []Signer) {
 	const hint = "write one key per line, as in a file KEY.pub"
 	at := inFile(name) // without its text: it may be a private key by mistake
 	text = bytes.TrimPrefix(unixLines(decodeUTF16(text)), []byte("\ufeff"))
 	if bytes.Contains(text, []byte("PRIVATE KEY-----")) {
-		l.fail(at, "apply.signers", "this is a private key", hint)
+		out.fail(at, "apply.signers", "this is a private key", hint)
 		return nil
 	}
 	for line := range bytes.Lines(text) {
@@ -116,11 +110,11 @@ func (l *loader) signers(name string, text []byte) (keys []Signer) {
 		key, comment, options, _, err := ssh.ParseAuthorizedKey(line)
 		switch {
 		case err != nil:
-			l.fail(at, "apply.signers", "this line is not an SSH public key", hint)
+			out.fail(at, "apply.signers", "this line is not an SSH public key", hint)
 		case len(options) > 0:
-			l.fail(at, "apply.signers", "options and principals before the key are not supported", hint)
+			out.fail(at, "apply.signers", "options and principals before the key are not supported", hint)
 		case !slices.Contains(signerTypes, key.Type()):
-			l.fail(at, "apply.signers", "keys of the type "+quote(key.Type())+" are not supported", "use an Ed25519, ECDSA or RSA key without a certificate")
+			out.fail(at, "apply.signers", "keys of the type "+quote(key.Type())+" are not supported", "use an Ed25519, ECDSA or RSA key without a certificate")
 		default:
 			keys = append(keys, Signer{key, comment})
 		}

@@ -39,16 +39,15 @@ type Bundle struct {
 // Pack reads the files of a directory as Load would, and what they include or name in except. Like Define, it
 // does not look at this machine. Of sources it uses Host and CheckTemplate. The results are nil if there are errors.
 func Pack(dir string, sources Sources) (*Bundle, []Definition, Diagnostics) {
-	l := newLoader(sources)
-	l.portable = true
-	disk, err := os.OpenRoot(dir)
+	l := newPortableLoader(sources)
+	root, err := os.OpenRoot(dir)
 	if err != nil {
 		l.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
-		return nil, nil, l.out.result(pos{})
+		return nil, nil, l.result(pos{})
 	}
-	defer disk.Close()
-	b := &Bundle{Name: dir, Files: map[string][]byte{}, disk: disk}
-	definitions, diags := l.define(l.directory(dir, b))
+	defer root.Close()
+	b := &Bundle{Name: dir, Files: map[string][]byte{}, disk: root}
+	definitions, diags := l.define(l.files.directory(dir, b))
 	if b.disk = nil; diags.HasErrors() {
 		return nil, nil, diags
 	}
@@ -57,9 +56,8 @@ func Pack(dir string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 
 // Define returns the jobs of the Bundle, as Pack does.
 func (b *Bundle) Define(sources Sources) ([]Definition, Diagnostics) {
-	l := newLoader(sources)
-	l.portable = true
-	return l.define(l.bundle(b))
+	l := newPortableLoader(sources)
+	return l.define(l.files.bundle(b))
 }
 
 // read returns the content of a file of at most limit bytes.
@@ -102,10 +100,10 @@ func (b *Bundle) add(name string) ([]byte, error) {
 }
 
 // bundle reads the files at the top of a Bundle, by name.
-func (l *loader) bundle(b *Bundle) (files []*file) {
+func (r *fileReader) bundle(b *Bundle) (files []*file) {
 	for _, name := range slices.Sorted(maps.Keys(b.Files)) {
 		if !strings.Contains(name, "/") && Loads(name) {
-			files = append(files, l.openBundled(b, name, nil))
+			files = append(files, r.openBundled(b, name, nil))
 		}
 	}
 	return files
@@ -115,21 +113,21 @@ func (l *loader) bundle(b *Bundle) (files []*file) {
 const bundledPath = "\x00/"
 
 // openBundled is open for a file of a Bundle.
-func (l *loader) openBundled(b *Bundle, name string, include *node) *file {
-	src := &source{name: b.shown(name), path: bundledPath + name, bundle: b, public: l.portable}
-	if f, ok := l.files[src.path]; ok || l.full {
+func (r *fileReader) openBundled(b *Bundle, name string, include *node) *file {
+	src := &source{name: b.shown(name), path: bundledPath + name, bundle: b, public: r.disk.portable}
+	if f, ok := r.files[src.path]; ok || r.full {
 		return f
 	}
 	text, err := b.read(name, MaxFileSize)
 	if err != nil {
-		l.unreadable(src, include, err)
+		r.unreadable(src, include, err)
 		return nil
 	}
 	src.text = decodeUTF16(text)
 	src.dialect = languageOf(path.Base(name), src.text)
-	f := l.read(src)
+	f := r.read(src)
 	if src.secretAt.line > 0 {
-		l.warn(src.secretAt, "", "this file contains a secret, which every node would store with the version",
+		r.warn(src.secretAt, "", "this file contains a secret, which every node would store with the version",
 			"put it into a file on the nodes and use "+src.spell("fromFile")+" or "+src.spell("fromEnvVar"))
 	}
 	return f
@@ -140,10 +138,10 @@ func (b *Bundle) shown(name string) string { return filepath.Join(b.Name, filepa
 
 // within returns the name of the file in a Bundle that the value of a key refers to. It reports a path that
 // leaves the Bundle, and returns "" then.
-func (l *loader) within(n *node, key string) string {
+func within(out *collector, n *node, key string) string {
 	name := path.Join(path.Dir(strings.TrimPrefix(n.src.path, bundledPath)), n.text)
 	if path.IsAbs(n.text) || filepath.IsAbs(n.text) || strings.Contains(name, `\`) || !fs.ValidPath(name) {
-		l.fail(n.pos, key, key+": "+quote(withoutLogin(n.text))+" is not within the directory that is applied",
+		out.fail(n.pos, key, key+": "+quote(withoutLogin(n.text))+" is not within the directory that is applied",
 			"move the file there, and write its relative path with /")
 		return ""
 	}
@@ -151,11 +149,11 @@ func (l *loader) within(n *node, key string) string {
 }
 
 // belongsToHost reports a top-level key that a Bundle must not have.
-func (l *loader) belongsToHost(f *file, e entry) bool {
+func (r *fileReader) belongsToHost(f *file, e entry) bool {
 	if f.src.bundle == nil || slices.Contains(bundleKeys, e.key) || fileKeys.key(e.key) == nil && e.key != "state" {
 		return false
 	}
-	l.out.add(e.pos, Diagnostic{Severity: Error, Key: e.key, maskFrom: afterKey(e.pos),
+	r.add(e.pos, Diagnostic{Severity: Error, Key: e.key, maskFrom: afterKey(e.pos),
 		Message: f.src.spell(e.key) + " belongs to the host, and cannot be applied",
 		Hint:    "move it to the configuration of each node; these files may have " + andList(bundleKeys)})
 	return true
@@ -166,30 +164,25 @@ func (b *jobBuilder) bundled() bool { return b.own.src != nil && b.own.src.bundl
 
 // checkMachine rejects a job of a Bundle that this node would have to run, and cannot.
 func (b *jobBuilder) checkMachine() {
-	if j := b.job; !b.sources.Trial || !b.bundled() || j.Excluded || !j.Enabled && j.DisabledReason == "" {
+	if j := b.job; !b.trial || !b.bundled() || j.Excluded || !j.Enabled && j.DisabledReason == "" {
 		return
 	}
 	if cause := b.job.DisabledReason; cause != "" {
 		b.fail(cmp.Or(b.all.get("user"), b.all.get("group")).pos, "user", cause, "add it, or restrict the job with nodes")
 	}
-	b.checkSecretFiles(b.all)
+	b.all.each(b.checkSecretFile)
 }
 
-// checkSecretFiles reports the secret files in a value that cannot be read.
-func (b *jobBuilder) checkSecretFiles(n *node) {
+// checkSecretFile reports the secret file of a value if it cannot be read. It returns false for a known value.
+func (b *jobBuilder) checkSecretFile(n *node) bool {
 	if n.kind == scalar || b.checkedSecrets[n] {
-		return
+		return false
 	}
 	b.checkedSecrets[n] = true // defaults are shared by many jobs
-	if file := n.get("fromFile"); file.is(scalar) && file.text != "" {
-		if _, err := (Secret{FromFile: file.text}).Resolve(); err != nil {
-			b.fail(file.pos, "fromFile", "cannot read the secret file "+quote(file.text)+": "+reason(err), "add it, or restrict the job with nodes")
+	if file := n.str("fromFile"); file != "" {
+		if _, err := (Secret{FromFile: file}).Resolve(); err != nil {
+			b.fail(n.get("fromFile").pos, "fromFile", "cannot read the secret file "+quote(file)+": "+reason(err), "add it, or restrict the job with nodes")
 		}
 	}
-	for _, e := range n.entries {
-		b.checkSecretFiles(e.value)
-	}
-	for _, item := range n.items {
-		b.checkSecretFiles(item)
-	}
+	return true
 }

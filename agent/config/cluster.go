@@ -12,81 +12,89 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// cluster reads the cluster section. Its rules are checked in a fixed order, general ones
+// clusterReader reads the cluster section.
+type clusterReader struct {
+	*decoder
+	section *node
+	c       *Cluster // the result
+}
+
+// readCluster reads the cluster section. Its rules are checked in a fixed order, general ones
 // first; all that are broken are reported.
-func (l *loader) cluster(s *node) *Cluster {
+func readCluster(d *decoder, s *node) *Cluster {
 	if s.kind != mapping {
 		return nil
 	}
-	c := &Cluster{}
-	l.decode(s, clusterKeys, "cluster.", c)
+	c := decoded[Cluster](d, s, clusterKeys, "cluster.")
+	r := &clusterReader{d, s, c}
 	if !slices.Contains(clusterKeys.key("backend").enum, c.Backend) {
 		return c // reported as an unknown value
 	}
-	l.nodeName(c, s)
-	l.tags(c, s)
+	r.nodeName()
+	r.tags()
 	if c.Backend != backendGossip && c.Distribution == election.Spread {
-		l.fail(s.get("distribution").pos, "cluster.distribution", "distribution spread needs the gossip backend: a lease has one holder",
+		r.fail(s.get("distribution").pos, "cluster.distribution", "distribution spread needs the gossip backend: a lease has one holder",
 			"use single-leader, or remove the key")
 	}
 	for _, block := range []string{backendEtcd, backendKubernetes, backendConsul} {
 		if n := s.get(block); n != nil && block != c.Backend {
-			l.fail(n.pos, "cluster."+block, "the "+block+" block is set, but the backend is "+c.Backend, "remove the block, or set backend: "+block)
+			r.fail(n.pos, "cluster."+block, "the "+block+" block is set, but the backend is "+c.Backend, "remove the block, or set backend: "+block)
 		}
 	}
 	if c.Backend == backendGossip {
-		l.gossip(c, s)
+		r.gossip()
 		return c
 	}
 	switch block := s.get(c.Backend); {
 	case block != nil && block.kind != mapping:
 	case c.Backend == backendKubernetes:
-		l.kubernetes(c, s, block)
+		r.kubernetes(block)
 	case c.Backend == backendEtcd:
-		l.etcd(c, block)
+		r.etcd(block)
 	default:
-		l.consul(c, s, block)
+		r.consul(block)
 	}
-	l.tlsFiles(s.get(c.Backend).get("tls"), "cluster."+c.Backend+".tls", TLSStore)
+	r.tlsFiles(s.get(c.Backend).get("tls"), "cluster."+c.Backend+".tls", TLSStore)
 	if n := s.get("electLeader"); n != nil && !c.ElectLeader {
-		l.warn(n.pos, "cluster.electLeader", spell(n, "electLeader")+": false has no effect: the "+c.Backend+" backend always elects a leader", "remove the key")
+		r.warn(n.pos, "cluster.electLeader", spell(n, "electLeader")+": false has no effect: the "+c.Backend+" backend always elects a leader", "remove the key")
 	}
 	c.ElectLeader = true
 	when, tlsHint := "on the "+c.Backend+" backend", "the connection to the store is not encrypted by this block; use "+c.Backend+".tls"
 	if c.Backend == backendKubernetes {
 		tlsHint = "remove the key: certificates come from the service account or the kubeconfig"
 	}
-	l.noEffect(s, "cluster.", when, "remove the key", "advertise", "listen")
-	l.noEffect(s, "cluster.", when, tlsHint, "tls")
-	l.noEffect(s, "cluster.", when, "remove the key", "peers", "interval", "driftAfter", "verifyPeerNames")
+	r.noEffect(s, "cluster.", when, "remove the key", "advertise", "listen")
+	r.noEffect(s, "cluster.", when, tlsHint, "tls")
+	r.noEffect(s, "cluster.", when, "remove the key", "peers", "interval", "driftAfter", "verifyPeerNames")
 	return c
 }
 
-func (l *loader) nodeName(c *Cluster, s *node) {
-	at := cmp.Or(s.get("nodeName"), s)
+func (r *clusterReader) nodeName() {
+	c, at := r.c, cmp.Or(r.section.get("nodeName"), r.section)
 	key := spell(at, "nodeName")
 	if c.NodeName != "" {
 		if utf8.RuneCountInString(c.NodeName) > 256 || strings.ContainsFunc(c.NodeName, func(r rune) bool { return !unicode.IsPrint(r) }) {
-			l.fail(at.pos, "cluster.nodeName", key+" must be at most 256 printable characters", "other nodes would not accept it")
+			r.fail(at.pos, "cluster.nodeName", key+" must be at most 256 printable characters", "other nodes would not accept it")
 		}
 		return
 	}
 	var err error
-	if c.NodeName, err = l.host.Hostname(); err != nil || c.NodeName == "" {
-		l.fail(at.pos, "cluster.nodeName", "this machine has no host name to use as "+key, "set "+key)
+	if c.NodeName, err = r.host.Hostname(); err != nil || c.NodeName == "" {
+		r.fail(at.pos, "cluster.nodeName", "this machine has no host name to use as "+key, "set "+key)
 	}
 }
 
-func (l *loader) gossip(c *Cluster, s *node) {
-	g := &Gossip{}
-	c.Gossip = g
+func (r *clusterReader) gossip() {
+	g, s := &Gossip{}, r.section
+	r.c.Gossip = g
 	for _, key := range []string{"advertise", "listen", "tls", "peers", "interval", "driftAfter"} {
 		if n := s.get(key); n != nil && n.kind != clusterKeys.key(key).nodeKind() {
 			return // further checks would report misleading errors
 		}
 	}
+	r.decode(s, clusterKeys, "cluster.", g)
 	if s.get("advertise") != nil {
-		l.advertised(c, s)
+		r.advertised()
 		return
 	}
 	for _, need := range [][2]string{
@@ -95,49 +103,47 @@ func (l *loader) gossip(c *Cluster, s *node) {
 		{"peers", "list the other nodes: peers: [{host: node-b:8443}]"},
 	} {
 		if s.get(need[0]) == nil {
-			l.fail(s.pos, "cluster."+need[0], "the gossip backend needs "+need[0], need[1])
+			r.fail(s.pos, "cluster."+need[0], "the gossip backend needs "+need[0], need[1])
 		}
 	}
-	l.decode(s, clusterKeys, "cluster.", g)
 	t := s.get("tls")
 	for _, key := range []string{"ca", "cert", "key"} {
 		if n := t.get(key); n.blank() {
-			l.fail(n.pos, "cluster.tls."+key, "tls."+key+" is blank", "set it to the path of a PEM file")
+			r.fail(n.pos, "cluster.tls."+key, "tls."+key+" is blank", "set it to the path of a PEM file")
 		}
 	}
-	files := l.tlsFiles(t, "cluster.tls", TLSNode)
+	files := r.tlsFiles(t, "cluster.tls", TLSNode)
 	g.CAFile, g.CertFile, g.KeyFile = files.CA, files.Cert, files.Key
 	// Watch the certificates, so that a renewal takes effect before the next node is renewed.
-	l.watch(g.CAFile)
-	l.watch(g.CertFile)
-	l.peers(c, s)
+	r.disk.watch(g.CAFile)
+	r.disk.watch(g.CertFile)
+	r.peers()
 }
 
 // advertised reads the section of a node whose data directory has the peers and the key.
-func (l *loader) advertised(c *Cluster, s *node) {
-	g := c.Gossip
-	l.decode(s, clusterKeys, "cluster.", g)
+func (r *clusterReader) advertised() {
+	c, g, s := r.c, r.c.Gossip, r.section
 	for _, key := range []string{"tls", "peers"} {
 		if n := s.get(key); n != nil {
-			l.fail(n.pos, "cluster."+key, spell(n, key)+" cannot be combined with advertise: the dataDir has the members and their keys", "remove one of the two")
+			r.fail(n.pos, "cluster."+key, spell(n, key)+" cannot be combined with advertise: the dataDir has the members and their keys", "remove one of the two")
 		}
 	}
 	if n := s.get("electLeader"); n != nil && !c.ElectLeader {
-		l.fail(n.pos, "cluster.electLeader", "a cluster with advertise always elects a leader", "remove the key")
+		r.fail(n.pos, "cluster.electLeader", "a cluster with advertise always elects a leader", "remove the key")
 	}
-	l.noEffect(s, "cluster.", "with advertise", "remove the key", "verifyPeerNames")
+	r.noEffect(s, "cluster.", "with advertise", "remove the key", "verifyPeerNames")
 	c.ElectLeader, g.VerifyPeerNames = true, false
 	host, port, err := splitHostPort(g.Advertise)
 	if err == nil && isWildcard(host) {
 		err = errors.New("other nodes cannot connect to a wildcard")
 	}
 	if err != nil {
-		l.fail(s.get("advertise").pos, "cluster.advertise", "advertise "+quote(g.Advertise)+": "+err.Error(), "e.g. node-a.example.com:9443")
+		r.fail(s.get("advertise").pos, "cluster.advertise", "advertise "+quote(g.Advertise)+": "+err.Error(), "e.g. node-a.example.com:9443")
 	}
 	if n := s.get("listen"); n == nil {
 		g.Listen = "*:" + strconv.Itoa(port)
 	} else if _, _, err := splitHostPort(g.Listen); err != nil {
-		l.fail(n.pos, "cluster.listen", "listen "+quote(g.Listen)+": "+err.Error(), "e.g. 0.0.0.0:9443")
+		r.fail(n.pos, "cluster.listen", "listen "+quote(g.Listen)+": "+err.Error(), "e.g. 0.0.0.0:9443")
 	}
 }
 
@@ -148,19 +154,19 @@ const (
 )
 
 // tags checks the tags of this node.
-func (l *loader) tags(c *Cluster, s *node) {
-	n := s.get("tags")
-	if len(strings.Join(c.Tags, " ")) > maxTagsLength {
-		l.fail(n.pos, "cluster.tags", "the tags have more than "+strconv.Itoa(maxTagsLength)+" bytes in total", "use fewer or shorter tags")
+func (r *clusterReader) tags() {
+	n := r.section.get("tags")
+	if len(strings.Join(r.c.Tags, " ")) > maxTagsLength {
+		r.fail(n.pos, "cluster.tags", "the tags have more than "+strconv.Itoa(maxTagsLength)+" bytes in total", "use fewer or shorter tags")
 	}
 	seen := map[string]bool{}
 	for _, item := range n.elements() {
 		switch {
 		case item.text == "" || len(item.text) > maxTagLength || strings.HasPrefix(item.text, "!") ||
 			strings.ContainsFunc(item.text, func(r rune) bool { return !unicode.IsPrint(r) || r == ' ' }):
-			l.fail(item.pos, "cluster.tags", quote(item.text)+" is not a valid tag", "write 1 to 64 printable characters without spaces, such as db; do not start with !")
+			r.fail(item.pos, "cluster.tags", quote(item.text)+" is not a valid tag", "write 1 to 64 printable characters without spaces, such as db; do not start with !")
 		case seen[item.text]:
-			l.fail(item.pos, "cluster.tags", "duplicate tag "+item.text, "remove one of them")
+			r.fail(item.pos, "cluster.tags", "duplicate tag "+item.text, "remove one of them")
 		}
 		seen[item.text] = true
 	}

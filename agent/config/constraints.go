@@ -32,17 +32,17 @@ func (b *jobBuilder) nodes() {
 			b.job.Nodes = append(b.job.Nodes, item.text)
 		}
 	}
-	if b.portable {
+	if b.disk.portable {
 		return
 	}
 	if c := b.cfg.Cluster; c != nil {
-		b.job.Excluded = !b.job.Nodes.Matches(cmp.Or(b.sources.NodeName, c.NodeName), c.Tags)
+		b.job.Excluded = !b.job.Nodes.Matches(cmp.Or(b.nodeName, c.NodeName), c.Tags)
 		return
 	}
 	host, _ := b.host.Hostname() // an agent without a name does not start
-	name := cmp.Or(b.sources.NodeName, host)
+	name := cmp.Or(b.nodeName, host)
 	b.job.Excluded = !b.job.Nodes.Matches(name, nil)
-	if b.job.Excluded && b.out.errors == 0 {
+	if b.job.Excluded && b.errors == 0 {
 		b.warn(n.pos, "nodes", "this node ("+name+") does not match, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
 	}
 }
@@ -57,35 +57,37 @@ const (
 
 var limitName = lazyRegexp(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
 
-// sharedLimit is one entry of a section `limits`.
+// sharedLimits are the entries of all sections `limits`, by name.
+type sharedLimits map[string]sharedLimit
+
 type sharedLimit struct {
 	slots int
 	at    pos
 }
 
-// addLimits adds the section `limits` of one file to those of the files before it.
-func (l *loader) addLimits(section *node) {
+// add adds the section `limits` of one file to those of the files before it.
+func (all sharedLimits) add(out *collector, section *node) {
 	for _, e := range section.entries {
 		key := "limits." + e.key
-		if first, ok := l.limits[e.key]; ok {
-			l.fail(e.pos, key, "duplicate limit "+quote(e.key)+", first defined at "+fileLine(first.at), "keep one of the two")
+		if first, ok := all[e.key]; ok {
+			out.fail(e.pos, key, "duplicate limit "+quote(e.key)+", first defined at "+fileLine(first.at), "keep one of the two")
 			continue
 		}
-		if len(l.limits) == maxLimits {
-			l.fail(e.pos, "limits", "the configuration has more than "+strconv.Itoa(maxLimits)+" limits", "remove some of them")
+		if len(all) == maxLimits {
+			out.fail(e.pos, "limits", "the configuration has more than "+strconv.Itoa(maxLimits)+" limits", "remove some of them")
 			return
 		}
 		if len(e.key) > maxLimitName || !limitName().MatchString(e.key) {
-			l.fail(e.pos, "limits", quote(e.key)+" is not a valid name for a limit",
+			out.fail(e.pos, "limits", quote(e.key)+" is not a valid name for a limit",
 				"use 1 to "+strconv.Itoa(maxLimitName)+" of the characters A-Z a-z 0-9 _ . -, and begin with a letter or digit")
 			continue
 		}
 		slots, _ := intOf(e.value)
 		if e.value.kind == scalar && !e.value.bad && (slots < 1 || slots > maxSlots) {
-			l.fail(e.value.pos, key, "the limit "+e.key+" must be 1 to "+strconv.Itoa(maxSlots)+", not "+quote(e.value.text),
+			out.fail(e.value.pos, key, "the limit "+e.key+" must be 1 to "+strconv.Itoa(maxSlots)+", not "+quote(e.value.text),
 				"write how many jobs may use it at a time")
 		}
-		l.limits[e.key] = sharedLimit{slots, e.pos}
+		all[e.key] = sharedLimit{slots, e.pos}
 	}
 }
 
@@ -105,7 +107,7 @@ func (b *jobBuilder) uses() {
 		switch {
 		case item.kind != scalar || item.bad:
 		case !known:
-			b.fail(item.pos, "uses", "unknown limit "+quote(item.text), suggest(b.loader, item.text, b.limits, "add it to limits at the top level, with its number of slots"))
+			b.fail(item.pos, "uses", "unknown limit "+quote(item.text), suggest(b.collector, item.text, b.limits, "add it to limits at the top level, with its number of slots"))
 		case slices.Contains(b.job.Uses, use):
 			b.fail(item.pos, "uses", quote(item.text)+" is listed twice", "remove one of them")
 		default:
@@ -117,7 +119,9 @@ func (b *jobBuilder) uses() {
 
 // resources reads the limits of a run.
 func (b *jobBuilder) resources() {
-	b.memoryLimit()
+	if n := b.all.get("memoryLimit"); textOr(n, "") != "null" {
+		b.job.MemoryLimit = sizeOf(b.collector, n, "memoryLimit", "1M") // cgroup.MinMemory
+	}
 	b.checkLimit("memoryLimit", cgroup.Limits{Memory: b.job.MemoryLimit})
 	b.checkLimit("cpuLimit", cgroup.Limits{CPU: b.job.CPULimit})
 }
@@ -125,7 +129,7 @@ func (b *jobBuilder) resources() {
 // checkLimit warns once for each key that this machine cannot enforce. It is not an error, because
 // the nodes of a cluster share their jobs, and files are validated on other machines.
 func (b *jobBuilder) checkLimit(key string, limit cgroup.Limits) {
-	if limit == (cgroup.Limits{}) || b.portable || slices.Contains(b.checkedLimits, key) {
+	if limit == (cgroup.Limits{}) || b.disk.portable || slices.Contains(b.checkedLimits, key) {
 		return
 	}
 	b.checkedLimits = append(b.checkedLimits, key)
@@ -134,16 +138,4 @@ func (b *jobBuilder) checkLimit(key string, limit cgroup.Limits) {
 		b.warn(n.pos, key, spell(n, key)+" has no effect here: "+err.Error(),
 			"the agent needs a cgroup that it can write to, such as that of a systemd service with Delegate=cpu memory")
 	}
-}
-
-func (b *jobBuilder) memoryLimit() {
-	n := b.all.get("memoryLimit")
-	if !n.is(scalar) || n.text == "null" {
-		return
-	}
-	if bytes, ok := parseBytes(n.text); ok && bytes >= cgroup.MinMemory {
-		b.job.MemoryLimit = bytes
-		return
-	}
-	b.must(n, "memoryLimit", "at least 1M, in bytes or with K, M, G or T, such as 512M")
 }

@@ -33,9 +33,11 @@ var crontabAssignment = lazyRegexp(`^("[^"=]+"|'[^'=]+'|[^\s"'=][^\s=]*|""|''|)\
 
 // crontabReader converts the lines of a crontab to jobs. As in cron, they inherit no defaults.
 type crontabReader struct {
-	*loader
-	src  *source
-	kind crontabKind
+	*collector
+	host      *hostCache
+	schedules *scheduleCache
+	src       *source
+	kind      crontabKind
 	crontabScope
 	assigned  []entry // variables that are not in the scope yet
 	entries   []crontabEntry
@@ -66,8 +68,8 @@ type crontabEntry struct {
 }
 
 // parseCrontab reads a crontab among the files of the configuration.
-func (l *loader) parseCrontab(src *source) (*node, Diagnostics) {
-	jobs, problems := l.readCrontab(src, configCrontab)
+func (jr *jobReader) parseCrontab(src *source) (*node, Diagnostics) {
+	jobs, problems := jr.readCrontab(src, configCrontab)
 	items := &node{kind: list, pos: pos{src, 1, 1}}
 	for _, j := range jobs {
 		items.items = append(items.items, j.node)
@@ -78,7 +80,7 @@ func (l *loader) parseCrontab(src *source) (*node, Diagnostics) {
 // readCrontab reads the entries of one crontab. The problems belong to single lines, and
 // the jobs of all other lines are returned with them: the caller decides whether a bad line
 // rejects the file. There are no jobs if the file is not text or exceeds a limit.
-func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Diagnostics) {
+func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Diagnostics) {
 	if kind == configCrontab { // cron itself accepts any bytes
 		src.text = blankComments(unixLines(src.text))
 		if ps := checkText(src); ps != nil {
@@ -87,7 +89,7 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Dia
 	} else if !bytes.Contains(src.text, []byte("\n")) {
 		src.text = unixLines(src.text)
 	}
-	r := crontabReader{loader: l, src: src, kind: kind, crontabScope: crontabScope{&node{kind: mapping}, &node{kind: list}}}
+	r := crontabReader{collector: jr.collector, host: jr.host, schedules: jr.schedules, src: src, kind: kind, crontabScope: crontabScope{&node{kind: mapping}, &node{kind: list}}}
 	number, inherited := int32(0), 0
 	for line := range strings.Lines(strings.TrimPrefix(string(src.text), "\ufeff")) {
 		number++
@@ -106,7 +108,7 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Dia
 			continue
 		}
 		if len(r.entries)+len(r.problems) >= MaxJobs {
-			l.exceeded(src, tooManyJobs)
+			r.exceeded(src, tooManyJobs)
 			return nil, nil
 		}
 		if len(r.assigned) > 0 {
@@ -131,7 +133,7 @@ func (l *loader) readCrontab(src *source, kind crontabKind) ([]crontabEntry, Dia
 		if word, rest := cutWord(e.command); word == "-n" && r.cronie() {
 			e.quiet, e.commandAt, e.command = true, e.commandAt.moved(len(e.command)-len(rest)), rest
 		}
-		command, input, found := cutInput(e.command, kind != configCrontab && l.host.Debian())
+		command, input, found := cutInput(e.command, kind != configCrontab && r.host.Debian())
 		if found && kind == configCrontab {
 			at := utf8.RuneCountInString(e.command[:len(e.command)-len(input)-1])
 			r.fail(e.commandAt.moved(at), "unescaped % in a command: cron would end the command here and pass the rest as standard input",
@@ -181,8 +183,8 @@ func (r *crontabReader) assign(name, value string, at, valueAt pos) {
 		valueAt = valueAt.moved(1)
 	}
 	if name == "CRON_TZ" && r.zoned() {
-		if _, err := r.zones.get(value, loadZone); err != nil {
-			r.fail(valueAt, "CRON_TZ: unknown time zone "+quote(value), r.zoneHint(value))
+		if _, err := r.host.zone(value); err != nil {
+			r.fail(valueAt, "CRON_TZ: unknown time zone "+quote(value), r.host.zoneHint(value))
 			return
 		}
 	}

@@ -34,23 +34,23 @@ func (r *crontabReader) adviseVariable(name, value string, at pos) {
 
 // adviseEntry adds warnings and notes about surprising behaviour of an entry.
 func (r *crontabReader) adviseEntry(job string, e *crontabEntry) {
-	or, err := r.parseSchedule(e.schedule, e.dayMatch)
+	or, err := r.schedules.parse(e.schedule, e.dayMatch)
 	if err != nil {
 		return // reported with the job
 	}
-	r.out.job = job
+	r.inJob = job
 	if r.kind == configCrontab {
 		r.noteDays(e, or)
 		r.noteZone(e)
 	}
 	r.adviseTZ(e)
 	r.adviseCommand(e)
-	r.out.job = ""
+	r.inJob = ""
 }
 
 // noteDays notes that the two day fields are combined with OR, as in cron.
 func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
-	if and, err := r.parseSchedule(e.schedule, schedule.DayMatchAnd); err == nil && and.Canonical() != or.Canonical() {
+	if and, err := r.schedules.parse(e.schedule, schedule.DayMatchAnd); err == nil && and.Canonical() != or.Canonical() {
 		r.note(e.at, "schedule", "both day fields are restricted: this runs when either matches, as in cron; yacron2 1.2 required both",
 			"to require both, write the job in a YAML or HCL file")
 	}
@@ -61,7 +61,7 @@ func (r *crontabReader) noteZone(e *crontabEntry) {
 	if r.zoneNoted || e.variables.get("CRON_TZ") != nil || e.variables.get("TZ") != nil || !zoned(e.schedule) {
 		return
 	}
-	loc, err := r.localZone()
+	loc, err := r.host.localZone()
 	zone := loc.String()
 	if err != nil || zone == "UTC" || zone == "Etc/UTC" {
 		return
@@ -89,10 +89,10 @@ func (r *crontabReader) adviseTZ(e *crontabEntry) {
 	}
 	zone, name := "UTC", strings.TrimPrefix(tz.text, ":")
 	if r.kind != configCrontab {
-		loc, _ := r.localZone()
+		loc, _ := r.host.localZone()
 		zone = cmp.Or(loc, time.Local).String()
 	}
-	if _, err := r.zones.get(name, loadZone); err != nil || name == zone || name == "Etc/UTC" && zone == "UTC" {
+	if _, err := r.host.zone(name); err != nil || name == zone || name == "Etc/UTC" && zone == "UTC" {
 		return
 	}
 	r.warn(tz.pos, "schedule", "TZ is only passed to the commands: schedules use "+zone,

@@ -95,7 +95,7 @@ func (r *crontabReader) translateSchedule(e *crontabEntry) {
 func (r *crontabReader) acceptsField(i int, text string) bool {
 	fields := slices.Repeat([]string{"*"}, len(cronFields))
 	fields[i] = text
-	_, err := r.parseSchedule(strings.Join(fields, " "), schedule.DayMatchOr)
+	_, err := r.schedules.parse(strings.Join(fields, " "), schedule.DayMatchOr)
 	return err == nil
 }
 

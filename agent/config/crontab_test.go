@@ -11,7 +11,7 @@ import (
 // crontabText formats a parsed crontab: one line per job, then the diagnostics.
 func crontabText(kind crontabKind, host testHost, text string) string {
 	l := newLoader(Sources{Host: host})
-	jobs, problems := l.readCrontab(&source{name: "c", path: "/c", text: []byte(text), dialect: crontabDialect}, kind)
+	jobs, problems := l.jobs.readCrontab(&source{name: "c", path: "/c", text: []byte(text), dialect: crontabDialect}, kind)
 	var b strings.Builder
 	for _, j := range jobs {
 		fmt.Fprintf(&b, "%s|%s|%s|%s", j.node.get("name").text, textOr(j.node.get("schedule"), ""), textOr(j.node.get("user"), ""), textOr(j.node.get("command"), ""))

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 // userName matches account names, including forms such as Debian-exim and first.last.
@@ -86,7 +88,7 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 	if knownUser().MatchString(word) {
 		return maybeUser
 	}
-	if as, _ := r.users.get(word, r.host.LookupUser); as.UID != nil {
+	if as, _ := r.host.lookupUser(&scheduler.Identity{Name: word}); as.UID != nil {
 		return maybeUser
 	}
 	// The word is neither a local program nor an account. If a command follows, it is probably an account.
@@ -134,7 +136,7 @@ func (r *crontabReader) takeUsers(least firstWord) {
 
 // isLogin reports whether an account has this name. Directory services have names such as bob@example.org.
 func (r *crontabReader) isLogin(word string) bool {
-	as, _ := r.users.get(word, r.host.LookupUser)
+	as, _ := r.host.lookupUser(&scheduler.Identity{Name: word})
 	return as.Login == word
 }
 

@@ -25,7 +25,7 @@ var (
 )
 
 // addDAGs adds the tasks of a `dags` section to a file as jobs.
-func (l *loader) addDAGs(f *file, section checker, dags *node) {
+func (r *fileReader) addDAGs(f *file, section checker, dags *node) {
 	if !section.check(dags, listOf("dags", freeValue)) {
 		return
 	}
@@ -44,7 +44,7 @@ func (l *loader) addDAGs(f *file, section checker, dags *node) {
 			tasks = append(slices.Clip(tasks), start)
 		}
 		retain, _ := intOf(dag.get("retainRuns")) // already checked
-		for k, task := range l.counted(f, tasks) {
+		for k, task := range r.counted(f, tasks) {
 			c := c.at(step{key: "tasks"}, step{entry: k + 1})
 			if known, own := splitKeys(task, taskKeys); c.check(known, taskKeys) {
 				f.addJob(c, rawJob{own: listed(taskJob(name, task, own, inherited), jobKeys), dag: name, retain: min(retain, math.MaxInt32)})

@@ -12,10 +12,20 @@ import (
 	"github.com/yacron2/yacron2/internal/timetext"
 )
 
+// decoder converts checked nodes to typed values, and looks up what they refer to on this machine.
+type decoder struct {
+	*collector
+	disk          *disk
+	host          *hostCache
+	checkTemplate func(text string) error // see Sources
+	checkTLS      CheckTLS
+	templates     memo[string, *string]
+}
+
 // decode stores each key of a mapping, or its default, in the field of the same name of the struct
 // that to points to. path is that of the mapping, with a trailing dot. The caller handles keys without
 // a field and unsupported types. The checker has already reported malformed values.
-func (l *loader) decode(n *node, f *field, path string, to any) {
+func (d *decoder) decode(n *node, f *field, path string, to any) {
 	v := reflect.ValueOf(to).Elem()
 	indexes := targets(v.Type(), f)
 	for _, k := range f.keys {
@@ -23,35 +33,42 @@ func (l *loader) decode(n *node, f *field, path string, to any) {
 		switch {
 		case !ok:
 		case k.fallback != nil:
-			l.store(&node{text: *k.fallback}, k, path, v.Field(index))
+			d.store(&node{text: *k.fallback}, k, path, v.Field(index))
 		case k.implied:
-			l.store(&node{kind: mapping}, k, path, v.Field(index))
+			d.store(&node{kind: mapping}, k, path, v.Field(index))
 		}
 	}
-	l.overlay(n, f, path, to)
+	d.overlay(n, f, path, to)
+}
+
+// decoded returns a new value that decode has filled.
+func decoded[T any](d *decoder, n *node, f *field, path string) *T {
+	to := new(T)
+	d.decode(n, f, path, to)
+	return to
 }
 
 // overlay is decode without the fallbacks.
-func (l *loader) overlay(n *node, f *field, path string, to any) {
+func (d *decoder) overlay(n *node, f *field, path string, to any) {
 	v := reflect.ValueOf(to).Elem()
 	indexes := targets(v.Type(), f)
 	for _, e := range n.members() {
 		if index, ok := indexes[e.key]; ok && !e.value.bad {
-			l.store(e.value, f.key(e.key), path, v.Field(index))
+			d.store(e.value, f.key(e.key), path, v.Field(index))
 		}
 	}
 }
 
 // store stores one value and checks its range.
-func (l *loader) store(n *node, k *field, path string, v reflect.Value) {
+func (d *decoder) store(n *node, k *field, path string, v reflect.Value) {
 	key := path + k.name
 	inRange := func(x float64) float64 {
-		if k.high != 0 && !(x >= k.low && x <= k.high) { // also rejects NaN
-			be := cmp.Or(k.rangeText, k.numbers("above ", "at least "))
+		if !k.bounds.allow(x) {
+			be := cmp.Or(k.bounds.text, k.bounds.numbers("above ", "at least "))
 			if k.kind == durationKind && isDigit(be, len(be)-1) {
 				be += " seconds"
 			}
-			l.must(n, key, be)
+			d.must(n, key, be)
 		}
 		return x
 	}
@@ -72,7 +89,7 @@ func (l *loader) store(n *node, k *field, path string, v reflect.Value) {
 			*to = seconds(inRange(x))
 		}
 	case **string:
-		*to = l.template(key, n)
+		*to = d.template(key, n)
 	case *Secret:
 		*to = secretOf(n)
 	case *[]string:
@@ -82,16 +99,11 @@ func (l *loader) store(n *node, k *field, path string, v reflect.Value) {
 	default:
 		switch {
 		case n.kind == mapping && v.Kind() == reflect.Struct:
-			l.decode(n, k, key+".", v.Addr().Interface())
+			d.decode(n, k, key+".", v.Addr().Interface())
 		case n.kind == scalar && v.Kind() == reflect.String && (n.text != "" || k.fallback == nil || k.empty):
 			v.SetString(n.text)
 		}
 	}
-}
-
-// must reports that a value violates the constraint described by be.
-func (l *loader) must(n *node, key, be string) {
-	l.fail(n.pos, key, spell(n, lastKey(key))+" must be "+be+", not "+quote(n.text), "")
 }
 
 // lastKey returns the last part of a path of keys.

@@ -4,7 +4,6 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
-	"io/fs"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,8 +29,8 @@ type Setting struct {
 	meaning string // differs if and only if the job behaves differently; "": Text does
 }
 
-// Sum returns a keyed hash of the value, or "" if it is enough to compare Text. Whoever has the hash of a Secret
-// and the key can test guesses.
+// Sum returns a keyed hash of the value, or "" if it is enough to compare Text. With the key, the hash of a
+// Secret allows testing guesses of its value.
 func (s Setting) Sum(key string) string {
 	if s.meaning == "" {
 		return ""
@@ -44,9 +43,15 @@ func (s Setting) Sum(key string) string {
 // Define reads the jobs of a configuration. It skips the other sections, and does not look at accounts, secret
 // files or variables, so it gives the same result on every machine. The result is nil if there are errors.
 func Define(sources Sources) ([]Definition, Diagnostics) {
-	l := newLoader(sources)
-	l.portable = true
+	l := newPortableLoader(sources)
 	return l.define(l.roots())
+}
+
+// newPortableLoader returns a loader that reads only jobs, and looks nothing up on this machine.
+func newPortableLoader(sources Sources) *loader {
+	l := newLoader(sources)
+	l.disk.portable = true
+	return l
 }
 
 // origin holds the files from which a Config was loaded. Their text is far smaller than the Settings of their jobs.
@@ -66,32 +71,19 @@ func (c *Config) Definitions() ([]Definition, Diagnostics) {
 	case c.Apply != nil:
 		return nil, nil
 	}
-	l := newLoader(Sources{Inline: c.origin.inline, Files: c.origin.names})
-	l.portable, l.replay = true, c.origin.texts
+	l := newPortableLoader(Sources{Inline: c.origin.inline, Files: c.origin.names})
+	l.disk.replay, l.disk.texts = true, c.origin.texts
 	return l.define(l.roots())
-}
-
-// content reads a file from the disk and keeps it for Config.Definitions, or else takes it from there.
-func (l *loader) content(path string, read func(path string, limit int64) ([]byte, error), limit int64) ([]byte, error) {
-	if l.replay == nil {
-		text, err := read(path, limit)
-		l.origin.texts[absolute(path)] = text
-		return text, err
-	}
-	if text, ok := l.replay[absolute(path)]; ok {
-		return text, nil
-	}
-	return nil, fs.ErrNotExist
 }
 
 // define is the end of a portable load.
 func (l *loader) define(roots []*file) ([]Definition, Diagnostics) {
 	if l.full {
-		return nil, l.out.result(pos{})
+		return nil, l.result(pos{})
 	}
 	jobs, _, _ := l.gather(roots)
-	if l.jobs(jobs); l.out.errors > 0 {
-		return nil, l.out.result(pos{})
+	if l.jobs.read(jobs); l.errors > 0 {
+		return nil, l.result(pos{})
 	}
 	list := make([]Definition, len(jobs))
 	for i, r := range jobs {
@@ -105,7 +97,7 @@ func (l *loader) define(roots []*file) ([]Definition, Diagnostics) {
 			d.add("retainRuns", strconv.Itoa(r.retain), false)
 		}
 	}
-	return list, l.out.result(pos{})
+	return list, l.result(pos{})
 }
 
 // addKey adds a key of the job. Some are compared by their effect, which depends on other files too.
@@ -127,49 +119,24 @@ func (d *Definition) addKey(k *field, n *node) {
 			d.add("uses."+limit.Name, "1 of "+strconv.Itoa(limit.Slots), false)
 		}
 	default:
-		d.addValue(k.name, k, n)
+		walk(k.name, k, n, d.addValue)
 	}
 }
 
-// addValue adds the single values below a key.
-func (d *Definition) addValue(path string, f *field, n *node) {
-	switch form := f.compound(); {
+// addValue is the visitor of walk. It adds a scalar, or a list of them.
+func (d *Definition) addValue(path string, f *field, n *node) (descend bool) {
+	switch {
 	case n == nil:
 	case n.kind == scalar:
 		if text := normalText(f, n.text); f.fallback == nil || text != normalText(f, *f.fallback) {
 			d.add(path, text, f.sensitive)
 		}
-	case f.pairs:
-		for _, item := range n.items {
-			for _, e := range item.entries {
-				if name := path + "." + item.str("key"); e.key == "value" {
-					d.add(name, e.value.text, true)
-				} else if e.key != "key" {
-					d.add(name+"."+e.key, e.value.text, false)
-				}
-			}
-		}
-	case n.kind == list:
-		elem := f
-		if f.kind != anyKind {
-			elem = f.listElem()
-		}
-		if !slices.ContainsFunc(n.items, func(item *node) bool { return item.kind != scalar }) {
-			d.add(path, listText(texts(n.items)), f.sensitive || elem.sensitive)
-			return
-		}
-		for i, item := range n.items {
-			d.addValue(path+"["+strconv.Itoa(i)+"]", elem, item)
-		}
-	case form.keys != nil:
-		for _, k := range form.keys {
-			d.addValue(path+"."+k.name, k, n.get(k.name))
-		}
+	case n.kind == list && !f.pairs && !slices.ContainsFunc(n.items, func(item *node) bool { return item.kind != scalar }):
+		d.add(path, listText(texts(n.items)), f.sensitive || f.listElem().sensitive)
 	default:
-		for _, e := range n.entries {
-			d.addValue(path+"."+e.key, &field{kind: anyKind, sensitive: f.sensitive || isSecretName(e.key)}, e.value)
-		}
+		return true
 	}
+	return false
 }
 
 func (d *Definition) add(key, text string, hidden bool) {

@@ -166,7 +166,10 @@ type collector struct {
 	dropped int
 	added   int    // calls of add
 	errors  int    // including merged and dropped ones
-	job     string // the job that is being read
+	inJob   string // name of the job that is being read
+
+	full     bool // a limit was exceeded: nothing more is read
+	compared int  // names that suggest has compared
 }
 
 func newCollector() *collector { return &collector{seen: map[seenKey]int{}, kept: map[bool]int{}} }
@@ -186,7 +189,7 @@ func (c *collector) add(at pos, d Diagnostic) {
 		d.File, d.Line, d.Column = at.src.name, int(at.line), int(at.column)
 	}
 	if d.Job == "" && at.line > 0 {
-		d.Job = c.job
+		d.Job = c.inJob
 	}
 	c.added++
 	isError := d.Severity == Error
@@ -208,6 +211,52 @@ func (c *collector) add(at pos, d Diagnostic) {
 	d.caret, d.at = -1, at
 	c.seen[key] = len(c.list)
 	c.list = append(c.list, d)
+}
+
+func (c *collector) fail(at pos, key, message, hint string) {
+	c.add(at, Diagnostic{Severity: Error, Key: key, Message: message, Hint: hint})
+}
+
+// failHidden reports a problem in a line that may hold a secret, and does not show the line.
+func (c *collector) failHidden(at pos, key, message string) {
+	c.add(at, Diagnostic{Severity: Error, Key: key, Message: message, hidden: true})
+}
+
+func (c *collector) warn(at pos, key, message, hint string) {
+	c.add(at, Diagnostic{Severity: Warning, Key: key, Message: message, Hint: hint})
+}
+
+func (c *collector) note(at pos, key, message, hint string) {
+	c.add(at, Diagnostic{Severity: Note, Key: key, Message: message, Hint: hint})
+}
+
+// noEffect warns about each of the keys that parent has. path is that of parent, with a trailing dot.
+func (c *collector) noEffect(parent *node, path, when, hint string, keys ...string) {
+	for _, key := range keys {
+		if n := parent.get(key); n != nil {
+			c.warn(n.pos, path+key, spell(n, key)+" has no effect "+when, hint)
+		}
+	}
+}
+
+// must reports that a value violates the constraint described by be.
+func (c *collector) must(n *node, key, be string) {
+	c.fail(n.pos, key, spell(n, lastKey(key))+" must be "+be+", not "+quote(n.text), "")
+}
+
+// exceeded rejects the configuration for its size. What follows is not read.
+func (c *collector) exceeded(src *source, message string) {
+	if !c.full {
+		c.full = true
+		c.fail(inFile(src.name), "", message, "run several agents, each with a part of the jobs")
+	}
+}
+
+// addAll records the problems of a parser.
+func (c *collector) addAll(problems Diagnostics) {
+	for _, p := range problems {
+		c.add(p.at, p)
+	}
 }
 
 // result adds the source lines and sorts the diagnostics by file and line. Those of the cluster

@@ -34,7 +34,7 @@ func (b *jobBuilder) environment() {
 	if n := b.all.get("env_file"); n.is(scalar) {
 		file = b.envFile(n)
 	}
-	n, problems := b.all.get("environment"), b.out.added
+	n, problems := b.all.get("environment"), b.added
 	if n == b.lastEnv.list && slices.Equal(file, b.lastEnv.file) {
 		b.job.Environment = b.lastEnv.vars
 		return
@@ -46,7 +46,7 @@ func (b *jobBuilder) environment() {
 		}
 	}
 	b.job.Environment = lastByKey(vars, func(v scheduler.EnvVar) string { return v.Key })
-	if b.out.added == problems { // problems are counted for each job
+	if b.added == problems { // problems are counted for each job
 		b.lastEnv = sharedEnv{file, n, b.job.Environment}
 	}
 }
@@ -75,7 +75,7 @@ func (b *jobBuilder) variable(item *node) (v scheduler.EnvVar, ok bool) {
 		b.failHidden(item.pos, "environment", "this variable is missing the key value")
 	default:
 		var set bool
-		if v.Value, set = os.LookupEnv(from.text); !set && !b.portable {
+		if v.Value, set = os.LookupEnv(from.text); !set && !b.disk.portable {
 			b.warn(from.pos, "environment", "the agent has no variable "+quote(from.text)+": "+quote(key.text)+" is empty in the job", "set it in the agent's environment")
 		}
 	}
@@ -94,7 +94,7 @@ func (b *jobBuilder) envFile(n *node) []scheduler.EnvVar {
 		b.fail(n.pos, "env_file", "env_file "+quote(path)+" is not applied with the jobs: each node reads its own", "write its absolute path on the nodes")
 		return nil
 	}
-	if b.portable || b.bundled() && b.job.Excluded {
+	if b.disk.portable || b.bundled() && b.job.Excluded {
 		return nil
 	}
 	if !filepath.IsAbs(path) && n.src != nil {
@@ -112,28 +112,28 @@ func (b *jobBuilder) envFile(n *node) []scheduler.EnvVar {
 }
 
 // loadEnvFile reads the file that n names, and adds the warnings that are given once per file.
-func (l *loader) loadEnvFile(n *node, path string) (envFile, error) {
-	l.watch(path)
+func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
+	b.disk.watch(path)
 	f, err := readEnvFile(path)
 	if errors.Is(err, os.ErrNotExist) && !filepath.IsAbs(n.text) {
 		path = n.text
-		l.watch(path)
+		b.disk.watch(path)
 		f, err = readEnvFile(path)
 		f.outside = true
 	}
 	if err != nil {
 		return envFile{}, err
 	}
-	l.checkWriters(absolute(path), false)
+	b.disk.checkWriters(absolute(path), false)
 	if slices.ContainsFunc(f.vars, func(v scheduler.EnvVar) bool { return isSecretName(v.Key) }) {
-		l.warnIfPublic(n, "env_file", path, false)
+		b.disk.warnIfPublic(n, "env_file", path, false)
 	}
 	if len(f.badNames) > 0 {
-		l.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(f.badNames)+": not a valid shell variable name",
+		b.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(f.badNames)+": not a valid shell variable name",
 			"write NAME=value, without export and without spaces in the name")
 	}
 	if len(f.quoted) > 0 {
-		l.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(f.quoted)+": the quotes are part of the value",
+		b.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(f.quoted)+": the quotes are part of the value",
 			"remove them: a value extends to the end of the line, including spaces")
 	}
 	return f, nil

@@ -20,6 +20,9 @@ const (
 
 // exceptions holds what was read for the key `except`, which many jobs share.
 type exceptions struct {
+	*collector
+	disk    *disk
+	year    int // the current one
 	byNode  map[*node]*schedule.Dates
 	byText  map[string]*schedule.Dates
 	files   map[string]*schedule.DateSet
@@ -34,7 +37,7 @@ func (b *jobBuilder) except() {
 	}
 	dates, known := b.excepted.byNode[n]
 	if !known {
-		dates = b.exceptDates(n)
+		dates = b.excepted.dates(n)
 		b.excepted.byNode[n] = dates
 	}
 	switch own := b.own.get("except") != nil; {
@@ -48,21 +51,21 @@ func (b *jobBuilder) except() {
 		b.warn(n.pos, "except", "except has no effect on a job that runs only on request", "remove it")
 	default:
 		b.job.Schedule = s.Except(dates)
-		if b.job.Schedule.NeverFires(b.now, b.job.Location) && !s.NeverFires(b.now, b.job.Location) {
+		if b.job.Schedule.NeverFires(b.host.now, b.job.Location) && !s.NeverFires(b.host.now, b.job.Location) {
 			b.warn(n.pos, "except", "except excludes all future firings", "")
 		}
 	}
 }
 
-// exceptDates reads the dates and files of one value. An entry with a letter names a file.
-func (l *loader) exceptDates(n *node) *schedule.Dates {
+// dates reads the dates and files of one value. An entry with a letter names a file.
+func (x *exceptions) dates(n *node) *schedule.Dates {
 	dir := filepath.Dir(n.src.name)
 	key := strings.Join(append(texts(n.oneOrMany()), dir), "\x00")
-	if dates, known := l.excepted.byText[key]; known || l.excepted.entries > maxExceptEntries {
+	if dates, known := x.byText[key]; known || x.entries > maxExceptEntries {
 		return dates
 	}
-	if l.excepted.entries += len(n.oneOrMany()); l.excepted.entries > maxExceptEntries {
-		l.fail(n.pos, "except", "all except lists together have more than "+strconv.Itoa(maxExceptEntries)+" entries", "use ranges, or move the dates to a file")
+	if x.entries += len(n.oneOrMany()); x.entries > maxExceptEntries {
+		x.fail(n.pos, "except", "all except lists together have more than "+strconv.Itoa(maxExceptEntries)+" entries", "use ranges, or move the dates to a file")
 		return nil
 	}
 	var set schedule.DateSet
@@ -70,44 +73,44 @@ func (l *loader) exceptDates(n *node) *schedule.Dates {
 		switch {
 		case item.bad || item.kind != scalar:
 		case n.src.bundle != nil && (filepath.IsAbs(item.text) || strings.ContainsFunc(item.text, unicode.IsLetter)):
-			if name := l.within(item, "except"); name != "" {
-				set.Merge(l.exceptFile(item, name))
+			if name := within(x.collector, item, "except"); name != "" {
+				set.Merge(x.file(item, name))
 			}
 		case filepath.IsAbs(item.text):
-			set.Merge(l.exceptFile(item, filepath.Clean(item.text)))
+			set.Merge(x.file(item, filepath.Clean(item.text)))
 		case strings.ContainsFunc(item.text, unicode.IsLetter):
-			set.Merge(l.exceptFile(item, filepath.Join(dir, item.text)))
+			set.Merge(x.file(item, filepath.Join(dir, item.text)))
 		default:
 			if bad, ok := errors.AsType[*schedule.DateError](set.Add(item.text)); ok {
-				l.fail(item.pos, "except", "except: "+bad.Reason, bad.Hint)
+				x.fail(item.pos, "except", "except: "+bad.Reason, bad.Hint)
 			}
 		}
 	}
-	l.excepted.byText[key] = set.Dates()
-	return l.excepted.byText[key]
+	x.byText[key] = set.Dates()
+	return x.byText[key]
 }
 
-// exceptFile reads a file of dates once. n is the value that names it. In a Bundle, path is its name there.
-func (l *loader) exceptFile(n *node, path string) *schedule.DateSet {
+// file reads a file of dates once. n is the value that names it. In a Bundle, path is its name there.
+func (x *exceptions) file(n *node, path string) *schedule.DateSet {
 	read := func() ([]byte, error) {
-		l.watch(path)
-		return l.content(path, readfile.Regular, schedule.MaxDateFile)
+		x.disk.watch(path)
+		return x.disk.content(path, readfile.Regular, schedule.MaxDateFile)
 	}
 	if b, name := n.src.bundle, path; b != nil {
 		path, read = b.shown(name), func() ([]byte, error) { return b.read(name, schedule.MaxDateFile) }
 	}
-	if set, known := l.excepted.files[path]; known {
+	if set, known := x.files[path]; known {
 		return set
 	}
 	set := &schedule.DateSet{}
-	if len(l.excepted.files) == maxExceptFiles {
-		l.fail(n.pos, "except", "the configuration uses more than "+strconv.Itoa(maxExceptFiles)+" except files", "share files between jobs")
+	if len(x.files) == maxExceptFiles {
+		x.fail(n.pos, "except", "the configuration uses more than "+strconv.Itoa(maxExceptFiles)+" except files", "share files between jobs")
 		return set
 	}
-	l.excepted.files[path] = set
+	x.files[path] = set
 	text, err := read()
 	if err != nil {
-		l.fail(n.pos, "except", "cannot read the except file "+quote(withoutLogin(n.text))+": "+reason(err),
+		x.fail(n.pos, "except", "cannot read the except file "+quote(withoutLogin(n.text))+": "+reason(err),
 			"write a date such as 2030-12-25, or the path of a local file, relative to this file's directory")
 		return set
 	}
@@ -115,15 +118,15 @@ func (l *loader) exceptFile(n *node, path string) *schedule.DateSet {
 	warnings, err := set.AddFile(string(unixLines(decodeUTF16(text))))
 	for _, w := range warnings {
 		at.line = int32(w.Line)
-		l.warn(at, "except", "except: "+w.Reason, w.Hint)
+		x.warn(at, "except", "except: "+w.Reason, w.Hint)
 	}
 	if bad, ok := errors.AsType[*schedule.DateError](err); ok {
 		at.line = int32(bad.Line)
-		l.fail(at, "except", "except: "+bad.Reason, bad.Hint)
+		x.fail(at, "except", "except: "+bad.Reason, bad.Hint)
 	} else if last := set.Last(); last.IsZero() {
-		l.warn(n.pos, "except", "the except file "+quote(n.text)+" has no dates", "")
-	} else if last.Year() < l.now.Year() {
-		l.warn(n.pos, "except", "the last date in the except file "+quote(n.text)+" is "+last.Format(time.DateOnly), "add the dates of this year")
+		x.warn(n.pos, "except", "the except file "+quote(n.text)+" has no dates", "")
+	} else if last.Year() < x.year {
+		x.warn(n.pos, "except", "the last date in the except file "+quote(n.text)+" is "+last.Format(time.DateOnly), "add the dates of this year")
 	}
 	return set
 }

@@ -9,7 +9,7 @@ var variableReference = lazyRegexp(`\$\{[A-Za-z_][A-Za-z0-9_]*\}`)
 
 // expanded returns a value with ${NAME} replaced by the agent's variables, except in secrets and
 // reports. It copies the nodes, because YAML anchors may share them with jobs.
-func (l *loader) expanded(n *node, f *field) *node {
+func (r *fileReader) expanded(n *node, f *field) *node {
 	if f == nil || f == reportKeys || f.secret() && f.kind != freeMapKind {
 		return n
 	}
@@ -20,31 +20,31 @@ func (l *loader) expanded(n *node, f *field) *node {
 		return n // the checker reports it
 	}
 	out := n.clone()
-	out.text = l.expandedText(n, f)
+	out.text = r.expandedText(n, f)
 	for i, item := range n.items {
-		out.items[i] = l.expanded(item, f.elem)
+		out.items[i] = r.expanded(item, f.elem)
 	}
 	for i, e := range n.entries {
 		k := f.key(e.key)
 		if f.kind == freeMapKind {
 			k = freeValue
 		}
-		out.entries[i].value = l.expanded(e.value, k)
+		out.entries[i].value = r.expanded(e.value, k)
 	}
 	return out
 }
 
-func (l *loader) expandedText(n *node, f *field) string {
+func (r *fileReader) expandedText(n *node, f *field) string {
 	return variableReference().ReplaceAllStringFunc(n.text, func(reference string) string {
 		name := reference[2 : len(reference)-1]
 		value, set := os.LookupEnv(name)
 		switch {
 		case !set:
-			l.warn(n.pos, f.name, "the variable "+quote(name)+" is not set, so it is not expanded", "set it in the agent's environment")
-		case l.expansion+len(value) > maxExpansion:
-			l.fail(n.pos, f.name, "variables add more than 1 MiB to the configuration", "use fewer or shorter ones")
+			r.warn(n.pos, f.name, "the variable "+quote(name)+" is not set, so it is not expanded", "set it in the agent's environment")
+		case r.expansion+len(value) > maxExpansion:
+			r.fail(n.pos, f.name, "variables add more than 1 MiB to the configuration", "use fewer or shorter ones")
 		default:
-			l.expansion += len(value)
+			r.expansion += len(value)
 			return value
 		}
 		return reference

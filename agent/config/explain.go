@@ -55,7 +55,7 @@ func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
 	} else if cfg.Cluster != nil && cfg.Cluster.Gossip.Advertise != "" {
 		x.skip = map[string]bool{"cluster.verifyPeerNames": true, "cluster.electLeader": true}
 	}
-	x.value("", fileKeys.without("include", "defaults", "jobs"), top)
+	walk("", fileKeys.without("include", "defaults", "jobs"), top, x.value)
 	all := &Explanation{Settings: x.values}
 	keys := jobKeys.without("name")
 	for i := range jobs {
@@ -64,7 +64,7 @@ func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
 		if deadline := top.find("startingDeadline"); deadline != nil && n.get("startingDeadline") == nil {
 			n = &node{kind: mapping, entries: append(slices.Clip(n.entries), *deadline)}
 		}
-		x.value("", keys, n)
+		walk("", keys, n, x.value)
 		all.Jobs = append(all.Jobs, JobValues{Name: cfg.Jobs[i].Name, Values: x.values})
 	}
 	return all
@@ -81,39 +81,42 @@ func (x *explainer) add(path string, n *node, text string, hidden bool) {
 	x.values = append(x.values, v)
 }
 
-// value lists the values of one key, or its default if it is absent.
-func (x *explainer) value(path string, f *field, n *node) {
-	switch form := f.compound(); {
+// value is the visitor of walk. It lists a scalar, or the default of an absent key.
+func (x *explainer) value(path string, f *field, n *node) (descend bool) {
+	switch {
 	case x.skip[path]:
 	case n == nil && f.fallback != nil:
 		x.add(path, nil, *f.fallback, false)
-	case n == nil && !f.implied:
 	case n.is(scalar):
 		x.add(path, n, n.text, f.sensitive)
+	default:
+		return n != nil || f.implied
+	}
+	return false
+}
+
+// walk visits a value and, if visit returns true, the values below it. It visits the keys of the schema in their
+// order, with a nil node if they are absent. Variables have their name in the path.
+func walk(path string, f *field, n *node, visit func(path string, f *field, n *node) bool) {
+	switch form := f.compound(); {
+	case !visit(path, f, n):
 	case f.pairs:
 		for _, item := range n.items {
 			name := path + "." + item.str("key")
-			if v := item.get("value"); v != nil {
-				x.add(name, v, v.text, true)
-			} else if v := item.get("fromEnvVar"); v != nil {
-				x.add(name+".fromEnvVar", v, v.text, false)
-			}
+			visit(name, f.elem.key("value"), item.get("value"))
+			visit(name+".fromEnvVar", f.elem.key("fromEnvVar"), item.get("fromEnvVar"))
 		}
 	case n.is(list):
-		elem := f.listElem()
-		if f.kind == anyKind {
-			elem = f // stays hidden
-		}
 		for i, item := range n.items {
-			x.value(path+"["+strconv.Itoa(i)+"]", elem, item)
+			walk(path+"["+strconv.Itoa(i)+"]", f.listElem(), item, visit)
 		}
 	case form.keys != nil:
 		for _, k := range form.keys {
-			x.value(strings.TrimPrefix(path+"."+k.name, "."), k, n.get(k.name))
+			walk(strings.TrimPrefix(path+"."+k.name, "."), k, n.get(k.name), visit)
 		}
 	default:
 		for _, e := range n.entries {
-			x.value(path+"."+e.key, &field{kind: anyKind, sensitive: f.sensitive || isSecretName(e.key)}, e.value)
+			walk(path+"."+e.key, &field{kind: anyKind, sensitive: f.sensitive || isSecretName(e.key)}, e.value, visit)
 		}
 	}
 }

@@ -22,12 +22,16 @@ const (
 
 var tooManyJobs = "the configuration has more jobs than the limit of " + strconv.Itoa(MaxJobs)
 
-// exceeded rejects the configuration for its size. What follows is not read.
-func (l *loader) exceeded(src *source, message string) {
-	if !l.full {
-		l.full = true
-		l.fail(inFile(src.name), "", message, "run several agents, each with a part of the jobs")
-	}
+// fileReader reads files with their includes, and checks them against the schema.
+type fileReader struct {
+	*collector
+	disk      *disk
+	crontab   func(*source) (*node, Diagnostics) // the parser of crontabs
+	files     map[string]*file                   // by absolute path; nil if it cannot be read
+	chain     []string                           // names of the files being read, outermost first
+	size      int64                              // of all files, in bytes
+	count     int                                // of the jobs in all files
+	expansion int                                // bytes that variables have added
 }
 
 // file is one file that was read, with what it includes.
@@ -50,12 +54,12 @@ type rawJob struct {
 }
 
 // directory reads the files of one directory, by name. Unless b is nil, they are packed into it.
-func (l *loader) directory(dir string, b *Bundle) []*file {
-	l.watch(dir)
-	l.checkWriters(absolute(dir), true)
+func (r *fileReader) directory(dir string, b *Bundle) []*file {
+	r.disk.watch(dir)
+	r.disk.checkWriters(absolute(dir), true)
 	entries, err := readfile.Dir(dir)
 	if err != nil {
-		l.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
+		r.fail(inFile(dir), "", "cannot read this directory: "+reason(err), "")
 		return nil
 	}
 	var files []*file
@@ -64,21 +68,21 @@ func (l *loader) directory(dir string, b *Bundle) []*file {
 		switch {
 		case isIncludeOnly(name):
 		case isConfigName(name):
-			if info, err := l.stats.get(absolute(path), os.Stat); err == nil && info.IsDir() {
-				l.fail(inFile(path), "", "this is a directory with the name of a configuration file",
+			if info, err := r.disk.stat(absolute(path)); err == nil && info.IsDir() {
+				r.fail(inFile(path), "", "this is a directory with the name of a configuration file",
 					"directories are not read recursively: rename it, or pass it on the command line")
 				continue
 			}
 			if b != nil {
-				files = append(files, l.openBundled(b, name, nil))
+				files = append(files, r.openBundled(b, name, nil))
 			} else {
-				files = append(files, l.open(path, readfile.Regular, nil))
+				files = append(files, r.open(path, readfile.Regular, nil))
 			}
 		case isConfigName(strings.ToLower(name)):
-			l.warn(inFile(path), "", "this file is not read: the extension must be lower case", "")
+			r.warn(inFile(path), "", "this file is not read: the extension must be lower case", "")
 		case filepath.Ext(name) == "":
 			if text, err := readfile.Regular(path, 64<<10); err == nil && looksLikeCrontab(text, false) {
-				l.warn(inFile(path), "", "this file looks like a crontab, and is not read", "rename it to end in .crontab")
+				r.warn(inFile(path), "", "this file looks like a crontab, and is not read", "rename it to end in .crontab")
 			}
 		}
 	}
@@ -109,47 +113,47 @@ func isConfigName(name string) bool {
 }
 
 // named reads a file given on the command line, which may be a pipe from another program.
-func (l *loader) named(name string) *file {
+func (r *fileReader) named(name string) *file {
 	if info, err := os.Stat(name); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
-		l.warn(inFile(name), "", "this is a pipe: it can only be read once and will be empty on reload", "")
+		r.warn(inFile(name), "", "this is a pipe: it can only be read once and will be empty on reload", "")
 	}
-	return l.open(name, readfile.Any, nil)
+	return r.open(name, readfile.Any, nil)
 }
 
 // open reads one file and everything it includes. It returns nil if the file cannot be read.
 // include is the value that names the file, if any.
-func (l *loader) open(name string, read func(path string, limit int64) ([]byte, error), include *node) *file {
+func (r *fileReader) open(name string, read func(path string, limit int64) ([]byte, error), include *node) *file {
 	path := absolute(name)
-	if f, ok := l.files[path]; ok {
+	if f, ok := r.files[path]; ok {
 		return f
 	}
-	l.watch(path)
-	text, err := l.content(path, read, MaxFileSize)
+	r.disk.watch(path)
+	text, err := r.disk.content(path, read, MaxFileSize)
 	if err != nil {
-		l.unreadable(&source{name: name, path: path}, include, err)
+		r.unreadable(&source{name: name, path: path}, include, err)
 		return nil
 	}
-	l.checkWriters(path, false)
+	r.disk.checkWriters(path, false)
 	text = decodeUTF16(text)
-	info, err := l.stats.get(path, os.Stat)
-	src := &source{name: name, path: path, text: text, dialect: languageOf(filepath.Base(name), text), public: err == nil && readableByAll(info) && !l.portable}
-	f := l.read(src)
+	info, err := r.disk.stat(path)
+	src := &source{name: name, path: path, text: text, dialect: languageOf(filepath.Base(name), text), public: err == nil && readableByAll(info) && !r.disk.portable}
+	f := r.read(src)
 	if src.secretAt.line > 0 {
-		l.warn(src.secretAt, "", "all users on this machine can read this file, and it contains a secret",
+		r.warn(src.secretAt, "", "all users on this machine can read this file, and it contains a secret",
 			"chmod o-rwx "+name+", or move the secret to a separate file and use "+src.spell("fromFile"))
 	}
 	return f
 }
 
 // unreadable reports that a file cannot be read. include is the value that names it, if any.
-func (l *loader) unreadable(src *source, include *node, err error) {
-	switch l.files[src.path] = nil; {
+func (r *fileReader) unreadable(src *source, include *node, err error) {
+	switch r.files[src.path] = nil; {
 	case errors.Is(err, ErrBundleSize):
-		l.exceeded(src, err.Error())
+		r.exceeded(src, err.Error())
 	case include != nil:
-		l.fail(include.pos, "include", "cannot read "+src.name+": "+reason(err), "the path is relative to this file's directory")
+		r.fail(include.pos, "include", "cannot read "+src.name+": "+reason(err), "the path is relative to this file's directory")
 	default:
-		l.fail(inFile(src.name), "", "cannot read this file: "+reason(err), "")
+		r.fail(inFile(src.name), "", "cannot read this file: "+reason(err), "")
 	}
 }
 
@@ -165,21 +169,21 @@ func reason(err error) string {
 }
 
 // read parses and checks one source and follows its includes.
-func (l *loader) read(src *source) *file {
-	l.size += int64(len(src.text))
-	if l.size > maxConfigSize {
-		l.exceeded(src, "the configuration is larger than the limit of "+strconv.Itoa(maxConfigSize>>20)+" MiB")
+func (r *fileReader) read(src *source) *file {
+	r.size += int64(len(src.text))
+	if r.size > maxConfigSize {
+		r.exceeded(src, "the configuration is larger than the limit of "+strconv.Itoa(maxConfigSize>>20)+" MiB")
 	}
-	l.checkMemory(src)
-	if l.full {
+	checkMemory(r.collector, src)
+	if r.full {
 		return &file{src: src}
 	}
-	l.chain = append(l.chain, src.name)
-	f := &file{src: src, depth: len(l.chain)}
-	l.files[src.path] = f
-	defer func() { l.chain, f.depth = l.chain[:len(l.chain)-1], 0 }()
+	r.chain = append(r.chain, src.name)
+	f := &file{src: src, depth: len(r.chain)}
+	r.files[src.path] = f
+	defer func() { r.chain, f.depth = r.chain[:len(r.chain)-1], 0 }()
 
-	parsers := [...]func(*source) (*node, Diagnostics){yamlDialect: parseYAML, hclDialect: parseHCL, crontabDialect: l.parseCrontab}
+	parsers := [...]func(*source) (*node, Diagnostics){yamlDialect: parseYAML, hclDialect: parseHCL, crontabDialect: r.crontab}
 	root, problems := parsers[src.dialect](src)
 	unknown := func(e entry) bool { return fileKeys.key(e.key) == nil }
 	if len(problems) > 0 || root != nil && (root.kind != mapping || slices.ContainsFunc(root.entries, unknown)) {
@@ -187,17 +191,15 @@ func (l *loader) read(src *source) *file {
 			root, problems = nil, foreign
 		}
 	}
-	for _, p := range problems {
-		l.out.add(p.at, p)
-	}
+	r.addAll(problems)
 	if root.is(mapping) {
-		l.fill(f, root)
+		r.fill(f, root)
 	} else if root != nil && len(problems) == 0 {
 		hint := ""
 		if len(strings.Fields(root.text)) >= 6 {
 			hint = "if this is a crontab, rename it to end in .crontab or .cron"
 		}
-		l.out.add(root.pos, Diagnostic{Severity: Error, Message: "the file must be a mapping with keys like jobs, not " + describe(root), Hint: hint, maskFrom: root.column})
+		r.add(root.pos, Diagnostic{Severity: Error, Message: "the file must be a mapping with keys like jobs, not " + describe(root), Hint: hint, maskFrom: root.column})
 	}
 	return f
 }
@@ -213,8 +215,8 @@ func describe(n *node) string {
 }
 
 // fill checks the keys of a file, follows its includes and gathers what it defines.
-func (l *loader) fill(f *file, root *node) {
-	top := checker{out: l.out, src: f.src, path: make([]step, 0, 16)} // capacity avoids an allocation per key
+func (r *fileReader) fill(f *file, root *node) {
+	top := checker{out: r.collector, src: f.src, path: make([]step, 0, 16)} // capacity avoids an allocation per key
 	var own *node
 	for _, e := range root.entries {
 		k, c := fileKeys.key(e.key), top.at(step{key: e.key})
@@ -222,24 +224,24 @@ func (l *loader) fill(f *file, root *node) {
 		switch {
 		case strings.HasPrefix(e.key, "x-"):
 			// An extension: a place for anchors.
-		case l.belongsToHost(f, e), l.portable && k != nil && !slices.Contains(bundleKeys, e.key):
+		case r.belongsToHost(f, e), r.disk.portable && k != nil && !slices.Contains(bundleKeys, e.key):
 		case e.key == "state":
 			if c.check(e.value, stateKeys) {
 				f.sections = append(f.sections, entry{"dataDir", e.pos, e.value.get("path")})
 			}
 		case e.key == "dags":
-			l.addDAGs(f, c, e.value)
+			r.addDAGs(f, c, e.value)
 		case k == nil:
 			top.unknown(e, fileKeys)
 		case e.key == "jobs" && e.value.kind != list:
 			c.mismatch(e.value, k)
 		case e.key == "jobs":
-			for i, item := range l.counted(f, e.value.items) {
+			for i, item := range r.counted(f, e.value.items) {
 				f.addJob(c.at(step{entry: i + 1}), rawJob{own: item})
 			}
 		case e.key == "include":
 			if c.check(e.value, k) {
-				l.include(f, e.value)
+				r.include(f, e.value)
 			}
 		case e.key == "defaults":
 			own = convertPriority(e.value)
@@ -250,7 +252,7 @@ func (l *loader) fill(f *file, root *node) {
 				e.value = convertTokens(e.value)
 			}
 			if k == webKeys || k == clusterKeys {
-				e.value = l.expanded(e.value, k)
+				e.value = r.expanded(e.value, k)
 			}
 			// The section readers skip malformed values, so the rest of the section is still validated.
 			c.check(e.value, k)
@@ -267,14 +269,14 @@ func (l *loader) fill(f *file, root *node) {
 		f.jobs[i].defaults = f.defaults
 	}
 	if len(f.jobs) > 0 {
-		l.noteKeptDefaults(root.get("include").elements(), layers)
+		noteKeptDefaults(r.collector, root.get("include").elements(), layers)
 	}
 }
 
 // counted counts jobs towards MaxJobs. It returns them, or none if they exceed the limit.
-func (l *loader) counted(f *file, jobs []*node) []*node {
-	if l.count += len(jobs); l.count > MaxJobs {
-		l.exceeded(f.src, tooManyJobs)
+func (r *fileReader) counted(f *file, jobs []*node) []*node {
+	if r.count += len(jobs); r.count > MaxJobs {
+		r.exceeded(f.src, tooManyJobs)
 		return nil
 	}
 	f.jobs = slices.Grow(f.jobs, len(jobs))
@@ -284,9 +286,9 @@ func (l *loader) counted(f *file, jobs []*node) []*node {
 // addJob checks a job against the schema and adds it to the file.
 func (f *file) addJob(c checker, r rawJob) {
 	r.own = convertPriority(r.own)
-	c.out.job = r.own.str("name")
+	c.out.inJob = r.own.str("name")
 	c.check(r.own, jobKeys)
-	c.out.job = ""
+	c.out.inJob = ""
 	if r.own.kind == mapping {
 		f.jobs = append(f.jobs, r)
 	}
@@ -300,46 +302,43 @@ func splitKeys(n *node, f *field) (known *node, rest []entry) {
 }
 
 // include reads what a file includes, in order.
-func (l *loader) include(f *file, paths *node) {
+func (r *fileReader) include(f *file, paths *node) {
 	for _, p := range paths.items {
-		if l.full {
+		if r.full {
 			return
 		}
-		name := p.text
-		if name == "" {
-			l.fail(p.pos, "include", "include path is empty", "")
+		if p.text == "" {
+			r.fail(p.pos, "include", "include path is empty", "")
 			continue
 		}
-		if !filepath.IsAbs(name) {
-			name = filepath.Join(filepath.Dir(f.src.name), name)
-		}
+		name := p.path()
 		path, bundled := absolute(name), ""
 		if f.src.bundle != nil {
-			if bundled = l.within(p, "include"); bundled == "" {
+			if bundled = within(r.collector, p, "include"); bundled == "" {
 				continue
 			}
 			path = bundledPath + bundled
 		}
-		if open := l.files[path]; open != nil && open.depth > 0 {
+		if open := r.files[path]; open != nil && open.depth > 0 {
 			const shown = 10 // at each end of a long cycle
-			cycle := l.chain[open.depth-1:]
+			cycle := r.chain[open.depth-1:]
 			if len(cycle) > 2*shown {
 				cycle = slices.Concat(cycle[:shown], []string{"…"}, cycle[len(cycle)-shown:])
 			}
-			l.fail(p.pos, "include", "include cycle: "+strings.Join(cycle, " → ")+" → "+name, "")
+			r.fail(p.pos, "include", "include cycle: "+strings.Join(cycle, " → ")+" → "+name, "")
 			continue
 		}
 		if bundled != "" {
-			f.includes = append(f.includes, cmp.Or(l.openBundled(f.src.bundle, bundled, p), &file{}))
+			f.includes = append(f.includes, cmp.Or(r.openBundled(f.src.bundle, bundled, p), &file{}))
 		} else {
-			f.includes = append(f.includes, cmp.Or(l.open(name, readfile.Regular, p), &file{}))
+			f.includes = append(f.includes, cmp.Or(r.open(name, readfile.Regular, p), &file{}))
 		}
 	}
 }
 
 // noteKeptDefaults adds a note about defaults that stay in effect after a later include, because yacron2 1.2
 // reset them. layers are the defaults of each included path, then the file's own.
-func (l *loader) noteKeptDefaults(paths, layers []*node) {
+func noteKeptDefaults(out *collector, paths, layers []*node) {
 	if len(layers) != len(paths)+1 {
 		return // reported as an error
 	}
@@ -355,7 +354,7 @@ func (l *loader) noteKeptDefaults(paths, layers []*node) {
 			}
 		})
 		if len(kept) > 0 {
-			l.note(paths[i].pos, "include", "jobs in this file inherit "+andList(kept)+" from here; yacron2 1.2 reset it when it read the next include", "")
+			out.note(paths[i].pos, "include", "jobs in this file inherit "+andList(kept)+" from here; yacron2 1.2 reset it when it read the next include", "")
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 func fuzzLoad(t *testing.T, name, text string) {
 	l := newLoader(Sources{Host: testHost{}})
 	src := &source{name: name, path: "/fuzz/" + name, text: []byte(text), dialect: languageOf(name, []byte(text))}
-	cfg := l.assemble([]*file{l.read(src)})
-	ds := l.out.result(l.clusterAt)
+	cfg := l.assemble([]*file{l.files.read(src)})
+	ds := l.result(l.clusterAt)
 	if (cfg == nil) != ds.HasErrors() {
 		t.Fatalf("config is nil: %v, diagnostics: %v", cfg == nil, ds)
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"math"
 	"strings"
 	"time"
@@ -13,24 +14,23 @@ type History struct {
 	MaxOutput int64         // bytes of output of one run, at least 1 KiB
 }
 
-// history reads the sizes of the history section, which may be nil.
-func (l *loader) history(s *node) {
-	size := func(key, least string, to *int64) {
-		n := s.get(key)
-		if !n.is(scalar) {
-			return
-		}
-		low, _ := parseBytes(least)
-		if bytes, ok := parseBytes(n.text); ok && bytes >= low {
-			*to = bytes
-		} else {
-			l.must(n, "history."+key, "at least "+least+", in bytes or with K, M, G or T, such as 512M")
-		}
+// readSizes reads the sizes of the history section, which may be nil.
+func (h *History) readSizes(out *collector, s *node) {
+	h.MaxSize = sizeOf(out, s.get("maxSize"), "history.maxSize", "1M")
+	h.MaxOutput = sizeOf(out, cmp.Or(s.get("maxOutput"), &node{text: *fileKeys.key("history").key("maxOutput").fallback}), "history.maxOutput", "1K")
+}
+
+// sizeOf reads a number of bytes, and reports one below least. It returns 0 if n is absent or invalid.
+func sizeOf(out *collector, n *node, key, least string) int64 {
+	if !n.is(scalar) {
+		return 0
 	}
-	h := &l.cfg.History
-	h.MaxOutput, _ = parseBytes(*fileKeys.key("history").key("maxOutput").fallback)
-	size("maxSize", "1M", &h.MaxSize)
-	size("maxOutput", "1K", &h.MaxOutput)
+	low, _ := parseBytes(least)
+	if bytes, ok := parseBytes(n.text); ok && bytes >= low {
+		return bytes
+	}
+	out.must(n, key, "at least "+least+", in bytes or with K, M, G or T, such as 512M")
+	return 0
 }
 
 // sizeUnits are the letters after a number of bytes, as powers of 1,024.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler"
@@ -42,6 +43,22 @@ type Host interface {
 	CheckLimits(limits cgroup.Limits) error
 	// Now returns the current time, which is used to detect schedules without future firings.
 	Now() time.Time
+}
+
+// hostCache is a Host with the results of the lookups that many jobs share.
+type hostCache struct {
+	Host
+	now        time.Time // when the load began
+	localName  func() (string, error)
+	zones      memo[string, *time.Location]
+	knownZones memo[string, bool]
+	zoneHints  memo[string, string]
+	users      memo[string, Account]
+	groups     memo[string, uint32]
+}
+
+func newHostCache(host Host) *hostCache {
+	return &hostCache{Host: host, now: host.Now(), localName: sync.OnceValues(host.LocalZone)}
 }
 
 // Account holds the IDs, groups, home and shell of a user.

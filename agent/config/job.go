@@ -18,18 +18,9 @@ const maxNameLength = 128
 // jobBuilder converts one job to its typed form. It skips malformed values, which the checker has
 // already reported.
 type jobBuilder struct {
-	*loader
+	*jobReader
 	*rawJob
 	all *node // own and defaults merged
-}
-
-func (l *loader) builder(r *rawJob) *jobBuilder {
-	r.job = new(l.defaultJob)
-	r.job.DAG, r.job.RetainRounds = r.dag, r.retain
-	if src := r.own.src; src != nil && src.bundle != nil {
-		r.job.Version = src.bundle.Version
-	}
-	return &jobBuilder{l, r, merged(r.defaults, r.own, jobKeys)}
 }
 
 // defaultShell returns the default shell. It is empty on Windows, which selects the command
@@ -41,9 +32,15 @@ func defaultShell() string {
 	return "/bin/sh"
 }
 
-func (b *jobBuilder) build() *scheduler.Job {
-	b.out.job = b.own.str("name")
-	defer func() { b.out.job = "" }()
+// build sets and returns the typed form of a job.
+func (jr *jobReader) build(r *rawJob) *scheduler.Job {
+	b := &jobBuilder{jr, r, merged(r.defaults, r.own, jobKeys)}
+	b.job, b.inJob = new(b.defaultJob), b.own.str("name")
+	defer func() { b.inJob = "" }()
+	b.job.DAG, b.job.RetainRounds = r.dag, r.retain
+	if b.bundled() {
+		b.job.Version = b.own.src.bundle.Version
+	}
 	b.overlay(b.all, jobKeys, "", b.job)
 	for i := range b.all.entries {
 		if e := &b.all.entries[i]; !e.value.bad {
@@ -144,10 +141,9 @@ func (b *jobBuilder) key(key string, n *node) {
 			b.noEffect(b.own.get(key), "sla.", "on a job that runs only on request: it is never due", "remove it", "lateAfterSeconds")
 		}
 	case "healthchecks":
-		j.Healthchecks = receiver[report.Healthchecks](b.loader, b.all, jobKeys, key, nil)
+		j.Healthchecks = receiver[report.Healthchecks](b.decoder, b.all, jobKeys, key, nil)
 	case "statsd":
-		j.Statsd = &report.Statsd{}
-		b.decode(n, jobKeys.key(key), "statsd.", j.Statsd)
+		j.Statsd = decoded[report.Statsd](b.decoder, n, jobKeys.key(key), "statsd.")
 		if h := n.get("host"); h != nil && j.Statsd.Host == "" {
 			b.fail(h.pos, "statsd.host", "host is blank", "")
 		}
@@ -168,12 +164,12 @@ func (b *jobBuilder) partialRetry(n *node) {
 }
 
 // commandOf reads a command: a line for the shell, or a list of arguments.
-func (l *loader) commandOf(n *node, key string) (line string, argv []string) {
+func (d *decoder) commandOf(n *node, key string) (line string, argv []string) {
 	for _, item := range n.oneOrMany() {
-		l.noNUL(item, key)
+		d.noNUL(item, key)
 		// Removing the carriage returns would change job-set IDs.
 		if runtime.GOOS != "windows" && strings.Contains(item.text, "\r\n") && item.src.dialect == hclDialect && strings.HasPrefix(item.rest(), "<<") {
-			l.warn(item.pos, key, "the heredoc of command has CRLF line endings: a Unix shell treats each carriage return as part of the last word",
+			d.warn(item.pos, key, "the heredoc of command has CRLF line endings: a Unix shell treats each carriage return as part of the last word",
 				"save the file with LF line endings")
 		}
 	}
@@ -184,9 +180,9 @@ func (l *loader) commandOf(n *node, key string) (line string, argv []string) {
 }
 
 // noNUL rejects NUL, which cannot be passed to a process.
-func (l *loader) noNUL(n *node, key string) {
+func (d *decoder) noNUL(n *node, key string) {
 	if n.kind == scalar && strings.Contains(n.text, "\x00") {
-		l.fail(n.pos, key, spell(n, lastKey(key))+" contains a NUL character, which cannot be passed to a process", "")
+		d.fail(n.pos, key, spell(n, lastKey(key))+" contains a NUL character, which cannot be passed to a process", "")
 	}
 }
 

@@ -12,13 +12,32 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// jobs builds the jobs of all files and checks the rules that involve several of them.
-func (l *loader) jobs(raw []rawJob) {
-	l.cfg.Jobs = make([]*scheduler.Job, len(raw))
+// jobReader builds jobs. It holds the settings that they depend on, and what many of them share.
+type jobReader struct {
+	*decoder
+	cfg        *Config       // the result so far
+	nodeName   string        // see Sources
+	trial      bool          // see Sources
+	defaultJob scheduler.Job // with the built-in defaults
+	secretEnv  []string      // variables of the agent that hold secrets, sorted
+	sourceEnv  []string      // those of them that are sources of secret keys
+	limits     sharedLimits
+
+	schedules      *scheduleCache
+	excepted       exceptions
+	envFiles       memo[string, envFile]
+	lastEnv        sharedEnv
+	checkedLimits  []string       // see checkLimit
+	checkedSecrets map[*node]bool // see checkSecretFile
+}
+
+// read builds the jobs of all files and checks the rules that involve several of them.
+func (jr *jobReader) read(raw []rawJob) {
+	jr.cfg.Jobs = make([]*scheduler.Job, len(raw))
 	byName := make(map[string]*rawJob, len(raw))
 	for i := range raw {
 		r := &raw[i]
-		l.cfg.Jobs[i] = l.builder(r).build()
+		jr.cfg.Jobs[i] = jr.build(r)
 		if first := byName[r.job.Name]; first == nil {
 			byName[r.job.Name] = r
 		} else if r.job.Name != "" {
@@ -29,20 +48,20 @@ func (l *loader) jobs(raw []rawJob) {
 			if r.own.src.bundle != first.own.src.bundle {
 				hint = "a job belongs either to the host or to the applied files: remove one of them"
 			}
-			l.out.add(r.own.get("name").pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "name",
+			jr.add(r.own.get("name").pos, Diagnostic{Severity: Error, Job: r.job.Name, Key: "name",
 				Message: "duplicate job name, first defined at " + fileLine(first.own.get("name").pos), Hint: hint})
 		}
 	}
-	c := chains{loader: l, byName: byName, done: map[*rawJob]bool{}}
+	c := chains{collector: jr.collector, byName: byName, done: map[*rawJob]bool{}}
 	for i := range raw {
 		c.link(&raw[i])
 	}
-	l.warnSimultaneous(raw)
-	l.warnNoDataDir(raw)
+	warnSimultaneous(jr.collector, raw)
+	jr.warnNoDataDir(raw)
 }
 
 // warnSimultaneous warns if at least ten jobs, and more than a quarter of all, start at one instant.
-func (l *loader) warnSimultaneous(raw []rawJob) {
+func warnSimultaneous(out *collector, raw []rawJob) {
 	groups := map[schedule.Key][]*node{}
 	total := 0
 	for _, r := range raw {
@@ -55,24 +74,24 @@ func (l *loader) warnSimultaneous(raw []rawJob) {
 	}
 	for _, jobs := range groups {
 		if n := len(jobs); n >= 10 && 4*n > total {
-			l.warn(jobs[0].get("schedule").pos, "jobs", fmt.Sprintf("%d of %d jobs start at the same instant as this one", n, total), "spread them over several minutes")
+			out.warn(jobs[0].get("schedule").pos, "jobs", fmt.Sprintf("%d of %d jobs start at the same instant as this one", n, total), "spread them over several minutes")
 		}
 	}
 }
 
 // warnNoDataDir warns that chains and catch-up need a data directory.
-func (l *loader) warnNoDataDir(raw []rawJob) {
+func (jr *jobReader) warnNoDataDir(raw []rawJob) {
 	const hint = "set dataDir at the top level"
 	for _, r := range raw {
 		switch j := r.job; {
-		case l.cfg.DataDir != "" || l.portable:
+		case jr.cfg.DataDir != "" || jr.disk.portable:
 			return
 		case len(j.After) > 0:
-			l.warn(r.own.get("after").pos, "after", "chains need a dataDir: without it, rounds in progress are lost when the agent restarts", hint)
+			jr.warn(r.own.get("after").pos, "after", "chains need a dataDir: without it, rounds in progress are lost when the agent restarts", hint)
 			return
 		case j.OnMissed == scheduler.MissedRunOnce || j.OnMissed == scheduler.MissedRunAll:
 			at := cmp.Or(r.own.get("onMissed"), r.defaults.get("onMissed")).pos
-			l.warn(at, "onMissed", "onMissed "+string(j.OnMissed)+" needs a dataDir: without it, firings missed while the agent was down cannot be detected", hint)
+			jr.warn(at, "onMissed", "onMissed "+string(j.OnMissed)+" needs a dataDir: without it, firings missed while the agent was down cannot be detected", hint)
 			return
 		}
 	}
@@ -108,7 +127,7 @@ func (l *loader) leaseRoom() {
 
 // chains gives each job with `after` the schedule of its chain, and reports those that can't be part of one.
 type chains struct {
-	*loader
+	*collector
 	byName map[string]*rawJob
 	done   map[*rawJob]bool // false while the job is on path
 	path   []string         // from a job to its dependencies
@@ -121,9 +140,9 @@ func (c *chains) link(r *rawJob) bool {
 		return job.Schedule != nil
 	}
 	c.done[r], c.path = false, append(c.path, job.Name)
-	defer func() { c.done[r], c.path, c.out.job = true, c.path[:len(c.path)-1], "" }()
+	defer func() { c.done[r], c.path, c.inJob = true, c.path[:len(c.path)-1], "" }()
 	refuse := func(message, hint string) bool {
-		c.out.job = job.Name
+		c.inJob = job.Name
 		c.fail(n.pos, "after", message, hint)
 		return false
 	}
@@ -137,7 +156,7 @@ func (c *chains) link(r *rawJob) bool {
 	for _, name := range job.After {
 		dependency := c.byName[name]
 		if dependency == nil {
-			return refuse("unknown job "+quote(name), suggest(c.loader, name, c.byName, ""))
+			return refuse("unknown job "+quote(name), suggest(c.collector, name, c.byName, ""))
 		}
 		if done, visited := c.done[dependency]; visited && !done {
 			cycle := append(slices.Clone(c.path[slices.Index(c.path, name):]), name)
@@ -166,7 +185,7 @@ func (c *chains) link(r *rawJob) bool {
 	job.ScheduleText = "after " + strings.Join(job.After, ", ")
 	// Its rounds are queued and run in order, like missed firings.
 	job.OnMissed, job.MissedWithin, job.CatchupJitter = scheduler.MissedRunAll, 0, 0
-	c.out.job = job.Name
+	c.inJob = job.Name
 	c.noEffect(r.own, "", "on a job with after", "set it for the first job of the chain",
 		"onMissed", "startingDeadlineSeconds", "catchupJitterSeconds", "dayMatch", "timezone", "utc")
 	return true

@@ -67,10 +67,10 @@ func (w schemaWriter) key(k *field) jsonObject {
 	if name == "" || w.definitions[name] == nil {
 		s := w.value(k)
 		if k != reportKeys && k.page.About != "" { // the text of reportKeys is about onFailure
-			s["description"] = k.summary()
+			s["description"] = summary(k)
 		}
 		if k.fallback != nil {
-			s["default"] = k.typed(*k.fallback)
+			s["default"] = typed(k, *k.fallback)
 		}
 		if name == "" {
 			return s
@@ -131,9 +131,9 @@ func (w schemaWriter) value(f *field) jsonObject {
 		return jsonObject{"type": []string{"string", "integer"}}
 	}
 	if w.expands {
-		return anyOf(f.scalarSchema(), jsonObject{"type": "string", "pattern": variablePattern})
+		return anyOf(scalarSchema(f), jsonObject{"type": "string", "pattern": variablePattern})
 	}
-	return f.scalarSchema()
+	return scalarSchema(f)
 }
 
 func (w schemaWriter) list(f *field) jsonObject {
@@ -143,7 +143,7 @@ func (w schemaWriter) list(f *field) jsonObject {
 func anyOf(forms ...jsonObject) jsonObject { return jsonObject{"anyOf": forms} }
 
 // scalarSchema describes an enumeration, a boolean or a number.
-func (f *field) scalarSchema() jsonObject {
+func scalarSchema(f *field) jsonObject {
 	types, pattern := []string{"number", "string"}, floatPattern
 	switch f.kind {
 	case enumKind:
@@ -162,21 +162,21 @@ func (f *field) scalarSchema() jsonObject {
 	}
 	s := jsonObject{"type": types, "pattern": pattern}
 	switch {
-	case f.high == 0:
+	case f.bounds.high == 0:
 		return s
-	case f.low == math.SmallestNonzeroFloat64:
+	case f.bounds.low == math.SmallestNonzeroFloat64:
 		s["exclusiveMinimum"] = 0
 	default:
-		s["minimum"] = f.low
+		s["minimum"] = f.bounds.low
 	}
-	if !math.IsInf(f.high, 1) {
-		s["maximum"] = f.high
+	if !math.IsInf(f.bounds.high, 1) {
+		s["maximum"] = f.bounds.high
 	}
 	return s
 }
 
 // typed converts a default to the JSON type of the field.
-func (f *field) typed(text string) any {
+func typed(f *field, text string) any {
 	if v, ok := parseBool(text); ok && f.kind == boolKind {
 		return v
 	}
@@ -190,7 +190,7 @@ func (f *field) typed(text string) any {
 var pageLink = lazyRegexp(`\[([^\]]*)\]\([^)]*\)`)
 
 // summary returns what the reference says about the field, as plain text.
-func (f *field) summary() string {
+func summary(f *field) string {
 	text := strings.TrimSuffix(f.page.About, ".")
 	if f.page.Limits != "" {
 		text += " (" + f.page.Limits + ")"

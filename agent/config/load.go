@@ -2,15 +2,11 @@ package config
 
 import (
 	"cmp"
-	"io/fs"
 	"maps"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"sync"
-	"time"
 
-	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -61,24 +57,23 @@ func Load(sources Sources) (*Config, Diagnostics) {
 	l := newLoader(sources)
 	files := l.roots()
 	if l.full {
-		return nil, l.out.result(pos{})
+		return nil, l.result(pos{})
 	}
 	cfg := l.assemble(files)
-	return cfg, l.out.result(l.clusterAt)
+	return cfg, l.result(l.clusterAt)
 }
 
 // roots reads the sources, and returns their files without those that are only included.
 func (l *loader) roots() (files []*file) {
 	for _, in := range l.sources.Inline {
-		files = append(files, l.read(&source{name: in.Name, path: in.Name, text: []byte(in.Text), dialect: languageOf(in.Name, []byte(in.Text))}))
+		files = append(files, l.files.read(&source{name: in.Name, path: in.Name, text: []byte(in.Text), dialect: languageOf(in.Name, []byte(in.Text))}))
 	}
 	for _, path := range l.sources.Files {
-		files = append(files, l.named(path))
+		files = append(files, l.files.named(path))
 	}
 	for _, dir := range l.sources.Dirs {
-		files = append(files, l.directory(dir, nil)...)
+		files = append(files, l.files.directory(dir, nil)...)
 	}
-	l.origin.inline = l.sources.Inline
 	for _, f := range files[len(l.sources.Inline):] {
 		if f != nil {
 			l.origin.names = append(l.origin.names, f.src.name)
@@ -89,107 +84,28 @@ func (l *loader) roots() (files []*file) {
 
 // loader is the state of one Load.
 type loader struct {
+	*decoder
 	sources   Sources
-	host      Host
-	now       time.Time
-	out       *collector
-	files     map[string]*file // by absolute path; nil if it cannot be read
-	chain     []string         // names of the files being read, outermost first
-	size      int64            // of all files, in bytes
-	count     int              // of the jobs in all files
-	expansion int              // bytes that variables have added
-	compared  int              // names that suggest has compared
-	full      bool             // a limit was exceeded: nothing more is read
-	watched   map[string]bool  // becomes Config.Files
-
-	origin   origin
-	portable bool              // only jobs are read, and nothing is looked up on this machine
-	replay   map[string][]byte // unless nil, it replaces the disk; see origin.texts
-
-	// Lookups that many jobs share.
-	zones         memo[string, *time.Location]
-	hostZones     memo[string, bool]
-	zoneHints     memo[string, string]
-	localZone     func() (*time.Location, error)
-	envFiles      memo[string, envFile]
-	lastEnv       sharedEnv
-	users         memo[string, Account]
-	groups        memo[string, uint32]
-	stats         memo[string, fs.FileInfo]
-	templates     memo[string, *string]
-	schedules     memo[scheduleKey, *schedule.Schedule]
-	safePaths     map[string]bool // see checkWriters
-	checkedLimits []string        // see checkLimit
-	excepted      exceptions
-
-	checkedSecrets map[*node]bool // see checkSecretFiles
-
-	// Settings that jobs depend on.
-	cfg        *Config       // the result so far
-	defaultJob scheduler.Job // with the built-in defaults
-	secretEnv  []string      // variables of the agent that hold secrets, sorted
-	sourceEnv  []string      // those of them that are sources of secret keys
-	limits     map[string]sharedLimit
-	clusterAt  pos // of the key cluster
+	files     *fileReader
+	jobs      *jobReader
+	cfg       *Config // the result so far
+	origin    origin
+	clusterAt pos // of the key cluster
 }
 
 func newLoader(sources Sources) *loader {
-	l := &loader{
-		sources:   sources,
-		host:      cmp.Or[Host](sources.Host, System{}),
-		out:       newCollector(),
-		cfg:       &Config{},
-		origin:    origin{texts: map[string][]byte{}},
-		files:     map[string]*file{},
-		watched:   map[string]bool{},
-		safePaths: map[string]bool{},
-		limits:    map[string]sharedLimit{},
-		excepted:  exceptions{byNode: map[*node]*schedule.Dates{}, byText: map[string]*schedule.Dates{}, files: map[string]*schedule.DateSet{}},
+	out, host, cfg := newCollector(), newHostCache(cmp.Or[Host](sources.Host, System{})), &Config{}
+	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, safePaths: map[string]bool{}}
+	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS}
+	jobs := &jobReader{
+		decoder: d, cfg: cfg, nodeName: sources.NodeName, trial: sources.Trial, limits: sharedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{},
+		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),
+			byNode: map[*node]*schedule.Dates{}, byText: map[string]*schedule.Dates{}, files: map[string]*schedule.DateSet{}},
 	}
-	l.checkedSecrets = map[*node]bool{}
-	l.now, l.localZone = l.host.Now(), sync.OnceValues(l.loadLocalZone)
-	l.decode(nil, jobKeys, "", &l.defaultJob)
-	l.decode(nil, retryKeys, "", &l.defaultJob.Retry)
-	return l
-}
-
-func (l *loader) fail(at pos, key, message, hint string) {
-	l.out.add(at, Diagnostic{Severity: Error, Key: key, Message: message, Hint: hint})
-}
-
-// failHidden reports a problem in a line that may hold a secret, and does not show the line.
-func (l *loader) failHidden(at pos, key, message string) {
-	l.out.add(at, Diagnostic{Severity: Error, Key: key, Message: message, hidden: true})
-}
-
-func (l *loader) warn(at pos, key, message, hint string) {
-	l.out.add(at, Diagnostic{Severity: Warning, Key: key, Message: message, Hint: hint})
-}
-
-func (l *loader) note(at pos, key, message, hint string) {
-	l.out.add(at, Diagnostic{Severity: Note, Key: key, Message: message, Hint: hint})
-}
-
-// noEffect warns about each of the keys that parent has. path is that of parent, with a trailing dot.
-func (l *loader) noEffect(parent *node, path, when, hint string, keys ...string) {
-	for _, key := range keys {
-		if n := parent.get(key); n != nil {
-			l.warn(n.pos, path+key, spell(n, key)+" has no effect "+when, hint)
-		}
-	}
-}
-
-// watch records a path that the result depends on.
-func (l *loader) watch(path string) {
-	if path != "" {
-		l.watched[absolute(path)] = true
-	}
-}
-
-// absolute returns the absolute form of a path, or the path itself without a working directory.
-func absolute(path string) string {
-	abs, _ := filepath.Abs(path)
-	return cmp.Or(abs, path)
+	d.decode(nil, jobKeys, "", &jobs.defaultJob)
+	d.decode(nil, retryKeys, "", &jobs.defaultJob.Retry)
+	files := &fileReader{collector: out, disk: disk, crontab: jobs.parseCrontab, files: map[string]*file{}}
+	return &loader{decoder: d, sources: sources, files: files, jobs: jobs, cfg: cfg, origin: origin{inline: sources.Inline, texts: disk.texts}}
 }
 
 // gather returns the jobs and the other top-level keys of all files, those of the applied Bundle last, and the
@@ -210,7 +126,7 @@ func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *nod
 		jobs = append(jobs, f.jobs...)
 		for _, e := range f.sections {
 			if e.key == "limits" {
-				l.addLimits(e.value)
+				l.jobs.limits.add(l.collector, e.value)
 				limits.entries = append(limits.entries, e.value.entries...)
 				continue
 			}
@@ -244,25 +160,25 @@ func (l *loader) assemble(roots []*file) *Config {
 			l.fail(n.pos, "shutdownTimeout", spell(n, "shutdownTimeout")+" must be above 0 seconds, not "+quote(n.text), "remove the key to wait without a limit")
 		}
 	}
-	cfg.Logging = l.logging(all)
-	l.history(all.get("history"))
+	cfg.Logging = readLogging(l.decoder, all)
+	cfg.History.readSizes(l.collector, all.get("history"))
 	if e := all.find("cluster"); e != nil {
 		l.clusterAt = e.pos
-		cfg.Cluster = l.cluster(e.value)
+		cfg.Cluster = readCluster(l.decoder, e.value)
 		cfg.OnTrouble = l.hooks("cluster.onTrouble", e.value.get("onTrouble"))
 	}
 	cfg.Apply = l.apply(all.find("apply"))
-	cfg.Heartbeat = receiver[report.Healthchecks](l, all, fileKeys, "heartbeat", nil)
-	l.defaultJob.StartingDeadline = cfg.StartingDeadline
-	l.secretEnv, l.sourceEnv = secretVariables(jobs, all)
-	l.jobs(jobs)
-	cfg.Web = l.web(all.get("web"))
+	cfg.Heartbeat = receiver[report.Healthchecks](l.decoder, all, fileKeys, "heartbeat", nil)
+	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
+	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)
+	l.jobs.read(jobs)
+	cfg.Web = readWeb(l.decoder, all.get("web"), l.host.Root() && len(l.sources.Inline) == 0) // the inline sample is harmless
 	l.leaderJobs()
 	if e := all.find("crontabs"); e != nil && e.value.kind == mapping {
-		jobs = append(jobs, l.crontabs(e, crontabDefaults)...)
+		jobs = append(jobs, l.jobs.crontabs(e, crontabDefaults)...)
 	}
-	cfg.Files = slices.Sorted(maps.Keys(l.watched))
-	if l.out.errors > 0 {
+	cfg.Files = slices.Sorted(maps.Keys(l.disk.watched))
+	if l.errors > 0 {
 		return nil
 	}
 	cfg.JobSetID = JobSetID(cfg.Jobs)

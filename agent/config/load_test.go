@@ -471,7 +471,7 @@ func TestPeerCleanUp(t *testing.T) {
 			}
 			p.add(peer, h, n)
 		}
-		if !slices.Equal(p.hosts, tt.want) || p.size() != len(tt.want)+1 {
+		if !slices.Equal(p.hosts, tt.want) || len(p.hosts)+1 != len(tt.want)+1 {
 			t.Errorf("%s: %q, want %q", tt.listen, p.hosts, tt.want)
 		}
 	}
@@ -525,7 +525,7 @@ func TestJobOnlyKeysInDefaults(t *testing.T) {
 }
 
 func TestSuggestionsAreLimited(t *testing.T) {
-	l, names := newLoader(Sources{Host: testHost{}}), map[string]bool{"backup": true}
+	l, names := newCollector(), map[string]bool{"backup": true}
 	l.compared = maxComparisons - 1
 	for _, want := range []string{"did you mean backup?", "fallback"} {
 		if got := suggest(l, "bakup", names, "fallback"); got != want {

@@ -21,7 +21,7 @@ import (
 // machineCrontabs reads this machine's crontabs in place of cron. Errors become warnings, so that one
 // crontab does not affect the others.
 type machineCrontabs struct {
-	*loader
+	*jobReader
 	mailer   *report.Mail // sends the output of jobs if there is no sendmail; may be nil
 	session  []entry      // variables of every job
 	pam      *pam.Service
@@ -32,15 +32,16 @@ type machineCrontabs struct {
 
 // crontabs reads the section, adds its jobs to the configuration and returns them. defaults are
 // those of the file with the section.
-func (l *loader) crontabs(s *entry, defaults *node) []rawJob {
+func (jr *jobReader) crontabs(s *entry, defaults *node) []rawJob {
 	if runtime.GOOS == "windows" {
-		l.fail(s.pos, "crontabs", "crontabs cannot be used on Windows", "write the jobs in a YAML or HCL file")
+		jr.fail(s.pos, "crontabs", "crontabs cannot be used on Windows", "write the jobs in a YAML or HCL file")
 		return nil
 	}
-	if l.host.CronRuns() {
-		l.warn(s.pos, "crontabs", "cron is running on this machine: both cron and the agent will start the jobs in these files", "systemctl disable --now cron (or crond)")
+	if jr.host.CronRuns() {
+		jr.warn(s.pos, "crontabs", "cron is running on this machine: both cron and the agent will start the jobs in these files", "systemctl disable --now cron (or crond)")
 	}
-	m := &machineCrontabs{loader: l, mailer: l.defaultMail(defaults), session: l.sessionVariables(), pam: l.readPAM()}
+	m := &machineCrontabs{jobReader: jr}
+	m.mailer, m.session, m.pam = m.defaultMail(defaults), m.sessionVariables(), m.readPAM()
 	m.session = append(m.session, textEntry("PATH", pos{}, m.defaultPath()))
 	for _, item := range s.value.get("system").elements() {
 		m.path(item, "crontabs.system", systemCrontab)
@@ -60,7 +61,7 @@ func (m *machineCrontabs) path(n *node, key string, kind crontabKind) {
 		return
 	}
 	root := filepath.Clean(n.text)
-	m.watch(root)
+	m.disk.watch(root)
 	m.cfg.Crontabs = append(m.cfg.Crontabs, root)
 	switch info, err := os.Stat(root); {
 	case err != nil:
@@ -68,7 +69,7 @@ func (m *machineCrontabs) path(n *node, key string, kind crontabKind) {
 	case info.IsDir():
 		m.readDir(root, kind)
 	case kind == systemCrontab:
-		m.read(root, root, kind)
+		m.readFile(root, root, kind)
 	default:
 		m.warn(inFile(root), "", "this is not a directory with one crontab for each account", "list files with a user column below system")
 	}
@@ -95,14 +96,14 @@ func (m *machineCrontabs) readDir(root string, kind crontabKind) {
 		case kind == systemCrontab && m.host.Debian() && !packageName().MatchString(name):
 			m.note(inFile(path), "", "this file is not read: as in cron, file names may only contain letters, digits, - and _", "")
 		default:
-			m.read(path, root, kind)
+			m.readFile(path, root, kind)
 		}
 	}
 }
 
-// read loads the jobs of one crontab. A user crontab is named after its account.
-func (m *machineCrontabs) read(path, root string, kind crontabKind) {
-	m.watch(path)
+// readFile loads the jobs of one crontab. A user crontab is named after its account.
+func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
+	m.disk.watch(path)
 	m.kind = kind
 	account := filepath.Base(path)
 	var owner *uint32
@@ -125,28 +126,26 @@ func (m *machineCrontabs) read(path, root string, kind crontabKind) {
 	}
 	src := &source{name: path, path: path, text: text, dialect: crontabDialect}
 	// Collected separately: an error in this crontab does not reject the configuration.
-	outer := m.out
-	m.out = newCollector()
+	outer := *m.collector
+	*m.collector = *newCollector()
 	if last := bytes.LastIndexByte(text, '\n') + 1; !isComment(string(text[last:])) && m.host.Debian() {
 		m.fail(src.position(last), "", "the last line does not end with a newline", "add one")
 	}
 	entries, problems := m.readCrontab(src, kind)
-	for _, p := range problems {
-		m.out.add(p.at, p)
-	}
+	m.addAll(problems)
 	var jobs []rawJob
 	for _, e := range entries {
-		before := m.out.errors
-		if job := m.build(e, account, root); m.out.errors == before {
+		before := m.errors
+		if job := m.entryJob(e, account, root); m.errors == before {
 			jobs = append(jobs, job)
 		}
 	}
-	found := m.out
-	m.out = outer
+	found := *m.collector
+	*m.collector = outer
 	for _, d := range found.list {
 		if d.Severity != Note {
 			d.Severity, d.Job = Warning, "" // the job has no final name yet
-			m.out.add(d.at, d)
+			m.add(d.at, d)
 		}
 	}
 	if found.errors > 0 && m.host.Debian() {
@@ -158,9 +157,9 @@ func (m *machineCrontabs) read(path, root string, kind crontabKind) {
 
 // account looks up a user. It records a missing one, so that its crontab is loaded once it exists.
 func (m *machineCrontabs) account(name string) (scheduler.RunAs, bool) {
-	as, err := m.lookupUser(&scheduler.Identity{Name: name})
+	as, err := m.host.lookupUser(&scheduler.Identity{Name: name})
 	if err != nil && !slices.Contains(m.cfg.AbsentAccounts, name) {
-		m.watch(passwdFile)
+		m.disk.watch(passwdFile)
 		m.cfg.AbsentAccounts = append(m.cfg.AbsentAccounts, name)
 	}
 	return as, err == nil

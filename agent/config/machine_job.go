@@ -18,9 +18,9 @@ import (
 // crontabOutputLines is how many lines of output a mail can have.
 const crontabOutputLines = 100_000
 
-// build makes the job of an entry as cron would run it. owner is the user of an entry without a
+// entryJob makes the job of an entry as cron would run it. owner is the user of an entry without a
 // user column.
-func (m *machineCrontabs) build(e crontabEntry, owner, root string) rawJob {
+func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	user := cmp.Or(e.user, &node{pos: e.commandAt, text: owner})
 	as, ok := m.account(user.text)
 	if !ok {
@@ -28,7 +28,7 @@ func (m *machineCrontabs) build(e crontabEntry, owner, root string) rawJob {
 		return rawJob{}
 	}
 	vars := m.variables(e, as)
-	_, err := m.localZone()
+	_, err := m.host.localZone()
 	unnamedZone := err != nil && e.node.get("timezone") == nil
 	set := func(key, text string) { e.node.set(textEntry(key, e.at, text)) }
 	e.node.set(entry{"user", e.at, user})
@@ -42,14 +42,14 @@ func (m *machineCrontabs) build(e crontabEntry, owner, root string) rawJob {
 		set("workingDirectory", home)
 	}
 	raw := rawJob{own: e.node}
-	job := m.builder(&raw).build()
+	job := m.build(&raw)
 	if unnamedZone {
 		job.UTC, job.Timezone, job.Location = false, "", time.Local
 	}
 	job.Crontab = &scheduler.Crontab{Root: root, Input: e.input}
 	m.addSession(job.Crontab, as, user)
 	if job.RunAs != nil {
-		if job.OnFailure = m.mail(e, vars, job.RunAs); !e.quiet {
+		if job.OnFailure = m.mailHooks(e, vars, job.RunAs); !e.quiet {
 			job.OnSuccess = job.OnFailure
 		}
 	}

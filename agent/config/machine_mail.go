@@ -12,8 +12,8 @@ import (
 // cannot be an option of sendmail or begin a header.
 var mailRecipient = lazyRegexp(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
 
-// mail returns the hooks that mail a job's output, or nil. vars is the job's environment.
-func (m *machineCrontabs) mail(e crontabEntry, vars *node, as *scheduler.RunAs) *report.Hooks {
+// mailHooks returns the hooks that mail a job's output, or nil. vars is the job's environment.
+func (m *machineCrontabs) mailHooks(e crontabEntry, vars *node, as *scheduler.RunAs) *report.Hooks {
 	to := m.address(vars, "MAILTO")
 	if vars.get("MAILTO") == nil {
 		to = as.Login
@@ -71,10 +71,10 @@ func (m *machineCrontabs) address(vars *node, name string) string {
 }
 
 // defaultMail returns the mail reporter of the defaults, nil if they have none.
-func (l *loader) defaultMail(defaults *node) *report.Mail {
+func (m *machineCrontabs) defaultMail(defaults *node) *report.Mail {
 	for _, hook := range []string{"onFailure", "onPermanentFailure", "onSuccess"} {
 		if r := defaults.get(hook).get("report"); r.get("mail") != nil {
-			return l.mail(r, "defaults."+hook+".report.mail")
+			return m.mail(r, "defaults."+hook+".report.mail")
 		}
 	}
 	return nil

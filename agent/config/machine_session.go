@@ -11,39 +11,39 @@ import (
 )
 
 // systemFile reads a file of the machine's own configuration, and reloads when it changes.
-func (l *loader) systemFile(name string) ([]byte, error) {
+func (m *machineCrontabs) systemFile(name string) ([]byte, error) {
 	if !strings.HasPrefix(name, "/proc/") { // times of these files change without an edit
-		l.watch(name)
+		m.disk.watch(name)
 	}
-	return l.host.ReadFile(name)
+	return m.host.ReadFile(name)
 }
 
 // readPAM reads cron's PAM configuration, and notes what the agent does not apply.
-func (l *loader) readPAM() *pam.Service {
+func (m *machineCrontabs) readPAM() *pam.Service {
 	service := pam.Cron(pam.Machine{
-		ReadFile: l.systemFile,
+		ReadFile: m.systemFile,
 		Glob: func(pattern string) []string {
-			l.watch(path.Dir(pattern))
-			return l.host.Glob(pattern)
+			m.disk.watch(path.Dir(pattern))
+			return m.host.Glob(pattern)
 		},
 		GroupID: func(name string) (uint32, bool) {
-			gid, err := l.groups.get(name, l.host.LookupGroup)
+			gid, err := m.host.lookupGroup(&scheduler.Identity{Name: name})
 			return gid, err == nil
 		},
-		Debian: l.host.Debian(),
+		Debian: m.host.Debian(),
 	})
 	for _, n := range service.Notes {
 		at := inFile(n.File)
 		at.line = int32(n.Line)
-		l.note(at, "", n.Message, "")
+		m.note(at, "", n.Message, "")
 	}
 	return service
 }
 
 // sessionVariables reads the variables that cron's jobs get from PAM, such as LANG.
-func (l *loader) sessionVariables() (vars []entry) {
+func (m *machineCrontabs) sessionVariables() (vars []entry) {
 	for _, name := range pam.EnvironmentFiles {
-		text, _ := l.systemFile(name) // most machines lack one of them
+		text, _ := m.systemFile(name) // most machines lack one of them
 		for line := range strings.Lines(string(text)) {
 			line = strings.TrimPrefix(strings.TrimSpace(line), "export ")
 			if m := crontabAssignment().FindStringSubmatch(line); m != nil && m[1] != "" {
@@ -63,7 +63,7 @@ func (m *machineCrontabs) addSession(c *scheduler.Crontab, as Account, user *nod
 		return m.pam.Session(pam.Account{Name: as.Login, UID: *as.UID, GID: *cmp.Or(as.GID, as.UID), Groups: as.Groups}), nil
 	})
 	c.Expires, c.Expired = m.pam.Expiry(as.Login)
-	if c.Refusal(m.now) != "" {
+	if c.Refusal(m.host.now) != "" {
 		m.warn(inFile(user.src.path), "user", c.Expired+": as under cron, its jobs do not start", "see chage -l "+as.Login)
 	}
 }

@@ -22,7 +22,7 @@ const (
 
 // checkMemory rejects a file whose jobs need more memory than this process can get. Without
 // that, the kernel or the Go runtime would end the process, without a message for users.
-func (l *loader) checkMemory(src *source) {
+func checkMemory(out *collector, src *source) {
 	jobs := bytes.Count(src.text, []byte("schedule"))
 	if src.dialect == crontabDialect {
 		jobs = bytes.Count(src.text, []byte("\n"))
@@ -32,7 +32,7 @@ func (l *loader) checkMemory(src *source) {
 	}
 	need := int64(jobs) * memoryPerJob
 	if free := freeMemory(os.DirFS("/"), debug.SetMemoryLimit(-1)); need > free {
-		l.exceeded(src, "its jobs need at least "+strconv.FormatInt(need>>20, 10)+" MiB of memory, and the limits of this process leave "+strconv.FormatInt(max(free, 0)>>20, 10)+" MiB")
+		out.exceeded(src, "its jobs need at least "+strconv.FormatInt(need>>20, 10)+" MiB of memory, and the limits of this process leave "+strconv.FormatInt(max(free, 0)>>20, 10)+" MiB")
 	}
 }
 

@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"path/filepath"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -140,6 +141,27 @@ func (n *node) at(offset int) pos {
 		}
 	}
 	return n.pos
+}
+
+// path returns the path that a scalar names. A relative one begins at the directory of its file.
+func (n *node) path() string {
+	if filepath.IsAbs(n.text) {
+		return n.text
+	}
+	return filepath.Join(filepath.Dir(n.src.name), n.text)
+}
+
+// each calls visit for n and the values below it. It skips those below a node for which visit returns false.
+func (n *node) each(visit func(*node) bool) {
+	if n == nil || !visit(n) {
+		return
+	}
+	for _, e := range n.entries {
+		e.value.each(visit)
+	}
+	for _, item := range n.items {
+		item.each(visit)
+	}
 }
 
 // pairsOf turns a mapping into the list of {key, value} that the schema has for it. A call

@@ -67,18 +67,15 @@ func isLocalhost(host string) bool {
 	return host == "localhost" || addr.Unmap() == netip.AddrFrom4([4]byte{127, 0, 0, 1}) || addr == netip.IPv6Loopback()
 }
 
-// size is the number of nodes: the peers and this one.
-func (p *peerList) size() int { return len(p.hosts) + 1 }
-
-func (l *loader) peers(c *Cluster, s *node) {
-	listen, peers := s.get("listen"), s.get("peers")
-	valid := true
+func (r *clusterReader) peers() {
+	c, s := r.c, r.section
+	listen, peers, valid := s.get("listen"), s.get("peers"), true
 	p := peerList{isHost: map[string]bool{}, nodeName: c.NodeName}
 	if listen != nil {
 		var err error
 		p.listen = listen.text
 		if p.listenHost, p.listenPort, err = splitHostPort(listen.text); err != nil {
-			l.fail(listen.pos, "cluster.listen", "listen "+quote(listen.text)+": "+err.Error(), "e.g. 0.0.0.0:8443")
+			r.fail(listen.pos, "cluster.listen", "listen "+quote(listen.text)+": "+err.Error(), "e.g. 0.0.0.0:8443")
 			valid = false
 		}
 	}
@@ -93,7 +90,7 @@ func (l *loader) peers(c *Cluster, s *node) {
 		}
 		host, port, err := splitHostPort(n.text)
 		if err != nil {
-			l.fail(n.pos, "cluster.peers["+strconv.Itoa(i)+"].host", "peer "+quote(n.text)+": "+err.Error(), "e.g. node-b.example.com:8443")
+			r.fail(n.pos, "cluster.peers["+strconv.Itoa(i)+"].host", "peer "+quote(n.text)+": "+err.Error(), "e.g. node-b.example.com:8443")
 			valid = false
 		} else if p.add(n.text, host, port) && p.looksLikeSelf(host, port) {
 			alike = append(alike, n.text)
@@ -103,27 +100,27 @@ func (l *loader) peers(c *Cluster, s *node) {
 	if !valid {
 		return
 	}
-	size := p.size()
+	size := len(p.hosts) + 1 // with this node
 	nodes := func(n int) string { return " the cluster has " + strconv.Itoa(n) + " node(s)" }
 	if len(p.self) > 0 {
-		l.note(peers.pos, "cluster.peers", andList(p.self)+plural(p.self, " is", " are")+" this node and not counted as a peer:"+nodes(size), "list the other nodes only")
+		r.note(peers.pos, "cluster.peers", andList(p.self)+plural(p.self, " is", " are")+" this node and not counted as a peer:"+nodes(size), "list the other nodes only")
 	}
 	elect := spell(s, "electLeader")
 	switch {
 	case c.ElectLeader && size == 2:
-		l.fail(peers.pos, "cluster.peers", "a cluster of exactly 2 nodes cannot elect a leader: neither node is a majority alone", "add a third node, or set "+elect+": false")
+		r.fail(peers.pos, "cluster.peers", "a cluster of exactly 2 nodes cannot elect a leader: neither node is a majority alone", "add a third node, or set "+elect+": false")
 	case size > 2 && size%2 == 0:
-		l.warn(peers.pos, "cluster.peers", "a cluster of "+strconv.Itoa(size)+" nodes tolerates no more failures than one of "+strconv.Itoa(size-1), "use an odd number of nodes")
+		r.warn(peers.pos, "cluster.peers", "a cluster of "+strconv.Itoa(size)+" nodes tolerates no more failures than one of "+strconv.Itoa(size-1), "use an odd number of nodes")
 	}
 	if len(alike) > 0 && size-len(alike) <= 2 {
-		l.warn(peers.pos, "cluster.peers", andList(alike)+plural(alike, " looks", " look")+" like this node itself; without it"+nodes(size-len(alike)), "list the other nodes only")
+		r.warn(peers.pos, "cluster.peers", andList(alike)+plural(alike, " looks", " look")+" like this node itself; without it"+nodes(size-len(alike)), "list the other nodes only")
 	}
-	if size > 1 && s.get("electLeader") == nil && l.out.errors == 0 {
-		l.note(peers.pos, "cluster.electLeader", "every node will run every job, because "+elect+" is false by default",
+	if size > 1 && s.get("electLeader") == nil && r.errors == 0 {
+		r.note(peers.pos, "cluster.electLeader", "every node will run every job, because "+elect+" is false by default",
 			"set "+elect+": true, with at least three nodes, to run each job on one of them; or false to confirm this")
 	}
 	if c.Distribution == election.Spread && !c.ElectLeader {
-		l.warn(s.get("distribution").pos, "cluster.distribution", "distribution spread has no effect without "+elect, "set "+elect+": true")
+		r.warn(s.get("distribution").pos, "cluster.distribution", "distribution spread has no effect without "+elect, "set "+elect+": true")
 	}
 }
 

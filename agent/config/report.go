@@ -14,49 +14,48 @@ import (
 )
 
 // hooks reads the receivers of the hook with the path key. It returns nil if there are none.
-func (l *loader) hooks(key string, n *node) *report.Hooks {
+func (d *decoder) hooks(key string, n *node) *report.Hooks {
 	r := n.get("report")
 	if r == nil {
 		return nil
 	}
 	key += ".report."
 	h := report.Hooks{
-		Mail:      l.mail(r, key+"mail"),
-		Sentry:    receiver(l, r, reportKeys, key+"sentry", l.sentry),
-		Shell:     l.shellReport(r, key+"shell"),
-		Webhook:   receiver(l, r, reportKeys, key+"webhook", l.webhook),
-		Slack:     receiver[report.Chat](l, r, reportKeys, key+"slack", nil),
-		Teams:     receiver[report.Chat](l, r, reportKeys, key+"teams", nil),
-		Discord:   receiver[report.Chat](l, r, reportKeys, key+"discord", nil),
-		Ntfy:      receiver(l, r, reportKeys, key+"ntfy", l.ntfy),
-		PagerDuty: receiver[report.PagerDuty](l, r, reportKeys, key+"pagerduty", nil),
+		Mail:      d.mail(r, key+"mail"),
+		Sentry:    receiver(d, r, reportKeys, key+"sentry", d.sentry),
+		Shell:     d.shellReport(r, key+"shell"),
+		Webhook:   receiver(d, r, reportKeys, key+"webhook", d.webhook),
+		Slack:     receiver[report.Chat](d, r, reportKeys, key+"slack", nil),
+		Teams:     receiver[report.Chat](d, r, reportKeys, key+"teams", nil),
+		Discord:   receiver[report.Chat](d, r, reportKeys, key+"discord", nil),
+		Ntfy:      receiver(d, r, reportKeys, key+"ntfy", d.ntfy),
+		PagerDuty: receiver[report.PagerDuty](d, r, reportKeys, key+"pagerduty", nil),
 	}
 	if h == (report.Hooks{}) {
 		return nil
 	}
-	l.overlay(r, reportKeys, key, &h) // of plain values, there is only group
+	d.overlay(r, reportKeys, key, &h) // of plain values, there is only group
 	return &h
 }
 
 // receiver decodes the receiver with the path key, and checks its secrets. parent is the mapping that
 // contains it, and schema that of parent. check, unless nil, applies the receiver's own rules. The result
 // is nil if the receiver is absent, or if its first key is a secret that is not set.
-func receiver[T any](l *loader, parent *node, schema *field, key string, check func(key string, n *node, r *T)) *T {
+func receiver[T any](d *decoder, parent *node, schema *field, key string, check func(key string, n *node, r *T)) *T {
 	n, f := parent.get(lastKey(key)), schema.key(lastKey(key))
 	if !n.is(mapping) {
 		return nil
 	}
-	r := new(T)
-	l.decode(n, f, key+".", r)
+	r := decoded[T](d, n, f, key+".")
 	for _, k := range f.keys {
 		v := n.get(k.name)
 		text := textOr(v, "")
 		if k.kind == secretKind {
 			text = v.str("value")
-			l.warnIfPublic(v.get("fromFile"), key+"."+k.name, v.str("fromFile"), true)
+			d.disk.warnIfPublic(v.get("fromFile"), key+"."+k.name, v.str("fromFile"), true)
 		}
 		if k.name == "url" && text != "" && !isHTTP(text) {
-			l.fail(v.pos, key+".url", "url must begin with http:// or https:// and have a host", "")
+			d.fail(v.pos, key+".url", "url must begin with http:// or https:// and have a host", "")
 		}
 	}
 	if check != nil {
@@ -73,31 +72,31 @@ func isHTTP(address string) bool {
 	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
 }
 
-// template reads a template, and checks it if the loader has a function for that.
-func (l *loader) template(key string, n *node) *string {
-	if n.kind != scalar || l.sources.CheckTemplate == nil {
+// template reads a template, and checks it if the decoder has a function for that.
+func (d *decoder) template(key string, n *node) *string {
+	if n.kind != scalar || d.checkTemplate == nil {
 		return new(n.text) // a copy, so that the job does not keep the tree in memory
 	}
-	text, err := l.templates.get(n.text, func(text string) (*string, error) { return &text, l.sources.CheckTemplate(text) })
+	text, err := d.templates.get(n.text, func(text string) (*string, error) { return &text, d.checkTemplate(text) })
 	if err != nil {
-		l.fail(n.pos, key, spell(n, lastKey(key))+" is not a valid template: "+err.Error(), "")
+		d.fail(n.pos, key, spell(n, lastKey(key))+" is not a valid template: "+err.Error(), "")
 	}
 	return text
 }
 
 // mail reads the receiver mail of a report. It returns nil without a sender or a recipient.
-func (l *loader) mail(parent *node, key string) *report.Mail {
-	n, m := parent.get("mail"), receiver[report.Mail](l, parent, reportKeys, key, nil)
+func (d *decoder) mail(parent *node, key string) *report.Mail {
+	n, m := parent.get("mail"), receiver[report.Mail](d, parent, reportKeys, key, nil)
 	if m == nil {
 		return nil
 	}
 	m.To = strings.TrimSpace(m.To)
 	boolOf(n.get("validate_certs"), &m.ValidateAlways)
 	if m.TLS && m.StartTLS {
-		l.warn(n.pos, key, "mail has both tls and starttls: a connection that is encrypted from the start cannot be upgraded", "keep one of the two")
+		d.warn(n.pos, key, "mail has both tls and starttls: a connection that is encrypted from the start cannot be upgraded", "keep one of the two")
 	}
 	if (m.Username != "") != m.Password.IsSet() {
-		l.warn(n.pos, key, "mail has a username or a password but not both: authentication is disabled", "set both or neither")
+		d.warn(n.pos, key, "mail has a username or a password but not both: authentication is disabled", "set both or neither")
 	}
 	if m.From == "" || m.To == "" {
 		return nil
@@ -105,7 +104,7 @@ func (l *loader) mail(parent *node, key string) *report.Mail {
 	for _, part := range []string{"from", "to"} {
 		// No error, because yacron2 1.2 left names such as root to the server.
 		if _, err := report.ParseAddresses(n.get(part).text); err != nil {
-			l.warn(n.get(part).pos, key+"."+part, err.Error()+": no mail is sent", "include the domain: name@example.com")
+			d.warn(n.get(part).pos, key+"."+part, err.Error()+": no mail is sent", "include the domain: name@example.com")
 		}
 	}
 	return m
@@ -114,19 +113,19 @@ func (l *loader) mail(parent *node, key string) *report.Mail {
 // sentryLevels are the levels that Sentry has.
 var sentryLevels = []string{"fatal", "error", "warning", "info", "debug"}
 
-func (l *loader) sentry(key string, n *node, s *report.Sentry) {
+func (d *decoder) sentry(key string, n *node, s *report.Sentry) {
 	if !slices.Contains(sentryLevels, s.Level) {
-		l.warn(n.get("level").pos, key+".level", "unknown Sentry level "+quote(s.Level), "the levels are "+orList(sentryLevels))
+		d.warn(n.get("level").pos, key+".level", "unknown Sentry level "+quote(s.Level), "the levels are "+orList(sentryLevels))
 	}
 	for _, item := range n.get("fingerprint").elements() {
-		l.template(key+".fingerprint", item)
+		d.template(key+".fingerprint", item)
 	}
 	for _, e := range n.get("extra").members() {
 		s.Extra = append(s.Extra, report.Extra{Key: e.key, Value: extraValue(e.value.text)})
 	}
 	slices.SortFunc(s.Extra, func(a, b report.Extra) int { return cmp.Compare(a.Key, b.Key) })
 	if u, err := url.Parse(s.DSN.Value); s.DSN.Value != "" && (err != nil || u.Scheme == "" || u.Host == "") {
-		l.fail(n.get("dsn").pos, key+".dsn", "dsn is not a valid Sentry DSN", "the format is https://key@host/number")
+		d.fail(n.get("dsn").pos, key+".dsn", "dsn is not a valid Sentry DSN", "the format is https://key@host/number")
 	}
 }
 
@@ -141,45 +140,45 @@ func extraValue(text string) any {
 	return text
 }
 
-func (l *loader) shellReport(parent *node, key string) *report.Shell {
+func (d *decoder) shellReport(parent *node, key string) *report.Shell {
 	n := parent.get("shell")
 	c := n.get("command")
 	if c == nil {
 		return nil
 	}
 	s := &report.Shell{Shell: defaultShell()}
-	l.overlay(n, reportKeys.key("shell"), key+".", s)
-	s.Line, s.Argv = l.commandOf(c, key+".command")
+	d.overlay(n, reportKeys.key("shell"), key+".", s)
+	s.Line, s.Argv = d.commandOf(c, key+".command")
 	if s.Line == "" && len(s.Argv) == 0 {
 		return nil
 	}
 	return s
 }
 
-func (l *loader) webhook(key string, n *node, w *report.Webhook) {
+func (d *decoder) webhook(key string, n *node, w *report.Webhook) {
 	if !validHeader(w.Method, w.ContentType) {
-		l.fail(n.pos, key, "method or "+spell(n, "contentType")+" contains characters that HTTP does not allow", "")
+		d.fail(n.pos, key, "method or "+spell(n, "contentType")+" contains characters that HTTP does not allow", "")
 	}
-	w.Headers = l.headers(key+".headers", n.get("headers"))
+	w.Headers = d.headers(key+".headers", n.get("headers"))
 	slices.SortFunc(w.Headers, func(a, b report.Header) int { return cmp.Compare(a.Name, b.Name) })
 	if w.Timeout <= 0 || w.Timeout == forever {
-		l.warn(n.get("timeout").pos, key+".timeout", "a timeout of "+quote(n.get("timeout").text)+" would never expire: using 10 seconds", "use a number above 0")
+		d.warn(n.get("timeout").pos, key+".timeout", "a timeout of "+quote(n.get("timeout").text)+" would never expire: using 10 seconds", "use a number above 0")
 		w.Timeout = 10 * time.Second
 	}
 }
 
-func (l *loader) ntfy(key string, n *node, t *report.Ntfy) {
+func (d *decoder) ntfy(key string, n *node, t *report.Ntfy) {
 	if u, err := url.Parse(t.URL.Value); err == nil && u.Host != "" && strings.Trim(u.Path, "/") == "" {
-		l.fail(n.get("url").pos, key+".url", "url has no topic", "the format is https://ntfy.sh/TOPIC")
+		d.fail(n.get("url").pos, key+".url", "url has no topic", "the format is https://ntfy.sh/TOPIC")
 	}
 }
 
 // headers reads HTTP headers.
-func (l *loader) headers(key string, n *node) []Header {
+func (d *decoder) headers(key string, n *node) []Header {
 	var headers []Header
 	for _, e := range n.members() {
 		if !validHeader(e.key, e.value.text) {
-			l.failHidden(e.pos, key, "this header cannot be sent: its name or value contains characters that HTTP does not allow")
+			d.failHidden(e.pos, key, "this header cannot be sent: its name or value contains characters that HTTP does not allow")
 		}
 		headers = append(headers, Header{Name: e.key, Value: e.value.text})
 	}

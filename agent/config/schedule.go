@@ -21,9 +21,13 @@ type scheduleKey struct {
 	rule schedule.DayMatch
 }
 
-// parseSchedule is a cached schedule.Parse.
-func (l *loader) parseSchedule(text string, rule schedule.DayMatch) (*schedule.Schedule, error) {
-	return l.schedules.get(scheduleKey{text, rule}, func(scheduleKey) (*schedule.Schedule, error) { return schedule.Parse(text, rule) })
+// scheduleCache parses each schedule once.
+type scheduleCache struct {
+	parsed memo[scheduleKey, *schedule.Schedule]
+}
+
+func (c *scheduleCache) parse(text string, rule schedule.DayMatch) (*schedule.Schedule, error) {
+	return c.parsed.get(scheduleKey{text, rule}, func(scheduleKey) (*schedule.Schedule, error) { return schedule.Parse(text, rule) })
 }
 
 // schedule reads the schedule of the job, or its list of schedules.
@@ -66,7 +70,7 @@ func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
 	if b.job.DayMatch != schedule.DayMatchOr {
 		b.job.DayMatch = schedule.DayMatchAnd // the checker reports other values
 	}
-	s, err := b.parseSchedule(line, b.job.DayMatch)
+	s, err := b.schedules.parse(line, b.job.DayMatch)
 	if invalid, ok := errors.AsType[*schedule.Error](err); ok {
 		b.scheduleError(n, text, invalid)
 		return nil, ""
@@ -87,11 +91,11 @@ func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
 // its zone.
 func (b *jobBuilder) warnNeverFires(n *node, s *schedule.Schedule) {
 	loc := b.job.Location
-	if loc == nil || !s.NeverFires(b.now, loc) || s.NeverFires(time.Time{}, time.UTC) && len(s.Warnings()) > 0 {
+	if loc == nil || !s.NeverFires(b.host.now, loc) || s.NeverFires(time.Time{}, time.UTC) && len(s.Warnings()) > 0 {
 		return // it fires again, or the schedule's own warning says that no date matches
 	}
 	message := "this time does not exist in " + b.job.Timezone + ": it never fires"
-	if last := s.Prev(b.now, loc); !last.IsZero() {
+	if last := s.Prev(b.host.now, loc); !last.IsZero() {
 		message = "no future firings: the last one was at " + last.In(loc).Format("2006-01-02 15:04:05")
 	}
 	b.warn(n.pos, "schedule", message, "")

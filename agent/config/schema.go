@@ -70,10 +70,31 @@ type field struct {
 	empty    bool    // an empty text is a value, and does not stand for the fallback
 	target   string  // the struct field that holds the value, if it has another name
 
-	low, high float64 // range of a number; both 0: any
-	rangeText string  // the range in messages, "" for the plain numbers
+	bounds bounds
 
 	page Doc
+}
+
+// bounds is the range of a number. The zero value allows any.
+type bounds struct {
+	low, high float64
+	text      string // the range in messages, "" for the plain numbers
+}
+
+// allow reports whether x is within the range. NaN is in none.
+func (b bounds) allow(x float64) bool { return b.high == 0 || x >= b.low && x <= b.high }
+
+// numbers describes the allowed range. above and least prefix an exclusive and an inclusive lower
+// bound.
+func (b bounds) numbers(above, least string) string {
+	plain := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
+	switch {
+	case b.low == math.SmallestNonzeroFloat64:
+		return above + "0"
+	case math.IsInf(b.high, 1):
+		return least + plain(b.low)
+	}
+	return plain(b.low) + " to " + plain(b.high)
 }
 
 // Doc is the reference documentation of a key, except its type and default.
@@ -143,10 +164,10 @@ func (f *field) of(value *field) *field         { f.elem = value; return f }
 func (f *field) always() *field                 { f.implied = true; return f }
 func (f *field) to(target string) *field        { f.target = target; return f }
 
-func (f *field) between(low, high float64) *field { f.low, f.high = low, high; return f }
+func (f *field) between(low, high float64) *field { f.bounds.low, f.bounds.high = low, high; return f }
 func (f *field) from(low float64) *field          { return f.between(low, math.Inf(1)) }
 func (f *field) positive() *field                 { return f.from(math.SmallestNonzeroFloat64) }
-func (f *field) rangeAs(text string) *field       { f.rangeText = text; return f }
+func (f *field) rangeAs(text string) *field       { f.bounds.text = text; return f }
 
 func (f *field) doc(about string) *field   { f.page.About = about; return f }
 func (f *field) limits(text string) *field { f.page.Limits = text; return f }
@@ -194,6 +215,9 @@ func (f *field) holdsSecret() bool {
 
 // listElem returns the field of an element if f is or can be a list, else that of free values.
 func (f *field) listElem() *field {
+	if f.kind == anyKind {
+		return f // which may be sensitive
+	}
 	for _, form := range []*field{f, f.other, f.several} {
 		if form != nil && form.kind == listKind {
 			return form.elem
@@ -249,19 +273,6 @@ func (f *field) noun() string {
 	return kindNames[f.kind].message
 }
 
-// numbers describes the allowed range. above and least prefix an exclusive and an inclusive lower
-// bound.
-func (f *field) numbers(above, least string) string {
-	plain := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
-	switch {
-	case f.low == math.SmallestNonzeroFloat64:
-		return above + "0"
-	case math.IsInf(f.high, 1):
-		return least + plain(f.low)
-	}
-	return plain(f.low) + " to " + plain(f.high)
-}
-
 // orList joins values to "a, b or c".
 func orList(values []string) string { return joined(values, " or ") }
 
@@ -307,57 +318,4 @@ func (f *field) hclKey(name string) *field {
 		}
 	}
 	return nil
-}
-
-// Key is one key of the configuration as the schema has it, for documentation.
-type Key struct {
-	Name string // as YAML files spell it
-	HCL  string // as HCL files spell it
-	// Block is the HCL block that stands for the mapping, or for one element of the
-	// list; Label is the key that the block's label holds. Both may be "".
-	Block, Label string
-	// Pairs is true if HCL writes the list of keys and values as name = value.
-	Pairs bool
-
-	Type     string  // for display, e.g. "whole number"
-	Default  *string // the value if the key is absent; nil: none, or see its Keys
-	Required bool    // wherever the mapping around it is written
-	Keys     []Key   // of a mapping, or of the elements of a list
-	Doc
-}
-
-// Schema lists the keys of the top level, each with those below it.
-func Schema() []Key { return fileKeys.describeKeys() }
-
-func (f *field) describeKeys() []Key {
-	if f == nil || f.kind == secretKind {
-		return nil
-	}
-	var keys []Key
-	for _, k := range f.keys {
-		d := Key{Name: k.name, HCL: k.hclName, Block: k.block, Label: k.label, Pairs: k.pairs, Type: k.typeName(),
-			Default: k.fallback, Required: k.required, Keys: k.describeKeys(), Doc: k.page}
-		if d.Limits == "" && k.high != 0 {
-			d.Limits = strings.Replace(k.numbers("> ", "≥ "), "-", "−", 1)
-		}
-		keys = append(keys, d)
-	}
-	return append(append(keys, f.elem.describeKeys()...), f.other.describeKeys()...)
-}
-
-// typeName returns the type shown in the reference.
-func (f *field) typeName() string {
-	switch {
-	case f.kind == enumKind:
-		return orList(f.enum)
-	case f.kind == listKind && f.elem.kind != enumKind && f.elem.kind != textKind:
-		return "list of " + f.elem.typeName() + "s"
-	case f.kind == freeMapKind && f.elem != nil:
-		return "mapping of " + f.elem.typeName() + "s"
-	case f.several != nil:
-		return f.several.elem.typeName() + ", or a list of them"
-	case f.kind == eitherKind:
-		return f.elem.typeName() + " or " + f.other.typeName()
-	}
-	return kindNames[f.kind].page
 }

@@ -17,41 +17,40 @@ var (
 	leaseNamespace = lazyRegexp(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
 )
 
-func (l *loader) kubernetes(c *Cluster, s, b *node) {
-	k := &Kubernetes{}
-	l.decode(b, clusterKeys.key(backendKubernetes), "cluster.kubernetes.", k)
-	c.Kubernetes = k
-	k.Identity, k.ClientLibrary = cmp.Or(k.Identity, c.NodeName), cmp.Or(k.ClientLibrary, "auto")
+func (r *clusterReader) kubernetes(b *node) {
+	k := decoded[Kubernetes](r.decoder, b, clusterKeys.key(backendKubernetes), "cluster.kubernetes.")
+	r.c.Kubernetes = k
+	k.Identity, k.ClientLibrary = cmp.Or(k.Identity, r.c.NodeName), cmp.Or(k.ClientLibrary, "auto")
 	if n := b.get("leaseName"); n != nil && (len(n.text) > 253 || !leaseName().MatchString(n.text)) {
-		l.fail(n.pos, "cluster.kubernetes.leaseName", spell(n, "leaseName")+" "+quote(n.text)+" is not a valid name for a Lease",
+		r.fail(n.pos, "cluster.kubernetes.leaseName", spell(n, "leaseName")+" "+quote(n.text)+" is not a valid name for a Lease",
 			"lower-case letters, digits, - and . inside, at most 253 characters; a . only between letters or digits")
 	}
 	if n := b.get("leaseNamespace"); k.LeaseNamespace != "" && (len(n.text) > 63 || !leaseNamespace().MatchString(n.text)) {
-		l.fail(n.pos, "cluster.kubernetes.leaseNamespace", spell(n, "leaseNamespace")+" "+quote(n.text)+" is not a valid name for a namespace",
+		r.fail(n.pos, "cluster.kubernetes.leaseNamespace", spell(n, "leaseNamespace")+" "+quote(n.text)+" is not a valid name for a namespace",
 			"lower-case letters, digits and - inside, at most 63 characters")
 	}
 	if u, err := url.Parse(k.APIServer); k.APIServer != "" && (err != nil || u.Scheme != "https" || u.Host == "") {
 		n := b.get("apiServer")
-		l.fail(n.pos, "cluster.kubernetes.apiServer", spell(n, "apiServer")+" "+quoteURL(n.text)+" must begin with https://", "")
+		r.fail(n.pos, "cluster.kubernetes.apiServer", spell(n, "apiServer")+" "+quoteURL(n.text)+" must begin with https://", "")
 	}
-	l.leaseTimes(k, s, b)
+	r.leaseTimes(k, b)
 	if n := b.get("clientLibrary"); n != nil {
 		effect := " has no effect: there is one client"
 		if n.text == "http" {
 			effect = " http only makes a kubeconfig with a credential plugin an error: there is one client"
 		}
-		l.warn(n.pos, "cluster.kubernetes.clientLibrary", spell(n, "clientLibrary")+effect, "remove the key")
+		r.warn(n.pos, "cluster.kubernetes.clientLibrary", spell(n, "clientLibrary")+effect, "remove the key")
 	}
 }
 
 // leaseTimes checks that a holder gives up before others may take over.
-func (l *loader) leaseTimes(k *Kubernetes, s, b *node) {
+func (r *clusterReader) leaseTimes(k *Kubernetes, b *node) {
 	duration, renew, retry := k.LeaseDuration, k.RenewDeadline, k.RetryPeriod
 	d, rd, rp := spell(b, "leaseDurationSeconds"), spell(b, "renewDeadlineSeconds"), spell(b, "retryPeriodSeconds")
 	values := fmt.Sprintf(" (%s %d, %s %d, %s %d)", d, duration/time.Second, rd, renew/time.Second, rp, retry/time.Second)
 	require := func(ok bool, key, message string) {
 		if !ok {
-			l.fail(cmp.Or(b.get(key), b, s).pos, "cluster.kubernetes."+key, message+values, "")
+			r.fail(cmp.Or(b.get(key), b, r.section).pos, "cluster.kubernetes."+key, message+values, "")
 		}
 	}
 	require(renew > 0, "renewDeadlineSeconds", rd+" must be above 0")
@@ -63,38 +62,37 @@ func (l *loader) leaseTimes(k *Kubernetes, s, b *node) {
 	}
 }
 
-func (l *loader) etcd(c *Cluster, b *node) {
-	e := &Etcd{}
-	l.decode(b, clusterKeys.key(backendEtcd), "cluster.etcd.", e)
-	c.Etcd = e
+func (r *clusterReader) etcd(b *node) {
+	e := decoded[Etcd](r.decoder, b, clusterKeys.key(backendEtcd), "cluster.etcd.")
+	r.c.Etcd = e
 	if e.TTL >= 3*time.Second && e.TTL <= 8*time.Second {
-		l.warn(b.get("ttl").pos, "cluster.etcd.ttl", "a ttl of "+number(e.TTL.Seconds())+" s leaves less than a second for each request", "use 9 or more")
+		r.warn(b.get("ttl").pos, "cluster.etcd.ttl", "a ttl of "+number(e.TTL.Seconds())+" s leaves less than a second for each request", "use 9 or more")
 	}
 	endpoints := b.get("endpoints")
 	secure, plain := false, endpoints == nil
 	if endpoints == nil {
 		e.Endpoints = []string{"http://127.0.0.1:2379"}
 	} else if endpoints.kind == list && len(endpoints.items) == 0 {
-		l.fail(endpoints.pos, "cluster.etcd.endpoints", "endpoints is an empty list", "remove the key for http://127.0.0.1:2379")
+		r.fail(endpoints.pos, "cluster.etcd.endpoints", "endpoints is an empty list", "remove the key for http://127.0.0.1:2379")
 	}
 	for i, item := range endpoints.elements() {
 		scheme, err := storeURL(item.text)
 		if err != nil {
-			l.fail(item.pos, "cluster.etcd.endpoints["+strconv.Itoa(i)+"]", "endpoint "+quoteURL(item.text)+": "+err.Error(), "")
+			r.fail(item.pos, "cluster.etcd.endpoints["+strconv.Itoa(i)+"]", "endpoint "+quoteURL(item.text)+": "+err.Error(), "")
 		}
 		secure, plain = secure || scheme == "https", plain || scheme != "https"
 	}
-	l.tlsPair(b, backendEtcd, e.TLS, secure, "an https endpoint")
-	password := l.storeSecret(b.get("password"), "cluster.etcd.password")
+	r.tlsPair(b, backendEtcd, e.TLS, secure, "an https endpoint")
+	password := r.storeSecret(b.get("password"), "cluster.etcd.password")
 	if e.Username != "" && !password {
-		l.fail(b.get("username").pos, "cluster.etcd.username", "username is set without a password", "set password with fromFile or fromEnvVar")
+		r.fail(b.get("username").pos, "cluster.etcd.username", "username is set without a password", "set password with fromFile or fromEnvVar")
 	}
 	if e.Username == "" && password {
-		l.warn(b.get("password").pos, "cluster.etcd.password", "a password without a username is not used", "set username too, or remove the password")
+		r.warn(b.get("password").pos, "cluster.etcd.password", "a password without a username is not used", "set username too, or remove the password")
 	}
 	if (e.Username != "" || password) && plain {
 		at := cmp.Or(b.get("username"), b.get("password"))
-		l.fail(at.pos, "cluster.etcd.username", "username and password would be sent over an unencrypted connection", "use https endpoints only")
+		r.fail(at.pos, "cluster.etcd.username", "username and password would be sent over an unencrypted connection", "use https endpoints only")
 	}
 }
 
@@ -119,36 +117,45 @@ func storeURL(address string) (scheme string, err error) {
 }
 
 // storeSecret reports whether a secret is set, and adds an error if it cannot be read.
-func (l *loader) storeSecret(n *node, key string) bool {
+func (r *clusterReader) storeSecret(n *node, key string) bool {
 	if !secretOf(n).IsSet() {
 		return false
 	}
-	if err := l.resolve(n, key); err != nil {
-		l.fail(n.pos, key, lastKey(key)+": "+err.Error(), "")
+	if err := r.disk.resolve(n, key); err != nil {
+		r.fail(n.pos, key, lastKey(key)+": "+err.Error(), "")
 	}
 	return true
 }
 
-func (l *loader) consul(c *Cluster, s, b *node) {
-	o := &Consul{}
-	l.decode(b, clusterKeys.key(backendConsul), "cluster.consul.", o)
-	c.Consul = o
+func (r *clusterReader) consul(b *node) {
+	o := decoded[Consul](r.decoder, b, clusterKeys.key(backendConsul), "cluster.consul.")
+	r.c.Consul = o
 	scheme, err := storeURL(o.Address)
 	if err != nil {
-		l.fail(cmp.Or(b.get("address"), b, s).pos, "cluster.consul.address", "address "+quoteURL(o.Address)+": "+err.Error(), "")
+		r.fail(cmp.Or(b.get("address"), b, r.section).pos, "cluster.consul.address", "address "+quoteURL(o.Address)+": "+err.Error(), "")
 	}
 	switch n := b.get("key"); {
 	case n == nil:
 	case strings.HasPrefix(o.Key, "/"):
-		l.fail(n.pos, "cluster.consul.key", "key "+quote(o.Key)+" must not begin with /", "")
+		r.fail(n.pos, "cluster.consul.key", "key "+quote(o.Key)+" must not begin with /", "")
 	case path.Clean("/"+o.Key) == "/":
-		l.fail(n.pos, "cluster.consul.key", "key "+quote(o.Key)+" is an empty path", "use a key such as yacron2/leader")
+		r.fail(n.pos, "cluster.consul.key", "key "+quote(o.Key)+" is an empty path", "use a key such as yacron2/leader")
 	case strings.ContainsFunc(o.Key, func(r rune) bool { return !unicode.IsPrint(r) }):
-		l.fail(n.pos, "cluster.consul.key", "key "+quote(o.Key)+" has a character that is not printable", "remove it: Consul refuses such keys")
+		r.fail(n.pos, "cluster.consul.key", "key "+quote(o.Key)+" has a character that is not printable", "remove it: Consul refuses such keys")
 	}
-	l.tlsPair(b, backendConsul, o.TLS, scheme == "https", "an https address")
-	token := l.storeSecret(b.get("token"), "cluster.consul.token")
+	r.tlsPair(b, backendConsul, o.TLS, scheme == "https", "an https address")
+	token := r.storeSecret(b.get("token"), "cluster.consul.token")
 	if u, err := url.Parse(o.Address); token && err == nil && scheme == "http" && !isLoopback(u.Hostname()) && u.Hostname() != "localhost" {
-		l.warn(b.get("token").pos, "cluster.consul.token", "the token is sent over an unencrypted connection", "use an https address")
+		r.warn(b.get("token").pos, "cluster.consul.token", "the token is sent over an unencrypted connection", "use an https address")
+	}
+}
+
+// tlsPair checks the TLS files of a store.
+func (r *clusterReader) tlsPair(b *node, backend string, files TLSFiles, secure bool, what string) {
+	if (files.Cert == "") != (files.Key == "") {
+		r.fail(b.get("tls").pos, "cluster."+backend+".tls", "tls.cert and tls.key must be set together", "set both or neither")
+	}
+	if files != (TLSFiles{}) && !secure {
+		r.fail(b.get("tls").pos, "cluster."+backend+".tls", "TLS files need "+what, "use https, or remove the files")
 	}
 }

@@ -46,11 +46,11 @@ func didYouMean(word string, candidates []string, fallback string) string {
 const maxComparisons = 1_000_000
 
 // suggest is didYouMean for names that the configuration defines.
-func suggest[V any](l *loader, word string, names map[string]V, fallback string) string {
-	if l.compared >= maxComparisons {
+func suggest[V any](out *collector, word string, names map[string]V, fallback string) string {
+	if out.compared >= maxComparisons {
 		return fallback
 	}
-	l.compared += len(names)
+	out.compared += len(names)
 	return didYouMean(word, slices.Sorted(maps.Keys(names)), fallback)
 }
 

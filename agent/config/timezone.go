@@ -10,13 +10,15 @@ import (
 	_ "time/tzdata" // zones work in an image without zone files
 )
 
-// loadLocalZone loads the machine's zone by name.
-func (l *loader) loadLocalZone() (*time.Location, error) {
-	name, err := l.host.LocalZone()
+func (h *hostCache) zone(name string) (*time.Location, error) { return h.zones.get(name, loadZone) }
+
+// localZone loads the machine's zone by name.
+func (h *hostCache) localZone() (*time.Location, error) {
+	name, err := h.localName()
 	if err != nil {
 		return nil, err
 	}
-	return l.zones.get(name, loadZone)
+	return h.zone(name)
 }
 
 // zone sets a job's zone: its timezone, else UTC, else the local zone. The local zone is resolved to a
@@ -27,13 +29,13 @@ func (b *jobBuilder) zone() {
 		if n.bad || n.kind != scalar {
 			return
 		}
-		loc, err := b.zones.get(n.text, loadZone)
+		loc, err := b.host.zone(n.text)
 		if err != nil {
-			b.fail(n.pos, "timezone", "unknown time zone "+quote(n.text), b.zoneHint(n.text))
+			b.fail(n.pos, "timezone", "unknown time zone "+quote(n.text), b.host.zoneHint(n.text))
 			return
 		}
 		j.Timezone, j.Location = n.text, loc
-		if known, _ := b.hostZones.get(n.text, func(name string) (bool, error) { return b.host.KnowsZone(name), nil }); !known {
+		if known, _ := b.host.knownZones.get(n.text, func(name string) (bool, error) { return b.host.KnowsZone(name), nil }); !known {
 			b.warn(n.pos, "timezone", "this machine's time zone database does not contain "+n.text+"; using the built-in copy",
 				"install tzdata, so that other programs can use the zone")
 		}
@@ -43,7 +45,7 @@ func (b *jobBuilder) zone() {
 		j.Timezone, j.Location = "UTC", time.UTC
 		return
 	}
-	loc, err := b.localZone()
+	loc, err := b.host.localZone()
 	if err == nil {
 		j.Timezone, j.Location = loc.String(), loc
 		return
@@ -60,7 +62,7 @@ func (b *jobBuilder) zone() {
 }
 
 // zoneHint proposes a zone for a misspelt name.
-func (l *loader) zoneHint(name string) string {
+func (h *hostCache) zoneHint(name string) string {
 	if m := zoneOffset().FindStringSubmatch(name); m != nil {
 		// Etc/GMT names use POSIX signs, which are inverted.
 		fixed := "Etc/GMT" + map[string]string{"+": "-", "-": "+"}[m[1]] + m[2]
@@ -69,8 +71,8 @@ func (l *loader) zoneHint(name string) string {
 		}
 	}
 	hint := "write an IANA name like Europe/Berlin"
-	if len(l.zoneHints) < maxDiagnostics {
-		hint, _ = l.zoneHints.get(name, func(string) (string, error) { return didYouMean(name, strings.Fields(zonesText), hint), nil })
+	if len(h.zoneHints) < maxDiagnostics {
+		hint, _ = h.zoneHints.get(name, func(string) (string, error) { return didYouMean(name, strings.Fields(zonesText), hint), nil })
 	}
 	return hint
 }

@@ -23,45 +23,45 @@ type Given struct{ Key, Text string }
 func Try(given []Given, host Host) (*scheduler.Job, Diagnostics) {
 	l := newLoader(Sources{Host: host})
 	var job *scheduler.Job
-	if n := l.trialJob(given); l.out.errors == 0 {
-		job = l.builder(&rawJob{own: n}).build()
+	if n := trialJob(l.collector, given); l.errors == 0 {
+		job = l.jobs.build(&rawJob{own: n})
 	}
-	if l.out.errors > 0 {
+	if l.errors > 0 {
 		job = nil
 	}
-	return job, l.out.result(pos{})
+	return job, l.result(pos{})
 }
 
 // trialJob checks the given keys and returns them as the mapping of a job.
-func (l *loader) trialJob(given []Given) *node {
+func trialJob(out *collector, given []Given) *node {
 	job, fields := mappingOf(pos{}), mappingOf(pos{})
 	for _, g := range given {
 		// Each value is a separate source, so that an error can point into it.
 		e := textEntry(g.Key, pos{&source{name: g.Key, path: g.Key, text: []byte(g.Text)}, 1, 1}, g.Text)
 		switch {
 		case job.get(g.Key) != nil || fields.get(g.Key) != nil:
-			l.fail(e.pos, g.Key, g.Key+" is given twice", "keep one of them")
+			out.fail(e.pos, g.Key, g.Key+" is given twice", "keep one of them")
 		case slices.Contains(scheduleFields, g.Key):
 			fields.pos = cmp.Or(fields.pos, e.pos)
 			fields.set(e)
 		case slices.Contains(trialKeys, g.Key):
-			checker{l.out, e.pos.src, []step{{key: g.Key}}}.check(e.value, jobKeys.key(g.Key))
+			checker{out, e.pos.src, []step{{key: g.Key}}}.check(e.value, jobKeys.key(g.Key))
 			if g.Key == "schedule" && strings.Contains(g.Text, ";") {
 				e.value = splitSchedules(e.value)
 			}
 			job.set(e)
 		default:
 			hint := "valid keys: " + andList(trialKeys) + ", or instead of schedule " + andList(scheduleFields)
-			l.fail(pos{}, "", "unknown schedule key "+quote(g.Key), didYouMean(g.Key, slices.Concat(trialKeys, scheduleFields), hint))
+			out.fail(pos{}, "", "unknown schedule key "+quote(g.Key), didYouMean(g.Key, slices.Concat(trialKeys, scheduleFields), hint))
 		}
 	}
 	switch line := job.get("schedule"); {
 	case line != nil && len(fields.entries) > 0:
-		l.fail(fields.pos, fields.entries[0].key, fields.entries[0].key+" cannot be combined with schedule", "keep either the schedule or its individual fields")
+		out.fail(fields.pos, fields.entries[0].key, fields.entries[0].key+" cannot be combined with schedule", "keep either the schedule or its individual fields")
 	case len(fields.entries) > 0:
 		job.set(entry{"schedule", fields.pos, fields})
-	case line == nil && l.out.errors == 0:
-		l.fail(pos{}, "schedule", "no schedule is given", `write five fields, such as "0 3 * * *" for every day at 03:00, or a macro such as "@daily"`)
+	case line == nil && out.errors == 0:
+		out.fail(pos{}, "schedule", "no schedule is given", `write five fields, such as "0 3 * * *" for every day at 03:00, or a macro such as "@daily"`)
 	}
 	return job
 }

@@ -19,42 +19,41 @@ func DefaultBuckets() []float64 {
 	return []float64{0.1, 0.5, 1, 5, 15, 60, 300, 900, 3600}
 }
 
-// web reads the web section, nil if there is none.
-func (l *loader) web(n *node) *Web {
+// readWeb reads the web section, nil if there is none. root says that an open API gives access to root's jobs.
+func readWeb(d *decoder, n *node, root bool) *Web {
 	if !n.is(mapping) {
 		return nil
 	}
-	w := &Web{}
-	l.decode(n, webKeys, "web.", w)
-	files := l.tlsFiles(n.get("tls"), "web.tls", TLSServer)
+	w := decoded[Web](d, n, webKeys, "web.")
+	files := d.tlsFiles(n.get("tls"), "web.tls", TLSServer)
 	w.CertFile, w.KeyFile = files.Cert, files.Key
-	w.Headers = l.headers("web.headers", n.get("headers"))
+	w.Headers = d.headers("web.headers", n.get("headers"))
 	for i, item := range n.get("hosts").elements() {
 		name := strings.TrimPrefix(item.text, "*.")
 		if item.kind == scalar && item.text != "*" && (name == "" || strings.ContainsAny(name, "*:/@?#[]% \t")) {
-			l.fail(item.pos, "web.hosts["+strconv.Itoa(i)+"]", quote(item.text)+" is not a valid host name", "write a name without a port, *.NAME for all subdomains, or * for every name")
+			d.fail(item.pos, "web.hosts["+strconv.Itoa(i)+"]", quote(item.text)+" is not a valid host name", "write a name without a port, *.NAME for all subdomains, or * for every name")
 		}
 	}
-	l.tokens(n, w)
+	w.readTokens(d, n)
 	if a := n.get("anonymousScopes"); a != nil && len(a.items) > 0 {
 		w.Anonymous = true
 		if slices.ContainsFunc(w.Tokens, func(t Token) bool { return len(t.Jobs) > 0 }) {
-			l.warn(a.pos, "web.anonymousScopes", "a token is limited to some jobs, but requests without a token can read all", "remove "+spell(a, "anonymousScopes")+" to hide the other jobs")
+			d.warn(a.pos, "web.anonymousScopes", "a token is limited to some jobs, but requests without a token can read all", "remove "+spell(a, "anonymousScopes")+" to hide the other jobs")
 		}
 		if len(w.Tokens) == 0 {
-			l.warn(a.pos, "web.anonymousScopes", spell(a, "anonymousScopes")+" has no effect: without a token, everything is allowed", "set "+spell(a, "authToken")+" or tokens")
+			d.warn(a.pos, "web.anonymousScopes", spell(a, "anonymousScopes")+" has no effect: without a token, everything is allowed", "set "+spell(a, "authToken")+" or tokens")
 		}
 	}
-	l.metrics(n.get("metrics"), &w.Metrics)
+	w.Metrics.read(d, n.get("metrics"))
 	if m := n.get("socketMode"); m.is(scalar) {
 		if v, err := strconv.ParseUint(strings.TrimPrefix(m.text, "0o"), 8, 32); err == nil && v <= 0o777 {
 			w.SocketMode = new(fs.FileMode(v))
 		} else {
-			l.warn(m.pos, "web.socketMode", spell(m, "socketMode")+" "+quote(m.text)+" is not an octal mode and is ignored", "e.g. 0660")
+			d.warn(m.pos, "web.socketMode", spell(m, "socketMode")+" "+quote(m.text)+" is not an octal mode and is ignored", "e.g. 0660")
 		}
 	}
-	w.ExternalURL = l.externalURL(n.get("externalUrl"))
-	l.listeners(n, w)
+	w.ExternalURL = externalURL(d.collector, n.get("externalUrl"))
+	w.readListeners(d, n, root)
 	return w
 }
 
@@ -62,7 +61,7 @@ func (l *loader) web(n *node) *Web {
 const maxExternalURL = 512
 
 // externalURL returns web.externalUrl in ASCII, without a final slash; "" if it is absent or invalid.
-func (l *loader) externalURL(n *node) string {
+func externalURL(out *collector, n *node) string {
 	if !n.is(scalar) || n.blank() {
 		return ""
 	}
@@ -78,17 +77,15 @@ func (l *loader) externalURL(n *node) string {
 	default:
 		return strings.TrimRight(u.String(), "/")
 	}
-	l.fail(n.pos, "web.externalUrl", spell(n, "externalUrl")+" "+problem, "write the address of the dashboard, such as https://cron.example.com")
+	out.fail(n.pos, "web.externalUrl", spell(n, "externalUrl")+" "+problem, "write the address of the dashboard, such as https://cron.example.com")
 	return ""
 }
 
-// listeners reads web.listen. It skips invalid entries with a warning, so that the others still work,
+// readListeners reads web.listen. It skips invalid entries with a warning, so that the others still work,
 // and warns about listeners that other accounts or machines can use without a token.
-func (l *loader) listeners(n *node, w *Web) {
+func (w *Web) readListeners(d *decoder, n *node, root bool) {
 	const everyAccount = "there is no token: every account on this machine can start jobs and read their output, and the agent runs as root"
 	setToken := "set " + spell(n, authTokenName)
-	// Inline texts are the built-in sample, whose jobs are harmless.
-	root := l.host.Root() && len(l.sources.Inline) == 0
 	for i, item := range n.get("listen").elements() {
 		if item.kind != scalar {
 			continue
@@ -96,27 +93,27 @@ func (l *loader) listeners(n *node, w *Web) {
 		key := "web.listen[" + strconv.Itoa(i) + "]"
 		parsed, problem := parseListener(item.text)
 		if problem != "" {
-			l.warn(item.pos, key, "listener "+quoteURL(item.text)+" is ignored: "+problem, "write http://host:port, https://host:port or unix:///path")
+			d.warn(item.pos, key, "listener "+quoteURL(item.text)+" is ignored: "+problem, "write http://host:port, https://host:port or unix:///path")
 			continue
 		}
 		if parsed.Scheme == "https" && n.get("tls") == nil {
-			l.fail(item.pos, key, "an https listener needs web.tls", "set tls.cert and tls.key below web")
+			d.fail(item.pos, key, "an https listener needs web.tls", "set tls.cert and tls.key below web")
 		}
 		w.Listen = append(w.Listen, parsed)
 		switch host, _, _ := net.SplitHostPort(parsed.Address); {
 		case len(w.Tokens) > 0:
 		case parsed.Scheme == "unix":
 			if root && w.SocketMode != nil && *w.SocketMode&0o002 != 0 {
-				l.warn(n.get("socketMode").pos, "web.socketMode", everyAccount, setToken+", or a mode such as 0660")
+				d.warn(n.get("socketMode").pos, "web.socketMode", everyAccount, setToken+", or a mode such as 0660")
 			}
 		case !isLoopback(host) && host != "localhost" && !strings.HasSuffix(host, ".localhost"):
 			message := "there is no token: every machine that can reach this address can start jobs and read their output"
 			if len(w.Hosts) == 0 && parsed.Scheme == "http" {
 				message += "; requests for host names other than this machine's are rejected unless listed in hosts"
 			}
-			l.warn(item.pos, key, message, setToken)
+			d.warn(item.pos, key, message, setToken)
 		case root:
-			l.warn(item.pos, key, everyAccount, setToken+", or listen on a socket only, such as unix:///run/yacron2/api.sock")
+			d.warn(item.pos, key, everyAccount, setToken+", or listen on a socket only, such as unix:///run/yacron2/api.sock")
 		}
 	}
 }
@@ -145,16 +142,16 @@ func parseListener(text string) (Listener, string) {
 	return Listener{u.Scheme, u.Host}, ""
 }
 
-// tokens reads authToken and tokens. An unreadable token is only a warning, because jobs must run even
+// readTokens reads authToken and tokens. An unreadable token is only a warning, because jobs must run even
 // if the API cannot start.
-func (l *loader) tokens(n *node, w *Web) {
+func (w *Web) readTokens(d *decoder, n *node) {
 	if a := n.get("authToken"); a.is(mapping) {
 		w.Tokens = append(w.Tokens, Token{Name: authTokenName, Scope: ScopeOperate, Secret: secretOf(a)})
-		l.tokenWarning(a, "web.authToken", spell(a, "authToken"))
+		tokenWarning(d, a, "web.authToken", spell(a, "authToken"))
 	}
 	tokens := n.get("tokens")
 	if tokens.is(list) && len(tokens.items) == 0 {
-		l.fail(tokens.pos, "web.tokens", "tokens is an empty list", "remove the key for an open API")
+		d.fail(tokens.pos, "web.tokens", "tokens is an empty list", "remove the key for an open API")
 	}
 	names := map[string]bool{}
 	for i, item := range tokens.elements() {
@@ -162,21 +159,21 @@ func (l *loader) tokens(n *node, w *Web) {
 			continue
 		}
 		key := "web.tokens[" + strconv.Itoa(i) + "]"
-		t := Token{Name: item.str("name"), Scope: Scope(item.str("scope")), Secret: secretOf(item), Jobs: l.tokenJobs(item.get("jobs"), key+".jobs")}
+		t := Token{Name: item.str("name"), Scope: Scope(item.str("scope")), Secret: secretOf(item), Jobs: tokenJobs(d.collector, item.get("jobs"), key+".jobs")}
 		switch {
 		case t.Name == "":
-			l.fail(item.pos, key+".name", "a token needs a name", "")
+			d.fail(item.pos, key+".name", "a token needs a name", "")
 		case names[t.Name]:
-			l.fail(item.get("name").pos, key+".name", "duplicate token name "+quote(t.Name), "")
+			d.fail(item.get("name").pos, key+".name", "duplicate token name "+quote(t.Name), "")
 		}
 		names[t.Name] = true
 		switch sources, _ := secretSources(item); len(sources) {
 		case 0:
-			l.fail(item.pos, key, "the token "+quote(t.Name)+" has no secret", "set value, "+spell(item, "fromFile")+" or "+spell(item, "fromEnvVar"))
+			d.fail(item.pos, key, "the token "+quote(t.Name)+" has no secret", "set value, "+spell(item, "fromFile")+" or "+spell(item, "fromEnvVar"))
 		case 1:
-			l.tokenWarning(item, key, "the token "+quote(t.Name))
+			tokenWarning(d, item, key, "the token "+quote(t.Name))
 		default:
-			l.fail(item.pos, key, "the token "+quote(t.Name)+" has more than one source: "+andList(sources), "keep one of them")
+			d.fail(item.pos, key, "the token "+quote(t.Name)+" has more than one source: "+andList(sources), "keep one of them")
 		}
 		w.Tokens = append(w.Tokens, t)
 	}
@@ -189,13 +186,13 @@ func Scopes() []string { return slices.Clone(webKeys.key("tokens").elem.key("sco
 const maxTokenJobs = 1000
 
 // tokenJobs reads the job name patterns of a token.
-func (l *loader) tokenJobs(n *node, key string) (patterns []string) {
+func tokenJobs(out *collector, n *node, key string) (patterns []string) {
 	if n.is(list) && (len(n.items) == 0 || len(n.items) > maxTokenJobs) {
-		l.fail(n.pos, key, "jobs has "+strconv.Itoa(len(n.items))+" patterns", "write 1 to "+strconv.Itoa(maxTokenJobs)+", or remove the key for all jobs")
+		out.fail(n.pos, key, "jobs has "+strconv.Itoa(len(n.items))+" patterns", "write 1 to "+strconv.Itoa(maxTokenJobs)+", or remove the key for all jobs")
 	}
 	for i, item := range n.elements() {
 		if item.kind == scalar && (item.text == "" || strings.ContainsFunc(item.text, unicode.IsControl)) {
-			l.fail(item.pos, key+"["+strconv.Itoa(i)+"]", quote(item.text)+" is not a job name pattern", "write a name such as backup, or backup-* for all that begin like that")
+			out.fail(item.pos, key+"["+strconv.Itoa(i)+"]", quote(item.text)+" is not a job name pattern", "write a name such as backup, or backup-* for all that begin like that")
 		}
 		patterns = append(patterns, item.text)
 	}
@@ -203,14 +200,14 @@ func (l *loader) tokenJobs(n *node, key string) (patterns []string) {
 }
 
 // tokenWarning warns of a token that cannot be read, which keeps the API down.
-func (l *loader) tokenWarning(n *node, key, what string) {
-	if err := l.resolve(n, key); err != nil {
-		l.warn(n.pos, key, what+": "+err.Error()+"; the API stays down until it can be read", "")
+func tokenWarning(d *decoder, n *node, key, what string) {
+	if err := d.disk.resolve(n, key); err != nil {
+		d.warn(n.pos, key, what+": "+err.Error()+"; the API stays down until it can be read", "")
 	}
 }
 
-func (l *loader) metrics(n *node, m *Metrics) {
-	l.decode(n, webKeys.key("metrics").other, "web.metrics.", m)
+func (m *Metrics) read(d *decoder, n *node) {
+	d.decode(n, webKeys.key("metrics").other, "web.metrics.", m)
 	m.DurationBuckets = DefaultBuckets()
 	boolOf(n, &m.Enabled)
 	buckets := n.get("durationBuckets")
@@ -225,13 +222,13 @@ func (l *loader) metrics(n *node, m *Metrics) {
 			continue
 		}
 		if !(v > last) || math.IsInf(v, 0) {
-			l.fail(item.pos, "web.metrics.durationBuckets["+strconv.Itoa(i)+"]",
+			d.fail(item.pos, "web.metrics.durationBuckets["+strconv.Itoa(i)+"]",
 				spell(buckets, "durationBuckets")+" must be finite, above 0 and increasing; "+quote(item.text)+" is not", "")
 		}
 		last = v
 		m.DurationBuckets = append(m.DurationBuckets, v)
 	}
 	if len(buckets.items) == 0 {
-		l.fail(buckets.pos, "web.metrics.durationBuckets", spell(buckets, "durationBuckets")+" is an empty list", "remove the key to use the defaults")
+		d.fail(buckets.pos, "web.metrics.durationBuckets", spell(buckets, "durationBuckets")+" is an empty list", "remove the key to use the defaults")
 	}
 }

@@ -1,0 +1,101 @@
+package config
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// disk reads the files of one load. It records their paths, and warns about their permissions.
+type disk struct {
+	out       *collector
+	portable  bool              // nothing is looked up on this machine
+	texts     map[string][]byte // see origin.texts
+	replay    bool              // texts replace the files
+	watched   map[string]bool   // becomes Config.Files
+	safePaths map[string]bool   // see checkWriters
+	stats     memo[string, fs.FileInfo]
+}
+
+func (d *disk) stat(path string) (fs.FileInfo, error) { return d.stats.get(path, os.Stat) }
+
+// watch records a path that the result depends on.
+func (d *disk) watch(path string) {
+	if path != "" {
+		d.watched[absolute(path)] = true
+	}
+}
+
+// absolute returns the absolute form of a path, or the path itself without a working directory.
+func absolute(path string) string {
+	abs, _ := filepath.Abs(path)
+	return cmp.Or(abs, path)
+}
+
+// content reads a file from the disk and keeps it for Config.Definitions, or else takes it from there.
+func (d *disk) content(path string, read func(path string, limit int64) ([]byte, error), limit int64) ([]byte, error) {
+	if !d.replay {
+		text, err := read(path, limit)
+		d.texts[absolute(path)] = text
+		return text, err
+	}
+	if text, ok := d.texts[absolute(path)]; ok {
+		return text, nil
+	}
+	return nil, fs.ErrNotExist
+}
+
+// warnIfPublic warns if a secret or key file is world-readable. If missing is true, it also warns if
+// the file is inaccessible. An empty path is ignored.
+func (d *disk) warnIfPublic(at *node, key, path string, missing bool) {
+	if path == "" || d.portable {
+		return
+	}
+	d.watch(path)
+	switch info, err := d.stat(path); {
+	case err != nil && missing:
+		hint := ""
+		if errors.Is(err, fs.ErrNotExist) {
+			hint = "the path is relative to the working directory of the agent"
+		}
+		d.out.warn(at.pos, key, "the file "+quote(path)+" cannot be read now: "+reason(err), hint)
+	case err == nil && readableByAll(info):
+		d.out.warn(at.pos, key, "all users on this machine can read "+quote(path), "chmod o-rwx "+path)
+	}
+	d.checkWriters(absolute(path), false)
+}
+
+func readableByAll(info fs.FileInfo) bool {
+	return info.Mode().IsRegular() && info.Mode().Perm()&0o004 != 0
+}
+
+// checkWriters reports whether only root and the agent's account can modify a file or its parent directories.
+// This matters because the agent runs the file's commands. It warns about the topmost unsafe path. If
+// listed is true, the right to create files in the directory also counts.
+func (d *disk) checkWriters(path string, listed bool) bool {
+	if safe, known := d.safePaths[path]; known || d.portable {
+		return safe
+	}
+	parent := filepath.Dir(path)
+	safe := parent == path || d.checkWriters(parent, false)
+	if info, err := d.stat(path); safe && err == nil && (info.IsDir() || info.Mode().IsRegular()) {
+		// In a directory with the sticky bit, such as /tmp, only its owner replaces a file.
+		ownerOnly := info.IsDir() && info.Mode()&fs.ModeSticky != 0 && !listed
+		if message, hint := othersCanChange(path, info, ownerOnly); message != "" {
+			safe = false
+			d.out.warn(inFile(path), "", message, hint)
+		}
+	}
+	d.safePaths[path] = safe
+	return safe
+}
+
+// resolve checks the permissions of a secret's file, and returns an error if the secret cannot be read.
+func (d *disk) resolve(n *node, key string) error {
+	s := secretOf(n)
+	d.warnIfPublic(n, key, s.FromFile, false)
+	_, err := s.Resolve()
+	return err
+}

@@ -1,0 +1,56 @@
+package config
+
+import "strings"
+
+// Key is one key of the configuration as the schema has it, for documentation.
+type Key struct {
+	Name string // as YAML files spell it
+	HCL  string // as HCL files spell it
+	// Block is the HCL block that stands for the mapping, or for one element of the
+	// list; Label is the key that the block's label holds. Both may be "".
+	Block, Label string
+	// Pairs is true if HCL writes the list of keys and values as name = value.
+	Pairs bool
+
+	Type     string  // for display, e.g. "whole number"
+	Default  *string // the value if the key is absent; nil: none, or see its Keys
+	Required bool    // wherever the mapping around it is written
+	Keys     []Key   // of a mapping, or of the elements of a list
+	Doc
+}
+
+// Schema lists the keys of the top level, each with those below it.
+func Schema() []Key { return describeKeys(fileKeys) }
+
+func describeKeys(f *field) []Key {
+	if f == nil || f.kind == secretKind {
+		return nil
+	}
+	var keys []Key
+	for _, k := range f.keys {
+		d := Key{Name: k.name, HCL: k.hclName, Block: k.block, Label: k.label, Pairs: k.pairs, Type: typeName(k),
+			Default: k.fallback, Required: k.required, Keys: describeKeys(k), Doc: k.page}
+		if d.Limits == "" && k.bounds.high != 0 {
+			d.Limits = strings.Replace(k.bounds.numbers("> ", "≥ "), "-", "−", 1)
+		}
+		keys = append(keys, d)
+	}
+	return append(append(keys, describeKeys(f.elem)...), describeKeys(f.other)...)
+}
+
+// typeName returns the type shown in the reference.
+func typeName(f *field) string {
+	switch {
+	case f.kind == enumKind:
+		return orList(f.enum)
+	case f.kind == listKind && f.elem.kind != enumKind && f.elem.kind != textKind:
+		return "list of " + typeName(f.elem) + "s"
+	case f.kind == freeMapKind && f.elem != nil:
+		return "mapping of " + typeName(f.elem) + "s"
+	case f.several != nil:
+		return typeName(f.several.elem) + ", or a list of them"
+	case f.kind == eitherKind:
+		return typeName(f.elem) + " or " + typeName(f.other)
+	}
+	return kindNames[f.kind].page
+}
