@@ -99,14 +99,14 @@ type decision struct {
 func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err := d.startable(a.Job); err != nil {
+	if err := d.runs.startable(a.Job); err != nil {
 		return at, err
 	}
 	e := d.plan.entries[a.Job]
 	if !e.job.Approval {
 		return at, ErrNoApproval
 	}
-	rounds := d.rounds(e.chain)
+	rounds := d.plan.rounds(e.chain)
 	if at = a.At.UTC(); at.IsZero() {
 		at = rounds.oldestWaiting(a.Job)
 		if ready := rounds.awaiting(e); len(ready) > 0 { // an older round may not have come this far
@@ -131,10 +131,10 @@ func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err 
 	default:
 		r.Outcome, r.FailReason = history.Failure, a.text()
 	}
-	d.outcomes.decisions[d.submit(q).ID] = v
+	d.outcomes.decisions[d.plan.submit(q).ID] = v
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(core.RequestLimit)*time.Millisecond)
 	defer cancel()
-	_ = d.await(ctx, func() bool { return v.reply != 0 })
+	_ = d.mu.await(ctx, func() bool { return v.reply != 0 })
 	switch v.reply {
 	case core.Accepted:
 		return at, nil
@@ -144,9 +144,9 @@ func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err 
 	// The record of the decision that has won is on its way.
 	ctx, cancel = context.WithTimeout(ctx, deliverAfter)
 	defer cancel()
-	winner := func() *history.Run { return d.rounds(e.chain).step(a.Job, at).Run }
+	winner := func() *history.Run { return d.plan.rounds(e.chain).step(a.Job, at).Run }
 	for ctx.Err() == nil && e.chain != nil && winner() == nil {
-		d.unlocked(func() { <-time.After(deliverAfter / 100) })
+		d.mu.unlocked(func() { <-time.After(deliverAfter / 100) })
 	}
 	if e.chain == nil {
 		return at, ErrUnknownJob
@@ -164,7 +164,7 @@ func (s *scribe) answer(a core.Answer) {
 	if v.reply, v.record.Repeat = a.Reply, timeOf(a.Asked); a.Reply == core.Accepted {
 		s.addRun(v.entry, RunFinished, &v.record, nil)
 	}
-	s.d.announce()
+	s.d.mu.announce()
 }
 
 // notWaiting returns ErrNotWaiting, with the recorded decision if there is one.

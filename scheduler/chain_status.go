@@ -68,7 +68,7 @@ func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
 	if e == nil {
 		return c, false
 	}
-	r := d.rounds(e.chain)
+	r := d.plan.rounds(e.chain)
 	c = Chain{First: r.members[0].name, At: at.UTC(), Rounds: r.known()}
 	if left := e.job.RetainRounds; left > 0 {
 		c.Rounds = slices.DeleteFunc(c.Rounds, func(round time.Time) bool {
@@ -103,7 +103,7 @@ func (d *Dispatcher) Unfinished(job string) (at time.Time, cause string) {
 	if e == nil || !e.chained() {
 		return at, ""
 	}
-	r := d.rounds(e.chain)
+	r := d.plan.rounds(e.chain)
 	for _, round := range r.known() {
 		i := slices.IndexFunc(r.members, func(m *entry) bool {
 			state := r.step(m.name, round).State
@@ -145,7 +145,8 @@ type stepKey struct {
 	at  core.Time
 }
 
-func (d *Dispatcher) rounds(c *jobChain) *rounds {
+func (p *planned) rounds(c *jobChain) *rounds {
+	d := p.d
 	r := &rounds{jobChain: c, d: d, state: d.loop.State(c.key())}
 	for _, key := range c.keys()[1:] {
 		for _, round := range d.loop.State(key).Rounds {

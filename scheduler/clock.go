@@ -8,6 +8,8 @@ import (
 
 // clock holds the last wall and monotonic readings, to detect steps.
 type clock struct {
+	source func() time.Time // of the wall clock
+
 	wall time.Time // without monotonic reading
 	mono time.Time
 
@@ -22,8 +24,8 @@ type clock struct {
 // accounts for at most 0.5 ms a second.
 const stepLimit = time.Second
 
-func (c *clock) reset(wall time.Time) {
-	c.wall, c.mono, c.suspended, c.began = wall, time.Now(), suspended(), time.Now()
+func newClock(source func() time.Time) clock {
+	return clock{source: source, wall: wallClock(source()), mono: time.Now(), suspended: suspended(), began: time.Now()}
 }
 
 // read takes a new reading and returns by how much the wall clock was set since the previous one, or 0
@@ -41,6 +43,12 @@ func (c *clock) read(wall time.Time) time.Duration {
 	return step
 }
 
+// reading returns the clocks as the loop needs them.
+func (c *clock) reading() core.Clock {
+	c.asleep = max(c.asleep, suspended())
+	return core.Clock{Wall: millis(c.source()), Uptime: core.Time((time.Since(c.began) + c.asleep).Milliseconds())}
+}
+
 // clockStepped handles a change of the wall clock.
 func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 	direction := "forward"
@@ -53,14 +61,7 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 		direction = "forward, because the machine slept"
 	}
 	d.log.Warn("the wall clock was set "+direction, "by", step.Abs().Round(time.Millisecond))
-	d.emit(Event{Kind: ClockStepped, At: now})
-}
-
-// reading returns the clocks as the loop needs them.
-func (d *Dispatcher) reading() core.Clock {
-	d.clock.asleep = max(d.clock.asleep, suspended())
-	uptime := time.Since(d.clock.began) + d.clock.asleep
-	return core.Clock{Wall: millis(d.now()), Uptime: core.Time(uptime.Milliseconds())}
+	d.events.add(Event{Kind: ClockStepped, At: now})
 }
 
 // millis converts an instant, and timeOf converts it back. The zero time is 0.

@@ -88,7 +88,7 @@ type Coordinator interface {
 // Dispatcher runs the jobs of one agent.
 //
 // Exported methods lock mu. Unexported ones, also those of its parts, are called with mu held unless their
-// comment says otherwise. now, node, wakeLoop and emit need no lock.
+// comment says otherwise. now, node, wakeLoop and events need no lock.
 type Dispatcher struct {
 	cfg     DispatcherConfig
 	log     hclog.Logger
@@ -102,13 +102,12 @@ type Dispatcher struct {
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
 
-	mu       sync.Mutex
-	phase    phase
-	busy     int           // the instances and claims that Drain waits for
-	released chan struct{} // closed and replaced when a condition of await may have changed
-	clock    clock
-	started  time.Time // what was due before is downtime
-	loop     *core.Loop
+	mu      monitor
+	phase   phase
+	busy    int // the instances and claims that Drain waits for
+	clock   clock
+	started time.Time // what was due before is downtime
+	loop    *core.Loop
 
 	plan     planned
 	stores   stores
@@ -151,12 +150,12 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	cfg.Environ = inheritedEnvironment(cfg.Environ)
 	origin, _ := cfg.History.Origin()
 	d := &Dispatcher{
-		cfg: cfg, log: cfg.Logger.Named("dispatcher"), history: cfg.History, events: newEventQueue(), me: HolderOf(origin),
-		wake: make(chan struct{}, 1), released: make(chan struct{}),
+		cfg: cfg, log: cfg.Logger.Named("dispatcher"), history: cfg.History, events: newEventQueue(cfg.Events), me: HolderOf(origin),
+		wake: make(chan struct{}, 1),
 	}
 	d.name.Store(&cfg.Node)
-	d.started = d.now()
-	d.clock.reset(d.started)
+	d.clock = newClock(cfg.Now)
+	d.started = d.clock.wall
 	d.plan = planned{d: d, entries: make(map[string]*entry)}
 	d.roles = newRoles(d)
 	d.runs = supervisor{d: d, width: max(4, runtime.GOMAXPROCS(0)), detach: make(chan struct{}), logs: finishedLogs{limit: logBytes}}
@@ -164,7 +163,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	d.reboots = reboots{d: d, pending: make(map[string]*pendingReboot)}
 
 	states, journal := d.runs.load()
-	d.loop = core.NewLoop(d.me, &d.roles, journal, d.reading())
+	d.loop = core.NewLoop(d.me, &d.roles, journal, d.clock.reading())
 	d.stores = stores{d: d, local: store.NewLocal(states, d.history.Values.Set), memory: store.NewLocal(nil, nil)}
 	for key, value := range states {
 		d.loop.Observe(key, value)

@@ -98,18 +98,13 @@ func (a *benchAgent) minute(n int) []time.Duration {
 	begin := time.Now()
 	a.clock.Add(int64(time.Minute))
 	a.wakeLoop()
-	for {
-		a.mu.Lock()
-		settled := a.released
-		a.mu.Unlock()
+	a.mu.Lock()
+	_ = a.mu.await(context.Background(), func() bool {
 		a.watch.mu.Lock()
-		started := len(a.watch.at)
-		a.watch.mu.Unlock()
-		if started == n && a.Drain(context.Background()) == nil {
-			break
-		}
-		<-settled
-	}
+		defer a.watch.mu.Unlock()
+		return len(a.watch.at) == n && a.drained()
+	})
+	a.mu.Unlock()
 	delays := make([]time.Duration, n)
 	for i, at := range a.watch.at {
 		delays[i] = at.Sub(begin)

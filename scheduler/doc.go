@@ -25,6 +25,6 @@
 //
 // # Locks
 //
-// One mutex guards the Dispatcher and its parts. It is not held while the coordinator, the runner, the disk or
+// One monitor guards the Dispatcher and its parts. It is not held while the coordinator, the runner, the disk or
 // an event receiver is waited for, so none of them can delay a firing of another job.
 package scheduler

@@ -55,21 +55,15 @@ type Event struct {
 	Asked    int
 }
 
-// emit queues an event for DispatcherConfig.Events.
-func (d *Dispatcher) emit(e Event) {
-	if d.cfg.Events != nil {
-		d.events.add(e)
-	}
-}
-
 // eventLimit bounds the queue for a slow receiver. It fits several firings of 10,000 jobs each.
 const eventLimit = 65536
 
 // eventQueue passes events on in order, from one goroutine, so that no firing waits for a receiver.
 // It is no channel, because the buffer would take memory even while it is empty.
 type eventQueue struct {
-	wake chan struct{}
-	done chan struct{}
+	receive func(Event) // nil: events are dropped
+	wake    chan struct{}
+	done    chan struct{}
 
 	mu      sync.Mutex
 	queue   []Event
@@ -77,11 +71,14 @@ type eventQueue struct {
 	ended   bool
 }
 
-func newEventQueue() *eventQueue {
-	return &eventQueue{wake: make(chan struct{}, 1), done: make(chan struct{})}
+func newEventQueue(receive func(Event)) *eventQueue {
+	return &eventQueue{receive: receive, wake: make(chan struct{}, 1), done: make(chan struct{})}
 }
 
 func (q *eventQueue) add(e Event) {
+	if q.receive == nil {
+		return
+	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.queue) < eventLimit {
@@ -93,7 +90,7 @@ func (q *eventQueue) add(e Event) {
 }
 
 // run works off the queue until stop.
-func (q *eventQueue) run(log hclog.Logger, receive func(Event)) {
+func (q *eventQueue) run(log hclog.Logger) {
 	defer close(q.done)
 	for range q.wake {
 		q.mu.Lock()
@@ -104,7 +101,7 @@ func (q *eventQueue) run(log hclog.Logger, receive func(Event)) {
 			log.Warn("event receivers are too slow, events were dropped", "dropped", dropped)
 		}
 		for _, e := range batch {
-			receive(e)
+			q.receive(e)
 		}
 		if ended {
 			return

@@ -35,20 +35,20 @@ func (s *supervisor) finish(inst *instance) {
 	event, ending := inst.event(RunReplaced, d.now()), core.Cancelled
 	event.Run, event.Result, event.Environ, event.Chained = record, &result, environ, inst.entry.chained()
 	if record == nil {
-		d.logHistoryError(inst.job, d.history.DropStarted(inst.record.ID))
+		d.outcomes.logHistoryError(inst.job, d.history.DropStarted(inst.record.ID))
 	} else {
 		event.Kind, ending = RunFinished, results[record.Outcome]
 		record.RetryAt = timeOf(d.loop.NextAttempt(inst.run, ending, millis(event.At)))
 		record.Unreported = inst.job.notifies(record)
 		event.RetryAt, event.Permanent = record.RetryAt, record.Outcome == history.Failure && record.RetryAt.IsZero()
-		d.logHistoryError(inst.job, d.history.AddRun(*record))
+		d.outcomes.logHistoryError(inst.job, d.history.AddRun(*record))
 	}
 	if inst.process != nil && inst.entry.job != nil {
 		s.logs.keep(inst.entry, inst.record.ID, inst.process.Log())
 	}
 	s.ended(inst, ending, event.At)
 	s.remove(inst)
-	d.emit(event)
+	d.events.add(event)
 	d.mu.Unlock()
 	inst.logEnd(d.log, record)
 }

@@ -132,7 +132,7 @@ func (d *Dispatcher) Resume(h *Handover) {
 		}
 	}
 	// No agent has the pipes of these open. What they hold is lost if the process ends first.
-	d.unlocked(func() {
+	d.mu.unlocked(func() {
 		for _, inst := range unread {
 			<-inst.begun
 		}
@@ -191,7 +191,7 @@ func (s *supervisor) begin() {
 		if r.Request == nil {
 			continue
 		}
-		if q := *r.Request; d.startable(q.Job) != nil || s.route(&q, d.plan.entries[q.Job]) != nil {
+		if q := *r.Request; s.startable(q.Job) != nil || s.route(&q, d.plan.entries[q.Job]) != nil {
 			d.log.Warn("dropping a manual start that was waiting", "job", q.Job, "run", r.Record.ID)
 		} else {
 			s.ask(d.plan.entries[q.Job], q, r.Record, r.Parameters)

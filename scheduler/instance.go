@@ -98,12 +98,12 @@ func (s *supervisor) remove(inst *instance) {
 		d.plan.remove(e)
 	}
 	if e.chain != nil && inst.run.Chain != e.chain.key() { // see roles.Busy
-		d.touch(e.chain)
+		d.plan.touch(e.chain)
 	}
 	delete(s.byRun, inst.run)
 	close(inst.done)
 	d.busy--
-	d.announce()
+	d.mu.announce()
 	d.wakeLoop()
 }
 
@@ -162,7 +162,7 @@ func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 	for _, inst := range instances {
 		d.runs.stop(inst, errors.New("cancelled via "+via))
 	}
-	return d.await(ctx, func() bool {
+	return d.mu.await(ctx, func() bool {
 		return !slices.ContainsFunc(e.instances, func(inst *instance) bool { return slices.Contains(instances, inst) })
 	})
 }

@@ -102,7 +102,7 @@ func (s *supervisor) sync() {
 			n = len(s.unsynced)
 		}
 		batch := s.unsynced[:n:n] // it stays queued, so that enqueue starts no second goroutine
-		d.unlocked(func() { s.note(batch, sync) })
+		d.mu.unlocked(func() { s.note(batch, sync) })
 		s.queue, s.unsynced = append(s.queue, batch...), s.unsynced[n:]
 		for ; s.workers < min(s.width, len(s.queue)); s.workers++ {
 			d.spawn(s.launchQueued)

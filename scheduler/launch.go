@@ -20,11 +20,11 @@ func (s *supervisor) apply(e *core.Effects) {
 	}
 	slices.SortStableFunc(s.unsynced[queued:], func(a, b *instance) int { return a.entry.index - b.entry.index })
 	for _, a := range e.Answers {
-		s.d.answer(a)
+		s.answer(a)
 	}
 	for _, run := range e.Cancel {
 		if inst := s.byRun[run]; inst != nil && inst.ctx.Err() == nil {
-			s.d.logOverlap(inst.entry)
+			s.logOverlap(inst.entry)
 			inst.cancel(errReplaced)
 		}
 	}
@@ -33,8 +33,8 @@ func (s *supervisor) apply(e *core.Effects) {
 	}
 }
 
-func (d *Dispatcher) logOverlap(e *entry) {
-	d.log.Warn("job is still running", "job", e.name, "instances", len(e.instances), "concurrencyPolicy", e.lastJob.ConcurrencyPolicy)
+func (s *supervisor) logOverlap(e *entry) {
+	s.d.log.Warn("job is still running", "job", e.name, "instances", len(e.instances), "concurrencyPolicy", e.lastJob.ConcurrencyPolicy)
 }
 
 const removedText = "the job was changed, disabled or removed"
@@ -75,7 +75,7 @@ func (s *supervisor) granted(g core.Start) {
 		r.AloneSince = cmp.Or(r.Firing, d.now()).Add(-time.Millisecond)
 	}
 	if len(e.instances) > 1 && job.ConcurrencyPolicy == Allow {
-		d.logOverlap(e)
+		s.logOverlap(e)
 	}
 	if !g.Manual || g.Firing != 0 {
 		d.outcomes.note(e, v)
@@ -138,7 +138,7 @@ func (s *supervisor) launchQueued() {
 			}
 		}
 		if len(replaced) == 0 {
-			d.unlocked(func() { s.start(inst) })
+			d.mu.unlocked(func() { s.start(inst) })
 		}
 		d.workers.Go(func() {
 			for _, old := range replaced {
@@ -169,7 +169,7 @@ func (s *supervisor) refuse(inst *instance) bool {
 	default:
 		return false
 	}
-	d.logHistoryError(inst.job, d.history.DropStarted(inst.record.ID))
+	d.outcomes.logHistoryError(inst.job, d.history.DropStarted(inst.record.ID))
 	d.outcomes.miss(inst.entry, v)
 	s.ended(inst, core.Missed, d.now())
 	close(inst.begun)
@@ -201,11 +201,11 @@ func (s *supervisor) start(inst *instance) {
 	}
 	if e.Kind == RunStarted {
 		r.Process = processIdentity(process)
-		d.logHistoryError(inst.job, d.history.AddStarted(r))
+		d.outcomes.logHistoryError(inst.job, d.history.AddStarted(r))
 		d.log.Info("job started", "job", r.Job, "run", r.ID, "trigger", r.Trigger, "attempt", r.Attempt, "pid", e.PID)
 	}
 	s.attach(inst, process, r.StartedAt)
-	d.emit(e)
+	d.events.add(e)
 }
 
 // attach sets the process of an instance, which is cancelled together with it. mu is not held.

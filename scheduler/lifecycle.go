@@ -34,7 +34,7 @@ func (d *Dispatcher) Start(ctx context.Context) error {
 	d.ctx, d.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	d.runs.begin()
 	d.upgrade.begin()
-	go d.events.run(d.log, d.cfg.Events)
+	go d.events.run(d.log)
 	d.workers.Go(func() { d.run(ctx) })
 	return nil
 }
@@ -62,7 +62,7 @@ func (d *Dispatcher) quiesce() {
 func (d *Dispatcher) Drain(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.await(ctx, d.drained)
+	return d.mu.await(ctx, d.drained)
 }
 
 func (d *Dispatcher) drained() bool { return d.busy+d.stores.granting == 0 }
@@ -72,11 +72,11 @@ func (d *Dispatcher) AwaitRuns(ctx context.Context) error {
 	d.pass()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err := d.await(ctx, func() bool { return d.stores.granting == 0 }); err != nil {
+	if err := d.mu.await(ctx, func() bool { return d.stores.granting == 0 }); err != nil {
 		return err
 	}
 	runs := maps.Clone(d.runs.byRun)
-	return d.await(ctx, func() bool {
+	return d.mu.await(ctx, func() bool {
 		maps.DeleteFunc(runs, func(run core.Run, inst *instance) bool { return d.runs.byRun[run] != inst })
 		return len(runs) == 0
 	})
@@ -87,37 +87,7 @@ func (d *Dispatcher) AwaitRuns(ctx context.Context) error {
 func (d *Dispatcher) AwaitClaims(ctx context.Context) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	_ = d.await(ctx, func() bool { return d.stores.granting == 0 })
-}
-
-// await waits for a condition, which is checked after each call of announce, or for ctx. It unlocks mu meanwhile.
-func (d *Dispatcher) await(ctx context.Context, done func() bool) error {
-	for !done() {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		released := d.released
-		d.unlocked(func() {
-			select {
-			case <-ctx.Done():
-			case <-released:
-			}
-		})
-	}
-	return nil
-}
-
-// announce makes await check its condition.
-func (d *Dispatcher) announce() {
-	close(d.released)
-	d.released = make(chan struct{})
-}
-
-// unlocked calls f without mu. The state may be different afterwards.
-func (d *Dispatcher) unlocked(f func()) {
-	d.mu.Unlock()
-	defer d.mu.Lock()
-	f()
+	_ = d.mu.await(ctx, func() bool { return d.stores.granting == 0 })
 }
 
 // spawn calls f in a new goroutine, with mu held.
@@ -139,15 +109,15 @@ func (d *Dispatcher) Stop(ctx context.Context) error {
 		return nil
 	}
 	d.quiesce()
-	err := d.await(ctx, d.drained)
+	err := d.mu.await(ctx, d.drained)
 	d.runs.cancelAll()
-	_ = d.await(context.Background(), func() bool { return d.busy == 0 })
+	_ = d.mu.await(context.Background(), func() bool { return d.busy == 0 })
 	if d.ctx.Err() == nil {
 		last, cancel := context.WithTimeout(d.ctx, reportWait)
 		defer cancel()
 		d.loop.ClusterChanged() // ends are written at once
 		d.stores.carryOut()
-		_ = d.await(last, func() bool { return d.stores.updates == 0 && (!d.loop.Unreported() || !d.roles.reachable) })
+		_ = d.mu.await(last, func() bool { return d.stores.updates == 0 && (!d.loop.Unreported() || !d.roles.reachable) })
 		d.upgrade.leave()
 	}
 	d.mu.Unlock()

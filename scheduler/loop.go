@@ -34,7 +34,7 @@ func (d *Dispatcher) run(life context.Context) {
 		case <-d.wake:
 		case <-d.cfg.ClockSet:
 		case <-updates:
-			d.emit(Event{Kind: ViewChanged, At: d.now()})
+			d.events.add(Event{Kind: ViewChanged, At: d.now()})
 		}
 	}
 }

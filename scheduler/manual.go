@@ -117,7 +117,7 @@ func (s *supervisor) startManually(ctx context.Context, q core.Request, watch ti
 			return runID, ctx.Err()
 		case <-impatient:
 			d.mu.Lock()
-			reason := d.slotWait(inst.entry)
+			reason := s.slotWait(inst.entry)
 			d.mu.Unlock()
 			if impatient = time.After(manualSlotWait); reason != "" {
 				return runID, &WaitingError{reason}
@@ -140,11 +140,11 @@ func (s *supervisor) startManually(ctx context.Context, q core.Request, watch ti
 // admit checks a manual start, and submits it.
 func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, error) {
 	d := s.d
-	if err := d.startable(q.Job); err != nil {
+	if err := s.startable(q.Job); err != nil {
 		return nil, err
 	}
 	e, at := d.plan.entries[q.Job], timeOf(q.Firing)
-	rounds := d.rounds(e.chain)
+	rounds := d.plan.rounds(e.chain)
 	switch {
 	case q.Action == core.Backfill && (at.After(d.now()) || !e.job.firesAt(at) && !rounds.began(at)):
 		return nil, ErrNoFiring
@@ -197,12 +197,13 @@ func (s *supervisor) ask(e *entry, q core.Request, record history.Run, parameter
 }
 
 func (s *supervisor) submit(inst *instance, q core.Request) {
-	q = s.d.submit(q)
+	q = s.d.plan.submit(q)
 	inst.request, s.asked[q.ID] = &q, inst
 }
 
 // submit completes a request and passes it to the loop.
-func (d *Dispatcher) submit(q core.Request) core.Request {
+func (p *planned) submit(q core.Request) core.Request {
+	d := p.d
 	q.ID, q.At = rand.Uint64()|1, cmp.Or(q.At, millis(d.now())) //nolint:gosec // it only has to be unique
 	d.loop.Submit(q)
 	d.wakeLoop()
@@ -228,9 +229,10 @@ func (s *supervisor) reroute() {
 }
 
 // answer passes on the answer to a request, unless that has become a grant.
-func (d *Dispatcher) answer(a core.Answer) {
+func (s *supervisor) answer(a core.Answer) {
+	d := s.d
 	d.outcomes.answer(a)
-	inst := d.runs.asked[a.ID]
+	inst := s.asked[a.ID]
 	if inst == nil {
 		return
 	}
@@ -238,16 +240,16 @@ func (d *Dispatcher) answer(a core.Answer) {
 	case core.MayHaveRun:
 		inst.refusal = ErrMayHaveRun
 	case core.StillRunning:
-		inst.refusal = d.runs.forbidden(inst.entry)
+		inst.refusal = s.forbidden(inst.entry)
 	case core.Unconfirmed:
 		inst.refusal = &NotStartedError{"the cluster did not grant it: " + d.stores.trouble()}
 	default:
 		inst.refusal = &NotStartedError{removedText}
 	}
 	d.log.Info("manual start refused", "job", inst.entry.name, "run", inst.record.ID, "reason", inst.refusal)
-	d.runs.answered(inst)
+	s.answered(inst)
 	close(inst.begun)
-	d.runs.remove(inst)
+	s.remove(inst)
 }
 
 // forbidden returns the error for a manual start of a job that is still running, and stores that refusal. It
@@ -304,7 +306,8 @@ func (inst *instance) notStarted() error {
 }
 
 // startable returns the error that prevents any manual start of the job.
-func (d *Dispatcher) startable(name string) error {
+func (s *supervisor) startable(name string) error {
+	d := s.d
 	e := d.plan.configured(name)
 	switch {
 	case e == nil || e.chain == nil:
@@ -345,7 +348,7 @@ func (d *Dispatcher) NewRound(name string) (at time.Time, firsts []*Job, err err
 	if len(firsts) == 0 {
 		return at, nil, ErrDisabled
 	}
-	now, rounds := d.now(), d.rounds(e.chain)
+	now, rounds := d.now(), d.plan.rounds(e.chain)
 	for at = now.Truncate(time.Second); now.Sub(at) < roundSearch; at = at.Add(-time.Second) {
 		if !e.job.firesAt(at) && !rounds.began(at) {
 			return at, firsts, nil

@@ -40,7 +40,7 @@ type published struct {
 func (s *scribe) note(e *entry, v Decided) {
 	v.At = s.d.now()
 	e.decided.add(v)
-	s.d.emit(Event{Kind: FiringDecided, At: v.At, Job: e.lastJob, Trigger: v.Trigger, Firing: v.Firing, Decision: &v})
+	s.d.events.add(Event{Kind: FiringDecided, At: v.At, Job: e.lastJob, Trigger: v.Trigger, Firing: v.Firing, Decision: &v})
 }
 
 // unsettled notes that the state of a chain could not be written while a firing is due.
@@ -185,7 +185,7 @@ func (s *scribe) infer(e *entry, o core.Outcome) {
 		return
 	}
 	r.ID, r.Job, r.FinishedAt = cmp.Or(r.ID, newRunID(s.d.now())), e.name, s.d.now()
-	s.d.logHistoryError(e.lastJob, s.d.history.AddRun(*r))
+	s.logHistoryError(e.lastJob, s.d.history.AddRun(*r))
 }
 
 // abandon records that an attempt or a step is not made.
@@ -234,8 +234,8 @@ func (s *scribe) addRun(e *entry, kind EventKind, r, failed *history.Run) {
 		r.Node = d.node()
 	}
 	r.Unreported = job.notifies(r) || kind == RunAbandoned && job.OnPermanentFailure != nil
-	d.logHistoryError(job, d.history.AddRun(*r))
-	d.emit(Event{
+	s.logHistoryError(job, d.history.AddRun(*r))
+	d.events.add(Event{
 		Kind: kind, At: now, Job: job, RunID: r.ID, Trigger: Trigger(r.Trigger), Firing: r.Firing, Attempt: r.Attempt, Chained: e.chained(),
 		Run: r, Failed: failed, Result: &run.Result{StartedAt: now, FinishedAt: now}, RetryAt: r.RetryAt,
 		Permanent: r.Outcome != history.Success && r.RetryAt.IsZero(),
@@ -257,7 +257,7 @@ func (s *scribe) miss(e *entry, v Decided) {
 		return
 	}
 	d.log.Warn("firing missed", "job", m.Job, "firing", m.Firing.Format(time.RFC3339), "firings", max(1, m.Count), "reason", m.Reason)
-	d.emit(Event{Kind: FiringMissed, At: m.At, Job: job, Trigger: v.Trigger, Firing: m.Firing, Missed: m})
+	d.events.add(Event{Kind: FiringMissed, At: m.At, Job: job, Trigger: v.Trigger, Firing: m.Firing, Missed: m})
 	s.note(e, v)
 }
 
@@ -342,13 +342,13 @@ func (s *scribe) whyMissed(e *entry, o core.Outcome) election.Decision {
 
 // whySkipped explains an outcome that is Skipped or Blocked.
 func (s *scribe) whySkipped(e *entry, o core.Outcome) election.Decision {
-	switch pause := s.d.pauseOf(e.name); {
+	switch pause := s.d.roles.pauseOf(e.name); {
 	case o.Cause == core.Paused && pause != nil:
 		return election.Decision{Code: CodePaused, Reason: PauseText(*pause)}
 	case o.Cause == core.Paused:
 		return election.Decision{Code: CodePaused, Reason: pausedText}
 	case o.Cause == core.Running:
-		s.d.logOverlap(e)
+		s.d.runs.logOverlap(e)
 		return s.d.runs.stillRunning(e)
 	case o.Cause == core.LastFailed:
 		return election.Decision{Code: CodeLastFailed, Reason: "the newest run did not succeed, and onlyIfLastSucceeded is set: fix the cause and start the job manually"}
@@ -357,7 +357,7 @@ func (s *scribe) whySkipped(e *entry, o core.Outcome) election.Decision {
 	case o.Cause == core.Upstream && len(e.lastJob.After) == 1:
 		return election.Decision{Code: CodeUpstream, Reason: e.lastJob.After[0] + " was skipped"}
 	case o.Cause == core.Upstream && e.chain != nil && len(e.chain.members) < 100: // or it takes long
-		return election.Decision{Code: CodeUpstream, Reason: s.d.rounds(e.chain).step(e.name, timeOf(o.Firing)).Reason}
+		return election.Decision{Code: CodeUpstream, Reason: s.d.plan.rounds(e.chain).step(e.name, timeOf(o.Firing)).Reason}
 	case o.Cause == core.Upstream:
 		return election.Decision{Code: CodeUpstream, Reason: "a job before it did not succeed"}
 	}

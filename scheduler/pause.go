@@ -8,8 +8,8 @@ import (
 
 // pauseOf returns the pause that keeps a job from firing now, or nil. It does not end runs and does not prevent
 // manual starts.
-func (d *Dispatcher) pauseOf(name string) *history.Pause {
-	if p, ok := d.history.Pause(name); ok && p.Active(d.now()) {
+func (r *roles) pauseOf(name string) *history.Pause {
+	if p, ok := r.d.history.Pause(name); ok && p.Active(r.d.now()) {
 		return new(p) // not &p: that would be an object for each job, paused or not
 	}
 	return nil

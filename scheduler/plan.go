@@ -317,7 +317,7 @@ func (p *planned) configure() {
 			chains = append(chains, &core.Chain{Key: key, Kept: p.keptRules(key)})
 		}
 	}
-	d.loop.Configure(chains, sizes, d.reading())
+	d.loop.Configure(chains, sizes, d.clock.reading())
 	d.wakeLoop()
 }
 

@@ -55,7 +55,7 @@ func (r *reboots) boot() {
 	d, in := r.d, r.d.runs.incoming
 	for _, e := range d.plan.jobs {
 		job, shared := e.job, d.plan.shares(e.job)
-		switch pause := d.pauseOf(e.name); {
+		switch pause := d.roles.pauseOf(e.name); {
 		case !job.Enabled || !job.Schedule.Reboot() || job.Excluded && !shared:
 		case in != nil && in.Booted && !slices.Contains(in.Reboots, e.name):
 		case job.Crontab != nil && r.skipped[job.Crontab.Root]:
@@ -84,7 +84,7 @@ func (r *reboots) fire(e *entry) {
 		key = d.plan.openAlone(e.chain)
 	}
 	delete(r.pending, e.name)
-	d.submit(core.Request{Action: core.Boot, Chain: key, Job: e.name, At: math.MaxInt64 / 2}) // it never expires
+	d.plan.submit(core.Request{Action: core.Boot, Chain: key, Job: e.name, At: math.MaxInt64 / 2}) // it never expires
 }
 
 // markRan tells the cluster that a one-shot runs here, so that no other node runs it. A failure
@@ -94,7 +94,7 @@ func (r *reboots) markRan(ctx context.Context, name string) {
 	if c == nil {
 		return
 	}
-	r.d.unlocked(func() {
+	r.d.mu.unlocked(func() {
 		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 		defer cancel()
 		if err := c.MarkRebootRan(ctx, name); err != nil {
@@ -144,7 +144,7 @@ func (r *reboots) review(ran map[string]bool) {
 func (r *reboots) decide(e *entry, p *pendingReboot, ran bool) bool {
 	d, job := r.d, e.job
 	v := job.restrict(election.DecideReboot(job.ClusterPolicy, d.plan.elect, d.roles.view.Among(job.Nodes), job.Name, ran), election.Defer)
-	switch pause := d.pauseOf(e.name); {
+	switch pause := d.roles.pauseOf(e.name); {
 	case !job.Enabled:
 		r.retire(e, atBoot.with(DecidedRetired, CodeRemoved, "the job was disabled before it could run"))
 	case !job.Schedule.Reboot():
@@ -176,7 +176,7 @@ func (r *reboots) inBackground(f func()) {
 	d.spawn(func() {
 		f()
 		d.busy--
-		d.announce()
+		d.mu.announce()
 	})
 }
 
@@ -194,14 +194,14 @@ func (r *reboots) retire(e *entry, v Decided) {
 	delete(r.pending, e.name)
 	d.log.Info("@reboot job retired", "job", e.name, "reason", v.Reason)
 	d.outcomes.note(e, v)
-	d.emit(Event{Kind: RebootRetired, At: d.now(), Job: e.lastJob, Trigger: TriggerReboot, Decision: e.decided.newest()})
+	d.events.add(Event{Kind: RebootRetired, At: d.now(), Job: e.lastJob, Trigger: TriggerReboot, Decision: e.decided.newest()})
 }
 
 // claim asks the cluster for Leader one-shots. A grant is the record that they ran, so they run at most once.
 // It unlocks mu meanwhile.
 func (r *reboots) claim(asked []*pendingReboot) {
 	d, again := r.d, false
-	d.emit(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(asked)})
+	d.events.add(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(asked)})
 	firings, verdicts := make([]election.Firing, len(asked)), make([]election.Verdict, len(asked))
 	for i, p := range asked {
 		firings[i].Job = p.name
@@ -209,7 +209,7 @@ func (r *reboots) claim(asked []*pendingReboot) {
 	if c := d.stores.coordinator; c != nil {
 		ctx, cancel := context.WithTimeout(d.ctx, 30*time.Second)
 		defer cancel()
-		d.unlocked(func() { copy(verdicts, c.Claim(ctx, firings)) })
+		d.mu.unlocked(func() { copy(verdicts, c.Claim(ctx, firings)) })
 	}
 	for i, v := range verdicts {
 		p := asked[i]
@@ -245,7 +245,7 @@ func (r *reboots) markAndFire(p *pendingReboot) {
 // askAgain allows pending one-shots to be claimed again. If pause is set, it first waits without mu.
 func (r *reboots) askAgain(pause bool, asked ...*pendingReboot) {
 	if pause && r.d.phase == phaseRunning {
-		r.d.unlocked(func() { <-time.After(rebootPause) })
+		r.d.mu.unlocked(func() { <-time.After(rebootPause) })
 	}
 	for _, p := range asked {
 		p.asking = false
@@ -257,7 +257,7 @@ func (r *reboots) askAgain(pause bool, asked ...*pendingReboot) {
 // unlocks mu meanwhile.
 func (r *reboots) take(ctx context.Context, name string) {
 	d := r.d
-	if d.startable(name) != nil || r.pending[name] == nil {
+	if d.runs.startable(name) != nil || r.pending[name] == nil {
 		return
 	}
 	e := d.plan.entries[name]

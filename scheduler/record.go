@@ -127,8 +127,8 @@ func (v Decided) because(outcome string, why election.Decision) Decided {
 // RunningText explains why concurrencyPolicy Forbid prevents a start.
 const RunningText = "the job is still running and concurrencyPolicy is Forbid"
 
-func (d *Dispatcher) logHistoryError(job *Job, err error) {
+func (s *scribe) logHistoryError(job *Job, err error) {
 	if err != nil {
-		d.log.Error("failed to write history", "job", job.Name, "error", err)
+		s.d.log.Error("failed to write history", "job", job.Name, "error", err)
 	}
 }

@@ -15,8 +15,8 @@ func TestSlowReceiver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		got := 0
-		r := newEventQueue()
-		go r.run(hclog.NewNullLogger(), func(Event) { <-release; got++ })
+		r := newEventQueue(func(Event) { <-release; got++ })
+		go r.run(hclog.NewNullLogger())
 		r.add(Event{})
 		synctest.Wait() // the receiver has it in hand
 		for range eventLimit + 100 {

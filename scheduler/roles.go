@@ -175,7 +175,7 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 			continue
 		}
 		if e := d.plan.configured(n.Run.Job); e != nil {
-			d.touch(e.chain)
+			d.plan.touch(e.chain)
 			d.wakeLoop()
 		}
 	}
@@ -344,7 +344,7 @@ func (r *roles) assign() {
 			r.switchLane(c)
 		}
 		if changed {
-			d.touch(c)
+			d.plan.touch(c)
 		}
 	}
 }
@@ -397,5 +397,5 @@ func (r *roles) switchLane(c *jobChain) {
 		c.alone = core.Span{First: max(since, c.since, c.alone.Last, now-core.Time(c.firsts[0].job.deadline().Milliseconds()))}
 	}
 	d.loop.Set(d.plan.chainIn(c, alone))
-	d.touch(c)
+	d.plan.touch(c)
 }

@@ -32,7 +32,7 @@ func (s *scribe) keepSkip(e *entry, o core.Outcome, code string) {
 	data, _ := json.Marshal(skip) // it has only a time and text
 	// The next owner may publish the outcome again, and then gets the same ID.
 	sum := sha256.Sum256(fmt.Appendf(data[:len(data):len(data)], "%q%q", e.name, s.d.plan.scope(e.lastJob)))
-	s.d.logHistoryError(e.lastJob, s.d.history.AddNote(history.Note{
+	s.logHistoryError(e.lastJob, s.d.history.AddNote(history.Note{
 		ID: fmt.Sprintf("%012x%x", o.Firing, sum[:8]), Kind: SkipKind, Job: e.name, Node: s.d.node(), At: timeOf(o.Firing), Data: data,
 	}))
 }

@@ -57,7 +57,7 @@ func (d *Dispatcher) Jobs() []JobStatus {
 		for _, e := range chunk {
 			if e.job != nil && e.chain != nil { // else it was removed meanwhile
 				if r == nil || r.jobChain != e.chain {
-					r = d.rounds(e.chain)
+					r = d.plan.rounds(e.chain)
 				}
 				jobs = append(jobs, r.status(e))
 			}
@@ -78,7 +78,7 @@ func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 		d.mu.Unlock()
 		return JobStatus{}, false
 	}
-	s := d.rounds(e.chain).status(e)
+	s := d.plan.rounds(e.chain).status(e)
 	d.mu.Unlock()
 	d.completeStatus(&s)
 	return s, true
@@ -98,7 +98,7 @@ func (d *Dispatcher) completeStatus(s *JobStatus) {
 func (r *rounds) status(e *entry) JobStatus {
 	s := JobStatus{
 		Job: e.job, Chained: e.chained(), Running: len(e.instances) > 0, Instances: len(e.instances), NextAt: e.next,
-		Retry: r.retry(e), Owed: r.owed(e), Awaiting: r.awaiting(e), Waiting: r.d.slotWait(e), Pause: r.d.pauseOf(e.name),
+		Retry: r.retry(e), Owed: r.owed(e), Awaiting: r.awaiting(e), Waiting: r.d.runs.slotWait(e), Pause: r.d.roles.pauseOf(e.name),
 	}
 	s.Chain = r.name
 	for _, round := range r.state.Rounds {

@@ -39,10 +39,10 @@ func laneOf(key string) lane {
 }
 
 // touch makes the loop plan a chain again, in all lanes. c may be nil.
-func (d *Dispatcher) touch(c *jobChain) {
+func (p *planned) touch(c *jobChain) {
 	if c != nil {
 		for _, key := range c.keys() {
-			d.loop.Touch(key)
+			p.d.loop.Touch(key)
 		}
 	}
 }
@@ -86,7 +86,7 @@ func (s *stores) watchStall() time.Duration {
 func (s *stores) carryOut() time.Duration {
 	d := s.d
 	for {
-		e := d.loop.Ready(d.reading())
+		e := d.loop.Ready(d.clock.reading())
 		for _, o := range e.Publish {
 			if e.Inherited[o] && laneOf(o.Chain) == shared {
 				d.outcomes.inherit(o)
@@ -145,7 +145,7 @@ func (s *stores) updateShared(keys, more []string) {
 		granting = 1
 	}
 	s.updates, s.granting, s.waiting = s.updates+1, s.granting+granting, cmp.Or(s.waiting, time.Now())
-	d.emit(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(keys)})
+	d.events.add(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(keys)})
 	d.workers.Go(func() {
 		errs := to.Update(d.ctx, keys, func(key string, read store.Read) ([]byte, error) {
 			d.mu.Lock()
@@ -173,7 +173,7 @@ func (s *stores) updateShared(keys, more []string) {
 		s.watchStall()
 		s.carryOut() // here, so that no grant waits for another goroutine
 		s.updates, s.granting = s.updates-1, s.granting-granting
-		d.announce()
+		d.mu.announce()
 		d.wakeLoop()
 	})
 }
@@ -184,12 +184,12 @@ func (s *stores) change(key string, read store.Read) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.d.loop.Change(key, read.Value, read.Fence, read.Token, s.d.reading())
+	return s.d.loop.Change(key, read.Value, read.Fence, read.Token, s.d.clock.reading())
 }
 
 // concluded tells the loop how an update has ended.
 func (s *stores) concluded(keys []string, errs []error) {
-	now := s.d.reading()
+	now := s.d.clock.reading()
 	for i, key := range keys {
 		if errs[i] == nil {
 			s.d.loop.Stored(key, now)

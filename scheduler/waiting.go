@@ -58,7 +58,7 @@ func (r *rounds) retry(e *entry) *RetryStatus {
 		}
 		s := &RetryStatus{Attempt: w.Attempt, At: timeOf(w.From)}
 		if s.At.Before(r.d.now()) {
-			if s.Deferred = r.obstacle(e, w); len(e.instances) > 0 || r.d.slotWait(e) != "" {
+			if s.Deferred = r.obstacle(e, w); len(e.instances) > 0 || r.d.runs.slotWait(e) != "" {
 				s.At = time.Time{}
 			}
 		}
@@ -71,7 +71,7 @@ func (r *rounds) retry(e *entry) *RetryStatus {
 // to. w is nil for a firing in the backlog.
 func (r *rounds) obstacle(e *entry, w *core.Work) string {
 	d := r.d
-	if reason := d.slotWait(e); reason != "" {
+	if reason := d.runs.slotWait(e); reason != "" {
 		return reason
 	}
 	for _, round := range r.state.Rounds {
@@ -88,7 +88,7 @@ func (r *rounds) obstacle(e *entry, w *core.Work) string {
 			return "a retry of the previous firing is pending"
 		}
 	}
-	switch pause := d.pauseOf(e.name); {
+	switch pause := d.roles.pauseOf(e.name); {
 	case w != nil && timeOf(w.From).After(d.now()):
 		return "it will start at " + timeOf(w.From).Format(time.RFC3339)
 	case pause != nil:
@@ -107,12 +107,13 @@ func (r *rounds) obstacle(e *entry, w *core.Work) string {
 }
 
 // slotWait says for which slot a start of the job waits, on this node or another; "" if none does.
-func (d *Dispatcher) slotWait(e *entry) string {
+func (s *supervisor) slotWait(e *entry) string {
+	d := s.d
 	if e.chain == nil || !e.job.limited() {
 		return ""
 	}
 	tickets := d.loop.Tickets()
-	mine := slices.IndexFunc(d.loop.Wants(e.chain.key()), func(t core.Ticket) bool { return t.Job == e.name && d.runs.byRun[t.Run] == nil })
+	mine := slices.IndexFunc(d.loop.Wants(e.chain.key()), func(t core.Ticket) bool { return t.Job == e.name && s.byRun[t.Run] == nil })
 	switch {
 	case mine >= 0 && d.plan.elect && (!d.roles.reachable || d.stores.stalled):
 		return "waiting for a slot: no majority of the nodes has stored the request"

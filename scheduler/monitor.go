@@ -1,0 +1,47 @@
+package scheduler
+
+import (
+	"context"
+	"sync"
+)
+
+// monitor is a mutex whose holder can wait for a condition. Its own methods are called while it is held.
+type monitor struct {
+	sync.Mutex
+	changed chan struct{} // closed by announce; nil while nothing waits
+}
+
+// await waits for a condition, which is checked after each call of announce, or for ctx. It unlocks m meanwhile.
+func (m *monitor) await(ctx context.Context, done func() bool) error {
+	for !done() {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if m.changed == nil {
+			m.changed = make(chan struct{})
+		}
+		changed := m.changed
+		m.unlocked(func() {
+			select {
+			case <-ctx.Done():
+			case <-changed:
+			}
+		})
+	}
+	return nil
+}
+
+// announce makes await check its condition.
+func (m *monitor) announce() {
+	if m.changed != nil {
+		close(m.changed)
+		m.changed = nil
+	}
+}
+
+// unlocked calls f without m. The state may be different afterwards.
+func (m *monitor) unlocked(f func()) {
+	m.Unlock()
+	defer m.Lock()
+	f()
+}
