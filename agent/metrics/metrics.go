@@ -2,7 +2,7 @@
 package metrics
 
 import (
-	"cmp"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -63,7 +63,7 @@ type Metrics struct {
 
 	mu          sync.Mutex            // guards the fields below, and is never held over a call
 	bounds      []float64             // of the histograms of run times
-	jobs        map[string]*jobCounts // Apply replaces the map
+	jobs        map[string]*jobCounts // nil until a job has something to count
 	wasQuorate  bool                  // in the newest view
 	wasLeading  bool
 	transitions struct{ quorum, leader float64 }
@@ -135,9 +135,17 @@ func (m *Metrics) Observe(e scheduler.Event) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if counts := m.jobs[e.Job.Name]; counts != nil {
-		counts.observe(e, m.bounds)
+	if _, known := m.jobs[e.Job.Name]; known && e.Kind != scheduler.FiringDecided {
+		m.counts(e.Job.Name).observe(e, m.bounds)
 	}
+}
+
+// counts returns the counters of a job for a change. mu is held.
+func (m *Metrics) counts(job string) *jobCounts {
+	if m.jobs[job] == nil {
+		m.jobs[job] = newJobCounts(len(m.bounds))
+	}
+	return m.jobs[job]
 }
 
 func (m *Metrics) observeDecision(d *scheduler.Decided) {
@@ -193,17 +201,21 @@ func (m *Metrics) Apply(cfg *config.Config, running func(job string) bool) {
 	}
 	jobs := make(map[string]*jobCounts, len(cfg.Jobs))
 	for _, j := range cfg.Jobs {
-		jobs[j.Name] = cmp.Or(m.jobs[j.Name], newJobCounts(len(bounds)))
+		jobs[j.Name] = nil
 	}
-	for name, counts := range m.jobs {
-		if jobs[name] == nil && running(name) {
-			jobs[name] = counts
+	m.mu.Lock()
+	known := slices.Collect(maps.Keys(m.jobs))
+	m.mu.Unlock()
+	for _, name := range known {
+		if _, configured := jobs[name]; !configured && running(name) {
+			jobs[name] = nil
 		}
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !slices.Equal(bounds, m.bounds) {
-		for _, c := range jobs {
+	for name := range jobs {
+		c := m.jobs[name]
+		if jobs[name] = c; c != nil && !slices.Equal(bounds, m.bounds) {
 			c.buckets, c.timed, c.duration = make([]uint64, len(bounds)), 0, 0
 		}
 	}
@@ -214,9 +226,9 @@ func (m *Metrics) Apply(cfg *config.Config, running func(job string) bool) {
 func (m *Metrics) Restore(runs func(job string) []history.Run) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for name, counts := range m.jobs {
+	for name := range m.jobs {
 		for _, r := range runs(name) {
-			counts.updateLast(&r)
+			m.counts(name).updateLast(&r)
 		}
 	}
 }

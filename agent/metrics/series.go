@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"slices"
@@ -134,8 +135,9 @@ func (m *Metrics) snapshot() (map[string]*jobCounts, []float64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	jobs := make(map[string]*jobCounts, len(m.jobs))
+	none := newJobCounts(len(m.bounds))
 	for name, counts := range m.jobs {
-		c := *counts
+		c := *cmp.Or(counts, none)
 		c.missed, c.buckets = maps.Clone(c.missed), slices.Clone(c.buckets)
 		jobs[name] = &c
 	}
