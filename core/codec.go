@@ -3,6 +3,7 @@ package core
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 )
 
 // format is the first byte of an encoded state.
@@ -15,13 +16,14 @@ var ErrFormat = errors.New("the stored state cannot be read")
 // instant is relative to the one before, and a name is spelled out at most once. Kubernetes keeps
 // the states of all jobs in one object, and these compress well.
 type coder struct {
-	data    []byte
-	reading bool
-	failed  bool
-	key     string
-	last    Time
-	texts   []string          // that were read
-	numbers map[string]uint64 // of the texts that were written
+	data     []byte
+	reading  bool
+	failed   bool
+	key, job string
+	last     Time
+	texts    []string          // that were read
+	numbers  map[string]uint64 // of the texts that were written
+	room     [96]byte          // enough for most states
 }
 
 func number[T ~uint8 | ~uint32 | ~uint64 | ~int | ~int64](c *coder, v *T) {
@@ -42,10 +44,10 @@ func list[S ~[]T, T any](c *coder, l *S, code func(*T)) {
 		}
 		return
 	}
-	for ; n > 0 && !c.failed; n-- { // memory grows with the input, whatever n says
-		var v T
-		code(&v)
-		*l = append(*l, v)
+	*l = slices.Grow(*l, int(min(n, uint64(len(c.data)/8)))) //nolint:gosec // memory grows with the input, whatever n says
+	for ; n > 0 && !c.failed; n-- {
+		*l = append(*l, *new(T))
+		code(&(*l)[len(*l)-1])
 	}
 }
 
@@ -97,7 +99,7 @@ func (c *coder) flags(flags ...*bool) {
 	}
 }
 
-func (c *coder) name(s *string) { c.text(s, Name(c.key)) }
+func (c *coder) name(s *string) { c.text(s, c.job) }
 
 // text codes 0 for the usual text, an odd number for one that has occurred before, or twice the length of a new one.
 func (c *coder) text(s *string, usual string) {
@@ -184,16 +186,17 @@ func (q *Queue) code(c *coder) {
 }
 
 func encode(key string, code func(*coder)) []byte {
-	c := &coder{data: append(make([]byte, 0, 128), format), key: key}
+	c := &coder{key: key, job: Name(key)}
+	c.data = append(c.room[:0], format)
 	code(c)
-	return c.data
+	return slices.Clone(c.data) // it is kept for long, so without the spare room
 }
 
 func decode(key string, data []byte, code func(*coder)) error {
 	if len(data) == 0 {
 		return nil
 	}
-	c := &coder{data: data[1:], reading: true, failed: data[0] != format, key: key}
+	c := &coder{data: data[1:], reading: true, failed: data[0] != format, key: key, job: Name(key)}
 	if code(c); c.failed || len(c.data) > 0 {
 		return ErrFormat
 	}

@@ -26,6 +26,9 @@ func (l *Loop) Tickets() Queue { return l.slots.next }
 
 // NextAttempt returns when the retry after a run of this node is due if it ends with a result; 0: none follows.
 func (l *Loop) NextAttempt(run Run, result Result, at Time) Time {
+	if result == Succeeded {
+		return 0
+	}
 	s := l.State(run.Chain)
 	for i := range s.Rounds {
 		r := &s.Rounds[i]

@@ -139,7 +139,10 @@ func (u *updates) Change(key string, value []byte, fence core.Time, _ core.Clock
 	if len(next) > register.MaxValue {
 		k.err = fmt.Errorf("a value of %d bytes: at most %d are allowed", len(next), register.MaxValue)
 	}
-	return append([]byte{}, next...), k.err // nil would be a prepare
+	if next == nil {
+		next = []byte{} // nil would be a prepare
+	}
+	return next, k.err
 }
 
 // Failed implements register.Client. A prepare is repeated: the first one of a key only learns the epoch, and a
@@ -161,6 +164,8 @@ func (u *updates) Stored(key string, _ core.Clock) {
 	k := u.calls[key]
 	if delete(u.calls, key); k.next != nil {
 		u.calls[key], u.again = k.next, append(u.again, key)
+	} else if len(u.calls) == 0 {
+		u.calls = make(map[string]*keyUpdate) // a map keeps the memory of its largest size
 	}
 	k.conclude(k.index, k.err)
 }

@@ -35,8 +35,8 @@ type Store interface {
 	Heard() (holders map[core.Holder]string, reachable bool)
 }
 
-// Change returns the value that is to replace one that was read. An empty result removes the key. After an
-// error nothing is written for that key, and Update returns the error.
+// Change returns the value that is to replace one that was read, and must not modify it afterwards. An empty result
+// removes the key. After an error nothing is written for that key, and Update returns the error.
 type Change func(key string, read Read) ([]byte, error)
 
 // Read is the value of a key.

@@ -19,12 +19,6 @@ type Disk struct {
 	Cells   []Cell    // in Effects.Sync, only those that have changed
 }
 
-// cell is a Cell with the number of the change that wrote its value.
-type cell struct {
-	Cell
-	change uint64
-}
-
 func (n *Node) age() core.Time { return n.aged + n.now.Uptime }
 
 // answer is the whole acceptor. It does not answer while it is new, nor a node with an older list or another time.
@@ -34,32 +28,34 @@ func (n *Node) answer(r Request) (reply Reply, ok bool) {
 	if now < horizon || r.List < n.members.Version || r.Now > now+n.cfg.Skew || r.Now < now-n.cfg.Skew {
 		return reply, false
 	}
-	c := n.cells[r.Key]
+	k := n.register(r.Key)
+	c := &k.cell
 	reply = Reply{Copy: c.Copy, To: r.Ballot, Promised: c.Promised, Horizon: horizon}
-	if reply.Key = r.Key; !c.Ballot.above(r.Has) {
+	if !c.Ballot.above(r.Has) {
 		reply.Value = nil
 	}
 	switch {
 	case !c.exists() && r.Ballot.Epoch < horizon:
 		reply.Promised = Ballot{Epoch: now}
 	case !c.Promised.above(r.Ballot):
-		reply.OK, c.Key, c.Promised = true, r.Key, r.Ballot
+		reply.OK, c.Promised = true, r.Ballot
 		if r.Value != nil {
 			n.changes++
-			c.Copy, c.change = Copy{r.Key, r.Ballot, r.Value}, n.changes
+			c.Ballot, c.Value, k.change = r.Ballot, r.Value, n.changes
 			n.hear(c.Copy)
 		}
-		n.cells[r.Key] = c
-		n.sync().Cells = push(n, n.sync().Cells, c.Cell)
+		n.sync().Cells = push(n, n.sync().Cells, *c)
 	}
 	return reply, true
 }
 
 // Snapshot returns all that the disk must have.
 func (n *Node) Snapshot() Disk {
-	d := Disk{Members: n.members, Age: n.age(), Cells: make([]Cell, 0, len(n.cells))}
-	for _, c := range n.cells {
-		d.Cells = append(d.Cells, c.Cell)
+	d := Disk{Members: n.members, Age: n.age(), Cells: make([]Cell, 0, len(n.ordered))}
+	for _, k := range n.ordered {
+		if k.cell.Promised != (Ballot{}) {
+			d.Cells = append(d.Cells, k.cell)
+		}
 	}
 	return d
 }

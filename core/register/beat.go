@@ -54,13 +54,14 @@ func (n *Node) beat() {
 		}
 		b := &Beat{Process: n.cfg.Process, Configured: n.configured, Upto: n.changes, SeenProcess: p.process, SeenUpto: p.upto, Fetch: p.fetch}
 		b.Copies = slices.Grow(b.Copies, int(min(n.changes-min(p.confirmed, n.changes), uint64(n.valued)))) //nolint:gosec // at most n.valued
-		for i, size := 0, 0; p.confirmed < n.changes && i < len(n.keys); i++ {
-			if c := n.cells[n.keys[i]]; c.change > p.confirmed {
+		for i, size := 0, 0; p.confirmed < n.changes && i < len(n.ordered); i++ {
+			if k := n.ordered[i]; k.change > p.confirmed {
+				c := k.cell.Copy
 				if _, wanted := slices.BinarySearch(p.wants, c.Key); !wanted || size > maxFetched {
 					c.Value = nil
 				}
 				size += len(c.Value)
-				b.Copies = append(b.Copies, c.Copy)
+				b.Copies = append(b.Copies, c)
 			}
 		}
 		n.message(node).Beat = b
@@ -81,7 +82,7 @@ func (n *Node) beaten(from string, b *Beat) {
 	for _, c := range b.Copies {
 		k := n.register(c.Key)
 		if p.lacks(k) {
-			p.has = append(p.has, make([]bool, len(n.keys)-len(p.has))...)
+			p.has = append(p.has, make([]bool, len(n.ordered)-len(p.has))...)
 			p.has[k.number] = true
 			p.values++
 		}
@@ -105,8 +106,8 @@ func (n *Node) beaten(from string, b *Beat) {
 
 // refill rewrites the keys of this node that a member lacks.
 func (n *Node) refill(p *peer) {
-	for _, key := range n.keys {
-		if k := n.registers[key]; k.newest.exists() && k.asking == nil && p.lacks(k) && n.cfg.Owns(key) {
+	for _, k := range n.ordered {
+		if key := k.cell.Key; k.newest.exists() && k.asking == nil && p.lacks(k) && n.cfg.Owns(key) {
 			n.clientOf(key).Rewrite(key)
 		}
 	}

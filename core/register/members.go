@@ -120,8 +120,8 @@ func (c *membership) review() {
 // there are none. This node knows all keys once it has the copies of a majority.
 func (n *Node) sweep() (done bool) {
 	done = n.members.Majority(func(node string) bool { return n.answers(node) && n.peers[node].synced })
-	for _, key := range n.keys {
-		if k := n.registers[key]; key != MembersKey && k.newest.exists() && k.list != n.members.Version {
+	for _, k := range n.ordered {
+		if key := k.cell.Key; key != MembersKey && k.newest.exists() && k.list != n.members.Version {
 			n.client.Rewrite(key)
 			done = false
 		}

@@ -51,13 +51,12 @@ type Node struct {
 	batch  int // how many keys the newest event has
 
 	aged    core.Time // Disk.Age at the start
-	cells   map[string]cell
-	changes uint64 // numbers the values that it has accepted
+	changes uint64    // numbers the values that it has accepted
 
 	registers map[string]*register
-	keys      []string   // of registers, sorted
-	valued    int        // how many of them have a value
-	asking    []*attempt // by deadline; some are over
+	ordered   []*register // by key
+	valued    int         // how many of them have a value
+	asking    []*attempt  // by deadline; some are over
 
 	members    Members
 	configured []string
@@ -69,14 +68,14 @@ type Node struct {
 // New returns the node of an agent that has just started. disk is the zero value if it has none.
 func New(cfg Config, disk Disk, client Client) *Node {
 	n := &Node{cfg: cfg, client: client, aged: disk.Age, members: disk.Members,
-		cells: make(map[string]cell), registers: make(map[string]*register), peers: make(map[string]*peer)}
+		registers: make(map[string]*register), peers: make(map[string]*peer)}
 	n.membership.n = n
 	n.Configure(cfg.Nodes)
 	for _, c := range disk.Cells {
-		n.cells[c.Key] = cell{Cell: c}
-		if c.exists() {
+		k := n.register(c.Key)
+		if k.cell = c; c.exists() {
 			n.changes++
-			n.cells[c.Key] = cell{c, n.changes}
+			k.change = n.changes
 			n.hear(c.Copy)
 		}
 	}
@@ -99,9 +98,9 @@ func (n *Node) Beat() { n.nextBeat = 0 }
 
 // Replay passes the newest copy of each value to the client again.
 func (n *Node) Replay() {
-	for _, key := range n.keys {
-		if c := n.registers[key].newest; c.exists() {
-			n.clientOf(key).Observe(key, c.Value)
+	for _, k := range n.ordered {
+		if c := k.newest; c.exists() {
+			n.clientOf(c.Key).Observe(c.Key, c.Value)
 		}
 	}
 }

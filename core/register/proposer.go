@@ -1,6 +1,7 @@
 package register
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/yacron2/yacron2/core"
@@ -11,7 +12,10 @@ const keysPerTimeout = 4000
 
 // register is this process's side of one key.
 type register struct {
-	number       int       // counts the registers
+	number int    // counts the registers
+	cell   Cell   // of its acceptor
+	change uint64 // that wrote the value of the cell; see Node.changes
+
 	newest       Copy      // that it has heard of
 	ballot, seen Ballot    // its own, and the highest of others
 	chosen       []byte    // its last write; nil: it must prepare first
@@ -24,20 +28,36 @@ type register struct {
 type attempt struct {
 	Request
 	members  Members
-	had      Copy // see Request.Has
-	replies  map[string]Reply
+	had      Copy      // see Request.Has
+	replies  []Reply   // in the order of the members; zero: none yet
 	deadline core.Time // uptime
 }
 
-func (a *attempt) consents(node string) bool { return a.replies[node].OK }
+func (r *Reply) missing() bool  { return r.To == Ballot{} }
+func (r *Reply) arrived() bool  { return !r.missing() }
+func (r *Reply) consents() bool { return r.OK }
+func (r *Reply) refuses() bool  { return r.arrived() && !r.OK }
+
+// count returns how many replies match.
+func (a *attempt) count(match func(*Reply) bool) (n int) {
+	for i := range a.replies {
+		if match(&a.replies[i]) {
+			n++
+		}
+	}
+	return n
+}
+
+func (a *attempt) majority(match func(*Reply) bool) bool { return a.count(match) > len(a.replies)/2 }
 
 func (n *Node) register(key string) *register {
-	if n.registers[key] == nil {
-		n.registers[key] = &register{number: len(n.keys), newest: Copy{Key: key}}
-		i, _ := slices.BinarySearch(n.keys, key)
-		n.keys = slices.Insert(n.keys, i, key)
+	k := n.registers[key]
+	if k == nil {
+		k = &register{number: len(n.ordered), cell: Cell{Copy: Copy{Key: key}}, newest: Copy{Key: key}}
+		i, _ := slices.BinarySearchFunc(n.ordered, key, func(k *register, key string) int { return cmp.Compare(k.cell.Key, key) })
+		n.registers[key], n.ordered = k, slices.Insert(n.ordered, i, k)
 	}
-	return n.registers[key]
+	return k
 }
 
 // hear notes a copy with its value, and passes it on if it is the newest.
@@ -95,7 +115,7 @@ func (n *Node) write(k *register, members Members, value []byte, fence core.Time
 func (n *Node) ask(k *register, members Members, value []byte) {
 	r := Request{Key: k.newest.Key, Ballot: k.ballot, Value: value, Has: k.newest.Ballot, Now: n.now.Wall, List: members.Version}
 	timeout := n.cfg.Timeout * core.Time(1+len(n.asking)/keysPerTimeout)
-	k.asking = &attempt{Request: r, members: members, had: k.newest, replies: make(map[string]Reply), deadline: n.now.Uptime + timeout}
+	k.asking = &attempt{Request: r, members: members, had: k.newest, replies: make([]Reply, len(members.Nodes)), deadline: n.now.Uptime + timeout}
 	n.asking = append(n.asking, k.asking)
 	for _, node := range members.Nodes {
 		m := n.message(node)
@@ -115,19 +135,20 @@ func (n *Node) replied(from string, r Reply) {
 		return
 	}
 	a := k.asking
-	a.replies[from] = r
-	answered := func(node string) bool { _, ok := a.replies[node]; return ok }
-	if !a.members.Majority(answered) {
+	if i := slices.Index(a.members.Nodes, from); i >= 0 {
+		a.replies[i] = r
+	}
+	if !a.majority((*Reply).arrived) {
 		return
 	}
 	// Answers from a majority show that this node's clock is right. Only then may it take over an epoch.
-	for _, r := range a.replies {
-		k.see(r.Promised)
+	awaited := false
+	for i := range a.replies {
+		k.see(a.replies[i].Promised)
+		awaited = awaited || a.replies[i].missing() && (n.cfg.Reaches == nil || n.cfg.Reaches(a.members.Nodes[i]))
 	}
 	exact := a.Value != nil || a.exact()
-	awaited := func(node string) bool { return !answered(node) && (n.cfg.Reaches == nil || n.cfg.Reaches(node)) }
-	if a.members.Majority(a.consents) && exact || !slices.ContainsFunc(a.members.Nodes, awaited) ||
-		!a.members.Majority(func(node string) bool { return !answered(node) || a.consents(node) }) {
+	if a.majority((*Reply).consents) && exact || !awaited || !a.majority(func(r *Reply) bool { return !r.refuses() }) {
 		n.conclude(k)
 	}
 }
@@ -136,9 +157,9 @@ func (n *Node) replied(from string, r Reply) {
 func (n *Node) conclude(k *register) {
 	a := k.asking
 	exact := a.Value != nil || a.exact()
-	refused := slices.ContainsFunc(a.members.Nodes, func(node string) bool { r, ok := a.replies[node]; return ok && !r.OK })
+	refused := a.count((*Reply).refuses) > 0
 	switch {
-	case !a.members.Majority(a.consents), !exact && refused: // a node that refused may have the value
+	case !a.majority((*Reply).consents), !exact && refused: // a node that refused may have the value
 		n.fail(k)
 	case a.Value != nil:
 		k.chosen, k.list, k.asking = a.Value, a.members.Version, nil
@@ -159,7 +180,7 @@ func (n *Node) conclude(k *register) {
 
 // exact is false if a majority may have accepted a newer value than the promises have, and forgotten it.
 func (a *attempt) exact() bool {
-	return !a.members.Majority(func(node string) bool { return !a.consents(node) || !a.replies[node].exists() })
+	return !a.majority(func(r *Reply) bool { return !r.OK || !r.exists() })
 }
 
 // read returns the newest value among the promises, and up to when those without one may have forgotten it.
