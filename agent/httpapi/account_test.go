@@ -13,7 +13,7 @@ import (
 )
 
 func TestScopeAdmin(t *testing.T) {
-	ok := func(http.ResponseWriter, *http.Request) error { return nil }
+	ok := func(response, *http.Request) error { return nil }
 	routes := router{
 		{method: http.MethodPost, pattern: "/admin", handler: ok, scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/operate", handler: ok},
@@ -49,8 +49,8 @@ func TestScopeAdmin(t *testing.T) {
 	} {
 		s := guarded(tt.tokens)
 		s.routes, s.api = routes, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if err := routes.serve(w, r); err != nil {
-				writeError(w, r, err, nil)
+			if err := routes.serve(response{ResponseWriter: w}, r); err != nil {
+				response{ResponseWriter: w}.fail(r, err)
 			}
 		})
 		server := httptest.NewUnstartedServer(nil)

@@ -7,23 +7,32 @@ import (
 	"net/http"
 	"net/netip"
 	"os/user"
+	"path"
 	"strconv"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/agent/account"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
-// recordAction logs and stores a request that was carried out.
-func (h *handler) recordAction(r *http.Request, a api.Action) {
-	h.logRequest(r, cmp.Or(a.Job, a.Match))
-	h.keepAction(r, a, nil)
+// actionLog logs and stores the requests that change something.
+type actionLog struct {
+	log   hclog.Logger
+	store account.Actions
 }
 
-// keepAction stores a request, unless err refuses it. After other errors, such as a client that has left, it may
+// record logs and stores a request that was carried out.
+func (l actionLog) record(r *http.Request, a api.Action) {
+	l.logRequest(r, cmp.Or(a.Job, a.Match))
+	l.keep(r, a, nil)
+}
+
+// keep stores a request, unless err refuses it. After other errors, such as a client that has left, it may
 // have had its effect.
-func (h *handler) keepAction(r *http.Request, a api.Action, err error) {
+func (l actionLog) keep(r *http.Request, a api.Action, err error) {
 	if refusal, ok := errors.AsType[*statusError](err); ok && refusal.status < http.StatusInternalServerError {
 		return
 	}
@@ -34,7 +43,33 @@ func (h *handler) keepAction(r *http.Request, a api.Action, err error) {
 		a.Detail += "; "
 	}
 	a.Detail += errorText(err)
-	h.Actions.Add(byActor(r, a))
+	l.store.Add(byActor(r, a))
+}
+
+// logRequest logs an accepted request to start, cancel, pause or resume a job, or to reload the
+// configuration (job is "" then), with its origin and address.
+func (l actionLog) logRequest(r *http.Request, job string) {
+	pairs := []any{"action", path.Base(r.URL.Path)}
+	if job != "" {
+		pairs = append(pairs, "job", job)
+	}
+	pairs = append(pairs, "via", origin(r))
+	if clusterScope(r) {
+		pairs = append(pairs, "scope", api.ScopeCluster)
+	}
+	if client := clientOf(r); client != "" {
+		pairs = append(pairs, "from", client)
+	}
+	l.log.Info("API request", pairs...)
+}
+
+// respondEmpty responds to a mutating request with an empty 200 or the reason for refusal.
+func (l actionLog) respondEmpty(w response, r *http.Request, name string, err error) error {
+	if err != nil {
+		return jobError(name, err)
+	}
+	l.logRequest(r, name)
+	return w.send(http.StatusOK, "application/octet-stream", nil)
 }
 
 // byActor adds to an action who has sent a request.
@@ -77,52 +112,39 @@ func Actor(ctx context.Context) api.Action {
 	return a
 }
 
-// actions serves a page of the actions on all nodes.
-func (h *handler) actions(w http.ResponseWriter, r *http.Request) error {
-	base, err := recordQuery(r)
-	if err != nil {
-		return err
-	}
-	query := r.URL.Query()
+// listActions serves a page of the actions on all nodes.
+func (h *archiveRoutes) listActions(w response, r *http.Request) error {
+	p := paramsOf(r)
+	base := p.records(tokenOf(r))
 	q := api.ActionQuery{
-		Job: base.Job, Node: base.Node, From: base.From, To: base.To, Action: query.Get("action"), Who: query.Get("who"), Cursor: query.Get("cursor"),
+		Job: base.Job, Node: base.Node, From: base.From, To: base.To, Action: p.Get("action"), Who: p.Get("who"), Cursor: p.Get("cursor"),
+		Limit: p.count("limit", defaultPage, maxPage),
 	}
-	if q.Limit, err = countParam(r, "limit", defaultPage, maxPage); err != nil {
-		return err
+	if p.err != nil {
+		return p.err
 	}
 	var sees func(string) bool
 	if t := tokenOf(r); t.jobs != "" {
 		sees = t.sees
 	}
-	page, err := h.Actions.Page(q, sees)
-	switch {
-	case errors.Is(err, archive.ErrCursor):
-		return badRequest("cursor must be the next_cursor of an earlier page")
-	case err != nil:
-		return err
-	}
-	return h.json(w, page)
+	page, err := h.actions.store.Page(q, sees)
+	return w.result(page, cursorError(err))
 }
 
 // auditedByDefault is the period of an audit without the parameter from.
 const auditedByDefault = 30 * 24 * time.Hour
 
 // audit compares the firings that were due with the records.
-func (h *handler) audit(w http.ResponseWriter, r *http.Request) error {
-	q, err := recordQuery(r)
-	if err != nil {
-		return err
-	}
+func (h *archiveRoutes) audit(w response, r *http.Request) error {
+	p := paramsOf(r)
+	q := p.records(tokenOf(r))
 	to := cmp.Or(q.To, time.Now())
-	if to.Before(q.From) {
-		return badRequest("from must not be in the future")
+	if p.require(!to.Before(q.From), "from must not be in the future"); p.err != nil {
+		return p.err
 	}
-	result, err := h.Auditor.Audit(r.Context(), cmp.Or(q.From, to.Add(-auditedByDefault)), to, q.SelectsJob)
-	switch {
-	case errors.Is(err, context.Canceled): // the client has left
+	result, err := h.auditor.Audit(r.Context(), cmp.Or(q.From, to.Add(-auditedByDefault)), to, q.SelectsJob)
+	if errors.Is(err, context.Canceled) { // the client has left
 		return nil
-	case err != nil:
-		return err
 	}
-	return h.json(w, result)
+	return w.result(result, err)
 }

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/api"
@@ -25,55 +27,56 @@ func bodyLimit(r *http.Request) int64 {
 	return maxBodyBytes
 }
 
-func (h *handler) applyStatus(w http.ResponseWriter, r *http.Request) error {
-	status, err := h.Apply.Status(r.Context())
-	if err != nil {
-		return err
-	}
-	return h.json(w, status)
+// applyRoutes show and change the applied jobs.
+type applyRoutes struct {
+	local    localNode
+	versions *apply.Node
+	actions  actionLog
+	log      hclog.Logger
+}
+
+func (h *applyRoutes) status(w response, r *http.Request) error {
+	return w.result(h.versions.Status(r.Context()))
 }
 
 // apply switches all nodes to a signed version, and answers 422 if one of them rejects it.
-func (h *handler) apply(w http.ResponseWriter, r *http.Request) error {
-	if h.Current().Apply == nil {
+func (h *applyRoutes) apply(w response, r *http.Request) error {
+	if h.local.config().Apply == nil {
 		return conflict(apply.ErrDisabled.Error())
 	}
 	b, err := readBody[api.Bundle](r.Body, "statement, signature and content")
 	if err != nil {
 		return err
 	}
-	result, err := h.Apply.Apply(r.Context(), b)
+	result, err := h.versions.Apply(r.Context(), b)
 	switch {
 	case errors.Is(err, apply.ErrInvalid):
 		return badRequest(err.Error())
 	case errors.Is(err, apply.ErrUntrusted):
-		h.Logger.Warn("rejected a version", "via", origin(r), "from", clientOf(r), "error", err)
+		h.log.Warn("rejected a version", "via", origin(r), "from", clientOf(r), "error", err)
 		return &statusError{status: http.StatusForbidden, text: err.Error()}
 	case errors.Is(err, apply.ErrConflict), errors.Is(err, apply.ErrDisabled):
 		return conflict(err.Error())
 	case err != nil:
 		return unavailable(err.Error())
 	case !result.Applied:
-		return h.jsonStatus(w, http.StatusUnprocessableEntity, result)
+		return w.jsonStatus(http.StatusUnprocessableEntity, result)
 	}
 	signed, _ := bundle.Parse(b) // Apply has checked it
 	detail := fmt.Sprintf("version %d, signed by %s", signed.Version, signed.Fingerprint())
 	if signed.Note != "" {
 		detail += ": " + signed.Note
 	}
-	h.recordAction(r, api.Action{Action: "apply", Detail: detail})
-	return h.json(w, result)
+	h.actions.record(r, api.Action{Action: "apply", Detail: detail})
+	return w.json(result)
 }
 
-// appliedVersion serves a version with its files, which may contain secrets.
-func (h *handler) appliedVersion(w http.ResponseWriter, r *http.Request) error {
+// version serves a version with its files, which may contain secrets.
+func (h *applyRoutes) version(w response, r *http.Request) error {
 	number, _ := strconv.ParseInt(r.PathValue("version"), 10, 64) // no version is 0
-	b, err := h.Apply.Bundle(number)
-	switch {
-	case errors.Is(err, apply.ErrUnknown):
+	b, err := h.versions.Bundle(number)
+	if errors.Is(err, apply.ErrUnknown) {
 		return errNotFound
-	case err != nil:
-		return err
 	}
-	return h.json(w, b)
+	return w.result(b, err)
 }

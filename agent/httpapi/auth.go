@@ -83,7 +83,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		err = bareError(http.StatusForbidden, "cross-origin request rejected")
 	}
 	if err != nil {
-		writeError(w, r, err, nil)
+		response{ResponseWriter: w}.fail(r, err)
 		return
 	}
 	ctx := context.WithValue(r.Context(), guardContext{}, g.streams)

@@ -24,31 +24,27 @@ const (
 )
 
 // calendar serves the scheduled firings of the coming days as iCalendar or JSON.
-func (h *handler) calendar(w http.ResponseWriter, r *http.Request) error {
-	days, err := countParam(r, "days", defaultDays, maxDays)
-	match := "*"
-	if err == nil && r.URL.Query().Has("match") {
-		match, err = patternParam(r)
+func (h *jobRoutes) calendar(w response, r *http.Request) error {
+	p := paramsOf(r)
+	days, match := p.count("days", defaultDays, maxDays), "*"
+	if p.Has("match") {
+		match = p.pattern()
 	}
-	if err != nil {
-		return err
+	if p.err != nil {
+		return p.err
 	}
 	kind := "text/calendar; charset=utf-8"
 	if wantsJSON(r) {
 		kind = contentTypeJSON
 	}
-	data, err := h.answers.get(sharingKey(r, r.URL.Path, strconv.Itoa(days), match, kind), func() ([]byte, error) {
+	return h.answers.share(w, kind, sharingKey(r, r.URL.Path, strconv.Itoa(days), match, kind), func() ([]byte, error) {
 		now := time.Now()
-		c := calendarOf(h.visibleJobs(r), match, now, now.AddDate(0, 0, days))
+		c := calendarOf(h.local.visibleJobs(r), match, now, now.AddDate(0, 0, days))
 		if kind == contentTypeJSON {
 			return api.Marshal(c)
 		}
 		return calendarText(&c, now), nil
 	})
-	if err != nil {
-		return err
-	}
-	return h.send(w, http.StatusOK, kind, data)
 }
 
 // calendarOf lists the firings of the jobs whose names match, by time.

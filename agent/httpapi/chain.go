@@ -11,12 +11,13 @@ import (
 )
 
 // chain shows a round of the chain to which a job belongs.
-func (h *handler) chain(w http.ResponseWriter, r *http.Request) error {
-	at, err := timeParam(r, "at", time.Time{})
-	if err != nil {
-		return err
+func (h *jobRoutes) chain(w response, r *http.Request) error {
+	p := paramsOf(r)
+	at := p.time("at", time.Time{})
+	if p.err != nil {
+		return p.err
 	}
-	c, _ := h.Dispatcher.Chain(jobName(r), at)
+	c, _ := h.dispatcher.Chain(jobName(r), at)
 	if c.Steps = visibleSteps(r, c); len(c.Steps) == 0 {
 		return errNotFound
 	}
@@ -25,7 +26,7 @@ func (h *handler) chain(w http.ResponseWriter, r *http.Request) error {
 		answer.Steps[i].After = visibleNames(r, answer.Steps[i].After)
 	}
 	answer.Rounds = append([]api.Instant{}, each(c.Rounds, api.At)...)
-	return h.json(w, answer)
+	return w.json(answer)
 }
 
 func apiStep(s scheduler.Step) api.Step {
@@ -44,8 +45,8 @@ func apiAwaiting(rounds []scheduler.Awaited) []api.Instant {
 }
 
 // startChain starts a round of a chain.
-func (h *handler) startChain(w http.ResponseWriter, r *http.Request) error {
-	at, firsts, err := h.Dispatcher.NewRound(jobName(r))
+func (h *orderRoutes) startChain(w response, r *http.Request) error {
+	at, firsts, err := h.dispatcher.NewRound(jobName(r))
 	if err != nil {
 		answer, err := startOf("", err)
 		return h.respondOrder(w, r, answer, err)
@@ -54,21 +55,21 @@ func (h *handler) startChain(w http.ResponseWriter, r *http.Request) error {
 	return h.startAll(w, r, orders...)
 }
 
-// triggerDAG is startChain, but always answers in JSON: the caller needs the key of the run.
-func (h *handler) triggerDAG(w http.ResponseWriter, r *http.Request) error {
-	r = r.Clone(r.Context())
-	r.Header.Set("Accept", "application/json")
-	h.serve(w, r, h.wholeChain(h.startChain)) // errors are in JSON too
-	return nil
+// alwaysJSON answers in JSON, errors too, whatever the client has asked for.
+func alwaysJSON(next handlerFunc) handlerFunc {
+	return func(w response, r *http.Request) error {
+		r.Header.Set("Accept", "application/json")
+		return next(w, r)
+	}
 }
 
 // decision approves or rejects a round of a job.
-func (h *handler) decision(w http.ResponseWriter, r *http.Request) error {
+func (h *orderRoutes) decision(w response, r *http.Request) error {
 	return h.decide(w, r, jobName(r), time.Time{})
 }
 
 // taskDecision is decision for a task of a DAG. The key of a run is the instant of its round.
-func (h *handler) taskDecision(w http.ResponseWriter, r *http.Request) error {
+func (h *orderRoutes) taskDecision(w response, r *http.Request) error {
 	at, err := time.Parse(time.RFC3339, r.PathValue("key"))
 	if err != nil || at.IsZero() {
 		return badRequest("the run key must be the timestamp of its round, such as 2026-01-31T06:00:00Z")
@@ -81,7 +82,7 @@ func (h *handler) taskDecision(w http.ResponseWriter, r *http.Request) error {
 }
 
 // decide decides on the round at an instant; if that is zero, on the round that the body names.
-func (h *handler) decide(w http.ResponseWriter, r *http.Request, name string, at time.Time) error {
+func (h *orderRoutes) decide(w response, r *http.Request, name string, at time.Time) error {
 	request, err := readBody[struct {
 		api.DecisionRequest
 		Firing *api.Instant `json:"firing"` // nil: absent or null
@@ -95,12 +96,12 @@ func (h *handler) decide(w http.ResponseWriter, r *http.Request, name string, at
 		return badRequest("reason is limited to 500 characters, and by to 100")
 	case request.Firing == nil:
 	case request.Firing.IsZero():
-		return zeroTime("firing")
+		return badRequest("firing" + notZeroTime)
 	case at.IsZero():
 		at = request.Firing.Time
 	}
-	at, err = h.Dispatcher.Decide(r.Context(), scheduler.Approval{Job: name, At: at, Granted: request.Decision == api.Approve,
+	at, err = h.dispatcher.Decide(r.Context(), scheduler.Approval{Job: name, At: at, Granted: request.Decision == api.Approve,
 		By: cmp.Or(request.By, tokenOf(r).name), Reason: request.Reason, Again: request.Again})
-	h.keepAction(r, api.Action{Action: request.Decision, Job: name, Firing: api.At(at), Claimed: request.By, Detail: request.Reason}, jobError(name, err))
-	return h.respondEmpty(w, r, name, err)
+	h.actions.keep(r, api.Action{Action: request.Decision, Job: name, Firing: api.At(at), Claimed: request.By, Detail: request.Reason}, jobError(name, err))
+	return h.actions.respondEmpty(w, r, name, err)
 }

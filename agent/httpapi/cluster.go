@@ -8,23 +8,38 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/drain"
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-func (h *handler) cluster(w http.ResponseWriter, r *http.Request) error {
-	c := apiCluster(h.Cluster.State())
+// clusterRoutes show the cluster and drain its nodes.
+type clusterRoutes struct {
+	local        localNode
+	members      *roster.Node
+	drains       *drain.List
+	history      History
+	records      Records
+	answers      *largeResponses
+	actions      actionLog
+	certificates func() []api.Certificate
+	loaded       func() LoadStatus
+}
+
+func (h *clusterRoutes) cluster(w response, r *http.Request) error {
+	c := apiCluster(h.local.cluster.State())
 	if c.Enabled {
-		c.Certificates, c.Troubles = h.Certificates(), h.Cluster.Troubles()
+		c.Certificates, c.Troubles = h.certificates(), h.local.cluster.Troubles()
 		c.Drained = h.apiDrains(r)
-		addRoster(&c, h.Members.Status())
-		if h.Loaded().Failure != nil {
+		addRoster(&c, h.members.Status())
+		if h.loaded().Failure != nil {
 			c.Troubles = append(c.Troubles, "the last reload failed, and the previous configuration stays in effect: run yacron2 reload to see the errors")
 		}
 	}
-	return h.json(w, c)
+	return w.json(c)
 }
 
 // apiCluster converts the result of Cluster.State.
@@ -110,13 +125,13 @@ func apiClock(s *election.Skew) *api.Clock {
 }
 
 // fleet serves the jobs of all nodes as last reported, without contacting peers.
-func (h *handler) fleet(w http.ResponseWriter, r *http.Request) error {
-	return h.largeJSON(w, r, func() any { return h.apiFleet(tokenOf(r)) })
+func (h *clusterRoutes) fleet(w response, r *http.Request) error {
+	return h.answers.json(w, r, func() any { return h.apiFleet(tokenOf(r)) })
 }
 
-func (h *handler) apiFleet(t *token) api.Fleet {
-	nodes, ok := h.Cluster.Fleet()
-	view, cluster := h.view(), h.Current().Cluster
+func (h *clusterRoutes) apiFleet(t *token) api.Fleet {
+	nodes, ok := h.local.cluster.Fleet()
+	view, cluster := h.local.view(), h.local.config().Cluster
 	if !ok || view == nil || cluster == nil || cluster.Gossip == nil {
 		return api.Fleet{}
 	}
@@ -159,17 +174,17 @@ func apiFleetNode(n gossip.FleetNode, t *token) api.FleetNode {
 const maxCompared = 10
 
 // differences serves the differing jobs of each node whose job set is not the same as this node's.
-func (h *handler) differences(w http.ResponseWriter, r *http.Request) error {
+func (h *clusterRoutes) differences(w response, r *http.Request) error {
 	answer := []api.Differences{}
-	if view := h.view(); view != nil {
+	if view := h.local.view(); view != nil {
 		for _, p := range view.Peers() {
 			if p.Status.Fresh() && p.JobSetID != "" && p.JobSetID != view.JobSetID() && len(answer) < maxCompared {
 				answer = append(answer, api.Differences{Node: p.NodeName})
 			}
 		}
 	}
-	for _, m := range h.Members.Status().Members {
-		if h.Members.Outside(m.Name) && m.JobSet != "" && m.JobSet != h.Current().JobSetID && len(answer) < maxCompared {
+	for _, m := range h.members.Status().Members {
+		if h.members.Outside(m.Name) && m.JobSet != "" && m.JobSet != h.local.config().JobSetID && len(answer) < maxCompared {
 			answer = append(answer, api.Differences{Node: m.Name})
 		}
 	}
@@ -178,14 +193,14 @@ func (h *handler) differences(w http.ResponseWriter, r *http.Request) error {
 		asked.Go(func() { answer[i] = h.compare(r, answer[i].Node) })
 	}
 	asked.Wait()
-	return h.json(w, answer)
+	return w.json(answer)
 }
 
 // compare asks a node how its jobs differ from those of this one.
-func (h *handler) compare(r *http.Request, node string) api.Differences {
-	d, err := h.Records.Differences(r.Context(), node)
+func (h *clusterRoutes) compare(r *http.Request, node string) api.Differences {
+	d, err := h.records.Differences(r.Context(), node)
 	d.Missing, d.Extra = visibleNames(r, d.Missing), visibleNames(r, d.Extra)
-	out := Differences(h.visibleJobs(r), d)
+	out := Differences(h.local.visibleJobs(r), d)
 	out.Node, out.Error = node, errorText(err)
 	return out
 }

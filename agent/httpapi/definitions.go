@@ -15,15 +15,15 @@ const shownFirings = 3
 
 // definitions serves the keys of the jobs. The sum of a secret allows guessing it, so tokens that may only read
 // or approve get none.
-func (h *handler) definitions(w http.ResponseWriter, r *http.Request) error {
+func (h *jobRoutes) definitions(w response, r *http.Request) error {
 	secrets := tokenOf(r).scope >= scopeOperate
-	body, err := h.answers.get("definitions "+strconv.FormatBool(secrets), func() ([]byte, error) {
-		cfg := h.Current()
+	return h.answers.share(w, contentTypeJSON, "definitions "+strconv.FormatBool(secrets), func() ([]byte, error) {
+		cfg := h.local.config()
 		list, diags := cfg.Definitions()
 		if diags.HasErrors() {
 			return nil, diags
 		}
-		out := api.Definitions{Node: h.Node(), Now: api.At(time.Now()), Salt: rand.Text(), Apply: cfg.Apply != nil, Jobs: make([]api.Definition, len(list))}
+		out := api.Definitions{Node: h.local.name(), Now: api.At(time.Now()), Salt: rand.Text(), Apply: cfg.Apply != nil, Jobs: make([]api.Definition, len(list))}
 		out.Timezone, _ = config.System{}.LocalZone() // if it has no name, no job uses it
 		for _, j := range cfg.Jobs {
 			if out.Apply && j.Version == 0 {
@@ -32,7 +32,7 @@ func (h *handler) definitions(w http.ResponseWriter, r *http.Request) error {
 		}
 		for i, d := range list {
 			out.Jobs[i] = Describe(d, out.Now.Time, out.Salt, secrets)
-			if s, ok := h.Dispatcher.Job(d.Job.Name); ok {
+			if s, ok := h.dispatcher.Job(d.Job.Name); ok {
 				out.Jobs[i].Chain, out.Jobs[i].Work = s.Chain, api.Work{Retries: s.Retries, Rounds: s.OpenRounds}
 				if s.Owed != nil && len(d.Job.After) == 0 {
 					out.Jobs[i].Backlog = s.Owed.Count
@@ -41,10 +41,6 @@ func (h *handler) definitions(w http.ResponseWriter, r *http.Request) error {
 		}
 		return api.Marshal(out)
 	})
-	if err != nil {
-		return err
-	}
-	return h.send(w, http.StatusOK, contentTypeJSON, body)
 }
 
 // Describe converts a definition, with its firings after now and without its work. salt is the key of the sums;

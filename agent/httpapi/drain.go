@@ -20,13 +20,10 @@ import (
 const drainTimeout = 5 * time.Second
 
 // drain takes a node out of service.
-func (h *handler) drain(w http.ResponseWriter, r *http.Request) error {
-	view, node, err := h.drainTarget(r)
-	switch {
-	case err != nil:
+func (h *clusterRoutes) drain(w response, r *http.Request) error {
+	view, node, err := h.drainTarget(r, false)
+	if err != nil {
 		return err
-	case !view.Knows(node):
-		return bareError(http.StatusNotFound, "no node "+quoteName(node)+" is known: see yacron2 members")
 	}
 	if jobs := h.jobsThatNeed(view, node); len(jobs) > 0 && !view.Drained(node) && r.URL.Query().Get("force") != "true" {
 		if len(jobs) > 5 {
@@ -35,36 +32,37 @@ func (h *handler) drain(w http.ResponseWriter, r *http.Request) error {
 		return conflict(fmt.Sprintf("%s is the last node that can run %s: with -force it is drained, and goes on starting these jobs while it is up",
 			node, strings.Join(jobs, ", ")))
 	}
-	return h.changeDrains(w, r, "drain", node, func(ctx context.Context) error { return h.Drains.Drain(ctx, node, tokenOf(r).name) })
+	return h.changeDrains(w, r, "drain", node, func(ctx context.Context) error { return h.drains.Drain(ctx, node, tokenOf(r).name) })
 }
 
 // undrain puts a node back into service.
-func (h *handler) undrain(w http.ResponseWriter, r *http.Request) error {
-	view, node, err := h.drainTarget(r)
-	switch {
-	case err != nil:
+func (h *clusterRoutes) undrain(w response, r *http.Request) error {
+	_, node, err := h.drainTarget(r, true)
+	if err != nil {
 		return err
-	case !view.Knows(node) && !view.Drained(node):
-		return bareError(http.StatusNotFound, "no node "+quoteName(node)+" is known: see yacron2 members")
 	}
-	return h.changeDrains(w, r, "undrain", node, func(ctx context.Context) error { return h.Drains.Undrain(ctx, node) })
+	return h.changeDrains(w, r, "undrain", node, func(ctx context.Context) error { return h.drains.Undrain(ctx, node) })
 }
 
-// drainTarget returns the node that a request names, by default this one.
-func (h *handler) drainTarget(r *http.Request) (*election.View, string, error) {
-	view := h.view()
+// drainTarget returns the node that a request names, by default this one. To undo a drain, it need not be known.
+func (h *clusterRoutes) drainTarget(r *http.Request, undo bool) (*election.View, string, error) {
+	view := h.local.view()
 	switch {
-	case !h.elects():
+	case !h.local.elects():
 		return nil, "", conflict("without leader election no other node takes over: use yacron2 job pause -all")
 	case view == nil:
 		return nil, "", unavailable("this agent's cluster is not running")
 	}
-	return view, cmp.Or(r.URL.Query().Get("node"), view.NodeName()), nil
+	node := cmp.Or(r.URL.Query().Get("node"), view.NodeName())
+	if !view.Knows(node) && !(undo && view.Drained(node)) {
+		return nil, "", bareError(http.StatusNotFound, "no node "+quoteName(node)+" is known: see yacron2 members")
+	}
+	return view, node, nil
 }
 
 // jobsThatNeed returns the jobs that only one node can take.
-func (h *handler) jobsThatNeed(view *election.View, node string) (names []string) {
-	for _, job := range h.Current().Jobs {
+func (h *clusterRoutes) jobsThatNeed(view *election.View, node string) (names []string) {
+	for _, job := range h.local.config().Jobs {
 		if job.Enabled && job.ClusterPolicy != election.EveryNode && view.NeedsNode(node, job.Nodes) {
 			names = append(names, job.Name)
 		}
@@ -72,7 +70,7 @@ func (h *handler) jobsThatNeed(view *election.View, node string) (names []string
 	return names
 }
 
-func (h *handler) changeDrains(w http.ResponseWriter, r *http.Request, action, node string, change func(context.Context) error) error {
+func (h *clusterRoutes) changeDrains(w response, r *http.Request, action, node string, change func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(r.Context(), drainTimeout)
 	defer cancel()
 	if err := change(ctx); errors.Is(err, drain.ErrTooMany) {
@@ -80,17 +78,17 @@ func (h *handler) changeDrains(w http.ResponseWriter, r *http.Request, action, n
 	} else if err != nil {
 		return unavailable("the cluster has not confirmed the change, which may still take effect: " + err.Error())
 	}
-	h.recordAction(r, api.Action{Action: action, Target: node})
-	return h.json(w, api.DrainResult{Node: node, Drained: h.apiDrains(r)})
+	h.actions.record(r, api.Action{Action: action, Target: node})
+	return w.json(api.DrainResult{Node: node, Drained: h.apiDrains(r)})
 }
 
 // apiDrains returns the drained nodes.
-func (h *handler) apiDrains(r *http.Request) []api.Drain {
-	return each(h.Drains.Entries(), func(e drain.Entry) api.Drain {
+func (h *clusterRoutes) apiDrains(r *http.Request) []api.Drain {
+	return each(h.drains.Entries(), func(e drain.Entry) api.Drain {
 		d := api.Drain{Node: e.Node, Since: api.At(e.Since), By: e.By, Done: e.Done}
-		for _, job := range h.Current().Jobs {
+		for _, job := range h.local.config().Jobs {
 			if !e.Done && tokenOf(r).sees(job.Name) &&
-				slices.ContainsFunc(h.History.Running(job.Name), func(run history.Run) bool { return run.Node == e.Node }) {
+				slices.ContainsFunc(h.history.Running(job.Name), func(run history.Run) bool { return run.Node == e.Node }) {
 				d.Running = append(d.Running, job.Name)
 			}
 		}

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 )
@@ -37,19 +36,19 @@ func bareStatus(status int) error { return bareError(status, http.StatusText(sta
 
 var errNotFound = bareStatus(http.StatusNotFound)
 
-// writeError responds with an error, in JSON if the client asks for it. The default status is 500.
-func writeError(w http.ResponseWriter, r *http.Request, err error, extra []config.Header) {
+// fail responds with an error, in JSON if the client asks for it. The default status is 500.
+func (w response) fail(r *http.Request, err error) {
 	e := &statusError{status: http.StatusInternalServerError, text: err.Error()}
 	errors.As(err, &e)
 	contentType, body := contentTypeText, []byte(e.text)
 	if e.bare {
-		body, extra = fmt.Appendf(nil, "%d: %s", e.status, e.text), nil
+		body, w.extra = fmt.Appendf(nil, "%d: %s", e.status, e.text), nil
 	}
 	if wantsJSON(r) {
 		contentType = contentTypeJSON
 		body, _ = api.Marshal(api.ErrorBody{Error: e.text}) // a string always encodes
 	}
-	write(w, e.status, contentType, body, extra)
+	_ = w.send(e.status, contentType, body)
 }
 
 // quoteName puts a name into single quotes, or into double quotes if it has a single one and

@@ -96,139 +96,43 @@ type Records interface {
 	Search(ctx context.Context, text string, jobs JobPatterns) []Found
 }
 
-// handler serves the API routes from the agent's components.
-type handler struct {
-	Config
-	router  router
-	streams chan struct{} // one element per open event stream
-	answers *largeResponses
-	list    jobList // of GET /jobs
-	all     jobList // of GET /jobs?scope=cluster
-}
-
 // NewHandler returns a handler of all routes. It does not check tokens; Server does.
 func NewHandler(c Config) http.Handler {
-	h := &handler{Config: c, answers: newLargeResponses(), streams: make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2))}
-	h.router = h.routes()
-	return h
+	all := routes(c)
+	return http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
+		w := response{to, webOf(c.Current()).Headers}
+		if err := all.serve(w, r); err != nil {
+			if !errors.As(err, new(*statusError)) {
+				c.Logger.Error("request failed", "path", r.URL.Path, "job", jobName(r), "error", err)
+			}
+			w.fail(r, err)
+		}
+	})
 }
 
-func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) { h.serve(w, r, h.router.serve) }
+// webOf returns the web section of a configuration. Requests can outlive it.
+func webOf(cfg *config.Config) *config.Web { return cmp.Or(cfg.Web, &config.Web{}) }
 
-// serve calls next and responds with its error, if any.
-func (h *handler) serve(w http.ResponseWriter, r *http.Request, next handlerFunc) {
-	if err := next(w, r); err != nil {
-		if !errors.As(err, new(*statusError)) {
-			h.Logger.Error("request failed", "path", r.URL.Path, "job", jobName(r), "error", err)
-		}
-		writeError(w, r, err, h.web().Headers)
-	}
+// localNode is this node: its name, its configuration, and its view of the cluster.
+type localNode struct {
+	name    func() string
+	config  func() *config.Config
+	cluster Cluster
 }
 
 // view returns the newest view of the cluster; nil without one.
-func (h *handler) view() *election.View {
-	v, _ := h.Cluster.State()
+func (n localNode) view() *election.View {
+	v, _ := n.cluster.State()
 	return v
 }
 
 // elects reports whether leader election is configured.
-func (h *handler) elects() bool {
-	c := h.Current().Cluster
+func (n localNode) elects() bool {
+	c := n.config().Cluster
 	return c != nil && c.ElectLeader
 }
 
-// web returns the web section of the configuration. Requests can outlive it.
-func (h *handler) web() config.Web {
-	if web := h.Current().Web; web != nil {
-		return *web
-	}
-	return config.Web{}
-}
-
-// routes lists every route of the API.
-func (h *handler) routes() router {
-	return router{
-		{method: http.MethodGet, pattern: "/version", handler: h.version, limited: noJobs},
-		{method: http.MethodGet, pattern: "/job-set-id", handler: h.jobSetID, limited: noJobs},
-		{method: http.MethodGet, pattern: pathHealth, handler: h.health, limited: noJobs},
-		{method: http.MethodGet, pattern: pathReady, handler: h.readiness, limited: noJobs},
-		{method: http.MethodGet, pattern: "/status", handler: h.status, limited: filters},
-		{method: http.MethodGet, pattern: "/jobs", handler: scoped(h.jobs), limited: filters},
-		{method: http.MethodGet, pattern: "/jobs/{name}", handler: h.withScopedJob(h.job)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/next", handler: h.withJob(h.next)},
-		{method: http.MethodGet, pattern: "/runs", handler: h.allRuns, limited: filters},
-		{method: http.MethodGet, pattern: "/runs/summary", handler: h.runSummary, limited: filters},
-		{method: http.MethodGet, pattern: "/snapshot", handler: h.saveSnapshot, scope: scopeOperate, limited: refused},
-		{method: http.MethodPost, pattern: pathRestore, handler: h.restoreSnapshot, limited: refused},
-		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}", handler: h.runRecord},
-		{method: http.MethodGet, pattern: "/jobs/{name}/runs", handler: h.withScopedJob(h.runs)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/output", handler: h.withJob(h.output)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/logs", handler: h.runLogs},
-		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/output.txt", handler: h.download},
-		{method: http.MethodGet, pattern: "/jobs/{name}/logs", handler: h.withScopedJob(h.logs)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/why", handler: h.withScopedJob(h.why)},
-		{method: http.MethodGet, pattern: "/schedule/next", handler: h.preview, limited: filters},
-		{method: http.MethodGet, pattern: "/calendar.ics", handler: h.calendar, limited: filters},
-		{method: http.MethodGet, pattern: "/output", handler: h.search, limited: filters},
-		{method: http.MethodPost, pattern: "/jobs/{name}/start", handler: h.start},
-		{method: http.MethodPost, pattern: "/jobs/{name}/firings/{at}/start", handler: h.wholeChain(h.startFiring)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/chain", handler: h.chain, limited: filters},
-		{method: http.MethodPost, pattern: "/jobs/{name}/chain/start", handler: h.wholeChain(h.startChain), limited: filters},
-		{method: http.MethodPost, pattern: "/jobs/{name}/decision", handler: h.decision, scope: scopeApprove},
-		{method: http.MethodPost, pattern: "/dags/{name}/trigger", handler: h.triggerDAG, limited: filters},
-		{method: http.MethodPost, pattern: "/dags/{name}/runs/{key}/tasks/{id}/decision", handler: h.taskDecision, scope: scopeApprove, limited: filters},
-		{method: http.MethodPost, pattern: "/jobs/{name}/test-reports", handler: h.withJob(h.testReports)},
-		{method: http.MethodPost, pattern: "/jobs/{name}/cancel", handler: h.cancel},
-		{method: http.MethodPost, pattern: "/jobs/{name}/pause", handler: scoped(h.pause)},
-		{method: http.MethodPost, pattern: "/jobs/{name}/resume", handler: scoped(h.resume)},
-		{method: http.MethodPost, pattern: "/pause", handler: h.pauseMatching, limited: filters},
-		{method: http.MethodPost, pattern: "/resume", handler: h.resumeMatching, limited: filters},
-		{method: http.MethodGet, pattern: "/actions", handler: h.actions, limited: filters},
-		{method: http.MethodGet, pattern: "/audit", handler: h.audit, limited: filters},
-		{method: http.MethodGet, pattern: "/events", handler: scoped(h.events), limited: filters},
-		{method: http.MethodGet, pattern: "/monitor", handler: h.monitor, scope: scopeOperate},
-		{method: http.MethodGet, pattern: "/cluster", handler: h.cluster, limited: filters},
-		{method: http.MethodGet, pattern: "/cluster/differences", handler: h.differences, limited: filters},
-		{method: http.MethodGet, pattern: "/cluster/invitations", handler: h.invitations, scope: scopeAdmin},
-		{method: http.MethodPost, pattern: "/cluster/invite", handler: changeOfMembers(h, "name, ttl and replace", h.invite), scope: scopeAdmin},
-		{method: http.MethodPost, pattern: "/cluster/revoke", handler: changeOfMembers(h, "name", h.revoke), scope: scopeAdmin},
-		{method: http.MethodPost, pattern: "/cluster/remove", handler: changeOfMembers(h, "name and force", h.remove), scope: scopeAdmin},
-		{method: http.MethodPost, pattern: "/cluster/recover", handler: changeOfMembers(h, "keep", h.recover), scope: scopeAdmin},
-		{method: http.MethodGet, pattern: "/fleet", handler: h.fleet, limited: filters},
-		{method: http.MethodGet, pattern: "/token", handler: h.access, limited: noJobs},
-		{method: http.MethodGet, pattern: "/openapi.yaml", handler: h.description, limited: noJobs},
-		{method: http.MethodGet, pattern: pathMetrics, handler: h.metrics, on: h.metricsOn, limited: refused},
-		{method: http.MethodGet, pattern: "/node", handler: h.node, limited: noJobs},
-		{method: http.MethodGet, pattern: "/config/status", handler: h.configStatus, limited: filters},
-		{method: http.MethodPost, pattern: "/drain", handler: h.drain, limited: refused},
-		{method: http.MethodPost, pattern: "/undrain", handler: h.undrain, limited: refused},
-		{method: http.MethodGet, pattern: "/config/jobs", handler: h.definitions, limited: refused},
-		{method: http.MethodGet, pattern: pathApply, handler: h.applyStatus, limited: refused},
-		{method: http.MethodPost, pattern: pathApply, handler: h.apply, limited: refused},
-		{method: http.MethodGet, pattern: "/apply/versions/{version}", handler: h.appliedVersion, scope: scopeAdmin, limited: refused},
-		{method: http.MethodPost, pattern: "/reload", handler: h.reloadConfig},
-		{method: http.MethodGet, pattern: pathPage, handler: h.dashboard, on: h.dashboardOn, limited: noJobs},
-		{method: http.MethodGet, pattern: pathFiles + "{file}", handler: h.dashboard, on: h.dashboardOn, limited: noJobs},
-	}
-}
-
-// jobHandler is a handlerFunc for one job.
-type jobHandler func(http.ResponseWriter, *http.Request, scheduler.JobStatus) error
-
-// withJob looks up the job that a request names, and answers 404 if there is none.
-func (h *handler) withJob(next jobHandler) handlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) error {
-		job, ok := h.Dispatcher.Job(jobName(r))
-		if !ok {
-			return errNotFound
-		}
-		return next(w, r, job)
-	}
-}
-
-// withScopedJob is withJob followed by scoped, so an unknown job is a 404 even with an invalid scope.
-func (h *handler) withScopedJob(next jobHandler) handlerFunc {
-	return h.withJob(func(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
-		return scoped(func(w http.ResponseWriter, r *http.Request) error { return next(w, r, job) })(w, r)
-	})
+// visibleJobs returns the configured jobs that the token of a request may see.
+func (n localNode) visibleJobs(r *http.Request) []*scheduler.Job {
+	return visible(r, n.config().Jobs, func(j *scheduler.Job) string { return j.Name })
 }

@@ -39,7 +39,7 @@ type jobVersion struct {
 	runs  [4]uint64
 }
 
-func (h *handler) jobs(w http.ResponseWriter, r *http.Request) error {
+func (h *jobRoutes) jobs(w response, r *http.Request) error {
 	list := &h.list
 	switch {
 	case tokenOf(r).jobs != "":
@@ -47,8 +47,8 @@ func (h *handler) jobs(w http.ResponseWriter, r *http.Request) error {
 	case clusterScope(r):
 		list = &h.all
 	}
-	return h.large(w, r, contentTypeJSON, func() ([]byte, error) {
-		return list.encode(h.visibleStatus(r), time.Now(), h.elects(), h.view(), h.runsOf(clusterScope(r)))
+	return h.answers.send(w, r, contentTypeJSON, func() ([]byte, error) {
+		return list.encode(h.visibleStatus(r), time.Now(), h.local.elects(), h.local.view(), scopedRuns(h.local, h.history, clusterScope(r)))
 	})
 }
 

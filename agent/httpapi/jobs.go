@@ -19,15 +19,24 @@ const (
 	shownMissed  = 50 // missed firings in /jobs/{name}/runs
 )
 
-func (h *handler) status(w http.ResponseWriter, r *http.Request) error {
+// jobRoutes show the jobs and their schedules.
+type jobRoutes struct {
+	local      localNode
+	dispatcher *scheduler.Dispatcher
+	history    History
+	answers    *largeResponses
+	list, all  jobList // of GET /jobs, without and with scope=cluster
+}
+
+func (h *jobRoutes) status(w response, r *http.Request) error {
 	list := func() []api.JobStatus {
 		now := time.Now()
 		return each(h.visibleStatus(r), func(j scheduler.JobStatus) api.JobStatus { return jobStatus(j, now) })
 	}
 	if wantsJSON(r) {
-		return h.largeJSON(w, r, func() any { return append([]api.JobStatus{}, list()...) })
+		return h.answers.json(w, r, func() any { return append([]api.JobStatus{}, list()...) })
 	}
-	return h.large(w, r, contentTypeText, func() ([]byte, error) { return []byte(api.StatusText(list())), nil })
+	return h.answers.send(w, r, contentTypeText, func() ([]byte, error) { return []byte(api.StatusText(list())), nil })
 }
 
 // jobStatus returns the state of a job. Running takes precedence over disabled.
@@ -56,8 +65,8 @@ func scheduledIn(j *scheduler.JobStatus, now time.Time) *float64 {
 }
 
 // job serves one entry of GET /jobs.
-func (h *handler) job(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
-	return h.json(w, apiJob(job, time.Now(), h.elects(), h.view(), h.runsOf(clusterScope(r))))
+func (h *jobRoutes) job(w response, r *http.Request, job scheduler.JobStatus) error {
+	return w.json(apiJob(job, time.Now(), h.local.elects(), h.local.view(), scopedRuns(h.local, h.history, clusterScope(r))))
 }
 
 func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.View, runs jobRuns) api.Job {
@@ -132,8 +141,7 @@ func apiOwed(o *scheduler.OwedStatus) *api.Owed {
 	return &api.Owed{Count: o.Count, First: api.At(o.First), Last: api.At(o.Last), Waits: o.Waits}
 }
 
-// testReports sends a test to each receiver that a job has for its reports.
-func (h *handler) testReports(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
-	h.recordAction(r, api.Action{Action: "test-reports", Job: job.Job.Name})
-	return h.json(w, h.TestReports(r.Context(), job.Job))
+// visibleStatus returns the state of the jobs that the token of a request may see.
+func (h *jobRoutes) visibleStatus(r *http.Request) []scheduler.JobStatus {
+	return visible(r, h.dispatcher.Jobs(), func(j scheduler.JobStatus) string { return j.Job.Name })
 }

@@ -40,12 +40,21 @@ func (l *largeResponses) get(what string, build func() ([]byte, error)) ([]byte,
 	return data, err
 }
 
-// large answers 200 with the result of build, which may be shared with requests for the same
+// share answers 200 with the result of get.
+func (l *largeResponses) share(w response, contentType, what string, build func() ([]byte, error)) error {
+	data, err := l.get(what, build)
+	if err != nil {
+		return err
+	}
+	return w.send(http.StatusOK, contentType, data)
+}
+
+// send answers 200 with the result of build, which may be shared with requests for the same
 // path, scope, content type, encoding and job patterns.
-func (h *handler) large(w http.ResponseWriter, r *http.Request, contentType string, build func() ([]byte, error)) error {
+func (l *largeResponses) send(w response, r *http.Request, contentType string, build func() ([]byte, error)) error {
 	what := r.URL.Path + " " + r.URL.Query().Get("scope") + " " + contentType
 	compress := contentType == contentTypeJSON && ui.AcceptsGzip(r.Header)
-	data, err := h.answers.get(sharingKey(r, what, strconv.FormatBool(compress)), func() ([]byte, error) {
+	data, err := l.get(sharingKey(r, what, strconv.FormatBool(compress)), func() ([]byte, error) {
 		data, err := build()
 		if compress {
 			data = ui.Gzip(data, gzip.BestSpeed) // job entries are repetitive: this reduces them to a tenth
@@ -61,7 +70,7 @@ func (h *handler) large(w http.ResponseWriter, r *http.Request, contentType stri
 	if compress {
 		w.Header().Set("Content-Encoding", "gzip")
 	}
-	return h.send(w, http.StatusOK, contentType, data)
+	return w.send(http.StatusOK, contentType, data)
 }
 
 // sharingKey is equal for requests that may share an answer.
@@ -69,7 +78,7 @@ func sharingKey(r *http.Request, parts ...string) string {
 	return fmt.Sprintf("%q %q", tokenOf(r).jobs, parts)
 }
 
-// largeJSON is large for a JSON value.
-func (h *handler) largeJSON(w http.ResponseWriter, r *http.Request, value func() any) error {
-	return h.large(w, r, contentTypeJSON, func() ([]byte, error) { return api.Marshal(value()) })
+// json is send for a JSON value.
+func (l *largeResponses) json(w response, r *http.Request, value func() any) error {
+	return l.send(w, r, contentTypeJSON, func() ([]byte, error) { return api.Marshal(value()) })
 }

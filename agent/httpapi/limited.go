@@ -71,21 +71,11 @@ func visibleNames(r *http.Request, names []string) []string {
 	return visible(r, names, func(name string) string { return name })
 }
 
-// visibleJobs returns the configured jobs that the token of a request may see.
-func (h *handler) visibleJobs(r *http.Request) []*scheduler.Job {
-	return visible(r, h.Current().Jobs, func(j *scheduler.Job) string { return j.Name })
-}
-
-// visibleStatus returns the state of these jobs.
-func (h *handler) visibleStatus(r *http.Request) []scheduler.JobStatus {
-	return visible(r, h.Dispatcher.Jobs(), func(j scheduler.JobStatus) string { return j.Job.Name })
-}
-
 // wholeChain refuses a request that starts the steps of a chain, unless its token may start each of them.
-func (h *handler) wholeChain(next handlerFunc) handlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) error {
+func wholeChain(d *scheduler.Dispatcher, next handlerFunc) handlerFunc {
+	return func(w response, r *http.Request) error {
 		if t := tokenOf(r); t.jobs != "" {
-			c, _ := h.Dispatcher.Chain(jobName(r), time.Time{})
+			c, _ := d.Chain(jobName(r), time.Time{})
 			switch seen := visibleSteps(r, c); {
 			case len(seen) == 0:
 				return errNotFound

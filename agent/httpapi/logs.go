@@ -23,11 +23,12 @@ import (
 // logs streams the output of the newest run of a job: the lines that are kept, new ones as
 // they come, and an end event. follow=false ends the stream after the lines that are kept. The
 // header Last-Event-ID resumes after a line of the same run.
-func (h *handler) logs(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
+func (h *runRoutes) logs(w response, r *http.Request, job scheduler.JobStatus) error {
 	name := job.Job.Name
-	follow, err := boolParam(r, "follow", true)
-	if err != nil {
-		return err
+	p := paramsOf(r)
+	follow := p.bool("follow", true)
+	if p.err != nil {
+		return p.err
 	}
 	if newest, ok := h.remoteRun(r, name); ok {
 		lines, err := h.lastLines(r.Context(), newest)
@@ -38,18 +39,18 @@ func (h *handler) logs(w http.ResponseWriter, r *http.Request, job scheduler.Job
 		if newest.Outcome == "" {
 			end.Reason = api.LogEndRunning
 		}
-		return h.stream(w, r, func(s *eventStream) error { return newCursor(r, newest.ID+storedLine).replay(s, lines, end) })
+		return h.streams.events(w, r, func(s *eventStream) error { return newCursor(r, newest.ID+storedLine).replay(s, lines, end) })
 	}
-	return h.stream(w, r, func(s *eventStream) error {
-		if log, id, ok := h.Dispatcher.Logs(name); ok {
+	return h.streams.events(w, r, func(s *eventStream) error {
+		if log, id, ok := h.dispatcher.Logs(name); ok {
 			return newCursor(r, id+liveLine).follow(s, log, !follow)
 		}
-		runs := h.History.RecentRuns(name, 1)
+		runs := h.history.RecentRuns(name, 1)
 		if len(runs) == 0 {
 			s.add("", api.EventEnd, feed.JSON(api.LogEnd{Reason: api.LogEndNoOutput}))
 			return s.flush()
 		}
-		runs[0].Node = h.Node() // it may have had another name
+		runs[0].Node = h.local.name() // it may have had another name
 		lines, err := h.lastLines(s.ctx, runs[0])
 		if err != nil {
 			return errors.Join(err, s.flush())
@@ -152,16 +153,16 @@ func apiLine(line history.Line) api.LogLine {
 }
 
 // remoteRun returns the newest run of a job, if it is on another node and the request has cluster scope.
-func (h *handler) remoteRun(r *http.Request, job string) (newest history.Run, ok bool) {
+func (h *runRoutes) remoteRun(r *http.Request, job string) (newest history.Run, ok bool) {
 	if !clusterScope(r) {
 		return newest, false
 	}
-	for _, run := range slices.Concat(h.History.ClusterRuns(job, shownRuns), h.History.Running(job)) {
+	for _, run := range slices.Concat(h.history.ClusterRuns(job, shownRuns), h.history.Running(job)) {
 		if !run.StartedAt.Before(newest.StartedAt) {
 			newest, ok = run, true
 		}
 	}
-	return newest, ok && newest.Node != h.Node()
+	return newest, ok && newest.Node != h.local.name()
 }
 
 const (
@@ -250,10 +251,11 @@ func isRunOf(records History, job, id string) bool {
 }
 
 // runLogs streams the output of one run of any node until it ends: its last lines, or with all=true all of them.
-func (h *handler) runLogs(w http.ResponseWriter, r *http.Request) error {
+func (h *runRoutes) runLogs(w response, r *http.Request) error {
 	run, err := h.requestedRun(r)
-	all, errAll := boolParam(r, "all", false)
-	if err = cmp.Or(err, errAll); err != nil {
+	p := paramsOf(r)
+	all := p.bool("all", false)
+	if err = cmp.Or(err, p.err); err != nil {
 		return err
 	}
 	if all {
@@ -261,20 +263,20 @@ func (h *handler) runLogs(w http.ResponseWriter, r *http.Request) error {
 	}
 	tail, node := Tail{Job: run.Job, Run: run.ID}, run.Node
 	tail.After = newCursor(r, tail.Run+liveLine).position
-	first, err := h.Records.Tail(r.Context(), node, tail)
+	first, err := h.records.Tail(r.Context(), node, tail)
 	if err != nil {
 		return unavailable(err.Error())
 	}
-	return h.stream(w, r, func(s *eventStream) error { return h.relay(s, node, tail, first) })
+	return h.streams.events(w, r, func(s *eventStream) error { return h.relay(s, node, tail, first) })
 }
 
 // relay sends the lines of an answer and asks for more, until the run ends or its node does not answer.
-func (h *handler) relay(s *eventStream, node string, tail Tail, answer TailLines) (err error) {
+func (h *runRoutes) relay(s *eventStream, node string, tail Tail, answer TailLines) (err error) {
 	c := &cursor{prefix: tail.Run + liveLine, position: tail.After, resumed: true}
 	ping := time.NewTicker(pingInterval)
 	defer ping.Stop()
-	for ; err == nil; answer, err = h.Records.Tail(s.ctx, node, tail) {
-		if log, _ := h.Dispatcher.RunLog(tail.Job, tail.Run); log != nil {
+	for ; err == nil; answer, err = h.records.Tail(s.ctx, node, tail) {
+		if log, _ := h.dispatcher.RunLog(tail.Job, tail.Run); log != nil {
 			return c.follow(s, log, false)
 		}
 		c.position = answer.After

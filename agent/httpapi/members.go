@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"net/http"
 	"strings"
@@ -27,14 +28,23 @@ func addRoster(c *api.Cluster, s roster.Status) {
 	}
 }
 
+// memberRoutes change the members of a cluster.
+type memberRoutes struct {
+	local   localNode
+	members *roster.Node
+	actions actionLog
+	ready   func() error
+	reload  func(context.Context) error
+}
+
 // changeOfMembers is a route whose body is a T. The action is recorded if it has a name.
-func changeOfMembers[T any](h *handler, keys string, change func(*http.Request, T) (any, api.Action, error)) handlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) error {
+func changeOfMembers[T any](h *memberRoutes, keys string, change func(*http.Request, T) (any, api.Action, error)) handlerFunc {
+	return func(w response, r *http.Request) error {
 		request, err := readBody[T](r.Body, keys)
 		if err != nil {
 			return err
 		}
-		if err := h.Ready(); err != nil {
+		if err := h.ready(); err != nil {
 			return unavailable(err.Error())
 		}
 		answer, action, err := change(r, request)
@@ -44,18 +54,18 @@ func changeOfMembers[T any](h *handler, keys string, change func(*http.Request, 
 		case err != nil:
 			return unavailable(err.Error())
 		case action.Action != "":
-			h.recordAction(r, action)
+			h.actions.record(r, action)
 		}
-		return h.json(w, answer)
+		return w.json(answer)
 	}
 }
 
-func (h *handler) invite(r *http.Request, q api.InviteRequest) (any, api.Action, error) {
-	if h.Current().Cluster == nil {
-		_ = h.Reload(r.Context()) // the file of "cluster init" may be a moment old; Invite says if there is none
+func (h *memberRoutes) invite(r *http.Request, q api.InviteRequest) (any, api.Action, error) {
+	if h.local.config().Cluster == nil {
+		_ = h.reload(r.Context()) // the file of "cluster init" may be a moment old; Invite says if there is none
 	}
 	seconds := min(max(cmp.Or(q.TTL, time.Hour.Seconds()), 0), roster.MaxTTL.Seconds()+1)
-	token, expires, behind, err := h.Members.Invite(r.Context(), q.Name, time.Duration(seconds*float64(time.Second)), q.Replace)
+	token, expires, behind, err := h.members.Invite(r.Context(), q.Name, time.Duration(seconds*float64(time.Second)), q.Replace)
 	action := api.Action{Action: "invite", Target: q.Name}
 	if q.Replace {
 		action.Action = "replace"
@@ -63,8 +73,8 @@ func (h *handler) invite(r *http.Request, q api.InviteRequest) (any, api.Action,
 	return api.Invitation{Name: q.Name, Expires: api.At(expires), Token: token, Behind: behind}, action, err
 }
 
-func (h *handler) invitations(w http.ResponseWriter, _ *http.Request) error {
-	open, err := h.Members.Invitations()
+func (h *memberRoutes) invitations(w response, _ *http.Request) error {
+	open, err := h.members.Invitations()
 	if err != nil {
 		return conflict(err.Error())
 	}
@@ -72,20 +82,20 @@ func (h *handler) invitations(w http.ResponseWriter, _ *http.Request) error {
 	for _, i := range open {
 		list = append(list, api.Invitation{Name: i.Name, Expires: api.At(i.Expires)})
 	}
-	return h.json(w, list)
+	return w.json(list)
 }
 
-func (h *handler) revoke(r *http.Request, q api.RevokeRequest) (any, api.Action, error) {
-	return struct{}{}, api.Action{Action: "revoke", Target: q.Name}, h.Members.Revoke(r.Context(), q.Name)
+func (h *memberRoutes) revoke(r *http.Request, q api.RevokeRequest) (any, api.Action, error) {
+	return struct{}{}, api.Action{Action: "revoke", Target: q.Name}, h.members.Revoke(r.Context(), q.Name)
 }
 
-func (h *handler) remove(r *http.Request, q api.RemoveRequest) (any, api.Action, error) {
-	behind, err := h.Members.Remove(r.Context(), q.Name, q.Force)
+func (h *memberRoutes) remove(r *http.Request, q api.RemoveRequest) (any, api.Action, error) {
+	behind, err := h.members.Remove(r.Context(), q.Name, q.Force)
 	return api.Removal{Behind: behind}, api.Action{Action: "remove", Target: q.Name}, err
 }
 
-func (h *handler) recover(r *http.Request, q api.RecoverRequest) (_ any, action api.Action, _ error) {
-	survivors, lost, err := h.Members.Recover(r.Context(), q.Keep)
+func (h *memberRoutes) recover(r *http.Request, q api.RecoverRequest) (_ any, action api.Action, _ error) {
+	survivors, lost, err := h.members.Recover(r.Context(), q.Keep)
 	if len(q.Keep) > 0 {
 		action = api.Action{Action: "recover", Detail: "without " + strings.Join(lost, ", ")}
 	}

@@ -14,21 +14,21 @@ func TestOpenAPIFollowsTheRouter(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	routes := map[string]route{}
-	for _, r := range (&handler{}).routes() {
-		routes[r.method+" "+r.pattern] = r
+	byName := map[string]route{}
+	for _, r := range routes(Config{}) {
+		byName[r.method+" "+r.pattern] = r
 	}
 	for _, op := range described.Operations() {
-		r, ok := routes[op.String()]
+		r, ok := byName[op.String()]
 		if !ok {
 			t.Errorf("%s is described, and there is no such route", op)
 		}
 		if has := slices.Contains(op.Statuses(), "403"); has != (r.method == http.MethodPost || r.scope > scopeRead || r.limited == refused) {
 			t.Errorf("%s: status 403", op)
 		}
-		delete(routes, op.String())
+		delete(byName, op.String())
 	}
-	for route := range routes {
+	for route := range byName {
 		t.Errorf("%s is not described", route)
 	}
 }

@@ -98,13 +98,22 @@ func startOf(id string, err error) (api.Start, error) {
 	return answer, nil
 }
 
+// orderRoutes start and cancel jobs, and decide on approvals.
+type orderRoutes struct {
+	local      localNode
+	dispatcher *scheduler.Dispatcher
+	records    Records
+	actions    actionLog
+	sendTests  func(context.Context, *scheduler.Job) []api.ReportAnswer
+}
+
 // dispatch carries out an order on the node that the parameter node names, or else on its default node.
-func (h *handler) dispatch(r *http.Request, o Order) (answer api.Start, err error) {
-	job, ok := h.Dispatcher.Job(o.Job)
+func (h *orderRoutes) dispatch(r *http.Request, o Order) (answer api.Start, err error) {
+	job, ok := h.dispatcher.Job(o.Job)
 	if !ok {
 		return answer, scheduler.ErrUnknownJob
 	}
-	node := cmp.Or(r.URL.Query().Get("node"), h.defaultNode(job, o), h.Node())
+	node := cmp.Or(r.URL.Query().Get("node"), h.defaultNode(job, o), h.local.name())
 	if node == api.OwnerNode {
 		node = h.ownerOf(job.Job)
 	}
@@ -115,45 +124,45 @@ func (h *handler) dispatch(r *http.Request, o Order) (answer api.Start, err erro
 	switch {
 	case node == "":
 		err = unavailable("no node owns job " + quoteName(o.Job) + " now")
-	case node != h.Node():
-		if answer, err = h.Records.Order(ctx, node, o); err != nil {
+	case node != h.local.name():
+		if answer, err = h.records.Order(ctx, node, o); err != nil {
 			err = unavailable(err.Error())
 		} else if answer.Reason == scheduler.ErrRan.Error() {
 			err = scheduler.ErrRan
 		}
 	case o.Cancel:
-		answer = o.Execute(ctx, h.Dispatcher)
+		answer = o.Execute(ctx, h.dispatcher)
 	case wantsJSON(r):
-		answer, err = o.start(ctx, h.Dispatcher, startWatch)
+		answer, err = o.start(ctx, h.dispatcher, startWatch)
 	default:
-		answer, err = o.start(ctx, h.Dispatcher, 0)
+		answer, err = o.start(ctx, h.dispatcher, 0)
 	}
 	answer.Node, answer.Firing = node, api.At(o.Firing)
 	if node != "" {
-		h.keepAction(r, o.action(asked, answer), jobError(o.Job, err))
+		h.actions.keep(r, o.action(asked, answer), jobError(o.Job, err))
 	}
 	return answer, err
 }
 
 // defaultNode returns the owner of the job for a round of a chain, and for a firing that can't run on this
 // node. Otherwise, and if the owner can't be asked, it returns "".
-func (h *handler) defaultNode(job scheduler.JobStatus, o Order) string {
-	if view := h.view(); o.Firing.IsZero() || !job.Chained && !job.Job.Excluded || view == nil || view.Lease() != nil {
+func (h *orderRoutes) defaultNode(job scheduler.JobStatus, o Order) string {
+	if view := h.local.view(); o.Firing.IsZero() || !job.Chained && !job.Job.Excluded || view == nil || view.Lease() != nil {
 		return ""
 	}
 	return h.ownerOf(job.Job)
 }
 
 // ownerOf returns the node that runs a job when it is due, "" if there is none.
-func (h *handler) ownerOf(job *scheduler.Job) string {
-	view := h.view()
+func (h *orderRoutes) ownerOf(job *scheduler.Job) string {
+	view := h.local.view()
 	switch {
-	case view != nil && h.elects() && job.ClusterPolicy != election.EveryNode:
+	case view != nil && h.local.elects() && job.ClusterPolicy != election.EveryNode:
 		return job.Decide(true, view).Owner
 	case view != nil && view.Lease() == nil && job.Excluded:
 		return view.Among(job.Nodes).AvailableLeader()
 	}
-	return h.Node()
+	return h.local.name()
 }
 
 // How long a start may keep its caller waiting.
@@ -164,31 +173,32 @@ const (
 
 // start starts a job. Clients that ask for JSON get the result, others only learn that the
 // request was valid.
-func (h *handler) start(w http.ResponseWriter, r *http.Request) error {
+func (h *orderRoutes) start(w response, r *http.Request) error {
 	return h.startAll(w, r, Order{Job: jobName(r)})
 }
 
 // startFiring runs a past firing.
-func (h *handler) startFiring(w http.ResponseWriter, r *http.Request) error {
+func (h *orderRoutes) startFiring(w response, r *http.Request) error {
 	at, err := time.Parse(time.RFC3339, r.PathValue("at"))
 	if err != nil || at.IsZero() {
 		return badRequest("the firing must be a timestamp such as 2026-01-31T06:00:00Z")
 	}
-	again, err := boolParam(r, "again", false)
-	if err != nil {
-		return err
+	p := paramsOf(r)
+	again := p.bool("again", false)
+	if p.err != nil {
+		return p.err
 	}
 	return h.startAll(w, r, Order{Job: jobName(r), Firing: at, Again: again})
 }
 
 // startAll carries out orders to start jobs. It answers with the result of the first one that failed, or
 // else of the first one. Each job with parameters gets those of the request.
-func (h *handler) startAll(w http.ResponseWriter, r *http.Request, orders ...Order) error {
+func (h *orderRoutes) startAll(w response, r *http.Request, orders ...Order) error {
 	body := sync.OnceValues(func() (api.StartRequest, error) {
 		return readBody[api.StartRequest](r.Body, "parameters, or empty")
 	})
 	for i := range orders {
-		job, ok := h.Dispatcher.Job(orders[i].Job)
+		job, ok := h.dispatcher.Job(orders[i].Job)
 		if !ok || len(job.Job.Parameters) == 0 {
 			continue
 		}
@@ -215,31 +225,28 @@ func (h *handler) startAll(w http.ResponseWriter, r *http.Request, orders ...Ord
 }
 
 // respondOrder answers with the result of an order. A request that names no node gets a body only if it asks for JSON.
-func (h *handler) respondOrder(w http.ResponseWriter, r *http.Request, answer api.Start, err error) error {
+func (h *orderRoutes) respondOrder(w response, r *http.Request, answer api.Start, err error) error {
 	if err != nil || !wantsJSON(r) && r.URL.Query().Get("node") == "" {
-		return h.respondEmpty(w, r, jobName(r), err)
+		return h.actions.respondEmpty(w, r, jobName(r), err)
 	}
-	h.logRequest(r, jobName(r))
-	return h.json(w, answer)
+	h.actions.logRequest(r, jobName(r))
+	return w.json(answer)
 }
 
-func (h *handler) cancel(w http.ResponseWriter, r *http.Request) error {
+func (h *orderRoutes) cancel(w response, r *http.Request) error {
 	name := jobName(r)
 	if r.URL.Query().Get("node") != "" {
 		answer, err := h.dispatch(r, Order{Job: name, Cancel: true})
 		return h.respondOrder(w, r, answer, err)
 	}
-	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Target: h.Node()}
-	err := h.Dispatcher.CancelJob(r.Context(), name, origin(r))
-	h.keepAction(r, action, jobError(name, err))
-	return h.respondEmpty(w, r, name, err)
+	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Target: h.local.name()}
+	err := h.dispatcher.CancelJob(r.Context(), name, origin(r))
+	h.actions.keep(r, action, jobError(name, err))
+	return h.actions.respondEmpty(w, r, name, err)
 }
 
-// respondEmpty responds to a mutating request with an empty 200 or the reason for refusal.
-func (h *handler) respondEmpty(w http.ResponseWriter, r *http.Request, name string, err error) error {
-	if err != nil {
-		return jobError(name, err)
-	}
-	h.logRequest(r, name)
-	return h.send(w, http.StatusOK, "application/octet-stream", nil)
+// testReports sends a test to each receiver that a job has for its reports.
+func (h *orderRoutes) testReports(w response, r *http.Request, job scheduler.JobStatus) error {
+	h.actions.record(r, api.Action{Action: "test-reports", Job: job.Job.Name})
+	return w.json(h.sendTests(r.Context(), job.Job))
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"mime"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/output"
 )
 
@@ -57,32 +59,42 @@ func (q OutputQuery) Read(d *scheduler.Dispatcher, stored *output.Store) (out Ou
 	return out, nil
 }
 
+// runRoutes show single runs and their output.
+type runRoutes struct {
+	local      localNode
+	dispatcher *scheduler.Dispatcher
+	history    History
+	archive    *archive.Archive
+	records    Records
+	streams    streams
+}
+
 // requestedRun returns the run that a request names, also if its job is no longer configured. A run that has no
 // record yet needs the parameter node.
-func (h *handler) requestedRun(r *http.Request) (history.Run, error) {
+func (h *runRoutes) requestedRun(r *http.Request) (history.Run, error) {
 	job, id, node := jobName(r), r.PathValue("id"), r.URL.Query().Get("node")
 	run, found := h.findRun(job, id)
-	if _, configured := h.Dispatcher.Job(job); !found && !configured {
+	if _, configured := h.dispatcher.Job(job); !found && !configured {
 		return run, errNotFound
 	}
 	if !found && node == "" || strings.ContainsAny(id, "\r\n") {
 		return run, unknownRun(id)
 	}
-	run.Job, run.ID, run.Node = job, id, cmp.Or(run.Node, node, h.Node())
+	run.Job, run.ID, run.Node = job, id, cmp.Or(run.Node, node, h.local.name())
 	return run, nil
 }
 
 // download serves the whole output of a run so far as a text file.
-func (h *handler) download(w http.ResponseWriter, r *http.Request) error {
+func (h *runRoutes) download(w response, r *http.Request) error {
 	run, err := h.requestedRun(r)
 	if err != nil {
 		return err
 	}
-	return h.streamAs(w, r, contentTypeText, func(s *eventStream) error {
+	return h.streams.open(w, r, contentTypeText, func(s *eventStream) error {
 		head := w.Header()
 		head.Set("X-Content-Type-Options", "nosniff")
 		head.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": run.Job + "-" + run.ID + ".txt"}))
-		c := outputCopy{handler: h, run: run, to: s, write: func(piece output.Piece, _ output.Position) {
+		c := outputCopy{from: h, run: run, to: s, write: func(piece output.Piece, _ output.Position) {
 			if s.buf.WriteString(piece.Text); !piece.Partial {
 				s.buf.WriteByte('\n')
 			}
@@ -96,17 +108,18 @@ func (h *handler) download(w http.ResponseWriter, r *http.Request) error {
 
 // wholeLogs streams the output of a run from its first line. The ID of an event is that of the other log streams;
 // within a long line, a dot and the bytes so far follow.
-func (h *handler) wholeLogs(w http.ResponseWriter, r *http.Request, run history.Run) error {
-	follow, err := boolParam(r, "follow", true)
-	if err != nil {
-		return err
+func (h *runRoutes) wholeLogs(w response, r *http.Request, run history.Run) error {
+	p := paramsOf(r)
+	follow := p.bool("follow", true)
+	if p.err != nil {
+		return p.err
 	}
 	prefix := run.ID + liveLine
 	id := func(p output.Position) string {
 		return prefix + strings.TrimSuffix(fmt.Sprintf("%d.%d", p.Line, p.Offset), ".0")
 	}
-	return h.stream(w, r, func(s *eventStream) error {
-		c := outputCopy{handler: h, run: run, to: s, write: func(piece output.Piece, after output.Position) {
+	return h.streams.events(w, r, func(s *eventStream) error {
+		c := outputCopy{from: h, run: run, to: s, write: func(piece output.Piece, after output.Position) {
 			line := apiLine(piece.Line)
 			line.Partial = piece.Partial
 			s.add(id(after), api.EventLine, func() ([]byte, error) { return api.Marshal(line) })
@@ -127,7 +140,7 @@ func (h *handler) wholeLogs(w http.ResponseWriter, r *http.Request, run history.
 
 // outputCopy sends the whole output of a run to one client, page by page. A note replaces what is missing.
 type outputCopy struct {
-	*handler
+	from   *runRoutes
 	run    history.Run
 	to     *eventStream
 	write  func(piece output.Piece, after output.Position) // into the buffer of to
@@ -139,7 +152,7 @@ type outputCopy struct {
 func (c *outputCopy) copy(follow bool) (api.LogEnd, error) {
 	ctx, sent := c.to.ctx, time.Now()
 	for until := uint64(0); ctx.Err() == nil; {
-		page, err := c.Records.OutputPage(ctx, c.run, OutputQuery{c.run.Job, c.run.ID, c.cursor})
+		page, err := c.from.records.OutputPage(ctx, c.run, OutputQuery{c.run.Job, c.run.ID, c.cursor})
 		if err != nil || page.Ended {
 			return c.finish(err), ctx.Err()
 		}
@@ -209,11 +222,11 @@ func (c *outputCopy) note(to output.Position, text string) {
 // finish sends the last lines from the history, as far as the run's node has not sent them. failed is why that node
 // could not be asked, or nil.
 func (c *outputCopy) finish(failed error) (end api.LogEnd) {
-	run, found := c.findRun(c.run.Job, c.run.ID) // it may have ended meanwhile
+	run, found := c.from.findRun(c.run.Job, c.run.ID) // it may have ended meanwhile
 	total, known := run.Printed()
 	var last []history.Line
 	if found && (c.cursor.Line < total || !known && c.cursor.Begun() == 0) {
-		last, _ = c.Records.Output(c.to.ctx, run) // the notes say what is missing
+		last, _ = c.from.records.Output(c.to.ctx, run) // the notes say what is missing
 	}
 	count := uint64(len(last))
 	first := total - min(total, count) // how many lines precede them
@@ -237,12 +250,58 @@ func (c *outputCopy) finish(failed error) (end api.LogEnd) {
 }
 
 // lastLines returns the last lines of a run on any node. If the history has none, the run's node may have stored them.
-func (h *handler) lastLines(ctx context.Context, run history.Run) ([]history.Line, error) {
-	lines, err := h.Records.Output(ctx, run)
+func (h *runRoutes) lastLines(ctx context.Context, run history.Run) ([]history.Line, error) {
+	lines, err := h.records.Output(ctx, run)
 	if printed, _ := run.Printed(); len(lines) == 0 && (printed > 0 || run.Outcome == history.Lost) {
-		if stored, _ := h.Records.Tail(ctx, run.Node, Tail{Job: run.Job, Run: run.ID}); len(stored.Lines) > 0 {
+		if stored, _ := h.records.Tail(ctx, run.Node, Tail{Job: run.Job, Run: run.ID}); len(stored.Lines) > 0 {
 			return stored.Lines, nil
 		}
 	}
 	return lines, err
+}
+
+// findRun returns the record of a run of any node.
+func (h *runRoutes) findRun(job, id string) (history.Run, bool) {
+	running := h.history.Running(job) // first, so that a run that ends now is in one of the lists
+	for _, run := range slices.Concat(h.history.Runs(job), h.history.ClusterRuns(job, 2*shownRuns), running) {
+		if run.ID == id {
+			return run, true
+		}
+	}
+	return h.archive.Run(job, id)
+}
+
+func unknownRun(id string) error {
+	return bareError(http.StatusNotFound, "no run "+quoteName(id)+" of this job is known")
+}
+
+// runRecord serves one run by its ID. The job need not exist any more, so that links stay valid.
+func (h *runRoutes) runRecord(w response, r *http.Request) error {
+	job, id := jobName(r), r.PathValue("id")
+	for _, run := range scopedRuns(h.local, h.history, true).runningOn(job) { // first, so that a run that ends now is found
+		if run.ID == id {
+			return w.json(api.RunRecord{Job: job, Status: api.RecordRunning, Time: run.StartedAt, Running: &run})
+		}
+	}
+	run, ok := h.findRun(job, id)
+	if !ok || run.Outcome == "" {
+		return unknownRun(id)
+	}
+	return w.json(apiRecord(history.Record{Run: &run}))
+}
+
+// output serves the last output lines of a run on any node.
+func (h *runRoutes) output(w response, r *http.Request, job scheduler.JobStatus) error {
+	run, ok := h.findRun(job.Job.Name, r.PathValue("id"))
+	if !ok {
+		return unknownRun(r.PathValue("id"))
+	}
+	lines, err := h.lastLines(r.Context(), run)
+	switch {
+	case err != nil:
+		return unavailable(err.Error())
+	case wantsJSON(r):
+		return w.json(api.RunOutput{RunID: run.ID, Node: run.Node, Lines: each(lines, apiLine)})
+	}
+	return w.text(strings.Join(each(lines, func(line history.Line) string { return line.Text + "\n" }), ""))
 }

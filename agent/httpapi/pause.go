@@ -13,7 +13,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -26,8 +25,18 @@ const (
 	maxPauseBy   = 100
 )
 
+// pauseRoutes pause and resume jobs.
+type pauseRoutes struct {
+	local      localNode
+	dispatcher *scheduler.Dispatcher
+	history    History
+	records    Records
+	actions    actionLog
+	events     *Events
+}
+
 // pause suspends a job for a time, on this node or on all.
-func (h *handler) pause(w http.ResponseWriter, r *http.Request) error {
+func (h *pauseRoutes) pause(w response, r *http.Request) error {
 	p, err := newPause(r, jobName(r))
 	switch {
 	case err != nil:
@@ -36,15 +45,15 @@ func (h *handler) pause(w http.ResponseWriter, r *http.Request) error {
 		return h.replicatePause(w, r, p, false)
 	}
 	answer := apiPause(&p)
-	err = h.Dispatcher.PauseJob(p)
+	err = h.dispatcher.PauseJob(p)
 	if unstored, ok := errors.AsType[*scheduler.NotStoredError](err); ok {
 		answer.Warning = "the pause lasts until the agent stops, because it cannot be stored: " + unstored.Err.Error()
 	} else if err != nil {
 		return jobError(p.Job, err)
 	}
-	h.recordAction(r, pauseAction(p, false, h.Node()))
-	h.Events.PauseChanged(p, false)
-	return h.json(w, answer)
+	h.actions.record(r, pauseAction(p, false, h.local.name()))
+	h.events.PauseChanged(p, false)
+	return w.json(answer)
 }
 
 // newPause returns the pause that a request asks for.
@@ -62,12 +71,12 @@ func newPause(r *http.Request, job string) (history.Pause, error) {
 }
 
 // pauseMatching pauses all jobs whose names match a pattern, on all nodes.
-func (h *handler) pauseMatching(w http.ResponseWriter, r *http.Request) error {
+func (h *pauseRoutes) pauseMatching(w response, r *http.Request) error {
 	pattern, err := pausePattern(r)
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(h.Current().Jobs, func(j *scheduler.Job) bool { return history.Match(pattern, j.Name) }) {
+	if !slices.ContainsFunc(h.local.config().Jobs, func(j *scheduler.Job) bool { return history.Match(pattern, j.Name) }) {
 		return bareError(http.StatusNotFound, "no job matches "+quoteName(pattern))
 	}
 	p, err := newPause(r, pattern)
@@ -79,7 +88,7 @@ func (h *handler) pauseMatching(w http.ResponseWriter, r *http.Request) error {
 }
 
 // resumeMatching undoes pauseMatching for the same pattern.
-func (h *handler) resumeMatching(w http.ResponseWriter, r *http.Request) error {
+func (h *pauseRoutes) resumeMatching(w response, r *http.Request) error {
 	pattern, err := pausePattern(r)
 	if err != nil {
 		return err
@@ -87,69 +96,58 @@ func (h *handler) resumeMatching(w http.ResponseWriter, r *http.Request) error {
 	return h.replicatePause(w, r, history.Pause{Job: pattern, Pattern: true, Since: time.Now().UTC().Round(0), By: tokenOf(r).name}, true)
 }
 
-// maxPattern is the maximum pattern length in characters. Other nodes reject longer patterns.
-const maxPattern = 256
-
-// patternParam returns the parameter match.
-func patternParam(r *http.Request) (string, error) {
-	pattern := r.URL.Query().Get("match")
-	if pattern == "" || utf8.RuneCountInString(pattern) > maxPattern || !utf8.ValidString(pattern) || strings.ContainsFunc(pattern, election.Misleads) {
-		return "", badRequest(`match must be a job name pattern, such as backup-*, or * for all`)
-	}
-	return pattern, nil
-}
-
-// pausePattern is patternParam for a pause, which must not reach beyond the jobs of the token.
+// pausePattern returns the pattern of a pause, which must not reach beyond the jobs of the token.
 func pausePattern(r *http.Request) (string, error) {
-	pattern, err := patternParam(r)
-	if err == nil && !tokenOf(r).sees(pattern) {
-		err = errLimited
+	p := paramsOf(r)
+	pattern := p.pattern()
+	if p.err == nil && !tokenOf(r).sees(pattern) {
+		return "", errLimited
 	}
-	return pattern, err
+	return pattern, p.err
 }
 
 // replicatePause pauses jobs on all nodes, or resumes them there if over is true.
-func (h *handler) replicatePause(w http.ResponseWriter, r *http.Request, p history.Pause, over bool) error {
-	_, known := h.Dispatcher.Job(p.Job)
-	if _, paused := h.History.Pause(p.Job); !p.Pattern && !known && !(over && paused) {
+func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Pause, over bool) error {
+	_, known := h.dispatcher.Job(p.Job)
+	if _, paused := h.history.Pause(p.Job); !p.Pattern && !known && !(over && paused) {
 		return errNotFound
 	}
 	// Replicate the pause even if the client disconnects.
-	unreached, err := h.Records.Pause(context.WithoutCancel(r.Context()), p, over)
+	unreached, err := h.records.Pause(context.WithoutCancel(r.Context()), p, over)
 	if errors.Is(err, history.ErrTooManyPauses) {
 		return conflict(err.Error() + ": resume some, or pause a pattern with yacron2 job pause -match")
 	}
 	if err != nil {
 		return jobError(p.Job, err)
 	}
-	h.recordAction(r, pauseAction(p, over, ""))
+	h.actions.record(r, pauseAction(p, over, ""))
 	answer := api.ClusterPause{Unreached: unreached}
 	if !over {
 		p.Everywhere = true
 		answer.Pause = apiPause(&p)
 	}
-	return h.json(w, answer)
+	return w.json(answer)
 }
 
 // resume ends the pause of a job, on this node or on all.
-func (h *handler) resume(w http.ResponseWriter, r *http.Request) error {
+func (h *pauseRoutes) resume(w response, r *http.Request) error {
 	name := jobName(r)
 	end := history.Pause{Job: name, Since: time.Now().UTC().Round(0), By: tokenOf(r).name}
 	if clusterScope(r) {
 		return h.replicatePause(w, r, end, true)
 	}
-	err := h.Dispatcher.ResumeJob(name)
-	if errors.Is(err, scheduler.ErrPausedEverywhere) && h.Current().Cluster == nil { // there are no other nodes
-		_, err = h.Records.Pause(r.Context(), end, true)
+	err := h.dispatcher.ResumeJob(name)
+	if errors.Is(err, scheduler.ErrPausedEverywhere) && h.local.config().Cluster == nil { // there are no other nodes
+		_, err = h.records.Pause(r.Context(), end, true)
 	}
 	if unstored, ok := errors.AsType[*scheduler.NotStoredError](err); ok {
 		err = fmt.Errorf("the job is resumed only until the agent restarts, because the change cannot be stored: %w", unstored.Err)
 	}
 	if err == nil {
-		h.Events.PauseChanged(end, true)
+		h.events.PauseChanged(end, true)
 	}
-	h.keepAction(r, pauseAction(end, true, h.Node()), jobError(name, err))
-	return h.respondEmpty(w, r, name, err)
+	h.actions.keep(r, pauseAction(end, true, h.local.name()), jobError(name, err))
+	return h.actions.respondEmpty(w, r, name, err)
 }
 
 // pauseAction describes a pause, or its end if over is true. node is "" for all nodes.

@@ -6,10 +6,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"path"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -40,7 +37,7 @@ func wantsJSON(r *http.Request) bool {
 
 // scoped validates the parameter scope, for the routes that support it.
 func scoped(next handlerFunc) handlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) error {
+	return func(w response, r *http.Request) error {
 		if text := r.URL.Query().Get("scope"); text == api.ScopeCluster {
 			w.Header().Set(api.HeaderScope, text) // agents of version 0.1 ignore the parameter
 		} else if text != "" {
@@ -52,45 +49,6 @@ func scoped(next handlerFunc) handlerFunc {
 
 // clusterScope reports whether a request covers all nodes instead of only this one.
 func clusterScope(r *http.Request) bool { return r.URL.Query().Get("scope") == api.ScopeCluster }
-
-// timeParam returns a query parameter in RFC 3339 form, or fallback if it is empty.
-func timeParam(r *http.Request, name string, fallback time.Time) (time.Time, error) {
-	text := r.URL.Query().Get(name)
-	if text == "" {
-		return fallback, nil
-	}
-	at, err := time.Parse(time.RFC3339, text)
-	if err != nil {
-		return at, badRequest(name + " must be a timestamp such as 2026-01-31T06:00:00Z")
-	}
-	if at.IsZero() && fallback.IsZero() {
-		return at, zeroTime(name)
-	}
-	return at, nil
-}
-
-// zeroTime refuses Go's zero time where it would be taken for a missing value.
-func zeroTime(name string) error {
-	return badRequest(name + " must be after 0001-01-01T00:00:00Z: leave it out for the default")
-}
-
-// countParam returns a query parameter from 1 to limit, or fallback if it is empty.
-func countParam(r *http.Request, name string, fallback, limit int) (int, error) {
-	n, err := strconv.Atoi(cmp.Or(r.URL.Query().Get(name), strconv.Itoa(fallback)))
-	if err != nil || n < 1 || n > limit {
-		return 0, badRequest(name + " must be a number from 1 to " + strconv.Itoa(limit))
-	}
-	return n, nil
-}
-
-// boolParam returns a query parameter that is true or false, or fallback if it is empty.
-func boolParam(r *http.Request, name string, fallback bool) (bool, error) {
-	text := cmp.Or(r.URL.Query().Get(name), strconv.FormatBool(fallback))
-	if text != "true" && text != "false" {
-		return false, badRequest(name + " must be true or false, not " + quoteName(text))
-	}
-	return text == "true", nil
-}
 
 // readBody decodes an optional JSON object. keys lists the allowed fields for the error message.
 func readBody[T any](body io.Reader, keys string) (request T, err error) {
@@ -125,21 +83,4 @@ func origin(r *http.Request) string {
 		text += " with token " + quoteName(name)
 	}
 	return text
-}
-
-// logRequest logs an accepted request to start, cancel, pause or resume a job, or to reload the
-// configuration (job is "" then), with its origin and address.
-func (h *handler) logRequest(r *http.Request, job string) {
-	pairs := []any{"action", path.Base(r.URL.Path)}
-	if job != "" {
-		pairs = append(pairs, "job", job)
-	}
-	pairs = append(pairs, "via", origin(r))
-	if clusterScope(r) {
-		pairs = append(pairs, "scope", api.ScopeCluster)
-	}
-	if client := clientOf(r); client != "" {
-		pairs = append(pairs, "from", client)
-	}
-	h.Logger.Info("API request", pairs...)
 }

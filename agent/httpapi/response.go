@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"net/http"
 	"slices"
 	"strconv"
@@ -16,40 +17,52 @@ const (
 	contentTypeText = "text/plain; charset=utf-8"
 )
 
+// response answers one request.
+type response struct {
+	http.ResponseWriter
+	extra []config.Header // of web.headers
+}
+
+// Unwrap lets an http.ResponseController reach the connection.
+func (w response) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
 // text answers 200 in plain text.
-func (h *handler) text(w http.ResponseWriter, body string) error {
-	return h.send(w, http.StatusOK, contentTypeText, []byte(body))
+func (w response) text(body string) error {
+	return w.send(http.StatusOK, contentTypeText, []byte(body))
 }
 
 // json answers 200 in JSON.
-func (h *handler) json(w http.ResponseWriter, v any) error { return h.jsonStatus(w, http.StatusOK, v) }
+func (w response) json(v any) error { return w.jsonStatus(http.StatusOK, v) }
+
+// result is json, but only returns err if that is not nil.
+func (w response) result(v any, err error) error {
+	if err != nil {
+		return err
+	}
+	return w.json(v)
+}
 
 // jsonStatus answers in JSON.
-func (h *handler) jsonStatus(w http.ResponseWriter, status int, v any) error {
+func (w response) jsonStatus(status int, v any) error {
 	body, err := api.Marshal(v)
 	if err != nil {
 		return err
 	}
-	return h.send(w, status, contentTypeJSON, body)
+	return w.send(status, contentTypeJSON, body)
 }
 
-// send writes a response with the configured extra headers. It always returns nil: a write error
-// cannot be reported to the client.
-func (h *handler) send(w http.ResponseWriter, status int, contentType string, body []byte) error {
-	write(w, status, contentType, body, h.web().Headers)
-	return nil
-}
-
-// write writes an answer. An extra header cannot replace the content type.
-func write(w http.ResponseWriter, status int, contentType string, body []byte, extra []config.Header) {
+// send writes a whole answer. An extra header cannot replace the content type. It always returns nil: a write
+// error cannot be reported to the client.
+func (w response) send(status int, contentType string, body []byte) error {
 	head := w.Header()
 	head.Set("X-Content-Type-Options", "nosniff")
-	setHeaders(head, extra)
+	w.setExtra(head)
 	head.Set("Content-Type", contentType)
 	head.Set("Content-Length", strconv.Itoa(len(body)))
 	limitWrite(w)
 	w.WriteHeader(status)
-	_, _ = w.Write(body) //nolint:gosec,nolintlint // plain text or JSON, with nosniff; gosec reports it only in some runs
+	_, _ = bytes.NewReader(body).WriteTo(w)
+	return nil
 }
 
 // limitWrite limits the time for the next write to a client.
@@ -57,8 +70,8 @@ func limitWrite(w http.ResponseWriter) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout))
 }
 
-func setHeaders(head http.Header, extra []config.Header) {
-	for _, header := range extra {
+func (w response) setExtra(head http.Header) {
+	for _, header := range w.extra {
 		head.Set(header.Name, header.Value)
 	}
 }

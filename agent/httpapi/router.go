@@ -8,7 +8,7 @@ import (
 )
 
 // handlerFunc serves a request. It returns an error only if it has written nothing.
-type handlerFunc func(http.ResponseWriter, *http.Request) error
+type handlerFunc func(response, *http.Request) error
 
 // route is one entry of the API. http.ServeMux is not used because it words the answers to
 // unknown paths and wrong methods differently, which scripts depend on, and redirects paths
@@ -26,7 +26,7 @@ type route struct {
 type router []route
 
 // serve calls the matching route, or returns 404 or 405.
-func (rt router) serve(w http.ResponseWriter, r *http.Request) error {
+func (rt router) serve(w response, r *http.Request) error {
 	path := strings.Split(r.URL.EscapedPath(), "/")
 	for i, segment := range path {
 		text, err := url.PathUnescape(segment)
@@ -39,13 +39,13 @@ func (rt router) serve(w http.ResponseWriter, r *http.Request) error {
 	if method == http.MethodHead {
 		method = http.MethodGet
 	}
-	allow := ""
+	var allow []string
 	for _, route := range rt {
 		if !route.matches(path) || route.on != nil && !route.on() {
 			continue
 		}
 		if method != route.method {
-			allow = strings.Replace(route.method, "GET", "GET,HEAD", 1)
+			allow = append(allow, strings.Replace(route.method, "GET", "GET,HEAD", 1))
 			continue
 		}
 		if route.method == http.MethodPost && route.scope == scopeRead {
@@ -70,8 +70,8 @@ func (rt router) serve(w http.ResponseWriter, r *http.Request) error {
 		}
 		return route.handler(w, r)
 	}
-	if allow != "" {
-		w.Header().Set("Allow", allow)
+	if allow != nil {
+		w.Header().Set("Allow", strings.Join(allow, ","))
 		return bareStatus(http.StatusMethodNotAllowed)
 	}
 	return errNotFound

@@ -7,17 +7,19 @@ import (
 )
 
 func TestRouter(t *testing.T) {
-	named := func(w http.ResponseWriter, r *http.Request) error {
+	named := func(w response, r *http.Request) error {
 		_, err := w.Write([]byte("name=" + r.PathValue("name")))
 		return err
 	}
 	rt := router{
-		{method: http.MethodGet, pattern: "/version", handler: func(w http.ResponseWriter, _ *http.Request) error {
+		{method: http.MethodGet, pattern: "/version", handler: func(w response, _ *http.Request) error {
 			_, err := w.Write([]byte("v"))
 			return err
 		}},
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs", handler: named},
 		{method: http.MethodPost, pattern: "/jobs/{name}/start", handler: named},
+		{method: http.MethodGet, pattern: "/both", handler: named},
+		{method: http.MethodPost, pattern: "/both", handler: named},
 		{method: http.MethodGet, pattern: "/off", handler: named, on: func() bool { return false }},
 	}
 	tests := []struct {
@@ -29,6 +31,7 @@ func TestRouter(t *testing.T) {
 		{"HEAD", "/version", 200, "v", ""}, // the server drops the body
 		{"GET", "/version?x=1", 200, "v", ""},
 		{"POST", "/version", 405, "405: Method Not Allowed", "GET,HEAD"},
+		{"DELETE", "/both", 405, "405: Method Not Allowed", "GET,HEAD,POST"},
 		{"GET", "/off", 404, "404: Not Found", ""},
 		{"POST", "/off", 404, "404: Not Found", ""},
 		{"GET", "/version/", 404, "404: Not Found", ""},
@@ -47,8 +50,8 @@ func TestRouter(t *testing.T) {
 		t.Run(tt.method+" "+tt.target, func(t *testing.T) {
 			w := httptest.NewRecorder()
 			r := httptest.NewRequest(tt.method, tt.target, nil)
-			if err := rt.serve(w, r); err != nil {
-				writeError(w, r, err, nil)
+			if err := rt.serve(response{ResponseWriter: w}, r); err != nil {
+				response{ResponseWriter: w}.fail(r, err)
 			}
 			if w.Code != tt.status || w.Body.String() != tt.body || w.Header().Get("Allow") != tt.allow {
 				t.Errorf("got %d %q Allow %q, want %d %q Allow %q",

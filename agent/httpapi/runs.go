@@ -20,12 +20,12 @@ type jobRuns struct {
 	reachable func(node string) bool // nil with node scope
 }
 
-// runsOf returns the runs of this node or of the cluster.
-func (h *handler) runsOf(cluster bool) jobRuns {
+// scopedRuns returns the runs of this node or of the cluster.
+func scopedRuns(local localNode, records History, cluster bool) jobRuns {
 	if !cluster {
-		return jobRuns{History: h.History}
+		return jobRuns{History: records}
 	}
-	view, reached := h.view(), map[string]bool{h.Node(): true}
+	view, reached := local.view(), map[string]bool{local.name(): true}
 	if view != nil {
 		for _, p := range view.Peers() {
 			if p.Status.Fresh() {
@@ -34,7 +34,7 @@ func (h *handler) runsOf(cluster bool) jobRuns {
 		}
 	}
 	unknown := view != nil && view.Lease() != nil // the nodes of a lease do not ask each other
-	return jobRuns{History: h.History, cluster: true, reachable: func(node string) bool { return unknown || reached[node] }}
+	return jobRuns{History: records, cluster: true, reachable: func(node string) bool { return unknown || reached[node] }}
 }
 
 // recent returns the last n finished runs of a job, oldest first.
@@ -177,40 +177,9 @@ func apiClusterMissed(m history.Missed) api.Missed {
 	return out
 }
 
-func (h *handler) runs(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
+func (h *jobRoutes) runs(w response, r *http.Request, job scheduler.JobStatus) error {
 	answer := api.Runs{Name: job.Job.Name}
-	answer.Runs, answer.Missed = h.runsOf(clusterScope(r)).recorded(answer.Name)
+	answer.Runs, answer.Missed = scopedRuns(h.local, h.history, clusterScope(r)).recorded(answer.Name)
 	answer.Stats = answer.Sum()
-	return h.json(w, answer)
-}
-
-// findRun returns the record of a run of any node.
-func (h *handler) findRun(job, id string) (history.Run, bool) {
-	running := h.History.Running(job) // first, so that a run that ends now is in one of the lists
-	for _, run := range slices.Concat(h.History.Runs(job), h.History.ClusterRuns(job, 2*shownRuns), running) {
-		if run.ID == id {
-			return run, true
-		}
-	}
-	return h.Archive.Run(job, id)
-}
-
-func unknownRun(id string) error {
-	return bareError(http.StatusNotFound, "no run "+quoteName(id)+" of this job is known")
-}
-
-// output serves the last output lines of a run on any node.
-func (h *handler) output(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
-	run, ok := h.findRun(job.Job.Name, r.PathValue("id"))
-	if !ok {
-		return unknownRun(r.PathValue("id"))
-	}
-	lines, err := h.lastLines(r.Context(), run)
-	switch {
-	case err != nil:
-		return unavailable(err.Error())
-	case wantsJSON(r):
-		return h.json(w, api.RunOutput{RunID: run.ID, Node: run.Node, Lines: each(lines, apiLine)})
-	}
-	return h.text(w, strings.Join(each(lines, func(line history.Line) string { return line.Text + "\n" }), ""))
+	return w.json(answer)
 }

@@ -29,38 +29,28 @@ const (
 )
 
 // next lists the coming firings of a job by its schedule alone.
-func (h *handler) next(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
-	j := job.Job
-	n, from, err := rangeParams(r)
-	if err != nil {
-		return err
+func (h *jobRoutes) next(w response, r *http.Request, job scheduler.JobStatus) error {
+	j, p := job.Job, paramsOf(r)
+	n, from := p.count("n", defaultNext, maxNext), p.time("from", time.Now())
+	if p.err != nil {
+		return p.err
 	}
-	return h.json(w, api.Next{
+	return w.json(api.Next{
 		Name: j.Name, Enabled: j.Enabled, Schedule: j.ScheduleText, Timezone: api.NullString(j.Timezone),
 		Firings: apiFirings(j, from, n), ConcurrencyPolicy: string(j.ConcurrencyPolicy), DayMatch: string(j.DayMatch), Owed: apiOwed(job.Owed),
 	})
 }
 
-// rangeParams returns the parameters n (number of firings) and from (exclusive start).
-func rangeParams(r *http.Request) (n int, from time.Time, err error) {
-	if n, err = countParam(r, "n", defaultNext, maxNext); err == nil {
-		from, err = timeParam(r, "from", time.Now())
-	}
-	return n, from, err
-}
-
-// preview shows when an unconfigured schedule would fire. The parameters are those of
-// rangeParams and the keys of a job that define its schedule.
-func (h *handler) preview(w http.ResponseWriter, r *http.Request) error {
-	query, queryErr := url.ParseQuery(r.URL.RawQuery)
-	n, from, err := rangeParams(r)
-	switch {
-	case queryErr != nil:
-		return badRequest("invalid query encoding: " + queryErr.Error())
-	case len(query) > maxParameters:
-		return badRequest("there are more than " + strconv.Itoa(maxParameters) + " parameters")
-	case err != nil:
-		return err
+// preview shows when an unconfigured schedule would fire. The parameters are n, from,
+// and the keys of a job that define its schedule.
+func (h *jobRoutes) preview(w response, r *http.Request) error {
+	query, err := url.ParseQuery(r.URL.RawQuery)
+	p := params{Values: query}
+	p.require(err == nil, "invalid query encoding: "+errorText(err))
+	p.require(len(query) <= maxParameters, "there are more than "+strconv.Itoa(maxParameters)+" parameters")
+	n, from := p.count("n", defaultNext, maxNext), p.time("from", time.Now())
+	if p.err != nil {
+		return p.err
 	}
 	query.Del("n")
 	query.Del("from")
@@ -70,12 +60,12 @@ func (h *handler) preview(w http.ResponseWriter, r *http.Request) error {
 			given = append(given, config.Given{Key: key, Text: text})
 		}
 	}
-	answer, diags := Preview(given, h.visibleJobs(r), from, n)
+	answer, diags := Preview(given, h.local.visibleJobs(r), from, n)
 	switch errs := diags.Errors(); {
 	case len(errs) == 0:
-		return h.json(w, answer)
+		return w.json(answer)
 	case wantsJSON(r):
-		return h.jsonStatus(w, http.StatusBadRequest, api.ScheduleError{Error: errs.Reasons(), Problems: parameterProblems(errs)})
+		return w.jsonStatus(http.StatusBadRequest, api.ScheduleError{Error: errs.Reasons(), Problems: parameterProblems(errs)})
 	default:
 		return badRequest(errs.Reasons())
 	}

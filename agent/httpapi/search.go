@@ -29,20 +29,20 @@ const (
 )
 
 // search looks for a text in the output of the newest runs of all jobs, on all nodes.
-func (h *handler) search(w http.ResponseWriter, r *http.Request) error {
+func (h *runRoutes) search(w response, r *http.Request) error {
 	text := r.URL.Query().Get("text")
 	if n := utf8.RuneCountInString(text); n < shortestSearch || n > longestSearch {
 		return badRequest("text must have 3 to 200 characters")
 	}
 	// Older nodes search all jobs.
-	found := visible(r, h.Records.Search(r.Context(), text, tokenOf(r).jobs), func(f Found) string { return f.Job })
+	found := visible(r, h.records.Search(r.Context(), text, tokenOf(r).jobs), func(f Found) string { return f.Job })
 	slices.SortStableFunc(found, func(a, b Found) int { return cmp.Compare(b.Line.At, a.Line.At) })
 	answer := make([]api.FoundLine, min(len(found), shownFound))
 	for i := range answer {
 		f := &found[i]
 		answer[i] = api.FoundLine{Job: f.Job, RunID: f.Run, Node: f.Node, LogLine: apiLine(f.Line)}
 	}
-	return h.json(w, answer)
+	return w.json(answer)
 }
 
 // The limits of a search on one node.

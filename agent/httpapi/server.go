@@ -62,7 +62,7 @@ type boundServer struct {
 // NewServer returns a server of api, without addresses.
 func NewServer(log hclog.Logger, api http.Handler) *Server {
 	s := &Server{
-		log: log, api: api, routes: new(handler).routes(), servers: make(map[config.Listener]*boundServer),
+		log: log, api: api, routes: routes(Config{}), servers: make(map[config.Listener]*boundServer),
 		failures: newFailureLimit(log), connections: newConnections(log, connectionLimit()),
 	}
 	s.guard.Store(newGuard(Settings{}))

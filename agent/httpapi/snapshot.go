@@ -15,26 +15,26 @@ import (
 const pathRestore = "/snapshot/restore"
 
 // saveSnapshot streams a backup of the history.
-func (h *handler) saveSnapshot(w http.ResponseWriter, r *http.Request) error {
+func (h *archiveRoutes) saveSnapshot(w response, r *http.Request) error {
 	head := w.Header()
-	setHeaders(head, h.web().Headers)
+	w.setExtra(head)
 	head.Set("X-Content-Type-Options", "nosniff")
 	head.Set("Content-Type", "application/gzip")
 	head.Set("Cache-Control", "no-store")
 	if r.Method == http.MethodHead {
 		return nil
 	}
-	if err := h.Archive.Save(transfer{w: w}); err != nil {
-		h.Logger.Warn("the snapshot is incomplete", "error", err)
+	if err := h.archive.Save(transfer{w: w}); err != nil {
+		h.log.Warn("the snapshot is incomplete", "error", err)
 		panic(http.ErrAbortHandler) // the only way to tell the client after the status was sent
 	}
-	h.recordAction(r, api.Action{Action: "snapshot"})
+	h.actions.record(r, api.Action{Action: "snapshot"})
 	return nil
 }
 
 // restoreSnapshot adds the records of a backup to the archive.
-func (h *handler) restoreSnapshot(w http.ResponseWriter, r *http.Request) error {
-	n, err := h.Archive.Restore(r.Context(), transfer{w, r.Body})
+func (h *archiveRoutes) restoreSnapshot(w response, r *http.Request) error {
+	n, err := h.archive.Restore(r.Context(), transfer{w, r.Body})
 	switch {
 	case errors.Is(err, archive.ErrSnapshot):
 		return badRequest(err.Error())
@@ -43,8 +43,8 @@ func (h *handler) restoreSnapshot(w http.ResponseWriter, r *http.Request) error 
 	case err != nil:
 		return unavailable("only a part of the snapshot was restored: " + err.Error())
 	}
-	h.recordAction(r, api.Action{Action: "restore", Detail: fmt.Sprintf("%d of %d records added", n.Added, n.Records)})
-	return h.json(w, api.Restored(n))
+	h.actions.record(r, api.Action{Action: "restore", Detail: fmt.Sprintf("%d of %d records added", n.Added, n.Records)})
+	return w.json(api.Restored(n))
 }
 
 // transfer reads and writes the bodies of a request that may take any time, as long as it makes progress.

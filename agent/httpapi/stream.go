@@ -7,9 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -41,17 +39,23 @@ type eventStream struct {
 	err     error // the first encoding error; flush returns it
 }
 
-// stream responds with an event stream that send writes. The first flush sends the header. An error
-// from send only ends the stream.
-func (h *handler) stream(w http.ResponseWriter, r *http.Request, send func(*eventStream) error) error {
-	return h.streamAs(w, r, "text/event-stream", send)
+// streams limits how many streams are open.
+type streams struct {
+	slots chan struct{} // one element per open stream
+	log   hclog.Logger
 }
 
-// streamAs is stream for any type of content.
-func (h *handler) streamAs(w http.ResponseWriter, r *http.Request, contentType string, send func(*eventStream) error) error {
+// events responds with an event stream that send writes. The first flush sends the header. An error
+// from send only ends the stream.
+func (s streams) events(w response, r *http.Request, send func(*eventStream) error) error {
+	return s.open(w, r, "text/event-stream", send)
+}
+
+// open is events for any type of content.
+func (s streams) open(w response, r *http.Request, contentType string, send func(*eventStream) error) error {
 	select {
-	case h.streams <- struct{}{}:
-		defer func() { <-h.streams }()
+	case s.slots <- struct{}{}:
+		defer func() { <-s.slots }()
 	default:
 		w.Header().Set("Retry-After", "30")
 		return unavailable("too many event streams are open")
@@ -69,13 +73,13 @@ func (h *handler) streamAs(w http.ResponseWriter, r *http.Request, contentType s
 	head.Set("X-Accel-Buffering", "no") // nginx must not buffer the lines
 	// Compression would also make it buffer them.
 	head.Set("Content-Encoding", "identity")
-	setHeaders(head, h.web().Headers)
+	w.setExtra(head)
 	head.Set("Content-Type", contentType)
 	if r.Method == http.MethodHead {
 		send = (*eventStream).flush
 	}
 	if err := send(&eventStream{ctx: ctx, w: w}); err != nil {
-		h.Logger.Trace("stream ended", "path", r.URL.Path, "error", err)
+		s.log.Trace("stream ended", "path", r.URL.Path, "error", err)
 	}
 	return nil
 }
@@ -115,12 +119,20 @@ func (s *eventStream) flush() error {
 // together, because a thousand clients would otherwise cost a thousand writes per event.
 const eventPause = 100 * time.Millisecond
 
-// events streams the events of this node. The parameter last adds past events, the header
+// feedRoutes stream the events and the log of this agent.
+type feedRoutes struct {
+	local    localNode
+	streams  streams
+	events   *Events
+	agentLog *logging.Log
+}
+
+// follow streams the events of this node. The parameter last adds past events, the header
 // Last-Event-ID resumes after an event, and the parameters job and kind filter.
-func (h *handler) events(w http.ResponseWriter, r *http.Request) error {
-	query := r.URL.Query()
-	job, cluster, kinds := query.Get("job"), clusterScope(r), map[string]bool{}
-	for _, list := range query["kind"] {
+func (h *feedRoutes) follow(w response, r *http.Request) error {
+	p, t := paramsOf(r), tokenOf(r)
+	job, cluster, kinds := p.Get("job"), clusterScope(r), map[string]bool{}
+	for _, list := range p.Values["kind"] {
 		for kind := range strings.SplitSeq(list, ",") {
 			if !slices.Contains(api.EventKinds(), kind) {
 				return badRequest("unknown event kind " + quoteName(kind) + ": must be one of " + strings.Join(api.EventKinds(), ", "))
@@ -128,19 +140,18 @@ func (h *handler) events(w http.ResponseWriter, r *http.Request) error {
 			kinds[kind] = true
 		}
 	}
-	t := tokenOf(r)
 	wants := func(m *feed.Message) bool {
 		aboutNoJob := m.Job == "" && m.Kind != api.EventPaused && m.Kind != api.EventResumed // these have a pattern
 		return (cluster || !m.Remote) && (job == "" || job == m.Job) && (len(kinds) == 0 || kinds[m.Kind]) && (aboutNoJob || t.sees(m.Job))
 	}
-	last, err := lastParam(query, eventsKept)
-	if err != nil {
-		return err
+	last := p.last(eventsKept)
+	if p.err != nil {
+		return p.err
 	}
-	return h.stream(w, r, func(s *eventStream) error {
-		reader, known := h.Events.feed.Reader(wants, r.Header.Get("Last-Event-ID"), last)
+	return h.streams.events(w, r, func(s *eventStream) error {
+		reader, known := h.events.feed.Reader(wants, r.Header.Get("Last-Event-ID"), last)
 		return s.followFeed(reader, known, func(lost int) any {
-			return api.Event{Kind: api.EventLost, At: api.At(time.Now()), Node: h.Node(), Lost: &lost}
+			return api.Event{Kind: api.EventLost, At: api.At(time.Now()), Node: h.local.name(), Lost: &lost}
 		})
 	})
 }
@@ -148,18 +159,17 @@ func (h *handler) events(w http.ResponseWriter, r *http.Request) error {
 // monitor streams the agent's own log: the lines of a level and above. The parameter last adds
 // past lines, and the header Last-Event-ID resumes after a line. The log has addresses and file
 // names, so it needs a token that may operate.
-func (h *handler) monitor(w http.ResponseWriter, r *http.Request) error {
-	query := r.URL.Query()
-	level, err := logging.ParseLevel(query.Get("level"))
-	if err != nil || !slices.Contains(api.LogLevels(), level.String()) {
-		return badRequest("unknown log level " + quoteName(query.Get("level")) + ": must be one of " + strings.Join(api.LogLevels(), ", "))
+func (h *feedRoutes) monitor(w response, r *http.Request) error {
+	p := paramsOf(r)
+	level, err := logging.ParseLevel(p.Get("level"))
+	p.require(err == nil && slices.Contains(api.LogLevels(), level.String()),
+		"unknown log level "+quoteName(p.Get("level"))+": must be one of "+strings.Join(api.LogLevels(), ", "))
+	last := p.last(logging.LinesKept)
+	if p.err != nil {
+		return p.err
 	}
-	last, err := lastParam(query, logging.LinesKept)
-	if err != nil {
-		return err
-	}
-	return h.stream(w, r, func(s *eventStream) error {
-		reader, known, release := h.Log.Follow(level, r.Header.Get("Last-Event-ID"), last)
+	return h.streams.events(w, r, func(s *eventStream) error {
+		reader, known, release := h.agentLog.Follow(level, r.Header.Get("Last-Event-ID"), last)
 		defer release()
 		// Do not log why the stream ended: the line would appear in other clients' streams.
 		_ = s.followFeed(reader, known, linesMissing)
@@ -174,15 +184,6 @@ func linesMissing(lost int) any {
 		line.Message = fmt.Sprintf("%d lines are missing here: the client is too slow or was disconnected for too long", lost)
 	}
 	return line
-}
-
-// lastParam returns the parameter last, the number of past messages to send first.
-func lastParam(query url.Values, limit int) (int, error) {
-	n, err := strconv.Atoi(query.Get("last"))
-	if query.Has("last") && (err != nil || n < 0 || n > limit) {
-		return 0, badRequest(fmt.Sprintf("last must be a number from 0 to %d, not %s", limit, quoteName(query.Get("last"))))
-	}
-	return n, nil
 }
 
 // followFeed sends the messages of a feed until the stream ends. gap returns the event that replaces

@@ -19,7 +19,7 @@ func readPage(t *testing.T, name string) string {
 // The page about the API has every route.
 func TestRoutesAreDocumented(t *testing.T) {
 	page := readPage(t, "http-api.md")
-	for _, r := range (&handler{}).routes() {
+	for _, r := range routes(Config{}) {
 		if route := "| `" + r.method + " " + r.pattern; !strings.Contains(page, route+"`") && !strings.Contains(page, route+"?") {
 			t.Errorf("%s %s is not on the page", r.method, r.pattern)
 		}

@@ -12,15 +12,16 @@ import (
 
 // why explains the firings of a job, or the one at the instant in the parameter at: what this
 // node has decided, and their outcomes on this node or on all.
-func (h *handler) why(w http.ResponseWriter, r *http.Request, job scheduler.JobStatus) error {
-	at, err := timeParam(r, "at", time.Time{})
-	if err != nil {
-		return err
+func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) error {
+	p := paramsOf(r)
+	at := p.time("at", time.Time{})
+	if p.err != nil {
+		return p.err
 	}
-	j, runs := job.Job, h.runsOf(clusterScope(r))
-	why := api.Why{Name: j.Name, Node: h.Node(), Owed: apiOwed(job.Owed), Running: runs.runningOn(j.Name)}
+	j, runs := job.Job, scopedRuns(h.local, h.history, clusterScope(r))
+	why := api.Why{Name: j.Name, Node: h.local.name(), Owed: apiOwed(job.Owed), Running: runs.runningOn(j.Name)}
 	why.Runs, why.Missed = runs.recorded(j.Name)
-	why.Decisions = each(h.Dispatcher.Decisions(j.Name), apiDecision)
+	why.Decisions = each(h.dispatcher.Decisions(j.Name), apiDecision)
 	if runs.cluster {
 		for i := range why.Decisions {
 			why.Decisions[i].Node = why.Node
@@ -28,7 +29,7 @@ func (h *handler) why(w http.ResponseWriter, r *http.Request, job scheduler.JobS
 	}
 	if at.IsZero() {
 		why.Now = h.whyNow(job)
-		return h.json(w, why)
+		return w.json(why)
 	}
 
 	outside := func(first, last api.Instant) bool { return at.Before(first.Time) || at.After(last.Time) }
@@ -46,17 +47,17 @@ func (h *handler) why(w http.ResponseWriter, r *http.Request, job scheduler.JobS
 		why.Decisions = []api.Decision{apiDecision(scheduler.Decided{First: at, Firing: at, At: at, Count: 1,
 			Trigger: scheduler.TriggerSchedule, Outcome: scheduler.DecidedSkipped, Code: codeExcept, Reason: exceptReason(j, at)})}
 	}
-	return h.json(w, why)
+	return w.json(why)
 }
 
 // whyNow is the verdict on a firing that is due now. Other nodes can still deny the claim of
 // a Leader job.
-func (h *handler) whyNow(job scheduler.JobStatus) *api.WhyNow {
+func (h *jobRoutes) whyNow(job scheduler.JobStatus) *api.WhyNow {
 	skip := func(code, reason string) *api.WhyNow {
 		return &api.WhyNow{Action: election.Skip.String(), Code: code, Reason: reason}
 	}
 	j, now := job.Job, time.Now()
-	switch pause, paused := h.History.Pause(j.Name); {
+	switch pause, paused := h.history.Pause(j.Name); {
 	case j.DisabledReason != "":
 		return skip(scheduler.CodeDisabled, j.DisabledReason+": the job is disabled")
 	case !j.Enabled:
@@ -68,7 +69,7 @@ func (h *handler) whyNow(job scheduler.JobStatus) *api.WhyNow {
 	case paused && pause.Active(now):
 		return skip(scheduler.CodePaused, scheduler.PauseText(pause))
 	}
-	d := j.Decide(h.elects(), h.view())
+	d := j.Decide(h.local.elects(), h.local.view())
 	if d.Action == election.Run && job.Running {
 		switch j.ConcurrencyPolicy {
 		case scheduler.Forbid:

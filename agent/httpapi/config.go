@@ -1,0 +1,87 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// shownProblems bounds the lists of errors and warnings in an answer.
+const shownProblems = 50
+
+// LoadStatus is the result of the newest attempt to load the configuration.
+type LoadStatus struct {
+	Trigger           string // the cause of the attempt
+	By                string // who requested it through the API
+	At                time.Time
+	LoadedAt          time.Time // of the configuration in effect
+	Problems          config.Diagnostics
+	Failure           error // nil: what was read is in effect
+	Reloads, Failures int
+}
+
+// configRoutes show and reload the configuration.
+type configRoutes struct {
+	local   localNode
+	actions actionLog
+	loaded  func() LoadStatus
+	reload  func(context.Context) error
+}
+
+func (h *configRoutes) configStatus(w response, r *http.Request) error {
+	status := h.apiConfigStatus()
+	if tokenOf(r).jobs != "" { // a problem can quote any line of a file
+		status.Errors, status.Warnings = nil, nil
+	}
+	return w.json(status)
+}
+
+// reloadConfig reads the configuration again, and answers 422 if that failed.
+func (h *configRoutes) reloadConfig(w response, r *http.Request) error {
+	// A reload must not stop half way if the client disconnects.
+	err := h.reload(withActor(context.WithoutCancel(r.Context()), r))
+	if errors.Is(err, scheduler.ErrStopping) {
+		return unavailable("the agent is stopping")
+	}
+	h.actions.logRequest(r, "")
+	status := http.StatusOK
+	if err != nil {
+		status = http.StatusUnprocessableEntity
+	}
+	return w.jsonStatus(status, h.apiConfigStatus())
+}
+
+func (h *configRoutes) apiConfigStatus() api.ConfigStatus {
+	loaded, c := h.loaded(), h.local.config()
+	out := api.ConfigStatus{
+		State:    api.ConfigLoaded,
+		Trigger:  loaded.Trigger,
+		By:       loaded.By,
+		At:       api.At(loaded.At),
+		LoadedAt: api.At(loaded.LoadedAt),
+		JobSetID: c.JobSetID,
+		Jobs:     len(c.Jobs),
+		Reloads:  loaded.Reloads,
+		Failures: loaded.Failures,
+		Warnings: apiProblems(loaded.Problems.Warnings()),
+	}
+	if loaded.Failure == nil {
+		return out
+	}
+	out.State = api.ConfigFailed
+	if out.Errors = apiProblems(loaded.Problems.Errors()); len(out.Errors) == 0 {
+		out.Errors = []api.Problem{{Message: loaded.Failure.Error()}}
+	}
+	return out
+}
+
+func apiProblems(diags config.Diagnostics) []api.Problem {
+	return each(diags[:min(len(diags), shownProblems)], func(d config.Diagnostic) api.Problem {
+		return api.Problem{File: d.File, Line: d.Line, Column: d.Column, Job: d.Job, Key: d.Key, Message: d.Message, Hint: d.Hint, Source: d.Source}
+	})
+}

@@ -1,0 +1,112 @@
+package httpapi
+
+import (
+	"cmp"
+	"net/http"
+
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// routes lists every route of the API. Each group of routes gets only the components that it needs.
+func routes(c Config) router {
+	d, local, answers := c.Dispatcher, localNode{c.Node, c.Current, c.Cluster}, newLargeResponses()
+	actions := actionLog{c.Logger, c.Actions}
+	streams := streams{make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2)), c.Logger}
+	jobs := &jobRoutes{local: local, dispatcher: d, history: c.History, answers: answers}
+	orders := &orderRoutes{local: local, dispatcher: d, records: c.Records, actions: actions, sendTests: c.TestReports}
+	pauses := &pauseRoutes{local: local, dispatcher: d, history: c.History, records: c.Records, actions: actions, events: c.Events}
+	runs := &runRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, records: c.Records, streams: streams}
+	records := &archiveRoutes{archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger}
+	cluster := &clusterRoutes{local: local, members: c.Members, drains: c.Drains, history: c.History, records: c.Records, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
+	members := &memberRoutes{local: local, members: c.Members, actions: actions, ready: c.Ready, reload: c.Reload}
+	applied := &applyRoutes{local: local, versions: c.Apply, actions: actions, log: c.Logger}
+	node := &nodeRoutes{dispatcher: d, archive: c.Archive, answers: answers, local: local, durable: c.Durable, ready: c.Ready, certificates: c.Certificates, scrape: c.Metrics, log: c.Logger}
+	loading := &configRoutes{local: local, actions: actions, loaded: c.Loaded, reload: c.Reload}
+	feeds := &feedRoutes{local: local, streams: streams, events: c.Events, agentLog: c.Log}
+	metricsOn := func() bool { return webOf(c.Current()).Metrics.Enabled }
+	dashboardOn := func() bool { return webOf(c.Current()).UI }
+	return router{
+		{method: http.MethodGet, pattern: "/version", handler: programVersion, limited: noJobs},
+		{method: http.MethodGet, pattern: "/job-set-id", handler: node.jobSetID, limited: noJobs},
+		{method: http.MethodGet, pattern: pathHealth, handler: node.health, limited: noJobs},
+		{method: http.MethodGet, pattern: pathReady, handler: node.readiness, limited: noJobs},
+		{method: http.MethodGet, pattern: "/status", handler: jobs.status, limited: filters},
+		{method: http.MethodGet, pattern: "/jobs", handler: scoped(jobs.jobs), limited: filters},
+		{method: http.MethodGet, pattern: "/jobs/{name}", handler: withScopedJob(d, jobs.job)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/next", handler: withJob(d, jobs.next)},
+		{method: http.MethodGet, pattern: "/runs", handler: records.allRuns, limited: filters},
+		{method: http.MethodGet, pattern: "/runs/summary", handler: records.runSummary, limited: filters},
+		{method: http.MethodGet, pattern: "/snapshot", handler: records.saveSnapshot, scope: scopeOperate, limited: refused},
+		{method: http.MethodPost, pattern: pathRestore, handler: records.restoreSnapshot, limited: refused},
+		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}", handler: runs.runRecord},
+		{method: http.MethodGet, pattern: "/jobs/{name}/runs", handler: withScopedJob(d, jobs.runs)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/output", handler: withJob(d, runs.output)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/logs", handler: runs.runLogs},
+		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/output.txt", handler: runs.download},
+		{method: http.MethodGet, pattern: "/jobs/{name}/logs", handler: withScopedJob(d, runs.logs)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/why", handler: withScopedJob(d, jobs.why)},
+		{method: http.MethodGet, pattern: "/schedule/next", handler: jobs.preview, limited: filters},
+		{method: http.MethodGet, pattern: "/calendar.ics", handler: jobs.calendar, limited: filters},
+		{method: http.MethodGet, pattern: "/output", handler: runs.search, limited: filters},
+		{method: http.MethodPost, pattern: "/jobs/{name}/start", handler: orders.start},
+		{method: http.MethodPost, pattern: "/jobs/{name}/firings/{at}/start", handler: wholeChain(d, orders.startFiring)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/chain", handler: jobs.chain, limited: filters},
+		{method: http.MethodPost, pattern: "/jobs/{name}/chain/start", handler: wholeChain(d, orders.startChain), limited: filters},
+		{method: http.MethodPost, pattern: "/jobs/{name}/decision", handler: orders.decision, scope: scopeApprove},
+		{method: http.MethodPost, pattern: "/dags/{name}/trigger", handler: alwaysJSON(wholeChain(d, orders.startChain)), limited: filters},
+		{method: http.MethodPost, pattern: "/dags/{name}/runs/{key}/tasks/{id}/decision", handler: orders.taskDecision, scope: scopeApprove, limited: filters},
+		{method: http.MethodPost, pattern: "/jobs/{name}/test-reports", handler: withJob(d, orders.testReports)},
+		{method: http.MethodPost, pattern: "/jobs/{name}/cancel", handler: orders.cancel},
+		{method: http.MethodPost, pattern: "/jobs/{name}/pause", handler: scoped(pauses.pause)},
+		{method: http.MethodPost, pattern: "/jobs/{name}/resume", handler: scoped(pauses.resume)},
+		{method: http.MethodPost, pattern: "/pause", handler: pauses.pauseMatching, limited: filters},
+		{method: http.MethodPost, pattern: "/resume", handler: pauses.resumeMatching, limited: filters},
+		{method: http.MethodGet, pattern: "/actions", handler: records.listActions, limited: filters},
+		{method: http.MethodGet, pattern: "/audit", handler: records.audit, limited: filters},
+		{method: http.MethodGet, pattern: "/events", handler: scoped(feeds.follow), limited: filters},
+		{method: http.MethodGet, pattern: "/monitor", handler: feeds.monitor, scope: scopeOperate},
+		{method: http.MethodGet, pattern: "/cluster", handler: cluster.cluster, limited: filters},
+		{method: http.MethodGet, pattern: "/cluster/differences", handler: cluster.differences, limited: filters},
+		{method: http.MethodGet, pattern: "/cluster/invitations", handler: members.invitations, scope: scopeAdmin},
+		{method: http.MethodPost, pattern: "/cluster/invite", handler: changeOfMembers(members, "name, ttl and replace", members.invite), scope: scopeAdmin},
+		{method: http.MethodPost, pattern: "/cluster/revoke", handler: changeOfMembers(members, "name", members.revoke), scope: scopeAdmin},
+		{method: http.MethodPost, pattern: "/cluster/remove", handler: changeOfMembers(members, "name and force", members.remove), scope: scopeAdmin},
+		{method: http.MethodPost, pattern: "/cluster/recover", handler: changeOfMembers(members, "keep", members.recover), scope: scopeAdmin},
+		{method: http.MethodGet, pattern: "/fleet", handler: cluster.fleet, limited: filters},
+		{method: http.MethodGet, pattern: "/token", handler: access, limited: noJobs},
+		{method: http.MethodGet, pattern: "/openapi.yaml", handler: description, limited: noJobs},
+		{method: http.MethodGet, pattern: pathMetrics, handler: node.metrics, on: metricsOn, limited: refused},
+		{method: http.MethodGet, pattern: "/node", handler: node.node, limited: noJobs},
+		{method: http.MethodGet, pattern: "/config/status", handler: loading.configStatus, limited: filters},
+		{method: http.MethodPost, pattern: "/drain", handler: cluster.drain, limited: refused},
+		{method: http.MethodPost, pattern: "/undrain", handler: cluster.undrain, limited: refused},
+		{method: http.MethodGet, pattern: "/config/jobs", handler: jobs.definitions, limited: refused},
+		{method: http.MethodGet, pattern: pathApply, handler: applied.status, limited: refused},
+		{method: http.MethodPost, pattern: pathApply, handler: applied.apply, limited: refused},
+		{method: http.MethodGet, pattern: "/apply/versions/{version}", handler: applied.version, scope: scopeAdmin, limited: refused},
+		{method: http.MethodPost, pattern: "/reload", handler: loading.reloadConfig},
+		{method: http.MethodGet, pattern: pathPage, handler: dashboard, on: dashboardOn, limited: noJobs},
+		{method: http.MethodGet, pattern: pathFiles + "{file}", handler: dashboard, on: dashboardOn, limited: noJobs},
+	}
+}
+
+// jobHandler is a handlerFunc for one job.
+type jobHandler func(response, *http.Request, scheduler.JobStatus) error
+
+// withJob looks up the job that a request names, and answers 404 if there is none.
+func withJob(d *scheduler.Dispatcher, next jobHandler) handlerFunc {
+	return func(w response, r *http.Request) error {
+		job, ok := d.Job(jobName(r))
+		if !ok {
+			return errNotFound
+		}
+		return next(w, r, job)
+	}
+}
+
+// withScopedJob is withJob followed by scoped, so an unknown job is a 404 even with an invalid scope.
+func withScopedJob(d *scheduler.Dispatcher, next jobHandler) handlerFunc {
+	return withJob(d, func(w response, r *http.Request, job scheduler.JobStatus) error {
+		return scoped(func(w response, r *http.Request) error { return next(w, r, job) })(w, r)
+	})
+}
