@@ -20,8 +20,8 @@ changed and removed.`)
 	c.flags.StringVar(&q.Action, "action", "", "List only this `ACTION`, such as start, cancel, pause, resume, approve or reload.")
 	c.flags.StringVar(&q.Who, "who", "", "List only the actions of the token or account with this `NAME`.")
 	most := c.flags.Int("n", 0, "Stop after `COUNT` actions.")
-	c.pastFlag(&q.From, "from", "List only from this `TIME` on: a duration ago such as 2h, a date or RFC 3339.")
-	c.pastFlag(&q.To, "to", "List only before this `TIME`.")
+	c.flags.past(&q.From, c.Now, "from", "List only from this `TIME` on: a duration ago such as 2h, a date or RFC 3339.")
+	c.flags.past(&q.To, c.Now, "to", "List only before this `TIME`.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		if *most < 0 {
@@ -32,11 +32,11 @@ changed and removed.`)
 			q.Limit = min(runsPerPage, cmp.Or(max(0, *most-len(list)), runsPerPage))
 			page, err := c.client.Actions(ctx, q)
 			if err != nil {
-				return queryError(err, "list actions")
+				return queryError(err, tooOld("to list actions"))
 			}
 			list, q.Cursor = append(list, page.Actions...), page.NextCursor
 		}
-		return show(c, list, nil, func(list []api.Action) {
+		return c.show(list, nil, func() {
 			c.printTable([]string{"TIME", "WHO", "ACTION", "JOB", "THROUGH", "DETAIL"}, each(list, actionRow), "No actions are recorded.")
 		})
 	}

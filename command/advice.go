@@ -44,13 +44,13 @@ func advice(c *api.Cluster) []string {
 }
 
 // advise prints the result of advice under a heading.
-func (c *command) advise(list []string) {
+func advise(e Env, list []string) {
 	if len(list) == 0 {
 		return
 	}
-	c.printf("\nProblems and suggested fixes:\n\n")
+	e.printf("\nProblems and suggested fixes:\n\n")
 	for _, text := range list {
-		c.printf("  - %s\n", plain(text))
+		e.printf("  - %s\n", plain(text))
 	}
 }
 

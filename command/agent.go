@@ -62,7 +62,7 @@ Exit codes: 0 stopped by a signal, 1 startup or runtime error, 2 invalid usage.`
 			return err
 		}
 		o.ProcessMetrics, o.Stdout, o.Stderr = true, c.Stdout, c.Stderr
-		return c.runAgent(ctx, o.Options)
+		return runAgent(ctx, c.Env, o.Options)
 	}
 }
 
@@ -80,7 +80,7 @@ type agentProcess struct {
 }
 
 // runAgent runs an agent until a signal stops it, and reports its state to systemd.
-func (c *command) runAgent(ctx context.Context, options agent.Options) error {
+func runAgent(ctx context.Context, e Env, options agent.Options) error {
 	// Before the start, so that a signal during it is not lost.
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
@@ -89,12 +89,12 @@ func (c *command) runAgent(ctx context.Context, options agent.Options) error {
 	}
 	defer signal.Stop(signals)
 
-	p := &agentProcess{options: options, signals: signals, warn: c.warnf}
+	p := &agentProcess{options: options, signals: signals, warn: e.warnf}
 	state := p.inherit()
 	if state != nil {
 		options.Handover = state
 	} else if options.Dev {
-		c.printf(devIntroduction, api.DefaultAddress, agent.DevJobs)
+		e.printf(devIntroduction, api.DefaultAddress, agent.DevJobs)
 	}
 	a, err := agent.New(options)
 	if state != nil {
@@ -113,7 +113,7 @@ func (c *command) runAgent(ctx context.Context, options agent.Options) error {
 
 	systemd, err := newNotifier()
 	if err != nil {
-		c.errorf("cannot notify systemd: NOTIFY_SOCKET: %v", err)
+		e.errorf("cannot notify systemd: NOTIFY_SOCKET: %v", err)
 	}
 	defer systemd.close()
 	p.Agent, p.systemd = a, systemd

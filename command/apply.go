@@ -1,11 +1,9 @@
 package command
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"net/http"
 	"slices"
@@ -25,7 +23,7 @@ type applying struct {
 	*command
 	keys              keyring
 	note, pinned      string
-	approved          bool
+	history, approved bool
 	rollback          int64 // 0: not given
 	signers, exportTo string
 
@@ -49,7 +47,7 @@ Exit codes: 0 applied or nothing to change, 1 not applied, 2 invalid usage.`)
 	c.flags.StringVar(&a.note, "m", "", "`NOTE` for the history, at most 500 characters.")
 	c.flags.StringVar(&a.pinned, "cluster", "", "Sign only for the cluster with this `ID`, which -history shows.")
 	c.flags.BoolVar(&a.approved, "auto-approve", false, "Do not ask.")
-	history := c.flags.Bool("history", false, "List the versions and the state of the nodes.")
+	c.flags.BoolVar(&a.history, "history", false, "List the versions and the state of the nodes.")
 	c.flags.Func("rollback", "Sign the files of an earlier `VERSION` as a new one. It must have been signed with your key, or one in -signers.", func(text string) (err error) {
 		if a.rollback, err = strconv.ParseInt(text, 10, 64); err != nil || a.rollback < 1 {
 			return errors.New("must be the number of a version")
@@ -65,16 +63,14 @@ Exit codes: 0 applied or nothing to change, 1 not applied, 2 invalid usage.`)
 		}
 		a.status, err = c.client.ApplyStatus(ctx)
 		switch {
-		case api.StatusOf(err) == http.StatusNotFound:
-			return failf("the agent is too old to apply jobs").withHint("it needs version 0.3 or later")
 		case err != nil:
-			return err
+			return ifNotFound(err, tooOld("to apply jobs").withHint("it needs version 0.3 or later"))
 		case !a.status.Enabled:
 			return failf("the agent has no apply section").withHint("add apply: {signers: FILE} to the configuration of each node")
 		case a.pinned != "" && a.pinned != a.status.Cluster:
 			return failf("the agent is in the cluster %q, not in %q", a.status.Cluster, a.pinned)
-		case *history:
-			return show(c, a.status, nil, c.printVersions)
+		case a.history:
+			return c.show(a.status, nil, func() { printVersions(c.Env, a.status) })
 		case a.exportTo != "":
 			return a.export(ctx)
 		}
@@ -86,13 +82,13 @@ Exit codes: 0 applied or nothing to change, 1 not applied, 2 invalid usage.`)
 // checkUsage checks that the options fit together.
 func (a *applying) checkUsage() error {
 	modes := len(a.args)
-	a.flags.Visit(func(f *flag.Flag) {
-		if slices.Contains([]string{"history", "rollback", "export"}, f.Name) && f.Value.String() != "false" {
+	for _, given := range []bool{a.history, a.rollback != 0, a.flags.given("export")} {
+		if given {
 			modes++
 		}
-	})
+	}
 	switch signs := len(a.args) > 0 || a.rollback != 0; {
-	case modes != 1 || !signs && a.exportTo == "" && a.flags.Lookup("history").Value.String() != "true":
+	case modes != 1 || !signs && a.exportTo == "" && !a.history:
 		return usagef("exactly one of a directory, -history, -rollback and -export is required")
 	case a.signers != "" && a.rollback == 0:
 		return usagef("-signers requires -rollback")
@@ -127,9 +123,9 @@ func (a *applying) apply(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	a.warnOutdated(a.status.Version, a.status.Nodes)
+	warnOutdated(a.Env, a.status.Version, a.status.Nodes)
 	if a.isCurrent(p.content) {
-		return show(a.command, applied{api.ApplyResult{Version: a.status.Version, Nodes: a.status.Nodes}, p.plan}, nil, func(applied) {
+		return a.show(applied{api.ApplyResult{Version: a.status.Version, Nodes: a.status.Nodes}, p.plan}, nil, func() {
 			a.printf("No changes: version %d has these files.\n", a.status.Version)
 		})
 	}
@@ -139,7 +135,7 @@ func (a *applying) apply(ctx context.Context) error {
 	case len(p.plan.Jobs) == 0:
 		a.printf("No job changes, as far as it was compared. The files are signed as a new version.\n")
 	default:
-		a.printPlan(*p.plan)
+		printPlan(a.Env, *p.plan)
 	}
 	if !a.approved && !a.confirm(fmt.Sprintf("Apply this as version %d of the cluster %s?", next.Version, next.Cluster)) {
 		return failf("cancelled: nothing has changed")
@@ -156,12 +152,12 @@ func (a *applying) apply(ctx context.Context) error {
 	case lost:
 		return failf("%v", err).withHint("all nodes will have version %d, or none: yacron2 apply -history on another node shows which", next.Version)
 	}
-	return cmp.Or(show(a.command, applied{result, p.plan}, err, a.printApplied), failedIf(!result.Applied))
+	return cmp.Or(a.show(applied{result, p.plan}, err, func() { printApplied(a.Env, result) }), failedIf(!result.Applied))
 }
 
 // propose reads the directory, or the version of -rollback.
 func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, err error) {
-	current, err := a.definitions(ctx)
+	current, err := definitions(ctx, a.client)
 	if err != nil {
 		return p, err
 	}
@@ -173,7 +169,7 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 		}
 		var diags config.Diagnostics
 		jobs, diags = files.Define(sourcesFor(&current))
-		err = a.diagnosed(diags)
+		err = diagnosed(a.Env, diags)
 	} else {
 		var files *config.Bundle
 		if files, jobs, err = a.pack(&current); err == nil {
@@ -200,23 +196,22 @@ func (a *applying) isCurrent(content string) bool {
 
 // confirm asks a question on standard error, and reports whether the answer is yes.
 func (a *applying) confirm(question string) bool {
-	_, _ = fmt.Fprintf(a.Stderr, "\n%s Type yes: ", plain(question))
-	answer, err := bufio.NewReader(a.Stdin).ReadString('\n')
-	if err != nil && answer == "" {
+	answer, answered := a.ask("\n%s Type yes: ", plain(question))
+	if !answered {
 		a.notef("")
 		a.hintf("there is no input: pass -auto-approve to apply without asking")
 	}
-	return strings.TrimSpace(answer) == "yes"
+	return answer == "yes"
 }
 
-func (a *applying) printApplied(r applied) {
+func printApplied(e Env, r api.ApplyResult) {
 	var switched []string
 	for _, n := range r.Nodes {
 		if len(n.Warnings) > 0 || !r.Applied && n.Error != "" {
-			a.notef("node %s: %s", n.Node, cmp.Or(textIf(!r.Applied, n.Error), count(len(n.Warnings), "warning")))
-			a.writeProblems(config.Error, n.Errors)
+			e.notef("node %s: %s", n.Node, cmp.Or(textIf(!r.Applied, n.Error), count(len(n.Warnings), "warning")))
+			writeProblems(e, config.Error, n.Errors)
 			if len(n.Errors) == 0 {
-				a.writeProblems(config.Warning, n.Warnings)
+				writeProblems(e, config.Warning, n.Warnings)
 			}
 		}
 		if !n.Behind {
@@ -224,16 +219,16 @@ func (a *applying) printApplied(r applied) {
 		}
 	}
 	if !r.Applied {
-		a.errorf("version %d was rejected: nothing has changed on any node", r.Version)
+		e.errorf("version %d was rejected: nothing has changed on any node", r.Version)
 		return
 	}
-	a.printf("Applied version %d%s.\n", r.Version, prefixed(" on ", plain(strings.Join(switched, ", "))))
-	a.warnOutdated(r.Version, r.Nodes)
+	e.printf("Applied version %d%s.\n", r.Version, prefixed(" on ", plain(strings.Join(switched, ", "))))
+	warnOutdated(e, r.Version, r.Nodes)
 }
 
-func (c *command) warnOutdated(version int64, nodes []api.ApplyNode) {
+func warnOutdated(e Env, version int64, nodes []api.ApplyNode) {
 	for _, text := range behind(version, nodes) {
-		c.warnf("%s", text)
+		e.warnf("%s", text)
 	}
 }
 

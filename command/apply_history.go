@@ -17,15 +17,14 @@ import (
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-func (c *command) printVersions(s api.ApplyStatus) {
-	c.printf("Cluster %s\n\n", plain(s.Cluster))
-	c.printTable([]string{"VERSION", "TIME", "SIGNER", "KEY", "NOTE"}, each(s.Versions, func(v api.AppliedVersion) []string {
+func printVersions(e Env, s api.ApplyStatus) {
+	e.printf("Cluster %s\n\n", plain(s.Cluster))
+	e.printTable([]string{"VERSION", "TIME", "SIGNER", "KEY", "NOTE"}, each(s.Versions, func(v api.AppliedVersion) []string {
 		return []string{strconv.FormatInt(v.Version, 10), instantText(v.Time), v.Signer, v.Key, v.Note}
 	}), "No version was applied yet.")
-	c.warnOutdated(s.Version, s.Nodes)
+	warnOutdated(e, s.Version, s.Nodes)
 }
 
 // earlier verifies the version of -rollback, and returns the hash of its archive. The agent is not trusted: it could
@@ -33,13 +32,9 @@ func (c *command) printVersions(s api.ApplyStatus) {
 func (a *applying) earlier(ctx context.Context, own ssh.PublicKey) (content string, files *config.Bundle, err error) {
 	trusted := []config.Signer{{Key: own}}
 	if a.signers != "" {
-		text, err := readfile.Any(a.signers, config.MaxSignersSize)
+		others, err := loadSigners("-signers", a.signers)
 		if err != nil {
-			return "", nil, failf("-signers: %v", err)
-		}
-		others, diags := config.ParseSigners(a.signers, text)
-		if diags.HasErrors() {
-			return "", nil, diags
+			return "", nil, err
 		}
 		trusted = append(trusted, others...)
 	}
@@ -80,10 +75,8 @@ func (a *applying) export(ctx context.Context) error {
 		return failf("%s is not an empty directory", a.exportTo).withHint("export to a new one, so that no other files are mixed in")
 	}
 	b, err := a.client.Bundle(ctx, a.status.Version)
-	if api.StatusOf(err) == http.StatusNotFound {
-		return failf("the agent does not have version %d yet", a.status.Version).withHint("ask another node")
-	} else if err != nil {
-		return err
+	if err != nil {
+		return ifNotFound(err, failf("the agent does not have version %d yet", a.status.Version).withHint("ask another node"))
 	}
 	s, err := bundle.Parse(b)
 	if err != nil {
@@ -97,7 +90,7 @@ func (a *applying) export(ctx context.Context) error {
 		Version int64  `json:"version"`
 		Key     string `json:"key"`
 	}{s.Version, s.Fingerprint()}
-	return show(a.command, any(result), err, func(any) {
+	return a.show(result, err, func() {
 		a.printf("Wrote %s of version %d, signed with %s, to %s.\n", count(len(files.Files), "file"), result.Version, result.Key, a.exportTo)
 	})
 }

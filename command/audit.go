@@ -30,23 +30,23 @@ Exit codes: 0 nothing is unaccounted or ran twice, 1 something is or the request
 failed, 2 invalid usage.`)
 	job := c.flags.String("job", "", "Audit only the jobs that match this `PATTERN`, such as backup-*.")
 	var from, to time.Time
-	c.pastFlag(&from, "from", "Audit from this `TIME` on: a duration ago such as 7d, a date or RFC 3339. The default is 30 days before -to.")
-	c.pastFlag(&to, "to", "Audit the firings before this `TIME`; now by default.")
+	c.flags.past(&from, c.Now, "from", "Audit from this `TIME` on: a duration ago such as 7d, a date or RFC 3339. The default is 30 days before -to.")
+	c.flags.past(&to, c.Now, "to", "Audit the firings before this `TIME`; now by default.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		result, err := c.client.Audit(ctx, *job, from, to)
 		if err == nil && *job != "" && len(result.Jobs) == 0 {
 			return failf("no job with a schedule matches %q", *job).withHint("yacron2 job list shows all jobs")
 		}
-		if err := show(c, &result, queryError(err, "audit"), c.printAudit); err != nil {
+		if err := c.show(&result, queryError(err, tooOld("to audit")), func() { printAudit(c.Env, &result) }); err != nil {
 			return err
 		}
 		return failedIf(slices.ContainsFunc(result.Jobs, func(j api.JobAudit) bool { return j.Unaccounted+j.Twice > 0 }))
 	}
 }
 
-func (c *command) printAudit(a *api.Audit) {
-	c.printf("Firings from %s to %s, by the records on %s.\n", instantText(a.From), instantText(a.To), plain(a.Node))
+func printAudit(e Env, a *api.Audit) {
+	e.printf("Firings from %s to %s, by the records on %s.\n", instantText(a.From), instantText(a.To), plain(a.Node))
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }
 	var sum api.JobAudit
 	var rows, findings [][]string
@@ -57,16 +57,16 @@ func (c *command) printAudit(a *api.Audit) {
 			findings = append(findings, []string{f.Kind, j.Name + prefixed(" on ", f.Node), countedSpan(f.First, f.Last, f.Count), strings.Join(f.Runs, ", ")})
 		}
 	}
-	c.printSection([]string{"JOB", "DUE", "RAN", "SKIPPED", "MISSED", "UNKNOWN", "UNACCOUNTED", "RAN TWICE"}, rows)
-	c.printSection([]string{"NOT JUDGED", "JOB", "REASON"}, notJudgedRows(a))
-	c.printSection([]string{"FINDING", "JOB", "FIRINGS", "RUNS"}, findings)
+	e.printSection([]string{"JOB", "DUE", "RAN", "SKIPPED", "MISSED", "UNKNOWN", "UNACCOUNTED", "RAN TWICE"}, rows)
+	e.printSection([]string{"NOT JUDGED", "JOB", "REASON"}, notJudgedRows(a))
+	e.printSection([]string{"FINDING", "JOB", "FIRINGS", "RUNS"}, findings)
 	switch {
 	case sum.Unaccounted+sum.Twice > 0:
-		c.printf("\nOf %s, %d unaccounted and %d ran twice.\n", count(int(sum.Due), "due firing"), sum.Unaccounted, sum.Twice)
+		e.printf("\nOf %s, %d unaccounted and %d ran twice.\n", count(int(sum.Due), "due firing"), sum.Unaccounted, sum.Twice)
 	case sum.Due == 0:
-		c.printf("\nThere is no firing to judge.\n")
+		e.printf("\nThere is no firing to judge.\n")
 	default:
-		c.printf("\n%s: none is unaccounted, and none ran twice.\n", count(int(sum.Due), "due firing"))
+		e.printf("\n%s: none is unaccounted, and none ran twice.\n", count(int(sum.Due), "due firing"))
 	}
 }
 

@@ -9,17 +9,6 @@ type bound struct {
 	day bool // only its date counts
 }
 
-// boundFlag adds an option that takes what timeFlag does, but for which a date is a whole day.
-func (c *command) boundFlag(name, usage string) *bound {
-	b := new(bound)
-	c.flags.Func(name, usage, func(value string) (err error) {
-		b.Time, err = parseInstant(value)
-		b.day = len(value) == len(time.DateOnly)
-		return err
-	})
-	return b
-}
-
 // first returns the first instant of the bound in a zone.
 func (b bound) first(zone *time.Location) time.Time {
 	if !b.day {

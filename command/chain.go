@@ -61,12 +61,12 @@ func chainShowCommand(c *command) action {
 Shows the latest round of the chain that contains JOB: the state and node of
 each job, and what pending jobs are waiting for. It also lists all rounds that
 wait for an approval.`)
-	at := c.timeFlag("at", "Show the round that began at this `TIME`, in RFC 3339 form or as the tables show it.")
+	at := c.flags.instant("at", "Show the round that began at this `TIME`, in RFC 3339 form or as the tables show it.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		chain, err := c.client.Chain(ctx, c.job, *at)
-		return show(c, &chain, err, func(chain *api.Chain) {
-			pairs(c.Stdout, [][2]string{{"Chain", cmp.Or(chain.DAG, chain.Name)}, {"Round", instantText(chain.Firing)}, {"State", chainText(chain)}})
+		return c.show(&chain, err, func() {
+			pairs(c.Stdout, [][2]string{{"Chain", cmp.Or(chain.DAG, chain.Name)}, {"Round", instantText(chain.Firing)}, {"State", chainText(&chain)}})
 			c.printSection([]string{"JOB", "STATE", "NODE", "STARTED", "TOOK", "REASON"}, chainRows(chain.Steps))
 			var waiting [][]string
 			for _, s := range chain.Steps {
@@ -129,7 +129,7 @@ Starts a round of a chain now. JOB is its first job, or the name of a DAG. Each
 job runs on the node that owns it.
 
 Exit codes: 0 started, 1 not started, 2 invalid usage.`)
-	set := c.setFlag("Set a parameter of the first job, as `NAME=VALUE`. Can be repeated.")
+	set := c.flags.parameters("Set a parameter of the first job, as `NAME=VALUE`. Can be repeated.")
 	return func(ctx context.Context) error {
 		if err := c.checkParameters(ctx, set, true); err != nil {
 			return err
@@ -156,7 +156,7 @@ Repeats the jobs that are failed, lost, missed or unknown in the newest round of
 chain, and all jobs after them. An unknown job may still be running on its node.
 
 Exit codes: 0 started or nothing to do, 1 a job did not start, 2 invalid usage.`)
-	at := c.timeFlag("at", "Repeat the round that began at this `TIME`.")
+	at := c.flags.instant("at", "Repeat the round that began at this `TIME`.")
 	from := c.flags.String("from", "", "Repeat this `JOB` and all jobs after it, even if they have succeeded.")
 	return func(ctx context.Context) error {
 		chain, err := c.client.Chain(ctx, c.job, *at)

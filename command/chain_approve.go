@@ -1,13 +1,10 @@
 package command
 
 import (
-	"bufio"
 	"context"
-	"fmt"
 	"io"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -18,7 +15,7 @@ func chainApproveCommand(c *command) action {
 Approves a round that is waiting for the approval job JOB, so that the following
 jobs run. If several rounds wait, a terminal asks which one; a script gets the
 oldest. yacron2 chain show lists them.`)
-	at := c.timeFlag("at", "Decide on the round that began at this `TIME`.")
+	at := c.flags.instant("at", "Decide on the round that began at this `TIME`.")
 	reject := c.flags.Bool("reject", false, "Reject the round instead, so that the following jobs do not run.")
 	again := c.flags.Bool("again", false, "Replace a rejection, or a decision that was lost with its node. Use it with -at.")
 	reason := c.flags.String("reason", "", "`TEXT` to record as the reason.")
@@ -53,9 +50,8 @@ func (c *command) chooseRound(decision string, waiting []api.Instant) (api.Insta
 	for i, at := range waiting {
 		c.notef("  %d  %s", i+1, instantText(at))
 	}
-	_, _ = fmt.Fprintf(c.Stderr, "Which one do you %s? [1-%d] ", decision, len(waiting))
-	answer, _ := bufio.NewReader(c.Stdin).ReadString('\n') // without input, nothing is chosen
-	n, err := strconv.Atoi(strings.TrimSpace(answer))
+	answer, _ := c.ask("Which one do you %s? [1-%d] ", decision, len(waiting))
+	n, err := strconv.Atoi(answer)
 	if err != nil || n < 1 || n > len(waiting) {
 		return api.Instant{}, failf("no round was chosen, so nothing was decided").
 			withHint("answer with a number, or name the round: -at %s", waiting[0].UTC().Format(time.RFC3339))

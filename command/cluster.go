@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -52,12 +53,12 @@ configured cluster is not running, 2 invalid usage.`)
 				result.Advice = append(result.Advice, text+".")
 			}
 		}
-		return cmp.Or(show(c, result, err, func(result membership) {
-			if !c.clusterOff(&cluster) {
-				c.printHeadline(&cluster)
-				table(c.Stdout, []string{"HOST", "NODE", "STATUS", "JOB SET", "LAST SEEN", "CLOCK", "TAGS", "LAST ERROR"}, each(result.Members, c.memberRow), "TAGS")
-				c.printDifferences(result.Differences)
-				c.advise(result.Advice)
+		return cmp.Or(c.show(result, err, func() {
+			if !clusterOff(c.Env, &cluster) {
+				printHeadline(c.Env, &cluster)
+				table(c.Stdout, []string{"HOST", "NODE", "STATUS", "JOB SET", "LAST SEEN", "CLOCK", "TAGS", "LAST ERROR"}, each(result.Members, func(m member) []string { return memberRow(m, c.Now()) }), "TAGS")
+				printDifferences(c.Env, result.Differences)
+				advise(c.Env, result.Advice)
 			}
 		}), failedIf(cluster.Error != ""))
 	}
@@ -132,7 +133,7 @@ func members(cluster *api.Cluster) []member {
 	return list
 }
 
-func (c *command) memberRow(m member) []string {
+func memberRow(m member, now time.Time) []string {
 	switch {
 	case m.Stopping && m.Status == api.PeerUnreachable:
 		m.Status += ", was stopped"
@@ -140,7 +141,7 @@ func (c *command) memberRow(m member) []string {
 		m.Status += ", stopping"
 	}
 	m.Status += textIf(m.NoVote && m.Status != statusNoVote, ", "+statusNoVote) + textIf(m.Drained, ", drained")
-	host, seen := string(m.Host), ago(m.LastSeen.Time, c.Now())
+	host, seen := string(m.Host), ago(m.LastSeen.Time, now)
 	if m.Host == "" {
 		host, seen = "(asked)", "now"
 	}
@@ -148,7 +149,7 @@ func (c *command) memberRow(m member) []string {
 }
 
 // printDifferences lists the jobs in which nodes differ from the connected one.
-func (c *command) printDifferences(nodes []api.Differences) {
+func printDifferences(e Env, nodes []api.Differences) {
 	var rows [][]string
 	for _, d := range nodes {
 		for _, job := range d.Missing {
@@ -164,7 +165,7 @@ func (c *command) printDifferences(nodes []api.Differences) {
 			rows = append(rows, []string{d.Node, "", "not compared: " + d.Error})
 		}
 	}
-	c.printSection([]string{"NODE", "JOB", "DIFFERENCE"}, rows)
+	e.printSection([]string{"NODE", "JOB", "DIFFERENCE"}, rows)
 }
 
 // clockText says by how much a clock is ahead, as exactly as that is known.
@@ -175,7 +176,7 @@ func clockText(c *api.Clock) string {
 	return fmt.Sprintf("%+.3fs", c.Ahead) + textIf(c.Within >= 0.001, fmt.Sprintf(" ±%.3fs", c.Within))
 }
 
-func (c *command) printHeadline(cluster *api.Cluster) {
+func printHeadline(e Env, cluster *api.Cluster) {
 	rows := [][2]string{
 		{"Asked", cluster.NodeName + ", backend " + cluster.Backend},
 		{"Quorum", quorumText(cluster)},
@@ -192,8 +193,8 @@ func (c *command) printHeadline(cluster *api.Cluster) {
 			rows = append(rows, [2]string{"CLOCKS", fmt.Sprintf("%s differs by %s: claims need clocks within 2 s of each other", p.Host, clockText(p.Clock))})
 		}
 	}
-	pairs(c.Stdout, rows)
-	c.printf("%s\n", textIf(cluster.Lease != nil, "\nA lease backend shows only the leader, not the other nodes.\n"))
+	pairs(e.Stdout, rows)
+	e.printf("%s\n", textIf(cluster.Lease != nil, "\nA lease backend shows only the leader, not the other nodes.\n"))
 }
 
 func leaderCommand(c *command) action {
@@ -229,11 +230,11 @@ the nodes of both versions together are a majority.`)
 			result.Advice = advice(&cluster)
 		}
 		yes = yes || !*self && awaitsUpgrade(&cluster)
-		err = show(c, result, err, func(result leadership) {
-			if !*self && !c.clusterOff(&cluster) {
+		err = c.show(result, err, func() {
+			if !*self && !clusterOff(c.Env, &cluster) {
 				conflict := textIf(len(result.Conflicts) > 0, strings.Join(result.Conflicts, "; ")+": Leader jobs do not run")
 				pairs(c.Stdout, [][2]string{{"Leader", leaderText(&cluster)}, {"Quorum", quorumText(&cluster)}, {"Conflicts", cmp.Or(conflict, "none")}})
-				c.advise(result.Advice)
+				advise(c.Env, result.Advice)
 			}
 		})
 		if err == nil && !(yes && cluster.Enabled) {
@@ -329,14 +330,14 @@ func conflicts(c *api.Cluster) []string {
 }
 
 // clusterOff explains an answer without a cluster and returns false if it has one.
-func (c *command) clusterOff(cluster *api.Cluster) bool {
+func clusterOff(e Env, cluster *api.Cluster) bool {
 	switch {
 	case cluster.Enabled:
 		return false
 	case cluster.Error != "":
-		c.errorf("this agent's cluster is not running: %s", cluster.Error)
+		e.errorf("this agent's cluster is not running: %s", cluster.Error)
 	default:
-		c.printf("This agent has no cluster: it runs its jobs alone.\n")
+		e.printf("This agent has no cluster: it runs its jobs alone.\n")
 	}
 	return true
 }

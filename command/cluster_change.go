@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"net/http"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/timetext"
 )
 
 // adminHelp ends the help of the commands that change members.
@@ -25,21 +23,19 @@ func changeError(err error) error {
 	switch {
 	case !ok:
 		return err
-	case response.StatusCode == http.StatusNotFound:
-		return failf("the agent is too old to change members")
 	case response.StatusCode == http.StatusForbidden:
 		return failf("changing members needs the scope admin").
 			withHint("use a token of that scope, or run this as root or as the agent's account, without a token, on a unix:// address of web.listen")
 	case response.StatusCode == http.StatusConflict, response.StatusCode == http.StatusServiceUnavailable:
 		return failf("%s", response.Message())
 	}
-	return err
+	return ifNotFound(err, tooOld("to change members"))
 }
 
 // warnBehind names the members that still accept a key.
-func (c *command) warnBehind(behind []string, name string) {
+func warnBehind(e Env, behind []string, name string) {
 	if len(behind) > 0 {
-		c.warnf("not reached, and still accepting the old key of %s until they hear from another member: %s", name, strings.Join(behind, ", "))
+		e.warnf("not reached, and still accepting the old key of %s until they hear from another member: %s", name, strings.Join(behind, ", "))
 	}
 }
 
@@ -49,12 +45,7 @@ Prints a token for "yacron2 cluster join", and nothing else, on standard output.
 It works once, and only for a node of that name. Keep it secret until then. A new
 token for a name replaces the earlier one.`+adminHelp)
 	ttl := time.Hour
-	c.flags.Func("ttl", "`DURATION` after which the token expires, such as 10m or 2d. The default is 1h.", func(text string) (err error) {
-		if ttl, err = timetext.ParseDuration(text); err == nil && (ttl < time.Second || ttl > roster.MaxTTL) {
-			err = errors.New("must be from 1s to 30d")
-		}
-		return err
-	})
+	c.flags.lifetime(&ttl, roster.MaxTTL, "ttl", "`DURATION` after which the token expires, such as 10m or 2d. The default is 1h.")
 	replace := c.flags.Bool("replace", false, "Replace the member NAME, after its machine or dataDir was lost or its key was stolen. Its old key is refused from now on.")
 	list := c.flags.Bool("list", false, "List the open invitations instead.")
 	revoke := c.flags.Bool("revoke", false, "Withdraw the invitation for NAME instead.")
@@ -65,7 +56,7 @@ token for a name replaces the earlier one.`+adminHelp)
 			return usagef("-list takes no name, -replace or -revoke")
 		case *list:
 			open, err := c.client.Invitations(ctx)
-			return show(c, open, changeError(err), func(open []api.Invitation) {
+			return c.show(open, changeError(err), func() {
 				c.printTable([]string{"NAME", "EXPIRES"}, each(open, func(i api.Invitation) []string { return []string{i.Name, instantText(i.Expires)} }), "No invitation is open.")
 			})
 		case len(c.args) == 0:
@@ -73,14 +64,14 @@ token for a name replaces the earlier one.`+adminHelp)
 		case *revoke && *replace:
 			return usagef("-revoke cannot be combined with -replace")
 		case *revoke:
-			return show(c, struct{}{}, changeError(c.client.Revoke(ctx, c.args[0])), func(struct{}) {
+			return c.show(struct{}{}, changeError(c.client.Revoke(ctx, c.args[0])), func() {
 				c.printf("The invitation for %s is revoked.\n", plain(c.args[0]))
 			})
 		}
-		invitation, err := c.client.Invite(ctx, api.InviteRequest{Name: c.args[0], TTL: ttl.Seconds(), Replace: *replace})
-		return show(c, invitation, changeError(err), func(i api.Invitation) {
+		i, err := c.client.Invite(ctx, api.InviteRequest{Name: c.args[0], TTL: ttl.Seconds(), Replace: *replace})
+		return c.show(i, changeError(err), func() {
 			c.printf("%s\n", plain(i.Token))
-			c.warnBehind(i.Behind, i.Name)
+			warnBehind(c.Env, i.Behind, i.Name)
 			c.notef("On the new node, before %s: yacron2 cluster join -name %s -advertise HOST:PORT TOKEN", instantText(i.Expires), shellJoin(i.Name))
 		})
 	}
@@ -99,9 +90,9 @@ The change is refused if no majority of the remaining nodes is reachable.`+admin
 			return usagef("the name of a node is required")
 		}
 		removal, err := c.client.Remove(ctx, api.RemoveRequest{Name: c.args[0], Force: *force})
-		return show(c, removal, changeError(err), func(r api.Removal) {
+		return c.show(removal, changeError(err), func() {
 			c.printf("%s is removed, and its key is revoked.\n", plain(c.args[0]))
-			c.warnBehind(r.Behind, c.args[0])
+			warnBehind(c.Env, removal.Behind, c.args[0])
 		})
 	}
 }
@@ -125,14 +116,13 @@ Earlier firings without a record count as "may have run", and are not started.`+
 		c.notef("If the removed nodes still run behind a network fault, Leader jobs will run twice.")
 		c.notef("Earlier firings without a record will count as \"may have run\", and will not be started.")
 		if !*yes {
-			c.notef("Are these nodes down for good? Type yes to continue:")
-			if line, _ := bufio.NewReader(c.Stdin).ReadString('\n'); strings.TrimSpace(line) != "yes" {
+			if answer, _ := c.ask("Are these nodes down for good? Type yes to continue:\n"); answer != "yes" {
 				return failf("not confirmed: nothing was changed")
 			}
 		}
 		done, err := c.client.Recover(ctx, api.RecoverRequest{Keep: plan.Survivors})
-		return show(c, done, changeError(err), func(r api.Recovery) {
-			c.printf("The cluster continues with %s. Add nodes with yacron2 cluster invite.\n", plain(strings.Join(r.Survivors, ", ")))
+		return c.show(done, changeError(err), func() {
+			c.printf("The cluster continues with %s. Add nodes with yacron2 cluster invite.\n", plain(strings.Join(done.Survivors, ", ")))
 		})
 	}
 }

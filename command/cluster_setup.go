@@ -23,7 +23,6 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/bind"
 	"github.com/yacron2/yacron2/internal/pki"
-	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 const (
@@ -48,7 +47,7 @@ type nodeSetup struct {
 
 func (c *command) nodeSetupFlags() *nodeSetup {
 	s := new(nodeSetup)
-	c.listFlag(&s.ConfigDirs, "config-dir", "`DIR` with the agent's configuration. The new file goes into the last one. Otherwise: "+strings.Join(c.ConfigDirs, ", or else ")+".")
+	c.flags.list(&s.ConfigDirs, "config-dir", "`DIR` with the agent's configuration. The new file goes into the last one. Otherwise: "+strings.Join(c.ConfigDirs, ", or else ")+".")
 	c.flags.StringVar(&s.DataDir, "data-dir", "", "`DIR` for the key and the member list, if the configuration has no dataDir or the agent overrides it.")
 	c.flags.StringVar(&s.name, "name", "", "`NAME` of this node. The default is the host name.")
 	c.flags.StringVar(&s.advertise, "advertise", "", "`HOST:PORT` at which the other nodes reach this one. The default is an address of this machine, with port "+defaultClusterPort+".")
@@ -212,14 +211,10 @@ func (s *nodeSetup) readSigners(files []string) error {
 		return failf("the configuration already has an apply section").withHint("add the key to %s instead", s.cfg.Apply.Signers)
 	}
 	for _, file := range files {
-		text, err := readfile.Any(file, config.MaxSignersSize)
-		if err != nil {
-			return failf("-signer: %v", err)
-		}
-		keys, diags := config.ParseSigners(file, text)
+		keys, err := loadSigners("-signer", file)
 		switch {
-		case diags.HasErrors():
-			return diags
+		case err != nil:
+			return err
 		case len(keys) == 0:
 			return failf("-signer: %s has no key", file)
 		}
@@ -264,7 +259,7 @@ configuration directory. A running agent loads it, and keeps its jobs and its
 history. Then add nodes with "yacron2 cluster invite".`)
 	s := c.nodeSetupFlags()
 	var signers []string
-	c.listFlag(&signers, "signer", "`FILE` with an SSH public key that may define the jobs with \"yacron2 apply\", also on the nodes that join. May be repeated.")
+	c.flags.list(&signers, "signer", "`FILE` with an SSH public key that may define the jobs with \"yacron2 apply\", also on the nodes that join. May be repeated.")
 	return func(context.Context) error {
 		if err := s.prepare(c); err != nil {
 			return err
@@ -351,7 +346,7 @@ second node of a cluster also waits for a third.`)
 			c.printf("The agent fetches the applied jobs, and gets its vote once it has all jobs of the cluster.\n")
 		} else if admitted.JobSet != s.cfg.JobSetID {
 			c.printf("This node gets no vote, and runs no Leader or PreferLeader job, until it has the jobs of the cluster.\n")
-			c.printDifferences([]api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
+			printDifferences(c.Env, []api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
 		} else if len(admitted.Roster.Members) == 2 {
 			c.printf("This node waits without a vote until a third has joined.\n")
 		}

@@ -2,13 +2,9 @@ package command
 
 import (
 	"context"
-	"errors"
 	"flag"
-	"fmt"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/mitchellh/cli"
 )
@@ -23,7 +19,7 @@ type command struct {
 	synopsis    string   // what it does, in a few words
 	usage       string   // what follows the name
 	text        string   // of the help
-	flags       *flag.FlagSet
+	flags       flagSet
 	run         action
 
 	args    []string // positional arguments
@@ -125,7 +121,7 @@ func (c *command) parse(args []string) error {
 	}
 	for len(args) > 0 {
 		if err := c.flags.Parse(args); err != nil {
-			return usagef("%s", flagError(err, c.flags))
+			return usagef("%s", flagError(err, c.flags.FlagSet))
 		}
 		// Package flag stops at the first argument, but options may follow it, except after --.
 		rest, n := c.flags.Args(), min(1, c.flags.NArg())
@@ -155,23 +151,6 @@ func (c *command) parse(args []string) error {
 	return nil
 }
 
-// flagError rewrites an error of package flag for users, and suggests the nearest option for an
-// unknown one.
-func flagError(err error, fs *flag.FlagSet) string {
-	text := err.Error()
-	name, unknown := strings.CutPrefix(text, "flag provided but not defined: -")
-	if !unknown {
-		return strings.NewReplacer("flag needs an argument: ", "missing value for ", " for flag ", " for ").Replace(text)
-	}
-	var names []string
-	fs.VisitAll(func(f *flag.Flag) { names = append(names, f.Name) })
-	text = fmt.Sprintf("unknown option -%s", strings.TrimPrefix(name, "-"))
-	if near := nearest(strings.TrimPrefix(name, "-"), names); near != "" {
-		text += fmt.Sprintf(", did you mean -%s?", near)
-	}
-	return text
-}
-
 // The values of -format.
 const (
 	formatTable = "table"
@@ -184,77 +163,15 @@ func (c *command) formatFlag() {
 	c.flags.StringVar(&c.format, "format", formatTable, "`FORMAT` of the output: table or json.")
 }
 
-// timeFlag adds an option that names an instant: in RFC 3339 form, as the tables show it, or as a
-// date, which means midnight UTC. The instant is zero without the option.
-func (c *command) timeFlag(name, usage string) *time.Time {
-	at := new(time.Time)
-	c.flags.Func(name, usage, func(value string) (err error) {
-		*at, err = parseInstant(value)
-		return err
-	})
-	return at
-}
-
-func parseInstant(value string) (time.Time, error) {
-	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", time.DateOnly} {
-		switch at, err := time.Parse(layout, value); {
-		case err != nil:
-		case at.UTC().Year() <= 1: // the zero time would mean that the option was not given
-			return time.Time{}, errors.New("must be after the year 1")
-		default:
-			return at, nil
-		}
-	}
-	return time.Time{}, errors.New("expected a time such as 2026-03-29T01:30:00Z or 2026-03-29")
-}
-
-// given reports whether an option is on the command line.
-func (c *command) given(name string) (found bool) {
-	c.flags.Visit(func(f *flag.Flag) { found = found || f.Name == name })
-	return found
-}
-
-// switchFlag adds a boolean option that calls set if it is given.
-func (c *command) switchFlag(name, usage string, set func(bool)) {
-	c.flags.BoolFunc(name, usage, func(value string) error {
-		on, err := strconv.ParseBool(value)
-		if err != nil {
-			return errors.New("must be true or false")
-		}
-		set(on)
-		return nil
-	})
-}
-
-// listFlag adds an option that may be repeated.
-func (c *command) listFlag(list *[]string, name, usage string) {
-	c.flags.Func(name, usage, func(value string) error {
-		*list = append(*list, value)
-		return nil
-	})
-}
-
-// commaFlag adds an option that may be repeated, and calls add for each of its comma-separated values.
-func (c *command) commaFlag(name, usage string, add func(string) error) {
-	c.flags.Func(name, usage, func(values string) error {
-		for value := range strings.SplitSeq(values, ",") {
-			if err := add(value); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-}
-
-// show prints a result as JSON with -format=json, and otherwise with text. If err is not nil, it
+// show prints a result as JSON with -format=json, and otherwise calls text. If err is not nil, it
 // only returns that.
-func show[T any](c *command, result T, err error, text func(T)) error {
+func (c *command) show(result any, err error, text func()) error {
 	switch {
 	case err != nil:
 		return err
 	case c.format == formatJSON:
 		return c.json(result, "  ")
 	}
-	text(result)
+	text()
 	return nil
 }

@@ -30,7 +30,7 @@ const (
 func commands(env Env) (list []*command) {
 	// define adds the help and the options of a command, and returns its action.
 	add := func(name, section string, takes argument, define func(*command) action) {
-		c := &command{Env: env, name: name, section: section, takes: takes, flags: flag.NewFlagSet(name, flag.ContinueOnError)}
+		c := &command{Env: env, name: name, section: section, takes: takes, flags: flagSet{flag.NewFlagSet(name, flag.ContinueOnError)}}
 		c.flags.SetOutput(io.Discard)
 		c.run = define(c)
 		if section == sectionCluster {

@@ -19,9 +19,9 @@ type source struct{ agent.Options }
 
 func (c *command) sourceFlags() *source {
 	s := &source{}
-	c.listFlag(&s.ConfigDirs, "config-dir", "`DIR` with configuration files, read in the order of their names, not recursively. May be repeated. "+
+	c.flags.list(&s.ConfigDirs, "config-dir", "`DIR` with configuration files, read in the order of their names, not recursively. May be repeated. "+
 		"If there is neither -config-dir nor -config-file: "+strings.Join(c.ConfigDirs, ", or else ")+".")
-	c.listFlag(&s.ConfigFiles, "config-file", "Configuration `FILE`. May be repeated.")
+	c.flags.list(&s.ConfigFiles, "config-file", "Configuration `FILE`. May be repeated.")
 	return s
 }
 
@@ -151,14 +151,14 @@ Exit codes: 0 success, 1 invalid configuration or unknown job, 2 invalid usage.`
 		all := cfg.Explanation
 		if *name != "" {
 			job, err := findJob(all.Jobs, *name, func(j config.JobValues) string { return j.Name })
-			return show(c, job, err, func(job config.JobValues) { c.printValues(job.Values) })
+			return c.show(job, err, func() { printValues(c.Env, job.Values) })
 		}
 		all.Settings, all.Jobs = append([]config.Value{}, all.Settings...), append([]config.JobValues{}, all.Jobs...)
-		return show(c, all, nil, func(all *config.Explanation) {
-			c.printValues(all.Settings)
+		return c.show(all, nil, func() {
+			printValues(c.Env, all.Settings)
 			for _, job := range all.Jobs {
 				c.printf("\nJob %s\n\n", plain(job.Name))
-				c.printValues(job.Values)
+				printValues(c.Env, job.Values)
 			}
 		})
 	}
@@ -177,8 +177,8 @@ It covers keys, types and ranges. yacron2 validate checks everything.`)
 }
 
 // printValues lists values. They come last in their lines, since some are long.
-func (c *command) printValues(list []config.Value) {
-	table(c.Stdout, []string{"KEY", "FROM", "VALUE"}, each(list, func(v config.Value) []string {
+func printValues(e Env, list []config.Value) {
+	table(e.Stdout, []string{"KEY", "FROM", "VALUE"}, each(list, func(v config.Value) []string {
 		return []string{v.Key, v.Origin.String(), valueText(v.Text)}
 	}))
 }
@@ -203,10 +203,10 @@ usage.`)
 	return func(ctx context.Context) error {
 		status, err := c.client.Reload(ctx)
 		failed := status.State != api.ConfigLoaded
-		return cmp.Or(show(c, status, err, func(status api.ConfigStatus) {
-			c.writeProblems(config.Warning, status.Warnings)
+		return cmp.Or(c.show(status, err, func() {
+			writeProblems(c.Env, config.Warning, status.Warnings)
 			if failed {
-				c.writeProblems(config.Error, status.Errors)
+				writeProblems(c.Env, config.Error, status.Errors)
 				c.errorf("reload failed, the old configuration stays in effect: %s", count(len(status.Errors), "error"))
 			} else {
 				c.printf("Reloaded: %s, job set %s\n", count(status.Jobs, "job"), plain(status.JobSetID))
@@ -216,15 +216,15 @@ usage.`)
 }
 
 // writeProblems writes what an agent found in its files, in the form of validate.
-func (c *command) writeProblems(severity config.Severity, list []api.Problem) {
+func writeProblems(e Env, severity config.Severity, list []api.Problem) {
 	for _, p := range list {
 		d := config.Diagnostic{Severity: severity, File: p.File, Line: p.Line, Column: p.Column, Job: p.Job, Message: p.Message}
-		c.notef("%s", d.Error())
+		e.notef("%s", d.Error())
 		if p.Source != "" {
-			c.notef("  %d | %s", p.Line, p.Source)
+			e.notef("  %d | %s", p.Line, p.Source)
 		}
 		if p.Hint != "" {
-			c.notef("  hint: %s", p.Hint)
+			e.notef("  hint: %s", p.Hint)
 		}
 	}
 }

@@ -1,11 +1,13 @@
 package command
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"golang.org/x/term"
@@ -67,4 +69,12 @@ func (e *Env) json(v any, indent string) error {
 	}
 	_, err := e.Stdout.Write(asciiControls(b.Bytes()))
 	return err
+}
+
+// ask prints a question to standard error, and returns the answer without surrounding space. answered is false if
+// there is no input.
+func (e *Env) ask(format string, args ...any) (answer string, answered bool) {
+	_, _ = fmt.Fprintf(e.Stderr, format, args...)
+	line, _ := bufio.NewReader(e.Stdin).ReadString('\n')
+	return strings.TrimSpace(line), line != ""
 }

@@ -114,21 +114,29 @@ func (c *command) explain(err error) *failure {
 func (c *command) orTooOld(ctx context.Context, err error, action string) error {
 	if api.StatusOf(err) == http.StatusNotFound {
 		if jobs, _ := c.client.Jobs(ctx); slices.Contains(jobNames(jobs), c.job) {
-			return failf("the agent is too old to %s", action)
+			return tooOld("to " + action)
 		}
 	}
 	return err
 }
 
-// queryError explains the answers to a query whose options are invalid, or whose route the agent does not have.
-func queryError(err error, action string) error {
-	switch refused, _ := errors.AsType[*api.Error](err); api.StatusOf(err) {
-	case http.StatusBadRequest:
-		return usagef("%s", refused.Message())
-	case http.StatusNotFound:
-		return failf("the agent is too old to %s", action)
+// ifNotFound returns explained in place of a 404, and otherwise err, which may be nil.
+func ifNotFound(err error, explained *failure) error {
+	if api.StatusOf(err) == http.StatusNotFound {
+		return explained
 	}
 	return err
+}
+
+// tooOld is the failure of an agent that lacks the route for an action.
+func tooOld(action string) *failure { return failf("the agent is too old %s", action) }
+
+// queryError explains the answers to a query whose options are invalid, or whose route the agent does not have.
+func queryError(err error, noRoute *failure) error {
+	if refused, ok := errors.AsType[*api.Error](err); ok && refused.StatusCode == http.StatusBadRequest {
+		return usagef("%s", refused.Message())
+	}
+	return ifNotFound(err, noRoute)
 }
 
 // failedIf returns exitFailed as an error if failed is true.

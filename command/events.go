@@ -20,7 +20,7 @@ with -format=json.
 Exit codes: 1 the connection failed or was lost, 2 invalid usage.`)
 	var filter api.EventFilter
 	c.flags.StringVar(&filter.Job, "job", "", "Show only events of this `JOB`.")
-	c.commaFlag("kind", "`KINDS` of events to show, separated by commas; all by default. "+
+	c.flags.commas("kind", "`KINDS` of events to show, separated by commas; all by default. "+
 		"They are "+strings.Join(api.EventKinds(), ", ")+".", func(kind string) error {
 		if !slices.Contains(api.EventKinds(), kind) {
 			return fmt.Errorf("unknown event kind %q%s", kind, didYouMean(kind, api.EventKinds()))

@@ -23,11 +23,11 @@ only with the gossip backend.`)
 	return func(ctx context.Context) error {
 		fleet, err := c.client.Fleet(ctx)
 		if err != nil || c.format == formatJSON || !fleet.Enabled {
-			return show(c, fleet, err, func(api.Fleet) {
+			return c.show(fleet, err, func() {
 				c.printf("This agent has no data from other nodes: yacron2 job list shows its own jobs.\n")
 			})
 		}
-		table(c.Stdout, []string{"NODE", "HOST", "STATUS", "AS OF", "JOBS"}, each(fleet.Nodes, c.nodeRow))
+		table(c.Stdout, []string{"NODE", "HOST", "STATUS", "AS OF", "JOBS"}, each(fleet.Nodes, func(n api.FleetNode) []string { return nodeRow(n, c.Now()) }))
 		var names []string
 		for _, n := range fleet.Nodes {
 			names = slices.AppendSeq(names, maps.Keys(n.Jobs))
@@ -42,15 +42,15 @@ only with the gossip backend.`)
 		}
 		var rows [][]string
 		for _, name := range names {
-			rows = append(rows, c.fleetRows(fleet.Nodes, name, *job != "")...)
+			rows = append(rows, fleetRows(fleet.Nodes, name, *job != "", c.Now())...)
 		}
 		c.printSection([]string{"JOB", "NODE", "STATE", "LAST RUN", "TOOK"}, rows)
 		return nil
 	}
 }
 
-func (c *command) nodeRow(n api.FleetNode) []string {
-	host, seen := string(n.Host), ago(n.AsOf.Time, c.Now())
+func nodeRow(n api.FleetNode, now time.Time) []string {
+	host, seen := string(n.Host), ago(n.AsOf.Time, now)
 	if n.Self {
 		host, seen = "(asked)", "now"
 	}
@@ -71,7 +71,7 @@ func nodeText(n *api.FleetNode) string { return string(cmp.Or(n.NodeName, n.Host
 
 // fleetRows returns one row per node on which a job runs or has run, or a single row if there is
 // none. With all, each node that has the job gets a row.
-func (c *command) fleetRows(nodes []api.FleetNode, name string, all bool) [][]string {
+func fleetRows(nodes []api.FleetNode, name string, all bool, now time.Time) [][]string {
 	var rows, idle [][]string
 	for _, n := range nodes {
 		j, ok := n.Jobs[name]
@@ -80,7 +80,7 @@ func (c *command) fleetRows(nodes []api.FleetNode, name string, all bool) [][]st
 		}
 		row := []string{name, nodeText(&n), summaryState(&j), "", ""}
 		if j.Last != nil {
-			row[3], row[4] = lastText(j.Last, c.Now()), secondsText(j.Last.Duration)
+			row[3], row[4] = lastText(j.Last, now), secondsText(j.Last.Duration)
 		}
 		switch {
 		case j.Running || j.Last != nil || all:

@@ -17,13 +17,13 @@ covers other nodes only with -cluster.`)
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		jobs, err := queryScoped(c, func(a *api.Client) ([]api.Job, error) { return a.Jobs(ctx) })
-		return show(c, append([]api.Job{}, jobs...), err, c.printJobs)
+		return c.show(append([]api.Job{}, jobs...), err, func() { printJobs(c.Env, jobs) })
 	}
 }
 
-func (c *command) printJobs(jobs []api.Job) {
+func printJobs(e Env, jobs []api.Job) {
 	if len(jobs) == 0 {
-		c.printf("This agent has no jobs.\n")
+		e.printf("This agent has no jobs.\n")
 		return
 	}
 	running, disabled := 0, 0
@@ -35,10 +35,10 @@ func (c *command) printJobs(jobs []api.Job) {
 		if !j.Enabled {
 			disabled++
 		}
-		rows[i] = []string{j.Name, j.Schedule, zoneText(&j), stateText(&j), runText(j.LastRun, c.Now()), j.ClusterPolicy, ownerText(&j, "-")}
+		rows[i] = []string{j.Name, j.Schedule, zoneText(&j), stateText(&j), runText(j.LastRun, e.Now()), j.ClusterPolicy, ownerText(&j, "-")}
 	}
-	c.printf("%s, %d running, %d disabled\n\n", count(len(jobs), "job"), running, disabled)
-	table(c.Stdout, []string{"JOB", "SCHEDULE", "ZONE", "STATE", "LAST RUN", "POLICY", "OWNER"}, rows, "POLICY", "OWNER")
+	e.printf("%s, %d running, %d disabled\n\n", count(len(jobs), "job"), running, disabled)
+	table(e.Stdout, []string{"JOB", "SCHEDULE", "ZONE", "STATE", "LAST RUN", "POLICY", "OWNER"}, rows, "POLICY", "OWNER")
 }
 
 func jobShowCommand(c *command) action {
@@ -50,11 +50,11 @@ only with -cluster.`)
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		job, err := queryScoped(c, func(a *api.Client) (api.Job, error) { return a.Job(ctx, c.job) })
-		return show(c, &job, err, c.printJob)
+		return c.show(&job, err, func() { printJob(c.Env, &job) })
 	}
 }
 
-func (c *command) printJob(job *api.Job) {
+func printJob(e Env, job *api.Job) {
 	rows := append([][2]string{
 		{"Job", job.Name},
 		{"Schedule", job.Schedule + textIf(len(job.After) == 0, " in zone "+zoneText(job))},
@@ -87,10 +87,10 @@ func (c *command) printJob(job *api.Job) {
 	if last := job.LastRun; last == nil {
 		add("Last run", "none yet")
 	} else {
-		add("Last run", runText(last, c.Now())+prefixed(", took ", secondsText(last.Duration)))
+		add("Last run", runText(last, e.Now())+prefixed(", took ", secondsText(last.Duration)))
 		add("Reason", causeText(last))
 	}
-	pairs(c.Stdout, rows)
+	pairs(e.Stdout, rows)
 }
 
 func jobCancelCommand(c *command) action {

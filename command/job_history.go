@@ -26,7 +26,7 @@ with their reasons. With -format=json, prints the response of GET
 		if err == nil && *n > recentRecords && max(len(runs.Runs), len(runs.Missed)) >= recentRecords {
 			err = c.addOlder(ctx, &runs, *n)
 		}
-		if c.format != formatJSON || c.given("n") {
+		if c.format != formatJSON || c.flags.given("n") {
 			runs.Runs, runs.Missed = runs.Runs[max(0, len(runs.Runs)-*n):], runs.Missed[max(0, len(runs.Missed)-*n):]
 		}
 		if err == nil && c.format == formatJSON && c.cluster == nil {
@@ -34,10 +34,10 @@ with their reasons. With -format=json, prints the response of GET
 				c.hintf("these are the runs of node %s only: -cluster covers all nodes", cluster.NodeName)
 			}
 		}
-		return show(c, runs, err, func(runs api.Runs) {
+		return c.show(runs, err, func() {
 			c.printf("%s: %s\n", plain(c.job), statsText(&runs.Stats))
-			c.printRuns(runs.Runs)
-			c.printMissed(runs.Missed)
+			printRuns(c.Env, runs.Runs)
+			printMissed(c.Env, runs.Missed)
 		})
 	}
 }
@@ -55,47 +55,35 @@ func (c *command) addOlder(ctx context.Context, recent *api.Runs, n int) error {
 		}
 	}
 	for _, q.Status = range [][]string{{api.OutcomeSuccess, api.OutcomeFailure, api.OutcomeCancelled, api.OutcomeLost}, {api.RecordMissed}} {
-		for left := n; left > 0; {
-			page, err := c.client.QueryRuns(ctx, q)
-			if api.StatusOf(err) == http.StatusNotFound { // an agent before version 0.3 has no more
-				return nil
-			} else if err != nil {
-				return err
-			}
-			for _, r := range page.Runs {
-				switch {
-				case r.Job != c.job || left == 0: // a name with * is a pattern too
-					continue
-				case r.Run != nil:
-					all.Runs = append(all.Runs, *r.Run)
-				case r.Missed != nil:
-					all.Missed = append(all.Missed, *r.Missed)
-				}
-				left--
-			}
-			if q.Cursor = page.NextCursor; q.Cursor == "" {
-				break
+		records, err := recordsOf(ctx, c.client, q, n)
+		if api.StatusOf(err) == http.StatusNotFound { // an agent before version 0.3 has no more
+			return nil
+		} else if err != nil {
+			return err
+		}
+		for _, r := range slices.Backward(records) {
+			if r.Run != nil {
+				all.Runs = append(all.Runs, *r.Run)
+			} else if r.Missed != nil {
+				all.Missed = append(all.Missed, *r.Missed)
 			}
 		}
-		q.Cursor = ""
 	}
-	slices.Reverse(all.Runs)
-	slices.Reverse(all.Missed)
 	all.Stats = all.Sum()
 	*recent = all
 	return nil
 }
 
 // printMissed lists firings that did not run, if there are any.
-func (c *command) printMissed(list []api.Missed) {
-	c.printSection([]string{"MISSED", "CAUSE", "NODE", "REASON"}, each(list, func(m api.Missed) []string {
+func printMissed(e Env, list []api.Missed) {
+	e.printSection([]string{"MISSED", "CAUSE", "NODE", "REASON"}, each(list, func(m api.Missed) []string {
 		return []string{firingsText(m.First, m.Firing, m.Count), m.Code, m.Node, m.Reason}
 	}))
 }
 
 // printRuns lists finished runs, if there are any.
-func (c *command) printRuns(runs []api.Run) {
-	c.printSection([]string{"SCHEDULED", "STARTED", "TOOK", "OUTCOME", "EXIT", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, each(runs, func(r api.Run) []string {
+func printRuns(e Env, runs []api.Run) {
+	e.printSection([]string{"SCHEDULED", "STARTED", "TOOK", "OUTCOME", "EXIT", "CPU", "MEMORY", "TRIGGER", "NODE", "REASON"}, each(runs, func(r api.Run) []string {
 		exit := ""
 		if r.ExitCode != nil {
 			exit = codeText(*r.ExitCode)
@@ -104,4 +92,18 @@ func (c *command) printRuns(runs []api.Run) {
 		return []string{instantText(r.Firing), instantText(r.StartedAt), secondsText(r.Duration), r.Outcome, exit, secondsText(r.CPUSeconds), memory,
 			triggerText(r.Trigger, r.Attempt), r.Node, reasonText(&r)}
 	}))
+}
+
+// recordsOf returns the newest n records that a query finds of the one job that it names.
+func recordsOf(ctx context.Context, client *api.Client, q api.RunQuery, n int) (records []api.RunRecord, err error) {
+	for more := true; more && len(records) < n; more = q.Cursor != "" {
+		page, err := client.QueryRuns(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		// A name with * is also a pattern.
+		records = append(records, slices.DeleteFunc(page.Runs, func(r api.RunRecord) bool { return r.Job != q.Job })...)
+		q.Cursor = page.NextCursor
+	}
+	return records[:min(len(records), n)], nil
 }

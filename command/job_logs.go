@@ -3,7 +3,6 @@ package command
 import (
 	"context"
 	"errors"
-	"flag"
 	"io"
 	"net/http"
 	"slices"
@@ -36,9 +35,7 @@ the output cannot be asked, 2 invalid usage.`)
 	c.flags.BoolVar(&c.raw, "raw", false, "Pass control sequences, such as colours, to the terminal.")
 	c.clusterFlag()
 	return func(ctx context.Context) (err error) {
-		hasRun := false
-		c.flags.Visit(func(f *flag.Flag) { hasRun = hasRun || f.Name == "run" })
-		switch {
+		switch hasRun := c.flags.given("run"); {
 		case hasRun && c.failed:
 			return usagef("-run and -failed exclude each other")
 		case hasRun && c.run == "":
@@ -62,26 +59,17 @@ the output cannot be asked, 2 invalid usage.`)
 
 // newestFailure returns the ID of the newest run of the job that failed.
 func (c *jobLogs) newestFailure(ctx context.Context) (string, error) {
-	q := api.RunQuery{Job: c.job, Status: []string{api.OutcomeFailure}}
 	if c.cluster != nil && !*c.cluster {
 		return "", usagef("-failed covers all nodes: leave out -cluster=false")
 	}
-	for {
-		page, err := c.client.QueryRuns(ctx, q)
-		if api.StatusOf(err) == http.StatusNotFound {
-			return "", failf("the agent at %s is too old for -failed", c.client.Address())
-		} else if err != nil {
-			return "", err
-		}
-		// A name with * is also a pattern.
-		if i := slices.IndexFunc(page.Runs, func(r api.RunRecord) bool { return r.Job == c.job }); i >= 0 {
-			run := page.Runs[i].Run
-			c.notef("run %s failed on node %s at %s", run.ID, run.Node, instantText(run.FinishedAt))
-			return run.ID, nil
-		}
-		if q.Cursor = page.NextCursor; q.Cursor == "" {
-			break
-		}
+	failures, err := recordsOf(ctx, c.client, api.RunQuery{Job: c.job, Status: []string{api.OutcomeFailure}}, 1)
+	if err != nil {
+		return "", ifNotFound(err, failf("the agent at %s is too old for -failed", c.client.Address()))
+	}
+	if len(failures) > 0 && failures[0].Run != nil {
+		run := failures[0].Run
+		c.notef("run %s failed on node %s at %s", run.ID, run.Node, instantText(run.FinishedAt))
+		return run.ID, nil
 	}
 	if _, err := c.client.Job(ctx, c.job); err != nil {
 		return "", err
@@ -155,16 +143,16 @@ func (c *command) noteUncaptured(ctx context.Context) {
 	}
 }
 
-func (c *jobLogs) print(line api.LogLine) error { return c.printLine(line, c.raw) }
+func (c *jobLogs) print(line api.LogLine) error { return printLine(c.Env, line, c.raw) }
 
 // printLine writes a line of a job's output to the same stream of the command, and a note to standard error. On a
 // terminal it escapes control sequences unless raw is true.
-func (c *command) printLine(line api.LogLine, raw bool) error {
-	w := c.Stdout
+func printLine(e Env, line api.LogLine, raw bool) error {
+	w := e.Stdout
 	if line.Stream == "stderr" || line.Stream == api.StreamAgent {
-		w = c.Stderr
+		w = e.Stderr
 	}
-	if !raw && c.Terminal(w) {
+	if !raw && e.Terminal(w) {
 		line.Line = escapeControls(line.Line)
 	}
 	_, err := io.WriteString(w, line.Line+textIf(!line.Partial, "\n"))

@@ -3,13 +3,11 @@ package command
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -22,15 +20,15 @@ type pauseTarget struct {
 	everywhere bool
 }
 
-func (c *command) pauseFlags() *pauseTarget {
+func pauseFlags(flags flagSet) *pauseTarget {
 	t := &pauseTarget{}
-	c.switchFlag("all", "All jobs, on all nodes of the cluster.", func(all bool) {
+	flags.toggle("all", "All jobs, on all nodes of the cluster.", func(all bool) {
 		if all {
 			t.match = "*"
 		}
 	})
-	c.flags.StringVar(&t.match, "match", "", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text.")
-	c.switchFlag("cluster", "Apply to all nodes, including those that are down and return later.", func(on bool) { t.everywhere = on })
+	flags.StringVar(&t.match, "match", "", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text.")
+	flags.toggle("cluster", "Apply to all nodes, including those that are down and return later.", func(on bool) { t.everywhere = on })
 	return t
 }
 
@@ -62,14 +60,11 @@ also cover jobs added later; to exempt one, use job resume -cluster JOB.
 
 Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`)
 	var length time.Duration // 0: not given
-	c.flags.Func("for", "`DURATION` of the pause, such as 90s, 45m, 8h or 7d, an hour by default, 30d at most.", func(value string) (err error) {
-		length, err = parsePauseLength(value)
-		return err
-	})
-	until := c.timeFlag("until", "End the pause at this `TIME`, such as 2026-03-29T01:30:00Z, instead of -for.")
+	c.flags.lifetime(&length, maxPause, "for", "`DURATION` of the pause, such as 90s, 45m, 8h or 7d, an hour by default, 30d at most.")
+	until := c.flags.instant("until", "End the pause at this `TIME`, such as 2026-03-29T01:30:00Z, instead of -for.")
 	note := c.flags.String("note", "", "`TEXT` that explains the pause, shown by job show and why.")
 	by := c.flags.String("by", "", "`NAME` to record as the author of the pause, $USER by default.")
-	target := c.pauseFlags()
+	target := pauseFlags(c.flags)
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		jobs, err := target.describe(c)
@@ -97,15 +92,18 @@ Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`)
 			if cluster, _ := c.client.Cluster(ctx); err == nil && cluster.Enabled { // only for the warning
 				defer c.warnf("the other nodes are not paused, only %s: add -cluster to pause the job on all nodes", cluster.NodeName)
 			}
-			return show(c, pause, err, func(pause api.Pause) {
-				c.printLocalPause(pause)
+			return c.show(pause, err, func() {
+				c.printf("Paused %s at %s until %s.\n", plain(c.job), c.client.Address(), instantText(pause.Until))
+				if pause.Warning != "" {
+					c.warnf("%s", pause.Warning)
+				}
 				c.explainPausedStep(ctx)
 			})
 		}
-		return show(c, result, err, func(result api.ClusterPause) {
+		return c.show(result, err, func() {
 			c.printf("Paused %s on all nodes until %s.\n", jobs, instantText(result.Pause.Until))
 			c.explainPausedStep(ctx)
-			c.warnUnreached(result.Unreached)
+			warnUnreached(c.Env, result.Unreached)
 		})
 	}
 }
@@ -120,21 +118,6 @@ func (c *command) explainPausedStep(ctx context.Context) {
 	}
 }
 
-func parsePauseLength(value string) (time.Duration, error) {
-	length, err := timetext.ParseDuration(strings.TrimPrefix(value, "+"))
-	if err != nil || length < time.Second || length > maxPause {
-		return 0, errors.New("must be 1s to 30d")
-	}
-	return length, nil
-}
-
-func (c *command) printLocalPause(pause api.Pause) {
-	c.printf("Paused %s at %s until %s.\n", plain(c.job), c.client.Address(), instantText(pause.Until))
-	if pause.Warning != "" {
-		c.warnf("%s", pause.Warning)
-	}
-}
-
 func jobResumeCommand(c *command) action {
 	c.describe("Resume one or more jobs", "[options] [JOB]", `
 Ends a job's pause on the connected node, or all its pauses on all nodes with
@@ -145,7 +128,7 @@ the other pauses of these jobs, which remain.
 
 Exit codes: 0 resumed, 1 the request failed or, without -cluster, the job was
 not paused, 2 invalid usage.`)
-	target := c.pauseFlags()
+	target := pauseFlags(c.flags)
 	return func(ctx context.Context) error {
 		jobs, err := target.describe(c)
 		var result api.ClusterPause
@@ -162,18 +145,18 @@ not paused, 2 invalid usage.`)
 		case err != nil:
 			return err
 		case target.match != "":
-			err = c.printRemainingPauses(ctx, target.match, jobs)
+			err = printRemainingPauses(ctx, c.Env, c.client, target.match, jobs)
 		default:
 			c.printf("Resumed %s on all nodes.\n", jobs)
 		}
-		c.warnUnreached(result.Unreached)
+		warnUnreached(c.Env, result.Unreached)
 		return err
 	}
 }
 
 // printRemainingPauses confirms that the pause of a pattern has ended, and lists the other pauses of its jobs.
-func (c *command) printRemainingPauses(ctx context.Context, pattern, selected string) error {
-	jobs, err := c.client.Jobs(ctx)
+func printRemainingPauses(ctx context.Context, e Env, client *api.Client, pattern, selected string) error {
+	jobs, err := client.Jobs(ctx)
 	if err != nil {
 		return fmt.Errorf("the pause of %s has ended, but other pauses could not be listed: %w", selected, err)
 	}
@@ -193,20 +176,20 @@ func (c *command) printRemainingPauses(ctx context.Context, pattern, selected st
 		}
 	}
 	if paused == 0 {
-		c.printf("Resumed %s on all nodes.\n", selected)
+		e.printf("Resumed %s on all nodes.\n", selected)
 	} else {
-		c.printf("Resumed %s, except %s that other pauses cover:\n", selected, count(paused, "job"))
-		c.printSection([]string{"PAUSED", "UNTIL", "BY", "TO RESUME"}, rows)
+		e.printf("Resumed %s, except %s that other pauses cover:\n", selected, count(paused, "job"))
+		e.printSection([]string{"PAUSED", "UNTIL", "BY", "TO RESUME"}, rows)
 	}
-	if cluster, _ := c.client.Cluster(ctx); cluster.Enabled { // only for the hint
-		c.hintf("a pause that was made on another node without -cluster remains: yacron2 job resume -cluster JOB ends it")
+	if cluster, _ := client.Cluster(ctx); cluster.Enabled { // only for the hint
+		e.hintf("a pause that was made on another node without -cluster remains: yacron2 job resume -cluster JOB ends it")
 	}
 	return nil
 }
 
 // warnUnreached says which nodes do not know yet that a job was paused or resumed.
-func (c *command) warnUnreached(nodes []string) {
+func warnUnreached(e Env, nodes []string) {
 	if len(nodes) > 0 {
-		c.warnf("not in effect yet on %s: nodes apply the change when they reconnect, if their version supports it", strings.Join(nodes, ", "))
+		e.warnf("not in effect yet on %s: nodes apply the change when they reconnect, if their version supports it", strings.Join(nodes, ", "))
 	}
 }

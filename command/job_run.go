@@ -46,11 +46,11 @@ Exit codes:
 
 With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing.`)
 	j := &jobRun{command: c}
-	j.at = c.timeFlag("at", "Run the firing at this `TIME` in the past, in RFC 3339 form or as the tables show it.")
-	j.from = c.boundFlag("from", "Run all firings from this `TIME` or date on, one after the other.")
-	j.to = c.boundFlag("to", "The `TIME` or date of the last firing to run. Now by default.")
+	j.at = c.flags.instant("at", "Run the firing at this `TIME` in the past, in RFC 3339 form or as the tables show it.")
+	j.from = c.flags.bound("from", "Run all firings from this `TIME` or date on, one after the other.")
+	j.to = c.flags.bound("to", "The `TIME` or date of the last firing to run. Now by default.")
 	c.flags.BoolVar(&j.again, "again", false, "Run past firings even if they have already run.")
-	j.set = c.setFlag("Set a parameter, as `NAME=VALUE`. Can be repeated.")
+	j.set = c.flags.parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
 	c.flags.StringVar(&j.node, "node", "", "Start the job on this `NODE`: a name, owner (where it is scheduled to run) or all (every matching node).")
 	c.flags.BoolVar(&j.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
 	return j.execute

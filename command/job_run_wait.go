@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -58,9 +57,8 @@ func (c *jobRun) offerCancel(ctx context.Context, runs []api.Start) bool {
 	c.output.Lock()
 	defer c.output.Unlock()
 	name := plain(c.job)
-	_, _ = fmt.Fprintf(c.Stderr, "\nCancel %s? [y/N] ", name)
-	answer, _ := bufio.NewReader(c.Stdin).ReadString('\n') // without input, the answer is no
-	yes := slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(answer)))
+	answer, _ := c.ask("\nCancel %s? [y/N] ", name)
+	yes := slices.Contains([]string{"y", "yes"}, strings.ToLower(answer))
 	for _, run := range runs {
 		if !yes {
 			c.hintf("the run continues: %s ends it", shellJoin("yacron2", "job", "cancel", name, "-node", run.Node))
@@ -84,7 +82,7 @@ func (c *jobRun) follow(ctx context.Context, start api.Start) int {
 			c.warnf("%s%s dropped: the job prints faster than this command can read", prefix, count(number-printed-1, "line"))
 		}
 		printed, line.Line = number, prefix+line.Line
-		return c.printLine(line, false)
+		return printLine(c.Env, line, false)
 	})
 	c.output.Lock()
 	defer c.output.Unlock()

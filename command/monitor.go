@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/timetext"
 )
 
 // monitorPause is the time between two attempts to reconnect.
@@ -28,12 +27,7 @@ Exit codes: 1 could not connect or reconnect, 2 invalid usage.`)
 	c.flags.StringVar(&filter.Level, "log-level", "info", "Lowest `LEVEL` to show: "+strings.Join(api.LogLevels(), ", ")+". It may be lower than the agent's own.")
 	c.flags.IntVar(&filter.Last, "last", 0, "Start with the last `N` buffered lines (1024 at most).")
 	retry := new(30 * time.Second)
-	c.flags.Func("retry", "`DURATION` to keep trying to reconnect, 30s by default. 0s exits immediately.", func(value string) (err error) {
-		if *retry, err = time.ParseDuration(value); err != nil { // it also takes a sign, and a bare 0
-			*retry, err = timetext.ParseDuration(value)
-		}
-		return err
-	})
+	c.flags.duration(retry, "retry", "`DURATION` to keep trying to reconnect, 30s by default. 0s exits immediately.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		switch {

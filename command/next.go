@@ -32,7 +32,7 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 	source := c.sourceFlags()
 	n := c.flags.Int("n", 10, "List `COUNT` firings, 10 by default.")
 	name := c.flags.String("job", "", "List only this `JOB`. With -schedule: the name from which H is derived.")
-	from := c.boundFlag("from", "List firings after this `TIME` in RFC 3339 form, or from this date on in each job's zone. Now by default.")
+	from := c.flags.bound("from", "List firings after this `TIME` in RFC 3339 form, or from this date on in each job's zone. Now by default.")
 	var given []config.Given // a schedule to try; empty: none
 	keyFlag := func(option, key, usage string) {
 		c.flags.Func(option, usage, func(text string) error {
@@ -77,7 +77,7 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 				_ = diags.Errors().Render(c.Stderr)
 				return exitCode(exitFailed)
 			}
-			return show(c, preview, nil, c.printPreview)
+			return c.show(preview, nil, func() { printPreview(c.Env, preview) })
 		}
 		jobs := slices.DeleteFunc(slices.Clone(cfg.Jobs), func(j *scheduler.Job) bool { return !j.Enabled })
 		if *name != "" {
@@ -87,7 +87,8 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 			}
 			jobs = []*scheduler.Job{job}
 		}
-		return show(c, nextFirings(jobs, *from, *n), nil, func(firings []firing) {
+		firings := nextFirings(jobs, *from, *n)
+		return c.show(firings, nil, func() {
 			c.printOwed(ctx, *name)
 			c.printTable([]string{"UTC", "IN ITS ZONE", "ZONE", "JOB", "NOTE"}, each(firings, func(f firing) []string {
 				return []string{instantText(f.At), localText(f.Local), string(f.Zone), f.Job, string(f.Note)}
@@ -175,18 +176,18 @@ func (c *command) printOwed(ctx context.Context, job string) {
 }
 
 // printPreview lists the firings of the schedule in -schedule, and warnings about it.
-func (c *command) printPreview(preview api.SchedulePreview) {
-	c.printTable([]string{"UTC", "IN ITS ZONE", "ZONE", "NOTE"}, each(preview.Firings, func(f api.Firing) []string {
+func printPreview(e Env, preview api.SchedulePreview) {
+	e.printTable([]string{"UTC", "IN ITS ZONE", "ZONE", "NOTE"}, each(preview.Firings, func(f api.Firing) []string {
 		return []string{instantText(f.At), localText(f.Local), string(preview.Timezone), string(f.Note)}
 	}), noFirings)
 	if names := preview.Jobs; len(names) > 0 {
 		rest := preview.JobsTotal - len(names)
-		c.printf("Jobs with the same schedule: %s%s.\n", plain(strings.Join(names, ", ")), textIf(rest > 0, fmt.Sprintf(" and %d more", rest)))
+		e.printf("Jobs with the same schedule: %s%s.\n", plain(strings.Join(names, ", ")), textIf(rest > 0, fmt.Sprintf(" and %d more", rest)))
 	}
 	for _, w := range preview.Warnings {
-		c.warnf("%s", w.Message)
+		e.warnf("%s", w.Message)
 		if w.Hint != "" {
-			c.hintf("%s", w.Hint)
+			e.hintf("%s", w.Hint)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package command
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -22,7 +21,8 @@ It stays drained across restarts, until yacron2 node undrain.
 
 Exit codes: 0 drained, 1 the request failed or the node was not done in time,
 2 invalid usage.`)
-	deadline := c.flags.Duration("deadline", time.Hour, "How long to wait, as a `DURATION`; an hour by default. After that the node stays drained, and its runs continue.")
+	deadline := new(time.Hour)
+	c.flags.duration(deadline, "deadline", "How long to wait, as a `DURATION`; an hour by default. After that the node stays drained, and its runs continue.")
 	detach := c.flags.Bool("detach", false, "Do not wait for the node's runs.")
 	force := c.flags.Bool("force", false, "Drain the node even if it is the last one that can run some job.")
 	return func(ctx context.Context) error {
@@ -37,7 +37,7 @@ Exit codes: 0 drained, 1 the request failed or the node was not done in time,
 			c.printf("Draining %s. yacron2 members shows when it is done.\n", plain(result.Node))
 			return nil
 		}
-		if err := c.awaitDrain(ctx, result.Node, *deadline); err != nil {
+		if err := awaitDrain(ctx, c.Env, c.client, result.Node, *deadline); err != nil {
 			return err
 		}
 		c.printf("Drained %[1]s. After the maintenance, run: yacron2 node undrain %[1]s\n", plain(result.Node))
@@ -46,10 +46,10 @@ Exit codes: 0 drained, 1 the request failed or the node was not done in time,
 }
 
 // awaitDrain waits until a node has confirmed its drain.
-func (c *command) awaitDrain(ctx context.Context, node string, limit time.Duration) error {
+func awaitDrain(ctx context.Context, e Env, client *api.Client, node string, limit time.Duration) error {
 	deadline, shown := time.After(limit), ""
 	for {
-		cluster, err := c.client.Cluster(ctx)
+		cluster, err := client.Cluster(ctx)
 		drain, waits := drainOf(&cluster, node), "it has not confirmed the handover"
 		switch {
 		case err != nil:
@@ -63,7 +63,7 @@ func (c *command) awaitDrain(ctx context.Context, node string, limit time.Durati
 			return failf("%s is unreachable, so it is not known whether its runs have ended", plain(node)).withHint("it is drained when it returns")
 		case len(drain.Running) > 0:
 			if waits = "it still runs " + plain(strings.Join(drain.Running, ", ")); waits != shown {
-				c.hintf("waiting for %s: %s", plain(node), waits)
+				e.hintf("waiting for %s: %s", plain(node), waits)
 			}
 			shown = waits
 		}
@@ -90,10 +90,7 @@ Exit codes: 0 the node is in service, 1 the request failed, 2 invalid usage.`)
 }
 
 func drainError(err error) error {
-	if api.StatusOf(err) == http.StatusNotFound {
-		return failf("the agent knows no such node, or is too old to drain nodes").withHint("yacron2 members lists the nodes")
-	}
-	return err
+	return ifNotFound(err, failf("the agent knows no such node, or is too old to drain nodes").withHint("yacron2 members lists the nodes"))
 }
 
 // drainOf returns nil unless a node is drained.

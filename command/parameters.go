@@ -2,27 +2,12 @@ package command
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
 )
-
-// setFlag adds the option -set, and returns the values of parameters that it collects.
-func (c *command) setFlag(usage string) map[string]string {
-	set := map[string]string{}
-	c.flags.Func("set", usage, func(text string) error {
-		name, value, ok := strings.Cut(text, "=")
-		if !ok || name == "" {
-			return errors.New("expected NAME=VALUE")
-		}
-		set[name] = value
-		return nil
-	})
-	return set
-}
 
 // checkParameters refuses values that the agent would ignore, because the job has no parameters. If the start is
 // part of a round, it warns that the rest of the round does not get them.

@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -33,7 +32,7 @@ Exit codes: 0 success, 1 invalid files or the request failed, 2 invalid usage.`)
 		if len(c.args) == 0 {
 			return usagef("a directory is required")
 		}
-		current, err := c.definitions(ctx)
+		current, err := definitions(ctx, c.client)
 		if err != nil {
 			return err
 		}
@@ -47,20 +46,17 @@ Exit codes: 0 success, 1 invalid files or the request failed, 2 invalid usage.`)
 			return err
 		}
 		p, err := c.plan(ctx, &current, jobs)
-		if err = show(c, p, err, c.printPlan); err == nil && *detailed && len(p.Jobs) > 0 {
+		if err = c.show(p, err, func() { printPlan(c.Env, p) }); err == nil && *detailed && len(p.Jobs) > 0 {
 			return exitCode(exitNo)
 		}
 		return err
 	}
 }
 
-// definitions returns the agent's jobs.
-func (c *command) definitions(ctx context.Context) (api.Definitions, error) {
-	current, err := c.client.Definitions(ctx)
-	if api.StatusOf(err) == http.StatusNotFound {
-		return current, failf("the agent is too old to compare jobs").withHint("it needs version 0.3 or later")
-	}
-	return current, err
+// definitions returns the jobs of an agent.
+func definitions(ctx context.Context, client *api.Client) (api.Definitions, error) {
+	current, err := client.Definitions(ctx)
+	return current, ifNotFound(err, tooOld("to compare jobs").withHint("it needs version 0.3 or later"))
 }
 
 // agentHost is this machine in the time zone of an agent.
@@ -85,7 +81,7 @@ func (c *command) define(current *api.Definitions) ([]config.Definition, error) 
 	sources := sourcesFor(current)
 	sources.Dirs, sources.Files = s.ConfigDirs, s.ConfigFiles
 	jobs, diags := config.Define(sources)
-	return jobs, c.diagnosed(diags)
+	return jobs, diagnosed(c.Env, diags)
 }
 
 // pack reads the directory that is the command's argument, as a version to apply.
@@ -94,7 +90,7 @@ func (c *command) pack(current *api.Definitions) (*config.Bundle, []config.Defin
 		return nil, nil, usagef("exactly one directory is required, because the agent has an apply section")
 	}
 	bundle, jobs, diags := config.Pack(c.args[0], sourcesFor(current))
-	if err := c.diagnosed(diags); err != nil {
+	if err := diagnosed(c.Env, diags); err != nil {
 		return nil, nil, err
 	}
 	if len(bundle.Files) == 0 {
@@ -104,11 +100,11 @@ func (c *command) pack(current *api.Definitions) (*config.Bundle, []config.Defin
 }
 
 // diagnosed returns the errors of some files, or else prints their warnings.
-func (c *command) diagnosed(diags config.Diagnostics) error {
+func diagnosed(e Env, diags config.Diagnostics) error {
 	if diags.HasErrors() {
 		return diags
 	}
-	_ = diags.Warnings().Render(c.Stderr)
+	_ = diags.Warnings().Render(e.Stderr)
 	return nil
 }
 
@@ -245,39 +241,39 @@ func dropped(work api.Work, next *scheduler.Job, keys []keyChange) api.Work {
 	return api.Work{}
 }
 
-func (c *command) printPlan(p plan) {
+func printPlan(e Env, p plan) {
 	if len(p.Jobs) == 0 {
-		c.printf("No changes: node %s has these jobs.\n", plain(p.Node))
+		e.printf("No changes: node %s has these jobs.\n", plain(p.Node))
 		return
 	}
 	signs := map[string]string{actionAdd: "+", actionChange: "~", actionRemove: "-"}
 	for _, j := range p.Jobs {
-		c.printf("%s %s\n", signs[j.Action], plain(j.Name))
+		e.printf("%s %s\n", signs[j.Action], plain(j.Name))
 		for _, k := range j.Keys {
 			before, after := settingText(k.Before), settingText(k.After)
 			switch {
 			case j.Action == actionAdd:
-				c.printf("    %s: %s\n", plain(k.Key), after)
+				e.printf("    %s: %s\n", plain(k.Key), after)
 			case before == after:
-				c.printf("    %s: %s (changed)\n", plain(k.Key), after)
+				e.printf("    %s: %s (changed)\n", plain(k.Key), after)
 			default:
-				c.printf("    %s: %s -> %s\n", plain(k.Key), before, after)
+				e.printf("    %s: %s -> %s\n", plain(k.Key), before, after)
 			}
 		}
 		switch before, after := instantsText(j.NextBefore), instantsText(j.NextAfter); {
 		case before == after:
 		case j.Action == actionAdd:
-			c.printf("    next firings: %s\n", after)
+			e.printf("    next firings: %s\n", after)
 		default:
-			c.printf("    next firings: %s\n               -> %s\n", before, after)
+			e.printf("    next firings: %s\n               -> %s\n", before, after)
 		}
 		if w := j.Dropped; w != (api.Work{}) {
-			c.printf("    DROPS %s\n", join(", ", textIf(w.Backlog > 0, "a backlog of "+count(int(w.Backlog), "firing")),
+			e.printf("    DROPS %s\n", join(", ", textIf(w.Backlog > 0, "a backlog of "+count(int(w.Backlog), "firing")),
 				textIf(w.Retries > 0, count(w.Retries, "pending retry attempt")), textIf(w.Rounds > 0, "its work in "+count(w.Rounds, "open round"))))
 		}
-		c.printf("\n")
+		e.printf("\n")
 	}
-	c.printf("Plan: %d to add, %d to change, %d to remove.\n", p.Added, p.Changed, p.Removed)
+	e.printf("Plan: %d to add, %d to change, %d to remove.\n", p.Added, p.Changed, p.Removed)
 }
 
 func settingText(text *string) string {

@@ -18,7 +18,7 @@ receivers, 2 invalid usage.`)
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		answers, err := c.client.TestReports(ctx, c.job)
-		if err := show(c, answers, c.orTooOld(ctx, err, "test reports"), c.printReports); err != nil {
+		if err := c.show(answers, c.orTooOld(ctx, err, "test reports"), func() { printReports(c.Env, answers) }); err != nil {
 			return err
 		}
 		if len(answers) == 0 {
@@ -28,9 +28,9 @@ receivers, 2 invalid usage.`)
 	}
 }
 
-func (c *command) printReports(answers []api.ReportAnswer) {
+func printReports(e Env, answers []api.ReportAnswer) {
 	if len(answers) > 0 {
-		table(c.Stdout, []string{"HOOK", "REPORTER", "RESULT", "ANSWER"}, each(answers, func(a api.ReportAnswer) []string {
+		table(e.Stdout, []string{"HOOK", "REPORTER", "RESULT", "ANSWER"}, each(answers, func(a api.ReportAnswer) []string {
 			result := "failed"
 			if a.Delivered {
 				result = "delivered"

@@ -6,9 +6,7 @@ import (
 	"context"
 	"encoding/csv"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net/http"
 	"regexp"
 	"strconv"
 	"strings"
@@ -17,7 +15,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/timetext"
 )
 
 // runsPerPage is the most that an agent sends at once.
@@ -36,10 +33,10 @@ RFC 3339. Without an offset it is in UTC. For example:
 	var q api.RunQuery
 	c.flags.StringVar(&q.Job, "job", "", "Only jobs that match `PATTERN`, in which * stands for any text.")
 	c.flags.StringVar(&q.Node, "node", "", "Only records of the node `NAME`.")
-	c.listFlag(&q.Status, "status", "Only this comma-separated `LIST` of success, failure, cancelled, lost and missed.")
-	c.listFlag(&q.Trigger, "trigger", "Only runs with this comma-separated `LIST` of schedule, late, retry, reboot, manual and after.")
-	c.pastFlag(&q.From, "from", "Only from this `TIME` on.")
-	c.pastFlag(&q.To, "to", "Only before this `TIME`.")
+	c.flags.list(&q.Status, "status", "Only this comma-separated `LIST` of success, failure, cancelled, lost and missed.")
+	c.flags.list(&q.Trigger, "trigger", "Only runs with this comma-separated `LIST` of schedule, late, retry, reboot, manual and after.")
+	c.flags.past(&q.From, c.Now, "from", "Only from this `TIME` on.")
+	c.flags.past(&q.To, c.Now, "to", "Only before this `TIME`.")
 	n := c.flags.Int("n", 0, "Stop after `COUNT` records. By default all are listed.")
 	c.flags.StringVar(&c.format, "format", formatTable, "`FORMAT` of the output: table, json or csv.")
 	c.csv = true
@@ -53,47 +50,35 @@ RFC 3339. Without an offset it is in UTC. For example:
 				q.Limit = min(q.Limit, *n-out.count)
 			}
 			page, err := c.client.QueryRuns(ctx, q)
-			if refused, ok := errors.AsType[*api.Error](err); ok && refused.StatusCode == http.StatusBadRequest {
-				return usagef("%s", refused.Message())
-			} else if api.StatusOf(err) == http.StatusNotFound {
-				return failf("the agent is too old to list the runs of all jobs").withHint("use yacron2 job history JOB")
-			} else if err != nil {
-				return err
+			if err != nil {
+				return queryError(err, tooOld("to list the runs of all jobs").withHint("use yacron2 job history JOB"))
 			}
 			last := page.NextCursor == "" || *n > 0 && out.count+len(page.Runs) >= *n
 			if err := out.print(page.Runs, last); err != nil {
 				return err
 			}
 			if q.Cursor = page.NextCursor; last {
-				c.noteCoverage(page, q.From)
+				noteCoverage(c.Env, page, q.From)
 				return nil
 			}
 		}
 	}
 }
 
-// pastFlag adds an option that names an instant, also as a duration before now.
-func (c *command) pastFlag(at *time.Time, name, usage string) {
-	c.flags.Func(name, usage, func(value string) (err error) {
-		*at, err = timetext.ParseTime(value, c.Now().UTC())
-		return err
-	})
-}
-
 // noteCoverage says where the list that ends with a page may be incomplete.
-func (c *command) noteCoverage(page api.RunPage, from time.Time) {
+func noteCoverage(e Env, page api.RunPage, from time.Time) {
 	if page.NextCursor != "" && len(page.Runs) > 0 {
 		from = page.Runs[len(page.Runs)-1].Time.Time
 	} else if !from.IsZero() && page.CompleteSince.After(from) {
-		c.hintf("records before %s may have been pruned, or were never kept", instantText(page.CompleteSince))
+		e.hintf("records before %s may have been pruned, or were never kept", instantText(page.CompleteSince))
 	}
 	for _, gap := range page.Gaps {
 		if gap.To.After(from) {
-			c.warnf("records%s may be missing from %s", prefixed(" of node ", gap.Node), spanText(gap.From, gap.To))
+			e.warnf("records%s may be missing from %s", prefixed(" of node ", gap.Node), spanText(gap.From, gap.To))
 		}
 	}
 	if page.CatchingUp {
-		c.warnf("this node is still copying older records from the others")
+		e.warnf("this node is still copying older records from the others")
 	}
 }
 

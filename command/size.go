@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+
+	"github.com/yacron2/yacron2/election"
 )
 
 const (
@@ -34,7 +36,7 @@ fault can affect several nodes.`)
 		for i := range list {
 			list[i] = sizeOf(i+1, *up, *firings)
 		}
-		return show(c, list, nil, func(list []clusterSize) {
+		return c.show(list, nil, func() {
 			skipped := "SKIPPED OF " + strconv.FormatFloat(*firings, 'f', -1, 64)
 			table(c.Stdout, []string{"NODES", "QUORUM", "MAY BE AWAY", "FIRINGS THAT RUN", "NINES", skipped, "NOTE"}, each(list, clusterSize.row))
 		})
@@ -55,7 +57,7 @@ type clusterSize struct {
 
 // sizeOf computes a row. Each node is up with that probability, independently.
 func sizeOf(nodes int, up, firings float64) clusterSize {
-	s := clusterSize{Nodes: nodes, Quorum: nodes/2 + 1}
+	s := clusterSize{Nodes: nodes, Quorum: election.Quorum(nodes)}
 	s.Tolerates = nodes - s.Quorum
 	// The lower tail of the binomial distribution. Computing it as 1 minus the upper tail
 	// would lose precision.

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/pki"
 )
 
 func snapshotSaveCommand(c *command) action {
@@ -20,22 +21,26 @@ Writes the agent's records of runs, missed firings and actions to FILE, or with
 - to standard output. Output of runs, pauses and the states of the jobs are not
 included. FILE is replaced only by a complete snapshot. Needs the scope operate.`)
 	return func(ctx context.Context) error {
-		path, err := c.snapshotFile()
-		if err != nil {
-			return err
+		if len(c.args) != 1 || c.args[0] == "" {
+			return usagef("one file name is required")
 		}
+		path := c.args[0]
 		if path == "-" && c.Terminal(c.Stdout) {
 			return usagef("a snapshot is not text: name a file, or redirect the output")
 		}
 		snapshot, err := c.client.Snapshot(ctx)
 		if err != nil {
-			return snapshotError(err)
+			return ifNotFound(err, tooOld("for snapshots"))
 		}
 		defer snapshot.Close()
 		if path == "-" {
 			return copyWhole(c.Stdout, snapshot)
 		}
-		if err := replaceFile(path, func(w io.Writer) error { return copyWhole(w, snapshot) }); err != nil {
+		if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+			return failf("%s is not a regular file", path).withHint("write - for standard output")
+		}
+		target, _ := filepath.EvalSymlinks(path) // "" for a new file
+		if err := pki.ReplaceFile(cmp.Or(target, path), 0o600, func(w io.Writer) error { return copyWhole(w, snapshot) }); err != nil {
 			return err
 		}
 		c.printf("Saved the history of %s to %s\n", c.client.Address(), plain(path))
@@ -50,10 +55,10 @@ runs lists. Gossip passes them on to all nodes; with a lease backend, restore on
 each node. Nothing is started, paused or removed, and a damaged file changes
 nothing. Needs the scope operate, and an agent with a dataDir.`)
 	return func(ctx context.Context) error {
-		path, err := c.snapshotFile()
-		if err != nil {
-			return err
+		if len(c.args) != 1 || c.args[0] == "" {
+			return usagef("one file name is required")
 		}
+		path := c.args[0]
 		snapshot := c.Stdin
 		if path != "-" {
 			file, err := os.Open(path)
@@ -70,7 +75,7 @@ nothing. Needs the scope operate, and an agent with a dataDir.`)
 		if refused, ok := errors.AsType[*api.Error](err); ok && refused.StatusCode == http.StatusBadRequest {
 			return failf("%s: %s", path, refused.Message()).withHint("nothing was restored")
 		} else if err != nil {
-			return snapshotError(err)
+			return ifNotFound(err, tooOld("for snapshots"))
 		}
 		c.printf("Added %d of %s\n", n.Added, count(n.Records, "record"))
 		if n.TooOld > 0 {
@@ -78,21 +83,6 @@ nothing. Needs the scope operate, and an agent with a dataDir.`)
 		}
 		return nil
 	}
-}
-
-// snapshotFile returns the one argument of the command.
-func (c *command) snapshotFile() (string, error) {
-	if len(c.args) != 1 || c.args[0] == "" {
-		return "", usagef("one file name is required")
-	}
-	return c.args[0], nil
-}
-
-func snapshotError(err error) error {
-	if api.StatusOf(err) == http.StatusNotFound {
-		return failf("the agent is too old for snapshots")
-	}
-	return err
 }
 
 // copyWhole copies a gzip stream, and fails unless it is complete.
@@ -105,23 +95,4 @@ func copyWhole(w io.Writer, r io.Reader) error {
 		return fmt.Errorf("the snapshot is incomplete: %w", err)
 	}
 	return nil
-}
-
-// replaceFile writes a file with mode 0600. After an error, an existing file is unchanged.
-func replaceFile(path string, write func(io.Writer) error) error {
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return failf("%s is not a regular file", path).withHint("write - for standard output")
-	}
-	if target, err := filepath.EvalSymlinks(path); err == nil {
-		path = target
-	}
-	temp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-*")
-	if err != nil {
-		return failf("cannot write %s: %v", path, errors.Unwrap(err))
-	}
-	defer os.Remove(temp.Name())
-	if err := cmp.Or(write(temp), temp.Sync(), temp.Close()); err != nil {
-		return err
-	}
-	return os.Rename(temp.Name(), path)
 }

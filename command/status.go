@@ -34,7 +34,7 @@ in trouble or can't be asked, 2 invalid usage.`)
 	return func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 		defer cancel()
-		s, err := c.fetchStatus(ctx)
+		s, err := fetchStatus(ctx, c.Env, c.client)
 		if err != nil {
 			f := c.explain(err)
 			if f.code = exitTrouble; c.format == formatJSON {
@@ -42,7 +42,7 @@ in trouble or can't be asked, 2 invalid usage.`)
 			}
 			return f
 		}
-		return cmp.Or[error](show(c, s, nil, c.printStatus), exitCode(map[string]int{stateJobs: exitFailed, stateTrouble: exitTrouble}[s.State]))
+		return cmp.Or[error](c.show(s, nil, func() { c.printStatus(s) }), exitCode(map[string]int{stateJobs: exitFailed, stateTrouble: exitTrouble}[s.State]))
 	}
 }
 
@@ -77,23 +77,23 @@ type jobNote struct {
 	Chain  bool   `json:"in_chain,omitempty"`
 }
 
-func (c *command) fetchStatus(ctx context.Context) (*overall, error) {
-	cluster, err := c.client.Cluster(ctx)
+func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, error) {
+	cluster, err := client.Cluster(ctx)
 	if err != nil {
 		return nil, err
 	}
-	jobs, jobsErr := c.client.AllNodes().Jobs(ctx)
+	jobs, jobsErr := client.AllNodes().Jobs(ctx)
 	if errors.Is(jobsErr, api.ErrNodeOnly) {
-		c.hintf("%s: showing only its own jobs", api.ErrNodeOnly)
-		jobs, jobsErr = c.client.Jobs(ctx)
+		e.hintf("%s: showing only its own jobs", api.ErrNodeOnly)
+		jobs, jobsErr = client.Jobs(ctx)
 	}
 	s := &overall{Cluster: &cluster, Troubles: clusterTroubles(&cluster)}
-	node, nodeErr := c.client.Node(ctx)
+	node, nodeErr := client.Node(ctx)
 	if s.Node = &node; api.StatusOf(nodeErr) == http.StatusNotFound {
 		s.Node, nodeErr = nil, nil
 	}
-	ready, readyErr := c.client.Ready(ctx)
-	loaded, loadedErr := c.client.ConfigStatus(ctx)
+	ready, readyErr := client.Ready(ctx)
+	loaded, loadedErr := client.ConfigStatus(ctx)
 	if err := cmp.Or(jobsErr, nodeErr, readyErr, loadedErr); err != nil {
 		return nil, err
 	}
@@ -110,10 +110,10 @@ func (c *command) fetchStatus(ctx context.Context) (*overall, error) {
 		trouble(d.Error != "", "Records cannot be written: "+d.Error+".")
 	}
 	for _, cert := range s.certificates() {
-		trouble(cert.Expires.Sub(c.Now()) < renewBefore && (cert.Use != "cluster" || len(cluster.Troubles) == 0), // or it is among them
-			"A certificate needs to be renewed: "+expiryText(cert, c.Now())+".")
+		trouble(cert.Expires.Sub(e.Now()) < renewBefore && (cert.Use != "cluster" || len(cluster.Troubles) == 0), // or it is among them
+			"A certificate needs to be renewed: "+expiryText(cert, e.Now())+".")
 	}
-	s.addJobs(jobs, c.Now())
+	s.addJobs(jobs, e.Now())
 	switch s.State = stateOK; {
 	case len(s.Troubles) > 0:
 		s.State = stateTrouble
@@ -232,7 +232,7 @@ func (c *command) printStatus(s *overall) {
 	}
 	pairs(c.Stdout, head)
 	c.printSection([]string{"STATE", "JOB", "DETAIL"}, rows)
-	c.advise(s.Troubles)
+	advise(c.Env, s.Troubles)
 	if broken := slices.Concat(s.Failing, s.Missed, s.Overdue); len(broken) > 0 {
 		c.printf("\nAsk next: %s\n", plain(shellJoin("yacron2", "why", broken[0].Job)))
 	}

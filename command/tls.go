@@ -24,12 +24,12 @@ type certFlags struct {
 	force bool
 }
 
-// certFlags adds the options, with that many days by default.
-func (c *command) certFlags(days int) *certFlags {
+// newCertFlags adds the options, with that many days by default.
+func newCertFlags(flags flagSet, days int) *certFlags {
 	f := &certFlags{}
-	c.flags.IntVar(&f.days, "days", days, fmt.Sprintf("Validity in `DAYS` from now, %d by default.", days))
-	c.flags.StringVar(&f.dir, "dir", ".", "`DIR` to write to, created if missing; the current one by default.")
-	c.flags.BoolVar(&f.force, "force", false, "Overwrite files that exist.")
+	flags.IntVar(&f.days, "days", days, fmt.Sprintf("Validity in `DAYS` from now, %d by default.", days))
+	flags.StringVar(&f.dir, "dir", ".", "`DIR` to write to, created if missing; the current one by default.")
+	flags.BoolVar(&f.force, "force", false, "Overwrite files that exist.")
 	return f
 }
 
@@ -67,7 +67,7 @@ and off the nodes: anyone with this key can join the cluster.
 
 Then create the node certificates with yacron2 tls cert create.`)
 	name := c.flags.String("name", "yacron2 cluster CA", "Common `NAME` of the CA.")
-	options := c.certFlags(3650)
+	options := newCertFlags(c.flags, 3650)
 	return func(context.Context) error {
 		notBefore, notAfter, err := options.validity(c.Now())
 		switch {
@@ -109,7 +109,7 @@ The certificate is valid for both client and server authentication.
 	caFile := c.flags.String("ca", "ca.pem", "`FILE` with the CA certificate. By default ca.pem in -dir, or else in the current directory.")
 	caKeyFile := c.flags.String("key", "ca-key.pem", "`FILE` with the CA's private key. By default ca-key.pem in the same way.")
 	c.flags.StringVar(&cert.CommonName, "name", "", "`NODE` that gets the certificate: its nodeName, and the name of the files. Required.")
-	c.commaFlag("dns", "`HOST` by which other nodes reach this one, as listed in their peers. May be repeated. If there is neither -dns nor -ip, the node's name.", func(name string) error {
+	c.flags.commas("dns", "`HOST` by which other nodes reach this one, as listed in their peers. May be repeated. If there is neither -dns nor -ip, the node's name.", func(name string) error {
 		switch {
 		case net.ParseIP(name) != nil:
 			return fmt.Errorf("%s is an IP address: use -ip=%s", name, name)
@@ -119,7 +119,7 @@ The certificate is valid for both client and server authentication.
 		cert.DNSNames = append(cert.DNSNames, name)
 		return nil
 	})
-	c.commaFlag("ip", "`ADDRESS` by which other nodes reach this one, where their peers name an address. May be repeated.", func(text string) error {
+	c.flags.commas("ip", "`ADDRESS` by which other nodes reach this one, where their peers name an address. May be repeated.", func(text string) error {
 		ip := net.ParseIP(text)
 		if ip == nil {
 			return errors.New("must be an IPv4 or IPv6 address without a port")
@@ -127,7 +127,7 @@ The certificate is valid for both client and server authentication.
 		cert.IPs = append(cert.IPs, ip)
 		return nil
 	})
-	options := c.certFlags(365)
+	options := newCertFlags(c.flags, 365)
 	return func(context.Context) (err error) {
 		node, hosts := cert.CommonName, len(cert.DNSNames)+len(cert.IPs)
 		switch cert.NotBefore, cert.NotAfter, err = options.validity(c.Now()); {
@@ -143,7 +143,7 @@ The certificate is valid for both client and server authentication.
 			cert.DNSNames = []string{node}
 		}
 		// A directory for a node may have a copy of ca.pem, but never the key.
-		if _, err := os.Stat(filepath.Join(options.dir, *caKeyFile)); err == nil && !c.given("ca") && !c.given("key") {
+		if _, err := os.Stat(filepath.Join(options.dir, *caKeyFile)); err == nil && !c.flags.given("ca") && !c.flags.given("key") {
 			*caFile, *caKeyFile = filepath.Join(options.dir, *caFile), filepath.Join(options.dir, *caKeyFile)
 		}
 		ca, err := pki.LoadCA(*caFile, *caKeyFile)

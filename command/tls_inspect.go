@@ -46,7 +46,7 @@ Exit codes: 0 no problems, 1 a problem or an unreadable file, 2 invalid usage.`)
 	var checks certChecks
 	c.flags.IntVar(&checks.days, "days", 0, "Also fail if a certificate expires within this many `DAYS`, 0 by default.")
 	useName := c.flags.String("for", "node", "`USE` to check for: node (default) for a cluster, or https for the API.")
-	c.listFlag(&checks.hosts, "host", "`HOST` or address that the certificate must be valid for, as listed in cluster.peers. May be repeated.")
+	c.flags.list(&checks.hosts, "host", "`HOST` or address that the certificate must be valid for, as listed in cluster.peers. May be repeated.")
 	c.formatFlag()
 	return func(context.Context) error {
 		use, known := certUses[*useName]
@@ -61,7 +61,7 @@ Exit codes: 0 no problems, 1 a problem or an unreadable file, 2 invalid usage.`)
 		checks.use, checks.now = use, c.Now()
 		found := checks.inspect(c.args)
 		failed := slices.ContainsFunc(found, func(item inspected) bool { return len(item.Problems) > 0 })
-		return cmp.Or(show(c, found, nil, c.printInspected), failedIf(failed))
+		return cmp.Or(c.show(found, nil, func() { printInspected(c.Env, found) }), failedIf(failed))
 	}
 }
 
@@ -175,16 +175,16 @@ func (c *certChecks) describe(cert *x509.Certificate) inspected {
 }
 
 // printInspected prints the certificates and keys, and then their problems.
-func (c *command) printInspected(found []inspected) {
+func printInspected(e Env, found []inspected) {
 	for i, item := range found {
 		if item.Kind != kindNone {
-			c.printf("%s%s\n", textIf(i > 0, "\n"), plain(item.File))
-			pairs(c.Stdout, item.rows(c.Now()))
+			e.printf("%s%s\n", textIf(i > 0, "\n"), plain(item.File))
+			pairs(e.Stdout, item.rows(e.Now()))
 		}
 	}
 	for _, item := range found {
 		for _, problem := range item.Problems {
-			c.errorf("%s: %s", item.File, problem)
+			e.errorf("%s: %s", item.File, problem)
 		}
 	}
 }

@@ -34,7 +34,7 @@ token works once an agent has loaded these lines.`)
 	scope := c.flags.String("scope", string(config.ScopeRead), "`SCOPE` of the token: "+strings.Join(scopes, ", ")+". The default is read.")
 	file := c.flags.String("file", "", "Write the token to this new `FILE`, so that the configuration does not contain it.")
 	var jobs []string
-	c.commaFlag("jobs", "Limit the token to the jobs that match these comma-separated `PATTERNS`, such as backup-*.", func(pattern string) error {
+	c.flags.commas("jobs", "Limit the token to the jobs that match these comma-separated `PATTERNS`, such as backup-*.", func(pattern string) error {
 		if jobs = append(jobs, strings.TrimSpace(pattern)); !isName(jobs[len(jobs)-1]) {
 			return errors.New("expected job names or patterns such as backup-*")
 		}
@@ -61,7 +61,7 @@ token works once an agent has loaded these lines.`)
 		if len(jobs) > 0 {
 			t.YAML += "      jobs: [" + strings.Join(each(jobs, strconv.Quote), ", ") + "]\n"
 		}
-		return show(c, t, nil, func(t newToken) {
+		return c.show(t, nil, func() {
 			c.printf("Token: %s\n\nAdd it to the web section on each node%s, and run yacron2 reload:\n\n%s\n", t.Token, textIf(t.File != "", ", with the file"), t.YAML)
 			c.printf("Once there is a token, every client needs one. Commands read it from %s.\n", envToken)
 		})

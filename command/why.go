@@ -20,19 +20,19 @@ Each node knows only its own decisions, so also run this on the job's owner.
 -format=json covers other nodes only with -cluster.
 
 Exit codes: 0 success, 1 unknown job or the request failed, 2 invalid usage.`)
-	at := c.timeFlag("at", "Explain only the firing at this `TIME`, in RFC 3339 form or as the tables show it.")
+	at := c.flags.instant("at", "Explain only the firing at this `TIME`, in RFC 3339 form or as the tables show it.")
 	verbose := c.flags.Bool("verbose", false, "List all known runs and missed firings, and each decision of the connected node.")
 	c.clusterFlag()
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		why, err := queryScoped(c, func(a *api.Client) (api.Why, error) { return a.Why(ctx, c.job, *at) })
-		return show(c, &why, err, func(why *api.Why) {
-			facts := factsOf(why)
-			c.printAnswer(why, facts, *at)
+		return c.show(&why, err, func() {
+			facts := factsOf(&why)
+			printAnswer(c.Env, &why, facts, *at)
 			if *verbose {
-				c.printDecisions(why)
+				printDecisions(c.Env, &why)
 			} else {
-				c.printFacts(facts)
+				printFacts(c.Env, facts)
 			}
 		})
 	}
@@ -81,7 +81,7 @@ func factsOf(why *api.Why) (facts []fact) {
 var clusterCodes = []string{"no-quorum", "no-leader", "no-node", "no-manager", "conflict"}
 
 // printAnswer says what became of the firing at an instant, or of the latest one if that is zero.
-func (c *command) printAnswer(why *api.Why, facts []fact, at time.Time) {
+func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 	label, answer := "Latest", "the job has not run or been due yet"
 	if !at.IsZero() {
 		label, answer = "Firing", instantText(api.At(at))+": this node has no record of it: the job was not due, or the record has expired"
@@ -97,36 +97,36 @@ func (c *command) printAnswer(why *api.Why, facts []fact, at time.Time) {
 		hint = textIf(now.Action != "run" && slices.Contains(clusterCodes, now.Code), "yacron2 members lists the cluster's problems and suggested fixes")
 	}
 	rows = append(rows, [2]string{"Owed", owedText(why.Owed)}, [2]string{"Ask next", hint}, [2]string{"Job", why.Name + ", as node " + why.Node + " sees it"})
-	pairs(c.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
+	pairs(e.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
 }
 
 // shownFacts keeps the output within a screen of 24 lines, also if some of them wrap.
 const shownFacts = 8
 
-func (c *command) printFacts(facts []fact) {
+func printFacts(e Env, facts []fact) {
 	if len(facts) < 2 { // the answer has it
 		return
 	}
 	omitted := max(0, len(facts)-shownFacts)
-	c.printSection([]string{"FIRING", "RESULT", "NODE", "REASON"}, each(facts[omitted:], func(f fact) []string {
+	e.printSection([]string{"FIRING", "RESULT", "NODE", "REASON"}, each(facts[omitted:], func(f fact) []string {
 		return []string{f.firings, f.result, f.node, f.reason}
 	}))
 	if omitted > 0 {
-		c.printf("\n-verbose lists %d more.\n", omitted)
+		e.printf("\n-verbose lists %d more.\n", omitted)
 	}
 }
 
 // printDecisions lists everything in the answer.
-func (c *command) printDecisions(why *api.Why) {
+func printDecisions(e Env, why *api.Why) {
 	if len(why.Running) > 0 {
-		c.printf("\n")
-		pairs(c.Stdout, each(why.Running, runningRow))
+		e.printf("\n")
+		pairs(e.Stdout, each(why.Running, runningRow))
 	}
-	c.printSection([]string{"FIRING", "TRIGGER", "OUTCOME", "CAUSE", "OWNER", "REASON"}, each(why.Decisions, func(d api.Decision) []string {
+	e.printSection([]string{"FIRING", "TRIGGER", "OUTCOME", "CAUSE", "OWNER", "REASON"}, each(why.Decisions, func(d api.Decision) []string {
 		return []string{firingsText(d.First, d.Firing, int64(d.Count)), d.Trigger, d.Outcome, d.Code, string(d.Owner), d.Reason}
 	}))
-	c.printMissed(why.Missed)
-	c.printRuns(why.Runs)
+	printMissed(e, why.Missed)
+	printRuns(e, why.Runs)
 }
 
 // firingsText formats a single firing, or a range of n firings.

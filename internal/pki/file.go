@@ -3,6 +3,7 @@ package pki
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -35,20 +36,27 @@ func (p *Pair) Write(certFile, keyFile string, overwrite bool) error {
 	return WriteFile(certFile, p.CertPEM(), certMode)
 }
 
-// WriteFile replaces name by a complete new file. The content is synced before the
-// rename: otherwise a crash could leave an empty file under the final name.
-func WriteFile(name string, data []byte, mode fs.FileMode) (err error) {
+// WriteFile is ReplaceFile for a content in memory.
+func WriteFile(name string, data []byte, mode fs.FileMode) error {
+	return ReplaceFile(name, mode, func(w io.Writer) error {
+		_, err := w.Write(data)
+		return err
+	})
+}
+
+// ReplaceFile replaces name by a complete new file, which write fills. After an error, an existing file is unchanged.
+// The content is synced before the rename: otherwise a crash could leave an empty file under the final name.
+func ReplaceFile(name string, mode fs.FileMode, write func(io.Writer) error) (err error) {
 	f, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*")
 	if err != nil {
-		return err
+		return &fs.PathError{Op: "write", Path: name, Err: errors.Unwrap(err)} // without the temporary name
 	}
 	defer func() {
 		if err != nil {
 			err = errors.Join(fmt.Errorf("write %s: %w", name, err), os.Remove(f.Name()))
 		}
 	}()
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
+	if err = errors.Join(write(f), f.Chmod(mode), f.Sync(), f.Close()); err != nil {
 		return err
 	}
 	if err := os.Rename(f.Name(), name); err != nil {

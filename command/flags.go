@@ -1,0 +1,153 @@
+package command
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/timetext"
+)
+
+// flagSet holds the options of a command, and adds the kinds of values that several commands have.
+type flagSet struct{ *flag.FlagSet }
+
+// flagError rewrites an error of package flag for users, and suggests the nearest option for an
+// unknown one.
+func flagError(err error, fs *flag.FlagSet) string {
+	text := err.Error()
+	name, unknown := strings.CutPrefix(text, "flag provided but not defined: -")
+	if !unknown {
+		return strings.NewReplacer("flag needs an argument: ", "missing value for ", " for flag ", " for ").Replace(text)
+	}
+	var names []string
+	fs.VisitAll(func(f *flag.Flag) { names = append(names, f.Name) })
+	text = fmt.Sprintf("unknown option -%s", strings.TrimPrefix(name, "-"))
+	if near := nearest(strings.TrimPrefix(name, "-"), names); near != "" {
+		text += fmt.Sprintf(", did you mean -%s?", near)
+	}
+	return text
+}
+
+// given reports whether an option is on the command line.
+func (f flagSet) given(name string) (found bool) {
+	f.Visit(func(option *flag.Flag) { found = found || option.Name == name })
+	return found
+}
+
+// toggle adds a boolean option that calls set if it is given.
+func (f flagSet) toggle(name, usage string, set func(bool)) {
+	f.BoolFunc(name, usage, func(value string) error {
+		on, err := strconv.ParseBool(value)
+		if err != nil {
+			return errors.New("must be true or false")
+		}
+		set(on)
+		return nil
+	})
+}
+
+// list adds an option that may be repeated.
+func (f flagSet) list(list *[]string, name, usage string) {
+	f.Func(name, usage, func(value string) error {
+		*list = append(*list, value)
+		return nil
+	})
+}
+
+// commas adds an option that may be repeated, and calls add for each of its comma-separated values.
+func (f flagSet) commas(name, usage string, add func(string) error) {
+	f.Func(name, usage, func(values string) error {
+		for value := range strings.SplitSeq(values, ",") {
+			if err := add(value); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// parameters adds the option -set, and returns the values of parameters that it collects.
+func (f flagSet) parameters(usage string) map[string]string {
+	set := map[string]string{}
+	f.Func("set", usage, func(text string) error {
+		name, value, ok := strings.Cut(text, "=")
+		if !ok || name == "" {
+			return errors.New("expected NAME=VALUE")
+		}
+		set[name] = value
+		return nil
+	})
+	return set
+}
+
+// instant adds an option that names an instant: in RFC 3339 form, as the tables show it, or as a
+// date, which means midnight UTC. The instant is zero without the option.
+func (f flagSet) instant(name, usage string) *time.Time {
+	at := new(time.Time)
+	f.Func(name, usage, func(value string) (err error) {
+		*at, err = parseInstant(value)
+		return err
+	})
+	return at
+}
+
+func parseInstant(value string) (time.Time, error) {
+	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", time.DateOnly} {
+		switch at, err := time.Parse(layout, value); {
+		case err != nil:
+		case at.UTC().Year() <= 1: // the zero time would mean that the option was not given
+			return time.Time{}, errors.New("must be after the year 1")
+		default:
+			return at, nil
+		}
+	}
+	return time.Time{}, errors.New("expected a time such as 2026-03-29T01:30:00Z or 2026-03-29")
+}
+
+// past adds an option that names an instant, also as a duration before now.
+func (f flagSet) past(at *time.Time, now func() time.Time, name, usage string) {
+	f.Func(name, usage, func(value string) (err error) {
+		*at, err = timetext.ParseTime(value, now().UTC())
+		return err
+	})
+}
+
+// bound adds an option that takes what instant does, but for which a date is a whole day.
+func (f flagSet) bound(name, usage string) *bound {
+	b := new(bound)
+	f.Func(name, usage, func(value string) (err error) {
+		b.Time, err = parseInstant(value)
+		b.day = len(value) == len(time.DateOnly)
+		return err
+	})
+	return b
+}
+
+// duration adds an option that sets d.
+func (f flagSet) duration(d *time.Duration, name, usage string) {
+	f.Func(name, usage, func(value string) (err error) {
+		*d, err = parseDuration(value)
+		return err
+	})
+}
+
+// lifetime is duration for values from a second to longest.
+func (f flagSet) lifetime(d *time.Duration, longest time.Duration, name, usage string) {
+	f.Func(name, usage, func(value string) (err error) {
+		if *d, err = parseDuration(value); err != nil || *d < time.Second || *d > longest {
+			return errors.New("must be 1s to " + timetext.FormatDuration(longest))
+		}
+		return nil
+	})
+}
+
+// parseDuration reads a duration as the configuration has it. It also takes a sign, and a bare 0.
+func parseDuration(value string) (time.Duration, error) {
+	if d, err := time.ParseDuration(value); err == nil {
+		return d, nil
+	}
+	return timetext.ParseDuration(strings.TrimPrefix(value, "+"))
+}
