@@ -4,4 +4,6 @@ package api
 type Access struct {
 	Name  string `json:"name,omitempty"` // of the token; empty if it has none, or the API needs no token
 	Scope string `json:"scope"`          // read, approve, operate or admin
+	// Limited is true if the token is limited to some jobs. It then cannot reload, or act on the whole agent.
+	Limited bool `json:"limited,omitempty"`
 }

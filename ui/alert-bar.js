@@ -113,7 +113,7 @@ function agentAlerts() {
       id: 'reload-banner', kind: 'bad', title: 'RELOAD FAILED',
       text: `The configuration of ${format.when(config.at, store.now())} has ${format.count(config.errors.length, 'error')}. The one loaded at ${format.when(config.loaded_at, store.now())} stays in effect.`,
       problems: config.errors,
-      acts: store.may('operate') ? [['Reload', () => void actions.reload()]] : [],
+      acts: store.may('reload') ? [['Reload', () => void actions.reload()]] : [],
     });
   }
   return list;

@@ -63,7 +63,7 @@ function commands() {
   };
   return [
     { label: 'Refresh', hint: 'g', act: () => store.refresh() },
-    { label: 'Reload the configuration of the agent', hint: '', operates: true, act: () => void actions.reload() },
+    ...store.may('reload') ? [{ label: 'Reload the configuration of the agent', hint: '', act: () => void actions.reload() }] : [],
     { label: pref('density') === 'compact' ? 'Comfortable rows' : 'Compact rows', hint: '', act: () => setPref('density', pref('density') === 'compact' ? 'comfortable' : 'compact') },
     ...themes.map(([theme, label]) => ({ label: `Theme: ${label}`, hint: 't', act: () => setPref('theme', theme) })),
     ...[['jobs', '1', 'jobs'], ['chains', '5', 'chains'], ['nodes', '2', 'nodes'], ['actions', '6', 'actions'], ['pause', '3', 'maintenance: pause jobs'], ['timeline/runs', '4', 'timeline'], ['timeline/outcomes', '', 'outcomes of days (heat map)'], ['timeline/next', '', 'next firings (radar)'], ['timeline/week', '', 'calendar of the week'], ['tv', 'w', 'wallboard']].map(([view = '', hint = '', name = '']) => ({ label: `Go to ${name}`, hint, act: () => go(`#${view}`) })),

@@ -158,11 +158,11 @@ class Store {
     return this.cluster?.node_name ?? this.events.at(-1)?.node ?? '';
   }
 
-  /** Whether the token allows actions of a scope. The agent checks them again. @param {'approve'|'operate'} needed */
+  /** Whether the token allows a kind of action. The agent checks it again. @param {'approve'|'operate'|'reload'} needed */
   may(needed) {
     // If the scope cannot be read, for example through a restrictive proxy, actions are offered.
     const scope = this.access?.scope ?? (this.trouble.access ? 'operate' : 'read');
-    return scope !== 'read' && (scope !== 'approve' || needed === 'approve');
+    return scope !== 'read' && (scope !== 'approve' || needed === 'approve') && !(needed === 'reload' && this.access?.limited);
   }
 
   /** Whether each node runs a job. @param {Job} job */

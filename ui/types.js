@@ -260,7 +260,7 @@
  * @property {number} [lost]
  */
 
-/** @typedef {{name?: string, scope: string}} Access what the token of a request allows */
+/** @typedef {{name?: string, scope: string, limited?: boolean}} Access what the token of a request allows */
 
 /** @typedef {{stream: 'stdout'|'stderr', line: string, at?: string}} LogLine */
 /** @typedef {{run_id: string, node: string, lines: LogLine[]}} RunOutput */

@@ -122,6 +122,7 @@ paths:
                 properties:
                   name: {type: string}
                   scope: {enum: [read, approve, operate, admin]}
+                  limited: {type: boolean, description: The token is limited to some jobs.}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}

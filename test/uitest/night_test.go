@@ -85,7 +85,8 @@ func TestScopes(t *testing.T) {
 	browser.Require(t)
 	c := testcluster.New(t, testcluster.Options{
 		Names: []string{"solo"}, Token: "operate",
-		Web: "tokens:\n  - {name: a, scope: read, value: read}\n  - {name: b, scope: approve, value: approve}\n  - {name: c, scope: operate, value: operate}",
+		Web: "tokens:\n  - {name: a, scope: read, value: read}\n  - {name: b, scope: approve, value: approve}\n  - {name: c, scope: operate, value: operate}" +
+			"\n  - {name: d, scope: operate, value: limited, jobs: [build, check, review]}",
 	})
 	n := c.Nodes[0]
 	n.WriteFile("jobs.yaml", fmt.Sprintf(`jobs:
@@ -98,14 +99,17 @@ func TestScopes(t *testing.T) {
 	testcluster.Eventually(t, "the failure", lastOutcome(n, "check", "failure"))
 	command(t, n, "job", "pause", "-token", "operate", "-for", "1h", "build")
 
-	for scope, want := range map[string]string{"read": "", "approve": "Approve Reject", "operate": "Approve Pause Reject Resume Retry Run Start Stop"} {
+	for scope, want := range map[string]string{
+		"read": "", "approve": "Approve Reject", "operate": "Approve Pause Reject Reload Resume Retry Run Start Stop",
+		"limited": "Approve Pause Reject Resume Retry Run Start Stop",
+	} {
 		p := browser.Open(t, browser.Options{})
 		p.Inject("sessionStorage.setItem('yacron2.token', " + browser.Quote(scope) + ")")
 		p.Visit(n.API() + "/")
 		p.Await("the scope is known", "document.body.matches('.may-operate') || text('header-bar').includes('Token: ')")
 		var offered []string
 		collect := func(selector string) {
-			offered = append(offered, browser.Eval[[]string](p, "all("+browser.Quote(selector)+").filter(visible).flatMap((e) => /^(Approve|Reject|Pause|Resume|Retry|Run|Start|Stop)\\b/.exec(e.innerText)?.[1] ?? [])")...)
+			offered = append(offered, browser.Eval[[]string](p, "all("+browser.Quote(selector)+").filter(visible).flatMap((e) => /^(Approve|Reject|Reload|Pause|Resume|Retry|Run|Start|Stop)\\b/.exec(e.innerText)?.[1] ?? [])")...)
 		}
 		for _, view := range [][2]string{{"jobs", "Failed at"}, {"chain/build", "needs approval"}, {"pause", "build until"}, {"start/check", "one extra run"}, {"job/check", "0 of the last 1"}} {
 			browser.Eval[string](p, "location.hash = "+browser.Quote(view[0]))
@@ -114,6 +118,8 @@ func TestScopes(t *testing.T) {
 		}
 		p.PressControl("k")
 		p.See(palette)
+		p.SeeText(palette, "Refresh")
+		collect(palette + " li")
 		p.Press("check")
 		p.SeeText(palette, "Open check")
 		collect(palette + " li")
