@@ -40,7 +40,7 @@ var mayImport = map[string][]string{
 	"agent/roster":    {"core/...", "election", "store", "internal/notify", "internal/pki", "internal/readfile", "internal/version"},
 	"agent/apply":     {"agent/bundle", "agent/config", "api", "election", "store", "internal/notify", "internal/pki"},
 	"agent/bundle":    {"agent/config", "api"},
-	"agent/boot":      {},
+	"agent/boot":      {"internal/pki"},
 	"agent/reporting": {"agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/output", "scheduler/report", "scheduler/run"},
 	"agent/tlscheck":  {"agent/config", "internal/pki", "internal/readfile"},
 	"agent/watch":     {"agent/config", "internal/readfile"},

@@ -59,6 +59,7 @@ type Agent struct {
 	dispatcher   *scheduler.Dispatcher
 	ledger       *ledger.Ledger // the records of all nodes
 	coordination *coordination
+	peers        peers // components get its methods before it is filled, but call them only later
 	events       *httpapi.Events
 	reports      reporting.Sender
 	alarms       *alarm.Watcher
@@ -120,13 +121,13 @@ func New(opts Options) (*Agent, error) {
 	status := httpapi.LoadStatus{Trigger: string(TriggerStart), At: now, LoadedAt: now, Problems: diags}
 	if diags.HasErrors() {
 		status.Failure = diags.Errors()
-		a.logProblems(status.Failure)
+		logProblems(a.log, status.Failure)
 		a.log.Error("starting without the applied jobs, which cannot be loaded")
 	}
 	a.loaded.Store(&status)
 	a.metrics.Loaded(now, status.Failure == nil)
 	a.metrics.Restore(a.history.Runs)
-	a.logWarnings(diags)
+	logWarnings(a.log, diags)
 	a.log.Info("yacron2", "version", version.Version, "node", node, "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID)
 	return a, nil
 }
@@ -190,10 +191,7 @@ func (a *Agent) Start(ctx context.Context) error {
 	}
 	debug.FreeOSMemory() // loading a configuration allocates far more than it retains
 	settled := time.AfterFunc(settleTime, debug.FreeOSMemory)
-	a.down.push("memory", func(context.Context) error {
-		settled.Stop()
-		return nil
-	})
+	a.down.pushFunc(func() { settled.Stop() })
 	a.running.Store(true)
 	a.log.Info("started", "node", a.node())
 	return nil

@@ -85,10 +85,10 @@ func (c clusterState) Troubles() (list []string) {
 	return list
 }
 
-// limits returns the monitored limits of each job, for the metrics.
-func (a *Agent) limits() map[string][]metrics.Limit {
+// limitsOf returns the monitored limits of each job, for the metrics.
+func limitsOf(alarms *alarm.Watcher) map[string][]metrics.Limit {
 	all := make(map[string][]metrics.Limit)
-	for job, checks := range a.alarms.Checks() {
+	for job, checks := range alarms.Checks() {
 		for _, c := range checks {
 			all[job] = append(all[job], metrics.Limit{Check: c.Name, Late: c.Late, Problems: c.Problems})
 		}

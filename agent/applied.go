@@ -121,7 +121,7 @@ func (a applyLink) signers() (file []byte, cluster string, err error) {
 }
 
 func (a applyLink) askPeer(ctx context.Context, node string, q apply.Request) (apply.Reply, error) {
-	out, err := a.ask(ctx, node, peerRequest{Apply: &q})
+	out, err := a.peers.ask(ctx, node, peerRequest{Apply: &q})
 	switch {
 	case err != nil:
 		return apply.Reply{}, err

@@ -136,16 +136,11 @@ func (a *Agent) suspend(ctx context.Context, wait time.Duration) (h *handover, e
 		a.leaving = true
 		a.dispatcher.Suspend(ctx)
 		a.log.Info("handing over to the next agent")
-		within := func(limit time.Duration, step func(context.Context) error) error {
-			ctx, cancel := context.WithTimeout(ctx, limit)
-			defer cancel()
-			return step(ctx)
-		}
-		failed := within(stepLimit, a.coordination.Resign)
-		_ = within(wait, a.dispatcher.Drain)
+		failed := limited(stepLimit, a.coordination.Resign)(ctx)
+		_ = limited(wait, a.dispatcher.Drain)(ctx)
 		h = &handover{Format: HandoverFormat, DataDir: a.dataInUse, Scheduler: a.dispatcher.HandOver()}
 		for _, step := range slices.Backward(a.down) {
-			failed = errors.Join(failed, within(stepLimit, step))
+			failed = errors.Join(failed, limited(stepLimit, step)(ctx))
 		}
 		if failed != nil { // the jobs must be handed over regardless
 			a.log.Warn("not everything has stopped cleanly", "error", failed)
@@ -196,7 +191,7 @@ func inherit(r io.Reader) (*handover, error) {
 }
 
 // leftBehind reads the state that Leave has stored; nil if there is none that is valid.
-func (a *Agent) leftBehind(dataDir string) *handover {
+func leftBehind(log hclog.Logger, dataDir string) *handover {
 	f, err := os.Open(handoverPath(dataDir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -208,7 +203,7 @@ func (a *Agent) leftBehind(dataDir string) *handover {
 	}
 	switch {
 	case err != nil:
-		a.log.Warn("cannot read the state of the previous agent", "error", err)
+		log.Warn("cannot read the state of the previous agent", "error", err)
 	case time.Since(h.Written).Abs() < handoverAge && (dataDir == "") == (h.History != nil):
 		return h
 	}

@@ -45,8 +45,8 @@ func leaseJobs(cluster *config.Cluster, set jobSet) lease.JobSet {
 }
 
 // openStore returns the store of a lease backend and its timing parameters.
-func (a *Agent) openStore(cluster *config.Cluster) (lease.Store, lease.Timing, error) {
-	id, timeout, log := lease.Identity{NodeName: a.node(), InstanceID: a.instanceID}, cluster.ConnectTimeout, a.logs.Root
+func openStore(cluster *config.Cluster, id lease.Identity, log hclog.Logger) (lease.Store, lease.Timing, error) {
+	timeout := cluster.ConnectTimeout
 	if c := cluster.Etcd; c != nil {
 		s, err := etcd.New(etcd.Config{
 			Identity:       id,
@@ -111,19 +111,20 @@ func resolver(s config.Secret) func() (string, error) {
 }
 
 func (a *Agent) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
-	store, timing, err := a.openStore(cluster)
+	id := lease.Identity{NodeName: a.node(), InstanceID: a.instanceID}
+	store, timing, err := openStore(cluster, id, a.logs.Root)
 	if err != nil {
 		return nil, err
 	}
 	origin, _ := a.history.Origin()
 	m, err := lease.New(lease.Config{
 		Backend:  cluster.Backend,
-		Identity: lease.Identity{NodeName: a.node(), InstanceID: a.instanceID},
+		Identity: id,
 		Holder:   scheduler.HolderOf(origin),
 		JobSet:   leaseJobs(cluster, set),
 		Timing:   timing,
 		Store:    store,
-		Received: a.received,
+		Received: a.peers.received,
 		Metrics:  a.metrics.Sink,
 		Logger:   a.logs.Root,
 	})
@@ -137,19 +138,9 @@ func (a *Agent) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
 
 // checkLease checks that the section's backend could start now. An unreachable store is not an error.
 func (a *Agent) checkLease(cluster *config.Cluster) error {
-	store, _, err := a.openStore(cluster)
+	store, _, err := openStore(cluster, lease.Identity{NodeName: a.node(), InstanceID: a.instanceID}, a.logs.Root)
 	if err != nil {
 		return err
 	}
 	return store.Close()
-}
-
-// received imports the pages that other nodes wrote to the lease store.
-func (a *Agent) received(pages []lease.Page) {
-	for _, p := range pages {
-		if err := a.ledger.Received(p.Data); err != nil {
-			a.log.Warn("the records of another node cannot be read", "node", p.NodeName, "error", err)
-		}
-	}
-	a.ledger.PagesRead()
 }

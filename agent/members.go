@@ -31,7 +31,7 @@ func (s seating) newRoster() *roster.Node {
 	s.voting.seat.Store(new(roster.Seat))
 	return roster.New(roster.Config{
 		DataDir: s.dataInUse, Logger: s.logs.Root.Named("members"), Now: now, Settings: s.settings,
-		Cluster: s.cluster, Reseat: s.reseat, Answer: s.answer, Signers: applyLink(s).signers,
+		Cluster: s.cluster, Reseat: s.reseat, Answer: s.peers.answer, Signers: applyLink(s).signers,
 		Unsettle: func() {
 			if b := s.gossip(); b != nil {
 				b.Hold()

@@ -3,18 +3,41 @@ package agent
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/output"
 )
+
+// peers exchanges requests and records with the other nodes. The HTTP API reaches all nodes through it, this one too.
+type peers struct {
+	log        hclog.Logger // the root
+	node       func() string
+	config     func() *config.Config
+	view       func() *election.View
+	ledger     *ledger.Ledger
+	members    *roster.Node // for nodes without a session
+	dispatcher *scheduler.Dispatcher
+	history    *history.DB
+	archive    *archive.Archive
+	stored     *output.Store
+	applied    *apply.Node
+}
 
 // peerRequest is a request to another node. One of its fields is set.
 type peerRequest struct {
@@ -42,7 +65,7 @@ type reply struct {
 }
 
 // answer handles a request from another node; see ledger.Config.
-func (a *Agent) answer(asked json.RawMessage) (json.RawMessage, error) {
+func (r *peers) answer(asked json.RawMessage) (json.RawMessage, error) {
 	var q peerRequest
 	if err := json.Unmarshal(asked, &q); err != nil {
 		return nil, err
@@ -50,55 +73,55 @@ func (a *Agent) answer(asked json.RawMessage) (json.RawMessage, error) {
 	var out reply
 	if q.Archive != nil {
 		var err error
-		if out.Archive, err = a.archive.Answer(*q.Archive); err != nil {
+		if out.Archive, err = r.archive.Answer(*q.Archive); err != nil {
 			return nil, err
 		}
 	}
 	if q.Jobs != nil {
-		out.Differences = new(config.Differ(a.config.Load().Jobs, q.Jobs))
+		out.Differences = new(config.Differ(r.config().Jobs, q.Jobs))
 	}
 	if q.Search != "" {
-		out.Found = a.search(q.Search, q.Among)
+		out.Found = r.search(q.Search, q.Among)
 	}
 	if q.Tail != nil {
-		out.Tail = q.Tail.Read(a.dispatcher, a.history, a.stored)
+		out.Tail = q.Tail.Read(r.dispatcher, r.history, r.stored)
 	}
 	if q.Output != nil {
-		page, err := q.Output.Read(a.dispatcher, a.stored)
+		page, err := q.Output.Read(r.dispatcher, r.stored)
 		if err != nil {
 			return nil, err
 		}
 		out.Output = &page
 	}
 	if q.Order != nil {
-		out.Start = new(a.executeOrder(*q.Order))
+		out.Start = new(r.executeOrder(*q.Order))
 	}
 	if q.Apply != nil {
-		r, err := a.applied.Answer(*q.Apply)
+		applied, err := r.applied.Answer(*q.Apply)
 		if err != nil {
 			return nil, err
 		}
-		out.Apply = &r
+		out.Apply = &applied
 	}
 	return json.Marshal(out)
 }
 
 // executeOrder executes an order from another node, unless the configuration forbids it.
-func (a *Agent) executeOrder(o httpapi.Order) api.Start {
-	if web := a.config.Load().Web; web != nil && !web.RemoteStart {
-		return api.Start{State: api.StartFailed, Reason: "node " + a.node() + " does not accept start or cancel requests from other nodes (web.remoteStart)"}
+func (r *peers) executeOrder(o httpapi.Order) api.Start {
+	if web := r.config().Web; web != nil && !web.RemoteStart {
+		return api.Start{State: api.StartFailed, Reason: "node " + r.node() + " does not accept start or cancel requests from other nodes (web.remoteStart)"}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), orderTimeout)
 	defer cancel()
-	a.logs.Root.Named("http").Info("request from another node", "job", o.Job, "via", o.By, "cancel", o.Cancel)
-	return o.Execute(ctx, a.dispatcher)
+	r.log.Named("http").Info("request from another node", "job", o.Job, "via", o.By, "cancel", o.Cancel)
+	return o.Execute(ctx, r.dispatcher)
 }
 
 // orderTimeout is how long an order may take. The node that sent it waits a second longer.
 const orderTimeout = 4 * time.Second
 
 // Order asks another node to start or cancel a job.
-func (r records) Order(ctx context.Context, node string, o httpapi.Order) (api.Start, error) {
+func (r *peers) Order(ctx context.Context, node string, o httpapi.Order) (api.Start, error) {
 	out, err := r.ask(ctx, node, peerRequest{Order: &o})
 	if err == nil && out.Start == nil {
 		err = fmt.Errorf("node %s runs a version that does not support remote starts", node)
@@ -110,7 +133,7 @@ func (r records) Order(ctx context.Context, node string, o httpapi.Order) (api.S
 }
 
 // Tail returns the next output lines of a run on any node.
-func (r records) Tail(ctx context.Context, node string, t httpapi.Tail) (httpapi.TailLines, error) {
+func (r *peers) Tail(ctx context.Context, node string, t httpapi.Tail) (httpapi.TailLines, error) {
 	if node == r.node() {
 		return t.Read(r.dispatcher, r.history, r.stored), nil
 	}
@@ -122,12 +145,12 @@ func (r records) Tail(ctx context.Context, node string, t httpapi.Tail) (httpapi
 }
 
 // ask sends a request to another node and decodes the reply.
-func (a *Agent) ask(ctx context.Context, node string, q peerRequest) (out reply, err error) {
+func (r *peers) ask(ctx context.Context, node string, q peerRequest) (out reply, err error) {
 	var data json.RawMessage
-	if !a.members.Outside(node) {
-		data, err = a.ledger.Question(ctx, node, q)
+	if !r.members.Outside(node) {
+		data, err = r.ledger.Question(ctx, node, q)
 	} else if data, err = json.Marshal(q); err == nil {
-		data, err = a.members.Ask(ctx, node, data)
+		data, err = r.members.Ask(ctx, node, data)
 	}
 	switch {
 	case err != nil:
@@ -140,8 +163,8 @@ func (a *Agent) ask(ctx context.Context, node string, q peerRequest) (out reply,
 }
 
 // Differences compares another node's jobs with the local ones.
-func (r records) Differences(ctx context.Context, node string) (d config.JobDifferences, err error) {
-	out, err := r.ask(ctx, node, peerRequest{Jobs: config.Sums(r.config.Load().Jobs)})
+func (r *peers) Differences(ctx context.Context, node string) (d config.JobDifferences, err error) {
+	out, err := r.ask(ctx, node, peerRequest{Jobs: config.Sums(r.config().Jobs)})
 	if out.Differences != nil {
 		d = *out.Differences
 	}
@@ -149,15 +172,15 @@ func (r records) Differences(ctx context.Context, node string) (d config.JobDiff
 }
 
 // search finds text in the stored output of this node's runs.
-func (a *Agent) search(text string, among httpapi.JobPatterns) []httpapi.Found {
-	jobs := slices.DeleteFunc(slices.Clone(a.config.Load().Jobs), func(j *scheduler.Job) bool { return !among.Match(j.Name) })
-	return httpapi.SearchOutput(a.history, jobs, a.node(), text)
+func (r *peers) search(text string, among httpapi.JobPatterns) []httpapi.Found {
+	jobs := slices.DeleteFunc(slices.Clone(r.config().Jobs), func(j *scheduler.Job) bool { return !among.Match(j.Name) })
+	return httpapi.SearchOutput(r.history, jobs, r.node(), text)
 }
 
 // Search queries this node and all reachable peers concurrently. Peers that fail are skipped.
-func (r records) Search(ctx context.Context, text string, among httpapi.JobPatterns) []httpapi.Found {
+func (r *peers) Search(ctx context.Context, text string, among httpapi.JobPatterns) []httpapi.Found {
 	var nodes []string
-	if view := r.coordination.View(); view != nil {
+	if view := r.view(); view != nil {
 		for _, p := range view.Peers() {
 			if p.Status.Fresh() {
 				nodes = append(nodes, p.NodeName)
@@ -176,4 +199,31 @@ func (r records) Search(ctx context.Context, text string, among httpapi.JobPatte
 	found[0] = r.search(text, among)
 	asked.Wait()
 	return slices.Concat(found...)
+}
+
+// OutputPage returns the next page of the whole output of a run on any node.
+func (r *peers) OutputPage(ctx context.Context, run history.Run, q httpapi.OutputQuery) (httpapi.OutputPage, error) {
+	if run.Node == r.node() {
+		return q.Read(r.dispatcher, r.stored)
+	}
+	out, err := r.ask(ctx, run.Node, peerRequest{Output: &q})
+	switch {
+	case err != nil && r.stored.Has(q.Job, q.Run): // this node had another name, as a new container has
+		return q.Read(r.dispatcher, r.stored)
+	case err != nil:
+		return httpapi.OutputPage{}, r.explain(run.Node, err)
+	case out.Output != nil:
+		return *out.Output, nil
+	case run.Outcome == "":
+		return httpapi.OutputPage{}, errors.New("node " + run.Node + " runs a version that keeps only the last lines")
+	}
+	return httpapi.OutputPage{Ended: true}, nil // the history has all that this version keeps
+}
+
+// explain replaces the error of asking another node for output, if the backend is the reason.
+func (r *peers) explain(node string, err error) error {
+	if c := r.config().Cluster; err != nil && node != r.node() && c != nil && c.Gossip == nil {
+		return fmt.Errorf("the output is on node %s; ask the agent there, because nodes with a lease backend do not connect to each other", node)
+	}
+	return err
 }

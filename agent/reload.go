@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
@@ -59,7 +61,7 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 		a.endVoting(a.config.Load()) // what was prepared for the rejected configuration
 		status.Failures++
 		if trigger != TriggerCheck || before.Failure == nil || before.Failure.Error() != status.Failure.Error() {
-			a.logProblems(status.Failure)
+			logProblems(a.log, status.Failure)
 			a.log.Error("reload failed: the old configuration stays in effect", "trigger", trigger)
 		}
 	} else {
@@ -140,7 +142,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	if err != nil {
 		return diags, fmt.Errorf("web: %w", err)
 	}
-	if dir := a.dataDir(cfg); dir != a.dataInUse {
+	if dir := a.opts.dataDir(cfg); dir != a.dataInUse {
 		diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir",
 			Message: "the data directory cannot change while the agent runs: a restart is required"})
 	}
@@ -162,7 +164,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 		a.log.Info("the node name has changed", "before", *before, "node", node)
 	}
 	a.install(ctx, cfg, plan, web)
-	a.logWarnings(diags)
+	logWarnings(a.log, diags)
 	a.log.Info("configuration loaded", "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID,
 		"job-set-changed", old.JobSetID != cfg.JobSetID)
 	return diags, nil
@@ -205,20 +207,20 @@ func logSettings(opts Options, cfg *config.Config) config.Logging {
 }
 
 // logProblems logs every problem of a configuration in a line of its own.
-func (a *Agent) logProblems(err error) {
+func logProblems(log hclog.Logger, err error) {
 	var diags config.Diagnostics
 	if !errors.As(err, &diags) {
-		a.log.Error("configuration", "error", err)
+		log.Error("configuration", "error", err)
 		return
 	}
 	for _, d := range diags {
-		a.log.Error("configuration", problemPairs("error", d)...)
+		log.Error("configuration", problemPairs("error", d)...)
 	}
 }
 
 // logWarnings logs the warnings and notes of a configuration. A note often applies to many jobs and
 // recurs on each reload, so it is logged for the first job only.
-func (a *Agent) logWarnings(diags config.Diagnostics) {
+func logWarnings(log hclog.Logger, diags config.Diagnostics) {
 	alike := make(map[string]int)
 	for _, d := range diags {
 		if d.Severity == config.Note {
@@ -228,7 +230,7 @@ func (a *Agent) logWarnings(diags config.Diagnostics) {
 	for _, d := range diags {
 		switch d.Severity {
 		case config.Warning:
-			a.log.Warn("configuration", problemPairs("warning", d)...)
+			log.Warn("configuration", problemPairs("warning", d)...)
 		case config.Note:
 			n := alike[d.Message]
 			if delete(alike, d.Message); n == 0 {
@@ -238,7 +240,7 @@ func (a *Agent) logWarnings(diags config.Diagnostics) {
 			if n > 1 {
 				pairs = append(pairs, "more", n-1)
 			}
-			a.log.Info("configuration", pairs...)
+			log.Info("configuration", pairs...)
 		}
 	}
 }

@@ -56,10 +56,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	a.down.push("replica", func(context.Context) error { return a.voting.close() })
 	a.settings = store.NewSettings()
 	a.settings.SetAlone(cfg.Cluster == nil)
-	a.down.push("settings", func(context.Context) error {
-		a.settings.Close()
-		return nil
-	})
+	a.down.pushFunc(a.settings.Close)
 	a.members = seating{a}.newRoster()
 	if err := a.prepareVoting(cfg, a.node()); err != nil {
 		return err
@@ -71,18 +68,14 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	reporter := report.New(report.Config{
 		Logger: log, Version: version.Version, Stdout: fileOf(a.opts.Stdout), Stderr: fileOf(a.opts.Stderr),
 	})
-	a.down.push("reporters", func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, reportStopLimit)
-		defer cancel()
-		return reporter.Stop(ctx)
-	})
+	a.down.push("reporters", limited(reportStopLimit, reporter.Stop))
 	a.metrics, err = metrics.New(time.Now(), metrics.Sources{
 		Config:       a.config.Load,
 		Jobs:         func() []scheduler.JobStatus { return a.dispatcher.Jobs() },
 		View:         func() *election.View { return a.coordination.View() },
 		Reports:      reporter,
 		Certificates: a.certificates,
-		Limits:       a.limits,
+		Limits:       func() map[string][]metrics.Limit { return limitsOf(a.alarms) },
 	})
 	if err == nil && a.opts.ProcessMetrics {
 		err = a.metrics.AddProcess()
@@ -137,7 +130,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	}
 	a.dispatcher = dispatcher
 	a.coordination = newCoordination(log.Named("cluster"), func(c scheduler.Coordinator) {
-		a.share(c)
+		share(a.ledger, c)
 		if c != nil {
 			c = switching{c, a.applied}
 		}
@@ -150,7 +143,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Node: a.node, View: a.coordination.View, AwaitRuns: dispatcher.AwaitRuns, Logger: log.Named("cluster"),
 	})
 	a.ledger = ledger.New(ledger.Config{
-		Node: a.node, Store: hist, Logger: log, Output: a.output, Answer: a.answer, Compared: a.archive.CatchUp,
+		Node: a.node, Store: hist, Logger: log, Output: a.peers.output, Answer: a.peers.answer, Compared: a.archive.CatchUp,
 		Removed: func(node string) bool { return scheduler.Removed(a.coordination.View(), node) },
 		Seen: func() *history.Seen {
 			return &history.Seen{Volatile: a.dataInUse == "", Until: time.Now(), Current: true, Legacy: hist.Values.Legacy()}
@@ -165,6 +158,10 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 			a.reportLost(news)
 		},
 	})
+	a.peers = peers{
+		log: log, node: a.node, config: a.config.Load, view: a.coordination.View, ledger: a.ledger, members: a.members,
+		dispatcher: dispatcher, history: hist, archive: a.archive, stored: a.stored, applied: a.applied,
+	}
 	handler := httpapi.NewHandler(httpapi.Config{
 		Logger:     log.Named("http"),
 		Node:       a.node,
@@ -182,7 +179,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 			Schedules: a.schedules, Progress: dispatcher.Progress, View: a.coordination.View, Synced: a.ledger.Synced,
 			Volatile: a.ledger.Volatile, Durable: a.dataInUse != "",
 		},
-		Records:      records{a},
+		Records:      &a.peers,
 		Cluster:      clusterState{a.coordination, a},
 		Drains:       a.drains,
 		Members:      a.members,
@@ -200,12 +197,10 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	a.down.push("http", a.web.Stop)
 	a.down.push("cluster", a.stopCluster)
 	a.down.push("members", a.members.Stop)
-	a.down.push("ledger", func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, recordsLimit)
-		defer cancel()
+	a.down.push("ledger", limited(recordsLimit, func(ctx context.Context) error {
 		a.ledger.Stop(ctx)
 		return nil
-	})
+	}))
 	a.down.push("schedules", a.schedules.Stop)
 	a.down.push("scheduler", dispatcher.Stop)
 	a.down.push("apply", a.applied.Stop)
@@ -223,15 +218,15 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 }
 
 // dataDir returns the data directory, "" without one.
-func (a *Agent) dataDir(cfg *config.Config) string { return cmp.Or(a.opts.DataDir, cfg.DataDir) }
+func (o Options) dataDir(cfg *config.Config) string { return cmp.Or(o.DataDir, cfg.DataDir) }
 
 // openHistory opens the history in the data directory, or one in memory without it.
 func (a *Agent) openHistory(log hclog.Logger, cfg *config.Config) (*history.DB, error) {
-	dir := a.dataDir(cfg)
+	dir := a.opts.dataDir(cfg)
 	if a.previous != nil {
 		dir = a.previous.DataDir // only a restart changes it
 	} else {
-		a.previous = a.leftBehind(dir)
+		a.previous = leftBehind(a.log, dir)
 	}
 	a.dataInUse = dir
 	if a.previous != nil && a.previous.History != nil {
@@ -257,10 +252,7 @@ func (a *Agent) watchClock(log hclog.Logger) <-chan struct{} {
 		log.Debug("cannot watch for clock changes; polling instead", "reason", err)
 		return nil
 	}
-	a.down.push("clock watch", func(context.Context) error {
-		watch.Close()
-		return nil
-	})
+	a.down.pushFunc(watch.Close)
 	return watch.C()
 }
 
@@ -279,10 +271,7 @@ func (a *Agent) newRunner(log hclog.Logger) scheduler.Runner {
 		resumed = a.previous.Scheduler.Processes()
 	}
 	reaper := run.NewReaper(log.Named("reaper"), resumed...)
-	a.down.push("reaper", func(context.Context) error {
-		reaper.Close()
-		return nil
-	})
+	a.down.pushFunc(reaper.Close)
 	return reapingRunner{reaper}
 }
 
@@ -331,6 +320,14 @@ func (s *cleanupStack) push(name string, run func(context.Context) error) {
 	})
 }
 
+// pushFunc is push for a step that does not wait or fail.
+func (s *cleanupStack) pushFunc(run func()) {
+	*s = append(*s, func(context.Context) error {
+		run()
+		return nil
+	})
+}
+
 // unwind runs every step, the newest first, and empties the stack. A failing step
 // does not keep the others from running.
 func (s *cleanupStack) unwind(ctx context.Context) error {
@@ -340,4 +337,13 @@ func (s *cleanupStack) unwind(ctx context.Context) error {
 	}
 	*s = nil
 	return errors.Join(errs...)
+}
+
+// limited returns a step whose context ends after a time.
+func limited(limit time.Duration, step func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		return step(ctx)
+	}
 }

@@ -6,13 +6,14 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // share replicates this node's records through the current backend.
-func (a *Agent) share(c scheduler.Coordinator) {
+func share(records *ledger.Ledger, c scheduler.Coordinator) {
 	var network ledger.Network
 	var board ledger.Board
 	switch b := c.(type) {
@@ -21,28 +22,25 @@ func (a *Agent) share(c scheduler.Coordinator) {
 	case *leaseBackend:
 		board = b.Manager
 	}
-	a.ledger.Connect(network)
-	a.ledger.Post(board)
+	records.Connect(network)
+	records.Post(board)
 }
 
-// records exposes the records of all nodes to the HTTP API.
-type records struct{ *Agent }
-
-func (r records) Output(ctx context.Context, run history.Run) ([]history.Line, error) {
+func (r *peers) Output(ctx context.Context, run history.Run) ([]history.Line, error) {
 	lines, err := r.ledger.Output(ctx, run)
 	return lines, r.explain(run.Node, err)
 }
 
 // Pause pauses or resumes jobs on all nodes. With a lease backend, nodes read the pause from the
 // store, so unreached is always empty.
-func (r records) Pause(ctx context.Context, pause history.Pause, over bool) (unreached []string, err error) {
+func (r *peers) Pause(ctx context.Context, pause history.Pause, over bool) (unreached []string, err error) {
 	reached, err := r.ledger.Pause(ctx, pause, over)
 	if err != nil {
 		return nil, err
 	}
-	view := r.coordination.View()
+	view := r.view()
 	if view == nil {
-		if c := r.config.Load().Cluster; c != nil && c.Gossip != nil {
+		if c := r.config().Cluster; c != nil && c.Gossip != nil {
 			return c.Gossip.Peers, nil
 		}
 		return nil, nil
@@ -56,11 +54,11 @@ func (r records) Pause(ctx context.Context, pause history.Pause, over bool) (unr
 }
 
 // output returns the tail of a run's output. The run may still be in progress on this node.
-func (a *Agent) output(job, id string) ([]history.Line, error) {
-	if log, of, ok := a.dispatcher.Logs(job); ok && of == id {
+func (r *peers) output(job, id string) ([]history.Line, error) {
+	if log, of, ok := r.dispatcher.Logs(job); ok && of == id {
 		return history.LastLines(log), nil
 	}
-	return a.history.Output(job, id)
+	return r.history.Output(job, id)
 }
 
 // reportLost reports the runs that the ledger has declared lost, unless the cluster's states have them. Their
@@ -76,4 +74,14 @@ func (a *Agent) reportLost(news []history.Entry) {
 			a.reports.Lost(view, status.Job, e.Run)
 		}
 	}
+}
+
+// received imports the pages that other nodes wrote to the lease store.
+func (r *peers) received(pages []lease.Page) {
+	for _, p := range pages {
+		if err := r.ledger.Received(p.Data); err != nil {
+			r.log.Named("agent").Warn("the records of another node cannot be read", "node", p.NodeName, "error", err)
+		}
+	}
+	r.ledger.PagesRead()
 }

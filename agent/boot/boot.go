@@ -4,6 +4,7 @@ package boot
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -12,6 +13,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/internal/pki"
 )
 
 type record struct {
@@ -107,28 +110,8 @@ func (r record) ran(log hclog.Logger, roots []string) map[string]bool {
 			lines = append(lines, root)
 		}
 	}
-	if err := writeDurably(r.path, strings.Join(lines, "\n")+"\n"); err != nil {
+	if err := cmp.Or(os.MkdirAll(filepath.Dir(r.path), 0o700), pki.WriteFile(r.path, []byte(strings.Join(lines, "\n")+"\n"), 0o600)); err != nil {
 		log.Warn("@reboot jobs of crontabs run again when the agent restarts: cannot record that they have run", "error", err)
 	}
 	return done
-}
-
-// writeDurably writes and syncs a temporary file, then renames it to path.
-func writeDurably(path, text string) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
-	}
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteString(text)
-	err = errors.Join(err, f.Sync(), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
-	}
-	return err
 }
