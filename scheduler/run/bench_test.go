@@ -5,6 +5,7 @@ package run
 import (
 	"os"
 	"slices"
+	"strconv"
 	"sync"
 	"syscall"
 	"testing"
@@ -25,6 +26,16 @@ func BenchmarkStart1000(b *testing.B) {
 	b.Run("in-turn", func(b *testing.B) { benchmarkStart(b, 1) })
 	b.Run("bare", func(b *testing.B) { benchmarkBareLoop(b, &syscall.SysProcAttr{Setsid: true}) })
 	b.Run("without-session", func(b *testing.B) { benchmarkBareLoop(b, &syscall.SysProcAttr{}) })
+}
+
+// BenchmarkStartBesideRunning is "runs" of BenchmarkStart1000 while other jobs are running.
+func BenchmarkStartBesideRunning(b *testing.B) {
+	for _, n := range []int{0, 1000, 4000} {
+		b.Run(strconv.Itoa(n), func(b *testing.B) {
+			keepRunning(b, n)
+			benchmarkStart(b, 4)
+		})
+	}
 }
 
 func benchmarkStart(b *testing.B, starters int) {

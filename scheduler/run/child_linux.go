@@ -39,7 +39,6 @@ func startChild(l *launch) (*child, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, pidfd := &child{}, -1
 	attr := &syscall.ProcAttr{
 		Dir:   l.spec.Dir,
 		Env:   l.spec.Env,
@@ -57,26 +56,36 @@ func startChild(l *launch) (*child, error) {
 	if attr.Env == nil {
 		attr.Env = []string{} // nil would inherit
 	}
-	if !noPidfdAtStart.Load() {
-		attr.Sys.PidFD = &pidfd
-	}
-	c.after = sinceBoot()
-	c.pid, err = syscall.ForkExec(path, argv, attr) //nolint:gosec // the command comes from the configuration
-	if errors.Is(err, syscall.EINVAL) && attr.Sys.PidFD != nil {
-		attr.Sys.PidFD = nil
-		c.pid, err = syscall.ForkExec(path, argv, attr) //nolint:gosec // the same command
-		noPidfdAtStart.Store(err == nil)
-	}
+	c := &child{after: sinceBoot()}
+	pid, pidfd, err := forkExec(path, argv, attr)
 	if err != nil {
 		return nil, err
 	}
-	c.before = sinceBoot()
-	if attr.Sys.PidFD == nil {
-		pidfd = openPidfd(c.pid)
+	c.pid, c.before = pid, sinceBoot()
+	if pidfd < 0 {
+		pidfd = openPidfd(pid)
 	}
 	c.pidfd = pollable(pidfd)
 	c.floor = ownPeak()
 	return c, nil
+}
+
+// forkExec starts a process in the cheapest way. The pidfd is -1 if that way gives none.
+func forkExec(path string, argv []string, attr *syscall.ProcAttr) (pid, pidfd int, err error) {
+	pidfd = -1
+	if pid, err = forkers.forkExec(path, argv, attr); !errors.Is(err, errNoForker) {
+		return pid, pidfd, err
+	}
+	if !noPidfdAtStart.Load() {
+		attr.Sys.PidFD = &pidfd
+	}
+	pid, err = syscall.ForkExec(path, argv, attr) //nolint:gosec // the command comes from the configuration
+	if errors.Is(err, syscall.EINVAL) && attr.Sys.PidFD != nil {
+		attr.Sys.PidFD = nil
+		pid, err = syscall.ForkExec(path, argv, attr) //nolint:gosec // the same command
+		noPidfdAtStart.Store(err == nil)
+	}
+	return pid, pidfd, err
 }
 
 // openPidfd returns a pidfd of a process that exists; -1: the kernel has none.

@@ -64,6 +64,8 @@ func Start(spec Spec) *Process { return start(&spec, startChild) }
 
 // start is Start with the function that forks.
 func start(spec *Spec, fork func(*launch) (*child, error)) *Process {
+	countRuns(1)
+	defer countRuns(-1) // watch counts it from then on
 	p := newProcess(spec)
 	p.result.StartedAt = time.Now()
 	l := launch{spec: spec}
@@ -166,7 +168,9 @@ func (p *Process) watch() {
 			go s.pump() // ends with the input
 		}
 	}
+	countRuns(1)
 	go func() { // ends by closing done
+		defer countRuns(-1)
 		e, ok := p.child.wait()
 		if !ok {
 			return // detached
