@@ -87,7 +87,7 @@ var mayImport = map[string][]string{
 	"test/simfault":       {},
 	"test/smtptest":       {},
 	"test/testutil":       {},
-	"test/browser":        {},
+	"test/browser":        {"test/testutil"},
 	"tools/benchtable":    {},
 	"tools/demo":          {"api"},
 	"tools/confdoc":       {"agent/config"},
@@ -100,7 +100,7 @@ var mayImport = map[string][]string{
 	"test/realstore/build": {"test/realstore/cache"},
 	"test/realstore/cache": {},
 	"test/testcluster":     {"api", "internal/pki", "test/testutil"},
-	"test/netcluster":      {"api", "test/testcluster"},
+	"test/netcluster":      {"api", "test/testcluster", "test/testutil"},
 	"test/chaos":           {},
 	"test/chaos/judge":     {"api"}, // the outside checker knows nothing of the internals
 	"test/doctest":         {},

@@ -99,14 +99,7 @@ func TestCaseEmptyToken(t *testing.T) {
 // everything must be there.
 func startNginx(t *testing.T, address string) string {
 	t.Helper()
-	path, err := exec.LookPath("nginx")
-	switch {
-	case err == nil:
-	case os.Getenv("CI") == "true":
-		t.Fatalf("needs nginx of Debian's package nginx-light: %v", err)
-	default:
-		t.Skipf("needs nginx of Debian's package nginx-light: %v", err)
-	}
+	path := testutil.Program(t, "nginx", "nginx-light")
 	dir, err := os.MkdirTemp("", "y2n")
 	if err != nil {
 		t.Fatal(err)

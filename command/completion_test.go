@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // completions asks the program as a shell does, for the completions of line.
@@ -68,12 +70,7 @@ func TestCompletionScripts(t *testing.T) {
 
 // A .zshrc need not load the completion system before.
 func TestCompletionLoadsInZsh(t *testing.T) {
-	zsh, err := exec.LookPath("zsh")
-	if err != nil && os.Getenv("CI") == "true" {
-		t.Fatal(err)
-	} else if err != nil {
-		t.Skip(err)
-	}
+	zsh := testutil.Program(t, "zsh", "zsh")
 	script := run(t, nil, "completion", "zsh").out + `print -r -- "$_comps[yacron2]"`
 	command := exec.CommandContext(t.Context(), zsh, "-f", "-c", script)
 	command.Env = []string{"PATH=/usr/bin:/bin", "HOME=" + t.TempDir()}

@@ -241,7 +241,7 @@ func needDescriptors(t testing.TB, n int) {
 	}
 	limit.Cur, limit.Max = want, max(limit.Max, want)
 	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
-		t.Skipf("%d descriptors are needed, and this process may not have them: %v", n, err)
+		testutil.Missing(t, fmt.Sprintf("%d descriptors: %v", n, err))
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // The clock is set by a billionth of a second: the system reports that like any step.
@@ -20,7 +22,7 @@ func TestClockWatch(t *testing.T) {
 		step.Time.Sec = time.Duration(ns).Nanoseconds() >> 63
 		step.Time.Usec = ns - step.Time.Sec*1e9
 		if _, err := unix.Adjtimex(&step); errors.Is(err, unix.EPERM) {
-			t.Skip("this process may not set the clock")
+			testutil.Missing(t, "the right to set the clock")
 		} else if err != nil {
 			t.Fatal(err)
 		}

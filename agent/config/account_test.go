@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Accounts from a directory server can be looked up only with getent and id.
@@ -60,9 +61,7 @@ func TestNameServiceTimeout(t *testing.T) {
 }
 
 func TestAccountsReturned(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("only root can run jobs as another account")
-	}
+	testutil.Root(t)
 	job := func(reason, user string) *Config {
 		return &Config{Jobs: []*scheduler.Job{{DisabledReason: reason, User: identityOf(user)}}}
 	}

@@ -17,9 +17,6 @@ import (
 // that is gone.
 func testPages(t *testing.T, s *Setup) {
 	a, b := s.open(t, 0), s.open(t, 1)
-	if a.PageLimit() == 0 {
-		t.Skip("this store has no room for pages")
-	}
 	put := func(c *client, page []byte) {
 		t.Helper()
 		if err := c.PutPage(c.ctx(), page); err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/test/smtptest"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // count returns how many of the lines begin with a text.
@@ -219,7 +220,7 @@ func TestMailAddresses(t *testing.T) {
 
 func TestMailOverIPv6(t *testing.T) {
 	if l, err := net.Listen("tcp", "[::1]:0"); err != nil {
-		t.Skip("this machine has no IPv6 loopback")
+		testutil.Missing(t, "an IPv6 loopback address")
 	} else {
 		l.Close()
 	}

@@ -92,7 +92,7 @@ func TestResumeKillsACancelledRun(t *testing.T) {
 func TestResumeKeepsTheMemoryLimit(t *testing.T) {
 	t.Parallel()
 	if err := CheckLimits(testLimits); err != nil {
-		t.Skipf("no cgroups: %v", err)
+		testutil.Missing(t, "cgroups: "+err.Error())
 	}
 	dir := t.TempDir()
 	p := Start(limited(fmt.Sprintf("until [ -e %s/go ]; do sleep 0.01; done; exec dd if=/dev/zero of=/dev/null bs=64M count=1", dir)))

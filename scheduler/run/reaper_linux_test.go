@@ -103,12 +103,7 @@ func TestReaperAsSubreaper(t *testing.T) {
 
 func TestReaperAsPID1(t *testing.T) {
 	t.Parallel()
-	if os.Geteuid() != 0 {
-		t.Skip("a pid namespace needs root")
-	}
-	if err := exec.Command("unshare", "-fp", "--mount-proc", "true").Run(); err != nil {
-		t.Skipf("no pid namespaces here: %v", err)
-	}
+	testutil.Namespaces(t)
 	if !inSubprocess(t, "unshare", "-fp", "--mount-proc") {
 		return
 	}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestNotStarted(t *testing.T) {
@@ -82,9 +84,7 @@ func TestNotStarted(t *testing.T) {
 }
 
 func TestUserSwitch(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("switching users needs root")
-	}
+	testutil.Root(t)
 	spec := shell("id -u; id -g; id -G")
 	for name, c := range map[string]struct {
 		cred Credential
@@ -106,9 +106,7 @@ func TestUserSwitch(t *testing.T) {
 }
 
 func TestUserLacksPermission(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("switching users needs root")
-	}
+	testutil.Root(t)
 	closed := t.TempDir()
 	program := filepath.Join(closed, "job.sh")
 	writeFile(t, program, "#!/bin/sh\n", 0o755)

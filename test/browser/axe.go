@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // axePath is where "make uitools" puts axe-core, below the root of the module.
@@ -46,7 +48,7 @@ func axe(tb testing.TB) string {
 	}
 	data, err := os.ReadFile(filepath.Join(root, axePath))
 	if err != nil {
-		skipOrFail(tb, fmt.Errorf("%w (make uitools installs it)", err))
+		testutil.Missing(tb, "axe, which make uitools installs: "+err.Error())
 	}
 	return string(data)
 }

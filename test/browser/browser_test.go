@@ -125,25 +125,3 @@ func TestClickOnReplacedElement(t *testing.T) {
 	p.Click("button")
 	p.SeeText("output", "1 clicks, 2 held")
 }
-
-// recorder is a testing.TB that records whether it was skipped or failed.
-type recorder struct {
-	testing.TB
-	ended string
-}
-
-func (r *recorder) Helper()      {}
-func (r *recorder) Skip(...any)  { r.ended = "skipped" }
-func (r *recorder) Fatal(...any) { r.ended = "failed" }
-
-// A missing browser skips a test, except in CI.
-func TestSkipOrFail(t *testing.T) {
-	for ci, want := range map[string]string{"": "skipped", "false": "skipped", "true": "failed"} {
-		t.Setenv("CI", ci)
-		r := &recorder{TB: t}
-		skipOrFail(r, os.ErrNotExist)
-		if r.ended != want {
-			t.Errorf("CI=%q: %s, want %s", ci, r.ended, want)
-		}
-	}
-}

@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"sync"
 	"testing"
 
 	"github.com/chromedp/chromedp"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // shared is the one Chromium of a test process. Each page has a context of its own in it,
@@ -28,17 +29,7 @@ type process struct {
 func Require(tb testing.TB) {
 	tb.Helper()
 	if _, err := executable(); err != nil {
-		skipOrFail(tb, err)
-	}
-}
-
-// skipOrFail skips a test that lacks a program. In CI the test fails instead.
-func skipOrFail(tb testing.TB, err error) {
-	tb.Helper()
-	if os.Getenv("CI") == "true" {
-		tb.Fatal(err)
-	} else {
-		tb.Skip(err)
+		testutil.Missing(tb, "Debian's package chromium-headless-shell")
 	}
 }
 
@@ -51,7 +42,7 @@ func executable() (string, error) {
 			return path, nil
 		}
 	}
-	return "", errors.New("there is no chromium on this machine")
+	return "", errors.New("there is no Chromium")
 }
 
 // start starts Chromium unless it runs, and returns its context.

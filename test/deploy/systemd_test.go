@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // systemd-analyze reports no problem with the unit.
@@ -33,9 +34,7 @@ func TestUnit(t *testing.T) {
 			}
 		}
 	}
-	if _, err := exec.LookPath("systemd-analyze"); err != nil {
-		t.Skip("needs systemd-analyze")
-	}
+	testutil.Program(t, "systemd-analyze", "systemd")
 	file := filepath.Join(t.TempDir(), "yacron2.service")
 	if err := os.WriteFile(file, []byte(strings.ReplaceAll(unit, "/usr/bin/yacron2", testcluster.Binary(t))), 0o600); err != nil {
 		t.Fatal(err)

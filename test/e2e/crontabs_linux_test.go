@@ -12,6 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // publicDir returns a folder that all accounts can read.
@@ -45,7 +46,7 @@ func mkdir(t *testing.T, mode os.FileMode, path ...string) string {
 // and edits apply immediately.
 func TestAgentReplacesCron(t *testing.T) {
 	t.Parallel()
-	asRoot(t)
+	testutil.Root(t)
 	dir := publicDir(t)
 	packages, users, programs, mails := mkdir(t, 0o755, dir, "cron.d"), mkdir(t, 0o700, dir, "crontabs"), mkdir(t, 0o755, dir, "bin"), mkdir(t, 0o777, dir, "mails")
 	write(t, filepath.Join(programs, "sendmail"), "#!/bin/sh\n"+
@@ -139,7 +140,7 @@ func TestAgentReplacesCron(t *testing.T) {
 // An agent without root runs the crontab of its own account.
 func TestAgentOfAnAccountRunsItsCrontab(t *testing.T) {
 	t.Parallel()
-	asRoot(t)
+	testutil.Root(t)
 	dir := publicDir(t)
 	binary := filepath.Join(dir, "yacron2")
 	if out, err := exec.Command("cp", testcluster.Binary(t), binary).CombinedOutput(); err != nil {

@@ -8,17 +8,15 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Jobs of crontabs get the limits, the umask and the expiry of their account, and edits apply without a
 // reload. The agent has its own /etc in a mount namespace.
 func TestCrontabJobsGetTheirSession(t *testing.T) {
 	t.Parallel()
-	asRoot(t)
+	testutil.Namespaces(t)
 	etc := publicDir(t)
-	if out, err := exec.Command("unshare", "--mount", "mount", "--bind", etc, "/etc").CombinedOutput(); err != nil {
-		t.Skipf("no mount namespace: %v %s", err, out)
-	}
 	mkdir(t, 0o755, etc, "pam.d")
 	mkdir(t, 0o755, mkdir(t, 0o755, etc, "security"), "limits.d")
 	for name, text := range map[string]string{
@@ -63,7 +61,7 @@ func TestCrontabJobsGetTheirSession(t *testing.T) {
 // Bytes that are not UTF-8 reach the shell unchanged, and the API still answers.
 func TestCrontabInLatin1(t *testing.T) {
 	t.Parallel()
-	asRoot(t)
+	testutil.Root(t)
 	file := filepath.Join(publicDir(t), "crontab")
 	write(t, file, "# M\xfcller\nMAILTO=\"\"\nV=\xe4\n0 0 1 1 * root printf \xfc$V | od -An -tx1; echo \xdf\n", 0o644)
 	a := newAlone(t, testcluster.Options{})

@@ -3,7 +3,6 @@ package e2e
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // What a job has printed survives a kill of its agent, whether the job survives it too or is lost. The next
@@ -66,10 +66,7 @@ func TestOutputSurvivesACrash(t *testing.T) {
 // A job that prints more than the disk holds leaves room for the journal and the history.
 func TestOutputDoesNotFillTheDisk(t *testing.T) {
 	t.Parallel()
-	asRoot(t)
-	if out, err := exec.Command("unshare", "-m", "mount", "-t", "tmpfs", "none", t.TempDir()).CombinedOutput(); err != nil {
-		t.Skipf("no mount namespaces here: %s", out)
-	}
+	testutil.Namespaces(t)
 	// $4 is the agent's configuration directory.
 	const smallDisk = `d=$4/../data; mkdir -p "$d" && mount -t tmpfs -o size=40m none "$d" && head -c 36M /dev/zero >"$d/other" && exec "$@"`
 	a := newAlone(t, testcluster.Options{Durable: true, OmitLogs: true, Places: func(string) testcluster.Place {

@@ -19,7 +19,7 @@ import (
 // A job of another user has that user's groups and none of the agent's.
 func TestJobsOfOtherUsers(t *testing.T) {
 	t.Parallel()
-	asRoot(t)
+	testutil.Root(t)
 	const show = `command: 'grep -E "^(Uid|Gid|Groups):" /proc/self/status | tr -s "\t " " "; echo "$HOME|$USER|$LOGNAME"'`
 	a := newAlone(t, testcluster.Options{})
 	a.WriteFile("jobs.yaml", `
@@ -59,7 +59,7 @@ jobs:
 // that an agent without root rights cannot make, which is an error.
 func TestUsersAreCheckedAtLoad(t *testing.T) {
 	t.Parallel()
-	asRoot(t)
+	testutil.Root(t)
 	dir := publicDir(t)
 	binary := filepath.Join(dir, "yacron2")
 	if out, err := exec.Command("cp", testcluster.Binary(t), binary).CombinedOutput(); err != nil {
@@ -94,10 +94,7 @@ func TestUsersAreCheckedAtLoad(t *testing.T) {
 func TestAgentIsPID1(t *testing.T) {
 	testutil.Long(t, "it starts a thousand processes")
 	t.Parallel()
-	asRoot(t)
-	if err := exec.Command("unshare", "-fp", "--mount-proc", "true").Run(); err != nil {
-		t.Skipf("no pid namespaces here: %v", err)
-	}
+	testutil.Namespaces(t)
 	const orphans = `i=0; while [ $i -lt 20 ]; do ( ( sleep 0.3; exit 9 ) & ) ; i=$((i+1)); done; exit `
 	codes := map[string]int{"orphans-ok": 0, "orphans-fail": 7, "quick-1": 0, "quick-2": 3}
 	a := newAlone(t, testcluster.Options{},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // firings asks the program when a job fires next.
@@ -83,7 +84,7 @@ func TestFiringsAroundClockChanges(t *testing.T) {
 // Time zones work without system zone files, as in a minimal image.
 func TestZonesWithoutSystemFiles(t *testing.T) {
 	t.Parallel()
-	asRoot(t)
+	testutil.Namespaces(t)
 	hide := `for d in /usr/share/zoneinfo /usr/share/lib/zoneinfo /usr/lib/locale/TZ /etc/zoneinfo; do
 	if [ -d $d ]; then mount -t tmpfs none $d || exit 99; fi
 done
@@ -95,9 +96,6 @@ GOROOT=/none ZONEINFO= exec "$@"`
 `, 0o600)
 	out, err := exec.Command("unshare", "-m", "sh", "-c", hide, "sh", testcluster.Binary(t), "next", "-config-file", file, "-n", "2", "-from", "2026-07-01").CombinedOutput()
 	if err != nil {
-		if exec.Command("unshare", "-m", "true").Run() != nil {
-			t.Skipf("no mount namespaces here: %s", out)
-		}
 		t.Fatalf("%v\n%s", err, out)
 	}
 	for _, want := range []string{"2026-07-01 05:00:00Z", "2026-07-01 01:15:00Z"} {

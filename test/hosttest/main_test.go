@@ -10,6 +10,8 @@ import (
 	"runtime"
 	"sync"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // enabled is the environment variable that enables these tests. They download Debian packages, so
@@ -39,16 +41,10 @@ func require(t *testing.T) {
 	if os.Getenv(enabled) != "1" {
 		t.Skipf("only with %s=1, as make systemd sets it", enabled)
 	}
-	stop := t.Skipf
-	if os.Getenv("CI") == "true" {
-		stop = t.Fatalf
-	}
-	if os.Geteuid() != 0 {
-		stop("needs root")
-	}
+	testutil.Root(t)
 	for _, program := range []string{"debootstrap", "findmnt", "nsenter", "unshare", nfpm} {
 		if _, err := exec.LookPath(program); err != nil {
-			stop("needs the program %s", program)
+			testutil.Missing(t, "the program "+program)
 		}
 	}
 }

@@ -2,11 +2,11 @@ package monitoring
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 4)) }
@@ -28,13 +28,5 @@ func read(tb testing.TB, name string) string {
 // skipped, or fails in CI.
 func program(tb testing.TB, name string) string {
 	tb.Helper()
-	path, err := exec.LookPath(name)
-	switch {
-	case err == nil:
-	case os.Getenv("CI") == "true":
-		tb.Fatalf("needs %s of Debian's package prometheus: %v", name, err)
-	default:
-		tb.Skipf("needs %s of Debian's package prometheus: %v", name, err)
-	}
-	return path
+	return testutil.Program(tb, name, "prometheus")
 }

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Enabled is the environment variable that enables tests with namespaces. They take minutes, so "go
@@ -31,12 +33,7 @@ func Require(tb testing.TB, programs ...string) {
 			missing = append(missing, "the program "+program)
 		}
 	}
-	if len(missing) == 0 {
-		return
-	}
-	if reason := "needs " + strings.Join(missing, ", "); os.Getenv("CI") == "true" {
-		tb.Fatal(reason)
-	} else {
-		tb.Skip(reason)
+	if len(missing) > 0 {
+		testutil.Missing(tb, strings.Join(missing, ", "))
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/test/netcluster"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // An isolated leader stops running Leader jobs and the majority continues. After the partition heals
@@ -176,7 +177,7 @@ func TestThrottledLinks(t *testing.T) {
 	from := testcluster.NextSecond()
 	for _, n := range c.Nodes {
 		if !c.Net.Throttle(n.NodeName, 64) {
-			t.Skip("this kernel has no tbf qdisc")
+			testutil.Missing(t, "a kernel with the tbf qdisc")
 		}
 	}
 	testcluster.SleepUntil(from.Add(20 * time.Second))

@@ -12,12 +12,7 @@ import (
 // OpenSSH returns a command for one of OpenSSH's programs. Without it the test is skipped, or fails in CI.
 func OpenSSH(tb testing.TB, program string, args ...string) *exec.Cmd {
 	tb.Helper()
-	path, err := exec.LookPath(program)
-	if err != nil && os.Getenv("CI") == "true" {
-		tb.Fatal(err)
-	} else if err != nil {
-		tb.Skipf("needs Debian's package openssh-client: %v", err)
-	}
+	path := Program(tb, program, "openssh-client")
 	return exec.CommandContext(tb.Context(), path, args...) //nolint:gosec // the test names the program
 }
 
