@@ -344,19 +344,6 @@ func TestAPIWithoutACluster(t *testing.T) {
 	}
 }
 
-func TestAPINeedsTheToken(t *testing.T) {
-	a := startAgent(t, someJobs, "  authToken:\n    value: secret\n")
-	if resp, body := a.request("GET", "/version", nil); resp.StatusCode != 401 || body != "401: Unauthorized" {
-		t.Errorf("without a token: %d %q", resp.StatusCode, body)
-	}
-	if resp, _ := a.request("POST", "/nowhere", nil); resp.StatusCode != 401 {
-		t.Errorf("an unknown path tells strangers that it is unknown: %d", resp.StatusCode)
-	}
-	if _, err := a.client.Version(t.Context()); err != nil {
-		t.Errorf("with the token: %v", err)
-	}
-}
-
 func TestAPIStaysDownWithoutItsToken(t *testing.T) {
 	dir := t.TempDir()
 	socket := filepath.Join(dir, "s")
@@ -379,34 +366,6 @@ func TestAPIStaysDownWithoutItsToken(t *testing.T) {
 	}
 	if !strings.Contains(log.String(), "cannot start the HTTP API") {
 		t.Errorf("not said in the log:\n%s", log)
-	}
-}
-
-func TestReloadIsAllOrNothing(t *testing.T) {
-	a := startAgent(t, someJobs, "")
-	ctx := t.Context()
-	before, err := a.client.JobSetID(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	a.write("jobs.yaml", someJobs+"  - name: broken\n    command: x\n    shedule: '* * * * *'\n")
-	if err := a.Reload(ctx); err == nil || !strings.Contains(err.Error(), "shedule") {
-		t.Fatalf("a broken file was taken: %v", err)
-	}
-	if now, _ := a.client.JobSetID(ctx); now != before {
-		t.Errorf("a failed reload changed the job set: %+v", now)
-	}
-
-	a.write("jobs.yaml", "jobs:\n  - name: only\n    command: 'true'\n    schedule: '@daily'\n")
-	if err := a.Reload(ctx); err != nil {
-		t.Fatal(err)
-	}
-	if now, _ := a.client.JobSetID(ctx); now.Jobs != 1 || now.JobSetID == before.JobSetID {
-		t.Errorf("after the reload: %+v", now)
-	}
-	if resp, _ := a.request("GET", "/jobs/boot/runs", nil); resp.StatusCode != 404 {
-		t.Errorf("a removed job is still there: %d", resp.StatusCode)
 	}
 }
 

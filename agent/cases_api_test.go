@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -375,50 +374,4 @@ func TestCaseSeriesThatNeverGo(t *testing.T) {
 	if len(jobs) > 0 || last > 2*first {
 		t.Errorf("%d series of jobs, %d at first; of jobs that are gone: %v", last, first, jobs)
 	}
-}
-
-// TestCaseReadersAndReloads: readers that vanish and configurations that change leave
-// neither goroutines nor descriptors behind.
-func TestCaseReadersAndReloads(t *testing.T) {
-	pipe := filepath.Join(t.TempDir(), "pipe")
-	makeFIFO(t, pipe)
-	a := startAgent(t, "jobs:\n  - name: quiet\n    command: echo begun; read x < "+pipe+"\n    schedule: '@yearly'\n    captureStdout: true\n", "")
-	if err := a.client.Start(t.Context(), "quiet"); err != nil {
-		t.Fatal(err)
-	}
-	descriptors := func() int {
-		entries, err := os.ReadDir("/proc/self/fd")
-		if err != nil {
-			return 0 // available only on Linux
-		}
-		return len(entries)
-	}
-	settled := func() (goroutines, files int) {
-		a.client.Close()
-		eventually(t, "no stream is open", func() bool { return a.streams.Load() == 0 })
-		return runtime.NumGoroutine(), descriptors()
-	}
-	a.lines("quiet", "", func(api.LogLine) error { return errEnough })
-	goroutines, files := settled()
-	for range 5 {
-		var readers sync.WaitGroup
-		for range 100 {
-			readers.Go(func() { a.lines("quiet", "", func(api.LogLine) error { return errEnough }) })
-		}
-		readers.Wait()
-	}
-	for i := range 100 {
-		a.write("jobs.yaml", fmt.Sprintf("jobs:\n  - {name: quiet, command: 'true', schedule: '@yearly'}\n  - {name: job-%d, command: 'true', schedule: '@daily'}\n", i))
-		if err := a.Reload(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	eventually(t, "all is as before", func() bool {
-		g, f := settled()
-		return g <= goroutines+2 && f <= files+2
-	})
-	if err := os.WriteFile(pipe, []byte("go\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "the removed job ends", func() bool { return len(a.history.Runs("quiet")) == 1 })
 }

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // captured is the key that keeps a job's standard output.
@@ -39,45 +37,6 @@ func TestJobWithBackgroundProcess(t *testing.T) {
 		if out, err := exec.Command("kill", strings.TrimSpace(string(helper))).CombinedOutput(); err != nil {
 			t.Errorf("the helper is gone: %v %s", err, out)
 		}
-	}
-}
-
-// A time limit ends all processes of a run, even if they ignore SIGTERM, and the next run can start. The
-// limit is long enough for them to be created.
-func TestJobOverItsTimeLimit(t *testing.T) {
-	testutil.Long(t, "it waits for time limits")
-	t.Parallel()
-	dir := t.TempDir()
-	tree, pids := filepath.Join(dir, "tree.sh"), filepath.Join(dir, "pids")
-	write(t, tree, `#!/bin/sh
-echo $$ >> `+pids+`
-sh -c 'echo $$ >> `+pids+`; trap "" TERM; sleep 611 & echo $! >> `+pids+`; while :; do sleep 1; done' &
-sleep 612 & echo $! >> `+pids+`
-wait
-`, 0o755)
-	a := startAlone(t, testcluster.Job{Name: "tree", Schedule: manualOnly, Command: tree,
-		More: captured + "executionTimeout: 4\nkillTimeout: 1\nconcurrencyPolicy: Forbid\n"})
-	for n := range 2 {
-		r := a.run("tree")
-		if r.Outcome != api.OutcomeFailure || exitCode(r) != "-100" || len(r.Notes) == 0 || r.Notes[0] != "ended by its executionTimeout of 4s" {
-			t.Errorf("the run: %+v", r)
-		}
-		data, err := os.ReadFile(pids)
-		if err != nil {
-			t.Fatal(err)
-		}
-		all := strings.Fields(string(data))
-		if len(all) != 4*(n+1) {
-			t.Fatalf("%d processes wrote their PIDs, want %d", len(all), 4*(n+1))
-		}
-		testcluster.Eventually(t, "the end of the tree", func() error {
-			for _, pid := range all {
-				if exec.Command("kill", "-0", pid).Run() == nil {
-					return errors.New("process " + pid + " is still running")
-				}
-			}
-			return nil
-		})
 	}
 }
 

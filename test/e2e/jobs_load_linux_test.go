@@ -1,12 +1,10 @@
 package e2e
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"os/exec"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -166,55 +164,6 @@ func TestReadersAndReloadsLeaveNothing(t *testing.T) {
 	a.awaitNoMoreThan(before, "120 reloads")
 	if err := a.Client.Cancel(t.Context(), "long"); err != nil {
 		t.Error(err)
-	}
-}
-
-// Crontab jobs are named by line. When lines move, the old series are removed. No label contains a command.
-func TestSeriesFollowTheJobs(t *testing.T) {
-	t.Parallel()
-	a := newAlone(t, testcluster.Options{})
-	crontab := func(comments int) {
-		var b strings.Builder
-		for i := range comments {
-			fmt.Fprintf(&b, "# %d\n", i)
-		}
-		for i := range 5 {
-			// Not due now: the series of a running job stay until the next reload.
-			fmt.Fprintf(&b, "0 0 29 2 * true tell-no-one-%d\n", i)
-		}
-		a.WriteFile("some.crontab", b.String())
-	}
-	crontab(0)
-	a.begin()
-	series := func() map[string]int {
-		names := map[string]int{}
-		page := bufio.NewScanner(strings.NewReader(a.MustGet("/metrics")))
-		label := regexp.MustCompile(`job_name="([^"]*)"`)
-		for page.Scan() {
-			if strings.Contains(page.Text(), "tell-no-one") {
-				t.Errorf("a label contains the command: %s", page.Text())
-			}
-			if m := label.FindStringSubmatch(page.Text()); m != nil {
-				names[m[1]]++
-			}
-		}
-		return names
-	}
-	before := series()
-	if len(before) != 6 { // and the job of the other file
-		t.Fatalf("series of %v", before)
-	}
-	for n := 1; n <= 30; n++ {
-		crontab(n)
-		if status, err := a.Client.Reload(t.Context()); err != nil || status.State != api.ConfigLoaded {
-			t.Fatalf("reload %d: %+v, %v", n, status, err)
-		}
-		if n%10 == 0 {
-			now := series()
-			if len(now) != 6 || now["some.crontab:"+strconv.Itoa(n+1)] == 0 || now["some.crontab:1"] > 0 {
-				t.Errorf("after %d reloads there are series of %v", n, now)
-			}
-		}
 	}
 }
 

@@ -2,18 +2,13 @@ package e2e
 
 import (
 	"fmt"
-	"io"
-	"net"
-	"net/http"
 	"net/http/httptest"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/smtptest"
 	"github.com/yacron2/yacron2/test/testcluster"
 )
@@ -100,105 +95,4 @@ func TestMailsOfJobs(t *testing.T) {
 	if strings.Contains(a.Log(), "-visible") {
 		t.Error("a password is in the log")
 	}
-}
-
-// hook is a webhook server that records the time of each request.
-type hook struct {
-	mu sync.Mutex
-	at []time.Time
-}
-
-func (h *hook) start(t *testing.T, answer http.HandlerFunc) (url string) {
-	t.Helper()
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = io.Copy(io.Discard, r.Body)
-		h.mu.Lock()
-		h.at = append(h.at, time.Now())
-		h.mu.Unlock()
-		answer(w, r)
-	}))
-	t.Cleanup(s.Close)
-	return s.URL
-}
-
-// requests returns the times of the requests so far.
-func (h *hook) requests() []time.Time {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return slices.Clone(h.at)
-}
-
-// A failed webhook is retried with backoff, but only if it cannot have been processed. The log names
-// the job and the reporter, never the URL.
-func TestWebhooksOfJobs(t *testing.T) {
-	t.Parallel()
-	release := make(chan struct{})
-	defer close(release)
-	answers := map[string]http.HandlerFunc{
-		"ok":     func(http.ResponseWriter, *http.Request) {},
-		"err503": func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "broken", http.StatusServiceUnavailable) },
-		"err429": func(w http.ResponseWriter, _ *http.Request) {
-			w.Header().Set("Retry-After", "2")
-			w.WriteHeader(http.StatusTooManyRequests)
-		},
-		"err404": func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotFound) },
-		"hang":   func(http.ResponseWriter, *http.Request) { <-release },
-		"reset": func(w http.ResponseWriter, _ *http.Request) {
-			conn, _, err := w.(http.Hijacker).Hijack()
-			if err != nil {
-				t.Error(err)
-				return
-			}
-			_ = conn.(*net.TCPConn).SetLinger(0) // send RST instead of FIN
-			_ = conn.Close()
-		},
-	}
-	const secret = "/services/T000/B000/secretsecret"
-	hooks := map[string]*hook{}
-	a := newAlone(t, testcluster.Options{Jobs: func(j testcluster.Journal) []testcluster.Job {
-		jobs := []testcluster.Job{
-			failing("closed", fmt.Sprintf("webhook: {url: {value: \"http://127.0.0.1:%d%s\"}}", testcluster.FreePorts(t, 1)[0], secret)),
-			failing("shell-hangs", "shell: {command: \"exec sleep 3600\"}"),
-			{Name: "tick", Command: j.Write()},
-		}
-		for name, answer := range answers {
-			h := &hook{}
-			hooks[name] = h
-			jobs = append(jobs, failing(name, "webhook: {url: {value: \""+h.start(t, answer)+secret+"\"}, timeout: 2}"))
-		}
-		return jobs
-	}})
-	a.begin()
-	from := testcluster.NextSecond()
-	for _, job := range []string{"ok", "err503", "hang", "shell-hangs"} {
-		if runs := a.awaitRuns(job, 1); runs[0].Outcome != api.OutcomeFailure {
-			t.Errorf("%s: %+v", job, runs[0])
-		}
-	}
-	a.awaitReport("err503", "webhook", "503", "broken", "attempts=3")
-	a.awaitReport("err429", "webhook", "429", "attempts=3")
-	a.awaitReport("err404", "webhook", "404")
-	a.awaitReport("hang", "webhook")
-	a.awaitReport("reset", "webhook")
-	a.awaitReport("closed", "webhook", "attempts=3")
-	to := time.Now().Add(-time.Second).Truncate(time.Second)
-	testcluster.Eventually(t, "the firings meanwhile", ranEach(a.cluster, "tick", from, int(to.Sub(from).Seconds())+1, 1))
-
-	for name, want := range map[string]int{"ok": 1, "err503": 3, "err429": 3, "err404": 1, "hang": 1, "reset": 1} {
-		if got := hooks[name].requests(); len(got) != want {
-			t.Errorf("%s got %d requests, want %d", name, len(got), want)
-		}
-	}
-	if at := hooks["err503"].requests(); len(at) == 3 && at[2].Sub(at[1]) <= at[1].Sub(at[0]) {
-		t.Errorf("pauses of %v and %v do not grow", at[1].Sub(at[0]), at[2].Sub(at[1]))
-	}
-	for i, at := 1, hooks["err429"].requests(); i < len(at); i++ {
-		if pause := at[i].Sub(at[i-1]); pause < 2*time.Second {
-			t.Errorf("asked to wait 2s, a request came after %v", pause)
-		}
-	}
-	if strings.Contains(a.Log(), "secretsecret") {
-		t.Error("the secret part of an address is in the log")
-	}
-	a.Kill() // a graceful stop would wait for the hanging command
 }

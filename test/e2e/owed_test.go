@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
@@ -139,16 +140,17 @@ func TestReportsOutliveTheirAgent(t *testing.T) {
 		ids  []string
 		open bool
 	)
-	url := new(hook).start(t, func(w http.ResponseWriter, r *http.Request) {
+	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()
 		ids = append(ids, r.Header.Get("Idempotency-Key"))
 		if !open {
 			http.Error(w, "maintenance", http.StatusServiceUnavailable)
 		}
-	})
+	}))
+	t.Cleanup(receiver.Close)
 	a := newAlone(t, testcluster.Options{Durable: true}, testcluster.Job{Name: "fails", Schedule: manualOnly, Command: "exit 3",
-		More: "onFailure:\n  report:\n    webhook: {url: {value: \"" + url + "\"}}\n"})
+		More: "onFailure:\n  report:\n    webhook: {url: {value: \"" + receiver.URL + "\"}}\n"})
 	a.begin()
 	a.run("fails")
 	sent := func() (seen []string) {

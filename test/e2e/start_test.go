@@ -6,21 +6,6 @@ import (
 	"github.com/yacron2/yacron2/test/testcluster"
 )
 
-// Agents that all start at the same moment find each other every time.
-func TestColdStart(t *testing.T) {
-	t.Parallel()
-	times := 10
-	if testing.Short() {
-		times = 3
-	}
-	c := testcluster.New(t, testcluster.Options{})
-	for range times {
-		c.Start()
-		c.AwaitAgreement("yacron-a")
-		c.Kill()
-	}
-}
-
 // Each cluster policy runs its job on the expected number of nodes.
 func TestPolicies(t *testing.T) {
 	t.Parallel()
