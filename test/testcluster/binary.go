@@ -39,6 +39,15 @@ func Binary(tb testing.TB) string {
 	return agent.get(tb)
 }
 
+// clientBinary is Binary without the race detector, which makes each start of a command many times as slow.
+// The tests of package command check the commands for races.
+func clientBinary(tb testing.TB) string {
+	if RaceEnabled && os.Getenv("YACRON2_E2E_BINARY") == "" {
+		return StaticBinary(tb)
+	}
+	return Binary(tb)
+}
+
 // DemoBinary returns the path of the program behind "make demo".
 func DemoBinary(tb testing.TB) string { return demo.get(tb) }
 

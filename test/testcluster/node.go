@@ -260,7 +260,7 @@ func Command(tb testing.TB, args ...string) (stdout, stderr string, code int) {
 
 func runCommand(tb testing.TB, env []string, args ...string) (string, string, int) {
 	tb.Helper()
-	cmd := exec.Command(Binary(tb), args...)
+	cmd := exec.Command(clientBinary(tb), args...)
 	cmd.Env = append(os.Environ(), env...)
 	var stdout, stderr strings.Builder
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
