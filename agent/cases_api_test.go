@@ -295,7 +295,9 @@ func TestCaseThousandsOfJobs(t *testing.T) {
 			came[r.Firing] = true
 		}
 		for _, m := range a.history.Missed("ticking", 1000) {
-			came[m.Firing] = m.Code == scheduler.CodeSuperseded
+			for back := range max(m.Count, 1) {
+				came[m.Firing.Add(-time.Duration(back)*time.Second)] = m.Code == scheduler.CodeSuperseded
+			}
 		}
 		for at := first; at.Before(last); at = at.Add(time.Second) {
 			if !came[at] {

@@ -59,8 +59,10 @@ func (j journal) fired(t *testing.T, jobs []string, from, to time.Time, agents .
 			lost := map[string]bool{}
 			for _, a := range agents {
 				for _, m := range a.history.Missed(job, 1000) {
-					if m.Code == scheduler.CodeSuperseded {
-						lost[m.Firing.UTC().Format(time.RFC3339)] = true
+					for back := range max(m.Count, 1) { // the firings of one stall share a record
+						if m.Code == scheduler.CodeSuperseded {
+							lost[m.Firing.Add(-time.Duration(back)*time.Second).UTC().Format(time.RFC3339)] = true
+						}
 					}
 				}
 			}

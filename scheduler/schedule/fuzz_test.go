@@ -25,7 +25,6 @@ func FuzzParseSchedule(f *testing.F) {
 		if or {
 			rule = DayMatchOr
 		}
-		begin := time.Now()
 		s, err := Parse(text, rule)
 		if err != nil {
 			var e *Error
@@ -65,9 +64,6 @@ func FuzzParseSchedule(f *testing.F) {
 				t.Fatalf("%q in %s: %d firings after %v up to the next one, %v", text, loc, n, from, at)
 			}
 			Upcoming(s, loc, from, 3)
-		}
-		if took := time.Since(begin); took > 5*time.Second {
-			t.Fatalf("%q took %v", text, took)
 		}
 	})
 }

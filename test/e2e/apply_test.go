@@ -43,11 +43,11 @@ func startApplyCluster(t *testing.T, o testcluster.Options) applyCluster {
 	return c
 }
 
-// files returns a directory with the jobs of ticks. They fire each second, but their schedules and commands
+// files returns a directory with the jobs of steadyTicks. They fire each second, but their schedules and commands
 // differ from one variant to the next.
 func (c applyCluster) files(variant int, more string) string {
 	c.t.Helper()
-	jobs := ticks(c.Journal)
+	jobs := steadyTicks(c.Journal)
 	for i := range jobs {
 		jobs[i].Schedule = fmt.Sprintf("* * * * * * 2020-%d", 2099-variant)
 		jobs[i].Command += fmt.Sprint(" # ", variant)

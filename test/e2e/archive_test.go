@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -9,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -36,10 +36,9 @@ func runOften(t *testing.T, c *testcluster.Cluster, node *testcluster.Node, n in
 		}
 	}
 	testcluster.Eventually(t, "the runs end", func() error {
-		if job, err := node.Job("often"); err != nil || job.Running {
-			return fmt.Errorf("still running: %w", err)
-		}
-		return testcluster.Expect("runs", len(c.Entries()), want)
+		started := len(c.Entries()) // first, or the last run could start between the two questions
+		job, err := node.Job("often")
+		return errors.Join(err, testcluster.Expect("running", job.Running, false), testcluster.Expect("runs", started, want))
 	})
 }
 
@@ -114,12 +113,10 @@ func TestArchiveTakesOverFromReleasesAndLetsThemReturn(t *testing.T) {
 			n.Stop()
 
 			start("")
-			for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); { // kill it during the migration
-				if _, err := os.Stat(filepath.Join(n.DataDir, "archive.db")); err == nil {
-					break
-				}
-				<-time.After(time.Millisecond)
-			}
+			testutil.Await(t, "the start of the migration", func() bool {
+				_, err := os.Stat(filepath.Join(n.DataDir, "archive.db"))
+				return err == nil
+			})
 			n.Kill()
 			start("")
 			awaitListed(t, n, 30)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // The tests of this file are about firings that run later than they were due, or not at all.
@@ -103,6 +104,7 @@ func TestRaisedLimitWakesWaiters(t *testing.T) {
 
 // The firings of a suspension get one report, whether or not they are past their deadline.
 func TestSuspensionIsReportedOnce(t *testing.T) {
+	testutil.Long(t, "TestFrozenAgent also freezes an agent")
 	t.Parallel()
 	missed := newSink(t)
 	c := newTicking(t, oneNode, testcluster.Job{Name: "job", More: "startingDeadline: 3\n" + reportTo(missed, "onMiss")})

@@ -18,7 +18,7 @@ func TestCrashDuringABatchOfStarts(t *testing.T) {
 	dir := t.TempDir()
 	var jobs []testcluster.Job
 	for i := range 30 {
-		jobs = append(jobs, testcluster.Job{Name: fmt.Sprint("j", i), Schedule: "*/2 * * * * * *", More: "onMissed: run-all\n",
+		jobs = append(jobs, testcluster.Job{Name: fmt.Sprint("j", i), Schedule: "*/2 * * * * * *", More: catchUp,
 			Command: "cd " + dir + "; mkdir once 2>/dev/null && kill -9 $PPID; echo $YACRON2_JOB_NAME $YACRON2_FIRING >> starts"})
 	}
 	a := newAlone(t, testcluster.Options{Durable: true}, jobs...)

@@ -166,7 +166,7 @@ func TestLeaderFrozenWhenDue(t *testing.T) {
 	t.Parallel()
 	var jobs []testcluster.Job
 	for i := range 5 {
-		jobs = append(jobs, testcluster.Job{Name: fmt.Sprint("job-", i), More: "onMissed: run-all\n"})
+		jobs = append(jobs, testcluster.Job{Name: fmt.Sprint("job-", i), More: catchUp})
 	}
 	c := newTicking(t, nil, jobs...)
 	startTicking(t, c)
@@ -188,6 +188,7 @@ func TestLeaderFrozenWhenDue(t *testing.T) {
 
 // A node that has missed a pause and its end accepts a new pause. That one holds when the others return.
 func TestNewerPauseOutlastsOlderResume(t *testing.T) {
+	testutil.Long(t, "a cluster runs for 10 s")
 	t.Parallel()
 	c := newTicking(t, nil, testcluster.Job{Name: "job"})
 	startTicking(t, c)
@@ -216,7 +217,7 @@ func TestNewerPauseOutlastsOlderResume(t *testing.T) {
 // After an outage of all nodes, each firing has a run or a record, also if the leader has lost its data.
 func TestOutageWithAReplacedLeader(t *testing.T) {
 	t.Parallel()
-	c := newTicking(t, nil, testcluster.Job{Name: "all", More: "onMissed: run-all\n"}, testcluster.Job{Name: "skip", More: "startingDeadline: 1\n"})
+	c := newTicking(t, nil, testcluster.Job{Name: "all", More: catchUp}, testcluster.Job{Name: "skip", More: "startingDeadline: 1\n"})
 	startTicking(t, c)
 	stopAll(c.Nodes...)
 	first := testcluster.NextSecond()
@@ -242,6 +243,7 @@ func TestOutageWithAReplacedLeader(t *testing.T) {
 
 // After a short outage, a run-all job runs each firing, although none is past its deadline and it forbids overlaps.
 func TestShortOutageIsCaughtUpInTurn(t *testing.T) {
+	testutil.Long(t, "a cluster runs for 10 s")
 	t.Parallel()
 	c := newTicking(t, nil, testcluster.Job{Name: "job", More: "onMissed: run-all\nconcurrencyPolicy: Forbid\n"})
 	startTicking(t, c)
@@ -255,6 +257,7 @@ func TestShortOutageIsCaughtUpInTurn(t *testing.T) {
 
 // The firings of a pause are not caught up, although the only node of the job was down when the pause ended.
 func TestPauseEndsWhileItsNodeIsDown(t *testing.T) {
+	testutil.Long(t, "a cluster runs for 10 s")
 	t.Parallel()
 	c := newTicking(t, nil, testcluster.Job{Name: "job", More: "onMissed: run-all\nnodes: [yacron-c]\n"})
 	startTicking(t, c)
@@ -303,6 +306,7 @@ func TestRunLostWithoutAMajorityIsReported(t *testing.T) {
 
 // The leader dies after it has asked for a retry, and before it has the answer. The round continues.
 func TestLeaderDiesWhileARetryIsGranted(t *testing.T) {
+	testutil.Long(t, "a cluster runs for 10 s")
 	t.Parallel()
 	c := newTicking(t, nil, testcluster.Job{Name: "first", Schedule: manualOnly},
 		testcluster.Job{Name: "step", After: "first", Command: `test "$YACRON2_ATTEMPT" -gt 1`, More: retryAfter(2, 5)},
@@ -326,6 +330,7 @@ func TestLeaderDiesWhileARetryIsGranted(t *testing.T) {
 
 // A follower that is cut off and then stopped does not claim that firings were missed.
 func TestIsolatedNodeStopsQuietly(t *testing.T) {
+	testutil.Long(t, "a cluster runs for 10 s")
 	t.Parallel()
 	missed := newSink(t)
 	c := newTicking(t, nil, testcluster.Job{Name: "job", More: reportTo(missed, "onMiss")})
@@ -379,6 +384,7 @@ func limited(name, command string) testcluster.Job {
 
 // The holder of a slot hangs, and the only other node that knew of the slot has lost its data.
 func TestSlotOutlastsALostDisk(t *testing.T) {
+	testutil.Long(t, "a cluster runs for 10 s")
 	t.Parallel()
 	hold, wait := untilGone(t)
 	c := newTicking(t, nil, limited("long", wait), limited("other", ""))
@@ -399,6 +405,7 @@ func TestSlotOutlastsALostDisk(t *testing.T) {
 
 // An agent dies in the moment in which it starts a job. The next one keeps the slot.
 func TestSlotOutlastsACrashAtTheStart(t *testing.T) {
+	testutil.Long(t, "a cluster runs for 10 s")
 	t.Parallel()
 	hold, wait := untilGone(t)
 	c := newTicking(t, nil, limited("long", "kill -9 $PPID; "+wait), limited("other", ""))
@@ -452,6 +459,7 @@ func TestStepIsLostWhileTheLeaderIsDown(t *testing.T) {
 
 // While one node has an additional job, an unchanged PreferLeader job still runs once.
 func TestPreferLeaderDuringARollingReload(t *testing.T) {
+	testutil.Long(t, "a cluster runs for 10 s")
 	t.Parallel()
 	c := newTicking(t, nil, testcluster.Job{Name: "job", Policy: "PreferLeader"})
 	startTicking(t, c)

@@ -318,6 +318,7 @@ func TestUpgradeInPlaceIsRefused(t *testing.T) {
 
 // A cluster is upgraded node by node. Each firing runs once, and a running job keeps its slot and its Forbid.
 func TestUpgradeInPlaceOfACluster(t *testing.T) {
+	testutil.Long(t, "two clusters run for 15 s")
 	withAndWithoutDataDir(t, func(t *testing.T, o testcluster.Options) {
 		s := newStage(t)
 		o.Jobs = func(j testcluster.Journal) []testcluster.Job {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // captured is the key that keeps a job's standard output.
@@ -18,6 +19,7 @@ const captured = "captureStdout: true\n"
 // A background process that holds the job's output open does not prolong the run or block the next
 // one, and it is not killed.
 func TestJobWithBackgroundProcess(t *testing.T) {
+	testutil.Long(t, "each run waits 5 s for its output")
 	t.Parallel()
 	pid := filepath.Join(t.TempDir(), "pid")
 	a := startAlone(t, testcluster.Job{Name: "leaves-helper", Schedule: manualOnly,

@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func (a *alone) usage() testcluster.Usage {
@@ -48,11 +49,9 @@ func (a *alone) awaitNoMoreThan(before testcluster.Usage, when string) {
 
 // Resource usage does not grow over several batches of runs that write output and fail.
 func TestManyRunsLeaveNothing(t *testing.T) {
+	testutil.Long(t, "it starts thousands of processes")
 	t.Parallel()
-	perPart, parts := 150, 3 // runs of each job
-	if testing.Short() {
-		perPart, parts = 60, 1
-	}
+	const perPart, parts = 150, 3 // runs of each job
 	names := []string{"s1", "s2", "s3", "s4"}
 	jobs := []testcluster.Job{
 		{Name: "s1", Schedule: manualOnly, Command: "head -c 2000 /dev/zero | tr '\\0' a", More: captured},
@@ -107,6 +106,7 @@ func TestManyRunsLeaveNothing(t *testing.T) {
 
 // Disconnected log readers and reloads leak no resources.
 func TestReadersAndReloadsLeaveNothing(t *testing.T) {
+	testutil.Long(t, "500 readers and 120 reloads")
 	t.Parallel()
 	job := func(n int) []testcluster.Job {
 		return []testcluster.Job{

@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // awaitStored returns when the node's history is on disk. A start is written in the background,
@@ -72,6 +73,7 @@ func TestJobOutlivesItsAgent(t *testing.T) {
 
 // A restarted node announces its adopted run, so that other nodes do not start the job concurrently.
 func TestJobOfARestartedNodeRunsNowhereElse(t *testing.T) {
+	testutil.Long(t, "TestJobOutlivesItsAgent also adopts a run")
 	t.Parallel()
 	var end string // the job runs until this file exists
 	var job testcluster.Job

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -21,6 +22,28 @@ func ticks(j testcluster.Journal) []testcluster.Job {
 		{Name: leaderJob, Policy: "Leader", Command: j.Write()},
 		{Name: preferJob, Policy: "PreferLeader", Command: j.Write()},
 		{Name: everyJob, Policy: "EveryNode", Command: j.Write()},
+	}
+}
+
+// catchUp are the keys of a job that starts late rather than not at all, even if its agent stalls.
+const catchUp = "onMissed: run-all\n"
+
+// steadyTicks are ticks that catch up, for tests that count each firing of a cluster without faults.
+func steadyTicks(j testcluster.Journal) []testcluster.Job {
+	jobs := ticks(j)
+	for i := range jobs {
+		jobs[i].More = catchUp
+	}
+	return jobs
+}
+
+// ranExactly returns the condition that each firing of steadyTicks in five seconds from now has run: once on each
+// of three nodes for the EveryNode job, and n times for the others.
+func ranExactly(c *testcluster.Cluster, n int) func() error {
+	from := testcluster.NextSecond()
+	return func() error {
+		ran, to := c.Entries(), from.Add(4*time.Second)
+		return errors.Join(ran.Of(leaderJob).Each(from, to, n, nil), ran.Of(preferJob).Each(from, to, n, nil), ran.Of(everyJob).Each(from, to, 3, nil))
 	}
 }
 
@@ -64,9 +87,11 @@ func each(c *testcluster.Cluster, job string, from, to time.Time, n int) error {
 			return err
 		}
 		for _, m := range runs.Missed {
-			if at := m.Firing.Time; m.Code == "superseded" && !at.Before(from) && !at.After(to) {
-				superseded[at.UTC()]++
-				most--
+			for back := range max(m.Count, 1) { // the firings of one stall share a record
+				if at := m.Firing.Add(-time.Duration(back) * time.Second); m.Code == "superseded" && !at.Before(from) && !at.After(to) {
+					superseded[at.UTC()]++
+					most--
+				}
 			}
 		}
 	}

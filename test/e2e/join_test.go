@@ -15,8 +15,8 @@ import (
 // joinJobs fire every second, and start late rather than not at all.
 func joinJobs(j testcluster.Journal) []testcluster.Job {
 	return []testcluster.Job{
-		{Name: "leader", Command: j.Write(), More: "startingDeadline: 120"},
-		{Name: "prefer", Command: j.Write(), Policy: "PreferLeader", More: "startingDeadline: 120"},
+		{Name: "leader", Command: j.Write(), More: catchUp},
+		{Name: "prefer", Command: j.Write(), Policy: "PreferLeader", More: catchUp},
 	}
 }
 
@@ -68,17 +68,14 @@ func TestJoinAndRemove(t *testing.T) {
 	cluster := newJoined(t, "m", "b", "c") // the first node is not the one that leads in the end
 	m, b, c := cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]
 	m.Start()
-	testcluster.Eventually(t, "the single agent is busy", func() error { return testcluster.Expect("it has run", len(cluster.Entries()) > 1, true) })
-	first := cluster.Entries().Of("leader")[0]
+	first := awaitRun(t, cluster, "leader", time.Time{})
 	from := first.Firing.Add(time.Second)
 	m.Init()
 	isRefused(t, m, "already a member", m.SetupArgs("init")...)
 
 	b.WriteFile("jobs.yaml", "jobs: []")
 	token := m.Invite(b)
-	if runs := m.MustGet("/jobs/leader/runs"); !strings.Contains(runs, first.RunID) {
-		t.Errorf("the history has lost the run %s: %s", first.RunID, runs)
-	}
+	testcluster.Eventually(t, "the history keeps the first run", func() error { return contains("runs", m.MustGet("/jobs/leader/runs"), first.RunID) })
 	if out := b.Join(token); strings.Count(out, "only on that node") != 2 {
 		t.Errorf("join does not name the jobs that differ:\n%s", out)
 	}

@@ -7,4 +7,4 @@ import (
 	"github.com/yacron2/yacron2/test/testcluster"
 )
 
-func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 6)) }
+func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 8)) }

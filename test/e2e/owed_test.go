@@ -85,6 +85,7 @@ func TestWholeClusterDown(t *testing.T) {
 
 // Attempt numbers continue on another node after a kill, and after a restart of all nodes.
 func TestRetriesOutliveTheirNode(t *testing.T) {
+	testutil.Long(t, "it waits for three attempts")
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: func(testcluster.Journal) []testcluster.Job {
 		return []testcluster.Job{{Name: "later", Schedule: manualOnly, Command: "true"}}

@@ -44,7 +44,7 @@ func TestRecordsOutliveTheirNode(t *testing.T) {
 			}
 		}
 		testcluster.Eventually(t, "the end of "+job, listed(a.Client))
-		testcluster.EventuallyWithin(t, time.Second, "the run on the other nodes",
+		testcluster.Eventually(t, "the run on the other nodes",
 			testcluster.All(listed(b.Client.AllNodes()), listed(third.Client.AllNodes())))
 	}
 

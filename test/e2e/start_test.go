@@ -9,21 +9,12 @@ import (
 // Each cluster policy runs its job on the expected number of nodes.
 func TestPolicies(t *testing.T) {
 	t.Parallel()
-	seconds := 30
-	if testing.Short() {
-		seconds = 5
-	}
-	c := testcluster.New(t, testcluster.Options{Jobs: ticks})
+	c := testcluster.New(t, testcluster.Options{Jobs: steadyTicks})
 	c.Start()
 	c.AwaitAgreement("yacron-a")
 	awaitLeaderRun(t, c)
 	from := testcluster.NextSecond()
-
-	testcluster.EventuallyWithin(t, 2*testcluster.Patience, "firings of each second", testcluster.All(
-		ranEach(c, leaderJob, from, seconds, 1),
-		ranEach(c, preferJob, from, seconds, 1),
-		ranEach(c, everyJob, from, seconds, 3),
-	))
+	testcluster.Eventually(t, "firings of each second", ranExactly(c, 1))
 	for _, job := range []string{leaderJob, preferJob} {
 		for _, e := range c.Entries().Of(job).Between(from, testcluster.NextSecond()) {
 			if e.Node != "yacron-a" {
@@ -37,7 +28,7 @@ func TestPolicies(t *testing.T) {
 // With distribution spread each job has its own owner.
 func TestSpread(t *testing.T) {
 	t.Parallel()
-	c := testcluster.New(t, testcluster.Options{Jobs: ticks, Distribution: "spread"})
+	c := testcluster.New(t, testcluster.Options{Jobs: steadyTicks, Distribution: "spread"})
 	c.Start()
 	c.AwaitAgreement("") // spread has no leader
 	owners := map[string]string{leaderJob: "yacron-c", preferJob: "yacron-b"}
@@ -57,14 +48,9 @@ func TestSpread(t *testing.T) {
 		}
 	}
 
-	const seconds = 5
 	awaitLeaderRun(t, c)
 	from := testcluster.NextSecond()
-	testcluster.Eventually(t, "firings on the owners", testcluster.All(
-		ranEach(c, leaderJob, from, seconds, 1),
-		ranEach(c, preferJob, from, seconds, 1),
-		ranEach(c, everyJob, from, seconds, 3),
-	))
+	testcluster.Eventually(t, "firings on the owners", ranExactly(c, 1))
 	for job, owner := range owners {
 		for _, e := range c.Entries().Of(job).Between(from, testcluster.NextSecond()) {
 			if e.Node != owner {
@@ -78,7 +64,7 @@ func TestSpread(t *testing.T) {
 // Without election a cluster only observes: every node runs every job.
 func TestElectionOff(t *testing.T) {
 	t.Parallel()
-	c := testcluster.New(t, testcluster.Options{Jobs: ticks, NoElection: true})
+	c := testcluster.New(t, testcluster.Options{Jobs: steadyTicks, NoElection: true})
 	c.Start()
 	for _, n := range c.Nodes {
 		for _, other := range c.Nodes {
@@ -87,11 +73,5 @@ func TestElectionOff(t *testing.T) {
 			}
 		}
 	}
-	const seconds = 5
-	from := testcluster.NextSecond()
-	testcluster.Eventually(t, "firings on every node", testcluster.All(
-		ranEach(c, leaderJob, from, seconds, 3),
-		ranEach(c, preferJob, from, seconds, 3),
-		ranEach(c, everyJob, from, seconds, 3),
-	))
+	testcluster.Eventually(t, "firings on every node", ranExactly(c, 3))
 }

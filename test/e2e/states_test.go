@@ -21,6 +21,7 @@ const fence = 2 * time.Second
 // A firing does not run twice when the nodes that knew of it restart, and a node that has missed it takes over.
 // With stored states it reads the grant; without them it finds a fence.
 func TestRestartedMajority(t *testing.T) {
+	testutil.Long(t, "TestRestartedLeader also restarts a voter")
 	t.Parallel()
 	for _, durable := range []bool{true, false} {
 		t.Run(fmt.Sprintf("durable=%t", durable), func(t *testing.T) {

@@ -35,4 +35,10 @@ func TestUntrusted(t *testing.T) {
 	c.AwaitAgreement("yacron-0")
 	mustNotRunTwice(t, c, leaderJob)
 }
-
+// contains returns an error unless text has the phrase in it.
+func contains(what, text, phrase string) error {
+	if strings.Contains(text, phrase) {
+		return nil
+	}
+	return fmt.Errorf("%s is %q, which does not say %q", what, text, phrase)
+}
