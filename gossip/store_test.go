@@ -523,7 +523,7 @@ func TestWrongClockIsNotReachable(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t)
 	var ahead atomic.Int64
-	a := c.storeNode("a", func(c *Config) { c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) } })
+	a := c.storeNode("a", often, func(c *Config) { c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) } })
 	b := c.storeNode("b").boot("a", "b", "c")
 	connected(a.boot("a", "b", "c"), b, c.storeNode("c").boot("a", "b", "c"))
 	a.swap("", "1")
