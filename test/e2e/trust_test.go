@@ -35,6 +35,7 @@ func TestUntrusted(t *testing.T) {
 	c.AwaitAgreement("yacron-0")
 	mustNotRunTwice(t, c, leaderJob)
 }
+
 // contains returns an error unless text has the phrase in it.
 func contains(what, text, phrase string) error {
 	if strings.Contains(text, phrase) {
