@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -14,6 +15,7 @@ const (
 	frameHeader = 12
 	frameData   = 0
 	framePing   = 2
+	flagAck     = 2
 )
 
 // maxFrameKept bounds the buffer that is kept from one frame to the next, in bytes.
@@ -43,6 +45,7 @@ type frameGuard struct {
 	have   int    // bytes of the header seen
 	skip   uint64 // bytes of the body to come
 	pings  *rate.Limiter
+	pongs  atomic.Uint64 // answers to pings, late ones included
 }
 
 func newFrameGuard(c net.Conn, broken func(error)) *frameGuard {
@@ -105,6 +108,9 @@ func (g *frameGuard) scan(b []byte) error {
 		case framePing:
 			if !g.pings.Allow() {
 				return errPingFlood
+			}
+			if g.header[3]&flagAck != 0 {
+				g.pongs.Add(1)
 			}
 		}
 	}

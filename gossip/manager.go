@@ -159,7 +159,7 @@ func (m *Manager) Start(ctx context.Context) error {
 
 // newSession starts a session after the hello. host is the configured peer that was dialled; "" if inbound.
 func (m *Manager) newSession(conn *tls.Conn, instance, host string) (*session, error) {
-	keepAlive := time.Second // the view depends on outgoing sessions, so a dead peer must be detected quickly
+	keepAlive := keepAliveEvery
 	if host == "" {
 		keepAlive = m.cfg.inboundKeepAlive
 	}

@@ -43,7 +43,7 @@ type sessionConfig struct {
 	outgoing  bool
 	host      string // the configured peer that was dialled; "" if inbound
 	chain     []*x509.Certificate
-	keepAlive time.Duration // between two pings; the response timeout is 3 s
+	keepAlive time.Duration // between two pings
 	log       hclog.Logger
 
 	onPacket func(instance string, packet []byte)
@@ -55,6 +55,7 @@ type sessionConfig struct {
 type session struct {
 	sessionConfig
 	remote  string
+	guard   *frameGuard
 	mux     *yamux.Session
 	packets chan []byte
 
@@ -78,7 +79,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 	config := yamux.DefaultConfig()
 	config.AcceptBacklog = 2 * maxStreams
 	config.EnableKeepAlive = false
-	config.ConnectionWriteTimeout = 3 * time.Second // also for the answer to a keep-alive
+	config.ConnectionWriteTimeout = pongTimeout // yamux has one limit for both
 	config.StreamOpenTimeout = 5 * time.Second
 	config.StreamCloseTimeout = 5 * time.Second
 	config.LogOutput, config.Logger = nil, traceLogger(c.log)
@@ -94,7 +95,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 	}
 	s.ctx, s.close = context.WithCancelCause(ctx)
 	awaitReads := sync.OnceFunc(s.awaitReads)
-	conn := newFrameGuard(c.conn, func(err error) {
+	s.guard = newFrameGuard(c.conn, func(err error) {
 		s.close(endReason(err))
 		awaitReads()
 	})
@@ -103,12 +104,12 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 		newMux = yamux.Client
 	}
 	var err error
-	if s.mux, err = newMux(conn, config); err != nil {
+	if s.mux, err = newMux(s.guard, config); err != nil {
 		s.close(err)
 		return nil, errors.Join(err, c.conn.Close())
 	}
 	s.wg.Go(s.accept)
-	s.wg.Go(s.ping)
+	s.wg.Go(s.keepAlives)
 	if c.outgoing {
 		s.wg.Go(s.openPackets)
 	}
@@ -169,15 +170,6 @@ func endReason(err error) error {
 		err = op.Err // without the addresses, of which one is a random port
 	}
 	return fmt.Errorf("session failed: %w", err)
-}
-
-// ping sends keep-alives until the session ends.
-func (s *session) ping() {
-	for sleep(s.ctx, s.keepAlive) {
-		if _, err := s.mux.Ping(); err != nil {
-			s.fail(yamux.ErrKeepAliveTimeout)
-		}
-	}
 }
 
 // accept serves the streams of the peer until the session ends.

@@ -2,6 +2,7 @@ package nettest
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -30,20 +31,24 @@ func TestLeaderCutOff(t *testing.T) {
 				c.Net.Heal()
 				mustLeadAgain(t, c)
 			}
+			if err := next.Logged("does not acknowledge packets")(); err != nil {
+				t.Errorf("the cut was noticed only by the slower timeout: %v", err)
+			}
 			auditStrictly(t, w, from)
 		})
 	}
 }
 
-// cutOff isolates the leader. It returns the times until the next node leads and until the old leader
-// steps down.
+// cutOff isolates the leader. It returns the times until the next node has started a Leader job and until the
+// old leader steps down.
 func cutOff(t testing.TB, c *netcluster.Cluster) (took, down time.Duration) {
 	t.Helper()
-	cut := time.Now()
+	runs := func() int { return len(c.Entries().Of(leaderJob).On(c.Nodes[1].NodeName)) }
+	before, cut := runs(), time.Now()
 	c.Net.Isolate(c.Nodes[0].NodeName)
 	for took == 0 || down == 0 {
 		testcluster.Measure(t, "the new leader, and the end of the old one", func() error {
-			if took == 0 && leads(c.Nodes[1], true)() == nil {
+			if took == 0 && runs() > before {
 				took = time.Since(cut)
 				return nil
 			}
@@ -246,19 +251,22 @@ func TestLongCutAndCrashLoop(t *testing.T) {
 	auditStrictly(t, w, from)
 }
 
-// Measures the time until an isolated leader steps down and until another node leads.
+// Measures the time until an isolated leader steps down and until another node starts a Leader job. The cuts are
+// spread over the second between two firings and two pings.
 func BenchmarkCutOff(b *testing.B) {
 	for _, size := range []int{3, 5} {
 		b.Run(fmt.Sprintf("nodes=%d", size), func(b *testing.B) {
 			c := start(b, testcluster.Options{Names: netcluster.Names(size)})
-			var took, down time.Duration
+			var took, worst, down time.Duration
 			for b.Loop() {
+				testcluster.SleepUntil(time.Now().Add(rand.N(time.Second)))
 				t, d := cutOff(b, c)
-				took, down = took+t, down+d
+				took, worst, down = took+t, max(worst, t), down+d
 				c.Net.Heal()
 				mustLeadAgain(b, c)
 			}
 			b.ReportMetric(took.Seconds()/float64(b.N), "s-to-new-leader")
+			b.ReportMetric(worst.Seconds(), "s-to-new-leader-max")
 			b.ReportMetric(down.Seconds()/float64(b.N), "s-to-stand-down")
 			b.ReportMetric(0, "ns/op")
 		})
