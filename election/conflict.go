@@ -6,11 +6,23 @@ import (
 	"strings"
 )
 
-// computeConflicts finds node names that several processes use, and peers with another
-// size or policy.
-func (v *View) computeConflicts() {
-	s := &v.state
-	v.conflictingInstances = make(map[string]bool)
+// Conflicts are the differences between nodes that pause Leader jobs. The lists are sorted.
+type Conflicts struct {
+	Names    []string // that two or more processes use
+	Sizes    []int    // the other sizes that agreed peers declare
+	Policies []string // the other distributions and elect-leader settings that they declare, theirs first
+
+	size      int   // of this node
+	instances names // with which it is in conflict
+}
+
+// With reports whether the instance conflicts with this node: it shares its name with this node or another
+// instance, or declares a different size or policy.
+func (c *Conflicts) With(instanceID string) bool { return c.instances[instanceID] }
+
+// findConflicts returns the conflicts of a node that counts size nodes.
+func findConflicts(s *State, size int) Conflicts {
+	c := Conflicts{size: size, instances: make(names)}
 	seen := []Member{{NodeName: s.NodeName, InstanceID: s.InstanceID}}
 	fresh := make([]*Peer, 0, len(s.Peers))
 	for i := range s.Peers {
@@ -19,37 +31,36 @@ func (v *View) computeConflicts() {
 			seen = append(seen, Member{NodeName: p.NodeName, InstanceID: p.InstanceID})
 		}
 	}
-	users := v.addNameConflicts(seen)
+	users := c.addNames(seen)
 	for _, p := range fresh {
 		// Most lists name the same processes as this node's own and need no second look.
 		if slices.ContainsFunc(p.members(), func(m Member) bool { return users[m.NodeName] != m.InstanceID }) {
-			v.addNameConflicts(p.members())
+			c.addNames(p.members())
 		}
 	}
-	delete(v.conflictingInstances, s.InstanceID)
+	delete(c.instances, s.InstanceID)
 
 	for _, p := range fresh {
 		if p.Status != StatusAgreed {
 			continue
 		}
-		if v.otherSize(p) {
-			v.conflictingSizes = append(v.conflictingSizes, p.DeclaredSize)
-			v.conflictingInstances[p.InstanceID] = true
+		if p.otherSize(size) {
+			c.Sizes = append(c.Sizes, p.DeclaredSize)
+			c.instances[p.InstanceID] = true
 		}
-		for _, text := range v.policyDifferences(p) {
-			v.conflictingPolicies = append(v.conflictingPolicies, text)
-			v.conflictingInstances[p.InstanceID] = true
+		for _, text := range p.otherPolicies(s) {
+			c.Policies = append(c.Policies, text)
+			c.instances[p.InstanceID] = true
 		}
 	}
-	v.conflictNames = sortedSet(v.conflictNames)
-	v.conflictingSizes = sortedSet(v.conflictingSizes)
-	v.conflictingPolicies = sortedSet(v.conflictingPolicies)
+	c.Names, c.Sizes, c.Policies = sortedSet(c.Names), sortedSet(c.Sizes), sortedSet(c.Policies)
+	return c
 }
 
-// addNameConflicts adds the names that two processes in a members list use. Both answered
+// addNames adds the names that two processes in a members list use. Both answered
 // the node that made the list, so they run at the same time. Two lists are not compared:
 // after a restart, one may still have the old process. It returns one instance per name.
-func (v *View) addNameConflicts(members []Member) (users map[string]string) {
+func (c *Conflicts) addNames(members []Member) (users map[string]string) {
 	users = make(map[string]string, len(members))
 	for _, m := range members {
 		if m.NodeName == "" || m.InstanceID == "" {
@@ -59,8 +70,8 @@ func (v *View) addNameConflicts(members []Member) (users map[string]string) {
 		if !used {
 			users[m.NodeName] = m.InstanceID
 		} else if other != m.InstanceID {
-			v.conflictNames = append(v.conflictNames, m.NodeName)
-			v.conflictingInstances[other], v.conflictingInstances[m.InstanceID] = true, true
+			c.Names = append(c.Names, m.NodeName)
+			c.instances[other], c.instances[m.InstanceID] = true, true
 		}
 	}
 	return users
@@ -68,34 +79,34 @@ func (v *View) addNameConflicts(members []Member) (users map[string]string) {
 
 // otherSize reports whether the peer declares a different size. Such nodes must not count for each other:
 // two majorities of different sizes can be disjoint.
-func (v *View) otherSize(p *Peer) bool { return p.DeclaredSize != 0 && p.DeclaredSize != v.size }
+func (p *Peer) otherSize(size int) bool { return p.DeclaredSize != 0 && p.DeclaredSize != size }
 
-// policyDifferences lists the settings in which the peer differs, its value first. The format is part of
+// otherPolicies lists the settings in which the peer differs, its value first. The format is part of
 // the API.
-func (v *View) policyDifferences(p *Peer) []string {
+func (p *Peer) otherPolicies(s *State) []string {
 	var out []string
-	if p.DeclaredPolicy != "" && p.DeclaredPolicy != v.Distribution() {
-		out = append(out, fmt.Sprintf("distribution '%s' != '%s'", p.DeclaredPolicy, v.Distribution()))
+	if p.DeclaredPolicy != "" && p.DeclaredPolicy != s.distribution() {
+		out = append(out, fmt.Sprintf("distribution '%s' != '%s'", p.DeclaredPolicy, s.distribution()))
 	}
-	if e := p.DeclaredElectLeader; e != nil && *e != v.state.ElectLeader {
-		out = append(out, fmt.Sprintf("electLeader %s != %s", formatBool[*e], formatBool[v.state.ElectLeader]))
+	if e := p.DeclaredElectLeader; e != nil && *e != s.ElectLeader {
+		out = append(out, fmt.Sprintf("electLeader %s != %s", formatBool[*e], formatBool[s.ElectLeader]))
 	}
 	return out
 }
 
 var formatBool = map[bool]string{true: "True", false: "False"}
 
-// ConflictText says in words what pauses Leader jobs; "" without a conflict.
-func (v *View) ConflictText() string {
+// String says in words what pauses Leader jobs; "" without a conflict.
+func (c *Conflicts) String() string {
 	var parts []string
-	if len(v.conflictNames) > 0 {
-		parts = append(parts, "more than one process uses the node name "+joinFirst(v.conflictNames))
+	if len(c.Names) > 0 {
+		parts = append(parts, "more than one process uses the node name "+joinFirst(c.Names))
 	}
-	if len(v.conflictingSizes) > 0 {
-		parts = append(parts, fmt.Sprintf("this node counts %d nodes, peers count %s", v.size, joinFirst(v.conflictingSizes)))
+	if len(c.Sizes) > 0 {
+		parts = append(parts, fmt.Sprintf("this node counts %d nodes, peers count %s", c.size, joinFirst(c.Sizes)))
 	}
-	if len(v.conflictingPolicies) > 0 {
-		parts = append(parts, "peers use different election settings: "+joinFirst(v.conflictingPolicies))
+	if len(c.Policies) > 0 {
+		parts = append(parts, "peers use different election settings: "+joinFirst(c.Policies))
 	}
 	return strings.Join(parts, "; ")
 }
@@ -120,24 +131,24 @@ type twin struct {
 	electorate []string
 }
 
-// computeTwins collects the instances that run PreferLeader jobs before this one: fresh
+// twins returns the instances that run PreferLeader jobs before this one: fresh
 // rows with this node's name and a lower instance id.
-func (v *View) computeTwins() {
-	s := &v.state
+func (s *State) twins() (twins []twin) {
 	for i := range s.Peers {
 		p := &s.Peers[i]
 		if p.NodeName != s.NodeName || p.Status == StatusSelf || !p.Status.Fresh() || p.Stopping ||
 			p.InstanceID == "" || p.InstanceID >= s.InstanceID {
 			continue
 		}
-		v.twins = append(v.twins, twin{p.InstanceID, normalize(slices.Concat([]string{s.NodeName}, p.MutualAgreeing))})
+		twins = append(twins, twin{p.InstanceID, normalize(slices.Concat([]string{s.NodeName}, p.MutualAgreeing))})
 	}
+	return twins
 }
 
 // lowerTwin returns the twin that is the available owner of job according to its report, "" if none is.
 func (v *View) lowerTwin(job string) string {
 	for _, t := range v.twins {
-		if v.choose(job, t.electorate) == v.state.NodeName {
+		if v.state.choose(job, t.electorate) == v.state.NodeName {
 			return t.instanceID
 		}
 	}

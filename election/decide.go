@@ -85,6 +85,9 @@ type Decision struct {
 // whether election is configured; v is nil while there is no coordination ("no
 // manager"). The action is Run or Skip.
 func Decide(policy Policy, elect bool, v *View, job string) Decision {
+	if v != nil && v.Distribution() != Spread {
+		job = "" // the leader runs all
+	}
 	switch {
 	case !elect:
 		return Decision{Action: Run, Code: CodeElectionOff, Reason: "no election is configured: this node runs all of its jobs"}
@@ -124,12 +127,12 @@ func DecideReboot(policy Policy, elect bool, v *View, job string, ran bool) Deci
 const holdReason = "the cluster view is still converging after the start"
 
 func (v *View) decideLeader(job string) Decision {
-	owner := v.JobOwner(v.spreadBy(job))
+	owner := v.JobOwner(job)
 	switch {
 	case v.Stopping():
 		return v.stopping(owner)
 	case v.Conflict():
-		return Decision{Code: CodeConflict, Reason: "Leader jobs are paused: " + v.ConflictText(), Owner: owner}
+		return Decision{Code: CodeConflict, Reason: "Leader jobs are paused: " + v.Conflicts().String(), Owner: owner}
 	case v.Lease() != nil && !v.Lease().Fresh:
 		return Decision{Code: CodeNoQuorum, Reason: "the lease store does not answer"}
 	case v.Lease() == nil && !v.Quorate():
@@ -147,7 +150,7 @@ func (v *View) decideLeader(job string) Decision {
 }
 
 func (v *View) decidePreferLeader(job string) Decision {
-	owner, twin := v.AvailableOwner(v.spreadBy(job)), v.lowerTwin(v.spreadBy(job))
+	owner, twin := v.AvailableOwner(job), v.lowerTwin(job)
 	switch l := v.Lease(); {
 	case v.Stopping():
 		return v.stopping(owner)
@@ -205,12 +208,4 @@ func (v *View) stopping(owner string) Decision {
 		d.Reason += "; " + owner + " takes over"
 	}
 	return d
-}
-
-// spreadBy returns job if each job has an owner of its own, and "" if the leader runs all.
-func (v *View) spreadBy(job string) string {
-	if v.Distribution() != Spread {
-		return ""
-	}
-	return job
 }

@@ -5,16 +5,6 @@ import "slices"
 // Drained reports whether an operator has taken a node out of service; see State.Drained.
 func (v *View) Drained(node string) bool { return slices.Contains(v.state.Drained, node) }
 
-// choose returns the owner of job among sorted nodes. A drained node gets it only if all are drained.
-func (v *View) choose(job string, nodes []string) string {
-	if len(v.state.Drained) > 0 {
-		if others := slices.DeleteFunc(slices.Clone(nodes), v.Drained); len(others) > 0 {
-			nodes = others
-		}
-	}
-	return choose(job, nodes)
-}
-
 // Knows reports whether a node is this one, or one that it has had contact with.
 func (v *View) Knows(node string) bool {
 	if l := v.state.Lease; l != nil && slices.ContainsFunc(l.Others, func(c Candidate) bool { return c.NodeName == node }) {

@@ -23,7 +23,7 @@ func (v *View) IsJobOwner(job string) bool {
 	if v.state.Lease != nil {
 		return v.IsLeader()
 	}
-	return v.isMe(v.JobOwner(job)) && !slices.Contains(v.conflictNames, v.NodeName())
+	return v.isMe(v.JobOwner(job)) && !slices.Contains(v.conflicts.Names, v.NodeName())
 }
 
 // IsAvailableOwner is IsAvailableLeader for one job under spread.

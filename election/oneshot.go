@@ -56,7 +56,7 @@ func (o *OneShots) Vote(v *View, exchanged int, instanceID string, b Ballot) []A
 	answers, set := make([]Answer, len(b.Jobs)), o.current()
 	for i, job := range b.Jobs {
 		switch record, known := set[job]; {
-		case !v.ElectLeader() || v.ConflictsWith(instanceID) || b.Size != v.ClaimSize():
+		case !v.ElectLeader() || v.Conflicts().With(instanceID) || b.Size != v.ClaimSize():
 			answers[i].Refusal = RefusedConflict
 		case b.JobSetID != o.ids[0]:
 			answers[i].Refusal = RefusedJobSet

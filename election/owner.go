@@ -7,9 +7,14 @@ import (
 	"strings"
 )
 
-// choose returns the owner of job among sorted nodes, "" if there are none. The job "" stands for the
-// leadership, which goes to the lowest name.
-func choose(job string, nodes []string) string {
+// choose returns the owner of job among sorted nodes, "" if there are none. A drained node gets it only if all are
+// drained. The job "" stands for the leadership, which goes to the lowest name.
+func (s *State) choose(job string, nodes []string) string {
+	if len(s.Drained) > 0 {
+		if others := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return slices.Contains(s.Drained, node) }); len(others) > 0 {
+			nodes = others
+		}
+	}
 	if job == "" && len(nodes) > 0 {
 		return nodes[0]
 	}
@@ -109,20 +114,21 @@ func (v *View) Among(s Selector) *View {
 	return &among
 }
 
-// computeTags collects the tags of the nodes. A node's own report overrides those of others.
-func (v *View) computeTags() {
-	v.tags = make(map[string][]string)
-	for i := range v.state.Peers {
-		for _, m := range v.state.Peers[i].members() {
+// tagsByNode collects the tags of the nodes. A node's own report overrides those of others.
+func (s *State) tagsByNode() map[string][]string {
+	tags := make(map[string][]string)
+	for i := range s.Peers {
+		for _, m := range s.Peers[i].members() {
 			if len(m.Tags) > 0 {
-				v.tags[m.NodeName] = m.Tags
+				tags[m.NodeName] = m.Tags
 			}
 		}
 	}
-	for i := range v.state.Peers {
-		if p := &v.state.Peers[i]; p.Status.Fresh() {
-			v.tags[p.NodeName] = p.Tags
+	for i := range s.Peers {
+		if p := &s.Peers[i]; p.Status.Fresh() {
+			tags[p.NodeName] = p.Tags
 		}
 	}
-	v.tags[v.state.NodeName] = v.state.Tags
+	tags[s.NodeName] = s.Tags
+	return tags
 }

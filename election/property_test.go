@@ -13,7 +13,7 @@ import (
 // verdicts lists everything that a view says, but for the order of the rows.
 func verdicts(v *View) map[string]any {
 	all := observed(v, []string{"a", "backup", "tick"})
-	all["policies"] = v.ConflictingPolicies()
+	all["policies"] = v.Conflicts().Policies
 	all["claim size"] = v.ClaimSize()
 	for _, policy := range []Policy{Leader, PreferLeader, EveryNode} {
 		for _, job := range []string{"a", "backup"} {
@@ -83,7 +83,7 @@ func TestViewIsIndependentOfTheOrderOfRows(t *testing.T) {
 func checkView(t interface{ Errorf(string, ...any) }, v *View) {
 	sets := map[string][]string{
 		"mutual": v.MutualAgreeing(), "bridges": v.BridgeCandidates(), "eligible": v.Eligible(),
-		"unconfirmed": v.UnconfirmedContenders(), "available": v.AvailableContenders(), "conflicts": v.ConflictNames(),
+		"unconfirmed": v.UnconfirmedContenders(), "available": v.AvailableContenders(), "conflicts": v.Conflicts().Names,
 	}
 	for what, set := range sets {
 		if !slices.IsSorted(set) {
@@ -108,7 +108,7 @@ func checkView(t interface{ Errorf(string, ...any) }, v *View) {
 	if leader != "" && (!v.Quorate() || leader != v.NodeName() && !slices.Contains(v.Eligible(), leader) && !slices.Contains(v.UnconfirmedContenders(), leader)) {
 		t.Errorf("leader %q is neither this node nor vouched for", leader)
 	}
-	if v.IsLeader() && slices.Contains(v.ConflictNames(), v.NodeName()) {
+	if v.IsLeader() && slices.Contains(v.Conflicts().Names, v.NodeName()) {
 		t.Errorf("a node leads whose name another process uses")
 	}
 	if v.Stopping() && (v.IsLeader() || v.IsAvailableLeader() || v.IsJobOwner("x") || v.IsAvailableOwner("x")) {

@@ -68,8 +68,8 @@ func (p *Peer) mentions(instanceID string) (mentioned, agreed bool) {
 	return mentioned, false
 }
 
-func (v *View) computeSize() {
-	s := &v.state
+// sizes returns View.Size and View.ClaimSize.
+func (s *State) sizes() (size, claimSize int) {
 	configured := s.ConfiguredSize
 	if configured <= 0 {
 		configured = len(s.Peers) + 1
@@ -91,27 +91,23 @@ func (v *View) computeSize() {
 			seen[p.InstanceID] = true
 		}
 	}
-	v.size = max(configured-self-repeats, 1)
-	v.claimSize = max(configured-self+misresolved, 1)
-	v.quorum = Quorum(v.size)
+	return max(configured-self-repeats, 1), max(configured-self+misresolved, 1)
 }
 
 // Quorum returns the strict majority of n nodes.
 func Quorum(n int) int { return n/2 + 1 }
 
-// computeMutual returns the mutual peers, one row per instance, and fills in their
-// names.
-func (v *View) computeMutual() []*Peer {
-	var rows []*Peer
+// mutualPeers returns the mutual peers of a node that counts size nodes, one row per instance.
+func (s *State) mutualPeers(size int) (rows []*Peer) {
 	seen := make(names)
-	for i := range v.state.Peers {
-		p := &v.state.Peers[i]
-		if p.Status != StatusAgreed || p.NodeName == "" || p.NodeName == v.state.NodeName ||
-			seen[p.InstanceID] || v.otherSize(p) || len(v.policyDifferences(p)) > 0 {
+	for i := range s.Peers {
+		p := &s.Peers[i]
+		if p.Status != StatusAgreed || p.NodeName == "" || p.NodeName == s.NodeName ||
+			seen[p.InstanceID] || p.otherSize(size) || len(p.otherPolicies(s)) > 0 {
 			continue
 		}
 		if p.Members != nil {
-			if _, agreed := p.mentions(v.state.InstanceID); !agreed {
+			if _, agreed := p.mentions(s.InstanceID); !agreed {
 				continue
 			}
 		}
@@ -119,18 +115,16 @@ func (v *View) computeMutual() []*Peer {
 			seen[p.InstanceID] = true
 		}
 		rows = append(rows, p)
-		v.mutual = append(v.mutual, p.NodeName)
 	}
-	slices.Sort(v.mutual)
 	return rows
 }
 
 // stoppingNames returns the names of the nodes known to be stopping. Direct observations take precedence
 // over reports from others. A name stays electable if another process with that name is not stopping.
-func (v *View) stoppingNames() names {
+func (s *State) stoppingNames() names {
 	met, stopping := make(names), make(names) // instance ids
-	for i := range v.state.Peers {
-		p := &v.state.Peers[i]
+	for i := range s.Peers {
+		p := &s.Peers[i]
 		if p.Status.Fresh() {
 			met[p.InstanceID] = true
 		}
@@ -138,8 +132,8 @@ func (v *View) stoppingNames() names {
 			stopping[p.InstanceID] = true
 		}
 	}
-	for i := range v.state.Peers {
-		if p := &v.state.Peers[i]; p.Status.Fresh() {
+	for i := range s.Peers {
+		if p := &s.Peers[i]; p.Status.Fresh() {
 			for _, m := range p.members() {
 				if m.Stopping && !met[m.InstanceID] {
 					stopping[m.InstanceID] = true
@@ -160,8 +154,8 @@ func (v *View) stoppingNames() names {
 			active[name] = true
 		}
 	}
-	for i := range v.state.Peers {
-		p := &v.state.Peers[i]
+	for i := range s.Peers {
+		p := &s.Peers[i]
 		note(p.NodeName, p.InstanceID, p.Status.Fresh())
 		if p.Status.Fresh() {
 			for _, m := range p.members() {
@@ -177,8 +171,11 @@ func (v *View) stoppingNames() names {
 
 // computeSets finds the nodes that can be elected. The package comment defines the terms.
 func (v *View) computeSets(mutual []*Peer) {
-	me := v.state.NodeName
-	stopping := v.stoppingNames()
+	me, stopping := v.state.NodeName, v.state.stoppingNames()
+	for _, p := range mutual {
+		v.mutual = append(v.mutual, p.NodeName)
+	}
+	slices.Sort(v.mutual)
 	known := append([]string{me}, v.mutual...)
 	slices.Sort(known)
 
@@ -246,14 +243,14 @@ func (v *View) computeSets(mutual []*Peer) {
 
 // converged reports that no hold applies: every peer was contacted once, and the
 // peers have noticed this incarnation or had time enough to.
-func (v *View) converged() bool {
-	for i := range v.state.Peers {
-		p := &v.state.Peers[i]
+func (s *State) converged() bool {
+	for i := range s.Peers {
+		p := &s.Peers[i]
 		if p.Status == StatusUnknown {
 			return false
 		}
-		if v.state.Rounds < holdRounds && p.Status == StatusAgreed && p.Members != nil {
-			if mentioned, _ := p.mentions(v.state.InstanceID); !mentioned {
+		if s.Rounds < holdRounds && p.Status == StatusAgreed && p.Members != nil {
+			if mentioned, _ := p.mentions(s.InstanceID); !mentioned {
 				return false
 			}
 		}

@@ -104,9 +104,9 @@ func observed(v *View, jobs []string) map[string]any {
 		"is_available_job_owner": isAvailable,
 		"view_settled":           v.Settled(),
 		"conflict":               v.Conflict(),
-		"conflict_names":         list(v.ConflictNames()),
-		"conflicting_sizes":      list(v.ConflictingSizes()),
-		"policy_conflict":        len(v.ConflictingPolicies()) > 0,
+		"conflict_names":         list(v.Conflicts().Names),
+		"conflicting_sizes":      list(v.Conflicts().Sizes),
+		"policy_conflict":        len(v.Conflicts().Policies) > 0,
 	}
 }
 

@@ -74,21 +74,18 @@ type View struct {
 
 	size, claimSize, quorum int
 
-	mutual               []string // sorted; a name twice if two instances use it
-	bridges              []string
-	eligible             []string
-	unconfirmed          []string
-	availableContenders  []string
-	electorate           []string // {me} ∪ eligible ∪ unconfirmed contenders without stopping nodes
-	availableElectorate  []string // {me} ∪ mutual ∪ available contenders without stopping nodes
-	twins                []twin   // lower instances of this node's name
-	settled              bool
-	astray               bool // it hands over like a stopping node, because its clock is wrong
-	unconfirmedMutual    bool // a mutual peer has not reported a quorum
-	conflictNames        []string
-	conflictingSizes     []int
-	conflictingPolicies  []string
-	conflictingInstances map[string]bool // instances with which this node is in conflict
+	mutual              []string // sorted; a name twice if two instances use it
+	bridges             []string
+	eligible            []string
+	unconfirmed         []string
+	availableContenders []string
+	electorate          []string // {me} ∪ eligible ∪ unconfirmed contenders without stopping nodes
+	availableElectorate []string // {me} ∪ mutual ∪ available contenders without stopping nodes
+	twins               []twin   // lower instances of this node's name
+	settled             bool
+	astray              bool // it hands over like a stopping node, because its clock is wrong
+	unconfirmedMutual   bool // a mutual peer has not reported a quorum
+	conflicts           Conflicts
 }
 
 // NewView computes the view of s. It keeps s: the caller must not change what s
@@ -100,22 +97,21 @@ func NewView(s State) *View {
 		v.settled = true
 		return v
 	}
-	v.computeSize() // each step depends on the previous ones
-	v.astray = !s.Stopping && v.clockIsWrong()
+	v.size, v.claimSize = s.sizes()
+	v.quorum = Quorum(v.size)
+	v.astray = !s.Stopping && s.skewedPeers() >= v.quorum
 	v.state.Stopping = s.Stopping || v.astray || s.Barred != ""
-	v.computeConflicts()
-	v.computeSets(v.computeMutual())
-	v.settled = !s.Hold && v.converged()
-	v.computeTwins()
-	v.computeTags()
+	v.conflicts, v.twins, v.tags = findConflicts(&s, v.size), s.twins(), s.tagsByNode()
+	v.settled = !s.Hold && s.converged()
+	v.computeSets(s.mutualPeers(v.size))
 	return v
 }
 
-// clockIsWrong reports whether a majority of the nodes have clocks that are too far from this one's, in one
-// direction. They ignore its writes, so it must not lead.
-func (v *View) clockIsWrong() bool {
+// skewedPeers counts the peers whose clocks are too far from this node's, in one direction. They ignore its
+// writes, so it must not lead if they are a majority.
+func (s *State) skewedPeers() int {
 	ahead, behind := 0, 0
-	for _, p := range v.state.Peers {
+	for _, p := range s.Peers {
 		switch {
 		case !p.Status.Fresh() || !p.Skew.TooFar():
 		case p.Skew.Ahead > 0:
@@ -124,7 +120,7 @@ func (v *View) clockIsWrong() bool {
 			behind++
 		}
 	}
-	return max(ahead, behind) >= v.quorum
+	return max(ahead, behind)
 }
 
 // State returns the state from which the view was computed.
@@ -139,18 +135,17 @@ func (v *View) InstanceID() string { return v.state.InstanceID }
 // JobSetID returns the fingerprint of this node's jobs.
 func (v *View) JobSetID() string { return v.state.JobSetID }
 
-// Backend returns gossip, etcd, kubernetes or consul.
-func (v *View) Backend() string { return v.state.Backend }
-
 // ElectLeader reports whether election is on; a lease backend always elects.
 func (v *View) ElectLeader() bool { return v.state.ElectLeader || v.state.Lease != nil }
 
 // Distribution returns how gated jobs are spread; a lease has a single leader.
-func (v *View) Distribution() Distribution {
-	if v.state.Lease != nil || v.state.Distribution == "" {
+func (v *View) Distribution() Distribution { return v.state.distribution() }
+
+func (s *State) distribution() Distribution {
+	if s.Lease != nil || s.Distribution == "" {
 		return SingleLeader
 	}
-	return v.state.Distribution
+	return s.Distribution
 }
 
 // Stopping reports whether this node hands over: it is stopping, has no vote, or its clock is wrong.
@@ -195,7 +190,7 @@ func (v *View) Leader() string { return v.JobOwner("") }
 func (v *View) JobOwner(job string) string {
 	switch l := v.state.Lease; {
 	case l == nil && v.Quorate():
-		return v.choose(job, v.electorate)
+		return v.state.choose(job, v.electorate)
 	case l != nil && l.Leading:
 		return v.state.NodeName
 	case l != nil && l.Fresh:
@@ -210,7 +205,7 @@ func (v *View) IsLeader() bool {
 	if l := v.state.Lease; l != nil {
 		return l.Leading && !v.state.Stopping
 	}
-	return v.isMe(v.Leader()) && !slices.Contains(v.conflictNames, v.state.NodeName)
+	return v.isMe(v.Leader()) && !slices.Contains(v.conflicts.Names, v.state.NodeName)
 }
 
 // AvailableLeader returns the node that runs PreferLeader jobs as far as this node can
@@ -222,7 +217,7 @@ func (v *View) AvailableLeader() string { return v.AvailableOwner("") }
 func (v *View) AvailableOwner(job string) string {
 	switch {
 	case v.state.Lease == nil:
-		return v.choose(job, v.availableElectorate)
+		return v.state.choose(job, v.availableElectorate)
 	case v.heldElsewhere():
 		return v.state.Lease.Holder
 	case v.state.Stopping:
@@ -260,22 +255,11 @@ func (v *View) Settled() bool { return v.settled }
 
 // Conflict reports whether any conflict pauses Leader jobs.
 func (v *View) Conflict() bool {
-	return len(v.conflictNames) > 0 || len(v.conflictingSizes) > 0 || len(v.conflictingPolicies) > 0
+	return len(v.conflicts.Names)+len(v.conflicts.Sizes)+len(v.conflicts.Policies) > 0
 }
 
-// ConflictNames lists the names that two or more processes use; sorted.
-func (v *View) ConflictNames() []string { return v.conflictNames }
-
-// ConflictingSizes lists the other sizes that agreed peers declare; sorted.
-func (v *View) ConflictingSizes() []int { return v.conflictingSizes }
-
-// ConflictingPolicies describes the other distributions and elect-leader settings that
-// agreed peers declare, theirs first; sorted.
-func (v *View) ConflictingPolicies() []string { return v.conflictingPolicies }
-
-// ConflictsWith reports whether the instance conflicts with this node: it shares its name with this
-// node or another instance, or declares a different size or policy.
-func (v *View) ConflictsWith(instanceID string) bool { return v.conflictingInstances[instanceID] }
+// Conflicts returns them in detail.
+func (v *View) Conflicts() *Conflicts { return &v.conflicts }
 
 // isMe reports whether an elected name refers to this process. If this node is stopping or another process
 // holds the lease, it refers to another process with the same name.

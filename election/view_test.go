@@ -204,8 +204,8 @@ func TestViewClaimSizeOutlivesADNSFlip(t *testing.T) {
 	if v.Size() != 2 || v.ClaimSize() != 3 {
 		t.Fatalf("two rows of one instance: size %d, claim size %d; want 2 and 3", v.Size(), v.ClaimSize())
 	}
-	if !slices.Equal(v.ConflictingSizes(), []int{3}) {
-		t.Fatalf("conflicting sizes %v, want the 3 that the peer declares", v.ConflictingSizes())
+	if !slices.Equal(v.Conflicts().Sizes, []int{3}) {
+		t.Fatalf("conflicting sizes %v, want the 3 that the peer declares", v.Conflicts().Sizes)
 	}
 	v = converged("yacron-a", abc, func(s *State) { s.Peers[1].Status = StatusSelf })
 	if v.Size() != 2 || v.ClaimSize() != 2 {
@@ -239,7 +239,7 @@ func TestViewNameConflict(t *testing.T) {
 		}, true, false},
 	} {
 		v := converged("yacron-a", abc, c.change)
-		if got := len(v.ConflictNames()) > 0; got != c.want || v.IsLeader() != c.leads {
+		if got := len(v.Conflicts().Names) > 0; got != c.want || v.IsLeader() != c.leads {
 			t.Errorf("%s: conflict %v, leads %v; want %v, %v", c.what, got, v.IsLeader(), c.want, c.leads)
 		}
 	}
@@ -247,13 +247,13 @@ func TestViewNameConflict(t *testing.T) {
 
 func TestViewConflictsWith(t *testing.T) {
 	v := converged("yacron-a", abc, func(s *State) { s.Peers[0].DeclaredSize = 5 })
-	if !v.ConflictsWith("i-yacron-b") || v.ConflictsWith("i-yacron-c") || v.ConflictsWith("i-yacron-a") {
+	if !v.Conflicts().With("i-yacron-b") || v.Conflicts().With("i-yacron-c") || v.Conflicts().With("i-yacron-a") {
 		t.Error("a size conflict must touch the peer that declares it, and it alone")
 	}
 	v = converged("yacron-a", abc, func(s *State) {
 		s.Peers[1].Status, s.Peers[1].NodeName = StatusConflict, "yacron-a"
 	})
-	if !v.ConflictsWith("i-yacron-c") || v.ConflictsWith("i-yacron-b") || v.ConflictsWith("i-yacron-a") {
+	if !v.Conflicts().With("i-yacron-c") || v.Conflicts().With("i-yacron-b") || v.Conflicts().With("i-yacron-a") {
 		t.Error("a name conflict must touch the namesakes, and them alone")
 	}
 	no := false
@@ -261,8 +261,8 @@ func TestViewConflictsWith(t *testing.T) {
 		s.Peers[1].DeclaredPolicy, s.Peers[1].DeclaredElectLeader = Spread, &no
 	})
 	want := []string{"distribution 'spread' != 'single-leader'", "electLeader False != True"}
-	if !v.ConflictsWith("i-yacron-c") || !slices.Equal(v.ConflictingPolicies(), want) {
-		t.Errorf("policies %q, want %q", v.ConflictingPolicies(), want)
+	if !v.Conflicts().With("i-yacron-c") || !slices.Equal(v.Conflicts().Policies, want) {
+		t.Errorf("policies %q, want %q", v.Conflicts().Policies, want)
 	}
 }
 

@@ -216,7 +216,7 @@ func TestDuplicateName(t *testing.T) {
 		for h, n := range c.nodes {
 			wait(t, h+" knows the name in conflict", func() bool {
 				v := n.View()
-				return slices.Equal(v.ConflictNames(), []string{"a"}) && !v.IsLeader()
+				return slices.Equal(v.Conflicts().Names, []string{"a"}) && !v.IsLeader()
 			})
 		}
 	}
@@ -232,7 +232,7 @@ func TestDuplicateName(t *testing.T) {
 		t.Error("the conflict is not explained")
 	}
 	conflict()
-	if !c.nodes["c"].View().ConflictsWith(twin.InstanceID()) {
+	if !c.nodes["c"].View().Conflicts().With(twin.InstanceID()) {
 		t.Error("c would vote for one of two namesakes")
 	}
 	twin.kill()
@@ -310,9 +310,9 @@ func TestSizeAndPolicyConflict(t *testing.T) {
 	a := c.nodes["a"]
 	wait(t, "both conflicts show", func() bool {
 		v := a.View()
-		return slices.Equal(v.ConflictingSizes(), []int{5}) && len(v.ConflictingPolicies()) == 1
+		return slices.Equal(v.Conflicts().Sizes, []int{5}) && len(v.Conflicts().Policies) == 1
 	})
-	if v := a.View(); !v.ConflictsWith(c.nodes["b"].InstanceID()) || !v.ConflictsWith(c.nodes["c"].InstanceID()) {
+	if v := a.View(); !v.Conflicts().With(c.nodes["b"].InstanceID()) || !v.Conflicts().With(c.nodes["c"].InstanceID()) {
 		t.Error("no conflict with the instances that cause it")
 	}
 }

@@ -75,7 +75,7 @@ func TestPinnedPeerWithAnOlderList(t *testing.T) {
 	cluster.startAll()
 	cluster.settled(3, "a", "a", "b", "c")
 	if v := nodes[0].View(); v.Conflict() {
-		t.Error(v.ConflictText())
+		t.Error(v.Conflicts().String())
 	}
 }
 

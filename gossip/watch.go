@@ -87,7 +87,7 @@ func (w *watcher) logElection(v *election.View) {
 }
 
 func (w *watcher) logConflicts(v *election.View) {
-	text := v.ConflictText()
+	text := v.Conflicts().String()
 	switch {
 	case text == w.conflict:
 	case text != "":

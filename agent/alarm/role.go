@@ -74,7 +74,7 @@ func answering(view *election.View) (peers []*election.Peer) {
 
 // agrees reports whether a peer has the same jobs and settings as this node, and a name of its own.
 func agrees(view *election.View, p *election.Peer) bool {
-	return p.Status == election.StatusAgreed && !view.ConflictsWith(p.InstanceID)
+	return p.Status == election.StatusAgreed && !view.Conflicts().With(p.InstanceID)
 }
 
 // quorate reports whether a peer has a majority, according to its own report.

@@ -124,7 +124,7 @@ func obstacle(node string, view *election.View) *Trouble {
 	case view.Conflict():
 		// A node that is in no peer list does not affect the others.
 		if slices.ContainsFunc(answering(view), listsThisNode) {
-			return &Trouble{Check: Conflict, Grace: conflictGrace, Reason: "Leader jobs do not run because of a conflict. Node " + node + " reports: " + view.ConflictText()}
+			return &Trouble{Check: Conflict, Grace: conflictGrace, Reason: "Leader jobs do not run because of a conflict. Node " + node + " reports: " + view.Conflicts().String()}
 		}
 	case !view.Quorate():
 		return &Trouble{Check: NoQuorum, Reason: fmt.Sprintf(

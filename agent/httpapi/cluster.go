@@ -49,7 +49,7 @@ func apiCluster(v *election.View, failure error) api.Cluster {
 	}
 	c := api.Cluster{
 		Enabled:             true,
-		Backend:             v.Backend(),
+		Backend:             v.State().Backend,
 		NodeName:            v.NodeName(),
 		JobSetID:            v.JobSetID(),
 		ClusterSize:         v.Size(),
@@ -57,9 +57,9 @@ func apiCluster(v *election.View, failure error) api.Cluster {
 		ElectLeader:         v.ElectLeader(),
 		Distribution:        string(v.Distribution()),
 		Conflict:            v.Conflict(),
-		ConflictNames:       v.ConflictNames(),
-		ConflictingSizes:    v.ConflictingSizes(),
-		ConflictingPolicies: v.ConflictingPolicies(),
+		ConflictNames:       v.Conflicts().Names,
+		ConflictingSizes:    v.Conflicts().Sizes,
+		ConflictingPolicies: v.Conflicts().Policies,
 		Quorate:             v.Quorate(),
 		InstanceID:          v.InstanceID(),
 		Stopping:            v.Stopping(),
@@ -137,7 +137,7 @@ func (h *clusterRoutes) apiFleet(t *token) api.Fleet {
 	}
 	return api.Fleet{
 		Enabled:      true,
-		Backend:      view.Backend(),
+		Backend:      view.State().Backend,
 		NodeName:     view.NodeName(),
 		Distribution: string(view.Distribution()),
 		ElectLeader:  view.ElectLeader(),

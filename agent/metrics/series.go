@@ -100,7 +100,7 @@ func (m *Metrics) addCluster(p exposition.Page) {
 		return
 	}
 	p.Gauge("yacron2_cluster_info", "Cluster settings of this node.", 1,
-		"backend", v.Backend(), "distribution", string(v.Distribution()), "node_name", v.NodeName())
+		"backend", v.State().Backend, "distribution", string(v.Distribution()), "node_name", v.NodeName())
 	p.Gauge("yacron2_cluster_size", "Configured nodes, this one included.", float64(v.Size()))
 	p.Gauge("yacron2_cluster_quorum", "Number of nodes required for a quorum.", float64(v.Quorum()))
 	p.Gauge("yacron2_cluster_quorate", "Whether a majority is in mutual agreement.", boolValue(v.Quorate()))
@@ -111,9 +111,9 @@ func (m *Metrics) addCluster(p exposition.Page) {
 	}
 	p.Gauge("yacron2_cluster_drained", "Whether this node is drained.", boolValue(v.Drained(v.NodeName())))
 	const conflict = "Whether nodes have conflicting settings."
-	p.Gauge("yacron2_cluster_conflict", conflict, boolValue(len(v.ConflictNames()) > 0), "kind", "nodename")
-	p.Gauge("yacron2_cluster_conflict", conflict, boolValue(len(v.ConflictingSizes()) > 0), "kind", "size")
-	p.Gauge("yacron2_cluster_conflict", conflict, boolValue(len(v.ConflictingPolicies()) > 0), "kind", "policy")
+	p.Gauge("yacron2_cluster_conflict", conflict, boolValue(len(v.Conflicts().Names) > 0), "kind", "nodename")
+	p.Gauge("yacron2_cluster_conflict", conflict, boolValue(len(v.Conflicts().Sizes) > 0), "kind", "size")
+	p.Gauge("yacron2_cluster_conflict", conflict, boolValue(len(v.Conflicts().Policies) > 0), "kind", "policy")
 	if v.Lease() != nil || len(v.Peers()) == 0 {
 		return
 	}
