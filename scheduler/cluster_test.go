@@ -297,6 +297,11 @@ func TestBackfillRunsOnceInTheCluster(t *testing.T) {
 		wantError(t, backfill(c.c, oneOClock.Add(2*time.Hour)), ErrNoFiring)
 		wait(time.Minute)
 		c.ran("j", "b 02:00/1", "c 01:00/1")
+		for _, r := range c.b.history.ClusterRuns("j", 9) {
+			if r.Backfill != (r.Node == "c") {
+				t.Errorf("the audit must be able to tell the backfill: %+v", r)
+			}
+		}
 		equal(t, "missed", c.b.history.missedOf("j"), nil)
 	})
 }

@@ -160,6 +160,7 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 		return nil, err
 	}
 	q.Once = len(parameters) > 0
+	record := history.Run{ID: newRunID(d.now()), By: Origin(ctx), Backfill: q.Action == core.Backfill && !q.Again}
 	if q.Action == core.Backfill && e.chained() {
 		// The state knows only that the round has begun, once that is over.
 		q.Again, q.Ended = q.Again || rounds.state.Round(q.Firing) == nil && rounds.began(at), rounds.results(at)
@@ -167,7 +168,7 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 	if err := s.route(&q, e); err != nil {
 		return nil, err
 	}
-	return s.ask(e, q, history.Run{ID: newRunID(d.now()), By: Origin(ctx)}, parameters), nil
+	return s.ask(e, q, record, parameters), nil
 }
 
 // route chooses the lane of a manual start. Without a majority it is the alone lane, unless the start depends on

@@ -59,6 +59,12 @@ func (w *world) run(job string, minute float64, node string) *Record {
 	return &w.records[job][len(w.records[job])-1]
 }
 
+// backfill adds a run of tick that was requested without -again.
+func (w *world) backfill(minute, asked float64) {
+	r := w.run("tick", minute, "a")
+	r.Manual, r.Backfill, r.Repeat = true, true, at(asked)
+}
+
 // remove removes the records of tick from one minute to another.
 func (w *world) remove(first, last float64) {
 	w.records["tick"] = slices.DeleteFunc(w.records["tick"], func(r Record) bool { return !r.Last.Before(at(first)) && !r.Last.After(at(last)) })
@@ -120,7 +126,15 @@ func TestAudit(t *testing.T) {
 		{"a record is doubled", "20 map[TWICE:1 ran:20]", func(w *world) { w.run("tick", 7, "a") }},
 		{"three runs", "20 map[TWICE:1 ran:20]", func(w *world) { w.run("tick", 7, "b"); w.run("tick", 7, "c").Kind = Lost }},
 		{"an inferred run of another node", "20 map[TWICE:1 ran:20]", func(w *world) { w.run("tick", 7, "b").Inferred = true }},
+		{"a backfill of a firing that has run", "20 map[TWICE:1 ran:20]", func(w *world) { w.backfill(7, 9) }},
+		{"also if that run is inferred", "20 map[TWICE:1 ran:20]", func(w *world) { w.records["tick"][6].Inferred = true; w.backfill(7, 9) }},
+		{"two backfills", "20 map[TWICE:1 ran:20]", func(w *world) { w.remove(7, 7); w.backfill(7, 9); w.backfill(7, 10) }},
 
+		{"a backfill of a missed firing, and again", "20 map[ran:20]", func(w *world) {
+			w.records["tick"][6].Kind = Missed
+			w.backfill(7, 9)
+			w.run("tick", 7, "b").Repeat = at(10)
+		}},
 		{"a retry", "20 map[ran:20]", func(w *world) { w.run("tick", 7, "b").Attempt = 2 }},
 		{"again", "20 map[ran:20]", func(w *world) { w.run("tick", 7, "b").Repeat = at(9) }},
 		{"an inferred record of the same run", "20 map[ran:20]", func(w *world) { w.run("tick", 7, "a").Inferred = true }},

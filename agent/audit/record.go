@@ -32,8 +32,9 @@ type Record struct {
 	// The rest is set for runs.
 	ID         string
 	Attempt    int
-	AloneSince time.Time // this and the next as in history.Run
+	AloneSince time.Time // this and the next two as in history.Run
 	Inferred   bool
+	Backfill   bool
 	Manual     bool
 }
 
@@ -41,7 +42,7 @@ type Record struct {
 func RunRecord(r *history.Run) Record {
 	out := Record{
 		First: r.Firing, Last: r.Firing, Node: r.Node, ID: r.ID, Attempt: r.Attempt, Repeat: r.Repeat, AloneSince: r.AloneSince,
-		Inferred: r.Inferred, Manual: r.Trigger == string(scheduler.TriggerManual),
+		Inferred: r.Inferred, Backfill: r.Backfill, Manual: r.Trigger == string(scheduler.TriggerManual),
 	}
 	switch {
 	case r.Outcome == history.Lost:
@@ -89,6 +90,11 @@ type double struct {
 // newBook sorts records. With perNode, runs on different nodes are no doubles.
 func newBook(records []Record, perNode bool) *book {
 	records = slices.DeleteFunc(records, func(r Record) bool { return r.Last.IsZero() })
+	for i, r := range records {
+		if r.Backfill {
+			records[i].Repeat = time.Time{} // it repeats nothing, but takes the place of the scheduled run
+		}
+	}
 	slices.SortFunc(records, func(a, b Record) int {
 		return cmp.Or(a.First.Compare(b.First), a.Repeat.Compare(b.Repeat), cmp.Compare(a.Attempt, b.Attempt), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Kind, b.Kind))
 	})
@@ -153,10 +159,10 @@ func (b *book) firing(runs []Record, perNode bool) entry {
 // doubles reports whether two records of one attempt stand for two starts that should have been one.
 func (r *Record) doubles(other *Record) bool {
 	started := func(r *Record) bool {
-		requested := r.Manual && r.Repeat.IsZero() // older versions gave manual starts a firing
+		requested := r.Manual && r.Repeat.IsZero() && !r.Backfill // older versions gave manual starts a firing
 		return (r.Kind == Ran || r.Kind == Lost && !r.Inferred) && r.AloneSince.IsZero() && !requested
 	}
-	if (r.Inferred || other.Inferred) && (r.Node == other.Node || r.Node == "" || other.Node == "") {
+	if (r.Inferred || other.Inferred) && r.Backfill == other.Backfill && (r.Node == other.Node || r.Node == "" || other.Node == "") {
 		return false // one stands in for the other
 	}
 	return started(r) && started(other)

@@ -59,6 +59,8 @@ type Run struct {
 	// Repeat is when a user asked to repeat the round of a chain, from this job or one before it on;
 	// zero otherwise. Runs of the round with an earlier Repeat no longer count.
 	Repeat time.Time `json:"repeat,omitzero"`
+	// Backfill: a user asked for the firing on the condition that it has not run.
+	Backfill bool `json:"backfill,omitempty"`
 
 	// Process and Token are set while the run is in progress: what a later agent needs to take it over,
 	// and the fencing token of its firing.
