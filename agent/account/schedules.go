@@ -43,6 +43,7 @@ type Schedules struct {
 	mu     sync.Mutex
 	id     string // of the set in force
 	packed []byte
+	noVote bool
 	day    time.Time   // on which that was last stored
 	timer  *time.Timer // nil unless it is started
 }
@@ -60,6 +61,17 @@ func (s *Schedules) Apply(jobs []*scheduler.Job, backend string) {
 	if id := fmt.Sprintf("%x", sum[:12]); id != s.id {
 		if s.id, s.packed, s.day = id, packed.Bytes(), (time.Time{}); s.timer != nil {
 			s.write("", now)
+		}
+	}
+}
+
+// SetVote notes whether this node takes part in the jobs that the nodes share. Before the first call it does.
+func (s *Schedules) SetVote(votes bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.noVote == votes {
+		if s.noVote = !votes; s.timer != nil {
+			s.write("", time.Now())
 		}
 	}
 }
@@ -113,7 +125,7 @@ func (s *Schedules) write(event string, now time.Time) {
 // load returns the present load of this node; mu is held.
 func (s *Schedules) load(event string, now time.Time) audit.Load {
 	origin, _ := s.History.Origin()
-	return audit.Load{Node: s.Node(), At: now, Origin: origin, Set: s.id, Event: event}
+	return audit.Load{Node: s.Node(), At: now, Origin: origin, Set: s.id, Event: event, NoVote: s.noVote}
 }
 
 // timeline returns the schedules of all nodes up to now.

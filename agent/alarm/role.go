@@ -37,7 +37,7 @@ func RoleOf(clustered bool, view *election.View) Role {
 	if !clustered || view == nil {
 		return Role{Reports: true, Majority: !clustered, Leads: !clustered}
 	}
-	r := Role{Reports: view.IsAvailableLeader(), Majority: view.Quorate(), Peers: make(map[string]bool)}
+	r := Role{Reports: view.IsAvailableLeader() && view.State().Barred == "", Majority: view.Quorate(), Peers: make(map[string]bool)}
 	r.Holder = view.Lease() != nil && view.IsLeader()
 	r.Leads = r.Reports && r.Majority && leaderJobsRun(view)
 	peers := answering(view)

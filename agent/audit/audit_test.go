@@ -152,6 +152,19 @@ func TestAudit(t *testing.T) {
 			}
 			w.load(10.5, "", every(1), "b", "c")
 		}},
+		{"nodes without a vote have another schedule", "20 map[TWICE:1 UNACCOUNTED:1 ran:19]", func(w *world) {
+			w.loads = w.loads[:1]
+			w.load(0.5, Fresh, Definition{Schedule: schedule.Saved{Text: "@every 30s"}, Zone: "UTC", Backend: "gossip"}, "b", "c")
+			w.loads[1].NoVote, w.loads[2].NoVote = true, true
+			w.remove(7, 7)
+			w.run("tick", 9, "a")
+		}},
+		{"only a node that has lost its vote keeps the job", "5 map[ran:5]", func(w *world) {
+			w.load(5.5, "", every(1), "c")
+			w.loads[3].NoVote, w.progress = true, nil
+			w.load(5.5, "", Definition{}, "a", "b")
+			w.remove(6, 20)
+		}},
 		{"a node that was a single agent", "21 map[ran:21]", func(w *world) {
 			w.loads = w.loads[:2]
 			w.load(6.5, Fresh, perNode, "c")

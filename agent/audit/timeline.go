@@ -17,6 +17,7 @@ type Load struct {
 	Origin string    `json:"origin"` // identifies the node's data directory, which outlasts a change of its name
 	Set    string    `json:"set"`
 	Event  string    `json:"event,omitempty"`
+	NoVote bool      `json:"no_vote,omitempty"` // the node runs only its own jobs, and its set does not count for the cluster
 }
 
 // The values of Load.Event.
@@ -46,7 +47,8 @@ type scope struct {
 // tenure is a time in which one agent had one set.
 type tenure struct {
 	span
-	set string
+	set    string
+	noVote bool
 }
 
 // segment is a time in which the same agents were running, with the same sets.
@@ -79,6 +81,7 @@ func NewTimeline(loads []Load, sets map[string]Set, now time.Time) *Timeline {
 		s := &scope{node: node, names: make(map[string]bool)}
 		tenures := s.read(byNode[node], now)
 		s.segments = segments(tenures)
+		tenures = slices.DeleteFunc(tenures, func(t tenure) bool { return t.noVote })
 		t.nodes, all, t.cluster.starts = append(t.nodes, s), append(all, tenures...), append(t.cluster.starts, s.starts...)
 	}
 	t.cluster.segments = segments(all)
@@ -103,10 +106,10 @@ func (s *scope) read(loads []Load, now time.Time) (tenures []tenure) {
 		}
 		switch last := len(tenures) - 1; {
 		case l.Event == Stopped:
-		case last >= 0 && tenures[last].set == l.Set && tenures[last].last+1 == from:
+		case last >= 0 && tenures[last].set == l.Set && tenures[last].noVote == l.NoVote && tenures[last].last+1 == from:
 			tenures[last].last = to
 		default:
-			tenures = append(tenures, tenure{span{from, to}, l.Set})
+			tenures = append(tenures, tenure{span{from, to}, l.Set, l.NoVote})
 		}
 	}
 	return tenures

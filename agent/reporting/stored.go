@@ -79,7 +79,7 @@ func (r Sender) Lost(view *election.View, job *scheduler.Job, lost *history.Run)
 	precedes := func(p election.Peer) bool {
 		return p.Status.Fresh() && p.Status != election.StatusSelf && p.NodeName != lost.Node && p.NodeName < r.Node()
 	}
-	sends := view.Quorate() && lost.Node != r.Node() && !slices.ContainsFunc(view.Peers(), precedes)
+	sends := view.Quorate() && view.State().Barred == "" && lost.Node != r.Node() && !slices.ContainsFunc(view.Peers(), precedes)
 	if lease := view.Lease(); lease != nil {
 		sends = lease.Leading
 	}

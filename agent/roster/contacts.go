@@ -228,6 +228,18 @@ func (n *Node) Outside(name string) bool {
 	return m != nil && (!m.Vote || !s.Roster.byKey(s.self).Vote)
 }
 
+// Outsiders returns the members for which Outside holds, and that have answered the newest exchange.
+func (n *Node) Outsiders() (names []string) {
+	if s := n.state.Load(); s.IsMember() {
+		for _, m := range s.Roster.Members {
+			if n.Outside(m.Name) && n.contacts.get(m.Key).roster != nil {
+				names = append(names, m.Name)
+			}
+		}
+	}
+	return names
+}
+
 // Ask sends body to a member, and returns what its Config.Answer makes of it. Each may have up to 4 MiB.
 func (n *Node) Ask(ctx context.Context, name string, body json.RawMessage) (json.RawMessage, error) {
 	s := n.state.Load()
