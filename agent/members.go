@@ -67,6 +67,7 @@ func (s seating) configure(cfg *config.Config, node string) {
 		o = roster.Options{Node: node, Address: cfg.Cluster.Gossip.Advertise, JobSet: cfg.JobSetID, Distribution: string(cfg.Cluster.Distribution)}
 	}
 	s.members.Configure(o)
+	s.schedules.SetVote(!advertised(cfg) || s.members.Seat().Barred == "")
 }
 
 // reseat restarts gossip if the seat has changed. It reads no configuration, which may have errors by now.

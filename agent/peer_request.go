@@ -41,11 +41,12 @@ type peers struct {
 
 // peerRequest is a request to another node. One of its fields is set.
 type peerRequest struct {
-	Jobs    config.JobSums      `json:"jobs,omitzero"`    // in which jobs does the node differ?
-	Search  string              `json:"search,omitempty"` // which lines of output have this text?
-	Among   httpapi.JobPatterns `json:"among,omitempty"`  // the jobs for Search
-	Tail    *httpapi.Tail       `json:"tail,omitempty"`   // what has a run printed since?
-	Order   *httpapi.Order      `json:"order,omitempty"`  // start or cancel a job
+	Jobs    config.JobSums      `json:"jobs,omitzero"`     // in which jobs does the node differ?
+	Search  string              `json:"search,omitempty"`  // which lines of output have this text?
+	Among   httpapi.JobPatterns `json:"among,omitempty"`   // the jobs for Search
+	Tail    *httpapi.Tail       `json:"tail,omitempty"`    // what has a run printed since?
+	Order   *httpapi.Order      `json:"order,omitempty"`   // start or cancel a job
+	Records *outsideMessage     `json:"records,omitempty"` // its response is that of the ledger
 	Apply   *apply.Request      `json:"apply,omitempty"`
 	Archive *archive.Request    `json:"archive,omitempty"` // which older records does the node have?
 
@@ -69,6 +70,9 @@ func (r *peers) answer(asked json.RawMessage) (json.RawMessage, error) {
 	var q peerRequest
 	if err := json.Unmarshal(asked, &q); err != nil {
 		return nil, err
+	}
+	if q.Records != nil {
+		return r.ledger.Serve(q.Records.Process, q.Records.Body)
 	}
 	var out reply
 	if q.Archive != nil {

@@ -130,7 +130,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	}
 	a.dispatcher = dispatcher
 	a.coordination = newCoordination(log.Named("cluster"), func(c scheduler.Coordinator) {
-		share(a.ledger, c)
+		share(a.ledger, c, a.members, a.node)
 		if c != nil {
 			c = switching{c, a.applied}
 		}
@@ -144,7 +144,9 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	})
 	a.ledger = ledger.New(ledger.Config{
 		Node: a.node, Store: hist, Logger: log, Output: a.peers.output, Answer: a.peers.answer, Compared: a.archive.CatchUp,
-		Removed: func(node string) bool { return scheduler.Removed(a.coordination.View(), node) },
+		Removed: func(node string) bool {
+			return scheduler.Removed(a.coordination.View(), node) && !a.members.Outside(node)
+		},
 		Seen: func() *history.Seen {
 			return &history.Seen{Volatile: a.dataInUse == "", Until: time.Now(), Current: true, Legacy: hist.Values.Legacy()}
 		},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/ledger"
@@ -13,12 +14,12 @@ import (
 )
 
 // share replicates this node's records through the current backend.
-func share(records *ledger.Ledger, c scheduler.Coordinator) {
+func share(records *ledger.Ledger, c scheduler.Coordinator, members *roster.Node, node func() string) {
 	var network ledger.Network
 	var board ledger.Board
 	switch b := c.(type) {
 	case *gossipBackend:
-		network = b
+		network = withOutsiders{b, members, node}
 	case *leaseBackend:
 		board = b.Manager
 	}

@@ -1,13 +1,16 @@
 package e2e
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -87,6 +90,7 @@ func TestJoinAndRemove(t *testing.T) {
 		says(m, "members", "gets no vote until it has the jobs", "missing on that node", "waits without a vote until a third"),
 		says(b, "members", "this node gets no vote until it has the jobs", "only on that node"),
 		says(c, "why prefer", "has no vote")))
+	testcluster.Eventually(t, "they have the records of the voter", testcluster.All(says(b, "actions", "invite"), says(c, "actions", "invite")))
 
 	b.WriteJobs(joinJobs(cluster.Journal)...)
 	testcluster.Eventually(t, "three nodes vote", testcluster.Vote(m, b, c))
@@ -111,6 +115,35 @@ func TestJoinAndRemove(t *testing.T) {
 	testcluster.Eventually(t, "three nodes vote again", testcluster.Vote(m, b, c))
 	ranOnce(t, cluster, from)
 	testcluster.Eventually(t, "the changes are recorded", says(c, "actions", "invite", "join", "remove"))
+}
+
+// A node without a vote shares its runs, and the voter does not take it for a removed node whose runs are lost.
+func TestNodeWithoutVoteSharesRuns(t *testing.T) {
+	t.Parallel()
+	cluster := newJoined(t, "a", "b")
+	a, b := cluster.Nodes[0], cluster.Nodes[1]
+	a.Start()
+	a.Init()
+	done := filepath.Join(t.TempDir(), "done")
+	t.Cleanup(func() { _ = os.WriteFile(done, nil, 0o600); b.Stop() })
+	b.WriteJobs(testcluster.Job{Name: "own", Command: "until test -e " + done + "; do sleep 0.1; done", Policy: "EveryNode", More: "concurrencyPolicy: Forbid"},
+		testcluster.Job{Name: "unshared", Command: "true"})
+	b.Join(a.Invite(b))
+	b.Start()
+	testcluster.Eventually(t, "the voter has its skipped firings", func() error {
+		audit, err := a.Client.Audit(t.Context(), "", time.Now().Add(-time.Hour), time.Now())
+		// Twelve seconds include a check for the runs of removed nodes.
+		skipped := slices.ContainsFunc(audit.Jobs, func(j api.JobAudit) bool { return j.Name == "own" && j.Ran+j.Unknown > 0 && j.Due > 12 })
+		if err != nil || !skipped {
+			return fmt.Errorf("%+v, %w", audit, err)
+		}
+		for _, j := range audit.Jobs {
+			if j.Name == "unshared" || j.Unknown+j.Unaccounted > 0 {
+				t.Errorf("%+v", j)
+			}
+		}
+		return nil
+	})
 }
 
 // A node loses its disk and is replaced, and another one moves.
