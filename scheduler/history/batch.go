@@ -1,8 +1,8 @@
 package history
 
 import (
+	"bytes"
 	"cmp"
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -74,8 +74,15 @@ func (b *batch) write(tx *bolt.Tx) error {
 	}
 	bucket(tx, bucketRuns).FillPercent, bucket(tx, bucketMissed).FillPercent = 0.9, 0.9 // keys only grow
 	// bbolt splits pages only at the commit, so inserts in random order would take quadratic time.
+	var data []byte
 	for _, k := range slices.SortedFunc(maps.Keys(b.changes), compareNames) {
-		if err := k.write(tx, b.changes[k]); err != nil {
+		var err error
+		if value := b.changes[k]; value == nil {
+			err = bucket(tx, k.bucket).Delete([]byte(k.name))
+		} else if data, err = AppendJSON(data[:0], value); err == nil {
+			err = bucket(tx, k.bucket).Put([]byte(k.name), bytes.Clone(data))
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -84,17 +91,6 @@ func (b *batch) write(tx *bolt.Tx) error {
 }
 
 func compareNames(x, y key) int { return strings.Compare(x.name, y.name) }
-
-func (k key) write(tx *bolt.Tx, value any) error {
-	if value == nil {
-		return bucket(tx, k.bucket).Delete([]byte(k.name))
-	}
-	data, err := json.Marshal(value)
-	if err != nil {
-		return err
-	}
-	return bucket(tx, k.bucket).Put([]byte(k.name), data)
-}
 
 // empty removes what a snapshot replaces. The output of retained runs stays, because only the newest is
 // in memory.

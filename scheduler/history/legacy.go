@@ -78,8 +78,9 @@ func upgrade(tx *bolt.Tx) error {
 		return err // there was no downgrade
 	}
 	text, _ := json.Marshal(old) // it was JSON before
+	text, _ = json.Marshal(text) // as each value
 	return cmp.Or(err, meta.Delete([]byte("watched")), tx.DeleteBucket([]byte(bucketValues)), prepare(tx),
-		key{bucketValues, legacyName}.write(tx, text))
+		bucket(tx, bucketValues).Put([]byte(legacyName), text))
 }
 
 // LeaveOwed stores owed firings for version 0.2, in case that opens the file next. This version deletes them.

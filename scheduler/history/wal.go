@@ -1,7 +1,6 @@
 package history
 
 import (
-	"encoding/json"
 	"os"
 	"sync"
 	"time"
@@ -89,7 +88,7 @@ func (l *wal) committed(position uint64) {
 // work writes until stop.
 func (l *wal) work() {
 	defer close(l.done)
-	size := 0
+	size, text := 0, []byte(nil)
 	for range l.wake {
 		l.mu.Lock()
 		queue, waiting, empty, closed := l.queue, l.waiting, l.clear, l.closed
@@ -98,10 +97,12 @@ func (l *wal) work() {
 		if empty && l.file.Truncate(0) == nil {
 			size = 0
 		}
-		var text []byte
+		if text = text[:0]; empty {
+			text = nil // an idle agent keeps no buffer
+		}
 		for _, run := range queue {
-			if line, err := json.Marshal(run); err == nil {
-				text = append(append(text, line...), '\n')
+			if longer, err := AppendJSON(text, run); err == nil {
+				text = append(longer, '\n')
 			}
 		}
 		if len(text) > 0 && size+len(text) <= walLimit {

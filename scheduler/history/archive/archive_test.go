@@ -45,7 +45,7 @@ func check(t testing.TB, err error) {
 func ran(job string, n int, outcome history.Outcome) history.Record {
 	at := minute(n)
 	return history.Record{Run: &history.Run{
-		ID: fmt.Sprintf("%012x%x", at.UnixMilli(), join(hash(job), hash(job)[:4])), Job: job, Firing: at, Trigger: "schedule", Attempt: 1, Node: "node-a",
+		ID: fmt.Sprintf("%012x%x", at.UnixMilli(), appendHash(appendHash(nil, job), job)[:10]), Job: job, Firing: at, Trigger: "schedule", Attempt: 1, Node: "node-a",
 		Outcome: outcome, ExitCode: new(0), StartedAt: at.Add(1234567), FinishedAt: at.Add(time.Second + 1234567), UserCPU: 1234000, SystemCPU: 567000,
 	}}
 }
@@ -132,6 +132,25 @@ func wantRecords(t testing.TB, got []history.Record, want ...history.Record) {
 	t.Helper()
 	if got, want := texts(got), texts(newestFirst(want)); !slices.Equal(got, want) {
 		t.Fatalf("got %d records, want %d:\n%.2000s\n%.2000s", len(got), len(want), fmt.Sprint(got), fmt.Sprint(want))
+	}
+}
+
+// Files and other nodes have positions and packed records, so these must not change.
+func TestFormat(t *testing.T) {
+	at := time.Unix(1, 0).UTC()
+	for _, c := range []struct {
+		history.Record
+		position, packed string
+	}{
+		{history.Record{Run: &history.Run{ID: "r", Job: "j", Trigger: "manual", Outcome: history.Lost, FinishedAt: at, Token: 1}},
+			"000000003b9aca00489be471bc0a11cd", "\x00r\x01j\rmanual\x0e0" + `,"outcome":"lost","finished":"1970-01-01T00:00:01Z"}}`},
+		{history.Record{Missed: &history.Missed{Job: "j", Firing: at, At: at, Code: "late"}},
+			"000000003b9aca006081984a812e7d5b", "\x0f" + `j","firing":"1970-01-01T00:00:01Z","at":"1970-01-01T00:00:01Z` + "\x11late\x12\"}}"},
+	} {
+		packed := must(pack(c.Record))
+		if got := CursorAfter(c.Record); got != c.position || string(packed) != c.packed || string(unpack(packed)) != string(must(marshal(c.Record))) {
+			t.Errorf("%s %q", got, packed)
+		}
 	}
 }
 

@@ -4,10 +4,10 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
-	"fmt"
 	"math"
+	"slices"
+	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -24,7 +24,7 @@ const (
 	bucketLog           // number → record, see pack
 	bucketSeries        // series.key → series ID
 	bucketIndex         // series ID, position → entry. Each record is in the series of its job, and in that of all jobs
-	bucketLinks         // finds the records of one run or firing, see links
+	bucketLinks         // finds the records of one run or firing, see linksOf
 	bucketMarks         // job → Mark
 )
 
@@ -66,11 +66,17 @@ func seriesOf(r history.Record) series {
 // The first byte of a key in bucketSeries.
 const ofJob, ofAll = "j", "a"
 
-func (s series) key(scope string) []byte {
+func (s series) key(scope string) []byte { return s.appendKey(make([]byte, 0, 64), scope) }
+
+func (s series) appendKey(key []byte, scope string) []byte {
 	if scope == ofAll {
 		s.Job = ""
 	}
-	return []byte(scope + s.Job + "\x00" + s.Kind + "\x00" + s.Status + "\x00" + s.Node + "\x00" + s.Trigger)
+	key = append(append(key, scope...), s.Job...)
+	for _, field := range [...]string{s.Kind, s.Status, s.Node, s.Trigger} {
+		key = append(append(key, 0), field...)
+	}
+	return key
 }
 
 func parseSeries(key []byte) (s series) {
@@ -88,16 +94,18 @@ type seriesID [4]byte
 type position [16]byte
 
 func positionOf(r history.Record) position {
-	var identity []byte
+	identity := seriesOf(r).appendKey(make([]byte, 0, 256), ofJob)
 	switch {
 	case r.Run != nil:
-		identity = fmt.Append(nil, r.Run.ID, r.Run.Inferred, nanos(r.Run.FinishedAt))
+		identity = strconv.AppendBool(append(identity, r.Run.ID...), r.Run.Inferred)
+		identity = strconv.AppendUint(append(identity, ' '), nanos(r.Run.FinishedAt), 10)
 	case r.Missed != nil:
-		identity = fmt.Append(nil, r.Missed.Code, nanos(r.Missed.At), r.Missed.Count)
+		identity = strconv.AppendUint(append(identity, r.Missed.Code...), nanos(r.Missed.At), 10)
+		identity = strconv.AppendInt(append(identity, ' '), r.Missed.Count, 10)
 	default:
-		identity = []byte(r.Note.ID)
+		identity = append(identity, r.Note.ID...)
 	}
-	p, sum := startOf(r.Time()), sha256.Sum256(append(seriesOf(r).key(ofJob), identity...))
+	p, sum := startOf(r.Time()), sha256.Sum256(identity)
 	copy(p[8:], sum[:])
 	return p
 }
@@ -152,31 +160,46 @@ var phrases = []string{
 	`","attempt":`, `{"missed":{"job":"`, `","at":"20`, `","code":"`, `","reason":"`, `{"note":{"id":"`, `","kind":"`,
 }
 
-var replacers = sync.OnceValues(func() (shorten, expand *strings.Replacer) {
-	var there, back []string
-	for i, phrase := range phrases {
-		code := string(rune(i))
-		there, back = append(there, phrase, code), append(back, code, phrase)
-	}
-	return strings.NewReplacer(there...), strings.NewReplacer(back...)
-})
-
 // pack encodes a record, without what concerns only the agent that made it.
 func pack(r history.Record) ([]byte, error) {
+	data, err := marshal(r)
+	packed := data[:0]
+	for len(data) > 0 {
+		code, n := data[0], 1
+		if code == '"' || code == ',' || code == '{' { // each phrase begins with one of these
+			if i := slices.IndexFunc(phrases, func(p string) bool { return len(p) <= len(data) && p[2] == data[2] && p == string(data[:len(p)]) }); i >= 0 {
+				code, n = byte(i), len(phrases[i]) //nolint:gosec // there are fewer than 32
+			}
+		}
+		packed, data = append(packed, code), data[n:]
+	}
+	return packed, err
+}
+
+// marshal is pack without the phrases.
+func marshal(r history.Record) ([]byte, error) {
 	if r.Run != nil {
-		r.Run = new(*r.Run)
-		r.Run.Process, r.Run.Token, r.Run.Uses, r.Run.Unreported = nil, 0, nil, false
-	} else if r.Missed != nil {
+		run := *r.Run
+		run.Process, run.Token, run.Uses, run.Unreported = nil, 0, nil, false
+		data, err := history.AppendJSON(append(make([]byte, 0, 384), `{"run":`...), &run)
+		return append(data, '}'), err
+	}
+	if r.Missed != nil {
 		r.Missed = new(*r.Missed)
 		r.Missed.Unreported = false
 	}
-	data, err := json.Marshal(r)
-	shorten, _ := replacers()
-	return []byte(shorten.Replace(string(data))), err
+	return json.Marshal(r)
 }
 
 // unpack returns the JSON of a packed record.
-func unpack(data []byte) []byte {
-	_, expand := replacers()
-	return []byte(expand.Replace(string(data)))
+func unpack(packed []byte) []byte {
+	data := make([]byte, 0, 2*len(packed))
+	for _, code := range packed {
+		if int(code) < len(phrases) {
+			data = append(data, phrases[code]...)
+		} else {
+			data = append(data, code)
+		}
+	}
+	return data
 }

@@ -38,11 +38,13 @@ func (t *txn) has(s series, p position) bool {
 
 // add stores a record, unless it is known or a better one is, and removes those that it replaces.
 func (t *txn) add(r history.Record) bool {
-	if t.has(seriesOf(r), positionOf(r)) {
+	s, p, links := seriesOf(r), positionOf(r), linksOf(r)
+	id := t.get(bucketSeries, s.key(ofJob))
+	if id != nil && t.get(bucketIndex, join(id, p[:])) != nil {
 		return false
 	}
 	var replaced []stored
-	for _, other := range t.related(r) {
+	for _, other := range t.related(r, links) {
 		switch {
 		case replaces(other.Record, r):
 			return false
@@ -50,10 +52,28 @@ func (t *txn) add(r history.Record) bool {
 			replaced = append(replaced, other)
 		}
 	}
+	data, err := pack(r)
+	if err != nil {
+		return false // a time beyond the year 9999
+	}
 	for _, other := range replaced {
 		t.remove(other)
 	}
-	t.insert(r)
+	if id == nil {
+		id = t.seriesID(s.key(ofJob))
+	}
+	value := make(entry, 0, 12+binary.MaxVarintLen64)
+	value = binary.AppendVarint(append(binary.BigEndian.AppendUint64(value, t.next(bucketLog)), id...), amountOf(r))
+	t.put(bucketLog, value.number(), data)
+	t.put(bucketIndex, join(id, p[:]), value)
+	t.put(bucketIndex, join(t.seriesID(s.key(ofAll)), p[:]), value)
+	kind := []byte{linkPlain}
+	if r.Run != nil && r.Run.Inferred {
+		kind[0] = linkInferred
+	}
+	for _, link := range links {
+		t.put(bucketLinks, append(link, value.number()...), kind)
+	}
 	return true
 }
 
@@ -91,7 +111,7 @@ func certainty(r *history.Run) int {
 }
 
 // related returns the records that r may replace, or be replaced by.
-func (t *txn) related(r history.Record) (found []stored) {
+func (t *txn) related(r history.Record, links [][]byte) (found []stored) {
 	add := func(key []byte) *stored {
 		s, ok := t.load(key[len(key)-8:])
 		if !ok || s.Job() != r.Job() {
@@ -106,7 +126,7 @@ func (t *txn) related(r history.Record) (found []stored) {
 	if r.Missed != nil {
 		firing = r.Missed.Firing
 	} else {
-		for key := range t.from(bucketLinks, links(r)[0], nil) {
+		for key := range t.from(bucketLinks, links[0], nil) {
 			add(key)
 		}
 		if r.Run == nil || r.Run.Firing.IsZero() {
@@ -130,8 +150,8 @@ func (t *txn) related(r history.Record) (found []stored) {
 // The values in bucketLinks.
 const linkPlain, linkInferred = 0, 1
 
-// links returns the keys of a record in bucketLinks, each without the number that follows. That of its ID is first.
-func links(r history.Record) [][]byte {
+// linksOf returns the keys of a record in bucketLinks, each without the number that follows. That of its ID is first.
+func linksOf(r history.Record) [][]byte {
 	switch {
 	case r.Note != nil:
 		return [][]byte{idLink(r.Job(), r.Note.ID)}
@@ -143,38 +163,23 @@ func links(r history.Record) [][]byte {
 	return [][]byte{idLink(r.Job(), r.Run.ID), firingLink(r.Job(), r.Run.Firing)}
 }
 
+// linkSize is the usual length of a key in bucketLinks.
+const linkSize = 24
+
 // idLink begins with the time that IDs begin with, so that new links share their pages.
-func idLink(job, id string) []byte { return join(fmt.Appendf(nil, "i%-9.9s", id), hash(job+id)) }
+func idLink(job, id string) []byte {
+	return appendHash(fmt.Appendf(make([]byte, 0, linkSize), "i%-9.9s", id), job+id)
+}
 
 func firingLink(job string, firing time.Time) []byte {
-	return join([]byte("f"), encodeNumber(nanos(firing)), hash(job))
+	return appendHash(binary.BigEndian.AppendUint64(append(make([]byte, 0, linkSize), 'f'), nanos(firing)), job)
 }
 
-func missedLink(job string) []byte { return join([]byte("m"), hash(job)) }
+func missedLink(job string) []byte { return appendHash(append(make([]byte, 0, linkSize), 'm'), job) }
 
-func hash(text string) []byte {
+func appendHash(key []byte, text string) []byte {
 	sum := sha256.Sum256([]byte(text))
-	return sum[:6]
-}
-
-func (t *txn) insert(r history.Record) {
-	data, err := pack(r)
-	if err != nil {
-		return // a time beyond the year 9999
-	}
-	number, s, p := encodeNumber(t.next(bucketLog)), seriesOf(r), positionOf(r)
-	t.put(bucketLog, number, data)
-	own := t.seriesID(s.key(ofJob))
-	value := binary.AppendVarint(join(number, own), amountOf(r))
-	t.put(bucketIndex, join(own, p[:]), value)
-	t.put(bucketIndex, join(t.seriesID(s.key(ofAll)), p[:]), value)
-	kind := []byte{linkPlain}
-	if r.Run != nil && r.Run.Inferred {
-		kind[0] = linkInferred
-	}
-	for _, link := range links(r) {
-		t.put(bucketLinks, join(link, number), kind)
-	}
+	return append(key, sum[:6]...)
 }
 
 // seriesID returns the ID of a series, and creates it if necessary.
@@ -192,7 +197,7 @@ func (t *txn) remove(r stored) {
 	t.delete(bucketLog, r.number)
 	t.delete(bucketIndex, join(t.get(bucketSeries, s.key(ofJob)), p[:]))
 	t.delete(bucketIndex, join(t.get(bucketSeries, s.key(ofAll)), p[:]))
-	for _, link := range links(r.Record) {
+	for _, link := range linksOf(r.Record) {
 		t.delete(bucketLinks, join(link, r.number))
 	}
 }

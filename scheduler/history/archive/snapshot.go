@@ -49,8 +49,8 @@ func (a *Archive) Save(w io.Writer) error {
 	if a.file == nil {
 		end.At = a.cfg.Now()
 		for _, r := range a.cfg.Recent.Records() {
-			if data, err := pack(r); err == nil {
-				lines.Write(append(unpack(data), '\n'))
+			if data, err := marshal(r); err == nil {
+				lines.Write(append(data, '\n'))
 				end.Records++
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"iter"
+	"slices"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -16,7 +17,8 @@ import (
 type txn struct {
 	tx      *bolt.Tx
 	buckets [len(bucketNames)]*bolt.Bucket
-	changed map[place]bool // receives the keys that are written; may be nil
+	cursors [len(bucketNames)]*bolt.Cursor // that are not in use
+	changed map[place]bool                 // receives the keys that are written; may be nil
 	err     error
 }
 
@@ -37,7 +39,20 @@ func (t *txn) bucket(b bucket) *bolt.Bucket {
 	return t.buckets[b]
 }
 
-func (t *txn) get(b bucket, key []byte) []byte { return t.bucket(b).Get(key) }
+// cursor returns the cursor of a bucket. Each new one would allocate its stack again.
+func (t *txn) cursor(b bucket) *bolt.Cursor {
+	if t.cursors[b] == nil {
+		t.cursors[b] = t.bucket(b).Cursor()
+	}
+	return t.cursors[b]
+}
+
+func (t *txn) get(b bucket, key []byte) []byte {
+	if found, value := t.cursor(b).Seek(key); bytes.Equal(found, key) {
+		return value
+	}
+	return nil
+}
 
 // put stores a value, which must not be empty.
 func (t *txn) put(b bucket, key, value []byte) {
@@ -66,11 +81,13 @@ func (t *txn) next(b bucket) uint64 {
 // from iterates over the keys with a prefix, from prefix+rest on. The bucket must not change meanwhile.
 func (t *txn) from(b bucket, prefix, rest []byte) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, value []byte) bool) {
-		c := t.bucket(b).Cursor()
-		key, value := c.Seek(join(prefix, rest))
+		c := t.cursor(b)
+		t.cursors[b] = nil
+		key, value := c.Seek(append(slices.Clip(prefix), rest...))
 		for key != nil && bytes.HasPrefix(key, prefix) && yield(key, value) {
 			key, value = c.Next()
 		}
+		t.cursors[b] = c
 	}
 }
 
