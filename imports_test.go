@@ -225,6 +225,16 @@ func TestImportClosures(t *testing.T) {
 	}
 }
 
+// Programs that import api need no other module. "go mod tidy" also downloads what the tests of api import.
+func TestAPINeedsOnlyTheStandardLibrary(t *testing.T) {
+	p := findPackage(t, "api")
+	for _, path := range slices.Concat(p.Imports, p.TestImports, p.XTestImports) {
+		if host, _, _ := strings.Cut(path, "/"); strings.Contains(host, ".") && path != p.ImportPath {
+			t.Errorf("api or its tests import %s", path)
+		}
+	}
+}
+
 // The project is specified to be built on these libraries.
 func TestRequiredLibraries(t *testing.T) {
 	deps := findPackage(t, ".").Deps

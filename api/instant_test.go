@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"testing"
 	"time"
-
-	"pgregory.net/rapid"
 )
 
 func TestInstantForm(t *testing.T) {
@@ -52,9 +50,14 @@ func TestInstantRead(t *testing.T) {
 }
 
 func TestInstantRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		// Years 1 to 9999 are what the form can hold; the first instant is null.
-		at := time.UnixMicro(rapid.Int64Range(-62135596800e6+1, 253402300799999999).Draw(t, "us")).UTC()
+	// Years 1 to 9999 are what the form can hold; the first instant is null.
+	const first, last int64 = -62135596800e6 + 1, 253402300799999999
+	micros := []int64{last, -1, 0, 1, 1e3, 1e6}
+	for us := first; us < last; us += (last - first) / 997 {
+		micros = append(micros, us)
+	}
+	for _, us := range micros {
+		at := time.UnixMicro(us).UTC()
 		data, err := json.Marshal(At(at))
 		if err != nil {
 			t.Fatal(err)
@@ -63,7 +66,7 @@ func TestInstantRoundTrip(t *testing.T) {
 		if err := json.Unmarshal(data, &back); err != nil || back.Time != at {
 			t.Fatalf("%v came back from %s as %v (%v)", at, data, back, err)
 		}
-	})
+	}
 }
 
 func TestNullString(t *testing.T) {

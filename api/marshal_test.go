@@ -2,11 +2,11 @@ package api
 
 import (
 	"encoding/json"
+	"maps"
 	"math"
+	"slices"
 	"testing"
 	"unicode/utf8"
-
-	"pgregory.net/rapid"
 )
 
 func TestMarshal(t *testing.T) {
@@ -32,31 +32,25 @@ func TestMarshal(t *testing.T) {
 	}
 }
 
+// The whole basic plane and a sample of the others become ASCII and are read back, in keys and in values.
 func TestMarshalRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		want := rapid.MapOf(rapid.String(), rapid.String()).Draw(t, "map")
-		data, err := Marshal(want)
-		if err != nil {
-			t.Fatal(err)
+	var all []rune
+	for r := range utf8.MaxRune + 1 {
+		if r <= 0x10400 || r%97 == 0 || r == utf8.MaxRune {
+			all = append(all, r)
 		}
-		for _, b := range data {
-			if b >= utf8.RuneSelf {
-				t.Fatalf("%s is not ASCII", data)
-			}
+	}
+	for runes := range slices.Chunk(all, 1<<12) {
+		want := map[string]string{string(runes): "", "": string(runes)}
+		data, err := Marshal(want)
+		if err != nil || slices.Max(data) >= utf8.RuneSelf {
+			t.Fatalf("from %U: not ASCII (%v)", runes[0], err)
 		}
 		var got map[string]string
-		if err := json.Unmarshal(data, &got); err != nil {
-			t.Fatal(err)
+		if err := json.Unmarshal(data, &got); err != nil || !maps.Equal(got, want) {
+			t.Fatalf("from %U: read back differently (%v)", runes[0], err)
 		}
-		if len(got) != len(want) {
-			t.Fatalf("%d keys, want %d", len(got), len(want))
-		}
-		for k, v := range want {
-			if got[k] != v {
-				t.Fatalf("%q is %q, want %q", k, got[k], v)
-			}
-		}
-	})
+	}
 }
 
 func FuzzMarshal(f *testing.F) {
