@@ -14,6 +14,11 @@ export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath
 # A released build is stamped by `make build VERSION=1.2.3`.
 VERSION     ?=
 STAMP       := $(if $(VERSION),-X github.com/yacron2/yacron2/internal/version.release=$(VERSION))
+SOURCE_VERSION = $(shell sed -n 's/^const Source = "\(.*\)"/\1/p' internal/version/version.go)
+# The only OS/ARCH of a release, the steps of GoReleaser that it omits (such as sbom), and its directory.
+TARGET      ?=
+SKIP        ?=
+DIST        ?= dist
 
 # How long the tests of one package may take.
 TIMEOUT     ?= 15m
@@ -198,20 +203,19 @@ site: ## Build the documentation as a static website into site/
 	$(GO) run ./tools/site -out site
 	@echo 'open site/index.html'
 
-RELEASETOOLS := bin/nfpm bin/govulncheck
-
-$(RELEASETOOLS): tools/vuln/go.mod tools/vuln/go.sum
-	cd tools/vuln && $(GO) build -o ../../bin/nfpm github.com/goreleaser/nfpm/v2/cmd/nfpm
-	cd tools/vuln && $(GO) build -o ../../bin/govulncheck golang.org/x/vuln/cmd/govulncheck
-
 .PHONY: systemd
-systemd: bin/nfpm ## Test the Debian package under a real systemd; needs Linux, root and debootstrap
+systemd: ## Test the packages under a real systemd; needs Linux, root, debootstrap and goreleaser
 	YACRON2_SYSTEMD=1 $(GO) test -count=1 -parallel 3 -timeout 30m ./test/hosttest
 
 .PHONY: release
-release: bin/nfpm ## Build archives, Debian packages and their sums into dist/ (VERSION, TARGET)
-	$(GO) run ./tools/release -out dist -version '$(VERSION)' -target '$(TARGET)'
-	@cat dist/SHA256SUMS
+release: ## Build archives, packages, SBOMs and their sums into dist/ (VERSION, TARGET); needs goreleaser and syft
+	rm -rf .cache/release
+	VERSION='$(or $(VERSION),$(SOURCE_VERSION))' TARGET='$(TARGET)' \
+		SOURCE_DATE_EPOCH=$(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct),$(error without git, set SOURCE_DATE_EPOCH)) \
+		goreleaser release --snapshot $(addprefix --skip=,$(SKIP) $(if $(filter-out linux/%,$(TARGET)),nfpm))
+	mkdir -p '$(DIST)' && rm -f '$(DIST)'/yacron2[-_]*
+	for file in SHA256SUMS $$(cut -c 67- .cache/release/dist/SHA256SUMS); do mv .cache/release/dist/$$file '$(DIST)' || exit; done
+	@cat '$(DIST)/SHA256SUMS'
 
 .PHONY: image
 image: build ## Build the container image IMAGE with ENGINE, docker or podman
@@ -231,7 +235,10 @@ lines: ## Count the lines of Go that the binary links, without blanks and commen
 
 .PHONY: licenses
 licenses: ## List the licenses of all linked modules
-	@$(GO) run ./tools/release -licenses
+	@$(GO) run ./tools/release
+
+bin/govulncheck: tools/vuln/go.mod tools/vuln/go.sum
+	cd tools/vuln && $(GO) build -o ../../bin/govulncheck golang.org/x/vuln/cmd/govulncheck
 
 .PHONY: vuln
 vuln: bin/govulncheck ## Check for known vulnerabilities; an unreachable database is no error
@@ -302,4 +309,4 @@ check: imports vet cross lint ui ## Import directions, vet, other systems, lint 
 
 .PHONY: clean
 clean: ## Remove what was built and the demo's files
-	rm -rf bin demo dist tools/ui/node_modules
+	rm -rf .cache/release bin demo dist tools/ui/node_modules

@@ -93,7 +93,7 @@ var mayImport = map[string][]string{
 	"tools/confdoc":       {"agent/config"},
 	"tools/hclform":       {"agent/config"},
 	"tools/site":          {"tools/hclform"},
-	"tools/release":       {"internal/version"},
+	"tools/release":       {},
 	"tools/peers":         {},
 
 	"test/realstore":       {"internal/pki", "test/realstore/cache", "test/testcluster", "test/testutil"},

@@ -54,7 +54,7 @@ func TestJSONSchemaAcceptsExamples(t *testing.T) {
 			t.Errorf("%s: %v\n%s", where, err, text)
 		}
 	}
-	for _, root := range []string{"../../example", "../../website", "../../README.md", "../../tools/release/debian"} {
+	for _, root := range []string{"../../example", "../../website", "../../README.md", "../../tools/release/package"} {
 		err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
 			ext := filepath.Ext(path)
 			if err != nil || ext != ".md" && ext != ".yaml" && ext != ".yml" {

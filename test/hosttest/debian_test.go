@@ -14,7 +14,7 @@ import (
 
 // bootstrap creates a Debian root in $1 from the mirror $2. dma is a small sendmail that delivers to /var/mail.
 const bootstrap = `
-debootstrap --variant=minbase --include=systemd,systemd-sysv,cron,dma,procps trixie "$1" $2
+debootstrap --variant=minbase --include=systemd,systemd-sysv,cron,dma,procps,rpm trixie "$1" $2
 cd "$1"
 rm -r var/cache/apt/archives/*.deb var/lib/apt/lists/*
 echo machine | tee etc/hostname >etc/mailname

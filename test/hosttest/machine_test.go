@@ -64,10 +64,10 @@ type machine struct {
 func boot(t *testing.T) *machine {
 	t.Helper()
 	require(t)
-	go currentPackage() // the call below waits for it and gets its error
+	go packages() // the call below waits for it and gets its error
 	root, err := debianRoot()
-	deb, debErr := currentPackage()
-	if err := errors.Join(err, debErr); err != nil {
+	_, buildErr := packages()
+	if err := errors.Join(err, buildErr); err != nil {
 		t.Fatal(err)
 	}
 	var console testutil.Buffer
@@ -98,7 +98,7 @@ func boot(t *testing.T) *machine {
 		}
 	})
 	m.await("systemctl is-active multi-user.target")
-	m.copy(deb, "/root/yacron2.deb")
+	m.copyPackage("deb")
 	return m
 }
 

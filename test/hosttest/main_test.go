@@ -18,10 +18,7 @@ import (
 // "go test ./..." skips them.
 const enabled = "YACRON2_SYSTEMD"
 
-const (
-	sourceTree = "../.."
-	nfpm       = sourceTree + "/bin/nfpm"
-)
+const sourceTree = "../.."
 
 // work holds the files that all tests share.
 var work string
@@ -42,34 +39,30 @@ func require(t *testing.T) {
 		t.Skipf("only with %s=1, as make systemd sets it", enabled)
 	}
 	testutil.Root(t)
-	for _, program := range []string{"debootstrap", "findmnt", "nsenter", "unshare", nfpm} {
+	for _, program := range []string{"debootstrap", "findmnt", "nsenter", "unshare", "goreleaser"} {
 		if _, err := exec.LookPath(program); err != nil {
 			testutil.Missing(t, "the program "+program)
 		}
 	}
 }
 
-// currentPackage returns the path of the Debian package of this source tree.
-var currentPackage = sync.OnceValues(func() (string, error) { return buildPackage(sourceTree) })
-
-// buildPackage builds the Debian package of a source tree as a release does, and returns its path.
-func buildPackage(tree string) (string, error) {
-	out, err := os.MkdirTemp(work, "dist-")
-	if err != nil {
-		return "", err
-	}
-	packager, err := filepath.Abs(nfpm)
-	if err != nil {
-		return "", err
-	}
-	cmd := exec.Command("go", "run", "./tools/release", "-out", out, "-nfpm", packager, "-target", "linux/"+runtime.GOARCH)
-	cmd.Dir, cmd.Env = tree, append(os.Environ(), "SOURCE_DATE_EPOCH=1700000000") // the tree may lack .git
+// packages builds the packages of this source tree as a release does, and returns their directory.
+var packages = sync.OnceValues(func() (string, error) {
+	dist := filepath.Join(work, "dist")
+	cmd := exec.Command("make", "-C", sourceTree, "release", "DIST="+dist, "VERSION=9.8.7", "TARGET=linux/"+runtime.GOARCH, "SKIP=archive,sbom")
 	if text, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build the package: %w\n%s", err, text)
+		return "", fmt.Errorf("build the packages: %w\n%s", err, text)
 	}
-	built, _ := filepath.Glob(filepath.Join(out, "*.deb"))
-	if len(built) != 1 {
-		return "", fmt.Errorf("the release has the packages %q, want one", built)
+	return dist, nil
+})
+
+// copyPackage copies the package of this source tree in a format, such as deb, to /root/yacron2.FORMAT.
+func (m *machine) copyPackage(format string) {
+	m.t.Helper()
+	dist, err := packages()
+	built, _ := filepath.Glob(filepath.Join(dist, "*."+format))
+	if err != nil || len(built) != 1 {
+		m.t.Fatalf("the release has the packages %q, want one: %v", built, err)
 	}
-	return built[0], nil
+	m.copy(built[0], "/root/yacron2."+format)
 }

@@ -21,21 +21,6 @@ func (m *machine) awaitTicks() {
 	m.await("[ $(wc -l </run/ticks) -ge 2 ]")
 }
 
-func TestInstallRemoveAndPurge(t *testing.T) {
-	t.Parallel()
-	m := installed(t)
-	m.expect("systemctl is-active yacron2", "inactive")
-	m.expect("systemd-analyze verify yacron2.service", "")
-	m.write("/etc/yacron2.d/jobs.yaml", heldJob)
-	m.run("touch /run/release; systemctl enable --now yacron2")
-	m.awaitTicks()
-	m.run("runuser -u nobody yacron2 job list 2>&1 | grep sudo")
-
-	m.run("dpkg --remove yacron2; test -e /var/lib/yacron2/history.db")
-	m.expect("pgrep -x yacron2", "")
-	m.run("dpkg --purge yacron2; test ! -e /var/lib/yacron2")
-}
-
 func TestJobOutlivesReloadsAndCrashes(t *testing.T) {
 	t.Parallel()
 	m := installed(t)

@@ -4,8 +4,8 @@ package hosttest
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -70,20 +70,30 @@ func TestUpgradeAndRestartKeepJobs(t *testing.T) {
 	}
 }
 
+// packRelease packs the program, unit, settings and scripts of version 0.2.0 as released.deb in the directory $0.
+const packRelease = `
+git archive e72164a1 | tar -xC "$0"
+cd "$0"
+umask 022
+mkdir -p deb/DEBIAN deb/etc/yacron2.d
+CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags '-s -w' -o deb/usr/bin/yacron2 .
+install -D -m 644 -t deb/usr/lib/systemd/system example/systemd/yacron2.service
+install -D -m 644 -t deb/usr/share/yacron2 internal/release/debian/agent.yaml
+install -t deb/DEBIAN internal/release/debian/{postinst,prerm,postrm}
+printf '%s\n' 'Package: yacron2' 'Version: 0.2.0' "Architecture: $(dpkg --print-architecture)" >deb/DEBIAN/control
+dpkg-deb --build -Znone deb released.deb
+`
+
 // releasedPackage builds the package of version 0.2.0 from the repository's history.
 func releasedPackage(t *testing.T) string {
 	t.Helper()
 	tree := t.TempDir()
-	export := exec.Command("bash", "-ec", `set -o pipefail; git archive e72164a1 | tar -xC "$0"`, tree)
-	export.Dir, export.Stderr = sourceTree, os.Stderr
-	if err := export.Run(); err != nil {
-		t.Fatalf("the repository's history is needed: %v", err)
+	pack := exec.Command("bash", "-eo", "pipefail", "-c", packRelease, tree)
+	pack.Dir = sourceTree
+	if text, err := pack.CombinedOutput(); err != nil {
+		t.Fatalf("build 0.2.0, for which the repository's history is needed: %v\n%s", err, text)
 	}
-	deb, err := buildPackage(tree)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return deb
+	return filepath.Join(tree, "released.deb")
 }
 
 // Version 0.2.0 cannot hand jobs over. It waits for them and exits cleanly, also under the new unit. A

@@ -2,16 +2,13 @@ package main
 
 import (
 	"bytes"
-	"cmp"
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -26,51 +23,28 @@ type module struct {
 
 // modules returns Go and the modules linked for any target, with their licenses. An unknown license is an
 // error, so that it gets reviewed.
-func (r *release) modules(ctx context.Context) ([]module, error) {
-	dirs := map[string]module{}
-	for _, t := range targets() {
-		out, err := output(ctx, r.root, t.environment(), "go", "list", "-deps", "-json=Module,Standard", ".")
-		if err != nil {
-			return nil, err
-		}
-		for dec := json.NewDecoder(strings.NewReader(out)); ; {
-			var p struct {
-				Module *struct {
-					Path, Version, Dir string
-					Main               bool
-					Replace            *struct{ Path, Version, Dir string }
-				}
-			}
-			if err := dec.Decode(&p); errors.Is(err, io.EOF) {
-				break
-			} else if err != nil {
-				return nil, err
-			}
-			if m := p.Module; m != nil && !m.Main {
-				dir := m.Dir
-				if m.Replace != nil {
-					dir = m.Replace.Dir
-				}
-				dirs[dir] = module{path: m.Path, version: m.Version}
-			}
-		}
-	}
-	goroot, err := output(ctx, r.root, nil, "go", "env", "GOROOT", "GOVERSION")
+func modules(targets []string) ([]module, error) {
+	list, err := output(nil, "go", "list", "-f", "Go's standard library\t"+runtime.Version()+"\t{{.Root}}", "runtime")
 	if err != nil {
 		return nil, err
 	}
-	words := strings.Fields(goroot)
-	dirs[words[0]] = module{path: "Go's standard library", version: words[1]}
+	for _, target := range targets {
+		system, arch, _ := strings.Cut(target, "/")
+		linked, err := output([]string{"CGO_ENABLED=0", "GOOS=" + system, "GOARCH=" + arch}, "go", "list", "-deps",
+			"-f", "{{with .Module}}{{if not .Main}}{{.Path}}\t{{.Version}}\t{{.Dir}}{{end}}{{end}}", ".")
+		if err != nil {
+			return nil, err
+		}
+		list += linked
+	}
 	var all []module
 	var errs []error
-	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
-		m := dirs[dir]
-		if err := m.read(dir); err != nil {
-			errs = append(errs, err)
-		}
+	for _, line := range slices.Compact(slices.Sorted(strings.Lines(list))) {
+		fields := strings.SplitN(strings.TrimSpace(line), "\t", 3)
+		m := module{path: fields[0], version: fields[1]}
+		errs = append(errs, m.read(fields[2]))
 		all = append(all, m)
 	}
-	slices.SortFunc(all, func(a, b module) int { return cmp.Compare(a.path, b.path) })
 	return all, errors.Join(errs...)
 }
 
@@ -96,7 +70,7 @@ func (m *module) read(dir string) error {
 		}
 		name := licenseOf(string(text))
 		if name == "" {
-			return fmt.Errorf("%s %s: nobody has said what license %s is", m.path, m.version, e.Name())
+			return fmt.Errorf("%s %s: unknown license in %s", m.path, m.version, e.Name())
 		}
 		if !slices.Contains(m.licenses, name) {
 			m.licenses = append(m.licenses, name)
@@ -137,13 +111,12 @@ func licenseOf(text string) string {
 }
 
 // printLicenses lists all modules with the names of their licenses.
-func (r *release) printLicenses(ctx context.Context, to io.Writer) error {
-	all, err := r.modules(ctx)
+func printLicenses(to io.Writer, all []module) error {
 	w := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	for _, m := range all {
 		fmt.Fprintf(w, "%s\t%s\t%s\n", m.path, m.version, strings.Join(m.licenses, ", "))
 	}
-	return errors.Join(err, w.Flush())
+	return w.Flush()
 }
 
 // texts returns the license notices that ship with the program.

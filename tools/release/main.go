@@ -1,71 +1,80 @@
-// Command release builds an archive for each system, Debian packages and checksums. Builds are reproducible:
-// programs are static and contain no paths, and all timestamps are that of the commit.
+// Command release prepares the files that GoReleaser packs with the program: licenses, manual page, shell
+// completion, examples and the scripts of the packages. "make release" runs it through .goreleaser.yaml.
 package main
 
 import (
-	"context"
+	"bytes"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
-	"strconv"
+	"os/exec"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
+
+	"go.yaml.in/yaml/v4"
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	defer stop()
-	if err := run(ctx, os.Args[1:]); err != nil {
+	if err := run(); err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, args []string) error {
-	fs := flag.NewFlagSet("release", flag.ContinueOnError)
-	var r release
-	var only string
-	fs.StringVar(&r.version, "version", "", "`VERSION` without a leading v; otherwise that of the source")
-	fs.StringVar(&r.root, "root", ".", "`DIR` of the source tree")
-	fs.StringVar(&r.out, "out", "dist", "`DIR` for what is built; it is emptied first")
-	fs.StringVar(&r.nfpm, "nfpm", "bin/nfpm", "`PROGRAM` that makes Debian packages; none are made if it is empty")
-	fs.StringVar(&only, "target", "", "build for this `OS/ARCH` alone")
-	licenses := fs.Bool("licenses", false, "only list the licenses of all modules that are built in")
-	if err := fs.Parse(args); err != nil {
+func run() error {
+	version := flag.String("version", "", "`VERSION` for the manual page")
+	target := flag.String("target", "", "fail unless a release has this `OS/ARCH`")
+	epoch := flag.Int64("epoch", 0, "time of all files, in `SECONDS` since 1970")
+	out := flag.String("out", "", "new `DIR` for the files; without it, only list the licenses of all linked modules")
+	flag.Parse()
+
+	all, err := targets()
+	if err != nil {
 		return err
 	}
-	if *licenses {
-		return r.printLicenses(ctx, os.Stdout)
+	if *target != "" && !slices.Contains(all, *target) {
+		return fmt.Errorf("nothing is built for %q: choose one of %v", *target, all)
 	}
-	for _, t := range targets() {
-		if only == "" || only == t.String() {
-			r.targets = append(r.targets, t)
-		}
-	}
-	if len(r.targets) == 0 {
-		return fmt.Errorf("nothing is built for %q: choose of %v", only, targets())
-	}
-	var err error
-	if r.time, err = commitTime(ctx, r.root, os.Getenv("SOURCE_DATE_EPOCH")); err != nil {
+	linked, err := modules(all)
+	if *out == "" {
+		return errors.Join(err, printLicenses(os.Stdout, linked))
+	} else if err != nil {
 		return err
 	}
-	return r.build(ctx)
+	at := time.Unix(*epoch, 0)
+	f := files{"common/THIRD_PARTY_LICENSES.txt": texts(linked)}
+	if err := errors.Join(f.addSources(), f.addHelp(*version, at)); err != nil {
+		return err
+	}
+	return f.write(*out, at)
 }
 
-// commitTime is the time that everything in a release has: that of the newest commit, or
-// epoch in seconds, if there is one.
-func commitTime(ctx context.Context, root, epoch string) (time.Time, error) {
-	if epoch == "" {
-		out, err := output(ctx, root, nil, "git", "log", "-1", "--format=%ct")
-		if err != nil {
-			return time.Time{}, fmt.Errorf("without git, set SOURCE_DATE_EPOCH: %w", err)
-		}
-		epoch = strings.TrimSpace(out)
-	}
-	seconds, err := strconv.ParseInt(epoch, 10, 64)
+// targets returns the systems of a release, as OS/ARCH.
+func targets() ([]string, error) {
+	text, err := os.ReadFile(".goreleaser.yaml")
 	if err != nil {
-		return time.Time{}, fmt.Errorf("SOURCE_DATE_EPOCH: %w", err)
+		return nil, err
 	}
-	return time.Unix(seconds, 0).UTC(), nil
+	var config struct{ Builds []struct{ ID string } }
+	err = yaml.Unmarshal(text, &config)
+	var all []string
+	for _, build := range config.Builds {
+		all = append(all, build.ID)
+	}
+	return all, err
+}
+
+// output runs a program with additional environment variables and returns its output.
+func output(env []string, name string, args ...string) (string, error) {
+	cmd := exec.Command(name, args...)
+	var complaints bytes.Buffer
+	cmd.Env, cmd.Stderr = append(os.Environ(), env...), &complaints
+	out, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("%s %s: %w\n%s", filepath.Base(name), strings.Join(args, " "), err, bytes.TrimSpace(complaints.Bytes()))
+	}
+	return string(out), nil
 }

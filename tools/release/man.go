@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"compress/gzip"
-	"context"
 	"fmt"
 	"regexp"
 	"strings"
@@ -17,12 +16,9 @@ var (
 	listedOption = regexp.MustCompile(`^  (-\S+)$`)
 )
 
-// manualName is the file of the manual page.
-const manualName = "yacron2.1.gz"
-
 // manual asks the program for its help texts and returns them as a compressed page for man.
-func manual(ctx context.Context, program, version string, date time.Time) ([]byte, error) {
-	overview, err := output(ctx, "", nil, program, "-help")
+func manual(program, version string, date time.Time) ([]byte, error) {
+	overview, err := output(nil, program, "-help")
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +28,7 @@ func manual(ctx context.Context, program, version string, date time.Time) ([]byt
 	b.WriteString(".SH NAME\nyacron2 \\- cron agent, alone or as a cluster that runs each job once\n.SH SYNOPSIS\n" +
 		".B yacron2\n.I COMMAND\n[options] [arguments]\n.SH COMMANDS\n")
 	for _, m := range listedCommand.FindAllStringSubmatch(overview, -1) {
-		text, err := output(ctx, "", nil, program, append(strings.Fields(m[1]), "-help")...)
+		text, err := output(nil, program, append(strings.Fields(m[1]), "-help")...)
 		if err != nil {
 			return nil, err
 		}
@@ -48,7 +44,7 @@ Default configuration directory, with YAML, HCL and crontab files.
 API socket. Commands try it first if neither \-address nor YACRON2_HTTP_ADDR is set.
 .TP
 .I /var/lib/yacron2
-Data directory of the Debian package: votes, history and pauses.
+Data directory of the packages: votes, history and pauses.
 .SH SEE ALSO
 .BR crontab (5),
 .BR systemctl (1)

@@ -2,15 +2,13 @@ package main
 
 import (
 	"archive/tar"
-	"archive/zip"
 	"bytes"
 	"compress/gzip"
-	"crypto/sha256"
 	"debug/elf"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,95 +24,65 @@ const sourceTree = "../.."
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// copyTree copies what Go and the release need of a source tree to another place.
-func copyTree(t *testing.T, tree string) string {
+// copyTree copies what a release needs of a source tree to a new directory without git, and with another
+// umask.
+func copyTree(t *testing.T, tree, umask string) string {
 	t.Helper()
-	to := filepath.Join(t.TempDir(), "elsewhere")
-	from := os.DirFS(tree)
-	err := fs.WalkDir(from, ".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		base := d.Name()
-		if d.IsDir() {
-			if name != "." && (strings.HasPrefix(base, ".") || slices.Contains([]string{"bin", "dist", "demo", "site", "testdata", "node_modules", "tools", "website"}, base)) {
-				return fs.SkipDir
-			}
-			return os.MkdirAll(filepath.Join(to, name), 0o755)
-		}
-		if strings.HasSuffix(base, "_test.go") || !d.Type().IsRegular() {
-			return nil
-		}
-		content, err := fs.ReadFile(from, name)
-		if err != nil {
-			return err
-		}
-		return os.WriteFile(filepath.Join(to, name), content, 0o644)
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	to := t.TempDir()
+	sh(t, tree, `umask $1; tar -c --exclude '*_test.go' --exclude testdata --exclude node_modules .goreleaser.yaml tools/release \
+		$(ls | grep -vxE 'bin|demo|dist|site|test|tools|website') | tar -xm --no-same-permissions -C "$0"`, to, umask)
 	return to
 }
 
-// Builds in different directories are identical and can be installed. Packages need nfpm, which "make
-// release" builds.
+// sh runs a script in a directory and returns its output.
+func sh(t *testing.T, dir, script string, args ...string) string {
+	t.Helper()
+	cmd := exec.Command("bash", append([]string{"-eo", "pipefail", "-c", script}, args...)...)
+	cmd.Dir = dir
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", script, err, out)
+	}
+	return string(out)
+}
+
+// Builds in different directories, time zones and umasks are identical. test/hosttest installs the packages.
 func TestReproducible(t *testing.T) {
 	testutil.Long(t, "builds and packs two releases")
-	nfpm := filepath.Join(sourceTree, "bin", "nfpm")
-	if !exists(nfpm) {
-		missing(t, nfpm)
-		nfpm = ""
-	}
-	build := func(root string) string {
-		r := &release{root: root, out: filepath.Join(t.TempDir(), "dist"), version: "9.8.7", time: noon, targets: targets()[:1], nfpm: nfpm}
-		if err := r.build(t.Context()); err != nil {
-			t.Fatal(err)
+	for _, program := range []string{"goreleaser", "syft"} {
+		if _, err := exec.LookPath(program); err != nil {
+			testutil.Missing(t, "the program "+program)
 		}
-		return r.out
 	}
+	build := fmt.Sprintf("make release VERSION=9.8.7 TARGET=linux/amd64 SOURCE_DATE_EPOCH=%d", noon.Unix())
 	// Build from copies, so that concurrent edits have no effect.
-	first := copyTree(t, sourceTree)
-	here := build(first)
-	there := build(copyTree(t, first))
-	list, err := os.ReadFile(filepath.Join(here, sums))
-	if err != nil {
-		t.Fatal(err)
+	here := copyTree(t, sourceTree, "022")
+	there := copyTree(t, here, "077")
+	sh(t, here, "mkdir dist; touch dist/thesis.txt dist/yacron2_1.0.0_amd64.deb; TZ=UTC "+build)
+	sh(t, there, "umask 077; TZ=Asia/Tokyo "+build)
+	here, there = filepath.Join(here, "dist"), filepath.Join(there, "dist")
+	if a, b := sh(t, here, "cat SHA256SUMS"), sh(t, there, "cat SHA256SUMS"); a != b {
+		t.Errorf("two builds differ:\n%s\n%s", a, b)
 	}
-	again, err := os.ReadFile(filepath.Join(there, sums))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Equal(list, again) || len(list) == 0 {
-		t.Errorf("two builds differ:\n%s\n%s", list, again)
-	}
-	archive := filepath.Join(here, "yacron2_9.8.7_linux_amd64.tar.gz")
-	content, err := os.ReadFile(archive)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if line := fmt.Sprintf("%x  %s\n", sha256.Sum256(content), filepath.Base(archive)); !strings.Contains(string(list), line) {
-		t.Errorf("%s lacks %s", list, line)
-	}
-	checkArchive(t, content)
-	if nfpm != "" {
-		checkDebian(t, nfpm, filepath.Join(here, "yacron2_9.8.7_amd64.deb"))
-	}
-}
 
-// missing logs that something is not checked for want of a program, which on a CI machine
-// is a failure.
-func missing(t *testing.T, program string) {
-	t.Helper()
-	if os.Getenv("CI") == "true" {
-		t.Fatalf("needs %s", program)
+	released := "yacron2-9.8.7-1.x86_64.rpm\nyacron2_9.8.7_amd64.deb\nyacron2_9.8.7_linux_amd64.cdx.json\n" +
+		"yacron2_9.8.7_linux_amd64.tar.gz\nyacron2_9.8.7_x86_64.apk\n"
+	if got := sh(t, here, "LC_ALL=C sha256sum --check SHA256SUMS"); got != strings.ReplaceAll(released, "\n", ": OK\n") {
+		t.Errorf("checksums:\n%s", got)
 	}
-	t.Logf("not all is checked: there is no %s", program)
-}
+	if got := sh(t, here, "LC_ALL=C ls"); got != "SHA256SUMS\nthesis.txt\n"+released {
+		t.Errorf("a release must replace an older one and nothing else:\n%s", got)
+	}
+	checkArchive(t, []byte(sh(t, here, "cat *.tar.gz")))
 
-func exists(name string) bool {
-	_, err := os.Stat(name)
-	return err == nil
+	type component struct{ Name string }
+	var sbom struct{ Components []component }
+	if err := json.Unmarshal([]byte(sh(t, here, "cat *.cdx.json")), &sbom); err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Contains(sbom.Components, component{"github.com/hashicorp/memberlist"}) {
+		t.Errorf("the SBOM lacks memberlist: %v", sbom)
+	}
 }
 
 // checkArchive checks that all files share one directory, time and owner, and that the program is static,
@@ -134,7 +102,7 @@ func checkArchive(t *testing.T, content []byte) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		if !h.ModTime.Equal(noon) || h.Uid != 0 || h.Gid != 0 || h.Uname != "" {
+		if !h.ModTime.Equal(noon) || h.Uid != 0 || h.Gid != 0 || h.Uname != "root" {
 			t.Errorf("%s: %v of %d %q", h.Name, h.ModTime, h.Uid, h.Uname)
 		}
 		name, inside := strings.CutPrefix(h.Name, "yacron2_9.8.7_linux_amd64/")
@@ -157,8 +125,8 @@ func checkArchive(t *testing.T, content []byte) {
 		t.Errorf("only %d examples", examples)
 	}
 	want := []string{
-		"yacron2", "CHANGELOG.md", "LICENSE", "README.md", "THIRD_PARTY_LICENSES.txt",
-		"completion/yacron2.bash", "completion/yacron2.fish", "completion/yacron2.zsh", "example/jobs.yaml", "yacron2.1.gz", "yacron2.service",
+		"CHANGELOG.md", "LICENSE", "README.md", "THIRD_PARTY_LICENSES.txt",
+		"completion/yacron2.bash", "completion/yacron2.fish", "completion/yacron2.zsh", "example/jobs.yaml", "yacron2.1.gz", "yacron2.service", "yacron2",
 	}
 	if !slices.Equal(names, want) {
 		t.Errorf("files %q, want %q", names, want)
@@ -184,8 +152,12 @@ func checkArchive(t *testing.T, content []byte) {
 
 // Every linked module has an approved license.
 func TestLicenses(t *testing.T) {
-	r := &release{root: sourceTree}
-	all, err := r.modules(t.Context())
+	t.Chdir(sourceTree)
+	systems, err := targets()
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, err := modules(systems)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -223,52 +195,15 @@ func TestLicenseOf(t *testing.T) {
 	}
 }
 
-func TestZip(t *testing.T) {
-	files := []file{{"a/yacron2.exe", []byte("program"), 0o755}, {"a/LICENSE", []byte("MIT"), 0o644}}
-	first, err := zipped(files, noon)
-	if err != nil {
+func TestUnknownLicenseIsAnError(t *testing.T) {
+	dir := t.TempDir()
+	if err := new(module).read(dir); err == nil {
+		t.Error("a module without a license is accepted")
+	}
+	if err := os.WriteFile(filepath.Join(dir, "LICENSE"), []byte("All rights reserved."), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	second, err := zipped(files, noon)
-	if err != nil || !bytes.Equal(first, second) {
-		t.Errorf("two archives differ (%v)", err)
-	}
-	r, err := zip.NewReader(bytes.NewReader(first), int64(len(first)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(r.File) != 2 || !r.File[0].Modified.Equal(noon) || r.File[0].Mode() != 0o755 || r.File[1].Name != "a/LICENSE" {
-		t.Errorf("%+v", r.File)
-	}
-}
-
-func TestOutIsNotEmptiedBlindly(t *testing.T) {
-	out := t.TempDir()
-	precious := filepath.Join(out, "thesis.txt")
-	if err := os.WriteFile(precious, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := (&release{out: out}).empty(); err == nil || !exists(precious) {
-		t.Errorf("emptied a folder with something else: %v", err)
-	}
-	if err := os.Remove(precious); err != nil {
-		t.Fatal(err)
-	}
-	old := filepath.Join(out, "yacron2_1.0.0_amd64.deb")
-	if err := os.WriteFile(old, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := (&release{out: out}).empty(); err != nil || exists(old) {
-		t.Errorf("an older release is left: %v", err)
-	}
-}
-
-func TestCommitTime(t *testing.T) {
-	at, err := commitTime(t.Context(), sourceTree, "1772366400")
-	if err != nil || !at.Equal(noon) {
-		t.Errorf("%v, %v", at, err)
-	}
-	if _, err := commitTime(t.Context(), sourceTree, "today"); err == nil {
-		t.Error("today is a number")
+	if err := new(module).read(dir); err == nil || !strings.Contains(err.Error(), "unknown license") {
+		t.Errorf("got %v", err)
 	}
 }
