@@ -49,6 +49,10 @@ func (f files) addHelp(version string, date time.Time) error {
 		if err != nil {
 			return err
 		}
+		if shell == "zsh" {
+			// zsh finds a completion function by its first line, and first runs it to complete a word.
+			script = "#compdef yacron2\n" + script + "[[ $funcstack[1] != _yacron2 ]] || _bash_complete -o nospace -C yacron2\n"
+		}
 		// The script contains the path of this build. An installed program is found through PATH.
 		f["common/completion/yacron2."+shell] = []byte(strings.ReplaceAll(script, program, "yacron2"))
 	}

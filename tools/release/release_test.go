@@ -75,6 +75,10 @@ func TestReproducible(t *testing.T) {
 	}
 	checkArchive(t, []byte(sh(t, here, "cat *.tar.gz")))
 
+	if script := sh(t, here, "tar -xzOf *.tar.gz --wildcards '*.zsh'"); !strings.HasPrefix(script, "#compdef yacron2\n") {
+		t.Errorf("zsh would not find this function:\n%s", script)
+	}
+
 	type component struct{ Name string }
 	var sbom struct{ Components []component }
 	if err := json.Unmarshal([]byte(sh(t, here, "cat *.cdx.json")), &sbom); err != nil {
