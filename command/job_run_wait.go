@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 const (
@@ -121,10 +122,8 @@ func (c *jobRun) waitForRun(ctx context.Context, start api.Start, take func(api.
 		if i := slices.IndexFunc(runs.Runs, func(r api.Run) bool { return r.ID == start.RunID }); i >= 0 {
 			return &runs.Runs[i], nil
 		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(50 * time.Millisecond):
+		if err := timing.Sleep(ctx, 50*time.Millisecond); err != nil {
+			return nil, err
 		}
 	}
 	return nil, fmt.Errorf("run %s has ended without a record: a newer start may have replaced it", start.RunID)

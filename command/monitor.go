@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // monitorPause is the time between two attempts to reconnect.
@@ -60,10 +61,8 @@ func (c *command) monitor(ctx context.Context, filter api.MonitorFilter, retry t
 		case !time.Now().Before(deadline):
 			return err
 		}
-		select {
-		case <-time.After(min(monitorPause, retry)):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := timing.Sleep(ctx, min(monitorPause, retry)); err != nil {
+			return err
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // announcementLen is the size of a version announcement: the instance id (16 bytes)
@@ -67,7 +68,7 @@ func (m *Manager) announce(ctx context.Context) {
 			}
 			last = now
 		}
-		sleep(ctx, paceGap(len(m.links)))
+		_ = timing.Sleep(ctx, paceGap(len(m.links)))
 		select {
 		case <-ctx.Done():
 		case <-changed:

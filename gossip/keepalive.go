@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/yamux"
+
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // A session ends in two ways if the peer falls silent. The peer's kernel acknowledges packets however busy or
@@ -22,14 +24,14 @@ var errUnacknowledged = errors.New("session timed out: the peer's machine does n
 
 // keepAlives pings the peer until the session ends.
 func (s *session) keepAlives() {
-	for sleep(s.ctx, s.keepAlive) {
+	for timing.Sleep(s.ctx, s.keepAlive) == nil {
 		began, pongs := time.Now(), s.guard.pongs.Load()
 		if s.ping(began) == nil {
 			continue
 		}
 		// If this process was stalled, the timeout has fired late, and the answer may be waiting to be read.
 		stalled := min(time.Since(began)-pongTimeout, time.Second)
-		if sleep(s.ctx, stalled+recheckAfter) && s.guard.pongs.Load() == pongs {
+		if timing.Sleep(s.ctx, stalled+recheckAfter) == nil && s.guard.pongs.Load() == pongs {
 			s.fail(yamux.ErrKeepAliveTimeout)
 		}
 	}
@@ -46,7 +48,7 @@ func (s *session) ping(began time.Time) error {
 			if silence, roundTrip := unacknowledged(s.conn); min(silence, time.Since(began)) >= ackTimeout+2*roundTrip {
 				s.close(errUnacknowledged)
 			}
-			sleep(waiting, recheckAfter)
+			_ = timing.Sleep(waiting, recheckAfter)
 		}
 	})
 	_, err := s.mux.Ping()

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // The timing of one link.
@@ -121,7 +122,7 @@ func (l *link) pause(ctx context.Context, self bool) {
 	case <-l.renew:
 	case l.round = <-l.rounds: // the dial that follows is its outcome
 	case <-kick:
-		sleep(ctx, kickGap-time.Since(l.dialled))
+		_ = timing.Sleep(ctx, kickGap-time.Since(l.dialled))
 	}
 }
 

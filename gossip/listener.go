@@ -16,6 +16,7 @@ import (
 	"golang.org/x/net/netutil"
 
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // The bounds of the listener.
@@ -73,7 +74,7 @@ func (l *listener) run(ctx context.Context) {
 			// Most likely out of file descriptors, which is temporary.
 			delay = min(max(2*delay, 5*time.Millisecond), time.Second)
 			l.m.log.Warn("cannot accept connections", "error", err, "pause", delay)
-			sleep(ctx, delay)
+			_ = timing.Sleep(ctx, delay)
 			continue
 		}
 		delay = 0

@@ -1,7 +1,6 @@
 package gossip
 
 import (
-	"context"
 	"sync"
 	"time"
 
@@ -110,14 +109,4 @@ func (l *limiter) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.last, l.held = time.Time{}, 0
-}
-
-// sleep waits for d and returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // MaxBody is the size limit of a body that Ask sends and of the answer, in bytes.
@@ -74,7 +75,7 @@ func (m *Manager) Ask(ctx context.Context, instance string, body json.RawMessage
 		if !errors.Is(err, ErrUnreachable) || time.Since(began) > bindTimeout {
 			return answer, err
 		}
-		if !sleep(ctx, bindPause) {
+		if timing.Sleep(ctx, bindPause) != nil {
 			return nil, ctx.Err()
 		}
 	}

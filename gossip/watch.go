@@ -12,6 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // watch signals Updates and logs what changes from view to view.
@@ -30,7 +31,7 @@ func (m *Manager) watch(ctx context.Context) {
 			p.Roster.Changed()
 		}
 		w.logChanges(v)
-		sleep(ctx, perExtraPeers(n, viewGap))
+		_ = timing.Sleep(ctx, perExtraPeers(n, viewGap))
 		select {
 		case <-ctx.Done():
 			return

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -123,7 +124,7 @@ func (b *Buckets) Update(ctx context.Context, hold *Hold, keys []string, change 
 			if done, current, refused = done+n, n > 0, refused+1; current {
 				refused = 0
 			} else if refused > 1 { // several processes compete
-				_ = Sleep(ctx, jitter(time.Since(start))) // the next request fails if ctx has ended
+				_ = timing.Sleep(ctx, jitter(time.Since(start))) // the next request fails if ctx has ended
 			}
 		}
 		return nil
@@ -140,7 +141,7 @@ func (b *Buckets) write(ctx context.Context, hold *Hold, keys []string, errs []e
 	if wait := time.Until(b.rested); wait <= 0 {
 		b.streak = 0
 	} else if b.streak++; b.streak%maxStreak == 0 {
-		_ = Sleep(ctx, min(wait, time.Second)) // the next request fails if ctx has ended
+		_ = timing.Sleep(ctx, min(wait, time.Second)) // the next request fails if ctx has ended
 	}
 	if err := b.readOldClaims(ctx, hold); err != nil {
 		return 0, err

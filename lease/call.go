@@ -1,24 +1,9 @@
 package lease
 
 import (
-	"context"
 	"encoding/json"
 	"strings"
-	"time"
 )
-
-// Sleep waits for d. It returns ctx.Err() if ctx ends first.
-func Sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
 
 // OneLine shortens a server's message for the log: it collapses white space, truncates the text to
 // limit bytes, and appends "..." if it was longer.

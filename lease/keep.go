@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 const (
@@ -46,7 +48,7 @@ func (m *Manager) watch(ctx context.Context) {
 		if m.clock()-start > maxWatchPause { // a watch that ends at once keeps the longer pause
 			pause = minWatchPause
 		}
-		if Sleep(ctx, jitter(pause)) != nil {
+		if timing.Sleep(ctx, jitter(pause)) != nil {
 			return
 		}
 		m.log.Debug("lease watch ended; restarting", "error", err, "pause", pause)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // stubStore is a store whose Watch, Acquire, Reload and free space can be overridden.
@@ -82,7 +84,7 @@ func TestWatchIsRestarted(t *testing.T) {
 				m, _ := manage(t, &stubStore{memoryStore: newMemory(false, simTTL).open(0), watch: func(ctx context.Context, changed func()) error {
 					watches.Add(1)
 					changed()
-					_ = Sleep(ctx, test.lasts) // to its end, or that of ctx
+					_ = timing.Sleep(ctx, test.lasts) // to its end, or that of ctx
 					return errors.New("it has ended")
 				}})
 				pass(2 * time.Minute)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // memory is an in-memory store with fault injection, for thousands of runs in virtual time. The
@@ -122,7 +123,7 @@ func (s *memoryStore) do(ctx context.Context, do func()) error {
 		<-ctx.Done()
 		return errUnreachable
 	}
-	if Sleep(ctx, slow) != nil {
+	if timing.Sleep(ctx, slow) != nil {
 		return errUnreachable
 	}
 	s.mu.Lock()
@@ -132,7 +133,7 @@ func (s *memoryStore) do(ctx context.Context, do func()) error {
 		<-ctx.Done()
 		return errUnreachable
 	}
-	if Sleep(ctx, slow) != nil {
+	if timing.Sleep(ctx, slow) != nil {
 		return errUnreachable
 	}
 	return ctx.Err()
@@ -396,7 +397,7 @@ func (s *memoryStore) Pages(ctx context.Context) (pages []Page, err error) {
 		if err != nil || first || len(pages) > 0 {
 			return pages, err
 		}
-		if err := Sleep(ctx, 50*time.Millisecond); err != nil {
+		if err := timing.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return nil, err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 const (
@@ -55,7 +56,7 @@ func (m *Manager) receivePages(ctx context.Context) {
 		pages, err := m.store.Pages(ctx)
 		if err != nil {
 			m.log.Debug("failed to read history pages; retrying", "error", err)
-			_ = Sleep(ctx, jitter(m.cfg.Timing.Retry)) // the loop checks ctx
+			_ = timing.Sleep(ctx, jitter(m.cfg.Timing.Retry)) // the loop checks ctx
 			continue
 		}
 		for i, p := range pages {
@@ -93,7 +94,7 @@ func (m *Manager) sawOwnPage(page Page, first bool) {
 
 // sendPages writes this node's page after each Publish.
 func (m *Manager) sendPages(ctx context.Context) {
-	for pause := time.Duration(0); Sleep(ctx, pause) == nil; {
+	for pause := time.Duration(0); timing.Sleep(ctx, pause) == nil; {
 		select {
 		case <-ctx.Done():
 			return

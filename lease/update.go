@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -189,7 +190,7 @@ func (s *states) receive(ctx context.Context) {
 	if err != nil {
 		if ctx.Err() == nil {
 			m.log.Debug("failed to read the states; retrying", "error", err)
-			_ = Sleep(ctx, jitter(m.cfg.Timing.Retry)) // the caller checks ctx
+			_ = timing.Sleep(ctx, jitter(m.cfg.Timing.Retry)) // the caller checks ctx
 		}
 		return
 	}

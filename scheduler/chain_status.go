@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -279,10 +280,10 @@ func (r *rounds) readBefore(step *Step, at time.Time, closed bool) (awaited, obs
 	for _, name := range step.Job.After {
 		before := r.step(name, at)
 		if closed {
-			step.repeat = later(step.repeat, before.repeat)
+			step.repeat = timing.Later(step.repeat, before.repeat)
 		}
 		if before.Run != nil {
-			step.ready = later(step.ready, before.Run.FinishedAt)
+			step.ready = timing.Later(step.ready, before.Run.FinishedAt)
 		}
 		switch {
 		case stepResults[before.State] == 0:

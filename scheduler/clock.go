@@ -98,13 +98,6 @@ func (d *Dispatcher) now() time.Time { return wallClock(d.cfg.Now()) }
 // wallClock drops the monotonic reading, which comparisons would otherwise use.
 func wallClock(t time.Time) time.Time { return t.Round(0).UTC() }
 
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}
-
 // earliest returns the earliest of the times that are not zero, or zero.
 func earliest(times ...time.Time) (first time.Time) {
 	for _, t := range times {

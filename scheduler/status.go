@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -118,7 +119,7 @@ func (r *rounds) status(e *entry) JobStatus {
 		}
 	}
 	if !s.NextAt.IsZero() && r.state.Timetable == r.table.Sum { // after the clock was set back, that may be later
-		s.NextAt = later(s.NextAt, timeOf(r.state.Next))
+		s.NextAt = timing.Later(s.NextAt, timeOf(r.state.Next))
 	}
 	return s
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/store"
 )
@@ -253,12 +254,12 @@ func (u *upgrade) runs(job *Job) []history.Run {
 func (u *upgrade) newestFiring(job *Job) (at time.Time) {
 	for _, r := range u.runs(job) {
 		if job.firesAt(r.Firing) {
-			at = later(at, r.Firing)
+			at = timing.Later(at, r.Firing)
 		}
 	}
 	for _, m := range u.d.history.ClusterMissed(job.Name, 1) {
 		if node := u.d.plan.scope(job); (node == "" || m.Node == node) && job.firesAt(m.Firing) {
-			at = later(at, m.Firing)
+			at = timing.Later(at, m.Firing)
 		}
 	}
 	return at
@@ -360,7 +361,7 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 	for _, e := range c.members {
 		w, job := core.Work{Job: e.name, Attempt: 1}, e.job
 		for _, name := range job.After {
-			repeats[e.name] = later(repeats[e.name], repeats[name])
+			repeats[e.name] = timing.Later(repeats[e.name], repeats[name])
 		}
 		r := u.newest(e.name, timeOf(at))
 		if r != nil && r.Repeat.Before(repeats[e.name]) {
@@ -370,7 +371,7 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 			w.Last = r.Trigger == string(TriggerManual) && len(c.members) == 1
 		}
 		if at == 0 && r != nil { // a boot is a request
-			w.Request, repeats[e.name] = 1, later(r.StartedAt, r.FinishedAt)
+			w.Request, repeats[e.name] = 1, timing.Later(r.StartedAt, r.FinishedAt)
 		}
 		_, owes := slices.BinarySearch(owed[e.name], at)
 		switch w.Asked = millis(repeats[e.name]); {

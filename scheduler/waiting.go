@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // This file explains why work waits. Package core decides that.
@@ -21,7 +22,7 @@ func (r *rounds) owed(e *entry) *OwedStatus {
 	var o OwedStatus
 	var next *core.Work
 	add := func(s core.Span, count int64) {
-		o.First, o.Last, o.Count = earliest(o.First, timeOf(s.First)), later(o.Last, timeOf(s.Last)), o.Count+count
+		o.First, o.Last, o.Count = earliest(o.First, timeOf(s.First)), timing.Later(o.Last, timeOf(s.Last)), o.Count+count
 	}
 	for _, round := range r.state.Rounds {
 		if w := round.Of(e.name); w != nil && w.Waiting() && w.Attempt == 1 && round.Firing != 0 {

@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/agent/audit"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
@@ -41,7 +42,7 @@ func (a *Auditor) Audit(ctx context.Context, from, to time.Time, selected func(j
 	if err != nil {
 		return api.Audit{}, err
 	}
-	in := &inquiry{Auditor: a, timeline: timeline, period: audit.Period{From: from, To: earlier(to, now)}, now: now}
+	in := &inquiry{Auditor: a, timeline: timeline, period: audit.Period{From: from, To: timing.Earlier(to, now)}, now: now}
 	jobs := slices.DeleteFunc(timeline.Jobs(), func(job string) bool { return !selected(job) })
 	progress := make(map[string]*scheduler.Progress, len(jobs))
 	for _, job := range jobs {
@@ -60,10 +61,7 @@ func (a *Auditor) Audit(ctx context.Context, from, to time.Time, selected func(j
 		if again || !absent || a.View() == nil {
 			break
 		}
-		select {
-		case <-time.After(recordWait):
-		case <-ctx.Done():
-		}
+		_ = timing.Sleep(ctx, recordWait)
 	}
 	// A removed job is of interest only if it had firings.
 	accounts = slices.DeleteFunc(accounts, func(j api.JobAudit) bool { return progress[j.Name] == nil && j.Due+j.Twice == 0 && j.NotJudged == nil })
@@ -127,7 +125,7 @@ const others = "\x00"
 
 func (in *inquiry) audit(job string, progress *scheduler.Progress) api.JobAudit {
 	period, complete := in.period, in.coverage.Since(job)
-	period.From, period.To = later(period.From, complete.Add(1)), period.To.Add(-1)
+	period.From, period.To = timing.Later(period.From, complete.Add(1)), period.To.Add(-1)
 	out := in.timeline.Audit(job, audit.Evidence{
 		Period: period, Now: in.now, Node: in.Node(), Progress: progress, Records: in.records,
 		Doubts: func(node string) (list []audit.Doubt) {
@@ -150,7 +148,7 @@ func (in *inquiry) audit(job string, progress *scheduler.Progress) api.JobAudit 
 			return in.audit(job, progress)
 		}
 	}
-	if from, to := later(in.period.From, in.coverage.Began), earlier(complete, period.To); from.Before(to) {
+	if from, to := timing.Later(in.period.From, in.coverage.Began), timing.Earlier(complete, period.To); from.Before(to) {
 		out.NotJudged = slices.Insert(out.NotJudged, 0, api.AuditPeriod{From: api.At(from), To: api.At(to), Reason: "records of that time are pruned"})
 	}
 	return out
@@ -196,7 +194,7 @@ func recordOf(r history.Record) audit.Record {
 func (in *inquiry) notJudged() (list []api.AuditPeriod) {
 	from := in.period.From
 	add := func(p audit.Period, reason string) {
-		if p.From, p.To = later(p.From, from), earlier(p.To, in.period.To); p.From.Before(p.To) {
+		if p.From, p.To = timing.Later(p.From, from), timing.Earlier(p.To, in.period.To); p.From.Before(p.To) {
 			list, from = append(list, api.AuditPeriod{From: api.At(p.From), To: api.At(p.To), Reason: reason}), p.To
 		}
 	}
@@ -210,7 +208,3 @@ func (in *inquiry) notJudged() (list []api.AuditPeriod) {
 	}
 	return list
 }
-
-func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
-
-func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }

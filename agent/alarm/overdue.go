@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -47,7 +48,7 @@ var checks = []check{
 // sinceSuccess measures the time since the last success, excluding pauses. After a failure, the record
 // stores the time of that success, because the history drops old runs.
 func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
-	start := later(r.Since, s.success)
+	start := timing.Later(r.Since, s.success)
 	switch {
 	case start.IsZero():
 		r.Since = now // nothing is known of the job yet
@@ -87,7 +88,7 @@ func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (histo
 	if s.running != nil || s.job.Schedule.Reboot() {
 		return r, nil
 	}
-	due := s.job.Schedule.Next(later(r.Since, s.active), s.job.Location)
+	due := s.job.Schedule.Next(timing.Later(r.Since, s.active), s.job.Location)
 	if due.IsZero() || now.Sub(due) < limit {
 		return r, nil
 	}
@@ -112,13 +113,6 @@ func (s *state) unfinished(limit time.Duration, r history.Alarm, now time.Time) 
 	}
 	return r, &problem{id: instant(s.round), observed: now.Sub(s.round),
 		reason: fmt.Sprintf("the chain started at %s has not finished by %s (%s)", instant(s.round), instant(s.round.Add(limit)), s.cause)}
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }
 
 func instant(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -224,9 +225,9 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 				continue
 			}
 			if j.failed = r.Outcome != history.Success; !j.failed {
-				j.success = later(j.success, r.FinishedAt)
+				j.success = timing.Later(j.success, r.FinishedAt)
 			}
-			j.active = later(later(j.active, r.Firing), later(r.StartedAt, r.FinishedAt))
+			j.active = timing.Later(timing.Later(j.active, r.Firing), timing.Later(r.StartedAt, r.FinishedAt))
 		}
 	}
 	if j.job.SLA.MaxChainRuntime > 0 {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -171,18 +172,9 @@ func (l *List) change(ctx context.Context, node string, edit func(nodes []Entry,
 		if cause == nil || ctx.Err() == nil {
 			cause = err
 		}
-		if !sleep(ctx) {
+		if timing.Sleep(ctx, rand.N(pause)) != nil { //nolint:gosec // no secret
 			return cause
 		}
-	}
-}
-
-func sleep(ctx context.Context) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(rand.N(pause)): //nolint:gosec // no secret
-		return true
 	}
 }
 
@@ -194,7 +186,7 @@ func (l *List) confirm(ctx context.Context) {
 		return
 	}
 	for !handedOver(l.cfg.View()) {
-		if !sleep(ctx) || !slices.Contains(l.Entries(), nodes[at]) {
+		if timing.Sleep(ctx, rand.N(pause)) != nil || !slices.Contains(l.Entries(), nodes[at]) { //nolint:gosec // no secret
 			return
 		}
 	}

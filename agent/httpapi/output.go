@@ -14,6 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/feed"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
@@ -174,10 +175,7 @@ func (c *outputCopy) copy(follow bool) (api.LogEnd, error) {
 			return api.LogEnd{}, err
 		}
 		if len(page.Pieces) == 0 || follow && c.cursor.Line == page.Printed { // each request makes the node write a block
-			select {
-			case <-ctx.Done():
-			case <-time.After(tailEvery):
-			}
+			_ = timing.Sleep(ctx, tailEvery) // the loop checks ctx
 		}
 	}
 	return api.LogEnd{}, ctx.Err()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // MaxTTL is the longest life of an invitation.
@@ -53,7 +54,7 @@ func (n *Node) change(ctx context.Context, edit func(*Roster) error) error {
 		if failure == nil || ctx.Err() == nil {
 			failure = err
 		}
-		if !sleep(ctx, retryPause) {
+		if timing.Sleep(ctx, retryPause) != nil {
 			return fmt.Errorf("the change was not confirmed, but may still take effect: %w", failure)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // The timing of exchanges. Voters that agree in gossip make them only after a change.
@@ -204,7 +206,7 @@ func (n *Node) survey(ctx context.Context, expected ...string) (jobSets map[stri
 				patience = exchangeTimeout
 			}
 			for began := time.Now(); !n.exchange(ctx, m); {
-				if time.Since(began) > patience || !sleep(ctx, retryPause) {
+				if time.Since(began) > patience || timing.Sleep(ctx, retryPause) != nil {
 					return
 				}
 			}

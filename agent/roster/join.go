@@ -15,6 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // retryPause is the pause between two attempts of a change or of a join.
@@ -132,7 +133,7 @@ func askAny(ctx context.Context, members []contact, ask func(contact) (*message,
 				failures = fmt.Errorf("%w; nor through %s: %w", failures, to.Address, err)
 			}
 		}
-		if refusal != nil || errors.Is(failures, errWrongKey) || time.Since(began) > exchangeTimeout || !sleep(ctx, 5*retryPause) {
+		if refusal != nil || errors.Is(failures, errWrongKey) || time.Since(began) > exchangeTimeout || timing.Sleep(ctx, 5*retryPause) != nil {
 			return contact{}, nil, cmp.Or(refusal, failures)
 		}
 	}
@@ -204,14 +205,4 @@ func (a *Admission) Ask(ctx context.Context, body json.RawMessage) (json.RawMess
 		return nil, err
 	}
 	return answer.Body, nil
-}
-
-// sleep reports whether d has passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

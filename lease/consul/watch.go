@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/consul/api"
 	"golang.org/x/time/rate"
 
-	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 const (
@@ -61,7 +61,7 @@ func newBlockingQuery(pause time.Duration) *blockingQuery {
 // next waits for the next result and stores its index for the following query. If the index
 // decreases, the servers were restored, and it is reset as Consul recommends.
 func (s *Store) next(ctx context.Context, q *blockingQuery, ask func(*api.Client, *api.QueryOptions) (*api.QueryMeta, error)) error {
-	if err := lease.Sleep(ctx, q.limit.Reserve().Delay()); err != nil {
+	if err := timing.Sleep(ctx, q.limit.Reserve().Delay()); err != nil {
 		return err
 	}
 	limited, cancel := context.WithTimeout(ctx, s.blocking+s.blocking/16+grace)

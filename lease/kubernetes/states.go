@@ -14,6 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
 	"github.com/yacron2/yacron2/store"
@@ -36,7 +37,7 @@ type states struct {
 // Update implements lease.States. It calls change and packs the results without the write lock, so neither
 // delays a renewal, and neither is repeated after a conflict with one.
 func (s *Store) Update(ctx context.Context, hold *lease.Hold, keys []string, change store.Change) []error {
-	err := lease.Sleep(ctx, time.Until(s.nextUpdate))
+	err := timing.Sleep(ctx, time.Until(s.nextUpdate))
 	if hold != nil && hold.Token == 0 {
 		err = errors.New("there is no fencing token, because the API server's resource versions are not numeric")
 	}

@@ -12,6 +12,7 @@ import (
 	coordination "k8s.io/api/coordination/v1"
 
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/lease"
 )
 
@@ -65,7 +66,7 @@ func (s *Store) await(ctx context.Context, v verb) error {
 	if end, limited := ctx.Deadline(); limited && wait > max(time.Until(end), 0) {
 		return unsent{fmt.Errorf("the API server's Retry-After ends in %s, so the request to %s the Lease was not sent", wait.Round(10*time.Millisecond), v)}
 	}
-	return lease.Sleep(ctx, wait)
+	return timing.Sleep(ctx, wait)
 }
 
 // read gets the Lease. One that does not exist is empty.
@@ -126,7 +127,7 @@ func (s *Store) write(ctx context.Context, c change) (*coordination.Lease, error
 		case !isConflict(err):
 			return nil, err
 		}
-		if try == maxAttempts || lease.Sleep(ctx, pause/2+rand.N(pause/2)) != nil { //nolint:gosec // not used for security
+		if try == maxAttempts || timing.Sleep(ctx, pause/2+rand.N(pause/2)) != nil { //nolint:gosec // not used for security
 			return nil, err
 		}
 	}

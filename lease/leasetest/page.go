@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/lease"
 )
 
@@ -85,7 +86,7 @@ func (c *client) keepReading() (stop func()) {
 	ctx, cancel := context.WithCancel(c.ctx())
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		for lease.Sleep(ctx, 100*time.Millisecond) == nil {
+		for timing.Sleep(ctx, 100*time.Millisecond) == nil {
 			if _, err := c.Read(ctx); err != nil && ctx.Err() == nil {
 				c.t.Errorf("%s reads: %v", c.NodeName, err)
 			}

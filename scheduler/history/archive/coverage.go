@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -18,21 +19,7 @@ type Coverage struct {
 }
 
 // Since returns the time after which the records of a job are complete, apart from the gaps.
-func (c Coverage) Since(job string) time.Time { return later(c.Began, c.Pruned[job]) }
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}
-
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
-}
+func (c Coverage) Since(job string) time.Time { return timing.Later(c.Began, c.Pruned[job]) }
 
 // mark says up to when the records of a job are incomplete.
 type mark struct {
@@ -43,7 +30,9 @@ type mark struct {
 	Absent time.Time `json:"absent,omitzero"`
 }
 
-func (m mark) until() time.Time { return later(later(m.Pruned[0], m.Pruned[1]), m.Absent) }
+func (m mark) until() time.Time {
+	return timing.Later(timing.Later(m.Pruned[0], m.Pruned[1]), m.Absent)
+}
 
 func (t *txn) mark(job string) (m mark) {
 	t.getJSON(bucketMarks, []byte(job), &m)
@@ -53,7 +42,7 @@ func (t *txn) mark(job string) (m mark) {
 // markAbsent raises mark.Absent of a job that another node or a snapshot has named.
 func (t *txn) markAbsent(job string, at time.Time) {
 	if m := t.mark(job); job != "" && len(job) <= 4*history.MaxName {
-		m.Absent = later(m.Absent, at)
+		m.Absent = timing.Later(m.Absent, at)
 		t.putJSON(bucketMarks, []byte(job), m)
 	}
 }
@@ -61,7 +50,7 @@ func (t *txn) markAbsent(job string, at time.Time) {
 // pruned reports whether records like this one were removed up to its time. oldest is from Archive.oldest.
 func (t *txn) pruned(s series, p position, oldest time.Time) bool {
 	if class := s.class(); class != classNoJob {
-		oldest = later(oldest, t.mark(s.Job).Pruned[class])
+		oldest = timing.Later(oldest, t.mark(s.Job).Pruned[class])
 	}
 	return !p.time().After(oldest)
 }
@@ -78,16 +67,18 @@ func (t *txn) marks() map[string]time.Time {
 }
 
 // oldest returns the time up to which the records of all jobs are removed.
-func (a *Archive) oldest(t *txn) time.Time { return later(t.time(keyPruned), a.keeper.ageLimit()) }
+func (a *Archive) oldest(t *txn) time.Time {
+	return timing.Later(t.time(keyPruned), a.keeper.ageLimit())
+}
 
 // Coverage returns for which times the records are complete.
 func (a *Archive) Coverage() (c Coverage, err error) {
 	if a.file == nil {
 		c.Pruned = a.cfg.Recent.Trimmed()
-		c.Began = later(a.created, c.Pruned[""])
+		c.Began = timing.Later(a.created, c.Pruned[""])
 	} else {
 		err = a.read(func(t *txn) error {
-			c.Began, c.Pruned = later(t.time(keyBegan), a.oldest(t)), t.marks()
+			c.Began, c.Pruned = timing.Later(t.time(keyBegan), a.oldest(t)), t.marks()
 			return nil
 		})
 	}
@@ -105,14 +96,14 @@ func (a *Archive) Coverage() (c Coverage, err error) {
 func (a *Archive) inherit(c Coverage, until time.Time) error {
 	return a.file.update(func(t *txn) error {
 		began := t.time(keyBegan)
-		if c.Began = later(c.Began, a.keeper.ageLimit()); !c.Began.Before(began) {
+		if c.Began = timing.Later(c.Began, a.keeper.ageLimit()); !c.Began.Before(began) {
 			return nil
 		}
 		for job, at := range c.Pruned {
-			t.markAbsent(job, earlier(at, began))
+			t.markAbsent(job, timing.Earlier(at, began))
 		}
 		for _, gap := range append(c.Gaps, history.Gap{ID: "restored", From: until, To: began}) {
-			gap.ID, gap.To = gap.ID+" "+began.String(), earlier(gap.To, began)
+			gap.ID, gap.To = gap.ID+" "+began.String(), timing.Earlier(gap.To, began)
 			a.gaps.set(gap, c.Began)
 		}
 		t.setTime(keyBegan, c.Began)
@@ -140,16 +131,16 @@ func (g *gaps) set(gap history.Gap, since time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if i := slices.IndexFunc(g.list, func(other history.Gap) bool { return other.ID == gap.ID }); i >= 0 {
-		gap.From = earlier(gap.From, g.list[i].From)
+		gap.From = timing.Earlier(gap.From, g.list[i].From)
 		g.list, g.unsaved = slices.Delete(g.list, i, i+1), true
 	}
-	if gap.From = later(gap.From, since); !gap.To.After(gap.From) {
+	if gap.From = timing.Later(gap.From, since); !gap.To.After(gap.From) {
 		return
 	}
 	g.list, g.unsaved = append(g.list, gap), true
 	slices.SortStableFunc(g.list, func(a, b history.Gap) int { return a.From.Compare(b.From) })
 	if len(g.list) > maxGaps {
-		g.list[1] = history.Gap{ID: "merged", From: g.list[0].From, To: later(g.list[0].To, g.list[1].To)}
+		g.list[1] = history.Gap{ID: "merged", From: g.list[0].From, To: timing.Later(g.list[0].To, g.list[1].To)}
 		g.list = slices.Delete(g.list, 0, 1)
 	}
 }
@@ -164,7 +155,7 @@ func (g *gaps) after(at time.Time) []history.Gap {
 // loadGaps reads the gaps. It adds the time in which a version without an archive has used the data directory.
 func (a *Archive) loadGaps(t *txn) error {
 	t.getJSON(bucketMeta, keyGaps, &a.gaps.list)
-	a.gaps.began, a.puller.synced = t.time(keyBegan), later(t.time(keyBegan), t.time(keyAlive))
+	a.gaps.began, a.puller.synced = t.time(keyBegan), timing.Later(t.time(keyBegan), t.time(keyAlive))
 	if old, alive := a.cfg.Recent.Values.Legacy(), t.time(keyAlive); old != nil && !alive.IsZero() && (old.Until.IsZero() || old.Until.After(alive)) {
 		a.SetGap(history.Gap{ID: "downgrade " + alive.String(), From: alive, To: a.created})
 		t.putJSON(bucketMeta, keyGaps, a.gaps.list)

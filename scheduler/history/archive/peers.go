@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -66,7 +67,7 @@ func (a *Archive) Answer(q Request) (r Reply, err error) {
 		return !r.More
 	}
 	err = a.read(func(t *txn) error {
-		r.Cursor.Archive, r.Began = string(t.get(bucketMeta, keyID)), later(t.time(keyBegan), a.oldest(t))
+		r.Cursor.Archive, r.Began = string(t.get(bucketMeta, keyID)), timing.Later(t.time(keyBegan), a.oldest(t))
 		switch {
 		case q.Marks != nil:
 			r.Pruned, r.Gaps = make(map[string]time.Time), a.gaps.after(r.Began)
@@ -189,7 +190,7 @@ func (p *puller) pull(node string) error {
 		case err != nil:
 		case !r.More:
 			now := p.cfg.Now()
-			if !p.drained || now.Sub(p.synced) > absence || later(r.Began, p.keeper.ageLimit()).Before(began) {
+			if !p.drained || now.Sub(p.synced) > absence || timing.Later(r.Began, p.keeper.ageLimit()).Before(began) {
 				err = p.pullCoverage(node)
 			}
 			if err == nil {

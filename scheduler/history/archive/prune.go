@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -132,14 +133,14 @@ func (k *keeper) pruneOld() error {
 		for g := range p.groups {
 			p.upTo(g, limit)
 		}
-	}, func(t *txn) { t.setTime(keyPruned, later(t.time(keyPruned), limit)) })
+	}, func(t *txn) { t.setTime(keyPruned, timing.Later(t.time(keyPruned), limit)) })
 }
 
 // forgetFuture resets the times that a clock which was ahead has left. No records would be fetched before them.
 func (k *keeper) forgetFuture() error {
 	return k.file.update(func(t *txn) error {
 		for _, key := range [][]byte{keyBegan, keyPruned} {
-			t.setTime(key, earlier(t.time(key), k.cfg.Now()))
+			t.setTime(key, timing.Earlier(t.time(key), k.cfg.Now()))
 		}
 		return nil
 	})
@@ -175,11 +176,11 @@ func (k *keeper) pruneShare(share float64) (enough bool, err error) {
 	}, func(t *txn) {
 		for g, at := range limits {
 			if g.class == classNoJob {
-				t.setTime(keyPruned, later(t.time(keyPruned), at))
+				t.setTime(keyPruned, timing.Later(t.time(keyPruned), at))
 				continue
 			}
 			m := t.mark(g.job)
-			m.Pruned[g.class] = later(m.Pruned[g.class], at)
+			m.Pruned[g.class] = timing.Later(m.Pruned[g.class], at)
 			t.putJSON(bucketMarks, []byte(g.job), m)
 		}
 	})

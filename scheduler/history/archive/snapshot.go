@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -73,7 +74,7 @@ func (a *Archive) Save(w io.Writer) error {
 		}
 	}
 	for _, r := range running {
-		end.At = earlier(end.At, r.StartedAt) // their records may be missing
+		end.At = timing.Earlier(end.At, r.StartedAt) // their records may be missing
 	}
 	c, failed := a.Coverage()
 	end.Began, end.Pruned, end.Gaps = c.Began, c.Pruned, c.Gaps
