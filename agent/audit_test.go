@@ -139,7 +139,8 @@ func TestAuditFindsRemovedRecord(t *testing.T) {
 	t.Parallel()
 	const jobs = `jobs: [{name: tick, command: "true", schedule: "@every 1s"}]` + "\ndataDir: "
 	a := startAgent(t, jobs+t.TempDir(), "")
-	a.awaitAudit("it has run", func(jobs map[string]api.JobAudit) bool { return len(a.history.Runs("tick")) >= 5 })
+	// The first runs can precede the note of the agent's start, which excuses absent records next to it.
+	a.awaitAudit("it has run", func(jobs map[string]api.JobAudit) bool { return jobs["tick"].Ran >= 5 })
 	a.dispatcher.Quiesce()
 	runs := a.history.Runs("tick")
 	slices.SortFunc(runs, func(a, b history.Run) int { return a.Firing.Compare(b.Firing) })
@@ -148,11 +149,11 @@ func TestAuditFindsRemovedRecord(t *testing.T) {
 	if err := a.archive.Save(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	next := startAgent(t, jobs+t.TempDir(), "")
-	if _, err := next.archive.Restore(t.Context(), withoutRun(t, &snapshot, runs[2].ID)); err != nil {
+	next, removed := startAgent(t, jobs+t.TempDir(), ""), runs[len(runs)-3]
+	if _, err := next.archive.Restore(t.Context(), withoutRun(t, &snapshot, removed.ID)); err != nil {
 		t.Fatal(err)
 	}
-	if got := next.audit()["tick"]; got.Unaccounted != 1 || got.Twice != 0 || !got.Findings[0].First.Equal(runs[2].Firing) {
+	if got := next.audit()["tick"]; got.Unaccounted != 1 || got.Twice != 0 || !got.Findings[0].First.Equal(removed.Firing) {
 		t.Errorf("%+v", got)
 	}
 }
