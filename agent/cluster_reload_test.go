@@ -20,7 +20,7 @@ func TestReloadOfTheClusterSection(t *testing.T) {
 	j := journal(filepath.Join(t.TempDir(), "journal"))
 	members := startMembers(t, 3, `
 jobs:
-  - {name: tick, schedule: `+secondly+`, startingDeadline: 300, command: '`+j.command()+`'}
+  - {name: tick, schedule: `+secondly+`, onMissed: run-all, command: '`+j.command()+`'}
   - {name: once, schedule: "@reboot", command: '`+j.command()+`'}
 `)
 	a, b, c := members[0], members[1], members[2]
@@ -124,7 +124,7 @@ jobs:
 	awaitAgreement(t, members)
 	last := time.Now().Truncate(time.Second)
 	ran(last)
-	j.fired(t, []string{"tick"}, first, last, a.Agent, b.Agent, c.Agent)
+	j.fired(t, []string{"tick"}, first, last)
 	if n := j.counts(t, "once")["boot"]; n != 1 {
 		t.Errorf("the @reboot job ran %d times", n)
 	}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
 )
 
 // firePace is how often the configuration changes in these tests: it is load, and
@@ -38,7 +37,7 @@ func fireJobs(j journal, n, reload int) string {
 	var b strings.Builder
 	b.WriteString("jobs:\n")
 	job := func(name, more string) {
-		fmt.Fprintf(&b, "  - name: %s\n    schedule: %s\n    startingDeadline: 300\n    command: '%s%s'\n", name, secondly, j.command(), more)
+		fmt.Fprintf(&b, "  - name: %s\n    schedule: %s\n    onMissed: run-all\n    command: '%s%s'\n", name, secondly, j.command(), more)
 	}
 	for i := range n {
 		job(fmt.Sprint("tick-", i), "")
@@ -51,32 +50,17 @@ func fireJobs(j journal, n, reload int) string {
 }
 
 // fired checks that each firing of the jobs in a span ran exactly once, and that no firing ran twice.
-// On a busy machine, recorded misses are allowed: firings due while an agent was stalled.
-func (j journal) fired(t *testing.T, jobs []string, from, to time.Time, agents ...*Agent) {
+func (j journal) fired(t *testing.T, jobs []string, from, to time.Time) {
 	t.Helper()
 	for _, job := range jobs {
-		eventually(t, "each firing of "+job+" has run, or is told to be lost", func() bool {
-			lost := map[string]bool{}
-			for _, a := range agents {
-				for _, m := range a.history.Missed(job, 1000) {
-					for back := range max(m.Count, 1) { // the firings of one stall share a record
-						if m.Code == scheduler.CodeSuperseded {
-							lost[m.Firing.Add(-time.Duration(back)*time.Second).UTC().Format(time.RFC3339)] = true
-						}
-					}
-				}
-			}
-			counts, all, ran := j.counts(t, job), 0, 0
+		eventually(t, "each firing of "+job+" has run", func() bool {
+			counts := j.counts(t, job)
 			for at := from.UTC(); !at.After(to); at = at.Add(time.Second) {
-				all++
-				switch firing := at.Format(time.RFC3339); {
-				case counts[firing] > 0:
-					ran++
-				case !lost[firing]:
-					return false // or it is late
+				if counts[at.Format(time.RFC3339)] == 0 {
+					return false
 				}
 			}
-			return 4*ran >= 3*all
+			return true
 		})
 	}
 	for _, job := range append(jobs, "sometimes") {
@@ -194,7 +178,7 @@ func TestReloadUnderFire(t *testing.T) {
 		t.Fatal(err)
 	}
 	last := time.Now().Truncate(time.Second)
-	j.fired(t, names, first, last, a.Agent)
+	j.fired(t, names, first, last)
 	if pid() != before {
 		t.Error("the job that runs all the time was started anew")
 	}
@@ -215,7 +199,7 @@ func TestReloadUnderFire(t *testing.T) {
 }
 
 // TestReloadUnderFireInACluster changes the jobs of all three members again and again:
-// between two of them the members disagree for a moment, and next to nothing is lost by it.
+// between two of them the members disagree for a moment, and no firing is lost by it.
 func TestReloadUnderFireInACluster(t *testing.T) {
 	t.Parallel()
 	const ticks = 2
@@ -251,5 +235,5 @@ func TestReloadUnderFireInACluster(t *testing.T) {
 		all.Wait()
 	}
 	awaitAgreement(t, members)
-	j.fired(t, names, first, time.Now().Truncate(time.Second), members[0].Agent, members[1].Agent, members[2].Agent)
+	j.fired(t, names, first, time.Now().Truncate(time.Second))
 }

@@ -70,10 +70,10 @@ func (c applyCluster) mustApply(n *testcluster.Node, version int64, dir string) 
 	c.t.Helper()
 	testcluster.Eventually(c.t, fmt.Sprint("version ", version), func() error {
 		var code int
-		if out, code = c.apply(n, dir); code != 0 {
-			return fmt.Errorf("exit code %d: %s", code, out)
+		if out, code = c.apply(n, dir); code != 0 && !strings.Contains(out, "majority") {
+			c.t.Fatalf("exit code %d: %s", code, out)
 		}
-		return nil
+		return testcluster.Expect(out, code, 0)
 	})
 	c.awaitVersion(version)
 	return out
