@@ -26,17 +26,17 @@ TIMEOUT     ?= 15m
 PARALLEL    ?= 6
 # Packages whose tests wait longest. They start first, and the others run meanwhile.
 SLOW        := ./test/e2e ./lease/kubernetes ./lease/etcd ./lease/consul ./test/storetest ./agent ./gossip \
-	./scheduler/run ./test/monitoring ./test/uitest
+	./scheduler/run ./test/doctest ./test/uitest ./agent/config ./test/monitoring
 # Packages whose goroutines share data: their long tests run under the race detector.
 RACED       ?= ./test/e2e ./lease/... ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/roster ./agent/watch ./api ./command ./gossip/... ./ledger
 # Packages that run only their short tests under the race detector, since the long ones take minutes there.
 RACEDSHORT  ?= ./scheduler/...
 # Packages with long tests that only compute: they pass however little CPU time they get.
 COMPUTING   := ./core ./test/simulation ./election ./agent/alarm ./scheduler/schedule ./tools/release
-# Tests that measure the memory of agents, need goroutines in their usual order, or build agents
-# themselves: the race detector would falsify the first two and slow down the last. It also makes a write of
+# Tests that measure the memory of agents, or build programs
+# themselves: the race detector would falsify the former and slow down the latter. It also makes a write of
 # 10,000 states outlast the store's time limit.
-UNRACED     := ^Test(MutantsAreCaught|ARunIsItsScenario|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|LargestStates)$$
+UNRACED     := ^Test(MutantsAreCaught|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|LargestStates)$$
 # Packages with tests that have a long version: they ask testing.Short, some of them through
 # testutil, rapid, leasetest or realstore.
 LONG        ?= $(shell grep -rlE --include='*_test.go' 'testing\.Short\(\)|rapid\.(Make)?Check|leasetest\.Run|testutil\.Long|StartAPIServer' . | xargs -n 1 dirname | sort -u)
@@ -109,10 +109,11 @@ GOTEST = RAPID_SEED=$(RAPID_SEED) $(GO) test -vet=off -toolexec nice -timeout $(
 # Puts the agent into the build cache. Otherwise several test packages would build it at the same time.
 PREBUILD = $(GO) run -exec true
 
+# Fewer garbage collections save a fifth of the CPU time. Only long tests measure the memory of agents.
 .PHONY: test
 test: ## Run the short tests of every package; needs nothing but Go and make
 	$(PREBUILD) .
-	$(GOTEST) -short -p $(PARALLEL) $(if $(filter ./...,$(PKGS)),$(SLOW)) $(PKGS)
+	GOGC=400 $(GOTEST) -short -p $(PARALLEL) $(if $(filter ./...,$(PKGS)),$(SLOW)) $(PKGS)
 
 .PHONY: test-full
 test-full: test test-cpu test-long race netns ## Run make test, and then all long tests

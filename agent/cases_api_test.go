@@ -27,6 +27,7 @@ import (
 // TestCaseDoorsLeftOpen: no route forgets the token, a token that is odd or in the wrong
 // place opens nothing and breaks nothing, and it is nowhere to be read.
 func TestCaseDoorsLeftOpen(t *testing.T) {
+	t.Parallel()
 	const secret = "correct-horse"
 	a := startAgent(t, "dataDir: "+t.TempDir()+"\n"+strings.TrimPrefix(someJobs, "\n"), "  authToken: {value: "+secret+"}\n")
 	paths := []string{"/api/v1/jobs", "/debug/pprof/", "/debug/vars", "/jobs/", "/JOBS", "/jobs/long/../off", "//jobs", "/%6aobs", "/metrics/"}
@@ -74,6 +75,7 @@ func TestCaseDoorsLeftOpen(t *testing.T) {
 
 // TestCaseEmptyToken: a token that is configured and empty keeps the API down; the jobs run.
 func TestCaseEmptyToken(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	socket := filepath.Join(dir, "s")
 	text := strings.Replace(caseText(t, "API-01-empty.yaml", false), "http://127.0.0.1:8080", "unix://"+socket, 1)
@@ -311,6 +313,7 @@ func TestCaseThousandsOfJobs(t *testing.T) {
 // TestCaseSeriesThatNeverGo: jobs of a crontab that are named by their lines move with each
 // edit; their series move along, and no label holds what a job does.
 func TestCaseSeriesThatNeverGo(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "five.crontab")
 	edit := func(comments int) {

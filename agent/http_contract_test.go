@@ -110,6 +110,7 @@ var proxied = http.Header{"X-Forwarded-For": {"192.0.2.1"}}
 
 // TestContract asks every route for every answer that is described.
 func TestContract(t *testing.T) {
+	t.Parallel()
 	x := &contractRun{t: t, c: description(t), seen: map[string]bool{}}
 	x.answers()
 	x.withRecords()
@@ -536,6 +537,7 @@ func (x *contractRun) whileStopping() {
 
 // Malformed requests do no harm.
 func TestOddRequests(t *testing.T) {
+	t.Parallel()
 	a := startAgent(t, contractJobs, "")
 	for name, tt := range map[string]struct {
 		request string

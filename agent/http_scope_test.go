@@ -200,6 +200,7 @@ func TestPauseOnAllNodes(t *testing.T) {
 // Maintenance pauses all jobs that match on all nodes, but for one that is resumed, and every node has
 // an event of it that names the token.
 func TestPauseOfManyJobs(t *testing.T) {
+	t.Parallel()
 	agents := startCluster(t, 3, scopeJobs, "")
 	awaitLeader(t, agents)
 	ctx, here, there := t.Context(), agents[0].client, agents[1].client

@@ -65,6 +65,7 @@ func TestFaults(t *testing.T) {
 }
 
 func TestLargestStates(t *testing.T) {
+	testutil.Long(t, "it writes 10,000 states")
 	t.Parallel()
 	leasetest.RunLimits(t, anyServer(t).setup(t))
 }

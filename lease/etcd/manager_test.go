@@ -7,6 +7,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestManagers(t *testing.T) {
@@ -36,6 +37,7 @@ func TestStates(t *testing.T) {
 }
 
 func TestLargestStates(t *testing.T) {
+	testutil.Long(t, "it writes 10,000 states")
 	t.Parallel()
 	for _, flavour := range realstore.Flavours() {
 		t.Run(string(flavour), func(t *testing.T) {

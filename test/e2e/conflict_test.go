@@ -11,6 +11,7 @@ import (
 
 // Two nodes with one name could both lead, so Leader jobs stop until the duplicate is gone.
 func TestDuplicateName(t *testing.T) {
+	testutil.Long(t, "TestMinority also stops Leader jobs")
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Jobs: ticks})
 	third := c.Nodes[2]

@@ -163,6 +163,7 @@ func relayed(t *testing.T, c *testcluster.Cluster, node *testcluster.Node) (in, 
 
 // A leader that is held up across the due time runs each firing once, and not both late and on schedule.
 func TestLeaderFrozenWhenDue(t *testing.T) {
+	testutil.Long(t, "a cluster runs for 10 s")
 	t.Parallel()
 	var jobs []testcluster.Job
 	for i := range 5 {

@@ -170,12 +170,10 @@ func TestReadersAndReloadsLeaveNothing(t *testing.T) {
 // While a job writes as fast as it can, the agent's memory stays bounded, others run
 // every second, and both ends of the output are kept.
 func TestJobFloodsItsOutput(t *testing.T) {
+	testutil.Long(t, "it prints 120 MB")
 	t.Parallel()
 	got := newSink(t)
-	lines := 2_500_000 // 120 MB
-	if testing.Short() || testcluster.RaceEnabled {
-		lines = 250_000
-	}
+	const lines = 2_500_000
 	a := newAlone(t, testcluster.Options{Jobs: func(j testcluster.Journal) []testcluster.Job {
 		return []testcluster.Job{
 			{Name: "flood", Schedule: manualOnly,

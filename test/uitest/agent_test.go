@@ -11,6 +11,7 @@ import (
 
 // A configuration error is shown with its file, line and reason until it is fixed.
 func TestReloadError(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
 	p := open(t, n, browser.Options{})

@@ -170,6 +170,7 @@ func TestNothingCaptured(t *testing.T) {
 
 // A pause of one or many jobs applies to all nodes, and every page shows it.
 func TestPauseAndResume(t *testing.T) {
+	long(t)
 	t.Parallel()
 	c := three(t,
 		testcluster.Job{Name: "pausing", Schedule: never, Command: "true"},
@@ -255,6 +256,7 @@ func TestOverdue(t *testing.T) {
 
 // The filter matches names and commands, and is part of the URL.
 func TestFilter(t *testing.T) {
+	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "backup-disk", Schedule: never, Command: "echo tape"},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/test/browser"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestMain(m *testing.M) {
@@ -135,7 +136,5 @@ func (g gate) open(t testing.TB) {
 // only the main workflows.
 func long(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("runs without -short")
-	}
+	testutil.Long(t, "it needs seconds of CPU in a browser")
 }

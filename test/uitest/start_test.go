@@ -9,6 +9,7 @@ import (
 
 // The form starts a job with its parameters on the chosen nodes.
 func TestStartForm(t *testing.T) {
+	long(t)
 	t.Parallel()
 	c := three(t,
 		testcluster.Job{Name: "resize-images", Schedule: never, Command: `echo "resizing $SIZE images of the last $SINCE"`, More: `captureStdout: true

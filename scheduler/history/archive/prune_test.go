@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const year = 365 * 24 * time.Hour
@@ -70,6 +71,7 @@ func TestPruneBySizeInOrder(t *testing.T) {
 }
 
 func TestFileStaysWithinLimit(t *testing.T) {
+	testutil.Long(t, "it writes and prunes 20,000 records")
 	const size = 2 << 20
 	a := openOld(t)
 	a.SetLimits(Limits{MaxAge: year, MaxSize: size})
