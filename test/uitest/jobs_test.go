@@ -34,6 +34,8 @@ func TestRunAndCancel(t *testing.T) {
 	p := open(t, b, browser.Options{})
 	p.SeeText(row("hello"), "has not run yet", "2099")
 
+	// A click is lost if its element is replaced while the mouse button is down, and Click would repeat it.
+	browser.Eval[bool](p, "!!(window.kept = all('[data-testid=job-row], [data-testid=job-row] a'))")
 	press(p, "hello", "run-button")
 	testcluster.Eventually(t, "the run", lastOutcome(b, "hello", "success"))
 	p.SeeText(row("hello"), "done")
@@ -45,8 +47,12 @@ func TestRunAndCancel(t *testing.T) {
 	// Buttons do not change places, so a double click cannot cancel the run that it started.
 	p.Click(row("long"))
 	places := browser.Eval[string](p, `['run', 'cancel'].map((id) => one('[data-testid=' + id + '-button]').getBoundingClientRect().x).join()`)
+	browser.Eval[bool](p, "!!window.kept.push(one('[data-testid=run-button]'), one('[data-testid=cancel-button]'))")
 	p.Click(button(jobPage, "run-button"))
 	p.SeeText(jobPage, "running")
+	if replaced := browser.Eval[string](p, "window.kept.filter((e) => !e.isConnected).map((e) => e.outerHTML).join()"); replaced != "" {
+		t.Errorf("an update has replaced %s", replaced)
+	}
 	if got := browser.Eval[string](p, `['run', 'cancel'].map((id) => one('[data-testid=' + id + '-button]').getBoundingClientRect().x).join()`); got != places {
 		t.Errorf("the buttons moved from %s to %s", places, got)
 	}
