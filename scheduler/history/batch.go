@@ -20,7 +20,7 @@ type batch struct {
 
 	number      uint64    // of the newest change
 	now         time.Time // for keyAlive
-	walPosition uint64
+	walPosition int
 	waiting     []chan<- error // receive the result
 }
 

@@ -8,9 +8,9 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// walLimit bounds the write-ahead log, in bytes. Beyond it, a crash can lose the processes
-// and the ends of the runs of the last tenth of a second.
-const walLimit = 4 << 20
+// The limits of the write-ahead log, in bytes and lines. Beyond them, a crash can lose the processes and the ends of
+// the runs since the last commit.
+const walLimit, walLines = 4 << 20, 1 << 15
 
 // wal is a write-ahead log beside the database, with the runs that have started or ended since its last
 // commit, one JSON object a line. A process keeps running when the agent is killed, so its identity must be
@@ -21,11 +21,11 @@ type wal struct {
 	wake chan struct{}
 	done chan struct{}
 
-	mu     sync.Mutex // guards what follows
-	queue  []any      // of *Run and *Starting
-	added  uint64     // lines that were ever queued
-	clear  bool       // the file must be emptied before the queue is written
-	closed bool
+	mu      sync.Mutex // guards what follows
+	lines   []any      // of *Run and *Starting, since the last commit
+	written int        // how many of them work has taken
+	clear   bool       // the file has older lines, which these replace
+	closed  bool
 	// waiting are closed when the lines before them are in the file or the database.
 	waiting []chan struct{}
 }
@@ -46,8 +46,9 @@ func openWAL(path string) (*wal, error) {
 // add queues the start or the end of a run, which must not change any more.
 func (l *wal) add(run any) {
 	l.mu.Lock()
-	l.queue = append(l.queue, run)
-	l.added++
+	if len(l.lines) < walLines {
+		l.lines = append(l.lines, run)
+	}
 	l.mu.Unlock()
 	notify.Send(l.wake)
 }
@@ -68,19 +69,18 @@ func (l *wal) await() {
 }
 
 // position returns the argument for committed.
-func (l *wal) position() uint64 {
+func (l *wal) position() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.added
+	return len(l.lines)
 }
 
-// committed empties the file if the database holds everything up to position and nothing
-// was added since.
-func (l *wal) committed(position uint64) {
+// committed removes the lines up to a position, which the database has now.
+func (l *wal) committed(position int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if position == l.added && position > 0 {
-		l.queue, l.clear, l.added = nil, true, 0
+	if position > 0 {
+		l.lines, l.written, l.clear = append([]any(nil), l.lines[position:]...), 0, true
 		notify.Send(l.wake)
 	}
 }
@@ -91,27 +91,23 @@ func (l *wal) work() {
 	size, text := 0, []byte(nil)
 	for range l.wake {
 		l.mu.Lock()
-		queue, waiting, empty, closed := l.queue, l.waiting, l.clear, l.closed
-		l.queue, l.waiting, l.clear = nil, nil, false
+		lines, waiting, anew, closed := l.lines[l.written:], l.waiting, l.clear, l.closed
+		l.written, l.waiting, l.clear = len(l.lines), nil, false
 		l.mu.Unlock()
-		if empty && l.file.Truncate(0) == nil {
-			size = 0
+		if text = text[:0]; anew {
+			size, text = 0, nil // an idle agent keeps no buffer
 		}
-		if text = text[:0]; empty {
-			text = nil // an idle agent keeps no buffer
-		}
-		for _, run := range queue {
-			if longer, err := AppendJSON(text, run); err == nil {
+		for _, run := range lines {
+			if longer, err := AppendJSON(text, run); err == nil && size+len(longer) < walLimit {
 				text = append(longer, '\n')
 			}
 		}
-		if len(text) > 0 && size+len(text) <= walLimit {
-			// The database is written soon, and reports errors.
-			if _, err := l.file.WriteAt(text, int64(size)); err == nil {
-				size += len(text)
-			} else {
-				_ = l.file.Truncate(int64(size)) // or the next line would continue a partial one
-			}
+		_, err := l.file.WriteAt(text, int64(size)) // the database is written soon, and reports errors
+		if err == nil {
+			size += len(text)
+		}
+		if anew || err != nil { // only now, so that the file always has the lines that the database lacks
+			_ = l.file.Truncate(int64(size))
 		}
 		for _, written := range waiting {
 			close(written)

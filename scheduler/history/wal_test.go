@@ -116,6 +116,22 @@ func TestEndIsKnownAtOnce(t *testing.T) {
 	}
 }
 
+// A busy agent adds lines during each commit. The log must lose the others all the same, or it would fill up.
+func TestLogKeepsOnlyUncommittedLines(t *testing.T) {
+	f, path := openUncommitted(t)
+	log := f.writer.wal
+	for _, id := range []string{"a long first ID", "second", "third"} {
+		position := log.position()
+		log.add(&Run{ID: id})
+		log.await()
+		log.committed(position)
+		testutil.Await(t, "a log with the line of "+id+" alone", func() bool {
+			text, err := os.ReadFile(walPath(path))
+			return err == nil && string(text) == `{"id":"`+id+`","job":"","trigger":"","attempt":0}`+"\n"
+		})
+	}
+}
+
 // The write-ahead log recovers runs that were not yet committed to the database. If it is damaged,
 // only the damaged lines are lost.
 func TestLoggedRunIsNeverWithoutRecord(t *testing.T) {
