@@ -230,13 +230,13 @@ func (l *Ledger) expire() {
 
 // Synced reports whether this node has the records of all reachable nodes. In a store, those are the pages.
 func (l *Ledger) Synced() bool {
-	peers := l.reachable()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return (l.board.Board == nil || l.board.read) && !slices.ContainsFunc(peers, func(r Peer) bool {
-		p := l.peers[r.Process]
+	behind := slices.ContainsFunc(l.reachable(), func(r Peer) bool {
+		p := l.peer(r.Process) // begins the exchange if Met was not called
 		return p == nil || !p.known.Load() && !p.silent.Load()
 	})
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return !behind && (l.board.Board == nil || l.board.read)
 }
 
 // Legacy returns the newest progress of a version before 0.3 that this node or another one knows of, or nil.
