@@ -69,6 +69,20 @@ func Open(path string, flag int, lockWait time.Duration) (*File, error) {
 	return f, nil
 }
 
+// OpenOrCreate is Open for a file that may not exist yet. One that is no database is ErrDamaged.
+func OpenOrCreate(path string, lockWait time.Duration) (*File, error) {
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		if _, err := Create(path, nil); err != nil {
+			return nil, err
+		}
+	}
+	f, err := Open(path, os.O_CREATE, lockWait) // the path may be a link to a missing file
+	if errors.Is(err, bolterrors.ErrInvalid) || errors.Is(err, bolterrors.ErrChecksum) {
+		err = fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	return f, err
+}
+
 // CreateTemp creates and opens an empty file with mode 0600 next to path. The caller renames or
 // removes temp.
 func CreateTemp(path string) (f *File, temp string, err error) {

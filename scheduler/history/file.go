@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -80,19 +79,14 @@ func withHint(err error) error {
 	switch {
 	case errors.Is(err, ErrLocked):
 		return fmt.Errorf("%w (stop the other agent, or give each agent its own data directory)", err)
-	case errors.Is(err, ErrDamaged), errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum), errors.Is(err, bolterrors.ErrVersionMismatch):
+	case errors.Is(err, ErrDamaged), errors.Is(err, bolterrors.ErrVersionMismatch):
 		return fmt.Errorf("%w (move the file away: the agent then creates a new one, without the earlier runs and pauses)", err)
 	}
 	return err
 }
 
 func openFile(cfg FileConfig) (*DB, error) {
-	if _, err := os.Stat(cfg.Path); errors.Is(err, os.ErrNotExist) {
-		if _, err := boltfile.Create(cfg.Path, nil); err != nil {
-			return nil, err
-		}
-	}
-	file, err := boltfile.Open(cfg.Path, os.O_CREATE, cfg.LockWait) // the path may be a link to a missing file
+	file, err := boltfile.OpenOrCreate(cfg.Path, cfg.LockWait)
 	if err != nil {
 		return nil, err
 	}

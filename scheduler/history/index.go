@@ -30,7 +30,7 @@ type jobIndex[T any] struct {
 	byJob   map[string]*jobRecords[T]
 
 	// bySize[n] lists the jobs with n records, least recently changed first, to find the largest quickly.
-	bySize []list.List
+	bySize []*list.List
 }
 
 // jobRecords holds the records of one job.
@@ -50,7 +50,6 @@ func newJobIndex[T any](perJob, total int, evicted func(*record[T])) *jobIndex[T
 		total:   total,
 		evicted: evicted,
 		byJob:   make(map[string]*jobRecords[T]),
-		bySize:  make([]list.List, perJob+2),
 	}
 }
 
@@ -84,6 +83,9 @@ func (s *jobIndex[T]) reindex(r *jobRecords[T]) {
 		r.at = nil
 	}
 	if r.size = len(r.items); r.size > 0 {
+		for len(s.bySize) <= r.size {
+			s.bySize = append(s.bySize, list.New())
+		}
 		r.at = s.bySize[r.size].PushBack(r)
 	} else {
 		delete(s.byJob, r.job)

@@ -39,16 +39,8 @@ type place struct {
 
 // openFile opens or creates the file, and calls load in its first transaction.
 func openFile(path string, now func() time.Time, load func(*txn) error) (*file, error) {
-	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
-		if _, err := boltfile.Create(path, nil); err != nil {
-			return nil, err
-		}
-	}
 	_ = os.Remove(path + ".shrunk") // from a crash
-	db, err := boltfile.Open(path, os.O_CREATE, time.Second)
-	if errors.Is(err, bolterrors.ErrInvalid) || errors.Is(err, bolterrors.ErrChecksum) {
-		err = fmt.Errorf("%w: %w", boltfile.ErrDamaged, err)
-	}
+	db, err := boltfile.OpenOrCreate(path, time.Second)
 	if err != nil {
 		return nil, err
 	}

@@ -73,10 +73,10 @@ func (k *keeper) prune(choose func(*pruning), note func(*txn)) error {
 		return err
 	}
 	slices.Sort(p.numbers) // neighbours share their pages
-	note = once(note)
 	for numbers := range slices.Chunk(p.numbers, 2*chunk) {
 		err := k.file.update(func(t *txn) error {
 			note(t)
+			note = func(*txn) {} // the first transaction has the marks
 			for _, n := range numbers {
 				if number := encodeNumber(n); t.get(bucketLog, number) == nil {
 					continue // replaced meanwhile
@@ -91,12 +91,6 @@ func (k *keeper) prune(choose func(*pruning), note func(*txn)) error {
 		}
 	}
 	return k.file.update(dropUnused)
-}
-
-// once returns a function that calls do the first time.
-func once(do func(*txn)) func(*txn) {
-	var first sync.Once
-	return func(t *txn) { first.Do(func() { do(t) }) }
 }
 
 // upTo selects the records of a group up to a time.
