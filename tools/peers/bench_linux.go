@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"syscall"
@@ -119,10 +120,9 @@ func newFigures(due time.Time, starts []time.Time, cpu time.Duration) figures {
 
 // loop starts the same shells with nothing but fork and exec, and waits for them.
 func (b *bench) loop(ctx context.Context, session bool) (figures, error) {
-	before, _, err := usage(os.Getpid())
-	if err != nil {
-		return figures{}, err
-	}
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	before := loopTime()
 	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
 	if err != nil {
 		return figures{}, err
@@ -150,8 +150,18 @@ func (b *bench) loop(ctx context.Context, session bool) (figures, error) {
 	if err != nil {
 		return figures{}, err
 	}
-	after, _, err := usage(os.Getpid())
-	return newFigures(begin, times, after-before), err
+	return newFigures(begin, times, loopTime()-before), nil
+}
+
+// loopTime returns the processor time of this thread and of the children that were waited for. It leaves out
+// the thread that notes the starts, which does not count for the schedulers either.
+func loopTime() (cpu time.Duration) {
+	for _, who := range []int{syscall.RUSAGE_THREAD, syscall.RUSAGE_CHILDREN} {
+		var usage syscall.Rusage
+		_ = syscall.Getrusage(who, &usage) // fails only for invalid arguments
+		cpu += time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+	}
+	return cpu
 }
 
 // usage returns the processor time of a process and of the children that it has waited for,
