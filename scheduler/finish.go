@@ -25,6 +25,7 @@ func (s *supervisor) finish(inst *instance) {
 		result = inst.process.Result()
 	}
 	record := inst.outcome(result, d.now())
+	inst.burst.wait() // after the outcome, which a cancellation must no longer change
 	inst.output.Finish(record == nil || record.Outcome == history.Success)
 	var environ []string
 	if inst.job.reported() && len(inst.job.Environment) > 0 {

@@ -40,6 +40,7 @@ type supervisor struct {
 	workers  int         // launchers, started on demand
 	width    int         // at most so many
 	logs     finishedLogs
+	burst    burst
 
 	detach             chan struct{} // closed by HandOver
 	incoming, outgoing *Handover     // from the previous agent and for the next; nil: none
@@ -57,6 +58,7 @@ type instance struct {
 	refusal error         // why the request was not accepted
 	run     core.Run      // zero unless it is in the journal
 	until   core.Time     // see core.Start
+	burst   burst         // in which it was started
 
 	process Process        // nil until it was started
 	output  *output.Writer // set before process; nil: the output is not stored

@@ -127,6 +127,8 @@ func (s *supervisor) launchQueued() {
 	for len(s.queue) > 0 {
 		inst := s.queue[0]
 		s.queue[0], s.queue = nil, s.queue[1:]
+		s.burst.update(len(s.queue)+1, d.now())
+		inst.burst = s.burst
 		if s.refuse(inst) {
 			continue
 		}
@@ -150,6 +152,7 @@ func (s *supervisor) launchQueued() {
 			s.finish(inst)
 		})
 	}
+	s.burst.update(0, d.now())
 	s.queue, s.workers = nil, s.workers-1
 }
 

@@ -1,0 +1,51 @@
+package scheduler
+
+import (
+	"context"
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestRecordsWaitForABurst(t *testing.T) {
+	for name, c := range map[string]struct {
+		jobs            int
+		slow, recordsAt time.Duration
+	}{
+		"few jobs":    {burstSize - 1, 10 * time.Second, 0},
+		"short burst": {burstSize, 200 * time.Millisecond, 200 * time.Millisecond},
+		"long burst":  {burstSize, 10 * time.Second, burstLimit},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				h.runs.width = 1
+				release := make(chan struct{})
+				h.runner.behave = func(job string, _ int) behaviour {
+					if job == "j1" {
+						return behaviour{hang: release}
+					}
+					return behaviour{}
+				}
+				var jobs []*Job
+				for i := range c.jobs {
+					jobs = append(jobs, testJob(t, "j"+strconv.Itoa(i), "0 * * * *"))
+				}
+				h.begin(false, nil, jobs...)
+				time.AfterFunc(time.Hour+c.slow, func() { close(release) })
+				wait(time.Hour)
+				if begin := time.Now(); c.recordsAt > 0 {
+					// It has ended, so this only waits for its record.
+					must(t, h.CancelJob(context.Background(), "j0"))
+					if took := time.Since(begin); took != c.recordsAt {
+						t.Errorf("recorded after %s, want %s", took, c.recordsAt)
+					}
+				}
+				equal(t, "history", h.history.of("j0"), []string{"success 1"})
+				<-release
+				synctest.Wait()
+				equal(t, "history of the last", h.history.of(jobs[c.jobs-1].Name), []string{"success 1"})
+			})
+		})
+	}
+}
