@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/retry"
 )
 
 const (
@@ -135,7 +136,7 @@ func (n *Node) settle(v version) {
 	}
 	ctx, cancel := context.WithDeadline(n.ctx, v.Deadline)
 	defer cancel()
-	repeat(ctx, func() bool {
+	retry.Until(ctx, func() bool {
 		if n.state().Agreed.Version >= v.Version {
 			return true
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/retry"
 )
 
 // How long the steps of Apply may take, besides checkLimit. Clients wait for a minute.
@@ -64,7 +65,7 @@ func (n *Node) succeedsHead(ctx context.Context, s *bundle.Signed) error {
 	defer cancel()
 	var h head
 	var err error
-	repeat(ctx, func() bool {
+	retry.Until(ctx, func() bool {
 		if !n.hasMajority() {
 			err = errNoMajority
 			return true
@@ -115,7 +116,7 @@ func (n *Node) checkAll(ctx context.Context, b api.Bundle) []api.ApplyNode {
 		asked.Go(func() {
 			var r Reply
 			var err error
-			repeat(ctx, func() bool {
+			retry.Until(ctx, func() bool {
 				if i == 0 {
 					r = n.awaitCheck(ctx, b, "")
 				} else if p.Reachable = slices.Contains(n.reachable(), p.Name); p.Reachable {
@@ -168,7 +169,7 @@ func (n *Node) commit(s *bundle.Signed) error {
 	defer cancel()
 	var h head
 	var err error
-	repeat(ctx, func() bool {
+	retry.Until(ctx, func() bool {
 		h, err = n.updateHead(ctx, s)
 		return err == nil
 	})
@@ -189,7 +190,7 @@ func (n *Node) awaitSwitch(ctx context.Context, result *api.ApplyResult) {
 	waiting, cancel := context.WithTimeout(ctx, switchLimit)
 	defer cancel()
 	var nodes []api.ApplyNode
-	repeat(waiting, func() bool {
+	retry.Until(waiting, func() bool {
 		nodes, _ = n.survey(ctx)
 		return !slices.ContainsFunc(nodes, func(s api.ApplyNode) bool { return s.Version < result.Version && !s.Unreachable && s.Error == "" })
 	})

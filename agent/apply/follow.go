@@ -9,6 +9,7 @@ import (
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/retry"
 )
 
 // How long a starting node waits: for peers to connect, for a connected majority to answer, and for the archive.
@@ -34,7 +35,7 @@ func (n *Node) CatchUp(ctx context.Context) {
 	reading, cancel := context.WithTimeout(ctx, majorityWait)
 	defer cancel()
 	var err error
-	repeat(reading, func() bool {
+	retry.Until(reading, func() bool {
 		if !n.hasMajority() {
 			err = errNoMajority
 			return time.Since(began) > connectWait
@@ -49,7 +50,7 @@ func (n *Node) CatchUp(ctx context.Context) {
 	fetching, cancel := context.WithTimeout(ctx, fetchWait)
 	defer cancel()
 	// The peers that have the version may be the last to connect.
-	repeat(fetching, func() bool { return !errors.Is(n.sync(fetching), errNotFetched) || time.Since(began) > majorityWait })
+	retry.Until(fetching, func() bool { return !errors.Is(n.sync(fetching), errNotFetched) || time.Since(began) > majorityWait })
 }
 
 // Start follows the agreed version in the background.

@@ -3,7 +3,6 @@ package apply
 import (
 	"context"
 	"encoding/json"
-	"math/rand/v2"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/bundle"
@@ -108,16 +107,4 @@ func (n *Node) updateHead(ctx context.Context, s *bundle.Signed) (head, error) {
 		}
 	}
 	return head{}, errNoMajority
-}
-
-// repeat calls try until it reports that it is done, or until ctx ends. The pauses are random, because nodes that
-// use the head at the same moment abort each other.
-func repeat(ctx context.Context, try func() (done bool)) {
-	for pause := 20 * time.Millisecond; !try(); pause = min(2*pause, 400*time.Millisecond) {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause/2 + rand.N(pause)): //nolint:gosec // no secret
-		}
-	}
 }

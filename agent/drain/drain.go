@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -18,15 +17,12 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
-	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/internal/retry"
 	"github.com/yacron2/yacron2/store"
 )
 
 // MaxNodes is how many nodes can be drained at once.
 const MaxNodes = 256
-
-// pause is the longest time between two attempts to change the list, and between two looks at the lease.
-const pause = 200 * time.Millisecond
 
 // ErrTooMany is returned by Drain if MaxNodes are drained.
 var ErrTooMany = fmt.Errorf("%d nodes are drained already: undrain those that no longer exist", MaxNodes)
@@ -156,8 +152,8 @@ func index(nodes []Entry, node string) int {
 }
 
 // change stores the result of edit, which gets the index of a node, or -1.
-func (l *List) change(ctx context.Context, node string, edit func(nodes []Entry, i int) ([]Entry, error)) (cause error) {
-	for {
+func (l *List) change(ctx context.Context, node string, edit func(nodes []Entry, i int) ([]Entry, error)) error {
+	return retry.Call(ctx, func(err error) bool { return errors.Is(err, ErrTooMany) }, func() error {
 		_, err := l.setting.Update(ctx, func(data []byte) ([]byte, error) {
 			v := decode(data)
 			next, err := edit(slices.Clone(v.Nodes), index(v.Nodes, node))
@@ -166,16 +162,8 @@ func (l *List) change(ctx context.Context, node string, edit func(nodes []Entry,
 			}
 			return json.Marshal(value{v.Version + 1, next})
 		})
-		if err == nil || errors.Is(err, ErrTooMany) {
-			return err
-		}
-		if cause == nil || ctx.Err() == nil {
-			cause = err
-		}
-		if timing.Sleep(ctx, rand.N(pause)) != nil { //nolint:gosec // no secret
-			return cause
-		}
-	}
+		return err
+	})
 }
 
 // confirm marks the entry of this node as done, if there is one.
@@ -185,12 +173,8 @@ func (l *List) confirm(ctx context.Context) {
 	if at < 0 || nodes[at].Done {
 		return
 	}
-	for !handedOver(l.cfg.View()) {
-		if timing.Sleep(ctx, rand.N(pause)) != nil || !slices.Contains(l.Entries(), nodes[at]) { //nolint:gosec // no secret
-			return
-		}
-	}
-	if l.cfg.AwaitRuns(ctx) != nil {
+	undrained := func() bool { return !slices.Contains(l.Entries(), nodes[at]) }
+	if !retry.Until(ctx, func() bool { return undrained() || handedOver(l.cfg.View()) }) || undrained() || l.cfg.AwaitRuns(ctx) != nil {
 		return
 	}
 	_ = l.change(ctx, node, func(now []Entry, i int) ([]Entry, error) { // it fails only when the agent stops

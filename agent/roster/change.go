@@ -14,7 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/internal/retry"
 )
 
 // MaxTTL is the longest life of an invitation.
@@ -45,19 +45,12 @@ func (n *Node) voter() (*state, error) {
 func (n *Node) change(ctx context.Context, edit func(*Roster) error) error {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	var failure error
-	for {
-		err := n.try(ctx, edit)
-		if err == nil || errors.As(err, new(Refusal)) {
-			return err
-		}
-		if failure == nil || ctx.Err() == nil {
-			failure = err
-		}
-		if timing.Sleep(ctx, retryPause) != nil {
-			return fmt.Errorf("the change was not confirmed, but may still take effect: %w", failure)
-		}
+	refused := func(err error) bool { return errors.As(err, new(Refusal)) }
+	err := retry.Call(ctx, refused, func() error { return n.try(ctx, edit) })
+	if err != nil && !refused(err) {
+		return fmt.Errorf("the change was not confirmed, but may still take effect: %w", err)
 	}
+	return err
 }
 
 // try is one attempt of change.

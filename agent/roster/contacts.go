@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/internal/retry"
 )
 
 // The timing of exchanges. Voters that agree in gossip make them only after a change.
@@ -205,10 +205,10 @@ func (n *Node) survey(ctx context.Context, expected ...string) (jobSets map[stri
 			if slices.Contains(expected, m.Name) {
 				patience = exchangeTimeout
 			}
-			for began := time.Now(); !n.exchange(ctx, m); {
-				if time.Since(began) > patience || timing.Sleep(ctx, retryPause) != nil {
-					return
-				}
+			waiting, cancel := context.WithTimeout(ctx, patience)
+			defer cancel()
+			if !retry.Until(waiting, func() bool { return n.exchange(ctx, m) }) {
+				return
 			}
 			mu.Lock()
 			defer mu.Unlock()

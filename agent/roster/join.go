@@ -15,10 +15,10 @@ import (
 
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/internal/retry"
 )
 
-// retryPause is the pause between two attempts of a change or of a join.
+// retryPause is the first pause after a failed exchange with a member.
 const retryPause = 100 * time.Millisecond
 
 // Applicant is a node that joins a cluster.
@@ -115,28 +115,27 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 
 // askAny returns the first answer of one of the members. They restart their listeners after each change of the
 // voters, so it tries for a while.
-func askAny(ctx context.Context, members []contact, ask func(contact) (*message, error)) (contact, *message, error) {
-	for began := time.Now(); ; {
+func askAny(ctx context.Context, members []contact, ask func(contact) (*message, error)) (by contact, answer *message, err error) {
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
+	defer cancel()
+	retry.Until(ctx, func() bool {
 		var refusal, failures error
-		for _, to := range members {
-			answer, err := ask(to)
-			switch {
-			case err == nil:
-				return to, answer, nil
+		for _, by = range members {
+			switch answer, err = ask(by); {
 			case errors.Is(err, errToken): // this member may be behind
 				refusal = err
-			case errors.As(err, new(Refusal)):
-				return to, nil, err
+			case err == nil, errors.As(err, new(Refusal)):
+				return true
 			case failures == nil:
-				failures = fmt.Errorf("cannot join through %s: %w", to.Address, err)
+				failures = fmt.Errorf("cannot join through %s: %w", by.Address, err)
 			default:
-				failures = fmt.Errorf("%w; nor through %s: %w", failures, to.Address, err)
+				failures = fmt.Errorf("%w; nor through %s: %w", failures, by.Address, err)
 			}
 		}
-		if refusal != nil || errors.Is(failures, errWrongKey) || time.Since(began) > exchangeTimeout || timing.Sleep(ctx, 5*retryPause) != nil {
-			return contact{}, nil, cmp.Or(refusal, failures)
-		}
-	}
+		err = cmp.Or(refusal, failures)
+		return refusal != nil || errors.Is(failures, errWrongKey)
+	})
+	return by, answer, err
 }
 
 // checkAll lets each voter check the application. It returns those that have, and the names of the others.

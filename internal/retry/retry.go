@@ -1,0 +1,38 @@
+// Package retry repeats attempts that may fail for a moment, such as a write to the cluster's store.
+package retry
+
+import (
+	"context"
+	"math/rand/v2"
+	"time"
+)
+
+// The mean pause between two attempts doubles between these.
+const firstPause, longestPause = 20 * time.Millisecond, 400 * time.Millisecond
+
+// Until calls try until it returns true, and reports whether it did before ctx ended. It calls try at least once.
+// The pauses are random, because nodes that write a value at the same moment abort each other.
+func Until(ctx context.Context, try func() (done bool)) bool {
+	for pause := firstPause; !try(); pause = min(2*pause, longestPause) {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(pause/2 + rand.N(pause)): //nolint:gosec // no secret
+		}
+	}
+	return true
+}
+
+// Call calls try until its error is nil or final, and returns that. If ctx ends first, it returns the last error
+// that ctx has not caused, because that says why the attempts have failed.
+func Call(ctx context.Context, final func(error) bool, try func() error) (failure error) {
+	Until(ctx, func() bool {
+		err := try()
+		done := err == nil || final(err)
+		if done || failure == nil || ctx.Err() == nil {
+			failure = err
+		}
+		return done
+	})
+	return failure
+}
