@@ -29,9 +29,10 @@ const (
 
 // supervisor has the instances of all jobs.
 type supervisor struct {
-	d     *Dispatcher
-	byRun map[core.Run]*instance // those in the journal
-	asked map[uint64]*instance   // manual starts that wait for their grant, by request
+	d        *Dispatcher
+	byRun    map[core.Run]*instance  // those in the journal
+	asked    map[uint64]*instance    // manual starts that wait for their grant, by request
+	unwanted map[string]cancellation // of the next grant, by job
 
 	left map[string]core.Run // the runs in the journal that a previous agent started, by ID, until they are adopted
 
@@ -44,6 +45,12 @@ type supervisor struct {
 
 	detach             chan struct{} // closed by HandOver
 	incoming, outgoing *Handover     // from the previous agent and for the next; nil: none
+}
+
+// cancellation is that of a firing which has not been granted yet.
+type cancellation struct {
+	firing core.Time
+	cause  error
 }
 
 // instance is one run of a job, from its request or grant until its end is recorded.
@@ -160,13 +167,25 @@ func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 	case len(e.instances) == 0:
 		return ErrNotRunning
 	}
-	instances := slices.Clone(e.instances)
+	instances, cause := slices.Clone(e.instances), errors.New("cancelled via "+via)
 	for _, inst := range instances {
-		d.runs.stop(inst, errors.New("cancelled via "+via))
+		if errors.Is(context.Cause(inst.ctx), errReplaced) {
+			d.runs.cancelSuccessor(inst, cause)
+		}
+		d.runs.stop(inst, cause)
 	}
 	return d.mu.await(ctx, func() bool {
 		return !slices.ContainsFunc(e.instances, func(inst *instance) bool { return slices.Contains(instances, inst) })
 	})
+}
+
+// cancelSuccessor cancels the firing that waits for the end of a replaced instance. That has no instance yet.
+func (s *supervisor) cancelSuccessor(replaced *instance, cause error) {
+	for _, r := range s.d.loop.State(replaced.run.Chain).Rounds {
+		if w := r.Of(replaced.entry.name); w != nil && w.Waiting() && w.Attempt == 1 && !w.Owed {
+			s.unwanted[w.Job] = cancellation{r.Firing, cause}
+		}
+	}
 }
 
 // IsRunning reports whether an instance of the job runs here, or is about to start.

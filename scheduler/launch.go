@@ -60,6 +60,10 @@ func (s *supervisor) granted(g core.Start) {
 	} else {
 		inst = s.add(e, job, history.Run{ID: newRunID(d.now()), Trigger: string(v.Trigger)})
 	}
+	if c := s.unwanted[g.Job]; c.cause != nil && c.firing == g.Firing && !g.Manual {
+		inst.cancel(c.cause)
+	}
+	delete(s.unwanted, g.Job)
 	r := &inst.record
 	r.Firing, r.Attempt, r.Uses, r.Owed = timeOf(g.Firing), g.Attempt, job.Uses, g.Owed
 	inst.run, inst.until = g.Run, g.Until

@@ -72,6 +72,20 @@ func TestReplaceTwiceWhileWaiting(t *testing.T) {
 	})
 }
 
+func TestCancelAlsoEndsTheFiringThatWaitsToReplace(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: 30 * time.Second} }
+		h.begin(false, nil, testJob(t, "j", "* * * * *", concurrency(Replace)))
+		wait(2*time.Minute + 10*time.Second) // 00:02 waits for the end of 00:01
+		must(t, h.Dispatcher.CancelJob(t.Context(), "j", "the test"))
+		wait(45 * time.Second)
+		equal(t, "starts", h.runner.of("j"), []string{"00:01:00", "00:03:00"})
+		if last, _ := h.history.LastRun("j"); last.FailReason != "cancelled via the test" || last.Firing.Minute() != 2 {
+			t.Errorf("record: %+v", last)
+		}
+	})
+}
+
 func TestManualStart(t *testing.T) {
 	ctx := context.Background()
 	t.Run("errors", func(t *testing.T) {
