@@ -23,6 +23,7 @@ type coder struct {
 	last     Time
 	texts    []string          // that were read
 	numbers  map[string]uint64 // of the texts that were written
+	listed   int               // the length of the newest list that was written, as a guess at the number of texts
 	room     [96]byte          // enough for most states
 }
 
@@ -39,6 +40,7 @@ func number[T ~uint8 | ~uint32 | ~uint64 | ~int | ~int64](c *coder, v *T) {
 func list[S ~[]T, T any](c *coder, l *S, code func(*T)) {
 	n := uint64(len(*l))
 	if number(c, &n); !c.reading {
+		c.listed = len(*l)
 		for i := range *l {
 			code(&(*l)[i])
 		}
@@ -115,7 +117,7 @@ func (c *coder) text(s *string, usual string) {
 	case n == 0, n%2 == 1 && !c.reading:
 	case !c.reading:
 		if c.data = append(c.data, *s...); c.numbers == nil {
-			c.numbers = make(map[string]uint64)
+			c.numbers = make(map[string]uint64, c.listed)
 		}
 		c.numbers[*s] = uint64(len(c.numbers))
 	case n%2 == 1 && n/2 < uint64(len(c.texts)):

@@ -20,7 +20,7 @@ func (p *planner) newLoad(job string) *load {
 
 // loads returns the load of each job that has work.
 func (p *planner) loads() map[string]*load {
-	loads := make(map[string]*load)
+	loads := make(map[string]*load, len(p.chain.Jobs))
 	for r, w := range p.all() {
 		if loads[w.Job] == nil {
 			loads[w.Job] = p.newLoad(w.Job)

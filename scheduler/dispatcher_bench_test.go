@@ -194,6 +194,19 @@ func reportDelays(b *testing.B, all []time.Duration, cpu time.Duration) {
 	b.ReportMetric(cpu.Seconds()/float64(b.N), "cpu-s/op")
 }
 
+// BenchmarkLongChain is one round of 1,000 steps in a row. Each step reads and writes the state of all.
+func BenchmarkLongChain(b *testing.B) {
+	const n = 1000
+	a := newBenchAgent(b, noProcess{}, false, n)
+	for i, job := range a.applied.Jobs[1:] {
+		after(strconv.Itoa(i))(job)
+	}
+	a.Apply(a.applied)
+	for b.Loop() {
+		a.minute(n)
+	}
+}
+
 // backlogs are ways in which many jobs wait at once. The name of job i is i.
 var backlogs = []struct {
 	name string
