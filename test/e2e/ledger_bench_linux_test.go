@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"fmt"
-	"os/exec"
 	"slices"
 	"testing"
 	"time"
@@ -101,86 +100,4 @@ func reportOnce(b *testing.B, c *testcluster.Cluster, lost int) {
 	b.ReportMetric(float64(lost), "lost")
 	b.ReportMetric(float64(len(doubled)), "doubled")
 	b.ReportMetric(0, "ns/op")
-}
-
-// The cost of history replication on three nodes, compared with the released version, which has none.
-// Both clusters run at the same time, because the speed of a shared machine changes from minute to
-// minute.
-func BenchmarkRecords(b *testing.B) {
-	compare := func(name string, jobs func(turn int) []testcluster.Job, measure func(*testing.B, []*testcluster.Cluster)) {
-		b.Run(name, func(b *testing.B) {
-			var clusters []*testcluster.Cluster
-			for turn, binary := range []string{testcluster.ReleasedBinary(b), testcluster.StaticBinary(b)} {
-				c := testcluster.New(b, testcluster.Options{Durable: true, Jobs: func(testcluster.Journal) []testcluster.Job { return jobs(turn) }})
-				for _, n := range c.Nodes {
-					n.Prepare = func(cmd *exec.Cmd) { cmd.Path = binary }
-				}
-				c.Start()
-				awaitVotes(c, "yacron-a")
-				clusters = append(clusters, c)
-			}
-			for b.Loop() {
-				measure(b, clusters)
-			}
-			b.ReportMetric(0, "ns/op")
-		})
-	}
-	compare("due=1000", func(turn int) []testcluster.Job {
-		return manyJobs(dueJobs, testcluster.Job{Schedule: fmt.Sprintf("%d-59/6 * * * * * *", 3*turn), Command: "true"})
-	}, measureDelays)
-	compare("runs=10000", func(int) []testcluster.Job { return manyJobs(10000/60+1, testcluster.Job{Command: "true"}) }, measureUsage)
-}
-
-// versions are the prefixes of the figures of the two clusters.
-var versions = [...]string{"released-", "current-"}
-
-// measureDelays reports the 99th percentile of the start delays: the median of five instants, at which
-// the clusters take turns.
-func measureDelays(b *testing.B, clusters []*testcluster.Cluster) {
-	var p99 [len(versions)][]time.Duration
-	at := time.Now().Truncate(6 * time.Second).Add(6 * time.Second)
-	for range 5 {
-		for turn, c := range clusters {
-			testcluster.SleepUntil(at.Add(2500 * time.Millisecond))
-			jobs, err := c.Nodes[0].Client.Jobs(b.Context())
-			if err != nil {
-				b.Fatal(err)
-			}
-			var delays []time.Duration
-			for _, j := range jobs {
-				if j.LastRun == nil || !j.LastRun.Firing.Equal(at) {
-					b.Fatalf("%s has not run within 2.5 s", j.Name)
-				}
-				delays = append(delays, j.LastRun.StartedAt.Sub(at))
-			}
-			slices.Sort(delays)
-			p99[turn] = append(p99[turn], delays[len(delays)*99/100])
-			at = at.Add(3 * time.Second)
-		}
-	}
-	for turn, all := range p99 {
-		slices.Sort(all)
-		b.Log(versions[turn], all)
-		b.ReportMetric(float64(all[len(all)/2].Milliseconds()), versions[turn]+"p99-ms")
-	}
-}
-
-// measureUsage reports the share of one core that the leader and a member use, without their jobs.
-func measureUsage(b *testing.B, clusters []*testcluster.Cluster) {
-	const window = 20 * time.Second
-	before := make(map[*testcluster.Node]time.Duration)
-	for _, c := range clusters {
-		for _, n := range c.Nodes {
-			before[n] = n.CPU()
-		}
-	}
-	<-time.After(window)
-	for turn, c := range clusters {
-		for i, role := range []string{"leader", "member"} {
-			n := c.Nodes[i]
-			b.ReportMetric(100*(n.CPU()-before[n]).Seconds()/window.Seconds(), versions[turn]+role+"-cpu-%")
-		}
-		b.ReportMetric(float64(c.Nodes[1].RSS())/1e6, versions[turn]+"member-rss-MB")
-		b.ReportMetric(float64(c.Nodes[1].DataRSS())/1e6, versions[turn]+"member-anon-MB")
-	}
 }
