@@ -60,7 +60,7 @@ var mayImport = map[string][]string{
 	"lease/etcd":       {"lease"},
 	"lease/kubernetes": {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify", "internal/timing"},
 	"lease/consul":     {"lease", "internal/timing"},
-	"lease/leasetest":  {"core", "store", "store/storetest", "election", "internal/notify", "lease", "test/realstore", "test/testcluster", "internal/timing"},
+	"lease/leasetest":  {"core", "store", "store/storetest", "election", "lease", "test/realstore", "test/testcluster", "test/testutil", "internal/timing"},
 	"scheduler":        {"core", "election", "scheduler/...", "store", "internal/notify", "internal/timing"},
 	"ledger":           {"election", "scheduler/history", "internal/notify"},
 
@@ -131,7 +131,7 @@ var testsMayImport = map[string][]string{
 	"tools/confdoc":    {"tools/hclform", "scheduler/report", "scheduler/run/cgroup"},
 	"scheduler/report": {"test/smtptest"},
 	"gossip":           {"store/storetest"},
-	"lease/etcd":       {"store", "lease/leasetest", "internal/notify", "test/realstore", "test/testcluster"},
+	"lease/etcd":       {"store", "lease/leasetest", "test/realstore", "test/testcluster"},
 	"lease/kubernetes": {"lease/leasetest", "test/realstore", "test/testcluster"},
 	"lease/consul":     {"store", "lease/leasetest", "test/realstore", "test/testcluster"},
 	"test/e2e":         {"test/testcluster", "test/netcluster", "test/smtptest", "api", "election"},

@@ -25,7 +25,7 @@ func anyServer(t *testing.T) *server {
 	config := api.DefaultNonPooledConfig()
 	config.Address = address
 	admin, err := api.NewClient(config)
-	must(t, err)
+	testutil.Must(t, err)
 	return &server{Consul: &realstore.Consul{Admin: admin}, url: address, token: token}
 }
 

@@ -1,7 +1,6 @@
 package consul
 
 import (
-	"context"
 	"errors"
 	"net/http"
 	"net/http/httptest"
@@ -16,23 +15,8 @@ import (
 	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
-
-func limited(t *testing.T) context.Context {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), testcluster.Patience)
-	t.Cleanup(cancel)
-	return ctx
-}
-
-func acquire(t *testing.T, s *Store) lease.Hold {
-	t.Helper()
-	seen, err := s.Read(limited(t))
-	must(t, err)
-	hold, err := s.Acquire(limited(t), seen.Record)
-	must(t, err)
-	return hold
-}
 
 // After a session is invalidated, no node gets the key during the lock delay, and retries are rate
 // limited.
@@ -50,12 +34,7 @@ func TestLockDelay(t *testing.T) {
 		}
 		writes, start := d.count(writesKey), time.Now()
 		d.Destroy(held)
-		testcluster.Eventually(t, "somebody has the key", func() error {
-			if d.Holder(testKey) == "" {
-				return errors.New("nobody has")
-			}
-			return nil
-		})
+		testcluster.Eventually(t, "somebody has the key", func() error { return testcluster.Expect("held", d.Holder(testKey) != "", true) })
 		took := time.Since(start)
 		if took < delay {
 			t.Errorf("it was locked again after %v, want %v at least", took, delay)
@@ -74,7 +53,7 @@ func TestLockDelay(t *testing.T) {
 func TestNoLockDelay(t *testing.T) {
 	t.Parallel()
 	d := newServer(t)
-	acquire(t, d.open(t, nil))
+	leasetest.Acquire(t, d.open(t, nil))
 	if asked := d.Session(d.Holder(testKey)).LockDelay; asked > 10*time.Millisecond {
 		t.Errorf("the session has a lock delay of %v, want none", asked)
 	}
@@ -86,33 +65,33 @@ func TestNodeOfTheSession(t *testing.T) {
 	t.Parallel()
 	d := newServer(t)
 	s := d.open(t, nil)
-	hold := acquire(t, s)
+	hold := leasetest.Acquire(t, s)
 	// The types of the client library have fields that Consul 1.7 rejects.
 	register := func(check any) {
 		_, err := d.Admin.Raw().Write("/v1/catalog/register", map[string]any{"Node": realstore.ConsulNode, "Address": "127.0.0.1", "Check": check}, nil, nil)
-		must(t, err)
+		testutil.Must(t, err)
 	}
 	checked, _, err := d.Admin.Session().Create(nil, nil)
-	must(t, err)
+	testutil.Must(t, err)
 	register(map[string]string{"CheckID": "serfHealth", "Name": "Serf Health Status", "Status": api.HealthCritical})
 	if d.Session(checked) != nil {
 		t.Fatal("a session with the node's check has outlived its failure")
 	}
-	if _, err := s.Renew(limited(t), hold); err != nil {
+	if _, err := s.Renew(leasetest.Context(t), hold); err != nil {
 		t.Errorf("renewing while the check of the node fails: %v", err)
 	}
 	_, err = d.Admin.Catalog().Deregister(&api.CatalogDeregistration{Node: realstore.ConsulNode}, nil)
-	must(t, err)
-	if _, err := s.Renew(limited(t), hold); !errors.Is(err, lease.ErrLost) {
+	testutil.Must(t, err)
+	if _, err := s.Renew(leasetest.Context(t), hold); !errors.Is(err, lease.ErrLost) {
 		t.Errorf("renewing after the node is gone: %v, want ErrLost", err)
 	}
 	register(nil)
 	testcluster.Eventually(t, "the next hold", func() error {
-		seen, err := s.Read(limited(t))
+		seen, err := s.Read(leasetest.Context(t))
 		if err != nil {
 			return err
 		}
-		next, err := s.Acquire(limited(t), seen.Record)
+		next, err := s.Acquire(leasetest.Context(t), seen.Record)
 		if err == nil && next.Token <= hold.Token {
 			t.Errorf("the token went from %d to %d", hold.Token, next.Token)
 		}
@@ -134,9 +113,9 @@ func TestRefusalsInWords(t *testing.T) {
 		{"no rights", `its policy needs key_prefix "yacron2/leader" and session_prefix "" with write: `, func(_ *testing.T, d *server) { d.SetPolicy("") }},
 		{"no token any more", "rejected this node's token", func(t *testing.T, d *server) {
 			token, _, err := d.Admin.ACL().TokenReadSelf(&api.QueryOptions{Token: d.token})
-			must(t, err)
+			testutil.Must(t, err)
 			_, err = d.Admin.ACL().TokenDelete(token.AccessorID, nil)
-			must(t, err)
+			testutil.Must(t, err)
 		}},
 		{"no leader", "has no cluster leader", func(_ *testing.T, d *server) { d.LoseLeader() }},
 		{"rate limit", "is rate limiting requests", answer(http.StatusTooManyRequests, "text/plain", "rate limit exceeded, try again later")},
@@ -150,15 +129,15 @@ func TestRefusalsInWords(t *testing.T) {
 			t.Parallel()
 			d := startServer(t, test.name == "no leader")
 			s := d.open(t, nil)
-			hold := acquire(t, s)
+			hold := leasetest.Acquire(t, s)
 			test.begin(t, d)
 			for name, do := range map[string]func() error{
-				"read":   func() error { _, err := s.Read(limited(t)); return err },
-				"renew":  func() error { _, err := s.Renew(limited(t), hold); return err },
+				"read":   func() error { _, err := s.Read(leasetest.Context(t)); return err },
+				"renew":  func() error { _, err := s.Renew(leasetest.Context(t), hold); return err },
 				"update": func() error { return write(t, s, hold) },
-				"reboot": func() error { _, err := s.ClaimReboot(limited(t), hold, "v1:x", []string{"job"}); return err },
-				"watch":  func() error { return s.Watch(limited(t), func() {}) },
-				"free":   func() error { return s.Release(limited(t), hold) },
+				"reboot": func() error { _, err := s.ClaimReboot(leasetest.Context(t), hold, "v1:x", []string{"job"}); return err },
+				"watch":  func() error { return s.Watch(leasetest.Context(t), func() {}) },
+				"free":   func() error { return s.Release(leasetest.Context(t), hold) },
 			} {
 				err := do()
 				if err == nil || errors.Is(err, lease.ErrLost) || errors.Is(err, lease.ErrHeld) {
@@ -181,7 +160,7 @@ func TestPolicyThatIsTooNarrow(t *testing.T) {
 	t.Parallel()
 	d := newServer(t)
 	s := d.open(t, nil)
-	hold := acquire(t, s)
+	hold := leasetest.Acquire(t, s)
 	for _, key := range []string{testKey, testKey + "-state/head", testKey + "/floor"} {
 		d.SetPolicy(policy + ` key "` + key + `" { policy = "deny" }`)
 		err := write(t, s, hold)
@@ -198,7 +177,7 @@ func TestPolicyThatIsTooNarrow(t *testing.T) {
 // write updates a state under the hold.
 func write(t *testing.T, s *Store, hold lease.Hold) error {
 	t.Helper()
-	return s.Update(limited(t), &hold, []string{"job"}, func(string, store.Read) ([]byte, error) { return []byte("state"), nil })[0]
+	return s.Update(leasetest.Context(t), &hold, []string{"job"}, func(string, store.Read) ([]byte, error) { return []byte("state"), nil })[0]
 }
 
 // An expired session does not prevent a new one, even if destroying it fails.
@@ -209,15 +188,15 @@ func TestSessionIsGone(t *testing.T) {
 	d.proxy.SetFault(realstore.Answer(-1, func(r *http.Request) bool { return strings.HasPrefix(r.URL.Path, "/v1/session/destroy/") },
 		http.StatusInternalServerError, "rpc error making call: Unknown session"))
 	s := d.open(t, nil)
-	hold := acquire(t, s)
+	hold := leasetest.Acquire(t, s)
 	d.Destroy(d.Holder(testKey))
-	if _, err := s.Renew(limited(t), hold); !errors.Is(err, lease.ErrLost) {
+	if _, err := s.Renew(leasetest.Context(t), hold); !errors.Is(err, lease.ErrLost) {
 		t.Errorf("renewing a session that is gone: %v, want ErrLost", err)
 	}
 	testcluster.Eventually(t, "the key is locked again", func() error {
-		seen, err := s.Read(limited(t))
+		seen, err := s.Read(leasetest.Context(t))
 		if err == nil {
-			_, err = s.Acquire(limited(t), seen.Record)
+			_, err = s.Acquire(leasetest.Context(t), seen.Record)
 		}
 		return err
 	})
@@ -234,10 +213,10 @@ func TestAnswerToTheLockIsLost(t *testing.T) {
 	lose := d.proxy.LoseAnswers(1, writesKey)
 	d.proxy.SetFault(func(w http.ResponseWriter, r *http.Request) bool { return halveTTL(w, r) || lose(w, r) })
 	s := d.open(t, nil)
-	seen, err := s.Read(limited(t))
-	must(t, err)
+	seen, err := s.Read(leasetest.Context(t))
+	testutil.Must(t, err)
 	half := time.After(MinTTL / 2)
-	if hold, err := s.Acquire(limited(t), seen.Record); err == nil {
+	if hold, err := s.Acquire(leasetest.Context(t), seen.Record); err == nil {
 		t.Fatalf("acquired without an answer: %+v", hold)
 	}
 	session := d.Holder(testKey)
@@ -245,11 +224,11 @@ func TestAnswerToTheLockIsLost(t *testing.T) {
 		t.Fatal("nobody has locked the key")
 	}
 	<-half
-	if seen, err = s.Read(limited(t)); err != nil || !seen.Record.Own {
+	if seen, err = s.Read(leasetest.Context(t)); err != nil || !seen.Record.Own {
 		t.Fatalf("the record reads %+v, %v", seen.Record, err)
 	}
 	sent := time.Now()
-	hold, err := s.Acquire(limited(t), seen.Record)
+	hold, err := s.Acquire(leasetest.Context(t), seen.Record)
 	if err != nil || d.Holder(testKey) != session {
 		t.Fatalf("acquiring what it has: %+v, %v", hold, err)
 	}
@@ -261,7 +240,7 @@ func TestAnswerToTheLockIsLost(t *testing.T) {
 	// An expired session cannot be recovered.
 	s.spent = false
 	d.Destroy(session)
-	if hold, err := s.Acquire(limited(t), seen.Record); !errors.Is(err, lease.ErrHeld) {
+	if hold, err := s.Acquire(leasetest.Context(t), seen.Record); !errors.Is(err, lease.ErrHeld) {
 		t.Errorf("acquiring with a session that is gone: %+v, %v", hold, err)
 	}
 }
@@ -277,13 +256,13 @@ func TestEnvironmentIsIgnored(t *testing.T) {
 	} {
 		t.Setenv(name, value)
 	}
-	acquire(t, d.open(t, nil))
+	leasetest.Acquire(t, d.open(t, nil))
 	s := d.open(t, func(c *Config) { c.Token = nil })
-	if _, err := s.Read(limited(t)); err == nil || !strings.Contains(err.Error(), "Permission denied") {
+	if _, err := s.Read(leasetest.Context(t)); err == nil || !strings.Contains(err.Error(), "Permission denied") {
 		t.Errorf("without a token: %v", err)
 	}
 	s = d.open(t, func(c *Config) { c.Namespace = "ours" })
-	if _, err := s.Read(limited(t)); err == nil || !strings.Contains(err.Error(), "Enterprise") {
+	if _, err := s.Read(leasetest.Context(t)); err == nil || !strings.Contains(err.Error(), "Enterprise") {
 		t.Errorf("with a namespace on a server that has none: %v", err)
 	}
 }
@@ -296,8 +275,8 @@ func TestAddressWithAPath(t *testing.T) {
 	t.Cleanup(proxy.Close)
 	for _, address := range []string{proxy.URL + "/consul", proxy.URL + "/consul/"} {
 		s := d.open(t, func(c *Config) { c.Address = address })
-		hold := acquire(t, s)
-		if err := s.Release(limited(t), hold); err != nil {
+		hold := leasetest.Acquire(t, s)
+		if err := s.Release(leasetest.Context(t), hold); err != nil {
 			t.Errorf("%s: %v", address, err)
 		}
 	}

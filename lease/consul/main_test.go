@@ -1,21 +1,11 @@
 package consul
 
 import (
-	"fmt"
 	"os"
 	"testing"
 
-	"go.uber.org/goleak"
-
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/lease/leasetest"
 )
 
-func TestMain(m *testing.M) {
-	// Sessions take their time to end, and that is what most tests wait for.
-	code := testcluster.Main(m, 16)
-	if err := goleak.Find(); err != nil && code == 0 {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
-}
+// Sessions take their time to end, and that is what most tests wait for.
+func TestMain(m *testing.M) { os.Exit(leasetest.Main(m, 16)) }

@@ -11,11 +11,10 @@ import (
 	"time"
 
 	"github.com/hashicorp/consul/api"
-	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const (
@@ -90,22 +89,19 @@ func writesKey(r *http.Request) bool {
 	return r.Method == http.MethodPut && strings.HasPrefix(r.URL.Path, "/v1/kv/")
 }
 
-func (c *server) config(who lease.Identity, log hclog.Logger) Config {
-	return Config{Identity: who, Address: c.url, Token: func() (string, error) { return c.token, nil },
-		ElectionKey: testKey, TTL: MinTTL, ConnectTimeout: 10 * time.Second, Logger: log}
+func (c *server) config(p leasetest.Process) Config {
+	return Config{Identity: p.Identity, Address: c.url, Token: func() (string, error) { return c.token, nil },
+		ElectionKey: testKey, TTL: MinTTL, ConnectTimeout: 10 * time.Second, Logger: p.Logger}
 }
 
 // open returns a store for testKey. adapt may be nil.
 func (c *server) open(t *testing.T, adapt func(*Config)) *Store {
 	t.Helper()
-	cfg := c.config(lease.Identity{NodeName: "node-a", InstanceID: "a"}, hclog.New(&hclog.LoggerOptions{Level: hclog.Debug, Output: t.Output()}))
+	cfg := c.config(leasetest.First(t))
 	if adapt != nil {
 		adapt(&cfg)
 	}
-	s, err := New(cfg)
-	must(t, err)
-	t.Cleanup(func() { must(t, s.Close()) })
-	return s
+	return leasetest.Open(t, New, cfg)
 }
 
 // setup creates a new record.
@@ -118,28 +114,28 @@ func (c *server) record(t *testing.T, key string, lockDelay time.Duration) *leas
 	kv := c.Admin.KV()
 	t.Cleanup(func() {
 		_, err := kv.DeleteTree(key, nil)
-		must(t, err)
+		testutil.Must(t, err)
 	})
 	return &leasetest.Setup{
 		Backend: "consul",
 		Timing:  Timing(MinTTL),
 		Open: func(tb testing.TB, p leasetest.Process) leasetest.Client {
-			cfg, link := c.config(p.Identity, p.Logger), realstore.NewProxy(tb, c.url)
+			cfg, link := c.config(p), realstore.NewProxy(tb, c.url)
 			cfg.Address, cfg.ElectionKey, cfg.LockDelay = link.URL(), key, lockDelay
 			store, err := New(cfg)
-			must(tb, err)
+			testutil.Must(tb, err)
 			return leasetest.Client{Store: store, Links: []*realstore.Proxy{link}}
 		},
 		Delete: func(tb testing.TB) {
 			_, err := kv.Delete(key, nil)
-			must(tb, err)
+			testutil.Must(tb, err)
 		},
 		Revoke: func(tb testing.TB) {
 			pair, _, err := kv.Get(key, nil)
 			if pair != nil && pair.Session != "" { // else its holder gave it back at the same moment
 				_, err = c.Admin.Session().Destroy(pair.Session, nil)
 			}
-			must(tb, err)
+			testutil.Must(tb, err)
 		},
 		Kill: c.Kill, Start: c.Start, Pause: c.Pause, Resume: c.Resume,
 		Outages: []leasetest.Outage{
@@ -154,12 +150,5 @@ func (c *server) record(t *testing.T, key string, lockDelay time.Duration) *leas
 func (c *server) put(t *testing.T, key, value string) {
 	t.Helper()
 	_, err := c.Admin.KV().Put(&api.KVPair{Key: key, Value: []byte(value)}, nil)
-	must(t, err)
-}
-
-func must(tb testing.TB, err error) {
-	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(t, err)
 }

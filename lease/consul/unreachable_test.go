@@ -6,6 +6,7 @@ import (
 
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestUnreachable(t *testing.T) {
@@ -13,9 +14,7 @@ func TestUnreachable(t *testing.T) {
 	leasetest.RunUnreachable(t, func(t *testing.T, url, ca string) lease.Store {
 		s, err := New(Config{Identity: lease.Identity{NodeName: "a", InstanceID: "1"}, Address: url,
 			ElectionKey: "yacron2/leader", TTL: MinTTL, CA: ca, ConnectTimeout: 10 * time.Second})
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		return s
 	})
 }

@@ -2,40 +2,18 @@ package consul
 
 import (
 	"bytes"
-	"context"
-	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/test/realstore"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
-
-// watching is a watch under way.
-type watching struct {
-	heard atomic.Int32
-	ended chan error
-}
-
-func watch(t *testing.T, s *Store) *watching {
-	t.Helper()
-	ctx, cancel := context.WithCancel(t.Context())
-	w := &watching{ended: make(chan error, 1)}
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		w.ended <- s.Watch(ctx, func() { w.heard.Add(1) })
-	}()
-	t.Cleanup(func() { cancel(); <-done })
-	return w
-}
 
 // questions is how often the server was asked for the key.
 func questions(d *server) int { return d.proxy.Requests()[http.MethodGet] }
@@ -63,19 +41,13 @@ func TestWatchDoesNotSpin(t *testing.T) {
 				return true
 			})
 			start := time.Now()
-			w := watch(t, d.open(t, nil))
-			const asked = watchBurst + 2
-			testcluster.Eventually(t, "the tries are used up", func() error {
-				if n := questions(d); n < asked {
-					return fmt.Errorf("%d of %d questions", n, asked)
-				}
-				return nil
-			})
+			w := leasetest.StartWatch(t, d.open(t, nil))
+			testutil.Await(t, "the tries are used up", func() bool { return questions(d) >= watchBurst+2 })
 			n, took := questions(d), time.Since(start)
 			if most := watchBurst + 1 + int(took/watchPause); n > most {
 				t.Errorf("%d questions in %v, want at most %d", n, took, most)
 			}
-			if n := w.heard.Load(); n != 1 {
+			if n := w.Heard.Load(); n != 1 {
 				t.Errorf("changes were told %d times, want once: in the beginning", n)
 			}
 		})
@@ -91,41 +63,36 @@ func TestWatchTells(t *testing.T) {
 	// and waits until its time is over.
 	s.blocking = 3 * time.Second
 	stale := d.count(func(r *http.Request) bool { return !r.URL.Query().Has("consistent") })
-	w, start := watch(t, s), time.Now()
+	w, start := leasetest.StartWatch(t, s), time.Now()
 	saved, _, err := d.Admin.Snapshot().Save(nil)
-	must(t, err)
+	testutil.Must(t, err)
 	defer saved.Close()
 	snapshot, err := io.ReadAll(saved)
-	must(t, err)
+	testutil.Must(t, err)
 	var told int32
 	step := func(what string, do func()) {
 		t.Helper()
 		do()
-		testcluster.Eventually(t, what, func() error {
-			if n := w.heard.Load(); n != told+1 {
-				return fmt.Errorf("told of %d changes, want %d", n, told+1)
-			}
-			return nil
-		})
 		told++
+		w.AwaitHeard(what, told)
 	}
-	step("the beginning is told", func() {})
+	step("the beginning", func() {})
 	for _, prefix := range []string{s.Running, s.Claims} {
 		var writes []lease.KeyWrite
 		for i := range 50 {
 			writes = append(writes, lease.KeyWrite{Key: prefix + strconv.Itoa(i), Value: []byte("x")})
 		}
-		_, err := s.KV.Commit(limited(t), nil, writes)
-		must(t, err)
+		_, err := s.KV.Commit(leasetest.Context(t), nil, writes)
+		testutil.Must(t, err)
 	}
 	step("a key by hand", func() { d.put(t, testKey, "by hand") })
 	asked := questions(d)
 	step("a deletion", func() {
 		_, err := d.Admin.KV().Delete(testKey, nil)
-		must(t, err)
+		testutil.Must(t, err)
 	})
 	step("a key again", func() { d.put(t, testKey, "again") })
-	step("the servers are restored", func() { must(t, d.Admin.Snapshot().Restore(nil, bytes.NewReader(snapshot))) })
+	step("the servers are restored", func() { testutil.Must(t, d.Admin.Snapshot().Restore(nil, bytes.NewReader(snapshot))) })
 	step("a key after that", func() { d.put(t, testKey, "after") })
 	// One more where the index went back, and where a wait was over.
 	if n, most := questions(d)-asked, 5+int(time.Since(start)/s.blocking); n > most {
@@ -142,14 +109,9 @@ func TestWatchWaits(t *testing.T) {
 	d := newServer(t)
 	s := d.open(t, nil)
 	s.blocking = 10 * time.Millisecond
-	w := watch(t, s)
-	testcluster.Eventually(t, "several waits are over", func() error {
-		if n := questions(d); n < 5 {
-			return fmt.Errorf("%d questions", n)
-		}
-		return nil
-	})
-	if n := w.heard.Load(); n != 1 {
+	w := leasetest.StartWatch(t, s)
+	testutil.Await(t, "several waits are over", func() bool { return questions(d) >= 5 })
+	if n := w.Heard.Load(); n != 1 {
 		t.Errorf("changes were told %d times, want once: in the beginning", n)
 	}
 }
@@ -163,16 +125,7 @@ func TestWatchIsNotAnswered(t *testing.T) {
 	})
 	s := d.open(t, nil)
 	s.blocking = time.Millisecond // and the grace
-	w := watch(t, s)
-	testcluster.Eventually(t, "the watch ends", func() error {
-		select {
-		case err := <-w.ended:
-			if err == nil || !strings.Contains(err.Error(), "blocking query timed out") {
-				t.Errorf("it ends with %v", err)
-			}
-			return nil
-		default:
-			return errors.New("it goes on")
-		}
-	})
+	if err := leasetest.StartWatch(t, s).AwaitEnd(); err == nil || !strings.Contains(err.Error(), "blocking query timed out") {
+		t.Errorf("it ends with %v", err)
+	}
 }

@@ -19,6 +19,8 @@ import (
 // shortest is the lowest ttl that a configuration may have.
 const shortest = 3 * time.Second
 
+const testKey = "yacron2/leader"
+
 // user is who the agents are where etcd has users; its role is as narrow as the
 // documentation's.
 func user() realstore.EtcdUser {
@@ -46,6 +48,17 @@ func TestConformance(t *testing.T) {
 	}
 }
 
+// onFlavours runs a test on each version of etcd, in parallel.
+func onFlavours(t *testing.T, test func(*testing.T, realstore.Flavour)) {
+	t.Parallel()
+	for _, flavour := range realstore.Flavours() {
+		t.Run(string(flavour), func(t *testing.T) {
+			t.Parallel()
+			test(t, flavour)
+		})
+	}
+}
+
 // etcd is one etcd, with a new record for each test.
 type etcd struct {
 	*realstore.Etcd
@@ -69,32 +82,30 @@ func (e *etcd) record(ttl time.Duration) *leasetest.Setup {
 	return &leasetest.Setup{
 		Backend: "etcd",
 		Timing:  Timing(ttl),
-		Open:    func(tb testing.TB, p leasetest.Process) leasetest.Client { return e.open(tb, p, key, ttl) },
-		Delete:  func(testing.TB) { e.delete(key) },
-		Revoke:  func(testing.TB) { e.revoke(key) },
-		Kill:    func() { e.Kill() },
-		Start:   func() { e.Start() },
-		Pause:   func() { e.Pause() },
-		Resume:  func() { e.Resume() },
+		Open: func(tb testing.TB, p leasetest.Process) leasetest.Client {
+			cfg, links := e.linked(tb, p, key, ttl)
+			store, err := New(cfg)
+			testutil.Must(tb, err)
+			return leasetest.Client{Store: store, Links: links}
+		},
+		Delete: func(testing.TB) { e.delete(key) },
+		Revoke: func(testing.TB) { e.revoke(key) },
+		Kill:   func() { e.Kill() },
+		Start:  func() { e.Start() },
+		Pause:  func() { e.Pause() },
+		Resume: func() { e.Resume() },
 	}
 }
 
-// open connects a process, each member by a link of its own.
-func (e *etcd) open(tb testing.TB, p leasetest.Process, key string, ttl time.Duration) leasetest.Client {
+// linked is the configuration of a process that reaches each member by a link of its own.
+func (e *etcd) linked(tb testing.TB, p leasetest.Process, key string, ttl time.Duration) (cfg Config, links []*realstore.Proxy) {
 	tb.Helper()
-	var c leasetest.Client
-	cfg := e.config(tb, p, key, ttl)
+	cfg = e.config(tb, p, key, ttl)
 	for i, endpoint := range cfg.Endpoints {
-		link := realstore.NewProxy(tb, endpoint)
-		cfg.Endpoints[i] = link.URL()
-		c.Links = append(c.Links, link)
+		links = append(links, realstore.NewProxy(tb, endpoint))
+		cfg.Endpoints[i] = links[i].URL()
 	}
-	store, err := New(cfg)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	c.Store = store
-	return c
+	return cfg, links
 }
 
 // config is that of a process without anything between it and etcd.

@@ -8,7 +8,9 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 
+	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // proxiedStream behaves like a stream through etcd's gRPC proxy: responses that are outstanding when
@@ -39,15 +41,11 @@ func TestRenewalThroughGRPCProxy(t *testing.T) {
 	}
 	c, err := clientv3.New(clientv3.Config{Endpoints: e.Endpoints(), Logger: zap.NewNop(),
 		DialOptions: []grpc.DialOption{grpc.WithChainStreamInterceptor(proxy)}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer c.Close()
-	granted, err := c.Grant(limited(t), 600)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if ttl, err := (&client{Client: c}).keepAlive(limited(t), int64(granted.ID), new(health)); err != nil || ttl != granted.TTL {
+	granted, err := c.Grant(leasetest.Context(t), 600)
+	testutil.Must(t, err)
+	if ttl, err := (&client{Client: c}).keepAlive(leasetest.Context(t), int64(granted.ID), new(health)); err != nil || ttl != granted.TTL {
 		t.Errorf("renewed for %d s, %v; want %d s", ttl, err, granted.TTL)
 	}
 }

@@ -11,7 +11,6 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -67,15 +66,12 @@ func TestLeaderOfEtcdMoves(t *testing.T) {
 	t.Parallel()
 	e := newEtcd(t, realstore.EtcdOptions{Members: 3})
 	c := leasetest.Start(t, e.record(patient), 3, nil)
-	leader, _ := c.AwaitLeader()
-	token := c.Token(leader)
+	_, unchanged := c.AwaitHold()
 	for range 6 {
 		e.MoveLeader()
 		c.AwaitFirings()
 	}
-	if now, _ := c.AwaitLeader(); now != leader || c.Token(now) != token {
-		t.Errorf("leadership went from %s to %s", leader.NodeName, now.NodeName)
-	}
+	unchanged()
 }
 
 // After a connection reset, the keepalive stream and the watch are reopened, and leadership
@@ -84,17 +80,14 @@ func TestStreamsEnd(t *testing.T) {
 	t.Parallel()
 	e := newEtcd(t, realstore.EtcdOptions{})
 	c := leasetest.Start(t, e.record(patient), 3, nil)
-	leader, _ := c.AwaitLeader()
-	token := c.Token(leader)
+	leader, unchanged := c.AwaitHold()
 	for range 10 {
 		for _, n := range c.Nodes {
 			n.Links[0].Reset()
 		}
 		c.AwaitFirings()
 	}
-	if now, _ := c.AwaitLeader(); now != leader || c.Token(now) != token {
-		t.Errorf("leadership went from %s to %s", leader.NodeName, now.NodeName)
-	}
+	unchanged()
 	// The watch works again: a new leader is noticed before the next read.
 	leader.Stop(t)
 	_, took := c.AwaitLeader()
@@ -105,29 +98,20 @@ func TestStreamsEnd(t *testing.T) {
 // the first case, and comes back in the second.
 func TestTokensEnd(t *testing.T) {
 	testutil.Long(t, "it waits for a whole lease and a restart")
-	t.Parallel()
-	for _, flavour := range realstore.Flavours() {
-		t.Run(string(flavour), func(t *testing.T) {
-			t.Parallel()
-			e := newEtcd(t, realstore.EtcdOptions{Flavour: flavour, TLS: true, TokenTTL: time.Second,
-				Users: []realstore.EtcdUser{user()}})
-			c := leasetest.Start(t, e.record(patient), 2, nil)
-			leader, _ := c.AwaitLeader()
-			token := c.Token(leader)
-			// The follower reads every third of the ttl, each time with a token that has
-			// ended, and the leader renews as often; a whole ttl without either would show.
-			watch := time.NewTimer(patient)
-			defer watch.Stop()
-			<-watch.C
-			if now, _ := c.AwaitLeader(); now != leader || c.Token(now) != token {
-				t.Errorf("leadership went from %s to %s", leader.NodeName, now.NodeName)
-			}
-			e.Restart()
-			_, took := c.AwaitLeader()
-			t.Logf("one node leads %v after the restart of etcd", took)
-			c.AwaitFirings()
-		})
-	}
+	onFlavours(t, func(t *testing.T, flavour realstore.Flavour) {
+		e := newEtcd(t, realstore.EtcdOptions{Flavour: flavour, TLS: true, TokenTTL: time.Second,
+			Users: []realstore.EtcdUser{user()}})
+		c := leasetest.Start(t, e.record(patient), 2, nil)
+		_, unchanged := c.AwaitHold()
+		// The follower reads every third of the ttl, each time with a token that has
+		// ended, and the leader renews as often; a whole ttl without either would show.
+		testcluster.SleepUntil(time.Now().Add(patient))
+		unchanged()
+		e.Restart()
+		_, took := c.AwaitLeader()
+		t.Logf("one node leads %v after the restart of etcd", took)
+		c.AwaitFirings()
+	})
 }
 
 // A wrong password gives a clear error and few login attempts. A corrected one is used without a
@@ -135,27 +119,17 @@ func TestTokensEnd(t *testing.T) {
 func TestWrongPassword(t *testing.T) {
 	t.Parallel()
 	e := newEtcd(t, realstore.EtcdOptions{Users: []realstore.EtcdUser{user()}})
-	link := realstore.NewProxy(t, e.Endpoints()[0])
-	cfg := e.config(t, leasetest.Process{Identity: lease.Identity{NodeName: "a", InstanceID: "1"}}, "yacron2/leader", shortest)
+	cfg, links := e.linked(t, leasetest.First(t), testKey, shortest)
 	var right atomic.Bool
 	good := cfg.Password
-	cfg.Endpoints, cfg.Password = []string{link.URL()}, func() (string, error) {
+	cfg.Password = func() (string, error) {
 		if right.Load() {
 			return good()
 		}
 		return "guess", nil
 	}
-	store, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer store.Close()
-	read := func() error {
-		ctx, cancel := context.WithTimeout(t.Context(), testcluster.Patience)
-		defer cancel()
-		_, err := store.Read(ctx)
-		return err
-	}
+	store := leasetest.Open(t, New, cfg)
+	read := func() error { _, err := store.Read(leasetest.Context(t)); return err }
 	const reads = 200
 	start := time.Now()
 	for range reads {
@@ -164,7 +138,7 @@ func TestWrongPassword(t *testing.T) {
 		}
 	}
 	// One login a second at most, and ever fewer.
-	if sent, most := link.Traffic().Messages, uint64(2+time.Since(start)/minLoginPause); sent > most {
+	if sent, most := links[0].Traffic().Messages, uint64(2+time.Since(start)/minLoginPause); sent > most {
 		t.Errorf("%d reads sent %d messages, want at most %d", reads, sent, most)
 	}
 	right.Store(true)
@@ -185,13 +159,9 @@ func TestRefusalsInWords(t *testing.T) {
 		{"no server", closed, func(c *Config) { c.Username, c.Endpoints = "", []string{"http://" + closed} }},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			cfg := e.config(t, leasetest.Process{Identity: lease.Identity{NodeName: "a", InstanceID: "1"}}, "yacron2/leader", shortest)
+			cfg := e.config(t, leasetest.First(t), testKey, shortest)
 			test.change(&cfg)
-			store, err := New(cfg)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer store.Close()
+			store := leasetest.Open(t, New, cfg)
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
 			if _, err := store.Read(ctx); err == nil || !strings.Contains(err.Error(), test.want) {

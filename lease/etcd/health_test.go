@@ -1,14 +1,13 @@
 package etcd
 
 import (
-	"errors"
 	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/test/realstore"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestUnreachable(t *testing.T) {
@@ -16,9 +15,7 @@ func TestUnreachable(t *testing.T) {
 	leasetest.RunUnreachable(t, func(t *testing.T, url, ca string) lease.Store {
 		s, err := New(Config{Identity: lease.Identity{NodeName: "a", InstanceID: "1"}, Endpoints: []string{url},
 			ElectionName: "yacron2/leader", TTL: patient, CA: ca, ConnectTimeout: 10 * time.Second})
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		return s
 	})
 }
@@ -28,17 +25,12 @@ func TestUnreachable(t *testing.T) {
 func TestConnectsAgainSoon(t *testing.T) {
 	t.Parallel()
 	e := newEtcd(t, realstore.EtcdOptions{Flavour: realstore.Debian})
-	s, link, _ := e.hold(t, "yacron2/leader")
+	s, link, _ := e.hold(t)
 	link.Cut()
 	before := link.Traffic()
-	testcluster.Eventually(t, "15 attempts to connect", func() error {
-		if n := link.Traffic().Sub(before).Connections; n < 15 {
-			return errors.New("there were fewer")
-		}
-		return nil
-	})
+	testutil.Await(t, "15 attempts to connect", func() bool { return link.Traffic().Sub(before).Connections >= 15 })
 	link.Heal()
-	if _, err := s.Read(limited(t)); err != nil {
+	if _, err := s.Read(leasetest.Context(t)); err != nil {
 		t.Error(err)
 	}
 }
@@ -49,18 +41,10 @@ func TestSilentConnection(t *testing.T) {
 	t.Parallel()
 	e := newEtcd(t, realstore.EtcdOptions{Flavour: realstore.Debian})
 	c := leasetest.Start(t, e.record(12*time.Second), 1, nil)
-	leader, _ := c.AwaitLeader()
-	token := c.Token(leader)
+	leader, unchanged := c.AwaitHold()
 	link := leader.Links[0]
 	link.Strand()
 	before := link.Traffic().Connections
-	testcluster.Eventually(t, "another connection", func() error {
-		if link.Traffic().Connections == before {
-			return errors.New("there is none")
-		}
-		return nil
-	})
-	if now := c.Token(leader); now != token {
-		t.Errorf("the lease was lost: the token went from %d to %d", token, now)
-	}
+	testutil.Await(t, "another connection", func() bool { return link.Traffic().Connections > before })
+	unchanged()
 }

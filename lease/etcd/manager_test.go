@@ -25,15 +25,11 @@ func TestManagers(t *testing.T) {
 
 // The user has the narrow role of the documentation.
 func TestStates(t *testing.T) {
-	t.Parallel()
-	for _, flavour := range realstore.Flavours() {
-		t.Run(string(flavour), func(t *testing.T) {
-			t.Parallel()
-			e := newEtcd(t, realstore.EtcdOptions{Flavour: flavour, Users: []realstore.EtcdUser{user()}})
-			leasetest.RunStates(t, e.record(patient))
-			leasetest.RunFences(t, e.record(patient), func(s lease.Store) *lease.Records { return s.(*Store).Records })
-		})
-	}
+	onFlavours(t, func(t *testing.T, flavour realstore.Flavour) {
+		e := newEtcd(t, realstore.EtcdOptions{Flavour: flavour, Users: []realstore.EtcdUser{user()}})
+		leasetest.RunStates(t, e.record(patient))
+		leasetest.RunFences(t, e.record(patient), func(s lease.Store) *lease.Records { return s.(*Store).Records })
+	})
 }
 
 func TestLargestStates(t *testing.T) {
@@ -48,13 +44,9 @@ func TestLargestStates(t *testing.T) {
 }
 
 func TestFaults(t *testing.T) {
-	t.Parallel()
-	for _, flavour := range realstore.Flavours() {
-		t.Run(string(flavour), func(t *testing.T) {
-			t.Parallel()
-			o := realstore.EtcdOptions{Flavour: flavour}
-			own := func(t *testing.T) *leasetest.Setup { return newEtcd(t, o).setup(t) }
-			leasetest.RunFaults(t, own, newEtcd(t, o).setup)
-		})
-	}
+	onFlavours(t, func(t *testing.T, flavour realstore.Flavour) {
+		o := realstore.EtcdOptions{Flavour: flavour}
+		own := func(t *testing.T) *leasetest.Setup { return newEtcd(t, o).setup(t) }
+		leasetest.RunFaults(t, own, newEtcd(t, o).setup)
+	})
 }

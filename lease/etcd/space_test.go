@@ -22,44 +22,40 @@ import (
 // An etcd that has reached its quota rejects writes. All nodes report that, the leader can
 // still give the lease back, and the cluster recovers when there is space again.
 func TestOutOfSpace(t *testing.T) {
-	t.Parallel()
-	for _, flavour := range realstore.Flavours() {
-		t.Run(string(flavour), func(t *testing.T) {
-			t.Parallel()
-			e := newEtcd(t, realstore.EtcdOptions{Flavour: flavour, Quota: 2 << 20, Users: []realstore.EtcdUser{user()}})
-			c := leasetest.Start(t, e.record(patient), 2, nil)
-			leader, _ := c.AwaitLeader()
-			c.AwaitFirings()
-			e.fill()
+	onFlavours(t, func(t *testing.T, flavour realstore.Flavour) {
+		e := newEtcd(t, realstore.EtcdOptions{Flavour: flavour, Quota: 2 << 20, Users: []realstore.EtcdUser{user()}})
+		c := leasetest.Start(t, e.record(patient), 2, nil)
+		leader, _ := c.AwaitLeader()
+		c.AwaitFirings()
+		e.fill()
 
-			err := leader.Manager.Update(t.Context(), []string{"job"}, func(string, store.Read) ([]byte, error) { return []byte("state"), nil })[0]
-			if _, reachable := leader.Manager.Heard(); reachable || !errors.Is(err, lease.ErrFull) || !strings.Contains(err.Error(), "etcdctl alarm disarm") {
-				t.Errorf("a write without space: %v, reachable %t", err, reachable)
+		err := leader.Manager.Update(t.Context(), []string{"job"}, func(string, store.Read) ([]byte, error) { return []byte("state"), nil })[0]
+		if _, reachable := leader.Manager.Heard(); reachable || !errors.Is(err, lease.ErrFull) || !strings.Contains(err.Error(), "etcdctl alarm disarm") {
+			t.Errorf("a write without space: %v, reachable %t", err, reachable)
+		}
+		testcluster.Eventually(t, "the leader reports it", func() error {
+			if v := leader.Manager.View(); v.Quorate() || !v.IsLeader() {
+				return fmt.Errorf("quorate %t, leads %t", v.Quorate(), v.IsLeader())
 			}
-			testcluster.Eventually(t, "the leader reports it", func() error {
-				if v := leader.Manager.View(); v.Quorate() || !v.IsLeader() {
-					return fmt.Errorf("quorate %t, leads %t", v.Quorate(), v.IsLeader())
-				}
-				return nil
-			})
-			start := time.Now()
-			leader.Stop(t)
-			e.Do(func(ctx context.Context, admin *clientv3.Client) error {
-				r, err := admin.Get(ctx, "yacron2/leader-1")
-				if err == nil && len(r.Kvs) > 0 {
-					err = fmt.Errorf("the key is still held %v after the leader stopped", time.Since(start))
-				}
-				return err
-			})
-
-			e.makeRoom()
-			next, _ := c.AwaitLeader()
-			c.AwaitFirings()
-			if !next.Manager.View().Quorate() {
-				t.Error("the next leader is not quorate although there is space again")
-			}
+			return nil
 		})
-	}
+		start := time.Now()
+		leader.Stop(t)
+		e.Do(func(ctx context.Context, admin *clientv3.Client) error {
+			r, err := admin.Get(ctx, "yacron2/leader-1")
+			if err == nil && len(r.Kvs) > 0 {
+				err = fmt.Errorf("the key is still held %v after the leader stopped", time.Since(start))
+			}
+			return err
+		})
+
+		e.makeRoom()
+		next, _ := c.AwaitLeader()
+		c.AwaitFirings()
+		if !next.Manager.View().Quorate() {
+			t.Error("the next leader is not quorate although there is space again")
+		}
+	})
 }
 
 // fill writes until etcd has no space left.

@@ -43,6 +43,7 @@ func TestConformance(t *testing.T) {
 type record struct {
 	*realstore.Namespace
 	token string
+	link  func(testing.TB) *realstore.Proxy // makes the link of one node of a setup
 }
 
 // newRecord makes the Lease of one test, as one that is not new: the suite grants firings
@@ -57,41 +58,36 @@ func newRecordFor(tb testing.TB, server *realstore.APIServer, rules []realstore.
 	tb.Helper()
 	n := server.Namespace(tb)
 	r := &record{Namespace: n, token: n.Account(tb, "agent", rules...)}
+	r.link = func(tb testing.TB) *realstore.Proxy { return realstore.NewProxy(tb, server.URL) }
 	server.Admin(tb, http.MethodPost, n.LeasePath(""), map[string]any{
 		"apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
 		"metadata": map[string]any{"name": leaseName, "annotations": map[string]string{claimsKey: encodeFloor(0)}}})
 	return r
 }
 
-func (r *record) setup() *leasetest.Setup {
+// setup has the shortest times.
+func (r *record) setup() *leasetest.Setup { return r.timed(shortDuration, shortDeadline, shortRetry) }
+
+// timed returns the setup of a record with these times.
+func (r *record) timed(duration, deadline, period time.Duration) *leasetest.Setup {
 	return &leasetest.Setup{
 		Backend: "kubernetes",
-		Timing:  Timing(shortDuration, shortDeadline, shortRetry),
-		Open:    r.open,
-		Delete: func(tb testing.TB) {
-			tb.Helper()
-			r.Server.Admin(tb, http.MethodDelete, r.LeasePath(leaseName), nil)
+		Timing:  Timing(duration, deadline, period),
+		Open: func(tb testing.TB, p leasetest.Process) leasetest.Client {
+			link, cfg := r.link(tb), r.config(p)
+			cfg.Kubeconfig = r.Kubeconfig(tb, link.URL(), r.token)
+			cfg.Duration, cfg.RenewDeadline, cfg.RetryPeriod = duration, deadline, period
+			store, err := New(cfg)
+			testutil.Must(tb, err)
+			return leasetest.Client{Store: store, Links: []*realstore.Proxy{link}}
 		},
-		Kill: r.Server.Kill,
+		Delete: r.remove,
+		Kill:   r.Server.Kill,
 	}
-}
-
-// open connects a process by a link of its own.
-func (r *record) open(tb testing.TB, p leasetest.Process) leasetest.Client {
-	tb.Helper()
-	link := realstore.NewProxy(tb, r.Server.URL)
-	cfg := r.config(tb, p)
-	cfg.Kubeconfig = r.Kubeconfig(tb, link.URL(), r.token)
-	store, err := New(cfg)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return leasetest.Client{Store: store, Links: []*realstore.Proxy{link}}
 }
 
 // config returns a configuration without credentials.
-func (r *record) config(tb testing.TB, p leasetest.Process) Config {
-	tb.Helper()
+func (r *record) config(p leasetest.Process) Config {
 	return Config{Identity: p.Identity, LeaseName: leaseName, Duration: shortDuration, RenewDeadline: shortDeadline,
 		RetryPeriod: shortRetry, Logger: p.Logger, WallClock: p.Now}
 }

@@ -6,30 +6,25 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // write makes a file of a test and returns its path.
 func write(t *testing.T, path, text string, mode os.FileMode) string {
 	t.Helper()
-	if err := os.WriteFile(path, []byte(text), mode); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(path, []byte(text), mode))
 	// An existing file keeps its mode.
-	if err := os.Chmod(path, mode); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Chmod(path, mode))
 	return path
 }
 
@@ -48,18 +43,9 @@ contexts: [{name: test, context: {cluster: test, user: test, namespace: %s}}]
 // start opens a store without a proxy.
 func (r *record) start(t *testing.T, adapt func(*Config)) *node {
 	t.Helper()
-	cfg := r.config(t, leasetest.Process{Identity: lease.Identity{NodeName: "node-a", InstanceID: "a"}})
+	cfg := r.config(leasetest.First(t))
 	adapt(&cfg)
-	store, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := store.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return &node{Store: store, t: t}
+	return &node{Store: leasetest.Open(t, New, cfg), t: t}
 }
 
 // works exercises a hold from acquisition to release.
@@ -97,9 +83,7 @@ func TestTokenOfAKubeconfig(t *testing.T) {
 
 	// A rejected token is reloaded from its file before an error is returned.
 	r.kubeconfig(t, path, "{token: not-a-token}")
-	if err := n.Reload(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, n.Reload())
 	if _, err := n.Read(n.ctx()); err == nil || !strings.Contains(err.Error(), "does not accept the credentials of this node") || strings.Contains(err.Error(), "not-a-token") {
 		t.Errorf("a token that is none: %v", err)
 	}
@@ -123,9 +107,7 @@ func TestClientCertificate(t *testing.T) {
 		files := r.Server.ClientCertificate(t, user)
 		for to, from := range map[string]string{cert: files.Cert, key: files.Key} {
 			data, err := os.ReadFile(from)
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			write(t, to, string(data), 0o600)
 		}
 	}
@@ -139,14 +121,10 @@ func TestClientCertificate(t *testing.T) {
 		t.Errorf("another's certificate: %v", err)
 	}
 	install(user)
-	if err := n.Reload(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, n.Reload())
 	n.awaitAccess()
 	n.works("a client certificate")
-	if err := os.Remove(key); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Remove(key))
 	if err := n.Reload(); err == nil || !strings.Contains(err.Error(), "tls.key") {
 		t.Errorf("reloading without a key: %v", err)
 	}
@@ -176,9 +154,7 @@ func TestCredentialPlugin(t *testing.T) {
 	runs := func() int {
 		t.Helper()
 		data, err := os.ReadFile(filepath.Join(dir, "runs"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		return strings.Count(string(data), "run")
 	}
 	n.works("a plugin's token")
@@ -223,9 +199,7 @@ func TestCredentialPluginThatHangs(t *testing.T) {
 			t.Fatalf("reading while the plugin hangs: %v", err)
 		}
 	}
-	if err := os.Remove(hanging); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Remove(hanging))
 	n.works("once the plugin answers")
 	data, err := os.ReadFile(filepath.Join(dir, "runs"))
 	if err != nil || strings.Count(string(data), "run") != 1 {
@@ -237,20 +211,12 @@ func TestCredentialPluginThatHangs(t *testing.T) {
 func (r *record) pod(t *testing.T, dir string) func(*Config) {
 	t.Helper()
 	ca, err := os.ReadFile(r.Server.CAFile)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	write(t, filepath.Join(dir, "ca.crt"), string(ca), 0o600)
 	write(t, filepath.Join(dir, "namespace"), r.Name+"\n", 0o600)
 	write(t, filepath.Join(dir, "token"), r.token+"\n", 0o600)
-	u, err := url.Parse(r.Server.URL)
-	if err != nil {
-		t.Fatal(err)
-	}
-	host, port, err := net.SplitHostPort(u.Host)
-	if err != nil {
-		t.Fatal(err)
-	}
+	host, port, err := net.SplitHostPort(strings.TrimPrefix(r.Server.URL, "https://"))
+	testutil.Must(t, err)
 	return func(c *Config) {
 		c.podFiles = dir
 		c.environ = func(name string) string {
@@ -285,17 +251,13 @@ func TestPod(t *testing.T) {
 	n.works("a token that was rotated")
 
 	// Another authority than the server's.
-	other := write(t, filepath.Join(dir, "ca.crt"), otherCA(t), 0o600)
-	if err := n.Reload(); err != nil {
-		t.Fatal(err)
-	}
+	other := write(t, filepath.Join(dir, "ca.crt"), string(testcluster.NewCA(t).CertPEM()), 0o600)
+	testutil.Must(t, n.Reload())
 	if _, err := n.Read(n.ctx()); err == nil || !strings.Contains(err.Error(), "certificate signed by unknown authority") {
 		t.Errorf("a server that is not trusted: %v", err)
 	}
 	ca, err := os.ReadFile(r.Server.CAFile)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	write(t, other, string(ca), 0o600)
 	n.works("an authority that was exchanged without a reload")
 
@@ -319,9 +281,7 @@ func TestMissingRights(t *testing.T) {
 	}
 	byName := "verbs [get, update], resourceNames [" + leaseName + "]"
 	seen, err := n.Read(n.ctx())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 
 	r.SetRules(t, "agent", r.token, realstore.Rule{Verbs: []string{"get"}, Names: []string{leaseName}})
 	if _, err := n.Acquire(n.ctx(), seen.Record); err == nil || !strings.Contains(err.Error(), rule("update")+byName) {
@@ -358,12 +318,10 @@ contexts: [{name: c, context: {cluster: c, user: u}}]
 	empty := filepath.Join(dir, "empty")
 	pod := filepath.Join(dir, "pod")
 	for _, d := range []string{empty, pod} {
-		if err := os.Mkdir(d, 0o700); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Mkdir(d, 0o700))
 	}
 	write(t, filepath.Join(pod, "token"), "S3CRET", 0o600)
-	write(t, filepath.Join(pod, "ca.crt"), otherCA(t), 0o600)
+	write(t, filepath.Join(pod, "ca.crt"), string(testcluster.NewCA(t).CertPEM()), 0o600)
 	inPod := func(string) string { return "1" }
 
 	for name, row := range map[string]struct {
@@ -428,18 +386,6 @@ contexts: [{name: c, context: {cluster: c, user: u}}]
 func removed(t *testing.T, dir, name string) string {
 	t.Helper()
 	to := filepath.Join(t.TempDir(), "copy")
-	if err := errors.Join(os.CopyFS(to, os.DirFS(dir)), os.Remove(filepath.Join(to, name))); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(os.CopyFS(to, os.DirFS(dir)), os.Remove(filepath.Join(to, name))))
 	return to
-}
-
-// otherCA returns the certificate of an untrusted CA.
-func otherCA(t *testing.T) string {
-	t.Helper()
-	ca, err := pki.NewCA(pki.CAOptions{CommonName: "other", NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(ca.CertPEM())
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // asked returns how many requests of a method a call makes.
@@ -69,23 +70,17 @@ func TestAcquisitionsThatMeetAConflict(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	a, b := r.connect(t, "node-a", nil), r.connect(t, "node-b", nil)
 	seen, err := b.Read(b.ctx())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	a.put(nil, "job", "1") // leaves the record free
 	hold, err := b.Acquire(b.ctx(), seen.Record)
 	if err != nil {
 		t.Fatalf("acquiring a free record beside a state: %v", err)
 	}
 	held, err := a.Read(a.ctx())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	a.put(nil, "job", "2") // does not make a dead holder look alive
 	marked, err := a.Read(a.ctx())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if marked.Record.Version != held.Record.Version {
 		t.Errorf("a state changed the version from %s to %s", held.Record.Version, marked.Record.Version)
 	}
@@ -97,9 +92,7 @@ func TestAcquisitionsThatMeetAConflict(t *testing.T) {
 	}
 	// The record is deleted during acquisition.
 	held, err = a.Read(a.ctx())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	r.remove(t)
 	if _, err := a.Acquire(a.ctx(), held.Record); err != nil {
 		t.Errorf("acquiring a record that was deleted meanwhile: %v", err)
@@ -159,12 +152,7 @@ func TestRenewalIsNotHeldUpByAnUpdate(t *testing.T) {
 	updated := make(chan error, 1)
 	ctx := n.ctx()
 	go func() { _, err := n.putErr(ctx, &hold, "job", "1"); updated <- err }()
-	testcluster.Eventually(t, "the update hangs", func() error {
-		if !hanging.Load() {
-			return errors.New("it was not sent")
-		}
-		return nil
-	})
+	testutil.Await(t, "the update hangs", hanging.Load)
 	// Long before the update is given up, which has twice as long.
 	if _, err := n.Renew(limited(t, 10*time.Second), hold); err != nil {
 		t.Errorf("renewing behind an update that hangs: %v", err)

@@ -18,6 +18,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // node is a process with its Lease on the real API server, behind a proxy of its own.
@@ -27,28 +28,18 @@ type node struct {
 	proxy *realstore.HTTPProxy
 }
 
-// open connects a process of the name. adapt may change its configuration.
+// connect connects a process of the name. adapt may change its configuration.
 func (r *record) connect(t *testing.T, name string, adapt func(*Config)) *node {
 	t.Helper()
 	proxy := realstore.NewHTTPProxy(t, r.Server.URL, r.Server.CA)
-	cfg := r.config(t, leasetest.Process{
-		Identity: lease.Identity{NodeName: name, InstanceID: "instance-of-" + name},
-		Logger:   hclog.New(&hclog.LoggerOptions{Level: hclog.Debug, Output: t.Output()}),
-	})
+	p := leasetest.First(t)
+	p.NodeName, p.InstanceID = name, "instance-of-"+name
+	cfg := r.config(p)
 	cfg.Kubeconfig = r.Kubeconfig(t, proxy.URL(), r.token)
 	if adapt != nil {
 		adapt(&cfg)
 	}
-	store, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := store.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return &node{Store: store, t: t, proxy: proxy}
+	return &node{Store: leasetest.Open(t, New, cfg), t: t, proxy: proxy}
 }
 
 // longTimes leaves one try of a write the time that a busy machine takes for it: a try that
@@ -92,33 +83,18 @@ func (e *expiring) Err() error {
 
 func (n *node) ctx() context.Context { return limited(n.t, 20*time.Second) }
 
-func (n *node) acquire() lease.Hold {
-	n.t.Helper()
-	seen, err := n.Read(n.ctx())
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	hold, err := n.Acquire(n.ctx(), seen.Record)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	return hold
-}
+func (n *node) acquire() lease.Hold { n.t.Helper(); return leasetest.Acquire(n.t, n) }
 
 func (n *node) release(hold lease.Hold) {
 	n.t.Helper()
-	if err := n.Release(n.ctx(), hold); err != nil {
-		n.t.Fatal(err)
-	}
+	testutil.Must(n.t, n.Release(n.ctx(), hold))
 }
 
 // stored returns the Lease as the API server has it.
 func (r *record) stored(t *testing.T) *coordination.Lease {
 	t.Helper()
 	l := new(coordination.Lease)
-	if err := json.Unmarshal(r.Server.Admin(t, http.MethodGet, r.LeasePath(leaseName), nil), l); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, json.Unmarshal(r.Server.Admin(t, http.MethodGet, r.LeasePath(leaseName), nil), l))
 	return l
 }
 
@@ -130,9 +106,9 @@ func (r *record) edit(t *testing.T, change func(*coordination.Lease)) {
 	r.Server.Admin(t, http.MethodPut, r.LeasePath(leaseName), l)
 }
 
-func (r *record) remove(t *testing.T) {
-	t.Helper()
-	r.Server.Admin(t, http.MethodDelete, r.LeasePath(leaseName), nil)
+func (r *record) remove(tb testing.TB) {
+	tb.Helper()
+	r.Server.Admin(tb, http.MethodDelete, r.LeasePath(leaseName), nil)
 }
 
 // puts and gets match requests.
@@ -145,20 +121,10 @@ func openBare(t *testing.T, url string, logged io.Writer) *node {
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
 	text := fmt.Sprintf(`{"apiVersion":"v1","kind":"Config","current-context":"x","clusters":[{"name":"x","cluster":{"server":%q}}],`+
 		`"contexts":[{"name":"x","context":{"cluster":"x","namespace":"jobs"}}]}`, url)
-	if err := os.WriteFile(kubeconfig, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	store, err := New(Config{Identity: lease.Identity{NodeName: "node-a", InstanceID: "a"}, LeaseName: leaseName, Kubeconfig: kubeconfig,
+	testutil.Must(t, os.WriteFile(kubeconfig, []byte(text), 0o600))
+	store := leasetest.Open(t, New, Config{Identity: lease.Identity{NodeName: "node-a", InstanceID: "a"}, LeaseName: leaseName, Kubeconfig: kubeconfig,
 		Duration: shortDuration, RenewDeadline: shortDeadline, RetryPeriod: shortRetry,
 		Logger: hclog.New(&hclog.LoggerOptions{Level: hclog.Debug, Output: io.MultiWriter(logged, t.Output())})})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := store.Close(); err != nil {
-			t.Error(err)
-		}
-	})
 	return &node{Store: store, t: t}
 }
 
@@ -166,8 +132,6 @@ func openBare(t *testing.T, url string, logged io.Writer) *node {
 func renewed(t *testing.T, n *node, hold lease.Hold) lease.Hold {
 	t.Helper()
 	hold, err := n.Renew(n.ctx(), hold)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return hold
 }

@@ -52,24 +52,14 @@ func startFaulty(t *testing.T, byDefault bool) *faulty {
 	t.Helper()
 	r := newRecord(t, kube.Get(t))
 	f := &faulty{}
+	r.link = func(tb testing.TB) *realstore.Proxy {
+		proxy := realstore.NewHTTPProxy(tb, r.Server.URL, r.Server.CA)
+		f.proxies = append(f.proxies, proxy)
+		return proxy.Proxy
+	}
 	s := r.setup()
 	if byDefault {
-		s.Timing = Timing(15*time.Second, 10*time.Second, 2*time.Second)
-	}
-	s.Open = func(tb testing.TB, p leasetest.Process) leasetest.Client {
-		tb.Helper()
-		proxy := realstore.NewHTTPProxy(tb, r.Server.URL, r.Server.CA)
-		cfg := r.config(tb, p)
-		cfg.Kubeconfig = r.Kubeconfig(tb, proxy.URL(), r.token)
-		if byDefault {
-			cfg.Duration, cfg.RenewDeadline, cfg.RetryPeriod = 15*time.Second, 10*time.Second, 2*time.Second
-		}
-		store, err := New(cfg)
-		if err != nil {
-			tb.Fatal(err)
-		}
-		f.proxies = append(f.proxies, proxy)
-		return leasetest.Client{Store: store, Links: []*realstore.Proxy{proxy.Proxy}}
+		s = r.timed(15*time.Second, 10*time.Second, 2*time.Second)
 	}
 	f.Cluster = leasetest.Start(t, s, 3, nil)
 	return f
@@ -96,15 +86,12 @@ func (f *faulty) requests() (n int) {
 func TestConflictsNowAndThen(t *testing.T) {
 	t.Parallel()
 	f := startFaulty(t, true)
-	leader, _ := f.AwaitLeader()
-	token := f.Token(leader)
+	leader, unchanged := f.AwaitHold()
 	for _, conflicts := range []int{1, 2, 5} {
 		f.all(realstore.Conflicts(conflicts))
 		f.AwaitFirings()
 	}
-	if now, _ := f.AwaitLeader(); now != leader || f.Token(now) != token {
-		t.Errorf("leadership went from %s to %s", leader.NodeName, now.NodeName)
-	}
+	unchanged()
 	f.all(nil)
 	leader.Stop(t)
 	f.AwaitLeader()

@@ -17,6 +17,7 @@ import (
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // meddle changes the Lease as kubectl would, and retries after conflicts.
@@ -33,32 +34,12 @@ func (r *record) meddle(t *testing.T, change func(*coordination.Lease)) {
 	})
 }
 
-// timed returns the setup of a record with these times.
-func (r *record) timed(duration, deadline, period time.Duration) *leasetest.Setup {
-	s := r.setup()
-	s.Timing = Timing(duration, deadline, period)
-	s.Open = func(tb testing.TB, p leasetest.Process) leasetest.Client {
-		tb.Helper()
-		link := realstore.NewProxy(tb, r.Server.URL)
-		cfg := r.config(tb, p)
-		cfg.Kubeconfig = r.Kubeconfig(tb, link.URL(), r.token)
-		cfg.Duration, cfg.RenewDeadline, cfg.RetryPeriod = duration, deadline, period
-		store, err := New(cfg)
-		if err != nil {
-			tb.Fatal(err)
-		}
-		return leasetest.Client{Store: store, Links: []*realstore.Proxy{link}}
-	}
-	return s
-}
-
 // An edited duration below the renewal interval causes no takeover. The next renewal restores it.
 func TestDurationByHand(t *testing.T) {
 	t.Parallel()
 	r := newRecord(t, kube.Get(t))
 	c := leasetest.Start(t, r.timed(15*time.Second, 10*time.Second, 2*time.Second), 3, nil)
-	leader, _ := c.AwaitLeader()
-	token := c.Token(leader)
+	_, unchanged := c.AwaitHold()
 	for range 5 {
 		r.meddle(t, func(l *coordination.Lease) { l.Spec.LeaseDurationSeconds = new(int32(1)) })
 		testcluster.Eventually(t, "the duration is put right", func() error {
@@ -69,9 +50,7 @@ func TestDurationByHand(t *testing.T) {
 		})
 	}
 	c.AwaitFirings()
-	if now, _ := c.AwaitLeader(); now != leader || c.Token(now) != token {
-		t.Errorf("leadership went from %s to %s", leader.NodeName, now.NodeName)
-	}
+	unchanged()
 }
 
 // A foreign holder that does not renew is replaced after the duration in the record.
@@ -87,9 +66,7 @@ func TestForeignHolder(t *testing.T) {
 		t.Errorf("renewing a Lease that another program holds: %v", err)
 	}
 	seen, err := n.Read(n.ctx())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if got := seen.Record; got.Holder != foreign || got.Own || got.TTL != 7*time.Second {
 		t.Errorf("the record reads %+v", got)
 	}
@@ -131,9 +108,7 @@ func TestForeignAnnotations(t *testing.T) {
 func TestAnswersOfSomethingElse(t *testing.T) {
 	all := func(*http.Request) bool { return true }
 	status, err := json.Marshal(map[string]any{"kind": "Status", "apiVersion": "v1", "status": "Success"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for name, fault := range map[string]realstore.Fault{
 		"page":   realstore.Answer(-1, all, http.StatusOK, "<html><body>Sign in to go on</body></html>"),
 		"nobody": realstore.Answer(-1, all, http.StatusOK, ""),

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	coordination "k8s.io/api/coordination/v1"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // foreign is a Lease as kubectl shows it.
@@ -20,9 +22,7 @@ const foreign = `{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata
 func parse(t *testing.T, text string) *coordination.Lease {
 	t.Helper()
 	l := new(coordination.Lease)
-	if err := json.Unmarshal([]byte(text), l); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, json.Unmarshal([]byte(text), l))
 	return l
 }
 
@@ -98,9 +98,7 @@ func TestTakeKeepsMetadata(t *testing.T) {
 	}
 	next := take(parse(t, foreign))
 	text, err := json.Marshal(next.Spec)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	want := `{"holderIdentity":"` + s.id + `","leaseDurationSeconds":15,"acquireTime":"2026-11-30T03:05:06.123456Z","renewTime":"2026-11-30T03:05:06.123456Z","leaseTransitions":8}`
 	if string(text) != want {
 		t.Errorf("the spec is %s, want %s", text, want)

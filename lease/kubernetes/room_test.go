@@ -15,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const day core.Time = 24 * 3600 * 1000
@@ -113,9 +114,7 @@ func TestTenThousandJobsRunAtOnce(t *testing.T) {
 	keys := f.keys()
 	for i := range 5 {
 		other := r.connect(t, fmt.Sprint("node-", i), longTimes)
-		if err := other.PutPage(other.ctx(), make([]byte, other.PageLimit())); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, other.PutPage(other.ctx(), make([]byte, other.PageLimit())))
 	}
 	step := func(what string, after core.Time, starts int) int {
 		t.Helper()
@@ -178,9 +177,7 @@ func TestFullLeaseDoesNotWedge(t *testing.T) {
 func TestOnlyTheKeyWithoutRoomFails(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	n := r.connect(t, "node-a", longTimes)
-	if err := n.PutPage(n.ctx(), make([]byte, n.PageLimit())); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, n.PutPage(n.ctx(), make([]byte, n.PageLimit())))
 	sizes := map[string]int{"too large": 250_000, "large": 194_000, "small": 10}
 	errs := n.Update(n.ctx(), nil, []string{"too large", "large", "small"}, func(key string, _ store.Read) ([]byte, error) {
 		value := make([]byte, sizes[key])
@@ -190,9 +187,7 @@ func TestOnlyTheKeyWithoutRoomFails(t *testing.T) {
 	if !errors.Is(errs[0], lease.ErrTooLarge) || errs[1] != nil || errs[2] != nil || n.Peek("too large") != nil {
 		t.Errorf("the errors are %v", errs)
 	}
-	if err := n.MarkRan(n.ctx(), "v1:a", strings.Repeat("x", 5000)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, n.MarkRan(n.ctx(), "v1:a", strings.Repeat("x", 5000)))
 	if l := r.stored(t); len(keysOf(l, pageKeys)) > 0 || len(l.Annotations[statesKey]) < sizes["large"] {
 		t.Errorf("the page has not given way: %q", keysOf(l, ""))
 	}

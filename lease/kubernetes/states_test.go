@@ -15,6 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // putErr writes one value, and returns what was read for it.
@@ -29,9 +30,7 @@ func (n *node) putErr(ctx context.Context, hold *lease.Hold, key, value string) 
 func (n *node) put(hold *lease.Hold, key, value string) store.Read {
 	n.t.Helper()
 	read, err := n.putErr(n.ctx(), hold, key, value)
-	if err != nil {
-		n.t.Fatal(err)
-	}
+	testutil.Must(n.t, err)
 	return read
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestUnreachable(t *testing.T) {
@@ -22,9 +23,7 @@ users: [{name: u, user: {token: t}}]
 		s, err := New(Config{Identity: lease.Identity{NodeName: "a", InstanceID: "1"}, Kubeconfig: path,
 			LeaseName: "yacron2-leader", LeaseNamespace: "default",
 			Duration: 15 * time.Second, RenewDeadline: 10 * time.Second, RetryPeriod: 2 * time.Second})
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		return s
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // oldClaims returns the claims that a version before 0.3 writes: a floor, and a watermark for each instant.
@@ -131,9 +132,7 @@ func TestTidyRemovesOldRunningMarks(t *testing.T) {
 	a := r.connect(t, "node-a", longTimes)
 	hold := a.acquire()
 	a.put(&hold, "job", "1")
-	if err := a.Tidy(a.ctx(), hold, time.Unix(9001, 0)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, a.Tidy(a.ctx(), hold, time.Unix(9001, 0)))
 	if got := keysOf(r.stored(t), runningKeys); !slices.Equal(got, []string{runningKeys + "alive", statesKey}) {
 		t.Errorf("the annotations are %q", got)
 	}

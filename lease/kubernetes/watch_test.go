@@ -15,7 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/test/realstore"
-	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // watched counts the watches that are asked for, and answers them unless f leaves them to
@@ -30,74 +30,30 @@ func watched(n *atomic.Int32, f realstore.Fault) realstore.Fault {
 	}
 }
 
-// watching is a watch under way.
-type watching struct {
-	heard atomic.Int32
-	ended chan error
-	stop  func()
-}
-
-func (n *node) watch() *watching {
-	n.t.Helper()
-	ctx, cancel := context.WithCancel(n.t.Context())
-	w := &watching{ended: make(chan error, 1)}
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		w.ended <- n.Watch(ctx, func() { w.heard.Add(1) })
-	}()
-	w.stop = func() { cancel(); <-done }
-	n.t.Cleanup(w.stop)
-	return w
-}
-
-func (w *watching) awaitHeard(t *testing.T, what string, want int32) {
-	t.Helper()
-	testcluster.Eventually(t, what+" is told", func() error {
-		if n := w.heard.Load(); n != want {
-			return fmt.Errorf("%d changes were told, want %d", n, want)
-		}
-		return nil
-	})
-}
-
-func (w *watching) awaitEnd(t *testing.T) (err error) {
-	t.Helper()
-	testcluster.Eventually(t, "the watch ends", func() error {
-		select {
-		case err = <-w.ended:
-			return nil
-		default:
-			return errors.New("it goes on")
-		}
-	})
-	return err
-}
-
 // A watch reports other holders, but not renewals, states or this process's own holds.
 func TestWatchTellsOfHolders(t *testing.T) {
 	r := newRecordFor(t, kube.Get(t), realstore.WatcherRules(leaseName))
 	a, b := r.connect(t, "node-a", nil), r.connect(t, "node-b", nil)
-	w := b.watch()
-	w.awaitHeard(t, "the Lease as it is", 1)
+	w := leasetest.StartWatch(t, b)
+	w.AwaitHeard("the Lease as it is", 1)
 	hold := a.acquire()
-	w.awaitHeard(t, "a holder", 2)
+	w.AwaitHeard("a holder", 2)
 	for i := range 5 {
 		hold = renewed(t, a, hold)
 		a.put(&hold, "job", fmt.Sprint(i))
 	}
 	a.release(hold)
-	w.awaitHeard(t, "a release", 3)
+	w.AwaitHeard("a release", 3)
 	mine := b.acquire()
 	mine = renewed(t, b, mine)
 	b.release(mine)
-	w.awaitHeard(t, "its own release", 4) // nobody holds it: that may be of use
+	w.AwaitHeard("its own release", 4) // nobody holds it: that may be of use
 	a.acquire()
-	w.awaitHeard(t, "the next holder", 5)
+	w.AwaitHeard("the next holder", 5)
 	r.remove(t)
-	w.awaitHeard(t, "a deletion", 6)
+	w.AwaitHeard("a deletion", 6)
 	a.acquire()
-	w.awaitHeard(t, "a Lease that is new", 7)
+	w.AwaitHeard("a Lease that is new", 7)
 }
 
 // A forbidden watch is not retried.
@@ -106,23 +62,17 @@ func TestWatchIsNotAllowed(t *testing.T) {
 	n := r.connect(t, "node-a", nil)
 	var asked atomic.Int32
 	n.proxy.SetFault(watched(&asked, nil))
-	w := n.watch()
-	testcluster.Eventually(t, "the server is asked", func() error {
-		if !n.unwatched.Load() {
-			return errors.New("no watch was refused")
-		}
-		return nil
-	})
-	w.stop()
-	w = n.watch()
-	w.stop()
-	if err := <-w.ended; !errors.Is(err, context.Canceled) {
+	w := leasetest.StartWatch(t, n)
+	testutil.Await(t, "a watch is refused", n.unwatched.Load)
+	w.Stop()
+	w = leasetest.StartWatch(t, n)
+	if err := w.Stop(); !errors.Is(err, context.Canceled) {
 		t.Errorf("the watch ended with %v", err)
 	}
 	if n := asked.Load(); n != 1 {
 		t.Errorf("the server was asked %d times, want once", n)
 	}
-	if n := w.heard.Load(); n != 0 {
+	if n := w.Heard.Load(); n != 0 {
 		t.Errorf("%d changes were told without a watch", n)
 	}
 }
@@ -154,8 +104,8 @@ func TestWatchEnds(t *testing.T) {
 			n := r.connect(t, "node-a", nil)
 			var asked atomic.Int32
 			n.proxy.SetFault(watched(&asked, test.fault))
-			w := n.watch()
-			if err := w.awaitEnd(t); err == nil || !strings.Contains(err.Error(), test.want) {
+			w := leasetest.StartWatch(t, n)
+			if err := w.AwaitEnd(); err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("it ends with %v, want words like %q", err, test.want)
 			}
 			if n := asked.Load(); n != 1 {
@@ -172,10 +122,10 @@ func TestWatchEnds(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			n := r.connect(t, "node-a", nil)
-			w := n.watch()
-			w.awaitHeard(t, "the Lease as it is", 1)
+			w := leasetest.StartWatch(t, n)
+			w.AwaitHeard("the Lease as it is", 1)
 			test.lose(n)
-			if err := w.awaitEnd(t); err == nil || !strings.Contains(err.Error(), test.want) {
+			if err := w.AwaitEnd(); err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("it ends with %v, want words like %q", err, test.want)
 			}
 		})

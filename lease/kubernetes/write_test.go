@@ -12,6 +12,7 @@ import (
 	coordination "k8s.io/api/coordination/v1"
 
 	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // The holder writes no states where versions are no numbers: no later holder's would be higher.
@@ -84,9 +85,7 @@ func TestEverythingAtOnce(t *testing.T) {
 		}
 	}
 	s, err := a.Read(a.ctx())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if ran := s.Ran.Jobs("v1:a"); len(ran) != 2*times {
 		t.Errorf("%d of %d one-shots are on record", len(ran), 2*times)
 	}

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestRenewalsGoFirst(t *testing.T) {
@@ -14,9 +16,7 @@ func TestRenewalsGoFirst(t *testing.T) {
 		const urgent, normal = true, false
 		writes := newWriteLock()
 		unlock, err := writes.lock(t.Context(), normal)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		var (
 			mu    sync.Mutex
 			order []string

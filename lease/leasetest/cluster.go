@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Cluster is several nodes in this process that share one record, each with its own connection to the
@@ -107,9 +108,7 @@ func startIdle(t *testing.T, s *Setup, n int, adjust func(i int, cfg *lease.Conf
 	// Registered last, so that the nodes stop before their links are closed.
 	t.Cleanup(c.close)
 	for _, node := range c.Nodes {
-		if err := node.Manager.Start(ctx); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, node.Manager.Start(ctx))
 	}
 	c.wg.Go(func() { c.watch(ctx) })
 	return c

@@ -3,12 +3,14 @@ package leasetest
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // RunManagers checks leadership with a healthy Store, on many records in parallel.
@@ -33,7 +35,7 @@ func testHandOver(t *testing.T, s *Setup) {
 	for range len(c.Nodes) {
 		leader, took := c.AwaitLeader()
 		c.AwaitFirings()
-		now := c.Token(leader)
+		now := c.token(leader)
 		if now <= token {
 			t.Errorf("%s leads with the token %d after one with %d", leader.NodeName, now, token)
 		}
@@ -46,8 +48,21 @@ func testHandOver(t *testing.T, s *Setup) {
 	}
 }
 
-// Token returns the token of the leader's grants.
-func (c *Cluster) Token(leader *Node) uint64 {
+// AwaitHold waits for a leader. It also returns a check that this node still leads with the same hold.
+func (c *Cluster) AwaitHold() (leader *Node, unchanged func()) {
+	c.t.Helper()
+	leader, _ = c.AwaitLeader()
+	token := c.token(leader)
+	return leader, func() {
+		c.t.Helper()
+		if now, _ := c.AwaitLeader(); now != leader || c.token(now) != token {
+			c.t.Errorf("the hold of %s has ended; %s leads", leader.NodeName, now.NodeName)
+		}
+	}
+}
+
+// token returns the token of the leader's grants.
+func (c *Cluster) token(leader *Node) uint64 {
 	c.t.Helper()
 	var token uint64
 	c.eventually(leader.NodeName+" writes under its hold", func() error {
@@ -73,7 +88,7 @@ func isolateLeader(lose func(*Node)) func(*testing.T, *Setup) {
 			leader, _ := c.AwaitLeader()
 			c.AwaitFirings()
 			lose(leader)
-			next, took := c.AwaitLeader(c.others(leader)...)
+			next, took := c.AwaitLeader(c.Others(leader)...)
 			t.Logf("%s leads after %v", next.NodeName, took)
 			c.AwaitNone(leader)
 			c.AwaitFirings()
@@ -89,15 +104,9 @@ func isolateLeader(lose func(*Node)) func(*testing.T, *Setup) {
 	}
 }
 
-// others returns the nodes without one.
-func (c *Cluster) others(but *Node) []*Node {
-	var others []*Node
-	for _, n := range c.Nodes {
-		if n != but {
-			others = append(others, n)
-		}
-	}
-	return others
+// Others returns the nodes without one.
+func (c *Cluster) Others(but *Node) []*Node {
+	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n *Node) bool { return n == but })
 }
 
 // wrongClocks skews the clocks of three nodes; the first offset is the first leader's. There is no
@@ -110,7 +119,7 @@ func wrongClocks(off ...time.Duration) func(*testing.T, *Setup) {
 		leader, _ := c.AwaitLeader()
 		c.AwaitFirings()
 		leader.Cut()
-		c.AwaitLeader(c.others(leader)...)
+		c.AwaitLeader(c.Others(leader)...)
 		c.AwaitFirings()
 		leader.Heal()
 		c.AwaitLeader()
@@ -128,12 +137,10 @@ func testManagerReboot(t *testing.T, s *Setup) {
 		}
 		return nil
 	})
-	follower := c.others(leader)[0]
-	if err := follower.Manager.MarkRebootRan(t.Context(), "preferred"); err != nil {
-		t.Fatal(err)
-	}
+	follower := c.Others(leader)[0]
+	testutil.Must(t, follower.Manager.MarkRebootRan(t.Context(), "preferred"))
 	c.eventually("the followers know what ran", func() error {
-		for _, n := range c.others(leader) {
+		for _, n := range c.Others(leader) {
 			for _, job := range []string{"one-shot", "preferred"} {
 				if !n.Manager.RebootRan(job) {
 					return fmt.Errorf("%s does not know that %s ran", n.NodeName, job)
@@ -167,7 +174,7 @@ func testManagerReboot(t *testing.T, s *Setup) {
 func testHeartbeats(t *testing.T, s *Setup) {
 	c := Start(t, s, 3, func(_ int, cfg *lease.Config) { cfg.JobSet.Placed = true })
 	first, _ := c.AwaitLeader()
-	a, b := c.others(first)[0], c.others(first)[1]
+	a, b := c.Others(first)[0], c.Others(first)[1]
 	await := func(owner string, nodes ...*Node) {
 		t.Helper()
 		c.eventually(fmt.Sprintf("%d nodes are heard, and %q owns the job", len(nodes), owner), func() error {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // A one-shot runs once under a job-set id, and again under another.
@@ -67,8 +68,6 @@ func testMarkRan(t *testing.T, s *Setup) {
 	}
 	hold = all[0].renew(hold) // the writes of followers did not end the hold
 	verdicts, err := all[0].ClaimReboot(all[0].ctx(), hold, "v1:a", []string{"job-3", "job-9"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	outcomes(t, "claims of what ran elsewhere", verdicts, "DG")
 }

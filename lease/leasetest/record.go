@@ -1,16 +1,13 @@
 package leasetest
 
 import (
-	"context"
 	"errors"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/store"
-	"github.com/yacron2/yacron2/test/testcluster"
 )
 
 func testAcquire(t *testing.T, s *Setup) {
@@ -195,39 +192,13 @@ func testRelease(t *testing.T, s *Setup) {
 // A watch, if supported, reports changes by others. It ends only with its context or with an error.
 func testWatch(t *testing.T, s *Setup) {
 	a, b := s.open(t, 0), s.open(t, 1)
-	ctx, cancel := context.WithCancel(t.Context())
-	heard, ended := make(chan struct{}, 1), make(chan error, 1)
-	go func() {
-		ended <- b.Watch(ctx, func() {
-			notify.Send(heard)
-		})
-	}()
+	w := StartWatch(t, b.Store)
 	// The start of a watch is not observable, so change the record until an event arrives.
-	limit := time.NewTimer(2 * s.Timing.Duration)
-	defer limit.Stop()
-	for watching := true; watching; {
+	for start := time.Now(); w.Heard.Load() == 0 && time.Since(start) < 2*s.Timing.Duration; {
 		a.release(a.acquire())
-		select {
-		case <-heard:
-			watching = false
-		case <-limit.C:
-			t.Log("this store tells of nothing by itself")
-			watching = false
-		case err := <-ended:
-			t.Fatalf("the watch has ended: %v", err)
-		default:
+		if err := w.ended.Load(); err != nil {
+			t.Fatalf("the watch has ended: %v", *err)
 		}
 	}
-	cancel()
-	testcluster.Eventually(t, "the watch ends with its context", func() error {
-		select {
-		case err := <-ended:
-			if err != nil {
-				t.Logf("the watch ended with %v", err)
-			}
-			return nil
-		default:
-			return errors.New("it goes on")
-		}
-	})
+	t.Logf("after %d changes, the watch ended with %v", w.Heard.Load(), w.Stop())
 }

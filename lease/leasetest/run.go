@@ -1,6 +1,34 @@
 package leasetest
 
-import "testing"
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// Main runs the tests of a backend with the given parallelism, closes the servers that they share, and checks
+// that no goroutine is left. It returns the exit code.
+func Main(m *testing.M, parallel int, shared ...io.Closer) int {
+	code := testcluster.Main(m, parallel)
+	var err error
+	for _, server := range shared {
+		err = errors.Join(err, server.Close())
+	}
+	if err == nil && code == 0 {
+		err = goleak.Find()
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	return code
+}
 
 // New makes a Setup for one test.
 type New func(t *testing.T) *Setup

@@ -71,11 +71,7 @@ type client struct {
 func (s *Setup) open(t *testing.T, n int) *client {
 	t.Helper()
 	c := s.Open(t, Process{Identity: who(n), Logger: logger(t)})
-	t.Cleanup(func() {
-		if err := c.Store.Close(); err != nil {
-			t.Errorf("closing the store of %s: %v", who(n).NodeName, err)
-		}
-	})
+	closeAtEnd(t, c.Store)
 	return &client{Store: c.Store, Identity: who(n), t: t}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/store/storetest"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // RunStates runs the suite of package storetest on three Managers. Its fault resets the connections of one of them.
@@ -86,9 +87,7 @@ func RunFences(t *testing.T, s *Setup, records func(lease.Store) *lease.Records)
 	r := records(c.Store)
 	must := func(_ any, err error) {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 	}
 	for i := range 70 { // more than one transaction removes
 		must(r.KV.Commit(c.ctx(), nil, []lease.KeyWrite{{Key: fmt.Sprintf("%s20200101T000000.%09dZ/0", r.Claims, i), Value: []byte("{}")}}))

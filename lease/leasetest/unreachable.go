@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // RunUnreachable checks that a store which cannot be reached is reported with the cause.
@@ -25,9 +26,7 @@ func RunUnreachable(t *testing.T, open func(t *testing.T, url, ca string) lease.
 	served := realstore.NewCertificates(t)
 	files := served.Server(t) // for 127.0.0.1 alone
 	pair, err := tls.LoadX509KeyPair(files.Cert, files.Key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	server := httptest.NewUnstartedServer(http.NotFoundHandler())
 	server.Config.ErrorLog = log.New(io.Discard, "", 0) // of handshakes that must fail
 	server.EnableHTTP2 = true

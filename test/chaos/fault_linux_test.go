@@ -27,7 +27,7 @@ func (r *run) perform(s step) {
 	case judge.Cut:
 		r.during(s, r.cut(s))
 	case judge.StoreDown:
-		r.during(s, func() func() { r.store.pause(); return r.store.resume })
+		r.during(s, func() func() { r.store.Pause(); return r.store.Resume })
 	case judge.Reload:
 		if !r.setup.apply {
 			r.reload(s)

@@ -35,7 +35,8 @@ type run struct {
 	setup   setup
 	jobs    []job
 	cluster *testcluster.Cluster
-	store   store
+	store   realstore.Store
+	lease   string // the settings for the store
 	links   []*link
 	webhook string // URL
 	extra   bool   // the newest job set has the extra job
@@ -60,7 +61,7 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	}
 	r.evidence.Limits = map[string]int{limit: 1}
 	if s.Store != "" {
-		r.store = startStore(t, s.Store)
+		r.store, r.lease = startStore(t, s.Store)
 	}
 	webhook := httptest.NewServer(r)
 	t.Cleanup(webhook.Close)
@@ -107,7 +108,7 @@ func (r *run) configure(n *testcluster.Node) {
 	}
 	n.Peers = nil
 	if r.setup.Store != "" {
-		n.Store = r.store.section(connect("", r.store.url))
+		n.Store = r.store.Section(connect("", r.store.URL), r.lease)
 	}
 	for _, peer := range r.cluster.Nodes {
 		if peer != n && r.setup.gossip() {

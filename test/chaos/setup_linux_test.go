@@ -76,31 +76,14 @@ func (l *link) crosses(group []string) bool {
 	return slices.Contains(group, l.from) != slices.Contains(group, l.to)
 }
 
-// store is a running etcd, Consul or Kubernetes API server.
-type store struct {
-	url           string
-	section       func(url string) string // the keys of a cluster section that uses the store at a URL
-	pause, resume func()
-}
-
-func startStore(t *testing.T, name string) store {
+// startStore returns a running etcd, Consul or Kubernetes API server, and the agents' settings for it.
+func startStore(t *testing.T, name string) (store realstore.Store, settings string) {
 	switch name {
 	case "etcd":
-		e := realstore.StartEtcd(t, realstore.EtcdOptions{})
-		return store{e.Endpoints()[0], func(url string) string {
-			return "backend: etcd\netcd: {ttl: 6, endpoints: [" + url + "]}\n"
-		}, func() { e.Pause() }, func() { e.Resume() }}
+		return realstore.StartEtcd(t, realstore.EtcdOptions{}).Store(), "ttl: 6"
 	case "consul":
-		c := realstore.StartConsul(t, realstore.ConsulOptions{Durable: true})
-		return store{c.URL, func(url string) string {
-			return "backend: consul\nconsul: {sessionTTL: 10, address: " + url + "}\n"
-		}, c.Pause, c.Resume}
+		return realstore.StartConsul(t, realstore.ConsulOptions{Durable: true}).Store(), "sessionTTL: 10"
 	}
-	server := realstore.StartAPIServer(t)
-	namespace := server.Namespace(t)
-	token := namespace.Account(t, "agent", realstore.WatcherRules("yacron2-leader")...)
-	return store{server.URL, func(url string) string {
-		return "backend: kubernetes\nkubernetes: {leaseDurationSeconds: 6, renewDeadlineSeconds: 4, retryPeriodSeconds: 1, " +
-			"leaseNamespace: " + namespace.Name + ", kubeconfig: " + namespace.Kubeconfig(t, url, token) + "}\n"
-	}, func() { server.Pause(t) }, func() { server.Resume(t) }}
+	return realstore.StartAPIServer(t).Namespace(t).Store(t, realstore.WatcherRules("yacron2-leader")),
+		"leaseDurationSeconds: 6, renewDeadlineSeconds: 4, retryPeriodSeconds: 1"
 }

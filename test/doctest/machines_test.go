@@ -15,6 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // prelude replaces the programs that would leave the test's directory. systemctl passes its
@@ -54,13 +55,13 @@ type machines struct {
 // newMachines returns machines on which binary is installed as install.md describes.
 func newMachines(t *testing.T, binary string) *machines {
 	root, err := os.MkdirTemp("", "doc") // t.TempDir can be too long for a socket path
-	must(t, err)
+	testutil.Must(t, err)
 	m := &machines{t: t, root: root, addresses: map[string]string{}, agents: map[string]*testcluster.Run{}}
 	t.Cleanup(m.close)
-	must(t, os.Symlink(binary, m.path(workstation, "/usr/bin/yacron2")))
+	testutil.Must(t, os.Symlink(binary, m.path(workstation, "/usr/bin/yacron2")))
 	for i, port := range testcluster.FreePorts(t, len(nodes)) {
 		m.addresses[nodes[i]+".example.org:9443"] = fmt.Sprintf("localhost:%d", port)
-		must(t, os.Symlink(binary, m.path(nodes[i], "/usr/bin/yacron2")))
+		testutil.Must(t, os.Symlink(binary, m.path(nodes[i], "/usr/bin/yacron2")))
 	}
 	for _, b := range readBlocks(t, "install.md") {
 		if b.language == "yaml" {
@@ -85,14 +86,14 @@ func (m *machines) close() {
 // path returns the real path of a machine's file, and creates its directory.
 func (m *machines) path(machine, name string) string {
 	path := filepath.Join(m.root, machine, name)
-	must(m.t, os.MkdirAll(filepath.Dir(path), 0o700))
+	testutil.Must(m.t, os.MkdirAll(filepath.Dir(path), 0o700))
 	return path
 }
 
 // distribute writes the same file to all nodes.
 func (m *machines) distribute(name, content string) {
 	for _, node := range nodes {
-		must(m.t, os.WriteFile(m.path(node, name), []byte(content), 0o600))
+		testutil.Must(m.t, os.WriteFile(m.path(node, name), []byte(content), 0o600))
 	}
 }
 
@@ -111,7 +112,7 @@ func (m *machines) configure(b block) {
 			m.t.Fatalf("%s: the test has no address for %s", b.heading, host)
 		}
 		text = systemPath.ReplaceAllString(text, m.path(node, "")+"$0")
-		must(m.t, os.WriteFile(m.path(node, name[1]), []byte(text), 0o600))
+		testutil.Must(m.t, os.WriteFile(m.path(node, name[1]), []byte(text), 0o600))
 	}
 }
 
@@ -125,7 +126,7 @@ func (m *machines) follow(machine string, blocks ...block) {
 		case b.prints != nil:
 			m.await(b.heading, func() error { return m.shell(machine, b) })
 		default:
-			must(m.t, m.shell(machine, b))
+			testutil.Must(m.t, m.shell(machine, b))
 		}
 	}
 }
@@ -145,15 +146,15 @@ func (m *machines) shell(machine string, b block) error {
 	cmd.Dir, cmd.Stderr, cmd.WaitDelay = m.path(machine, ""), &output, time.Minute
 	cmd.Env = []string{"ROOT=" + m.root, "PATH=" + os.Getenv("PATH")}
 	replies, err := cmd.StdinPipe()
-	must(m.t, err)
+	testutil.Must(m.t, err)
 	requests, err := cmd.StdoutPipe()
-	must(m.t, err)
-	must(m.t, cmd.Start())
+	testutil.Must(m.t, err)
+	testutil.Must(m.t, cmd.Start())
 	for lines := bufio.NewScanner(requests); lines.Scan(); {
 		node, args, _ := strings.Cut(lines.Text(), " ")
 		m.systemctl(node, args)
 		_, err := fmt.Fprintln(replies)
-		must(m.t, err)
+		testutil.Must(m.t, err)
 	}
 	if err = cmd.Wait(); err == nil && b.prints != nil && !b.prints.MatchString(output.String()) {
 		err = fmt.Errorf("the output does not match %s", b.prints)
@@ -187,7 +188,7 @@ func (m *machines) start(node string) {
 	cmd := exec.Command(m.path(node, "/usr/bin/yacron2"), "agent", "-config-dir", m.path(node, "/etc/yacron2.d"))
 	cmd.SysProcAttr = testcluster.ProcessAttributes()
 	agent, err := testcluster.Launch(cmd, m.path(node, "log"), nil)
-	must(m.t, err)
+	testutil.Must(m.t, err)
 	m.agents[node] = agent
 	m.await(node+" is ready", func() error {
 		_, err := client.Ready(m.t.Context())
@@ -197,13 +198,13 @@ func (m *machines) start(node string) {
 
 func (m *machines) stop(node string) {
 	agent := m.agents[node]
-	must(m.t, agent.Cmd.Process.Signal(syscall.SIGTERM))
+	testutil.Must(m.t, agent.Cmd.Process.Signal(syscall.SIGTERM))
 	m.await(node+" exits", func() error { return testcluster.Expect("running", agent.Running(), false) })
 }
 
 func (m *machines) client(node string) *api.Client {
 	client, err := api.NewClient(api.ClientConfig{Address: "unix://" + m.path(node, "/run/yacron2/api.sock")})
-	must(m.t, err)
+	testutil.Must(m.t, err)
 	m.t.Cleanup(client.Close)
 	return client
 }
@@ -216,13 +217,6 @@ func (m *machines) await(what string, check func() error) {
 func readFile(t *testing.T, path string) string {
 	t.Helper()
 	content, err := os.ReadFile(path)
-	must(t, err)
+	testutil.Must(t, err)
 	return string(content)
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

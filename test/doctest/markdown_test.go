@@ -9,6 +9,8 @@ import (
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/text"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // block is a code block of a page.
@@ -25,10 +27,10 @@ var printsComment = regexp.MustCompile(`^<!-- prints: (.*) -->`)
 func readBlocks(t *testing.T, page string) []block {
 	t.Helper()
 	source, err := os.ReadFile(filepath.Join("..", "..", "website", page))
-	must(t, err)
+	testutil.Must(t, err)
 	var blocks []block
 	var next block
-	must(t, ast.Walk(goldmark.DefaultParser().Parse(text.NewReader(source)), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+	testutil.Must(t, ast.Walk(goldmark.DefaultParser().Parse(text.NewReader(source)), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering || n.Type() != ast.TypeBlock {
 			return ast.WalkContinue, nil
 		}

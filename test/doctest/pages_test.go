@@ -25,7 +25,7 @@ func TestQuickStartAndGoProgram(t *testing.T) {
 	m.follow(nodes[0], slices.DeleteFunc(readBlocks(t, "quickstart.md"), func(b block) bool { return b.text == "yacron2 agent -dev\n" })...)
 
 	program := m.path(workstation, "status.go")
-	must(t, os.WriteFile(program, []byte(readBlocks(t, "go-api.md")[0].text), 0o600))
+	testutil.Must(t, os.WriteFile(program, []byte(readBlocks(t, "go-api.md")[0].text), 0o600))
 	cmd := exec.Command("go", "run", program)
 	cmd.Env = append(os.Environ(), "YACRON2_HTTP_ADDR="+m.client(nodes[0]).Address())
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "disk-usage: success on ") {
@@ -73,13 +73,13 @@ func TestUpgrade(t *testing.T) {
 		old = testcluster.ReleasedBinary(t)
 	}
 	c := buildByHand(t, old)
-	must(t, os.Symlink(testcluster.Binary(t), c.path(workstation, "yacron2_"+version.Version+"_linux_amd64/yacron2")))
+	testutil.Must(t, os.Symlink(testcluster.Binary(t), c.path(workstation, "yacron2_"+version.Version+"_linux_amd64/yacron2")))
 	c.follow(workstation, readBlocks(t, "upgrade.md")...)
 	c.awaitAgreement("gossip")
 	c.awaitFiring()
 	for _, node := range nodes {
 		got, err := c.client(node).Version(t.Context())
-		must(t, errors.Join(err, testcluster.Expect("the version of "+node, got, version.Version)))
+		testutil.Must(t, errors.Join(err, testcluster.Expect("the version of "+node, got, version.Version)))
 	}
 }
 

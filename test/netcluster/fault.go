@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // direction is one direction of the path between two hosts.
@@ -98,9 +100,7 @@ func (n *Net) change(do func(set func(from, to string, f fault))) {
 		if !affected[h.Name] {
 			continue
 		}
-		if err := run(n.filter(h), "ip", "netns", "exec", h.namespace, "nft", "-f", "-"); err != nil {
-			n.tb.Fatal(err)
-		}
+		testutil.Must(n.tb, run(n.filter(h), "ip", "netns", "exec", h.namespace, "nft", "-f", "-"))
 	}
 }
 
@@ -136,7 +136,5 @@ func (n *Net) Throttle(name string, kilobits int) bool {
 // Unthrottle removes the limit that Throttle set.
 func (n *Net) Unthrottle(name string) {
 	n.tb.Helper()
-	if err := run("", "tc", "-netns", n.Host(name).namespace, "qdisc", "delete", "dev", device, "root"); err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, run("", "tc", "-netns", n.Host(name).namespace, "qdisc", "delete", "dev", device, "root"))
 }

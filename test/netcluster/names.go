@@ -7,6 +7,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // SetName sets a name in the hosts file of one host. An invalid address removes the name.
@@ -18,9 +20,7 @@ func (n *Net) SetName(host, name string, addr netip.Addr) {
 	} else {
 		delete(h.names, name)
 	}
-	if err := h.writeNames(); err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, h.writeNames())
 }
 
 // writeNames rewrites the hosts file in place, because it is bind-mounted. It truncates after writing,
@@ -48,14 +48,10 @@ func (n *Net) Move(name, address string, updateNames bool) {
 	n.tb.Helper()
 	h := n.Host(name)
 	addr, err := netip.ParseAddr(address)
-	if err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, err)
 	// Delete the old address first: deleting a primary address also deletes the secondary ones.
 	change := fmt.Sprintf("addr delete %s/%d dev %s\naddr add %s/%d dev %s\n", h.Addr, bits, device, addr, bits, device)
-	if err := run(change, "ip", "-netns", h.namespace, "-batch", "-"); err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, run(change, "ip", "-netns", h.namespace, "-batch", "-"))
 	h.Addr = addr
 	if updateNames {
 		for _, other := range n.hosts {

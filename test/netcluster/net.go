@@ -13,6 +13,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Net is a set of hosts on one bridge.
@@ -54,9 +56,7 @@ func New(tb testing.TB, names ...string) *Net {
 	nets.Lock()
 	defer nets.Unlock()
 	if nets.made++; nets.made == 1 {
-		if err := sweep(); err != nil {
-			tb.Fatal(err)
-		}
+		testutil.Must(tb, sweep())
 	}
 	n := &Net{
 		tb: tb, dir: tb.TempDir(), id: fmt.Sprintf("%s%d-%d-", prefix, os.Getpid(), nets.made),
@@ -70,9 +70,7 @@ func New(tb testing.TB, names ...string) *Net {
 		}
 		n.hosts = append(n.hosts, h)
 	}
-	if err := n.build(); err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, n.build())
 	return n
 }
 

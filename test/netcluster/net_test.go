@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // The environment of this test binary when it runs on a host: it sends datagrams to the address,
@@ -117,12 +119,8 @@ func startReceiver(t *testing.T, n *Net, host string) *receiver {
 	t.Helper()
 	cmd := on(t, n, host, envReceive+"=1")
 	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
+	testutil.Must(t, cmd.Start())
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
@@ -142,9 +140,7 @@ func (r *receiver) arrived(t *testing.T, n *Net, from, last string) int {
 		host  string
 		count int
 	}{{from, datagrams}, {last, 1}} {
-		if err := on(t, n, s.host, fmt.Sprintf("%s=%d %s:7000", envSend, s.count, r.addr)).Run(); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, on(t, n, s.host, fmt.Sprintf("%s=%d %s:7000", envSend, s.count, r.addr)).Run())
 	}
 	count := 0
 	for r.Scan() {
@@ -227,19 +223,13 @@ func TestNames(t *testing.T) {
 func TestSweep(t *testing.T) {
 	Require(t)
 	gone := exec.Command("true")
-	if err := gone.Run(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, gone.Run())
 	namespace := fmt.Sprintf("%s%d-1-0", prefix, gone.Process.Pid)
 	nets.Lock()
 	defer nets.Unlock()
-	if err := run("", "ip", "netns", "add", namespace); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, run("", "ip", "netns", "add", namespace))
 	defer func() { _ = removeNamespace(namespace) }()
-	if err := sweep(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, sweep())
 	if _, err := os.Stat(namespaceDir + "/" + namespace); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("%s is still there: %v", namespace, err)
 	}

@@ -61,7 +61,7 @@ func TestNamesResolveLate(t *testing.T) {
 	}
 	c.Start()
 	testcluster.Eventually(t, "failed lookups", first.Logged(c.Nodes[1].PeerAddress(), "unreachable", "lookup"))
-	testcluster.Eventually(t, "the others", leads(c.Nodes[1], true))
+	testcluster.Eventually(t, "the others", testcluster.Leads(c.Nodes[1], true))
 	mustRunNoLeaderJob(t, c, first, 5)
 	for _, other := range c.Nodes[1:] {
 		c.Net.SetName(first.NodeName, other.NodeName, c.Net.Host(other.NodeName).Addr)
@@ -86,14 +86,14 @@ func TestNamesStopResolving(t *testing.T) {
 	}
 	first := c.Nodes[0]
 	c.Net.Isolate(first.NodeName)
-	testcluster.Eventually(t, "another leader", leads(c.Nodes[1], true))
+	testcluster.Eventually(t, "another leader", testcluster.Leads(c.Nodes[1], true))
 	mustRunNoLeaderJob(t, c, first, 3)
 	c.Net.Heal()
 	mustLeadAgain(t, c)
 	testcluster.Eventually(t, "the address that was used", first.Logged("[WARN]", c.Nodes[1].PeerAddress(), "last known address", "lookup"))
 
 	first.Kill()
-	testcluster.Eventually(t, "another leader", leads(c.Nodes[1], true))
+	testcluster.Eventually(t, "another leader", testcluster.Leads(c.Nodes[1], true))
 	first.Start()
 	mustLeadAgain(t, c)
 }

@@ -39,7 +39,7 @@ func TestHandOverDuringARun(t *testing.T) {
 			from := testcluster.NextSecond()
 
 			w.Terminate(leader)
-			testcluster.Eventually(t, "the next leader", leads(next, true))
+			testcluster.Eventually(t, "the next leader", testcluster.Leads(next, true))
 			testcluster.Eventually(t, "its runs", c.Journal.RanOn(leaderJob, next.NodeName, testcluster.NextSecond()))
 			if !limited {
 				testcluster.SleepUntil(from.Add(6 * time.Second))
@@ -101,14 +101,14 @@ func TestRollingChange(t *testing.T) {
 		switch i {
 		case 0: // isolated: the other two continue
 			testcluster.Eventually(t, "drift", testcluster.All(
-				c.Nodes[1].SeesPeer(n, "drifted"), n.SeesPeer(c.Nodes[1], "drifted"), leads(c.Nodes[1], true)))
+				c.Nodes[1].SeesPeer(n, "drifted"), n.SeesPeer(c.Nodes[1], "drifted"), testcluster.Leads(c.Nodes[1], true)))
 			testcluster.Eventually(t, "the job that is in both sets", c.Journal.RanOn(leaderJob, c.Nodes[1].NodeName, testcluster.NextSecond()))
 			mustRunNoLeaderJob(t, c, n, 3)
 			if ran := c.Entries().Of(added.Name); len(ran) > 0 {
 				t.Errorf("the new job ran before a majority had it: %v", ran)
 			}
 		case 1: // the majority
-			testcluster.Eventually(t, "a leader of the new set", testcluster.All(leads(c.Nodes[0], true), leads(c.Nodes[2], false)))
+			testcluster.Eventually(t, "a leader of the new set", testcluster.All(testcluster.Leads(c.Nodes[0], true), testcluster.Leads(c.Nodes[2], false)))
 			testcluster.Eventually(t, "both jobs", testcluster.All(
 				c.Journal.RanOn(leaderJob, c.Nodes[0].NodeName, testcluster.NextSecond()), c.Journal.RanOn(added.Name, c.Nodes[0].NodeName, testcluster.NextSecond())))
 		}

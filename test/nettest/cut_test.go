@@ -52,7 +52,7 @@ func cutOff(t testing.TB, c *netcluster.Cluster) (took, down time.Duration) {
 				took = time.Since(cut)
 				return nil
 			}
-			if down == 0 && leads(c.Nodes[0], false)() == nil {
+			if down == 0 && testcluster.Leads(c.Nodes[0], false)() == nil {
 				down = time.Since(cut)
 				return nil
 			}
@@ -148,7 +148,7 @@ func TestFrozenLeader(t *testing.T) {
 	for range 2 {
 		thaw := time.Now().Add(10 * time.Second)
 		w.Freeze(leader)
-		t.Logf("a new leader after %v", testcluster.Measure(t, "the next leader", leads(next, true)))
+		t.Logf("a new leader after %v", testcluster.Measure(t, "the next leader", testcluster.Leads(next, true)))
 		testcluster.Eventually(t, "its runs", c.Journal.RanOn(leaderJob, next.NodeName, testcluster.NextSecond()))
 		testcluster.SleepUntil(thaw)
 		w.Restore(leader)
@@ -212,7 +212,7 @@ func TestLeaderKilledBeforeAFiring(t *testing.T) {
 		})
 		killed := time.Now()
 		w.Kill(leader)
-		testcluster.Measure(t, "the next leader", leads(next, true))
+		testcluster.Measure(t, "the next leader", testcluster.Leads(next, true))
 		t.Logf("a new leader after %v", time.Since(killed))
 		testcluster.Eventually(t, "its runs", c.Journal.RanOn(leaderJob, next.NodeName, testcluster.NextSecond()))
 		w.Restore(leader)

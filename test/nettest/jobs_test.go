@@ -44,22 +44,11 @@ func start(t testing.TB, o testcluster.Options) *netcluster.Cluster {
 	return c
 }
 
-// leads returns the condition that the node's is_leader equals want.
-func leads(n *testcluster.Node, want bool) func() error {
-	return func() error {
-		v, err := n.Cluster()
-		if err != nil {
-			return err
-		}
-		return testcluster.Expect(n.NodeName+" leads", v.IsLeader, want)
-	}
-}
-
 // leaders returns the responding nodes that report themselves as the leader.
 func leaders(c *netcluster.Cluster) []string {
 	var names []string
 	for _, n := range c.Running() {
-		if leads(n, true)() == nil {
+		if testcluster.Leads(n, true)() == nil {
 			names = append(names, n.NodeName)
 		}
 	}

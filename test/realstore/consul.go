@@ -74,7 +74,7 @@ func StartConsul(tb testing.TB, o ConsulOptions) *Consul {
 	config := api.DefaultNonPooledConfig()
 	config.Address, config.Token = c.URL, consulAdmin
 	c.Admin, err = api.NewClient(config)
-	c.must(err)
+	testutil.Must(tb, err)
 	tb.Cleanup(func() {
 		c.Kill()
 		if tb.Failed() {
@@ -88,7 +88,7 @@ func StartConsul(tb testing.TB, o ConsulOptions) *Consul {
 			return err
 		})
 		_, _, err = c.Admin.ACL().TokenCreate(&api.ACLToken{SecretID: ConsulToken, Policies: []*api.ACLTokenPolicyLink{{ID: c.policy.ID}}}, nil)
-		c.must(err)
+		testutil.Must(c.tb, err)
 	}
 	return c
 }
@@ -96,7 +96,7 @@ func StartConsul(tb testing.TB, o ConsulOptions) *Consul {
 // Start starts the server again after Kill, and waits until it accepts sessions.
 func (c *Consul) Start() {
 	c.tb.Helper()
-	c.must(c.server.start())
+	testutil.Must(c.tb, c.server.start())
 	c.await(func() error {
 		id, _, err := c.Admin.Session().Create(nil, nil) // it needs the node and its check in the catalog
 		if err == nil {
@@ -110,7 +110,7 @@ func (c *Consul) await(ready func() error) {
 	c.tb.Helper()
 	testcluster.EventuallyWithin(c.tb, startLimit, "consul", func() error {
 		_, err := c.server.current()
-		c.must(err)
+		testutil.Must(c.tb, err)
 		return ready()
 	})
 	c.server.raisePriority()
@@ -120,7 +120,7 @@ func (c *Consul) await(ready func() error) {
 func (c *Consul) LoseLeader() {
 	c.tb.Helper()
 	c.stopWithVoters(fmt.Sprintf(`{"id": %q, "address": %q}, {"id": "absent", "address": %q}`, consulID, c.voters[0], c.voters[1]))
-	c.must(c.server.start())
+	testutil.Must(c.tb, c.server.start())
 	c.await(func() error {
 		_, _, err := c.Admin.KV().Get("any", nil)
 		return testcluster.Expect(fmt.Sprintf("no leader (%v)", err), strings.Contains(fmt.Sprint(err), "No cluster leader"), true)
@@ -138,7 +138,7 @@ func (c *Consul) RegainLeader() {
 func (c *Consul) stopWithVoters(voters string) {
 	c.tb.Helper()
 	c.Kill()
-	c.must(os.WriteFile(filepath.Join(c.dir, "raft", "peers.json"), []byte("["+voters+"]"), 0o600))
+	testutil.Must(c.tb, os.WriteFile(filepath.Join(c.dir, "raft", "peers.json"), []byte("["+voters+"]"), 0o600))
 }
 
 // SetPolicy replaces the rules of ConsulToken.
@@ -146,14 +146,14 @@ func (c *Consul) SetPolicy(rules string) {
 	c.tb.Helper()
 	c.policy.Rules = rules
 	_, _, err := c.Admin.ACL().PolicyUpdate(c.policy, nil)
-	c.must(err)
+	testutil.Must(c.tb, err)
 }
 
 // Holder returns the session that holds a key, "" if none does.
 func (c *Consul) Holder(key string) string {
 	c.tb.Helper()
 	pair, _, err := c.Admin.KV().Get(key, nil)
-	c.must(err)
+	testutil.Must(c.tb, err)
 	if pair == nil {
 		return ""
 	}
@@ -164,7 +164,7 @@ func (c *Consul) Holder(key string) string {
 func (c *Consul) Session(id string) *api.SessionEntry {
 	c.tb.Helper()
 	entry, _, err := c.Admin.Session().Info(id, nil)
-	c.must(err)
+	testutil.Must(c.tb, err)
 	return entry
 }
 
@@ -172,21 +172,14 @@ func (c *Consul) Session(id string) *api.SessionEntry {
 func (c *Consul) Destroy(session string) {
 	c.tb.Helper()
 	_, err := c.Admin.Session().Destroy(session, nil)
-	c.must(err)
+	testutil.Must(c.tb, err)
 }
 
 // Kill ends the server by SIGKILL.
 func (c *Consul) Kill() { c.server.kill() }
 
 // Pause freezes the server.
-func (c *Consul) Pause() { c.must(c.server.pause()) }
+func (c *Consul) Pause() { testutil.Must(c.tb, c.server.pause()) }
 
 // Resume continues the server after Pause.
-func (c *Consul) Resume() { c.must(c.server.resume()) }
-
-func (c *Consul) must(err error) {
-	c.tb.Helper()
-	if err != nil {
-		c.tb.Fatal(err)
-	}
-}
+func (c *Consul) Resume() { testutil.Must(c.tb, c.server.resume()) }

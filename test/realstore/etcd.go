@@ -86,14 +86,10 @@ func StartEtcd(tb testing.TB, o EtcdOptions) *Etcd {
 	}
 	e.plan(etcdProgram(tb, o.Flavour))
 	tb.Cleanup(e.close)
-	for _, m := range e.members {
-		if err := m.start(); err != nil {
-			tb.Fatal(err)
-		}
-	}
+	e.Start()
 	e.AwaitReady()
 	if len(o.Users) > 0 {
-		e.enableUsers()
+		e.EnableUsers(o.Users...)
 	}
 	return e
 }
@@ -212,54 +208,49 @@ func (e *Etcd) client(user EtcdUser, endpoints ...string) *clientv3.Client {
 		config.TLS = e.tlsConfig()
 	}
 	client, err := clientv3.New(config)
-	if err != nil {
-		e.tb.Fatal(err)
-	}
+	testutil.Must(e.tb, err)
 	return client
 }
 
 // tlsConfig returns a client configuration with a valid certificate.
 func (e *Etcd) tlsConfig() *tls.Config {
 	return &tls.Config{RootCAs: e.Certificates.CA.Pool(),
-		Certificates: []tls.Certificate{e.Certificates.issue(e.tb, "harness").TLS()}}
+		Certificates: []tls.Certificate{issue(e.tb, e.Certificates.CA, "harness").TLS()}}
 }
 
-// enableUsers creates the users and enables authentication. The harness then logs in as root.
-func (e *Etcd) enableUsers() {
+// EtcdRoot returns the user as which the harness logs in after EnableUsers.
+func EtcdRoot() EtcdUser { return EtcdUser{Name: "root", Password: "root of the harness"} }
+
+// EnableUsers creates the users and enables authentication.
+func (e *Etcd) EnableUsers(users ...EtcdUser) {
 	e.tb.Helper()
-	ctx, cancel := context.WithTimeout(e.tb.Context(), callLimit)
+	ctx, cancel := context.WithTimeout(e.tb.Context(), testcluster.Patience)
 	defer cancel()
 	client := e.client(EtcdUser{}, e.Endpoints()...)
 	defer client.Close()
-	root := EtcdUser{Name: "root", Password: "root of the harness"}
-	must := func(err error) {
-		e.tb.Helper()
-		if err != nil {
-			e.tb.Fatal(err)
-		}
-	}
+	root := EtcdRoot()
 	add := func(u EtcdUser, role string) {
 		e.tb.Helper()
 		_, err := client.UserAdd(ctx, u.Name, u.Password)
-		must(err)
+		testutil.Must(e.tb, err)
 		_, err = client.UserGrantRole(ctx, u.Name, role)
-		must(err)
+		testutil.Must(e.tb, err)
 	}
 	add(root, "root")
-	for _, u := range e.options.Users {
+	for _, u := range users {
 		from, to := u.Prefix, clientv3.GetPrefixRangeEnd(u.Prefix)
 		if from == "" {
 			from, to = "\x00", "\x00" // the range of all keys
 		}
 		_, err := client.RoleAdd(ctx, u.Name)
-		must(err)
+		testutil.Must(e.tb, err)
 		_, err = client.RoleGrantPermission(ctx, u.Name, from, to,
 			clientv3.PermissionType(clientv3.PermReadWrite))
-		must(err)
+		testutil.Must(e.tb, err)
 		add(u, u.Name)
 	}
 	_, err := client.AuthEnable(ctx)
-	must(err)
+	testutil.Must(e.tb, err)
 	e.admin = root
 }
 
@@ -296,9 +287,7 @@ func (e *Etcd) MoveLeader() int {
 	other := e.client(e.admin, e.members[to].endpoint)
 	defer other.Close()
 	status, err := other.Status(ctx, e.members[to].endpoint)
-	if err != nil {
-		e.tb.Fatal(err)
-	}
+	testutil.Must(e.tb, err)
 	if _, err := client.MoveLeader(ctx, status.Header.MemberId); err != nil {
 		e.tb.Fatal(err)
 	}
@@ -322,11 +311,7 @@ func (e *Etcd) Resume(numbers ...int) { e.tb.Helper(); e.each(numbers, (*process
 // Start starts members that were killed, on the same data, and does not wait.
 func (e *Etcd) Start(numbers ...int) {
 	e.tb.Helper()
-	for _, m := range e.chosen(numbers) {
-		if err := m.start(); err != nil {
-			e.tb.Fatal(err)
-		}
-	}
+	e.each(numbers, (*process).start)
 }
 
 // Restart stops members gracefully, starts them on the same data and waits for all.
@@ -342,9 +327,7 @@ func (e *Etcd) Restart(numbers ...int) {
 func (e *Etcd) each(numbers []int, do func(*process) error) {
 	e.tb.Helper()
 	for _, m := range e.chosen(numbers) {
-		if err := do(m.process); err != nil {
-			e.tb.Fatal(err)
-		}
+		testutil.Must(e.tb, do(m.process))
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // HTTPProxy is a Proxy that parses HTTP, so that it can count requests and respond instead of the
@@ -41,24 +42,15 @@ type Fault func(w http.ResponseWriter, r *http.Request) bool
 func NewHTTPProxy(tb testing.TB, store string, ca *pki.CA) *HTTPProxy {
 	tb.Helper()
 	target, err := url.Parse(store)
-	if err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, err)
 	transport := &http.Transport{ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 32}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, err)
 	p := &HTTPProxy{requests: map[string]int{}}
 	server := &http.Server{Handler: p, ErrorLog: log.New(io.Discard, "", 0), ReadHeaderTimeout: callLimit}
 	if target.Scheme == "https" {
 		transport.TLSClientConfig = &tls.Config{RootCAs: ca.Pool()}
-		pair, err := ca.Issue(pki.CertOptions{CommonName: "proxy", IPs: []net.IP{net.IPv4(127, 0, 0, 1)},
-			NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour)})
-		if err != nil {
-			tb.Fatal(err)
-		}
-		server.TLSConfig = &tls.Config{Certificates: []tls.Certificate{pair.TLS()}}
+		server.TLSConfig = &tls.Config{Certificates: []tls.Certificate{issue(tb, ca, "proxy").TLS()}}
 	}
 	p.forward = &httputil.ReverseProxy{
 		Rewrite:       func(r *httputil.ProxyRequest) { r.SetURL(target) },

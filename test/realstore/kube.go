@@ -5,16 +5,14 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
+	"strconv"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -43,10 +41,7 @@ const adminToken = "harness"
 func StartAPIServer(tb testing.TB) *APIServer {
 	tb.Helper()
 	testutil.Long(tb, "each start of an API server takes seconds of CPU time")
-	s, err := newAPIServer(tb, tb.TempDir())
-	if err != nil {
-		tb.Fatal(err)
-	}
+	s := newAPIServer(tb, tb.TempDir())
 	tb.Cleanup(func() {
 		s.close()
 		if tb.Failed() {
@@ -64,7 +59,7 @@ type SharedAPIServer struct {
 	mu     sync.Mutex
 	server *APIServer
 	dir    string
-	err    error
+	ready  bool
 }
 
 // Get returns the server.
@@ -73,30 +68,19 @@ func (s *SharedAPIServer) Get(tb testing.TB) *APIServer {
 	Require(tb)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.server == nil && s.err == nil {
-		s.server, s.err = s.start(tb)
+	if s.dir == "" {
+		var err error
+		s.dir, err = os.MkdirTemp("", "yacron2-kube-")
+		testutil.Must(tb, err)
+		s.server = newAPIServer(tb, s.dir)
+		s.server.Start(tb)
+		s.server.AwaitReady(tb)
+		s.ready = true
 	}
-	if s.err != nil {
-		tb.Fatal(s.err)
+	if !s.ready {
+		tb.Fatal("the API server failed to start in an earlier test")
 	}
 	return s.server
-}
-
-func (s *SharedAPIServer) start(tb testing.TB) (*APIServer, error) {
-	tb.Helper()
-	var err error
-	if s.dir, err = os.MkdirTemp("", "yacron2-kube-"); err != nil {
-		return nil, err
-	}
-	server, err := newAPIServer(tb, s.dir)
-	if err != nil {
-		return nil, err
-	}
-	if err := server.start(tb.Context()); err != nil {
-		server.close()
-		return nil, err
-	}
-	return server, nil
 }
 
 // Close ends the server, if there is one.
@@ -110,34 +94,20 @@ func (s *SharedAPIServer) Close() error {
 }
 
 // newAPIServer prepares a server with its files in dir, without starting it.
-func newAPIServer(tb testing.TB, dir string) (*APIServer, error) {
+func newAPIServer(tb testing.TB, dir string) *APIServer {
 	tb.Helper()
 	etcd, kube := built(tb, "etcd"), built(tb, "kube-apiserver")
 	ports := testcluster.FreePorts(tb, 3)
-	c, err := newCertificates(dir)
-	if err != nil {
-		return nil, err
-	}
-	pair, err := c.issuePair("kube-apiserver")
-	if err != nil {
-		return nil, err
-	}
-	files, err := c.writeFiles(pair)
-	if err != nil {
-		return nil, err
-	}
-	tokens := filepath.Join(dir, "tokens.csv")
-	if err := os.WriteFile(tokens, []byte(adminToken+",harness,1,system:masters\n"), 0o600); err != nil {
-		return nil, err
-	}
+	c := newCertificates(tb, dir)
+	files, tokens := c.Server(tb), filepath.Join(dir, "tokens.csv")
+	testutil.Must(tb, os.WriteFile(tokens, []byte(adminToken+",harness,1,system:masters\n"), 0o600))
 	client, peer, url := "http://"+loopback(ports[0]), "http://"+loopback(ports[1]), "https://"+loopback(ports[2])
 	s := &APIServer{URL: url, CA: c.CA, CAFile: files.CA, certificates: c}
 	s.etcd = newProcess("etcd", dir, etcd, "--data-dir", filepath.Join(dir, "data"), "--unsafe-no-fsync",
 		"--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer,
 		"--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer)
-	_, port, _ := strings.Cut(loopback(ports[2]), ":")
 	s.server = newProcess("kube-apiserver", dir, kube, "--etcd-servers="+client,
-		"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--secure-port="+port,
+		"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--secure-port="+strconv.Itoa(ports[2]),
 		"--service-cluster-ip-range=10.0.0.0/24", "--endpoint-reconciler-type=none",
 		"--authorization-mode=RBAC", "--token-auth-file="+tokens, "--client-ca-file="+files.CA,
 		"--tls-cert-file="+files.Cert, "--tls-private-key-file="+files.Key,
@@ -147,38 +117,7 @@ func newAPIServer(tb testing.TB, dir string) (*APIServer, error) {
 		"--disable-admission-plugins=ServiceAccount")
 	s.client = &http.Client{Timeout: callLimit,
 		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: c.CA.Pool()}, MaxIdleConnsPerHost: 16, IdleConnTimeout: callLimit}}
-	return s, nil
-}
-
-// start starts both programs and waits until the server can be used.
-func (s *APIServer) start(ctx context.Context) error {
-	if err := errors.Join(s.etcd.start(), s.server.start()); err != nil {
-		return err
-	}
-	return s.awaitReady(ctx)
-}
-
-func (s *APIServer) awaitReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
-	defer cancel()
-	tick := time.NewTicker(250 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		code, answer, err := s.request(ctx, adminToken, http.MethodGet, "/readyz", nil)
-		if err == nil && code == http.StatusOK {
-			s.etcd.raisePriority()
-			s.server.raisePriority()
-			return nil
-		}
-		if _, dead := s.server.current(); dead != nil {
-			return dead
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return fmt.Errorf("kube-apiserver is not ready: %d %s %w\n%s", code, answer, err, s.server.logTail(20))
-		}
-	}
+	return s
 }
 
 func (s *APIServer) close() {
@@ -190,21 +129,25 @@ func (s *APIServer) close() {
 func (s *APIServer) Start(tb testing.TB) {
 	tb.Helper()
 	if _, err := s.etcd.current(); err != nil {
-		if err := s.etcd.start(); err != nil {
-			tb.Fatal(err)
-		}
+		testutil.Must(tb, s.etcd.start())
 	}
-	if err := s.server.start(); err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, s.server.start())
 }
 
 // AwaitReady waits until the server can be used, as after Start.
 func (s *APIServer) AwaitReady(tb testing.TB) {
 	tb.Helper()
-	if err := s.awaitReady(tb.Context()); err != nil {
-		tb.Fatal(err)
-	}
+	testcluster.EventuallyWithin(tb, startLimit, "kube-apiserver", func() error {
+		_, err := s.server.current()
+		testutil.Must(tb, err)
+		code, answer, err := s.request(tb.Context(), adminToken, http.MethodGet, "/readyz", nil)
+		if err != nil || code != http.StatusOK {
+			return fmt.Errorf("%d %s %w\n%s", code, answer, err, s.server.logTail(20))
+		}
+		return nil
+	})
+	s.etcd.raisePriority()
+	s.server.raisePriority()
 }
 
 // Kill ends the server by SIGKILL; its etcd stays.
@@ -214,17 +157,10 @@ func (s *APIServer) Kill() {
 }
 
 // Pause freezes the server: it keeps its connections and answers nothing.
-func (s *APIServer) Pause(tb testing.TB) { tb.Helper(); s.must(tb, s.server.pause()) }
+func (s *APIServer) Pause(tb testing.TB) { tb.Helper(); testutil.Must(tb, s.server.pause()) }
 
 // Resume ends a Pause.
-func (s *APIServer) Resume(tb testing.TB) { tb.Helper(); s.must(tb, s.server.resume()) }
-
-func (s *APIServer) must(tb testing.TB, err error) {
-	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
-	}
-}
+func (s *APIServer) Resume(tb testing.TB) { tb.Helper(); testutil.Must(tb, s.server.resume()) }
 
 // ClientCertificate issues a certificate whose common name is the user's name.
 func (s *APIServer) ClientCertificate(tb testing.TB, user string) Files {
@@ -236,9 +172,7 @@ func (s *APIServer) ClientCertificate(tb testing.TB, user string) Files {
 func (s *APIServer) Request(tb testing.TB, token, method, path string, object any) (code int, answer []byte) {
 	tb.Helper()
 	code, answer, err := s.request(tb.Context(), token, method, path, object)
-	if err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, err)
 	return code, answer
 }
 

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // This is a single test, because each server takes seconds and 300 MB.
@@ -37,9 +39,7 @@ func TestAPIServer(t *testing.T) {
 	var got struct {
 		Metadata struct{ ResourceVersion string }
 	}
-	if err := json.Unmarshal(expect("a read", http.StatusOK, token, http.MethodGet, n.LeasePath("leader"), nil), &got); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, json.Unmarshal(expect("a read", http.StatusOK, token, http.MethodGet, n.LeasePath("leader"), nil), &got))
 	version := got.Metadata.ResourceVersion
 	expect("an update", http.StatusOK, token, http.MethodPut, n.LeasePath("leader"), lease("leader", "b", version))
 	expect("a stale update", http.StatusConflict, token, http.MethodPut, n.LeasePath("leader"), lease("leader", "c", version))

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // object is a Kubernetes API object as JSON.
@@ -47,9 +48,7 @@ func (s *APIServer) Namespace(tb testing.TB) *Namespace {
 	var made struct {
 		Metadata struct{ Name string }
 	}
-	if err := json.Unmarshal(answer, &made); err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, json.Unmarshal(answer, &made))
 	return &Namespace{Name: made.Metadata.Name, Server: s}
 }
 
@@ -74,9 +73,7 @@ func (n *Namespace) Token(tb testing.TB, account string) string {
 	var granted struct {
 		Status struct{ Token string }
 	}
-	if err := json.Unmarshal(answer, &granted); err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, json.Unmarshal(answer, &granted))
 	return granted.Status.Token
 }
 
@@ -172,12 +169,8 @@ func (n *Namespace) Kubeconfig(tb testing.TB, url, token string) (path string) {
 		"users":    []object{{"name": "test", "user": object{"token": token}}},
 		"contexts": []object{{"name": "test", "context": object{"cluster": "test", "user": "test", "namespace": n.Name}}},
 	})
-	if err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, err)
 	path = filepath.Join(tb.TempDir(), "kubeconfig")
-	if err := os.WriteFile(path, data, 0o600); err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, os.WriteFile(path, data, 0o600))
 	return path
 }

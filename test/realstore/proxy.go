@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Proxy forwards TCP connections to a store, counts the traffic and injects network faults.
@@ -77,13 +79,9 @@ func (l *link) end(reset bool) {
 func NewProxy(tb testing.TB, store string) *Proxy {
 	tb.Helper()
 	u, err := url.Parse(store)
-	if err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, err)
 	p := &Proxy{scheme: u.Scheme, target: u.Host, listener: l, up: openGate(), down: openGate(), links: map[*link]bool{}}
 	p.wg.Go(p.accept)
 	tb.Cleanup(p.close)

@@ -15,15 +15,14 @@ import (
 	"golang.org/x/net/http2"
 
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // echo starts an echo server and a proxy to it.
 func echo(t *testing.T) *Proxy {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for {
@@ -52,9 +51,7 @@ func roundTrip(t *testing.T, c net.Conn, word string, timeout time.Duration) (st
 
 func receive(t *testing.T, c net.Conn, n int, timeout time.Duration) (string, error) {
 	t.Helper()
-	if err := c.SetReadDeadline(time.Now().Add(timeout)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, c.SetReadDeadline(time.Now().Add(timeout)))
 	buf := make([]byte, n)
 	_, err := io.ReadFull(c, buf)
 	return string(buf), err
@@ -63,9 +60,7 @@ func receive(t *testing.T, c net.Conn, n int, timeout time.Duration) (string, er
 func dial(t *testing.T, p *Proxy) net.Conn {
 	t.Helper()
 	c, err := net.Dial("tcp", p.listener.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { c.Close() })
 	return c
 }
@@ -161,9 +156,7 @@ func TestFrameCounter(t *testing.T) {
 			f.WriteData(1, false, []byte("a message")),
 			f.WriteData(1, true, nil), // an empty frame is not a message
 		} {
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 		}
 	}
 	for piece := 1; piece < 40; piece++ {
@@ -202,9 +195,7 @@ func send(t *testing.T, p *HTTPProxy, method string, limit time.Duration) (int, 
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, method, p.URL(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	answer, err := client.Do(r)
 	if err != nil {

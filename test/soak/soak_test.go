@@ -14,6 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/test/netcluster"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const (
@@ -91,9 +92,7 @@ func (s *total) String() string {
 func audit(t *testing.T, w *netcluster.Watch, timings []netcluster.Timing, from, to time.Time, sum *total) {
 	t.Helper()
 	audits, err := w.Audits(from, to, timings...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for i, a := range audits {
 		b := a.Report()
 		sum.firings += b.Firings

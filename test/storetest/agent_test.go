@@ -2,7 +2,6 @@ package storetest
 
 import (
 	"cmp"
-	"fmt"
 	"testing"
 
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -28,13 +27,13 @@ func TestLeaderFailover(t *testing.T) {
 				f := build(t, steady, ticks)
 				f.Start()
 				for range rounds {
-					leader := f.awaitLeader(t, f.Nodes...)
+					leader := f.AwaitLeader()
 					f.awaitRuns(t, leaderJob, leader)
 					change.inject(leader)
-					next := f.awaitLeader(t, f.others(leader)...)
+					next := f.AwaitLeader(f.Others(leader)...)
 					f.awaitRuns(t, leaderJob, next)
 					change.restore(leader)
-					if now := f.awaitLeader(t, f.Nodes...); now != next {
+					if now := f.AwaitLeader(); now != next {
 						t.Errorf("%s leads, not %s any more", now.NodeName, next.NodeName)
 					}
 				}
@@ -51,18 +50,14 @@ func TestLeaderCutOff(t *testing.T) {
 	onEach(t, false, func(t *testing.T, build builder) {
 		f := build(t, fastest, ticks)
 		f.Start()
-		leader := f.awaitLeader(t, f.Nodes...)
+		leader := f.AwaitLeader()
 		f.awaitRuns(t, leaderJob, leader)
-		for _, link := range f.links[leader.NodeName] {
-			link.Block()
-		}
-		next := f.awaitLeader(t, f.others(leader)...)
+		f.links[leader.NodeName].Block()
+		next := f.AwaitLeader(f.Others(leader)...)
 		f.awaitRuns(t, leaderJob, next)
 		f.awaitRuns(t, preferJob, leader, next)
-		for _, link := range f.links[leader.NodeName] {
-			link.Heal()
-		}
-		f.awaitLeader(t, f.Nodes...)
+		f.links[leader.NodeName].Heal()
+		f.AwaitLeader()
 		f.check(t)
 	})
 }
@@ -74,22 +69,14 @@ func TestStoreOutage(t *testing.T) {
 	onEach(t, true, func(t *testing.T, build builder) {
 		f := build(t, fastest, ticks)
 		f.Start()
-		for _, outage := range []struct{ begin, end func() }{{f.kill, f.start}, {f.pause, f.resume}} {
-			leader := f.awaitLeader(t, f.Nodes...)
+		for _, outage := range []struct{ begin, end func() }{{f.store.Kill, f.store.Start}, {f.store.Pause, f.store.Resume}} {
+			leader := f.AwaitLeader()
 			f.awaitRuns(t, leaderJob, leader)
 			outage.begin()
-			for _, n := range f.Nodes {
-				testcluster.Eventually(t, n.NodeName+" is without a store", func() error {
-					v, err := n.Cluster()
-					if err == nil && (v.IsLeader || v.Quorate) {
-						err = fmt.Errorf("leads %t, quorate %t", v.IsLeader, v.Quorate)
-					}
-					return err
-				})
-			}
+			f.awaitNoStore(t)
 			f.awaitRuns(t, preferJob, f.Nodes...)
 			outage.end()
-			f.awaitRuns(t, leaderJob, f.awaitLeader(t, f.Nodes...))
+			f.awaitRuns(t, leaderJob, f.AwaitLeader())
 		}
 		f.check(t)
 	})
@@ -105,7 +92,7 @@ func TestApprovalOnAFollower(t *testing.T) {
 			n.WriteFile("dag.yaml", "dags: [{name: d, schedule: '* * * * * * *', tasks: [{id: ask, type: approval}]}]")
 		}
 		f.Start()
-		follower := f.others(f.awaitLeader(t, f.Nodes...))[0]
+		follower := f.Others(f.AwaitLeader())[0]
 		testcluster.Eventually(t, "a confirmed decision", func() error {
 			_, hint, code := follower.Command("chain", "approve", "d.ask")
 			return testcluster.Expect(hint, code, 0)
@@ -122,10 +109,10 @@ func TestChain(t *testing.T) {
 			return []testcluster.Job{{Name: leaderJob, Command: j.Write()}, {Name: "step", After: leaderJob, Command: j.Write()}}
 		})
 		f.Start()
-		leader := f.awaitLeader(t, f.Nodes...)
+		leader := f.AwaitLeader()
 		f.awaitRuns(t, "step", leader)
 		leader.Stop()
-		f.awaitRuns(t, "step", f.awaitLeader(t, f.others(leader)...))
+		f.awaitRuns(t, "step", f.AwaitLeader(f.Others(leader)...))
 		next := map[int64]string{}
 		for _, e := range f.Entries() {
 			if want := cmp.Or(next[e.Firing.Unix()], leaderJob); e.Job != want {

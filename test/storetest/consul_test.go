@@ -1,7 +1,6 @@
 package storetest
 
 import (
-	"fmt"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -20,22 +19,22 @@ func TestLeaderOnConsul(t *testing.T) {
 	t.Parallel()
 	d := realstore.StartConsul(t, realstore.ConsulOptions{Durable: true})
 	proxy := realstore.NewHTTPProxy(t, d.URL, nil)
-	f := &fixture{Cluster: testcluster.New(t, testcluster.Options{Jobs: ticks, Store: func(string) string {
-		return "backend: consul\nconsul: {address: '" + proxy.URL() + "', sessionTTL: 10, lockDelay: 1}\n"
-	}})}
+	store := d.Store()
+	store.URL = proxy.URL()
+	f := on(t, store, "sessionTTL: 10, lockDelay: 1", ticks)
 	f.Start()
-	leader := f.awaitLeader(t, f.Nodes...)
+	leader := f.AwaitLeader()
 	f.awaitRuns(t, leaderJob, leader)
 
 	first := d.Holder(consulKey)
 	leader.Stop()
-	next := f.awaitLeader(t, f.others(leader)...)
+	next := f.AwaitLeader(f.Others(leader)...)
 	f.awaitRuns(t, leaderJob, next)
 	if now := d.Holder(consulKey); now == first || d.Session(first) != nil {
 		t.Errorf("the session %s of the stopped leader still exists; %s holds the key", first, now)
 	}
 	leader.Start()
-	f.awaitLeader(t, f.Nodes...)
+	f.AwaitLeader()
 
 	if testing.Short() { // the rest waits for sessions to expire
 		f.check(t)
@@ -44,30 +43,23 @@ func TestLeaderOnConsul(t *testing.T) {
 
 	second := d.Holder(consulKey)
 	outage(t, proxy)
-	if now := f.awaitLeader(t, f.Nodes...); now != next || d.Holder(consulKey) != second {
+	if now := f.AwaitLeader(); now != next || d.Holder(consulKey) != second {
 		t.Errorf("a renewal without Consul's leader moved the lead from %s to %s", next.NodeName, now.NodeName)
 	}
 	f.awaitRuns(t, leaderJob, next)
 
 	d.LoseLeader()
-	testcluster.Eventually(t, "no leader without Consul", func() error {
-		for _, n := range f.Nodes {
-			if v, err := n.Cluster(); err != nil || v.IsLeader || v.Quorate {
-				return fmt.Errorf("%s: leads %t, quorate %t, %v", n.NodeName, v.IsLeader, v.Quorate, err)
-			}
-		}
-		return nil
-	})
+	f.awaitNoStore(t)
 	f.awaitRuns(t, preferJob, f.Nodes...)
 	d.RegainLeader()
-	next = f.awaitLeader(t, f.Nodes...)
+	next = f.AwaitLeader()
 	f.awaitRuns(t, leaderJob, next)
 	if d.Session(second) != nil || d.Holder(consulKey) == second {
 		t.Errorf("the session %s outlived the time for which it could not be renewed", second)
 	}
 
 	next.Kill()
-	f.awaitRuns(t, leaderJob, f.awaitLeader(t, f.others(next)...))
+	f.awaitRuns(t, leaderJob, f.AwaitLeader(f.Others(next)...))
 	f.check(t)
 }
 

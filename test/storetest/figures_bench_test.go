@@ -1,7 +1,6 @@
 package storetest
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -51,18 +50,21 @@ func BenchmarkStoppedLeader(b *testing.B) {
 	onEachSpeed(b, stores, func(b *testing.B, f *fixture) { benchmarkFailover(b, f, syscall.SIGTERM, 500*time.Millisecond) })
 }
 
+func oneLeader(nodes []*testcluster.Node) func() error {
+	return func() error { _, err := testcluster.Leader(nodes); return err }
+}
+
 func benchmarkFailover(b *testing.B, f *fixture, end os.Signal, goal time.Duration) {
 	b.Helper()
 	var times []time.Duration
 	for range repetitions {
-		leader := f.awaitLeader(b, f.Nodes...)
+		leader := f.AwaitLeader()
 		f.awaitRuns(b, leaderJob, leader)
 		// Vary the phase within the renewal period.
 		<-time.After(rand.N(5 * time.Second))
-		var next *testcluster.Node
-		others := f.others(leader)
+		others := f.Others(leader)
 		leader.Signal(end)
-		times = append(times, testcluster.Measure(b, "the next leader", oneLeader(others, &next)))
+		times = append(times, testcluster.Measure(b, "the next leader", oneLeader(others)))
 		leader.Await()
 		leader.Start()
 	}
@@ -75,20 +77,11 @@ func BenchmarkRestartedStore(b *testing.B) {
 	onEachSpeed(b, builders(true), func(b *testing.B, f *fixture) {
 		var times []time.Duration
 		for range 2 { // each sample needs a full outage
-			f.awaitRuns(b, leaderJob, f.awaitLeader(b, f.Nodes...))
-			f.kill()
-			for _, n := range f.Nodes {
-				testcluster.Eventually(b, n.NodeName+" is without a store", func() error {
-					v, err := n.Cluster()
-					if err == nil && v.Quorate {
-						err = errors.New("it sees the store")
-					}
-					return err
-				})
-			}
-			var leader *testcluster.Node
-			f.start()
-			times = append(times, testcluster.Measure(b, "a leader", oneLeader(f.Nodes, &leader)))
+			f.awaitRuns(b, leaderJob, f.AwaitLeader())
+			f.store.Kill()
+			f.awaitNoStore(b)
+			f.store.Start()
+			times = append(times, testcluster.Measure(b, "a leader", oneLeader(f.Nodes)))
 		}
 		testcluster.Report(b, times, 0)
 	})
@@ -124,20 +117,20 @@ func load(perMinute int) []testcluster.Job {
 func benchmarkLoad(b *testing.B, f *fixture) {
 	b.Helper()
 	const period = 15 * time.Second
-	leader := f.awaitLeader(b, f.Nodes...)
+	leader := f.AwaitLeader()
 	before := map[string]realstore.Traffic{}
 	for _, n := range f.Nodes {
-		before[n.NodeName] = f.links[n.NodeName][0].Traffic()
+		before[n.NodeName] = f.links[n.NodeName].Traffic()
 	}
 	<-time.After(period)
-	if now := f.awaitLeader(b, f.Nodes...); now != leader {
+	if now := f.AwaitLeader(); now != leader {
 		b.Errorf("leadership went from %s to %s", leader.NodeName, now.NodeName)
 	}
 	perMinute := float64(time.Minute / period)
-	for role, nodes := range map[string][]*testcluster.Node{"leader": {leader}, "follower": f.others(leader)} {
+	for role, nodes := range map[string][]*testcluster.Node{"leader": {leader}, "follower": f.Others(leader)} {
 		var sum realstore.Traffic
 		for _, n := range nodes {
-			t := f.links[n.NodeName][0].Traffic().Sub(before[n.NodeName])
+			t := f.links[n.NodeName].Traffic().Sub(before[n.NodeName])
 			sum.Messages += t.Messages
 			sum.BytesUp += t.BytesUp
 			sum.BytesDown += t.BytesDown

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -14,16 +12,14 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// fixture is a cluster and its store. Each agent reaches the store through its own proxies.
+// fixture is a cluster and its store. Each agent reaches the store through its own proxy.
 type fixture struct {
 	*testcluster.Cluster
-	links  map[string][]*realstore.Proxy // by node name
-	etcd   *realstore.Etcd               // nil on other stores
-	consul *realstore.Consul             // nil on other stores
-	kube   *realstore.Namespace          // nil on other stores
-
-	// These act on the store's processes.
-	kill, start, pause, resume func()
+	store  realstore.Store
+	links  map[string]*realstore.Proxy // by node name
+	etcd   *realstore.Etcd             // nil on other stores
+	consul *realstore.Consul           // nil on other stores
+	kube   *realstore.Namespace        // nil on other stores
 }
 
 // speed is how the lease of a cluster is configured.
@@ -90,43 +86,30 @@ func onKeyValueStores(t *testing.T, test func(t *testing.T, build builder)) {
 	}
 }
 
+// on creates a fixture whose agents have these settings for the store.
+func on(tb testing.TB, store realstore.Store, settings string, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
+	tb.Helper()
+	f := &fixture{store: store, links: map[string]*realstore.Proxy{}}
+	f.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
+		f.links[name] = realstore.NewProxy(tb, store.URL)
+		return store.Section(f.links[name].URL(), settings)
+	}})
+	return f
+}
+
 func onConsul(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
 	tb.Helper()
 	c := realstore.StartConsul(tb, realstore.ConsulOptions{Durable: true})
-	f := &fixture{links: map[string][]*realstore.Proxy{}, consul: c, kill: c.Kill, start: c.Start, pause: c.Pause, resume: c.Resume}
-	f.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
-		link := realstore.NewProxy(tb, c.URL)
-		f.links[name] = []*realstore.Proxy{link}
-		lines := "backend: consul\nconsul:\n  address: " + link.URL() + "\n"
-		if s != byDefault {
-			lines += "  sessionTTL: 10\n"
-		}
-		return lines
-	}})
+	f := on(tb, c.Store(), map[speed]string{fastest: "sessionTTL: 10", steady: "sessionTTL: 10"}[s], jobs)
+	f.consul = c
 	return f
 }
 
 func onEtcd(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
 	tb.Helper()
 	e := realstore.StartEtcd(tb, realstore.EtcdOptions{})
-	f := &fixture{links: map[string][]*realstore.Proxy{}, etcd: e,
-		kill: func() { e.Kill() }, start: func() { e.Start() }, pause: func() { e.Pause() }, resume: func() { e.Resume() }}
-	f.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
-		var urls []string
-		for _, endpoint := range e.Endpoints() {
-			link := realstore.NewProxy(tb, endpoint)
-			f.links[name] = append(f.links[name], link)
-			urls = append(urls, link.URL())
-		}
-		lines := "backend: etcd\netcd:\n  endpoints: [" + strings.Join(urls, ", ") + "]\n"
-		switch s {
-		case fastest:
-			lines += "  ttl: 3\n"
-		case steady:
-			lines += "  ttl: 9\n"
-		}
-		return lines
-	}})
+	f := on(tb, e.Store(), map[speed]string{fastest: "ttl: 3", steady: "ttl: 9"}[s], jobs)
+	f.etcd = e
 	return f
 }
 
@@ -152,23 +135,11 @@ const leaseName = "yacron2-leader"
 func onServer(tb testing.TB, server *realstore.APIServer, rules []realstore.Rule, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
 	tb.Helper()
 	n := server.Namespace(tb)
-	token := n.Account(tb, "agent", rules...)
-	f := &fixture{links: map[string][]*realstore.Proxy{}, kube: n,
-		kill: server.Kill, start: func() { server.Start(tb) },
-		pause: func() { server.Pause(tb) }, resume: func() { server.Resume(tb) }}
-	f.Cluster = testcluster.New(tb, testcluster.Options{Jobs: jobs, Store: func(name string) string {
-		link := realstore.NewProxy(tb, server.URL)
-		f.links[name] = []*realstore.Proxy{link}
-		lines := "backend: kubernetes\nkubernetes:\n  leaseNamespace: " + n.Name +
-			"\n  kubeconfig: " + n.Kubeconfig(tb, link.URL(), token) + "\n"
-		switch s {
-		case fastest:
-			lines += "  leaseDurationSeconds: 4\n  renewDeadlineSeconds: 2\n  retryPeriodSeconds: 1\n"
-		case steady:
-			lines += "  leaseDurationSeconds: 9\n  renewDeadlineSeconds: 6\n  retryPeriodSeconds: 1\n"
-		}
-		return lines
-	}})
+	f := on(tb, n.Store(tb, rules), map[speed]string{
+		fastest: "leaseDurationSeconds: 4, renewDeadlineSeconds: 2, retryPeriodSeconds: 1",
+		steady:  "leaseDurationSeconds: 9, renewDeadlineSeconds: 6, retryPeriodSeconds: 1",
+	}[s], jobs)
+	f.kube = n
 	return f
 }
 
@@ -182,44 +153,15 @@ func (f *fixture) durable(n int) *fixture {
 	return f
 }
 
-// oneLeader returns the condition that exactly one of the nodes leads and all of them see it. It
-// stores that node in leader.
-func oneLeader(nodes []*testcluster.Node, leader **testcluster.Node) func() error {
-	return func() error {
-		seen := map[string]bool{}
-		*leader = nil
-		for _, n := range nodes {
-			v, err := n.Cluster()
-			if err != nil {
-				return err
-			}
-			if v.IsLeader && *leader != nil {
-				return fmt.Errorf("%s and %s lead", n.NodeName, (*leader).NodeName)
-			}
-			if v.IsLeader {
-				*leader = n
-			}
-			seen[string(v.Leader)] = true
-		}
-		if *leader == nil || len(seen) != 1 || !seen[(*leader).NodeName] {
-			return fmt.Errorf("the nodes see %v lead", seen)
-		}
-		return nil
-	}
-}
-
-// awaitLeader waits until one of these nodes leads and returns it. A Consul session takes 20 s to
-// expire, and longer on a busy machine.
-func (f *fixture) awaitLeader(tb testing.TB, nodes ...*testcluster.Node) *testcluster.Node {
+// awaitNoStore waits until no node leads or is quorate.
+func (f *fixture) awaitNoStore(tb testing.TB) {
 	tb.Helper()
-	var leader *testcluster.Node
-	testcluster.EventuallyWithin(tb, 2*testcluster.Patience, "one node leads", oneLeader(nodes, &leader))
-	return leader
-}
-
-// others returns all nodes except one.
-func (f *fixture) others(but *testcluster.Node) []*testcluster.Node {
-	return slices.DeleteFunc(slices.Clone(f.Nodes), func(n *testcluster.Node) bool { return n == but })
+	for _, n := range f.Nodes {
+		testcluster.Eventually(tb, n.NodeName+" is without a store", func() error {
+			v, err := n.Cluster()
+			return errors.Join(err, testcluster.Expect("is_leader", v.IsLeader, false), testcluster.Expect("quorate", v.Quorate, false))
+		})
+	}
 }
 
 // awaitRuns waits until each of the nodes has run two new firings of a job.

@@ -27,7 +27,7 @@ func TestNodes(t *testing.T) {
 		tag(a)
 		tag(b)
 		c.Start()
-		f.awaitLeader(t, c)
+		f.AwaitLeader(c)
 		testcluster.Eventually(t, "a miss for lack of a node", func() error {
 			runs, err := c.Client.Runs(t.Context(), leaderJob)
 			if err == nil && !slices.ContainsFunc(runs.Missed, func(m api.Missed) bool { return m.Code == "no-node" }) {
@@ -65,7 +65,7 @@ func TestUses(t *testing.T) {
 			n.WriteFile("limits.yaml", "limits: {db: 1}")
 		}
 		f.Start()
-		f.awaitRuns(t, leaderJob, f.awaitLeader(t, f.Nodes...))
+		f.awaitRuns(t, leaderJob, f.AwaitLeader())
 		f.awaitRuns(t, "each", f.Nodes...)
 		events, err := os.ReadFile(string(f.Journal) + ".slot")
 		if err != nil || strings.Contains(string(events), "begin\nbegin") {
@@ -80,6 +80,6 @@ func TestDrain(t *testing.T) {
 	onEach(t, false, func(t *testing.T, build builder) {
 		f := build(t, steady, testcluster.DrainJobs).durable(3)
 		f.Start()
-		testcluster.CheckDrain(t, f.Cluster, f.awaitLeader(t, f.Nodes...))
+		testcluster.CheckDrain(t, f.Cluster, f.AwaitLeader())
 	})
 }

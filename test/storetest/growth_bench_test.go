@@ -31,7 +31,7 @@ func BenchmarkGrowth(b *testing.B) {
 					return jobs
 				})
 				f.Start()
-				f.awaitLeader(b, f.Nodes...)
+				f.AwaitLeader()
 				measureGrowth(b, f)
 			}
 		})

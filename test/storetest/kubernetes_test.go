@@ -36,9 +36,7 @@ func TestRollbackWithAFullLease(t *testing.T) {
 				n.Start()
 				f.awaitRuns(t, leaderJob, n)
 				n.Stop()
-				if err := json.Unmarshal(f.kube.Server.Admin(t, http.MethodGet, path, nil), &l); err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, json.Unmarshal(f.kube.Server.Admin(t, http.MethodGet, path, nil), &l))
 				return l
 			}
 			written := run(false).Annotations[states]

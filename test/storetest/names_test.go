@@ -14,27 +14,25 @@ import (
 func TestUnusualKeys(t *testing.T) {
 	t.Parallel()
 	testutil.Long(t, "it starts agents for each key")
-	for store, start := range map[string]func(testing.TB) string{
-		"consul": func(tb testing.TB) string {
-			tb.Helper()
-			return "backend: consul\nconsul: {address: '" + realstore.StartConsul(tb, realstore.ConsulOptions{}).URL + "', key: %q}"
+	for name, start := range map[string]func(testing.TB) (store realstore.Store, setting string){
+		"consul": func(tb testing.TB) (realstore.Store, string) {
+			return realstore.StartConsul(tb, realstore.ConsulOptions{}).Store(), "key"
 		},
-		"etcd": func(tb testing.TB) string {
-			tb.Helper()
-			return "backend: etcd\netcd: {endpoints: ['" + realstore.StartEtcd(tb, realstore.EtcdOptions{}).Endpoints()[0] + "'], electionName: %q}"
+		"etcd": func(tb testing.TB) (realstore.Store, string) {
+			return realstore.StartEtcd(tb, realstore.EtcdOptions{}).Store(), "electionName"
 		},
 	} {
-		t.Run(store, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			settings := start(t)
+			store, setting := start(t)
 			for key, node := range map[string]string{"service/yacron2/": "a//b", "a//b/./c/../d": "..", "e f?g#h%2F%ü+": "a b?#%/"} {
 				t.Run(key, func(t *testing.T) {
-					f := &fixture{Cluster: testcluster.New(t, testcluster.Options{Jobs: ticks, Store: func(string) string { return fmt.Sprintf(settings, key) }})}
+					f := on(t, store, fmt.Sprintf("%s: %q", setting, key), ticks)
 					first, second := f.Nodes[0], f.Nodes[1]
 					first.NodeName = node
 					first.WriteConfig()
 					first.Start()
-					f.awaitLeader(t, first)
+					f.AwaitLeader(first)
 					second.Start()
 					testcluster.Eventually(t, "a run of the leader on the other node", func() error {
 						runs, err := second.Client.AllNodes().Runs(t.Context(), leaderJob)

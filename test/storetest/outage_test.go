@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const catchUpJob = "catch-up"
@@ -31,23 +32,17 @@ func TestFiringsWithoutLeaderAreAccountedFor(t *testing.T) {
 			}
 			testcluster.SleepUntil(time.Now().Add(4 * time.Second))
 			f.Start()
-			return f.awaitLeader(t, f.Nodes...)
+			return f.AwaitLeader()
 		},
 		"the leader crashes": func(t *testing.T, f *fixture, leader *testcluster.Node) *testcluster.Node {
 			leader.Kill()
-			return f.awaitLeader(t, f.others(leader)...)
+			return f.AwaitLeader(f.Others(leader)...)
 		},
 		"the store crashes": func(t *testing.T, f *fixture, leader *testcluster.Node) *testcluster.Node {
-			f.kill()
-			testcluster.Eventually(t, "the lease has ended", func() error {
-				v, err := leader.Cluster()
-				if err != nil {
-					return err
-				}
-				return testcluster.Expect("is_leader", v.IsLeader, false)
-			})
-			f.start()
-			return f.awaitLeader(t, f.Nodes...)
+			f.store.Kill()
+			testcluster.Eventually(t, "the lease has ended", testcluster.Leads(leader, false))
+			f.store.Start()
+			return f.AwaitLeader()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -55,7 +50,7 @@ func TestFiringsWithoutLeaderAreAccountedFor(t *testing.T) {
 			onKeyValueStores(t, func(t *testing.T, build builder) {
 				f := build(t, steady, hasty).durable(2)
 				f.Start()
-				leader := f.awaitLeader(t, f.Nodes...)
+				leader := f.AwaitLeader()
 				f.awaitRuns(t, leaderJob, leader)
 				// Between two firings, so that no granted run is lost with its agent.
 				from := testcluster.NextSecond()
@@ -78,7 +73,7 @@ func TestPausedFiringsStaySkipped(t *testing.T) {
 	t.Parallel()
 	f := onEtcd(t, steady, hasty).durable(2)
 	f.Start()
-	leader := f.awaitLeader(t, f.Nodes...)
+	leader := f.AwaitLeader()
 	f.awaitRuns(t, catchUpJob, leader)
 	if _, err := leader.Client.PauseAll(t.Context(), catchUpJob, api.PauseRequest{}); err != nil {
 		t.Fatal(err)
@@ -91,7 +86,7 @@ func TestPausedFiringsStaySkipped(t *testing.T) {
 	}
 	f.awaitRuns(t, catchUpJob, leader)
 	leader.Stop()
-	f.awaitRuns(t, catchUpJob, f.awaitLeader(t, f.others(leader)...))
+	f.awaitRuns(t, catchUpJob, f.AwaitLeader(f.Others(leader)...))
 	if ran := f.Entries().Of(catchUpJob).Between(from, to); len(ran) > 0 {
 		t.Errorf("paused firings ran: %+v", ran)
 	}
@@ -113,11 +108,9 @@ func TestRoundOutlivesAllHistory(t *testing.T) {
 	f.awaitRuns(t, leaderJob, n)
 	waiting := f.Entries().Of(leaderJob).Between(from, time.Now())[0].Firing
 	n.Stop()
-	if err := os.RemoveAll(n.DataDir); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.RemoveAll(n.DataDir))
 	n.Start()
-	f.awaitLeader(t, n)
+	f.AwaitLeader(n)
 	testcluster.Eventually(t, "the step runs", func() error {
 		_, _ = n.Client.ResumeAll(t.Context(), "step") // it fails until the node has read the pause, and once that is over
 		return testcluster.Expect("runs", len(f.Entries().Of("step").Between(waiting, waiting)), 1)
@@ -130,15 +123,13 @@ func TestLockDelayDoesNotRepeatPreferLeader(t *testing.T) {
 	t.Parallel()
 	f := onConsul(t, steady, ticks)
 	f.Start()
-	leader := f.awaitLeader(t, f.Nodes...)
+	leader := f.AwaitLeader()
 	f.awaitRuns(t, preferJob, leader)
 	// On a busy machine a write can stall, and a node then runs PreferLeader jobs without the store, but not every time.
 	for clean, stalled := 0, 0; clean < 2; {
 		before := len(f.Entries().Duplicates())
 		v, err := leader.Cluster()
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		f.consul.Destroy(fmt.Sprint(v.Lease.Detail["session"]))
 		testcluster.Eventually(t, "the session is gone", func() error {
 			now, err := leader.Cluster()
@@ -147,7 +138,7 @@ func TestLockDelayDoesNotRepeatPreferLeader(t *testing.T) {
 			}
 			return err
 		})
-		leader = f.awaitLeader(t, f.Nodes...)
+		leader = f.AwaitLeader()
 		f.awaitRuns(t, preferJob, leader)
 		if doubled := f.Entries().Duplicates(); len(doubled) == before {
 			clean++

@@ -28,7 +28,7 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 		}
 		a, b := f.Nodes[0], f.Nodes[1]
 		a.Start()
-		f.awaitRuns(t, leaderJob, f.awaitLeader(t, a))
+		f.awaitRuns(t, leaderJob, f.AwaitLeader(a))
 		b.Start()
 		from := testcluster.NextSecond()
 		for _, step := range []struct {
@@ -47,14 +47,14 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 			{b, false, false, "old to old"},
 			{a, false, false, "all are upgraded again"},
 		} {
-			f.awaitLeader(t, f.Nodes...)
+			f.AwaitLeader()
 			t.Logf("%s: %s", time.Now().Format(time.TimeOnly), step.what)
 			if step.crash {
 				step.node.Kill()
 			} else {
 				step.node.Stop()
 			}
-			leader := f.awaitLeader(t, f.others(step.node)...)
+			leader := f.AwaitLeader(f.Others(step.node)...)
 			isOld[step.node] = step.old
 			step.node.Start()
 			f.awaitRuns(t, leaderJob, leader)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Validity of the test certificates, before and after now. It is long enough to avoid expiry warnings.
@@ -20,9 +21,7 @@ func NewCA(tb testing.TB) *pki.CA {
 	tb.Helper()
 	now := time.Now()
 	ca, err := pki.NewCA(pki.CAOptions{CommonName: "yacron2 test", NotBefore: now.Add(-validBefore), NotAfter: now.Add(validAfter)})
-	if err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, err)
 	return ca
 }
 
@@ -42,12 +41,8 @@ func GoodCertificate(nodeName string) pki.CertOptions {
 func (n *Node) WriteCertificate(ca *pki.CA, o pki.CertOptions) {
 	n.tb.Helper()
 	pair, err := ca.Issue(o)
-	if err != nil {
-		n.tb.Fatal(err)
-	}
-	if err := pair.Write(n.CertFile(), n.KeyFile(), true); err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, err)
+	testutil.Must(n.tb, pair.Write(n.CertFile(), n.KeyFile(), true))
 }
 
 // WriteCA makes ca the node's only trusted CA.

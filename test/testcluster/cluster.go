@@ -1,6 +1,7 @@
 package testcluster
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Options describe a cluster.
@@ -91,10 +93,8 @@ func New(tb testing.TB, o Options) *Cluster {
 		c.Nodes = append(c.Nodes, n)
 	}
 	for _, n := range c.Nodes {
-		for _, other := range c.Nodes {
-			if other != n {
-				n.Peers = append(n.Peers, other.PeerAddress())
-			}
+		for _, other := range c.Others(n) {
+			n.Peers = append(n.Peers, other.PeerAddress())
 		}
 		n.WriteConfig()
 		n.WriteJobs(jobs...)
@@ -114,9 +114,7 @@ func (o *Options) place(tb testing.TB) func(name string) (Settings, []string) {
 	}
 	// t.TempDir can be too long for a socket path.
 	dir, err := os.MkdirTemp("", "y2-")
-	if err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, err)
 	tb.Cleanup(func() {
 		if err := os.RemoveAll(dir); err != nil {
 			tb.Error(err)
@@ -136,16 +134,12 @@ func (c *Cluster) newNode(folder string, s Settings) *Node {
 	c.tb.Helper()
 	n := &Node{Settings: s, tb: c.tb, dir: filepath.Join(c.Dir, folder)}
 	for _, dir := range []string{n.configDir(), n.tlsDir()} {
-		if err := os.MkdirAll(dir, 0o700); err != nil {
-			c.tb.Fatal(err)
-		}
+		testutil.Must(c.tb, os.MkdirAll(dir, 0o700))
 	}
 	n.WriteCA(c.CA)
 	n.WriteCertificate(c.CA, GoodCertificate(s.NodeName))
 	client, err := api.NewClient(api.ClientConfig{Address: s.API(), Token: s.Token})
-	if err != nil {
-		c.tb.Fatal(err)
-	}
+	testutil.Must(c.tb, err)
 	n.Client = client
 	return n
 }
@@ -195,9 +189,7 @@ func (c *Cluster) Kill() {
 func (c *Cluster) Entries() Entries {
 	c.tb.Helper()
 	entries, err := c.Journal.Read()
-	if err != nil {
-		c.tb.Fatal(err)
-	}
+	testutil.Must(c.tb, err)
 	return entries
 }
 
@@ -231,13 +223,13 @@ func (n *Node) Sees(size, agreeing int, leader string) func() error {
 				agreed++
 			}
 		}
-		return All(
-			func() error { return Expect(n.NodeName+": cluster_size", v.ClusterSize, size) },
-			func() error { return Expect(n.NodeName+": agreeing", v.Agreeing, agreeing) },
-			func() error { return Expect(n.NodeName+": agreed rows and itself", agreed, agreeing) },
-			func() error { return Expect(n.NodeName+": leader", string(v.Leader), leader) },
-			func() error { return Expect(n.NodeName+": is_leader", v.IsLeader, leader == n.NodeName) },
-		)()
+		return errors.Join(
+			Expect(n.NodeName+": cluster_size", v.ClusterSize, size),
+			Expect(n.NodeName+": agreeing", v.Agreeing, agreeing),
+			Expect(n.NodeName+": agreed rows and itself", agreed, agreeing),
+			Expect(n.NodeName+": leader", string(v.Leader), leader),
+			Expect(n.NodeName+": is_leader", v.IsLeader, leader == n.NodeName),
+		)
 	}
 }
 

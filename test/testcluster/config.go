@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Settings is the content of a node's cluster.yaml.
@@ -172,10 +174,6 @@ func (n *Node) WriteJobs(jobs ...Job) {
 func (n *Node) write(path, content string) {
 	n.tb.Helper()
 	fresh := filepath.Join(n.dir, "fresh")
-	if err := os.WriteFile(fresh, []byte(content), 0o600); err != nil {
-		n.tb.Fatal(err)
-	}
-	if err := os.Rename(fresh, path); err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, os.WriteFile(fresh, []byte(content), 0o600))
+	testutil.Must(n.tb, os.Rename(fresh, path))
 }

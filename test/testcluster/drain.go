@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // DrainJobs returns the jobs of a cluster for CheckDrain.
@@ -21,12 +23,7 @@ func DrainJobs(j Journal) []Job {
 // CheckDrain drains the nodes of a running cluster of three with data directories. All backends behave alike.
 func CheckDrain(t *testing.T, c *Cluster, leader *Node) {
 	t.Helper()
-	var others []*Node
-	for _, n := range c.Nodes {
-		if n != leader {
-			others = append(others, n)
-		}
-	}
+	others := c.Others(leader)
 	says := func(n *Node, want int, text string, args ...string) func() error {
 		return func() error {
 			if stdout, stderr, code := n.Command(args...); code != want || !strings.Contains(stdout+stderr, text) {
@@ -37,9 +34,7 @@ func CheckDrain(t *testing.T, c *Cluster, leader *Node) {
 	}
 	must := func(check func() error) {
 		t.Helper()
-		if err := check(); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, check())
 	}
 	name, hold := leader.NodeName, string(c.Journal)+".hold"
 	must(func() error { return os.WriteFile(hold, nil, 0o600) })

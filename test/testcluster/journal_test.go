@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestJournal(t *testing.T) {
@@ -25,13 +27,9 @@ func TestJournal(t *testing.T) {
 		"tick - b r8 1",
 		"tick 2026-03-01T12:00:04Z b", // being written
 	}
-	if err := os.WriteFile(string(j), []byte(strings.Join(lines, "\n")), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(string(j), []byte(strings.Join(lines, "\n")), 0o600))
 	entries, err := j.Read()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if len(entries) != 8 {
 		t.Fatalf("%d entries, want 8: %v", len(entries), entries)
 	}
@@ -65,9 +63,7 @@ func TestJournalRejectsMalformedLines(t *testing.T) {
 		"",
 	} {
 		j := Journal(filepath.Join(t.TempDir(), "journal"))
-		if err := os.WriteFile(string(j), []byte(line+"\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(string(j), []byte(line+"\n"), 0o600))
 		if entries, err := j.Read(); err == nil {
 			t.Errorf("line %q was read as %v", line, entries)
 		}

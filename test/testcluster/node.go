@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // requestTimeout bounds one request to an agent, which may be frozen by the test.
@@ -56,9 +57,7 @@ func (n *Node) Start() {
 	cmd := exec.Command(words[0], words[1:]...)
 	cmd.SysProcAttr = ProcessAttributes()
 	p, err := Launch(cmd, n.logFile(), n.Prepare)
-	if err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, err)
 	n.process = p
 	n.paused.Store(false)
 	n.stopping.Store(false)
@@ -127,9 +126,7 @@ func (n *Node) Stop() {
 // can hold them until it calls exec. Ports are not checked for a node with a Place.
 func (n *Node) Await() {
 	n.tb.Helper()
-	if err := n.await(); err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, n.await())
 	if n.prefix != nil {
 		return
 	}
@@ -172,9 +169,7 @@ func (n *Node) ExitCode() int {
 // AwaitExit waits for a stopping agent. It must exit with code 0.
 func (n *Node) AwaitExit() {
 	n.tb.Helper()
-	if err := n.awaitExit(); err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, n.awaitExit())
 }
 
 func (n *Node) awaitExit() error {
@@ -206,13 +201,18 @@ func (n *Node) Reload() { n.tb.Helper(); n.Signal(syscall.SIGHUP) }
 
 // Cluster returns the cluster as the node sees it.
 func (n *Node) Cluster() (api.Cluster, error) {
+	return ask(n, n.Client.Cluster)
+}
+
+// ask makes one request, and adds the node's name to its error.
+func ask[T any](n *Node, request func(context.Context) (T, error)) (T, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	c, err := n.Client.Cluster(ctx)
+	answer, err := request(ctx)
 	if err != nil {
-		return c, fmt.Errorf("%s: %w", n.NodeName, err)
+		err = fmt.Errorf("%s: %w", n.NodeName, err)
 	}
-	return c, nil
+	return answer, err
 }
 
 // Peer returns the row of other in the node's view.
@@ -231,11 +231,9 @@ func (n *Node) Peer(other *Node) (api.Peer, error) {
 
 // Job returns one job as the node's API shows it.
 func (n *Node) Job(name string) (api.Job, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-	defer cancel()
-	jobs, err := n.Client.Jobs(ctx)
+	jobs, err := ask(n, n.Client.Jobs)
 	if err != nil {
-		return api.Job{}, fmt.Errorf("%s: %w", n.NodeName, err)
+		return api.Job{}, err
 	}
 	for _, j := range jobs {
 		if j.Name == name {
@@ -273,13 +271,7 @@ func runCommand(tb testing.TB, env []string, args ...string) (string, string, in
 
 // Why returns the node's decisions about a job's firings.
 func (n *Node) Why(job string) (api.Why, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-	defer cancel()
-	why, err := n.Client.Why(ctx, job, time.Time{})
-	if err != nil {
-		return why, fmt.Errorf("%s: %w", n.NodeName, err)
-	}
-	return why, nil
+	return ask(n, func(ctx context.Context) (api.Why, error) { return n.Client.Why(ctx, job, time.Time{}) })
 }
 
 // Log returns what the agents of this node have logged so far.

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // AwaitAPI waits until the agent responds. Before that it may not have installed its signal handlers.
@@ -48,9 +50,7 @@ func (n *Node) Get(path string) (string, error) {
 func (n *Node) MustGet(path string) string {
 	n.tb.Helper()
 	body, err := n.Get(path)
-	if err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, err)
 	return body
 }
 

@@ -7,24 +7,22 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // CPU returns the CPU time that the running agent has used so far.
 func (n *Node) CPU() time.Duration {
 	n.tb.Helper()
 	tasks, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", n.PID()))
-	if err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, err)
 	var sum time.Duration
 	for _, task := range tasks {
 		data, err := os.ReadFile(task)
 		if os.IsNotExist(err) {
 			continue // the thread has exited
 		}
-		if err != nil {
-			n.tb.Fatal(err)
-		}
+		testutil.Must(n.tb, err)
 		ns, err := strconv.ParseInt(strings.Fields(string(data))[0], 10, 64)
 		if err != nil {
 			n.tb.Fatalf("%s: %v", task, err)
@@ -47,15 +45,11 @@ func (n *Node) DataRSS() int64 { n.tb.Helper(); return n.memory("RssAnon:") }
 func (n *Node) memory(key string) int64 {
 	n.tb.Helper()
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.PID()))
-	if err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, err)
 	for line := range strings.Lines(string(data)) {
 		if value, ok := strings.CutPrefix(line, key); ok {
 			kB, err := strconv.ParseInt(strings.TrimSuffix(strings.TrimSpace(value), " kB"), 10, 64)
-			if err != nil {
-				n.tb.Fatal(err)
-			}
+			testutil.Must(n.tb, err)
 			return kB << 10
 		}
 	}
@@ -68,9 +62,7 @@ func (n *Node) WatchPeak() func() int64 {
 	n.tb.Helper()
 	Eventually(n.tb, "the end of the start, which frees memory", n.Logged(" started: node="))
 	const resetPeak = "5"
-	if err := os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", n.PID()), []byte(resetPeak), 0); err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", n.PID()), []byte(resetPeak), 0))
 	before := n.DataRSS()
 	return func() int64 { return n.memory("VmHWM:") - n.memory("RssFile:") - n.memory("RssShmem:") - before }
 }
@@ -109,8 +101,6 @@ func (n *Node) metric(name string) (float64, error) {
 func (n *Node) entries(list string) int {
 	n.tb.Helper()
 	entries, err := os.ReadDir(fmt.Sprintf("/proc/%d/%s", n.PID(), list))
-	if err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, err)
 	return len(entries)
 }

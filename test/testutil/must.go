@@ -1,0 +1,13 @@
+package testutil
+
+import (
+	"testing"
+)
+
+// Must ends the test if err is not nil.
+func Must(tb testing.TB, err error) {
+	tb.Helper()
+	if err != nil {
+		tb.Fatal(err)
+	}
+}
