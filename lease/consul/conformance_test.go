@@ -29,11 +29,6 @@ func anyServer(t *testing.T) *server {
 	return &server{Consul: &realstore.Consul{Admin: admin}, url: address, token: token}
 }
 
-// onEach returns the setups of a suite whose tests have a server each.
-func onEach(start func(*testing.T) *server) leasetest.New {
-	return func(t *testing.T) *leasetest.Setup { return start(t).setup(t) }
-}
-
 func TestConformance(t *testing.T) {
 	t.Parallel()
 	for name, start := range map[string]func(*testing.T) *server{"late": anyServer, "early": earlyServer} {
@@ -48,20 +43,20 @@ func TestConformance(t *testing.T) {
 // Sessions end as early as they may: no node leads for longer than that.
 func TestManagersWithEarlyExpiry(t *testing.T) {
 	t.Parallel()
-	leasetest.RunManagers(t, onEach(earlyServer))
+	leasetest.RunManagers(t, earlyServer(t).setup)
 }
 
 func TestManagers(t *testing.T) {
 	testutil.Long(t, "sessions take 20 s to expire")
 	t.Parallel()
-	leasetest.RunManagers(t, onEach(anyServer))
+	leasetest.RunManagers(t, anyServer(t).setup)
 }
 
 func TestFaults(t *testing.T) {
 	t.Parallel()
-	durable := onEach(func(t *testing.T) *server { return startServer(t, true) })
-	leasetest.RunFaults(t, durable, onEach(anyServer))
-	leasetest.RunOutages(t, durable)
+	own := func(t *testing.T) *leasetest.Setup { return newServer(t).setup(t) }
+	leasetest.RunFaults(t, own, anyServer(t).setup)
+	leasetest.RunOutages(t, own)
 }
 
 func TestLargestStates(t *testing.T) {

@@ -127,7 +127,7 @@ func TestRefusalsInWords(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			d := startServer(t, test.name == "no leader")
+			d := newServer(t)
 			s := d.open(t, nil)
 			hold := leasetest.Acquire(t, s)
 			test.begin(t, d)

@@ -30,15 +30,17 @@ type server struct {
 	url, token string // of the stores
 }
 
-func startServer(t *testing.T, durable bool) *server {
+func newServer(t *testing.T) *server {
 	t.Helper()
-	c := realstore.StartConsul(t, realstore.ConsulOptions{Durable: durable, Policy: policy})
-	proxy := realstore.NewHTTPProxy(t, c.URL, nil)
-	return &server{Consul: c, proxy: proxy, url: proxy.URL(), token: realstore.ConsulToken}
+	c := realstore.StartConsul(t, realstore.ConsulOptions{Policy: policy})
+	return (&server{Consul: c}).withProxy(t)
 }
 
-// newServer starts a server that keeps its data in memory.
-func newServer(t *testing.T) *server { t.Helper(); return startServer(t, false) }
+// withProxy returns the same Consul behind a new proxy.
+func (c *server) withProxy(t *testing.T) *server {
+	proxy := realstore.NewHTTPProxy(t, c.URL, nil)
+	return &server{Consul: c.Consul, proxy: proxy, url: proxy.URL(), token: realstore.ConsulToken}
+}
 
 // earlyServer is a newServer whose sessions end after their TTL, which is as early as Consul's manual allows.
 func earlyServer(t *testing.T) *server {

@@ -21,6 +21,7 @@ func questions(d *server) int { return d.proxy.Requests()[http.MethodGet] }
 // A server that mishandles blocking queries causes no busy loop and no false events.
 func TestWatchDoesNotSpin(t *testing.T) {
 	t.Parallel()
+	consul := newServer(t)
 	for name, next := range map[string]func(index int) int{
 		"index 0":         func(int) int { return 0 },
 		"same index":      func(i int) int { return i },
@@ -29,7 +30,7 @@ func TestWatchDoesNotSpin(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			d := newServer(t)
+			d := consul.withProxy(t)
 			d.proxy.SetFault(func(w http.ResponseWriter, r *http.Request) bool {
 				index, err := strconv.Atoi(r.URL.Query().Get("index"))
 				if err != nil { // not a blocking query
@@ -62,7 +63,7 @@ func TestWatchTells(t *testing.T) {
 	// A question that arrives after the servers were restored knows an index of the future,
 	// and waits until its time is over.
 	s.blocking = 3 * time.Second
-	stale := d.count(func(r *http.Request) bool { return !r.URL.Query().Has("consistent") })
+	stale := d.count(func(r *http.Request) bool { return r.Method == http.MethodGet && !r.URL.Query().Has("consistent") })
 	w, start := leasetest.StartWatch(t, s), time.Now()
 	saved, _, err := d.Admin.Snapshot().Save(nil)
 	testutil.Must(t, err)

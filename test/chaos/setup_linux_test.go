@@ -82,7 +82,7 @@ func startStore(t *testing.T, name string) (store realstore.Store, settings stri
 	case "etcd":
 		return realstore.StartEtcd(t, realstore.EtcdOptions{}).Store(), "ttl: 6"
 	case "consul":
-		return realstore.StartConsul(t, realstore.ConsulOptions{Durable: true}).Store(), "sessionTTL: 10"
+		return realstore.StartConsul(t, realstore.ConsulOptions{}).Store(), "sessionTTL: 10"
 	}
 	return realstore.StartAPIServer(t).Namespace(t).Store(t, realstore.WatcherRules("yacron2-leader")),
 		"leaseDurationSeconds: 6, renewDeadlineSeconds: 4, retryPeriodSeconds: 1"

@@ -14,10 +14,8 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// ConsulOptions describe a Consul server. The zero value keeps its data in memory and allows every request.
+// ConsulOptions describe a Consul server. The zero value allows every request.
 type ConsulOptions struct {
-	// Durable keeps the data on disk, as Start and LoseLeader need. Such a server takes two seconds to start.
-	Durable bool
 	// Policy turns ACLs on, and holds the rules of ConsulToken. Everything else is denied.
 	Policy string
 }
@@ -33,8 +31,8 @@ const (
 	consulID    = "00000000-0000-4000-8000-00000000000c" // in Raft
 )
 
-// Consul is a single Consul server on loopback. It accepts sessions with a TTL from 5 s, and ends
-// them after twice their TTL.
+// Consul is a single Consul server on loopback. It keeps its data when it is killed. It accepts sessions with a
+// TTL from 5 s, and ends them after twice their TTL.
 type Consul struct {
 	// URL is the address of its HTTP API.
 	URL string
@@ -58,15 +56,10 @@ func StartConsul(tb testing.TB, o ConsulOptions) *Consul {
 	}
 	dir, ports := tb.TempDir(), testutil.FreePorts(tb, 4)
 	c := &Consul{URL: "http://" + loopback(ports[0]), tb: tb, dir: dir, voters: []string{loopback(ports[1]), loopback(ports[3])}}
-	argv := []string{program, "agent", "-node=" + ConsulNode, "-node-id=" + consulID, "-bind=127.0.0.1", "-log-level=info",
-		"-hcl", fmt.Sprintf("ports { http = %d, server = %d, serf_lan = %d, serf_wan = -1, dns = -1, grpc = -1 }", ports[0], ports[1], ports[2]),
-		"-hcl", `disable_update_check = true, session_ttl_min = "5s", connect { enabled = false }`}
-	if o.Durable {
-		// Without a leader, the server would hold each request for 7 s before it says so.
-		argv = append(argv, "-server", "-bootstrap", "-data-dir="+dir, "-hcl", `performance { raft_multiplier = 1, rpc_hold_timeout = "100ms" }`)
-	} else {
-		argv = append(argv, "-dev")
-	}
+	// With -dev it would start sooner, but take five times as much CPU time while idle.
+	argv := []string{program, "agent", "-server", "-bootstrap", "-data-dir=" + dir, "-node=" + ConsulNode, "-node-id=" + consulID, "-bind=127.0.0.1",
+		"-hcl", fmt.Sprintf("ports { http = %d, server = %d, serf_lan = %d, serf_wan = -1, dns = -1 }", ports[0], ports[1], ports[2]),
+		"-hcl", `disable_update_check = true, session_ttl_min = "5s", performance { raft_multiplier = 1 }, limits { http_max_conns_per_client = 1000 }`}
 	if o.Policy != "" {
 		argv = append(argv, "-hcl", fmt.Sprintf(`acl { enabled = true, default_policy = "deny", tokens { master = %q, agent = %[1]q } }`, consulAdmin))
 	}
@@ -120,6 +113,8 @@ func (c *Consul) await(ready func() error) {
 func (c *Consul) LoseLeader() {
 	c.tb.Helper()
 	c.stopWithVoters(fmt.Sprintf(`{"id": %q, "address": %q}, {"id": "absent", "address": %q}`, consulID, c.voters[0], c.voters[1]))
+	// By default, the server holds each request for 7 s before it says that there is no leader.
+	c.server.argv = append(c.server.argv, "-hcl", `performance { rpc_hold_timeout = "100ms" }`)
 	testutil.Must(c.tb, c.server.start())
 	c.await(func() error {
 		_, _, err := c.Admin.KV().Get("any", nil)

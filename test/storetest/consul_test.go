@@ -17,7 +17,7 @@ const consulKey = "yacron2/leader"
 // loses its own leader, nothing changes. After a long outage, the old session is not reused.
 func TestLeaderOnConsul(t *testing.T) {
 	t.Parallel()
-	d := realstore.StartConsul(t, realstore.ConsulOptions{Durable: true})
+	d := realstore.StartConsul(t, realstore.ConsulOptions{})
 	proxy := realstore.NewHTTPProxy(t, d.URL, nil)
 	store := d.Store()
 	store.URL = proxy.URL()

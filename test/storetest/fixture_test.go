@@ -99,7 +99,7 @@ func on(tb testing.TB, store realstore.Store, settings string, jobs func(testclu
 
 func onConsul(tb testing.TB, s speed, jobs func(testcluster.Journal) []testcluster.Job) *fixture {
 	tb.Helper()
-	c := realstore.StartConsul(tb, realstore.ConsulOptions{Durable: true})
+	c := realstore.StartConsul(tb, realstore.ConsulOptions{})
 	f := on(tb, c.Store(), map[speed]string{fastest: "sessionTTL: 10", steady: "sessionTTL: 10"}[s], jobs)
 	f.consul = c
 	return f
