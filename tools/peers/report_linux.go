@@ -58,5 +58,7 @@ func report(w io.Writer, list []*scheduler) {
 // spread returns the median, the quartiles and the extremes.
 func spread(values []float64) []any {
 	slices.Sort(values)
-	return []any{values[len(values)/2], values[len(values)/4], values[len(values)-1-len(values)/4], values[0], values[len(values)-1]}
+	last := len(values) - 1
+	median := (values[last/2] + values[len(values)/2]) / 2
+	return []any{median, values[len(values)/4], values[last-len(values)/4], values[0], values[last]}
 }
