@@ -24,7 +24,7 @@ const module = "github.com/yacron2/yacron2"
 var mayImport = map[string][]string{
 	".":       {"command"},
 	"api":     {}, // other programs import it: nothing internal
-	"command": {"api", "election", "agent", "agent/bundle", "agent/config", "agent/httpapi", "agent/roster", "internal/bind", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify", "internal/timing"},
+	"command": {"api", "election", "agent", "agent/bundle", "agent/config", "agent/httpapi", "agent/roster", "agent/tlscheck", "internal/bind", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify", "internal/timing"},
 
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "ledger", "scheduler/...", "store",

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -18,9 +19,6 @@ const exitTrouble = 3
 
 // statusTimeout is when an agent that does not answer counts as trouble. Monitors do not wait much longer.
 const statusTimeout = 20 * time.Second
-
-// renewBefore is how long before its expiry a certificate counts as trouble, as for onTrouble.
-const renewBefore = 14 * 24 * time.Hour
 
 func statusCommand(c *command) action {
 	c.describe("Show whether everything is all right", "[options]", `
@@ -110,7 +108,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		trouble(d.Error != "", "Records cannot be written: "+d.Error+".")
 	}
 	for _, cert := range s.certificates() {
-		trouble(cert.Expires.Sub(e.Now()) < renewBefore && (cert.Use != "cluster" || len(cluster.Troubles) == 0), // or it is among them
+		trouble(cert.Expires.Sub(e.Now()) < tlscheck.RenewBefore && (cert.Use != "cluster" || len(cluster.Troubles) == 0), // or it is among them
 			"A certificate needs to be renewed: "+expiryText(cert, e.Now())+".")
 	}
 	s.addJobs(jobs, e.Now())

@@ -46,13 +46,17 @@ func (c *certFlags) validity(now time.Time) (notBefore, notAfter time.Time, err 
 	return now.Add(-clockSkew), now.AddDate(0, 0, c.days), err
 }
 
-// write puts pair into the folder as BASE.pem and BASE-key.pem and returns the two
-// paths.
+// paths returns the files of a certificate and its key: BASE.pem and BASE-key.pem in the folder.
+func (c *certFlags) paths(base string) (certFile, keyFile string) {
+	return filepath.Join(c.dir, base+".pem"), filepath.Join(c.dir, base+"-key.pem")
+}
+
+// write puts pair into the files of paths, and returns these.
 func (c *certFlags) write(pair *pki.Pair, base string) (certFile, keyFile string, err error) {
 	if err := os.MkdirAll(c.dir, 0o755); err != nil { //nolint:gosec // certificates are for all to read, keys are files for their owner alone
 		return "", "", err
 	}
-	certFile, keyFile = filepath.Join(c.dir, base+".pem"), filepath.Join(c.dir, base+"-key.pem")
+	certFile, keyFile = c.paths(base)
 	err = pair.Write(certFile, keyFile, c.force)
 	if exists, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, fs.ErrExist) {
 		err = fmt.Errorf("%s already exists: use -force to overwrite it", exists.Path)
@@ -150,6 +154,9 @@ The certificate is valid for both client and server authentication.
 		if err != nil {
 			return err
 		}
+		if certFile, keyFile := options.paths(node); sameFile(certFile, *caFile, *caKeyFile) || sameFile(keyFile, *caFile, *caKeyFile) {
+			return failf("-name=%s would replace the files of the CA", node).withHint("choose another -name or -dir")
+		}
 		if end := ca.Certificate.NotAfter; cert.NotAfter.After(end) {
 			return fmt.Errorf("the CA expires on %s: use a smaller -days", end.UTC().Format(time.DateOnly))
 		}
@@ -169,6 +176,15 @@ The certificate is valid for both client and server authentication.
 			cert.NotAfter.UTC().Format(time.DateOnly), node, absolute(*caFile), absolute(certFile), absolute(keyFile))
 		return nil
 	}
+}
+
+// sameFile reports whether a path leads to one of some existing files.
+func sameFile(path string, files ...string) bool {
+	info, _ := os.Stat(path) // nil is no file
+	return slices.ContainsFunc(files, func(file string) bool {
+		other, _ := os.Stat(file)
+		return os.SameFile(info, other)
+	})
 }
 
 // certHosts returns the names and addresses for which a certificate is valid.

@@ -138,3 +138,13 @@ func TestTLSCreateQuotesPaths(t *testing.T) {
 	run(t, nil, "tls", "ca", "create", "-dir", dir).expect(t, exitOK, []string{want}, nil)
 	run(t, nil, "tls", "cert", "create", "-dir", dir, "-name", "a").expect(t, exitOK, []string{"ca: " + filepath.Join(dir, "ca.pem")}, nil)
 }
+
+// Not even -force replaces the CA by a node's certificate: its key could not be restored.
+func TestCertCreateKeepsCA(t *testing.T) {
+	dir := t.TempDir()
+	run(t, nil, "tls", "ca", "create", "-dir", dir).expect(t, exitOK, []string{"Wrote"}, nil)
+	for _, name := range []string{"ca", "ca-key"} {
+		run(t, nil, "tls", "cert", "create", "-dir", dir, "-force", "-name", name).expect(t, exitFailed, nil, []string{"would replace the files of the CA"})
+	}
+	run(t, nil, "tls", "cert", "create", "-dir", dir, "-name", "a").expect(t, exitOK, []string{"Wrote"}, nil)
+}
