@@ -52,7 +52,7 @@ BENCHTIME   ?= 1s
 BENCHCOUNT  ?= 1
 TABLE       ?= markdown
 # Benchmarks of test/storetest that count bytes or wait for leases. make figures runs them side by side.
-WAITING     := KilledLeader/etcd KilledLeader/kubernetes RestartedStore LoadOnStore Growth/together Growth/spread
+WAITING     := KilledLeader/etcd KilledLeader/consul KilledLeader/kubernetes RestartedStore LoadOnStore Growth/together Growth/spread
 # How many random histories each property of the election is checked with, and how long
 # whole clusters are simulated.
 SIM_CHECKS  ?= 20000

@@ -9,9 +9,10 @@ import (
 // Measure is like Eventually, but polls more often and returns the time until check returned nil.
 func Measure(tb testing.TB, what string, check func() error) time.Duration {
 	tb.Helper()
+	const limit = 2 * Patience // Consul can keep a session for twice its TTL
 	start := time.Now()
-	if err := Poll(Patience, measureEvery, check); err != nil {
-		tb.Fatalf("%s: not within %v: %v", what, Patience, err)
+	if err := Poll(limit, measureEvery, check); err != nil {
+		tb.Fatalf("%s: not within %v: %v", what, limit, err)
 	}
 	return time.Since(start)
 }
