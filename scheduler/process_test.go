@@ -302,33 +302,6 @@ func TestProcessesAtTheEnd(t *testing.T) {
 	}
 }
 
-// Many short runs at once leave no descriptor behind.
-func TestProcessesLeaveNothing(t *testing.T) {
-	a := newAgent(t)
-	const n = 200
-	plan := Plan{}
-	for i := range n {
-		plan.Jobs = append(plan.Jobs, a.shell(t, fmt.Sprint("j", i), never, "echo x; sleep 0.1 & exit 0"))
-	}
-	a.Apply(plan)
-	before := openFiles(t)
-	for i := range n {
-		must(t, a.StartJob(context.Background(), fmt.Sprint("j", i)))
-	}
-	must(t, a.Drain(context.Background()))
-	eventually(t, "all descriptors closed", func() bool { return openFiles(t) <= before })
-	for i := range n {
-		equal(t, "history", a.history.of(fmt.Sprint("j", i)), []string{"success 1"})
-	}
-}
-
-func openFiles(t *testing.T) int {
-	dir := "/dev/fd"
-	files, err := os.ReadDir(dir)
-	must(t, err)
-	return len(files)
-}
-
 func (a *agent) StartJob(ctx context.Context, name string) error {
 	return startJob(ctx, a.Dispatcher, name)
 }

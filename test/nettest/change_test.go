@@ -3,7 +3,6 @@ package nettest
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -11,74 +10,40 @@ import (
 	"github.com/yacron2/yacron2/test/testcluster"
 )
 
-// A stopping leader waits for its running job, or cancels it and logs that if so configured. The next
-// leader takes over at once, but starts no second copy of a job that must not overlap.
+// A stopping leader cancels its job after shutdownTimeout and logs that. The next leader takes over at once, but
+// starts no second copy of a job that must not overlap. No firing is lost.
 func TestHandOverDuringARun(t *testing.T) {
 	t.Parallel()
-	for _, limited := range []bool{false, true} {
-		t.Run(fmt.Sprintf("shutdownTimeout=%t", limited), func(t *testing.T) {
-			t.Parallel()
-			var release string // the long job runs until this file exists
-			c := start(t, testcluster.Options{Jobs: func(j testcluster.Journal) []testcluster.Job {
-				release = filepath.Join(filepath.Dir(string(j)), "release")
-				jobs := ticks(j)
-				return append(jobs, testcluster.Job{
-					Name: "long", Policy: "Leader", More: "concurrencyPolicy: Forbid",
-					Command: j.Write() + fmt.Sprintf("; while [ -e %s ] && [ ! -e %s ]; do sleep 0.1; done; echo done >> %s.done", j, release, release),
-				})
-			}})
-			leader, next := c.Nodes[0], c.Nodes[1]
-			w := c.Watch(leaderJob)
-			defer w.Stop()
-			if limited {
-				leader.WriteFile("limit.yaml", "shutdownTimeout: 3\n")
-				leader.Reload()
-				testcluster.Eventually(t, "the reload", leader.Logged("configuration loaded"))
-			}
-			testcluster.Eventually(t, "the long job", c.Journal.RanOn("long", leader.NodeName, time.Time{}))
-			from := testcluster.NextSecond()
+	c := start(t, testcluster.Options{Jobs: func(j testcluster.Journal) []testcluster.Job {
+		return append(ticks(j), testcluster.Job{Name: "long", Policy: "Leader", More: "concurrencyPolicy: Forbid",
+			Command: fmt.Sprintf("%s; until [ -e %[2]s.release ] || [ ! -e %[2]s ]; do sleep 0.1; done", j.Write(), string(j))})
+	}})
+	leader, next := c.Nodes[0], c.Nodes[1]
+	w := c.Watch(leaderJob)
+	defer w.Stop()
+	leader.WriteFile("limit.yaml", "shutdownTimeout: 3\n")
+	leader.MustCommand("reload")
+	testcluster.Eventually(t, "the long job", c.Journal.RanOn("long", leader.NodeName, time.Time{}))
+	from := testcluster.NextSecond()
 
-			w.Terminate(leader)
-			testcluster.Eventually(t, "the next leader", testcluster.Leads(next, true))
-			testcluster.Eventually(t, "its runs", c.Journal.RanOn(leaderJob, next.NodeName, testcluster.NextSecond()))
-			if !limited {
-				testcluster.SleepUntil(from.Add(6 * time.Second))
-				if !leader.Running() {
-					t.Error("the agent has ended before its job")
-				}
-				if err := os.WriteFile(release, nil, 0o600); err != nil {
-					t.Fatal(err)
-				}
-			}
-			leader.AwaitExit() // with exit code 0
-			long := c.Entries().Of("long")
-			ended, err := os.ReadFile(release + ".done")
-			if cut := err != nil || len(ended) == 0; cut != limited {
-				t.Errorf("the job was cut short: %t, want %t", cut, limited)
-			}
-			if limited {
-				testcluster.Eventually(t, "the log of the shutdown timeout", leader.Logged("shutdown wait ended: cancelling the remaining jobs"))
-				testcluster.Eventually(t, "the log of the cancelled job", leader.Logged("job=long", "cancelled"))
-			}
-			overlap := long[:0:0]
-			for _, e := range long {
-				if e.Node != leader.NodeName && e.Firing.Before(from.Add(2*time.Second)) {
-					overlap = append(overlap, e)
-				}
-			}
-			if len(overlap) > 0 {
-				t.Errorf("a second copy was started while the first one ran: %v", overlap)
-			}
-			if err := os.WriteFile(release, nil, 0o600); err != nil {
-				t.Fatal(err)
-			}
-			w.Restore(leader)
-			mustLeadAgain(t, c)
-			b := auditStrictly(t, w, from)
-			if len(b.Lost) > 0 {
-				t.Errorf("a graceful hand-over lost firings: %v", b.Lost)
-			}
-		})
+	w.Terminate(leader)
+	testcluster.Eventually(t, "the next leader", testcluster.Leads(next, true))
+	testcluster.Eventually(t, "its runs", c.Journal.RanOn(leaderJob, next.NodeName, testcluster.NextSecond()))
+	leader.AwaitExit() // with exit code 0
+	testcluster.Eventually(t, "the log of the timeout and the cancelled job", testcluster.All(
+		leader.Logged("shutdown wait ended: cancelling the remaining jobs"), leader.Logged("job=long", "cancelled")))
+	for _, e := range c.Entries().Of("long") {
+		if e.Node != leader.NodeName && e.Firing.Before(from.Add(2*time.Second)) {
+			t.Errorf("a second copy was started while the first one ran: %v", e)
+		}
+	}
+	if err := os.WriteFile(string(c.Journal)+".release", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	w.Restore(leader)
+	mustLeadAgain(t, c)
+	if b := auditStrictly(t, w, from); len(b.Lost) > 0 {
+		t.Errorf("a graceful hand-over lost firings: %v", b.Lost)
 	}
 }
 

@@ -204,12 +204,7 @@ func TestLeaderKilledBeforeAFiring(t *testing.T) {
 	defer w.Stop()
 	from := testcluster.NextSecond()
 	for range 5 {
-		testcluster.Eventually(t, "the moment before a firing", func() error {
-			if left := time.Until(testcluster.NextSecond()); left > 150*time.Millisecond || left < 50*time.Millisecond {
-				return fmt.Errorf("%v to go", left)
-			}
-			return nil
-		})
+		testcluster.SleepUntil(testcluster.NextSecond().Add(900 * time.Millisecond))
 		killed := time.Now()
 		w.Kill(leader)
 		testcluster.Measure(t, "the next leader", testcluster.Leads(next, true))
