@@ -19,10 +19,8 @@ import (
 func startNtfy(t *testing.T) (base, token string) {
 	t.Helper()
 	program, err := exec.LookPath("ntfy")
-	if err != nil && os.Getenv("CI") == "true" && os.Getenv("YACRON2_TEST_WITHOUT_NTFY") == "" {
-		t.Fatal(err)
-	} else if err != nil {
-		t.Skip("needs ntfy")
+	if err != nil {
+		testutil.Missing(t, "the ntfy server")
 	}
 	dir, address := t.TempDir(), net.JoinHostPort("127.0.0.1", strconv.Itoa(testutil.FreePorts(t, 1)[0]))
 	config := filepath.Join(dir, "server.yml")

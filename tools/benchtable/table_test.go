@@ -33,10 +33,10 @@ func TestColumns(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := strings.Join([]string{
-		"package       benchmark      ns/op  B/op  allocs/op  median-ms  max-ms",
-		"scheduler     Next/leap-day   9876   512          3",
-		"scheduler     Parse           1020",
-		"test/e2e  ColdStart                                  310.5     402",
+		"package    benchmark      ns/op  B/op  allocs/op  median-ms  max-ms",
+		"scheduler  Next/leap-day   9876   512          3",
+		"scheduler  Parse           1020",
+		"test/e2e   ColdStart                                  310.5     402",
 		"",
 	}, "\n")
 	if got := out.String(); got != want {
