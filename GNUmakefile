@@ -33,9 +33,8 @@ RACED       ?= ./test/e2e ./lease/... ./agent ./agent/apply ./agent/feed ./agent
 RACEDSHORT  ?= ./scheduler/...
 # Packages with long tests that only compute: they pass however little CPU time they get.
 COMPUTING   := ./core ./test/simulation ./election ./agent/alarm ./scheduler/schedule ./tools/release
-# Tests that measure the memory of agents, or build programs
-# themselves: the race detector would falsify the former and slow down the latter. It also makes a write of
-# 10,000 states outlast the store's time limit.
+# Tests that measure the memory of agents, or build programs themselves: the race detector would falsify the
+# former and slow down the latter. It also makes a write of 10,000 states outlast the store's time limit.
 UNRACED     := ^Test(MutantsAreCaught|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|LargestStates)$$
 # Packages with tests that have a long version: they ask testing.Short, some of them through
 # testutil, rapid, leasetest or realstore.
@@ -51,8 +50,9 @@ BENCHPKGS   ?= $(shell grep -rl --include='*_test.go' '^func Benchmark' . | xarg
 BENCHTIME   ?= 1s
 BENCHCOUNT  ?= 1
 TABLE       ?= markdown
-# Benchmarks of test/storetest that count bytes or wait for leases. make figures runs them side by side.
-WAITING     := KilledLeader/etcd KilledLeader/consul KilledLeader/kubernetes RestartedStore LoadOnStore Growth/together Growth/spread
+# Benchmarks that mostly wait: for leases, or while they count bytes or idle time. make figures runs them side by side.
+WAITING     := KilledLeader/etcd KilledLeader/consul KilledLeader/kubernetes StoppedLeader/kubernetes \
+	RestartedStore LoadOnStore Growth/together Growth/spread Versions/idle
 # How many random histories each property of the election is checked with, and how long
 # whole clusters are simulated.
 SIM_CHECKS  ?= 20000
@@ -148,7 +148,7 @@ figures: ## Run the benchmarks and put their table into tools/benchtable/README.
 	@{ cat bin/figures.head; echo; cat bin/figures.md; } >tools/benchtable/README.md
 
 $(WAITING:%=waiting/%): waiting/%:
-	@$(GOBENCH) -bench '$*' ./test/storetest
+	@$(GOBENCH) -bench '$*' $(if $(filter Versions/%,$*),./test/e2e,./test/storetest)
 
 .PHONY: scale
 scale: ## Measure what a node costs in clusters of SCALE nodes, all in one process
