@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -158,7 +157,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	d.started = d.clock.wall
 	d.plan = planned{d: d, entries: make(map[string]*entry)}
 	d.roles = newRoles(d)
-	d.runs = supervisor{d: d, unwanted: make(map[string]cancellation), width: max(4, runtime.GOMAXPROCS(0)), detach: make(chan struct{}), logs: finishedLogs{limit: logBytes}}
+	d.runs = newSupervisor(d)
 	d.outcomes, d.upgrade = scribe{d: d, decisions: make(map[uint64]*decision)}, upgrade{d: d}
 	d.reboots = reboots{d: d, pending: make(map[string]*pendingReboot)}
 

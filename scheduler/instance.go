@@ -1,11 +1,13 @@
 package scheduler
 
 import (
+	"container/list"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
+	"runtime"
 	"slices"
 	"time"
 
@@ -45,6 +47,14 @@ type supervisor struct {
 
 	detach             chan struct{} // closed by HandOver
 	incoming, outgoing *Handover     // from the previous agent and for the next; nil: none
+}
+
+func newSupervisor(d *Dispatcher) supervisor {
+	return supervisor{
+		d: d, byRun: make(map[core.Run]*instance), asked: make(map[uint64]*instance), unwanted: make(map[string]cancellation),
+		left: make(map[string]core.Run), width: max(4, runtime.GOMAXPROCS(0)), detach: make(chan struct{}),
+		logs: finishedLogs{limit: logBytes, of: make(map[*entry]*list.Element)},
+	}
 }
 
 // cancellation is that of a firing which has not been granted yet.

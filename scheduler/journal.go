@@ -51,7 +51,7 @@ func (inst *instance) journalValue(result core.Result, at core.Time) (name strin
 // load returns what the previous agent has left: the states of the local lane, and the journal.
 func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 	h := s.d.history
-	s.byRun, s.asked, s.left, states = make(map[core.Run]*instance), make(map[uint64]*instance), make(map[string]core.Run), h.Values.All()
+	states = h.Values.All()
 	running := make(map[string]bool)
 	for _, r := range h.Started() {
 		running[r.ID] = true

@@ -96,11 +96,11 @@ func (s *supervisor) ranInOtherLane(e *entry, g core.Start) bool {
 
 // reasonFor returns the decision that a grant stands for.
 func (s *supervisor) reasonFor(e *entry, g core.Start) Decided {
-	v, at := decisionOn(g.Run).because(DecidedRun, e.owner), timeOf(g.Firing)
+	v, at := decisionOn(g.Run).because(DecidedRun, *e.owner), timeOf(g.Firing)
 	if laneOf(g.Chain) == shared {
 		v = v.with(DecidedRun, CodeGranted, "the cluster granted this firing to this node")
 	}
-	missedIt := !at.After(s.d.started) || !at.After(e.passed)
+	missedIt := !at.After(s.d.started) || g.Firing <= e.passed
 	switch {
 	case g.Attempt > 1:
 	case g.Firing == 0 && !g.Manual:

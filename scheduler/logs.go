@@ -14,38 +14,44 @@ const logBytes = 64 << 20
 type finishedLogs struct {
 	limit int
 	total int
-	order list.List // of *entry, the one that ended longest ago first
+	order list.List // of finishedLog, the one that ended longest ago first
+	of    map[*entry]*list.Element
 }
 
-// finishedLog is an entry's place among them.
+// finishedLog is the output of one run.
 type finishedLog struct {
-	run  string // its id
-	log  *run.Log
-	size int
-	at   *list.Element
+	entry *entry
+	run   string // its id
+	log   *run.Log
+	size  int
 }
 
-// keep replaces the entry's log by that of a run. mu of the Dispatcher is held for all
-// methods.
+// get returns the entry's log, or the zero value. mu of the Dispatcher is held for all methods.
+func (f *finishedLogs) get(e *entry) (l finishedLog) {
+	if at := f.of[e]; at != nil {
+		l = at.Value.(finishedLog)
+	}
+	return l
+}
+
+// keep replaces the entry's log by that of a run.
 func (f *finishedLogs) keep(e *entry, id string, log *run.Log) {
 	f.drop(e)
 	if log == nil {
 		return
 	}
-	e.finished = finishedLog{run: id, log: log, size: log.Size(), at: f.order.PushBack(e)}
-	f.total += e.finished.size
+	l := finishedLog{e, id, log, log.Size()}
+	f.of[e], f.total = f.order.PushBack(l), f.total+l.size
 	for f.total > f.limit && f.order.Len() > 1 {
-		f.drop(f.order.Front().Value.(*entry))
+		f.drop(f.order.Front().Value.(finishedLog).entry)
 	}
 }
 
 func (f *finishedLogs) drop(e *entry) {
-	if e.finished.at == nil {
-		return
+	if at := f.of[e]; at != nil {
+		f.total -= f.order.Remove(at).(finishedLog).size
+		delete(f.of, e)
 	}
-	f.total -= e.finished.size
-	f.order.Remove(e.finished.at)
-	e.finished = finishedLog{}
 }
 
 // Logs returns the output lines of the newest running instance of the job, else of the
@@ -62,7 +68,8 @@ func (d *Dispatcher) Logs(name string) (log *run.Log, id string, ok bool) {
 			return inst.process.Log(), inst.record.ID, true
 		}
 	}
-	return e.finished.log, e.finished.run, e.finished.log != nil
+	last := d.runs.logs.get(e)
+	return last.log, last.run, last.log != nil
 }
 
 // RunLog returns the output of a run of this node, as long as it is in memory; otherwise log is nil.
@@ -83,8 +90,8 @@ func (d *Dispatcher) RunLog(name, id string) (log *run.Log, pending bool) {
 			return inst.process.Log(), false
 		}
 	}
-	if e.finished.run == id {
-		return e.finished.log, false
+	if last := d.runs.logs.get(e); last.run == id {
+		return last.log, false
 	}
 	return nil, false
 }

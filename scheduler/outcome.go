@@ -46,7 +46,7 @@ func (s *scribe) note(e *entry, v Decided) {
 // unsettled notes that the state of a chain could not be written while a firing is due.
 func (s *scribe) unsettled(key string, err error) {
 	e, due := s.d.plan.configured(core.Name(key)), s.d.loop.State(key).Next
-	if e == nil || e.role != core.Here || due == 0 || due > millis(s.d.now()) || e.passed.After(timeOf(due)) {
+	if e == nil || e.role != core.Here || due == 0 || due > millis(s.d.now()) || e.passed > due {
 		return
 	}
 	v := Decided{Firing: timeOf(due), Trigger: TriggerSchedule}.with(DecidedPending, CodeUnsettled, err.Error())

@@ -51,16 +51,17 @@ type entry struct {
 	index   int       // in the configuration
 	retired bool      // a removed step that open rounds still need
 
-	owner  election.Decision // by the newest view
-	role   core.Role         // in the shared lane
-	held   bool              // it waits for the pauses of the other nodes
-	next   time.Time         // its coming firing; zero: none
-	passed time.Time         // the newest firing that was due while this node did not own it
+	owner  *election.Decision // by the newest view, and shared with other entries; never nil
+	role   core.Role          // in the shared lane
+	held   bool               // it waits for the pauses of the other nodes
+	next   time.Time          // its coming firing; zero: none
+	passed core.Time          // the newest firing that was due while this node did not own it
 
 	instances []*instance
-	finished  finishedLog
 	decided   decisionRing
 }
+
+var undecided = new(election.Decision)
 
 // jobChain is a set of jobs that are connected by After, the tasks of a DAG, or else one job.
 type jobChain struct {
@@ -175,7 +176,7 @@ func (p *planned) replaceJobs(jobs []*Job) {
 	}
 	p.jobs, p.kept = make([]*entry, len(jobs)), kept
 	for i, job := range jobs {
-		e := cmp.Or(p.entries[job.Name], &entry{name: job.Name})
+		e := cmp.Or(p.entries[job.Name], &entry{name: job.Name, owner: undecided})
 		e.job, e.lastJob, e.index = job, job, i
 		p.entries[job.Name], p.jobs[i] = e, e
 	}
@@ -292,7 +293,7 @@ func (p *planned) recorded(name string) *entry {
 	if e := p.entries[name]; e != nil {
 		return e
 	}
-	return &entry{name: name, lastJob: &Job{Name: name}}
+	return &entry{name: name, lastJob: &Job{Name: name}, owner: undecided}
 }
 
 // configure passes the chains to the loop.

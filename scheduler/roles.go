@@ -328,11 +328,15 @@ func (r *roles) assign() {
 		}
 		d.loop.ClusterChanged()
 	}
+	owner := undecided
 	for _, c := range d.plan.chains {
 		sole, changed := false, false
 		for _, e := range c.members {
 			role, held := e.role, e.held
-			e.owner = e.job.Decide(d.plan.elect, r.view)
+			if decision := e.job.Decide(d.plan.elect, r.view); decision != *owner {
+				owner = new(decision)
+			}
+			e.owner = owner
 			e.held = !r.returned.IsZero() && !(r.hurried && e.job.deadline() < 2*pausesWait)
 			var cutOff bool
 			if e.role, cutOff = r.sharedRole(e); e.name == c.name {

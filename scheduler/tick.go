@@ -40,7 +40,7 @@ func (r *roles) tick(now time.Time) {
 
 // pass notes firings of a job that are due.
 func (r *roles) pass(e *entry, v Decided) {
-	d, why := r.d, e.owner
+	d, why := r.d, *e.owner
 	switch c := e.chain; {
 	case c.lane == local && e.job.Excluded && r.noNodeFor(e.job):
 		if !spansHave(r.Pauses(e.name), millis(v.Firing)) {
@@ -61,7 +61,7 @@ func (r *roles) pass(e *entry, v Decided) {
 	case why.Action == election.Run:
 		why = election.Decision{Code: election.CodeNotOwner, Reason: "nodes with another job set run it"}
 	}
-	e.passed = v.Firing
+	e.passed = millis(v.Firing)
 	d.outcomes.note(e, v.because(DecidedSkipped, why))
 }
 
