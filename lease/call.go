@@ -2,6 +2,7 @@ package lease
 
 import (
 	"encoding/json"
+	"errors"
 	"strings"
 )
 
@@ -21,3 +22,27 @@ func JSON(v any) []byte {
 	data, _ := json.Marshal(v)
 	return data
 }
+
+// call calls the store with the timeout for that kind of request, and records metrics.
+func (c *Config) call(ctx context.Context, name string, do func(context.Context) error) error {
+	limit := c.Timing.Call
+	switch name {
+	case "renew":
+		limit = c.Timing.RenewCall
+	case "claim", "mark":
+		limit = max(limit, updateLimit)
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	start := c.Clock()
+	err := do(ctx)
+	switch {
+	case err == nil:
+		c.Metrics.AddSample([]string{"yacron2", "lease", name}, float32((c.Clock()-start).Seconds()*1000))
+	case !errors.Is(err, ErrHeld) && !errors.Is(err, ErrLockDelay) && !errors.Is(err, ErrLost):
+		c.count("failure")
+	}
+	return err
+}
+
+func (c *Config) count(name string) { c.Metrics.IncrCounter([]string{"yacron2", "lease", name}, 1) }

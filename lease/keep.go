@@ -34,24 +34,18 @@ func (m *Manager) keep(ctx context.Context, pause time.Duration) {
 	}
 }
 
-// watch starts the next pass early when the store reports a change.
-func (m *Manager) watch(ctx context.Context) {
-	changed := func() {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		m.stale = true
-		m.wake()
-	}
+// watchRecord calls changed whenever the record may have changed, until ctx ends.
+func watchRecord(ctx context.Context, c *Config, changed func()) {
 	for pause := minWatchPause; ; pause = min(2*pause, maxWatchPause) {
-		start := m.clock()
-		err := m.store.Watch(ctx, changed)
-		if m.clock()-start > maxWatchPause { // a watch that ends at once keeps the longer pause
+		start := c.Clock()
+		err := c.Store.Watch(ctx, changed)
+		if c.Clock()-start > maxWatchPause { // a watch that ends at once keeps the longer pause
 			pause = minWatchPause
 		}
 		if timing.Sleep(ctx, jitter(pause)) != nil {
 			return
 		}
-		m.log.Debug("lease watch ended; restarting", "error", err, "pause", pause)
+		c.Logger.Debug("lease watch ended; restarting", "error", err, "pause", pause)
 		changed() // changes since the watch ended were not reported
 	}
 }
@@ -66,7 +60,7 @@ func jitter(d time.Duration) time.Duration {
 func (m *Manager) pass(ctx context.Context) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.reloadCredentials() // first, because the store may reject the current ones
+	m.unlocked(func() { m.reloads.run(&m.cfg) }) // first, because the store may reject the current ones
 	if wait := m.release(ctx); wait > 0 {
 		return wait
 	}
@@ -80,21 +74,25 @@ func (m *Manager) pass(ctx context.Context) time.Duration {
 	return m.untilDue()
 }
 
-// reloadCredentials loads changed credentials, if that is due.
-func (m *Manager) reloadCredentials() {
-	now := m.clock()
-	if now-m.reloadedAt < maintenanceInterval {
+// reloads checks the store's credentials for changes. Only pass uses it.
+type reloads struct {
+	at      time.Duration
+	failure string // that was logged last
+}
+
+// run loads changed credentials, if that is due.
+func (r *reloads) run(c *Config) {
+	now := c.Clock()
+	if now-r.at < maintenanceInterval {
 		return
 	}
-	m.reloadedAt = now
-	var err error
-	m.unlocked(func() { err = m.store.Reload() })
-	switch {
+	r.at = now
+	switch err := c.Store.Reload(); {
 	case err == nil:
-		m.reloadFailure = ""
-	case err.Error() != m.reloadFailure:
-		m.reloadFailure = err.Error()
-		m.log.Warn("failed to reload the store's credentials; keeping the current ones", "error", err)
+		r.failure = ""
+	case err.Error() != r.failure:
+		r.failure = err.Error()
+		c.Logger.Warn("failed to reload the store's credentials; keeping the current ones", "error", err)
 	}
 }
 
@@ -165,7 +163,8 @@ func (m *Manager) renew(ctx context.Context) time.Duration {
 	})
 	switch {
 	case err == nil:
-		m.held(renewed, now)
+		m.tenure.begin(&m.cfg, renewed, now)
+		m.responded(now)                            // like a read, a renewal proves that this process holds the record
 		m.stale = m.stale || m.snapshot.Full != nil // to learn when there is space again
 		m.publish()
 		return 0
@@ -183,22 +182,6 @@ func (m *Manager) renew(ctx context.Context) time.Duration {
 	return wait
 }
 
-// held records a hold that was requested at sent.
-func (m *Manager) held(hold Hold, sent time.Duration) {
-	m.hold, m.renewed = &hold, sent
-	t := m.cfg.Timing
-	m.next = sent + min(t.Renew, time.Duration(float64(t.Renew)*hold.Duration.Seconds()/t.Duration.Seconds()))
-	// A successful renewal proves, like a read, that this process holds the record.
-	m.responded(sent)
-	low := hold.Duration < t.Floor
-	if low && !m.lowGrant {
-		m.log.Warn("granted lease duration is too short: Leader jobs stay idle", "granted", hold.Duration, "needed", t.Floor)
-	} else if !low && m.lowGrant {
-		m.log.Info("granted lease duration is long enough again", "granted", hold.Duration)
-	}
-	m.lowGrant = low
-}
-
 // lose ends the current hold if it has the token.
 func (m *Manager) lose(token uint64, why error) {
 	m.stale = true
@@ -207,7 +190,7 @@ func (m *Manager) lose(token uint64, why error) {
 	}
 	m.hold = nil
 	m.snapshot.Record.Own = false
-	m.cfg.Metrics.IncrCounter([]string{"yacron2", "lease", "lost"}, 1)
+	m.cfg.count("lost")
 	m.log.Warn("lease lost", "reason", why)
 	m.publish()
 }
@@ -224,7 +207,7 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 			defer m.publish()
 			return m.failed(ctx, "reading the lease", err, now)
 		}
-		if now = m.clock(); !m.mayAcquire(now) {
+		if now = m.clock(); !m.observation.free(now) || m.hold != nil || !m.candidate() {
 			return 0
 		}
 		switch err := m.acquire(ctx); {
@@ -249,13 +232,6 @@ func (m *Manager) nextRead() time.Duration {
 	return at
 }
 
-// mayAcquire reports whether this process should request the record now.
-func (m *Manager) mayAcquire(now time.Duration) bool {
-	r := m.snapshot.Record
-	free := r.Holder == "" && now >= m.deletedHeldUntil || r.Own || r.TTL > 0 && now >= m.recordSince+r.TTL
-	return free && m.hold == nil && m.candidate()
-}
-
 // readRecord replaces the snapshot.
 func (m *Manager) readRecord(ctx context.Context) error {
 	m.stale = false // before the call, so that a change during it is not missed
@@ -269,22 +245,12 @@ func (m *Manager) readRecord(ctx context.Context) error {
 		m.stale = true
 		return err
 	}
-	now, before, after := m.clock(), m.snapshot.Record, s.Record
-	switch {
-	case after.Holder != "" || after.Released:
-		m.deletedHeldUntil = 0
-	case before.Holder != "" && !before.Own && before.TTL > 0: // a third party has deleted it
-		m.deletedHeldUntil = m.recordSince + before.TTL
-	}
-	if after.HolderID != before.HolderID || after.Version != before.Version {
-		m.recordSince = now
-	}
-	m.snapshot = s
+	m.observation.replace(s, m.clock())
 	m.responded(sent)
-	if m.hold != nil && !after.Own {
+	if m.hold != nil && !s.Record.Own {
 		m.hold = nil
-		m.cfg.Metrics.IncrCounter([]string{"yacron2", "lease", "lost"}, 1)
-		m.log.Warn("lease lost: it was changed or deleted by another client", "holder", after.Holder)
+		m.cfg.count("lost")
+		m.log.Warn("lease lost: it was changed or deleted by another client", "holder", s.Record.Holder)
 	}
 	m.publish()
 	return nil
@@ -302,8 +268,9 @@ func (m *Manager) acquire(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	m.cfg.Metrics.IncrCounter([]string{"yacron2", "lease", "acquired"}, 1)
-	m.held(hold, sent)
+	m.cfg.count("acquired")
+	m.tenure.begin(&m.cfg, hold, sent)
+	m.responded(sent)
 	m.snapshot.Record.Holder, m.snapshot.Record.Own = m.cfg.Identity.NodeName, true
 	m.publish()
 	return nil

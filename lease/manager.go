@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,7 @@ const (
 // Coordinator, and store.Store. All methods are safe for concurrent use.
 type Manager struct {
 	states
+	pages
 	cfg   Config
 	store Store
 	log   hclog.Logger
@@ -35,7 +37,6 @@ type Manager struct {
 
 	updates chan struct{}
 	kick    chan struct{} // starts the next pass early
-	dirty   chan struct{} // has an element while the store lacks this node's page
 	rebeat  chan struct{} // the heartbeat may be outdated
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
@@ -54,34 +55,20 @@ type Manager struct {
 	expiry       *time.Timer   // fires then
 
 	releasing bool // a request to free hold was sent, and may have succeeded
-	hold      *Hold
-	renewed   time.Duration // when the newest successful renewal was sent
-	next      time.Duration // when the next renewal is due
+	tenure
 
-	snapshot Snapshot
-	read     time.Duration // when the newest successful read was sent
-	wasRead  bool
-	stale    bool // the snapshot may be outdated, so the next pass reads
-	// recordSince is when this process first saw this version of the record. Timestamps written by other
-	// machines are not trusted.
-	recordSince time.Duration
-	// deletedHeldUntil is the time until which a record deleted by a third party still counts as held, because its
-	// holder may not have noticed yet.
-	deletedHeldUntil time.Duration
+	observation
+	read    time.Duration // when the newest successful read was sent
+	wasRead bool
+	stale   bool // the snapshot may be outdated, so the next pass reads
 
 	claimed    map[string]bool // one-shots whose claim is not settled
 	failure    string          // the last failure of a read or a renewal
 	failures   warnings        // of reads and renewals
-	lowGrant   bool            // the granted duration is below the floor, and that was logged
 	lastLeader string
 
-	page        []byte // of this node, as of the last Publish
-	unpublished warnings
-	duplicates  warnings // other processes with this node's name
-
-	maintainedAt  time.Duration
-	reloadedAt    time.Duration
-	reloadFailure string
+	maintainedAt time.Duration
+	reloads      reloads
 }
 
 // New returns a Manager for cfg without contacting the store. The Manager takes ownership of the store.
@@ -92,9 +79,7 @@ func New(cfg Config) (*Manager, error) {
 	if err := cfg.Timing.Validate(); err != nil {
 		return nil, err
 	}
-	if cfg.Logger == nil {
-		cfg.Logger = hclog.NewNullLogger()
-	}
+	cfg.Logger = cmp.Or(cfg.Logger, hclog.NewNullLogger()).Named("lease")
 	if cfg.Metrics == nil {
 		cfg.Metrics = &metrics.BlackholeSink{}
 	}
@@ -104,21 +89,22 @@ func New(cfg Config) (*Manager, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
+	if cfg.Clock == nil {
+		cfg.Clock = bootClock()
+	}
+	if start := time.Now(); cfg.Clock == nil {
+		cfg.Clock = func() time.Duration { return time.Since(start) }
+	}
 	m := &Manager{
-		cfg: cfg, store: cfg.Store, log: cfg.Logger.Named("lease"), clock: cfg.Clock,
+		cfg: cfg, store: cfg.Store, log: cfg.Logger, clock: cfg.Clock,
 		updates: make(chan struct{}, 1), kick: make(chan struct{}, 1),
-		dirty: make(chan struct{}, 1), released: make(chan struct{}), rebeat: make(chan struct{}, 1),
+		released: make(chan struct{}), rebeat: make(chan struct{}, 1),
 		jobs: cfg.JobSet, claimed: map[string]bool{},
 	}
 	m.claims, m.reboots = newCoalescer(m.claim), m.newRebootRecorder(cfg.JobSet.ID)
 	m.states = states{m: m, batches: newCoalescer(m.write), keys: map[string]bool{}, refollow: func() {}}
 	m.presence = presence{window: cfg.Timing.Duration, beats: map[string]seenBeat{}, signs: map[core.Holder]sign{}}
-	if m.clock == nil {
-		m.clock = bootClock()
-	}
-	if start := time.Now(); m.clock == nil {
-		m.clock = func() time.Duration { return time.Since(start) }
-	}
+	m.pages = pages{cfg: &m.cfg, dirty: make(chan struct{}, 1)}
 	return m, nil
 }
 
@@ -133,7 +119,7 @@ func (m *Manager) Start(ctx context.Context) error {
 		"instance", m.cfg.Identity.InstanceID, "duration", m.cfg.Timing.Duration)
 	run, cancel := context.WithCancel(context.Background())
 	m.cancel = cancel
-	m.maintainedAt, m.reloadedAt = m.clock(), m.clock()
+	m.maintainedAt, m.reloads.at = m.clock(), m.clock()
 	pause := m.pass(ctx)
 	m.workers.Go(func() { m.keep(run, pause) })
 	m.workers.Go(func() { m.follow(run) })
@@ -141,8 +127,14 @@ func (m *Manager) Start(ctx context.Context) error {
 		m.beat(ctx, false)
 	}
 	m.workers.Go(func() { m.keepBeating(run) })
-	m.workers.Go(func() { m.watch(run) })
-	m.workers.Go(func() { m.receivePages(run) })
+	m.workers.Go(func() {
+		watchRecord(run, &m.cfg, func() {
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			m.reread()
+		})
+	})
+	m.workers.Go(func() { m.pages.run(run) })
 	return nil
 }
 
@@ -152,11 +144,12 @@ func (m *Manager) Resign(ctx context.Context) error {
 	m.mu.Lock()
 	if m.phase == running {
 		m.phase = resigned
+		m.pages.leaving.Store(true)
 		m.publish()
 		m.log.Info("resigning")
 	}
 	m.mu.Unlock()
-	m.wake()
+	notify.Send(m.kick)
 	select {
 	case <-m.released:
 		return nil
@@ -183,15 +176,15 @@ func (m *Manager) Stop(ctx context.Context) error {
 		m.beat(ctx, true)
 	}
 	m.mu.Lock()
-	defer m.mu.Unlock()
 	m.phase = stopped
 	m.publish()
-	if len(m.dirty) > 0 {
-		if err := m.putPage(ctx); err != nil {
+	m.mu.Unlock()
+	if len(m.pages.dirty) > 0 {
+		if err := m.pages.put(ctx); err != nil {
 			m.log.Info("failed to store this node's latest history", "error", err)
 		}
 	}
-	m.unlocked(func() { err = errors.Join(err, m.store.Close()) })
+	err = errors.Join(err, m.store.Close())
 	m.log.Info("left the election")
 	return err
 }
@@ -201,8 +194,8 @@ func (m *Manager) SetJobSet(jobs JobSet) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.jobs.ID != jobs.ID {
-		m.reboots, m.stale = m.newRebootRecorder(jobs.ID), true
-		m.wake()
+		m.reboots = m.newRebootRecorder(jobs.ID)
+		m.reread()
 	}
 	m.jobs = jobs
 	m.publish()
@@ -229,7 +222,11 @@ func (m *Manager) catchUp() {
 	}
 }
 
-func (m *Manager) wake() { notify.Send(m.kick) }
+// reread starts a pass that reads the record. mu is held.
+func (m *Manager) reread() {
+	m.stale = true
+	notify.Send(m.kick)
+}
 
 // unlocked runs do without mu, which is held before and after.
 func (m *Manager) unlocked(do func()) {
@@ -238,24 +235,8 @@ func (m *Manager) unlocked(do func()) {
 	do()
 }
 
-// call calls the store with a timeout and records metrics. mu is held, and released during the call.
+// call calls the store as Config.call does. mu is held, and released during the call.
 func (m *Manager) call(ctx context.Context, name string, do func(context.Context) error) (err error) {
-	limit := m.cfg.Timing.Call
-	switch name {
-	case "renew":
-		limit = m.cfg.Timing.RenewCall
-	case "claim", "mark":
-		limit = max(limit, updateLimit)
-	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	start := m.clock()
-	m.unlocked(func() { err = do(ctx) })
-	switch {
-	case err == nil:
-		m.cfg.Metrics.AddSample([]string{"yacron2", "lease", name}, float32((m.clock()-start).Seconds()*1000))
-	case !errors.Is(err, ErrHeld) && !errors.Is(err, ErrLockDelay) && !errors.Is(err, ErrLost):
-		m.cfg.Metrics.IncrCounter([]string{"yacron2", "lease", "failure"}, 1)
-	}
+	m.unlocked(func() { err = m.cfg.call(ctx, name, do) })
 	return err
 }

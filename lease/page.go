@@ -2,12 +2,14 @@ package lease
 
 import (
 	"bytes"
+	"cmp"
 	"compress/flate"
 	"context"
 	"errors"
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/notify"
@@ -34,89 +36,94 @@ type Page struct {
 	Data       []byte
 }
 
+// pages exchanges the nodes' pages through the store.
+type pages struct {
+	cfg     *Config
+	own     atomic.Pointer[[]byte] // as of the last Publish; nil: none
+	dirty   chan struct{}          // has an element while the store lacks that
+	leaving atomic.Bool            // a successor with this node's name may be running
+}
+
 // PageLimit returns how many bytes a page may have.
-func (m *Manager) PageLimit() int { return m.store.PageLimit() }
+func (p *pages) PageLimit() int { return p.cfg.Store.PageLimit() }
 
 // Publish stores this node's page for the other nodes as soon as the store accepts it. A
 // newer page replaces one that still waits. The slice must not be changed afterwards.
-func (m *Manager) Publish(page []byte) {
-	if limit := m.store.PageLimit(); len(page) > limit {
-		m.log.Error("history page is too large and was not stored", "bytes", len(page), "limit", limit)
+func (p *pages) Publish(page []byte) {
+	if limit := p.cfg.Store.PageLimit(); len(page) > limit {
+		p.cfg.Logger.Error("history page is too large and was not stored", "bytes", len(page), "limit", limit)
 		return
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.page = page
-	notify.Send(m.dirty)
+	p.own.Store(&page)
+	notify.Send(p.dirty)
 }
 
-// receivePages passes on changed pages of other processes.
-func (m *Manager) receivePages(ctx context.Context) {
+// run passes on changed pages of other processes. It starts to write only after the first read.
+func (p *pages) run(ctx context.Context) {
+	var sending sync.WaitGroup
+	defer sending.Wait()
+	var duplicates warnings
 	for first := true; ctx.Err() == nil; {
-		pages, err := m.store.Pages(ctx)
+		pages, err := p.cfg.Store.Pages(ctx)
 		if err != nil {
-			m.log.Debug("failed to read history pages; retrying", "error", err)
-			_ = timing.Sleep(ctx, jitter(m.cfg.Timing.Retry)) // the loop checks ctx
+			p.cfg.Logger.Debug("failed to read history pages; retrying", "error", err)
+			_ = timing.Sleep(ctx, jitter(p.cfg.Timing.Retry)) // the loop checks ctx
 			continue
 		}
-		for i, p := range pages {
-			if pages[i].Data, err = decompress(p.Data); err != nil {
-				m.log.Warn("failed to decompress history page", "node", p.NodeName, "error", err)
+		for i, page := range pages {
+			if pages[i].Data, err = decompress(page.Data); err != nil {
+				p.cfg.Logger.Warn("failed to decompress history page", "node", page.NodeName, "error", err)
 			}
 		}
-		if own := slices.IndexFunc(pages, func(p Page) bool { return p.NodeName == m.cfg.Identity.NodeName }); own >= 0 {
-			m.sawOwnPage(pages[own], first)
+		if own := slices.IndexFunc(pages, func(page Page) bool { return page.NodeName == p.cfg.Identity.NodeName }); own >= 0 {
+			p.sawOwn(pages[own], first, &duplicates)
 		}
 		if pages = slices.DeleteFunc(pages, func(p Page) bool { return len(p.Data) == 0 }); len(pages) > 0 || first {
-			m.cfg.Received(pages)
+			p.cfg.Received(pages)
 		}
 		if first {
 			first = false
-			notify.Send(m.dirty)
-			m.workers.Go(func() { m.sendPages(ctx) })
+			notify.Send(p.dirty)
+			sending.Go(func() { p.send(ctx) })
 		}
 	}
 }
 
-// sawOwnPage handles a page that another process wrote under this node's name. Every process writes a
+// sawOwn handles a page that another process wrote under this node's name. Every process writes a
 // page when it starts, after it has read that of its predecessor. So any later one is of a duplicate.
-func (m *Manager) sawOwnPage(page Page, first bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	switch {
-	case first && m.page == nil:
-		m.page = page.Data // until Publish is called
-	case !first && m.phase == running:
-		m.duplicates.warn(m.log, m.clock(), "another running process has this node's name: set a unique nodeName on each node",
+func (p *pages) sawOwn(page Page, first bool, duplicates *warnings) {
+	if first {
+		p.own.CompareAndSwap(nil, &page.Data) // until Publish is called
+	} else if !p.leaving.Load() {
+		duplicates.warn(p.cfg.Logger, p.cfg.Clock(), "another running process has this node's name: set a unique nodeName on each node",
 			errors.New("duplicate node name "+page.NodeName), "instance", page.InstanceID)
 	}
 }
 
-// sendPages writes this node's page after each Publish.
-func (m *Manager) sendPages(ctx context.Context) {
+// send writes this node's page after each Publish.
+func (p *pages) send(ctx context.Context) {
+	var failures warnings
 	for pause := time.Duration(0); timing.Sleep(ctx, pause) == nil; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-m.dirty:
+		case <-p.dirty:
 		case <-time.After(pageRefresh):
 		}
 		pause = pagePause
-		m.mu.Lock()
-		if err := m.putPage(ctx); err != nil {
-			notify.Send(m.dirty)
-			if pause = max(pause, m.cfg.Timing.Retry); ctx.Err() == nil {
-				m.unpublished.warn(m.log, m.clock(), "failed to store history page; retrying", err)
+		if err := p.put(ctx); err != nil {
+			notify.Send(p.dirty)
+			if pause = max(pause, p.cfg.Timing.Retry); ctx.Err() == nil {
+				failures.warn(p.cfg.Logger, p.cfg.Clock(), "failed to store history page; retrying", err)
 			}
 		}
-		m.mu.Unlock()
 	}
 }
 
-// putPage writes this node's page. mu is held.
-func (m *Manager) putPage(ctx context.Context) error {
-	page := m.page
-	return m.call(ctx, "page", func(ctx context.Context) error { return m.store.PutPage(ctx, compress(page)) })
+// put writes this node's page.
+func (p *pages) put(ctx context.Context) error {
+	page := *cmp.Or(p.own.Load(), new([]byte))
+	return p.cfg.call(ctx, "page", func(ctx context.Context) error { return p.cfg.Store.PutPage(ctx, compress(page)) })
 }
 
 // compressors are reused, because each has a megabyte of tables.

@@ -137,8 +137,8 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	slices.SortFunc(l.Candidates, func(a, b election.Candidate) int { return cmp.Compare(a.NodeName, b.NodeName) })
 	l.Others = p.others(me)
 	if yields := p.mustYield(me, l.Others, heard); yields != p.yields {
-		p.yields, m.stale = yields, true
-		m.wake()
+		p.yields = yields
+		m.reread()
 	}
 	reachable := l.Fresh && !l.Full && !m.unwritten && m.phase != stopped
 	changed = reachable != p.reachable || !maps.Equal(heard, p.heard)

@@ -129,12 +129,11 @@ func (s *states) writeFailed(err error, token uint64) {
 	m := s.m
 	if errors.Is(err, ErrLost) {
 		m.lose(token, err)
-		m.wake()
+		m.reread()
 		return
 	}
 	if errors.Is(err, ErrFull) && m.snapshot.Full == nil {
-		m.stale = true
-		m.wake()
+		m.reread()
 	}
 	s.unstored.warn(m.log, m.clock(), "failed to write to the lease store", err)
 	s.unwritten = true

@@ -9,9 +9,6 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// leadsUntil returns when this process must stop leading unless it renews its hold. mu is held.
-func (m *Manager) leadsUntil() time.Duration { return m.renewed + m.hold.Duration - ClockMargin }
-
 // leads reports whether this process may act as the leader. mu is held.
 func (m *Manager) leads(now time.Duration) bool {
 	return m.candidate() && m.hold != nil && m.hold.Duration >= m.cfg.Timing.Floor && now < m.leadsUntil()
