@@ -10,6 +10,9 @@ import (
 // because it breaks the line or reorders the surrounding text. Emoji joiners, no-break spaces and
 // characters newer than Go's tables are allowed.
 func Misleads(r rune) bool {
+	if r < utf8.RuneSelf {
+		return unicode.IsControl(r)
+	}
 	return r == unicode.ReplacementChar || unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp, unicode.Bidi_Control)
 }
 

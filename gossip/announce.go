@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
@@ -47,33 +48,45 @@ func (a announcement) Finished()                             {}
 // peer answers an announcement with an exchange, so a cluster that starts would otherwise need N³ of them.
 const joinDelay = time.Second
 
-// announce sends new version numbers to the peers. In a large cluster, a version that only adds
+// announcer makes the peers fetch this node's state when it has changed.
+type announcer struct {
+	self     string // the instance ID
+	table    *table
+	registry *registry
+	activity *activity
+
+	broadcasts memberlist.TransmitLimitedQueue
+	pushing    sync.Mutex         // held during a push
+	nextPush   singleflight.Group // the push that has not begun yet
+}
+
+// run sends new version numbers to the peers. In a large cluster, a version that only adds
 // nodes goes to those nodes at once, and to the others when no more nodes join. Scheduled rounds
 // limit how long that can take.
-func (m *Manager) announce(ctx context.Context) {
-	delay := perExtraPeers(len(m.links), joinDelay)
+func (a *announcer) run(ctx context.Context) {
+	delay := perExtraPeers(len(a.registry.links), joinDelay)
 	var last wireState
 	var delayed <-chan time.Time
 	for ctx.Err() == nil {
-		changed := m.table.changed()
-		if now := m.table.reportNow(); now.Version != last.Version {
+		changed := a.table.changed()
+		if now := a.table.reportNow(); now.Version != last.Version {
 			delayed = nil
 			if joined, only := joinedSince(last, now); only && delay > 0 {
 				for _, member := range joined {
-					m.announceTo(member.InstanceID, now.Version)
+					a.to(member.InstanceID, now.Version)
 				}
 				delayed = time.After(delay)
 			} else {
-				m.announceToAll(now.Version)
+				a.toAll(now.Version)
 			}
 			last = now
 		}
-		_ = timing.Sleep(ctx, paceGap(len(m.links)))
+		_ = timing.Sleep(ctx, paceGap(len(a.registry.links)))
 		select {
 		case <-ctx.Done():
 		case <-changed:
 		case <-delayed:
-			m.announceToAll(last.Version)
+			a.toAll(last.Version)
 		}
 	}
 }
@@ -90,17 +103,17 @@ func joinedSince(then, now wireState) (joined []wireMember, only bool) {
 	return c.Members, reflect.DeepEqual(then, now)
 }
 
-// announceToAll sends a version over all open sessions, and for a while through memberlist's gossip.
-func (m *Manager) announceToAll(version uint64) {
-	m.broadcasts.QueueBroadcast(announcement(appendAnnouncement(nil, m.cfg.InstanceID, version)))
-	for _, l := range m.links {
-		m.announceTo(l.instance(), version)
+// toAll sends a version over all open sessions, and for a while through memberlist's gossip.
+func (a *announcer) toAll(version uint64) {
+	a.broadcasts.QueueBroadcast(announcement(appendAnnouncement(nil, a.self, version)))
+	for _, l := range a.registry.links {
+		a.to(l.instance(), version)
 	}
 }
 
-func (m *Manager) announceTo(instance string, version uint64) {
-	if s := m.registry.route(instance); s != nil {
-		s.send(appendAnnouncement([]byte{msgUser}, m.cfg.InstanceID, version))
+func (a *announcer) to(instance string, version uint64) {
+	if s := a.registry.route(instance); s != nil {
+		s.send(appendAnnouncement([]byte{msgUser}, a.self, version))
 	}
 }
 
@@ -109,16 +122,16 @@ const syncTimeout = 3 * time.Second
 
 // push makes every reachable peer fetch this node's state, and returns when all have, or ctx ends. The
 // error names those that have not. All calls that arrive during one push share the next.
-func (m *Manager) push(ctx context.Context) error {
-	result := m.nextPush.DoChan("", func() (any, error) {
-		if !m.enter() {
+func (a *announcer) push(ctx context.Context) error {
+	result := a.nextPush.DoChan("", func() (any, error) {
+		if !a.activity.enter() {
 			return nil, nil
 		}
-		defer m.leave()
-		m.pushing.Lock()
-		defer m.pushing.Unlock()
-		m.nextPush.Forget("")
-		return nil, m.pushNow()
+		defer a.activity.leave()
+		a.pushing.Lock()
+		defer a.pushing.Unlock()
+		a.nextPush.Forget("")
+		return nil, a.pushNow()
 	})
 	select {
 	case r := <-result:
@@ -128,11 +141,11 @@ func (m *Manager) push(ctx context.Context) error {
 	}
 }
 
-func (m *Manager) pushNow() error {
+func (a *announcer) pushNow() error {
 	ctx, cancel := context.WithTimeout(context.Background(), syncTimeout)
 	defer cancel()
-	q := &request{Type: typeSync, Version: m.table.reportNow().Version}
-	voters := m.registry.voters()
+	q := &request{Type: typeSync, Version: a.table.reportNow().Version}
+	voters := a.registry.voters()
 	errs := make([]error, len(voters))
 	var wg sync.WaitGroup
 	for i, s := range voters {
@@ -147,15 +160,15 @@ func (m *Manager) pushNow() error {
 }
 
 // answerSync fetches the state of a peer until it has at least the given version.
-func (m *Manager) answerSync(s *session, version uint64) *response {
-	links := m.registry.linksTo(s.instance)
+func (a *announcer) answerSync(s *session, version uint64) *response {
+	links := a.registry.linksTo(s.instance)
 	if len(links) == 0 {
 		return &response{Error: errUnknownMember.Error()}
 	}
 	l, timeout := links[0], time.After(syncTimeout)
 	for first := true; ; first = false {
-		changed := m.table.changed()
-		if r := m.table.row(l.row); r.peer.InstanceID == s.instance && r.peer.Status.Fresh() && r.version >= version {
+		changed := a.table.changed()
+		if r := a.table.row(l.row); r.peer.InstanceID == s.instance && r.peer.Status.Fresh() && r.version >= version {
 			return &response{}
 		}
 		if first {

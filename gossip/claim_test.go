@@ -154,7 +154,7 @@ func TestClaimRefusals(t *testing.T) {
 // A majority is enough: an unresponsive peer causes no delay.
 func TestClaimSlowPeer(t *testing.T) {
 	c := agreed(t)
-	slow := c.nodes["c"].voter
+	slow := c.nodes["c"].ballots.voter
 	slow.mu.Lock()
 	defer slow.mu.Unlock()
 	ctx, cancel := context.WithTimeout(t.Context(), requestTimeout-time.Second)
@@ -170,7 +170,7 @@ func TestSharedVoter(t *testing.T) {
 	b := c.nodes["b"]
 	claimed(t, b, "job")
 	c.killAll()
-	b.config.Voter = b.voter
+	b.config.Voter = b.ballots.voter
 	if !b.start().RebootRan("job") {
 		t.Error("the next manager does not know of the grant")
 	}

@@ -72,7 +72,7 @@ func (l *link) compareClock(s *session) {
 // measureClock asks the peer for the time, a few times in a row until the answer is
 // exact enough, and returns the most exact one, nil if there was none.
 func (l *link) measureClock(s *session) (best *election.Skew) {
-	stream, err := s.open(kindClock)
+	stream, err := s.begin(kindClock)
 	if err != nil {
 		return nil
 	}
@@ -100,16 +100,16 @@ func (l *link) measureClock(s *session) (best *election.Skew) {
 }
 
 // serveClock answers a clock comparison request. Any peer with a session may send one.
-func (m *Manager) serveClock(stream *muxStream) {
+func serveClock(stream *muxStream, now func() time.Time, timeout time.Duration) {
 	defer stream.Close()
-	_ = stream.SetDeadline(time.Now().Add(m.cfg.stallTimeout))
+	_ = stream.SetDeadline(time.Now().Add(timeout))
 	var question [1]byte
 	answer := make([]byte, 0, clockAnswerLen)
 	for range clockTries {
 		if _, err := io.ReadFull(stream, question[:]); err != nil {
 			return
 		}
-		began, received := time.Now(), m.cfg.Now()
+		began, received := time.Now(), now()
 		// Use the monotonic clock, in case the wall clock is set meanwhile.
 		answered := received.Add(time.Since(began))
 		if _, err := stream.Write(appendClockAnswer(answer[:0], received, answered)); err != nil {

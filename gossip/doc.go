@@ -24,6 +24,8 @@
 //
 // The instance ID of a configured host comes only from the hello of the session dialled to that host.
 //
+// An outgoing session is pinged each second. keepalive.go tells a failed network from a busy peer.
+//
 // # Attestation
 //
 // A row of the view is written only from bytes that were read on a stream which this

@@ -54,7 +54,7 @@ func (l *link) exchange() error {
 	l.m.count("exchange", "done")
 	l.failed = 0
 	if r := &l.known.report; len(r.RanRebootJobs) > 0 {
-		l.m.record(func(o *election.OneShots) { o.LearnRan(r.JobSetID, r.RanRebootJobs, r.RebootHolders) })
+		l.m.ballots.record(func(o *election.OneShots) { o.LearnRan(r.JobSetID, r.RanRebootJobs, r.RebootHolders) })
 	}
 	l.m.table.succeed(l.row, s.instance, l.known, l.round != nil)
 	if first {
@@ -105,11 +105,10 @@ func (s *state) apply(raw json.RawMessage) bool {
 		return false
 	}
 	r, old := &next.report, &s.report
-	kept := append([]election.Member{}, old.Members...) // nil would mean not reported
-	kept = slices.DeleteFunc(kept, func(m election.Member) bool { return slices.Contains(w.GoneMembers, m.InstanceID) })
-	r.Members = append(kept, r.Members...)
-	r.MutualAgreeing = append(without(old.MutualAgreeing, w.GoneAgreeing), r.MutualAgreeing...)
-	r.QuorateVouched = append(without(old.QuorateVouched, w.GoneVouched), r.QuorateVouched...)
+	name := func(name string) string { return name }
+	r.Members = patched(old.Members, r.Members, w.GoneMembers, func(m election.Member) string { return m.InstanceID })
+	r.MutualAgreeing = patched(old.MutualAgreeing, r.MutualAgreeing, w.GoneAgreeing, name)
+	r.QuorateVouched = patched(old.QuorateVouched, r.QuorateVouched, w.GoneVouched, name)
 	if max(len(r.Members), len(r.MutualAgreeing), len(r.QuorateVouched)) > maxSetLen {
 		return false
 	}
@@ -120,44 +119,28 @@ func (s *state) apply(raw json.RawMessage) bool {
 	return true
 }
 
-// without returns the elements of a that are not in b; never nil.
+// without returns the elements of a that are not in b; never nil. It is fast for two versions of one list, which
+// have most elements in common and in the same order.
 func without[T comparable](a, b []T) []T {
-	in := make(map[T]bool, len(b))
-	for _, x := range b {
-		in[x] = true
-	}
-	return slices.DeleteFunc(append([]T{}, a...), func(x T) bool { return in[x] })
-}
-
-// answerNews returns the job summaries, and what has changed since a version of this node's state.
-func (m *Manager) answerNews(version uint64) *response {
-	own := m.cachedSummaries()
-	r := &response{News: &wireNews{}}
-	if now, _ := m.table.reportSince(0); version != now.Version {
-		if r.Changes = m.answerChanges(version).Changes; r.Changes == nil {
-			return r
+	rest, ahead := []T{}, b
+	for _, x := range a {
+		if i := slices.Index(ahead, x); i >= 0 {
+			ahead = ahead[i+1:]
+		} else if !slices.Contains(b, x) {
+			rest = append(rest, x)
 		}
 	}
-	r.News.Unchanged, r.News.SummariesTruncated = r.Changes == nil, own.truncated
-	if data, err := json.Marshal(own.jobs); err != nil || len(data) > maxStateBytes {
-		r.News.SummariesTruncated = true
-	} else if own.jobs != nil {
-		r.News.Summaries = data
-	}
-	return r
+	return rest
 }
 
-// answerChanges returns the changes since a version of this node's state.
-func (m *Manager) answerChanges(version uint64) *response {
-	now, then := m.table.reportSince(version)
-	if then == nil {
-		return &response{Error: "version is no longer available"}
-	}
-	data, err := json.Marshal(changesOf(*then, now))
-	if err != nil {
-		return &response{Error: "the state cannot be encoded"}
-	}
-	return &response{Changes: data}
+// patched returns a new list of the old entries whose keys are not gone, and the added ones; never nil.
+func patched[T any](old, added []T, gone []string, key func(T) string) []T {
+	slices.Sort(gone)
+	kept := slices.DeleteFunc(append(make([]T, 0, len(old)+len(added)), old...), func(x T) bool {
+		_, found := slices.BinarySearch(gone, key(x))
+		return found
+	})
+	return append(kept, added...)
 }
 
 // changesOf returns what turns one state into the next.

@@ -1,9 +1,11 @@
 package gossip
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -14,11 +16,13 @@ import (
 const (
 	frameHeader = 12
 	frameData   = 0
+	frameWindow = 1
 	framePing   = 2
+	flagSyn     = 1
 	flagAck     = 2
 )
 
-// maxFrameKept bounds the buffer that is kept from one frame to the next, in bytes.
+// maxFrameKept bounds the buffer that a stream keeps from one frame to the next, in bytes.
 const maxFrameKept = 16 << 10
 
 // Rate limit for incoming pings.
@@ -33,13 +37,14 @@ var errPingFlood = errors.New("the peer exceeded the ping rate limit")
 // every ping, so a member that sends them without end could exhaust the memory; the
 // guard ends the session instead. A ping is due once a second.
 //
-// The guard also joins the header and body that yamux writes separately, to send one TLS record instead
-// of two, which shortens round trips.
+// The guard also joins what yamux writes separately: the frame that opens a stream, a header and its body. One TLS
+// record instead of three costs less and shortens round trips.
 type frameGuard struct {
 	net.Conn
 	broken func(error) // called after each failure, before yamux sees it
 
-	out []byte // the header of a frame whose body follows
+	out    *bytes.Buffer // held back; nil: nothing
+	inBody bool          // out ends with a header whose body follows
 
 	header [frameHeader]byte
 	have   int    // bytes of the header seen
@@ -64,26 +69,29 @@ func (g *frameGuard) Read(b []byte) (int, error) {
 	return n, err
 }
 
+// frameBuffers are shared, because most sessions are idle most of the time.
+var frameBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
 // Write is called by one goroutine, the sending one of yamux: for a header, and then
 // for its body if there is one.
 func (g *frameGuard) Write(b []byte) (int, error) {
-	if len(g.out) == 0 && len(b) == frameHeader && b[1] == frameData && binary.BigEndian.Uint32(b[8:]) > 0 {
-		g.out = append(g.out, b...)
+	if g.out == nil {
+		g.out = frameBuffers.Get().(*bytes.Buffer)
+		g.out.Reset()
+	}
+	g.out.Write(b)
+	header := !g.inBody && len(b) == frameHeader
+	g.inBody = header && b[1] == frameData && binary.BigEndian.Uint32(b[8:]) > 0
+	if g.inBody || header && b[1] == frameWindow && b[3] == flagSyn {
 		return len(b), nil
 	}
-	head := len(g.out)
-	if head > 0 {
-		g.out = append(g.out, b...)
-		b = g.out
-	}
-	n, err := g.Conn.Write(b)
-	if g.out = g.out[:0]; cap(g.out) > maxFrameKept {
-		g.out = nil
-	}
-	if err != nil {
+	_, err := g.Conn.Write(g.out.Bytes())
+	frameBuffers.Put(g.out)
+	if g.out = nil; err != nil {
 		g.broken(err)
+		return 0, err
 	}
-	return max(n-head, 0), err
+	return len(b), nil
 }
 
 // scan follows the frames through b.

@@ -206,7 +206,7 @@ func FuzzBallot(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := m.answerBallot(NewInstanceID(), q.Ballot)
+		r := m.ballots.answer(NewInstanceID(), q.Ballot)
 		for i, a := range r.Votes {
 			if b := q.Ballot; a.Granted && (b.Size != 1 || b.JobSetID != "v1:same" || !election.Printable(b.Jobs[i], maxJobLen)) {
 				t.Errorf("granted %+v", b)

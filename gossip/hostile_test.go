@@ -613,7 +613,7 @@ func TestNoCallbackAfterStop(t *testing.T) {
 	d.LocalState(true)
 	d.NotifyMsg(appendAnnouncement(nil, NewInstanceID(), 1))
 	d.NotifyLeave(&memberlist.Node{Name: NewInstanceID()})
-	a.stateJSON(false)
+	a.publisher.stateJSON(false)
 	a.Fleet()
 	a.Claim(context.Background(), []election.Firing{{Job: "job"}})
 	a.SetJobSet("v1:late")

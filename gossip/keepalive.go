@@ -1,8 +1,8 @@
 package gossip
 
 import (
-	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/yamux"
@@ -39,16 +39,15 @@ func (s *session) keepAlives() {
 
 // ping waits for the answer to one ping, and ends the session if its packets are lost meanwhile.
 func (s *session) ping(began time.Time) error {
-	waiting, cancel := context.WithCancel(s.ctx)
-	defer cancel()
+	var over atomic.Bool
+	defer over.Store(true)
 	s.wg.Add(1)
 	late := time.AfterFunc(ackTimeout, func() {
 		defer s.wg.Done()
-		for waiting.Err() == nil {
+		for again := true; again && !over.Load(); again = timing.Sleep(s.ctx, recheckAfter) == nil {
 			if silence, roundTrip := unacknowledged(s.conn); min(silence, time.Since(began)) >= ackTimeout+2*roundTrip {
 				s.close(errUnacknowledged)
 			}
-			_ = timing.Sleep(waiting, recheckAfter)
 		}
 	})
 	_, err := s.mux.Ping()

@@ -80,7 +80,7 @@ func (l *link) bind(instance string, certExpiry time.Time) {
 		certExpiry = time.Time{} // it does not count
 	}
 	l.m.table.bind(l.row, certExpiry)
-	l.bound.Store(instance)
+	l.m.registry.bind(l, instance)
 }
 
 // run keeps the link up until ctx ends.

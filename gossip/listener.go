@@ -98,7 +98,7 @@ func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, 
 	}
 	switch conn.ConnectionState().NegotiatedProtocol {
 	case protoGossip:
-		l.m.serveInbound(conn, authenticated)
+		l.serveSession(conn, authenticated)
 	case protoHTTP, "":
 		select {
 		case l.https <- conn:
@@ -110,8 +110,9 @@ func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, 
 	}
 }
 
-// serveInbound runs the accepting end of one session. It calls authenticated after the hello.
-func (m *Manager) serveInbound(conn *tls.Conn, authenticated func()) {
+// serveSession runs the accepting end of one session. It calls authenticated after the hello.
+func (l *listener) serveSession(conn *tls.Conn, authenticated func()) {
+	m := l.m
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(m.cfg.stallTimeout))
 	instance, err := exchangeHellos(conn, m.cfg.InstanceID, false)
@@ -229,7 +230,7 @@ func (l *listener) peerServer() *http.Server {
 	mux.HandleFunc("GET /peer", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")
-		_, _ = w.Write(l.m.stateJSON(true)) // the client is gone if this fails
+		_, _ = w.Write(l.m.publisher.stateJSON(true)) // the client is gone if this fails
 	})
 	return &http.Server{
 		Handler:           http.MaxBytesHandler(mux, 1<<10),

@@ -11,9 +11,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/go-metrics"
 	"github.com/hashicorp/memberlist"
-	"golang.org/x/sync/singleflight"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/core/register"
@@ -26,19 +24,23 @@ import (
 // Manager is one node of a gossip cluster. Create it with New. Start may be retried after an error; Stop
 // is final. All other methods may be called at any time, from any goroutine.
 type Manager struct {
+	activity
+	meter
 	cfg Config
 	log hclog.Logger
 
-	creds    *credentials
-	table    *table
-	registry *registry
-	links    []*link
-	voter    *Voter
-	replica  *Replica // nil without an election
-	holders  atomic.Pointer[map[core.Holder]string]
-	// storeMembers and held are used with Config.Pinned.
+	creds     *credentials
+	table     *table
+	registry  *registry
+	links     []*link
+	announcer *announcer
+	publisher *publisher
+	ballots   *ballots
+	replica   *Replica // nil without an election
+	holders   atomic.Pointer[map[core.Holder]string]
+	// storeMembers and holdEnd are used with Config.Pinned.
 	storeMembers atomic.Pointer[register.Members]
-	held         chan struct{}
+	holdEnd      *time.Timer
 	ranHere      sync.Map // set of the oneShot values passed to MarkRebootRan
 
 	dials, exchanges slots
@@ -54,18 +56,8 @@ type Manager struct {
 	ctx     context.Context // ends all goroutines and sessions
 	cancel  context.CancelCauseFunc
 
-	gate    sync.Mutex
-	running bool           // written with life and gate held
-	wg      sync.WaitGroup // the goroutines of Start, and the calls between enter and leave
-
-	transport  *transport
-	broadcasts *memberlist.TransmitLimitedQueue
-	members    *memberlist.Memberlist
-
-	pushing     sync.Mutex         // held during a push
-	nextPush    singleflight.Group // the push that has not begun yet
-	summaries   atomic.Pointer[snapshot]
-	summarizing singleflight.Group
+	transport *transport
+	members   *memberlist.Memberlist
 
 	expiryLog limiter
 }
@@ -85,21 +77,28 @@ func New(cfg Config) (*Manager, error) {
 	}
 	cfg.setDefaults()
 	m := &Manager{
-		cfg: cfg, log: cfg.Logger.Named("gossip"), creds: cfg.credentials(), voter: cmp.Or(cfg.Voter, new(Voter)),
+		cfg: cfg, log: cfg.Logger.Named("gossip"), creds: cfg.credentials(), meter: meter{cfg.Metrics},
 		dials: make(slots, maxDials), exchanges: make(slots, maxExchanges),
-		updates: make(chan struct{}, 1), retuned: make(chan struct{}, 1), held: make(chan struct{}, 1),
+		updates: make(chan struct{}, 1), retuned: make(chan struct{}, 1),
 	}
-	m.summaries.Store(&snapshot{})
 	m.interval.Store(int64(cfg.Interval))
 	if cfg.ElectLeader && cfg.Pinned.votes() {
 		m.replica = cmp.Or(cfg.Replica, newReplica(ReplicaConfig{NodeName: cfg.NodeName, Logger: cfg.Logger, Now: cfg.Now}, nil, states.Content{}))
 	}
-	m.voter.change(func(o *election.OneShots) { o.SetJobSet(cfg.JobSetID) })
-	m.table = newTable(&cfg, m.voter.ran.Load)
+	voter := cmp.Or(cfg.Voter, new(Voter))
+	voter.change(func(o *election.OneShots) { o.SetJobSet(cfg.JobSetID) })
+	m.table = newTable(&cfg, voter.ran.Load)
 	for i, host := range cfg.Peers {
 		m.links = append(m.links, newLink(m, i, host))
 	}
-	m.registry = &registry{links: m.links, onCount: m.countSessions}
+	m.registry = &registry{links: m.links, meter: m.meter}
+	m.announcer = &announcer{self: cfg.InstanceID, table: m.table, registry: m.registry, activity: &m.activity,
+		broadcasts: memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(cfg.Peers) + 1 }}}
+	m.publisher = &publisher{table: m.table, source: cfg.Summaries, activity: &m.activity, log: m.log}
+	m.publisher.summaries.Store(&snapshot{})
+	m.ballots = &ballots{voter: voter, table: m.table, registry: m.registry, timeout: min(cfg.ConnectTimeout, requestTimeout), wg: &m.wg}
+	m.holdEnd = time.AfterFunc(holdTime, func() { m.table.update(func(s *ownState) { s.Hold = false }) })
+	m.holdEnd.Stop()
 	m.noteHolders(m.View())
 	return m, nil
 }
@@ -144,10 +143,10 @@ func (m *Manager) Start(ctx context.Context) error {
 		m.wg.Go(func() { l.run(ctx) })
 	}
 	m.wg.Go(func() { m.runRounds(ctx) })
-	m.wg.Go(func() { m.announce(ctx) })
+	m.wg.Go(func() { m.announcer.run(ctx) })
 	m.wg.Go(func() { m.watch(ctx) })
 	if m.cfg.Pinned != nil {
-		m.wg.Go(func() { m.endHolds(ctx) })
+		m.Hold()
 	}
 	if n := len(m.links) + 1; m.cfg.ElectLeader && n > 2 && n%2 == 0 {
 		m.log.Warn("an even number of nodes tolerates no more failures than one node less", "size", n)
@@ -175,9 +174,9 @@ func (m *Manager) serveStream(kind byte, stream *muxStream) {
 	case kindMemberlist:
 		m.transport.deliverStream(stream)
 	case kindRequest:
-		m.serveRequest(stream)
+		serveRequest(stream, m.answer)
 	case kindClock:
-		m.serveClock(stream)
+		serveClock(stream, m.cfg.Now, m.cfg.stallTimeout)
 	case kindStates:
 		m.receiveStates(stream)
 	default:
@@ -189,7 +188,7 @@ func (m *Manager) serveStream(kind byte, stream *muxStream) {
 // reachable peers have been notified or ctx ends. The node continues to answer and vote.
 func (m *Manager) Resign(ctx context.Context) error {
 	m.table.update(func(s *ownState) { s.Stopping = true })
-	return m.push(ctx)
+	return m.announcer.push(ctx)
 }
 
 // Stop resigns if necessary, leaves the cluster and stops all goroutines. No callback runs after it
@@ -218,6 +217,7 @@ func (m *Manager) Stop(ctx context.Context) error {
 
 // halt stops everything without notifying the peers. m.life is held.
 func (m *Manager) halt() {
+	m.holdEnd.Stop()
 	m.table.close()
 	m.setRunning(false)
 	m.cancel(errStopped)
@@ -227,24 +227,6 @@ func (m *Manager) halt() {
 	m.wg.Wait()
 }
 
-func (m *Manager) setRunning(running bool) {
-	m.gate.Lock()
-	defer m.gate.Unlock()
-	m.running = running
-}
-
-// enter reports whether the manager is running. If so, Stop waits until leave is called.
-func (m *Manager) enter() bool {
-	m.gate.Lock()
-	defer m.gate.Unlock()
-	if m.running {
-		m.wg.Add(1)
-	}
-	return m.running
-}
-
-func (m *Manager) leave() { m.wg.Done() }
-
 // View returns the newest snapshot; it is never nil.
 func (m *Manager) View() *election.View { return m.table.view() }
 
@@ -253,7 +235,7 @@ func (m *Manager) Updates() <-chan struct{} { return m.updates }
 
 // SetJobSet replaces the job-set id, as a reload does, and notifies the peers.
 func (m *Manager) SetJobSet(id string) {
-	m.voter.change(func(o *election.OneShots) { o.SetJobSet(id) })
+	m.ballots.voter.change(func(o *election.OneShots) { o.SetJobSet(id) })
 	m.table.update(func(s *ownState) { s.JobSetID = id })
 	for _, l := range m.links {
 		notify.Send(l.want)
@@ -281,18 +263,3 @@ func (m *Manager) SetTags(tags []string) {
 func (m *Manager) SetDrained(nodes []string) {
 	m.table.update(func(s *ownState) { s.Drained = nodes })
 }
-
-func (m *Manager) count(name ...string) {
-	m.cfg.Metrics.IncrCounter(metricKey(name...), 1)
-}
-
-// sample records the time since began, in milliseconds.
-func (m *Manager) sample(began time.Time, name ...string) {
-	m.cfg.Metrics.AddSample(metricKey(name...), float32(time.Since(began).Seconds()*1000))
-}
-
-func (m *Manager) countSessions(direction string, n int) {
-	m.cfg.Metrics.SetGaugeWithLabels(metricKey("sessions"), float32(n), []metrics.Label{{Name: "direction", Value: direction}})
-}
-
-func metricKey(name ...string) []string { return append([]string{"yacron2", "gossip"}, name...) }

@@ -18,7 +18,6 @@ const leaveTimeout = 500 * time.Millisecond
 // startMembers creates memberlist with this package's transport.
 func (m *Manager) startMembers() (err error) {
 	m.transport = newTransport(m.cfg.InstanceID, m.registry, m.count)
-	m.broadcasts = &memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(m.links) + 1 }}
 	d := delegate{m}
 
 	c := memberlist.DefaultLANConfig()
@@ -79,11 +78,11 @@ func (d delegate) NotifyMsg(b []byte) {
 
 // GetBroadcasts returns the announcement that is still to be repeated.
 func (d delegate) GetBroadcasts(overhead, limit int) [][]byte {
-	return d.m.broadcasts.GetBroadcasts(overhead, limit)
+	return d.m.announcer.broadcasts.GetBroadcasts(overhead, limit)
 }
 
 // LocalState returns the advertised state with its trailer.
-func (d delegate) LocalState(bool) []byte { return appendTrailer(d.m.stateJSON(false)) }
+func (d delegate) LocalState(bool) []byte { return appendTrailer(d.m.publisher.stateJSON(false)) }
 
 // MergeRemoteState discards the state, because its sender is unknown. See the package comment.
 func (d delegate) MergeRemoteState([]byte, bool) {}

@@ -112,21 +112,6 @@ func (w wireState) encode() ([]byte, error) {
 	return data, nil
 }
 
-// stateJSON returns the advertised state; nil if it is too large. For people, the job-set id has no generation.
-func (m *Manager) stateJSON(forPeople bool) []byte {
-	own := m.cachedSummaries()
-	w, _ := m.table.reportSince(0)
-	w.Summaries, w.SummariesTruncated = own.jobs, own.truncated
-	if forPeople {
-		w.JobSetID, w.SchemeVersion = w.JobSetID[len(generation):], w.SchemeVersion[len(generation):]
-	}
-	data, err := w.encode()
-	if err != nil {
-		m.log.Error("cannot encode node state", "error", err)
-	}
-	return data
-}
-
 // state is the delegate state of a peer, bounded and checked.
 type state struct {
 	report    election.Report

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core/register"
-	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // holdTime is how long the view is not settled around a change of members. All managers restart then, and a node
@@ -77,21 +76,7 @@ func (p *Pinned) verify(leaf *x509.Certificate, host string) error {
 // Hold keeps the view from being settled for a while, because the members are about to change.
 func (m *Manager) Hold() {
 	m.table.update(func(s *ownState) { s.Hold = true })
-	notify.Send(m.held)
-}
-
-// endHolds ends each hold when its time is over.
-func (m *Manager) endHolds(ctx context.Context) {
-	for over := time.After(holdTime); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-m.held:
-			over = time.After(holdTime)
-		case <-over:
-			m.table.update(func(s *ownState) { s.Hold = false })
-		}
-	}
+	m.holdEnd.Reset(holdTime)
 }
 
 // StoreMembers returns the newest list of the store's members that this node has heard of. It is kept only with

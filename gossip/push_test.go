@@ -56,7 +56,7 @@ func TestManyPushes(t *testing.T) {
 	}
 	wg.Wait()
 	for _, host := range []string{"b", "c"} {
-		if n := len(c.nodes[host].voter.ran.Load().jobs); n != 10*maxStreams {
+		if n := len(c.nodes[host].ballots.voter.ran.Load().jobs); n != 10*maxStreams {
 			t.Errorf("%s knows of %d jobs", host, n)
 		}
 	}

@@ -26,7 +26,7 @@ const linkLabel = "peer-"
 
 // fetch runs a push/pull and returns the state that was read on its stream.
 func (l *link) fetch() (state, error) {
-	opened, err := l.session.open(kindMemberlist)
+	opened, err := l.session.begin(kindMemberlist)
 	if err != nil {
 		return state{}, err
 	}

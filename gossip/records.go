@@ -97,12 +97,12 @@ func (s *session) askRecords(ctx context.Context, body json.RawMessage) (json.Ra
 	return r.Records, nil
 }
 
-// answerRecords lets Config.Serve answer a request of a peer's Ask.
-func (m *Manager) answerRecords(instance string, body json.RawMessage) *response {
-	if m.cfg.Serve == nil {
+// answerRecords lets serve, which may be nil, answer a request of a peer's Ask.
+func answerRecords(serve func(string, json.RawMessage) (json.RawMessage, error), instance string, body json.RawMessage) *response {
+	if serve == nil {
 		return &response{Error: unknownType}
 	}
-	answer, err := m.cfg.Serve(instance, body)
+	answer, err := serve(instance, body)
 	if err == nil && len(answer) > MaxBody {
 		err = fmt.Errorf("an answer of %d bytes: at most %d are allowed", len(answer), MaxBody)
 	}

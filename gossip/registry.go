@@ -14,22 +14,34 @@ const (
 // registry holds the open sessions, and knows which of them belong to configured hosts.
 type registry struct {
 	links []*link
-	// onCount receives the number of sessions, with the lock held.
-	onCount func(direction string, n int)
+	meter meter
 
-	mu       sync.Mutex
-	sessions []*session // oldest first
+	mu         sync.Mutex
+	sessions   []*session // oldest first
+	byInstance sync.Map   // instance ID → []*link; written with mu held
 }
 
 // linksTo returns the links that are bound to the instance: usually one, and none if it is not a configured
-// peer. It takes no lock, because memberlist calls it while holding its own.
-func (r *registry) linksTo(instance string) (links []*link) {
-	for _, l := range r.links {
-		if instance != "" && l.instance() == instance {
-			links = append(links, l)
+// peer. It does not take r.mu, because memberlist calls it while holding its own lock.
+func (r *registry) linksTo(instance string) []*link {
+	found, _ := r.byInstance.Load(instance)
+	links, _ := found.([]*link)
+	return links
+}
+
+// bind makes instance the process at the host of l.
+func (r *registry) bind(l *link, instance string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	before := l.instance()
+	l.bound.Store(instance)
+	for _, id := range []string{instance, before} {
+		if links := slices.DeleteFunc(slices.Clone(r.links), func(l *link) bool { return l.instance() != id }); id != "" && len(links) > 0 {
+			r.byInstance.Store(id, slices.Clone(links))
+		} else {
+			r.byInstance.Delete(id)
 		}
 	}
-	return links
 }
 
 // bound reports whether a configured host is bound to the instance.
@@ -71,7 +83,7 @@ func (r *registry) remove(s *session) {
 	r.count()
 }
 
-// count calls onCount. r.mu is held.
+// count updates the gauges. r.mu is held.
 func (r *registry) count() {
 	outgoing := 0
 	for _, s := range r.sessions {
@@ -79,8 +91,8 @@ func (r *registry) count() {
 			outgoing++
 		}
 	}
-	r.onCount("outgoing", outgoing)
-	r.onCount("inbound", len(r.sessions)-outgoing)
+	r.meter.sessions("outgoing", outgoing)
+	r.meter.sessions("inbound", len(r.sessions)-outgoing)
 }
 
 // list returns the open sessions that match, oldest first.
@@ -88,7 +100,7 @@ func (r *registry) list(match func(*session) bool) (open []*session) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, s := range r.sessions {
-		if !s.over() && match(s) {
+		if match(s) && !s.over() {
 			open = append(open, s)
 		}
 	}

@@ -71,7 +71,7 @@ func readMessage(r io.Reader) ([]byte, error) { return readFrame[uint32](r, "a m
 func (s *session) ask(ctx context.Context, q *request) (*response, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	stream, err := s.open(kindRequest)
+	stream, err := s.begin(kindRequest)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (s *session) ask(ctx context.Context, q *request) (*response, error) {
 }
 
 // serveRequest answers the request on a stream that the peer opened.
-func (m *Manager) serveRequest(stream *muxStream) {
+func serveRequest(stream *muxStream, answer func(*session, *muxStream) *response) {
 	defer stream.Close()
 	s := stream.session
 	ctx, cancel := context.WithTimeout(s.ctx, requestTimeout)
@@ -110,8 +110,8 @@ func (m *Manager) serveRequest(stream *muxStream) {
 	defer s.requests.Release(1)
 	stream.budget = maxRequest + 4
 	_ = stream.SetDeadline(time.Now().Add(requestTimeout))
-	if err := writeMessage(stream, m.answer(s, stream)); err != nil {
-		m.log.Debug("cannot send response", "instance", s.instance, "error", sanitize(err.Error()))
+	if err := writeMessage(stream, answer(s, stream)); err != nil {
+		s.log.Debug("cannot send response", "instance", s.instance, "error", sanitize(err.Error()))
 	}
 }
 
@@ -130,15 +130,15 @@ func (m *Manager) answer(s *session, stream *muxStream) *response {
 	}
 	switch q.Type {
 	case typeReboot:
-		return m.answerBallot(s.instance, q.Ballot)
+		return m.ballots.answer(s.instance, q.Ballot)
 	case typeSync:
-		return m.answerSync(s, q.Version)
+		return m.announcer.answerSync(s, q.Version)
 	case typeNews:
-		return m.answerNews(q.Version)
+		return m.publisher.answerNews(q.Version)
 	case typeChanges:
-		return m.answerChanges(q.Version)
+		return m.publisher.answerChanges(q.Version)
 	case typeRecords:
-		return m.answerRecords(s.instance, q.Records)
+		return answerRecords(m.cfg.Serve, s.instance, q.Records)
 	}
 	return &response{Error: unknownType}
 }

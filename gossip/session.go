@@ -1,7 +1,7 @@
 package gossip
 
 import (
-	"bufio"
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -44,6 +44,7 @@ type sessionConfig struct {
 	host      string // the configured peer that was dialled; "" if inbound
 	chain     []*x509.Certificate
 	keepAlive time.Duration // between two pings
+	readsWait time.Duration // the limit of awaitReads; overridden by tests
 	log       hclog.Logger
 
 	onPacket func(instance string, packet []byte)
@@ -57,7 +58,7 @@ type session struct {
 	remote  string
 	guard   *frameGuard
 	mux     *yamux.Session
-	packets chan []byte
+	packets chan *[]byte // pointers, because the queue is allocated in full
 
 	ctx   context.Context    // ends with the session; its cause is the reason
 	close func(reason error) // only the first reason counts
@@ -87,7 +88,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 	s := &session{
 		sessionConfig: c,
 		remote:        c.conn.RemoteAddr().String(),
-		packets:       make(chan []byte, packetQueue),
+		packets:       make(chan *[]byte, packetQueue),
 		reads:         semaphore.NewWeighted(allReads),
 		slots:         make(chan struct{}, maxStreams),
 		requests:      semaphore.NewWeighted(maxRequests),
@@ -113,8 +114,9 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 	if c.outgoing {
 		s.wg.Go(s.openPackets)
 	}
-	s.wg.Go(func() {
-		<-s.ctx.Done()
+	s.wg.Add(1)
+	context.AfterFunc(s.ctx, func() {
+		defer s.wg.Done()
 		awaitReads()
 		s.mux.Close()
 	})
@@ -128,7 +130,7 @@ const allReads = math.MaxInt32
 // of yamux, during which a blocked read becomes a busy loop. On a machine with few processors that delays
 // other sessions beyond their timeouts. The wait is limited, because a read can block writing to the peer.
 func (s *session) awaitReads() {
-	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
+	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(s.readsWait, 100*time.Millisecond))
 	defer cancel()
 	if s.reads.Acquire(ctx, allReads) == nil {
 		s.reads.Release(allReads)
@@ -207,14 +209,25 @@ func (s *session) serve(stream *muxStream) {
 	}
 }
 
-// open opens a stream of the given kind to the peer.
-func (s *session) open(kind byte) (*muxStream, error) {
+// begin returns a new stream of the given kind. The peer learns of it with the first Write, which must follow
+// within kindTimeout.
+func (s *session) begin(kind byte) (*muxStream, error) {
 	st, err := s.mux.OpenStream()
 	if err != nil {
 		return nil, s.explain(err)
 	}
 	stream := s.newStream(st, func() {})
-	if _, err := stream.Write([]byte{kind}); err != nil {
+	stream.unsent = []byte{kind}
+	return stream, nil
+}
+
+// open is begin for a stream that may stay silent.
+func (s *session) open(kind byte) (*muxStream, error) {
+	stream, err := s.begin(kind)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := stream.Write(nil); err != nil {
 		stream.Close()
 		return nil, s.explain(err)
 	}
@@ -240,16 +253,15 @@ func (s *session) runPackets(stream *muxStream) {
 			case <-s.ctx.Done():
 				return
 			case p := <-s.packets:
-				if _, err := stream.Write(appendFrame[uint16](nil, p)); err != nil {
+				if _, err := stream.Write(appendFrame[uint16](nil, *p)); err != nil {
 					s.fail(err)
 				}
 			}
 		}
 	})
 	stream.budget = math.MaxInt64
-	r := bufio.NewReaderSize(stream, 2*maxPacket)
 	for {
-		packet, err := readFrame[uint16](r, "a packet", maxPacket)
+		packet, err := readFrame[uint16](stream, "a packet", maxPacket)
 		if err != nil {
 			s.fail(err)
 			return
@@ -261,7 +273,7 @@ func (s *session) runPackets(stream *muxStream) {
 // send queues a packet and reports whether there was room.
 func (s *session) send(p []byte) bool {
 	select {
-	case s.packets <- p:
+	case s.packets <- &p:
 		return true
 	default:
 		return false
@@ -273,6 +285,7 @@ type muxStream struct {
 	*yamux.Stream
 	session *session
 	budget  int64
+	unsent  []byte // the kind, until the first Write
 	release func() // called by Close
 }
 
@@ -309,7 +322,12 @@ func (s *muxStream) Write(b []byte) (int, error) {
 	if s.session.over() {
 		return 0, yamux.ErrStreamClosed
 	}
-	return s.Stream.Write(b)
+	head := len(s.unsent)
+	if head > 0 {
+		b, s.unsent = append(s.unsent, b...), nil
+	}
+	n, err := s.Stream.Write(b)
+	return max(n-head, 0), err
 }
 
 // Close closes this end and releases the stream's slot.

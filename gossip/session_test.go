@@ -18,7 +18,7 @@ import (
 func quietSession(t *testing.T, conn net.Conn, outgoing bool, keepAlive time.Duration) *session {
 	t.Helper()
 	s, err := startSession(t.Context(), sessionConfig{
-		conn: conn, instance: NewInstanceID(), outgoing: outgoing, keepAlive: keepAlive, log: hclog.NewNullLogger(),
+		conn: conn, instance: NewInstanceID(), outgoing: outgoing, keepAlive: keepAlive, readsWait: patience, log: hclog.NewNullLogger(),
 		onPacket: func(string, []byte) {},
 		onStream: func(_ byte, stream *muxStream) {
 			_, _ = io.Copy(io.Discard, stream)
@@ -175,6 +175,14 @@ func TestFramesLeaveWhole(t *testing.T) {
 	}
 	if len(r.pieces) != len(want) || !bytes.Equal(bytes.Join(r.pieces, nil), bytes.Join(want, nil)) {
 		t.Errorf("%d pieces for %d frames", len(r.pieces), len(want))
+	}
+	r.pieces, want = nil, [][]byte{head(frameWindow, 0), head(frameData, frameHeader), head(frameData, 1)} // the body looks like a header
+	want[0][3] = flagSyn
+	for _, piece := range want {
+		g.Write(piece)
+	}
+	if len(r.pieces) != 1 || !bytes.Equal(r.pieces[0], bytes.Join(want, nil)) {
+		t.Errorf("a new stream and its first data left as %x", r.pieces)
 	}
 	if broken > 0 {
 		t.Error("taken for broken")

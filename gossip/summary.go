@@ -72,7 +72,7 @@ type FleetNode struct {
 // Fleet returns this node, then every peer in configured order with its latest summaries. Countdowns are
 // reduced by their age. Each process appears once.
 func (m *Manager) Fleet() []FleetNode {
-	v, own := m.View(), m.ownSummaries()
+	v, own := m.View(), m.publisher.ownSummaries()
 	nodes := []FleetNode{{NodeName: v.NodeName(), Self: true, Status: election.StatusSelf, AsOf: own.at, Jobs: own.jobs, Truncated: own.truncated}}
 	seen := map[string]bool{v.InstanceID(): true}
 	for i, p := range v.Peers() {
@@ -99,34 +99,6 @@ func aged(jobs map[string]JobSummary, age time.Duration) map[string]JobSummary {
 		}
 	}
 	return jobs
-}
-
-// ownSummaries returns this node's summaries within the limits.
-func (m *Manager) ownSummaries() snapshot {
-	own := snapshot{at: time.Now()}
-	if m.cfg.Summaries != nil && m.enter() {
-		defer m.leave()
-		own.jobs, own.truncated = capSummaries(m.cfg.Summaries())
-	}
-	return own
-}
-
-// cachedSummaries returns the summaries to send. It waits at most summariesWait for fresh ones.
-func (m *Manager) cachedSummaries() *snapshot {
-	if time.Since(m.summaries.Load().at) >= summariesFresh {
-		done := m.summarizing.DoChan("", func() (any, error) {
-			if own := m.ownSummaries(); own.jobs != nil {
-				own.jobs = validSummaries(own.jobs)
-				m.summaries.Store(&own)
-			}
-			return nil, nil
-		})
-		select {
-		case <-done:
-		case <-time.After(summariesWait):
-		}
-	}
-	return m.summaries.Load()
 }
 
 // Summarized returns the jobs for which Config.Summaries has to provide a summary. It sorts names. If some are left

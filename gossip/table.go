@@ -152,7 +152,7 @@ func (t *table) view() *election.View {
 func (t *table) reportSince(version uint64) (now wireState, then *wireState) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.rows) <= pacePeers { // in a larger cluster, announce computes it shortly
+	if len(t.rows) <= pacePeers { // in a larger cluster, the announcer computes it shortly
 		t.current()
 	}
 	if old := t.reports[version%uint64(len(t.reports))]; old.Version == version && version > 0 {

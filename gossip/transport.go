@@ -111,7 +111,7 @@ func (t *transport) DialAddressTimeout(a memberlist.Address, _ time.Duration) (n
 	if s == nil {
 		return nil, errNoRoute("no session to this instance")
 	}
-	stream, err := s.open(kindMemberlist)
+	stream, err := s.begin(kindMemberlist)
 	if err != nil {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
 	}
