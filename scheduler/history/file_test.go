@@ -264,7 +264,7 @@ func TestTooManyChangesAtOnce(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history.db")
 	cfg := DefaultFileConfig(path)
 	cfg.QueueLimit = 10
-	cfg.WriteDelay = time.Hour // write only on Flush
+	cfg.WriteDelay = time.Hour // write only on flush
 	f, err := OpenFile(cfg)
 	must(t, err)
 	write := func(from, to int) {

@@ -27,7 +27,7 @@ func crashed(t *testing.T, path string) string {
 	return other
 }
 
-// openUncommitted opens a new file that only Flush and Close commit to.
+// openUncommitted opens a new file that only flush and Close commit to.
 func openUncommitted(t *testing.T) (f *DB, path string) {
 	t.Helper()
 	cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))

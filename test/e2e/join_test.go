@@ -122,14 +122,14 @@ func TestNodeWithoutVoteSharesRuns(t *testing.T) {
 	t.Parallel()
 	cluster := newJoined(t, "a", "b")
 	a, b := cluster.Nodes[0], cluster.Nodes[1]
-	a.Start()
 	a.Init()
+	a.Start()
 	done := filepath.Join(t.TempDir(), "done")
-	t.Cleanup(func() { _ = os.WriteFile(done, nil, 0o600); b.Stop() })
 	b.WriteJobs(testcluster.Job{Name: "own", Command: "until test -e " + done + "; do sleep 0.1; done", Policy: "EveryNode", More: "concurrencyPolicy: Forbid"},
 		testcluster.Job{Name: "unshared", Command: "true"})
 	b.Join(a.Invite(b))
 	b.Start()
+	t.Cleanup(func() { _ = os.WriteFile(done, nil, 0o600); b.Stop() })
 	testcluster.Eventually(t, "the voter has its skipped firings", func() error {
 		audit, err := a.Client.Audit(t.Context(), "", time.Now().Add(-time.Hour), time.Now())
 		// Twelve seconds include a check for the runs of removed nodes.

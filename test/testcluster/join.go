@@ -27,6 +27,10 @@ func (n *Node) Init() { n.tb.Helper(); n.MustCommand(n.SetupArgs("init")...) }
 // Invite returns a token for another node.
 func (n *Node) Invite(other *Node, options ...string) string {
 	n.tb.Helper()
+	Eventually(n.tb, n.NodeName+" is ready", func() error { // its API answers earlier
+		_, err := n.Get("/ready")
+		return err
+	})
 	return strings.TrimSuffix(n.MustCommand(append([]string{"cluster", "invite", other.NodeName}, options...)...), "\n")
 }
 
