@@ -21,7 +21,7 @@ type ConsulOptions struct {
 }
 
 // ConsulToken is the token that has the rights of ConsulOptions.Policy.
-const ConsulToken = "00000000-0000-4000-8000-00000000000a" //nolint:gosec // of a test server
+const ConsulToken = "00000000-0000-4000-8000-00000000000a"
 
 // ConsulNode is the server's name in the catalog.
 const ConsulNode = "test"
