@@ -24,7 +24,7 @@ const module = "github.com/yacron2/yacron2"
 var mayImport = map[string][]string{
 	".":       {"command"},
 	"api":     {}, // other programs import it: nothing internal
-	"command": {"api", "election", "agent", "agent/bundle", "agent/config", "agent/httpapi", "agent/roster", "agent/tlscheck", "internal/bind", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify", "internal/timing"},
+	"command": {"api", "election", "agent", "agent/bundle", "agent/config", "agent/httpapi", "agent/roster", "agent/tlscheck", "internal/bind", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp"},
 
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "ledger", "scheduler/...", "store",
@@ -46,7 +46,7 @@ var mayImport = map[string][]string{
 	"agent/watch":     {"agent/config", "internal/readfile"},
 	"agent/feed":      {"api"},
 	"agent/pam":       {"scheduler/run"},
-	"agent/config":    {"agent/pam", "scheduler", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext"},
+	"agent/config":    {"agent/pam", "scheduler", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp"},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":         {},
@@ -58,7 +58,7 @@ var mayImport = map[string][]string{
 	"gossip":           {"core/...", "election", "gossip/states", "store", "internal/bind", "internal/version", "internal/readfile", "internal/notify", "internal/timing"},
 	"lease":            {"core", "store", "election", "internal/readfile", "internal/notify", "internal/timing"},
 	"lease/etcd":       {"lease"},
-	"lease/kubernetes": {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify", "internal/timing"},
+	"lease/kubernetes": {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp"},
 	"lease/consul":     {"lease", "internal/timing"},
 	"lease/leasetest":  {"core", "store", "store/storetest", "election", "lease", "test/realstore", "test/testcluster", "test/testutil", "internal/timing"},
 	"scheduler":        {"core", "election", "scheduler/...", "store", "internal/notify", "internal/timing"},
@@ -69,13 +69,14 @@ var mayImport = map[string][]string{
 
 	"scheduler/run/cgroup": {},
 	"scheduler/run":        {"scheduler/run/cgroup"},
-	"scheduler/schedule":   {"internal/timetext"},
+	"scheduler/schedule":   {"internal/timetext", "internal/lazyregexp"},
 	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/notify"},
 	"scheduler/output":     {"scheduler/run", "scheduler/history", "internal/notify"},
-	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile"},
+	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile", "internal/lazyregexp"},
 
 	"ui":                  {},
 	"internal/bind":       {},
+	"internal/lazyregexp": {},
 	"internal/timetext":   {},
 	"internal/retry":      {},
 	"internal/notify":     {},

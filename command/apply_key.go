@@ -62,6 +62,7 @@ func (k *keyring) fromFile() (ssh.Signer, error) {
 	if err != nil {
 		return nil, err
 	}
+	text = readfile.UTF8(text)
 	signer, err := ssh.ParsePrivateKey(text)
 	if err == nil {
 		return signer, nil
@@ -72,7 +73,7 @@ func (k *keyring) fromFile() (ssh.Signer, error) {
 		public = locked.PublicKey
 	}
 	if beside, err := readfile.Regular(k.file+".pub", readfile.MaxCredential); public == nil && err == nil {
-		public, _, _, _, _ = ssh.ParseAuthorizedKey(beside)
+		public, _, _, _, _ = ssh.ParseAuthorizedKey(readfile.UTF8(beside))
 	}
 	if public != nil {
 		if signer, err = k.fromAgent(ssh.FingerprintSHA256(public)); err == nil {

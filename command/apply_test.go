@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -81,6 +82,10 @@ func TestApply(t *testing.T) {
 	}
 	run(t, env, "reload").expect(t, exitOK, []string{"3 jobs"}, []string{""})
 	runApply(env, "", "-auto-approve", two).expect(t, exitFailed, nil, []string{"none of the 2 keys in ssh-agent fits"})
+	key, err := os.ReadFile(ann)
+	if err := errors.Join(err, os.WriteFile(ann, append([]byte("\ufeff"), bytes.ReplaceAll(key, []byte("\n"), []byte("\r\n"))...), 0o600)); err != nil { // as Notepad saves it
+		t.Fatal(err)
+	}
 	runApply(env, "", "-auto-approve", "-key", ann, two).expect(t, exitOK, []string{"No job changes", "Applied version 5"}, nil)
 }
 

@@ -360,9 +360,14 @@ func (c *command) readToken() (*roster.Token, error) {
 	if len(c.args) == 0 {
 		return nil, usagef("a token is required").withHint("run yacron2 cluster invite NAME on a member")
 	}
-	text := c.args[0]
-	if text == "-" {
-		text, _ = bufio.NewReader(io.LimitReader(c.Stdin, roster.MaxToken)).ReadString('\n') // ParseToken notices what is missing
+	if c.args[0] != "-" {
+		return roster.ParseToken(c.args[0])
 	}
-	return roster.ParseToken(text)
+	in := bufio.NewReader(io.LimitReader(c.Stdin, roster.MaxToken))
+	line, _ := in.ReadString('\n') // ParseToken notices what is missing
+	if token, err := roster.ParseToken(line); err == nil || isTerminal(c.Stdin) {
+		return token, err // the input may stay open
+	}
+	rest, _ := io.ReadAll(in)
+	return roster.ParseToken(line + string(rest))
 }

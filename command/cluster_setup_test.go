@@ -1,6 +1,7 @@
 package command
 
 import (
+	"encoding/base64"
 	"fmt"
 	"net"
 	"os"
@@ -58,6 +59,19 @@ func TestClusterJoinMisuse(t *testing.T) {
 	run(t, nil, "cluster", "join", "secret").expect(t, exitFailed, nil, []string{"not a token"})
 	if r := run(t, nil, "cluster", "join", "yacron2-join-1.c2VjcmV0"); r.code != exitFailed || !strings.Contains(r.err, "incomplete") || strings.Contains(r.err, "c2VjcmV0") {
 		t.Errorf("a damaged token: %+v", r)
+	}
+}
+
+func TestClusterJoinReadsSavedTokens(t *testing.T) {
+	token := "yacron2-join-1." + base64.RawURLEncoding.EncodeToString([]byte(`{"n":"b","s":"s","m":[{"a":"127.0.0.1:1","k":"`+strings.Repeat("A", 43)+`"}]}`))
+	for _, text := range []string{
+		token, token + "\nOn the new node\n", "\ufeff" + token + "\r\n", "\n\n  " + token + "\n", `"` + token + `"`,
+		token[:60] + " \r\n  " + token[60:], "```\n" + token + "\n```\n", "\xff\xfe" + strings.Join(strings.Split(token+"\r\n", ""), "\x00") + "\x00",
+	} {
+		c := &command{Env: Env{Stdin: strings.NewReader(text)}, args: []string{"-"}}
+		if got, err := c.readToken(); err != nil || got.Name != "b" {
+			t.Errorf("%q: %+v, %v", text, got, err)
+		}
 	}
 }
 

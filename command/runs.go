@@ -7,14 +7,13 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // runsPerPage is the most that an agent sends at once.
@@ -176,7 +175,7 @@ func (p *runPrinter) csv(records []api.RunRecord) error {
 }
 
 // formulaStart finds where a spreadsheet may begin a formula. In many locales, a semicolon begins a new cell.
-var formulaStart = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|;)([\pZ"]*[-+=@－＋＝＠])`) })
+var formulaStart = lazyregexp.New(`(^|;)([\pZ"]*[-+=@－＋＝＠])`)
 
 // csvText returns text in one line, with an apostrophe before anything that a spreadsheet would evaluate.
 func csvText(text string) string { return formulaStart().ReplaceAllString(plain(text), "$1'$2") }

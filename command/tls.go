@@ -9,11 +9,11 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/pki"
 )
 
@@ -99,8 +99,8 @@ Then create the node certificates with yacron2 tls cert create.`)
 }
 
 var (
-	nodeNamePattern = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9._-]*$`)
-	dnsNamePattern  = regexp.MustCompile(`^(\*\.)?[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*$`)
+	nodeNamePattern = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9._-]*$`)
+	dnsNamePattern  = lazyregexp.New(`^(\*\.)?[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*$`)
 )
 
 func tlsCertCreateCommand(c *command) action {
@@ -117,7 +117,7 @@ The certificate is valid for both client and server authentication.
 		switch {
 		case net.ParseIP(name) != nil:
 			return fmt.Errorf("%s is an IP address: use -ip=%s", name, name)
-		case len(name) > 253 || !dnsNamePattern.MatchString(name):
+		case len(name) > 253 || !dnsNamePattern().MatchString(name):
 			return errors.New("must be a host name without a port")
 		}
 		cert.DNSNames = append(cert.DNSNames, name)
@@ -139,9 +139,9 @@ The certificate is valid for both client and server authentication.
 			return err
 		case node == "":
 			return usagef("-name is required: the node's nodeName")
-		case len(node) > 128 || !nodeNamePattern.MatchString(node):
+		case len(node) > 128 || !nodeNamePattern().MatchString(node):
 			return usagef("-name=%s: use letters, digits, dots, dashes and underscores only", node)
-		case hosts == 0 && !dnsNamePattern.MatchString(node):
+		case hosts == 0 && !dnsNamePattern().MatchString(node):
 			return usagef("-name=%s is not a host name: specify one with -dns or -ip", node)
 		case hosts == 0:
 			cert.DNSNames = []string{node}

@@ -174,9 +174,9 @@ type Job struct {
 	CatchupJitter       time.Duration
 	OnlyIfLastSucceeded bool          // a firing is skipped unless the newest run succeeded
 	OwnDeadline         bool          // StartingDeadline was set for this job, not for all
+	FailsWhen           FailsWhen     // beside other booleans, so that a Job takes 768 bytes instead of 896
 	ExecutionTimeout    time.Duration // 0: none
 	KillTimeout         time.Duration // from SIGTERM to SIGKILL
-	FailsWhen           FailsWhen
 	Retry               Retry
 
 	SLA SLA

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
@@ -30,7 +31,7 @@ type Signer struct {
 // MaxSignersSize is the size limit of a file of signers, in bytes.
 const MaxSignersSize = 1 << 20
 
-var clusterID = lazyRegexp(`^[A-Za-z0-9][A-Za-z0-9_.:-]{0,127}$`)
+var clusterID = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.:-]{0,127}$`)
 
 // applied reads the files of the applied Bundle, if the top-level keys have an apply section.
 func (l *loader) applied(all *node) []*file {
@@ -97,7 +98,7 @@ func ParseSigners(name string, text []byte) ([]Signer, Diagnostics) {
 func signers(out *collector, name string, text []byte) (keys []Signer) {
 	const hint = "write one key per line, as in a file KEY.pub"
 	at := inFile(name) // without its text: it may be a private key by mistake
-	text = bytes.TrimPrefix(unixLines(decodeUTF16(text)), []byte("\ufeff"))
+	text = unixLines(readfile.UTF8(text))
 	if bytes.Contains(text, []byte("PRIVATE KEY-----")) {
 		out.fail(at, "apply.signers", "this is a private key", hint)
 		return nil

@@ -118,13 +118,11 @@ func (r *fileReader) openBundled(b *Bundle, name string, include *node) *file {
 	if f, ok := r.files[src.path]; ok || r.full {
 		return f
 	}
-	text, err := b.read(name, MaxFileSize)
-	if err != nil {
+	var err error
+	if src.text, err = b.read(name, MaxFileSize); err != nil {
 		r.unreadable(src, include, err)
 		return nil
 	}
-	src.text = decodeUTF16(text)
-	src.dialect = languageOf(path.Base(name), src.text)
 	f := r.read(src)
 	if src.secretAt.line > 0 {
 		r.warn(src.secretAt, "", "this file contains a secret, which every node would store with the version",

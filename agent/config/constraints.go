@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
@@ -55,7 +56,7 @@ const (
 	maxUses      = 8  // of one job
 )
 
-var limitName = lazyRegexp(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
+var limitName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
 
 // sharedLimits are the entries of all sections `limits`, by name.
 type sharedLimits map[string]sharedLimit

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -29,7 +30,7 @@ var crontabNicknames = []string{"@reboot", "@yearly", "@annually", "@monthly", "
 
 // crontabAssignment is a line that sets a variable for the entries below it. As in cron, any
 // word can be a name, and quotes around it are not part of it.
-var crontabAssignment = lazyRegexp(`^("[^"=]+"|'[^'=]+'|[^\s"'=][^\s=]*|""|''|)\s*=[ \t]*(.*)$`)
+var crontabAssignment = lazyregexp.New(`^("[^"=]+"|'[^'=]+'|[^\s"'=][^\s=]*|""|''|)\s*=[ \t]*(.*)$`)
 
 // crontabReader converts the lines of a crontab to jobs. As in cron, they inherit no defaults.
 type crontabReader struct {

@@ -7,11 +7,12 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // reference matches shell expansions, which cron does not perform in variable values.
-var reference = lazyRegexp("\\$[A-Za-z_{(]|`|(?:^|:)~")
+var reference = lazyregexp.New("\\$[A-Za-z_{(]|`|(?:^|:)~")
 
 // adviseVariable warns about variables with surprising behaviour.
 func (r *crontabReader) adviseVariable(name, value string, at pos) {
@@ -100,7 +101,7 @@ func (r *crontabReader) adviseTZ(e *crontabEntry) {
 }
 
 // bsdOptions matches the options that the cron of BSD takes before a command.
-var bsdOptions = lazyRegexp(`^-[nqs]+$`)
+var bsdOptions = lazyregexp.New(`^-[nqs]+$`)
 
 // adviseCommand warns of BSD cron options and of a trailing backslash.
 func (r *crontabReader) adviseCommand(e *crontabEntry) {

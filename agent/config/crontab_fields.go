@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -35,7 +36,7 @@ var cronFields = [...]cronField{
 const neverFires = "0 0 31 2 *"
 
 // cronItem matches the start of a list item: a value, a range with a step, or cronie's random range.
-var cronItem = lazyRegexp(`^(?:([[:alnum:]]*)(~)([[:alnum:]]*)|(\*|[[:alnum:]]+)(?:-([[:alnum:]]+))?(?:/([[:alnum:]]+))?)`)
+var cronItem = lazyregexp.New(`^(?:([[:alnum:]]*)(~)([[:alnum:]]*)|(\*|[[:alnum:]]+)(?:-([[:alnum:]]+))?(?:/([[:alnum:]]+))?)`)
 
 // cronValues is how cron reads a field.
 type cronValues struct {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
@@ -88,7 +89,7 @@ func TestRandomRangesOfCronie(t *testing.T) {
 	again, _ := loadMachine(t, dir, cronieRoot, "")
 	times := map[string]bool{}
 	for i, j := range first.Jobs {
-		if !lazyRegexp(`^1[012] [01] 3[01] (?:[1-9]|1[012]) \*$`)().MatchString(j.ScheduleText) || j.ScheduleText != again.Jobs[i].ScheduleText {
+		if !lazyregexp.New(`^1[012] [01] 3[01] (?:[1-9]|1[012]) \*$`)().MatchString(j.ScheduleText) || j.ScheduleText != again.Jobs[i].ScheduleText {
 			t.Errorf("%s, then %s", j.ScheduleText, again.Jobs[i].ScheduleText)
 		}
 		times[j.ScheduleText] = true

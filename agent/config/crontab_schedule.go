@@ -4,10 +4,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // timeField matches a word that can only be a time field, of any program's dialect.
-var timeField = lazyRegexp(`(?i)^(?:[*?]|[0-9]+|` + timeNames + `)(?:[-/,#](?:[*?]|[0-9]+|` + timeNames + `))*$`)
+var timeField = lazyregexp.New(`(?i)^(?:[*?]|[0-9]+|` + timeNames + `)(?:[-/,#](?:[*?]|[0-9]+|` + timeNames + `))*$`)
 
 // isTimeField reports whether a word at the beginning of a command is a further time field.
 // A single name in lower case may be a program.
@@ -18,10 +20,10 @@ func isTimeField(word string) bool {
 const timeNames = `sun|mon|tue|wed|thu|fri|sat|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec`
 
 // likeTimeField matches a word that starts like a time field, even if it is malformed.
-var likeTimeField = lazyRegexp(`(?i)^(?:[0-9*?~]|(?:` + timeNames + `|l|lw)(?:$|[^a-z]))`)
+var likeTimeField = lazyregexp.New(`(?i)^(?:[0-9*?~]|(?:` + timeNames + `|l|lw)(?:$|[^a-z]))`)
 
 // letters matches a program name or a misspelt day name. Both are safe to show.
-var letters = lazyRegexp(`^[A-Za-z][A-Za-z_-]*$`)
+var letters = lazyregexp.New(`^[A-Za-z][A-Za-z_-]*$`)
 
 // shownEntry returns how much of a crontab's line messages may show: the schedule, and the
 // word after it if that can only be a program or an account. Commands may hold passwords.
@@ -51,7 +53,7 @@ func shownEntry(line string) string {
 }
 
 // plainWords matches words that hold no secret: names of programs and accounts.
-var plainWords = lazyRegexp(`^[A-Za-z_./][A-Za-z0-9_./-]*$`)
+var plainWords = lazyregexp.New(`^[A-Za-z_./][A-Za-z0-9_./-]*$`)
 
 // beginsCommand reports whether cron accepts a word after the schedule that looks like a time field.
 func (r *crontabReader) beginsCommand(word string) bool {

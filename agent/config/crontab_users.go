@@ -6,23 +6,24 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler"
 )
 
 // userName matches account names, including forms such as Debian-exim and first.last.
-var userName = lazyRegexp(`^[A-Za-z_][A-Za-z0-9_.-]{0,31}\$?$`)
+var userName = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_.-]{0,31}\$?$`)
 
 // Common accounts in system crontabs. Those in onlyUser are never program names.
 var (
-	onlyUser  = lazyRegexp(`^(?:root|nobody|www-data|Debian-.+|systemd-(?:network|resolve|timesync|coredump|oom))$`)
-	knownUser = lazyRegexp(`^(?:daemon|apache|nginx|postgres|mysql|redis)$`)
+	onlyUser  = lazyregexp.New(`^(?:root|nobody|www-data|Debian-.+|systemd-(?:network|resolve|timesync|coredump|oom))$`)
+	knownUser = lazyregexp.New(`^(?:daemon|apache|nginx|postgres|mysql|redis)$`)
 )
 
 // shellWord matches commands that are part of the shell itself.
-var shellWord = lazyRegexp(`^(?:\.|:|\[|\[\[|!|\{|\(.*|alias|bg|break|case|cd|command|continue|echo|eval|exec|exit|export|false|for|function|if|kill|let|local|printf|pwd|read|readonly|return|set|shift|source|test|time|times|trap|true|type|typeset|ulimit|umask|unset|until|wait|while)$`)
+var shellWord = lazyregexp.New(`^(?:\.|:|\[|\[\[|!|\{|\(.*|alias|bg|break|case|cd|command|continue|echo|eval|exec|exit|export|false|for|function|if|kill|let|local|printf|pwd|read|readonly|return|set|shift|source|test|time|times|trap|true|type|typeset|ulimit|umask|unset|until|wait|while)$`)
 
 // wrapperProgram matches programs whose first argument is often another program.
-var wrapperProgram = lazyRegexp(`^(?:(?:ba|da|k|mk|z|c|tc|fi|a)?sh|python[0-9.]*|perl|php[0-9.]*|ruby|node|java|busybox|` +
+var wrapperProgram = lazyregexp.New(`^(?:(?:ba|da|k|mk|z|c|tc|fi|a)?sh|python[0-9.]*|perl|php[0-9.]*|ruby|node|java|busybox|` +
 	`nice|ionice|chrt|taskset|env|sudo|doas|su|runuser|gosu|su-exec|setpriv|chroot|timeout|chronic|cronic|flock|lockf|setlock|` +
 	`nohup|setsid|stdbuf|unbuffer|script|logger|run-one|run-parts|systemd-[a-z]+|docker|podman|kubectl|nsenter|unshare|xvfb-run|` +
 	`ssh|make|npm|npx|yarn|pnpm|bundle|rake|poetry|uv|cronitor|sentry-cli|newrelic-cron|which|man|whereis)$`)
@@ -100,7 +101,7 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 }
 
 // programPath matches absolute paths that are typical of programs.
-var programPath = lazyRegexp(`^/(?:.*/)?(?:s?bin|libexec)/[^/]+$|^/.*\.(?:sh|pl|py|php|rb)$`)
+var programPath = lazyregexp.New(`^/(?:.*/)?(?:s?bin|libexec)/[^/]+$|^/.*\.(?:sh|pl|py|php|rb)$`)
 
 // isProgram reports whether a word names a program in the PATH of an entry or of the agent.
 func (r *crontabReader) isProgram(e *crontabEntry, word string) bool {

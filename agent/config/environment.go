@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
+	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/scheduler"
 )
 
@@ -159,7 +161,7 @@ func readEnvFile(path string) (f envFile, err error) {
 	if err != nil {
 		return f, err
 	}
-	for i, line := range strings.Split(strings.TrimPrefix(string(unixLines(decodeUTF16(text))), "\ufeff"), "\n") {
+	for i, line := range strings.Split(string(unixLines(readfile.UTF8(text))), "\n") {
 		line = strings.Trim(strings.TrimSuffix(line, "\r"), " ")
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
@@ -209,7 +211,7 @@ func usedVariables(command string, names []string) (used []string) {
 }
 
 // variableName matches portable shell variable names.
-var variableName = lazyRegexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
+var variableName = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // maxVariable is the length of NAME=value, in bytes, at which Linux refuses to start a program.
 const maxVariable = 128 << 10

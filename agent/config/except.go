@@ -115,7 +115,7 @@ func (x *exceptions) file(n *node, path string) *schedule.DateSet {
 		return set
 	}
 	at := inFile(path) // without its text: the path may lead to a secret by mistake
-	warnings, err := set.AddFile(string(unixLines(decodeUTF16(text))))
+	warnings, err := set.AddFile(string(unixLines(readfile.UTF8(text))))
 	for _, w := range warnings {
 		at.line = int32(w.Line)
 		x.warn(at, "except", "except: "+w.Reason, w.Hint)

@@ -1,11 +1,15 @@
 package config
 
-import "os"
+import (
+	"os"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
+)
 
 // maxExpansion is how many bytes variables may add to a configuration.
 const maxExpansion = 1 << 20
 
-var variableReference = lazyRegexp(`\$\{[A-Za-z_][A-Za-z0-9_]*\}`)
+var variableReference = lazyregexp.New(`\$\{[A-Za-z_][A-Za-z0-9_]*\}`)
 
 // expanded returns a value with ${NAME} replaced by the agent's variables, except in secrets and
 // reports. It copies the nodes, because YAML anchors may share them with jobs.

@@ -134,9 +134,8 @@ func (r *fileReader) open(name string, read func(path string, limit int64) ([]by
 		return nil
 	}
 	r.disk.checkWriters(path, false)
-	text = decodeUTF16(text)
 	info, err := r.disk.stat(path)
-	src := &source{name: name, path: path, text: text, dialect: languageOf(filepath.Base(name), text), public: err == nil && readableByAll(info) && !r.disk.portable}
+	src := &source{name: name, path: path, text: text, public: err == nil && readableByAll(info) && !r.disk.portable}
 	f := r.read(src)
 	if src.secretAt.line > 0 {
 		r.warn(src.secretAt, "", "all users on this machine can read this file, and it contains a secret",
@@ -170,6 +169,8 @@ func reason(err error) string {
 
 // read parses and checks one source and follows its includes.
 func (r *fileReader) read(src *source) *file {
+	src.text = readfile.UTF8(src.text)
+	src.dialect = languageOf(filepath.Base(src.name), src.text)
 	r.size += int64(len(src.text))
 	if r.size > maxConfigSize {
 		r.exceeded(src, "the configuration is larger than the limit of "+strconv.Itoa(maxConfigSize>>20)+" MiB")

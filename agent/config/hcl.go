@@ -1,7 +1,6 @@
 package config
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
 	"strconv"
@@ -10,6 +9,8 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // maxHCLSize bounds an HCL file, in bytes.
@@ -52,9 +53,6 @@ func parseHCL(src *source) (*node, Diagnostics) {
 // parse returns the syntax tree of a part of the file, or nil after reporting its errors.
 func (c *hclConverter) parse(start, end int) *hclsyntax.Body {
 	text, from := c.src.text[start:end], hcl.Pos{Line: int(c.src.position(start).line), Column: 1, Byte: start}
-	if trimmed, ok := bytes.CutPrefix(text, []byte("\ufeff")); ok {
-		text, from.Byte = trimmed, start+len("\ufeff")
-	}
 	tokens, _ := hclsyntax.LexConfig(text, c.src.name, from)
 	if c.tokens(tokens); len(c.problems) > 0 {
 		return nil
@@ -142,9 +140,9 @@ func (c *hclConverter) template(tokens hclsyntax.Tokens, i int) int {
 }
 
 // looksLikeYAML matches a file that begins as YAML or JSON do, below its comments.
-var looksLikeYAML = lazyRegexp(`\A(?:\x{feff})?(?:[ \t]*(?:#[^\n]*)?\r?\n)*(---|\{|(?:include|defaults|jobs|web|cluster|logging):)`)
+var looksLikeYAML = lazyregexp.New(`\A(?:[ \t]*(?:#[^\n]*)?\r?\n)*(---|\{|(?:include|defaults|jobs|web|cluster|logging):)`)
 
-var firstSetAt = lazyRegexp(`:(\d+),\d+`)
+var firstSetAt = lazyregexp.New(`:(\d+),\d+`)
 
 // diagnostic converts and records a parser error.
 func (c *hclConverter) diagnostic(d *hcl.Diagnostic) {

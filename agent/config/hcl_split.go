@@ -3,6 +3,8 @@ package config
 import (
 	"bytes"
 	"fmt"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // Limits of HCL. The library has none: it keeps all tokens of its input, at several hundred bytes
@@ -31,7 +33,7 @@ type hclSplitter struct {
 // splitHCL returns the offsets at which the parts end, or the first limit that the file exceeds. A
 // part ends with the first statement that brings it to partSize bytes.
 func splitHCL(src *source, partSize int) (ends []int, _ Diagnostics) {
-	s := hclSplitter{src: src, at: len(src.text) - len(bytes.TrimPrefix(src.text, []byte("\ufeff")))}
+	s := hclSplitter{src: src}
 	for start := 0; s.at < len(src.text) && s.stop == 0 && s.problem == nil; {
 		if s.token(); s.depth == 0 && src.text[s.at-1] == '\n' && s.stop == 0 {
 			if s.tokens = 0; s.at-start >= partSize && s.at < len(src.text) {
@@ -51,7 +53,7 @@ func (s *hclSplitter) exceeded(at int, hint, format string, limit int) {
 	}
 }
 
-var heredocStart = lazyRegexp(`^<<-?((?:[\w-]|[^\x00-\x7f])+)\r?\n`)
+var heredocStart = lazyregexp.New(`^<<-?((?:[\w-]|[^\x00-\x7f])+)\r?\n`)
 
 // token advances over one token.
 func (s *hclSplitter) token() {

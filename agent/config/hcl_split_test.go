@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 // A file of several parts gives the same jobs and the same positions as a short one.
@@ -30,7 +32,7 @@ func TestHCLInParts(t *testing.T) {
 
 func TestTokenLimitAppliesToEachOfJobs(t *testing.T) {
 	text := "\ufeffjobs = [" + strings.Repeat(`{name = "a", command = "b"},`, maxHCLTokens/5) + "]"
-	if _, ds := splitHCL(&source{text: []byte(text)}, hclPartSize); ds != nil {
+	if _, ds := splitHCL(&source{text: readfile.UTF8([]byte(text))}, hclPartSize); ds != nil {
 		t.Error(ds)
 	}
 }
@@ -45,7 +47,7 @@ func FuzzSplitHCL(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		src := &source{text: unixLines([]byte(text)), dialect: hclDialect}
+		src := &source{text: unixLines(readfile.UTF8([]byte(text))), dialect: hclDialect}
 		ends, exceeded := splitHCL(src, 1)
 		if exceeded != nil && len(text) > maxDepth || checkText(src) != nil {
 			return

@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // jsonObject is a part of a JSON Schema.
@@ -187,7 +189,7 @@ func typed(f *field, text string) any {
 }
 
 // pageLink matches a link to a page of the manual, which an editor cannot follow.
-var pageLink = lazyRegexp(`\[([^\]]*)\]\([^)]*\)`)
+var pageLink = lazyregexp.New(`\[([^\]]*)\]\([^)]*\)`)
 
 // summary returns what the reference says about the field, as plain text.
 func summary(f *field) string {

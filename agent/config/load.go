@@ -3,9 +3,7 @@ package config
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"slices"
-	"sync"
 
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -66,7 +64,7 @@ func Load(sources Sources) (*Config, Diagnostics) {
 // roots reads the sources, and returns their files without those that are only included.
 func (l *loader) roots() (files []*file) {
 	for _, in := range l.sources.Inline {
-		files = append(files, l.files.read(&source{name: in.Name, path: in.Name, text: []byte(in.Text), dialect: languageOf(in.Name, []byte(in.Text))}))
+		files = append(files, l.files.read(&source{name: in.Name, path: in.Name, text: []byte(in.Text)}))
 	}
 	for _, path := range l.sources.Files {
 		files = append(files, l.files.named(path))
@@ -209,10 +207,4 @@ func (m *memo[K, V]) get(key K, lookup func(K) (V, error)) (V, error) {
 		(*m)[key] = r
 	}
 	return r.value, r.err
-}
-
-// lazyRegexp compiles expr on first use. Most patterns of this package are needed only for crontabs
-// or error messages, and compiling all of them would allocate 0.7 MB in every process.
-func lazyRegexp(expr string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/agent/pam"
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -77,10 +78,10 @@ func (m *machineCrontabs) path(n *node, key string, kind crontabKind) {
 
 // packageName matches the names that Debian's cron reads in /etc/cron.d. Package managers and
 // editors leave others there, such as php.dpkg-old and backup~.
-var packageName = lazyRegexp(`^[A-Za-z0-9_-]+$`)
+var packageName = lazyregexp.New(`^[A-Za-z0-9_-]+$`)
 
 // leftover matches the names that cronie ignores there.
-var leftover = lazyRegexp(`^[.#]|~$|.\.rpm(?:save|orig|new)$`)
+var leftover = lazyregexp.New(`^[.#]|~$|.\.rpm(?:save|orig|new)$`)
 
 func (m *machineCrontabs) readDir(root string, kind crontabKind) {
 	entries, err := os.ReadDir(root)

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler"
 )
 
@@ -73,8 +74,8 @@ func (m *machineCrontabs) variables(e crontabEntry, as scheduler.RunAs) *node {
 
 // ubuntu matches /etc/os-release of Ubuntu and its descendants, and oldUbuntu that of releases to 20.04.
 var (
-	ubuntu    = lazyRegexp(`(?m)^ID(?:_LIKE)?=.*\bubuntu\b`)
-	oldUbuntu = lazyRegexp(`(?m)^UBUNTU_CODENAME=.*(?:xenial|bionic|focal)`)
+	ubuntu    = lazyregexp.New(`(?m)^ID(?:_LIKE)?=.*\bubuntu\b`)
+	oldUbuntu = lazyregexp.New(`(?m)^UBUNTU_CODENAME=.*(?:xenial|bionic|focal)`)
 )
 
 // defaultPath returns the PATH of jobs whose crontab sets none.
@@ -130,12 +131,12 @@ func (m *machineCrontabs) addJobs() {
 
 var (
 	// commandEnd matches what separates the commands of a line for a shell.
-	commandEnd = lazyRegexp(`[;&|(){}\n]+`)
+	commandEnd = lazyregexp.New(`[;&|(){}\n]+`)
 	// plainProgram matches program names that are safe to show. Other words may be secrets.
-	plainProgram = lazyRegexp(`^[A-Za-z0-9_./][A-Za-z0-9_.+/-]{0,63}$`)
+	plainProgram = lazyregexp.New(`^[A-Za-z0-9_./][A-Za-z0-9_.+/-]{0,63}$`)
 	// preparation matches setup commands before the main one. keyword matches prefixes of a command.
-	preparation = lazyRegexp(`^(?:\[|\[\[|:|\.|cd|command|export|set|sleep|test|true|ulimit|umask|which)$`)
-	keyword     = lazyRegexp(`^(?:!|if|then|else|exec|nice|ionice|nohup|time|[A-Za-z_][A-Za-z0-9_]*=.*|-.*|[0-9]+)$`)
+	preparation = lazyregexp.New(`^(?:\[|\[\[|:|\.|cd|command|export|set|sleep|test|true|ulimit|umask|which)$`)
+	keyword     = lazyregexp.New(`^(?:!|if|then|else|exec|nice|ionice|nohup|time|[A-Za-z_][A-Za-z0-9_]*=.*|-.*|[0-9]+)$`)
 )
 
 // programOf guesses the main program of a command line.

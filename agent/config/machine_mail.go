@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
 // mailRecipient matches what cron accepts as a recipient: an account or an address. It
 // cannot be an option of sendmail or begin a header.
-var mailRecipient = lazyRegexp(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
+var mailRecipient = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9_@!:%+.=-]*$`)
 
 // mailHooks returns the hooks that mail a job's output, or nil. vars is the job's environment.
 func (m *machineCrontabs) mailHooks(e crontabEntry, vars *node, as *scheduler.RunAs) *report.Hooks {
@@ -50,7 +51,7 @@ func (m *machineCrontabs) mailHooks(e crontabEntry, vars *node, as *scheduler.Ru
 }
 
 // mailVariable matches $NAME and ${NAME}.
-var mailVariable = lazyRegexp(`\$(?:[A-Za-z_]\w*|\{[A-Za-z_]\w*\})`)
+var mailVariable = lazyregexp.New(`\$(?:[A-Za-z_]\w*|\{[A-Za-z_]\w*\})`)
 
 // address returns MAILTO or MAILFROM. cronie expands variables in them, up to 254 bytes. They are the
 // job's variables: the agent's may be secret.

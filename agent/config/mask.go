@@ -7,15 +7,17 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // Messages quote lines of the configuration in logs and in the API. What may be a secret is
 // recognised by its key alone, because the file may be too broken to be parsed.
 var (
-	secretKey = lazyRegexp(`(?i)(?:^|[\s{,"'])(` + secretNames + `|authorization|x-[a-z-]*(?:key|token)|api-?key)["']?\s*[:=]\s*`)
+	secretKey = lazyregexp.New(`(?i)(?:^|[\s{,"'])(` + secretNames + `|authorization|x-[a-z-]*(?:key|token)|api-?key)["']?\s*[:=]\s*`)
 	// setenv is a line of a crontab that other programs would take for a variable.
-	setenv      = lazyRegexp(`^\s*(?:export|setenv|set|declare)\s+[^\s=]+[\s=]+`)
-	urlUserInfo = lazyRegexp(`://[^/@\s"']+@`)
+	setenv      = lazyregexp.New(`^\s*(?:export|setenv|set|declare)\s+[^\s=]+[\s=]+`)
+	urlUserInfo = lazyregexp.New(`://[^/@\s"']+@`)
 )
 
 var mask = []rune("***")
@@ -136,13 +138,13 @@ func variableAt(text string) int {
 
 // named matches a key or variable and its separator. A colon followed by a word, as in host:port, is
 // not a separator.
-var named = lazyRegexp(`(?:^|[\s\pZ\p{Cf}{,\[-])["']?([A-Za-z_][A-Za-z0-9_.-]*)["']?[\s\pZ\p{Cf}]*(?:(=)|(:)(?:[\s\pZ\p{Cf}"'{\[]|$))`)
+var named = lazyregexp.New(`(?:^|[\s\pZ\p{Cf}{,\[-])["']?([A-Za-z_][A-Za-z0-9_.-]*)["']?[\s\pZ\p{Cf}]*(?:(=)|(:)(?:[\s\pZ\p{Cf}"'{\[]|$))`)
 
 // blockHead matches the start of an HCL block, whose labels are safe to show.
-var blockHead = lazyRegexp(`^\s*[A-Za-z_-]+(?:\s+"[^"]*")*\s*\{`)
+var blockHead = lazyregexp.New(`^\s*[A-Za-z_-]+(?:\s+"[^"]*")*\s*\{`)
 
 // sourceCall matches a call of env or file in HCL.
-var sourceCall = lazyRegexp(`^(?:env|file)\("[^"]*"\)`)
+var sourceCall = lazyregexp.New(`^(?:env|file)\("[^"]*"\)`)
 
 // secretValues returns the spans to mask in part of a line: everything except keys and the values for
 // which shown returns true.
@@ -290,12 +292,12 @@ func afterKey(key pos) int32 {
 
 // Below these keys, values are secrets.
 var (
-	parentKey    = lazyRegexp(`^[\s-]*["']?([A-Za-z_-]+)["']?(?:\s+"[^"]*")*\s*[:={]`)
-	secretParent = lazyRegexp(`(?i)^(` + secretNames + `|env)$`)
+	parentKey    = lazyregexp.New(`^[\s-]*["']?([A-Za-z_-]+)["']?(?:\s+"[^"]*")*\s*[:={]`)
+	secretParent = lazyregexp.New(`(?i)^(` + secretNames + `|env)$`)
 )
 
 // secretWord is the name of a key whose value may be a secret, or may hold some.
-var secretWord = lazyRegexp(`(?i)(?:^|[\s{,"'])(?:` + secretNames + `|env)\b`)
+var secretWord = lazyregexp.New(`(?i)(?:^|[\s{,"'])(?:` + secretNames + `|env)\b`)
 
 // inSecret reports whether a position may belong to the value of such a key, by the text
 // before it in its line and by the lines above.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -173,7 +174,7 @@ func (b *jobBuilder) scheduleError(n *node, text string, se *schedule.Error) {
 }
 
 // hashedItem is H, H(10-29) or H/15.
-var hashedItem = lazyRegexp(`^H(?:\((\d+)-(\d+)\))?(?:/(\d+))?$`)
+var hashedItem = lazyregexp.New(`^H(?:\((\d+)-(\d+)\))?(?:/(\d+))?$`)
 
 // ResolveHashed replaces each H in a schedule by a value derived from a hash of the job name, so all nodes
 // get the same result.

@@ -2,10 +2,8 @@ package config
 
 import (
 	"bytes"
-	"encoding/binary"
 	"slices"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
 )
 
@@ -81,26 +79,6 @@ func (s *source) line(n int) string {
 		line = bytes.TrimPrefix(line, []byte("\ufeff"))
 	}
 	return string(line)
-}
-
-// decodeUTF16 converts text with a UTF-16 byte-order mark to UTF-8. Other text is returned unchanged.
-func decodeUTF16(text []byte) []byte {
-	var order binary.ByteOrder
-	switch {
-	case len(text)%2 != 0:
-		return text
-	case bytes.HasPrefix(text, []byte{0xff, 0xfe}):
-		order = binary.LittleEndian
-	case bytes.HasPrefix(text, []byte{0xfe, 0xff}):
-		order = binary.BigEndian
-	default:
-		return text
-	}
-	units := make([]uint16, 0, len(text)/2-1)
-	for i := 2; i < len(text); i += 2 {
-		units = append(units, order.Uint16(text[i:]))
-	}
-	return []byte(string(utf16.Decode(units)))
 }
 
 // position returns the position of a byte offset.

@@ -10,11 +10,13 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 var (
-	leaseName      = lazyRegexp(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
-	leaseNamespace = lazyRegexp(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
+	leaseName      = lazyregexp.New(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
+	leaseNamespace = lazyregexp.New(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
 )
 
 func (r *clusterReader) kubernetes(b *node) {

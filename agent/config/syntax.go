@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -53,17 +54,17 @@ var foreignFormats = []struct {
 	name    string
 	hint    string
 }{
-	{yamlDialect, lazyRegexp(`(?m)^["']?(apiVersion)["']?[ \t]*:`), lazyRegexp(`(?m)^["']?kind["']?[ \t]*:`),
+	{yamlDialect, lazyregexp.New(`(?m)^["']?(apiVersion)["']?[ \t]*:`), lazyregexp.New(`(?m)^["']?kind["']?[ \t]*:`),
 		"a Kubernetes manifest", "mount a ConfigMap as files, and pass its directory or one of its files"},
-	{yamlDialect, lazyRegexp(`(?m)^["']?(services)["']?[ \t]*:[ \t]*(?:#.*)?\r?$`), nil,
+	{yamlDialect, lazyregexp.New(`(?m)^["']?(services)["']?[ \t]*:[ \t]*(?:#.*)?\r?$`), nil,
 		"a Docker Compose file", "write the jobs in a separate file, and mount it into the container"},
-	{yamlDialect, lazyRegexp(`(?m)^["']?(on)["']?[ \t]*:`), lazyRegexp(`(?m)^[ \t]+runs-on[ \t]*:`),
+	{yamlDialect, lazyregexp.New(`(?m)^["']?(on)["']?[ \t]*:`), lazyregexp.New(`(?m)^[ \t]+runs-on[ \t]*:`),
 		"a GitHub Actions workflow", "write a job with name, schedule and command for each step"},
-	{yamlDialect, lazyRegexp(`(?m)^[ \t]*-?[ \t]*(hosts)[ \t]*:`), lazyRegexp(`(?m)^[ \t]+(?:tasks|roles)[ \t]*:`),
+	{yamlDialect, lazyregexp.New(`(?m)^[ \t]*-?[ \t]*(hosts)[ \t]*:`), lazyregexp.New(`(?m)^[ \t]+(?:tasks|roles)[ \t]*:`),
 		"an Ansible playbook", "write a job with name, schedule and command for each task"},
-	{hclDialect, lazyRegexp(`(?m)^[ \t]*(group|task)[ \t]+"[^"\n]*"[ \t]*\{`), lazyRegexp(`(?m)^[ \t]*job[ \t]+"`),
+	{hclDialect, lazyregexp.New(`(?m)^[ \t]*(group|task)[ \t]+"[^"\n]*"[ \t]*\{`), lazyregexp.New(`(?m)^[ \t]*job[ \t]+"`),
 		"a Nomad job", `write job "NAME" { schedule = "..." command = "..." }`},
-	{hclDialect, lazyRegexp(`(?m)^(terraform|resource|provider|variable|module|data|output|locals)(?:[ \t]+"[^"\n]*")*[ \t]*\{`), nil,
+	{hclDialect, lazyregexp.New(`(?m)^(terraform|resource|provider|variable|module|data|output|locals)(?:[ \t]+"[^"\n]*")*[ \t]*\{`), nil,
 		"a Terraform file", `write job "NAME" { schedule = "..." command = "..." }`},
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 	_ "time/tzdata" // zones work in an image without zone files
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 func (h *hostCache) zone(name string) (*time.Location, error) { return h.zones.get(name, loadZone) }
@@ -78,7 +80,7 @@ func (h *hostCache) zoneHint(name string) string {
 }
 
 // zoneOffset is a distance to UTC in whole hours.
-var zoneOffset = lazyRegexp(`^(?i:UTC|GMT)?([+-])0?(1?[0-9])(?::?00)?$`)
+var zoneOffset = lazyregexp.New(`^(?i:UTC|GMT)?([+-])0?(1?[0-9])(?::?00)?$`)
 
 // zonesText lists the names of the IANA time zone database, one a line.
 //

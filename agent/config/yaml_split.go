@@ -8,13 +8,15 @@ import (
 	"runtime"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // yamlPartSize is the number of bytes from which a part ends before the next job.
 const yamlPartSize = 64 << 10
 
 // yamlJobList matches the top-level key jobs and the beginning of its first entry.
-var yamlJobList = lazyRegexp(`(?m)^jobs:(?: +#.*| *)\r?\n(?: *(?:#.*)?\r?\n)*( *- )`)
+var yamlJobList = lazyregexp.New(`(?m)^jobs:(?: +#.*| *)\r?\n(?: *(?:#.*)?\r?\n)*( *- )`)
 
 // splitYAML returns the offsets at which the parts of a list of jobs begin, and the length of the text. The last
 // part includes what follows the list. The result is nil for a short text, or if the list begins late.

@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"errors"
 	"strings"
+
+	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 const (
@@ -48,9 +50,11 @@ func (t *Token) encode() string {
 	return tokenPrefix + base64.RawURLEncoding.EncodeToString(data)
 }
 
-// ParseToken reads what "yacron2 cluster invite" has printed. The error does not quote it.
+// ParseToken reads what "yacron2 cluster invite" has printed, also in UTF-16, in quotes, or wrapped over several
+// lines. The error does not quote it.
 func ParseToken(text string) (*Token, error) {
-	encoded, ok := strings.CutPrefix(strings.TrimSpace(text), tokenPrefix)
+	text = strings.Join(strings.Fields(string(readfile.UTF8([]byte(text)))), "")
+	encoded, ok := strings.CutPrefix(strings.Trim(text, "\"'`“”‘’"), tokenPrefix)
 	if !ok {
 		return nil, errors.New("this is not a token of yacron2 cluster invite: it must begin with yacron2-join")
 	}

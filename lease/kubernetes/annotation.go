@@ -8,13 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	coordination "k8s.io/api/coordination/v1"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
 )
@@ -29,12 +29,12 @@ const (
 )
 
 // annotationName is what may follow the slash in the name of an annotation.
-var annotationName = regexp.MustCompile(`^[A-Za-z0-9]([-A-Za-z0-9_.]{0,50}[A-Za-z0-9])?$`)
+var annotationName = lazyregexp.New(`^[A-Za-z0-9]([-A-Za-z0-9_.]{0,50}[A-Za-z0-9])?$`)
 
 // pageKey returns the name of the annotation with a node's page. A name that Kubernetes does not allow there is
 // replaced by its hash.
 func pageKey(name string) string {
-	if !annotationName.MatchString(name) {
+	if !annotationName().MatchString(name) {
 		sum := sha256.Sum256([]byte(name))
 		name = hex.EncodeToString(sum[:16])
 	}

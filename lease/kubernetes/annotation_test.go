@@ -67,7 +67,7 @@ func TestPageKeysAreNames(t *testing.T) {
 	for _, node := range []string{"yacron2-7d9f-0b6e", "a/b", "", "-", "é", strings.Repeat("x", 300), strings.Repeat("x", 301)} {
 		key := pageKey(node)
 		name := strings.TrimPrefix(key, "yacron2/")
-		if len(name) > 63 || !annotationName.MatchString(strings.TrimPrefix(key, pageKeys)) {
+		if len(name) > 63 || !annotationName().MatchString(strings.TrimPrefix(key, pageKeys)) {
 			t.Errorf("%q is no name of an annotation", key)
 		}
 		if seen[key] {

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/yacron2/yacron2/lease"
 )
@@ -55,11 +55,6 @@ type Config struct {
 	environ  func(string) string
 }
 
-var (
-	objectName    = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
-	namespaceName = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`)
-)
-
 // complete applies the defaults and validates the configuration.
 func (c *Config) complete() error {
 	c.HolderIdentity = cmp.Or(c.HolderIdentity, c.Identity.NodeName)
@@ -76,10 +71,10 @@ func (c *Config) complete() error {
 	if c.Identity.InstanceID == "" || c.HolderIdentity == "" {
 		fail("a node name and an instance ID are required")
 	}
-	if len(c.LeaseName) > 253 || !objectName.MatchString(c.LeaseName) {
+	if len(validation.IsDNS1123Subdomain(c.LeaseName)) > 0 {
 		fail("invalid Lease name %q", c.LeaseName)
 	}
-	if c.LeaseNamespace != "" && (len(c.LeaseNamespace) > 63 || !namespaceName.MatchString(c.LeaseNamespace)) {
+	if c.LeaseNamespace != "" && len(validation.IsDNS1123Label(c.LeaseNamespace)) > 0 {
 		fail("invalid namespace %q", c.LeaseNamespace)
 	}
 	if c.RetryPeriod <= 0 || c.RenewDeadline <= c.RetryPeriod || c.Duration <= c.RenewDeadline+c.RetryPeriod {

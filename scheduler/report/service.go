@@ -4,10 +4,11 @@ import (
 	"errors"
 	"net/url"
 	"path"
-	"regexp"
 	"strings"
 	"time"
 	"unicode/utf16"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // Limits of the services, in characters unless stated otherwise.
@@ -78,7 +79,7 @@ func slackMessage(m *message) (httpRequest, error) {
 // discordMessage shows the subject in bold and the body as code. Mentions are disabled.
 func discordMessage(m *message) (httpRequest, error) {
 	const noPreviews = 1 << 2 // the flag of messages whose links have no previews
-	subject := "**" + punctuation.ReplaceAllString(first(m.subject, maxTitle), `\$0`) + "**"
+	subject := "**" + punctuation().ReplaceAllString(first(m.subject, maxTitle), `\$0`) + "**"
 	if link := m.report.URL; link != "" && len(subject)+len(link) < maxDiscord-100 { // a long job name can fill the message
 		subject += "\n<" + link + ">"
 	}
@@ -102,19 +103,19 @@ func discordMessage(m *message) (httpRequest, error) {
 }
 
 // discordVersion8 matches the paths of Discord's API from version 8 on.
-var discordVersion8 = regexp.MustCompile(`/api/v(?:[89]|\d\d+)/`)
+var discordVersion8 = lazyregexp.New(`/api/v(?:[89]|\d\d+)/`)
 
 // discordRetryUnit returns the unit of Retry-After for a webhook. The URLs that Discord hands out have no
 // version, which selects version 6.
 func discordRetryUnit(address string) time.Duration {
-	if discordVersion8.MatchString(address) {
+	if discordVersion8().MatchString(address) {
 		return time.Second
 	}
 	return time.Millisecond
 }
 
 // punctuation matches the characters that could form Markdown or links.
-var punctuation = regexp.MustCompile(`[[:punct:]]`)
+var punctuation = lazyregexp.New(`[[:punct:]]`)
 
 // Message priorities range from 1 to 5.
 const (

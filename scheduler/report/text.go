@@ -2,10 +2,11 @@ package report
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // maxText is how much output of each stream templates get, in bytes. Few servers accept
@@ -18,13 +19,13 @@ func (o Output) plain() string { return shorten(stripANSI(o.Text), maxText) }
 
 // escapeSequence matches a terminal control sequence, or as much of it as there is on the line: colours and
 // cursor movement (CSI), titles and links (a string up to BEL or ESC \), and the short escapes.
-var escapeSequence = regexp.MustCompile(`\x1b(?:\[[ -?]*[@-~]?|[\]P^_](?:.*?(?:\a|\x1b\\)|.*)|[ -/]*[0-~]?)`)
+var escapeSequence = lazyregexp.New(`\x1b(?:\[[ -?]*[@-~]?|[\]P^_](?:.*?(?:\a|\x1b\\)|.*)|[ -/]*[0-~]?)`)
 
 func stripANSI(text string) string {
 	if !strings.Contains(text, "\x1b") {
 		return text // without a copy
 	}
-	return escapeSequence.ReplaceAllString(text, "")
+	return escapeSequence().ReplaceAllString(text, "")
 }
 
 // printable replaces control characters, some of which Mattermost cannot store, and bytes

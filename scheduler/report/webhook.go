@@ -3,8 +3,9 @@ package report
 import (
 	"bytes"
 	"encoding/json"
-	"regexp"
 	"strings"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // secrets returns the URL, followed by the header values.
@@ -30,13 +31,13 @@ func (hook *Webhook) prepare(o *outgoing) (sender, error) {
 		body, err = w.text(hook.Body, "")
 	}
 	q := httpRequest{method: hook.Method, url: o.secrets[0], contentType: hook.ContentType, headers: hook.Headers, body: body, timeout: hook.Timeout}
-	if discordHost.MatchString(q.url) {
+	if discordHost().MatchString(q.url) {
 		q.retryUnit = discordRetryUnit(q.url)
 	}
 	return o.httpSender(q), err
 }
 
-var discordHost = regexp.MustCompile(`(?i)^https://(?:\w+\.)?discord(?:app)?\.com/`)
+var discordHost = lazyregexp.New(`(?i)^https://(?:\w+\.)?discord(?:app)?\.com/`)
 
 // maxChatMessage is the size of the largest default webhook body, in bytes. Microsoft Teams
 // rejects messages of more than 28 KB. Slack cuts texts after 40,000 characters, and
@@ -44,12 +45,12 @@ var discordHost = regexp.MustCompile(`(?i)^https://(?:\w+\.)?discord(?:app)?\.co
 const maxChatMessage = 24_000
 
 // teamsWorkflow matches the hosts of webhooks that belong to workflows of Microsoft Teams.
-var teamsWorkflow = regexp.MustCompile(`(?i)^https://[^/]*\.(?:logic\.azure|powerplatform)\.[a-z]+(?::\d+)?/`)
+var teamsWorkflow = lazyregexp.New(`(?i)^https://[^/]*\.(?:logic\.azure|powerplatform)\.[a-z]+(?::\d+)?/`)
 
 // chatMessage returns the default body of webhooks, which Slack, Mattermost, Google Chat and
 // Microsoft Teams accept. A text that is too long loses its middle.
 func chatMessage(text string, about *Report, url string) string {
-	return fitChat(printable(text), about, teamsWorkflow.MatchString(url))
+	return fitChat(printable(text), about, teamsWorkflow().MatchString(url))
 }
 
 func fitChat(text string, about *Report, card bool) string {
@@ -84,16 +85,16 @@ func encodeChat(text string, about *Report, card bool) string {
 var (
 	// bracketMention matches the start of <!channel>, <@U1> and <#C1> (Slack), <users/all> (Google Chat)
 	// and a user ID in brackets (Mattermost).
-	bracketMention = regexp.MustCompile(`<([!@#]|users/|[a-zA-Z0-9]{26}>)`)
+	bracketMention = lazyregexp.New(`<([!@#]|users/|[a-zA-Z0-9]{26}>)`)
 	// wordMention matches the start of @channel and @name, but no mail address. Mattermost also finds
 	// mentions that are written with character references.
-	wordMention = regexp.MustCompile(`(?:^|[^\pL\pN@])@+|&#|&commat`)
+	wordMention = lazyregexp.New(`(?:^|[^\pL\pN@])@+|&#|&commat`)
 )
 
 // withoutMentions returns a text that looks almost the same and notifies nobody. The services have no
 // escape character in common, so it uses a similar bracket and a zero-width space.
 func withoutMentions(text string) string {
-	return wordMention.ReplaceAllString(bracketMention.ReplaceAllString(text, "‹$1"), "$0\u200b")
+	return wordMention().ReplaceAllString(bracketMention().ReplaceAllString(text, "‹$1"), "$0\u200b")
 }
 
 // object is a JSON object. It contains only values that can always be encoded.

@@ -1,10 +1,10 @@
 package schedule
 
 import (
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // MaxDateFile is the size in bytes up to which callers should pass files to DateSet.AddFile.
@@ -13,12 +13,7 @@ const MaxDateFile = 1 << 20
 // maxDateWarnings is the number of warnings that one file can cause.
 const maxDateWarnings = 20
 
-// pattern compiles a regular expression when it is first used. Most agents read no file of dates.
-func pattern(expr string) func() *regexp.Regexp {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
-}
-
-var calendarStart = pattern(`(?im)^\s*BEGIN: *V(?:CALENDAR|EVENT)`)
+var calendarStart = lazyregexp.New(`(?im)^\s*BEGIN: *V(?:CALENDAR|EVENT)`)
 
 // AddFile adds the days of a file: the all-day events of an iCalendar file, or a list or table
 // with one date in each row. The text can have any encoding that extends ASCII.

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // listReader holds the state of reading a list or a table of dates.
@@ -52,9 +54,9 @@ func (s *DateSet) addList(text string) ([]*DateError, error) {
 }
 
 var (
-	numberedRow = pattern(`^#\d{1,3}\b`)
-	serialDate  = pattern(`^[3-6]\d{4}$`)
-	years       = pattern(`(?:19|20)\d\d(?:[-/]\d\d\b)?`)
+	numberedRow = lazyregexp.New(`^#\d{1,3}\b`)
+	serialDate  = lazyregexp.New(`^[3-6]\d{4}$`)
+	years       = lazyregexp.New(`(?:19|20)\d\d(?:[-/]\d\d\b)?`)
 )
 
 // onlyYears reports whether a text has no numbers but years, as a title may have.
@@ -144,7 +146,7 @@ func (r *listReader) role(column int) role {
 }
 
 // commentStart matches a # that is not part of a name such as "Day #1" or "C# day".
-var commentStart = pattern(`(?:^|\s)#(?:$|[^\d ]| $| \D| ?\d{4})`)
+var commentStart = lazyregexp.New(`(?:^|\s)#(?:$|[^\d ]| $| \D| ?\d{4})`)
 
 // dates returns the dates of a row that may be meant as its day.
 func (r *listReader) dates(row row) (found []mention) {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/teambition/rrule-go"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // Limits of the recurrence rules of one iCalendar file.
@@ -136,7 +138,7 @@ func parseRule(text string) (rule *rrule.ROption, until string, err error) {
 
 var (
 	ruleParts  = []string{"FREQ", "INTERVAL", "COUNT", "WKST", "BYMONTH", "BYMONTHDAY", "BYYEARDAY", "BYWEEKNO", "BYDAY", "BYSETPOS"}
-	ruleNumber = pattern(`^\+?0*[1-9]\d{0,5}$`)
+	ruleNumber = lazyregexp.New(`^\+?0*[1-9]\d{0,5}$`)
 )
 
 // numberWeekdays checks weekdays with a number, such as 4TH. If there are any, it writes the

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // daySpan is a number of whole days, from a day that is counted from 1970.
@@ -95,7 +97,7 @@ func (z *icalZones) civil(p property, zone *time.Location) (int64, certainty, *D
 	return w, ambiguous, nil
 }
 
-var icalDuration = pattern(`(?i)^\+?P(?:(\d{1,5})W)?(?:(\d{1,5})D)?(?:T(?:(\d{1,7})H)?(?:(\d{1,9})M)?(?:(\d{1,9})S)?)?$`)
+var icalDuration = lazyregexp.New(`(?i)^\+?P(?:(\d{1,5})W)?(?:(\d{1,5})D)?(?:T(?:(\d{1,7})H)?(?:(\d{1,9})M)?(?:(\d{1,9})S)?)?$`)
 
 // span returns the days of an event. end is a time or a duration; its line is 0 if there is none.
 // Unless the event is marked as allDay, it must last from midnight to midnight, or to 23:59.

@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 const (
@@ -13,21 +15,21 @@ const (
 
 var (
 	// numericDate also matches what is attached to a date, so that 2030-12-24/25 is reported.
-	numericDate = pattern(`[\d*]+[-./]\d+[-./]\d+(?:\s*\.\.\s*|:\d|[\w*./–-])*`)
+	numericDate = lazyregexp.New(`[\d*]+[-./]\d+[-./]\d+(?:\s*\.\.\s*|:\d|[\w*./–-])*`)
 	// wordyDate matches the notations that also occur in names and descriptions.
-	wordyDate = pattern(`(?i)\b(?:` + dayNumber + `(?: of |[-./ ]+)` + monthName + `[-./, ]+\d{4}\b|` +
+	wordyDate = lazyregexp.New(`(?i)\b(?:` + dayNumber + `(?: of |[-./ ]+)` + monthName + `[-./, ]+\d{4}\b|` +
 		monthName + `[-./ ]+` + dayNumber + `[-./, ]+\d{4}\b|\d{4}[-./ ]` + monthName + `[-./ ]\d\d?\b|` +
 		`\d{4} ?[年년] ?\d\d? ?[月월] ?\d\d? ?[日일]|\d{4}\. \d\d?\. \d\d?\b|\d\d?\. \d\d?\. \d{4}\b)|^(?:19|20)\d{6}\b`)
 	// commaInDate matches "December 25, 2030", which must not be split into two cells.
-	commaInDate = pattern(`(?i)(\b` + monthName + `\.? ` + dayNumber + `),( \d{4}\b)`)
-	midnight    = pattern(`(?i)(\d)[T ]+(?:00?:00(?::00(?:\.0+)?)?(?:Z|[-+]\d\d:?\d\d)?|12:00(?::00)? ?AM)($|[^\w:.])`)
+	commaInDate = lazyregexp.New(`(?i)(\b` + monthName + `\.? ` + dayNumber + `),( \d{4}\b)`)
+	midnight    = lazyregexp.New(`(?i)(\d)[T ]+(?:00?:00(?::00(?:\.0+)?)?(?:Z|[-+]\d\d:?\d\d)?|12:00(?::00)? ?AM)($|[^\w:.])`)
 	// identifier matches URLs and UUIDs, parts of which can look like dates.
-	identifier = pattern(`(?i)https?://[^\s,;|]+|\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b`)
+	identifier = lazyregexp.New(`(?i)https?://[^\s,;|]+|\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b`)
 
-	dateParts  = pattern(`(?i)\d+|` + monthName)
-	threeParts = pattern(`^\d+[-./]\d+[-./]\d+\.?$`)
-	dateShape  = pattern(`^(?:\d{4}|\*)\D\d\d?\D\d\d?(?:\D|$)|^\d\d?\D\d\d?\D(?:\d\d|\d{4})(?:\D|$)`)
-	isoDate    = pattern(`^(?:\d{4}|\*)-`)
+	dateParts  = lazyregexp.New(`(?i)\d+|` + monthName)
+	threeParts = lazyregexp.New(`^\d+[-./]\d+[-./]\d+\.?$`)
+	dateShape  = lazyregexp.New(`^(?:\d{4}|\*)\D\d\d?\D\d\d?(?:\D|$)|^\d\d?\D\d\d?\D(?:\d\d|\d{4})(?:\D|$)`)
+	isoDate    = lazyregexp.New(`^(?:\d{4}|\*)-`)
 )
 
 // mention is a text in a cell that looks like a date.

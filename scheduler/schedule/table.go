@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // row is a line of a list, or a record of a CSV file.
@@ -58,7 +60,7 @@ func splitRows(text string) (rows []row) {
 	return rows
 }
 
-var dateAtLineStart = pattern(`\n"?[\d*]+[-./]\d+[-./]\d`)
+var dateAtLineStart = lazyregexp.New(`\n"?[\d*]+[-./]\d+[-./]\d`)
 
 // quotedCell cuts a cell in quotes from the text. The cell is "" if there is none.
 func quotedCell(text string, sep byte) (cell, rest string) {
@@ -90,9 +92,9 @@ const (
 )
 
 var roleHeadings = [...]func() *regexp.Regexp{
-	dateColumn:   pattern(`^(?:(?:holiday|event|local)?(?:date|datum|fecha|data)|(?:date)?(?:start|begin|beginn|from|von)(?:date|day|datum)?|first(?:date|day)|日付|日期|날짜|дата)$`),
-	endColumn:    pattern(`^(?:(?:date)?(?:end|ende|to|until|bis)(?:date|day|datum)?|last(?:date|day))$`),
-	remarkColumn: pattern(`^(?:u?u?id|source|(?:more)?info.*|description|notes?|comments?|remarks?|(?:last|date)?(?:created|updated|modified).*)$`),
+	dateColumn:   lazyregexp.New(`^(?:(?:holiday|event|local)?(?:date|datum|fecha|data)|(?:date)?(?:start|begin|beginn|from|von)(?:date|day|datum)?|first(?:date|day)|日付|日期|날짜|дата)$`),
+	endColumn:    lazyregexp.New(`^(?:(?:date)?(?:end|ende|to|until|bis)(?:date|day|datum)?|last(?:date|day))$`),
+	remarkColumn: lazyregexp.New(`^(?:u?u?id|source|(?:more)?info.*|description|notes?|comments?|remarks?|(?:last|date)?(?:created|updated|modified).*)$`),
 }
 
 // roles returns the role of each column if the row is a header with a date column, or else nil.
