@@ -36,7 +36,7 @@ func (r *run) perform(s step) {
 		for _, n := range r.up(s.nodes) {
 			switch {
 			case !r.expectRunning(n):
-			case r.setup.join && s.fault == judge.Wipe:
+			case r.setup.Joins && s.fault == judge.Wipe:
 				r.leave(n, s)
 			default:
 				s.nodes = []string{n.NodeName}

@@ -138,7 +138,7 @@ func (p planner) pauses(duration time.Duration) []step {
 // leaves returns losses of members, independent of the other faults so that they overlap.
 func (p planner) leaves(duration time.Duration) []step {
 	var steps []step
-	for at := p.between(1, 5); p.setup.join && at < duration; at += p.between(5, 12) {
+	for at := p.between(1, 5); p.setup.Joins && at < duration; at += p.between(5, 12) {
 		steps = append(steps, step{at: at, length: p.between(0.2, 3), fault: judge.Wipe, nodes: p.shuffled()[:1], atLeader: p.IntN(2) == 0, reset: p.IntN(2) == 0})
 	}
 	return steps

@@ -15,7 +15,6 @@ import (
 type setup struct {
 	judge.Setup
 	spread, wipe bool
-	join         bool // its members come and go with commands; a wipe is then the loss of a member
 	apply        bool // its jobs come from yacron2 apply, which replaces the reloads
 }
 
@@ -43,7 +42,7 @@ func parseSetup(name string) (setup, error) {
 		case option == "wipe" && !s.single():
 			s.wipe = true
 		case option == "join" && s.gossip():
-			s.join, s.wipe = true, true
+			s.Joins, s.wipe = true, true
 		case option == "apply" && s.Store == "":
 			s.apply = true
 		default:

@@ -21,13 +21,20 @@ func chainOrder(e *Evidence) []Finding {
 			for _, old := range filter(runs[:i], func(old Run) bool { return !e.lost(old) }) {
 				if e.aliveUntil(old).After(r.Start) {
 					fs.run(r, "overlaps its round %s on %s", old.Firing, old.Node)
-				} else if old.Firing.After(r.Firing) && !e.hit(anyNode, r.Firing, r.Start, outages...) {
+				} else if old.Firing.After(r.Firing) && !e.approvedAfter(j, r.Firing, old.Start) && !e.hit(anyNode, r.Firing, r.Start, outages...) {
 					fs.run(r, "follows its later round %s", old.Firing)
 				}
 			}
 		}
 	}
 	return fs
+}
+
+// approvedAfter reports whether a round of a step may still have waited for an approval at an instant.
+func (e *Evidence) approvedAfter(step Job, round, at time.Time) bool {
+	return slices.ContainsFunc(e.Requests, func(q Request) bool {
+		return q.Action == api.Approve && slices.Contains(step.After, q.Job) && q.Firing.Equal(round) && q.Done.After(at)
+	})
 }
 
 // obstacle returns why a job before a step did not allow the step's run to start, or "".

@@ -36,6 +36,8 @@ type Setup struct {
 	Name  string
 	Nodes []string
 	Store string // etcd, consul or kubernetes; "" for gossip and for a single agent
+	// Joins: a node that is wiped leaves and joins with commands. All nodes reconnect each time.
+	Joins bool
 	// Failover bounds the time that the cluster needs to adapt when a fault begins or ends.
 	Failover time.Duration
 }

@@ -182,6 +182,7 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"a recorded miss":              func(w *world) { w.erase("tick").miss("tick", "").fault(Kill, 59, 70, "a") },
 		"a miss that may have run":     func(w *world) { w.miss("tick", "it may have run").fault(Cut, 59, 90, "a") },
 		"PreferLeader on both sides":   func(w *world) { w.fault(Cut, 50, 70, "b").run("prefer", "b", 60, 1, 60, 0) },
+		"PreferLeader during a join":   func(w *world) { w.fault(Wipe, 50, 70, "c").run("prefer", "b", 60, 1, 60, 0); w.Setup.Joins = true },
 		"a pause skips":                func(w *world) { w.erase("all").pause("all") },
 		"a pause does not cross a cut": func(w *world) { w.pause("prefer").fault(Cut, 45, 70, "b") },
 		"Forbid skips":                 func(w *world) { w.erase("forbid").run("forbid", "b", 0, 1, 59.5, 0) },
