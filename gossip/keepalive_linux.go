@@ -22,7 +22,7 @@ func unacknowledged(conn net.Conn) (silence, roundTrip time.Duration) {
 	}
 	if raw, err := socket.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) { // it fails only after Close
-			info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO) //nolint:gosec // a descriptor
+			info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
 			if err == nil && info.Retransmits > 0 {
 				silence, roundTrip = time.Duration(info.Last_ack_recv)*time.Millisecond, time.Duration(info.Rtt)*time.Microsecond
 			}

@@ -40,7 +40,7 @@ func (n *Net) tap(link string) (socket *os.File) {
 			return err
 		}
 		defer namespace.Close()
-		if err := unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET); err != nil { //nolint:gosec // a descriptor
+		if err := unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET); err != nil {
 			return err
 		}
 		device, err := net.InterfaceByName(link)
@@ -51,7 +51,7 @@ func (n *Net) tap(link string) (socket *os.File) {
 		if err != nil {
 			return err
 		}
-		socket = os.NewFile(uintptr(fd), link) //nolint:gosec // a descriptor
+		socket = os.NewFile(uintptr(fd), link)
 		n.tb.Cleanup(func() { socket.Close() })
 		// The extra header keeps offloaded checksums and segments valid.
 		return errors.Join(unix.SetsockoptInt(fd, unix.SOL_PACKET, unix.PACKET_VNET_HDR, 1),
