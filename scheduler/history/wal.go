@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"os"
 	"sync"
 	"time"
@@ -94,19 +95,26 @@ func (l *wal) work() {
 		lines, waiting, anew, closed := l.lines[l.written:], l.waiting, l.clear, l.closed
 		l.written, l.waiting, l.clear = len(l.lines), nil, false
 		l.mu.Unlock()
+		at := size
 		if text = text[:0]; anew {
-			size, text = 0, nil // an idle agent keeps no buffer
+			at, text = 0, nil // an idle agent keeps no buffer
 		}
 		for _, run := range lines {
-			if longer, err := AppendJSON(text, run); err == nil && size+len(longer) < walLimit {
+			if longer, err := AppendJSON(text, run); err == nil && at+len(longer) < walLimit {
 				text = append(longer, '\n')
 			}
 		}
-		_, err := l.file.WriteAt(text, int64(size)) // the database is written soon, and reports errors
-		if err == nil {
-			size += len(text)
+		// The file is cut only afterwards, so that it always has the lines that the database lacks. Until then, no
+		// older line may follow the new ones.
+		end := at + len(text)
+		if len(text) > 0 && end < size {
+			text = append(text, bytes.Repeat([]byte{'\n'}, size-end)...)
 		}
-		if anew || err != nil { // only now, so that the file always has the lines that the database lacks
+		_, err := l.file.WriteAt(text, int64(at)) // the database is written soon, and reports errors
+		if err == nil {
+			size = end
+		}
+		if anew || err != nil {
 			_ = l.file.Truncate(int64(size))
 		}
 		for _, written := range waiting {
