@@ -12,10 +12,12 @@ func TestRecordsWaitForABurst(t *testing.T) {
 	for name, c := range map[string]struct {
 		jobs            int
 		slow, recordsAt time.Duration
+		chained         bool
 	}{
-		"few jobs":    {burstSize - 1, 10 * time.Second, 0},
-		"short burst": {burstSize, 200 * time.Millisecond, 200 * time.Millisecond},
-		"long burst":  {burstSize, 10 * time.Second, burstLimit},
+		"few jobs":         {burstSize - 1, 10 * time.Second, 0, false},
+		"a job of a chain": {burstSize, 10 * time.Second, 0, true},
+		"short burst":      {burstSize, 200 * time.Millisecond, 200 * time.Millisecond, false},
+		"long burst":       {burstSize, 10 * time.Second, burstLimit, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {
@@ -30,6 +32,9 @@ func TestRecordsWaitForABurst(t *testing.T) {
 				var jobs []*Job
 				for i := range c.jobs {
 					jobs = append(jobs, testJob(t, "j"+strconv.Itoa(i), "0 * * * *"))
+				}
+				if c.chained {
+					jobs = append(jobs, testJob(t, "step", "0 * * * *", after("j0")))
 				}
 				h.begin(false, nil, jobs...)
 				time.AfterFunc(time.Hour+c.slow, func() { close(release) })

@@ -131,8 +131,9 @@ func (s *supervisor) launchQueued() {
 	for len(s.queue) > 0 {
 		inst := s.queue[0]
 		s.queue[0], s.queue = nil, s.queue[1:]
-		s.burst.update(len(s.queue)+1, d.now())
-		inst.burst = s.burst
+		if s.burst.update(len(s.queue)+1, d.now()); !inst.entry.chained() { // after a crash, a chain would repeat the run
+			inst.burst = s.burst
+		}
 		if s.refuse(inst) {
 			continue
 		}
