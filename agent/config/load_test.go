@@ -471,7 +471,7 @@ func TestPeerCleanUp(t *testing.T) {
 			}
 			p.add(peer, h, n)
 		}
-		if !slices.Equal(p.hosts, tt.want) || len(p.hosts)+1 != len(tt.want)+1 {
+		if !slices.Equal(p.hosts, tt.want) {
 			t.Errorf("%s: %q, want %q", tt.listen, p.hosts, tt.want)
 		}
 	}

@@ -41,7 +41,7 @@ func (f files) addHelp(version string, date time.Time) error {
 	}
 	defer os.RemoveAll(dir)
 	program := filepath.Join(dir, "yacron2")
-	if _, err := output([]string{"CGO_ENABLED=0", "GOOS=", "GOARCH="}, "go", "build", "-trimpath", "-ldflags=-s -w", "-o", program, "."); err != nil {
+	if _, err := output([]string{"CGO_ENABLED=0", "GOOS=", "GOARCH="}, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "."); err != nil {
 		return err
 	}
 	for _, shell := range []string{"bash", "zsh", "fish"} {
