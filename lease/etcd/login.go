@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -99,11 +101,10 @@ func withToken(ctx context.Context, token string) context.Context {
 	return metadata.NewOutgoingContext(ctx, md)
 }
 
-// needsLogin reports whether the token is missing or no longer valid.
+// needsLogin reports whether the token is missing or no longer valid. A watch is refused with only the text of the error.
 func needsLogin(err error) bool {
-	err = rpctypes.Error(err)
-	return errors.Is(err, rpctypes.ErrInvalidAuthToken) || errors.Is(err, rpctypes.ErrAuthOldRevision) ||
-		errors.Is(err, rpctypes.ErrUserEmpty)
+	return err != nil && slices.ContainsFunc([]error{rpctypes.ErrInvalidAuthToken, rpctypes.ErrAuthOldRevision, rpctypes.ErrUserEmpty},
+		func(cause error) bool { return strings.HasSuffix(err.Error(), cause.Error()) })
 }
 
 // current returns the newest attempt. It starts one if there is none, if the server has rejected its token,

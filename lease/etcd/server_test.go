@@ -161,9 +161,6 @@ func TestPagesAfterTokenEnds(t *testing.T) {
 		_, err := admin.UserChangePassword(ctx, user().Name, user().Password) // ends the user's tokens
 		return err
 	})
-	if _, err := s.Read(leasetest.Context(t)); err != nil { // logs in again
-		t.Fatal(err)
-	}
 	if pages, err := s.Pages(leasetest.Context(t)); err != nil || len(pages) != 1 {
 		t.Errorf("pages %+v, %v", pages, err)
 	}
