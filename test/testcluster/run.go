@@ -3,6 +3,7 @@ package testcluster
 import (
 	"os"
 	"os/exec"
+	"runtime"
 	"time"
 )
 
@@ -24,14 +25,18 @@ func Launch(cmd *exec.Cmd, logFile string, prepare func(*exec.Cmd)) (*Run, error
 	if prepare != nil {
 		prepare(cmd)
 	}
-	if err := cmd.Start(); err != nil {
-		return nil, err
-	}
-	r := &Run{Cmd: cmd, Exited: make(chan struct{})}
+	r, started := &Run{Cmd: cmd, Exited: make(chan struct{})}, make(chan error)
 	go func() { // ends with the process
+		// The kernel sends Pdeathsig when the parent's thread ends, so no other goroutine may lock and end this one.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
 		defer close(r.Exited)
+		started <- cmd.Start()
 		_ = cmd.Wait() // the result is in cmd.ProcessState
 	}()
+	if err := <-started; err != nil {
+		return nil, err
+	}
 	return r, nil
 }
 
