@@ -84,6 +84,7 @@ func TestNamesStopResolving(t *testing.T) {
 			}
 		}
 	}
+	testcluster.SleepUntil(time.Now().Add(5 * time.Second)) // Go's resolver keeps the hosts file for so long
 	first := c.Nodes[0]
 	c.Net.Isolate(first.NodeName)
 	testcluster.Eventually(t, "another leader", testcluster.Leads(c.Nodes[1], true))

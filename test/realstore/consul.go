@@ -54,7 +54,7 @@ func StartConsul(tb testing.TB, o ConsulOptions) *Consul {
 	if err != nil {
 		missing(tb, "needs consul in the PATH")
 	}
-	dir, ports := tb.TempDir(), testutil.FreePorts(tb, 4)
+	dir, ports := memoryDir(tb), testutil.FreePorts(tb, 4)
 	c := &Consul{URL: "http://" + loopback(ports[0]), tb: tb, dir: dir, voters: []string{loopback(ports[1]), loopback(ports[3])}}
 	// With -dev it would start sooner, but take five times as much CPU time while idle.
 	argv := []string{program, "agent", "-server", "-bootstrap", "-data-dir=" + dir, "-node=" + ConsulNode, "-node-id=" + consulID, "-bind=127.0.0.1",
@@ -127,6 +127,17 @@ func (c *Consul) RegainLeader() {
 	c.tb.Helper()
 	c.stopWithVoters(fmt.Sprintf(`{"id": %q, "address": %q}`, consulID, c.voters[0]))
 	c.Start()
+}
+
+// memoryDir returns a temporary directory that is in memory if possible. Consul has no option to skip its syncs, and
+// on a disk that compilers keep busy, one of them can outlast a session.
+func memoryDir(tb testing.TB) string {
+	dir, err := os.MkdirTemp("/dev/shm", "yacron2-")
+	if err != nil {
+		return tb.TempDir()
+	}
+	tb.Cleanup(func() { testutil.Must(tb, os.RemoveAll(dir)) })
+	return dir
 }
 
 // stopWithVoters kills the server and replaces its Raft configuration, as in Consul's outage recovery.
