@@ -28,9 +28,9 @@ PARALLEL    ?= 6
 SLOW        := ./test/e2e ./lease/kubernetes ./lease/etcd ./lease/consul ./test/storetest ./agent ./gossip \
 	./scheduler/run ./test/doctest ./test/uitest ./agent/config ./test/monitoring
 # Packages whose goroutines share data: their long tests run under the race detector.
-RACED       ?= ./test/e2e ./lease/... ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/roster ./agent/watch ./api ./command ./gossip/... ./ledger
+RACED       ?= ./test/e2e ./lease/consul ./lease/etcd ./lease/kubernetes/... ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/roster ./agent/watch ./api ./command ./gossip/... ./ledger
 # Packages that run only their short tests under the race detector, since the long ones take minutes there.
-RACEDSHORT  ?= ./scheduler/...
+RACEDSHORT  ?= ./lease ./scheduler/...
 # Packages with long tests that only compute: they pass however little CPU time they get.
 COMPUTING   := ./core ./test/simulation ./election ./agent/alarm ./scheduler/schedule ./tools/release
 # Tests that measure the memory of agents, or build programs themselves: the race detector would falsify the
