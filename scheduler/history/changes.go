@@ -25,6 +25,8 @@ type changes struct {
 	sink   Sink   // nil: none
 	number uint64 // of the newest change that is shared
 
+	// unlogged is the number of the newest miss or note, which the write-ahead log lacks; 0 once it is in the file.
+	unlogged uint64
 	// recent holds the newest changes, so that peers that are up to date can be sent them without a search.
 	recent  []Entry
 	before  uint64 // the number of the newest change that is not in recent
@@ -66,6 +68,26 @@ func (c *changes) flush(ctx context.Context) error {
 	}
 }
 
+// awaitStored waits until the records so far would survive a crash of this process, but at most two seconds. Other
+// nodes must not get them earlier: they would ignore a repetition, and this store never receives its own records.
+func (c *changes) awaitStored() {
+	c.writer.awaitWAL()
+	c.mu.RLock()
+	unlogged := c.unlogged
+	c.mu.RUnlock()
+	if unlogged == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	_ = c.flush(ctx) // records are shared even if the disk fails
+	_ = c.change(func() {
+		if c.unlogged == unlogged {
+			c.unlogged = 0
+		}
+	})
+}
+
 // nextNumber returns the number of the next record; mu is held.
 func (c *changes) nextNumber() uint64 {
 	if c.number++; c.number%(numberGap/2) == 0 && c.writer != nil {
@@ -76,6 +98,9 @@ func (c *changes) nextNumber() uint64 {
 
 // publish notes a change for the other nodes; mu is held.
 func (c *changes) publish(e Entry) {
+	if e.Missed != nil || e.Note != nil {
+		c.unlogged = e.Number
+	}
 	if c.changed == nil {
 		c.before = e.Number
 		return

@@ -176,6 +176,24 @@ func TestPublishedRunIsLogged(t *testing.T) {
 	}
 }
 
+// A node never gets its own records back, so it must have those that other nodes have.
+func TestPublishedMissesAndNotesSurviveACrash(t *testing.T) {
+	f, path := openUncommitted(t)
+	must(t, f.AddNote(Note{Kind: "skip", Job: "job", At: time.Now()}))
+	f.Replica.Page(1000, 1000)
+	afterPage := crashed(t, path)
+	f.AddMissed(Missed{Job: "job", Firing: time.Now(), At: time.Now()})
+	f.Replica.Batch(f.origin, 0, 1000)
+	for copied, want := range map[string]int{afterPage: 1, crashed(t, path): 2} {
+		next, err := OpenFile(DefaultFileConfig(copied))
+		must(t, err)
+		if got := len(next.Records()); got != want {
+			t.Errorf("%d records, want %d", got, want)
+		}
+		must(t, next.Close())
+	}
+}
+
 // The agent dies before it has recorded which of three runs have started.
 func TestStartingRunsSurviveACrash(t *testing.T) {
 	t.Run("synced", func(t *testing.T) { startingRunsSurviveACrash(t, true) })
