@@ -3,6 +3,8 @@ package judge
 import (
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/api"
 )
 
 // repeats calls found for each run of an attempt that had started before.
@@ -116,6 +118,14 @@ func limitExceeded(e *Evidence) []Finding {
 	return fs
 }
 
+// lostWithDisk reports whether another node has recorded an attempt as lost, because its own was wiped before it could
+// tell of the start. That record has another ID.
+func (e *Evidence) lostWithDisk(r Run) bool {
+	return e.hit(r.Node, r.Start, r.Start.Add(slack), Wipe) && slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool {
+		return s.Outcome == api.OutcomeLost && s.Node == r.Node && s.Firing.Equal(r.Firing) && s.Attempt == r.Attempt
+	})
+}
+
 // wrongRetry checks that retries are bounded, follow a failure after the delay, and end with a success.
 func wrongRetry(e *Evidence) []Finding {
 	var fs findings
@@ -130,7 +140,7 @@ func wrongRetry(e *Evidence) []Finding {
 			if !e.inChain(j) || !e.hit(anyNode, r.Firing, r.Start, silences...) {
 				fs.run(r, "has no attempt before it")
 			}
-		case e.inChain(j) && e.lost(before[0]):
+		case e.inChain(j) && (e.lost(before[0]) || e.lostWithDisk(before[0])):
 		case before[0].End.IsZero() || before[0].succeeded():
 			fs.run(r, "follows an attempt that did not fail")
 		case r.Start.Before(before[0].End.Add(RetryDelay)):
