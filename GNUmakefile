@@ -127,10 +127,12 @@ test-long: ## Run the long tests that test-cpu, race and netns leave out
 	$(GOTEST) -run '$(UNRACED)' ./test/e2e ./lease/etcd ./lease/consul
 	$(GOTEST) -p 3 $(filter-out $(shell $(GO) list $(RACED) $(COMPUTING) $(NETPKGS)),$(shell $(GO) list $(LONG)))
 
+# test/e2e runs alone: beside its agents, a request to a store takes seconds.
 .PHONY: race
 race: ## Run tests under the race detector, agents included; needs a C compiler
 	CGO_ENABLED=1 $(PREBUILD) -race .
-	CGO_ENABLED=1 $(GOTEST) -race -p 3 -skip '$(UNRACED)' $(RACED)
+	$(if $(filter ./test/e2e,$(RACED)),CGO_ENABLED=1 $(GOTEST) -race -skip '$(UNRACED)' ./test/e2e)
+	CGO_ENABLED=1 $(GOTEST) -race -p 3 -skip '$(UNRACED)' $(filter-out ./test/e2e,$(RACED))
 	CGO_ENABLED=1 $(GOTEST) -race -short -skip '$(UNRACED)' $(RACEDSHORT)
 
 GOBENCH = $(GO) test -run '^$$' -benchtime $(BENCHTIME) -count $(BENCHCOUNT) -benchmem -timeout 0

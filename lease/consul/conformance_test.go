@@ -35,7 +35,7 @@ func TestConformance(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := start(t)
-			leasetest.Run(t, c.setup, c.setup)
+			leasetest.Run(t, c.setup, c.lasting)
 		})
 	}
 }

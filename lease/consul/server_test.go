@@ -27,7 +27,8 @@ const (
 type server struct {
 	*realstore.Consul
 	proxy      *realstore.HTTPProxy
-	url, token string // of the stores
+	url, token string        // of the stores
+	ttl        time.Duration // of their sessions; 0: MinTTL
 }
 
 func newServer(t *testing.T) *server {
@@ -55,7 +56,7 @@ func halveTTL(_ http.ResponseWriter, r *http.Request) bool {
 	if r.URL.Path == "/v1/session/create" {
 		body, _ := io.ReadAll(r.Body)
 		half := bytes.Replace(body, []byte(`"TTL":"10s"`), []byte(`"TTL":"05s"`), 1)
-		if bytes.Equal(half, body) {
+		if bytes.Equal(half, body) && !bytes.Contains(body, []byte(`"TTL":"20s"`)) {
 			panic("no TTL of 10 s in " + string(body))
 		}
 		r.Body = io.NopCloser(bytes.NewReader(half))
@@ -93,7 +94,7 @@ func writesKey(r *http.Request) bool {
 
 func (c *server) config(p leasetest.Process) Config {
 	return Config{Identity: p.Identity, Address: c.url, Token: func() (string, error) { return c.token, nil },
-		ElectionKey: testKey, TTL: MinTTL, ConnectTimeout: 10 * time.Second, Logger: p.Logger}
+		ElectionKey: testKey, TTL: max(c.ttl, MinTTL), ConnectTimeout: 10 * time.Second, Logger: p.Logger}
 }
 
 // open returns a store for testKey. adapt may be nil.
@@ -111,6 +112,13 @@ func (c *server) setup(t *testing.T) *leasetest.Setup {
 	return c.record(t, testKey+"-test-"+rand.Text(), 0)
 }
 
+// lasting is setup with sessions that outlast a test on a busy machine.
+func (c *server) lasting(t *testing.T) *leasetest.Setup {
+	slow := *c
+	slow.ttl = 2 * MinTTL
+	return slow.setup(t)
+}
+
 // record describes the record at a key, whose keys are removed when the test ends.
 func (c *server) record(t *testing.T, key string, lockDelay time.Duration) *leasetest.Setup {
 	kv := c.Admin.KV()
@@ -120,7 +128,7 @@ func (c *server) record(t *testing.T, key string, lockDelay time.Duration) *leas
 	})
 	return &leasetest.Setup{
 		Backend: "consul",
-		Timing:  Timing(MinTTL),
+		Timing:  Timing(max(c.ttl, MinTTL)),
 		Open: func(tb testing.TB, p leasetest.Process) leasetest.Client {
 			cfg, link := c.config(p), realstore.NewProxy(tb, c.url)
 			cfg.Address, cfg.ElectionKey, cfg.LockDelay = link.URL(), key, lockDelay

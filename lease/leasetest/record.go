@@ -156,7 +156,9 @@ func testExpire(t *testing.T, s *Setup) {
 	if next.Token <= hold.Token {
 		t.Errorf("the token went from %d to %d", hold.Token, next.Token)
 	}
+	stop := b.keepRenewing(next)
 	a.loses(hold)
+	stop()
 	if r := b.read().Record; !r.Own || r.Holder != b.NodeName {
 		t.Errorf("the new holder reads %+v after what the former one tried", r)
 	}

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/test/realstore"
@@ -125,6 +127,20 @@ func (c *client) renew(hold lease.Hold) lease.Hold {
 		c.t.Fatalf("%s renews: %v", c.NodeName, err)
 	}
 	return renewed
+}
+
+// keepRenewing renews a hold, as its manager would, until stop is called.
+func (c *client) keepRenewing(hold lease.Hold) (stop func()) {
+	waiting, cancel := context.WithCancel(c.t.Context())
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for timing.Sleep(waiting, hold.Duration/5) == nil {
+			if _, err := c.Renew(c.t.Context(), hold); err != nil {
+				c.t.Errorf("%s renews: %v", c.NodeName, err)
+			}
+		}
+	})
+	return func() { cancel(); wg.Wait() }
 }
 
 func (c *client) release(hold lease.Hold) {
