@@ -191,8 +191,11 @@ func (m *machines) start(node string) {
 	testutil.Must(m.t, err)
 	m.agents[node] = agent
 	m.await(node+" is ready", func() error {
-		_, err := client.Ready(m.t.Context())
-		return err
+		health, err := client.Ready(m.t.Context())
+		if err != nil {
+			return err
+		}
+		return testcluster.Expect("the reason why it is not", health.Reason, "")
 	})
 }
 
