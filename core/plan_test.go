@@ -172,6 +172,27 @@ func TestBootEndsTheRetryOfTheLastOne(t *testing.T) {
 	}
 }
 
+// In a new cluster, the node that starts last can raise the fence between a write and its repetition.
+func TestManualStartOutlastsAFence(t *testing.T) {
+	chain := &Chain{Key: "j", Jobs: []*Job{{Name: "j"}}, Timetable: Never, MaxWaiting: 1000}
+	in := owner(hour)
+	in.Requests = []Request{{ID: 2, Action: StartJob, Job: "j"}}
+	unconfirmed := Plan(chain, State{}, in)
+	in.Offered = map[Run]bool{unconfirmed.Starts[0].Run: true}
+
+	const fence = hour + 2000
+	in.Now = hour + 1000
+	d := Plan(chain, unconfirmed.State.Fenced(fence), in)
+	if len(d.Starts)+len(d.Answers)+len(d.State.Outbox) > 0 || d.Wake != fence+1 {
+		t.Fatalf("before the fence: %+v", d)
+	}
+	in.Now = d.Wake
+	d = Plan(chain, d.State, in)
+	if len(d.Starts) != 1 || d.Starts[0].Token <= uint64(fence)*1000 || !slices.Equal(d.Answers, []Answer{{2, Accepted, in.Now}}) {
+		t.Errorf("after the fence: %+v", d)
+	}
+}
+
 // bereft is the owner after all other holders are gone.
 type bereft struct {
 	sole

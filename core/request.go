@@ -67,6 +67,12 @@ type Answer struct {
 
 // request applies a request once, however often it is planned.
 func (p *planner) request(q Request) {
+	// Only this node can start a single job. If it has not used its grant, nothing has happened, whatever was lost.
+	unused := func(r Round) bool { w := r.Of(q.Job); return w != nil && w.Request == q.ID && w.Waiting() }
+	if q.Action == StartJob && slices.ContainsFunc(p.Rounds, unused) {
+		p.Rounds = slices.DeleteFunc(p.Rounds, unused)
+		p.Answered = slices.DeleteFunc(p.Answered, func(r Receipt) bool { return r.ID == q.ID })
+	}
 	if i := slices.IndexFunc(p.Answered, func(r Receipt) bool { return r.ID == q.ID }); i >= 0 {
 		p.repeated(q, p.Answered[i])
 		return
