@@ -70,7 +70,7 @@ var mayImport = map[string][]string{
 	"scheduler/run/cgroup": {},
 	"scheduler/run":        {"scheduler/run/cgroup"},
 	"scheduler/schedule":   {"internal/timetext", "internal/lazyregexp"},
-	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/notify"},
+	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/notify", "internal/timing"},
 	"scheduler/output":     {"scheduler/run", "scheduler/history", "internal/notify"},
 	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile", "internal/lazyregexp"},
 
@@ -78,7 +78,7 @@ var mayImport = map[string][]string{
 	"internal/bind":       {},
 	"internal/lazyregexp": {},
 	"internal/timetext":   {},
-	"internal/retry":      {},
+	"internal/retry":      {"internal/timing"},
 	"internal/notify":     {},
 	"internal/timing":     {},
 	"internal/exposition": {},

@@ -189,6 +189,11 @@ func TestAudit(t *testing.T) {
 			w.remove(15, 15)
 			w.doubts = []Doubt{{Period{at(7.5), at(7.6)}, "gap"}}
 		}},
+		{"a gap after an outage, when the missed firings were recorded", "17 map[not judged:3 ran:17]", func(w *world) {
+			w.remove(7, 10)
+			w.run("tick", 10, "a").Written = at(10.9)
+			w.doubts = []Doubt{{Period{at(10.8), at(10.9)}, "gap"}}
+		}},
 		{"the cluster takes time to switch", "11 map[not judged:2 ran:11]", func(w *world) {
 			w.load(5.5, "", every(2), "a")
 			w.load(6.5, "", every(2), "b", "c")

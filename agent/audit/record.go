@@ -25,6 +25,7 @@ const (
 type Record struct {
 	Kind        Kind
 	First, Last time.Time // the oldest and the newest firing
+	Written     time.Time // when the run started, or the firings were missed; zero: on time
 	Node        string
 	Cause       string    // of Skipped and Missed
 	Repeat      time.Time // as in history.Run
@@ -41,7 +42,7 @@ type Record struct {
 // RunRecord returns the record of a run, which may be in progress.
 func RunRecord(r *history.Run) Record {
 	out := Record{
-		First: r.Firing, Last: r.Firing, Node: r.Node, ID: r.ID, Attempt: r.Attempt, Repeat: r.Repeat, AloneSince: r.AloneSince,
+		First: r.Firing, Last: r.Firing, Written: r.StartedAt, Node: r.Node, ID: r.ID, Attempt: r.Attempt, Repeat: r.Repeat, AloneSince: r.AloneSince,
 		Inferred: r.Inferred, Backfill: r.Backfill, Manual: r.Trigger == string(scheduler.TriggerManual),
 	}
 	switch {
@@ -55,7 +56,7 @@ func RunRecord(r *history.Run) Record {
 
 // MissedRecord returns the record of missed firings.
 func MissedRecord(m *history.Missed) Record {
-	out := Record{Kind: Missed, First: cmp.Or(m.First, m.Firing), Last: m.Firing, Node: m.Node, Cause: m.Code}
+	out := Record{Kind: Missed, First: cmp.Or(m.First, m.Firing), Last: m.Firing, Written: m.At, Node: m.Node, Cause: m.Code}
 	if m.Code == scheduler.CodeFenced {
 		out.Kind = Fenced
 	}
@@ -67,9 +68,10 @@ func (r *Record) scheduled() bool { return r.Repeat.IsZero() && !r.Manual && !r.
 
 // book has the records of a job by firing.
 type book struct {
-	entries   []entry  // in order, without overlaps
-	scheduled instants // the ends of the records that the schedule has caused
-	alone     []span   // see history.Run.AloneSince
+	entries   []entry         // in order, without overlaps
+	scheduled instants        // the ends of the records that the schedule has caused
+	late      map[int64]int64 // when those were written, if that was later
+	alone     []span          // see history.Run.AloneSince
 	doubles   []double
 }
 
@@ -98,12 +100,15 @@ func newBook(records []Record, perNode bool) *book {
 	slices.SortFunc(records, func(a, b Record) int {
 		return cmp.Or(a.First.Compare(b.First), a.Repeat.Compare(b.Repeat), cmp.Compare(a.Attempt, b.Attempt), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Kind, b.Kind))
 	})
-	b := &book{}
+	b := &book{late: make(map[int64]int64)}
 	var runs []Record
 	var ranges, points []entry
 	for _, r := range records {
 		if r.scheduled() {
 			b.scheduled = append(b.scheduled, r.First.Unix(), r.Last.Unix())
+			if first := r.First.Unix(); r.Attempt <= 1 && r.Written.Unix() > first {
+				b.late[first] = max(b.late[first], r.Written.Unix())
+			}
 		}
 		if !r.AloneSince.IsZero() {
 			b.alone = append(b.alone, between(r.AloneSince, r.Last))

@@ -14,8 +14,9 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 			return
 		}
 		known := r.marks[b.Origin]
+		next := watermark{Node: b.Node, Upto: b.Upto, At: r.now()}
 		if b.Paged {
-			r.noteGap(&b, known)
+			next.At, next.Gaps = r.noteGap(&b, known)
 		}
 		for _, e := range b.Entries {
 			if e.Number > known.Upto && r.mergeEntry(b.Origin, e) {
@@ -30,9 +31,8 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 			}
 		}
 		if missing = known.Upto < b.After; !missing && b.Upto > known.Upto {
-			known = watermark{b.Node, b.Upto, r.now()}
-			r.marks[b.Origin] = known
-			r.writer.put(clusterKey(kindWatermark, b.Origin), known)
+			r.marks[b.Origin] = next
+			r.writer.put(clusterKey(kindWatermark, b.Origin), next)
 		}
 		r.sweep()
 	})

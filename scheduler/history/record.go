@@ -108,11 +108,16 @@ type Sink interface {
 	SetGap(Gap)
 }
 
-// Feed passes all later records to sink.
+// Feed passes all later records to sink, and the gaps that a crash may have kept it from storing.
 func (h *DB) Feed(sink Sink) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sink = sink
+	for _, mark := range h.Replica.marks {
+		for _, gap := range mark.Gaps {
+			sink.SetGap(gap)
+		}
+	}
 }
 
 // Records returns the retained records of all nodes, unordered.

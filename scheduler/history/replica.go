@@ -56,7 +56,8 @@ type Replica struct {
 type watermark struct {
 	Node string    `json:"node"`
 	Upto uint64    `json:"upto"`
-	At   time.Time `json:"at,omitzero"` // when Upto was reached
+	At   time.Time `json:"at,omitzero"`    // later changes were made after this
+	Gaps []Gap     `json:"gaps,omitempty"` // the newest ones below Upto
 }
 
 // OnChange makes the store call changed after every change to the shared records. It must not block or

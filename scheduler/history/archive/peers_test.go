@@ -93,14 +93,17 @@ func TestGapsBetweenPages(t *testing.T) {
 	now := epoch
 	clock := func() time.Time { return now }
 	writer, a := history.NewMemoryWith(history.DefaultLimits(), clock), open(t, Config{Now: clock})
+	unwritten := t.TempDir()
+	check(t, open(t, Config{Dir: unwritten, Now: clock}).Close())
 	write := func(from, to int) {
 		for _, r := range runs("a", from, to, history.Success) {
 			check(t, writer.AddRun(*r.Run))
 		}
 		now = minute(to)
 	}
-	// read merges a page with the last n changes, or a whole one.
+	// read merges a page with the last n changes, or a whole one. The page is a minute old.
 	read := func(n int) (gaps []string) {
+		now = now.Add(time.Minute)
 		page := writer.Replica.Page(1<<20, 1<<20)
 		page.Node, page.Paged, page.After = "node-a", true, 0
 		if n > 0 {
@@ -120,10 +123,10 @@ func TestGapsBetweenPages(t *testing.T) {
 	}{
 		{"the first page", 0, 10, 0, nil},
 		{"the next page", 10, 12, 2, nil},
-		{"a page was missed", 12, 20, 2, []string{"node-a 12-18"}},
+		{"a page was missed", 12, 20, 2, []string{"node-a 11-18"}},
 		{"a whole page has its records", 20, 21, 0, nil},
-		{"more were missed than a whole page has", 21, 100, 0, []string{"node-a 21-50"}},
-		{"later pages", 100, 101, 1, []string{"node-a 21-50"}},
+		{"more were missed than a whole page has", 21, 100, 0, []string{"node-a 20-50"}},
+		{"later pages", 100, 101, 1, []string{"node-a 20-50"}},
 	} {
 		if write(step.from, step.to); !slices.Equal(read(step.last), step.want) {
 			t.Fatalf("%s: got %v, want %v", step.name, read(step.last), step.want)
@@ -133,5 +136,8 @@ func TestGapsBetweenPages(t *testing.T) {
 	check(t, a.Close())
 	if c := must(open(t, Config{Dir: a.cfg.Dir, Now: clock}).Coverage()); len(c.Gaps) != 1 {
 		t.Errorf("gaps after a restart: %v", c.Gaps)
+	}
+	if c := must(open(t, Config{Dir: unwritten, Recent: a.cfg.Recent, Now: clock}).Coverage()); len(c.Gaps) != 1 {
+		t.Errorf("gaps after a crash before the archive was written: %v", c.Gaps)
 	}
 }
