@@ -19,7 +19,7 @@ func DefaultBuckets() []float64 {
 	return []float64{0.1, 0.5, 1, 5, 15, 60, 300, 900, 3600}
 }
 
-// readWeb reads the web section, nil if there is none. root says that an open API gives access to root's jobs.
+// readWeb returns the web section, or nil without one. root says that an open API gives access to root's jobs.
 func readWeb(d *decoder, n *node, root bool) *Web {
 	if !n.is(mapping) {
 		return nil

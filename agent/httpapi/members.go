@@ -62,7 +62,7 @@ func changeOfMembers[T any](h *memberRoutes, keys string, change func(*http.Requ
 
 func (h *memberRoutes) invite(r *http.Request, q api.InviteRequest) (any, api.Action, error) {
 	if h.local.config().Cluster == nil {
-		_ = h.reload(r.Context()) // the file of "cluster init" may be a moment old; Invite says if there is none
+		_ = h.reload(r.Context()) // the file of "cluster init" may be a moment old; Invite reports a missing one
 	}
 	seconds := min(max(cmp.Or(q.TTL, time.Hour.Seconds()), 0), roster.MaxTTL.Seconds()+1)
 	token, expires, behind, err := h.members.Invite(r.Context(), q.Name, time.Duration(seconds*float64(time.Second)), q.Replace)

@@ -93,7 +93,7 @@ func routes(c Config) router {
 // jobHandler is a handlerFunc for one job.
 type jobHandler func(response, *http.Request, scheduler.JobStatus) error
 
-// withJob looks up the job that a request names, and answers 404 if there is none.
+// withJob looks up the job that a request names, and answers 404 for an unknown name.
 func withJob(d *scheduler.Dispatcher, next jobHandler) handlerFunc {
 	return func(w response, r *http.Request) error {
 		job, ok := d.Job(jobName(r))

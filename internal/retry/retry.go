@@ -5,6 +5,8 @@ import (
 	"context"
 	"math/rand/v2"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // The mean pause between two attempts doubles between these.
@@ -14,10 +16,8 @@ const firstPause, longestPause = 20 * time.Millisecond, 400 * time.Millisecond
 // The pauses are random, because nodes that write a value at the same moment abort each other.
 func Until(ctx context.Context, try func() (done bool)) bool {
 	for pause := firstPause; !try(); pause = min(2*pause, longestPause) {
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, pause/2+rand.N(pause)) != nil { //nolint:gosec // no secret
 			return false
-		case <-time.After(pause/2 + rand.N(pause)): //nolint:gosec // no secret
 		}
 	}
 	return true

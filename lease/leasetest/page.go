@@ -2,15 +2,12 @@ package leasetest
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/lease"
 )
 
@@ -28,7 +25,7 @@ func testPages(t *testing.T, s *Setup) {
 	expect := func(c *client, want map[string]string) {
 		t.Helper()
 		got := map[string]string{}
-		defer c.keepReading()()
+		defer c.keep("reads", 100*time.Millisecond, func() error { _, err := c.Read(c.t.Context()); return err })()
 		for ctx := c.ctx(); !maps.Equal(got, want); {
 			pages, err := c.Pages(ctx)
 			if err != nil {
@@ -79,18 +76,4 @@ func testPages(t *testing.T, s *Setup) {
 	expect(b, map[string]string{next.InstanceID: a.NodeName + " next"})
 	last := s.open(t, 2)
 	expect(last, map[string]string{next.InstanceID: a.NodeName + " next", b.InstanceID: b.NodeName + " b"})
-}
-
-// keepReading reads the record repeatedly until stop is called, as a Manager does.
-func (c *client) keepReading() (stop func()) {
-	ctx, cancel := context.WithCancel(c.ctx())
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		for timing.Sleep(ctx, 100*time.Millisecond) == nil {
-			if _, err := c.Read(ctx); err != nil && ctx.Err() == nil {
-				c.t.Errorf("%s reads: %v", c.NodeName, err)
-			}
-		}
-	})
-	return func() { cancel(); wg.Wait() }
 }

@@ -156,7 +156,7 @@ func testExpire(t *testing.T, s *Setup) {
 	if next.Token <= hold.Token {
 		t.Errorf("the token went from %d to %d", hold.Token, next.Token)
 	}
-	stop := b.keepRenewing(next)
+	stop := b.keep("renews", next.Duration/5, func() error { _, err := b.Renew(t.Context(), next); return err })
 	a.loses(hold)
 	stop()
 	if r := b.read().Record; !r.Own || r.Holder != b.NodeName {

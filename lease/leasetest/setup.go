@@ -129,14 +129,14 @@ func (c *client) renew(hold lease.Hold) lease.Hold {
 	return renewed
 }
 
-// keepRenewing renews a hold, as its manager would, until stop is called.
-func (c *client) keepRenewing(hold lease.Hold) (stop func()) {
+// keep repeats a request, as a Manager does, until stop is called.
+func (c *client) keep(what string, interval time.Duration, request func() error) (stop func()) {
 	waiting, cancel := context.WithCancel(c.t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		for timing.Sleep(waiting, hold.Duration/5) == nil {
-			if _, err := c.Renew(c.t.Context(), hold); err != nil {
-				c.t.Errorf("%s renews: %v", c.NodeName, err)
+		for timing.Sleep(waiting, interval) == nil {
+			if err := request(); err != nil {
+				c.t.Errorf("%s %s: %v", c.NodeName, what, err)
 			}
 		}
 	})

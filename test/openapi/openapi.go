@@ -60,7 +60,7 @@ func (o Operation) Admin() bool { return strings.Contains(o.spec.Description, "s
 // Operations lists every operation.
 func (d *Description) Operations() []Operation { return slices.Clone(d.operations) }
 
-// Find returns the Operation of a request, nil if it is none.
+// Find returns the Operation of a request, or nil if no route matches.
 func (d *Description) Find(method, escaped string) *Operation {
 	if method == http.MethodHead {
 		method = http.MethodGet
