@@ -67,7 +67,7 @@ func newChecker() checker {
 }
 
 func (w *world) check(ok bool, rule string, about any) {
-	if !ok {
+	if !ok && !w.excused(rule) {
 		w.note("VIOLATION", rule, about)
 		w.violations = append(w.violations, fmt.Sprintf("%s at %d: %+v", rule, w.time, about))
 	}

@@ -21,6 +21,9 @@ type scenario struct {
 	drains  bool     // one node after the other is drained
 	rolling bool     // one node after the other restarts without its disk
 	quiet   bool     // nothing else goes wrong, and all must run on time throughout
+
+	recovers bool         // a minority with an edited configuration soon replaces the members
+	ignore   func(*world) // breaks a condition of the promise; nil: none is broken
 }
 
 var scenarios = []scenario{
@@ -52,7 +55,7 @@ const shift = 500_000
 
 // recoverAfter outlasts all partitions, unless the others are really gone.
 func (s scenario) recoverAfter() Time {
-	if s.deaths > s.size/2 {
+	if s.deaths > s.size/2 || s.recovers {
 		return 5000
 	}
 	return end
@@ -60,6 +63,9 @@ func (s scenario) recoverAfter() Time {
 
 func (w *world) script() {
 	w.at(begin+1000, w.approve)
+	if w.ignore != nil {
+		w.ignore(w)
+	}
 	if !w.quiet {
 		w.at(faultsFrom, func() { w.faulty = true; w.fault(); w.operate() })
 		w.at(faultsTo, func() { w.faulty, w.trap, w.rival = false, 0, -1; w.heal() })

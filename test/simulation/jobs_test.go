@@ -106,8 +106,12 @@ func (n *node) configuration() (list []*core.Chain) {
 			out.Since, out.Before = n.reloaded, timetable(c.periods[1-n.edition])
 		}
 		for _, j := range c.jobs {
+			job := j.Job
+			if n.retryDelay != 0 {
+				job.Retry.InitialDelay, job.Retry.MaximumDelay = n.retryDelay, n.retryDelay
+			}
 			if !j.second || n.edition == 1 {
-				out.Jobs = append(out.Jobs, &j.Job)
+				out.Jobs = append(out.Jobs, &job)
 			}
 		}
 		if len(out.Jobs) > 0 {

@@ -60,6 +60,8 @@ type world struct {
 	trap   int // so many effects from now, the agent that causes one crashes; 0: none
 	faulty bool
 	faults int
+
+	retryDelay Time // of all jobs that are loaded from now on; 0: their own
 }
 
 // verbose prints the trace.
