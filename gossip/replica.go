@@ -59,7 +59,8 @@ type Replica struct {
 	events      chan func()
 	viewChanged chan struct{}
 	reachable   atomic.Bool
-	failure     atomicError // of the newest write
+	stuck       atomic.Pointer[time.Time] // since when it is not reachable although the election has a majority
+	failure     atomicError               // of the newest write
 
 	// turn is held while the goroutine of the Manager runs. It alone uses the fields below then.
 	turn sync.Mutex
@@ -273,6 +274,11 @@ func (r *Replica) survey() (connected bool) {
 	if r.reachable.Swap(reachable) != reachable {
 		notify.Send(r.m.updates)
 	}
+	if reachable || !r.m.table.viewNow.Load().Quorate() {
+		r.stuck.Store(nil)
+	} else if r.stuck.Load() == nil {
+		r.stuck.Store(new(time.Now()))
+	}
 	return reachable || list.Majority(r.reaches)
 }
 
@@ -345,6 +351,20 @@ func (m *Manager) Watch(w store.Watcher) {
 // Heard implements store.Store.
 func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
 	return *m.holders.Load(), m.replica != nil && m.replica.reachable.Load()
+}
+
+// StoreGrace is how long the store may lack a majority before that is a trouble. New nodes are silent for a moment.
+const StoreGrace = 10 * time.Second
+
+// StoreOutage says that the election has a majority but the store has none, and since when. reason is "" otherwise.
+func (m *Manager) StoreOutage() (reason string, since time.Time) {
+	if m.replica != nil {
+		if at := m.replica.stuck.Load(); at != nil {
+			return "most nodes agree, but most of those that store the states of the jobs do not answer, so Leader jobs do not run: " +
+				"check disks and clocks, and after a change of the members, start the earlier ones", *at
+		}
+	}
+	return "", since
 }
 
 // noteHolders collects the holders of this node, and of the members that its peers report.

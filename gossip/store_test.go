@@ -508,10 +508,13 @@ func TestNodeWithAFailedDiskProposesButDoesNotAnswer(t *testing.T) {
 	a.exact("1", "2")
 	c.crash()
 	b.refuses()
+	outage := func() bool { reason, _ := b.StoreOutage(); return reason != "" }
+	wait(t, "the election's majority is not mistaken for the store's", outage)
 	if err := os.RemoveAll(obstacle); err != nil {
 		t.Fatal(err)
 	}
 	b.exact("2", "3")
+	wait(t, "the outage ends", func() bool { return !outage() })
 	if failed() {
 		t.Error("the trouble stays")
 	}
