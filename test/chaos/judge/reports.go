@@ -40,7 +40,7 @@ func falseReport(e *Evidence) []Finding {
 }
 
 // repeatedReport checks that a run or a missed firing is reported once. A restarted agent may send a report
-// again with the same ID. A miss may also be reported by a stopping agent, and on each side of a partition.
+// again with the same ID, also of a lost run that no state had. A miss may also be reported by a stopping agent, and on each side of a partition.
 func repeatedReport(e *Evidence) []Finding {
 	var fs findings
 	reports := filter(e.Reports, func(m Report) bool {
@@ -52,6 +52,7 @@ func repeatedReport(e *Evidence) []Finding {
 			switch {
 			case first.Hook != m.Hook || first.Job != m.Job || first.RunID != m.RunID || !first.Firing.Equal(m.Firing):
 			case first.ID == m.ID && e.hit(first.Sender, first.At.Add(-slack), m.At, downs...):
+			case first.ID == m.ID && m.Lost && (m.Firing.IsZero() || j.Policy == EveryNode) && e.hit(m.Sender, first.At, first.At, downs...):
 			case m.Hook == onMiss && first.Sender != m.Sender && (j.Policy == EveryNode ||
 				e.hit(first.Sender, m.Firing, m.At, outages...) || e.hit(m.Sender, m.Firing, m.At, Stop, Cut, StoreDown)):
 			default:
