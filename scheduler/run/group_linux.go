@@ -21,16 +21,17 @@ const groupsAge = 10 * time.Millisecond
 var groups groupTable
 
 type groupTable struct {
-	mu     sync.Mutex // guards what follows; held while reading /proc
-	taken  time.Time
-	living map[int]bool // by group; nil: unknown
+	mu     sync.Mutex    // guards what follows; held while reading /proc
+	taken  time.Duration // since the boot
+	living map[int]bool  // by group; nil: unknown
 }
 
-// lives reports whether a group that exists has a member that is not a zombie.
-func (g *groupTable) lives(pgid int) bool {
+// lives reports whether a group that exists has a member that is not a zombie. created is its
+// Identity.Before: an older list does not have it.
+func (g *groupTable) lives(pgid int, created time.Duration) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if now := time.Now(); now.Sub(g.taken) > groupsAge {
+	if now := sinceBoot(); now-g.taken > groupsAge || g.taken <= created {
 		g.living = livingGroups()
 		g.taken = now
 	}
@@ -54,5 +55,5 @@ func livingGroups() map[int]bool {
 
 // groupLives reports whether the group has members that are not zombies.
 func (c *child) groupLives() bool {
-	return !errors.Is(c.signal(0), syscall.ESRCH) && groups.lives(c.pid)
+	return !errors.Is(c.signal(0), syscall.ESRCH) && groups.lives(c.pid, c.before)
 }
