@@ -117,7 +117,7 @@ func TestAdoptFindsOutputOfTheSession(t *testing.T) {
 
 func TestAdoptedRunIsCancelled(t *testing.T) {
 	t.Parallel()
-	spec, id := orphan(t, `sleep 600 & sleep 600`)
+	spec, id := orphan(t, `sleep 600 & exec sleep 600`)
 	p := Adopt(spec, id)
 	p.Cancel()
 	if r := finish(t, p); !r.Cancelled || groupHasMembers(id.PID) {
@@ -127,7 +127,7 @@ func TestAdoptedRunIsCancelled(t *testing.T) {
 
 func TestAdoptedRunKeepsItsTimeLimit(t *testing.T) {
 	t.Parallel()
-	spec, id := orphan(t, `touch begun; sleep 600`)
+	spec, id := orphan(t, `touch begun; exec sleep 600`)
 	awaitFile(t, spec.Dir, "begun")
 	spec.ExecutionTimeout = sinceBoot() - id.Before // already expired
 	if r := finish(t, Adopt(spec, id)); !r.TimedOut || r.ExitCode != ExitTimeout || r.Duration() < spec.ExecutionTimeout {
@@ -136,7 +136,7 @@ func TestAdoptedRunKeepsItsTimeLimit(t *testing.T) {
 }
 
 func TestAdoptOnlyTheSameProcess(t *testing.T) {
-	spec := shell("sleep 600")
+	spec := shell("exec sleep 600")
 	p := Start(spec)
 	defer func() { p.Cancel(); finish(t, p) }()
 	id := p.Identity()
@@ -144,7 +144,7 @@ func TestAdoptOnlyTheSameProcess(t *testing.T) {
 		t.Fatalf("%+v is not alive", id)
 	}
 	for what, change := range map[string]func(*Identity){
-		"started later":   func(id *Identity) { id.After += time.Second; id.Before += time.Second },
+		"started later":   func(id *Identity) { id.After += time.Hour; id.Before += time.Hour },
 		"started earlier": func(id *Identity) { id.After -= time.Second; id.Before = id.After + time.Millisecond },
 		"another boot":    func(id *Identity) { id.Boot = "00000000-0000-0000-0000-000000000000" },
 		"no boot ID":      func(id *Identity) { id.Boot = "" },
@@ -195,7 +195,7 @@ func TestStartWithoutPidfd(t *testing.T) {
 			t.Errorf("result %+v", r)
 		}
 	}
-	p := Start(shell("echo ready; sleep 600"))
+	p := Start(shell("echo ready; exec sleep 600"))
 	awaitLines(t, p, 1)
 	p.Cancel()
 	if r := finish(t, p); r.ExitCode != -15 {

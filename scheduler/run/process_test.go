@@ -17,7 +17,8 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// shell returns a Spec that captures everything a script writes.
+// shell returns a Spec that captures everything a script writes. A script that is cancelled early begins its
+// last command with exec: dash blocks signals around a fork, so that a new child can miss SIGTERM.
 func shell(script string) Spec {
 	return Spec{
 		JobName:       "job",
@@ -143,7 +144,7 @@ func TestNoDescriptorLeaksIntoTheChild(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer other.Close()
-	running := Start(shell("sleep 60")) // its pipes and pidfd must not be seen below
+	running := Start(shell("exec sleep 60")) // its pipes and pidfd must not be seen below
 	defer func() { running.Cancel(); finish(t, running) }()
 	// Descriptors that this test inherited stay open in any child.
 	bare := exec.Command("ls", "/proc/self/fd")
@@ -220,7 +221,7 @@ func TestTimeoutKillsATreeThatIgnoresTERM(t *testing.T) {
 }
 
 func TestCancel(t *testing.T) {
-	p := Start(shell("echo ready; sleep 600"))
+	p := Start(shell("echo ready; exec sleep 600"))
 	awaitLines(t, p, 1)
 	if p.PID() == 0 {
 		t.Error("no pid while it runs")
@@ -255,7 +256,7 @@ func TestCancelWaitsForTheGroup(t *testing.T) {
 	// The shell ends at once; its child needs a moment to clean up, and nothing of
 	// it is captured.
 	done := filepath.Join(t.TempDir(), "done")
-	spec := shell(fmt.Sprintf(`(trap "sleep 0.3; touch %s; exit" TERM; echo ready; while :; do sleep 0.02; done) & sleep 600`, done))
+	spec := shell(fmt.Sprintf(`(trap "sleep 0.3; touch %s; exit" TERM; echo ready; while :; do sleep 0.02; done) & exec sleep 600`, done))
 	spec.CaptureStderr = false
 	p := Start(spec)
 	awaitLines(t, p, 1)
