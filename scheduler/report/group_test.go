@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -22,41 +23,42 @@ func chatText(t *testing.T, r request) string {
 // are released with it.
 func TestGroup(t *testing.T) {
 	s := newSink(t, nil)
-	b := newBench(t, Config{})
-	var done atomic.Int32
-	report := func(job string) {
-		r := failed(job)
-		r.Receipt = NewReceipt(func() { done.Add(1) })
-		b.Report(&Hooks{Webhook: hookTo(s.URL), Group: 300 * time.Millisecond}, r)
-		r.Receipt.Release()
-	}
-	report("a")
-	for deadline := time.Now().Add(waitLimit); s.hits.Load() < 1 || done.Load() < 1; <-time.After(time.Millisecond) {
-		if time.Now().After(deadline) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t, Config{})
+		b.http.RegisterProtocol("http", s)
+		var done atomic.Int32
+		report := func(job string) {
+			r := failed(job)
+			r.Receipt = NewReceipt(func() { done.Add(1) })
+			b.Report(&Hooks{Webhook: hookTo(s.URL), Group: 300 * time.Millisecond}, r)
+			r.Receipt.Release()
+		}
+		report("a")
+		if synctest.Wait(); s.hits.Load() != 1 || done.Load() != 1 {
 			t.Fatal("the first report waits")
 		}
-	}
-	for _, job := range []string{"b", "c", "d"} {
-		report(job)
-	}
-	b.lanes.wait()
-	b.wantNoFailure(t)
-	got := s.requests()
-	if len(got) != 2 || !strings.HasPrefix(chatText(t, got[0]), "Job a failed\n") || !strings.Contains(chatText(t, got[0]), "out 1") {
-		t.Fatalf("%d requests, the first one %s", len(got), got[0].body)
-	}
-	const reason = " failed: exited with code 3. Node node-a, scheduled for 2031-03-01T03:00:00Z, attempt 1, took 2 s.\n"
-	if text := chatText(t, got[1]); text != "3 more reports\nJob b"+reason+"Job c"+reason+"Job d"+reason {
-		t.Errorf("the list is %q", text)
-	}
-	if done.Load() != 4 {
-		t.Errorf("%d of 4 receipts are done", done.Load())
-	}
-	report("e") // the group is over
-	b.lanes.wait()
-	if s.hits.Load() != 3 {
-		t.Errorf("%d requests", s.hits.Load())
-	}
+		for _, job := range []string{"b", "c", "d"} {
+			report(job)
+		}
+		b.lanes.wait()
+		b.wantNoFailure(t)
+		got := s.requests()
+		if len(got) != 2 || !strings.HasPrefix(chatText(t, got[0]), "Job a failed\n") || !strings.Contains(chatText(t, got[0]), "out 1") {
+			t.Fatalf("%d requests, the first one %s", len(got), got[0].body)
+		}
+		const reason = " failed: exited with code 3. Node node-a, scheduled for 2031-03-01T03:00:00Z, attempt 1, took 2 s.\n"
+		if text := chatText(t, got[1]); text != "3 more reports\nJob b"+reason+"Job c"+reason+"Job d"+reason {
+			t.Errorf("the list is %q", text)
+		}
+		if done.Load() != 4 {
+			t.Errorf("%d of 4 receipts are done", done.Load())
+		}
+		report("e") // the group is over
+		b.lanes.wait()
+		if s.hits.Load() != 3 {
+			t.Errorf("%d requests", s.hits.Load())
+		}
+	})
 }
 
 // Grouped reports are sent when the agent stops. A single report keeps its output.

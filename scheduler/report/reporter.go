@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"sync"
@@ -66,6 +67,8 @@ type Reporter struct {
 	http   *http.Transport
 	failed atomic.Uint64
 
+	dialMail func(ctx context.Context, network, address string) (net.Conn, error)
+
 	// groups holds the reports that follow another to the same receivers within Hooks.Group. They are
 	// sent as one list at the end of that window. An empty list waits for its first report.
 	groups   map[string][]*Report
@@ -95,6 +98,7 @@ func New(cfg Config) *Reporter {
 		lanes:       newLanes(queueBytes),
 		groups:      make(map[string][]*Report),
 		http:        newTransport(cfg.RootCAs),
+		dialMail:    (&net.Dialer{Timeout: mailDialTimeout}).DialContext,
 		ctx:         ctx,
 		cancel:      cancel,
 		running:     running,

@@ -133,8 +133,7 @@ func (t *mailTransfer) connect(ctx context.Context) (*smtp.Client, error) {
 // open connects, and upgrades the connection by STARTTLS if that is wanted and offered.
 // ctx closes the connection when it ends.
 func (t *mailTransfer) open(ctx context.Context, upgrade bool) (*smtp.Client, error) {
-	dialer := net.Dialer{Timeout: mailDialTimeout}
-	tcp, err := dialer.DialContext(ctx, "tcp", t.address())
+	tcp, err := t.reporter.dialMail(ctx, "tcp", t.address())
 	if err != nil {
 		return nil, err
 	}

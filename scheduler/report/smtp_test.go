@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/yacron2/yacron2/test/smtptest"
@@ -157,15 +158,16 @@ func TestOpportunisticEncryption(t *testing.T) {
 
 // The limits hold for each reply, not for the whole session.
 func TestSlowMailServer(t *testing.T) {
-	s := &smtptest.Server{Delay: 100 * time.Millisecond}
-	port := s.Start(t)
-	b := newBench(t, Config{})
-	b.limits.mailStep, b.limits.mailEnd = 500*time.Millisecond, 500*time.Millisecond
-	b.send(&Hooks{Mail: mailTo(port)}, failed("j")) // 7 replies
-	b.wantNoFailure(t)
-	if n := len(s.Mails()); n != 1 {
-		t.Errorf("%d mails", n)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := &smtptest.Server{Delay: 100 * time.Millisecond}
+		b := newBench(t, Config{})
+		b.dialMail, b.limits.mailStep, b.limits.mailEnd = s.Dial, 500*time.Millisecond, 500*time.Millisecond
+		b.send(&Hooks{Mail: mailTo(closedPort)}, failed("j")) // 7 replies
+		b.wantNoFailure(t)
+		if n := len(s.Mails()); n != 1 {
+			t.Errorf("%d mails", n)
+		}
+	})
 }
 
 // A long pause before the next attempt does not hold up other mails to the same server.

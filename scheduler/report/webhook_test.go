@@ -59,6 +59,13 @@ func newSink(t *testing.T, handle func(w http.ResponseWriter, n int)) *sink {
 	return s
 }
 
+// RoundTrip answers without a connection, so that it works in fake time.
+func (s *sink) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	s.Config.Handler.ServeHTTP(w, r)
+	return w.Result(), nil
+}
+
 func (s *sink) requests() []request {
 	s.mu.Lock()
 	defer s.mu.Unlock()

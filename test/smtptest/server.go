@@ -4,6 +4,7 @@ package smtptest
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"crypto/tls"
 	"encoding/base64"
 	"fmt"
@@ -70,6 +71,17 @@ func (s *Server) Start(t testing.TB) int {
 		s.wg.Wait()
 	})
 	return s.listener.Addr().(*net.TCPAddr).Port
+}
+
+// Dial returns a connection in memory, for tests in fake time. It needs no Start. The session lasts
+// until the connection is closed.
+func (s *Server) Dial(context.Context, string, string) (net.Conn, error) {
+	client, server := net.Pipe()
+	go func() {
+		defer server.Close()
+		s.serve(server)
+	}()
+	return client, nil
 }
 
 func (s *Server) accept() {
