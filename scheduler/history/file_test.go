@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -28,6 +29,17 @@ func openPath(t *testing.T, path string) *DB {
 		t.Fatal(err)
 	}
 	return f
+}
+
+// openUncommitted opens a new file that only flush and Close commit to.
+func openUncommitted(t *testing.T) (f *DB, path string) {
+	t.Helper()
+	cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
+	cfg.WriteDelay = time.Hour
+	f, err := OpenFile(cfg)
+	must(t, err)
+	t.Cleanup(func() { must(t, f.Close()) })
+	return f, cfg.Path
 }
 
 // writeUntilKilled runs in a child process. It writes runs and prints each one that is durable, until
@@ -110,8 +122,7 @@ func TestSurvivesSIGKILL(t *testing.T) {
 // new header, or a partial header.
 func TestTornWrites(t *testing.T) {
 	dir := t.TempDir()
-	path := filepath.Join(dir, "history.db")
-	f := openPath(t, path)
+	f, path := openUncommitted(t) // exactly one commit must lie between the two copies
 	for i := range 40 {
 		must(t, f.AddRun(finished("j", i)))
 	}
@@ -307,55 +318,57 @@ func TestTooManyChangesAtOnce(t *testing.T) {
 
 // Writes that fail are repeated when the disk works again.
 func TestFailedWritesAreRetried(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "history.db")
-	var log bytes.Buffer
-	cfg := DefaultFileConfig(path)
-	cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: &log})
-	f, err := OpenFile(cfg)
-	must(t, err)
-	must(t, f.AddRun(finished("j", 0)))
-	f.Values.Set("removed", []byte("x"))
-	must(t, f.flush(t.Context()))
+	synctest.Test(t, func(t *testing.T) { // no commit in the background reads MaxSize while it is set
+		path := filepath.Join(t.TempDir(), "history.db")
+		var log bytes.Buffer
+		cfg := DefaultFileConfig(path)
+		cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: &log})
+		f, err := OpenFile(cfg)
+		must(t, err)
+		must(t, f.AddRun(finished("j", 0)))
+		f.Values.Set("removed", []byte("x"))
+		must(t, f.flush(t.Context()))
 
-	// Simulate a full disk: MaxSize is below the current file size.
-	f.writer.db.MaxSize = 1
-	for i := 1; i < 40; i++ {
-		r := finished("j", i)
-		r.FailReason = strings.Repeat("x", 10_000)
-		must(t, f.AddRun(r)) // continues in memory
-	}
-	f.Values.Set("kept", []byte{0, 0xff})
-	f.Values.Set("removed", nil)
-	if err := f.flush(t.Context()); err == nil {
-		t.Error("written, though there is no room")
-	}
-	if err := f.Pauses.Set(Pause{Job: "p", Since: epoch}); err == nil {
-		t.Error("a pause was promised to last")
-	}
-	if p, ok := f.Pause("p"); !ok || !p.Active(epoch) {
-		t.Error("the pause is not in force")
-	}
-	if len(f.Runs("j")) != 40 {
-		t.Errorf("%d runs in memory", len(f.Runs("j")))
-	}
-	f.writer.db.MaxSize = 0
-	must(t, f.flush(t.Context()))
-	must(t, f.Close())
-	if n := strings.Count(log.String(), "failed to write history"); n != 1 {
-		t.Errorf("logged %d times: %s", n, log.String())
-	}
-	if !strings.Contains(log.String(), "history writes have recovered") {
-		t.Errorf("the recovery is not logged: %s", log.String())
-	}
-	f = openPath(t, path)
-	defer f.Close()
-	if got := ids(f.Runs("j")); !slices.Equal(got, wantIDs("j", 0, 40)) {
-		t.Errorf("runs %v", got)
-	}
-	if _, ok := f.Pause("p"); !ok {
-		t.Error("the pause is lost")
-	}
-	wantValues(t, f, map[string]string{"kept": "\x00\xff"})
+		// Simulate a full disk: MaxSize is below the current file size.
+		f.writer.db.MaxSize = 1
+		for i := 1; i < 40; i++ {
+			r := finished("j", i)
+			r.FailReason = strings.Repeat("x", 10_000)
+			must(t, f.AddRun(r)) // continues in memory
+		}
+		f.Values.Set("kept", []byte{0, 0xff})
+		f.Values.Set("removed", nil)
+		if err := f.flush(t.Context()); err == nil {
+			t.Error("written, though there is no room")
+		}
+		if err := f.Pauses.Set(Pause{Job: "p", Since: epoch}); err == nil {
+			t.Error("a pause was promised to last")
+		}
+		if p, ok := f.Pause("p"); !ok || !p.Active(epoch) {
+			t.Error("the pause is not in force")
+		}
+		if len(f.Runs("j")) != 40 {
+			t.Errorf("%d runs in memory", len(f.Runs("j")))
+		}
+		f.writer.db.MaxSize = 0
+		must(t, f.flush(t.Context()))
+		must(t, f.Close())
+		if n := strings.Count(log.String(), "failed to write history"); n != 1 {
+			t.Errorf("logged %d times: %s", n, log.String())
+		}
+		if !strings.Contains(log.String(), "history writes have recovered") {
+			t.Errorf("the recovery is not logged: %s", log.String())
+		}
+		f = openPath(t, path)
+		defer f.Close()
+		if got := ids(f.Runs("j")); !slices.Equal(got, wantIDs("j", 0, 40)) {
+			t.Errorf("runs %v", got)
+		}
+		if _, ok := f.Pause("p"); !ok {
+			t.Error("the pause is lost")
+		}
+		wantValues(t, f, map[string]string{"kept": "\x00\xff"})
+	})
 }
 
 // A lost run ends at the agent's last heartbeat, not at its start.

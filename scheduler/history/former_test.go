@@ -46,6 +46,7 @@ func TestReleasedFile(t *testing.T) {
 			t.Fatalf("this version reads\n%s\ninstead of\n%s", got, want)
 		}
 		other := NewMemory()
+		other.limits.Age = 0 // the file has fixed dates
 		catchUp(t, other, f)
 		jobs := []string{"backup", "cleanup", "export", "report"}
 		if got, want := sharedView(other, jobs), sharedView(f, jobs); got != want {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -25,17 +26,6 @@ func crashed(t *testing.T, path string) string {
 		must(t, os.WriteFile(name(other), data, 0o600))
 	}
 	return other
-}
-
-// openUncommitted opens a new file that only flush and Close commit to.
-func openUncommitted(t *testing.T) (f *DB, path string) {
-	t.Helper()
-	cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
-	cfg.WriteDelay = time.Hour
-	f, err := OpenFile(cfg)
-	must(t, err)
-	t.Cleanup(func() { must(t, f.Close()) })
-	return f, cfg.Path
 }
 
 func TestStartedProcessIsKnownAtOnce(t *testing.T) {
@@ -160,38 +150,42 @@ func TestLoggedRunIsNeverWithoutRecord(t *testing.T) {
 
 // A run that other nodes may know to have ended is not lost after a crash.
 func TestPublishedRunIsLogged(t *testing.T) {
-	f, path := openUncommitted(t)
-	for i := range 200 {
-		id := strings.Repeat("x", i+1)
-		origin, number := f.Origin()
-		must(t, f.AddRun(Run{ID: id, Job: "job", Outcome: Success, FinishedAt: time.Now()}))
-		if i%2 == 0 {
-			f.Replica.Batch(origin, number, 1000)
-		} else {
-			f.Replica.Page(1000, 1000)
+	synctest.Test(t, func(t *testing.T) { // the wait for the log cannot time out
+		f, path := openUncommitted(t)
+		for i := range 200 {
+			id := strings.Repeat("x", i+1)
+			origin, number := f.Origin()
+			must(t, f.AddRun(Run{ID: id, Job: "job", Outcome: Success, FinishedAt: time.Now()}))
+			if i%2 == 0 {
+				f.Replica.Batch(origin, number, 1000)
+			} else {
+				f.Replica.Page(1000, 1000)
+			}
+			if text, err := os.ReadFile(walPath(path)); err != nil || !strings.Contains(string(text), id) {
+				t.Fatalf("run %d was published before it was stored: %v", i, err)
+			}
 		}
-		if text, err := os.ReadFile(walPath(path)); err != nil || !strings.Contains(string(text), id) {
-			t.Fatalf("run %d was published before it was stored: %v", i, err)
-		}
-	}
+	})
 }
 
 // A node never gets its own records back, so it must have those that other nodes have.
 func TestPublishedMissesAndNotesSurviveACrash(t *testing.T) {
-	f, path := openUncommitted(t)
-	must(t, f.AddNote(Note{Kind: "skip", Job: "job", At: time.Now()}))
-	f.Replica.Page(1000, 1000)
-	afterPage := crashed(t, path)
-	f.AddMissed(Missed{Job: "job", Firing: time.Now(), At: time.Now()})
-	f.Replica.Batch(f.origin, 0, 1000)
-	for copied, want := range map[string]int{afterPage: 1, crashed(t, path): 2} {
-		next, err := OpenFile(DefaultFileConfig(copied))
-		must(t, err)
-		if got := len(next.Records()); got != want {
-			t.Errorf("%d records, want %d", got, want)
+	synctest.Test(t, func(t *testing.T) { // the wait for the log cannot time out
+		f, path := openUncommitted(t)
+		must(t, f.AddNote(Note{Kind: "skip", Job: "job", At: time.Now()}))
+		f.Replica.Page(1000, 1000)
+		afterPage := crashed(t, path)
+		f.AddMissed(Missed{Job: "job", Firing: time.Now(), At: time.Now()})
+		f.Replica.Batch(f.origin, 0, 1000)
+		for copied, want := range map[string]int{afterPage: 1, crashed(t, path): 2} {
+			next, err := OpenFile(DefaultFileConfig(copied))
+			must(t, err)
+			if got := len(next.Records()); got != want {
+				t.Errorf("%d records, want %d", got, want)
+			}
+			must(t, next.Close())
 		}
-		must(t, next.Close())
-	}
+	})
 }
 
 // The agent dies before it has recorded which of three runs have started.
@@ -210,7 +204,10 @@ func startingRunsSurviveACrash(t *testing.T, sync bool) {
 		t.Errorf("this agent shows %+v", runs)
 	}
 	must(t, f.DropStarted(id("refused")))
-	f.writer.awaitWAL()
+	testutil.Await(t, "the log entry", func() bool {
+		text, _ := os.ReadFile(walPath(path))
+		return bytes.Contains(text, []byte(id("refused")+`","job":""`))
+	})
 	sleep := run.Start(run.Spec{JobName: "j", Argv: []string{"sleep", "600"}, Env: []string{"PATH=" + os.Getenv("PATH"), run.IDVariable + "=" + id("alive")}})
 	defer func() { sleep.Cancel(); sleep.Result() }()
 	testutil.Await(t, "the environment of the process", func() bool { return run.Find()[id("alive")] != nil })
