@@ -30,8 +30,8 @@ type jobRoutes struct {
 
 func (h *jobRoutes) status(w response, r *http.Request) error {
 	list := func() []api.JobStatus {
-		now := time.Now()
-		return each(h.visibleStatus(r), func(j scheduler.JobStatus) api.JobStatus { return jobStatus(j, now) })
+		jobs, now := h.visibleStatus(r), time.Now() // in this order, because the scheduler may be slow to answer
+		return each(jobs, func(j scheduler.JobStatus) api.JobStatus { return jobStatus(j, now) })
 	}
 	if wantsJSON(r) {
 		return h.answers.json(w, r, func() any { return append([]api.JobStatus{}, list()...) })
