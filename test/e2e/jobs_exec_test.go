@@ -83,7 +83,7 @@ func TestJobCommands(t *testing.T) {
 jobs:
   - {name: pipe,     schedule: "`+manualOnly+`", command: "printf a | tr a b"}
   - {name: and,      schedule: "`+manualOnly+`", command: "cd .. && cd - >/dev/null && echo ok"}
-  - {name: nice,     schedule: "`+manualOnly+`", command: "sleep 0.3; nice", nice: 7}
+  - {name: nice,     schedule: "`+manualOnly+`", command: "while [ $(nice) != 7 ] && kill -0 $PPID; do sleep 0.1; done; nice", nice: 7}
   - {name: subshell, schedule: "`+manualOnly+`", command: "echo \"$(printf 'hi there')\""}
   - {name: argv,     schedule: "`+manualOnly+`", command: ["printf", "[%s]\n", "two words", "", "$HOME", "*"]}
   - name: quotes
@@ -137,7 +137,7 @@ defaults:
   onPermanentFailure:
     report: {webhook: {url: {value: "` + got.URL + `"}, body: "{{ name }} {{ exit_code }} permanently"}}
 jobs:
-  - {name: healthy, command: "true", schedule: "` + testcluster.EverySecond + `"}
+  - {name: healthy, command: "true", concurrencyPolicy: Allow, onMissed: run-all, schedule: "` + testcluster.EverySecond + `"}
 `
 	for name, job := range jobs {
 		text += "  - name: " + name + "\n    schedule: \"@reboot\"\n    " + job.keys + "\n"

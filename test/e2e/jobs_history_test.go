@@ -120,11 +120,13 @@ func TestPauseOfAJob(t *testing.T) {
 		})
 	}
 	ticks("before the pause")
-	until := time.Now().Add(time.Hour).UTC().Truncate(time.Second)
+	asked := time.Now()
+	until := asked.Add(time.Hour).UTC().Truncate(time.Second)
 	stdout, stderr, code := a.Command("job", "pause", "-until", until.Format(time.RFC3339), "-note", "the disk is full", "-by", "eve", "tick")
 	if code != 0 {
 		t.Fatalf("job pause: %d %s%s", code, stdout, stderr)
 	}
+	took := time.Since(asked) // the command sends a duration, so the end shifts by the delay of its request
 	from := testcluster.NextSecond()
 	check := func(when string) {
 		t.Helper()
@@ -138,7 +140,7 @@ func TestPauseOfAJob(t *testing.T) {
 			t.Errorf("%s: the paused job ran: %+v", when, ran)
 		}
 		job, err := a.Client.Job(t.Context(), "tick")
-		if err != nil || job.Paused == nil || job.Paused.Until.Sub(until).Abs() > 2*time.Second || job.Paused.Note != "the disk is full" || job.Paused.By != "eve" {
+		if err != nil || job.Paused == nil || job.Paused.Until.Sub(until).Abs() > took || job.Paused.Note != "the disk is full" || job.Paused.By != "eve" {
 			t.Errorf("%s: the job shows %+v, %v", when, job.Paused, err)
 		}
 		why, err := a.Why("tick")

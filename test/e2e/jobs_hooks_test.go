@@ -108,7 +108,7 @@ func TestFrozenAgent(t *testing.T) {
 	a := newAlone(t, testcluster.Options{Jobs: func(j testcluster.Journal) []testcluster.Job {
 		return []testcluster.Job{
 			{Name: "patient", Command: j.Write(), More: "startingDeadline: 30\n"},
-			{Name: "prompt", Command: j.Write(), More: "startingDeadline: 0.9\nonMiss:\n  report:\n    webhook: {url: {value: \"" + missed.URL + "\"}, body: \"{{ name }} {{ firing }} {{ fail_reason }}\"}\n"},
+			{Name: "prompt", Command: j.Write(), More: "startingDeadline: 1\nonMiss:\n  report:\n    webhook: {url: {value: \"" + missed.URL + "\"}, body: \"{{ name }} {{ firing }} {{ fail_reason }}\"}\n"},
 		}
 	}})
 	a.begin()

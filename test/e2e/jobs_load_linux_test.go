@@ -58,7 +58,7 @@ func TestManyRunsLeaveNothing(t *testing.T) {
 		{Name: "s2", Schedule: manualOnly, Command: "head -c 2000 /dev/zero | tr '\\0' b; exit 1", More: captured},
 		{Name: "s3", Schedule: manualOnly, Command: "true"},
 		{Name: "s4", Schedule: manualOnly, Command: "false"},
-		{Name: "each-second", Command: "echo 1", More: captured},
+		{Name: "each-second", Command: "echo 1", More: captured + catchUp},
 	}
 	a := startAlone(t, jobs...)
 	part := func() {

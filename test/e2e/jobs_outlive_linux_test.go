@@ -14,17 +14,6 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// awaitStored returns when the node's history is on disk. A start is written in the background,
-// while a pause waits for everything before it.
-func awaitStored(t *testing.T, n *testcluster.Node, job string) {
-	t.Helper()
-	for _, verb := range []string{"pause", "resume"} {
-		if out, hint, code := n.Command("job", verb, job); code != 0 {
-			t.Fatalf("job %s: exit status %d\n%s%s", verb, code, out, hint)
-		}
-	}
-}
-
 // A job survives a kill of its agent, and the next agent adopts it.
 func TestJobOutlivesItsAgent(t *testing.T) {
 	t.Parallel()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/test/smtptest"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // failing is a job that fails once, when the agent starts, and reports that.
@@ -61,7 +62,7 @@ func TestMailsOfJobs(t *testing.T) {
 			failing("silent", mail(silentPort, "")),
 			failing("refused", mail(testcluster.FreePorts(t, 1)[0], "")),
 			failing("wrong-password", mail(encryptedPort, ", starttls: true, validate_certs: false, username: u, password: {value: hunter3-visible}")),
-			{Name: "tick", Command: j.Write()},
+			{Name: "tick", Command: j.Write(), More: catchUp},
 		}
 	}})
 	a.begin()
@@ -71,8 +72,8 @@ func TestMailsOfJobs(t *testing.T) {
 	a.awaitReport("login-in-the-clear", "mail", "not encrypted")
 	a.awaitReport("refused", "mail", "connection refused", "attempts=3")
 	a.awaitReport("wrong-password", "mail", "535")
-	to := time.Now().Add(-time.Second).Truncate(time.Second)
-	testcluster.Eventually(t, "the firings meanwhile", ranEach(a.cluster, "tick", from, int(to.Sub(from).Seconds())+1, 1))
+	testcluster.Eventually(t, "the firings meanwhile", ranEach(a.cluster, "tick", from, int(time.Since(from).Seconds())+1, 1))
+	testutil.Await(t, "the mails", func() bool { return len(encrypted.Mails()) > 0 && len(plain.Mails()) > 0 })
 
 	if mails := encrypted.Mails(); len(mails) != 1 || !mails[0].TLS || mails[0].User != "u" || !strings.Contains(mails[0].Data, "Subject: Job self-signed-allowed failed") {
 		t.Errorf("over TLS came %+v", mails)

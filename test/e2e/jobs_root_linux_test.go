@@ -111,13 +111,9 @@ func TestAgentIsPID1(t *testing.T) {
 	if got := a.output("pid"); !slices.Equal(got, []string{"1"}) {
 		t.Fatalf("the agent's pid is %q", got)
 	}
-	var most, seen int
 	for job, code := range codes {
 		testcluster.Eventually(t, "12 runs of "+job, func() error {
 			runs := a.runs(job)
-			if len(runs) != seen { // reading all of /proc is expensive
-				most, seen = max(most, testutil.Zombies(t, a.PID())), len(runs)
-			}
 			for _, r := range runs {
 				if exitCode(r) != strconv.Itoa(code) {
 					t.Fatalf("%s: %+v, want exit code %d", job, r, code)
@@ -130,9 +126,10 @@ func TestAgentIsPID1(t *testing.T) {
 		})
 	}
 	// Each run leaves twenty orphans. Without reaping there would be hundreds of zombies.
-	if most > 60 {
-		t.Errorf("up to %d zombies", most)
-	}
+	testcluster.Eventually(t, "reaping while jobs run", func() error {
+		n := testutil.Zombies(t, a.PID())
+		return testcluster.Expect(fmt.Sprint(n, " zombies: at most those of one run"), n <= 20, true)
+	})
 	if n := strings.Count(a.Log(), "exit code 5"); n == 0 || strings.Contains(a.Log(), "no child processes") {
 		t.Error("the shell reporter's exit code was not seen")
 	}

@@ -64,6 +64,17 @@ func awaitLeaderRun(t testing.TB, c *testcluster.Cluster) {
 	})
 }
 
+// awaitStored returns when the node's history is on disk. A start is written in the background,
+// while a pause waits for everything before it.
+func awaitStored(t *testing.T, n *testcluster.Node, job string) {
+	t.Helper()
+	for _, verb := range []string{"pause", "resume"} {
+		if out, hint, code := n.Command("job", verb, job); code != 0 {
+			t.Fatalf("job %s: exit status %d\n%s%s", verb, code, out, hint)
+		}
+	}
+}
+
 // ranEach returns the condition that each firing in the given seconds after from has run n times.
 func ranEach(c *testcluster.Cluster, job string, from time.Time, seconds, n int) func() error {
 	return func() error { return each(c, job, from, from.Add(time.Duration(seconds-1)*time.Second), n) }

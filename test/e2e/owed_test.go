@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -41,7 +42,16 @@ func TestWholeClusterDown(t *testing.T) {
 	last := down.Add(3 * time.Second)
 	c.Start()
 	testcluster.Eventually(t, "firings after the outage", c.Journal.RanOn("skip", "yacron-a", testcluster.NextSecond()))
-	testcluster.Eventually(t, "each firing of run-all", func() error { return c.Entries().Of("run-all").Each(from, last, 1, nil) })
+	testcluster.Eventually(t, "each firing of run-all", func() error {
+		runs, err := c.Nodes[0].Client.AllNodes().Runs(t.Context(), "run-all")
+		lost := map[time.Time]int{} // the kill can come between a grant and its start
+		for _, r := range runs.Runs {
+			if r.Outcome == api.OutcomeLost && r.Firing.Before(down) {
+				lost[r.Firing.UTC()] = 1
+			}
+		}
+		return errors.Join(err, c.Entries().Of("run-all").Each(from, last, 1, lost))
+	})
 
 	made := c.Entries().Of("run-all").Between(down, last)
 	if !slices.IsSortedFunc(made, func(a, b testcluster.Entry) int { return a.Firing.Compare(b.Firing) }) {
@@ -87,50 +97,54 @@ func TestWholeClusterDown(t *testing.T) {
 func TestRetriesOutliveTheirNode(t *testing.T) {
 	testutil.Long(t, "it waits for three attempts")
 	t.Parallel()
-	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: func(testcluster.Journal) []testcluster.Job {
-		return []testcluster.Job{{Name: "later", Schedule: manualOnly, Command: "true"}}
-	}})
+	c := testcluster.New(t, testcluster.Options{Durable: true})
+	a, b := c.Nodes[0], c.Nodes[1]
 	c.Start()
-	c.AwaitAgreement("yacron-a")
-	at := testcluster.NextSecond().Add(2 * time.Second).UTC()
-	flaky := testcluster.Job{Name: "flaky", Schedule: at.Format("5 4 15 2 1 * 2006"), Policy: "Leader", Command: c.Journal.Write() + "; exit 1",
-		More: "timezone: UTC\nonFailure:\n  retry: {maximumRetries: 2, initialDelay: 3, maximumDelay: 3, backoffMultiplier: 1}\n"}
+	awaitVotes(c, a.NodeName)
+	// A pause holds each retry back, and Forbid skips newer firings while an attempt runs.
+	mustSucceed(t, a, "job", "pause", "-all")
+	hold, wait := untilGone(t)
 	for _, n := range c.Nodes {
-		n.WriteJobs(flaky)
+		n.WriteJobs(testcluster.Job{Name: "flaky", Policy: "Leader", Command: c.Journal.Write() + "; " + wait + "; exit 1",
+			More: "concurrencyPolicy: Forbid\nonFailure:\n  retry: {maximumRetries: 2, initialDelay: 0, maximumDelay: 1, backoffMultiplier: 1}\n"})
 		if _, err := n.Client.Reload(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	attempt := func(number int, known ...*testcluster.Node) {
+	attempt := func(number int, owner *testcluster.Node) {
 		t.Helper()
-		testcluster.Eventually(t, fmt.Sprintf("attempt %d", number), func() error {
-			if n := len(c.Entries()); n < number {
-				return fmt.Errorf("%d so far", n)
-			}
-			for _, n := range known {
-				if runs, err := n.Client.AllNodes().Runs(t.Context(), "flaky"); err != nil || len(runs.Runs) < number {
-					return errors.Join(err, fmt.Errorf("%s knows %d", n.NodeName, len(runs.Runs)))
-				}
-			}
-			return nil
-		})
-	}
-	attempt(1, c.Nodes...)
-	c.Nodes[0].Kill()
-	attempt(2, c.Nodes[1:]...)
-	for _, n := range c.Nodes[1:] {
-		n.Stop()
-	}
-	c.Start()
-	attempt(3)
-	for i, e := range c.Entries() {
-		if e.Attempt != i+1 || !e.Firing.Equal(at) {
-			t.Errorf("attempt %d: %+v", i+1, e)
+		c.AwaitAgreement(owner.NodeName)
+		write(t, hold, "", 0o600)
+		mustSucceed(t, b, "job", "resume", "-all")
+		testutil.Await(t, fmt.Sprint("attempt ", number), func() bool { return len(c.Entries()) >= number })
+		ran := c.Entries()
+		if e := ran[number-1]; len(ran) != number || e.Attempt != number || e.Node != owner.NodeName || !e.Firing.Equal(ran[0].Firing) {
+			t.Fatalf("want attempt %d on %s: %+v", number, owner.NodeName, ran)
 		}
 	}
-	if e := c.Entries(); e[0].Node != "yacron-a" || e[1].Node != "yacron-b" {
-		t.Errorf("the first two attempts ran on %s and %s", e[0].Node, e[1].Node)
+	fail := func(owner *testcluster.Node) {
+		t.Helper()
+		mustSucceed(t, owner, "job", "pause", "-all")
+		remove(t, hold)
+		for _, n := range c.Running() {
+			testcluster.Eventually(t, "the pending retry on "+n.NodeName, func() error {
+				d, err := n.Client.Definitions(t.Context())
+				if err != nil {
+					return err
+				}
+				return testcluster.Expect("retries", d.Jobs[0].Retries, 1)
+			})
+		}
 	}
+	attempt(1, a)
+	fail(a)
+	a.Kill()
+	attempt(2, b)
+	fail(b)
+	stopAll(c.Running()...)
+	c.Start()
+	attempt(3, a)
+	remove(t, hold)
 }
 
 // A report that could not be delivered before the agent was stopped is sent by the next one, under the same ID.
@@ -146,6 +160,7 @@ func TestReportsOutliveTheirAgent(t *testing.T) {
 		defer mu.Unlock()
 		ids = append(ids, r.Header.Get("Idempotency-Key"))
 		if !open {
+			w.Header().Set("Retry-After", "300") // the agent must not give up before it is killed
 			http.Error(w, "maintenance", http.StatusServiceUnavailable)
 		}
 	}))
@@ -165,6 +180,7 @@ func TestReportsOutliveTheirAgent(t *testing.T) {
 		}
 		return nil
 	})
+	awaitStored(t, a.Node, "fails")
 	a.Kill()
 	mu.Lock()
 	open = true

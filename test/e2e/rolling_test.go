@@ -151,9 +151,11 @@ func TestOwnerRestarts(t *testing.T) {
 			testcluster.Eventually(t, "a firing on the owner", c.Journal.RanOn(preferJob, owner.NodeName, from))
 			awaitPhase(t, time.Second, 2*time.Second)
 			newest := time.Now().Truncate(everyThree)
+			testcluster.Eventually(t, "the newest firing", testcluster.All(
+				c.Journal.RanOn(leaderJob, owner.NodeName, newest), c.Journal.RanOn(preferJob, owner.NodeName, newest)))
 			end(owner)
-			if time.Since(newest) > everyThree { // it may have claimed the next firing without running it
-				from = newest.Add(everyThree)
+			if time.Since(newest) > everyThree { // it may have claimed a later firing without running it
+				from = time.Now()
 			}
 			testcluster.Eventually(t, "a firing on the next node", c.Journal.RanOn(preferJob, "yacron-b", from))
 			owner.Start()

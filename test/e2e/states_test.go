@@ -105,7 +105,7 @@ func TestInvalidStatesFilePreventsStart(t *testing.T) {
 	file := filepath.Join(a.DataDir, "states.db")
 	c.Start()
 	c.AwaitAgreement(a.NodeName)
-	a.Stop()
+	stopAll(a, b)
 	foreign, err := os.ReadFile(filepath.Join(b.DataDir, "states.db"))
 	if err != nil {
 		t.Fatal(err)

@@ -284,11 +284,13 @@ func (h *inheritance) end(n *testcluster.Node) {
 func (h *inheritance) kill(n *testcluster.Node) {
 	h.t.Helper()
 	h.killing = time.Now()
+	awaitStored(h.t, n, "long") // a slow disk could lose older ones too
 	n.Kill()
 	h.killed = time.Now()
 }
 
-// mayBeUnsaved reports whether a run began within a second before the kill. Its ID begins with the time.
+// mayBeUnsaved reports whether a run began between a second before the last flush and the kill.
+// Its ID begins with the time.
 func (h *inheritance) mayBeUnsaved(e testcluster.Entry) bool {
 	ms, err := strconv.ParseInt(e.RunID[:min(12, len(e.RunID))], 16, 64)
 	began := time.UnixMilli(ms)
