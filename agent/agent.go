@@ -76,9 +76,9 @@ type Agent struct {
 	watch    *watch.Watcher
 	seen     watch.Stamps // the configuration's files as they were last read
 
-	running, quiescing atomic.Bool // for probes
-	stopping           sync.Once
-	stopErr            error
+	quiescing atomic.Bool // for probes
+	stopping  sync.Once
+	stopErr   error
 
 	config atomic.Pointer[config.Config]      // in effect
 	loaded atomic.Pointer[httpapi.LoadStatus] // of the newest attempt
@@ -183,7 +183,6 @@ func (a *Agent) Start(ctx context.Context) error {
 	a.alarms.Start()
 	a.archive.Start()
 	a.drains.Start()
-	a.web.Start() // after the dispatcher: a client that gets an answer can start jobs
 	if !a.opts.Dev {
 		a.watch = watch.Start(a.log, a.fileMatters, a.reloadIfChanged)
 		a.watch.Watch(a.config.Load())
@@ -192,8 +191,8 @@ func (a *Agent) Start(ctx context.Context) error {
 	debug.FreeOSMemory() // loading a configuration allocates far more than it retains
 	settled := time.AfterFunc(settleTime, debug.FreeOSMemory)
 	a.down.pushFunc(func() { settled.Stop() })
-	a.running.Store(true)
 	a.log.Info("started", "node", a.node())
+	a.web.Start() // last: clients wait at the bound addresses until every route works
 	return nil
 }
 
@@ -234,16 +233,11 @@ func (a *Agent) shutdown(ctx context.Context) error {
 
 // ready returns the reason why the agent is not ready, or nil.
 func (a *Agent) ready() error {
-	switch {
-	case a.quiescing.Load():
+	if a.quiescing.Load() {
 		return scheduler.ErrStopping
-	case !a.running.Load():
-		return errNotStarted
 	}
 	return nil
 }
-
-var errNotStarted = errors.New("the agent has not started yet")
 
 // CancelRunning cancels every running job and returns at once. The second signal calls it.
 func (a *Agent) CancelRunning() {

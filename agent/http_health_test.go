@@ -2,9 +2,13 @@ package agent
 
 import (
 	"context"
+	"errors"
+	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
@@ -74,9 +78,28 @@ func TestReadyWhileStoppingAndWithoutQuorum(t *testing.T) {
 	}
 }
 
+// A request that arrives before the start waits for it.
 func TestReadyBeforeTheStart(t *testing.T) {
-	a := &Agent{}
-	if err := a.ready(); err != errNotStarted {
-		t.Errorf("got %v", err)
+	file := filepath.Join(t.TempDir(), "a.yaml")
+	if err := os.WriteFile(file, []byte("web: {listen: ['http://127.0.0.1:0']}\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	log := &lockedBuffer{}
+	a, err := New(Options{ConfigFiles: []string{file}, Stdout: log, Stderr: log})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer a.Stop(context.Background())
+	conn, err := net.Dial("tcp", a.Addresses()[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	_, err = io.WriteString(conn, "GET /ready HTTP/1.0\r\n\r\n")
+	if err := errors.Join(err, a.Start(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	if answer, err := io.ReadAll(conn); !strings.HasPrefix(string(answer), "HTTP/1.0 200 ") {
+		t.Errorf("got %q, %v", answer, err)
 	}
 }

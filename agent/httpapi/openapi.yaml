@@ -100,7 +100,7 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Healthy"}
         "503":
-          description: The agent has not started yet, or is stopping.
+          description: The agent is stopping.
           content:
             text/plain: {schema: {type: string}}
             application/json: {schema: {$ref: "#/components/schemas/Health"}}
