@@ -62,7 +62,8 @@ func (a *testAgent) output(job string) string {
 // TestCaseBrokenReload: one bad line, and everything stays as it was: the jobs, and the
 // agent. What is wrong is in the log and in the API.
 func TestCaseBrokenReload(t *testing.T) {
-	a := startAgent(t, caseText(t, "CONF-09-1-good.yaml", false), "")
+	yearly := strings.NewReplacer(`"* * * * *"`, `"@yearly"`).Replace // only the test starts runs
+	a := startAgent(t, yearly(caseText(t, "CONF-09-1-good.yaml", false)), "")
 	ctx := t.Context()
 	if got := a.runNow("keep-me"); got != "v1\n" {
 		t.Fatalf("at first: %q", got)
@@ -89,14 +90,14 @@ func TestCaseBrokenReload(t *testing.T) {
 		t.Errorf("with a broken file: %q", got)
 	}
 	job, err := a.client.Job(ctx, "keep-me")
-	if err != nil || job.ScheduledIn == nil || *job.ScheduledIn > 60 {
+	if err != nil || job.ScheduledIn == nil || job.Schedule != "@yearly" {
 		t.Errorf("is no longer scheduled: %+v, %v", job, err)
 	}
 	if _, err := a.client.Job(ctx, "new-one"); api.StatusOf(err) != 404 {
 		t.Errorf("a part of the broken file is in effect: %v", err)
 	}
 
-	a.write("jobs.yaml", caseText(t, "CONF-09-3-fixed.yaml", false))
+	a.write("jobs.yaml", yearly(caseText(t, "CONF-09-3-fixed.yaml", false)))
 	if status, err := a.client.Reload(ctx); err != nil || status.State != api.ConfigLoaded || status.Jobs != 2 {
 		t.Fatalf("status %+v, %v", status, err)
 	}

@@ -73,10 +73,10 @@ jobs:
 	if a.node() != a.name {
 		t.Errorf("joined the cluster as %s", a.node())
 	}
-	for _, other := range members[1:] {
+	for i, other := range members[1:] { // in turn: by themselves, two new processes would run the @reboot job again
 		other.begin()
+		awaitAgreement(t, members[:i+2])
 	}
-	awaitAgreement(t, members)
 	runs("the cluster runs the job again")
 
 	last := time.Now().Truncate(time.Second).Add(-time.Second)

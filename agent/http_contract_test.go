@@ -284,7 +284,7 @@ func (x *contractRun) answers() {
 		{"POST", "/jobs/long/cancel", nil, "", 200, "application/octet-stream", ""},
 		{"POST", "/jobs/none/cancel", nil, "", 404, "text/plain; charset=utf-8", notFound},
 		{"POST", "/jobs/off/pause", nil, "", 200, mediaJSON, `{"since":"`},
-		{"POST", "/jobs/off/pause", nil, `{"seconds":5,"note":"\u00fc","by":"x"}`, 200, mediaJSON, `{"since":"`},
+		{"POST", "/jobs/off/pause", nil, `{"seconds":500,"note":"\u00fc","by":"x"}`, 200, mediaJSON, `{"since":"`},
 		{"POST", "/jobs/off/pause", nil, `{`, 400, "text/plain; charset=utf-8", "the body must be JSON"},
 		{"POST", "/jobs/none/pause", nil, "", 404, "text/plain; charset=utf-8", notFound},
 		{"POST", "/jobs/off/test-reports", nil, "", 200, mediaJSON, `[]`},

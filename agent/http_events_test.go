@@ -143,13 +143,14 @@ func TestEventsTellOfTheCluster(t *testing.T) {
 			watching = a
 		}
 	}
-	f := watching.follow(api.EventFilter{Kinds: []string{api.EventRole, api.EventMember}})
+	roles := watching.follow(api.EventFilter{Kinds: []string{api.EventRole}})
+	members := watching.follow(api.EventFilter{Kinds: []string{api.EventMember}})
 	if err := leading.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	// The cluster may pass through a moment without a leader.
 	for {
-		e := watching.await(f, api.EventRole)
+		e := watching.await(roles, api.EventRole)
 		if !e.Role.Enabled || e.Role.Conflict {
 			t.Fatalf("role: %+v", e.Role)
 		}
@@ -160,20 +161,10 @@ func TestEventsTellOfTheCluster(t *testing.T) {
 			break
 		}
 	}
-	gone := watching.follow(api.EventFilter{Kinds: []string{api.EventMember}, After: "x-0"})
 	status := api.PeerAgreed
 	for status == api.PeerAgreed {
-		select {
-		case e := <-f.events:
-			if e.Kind == api.EventMember && e.Member.NodeName == api.NullString(leader) {
-				status = e.Member.Status
-			}
-		case e := <-gone.events:
-			if e.Kind == api.EventMember && e.Member.NodeName == api.NullString(leader) {
-				status = e.Member.Status
-			}
-		case <-t.Context().Done():
-			t.Fatal("nobody tells that the leader is gone")
+		if m := watching.await(members, api.EventMember).Member; string(m.NodeName) == leader {
+			status = m.Status
 		}
 	}
 	if status != api.PeerUnreachable {

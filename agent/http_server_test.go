@@ -46,7 +46,10 @@ func TestReloadOverAnAddressThatItRemoves(t *testing.T) {
 	if status, err := a.client.Reload(t.Context()); err == nil && status.State != "loaded" {
 		t.Errorf("status: %+v", status)
 	}
-	eventually(t, "the old address is gone", func() bool { _, err := os.Stat(a.socket); return os.IsNotExist(err) })
+	eventually(t, "the address is replaced", func() bool {
+		_, err := os.Stat(a.socket)
+		return os.IsNotExist(err) && len(a.Addresses()) == 1
+	})
 	a.socket = next
 	if resp, _ := a.request("GET", "/version", nil); resp.StatusCode != http.StatusOK {
 		t.Errorf("status %d", resp.StatusCode)

@@ -12,7 +12,7 @@ func onConsul(t *testing.T) func(name string) string {
 	t.Helper()
 	url := realstore.StartConsul(t, realstore.ConsulOptions{}).URL
 	return func(name string) string {
-		return "cluster: {nodeName: " + name + ", backend: consul, consul: {address: '" + url + "', sessionTTL: 10}}\n"
+		return "cluster: {nodeName: " + name + ", backend: consul, consul: {address: '" + url + "', sessionTTL: 30}}\n" // a call may take a sixth of it
 	}
 }
 
@@ -22,9 +22,9 @@ func leaseholder(t *testing.T) *testAgent {
 	a := startNode(t, "node-l", `jobs:
 - {name: tick, schedule: "* * * * * * *", command: "true", clusterPolicy: Leader}
 `, "", map[string]string{"cluster.yaml": onConsul(t)("node-l")})
-	eventually(t, "a firing is claimed", func() bool {
+	eventually(t, "a state and a page of records are written", func() bool {
 		_, text := a.request("GET", "/metrics", nil)
-		return strings.Contains(text, "yacron2_lease_claim_count ")
+		return strings.Contains(text, "yacron2_lease_claim_count ") && strings.Contains(text, "yacron2_lease_page_count ")
 	})
 	return a
 }

@@ -19,13 +19,14 @@ func TestSeriesAreDocumented(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "they have ended, and the clocks are compared", func() bool {
+	eventually(t, "they have ended, the clocks are compared, and a round is over", func() bool {
 		p := a.scrape()
 		compared := false
 		for series := range p {
 			compared = compared || strings.HasPrefix(series, "yacron2_cluster_peer_clock_skew_seconds{")
 		}
-		return compared && p[`yacron2_job_last_success_timestamp_seconds{job_name="zeta"}`] != "" && p[`yacron2_job_last_failure_timestamp_seconds{job_name="alpha"}`] != ""
+		return compared && p["yacron2_gossip_round_count"] != "" &&
+			p[`yacron2_job_last_success_timestamp_seconds{job_name="zeta"}`] != "" && p[`yacron2_job_last_failure_timestamp_seconds{job_name="alpha"}`] != ""
 	})
 	_, text := a.request("GET", "/metrics", nil)
 	shown := map[string]bool{ // and those that are not there before something happens
