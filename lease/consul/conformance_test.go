@@ -3,6 +3,7 @@ package consul
 import (
 	"os"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/consul/api"
 
@@ -31,11 +32,14 @@ func anyServer(t *testing.T) *server {
 
 func TestConformance(t *testing.T) {
 	t.Parallel()
-	for name, start := range map[string]func(*testing.T) *server{"late": anyServer, "early": earlyServer} {
+	for name, row := range map[string]struct {
+		start func(*testing.T) *server
+		ttl   time.Duration // with which a session ends after 20 s
+	}{"late": {anyServer, MinTTL}, "early": {earlyServer, 2 * MinTTL}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := start(t)
-			leasetest.Run(t, c.setup, c.lasting)
+			c := row.start(t)
+			leasetest.Run(t, c.withTTL(row.ttl).setup, c.withTTL(lasting).setup)
 		})
 	}
 }
@@ -43,13 +47,15 @@ func TestConformance(t *testing.T) {
 // Sessions end as early as they may: no node leads for longer than that.
 func TestManagersWithEarlyExpiry(t *testing.T) {
 	t.Parallel()
-	leasetest.RunManagers(t, earlyServer(t).setup)
+	c := earlyServer(t)
+	leasetest.RunManagers(t, c.setup, c.withTTL(lasting).setup)
 }
 
 func TestManagers(t *testing.T) {
 	testutil.Long(t, "sessions take 20 s to expire")
 	t.Parallel()
-	leasetest.RunManagers(t, anyServer(t).setup)
+	c := anyServer(t)
+	leasetest.RunManagers(t, c.setup, c.withTTL(lasting).setup)
 }
 
 func TestFaults(t *testing.T) {
@@ -69,5 +75,5 @@ func TestStates(t *testing.T) {
 	t.Parallel()
 	c := anyServer(t)
 	leasetest.RunStates(t, c.setup(t))
-	leasetest.RunFences(t, c.setup(t), func(s lease.Store) *lease.Records { return s.(*Store).Records })
+	leasetest.RunFences(t, c.withTTL(lasting).setup(t), func(s lease.Store) *lease.Records { return s.(*Store).Records })
 }

@@ -1,7 +1,6 @@
 package consul
 
 import (
-	"bytes"
 	"crypto/rand"
 	"io"
 	"net/http"
@@ -19,6 +18,8 @@ import (
 
 const (
 	testKey = "yacron2/leader"
+	// lasting is a TTL that outlasts a test on a busy machine.
+	lasting = 50 * time.Second
 	// policy is the one that the manual asks for.
 	policy = `key_prefix "yacron2/leader" { policy = "write" } session_prefix "" { policy = "write" }`
 )
@@ -55,11 +56,11 @@ func earlyServer(t *testing.T) *server {
 func halveTTL(_ http.ResponseWriter, r *http.Request) bool {
 	if r.URL.Path == "/v1/session/create" {
 		body, _ := io.ReadAll(r.Body)
-		half := bytes.Replace(body, []byte(`"TTL":"10s"`), []byte(`"TTL":"05s"`), 1)
-		if bytes.Equal(half, body) && !bytes.Contains(body, []byte(`"TTL":"20s"`)) {
-			panic("no TTL of 10 s in " + string(body))
+		half := strings.NewReplacer(`"10s"`, `"05s"`, `"20s"`, `"10s"`, `"50s"`, `"25s"`).Replace(string(body))
+		if half == string(body) {
+			panic("no known TTL in " + half)
 		}
-		r.Body = io.NopCloser(bytes.NewReader(half))
+		r.Body = io.NopCloser(strings.NewReader(half))
 	}
 	return false
 }
@@ -112,11 +113,11 @@ func (c *server) setup(t *testing.T) *leasetest.Setup {
 	return c.record(t, testKey+"-test-"+rand.Text(), 0)
 }
 
-// lasting is setup with sessions that outlast a test on a busy machine.
-func (c *server) lasting(t *testing.T) *leasetest.Setup {
-	slow := *c
-	slow.ttl = 2 * MinTTL
-	return slow.setup(t)
+// withTTL returns the same server for stores with another TTL.
+func (c *server) withTTL(ttl time.Duration) *server {
+	other := *c
+	other.ttl = ttl
+	return &other
 }
 
 // record describes the record at a key, whose keys are removed when the test ends.

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -63,7 +64,11 @@ func TestWatchTells(t *testing.T) {
 	// A question that arrives after the servers were restored knows an index of the future,
 	// and waits until its time is over.
 	s.blocking = 3 * time.Second
-	stale := d.count(func(r *http.Request) bool { return r.Method == http.MethodGet && !r.URL.Query().Has("consistent") })
+	var awaited atomic.Value // the index in the newest question
+	stale := d.count(func(r *http.Request) bool {
+		awaited.Store(r.URL.Query().Get("index"))
+		return r.Method == http.MethodGet && !r.URL.Query().Has("consistent")
+	})
 	w, start := leasetest.StartWatch(t, s), time.Now()
 	saved, _, err := d.Admin.Snapshot().Save(nil)
 	testutil.Must(t, err)
@@ -87,6 +92,9 @@ func TestWatchTells(t *testing.T) {
 		testutil.Must(t, err)
 	}
 	step("a key by hand", func() { d.put(t, testKey, "by hand") })
+	written, _, err := d.Admin.KV().Get(testKey, nil)
+	testutil.Must(t, err)
+	testutil.Await(t, "the next question", func() bool { return awaited.Load() == strconv.FormatUint(written.ModifyIndex, 10) })
 	asked := questions(d)
 	step("a deletion", func() {
 		_, err := d.Admin.KV().Delete(testKey, nil)

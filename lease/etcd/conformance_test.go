@@ -19,6 +19,9 @@ import (
 // shortest is the lowest ttl that a configuration may have.
 const shortest = 3 * time.Second
 
+// brief is a ttl whose end a test can wait for, although it outlasts a stall. It also outlasts tokenTTL.
+const brief, tokenTTL = 9 * time.Second, 5 * time.Second
+
 const testKey = "yacron2/leader"
 
 // user is who the agents are where etcd has users; its role is as narrow as the
@@ -32,10 +35,10 @@ func TestConformance(t *testing.T) {
 	t.Parallel()
 	for name, o := range map[string]realstore.EtcdOptions{
 		"one":          {},
-		"three":        {Members: 3},
+		"three":        {Members: 3, ElectionTimeout: 5 * time.Second}, // an election would fail the calls
 		"debian":       {Flavour: realstore.Debian},
-		"users":        {Users: []realstore.EtcdUser{user()}, TLS: true, TokenTTL: 2 * time.Second},
-		"debian users": {Flavour: realstore.Debian, Users: []realstore.EtcdUser{user()}, TLS: true, TokenTTL: 2 * time.Second},
+		"users":        {Users: []realstore.EtcdUser{user()}, TLS: true, TokenTTL: tokenTTL},
+		"debian users": {Flavour: realstore.Debian, Users: []realstore.EtcdUser{user()}, TLS: true, TokenTTL: tokenTTL},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -43,7 +46,7 @@ func TestConformance(t *testing.T) {
 				testutil.Long(t, "TestManagers also runs on three members")
 			}
 			e := newEtcd(t, o)
-			leasetest.Run(t, e.setup, func(*testing.T) *leasetest.Setup { return e.record(patient) })
+			leasetest.Run(t, func(*testing.T) *leasetest.Setup { return e.record(brief) }, e.lasting)
 		})
 	}
 }
@@ -76,6 +79,9 @@ func (e *etcd) setup(t *testing.T) *leasetest.Setup {
 	t.Helper()
 	return e.record(shortest)
 }
+
+// lasting is setup with leases that outlast a test on a busy machine.
+func (e *etcd) lasting(*testing.T) *leasetest.Setup { return e.record(time.Minute) }
 
 func (e *etcd) record(ttl time.Duration) *leasetest.Setup {
 	key := fmt.Sprintf("yacron2/leader-%d", e.records.Add(1))

@@ -152,17 +152,18 @@ func TestRefusalsInWords(t *testing.T) {
 	closed := "127.0.0.1:" + strconv.Itoa(testcluster.FreePorts(t, 1)[0])
 	for _, test := range []struct {
 		name, want string
+		limit      time.Duration
 		change     func(*Config)
 	}{
-		{"role", "its role needs to read and write the election key", func(c *Config) { c.ElectionName = "elsewhere" }},
-		{"no user", "set username and password", func(c *Config) { c.Username, c.Password = "", nil }},
-		{"no server", closed, func(c *Config) { c.Username, c.Endpoints = "", []string{"http://" + closed} }},
+		{"role", "its role needs to read and write the election key", testcluster.Patience, func(c *Config) { c.ElectionName = "elsewhere" }},
+		{"no user", "set username and password", testcluster.Patience, func(c *Config) { c.Username, c.Password = "", nil }},
+		{"no server", closed, time.Second, func(c *Config) { c.Username, c.Endpoints = "", []string{"http://" + closed} }},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			cfg := e.config(t, leasetest.First(t), testKey, shortest)
 			test.change(&cfg)
 			store := leasetest.Open(t, New, cfg)
-			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), test.limit)
 			defer cancel()
 			if _, err := store.Read(ctx); err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("%v, want words like %q", err, test.want)

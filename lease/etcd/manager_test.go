@@ -18,7 +18,8 @@ func TestManagers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			leasetest.RunManagers(t, newEtcd(t, o).setup)
+			e := newEtcd(t, o)
+			leasetest.RunManagers(t, e.setup, e.lasting)
 		})
 	}
 }
@@ -28,7 +29,7 @@ func TestStates(t *testing.T) {
 	onFlavours(t, func(t *testing.T, flavour realstore.Flavour) {
 		e := newEtcd(t, realstore.EtcdOptions{Flavour: flavour, Users: []realstore.EtcdUser{user()}})
 		leasetest.RunStates(t, e.record(patient))
-		leasetest.RunFences(t, e.record(patient), func(s lease.Store) *lease.Records { return s.(*Store).Records })
+		leasetest.RunFences(t, e.lasting(t), func(s lease.Store) *lease.Records { return s.(*Store).Records })
 	})
 }
 

@@ -33,8 +33,8 @@ func TestConformance(t *testing.T) {
 				testutil.Long(t, "most other tests run with these rights")
 			}
 			t.Parallel()
-			setup := func(t *testing.T) *leasetest.Setup { return newRecordFor(t, server, rules).setup() }
-			leasetest.Run(t, setup, setup)
+			leasetest.Run(t, func(t *testing.T) *leasetest.Setup { return newRecordFor(t, server, rules).setup() },
+				func(t *testing.T) *leasetest.Setup { return newRecordFor(t, server, rules).lasting() })
 		})
 	}
 }
@@ -67,6 +67,9 @@ func newRecordFor(tb testing.TB, server *realstore.APIServer, rules []realstore.
 
 // setup has the shortest times.
 func (r *record) setup() *leasetest.Setup { return r.timed(shortDuration, shortDeadline, shortRetry) }
+
+// lasting has leases that outlast a test on a busy machine.
+func (r *record) lasting() *leasetest.Setup { return r.timed(time.Minute, 30*time.Second, shortRetry) }
 
 // timed returns the setup of a record with these times.
 func (r *record) timed(duration, deadline, period time.Duration) *leasetest.Setup {

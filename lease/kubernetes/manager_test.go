@@ -11,7 +11,8 @@ import (
 func TestManagers(t *testing.T) {
 	t.Parallel()
 	server := kube.Get(t)
-	leasetest.RunManagers(t, func(t *testing.T) *leasetest.Setup { return newRecord(t, server).setup() })
+	leasetest.RunManagers(t, func(t *testing.T) *leasetest.Setup { return newRecord(t, server).setup() },
+		func(t *testing.T) *leasetest.Setup { return newRecord(t, server).lasting() })
 }
 
 func TestStates(t *testing.T) {
@@ -34,7 +35,7 @@ func TestFaults(t *testing.T) {
 	leasetest.RunFaults(t, func(t *testing.T) *leasetest.Setup {
 		server := realstore.StartAPIServer(t)
 		s := newRecord(t, server).setup()
-		s.Start = func() { server.Start(t) }
+		s.Start = func() { server.Start(t); server.AwaitReady(t) }
 		s.Pause, s.Resume = func() { server.Pause(t) }, func() { server.Resume(t) }
 		return s
 	}, func(t *testing.T) *leasetest.Setup { return newRecord(t, shared).setup() })

@@ -76,7 +76,7 @@ func TestFenceAndFloor(t *testing.T) {
 func TestNewLeaseIsFenced(t *testing.T) {
 	for name, skew := range map[string]time.Duration{"right": 0, "ahead": time.Hour, "behind": -time.Hour} {
 		t.Run("clock "+name, func(t *testing.T) {
-			r := newRecord(t, kube.Get(t))
+			r, start := newRecord(t, kube.Get(t)), time.Now()
 			a := r.connect(t, "node-a", func(c *Config) {
 				longTimes(c)
 				c.WallClock = func() time.Time { return time.Now().Add(skew) }
@@ -95,8 +95,9 @@ func TestNewLeaseIsFenced(t *testing.T) {
 				if skew > 0 {
 					ahead = maxAhead
 				}
-				// One second for the resolution of the server's clock, and one for rounding.
-				if least, most := before.Add(ahead-time.Second), time.Now().Add(ahead+2*time.Second); fence.Before(least) || fence.After(most) {
+				// One second for the resolution of the server's clock, and one for rounding. The estimate of that
+				// clock is also ahead by the time that a request took.
+				if least, most := before.Add(ahead-time.Second), time.Now().Add(ahead+2*time.Second+time.Since(start)); fence.Before(least) || fence.After(most) {
 					t.Errorf("%s: the fence is %s, want it between %s and %s", what, fence, least, most)
 				}
 			}
@@ -110,6 +111,7 @@ func TestLeaderWithAClockFarAhead(t *testing.T) {
 	a := r.connect(t, "node-a", func(c *Config) {
 		c.WallClock = func() time.Time { return time.Now().Add(time.Hour) }
 	})
+	start := time.Now() // the estimate of the server's clock is ahead by the time that a request took
 	hold := a.acquire()
 	decidedIn := func(d time.Duration) string {
 		return string(core.State{Timetable: 1, Decided: core.Time(time.Now().Add(d).UnixMilli())}.Encode("job"))
@@ -118,7 +120,7 @@ func TestLeaderWithAClockFarAhead(t *testing.T) {
 		t.Errorf("a write by a clock an hour ahead: %v", err)
 	}
 	a.put(&hold, "job", decidedIn(0))
-	if floor, err := newestClaim(r.stored(t).Annotations[claimsKey]); err != nil || floor > time.Now().Add(maxAhead+2*time.Second).Unix() {
+	if floor, err := newestClaim(r.stored(t).Annotations[claimsKey]); err != nil || floor > time.Now().Add(maxAhead+2*time.Second+time.Since(start)).Unix() {
 		t.Errorf("the floor is %s, %v", time.Unix(floor, 0), err)
 	}
 }

@@ -33,7 +33,7 @@ func watched(n *atomic.Int32, f realstore.Fault) realstore.Fault {
 // A watch reports other holders, but not renewals, states or this process's own holds.
 func TestWatchTellsOfHolders(t *testing.T) {
 	r := newRecordFor(t, kube.Get(t), realstore.WatcherRules(leaseName))
-	a, b := r.connect(t, "node-a", nil), r.connect(t, "node-b", nil)
+	a, b := r.connect(t, "node-a", longTimes), r.connect(t, "node-b", longTimes) // a repeated acquisition is another hold
 	w := leasetest.StartWatch(t, b)
 	w.AwaitHeard("the Lease as it is", 1)
 	hold := a.acquire()
@@ -101,7 +101,7 @@ func TestWatchEnds(t *testing.T) {
 		}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			n := r.connect(t, "node-a", nil)
+			n := r.connect(t, "node-a", longTimes)
 			var asked atomic.Int32
 			n.proxy.SetFault(watched(&asked, test.fault))
 			w := leasetest.StartWatch(t, n)

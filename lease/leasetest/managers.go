@@ -13,17 +13,20 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// RunManagers checks leadership with a healthy Store, on many records in parallel.
-func RunManagers(t *testing.T, n New) {
+// RunManagers checks leadership with a healthy Store, on many records in parallel. On a busy machine a lease of
+// brief can expire at any time, so the tests that rely on one leader use lasting.
+func RunManagers(t *testing.T, brief, lasting New) {
 	t.Helper()
-	n.runParallel(t, []test{
+	lasting.runParallel(t, []test{
 		{"HandOver", testHandOver},
+		{"Reboot", testManagerReboot},
+	})
+	brief.runParallel(t, []test{
 		{"LeaderCut", isolateLeader((*Node).Cut)},
 		{"LeaderBlocked", isolateLeader((*Node).Block)},
 		{"LeaderDeaf", isolateLeader((*Node).BlockAnswers)},
 		{"ClockAhead", wrongClocks(time.Hour, 0, -time.Hour)},
 		{"ClockBehind", wrongClocks(-time.Hour, time.Hour, 0)},
-		{"Reboot", testManagerReboot},
 		{"Heartbeats", testHeartbeats},
 	})
 }
@@ -128,7 +131,7 @@ func wrongClocks(off ...time.Duration) func(*testing.T, *Setup) {
 
 // Later leaders know which @reboot jobs have run, per job set.
 func testManagerReboot(t *testing.T, s *Setup) {
-	c := Start(t, s, 3, nil)
+	c := Start(t, s, 3, func(_ int, cfg *lease.Config) { cfg.Timing.Observe = time.Second }) // followers learn by reading
 	leader, _ := c.AwaitLeader()
 	f := election.Firing{Job: "one-shot"}
 	c.eventually("the one-shot is given", func() error {

@@ -2,6 +2,7 @@ package leasetest
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"maps"
 	"math/rand/v2"

@@ -92,7 +92,7 @@ func testRenew(t *testing.T, s *Setup) {
 	a, b := s.open(t, 0), s.open(t, 1)
 	hold := a.acquire()
 	before := b.read().Record
-	tick := time.NewTicker(s.Timing.Renew)
+	tick := time.NewTicker(s.Timing.Duration / 5)
 	defer tick.Stop()
 	for start := time.Now(); time.Since(start) <= s.Timing.Duration; <-tick.C {
 		renewed := a.renew(hold)
@@ -195,8 +195,8 @@ func testRelease(t *testing.T, s *Setup) {
 func testWatch(t *testing.T, s *Setup) {
 	a, b := s.open(t, 0), s.open(t, 1)
 	w := StartWatch(t, b.Store)
-	// The start of a watch is not observable, so change the record until an event arrives.
-	for start := time.Now(); w.Heard.Load() == 0 && time.Since(start) < 2*s.Timing.Duration; {
+	// The start of a watch is not observable, so change the record until an event arrives. None does without support.
+	for start := time.Now(); w.Heard.Load() == 0 && time.Since(start) < 8*time.Second; {
 		a.release(a.acquire())
 		if err := w.ended.Load(); err != nil {
 			t.Fatalf("the watch has ended: %v", *err)

@@ -57,18 +57,17 @@ func (n New) runParallel(t *testing.T, tests []test) {
 	}
 }
 
-// Run checks a Store with sequential calls. The leases of brief are short, because some tests wait for
-// their end. Those of lasting are long enough for a busy machine. A store that does not expire holds
-// itself can use the same for both.
+// Run checks a Store with sequential calls. Two tests wait for the whole duration of a lease of brief, which must still
+// outlast a few calls on a busy machine. The leases of lasting must outlast a test.
 func Run(t *testing.T, brief, lasting New) {
 	t.Helper()
-	brief.run(t, []test{
+	brief.runParallel(t, []test{
 		{"Expire", testExpire},
-		{"Watch", testWatch},
+		{"Renew", testRenew},
 	})
 	lasting.run(t, []test{
 		{"Acquire", testAcquire},
-		{"Renew", testRenew},
+		{"Watch", testWatch},
 		{"Contend", testContend},
 		{"Delete", testDelete},
 		{"Revoke", testRevoke},

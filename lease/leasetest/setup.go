@@ -21,8 +21,7 @@ import (
 // Setup is one unshared record in a store, and the faults that can be injected.
 type Setup struct {
 	Backend string
-	// Timing is as short as the backend's configuration allows.
-	Timing lease.Timing
+	Timing  lease.Timing
 	// Open connects one process. The caller closes the store.
 	Open func(tb testing.TB, p Process) Client
 
@@ -158,7 +157,7 @@ func (c *client) takeOver() lease.Hold {
 		seen  lease.Record
 		since time.Time
 	)
-	testcluster.Eventually(c.t, c.NodeName+" takes the record over", func() error {
+	testcluster.EventuallyWithin(c.t, 2*testcluster.Patience, c.NodeName+" takes the record over", func() error {
 		now := c.read().Record
 		if now.HolderID != seen.HolderID || now.Version != seen.Version || since.IsZero() {
 			seen, since = now, time.Now()

@@ -113,7 +113,8 @@ func (e *Etcd) plan(program string) {
 		argv := []string{program, "--name", name, "--data-dir", filepath.Join(dir, name),
 			"--listen-client-urls", endpoint, "--advertise-client-urls", endpoint,
 			"--listen-peer-urls", peer(i), "--initial-advertise-peer-urls", peer(i),
-			"--initial-cluster", strings.Join(cluster, ","), "--initial-cluster-token", filepath.Base(dir)}
+			"--initial-cluster", strings.Join(cluster, ","), "--initial-cluster-token", filepath.Base(dir),
+			"--unsafe-no-fsync"} // killing a process loses no writes; power loss would, but is not tested
 		if e.options.TLS {
 			pair := e.Certificates.Server(e.tb)
 			argv = append(argv, "--cert-file", pair.Cert, "--key-file", pair.Key,
@@ -131,10 +132,6 @@ func (e *Etcd) plan(program string) {
 		}
 		if e.options.Quota != 0 {
 			argv = append(argv, "--quota-backend-bytes", strconv.FormatInt(e.options.Quota, 10))
-		}
-		if e.options.Flavour == Current {
-			// Killing a process loses no writes. Power loss would, but is not tested.
-			argv = append(argv, "--unsafe-no-fsync")
 		}
 		e.members = append(e.members, &member{process: newProcess(name, dir, argv...), endpoint: endpoint})
 	}

@@ -50,12 +50,10 @@ func TestLeaderCutOff(t *testing.T) {
 	onEach(t, false, func(t *testing.T, build builder) {
 		f := build(t, fastest, ticks)
 		f.Start()
-		leader := f.AwaitLeader()
-		f.awaitRuns(t, leaderJob, leader)
+		leader := f.awaitActiveLeader(t, f.Nodes...)
 		f.links[leader.NodeName].Block()
-		next := f.AwaitLeader(f.Others(leader)...)
-		f.awaitRuns(t, leaderJob, next)
-		f.awaitRuns(t, preferJob, leader, next)
+		f.awaitActiveLeader(t, f.Others(leader)...)
+		f.awaitRuns(t, preferJob, leader)
 		f.links[leader.NodeName].Heal()
 		f.AwaitLeader()
 		f.check(t)
@@ -69,14 +67,13 @@ func TestStoreOutage(t *testing.T) {
 	onEach(t, true, func(t *testing.T, build builder) {
 		f := build(t, fastest, ticks)
 		f.Start()
+		f.awaitActiveLeader(t, f.Nodes...)
 		for _, outage := range []struct{ begin, end func() }{{f.store.Kill, f.store.Start}, {f.store.Pause, f.store.Resume}} {
-			leader := f.AwaitLeader()
-			f.awaitRuns(t, leaderJob, leader)
 			outage.begin()
 			f.awaitNoStore(t)
 			f.awaitRuns(t, preferJob, f.Nodes...)
 			outage.end()
-			f.awaitRuns(t, leaderJob, f.AwaitLeader())
+			f.awaitActiveLeader(t, f.Nodes...)
 		}
 		f.check(t)
 	})

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -168,16 +169,34 @@ func (f *fixture) awaitNoStore(tb testing.TB) {
 func (f *fixture) awaitRuns(tb testing.TB, job string, nodes ...*testcluster.Node) {
 	tb.Helper()
 	from := time.Now()
-	testcluster.Eventually(tb, job+" runs", func() error {
-		var errs []error
-		entries := f.Entries().Of(job).Between(from, from.Add(time.Hour))
-		for _, n := range nodes {
-			if len(entries.On(n.NodeName)) < 2 {
-				errs = append(errs, fmt.Errorf("%s has not run it", n.NodeName))
-			}
+	testcluster.Eventually(tb, job+" runs", func() error { return f.ranTwice(job, from, nodes...) })
+}
+
+// awaitActiveLeader waits until one of the nodes leads and has run two new firings of both ticks, and returns it.
+// With the fastest settings, a busy machine can change the leader at any time.
+func (f *fixture) awaitActiveLeader(tb testing.TB, among ...*testcluster.Node) (leader *testcluster.Node) {
+	tb.Helper()
+	f.AwaitLeader(among...)
+	from := time.Now()
+	testcluster.Eventually(tb, "the leader runs the jobs", func() (err error) {
+		if leader, err = testcluster.Leader(among); err != nil {
+			return err
 		}
-		return errors.Join(errs...)
+		return errors.Join(f.ranTwice(leaderJob, from, leader), f.ranTwice(preferJob, from, leader))
 	})
+	return leader
+}
+
+// ranTwice returns an error unless each of the nodes has run two firings of a job since an instant.
+func (f *fixture) ranTwice(job string, from time.Time, nodes ...*testcluster.Node) error {
+	var errs []error
+	entries := f.Entries().Of(job).Between(from, from.Add(time.Hour))
+	for _, n := range nodes {
+		if len(entries.On(n.NodeName)) < 2 {
+			errs = append(errs, fmt.Errorf("%s has not run %s", n.NodeName, job))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // awaitAccounted waits until each firing in a time range has run, or has a record on a running node. The job fires
@@ -202,6 +221,22 @@ func (f *fixture) awaitAccounted(tb testing.TB, job string, from, to time.Time) 
 		}
 		return f.Entries().Of(job).Each(from, to, 1, recorded)
 	})
+}
+
+// waitedForStore returns how long the writes of all nodes have taken so far. A failed call counts as a second.
+func (f *fixture) waitedForStore(tb testing.TB) (sum time.Duration) {
+	tb.Helper()
+	units := map[string]string{"yacron2_lease_claim_sum": "ms", "yacron2_lease_mark_sum": "ms", "yacron2_lease_failure_total": "s"}
+	for _, n := range f.Nodes {
+		for line := range strings.Lines(n.MustGet("/metrics")) {
+			if name, value, _ := strings.Cut(strings.TrimSpace(line), " "); units[name] != "" {
+				d, err := time.ParseDuration(value + units[name])
+				testutil.Must(tb, err)
+				sum += d
+			}
+		}
+	}
+	return sum
 }
 
 // check fails the test if a Leader firing ran twice.

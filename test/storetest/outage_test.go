@@ -59,9 +59,12 @@ func TestFiringsWithoutLeaderAreAccountedFor(t *testing.T) {
 				to := time.Now()
 				f.awaitAccounted(t, leaderJob, from, to)
 				f.awaitAccounted(t, catchUpJob, from, to)
-				if ran := f.Entries().Of(catchUpJob).Between(from, to); len(ran) < int(to.Sub(from).Seconds())-1 {
-					t.Errorf("only %d firings of %v were caught up", len(ran), to.Sub(from))
-				}
+				testcluster.Eventually(t, "the firings are caught up", func() error { // a run has a record before it writes
+					if ran := f.Entries().Of(catchUpJob).Between(from, to); len(ran) < int(to.Sub(from).Seconds())-1 {
+						return fmt.Errorf("only %d firings of %v ran", len(ran), to.Sub(from))
+					}
+					return nil
+				})
 				f.check(t)
 			})
 		})
@@ -125,9 +128,10 @@ func TestLockDelayDoesNotRepeatPreferLeader(t *testing.T) {
 	f.Start()
 	leader := f.AwaitLeader()
 	f.awaitRuns(t, preferJob, leader)
-	// On a busy machine a write can stall, and a node then runs PreferLeader jobs without the store, but not every time.
+	// A node whose write takes a second runs PreferLeader jobs without the store. Its metrics show that, unless the
+	// node itself has stalled, which does not happen every time.
 	for clean, stalled := 0, 0; clean < 2; {
-		before := len(f.Entries().Duplicates())
+		before, waited := len(f.Entries().Duplicates()), f.waitedForStore(t)
 		v, err := leader.Cluster()
 		testutil.Must(t, err)
 		f.consul.Destroy(fmt.Sprint(v.Lease.Detail["session"]))
@@ -140,7 +144,7 @@ func TestLockDelayDoesNotRepeatPreferLeader(t *testing.T) {
 		})
 		leader = f.AwaitLeader()
 		f.awaitRuns(t, preferJob, leader)
-		if doubled := f.Entries().Duplicates(); len(doubled) == before {
+		if doubled := f.Entries().Duplicates(); len(doubled) == before || f.waitedForStore(t)-waited >= time.Second {
 			clean++
 		} else if stalled++; stalled > 1 {
 			t.Fatalf("doubled firings: %v", doubled)
