@@ -43,7 +43,6 @@ func TestBackground(t *testing.T) {
 		window.yacron2TestHide = (on) => { hidden = on; document.dispatchEvent(new Event('visibilitychange')); return true; };
 		window.yacron2TestSkip = (ms) => { skipped += ms; return true; };
 	})()`)
-	n.AwaitAPI()
 	p.Visit(n.API() + "/")
 	p.SeeText(row("job"), "has not run yet")
 	const ticks = "new Promise((done) => setTimeout(() => done(true), 2500))"

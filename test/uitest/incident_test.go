@@ -2,6 +2,8 @@ package uitest
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/yacron2/yacron2/test/browser"
@@ -78,13 +80,13 @@ func TestMitigationAborted(t *testing.T) {
 	long(t)
 	t.Parallel()
 	g := newGate(t)
-	failed := t.TempDir()
+	marks := t.TempDir()
 	var jobs []testcluster.Job
 	names := []string{"one", "two", "three", "four", "five"}
 	for _, name := range names {
 		jobs = append(jobs, testcluster.Job{
 			Name: name, Schedule: never, More: "killTimeout: 120",
-			Command: fmt.Sprintf("[ -e %[1]s/%[2]s ] || { touch %[1]s/%[2]s; exit 7; }; trap '' TERM; %[3]s", failed, name, g.wait()),
+			Command: fmt.Sprintf("trap 'touch %[1]s.term' TERM; [ -e %[1]s ] || { touch %[1]s; exit 7; }; %[2]s", filepath.Join(marks, name), g.wait()),
 		})
 	}
 	n := alone(t, jobs...)
@@ -107,6 +109,12 @@ func TestMitigationAborted(t *testing.T) {
 	p.ClickButton(mitigation, "Cancel 4 running")
 	p.Await("as many as may wait at a time", "all("+browser.Quote(results+" li")+").filter((e) => e.innerText.includes('…')).length === 3")
 	p.ClickButton(mitigation, "Abort")
+	for _, name := range names[:3] {
+		testcluster.Eventually(t, "the signal for "+name, func() error {
+			_, err := os.Stat(filepath.Join(marks, name+".term"))
+			return err
+		})
+	}
 	g.open(t)
 	p.SeeText(mitigation, "3 cancelled, 0 refused, 1 skipped")
 	for name, outcome := range map[string]string{"one": "cancelled", "two": "cancelled", "three": "cancelled", "four": "success", "five": "success"} {

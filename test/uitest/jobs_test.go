@@ -117,7 +117,7 @@ func TestSearchLog(t *testing.T) {
 	})
 	p := openAt(t, n, "/#job/talk", browser.Options{})
 	p.Click(button(jobPage, "run-button"))
-	p.SeeText(logView, "order 1", "order 4")
+	p.SeeText(logView, "order 1", "order 4", "End of the output") // the end resets the position among the matches
 	search := browser.TestID("log-search")
 	marked := func(want int, hits string) {
 		t.Helper()

@@ -18,7 +18,6 @@ const stopwatch = `new MutationObserver((_, o) => {
 // Measures a first visit on loopback: the times until the first paint and until the page is usable.
 func BenchmarkDashboardLoad(b *testing.B) {
 	n := start(b, testcluster.Options{Names: []string{"solo"}}, manyJobs(100)...).Nodes[0]
-	n.AwaitAPI()
 	var paint, usable, weight float64
 	for b.Loop() {
 		p := browser.Open(b, browser.Options{})

@@ -68,19 +68,28 @@ func open(t testing.TB, n *testcluster.Node, o browser.Options) *browser.Page {
 func openAt(t testing.TB, n *testcluster.Node, path string, o browser.Options) *browser.Page {
 	t.Helper()
 	p := browser.Open(t, o)
-	n.AwaitAPI()
+	awaitReady(t, n)
 	p.Visit(n.API() + path)
-	p.See(browser.TestID("link-state") + ".is-ok")
+	p.See(".may-operate " + browser.TestID("link-state") + ".is-ok") // shortcuts do nothing until the scope is known
 	if !strings.Contains(path, "#") {
 		p.See(anyRow)
 	}
 	return p
 }
 
-// command waits for the agent's API and runs a CLI command, which must succeed.
+// awaitReady waits until an agent is ready. Its API answers earlier, but a page then gets a 503.
+func awaitReady(t testing.TB, n *testcluster.Node) {
+	t.Helper()
+	testcluster.Eventually(t, n.NodeName+" is ready", func() error {
+		_, err := n.Get("/ready")
+		return err
+	})
+}
+
+// command waits until the agent is ready and runs a CLI command, which must succeed.
 func command(t testing.TB, n *testcluster.Node, args ...string) {
 	t.Helper()
-	n.AwaitAPI()
+	awaitReady(t, n)
 	if _, stderr, code := n.Command(args...); code != 0 {
 		t.Fatalf("%q: exit code %d: %s", args, code, stderr)
 	}
@@ -108,6 +117,9 @@ func start(t testing.TB, o testcluster.Options, jobs ...testcluster.Job) *testcl
 	}
 	c := testcluster.New(t, o)
 	c.Start()
+	for _, n := range c.Nodes {
+		awaitReady(t, n)
+	}
 	return c
 }
 

@@ -2,7 +2,6 @@ package uitest
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -79,10 +78,8 @@ func TestRadar(t *testing.T) {
 	radar := browser.TestID("fire-radar")
 	p.SeeText(browser.TestID("due-table"), "near", "yearly", "far")
 	p.Await("the soonest is the first", `JSON.stringify(all('[data-testid=due-table] [data-open]').map((e) => e.innerText)) === '["near","yearly","far"]'`)
-	dots := browser.Eval[[]string](p, "all("+browser.Quote(radar+" circle[data-job]")+").map((e) => e.dataset.job).sort()")
-	if !slices.Equal(dots, []string{"far", "held", "near", "yearly"}) {
-		t.Errorf("the radar shows %q", dots)
-	}
+	// A job has no dot while it runs.
+	p.Await("each enabled job has a dot", "all("+browser.Quote(radar+" circle[data-job]")+").map((e) => e.dataset.job).sort().join() === 'far,held,near,yearly'")
 	const away = `((job) => { const e = one('[data-testid=fire-radar] circle[data-job="' + job + '"]'); return Math.hypot(e.cx.baseVal.value - 230, e.cy.baseVal.value - 230); })`
 	p.Await("the sooner the nearer", away+"('near') < 30 && "+away+"('near') < "+away+"('yearly') && "+away+"('yearly') <= "+away+"('far') + 1")
 	p.Accessible("the radar")

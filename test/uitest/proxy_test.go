@@ -143,15 +143,18 @@ func (p *proxy) hold(resp *http.Response) error {
 	return nil
 }
 
+// noTimeouts makes a page wait for a held response, however long the test takes.
+const noTimeouts = "AbortSignal.timeout = () => new AbortController().signal"
+
 // A late response does not overwrite newer data.
 func TestLateAnswer(t *testing.T) {
 	long(t)
 	t.Parallel()
 	g := newGate(t)
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: g.wait()})
-	n.AwaitAPI()
 	x := behind(t, n)
 	p := browser.Open(t, browser.Options{})
+	p.Inject(noTimeouts)
 	p.Visit(x.URL + "/")
 	p.SeeText(row("job"), "has not run yet")
 	const answers = `performance.getEntriesByType('resource').filter((e) => e.name.includes('/jobs?') && e.responseEnd > 0).length`
@@ -177,11 +180,11 @@ func TestLateRefusal(t *testing.T) {
 	long(t)
 	t.Parallel()
 	c := start(t, testcluster.Options{Names: []string{"solo"}, Token: "to-work", Web: "authToken: {value: to-work}"}, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
-	c.Nodes[0].AwaitAPI()
 	x := behind(t, c.Nodes[0])
 	given, pass := x.holdRest("/cluster")
 	defer pass()
 	p := browser.Open(t, browser.Options{})
+	p.Inject(noTimeouts)
 	p.Expect(`(status 401|status of 401)`)
 	p.Visit(x.URL + "/")
 	p.See(tokenBox)

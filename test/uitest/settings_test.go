@@ -105,7 +105,6 @@ func TestNotices(t *testing.T) {
 	p := browser.Open(t, browser.Options{})
 	p.Permit("notifications", true)
 	p.Inject(watchNotices)
-	n.AwaitAPI()
 	p.Visit(n.API() + "/")
 	press(p, "broken", "run-button")
 	p.SeeText(row("broken"), "failed")

@@ -12,8 +12,11 @@ func TestDrained(t *testing.T) {
 	long(t)
 	t.Parallel()
 	g := newGate(t)
-	c := start(t, testcluster.Options{Interval: 1, Durable: true}, testcluster.Job{Name: "backup", Schedule: never, Command: g.wait()})
+	c := start(t, testcluster.Options{Interval: 1, Durable: true},
+		testcluster.Job{Name: "backup", Schedule: never, Command: g.wait()},
+		testcluster.Job{Name: "probe", Command: "true"})
 	c.AwaitAgreement("yacron-a")
+	testcluster.Eventually(t, "the new cluster accepts writes", lastOutcome(c.Nodes[0], "probe", "success"))
 	b := c.Nodes[1]
 	command(t, b, "job", "run", "backup")
 	command(t, b, "node", "drain", "-detach")
@@ -44,7 +47,7 @@ func TestNoVote(t *testing.T) {
 	testcluster.Form(first)
 	second.Join(first.Invite(second))
 	second.Start()
-	second.AwaitAPI()
+	awaitReady(t, second)
 	atFirst, atSecond := behind(t, first), behind(t, second) // their API is on a socket
 	p := browser.Open(t, browser.Options{})
 	p.Visit(atFirst.URL + "/#nodes")

@@ -16,7 +16,6 @@ func TestToken(t *testing.T) {
 		Web: "tokens:\n  - {name: look, scope: read, value: to-look}\n  - {name: work, scope: operate, value: to-work}",
 	}, testcluster.Job{Name: "guarded", Schedule: never, Command: "true"})
 	n := c.Nodes[0]
-	n.AwaitAPI()
 	p := browser.Open(t, browser.Options{})
 	p.Expect(`(status 40[13]|status of 40[13])`)
 	p.Visit(n.API() + "/")
