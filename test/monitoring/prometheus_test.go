@@ -1,6 +1,7 @@
 package monitoring
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -147,8 +148,8 @@ func (p *prometheus) firing() (alerts map[string][]string, evaluated time.Time, 
 	return alerts, evaluated, nil
 }
 
-// settle waits until the alerts in want fire. It then checks, for long enough to trigger any alert, that
-// only those in want and either fire.
+// settle waits until the alerts in want, and no others except those in either, have fired for long enough to
+// trigger any alert. The time starts again after a difference: one scrape that takes over a second resolves alerts.
 func (p *prometheus) settle(what string, want map[string][]string, either ...string) {
 	p.tb.Helper()
 	differs := func(alerts map[string][]string) error {
@@ -167,19 +168,16 @@ func (p *prometheus) settle(what string, want map[string][]string, either ...str
 		}
 		return nil
 	}
-	testcluster.Eventually(p.tb, what, func() error {
-		alerts, _, err := p.firing()
-		return errors.Join(err, differs(alerts))
-	})
-	// Longer than the "for" duration of the alerts.
-	from := time.Now().Add(3 * time.Second)
-	testcluster.Eventually(p.tb, what+", further rounds", func() error {
+	var since time.Time // zero while the alerts differ
+	testcluster.EventuallyWithin(p.tb, 2*testcluster.Patience, what, func() error {
 		alerts, evaluated, err := p.firing()
 		if err := errors.Join(err, differs(alerts)); err != nil {
-			p.tb.Fatalf("%s: %v", what, err)
+			since = time.Time{}
+			return err
 		}
-		if evaluated.Before(from) {
-			return fmt.Errorf("evaluated at %s", evaluated)
+		// Longer than the "for" duration of the alerts.
+		if since = cmp.Or(since, time.Now()); evaluated.Before(since.Add(3 * time.Second)) {
+			return fmt.Errorf("as wanted only since %s", since)
 		}
 		return nil
 	})
