@@ -26,6 +26,7 @@ x-node: &node
   environment:
     NODES: "node-0 node-1 node-2 node-3 node-4 node-5 node-6 node-7 node-8 node-9"
     DISTRIBUTION: ${DISTRIBUTION:-spread}
+    COUNT: ${COUNT:-3000000} # how far each busy job counts
     YACRON2_HTTP_TOKEN_FILE: /tls/token
   depends_on:
     certificates: {condition: service_completed_successfully}

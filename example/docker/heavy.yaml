@@ -2,7 +2,7 @@
 # that don't.
 x-crunch: &crunch |
   i=0
-  while [ $i -lt 3000000 ]; do i=$((i + 1)); done
+  while [ $i -lt "$COUNT" ]; do i=$((i + 1)); done
   echo "$YACRON2_JOB_NAME counted to $i on $YACRON2_NODE"
 
 defaults:

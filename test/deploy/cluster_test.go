@@ -217,7 +217,8 @@ func TestComposeLarge(t *testing.T) {
 	t.Parallel()
 	for _, distribution := range []string{"", "single-leader"} {
 		t.Run("DISTRIBUTION="+distribution, func(t *testing.T) {
-			p := up(t, "docker-compose-cluster-large.yml", map[string]string{"DISTRIBUTION": distribution})
+			// With the default count, the jobs pile up on a busy machine and reach their time limit.
+			p := up(t, "docker-compose-cluster-large.yml", map[string]string{"DISTRIBUTION": distribution, "COUNT": "1000"})
 			var nodes []string
 			for i := range 10 {
 				nodes = append(nodes, fmt.Sprintf("node-%d", i))
@@ -227,10 +228,15 @@ func TestComposeLarge(t *testing.T) {
 				leader = "node-0"
 			}
 			testcluster.EventuallyWithin(t, 2*testcluster.Patience, "agreement", p.agree(leader, nodes...))
+			const counted = "counted to 1000 "
+			before := map[string]int{} // another node leads if the first one starts late
+			for _, n := range nodes {
+				before[n] = p.count(n, counted)
+			}
 			testcluster.EventuallyWithin(t, 2*testcluster.Patience, "several jobs have run", func() error {
 				owners, runs := map[string]bool{}, 0
 				for _, n := range nodes {
-					if crunched := p.count(n, "counted to 3000000"); crunched > 0 {
+					if crunched := p.count(n, counted) - before[n]; crunched > 0 {
 						owners[n], runs = true, runs+crunched
 					}
 				}
