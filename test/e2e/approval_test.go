@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -31,10 +32,13 @@ jobs:
 	}
 	announce := func() (line string) {
 		t.Helper()
-		start, err := c.Node("yacron-c").Client.StartChain(t.Context(), "prepare")
-		if err != nil || start.Firing.IsZero() {
-			t.Fatalf("%+v, %v", start, err)
-		}
+		var start api.Start
+		testcluster.Eventually(t, "the leader's store", func() (err error) {
+			if start, err = c.Node("yacron-c").Client.StartChain(t.Context(), "prepare"); err != nil || start.Firing.IsZero() {
+				t.Fatalf("%+v, %v", start, err)
+			}
+			return testcluster.Expect(start.Reason, needsStore.MatchString(start.Reason), false)
+		})
 		at := start.Firing.UTC().Format(time.RFC3339)
 		line = "onApproval 0 " + at + " https://cron.example.com/#chain/ask/" + strings.ReplaceAll(at, ":", "%3A")
 		testcluster.Eventually(t, "the announcement", func() error { return testcluster.Expect(line, messages(line) > 0, true) })

@@ -66,15 +66,14 @@ func TestPausedStepWaits(t *testing.T) {
 	startTicking(t, c)
 	mustPrint(t, c.Nodes[0], "rounds wait", "job", "pause", "step")
 	first := testcluster.NextSecond()
-	awaitTicks(t, c)
-	rounds := c.Entries().Of("tick").Between(first, time.Now())
+	last := awaitRun(t, c, "tick", first.Add(2*time.Second)).Firing
 	if ran := c.Entries().Of("step").Between(first, time.Now()); len(ran) > 0 {
 		t.Errorf("ran during the pause: %v", ran)
 	}
 	mustSucceed(t, c.Nodes[0], "job", "resume", "step")
-	last := rounds[len(rounds)-1].Firing
 	awaitRun(t, c, "step", last)
-	ran := c.Entries().Of("step").Between(first, last)
+	rounds, ran := c.Entries().Of("tick").Between(first, last), c.Entries().Of("step").Between(first, last)
+	slices.SortFunc(rounds, func(a, b testcluster.Entry) int { return a.Firing.Compare(b.Firing) }) // after a stall, ticks start together
 	if !slices.EqualFunc(ran, rounds, func(a, b testcluster.Entry) bool { return a.Firing.Equal(b.Firing) }) {
 		t.Errorf("the step ran %v for the rounds %v", ran, rounds)
 	}

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -70,7 +71,7 @@ dags:
 	c.Start()
 	awaitVotes(c, "yacron-a")
 	gone, asked := c.Nodes[0], c.Nodes[2]
-	post := func(path, token, body string, want int) {
+	post := func(path, token, body string, want int) string {
 		t.Helper()
 		request, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, asked.API()+path, strings.NewReader(body))
 		request.Header.Set("Authorization", "Bearer "+token)
@@ -79,9 +80,12 @@ dags:
 		if err != nil {
 			t.Fatal(err)
 		}
-		if answer.Body.Close(); answer.StatusCode != want {
-			t.Fatalf("%s: %s", path, answer.Status)
+		defer answer.Body.Close()
+		text, err := io.ReadAll(answer.Body)
+		if err != nil || answer.StatusCode != want {
+			t.Fatalf("%s: %s: %s, %v", path, answer.Status, text, err)
 		}
+		return string(text)
 	}
 	shows := func(text string) {
 		t.Helper()
@@ -90,7 +94,10 @@ dags:
 		}
 	}
 	post("/dags/etl/trigger", "may-approve", "", http.StatusForbidden)
-	post("/dags/etl/trigger", "may-operate", "", http.StatusOK)
+	testcluster.Eventually(t, "the leader's store", func() error {
+		answer := post("/dags/etl/trigger", "may-operate", "", http.StatusOK)
+		return testcluster.Expect(answer, needsStore.MatchString(answer), false)
+	})
 	shows("└─ etl.check running yacron-a")
 	testcluster.Eventually(t, "the first attempt", c.Journal.RanOn("etl.check", "yacron-a", time.Time{}))
 	gone.Kill()
@@ -109,6 +116,8 @@ dags:
 		text, _ := os.ReadFile(alarms)
 		return testcluster.Expect(string(text), strings.HasPrefix(string(text), "maxChainRuntime the chain started at "), true)
 	})
+	// The record of a step can arrive before its end is stored, and a decision needs that.
+	testcluster.Eventually(t, "the open approval", prints(asked, "waiting for approval in 1 round", "job", "list"))
 	round := c.Entries()[0].Firing
 	post("/dags/etl/runs/"+round.Format(time.RFC3339)+"/tasks/ask/decision", "may-approve", `{"decision": "approve"}`, http.StatusOK)
 	shows("approved by anna")
@@ -123,7 +132,9 @@ dags:
 		})
 	}
 	ran("etl.dump/1 etl.check/1 etl.check/2 etl.send/1")
-	mustPrint(t, asked, "Started etl.dump on", "chain", "retry", "etl", "-from", "dump", "-token", "may-operate")
+	if out := mustSucceed(t, asked, "chain", "retry", "etl", "-from", "dump", "-token", "may-operate"); !strings.Contains(out, "Started etl.dump on") {
+		t.Fatalf("chain retry prints %q", out)
+	}
 	shows("it waits for an approval")
 	ran("etl.dump/1 etl.check/1 etl.check/2 etl.send/1 etl.dump/1 etl.check/1")
 	testcluster.Eventually(t, "one report of the lost run", func() error {

@@ -57,7 +57,9 @@ func TestChain(t *testing.T) {
 				}
 			}
 			for _, m := range runs.Missed {
-				lost[m.Firing.UTC().String()] = true
+				for back := range max(m.Count, 1) { // several firings can share a record
+					lost[m.Firing.Add(-time.Duration(back)*every).UTC().String()] = true
+				}
 			}
 		}
 		for at, n := range c.Entries().Of("upload").Times(from, to, every) {

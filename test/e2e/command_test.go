@@ -98,8 +98,7 @@ func TestManualStart(t *testing.T) {
 	follower := c.Nodes[1]
 	c.Start()
 	c.AwaitAgreement("yacron-a")
-	ctx, cancel := context.WithTimeout(context.Background(), testcluster.Patience)
-	defer cancel()
+	ctx := t.Context()
 
 	if err := follower.Client.Start(ctx, "by-hand"); err != nil {
 		t.Fatal(err)

@@ -49,7 +49,8 @@ func TestStoppedLeaderHandsOver(t *testing.T) {
 		})
 	}})
 	a, b := c.Nodes[0], c.Nodes[1]
-	c.Start()
+	startAll(a) // first, or another node could lead and keep the long job
+	startAll(c.Others(a)...)
 	c.AwaitAgreement("yacron-a")
 	testcluster.Eventually(t, "the long job", c.Journal.RanOn("long", "yacron-a", time.Time{}))
 	awaitLeaderRun(t, c)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -35,14 +37,18 @@ func newTicking(t *testing.T, names []string, jobs ...testcluster.Job) *testclus
 	return c
 }
 
-// startTicking starts all nodes, and waits until they agree and run jobs.
+// startTicking starts all nodes, and waits until they agree and run jobs. Two nodes are enough for a run, so it
+// waits for a firing after the fence of the slowest node.
 func startTicking(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
-	c.Start()
-	if c.Nodes[0].AwaitAPI(); len(c.Nodes) > 1 {
+	startAll(c.Nodes...)
+	var unfenced time.Time
+	if len(c.Nodes) > 1 {
+		unfenced = time.Now().Add(election.ClockSkew)
 		c.AwaitAgreement("yacron-a")
 	}
 	awaitRun(t, c, "tick", testcluster.NextSecond())
+	awaitRun(t, c, "tick", unfenced)
 }
 
 // awaitRun waits until a firing at or after from has run on any node, and returns the first one.
@@ -87,11 +93,22 @@ func remove(t *testing.T, path string) {
 	}
 }
 
-func mustSucceed(t *testing.T, n *testcluster.Node, args ...string) {
+// needsStore matches the refusal of a start by a node that has no majority yet, or whose writes take more than a
+// second. Nothing has started then.
+var needsStore = regexp.MustCompile("the steps of its chain need the cluster|it is not known whether another node has run")
+
+// mustSucceed runs a command as soon as the node can use the cluster's store for it, and returns its output.
+func mustSucceed(t *testing.T, n *testcluster.Node, args ...string) string {
 	t.Helper()
-	if out, hint, code := n.Command(args...); code != 0 {
-		t.Fatalf("%v: exit status %d\n%s%s", args, code, out, hint)
-	}
+	var out string
+	testcluster.Eventually(t, "the store of "+n.NodeName, func() error {
+		stdout, hint, code := n.Command(args...)
+		if out = stdout; code != 0 && !needsStore.MatchString(hint) {
+			t.Fatalf("%v: exit status %d\n%s%s", args, code, out, hint)
+		}
+		return testcluster.Expect(hint, code, 0)
+	})
+	return out
 }
 
 // reportTo returns the keys of a job that send the firing and the reason to a sink.
@@ -311,7 +328,7 @@ func TestLeaderDiesWhileARetryIsGranted(t *testing.T) {
 	t.Parallel()
 	c := newTicking(t, nil, testcluster.Job{Name: "first", Schedule: manualOnly},
 		testcluster.Job{Name: "step", After: "first", Command: `test "$YACRON2_ATTEMPT" -gt 1`, More: retryAfter(2, 5)},
-		testcluster.Job{Name: "last", After: "step"})
+		testcluster.Job{Name: "last", After: "step", More: retryAfter(1, 1)}) // if the test is late, this grant is the lost one
 	leader := c.Nodes[0]
 	in, _ := relayed(t, c, leader)
 	startTicking(t, c)

@@ -333,16 +333,20 @@ func TestUpgradeInPlaceOfACluster(t *testing.T) {
 			n.WriteFile("limits.yaml", "limits: {one: 1}\n")
 		}
 		link := s.installAs(c.Nodes[0])
-		c.Start()
+		startAll(c.Nodes[0]) // first, or another node could lead and keep the long jobs
+		startAll(c.Nodes[1:]...)
 		c.AwaitAgreement("yacron-a")
 		awaitLeaderRun(t, c)
-		for _, job := range []string{"long", "slot"} {
+		for _, job := range []string{"boot", "long", "slot"} {
 			testcluster.Eventually(t, job, c.Journal.RanOn(job, "yacron-a", time.Time{}))
 		}
 		from := testcluster.NextSecond()
 
 		// The leader stays away until another node has run a firing.
 		install(t, link, s.holder())
+		// After 3 s without it, its runs no longer count for Forbid. The ID of a run begins with the time of its grant.
+		silent := fmt.Sprintf("%012x", time.Now().Add(3*time.Second).UnixMilli())
+		afterSilence := func(e testcluster.Entry) bool { return e.Job == "long" && e.Node == "yacron-b" && e.RunID > silent }
 		c.Nodes[0].Signal(syscall.SIGUSR2)
 		s.await("gap")
 		testcluster.Eventually(t, "a firing on another node", c.Journal.RanOn(leaderJob, "yacron-b", testcluster.NextSecond()))
@@ -360,7 +364,7 @@ func TestUpgradeInPlaceOfACluster(t *testing.T) {
 			testcluster.Eventually(t, "each firing of "+job, func() error { return each(c, job, from, to, n) })
 		}
 		for _, job := range []string{"boot", "long", "slot"} {
-			if runs := c.Entries().Of(job); len(runs) != 1 {
+			if runs := slices.DeleteFunc(c.Entries().Of(job), afterSilence); len(runs) != 1 {
 				t.Errorf("runs of %s: %v", job, runs)
 			}
 		}
