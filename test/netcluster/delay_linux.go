@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Delay holds back each packet to and from a host for d, until the test ends. Many kernels lack netem, so this
@@ -20,15 +22,15 @@ func (n *Net) Delay(name string, d time.Duration) {
 	n.tb.Helper()
 	i := slices.Index(n.hosts, n.Host(name))
 	links := fmt.Sprintf("link add relay%d type veth peer name late%[1]d\nlink set relay%[1]d up\n"+
-		"link set late%[1]d master switch up\nlink set port%[1]d nomaster\n", i)
-	if err := run(links, "ip", "-netns", n.bridgeNamespace(), "-batch", "-"); err != nil {
-		n.tb.Fatal(err)
-	}
+		"link set late%[1]d master switch up\n", i)
+	testutil.Must(n.tb, run(links, "ip", "-netns", n.bridgeNamespace(), "-batch", "-"))
 	var relays sync.WaitGroup
 	n.tb.Cleanup(relays.Wait)
 	host, bridge := n.tap(fmt.Sprint("port", i)), n.tap(fmt.Sprint("relay", i))
 	relays.Go(func() { relay(host, bridge, d) })
 	relays.Go(func() { relay(bridge, host, d) })
+	// The direct path ends last. Frames arrive twice until then, but a gap would look like a cut.
+	testutil.Must(n.tb, run("", "ip", "-netns", n.bridgeNamespace(), "link", "set", fmt.Sprint("port", i), "nomaster"))
 }
 
 // tap returns a socket that reads and writes the frames of a link in the namespace of the bridge.
@@ -55,6 +57,7 @@ func (n *Net) tap(link string) (socket *os.File) {
 		n.tb.Cleanup(func() { socket.Close() })
 		// The extra header keeps offloaded checksums and segments valid.
 		return errors.Join(unix.SetsockoptInt(fd, unix.SOL_PACKET, unix.PACKET_VNET_HDR, 1),
+			unix.SetsockoptInt(fd, unix.SOL_PACKET, unix.PACKET_IGNORE_OUTGOING, 1),
 			unix.Bind(fd, &unix.SockaddrLinklayer{Ifindex: device.Index, Protocol: allProtocols}))
 	}
 	result := make(chan error)
