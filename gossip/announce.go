@@ -54,6 +54,7 @@ type announcer struct {
 	table    *table
 	registry *registry
 	activity *activity
+	timeout  time.Duration // syncTimeout
 
 	broadcasts memberlist.TransmitLimitedQueue
 	pushing    sync.Mutex         // held during a push
@@ -142,7 +143,7 @@ func (a *announcer) push(ctx context.Context) error {
 }
 
 func (a *announcer) pushNow() error {
-	ctx, cancel := context.WithTimeout(context.Background(), syncTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), a.timeout)
 	defer cancel()
 	q := &request{Type: typeSync, Version: a.table.reportNow().Version}
 	voters := a.registry.voters()
@@ -165,7 +166,7 @@ func (a *announcer) answerSync(s *session, version uint64) *response {
 	if len(links) == 0 {
 		return &response{Error: errUnknownMember.Error()}
 	}
-	l, timeout := links[0], time.After(syncTimeout)
+	l, timeout := links[0], time.After(a.timeout)
 	for first := true; ; first = false {
 		changed := a.table.changed()
 		if r := a.table.row(l.row); r.peer.InstanceID == s.instance && r.peer.Status.Fresh() && r.version >= version {

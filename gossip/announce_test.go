@@ -68,7 +68,7 @@ func TestWrongAnnouncementIsForgotten(t *testing.T) {
 	a, b := c.node("a", rarely), c.node("b", rarely)
 	c.startAll()
 	c.settled(2, "a", "a", "b")
-	wait(t, "the first round", func() bool { return a.View().State().Rounds == 1 })
+	a.awaitFirstRound()
 	before := time.Now()
 	delegate{a.Manager}.NotifyMsg(appendAnnouncement(nil, b.InstanceID(), math.MaxUint64))
 	wait(t, "an exchange", func() bool { return a.row("b").LastSeen.After(before) })

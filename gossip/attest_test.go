@@ -136,7 +136,7 @@ func TestSilentLink(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t)
 	for _, h := range []string{"a", "b", "c"} {
-		c.node(h, rarely, func(c *Config) { c.ConnectTimeout = time.Second })
+		c.node(h, rarely, realTimeouts, func(c *Config) { c.ConnectTimeout = time.Second })
 	}
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
@@ -167,6 +167,7 @@ func TestDrift(t *testing.T) {
 	c.node("c", rarely)
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
+	c.nodes["c"].awaitFirstRound()
 
 	a.SetJobSet("v1:other")
 	c.nodes["c"].sees("a", election.StatusSyncing)
@@ -419,11 +420,7 @@ func TestRoundsCount(t *testing.T) {
 	if p := a.row("nowhere"); p.Status != election.StatusUnreachable || !strings.Contains(p.LastError, "no such host") {
 		t.Errorf("row: %+v", p)
 	}
-	select {
-	case <-a.Updates():
-	default:
-		t.Error("no update was signalled")
-	}
+	wait(t, "an update is signalled", func() bool { return len(a.Updates()) > 0 })
 }
 
 // Alone in its list a node is its own quorum.

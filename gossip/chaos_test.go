@@ -18,7 +18,7 @@ func TestNoWriteIsLost(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
-	cluster, a, b, c := written(t)
+	cluster, a, b, c := written(t, realTimeouts)
 	nodes := []*storeNode{a, b, c}
 
 	var alive [3]atomic.Pointer[Manager]

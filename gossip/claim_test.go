@@ -16,9 +16,9 @@ import (
 // agreed starts a, b and c and waits until they agree. change applies to all.
 func agreed(t testing.TB, change ...func(*Config)) *testCluster {
 	t.Helper()
-	c := newTestCluster(t)
+	c := newTestCluster(t, change...)
 	for _, h := range []string{"a", "b", "c"} {
-		c.node(h, append([]func(*Config){rarely}, change...)...)
+		c.node(h, rarely)
 	}
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
@@ -157,7 +157,7 @@ func TestClaimSlowPeer(t *testing.T) {
 	slow := c.nodes["c"].ballots.voter
 	slow.mu.Lock()
 	defer slow.mu.Unlock()
-	ctx, cancel := context.WithTimeout(t.Context(), requestTimeout-time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), longTimeout-time.Second)
 	defer cancel()
 	if v := c.nodes["a"].Claim(ctx, oneShotsOf("job-", 1))[0]; v.Outcome != election.Granted || ctx.Err() != nil {
 		t.Errorf("%+v, %v", v, ctx.Err())

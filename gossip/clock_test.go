@@ -231,7 +231,7 @@ func TestClocksOfOddPeers(t *testing.T) {
 // A clock request gets a limited number of answers and cannot hold a stream for long.
 func TestAskedForTheTime(t *testing.T) {
 	t.Parallel()
-	c := rogueCluster(t, shortTimeouts)
+	c := rogueCluster(t, realTimeouts)
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
 	a := c.nodes["a"]

@@ -204,7 +204,8 @@ type testCluster struct {
 	wires *wires
 	nodes map[string]*testNode
 
-	wrap func(net.Conn) net.Conn // every connection, at both ends; nil: as it is
+	wrap   func(net.Conn) net.Conn // every connection, at both ends; nil: as it is
+	change []func(*Config)         // of every node
 
 	mu       sync.Mutex
 	managers []*Manager // every one that was ever made
@@ -224,9 +225,9 @@ type testNode struct {
 
 const testPort = ":8443"
 
-func newTestCluster(t testing.TB) *testCluster {
+func newTestCluster(t testing.TB, change ...func(*Config)) *testCluster {
 	t.Helper()
-	c := &testCluster{t: t, dir: t.TempDir(), ca: newTestCA(t, "test CA"), wires: newWires(), nodes: map[string]*testNode{}}
+	c := &testCluster{t: t, dir: t.TempDir(), ca: newTestCA(t, "test CA"), wires: newWires(), nodes: map[string]*testNode{}, change: change}
 	writeFile(t, filepath.Join(c.dir, "ca.pem"), c.ca.CertPEM())
 	t.Cleanup(c.killAll)
 	return c
@@ -281,10 +282,17 @@ func (c *testCluster) issueNames(name string, hosts ...string) (certFile, keyFil
 	return c.issue(c.ca, name, pki.CertOptions{CommonName: name, DNSNames: hosts})
 }
 
+// longTimeout replaces a node's timeouts, so that a busy machine ends no session or request.
+const longTimeout = patience / 2
+
 // baseConfig returns the settings that most tests leave alone.
 func baseConfig() Config {
-	return Config{Interval: 30 * time.Second, DriftAfter: 3, ConnectTimeout: 5 * time.Second, Distribution: election.SingleLeader}
+	return Config{Interval: 30 * time.Second, DriftAfter: 3, Distribution: election.SingleLeader,
+		ConnectTimeout: longTimeout, stallTimeout: longTimeout, answerTimeout: longTimeout}
 }
+
+// realTimeouts is for tests that wait until a node gives up on a silent peer.
+func realTimeouts(c *Config) { c.ConnectTimeout, c.stallTimeout, c.answerTimeout = 5*time.Second, 0, 0 }
 
 // InstanceID returns the ID of the node's current manager.
 func (n *testNode) InstanceID() string { return n.cfg.InstanceID }
@@ -299,7 +307,7 @@ func (c *testCluster) node(host string, change ...func(*Config)) *testNode {
 	n.config.CertFile, n.config.KeyFile = c.issue(c.ca, host, pki.CertOptions{CommonName: host, DNSNames: []string{host}})
 	n.config.ElectLeader = true
 	n.config.JobSetID = "v1:same"
-	for _, f := range change {
+	for _, f := range slices.Concat(c.change, change) {
 		f(&n.config)
 	}
 	c.wires.listens("", host)
@@ -309,7 +317,7 @@ func (c *testCluster) node(host string, change ...func(*Config)) *testNode {
 
 // fix makes the node listen at a free port of host that it keeps.
 func (n *testNode) fix(host string) error {
-	ln, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
+	ln, err := net.Listen("tcp", net.JoinHostPort(host, fmt.Sprint(testutil.FreePorts(n.cluster.t, 1)[0])))
 	if err != nil {
 		return err
 	}
@@ -444,10 +452,16 @@ func (n *testNode) row(host string) election.Peer {
 }
 
 // sees waits until a peer's row has a status.
-func (n *testNode) sees(host string, status election.Status) election.Peer {
+func (n *testNode) sees(host string, status election.Status) (p election.Peer) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, fmt.Sprintf("%s sees %s as %s", n.host, host, status), func() bool { return n.row(host).Status == status })
-	return n.row(host)
+	wait(n.cluster.t, fmt.Sprintf("%s sees %s as %s", n.host, host, status), func() bool { p = n.row(host); return p.Status == status })
+	return p
+}
+
+// awaitFirstRound waits for the only scheduled round of a node with a long interval.
+func (n *testNode) awaitFirstRound() {
+	n.cluster.t.Helper()
+	wait(n.cluster.t, "the first round of "+n.host, func() bool { return n.View().State().Rounds == 1 })
 }
 
 // settled waits until the given nodes agree on the number of agreeing members (itself

@@ -97,6 +97,8 @@ type Config struct {
 	stallTimeout time.Duration
 	// inboundKeepAlive is long because the accepting end of a session only has to clean up.
 	inboundKeepAlive time.Duration
+	// answerTimeout replaces pongTimeout, requestTimeout, syncTimeout and bindTimeout unless it is 0.
+	answerTimeout time.Duration
 }
 
 func (c *Config) setDefaults() {

@@ -74,6 +74,7 @@ const usable = 12 * time.Second
 
 // A certificate that is about to expire is asked for again before it does.
 func TestRenewBeforeExpiry(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	a, b := c.node("a", often), c.node("b", often)
 	b.config.CertFile, b.config.KeyFile = c.issue(c.ca, "b", pki.CertOptions{
@@ -83,7 +84,6 @@ func TestRenewBeforeExpiry(t *testing.T) {
 	stop := a.watchAgreement(2)
 	c.issueNames("b", "b")
 	expires := time.Now().Add(usable + time.Second)
-	t.Parallel() // only now, so that the certificate ages during the sequential tests
 	wait(t, "the former certificate has expired", func() bool { return time.Now().After(expires) })
 	stop()
 	c.settled(2, "a", "a", "b")
@@ -91,13 +91,13 @@ func TestRenewBeforeExpiry(t *testing.T) {
 
 // A session does not outlive the certificate on which it rests.
 func TestExpiryEndsSession(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	a, b := c.node("a", often), c.node("b", often)
 	b.config.CertFile, b.config.KeyFile = c.issue(c.ca, "b", pki.CertOptions{
 		CommonName: "b", DNSNames: []string{"b"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(usable)})
 	c.startAll()
 	c.settled(2, "a", "a", "b")
-	t.Parallel() // only now, so that the certificate ages during the sequential tests
 	if p := a.sees("b", election.StatusUntrusted); !strings.Contains(p.LastError, "expired at") {
 		t.Errorf("%+v", p)
 	}

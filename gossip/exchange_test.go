@@ -144,6 +144,7 @@ func TestNewsOfOddPeers(t *testing.T) {
 			})
 			c.startAll("a")
 			a.sees("c", election.StatusAgreed)
+			a.awaitFirstRound()
 			l := a.links[0]
 			for _, whole := range []bool{true, false, false, false} {
 				before := sink.count("spared")

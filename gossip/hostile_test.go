@@ -27,16 +27,11 @@ import (
 
 // rogueCluster prepares a, b and c. A rogue can take the place of c.
 func rogueCluster(t *testing.T, change ...func(*Config)) *testCluster {
-	c := newTestCluster(t)
+	c := newTestCluster(t, change...)
 	for _, h := range []string{"a", "b", "c"} {
-		c.node(h, append([]func(*Config){rarely}, change...)...)
+		c.node(h, rarely)
 	}
 	return c
-}
-
-// shortTimeouts is for tests that wait until a node gives up on a silent peer.
-func shortTimeouts(c *Config) {
-	c.stallTimeout, c.inboundKeepAlive, c.ConnectTimeout = 2*time.Second, 200*time.Millisecond, 2*time.Second
 }
 
 // A member that pushes another member's instance id, in the state or in memberlist's
@@ -48,12 +43,12 @@ func TestImpersonation(t *testing.T) {
 	a, b := c.nodes["a"], c.nodes["b"]
 	told := func() election.Peer {
 		p := a.row("b")
-		p.LastSeen = time.Time{} // an honest exchange may come in between
+		p.LastSeen, p.Skew = time.Time{}, nil // an honest exchange or clock measurement may come in between
 		return p
 	}
-	wait(t, "b has told a of everybody, and of its clock", func() bool {
+	wait(t, "b has told a of everybody", func() bool {
 		p := told()
-		return len(p.MutualAgreeing) == 2 && len(p.QuorateVouched) == 2 && p.Skew != nil
+		return len(p.MutualAgreeing) == 2 && len(p.QuorateVouched) == 2
 	})
 	before := told()
 
@@ -360,7 +355,7 @@ func TestSessionFlood(t *testing.T) {
 // Connections that never say anything do not keep others out and are closed.
 func TestHalfOpen(t *testing.T) {
 	t.Parallel()
-	c := rogueCluster(t, shortTimeouts)
+	c := rogueCluster(t, realTimeouts)
 	c.startAll("a")
 	a := c.nodes["a"]
 	var silent []net.Conn
@@ -391,7 +386,7 @@ func TestHalfOpen(t *testing.T) {
 // requests.
 func TestDeafPeers(t *testing.T) {
 	t.Parallel()
-	c := rogueCluster(t, shortTimeouts)
+	c := rogueCluster(t, realTimeouts, func(c *Config) { c.inboundKeepAlive = 200 * time.Millisecond })
 	serveManners(t, c, "c", manners{hello: hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()}, deaf: true})
 	c.startAll("a", "b")
 	c.settled(2, "a", "a", "b")
@@ -505,10 +500,11 @@ func TestFlood(t *testing.T) {
 	for _, conn := range conns {
 		conn.Close()
 	}
-	for _, s := range a.registry.list(func(s *session) bool { return s.instance != c.nodes["b"].InstanceID() }) {
-		s.close(errTooManySessions)
-	}
 	wait(t, "only the connections of a and b are left", func() bool {
+		// The session of the last rogue may not have started yet.
+		for _, s := range a.registry.list(func(s *session) bool { return s.instance != c.nodes["b"].InstanceID() }) {
+			s.close(errTooManySessions)
+		}
 		mu.Lock()
 		defer mu.Unlock()
 		return open == 4
@@ -518,7 +514,7 @@ func TestFlood(t *testing.T) {
 // Slow reading of a hello is bounded in time, too.
 func TestSlowHello(t *testing.T) {
 	t.Parallel()
-	c := rogueCluster(t, shortTimeouts)
+	c := rogueCluster(t, realTimeouts)
 	c.startAll("a")
 	conn := dialTLS(t, c, c.nodes["a"], "c", protoGossip)
 	if _, err := readHello(conn); err != nil {

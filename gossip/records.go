@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -64,7 +65,7 @@ func (m *Manager) Ask(ctx context.Context, instance string, body json.RawMessage
 		return nil, ErrUnreachable
 	}
 	defer m.leave()
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(m.cfg.answerTimeout, requestTimeout))
 	defer cancel()
 	for began := time.Now(); ; {
 		s := m.registry.route(instance)
@@ -72,7 +73,7 @@ func (m *Manager) Ask(ctx context.Context, instance string, body json.RawMessage
 			return nil, ErrUnreachable
 		}
 		answer, err := s.askRecords(ctx, body)
-		if !errors.Is(err, ErrUnreachable) || time.Since(began) > bindTimeout {
+		if !errors.Is(err, ErrUnreachable) || time.Since(began) > cmp.Or(m.cfg.answerTimeout, bindTimeout) {
 			return answer, err
 		}
 		if timing.Sleep(ctx, bindPause) != nil {

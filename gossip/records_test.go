@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/yacron2/yacron2/election"
@@ -14,7 +15,8 @@ import (
 // As soon as Met is called, the two processes can ask each other.
 func TestAsk(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t)
+	c := newTestCluster(t, func(c *Config) { c.answerTimeout = 2 * patience }) // megabytes of JSON are slow with the race detector
+	var greeted atomic.Int32
 	for _, h := range []string{"a", "b", "c"} {
 		n := c.node(h)
 		var asks sync.WaitGroup
@@ -36,6 +38,7 @@ func TestAsk(t *testing.T) {
 		}
 		n.config.Met = func(instance string) {
 			asks.Go(func() {
+				defer greeted.Add(1)
 				got, err := n.Ask(context.Background(), instance, json.RawMessage(`"hello <&>"`))
 				if err != nil || !strings.Contains(string(got), "hello \\u003c\\u0026\\u003e from "+n.InstanceID()) {
 					t.Errorf("%s asks at the first moment: %s, %v", h, got, err)
@@ -45,18 +48,14 @@ func TestAsk(t *testing.T) {
 	}
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
+	wait(t, "each node has asked both others", func() bool { return greeted.Load() >= 6 })
 	a, b := c.nodes["a"], c.nodes["b"]
 	members := a.Reachable()
 	if len(members) != 2 || members[0] != (Member{b.InstanceID(), "b"}) || members[1].NodeName != "c" {
 		t.Fatalf("reachable: %+v", members)
 	}
-	ask := func(body string) (_ string, err error) {
-		var got json.RawMessage
-		// With the race detector on a busy machine, a megabyte of JSON can exceed the timeout.
-		wait(t, "an answer", func() bool {
-			got, err = a.Ask(context.Background(), b.InstanceID(), json.RawMessage(body))
-			return !errors.Is(err, context.DeadlineExceeded)
-		})
+	ask := func(body string) (string, error) {
+		got, err := a.Ask(context.Background(), b.InstanceID(), json.RawMessage(body))
 		return string(got), err
 	}
 	question := strings.Repeat("<", MaxBody-200)
@@ -90,7 +89,7 @@ func TestAsk(t *testing.T) {
 // know who asks do not answer.
 func TestAskRefused(t *testing.T) {
 	t.Parallel()
-	c := rogueCluster(t)
+	c := rogueCluster(t, realTimeouts)
 	served := func(string, json.RawMessage) (json.RawMessage, error) { return json.RawMessage(`1`), nil }
 	c.nodes["a"].config.Serve = served
 	released := NewInstanceID()
@@ -103,6 +102,7 @@ func TestAskRefused(t *testing.T) {
 	a, b := c.nodes["a"], c.nodes["b"]
 	a.sees("b", election.StatusAgreed)
 	a.sees("c", election.StatusAgreed)
+	b.sees("a", election.StatusAgreed)
 	for _, instance := range []string{released, b.InstanceID()} {
 		if _, err := a.Ask(context.Background(), instance, nil); !errors.Is(err, ErrUnsupported) {
 			t.Errorf("%v", err)

@@ -69,7 +69,7 @@ func readMessage(r io.Reader) ([]byte, error) { return readFrame[uint32](r, "a m
 
 // ask sends one request and waits for the answer, at most for requestTimeout.
 func (s *session) ask(ctx context.Context, q *request) (*response, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.timeout, requestTimeout))
 	defer cancel()
 	stream, err := s.begin(kindRequest)
 	if err != nil {
@@ -102,14 +102,15 @@ func (s *session) ask(ctx context.Context, q *request) (*response, error) {
 func serveRequest(stream *muxStream, answer func(*session, *muxStream) *response) {
 	defer stream.Close()
 	s := stream.session
-	ctx, cancel := context.WithTimeout(s.ctx, requestTimeout)
+	timeout := cmp.Or(s.timeout, requestTimeout)
+	ctx, cancel := context.WithTimeout(s.ctx, timeout)
 	defer cancel()
 	if s.requests.Acquire(ctx, 1) != nil {
 		return
 	}
 	defer s.requests.Release(1)
 	stream.budget = maxRequest + 4
-	_ = stream.SetDeadline(time.Now().Add(requestTimeout))
+	_ = stream.SetDeadline(time.Now().Add(timeout))
 	if err := writeMessage(stream, answer(s, stream)); err != nil {
 		s.log.Debug("cannot send response", "instance", s.instance, "error", sanitize(err.Error()))
 	}

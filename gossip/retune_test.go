@@ -21,7 +21,7 @@ func TestRetune(t *testing.T) {
 	c.node("c", rarely)
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
-	wait(t, "the first round", func() bool { return a.View().State().Rounds == 1 })
+	a.awaitFirstRound()
 	session := a.registry.route(b.InstanceID())
 
 	b.SetJobSet("v1:other")
@@ -131,7 +131,7 @@ func TestRetuneKeepsFirstRound(t *testing.T) {
 		if err := a.Start(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		wait(t, "the first round", func() bool { return a.View().State().Rounds == 1 })
+		a.awaitFirstRound()
 		a.kill()
 	}
 }

@@ -87,7 +87,7 @@ func (r *rogue) stream(kind byte, data []byte) *yamux.Stream {
 		r.t.Fatal(err)
 	}
 	_ = s.SetDeadline(time.Now().Add(patience))
-	if _, err := s.Write(append([]byte{kind}, data...)); err != nil {
+	if _, err := s.Write(append([]byte{kind}, data...)); err != nil && !r.mux.IsClosed() { // the data may end the session
 		r.t.Fatal(err)
 	}
 	return s

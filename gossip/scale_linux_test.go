@@ -34,7 +34,7 @@ func BenchmarkScale(b *testing.B) {
 		}
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			for b.Loop() {
-				measureScale(b, n, 35*time.Second).report(b)
+				measureScale(b, n, 35*time.Second, realTimeouts).report(b)
 			}
 		})
 	}
@@ -42,27 +42,21 @@ func BenchmarkScale(b *testing.B) {
 
 // A node's bytes, while nothing happens and because another one goes away and comes back,
 // stay within bounds that are linear in the number of nodes, and in its square. The bounds
-// are twice what is measured. On a machine that is so busy that sessions break, a measurement
-// shows that instead, so there are a few.
+// are twice what is measured. Scheduled rounds are left out: on a slow machine, one could fall
+// into the few idle seconds.
 func TestScale(t *testing.T) {
 	testutil.Long(t, "it measures idle clusters while no other test runs")
 	for _, n := range []int{3, 9} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
-			var excess []string
-			for range 4 {
-				f := measureScale(t, n, 3*time.Second)
-				t.Logf("%+v", f)
-				if excess = f.excess(); len(excess) == 0 {
-					return
-				}
-			}
-			t.Error(strings.Join(excess, "; "))
+			f := measureScale(t, n, 3*time.Second, rarely)
+			t.Logf("%+v", f)
+			f.check(t)
 		})
 	}
 }
 
-// excess says in what a node takes more than it should.
-func (f figures) excess() (list []string) {
+// check fails the test if a node takes more than it should.
+func (f figures) check(t *testing.T) {
 	n := float64(f.nodes)
 	for _, x := range []struct {
 		what     string
@@ -73,10 +67,9 @@ func (f figures) excess() (list []string) {
 		{"descriptors", f.descriptors, 2*(n-1) + 1.5}, // a listener, and what the runtime opens
 	} {
 		if x.is > x.most {
-			list = append(list, fmt.Sprintf("%.1f %s, at most %.1f are expected", x.is, x.what, x.most))
+			t.Errorf("%.1f %s, at most %.1f are expected", x.is, x.what, x.most)
 		}
 	}
-	return list
 }
 
 // What the tests hold a node to.
@@ -121,11 +114,11 @@ func (f figures) report(b *testing.B) {
 }
 
 // measureScale runs a cluster of n nodes and watches it idle for a while.
-func measureScale(t testing.TB, n int, idle time.Duration) figures {
+func measureScale(t testing.TB, n int, idle time.Duration, change func(*Config)) figures {
 	t.Helper()
 	needDescriptors(t, 2*n*n+200)
 	u := &usage{t: t}
-	c := newTestCluster(t)
+	c := newTestCluster(t, change)
 	defer c.killAll()
 	c.wrap = func(conn net.Conn) net.Conn { return &metered{conn, &u.sent} }
 	hosts := make([]string, n)

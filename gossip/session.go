@@ -45,6 +45,7 @@ type sessionConfig struct {
 	chain     []*x509.Certificate
 	keepAlive time.Duration // between two pings
 	readsWait time.Duration // the limit of awaitReads; overridden by tests
+	timeout   time.Duration // Config.answerTimeout
 	log       hclog.Logger
 
 	onPacket func(instance string, packet []byte)
@@ -80,7 +81,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 	config := yamux.DefaultConfig()
 	config.AcceptBacklog = 2 * maxStreams
 	config.EnableKeepAlive = false
-	config.ConnectionWriteTimeout = pongTimeout // yamux has one limit for both
+	config.ConnectionWriteTimeout = cmp.Or(c.timeout, pongTimeout) // yamux has one limit for both
 	config.StreamOpenTimeout = 5 * time.Second
 	config.StreamCloseTimeout = 5 * time.Second
 	config.LogOutput, config.Logger = nil, traceLogger(c.log)

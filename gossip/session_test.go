@@ -15,10 +15,10 @@ import (
 )
 
 // quietSession starts a session that keeps its streams open and reads from them.
-func quietSession(t *testing.T, conn net.Conn, outgoing bool, keepAlive time.Duration) *session {
+func quietSession(t *testing.T, conn net.Conn, outgoing bool, keepAlive, timeout time.Duration) *session {
 	t.Helper()
 	s, err := startSession(t.Context(), sessionConfig{
-		conn: conn, instance: NewInstanceID(), outgoing: outgoing, keepAlive: keepAlive, readsWait: patience, log: hclog.NewNullLogger(),
+		conn: conn, instance: NewInstanceID(), outgoing: outgoing, keepAlive: keepAlive, timeout: timeout, readsWait: patience, log: hclog.NewNullLogger(),
 		onPacket: func(string, []byte) {},
 		onStream: func(_ byte, stream *muxStream) {
 			_, _ = io.Copy(io.Discard, stream)
@@ -47,8 +47,8 @@ func (f *farewell) Close() error {
 func sessionPair(t *testing.T, closing func(inbound *session)) (outgoing, inbound *session) {
 	t.Helper()
 	one, other := net.Pipe()
-	outgoing = quietSession(t, one, true, time.Second)
-	inbound = quietSession(t, &farewell{other, func() { closing(inbound) }}, false, time.Second)
+	outgoing = quietSession(t, one, true, time.Second, patience)
+	inbound = quietSession(t, &farewell{other, func() { closing(inbound) }}, false, time.Second, patience)
 	return outgoing, inbound
 }
 
@@ -124,7 +124,7 @@ func TestSilentSession(t *testing.T) {
 				<-started
 				readers <- s.reading(1)
 			}}
-			s = quietSession(t, conn, outgoing, time.Millisecond)
+			s = quietSession(t, conn, outgoing, time.Millisecond, 100*time.Millisecond)
 			close(started)
 			s.wait()
 			if <-readers {

@@ -181,15 +181,31 @@ func (n *storeNode) exact(old, value string) {
 	}
 }
 
-// holds waits until the node's acceptor has a value of the key "k".
+// has reports whether the node's acceptor has a value of the key "k".
+func (n *storeNode) has(value string) (ok bool) {
+	n.inside(func(r *Replica) {
+		ok = slices.ContainsFunc(r.node.Snapshot().Cells, func(c register.Cell) bool { return c.Key == "k" && string(c.Value) == value })
+	})
+	return ok
+}
+
 func (n *storeNode) holds(value string) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, n.host+" holds "+value, func() (ok bool) {
-		n.inside(func(r *Replica) {
-			ok = slices.ContainsFunc(r.node.Snapshot().Cells, func(c register.Cell) bool { return c.Key == "k" && string(c.Value) == value })
+	wait(n.cluster.t, n.host+" holds "+value, func() bool { return n.has(value) })
+}
+
+// spread writes a value again until all nodes have it. A write needs only a majority, and no refill replaces an
+// older value on a node that was slow.
+func (n *storeNode) spread(value string, nodes []*storeNode) {
+	n.cluster.t.Helper()
+	for _, other := range nodes {
+		wait(n.cluster.t, other.host+" holds "+value, func() bool {
+			if !other.has(value) {
+				_, _ = n.try(value)
+			}
+			return other.has(value)
 		})
-		return ok
-	})
+	}
 }
 
 func (n *storeNode) awaitReachable(want bool) {
@@ -228,8 +244,8 @@ func (c *testCluster) sever(how cut, some, others string) {
 }
 
 // written starts a, b and c with an agreed list, and the value "1" on each.
-func written(t *testing.T) (cluster *testCluster, a, b, c *storeNode) {
-	cluster = newTestCluster(t)
+func written(t *testing.T, change ...func(*Config)) (cluster *testCluster, a, b, c *storeNode) {
+	cluster = newTestCluster(t, change...)
 	nodes := cluster.storeNodes("a", "b", "c")
 	agree("a b c", nodes...)
 	connected(nodes...)
@@ -274,11 +290,8 @@ func TestNewClusterIsFencedAndARestartIsNot(t *testing.T) {
 			return c.Age >= margin && len(c.Names) == 2
 		})
 	}
-	connected(nodes...)
 	a.swap("1", "")
-	for _, n := range nodes {
-		n.holds("")
-	}
+	a.spread("", nodes)
 	for _, n := range nodes {
 		n.crash()
 	}
@@ -336,9 +349,7 @@ func TestStoreGrowsFromOneToFive(t *testing.T) {
 		}
 		nodes[len(nodes)-1].exact(strconv.Itoa(i+1), strconv.Itoa(i+2))
 	}
-	for _, n := range nodes {
-		n.holds("3")
-	}
+	nodes[4].spread("3", nodes)
 	nodes[0].crash()
 	nodes[1].crash()
 	nodes[3].exact("3", "4")
