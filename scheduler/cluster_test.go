@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -91,6 +92,32 @@ func TestPreferLeaderWithoutAMajority(t *testing.T) {
 			c.ran("step", "a 00:03/1", "a 00:04/1", "a 00:05/1", "b 00:03/1", "b 00:04/1")
 			c.ran("limited", "a 00:03/1")
 			equal(t, "missed", c.a.history.missedOf("j"), nil)
+		})
+	}
+}
+
+// A node that was cut off may have run a PreferLeader job while the others were down.
+func TestMissBesideAnUnreachableNode(t *testing.T) {
+	for gone, doubted := range map[string][]string{"c": {"prefer"}, "": nil} {
+		synctest.Test(t, func(t *testing.T) {
+			shared, db := newSharedStore(), history.NewMemory()
+			jobs := []*Job{testJob(t, "leader", "5 * * * *", leader), testJob(t, "prefer", "5 * * * *", prefer)}
+			for _, view := range []*election.View{viewOf("a"), viewOf("a", gone)} {
+				h := newHarness(t, "a", db)
+				h.begin(true, shared.connect(view), jobs...)
+				wait(time.Minute)
+				h.stop()
+				wait(10 * time.Minute)
+			}
+			var got []string
+			for _, job := range jobs {
+				if missed := db.ClusterMissed(job.Name, 2); len(missed) != 1 {
+					t.Errorf("%s has missed %+v", job.Name, missed)
+				} else if strings.Contains(missed[0].Reason, "may have run it") {
+					got = append(got, job.Name)
+				}
+			}
+			equal(t, "doubts", got, doubted)
 		})
 	}
 }

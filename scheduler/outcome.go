@@ -81,7 +81,11 @@ func (s *scribe) publish(o core.Outcome) {
 	case o.Attempt > 1, e.lastJob.step() && (o.Cause == core.LastFailed || o.Cause == core.Changed && e.lastJob.DisabledReason != ""):
 		s.abandon(e, o, v)
 	case o.Firing != 0:
-		s.miss(e, v.because(DecidedMissed, s.whyMissed(e, o)))
+		why := s.whyMissed(e, o)
+		if (o.Cause == core.Down || o.Cause == core.Late) && d.roles.mayRunUnseen(e.chain) {
+			why.Reason += "; a node that is out of reach may have run it"
+		}
+		s.miss(e, v.because(DecidedMissed, why))
 	}
 	if laneOf(o.Chain) == shared {
 		s.postpone(published{Outcome: o, since: time.Now()})

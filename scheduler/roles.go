@@ -385,6 +385,13 @@ func (c *jobChain) mayBeAlone() bool {
 	return !slices.ContainsFunc(c.members, func(e *entry) bool { return e.job.ClusterPolicy != election.PreferLeader || e.job.limited() })
 }
 
+// mayRunUnseen reports whether a node whose records do not arrive may run a chain, which may be nil, alone.
+func (r *roles) mayRunUnseen(c *jobChain) bool {
+	unseen := func(p election.Peer) bool { return p.Status != election.StatusSelf && !p.Status.Fresh() }
+	return c != nil && c.lane == shared && c.mayBeAlone() &&
+		(r.view == nil || r.view.Lease() != nil || slices.ContainsFunc(r.view.Peers(), unseen))
+}
+
 // switchLane moves the new firings of a chain to the alone lane, or back.
 func (r *roles) switchLane(c *jobChain) {
 	d, now := r.d, millis(r.d.now())
