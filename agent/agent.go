@@ -93,11 +93,12 @@ func New(opts Options) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
+	read := time.Now()
 	cfg, diags := loadAtStart(opts)
 	if cfg == nil {
 		return nil, diags.Errors()
 	}
-	seen := opts.stampFiles(cfg)
+	seen := opts.stampFiles(cfg).Before(read)
 	node, err := configuredName(opts, cfg)
 	if err != nil {
 		return nil, err

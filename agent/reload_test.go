@@ -2,6 +2,7 @@ package agent
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -9,9 +10,23 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const oneJob = "jobs:\n  - name: only\n    command: 'true'\n    schedule: '@daily'\n"
+
+// The watch begins after the files were read.
+func TestFileEditedDuringTheStart(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "jobs.yaml")
+	testutil.Must(t, os.WriteFile(file, []byte("jobs: []\n"), 0o600))
+	a, err := New(Options{ConfigFiles: []string{file}, Stdout: io.Discard, Stderr: io.Discard})
+	testutil.Must(t, err)
+	testutil.Must(t, os.WriteFile(file, []byte(oneJob), 0o600))
+	testutil.Must(t, a.Start(t.Context()))
+	defer func() { testutil.Must(t, a.Stop(t.Context())) }()
+	eventually(t, "the edit is loaded", func() bool { return len(a.config.Load().Jobs) == 1 })
+}
 
 func TestReloadOverTheAPI(t *testing.T) {
 	a := startAgent(t, someJobs, "")

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"time"
@@ -33,6 +34,12 @@ func Stamp(files []string) Stamps {
 		stamps[name] = stateOf(name)
 	}
 	return stamps
+}
+
+// Before removes the files that were modified after an instant, so that they count as changed, and returns s.
+func (s Stamps) Before(at time.Time) Stamps {
+	maps.DeleteFunc(s, func(_ string, state fileState) bool { return state.modified.After(at) })
+	return s
 }
 
 func stateOf(name string) (state fileState) {

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 const (
@@ -29,6 +30,7 @@ type Watcher struct {
 	log    hclog.Logger
 	notify *fsnotify.Watcher // nil if notifications are unavailable; polling still works
 	paths  watchPaths
+	added  chan struct{} // signalled by Watch
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 }
@@ -36,11 +38,11 @@ type Watcher struct {
 // Start calls check periodically, and after events for which matters holds have settled.
 func Start(log hclog.Logger, matters func(path string) bool, check func(ctx context.Context, periodic bool)) *Watcher {
 	ctx, cancel := context.WithCancel(context.Background())
-	notify, err := fsnotify.NewWatcher()
+	events, err := fsnotify.NewWatcher()
 	if err != nil {
 		log.Warn("cannot watch configuration files; polling every minute instead", "error", err)
 	}
-	w := &Watcher{log: log, notify: notify, cancel: cancel}
+	w := &Watcher{log: log, notify: events, added: make(chan struct{}, 1), cancel: cancel}
 	w.done.Go(func() { w.run(ctx, matters, check) })
 	return w
 }
@@ -55,7 +57,8 @@ func (w *Watcher) Stop(context.Context) error {
 	return w.notify.Close()
 }
 
-// Watch replaces the watched directories by those of cfg. It must not run concurrently with Match.
+// Watch replaces the watched directories by those of cfg. A check follows, because a file may have changed before
+// its directory was watched. Watch must not run concurrently with Match.
 func (w *Watcher) Watch(cfg *config.Config) {
 	if w.notify == nil {
 		return
@@ -72,6 +75,9 @@ func (w *Watcher) Watch(cfg *config.Config) {
 		if err := w.notify.Add(folder); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			w.log.Debug("cannot watch directory", "folder", folder, "error", err)
 		}
+	}
+	if len(wanted) > 0 {
+		notify.Send(w.added)
 	}
 }
 
@@ -105,6 +111,10 @@ func (w *Watcher) run(ctx context.Context, matters func(string) bool, check func
 				first = now
 			}
 			settled = time.After(max(0, min(settleTime, settleLimit-now.Sub(first))))
+		case <-w.added:
+			if settled == nil {
+				first, settled = time.Now(), time.After(settleTime)
+			}
 		case err := <-faults:
 			if err != nil {
 				w.log.Debug("file events were lost; checking all files", "error", err)
