@@ -44,7 +44,6 @@ type sessionConfig struct {
 	host      string // the configured peer that was dialled; "" if inbound
 	chain     []*x509.Certificate
 	keepAlive time.Duration // between two pings
-	readsWait time.Duration // the limit of awaitReads; overridden by tests
 	timeout   time.Duration // Config.answerTimeout
 	log       hclog.Logger
 
@@ -65,7 +64,7 @@ type session struct {
 	close func(reason error) // only the first reason counts
 	wg    sync.WaitGroup
 
-	reads    *semaphore.Weighted // one per read in progress; see awaitReads
+	streams  sync.Map            // has the open ones as keys
 	slots    chan struct{}       // one per stream of the peer
 	requests *semaphore.Weighted // one per request of the peer
 	asks     *semaphore.Weighted // one per request of Manager.Ask
@@ -90,16 +89,14 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 		sessionConfig: c,
 		remote:        c.conn.RemoteAddr().String(),
 		packets:       make(chan *[]byte, packetQueue),
-		reads:         semaphore.NewWeighted(allReads),
 		slots:         make(chan struct{}, maxStreams),
 		requests:      semaphore.NewWeighted(maxRequests),
 		asks:          semaphore.NewWeighted(maxAsks),
 	}
 	s.ctx, s.close = context.WithCancelCause(ctx)
-	awaitReads := sync.OnceFunc(s.awaitReads)
 	s.guard = newFrameGuard(c.conn, func(err error) {
 		s.close(endReason(err))
-		awaitReads()
+		s.interrupt()
 	})
 	newMux := yamux.Server
 	if c.outgoing {
@@ -118,25 +115,22 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 	s.wg.Add(1)
 	context.AfterFunc(s.ctx, func() {
 		defer s.wg.Done()
-		awaitReads()
+		s.interrupt()
 		s.mux.Close()
 	})
 	return s, nil
 }
 
-// allReads is the capacity of session.reads, which is never reached.
-const allReads = math.MaxInt32
-
-// awaitReads waits for the reads that the end of the session has interrupted. It must precede the shutdown
-// of yamux, during which a blocked read becomes a busy loop. On a machine with few processors that delays
-// other sessions beyond their timeouts. The wait is limited, because a read can block writing to the peer.
-func (s *session) awaitReads() {
-	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(s.readsWait, 100*time.Millisecond))
-	defer cancel()
-	if s.reads.Acquire(ctx, allReads) == nil {
-		s.reads.Release(allReads)
+// interrupt makes the reads and writes of all streams fail. It must follow the end of the session, and precede the
+// shutdown of yamux, during which a blocked read without a deadline becomes a busy loop. On a machine with few
+// processors that would delay other sessions beyond their timeouts.
+func (s *session) interrupt() {
+	for stream := range s.streams.Range {
+		_ = stream.(*yamux.Stream).SetDeadline(longAgo)
 	}
 }
+
+var longAgo = time.Unix(1, 0)
 
 // wait returns when the session and all of its goroutines have ended.
 func (s *session) wait() { s.wg.Wait() }
@@ -292,16 +286,16 @@ type muxStream struct {
 
 // newStream returns a stream that the end of the session interrupts. Its first Close calls release.
 func (s *session) newStream(st *yamux.Stream, release func()) *muxStream {
-	stop := interruptAfter(s.ctx, st)
+	s.streams.Store(st, nil)
 	return &muxStream{Stream: st, session: s, budget: maxStreamBytes, release: sync.OnceFunc(func() {
-		stop()
+		s.streams.Delete(st)
 		release()
 	})}
 }
 
 // interruptAfter makes the reads and writes of conn fail when ctx ends; see context.AfterFunc.
 func interruptAfter(ctx context.Context, conn net.Conn) (stop func() bool) {
-	return context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
+	return context.AfterFunc(ctx, func() { _ = conn.SetDeadline(longAgo) })
 }
 
 // Read reads within the budget.
@@ -309,10 +303,9 @@ func (s *muxStream) Read(b []byte) (int, error) {
 	if s.budget <= 0 {
 		return 0, errors.New("the peer exceeded the stream size limit")
 	}
-	if s.session.reads.Acquire(s.session.ctx, 1) != nil {
+	if s.session.over() {
 		return 0, io.EOF
 	}
-	defer s.session.reads.Release(1)
 	n, err := s.Stream.Read(b[:min(int64(len(b)), s.budget)])
 	s.budget -= int64(n)
 	return n, err

@@ -18,7 +18,7 @@ import (
 func quietSession(t *testing.T, conn net.Conn, outgoing bool, keepAlive, timeout time.Duration) *session {
 	t.Helper()
 	s, err := startSession(t.Context(), sessionConfig{
-		conn: conn, instance: NewInstanceID(), outgoing: outgoing, keepAlive: keepAlive, timeout: timeout, readsWait: patience, log: hclog.NewNullLogger(),
+		conn: conn, instance: NewInstanceID(), outgoing: outgoing, keepAlive: keepAlive, timeout: timeout, log: hclog.NewNullLogger(),
 		onPacket: func(string, []byte) {},
 		onStream: func(_ byte, stream *muxStream) {
 			_, _ = io.Copy(io.Discard, stream)
@@ -52,17 +52,23 @@ func sessionPair(t *testing.T, closing func(inbound *session)) (outgoing, inboun
 	return outgoing, inbound
 }
 
-// reading reports whether at least n reads are in progress.
-func (s *session) reading(n int64) bool {
-	if !s.reads.TryAcquire(allReads - n + 1) {
-		return true
+// openStreams counts the streams that their readers have not closed.
+func (s *session) openStreams() (n int) {
+	for range s.streams.Range {
+		n++
 	}
-	s.reads.Release(allReads - n + 1)
-	return false
+	return n
 }
 
-// However a session ends, all reads have returned before yamux shuts it down. They would spin
-// otherwise.
+// keepsReading reports whether a stream stays open.
+func (s *session) keepsReading() bool {
+	for deadline := time.Now().Add(patience); s.openStreams() > 0 && time.Now().Before(deadline); {
+		<-time.After(time.Millisecond)
+	}
+	return s.openStreams() > 0
+}
+
+// However a session ends, all reads return before yamux closes their streams. They would spin until then.
 func TestSessionEndsWithoutReaders(t *testing.T) {
 	for name, end := range map[string]func(outgoing, inbound *session){
 		"from here":  func(_, inbound *session) { inbound.close(errStopped) },
@@ -71,13 +77,13 @@ func TestSessionEndsWithoutReaders(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			readers := make(chan bool, 10)
-			outgoing, inbound := sessionPair(t, func(s *session) { readers <- s.reading(1) })
+			outgoing, inbound := sessionPair(t, func(s *session) { readers <- s.keepsReading() })
 			for range 5 {
 				if _, err := outgoing.open(kindRequest); err != nil {
 					t.Fatal(err)
 				}
 			}
-			wait(t, "the streams and the packets are read", func() bool { return inbound.reading(6) })
+			wait(t, "the streams and the packets are read", func() bool { return inbound.openStreams() == 6 })
 			end(outgoing, inbound)
 			inbound.wait()
 			outgoing.close(errStopped)
@@ -122,7 +128,7 @@ func TestSilentSession(t *testing.T) {
 			started, readers := make(chan struct{}), make(chan bool, 10)
 			conn := &deaf{closed: make(chan struct{}), closing: func() {
 				<-started
-				readers <- s.reading(1)
+				readers <- s.keepsReading()
 			}}
 			s = quietSession(t, conn, outgoing, time.Millisecond, 100*time.Millisecond)
 			close(started)
