@@ -203,7 +203,7 @@ func (r *Replica) step() core.Time {
 	if beats {
 		r.beat()
 	}
-	keys, parked := r.begin(r.now.Uptime, r.survey())
+	keys, parked := r.begin(r.now.Uptime, len(r.parked) > 0 && r.survey())
 	if len(keys) > 0 {
 		r.node.Update(keys, r.now)
 		r.beatWithin(beatLater)

@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -174,7 +175,7 @@ const scalePatience = 5 * time.Minute
 // they are a majority, on the first one as the leader.
 func awaitAgreement(t testing.TB, c *testCluster, hosts []string) {
 	t.Helper()
-	await(t, fmt.Sprintf("%d nodes agree", len(hosts)), func() bool {
+	await(t, fmt.Sprintf("%d nodes agree", len(hosts)), 5*time.Millisecond, func() bool {
 		for _, h := range hosts {
 			v := c.nodes[h].View()
 			if 1+len(v.MutualAgreeing()) != len(hosts) || len(hosts) >= v.Quorum() && v.Leader() != hosts[0] {
@@ -188,18 +189,23 @@ func awaitAgreement(t testing.TB, c *testCluster, hosts []string) {
 // awaitQuiet waits until the members of the store are agreed, and no node's state has changed for a second.
 func awaitQuiet(t testing.TB, c *testCluster, hosts []string) {
 	t.Helper()
+	// In a large cluster, the nodes are never idle all at once. The last beats of the first pass can cause others.
+	for range 2 {
+		busy := slices.Clone(hosts)
+		await(t, "no node has a beat to send", beatLater/2, func() bool { // each question costs the node a step
+			busy = slices.DeleteFunc(busy, func(h string) (idle bool) {
+				c.nodes[h].inside(func(r *Replica) { idle = r.node.Members().Version > 0 && r.idle() })
+				return idle
+			})
+			return len(busy) == 0
+		})
+	}
 	var last uint64
 	var since time.Time
-	await(t, "nobody has anything to tell", func() bool {
+	await(t, "nobody has anything to tell", 5*time.Millisecond, func() bool {
 		var sum uint64
 		for _, h := range hosts {
 			sum += c.nodes[h].table.reportNow().Version
-			settled := false
-			c.nodes[h].inside(func(r *Replica) { settled = r.node.Members().Version > 0 && r.idle() })
-			if !settled {
-				since = time.Time{}
-				return false
-			}
 		}
 		if now := time.Now(); sum != last || since.IsZero() {
 			last, since = sum, now
@@ -208,10 +214,10 @@ func awaitQuiet(t testing.TB, c *testCluster, hosts []string) {
 	})
 }
 
-func await(t testing.TB, what string, cond func() bool) {
+func await(t testing.TB, what string, every time.Duration, cond func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(scalePatience)
-	tick := time.NewTicker(5 * time.Millisecond)
+	tick := time.NewTicker(every)
 	defer tick.Stop()
 	for !cond() {
 		if time.Now().After(deadline) {

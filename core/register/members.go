@@ -24,10 +24,12 @@ func (m Members) Majority(match func(node string) bool) bool {
 	n := 0
 	for _, node := range m.Nodes {
 		if match(node) {
-			n++
+			if n++; n > len(m.Nodes)/2 {
+				return true
+			}
 		}
 	}
-	return n > len(m.Nodes)/2
+	return false
 }
 
 // toward returns the next list on the way to the wanted nodes, or the same list. Silent nodes leave first, a
