@@ -203,7 +203,7 @@ func (a *account) absent(era era, due firings, hole span) {
 	doubts, reach := slices.Clip(a.doubts), a.reach(hole)
 	for _, gap := range a.gaps {
 		// The absent records were written before the next one, which may be long after their firings.
-		if era.Deadline == 0 || gap.first-slack <= max(reach.last, a.late[reach.last]) {
+		if era.Deadline == 0 || gap.first <= max(reach.last, a.late[reach.last]) {
 			doubts = append(doubts, doubt{span{always, gap.last}, gap.reason})
 		}
 	}
