@@ -69,11 +69,11 @@ type Answer struct {
 func (p *planner) request(q Request) {
 	// Only this node can start a single job. If it has not used its grant, nothing has happened, whatever was lost.
 	unused := func(r Round) bool { w := r.Of(q.Job); return w != nil && w.Request == q.ID && w.Waiting() }
+	receipt := func(r Receipt) bool { return r.ID == q.ID }
 	if q.Action == StartJob && slices.ContainsFunc(p.Rounds, unused) {
-		p.Rounds = slices.DeleteFunc(p.Rounds, unused)
-		p.Answered = slices.DeleteFunc(p.Answered, func(r Receipt) bool { return r.ID == q.ID })
+		p.Rounds, p.Answered = slices.DeleteFunc(p.Rounds, unused), slices.DeleteFunc(p.Answered, receipt)
 	}
-	if i := slices.IndexFunc(p.Answered, func(r Receipt) bool { return r.ID == q.ID }); i >= 0 {
+	if i := slices.IndexFunc(p.Answered, receipt); i >= 0 {
 		p.repeated(q, p.Answered[i])
 		return
 	}
