@@ -143,7 +143,7 @@ func startNode(t *testing.T, name, jobs, web string, files map[string]string, ch
 // moment.
 func (a *testAgent) write(name, text string) {
 	a.t.Helper()
-	fresh := filepath.Join(a.dir, ".fresh")
+	fresh := a.dir + ".fresh" // a file in the directory would be a change of its own
 	if err := os.WriteFile(fresh, []byte(text), 0o600); err != nil {
 		a.t.Fatal(err)
 	}

@@ -99,10 +99,12 @@ func TestChangedFilesAreNoticed(t *testing.T) {
 	if err := os.Symlink("v1", link); err != nil {
 		t.Fatal(err)
 	}
+	before, err := a.client.Reload(t.Context()) // after this, only the next change causes a reload
+	testutil.Must(t, err)
 	a.write("include.yaml", "include:\n  - "+filepath.Join(link, "jobs.yaml")+"\n")
 	eventually(t, "the link's first file is read", func() bool {
 		status, err := a.client.ConfigStatus(t.Context())
-		return err == nil && status.Reloads >= 3 && status.Jobs == 2
+		return err == nil && status.Reloads > before.Reloads && status.Jobs == 2
 	})
 	if err := os.Symlink("v2", link+"-new"); err != nil {
 		t.Fatal(err)
