@@ -194,7 +194,7 @@ soak: ## Run 3 agents with 200 jobs and faults for SOAK; resource usage must not
 
 .PHONY: netns
 netns: ## Test real agents in networks that fail; needs Linux, root, ip and nft
-	YACRON2_NETNS=1 $(GO) test -count=1 -p 1 -timeout 30m $(NETPKGS)
+	YACRON2_NETNS=1 YACRON2_NETCHAOS_SEED=$(CHAOS_SEED) $(GO) test -count=1 -p 1 -timeout 30m $(NETPKGS)
 
 .PHONY: netchaos
 netchaos: ## Inject random network and process faults for NETCHAOS_TIME (and CHAOS_SEED)

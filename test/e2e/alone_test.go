@@ -174,3 +174,13 @@ func (s *sink) await(n int) []string {
 	})
 	return s.got()
 }
+
+// An agent that is told to stop while it is still starting exits with 0.
+func TestStopDuringStart(t *testing.T) {
+	t.Parallel()
+	a := newAlone(t, testcluster.Options{Durable: true})
+	for range 5 {
+		a.Start()
+		a.Stop()
+	}
+}

@@ -34,8 +34,7 @@ func (m *monkey) act() {
 			m.Count["killed"]++
 		}
 	case 1:
-		// Its Forbid skips are recorded only in memory. An agent that does not answer yet has no signal
-		// handler.
+		// Its Forbid skips are recorded only in memory.
 		if n == m.steady || m.watch.Collect(n) != nil {
 			return
 		}

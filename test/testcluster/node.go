@@ -38,7 +38,8 @@ type Node struct {
 	mu      sync.Mutex
 	process *Run // the newest one, nil before the first Start
 
-	paused, stopping atomic.Bool // of the newest process
+	paused, stopping atomic.Bool  // of the newest process
+	loggedBefore     atomic.Int64 // the size of the log when it was started
 }
 
 // Start starts the node's agent and does not wait for it.
@@ -56,6 +57,7 @@ func (n *Node) Start() {
 	words := append(slices.Clone(n.prefix), binary, "agent", "-config-dir", n.configDir())
 	cmd := exec.Command(words[0], words[1:]...)
 	cmd.SysProcAttr = ProcessAttributes()
+	n.loggedBefore.Store(n.logSize())
 	p, err := Launch(cmd, n.logFile(), n.Prepare)
 	testutil.Must(n.tb, err)
 	n.process = p
@@ -84,10 +86,23 @@ func (n *Node) PID() int {
 	return n.current().Cmd.Process.Pid
 }
 
-// Signal sends sig to the running agent.
+// Signal sends sig to the running agent. Except for SIGKILL, it waits for the agent's signal handlers: in the
+// first milliseconds of a process, any signal kills it.
 func (n *Node) Signal(sig os.Signal) {
 	n.tb.Helper()
+	if sig != syscall.SIGKILL {
+		Eventually(n.tb, "the signal handlers of "+n.NodeName, n.handlesSignals)
+	}
 	n.do(func(r *Run) error { return r.Cmd.Process.Signal(sig) })
+}
+
+// handlesSignals returns nil once the agent has logged or answers, or has exited.
+func (n *Node) handlesSignals() error {
+	if n.logSize() > n.loggedBefore.Load() || !n.Running() {
+		return nil
+	}
+	_, err := n.Cluster()
+	return err
 }
 
 // do applies an operation to the running agent's process. An error fails the test.
@@ -282,6 +297,14 @@ func (n *Node) Log() string {
 		n.tb.Fatal(err)
 	}
 	return string(data)
+}
+
+func (n *Node) logSize() int64 {
+	info, err := os.Stat(n.logFile())
+	if err != nil {
+		return 0
+	}
+	return info.Size()
 }
 
 func (n *Node) logFile() string   { return filepath.Join(n.dir, "log") }
