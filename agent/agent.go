@@ -74,7 +74,7 @@ type Agent struct {
 	previous *handover // from New until Start; nil: none
 	down     cleanupStack
 	watch    *watch.Watcher
-	seen     watch.Stamps // the configuration's files as they were last read
+	seen     watch.Stamps // the files of the newest load, each before it was read; replaced, never changed
 
 	quiescing atomic.Bool // for probes
 	stopping  sync.Once
@@ -93,12 +93,11 @@ func New(opts Options) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	read := time.Now()
-	cfg, diags := loadAtStart(opts)
+	seen := watch.Stamps{}
+	cfg, diags := loadAtStart(opts, seen)
 	if cfg == nil {
 		return nil, diags.Errors()
 	}
-	seen := opts.stampFiles(cfg).Before(read)
 	node, err := configuredName(opts, cfg)
 	if err != nil {
 		return nil, err

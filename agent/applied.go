@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/tlscheck"
+	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 )
@@ -29,8 +30,9 @@ func storedFiles(dataDir string) (*config.Bundle, error) {
 
 // loadAtStart is Load for a new agent. If only the applied files keep the configuration from loading, it returns
 // one without them beside the errors: the version that repairs them can reach a running agent only.
-func loadAtStart(opts Options) (*config.Config, config.Diagnostics) {
+func loadAtStart(opts Options, seen watch.Stamps) (*config.Config, config.Diagnostics) {
 	s, applied := sources(opts), false
+	s.Reading = seen.Add
 	s.Applied = func(dataDir string) (*config.Bundle, error) {
 		files, err := apply.Stored(dataDir)
 		applied = files != nil || err != nil
@@ -42,13 +44,6 @@ func loadAtStart(opts Options) (*config.Config, config.Diagnostics) {
 		cfg, _ = config.Load(s)
 	}
 	return cfg, diags
-}
-
-// loadWith is Load for a running agent, with some applied files. See config.Sources for trial.
-func (a *Agent) loadWith(files func() (*config.Bundle, error), trial bool) (*config.Config, config.Diagnostics) {
-	s := sources(a.opts)
-	s.Applied, s.Trial = func(string) (*config.Bundle, error) { return files() }, trial
-	return config.Load(s)
 }
 
 // applyLink connects package apply to the other parts of the agent.
@@ -68,7 +63,9 @@ func (a applyLink) try(files *config.Bundle) (*config.Config, config.Diagnostics
 	if err := a.loaded.Load().Failure; err != nil && !errors.As(err, new(config.Diagnostics)) {
 		return nil, config.Diagnostics{{Severity: config.Error, Message: "its last reload has failed: " + err.Error()}}
 	}
-	return a.loadWith(func() (*config.Bundle, error) { return files, nil }, true)
+	s := sources(a.opts)
+	s.Applied, s.Trial = func(string) (*config.Bundle, error) { return files, nil }, true
+	return config.Load(s)
 }
 
 func (a applyLink) clusterID() string {

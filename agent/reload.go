@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -44,8 +42,6 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 		return scheduler.ErrStopping
 	}
 	before := a.loaded.Load()
-	// Before the files are read: a change during the read is seen the next time.
-	stamps := a.opts.stampFiles(a.config.Load())
 	status := httpapi.LoadStatus{
 		Trigger: string(trigger), By: scheduler.Origin(ctx), At: time.Now(), LoadedAt: before.LoadedAt,
 		Reloads: before.Reloads, Failures: before.Failures,
@@ -56,7 +52,6 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 	if a.watch != nil {
 		a.watch.Watch(a.config.Load()) // before the reload is visible, so that a change after it is noticed
 	}
-	a.seen = stamps
 	if status.Failure != nil {
 		a.endVoting(a.config.Load()) // what was prepared for the rejected configuration
 		status.Failures++
@@ -67,13 +62,6 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 	} else {
 		status.LoadedAt = status.At
 		status.Reloads++
-		// The new configuration may read other files, and those stamped earlier may have changed since.
-		a.seen = a.opts.stampFiles(a.config.Load())
-		for name := range a.seen {
-			if was, ok := stamps[name]; ok {
-				a.seen[name] = was
-			}
-		}
 	}
 	a.loaded.Store(&status)
 	a.metrics.Reloaded(status.At, !status.Problems.HasErrors(), status.Failure == nil)
@@ -94,13 +82,8 @@ func (a *Agent) recordLoad(ctx context.Context, trigger Trigger, old *config.Con
 	}
 }
 
-// stampFiles returns the fingerprints of the files whose changes trigger a reload.
-func (o Options) stampFiles(cfg *config.Config) watch.Stamps {
-	return watch.Stamp(slices.Concat(o.ConfigDirs, o.ConfigFiles, cfg.Files))
-}
-
 // fileMatters reports whether an event for a path can affect the configuration. After a failed reload
-// any event can, because the files of the rejected configuration are unknown.
+// any event can, because the rejected configuration may have read other files.
 func (a *Agent) fileMatters(path string) bool {
 	a.change.Lock()
 	defer a.change.Unlock()
@@ -117,14 +100,17 @@ func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	if periodic {
 		trigger = TriggerCheck
 	}
-	if !maps.Equal(seen, a.opts.stampFiles(cfg)) || periodic && (failed || config.AccountsReturned(cfg)) {
+	if seen.Changed() || periodic && (failed || config.AccountsReturned(cfg)) {
 		_ = a.reloadFor(ctx, trigger) // it logs its errors
 	}
 }
 
 // reload performs every step that can fail before it applies any change.
 func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
-	cfg, diags := a.loadWith(a.applied.Files, false)
+	a.seen = watch.Stamps{}
+	s := sources(a.opts)
+	s.Applied, s.Reading = func(string) (*config.Bundle, error) { return a.applied.Files() }, a.seen.Add
+	cfg, diags := config.Load(s)
 	if diags.HasErrors() {
 		return diags, diags.Errors()
 	}

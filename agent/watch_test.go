@@ -27,7 +27,9 @@ func (w onLine) Write(b []byte) (int, error) {
 // A file that changes after it was read, and before what it said is in effect, is read
 // again.
 func TestChangeMeanwhileIsNoticed(t *testing.T) {
-	for when, line := range map[string]string{"at the start": "HTTP API listening", "in a reload": "configuration loaded"} {
+	for when, line := range map[string]string{
+		"at the start": "HTTP API listening", "in a reload": "configuration loaded", "in its first reload": "configuration loaded",
+	} {
 		t.Run(when, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "jobs.yaml")
 			write := func(job string) {
@@ -36,9 +38,11 @@ func TestChangeMeanwhileIsNoticed(t *testing.T) {
 					t.Error(err)
 				}
 			}
-			write("early")
+			if when != "in its first reload" {
+				write("early")
+			}
 			log := onLine{line, sync.OnceFunc(func() { write("written-late") })}
-			a, err := New(Options{ConfigFiles: []string{file}, Stdout: log, Stderr: log})
+			a, err := New(Options{ConfigDirs: []string{filepath.Dir(file)}, Stdout: log, Stderr: log})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -47,7 +51,8 @@ func TestChangeMeanwhileIsNoticed(t *testing.T) {
 					t.Error(err)
 				}
 			}()
-			if when == "in a reload" {
+			if when != "at the start" {
+				write("early")
 				if err := a.Reload(t.Context()); err != nil {
 					t.Fatal(err)
 				}

@@ -15,16 +15,19 @@ type disk struct {
 	texts     map[string][]byte // see origin.texts
 	replay    bool              // texts replace the files
 	watched   map[string]bool   // becomes Config.Files
+	reading   func(path string) // Sources.Reading
 	safePaths map[string]bool   // see checkWriters
 	stats     memo[string, fs.FileInfo]
 }
 
 func (d *disk) stat(path string) (fs.FileInfo, error) { return d.stats.get(path, os.Stat) }
 
-// watch records a path that the result depends on.
+// watch records a path that the result depends on. It must precede the first read.
 func (d *disk) watch(path string) {
-	if path != "" {
-		d.watched[absolute(path)] = true
+	if abs := absolute(path); path != "" && !d.watched[abs] {
+		if d.watched[abs] = true; d.reading != nil {
+			d.reading(abs)
+		}
 	}
 }
 

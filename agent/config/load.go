@@ -29,6 +29,9 @@ type Sources struct {
 	// Trial makes it an error if a job of that Bundle lacks an account or a secret file on this node.
 	Trial bool
 
+	// Reading is called once for each path of Config.Files, before it is read. It may be nil.
+	Reading func(path string)
+
 	// Retain keeps the text of the files in the Config, for Config.Definitions.
 	Retain bool
 
@@ -93,7 +96,7 @@ type loader struct {
 
 func newLoader(sources Sources) *loader {
 	out, host, cfg := newCollector(), newHostCache(cmp.Or[Host](sources.Host, System{})), &Config{}
-	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, safePaths: map[string]bool{}}
+	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, reading: sources.Reading, safePaths: map[string]bool{}}
 	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS}
 	jobs := &jobReader{
 		decoder: d, cfg: cfg, nodeName: sources.NodeName, trial: sources.Trial, limits: sharedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{},

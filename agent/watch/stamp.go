@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"time"
@@ -27,19 +26,17 @@ type fileState struct {
 	sum      [sha256.Size]byte // of the content
 }
 
-// Stamp reads every file: an edit can keep the size and the modification time.
-func Stamp(files []string) Stamps {
-	stamps := make(Stamps, len(files))
-	for _, name := range files {
-		stamps[name] = stateOf(name)
-	}
-	return stamps
-}
+// Add takes the fingerprint of a file. It reads the file: an edit can keep the size and the modification time.
+func (s Stamps) Add(path string) { s[path] = stateOf(path) }
 
-// Before removes the files that were modified after an instant, so that they count as changed, and returns s.
-func (s Stamps) Before(at time.Time) Stamps {
-	maps.DeleteFunc(s, func(_ string, state fileState) bool { return state.modified.After(at) })
-	return s
+// Changed reports whether any file differs from its fingerprint.
+func (s Stamps) Changed() bool {
+	for path, was := range s {
+		if stateOf(path) != was {
+			return true
+		}
+	}
+	return false
 }
 
 func stateOf(name string) (state fileState) {
@@ -52,7 +49,9 @@ func stateOf(name string) (state fileState) {
 	}
 	info, err := os.Stat(name)
 	if state.exists = !errors.Is(err, fs.ErrNotExist); err == nil {
-		state.modified, state.size, state.mode = info.ModTime(), info.Size(), info.Mode()
+		if state.mode = info.Mode(); info.IsDir() || state.mode.IsRegular() { // a pipe changes by being used
+			state.modified, state.size = info.ModTime(), info.Size()
+		}
 		state.target, _ = filepath.EvalSymlinks(name) // after an error, the other fields detect changes
 		state.owner, _ = config.FileOwner(info)
 	}

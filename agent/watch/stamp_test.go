@@ -1,7 +1,6 @@
 package watch
 
 import (
-	"maps"
 	"os"
 	"path/filepath"
 	"testing"
@@ -12,20 +11,21 @@ import (
 // as tools do that copy files with their times.
 func TestStampFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.yaml")
-	write := func(text string) Stamps {
+	write := func(text string) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.Chtimes(path, time.Time{}, time.Unix(1e9, 0)); err != nil {
 			t.Fatal(err)
 		}
-		return Stamp([]string{path})
 	}
-	old := write("jobs: [] # 1")
-	if !maps.Equal(old, write("jobs: [] # 1")) {
+	stamps := Stamps{}
+	write("jobs: [] # 1")
+	stamps.Add(path)
+	if write("jobs: [] # 1"); stamps.Changed() {
 		t.Error("the same content counts as a change")
 	}
-	if maps.Equal(old, write("jobs: [] # 2")) {
+	if write("jobs: [] # 2"); !stamps.Changed() {
 		t.Error("another content counts as none")
 	}
 }
