@@ -137,6 +137,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"no-retry", func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1) }},
 		{"false-miss", func(w *world) { w.miss("tick", "no quorum") }},
 		{"false-miss", func(w *world) { w.miss("tick", "no agent was running").fault(Kill, 65, 75, "a", "b", "c") }},
+		{"false-miss", func(w *world) { w.miss("tick", "a node that is out of reach may have run it") }},
 		{"false-record", func(w *world) { w.Runs[0].Exit = 1 }},
 		{"false-record", func(w *world) { w.Runs = w.Runs[1:] }},
 		{"unrecorded-run", func(w *world) { delete(w.Shown, "tick") }},

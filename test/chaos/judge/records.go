@@ -15,12 +15,17 @@ func admitsRun(reason string) bool {
 	return strings.Contains(reason, "may have") || strings.Contains(reason, "whether")
 }
 
-// falseMiss checks that no node ever shows a firing that ran as certainly missed.
+// falseMiss checks that no node ever shows a firing that ran as certainly missed, or blames a node for being out
+// of reach that was not.
 func falseMiss(e *Evidence) []Finding {
 	var fs findings
 	for _, j := range e.Jobs {
-		for _, m := range filter(e.Shown[j.Name].Missed, func(m api.Missed) bool { return !uncertain(m) }) {
-			ran := filter(e.runsOf(j.Name), func(r Run) bool { return r.Attempt == 1 && covers(m, j, r.Firing, r.Node) })
+		for _, m := range e.Shown[j.Name].Missed {
+			ran := filter(e.runsOf(j.Name), func(r Run) bool {
+				inReach := func(node string) bool { return !e.unsettled(node, r.Firing, m.At.Add(slack), outages...) }
+				return r.Attempt == 1 && covers(m, j, r.Firing, r.Node) &&
+					(!uncertain(m) || strings.Contains(m.Reason, "out of reach") && inReach(r.Node) && inReach(m.Node))
+			})
 			// A record can stand for fewer firings than its range has.
 			if j.Period > 0 && m.Count > 0 && int(m.Firing.Sub(m.First.Time)/j.Period)+1-len(ran) >= int(m.Count) {
 				continue

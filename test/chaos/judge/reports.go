@@ -40,7 +40,8 @@ func falseReport(e *Evidence) []Finding {
 }
 
 // repeatedReport checks that a run or a missed firing is reported once. A restarted agent may send a report
-// again with the same ID, also of a lost run that no state had. A miss may also be reported by a stopping agent, and on each side of a partition.
+// again with the same ID, also of a lost run that no state had. A miss may also be reported by a stopping agent, and
+// on each side of a partition.
 func repeatedReport(e *Evidence) []Finding {
 	var fs findings
 	reports := filter(e.Reports, func(m Report) bool {
