@@ -387,9 +387,12 @@ func (c *jobChain) mayBeAlone() bool {
 
 // mayRunUnseen reports whether a node whose records do not arrive may run a chain, which may be nil, alone.
 func (r *roles) mayRunUnseen(c *jobChain) bool {
-	unseen := func(p election.Peer) bool { return p.Status != election.StatusSelf && !p.Status.Fresh() }
-	return c != nil && c.lane == shared && c.mayBeAlone() &&
-		(r.view == nil || r.view.Lease() != nil || slices.ContainsFunc(r.view.Peers(), unseen))
+	return c != nil && c.lane == shared && c.mayBeAlone() && (r.view == nil || r.view.Lease() != nil || r.peerMissing())
+}
+
+// peerMissing reports whether a peer in the view, which must exist, does not answer.
+func (r *roles) peerMissing() bool {
+	return slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool { return !p.Status.Fresh() })
 }
 
 // switchLane moves the new firings of a chain to the alone lane, or back.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/store"
@@ -269,9 +268,7 @@ func (u *upgrade) newestFiring(job *Job) (at time.Time) {
 // the records of all nodes. Without them, any work that was ready may have started.
 func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence core.Time) (certain bool) {
 	d, first := u.d, c.firsts[0].job
-	certain = c.lane != shared || d.cfg.Synced() && !slices.ContainsFunc(d.roles.view.Peers(), func(p election.Peer) bool {
-		return p.Status != election.StatusSelf && !p.Status.Fresh()
-	})
+	certain = c.lane != shared || d.cfg.Synced() && !d.roles.peerMissing()
 	if s.Imported = max(fence, 1); !certain {
 		s.Fence = max(s.Fence, fence)
 	}

@@ -104,7 +104,7 @@ func (in *inquiry) prepare() {
 	}
 	if view != nil {
 		for _, p := range view.Peers() {
-			if p.Status != election.StatusSelf && !p.Status.Fresh() {
+			if !p.Status.Fresh() {
 				doubt(cmp.Or(p.NodeName, others), p.LastSeen.Add(-recordWait), in.now, cmp.Or(p.NodeName, p.Host)+" cannot be reached, and may have their records")
 			}
 		}
