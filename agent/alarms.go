@@ -11,20 +11,17 @@ import (
 	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/scheduler"
 )
 
 // findings returns the current cluster problems, as seen by this node.
 func (a *Agent) findings() alarm.Findings {
 	view, err := a.coordination.State()
+	if b, ok := a.coordination.running().(*gossipBackend); ok && view != nil {
+		err = b.StoreOutage(0)
+	}
 	f := alarm.FindingsOf(a.node(), view, err)
 	f.Troubles = append(f.Troubles, certificateTroubles(a.node(), a.certificates(), time.Now())...)
-	if b, ok := a.coordination.running().(*gossipBackend); ok {
-		if reason, _ := b.StoreOutage(); reason != "" {
-			f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.NoQuorum, Reason: reason, Grace: gossip.StoreGrace})
-		}
-	}
 	if reason := a.dataDirTrouble(); reason != "" {
 		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.NoDataDir, Reason: reason})
 	}

@@ -288,11 +288,15 @@ const longTimeout = patience / 2
 // baseConfig returns the settings that most tests leave alone.
 func baseConfig() Config {
 	return Config{Interval: 30 * time.Second, DriftAfter: 3, Distribution: election.SingleLeader,
-		ConnectTimeout: longTimeout, stallTimeout: longTimeout, answerTimeout: longTimeout}
+		ConnectTimeout: longTimeout, stallTimeout: longTimeout, timeouts: allTimeouts(longTimeout)}
 }
 
 // realTimeouts is for tests that wait until a node gives up on a silent peer.
-func realTimeouts(c *Config) { c.ConnectTimeout, c.stallTimeout, c.answerTimeout = 5*time.Second, 0, 0 }
+func realTimeouts(c *Config) {
+	c.ConnectTimeout, c.stallTimeout, c.timeouts = 5*time.Second, 0, timeouts{}
+}
+
+func allTimeouts(d time.Duration) timeouts { return timeouts{d, d, d, d} }
 
 // InstanceID returns the ID of the node's current manager.
 func (n *testNode) InstanceID() string { return n.cfg.InstanceID }

@@ -97,15 +97,18 @@ type Config struct {
 	stallTimeout time.Duration
 	// inboundKeepAlive is long because the accepting end of a session only has to clean up.
 	inboundKeepAlive time.Duration
-	// answerTimeout replaces pongTimeout, requestTimeout, syncTimeout and bindTimeout unless it is 0.
-	answerTimeout time.Duration
+	timeouts         timeouts
 }
+
+// timeouts holds how long a peer may take; see pongTimeout and the like.
+type timeouts struct{ pong, request, sync, bind time.Duration }
 
 func (c *Config) setDefaults() {
 	c.InstanceID = cmp.Or(c.InstanceID, NewInstanceID())
 	c.Logger = cmp.Or(c.Logger, hclog.NewNullLogger())
 	c.stallTimeout = cmp.Or(c.stallTimeout, 5*time.Second)
 	c.inboundKeepAlive = cmp.Or(c.inboundKeepAlive, 10*time.Second)
+	c.timeouts = cmp.Or(c.timeouts, timeouts{pong: pongTimeout, request: requestTimeout, sync: syncTimeout, bind: bindTimeout})
 	if c.Metrics == nil {
 		c.Metrics = &metrics.BlackholeSink{}
 	}

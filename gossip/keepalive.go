@@ -1,7 +1,6 @@
 package gossip
 
 import (
-	"cmp"
 	"errors"
 	"sync/atomic"
 	"time"
@@ -31,7 +30,7 @@ func (s *session) keepAlives() {
 			continue
 		}
 		// If this process was stalled, the timeout has fired late, and the answer may be waiting to be read.
-		stalled := min(time.Since(began)-cmp.Or(s.timeout, pongTimeout), time.Second)
+		stalled := min(time.Since(began)-s.timeouts.pong, time.Second)
 		if timing.Sleep(s.ctx, stalled+recheckAfter) == nil && s.guard.pongs.Load() == pongs {
 			s.fail(yamux.ErrKeepAliveTimeout)
 		}

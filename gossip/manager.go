@@ -93,11 +93,11 @@ func New(cfg Config) (*Manager, error) {
 	}
 	m.registry = &registry{links: m.links, meter: m.meter}
 	m.announcer = &announcer{self: cfg.InstanceID, table: m.table, registry: m.registry, activity: &m.activity,
-		timeout:    cmp.Or(cfg.answerTimeout, syncTimeout),
+		timeout:    cfg.timeouts.sync,
 		broadcasts: memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(cfg.Peers) + 1 }}}
 	m.publisher = &publisher{table: m.table, source: cfg.Summaries, activity: &m.activity, log: m.log}
 	m.publisher.summaries.Store(&snapshot{})
-	m.ballots = &ballots{voter: voter, table: m.table, registry: m.registry, timeout: min(cfg.ConnectTimeout, cmp.Or(cfg.answerTimeout, requestTimeout)), wg: &m.wg}
+	m.ballots = &ballots{voter: voter, table: m.table, registry: m.registry, timeout: min(cfg.ConnectTimeout, cfg.timeouts.request), wg: &m.wg}
 	m.holdEnd = time.AfterFunc(holdTime, func() { m.table.update(func(s *ownState) { s.Hold = false }) })
 	m.holdEnd.Stop()
 	m.noteHolders(m.View())
@@ -165,7 +165,7 @@ func (m *Manager) newSession(conn *tls.Conn, instance, host string) (*session, e
 	}
 	return startSession(m.ctx, sessionConfig{
 		conn: conn, instance: instance, outgoing: host != "", host: host, chain: conn.ConnectionState().PeerCertificates,
-		keepAlive: pingInterval(len(m.links), keepAlive), timeout: m.cfg.answerTimeout,
+		keepAlive: pingInterval(len(m.links), keepAlive), timeouts: m.cfg.timeouts,
 		log: m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
 	})
 }

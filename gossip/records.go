@@ -1,7 +1,6 @@
 package gossip
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -65,7 +64,7 @@ func (m *Manager) Ask(ctx context.Context, instance string, body json.RawMessage
 		return nil, ErrUnreachable
 	}
 	defer m.leave()
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(m.cfg.answerTimeout, requestTimeout))
+	ctx, cancel := context.WithTimeout(ctx, m.cfg.timeouts.request)
 	defer cancel()
 	for began := time.Now(); ; {
 		s := m.registry.route(instance)
@@ -73,7 +72,7 @@ func (m *Manager) Ask(ctx context.Context, instance string, body json.RawMessage
 			return nil, ErrUnreachable
 		}
 		answer, err := s.askRecords(ctx, body)
-		if !errors.Is(err, ErrUnreachable) || time.Since(began) > cmp.Or(m.cfg.answerTimeout, bindTimeout) {
+		if !errors.Is(err, ErrUnreachable) || time.Since(began) > m.cfg.timeouts.bind {
 			return answer, err
 		}
 		if timing.Sleep(ctx, bindPause) != nil {

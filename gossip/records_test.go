@@ -15,7 +15,7 @@ import (
 // As soon as Met is called, the two processes can ask each other.
 func TestAsk(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t, func(c *Config) { c.answerTimeout = 2 * patience }) // megabytes of JSON are slow with the race detector
+	c := newTestCluster(t, func(c *Config) { c.timeouts = allTimeouts(2 * patience) }) // megabytes of JSON are slow with the race detector
 	var greeted atomic.Int32
 	for _, h := range []string{"a", "b", "c"} {
 		n := c.node(h)

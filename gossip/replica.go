@@ -353,18 +353,20 @@ func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
 	return *m.holders.Load(), m.replica != nil && m.replica.reachable.Load()
 }
 
-// StoreGrace is how long the store may lack a majority before that is a trouble. New nodes are silent for a moment.
-const StoreGrace = 10 * time.Second
+// storeGrace is how long the store may lack a majority before that is a trouble. New nodes are silent for a moment.
+const storeGrace = 10 * time.Second
 
-// StoreOutage says that the election has a majority but the store has none, and since when. reason is "" otherwise.
-func (m *Manager) StoreOutage() (reason string, since time.Time) {
+var errStoreOutage = errors.New("most nodes agree, but most of those that store the states of the jobs do not answer, so Leader jobs do not run: " +
+	"check disks and clocks, and after a change of the members, start the earlier ones")
+
+// StoreOutage returns an error if the election has a majority, but the store has had none for at least d.
+func (m *Manager) StoreOutage(d time.Duration) error {
 	if m.replica != nil {
-		if at := m.replica.stuck.Load(); at != nil {
-			return "most nodes agree, but most of those that store the states of the jobs do not answer, so Leader jobs do not run: " +
-				"check disks and clocks, and after a change of the members, start the earlier ones", *at
+		if since := m.replica.stuck.Load(); since != nil && time.Since(*since) >= d {
+			return errStoreOutage
 		}
 	}
-	return "", since
+	return nil
 }
 
 // noteHolders collects the holders of this node, and of the members that its peers report.

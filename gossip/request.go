@@ -69,7 +69,7 @@ func readMessage(r io.Reader) ([]byte, error) { return readFrame[uint32](r, "a m
 
 // ask sends one request and waits for the answer, at most for requestTimeout.
 func (s *session) ask(ctx context.Context, q *request) (*response, error) {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.timeout, requestTimeout))
+	ctx, cancel := context.WithTimeout(ctx, s.timeouts.request)
 	defer cancel()
 	stream, err := s.begin(kindRequest)
 	if err != nil {
@@ -102,7 +102,7 @@ func (s *session) ask(ctx context.Context, q *request) (*response, error) {
 func serveRequest(stream *muxStream, answer func(*session, *muxStream) *response) {
 	defer stream.Close()
 	s := stream.session
-	timeout := cmp.Or(s.timeout, requestTimeout)
+	timeout := s.timeouts.request
 	ctx, cancel := context.WithTimeout(s.ctx, timeout)
 	defer cancel()
 	if s.requests.Acquire(ctx, 1) != nil {

@@ -93,8 +93,8 @@ func (m *Manager) Troubles() []string {
 			list = append(list, fmt.Sprintf("cannot store the states of the jobs, so this node does not count for a majority: %v", err))
 		}
 	}
-	if reason, since := m.StoreOutage(); reason != "" && time.Since(since) >= StoreGrace {
-		list = append(list, reason)
+	if err := m.StoreOutage(storeGrace); err != nil {
+		list = append(list, err.Error())
 	}
 	if err := m.creds.problem.load(); err != nil {
 		list = append(list, fmt.Sprintf("the certificate files are invalid; still using the previous ones: %v", err))

@@ -1,7 +1,6 @@
 package gossip
 
 import (
-	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -44,7 +43,7 @@ type sessionConfig struct {
 	host      string // the configured peer that was dialled; "" if inbound
 	chain     []*x509.Certificate
 	keepAlive time.Duration // between two pings
-	timeout   time.Duration // Config.answerTimeout
+	timeouts  timeouts
 	log       hclog.Logger
 
 	onPacket func(instance string, packet []byte)
@@ -80,7 +79,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 	config := yamux.DefaultConfig()
 	config.AcceptBacklog = 2 * maxStreams
 	config.EnableKeepAlive = false
-	config.ConnectionWriteTimeout = cmp.Or(c.timeout, pongTimeout) // yamux has one limit for both
+	config.ConnectionWriteTimeout = c.timeouts.pong // yamux has one limit for both
 	config.StreamOpenTimeout = 5 * time.Second
 	config.StreamCloseTimeout = 5 * time.Second
 	config.LogOutput, config.Logger = nil, traceLogger(c.log)

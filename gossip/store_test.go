@@ -519,7 +519,7 @@ func TestNodeWithAFailedDiskProposesButDoesNotAnswer(t *testing.T) {
 	a.exact("1", "2")
 	c.crash()
 	b.refuses()
-	outage := func() bool { reason, _ := b.StoreOutage(); return reason != "" }
+	outage := func() bool { return b.StoreOutage(0) != nil }
 	wait(t, "the election's majority is not mistaken for the store's", outage)
 	if err := os.RemoveAll(obstacle); err != nil {
 		t.Fatal(err)

@@ -22,11 +22,12 @@ const (
 
 // How long a problem must last before it is reported.
 const (
-	memberGrace   = 5 * time.Minute // allows for a restart
-	holderGrace   = time.Minute     // allows for the handover of a lease
-	includedGrace = time.Minute     // allows for the report of the whole cluster, and for a fix on all nodes
-	upgradeGrace  = time.Hour       // allows for an upgrade of all nodes from a version before 0.3
-	conflictGrace = 4 * time.Second // allows for a reload of all nodes at once
+	memberGrace   = 5 * time.Minute  // allows for a restart
+	holderGrace   = time.Minute      // allows for the handover of a lease
+	includedGrace = time.Minute      // allows for the report of the whole cluster, and for a fix on all nodes
+	upgradeGrace  = time.Hour        // allows for an upgrade of all nodes from a version before 0.3
+	storeGrace    = 10 * time.Second // allows for new nodes, which are silent for a moment
+	conflictGrace = 4 * time.Second  // allows for a reload of all nodes at once
 )
 
 // Trouble is a current cluster problem, as seen by this node.
@@ -49,7 +50,8 @@ type Findings struct {
 	Undecided []string
 }
 
-// FindingsOf examines a node's view. If that is nil, err says why the cluster is not running.
+// FindingsOf examines a node's view. If that is nil, err says why the cluster is not running. Otherwise it says
+// why the states of the jobs cannot be stored although there is a majority, or is nil.
 func FindingsOf(node string, view *election.View, err error) Findings {
 	f := Findings{Undecided: []string{NoQuorum, Conflict, NoDataDir, MemberMissing, JobsDiffer}}
 	if view == nil {
@@ -74,6 +76,8 @@ func FindingsOf(node string, view *election.View, err error) Findings {
 			t.Grace = holderGrace // neither version has a majority while the node that decides it restarts
 		}
 		f.Troubles = append(f.Troubles, *t)
+	} else if err != nil {
+		f.Troubles = append(f.Troubles, Trouble{Check: NoQuorum, Grace: storeGrace, Reason: err.Error()})
 	}
 	var others, older []string
 	for _, p := range view.Peers() {

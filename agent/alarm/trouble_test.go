@@ -1,6 +1,7 @@
 package alarm
 
 import (
+	"errors"
 	"maps"
 	"strings"
 	"testing"
@@ -103,6 +104,24 @@ func TestHeartbeat(t *testing.T) {
 	beats(10*time.Minute, 0, 0)
 	w.nodes[0].start()
 	beats(5*time.Minute, 4, 5)
+}
+
+// A store without a majority is reported once, also if the election has one.
+func TestStoreWithoutMajority(t *testing.T) {
+	w := newCluster(t, 1, 3)
+	outage := func(err error) {
+		for _, m := range w.nodes {
+			m.outage = err
+		}
+	}
+	outage(errors.New("no majority stores the states"))
+	w.expect("nodes are silent after their start", 5*time.Second, "")
+	outage(nil)
+	w.expect("they answer", time.Minute, "")
+	outage(errors.New("no majority stores the states"))
+	w.expect("the disks are full", 5*time.Minute, "no-quorum")
+	outage(nil)
+	w.expect("there is room", time.Minute, "no-quorum over")
 }
 
 // An expiring CA is one problem. A node that still uses it after the reporting node reports that itself.

@@ -77,6 +77,7 @@ type member struct {
 	report   election.Report // of view
 	current  Role            // of view
 	troubles []Trouble       // besides those of the view
+	outage   error           // of the store
 	was      condition
 	settings
 }
@@ -196,7 +197,7 @@ func (m *member) exchange(o *member) {
 func (m *member) role() Role { return m.current }
 
 func (m *member) findings() Findings {
-	f := FindingsOf(m.name(), m.view, nil)
+	f := FindingsOf(m.name(), m.view, m.outage)
 	f.Troubles = append(f.Troubles, m.troubles...)
 	return f
 }
