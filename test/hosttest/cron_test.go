@@ -42,7 +42,7 @@ func TestJobsRunAsUnderCron(t *testing.T) {
 	if !strings.Contains(want, "limits 2000 3000 200 5") {
 		t.Fatalf("cron ignores limits.conf:\n%s", want)
 	}
-	m.await("journalctl --unit cron | grep 'account expired has expired'")
+	m.await("journalctl --identifier CRON | grep 'account expired has expired'") // a short process may be logged without its unit
 	m.run("yacron2 validate 2>&1 | grep 'cron is running'")
 
 	m.run("systemctl stop cron; rm /run/crond.reboot; systemctl start yacron2")
