@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -150,9 +149,6 @@ func configuredName(opts Options, cfg *config.Config) (string, error) {
 	return host, nil
 }
 
-// settleTime is how soon after a start the first states of all jobs are usually written, which leaves garbage too.
-const settleTime = 10 * time.Second
-
 // Start starts the cluster first, so that it has a view when the first job is due, and then the
 // rest. The agent also runs if the cluster cannot start.
 func (a *Agent) Start(ctx context.Context) error {
@@ -188,9 +184,6 @@ func (a *Agent) Start(ctx context.Context) error {
 		a.watch.Watch(a.config.Load())
 		a.down.push("file watch", a.watch.Stop)
 	}
-	debug.FreeOSMemory() // loading a configuration allocates far more than it retains
-	settled := time.AfterFunc(settleTime, debug.FreeOSMemory)
-	a.down.pushFunc(func() { settled.Stop() })
 	a.log.Info("started", "node", a.node())
 	a.web.Start() // last: clients wait at the bound addresses until every route works
 	return nil

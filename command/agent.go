@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -79,6 +80,9 @@ type agentProcess struct {
 	warn    func(format string, args ...any)
 }
 
+// settleTime is how soon after a start the first states of all jobs are usually written, which leaves garbage too.
+const settleTime = 10 * time.Second
+
 // runAgent runs an agent until a signal stops it, and reports its state to systemd.
 func runAgent(ctx context.Context, e Env, options agent.Options) error {
 	// Before the start, so that a signal during it is not lost.
@@ -119,6 +123,8 @@ func runAgent(ctx context.Context, e Env, options agent.Options) error {
 	p.Agent, p.systemd = a, systemd
 	systemd.send(daemon.SdNotifyReady)
 	systemd.status(runningStatus)
+	debug.FreeOSMemory() // loading a configuration allocates far more than it retains
+	defer time.AfterFunc(settleTime, debug.FreeOSMemory).Stop()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if systemd.watchdog > 0 {
