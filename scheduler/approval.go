@@ -99,6 +99,7 @@ type decision struct {
 func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.awaitCopies(ctx, func() bool { return d.plan.settling(&a) })
 	if err := d.runs.startable(a.Job); err != nil {
 		return at, err
 	}
@@ -142,16 +143,33 @@ func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err 
 		return at, ErrUnconfirmed
 	}
 	// The record of the decision that has won is on its way.
-	ctx, cancel = context.WithTimeout(ctx, deliverAfter)
-	defer cancel()
 	winner := func() *history.Run { return d.plan.rounds(e.chain).step(a.Job, at).Run }
-	for ctx.Err() == nil && e.chain != nil && winner() == nil {
-		d.mu.unlocked(func() { <-time.After(deliverAfter / 100) })
-	}
+	d.awaitCopies(ctx, func() bool { return e.chain != nil && winner() == nil })
 	if e.chain == nil {
 		return at, ErrUnknownJob
 	}
 	return at, notWaiting(winner())
+}
+
+// awaitCopies waits while the history or the state is behind the other, up to deliverAfter. It unlocks mu meanwhile.
+func (d *Dispatcher) awaitCopies(ctx context.Context, behind func() bool) {
+	ctx, cancel := context.WithTimeout(ctx, deliverAfter)
+	defer cancel()
+	for ctx.Err() == nil && behind() {
+		d.mu.unlocked(func() { <-time.After(deliverAfter / 100) })
+	}
+}
+
+// settling reports whether the history shows that a round waits for a decision, but the state does not yet.
+func (p *planned) settling(a *Approval) bool {
+	e := p.configured(a.Job)
+	if e == nil || e.chain == nil {
+		return false
+	}
+	r := p.rounds(e.chain)
+	at := cmp.Or(a.At.UTC(), r.oldestWaiting(a.Job))
+	return !at.IsZero() && r.step(a.Job, at).Reason == waitsForApproval &&
+		!slices.ContainsFunc(r.awaiting(e), func(w Awaited) bool { return w.At.Equal(at) })
 }
 
 // answer records a decision if it has won.

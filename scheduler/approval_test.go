@@ -80,3 +80,21 @@ func TestFirstDecisionInAClusterWins(t *testing.T) {
 		c.ran("send", "a 01:00/1")
 	})
 }
+
+// A script approves as soon as it sees that the job before has succeeded, and the store is slower than the history.
+func TestApprovalAheadOfTheState(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.lasts("prepare", time.Minute)
+		c.begin(testJob(t, "prepare", everyHour, leader), testJob(t, "send", everyHour, leader, after("ask")),
+			testJob(t, "ask", everyHour, leader, after("prepare"), func(j *Job) { j.Approval = true }))
+		wait(time.Until(oneOClock) + time.Minute - time.Millisecond)
+		c.a.co.stall(true)
+		wait(100 * time.Millisecond)
+		equal(t, "records", c.b.history.of("prepare"), []string{"success 1"})
+		time.AfterFunc(100*time.Millisecond, func() { c.a.co.stall(false) })
+		_, err := c.b.Decide(t.Context(), Approval{Job: "ask", Granted: true})
+		must(t, err)
+		wait(time.Second)
+		c.ran("send", "a 01:00/1")
+	})
+}
