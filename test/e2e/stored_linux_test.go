@@ -262,7 +262,8 @@ func (h *inheritance) mustContinue() {
 func (h *inheritance) mustNotRepeat() {
 	h.t.Helper()
 	ran := slices.DeleteFunc(h.Entries(), func(e testcluster.Entry) bool { return e.Job == "local" && e.Node != h.first.NodeName })
-	if twice := slices.DeleteFunc(slices.Clone(ran), h.mayBeUnsaved).Duplicates(); len(twice) > 0 {
+	twice := slices.DeleteFunc(slices.Clone(ran), h.mayBeUnsaved).Duplicates()
+	if slices.ContainsFunc(twice, h.isNew) {
 		h.t.Errorf("ran twice: %v", twice)
 	}
 	if guarded := ran.Of("guarded"); len(guarded) != len(h.before.Of("guarded")) {
@@ -270,7 +271,10 @@ func (h *inheritance) mustNotRepeat() {
 	}
 }
 
-// end stops a node. It kills the one that runs "long", so that the job outlives it.
+func (h *inheritance) isNew(e testcluster.Entry) bool { return !slices.Contains(h.before, e) }
+
+// end stops an old node. It kills the one that runs "long", so that the job outlives it. What the node has run
+// since h.before is not checked: after a failover, 0.2.0 can ignore onlyIfLastSucceeded.
 func (h *inheritance) end(n *testcluster.Node) {
 	h.t.Helper()
 	if n == h.first {
@@ -278,6 +282,7 @@ func (h *inheritance) end(n *testcluster.Node) {
 	} else {
 		n.Stop()
 	}
+	h.before = slices.DeleteFunc(h.Entries(), func(e testcluster.Entry) bool { return h.isNew(e) && e.Node != n.NodeName })
 }
 
 // kill kills an old agent. That may lose the records of its last starts, which the upgrade then repeats.
