@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -19,7 +18,6 @@ const (
 	frameWindow = 1
 	framePing   = 2
 	flagSyn     = 1
-	flagAck     = 2
 )
 
 // maxFrameKept bounds the buffer that a stream keeps from one frame to the next, in bytes.
@@ -50,7 +48,6 @@ type frameGuard struct {
 	have   int    // bytes of the header seen
 	skip   uint64 // bytes of the body to come
 	pings  *rate.Limiter
-	pongs  atomic.Uint64 // answers to pings, late ones included
 }
 
 func newFrameGuard(c net.Conn, broken func(error)) *frameGuard {
@@ -116,9 +113,6 @@ func (g *frameGuard) scan(b []byte) error {
 		case framePing:
 			if !g.pings.Allow() {
 				return errPingFlood
-			}
-			if g.header[3]&flagAck != 0 {
-				g.pongs.Add(1)
 			}
 		}
 	}

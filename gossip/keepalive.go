@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"errors"
+	"runtime"
 	"sync/atomic"
 	"time"
 
@@ -24,35 +25,35 @@ var errUnacknowledged = errors.New("session timed out: the peer's machine does n
 
 // keepAlives pings the peer until the session ends.
 func (s *session) keepAlives() {
+	first := min(ackTimeout, s.timeouts.pong)
 	for timing.Sleep(s.ctx, s.keepAlive) == nil {
-		began, pongs := time.Now(), s.guard.pongs.Load()
-		if s.ping(began) == nil {
-			continue
-		}
-		// If this process was stalled, the timeout has fired late, and the answer may be waiting to be read.
-		stalled := min(time.Since(began)-s.timeouts.pong, time.Second)
-		if timing.Sleep(s.ctx, stalled+recheckAfter) == nil && s.guard.pongs.Load() == pongs {
+		var answered atomic.Bool
+		began := time.Now()
+		s.wg.Add(1)
+		late := time.AfterFunc(first, func() {
+			defer s.wg.Done()
+			s.awaitAnswer(&answered, began, s.timeouts.pong-first)
+		})
+		if _, err := s.mux.Ping(); err != nil {
 			s.fail(yamux.ErrKeepAliveTimeout)
+		}
+		if answered.Store(true); late.Stop() {
+			s.wg.Done()
 		}
 	}
 }
 
-// ping waits for the answer to one ping, and ends the session if its packets are lost meanwhile.
-func (s *session) ping(began time.Time) error {
-	var over atomic.Bool
-	defer over.Store(true)
-	s.wg.Add(1)
-	late := time.AfterFunc(ackTimeout, func() {
-		defer s.wg.Done()
-		for again := true; again && !over.Load(); again = timing.Sleep(s.ctx, recheckAfter) == nil {
-			if silence, roundTrip := unacknowledged(s.conn); min(silence, time.Since(began)) >= ackTimeout+2*roundTrip {
-				s.close(errUnacknowledged)
-			}
+// awaitAnswer ends the session if the packets of a ping are lost, or if no answer comes in the time that is left.
+// Only its own pauses count for that, not the time it waits for a processor: an overloaded or frozen process must
+// not blame its peers, because new sessions would overload it further.
+func (s *session) awaitAnswer(answered *atomic.Bool, began time.Time, left time.Duration) {
+	for ; !answered.Load() && !s.over(); left -= recheckAfter {
+		if silence, roundTrip := unacknowledged(s.conn); min(silence, time.Since(began)) >= ackTimeout+2*roundTrip {
+			s.close(errUnacknowledged)
+		} else if left < 0 {
+			s.fail(yamux.ErrKeepAliveTimeout)
 		}
-	})
-	_, err := s.mux.Ping()
-	if late.Stop() {
-		s.wg.Done()
+		_ = timing.Sleep(s.ctx, recheckAfter)
+		runtime.Gosched() // timers have priority over goroutines that wait for the network
 	}
-	return err
 }

@@ -79,7 +79,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 	config := yamux.DefaultConfig()
 	config.AcceptBacklog = 2 * maxStreams
 	config.EnableKeepAlive = false
-	config.ConnectionWriteTimeout = c.timeouts.pong // yamux has one limit for both
+	config.ConnectionWriteTimeout = 10 * c.timeouts.pong // also for pings; keepAlives usually ends the session before
 	config.StreamOpenTimeout = 5 * time.Second
 	config.StreamCloseTimeout = 5 * time.Second
 	config.LogOutput, config.Logger = nil, traceLogger(c.log)
