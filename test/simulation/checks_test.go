@@ -158,7 +158,11 @@ func (w *world) started(p *process) {
 	run, j, q, n := p.Run, jobs[p.Job], w.requests[p.Request], p.node
 	w.note("start", n.name, run, p.Token)
 	w.check(w.ran[run] == nil, "twice", run)
-	if once := (core.Run{Job: run.Job, Firing: run.Firing}); run.Attempt == 1 && !j.step() && (q == nil || q.Firing != 0 && !q.Again && q.Action < core.Approve) {
+	once := core.Run{Job: run.Job, Firing: run.Firing}
+	if n.zone != 0 { // the same local time
+		once.Firing = every(chainOf[run.Job].periods[n.edition]).Prev(run.Firing)
+	}
+	if run.Attempt == 1 && !j.step() && (q == nil || q.Firing != 0 && !q.Again && q.Action < core.Approve) {
 		// A cluster that has lost all of a state can't know what ran before.
 		// The caller of StartRound checks that the instant has no round that is over.
 		w.check(!w.once[once] || q != nil && (run.Firing <= w.cold[run.Chain] || q.Action == core.StartRound), "twice", run)

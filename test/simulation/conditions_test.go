@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"testing"
+
+	"github.com/yacron2/yacron2/core"
 )
 
 // Each of these scenarios ignores a condition in website/guarantees.md. The others show that the promise holds
@@ -17,6 +19,9 @@ var conditions = []scenario{
 	{name: "disks are lost when a retry delay is raised", store: gossip, size: 3, ignore: (*world).wipeAndRaiseDelay},
 	{name: "new nodes form a majority out of reach", store: gossip, size: 3, ignore: split("3", "4", "5")},
 	{name: "a node recovers while the others run", store: gossip, size: 3, recovers: true, ignore: split("2")},
+	{name: "jobs are regrouped while a node is frozen", store: shared, size: 3, ignore: (*world).regroupWithoutLeader},
+	{name: "the rules of a time zone differ", store: shared, size: 2, ignore: (*world).failOverToOtherZoneData},
+	{name: "two nodes out of each other's reach have one name", store: gossip, size: 3, ignore: (*world).cloneName},
 }
 
 // Each condition is needed: without it, a firing runs twice.
@@ -107,4 +112,32 @@ func split(members ...string) func(*world) {
 			w.partition(side)
 		})
 	}
+}
+
+// regroupWithoutLeader gives all chains other states, except on the leader, which is frozen meanwhile.
+func (w *world) regroupWithoutLeader() {
+	w.at(faultsFrom, func() {
+		w.nodes[0].agent.frozen = w.time + 2500
+		for _, n := range w.nodes[1:w.size] {
+			n.regrouped = n.now() + skew // later than all that has run
+			n.tell(func(l *core.Loop) { l.Configure(n.configuration(), sizes[n.edition], n.agent.clock()) })
+		}
+	})
+}
+
+// failOverToOtherZoneData passes the lead to a node for which each local time comes later.
+func (w *world) failOverToOtherZoneData() {
+	n := w.nodes[1]
+	n.zone = 900
+	n.crash(100, agentOnly)
+	w.at(faultsFrom+skew, func() { w.nodes[0].crash(end, power) })
+}
+
+// cloneName starts a machine with the name of node 1, which makes a second majority with node 2.
+func (w *world) cloneName() {
+	w.at(faultsFrom, func() {
+		w.partition(1<<2 | 1<<3)
+		w.nodes[3].name = "1"
+		w.nodes[3].boot()
+	})
 }

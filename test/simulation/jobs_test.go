@@ -13,6 +13,16 @@ func (e every) Count(after, upTo Time) int64 {
 	return max(0, int64(upTo/Time(e)-after/Time(e)))
 }
 
+// later is a schedule in a zone whose local times come later.
+type later struct {
+	every
+	by Time
+}
+
+func (l later) Next(after Time) Time         { return l.every.Next(after-l.by) + l.by }
+func (l later) Prev(upTo Time) Time          { return l.every.Prev(upTo-l.by) + l.by }
+func (l later) Count(after, upTo Time) int64 { return l.every.Count(after-l.by, upTo-l.by) }
+
 func timetable(period Time) core.Timetable {
 	return core.Timetable{Schedule: every(period), Sum: uint64(period)}
 }
@@ -104,6 +114,12 @@ func (n *node) configuration() (list []*core.Chain) {
 		}
 		if c.periods[0] != c.periods[1] && n.reloaded != 0 {
 			out.Since, out.Before = n.reloaded, timetable(c.periods[1-n.edition])
+		}
+		if n.regrouped != 0 {
+			out.Key, out.Since = "new "+out.Key, n.regrouped
+		}
+		if n.zone != 0 {
+			out.Timetable.Schedule = later{every(c.periods[n.edition]), n.zone}
 		}
 		for _, j := range c.jobs {
 			job := j.Job

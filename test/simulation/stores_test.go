@@ -3,7 +3,6 @@ package simulation
 import (
 	"maps"
 	"slices"
-	"strconv"
 )
 
 // storeKind is where the nodes keep the states.
@@ -105,9 +104,10 @@ func (a *agent) exchange() Time {
 		}
 	}
 	for _, m := range e.Send {
-		i, _ := strconv.Atoi(m.To)
-		if to := a.nodes[i].agent; to != nil && a.survives() {
-			a.send(a.index, i, to, true, func() { to.gossip.Receive(m, to.clock()) })
+		for _, n := range a.nodes {
+			if to := n.agent; n.name == m.To && to != nil && a.survives() {
+				a.send(a.index, n.index, to, true, func() { to.gossip.Receive(m, to.clock()) })
+			}
 		}
 	}
 	return e.Sleep
