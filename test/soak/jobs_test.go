@@ -30,15 +30,13 @@ type kind struct {
 	runTime time.Duration // duration of a run, if the job forbids overlapping runs
 }
 
-// kinds returns the job behaviours. Where a long run affects the next firing, only every second run is long.
-// Otherwise the last fault would determine whether odd or even firings are skipped, and resource usage would
-// vary with it.
+// kinds returns the job behaviours. Only every second run of a job lasts until its next firing. So all agents are
+// idle at the end of each cycle, and their least resource usage does not depend on faults or late starts.
 func kinds() []kind {
-	long := fmt.Sprintf("sleep %d", int(period.Seconds())+3)
-	second := `case "$YACRON2_FIRING" in *:[024]0Z) ` + long + `;; esac`
+	second := fmt.Sprintf(`case "$YACRON2_FIRING" in *:[024]0Z) sleep %d;; esac`, int(period.Seconds())+3)
 	return []kind{
 		{name: "quick", command: "true"},
-		{name: "allow", command: long, more: "concurrencyPolicy: Allow\n"},
+		{name: "allow", command: second, more: "concurrencyPolicy: Allow\n"},
 		{name: "forbid", command: second, more: "concurrencyPolicy: Forbid\n", runTime: period + 3*time.Second},
 		{name: "replace", command: second, more: "concurrencyPolicy: Replace\nkillTimeout: 2\n", runTime: period + 3*time.Second},
 		{name: "failing", command: "exit 3"},
