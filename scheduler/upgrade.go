@@ -203,17 +203,18 @@ func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
 	onLease := d.roles.view != nil && d.roles.view.Lease() != nil && e.chain.lane == shared
 	if (s.Timetable == 0 || onLease && read.Fence > max(s.Imported, s.Fence)) && (read.Fence != 0 || e.chain.lane != shared) {
 		if old := u.legacy(e.chain); old != nil {
-			owns, waited := d.roles.Role(key, e.name) != core.Elsewhere, importPatience
+			imports, waited := d.roles.Role(key, e.name) != core.Elsewhere, importPatience
 			if e.chain.lane == shared {
-				waited = time.Since(u.usable)
+				// On gossip, the old version has lost its majority when any node can write. It may still hold a lease.
+				imports, waited = imports || !onLease, time.Since(u.usable)
 			}
-			if owns && onLease {
+			if imports && onLease {
 				waited = min(waited, time.Since(u.leading))
 			}
 			switch {
-			case waited < importWait, !owns && s.Timetable == 0 && waited < importPatience: // its write would fence the state
+			case waited < importWait, !imports && s.Timetable == 0 && waited < importPatience: // its write would fence the state
 				return read, errImportWaits
-			case owns:
+			case imports:
 				if certain := u.take(&s, e.chain, old, read.Fence); !certain && len(s.Backlog)+len(s.Rounds) > 0 && waited < importPatience {
 					return read, errImportWaits
 				}

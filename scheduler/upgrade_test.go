@@ -127,3 +127,23 @@ func TestUpgradeOfACluster(t *testing.T) {
 		})
 	}
 }
+
+// The first state of a job has the work of the old version, whichever node writes it.
+func TestUpgradeWhileTheOwnerCannotWrite(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		jobs, old := oldWork(t, c.b.history.DB)
+		c.fence = millis(time.Now())
+		for _, h := range c.nodes() {
+			h.create(h.cfg)
+			h.cfg.Legacy = func() *history.Legacy { return old }
+		}
+		c.a.co.stall(true)
+		c.begin(jobs...)
+		wait(2 * importPatience)
+		_, err := c.b.Dispatcher.StartJob(t.Context(), "backlog", 0)
+		must(t, err)
+		c.a.co.stall(false)
+		wait(time.Minute)
+		equal(t, "backlog", c.a.firings("backlog"), []string{"02:00/1", "03:00/1"})
+	})
+}
