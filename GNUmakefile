@@ -135,6 +135,11 @@ race: ## Run tests under the race detector, agents included; needs a C compiler
 	CGO_ENABLED=1 $(GOTEST) -race -p 3 -skip '$(UNRACED)' $(filter-out ./test/e2e,$(RACED))
 	CGO_ENABLED=1 $(GOTEST) -race -short -skip '$(UNRACED)' $(RACEDSHORT)
 
+.PHONY: precompile
+precompile: ## Compile what make race and make fuzz need, without running it
+	CGO_ENABLED=1 $(GO) list -race -export -deps -test . $(RACED) $(RACEDSHORT) >/dev/null
+	@GO='$(GO)' sh scripts/fuzz 0 $(FUZZPKGS)
+
 GOBENCH = $(GO) test -run '^$$' -benchtime $(BENCHTIME) -count $(BENCHCOUNT) -benchmem -timeout 0
 
 .PHONY: bench
