@@ -103,8 +103,12 @@ func (c *fakeCoordinator) Update(ctx context.Context, keys []string, change stor
 	c.locked(func() {
 		c.writes, down = c.writes+1, c.stalled || !c.view.Quorate()
 		for i, key := range keys {
-			if reads[i].Value = c.values[key]; len(reads[i].Value) == 0 {
+			lease := c.view.Lease()
+			if reads[i].Value = c.values[key]; len(reads[i].Value) == 0 || lease != nil {
 				reads[i].Fence = c.fence
+			}
+			if lease != nil && lease.Leading {
+				reads[i].Token = 1
 			}
 		}
 	})

@@ -201,26 +201,25 @@ func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
 	}
 	changed := s.Imported != 0 && u.watch(key, &s)
 	onLease := d.roles.view != nil && d.roles.view.Lease() != nil && e.chain.lane == shared
-	if (s.Timetable == 0 || onLease && read.Fence > max(s.Imported, s.Fence)) && (read.Fence != 0 || e.chain.lane != shared) {
+	fence := read.Fence
+	if s.Timetable == 0 { // no owner has written it yet
+		fence = max(fence, s.Fence)
+	}
+	behind := (s.Timetable == 0 || onLease && fence > max(s.Imported, s.Fence)) && (fence != 0 || e.chain.lane != shared)
+	if behind && d.roles.Role(key, e.name) != core.Elsewhere {
 		if old := u.legacy(e.chain); old != nil {
-			imports, waited := d.roles.Role(key, e.name) != core.Elsewhere, importPatience
+			waited := importPatience
 			if e.chain.lane == shared {
-				// On gossip, the old version has lost its majority when any node can write. It may still hold a lease.
-				imports, waited = imports || !onLease, time.Since(u.usable)
+				waited = time.Since(u.usable)
 			}
-			if imports && onLease {
+			if onLease {
 				waited = min(waited, time.Since(u.leading))
 			}
-			switch {
-			case waited < importWait, !imports && s.Timetable == 0 && waited < importPatience: // its write would fence the state
+			if waited < importWait || !u.take(&s, e.chain, old, fence) && len(s.Backlog)+len(s.Rounds) > 0 && waited < importPatience {
 				return read, errImportWaits
-			case imports:
-				if certain := u.take(&s, e.chain, old, read.Fence); !certain && len(s.Backlog)+len(s.Rounds) > 0 && waited < importPatience {
-					return read, errImportWaits
-				}
-				u.watch(key, &s)
-				changed = true
 			}
+			u.watch(key, &s)
+			changed = true
 		}
 	}
 	if changed {
@@ -272,6 +271,8 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	certain = c.lane != shared || d.cfg.Synced() && !d.roles.peerMissing()
 	if s.Imported = max(fence, 1); !certain {
 		s.Fence = max(s.Fence, fence)
+	} else if s.Timetable == 0 {
+		s.Fence = 0 // another node has set it, such as for a manual start
 	}
 	until, newest, owed := millis(old.Until), millis(u.newestFiring(first)), u.owed(c, old)
 	if c.lane == shared && d.roles.view.Lease() != nil {

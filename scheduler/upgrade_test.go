@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -128,7 +129,7 @@ func TestUpgradeOfACluster(t *testing.T) {
 	}
 }
 
-// The first state of a job has the work of the old version, whichever node writes it.
+// The owner takes over the work of the old version, also if another node has written the first state of a job.
 func TestUpgradeWhileTheOwnerCannotWrite(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		jobs, old := oldWork(t, c.b.history.DB)
@@ -145,5 +146,30 @@ func TestUpgradeWhileTheOwnerCannotWrite(t *testing.T) {
 		c.a.co.stall(false)
 		wait(time.Minute)
 		equal(t, "backlog", c.a.firings("backlog"), []string{"02:00/1", "03:00/1"})
+	})
+}
+
+// While the old version holds the lease, a manual start on an upgraded node writes the first state of a job.
+func TestUpgradeAfterAManualStartOnAFollower(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		h := c.b
+		heldBy := func(node string) *election.View {
+			return election.NewView(election.State{Backend: "etcd", NodeName: me, ElectLeader: true,
+				Lease: &election.Lease{Fresh: true, Holder: node, HolderID: node, Leading: node == me, Own: node == me}})
+		}
+		jobs, old := oldWork(t, h.history.DB)
+		c.fence = millis(oneOClock.Add(2 * time.Hour))
+		h.create(h.cfg)
+		h.cfg.Legacy = func() *history.Legacy { return old }
+		h.co.set(heldBy("a"))
+		h.begin(true, h.co, jobs...)
+		wait(2 * importPatience)
+		_, err := h.Dispatcher.StartJob(t.Context(), "backlog", 0)
+		must(t, err)
+		wait(time.Second)
+		manual := h.firings("backlog")
+		h.co.set(heldBy(me))
+		wait(time.Minute)
+		equal(t, "backlog", h.firings("backlog"), append(manual, "02:00/1", "03:00/1"))
 	})
 }
