@@ -66,6 +66,18 @@ func TestConflictIsRetriedInTheSameCall(t *testing.T) {
 	}
 }
 
+// A follower loses most conflicts with a busy leader.
+func TestRebootRecordOutlastsManyConflicts(t *testing.T) {
+	t.Parallel()
+	n := newRecord(t, kube.Get(t)).connect(t, "node-a", longTimes)
+	n.proxy.SetFault(realstore.Conflicts(maxAttempts + 1))
+	testutil.Must(t, n.MarkRan(n.ctx(), "v1:a", "one-shot"))
+	s, err := n.Read(n.ctx())
+	if _, ran := s.Ran.Jobs("v1:a")["one-shot"]; !ran {
+		t.Errorf("the one-shot is not on record: %v", err)
+	}
+}
+
 func TestAcquisitionsThatMeetAConflict(t *testing.T) {
 	r := newRecord(t, kube.Get(t))
 	a, b := r.connect(t, "node-a", nil), r.connect(t, "node-b", nil)

@@ -133,7 +133,7 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 	if err == nil && old.err != nil {
 		s.cfg.Logger.Warn("the states in the Lease were corrupt and were reset: earlier firings may have run", "error", old.err)
 	}
-	return !unknown && (errors.Is(err, errReplaced) || isConflict(err)), err
+	return !unknown && errors.Is(err, errReplaced), err
 }
 
 // decided returns the instant up to which a value has decided firings; 0 if it is no state.

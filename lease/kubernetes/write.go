@@ -17,11 +17,12 @@ import (
 )
 
 const (
-	// maxAttempts limits the attempts of a write that meets conflicts.
+	// maxAttempts limits the attempts of an urgent write that meets conflicts. Other writes go on until their
+	// deadline: a busy leader needs no read before its writes, and so wins most conflicts.
 	maxAttempts = 8
 	// maxLostRetries limits the retries of a write whose response was lost.
 	maxLostRetries = 2
-	// pauseMin and pauseMax bound the backoff between attempts, less than two seconds in total.
+	// pauseMin and pauseMax bound the backoff between attempts, less than two seconds for maxAttempts.
 	pauseMin, pauseMax = 10 * time.Millisecond, 400 * time.Millisecond
 )
 
@@ -127,7 +128,7 @@ func (s *Store) write(ctx context.Context, c change) (*coordination.Lease, error
 		case !isConflict(err):
 			return nil, err
 		}
-		if try == maxAttempts || timing.Sleep(ctx, pause/2+rand.N(pause/2)) != nil { //nolint:gosec // not used for security
+		if c.urgent && try == maxAttempts || timing.Sleep(ctx, pause/2+rand.N(pause/2)) != nil { //nolint:gosec // not used for security
 			return nil, err
 		}
 	}

@@ -72,8 +72,7 @@ func TestEverythingAtOnce(t *testing.T) {
 		func(int) error { _, err := b.Read(b.ctx()); return err },
 	}
 	const times = 15
-	// In one round, a write meets fewer than maxAttempts conflicts however slow the server is.
-	// Without rounds, the holder's writes could use up all attempts of the other node.
+	// In one round, a renewal meets fewer than maxAttempts conflicts however slow the server is.
 	for i := range times {
 		for _, call := range calls {
 			go func() { errs <- call(i) }()
