@@ -34,7 +34,7 @@ var mayImport = map[string][]string{
 	"agent/metrics":   {"agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/version"},
 	"agent/account":   {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "internal/timing"},
 	"agent/audit":     {"api", "election", "scheduler", "scheduler/history", "scheduler/schedule"},
-	"agent/alarm":     {"election", "scheduler", "scheduler/history", "scheduler/report", "internal/notify", "internal/timing"},
+	"agent/alarm":     {"election", "scheduler", "scheduler/history", "scheduler/report", "store", "internal/notify", "internal/timing"},
 	"agent/logging":   {"agent/config", "agent/feed", "api"},
 	"agent/drain":     {"election", "store", "internal/notify", "internal/retry"},
 	"agent/roster":    {"core/...", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/readfile", "internal/version"},

@@ -353,9 +353,6 @@ func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
 	return *m.holders.Load(), m.replica != nil && m.replica.reachable.Load()
 }
 
-// storeGrace is how long the store may lack a majority before that is a trouble. New nodes are silent for a moment.
-const storeGrace = 10 * time.Second
-
 var errStoreOutage = errors.New("most nodes agree, but most of those that store the states of the jobs do not answer, so Leader jobs do not run: " +
 	"check disks and clocks, and after a change of the members, start the earlier ones")
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/store"
 )
 
 // checkEvery is the maximum interval between checks of certificates and clocks.
@@ -93,7 +94,7 @@ func (m *Manager) Troubles() []string {
 			list = append(list, fmt.Sprintf("cannot store the states of the jobs, so this node does not count for a majority: %v", err))
 		}
 	}
-	if err := m.StoreOutage(storeGrace); err != nil {
+	if err := m.StoreOutage(store.OutageGrace); err != nil {
 		list = append(list, err.Error())
 	}
 	if err := m.creds.problem.load(); err != nil {

@@ -7,9 +7,13 @@ package store
 
 import (
 	"context"
+	"time"
 
 	"github.com/yacron2/yacron2/core"
 )
+
+// OutageGrace is how long a store may lack a majority before that is a trouble. New nodes are silent for a moment.
+const OutageGrace = 10 * time.Second
 
 // MaxKey is the length limit of a key, in bytes. A key may contain any bytes.
 const MaxKey = 600

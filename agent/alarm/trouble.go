@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/store"
 )
 
 // The checks of the cluster, as they are called in reports.
@@ -22,12 +23,11 @@ const (
 
 // How long a problem must last before it is reported.
 const (
-	memberGrace   = 5 * time.Minute  // allows for a restart
-	holderGrace   = time.Minute      // allows for the handover of a lease
-	includedGrace = time.Minute      // allows for the report of the whole cluster, and for a fix on all nodes
-	upgradeGrace  = time.Hour        // allows for an upgrade of all nodes from a version before 0.3
-	storeGrace    = 10 * time.Second // allows for new nodes, which are silent for a moment
-	conflictGrace = 4 * time.Second  // allows for a reload of all nodes at once
+	memberGrace   = 5 * time.Minute // allows for a restart
+	holderGrace   = time.Minute     // allows for the handover of a lease
+	includedGrace = time.Minute     // allows for the report of the whole cluster, and for a fix on all nodes
+	upgradeGrace  = time.Hour       // allows for an upgrade of all nodes from a version before 0.3
+	conflictGrace = 4 * time.Second // allows for a reload of all nodes at once
 )
 
 // Trouble is a current cluster problem, as seen by this node.
@@ -77,7 +77,7 @@ func FindingsOf(node string, view *election.View, err error) Findings {
 		}
 		f.Troubles = append(f.Troubles, *t)
 	} else if err != nil {
-		f.Troubles = append(f.Troubles, Trouble{Check: NoQuorum, Grace: storeGrace, Reason: err.Error()})
+		f.Troubles = append(f.Troubles, Trouble{Check: NoQuorum, Grace: store.OutageGrace, Reason: err.Error()})
 	}
 	var others, older []string
 	for _, p := range view.Peers() {
