@@ -215,7 +215,11 @@ func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
 			if onLease {
 				waited = min(waited, time.Since(u.leading))
 			}
-			if waited < importWait || !u.take(&s, e.chain, old, fence) && len(s.Backlog)+len(s.Rounds) > 0 && waited < importPatience {
+			if waited < importWait {
+				return read, errImportWaits
+			}
+			certain := u.take(&s, e.chain, old, fence)
+			if !certain && len(s.Backlog)+len(s.Rounds) > 0 && waited < importPatience {
 				return read, errImportWaits
 			}
 			u.watch(key, &s)
