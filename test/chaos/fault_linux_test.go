@@ -123,7 +123,7 @@ func (r *run) halt(n *testcluster.Node, kind judge.Kind) (undo func()) {
 	}
 }
 
-// start starts an agent and waits until it answers. Before that, it may have no signal handlers.
+// start starts an agent and waits until it answers.
 func (r *run) start(n *testcluster.Node) {
 	n.Start()
 	r.pids.Store(n.NodeName, n.PID())

@@ -56,12 +56,8 @@ func (m *monkey) reload() {
 	all := changed(m.jobs, m.version)
 	for _, i := range m.Rand.Perm(len(m.nodes)) {
 		n := m.nodes[i]
-		if !n.Down() {
-			n.AwaitAPI() // an agent that is still starting notices a change only after a minute
-		}
-		n.WriteJobs(all...)
-		if _, err := n.Cluster(); err == nil {
-			n.Reload() // an agent that does not respond may not have a signal handler yet
+		if n.WriteJobs(all...); !n.Down() {
+			n.Reload()
 		}
 	}
 }

@@ -274,7 +274,6 @@ func (c *Cluster) stopGracefully() {
 	running := c.Running()
 	for _, n := range running {
 		n.Signal(thaw) // it may have been paused
-		// An agent that does not respond yet may not have a signal handler.
 		if err := Poll(Patience, pollEvery, func() error { _, err := n.Cluster(); return err }); err != nil {
 			c.tb.Errorf("%s does not answer: %v", n.NodeName, err)
 		}
