@@ -34,8 +34,8 @@ RACEDSHORT  ?= ./lease ./scheduler/...
 # Packages with long tests that only compute: they pass however little CPU time they get.
 COMPUTING   := ./core ./test/simulation ./election ./agent/alarm ./scheduler/schedule ./tools/release
 # Tests that measure the memory of agents, or build programs themselves: the race detector would falsify the
-# former and slow down the latter. It also makes a write of 10,000 states outlast the store's time limit.
-UNRACED     := ^Test(MutantsAreCaught|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|LargestStates)$$
+# former and slow down the latter. It also makes the largest writes and versions outlast their time limits.
+UNRACED     := ^Test(MutantsAreCaught|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|LargestStates|ApplyReachesNodesThatWereAway)$$
 # Packages with tests that have a long version: they ask testing.Short, some of them through
 # testutil, rapid, leasetest or realstore.
 LONG        ?= $(shell grep -rlE --include='*_test.go' 'testing\.Short\(\)|rapid\.(Make)?Check|leasetest\.Run|testutil\.Long|StartAPIServer' . | xargs -n 1 dirname | sort -u)

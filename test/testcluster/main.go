@@ -11,6 +11,9 @@ import (
 // Main runs the tests of a package that starts agents, with the given parallelism, and then removes
 // the binaries that were built. It returns the exit code.
 func Main(m *testing.M, parallel int) int {
+	if RaceEnabled { // agents and clients then need several times the CPU time
+		parallel -= parallel * 2 / 5
+	}
 	testutil.Parallel(parallel)
 	// By default, each process with the race detector sleeps for a second before it exits.
 	if err := os.Setenv("GORACE", "atexit_sleep_ms=0 "+os.Getenv("GORACE")); err != nil {
