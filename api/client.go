@@ -161,7 +161,7 @@ func (c *Client) Start(ctx context.Context, job string) error {
 }
 
 // Cancel ends the running instances of one job on the agent asked, and returns when
-// they have ended.
+// they have ended. After a minute it returns an error, and the cancellation goes on.
 func (c *Client) Cancel(ctx context.Context, job string) error {
 	_, err := c.do(ctx, http.MethodPost, jobPath(job, "cancel"), "", nil)
 	return err

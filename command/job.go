@@ -97,7 +97,7 @@ func jobCancelCommand(c *command) action {
 	c.describe("Cancel a running job", "[options] JOB", `
 Terminates all runs of a job on the connected node, or on -node, and waits for
 them to end. They get SIGTERM, then SIGKILL after killTimeout. Pending retries
-are dropped.
+are dropped. The command waits for at most a minute; the cancellation goes on.
 
 Exit codes: 0 cancelled, 1 not running or the request failed, 2 invalid usage.`)
 	node := c.flags.String("node", "", "Cancel the runs on this `NODE`.")
