@@ -17,7 +17,7 @@ type peer struct {
 	has        []bool   // by register.number: it has a value
 	values     int      // how many that are
 	upto       uint64   // this node has all of its changes up to here
-	synced     bool     // that was true of its newest beat
+	synced     bool     // this node has some copy of each key in its newest beat
 	fetch      []string // the keys that this node asks it for
 
 	confirmed uint64   // it has all changes of this node up to here
@@ -79,6 +79,8 @@ func (n *Node) beaten(from string, b *Beat) {
 	if b.SeenProcess == n.cfg.Process {
 		p.confirmed = b.SeenUpto
 	}
+	// A beat that was meant for an earlier process of this node leaves out what that had confirmed.
+	p.synced = b.SeenProcess == n.cfg.Process
 	for _, c := range b.Copies {
 		k := n.register(c.Key)
 		if p.lacks(k) {
@@ -89,14 +91,13 @@ func (n *Node) beaten(from string, b *Beat) {
 		if c.Value != nil {
 			n.hear(c)
 		} else if c.Ballot.above(k.newest.Ballot) {
-			p.fetch = append(p.fetch, c.Key)
+			p.fetch, p.synced = append(p.fetch, c.Key), p.synced && k.newest.exists()
 		}
 	}
-	// A beat that was meant for an earlier process of this node leaves out what that had confirmed.
-	if p.synced = b.SeenProcess == n.cfg.Process && len(p.fetch) == 0; b.SeenProcess != n.cfg.Process {
+	if b.SeenProcess != n.cfg.Process {
 		return
 	}
-	if p.synced {
+	if len(p.fetch) == 0 {
 		p.upto = b.Upto
 	}
 	if slices.Contains(n.members.Nodes, from) && p.values < n.valued {
