@@ -8,6 +8,9 @@ import (
 // RequestLimit is how long a node tries to store a request.
 const RequestLimit Time = 15_000
 
+// receiptsKept is how long a state shows that a request was applied.
+const receiptsKept = 4 * RequestLimit
+
 // Action is what a person asks for.
 type Action uint8
 
@@ -84,6 +87,9 @@ func (p *planner) request(q Request) {
 		}
 	}
 	w, reply := p.apply(q)
+	if reply == NotWaiting && p.Now > q.At+receiptsKept { // a step of the clock may have expired the receipt
+		reply = Unconfirmed
+	}
 	a := Answer{ID: q.ID, Reply: reply}
 	if reply == Accepted {
 		a.Asked = w.Asked

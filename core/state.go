@@ -155,7 +155,7 @@ func (s State) Fenced(upTo Time) State {
 // forget drops what is no longer needed.
 func (s *State) forget(delivered map[Outcome]bool, now Time) {
 	s.Outbox = slices.DeleteFunc(s.Outbox, func(o Outcome) bool { return delivered[o] })
-	s.Answered = slices.DeleteFunc(s.Answered, func(r Receipt) bool { return r.At < now-4*RequestLimit })
+	s.Answered = slices.DeleteFunc(s.Answered, func(r Receipt) bool { return r.At < now-receiptsKept })
 }
 
 // fenced reports whether some work must never be granted.
