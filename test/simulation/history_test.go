@@ -87,7 +87,7 @@ func (w *world) finish() {
 		o, known := w.outcomes[p.Run]
 		w.check(!known || o.Holder != 0 || o.Result == core.Unknown, "false record", o)
 		// A lost state takes its manual starts and retries with it. The firing still has an outcome.
-		w.check(w.delivered[p.Run] || p.plan.at > calmTo || w.fenced(p.Run), "attempt without outcome", p.Run)
+		w.check(w.delivered[p.Run] || p.plan.at > calmTo || w.fenced(p.Run) || w.diedWith(p.Chain), "attempt without outcome", p.Run)
 	}
 	for i := range chains {
 		c := &chains[i]
@@ -109,6 +109,13 @@ func (w *world) finish() {
 			w.check(slices.Equal(slices.Sorted(slices.Values(agreed.Nodes)), n.members), "change of members not finished", agreed)
 		}
 	}
+}
+
+// diedWith reports whether a majority has died with all copies of a key, and the key was not written again.
+func (w *world) diedWith(key string) bool {
+	return w.deaths > w.size/2 && !slices.ContainsFunc(w.nodes, func(n *node) bool {
+		return !n.dead && n.disk != nil && n.disk.cells[key].Value != nil
+	})
 }
 
 // checkRound checks that each job of a round has a final outcome, and in the calm phase that it ran on time.
