@@ -11,13 +11,13 @@
 //   - Clocks. An acceptor ignores a request whose time differs from its own by more than Config.Skew. A proposer
 //     takes over a ballot only from answers of a majority, and prepares again after its own clock was set.
 //   - Fence. A read is exact if the nodes that returned a value meet every majority. Otherwise the client is
-//     told up to when writes may be lost.
+//     told up to when writes may be lost, by the clock that is furthest ahead among those that answered.
 //   - Refill. Nodes tell each other the ballots of their copies. An owner rewrites the keys that a member lacks,
 //     so a rolling restart without disks stays exact. There are no periodic writes.
 //   - Members. The list of members has a version and a register of its own. It moves towards the configured
 //     list by one node at a time, after each key was written under the present list.
 //
 // Two things can still make two nodes act on different values: losing a disk during a change of members or
-// while all clocks are wrong, and a majority of the configured list that consists of new nodes, or of the
+// while clocks are set back, and a majority of the configured list that consists of new nodes, or of the
 // survivors of Config.RecoverAfter, while the other members are running out of its reach.
 package register

@@ -43,7 +43,8 @@ type Reply struct {
 	To       Ballot // of the request
 	OK       bool
 	Promised Ballot
-	Horizon  core.Time
+	Now      core.Time // the acceptor's time
+	Horizon  core.Time // by the same clock
 }
 
 // Beat tells a peer which copies this node has.

@@ -184,11 +184,13 @@ func (a *attempt) exact() bool {
 }
 
 // read returns the newest value among the promises, and up to when those without one may have forgotten it.
+// Their clocks may have been set back meanwhile, so the clock that is furthest ahead counts.
 func (a *attempt) read() (newest Copy, horizon core.Time) {
 	newest = a.had
+	now := slices.MaxFunc(a.replies, func(a, b Reply) int { return cmp.Compare(a.Now, b.Now) }).Now
 	for _, r := range a.replies {
 		if r.OK && !r.exists() {
-			horizon = max(horizon, r.Horizon)
+			horizon = max(horizon, r.Horizon+now-r.Now)
 		} else if r.OK && r.Ballot.above(newest.Ballot) {
 			newest = r.Copy
 		}

@@ -15,7 +15,7 @@ var conditions = []scenario{
 	{name: "old copies of gossip disks are restored", store: gossip, size: 3, ignore: (*world).restore},
 	{name: "an old copy of a store is restored", store: shared, size: 3, ignore: (*world).restore},
 	{name: "a disk is lost while the members change", store: gossip, size: 3, ignore: (*world).wipeWhileGrowing},
-	{name: "disks are lost while all clocks are wrong", store: gossip, size: 3, ignore: (*world).wipeInThePast},
+	{name: "disks are lost while clocks are set back", store: gossip, size: 3, ignore: (*world).wipeInThePast},
 	{name: "disks are lost when a retry delay is raised", store: gossip, size: 3, ignore: (*world).wipeAndRaiseDelay},
 	{name: "new nodes form a majority out of reach", store: gossip, size: 3, ignore: split("3", "4", "5")},
 	{name: "a node recovers while the others run", store: gossip, size: 3, recovers: true, ignore: split("2")},

@@ -48,6 +48,9 @@ func TestEarlierFindings(t *testing.T) {
 		{"a request took the place of a firing that was not decided yet", "store, disks lost, one dies", 16},
 		{"a step of the clock let a request be applied twice", "store, all clocks ahead and back", 8},
 		{"a request for a future firing raised the token above the next fence", "gossip of 5, disks lost, two clocks wrong", 22},
+		{"a clock that was set back with a lost disk gave too low a fence", "gossip, disks lost, a clock wrong", 7080},
+		{"a step of the clock let an approval be refused after it was applied", "gossip, all clocks ahead and back", 7076},
+		{"a new leader waited for ever for the newest values of keys that kept changing", "gossip, members change", 7128},
 	} {
 		s := scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == c.scenario })]
 		if w := simulate(s, c.seed); len(w.violations) > 0 {
