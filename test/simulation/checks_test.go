@@ -249,14 +249,22 @@ func (w *world) checkOverlap(p *process, j *job) {
 	}
 	if j.Concurrency != core.Allow {
 		// Replace ends only the runs of its own node, and does not refuse a manual start.
-		q := w.requests[p.Request]
-		anywhere := j.Concurrency == core.Forbid || q == nil || q.Job != j.Name
-		w.check(others(silentAfter, func(o *process) bool { return o.Job == p.Job && (anywhere || o.holder == p.holder) }) == 0, "overlap", p.Run)
+		excludes := func(o *process) bool {
+			granted := p // the later one
+			if o.Token > p.Token {
+				granted = o
+			}
+			q := w.requests[granted.Request]
+			return o.Job == p.Job && (j.Concurrency == core.Forbid || q == nil || q.Job != j.Name || o.holder == p.holder)
+		}
+		w.check(others(silentAfter, excludes) == 0, "overlap", p.Run)
 	}
 	for _, limit := range j.Uses {
 		uses := func(o *process) bool {
 			// A holder that was gone before it took a slot stays gone if the state that shows this is lost.
-			unseen := o.plan.at <= w.fence[core.SlotsKey] && p.node.agent.roster.Presence(o.holder) == core.Gone
+			unseen := o.plan.at <= w.fence[core.SlotsKey] && slices.ContainsFunc(w.nodes, func(n *node) bool {
+				return n.agent != nil && n.agent.roster.Presence(o.holder) == core.Gone
+			})
 			return slices.Contains(o.Uses, limit) && !unseen
 		}
 		w.check(others(goneAfter, uses) < sizes[min(1, w.lastReload)][limit], "over the limit", p.Run)

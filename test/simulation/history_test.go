@@ -33,7 +33,9 @@ func (w *world) publish(by *node, outcomes []core.Outcome) {
 				return
 			}
 			w.checkOutcome(run, o)
-			unsure := (w.fenced(run) || o.Asked != 0 && o.Asked <= w.fence[run.Chain]) && (old.Result == core.Unknown || o.Result == core.Unknown || old.Result == core.Lost || o.Result == core.Lost)
+			// One outcome for several firings is fenced as a whole.
+			fenced := w.fenced(run) || o.Asked != 0 && o.Asked <= w.fence[run.Chain] || o.Count > 1 && o.First <= w.fence[run.Chain]
+			unsure := fenced && (old.Result == core.Unknown || o.Result == core.Unknown || old.Result == core.Lost || o.Result == core.Lost)
 			w.check(!known || old.Result == o.Result || unsure, "two outcomes", []core.Outcome{old, o})
 			if !known || old.Result == core.Unknown {
 				w.outcomes[run] = o
@@ -87,7 +89,8 @@ func (w *world) finish() {
 		o, known := w.outcomes[p.Run]
 		w.check(!known || o.Holder != 0 || o.Result == core.Unknown, "false record", o)
 		// A lost state takes its manual starts and retries with it. The firing still has an outcome.
-		w.check(w.delivered[p.Run] || p.plan.at > calmTo || w.fenced(p.Run) || w.diedWith(p.Chain), "attempt without outcome", p.Run)
+		lost := w.fenced(p.Run) || p.Asked != 0 && p.Asked <= w.fence[p.Chain] || w.diedWith(p.Chain)
+		w.check(w.delivered[p.Run] || p.plan.at > calmTo || lost, "attempt without outcome", p.Run)
 	}
 	for i := range chains {
 		c := &chains[i]
