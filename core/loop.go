@@ -378,6 +378,11 @@ func (l *Loop) change(u *unit, value []byte, fence Time, token uint64) ([]byte, 
 	for _, start := range u.decision.Starts {
 		u.offer(start.Run)
 	}
+	for _, a := range u.decision.Answers {
+		if q := &u.requests[u.request(a.ID)]; a.Reply == Accepted {
+			q.proposed = sooner(q.proposed, l.clock.Wall)
+		}
+	}
 	return u.decision.State.Encode(u.name), nil
 }
 

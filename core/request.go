@@ -46,6 +46,8 @@ type Request struct {
 	Once bool
 	// Ended has the results of the other jobs in the round of Firing, in case the state no longer has it.
 	Ended map[string]Result
+
+	proposed Time // when a write that may have been stored first applied it; 0: none has
 }
 
 // Reply says what became of a request.
@@ -58,7 +60,7 @@ const (
 	StillRunning       // its concurrency policy allows no further run, or the round still runs it
 	MayHaveRun         // a Backfill without Again, of a firing that has run or is too old to tell
 	NotWaiting         // the round does not wait for this approval
-	Unconfirmed        // the store did not answer within RequestLimit; the request may have been applied
+	Unconfirmed        // the store did not answer within RequestLimit, or has lost writes; the request may have been applied
 )
 
 // Answer is the reply to a request.
@@ -123,6 +125,8 @@ func (p *planner) apply(q Request) (*Work, Reply) {
 		j = p.chain.jobOf(r, r.Of(q.Job))
 	}
 	switch {
+	case (decision || q.Action == StartRound) && q.proposed != 0 && q.proposed <= p.Fence:
+		return nil, Unconfirmed // other nodes may have acted on it in a lost state
 	case j == nil || j.Disabled || j.Approval != decision, q.Action == Backfill && q.Firing > p.Now: // a clock was ahead
 		return nil, NoSuchJob
 	case p.Now <= p.Fence && (!decision || q.Again):

@@ -51,6 +51,7 @@ func TestEarlierFindings(t *testing.T) {
 		{"a clock that was set back with a lost disk gave too low a fence", "gossip, disks lost, a clock wrong", 7080},
 		{"a step of the clock let an approval be refused after it was applied", "gossip, all clocks ahead and back", 7076},
 		{"a new leader waited for ever for the newest values of keys that kept changing", "gossip, members change", 7128},
+		{"an approval was applied again after its state was lost", "gossip of 5, disks lost, two clocks wrong", 20386},
 	} {
 		s := scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == c.scenario })]
 		if w := simulate(s, c.seed); len(w.violations) > 0 {
