@@ -102,10 +102,14 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 		}
 	}
 	if fence > w.fence[key] {
-		// A member that has never had a key can't tell that from a loss, but its horizon is older than the key.
+		// A member that has never had a key can't tell that from a loss. Its horizon is older than the key, unless
+		// it was restarted since: its age leaves out the downtime, and the time after its last sync.
 		w.added[key] = cmp.Or(w.added[key], a.now())
+		restarted := func(n *node) bool {
+			return n.disk != nil && n.disk.cells[key].Value == nil && (n.agent == nil || fence <= n.agent.booted+3*skew)
+		}
 		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || fence < w.added[key] ||
-			w.ahead && fence-shift < w.added[key]
+			w.ahead && fence-shift < w.added[key] || slices.ContainsFunc(w.nodes, restarted)
 		w.check(lost && (!w.quiet || w.time < faultsFrom), "fence without cause", key)
 		w.fence[key] = fence
 	}

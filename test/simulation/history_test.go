@@ -89,7 +89,7 @@ func (w *world) finish() {
 		o, known := w.outcomes[p.Run]
 		w.check(!known || o.Holder != 0 || o.Result == core.Unknown, "false record", o)
 		// A lost state takes its manual starts and retries with it. The firing still has an outcome.
-		lost := w.fenced(p.Run) || p.Asked != 0 && p.Asked <= w.fence[p.Chain] || w.diedWith(p.Chain)
+		lost := w.fenced(p.Run) || p.Asked != 0 && p.Asked <= w.fence[p.Chain] || w.vanished(p.Chain)
 		w.check(w.delivered[p.Run] || p.plan.at > calmTo || lost, "attempt without outcome", p.Run)
 	}
 	for i := range chains {
@@ -114,9 +114,9 @@ func (w *world) finish() {
 	}
 }
 
-// diedWith reports whether a majority has died with all copies of a key, and the key was not written again.
-func (w *world) diedWith(key string) bool {
-	return w.deaths > w.size/2 && !slices.ContainsFunc(w.nodes, func(n *node) bool {
+// vanished reports whether all copies of a key were lost with disks or nodes, and it was not written again.
+func (w *world) vanished(key string) bool {
+	return w.store == gossip && (w.wiped != 0 || w.deaths > w.size/2) && !slices.ContainsFunc(w.nodes, func(n *node) bool {
 		return !n.dead && n.disk != nil && n.disk.cells[key].Value != nil
 	})
 }
