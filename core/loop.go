@@ -62,13 +62,19 @@ type unit struct {
 	requests  []Request
 	offered   map[Run]bool     // see Input
 	published map[Outcome]bool // true once delivered
-	foreign   []Run            // what other nodes held in the value that was planned last
+	foreign   []claim          // what other nodes held in the value that was planned last
 	decision  *Decision        // of the newest Change, until that is stored
 	inherited []Outcome        // the outbox that this decision began with
 	next      Time             // the next firing, if this node plans it
 	touched   bool             // it is in Loop.touched
 	wants     []Ticket         // of the newest plan
 	reported  []Run            // the ended runs that it had
+}
+
+// claim is a run with its holder. Copies that were never stored may give a run another one.
+type claim struct {
+	Run
+	holder Holder
 }
 
 // Loop runs Plan for all chains of one agent. Its caller passes it events, then calls Ready and carries out the
@@ -392,8 +398,8 @@ func (l *Loop) plan(u *unit, s State, token uint64) Decision {
 	u.foreign = nil
 	for _, r := range s.Rounds {
 		for _, w := range r.Work {
-			if run := (Run{u.name, w.Job, r.Firing, w.Request, w.Attempt}); w.Held() && w.Holder != l.me {
-				if u.foreign = append(u.foreign, run); !slices.Contains(known, run) {
+			if c := (claim{Run{u.name, w.Job, r.Firing, w.Request, w.Attempt}, w.Holder}); w.Held() && w.Holder != l.me {
+				if u.foreign = append(u.foreign, c); !slices.Contains(known, c) {
 					l.cluster.Heard(w.Holder)
 				}
 			}
@@ -450,6 +456,11 @@ func (l *Loop) read(now Clock) {
 	case step < -jumpLimit:
 		l.jumped, l.started = Span{}, min(l.started, now.Wall)
 		l.ClusterChanged()
+		for _, u := range l.ordered {
+			for i := range u.requests { // they count as old: their receipts may have expired while the clocks were ahead
+				u.requests[i].proposed = min(u.requests[i].proposed, 1)
+			}
+		}
 	}
 	l.clock = now
 }

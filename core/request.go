@@ -89,7 +89,7 @@ func (p *planner) request(q Request) {
 		}
 	}
 	w, reply := p.apply(q)
-	if reply == NotWaiting && p.Now > q.At+receiptsKept { // a step of the clock may have expired the receipt
+	if reply == NotWaiting && q.proposed != 0 && p.Now > q.proposed+receiptsKept { // its receipt may have expired
 		reply = Unconfirmed
 	}
 	a := Answer{ID: q.ID, Reply: reply}
