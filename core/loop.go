@@ -457,8 +457,8 @@ func (l *Loop) read(now Clock) {
 		l.jumped, l.started = Span{}, min(l.started, now.Wall)
 		l.ClusterChanged()
 		for _, u := range l.ordered {
-			for i := range u.requests { // they count as old: their receipts may have expired while the clocks were ahead
-				u.requests[i].proposed = min(u.requests[i].proposed, 1)
+			for i := range u.requests { // their receipts may have expired while the clocks were ahead
+				u.requests[i].proposed = min(u.requests[i].proposed, now.Wall-receiptsKept)
 			}
 		}
 	}

@@ -193,6 +193,25 @@ func TestManualStartOutlastsAFence(t *testing.T) {
 	}
 }
 
+// The write that began the round may have been stored, and other nodes may have run its jobs.
+func TestRoundDoesNotBeginAgainWithoutItsReceipt(t *testing.T) {
+	chain := &Chain{Key: "j", Jobs: []*Job{{Name: "j"}}, Timetable: Never, MaxWaiting: 1000}
+	for name, c := range map[string]struct {
+		fence, now Time
+		want       Reply
+	}{
+		"the write was not stored": {hour - 1, hour + 3000, Accepted},
+		"the state was lost":       {hour, hour + 3000, Unconfirmed},
+		"the receipt has expired":  {0, hour + receiptsKept + 1, Unconfirmed},
+	} {
+		in := owner(c.now)
+		in.Requests = []Request{{ID: 2, Action: StartRound, Job: "j", Firing: hour - 1000, proposed: hour}}
+		if d := Plan(chain, State{Fence: c.fence}, in); d.Answers[0].Reply != c.want || len(d.Starts) > 0 != (c.want == Accepted) {
+			t.Errorf("%s: answers %v, starts %v", name, d.Answers, d.Starts)
+		}
+	}
+}
+
 // bereft is the owner after all other holders are gone.
 type bereft struct {
 	sole

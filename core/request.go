@@ -89,9 +89,6 @@ func (p *planner) request(q Request) {
 		}
 	}
 	w, reply := p.apply(q)
-	if reply == NotWaiting && q.proposed != 0 && p.Now > q.proposed+receiptsKept { // its receipt may have expired
-		reply = Unconfirmed
-	}
 	a := Answer{ID: q.ID, Reply: reply}
 	if reply == Accepted {
 		a.Asked = w.Asked
@@ -125,8 +122,8 @@ func (p *planner) apply(q Request) (*Work, Reply) {
 		j = p.chain.jobOf(r, r.Of(q.Job))
 	}
 	switch {
-	case (decision || q.Action == StartRound) && q.proposed != 0 && q.proposed <= p.Fence:
-		return nil, Unconfirmed // other nodes may have acted on it in a lost state
+	case (decision || q.Action == StartRound) && q.proposed != 0 && q.proposed <= max(p.Fence, p.Now-receiptsKept):
+		return nil, Unconfirmed // its receipt may be lost or expired, and other nodes may have acted on it
 	case j == nil || j.Disabled || j.Approval != decision, q.Action == Backfill && q.Firing > p.Now: // a clock was ahead
 		return nil, NoSuchJob
 	case p.Now <= p.Fence && (!decision || q.Again):
