@@ -205,7 +205,9 @@ func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
 	if s.Timetable == 0 { // no owner has written it yet
 		fence = max(fence, s.Fence)
 	}
-	behind := (s.Timetable == 0 || onLease && fence > max(s.Imported, s.Fence)) && (fence != 0 || e.chain.lane != shared)
+	// After a downgrade, a write of another node raises the fence of the state, but leaves its firings undecided.
+	downgraded := onLease && fence > s.Imported && (fence > s.Fence || s.Next != 0 && s.Next <= fence)
+	behind := (s.Timetable == 0 || downgraded) && (fence != 0 || e.chain.lane != shared)
 	if behind && d.roles.Role(key, e.name) != core.Elsewhere {
 		if old := u.legacy(e.chain); old != nil {
 			waited := importPatience
@@ -275,7 +277,7 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	certain = c.lane != shared || d.cfg.Synced() && !d.roles.peerMissing()
 	if s.Imported = max(fence, 1); !certain {
 		s.Fence = max(s.Fence, fence)
-	} else if s.Timetable == 0 {
+	} else if s.Timetable == 0 || s.Fence == fence {
 		s.Fence = 0 // another node has set it, such as for a manual start
 	}
 	until, newest, owed := millis(old.Until), millis(u.newestFiring(first)), u.owed(c, old)

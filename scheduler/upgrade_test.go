@@ -149,27 +149,36 @@ func TestUpgradeWhileTheOwnerCannotWrite(t *testing.T) {
 	})
 }
 
-// While the old version holds the lease, a manual start on an upgraded node writes the first state of a job.
+// While the old version holds the lease, a manual start on an upgraded node writes the state of a job: its first,
+// or one that is left from before a downgrade.
 func TestUpgradeAfterAManualStartOnAFollower(t *testing.T) {
-	inCluster(t, func(t *testing.T, c *cluster) {
-		h := c.b
-		heldBy := func(node string) *election.View {
-			return election.NewView(election.State{Backend: "etcd", NodeName: me, ElectLeader: true,
-				Lease: &election.Lease{Fresh: true, Holder: node, HolderID: node, Leading: node == me, Own: node == me}})
-		}
-		jobs, old := oldWork(t, h.history.DB)
-		c.fence = millis(oneOClock.Add(2 * time.Hour))
-		h.create(h.cfg)
-		h.cfg.Legacy = func() *history.Legacy { return old }
-		h.co.set(heldBy("a"))
-		h.begin(true, h.co, jobs...)
-		wait(2 * importPatience)
-		_, err := h.Dispatcher.StartJob(t.Context(), "backlog", 0)
-		must(t, err)
-		wait(time.Second)
-		manual := h.firings("backlog")
-		h.co.set(heldBy(me))
-		wait(time.Minute)
-		equal(t, "backlog", h.firings("backlog"), append(manual, "02:00/1", "03:00/1"))
-	})
+	for _, downgraded := range []bool{false, true} {
+		inCluster(t, func(t *testing.T, c *cluster) {
+			heldBy := func(node string) *election.View {
+				return election.NewView(election.State{Backend: "etcd", NodeName: me, ElectLeader: true,
+					Lease: &election.Lease{Fresh: true, Holder: node, HolderID: node, Leading: node == me, Own: node == me}})
+			}
+			if downgraded {
+				before := newHarness(t, me, history.NewMemory())
+				before.begin(true, c.connect(heldBy(me)), testJob(t, "backlog", everyHour, leader, onMissed(MissedRunAll)))
+				wait(5 * time.Second)
+				before.stop()
+			}
+			h := c.b
+			jobs, old := oldWork(t, h.history.DB)
+			c.fence = millis(oneOClock.Add(2 * time.Hour))
+			h.create(h.cfg)
+			h.cfg.Legacy = func() *history.Legacy { return old }
+			h.co.set(heldBy("a"))
+			h.begin(true, h.co, jobs...)
+			wait(2 * importPatience)
+			_, err := h.Dispatcher.StartJob(t.Context(), "backlog", 0)
+			must(t, err)
+			wait(time.Second)
+			manual := h.firings("backlog")
+			h.co.set(heldBy(me))
+			wait(time.Minute)
+			equal(t, fmt.Sprint("downgraded=", downgraded), h.firings("backlog"), append(manual, "02:00/1", "03:00/1"))
+		})
+	}
 }
