@@ -36,12 +36,13 @@ type checker struct {
 	// The grounds for exceptions.
 	holders     map[core.Holder]*node
 	lostDisk    map[core.Holder]bool
-	wiped       Time              // when a disk was last lost
-	emptied     Time              // when a node last started without one
-	away        [machines]Time    // in total: down, frozen, or cut off from a majority in either direction
-	claimed     map[claim]Time    // how long a node had been away when it first asked for a grant or a slot
-	interrupted map[core.Run]bool // the power failed under it, or its agent crashed between journal and start
-	added       map[string]Time   // when a key was first proposed
+	gone        map[core.Holder]Time // when a node last took it for gone
+	wiped       Time                 // when a disk was last lost
+	emptied     Time                 // when a node last started without one
+	away        [machines]Time       // in total: down, frozen, or cut off from a majority in either direction
+	claimed     map[claim]Time       // how long a node had been away when it first asked for a grant or a slot
+	interrupted map[core.Run]bool    // the power failed under it, or its agent crashed between journal and start
+	added       map[string]Time      // when a key was first proposed
 	fence       map[string]Time
 	cold        map[string]Time // since when a chain is planned that had no state
 	excursion   core.Span       // when all clocks were ahead
@@ -63,7 +64,7 @@ func newChecker() checker {
 	return checker{ran: map[core.Run]*process{}, once: map[core.Run]bool{}, requests: map[uint64]*request{}, decisions: map[Time]int{},
 		outcomes: map[core.Run]core.Outcome{}, delivered: map[core.Run]bool{}, newest: map[string]core.State{},
 		paused: map[string][]core.Span{}, holders: map[core.Holder]*node{}, lostDisk: map[core.Holder]bool{}, claimed: map[claim]Time{},
-		interrupted: map[core.Run]bool{}, added: map[string]Time{}, fence: map[string]Time{}, cold: map[string]Time{}}
+		gone: map[core.Holder]Time{}, interrupted: map[core.Run]bool{}, added: map[string]Time{}, fence: map[string]Time{}, cold: map[string]Time{}}
 }
 
 func (w *world) check(ok bool, rule string, about any) {
@@ -85,10 +86,10 @@ func (w *world) absent(run core.Run, h core.Holder, long Time) bool {
 	return asked && (w.lostDisk[h] || w.away[w.holders[h].index]-before >= long-5*electEvery)
 }
 
-// fenced reports whether a state that had the round may have been lost.
-func (w *world) fenced(r core.Run) bool {
+// fenced reports whether a state that had the round may have been lost. For asked, see core.Work.
+func (w *world) fenced(r core.Run, asked Time) bool {
 	if q := w.requests[r.Request]; q != nil {
-		return q.At <= w.fence[r.Chain]
+		return min(q.At, cmp.Or(asked, q.At)) <= w.fence[r.Chain]
 	}
 	return r.Firing <= w.fence[r.Chain]
 }
@@ -106,7 +107,8 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 		// it was restarted since: its age leaves out the downtime, and the time after its last sync.
 		w.added[key] = cmp.Or(w.added[key], a.now())
 		restarted := func(n *node) bool {
-			return n.disk != nil && n.disk.cells[key].Value == nil && (n.agent == nil || fence <= n.agent.booted+3*skew)
+			return slices.Contains(a.gossip.Members().Nodes, n.name) && n.disk != nil && n.disk.cells[key].Value == nil &&
+				(n.agent == nil || fence <= n.agent.booted+3*skew)
 		}
 		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || fence < w.added[key] ||
 			w.ahead && fence-shift < w.added[key] || slices.ContainsFunc(w.nodes, restarted)
@@ -144,7 +146,7 @@ func (w *world) answered(a core.Answer) {
 	w.check(q.reply == 0, "two answers", q.Request)
 	if q.reply = a.Reply; a.Reply == core.Accepted && q.Action >= core.Approve {
 		w.decisions[q.Firing]++
-		w.check(w.decisions[q.Firing] <= 1+w.repeats(q.Chain, q.Firing) || w.fenced(core.Run{Chain: q.Chain, Firing: q.Firing}), "two decisions", q.Request)
+		w.check(w.decisions[q.Firing] <= 1+w.repeats(q.Chain, q.Firing) || w.fenced(core.Run{Chain: q.Chain, Firing: q.Firing}, 0), "two decisions", q.Request)
 	}
 }
 
@@ -244,7 +246,7 @@ func (w *world) checkOverlap(p *process, j *job) {
 	others := func(long Time, match func(*process) bool) (n int) {
 		for _, o := range w.processes {
 			stateLost := w.store == gossip && !w.rolling && (w.wiped != 0 || w.deaths > w.size/2) &&
-				w.fenced(o.Run) && long == silentAfter
+				w.fenced(o.Run, 0) && long == silentAfter
 			if o.result == 0 && match(o) && !stateLost && !w.absent(o.Run, o.holder, long) && !w.absent(p.Run, p.holder, long) {
 				n++
 			}
@@ -266,9 +268,7 @@ func (w *world) checkOverlap(p *process, j *job) {
 	for _, limit := range j.Uses {
 		uses := func(o *process) bool {
 			// A holder that was gone before it took a slot stays gone if the state that shows this is lost.
-			unseen := o.plan.at <= w.fence[core.SlotsKey] && slices.ContainsFunc(w.nodes, func(n *node) bool {
-				return n.agent != nil && n.agent.roster.Presence(o.holder) == core.Gone
-			})
+			unseen := o.plan.at <= w.fence[core.SlotsKey] && w.gone[o.holder] >= o.plan.at
 			return slices.Contains(o.Uses, limit) && !unseen
 		}
 		w.check(others(goneAfter, uses) < sizes[min(1, w.lastReload)][limit], "over the limit", p.Run)

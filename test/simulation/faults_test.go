@@ -22,6 +22,7 @@ type scenario struct {
 	rolling bool     // one node after the other restarts without its disk
 	quiet   bool     // nothing else goes wrong, and all must run on time throughout
 
+	only     func(*world) // injects all faults of the run; nil: they are random
 	recovers bool         // a minority with an edited configuration soon replaces the members
 	ignore   func(*world) // breaks a condition of the promise; nil: none is broken
 }
@@ -48,6 +49,7 @@ var scenarios = []scenario{
 	{name: "gossip, members change, drains", store: gossip, size: 3, changes: true, drains: true},
 	{name: "store, drains", store: shared, size: 3, drains: true},
 	{name: "quiet, rolling restart without disks", store: gossip, size: 3, rolling: true, quiet: true},
+	{name: "gossip, the limits are lost while in use", store: gossip, size: 3, only: (*world).loseSlots},
 }
 
 // shift is how far all clocks are ahead.
@@ -66,7 +68,9 @@ func (w *world) script() {
 	if w.ignore != nil {
 		w.ignore(w)
 	}
-	if !w.quiet {
+	if w.only != nil {
+		w.only(w)
+	} else if !w.quiet {
 		w.at(faultsFrom, func() { w.faulty = true; w.fault(); w.operate() })
 		w.at(faultsTo, func() { w.faulty, w.trap, w.rival = false, 0, -1; w.heal() })
 	}
@@ -209,6 +213,17 @@ func (w *world) strand(stale *node) Time {
 		w.partition(side)
 	})
 	return d + 12*skew
+}
+
+// loseSlots cuts off the node that has the only slot of a limit. The others lose their disks, and ask for that slot.
+func (w *world) loseSlots() {
+	w.at(every(chainOf["hog"].periods[0]).Next(faultsFrom)+3000, func() {
+		w.partition(1) // node 0 runs the job
+		w.nodes[1].crash(100, powerAndDisk)
+		w.nodes[2].crash(100, powerAndDisk)
+		w.after(1000, nil, func() { w.nodes[1].submit(core.Request{Action: core.StartJob, Job: "rival"}) })
+	})
+	w.at(faultsTo, w.heal)
 }
 
 // changeMembers configures any list in which the nodes that have heard of no list are a minority.

@@ -34,7 +34,7 @@ func (w *world) publish(by *node, outcomes []core.Outcome) {
 			}
 			w.checkOutcome(run, o)
 			// One outcome for several firings is fenced as a whole.
-			fenced := w.fenced(run) || o.Asked != 0 && o.Asked <= w.fence[run.Chain] || o.Count > 1 && o.First <= w.fence[run.Chain]
+			fenced := w.fenced(run, o.Asked) || o.Count > 1 && o.First <= w.fence[run.Chain]
 			unsure := fenced && (old.Result == core.Unknown || o.Result == core.Unknown || old.Result == core.Lost || o.Result == core.Lost)
 			w.check(!known || old.Result == o.Result || unsure, "two outcomes", []core.Outcome{old, o})
 			if !known || old.Result == core.Unknown {
@@ -62,7 +62,7 @@ func (w *world) checkOutcome(run core.Run, o core.Outcome) {
 	w.check(run.Firing >= begin || run.Request != 0 || w.clocks && o.Result == core.Unknown, "record from before the job was loaded", o)
 	switch {
 	case o.Result == core.Unknown:
-		w.check(w.fenced(run) || o.First <= w.fence[run.Chain], "unknown without cause", o)
+		w.check(w.fenced(run, 0) || o.First <= w.fence[run.Chain], "unknown without cause", o)
 	case o.Result == core.Lost:
 		w.check(w.mayBeLost(run) || w.repeats(run.Chain, run.Firing) > 0 && w.absent(run, o.Holder, silentAfter), "lost without cause", o)
 	case o.Holder != 0:
@@ -89,7 +89,7 @@ func (w *world) finish() {
 		o, known := w.outcomes[p.Run]
 		w.check(!known || o.Holder != 0 || o.Result == core.Unknown, "false record", o)
 		// A lost state takes its manual starts and retries with it. The firing still has an outcome.
-		lost := w.fenced(p.Run) || p.Asked != 0 && p.Asked <= w.fence[p.Chain] || w.vanished(p.Chain)
+		lost := w.fenced(p.Run, p.Asked) || w.vanished(p.Chain)
 		w.check(w.delivered[p.Run] || p.plan.at > calmTo || lost, "attempt without outcome", p.Run)
 	}
 	for i := range chains {
@@ -128,7 +128,7 @@ func (w *world) checkRound(c *chain, round core.Run) {
 	began := slices.ContainsFunc(c.jobs, func(j *job) bool { return !j.step() && w.ran[attempt(round, j.Name, 1)] != nil })
 	for _, j := range c.jobs {
 		first := attempt(round, j.Name, 1)
-		if j.second || j.step() && (!began || w.fenced(round)) {
+		if j.second || j.step() && (!began || w.fenced(round, 0)) {
 			continue
 		}
 		w.check(w.delivered[attempt(round, j.Name, 0)], "no outcome", first)

@@ -45,7 +45,7 @@ var mutants = []mutant{
 	off("runs keep their slots", "loop.go", "len(e.Uses) > 0 && e.Result == 0", "single"),
 	off("a limit is full", "slots.go", "taken[limit] >= size", "single"),
 	off("a silent holder keeps its slots", "slots.go", "presence == Silent", "store"),
-	off("a lost state frees no slots", "loop_slots.go", "fence != 0", wrongClock),
+	off("a lost state frees no slots", "loop_slots.go", "fence != 0", "gossip, the limits are lost while in use"),
 	{"silence counts only with a majority", "roster.go", "case majority:", "case MUTANT || majority:", wiped},
 	off("a request is applied once", "request.go", "r.ID == q.ID", "store"),
 	off("a backfill runs once", "request.go", "!p.unrun(q)", "single"),
