@@ -61,7 +61,7 @@ func (l *loader) apply(e *entry) *Apply {
 		l.fail(e.pos, "apply", "apply works with a single agent or with gossip, not with the backend "+c.Backend, elsewhere)
 	case c != nil && !c.ElectLeader:
 		l.fail(e.pos, "apply", "apply needs nodes that agree on a version", "set cluster."+spell(e.value, "electLeader")+" to true")
-	case l.cfg.DataDir == "" && l.sources.DataDir == "":
+	case !l.jobs.hasDataDir():
 		l.warn(e.pos, "apply", "apply needs a dataDir: without it, the agent does not start", "set dataDir at the top level, or pass -data-dir")
 	}
 	n := e.value.get("signers")

@@ -17,6 +17,7 @@ type jobReader struct {
 	*decoder
 	cfg        *Config       // the result so far
 	nodeName   string        // see Sources
+	dataDir    string        // see Sources
 	trial      bool          // see Sources
 	defaultJob scheduler.Job // with the built-in defaults
 	secretEnv  []string      // variables of the agent that hold secrets, sorted
@@ -79,12 +80,15 @@ func warnSimultaneous(out *collector, raw []rawJob) {
 	}
 }
 
+// hasDataDir reports whether the files or the command line name a data directory.
+func (jr *jobReader) hasDataDir() bool { return jr.cfg.DataDir != "" || jr.dataDir != "" }
+
 // warnNoDataDir warns that chains and catch-up need a data directory.
 func (jr *jobReader) warnNoDataDir(raw []rawJob) {
 	const hint = "set dataDir at the top level"
 	for _, r := range raw {
 		switch j := r.job; {
-		case jr.cfg.DataDir != "" || jr.disk.portable:
+		case jr.hasDataDir() || jr.disk.portable:
 			return
 		case len(j.After) > 0:
 			jr.warn(r.own.get("after").pos, "after", "chains need a dataDir: without it, rounds in progress are lost when the agent restarts", hint)
@@ -104,7 +108,7 @@ func (l *loader) leaderJobs() {
 	case c == nil:
 	case c.Kubernetes != nil:
 		l.leaseRoom()
-	case c.Gossip != nil && c.ElectLeader && found && l.cfg.DataDir == "":
+	case c.Gossip != nil && c.ElectLeader && found && !l.jobs.hasDataDir():
 		l.note(l.clusterAt, "dataDir", "without dataDir a node loses the states of the jobs on restart: if most nodes restart within a few seconds, Leader jobs that are due then do not run",
 			"set dataDir on each node, or restart one node at a time, some seconds apart")
 	}

@@ -99,7 +99,8 @@ func newLoader(sources Sources) *loader {
 	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, reading: sources.Reading, safePaths: map[string]bool{}}
 	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS}
 	jobs := &jobReader{
-		decoder: d, cfg: cfg, nodeName: sources.NodeName, trial: sources.Trial, limits: sharedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{},
+		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, trial: sources.Trial,
+		limits: sharedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{},
 		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),
 			byNode: map[*node]*schedule.Dates{}, byText: map[string]*schedule.Dates{}, files: map[string]*schedule.DateSet{}},
 	}

@@ -514,6 +514,18 @@ jobs:
 	}
 }
 
+func TestDataDirOfTheCommandLineIsNotMissed(t *testing.T) {
+	const text = `
+cluster: {listen: "0.0.0.0:8443", peers: [{host: "p:8443"}, {host: "q:8443"}], electLeader: true, tls: {ca: /ca, cert: /cert, key: /key}}
+jobs: [{name: j, command: x, schedule: "@daily", onMissed: run-all}]`
+	for dir, want := range map[string]int{"": 2, "/data": 0} {
+		_, ds := Load(Sources{Inline: []Inline{{"a.yaml", text}}, Host: testHost{}, DataDir: dir})
+		if ds = slices.DeleteFunc(ds, func(d Diagnostic) bool { return !strings.Contains(d.Message, "dataDir") }); len(ds) != want {
+			t.Errorf("with -data-dir=%s: %v", dir, ds)
+		}
+	}
+}
+
 func TestJobOnlyKeysInDefaults(t *testing.T) {
 	for key, value := range map[string]string{"approval": "true", "after": "[b]", "onReject": "skip", "name": "b"} {
 		text := "defaults: {" + key + ": " + value + "}\njobs: [{name: a, command: x, schedule: '@daily'}]\n"
