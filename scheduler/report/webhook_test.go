@@ -15,6 +15,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -147,7 +148,6 @@ func TestWebhooksThatFail(t *testing.T) {
 			fmt.Fprintf(w, "no %s for you", secretPath)
 		}
 	}
-	hang := make(chan struct{})
 	for name, c := range map[string]struct {
 		handle func(http.ResponseWriter, int)
 		hits   int
@@ -164,7 +164,6 @@ func TestWebhooksThatFail(t *testing.T) {
 			w.Header().Set("Retry-After", "3600")
 			w.WriteHeader(429)
 		}, 1, []string{"429"}},
-		"hangs": {func(http.ResponseWriter, int) { <-hang }, 1, []string{"deadline exceeded"}},
 		"reset": {func(w http.ResponseWriter, _ int) {
 			conn, _, _ := w.(http.Hijacker).Hijack()
 			conn.(*net.TCPConn).SetLinger(0)
@@ -178,19 +177,7 @@ func TestWebhooksThatFail(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newSink(t, c.handle)
 			b := newBench(t, Config{})
-			w := hookTo(s.URL)
-			if name == "hangs" {
-				w.Timeout = 100 * time.Millisecond
-				defer close(hang)
-			}
-			b.send(&Hooks{Webhook: w}, failed("j"))
-			for s.hits.Load() == 0 { // the time was too short for the request to arrive
-				limit := 4 * w.Timeout
-				s, b = newSink(t, c.handle), newBench(t, Config{})
-				w = hookTo(s.URL)
-				w.Timeout = limit
-				b.send(&Hooks{Webhook: w}, failed("j"))
-			}
+			b.send(&Hooks{Webhook: hookTo(s.URL)}, failed("j"))
 			if c.want == nil {
 				b.wantNoFailure(t)
 			} else {
@@ -206,6 +193,29 @@ func TestWebhooksThatFail(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A receiver that has got the request may have acted on it, so it gets no second one.
+func TestWebhookThatHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, received := newBench(t, Config{}), make(chan []byte, 3)
+		b.http.DialContext = func(context.Context, string, string) (net.Conn, error) {
+			near, far := net.Pipe()
+			go func() {
+				request, _ := io.ReadAll(far)
+				received <- request
+			}()
+			return near, nil
+		}
+		b.send(&Hooks{Webhook: hookTo("http://127.0.0.1")}, failed("j"))
+		b.wantFailure(t, "deadline exceeded", "reporter=webhook", "job=j", "run=r1")
+		if synctest.Wait(); len(received) != 1 || !strings.HasPrefix(string(<-received), "POST "+secretPath) {
+			t.Error("the receiver did not get exactly one request")
+		}
+		if strings.Contains(b.log.String(), "secretsecret") {
+			t.Errorf("the address is in the log: %s", b.log)
+		}
+	})
 }
 
 func TestWebhookConnections(t *testing.T) {
