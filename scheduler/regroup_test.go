@@ -61,6 +61,20 @@ func TestRegroupingAllowsNoSecondBackfill(t *testing.T) {
 	})
 }
 
+func TestNewPolicyAllowsNoSecondBackfill(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.begin(testJob(t, "j", everyHour, leader))
+		wait(61 * time.Minute)
+		for _, h := range c.nodes() {
+			h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "j", everyHour)}})
+		}
+		wait(time.Hour)
+		_, err := c.b.StartFiring(t.Context(), "j", oneOClock, false, 0)
+		wantError(t, err, ErrRan)
+		c.ran("j", "a 01:00/1", "a 02:00/1", "b 02:00/1", "c 02:00/1")
+	})
+}
+
 func waitsForASlot(t *testing.T, h *harness, job string) {
 	t.Helper()
 	var waiting *WaitingError

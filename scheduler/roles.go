@@ -204,6 +204,11 @@ func (r *roles) Handled(key string, from core.Time) (spans []core.Span) {
 			}
 		}
 	}
+	if laneOf(key) == local {
+		if decided := r.d.loop.State(shared.key(c.name)).Decided; decided != 0 { // other nodes ran it under another policy
+			spans = append(spans, core.Span{First: 1, Last: decided})
+		}
+	}
 	if laneOf(key) == shared && c.alone.Last > max(from, 1) {
 		spans = append(spans, core.Span{First: c.alone.First + 1, Last: c.alone.Last})
 	}
