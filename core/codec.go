@@ -175,6 +175,9 @@ func (s *State) code(c *coder) {
 		number(c, &r.ID)
 		c.times(&r.At, &r.Asked)
 	})
+	if len(s.Others) > 0 || c.reading && len(c.data) > 0 { // few chains have them
+		list(c, &s.Others, c.name)
+	}
 }
 
 func (q *Queue) code(c *coder) {

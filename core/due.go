@@ -21,7 +21,7 @@ func (p *planner) due() {
 	if p.Timetable == 0 && t.Sum == Never.Sum {
 		return // there is nothing to remember
 	}
-	if p.Timetable != t.Sum {
+	if p.regroup(); p.Timetable != t.Sum {
 		p.changeTimetable()
 	}
 	if p.chain.Rewinds && p.Now < p.Decided {
@@ -69,6 +69,35 @@ func (p *planner) remove() {
 	}
 }
 
+// regroup records the firings that first jobs leave behind when they leave the chain. Their next state begins
+// when they were loaded.
+func (p *planner) regroup() {
+	left := p.Others
+	p.Others = nil
+	for _, j := range p.chain.firsts() {
+		if !j.Disabled && j.Name != Name(p.chain.Key) {
+			p.Others = append(p.Others, j.Name)
+		}
+	}
+	if slices.Equal(left, p.Others) {
+		return
+	}
+	pending := p.pending(min(max(p.Loaded, p.Outvoted(p.chain.Key)), p.Now))
+	for _, job := range left {
+		for i := 0; i < len(pending) && !slices.Contains(p.Others, job); i++ {
+			p.recordFor(job, pending[i], 0, Missed, Changed)
+		}
+	}
+}
+
+// pending returns the firings up to an instant that have neither a round nor an outcome, without their timetable.
+func (p *planner) pending(upTo Time) Spans {
+	if p.Next == 0 || p.Next > upTo {
+		return p.Backlog
+	}
+	return append(slices.Clip(p.Backlog), Span{p.Next, upTo})
+}
+
 // changeTimetable finishes the old timetable up to the change. Nothing is recorded about the time before a
 // chain was first loaded.
 func (p *planner) changeTimetable() {
@@ -95,10 +124,7 @@ func (p *planner) changeTimetable() {
 	case uint32(p.Timetable) == uint32(c.Timetable.Sum): //nolint:gosec // only the excepted dates differ
 		since = p.Decided
 	default:
-		if p.Next != 0 && p.Next <= since {
-			p.Backlog = append(p.Backlog, Span{p.Next, since})
-		}
-		for _, s := range p.Backlog {
+		for _, s := range p.pending(since) {
 			p.record(s, 0, Missed, Changed)
 		}
 		p.Backlog = nil
@@ -186,19 +212,22 @@ func (p *planner) lateCause(j *Job) Cause {
 
 // record gives each first job one outcome for firings that have no round.
 func (p *planner) record(s Span, count int64, result Result, cause Cause) {
+	if own := p.chain.job(Name(p.chain.Key)); own == nil || !own.Disabled || len(p.Others) == 0 {
+		p.recordFor(Name(p.chain.Key), s, count, result, cause)
+	}
+	for _, job := range p.Others {
+		p.recordFor(job, s, count, result, cause)
+	}
+}
+
+func (p *planner) recordFor(job string, s Span, count int64, result Result, cause Cause) {
 	if s.First <= p.Fence {
 		result, cause = Unknown, Fenced
 	}
-	jobs := slices.DeleteFunc(slices.Clone(p.chain.firsts()), func(j *Job) bool { return j.Disabled })
-	if len(jobs) == 0 {
-		jobs = append(jobs, p.chain.lead())
-	}
-	for _, j := range jobs {
-		p.Outbox = append(p.Outbox, Outcome{
-			Run: Run{Chain: p.chain.Key, Job: j.Name, Firing: s.Last, Attempt: 1}, First: s.First, Count: count,
-			Result: result, Cause: cause, Final: true,
-		})
-	}
+	p.Outbox = append(p.Outbox, Outcome{
+		Run: Run{Chain: p.chain.Key, Job: job, Firing: s.Last, Attempt: 1}, First: s.First, Count: count,
+		Result: result, Cause: cause, Final: true,
+	})
 }
 
 // neverStarted notes firings that were passed over without a grant.

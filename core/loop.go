@@ -84,6 +84,7 @@ type Loop struct {
 	cluster Cluster
 	started Time
 	resumed Time // see Input
+	loaded  Time
 	clock   Clock
 	jumped  Span
 
@@ -158,7 +159,7 @@ func (l *Loop) Configure(chains []*Chain, sizes map[string]int, now Clock) {
 			u.chain.Since, u.chain.Before = now.Wall, old.Timetable
 		}
 	}
-	l.slots.sizes = sizes
+	l.slots.sizes, l.loaded = sizes, now.Wall
 	l.ClusterChanged()
 }
 
@@ -406,8 +407,8 @@ func (l *Loop) plan(u *unit, s State, token uint64) Decision {
 		}
 	}
 	d := Plan(u.chain, s, Input{
-		Cluster: l.cluster, Me: l.me, Now: l.clock.Wall, Started: l.started, Resumed: l.resumed, Jumped: l.jumped, Token: token,
-		Journal: u.journal, Offered: u.offered, Slots: l.slots.held, Delivered: u.published, Requests: u.requests,
+		Cluster: l.cluster, Me: l.me, Now: l.clock.Wall, Started: l.started, Loaded: l.loaded, Resumed: l.resumed, Jumped: l.jumped,
+		Token: token, Journal: u.journal, Offered: u.offered, Slots: l.slots.held, Delivered: u.published, Requests: u.requests,
 	})
 	u.reported = nil
 	for run, e := range u.journal {

@@ -69,6 +69,7 @@ type Input struct {
 	Me      Holder
 	Now     Time
 	Started Time   // of this agent, or when the one before handed over to it
+	Loaded  Time   // when it last loaded its chains
 	Resumed Time   // the end of the pause of such a handover; 0: there was none
 	Jumped  Span   // what this node's clock was last set forward over
 	Token   uint64 // the fencing token of a lease; 0: tokens are derived from the firings

@@ -10,10 +10,11 @@ type Holder uint64
 
 // State is what the nodes agree on about a chain. The zero value is that of a chain that was never planned.
 type State struct {
-	Timetable uint64 // Timetable.Sum of the firings below
-	Since     Time   // when that timetable came into force
-	Decided   Time   // each firing up to here is in Backlog or Rounds, or has an outcome
-	Next      Time   // the firing after Decided, for a node that does not know the timetable
+	Timetable uint64   // Timetable.Sum of the firings below
+	Since     Time     // when that timetable came into force
+	Decided   Time     // each firing up to here is in Backlog or Rounds, or has an outcome
+	Next      Time     // the firing after Decided, for a node that does not know the timetable
+	Others    []string // the first jobs that share these firings with the one in the key
 
 	Backlog Spans     // firings that are due and have no round yet
 	Rounds  []Round   // in the order of their firings

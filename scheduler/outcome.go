@@ -299,7 +299,7 @@ func (s *scribe) leave(c *jobChain) {
 const (
 	leftText    = "it was pending when this node left the cluster's backend, so whether another node ran it is not known"
 	fencedText  = "it was due before the cluster had a state for this job, or that was lost, so whether another node ran it is not known"
-	changedText = "the schedule was changed while no agent was running"
+	changedText = "its schedule or its chain was changed before an agent could run it"
 )
 
 // whyMissed explains an outcome that is Missed or Unknown.

@@ -50,6 +50,24 @@ func TestRemovedStepSplitsItsChain(t *testing.T) {
 	})
 }
 
+// The state of b begins with the second agent, and that of a no longer has b.
+func TestSplitChainRecordsTheDowntimeOfAllItsJobs(t *testing.T) {
+	a, b := testJob(t, "a", everyHour), testJob(t, "b", everyHour)
+	for _, next := range [][]*Job{{a, b}, {b}} {
+		agents(t, 150*time.Minute, func(h *harness) {
+			h.begin(false, nil, a, b, testJob(t, "step", everyHour, after("a", "b")))
+			wait(time.Minute)
+		}, func(h *harness) {
+			h.begin(false, nil, next...)
+			wait(30 * time.Minute)
+			equal(t, "starts", h.firings("b"), []string{"03:00/1"})
+			if m := h.history.ClusterMissed("b", 9); len(m) != 1 || !m[0].Covers(oneOClock) || !m[0].Covers(oneOClock.Add(time.Hour)) {
+				t.Errorf("missed: %+v", m)
+			}
+		})
+	}
+}
+
 func TestRegroupingAllowsNoSecondBackfill(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.begin(false, nil, testJob(t, "j", everyMinute))
