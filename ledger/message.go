@@ -25,6 +25,9 @@ type message struct {
 	Question json.RawMessage `json:"question,omitempty"`
 	// Lacks names the nodes of whose pages the writer of this page has missed a version.
 	Lacks []string `json:"lacks,omitempty"`
+	// Former has the origins that the writer of this page had before it lost its data, newest first. Their pages are
+	// gone, but a state may still name them.
+	Former []string `json:"former,omitempty"`
 }
 
 // outputOf names a run.

@@ -28,6 +28,9 @@ const (
 	entryGap, postGap, maxPostGap = 100 * time.Millisecond, 400 * time.Millisecond, 4 * time.Second
 )
 
+// formerKept bounds message.Former.
+const formerKept = 8
+
 // posting is what this node knows of its Board.
 type posting struct {
 	Board                 // nil: there is none
@@ -35,6 +38,7 @@ type posting struct {
 	news, whole time.Time // when the last page of each kind was published
 	wanted      bool      // another node has asked for a whole page
 	lacks       []string  // the nodes whose whole pages the next page asks for
+	former      []string  // see message
 	read        bool      // the pages of the other nodes were read
 }
 
@@ -103,7 +107,7 @@ func (l *Ledger) publish(whole bool) time.Duration {
 		} else if old > 0 {
 			changes.After, changes.Entries = max(changes.After, changes.Entries[old-1].Number), changes.Entries[old:]
 		}
-		page, err := json.Marshal(message{Changes: &changes, Pauses: pauses, Seen: seen, Lacks: b.lacks})
+		page, err := json.Marshal(message{Changes: &changes, Pauses: pauses, Seen: seen, Lacks: b.lacks, Former: b.former})
 		if err == nil && len(page) <= b.PageLimit() {
 			b.Publish(page)
 			l.mu.Lock()
@@ -133,6 +137,7 @@ func (l *Ledger) Received(page []byte) error {
 	if err != nil {
 		return err
 	}
+	l.noteFormer(&m)
 	l.pauses.merge(m.Pauses)
 	l.storeSeen(m.Changes.Node, m.Seen)
 	l.markSynced(m.Changes.Node, m.Changes.Origin)
@@ -148,4 +153,22 @@ func (l *Ledger) Received(page []byte) error {
 		l.hurryPage()
 	}
 	return nil
+}
+
+// noteFormer takes in the former origins of a page. That of a predecessor passes them on to this node's.
+func (l *Ledger) noteFormer(page *message) {
+	former, node := page.Former, page.Changes.Node
+	if own, _ := l.cfg.Store.Origin(); node == l.cfg.Node() && page.Changes.Origin != own {
+		former = slices.Insert(former, 0, page.Changes.Origin)
+	}
+	former = former[:min(len(former), formerKept)]
+	for _, origin := range former {
+		_, _ = l.merge(&history.Batch{Origin: origin, Node: node, Upto: 1}) // one that is malformed is left out
+	}
+	if node == l.cfg.Node() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.board.former = former
+		l.hurryPage()
+	}
 }

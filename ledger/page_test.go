@@ -119,3 +119,25 @@ func TestPagesOfABusyNode(t *testing.T) {
 		reader.knows(t, all...)
 	})
 }
+
+// A node loses its data twice. Runs of its first journal count as lost only if that can be told from a silent node.
+func TestPageNamesTheFormerOriginsOfItsNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, first := board{make(chan []byte, 1)}, ""
+		for life := range 3 {
+			n := newNetwork(t, "a").nodes[0]
+			if n.Connect(nil); life == 0 {
+				first, _ = n.store.Origin()
+			} else {
+				n.receive(t, <-b.pages)
+			}
+			n.Post(b)
+			wait(time.Second)
+			n.Stop(t.Context())
+			if node := n.store.Replica.NodeOf(first); life > 0 && node != "a" {
+				t.Errorf("after %d losses, the first origin belongs to %q", life, node)
+			}
+			n.Post(nil)
+		}
+	})
+}
