@@ -96,6 +96,26 @@ func TestPreferLeaderWithoutAMajority(t *testing.T) {
 	}
 }
 
+// Both sides of a partition have started the firing. The success on one says nothing about the other.
+func TestRunWithoutAMajorityKeepsItsOwnOutcome(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.c.lasts("j", time.Hour)
+		c.a.lasts("j", 10*time.Second)
+		c.begin(testJob(t, "j", "1 0 * * *", prefer))
+		wait(time.Second)
+		c.cut(c.c)
+		wait(time.Minute)
+		c.cut()
+		wait(time.Minute)
+		c.ran("j", "a 00:01/1", "c 00:01/1")
+		c.cut(c.a)
+		wait(time.Minute)
+		if running := c.b.history.Running("j"); len(running) != 1 || len(c.b.history.of("j")) != 1 {
+			t.Errorf("running: %+v; ended: %v", running, c.b.history.of("j"))
+		}
+	})
+}
+
 // A node that was cut off may have run a PreferLeader job while the others were down.
 func TestMissBesideAnUnreachableNode(t *testing.T) {
 	for gone, doubted := range map[string][]string{"c": {"prefer"}, "": nil} {

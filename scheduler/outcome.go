@@ -143,7 +143,11 @@ func (s *scribe) sleep() time.Duration {
 
 // recordOf returns the record of the attempt that an outcome is about, or nil.
 func (s *scribe) recordOf(o core.Outcome) *history.Run {
-	return s.d.history.RecordOf(o.Job, timeOf(o.Firing), timeOf(o.Asked), o.Attempt)
+	node := ""
+	if laneOf(o.Chain) != shared {
+		node = s.d.node()
+	}
+	return s.d.history.RecordOf(o.Job, timeOf(o.Firing), timeOf(o.Asked), o.Attempt, node)
 }
 
 // recorded reports whether the history shows the end of an attempt, or has dropped it already.

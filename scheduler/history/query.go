@@ -75,12 +75,14 @@ func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
 	return new(*newest)
 }
 
-// RecordOf returns the record of one attempt of a firing on any node, nil if there is none.
-func (h *DB) RecordOf(job string, firing, repeat time.Time, attempt int) (found *Run) {
+// RecordOf returns the record of one attempt of a firing on a node, or with "" the one that the cluster has
+// granted; nil if there is none.
+func (h *DB) RecordOf(job string, firing, repeat time.Time, attempt int, node string) (found *Run) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	for k := range h.book.allRuns(job) {
-		if r := &k.value; r.Firing.Equal(firing) && r.Repeat.Equal(repeat) && r.Attempt == attempt {
+		r := &k.value
+		if r.Firing.Equal(firing) && r.Repeat.Equal(repeat) && r.Attempt == attempt && (r.Node == node || node == "" && r.AloneSince.IsZero()) {
 			found = new(*r)
 		}
 	}
