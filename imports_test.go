@@ -104,6 +104,7 @@ var mayImport = map[string][]string{
 	"test/realstore/cache": {},
 	"test/testcluster":     {"api", "internal/pki", "test/testutil"},
 	"test/netcluster":      {"api", "test/testcluster", "test/testutil"},
+	"test/agentsim":        {},
 	"test/chaos":           {},
 	"test/chaos/judge":     {"api"}, // the outside checker knows nothing of the internals
 	"test/doctest":         {},
@@ -137,6 +138,7 @@ var testsMayImport = map[string][]string{
 	"lease/consul":     {"store", "lease/leasetest", "test/realstore", "test/testcluster"},
 	"test/e2e":         {"test/testcluster", "test/netcluster", "test/smtptest", "api", "election"},
 	"test/chaos":       {"api", "test/chaos/judge", "test/testcluster", "test/realstore"},
+	"test/agentsim":    {"agent", "api", "lease", "scheduler", "scheduler/run"},
 	"test/storetest":   {"test/testcluster", "test/realstore", "api"},
 	"test/nettest":     {"test/testcluster", "test/netcluster", "api", "election"},
 	"test/simulation":  {"core/..."},

@@ -179,7 +179,7 @@ func (a *Agent) Start(ctx context.Context) error {
 	a.alarms.Start()
 	a.archive.Start()
 	a.drains.Start()
-	if !a.opts.Dev {
+	if !a.opts.Dev && a.opts.Machine == nil {
 		a.watch = watch.Start(a.log, a.fileMatters, a.reloadIfChanged)
 		a.watch.Watch(a.config.Load())
 		a.down.push("file watch", a.watch.Stop)

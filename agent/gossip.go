@@ -47,7 +47,7 @@ func (b *gossipBackend) Adopt(next *config.Cluster, set jobSet) {
 // manager.
 func (a *Agent) gossipConfig(cluster *config.Cluster) gossip.Config {
 	g := cluster.Gossip
-	return gossip.Config{
+	cfg := gossip.Config{
 		NodeName:        a.node(),
 		InstanceID:      a.instanceID,
 		Tags:            cluster.Tags,
@@ -69,6 +69,10 @@ func (a *Agent) gossipConfig(cluster *config.Cluster) gossip.Config {
 		Logger:          a.logs.Root,
 		Now:             a.opts.now,
 	}
+	if m := a.opts.Machine; m != nil {
+		cfg.Bind, cfg.Dial = m.Bind, m.Dial
+	}
+	return cfg
 }
 
 func (a *Agent) newGossip(cluster *config.Cluster, pinned *gossip.Pinned, set jobSet, replica *gossip.Replica) (backend, error) {

@@ -117,7 +117,7 @@ func (a *Agent) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
 		return nil, err
 	}
 	origin, _ := a.history.Origin()
-	m, err := lease.New(lease.Config{
+	cfg := lease.Config{
 		Backend:  cluster.Backend,
 		Identity: id,
 		Holder:   scheduler.HolderOf(origin),
@@ -127,7 +127,11 @@ func (a *Agent) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
 		Received: a.peers.received,
 		Metrics:  a.metrics.Sink,
 		Logger:   a.logs.Root,
-	})
+	}
+	if a.opts.Machine != nil {
+		a.opts.Machine.Connect(&cfg)
+	}
+	m, err := lease.New(cfg)
 	if err != nil {
 		_ = store.Close() // it holds nothing yet
 		return nil, err

@@ -1,12 +1,16 @@
 package agent
 
 import (
+	"context"
 	"io"
+	"net"
 	"net/http"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/tlscheck"
+	"github.com/yacron2/yacron2/lease"
+	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -35,10 +39,26 @@ type Options struct {
 	// Handover has what Agent.HandOver wrote before this program was executed; nil otherwise.
 	Handover io.Reader
 
+	// Machine replaces the host in a simulation; nil otherwise.
+	Machine Machine
+
 	// For tests:
 	now        func() time.Time                // wall clock that peers see; nil: the real one
 	wrapAPI    func(http.Handler) http.Handler // nil: none
 	maxStreams int                             // event streams that may be open; 0: the default
+}
+
+// Machine has the processes and the network of an agent that runs in simulated time. Such an agent watches neither
+// its files nor the clock.
+type Machine interface {
+	scheduler.Runner
+	// Bind and Dial are those of gossip.Config.
+	Bind(address string) (net.Listener, error)
+	Dial(ctx context.Context, network, address string) (net.Conn, error)
+	// Connect replaces the store and the clock of a lease backend.
+	Connect(*lease.Config)
+	// Serve receives the handler of the HTTP API.
+	Serve(http.Handler)
 }
 
 // Load reads the configuration as New and Reload do, without applying it.

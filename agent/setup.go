@@ -195,6 +195,9 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	if a.opts.wrapAPI != nil {
 		handler = a.opts.wrapAPI(handler)
 	}
+	if a.opts.Machine != nil {
+		a.opts.Machine.Serve(handler)
+	}
 	a.web = httpapi.NewServer(log.Named("http"), handler)
 	a.down.push("http", a.web.Stop)
 	a.down.push("cluster", a.stopCluster)
@@ -249,6 +252,9 @@ func (a *Agent) openHistory(log hclog.Logger, cfg *config.Config) (*history.DB, 
 
 // watchClock returns a channel that signals when the wall clock is set, or nil if that is unavailable.
 func (a *Agent) watchClock(log hclog.Logger) <-chan struct{} {
+	if a.opts.Machine != nil {
+		return nil
+	}
 	watch, err := scheduler.WatchClock()
 	if err != nil {
 		log.Debug("cannot watch for clock changes; polling instead", "reason", err)
@@ -265,6 +271,9 @@ func (r reapingRunner) Start(spec run.Spec) scheduler.Process { return r.reaper.
 
 // newRunner returns the process runner. As PID 1 in a container, it also reaps orphans.
 func (a *Agent) newRunner(log hclog.Logger) scheduler.Runner {
+	if a.opts.Machine != nil {
+		return a.opts.Machine
+	}
 	if !run.IsReaper() {
 		return scheduler.ProcessRunner{}
 	}

@@ -373,7 +373,7 @@ func (n *testNode) prepare() *testNode {
 	if n.fixed {
 		config.Listen = n.address
 	}
-	config.listen = func(addr string) (net.Listener, error) {
+	config.Bind = func(addr string) (net.Listener, error) {
 		ln, err := net.Listen("tcp", addr)
 		if err == nil {
 			n.address = ln.Addr().String()
@@ -387,10 +387,10 @@ func (n *testNode) prepare() *testNode {
 	if config.Peers == nil {
 		config.Peers = n.cluster.peersOf(n.host)
 	}
-	config.dial = n.cluster.wires.dial(n.host)
+	config.Dial = n.cluster.wires.dial(n.host)
 	if wrap := n.cluster.wrap; wrap != nil {
-		dial := config.dial
-		config.dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		dial := config.Dial
+		config.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := dial(ctx, network, address)
 			if err != nil {
 				return nil, err

@@ -90,9 +90,11 @@ type Config struct {
 	// Replica that New makes; nil is time.Now.
 	Now func() time.Time
 
+	// Bind and Dial replace TCP, unless they are nil.
+	Bind func(addr string) (net.Listener, error)
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+
 	// Overridden by tests.
-	listen func(addr string) (net.Listener, error)
-	dial   func(ctx context.Context, network, address string) (net.Conn, error)
 	// stallTimeout limits an inbound handshake, its hello, and a clock measurement.
 	stallTimeout time.Duration
 	// inboundKeepAlive is long because the accepting end of a session only has to clean up.
@@ -118,15 +120,17 @@ func (c *Config) setDefaults() {
 	if c.Met == nil {
 		c.Met = func(string) {}
 	}
-	if c.listen == nil {
-		c.listen = listenTCP
-	}
-	if c.dial == nil {
-		c.dial = new(net.Dialer).DialContext
+	if c.Dial == nil {
+		c.Dial = new(net.Dialer).DialContext
 	}
 }
 
-func listenTCP(addr string) (net.Listener, error) { return net.Listen(bind.TCP(addr)) }
+func (c *Config) listen() (net.Listener, error) {
+	if c.Bind != nil {
+		return c.Bind(c.Listen)
+	}
+	return net.Listen(bind.TCP(c.Listen))
+}
 
 func (c *Config) credentials() *credentials {
 	return &credentials{pinned: c.Pinned, caFile: c.CAFile, certFile: c.CertFile, keyFile: c.KeyFile}
@@ -217,7 +221,7 @@ func (c *Config) CheckCertificates() error { return c.credentials().load() }
 
 // CheckListen binds the address for a moment, and returns why that cannot be done.
 func (c *Config) CheckListen() error {
-	ln, err := listenTCP(c.Listen)
+	ln, err := c.listen()
 	if err != nil {
 		return err
 	}

@@ -67,7 +67,7 @@ func (l *link) fallbackAddresses() []string {
 func (l *link) connectTo(ctx context.Context, slot *slot, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, l.m.cfg.ConnectTimeout)
 	defer cancel()
-	raw, err := l.m.cfg.dial(ctx, "tcp", address)
+	raw, err := l.m.cfg.Dial(ctx, "tcp", address)
 	if err != nil {
 		return err
 	}

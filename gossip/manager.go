@@ -125,7 +125,7 @@ func (m *Manager) Start(ctx context.Context) error {
 		m.log.Error("this node runs no Leader or PreferLeader job", "reason", p.Barred)
 		return nil
 	}
-	ln, err := m.cfg.listen(m.cfg.Listen)
+	ln, err := m.cfg.listen()
 	if err != nil {
 		return fmt.Errorf("listen for peers: %w", err)
 	}

@@ -109,7 +109,7 @@ func TestCheckListen(t *testing.T) {
 
 // 0.0.0.0 is IPv4, and nothing else is served there by the way.
 func TestListenTCPServesTheFamilyThatIsNamed(t *testing.T) {
-	ln, err := listenTCP("0.0.0.0:0")
+	ln, err := (&Config{Listen: "0.0.0.0:0"}).listen()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,55 @@
+package agentsim
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"testing"
+	"testing/synctest"
+
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+var setups = []setup{
+	{name: "single", size: 1},
+	{name: "gossip", size: 3},
+	{name: "spread", size: 3, spread: true},
+	{name: "wipes", size: 3, wipes: true},
+	{name: "five", size: 5, spread: true, wipes: true},
+	{name: "volatile", size: 3, wipes: true, volatile: true},
+	{name: "resize", size: 5, resizes: true},
+	{name: "regroup", size: 3, regroups: true},
+	{name: "single-regroup", size: 1, regroups: true},
+	{name: "store", size: 3, leases: true},
+	{name: "store-wipes", size: 3, leases: true, wipes: true},
+}
+
+// TestAgents runs each setup with YACRON2_SIM_RUNS seeds, from YACRON2_SIM_SEED on.
+func TestAgents(t *testing.T) {
+	first, _ := strconv.ParseUint(os.Getenv("YACRON2_SIM_SEED"), 10, 64)
+	runs, err := strconv.ParseUint(os.Getenv("YACRON2_SIM_RUNS"), 10, 64)
+	if err != nil {
+		runs = 1
+	}
+	for seed := first; seed < first+runs; seed++ {
+		for _, s := range setups {
+			if testing.Short() && s.size > 1 {
+				continue
+			}
+			t.Run(fmt.Sprint(s.name, "-", seed), func(t *testing.T) {
+				// Libraries pool timers, which must not pass from one bubble to the next. This empties the pools.
+				runtime.GC()
+				runtime.GC()
+				synctest.Test(t, func(t *testing.T) {
+					if w := simulate(t, s, seed); t.Failed() {
+						file := filepath.Join(t.ArtifactDir(), "log")
+						testutil.Must(t, os.WriteFile(file, []byte(w.log.String()), 0o600))
+						t.Logf("with -artifacts, the log is kept in %s", file)
+					}
+				})
+			})
+		}
+	}
+}

@@ -1,0 +1,246 @@
+package agentsim
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// check compares what really happened with the promises, and with what each node shows.
+func (w *world) check() {
+	var processes []*process
+	w.locked(func() { processes = slices.Clone(w.processes) })
+	processes = slices.DeleteFunc(processes, func(p *process) bool { return p.result.StartedAt.After(w.began.Add(calmTo)) })
+	for _, p := range processes {
+		<-p.done
+	}
+	w.checkStarts(processes)
+	w.checkCalm(processes)
+	for _, n := range w.nodes {
+		page := get[api.RunPage](n, "/runs?limit=1000")
+		for next := page; next.NextCursor != ""; page.Runs = append(page.Runs, next.Runs...) {
+			next = get[api.RunPage](n, "/runs?limit=1000&cursor="+next.NextCursor)
+		}
+		if !w.volatile { // it keeps only the newest records
+			n.checkRecords(processes, page.Runs)
+			n.checkFirings(processes, page.Runs)
+		}
+		n.checkAudit()
+		n.checkStatus()
+	}
+}
+
+func (w *world) broken(rule string, about ...any) {
+	w.t.Helper()
+	w.t.Errorf("%s: %v", rule, about)
+}
+
+// hit reports whether a node had a fault at some time of a period.
+func (w *world) hit(n *node, from, to time.Time, match func(fault) bool) bool {
+	return slices.ContainsFunc(w.faults, func(f fault) bool {
+		return (n == nil || slices.Contains(f.nodes, n)) && !f.from.After(to) && !f.to.Before(from) && match(f)
+	})
+}
+
+func anyFault(f fault) bool { return f.kind != "reload" }
+func down(f fault) bool     { return slices.Contains(downs, f.kind) }
+func wipe(f fault) bool     { return f.wipe }
+
+// repeated reports whether a backfill may repeat a firing: the job follows the one that was asked for, or a
+// majority has lost its data.
+func (w *world) repeated(step string, firing time.Time) bool {
+	kept := slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return w.hit(n, firing, firing.Add(time.Minute), wipe) })
+	if !w.leases && len(kept) <= w.size/2 && slices.Contains(w.backfills, attempt{job: step, firing: firing}) {
+		return true
+	}
+	var before []string
+	for _, e := range w.editions {
+		after, _ := e[step]["after"].([]string)
+		before = append(before, after...)
+	}
+	slices.Sort(before)
+	return slices.ContainsFunc(slices.Compact(before), func(job string) bool {
+		return slices.Contains(w.backfills, attempt{job: job, firing: firing}) || w.repeated(job, firing)
+	})
+}
+
+func (w *world) checkStarts(processes []*process) {
+	for i, p := range processes {
+		for _, old := range processes[:i] {
+			began, ended := p.result.StartedAt, old.result.FinishedAt
+			once := w.size == 1 || w.always(p.job, "clusterPolicy", leader) ||
+				old.on.node == p.on.node && !w.hit(p.on.node, p.firing, began, anyFault) && w.always(p.job, "clusterPolicy", prefer, everyNode)
+			switch {
+			case old.attempt == p.attempt && !p.firing.IsZero() && once && !w.repeated(p.job, p.firing):
+				w.broken("twice", old, p)
+			case !ended.After(began):
+			case old.limited && p.limited:
+				w.broken("over the limit", old, p)
+			case old.job == p.job && w.always(p.job, "concurrencyPolicy", "Forbid") &&
+				(old.on == p.on || w.always(p.job, "clusterPolicy", leader) && !w.hit(nil, old.result.StartedAt.Add(-5*time.Second), began, anyFault)):
+				w.broken("overlap", old, p)
+			}
+		}
+	}
+}
+
+// checkCalm checks that all jobs run once and on time after the faults.
+func (w *world) checkCalm(processes []*process) {
+	newest, firing := w.editions[len(w.editions)-1], w.began.Add(calmFrom)
+	for name, j := range newest {
+		want := 1
+		switch {
+		case j["absent"] == true || j["enabled"] == false:
+			want = 0
+		case j["schedule"] == nil || name == "boot" || j["uses"] != nil || j["concurrencyPolicy"] != nil:
+			continue
+		case j["clusterPolicy"] == everyNode:
+			nodes, _ := j["nodes"].([]string)
+			want = cmp.Or(len(nodes), w.size)
+		}
+		starts := slices.DeleteFunc(slices.Clone(processes), func(p *process) bool { return p.job != name || !p.firing.Equal(firing) || p.number > 1 })
+		if len(starts) != want || want > 0 && starts[0].result.StartedAt.Sub(firing) > time.Second+20*w.net.latency {
+			w.broken("not as scheduled", name, j, starts)
+		}
+	}
+}
+
+// checkRecords checks that each run has a record, and that the records are true.
+func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
+	for _, p := range processes {
+		outcome := map[int]string{0: api.OutcomeSuccess, 1: api.OutcomeFailure}[p.result.ExitCode]
+		i := slices.IndexFunc(records, func(r api.RunRecord) bool {
+			// The record of a lost run may be from another node, which does not know its ID.
+			return r.Run != nil && (r.Run.ID == p.id ||
+				r.Status == api.OutcomeLost && r.Run.Node == p.on.name && !p.firing.IsZero() && p.attempt == attempt{r.Job, r.Run.Firing.UTC(), r.Run.Attempt} && p.killed)
+		})
+		switch {
+		case i < 0 && (p.result.Cancelled && !p.killed || n.hit(p.on.node, p.result.StartedAt, time.Now(), wipe)): // a replaced run has none
+		case i < 0:
+			n.broken("no record", n.name, p)
+		case records[i].Status == api.OutcomeLost && n.hit(p.on.node, p.result.StartedAt, p.result.FinishedAt.Add(time.Second), anyFault):
+		case records[i].Status == api.OutcomeLost && n.hit(p.on.node, p.result.StartedAt, time.Now(), wipe):
+		case records[i].Status != cmp.Or(outcome, api.OutcomeCancelled):
+			n.broken("false record", n.name, p, records[i].Status, records[i].Run.FailReason)
+		}
+	}
+	for _, r := range records {
+		m := r.Missed
+		if m == nil || m.Code == "fenced" || m.Code == "removed" && n.regroups || !n.always(r.Job, "clusterPolicy", leader) {
+			continue
+		}
+		for _, p := range processes {
+			if p.job == r.Job && !p.firing.Before(cmp.Or(m.First.Time, m.Firing.Time)) && !p.firing.After(m.Firing.Time) && p.result.StartedAt.Before(m.At.Time) {
+				n.broken("false miss", n.name, p, m.Code, m.Reason)
+			}
+		}
+	}
+}
+
+// checkFirings checks that firings run unless a fault prevents it, and have a record otherwise.
+func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
+	for name, j := range n.editions[0] {
+		constant := func(key string) bool { return n.always(name, key, j[key]) }
+		if j["schedule"] == nil || name == "boot" || !constant("absent") || !constant("enabled") || !constant("clusterPolicy") ||
+			!n.always(name, "schedule", every(5), every(10), every(15), every(common)) || !n.always(name, "concurrencyPolicy", nil) {
+			continue
+		}
+		period := common
+		if constant("schedule") {
+			_, _ = fmt.Sscanf(j["schedule"].(string), "*/%d", &period)
+		}
+		for at := n.began.Add(common * time.Second); at.Before(n.began.Add(calmTo)); at = at.Add(time.Duration(period) * time.Second) {
+			own := func(node string) bool { return j["clusterPolicy"] != everyNode || node == n.name }
+			if n.paused(name, at, at) || slices.ContainsFunc(processes, func(p *process) bool { return p.job == name && p.firing.Equal(at) && own(p.on.name) }) {
+				continue
+			}
+			code := ""
+			for _, r := range records {
+				if m := r.Missed; r.Job == name && m != nil && own(m.Node) && !at.Before(cmp.Or(m.First.Time, m.Firing.Time)) && !at.After(m.Firing.Time) {
+					code = m.Code
+				} else if r.Job == name && r.Run != nil && own(r.Run.Node) && r.Run.Firing.Equal(at) {
+					code = r.Status
+				}
+			}
+			free := n.always(name, "uses", nil) && n.always(name, "nodes", nil)
+			wiped := n.hit(nil, at.Add(-n.failover()), time.Now(), wipe)
+			switch {
+			case code == "" && !wiped && (free || n.always(name, "clusterPolicy", leader)):
+				n.broken("disappeared", n.name, name, clock(at))
+			case !free:
+			case j["onMissed"] == "run-all" && constant("onMissed") && constant("schedule") && !wiped && code != api.OutcomeLost:
+				n.broken("not caught up", n.name, name, clock(at), code)
+			case n.possible(j, at):
+				n.broken("not run", n.name, name, clock(at), code)
+			}
+		}
+	}
+}
+
+func (w *world) failover() time.Duration {
+	if w.leases {
+		return 2 * ttl
+	}
+	return 8 * time.Second
+}
+
+// paused reports whether a job may have been paused, or a node drained, at some time of a period.
+func (w *world) paused(name string, from, to time.Time) bool {
+	return slices.ContainsFunc(w.pauses, func(p pause) bool { return p.name == name && !p.from.After(to.Add(time.Second)) && !p.to.Before(from) })
+}
+
+// possible reports whether no fault prevented a firing. For an EveryNode job, that is the firing on this node.
+func (n *node) possible(j job, at time.Time) bool {
+	from, to := at.Add(-n.failover()), at.Add(time.Second)
+	switch j["clusterPolicy"] {
+	case everyNode:
+		return !n.hit(n, at, to, down)
+	case prefer:
+		return !n.hit(nil, at, to, func(f fault) bool { return down(f) && f.from.After(from) }) &&
+			slices.ContainsFunc(n.nodes, func(o *node) bool {
+				return !n.hit(o, at, at.Add(30*time.Second), down) && !n.paused(o.name, at, at.Add(30*time.Second))
+			})
+	}
+	healthy := slices.DeleteFunc(slices.Clone(n.nodes), func(o *node) bool { return n.hit(o, from, to, anyFault) })
+	changes := func(f fault) bool { return f.kind == "reload" || f.from.After(from) || f.to.Before(to) }
+	return len(healthy) > n.size/2 && !n.hit(nil, from, to, changes)
+}
+
+// checkAudit checks that no firing has disappeared.
+func (n *node) checkAudit() {
+	for _, j := range get[api.Audit](n, "/audit?to="+n.began.Add(calmTo).UTC().Format(time.RFC3339)).Jobs {
+		for _, f := range j.Findings {
+			// A store has only the page of a node's present disk, and no node passes on the records of another.
+			if f.Kind == api.AuditTwice || !n.leases || !n.hit(nil, f.First.Time, time.Now(), wipe) {
+				n.broken("audit", n.name, j.Name, f.Kind, clock(f.First.Time), clock(f.Last.Time), f.Node)
+			}
+		}
+		for _, p := range j.NotJudged {
+			if p.Count > 0 && !n.wipes && !n.regroups && n.always(j.Name, "clusterPolicy", leader) && n.always(j.Name, "absent", nil) && n.always(j.Name, "enabled", nil) &&
+				n.always(j.Name, "schedule", n.editions[0][j.Name]["schedule"]) && p.To.Before(n.began.Add(calmFrom)) && p.To.After(n.began) {
+				n.broken("not judged", n.name, j.Name, p.Reason, clock(p.From.Time), clock(p.To.Time))
+			}
+		}
+	}
+}
+
+// checkStatus checks that nothing is left over from the faults.
+func (n *node) checkStatus() {
+	if c := get[api.Cluster](n, "/cluster"); c.Enabled && (!n.leases && c.Agreeing != n.size || !n.volatile && len(c.Troubles) > 0 || len(c.Drained) > 0) {
+		n.broken("cluster", n.name, c.Agreeing, c.Troubles, c.Drained)
+	}
+	newest := n.editions[len(n.editions)-1]
+	for _, j := range get[[]api.Job](n, "/jobs?scope=cluster") {
+		for _, r := range j.RunningOn {
+			if time.Since(r.StartedAt.Time) > 15*time.Second {
+				n.broken("still running", n.name, j.Name, r.Node, clock(r.StartedAt.Time))
+			}
+		}
+		if j.Paused != nil || j.Owed != nil && j.Owed.First.Before(n.began.Add(faultsTo)) && newest[j.Name]["uses"] == nil && newest[j.Name]["lasts"] != 12_000 {
+			n.broken("still waiting", n.name, j.Name, j.Paused, *cmp.Or(j.Owed, new(api.Owed)))
+		}
+	}
+}

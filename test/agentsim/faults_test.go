@@ -1,0 +1,100 @@
+package agentsim
+
+import (
+	"slices"
+	"time"
+)
+
+// fault injects a fault, and plans its end. Faults can overlap.
+func (w *world) fault() {
+	n := pick(w, w.nodes[0], pick(w, w.nodes...)) // the first one leads
+	f := fault{nodes: []*node{n}, from: time.Now(), kind: pick(w, "crash", "power", "outage", "stop", "cut", "split", "link", "section")}
+	length, undo := w.upTo(pick(w, time.Second, 6*time.Second, 25*time.Second)), n.start
+	switch f.kind {
+	case "crash":
+		f.wipe = w.wipes
+		n.crash(f.wipe)
+	case "power": // its connections do not end
+		heal := w.net.cut(f.nodes, w.others(n))
+		n.crash(false)
+		undo = func() { heal(); n.start() }
+	case "outage":
+		f.nodes = w.nodes
+		for _, n := range f.nodes {
+			n.crash(false)
+		}
+		undo = func() {
+			for _, i := range w.rand.Perm(w.size) {
+				w.nodes[i].start()
+				sleep(w.upTo(pick(w, time.Millisecond, time.Second)))
+			}
+		}
+	case "stop":
+		if n.running != nil {
+			n.running.stop(n.running.alive)
+		}
+	case "split":
+		f.nodes = w.nodes[:1+w.rand.IntN(w.size)]
+		fallthrough
+	case "cut":
+		undo = w.net.cut(f.nodes, append(w.others(f.nodes...), w.store.node))
+	case "link":
+		f.nodes = append(f.nodes, pick(w, w.nodes...))
+		undo = w.net.cut(f.nodes[:1], f.nodes[1:])
+	case "section": // its backend restarts
+		n.timeout, length = 1-n.timeout, 0
+		n.load()
+	}
+	w.during(f, length, undo)
+}
+
+// during notes a fault, and undoes it after a time.
+func (w *world) during(f fault, length time.Duration, undo func()) {
+	f.wipe = f.wipe || w.volatile && slices.Contains(downs, f.kind)
+	w.note("FAULT %s of %v for %v, wipe %v", f.kind, f.nodes, length, f.wipe)
+	w.after(length, func() {
+		undo()
+		w.note("END of %s of %v", f.kind, f.nodes)
+		f.to = time.Now()
+		w.faults = append(w.faults, f)
+	})
+}
+
+// downs are the kinds of fault that end agents.
+var downs = []string{"crash", "power", "outage", "stop", "leave"}
+
+// rollOut changes the jobs, on each node at another time.
+func (w *world) rollOut() {
+	for range 1 + w.rand.IntN(3) {
+		w.edit()
+	}
+	if w.regroups {
+		w.regroup()
+	}
+	w.loadAll("reload")
+}
+
+func (w *world) loadAll(kind string) {
+	pace := pick(w, 10*time.Millisecond, time.Second, 12*time.Second)
+	for _, n := range w.nodes {
+		w.after(w.upTo(pace), n.load)
+	}
+	w.during(fault{nodes: w.nodes, from: time.Now(), kind: kind}, pace, func() {})
+}
+
+// resize makes the first nodes the members. The others are stopped before, and new ones are started.
+func (w *world) resize(size int) {
+	before := w.members
+	w.members = w.nodes[:size]
+	for _, n := range w.others(w.members...) {
+		if n.running != nil {
+			n.running.stop(n.running.alive)
+		}
+		w.faults = append(w.faults, fault{nodes: []*node{n}, from: time.Now(), to: w.began.Add(faultsTo + 15*time.Second), kind: "leave"})
+	}
+	for _, n := range w.members[min(size, len(before)):] {
+		n.load()
+		n.start()
+	}
+	w.loadAll("resize")
+}

@@ -1,0 +1,151 @@
+package agentsim
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+)
+
+type object = map[string]any
+
+// job has the keys of a job, and three of its own: lasts and fails for its command, and absent.
+type job object
+
+// edition is a version of the job file, by name.
+type edition map[string]job
+
+const (
+	leader, prefer, everyNode = "Leader", "PreferLeader", "EveryNode"
+
+	limit    = "db"
+	deadline = 4  // seconds
+	common   = 30 // seconds; all schedules have its multiples
+)
+
+func every(seconds int) string { return fmt.Sprintf("*/%d * * * * * *", seconds) }
+
+func retries(n, delay int) object {
+	return object{"retry": object{"maximumRetries": n, "initialDelay": delay, "maximumDelay": delay}}
+}
+
+func firstEdition() edition {
+	e := edition{
+		"tick":   {"schedule": every(5)},
+		"all":    {"onMissed": "run-all", "lasts": 1500},
+		"once":   {"onMissed": "run-once"},
+		"forbid": {"concurrencyPolicy": "Forbid", "lasts": 12_000},
+		"flaky":  {"onFailure": retries(2, 2), "fails": 2},
+		"slot-1": {"uses": []string{limit}, "lasts": 2000},
+		"slot-2": {"uses": []string{limit}, "lasts": 1000, "onMissed": "run-all"},
+
+		"prefer":     {"clusterPolicy": prefer, "lasts": 1000},
+		"prefer-all": {"clusterPolicy": prefer, "onMissed": "run-all", "onFailure": retries(1, 3), "fails": 3},
+		"every":      {"clusterPolicy": everyNode},
+		"chameleon":  {},
+		"rover":      {},
+		"boot":       {"schedule": "@reboot", "onFailure": retries(1, 3), "fails": 2},
+		"assets":     {"schedule": every(15)},
+
+		"dump":  {"schedule": every(15), "lasts": 1000},
+		"left":  {"after": []string{"dump"}, "onFailure": retries(2, 1), "fails": 3, "lasts": 2000},
+		"right": {"after": []string{"dump"}, "fails": 5, "lasts": 500},
+		"gate":  {"after": []string{"left", "right"}, "approval": true},
+		"ship":  {"after": []string{"gate"}},
+		"tidy":  {"after": []string{"left", "right"}, "triggerRule": "all_done"},
+
+		"fetch": {"clusterPolicy": prefer, "schedule": every(15), "lasts": 1000},
+		"store": {"clusterPolicy": prefer, "after": []string{"fetch"}, "lasts": 1000},
+	}
+	for _, j := range e {
+		if j["after"] == nil && j["schedule"] == nil {
+			j["schedule"] = every(10)
+		}
+		if j["clusterPolicy"] == nil {
+			j["clusterPolicy"] = leader
+		}
+	}
+	return e
+}
+
+func (e edition) names() []string { return slices.Sorted(maps.Keys(e)) }
+
+// file returns the content of the job file.
+func (e edition) file() object {
+	var list []job
+	for _, name := range e.names() {
+		j := maps.Clone(e[name])
+		if j["absent"] == true {
+			continue
+		}
+		lasts, _ := j["lasts"].(int)
+		fails, _ := j["fails"].(int)
+		if j["name"] = name; j["approval"] == nil {
+			j["command"] = fmt.Sprint(lasts, fails, j["uses"] != nil)
+		}
+		if j["schedule"] != nil && j["clusterPolicy"] != prefer {
+			j["startingDeadline"] = deadline
+		}
+		maps.DeleteFunc(j, func(key string, value any) bool {
+			return value == nil || key == "lasts" || key == "fails" || key == "absent"
+		})
+		list = append(list, j)
+	}
+	return object{"jobs": list, "limits": object{limit: 1}}
+}
+
+// edit adds an edition in which one key of one job has another value.
+func (w *world) edit() {
+	e := maps.Clone(w.editions[len(w.editions)-1])
+	name := pick(w, slices.DeleteFunc(e.names(), func(name string) bool { return slices.Contains([]string{"tick", "gate", "boot", "assets"}, name) })...)
+	j := maps.Clone(e[name])
+	choices := map[string][]any{
+		"lasts":     {0, 300, 2000},
+		"onFailure": {nil, retries(2, 1), retries(1, 7)},
+		"fails":     {0, 3},
+		"uses":      {nil, nil, []string{limit}},
+	}
+	if j["schedule"] != nil {
+		choices["schedule"] = []any{every(10), every(15), every(common)}
+		choices["onMissed"] = []any{nil, "run-once", "run-all"}
+		choices["concurrencyPolicy"] = []any{nil, "Forbid", "Replace"}
+	}
+	if len(w.nodes) > 1 {
+		choices["nodes"] = []any{nil, []string{"b", "c"}, []string{"c"}}
+	}
+	if !slices.Contains([]string{"dump", "left", "right", "fetch"}, name) { // no step follows it
+		choices["absent"], choices["enabled"] = []any{nil, true}, []any{nil, false}
+	}
+	if w.regroups && name == "dump" {
+		delete(choices, "schedule") // first jobs of a chain have the same
+	}
+	key := pick(w, slices.Sorted(maps.Keys(choices))...)
+	if j[key] = pick(w, choices[key]...); name == "chameleon" {
+		j["clusterPolicy"] = pick(w, leader, prefer, everyNode)
+	}
+	e[name] = j
+	w.note("edition %d: %s is %v", len(w.editions), name, j)
+	w.editions = append(w.editions, e)
+}
+
+// regroup adds an edition in which a job belongs to another chain.
+func (w *world) regroup() {
+	e := maps.Clone(w.editions[len(w.editions)-1])
+	name := pick(w, "rover", "right")
+	j := maps.Clone(e[name])
+	if name == "right" { // the chain gets another name
+		j["after"] = pick(w, []string{"dump"}, []string{"dump", "assets"})
+	} else if j["after"], j["schedule"] = nil, every(10); w.rand.IntN(3) > 0 {
+		j["after"], j["schedule"], j["onMissed"], j["concurrencyPolicy"] = []string{pick(w, "dump", "tick")}, nil, nil, nil
+	}
+	e[name] = j
+	w.note("edition %d: %s is %v", len(w.editions), name, j)
+	w.editions = append(w.editions, e)
+}
+
+// always reports whether a key of a job has one of some values in all editions.
+func (w *world) always(name, key string, values ...any) bool {
+	return !slices.ContainsFunc(w.editions, func(e edition) bool {
+		return !slices.ContainsFunc(values, func(v any) bool { return reflect.DeepEqual(v, e[name][key]) })
+	})
+}

@@ -1,0 +1,208 @@
+package agentsim
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing/synctest"
+	"time"
+
+	"github.com/yacron2/yacron2/agent"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// node is a host. Only the goroutine of the test changes it.
+type node struct {
+	*world
+	name    string
+	address netip.AddrPort
+	dir     string
+	lives   int      // each has its own dataDir, because a crashed agent goes on writing to the old one
+	running *machine // nil: no agent is running or stopping
+	timeout int      // a change of it restarts the backend
+}
+
+// machine is a node from one start of its agent to the end.
+type machine struct {
+	*node
+	agent    *agent.Agent
+	handler  http.Handler
+	alive    context.Context // until its power fails
+	kill     context.CancelFunc
+	turn     chan struct{} // full during a reload or a stop: waiting for a mutex would halt the simulated time
+	stopping bool
+	stopped  atomic.Bool
+}
+
+// Serve implements agent.Machine.
+func (m *machine) Serve(h http.Handler) { m.handler = h }
+
+func (n *node) file(name string) string { return filepath.Join(n.dir, name) }
+func (n *node) dataDir() string         { return n.file(fmt.Sprint("data", n.lives)) }
+
+func (n *node) write(name string, content any) {
+	data, err := json.MarshalIndent(content, "", " ")
+	testutil.Must(n.t, err)
+	testutil.Must(n.t, os.WriteFile(n.file(name), data, 0o600))
+}
+
+// install writes the files of a node.
+func (n *node) install(ca *pki.CA) {
+	testutil.Must(n.t, os.Mkdir(n.dir, 0o700))
+	pair, err := ca.Issue(pki.CertOptions{CommonName: n.name, IPs: []net.IP{n.address.Addr().AsSlice()}, NotBefore: time.Now(), NotAfter: time.Now().AddDate(1, 0, 0)})
+	testutil.Must(n.t, err)
+	testutil.Must(n.t, pair.Write(n.file("cert"), n.file("key"), true))
+	testutil.Must(n.t, os.WriteFile(n.file("ca"), ca.CertPEM(), 0o600))
+	n.load()
+}
+
+// section returns the cluster section.
+func (n *node) section() object {
+	section := object{"connectTimeout": 4 + n.timeout}
+	if n.leases {
+		section["backend"], section["etcd"] = "etcd", object{"endpoints": []string{"http://127.0.0.1:1"}, "ttl": ttl.Seconds()} // see Connect
+		return section
+	}
+	var peers []object
+	for _, peer := range n.members {
+		if peer != n {
+			peers = append(peers, object{"host": peer.address.String()})
+		}
+	}
+	section["listen"], section["electLeader"], section["peers"] = n.address.String(), true, peers
+	if section["tls"] = (object{"ca": n.file("ca"), "cert": n.file("cert"), "key": n.file("key")}); n.spread {
+		section["distribution"] = "spread"
+	}
+	return section
+}
+
+func (n *node) String() string { return n.name }
+
+// Write adds a line of the agent's log to that of the run.
+func (m *machine) Write(line []byte) (int, error) {
+	if m.alive.Err() == nil && !bytes.Contains(line, []byte("agent: configuration: ")) && !bytes.Contains(line, []byte("job started")) {
+		_, text, _ := bytes.Cut(bytes.TrimSpace(line), []byte(" "))
+		m.note("%s %s", m.name, text)
+	}
+	return len(line), nil
+}
+
+// start starts the agent of a member, once the one before it has stopped.
+func (n *node) start() {
+	if !slices.Contains(n.members, n) || n.up() {
+		return
+	}
+	if m := n.running; m != nil && !m.stopped.Load() {
+		n.during(fault{nodes: []*node{n}, from: time.Now(), kind: "stop"}, time.Second, n.start)
+		return
+	}
+	m := &machine{node: n, turn: make(chan struct{}, 1)}
+	m.alive, m.kill = context.WithCancel(n.over)
+	options := agent.Options{ConfigDirs: []string{n.dir}, NodeName: n.name, Stdout: m, Stderr: m, Machine: m}
+	if !n.volatile {
+		options.DataDir = n.dataDir()
+	}
+	var err error
+	m.agent, err = agent.New(options)
+	testutil.Must(n.t, err)
+	testutil.Must(n.t, m.agent.Start(n.over))
+	n.running = m
+}
+
+// up reports whether the node has an agent that is not stopping.
+func (n *node) up() bool { return n.running != nil && !n.running.stopping }
+
+// inTurn calls do in the background, after the reloads and stops before it.
+func (m *machine) inTurn(do func()) {
+	m.background.Go(func() {
+		m.turn <- struct{}{}
+		defer func() { <-m.turn }()
+		do()
+	})
+}
+
+// stop begins to stop the agent. When ctx ends, that cancels its jobs.
+func (m *machine) stop(ctx context.Context) {
+	if !m.stopping {
+		m.stopping = true
+		m.inTurn(func() {
+			defer m.stopped.Store(true)
+			if err := m.agent.Stop(ctx); err != nil && ctx.Err() == nil {
+				m.t.Errorf("%s: %v", m.name, err)
+			}
+		})
+	}
+}
+
+// crash ends the agent and its jobs at once. The next one finds what it has written so far, unless the disk is lost.
+func (n *node) crash(wipe bool) {
+	synctest.Wait()
+	old := n.dataDir()
+	n.lives++
+	testutil.Must(n.t, os.Mkdir(n.dataDir(), 0o700))
+	if !wipe && !n.volatile {
+		testutil.Must(n.t, os.CopyFS(n.dataDir(), os.DirFS(old)))
+	}
+	if m := n.running; m != nil {
+		m.kill()
+		m.stop(m.alive)
+	}
+	n.running = nil
+}
+
+// load gives the node the newest files.
+func (n *node) load() {
+	synctest.Wait()
+	n.note("%s gets edition %d and the members %v", n.name, len(n.editions)-1, n.members)
+	if n.write("jobs.yaml", n.editions[len(n.editions)-1].file()); n.size > 1 {
+		n.write("cluster.yaml", object{"cluster": n.section()})
+	}
+	if m := n.running; n.up() {
+		m.inTurn(func() {
+			if err := m.agent.Reload(m.alive); err != nil && m.alive.Err() == nil && !strings.Contains(err.Error(), "stopping") {
+				m.t.Errorf("%s: %v", m.name, err)
+			}
+			for c := (api.Cluster{}); m.leases && m.call(http.MethodGet, "/cluster", nil, &c) == nil && !c.Enabled; {
+				sleep(time.Second / 10) // its backend restarts, under a mutex
+			}
+		})
+	}
+}
+
+// call sends a request to the API, and decodes the answer into out unless that is nil.
+func (m *machine) call(method, path string, body, out any) error {
+	var content []byte
+	if body != nil {
+		content, _ = json.Marshal(body) // only plain values are passed
+	}
+	ctx, cancel := context.WithTimeout(m.alive, time.Minute)
+	defer cancel()
+	request, answer := httptest.NewRequestWithContext(ctx, method, "http://localhost"+path, bytes.NewReader(content)), httptest.NewRecorder()
+	request.Header.Set("Accept", "application/json")
+	request.Header.Set("Content-Type", "application/json")
+	if m.handler.ServeHTTP(answer, request); answer.Code >= 300 {
+		return fmt.Errorf("%s %s on %s: %d %s", method, path, m.name, answer.Code, bytes.TrimSpace(answer.Body.Bytes()))
+	}
+	if out == nil {
+		return nil
+	}
+	return json.Unmarshal(answer.Body.Bytes(), out)
+}
+
+// get returns the answer to a request that must succeed.
+func get[T any](n *node, path string) (out T) {
+	testutil.Must(n.t, n.running.call(http.MethodGet, path, nil, &out))
+	return out
+}

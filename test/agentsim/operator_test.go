@@ -1,0 +1,56 @@
+package agentsim
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// post sends a request to some node in the background. It may be refused.
+func (w *world) post(path string, body any) {
+	if n := pick(w, w.nodes...); n.up() {
+		m := n.running
+		w.note("%s is asked %s %v", n.name, path, body)
+		w.background.Go(func() {
+			if err := m.call(http.MethodPost, path, body, nil); err != nil {
+				w.note("%v", err)
+			}
+		})
+	}
+}
+
+// operate does what people do.
+func (w *world) operate() {
+	name := pick(w, w.editions[0].names()...)
+	job := "/jobs/" + name
+	switch w.rand.IntN(8) {
+	case 0:
+		w.post(job+"/start", nil)
+	case 1, 2:
+		past := time.Now().Add(-w.upTo(30 * time.Second)).Truncate(5 * time.Second).UTC()
+		w.backfills = append(w.backfills, attempt{job: name, firing: past})
+		for range 2 { // two people have the same idea
+			w.post(job+"/firings/"+past.Format(time.RFC3339)+"/start", nil)
+		}
+	case 3:
+		w.post(pick(w, "/jobs/dump", "/jobs/fetch")+"/chain/start", nil)
+	case 4:
+		w.post(job+"/cancel", nil)
+	case 5, 6:
+		scope, length := pick(w, "", "?scope=cluster"), time.Second+w.upTo(25*time.Second)
+		w.pauses = append(w.pauses, pause{name, time.Now(), time.Now().Add(length)})
+		w.post(job+"/pause"+scope, api.PauseRequest{Seconds: new(length.Seconds())})
+		w.after(w.upTo(25*time.Second), func() { w.post(job+"/resume"+scope, nil) })
+	default:
+		node := pick(w, w.nodes...).name
+		w.pauses = append(w.pauses, pause{node, time.Now(), w.began.Add(calmFrom)})
+		w.post("/drain?force=true&node="+node, nil)
+		w.after(w.upTo(15*time.Second), func() { w.post("/undrain?node="+node, nil) })
+	}
+}
+
+// approve decides the oldest round that waits.
+func (w *world) approve() {
+	w.post("/jobs/gate/decision", api.DecisionRequest{Decision: pick(w, api.Approve, api.Approve, api.Reject)})
+}

@@ -1,0 +1,81 @@
+package agentsim
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// process is a run of a job. Its command says how many milliseconds it takes, and that one in so many runs fails.
+type process struct {
+	attempt
+	id      string
+	on      *machine
+	limited bool
+	cancel  context.CancelFunc
+	done    chan struct{}
+	result  run.Result // with the start at once, and the rest after done
+	killed  bool       // by a power failure
+}
+
+// attempt is what must start only once.
+type attempt struct {
+	job    string
+	firing time.Time // zero for a manual start
+	number int
+}
+
+func (p *process) String() string {
+	return fmt.Sprintf("%s %s/%d on %s at %s", p.job, clock(p.firing), p.number, p.on.name, clock(p.result.StartedAt))
+}
+
+// Start implements agent.Machine.
+func (m *machine) Start(spec run.Spec) scheduler.Process {
+	env := make(map[string]string)
+	for _, pair := range spec.Env {
+		key, value, _ := strings.Cut(pair, "=")
+		env[key] = value
+	}
+	p := &process{id: env["YACRON2_RUN_ID"], on: m, done: make(chan struct{}), result: run.Result{PID: 1, StartedAt: time.Now()}}
+	p.job = spec.JobName
+	p.firing, _ = time.Parse(time.RFC3339, env["YACRON2_FIRING"])
+	p.number, _ = strconv.Atoi(env["YACRON2_ATTEMPT"])
+	var lasts, fails uint32
+	_, _ = fmt.Sscan(spec.Argv[len(spec.Argv)-1], &lasts, &fails, &p.limited)
+	ctx, cancel := context.WithCancel(m.alive)
+	if p.cancel = cancel; m.alive.Err() == nil {
+		m.locked(func() { m.processes = append(m.processes, p) })
+		m.note("start of %v", p)
+	}
+	go func() {
+		defer close(p.done)
+		defer cancel()
+		select {
+		case <-time.After(time.Duration(lasts) * time.Millisecond):
+			if fails > 0 && crc32.ChecksumIEEE(fmt.Append(nil, m.seed, p.job, clock(p.firing), p.number))%fails == 0 {
+				p.result.ExitCode = 1
+			}
+		case <-ctx.Done():
+			select {
+			case <-time.After(time.Second / 5):
+			case <-m.alive.Done():
+			}
+			p.result.ExitCode, p.result.Cancelled, p.killed = -15, true, m.alive.Err() != nil
+		}
+		p.result.FinishedAt = time.Now()
+	}()
+	return p
+}
+
+func (p *process) PID() int              { return 1 }
+func (p *process) GivenPID() int         { return 1 }
+func (p *process) Done() <-chan struct{} { return p.done }
+func (p *process) Result() run.Result    { <-p.done; return p.result }
+func (p *process) Cancel()               { p.cancel() }
+func (p *process) Log() *run.Log         { return nil }
