@@ -474,5 +474,7 @@ func TestNoCatchUpAcrossAChangeOfBackend(t *testing.T) {
 			equal(t, backend, h.firings("j"), want)
 		}
 	}
-	agents(t, time.Hour, life("gossip"), life("gossip", "00:30/1"), life("etcd"), life("etcd", "02:30/1"), life("gossip"))
+	agents(t, time.Hour, life("gossip"), life("gossip", "00:30/1"), life("etcd"), life("etcd", "02:30/1"), life("gossip"), func(h *harness) {
+		equal(t, "missed", h.history.missedOf("j"), []string{"01:30:00 fenced", "03:30:00 fenced"})
+	})
 }

@@ -119,7 +119,8 @@ func (d *Dispatcher) Apply(plan Plan) {
 		d.loop.Reset(func(key string) bool { return laneOf(key) == shared })
 	}
 	p.elect, p.jobSet, p.applied = plan.Elect, plan.JobSet, true
-	p.backend = d.history.Values.UseBackend(plan.Backend, d.now())
+	now := d.now()
+	p.backend = d.history.Values.UseBackend(plan.Backend, now)
 	previous, keys := make(map[string]*jobChain, len(p.chains)), make(map[*entry][]string)
 	for _, c := range p.chains {
 		previous[c.key()] = c
@@ -134,7 +135,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 	p.replaceJobs(plan.Jobs)
 	p.link()
 	for _, c := range p.chains {
-		c.lane, c.since = local, millis(d.now())
+		c.lane, c.since = local, millis(now)
 		if p.shares(c.firsts[0].job) {
 			c.lane = shared
 		}

@@ -196,10 +196,8 @@ func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
 	if err != nil {
 		return read, err
 	}
-	if since := millis(d.plan.backend.Since); e.chain.lane == shared && s.Next != 0 && s.Next+core.Time(e.job.deadline().Milliseconds()) < since {
-		read.Fence = max(read.Fence, since) // the cluster has used another backend since this state was planned
-	}
-	changed := s.Imported != 0 && u.watch(key, &s)
+	changed := u.migrate(e, &s, &read.Fence)
+	changed = s.Imported != 0 && u.watch(key, &s) || changed
 	onLease := d.roles.view != nil && d.roles.view.Lease() != nil && e.chain.lane == shared
 	fence := read.Fence
 	if s.Timetable == 0 { // no owner has written it yet
@@ -232,6 +230,24 @@ func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
 		read.Value = s.Encode(key)
 	}
 	return read, nil
+}
+
+// migrate fences the firings that were due while the cluster used another backend, or changed to this one. A new
+// state continues after the newest record, so that they get one too. It reports whether s has changed.
+func (u *upgrade) migrate(e *entry, s *core.State, fence *core.Time) (changed bool) {
+	c, since := e.chain, millis(u.d.plan.backend.Since)
+	if c.lane != shared || since == 0 {
+		return false
+	}
+	if s.Timetable == 0 && c.since <= since && u.d.roles.Role(c.key(), c.name) != core.Elsewhere {
+		if last := millis(u.newestFiring(e.job)); last != 0 && c.table.Prev(since) > last {
+			s.Timetable, s.Since, s.Decided, s.Next, changed = c.table.Sum, last, last, c.table.Next(last), true
+		}
+	}
+	if changed || s.Next != 0 && s.Next+core.Time(e.job.deadline().Milliseconds()) < since {
+		*fence = max(*fence, since)
+	}
+	return changed
 }
 
 // legacy returns how far the old version had got in the lane of a chain, nil if that is not known.

@@ -151,20 +151,24 @@ func (h *DB) AddRun(run Run) error {
 	output := LastOutput(run.Output)
 	run.Output = nil
 	return h.change(func() {
-		if run.Inferred && h.book.outdated(&record[Run]{value: run}) {
+		k := h.endRun(run, output)
+		if k == nil {
 			return
 		}
-		h.book.dropOthers(&run)
-		k := h.endRun(run, output)
 		h.writer.writeAhead(&k.value)
-		h.book.dropMissed(&k.value)
 		h.publish(Entry{Number: k.number, Run: &k.value})
 		h.sweep()
 	})
 }
 
-// endRun replaces a started run of this node by its final record; mu is held.
+// endRun replaces the records of a run by its final one. It returns nil if that is inferred, and a better one is
+// known; mu is held.
 func (h *DB) endRun(run Run, output []Line) *record[Run] {
+	if run.Inferred && h.book.outdated(&record[Run]{value: run}) {
+		return nil
+	}
+	h.book.dropOthers(&run)
+	h.book.dropMissed(&run)
 	h.book.own.started.end(run.ID)
 	delete(h.starting, run.ID)
 	h.writer.delete(key{bucketStarted, run.ID})

@@ -236,3 +236,18 @@ func TestAcceptedClusterPauseSurvivesACrash(t *testing.T) {
 		return paused
 	})
 }
+
+// The file has another node's run as in progress, and only the log has the record that this node wrote in its place.
+func TestInferredRecordEndsItsRunAfterACrash(t *testing.T) {
+	f, path := openUncommitted(t)
+	run := Run{ID: "1", Job: "j", Node: "other", Firing: time.Now(), Attempt: 1, StartedAt: time.Now()}
+	f.Replica.Merge(Batch{Origin: "other", Node: "other", Upto: 1, Entries: []Entry{{Number: 1, Run: new(run)}}})
+	must(t, f.flush(t.Context()))
+	run.Inferred, run.Outcome, run.FinishedAt = true, Lost, time.Now()
+	must(t, f.AddRun(run))
+	must(t, f.AddStarting(t.Context(), nil, false)) // waits for the log
+	next := openPath(t, crashed(t, path))
+	if running, ended := next.Running("j"), next.ClusterRuns("j", 9); len(running) > 0 || len(ended) != 1 {
+		t.Errorf("running: %+v; ended: %+v", running, ended)
+	}
+}
