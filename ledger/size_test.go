@@ -80,6 +80,7 @@ func TestPagesFit(t *testing.T) {
 					Output: slices.Repeat([]history.Line{{Text: strings.Repeat("x", 100)}}, history.OutputLines)})
 				writer.store.AddStarted(history.Run{ID: "newest", Job: "k", Node: "writer"})
 				b := smallBoard{board{make(chan []byte, 1)}}
+				synctest.Wait() // or a page of news may replace the first one
 				writer.Post(b)
 				wait(time.Second)
 				if len(b.pages) == 0 {
