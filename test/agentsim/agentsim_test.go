@@ -24,6 +24,7 @@ var setups = []setup{
 	{name: "single-regroup", size: 1, regroups: true},
 	{name: "store", size: 3, leases: true},
 	{name: "store-wipes", size: 3, leases: true, wipes: true},
+	{name: "migrate", size: 3, migrates: true},
 }
 
 // TestAgents runs each setup with YACRON2_SIM_RUNS seeds, from YACRON2_SIM_SEED on.

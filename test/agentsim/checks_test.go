@@ -18,6 +18,7 @@ func (w *world) check() {
 		<-p.done
 	}
 	w.checkStarts(processes)
+	w.checkOrder(processes)
 	w.checkCalm(processes)
 	for _, n := range w.nodes {
 		page := get[api.RunPage](n, "/runs?limit=1000")
@@ -53,7 +54,8 @@ func wipe(f fault) bool     { return f.wipe }
 // majority has lost its data.
 func (w *world) repeated(step string, firing time.Time) bool {
 	kept := slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return w.hit(n, firing, firing.Add(time.Minute), wipe) })
-	if !w.leases && len(kept) <= w.size/2 && slices.Contains(w.backfills, attempt{job: step, firing: firing}) {
+	asked := attempt{job: step, firing: firing}
+	if slices.Contains(w.repeats, asked) || !w.leases && len(kept) <= w.size/2 && slices.Contains(w.backfills, asked) {
 		return true
 	}
 	var before []string
@@ -87,6 +89,26 @@ func (w *world) checkStarts(processes []*process) {
 	}
 }
 
+// checkOrder checks that a retry follows an attempt that did not succeed, and a step the jobs before it.
+func (w *world) checkOrder(processes []*process) {
+	for i, p := range processes {
+		ended := func(job string, number int, success bool) bool {
+			return slices.ContainsFunc(processes[:i], func(old *process) bool {
+				return old.job == job && old.firing.Equal(p.firing) && (number == 0 || old.number == number) &&
+					(old.result.ExitCode == 0) == success && !old.result.FinishedAt.After(p.result.StartedAt)
+			})
+		}
+		if p.number > 1 && !ended(p.job, p.number-1, false) && !w.hit(nil, p.firing, p.result.StartedAt, down) {
+			w.broken("retry without a failure", p)
+		}
+		before := map[string]string{"left": "dump", "right": "dump", "ship": "left", "store": "fetch"}[p.job]
+		manual := p.firing.IsZero() || slices.ContainsFunc(w.backfills, func(b attempt) bool { return b.firing.Equal(p.firing) })
+		if before != "" && !manual && !ended(before, 0, true) {
+			w.broken("out of order", p)
+		}
+	}
+}
+
 // checkCalm checks that all jobs run once and on time after the faults.
 func (w *world) checkCalm(processes []*process) {
 	newest, firing := w.editions[len(w.editions)-1], w.began.Add(calmFrom)
@@ -102,7 +124,7 @@ func (w *world) checkCalm(processes []*process) {
 			want = cmp.Or(len(nodes), w.size)
 		}
 		starts := slices.DeleteFunc(slices.Clone(processes), func(p *process) bool { return p.job != name || !p.firing.Equal(firing) || p.number > 1 })
-		if len(starts) != want || want > 0 && starts[0].result.StartedAt.Sub(firing) > time.Second+20*w.net.latency {
+		if len(starts) != want || want > 0 && starts[0].command != j.command() || want > 0 && starts[0].result.StartedAt.Sub(firing) > time.Second+20*w.net.latency {
 			w.broken("not as scheduled", name, j, starts)
 		}
 	}
@@ -171,7 +193,7 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 			case code == "" && !wiped && (free || n.always(name, "clusterPolicy", leader)):
 				n.broken("disappeared", n.name, name, clock(at))
 			case !free:
-			case j["onMissed"] == "run-all" && constant("onMissed") && constant("schedule") && !wiped && code != api.OutcomeLost:
+			case j["onMissed"] == "run-all" && constant("onMissed") && constant("schedule") && !wiped && code != api.OutcomeLost && !(n.migrates && code == "fenced"):
 				n.broken("not caught up", n.name, name, clock(at), code)
 			case n.possible(j, at):
 				n.broken("not run", n.name, name, clock(at), code)
@@ -181,7 +203,7 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 }
 
 func (w *world) failover() time.Duration {
-	if w.leases {
+	if w.leases || w.migrates {
 		return 2 * ttl
 	}
 	return 8 * time.Second

@@ -23,6 +23,12 @@ func (w *world) fault() {
 		for _, n := range f.nodes {
 			n.crash(false)
 		}
+		if w.migrates {
+			w.leases = !w.leases
+			for _, n := range f.nodes {
+				n.load()
+			}
+		}
 		undo = func() {
 			for _, i := range w.rand.Perm(w.size) {
 				w.nodes[i].start()

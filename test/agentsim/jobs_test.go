@@ -70,6 +70,13 @@ func firstEdition() edition {
 
 func (e edition) names() []string { return slices.Sorted(maps.Keys(e)) }
 
+// command describes the processes of a job.
+func (j job) command() string {
+	lasts, _ := j["lasts"].(int)
+	fails, _ := j["fails"].(int)
+	return fmt.Sprint(lasts, fails, j["uses"] != nil)
+}
+
 // file returns the content of the job file.
 func (e edition) file() object {
 	var list []job
@@ -78,10 +85,8 @@ func (e edition) file() object {
 		if j["absent"] == true {
 			continue
 		}
-		lasts, _ := j["lasts"].(int)
-		fails, _ := j["fails"].(int)
 		if j["name"] = name; j["approval"] == nil {
-			j["command"] = fmt.Sprint(lasts, fails, j["uses"] != nil)
+			j["command"] = j.command()
 		}
 		if j["schedule"] != nil && j["clusterPolicy"] != prefer {
 			j["startingDeadline"] = deadline

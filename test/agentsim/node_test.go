@@ -42,7 +42,7 @@ type machine struct {
 	alive    context.Context // until its power fails
 	kill     context.CancelFunc
 	turn     chan struct{} // full during a reload or a stop: waiting for a mutex would halt the simulated time
-	stopping bool
+	stopping atomic.Bool
 	stopped  atomic.Bool
 }
 
@@ -95,6 +95,10 @@ func (m *machine) Write(line []byte) (int, error) {
 	if m.alive.Err() == nil && !bytes.Contains(line, []byte("agent: configuration: ")) && !bytes.Contains(line, []byte("job started")) {
 		_, text, _ := bytes.Cut(bytes.TrimSpace(line), []byte(" "))
 		m.note("%s %s", m.name, text)
+		// Unlike a server, call does not end its requests when the agent stops.
+		if bytes.HasPrefix(text, []byte("[ERROR]")) && !m.stopping.Load() && !(m.resizes && bytes.Contains(text, []byte("conflict"))) {
+			m.broken("error in the log", m.name, string(text))
+		}
 	}
 	return len(line), nil
 }
@@ -122,7 +126,7 @@ func (n *node) start() {
 }
 
 // up reports whether the node has an agent that is not stopping.
-func (n *node) up() bool { return n.running != nil && !n.running.stopping }
+func (n *node) up() bool { return n.running != nil && !n.running.stopping.Load() }
 
 // inTurn calls do in the background, after the reloads and stops before it.
 func (m *machine) inTurn(do func()) {
@@ -135,8 +139,7 @@ func (m *machine) inTurn(do func()) {
 
 // stop begins to stop the agent. When ctx ends, that cancels its jobs.
 func (m *machine) stop(ctx context.Context) {
-	if !m.stopping {
-		m.stopping = true
+	if !m.stopping.Swap(true) {
 		m.inTurn(func() {
 			defer m.stopped.Store(true)
 			if err := m.agent.Stop(ctx); err != nil && ctx.Err() == nil {
@@ -169,12 +172,12 @@ func (n *node) load() {
 	if n.write("jobs.yaml", n.editions[len(n.editions)-1].file()); n.size > 1 {
 		n.write("cluster.yaml", object{"cluster": n.section()})
 	}
-	if m := n.running; n.up() {
+	if m, leases := n.running, n.leases; n.up() {
 		m.inTurn(func() {
 			if err := m.agent.Reload(m.alive); err != nil && m.alive.Err() == nil && !strings.Contains(err.Error(), "stopping") {
 				m.t.Errorf("%s: %v", m.name, err)
 			}
-			for c := (api.Cluster{}); m.leases && m.call(http.MethodGet, "/cluster", nil, &c) == nil && !c.Enabled; {
+			for c := (api.Cluster{}); leases && m.call(http.MethodGet, "/cluster", nil, &c) == nil && !c.Enabled; {
 				sleep(time.Second / 10) // its backend restarts, under a mutex
 			}
 		})

@@ -2,6 +2,7 @@ package agentsim
 
 import (
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -24,7 +25,11 @@ func (w *world) post(path string, body any) {
 func (w *world) operate() {
 	name := pick(w, w.editions[0].names()...)
 	job := "/jobs/" + name
-	switch w.rand.IntN(8) {
+	switch w.rand.IntN(9) {
+	case 8: // chain retry
+		step, past := pick(w, "left", "right", "fetch"), time.Now().Add(-w.upTo(30*time.Second)).Truncate(15*time.Second).UTC()
+		w.backfills, w.repeats = append(w.backfills, attempt{job: step, firing: past}), append(w.repeats, attempt{job: step, firing: past})
+		w.post("/jobs/"+step+"/firings/"+past.Format(time.RFC3339)+"/start?again=true", nil)
 	case 0:
 		w.post(job+"/start", nil)
 	case 1, 2:
@@ -47,6 +52,20 @@ func (w *world) operate() {
 		w.pauses = append(w.pauses, pause{node, time.Now(), w.began.Add(calmFrom)})
 		w.post("/drain?force=true&node="+node, nil)
 		w.after(w.upTo(15*time.Second), func() { w.post("/undrain?node="+node, nil) })
+	}
+}
+
+// browse reads some page of some node. In whatever state that is, it must not fail.
+func (w *world) browse() {
+	job := "/jobs/" + pick(w, w.editions[0].names()...)
+	path := pick(w, "/jobs", job, job+"/why", job+"/runs", job+"/chain", "/jobs/dump/chain", "/status", "/metrics", "/fleet", "/cluster")
+	if n := pick(w, w.nodes...); n.up() {
+		m, scope := n.running, pick(w, "", "?scope=cluster")
+		w.background.Go(func() {
+			if err := m.call(http.MethodGet, path+scope, nil, nil); err != nil && strings.Contains(err.Error(), ": 500 ") && m.alive.Err() == nil {
+				w.broken("page", err)
+			}
+		})
 	}
 }
 

@@ -15,13 +15,13 @@ import (
 // process is a run of a job. Its command says how many milliseconds it takes, and that one in so many runs fails.
 type process struct {
 	attempt
-	id      string
-	on      *machine
-	limited bool
-	cancel  context.CancelFunc
-	done    chan struct{}
-	result  run.Result // with the start at once, and the rest after done
-	killed  bool       // by a power failure
+	id, command string
+	on          *machine
+	limited     bool
+	cancel      context.CancelFunc
+	done        chan struct{}
+	result      run.Result // with the start at once, and the rest after done
+	killed      bool       // by a power failure
 }
 
 // attempt is what must start only once.
@@ -47,7 +47,8 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 	p.firing, _ = time.Parse(time.RFC3339, env["YACRON2_FIRING"])
 	p.number, _ = strconv.Atoi(env["YACRON2_ATTEMPT"])
 	var lasts, fails uint32
-	_, _ = fmt.Sscan(spec.Argv[len(spec.Argv)-1], &lasts, &fails, &p.limited)
+	p.command = spec.Argv[len(spec.Argv)-1]
+	_, _ = fmt.Sscan(p.command, &lasts, &fails, &p.limited)
 	ctx, cancel := context.WithCancel(m.alive)
 	if p.cancel = cancel; m.alive.Err() == nil {
 		m.locked(func() { m.processes = append(m.processes, p) })

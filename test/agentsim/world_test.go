@@ -35,6 +35,7 @@ type setup struct {
 	wipes    bool // crashes lose the disk
 	volatile bool // no node has a dataDir
 	resizes  bool // the last two nodes leave and join
+	migrates bool // the backend changes while all nodes are down
 	regroups bool // reloads move jobs between chains
 }
 
@@ -56,6 +57,7 @@ type world struct {
 	editions   []edition
 	faults     []fault
 	backfills  []attempt // that were asked for
+	repeats    []attempt // those with again
 
 	mu        sync.Mutex // guards what follows
 	log       strings.Builder
@@ -87,6 +89,9 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 	w := &world{setup: s, t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 2)), began: time.Now(), editions: []edition{firstEdition()},
 		net: network{listeners: make(map[string]*listener), cuts: make(map[[2]*node]int), changed: make(chan struct{})}}
 	w.net.latency = pick[time.Duration](w, 1, 1, 10, 50) * time.Millisecond
+	if s.leases || s.migrates { // a store must be close
+		w.net.latency = min(w.net.latency, 5*time.Millisecond)
+	}
 	over, finish := context.WithCancel(context.Background())
 	w.over = over
 	ca, err := pki.NewCA(pki.CAOptions{CommonName: "simulation", NotBefore: w.began, NotAfter: w.began.AddDate(1, 0, 0)})
@@ -114,6 +119,7 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 	w.repeat(faultsTo, 12*time.Second, w.fault)
 	w.repeat(faultsTo, 20*time.Second, w.rollOut)
 	w.repeat(faultsTo, 6*time.Second, w.operate)
+	w.repeat(faultsTo, 3*time.Second, w.browse)
 	w.repeat(calmFrom, 4*time.Second, w.approve)
 	if s.resizes {
 		w.repeat(faultsTo-20*time.Second, time.Minute, func() { w.resize(8 - len(w.members)) })
