@@ -247,6 +247,7 @@ func TestInferredRecordEndsItsRunAfterACrash(t *testing.T) {
 	must(t, f.AddRun(run))
 	must(t, f.AddStarting(t.Context(), nil, false)) // waits for the log
 	next := openPath(t, crashed(t, path))
+	defer next.Close()
 	if running, ended := next.Running("j"), next.ClusterRuns("j", 9); len(running) > 0 || len(ended) != 1 {
 		t.Errorf("running: %+v; ended: %+v", running, ended)
 	}
