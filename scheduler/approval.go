@@ -138,6 +138,9 @@ func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err 
 	_ = d.mu.await(ctx, func() bool { return v.reply != 0 })
 	switch v.reply {
 	case core.Accepted:
+		if laneOf(q.Chain) == local {
+			d.mu.unlocked(func() { _ = d.history.AddStarting(ctx, nil, true) }) // syncs the state; the history logs a failure
+		}
 		return at, nil
 	case 0, core.Unconfirmed:
 		return at, ErrUnconfirmed

@@ -2,10 +2,15 @@ package scheduler
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 func TestApproval(t *testing.T) {
@@ -31,6 +36,26 @@ func TestApproval(t *testing.T) {
 		equal(t, "what was run for it", h.firings("ask"), nil)
 		if runs := h.cfg.History.ClusterRuns("ask", 2); len(runs) != 2 || runs[0].FailReason != "rejected by anna: a mistake" {
 			t.Errorf("on record: %+v", runs)
+		}
+	})
+}
+
+func TestAcceptedDecisionSurvivesACrash(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dirs := []string{t.TempDir(), t.TempDir()}
+		for i, want := range []error{nil, ErrNotWaiting} {
+			db, err := history.OpenFile(history.DefaultFileConfig(filepath.Join(dirs[i], "history.db")))
+			must(t, err)
+			h := newHarness(t, me, db)
+			h.begin(false, nil, testJob(t, "prepare", "1 0 * * *"), testJob(t, "ask", "1 0 * * *", after("prepare"), func(j *Job) { j.Approval = true }))
+			wait(2 * time.Minute)
+			_, err = h.Decide(t.Context(), Approval{Job: "ask"})
+			if wantError(t, err, want); i == 0 {
+				synctest.Wait()
+				must(t, os.CopyFS(dirs[1], os.DirFS(dirs[0])))
+			}
+			h.stop()
+			must(t, db.Close())
 		}
 	})
 }
