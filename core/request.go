@@ -46,6 +46,8 @@ type Request struct {
 	Once bool
 	// Ended has the results of the other jobs in the round of Firing, in case the state no longer has it.
 	Ended map[string]Result
+	// Passed: for that case, the history shows that the round passed the job over.
+	Passed bool
 
 	proposed Time // when a write that may have been stored first applied it; 0: none has
 }
@@ -164,7 +166,9 @@ func (p *planner) unrun(q Request) bool {
 		first := w.Request == 0 || q.Action == StartRound && w.Waiting() // other requests may repeat a run
 		return first && w.Holder == 0 && w.Attempt == 1 && (w.Result == 0 || w.Result >= Missed) && !p.fenced(r, w)
 	}
-	return q.Action == StartRound || p.Unrun.has(q.Firing) || p.owes(q.Firing)
+	ran := func(o Outcome) bool { return o.Job == q.Job && o.Firing == q.Firing && o.Holder != 0 } // its record is on its way
+	return q.Action == StartRound || p.Unrun.has(q.Firing) || p.owes(q.Firing) ||
+		q.Passed && q.Firing > p.Fence && !slices.ContainsFunc(p.Outbox, ran)
 }
 
 // owes reports whether an instant is a firing in the backlog.

@@ -50,6 +50,7 @@ type Step struct {
 
 	repeat time.Time // the newest history.Run.Repeat of this job and those before it
 	ready  time.Time // when the last job before it ended
+	passed bool      // a record shows that it was not to start, or could not
 }
 
 // Chain is one round of a chain.
@@ -241,7 +242,10 @@ func (r *rounds) step(name string, at time.Time) *Step {
 	if last := r.d.history.Attempt(name, at, r.d.plan.scope(step.Job)); last != nil && (!last.Repeat.Before(step.repeat) || w != nil && w.Request == 0) {
 		step.Run, step.repeat = last, last.Repeat
 	}
-	switch result := r.resultOf(name, key.at, w); {
+	result, missed := r.resultOf(name, key.at, w), r.missed(name, at)
+	paused := !step.Job.step() && spansHave(r.d.roles.Pauses(name), key.at)
+	step.passed = obstacle != nil && (obstacle.Run != nil || obstacle.passed) || paused || missed != nil && missed.Code != CodeFenced
+	switch {
 	case w != nil && w.Held() && (step.Run == nil || step.Run.Outcome == "" || step.Run.Attempt < w.Attempt || r.d.roles.Presence(w.Holder) != core.Alive):
 		if step.State = StepRunning; r.d.roles.Presence(w.Holder) != core.Alive {
 			step.State, step.Reason = StepUnknown, "node "+cmp.Or(r.d.roles.nodeOf(w.Holder), "unknown")+" does not answer"
@@ -260,9 +264,9 @@ func (r *rounds) step(name string, at time.Time) *Step {
 		step.State = resultStates[result]
 	case step.Job.switchedOff():
 		step.State, step.Reason = StepSkipped, "the job was removed or disabled"
-	case !step.Job.step() && spansHave(r.d.roles.Pauses(name), key.at):
+	case paused:
 		step.State, step.Reason = StepSkipped, pausedText
-	case r.missed(name, at):
+	case missed != nil:
 		step.State = StepMissed
 	case round == nil && result == 0 && (awaited != nil || r.d.now().Sub(step.ready) < deliverAfter && r.lane == shared):
 		step.State, step.Reason = StepWaiting, r.waitsFor(step, awaited, at) // the history is ahead of the copy of the state
@@ -309,9 +313,14 @@ func (r *rounds) resultOf(job string, at core.Time, w *core.Work) core.Result {
 	return 0
 }
 
-// missed reports whether a firing of a job is recorded as missed.
-func (r *rounds) missed(job string, at time.Time) bool {
-	return slices.ContainsFunc(r.d.history.ClusterMissed(job, history.DefaultLimits().MissedPerJob), func(m history.Missed) bool { return m.Covers(at) })
+// missed returns the record that a firing of a job was missed, or nil.
+func (r *rounds) missed(job string, at time.Time) *history.Missed {
+	for _, m := range r.d.history.ClusterMissed(job, history.DefaultLimits().MissedPerJob) {
+		if m.Covers(at) {
+			return &m
+		}
+	}
+	return nil
 }
 
 // waitsFor says why a step has not started.

@@ -353,6 +353,35 @@ func TestBackfillRunsOnceInTheCluster(t *testing.T) {
 	})
 }
 
+// Node c has the record of the first job of a round, but not those of its steps.
+func TestBackfillOfAStepNeedsARecordThatItHasNotRun(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.runner.behave = func(job string, _ int) behaviour {
+			return map[string]behaviour{"check": {lasts: time.Minute}, "upload": {lasts: time.Minute, code: 1}}[job]
+		}
+		jobs := chain(t, leader)
+		jobs[3].TriggerRule = AllSuccess
+		c.begin(jobs...)
+		wait(time.Hour + time.Second)
+		c.locked(func() { c.apart = []*harness{c.c} }) // it still reaches the store
+		wait(5 * time.Minute)
+		c.c.co.tell()
+		backfill := func(h *harness, job string) error {
+			_, err := h.StartFiring(t.Context(), job, oneOClock, false, 0)
+			return err
+		}
+		wantError(t, backfill(c.c, "upload"), ErrRan)
+		c.cut()
+		wait(time.Second)
+		c.locked(func() { c.apart = []*harness{c.c} })
+		must(t, backfill(c.b, "tidy"))
+		wait(time.Second)
+		wantError(t, backfill(c.c, "tidy"), ErrRan)
+		c.ran("upload", "a 01:00/1")
+		c.ran("tidy", "b 01:00/1")
+	})
+}
+
 // Reloads add and remove the cluster section. No firing is lost or repeated. A round that began alone goes on in
 // the cluster, but the cluster keeps its own.
 func TestJoinAndLeaveACluster(t *testing.T) {

@@ -162,8 +162,8 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 	q.Once = len(parameters) > 0
 	record := history.Run{ID: newRunID(d.now()), By: Origin(ctx), Backfill: q.Action == core.Backfill && !q.Again}
 	if q.Action == core.Backfill && e.chained() {
-		// The state knows only that the round has begun, once that is over.
-		q.Again, q.Ended = q.Again || rounds.state.Round(q.Firing) == nil && rounds.began(at), rounds.results(at)
+		// The state knows only that the round has begun, once that is over. In a cluster, an absent record proves nothing.
+		q.Passed, q.Ended = rounds.began(at) && (e.chain.lane != shared || rounds.step(e.name, at).passed), rounds.results(at)
 	}
 	if err := s.route(&q, e); err != nil {
 		return nil, err
