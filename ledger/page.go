@@ -82,6 +82,10 @@ func (l *Ledger) wholeDue() bool {
 func (l *Ledger) publish(whole bool) time.Duration {
 	l.mu.Lock()
 	b := l.board
+	if !b.read { // the page of a predecessor has yet to pass on its origins
+		l.mu.Unlock()
+		return 0
+	}
 	l.board.lacks = nil
 	if whole = whole || b.whole.IsZero() || b.wanted && time.Since(b.whole) >= compareEvery; whole {
 		l.board.whole, l.board.wanted = time.Now(), false
@@ -119,11 +123,14 @@ func (l *Ledger) publish(whole bool) time.Duration {
 	return 0
 }
 
-// PagesRead says that Received was called with each page that the store has.
+// PagesRead says that Received was called with each page that the store has. Until then, this node writes none.
 func (l *Ledger) PagesRead() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.board.read = true
+	if !l.board.read {
+		l.board.read = true
+		l.hurryPage()
+	}
 }
 
 // Received merges the page of another node.
@@ -169,6 +176,5 @@ func (l *Ledger) noteFormer(page *message) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.board.former = former
-		l.hurryPage()
 	}
 }

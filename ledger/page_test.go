@@ -22,6 +22,13 @@ func (b board) Publish(page []byte) {
 	b.pages <- page
 }
 
+// post connects a node to a store whose pages it has read.
+func (n *node) post(b Board) {
+	n.PagesRead()
+	synctest.Wait() // or a page of news may replace the first one
+	n.Post(b)
+}
+
 // receive lets a node read a page.
 func (n *node) receive(t *testing.T, page []byte) {
 	t.Helper()
@@ -39,7 +46,7 @@ func TestPages(t *testing.T) {
 		b := board{make(chan []byte, 1)}
 		writer.Connect(nil)
 		reader.Connect(nil)
-		writer.Post(b)
+		writer.post(b)
 		wait(2 * compareEvery)
 		synctest.Wait()
 		<-b.pages
@@ -102,12 +109,12 @@ func TestPagesOfABusyNode(t *testing.T) {
 		writer, reader := newNetwork(t, "writer").nodes[0], newNetwork(t, "reader").nodes[0]
 		var sent atomic.Int64
 		var deaf atomic.Bool
-		writer.Post(boardFunc(func(page []byte) {
+		writer.post(boardFunc(func(page []byte) {
 			if sent.Add(int64(bytes.Count(page, []byte(`"outcome"`)))); !deaf.Load() {
 				reader.receive(t, page)
 			}
 		}))
-		reader.Post(boardFunc(func(page []byte) { writer.receive(t, page) }))
+		reader.post(boardFunc(func(page []byte) { writer.receive(t, page) }))
 		all := names("", 34)
 		for i, id := range all {
 			if deaf.Store(i == 30); i == 30 && sent.Load() != 30 {
@@ -131,7 +138,7 @@ func TestPageNamesTheFormerOriginsOfItsNode(t *testing.T) {
 			} else {
 				n.receive(t, <-b.pages)
 			}
-			n.Post(b)
+			n.post(b)
 			wait(time.Second)
 			n.Stop(t.Context())
 			if node := n.store.Replica.NodeOf(first); life > 0 && node != "a" {

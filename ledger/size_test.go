@@ -80,8 +80,7 @@ func TestPagesFit(t *testing.T) {
 					Output: slices.Repeat([]history.Line{{Text: strings.Repeat("x", 100)}}, history.OutputLines)})
 				writer.store.AddStarted(history.Run{ID: "newest", Job: "k", Node: "writer"})
 				b := smallBoard{board{make(chan []byte, 1)}}
-				synctest.Wait() // or a page of news may replace the first one
-				writer.Post(b)
+				writer.post(b)
 				wait(time.Second)
 				if len(b.pages) == 0 {
 					t.Fatal("no page was published")
@@ -101,7 +100,7 @@ func TestPausesBeyondAPageAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		writer, reader := newNetwork(t, "writer").nodes[0], newNetwork(t, "reader").nodes[0]
 		b := smallBoard{board{make(chan []byte, 1000)}}
-		writer.Post(b)
+		writer.post(b)
 		var accepted []string
 		for _, job := range names("job-", 200) {
 			switch _, err := writer.Pause(t.Context(), history.Pause{Job: job, Since: time.Now(), Until: time.Now().Add(time.Hour)}, false); {
@@ -148,8 +147,8 @@ func TestReturningNodeLearnsOfOldResumes(t *testing.T) {
 			returned.store.Pauses.Merge([]history.ClusterPause{p})
 		}
 		stayed.addResumed(len(jobs))
-		stayed.Post(directBoard{12 << 10, returned})
-		returned.Post(directBoard{12 << 10, stayed})
+		stayed.post(directBoard{12 << 10, returned})
+		returned.post(directBoard{12 << 10, stayed})
 		wait(5 * time.Second)
 		for _, job := range jobs {
 			if _, paused := returned.store.Pause(job); paused {
@@ -162,7 +161,7 @@ func TestReturningNodeLearnsOfOldResumes(t *testing.T) {
 func TestActiveRunsBeyondAShortPageFollow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		writer, reader := newNetwork(t, "writer").nodes[0], newNetwork(t, "reader").nodes[0]
-		writer.Post(directBoard{wholePage, reader})
+		writer.post(directBoard{wholePage, reader})
 		wait(time.Second)
 		writer.run("0")
 		wait(time.Millisecond)
@@ -244,7 +243,7 @@ func TestNoRecordBlocksOthers(t *testing.T) {
 					}
 					b := net.start(t, "b")
 					if page > 0 {
-						a.Post(directBoard{page, b})
+						a.post(directBoard{page, b})
 					}
 					b.knows(t, "1", "2")
 					wait(compareEvery)
