@@ -240,11 +240,11 @@ func (u *upgrade) migrate(e *entry, s *core.State, fence *core.Time) (changed bo
 		return false
 	}
 	if s.Timetable == 0 && c.since <= since && u.d.roles.Role(c.key(), c.name) != core.Elsewhere {
-		if last := millis(u.newestFiring(e.job)); last != 0 && c.table.Prev(since) > last {
+		if last := millis(u.newestFiring(e.job, since)); last != 0 && c.table.Prev(since) > last {
 			s.Timetable, s.Since, s.Decided, s.Next, changed = c.table.Sum, last, last, c.table.Next(last), true
 		}
 	}
-	if changed || s.Next != 0 && s.Next+core.Time(e.job.deadline().Milliseconds()) < since {
+	if s.Next != 0 && s.Next <= since {
 		*fence = max(*fence, since)
 	}
 	return changed
@@ -271,15 +271,15 @@ func (u *upgrade) runs(job *Job) []history.Run {
 	return append(h.Runs(job.Name), slices.DeleteFunc(h.Running(job.Name), func(r history.Run) bool { return r.Node != node })...)
 }
 
-// newestFiring returns the newest firing of a job that has a record.
-func (u *upgrade) newestFiring(job *Job) (at time.Time) {
+// newestFiring returns the newest firing of a job up to an instant that has a record.
+func (u *upgrade) newestFiring(job *Job, upTo core.Time) (at time.Time) {
 	for _, r := range u.runs(job) {
-		if job.firesAt(r.Firing) {
+		if job.firesAt(r.Firing) && millis(r.Firing) <= upTo {
 			at = timing.Later(at, r.Firing)
 		}
 	}
 	for _, m := range u.d.history.ClusterMissed(job.Name, 1) {
-		if node := u.d.plan.scope(job); (node == "" || m.Node == node) && job.firesAt(m.Firing) {
+		if node := u.d.plan.scope(job); (node == "" || m.Node == node) && job.firesAt(m.Firing) && millis(m.Firing) <= upTo {
 			at = timing.Later(at, m.Firing)
 		}
 	}
@@ -296,7 +296,7 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	} else if s.Timetable == 0 || s.Fence == fence {
 		s.Fence = 0 // another node has set it, such as for a manual start
 	}
-	until, newest, owed := millis(old.Until), millis(u.newestFiring(first)), u.owed(c, old)
+	until, newest, owed := millis(old.Until), millis(u.newestFiring(first, math.MaxInt64)), u.owed(c, old)
 	if c.lane == shared && d.roles.view.Lease() != nil {
 		until = min(until, fence) // a follower of that version did not record what no leader had claimed
 	}
