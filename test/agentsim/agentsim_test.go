@@ -24,6 +24,7 @@ var setups = []setup{
 	{name: "single-regroup", size: 1, regroups: true},
 	{name: "store", size: 3, leases: true},
 	{name: "store-wipes", size: 3, leases: true, wipes: true},
+	{name: "store-volatile", size: 2, leases: true, wipes: true, volatile: true},
 	{name: "migrate", size: 3, migrates: true},
 }
 

@@ -74,7 +74,7 @@ func (w *world) checkStarts(processes []*process) {
 		for _, old := range processes[:i] {
 			began, ended := p.result.StartedAt, old.result.FinishedAt
 			once := w.size == 1 || w.always(p.job, "clusterPolicy", leader) ||
-				old.on.node == p.on.node && !w.hit(p.on.node, p.firing, began, anyFault) && w.always(p.job, "clusterPolicy", prefer, everyNode)
+				old.on.node == p.on.node && p.number == 1 && !w.hit(p.on.node, p.firing, began, anyFault) && w.always(p.job, "clusterPolicy", prefer, everyNode)
 			switch {
 			case old.attempt == p.attempt && !p.firing.IsZero() && once && !w.repeated(p.job, p.firing):
 				w.broken("twice", old, p)
@@ -151,7 +151,7 @@ func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
 	}
 	for _, r := range records {
 		m := r.Missed
-		if m == nil || m.Code == "fenced" || m.Code == "removed" && n.regroups || !n.always(r.Job, "clusterPolicy", leader) {
+		if m == nil || m.Code == "fenced" || m.Code == "removed" && (n.regroups || n.migrates) || !n.always(r.Job, "clusterPolicy", leader) {
 			continue
 		}
 		for _, p := range processes {
@@ -190,6 +190,7 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 			free := n.always(name, "uses", nil) && n.always(name, "nodes", nil)
 			wiped := n.hit(nil, at.Add(-n.failover()), time.Now(), wipe)
 			switch {
+			case code == "" && n.migrates && at.Sub(n.began) == common*time.Second: // no earlier record may show that the job existed
 			case code == "" && !wiped && (free || n.always(name, "clusterPolicy", leader)):
 				n.broken("disappeared", n.name, name, clock(at))
 			case !free:
@@ -241,7 +242,7 @@ func (n *node) checkAudit() {
 			}
 		}
 		for _, p := range j.NotJudged {
-			if p.Count > 0 && !n.wipes && !n.regroups && n.always(j.Name, "clusterPolicy", leader) && n.always(j.Name, "absent", nil) && n.always(j.Name, "enabled", nil) &&
+			if p.Count > 0 && !n.wipes && !n.regroups && !n.migrates && n.always(j.Name, "clusterPolicy", leader) && n.always(j.Name, "absent", nil) && n.always(j.Name, "enabled", nil) &&
 				n.always(j.Name, "schedule", n.editions[0][j.Name]["schedule"]) && p.To.Before(n.began.Add(calmFrom)) && p.To.After(n.began) {
 				n.broken("not judged", n.name, j.Name, p.Reason, clock(p.From.Time), clock(p.To.Time))
 			}

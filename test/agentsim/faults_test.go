@@ -1,8 +1,12 @@
 package agentsim
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // fault injects a fault, and plans its end. Faults can overlap.
@@ -14,16 +18,18 @@ func (w *world) fault() {
 	case "crash":
 		f.wipe = w.wipes
 		n.crash(f.wipe)
-	case "power": // its connections do not end
+	case "power": // its connections do not end, and the log of its history was not synced
 		heal := w.net.cut(f.nodes, w.others(n))
 		n.crash(false)
+		testutil.Must(w.t, os.RemoveAll(filepath.Join(n.dataDir(), "history.db.started")))
 		undo = func() { heal(); n.start() }
 	case "outage":
 		f.nodes = w.nodes
+		migrates := w.migrates && !slices.ContainsFunc(f.nodes, func(n *node) bool { return !n.up() || time.Since(n.running.since) < time.Second })
 		for _, n := range f.nodes {
 			n.crash(false)
 		}
-		if w.migrates {
+		if migrates {
 			w.leases = !w.leases
 			for _, n := range f.nodes {
 				n.load()

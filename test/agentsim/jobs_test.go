@@ -116,7 +116,7 @@ func (w *world) edit() {
 		choices["concurrencyPolicy"] = []any{nil, "Forbid", "Replace"}
 	}
 	if len(w.nodes) > 1 {
-		choices["nodes"] = []any{nil, []string{"b", "c"}, []string{"c"}}
+		choices["nodes"] = []any{nil, []string{"a", "b"}, []string{w.nodes[min(2, w.size-1)].name}}
 	}
 	if !slices.Contains([]string{"dump", "left", "right", "fetch"}, name) { // no step follows it
 		choices["absent"], choices["enabled"] = []any{nil, true}, []any{nil, false}

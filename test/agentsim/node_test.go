@@ -38,6 +38,7 @@ type node struct {
 type machine struct {
 	*node
 	agent    *agent.Agent
+	since    time.Time
 	handler  http.Handler
 	alive    context.Context // until its power fails
 	kill     context.CancelFunc
@@ -112,7 +113,7 @@ func (n *node) start() {
 		n.during(fault{nodes: []*node{n}, from: time.Now(), kind: "stop"}, time.Second, n.start)
 		return
 	}
-	m := &machine{node: n, turn: make(chan struct{}, 1)}
+	m := &machine{node: n, since: time.Now(), turn: make(chan struct{}, 1)}
 	m.alive, m.kill = context.WithCancel(n.over)
 	options := agent.Options{ConfigDirs: []string{n.dir}, NodeName: n.name, Stdout: m, Stderr: m, Machine: m}
 	if !n.volatile {
