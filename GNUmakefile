@@ -32,7 +32,7 @@ RACED       ?= ./test/e2e ./lease/consul ./lease/etcd ./lease/kubernetes/... ./a
 # Packages that run only their short tests under the race detector, since the long ones take minutes there.
 RACEDSHORT  ?= ./lease ./scheduler/...
 # Packages with long tests that only compute: they pass however little CPU time they get.
-COMPUTING   := ./core ./test/simulation ./election ./agent/alarm ./scheduler/schedule ./tools/release
+COMPUTING   := ./core ./test/simulation ./test/agentsim ./election ./agent/alarm ./scheduler/schedule ./tools/release
 # Tests that measure the memory of agents, or build programs themselves: the race detector would falsify the
 # former and slow down the latter. It also makes the largest writes and versions outlast their time limits.
 UNRACED     := ^Test(MutantsAreCaught|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|LargestStates|ApplyReachesNodesThatWereAway)$$
@@ -56,8 +56,9 @@ WAITING     := KilledLeader/etcd KilledLeader/consul KilledLeader/kubernetes Sto
 # How many random histories each property of the election is checked with, and how long
 # whole clusters are simulated.
 SIM_CHECKS  ?= 20000
-# How many seeds each scenario of the next core is run with.
+# How many seeds each scenario of the core is run with, and each setup of whole agents.
 SIM_RUNS    ?= 200
+AGENT_RUNS  ?= 10
 # The clusters that the outside checker runs at once, and the duration and seed of their faults.
 # Seed 0 draws a new one and prints it.
 CHAOS_SETUP ?= single gossip3 gossip5+spread gossip3+wipe gossip5+join gossip3+apply etcd consul kubernetes
@@ -182,6 +183,11 @@ fuzz: ## Run each fuzz target for FUZZTIME
 sim: ## Simulate each scenario with SIM_RUNS seeds and print the speed; check the election with SIM_CHECKS random histories
 	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -v -timeout 0 -run '^TestScenarios$$' ./test/simulation
 	$(GO) test -count=1 -timeout 0 ./election/... -rapid.checks=$(SIM_CHECKS)
+
+.PHONY: agentsim
+agentsim: ## Run whole agents in simulated time, with AGENT_RUNS seeds for each setup; logs of failures go to .cache
+	@mkdir -p .cache
+	YACRON2_SIM_RUNS=$(AGENT_RUNS) $(GO) test -count=1 -timeout 0 -artifacts -outputdir $(CURDIR)/.cache ./test/agentsim
 
 .PHONY: chaos
 chaos: ## Check real agents from outside, with all features and faults (CHAOS_SETUP, CHAOS_TIME, CHAOS_SEED)

@@ -69,14 +69,28 @@ func (w *world) repeated(step string, firing time.Time) bool {
 	})
 }
 
+// mayRunTwice reports whether the manual allows two runs of an attempt.
+func (w *world) mayRunTwice(first, second *process) bool {
+	job, from, to := first.job, first.firing.Add(-w.failover()), second.result.StartedAt
+	switch {
+	case w.repeated(job, first.firing):
+		return true
+	case w.size == 1, w.always(job, "clusterPolicy", leader):
+		return false
+	case w.always(job, "clusterPolicy", everyNode):
+		return first.on.node != second.on.node || w.hit(first.on.node, from, to, wipe)
+	case w.always(job, "clusterPolicy", prefer):
+		return w.hit(nil, from, to, anyFault) || !w.always(job, "schedule", w.editions[0][job]["schedule"])
+	}
+	return true
+}
+
 func (w *world) checkStarts(processes []*process) {
 	for i, p := range processes {
 		for _, old := range processes[:i] {
 			began, ended := p.result.StartedAt, old.result.FinishedAt
-			once := w.size == 1 || w.always(p.job, "clusterPolicy", leader) ||
-				old.on.node == p.on.node && p.number == 1 && !w.hit(p.on.node, p.firing, began, anyFault) && w.always(p.job, "clusterPolicy", prefer, everyNode)
 			switch {
-			case old.attempt == p.attempt && !p.firing.IsZero() && once && !w.repeated(p.job, p.firing):
+			case old.attempt == p.attempt && !p.firing.IsZero() && !w.mayRunTwice(old, p):
 				w.broken("twice", old, p)
 			case !ended.After(began):
 			case old.limited && p.limited:
@@ -140,7 +154,7 @@ func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
 				r.Status == api.OutcomeLost && r.Run.Node == p.on.name && !p.firing.IsZero() && p.attempt == attempt{r.Job, r.Run.Firing.UTC(), r.Run.Attempt} && p.killed)
 		})
 		switch {
-		case i < 0 && (p.result.Cancelled && !p.killed || n.hit(p.on.node, p.result.StartedAt, time.Now(), wipe)): // a replaced run has none
+		case i < 0 && (p.cancelled.Load() && !p.killed || n.hit(p.on.node, p.result.StartedAt, time.Now(), wipe)): // a replaced run has none
 		case i < 0:
 			n.broken("no record", n.name, p)
 		case records[i].Status == api.OutcomeLost && n.hit(p.on.node, p.result.StartedAt, p.result.FinishedAt.Add(time.Second), anyFault):

@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler"
@@ -19,6 +20,7 @@ type process struct {
 	on          *machine
 	limited     bool
 	cancel      context.CancelFunc
+	cancelled   atomic.Bool // by the agent
 	done        chan struct{}
 	result      run.Result // with the start at once, and the rest after done
 	killed      bool       // by a power failure
@@ -78,5 +80,5 @@ func (p *process) PID() int              { return 1 }
 func (p *process) GivenPID() int         { return 1 }
 func (p *process) Done() <-chan struct{} { return p.done }
 func (p *process) Result() run.Result    { <-p.done; return p.result }
-func (p *process) Cancel()               { p.cancel() }
+func (p *process) Cancel()               { p.cancelled.Store(true); p.cancel() }
 func (p *process) Log() *run.Log         { return nil }

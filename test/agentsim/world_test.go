@@ -97,7 +97,7 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 	ca, err := pki.NewCA(pki.CAOptions{CommonName: "simulation", NotBefore: w.began, NotAfter: w.began.AddDate(1, 0, 0)})
 	testutil.Must(t, err)
 	dir := t.TempDir()
-	for i := range byte(s.size) { //nolint:gosec // a few
+	for i := range byte(s.size) {
 		name := string(rune('a' + i))
 		w.nodes = append(w.nodes, &node{world: w, name: name, dir: filepath.Join(dir, name), address: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, 1 + i}), port)})
 	}
