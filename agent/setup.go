@@ -65,9 +65,11 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		return errApplyNeedsDataDir
 	}
 	a.applied = apply.New(applyLink{a}.dependencies())
-	reporter := report.New(report.Config{
-		Logger: log, Version: version.Version, Stdout: fileOf(a.opts.Stdout), Stderr: fileOf(a.opts.Stderr),
-	})
+	reports := report.Config{Logger: log, Version: version.Version, Stdout: fileOf(a.opts.Stdout), Stderr: fileOf(a.opts.Stderr)}
+	if a.opts.Machine != nil {
+		reports.Dial = a.opts.Machine.Dial
+	}
+	reporter := report.New(reports)
 	a.down.push("reporters", limited(reportStopLimit, reporter.Stop))
 	a.metrics, err = metrics.New(time.Now(), metrics.Sources{
 		Config:       a.config.Load,

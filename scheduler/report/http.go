@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -132,11 +131,14 @@ func redirect(from *url.URL, resp *http.Response) *url.URL {
 // newTransport returns the transport of webhooks and Sentry. Connections are not kept:
 // reports are rare, and an idle connection that the server has closed meanwhile makes
 // a failure of unknown effect.
-func newTransport(roots *x509.CertPool) *http.Transport {
+func newTransport(cfg *Config) *http.Transport {
+	if cfg.Dial == nil {
+		cfg.Dial = (&net.Dialer{Timeout: 10 * time.Second}).DialContext
+	}
 	return &http.Transport{
 		Proxy:                  http.ProxyFromEnvironment,
-		DialContext:            (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
-		TLSClientConfig:        &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
+		DialContext:            cfg.Dial,
+		TLSClientConfig:        &tls.Config{RootCAs: cfg.RootCAs, MinVersion: tls.VersionTLS12},
 		TLSHandshakeTimeout:    10 * time.Second,
 		DisableKeepAlives:      true,
 		ForceAttemptHTTP2:      true,

@@ -51,7 +51,7 @@ func startNtfy(t *testing.T) (base, token string) {
 
 // get returns the body of a response; "" after an error.
 func get(url string) string {
-	resp, err := (&http.Client{Transport: newTransport(nil), Timeout: waitLimit}).Get(url)
+	resp, err := (&http.Client{Transport: newTransport(new(Config)), Timeout: waitLimit}).Get(url)
 	if err != nil {
 		return ""
 	}

@@ -57,6 +57,8 @@ type Config struct {
 	Stdout, Stderr *os.File
 	// RootCAs are trusted in place of the system's.
 	RootCAs *x509.CertPool
+	// Dial replaces TCP for HTTP requests.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Reporter delivers reports. It is safe for concurrent use.
@@ -97,7 +99,7 @@ func New(cfg Config) *Reporter {
 		limits:      defaultLimits,
 		lanes:       newLanes(queueBytes),
 		groups:      make(map[string][]*Report),
-		http:        newTransport(cfg.RootCAs),
+		http:        newTransport(&cfg),
 		dialMail:    (&net.Dialer{Timeout: mailDialTimeout}).DialContext,
 		ctx:         ctx,
 		cancel:      cancel,

@@ -198,15 +198,15 @@ func TestWebhooksThatFail(t *testing.T) {
 // A receiver that has got the request may have acted on it, so it gets no second one.
 func TestWebhookThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b, received := newBench(t, Config{}), make(chan []byte, 3)
-		b.http.DialContext = func(context.Context, string, string) (net.Conn, error) {
+		received := make(chan []byte, 3)
+		b := newBench(t, Config{Dial: func(context.Context, string, string) (net.Conn, error) {
 			near, far := net.Pipe()
 			go func() {
 				request, _ := io.ReadAll(far)
 				received <- request
 			}()
 			return near, nil
-		}
+		}})
 		b.send(&Hooks{Webhook: hookTo("http://127.0.0.1")}, failed("j"))
 		b.wantFailure(t, "deadline exceeded", "reporter=webhook", "job=j", "run=r1")
 		if synctest.Wait(); len(received) != 1 || !strings.HasPrefix(string(<-received), "POST "+secretPath) {

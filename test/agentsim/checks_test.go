@@ -20,6 +20,8 @@ func (w *world) check() {
 	w.checkStarts(processes)
 	w.checkOrder(processes)
 	w.checkCalm(processes)
+	w.checkReports(processes)
+	w.checkAlarms()
 	for _, n := range w.nodes {
 		page := get[api.RunPage](n, "/runs?limit=1000")
 		for next := page; next.NextCursor != ""; page.Runs = append(page.Runs, next.Runs...) {
@@ -148,17 +150,20 @@ func (w *world) checkCalm(processes []*process) {
 func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
 	for _, p := range processes {
 		outcome := map[int]string{0: api.OutcomeSuccess, 1: api.OutcomeFailure}[p.result.ExitCode]
+		from, to := p.result.StartedAt, p.result.FinishedAt.Add(time.Second)
+		wiped, crashed := n.hit(p.on.node, from, time.Now(), wipe), n.hit(p.on.node, from, to, down)
 		i := slices.IndexFunc(records, func(r api.RunRecord) bool {
 			// The record of a lost run may be from another node, which does not know its ID.
-			return r.Run != nil && (r.Run.ID == p.id ||
-				r.Status == api.OutcomeLost && r.Run.Node == p.on.name && !p.firing.IsZero() && p.attempt == attempt{r.Job, r.Run.Firing.UTC(), r.Run.Attempt} && p.killed)
+			return r.Run != nil && (r.Run.ID == p.id || crashed && r.Status == api.OutcomeLost && !p.firing.IsZero() &&
+				cmp.Or(r.Run.Node, p.on.name) == p.on.name && p.attempt == attempt{r.Job, r.Run.Firing.UTC(), r.Run.Attempt})
 		})
+		stateless := p.firing.IsZero() || !n.always(p.job, "clusterPolicy", leader, everyNode) // no state may name its firing
 		switch {
-		case i < 0 && (p.cancelled.Load() && !p.killed || n.hit(p.on.node, p.result.StartedAt, time.Now(), wipe)): // a replaced run has none
+		case i < 0 && (wiped || p.cancelled.Load() && !p.killed): // a replaced run has none
+		case i < 0 && stateless && n.hit(p.on.node, from, from.Add(time.Second), func(f fault) bool { return f.kind == "power" }):
 		case i < 0:
 			n.broken("no record", n.name, p)
-		case records[i].Status == api.OutcomeLost && n.hit(p.on.node, p.result.StartedAt, p.result.FinishedAt.Add(time.Second), anyFault):
-		case records[i].Status == api.OutcomeLost && n.hit(p.on.node, p.result.StartedAt, time.Now(), wipe):
+		case records[i].Status == api.OutcomeLost && (crashed || wiped):
 		case records[i].Status != cmp.Or(outcome, api.OutcomeCancelled):
 			n.broken("false record", n.name, p, records[i].Status, records[i].Run.FailReason)
 		}
@@ -204,6 +209,7 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 			free := n.always(name, "uses", nil) && n.always(name, "nodes", nil)
 			wiped := n.hit(nil, at.Add(-n.failover()), time.Now(), wipe)
 			switch {
+			case !n.always(name, "uses", nil) && !slices.ContainsFunc(processes, func(p *process) bool { return p.job == name && p.firing.After(at) }): // it waits
 			case code == "" && n.migrates && at.Sub(n.began) == common*time.Second: // no earlier record may show that the job existed
 			case code == "" && !wiped && (free || n.always(name, "clusterPolicy", leader)):
 				n.broken("disappeared", n.name, name, clock(at))

@@ -31,9 +31,9 @@ func retries(n, delay int) object {
 
 func firstEdition() edition {
 	e := edition{
-		"tick":   {"schedule": every(5)},
+		"tick":   {"schedule": every(5), "sla": object{"maxTimeSinceSuccessSeconds": 12}},
 		"all":    {"onMissed": "run-all", "lasts": 1500},
-		"once":   {"onMissed": "run-once"},
+		"once":   {"onMissed": "run-once", "sla": object{"lateAfterSeconds": 8}},
 		"forbid": {"concurrencyPolicy": "Forbid", "lasts": 12_000},
 		"flaky":  {"onFailure": retries(2, 2), "fails": 2},
 		"slot-1": {"uses": []string{limit}, "lasts": 2000},
@@ -86,7 +86,12 @@ func (e edition) file() object {
 			continue
 		}
 		if j["name"] = name; j["approval"] == nil {
-			j["command"] = j.command()
+			retry, _ := j["onFailure"].(object)
+			j["command"], j["onMiss"], j["onFailure"] = j.command(), hook(), hook()
+			maps.Copy(j["onFailure"].(object), retry)
+		}
+		if j["sla"] != nil {
+			j["onLate"] = hook()
 		}
 		if j["schedule"] != nil && j["clusterPolicy"] != prefer {
 			j["startingDeadline"] = deadline

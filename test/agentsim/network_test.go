@@ -90,6 +90,9 @@ func (l *listener) Accept() (net.Conn, error) {
 
 // Dial implements agent.Machine.
 func (m *machine) Dial(ctx context.Context, _, address string) (net.Conn, error) {
+	if address == webhook {
+		return m.receive(), nil
+	}
 	sleep(2 * m.net.latency)
 	if !m.net.pass(m.node, m.nodeAt(netip.MustParseAddrPort(address)), ctx.Done()) {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: ctx.Err()}

@@ -71,7 +71,7 @@ func (n *node) install(ca *pki.CA) {
 
 // section returns the cluster section.
 func (n *node) section() object {
-	section := object{"connectTimeout": 4 + n.timeout}
+	section := object{"connectTimeout": 4 + n.timeout, "onTrouble": hook()}
 	if n.leases {
 		section["backend"], section["etcd"] = "etcd", object{"endpoints": []string{"http://127.0.0.1:1"}, "ttl": ttl.Seconds()} // see Connect
 		return section

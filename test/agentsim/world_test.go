@@ -62,6 +62,7 @@ type world struct {
 	mu        sync.Mutex // guards what follows
 	log       strings.Builder
 	processes []*process
+	reports   []report
 }
 
 type task struct {

@@ -1,0 +1,96 @@
+package agentsim
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+)
+
+// webhook is the address of the receiver of all reports. No wire to it is ever cut.
+const webhook = "127.0.0.1:1"
+
+// report is a message that it has received. The JSON names are those of the template variables.
+type report struct {
+	from *node
+	at   time.Time
+
+	Hook      string    `json:"hook"`
+	Job       string    `json:"name"`
+	Firing    time.Time `json:"firing"`
+	RunID     string    `json:"run_id"`
+	Reason    string    `json:"fail_reason"`
+	Trouble   string    `json:"trouble"`
+	Recovered bool      `json:"recovered"`
+}
+
+func (r report) String() string {
+	return fmt.Sprintf("%s of %s%s %s from %s at %s, recovered %t: %s", r.Hook, r.Job, r.Trouble, clock(r.Firing), r.from, clock(r.at), r.Recovered, r.Reason)
+}
+
+func hook() object {
+	var fields []string
+	for name := range strings.FieldsSeq("hook name firing run_id fail_reason trouble recovered") {
+		fields = append(fields, fmt.Sprintf(`"%s": {{ %[1]s|default(none)|tojson }}`, name))
+	}
+	return object{"report": object{"webhook": object{"url": object{"value": "http://" + webhook}, "body": "{" + strings.Join(fields, ", ") + "}"}}}
+}
+
+// receive returns a connection to the webhook.
+func (m *machine) receive() net.Conn {
+	client, server := net.Pipe()
+	go func() {
+		defer server.Close()
+		request, err := http.ReadRequest(bufio.NewReader(server))
+		if r := (report{from: m.node, at: time.Now()}); err == nil && json.NewDecoder(request.Body).Decode(&r) == nil && m.alive.Err() == nil {
+			m.note("report %v", r)
+			m.locked(func() { m.reports = append(m.reports, r) })
+		}
+		_, _ = io.WriteString(server, "HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n")
+	}()
+	return client
+}
+
+func (w *world) received(hooks ...string) (list []report) {
+	w.locked(func() { list = slices.Clone(w.reports) })
+	return slices.DeleteFunc(list, func(r report) bool { return !slices.Contains(hooks, r.Hook) })
+}
+
+// checkReports checks that each failure is reported once, and no firing that has run as missed.
+func (w *world) checkReports(processes []*process) {
+	failures, misses := w.received("onFailure"), w.received("onMiss")
+	for _, p := range processes {
+		ended := p.result.FinishedAt
+		reports := slices.DeleteFunc(slices.Clone(failures), func(r report) bool { return r.RunID != p.id })
+		if !p.cancelled.Load() && !w.hit(p.on.node, ended, ended.Add(5*time.Second), down) && len(reports) != p.result.ExitCode &&
+			(len(reports) == 0 || !w.hit(p.on.node, ended, time.Now(), wipe)) {
+			w.broken("reports of a failure", p, reports)
+		}
+		for _, r := range misses {
+			if r.Job == p.job && r.Firing.Equal(p.firing) && r.at.After(p.result.StartedAt) && w.always(p.job, "clusterPolicy", leader) &&
+				!strings.Contains(r.Reason, "is not known") {
+				w.broken("false report", p, r)
+			}
+		}
+	}
+}
+
+// checkAlarms checks that each problem has a recovery, and that none begins without faults.
+func (w *world) checkAlarms() {
+	alarms := w.received("onLate", "onTrouble")
+	for i, a := range alarms {
+		switch {
+		case a.Recovered, w.volatile && a.Trouble == "no-data-dir":
+		case a.at.After(w.began.Add(calmFrom)) && w.always(a.Job, "uses", nil):
+			w.broken("false alarm", a)
+		case !w.hit(a.from, a.at, time.Now(), wipe) && w.always(a.Job, "uses", nil) &&
+			!slices.ContainsFunc(alarms[i+1:], func(b report) bool { return b.Job == a.Job && b.Trouble == a.Trouble }):
+			w.broken("no recovery", a)
+		}
+	}
+}
