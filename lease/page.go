@@ -103,14 +103,15 @@ func (p *pages) sawOwn(page Page, first bool, duplicates *warnings) {
 // send writes this node's page after each Publish.
 func (p *pages) send(ctx context.Context) {
 	var failures warnings
-	for pause := time.Duration(0); timing.Sleep(ctx, pause) == nil; {
+	// The first page may be that of a predecessor, so the second one does not wait.
+	for pause, next := time.Duration(0), time.Duration(0); timing.Sleep(ctx, pause) == nil; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-p.dirty:
 		case <-time.After(pageRefresh):
 		}
-		pause = pagePause
+		pause, next = next, pagePause
 		if err := p.put(ctx); err != nil {
 			notify.Send(p.dirty)
 			if pause = max(pause, p.cfg.Timing.Retry); ctx.Err() == nil {
