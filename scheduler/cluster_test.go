@@ -237,6 +237,26 @@ func TestNewOwnerAwaitsTheRecordOfAMiss(t *testing.T) {
 	})
 }
 
+// The state has the end of a run, but its node lost power before the record was on disk.
+func TestOwnerRecordsItsOwnRunAfterAPowerFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		states, job := newSharedStore(), testJob(t, "j", "1 0 * * *", leader)
+		empty := history.NewMemory()
+		must(t, empty.Close())
+		disk, err := empty.Dump()
+		must(t, err)
+		for range 2 {
+			db, err := history.Restore(disk)
+			must(t, err)
+			h := newHarness(t, me, db)
+			h.begin(true, states.connect(leading()), job)
+			wait(61 * time.Second)
+			h.stop()
+			equal(t, "records", h.history.of("j"), []string{"success 1"})
+		}
+	})
+}
+
 func TestForbidAndRetriesAcrossNodes(t *testing.T) {
 	for code, retried := range map[int][]string{0: nil, 1: {"b 01:00/2"}} {
 		inCluster(t, func(t *testing.T, c *cluster) {

@@ -95,6 +95,8 @@ func TestBrokenHistory(t *testing.T) {
 		h.begin(true, states.connect(leading()), job)
 		wait(time.Minute)
 		h.started("")
-		equal(t, "runs", h.history.of("j"), []string{"lost 2 it was granted to node b, and there is no record of a start"})
+		equal(t, "runs", h.history.of("j"), []string{
+			"lost 2 it was granted to node b, and there is no record of a start", "failure 1 it failed, and its node has not shared the reason",
+		})
 	})
 }

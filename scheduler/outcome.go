@@ -121,8 +121,9 @@ func (s *scribe) deliver() {
 			continue
 		}
 		ran := p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected
-		if e := d.plan.entries[p.Job]; ran && p.Firing != 0 && p.Holder != d.me && e != nil && !s.recorded(p.Outcome) {
-			if time.Since(p.since) < recordWait && (p.Holder == 0 || d.roles.heard[p.Holder] != "") {
+		own := p.Holder == d.me && p.Firing > millis(d.started) // a power failure may have taken the records of an earlier agent
+		if e := d.plan.entries[p.Job]; ran && p.Firing != 0 && !own && e != nil && !s.recorded(p.Outcome) {
+			if time.Since(p.since) < recordWait && p.Holder != d.me && (p.Holder == 0 || d.roles.heard[p.Holder] != "") {
 				s.postpone(p)
 				continue
 			}
