@@ -162,7 +162,9 @@ func (p *planner) trim(t Schedule) {
 	}
 	if !p.chain.Sole {
 		for _, s := range p.Handled(p.chain.Key, p.Backlog[0].First) {
-			p.Backlog.cut(t, s.First, s.Last)
+			if cut := p.Backlog.cut(t, s.First, s.Last); len(cut) > 0 && s.First == s.Last && len(p.Others) > 0 {
+				p.record(s, 1, Missed, Changed) // one first job may have run in another chain; the history knows which
+			}
 		}
 	}
 	drop(0, p.Fence, Unknown, Fenced)

@@ -68,6 +68,26 @@ func TestSplitChainRecordsTheDowntimeOfAllItsJobs(t *testing.T) {
 	}
 }
 
+// One job has run at 02:00, and the other one still waits for its turn, when they become first jobs of one chain.
+func TestJoinedChainRecordsTheBacklogOfEachJob(t *testing.T) {
+	for _, names := range [][2]string{{"a", "b"}, {"b", "a"}} {
+		bubble(t, func(t *testing.T, h *harness) {
+			ran, behind := testJob(t, names[0], everyHour, leader), testJob(t, names[1], everyHour, leader, uses("db", 1))
+			hog := testJob(t, "hog", "30 0 * * *", leader, uses("db", 1))
+			h.lasts("hog", 2*time.Hour)
+			h.begin(true, newFakeCoordinator(leading()), hog, ran, behind)
+			wait(125 * time.Minute)
+			h.Apply(Plan{Elect: true, Jobs: []*Job{hog, ran, behind, testJob(t, "step", everyHour, leader, after("a", "b"))}})
+			wait(50 * time.Minute)
+			equal(t, "starts", h.firings(ran.Name), []string{"01:00/1", "02:00/1"})
+			equal(t, "missed", h.history.missedOf(ran.Name), nil)
+			if starts, missed := h.firings(behind.Name), h.history.missedOf(behind.Name); len(starts)+len(missed) != 2 {
+				t.Errorf("%s: starts %v, missed %v", behind.Name, starts, missed)
+			}
+		})
+	}
+}
+
 func TestRegroupingAllowsNoSecondBackfill(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.begin(false, nil, testJob(t, "j", everyMinute))

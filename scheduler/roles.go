@@ -188,6 +188,9 @@ func (r *roles) Handled(key string, from core.Time) (spans []core.Span) {
 		return nil
 	}
 	c, since := e.chain, time.UnixMilli(int64(from))
+	if c.name != e.name { // the job has joined that chain, and this is what it has left behind
+		return spansOf(r.d.history.Handled(e.name, since, r.d.plan.scope(e.job)))
+	}
 	for _, m := range c.members {
 		spans = append(spans, spansOf(r.d.history.Handled(m.name, since, r.d.plan.scope(m.job)))...)
 	}
