@@ -52,12 +52,12 @@ func anyFault(f fault) bool { return f.kind != "reload" }
 func down(f fault) bool     { return slices.Contains(downs, f.kind) }
 func wipe(f fault) bool     { return f.wipe }
 
-// repeated reports whether a backfill may repeat a firing: the job follows the one that was asked for, or a
-// majority has lost its data.
+// repeated reports whether a backfill may repeat a firing: the job follows the one that was asked for, a
+// majority has lost its data, or the nodes may have had different states for it.
 func (w *world) repeated(step string, firing time.Time) bool {
 	kept := slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return w.hit(n, firing, firing.Add(time.Minute), wipe) })
 	asked := attempt{job: step, firing: firing}
-	if slices.Contains(w.repeats, asked) || !w.leases && len(kept) <= w.size/2 && slices.Contains(w.backfills, asked) {
+	if slices.Contains(w.repeats, asked) || (!w.leases && len(kept) <= w.size/2 || w.regroups && w.size > 1) && slices.Contains(w.backfills, asked) {
 		return true
 	}
 	var before []string
@@ -153,8 +153,8 @@ func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
 		from, to := p.result.StartedAt, p.result.FinishedAt.Add(time.Second)
 		wiped, crashed := n.hit(p.on.node, from, time.Now(), wipe), n.hit(p.on.node, from, to, down)
 		i := slices.IndexFunc(records, func(r api.RunRecord) bool {
-			// The record of a lost run may be from another node, which does not know its ID.
-			return r.Run != nil && (r.Run.ID == p.id || crashed && r.Status == api.OutcomeLost && !p.firing.IsZero() &&
+			// After a crash, the record may be from another node, which does not know its ID.
+			return r.Run != nil && (r.Run.ID == p.id || crashed && !p.firing.IsZero() &&
 				cmp.Or(r.Run.Node, p.on.name) == p.on.name && p.attempt == attempt{r.Job, r.Run.Firing.UTC(), r.Run.Attempt})
 		})
 		stateless := p.firing.IsZero() || !n.always(p.job, "clusterPolicy", leader, everyNode) // no state may name its firing

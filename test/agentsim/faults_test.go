@@ -19,9 +19,10 @@ func (w *world) fault() {
 		f.wipe = w.wipes
 		n.crash(f.wipe)
 	case "power": // its connections do not end, and the log of its history was not synced
-		heal := w.net.cut(f.nodes, w.others(n))
-		n.crash(false)
-		testutil.Must(w.t, os.RemoveAll(filepath.Join(n.dataDir(), "history.db.started")))
+		heal, unsynced := w.net.cut(f.nodes, w.others(n)), n.running != nil
+		if n.crash(false); unsynced {
+			testutil.Must(w.t, os.RemoveAll(filepath.Join(n.dataDir(), "history.db.started")))
+		}
 		undo = func() { heal(); n.start() }
 	case "outage":
 		f.nodes = w.nodes

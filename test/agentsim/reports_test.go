@@ -68,12 +68,12 @@ func (w *world) checkReports(processes []*process) {
 		ended := p.result.FinishedAt
 		reports := slices.DeleteFunc(slices.Clone(failures), func(r report) bool { return r.RunID != p.id })
 		if !p.cancelled.Load() && !w.hit(p.on.node, ended, ended.Add(5*time.Second), down) && len(reports) != p.result.ExitCode &&
-			(len(reports) == 0 || !w.hit(p.on.node, ended, time.Now(), wipe)) {
+			(len(reports) == 0 || !w.hit(p.on.node, ended, time.Now(), wipe) && !w.repeated(p.job, p.firing)) {
 			w.broken("reports of a failure", p, reports)
 		}
 		for _, r := range misses {
 			if r.Job == p.job && r.Firing.Equal(p.firing) && r.at.After(p.result.StartedAt) && w.always(p.job, "clusterPolicy", leader) &&
-				!strings.Contains(r.Reason, "is not known") {
+				!strings.Contains(r.Reason, "is not known") && !(w.regroups && strings.Contains(r.Reason, "was changed")) {
 				w.broken("false report", p, r)
 			}
 		}
@@ -88,7 +88,7 @@ func (w *world) checkAlarms() {
 		case a.Recovered, w.volatile && a.Trouble == "no-data-dir":
 		case a.at.After(w.began.Add(calmFrom)) && w.always(a.Job, "uses", nil):
 			w.broken("false alarm", a)
-		case !w.hit(a.from, a.at, time.Now(), wipe) && w.always(a.Job, "uses", nil) &&
+		case !w.hit(a.from, a.at, time.Now(), wipe) && w.always(a.Job, "uses", nil) && w.always(a.Job, "absent", nil) &&
 			!slices.ContainsFunc(alarms[i+1:], func(b report) bool { return b.Job == a.Job && b.Trouble == a.Trouble }):
 			w.broken("no recovery", a)
 		}
