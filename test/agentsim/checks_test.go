@@ -152,11 +152,13 @@ func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
 		outcome := map[int]string{0: api.OutcomeSuccess, 1: api.OutcomeFailure}[p.result.ExitCode]
 		from, to := p.result.StartedAt, p.result.FinishedAt.Add(time.Second)
 		wiped, crashed := n.hit(p.on.node, from, time.Now(), wipe), n.hit(p.on.node, from, to, down)
-		i := slices.IndexFunc(records, func(r api.RunRecord) bool {
-			// After a crash, the record may be from another node, which does not know its ID.
-			return r.Run != nil && (r.Run.ID == p.id || crashed && !p.firing.IsZero() &&
-				cmp.Or(r.Run.Node, p.on.name) == p.on.name && p.attempt == attempt{r.Job, r.Run.Firing.UTC(), r.Run.Attempt})
-		})
+		i := slices.IndexFunc(records, func(r api.RunRecord) bool { return r.Run != nil && r.Run.ID == p.id })
+		if i < 0 && crashed && !p.firing.IsZero() { // the record may be from another node, which does not know its ID
+			i = slices.IndexFunc(records, func(r api.RunRecord) bool {
+				return r.Run != nil && r.Status == api.OutcomeLost && cmp.Or(r.Run.Node, p.on.name) == p.on.name &&
+					p.attempt == attempt{r.Job, r.Run.Firing.UTC(), r.Run.Attempt}
+			})
+		}
 		stateless := p.firing.IsZero() || !n.always(p.job, "clusterPolicy", leader, everyNode) // no state may name its firing
 		switch {
 		case i < 0 && (wiped || p.cancelled.Load() && !p.killed): // a replaced run has none
