@@ -25,8 +25,8 @@ type changes struct {
 	sink   Sink   // nil: none
 	number uint64 // of the newest change that is shared
 
-	// unlogged is the number of the newest miss or note, which the write-ahead log lacks; 0 once it is in the file.
-	unlogged uint64
+	// awaited is the number up to which AwaitStored has waited.
+	awaited uint64
 	// recent holds the newest changes, so that peers that are up to date can be sent them without a search.
 	recent  []Entry
 	before  uint64 // the number of the newest change that is not in recent
@@ -68,24 +68,19 @@ func (c *changes) flush(ctx context.Context) error {
 	}
 }
 
-// awaitStored waits until the records so far would survive a crash of this process, but at most two seconds. Other
-// nodes must not get them earlier: they would ignore a repetition, and this store never receives its own records.
-func (c *changes) awaitStored() {
-	c.writer.awaitWAL()
+// AwaitStored waits until the shared records so far would survive a power failure, but at most a second. Nobody
+// must learn of one earlier: this store never gets its own records back.
+func (c *changes) AwaitStored() {
 	c.mu.RLock()
-	unlogged := c.unlogged
+	number, awaited := c.number, c.awaited
 	c.mu.RUnlock()
-	if unlogged == 0 {
+	if number == awaited {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_ = c.flush(ctx) // records are shared even if the disk fails
-	_ = c.change(func() {
-		if c.unlogged == unlogged {
-			c.unlogged = 0
-		}
-	})
+	_ = c.change(func() { c.awaited = max(c.awaited, number) })
 }
 
 // nextNumber returns the number of the next record; mu is held.
@@ -98,9 +93,6 @@ func (c *changes) nextNumber() uint64 {
 
 // publish notes a change for the other nodes; mu is held.
 func (c *changes) publish(e Entry) {
-	if e.Missed != nil || e.Note != nil {
-		c.unlogged = e.Number
-	}
 	if c.changed == nil {
 		c.before = e.Number
 		return

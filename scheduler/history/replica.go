@@ -102,12 +102,11 @@ func (r *Replica) Marks() map[string]uint64 {
 // Batch returns the changes of an origin after a number, at most about limit bytes of JSON: then Upto is
 // less than what Marks returns.
 //
-// For this store's own changes it waits until they would survive a crash of this process, but at most two
-// seconds. Otherwise the next agent could record a run as lost that other nodes know to have succeeded.
+// For this store's own changes it calls AwaitStored.
 func (r *Replica) Batch(origin string, after uint64, limit int) Batch {
 	own := origin == r.origin
 	if own {
-		defer r.awaitStored()
+		defer r.AwaitStored()
 	}
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -164,7 +163,7 @@ func withoutEnded(entries []Entry) []Entry {
 // have priority for three quarters of that. An entry above entryLimit bytes loses the end of long texts and
 // its first output lines. One that is still larger than the page is left out. Page waits like Batch.
 func (r *Replica) Page(limit, entryLimit int) Batch {
-	defer r.awaitStored()
+	defer r.AwaitStored()
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	b := Batch{Origin: r.origin, Upto: r.number, Whole: true}

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -148,44 +147,28 @@ func TestLoggedRunIsNeverWithoutRecord(t *testing.T) {
 	}
 }
 
-// A run that other nodes may know to have ended is not lost after a crash.
-func TestPublishedRunIsLogged(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // the wait for the log cannot time out
-		f, path := openUncommitted(t)
-		for i := range 200 {
-			id := strings.Repeat("x", i+1)
-			origin, number := f.Origin()
-			must(t, f.AddRun(Run{ID: id, Job: "job", Outcome: Success, FinishedAt: time.Now()}))
-			if i%2 == 0 {
-				f.Replica.Batch(origin, number, 1000)
-			} else {
-				f.Replica.Page(1000, 1000)
-			}
-			if text, err := os.ReadFile(walPath(path)); err != nil || !strings.Contains(string(text), id) {
-				t.Fatalf("run %d was published before it was stored: %v", i, err)
-			}
-		}
-	})
-}
-
 // A node never gets its own records back, so it must have those that other nodes have.
-func TestPublishedMissesAndNotesSurviveACrash(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // the wait for the log cannot time out
-		f, path := openUncommitted(t)
-		must(t, f.AddNote(Note{Kind: "skip", Job: "job", At: time.Now()}))
-		f.Replica.Page(1000, 1000)
-		afterPage := crashed(t, path)
-		f.AddMissed(Missed{Job: "job", Firing: time.Now(), At: time.Now()})
-		f.Replica.Batch(f.origin, 0, 1000)
-		for copied, want := range map[string]int{afterPage: 1, crashed(t, path): 2} {
-			next, err := OpenFile(DefaultFileConfig(copied))
-			must(t, err)
-			if got := len(next.Records()); got != want {
-				t.Errorf("%d records, want %d", got, want)
-			}
-			must(t, next.Close())
+func TestSharedRecordsSurviveAPowerFailure(t *testing.T) {
+	f, path := openUncommitted(t)
+	for i, add := range []func(){
+		func() { must(t, f.AddNote(Note{Kind: "skip", Job: "job", At: time.Now()})) },
+		func() { f.AddMissed(Missed{Job: "job", Firing: time.Now(), At: time.Now()}) },
+		func() { must(t, f.AddRun(Run{ID: "1", Job: "job", Outcome: Success, FinishedAt: time.Now()})) },
+	} {
+		if add(); i == 0 {
+			f.Replica.Page(1000, 1000)
+		} else {
+			f.Replica.Batch(f.origin, 0, 1000)
 		}
-	})
+		copied := crashed(t, path)
+		must(t, os.Remove(walPath(copied)))
+		next, err := OpenFile(DefaultFileConfig(copied))
+		must(t, err)
+		if got := len(next.Records()); got != i+1 {
+			t.Errorf("%d records, want %d", got, i+1)
+		}
+		must(t, next.Close())
+	}
 }
 
 // The agent dies before it has recorded which of three runs have started.
