@@ -1,11 +1,16 @@
 package alarm
 
 import (
+	"bytes"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // at returns an instant some minutes after the epoch, which is a firing every ten minutes.
@@ -164,5 +169,25 @@ func TestRemovedLimit(t *testing.T) {
 	w.evaluate(at(15))
 	if late := w.Late("backup"); len(late) != 0 {
 		t.Errorf("after the reload: late for %q", late)
+	}
+}
+
+// Without the record, the next agent would send no recovery.
+func TestProblemIsStoredBeforeItIsReported(t *testing.T) {
+	m, cfg := newWorld(t, 1, 1).nodes[0], history.DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
+	cfg.WriteDelay = time.Hour
+	store, err := history.OpenFile(cfg)
+	testutil.Must(t, err)
+	defer store.Close()
+	stored := false
+	m.watcher.cfg.Store, m.watcher.cfg.Report = store, func(_ *scheduler.Job, a report.Alarm, _ string, _ func()) {
+		file, err := os.ReadFile(cfg.Path)
+		stored = err == nil && bytes.Contains(file, []byte(`"problem":"`+a.Problem))
+	}
+	for minute := range 15 {
+		m.watcher.evaluate(at(minute))
+	}
+	if !stored {
+		t.Error("the file lacked the problem")
 	}
 }

@@ -197,6 +197,7 @@ func (w *Watcher) evaluate(now time.Time) {
 	}
 	w.mu.Unlock()
 	for _, report := range send {
+		w.cfg.Store.AwaitStored() // or a crash would leave a problem without its recovery
 		report()
 	}
 }
