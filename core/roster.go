@@ -41,7 +41,8 @@ func (r *Roster) track(h Holder) Time {
 
 // Tick counts the time since the last call, and reports whether a presence has changed. heard has the holders
 // that this node hears or that those hear, with the names of their nodes. Without a majority, the fault may be
-// this node's, so the time does not count. A holder is gone once its node answers with another journal.
+// this node's, so the time does not count. A silent holder is gone if its node answers with another journal. That
+// alone is not enough, because the other journal may be the older one.
 func (r *Roster) Tick(elapsed Time, heard map[Holder]string, majority bool) (changed bool) {
 	answering := make(map[string]bool, len(heard))
 	for h, node := range heard {
@@ -57,10 +58,12 @@ func (r *Roster) Tick(elapsed Time, heard map[Holder]string, majority bool) (cha
 		switch {
 		case heard[h] != "":
 			r.silence[h] = 0
-		case answering[r.nodes[h]], r.nodes[h] != "" && r.Removed != nil && r.Removed(r.nodes[h]):
+		case r.nodes[h] != "" && r.Removed != nil && r.Removed(r.nodes[h]):
 			r.silence[h] = r.GoneAfter
 		case majority:
-			r.silence[h] += elapsed
+			if r.silence[h] += elapsed; answering[r.nodes[h]] && r.silence[h] >= r.SilentAfter {
+				r.silence[h] = r.GoneAfter
+			}
 		}
 		changed = changed || r.Presence(h) != before
 	}

@@ -78,8 +78,8 @@ func (p *presence) saw(key string, value []byte, now time.Duration) {
 	case json.Unmarshal(value, &b.beat) != nil:
 		delete(p.beats, node)
 		return
-	case b.Phase == stopped:
-		delete(p.signs, b.Holder)
+	case b.Phase == stopped: // the sign of an earlier holder would make this one gone
+		maps.DeleteFunc(p.signs, func(_ core.Holder, s sign) bool { return s.node == node })
 	case known && before.Holder != b.Holder:
 		// The earlier holder may be another running process with that name. If not, it is gone once this one is heard alone.
 		p.signs[b.Holder] = sign{node, now + 2*p.window}

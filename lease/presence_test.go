@@ -140,6 +140,21 @@ func TestNodeIsBackWithAnotherJournal(t *testing.T) {
 	})
 }
 
+func TestStopEndsTheSignsOfEarlierJournals(t *testing.T) {
+	inWorld(t, func(t *testing.T, world *memory) {
+		a, b := join(t, world, 0), join(t, world, 1)
+		defer a.stop(t)
+		pass(time.Millisecond)
+		b.store.setCut(true)
+		defer b.stop(t)
+		again := joinBy(t, world.openAs(2, Identity{NodeName: "node-b", InstanceID: "again"}), nil)
+		pass(time.Second)
+		again.stop(t)
+		pass(time.Millisecond)
+		a.hears(t, "after the second process has stopped")
+	})
+}
+
 func TestSilentHeartbeatsAreRemoved(t *testing.T) {
 	inWorld(t, func(t *testing.T, world *memory) {
 		var skipped atomic.Int64
