@@ -402,6 +402,19 @@ func TestBackfillOfAStepNeedsARecordThatItHasNotRun(t *testing.T) {
 	})
 }
 
+// The majority may have the job in another chain, and grant the same backfill there.
+func TestBackfillNeedsTheJobsOfTheMajority(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		c := newFakeCoordinator(cutOff())
+		c.differs = true
+		h.begin(true, c, testJob(t, "j", "0 * * * *", leader))
+		wait(time.Minute)
+		if _, err := h.StartFiring(t.Context(), "j", oneOClock.Add(-2*time.Hour), false, 0); !strings.Contains(fmt.Sprint(err), "no majority has the jobs") {
+			t.Errorf("the answer is %v", err)
+		}
+	})
+}
+
 // Reloads add and remove the cluster section. No firing is lost or repeated. A round that began alone goes on in
 // the cluster, but the cluster keeps its own.
 func TestJoinAndLeaveACluster(t *testing.T) {
@@ -525,5 +538,19 @@ func TestNoCatchUpAcrossAChangeOfBackend(t *testing.T) {
 	}
 	agents(t, time.Hour, life("gossip"), life("gossip", "00:30/1"), life("etcd"), life("etcd", "02:30/1"), life("gossip"), func(h *harness) {
 		equal(t, "missed", h.history.missedOf("j"), []string{"01:30:00 fenced", "03:30:00 fenced"})
+	})
+}
+
+func TestRestartBeforeTheNewBackendAnswers(t *testing.T) {
+	life := func(backend string, view *election.View) func(*harness) {
+		return func(h *harness) {
+			h.Apply(Plan{Elect: true, Backend: backend, Jobs: []*Job{testJob(t, "j", "1 * * * *", leader)}})
+			h.SetCoordinator(newFakeCoordinator(view))
+			must(t, h.Start(h.t.Context()))
+			wait(2 * time.Minute)
+		}
+	}
+	agents(t, time.Hour, life("gossip", leading()), life("etcd", cutOff()), life("etcd", leading()), func(h *harness) {
+		equal(t, "missed", h.history.missedOf("j"), []string{"02:01:00 fenced x2"})
 	})
 }

@@ -40,6 +40,7 @@ type fakeCoordinator struct {
 	seen    map[string][]byte // by the watcher
 	wait    time.Duration     // that a write takes
 	stalled bool              // writes fail although the view is fine
+	differs bool              // it reaches the store although its view has no majority
 	writes  int               // calls of Update
 
 	answer    func(election.Firing) election.Verdict // to the claim of a one-shot
@@ -75,7 +76,7 @@ func (c *fakeCoordinator) View() (v *election.View) {
 }
 
 func (c *fakeCoordinator) Heard() (heard map[core.Holder]string, reachable bool) {
-	c.locked(func() { heard, reachable = c.heard, c.view.Quorate() })
+	c.locked(func() { heard, reachable = c.heard, c.view.Quorate() || c.differs })
 	return heard, reachable
 }
 

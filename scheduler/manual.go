@@ -176,6 +176,8 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 func (s *supervisor) route(q *core.Request, e *entry) error {
 	d, c := s.d, e.chain
 	switch q.Chain = c.key(); {
+	case c.lane == shared && q.Action == core.Backfill && !q.Again && d.roles.reachable && d.roles.view != nil && !d.roles.view.Quorate():
+		return &NotStartedError{"no majority has the jobs of this node, so another state may have run this firing; -again runs it anyway"}
 	case c.lane != shared, e.job.limited():
 	case d.roles.reachable && (!d.stores.stalled || e.job.ConcurrencyPolicy == Forbid): // a slow store still knows what runs
 	case q.Action == core.Backfill && !q.Again:

@@ -26,6 +26,9 @@ const (
 	importPatience = 10 * time.Second
 	// legacyKept is how long the progress of the old version is offered to the other nodes after states exist.
 	legacyKept = time.Minute
+	// migrationLimit is how long a change of the backend may take, with its restarts. A job that has records but no
+	// state after that was absent for some time.
+	migrationLimit core.Time = 24 * 3_600_000
 )
 
 var errImportWaits = errors.New("waiting for the last records of the previous version")
@@ -239,9 +242,10 @@ func (u *upgrade) migrate(e *entry, s *core.State, fence *core.Time) (changed bo
 	if c.lane != shared || since == 0 {
 		return false
 	}
-	if s.Timetable == 0 && c.since <= since && u.d.roles.Role(c.key(), c.name) != core.Elsewhere {
-		if last := millis(u.newestFiring(e.job, since)); last != 0 && c.table.Prev(since) > last {
+	if s.Timetable == 0 && c.since <= since+migrationLimit && u.d.roles.Role(c.key(), c.name) != core.Elsewhere {
+		if last := millis(u.newestFiring(e.job, c.since)); last != 0 && c.table.Prev(c.since) > last {
 			s.Timetable, s.Since, s.Decided, s.Next, changed = c.table.Sum, last, last, c.table.Next(last), true
+			since = max(since, c.since)
 		}
 	}
 	if s.Next != 0 && s.Next <= since {
