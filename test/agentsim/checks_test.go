@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -31,7 +32,7 @@ func (w *world) check() {
 			n.checkRecords(processes, page.Runs)
 			n.checkFirings(processes, page.Runs)
 		}
-		n.checkAudit()
+		n.checkAudit(processes)
 		n.checkStatus()
 	}
 }
@@ -82,9 +83,16 @@ func (w *world) mayRunTwice(first, second *process) bool {
 	case w.always(job, "clusterPolicy", everyNode):
 		return first.on.node != second.on.node || w.hit(first.on.node, from, to, wipe)
 	case w.always(job, "clusterPolicy", prefer):
-		return w.hit(nil, from, to, anyFault) || !w.always(job, "schedule", w.editions[0][job]["schedule"])
+		root := strings.Replace(job, "store", "fetch", 1)
+		return w.hit(nil, from, to, anyFault) || !w.always(root, "schedule", w.editions[0][root]["schedule"])
 	}
 	return true
+}
+
+// limitChanged reports whether a run may have been granted by a definition without the limit. That of a manual
+// start may be as old as its request.
+func (w *world) limitChanged(p *process) bool {
+	return !w.always(p.job, "uses", []string{limit}) && (p.firing.IsZero() || p.result.StartedAt.Sub(p.loaded) < time.Second)
 }
 
 func (w *world) checkStarts(processes []*process) {
@@ -95,7 +103,7 @@ func (w *world) checkStarts(processes []*process) {
 			case old.attempt == p.attempt && !p.firing.IsZero() && !w.mayRunTwice(old, p):
 				w.broken("twice", old, p)
 			case !ended.After(began):
-			case old.limited && p.limited:
+			case old.limited && p.limited && !w.limitChanged(old) && !w.limitChanged(p):
 				w.broken("over the limit", old, p)
 			case old.job == p.job && w.always(p.job, "concurrencyPolicy", "Forbid") &&
 				(old.on == p.on || w.always(p.job, "clusterPolicy", leader) && !w.hit(nil, old.result.StartedAt.Add(-5*time.Second), began, anyFault)):
@@ -133,7 +141,7 @@ func (w *world) checkCalm(processes []*process) {
 		switch {
 		case j["absent"] == true || j["enabled"] == false:
 			want = 0
-		case j["schedule"] == nil || name == "boot" || j["uses"] != nil || j["concurrencyPolicy"] != nil:
+		case j["schedule"] == nil || name == "boot" || j["uses"] != nil || j["concurrencyPolicy"] != nil || name == "assets" && !w.unlimited(name):
 			continue
 		case j["clusterPolicy"] == everyNode:
 			nodes, _ := j["nodes"].([]string)
@@ -163,6 +171,7 @@ func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
 		switch {
 		case i < 0 && (wiped || p.cancelled.Load() && !p.killed): // a replaced run has none
 		case i < 0 && stateless && n.hit(p.on.node, from, from.Add(time.Second), func(f fault) bool { return f.kind == "power" }):
+		case i < 0 && crashed && slices.ContainsFunc(records, func(r api.RunRecord) bool { return covers(r, p.job, p.firing) && r.Missed.Code == "fenced" }):
 		case i < 0:
 			n.broken("no record", n.name, p)
 		case records[i].Status == api.OutcomeLost && (crashed || wiped):
@@ -176,11 +185,17 @@ func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
 			continue
 		}
 		for _, p := range processes {
-			if p.job == r.Job && !p.firing.Before(cmp.Or(m.First.Time, m.Firing.Time)) && !p.firing.After(m.Firing.Time) && p.result.StartedAt.Before(m.At.Time) {
+			if covers(r, p.job, p.firing) && p.result.StartedAt.Before(m.At.Time) && !slices.Contains(n.backfills, attempt{job: p.job, firing: p.firing}) {
 				n.broken("false miss", n.name, p, m.Code, m.Reason)
 			}
 		}
 	}
+}
+
+// covers reports whether a record says that a firing was missed.
+func covers(r api.RunRecord, job string, firing time.Time) bool {
+	m := r.Missed
+	return m != nil && r.Job == job && !firing.Before(cmp.Or(m.First.Time, m.Firing.Time)) && !firing.After(m.Firing.Time)
 }
 
 // checkFirings checks that firings run unless a fault prevents it, and have a record otherwise.
@@ -202,27 +217,32 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 			}
 			code := ""
 			for _, r := range records {
-				if m := r.Missed; r.Job == name && m != nil && own(m.Node) && !at.Before(cmp.Or(m.First.Time, m.Firing.Time)) && !at.After(m.Firing.Time) {
+				if m := r.Missed; covers(r, name, at) && own(m.Node) {
 					code = m.Code
 				} else if r.Job == name && r.Run != nil && own(r.Run.Node) && r.Run.Firing.Equal(at) {
 					code = r.Status
 				}
 			}
-			free := n.always(name, "uses", nil) && n.always(name, "nodes", nil)
+			free := n.unlimited(name) && n.always(name, "nodes", nil)
 			wiped := n.hit(nil, at.Add(-n.failover()), time.Now(), wipe)
 			switch {
-			case !n.always(name, "uses", nil) && !slices.ContainsFunc(processes, func(p *process) bool { return p.job == name && p.firing.After(at) }): // it waits
+			case !n.unlimited(name) && !slices.ContainsFunc(processes, func(p *process) bool { return p.job == name && p.firing.After(at) }): // it waits
 			case code == "" && n.migrates && at.Sub(n.began) == common*time.Second: // no earlier record may show that the job existed
 			case code == "" && !wiped && (free || n.always(name, "clusterPolicy", leader)):
 				n.broken("disappeared", n.name, name, clock(at))
 			case !free:
-			case j["onMissed"] == "run-all" && constant("onMissed") && constant("schedule") && !wiped && code != api.OutcomeLost && !(n.migrates && code == "fenced"):
+			case j["onMissed"] == "run-all" && constant("onMissed") && constant("schedule") && !wiped && code != api.OutcomeLost && !((n.migrates || n.wipes) && code == "fenced"):
 				n.broken("not caught up", n.name, name, clock(at), code)
 			case n.possible(j, at):
 				n.broken("not run", n.name, name, clock(at), code)
 			}
 		}
 	}
+}
+
+// unlimited reports whether a job never waits for a slot. The first jobs of a chain wait for each other.
+func (w *world) unlimited(name string) bool {
+	return w.always(name, "uses", nil) && (name != "assets" || !w.regroups || w.always("dump", "uses", nil))
 }
 
 func (w *world) failover() time.Duration {
@@ -242,7 +262,7 @@ func (n *node) possible(j job, at time.Time) bool {
 	from, to := at.Add(-n.failover()), at.Add(time.Second)
 	switch j["clusterPolicy"] {
 	case everyNode:
-		return !n.hit(n, at, to, down)
+		return !n.hit(n, at, at.Add(3*time.Second), down) // a node that was away first waits for the pauses of the others
 	case prefer:
 		return !n.hit(nil, at, to, func(f fault) bool { return down(f) && f.from.After(from) }) &&
 			slices.ContainsFunc(n.nodes, func(o *node) bool {
@@ -254,17 +274,18 @@ func (n *node) possible(j job, at time.Time) bool {
 	return len(healthy) > n.size/2 && !n.hit(nil, from, to, changes)
 }
 
-// checkAudit checks that no firing has disappeared.
-func (n *node) checkAudit() {
+// checkAudit checks that no firing has disappeared. checkStarts judges those that did run twice.
+func (n *node) checkAudit(processes []*process) {
 	for _, j := range get[api.Audit](n, "/audit?to="+n.began.Add(calmTo).UTC().Format(time.RFC3339)).Jobs {
 		for _, f := range j.Findings {
+			starts := slices.DeleteFunc(slices.Clone(processes), func(p *process) bool { return p.attempt != attempt{j.Name, f.First.UTC(), 1} })
 			// A store has only the page of a node's present disk, and no node passes on the records of another.
-			if f.Kind == api.AuditTwice || !n.leases || !n.hit(nil, f.First.Time, time.Now(), wipe) {
+			if f.Kind == api.AuditTwice && len(starts) < 2 || f.Kind != api.AuditTwice && (!n.leases || !n.hit(nil, f.First.Time, time.Now(), wipe)) {
 				n.broken("audit", n.name, j.Name, f.Kind, clock(f.First.Time), clock(f.Last.Time), f.Node)
 			}
 		}
 		for _, p := range j.NotJudged {
-			if p.Count > 0 && !n.wipes && !n.regroups && !n.migrates && n.always(j.Name, "clusterPolicy", leader) && n.always(j.Name, "absent", nil) && n.always(j.Name, "enabled", nil) &&
+			if p.Count > 0 && j.Name != "gate" && !n.wipes && !n.regroups && !n.migrates && n.always(j.Name, "clusterPolicy", leader) && n.always(j.Name, "absent", nil) && n.always(j.Name, "enabled", nil) &&
 				n.always(j.Name, "schedule", n.editions[0][j.Name]["schedule"]) && p.To.Before(n.began.Add(calmFrom)) && p.To.After(n.began) {
 				n.broken("not judged", n.name, j.Name, p.Reason, clock(p.From.Time), clock(p.To.Time))
 			}

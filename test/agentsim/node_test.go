@@ -32,6 +32,8 @@ type node struct {
 	lives   int      // each has its own dataDir, because a crashed agent goes on writing to the old one
 	running *machine // nil: no agent is running or stopping
 	timeout int      // a change of it restarts the backend
+
+	loaded time.Time // when it last got its files; guarded by mu
 }
 
 // machine is a node from one start of its agent to the end.
@@ -169,6 +171,7 @@ func (n *node) crash(wipe bool) {
 // load gives the node the newest files.
 func (n *node) load() {
 	synctest.Wait()
+	n.locked(func() { n.loaded = time.Now() })
 	n.note("%s gets edition %d and the members %v", n.name, len(n.editions)-1, n.members)
 	if n.write("jobs.yaml", n.editions[len(n.editions)-1].file()); n.size > 1 {
 		n.write("cluster.yaml", object{"cluster": n.section()})

@@ -19,6 +19,7 @@ type process struct {
 	id, command string
 	on          *machine
 	limited     bool
+	loaded      time.Time // when its node last got a configuration
 	cancel      context.CancelFunc
 	cancelled   atomic.Bool // by the agent
 	done        chan struct{}
@@ -53,7 +54,7 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 	_, _ = fmt.Sscan(p.command, &lasts, &fails, &p.limited)
 	ctx, cancel := context.WithCancel(m.alive)
 	if p.cancel = cancel; m.alive.Err() == nil {
-		m.locked(func() { m.processes = append(m.processes, p) })
+		m.locked(func() { m.processes, p.loaded = append(m.processes, p), m.loaded })
 		m.note("start of %v", p)
 	}
 	go func() {
