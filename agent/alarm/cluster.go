@@ -45,11 +45,11 @@ type finding struct {
 func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (notify []func()) {
 	records := make(map[troubleKey]history.Alarm)
 	for _, a := range slices.Concat(w.cfg.Store.Alarms.Of(""), w.cfg.Store.Alarms.Of(clusterJob)) {
-		if ends[a.Check] != "" && (isOpen(a) || !a.Told) {
+		if ends[a.Check] != "" && (a.Open() || !a.Told) {
 			records[troubleKey{a.Check, a.Node}] = a
 		}
 	}
-	if isOpen(records[troubleKey{check: Conflict}]) && !w.role.Leads {
+	if records[troubleKey{check: Conflict}].Open() && !w.role.Leads {
 		f.Undecided = append(f.Undecided, NoQuorum) // a node with other jobs does not see the conflict
 	}
 	findings := make(map[troubleKey]finding)
@@ -61,7 +61,7 @@ func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (noti
 	for _, t := range f.Troubles {
 		key := troubleKey{t.Check, t.Node}
 		if t.Included {
-			if t.Grace = includedGrace; isOpen(records[troubleKey{check: t.Check}]) && !isOpen(records[key]) {
+			if t.Grace = includedGrace; records[troubleKey{check: t.Check}].Open() && !records[key].Open() {
 				continue
 			}
 		}
@@ -90,7 +90,7 @@ func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (noti
 		if found.trouble != nil {
 			// The ID is equal on nodes with the same record, and differs from those of version 0.2.0.
 			current, reason = &problem{id: fmt.Sprint("revision ", before.Revision+1)}, found.trouble.Reason
-			if !isOpen(before) && before.Job != clusterJob {
+			if !before.Open() && before.Job != clusterJob {
 				before = w.cfg.Store.Alarms.Get(clusterJob, key.check, key.node)
 			}
 		}

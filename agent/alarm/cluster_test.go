@@ -116,21 +116,25 @@ func TestMessageWithoutMajority(t *testing.T) {
 // A node that was frozen reports a problem that the others have reported and ended meanwhile. Their record wins
 // over its own, so only this node knows that its message needs a recovery.
 func TestOutdatedProblemGetsARecovery(t *testing.T) {
-	w := newWorld(t, 1, 3)
-	w.pass(period+time.Minute, never, calm)
-	frozen := w.nodes[0]
-	frozen.up, frozen.side = false, 1
-	w.pass(period+time.Minute, func() bool { return true }, calm)
-	w.pass(period, never, calm)
-	frozen.up = true
-	w.pass(time.Minute, never, calm)
-	frozen.side = 0
-	w.pass(time.Minute, never, calm)
-	var got []string
-	for _, m := range w.sent {
-		got = append(got, fmt.Sprint(m.node, " ", m.Over))
-	}
-	if want := "b false, b true, a false, a true"; strings.Join(got, ", ") != want {
-		t.Errorf("sent %q, want %s", got, want)
+	for _, restarts := range []bool{false, true} {
+		w := newWorld(t, 1, 3)
+		w.pass(period+time.Minute, never, calm)
+		frozen := w.nodes[0]
+		frozen.up, frozen.side = false, 1
+		w.pass(period+time.Minute, func() bool { return true }, calm)
+		w.pass(period, never, calm)
+		frozen.up = true
+		w.pass(time.Minute, never, calm)
+		if frozen.side = 0; restarts {
+			frozen.start()
+		}
+		w.pass(time.Minute, never, calm)
+		var got []string
+		for _, m := range w.sent {
+			got = append(got, fmt.Sprint(m.node, " ", m.Over))
+		}
+		if want := "b false, b true, a false, a true"; strings.Join(got, ", ") != want {
+			t.Errorf("restarts %t: sent %q, want %s", restarts, got, want)
+		}
 	}
 }

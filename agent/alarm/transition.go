@@ -21,8 +21,6 @@ type overruled struct {
 	at      time.Time
 }
 
-func isOpen(r history.Alarm) bool { return r.Problem != "" && !r.Over }
-
 // observe notes what this node finds for a check. A change of that ends a dispute. mu is held.
 func (w *Watcher) observe(r history.Alarm, failing bool) {
 	if o, ok := w.overruled[keyOf(r)]; ok && o.failing != failing {
@@ -44,7 +42,7 @@ func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (
 	switch {
 	case w.sending[keyOf(r)], r.Problem != "" && !r.Told && alive:
 		return r, false
-	case failing == isOpen(r):
+	case failing == r.Open():
 		if r.Problem == "" || r.Told {
 			return r, false
 		}

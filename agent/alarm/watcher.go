@@ -82,8 +82,7 @@ type watched struct {
 	read    bool
 	checks  []*check // those with a limit
 	late    map[string]bool
-	opened  map[string]history.Alarm // by check: the problem that this process has reported last, with the time of that
-	counts  map[string]uint64        // problems that this node has reported
+	counts  map[string]uint64 // problems that this node has reported
 }
 
 // New returns a Watcher that watches nothing yet.
@@ -131,9 +130,9 @@ func (w *Watcher) Apply(s Settings) {
 			}
 		}
 		if old := before[job.Name]; old != nil {
-			j.late, j.counts, j.opened = old.late, old.counts, old.opened
+			j.late, j.counts = old.late, old.counts
 		} else {
-			j.late, j.counts, j.opened = make(map[string]bool), make(map[string]uint64), make(map[string]history.Alarm)
+			j.late, j.counts = make(map[string]bool), make(map[string]uint64)
 		}
 		w.jobs, w.byName[job.Name] = append(w.jobs, j), j
 	}
@@ -258,10 +257,6 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 	w.observe(before, current != nil)
 	// The majority leaves the recovery to an outvoted node that reported the problem.
 	recovers := w.role.Outvoted && before.By == w.cfg.Process && current == nil
-	// A node that was away may have reported a problem after the others had reported its end.
-	if own := j.opened[c.name]; current == nil && !isOpen(before) && before.By != w.cfg.Process && own.At.After(before.At) {
-		after.Problem, after.Over, after.By, after.Told, recovers = own.Problem, false, w.cfg.Process, true, true
-	}
 	if !reports && !recovers {
 		return nil
 	}
@@ -275,10 +270,7 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 	if !notify {
 		return nil
 	}
-	if delete(j.opened, c.name); !after.Over {
-		j.opened[c.name] = history.Alarm{Problem: after.Problem, At: now}
-	}
-	if !after.Over && !isOpen(before) {
+	if !after.Over && !before.Open() {
 		j.counts[c.name]++
 	}
 	late := report.Alarm{Check: c.name, Problem: after.Problem, Over: after.Over, Limit: limit, LastSuccess: j.success}

@@ -29,6 +29,9 @@ type Alarm struct {
 	Told    bool   `json:"told,omitempty"` // it has done so
 }
 
+// Open reports whether the newest problem has not ended.
+func (a Alarm) Open() bool { return a.Problem != "" && !a.Over }
+
 // key identifies the check.
 func (a *Alarm) key() string { return a.Job + "\x00" + a.Check + "\x00" + a.Node }
 
@@ -60,14 +63,20 @@ type Alarms struct {
 // Set replaces the state of a check on all nodes. Revision and At are filled in.
 func (s *Alarms) Set(a Alarm) {
 	_ = s.change(func() {
-		a.Revision, a.At = 1, s.now()
-		if known := s.byKey[a.key()]; known != nil {
-			a.Revision = known.Revision + 1
-		}
-		k := &storedAlarm{Number: s.nextNumber(), Alarm: a}
-		s.put(k)
-		s.publish(Entry{Number: k.Number, Alarm: &k.Alarm})
+		a.At = s.now()
+		s.set(a)
 	})
+}
+
+// set is Set with the given At; mu is held.
+func (s *Alarms) set(a Alarm) {
+	a.Revision = 1
+	if known := s.byKey[a.key()]; known != nil {
+		a.Revision = known.Revision + 1
+	}
+	k := &storedAlarm{Number: s.nextNumber(), Alarm: a}
+	s.put(k)
+	s.publish(Entry{Number: k.Number, Alarm: &k.Alarm})
 }
 
 func (s *Alarms) put(k *storedAlarm) {
@@ -82,6 +91,12 @@ func (s *Alarms) merge(k *storedAlarm) bool {
 		return false
 	}
 	s.put(k)
+	// A node that was away may have reported a problem after the others had reported its end. It still needs a recovery.
+	if known != nil && known.Origin == "" && known.Open() && !k.Open() && known.At.After(k.At) {
+		again := known.Alarm
+		again.At, again.Since, again.Held, again.Schedule = k.At, k.Since, k.Held, k.Schedule // so the next end is not earlier
+		s.set(again)
+	}
 	return true
 }
 

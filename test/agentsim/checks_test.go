@@ -163,8 +163,8 @@ func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
 		i := slices.IndexFunc(records, func(r api.RunRecord) bool { return r.Run != nil && r.Run.ID == p.id })
 		if i < 0 && crashed && !p.firing.IsZero() { // the record may be from another node, which does not know its ID
 			i = slices.IndexFunc(records, func(r api.RunRecord) bool {
-				return r.Run != nil && r.Status == api.OutcomeLost && cmp.Or(r.Run.Node, p.on.name) == p.on.name &&
-					p.attempt == attempt{r.Job, r.Run.Firing.UTC(), r.Run.Attempt}
+				return r.Run != nil && cmp.Or(r.Run.Node, p.on.name) == p.on.name && p.attempt == attempt{r.Job, r.Run.Firing.UTC(), r.Run.Attempt} &&
+					!slices.ContainsFunc(processes, func(other *process) bool { return other.id == r.Run.ID })
 			})
 		}
 		stateless := p.firing.IsZero() || !n.always(p.job, "clusterPolicy", leader, everyNode) // no state may name its firing
