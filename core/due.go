@@ -111,7 +111,9 @@ func (p *planner) changeTimetable() {
 		}
 		since = max(since, p.Now-Retention)
 		for _, s := range handled {
-			since = max(since, min(s.Last, p.Now))
+			if s.First < s.Last || c.Timetable.Prev(s.Last) == s.Last { // a manual round says nothing about earlier firings
+				since = max(since, min(s.Last, p.Now))
+			}
 		}
 	case p.Timetable == c.Before.Sum:
 		p.advance(c.Before, since)

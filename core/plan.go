@@ -119,8 +119,8 @@ func Plan(c *Chain, s State, in Input) Decision {
 		p.due()
 	}
 	plans := begins || p.decides(c.Jobs...)
-	for _, j := range c.Kept {
-		plans = plans || p.decides(j)
+	for _, w := range p.all() { // its job may have left the chain
+		plans = plans || p.Role(c.Key, w.Job) != Elsewhere
 	}
 	if plans {
 		p.settle() // so that requests see the steps that are ready

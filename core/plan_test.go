@@ -236,3 +236,35 @@ func TestRecordStandsInForALostJournal(t *testing.T) {
 		}
 	}
 }
+
+// partial has a role in one job, and knows of a run in another state.
+type partial struct {
+	sole
+	job     string
+	handled []Span
+}
+
+func (c partial) Handled(string, Time) []Span { return c.handled }
+
+func (c partial) Role(_, job string) Role {
+	if job == c.job {
+		return Here
+	}
+	return Elsewhere
+}
+
+// The owner of the state may still have the old definition, and leave the step to this node.
+func TestOwnerOfAStepEndsItInAChainThatIsGone(t *testing.T) {
+	s := State{Timetable: Never.Sum, Rounds: []Round{{Firing: hour, Work: []Work{{Job: "step", Attempt: 2}}}}}
+	_, others := drain(&Chain{Key: "first", Timetable: Never, MaxWaiting: 1}, &s, Input{Cluster: partial{job: "step"}, Me: 1, Now: 2 * hour})
+	if want := []string{outcome(1, 1, 1, Changed)}; !slices.Equal(others, want) {
+		t.Errorf("outcomes %q, want %q", others, want)
+	}
+}
+
+func TestNewStateKeepsTheFiringBeforeAManualRound(t *testing.T) {
+	node := partial{job: "j", handled: []Span{{hour + 1000, hour + 1000}}}
+	if ran, _ := drain(hourly("j", 2), new(State), Input{Cluster: node, Me: 1, Now: hour + 2000}); !slices.Equal(ran, []Time{1}) {
+		t.Errorf("it has run %v", ran)
+	}
+}
