@@ -262,7 +262,14 @@ func (s *scribe) miss(e *entry, v Decided) {
 	if m.First.Equal(m.Firing) {
 		m.First, m.Count = time.Time{}, 0
 	}
-	if !d.history.AddMissed(*m) || quiet {
+	added := d.history.AddMissed(*m)
+	if !added && m.Count > 1 && job.Schedule != nil && !slices.ContainsFunc(d.history.ClusterMissed(e.name, history.DefaultLimits().MissedPerJob),
+		func(known history.Missed) bool { return known.Covers(m.First) }) { // the state of another chain has recorded only the newest
+		if v.Firing, v.Count = job.Schedule.Prev(v.Firing.Add(-time.Second), job.Location), v.Count-1; !v.Firing.Before(v.First) {
+			s.miss(e, v)
+		}
+	}
+	if !added || quiet {
 		return
 	}
 	d.log.Warn("firing missed", "job", m.Job, "firing", m.Firing.Format(time.RFC3339), "firings", max(1, m.Count), "reason", m.Reason)

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // The state of a chain is named after its lowest first job. These reloads give jobs another state.
@@ -211,5 +213,16 @@ func TestWaitingRequestOutlastsAFailedWrite(t *testing.T) {
 		if starts := c.a.runner.of("j"); len(starts) != 2 {
 			t.Errorf("the request and the firing started at %v", starts)
 		}
+	})
+}
+
+func TestMissInAnotherChainHidesNoEarlierOne(t *testing.T) {
+	life := func(h *harness) {
+		h.history.AddMissed(history.Missed{Job: "j", Firing: oneOClock.Add(2 * time.Hour), At: time.Now(), Code: CodeLate, Node: me})
+		h.begin(false, nil, testJob(t, "j", everyHour))
+		wait(time.Minute)
+	}
+	agents(t, 3*time.Hour, life, life, func(h *harness) {
+		equal(t, "missed", h.history.missedOf("j"), []string{"02:00:00 down x2", "03:00:00 late"})
 	})
 }
