@@ -171,6 +171,7 @@ func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
 		switch {
 		case i < 0 && (wiped || p.cancelled.Load() && !p.killed): // a replaced run has none
 		case i < 0 && stateless && n.hit(p.on.node, from, from.Add(time.Second), func(f fault) bool { return f.kind == "power" }):
+		case i < 0 && crashed && (n.migrates || n.leases && n.hit(nil, from, time.Now(), wipe)): // its round or its record stayed behind
 		case i < 0 && crashed && slices.ContainsFunc(records, func(r api.RunRecord) bool { return covers(r, p.job, p.firing) && r.Missed.Code == "fenced" }):
 		case i < 0:
 			n.broken("no record", n.name, p)
@@ -228,6 +229,7 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 			switch {
 			case !n.unlimited(name) && !slices.ContainsFunc(processes, func(p *process) bool { return p.job == name && p.firing.After(at) }): // it waits
 			case code == "" && n.migrates && at.Sub(n.began) == common*time.Second: // no earlier record may show that the job existed
+			case code == "" && n.migrates && j["clusterPolicy"] == prefer: // a later one may have run before the new state existed
 			case code == "" && !wiped && (free || n.always(name, "clusterPolicy", leader)):
 				n.broken("disappeared", n.name, name, clock(at))
 			case !free:
@@ -305,7 +307,7 @@ func (n *node) checkStatus() {
 				n.broken("still running", n.name, j.Name, r.Node, clock(r.StartedAt.Time))
 			}
 		}
-		if j.Paused != nil || j.Owed != nil && j.Owed.First.Before(n.began.Add(faultsTo)) && newest[j.Name]["uses"] == nil && newest[j.Name]["lasts"] != 12_000 {
+		if j.Paused != nil || j.Owed != nil && !n.nameless && j.Owed.First.Before(n.began.Add(faultsTo)) && newest[j.Name]["uses"] == nil && newest[j.Name]["lasts"] != 12_000 {
 			n.broken("still waiting", n.name, j.Name, j.Paused, *cmp.Or(j.Owed, new(api.Owed)))
 		}
 	}

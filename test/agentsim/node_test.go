@@ -162,6 +162,7 @@ func (n *node) crash(wipe bool) {
 		testutil.Must(n.t, os.CopyFS(n.dataDir(), os.DirFS(old)))
 	}
 	if m := n.running; m != nil {
+		n.nameless = n.nameless || n.leases && (wipe || n.volatile) && time.Since(m.since) < time.Second/10
 		m.kill()
 		m.stop(m.alive)
 	}

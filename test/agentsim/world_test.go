@@ -58,6 +58,7 @@ type world struct {
 	faults     []fault
 	backfills  []attempt // that were asked for
 	repeats    []attempt // those with again
+	nameless   bool      // a journal was lost before the store had the name of its node, so its runs count for a day
 
 	mu        sync.Mutex // guards what follows
 	log       strings.Builder
