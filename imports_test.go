@@ -87,6 +87,7 @@ var mayImport = map[string][]string{
 	"internal/readfile":   {},
 	"internal/version":    {},
 	"internal/pki":        {},
+	"test/onethread":      {},
 	"test/simfault":       {},
 	"test/smtptest":       {},
 	"test/testutil":       {},
@@ -122,7 +123,7 @@ var mayImport = map[string][]string{
 // testsMayImport lists the additional imports allowed in test files. Only end-to-end tests may start real
 // agents.
 var testsMayImport = map[string][]string{
-	"*": {"test/testutil", "internal/pki", "store/storetest"},
+	"*": {"test/testutil", "test/onethread", "internal/pki", "store/storetest"},
 
 	".":                {"api"},
 	"election":         {"test/simfault"},
@@ -138,7 +139,7 @@ var testsMayImport = map[string][]string{
 	"lease/consul":     {"store", "lease/leasetest", "test/realstore", "test/testcluster"},
 	"test/e2e":         {"test/testcluster", "test/netcluster", "test/smtptest", "api", "election"},
 	"test/chaos":       {"api", "test/chaos/judge", "test/testcluster", "test/realstore"},
-	"test/agentsim":    {"agent", "api", "lease", "scheduler", "scheduler/run"},
+	"test/agentsim":    {"agent", "agent/bundle", "api", "lease", "scheduler", "scheduler/run"},
 	"test/storetest":   {"test/testcluster", "test/realstore", "api"},
 	"test/nettest":     {"test/testcluster", "test/netcluster", "api", "election"},
 	"test/simulation":  {"core/..."},

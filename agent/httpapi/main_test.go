@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	_ "github.com/yacron2/yacron2/test/onethread"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -18,6 +18,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
+
+	_ "github.com/yacron2/yacron2/test/onethread"
 )
 
 // waitLimit is how long tests wait for what must happen.
