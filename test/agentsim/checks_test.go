@@ -34,6 +34,7 @@ func (w *world) check() {
 		}
 		n.checkAudit(processes)
 		n.checkStatus()
+		n.checkVersion()
 	}
 }
 
@@ -226,6 +227,9 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 			}
 			free := n.unlimited(name) && n.always(name, "nodes", nil)
 			wiped := n.hit(nil, at.Add(-n.failover()), time.Now(), wipe)
+			if n.applies && n.hit(nil, at.Add(-30*time.Second), at, wipe) {
+				continue // a node may have no jobs until it reaches a majority
+			}
 			switch {
 			case !n.unlimited(name) && !slices.ContainsFunc(processes, func(p *process) bool { return p.job == name && p.firing.After(at) }): // it waits
 			case code == "" && n.migrates && at.Sub(n.began) == common*time.Second: // no earlier record may show that the job existed

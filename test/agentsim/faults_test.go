@@ -55,6 +55,9 @@ func (w *world) fault() {
 		f.nodes = append(f.nodes, pick(w, w.nodes...))
 		undo = w.net.cut(f.nodes[:1], f.nodes[1:])
 	case "section": // its backend restarts
+		if w.applies {
+			return // the reload of an apply would wait for a mutex meanwhile
+		}
 		n.timeout, length = 1-n.timeout, 0
 		n.load()
 	}
@@ -84,7 +87,9 @@ func (w *world) rollOut() {
 	if w.regroups {
 		w.regroup()
 	}
-	w.loadAll("reload")
+	if !w.applies {
+		w.loadAll("reload")
+	}
 }
 
 func (w *world) loadAll(kind string) {

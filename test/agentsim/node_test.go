@@ -32,8 +32,6 @@ type node struct {
 	lives   int      // each has its own dataDir, because a crashed agent goes on writing to the old one
 	running *machine // nil: no agent is running or stopping
 	timeout int      // a change of it restarts the backend
-
-	loaded time.Time // when it last got its files; guarded by mu
 }
 
 // machine is a node from one start of its agent to the end.
@@ -41,6 +39,7 @@ type machine struct {
 	*node
 	agent    *agent.Agent
 	since    time.Time
+	loaded   time.Time // of its last reload; guarded by mu
 	handler  http.Handler
 	alive    context.Context // until its power fails
 	kill     context.CancelFunc
@@ -97,7 +96,9 @@ func (n *node) String() string { return n.name }
 func (m *machine) Write(line []byte) (int, error) {
 	if m.alive.Err() == nil && !bytes.Contains(line, []byte("agent: configuration: ")) && !bytes.Contains(line, []byte("job started")) {
 		_, text, _ := bytes.Cut(bytes.TrimSpace(line), []byte(" "))
-		m.note("%s %s", m.name, text)
+		if m.note("%s %s", m.name, text); bytes.Contains(text, []byte("configuration loaded")) {
+			m.locked(func() { m.loaded = time.Now() })
+		}
 		// Unlike a server, call does not end its requests when the agent stops.
 		if bytes.HasPrefix(text, []byte("[ERROR]")) && !m.stopping.Load() && !(m.resizes && bytes.Contains(text, []byte("conflict"))) {
 			m.broken("error in the log", m.name, string(text))
@@ -172,9 +173,13 @@ func (n *node) crash(wipe bool) {
 // load gives the node the newest files.
 func (n *node) load() {
 	synctest.Wait()
-	n.locked(func() { n.loaded = time.Now() })
 	n.note("%s gets edition %d and the members %v", n.name, len(n.editions)-1, n.members)
-	if n.write("jobs.yaml", n.editions[len(n.editions)-1].file()); n.size > 1 {
+	if n.applies {
+		n.enableApply()
+	} else {
+		n.write("jobs.yaml", n.editions[len(n.editions)-1].file())
+	}
+	if n.size > 1 {
 		n.write("cluster.yaml", object{"cluster": n.section()})
 	}
 	if m, leases := n.running, n.leases; n.up() {

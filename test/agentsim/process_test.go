@@ -19,7 +19,7 @@ type process struct {
 	id, command string
 	on          *machine
 	limited     bool
-	loaded      time.Time // when its node last got a configuration
+	loaded      time.Time // of the last reload before it
 	cancel      context.CancelFunc
 	cancelled   atomic.Bool // by the agent
 	done        chan struct{}

@@ -37,6 +37,7 @@ type setup struct {
 	resizes  bool // the last two nodes leave and join
 	migrates bool // the backend changes while all nodes are down
 	regroups bool // reloads move jobs between chains
+	applies  bool // the jobs come by apply
 }
 
 // world is one run.
@@ -123,6 +124,10 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 	w.repeat(faultsTo, 6*time.Second, w.operate)
 	w.repeat(faultsTo, 3*time.Second, w.browse)
 	w.repeat(calmFrom, 4*time.Second, w.approve)
+	if s.applies {
+		w.after(3*time.Second, w.apply)
+		w.repeat(calmFrom-30*time.Second, 5*time.Second, w.apply)
+	}
 	if s.resizes {
 		w.repeat(faultsTo-20*time.Second, time.Minute, func() { w.resize(8 - len(w.members)) })
 		w.after(faultsTo, func() { w.resize(5) })
