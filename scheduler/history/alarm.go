@@ -63,17 +63,16 @@ type Alarms struct {
 // Set replaces the state of a check on all nodes. Revision and At are filled in.
 func (s *Alarms) Set(a Alarm) {
 	_ = s.change(func() {
-		a.At = s.now()
+		a.Revision, a.At = 1, s.now()
+		if known := s.byKey[a.key()]; known != nil {
+			a.Revision = known.Revision + 1
+		}
 		s.set(a)
 	})
 }
 
-// set is Set with the given At; mu is held.
+// set is Set with the given Revision and At; mu is held.
 func (s *Alarms) set(a Alarm) {
-	a.Revision = 1
-	if known := s.byKey[a.key()]; known != nil {
-		a.Revision = known.Revision + 1
-	}
 	k := &storedAlarm{Number: s.nextNumber(), Alarm: a}
 	s.put(k)
 	s.publish(Entry{Number: k.Number, Alarm: &k.Alarm})
@@ -93,8 +92,9 @@ func (s *Alarms) merge(k *storedAlarm) bool {
 	s.put(k)
 	// A node that was away may have reported a problem after the others had reported its end. It still needs a recovery.
 	if known != nil && known.Origin == "" && known.Open() && !k.Open() && known.At.After(k.At) {
-		again := known.Alarm
-		again.At, again.Since, again.Held, again.Schedule = k.At, k.Since, k.Held, k.Schedule // so the next end is not earlier
+		again := k.Alarm // with its At, so that this happens once, however the clocks differ
+		again.Problem, again.Over, again.By, again.Told = known.Problem, false, known.By, known.Told
+		again.Revision += 1000 // more of their records may be on the way
 		s.set(again)
 	}
 	return true

@@ -132,3 +132,26 @@ func TestMergeInAnyOrder(t *testing.T) {
 		}
 	})
 }
+
+func TestProblemOutlastsTheRecordsOfAnEarlierEnd(t *testing.T) {
+	now := epoch
+	clock := func() time.Time { return now }
+	away, others := NewMemoryWith(DefaultLimits(), clock), NewMemoryWith(DefaultLimits(), clock)
+	others.Replica.OnChange(func() {})
+	for range 3 {
+		others.Alarms.Set(Alarm{Check: "c", Problem: "old", Over: true, By: "z", Told: true})
+	}
+	now = now.Add(time.Second)
+	away.Alarms.Set(Alarm{Check: "c", Problem: "new", By: "a"})
+	catchUp(t, away, others)
+	catchUp(t, others, away)
+	a := others.Alarms.Get("", "c", "")
+	if !a.Open() {
+		t.Fatalf("the others have %+v", a)
+	}
+	a.Over, now = true, epoch // their clocks are behind
+	others.Alarms.Set(a)
+	if catchUp(t, away, others); away.Alarms.Get("", "c", "").Open() {
+		t.Error("the problem is open after its end")
+	}
+}
