@@ -139,7 +139,7 @@ var testsMayImport = map[string][]string{
 	"lease/consul":     {"store", "lease/leasetest", "test/realstore", "test/testcluster"},
 	"test/e2e":         {"test/testcluster", "test/netcluster", "test/smtptest", "api", "election"},
 	"test/chaos":       {"api", "test/chaos/judge", "test/testcluster", "test/realstore"},
-	"test/agentsim":    {"agent", "agent/bundle", "api", "lease", "scheduler", "scheduler/run"},
+	"test/agentsim":    {"agent", "agent/bundle", "agent/roster", "api", "lease", "scheduler", "scheduler/run"},
 	"test/storetest":   {"test/testcluster", "test/realstore", "api"},
 	"test/nettest":     {"test/testcluster", "test/netcluster", "api", "election"},
 	"test/simulation":  {"core/..."},

@@ -66,7 +66,7 @@ type Agent struct {
 	web          *httpapi.Server
 
 	// change serialises Start, Reload and Stop.
-	change   sync.Mutex
+	change   turn
 	started  bool
 	stopped  bool      // no Start and no Reload any more
 	leaving  bool      // it stops for a handover
@@ -111,7 +111,7 @@ func New(opts Options) (*Agent, error) {
 	if opts.Stdout, opts.Stderr, err = logging.JobOutput(opts.Stdout, opts.Stderr); err != nil {
 		logs.Root.Warn("the output of jobs shares the log's connection to the journal", "error", err)
 	}
-	a := &Agent{opts: opts, logs: logs, log: logs.Root.Named("agent"), instanceID: instance, seen: seen, previous: previous}
+	a := &Agent{opts: opts, logs: logs, log: logs.Root.Named("agent"), instanceID: instance, seen: seen, previous: previous, change: make(turn, 1)}
 	a.name.Store(&node)
 	if err := a.wire(logs.Root, cfg); err != nil {
 		return nil, errors.Join(err, a.down.unwind(context.Background()), logs.Close())

@@ -61,6 +61,13 @@ type backendPlan struct {
 	check func(before *config.Cluster) error
 }
 
+// turn is a mutex that may be held while time passes: waiting for a sync.Mutex halts the clock of a simulation. It
+// must have room for one value.
+type turn chan struct{}
+
+func (t turn) Lock()   { t <- struct{}{} }
+func (t turn) Unlock() { <-t }
+
 // claimsLimit bounds how long in-flight claims delay the shutdown of coordination.
 const claimsLimit = 2 * time.Second
 
@@ -77,7 +84,7 @@ type coordination struct {
 	done     sync.WaitGroup
 	resigned atomic.Bool
 
-	change    sync.Mutex   // held while a backend is started or stopped; guards the next three fields
+	change    turn         // held while a backend is started or stopped; guards the next three fields
 	plan      *backendPlan // nil: no cluster section
 	set       jobSet
 	installed bool // the dispatcher has a backend, which may have stopped
@@ -88,7 +95,7 @@ type coordination struct {
 }
 
 func newCoordination(log hclog.Logger, install func(scheduler.Coordinator), settle func(context.Context)) *coordination {
-	return &coordination{log: log, install: install, settle: settle, kick: make(chan struct{}, 1)}
+	return &coordination{log: log, install: install, settle: settle, kick: make(chan struct{}, 1), change: make(turn, 1)}
 }
 
 // Start makes a first attempt and retries in the background.

@@ -28,9 +28,13 @@ func (s seating) newRoster() *roster.Node {
 	if now == nil {
 		now = time.Now
 	}
+	var dial roster.Dialer
+	if m := s.opts.Machine; m != nil {
+		dial = m.Dial
+	}
 	s.voting.seat.Store(new(roster.Seat))
 	return roster.New(roster.Config{
-		DataDir: s.dataInUse, Logger: s.logs.Root.Named("members"), Now: now, Settings: s.settings,
+		DataDir: s.dataInUse, Logger: s.logs.Root.Named("members"), Now: now, Dial: dial, Settings: s.settings,
 		Cluster: s.cluster, Reseat: s.reseat, Answer: s.peers.answer, Signers: applyLink(s).signers,
 		Unsettle: func() {
 			if b := s.gossip(); b != nil {

@@ -52,7 +52,7 @@ type Options struct {
 // its files nor the clock.
 type Machine interface {
 	scheduler.Runner
-	// Bind and Dial are those of gossip.Config. Reports use Dial too.
+	// Bind and Dial are those of gossip.Config. Reports and the roster use Dial too.
 	Bind(address string) (net.Listener, error)
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
 	// Connect replaces the store and the clock of a lease backend.

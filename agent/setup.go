@@ -197,10 +197,9 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	if a.opts.wrapAPI != nil {
 		handler = a.opts.wrapAPI(handler)
 	}
-	if a.opts.Machine != nil {
-		a.opts.Machine.Serve(handler)
+	if a.web = httpapi.NewServer(log.Named("http"), handler); a.opts.Machine != nil {
+		a.opts.Machine.Serve(a.web)
 	}
-	a.web = httpapi.NewServer(log.Named("http"), handler)
 	a.down.push("http", a.web.Stop)
 	a.down.push("cluster", a.stopCluster)
 	a.down.push("members", a.members.Stop)

@@ -123,7 +123,7 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 func (n *Node) farewell(ctx context.Context, m Member) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
-	_, _ = call(ctx, n.state.Load().cert, m.contact(), &message{Removed: true}, n.cfg.Now)
+	_, _ = n.cfg.Dial.call(ctx, n.state.Load().cert, m.contact(), &message{Removed: true}, n.cfg.Now)
 }
 
 // exchange sends the roster to a member and takes in its answer. It reports whether there was one.
@@ -134,7 +134,7 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 	n.contacts.update(m.Key, func(*result) { changes = n.contacts.changes })
 	request := new(message)
 	n.describe(request, &m)
-	answer, err := call(ctx, n.state.Load().cert, m.contact(), request, n.cfg.Now)
+	answer, err := n.cfg.Dial.call(ctx, n.state.Load().cert, m.contact(), request, n.cfg.Now)
 	if err == nil {
 		n.take(ctx, answer)
 	}
@@ -250,7 +250,7 @@ func (n *Node) Ask(ctx context.Context, name string, body json.RawMessage) (json
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	answer, err := call(ctx, s.cert, s.Roster.byName(name).contact(), &message{Body: body}, n.cfg.Now)
+	answer, err := n.cfg.Dial.call(ctx, s.cert, s.Roster.byName(name).contact(), &message{Body: body}, n.cfg.Now)
 	if err == nil && answer.Removed {
 		err = errors.New("this node was removed")
 	}

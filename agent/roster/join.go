@@ -31,6 +31,7 @@ type Applicant struct {
 	Earlier *Identity
 	Save    func(*Identity) error
 	Now     func() time.Time
+	Dial    Dialer
 }
 
 // Admission is the result of Join.
@@ -53,7 +54,7 @@ func (t *Token) Supersedes(ctx context.Context, id *Identity) bool {
 	return slices.ContainsFunc(t.Contacts, func(to contact) bool {
 		ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 		defer cancel()
-		answer, err := call(ctx, id.certificate(), to, new(message), time.Now)
+		answer, err := Dialer(nil).call(ctx, id.certificate(), to, new(message), time.Now)
 		return err == nil && answer.Removed
 	})
 }
@@ -71,7 +72,7 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	ask := func(to contact, commit bool) (*message, error) {
 		ctx, cancel := context.WithTimeout(ctx, changeTimeout+2*exchangeTimeout)
 		defer cancel()
-		answer, err := call(ctx, cert, to, &message{Join: &application{id.Name, a.Address, a.Token.Secret, commit}}, a.Now)
+		answer, err := a.Dial.call(ctx, cert, to, &message{Join: &application{id.Name, a.Address, a.Token.Secret, commit}}, a.Now)
 		switch {
 		case errors.Is(err, errUnknown), err == nil && answer.Roster == nil:
 			return nil, errToken
@@ -198,7 +199,7 @@ func (a *Admission) Ask(ctx context.Context, body json.RawMessage) (json.RawMess
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	_, answer, err := askAny(ctx, []contact{a.Member.contact()}, func(to contact) (*message, error) {
-		return call(ctx, a.certificate(), to, &message{Body: body}, time.Now)
+		return Dialer(nil).call(ctx, a.certificate(), to, &message{Body: body}, time.Now)
 	})
 	if err != nil {
 		return nil, err

@@ -216,7 +216,7 @@ func TestStrangers(t *testing.T) {
 	ask := func(cert tls.Certificate, m *message) (*message, error) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		return call(ctx, cert, member, m, time.Now)
+		return Dialer(nil).call(ctx, cert, member, m, time.Now)
 	}
 	if answer, err := ask(b.certificate(), &message{}); err != nil || answer.Roster == nil {
 		t.Errorf("a member gets %+v, %v", answer, err)

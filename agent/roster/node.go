@@ -31,6 +31,7 @@ type Config struct {
 	DataDir  string // "": none, so the node cannot be a member
 	Logger   hclog.Logger
 	Now      func() time.Time
+	Dial     Dialer
 	Settings *store.Settings
 
 	// Cluster returns the state of gossip; the zero value while that does not run.

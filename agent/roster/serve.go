@@ -94,7 +94,7 @@ func (n *Node) admit(ctx context.Context, key Key, a *application, answer *messa
 			n.cfg.Joined(m.Name, m.Address)
 		}
 	} else {
-		conn, err := dial(ctx, s.cert, m.contact())
+		conn, err := n.cfg.Dial.dial(ctx, s.cert, m.contact())
 		if err != nil {
 			return refuse("%s cannot connect back to %s: %v: check -advertise, -listen and the firewall", s.Name, m.Address, err)
 		}

@@ -87,12 +87,16 @@ var (
 	errUnknown  = errors.New("it does not know this node's key")
 )
 
+// Dialer opens connections, like net.Dialer.DialContext. That is also what nil does.
+type Dialer func(ctx context.Context, network, address string) (net.Conn, error)
+
 // dial connects to the node with a key. Nothing is sent to another.
-func dial(ctx context.Context, own tls.Certificate, to contact) (net.Conn, error) {
+func (open Dialer) dial(ctx context.Context, own tls.Certificate, to contact) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
-	dialer := tls.Dialer{Config: &tls.Config{
-		MinVersion: tls.VersionTLS13, NextProtos: []string{Protocol}, Certificates: []tls.Certificate{own},
+	host, _, _ := net.SplitHostPort(to.Address) // open reports errors
+	config := &tls.Config{
+		ServerName: host, MinVersion: tls.VersionTLS13, NextProtos: []string{Protocol}, Certificates: []tls.Certificate{own},
 		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection compares the key
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if keyOf(s.PeerCertificates[0]) != to.Key {
@@ -100,17 +104,27 @@ func dial(ctx context.Context, own tls.Certificate, to contact) (net.Conn, error
 			}
 			return nil
 		},
-	}}
-	conn, err := dialer.DialContext(ctx, "tcp", to.Address)
+	}
+	if open == nil {
+		open = new(net.Dialer).DialContext
+	}
+	plain, err := open(ctx, "tcp", to.Address)
+	if err == nil {
+		conn := tls.Client(plain, config)
+		if err = conn.HandshakeContext(ctx); err == nil {
+			return conn, nil
+		}
+		_ = plain.Close()
+	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = errors.New("timed out")
 	}
-	return conn, err
+	return nil, err
 }
 
 // call sends a request and returns the answer. An answer with an error is returned as that.
-func call(ctx context.Context, own tls.Certificate, to contact, request *message, now func() time.Time) (*message, error) {
-	conn, err := dial(ctx, own, to)
+func (open Dialer) call(ctx context.Context, own tls.Certificate, to contact, request *message, now func() time.Time) (*message, error) {
+	conn, err := open.dial(ctx, own, to)
 	if err != nil {
 		return nil, err
 	}

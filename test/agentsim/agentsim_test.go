@@ -26,6 +26,8 @@ var setups = []setup{
 	{name: "store-wipes", size: 3, leases: true, wipes: true},
 	{name: "store-volatile", size: 2, leases: true, wipes: true, volatile: true},
 	{name: "migrate", size: 3, migrates: true},
+	{name: "roster", size: 4, joins: true},
+	{name: "roster-wipes", size: 3, joins: true, wipes: true},
 	{name: "apply", size: 3, applies: true},
 	{name: "apply-wipes", size: 3, applies: true, spread: true, wipes: true},
 }

@@ -16,7 +16,7 @@ func (w *world) fault() {
 	length, undo := w.upTo(pick(w, time.Second, 6*time.Second, 25*time.Second)), n.start
 	switch f.kind {
 	case "crash":
-		f.wipe = w.wipes
+		f.wipe = w.wipes && (!w.joins || w.claimChange())
 		n.crash(f.wipe)
 	case "power": // its connections do not end, and the log of its history was not synced
 		heal, unsynced := w.net.cut(f.nodes, w.others(n)), n.running != nil
@@ -55,9 +55,6 @@ func (w *world) fault() {
 		f.nodes = append(f.nodes, pick(w, w.nodes...))
 		undo = w.net.cut(f.nodes[:1], f.nodes[1:])
 	case "section": // its backend restarts
-		if w.applies {
-			return // the reload of an apply would wait for a mutex meanwhile
-		}
 		n.timeout, length = 1-n.timeout, 0
 		n.load()
 	}

@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent"
-	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -43,9 +42,9 @@ type machine struct {
 	handler  http.Handler
 	alive    context.Context // until its power fails
 	kill     context.CancelFunc
-	turn     chan struct{} // full during a reload or a stop: waiting for a mutex would halt the simulated time
 	stopping atomic.Bool
 	stopped  atomic.Bool
+	joining  atomic.Bool
 }
 
 // Serve implements agent.Machine.
@@ -67,8 +66,12 @@ func (n *node) install(ca *pki.CA) {
 	testutil.Must(n.t, err)
 	testutil.Must(n.t, pair.Write(n.file("cert"), n.file("key"), true))
 	testutil.Must(n.t, os.WriteFile(n.file("ca"), ca.CertPEM(), 0o600))
+	n.write("web.yaml", object{"web": object{"listen": []string{}, "tokens": []object{{"name": "admin", "scope": "admin", "value": token}}}})
 	n.load()
 }
+
+// token is that of all requests.
+const token = "token-of-the-simulation"
 
 // section returns the cluster section.
 func (n *node) section() object {
@@ -77,13 +80,17 @@ func (n *node) section() object {
 		section["backend"], section["etcd"] = "etcd", object{"endpoints": []string{"http://127.0.0.1:1"}, "ttl": ttl.Seconds()} // see Connect
 		return section
 	}
+	if section["listen"] = n.address.String(); n.joins {
+		section["advertise"] = n.address.String()
+		return section
+	}
 	var peers []object
 	for _, peer := range n.members {
 		if peer != n {
 			peers = append(peers, object{"host": peer.address.String()})
 		}
 	}
-	section["listen"], section["electLeader"], section["peers"] = n.address.String(), true, peers
+	section["electLeader"], section["peers"] = true, peers
 	if section["tls"] = (object{"ca": n.file("ca"), "cert": n.file("cert"), "key": n.file("key")}); n.spread {
 		section["distribution"] = "spread"
 	}
@@ -99,8 +106,9 @@ func (m *machine) Write(line []byte) (int, error) {
 		if m.note("%s %s", m.name, text); bytes.Contains(text, []byte("configuration loaded")) {
 			m.locked(func() { m.loaded = time.Now() })
 		}
+		expected := (m.resizes || m.joins) && bytes.Contains(text, []byte("conflict")) || m.joins && bytes.Contains(text, []byte("cluster join"))
 		// Unlike a server, call does not end its requests when the agent stops.
-		if bytes.HasPrefix(text, []byte("[ERROR]")) && !m.stopping.Load() && !(m.resizes && bytes.Contains(text, []byte("conflict"))) {
+		if bytes.HasPrefix(text, []byte("[ERROR]")) && !m.stopping.Load() && !expected {
 			m.broken("error in the log", m.name, string(text))
 		}
 	}
@@ -116,7 +124,7 @@ func (n *node) start() {
 		n.during(fault{nodes: []*node{n}, from: time.Now(), kind: "stop"}, time.Second, n.start)
 		return
 	}
-	m := &machine{node: n, since: time.Now(), turn: make(chan struct{}, 1)}
+	m := &machine{node: n, since: time.Now()}
 	m.alive, m.kill = context.WithCancel(n.over)
 	options := agent.Options{ConfigDirs: []string{n.dir}, NodeName: n.name, Stdout: m, Stderr: m, Machine: m}
 	if !n.volatile {
@@ -132,19 +140,10 @@ func (n *node) start() {
 // up reports whether the node has an agent that is not stopping.
 func (n *node) up() bool { return n.running != nil && !n.running.stopping.Load() }
 
-// inTurn calls do in the background, after the reloads and stops before it.
-func (m *machine) inTurn(do func()) {
-	m.background.Go(func() {
-		m.turn <- struct{}{}
-		defer func() { <-m.turn }()
-		do()
-	})
-}
-
 // stop begins to stop the agent. When ctx ends, that cancels its jobs.
 func (m *machine) stop(ctx context.Context) {
 	if !m.stopping.Swap(true) {
-		m.inTurn(func() {
+		m.background.Go(func() {
 			defer m.stopped.Store(true)
 			if err := m.agent.Stop(ctx); err != nil && ctx.Err() == nil {
 				m.t.Errorf("%s: %v", m.name, err)
@@ -182,13 +181,10 @@ func (n *node) load() {
 	if n.size > 1 {
 		n.write("cluster.yaml", object{"cluster": n.section()})
 	}
-	if m, leases := n.running, n.leases; n.up() {
-		m.inTurn(func() {
+	if m := n.running; n.up() {
+		m.background.Go(func() {
 			if err := m.agent.Reload(m.alive); err != nil && m.alive.Err() == nil && !strings.Contains(err.Error(), "stopping") {
 				m.t.Errorf("%s: %v", m.name, err)
-			}
-			for c := (api.Cluster{}); leases && m.call(http.MethodGet, "/cluster", nil, &c) == nil && !c.Enabled; {
-				sleep(time.Second / 10) // its backend restarts, under a mutex
 			}
 		})
 	}
@@ -203,6 +199,7 @@ func (m *machine) call(method, path string, body, out any) error {
 	ctx, cancel := context.WithTimeout(m.alive, time.Minute)
 	defer cancel()
 	request, answer := httptest.NewRequestWithContext(ctx, method, "http://localhost"+path, bytes.NewReader(content)), httptest.NewRecorder()
+	request.Header.Set("Authorization", "Bearer "+token)
 	request.Header.Set("Accept", "application/json")
 	request.Header.Set("Content-Type", "application/json")
 	if m.handler.ServeHTTP(answer, request); answer.Code >= 300 {

@@ -38,6 +38,7 @@ type setup struct {
 	migrates bool // the backend changes while all nodes are down
 	regroups bool // reloads move jobs between chains
 	applies  bool // the jobs come by apply
+	joins    bool // the members come from a roster; without wipes, some are removed while they run
 }
 
 // world is one run.
@@ -59,6 +60,7 @@ type world struct {
 	faults     []fault
 	backfills  []attempt // that were asked for
 	repeats    []attempt // those with again
+	changing   time.Time // when the roster was last seen incomplete
 	nameless   bool      // a journal was lost before the store had the name of its node, so its runs count for a day
 
 	mu        sync.Mutex // guards what follows
@@ -116,7 +118,9 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 		sleep(time.Minute) // for the last timers
 	}()
 	for _, n := range w.nodes {
-		n.install(ca)
+		if n.install(ca); s.joins && n == w.nodes[0] {
+			n.found()
+		}
 		n.start()
 	}
 	w.repeat(faultsTo, 12*time.Second, w.fault)
@@ -124,6 +128,12 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 	w.repeat(faultsTo, 6*time.Second, w.operate)
 	w.repeat(faultsTo, 3*time.Second, w.browse)
 	w.repeat(calmFrom, 4*time.Second, w.approve)
+	for at := time.Second; s.joins && at < end; at += time.Second {
+		w.after(at, w.admit)
+	}
+	if s.joins && !s.wipes {
+		w.repeat(faultsTo, 40*time.Second, w.expel)
+	}
 	if s.applies {
 		w.after(3*time.Second, w.apply)
 		w.repeat(calmFrom-30*time.Second, 5*time.Second, w.apply)
