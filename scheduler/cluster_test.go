@@ -554,3 +554,20 @@ func TestRestartBeforeTheNewBackendAnswers(t *testing.T) {
 		equal(t, "missed", h.history.missedOf("j"), []string{"02:01:00 fenced x2"})
 	})
 }
+
+// A node that regains a majority waits for the pauses of the others.
+func TestReturningMajorityHoldsNoJobBeyondItsDeadline(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.cfg.Synced = func() bool { return false }
+		h.create(h.cfg)
+		co := newFakeCoordinator(cutOff())
+		h.begin(true, co, testJob(t, "j", "1 * * * *", policy(election.EveryNode), startsWithin(10*time.Second)))
+		for range 50 {
+			co.set(leading())
+			wait(time.Second)
+			co.set(cutOff())
+			wait(time.Second / 2)
+		}
+		equal(t, "starts", h.firings("j"), []string{"00:01/1"})
+	})
+}

@@ -17,8 +17,8 @@ const (
 	silentAfter = 3 * time.Second
 	// goneAfter is how long they keep their slots and hold up their chains.
 	goneAfter = 24 * time.Hour
-	// pausesWait is how long a node that was away waits for the pauses of the others at most. Jobs with a short
-	// deadline wait for a quarter of that.
+	// pausesWait is how long a node that was away waits for the pauses of the others at most, and twice that if its
+	// majority keeps returning. Jobs with a short deadline wait for a quarter of it.
 	pausesWait = 2 * time.Second
 )
 
@@ -36,6 +36,7 @@ type roles struct {
 	counted time.Time // when silence was last counted; zero: all are heard
 	// returned is when this node started or regained a majority, until it has the records of the others.
 	returned time.Time
+	waitEnds time.Time // however often that happens
 	hurried  bool      // jobs with a short deadline no longer wait for those
 	nextTick time.Time // the earliest entry.next; zero: none
 }
@@ -285,6 +286,9 @@ func (r *roles) Holders(before core.Time) (holders []core.Holder) {
 func (r *roles) update(view *election.View, heard map[core.Holder]string, reachable, synced bool) (sleep time.Duration) {
 	d, sleep := r.d, forever
 	if view != r.view && view != nil && (r.view == nil || view.Quorate() && !r.view.Quorate()) {
+		if r.returned.IsZero() {
+			r.waitEnds = time.Now().Add(2 * pausesWait)
+		}
 		r.returned, r.hurried = time.Now(), false
 	}
 	if isOutvoted(r.view) {
@@ -294,7 +298,7 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	r.view, r.reachable = view, reachable
 	if !r.returned.IsZero() {
 		waited := time.Since(r.returned)
-		if view == nil || view.Settled() && synced || waited >= pausesWait {
+		if view == nil || view.Settled() && synced || waited >= pausesWait || time.Until(r.waitEnds) <= 0 {
 			r.returned, r.stale = time.Time{}, true
 		} else if sleep = pausesWait / 100; waited >= pausesWait/4 && !r.hurried {
 			r.hurried, r.stale = true, true
@@ -345,7 +349,7 @@ func (r *roles) assign() {
 				owner = new(decision)
 			}
 			e.owner = owner
-			e.held = !r.returned.IsZero() && !(r.hurried && e.job.deadline() < 2*pausesWait)
+			e.held = !r.returned.IsZero() && !(r.hurried && e.job.deadline() < 4*pausesWait)
 			var cutOff bool
 			if e.role, cutOff = r.sharedRole(e); e.name == c.name {
 				sole = cutOff && !e.held

@@ -26,6 +26,8 @@ func (w *world) admit() {
 		if !id.IsMember() || len(id.Roster.Members) < w.size || slices.ContainsFunc(id.Roster.Members, func(m roster.Member) bool { return !m.Vote || m.Leaving }) {
 			w.changing = time.Now()
 			w.faults = append(w.faults, fault{nodes: w.nodes, from: time.Now().Add(-time.Second), to: time.Now().Add(time.Second), kind: "resize"})
+		} else if len(id.Roster.Store.Nodes) < w.size {
+			w.changing = time.Now()
 		}
 		if via := pick(w, w.others(n)...); !id.IsMember() && n.up() && via.up() && !n.running.joining.Swap(true) {
 			m, member, dir := n.running, via.running, n.dataDir()
