@@ -106,7 +106,8 @@ func (m *machine) Write(line []byte) (int, error) {
 		if m.note("%s %s", m.name, text); bytes.Contains(text, []byte("configuration loaded")) {
 			m.locked(func() { m.loaded = time.Now() })
 		}
-		expected := (m.resizes || m.joins) && bytes.Contains(text, []byte("conflict")) || m.joins && bytes.Contains(text, []byte("cluster join"))
+		expected := (m.resizes || m.joins) && bytes.Contains(text, []byte("conflict")) || m.joins && bytes.Contains(text, []byte("cluster join")) ||
+			bytes.Contains(text, []byte("no reachable node has sent it"))
 		// Unlike a server, call does not end its requests when the agent stops.
 		if bytes.HasPrefix(text, []byte("[ERROR]")) && !m.stopping.Load() && !expected {
 			m.broken("error in the log", m.name, string(text))

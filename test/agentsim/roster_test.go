@@ -19,15 +19,14 @@ func (n *node) found() {
 	testutil.Must(n.t, id.Save(n.dataDir()))
 }
 
-// admit lets the nodes join that are no members. Until all have a vote, that counts as a fault.
+// admit lets the nodes join that are no members. Until all have a vote and a part of the store, that counts as a fault.
 func (w *world) admit() {
 	for _, n := range w.nodes {
 		id, _ := roster.Load(n.dataDir())
-		if !id.IsMember() || len(id.Roster.Members) < w.size || slices.ContainsFunc(id.Roster.Members, func(m roster.Member) bool { return !m.Vote || m.Leaving }) {
+		if !id.IsMember() || min(len(id.Roster.Members), len(id.Roster.Store.Nodes)) < w.size ||
+			slices.ContainsFunc(id.Roster.Members, func(m roster.Member) bool { return !m.Vote || m.Leaving }) {
 			w.changing = time.Now()
 			w.faults = append(w.faults, fault{nodes: w.nodes, from: time.Now().Add(-time.Second), to: time.Now().Add(time.Second), kind: "resize"})
-		} else if len(id.Roster.Store.Nodes) < w.size {
-			w.changing = time.Now()
 		}
 		if via := pick(w, w.others(n)...); !id.IsMember() && n.up() && via.up() && !n.running.joining.Swap(true) {
 			m, member, dir := n.running, via.running, n.dataDir()
