@@ -68,7 +68,7 @@ func (w *world) checkReports(processes []*process) {
 		ended := p.result.FinishedAt
 		reports := slices.DeleteFunc(slices.Clone(failures), func(r report) bool { return r.RunID != p.id })
 		if !p.cancelled.Load() && !w.hit(p.on.node, ended, ended.Add(5*time.Second), down) && len(reports) != p.result.ExitCode &&
-			!w.hit(p.on.node, ended, ended.Add(30*time.Second), func(f fault) bool { return f.kind == "leave" }) && // cut off until it was removed
+			!w.hit(p.on.node, p.result.StartedAt, ended.Add(30*time.Second), func(f fault) bool { return f.kind == "leave" }) && // the runs of a removed node are lost
 			(len(reports) == 0 || !w.hit(p.on.node, ended, time.Now(), wipe) && !w.repeated(p.job, p.firing)) {
 			w.broken("reports of a failure", p, reports)
 		}
