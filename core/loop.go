@@ -28,7 +28,7 @@ type Clock struct {
 type Effects struct {
 	Answers []Answer
 	Publish []Outcome // add to the history, unless it has them, and then call Loop.Delivered
-	// Inherited has the misses in Publish that were stored before. An earlier owner may have reported them.
+	// Inherited has the outcomes in Publish that were stored before, and that an earlier owner may have reported.
 	Inherited map[Outcome]bool
 	Start     []Start // add to the journal, then start the processes; see the package comment
 	Cancel    []Run
@@ -323,7 +323,7 @@ func (l *Loop) act(u *unit) {
 		if published[o] = delivered; known {
 			continue
 		}
-		if l.out.Publish = append(l.out.Publish, o); o.Result == Missed && slices.Contains(u.inherited, o) {
+		if l.out.Publish = append(l.out.Publish, o); o.reportable() && slices.Contains(u.inherited, o) {
 			if l.out.Inherited == nil {
 				l.out.Inherited = make(map[Outcome]bool)
 			}

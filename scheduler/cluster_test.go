@@ -237,6 +237,33 @@ func TestNewOwnerAwaitsTheRecordOfAMiss(t *testing.T) {
 	})
 }
 
+func TestNewOwnerAwaitsTheRecordOfALostRun(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.c.lasts("j", 2*time.Minute)
+		c.begin(testJob(t, "j", "0 0 * * *", leader))
+		wait(time.Second)
+		_, err := c.c.StartFiring(t.Context(), "j", oneOClock.Add(-25*time.Hour), true, 0)
+		must(t, err)
+		wait(time.Second)
+		c.b.Dispatcher.mu.Lock()
+		c.b.roles.roster.GoneAfter = 10_000
+		c.b.Dispatcher.mu.Unlock()
+		c.cut(c.a, c.c)
+		c.b.co.set(viewOf("b", "a"))
+		for c.reported(RunFinished, "j") == 0 {
+			wait(10 * time.Millisecond)
+		}
+		c.a.co.set(viewOf("a")) // it leads, but has not got any records
+		c.a.co.tell()
+		wait(time.Second)
+		c.cut(c.c)
+		wait(20 * time.Second)
+		if n := c.reported(RunFinished, "j"); n != 1 {
+			t.Errorf("%d reports", n)
+		}
+	})
+}
+
 // The state has the end of a run, but its node lost power before the record was on disk.
 func TestOwnerRecordsItsOwnRunAfterAPowerFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
