@@ -588,7 +588,7 @@ func TestReturningMajorityHoldsNoJobBeyondItsDeadline(t *testing.T) {
 		h.cfg.Synced = func() bool { return false }
 		h.create(h.cfg)
 		co := newFakeCoordinator(cutOff())
-		h.begin(true, co, testJob(t, "j", "1 * * * *", policy(election.EveryNode), startsWithin(10*time.Second)))
+		h.begin(true, co, testJob(t, "j", "1 * * * *", policy(election.EveryNode), startsWithin(4*time.Second)))
 		for range 50 {
 			co.set(leading())
 			wait(time.Second)

@@ -17,8 +17,8 @@ const (
 	silentAfter = 3 * time.Second
 	// goneAfter is how long they keep their slots and hold up their chains.
 	goneAfter = 24 * time.Hour
-	// pausesWait is how long a node that was away waits for the pauses of the others at most, and twice that if its
-	// majority keeps returning. Jobs with a short deadline wait for a quarter of it.
+	// pausesWait is how long a node that was away waits for the pauses of the others at most, or a second longer
+	// if its majority keeps returning. Jobs with a short deadline wait for a quarter of it.
 	pausesWait = 2 * time.Second
 )
 
@@ -287,7 +287,7 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	d, sleep := r.d, forever
 	if view != r.view && view != nil && (r.view == nil || view.Quorate() && !r.view.Quorate()) {
 		if r.returned.IsZero() {
-			r.waitEnds = time.Now().Add(2 * pausesWait)
+			r.waitEnds = time.Now().Add(pausesWait * 3 / 2) // within the deadlines that are not short
 		}
 		r.returned, r.hurried = time.Now(), false
 	}
@@ -349,7 +349,7 @@ func (r *roles) assign() {
 				owner = new(decision)
 			}
 			e.owner = owner
-			e.held = !r.returned.IsZero() && !(r.hurried && e.job.deadline() < 4*pausesWait)
+			e.held = !r.returned.IsZero() && !(r.hurried && e.job.deadline() < 2*pausesWait)
 			var cutOff bool
 			if e.role, cutOff = r.sharedRole(e); e.name == c.name {
 				sole = cutOff && !e.held
