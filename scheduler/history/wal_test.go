@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -149,26 +150,28 @@ func TestLoggedRunIsNeverWithoutRecord(t *testing.T) {
 
 // A node never gets its own records back, so it must have those that other nodes have.
 func TestSharedRecordsSurviveAPowerFailure(t *testing.T) {
-	f, path := openUncommitted(t)
-	for i, add := range []func(){
-		func() { must(t, f.AddNote(Note{Kind: "skip", Job: "job", At: time.Now()})) },
-		func() { f.AddMissed(Missed{Job: "job", Firing: time.Now(), At: time.Now()}) },
-		func() { must(t, f.AddRun(Run{ID: "1", Job: "job", Outcome: Success, FinishedAt: time.Now()})) },
-	} {
-		if add(); i == 0 {
-			f.Replica.Page(1000, 1000)
-		} else {
-			f.Replica.Batch(f.origin, 0, 1000)
+	synctest.Test(t, func(t *testing.T) { // the wait for the file cannot time out
+		f, path := openUncommitted(t)
+		for i, add := range []func(){
+			func() { must(t, f.AddNote(Note{Kind: "skip", Job: "job", At: time.Now()})) },
+			func() { f.AddMissed(Missed{Job: "job", Firing: time.Now(), At: time.Now()}) },
+			func() { must(t, f.AddRun(Run{ID: "1", Job: "job", Outcome: Success, FinishedAt: time.Now()})) },
+		} {
+			if add(); i == 0 {
+				f.Replica.Page(1000, 1000)
+			} else {
+				f.Replica.Batch(f.origin, 0, 1000)
+			}
+			copied := crashed(t, path)
+			must(t, os.Remove(walPath(copied)))
+			next, err := OpenFile(DefaultFileConfig(copied))
+			must(t, err)
+			if got := len(next.Records()); got != i+1 {
+				t.Errorf("%d records, want %d", got, i+1)
+			}
+			must(t, next.Close())
 		}
-		copied := crashed(t, path)
-		must(t, os.Remove(walPath(copied)))
-		next, err := OpenFile(DefaultFileConfig(copied))
-		must(t, err)
-		if got := len(next.Records()); got != i+1 {
-			t.Errorf("%d records, want %d", got, i+1)
-		}
-		must(t, next.Close())
-	}
+	})
 }
 
 // The agent dies before it has recorded which of three runs have started.
