@@ -194,6 +194,9 @@ const goneAfter = 24 * time.Hour
 // lost: a node without a data directory forgets its runs when it restarts.
 func (l *Ledger) markSynced(node, origin string) {
 	l.synced.Store(origin, time.Now())
+	for _, old := range l.cfg.Store.Replica.DropOldMarks() { // not earlier, or a fetch might never end
+		l.synced.Delete(old)
+	}
 	own, _ := l.cfg.Store.Origin()
 	l.markLost(func(of, by string) bool {
 		return of == node && by != origin || of == l.cfg.Node() && by != own

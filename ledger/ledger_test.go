@@ -258,3 +258,27 @@ func TestNames(t *testing.T) {
 		}
 	}
 }
+
+// A node without a data directory is a new origin after each start.
+func TestOldOriginsAreForgotten(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		net := newNetwork(t, "a", "b")
+		for i, origin := range names("origin", history.MarksKept+100) {
+			net.nodes[i%2].store.Replica.Merge(history.Batch{Origin: origin, Node: origin, Upto: 1})
+			wait(time.Millisecond)
+		}
+		for _, n := range net.nodes {
+			n.run(n.name)
+		}
+		net.start(t, "new")
+		wait(3 * compareEvery)
+		for _, n := range net.nodes {
+			n.knows(t, "a", "b")
+			for i, origin := range names("origin", history.MarksKept+100) {
+				if known := n.store.Replica.NodeOf(origin) != ""; known && i < 100 || !known && i > 102 {
+					t.Fatalf("%s knows %s: %v", n.name, origin, known)
+				}
+			}
+		}
+	})
+}

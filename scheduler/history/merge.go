@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 )
@@ -14,7 +15,7 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 			return
 		}
 		known := r.marks[b.Origin]
-		next := watermark{Node: b.Node, Upto: b.Upto, At: r.now()}
+		next := watermark{Node: b.Node, Upto: b.Upto, At: r.now(), Received: cmp.Or(b.Received, r.now())}
 		if b.Paged {
 			next.At, next.Gaps = r.noteGap(&b, known)
 		}

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 )
@@ -38,6 +39,8 @@ type Batch struct {
 
 	// Floor is set by Page: records with numbers up to it may have been left out.
 	Floor uint64 `json:"floor,omitempty"`
+	// Received is set in a batch that is passed on: when the first other node received the newest change.
+	Received time.Time `json:"received,omitzero"`
 	// Paged is set by the reader of a page, which has no other source for these records. Merge then notes gaps.
 	Paged bool `json:"-"`
 }
@@ -58,6 +61,8 @@ type watermark struct {
 	Upto uint64    `json:"upto"`
 	At   time.Time `json:"at,omitzero"`    // later changes were made after this
 	Gaps []Gap     `json:"gaps,omitempty"` // the newest ones below Upto
+
+	Received time.Time `json:"received,omitzero"` // see Batch
 }
 
 // OnChange makes the store call changed after every change to the shared records. It must not block or
@@ -99,6 +104,27 @@ func (r *Replica) Marks() map[string]uint64 {
 	return marks
 }
 
+// MarksKept is how many origins DropOldMarks leaves.
+const MarksKept = 512
+
+// DropOldMarks forgets the origins that have been silent longest, but not their records, and returns them. A node
+// without a data directory is a new origin after each start, and the nodes send each other all their marks.
+func (r *Replica) DropOldMarks() (origins []string) {
+	_ = r.change(func() {
+		if len(r.marks) <= MarksKept {
+			return
+		}
+		origins = slices.SortedFunc(maps.Keys(r.marks), func(a, b string) int {
+			return cmp.Or(r.marks[b].Received.Compare(r.marks[a].Received), cmp.Compare(a, b))
+		})[MarksKept:]
+		for _, origin := range origins {
+			delete(r.marks, origin)
+			r.writer.delete(clusterKey(kindWatermark, origin))
+		}
+	})
+	return origins
+}
+
 // Batch returns the changes of an origin after a number, at most about limit bytes of JSON: then Upto is
 // less than what Marks returns.
 //
@@ -115,7 +141,7 @@ func (r *Replica) Batch(origin string, after uint64, limit int) Batch {
 		b.Upto, origin = r.number, ""
 	} else {
 		known := r.marks[origin]
-		b.Node, b.Upto = known.Node, known.Upto
+		b.Node, b.Upto, b.Received = known.Node, known.Upto, known.Received
 	}
 	var entries []Entry
 	if own && after >= r.before {
