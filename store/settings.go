@@ -15,8 +15,12 @@ import (
 // settingPrefix begins the key of a Setting. Names of jobs are printable, and the scheduler's lanes use 1 and 2.
 const settingPrefix = "\x03"
 
-// A Setting whose value could not be read is read again after a random pause of up to these.
+// A Setting whose value could not be read is read again after a random pause, whose limit grows between these.
 const rereadMin, rereadMax = 50 * time.Millisecond, 2 * time.Second
+
+// rereadFactor makes that limit a multiple of the time of the failed read. A read aborts the writes of other nodes, so
+// on a slow network the readers must leave room for them.
+const rereadFactor = 16
 
 // ErrNoStore means that the agent is in a cluster whose store is not running.
 var ErrNoStore = errors.New("the cluster's store is not available")
@@ -209,7 +213,7 @@ func (noKeeper) Agreed([]byte) error         { return nil }
 // follow reads the value whenever it may have changed. A copy that was only observed may never be stored.
 func (v *Setting) follow(ctx context.Context) {
 	var again <-chan time.Time
-	for stale, pause := v.stale, rereadMin; ; {
+	for stale, pause := v.stale, time.Duration(0); ; {
 		select {
 		case <-ctx.Done():
 			return
@@ -220,10 +224,12 @@ func (v *Setting) follow(ctx context.Context) {
 			continue
 		}
 		// All nodes read at the same moment, and may abort each other. So a failure is followed by the whole pause.
+		began := time.Now()
 		if _, err := v.Update(ctx, nil); err != nil {
-			stale, again, pause = nil, time.After(rand.N(pause)), min(2*pause, rereadMax) //nolint:gosec // no secret
+			pause = min(max(2*pause, rereadMin, rereadFactor*time.Since(began)), rereadMax)
+			stale, again = nil, time.After(rand.N(pause)) //nolint:gosec // no secret
 		} else {
-			stale, again, pause = v.stale, nil, rereadMin
+			stale, again, pause = v.stale, nil, 0
 		}
 	}
 }

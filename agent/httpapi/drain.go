@@ -16,8 +16,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// drainTimeout is how long a change of the drained nodes waits for the cluster's store.
-const drainTimeout = 5 * time.Second
+// drainTimeout is how long a change of the drained nodes waits for the cluster's store. At a round trip of 100 ms,
+// five changes at once can take five seconds.
+const drainTimeout = 15 * time.Second
 
 // drain takes a node out of service.
 func (h *clusterRoutes) drain(w response, r *http.Request) error {

@@ -3,8 +3,10 @@ package agentsim
 import (
 	"cmp"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -35,6 +37,26 @@ func (w *world) check() {
 		n.checkAudit(processes)
 		n.checkStatus()
 		n.checkVersion()
+	}
+	w.checkContention()
+}
+
+// checkContention checks that no request fails because the other nodes write the same value.
+func (w *world) checkContention() {
+	if w.size == 1 {
+		return
+	}
+	for _, path := range []string{"/drain?force=true", "/undrain", "/jobs/tick/start"} {
+		var requests sync.WaitGroup
+		for _, n := range w.nodes {
+			requests.Go(func() {
+				var answer api.Start
+				if err := n.running.call(http.MethodPost, path, nil, &answer); err != nil || answer.Reason != "" {
+					w.broken("contention", w.net.latency, err, answer.Reason)
+				}
+			})
+		}
+		requests.Wait()
 	}
 }
 
