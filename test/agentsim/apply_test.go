@@ -35,7 +35,7 @@ func (w *world) apply() {
 	if !n.up() {
 		return
 	}
-	jobs, err := json.Marshal(w.editions[len(w.editions)-1].file())
+	jobs, err := json.MarshalIndent(w.editions[len(w.editions)-1].file(), "", " ")
 	archive, packErr := bundle.Pack(map[string][]byte{"jobs.yaml": jobs})
 	testutil.Must(w.t, errors.Join(err, packErr))
 	m, key, note := n.running, w.signer(), fmt.Sprint("edition ", len(w.editions)-1)

@@ -121,10 +121,11 @@ func (m *machine) relay(from, to net.Conn, target *node) {
 	stop := context.AfterFunc(m.alive, func() { from.Close() })
 	go func() {
 		defer stop()
+		defer from.Close()
 		defer close(wire)
 		for buffer := make([]byte, 16<<10); ; {
 			n, err := from.Read(buffer)
-			if err != nil {
+			if err != nil || m.alive.Err() != nil { // a crashed agent may write before from is closed
 				return
 			}
 			wire <- packet{bytes.Clone(buffer[:n]), time.Now().Add(m.net.latency)}
