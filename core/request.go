@@ -128,6 +128,8 @@ func (p *planner) apply(q Request) (*Work, Reply) {
 		return nil, Unconfirmed // its receipt may be lost or expired, and other nodes may have acted on it
 	case j == nil || j.Disabled || j.Approval != decision, q.Action == Backfill && q.Firing > p.Now: // a clock was ahead
 		return nil, NoSuchJob
+	case decision && q.Firing > max(p.Now, p.Decided) && p.Round(q.Firing) == nil: // its round would replace that firing
+		return nil, NotWaiting
 	case p.Now <= p.Fence && (!decision || q.Again):
 		p.wakeAfter(p.Fence)
 		return nil, 0

@@ -53,6 +53,7 @@ func TestEarlierFindings(t *testing.T) {
 		{"a new leader waited for ever for the newest values of keys that kept changing", "gossip, members change", 7128},
 		{"an approval was applied again after its state was lost", "gossip of 5, disks lost, two clocks wrong", 20386},
 		{"an approval was refused after its receipt had expired while the clocks were ahead", "store, all clocks ahead and back", 10445},
+		{"a repeated approval took the place of a future firing", "gossip, disks lost, a clock wrong", 60946},
 		{"a copy with another holder hid that the holder of a run was alive", "gossip of 5, two die", 10456},
 	} {
 		s := scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == c.scenario })]
