@@ -127,32 +127,25 @@ func TestOutageIsNoSilence(t *testing.T) {
 
 // core.Roster takes a journal for gone when its node is heard with another one only.
 func TestNodeIsBackWithAnotherJournal(t *testing.T) {
-	inWorld(t, func(t *testing.T, world *memory) {
-		a, b := join(t, world, 0), join(t, world, 1)
-		defer a.stop(t)
-		pass(time.Millisecond)
-		b.store.setCut(true)
-		defer b.stop(t)
-		again := joinBy(t, world.openAs(2, Identity{NodeName: "node-b", InstanceID: "again"}), nil)
-		defer again.stop(t)
-		pass(simTTL + time.Second)
-		a.hears(t, "once the earlier process is silent", again)
-	})
-}
-
-func TestStopEndsTheSignsOfEarlierJournals(t *testing.T) {
-	inWorld(t, func(t *testing.T, world *memory) {
-		a, b := join(t, world, 0), join(t, world, 1)
-		defer a.stop(t)
-		pass(time.Millisecond)
-		b.store.setCut(true)
-		defer b.stop(t)
-		again := joinBy(t, world.openAs(2, Identity{NodeName: "node-b", InstanceID: "again"}), nil)
-		pass(time.Second)
-		again.stop(t)
-		pass(time.Millisecond)
-		a.hears(t, "after the second process has stopped")
-	})
+	for _, stops := range []bool{false, true} {
+		inWorld(t, func(t *testing.T, world *memory) {
+			a, b := join(t, world, 0), join(t, world, 1)
+			defer a.stop(t)
+			pass(time.Millisecond)
+			b.store.setCut(true)
+			defer b.stop(t)
+			again := joinBy(t, world.openAs(2, Identity{NodeName: "node-b", InstanceID: "again"}), nil)
+			if pass(time.Second); stops {
+				again.stop(t)
+				pass(time.Millisecond)
+				a.hears(t, "after the second process has stopped")
+				return
+			}
+			defer again.stop(t)
+			pass(simTTL)
+			a.hears(t, "once the earlier process is silent", again)
+		})
+	}
 }
 
 func TestSilentHeartbeatsAreRemoved(t *testing.T) {
