@@ -142,9 +142,9 @@ func TestAuditFindsRemovedRecord(t *testing.T) {
 	// The first runs can precede the note of the agent's start, which excuses absent records next to it.
 	a.awaitAudit("it has run", func(jobs map[string]api.JobAudit) bool { return jobs["tick"].Ran >= 5 })
 	a.dispatcher.Quiesce()
+	eventually(t, "no run is in progress", func() bool { return !a.dispatcher.IsRunning("tick") })
 	runs := a.history.Runs("tick")
 	slices.SortFunc(runs, func(a, b history.Run) int { return a.Firing.Compare(b.Firing) })
-	eventually(t, "no run is in progress", func() bool { return !a.dispatcher.IsRunning("tick") })
 	var snapshot bytes.Buffer
 	if err := a.archive.Save(&snapshot); err != nil {
 		t.Fatal(err)
