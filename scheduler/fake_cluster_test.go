@@ -323,3 +323,9 @@ func (c *cluster) ran(job string, want ...string) {
 	}
 	equal(c.t, "starts of "+job, got, want)
 }
+
+// heldBy returns the view of a lease that a node holds.
+func heldBy(node string) *election.View {
+	return election.NewView(election.State{Backend: "etcd", NodeName: me, ElectLeader: true,
+		Lease: &election.Lease{Fresh: true, Holder: node, HolderID: node, Leading: node == me, Own: node == me}})
+}

@@ -112,12 +112,13 @@ func (s *scribe) deliver() {
 	for len(s.pending) > 0 && time.Until(s.pending[0].due) < deliverAfter/4 { // many share one pass
 		p := s.pending[0]
 		s.pending = s.pending[1:]
+		ownRun := p.Holder == d.me && p.Cause != core.Unheard
+		if v := d.roles.view; (p.inherited || ownRun) && v != nil && v.Lease() != nil && time.Since(p.since) < pageWait {
+			s.postpone(p) // the page with its record may not be written yet
+			continue
+		}
 		if p.inherited {
-			if v := d.roles.view; v != nil && v.Lease() != nil && time.Since(p.since) < pageWait {
-				s.postpone(p)
-			} else {
-				s.publish(p.Outcome)
-			}
+			s.publish(p.Outcome)
 			continue
 		}
 		ran := p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected

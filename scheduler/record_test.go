@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -71,4 +72,20 @@ func TestDecisionsCoalesce(t *testing.T) {
 	if (&decisionRing{}).newest() != nil {
 		t.Error("newest of nothing")
 	}
+}
+
+// A busy node writes its page every four seconds. If it loses its disk before, only the state can tell of its runs.
+func TestOutcomeOnALeaseOutlastsTheDelayOfAPage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, co := newHarness(t, me, history.NewMemory()), newFakeCoordinator(heldBy(me))
+		h.begin(true, co, testJob(t, "tick", "* * * * * * *", leader))
+		wait(30 * time.Second)
+		var value []byte
+		co.locked(func() { value = co.values["tick"] })
+		s, err := core.Decode("tick", value)
+		must(t, err)
+		if len(s.Outbox) < 5 || len(s.Outbox) > 8 {
+			t.Errorf("the state has the outcomes of %d seconds", len(s.Outbox))
+		}
+	})
 }

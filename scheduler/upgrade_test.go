@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -154,10 +153,6 @@ func TestUpgradeWhileTheOwnerCannotWrite(t *testing.T) {
 func TestUpgradeAfterAManualStartOnAFollower(t *testing.T) {
 	for _, downgraded := range []bool{false, true} {
 		inCluster(t, func(t *testing.T, c *cluster) {
-			heldBy := func(node string) *election.View {
-				return election.NewView(election.State{Backend: "etcd", NodeName: me, ElectLeader: true,
-					Lease: &election.Lease{Fresh: true, Holder: node, HolderID: node, Leading: node == me, Own: node == me}})
-			}
 			if downgraded {
 				before := newHarness(t, me, history.NewMemory())
 				before.begin(true, c.connect(heldBy(me)), testJob(t, "backlog", everyHour, leader, onMissed(MissedRunAll)))
