@@ -1,37 +1,34 @@
 package simulation
 
 import (
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // TestScenarios runs each scenario with fixed seeds. YACRON2_SIM_SEED names the first one, and
 // YACRON2_SIM_RUNS how many there are. YACRON2_SIM_TRACE=1 prints what happens.
 func TestScenarios(t *testing.T) {
-	first, _ := strconv.ParseUint(os.Getenv("YACRON2_SIM_SEED"), 10, 64)
-	runs, err := strconv.ParseUint(os.Getenv("YACRON2_SIM_RUNS"), 10, 64)
-	if err != nil {
-		if runs = 10; testing.Short() {
-			runs = 1
-		}
+	seeds := testutil.Seeds(10)
+	if testing.Short() {
+		seeds = testutil.Seeds(1)
 	}
 	for _, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			began, faults, starts := time.Now(), 0, 0
-			for seed := first; seed < first+runs; seed++ {
+			for _, seed := range seeds {
 				w := simulate(s, seed)
 				if len(w.violations) > 0 {
 					t.Fatalf("seed %d: %s", seed, strings.Join(w.violations[:min(3, len(w.violations))], "\n"))
 				}
 				faults, starts = faults+w.faults, starts+len(w.processes)
 			}
-			days := float64(runs) * float64(end-begin) / float64(24*time.Hour.Milliseconds())
-			t.Logf("%d runs, %d faults, %d starts; %.2f cluster-days a minute", runs, faults, starts, days/time.Since(began).Minutes())
+			days := float64(len(seeds)) * float64(end-begin) / float64(24*time.Hour.Milliseconds())
+			t.Logf("%d runs, %d faults, %d starts; %.2f cluster-days a minute", len(seeds), faults, starts, days/time.Since(began).Minutes())
 		})
 	}
 }
