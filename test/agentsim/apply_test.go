@@ -1,12 +1,14 @@
 package agentsim
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
+	"slices"
 	"time"
 
 	"golang.org/x/crypto/ssh"
@@ -44,6 +46,10 @@ func (w *world) apply() {
 		if m.call(http.MethodGet, "/apply", nil, &s) != nil {
 			return
 		}
+		ended := func() { w.locked(func() { w.applied = cmp.Or(w.applied, time.Now()) }) }
+		if s.Version > 0 && !slices.ContainsFunc(s.Nodes, func(n api.ApplyNode) bool { return n.Version == 0 && !n.Unreachable }) {
+			ended() // its answer may have been lost
+		}
 		if len(s.Versions) > 0 && s.Versions[0].Version == s.Version && s.Versions[0].Note == note {
 			return
 		}
@@ -51,6 +57,9 @@ func (w *world) apply() {
 		var result api.ApplyResult
 		if b.Content = archive; err == nil {
 			err = m.call(http.MethodPost, "/apply", b, &result)
+		}
+		if result.Applied {
+			ended()
 		}
 		w.note("%s was asked to apply %s as version %d: %t %v", m.name, note, s.Version+1, result.Applied, err)
 	})

@@ -304,6 +304,8 @@ func (n *node) possible(j job, at time.Time) bool {
 
 // checkAudit checks that no firing has disappeared. checkStarts judges those that did run twice.
 func (n *node) checkAudit(processes []*process) {
+	added := n.began
+	n.locked(func() { added = cmp.Or(n.applied, added) })
 	for _, j := range get[api.Audit](n, "/audit?to="+n.began.Add(calmTo).UTC().Format(time.RFC3339)).Jobs {
 		for _, f := range j.Findings {
 			starts := slices.DeleteFunc(slices.Clone(processes), func(p *process) bool { return p.attempt != attempt{j.Name, f.First.UTC(), 1} })
@@ -314,7 +316,7 @@ func (n *node) checkAudit(processes []*process) {
 		}
 		for _, p := range j.NotJudged {
 			if p.Count > 0 && j.Name != "gate" && !n.wipes && !n.regroups && !n.migrates && n.always(j.Name, "clusterPolicy", leader) && n.always(j.Name, "absent", nil) && n.always(j.Name, "enabled", nil) &&
-				n.always(j.Name, "schedule", n.editions[0][j.Name]["schedule"]) && p.To.Before(n.began.Add(calmFrom)) && p.To.After(n.began) {
+				n.always(j.Name, "schedule", n.editions[0][j.Name]["schedule"]) && p.To.Before(n.began.Add(calmFrom)) && p.To.After(added) {
 				n.broken("not judged", n.name, j.Name, p.Reason, clock(p.From.Time), clock(p.To.Time))
 			}
 		}

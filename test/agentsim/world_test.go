@@ -31,6 +31,7 @@ type setup struct {
 	name     string
 	size     int
 	leases   bool // it has a store instead of gossip
+	page     int  // bytes of a page in that store; 0: as in etcd
 	spread   bool
 	wipes    bool // crashes lose the disk
 	volatile bool // no node has a dataDir
@@ -67,6 +68,7 @@ type world struct {
 	log       strings.Builder
 	processes []*process
 	reports   []report
+	applied   time.Time // when the first apply had ended, which adds the jobs
 }
 
 type task struct {
