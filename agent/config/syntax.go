@@ -70,11 +70,12 @@ var foreignFormats = []struct {
 
 // foreignFormat names the program that a file belongs to, if it is known and not this one.
 func foreignFormat(src *source) Diagnostics {
+	head := src.text[:min(len(src.text), 64<<10)] // the patterns take seconds for the largest files
 	for _, f := range foreignFormats {
 		if f.dialect != src.dialect {
 			continue
 		}
-		if at := f.mark().FindSubmatchIndex(src.text); at != nil && (f.all == nil || f.all().Match(src.text)) {
+		if at := f.mark().FindSubmatchIndex(head); at != nil && (f.all == nil || f.all().Match(head)) {
 			return problems(src.position(at[2]), "this is "+f.name+", not a yacron2 configuration", f.hint)
 		}
 	}
