@@ -113,7 +113,7 @@ func New(cfg Config) *Ledger {
 	l := &Ledger{
 		cfg: cfg, log: cfg.Logger.Named("ledger"), changed: make(chan struct{}, 1), began: time.Now(),
 		seen: map[string]history.Seen{}, peers: map[string]*peer{},
-		urgent: make(chan struct{}, 1),
+		urgent: make(chan struct{}, 1), board: posting{debts: map[string]debt{}},
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.pauses = &pauses{store: cfg.Store.Pauses, onNews: cfg.Paused, changed: l.changed}

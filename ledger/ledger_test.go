@@ -32,6 +32,11 @@ func TestCatchUp(t *testing.T) {
 			t.Errorf("the output of a run whose node is gone: %v, %v", lines, err)
 		}
 
+		b.store.AddRun(history.Run{ID: "4", Job: "k", Node: "former", FinishedAt: time.Now(), Outcome: history.Success, Output: []history.Line{{Text: "x"}}})
+		if lines, err := c.Output(t.Context(), history.Run{ID: "4", Job: "k", Node: "former", Outcome: history.Success}); err != nil || len(lines) != 1 {
+			t.Errorf("the output of a run whose node has another name now: %v, %v", lines, err)
+		}
+
 		late := net.start(t, "d")
 		late.knows(t, "1", "2", "3")
 	})

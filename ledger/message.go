@@ -23,8 +23,9 @@ type message struct {
 	Output *outputOf `json:"output,omitempty"`
 	// Question is for Config.Answer.
 	Question json.RawMessage `json:"question,omitempty"`
-	// Lacks names the nodes of whose pages the writer of this page has missed a version.
-	Lacks []string `json:"lacks,omitempty"`
+	// Lacks has, by origin, the changes that the writer of this page has missed, and Older those that others lack of it.
+	Lacks map[string][]history.Range `json:"missed,omitempty"`
+	Older []history.Batch            `json:"older,omitempty"`
 	// Former has the origins that the writer of this page had before it lost its data, newest first. Their pages are
 	// gone, but a state may still name them.
 	Former []string `json:"former,omitempty"`

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"math"
 	"slices"
 	"time"
 
@@ -18,11 +19,16 @@ type Board interface {
 }
 
 // A store may keep every version of a page for a while. So a page has only the changes since the one before it. A whole
-// page, with all that a node that was away may lack, follows when the changes stop or a node asks for it.
+// page, with all that a node that was away may lack, follows when the changes stop. A node that has
+// missed some says so in its own page, and gets them in the room that the next pages have left.
 const (
 	wholePage = 128 << 10 // bytes before compression
 	// wholeEvery is the time between whole pages while the changes do not stop.
 	wholeEvery = 5 * time.Minute
+	// debtKept is how long the pages repeat a request or its answer to a silent node, which may read only some of them.
+	debtKept = 10 * time.Second
+	// olderGap is the delay after a page while a node catches up. On Kubernetes, pages compete with the grants.
+	olderGap = time.Second
 	// The delay after a page is entryGap for each of its new entries, from postGap to maxPostGap. Larger pages
 	// compress better, and have fewer runs in progress, which are sent again when they end.
 	entryGap, postGap, maxPostGap = 100 * time.Millisecond, 400 * time.Millisecond, 4 * time.Second
@@ -36,10 +42,16 @@ type posting struct {
 	Board                 // nil: there is none
 	upto        uint64    // the number of the last change that was published
 	news, whole time.Time // when the last page of each kind was published
-	wanted      bool      // another node has asked for a whole page
-	lacks       []string  // the nodes whose whole pages the next page asks for
 	former      []string  // see message
 	read        bool      // the pages of the other nodes were read
+
+	debts map[string]debt // by the origin of the other node
+}
+
+// debt is what two nodes lacked of each other when the newest page of the other one was read.
+type debt struct {
+	here, there []history.Range
+	at          time.Time
 }
 
 // Post sets the Board used to reach other nodes in place of a Network; nil removes it.
@@ -75,7 +87,7 @@ func (l *Ledger) wholeDue() bool {
 	defer l.mu.Unlock()
 	b := &l.board
 	age := time.Since(b.whole)
-	return b.wanted || b.news.After(b.whole) && (time.Since(b.news) >= compareEvery/2 || age >= wholeEvery) || age >= goneAfter/4
+	return b.news.After(b.whole) && (time.Since(b.news) >= compareEvery/2 || age >= wholeEvery) || age >= goneAfter/4
 }
 
 // publish writes this node's page. It returns the delay before the next one, or 0 if it has written none.
@@ -86,33 +98,37 @@ func (l *Ledger) publish(whole bool) time.Duration {
 		l.mu.Unlock()
 		return 0
 	}
-	l.board.lacks = nil
-	if whole = whole || b.whole.IsZero() || b.wanted && time.Since(b.whole) >= compareEvery; whole {
-		l.board.whole, l.board.wanted = time.Now(), false
+	if whole = whole || b.whole.IsZero(); whole {
+		l.board.whole = time.Now()
 	} else {
 		l.board.news = time.Now()
 	}
+	lacks, asked := b.open()
 	l.mu.Unlock()
 	if b.Board == nil || b.PageLimit() == 0 {
 		return 0
 	}
-	pauses, seen := l.pauses.within(b.PageLimit()), l.cfg.Seen()
+	pauses, seen, news := l.pauses.within(b.PageLimit()), l.cfg.Seen(), history.Range{After: b.upto, Upto: math.MaxUint64}
+	if whole {
+		news.After = 0
+	}
 	for limit := min(wholePage, b.PageLimit()); limit > 0; limit = limit * 3 / 4 { // batch sizes are estimates
 		seen = shortened(seen, limit/4)
-		changes := l.cfg.Store.Replica.Page(limit, b.PageLimit()/4)
-		changes.Node, changes.Entries = l.cfg.Node(), slices.DeleteFunc(changes.Entries, malformedEntry)
+		changes := l.part(news, limit, b)
 		if size(changes.Running) > (b.PageLimit()-size(pauses))*3/4 {
 			changes.Whole, changes.Running = false, nil // the list would leave no room for records
 		}
-		old, _ := slices.BinarySearchFunc(changes.Entries, b.upto+1, func(e history.Entry, n uint64) int { return cmp.Compare(e.Number, n) })
-		gap := min(max(time.Duration(len(changes.Entries)-old)*entryGap, postGap), maxPostGap)
-		if whole {
-			changes.After, gap = 0, postGap // older changes are not available
-		} else if old > 0 {
-			changes.After, changes.Entries = max(changes.After, changes.Entries[old-1].Number), changes.Entries[old:]
+		gap := min(max(time.Duration(len(changes.Entries))*entryGap, postGap), maxPostGap)
+		if whole { // version 0.2.0 waits for a page that begins with 0
+			changes.After, changes.Floor, gap = 0, max(changes.After, changes.Floor), postGap
 		}
-		page, err := json.Marshal(message{Changes: &changes, Pauses: pauses, Seen: seen, Lacks: b.lacks, Former: b.former})
-		if err == nil && len(page) <= b.PageLimit() {
+		m := message{Changes: &changes, Pauses: pauses, Seen: seen, Lacks: lacks, Former: b.former}
+		if len(asked) > 0 {
+			m.Older, gap = l.older(asked, limit-size(m), b), olderGap
+		} else if len(lacks) > 0 {
+			gap = max(gap, olderGap)
+		}
+		if page, err := json.Marshal(m); err == nil && len(page) <= b.PageLimit() {
 			b.Publish(page)
 			l.mu.Lock()
 			defer l.mu.Unlock()
@@ -121,6 +137,38 @@ func (l *Ledger) publish(whole bool) time.Duration {
 		}
 	}
 	return 0
+}
+
+// part returns the newest changes in a range that fit into about limit bytes of a page.
+func (l *Ledger) part(of history.Range, limit int, b Board) history.Batch {
+	changes := l.cfg.Store.Replica.Page(of, limit, b.PageLimit()/4)
+	changes.Node, changes.Entries = l.cfg.Node(), slices.DeleteFunc(changes.Entries, malformedEntry)
+	return changes
+}
+
+// older returns the changes that were asked for, as long as the room is enough for the largest entry.
+func (l *Ledger) older(asked []history.Range, room int, b Board) (parts []history.Batch) {
+	for i := 0; i < len(asked) && room > b.PageLimit()/3; i++ {
+		parts = append(parts, l.part(asked[i], room, b))
+		room -= size(parts[i])
+	}
+	return parts
+}
+
+// open returns message.Lacks, and what other nodes lack of this one, newest first.
+func (b *posting) open() (lacks map[string][]history.Range, asked []history.Range) {
+	lacks = make(map[string][]history.Range)
+	for origin, d := range b.debts {
+		if time.Since(d.at) > debtKept {
+			delete(b.debts, origin)
+		} else if asked = append(asked, d.there...); len(d.here) > 0 {
+			lacks[origin] = d.here
+		}
+	}
+	slices.SortFunc(asked, func(a, b history.Range) int {
+		return cmp.Or(cmp.Compare(b.Upto, a.Upto), cmp.Compare(a.After, b.After))
+	})
+	return lacks, slices.CompactFunc(asked, func(a, b history.Range) bool { return a.Upto == b.Upto })
 }
 
 // PagesRead says that Received was called with each page that the store has. Until then, this node writes none.
@@ -139,27 +187,31 @@ func (l *Ledger) Received(page []byte) error {
 	if json.Unmarshal(page, &m) != nil || m.Changes == nil {
 		return errors.New("malformed page")
 	}
-	m.Changes.Paged = true
-	missing, err := l.merge(m.Changes)
-	if err != nil {
-		return err
+	for _, b := range append(m.Older, *m.Changes) {
+		b.Paged = true
+		if _, err := l.merge(&b); err != nil {
+			return err
+		}
 	}
 	l.noteFormer(&m)
 	l.pauses.merge(m.Pauses)
 	l.storeSeen(m.Changes.Node, m.Seen)
 	l.markSynced(m.Changes.Node, m.Changes.Origin)
-	wanted := slices.Contains(m.Lacks, l.cfg.Node())
+	l.noteDebt(&m)
+	return nil
+}
+
+// noteDebt takes in what this node and the writer of a page lack of each other. They write in turn until that is nothing.
+func (l *Ledger) noteDebt(page *message) {
+	own, _ := l.cfg.Store.Origin()
+	origin := page.Changes.Origin
+	d := debt{l.cfg.Store.Replica.Lacks(origin), page.Lacks[own], time.Now()}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if missing && !slices.Contains(l.board.lacks, m.Changes.Node) {
-		l.board.lacks = append(l.board.lacks, m.Changes.Node)
+	if len(d.here)+len(d.there)+len(l.board.debts[origin].here) > 0 {
 		notify.Send(l.changed)
 	}
-	if wanted {
-		l.board.wanted = true
-		l.hurryPage()
-	}
-	return nil
+	l.board.debts[origin] = d
 }
 
 // noteFormer takes in the former origins of a page. That of a predecessor passes them on to this node's.

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bytes"
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -103,7 +104,7 @@ type boardFunc func(page []byte)
 func (boardFunc) PageLimit() int        { return 256 << 10 }
 func (f boardFunc) Publish(page []byte) { f(page) }
 
-// A busy node publishes each record once. A reader that has missed a page asks for a whole one.
+// A busy node publishes each record once. A reader that has missed a page asks for its records.
 func TestPagesOfABusyNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		writer, reader := newNetwork(t, "writer").nodes[0], newNetwork(t, "reader").nodes[0]
@@ -125,6 +126,79 @@ func TestPagesOfABusyNode(t *testing.T) {
 		}
 		reader.knows(t, all...)
 	})
+}
+
+// polledBoard has the newest version of a page, which is as small as on Kubernetes.
+type polledBoard struct {
+	page   atomic.Pointer[[]byte]
+	writes atomic.Int64
+}
+
+func (*polledBoard) PageLimit() int { return 12 << 10 }
+func (b *polledBoard) Publish(page []byte) {
+	b.page.Store(&page)
+	b.writes.Add(1)
+}
+
+// All nodes get more records than a page has room for, although they read only some versions. Then the writes stop.
+func TestReadersCatchUpOnSmallPages(t *testing.T) {
+	for _, poll := range []time.Duration{100 * time.Millisecond, 2 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			const jobs, seconds = 300, 240
+			var nodes [3]*node
+			var boards [3]polledBoard
+			var read [3][3]*[]byte
+			for i := range nodes {
+				nodes[i] = newNetwork(t, fmt.Sprint("n", i)).nodes[0]
+				nodes[i].post(&boards[i])
+			}
+			runs := 0
+			run := func(n *node) {
+				runs++
+				r := history.Run{ID: fmt.Sprint(runs), Job: fmt.Sprint("j", runs%jobs), Node: n.name, StartedAt: time.Now()}
+				n.store.AddStarted(r)
+				r.FinishedAt, r.Outcome = r.StartedAt, history.Success
+				n.store.AddRun(r)
+			}
+			pass := func(d time.Duration, each func(at time.Duration)) (writes int64) {
+				for at := time.Duration(0); at < d; at += 100 * time.Millisecond {
+					each(at)
+					wait(100 * time.Millisecond)
+					synctest.Wait()
+					for i, n := range nodes {
+						for k := range boards {
+							away := i == 2 && at > 20*time.Second && at < time.Minute
+							if page := boards[k].page.Load(); at%poll == 0 && k != i && !away && page != read[i][k] {
+								n.receive(t, *page)
+								read[i][k] = page
+							}
+						}
+					}
+				}
+				for i := range boards {
+					writes += boards[i].writes.Swap(0)
+				}
+				return writes
+			}
+			pass(seconds*time.Second, func(at time.Duration) {
+				for i := 0; i < jobs && at == 10*time.Second; i++ {
+					run(nodes[0])
+				}
+				if at%(500*time.Millisecond) == 0 {
+					run(nodes[runs%2])
+				}
+			})
+			pass(time.Minute, func(time.Duration) {})
+			for _, n := range nodes {
+				if known := len(n.store.Records()); known != runs {
+					t.Errorf("reading every %v, %s has %d of %d records", poll, n.name, known, runs)
+				}
+			}
+			if writes := pass(time.Minute, func(time.Duration) {}); writes > 0 {
+				t.Errorf("reading every %v, idle nodes wrote %d pages", poll, writes)
+			}
+		})
+	}
 }
 
 // A node loses its data twice. Runs of its first journal count as lost only if that can be told from a silent node.

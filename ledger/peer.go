@@ -258,11 +258,12 @@ func (l *Ledger) Output(ctx context.Context, run history.Run) ([]history.Line, e
 	}
 	m := message{Output: &outputOf{Job: run.Job, Run: run.ID}}
 	shared := run.Outcome != "" && run.Outcome != history.Success
-	for _, p := range l.reachable() {
-		if p.Node != run.Node && !shared {
-			continue
-		}
-		if r, err := l.ask(ctx, p.Process, m); err == nil && (len(r.Output) > 0 || !shared) {
+	peers := l.reachable()
+	if i := slices.IndexFunc(peers, func(p Peer) bool { return p.Node == run.Node }); i >= 0 && !shared {
+		peers = peers[i : i+1] // otherwise that node may have another name by now
+	}
+	for _, p := range peers {
+		if r, err := l.ask(ctx, p.Process, m); err == nil && (len(r.Output) > 0 || !shared && p.Node == run.Node) {
 			return r.Output, nil
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"container/list"
 	"iter"
 	"slices"
+	"time"
 )
 
 // book holds the runs and missed firings of all nodes, and keeps the best record of each. The lock is held for all
@@ -150,15 +151,20 @@ func (b *book) endRemote(id string) bool {
 
 // dropMissed removes the records that say a firing was missed, since it ran.
 func (b *book) dropMissed(run *Run) {
-	wrong := func(k *record[Missed]) bool { return k.value.Disproved(run) }
+	wrong := func(k *record[Missed]) bool { return b.refutes(run, &k.value) }
 	b.own.missed.remove(run.Job, wrong)
 	b.others.missed.remove(run.Job, wrong)
+}
+
+// refutes is Missed.Disproved, and also holds for firings that were recorded while the clocks were ahead, and now run.
+func (b *book) refutes(run *Run, x *Missed) bool {
+	return x.Disproved(run) || x.has(run) && x.Firing.After(b.now().Add(time.Minute))
 }
 
 // ran reports whether a run is known that shows that a firing was not missed.
 func (b *book) ran(x *Missed) bool {
 	for k := range b.allRuns(x.Job) {
-		if x.Disproved(&k.value) {
+		if b.refutes(&k.value, x) {
 			return true
 		}
 	}

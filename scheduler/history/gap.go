@@ -16,35 +16,79 @@ type Gap struct {
 	To   time.Time `json:"to"`
 }
 
-// gapsKept is how many gaps of one origin a watermark has. That covers the time until the sink has stored them.
-const gapsKept = 4
+// Range is the changes of a store whose numbers are greater than After, up to Upto.
+type Range struct {
+	After uint64 `json:"after"`
+	Upto  uint64 `json:"upto"`
+}
 
-// noteGap tells the sink which records lie between what is known of an origin and its page. A later page that has
-// them removes the gap, because the watermark and therefore the ID stay the same until then. It returns the
-// watermark's time and gaps for the end of the page; mu is held.
-func (r *Replica) noteGap(page *Batch, known watermark) (at time.Time, gaps []Gap) {
-	at, gaps = known.At, known.Gaps
-	if r.sink == nil || page.Upto <= known.Upto {
-		return at, gaps
+func (r Range) has(number uint64) bool { return r.After < number && number <= r.Upto }
+
+// hole is a gap that was left by pages which this node has not read.
+type hole struct {
+	Gap
+	Range // what their writer may still have
+}
+
+// holesKept is how many holes of one origin a watermark has. Older ones remain gaps.
+const holesKept = 16
+
+// Lacks returns the changes of an origin that were not in the pages that this store has merged, newest first.
+func (r *Replica) Lacks(origin string) (lacks []Range) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	for _, h := range slices.Backward(r.marks[origin].Holes) {
+		if h.After < h.Upto {
+			lacks = append(lacks, h.Range)
+		}
 	}
-	gap, absent := Gap{ID: fmt.Sprint(page.Origin, " ", known.Upto), Node: page.Node, From: known.At}, max(page.After, page.Floor)
+	return lacks
+}
+
+// holesAfter returns the holes of an origin once a page is merged, and tells the sink. A page leaves a hole
+// if it begins after what is known, and it shortens those that end within it; mu is held.
+func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
+	absent := max(page.After, page.Floor)
 	var next time.Time // of the first record after the absent ones
-	for _, e := range page.Entries {
-		if at = timing.Later(at, e.recorded()); e.Number > absent && next.IsZero() {
+	for i := 0; i < len(page.Entries) && next.IsZero(); i++ {
+		if e := &page.Entries[i]; e.Number > absent {
 			next = e.recorded()
 		}
 	}
-	if known.Upto < absent {
-		if gap.To = next; !next.After(gap.From) {
-			gap.To = r.now()
+	for _, h := range known.Holes {
+		switch {
+		case h.After == h.Upto || h.Upto > page.Upto:
+		case absent <= h.After:
+			h.To = time.Time{}
+		case absent < h.Upto:
+			if h.Upto = absent; next.After(h.From) && next.Before(h.To) {
+				h.To = next
+			}
+		case h.Upto == page.Upto && page.Floor >= h.Upto: // the writer no longer has the rest
+			h.After = h.Upto
+		}
+		if r.setGap(h.Gap); !h.To.IsZero() {
+			holes = append(holes, h)
+		}
+	}
+	if known.Upto < min(absent, page.Upto) {
+		h := hole{Gap{ID: fmt.Sprint(page.Origin, " ", known.Upto), Node: page.Node, From: known.At, To: next}, Range{known.Upto, min(absent, page.Upto)}}
+		if !next.After(h.From) {
+			h.To = r.now()
 		}
 		for _, k := range r.book.activeRuns(page.Origin) {
-			gap.From = timing.Earlier(gap.From, k.value.StartedAt)
+			h.From = timing.Earlier(h.From, k.value.StartedAt)
 		}
-		gaps = slices.Concat(gaps[max(0, len(gaps)-gapsKept+1):], []Gap{gap})
+		r.setGap(h.Gap)
+		holes = append(holes, h)
 	}
-	r.sink.SetGap(gap)
-	return timing.Earlier(at, r.now()), gaps
+	return tail(holes, holesKept)
+}
+
+func (r *Replica) setGap(gap Gap) {
+	if r.sink != nil {
+		r.sink.SetGap(gap)
+	}
 }
 
 // recorded returns when an ended run or a missed firing was recorded; zero for other entries.

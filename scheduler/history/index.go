@@ -156,12 +156,17 @@ func (s *jobIndex[T]) all(yield func(*record[T]) bool) {
 	}
 }
 
+// full returns the number of records from which a job is at a limit.
+func (s *jobIndex[T]) full() int {
+	if s.count >= s.total {
+		return s.fullest().size - 1
+	}
+	return s.perJob
+}
+
 // oldestOfFull iterates over the oldest record of each job that is at a limit, and may have had older ones.
 func (s *jobIndex[T]) oldestOfFull(yield func(*record[T]) bool) {
-	full := s.perJob
-	if s.count >= s.total {
-		full = s.fullest().size - 1
-	}
+	full := s.full()
 	for _, r := range s.byJob {
 		if r.size >= full && !yield(r.items[0]) {
 			return

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // Merge adds the records of another store, and returns the entries that were new. missing: changes
@@ -16,12 +18,19 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 		}
 		known := r.marks[b.Origin]
 		next := watermark{Node: b.Node, Upto: b.Upto, At: r.now(), Received: cmp.Or(b.Received, r.now())}
+		if b.Upto <= known.Upto {
+			next = known
+		}
 		if b.Paged {
-			next.At, next.Gaps = r.noteGap(&b, known)
+			next.At, next.Holes = known.At, r.holesAfter(&b, known)
 		}
 		for _, e := range b.Entries {
-			if e.Number > known.Upto && r.mergeEntry(b.Origin, e) {
+			lacking := e.Number > known.Upto || slices.ContainsFunc(known.Holes, func(h hole) bool { return h.has(e.Number) })
+			if lacking && r.mergeEntry(b.Origin, e) {
 				news = append(news, e)
+			}
+			if b.Paged && e.Number > known.Upto {
+				next.At = timing.Earlier(timing.Later(next.At, e.recorded()), r.now())
 			}
 		}
 		if b.Whole && b.Upto >= known.Upto {
@@ -31,7 +40,7 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 				}
 			}
 		}
-		if missing = known.Upto < b.After; !missing && b.Upto > known.Upto {
+		if missing = !b.Paged && known.Upto < b.After; !missing && (b.Upto > known.Upto || b.Paged && len(known.Holes) > 0) {
 			r.marks[b.Origin] = next
 			r.writer.put(clusterKey(kindWatermark, b.Origin), next)
 		}

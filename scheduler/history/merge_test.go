@@ -78,6 +78,15 @@ func TestInferredRecordLeavesOtherRuns(t *testing.T) {
 	}
 }
 
+// Its FinishedAt is when it was written.
+func TestInferredRecordHasNoDuration(t *testing.T) {
+	r := finished("j", 1)
+	r.Inferred = true
+	if took, known := r.Duration(); known {
+		t.Errorf("it took %v", took)
+	}
+}
+
 func TestHandled(t *testing.T) {
 	at := func(n int) time.Time { return epoch.Add(time.Duration(n) * time.Second) }
 	here, there := NewMemory(), NewMemory()
@@ -107,6 +116,23 @@ func TestAddMissedOnlyOnce(t *testing.T) {
 		got := []bool{miss(here, "b", 0), miss(here, "b", 0), miss(here, "b", 1), miss(here, "b", 2), miss(there, "a", 2)}
 		if want := []bool{true, false, !once, !once, false}; !slices.Equal(got, want) {
 			t.Errorf("once=%t: added %v, want %v", once, got, want)
+		}
+	}
+}
+
+// A record of many firings outlasts a run for one of them, unless the clocks were ahead when it was written.
+func TestRunAmongMissedFirings(t *testing.T) {
+	run := finished("j", 0)
+	for now, want := range map[time.Duration]int{2 * time.Hour: 1, time.Minute: 0} {
+		for _, runFirst := range []bool{true, false} {
+			h := NewMemoryWith(DefaultLimits(), func() time.Time { return run.Firing.Add(now) })
+			if runFirst {
+				must(t, h.AddRun(run))
+			}
+			h.AddMissed(Missed{Job: "j", First: run.Firing, Firing: run.Firing.Add(time.Hour), Count: 61, At: run.Firing.Add(time.Hour), Once: true})
+			if must(t, h.AddRun(run)); len(h.Missed("j", 9)) != want {
+				t.Errorf("after %v, run first %t: %+v", now, runFirst, h.Missed("j", 9))
+			}
 		}
 	}
 }

@@ -76,6 +76,14 @@ func (h *DB) AddNote(n Note) (err error) {
 	})
 }
 
+// Notes returns the recent notes of a kind about a job, of all nodes, oldest first.
+func (h *DB) Notes(kind, job string) []Note {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	n := &Note{Kind: kind, Job: job}
+	return values(h.notes.indexOf(n).of(n.list()))
+}
+
 // add stores a note of any node, and reports whether it was new; mu is held.
 func (n notes) add(k *record[Note]) bool {
 	index, list := n.indexOf(&k.value), k.value.list()

@@ -35,6 +35,18 @@ func (h *DB) RecentRuns(job string, n int) []Run {
 	return h.book.own.runs.last(job, n)
 }
 
+// RunsSince returns the time after which all ended runs of a job are kept; zero if none was dropped for room.
+func (h *DB) RunsSince(job string) (since time.Time) {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	for _, r := range h.book.both() {
+		if runs := r.runs.of(job); len(runs) > 0 && len(runs) >= r.runs.full() && runs[0].value.FinishedAt.After(since) {
+			since = runs[0].value.FinishedAt
+		}
+	}
+	return since
+}
+
 // Missed returns the last n missed firings of the job, oldest first.
 func (h *DB) Missed(job string, n int) []Missed {
 	h.mu.RLock()

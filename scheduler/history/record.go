@@ -114,8 +114,8 @@ func (h *DB) Feed(sink Sink) {
 	defer h.mu.Unlock()
 	h.sink = sink
 	for _, mark := range h.Replica.marks {
-		for _, gap := range mark.Gaps {
-			sink.SetGap(gap)
+		for _, h := range mark.Holes {
+			sink.SetGap(h.Gap)
 		}
 	}
 }

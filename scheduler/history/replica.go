@@ -41,7 +41,7 @@ type Batch struct {
 	Floor uint64 `json:"floor,omitempty"`
 	// Received is set in a batch that is passed on: when the first other node received the newest change.
 	Received time.Time `json:"received,omitzero"`
-	// Paged is set by the reader of a page, which has no other source for these records. Merge then notes gaps.
+	// Paged is set by the reader of a page, which may never get the changes before it. See Replica.Lacks.
 	Paged bool `json:"-"`
 }
 
@@ -57,10 +57,10 @@ type Replica struct {
 
 // watermark says how much is known of the records of one origin.
 type watermark struct {
-	Node string    `json:"node"`
-	Upto uint64    `json:"upto"`
-	At   time.Time `json:"at,omitzero"`    // later changes were made after this
-	Gaps []Gap     `json:"gaps,omitempty"` // the newest ones below Upto
+	Node  string    `json:"node"`
+	Upto  uint64    `json:"upto"`
+	At    time.Time `json:"at,omitzero"`    // later changes were made after this
+	Holes []hole    `json:"gaps,omitempty"` // below Upto, oldest first
 
 	Received time.Time `json:"received,omitzero"` // see Batch
 }
@@ -185,27 +185,24 @@ func withoutEnded(entries []Entry) []Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Run != nil && e.Run.Outcome == "" && ended[e.Run.ID] })
 }
 
-// Page returns as many of this store's newest changes as fit into about limit bytes of JSON. Active runs
+// Page returns as many of this store's newest changes in a range as fit into about limit bytes of JSON. Active runs
 // have priority for three quarters of that. An entry above entryLimit bytes loses the end of long texts and
-// its first output lines. One that is still larger than the page is left out. Page waits like Batch.
-func (r *Replica) Page(limit, entryLimit int) Batch {
+// its first output lines. One that is still larger than the page is left out, as is all before the newest few
+// thousand changes. Page waits like Batch.
+func (r *Replica) Page(of Range, limit, entryLimit int) Batch {
 	defer r.AwaitStored()
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	b := Batch{Origin: r.origin, Upto: r.number, Whole: true}
-	entries := r.recent
-	if len(entries) < recentKept/2 {
-		entries = r.search("", 0, r.number)
-		eachOldest(r.book, r.notes, func(origin string, number uint64, _ Record) {
-			if origin == "" {
-				b.Floor = max(b.Floor, number-1)
-			}
-		})
+	b := Batch{Origin: r.origin, After: of.After, Upto: min(of.Upto, r.number), Whole: of.Upto > r.number}
+	entries, floor := r.newest(of.After)
+	if floor > of.After {
+		b.Floor = floor
 	}
 	active, whole, reserved, text := r.book.activeRuns(""), limit, limit/4, min(MaxText, entryLimit/4)
-	for _, k := range active {
-		b.Running = append(b.Running, k.value.ID)
+	for i := 0; i < len(active) && b.Whole; i++ {
+		b.Running = append(b.Running, active[i].value.ID)
 	}
+	active = slices.DeleteFunc(active, func(k *record[Run]) bool { return !of.has(k.number) })
 	slices.SortFunc(active, func(a, b *record[Run]) int { return cmp.Compare(b.number, a.number) })
 	for _, k := range active {
 		e := r.outgoing(Entry{Number: k.number, Run: &k.value}, text)
@@ -221,8 +218,8 @@ func (r *Replica) Page(limit, entryLimit int) Batch {
 		b.Entries = append(b.Entries, e)
 	}
 	for _, e := range slices.Backward(entries) {
-		if e.Run != nil && e.Run.Outcome == "" && !e.Dropped {
-			continue // already included if it is still running
+		if !of.has(e.Number) || e.Run != nil && e.Run.Outcome == "" && !e.Dropped { // an active run is included already
+			continue
 		}
 		e = r.outgoing(e, text)
 		size := e.size()
@@ -243,6 +240,23 @@ func (r *Replica) Page(limit, entryLimit int) Batch {
 	}
 	slices.SortFunc(b.Entries, byNumber)
 	return b
+}
+
+// newest returns this store's newest changes, back to a number if it has them. Those up to floor may be absent; mu is held.
+func (r *Replica) newest(after uint64) (entries []Entry, floor uint64) {
+	if after >= r.before || len(r.recent) >= recentKept/2 {
+		return r.recent, r.before
+	}
+	entries = r.search("", after, r.number)
+	eachOldest(r.book, r.notes, func(origin string, number uint64, _ Record) {
+		if origin == "" {
+			floor = max(floor, number-1)
+		}
+	})
+	if extra := len(entries) - recentKept; extra > 0 {
+		return entries[extra:], max(floor, entries[extra-1].Number)
+	}
+	return entries, floor
 }
 
 // search returns the retained changes in (after, upto] for a value of record.origin. Above its watermark,

@@ -95,7 +95,7 @@ const (
 
 // Duration is how long the run took; false if nothing was started or its end is unknown.
 func (r *Run) Duration() (time.Duration, bool) {
-	if r.StartedAt.IsZero() || r.Outcome == Lost {
+	if r.StartedAt.IsZero() || r.Outcome == Lost || r.Inferred {
 		return 0, false
 	}
 	return max(0, r.FinishedAt.Sub(r.StartedAt)), true
@@ -159,9 +159,12 @@ func (x *Missed) Covers(firing time.Time) bool {
 }
 
 // Disproved reports whether a run of the same job shows that the firing was not missed.
-func (x *Missed) Disproved(run *Run) bool {
-	setBack := x.Covers(run.Firing) && !run.StartedAt.IsZero() && run.StartedAt.Add(time.Minute).Before(x.Firing) // the clocks were ahead
-	return (setBack || x.Count == 0 && x.Firing.Equal(run.Firing)) && !run.Firing.IsZero() && (x.once() || x.Node == run.Node)
+// A record of several firings still stands for the others.
+func (x *Missed) Disproved(run *Run) bool { return x.Count == 0 && x.has(run) }
+
+// has reports whether a run is for one of the firings.
+func (x *Missed) has(run *Run) bool {
+	return x.Covers(run.Firing) && !run.Firing.IsZero() && (x.once() || x.Node == run.Node)
 }
 
 // once is Once, also for a record of version 0.1, which did not have it.

@@ -4,6 +4,7 @@ package history
 
 import (
 	"bytes"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -158,7 +159,7 @@ func TestSharedRecordsSurviveAPowerFailure(t *testing.T) {
 			func() { must(t, f.AddRun(Run{ID: "1", Job: "job", Outcome: Success, FinishedAt: time.Now()})) },
 		} {
 			if add(); i == 0 {
-				f.Replica.Page(1000, 1000)
+				f.Replica.Page(Range{Upto: math.MaxUint64}, 1000, 1000)
 			} else {
 				f.Replica.Batch(f.origin, 0, 1000)
 			}

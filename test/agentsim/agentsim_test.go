@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"strconv"
 	"testing"
 	"testing/synctest"
 
@@ -22,7 +21,7 @@ var setups = []setup{
 	{name: "resize", size: 5, resizes: true},
 	{name: "regroup", size: 3, regroups: true},
 	{name: "single-regroup", size: 1, regroups: true},
-	{name: "store", size: 3, leases: true},
+	{name: "store", size: 3, leases: true, page: 12 << 10},
 	{name: "store-wipes", size: 3, leases: true, wipes: true},
 	{name: "store-volatile", size: 2, leases: true, wipes: true, volatile: true},
 	{name: "migrate", size: 3, migrates: true},
@@ -34,12 +33,7 @@ var setups = []setup{
 
 // TestAgents runs each setup with YACRON2_SIM_RUNS seeds, from YACRON2_SIM_SEED on.
 func TestAgents(t *testing.T) {
-	first, _ := strconv.ParseUint(os.Getenv("YACRON2_SIM_SEED"), 10, 64)
-	runs, err := strconv.ParseUint(os.Getenv("YACRON2_SIM_RUNS"), 10, 64)
-	if err != nil {
-		runs = 1
-	}
-	for seed := first; seed < first+runs; seed++ {
+	for _, seed := range testutil.Seeds(1) {
 		for _, s := range setups {
 			if testing.Short() && s.size > 1 {
 				continue

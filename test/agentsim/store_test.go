@@ -1,6 +1,7 @@
 package agentsim
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -217,6 +218,6 @@ func (c *session) Pages(ctx context.Context) (pages []lease.Page, err error) {
 	return pages, nil
 }
 
-func (c *session) PageLimit() int { return 256 << 10 }
+func (c *session) PageLimit() int { return cmp.Or(c.on.page, 256<<10) }
 func (c *session) Reload() error  { return nil }
 func (c *session) Close() error   { return nil }

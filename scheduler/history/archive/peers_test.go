@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -104,7 +105,7 @@ func TestGapsBetweenPages(t *testing.T) {
 	// read merges a page with the last n changes, or a whole one. The page is a minute old.
 	read := func(n int) (gaps []string) {
 		now = now.Add(time.Minute)
-		page := writer.Replica.Page(1<<20, 1<<20)
+		page := writer.Replica.Page(history.Range{Upto: math.MaxUint64}, 1<<20, 1<<20)
 		page.Node, page.Paged, page.After = "node-a", true, 0
 		if n > 0 {
 			page.Entries = page.Entries[len(page.Entries)-n:]
@@ -131,6 +132,13 @@ func TestGapsBetweenPages(t *testing.T) {
 		if write(step.from, step.to); !slices.Equal(read(step.last), step.want) {
 			t.Fatalf("%s: got %v, want %v", step.name, read(step.last), step.want)
 		}
+	}
+	// The writer keeps 50 runs of the job, so it has none of those to give.
+	origin, _ := writer.Origin()
+	older := writer.Replica.Page(a.cfg.Recent.Replica.Lacks(origin)[0], 1<<20, 1<<20)
+	older.Paged = true
+	if a.cfg.Recent.Replica.Merge(older); len(a.cfg.Recent.Replica.Lacks(origin)) > 0 {
+		t.Error("it still asks for records that are gone")
 	}
 	wantRecords(t, all(t, a, Query{}), slices.Concat(runs("a", 0, 21, history.Success), runs("a", 50, 101, history.Success))...)
 	check(t, a.Close())
