@@ -75,6 +75,13 @@ func (w *world) miss(job, reason string) *world {
 	return w
 }
 
+// lose records the run of a job as lost.
+func (w *world) lose(job string) *world {
+	r := &w.Shown[job].Runs[0]
+	r.Outcome, r.FinishedAt = api.OutcomeLost, r.StartedAt
+	return w
+}
+
 func (w *world) fault(kind Kind, from, to float64, nodes ...string) *world {
 	w.Faults = append(w.Faults, Fault{kind, nodes, at(from), at(to)})
 	return w
@@ -118,6 +125,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"agent-failed", func(w *world) { w.Problems = []string{"a had exited"} }},
 		{"ran-twice", func(w *world) { w.fault(Kill, 60, 61, "a").fault(Cut, 50, 70, "b").run("tick", "b", 60, 1, 62, 0) }},
 		{"prefer-leader-twice", func(w *world) { w.fault(Reload, 50, 70, "b").run("prefer", "b", 60, 1, 60, 0) }},
+		{"prefer-leader-twice", func(w *world) { w.fault(Wipe, 50, 70, "c").run("prefer", "b", 60, 1, 60, 0) }},
 		{"drained-start", func(w *world) {
 			w.Requests = append(w.Requests, Request{Action: Drain, Target: "a", Sent: at(50), Done: at(50)})
 		}},
@@ -140,6 +148,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"false-miss", func(w *world) { w.miss("tick", "a node that is out of reach may have run it") }},
 		{"false-record", func(w *world) { w.Runs[0].Exit = 1 }},
 		{"false-record", func(w *world) { w.Runs = w.Runs[1:] }},
+		{"false-record", func(w *world) { w.lose("tick").fault(Wipe, 63.5, 70, "a") }},
 		{"unrecorded-run", func(w *world) { delete(w.Shown, "tick") }},
 		{"nodes-disagree", func(w *world) { w.Final = map[string]map[string]Records{"a": w.Shown, "b": w.Shown, "c": {}} }},
 		{"audit", func(w *world) {
@@ -184,6 +193,8 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"a miss that may have run":     func(w *world) { w.miss("tick", "it may have run").fault(Cut, 59, 90, "a") },
 		"PreferLeader on both sides":   func(w *world) { w.fault(Cut, 50, 70, "b").run("prefer", "b", 60, 1, 60, 0) },
 		"PreferLeader during a join":   func(w *world) { w.fault(Wipe, 50, 70, "c").run("prefer", "b", 60, 1, 60, 0); w.Setup.Joins = true },
+		"PreferLeader without a store": func(w *world) { w.fault(Wipe, 50, 59, "b", "c").run("prefer", "b", 60, 1, 60, 0) },
+		"an end that was not shared":   func(w *world) { w.lose("tick").fault(Wipe, 62.5, 70, "a") },
 		"a pause skips":                func(w *world) { w.erase("all").pause("all") },
 		"a pause does not cross a cut": func(w *world) { w.pause("prefer").fault(Cut, 45, 70, "b") },
 		"Forbid skips":                 func(w *world) { w.erase("forbid").run("forbid", "b", 0, 1, 59.5, 0) },

@@ -55,7 +55,11 @@ func falseRecord(e *Evidence) []Finding {
 					wrong("but there was no fault")
 				}
 			case s.Outcome == api.OutcomeLost:
-				if !e.hit(s.Node, s.StartedAt.Add(-slack), s.FinishedAt.Add(slack), crashes...) {
+				end := s.FinishedAt.Time // that of a lost run may be its start
+				if i >= 0 && e.aliveUntil(runs[i]).After(end) {
+					end = e.aliveUntil(runs[i])
+				}
+				if !e.hit(s.Node, s.StartedAt.Add(-slack), end.Add(slack), crashes...) {
 					wrong("but its agent did not crash")
 				}
 			case s.Outcome == api.OutcomeFailure && e.hit(s.Node, s.StartedAt.Time, s.FinishedAt.Time, PowerOff, Wipe):
@@ -97,8 +101,8 @@ func unrecordedRun(e *Evidence) []Finding {
 	return fs
 }
 
-// nodesDisagree checks that all nodes show the same history after the faults. A store passes on only recent
-// records, so nodes may lack those from the time of the faults.
+// nodesDisagree checks that all nodes show the same history after the faults. Through a store, a node gets
+// records only from their own node, so it may lack those of a disk that was lost.
 func nodesDisagree(e *Evidence) []Finding {
 	var fs findings
 	for _, j := range e.Jobs {
@@ -131,7 +135,7 @@ func nodesDisagree(e *Evidence) []Finding {
 // comparableSince returns the time from which all nodes must have the records of a job.
 func (e *Evidence) comparableSince(j Job) time.Time {
 	since := e.From
-	if e.Setup.Store != "" {
+	if e.Setup.Store != "" && slices.ContainsFunc(e.Setup.Nodes, func(n string) bool { return e.wipedAfter(n, e.From) }) {
 		since = e.Healed.Add(e.Setup.Failover)
 	}
 	for _, final := range e.Final {

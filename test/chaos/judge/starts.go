@@ -44,14 +44,14 @@ func ranTwice(e *Evidence) []Finding {
 	return fs
 }
 
-// preferLeaderTwice checks that a PreferLeader firing runs twice only while nodes are not connected, or if its
-// node crashed before it could announce the start.
+// preferLeaderTwice checks that a PreferLeader firing runs twice only while nodes are not connected or no majority
+// has its data, or if its node crashed before it could announce the start.
 func preferLeaderTwice(e *Evidence) []Finding {
 	var fs findings
 	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Policy == PreferLeader && len(e.Setup.Nodes) > 1 }) {
 		e.repeats(j, func(first, second Run) {
 			if !e.unsettled(anyNode, first.Firing, second.Start, partitions...) &&
-				(!e.Setup.Joins || !e.unsettled(anyNode, first.Firing, second.Start, Wipe)) &&
+				(!e.Setup.Joins && e.quorate(first.Firing, second.Start) || !e.unsettled(anyNode, first.Firing, second.Start, Wipe)) &&
 				!e.hit(first.Node, first.Firing, first.Start.Add(slack), crashes...) {
 				fs.run(second, "had already started on %s at %s, without a partition or a crash", first.Node, first.Start)
 			}
