@@ -152,3 +152,39 @@ func TestZeroTimeIsRefused(t *testing.T) {
 		t.Errorf("asked for a round just after the zero time: %+v, %v", chain, err)
 	}
 }
+
+func TestScriptWithAMissingProgramHasStarted(t *testing.T) {
+	t.Parallel()
+	a := startAgent(t, `jobs: [{name: script, command: "echo done; /no/such/program", schedule: manual}]`, "")
+	if start, err := a.client.StartRun(t.Context(), "script"); err != nil || start.State != api.StartStarted {
+		t.Errorf("%+v: %v", start, err)
+	}
+}
+
+// The state of the new chain can't tell what its jobs did before.
+func TestBackfillDoesNotClaimThatAnUnknownFiringHasRun(t *testing.T) {
+	t.Parallel()
+	const daily = `jobs: [{name: daily, command: "true", schedule: "0 3 * * *"}`
+	a, day := startAgent(t, daily+"]", ""), time.Date(2026, 1, 1, 3, 0, 0, 0, time.UTC)
+	if _, err := a.client.StartFiring(t.Context(), "daily", day, false); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "it has run", func() bool { return len(a.runs("daily")) == 1 })
+	a.write("jobs.yaml", daily+`, {name: a, command: "true", schedule: "0 3 * * *"}, {name: z, command: "true", after: [a, daily]}]`)
+	if err := a.Reload(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for at, want := range map[time.Time]string{day: "has run", day.AddDate(0, 0, 1): "it is not known whether"} {
+		if _, err := a.client.StartFiring(t.Context(), "daily", at, false); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v: %v", at, err)
+		}
+	}
+}
+
+func TestStatusOfAStepHasItsNextRound(t *testing.T) {
+	t.Parallel()
+	a := startAgent(t, `jobs: [{name: dump, command: "true", schedule: "@yearly"}, {name: step, command: "true", after: dump}]`, "")
+	if list, err := a.client.Status(t.Context()); err != nil || len(list) != 2 || list[1].ScheduledIn == nil || *list[1].ScheduledIn != *list[0].ScheduledIn {
+		t.Errorf("%+v: %v", list, err)
+	}
+}

@@ -54,3 +54,42 @@ jobs:
 		t.Errorf("a bad instant: %d", resp.StatusCode)
 	}
 }
+
+// awaitSkip waits until a node has skipped a firing of a job for a cause, and returns the firing.
+func (a *testAgent) awaitSkip(job, code string) (firing time.Time) {
+	a.t.Helper()
+	eventually(a.t, job+" is skipped", func() bool {
+		for _, d := range a.dispatcher.Decisions(job) {
+			if d.Code == code {
+				firing = d.Firing
+			}
+		}
+		return !firing.IsZero()
+	})
+	return firing
+}
+
+func TestWhyKnowsSkipsAfterARestart(t *testing.T) {
+	t.Parallel()
+	a := startAgent(t, `jobs: [{name: j, command: "false", schedule: "* * * * * * *", onlyIfLastSucceeded: true}]`+"\ndataDir: "+t.TempDir(), "")
+	firing := a.awaitSkip("j", "last-failed")
+	a.startAgain()
+	for _, at := range []time.Time{firing, {}} {
+		why, err := a.client.Why(t.Context(), "j", at)
+		if err != nil || !slices.ContainsFunc(why.Decisions, func(d api.Decision) bool { return d.Firing.Equal(firing) && d.Code == "last-failed" }) ||
+			at.IsZero() && why.Now.Code != "last-failed" {
+			t.Errorf("at %v: %+v, now %+v: %v", at, why.Decisions, why.Now, err)
+		}
+	}
+}
+
+func TestWhyOnAFollowerKnowsTheSkipOfTheOwner(t *testing.T) {
+	t.Parallel()
+	agents := startCluster(t, 3, `jobs: [{name: j, command: "false", schedule: "* * * * * * *", onlyIfLastSucceeded: true, clusterPolicy: Leader}]`, "")
+	leader := awaitLeader(t, agents)
+	i := slices.IndexFunc(agents, func(a *testAgent) bool { return a.node() == leader })
+	eventually(t, "the follower names the cause", func() bool {
+		why, err := agents[(i+1)%3].client.Why(t.Context(), "j", agents[i].awaitSkip("j", "last-failed"))
+		return err == nil && len(why.Decisions) == 1 && why.Decisions[0].Code == "last-failed"
+	})
+}

@@ -111,7 +111,7 @@ type Run struct {
 	ExitCode   *int       `json:"exit_code"`
 	StartedAt  Instant    `json:"started_at"` // null for an abandoned retry
 	FinishedAt Instant    `json:"finished_at"`
-	Duration   *float64   `json:"duration"`    // seconds; null if StartedAt is, and for a lost run
+	Duration   *float64   `json:"duration"`    // seconds; null if StartedAt is, and if the end is not known
 	FailReason NullString `json:"fail_reason"` // null on success
 
 	// The rest is absent where it is not known.

@@ -20,8 +20,8 @@ changed and removed.`)
 	c.flags.StringVar(&q.Action, "action", "", "List only this `ACTION`, such as start, cancel, pause, resume, approve or reload.")
 	c.flags.StringVar(&q.Who, "who", "", "List only the actions of the token or account with this `NAME`.")
 	most := c.flags.Int("n", 0, "Stop after `COUNT` actions.")
-	c.flags.past(&q.From, c.Now, "from", "List only from this `TIME` on: a duration ago such as 2h, a date or RFC 3339.")
-	c.flags.past(&q.To, c.Now, "to", "List only before this `TIME`.")
+	c.flags.period(&q.From, &q.To, c.Now, "List only from this `TIME` on: a duration ago such as 2h, a date or RFC 3339.",
+		"List only before this `TIME`.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		if *most < 0 {

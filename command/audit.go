@@ -18,7 +18,7 @@ Recomputes the firings that were due from the schedules that were in force, and
 compares them with the records of all nodes. It prints for each job:
 
   RAN          it was started, whatever the result
-  SKIPPED      it was not to run, for example during a pause
+  SKIPPED      it was not to run, as in a pause, or a newer run replaced it
   MISSED       it could not run, and that is recorded with the cause
   UNKNOWN      it is recorded as lost or fenced, and may have run
   UNACCOUNTED  there is no record
@@ -30,8 +30,8 @@ Exit codes: 0 nothing is unaccounted or ran twice, 1 something is or the request
 failed, 2 invalid usage.`)
 	job := c.flags.String("job", "", "Audit only the jobs that match this `PATTERN`, such as backup-*.")
 	var from, to time.Time
-	c.flags.past(&from, c.Now, "from", "Audit from this `TIME` on: a duration ago such as 7d, a date or RFC 3339. The default is 30 days before -to.")
-	c.flags.past(&to, c.Now, "to", "Audit the firings before this `TIME`; now by default.")
+	c.flags.period(&from, &to, c.Now, "Audit from this `TIME` on: a duration ago such as 7d, a date or RFC 3339. The default is 30 days before -to.",
+		"Audit the firings before this `TIME`; now by default.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
 		result, err := c.client.Audit(ctx, *job, from, to)

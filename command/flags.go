@@ -107,10 +107,18 @@ func parseInstant(value string) (time.Time, error) {
 	return time.Time{}, errors.New("expected a time such as 2026-03-29T01:30:00Z or 2026-03-29")
 }
 
-// past adds an option that names an instant, also as a duration before now.
-func (f flagSet) past(at *time.Time, now func() time.Time, name, usage string) {
-	f.Func(name, usage, func(value string) (err error) {
-		*at, err = timetext.ParseTime(value, now().UTC())
+// period adds the options from and to. Each names an instant, also as a duration before now.
+func (f flagSet) period(from, to *time.Time, now func() time.Time, fromUsage, toUsage string) {
+	end := ""
+	f.Func("from", fromUsage, func(value string) (err error) {
+		if *from, err = timetext.ParseTime(value, now().UTC()); err == nil && end != "" {
+			*to, err = timetext.ParseEnd(end, *from, now().UTC())
+		}
+		return err
+	})
+	f.Func("to", toUsage, func(value string) (err error) {
+		end = value
+		*to, err = timetext.ParseEnd(end, *from, now().UTC())
 		return err
 	})
 }

@@ -34,8 +34,8 @@ RFC 3339. Without an offset it is in UTC. For example:
 	c.flags.StringVar(&q.Node, "node", "", "Only records of the node `NAME`.")
 	c.flags.list(&q.Status, "status", "Only this comma-separated `LIST` of success, failure, cancelled, lost and missed.")
 	c.flags.list(&q.Trigger, "trigger", "Only runs with this comma-separated `LIST` of schedule, late, retry, reboot, manual and after.")
-	c.flags.past(&q.From, c.Now, "from", "Only from this `TIME` on.")
-	c.flags.past(&q.To, c.Now, "to", "Only before this `TIME`.")
+	c.flags.period(&q.From, &q.To, c.Now, "Only from this `TIME` on.",
+		"Only before this `TIME`.")
 	n := c.flags.Int("n", 0, "Stop after `COUNT` records. By default all are listed.")
 	c.flags.StringVar(&c.format, "format", formatTable, "`FORMAT` of the output: table, json or csv.")
 	c.csv = true

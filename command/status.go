@@ -73,6 +73,8 @@ type jobNote struct {
 	Job    string `json:"job"`
 	Detail string `json:"detail"`
 	Chain  bool   `json:"in_chain,omitempty"`
+
+	rejected time.Time // the round, if the job is an approval that has failed
 }
 
 func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, error) {
@@ -170,7 +172,11 @@ func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 	}
 	for _, j := range jobs {
 		add := func(list *[]jobNote, detail string) {
-			*list = append(*list, jobNote{j.Name, detail, hasSteps[j.Name] || len(j.After) > 0})
+			n := jobNote{Job: j.Name, Detail: detail, Chain: hasSteps[j.Name] || len(j.After) > 0}
+			if j.Command == "" && j.LastRun != nil {
+				n.rejected = j.LastRun.Firing.Time
+			}
+			*list = append(*list, n)
 		}
 		if j.Running {
 			s.Running++
@@ -235,7 +241,11 @@ func (c *command) printStatus(s *overall) {
 		c.printf("\nAsk next: %s\n", plain(shellJoin("yacron2", "why", broken[0].Job)))
 	}
 	if i := slices.IndexFunc(s.Failing, func(n jobNote) bool { return n.Chain }); i >= 0 {
-		c.printf("Once the cause is fixed: %s\n", plain(shellJoin("yacron2", "chain", "retry", s.Failing[i].Job)))
+		next := shellJoin("yacron2", "chain", "retry", s.Failing[i].Job)
+		if at := s.Failing[i].rejected; !at.IsZero() {
+			next = shellJoin("yacron2", "chain", "approve", s.Failing[i].Job, "-again", "-at", at.UTC().Format(time.RFC3339))
+		}
+		c.printf("Once the cause is fixed: %s\n", plain(next))
 	}
 }
 

@@ -40,6 +40,7 @@ func TestStatus(t *testing.T) {
 		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeSuccess}, FailingOn: []string{"c"}}), exitFailed, "failing  backup  on c"},
 		{"/jobs", job(api.Job{Missed: &api.Missed{Firing: inDays(0), Reason: "no quorum"}}), exitFailed, "Z: no quorum"},
 		{"/jobs", job(api.Job{LastRun: failed, After: []string{"dump"}}), exitFailed, "fixed: yacron2 chain retry backup"},
+		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeFailure, Firing: inDays(0)}, After: []string{"dump"}}), exitFailed, "chain approve backup -again -at 20"},
 		{"/jobs", many, exitFailed, "52 more"},
 		{"/cluster", troubled(), exitTrouble, "The cluster is in trouble."},
 		{"/cluster", api.Cluster{}, exitOK, "none"},

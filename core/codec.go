@@ -159,7 +159,7 @@ func (s *State) code(c *coder) {
 			c.times(&w.Asked, &w.From, &w.Until)
 			number(c, &w.Result)
 			number(c, &w.Cause)
-			c.flags(&w.Owed, &w.Manual, &w.Last, &w.Settled)
+			c.flags(&w.Owed, &w.Manual, &w.Last, &w.Settled, &w.Moved)
 		})
 	})
 	list(c, &s.Outbox, func(o *Outcome) {
@@ -175,8 +175,14 @@ func (s *State) code(c *coder) {
 		number(c, &r.ID)
 		c.times(&r.At, &r.Asked)
 	})
-	if len(s.Others) > 0 || c.reading && len(c.data) > 0 { // few chains have them
-		list(c, &s.Others, c.name)
+	if len(s.Firsts)+len(s.Members) > 0 || c.reading && len(c.data) > 0 { // a single job has neither
+		list(c, &s.Firsts, c.name)
+	}
+	if len(s.Members) > 0 || c.reading && len(c.data) > 0 {
+		list(c, &s.Members, func(m *Member) {
+			c.name(&m.Job)
+			c.times(&m.Had)
+		})
 	}
 }
 

@@ -21,6 +21,7 @@ func (p *planner) due() {
 	if p.Timetable == 0 && t.Sum == Never.Sum {
 		return // there is nothing to remember
 	}
+	p.enrol()
 	if p.regroup(); p.Timetable != t.Sum {
 		p.changeTimetable()
 	}
@@ -59,6 +60,7 @@ func (p *planner) rewind(t Schedule) {
 
 // remove drops the state of a removed chain once nothing is left to do and no node can need it.
 func (p *planner) remove() {
+	p.Unrun, p.Gap = nil, Span{} // its jobs may get those firings in another state
 	if len(p.Rounds)+len(p.Outbox) > 0 || p.Timetable == 0 && p.Fence == 0 {
 		return
 	}
@@ -66,27 +68,6 @@ func (p *planner) remove() {
 		p.wakeAfter(until)
 	} else {
 		p.State = State{}
-	}
-}
-
-// regroup records the firings that first jobs leave behind when they leave the chain. Their next state begins
-// when they were loaded.
-func (p *planner) regroup() {
-	left := p.Others
-	p.Others = nil
-	for _, j := range p.chain.firsts() {
-		if !j.Disabled && j.Name != Name(p.chain.Key) {
-			p.Others = append(p.Others, j.Name)
-		}
-	}
-	if slices.Equal(left, p.Others) {
-		return
-	}
-	pending := p.pending(min(max(p.Loaded, p.Outvoted(p.chain.Key)), p.Now))
-	for _, job := range left {
-		for i := 0; i < len(pending) && !slices.Contains(p.Others, job); i++ {
-			p.recordFor(job, pending[i], 0, Missed, Changed)
-		}
 	}
 }
 
@@ -105,7 +86,11 @@ func (p *planner) changeTimetable() {
 	since := min(max(c.Since, p.Outvoted(c.Key)), p.Now)
 	switch {
 	case p.Timetable == 0:
-		handled := p.Handled(c.Key, 0) // the jobs may have had another state
+		names := make([]string, len(c.Jobs))
+		for i, j := range c.Jobs {
+			names[i] = j.Name
+		}
+		handled := p.Handled(c.Key, 0, names...) // they may have had another state
 		if len(handled) == 0 {
 			p.Unrun = Spans{{1, since}}
 		}
@@ -163,14 +148,14 @@ func (p *planner) trim(t Schedule) {
 		}
 	}
 	if !p.chain.Sole {
-		for _, s := range p.Handled(p.chain.Key, p.Backlog[0].First) {
-			if cut := p.Backlog.cut(t, s.First, s.Last); len(cut) > 0 && s.First == s.Last && len(p.Others) > 0 {
-				p.record(s, 1, Missed, Changed) // one first job may have run in another chain; the history knows which
+		for _, s := range p.Handled(p.chain.Key, p.Backlog[0].First, p.firsts()...) {
+			if s.First < s.Last || len(p.Firsts) < 2 { // or the others have to run; see moved
+				p.Backlog.cut(t, s.First, s.Last)
 			}
 		}
 	}
 	drop(0, p.Fence, Unknown, Fenced)
-	if len(p.chain.Jobs) == 0 {
+	if !slices.ContainsFunc(p.chain.firsts(), func(j *Job) bool { return !j.Disabled }) {
 		drop(0, p.Now, Missed, Changed)
 	}
 	if len(p.chain.firsts()) == 1 { // or the others may have to run
@@ -216,10 +201,7 @@ func (p *planner) lateCause(j *Job) Cause {
 
 // record gives each first job one outcome for firings that have no round.
 func (p *planner) record(s Span, count int64, result Result, cause Cause) {
-	if own := p.chain.job(Name(p.chain.Key)); own == nil || !own.Disabled || len(p.Others) == 0 {
-		p.recordFor(Name(p.chain.Key), s, count, result, cause)
-	}
-	for _, job := range p.Others {
+	for _, job := range p.firsts() {
 		p.recordFor(job, s, count, result, cause)
 	}
 }

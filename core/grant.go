@@ -64,6 +64,10 @@ func (p *planner) grant() (ended bool) {
 		if !p.ready(r, w, j, l) {
 			continue
 		}
+		if p.moved(r, w) {
+			w.Result, w.Cause, ended = Skipped, Changed, true
+			continue
+		}
 		if j.limited() && !p.Slots[p.run(r, w)] {
 			p.queued, l.queued = append(p.queued, p.ticket(r, w, j)), true
 			continue
@@ -85,6 +89,8 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 		return Missed, Changed
 	case w.Attempt > 1 && len(p.chain.Jobs) == 1 && p.Mended(j.Name) > max(r.Firing, w.Asked):
 		return Cancelled, Resolved
+	case w.Attempt > 1 && w.Request == 0 && p.overtaken(r, j):
+		return Cancelled, Superseded
 	case w.Attempt > 1:
 		return 0, 0
 	}
@@ -148,7 +154,7 @@ func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
 	switch inTurn := j.step() || w.Owed; {
 	case w.From > p.Now, l.queued, p.paused(j.Name, p.Now):
 		return false
-	case inTurn && (l.running() || l.retrying && w.Attempt == 1 || l.silent && j.step()):
+	case inTurn && (l.running() || l.retrying && w.Attempt == 1 || j.step() && (l.silent || p.Busy(p.chain.Key, j.Name))):
 		return false
 	case j.Concurrency == Replace && len(l.mine) > 0 && w.Attempt == 1:
 		// It starts when they have ended, however long that takes.

@@ -1,6 +1,9 @@
 package core
 
-import "slices"
+import (
+	"bytes"
+	"slices"
+)
 
 // The methods in this file show what a Loop knows. Nothing is decided by them.
 
@@ -10,6 +13,25 @@ func (l *Loop) State(name string) (s State) {
 		s, _ = Decode(name, u.value) // Change reports the error
 	}
 	return s
+}
+
+// shownRounds is the last result of Loop.Rounds, and what it was decoded from.
+type shownRounds struct {
+	name   string
+	value  []byte
+	rounds []Round
+}
+
+// Rounds returns the rounds of State, which the caller must not change. Repeated calls decode them only once.
+func (l *Loop) Rounds(name string) []Round {
+	u := l.units[name]
+	if u == nil {
+		return nil
+	}
+	if name != l.shown.name || !bytes.Equal(u.value, l.shown.value) {
+		l.shown = shownRounds{name, u.value, l.State(name).Rounds}
+	}
+	return l.shown.rounds
 }
 
 // Wants returns the tickets for the next work of a chain on this node.
@@ -29,9 +51,9 @@ func (l *Loop) NextAttempt(run Run, result Result, at Time) Time {
 	if result == Succeeded {
 		return 0
 	}
-	s := l.State(run.Chain)
-	for i := range s.Rounds {
-		r := &s.Rounds[i]
+	rounds := l.Rounds(run.Chain)
+	for i := range rounds {
+		r := &rounds[i]
 		if w := r.Of(run.Job); w != nil && r.Firing == run.Firing && w.Request == run.Request && w.Attempt == run.Attempt {
 			if j := l.units[run.Chain].chain.jobOf(r, w); j.retries(w, result, len(r.Work) > 1) {
 				return at + j.Retry.delay(run)

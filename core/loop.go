@@ -97,7 +97,8 @@ type Loop struct {
 	touchedAll  bool
 	wake, retry Time // the earliest key.wake and key.retry; 0: none
 
-	out Effects
+	shown shownRounds
+	out   Effects
 }
 
 // NewLoop returns the loop of an agent that has just started. journal has what the previous agents left in
@@ -455,7 +456,7 @@ func (l *Loop) read(now Clock) {
 	case step > jumpLimit:
 		l.jumped = Span{expected, now.Wall}
 	case step < -jumpLimit:
-		l.jumped, l.started = Span{}, min(l.started, now.Wall)
+		l.jumped, l.started, l.loaded = Span{}, min(l.started, now.Wall), min(l.loaded, now.Wall)
 		l.ClusterChanged()
 		for _, u := range l.ordered {
 			for i := range u.requests { // their receipts may have expired while the clocks were ahead

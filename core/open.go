@@ -41,9 +41,9 @@ func (p *planner) begin(at Time, owed bool) {
 	if p.Backlog.cut(p.chain.Timetable, at, at); p.Round(at) != nil {
 		return
 	}
-	r := Round{Firing: at}
+	r, had := Round{Firing: at}, p.had()
 	for _, j := range p.chain.Jobs {
-		w := Work{Job: j.Name, Attempt: 1, Until: j.until(at), Owed: owed && j.catchesUp() && !j.step()}
+		w := Work{Job: j.Name, Attempt: 1, Until: j.until(at), Owed: owed && j.catchesUp() && !j.step(), Moved: at <= had[j.Name]}
 		if w.Owed && at <= p.Started && j.CatchUpDelay > 0 {
 			w.From = p.Started + j.CatchUpDelay
 		}

@@ -37,11 +37,12 @@ type Cluster interface {
 	Reported(run Run, asked Time) Result
 	// Pauses returns when the job was or is paused, in any order.
 	Pauses(job string) []Span
-	// Busy reports whether a job runs outside of a chain's state.
+	// Busy reports whether this node knows of a run of a job, or of one that comes first, which the state of a chain
+	// need not have.
 	Busy(chain, job string) bool
-	// Handled returns periods, from an instant on, whose firings were decided outside of a chain's state: without
-	// a majority, by an older version, or in a state that was lost. They are dropped without an outcome.
-	Handled(chain string, from Time) []Span
+	// Handled returns periods, from an instant on, in which firings of some jobs were decided outside of a chain's
+	// state: without a majority, by an older version, in another chain, or in a state that was lost.
+	Handled(chain string, from Time, jobs ...string) []Span
 	// LastFailed reports whether the newest run of a job did not succeed.
 	LastFailed(job string) bool
 	// Mended returns when the newest run of a job ended, if that was a manual success without the store; else 0.

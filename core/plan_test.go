@@ -22,17 +22,17 @@ func (h hours) Count(after, upTo Time) int64 {
 // sole is a node that owns all jobs.
 type sole struct{}
 
-func (sole) Role(_, _ string) Role       { return Here }
-func (sole) Busy(_, _ string) bool       { return false }
-func (sole) Handled(string, Time) []Span { return nil }
-func (sole) Presence(Holder) Presence    { return Alive }
-func (sole) Holders(Time) []Holder       { return nil }
-func (sole) LastFailed(string) bool      { return false }
-func (sole) Outvoted(string) Time        { return 0 }
-func (sole) Mended(string) Time          { return 0 }
-func (sole) Reported(Run, Time) Result   { return 0 }
-func (sole) Heard(Holder)                {}
-func (sole) Pauses(string) []Span        { return nil }
+func (sole) Role(_, _ string) Role                  { return Here }
+func (sole) Busy(_, _ string) bool                  { return false }
+func (sole) Handled(string, Time, ...string) []Span { return nil }
+func (sole) Presence(Holder) Presence               { return Alive }
+func (sole) Holders(Time) []Holder                  { return nil }
+func (sole) LastFailed(string) bool                 { return false }
+func (sole) Outvoted(string) Time                   { return 0 }
+func (sole) Mended(string) Time                     { return 0 }
+func (sole) Reported(Run, Time) Result              { return 0 }
+func (sole) Heard(Holder)                           {}
+func (sole) Pauses(string) []Span                   { return nil }
 
 func owner(now Time) Input { return Input{Cluster: sole{}, Me: 0x9e3779b97f4a7c15, Now: now} }
 
@@ -244,7 +244,7 @@ type partial struct {
 	handled []Span
 }
 
-func (c partial) Handled(string, Time) []Span { return c.handled }
+func (c partial) Handled(string, Time, ...string) []Span { return c.handled }
 
 func (c partial) Role(_, job string) Role {
 	if job == c.job {

@@ -163,6 +163,9 @@ func (p *planner) apply(q Request) (*Work, Reply) {
 
 // unrun reports whether a job has certainly not run for the firing of a request.
 func (p *planner) unrun(q Request) bool {
+	if q.Action == Backfill && q.Firing <= p.had()[q.Job] {
+		return false
+	}
 	if r := p.Round(q.Firing); r.Of(q.Job) != nil {
 		w := r.Of(q.Job)
 		first := w.Request == 0 || q.Action == StartRound && w.Waiting() // other requests may repeat a run
@@ -170,7 +173,7 @@ func (p *planner) unrun(q Request) bool {
 	}
 	ran := func(o Outcome) bool { return o.Job == q.Job && o.Firing == q.Firing && o.Holder != 0 } // its record is on its way
 	return q.Action == StartRound || p.Unrun.has(q.Firing) || p.owes(q.Firing) ||
-		q.Passed && q.Firing > p.Fence && !slices.ContainsFunc(p.Outbox, ran)
+		q.Passed && q.Firing > p.Fence && !slices.ContainsFunc(p.Outbox, ran) && !p.hasRun(q.Job, q.Firing) // since it was asked
 }
 
 // owes reports whether an instant is a firing in the backlog.
@@ -238,12 +241,12 @@ func (p *planner) add(q Request) *Round {
 			asked = max(asked, w.Asked+1)
 		}
 	}
-	r := p.roundFor(q)
+	r, had := p.roundFor(q), p.had()
 	for _, j := range p.chain.Jobs {
 		if !names[j.Name] {
 			continue
 		}
-		next := Work{Job: j.Name, Request: q.ID, Asked: asked, Attempt: 1}
+		next := Work{Job: j.Name, Request: q.ID, Asked: asked, Attempt: 1, Moved: q.Action == Backfill && !q.Again && q.Firing <= had[j.Name]}
 		w := r.Of(j.Name)
 		switch {
 		case w == nil:

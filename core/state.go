@@ -14,7 +14,8 @@ type State struct {
 	Since     Time     // when that timetable came into force
 	Decided   Time     // each firing up to here is in Backlog or Rounds, or has an outcome
 	Next      Time     // the firing after Decided, for a node that does not know the timetable
-	Others    []string // the first jobs that share these firings with the one in the key
+	Firsts    []string // the enabled first jobs, whose firings these are; none: only the job in the key
+	Members   []Member // all jobs besides the one in the key
 
 	Backlog Spans     // firings that are due and have no round yet
 	Rounds  []Round   // in the order of their firings
@@ -26,6 +27,12 @@ type State struct {
 	Imported Time      // the fence up to which the work of versions before 0.3 was taken over
 	Token    uint64    // of the newest grant
 	Answered []Receipt // recent requests that were applied
+}
+
+// Member is a job of a chain.
+type Member struct {
+	Job string
+	Had Time // its newest firing from before it joined the chain; it does not run here for any up to that. 0: none
 }
 
 // Round is the work for one firing, or for one start that stands for no firing.
@@ -45,6 +52,7 @@ type Work struct {
 	Owed        bool   // it could not start when it was due, and waits for the runs before it
 	Manual      bool   // a person asked for this job to run
 	Last        bool   // no retry follows
+	Moved       bool   // see Member.Had
 
 	Holder  Holder // 0 while it waits; 1 once it is settled, if it had one
 	Token   uint64

@@ -323,6 +323,22 @@ func TestSilentNodeKeepsItsSlotsButDoesNotBlockForbid(t *testing.T) {
 	})
 }
 
+func TestForbidCountsOwnRunThatOthersTookForLost(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.lasts("forbid", 10*time.Minute)
+		c.begin(testJob(t, "forbid", "1,8,15 0 * * *", leader, concurrency(Forbid)))
+		c.b.Dispatcher.mu.Lock()
+		c.b.roles.roster.GoneAfter = 60_000
+		c.b.Dispatcher.mu.Unlock()
+		wait(2 * time.Minute)
+		c.cut(c.a)
+		wait(3 * time.Minute)
+		c.cut()
+		wait(15 * time.Minute)
+		c.ran("forbid", "a 00:01/1", "a 00:15/1")
+	})
+}
+
 func TestStepOnANodeThatIsGone(t *testing.T) {
 	for name, test := range map[string]struct {
 		retries       int

@@ -86,7 +86,7 @@ func TestMissedFiringsTellWhy(t *testing.T) {
 
 func TestClockSetBack(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		h.begin(false, nil, testJob(t, "fixed", "30 1 * * *"), testJob(t, "wildcard", "*/10 * * * *"))
+		h.begin(false, nil, testJob(t, "fixed", "30 1 * * *"), testJob(t, "wildcard", "*/10 * * * *"), testJob(t, "step", "*/10 * * * *", after("wildcard")))
 		wait(95 * time.Minute) // 01:35
 		h.offset.Add(-int64(time.Hour))
 		wait(clockCheck) // 00:35
@@ -98,6 +98,7 @@ func TestClockSetBack(t *testing.T) {
 		if got := len(h.runner.of("wildcard")); got != 9+24*6+3 {
 			t.Errorf("the job with wildcards ran %d times", got)
 		}
+		equal(t, "its step", h.firings("step"), h.firings("wildcard"))
 	})
 }
 

@@ -139,7 +139,7 @@ func (s *supervisor) launchQueued() {
 		}
 		var replaced []*instance // runs outside of the state
 		for _, old := range inst.entry.instances[:slices.Index(inst.entry.instances, inst)] {
-			if inst.job.ConcurrencyPolicy == Replace && old.request == nil && old.run.Chain != inst.run.Chain {
+			if inst.job.ConcurrencyPolicy == Replace && old.request == nil {
 				old.cancel(errReplaced)
 				replaced = append(replaced, old)
 			}

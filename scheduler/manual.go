@@ -8,6 +8,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -162,8 +163,10 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 	q.Once = len(parameters) > 0
 	record := history.Run{ID: newRunID(d.now()), By: Origin(ctx), Backfill: q.Action == core.Backfill && !q.Again}
 	if q.Action == core.Backfill && e.chained() {
-		// The state knows only that the round has begun, once that is over. In a cluster, an absent record proves nothing.
-		q.Passed, q.Ended = rounds.began(at) && (e.chain.lane != shared || rounds.step(e.name, at).passed), rounds.results(at)
+		// The state knows only that the round has begun, once that is over. An absent record proves little: in a
+		// cluster it may be on its way, old ones are dropped, and a first job that was replaced has none.
+		complete := rounds.began(at) && d.history.RunsSince(e.name).Before(at) && (e.job.step() || e.job.ConcurrencyPolicy != Replace)
+		q.Passed, q.Ended = complete && (e.chain.lane != shared && e.job.step() || rounds.step(e.name, at).passed), rounds.results(at)
 	}
 	if err := s.route(&q, e); err != nil {
 		return nil, err
@@ -219,10 +222,15 @@ func (s *supervisor) answered(inst *instance) {
 	inst.request = nil
 }
 
-// reroute moves the manual starts that wait for the shared store to the alone lane if that does not answer.
+// reroute moves the manual starts that wait for the shared store to the alone lane if that does not answer. It
+// ends the backfills that rely on the history.
 func (s *supervisor) reroute() {
 	for _, inst := range slices.Collect(maps.Values(s.asked)) {
 		q, e := *inst.request, inst.entry
+		if q.Passed && !q.Again && laneOf(q.Chain) == shared && !s.d.roles.reachable { // another node may run it unseen
+			s.d.loop.Withdraw(q)
+			s.answer(core.Answer{ID: q.ID, Reply: core.Unconfirmed})
+		}
 		if e.job != nil && q.Action == core.StartJob && s.route(&q, e) == nil && q.Chain != inst.request.Chain && laneOf(inst.request.Chain) != alone {
 			s.d.loop.Withdraw(*inst.request)
 			s.answered(inst)
@@ -242,6 +250,9 @@ func (s *supervisor) answer(a core.Answer) {
 	switch a.Reply {
 	case core.MayHaveRun:
 		inst.refusal = ErrMayHaveRun
+		if q := inst.request; showsGrant(d.loop.State(q.Chain), q.Job, q.Firing) {
+			inst.refusal = ErrRan
+		}
 	case core.StillRunning:
 		inst.refusal = s.forbidden(inst.entry)
 	case core.Unconfirmed:
@@ -253,6 +264,13 @@ func (s *supervisor) answer(a core.Answer) {
 	s.answered(inst)
 	close(inst.begun)
 	s.remove(inst)
+}
+
+// showsGrant reports whether a state still has a grant of a job for a firing.
+func showsGrant(s core.State, job string, firing core.Time) bool {
+	w := s.Round(firing).Of(job)
+	return w != nil && (w.Holder != 0 || w.Attempt > 1) ||
+		slices.ContainsFunc(s.Outbox, func(o core.Outcome) bool { return o.Job == job && o.Firing == firing && o.Holder != 0 })
 }
 
 // forbidden returns the error for a manual start of a job that is still running, and stores that refusal. It
@@ -295,9 +313,11 @@ func (inst *instance) notStarted() error {
 		return nil
 	}
 	result := inst.process.Result()
+	line := strings.ReplaceAll(strings.TrimSpace(inst.job.Command.Line), ">&", "")
 	switch code := result.ExitCode; {
 	case result.StartError != "":
 		return &NotStartedError{result.StartError}
+	case strings.ContainsAny(line, ";&|\n(`"): // its other commands may have done their work
 	case inst.job.Command.Argv == nil && (code == run.ExitNotExecutable || code == run.ExitNotFound):
 		reason := fmt.Sprintf("the shell could not run its command (exit code %d)", code)
 		if lines := history.LastLines(inst.process.Log()); len(lines) > 0 {

@@ -16,8 +16,8 @@ const (
 	// deliverAfter is how long an outcome stays in a shared state after it was recorded here. If this node is lost
 	// before the record has reached the others, the next owner records it again.
 	deliverAfter = 2 * time.Second
-	// pageWait is how long a record may take to reach another node through a lease store.
-	pageWait = 5 * time.Second
+	// pageWait takes its place on a lease store, where a record waits for the next write of its node's page.
+	pageWait = 6 * time.Second
 	// recordWait is how long the record of a run is awaited from a node that is alive.
 	recordWait = 30 * time.Second
 )
@@ -102,6 +102,9 @@ func (s *scribe) inherit(o core.Outcome) {
 // postpone queues an outcome for deliver. All wait equally long, so the queue stays in order.
 func (s *scribe) postpone(p published) {
 	p.due = time.Now().Add(deliverAfter)
+	if v := s.d.roles.view; v != nil && v.Lease() != nil {
+		p.due = time.Now().Add(pageWait)
+	}
 	s.pending = append(s.pending, p)
 }
 
@@ -112,11 +115,6 @@ func (s *scribe) deliver() {
 	for len(s.pending) > 0 && time.Until(s.pending[0].due) < deliverAfter/4 { // many share one pass
 		p := s.pending[0]
 		s.pending = s.pending[1:]
-		ownRun := p.Holder == d.me && p.Cause != core.Unheard
-		if v := d.roles.view; (p.inherited || ownRun) && v != nil && v.Lease() != nil && time.Since(p.since) < pageWait {
-			s.postpone(p) // the page with its record may not be written yet
-			continue
-		}
 		if p.inherited {
 			s.publish(p.Outcome)
 			continue
@@ -217,6 +215,8 @@ func (s *scribe) abandon(e *entry, o core.Outcome, v Decided) {
 		r.FailReason = "retry abandoned: the job was removed from the configuration"
 	case !job.Enabled:
 		r.FailReason = "retry abandoned: the job was disabled"
+	case e.chain != nil && e.chain.name != core.Name(o.Chain):
+		r.FailReason = "retry abandoned: the job was moved to another chain"
 	default:
 		r.FailReason = "retry abandoned: cluster ownership moved to another node"
 	}
@@ -264,9 +264,9 @@ func (s *scribe) miss(e *entry, v Decided) {
 		m.First, m.Count = time.Time{}, 0
 	}
 	added := d.history.AddMissed(*m)
-	if !added && m.Count > 1 && job.Schedule != nil && !slices.ContainsFunc(d.history.ClusterMissed(e.name, history.DefaultLimits().MissedPerJob),
+	if !added && m.Count > 0 && job.Schedule != nil && !slices.ContainsFunc(d.history.ClusterMissed(e.name, history.DefaultLimits().MissedPerJob),
 		func(known history.Missed) bool { return known.Covers(m.First) }) { // the state of another chain has recorded only the newest
-		if v.Firing, v.Count = job.Schedule.Prev(v.Firing.Add(-time.Second), job.Location), v.Count-1; !v.Firing.Before(v.First) {
+		if v.Firing, v.Count = job.Schedule.Prev(v.Firing.Add(-time.Second), job.Location), max(v.Count-1, 1); !v.Firing.Before(v.First) {
 			s.miss(e, v)
 		}
 	}
@@ -322,6 +322,8 @@ func (s *scribe) whyMissed(e *entry, o core.Outcome) election.Decision {
 	switch {
 	case o.Cause == core.Fenced:
 		return why(CodeFenced, fencedText)
+	case o.Cause == core.Down && laneOf(o.Chain) == shared: // others may have been up, without a majority or the store
+		return why(CodeDown, "no agent that could start it was running when it was due")
 	case o.Cause == core.Down:
 		return why(CodeDown, "no agent was running when it was due")
 	case o.Cause == core.NoNode:
@@ -364,11 +366,13 @@ func (s *scribe) whySkipped(e *entry, o core.Outcome) election.Decision {
 		return election.Decision{Code: CodePaused, Reason: PauseText(*pause)}
 	case o.Cause == core.Paused:
 		return election.Decision{Code: CodePaused, Reason: pausedText}
+	case o.Cause == core.Changed:
+		return election.Decision{Code: CodeRemoved, Reason: skipTexts[CodeRemoved]}
 	case o.Cause == core.Running:
 		s.d.runs.logOverlap(e)
 		return s.d.runs.stillRunning(e)
 	case o.Cause == core.LastFailed:
-		return election.Decision{Code: CodeLastFailed, Reason: "the newest run did not succeed, and onlyIfLastSucceeded is set: fix the cause and start the job manually"}
+		return election.Decision{Code: CodeLastFailed, Reason: LastFailedText}
 	case o.Cause == core.Upstream && len(e.lastJob.After) == 1 && o.Result == core.Blocked:
 		return election.Decision{Code: CodeUpstream, Reason: e.lastJob.After[0] + " did not succeed"}
 	case o.Cause == core.Upstream && len(e.lastJob.After) == 1:

@@ -38,6 +38,7 @@ type planned struct {
 	jobs    []*entry // in configuration order, and then the retired ones
 	entries map[string]*entry
 	chains  []*jobChain
+	heirs   map[string][]*jobChain // the chains that have formers, by each of their keysOverTime
 	// kept has, by key, the definitions with which the rounds began that were open at a reload; see core.Chain.Kept.
 	kept map[string]map[core.Run]*Job
 }
@@ -134,6 +135,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 	}
 	p.replaceJobs(plan.Jobs)
 	p.link()
+	p.heirs = make(map[string][]*jobChain)
 	for _, c := range p.chains {
 		c.lane, c.since = local, millis(now)
 		if p.shares(c.firsts[0].job) {
@@ -144,6 +146,11 @@ func (d *Dispatcher) Apply(plan Plan) {
 				if core.Name(key) != c.name && !slices.Contains(c.formers, key) {
 					c.formers = append(c.formers, key)
 				}
+			}
+		}
+		if len(c.formers) > 0 {
+			for _, key := range c.keysOverTime() {
+				p.heirs[key] = append(p.heirs[key], c)
 			}
 		}
 		c.table = c.timetable()
@@ -186,7 +193,26 @@ func (p *planned) replaceJobs(jobs []*Job) {
 			job := p.entries[run.Job].job
 			return job == nil && !old.step() || job != nil && (!job.Enabled || job.Excluded != old.Excluded)
 		})
+		for run, old := range open {
+			if job := p.entries[run.Job].job; job != nil && run.Attempt == 0 {
+				open[run] = old.updated(job)
+			}
+		}
 	}
+}
+
+// updated returns the definition for the rest of an open round after a reload: it has the new limits, and follows
+// a change between approval and command. Its place in the round stays, or it could overtake an approval.
+func (j *Job) updated(to *Job) *Job {
+	next := *j
+	if to.Approval != j.Approval {
+		next = *to
+		next.After, next.TriggerRule = j.After, j.TriggerRule
+	} else if slices.Equal(to.Uses, j.Uses) {
+		return j
+	}
+	next.Uses = to.Uses
+	return &next
 }
 
 // retire lists the removed steps that open rounds still need with the chain that has these rounds, and forgets
@@ -256,6 +282,9 @@ func (p *planned) jobFor(run core.Run) *Job {
 
 // sweep drops the definitions of a state's rounds that have ended, and the retired steps that no round needs.
 func (p *planned) sweep(key string) {
+	for _, c := range p.heirs[key] {
+		p.touch(c) // see roles.busyAcross
+	}
 	kept := p.kept[key]
 	if len(kept) == 0 {
 		return
@@ -270,6 +299,9 @@ func (p *planned) sweep(key string) {
 	}
 	for name, over := range ended {
 		e := p.entries[name]
+		if e != nil {
+			p.touch(e.chain)
+		}
 		if !over || e == nil || !e.retired || slices.ContainsFunc(e.chain.keys(), func(key string) bool {
 			return slices.ContainsFunc(slices.Collect(maps.Keys(p.kept[key])), func(run core.Run) bool { return run.Job == name })
 		}) {
@@ -308,10 +340,10 @@ func (p *planned) configure() {
 				chains = append(chains, p.chainIn(c, l))
 			}
 		}
-		for _, e := range c.members {
-			for _, limit := range e.job.Uses {
-				sizes[limit.Name] = limit.Slots
-			}
+	}
+	for _, e := range slices.Backward(p.jobs) { // the retired ones first, because their sizes may be outdated
+		for _, limit := range e.job.Uses {
+			sizes[limit.Name] = limit.Slots
 		}
 	}
 	for key := range p.kept {

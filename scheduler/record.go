@@ -127,6 +127,9 @@ func (v Decided) because(outcome string, why election.Decision) Decided {
 // RunningText explains why concurrencyPolicy Forbid prevents a start.
 const RunningText = "the job is still running and concurrencyPolicy is Forbid"
 
+// LastFailedText explains why onlyIfLastSucceeded does.
+const LastFailedText = "the newest run did not succeed, and onlyIfLastSucceeded is set: fix the cause and start the job manually"
+
 func (s *scribe) logHistoryError(job *Job, err error) {
 	if err != nil {
 		s.d.log.Error("failed to write history", "job", job.Name, "error", err)

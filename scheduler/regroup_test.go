@@ -2,6 +2,8 @@ package scheduler
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -70,16 +72,34 @@ func TestSplitChainRecordsTheDowntimeOfAllItsJobs(t *testing.T) {
 	}
 }
 
+// withAndWithoutElection runs a test for a single agent and for a leader. begin and reload give it jobs.
+func withAndWithoutElection(t *testing.T, test func(t *testing.T, h *harness, begin, reload func(...*Job))) {
+	for _, elect := range []bool{false, true} {
+		t.Run(fmt.Sprint("election ", elect), func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				test(t, h, func(jobs ...*Job) {
+					if elect {
+						h.begin(true, newFakeCoordinator(leading()), jobs...)
+					} else {
+						h.begin(false, nil, jobs...)
+					}
+				}, func(jobs ...*Job) { h.Apply(Plan{Elect: elect, Jobs: jobs}) })
+			})
+		})
+	}
+}
+
 // One job has run at 02:00, and the other one still waits for its turn, when they become first jobs of one chain.
 func TestJoinedChainRecordsTheBacklogOfEachJob(t *testing.T) {
 	for _, names := range [][2]string{{"a", "b"}, {"b", "a"}} {
-		bubble(t, func(t *testing.T, h *harness) {
+		withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
 			ran, behind := testJob(t, names[0], everyHour, leader), testJob(t, names[1], everyHour, leader, uses("db", 1))
 			hog := testJob(t, "hog", "30 0 * * *", leader, uses("db", 1))
+			ran.OnMissed = MissedRunAll
 			h.lasts("hog", 2*time.Hour)
-			h.begin(true, newFakeCoordinator(leading()), hog, ran, behind)
+			begin(hog, ran, behind)
 			wait(125 * time.Minute)
-			h.Apply(Plan{Elect: true, Jobs: []*Job{hog, ran, behind, testJob(t, "step", everyHour, leader, after("a", "b"))}})
+			reload(hog, ran, behind, testJob(t, "step", everyHour, leader, after("a", "b")))
 			wait(50 * time.Minute)
 			equal(t, "starts", h.firings(ran.Name), []string{"01:00/1", "02:00/1"})
 			equal(t, "missed", h.history.missedOf(ran.Name), nil)
@@ -88,6 +108,86 @@ func TestJoinedChainRecordsTheBacklogOfEachJob(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Chain b still owes 02:00 when it gets the step. In chain a, the step has run for that firing, or waits for it.
+func TestMovedStepRunsOncePerFiring(t *testing.T) {
+	for _, lasts := range []time.Duration{time.Minute, 45 * time.Minute} {
+		withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+			hog, a, b := testJob(t, "hog", "30 0 * * *", leader, uses("db", 1)), testJob(t, "a", everyHour, leader), testJob(t, "b", everyHour, leader, uses("db", 1))
+			h.runner.behave = func(job string, _ int) behaviour {
+				return behaviour{lasts: map[string]time.Duration{"hog": 2 * time.Hour, "a": lasts}[job]}
+			}
+			begin(hog, a, b, testJob(t, "step", everyHour, leader, after("a")))
+			wait(125 * time.Minute)
+			reload(hog, a, b, testJob(t, "step", everyHour, leader, after("b")))
+			wait(time.Hour)
+			equal(t, "b", h.firings("b"), []string{"01:00/1", "02:00/1", "03:00/1"})
+			equal(t, "step", h.firings("step"), []string{"01:00/1", "02:00/1", "03:00/1"})
+		})
+	}
+}
+
+// The history keeps 50 runs of a job, and the backlog has 80 firings.
+func TestJobMovedIntoALongBacklogRepeatsNoFiring(t *testing.T) {
+	for name, change := range map[string]struct{ before, after []string }{
+		"step": {[]string{"a"}, []string{"b"}}, "first job becomes a step": {nil, []string{"b"}}, "first job": {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+				hog, a := testJob(t, "hog", "1 0 * * *", leader, uses("db", 1)), testJob(t, "a", everyMinute, leader)
+				b, own := testJob(t, "b", everyMinute, leader, uses("db", 1)), testJob(t, "own", everyMinute, leader, after("b"))
+				h.runner.behave = func(job string, _ int) behaviour {
+					return behaviour{lasts: map[string]time.Duration{"hog": 90 * time.Minute, "b": 10 * time.Second}[job]}
+				}
+				begin(hog, a, b, own, testJob(t, "moved", everyMinute, leader, after(change.before...)))
+				wait(80*time.Minute + time.Second)
+				reload(hog, a, b, own, testJob(t, "moved", everyMinute, leader, after(change.after...)),
+					testJob(t, "new", everyMinute, leader, after("b")), testJob(t, "last", everyMinute, leader, after("b", "moved")))
+				wait(time.Second)
+				_, err := h.StartFiring(t.Context(), "moved", oneOClock.Add(-50*time.Minute), false, 0)
+				wantError(t, err, ErrRan)
+				wait(40 * time.Minute)
+				for _, job := range []string{"moved", "own", "new"} {
+					starts := h.firings(job)
+					if len(slices.Compact(slices.Sorted(slices.Values(starts)))) != len(starts) || !slices.Contains(starts, "00:10/1") || !slices.Contains(starts, "01:21/1") {
+						t.Errorf("%s: %v", job, starts)
+					}
+				}
+			})
+		})
+	}
+}
+
+// The round has nothing else to do, because a is paused.
+func TestFirstJobThatBecomesAStepRecordsItsWaitingFiring(t *testing.T) {
+	hog, a := testJob(t, "hog", "30 0 * * *", uses("db", 1)), testJob(t, "a", everyHour)
+	agents(t, time.Minute, func(h *harness) {
+		h.lasts("hog", 2*time.Hour)
+		h.begin(false, nil, hog, a, testJob(t, "b", everyHour, uses("db", 1)), testJob(t, "step", everyHour, after("a", "b")))
+		must(t, h.PauseJob(history.Pause{Job: "a", Since: h.now()}))
+		wait(70 * time.Minute)
+	}, func(h *harness) {
+		h.begin(false, nil, a, testJob(t, "b", everyHour, after("a")))
+		wait(time.Minute)
+		equal(t, "missed", h.history.missedOf("b"), []string{"01:00:00 removed"})
+	})
+}
+
+// Neither has a record for a round that has begun, but only the new step has certainly not run.
+func TestBackfillOfJobsWithoutARecordInTheirRound(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		slow, other := testJob(t, "slow", everyHour, concurrency(Replace)), testJob(t, "other", everyHour)
+		step := testJob(t, "step", everyHour, after("slow", "other"))
+		h.lasts("slow", 70*time.Minute)
+		h.begin(false, nil, slow, other, step)
+		wait(130 * time.Minute)
+		h.Apply(Plan{Jobs: []*Job{slow, other, step, testJob(t, "new", everyHour, after("other"))}})
+		_, err := h.StartFiring(t.Context(), "slow", oneOClock, false, 0)
+		wantError(t, err, ErrRan)
+		_, err = h.StartFiring(t.Context(), "new", oneOClock, false, 0)
+		must(t, err)
+	})
 }
 
 func TestRegroupingAllowsNoSecondBackfill(t *testing.T) {

@@ -153,8 +153,31 @@ func spansOf(periods []history.Span) (spans []core.Span) {
 // Busy implements core.Cluster.
 func (r *roles) Busy(key, job string) bool {
 	e := r.d.plan.entries[job]
-	return e != nil && slices.ContainsFunc(e.instances, func(i *instance) bool { return i.request == nil && i.run.Chain != key }) ||
-		laneOf(key) == shared && r.runsAloneOn(job) != ""
+	return e != nil && slices.ContainsFunc(e.instances, func(i *instance) bool { return i.request == nil }) ||
+		laneOf(key) == shared && r.runsAloneOn(job) != "" || e != nil && e.chain != nil && r.busyAcross(e, key)
+}
+
+// busyAcross is Busy for the other states of a job that a reload has moved. A step that is ready in a former one
+// comes first.
+func (r *roles) busyAcross(e *entry, key string) bool {
+	for _, other := range e.chain.keysOverTime() {
+		if other == key || len(e.chain.formers) == 0 {
+			continue
+		}
+		for _, round := range r.d.loop.Rounds(other) {
+			w := round.Of(e.name)
+			if w == nil {
+				continue
+			}
+			kept := r.d.plan.kept[other][core.Run{Chain: other, Job: e.name, Firing: round.Firing, Request: w.Request}]
+			unsettled := func(name string) bool { before := round.Of(name); return before != nil && !before.Settled }
+			if w.Held() && w.Holder != r.d.me && r.Presence(w.Holder) == core.Alive ||
+				w.Waiting() && key == e.chain.key() && kept != nil && kept.step() && !slices.ContainsFunc(kept.After, unsettled) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // runsAloneOn returns another node that is heard and still runs a job that it started without a majority, or "".
@@ -183,27 +206,31 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 }
 
 // Handled implements core.Cluster.
-func (r *roles) Handled(key string, from core.Time) (spans []core.Span) {
-	e := r.d.plan.configured(core.Name(key))
-	if e == nil {
-		return nil
+func (r *roles) Handled(key string, from core.Time, jobs ...string) (spans []core.Span) {
+	p := &r.d.plan
+	for _, job := range jobs {
+		if e := p.configured(job); e != nil {
+			spans = append(spans, spansOf(r.d.history.Handled(job, time.UnixMilli(int64(from)), p.scope(e.job)))...)
+		}
 	}
-	c, since := e.chain, time.UnixMilli(int64(from))
-	if c.name != e.name { // the job has joined that chain, and this is what it has left behind
-		return spansOf(r.d.history.Handled(e.name, since, r.d.plan.scope(e.job)))
+	e := p.configured(core.Name(key))
+	if e == nil || e.chain.name != e.name { // the state has only what its jobs have left behind
+		return spans
 	}
-	for _, m := range c.members {
-		spans = append(spans, spansOf(r.d.history.Handled(m.name, since, r.d.plan.scope(m.job)))...)
-	}
+	c := e.chain
 	for _, former := range c.formers { // its newest records may still be on their way
 		s := r.d.loop.State(former)
 		for _, round := range s.Rounds {
 			for _, w := range round.Work {
-				s.Outbox = append(s.Outbox, core.Outcome{Run: core.Run{Job: w.Job, Firing: round.Firing}, Holder: w.Holder})
+				run := core.Run{Chain: former, Job: w.Job, Firing: round.Firing, Request: w.Request}
+				if w.Waiting() && p.kept[former][run] != nil { // it will start there
+					w.Holder = r.d.me
+				}
+				s.Outbox = append(s.Outbox, core.Outcome{Run: run, Holder: w.Holder})
 			}
 		}
 		for _, o := range s.Outbox {
-			if m := r.d.plan.configured(o.Job); o.Holder != 0 && o.Firing != 0 && m != nil && m.chain == c {
+			if o.Holder != 0 && o.Firing != 0 && slices.Contains(jobs, o.Job) {
 				spans = append(spans, core.Span{First: o.Firing, Last: o.Firing})
 			}
 		}

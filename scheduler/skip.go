@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -35,6 +36,29 @@ func (s *scribe) keepSkip(e *entry, o core.Outcome, code string) {
 	s.logHistoryError(e.lastJob, s.d.history.AddNote(history.Note{
 		ID: fmt.Sprintf("%012x%x", o.Firing, sum[:8]), Kind: SkipKind, Job: e.name, Node: s.d.node(), At: timeOf(o.Firing), Data: data,
 	}))
+}
+
+// skipTexts explain stored skips by their code.
+var skipTexts = map[string]string{
+	CodePaused: pausedText, CodeRunning: RunningText, CodeRunningElsewhere: RunningText, CodeLastFailed: LastFailedText,
+	CodeUpstream: "a job before it did not succeed, or was skipped", CodeReplaced: "a newer firing replaced it",
+	CodeRemoved: "it had this firing or a later one before it was moved to this chain",
+}
+
+// Skips returns the newest stored skips of a job, oldest first. Unlike Decisions, they outlast a restart, and
+// include those of the job's owner.
+func (d *Dispatcher) Skips(name string) (skips []Decided) {
+	d.mu.Lock()
+	node := d.plan.scope(d.plan.recorded(name).lastJob)
+	d.mu.Unlock()
+	for _, n := range d.history.Notes(SkipKind, name) {
+		var skip Skip
+		if json.Unmarshal(n.Data, &skip) == nil && (node == "" || n.Node == node) {
+			v := Decided{First: cmp.Or(skip.First, n.At), Firing: n.At, Count: 1, At: n.At, Trigger: TriggerSchedule}
+			skips = append(skips, v.with(DecidedSkipped, skip.Code, skipTexts[skip.Code]))
+		}
+	}
+	return skips
 }
 
 // keepReplaced stores a skip for a run that a newer one has replaced, since that leaves no record.

@@ -37,6 +37,7 @@ type JobStatus struct {
 	Waiting   string         // for which slot of a shared limit a start waits; "": none does
 	Pause     *history.Pause // in force now
 	Late      []string       // limits of the SLA that are passed
+	Blocked   bool           // by Job.OnlyIfLastSucceeded
 
 	Chain      string // the name of its chain's first job, or its own
 	Retries    int    // that wait, whichever node owns them
@@ -101,7 +102,7 @@ func (r *rounds) status(e *entry) JobStatus {
 		Job: e.job, Chained: e.chained(), Running: len(e.instances) > 0, Instances: len(e.instances), NextAt: e.next,
 		Retry: r.retry(e), Owed: r.owed(e), Awaiting: r.awaiting(e), Waiting: r.d.runs.slotWait(e), Pause: r.d.roles.pauseOf(e.name),
 	}
-	s.Chain = r.name
+	s.Chain, s.Blocked = r.name, e.job.OnlyIfLastSucceeded && r.d.roles.LastFailed(e.name)
 	for _, round := range r.state.Rounds {
 		switch w := round.Of(e.name); {
 		case w == nil || !w.Waiting():

@@ -114,12 +114,12 @@ func (l *loader) leaderJobs() {
 	}
 }
 
-// leaseRoom checks that a Kubernetes Lease has room for the states. A chain has one state.
+// leaseRoom checks that a Kubernetes Lease has room for the states. That of a chain names all its jobs.
 func (l *loader) leaseRoom() {
 	var names []string
 	schedules := map[[2]string]bool{}
 	for _, j := range l.cfg.Jobs {
-		if j.Enabled && j.ClusterPolicy != election.EveryNode && len(j.After) == 0 && j.Schedule != nil && !j.Schedule.Reboot() {
+		if j.Enabled && j.ClusterPolicy != election.EveryNode && j.Schedule != nil && !j.Schedule.Reboot() {
 			names, schedules[[2]string{j.Schedule.Canonical(), j.Timezone}] = append(names, j.Name), true
 		}
 	}

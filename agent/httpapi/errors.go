@@ -86,6 +86,8 @@ func jobError(name string, err error) error {
 		return unavailable(name + ": " + err.Error())
 	case errors.Is(err, scheduler.ErrNoChain):
 		return conflict("no chain begins with job " + name)
+	case errors.Is(err, scheduler.ErrMayHaveRun):
+		return conflict("it is not known whether that firing of job " + name + " ran; again=true or -again starts it anyway")
 	case errors.Is(err, scheduler.ErrRan):
 		return conflict("that firing of job " + name + " has run, or another node is running it")
 	case errors.Is(err, scheduler.ErrNotRunning):

@@ -49,6 +49,9 @@ func jobStatus(j scheduler.JobStatus, now time.Time) api.JobStatus {
 		s.Status = api.StatusDisabled
 	case j.Job.Schedule.Reboot():
 		s.Reboot = true
+	case len(j.Job.After) > 0: // its next round
+		j.NextAt = j.Job.Schedule.Next(now, j.Job.Location)
+		fallthrough
 	default:
 		s.ScheduledIn = scheduledIn(&j, now)
 	}

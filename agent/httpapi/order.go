@@ -129,6 +129,8 @@ func (h *orderRoutes) dispatch(r *http.Request, o Order) (answer api.Start, err 
 			err = unavailable(err.Error())
 		} else if answer.Reason == scheduler.ErrRan.Error() {
 			err = scheduler.ErrRan
+		} else if answer.Reason == scheduler.ErrMayHaveRun.Error() {
+			err = scheduler.ErrMayHaveRun
 		}
 	case o.Cancel:
 		answer = o.Execute(ctx, h.dispatcher)

@@ -50,8 +50,8 @@ func (p *params) time(name string, fallback time.Time) time.Time {
 	return at
 }
 
-// past returns a time such as 2h (ago) or a date; zero by default.
-func (p *params) past(name string, now time.Time) time.Time {
+// past returns a time such as 2h (ago) or a date; zero by default. start is that of the period which it ends.
+func (p *params) past(name string, start, now time.Time) time.Time {
 	text := p.Get(name)
 	if text == "" {
 		return time.Time{}
@@ -59,7 +59,7 @@ func (p *params) past(name string, now time.Time) time.Time {
 	if n := len(text) - len(" 00:00"); n >= len("2006-01-02T15:04") && text[n] == ' ' {
 		text = text[:n] + "+" + text[n+1:] // a time from a response, whose plus sign was not escaped
 	}
-	at, err := timetext.ParseTime(text, now)
+	at, err := timetext.ParseEnd(text, start, now)
 	p.require(err == nil, name+": "+errorText(err))
 	return at
 }
@@ -112,7 +112,8 @@ func (p *params) records(t *token) archive.Query {
 	if name != "" || t.jobs != "" {
 		q.Allow = func(job string) bool { return (name == "" || job == name) && t.sees(job) }
 	}
-	q.From, q.To = p.past("from", now), p.past("to", now)
+	q.From = p.past("from", time.Time{}, now)
+	q.To = p.past("to", q.From, now)
 	p.require(q.To.IsZero() || !q.To.Before(q.From), "from must not be after to")
 	return q
 }

@@ -21,7 +21,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	j, runs := job.Job, scopedRuns(h.local, h.history, clusterScope(r))
 	why := api.Why{Name: j.Name, Node: h.local.name(), Owed: apiOwed(job.Owed), Running: runs.runningOn(j.Name)}
 	why.Runs, why.Missed = runs.recorded(j.Name)
-	why.Decisions = each(h.dispatcher.Decisions(j.Name), apiDecision)
+	why.Decisions = each(withSkips(h.dispatcher.Decisions(j.Name), h.dispatcher.Skips(j.Name), at), apiDecision)
 	if runs.cluster {
 		for i := range why.Decisions {
 			why.Decisions[i].Node = why.Node
@@ -50,6 +50,24 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	return w.json(why)
 }
 
+// withSkips adds stored skips to a node's decisions: those from before them, and that of the firing at an instant
+// if another node has decided it.
+func withSkips(decisions, skips []scheduler.Decided, at time.Time) []scheduler.Decided {
+	covers := func(v scheduler.Decided) bool { return !at.Before(v.First) && !at.After(v.Firing) }
+	var earlier []scheduler.Decided
+	for _, skip := range skips {
+		own := slices.IndexFunc(decisions, covers)
+		switch {
+		case at.IsZero() && (len(decisions) == 0 || skip.Firing.Before(decisions[0].First)), covers(skip) && own < 0:
+			earlier = append(earlier, skip)
+		case covers(skip) && decisions[own].Owner != "" && decisions[own].Code != skip.Code:
+			skip.At = decisions[own].At
+			decisions[own] = skip
+		}
+	}
+	return append(earlier, decisions...)
+}
+
 // whyNow is the verdict on a firing that is due now. Other nodes can still deny the claim of
 // a Leader job.
 func (h *jobRoutes) whyNow(job scheduler.JobStatus) *api.WhyNow {
@@ -70,6 +88,9 @@ func (h *jobRoutes) whyNow(job scheduler.JobStatus) *api.WhyNow {
 		return skip(scheduler.CodePaused, scheduler.PauseText(pause))
 	}
 	d := j.Decide(h.local.elects(), h.local.view())
+	if d.Action == election.Run && job.Blocked {
+		return skip(scheduler.CodeLastFailed, scheduler.LastFailedText)
+	}
 	if d.Action == election.Run && job.Running {
 		switch j.ConcurrencyPolicy {
 		case scheduler.Forbid:

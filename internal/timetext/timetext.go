@@ -76,6 +76,16 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 	return at, nil
 }
 
+// ParseEnd is ParseTime for the end of a period. A time of day is not before its start, so that 02:00 to 04:00 also
+// works at 03:00.
+func ParseEnd(text string, start, now time.Time) (time.Time, error) {
+	at, err := ParseTime(text, now)
+	if clock := strings.Contains(text, ":") && !strings.Contains(text, "-"); err == nil && clock && at.Before(start) {
+		at = at.AddDate(0, 0, 1)
+	}
+	return at, err
+}
+
 func parseTime(text string, now time.Time) (time.Time, bool) {
 	if ago, err := ParseDuration(text); err == nil || text == "now" {
 		return now.Add(-ago), true

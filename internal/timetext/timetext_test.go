@@ -60,6 +60,19 @@ func TestParseTime(t *testing.T) {
 	}
 }
 
+func TestParseEnd(t *testing.T) {
+	now := time.Date(2026, 3, 10, 3, 0, 0, 0, time.UTC)
+	for _, c := range [][3]string{
+		{"02:00", "04:00", "10 04:00"}, {"01:00", "02:00", "10 02:00"}, {"04:00", "05:00", "09 05:00"}, {"23:00", "04:00", "10 04:00"},
+		{"1h", "2h", "10 01:00"}, {"02:00", "2026-03-09 04:00", "09 04:00"},
+	} {
+		start, _ := ParseTime(c[0], now)
+		if end, err := ParseEnd(c[1], start, now); err != nil || end.Format("02 15:04") != c[2] {
+			t.Errorf("%v: got %v, %v", c, end, err)
+		}
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	for _, text := range []string{"1h30m", "1.5w", "106751d", "1µs", "2026-03-01 02:00", "02:00"} {
 		f.Add(text)

@@ -38,14 +38,14 @@ type fleet struct {
 	hold    lease.Hold
 }
 
-func (*fleet) Role(_, _ string) core.Role            { return core.Here }
-func (*fleet) Presence(core.Holder) core.Presence    { return core.Alive }
-func (*fleet) Pauses(string) []core.Span             { return nil }
-func (*fleet) Busy(_, _ string) bool                 { return false }
-func (*fleet) Outvoted(string) core.Time             { return 0 }
-func (*fleet) Mended(string) core.Time               { return 0 }
-func (*fleet) LastFailed(string) bool                { return false }
-func (*fleet) Handled(string, core.Time) []core.Span { return nil }
+func (*fleet) Role(_, _ string) core.Role                       { return core.Here }
+func (*fleet) Presence(core.Holder) core.Presence               { return core.Alive }
+func (*fleet) Pauses(string) []core.Span                        { return nil }
+func (*fleet) Busy(_, _ string) bool                            { return false }
+func (*fleet) Outvoted(string) core.Time                        { return 0 }
+func (*fleet) Mended(string) core.Time                          { return 0 }
+func (*fleet) LastFailed(string) bool                           { return false }
+func (*fleet) Handled(string, core.Time, ...string) []core.Span { return nil }
 
 const loaded core.Time = 1_790_000_000_123
 

@@ -123,10 +123,10 @@ func (w *world) edit() {
 	if len(w.nodes) > 1 {
 		choices["nodes"] = []any{nil, []string{"a", "b"}, []string{w.nodes[min(2, w.size-1)].name}}
 	}
-	if !slices.Contains([]string{"dump", "left", "right", "fetch"}, name) { // no step follows it
+	if !slices.Contains([]string{"dump", "left", "right", "fetch"}, name) && !w.joinable(name) { // no step follows it
 		choices["absent"], choices["enabled"] = []any{nil, true}, []any{nil, false}
 	}
-	if w.regroups && name == "dump" {
+	if w.joinable(name) {
 		delete(choices, "schedule") // first jobs of a chain have the same
 	}
 	key := pick(w, slices.Sorted(maps.Keys(choices))...)
@@ -138,15 +138,21 @@ func (w *world) edit() {
 	w.editions = append(w.editions, e)
 }
 
+// joinable reports whether a job may become one of several first jobs of a chain.
+func (w *world) joinable(name string) bool {
+	return w.regroups && slices.Contains([]string{"dump", "assets", "all", "slot-2"}, name)
+}
+
 // regroup adds an edition in which a job belongs to another chain.
 func (w *world) regroup() {
 	e := maps.Clone(w.editions[len(w.editions)-1])
-	name := pick(w, "rover", "right")
+	name := pick(w, "rover", "rover", "right")
 	j := maps.Clone(e[name])
 	if name == "right" { // the chain gets another name
 		j["after"] = pick(w, []string{"dump"}, []string{"dump", "assets"})
 	} else if j["after"], j["schedule"] = nil, every(10); w.rand.IntN(3) > 0 {
-		j["after"], j["schedule"], j["onMissed"], j["concurrencyPolicy"] = []string{pick(w, "dump", "tick")}, nil, nil, nil
+		j["after"] = pick(w, []string{"dump"}, []string{"tick"}, []string{"all"}, []string{"slot-2"}, []string{"all", "slot-2"}) // some have a backlog
+		j["schedule"], j["onMissed"], j["concurrencyPolicy"] = nil, nil, nil
 	}
 	e[name] = j
 	w.note("edition %d: %s is %v", len(w.editions), name, j)

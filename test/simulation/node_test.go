@@ -69,9 +69,9 @@ func (a *agent) alive() bool { return a.node.agent == a }
 
 func (a *agent) clock() core.Clock { return core.Clock{Wall: a.now(), Uptime: a.time - a.booted} }
 
-func (a *agent) Role(_, job string) core.Role     { return a.roles[job] }
-func (a *agent) Busy(_, _ string) bool            { return false }
-func (a *agent) Handled(string, Time) []core.Span { return nil }
+func (a *agent) Role(_, job string) core.Role                { return a.roles[job] }
+func (a *agent) Busy(_, _ string) bool                       { return false }
+func (a *agent) Handled(string, Time, ...string) []core.Span { return nil }
 
 func (a *agent) Presence(h core.Holder) core.Presence {
 	p := a.roster.Presence(h)

@@ -1,0 +1,191 @@
+package scheduler
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// These reloads give jobs another state while the former one still has work or gaps.
+
+// At 03:05 one round of the step runs, and another waits, in the former state.
+func TestStepRunsOneRoundAtATimeAcrossStates(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.lasts("step", 90*time.Minute)
+		begin(testJob(t, "dump", everyHour, leader), testJob(t, "step", everyHour, leader, after("dump")))
+		wait(185 * time.Minute)
+		reload(testJob(t, "prepare", everyHour, leader), testJob(t, "dump", everyHour, leader, after("prepare")), testJob(t, "step", everyHour, leader, after("dump")))
+		wait(150 * time.Minute)
+		equal(t, "starts", h.runner.of("step"), []string{"01:00:00", "02:30:00", "04:00:00", "05:30:00"})
+		equal(t, "firings", h.firings("step"), []string{"01:00/1", "02:00/1", "03:00/1", "04:00/1"})
+	})
+}
+
+// Node c still runs the job in its former state at 01:00 and 02:00.
+func TestForbidAcrossStates(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.c.lasts("j", 2*time.Hour)
+		j := testJob(t, "j", everyHour, leader, concurrency(Forbid))
+		c.begin(j)
+		wait(30 * time.Minute)
+		_, err := c.c.Dispatcher.StartJob(t.Context(), "j", 0)
+		must(t, err)
+		wait(time.Minute)
+		for _, h := range c.nodes() {
+			h.Apply(Plan{Elect: true, Jobs: []*Job{j, testJob(t, "a", everyHour, leader), testJob(t, "step", everyHour, leader, after("a", "j"))}})
+		}
+		wait(150 * time.Minute)
+		c.ran("j", "a 03:00/1", "c none/1")
+	})
+}
+
+// The step runs on node c, and its next round waits for that in another state.
+func TestStepWaitsForAnotherNodeAcrossStates(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.c.lasts("step", 50*time.Minute)
+		step := testJob(t, "step", everyHour, leader, after("dump"))
+		c.begin(testJob(t, "dump", everyHour, leader), step)
+		wait(30 * time.Minute)
+		_, err := c.c.Dispatcher.StartJob(t.Context(), "step", 0)
+		must(t, err)
+		wait(time.Minute)
+		for _, h := range c.nodes() {
+			h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "a", everyHour, leader), testJob(t, "dump", everyHour, leader, after("a")), step}})
+		}
+		wait(55 * time.Minute)
+		equal(t, "step", c.a.runner.of("step"), []string{"01:20:00"})
+	})
+}
+
+func TestNewFiringEndsTheRetriesInAFormerState(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.runner.behave = func(job string, _ int) behaviour {
+			all := h.runner.all()
+			if job == "dump" && all[len(all)-1].firing == "2000-01-01T01:00:00Z" {
+				return behaviour{code: 1}
+			}
+			return behaviour{}
+		}
+		again := retries(-1, 25*time.Minute, 25*time.Minute)
+		dump := testJob(t, "dump", everyHour, leader, again)
+		begin(dump, testJob(t, "step", everyHour, leader, after("dump")))
+		wait(65 * time.Minute)
+		reload(testJob(t, "assets", everyHour, leader), dump, testJob(t, "step", everyHour, leader, after("assets", "dump")))
+		wait(170 * time.Minute)
+		equal(t, "dump", h.firings("dump"), []string{"01:00/1", "01:00/2", "01:00/3", "02:00/1", "03:00/1"})
+	})
+}
+
+func TestMovedJobRecordsItsPendingRetry(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.failsOnce()
+		j := testJob(t, "j", everyHour, leader, retries(1, 20*time.Minute, 20*time.Minute))
+		begin(j)
+		wait(65 * time.Minute)
+		reload(j, testJob(t, "a", everyHour, leader), testJob(t, "step", everyHour, leader, after("a", "j")))
+		wait(30 * time.Minute)
+		equal(t, "records", h.history.of("j")[1:], []string{"cancelled 2 retry abandoned: the job was moved to another chain"})
+	})
+}
+
+func TestJoiningJobLeavesTheBacklogToTheOthers(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		hog, a, b := testJob(t, "hog", "30 0 1 1 *", leader, uses("db", 1)), testJob(t, "a", everyHour, leader, uses("db", 1), onMissed(MissedRunAll)), testJob(t, "b", everyHour, leader)
+		h.lasts("hog", 4*time.Hour)
+		begin(hog, a, b)
+		wait(4*time.Hour + 5*time.Minute)
+		reload(hog, a, b, testJob(t, "step", everyHour, leader, after("a", "b")))
+		wait(40 * time.Minute)
+		equal(t, "b", h.firings("b"), h.firings("a"))
+		equal(t, "a", h.firings("a"), []string{"01:00/1", "02:00/1", "03:00/1", "04:00/1"})
+	})
+}
+
+func TestJobThatReturnsToItsStateAllowsNoSecondBackfill(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		j, p := testJob(t, "j", everyMinute, leader), testJob(t, "p", everyMinute, leader)
+		wait(10*time.Minute + time.Second)
+		begin(j)
+		wait(time.Second)
+		at := oneOClock.Add(-55 * time.Minute)
+		reload(p, testJob(t, "j", everyMinute, leader, after("p")))
+		wait(time.Second)
+		_, err := h.StartFiring(t.Context(), "p", at, false, 0)
+		must(t, err)
+		wait(time.Hour)
+		reload(j)
+		wait(time.Second)
+		_, err = h.StartFiring(t.Context(), "j", at, false, 0)
+		wantError(t, err, ErrRan)
+		equal(t, "j", slices.DeleteFunc(h.firings("j"), func(s string) bool { return s != "00:05/1" }), []string{"00:05/1"})
+	})
+}
+
+func TestBackfillSkipsAStepThatHadTheFiringBeforeItMoved(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		prepare, dump := testJob(t, "prepare", everyHour, leader), testJob(t, "dump", everyHour, leader)
+		begin(dump)
+		wait(65 * time.Minute)
+		reload(prepare, dump)
+		wait(time.Minute)
+		reload(prepare, testJob(t, "dump", everyHour, leader, after("prepare")))
+		for again, want := range [][]string{{"01:00/1"}, {"01:00/1", "01:00/1"}} {
+			_, err := h.StartFiring(t.Context(), "prepare", oneOClock, again > 0, 0)
+			must(t, err)
+			wait(time.Minute)
+			equal(t, "dump", h.firings("dump"), want)
+		}
+	})
+}
+
+func TestStepWithANewLimitStillWaitsForItsApproval(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		build, check := testJob(t, "build", everyHour, leader), testJob(t, "check", everyHour, leader, after("build"), func(j *Job) { j.Approval = true })
+		begin(build, check, testJob(t, "deploy", everyHour, leader, after("check")))
+		wait(65 * time.Minute)
+		reload(build, check, testJob(t, "backup", everyHour, leader, after("check")), testJob(t, "deploy", everyHour, leader, after("backup"), uses("db", 1)))
+		wait(10 * time.Minute)
+		equal(t, "deploy without approval", h.runner.of("deploy"), nil)
+	})
+}
+
+func TestSwappedStepsWithANewLimitEndTheirRound(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.lasts("dump", 10*time.Minute)
+		dump := testJob(t, "dump", everyHour, leader)
+		begin(dump, testJob(t, "x", everyHour, leader, after("dump")), testJob(t, "y", everyHour, leader, after("x")))
+		wait(65 * time.Minute)
+		reload(dump, testJob(t, "y", everyHour, leader, after("dump")), testJob(t, "x", everyHour, leader, after("y"), uses("db", 1)))
+		wait(130 * time.Minute)
+		equal(t, "x", h.firings("x"), []string{"01:00/1", "02:00/1", "03:00/1"})
+		equal(t, "no record", unaccounted(h, "x", 1), nil)
+	})
+}
+
+func TestMovedStepWithANewLimitRunsInItsRound(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.lasts("dump", 10*time.Minute)
+		begin(testJob(t, "dump", everyHour, leader), testJob(t, "step", everyHour, leader, after("dump")))
+		wait(65 * time.Minute)
+		reload(testJob(t, "a", everyHour, leader), testJob(t, "dump", everyHour, leader, after("a")), testJob(t, "step", everyHour, leader, after("dump"), uses("db", 1)))
+		wait(30 * time.Minute)
+		equal(t, "step", h.firings("step"), []string{"01:00/1"})
+	})
+}
+
+func TestStepStartsWhenItsRunInAFormerStateEnds(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		const daily = "0 1 * * *"
+		c.c.lasts("step", 50*time.Minute)
+		c.begin(testJob(t, "dump", daily, leader), testJob(t, "step", daily, leader, after("dump")))
+		wait(30 * time.Minute)
+		_, err := c.c.Dispatcher.StartJob(t.Context(), "step", 0)
+		must(t, err)
+		wait(time.Minute)
+		for _, h := range c.nodes() {
+			h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "dump2", daily, leader), testJob(t, "step", daily, leader, after("dump2"))}})
+		}
+		wait(23 * time.Hour)
+		equal(t, "step", c.a.runner.of("step"), []string{"01:20:00"})
+	})
+}

@@ -1,0 +1,117 @@
+package scheduler
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// These reloads change jobs that have a backlog or an open round.
+
+func disabled(j *Job) { j.Enabled = false }
+
+// unaccounted returns the hours whose firings have no record.
+func unaccounted(h *harness, job string, hours ...int) (lost []int) {
+	for _, n := range hours {
+		at := oneOClock.Add(time.Duration(n-1) * time.Hour)
+		if !slices.ContainsFunc(h.history.Records(), func(r history.Record) bool { return accountsFor(r, job, at) }) {
+			lost = append(lost, n)
+		}
+	}
+	return lost
+}
+
+func TestDisabledJobRecordsItsBacklog(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		hog := testJob(t, "hog", "30 0 1 1 *", leader, uses("db", 1))
+		h.lasts("hog", 5*time.Hour)
+		begin(hog, testJob(t, "j", everyHour, leader, uses("db", 1)))
+		wait(4*time.Hour + 5*time.Minute)
+		reload(hog, testJob(t, "j", everyHour, leader, uses("db", 1), disabled))
+		wait(3 * time.Hour)
+		equal(t, "hours without a record", unaccounted(h, "j", 1, 2, 3, 4), nil)
+	})
+}
+
+func TestDisabledFirstJobRecordsItsPartOfASharedBacklog(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		hog, b := testJob(t, "hog", "30 0 1 1 *", leader, uses("db", 1)), testJob(t, "b", everyHour, leader, uses("db", 1))
+		h.lasts("hog", 5*time.Hour)
+		begin(hog, testJob(t, "a", everyHour, leader, uses("db", 1)), b, testJob(t, "step", everyHour, leader, after("a", "b")))
+		wait(4*time.Hour + 5*time.Minute)
+		reload(hog, testJob(t, "a", everyHour, leader, uses("db", 1), disabled), b, testJob(t, "step", everyHour, leader, after("a", "b"), disabled))
+		wait(3 * time.Hour)
+		equal(t, "hours without a record", unaccounted(h, "a", 1, 2, 3, 4), nil)
+	})
+}
+
+func TestJobThatIsDisabledWhileItCatchesUpCanBeBackfilled(t *testing.T) {
+	j := testJob(t, "j", everyHour, onMissed(MissedRunAll))
+	agents(t, 4*time.Hour+5*time.Minute, func(h *harness) { h.begin(false, nil, j); wait(time.Minute) }, func(h *harness) {
+		h.lasts("j", 10*time.Minute)
+		h.begin(false, nil, j)
+		wait(time.Minute)
+		h.Apply(Plan{Jobs: []*Job{testJob(t, "j", everyHour, onMissed(MissedRunAll), disabled)}})
+		wait(30 * time.Minute)
+		h.Apply(Plan{Jobs: []*Job{j}})
+		wait(time.Minute)
+		equal(h.t, "hours without a record", unaccounted(h, "j", 1, 2, 3, 4), nil)
+		_, err := h.StartFiring(h.t.Context(), "j", oneOClock.Add(time.Hour), false, 0)
+		must(h.t, err)
+	})
+}
+
+func TestRemovedStepDoesNotKeepALimitHigh(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: 10 * time.Minute} }
+		jobs := func(n int) []*Job {
+			return []*Job{testJob(t, "x", "0 5 * * *", leader, uses("db", n)), testJob(t, "y", "0 5 * * *", leader, uses("db", n)), testJob(t, "dump", "0 1 * * *", leader)}
+		}
+		begin(append(jobs(2), testJob(t, "step", "0 1 * * *", leader, after("dump"), uses("db", 2)))...)
+		wait(65 * time.Minute)
+		reload(jobs(1)...)
+		wait(5 * time.Hour)
+		equal(t, "x and y", append(h.runner.of("x"), h.runner.of("y")...), []string{"05:00:00", "05:10:00"})
+	})
+}
+
+func TestNewLimitAppliesToOpenRounds(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.runner.behave = func(job string, _ int) behaviour {
+			return behaviour{lasts: map[string]time.Duration{"hog": 50 * time.Minute, "dump": 10 * time.Minute}[job]}
+		}
+		hog, dump := testJob(t, "hog", everyHour, leader, uses("db", 1)), testJob(t, "dump", everyHour, leader)
+		begin(hog, dump, testJob(t, "step", everyHour, leader, after("dump")))
+		wait(65 * time.Minute)
+		reload(hog, dump, testJob(t, "step", everyHour, leader, after("dump"), uses("db", 1)))
+		wait(50 * time.Minute)
+		equal(t, "step", h.runner.of("step"), []string{"01:50:00"})
+	})
+}
+
+func TestRenamedLimitAppliesToOpenRounds(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: 10 * time.Minute} }
+		jobs := func(limit string) []*Job {
+			return []*Job{testJob(t, "dump", everyHour, leader), testJob(t, "x", everyHour, leader, after("dump"), uses(limit, 1)), testJob(t, "y", everyHour, leader, after("dump"), uses(limit, 1))}
+		}
+		begin(jobs("db")...)
+		wait(65 * time.Minute)
+		reload(jobs("pg")...)
+		wait(50 * time.Minute)
+		equal(t, "x and y", append(h.runner.of("x"), h.runner.of("y")...), []string{"01:10:00", "01:20:00"})
+	})
+}
+
+func TestApprovalBecomesACommandInOpenRounds(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		dump, send := testJob(t, "dump", everyHour, leader), testJob(t, "send", everyHour, leader, after("check"))
+		begin(dump, testJob(t, "check", everyHour, leader, after("dump"), func(j *Job) { j.Approval = true }), send)
+		wait(65 * time.Minute)
+		reload(dump, testJob(t, "check", everyHour, leader, after("dump")), send)
+		wait(2 * time.Hour)
+		equal(t, "send", h.firings("send"), []string{"01:00/1", "02:00/1", "03:00/1"})
+	})
+}
