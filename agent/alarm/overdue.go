@@ -14,6 +14,7 @@ import (
 type state struct {
 	job     *scheduler.Job
 	sum     uint64       // job.TimesSum
+	loaded  time.Time    // when a reload added the job; zero: it was there from the start
 	success time.Time    // when the newest run that succeeded ended; zero: none is known
 	active  time.Time    // the newest firing that ran, or the start or the end of a run
 	failed  bool         // the newest run did not succeed
@@ -50,8 +51,8 @@ var checks = []check{
 func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
 	start := timing.Later(r.Since, s.success)
 	switch {
-	case start.IsZero():
-		r.Since = now // nothing is known of the job yet
+	case start.IsZero(), r.Since.After(now.Add(maxSkew)):
+		r.Since = now // nothing is known of the job yet, or the clock was ahead
 		return r, nil
 	case r.Since.IsZero(), s.failed && s.success.After(r.Since):
 		r.Since = start
@@ -75,7 +76,7 @@ func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time
 // late checks for a due firing that has not started. It ignores firings that were due during a run,
 // during a pause or before the job had its schedule.
 func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
-	if r.Since.IsZero() || r.Schedule != s.sum {
+	if r.Since.IsZero() || r.Since.After(now.Add(maxSkew)) || r.Schedule != s.sum {
 		r.Since, r.Schedule, r.Held = now, s.sum, time.Time{}
 	}
 	if !s.held.IsZero() {
@@ -88,7 +89,11 @@ func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (histo
 	if s.running != nil || s.job.Schedule.Reboot() {
 		return r, nil
 	}
-	due := s.job.Schedule.Next(timing.Later(r.Since, s.active), s.job.Location)
+	from := timing.Later(r.Since, s.active)
+	if !r.Open() && !s.loaded.After(now) { // the record may be from before the job was removed
+		from = timing.Later(from, s.loaded)
+	}
+	due := s.job.Schedule.Next(from, s.job.Location)
 	if due.IsZero() || now.Sub(due) < limit {
 		return r, nil
 	}

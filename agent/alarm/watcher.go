@@ -20,6 +20,9 @@ const (
 	// startGrace suppresses reports while a new process catches up on due firings and syncs with its peers.
 	startGrace = 10 * time.Second
 
+	// maxSkew is how far ahead of this node's clock a recorded time is believed.
+	maxSkew = time.Minute
+
 	// Delays between becoming the reporting node and sending the first message.
 	majorityDelay = 2 * time.Second
 	minorityDelay = 5 * time.Second
@@ -80,7 +83,10 @@ type watched struct {
 	shared  bool      // one node of the cluster runs each firing
 	version [4]uint64 // of the runs that state was read from
 	read    bool
-	checks  []*check // those with a limit
+	added   bool      // by a reload, and not evaluated since
+	ahead   time.Time // the newest time of a run that was in the future
+	noticed time.Time // when that was found
+	checks  []*check  // those with a limit
 	late    map[string]bool
 	counts  map[string]uint64 // problems that this node has reported
 }
@@ -130,8 +136,9 @@ func (w *Watcher) Apply(s Settings) {
 			}
 		}
 		if old := before[job.Name]; old != nil {
-			j.late, j.counts = old.late, old.counts
+			j.late, j.counts, j.added, j.loaded, j.ahead, j.noticed = old.late, old.counts, old.added, old.loaded, old.ahead, old.noticed
 		} else {
+			j.added = before != nil
 			j.late, j.counts = make(map[string]bool), make(map[string]uint64)
 		}
 		w.jobs, w.byName[job.Name] = append(w.jobs, j), j
@@ -217,17 +224,24 @@ func (w *Watcher) mayReport(s Role, now time.Time) bool {
 // update refreshes a job's state from its runs on node, or on all nodes if node is "". mu is held.
 func (w *Watcher) update(j *watched, node string, now time.Time) {
 	running := w.cfg.Store.Running(j.job.Name) // first, so that a run that ends now is in one of the lists
-	if version := w.cfg.Store.RunsVersion(j.job.Name); !j.read || version != j.version {
+	if j.added {
+		j.added, j.loaded = false, now
+	}
+	if version := w.cfg.Store.RunsVersion(j.job.Name); !j.read || version != j.version || j.active.After(now.Add(maxSkew)) {
 		j.read, j.version = true, version
 		j.success, j.active, j.failed = time.Time{}, time.Time{}, false
-		for _, r := range w.cfg.Store.ClusterRuns(j.job.Name, history.DefaultLimits().RunsPerJob) {
+		runs := w.cfg.Store.Runs(j.job.Name) // those of other nodes would displace them
+		if node == "" {
+			runs = w.cfg.Store.ClusterRuns(j.job.Name, history.DefaultLimits().RunsPerJob)
+		}
+		for _, r := range runs {
 			if node != "" && r.Node != node {
 				continue
 			}
 			if j.failed = r.Outcome != history.Success; !j.failed {
-				j.success = timing.Later(j.success, r.FinishedAt)
+				j.success = timing.Later(j.success, j.believed(r.FinishedAt, now))
 			}
-			j.active = timing.Later(timing.Later(j.active, r.Firing), timing.Later(r.StartedAt, r.FinishedAt))
+			j.active = timing.Later(j.active, j.believed(timing.Later(r.Firing, timing.Later(r.StartedAt, r.FinishedAt)), now))
 		}
 	}
 	if j.job.SLA.MaxChainRuntime > 0 {
@@ -246,6 +260,18 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 	} else if !j.job.Enabled && j.job.DisabledReason == "" {
 		j.held = now
 	}
+}
+
+// believed returns the time of a run. One from a clock that was ahead counts from when it was noticed, or it would
+// turn off the checks until then.
+func (j *watched) believed(at, now time.Time) time.Time {
+	if !at.After(now.Add(maxSkew)) {
+		return at
+	}
+	if at.After(j.ahead) || j.noticed.After(now) {
+		j.ahead, j.noticed = at, now
+	}
+	return j.noticed
 }
 
 // check evaluates one limit of a job. It returns a function that reports a new or resolved problem, or
@@ -274,6 +300,9 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 		j.counts[c.name]++
 	}
 	late := report.Alarm{Check: c.name, Problem: after.Problem, Over: after.Over, Limit: limit, LastSuccess: j.success}
+	if w.settings.Elect {
+		late.Node = node
+	}
 	reason := c.end
 	switch {
 	case current != nil:

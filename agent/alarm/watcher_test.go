@@ -1,0 +1,97 @@
+package alarm
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
+
+func (w *world) applyAll(elect bool, jobs ...*scheduler.Job) {
+	for _, m := range w.nodes {
+		m.watcher.Apply(Settings{Jobs: jobs, Elect: elect})
+	}
+}
+
+func (w *world) idle(d time.Duration) {
+	for range int(d / time.Second) {
+		w.step()
+	}
+}
+
+func (m *member) succeed(at time.Time) error {
+	return m.store.AddRun(history.Run{ID: fmt.Sprint(m.name(), at.Unix()), Job: "backup", Firing: at, Node: m.name(), Outcome: history.Success, StartedAt: at, FinishedAt: at})
+}
+
+func (w *world) unwanted() {
+	for _, s := range w.sent {
+		w.t.Errorf("%s from %s, over=%v: %s", instant(s.at), s.node, s.Over, s.reason)
+	}
+}
+
+func TestAlarmOfAnEveryNodeJobNamesItsNode(t *testing.T) {
+	w := newWorld(t, 1, 2)
+	w.job.ClusterPolicy = election.EveryNode
+	w.applyAll(true, w.job)
+	w.idle(12 * time.Minute)
+	if len(w.sent) != 2 {
+		t.Fatalf("sent %+v", w.sent)
+	}
+	id := func(s sentMessage) string {
+		return (&report.Report{Hook: report.OnLate, Job: "backup", Node: s.node, Alarm: &s.Alarm}).ID()
+	}
+	if a, b := w.sent[0], w.sent[1]; id(a) == id(b) || a.Node == b.Node {
+		t.Errorf("nodes %s and %s: Alarm.Node %q and %q, IDs %s and %s", a.node, b.node, a.Node, b.Node, id(a), id(b))
+	}
+}
+
+func TestRunsOfOtherNodesHideNoOwnSuccess(t *testing.T) {
+	w := newWorld(t, 1, 3)
+	w.job = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: time.Hour})
+	w.job.ClusterPolicy = election.EveryNode
+	w.applyAll(true, w.job)
+	for minute := range 150 { // a has no success in the last 30 minutes, as in one long run
+		w.idle(time.Minute)
+		for i, m := range w.nodes {
+			if i > 0 || minute < 120 {
+				if err := m.succeed(w.now); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+	}
+	w.unwanted()
+}
+
+func TestJobThatIsAddedAgainIsNotLate(t *testing.T) {
+	w := newWorld(t, 1, 1)
+	w.job = newJob(t, scheduler.SLA{LateAfter: time.Minute})
+	w.applyAll(true, w.job)
+	w.pass(25*time.Minute, never, calm)
+	w.applyAll(true)
+	w.idle(2 * time.Hour)
+	w.applyAll(true, w.job)
+	w.pass(2*time.Minute, never, calm)
+	w.unwanted()
+}
+
+func TestRunInTheFutureTurnsOffNoCheck(t *testing.T) {
+	for _, ahead := range []time.Duration{0, 24 * time.Hour} {
+		w := newWorld(t, 1, 1)
+		w.job = newJob(t, scheduler.SLA{LateAfter: time.Minute, MaxTimeSinceSuccess: 30 * time.Minute})
+		w.applyAll(false, w.job)
+		w.pass(25*time.Minute, never, calm)
+		if err := w.nodes[0].succeed(w.now.Add(ahead)); err != nil {
+			t.Fatal(err)
+		}
+		w.pass(time.Hour, never, calm)
+		w.idle(3 * time.Hour) // nothing runs
+		if len(w.sent) != 2 {
+			t.Errorf("ahead by %s: %d messages, want 2", ahead, len(w.sent))
+		}
+	}
+}
