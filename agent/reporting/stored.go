@@ -73,17 +73,29 @@ func (r Sender) storedResult(last *history.Run) *run.Result {
 	return result
 }
 
-// Lost reports a run whose node can no longer do so, if that is this node's task: it holds the lease, or has
-// the first name among the remaining nodes.
+// Lost reports a run whose node can no longer do so, if that is this node's task.
 func (r Sender) Lost(view *election.View, job *scheduler.Job, lost *history.Run) {
-	precedes := func(p election.Peer) bool {
-		return p.Status.Fresh() && p.Status != election.StatusSelf && p.NodeName != lost.Node && p.NodeName < r.Node()
-	}
-	sends := view.Quorate() && view.State().Barred == "" && lost.Node != r.Node() && !slices.ContainsFunc(view.Peers(), precedes)
-	if lease := view.Lease(); lease != nil {
-		sends = lease.Leading
-	}
-	if sends {
+	if reportsFor(view, r.Node(), lost.Node) {
 		r.finished(r.storedEvent(job, lost))
 	}
+}
+
+// reportsFor reports whether this node sends in place of one that has lost its data. The holder of the lease does,
+// unless there is none or it is that node. Otherwise the first name among the remaining nodes does.
+func reportsFor(view *election.View, me, lost string) bool {
+	precedes := func(node string) bool { return node != lost && node < me }
+	lease := view.Lease()
+	switch {
+	case lease == nil:
+		return view.Quorate() && view.State().Barred == "" && lost != me && !slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
+			return p.Status.Fresh() && p.Status != election.StatusSelf && precedes(p.NodeName)
+		})
+	case lease.Leading:
+		return lost != me || len(lease.Candidates) <= 1
+	}
+	nodes := lease.Candidates
+	if len(nodes) == 0 { // without a holder, it is not known which of them are alive
+		nodes = lease.Others
+	}
+	return lost != me && !slices.ContainsFunc(nodes, func(c election.Candidate) bool { return c.Leads && c.NodeName != lost || precedes(c.NodeName) })
 }

@@ -1,0 +1,44 @@
+package reporting
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/yacron2/yacron2/election"
+)
+
+func TestOneNodeReportsALostRunWhoeverHoldsTheLease(t *testing.T) {
+	nodes := []string{"a", "b", "c"}
+	for _, holder := range append([]string{""}, nodes...) {
+		for _, lost := range nodes {
+			senders := slices.DeleteFunc(slices.Clone(nodes), func(me string) bool {
+				lease := election.Lease{Fresh: true, Leading: me == holder, Holder: holder}
+				for _, node := range nodes {
+					if holder != "" {
+						lease.Candidates = append(lease.Candidates, election.Candidate{NodeName: node, Leads: node == holder})
+					}
+					if node != me {
+						lease.Others = append(lease.Others, election.Candidate{NodeName: node})
+					}
+				}
+				return !reportsFor(election.NewView(election.State{NodeName: me, Lease: &lease}), me, lost)
+			})
+			if len(senders) != 1 || senders[0] == lost {
+				t.Errorf("%q holds the lease, and %s has lost a run: %v report it", holder, lost, senders)
+			}
+		}
+	}
+}
+
+// Node a has crashed, so its last heartbeat still says that it runs.
+func TestNobodyLeavesALostRunToACrashedNode(t *testing.T) {
+	holder, crashed := election.Candidate{NodeName: "c", Leads: true}, election.Candidate{NodeName: "a"}
+	for me, lease := range map[string]election.Lease{
+		"c": {Leading: true, Candidates: []election.Candidate{holder}, Others: []election.Candidate{crashed}},
+		"b": {Candidates: []election.Candidate{{NodeName: "b"}, holder}, Others: []election.Candidate{crashed, {NodeName: "c"}}},
+	} {
+		if !reportsFor(election.NewView(election.State{NodeName: me, Lease: &lease}), me, "c") {
+			t.Errorf("%s does not report it", me)
+		}
+	}
+}
