@@ -50,6 +50,7 @@ var scenarios = []scenario{
 	{name: "store, drains", store: shared, size: 3, drains: true},
 	{name: "quiet, rolling restart without disks", store: gossip, size: 3, rolling: true, quiet: true},
 	{name: "gossip, the limits are lost while in use", store: gossip, size: 3, only: (*world).loseSlots},
+	{name: "gossip, a node has an old list", store: gossip, size: 3, only: (*world).askWithOldList},
 }
 
 // shift is how far all clocks are ahead.
@@ -224,6 +225,20 @@ func (w *world) loseSlots() {
 		w.after(1000, nil, func() { w.nodes[1].submit(core.Request{Action: core.StartJob, Job: "rival"}) })
 	})
 	w.at(faultsTo, w.heal)
+}
+
+// askWithOldList makes node 0 the only member while node 2 is cut off with requests. Later node 2 meets node 1,
+// with which it is a majority of the list that it knows.
+func (w *world) askWithOldList() {
+	w.at(faultsFrom, func() {
+		w.partition(1 << 2)
+		w.configure([]string{"0"})
+		for _, c := range chains { // the failed attempts raise its ballots above those of node 0
+			w.nodes[2].submit(core.Request{Action: core.StartJob, Job: c.key()})
+		}
+	})
+	w.at(faultsFrom+30_000+w.upTo(500), func() { w.partition(1<<1 | 1<<2) })
+	w.at(faultsFrom+35_000, w.heal)
 }
 
 // changeMembers configures any list in which the nodes that have heard of no list are a minority.

@@ -80,7 +80,7 @@ func Plan(c *Chain, s State, in Input) Decision {
 	off("empty acceptors refuse old epochs", "register/acceptor.go", "r.Ballot.Epoch < horizon", wiped),
 	off("a time that is behind is refused", "register/acceptor.go", "r.Now < now-n.cfg.Skew", wrongClock),
 	off("a time that is ahead is refused", "register/acceptor.go", "r.Now > now+n.cfg.Skew", wrongClock),
-	off("old lists are refused", "register/acceptor.go", "r.List < n.members.Version", changing),
+	off("old lists are refused", "register/acceptor.go", "r.List < n.members.Version", "gossip, a node has an old list"),
 	{"an inexact read is fenced", "register/proposer.go", "		if !exact {\n", "		if !exact && !MUTANT {\n", wiped},
 	off("a replaced list is fenced", "register/proposer.go", "newest.Ballot.Epoch < a.members.Fence", "gossip, a majority dies"),
 	off("empty members are refilled", "register/beat.go", "k.asking == nil && p.lacks(k)", "quiet, rolling restart without disks"),
