@@ -144,6 +144,9 @@ func (r Sender) missed(e scheduler.Event) {
 		out.FailReason = fmt.Sprintf("%d firings from %s on: %s", n, e.Missed.First.Format(time.RFC3339), e.Missed.Reason)
 	}
 	out.Firing, out.FinishedAt = e.Missed.Firing, e.Missed.At
+	if !e.Missed.Once {
+		out.MissedOn = e.Missed.Node
+	}
 	r.deliver(e.Job, e.Missed.Node, e.Job.OnMiss, out)
 }
 

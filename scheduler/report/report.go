@@ -47,6 +47,7 @@ type Report struct {
 	URL        string // of the dashboard's page about the run, the job or the cluster; "": none
 	Node       string // that reports
 	RanOn      string // the node of the run; "": Node
+	MissedOn   string // the node whose own firing was missed; "": any node could have run it
 	Trigger    string
 	Attempt    int       // from 1; 0 for a missed firing
 	Firing     time.Time // zero for manual and reboot runs
@@ -102,7 +103,7 @@ func (r *Report) ID() string {
 	case r.Alarm != nil:
 		about = strings.Join([]string{r.Alarm.Check, r.Alarm.Node, r.Alarm.Problem, flag(r.Alarm.Over)}, "\x00")
 	case about == "":
-		about = r.Firing.UTC().Format(time.RFC3339)
+		about = r.Firing.UTC().Format(time.RFC3339) + r.MissedOn
 	}
 	sum := sha256.Sum256([]byte(string(r.Hook) + "\x00" + r.Job + "\x00" + about))
 	return hex.EncodeToString(sum[:16])
