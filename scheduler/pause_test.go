@@ -50,6 +50,20 @@ func TestPauseSkipsFirings(t *testing.T) {
 	})
 }
 
+func TestStoredSkipCountsItsFirings(t *testing.T) {
+	agents(t, 3*time.Hour, func(h *harness) {
+		h.begin(false, nil, testJob(t, "j", "0 * * * *"))
+		wait(30 * time.Minute)
+		must(t, h.PauseJob(history.Pause{Job: "j", Since: h.now()}))
+	}, func(h *harness) {
+		h.begin(false, nil, testJob(t, "j", "0 * * * *"))
+		wait(time.Minute)
+		if skips := h.Skips("j"); len(skips) != 1 || skips[0].Count != 3 || skips[0].Firing.Sub(skips[0].First) != 2*time.Hour {
+			t.Errorf("skips of three paused firings: %+v", skips)
+		}
+	})
+}
+
 func TestPauseUntilResumed(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.begin(false, nil, testJob(t, "job", "* * * * *"))

@@ -17,6 +17,7 @@ const SkipKind = "skip"
 // Skip is the data of such a note.
 type Skip struct {
 	First  time.Time `json:"first,omitzero"`  // the oldest firing, if there are several
+	Count  int64     `json:"count,omitzero"`  // how many they are then; 0: not known
 	Repeat time.Time `json:"repeat,omitzero"` // as in history.Run
 	Code   string    `json:"code"`
 }
@@ -28,9 +29,9 @@ func (s *scribe) keepSkip(e *entry, o core.Outcome, code string) {
 	}
 	skip := Skip{Code: code, Repeat: timeOf(o.Asked)}
 	if o.First != o.Firing {
-		skip.First = timeOf(o.First)
+		skip.First, skip.Count = timeOf(o.First), o.Count
 	}
-	data, _ := json.Marshal(skip) // it has only a time and text
+	data, _ := json.Marshal(skip) // it has only times, a number and text
 	// The next owner may publish the outcome again, and then gets the same ID.
 	sum := sha256.Sum256(fmt.Appendf(data[:len(data):len(data)], "%q%q", e.name, s.d.plan.scope(e.lastJob)))
 	s.logHistoryError(e.lastJob, s.d.history.AddNote(history.Note{
@@ -54,7 +55,7 @@ func (d *Dispatcher) Skips(name string) (skips []Decided) {
 	for _, n := range d.history.Notes(SkipKind, name) {
 		var skip Skip
 		if json.Unmarshal(n.Data, &skip) == nil && (node == "" || n.Node == node) {
-			v := Decided{First: cmp.Or(skip.First, n.At), Firing: n.At, Count: 1, At: n.At, Trigger: TriggerSchedule}
+			v := Decided{First: cmp.Or(skip.First, n.At), Firing: n.At, Count: int(max(skip.Count, 1)), At: n.At, Trigger: TriggerSchedule}
 			skips = append(skips, v.with(DecidedSkipped, skip.Code, skipTexts[skip.Code]))
 		}
 	}
