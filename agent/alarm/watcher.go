@@ -66,7 +66,8 @@ type Watcher struct {
 	mu        sync.Mutex // guards the fields below, and changes to Alarms
 	jobs      []*watched
 	byName    map[string]*watched
-	approvals []*scheduler.Job // with OnApproval
+	retired   map[retiredKey]*watched // each with one check
+	approvals []*scheduler.Job        // with OnApproval
 	role      Role
 	since     time.Time // when the role last changed
 	settings  Settings
@@ -81,6 +82,7 @@ type Watcher struct {
 type watched struct {
 	state
 	shared  bool      // one node of the cluster runs each firing
+	elect   bool      // as in Settings
 	version [4]uint64 // of the runs that state was read from
 	read    bool
 	added   bool      // by a reload, and not evaluated since
@@ -93,7 +95,8 @@ type watched struct {
 
 // New returns a Watcher that watches nothing yet.
 func New(cfg Config) *Watcher {
-	return &Watcher{cfg: cfg, wake: make(chan struct{}, 1), overruled: make(map[alarmKey]overruled), sending: make(map[alarmKey]bool)}
+	return &Watcher{cfg: cfg, wake: make(chan struct{}, 1), retired: make(map[retiredKey]*watched),
+		overruled: make(map[alarmKey]overruled), sending: make(map[alarmKey]bool)}
 }
 
 // Start runs periodic checks until Stop is called.
@@ -126,7 +129,7 @@ func (w *Watcher) Apply(s Settings) {
 		if job.SLA == (scheduler.SLA{}) {
 			continue
 		}
-		j := &watched{state: state{job: job, sum: job.TimesSum()}, shared: s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil}
+		j := &watched{state: state{job: job, sum: job.TimesSum()}, elect: s.Elect, shared: s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil}
 		if job.Excluded && !j.shared {
 			continue
 		}
@@ -143,6 +146,7 @@ func (w *Watcher) Apply(s Settings) {
 		}
 		w.jobs, w.byName[job.Name] = append(w.jobs, j), j
 	}
+	w.retire(before)
 	notify.Send(w.wake)
 }
 
@@ -163,11 +167,11 @@ func (w *Watcher) run(ctx context.Context) {
 	}
 }
 
-// watching returns the settings, and whether any job has a limit or reports approvals.
+// watching returns the settings, and whether any job has or had a limit, or reports approvals.
 func (w *Watcher) watching() (s Settings, jobs bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.settings, len(w.jobs)+len(w.approvals) > 0
+	return w.settings, len(w.jobs)+len(w.retired)+len(w.approvals) > 0
 }
 
 // evaluate runs all checks once.
@@ -189,11 +193,9 @@ func (w *Watcher) evaluate(now time.Time) {
 		send = append(send, w.evaluateCluster(now, findings, reports)...)
 	}
 	send = append(send, w.evaluateApprovals(now, reports)...)
+	send = append(send, w.evaluateRetired(now, wall, reports)...)
 	for _, j := range w.jobs {
-		node, may := "", reports && !role.Outvoted
-		if !j.shared {
-			node, may = w.cfg.Node(), now.Sub(w.began) >= startGrace
-		}
+		node, may := w.scope(j, now, reports)
 		w.update(j, node, wall)
 		for _, c := range j.checks {
 			if report := w.check(j, c, node, may, wall); report != nil {
@@ -219,6 +221,14 @@ func (w *Watcher) mayReport(s Role, now time.Time) bool {
 		delay = minorityDelay
 	}
 	return s.Reports && now.Sub(w.since) >= delay+s.wait() && now.Sub(w.began) >= startGrace
+}
+
+// scope returns the node that a job's checks are about, "" for all, and whether this one may report them. mu is held.
+func (w *Watcher) scope(j *watched, now time.Time, reports bool) (node string, may bool) {
+	if j.shared {
+		return "", reports && !w.role.Outvoted
+	}
+	return w.cfg.Node(), now.Sub(w.began) >= startGrace
 }
 
 // update refreshes a job's state from its runs on node, or on all nodes if node is "". mu is held.
@@ -300,7 +310,7 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 		j.counts[c.name]++
 	}
 	late := report.Alarm{Check: c.name, Problem: after.Problem, Over: after.Over, Limit: limit, LastSuccess: j.success}
-	if w.settings.Elect {
+	if j.elect {
 		late.Node = node
 	}
 	reason := c.end
