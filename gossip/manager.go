@@ -146,7 +146,7 @@ func (m *Manager) Start(ctx context.Context) error {
 	m.wg.Go(func() { m.runRounds(ctx) })
 	m.wg.Go(func() { m.announcer.run(ctx) })
 	m.wg.Go(func() { m.watch(ctx) })
-	if m.cfg.Pinned != nil {
+	if m.cfg.Pinned.holds() {
 		m.Hold()
 	}
 	if n := len(m.links) + 1; m.cfg.ElectLeader && n > 2 && n%2 == 0 {

@@ -44,6 +44,10 @@ type Roster interface {
 // votes reports whether the node has a part in the store. p may be nil.
 func (p *Pinned) votes() bool { return p == nil || len(p.Voters) > 0 }
 
+// holds reports whether a manager starts with a hold. The first node of a new cluster has nobody to wait for, and must
+// store the states of its jobs before other nodes get a vote. p may be nil.
+func (p *Pinned) holds() bool { return p != nil && (len(p.Voters) != 1 || p.Store.Version > 0) }
+
 func (p *Pinned) serverConfig() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		return cmp.Or(p.Roster.TLSConfig(hello), &tls.Config{

@@ -79,6 +79,20 @@ func TestPinnedPeerWithAnOlderList(t *testing.T) {
 	}
 }
 
+// The first node must write the states of its jobs before others join, or those take them for lost.
+func TestPinnedFirstNodeStartsSettled(t *testing.T) {
+	a := newTestCluster(t).pinned("a")[0]
+	p := a.config.Pinned
+	a.config.Peers, p.Names, p.Voters = []string{}, nil, []string{"a"}
+	if !p.holds() {
+		t.Error("the last voter of an older cluster does not wait for the others to leave")
+	}
+	p.Store = register.Members{}
+	if !a.start().View().Settled() {
+		t.Error("it waits")
+	}
+}
+
 // Two new nodes are a majority of the voters, but must not begin a store of their own.
 func TestPinnedNewNodesWaitForTheStore(t *testing.T) {
 	cluster := newTestCluster(t)

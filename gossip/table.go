@@ -60,7 +60,7 @@ func newTable(c *Config, ran func() *oneShots) *table {
 	}
 	var names map[string]string
 	if p := c.Pinned; p != nil {
-		if t.own.Barred, t.own.Hold, names = p.Barred, true, p.Names; !p.votes() {
+		if t.own.Barred, t.own.Hold, names = p.Barred, p.holds(), p.Names; !p.votes() {
 			t.own.ConfiguredSize = 2 // so it has no quorum
 		}
 	}
