@@ -160,8 +160,11 @@ func (r *roles) Busy(key, job string) bool {
 // busyAcross is Busy for the other states of a job that a reload has moved. A step that is ready in a former one
 // comes first.
 func (r *roles) busyAcross(e *entry, key string) bool {
+	if len(e.chain.formers) == 0 {
+		return false
+	}
 	for _, other := range e.chain.keysOverTime() {
-		if other == key || len(e.chain.formers) == 0 {
+		if other == key {
 			continue
 		}
 		for _, round := range r.d.loop.Rounds(other) {

@@ -80,8 +80,8 @@ func (r Sender) Lost(view *election.View, job *scheduler.Job, lost *history.Run)
 	}
 }
 
-// reportsFor reports whether this node sends in place of one that has lost its data. The holder of the lease does,
-// unless there is none or it is that node. Otherwise the first name among the remaining nodes does.
+// reportsFor reports whether this node sends for the lost node. That is the task of the lease holder. If no other
+// node holds a lease, the remaining node with the first name sends.
 func reportsFor(view *election.View, me, lost string) bool {
 	precedes := func(node string) bool { return node != lost && node < me }
 	lease := view.Lease()
