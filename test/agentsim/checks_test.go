@@ -249,6 +249,9 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 			}
 			free := n.unlimited(name) && n.always(name, "nodes", nil)
 			wiped := n.hit(nil, at.Add(-n.failover()), time.Now(), wipe)
+			if j["clusterPolicy"] == everyNode { // only its own disk has its state, and a new one may get none before the job runs
+				wiped = n.hit(n, n.lastStart(processes, name, at), time.Now(), wipe)
+			}
 			if n.applies && n.hit(nil, at.Add(-30*time.Second), at, wipe) {
 				continue // a node may have no jobs until it reaches a majority
 			}
@@ -261,11 +264,21 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 			case !free:
 			case j["onMissed"] == "run-all" && constant("onMissed") && constant("schedule") && !wiped && code != api.OutcomeLost && !((n.migrates || n.wipes) && code == "fenced"):
 				n.broken("not caught up", n.name, name, clock(at), code)
-			case n.possible(j, at):
+			case n.possible(name, at):
 				n.broken("not run", n.name, name, clock(at), code)
 			}
 		}
 	}
+}
+
+// lastStart returns when a job last started on this node before an instant; zero if it never did.
+func (n *node) lastStart(processes []*process, name string, before time.Time) time.Time {
+	for _, p := range slices.Backward(processes) {
+		if p.job == name && p.on.node == n && p.result.StartedAt.Before(before) {
+			return p.result.StartedAt
+		}
+	}
+	return time.Time{}
 }
 
 // unlimited reports whether a job never waits for a slot. The first jobs of a chain wait for each other.
@@ -286,12 +299,12 @@ func (w *world) paused(name string, from, to time.Time) bool {
 }
 
 // possible reports whether no fault prevented a firing. For an EveryNode job, that is the firing on this node.
-func (n *node) possible(j job, at time.Time) bool {
+func (n *node) possible(name string, at time.Time) bool {
 	from, to := at.Add(-n.failover()), at.Add(time.Second)
-	switch j["clusterPolicy"] {
-	case everyNode:
+	switch policy := n.editions[0][name]["clusterPolicy"]; {
+	case policy == everyNode:
 		return !n.hit(n, at, at.Add(3*time.Second), down) // a node that was away first waits for the pauses of the others
-	case prefer:
+	case policy == prefer && (name != "fetch" || n.unlimited("store")): // a chain with a limit needs a majority
 		return !n.hit(nil, at, to, func(f fault) bool { return down(f) && f.from.After(from) }) &&
 			slices.ContainsFunc(n.nodes, func(o *node) bool {
 				return !n.hit(o, at, at.Add(30*time.Second), down) && !n.paused(o.name, at, at.Add(30*time.Second))

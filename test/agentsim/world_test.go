@@ -130,6 +130,9 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 	w.repeat(faultsTo, 6*time.Second, w.operate)
 	w.repeat(faultsTo, 3*time.Second, w.browse)
 	w.repeat(calmFrom, 4*time.Second, w.approve)
+	for at := calmFrom; at < end; at += time.Second { // steps that wait for a limit reach the gate late
+		w.after(at, w.approve)
+	}
 	for at := time.Second; s.joins && at < end; at += time.Second {
 		w.after(at, w.admit)
 	}
