@@ -25,6 +25,7 @@ func (w *world) check() {
 	w.checkCalm(processes)
 	w.checkReports(processes)
 	w.checkAlarms()
+	w.checkIDs()
 	for _, n := range w.nodes {
 		page := get[api.RunPage](n, "/runs?limit=1000")
 		for next := page; next.NextCursor != ""; page.Runs = append(page.Runs, next.Runs...) {

@@ -32,6 +32,7 @@ func retries(n, delay int) object {
 func firstEdition() edition {
 	e := edition{
 		"tick":   {"schedule": every(5), "sla": object{"maxTimeSinceSuccessSeconds": 12}},
+		"broken": {"schedule": every(common), "fails": 1, "sla": object{"maxTimeSinceSuccessSeconds": 12}}, // see giveUp
 		"all":    {"onMissed": "run-all", "lasts": 1500},
 		"once":   {"onMissed": "run-once", "sla": object{"lateAfterSeconds": 8}},
 		"forbid": {"concurrencyPolicy": "Forbid", "lasts": 12_000},
@@ -106,8 +107,9 @@ func (e edition) file() object {
 
 // edit adds an edition in which one key of one job has another value.
 func (w *world) edit() {
-	e := maps.Clone(w.editions[len(w.editions)-1])
-	name := pick(w, slices.DeleteFunc(e.names(), func(name string) bool { return slices.Contains([]string{"tick", "gate", "boot", "assets"}, name) })...)
+	e := w.editions[len(w.editions)-1]
+	constant := []string{"tick", "broken", "gate", "boot", "assets"}
+	name := pick(w, slices.DeleteFunc(e.names(), func(name string) bool { return slices.Contains(constant, name) })...)
 	j := maps.Clone(e[name])
 	choices := map[string][]any{
 		"lasts":     {0, 300, 2000},
@@ -133,9 +135,26 @@ func (w *world) edit() {
 	if j[key] = pick(w, choices[key]...); name == "chameleon" {
 		j["clusterPolicy"] = pick(w, leader, prefer, everyNode)
 	}
+	w.addEdition(name, j)
+}
+
+// addEdition adds an edition in which one job has another definition.
+func (w *world) addEdition(name string, j job) {
+	e := maps.Clone(w.editions[len(w.editions)-1])
 	e[name] = j
 	w.note("edition %d: %s is %v", len(w.editions), name, j)
 	w.editions = append(w.editions, e)
+}
+
+// giveUp removes the job whose alarm has been open all the time, or only its sla. That must end the alarm.
+func (w *world) giveUp() {
+	j := maps.Clone(w.editions[0]["broken"])
+	maps.Copy(j, pick(w, job{"sla": nil}, job{"absent": true}))
+	if w.addEdition("broken", j); w.applies {
+		w.apply()
+	} else {
+		w.loadAll("reload")
+	}
 }
 
 // joinable reports whether a job may become one of several first jobs of a chain.
@@ -145,18 +164,15 @@ func (w *world) joinable(name string) bool {
 
 // regroup adds an edition in which a job belongs to another chain.
 func (w *world) regroup() {
-	e := maps.Clone(w.editions[len(w.editions)-1])
 	name := pick(w, "rover", "rover", "right")
-	j := maps.Clone(e[name])
+	j := maps.Clone(w.editions[len(w.editions)-1][name])
 	if name == "right" { // the chain gets another name
 		j["after"] = pick(w, []string{"dump"}, []string{"dump", "assets"})
 	} else if j["after"], j["schedule"] = nil, every(10); w.rand.IntN(3) > 0 {
 		j["after"] = pick(w, []string{"dump"}, []string{"tick"}, []string{"all"}, []string{"slot-2"}, []string{"all", "slot-2"}) // some have a backlog
 		j["schedule"], j["onMissed"], j["concurrencyPolicy"] = nil, nil, nil
 	}
-	e[name] = j
-	w.note("edition %d: %s is %v", len(w.editions), name, j)
-	w.editions = append(w.editions, e)
+	w.addEdition(name, j)
 }
 
 // always reports whether a key of a job has one of some values in all editions.

@@ -19,6 +19,7 @@ const webhook = "127.0.0.1:1"
 type report struct {
 	from *node
 	at   time.Time
+	id   string // receivers drop a report whose ID they know
 
 	Hook      string    `json:"hook"`
 	Job       string    `json:"name"`
@@ -48,6 +49,7 @@ func (m *machine) receive() net.Conn {
 		defer server.Close()
 		request, err := http.ReadRequest(bufio.NewReader(server))
 		if r := (report{from: m.node, at: time.Now()}); err == nil && json.NewDecoder(request.Body).Decode(&r) == nil && m.alive.Err() == nil {
+			r.id = request.Header.Get("Idempotency-Key")
 			m.note("report %v", r)
 			m.locked(func() { m.reports = append(m.reports, r) })
 		}
@@ -81,6 +83,19 @@ func (w *world) checkReports(processes []*process) {
 	}
 }
 
+// checkIDs checks that no report hides another one from a receiver.
+func (w *world) checkIDs() {
+	byID := make(map[string]report)
+	for _, r := range w.received("onFailure", "onMiss", "onLate", "onTrouble") {
+		old, known := byID[r.id]
+		own := r.Job != "" && w.always(r.Job, "clusterPolicy", everyNode) && r.RunID == "" // the owner may report a run of another node
+		if known && (old.Hook != r.Hook || old.Job != r.Job || !old.Firing.Equal(r.Firing) || old.Recovered != r.Recovered || own && old.from != r.from) {
+			w.broken("same ID", old, r)
+		}
+		byID[r.id] = r
+	}
+}
+
 // checkAlarms checks that each problem has a recovery, and that none begins without faults.
 func (w *world) checkAlarms() {
 	alarms := w.received("onLate", "onTrouble")
@@ -89,7 +104,8 @@ func (w *world) checkAlarms() {
 		case a.Recovered, w.volatile && a.Trouble == "no-data-dir":
 		case a.at.After(w.began.Add(calmFrom)) && w.always(a.Job, "uses", nil):
 			w.broken("false alarm", a)
-		case !w.hit(a.from, a.at, time.Now(), wipe) && w.always(a.Job, "uses", nil) && w.always(a.Job, "absent", nil) &&
+		case a.Job != "broken" && !w.always(a.Job, "absent", nil): // a restart may have followed its removal
+		case !w.hit(a.from, a.at, time.Now(), wipe) && w.always(a.Job, "uses", nil) &&
 			!slices.ContainsFunc(alarms[i+1:], func(b report) bool { return b.Job == a.Job && b.Trouble == a.Trouble }):
 			w.broken("no recovery", a)
 		}

@@ -150,6 +150,7 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 	for i, n := range w.nodes {
 		w.after(faultsTo+time.Duration(45+3*i)*time.Second, func() { w.post("/undrain?node="+n.name, nil) })
 	}
+	w.after(faultsTo+40*time.Second, w.giveUp)
 	w.after(end, w.check)
 	for len(w.agenda) > 0 {
 		next := w.agenda[0]
