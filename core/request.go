@@ -60,7 +60,8 @@ const (
 	Accepted     Reply = iota + 1
 	NoSuchJob          // or it is disabled, or not of the kind that the action needs
 	StillRunning       // its concurrency policy allows no further run, or the round still runs it
-	MayHaveRun         // a Backfill without Again, of a firing that has run or is too old to tell
+	HasRun             // a Backfill without Again, of a firing that the state shows as granted
+	MayHaveRun         // the same, of a firing that is too old to tell
 	NotWaiting         // the round does not wait for this approval
 	Unconfirmed        // the store did not answer within RequestLimit, or has lost writes; the request may have been applied
 )
@@ -144,7 +145,10 @@ func (p *planner) apply(q Request) (*Work, Reply) {
 		r := p.insert(Round{Work: []Work{{Job: j.Name, Request: q.ID, Asked: p.Now, Attempt: 1}}})
 		p.endRetries(&r.Work[0], Superseded) // one that is due would start beside it
 		return &r.Work[0], Accepted
-	case q.Action != StartJob && !q.Again && !p.unrun(q):
+	case q.Action == StartJob, q.Again:
+	case p.granted(q.Job, q.Firing):
+		return nil, HasRun
+	case !p.unrun(q):
 		return nil, MayHaveRun
 	}
 	if reply := p.admit(q, j); reply != Accepted {
@@ -161,7 +165,14 @@ func (p *planner) apply(q Request) (*Work, Reply) {
 	return w, Accepted
 }
 
-// unrun reports whether a job has certainly not run for the firing of a request.
+// granted reports whether the state still shows a grant of a job for a firing.
+func (s *State) granted(job string, firing Time) bool {
+	w := s.Round(firing).Of(job)
+	return w != nil && (w.Holder != 0 || w.Attempt > 1) ||
+		slices.ContainsFunc(s.Outbox, func(o Outcome) bool { return o.Job == job && o.Firing == firing && o.Holder != 0 })
+}
+
+// unrun reports whether a job has certainly not run for the firing of a request, for which it shows no grant.
 func (p *planner) unrun(q Request) bool {
 	if q.Action == Backfill && q.Firing <= p.had()[q.Job] {
 		return false
@@ -169,11 +180,10 @@ func (p *planner) unrun(q Request) bool {
 	if r := p.Round(q.Firing); r.Of(q.Job) != nil {
 		w := r.Of(q.Job)
 		first := w.Request == 0 || q.Action == StartRound && w.Waiting() // other requests may repeat a run
-		return first && w.Holder == 0 && w.Attempt == 1 && (w.Result == 0 || w.Result >= Missed) && !p.fenced(r, w)
+		return first && (w.Result == 0 || w.Result >= Missed) && !p.fenced(r, w)
 	}
-	ran := func(o Outcome) bool { return o.Job == q.Job && o.Firing == q.Firing && o.Holder != 0 } // its record is on its way
 	return q.Action == StartRound || p.Unrun.has(q.Firing) || p.owes(q.Firing) ||
-		q.Passed && q.Firing > p.Fence && !slices.ContainsFunc(p.Outbox, ran) && !p.hasRun(q.Job, q.Firing) // since it was asked
+		q.Passed && q.Firing > p.Fence && !p.hasRun(q.Job, q.Firing) // since it was asked
 }
 
 // owes reports whether an instant is a firing in the backlog.

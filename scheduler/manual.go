@@ -248,11 +248,10 @@ func (s *supervisor) answer(a core.Answer) {
 		return
 	}
 	switch a.Reply {
+	case core.HasRun:
+		inst.refusal = ErrRan
 	case core.MayHaveRun:
 		inst.refusal = ErrMayHaveRun
-		if q := inst.request; showsGrant(d.loop.State(q.Chain), q.Job, q.Firing) {
-			inst.refusal = ErrRan
-		}
 	case core.StillRunning:
 		inst.refusal = s.forbidden(inst.entry)
 	case core.Unconfirmed:
@@ -264,13 +263,6 @@ func (s *supervisor) answer(a core.Answer) {
 	s.answered(inst)
 	close(inst.begun)
 	s.remove(inst)
-}
-
-// showsGrant reports whether a state still has a grant of a job for a firing.
-func showsGrant(s core.State, job string, firing core.Time) bool {
-	w := s.Round(firing).Of(job)
-	return w != nil && (w.Holder != 0 || w.Attempt > 1) ||
-		slices.ContainsFunc(s.Outbox, func(o core.Outcome) bool { return o.Job == job && o.Firing == firing && o.Holder != 0 })
 }
 
 // forbidden returns the error for a manual start of a job that is still running, and stores that refusal. It
