@@ -17,6 +17,7 @@
 //	due.go      time moves firings into the backlog, which is trimmed by pauses and deadlines
 //	regroup.go  jobs join and leave a chain
 //	open.go     a firing leaves the backlog as a round, with work for each job of the chain
+//	order.go    a step waits for the work before it
 //	grant.go    waiting work is skipped, missed or granted
 //	settle.go   ended work becomes an outcome, and perhaps a retry
 //	request.go  people start jobs and decide approvals

@@ -94,7 +94,7 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	case w.Attempt > 1:
 		return 0, 0
 	}
-	settled, obstacle := p.upstream(r, j)
+	settled, obstacle := p.chain.upstream(r, j)
 	switch {
 	case obstacle != 0:
 		return obstacle, Upstream
@@ -124,27 +124,9 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	return 0, 0
 }
 
-// upstream reports whether the jobs before a step are settled, and if so, what keeps it from running. A job
-// that is not part of the round does not count.
-func (p *planner) upstream(r *Round, j *Job) (settled bool, obstacle Result) {
-	for _, name := range j.After {
-		switch w := p.chain.work(r, name); {
-		case w == nil:
-		case !w.Settled:
-			return false, 0
-		case w.Result == Succeeded, j.AllDone:
-		case w.Result == Skipped && obstacle != Blocked:
-			obstacle = Skipped
-		default:
-			obstacle = Blocked
-		}
-	}
-	return true, obstacle
-}
-
 // ready reports whether waiting work lacks at most its slots.
 func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
-	if settled, _ := p.upstream(r, j); !settled || j.Approval || p.role(j) != Here {
+	if settled, _ := p.chain.upstream(r, j); !settled || j.Approval || p.role(j) != Here {
 		return false
 	}
 	if w.From > p.Now+max(j.Retry.MaximumDelay, j.CatchUpDelay, RequestLimit)+SetBack { // it was planned while the clocks were ahead

@@ -46,6 +46,18 @@ func (l *Loop) Wants(name string) []Ticket {
 // has only the work that is next.
 func (l *Loop) Tickets() Queue { return l.slots.next }
 
+// Reached returns the definition of some work in a round of a chain, if all work before it has ended and lets it run.
+// Otherwise it returns nil.
+func (l *Loop) Reached(name string, r *Round, w *Work) *Job {
+	c := l.units[name].chain
+	if j := c.jobOf(r, w); j != nil {
+		if settled, obstacle := c.upstream(r, j); settled && obstacle == 0 {
+			return j
+		}
+	}
+	return nil
+}
+
 // NextAttempt returns when the retry after a run of this node is due if it ends with a result; 0: none follows.
 func (l *Loop) NextAttempt(run Run, result Result, at Time) Time {
 	if result == Succeeded {

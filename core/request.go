@@ -214,7 +214,7 @@ func (p *planner) decide(q Request, j *Job) (*Work, Reply) {
 	w := r.Of(j.Name)
 	switch {
 	case w != nil && w.Waiting() && !p.fenced(r, w):
-		if settled, obstacle := p.upstream(r, j); !settled || obstacle != 0 {
+		if settled, obstacle := p.chain.upstream(r, j); !settled || obstacle != 0 {
 			return nil, NotWaiting
 		}
 	case !q.Again || w != nil && (w.Result == Succeeded || w.Asked > q.Replaces):

@@ -74,12 +74,7 @@ func (r *rounds) awaiting(e *entry) (list []Awaited) {
 			continue
 		}
 		key := r.keyOf(at)
-		job := r.d.plan.jobFor(core.Run{Chain: key, Job: e.name, Firing: round.Firing, Request: w.Request})
-		holdsUp := func(name string) bool {
-			before := round.Of(name)
-			return before != nil && (!before.Settled || before.Result != core.Succeeded && job.TriggerRule != AllDone)
-		}
-		if job.Approval && !slices.ContainsFunc(job.After, holdsUp) {
+		if job := r.d.loop.Reached(key, &round, w); job != nil && job.Approval {
 			list = append(list, Awaited{at, timeOf(w.Asked), laneOf(key) != shared})
 		}
 	}

@@ -256,7 +256,7 @@ func (r *rounds) step(name string, at time.Time) *Step {
 		step.State, step.Reason = StepWaiting, r.waitsFor(step, awaited, at)
 	case step.Run != nil && (step.Run.Outcome != "" || result == 0):
 		step.State, step.Reason = stateOfRun(step, w != nil && !w.Settled || round == nil && r.d.now().Sub(step.Run.FinishedAt) < deliverAfter)
-	case obstacle != nil && obstacle.State == StepSkipped:
+	case obstacle != nil && obstacle.State == StepSkipped && !r.blocked(step, at):
 		step.State, step.Reason = StepSkipped, obstacle.Job.Name+" was skipped"
 	case obstacle != nil:
 		step.State, step.Reason = StepBlocked, obstacle.Job.Name+" did not succeed"

@@ -172,11 +172,13 @@ func (r *roles) busyAcross(e *entry, key string) bool {
 			if w == nil {
 				continue
 			}
-			kept := r.d.plan.kept[other][core.Run{Chain: other, Job: e.name, Firing: round.Firing, Request: w.Request}]
-			unsettled := func(name string) bool { before := round.Of(name); return before != nil && !before.Settled }
-			if w.Held() && w.Holder != r.d.me && r.Presence(w.Holder) == core.Alive ||
-				w.Waiting() && key == e.chain.key() && kept != nil && kept.step() && !slices.ContainsFunc(kept.After, unsettled) {
+			if w.Held() && w.Holder != r.d.me && r.Presence(w.Holder) == core.Alive {
 				return true
+			}
+			if w.Waiting() && key == e.chain.key() {
+				if kept := r.d.loop.Reached(other, &round, w); kept != nil && len(kept.After) > 0 {
+					return true
+				}
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -20,6 +21,8 @@ type Skip struct {
 	Count  int64     `json:"count,omitzero"`  // how many they are then; 0: not known
 	Repeat time.Time `json:"repeat,omitzero"` // as in history.Run
 	Code   string    `json:"code"`
+	// Blocked: a job before it did not succeed. That job may be gone from the chain.
+	Blocked bool `json:"blocked,omitzero"`
 }
 
 // keepSkip stores a skip, so that an audit can tell it from a firing that has disappeared.
@@ -27,7 +30,7 @@ func (s *scribe) keepSkip(e *entry, o core.Outcome, code string) {
 	if o.Firing == 0 || o.Attempt != 1 {
 		return
 	}
-	skip := Skip{Code: code, Repeat: timeOf(o.Asked)}
+	skip := Skip{Code: code, Repeat: timeOf(o.Asked), Blocked: o.Result == core.Blocked}
 	if o.First != o.Firing {
 		skip.First, skip.Count = timeOf(o.First), o.Count
 	}
@@ -60,6 +63,15 @@ func (d *Dispatcher) Skips(name string) (skips []Decided) {
 		}
 	}
 	return skips
+}
+
+// blocked reports whether a stored skip shows that a step was blocked in a round, as last repeated.
+func (r *rounds) blocked(step *Step, at time.Time) bool {
+	node := r.d.plan.scope(step.Job)
+	return slices.ContainsFunc(r.d.history.Notes(SkipKind, step.Job.Name), func(n history.Note) bool {
+		var skip Skip
+		return n.At.Equal(at) && (node == "" || n.Node == node) && json.Unmarshal(n.Data, &skip) == nil && skip.Blocked && !skip.Repeat.Before(step.repeat)
+	})
 }
 
 // keepReplaced stores a skip for a run that a newer one has replaced, since that leaves no record.
