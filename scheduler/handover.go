@@ -191,11 +191,18 @@ func (s *supervisor) begin() {
 		if r.Request == nil {
 			continue
 		}
-		if q := *r.Request; s.startable(q.Job) != nil || s.route(&q, d.plan.entries[q.Job]) != nil {
-			d.log.Warn("dropping a manual start that was waiting", "job", q.Job, "run", r.Record.ID)
-		} else {
-			s.ask(d.plan.entries[q.Job], q, r.Record, r.Parameters)
+		q, e := *r.Request, d.plan.recorded(r.Request.Job)
+		err := s.startable(q.Job)
+		if err == nil {
+			err = s.route(&q, e)
 		}
+		if err == nil {
+			s.ask(e, q, r.Record, r.Parameters)
+			continue
+		}
+		d.log.Warn("dropping a manual start that was waiting", "job", q.Job, "run", r.Record.ID, "reason", err)
+		r.Record.Outcome, r.Record.FailReason, r.Record.FinishedAt = history.Cancelled, err.Error(), d.now()
+		d.outcomes.logHistoryError(e.lastJob, d.history.AddRun(r.Record))
 	}
 	s.incoming.Runs = nil
 }

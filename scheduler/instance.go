@@ -73,6 +73,7 @@ type instance struct {
 
 	request *core.Request // of a manual start, until that is answered
 	refusal error         // why the request was not accepted
+	awaited bool          // its caller waits for the answer, and has not been told the ID yet
 	run     core.Run      // zero unless it is in the journal
 	until   core.Time     // see core.Start
 	burst   burst         // in which it was started

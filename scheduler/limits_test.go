@@ -111,6 +111,25 @@ func TestManualStartWaitsForASlot(t *testing.T) {
 	})
 }
 
+func TestWaitingManualStartThatIsRefusedHasARecord(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		db := uses("db", 1)
+		boot := testJob(t, "boot", "@reboot", db)
+		h.takesTenMinutes(boot, testJob(t, "a", "@yearly", db), testJob(t, "b", "@yearly", db))
+		wait(time.Minute)
+		for _, name := range []string{"a", "b"} {
+			if _, err := h.Dispatcher.StartJob(t.Context(), name, 0); !errors.As(err, new(*WaitingError)) {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+		h.Apply(Plan{Jobs: []*Job{boot, testJob(t, "a", "@yearly", db, func(j *Job) { j.Enabled = false })}})
+		wait(time.Hour)
+		for _, name := range []string{"a", "b"} {
+			equal(t, name, h.history.of(name), []string{"cancelled 1 the job did not start: " + removedText})
+		}
+	})
+}
+
 func TestWaitingFiringThatIsStartedByHandRunsOnce(t *testing.T) {
 	agents(t, 0, func(h *harness) {
 		h.takesTenMinutes(testJob(t, "a", "1 0 * * *", uses("db", 1)), testJob(t, "b", "1 0 * * *", uses("db", 1)))

@@ -100,7 +100,7 @@ func (s *supervisor) startManually(ctx context.Context, q core.Request, watch ti
 	d.mu.Lock()
 	inst, err := s.admit(ctx, q)
 	if err == nil {
-		runID = inst.record.ID
+		runID, inst.awaited = inst.record.ID, true
 	}
 	d.mu.Unlock()
 	if err != nil {
@@ -115,12 +115,17 @@ func (s *supervisor) startManually(ctx context.Context, q core.Request, watch ti
 		case <-inst.begun:
 			begun = true
 		case <-ctx.Done():
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			inst.awaited = false
 			return runID, ctx.Err()
 		case <-impatient:
 			d.mu.Lock()
 			reason := s.slotWait(inst.entry)
+			leaves := reason != "" && inst.refusal == nil
+			inst.awaited = !leaves
 			d.mu.Unlock()
-			if impatient = time.After(manualSlotWait); reason != "" {
+			if impatient = time.After(manualSlotWait); leaves {
 				return runID, &WaitingError{reason}
 			}
 		}
@@ -260,6 +265,11 @@ func (s *supervisor) answer(a core.Answer) {
 		inst.refusal = &NotStartedError{removedText}
 	}
 	d.log.Info("manual start refused", "job", inst.entry.name, "run", inst.record.ID, "reason", inst.refusal)
+	if !inst.awaited { // only a record can tell the caller
+		inst.record.Firing, inst.record.Backfill = time.Time{}, false // another run may have that firing
+		s.stop(inst, inst.refusal)
+		return
+	}
 	s.answered(inst)
 	close(inst.begun)
 	s.remove(inst)
@@ -297,7 +307,7 @@ func (s *supervisor) stillRunning(e *entry) election.Decision {
 // notStarted returns a *NotStartedError if the instance's command is known not to have started.
 func (inst *instance) notStarted() error {
 	if inst.process == nil {
-		return &NotStartedError{"it was cancelled or replaced before it started"}
+		return &NotStartedError{cmp.Or(context.Cause(inst.ctx), errReplaced).Error()}
 	}
 	select {
 	case <-inst.process.Done():
