@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -82,16 +83,14 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 		// clock is set meanwhile.
 		record.StartedAt = result.StartedAt.Round(0)
 		record.FinishedAt = record.StartedAt.Add(result.Duration())
-		record.Notes = result.Notes
+		record.Notes = slices.Concat(result.Notes, record.Notes) // an adopted run has those of its start
 		record.UserCPU, record.SystemCPU, record.MaxRSS = result.UserCPU, result.SystemCPU, result.MaxRSS
 		record.Output, record.Lines = history.LastLines(inst.process.Log()), new(inst.process.Log().Lines())
 		if cause := causeOf(inst.job, result); cause != "" {
 			record.Notes = append([]string{cause}, record.Notes...)
 		}
 	}
-	for _, v := range inst.parameters {
-		record.Notes = append(record.Notes, "started with "+v.Key+"="+run.Mask(v.Value, inst.secrets(nil)))
-	}
+	record.Notes = append(record.Notes, inst.parameterNotes()...)
 	switch reason := failReason(inst.job.FailsWhen, result); {
 	case cancelled != nil:
 		record.Outcome, record.FailReason = history.Cancelled, cancelled.Error()

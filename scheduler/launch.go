@@ -208,7 +208,7 @@ func (s *supervisor) start(inst *instance) {
 	default:
 	}
 	if e.Kind == RunStarted {
-		r.Process = processIdentity(process)
+		r.Process, r.Notes = processIdentity(process), inst.parameterNotes() // a crash loses the parameters
 		d.outcomes.logHistoryError(inst.job, d.history.AddStarted(r))
 		d.log.Info("job started", "job", r.Job, "run", r.ID, "trigger", r.Trigger, "attempt", r.Attempt, "pid", e.PID)
 	}

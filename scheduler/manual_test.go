@@ -3,6 +3,7 @@ package scheduler
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 )
@@ -67,4 +68,14 @@ func TestStartWithWrongParametersClaimsNothing(t *testing.T) {
 		wait(time.Second)
 		equal(t, "boot runs", h.runner.of("boot"), []string{"00:01:02"})
 	})
+}
+
+func TestRefusedSecretIsNotRepeated(t *testing.T) {
+	pattern, err := WholeMatch("[a-z]+")
+	must(t, err)
+	for _, p := range []Parameter{{Name: "DB_PASSWORD", Pattern: pattern}, {Name: "API_TOKEN", Values: []string{"a"}}} {
+		if err := p.Check("Hunter2"); err == nil || strings.Contains(err.Error(), "Hunter2") {
+			t.Errorf("%s: %v", p.Name, err)
+		}
+	}
 }

@@ -5,7 +5,11 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // Parameter is a variable of a job's environment that can be set when the job is started manually. Other runs have
@@ -36,13 +40,17 @@ func (p *Parameter) Expression() string {
 
 // Check returns an error unless the parameter can have a value.
 func (p *Parameter) Check(value string) error {
+	shown := strconv.Quote(value)
+	if report.SecretName(p.Name) {
+		shown = "this value"
+	}
 	switch {
 	case strings.Contains(value, "\x00"):
 		return fmt.Errorf("%s must not contain a NUL character", p.Name)
 	case len(p.Values) > 0 && !slices.Contains(p.Values, value):
-		return fmt.Errorf("%s must be one of %s, not %q", p.Name, strings.Join(p.Values, ", "), value)
+		return fmt.Errorf("%s must be one of %s, not %s", p.Name, strings.Join(p.Values, ", "), shown)
 	case p.Pattern != nil && !p.Pattern.MatchString(value):
-		return fmt.Errorf("%s must match %s, and %q does not", p.Name, p.Expression(), value)
+		return fmt.Errorf("%s must match %s, and %s does not", p.Name, p.Expression(), shown)
 	}
 	return nil
 }
@@ -109,4 +117,12 @@ func (j *Job) parameterValues(ctx context.Context) (set []EnvVar, err error) {
 		}
 	}
 	return set, nil
+}
+
+// parameterNotes returns the values that were set for a run, as its record shows them. mu is not held.
+func (inst *instance) parameterNotes() (notes []string) {
+	for _, v := range inst.parameters {
+		notes = append(notes, "started with "+v.Key+"="+run.Mask(v.Value, inst.secrets(nil)))
+	}
+	return notes
 }

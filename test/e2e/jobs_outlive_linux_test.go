@@ -20,9 +20,11 @@ func TestJobOutlivesItsAgent(t *testing.T) {
 	dir := t.TempDir()
 	a := newAlone(t, testcluster.Options{Durable: true}, testcluster.Job{Name: "long", Schedule: manualOnly,
 		Command: "cd " + dir + "; echo start >> starts; echo one; until [ -e go ]; do sleep 0.05; done; echo two; touch printed; until [ -e end ]; do sleep 0.05; done; echo three",
-		More:    captured + "concurrencyPolicy: Forbid\n"})
+		More:    captured + "concurrencyPolicy: Forbid\nparameters: [{name: TABLE}]\n"})
 	a.begin()
-	a.launch("long")
+	if _, stderr, code := a.Command("job", "run", "long", "-set", "TABLE=orders"); code != 0 {
+		t.Fatal(stderr)
+	}
 	exists := func(name string) func() error {
 		return func() error { _, err := os.Stat(filepath.Join(dir, name)); return err }
 	}
@@ -52,7 +54,10 @@ func TestJobOutlivesItsAgent(t *testing.T) {
 	}
 	runs := a.runs("long")
 	if len(runs) != 1 || runs[0].Outcome != api.OutcomeSuccess && (runs[0].Outcome != api.OutcomeLost || runs[0].ExitCode != nil) {
-		t.Errorf("runs %+v", runs)
+		t.Fatalf("runs %+v", runs)
+	}
+	if !slices.Contains(runs[0].Notes, "started with TABLE=orders") {
+		t.Errorf("notes %q", runs[0].Notes)
 	}
 	lines := a.output("long")
 	if !slices.Equal(lines[max(0, len(lines)-2):], []string{"two", "three"}) {
