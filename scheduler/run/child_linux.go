@@ -15,9 +15,8 @@ import (
 // blocked thread, and signals to the group go through it: they reach no other group, even if
 // the process was reaped and its PID reused.
 type child struct {
-	pid      int
-	onReaped func() // may be nil
-	floor    int64  // own peak memory when it was started, see exitOf
+	pid   int
+	floor int64 // own peak memory when it was started, see exitOf
 
 	after, before time.Duration // see Identity
 	adopted       *Identity     // set if an earlier agent started the process
@@ -53,15 +52,15 @@ func startChild(l *launch) (*child, error) {
 	if path, argv, err = l.spec.wrapInSession(path, argv, attr); err != nil {
 		return nil, err
 	}
-	if attr.Env == nil {
-		attr.Env = []string{} // nil would inherit
-	}
+	unreaped.forking.RLock()
+	defer unreaped.forking.RUnlock()
 	c := &child{after: sinceBoot()}
 	pid, pidfd, err := forkExec(path, argv, attr)
 	if err != nil {
 		return nil, err
 	}
 	c.pid, c.before = pid, sinceBoot()
+	unreaped.runs.Store(pid, c)
 	if pidfd < 0 {
 		pidfd = openPidfd(pid)
 	}
@@ -160,9 +159,7 @@ func (c *child) reap(ended time.Time) (over bool) {
 	default:
 		e = exitOf(status, &usage, c.floor)
 	}
-	if c.onReaped != nil {
-		c.onReaped()
-	}
+	unreaped.runs.CompareAndDelete(c.pid, c) // another run may have the PID by now
 	e.at, c.reaped = ended, &e
 	return true
 }

@@ -27,8 +27,6 @@ type Handover struct {
 	Streams [2]*handedStream `json:"streams"` // by tag; nil: not captured
 	Log     []Line           `json:"log,omitempty"`
 	Lines   uint64           `json:"lines,omitempty"` // how many the log has had
-
-	onReaped func() // see NewReaper
 }
 
 // settings are the fields of a Spec that matter after the start. A run keeps them if its job changes.

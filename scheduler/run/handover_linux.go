@@ -170,9 +170,11 @@ func Resume(spec Spec, h *Handover) *Process {
 	p.timedOut, p.cancelled = h.TimedOut, h.Cancelled
 	p.log.restore(h.Log, h.Lines)
 
-	c := &child{pid: id.PID, after: id.After, before: id.Before, floor: h.Floor, onReaped: h.onReaped}
+	c := &child{pid: id.PID, after: id.After, before: id.Before, floor: h.Floor}
 	if !h.Child {
 		c.adopted = &id
+	} else if h.Exit == nil {
+		unreaped.runs.Store(c.pid, c)
 	}
 	if h.PIDFD != 0 {
 		c.pidfd = pollable(h.PIDFD)

@@ -60,24 +60,21 @@ type exit struct {
 
 // Start runs the command. It always returns a Process; one that could not be started
 // is done, and its Result says why.
-func Start(spec Spec) *Process { return start(&spec, startChild) }
-
-// start is Start with the function that forks.
-func start(spec *Spec, fork func(*launch) (*child, error)) *Process {
+func Start(spec Spec) *Process {
 	countRuns(1)
 	defer countRuns(-1) // watch counts it from then on
-	p := newProcess(spec)
+	p := newProcess(&spec)
 	p.result.StartedAt = time.Now()
-	l := launch{spec: spec}
+	l := launch{spec: &spec}
 	defer l.close()
 	if err := p.prepare(&l); err != nil {
-		p.fail(spec, err)
+		p.fail(&spec, err)
 		return p
 	}
 	p.result.StartedAt = time.Now()
-	c, err := fork(&l)
+	c, err := startChild(&l)
 	if err != nil {
-		p.fail(spec, err)
+		p.fail(&spec, err)
 		return p
 	}
 	p.child = c

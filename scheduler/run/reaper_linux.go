@@ -33,24 +33,27 @@ func IsReaper() bool {
 	return err == nil && set != 0
 }
 
+// unreaped lists the runs of this process, so that a Reaper leaves their exit status to them.
+var unreaped struct {
+	forking sync.RWMutex // held for reading while a run forks, and for writing while a zombie is checked
+	runs    sync.Map     // the *child by PID, or its *Handover until it is resumed
+}
+
 // Reaper reaps orphans: processes left by a job and reparented to this process because it is PID 1 or a
 // subreaper. They would otherwise remain zombies.
 //
 // Waiting for any child would consume exit statuses that other code is waiting for. Reaper therefore
 // peeks first and then waits for a specific pid, but:
 //
-//   - not for a run started through Reaper.Start. A run's fork and the entry of its
-//     pid happen under one lock, so there is no moment at which a run that has ended
-//     already looks like an orphan;
+//   - not for a run. Its fork and the entry of its pid happen under one lock, so there
+//     is no moment at which a run that has ended already looks like an orphan;
 //   - not for a process of this process's own session, such as one started by
 //     os/exec, unless it stayed a zombie for a long time. Jobs and what they leave
 //     behind are in sessions of their own.
 type Reaper struct {
-	forking sync.RWMutex // held for reading while a run forks, and for writing while a zombie is checked
-	runs    sync.Map     // PIDs of the runs that are not reaped yet
-	log     hclog.Logger
-	stop    context.CancelFunc
-	wg      sync.WaitGroup
+	log  hclog.Logger
+	stop context.CancelFunc
+	wg   sync.WaitGroup
 
 	// The zombie of this session that was last skipped, and since when. Only loop uses these.
 	skipped int
@@ -63,28 +66,16 @@ func NewReaper(log hclog.Logger, resumed ...*Handover) *Reaper {
 	ctx, stop := context.WithCancel(context.Background())
 	r := &Reaper{log: cmp.Or(log, hclog.NewNullLogger()), stop: stop}
 	for _, h := range resumed {
-		if pid := h.Identity.PID; h.Child && h.Exit == nil {
-			r.runs.Store(pid, h)
-			h.onReaped = func() { r.runs.CompareAndDelete(pid, h) }
+		if h.Child && h.Exit == nil {
+			unreaped.runs.Store(h.Identity.PID, h)
 		}
 	}
 	r.wg.Go(func() { r.loop(ctx) })
 	return r
 }
 
-// Start is like the function Start, but excludes the run from reaping.
-func (r *Reaper) Start(spec Spec) *Process {
-	return start(&spec, func(l *launch) (*child, error) {
-		r.forking.RLock()
-		defer r.forking.RUnlock()
-		c, err := startChild(l)
-		if err == nil {
-			r.runs.Store(c.pid, c)
-			c.onReaped = func() { r.runs.CompareAndDelete(c.pid, c) }
-		}
-		return c, err
-	})
-}
+// Start calls the function Start.
+func (*Reaper) Start(spec Spec) *Process { return Start(spec) }
 
 // Close stops reaping and waits until it has stopped. Runs are not affected.
 func (r *Reaper) Close() {
@@ -124,9 +115,9 @@ func (r *Reaper) sweep() bool {
 
 // reap reaps the zombie unless it belongs to a run or to other code of this process.
 func (r *Reaper) reap(pid int) bool {
-	r.forking.Lock()
-	defer r.forking.Unlock()
-	if _, isRun := r.runs.Load(pid); isRun {
+	unreaped.forking.Lock()
+	defer unreaped.forking.Unlock()
+	if _, isRun := unreaped.runs.Load(pid); isRun {
 		return false
 	}
 	theirs, err := unix.Getsid(pid)

@@ -56,7 +56,7 @@ func reapAmongOthers(t *testing.T) {
 				for range rounds {
 					spec := shell(script)
 					spec.CaptureStdout, spec.CaptureStderr = false, false
-					if res := r.Start(spec).Result(); res.ExitCode != want {
+					if res := Start(spec).Result(); res.ExitCode != want {
 						t.Errorf("%q: exit code %d, %s", script, res.ExitCode, res.StartError)
 					}
 				}
@@ -80,12 +80,12 @@ func reapAmongOthers(t *testing.T) {
 	// A program that does not exist forks, too.
 	missing := shell("")
 	missing.Argv = []string{"/no/such/program"}
-	if res := r.Start(missing).Result(); res.ExitCode != ExitNotFound {
+	if res := Start(missing).Result(); res.ExitCode != ExitNotFound {
 		t.Errorf("exit code %d", res.ExitCode)
 	}
 	wg.Wait()
 	testutil.Await(t, "no zombie", func() bool { return testutil.Zombies(t, os.Getpid()) == 0 })
-	for pid := range r.runs.Range {
+	for pid := range unreaped.runs.Range {
 		t.Errorf("the reaper still lists process %d", pid)
 	}
 }
