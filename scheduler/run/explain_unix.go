@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 )
@@ -167,8 +168,12 @@ func permits(info os.FileInfo, cred *Credential) bool {
 	return mode&0o001 != 0
 }
 
-// interpreter returns the program named in the first line of a script, or "".
+// interpreter returns the program named in the first line of a script, or "". It is quoted if it has control
+// characters, such as the carriage return of a file from Windows.
 func interpreter(path string) string {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // opening a named pipe would block
+		return ""
+	}
 	f, err := os.Open(path)
 	if err != nil {
 		return ""
@@ -176,12 +181,12 @@ func interpreter(path string) string {
 	defer f.Close()
 	line, _ := bufio.NewReader(io.LimitReader(f, 256)).ReadString('\n')
 	rest, ok := strings.CutPrefix(line, "#!")
-	if !ok {
+	fields := strings.FieldsFunc(rest, func(r rune) bool { return r == ' ' || r == '\t' || r == '\n' }) // as the kernel does
+	switch {
+	case !ok || len(fields) == 0:
 		return ""
-	}
-	fields := strings.Fields(rest)
-	if len(fields) == 0 {
-		return ""
+	case !strconv.CanBackquote(fields[0]):
+		return strconv.Quote(fields[0])
 	}
 	return fields[0]
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -24,6 +26,11 @@ func TestNotStarted(t *testing.T) {
 	noperm := file("noperm.sh", "#!/bin/sh\necho no\n", 0o644)
 	broken := file("broken.bin", "ELF broken", 0o755)
 	orphaned := file("orphaned.sh", "#!/no/such/interpreter -x\n", 0o755)
+	fromWindows := file("windows.sh", "#!/bin/sh\r\n", 0o755)
+	pipe := filepath.Join(dir, "pipe")
+	if err := unix.Mkfifo(pipe, 0o644); err != nil {
+		t.Fatal(err)
+	}
 	notExecutable := file("notExecutable.sh", "#!"+noperm+"\n", 0o755)
 
 	for name, c := range map[string]struct {
@@ -43,6 +50,8 @@ func TestNotStarted(t *testing.T) {
 		"below a file":              {argv: []string{noperm + "/x"}, code: 127, text: "not found"},
 		"missing interpreter":       {argv: []string{orphaned}, code: 127, text: "its interpreter /no/such/interpreter does not exist"},
 		"notExecutable interpreter": {argv: []string{notExecutable}, code: 126, text: "its interpreter " + noperm + " may not be executed"},
+		"CRLF":                      {argv: []string{fromWindows}, code: 127, text: `its interpreter "/bin/sh\r" does not exist`},
+		"a named pipe":              {argv: []string{pipe}, code: 126, text: pipe + " is not executable"},
 		"missing directory":         {argv: []string{"/bin/true"}, dir: "/no/such/dir", code: 127, text: "working directory /no/such/dir does not exist"},
 		"directory, in PATH":        {argv: []string{"no-such-program"}, dir: "/no/such/dir", code: 127, text: "working directory /no/such/dir does not exist"},
 		"directory is a file":       {argv: []string{"/bin/true"}, dir: noperm, code: 127, text: "working directory " + noperm + " is not a directory"},
