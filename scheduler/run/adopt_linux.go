@@ -9,8 +9,6 @@ import (
 
 	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
-
-	"github.com/yacron2/yacron2/scheduler/run/cgroup"
 )
 
 // reapWait is how long to wait for init to reap an adopted process. Its exit code is unknown until then.
@@ -21,34 +19,16 @@ const reapWait = 5 * time.Second
 // exit code comes from the kernel (Linux 6.15 or later), otherwise it is ExitUnknown, as it
 // is if the process has ended before.
 func Adopt(spec Spec, id Identity) *Process {
-	p := newProcess(&spec)
+	h := &Handover{Identity: id, Settings: spec.settings()}
 	if spec.Recorder != nil {
-		p.log.restore(spec.Recorder.Last())
-	}
-	p.result.PID = id.PID
-	p.result.StartedAt = time.Now().Add(id.After - sinceBoot())
-	p.child = &child{pid: id.PID, after: id.After, before: id.Before, adopted: &id, pidfd: pollable(openPidfd(id.PID))}
-	var err error
-	p.cgroup, err = cgroup.Open(id.cgroup(), spec.cgroupLimits())
-	p.notSet("a resource limit", err)
-	// Check after opening the pidfd: the PID may have been reused.
-	if !id.Alive() {
-		p.finish(exit{code: ExitUnknown, at: time.Now()}, nil)
-		return p
+		h.Log, h.Lines = spec.Recorder.Last()
 	}
 	for tag, inode := range id.Pipes {
-		if inode == 0 {
-			continue
-		}
-		if file := p.reopen(id, tag); file != nil {
-			s := newStream(&spec, uint8(tag), p)
-			s.file, s.inode = file, inode
-			p.streams[tag] = s
+		if inode != 0 {
+			h.Streams[tag] = new(handedStream)
 		}
 	}
-	p.limit(spec.ExecutionTimeout)
-	p.watch()
-	return p
+	return Resume(spec, h)
 }
 
 // reopen opens the pipe of a stream that an earlier agent captured; nil if that fails.
