@@ -73,7 +73,7 @@ func (o *outgoing) newRequest(ctx context.Context, q httpRequest) (*http.Request
 	for _, h := range q.headers {
 		req.Header.Set(h.Name, h.Value)
 	}
-	req.Host = cmp.Or(req.Header.Get("Host"), req.Host) // net/http ignores the header
+	req.Host = req.Header.Get("Host") // net/http ignores the header. "" is the host of the URL, also after a redirect
 	if user := req.URL.User; user != nil && req.Header.Get("Authorization") == "" {
 		password, _ := user.Password()
 		req.SetBasicAuth(user.Username(), password)

@@ -328,3 +328,19 @@ func TestWebhookRedirects(t *testing.T) {
 		t.Errorf("%d requests to another host", n)
 	}
 }
+
+func TestRedirectToHTTPSNamesTheNewPort(t *testing.T) {
+	ca, hosts := newAuthority(t), make(chan string, 1)
+	secure := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { hosts <- r.Host }))
+	secure.TLS = ca.server(t)
+	secure.StartTLS()
+	defer secure.Close()
+	plain := httptest.NewServer(http.RedirectHandler(secure.URL, http.StatusPermanentRedirect))
+	defer plain.Close()
+	b := newBench(t, Config{RootCAs: ca.pool})
+	b.send(&Hooks{Webhook: hookTo(plain.URL)}, failed("j"))
+	b.wantNoFailure(t)
+	if close(hosts); <-hosts != secure.Listener.Addr().String() {
+		t.Error("the Host header is not that of the new URL")
+	}
+}
