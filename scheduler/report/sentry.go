@@ -55,7 +55,7 @@ func (s *Sentry) event(report *Report, version string) (object, error) {
 	}
 	fingerprint := slices.Clone(s.Fingerprint)
 	if fingerprint == nil { // groups the events of one job on one host
-		fingerprint = []string{"yacron2", "{{ environment.HOSTNAME }}", "{{ name }}"}
+		fingerprint = []string{"yacron2", "{{ environment.HOSTNAME or node }}", "{{ name }}"}
 	}
 	for i, template := range fingerprint {
 		if fingerprint[i], err = w.text(&template, ""); err != nil {

@@ -85,15 +85,19 @@ func TestSentryAsConfigured(t *testing.T) {
 	}
 }
 
-func TestSentryWithoutExitCode(t *testing.T) {
+func TestSentryWithoutRun(t *testing.T) {
 	s := newSink(t, nil)
 	b := newBench(t, Config{})
-	b.send(&Hooks{Sentry: &Sentry{DSN: dsn(s.URL), Level: "error"}}, &Report{Hook: OnMiss, Job: "j", FailReason: "no quorum"})
+	b.send(&Hooks{Sentry: &Sentry{DSN: dsn(s.URL), Level: "error"}}, &Report{Hook: OnMiss, Job: "j", FailReason: "no quorum", Node: "node-a"})
 	b.wantNoFailure(t)
 	_, _, event := envelope(t, s.requests()[0].body)
 	extra := event["contexts"].(map[string]any)["extra"].(map[string]any)
 	if code, ok := extra["exit_code"]; code != nil || !ok {
 		t.Errorf("exit code %v", code)
+	}
+	// A job that sets no variables has no environment either.
+	if f := event["fingerprint"].([]any); !slices.Equal(f, []any{"yacron2", "node-a", "j"}) {
+		t.Errorf("fingerprint %q", f)
 	}
 }
 
