@@ -47,11 +47,15 @@ func isUndefined(v *exec.Value) bool {
 
 // adapt makes the engine's filters and tests recognise none and undefined.
 func adapt(filters *exec.FilterSet, tests *exec.TestSet) {
-	for _, name := range []string{"default", "d", "tojson"} {
+	for _, name := range []string{"default", "d", "tojson", "trim", "indent"} {
 		original, _ := filters.Get(name) // all are built in
 		filters.Update(exec.NewFilterSet(map[string]exec.FilterFunction{
 			name: func(e *exec.Evaluator, in *exec.Value, params *exec.VarArgs) *exec.Value {
-				if isUndefined(in) || name == "tojson" && isNone(in) {
+				switch {
+				case !isUndefined(in) && !isNone(in):
+				case name == "trim" || name == "indent": // the other filters for text convert their input themselves
+					in = exec.AsValue(in.String())
+				case isUndefined(in) || name == "tojson":
 					in = exec.AsValue(nil)
 				}
 				return original(e, in, params)

@@ -29,6 +29,7 @@ func TestTemplates(t *testing.T) {
 		{"{% if stderr is none %}none{% endif %} {% if stdout is none %}none{% else %}some{% endif %}", "none some"},
 		{"{% if nothing is defined %}yes{% else %}no{% endif %} {{ stderr is defined }} {{ nothing is not defined }}", "no True True"},
 		{"{{ nothing|default('d') }} {{ stderr|default('d') }} {{ stderr|d('d', true) }} {{ stdout|default('d')|length }}", "d None d 14"},
+		{"{{ nothing|trim }}|{{ nothing|indent }}|{{ stderr|trim }}|{{ stderr|indent(2) }}|{{ ' a '|trim }}", "||None|None|a"},
 		{"{% for x in nothing %}x{% endfor %}{% for x in stderr %}x{% endfor %}.", "."},
 		{"{{ success }} {{ exit_code }} {{ exit_code + 1 }} {{ exit_code == 3 }}", "False 3 4 True"},
 		{"{{ stdout|tojson }}", `"a\u003cb\u003e\u0026\u0027\"\nline 2"`},
