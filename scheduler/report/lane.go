@@ -21,7 +21,6 @@ const (
 type lanes struct {
 	maxBytes int          // of queued and active work
 	pending  atomic.Int64 // queued and active items
-	dropped  atomic.Uint64
 
 	mu      sync.Mutex // guards the fields below
 	byKey   map[string]*lane
@@ -54,7 +53,6 @@ func (l *lanes) add(key string, width int, w work) bool {
 		length = burstLength
 	}
 	if l.closed || l.bytes+w.size > l.maxBytes || n != nil && len(n.queue) >= length {
-		l.dropped.Add(1)
 		return false
 	}
 	if n == nil {

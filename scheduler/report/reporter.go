@@ -67,7 +67,8 @@ type Reporter struct {
 	limits limits
 	lanes  *lanes
 	http   *http.Transport
-	failed atomic.Uint64
+
+	failed, dropped atomic.Uint64
 
 	dialMail func(ctx context.Context, network, address string) (net.Conn, error)
 
@@ -132,7 +133,7 @@ func (r *Reporter) queue(d delivery, report *Report) {
 		r.deliver(d, report)
 	})
 	if !queued && (r.running.Err() == nil || !report.Receipt.keep()) {
-		r.dropped(d.kind, report.Job)
+		r.drop(d.kind, report.Job)
 	}
 }
 
@@ -150,8 +151,9 @@ func (r *Reporter) enqueue(d delivery, report *Report, width int, stage string, 
 	return added
 }
 
-// dropped logs a report that could not be queued, at most once per dropEvery.
-func (r *Reporter) dropped(kind, job string) {
+// drop counts a report that could not be queued, and logs at most one per dropEvery.
+func (r *Reporter) drop(kind, job string) {
+	r.dropped.Add(1)
 	r.dropWarning.Do(func() {
 		r.cfg.Logger.Warn("a report was dropped: the queue is full or the agent is stopping",
 			"job", job, "reporter", kind, "dropped_so_far", r.Dropped())
@@ -159,7 +161,7 @@ func (r *Reporter) dropped(kind, job string) {
 }
 
 // Dropped returns how many reports and statsd lines were dropped because they could not be queued.
-func (r *Reporter) Dropped() uint64 { return r.lanes.dropped.Load() }
+func (r *Reporter) Dropped() uint64 { return r.dropped.Load() }
 
 // Pending returns the number of queued and active reports and statsd lines.
 func (r *Reporter) Pending() int { return int(r.lanes.pending.Load()) }

@@ -76,6 +76,16 @@ func TestQueueIsBounded(t *testing.T) {
 	}
 }
 
+// The wait of a group is queued like a report, but it is none.
+func TestDroppedCountsOnlyReports(t *testing.T) {
+	b := newBench(t, Config{})
+	b.lanes.maxBytes = 0
+	b.Report(&Hooks{Shell: &Shell{Argv: []string{"true"}}, Group: time.Minute}, failed("j"))
+	if n := b.Dropped(); n != 1 {
+		t.Errorf("%d dropped", n)
+	}
+}
+
 func TestStopDeliversWhatIsQueued(t *testing.T) {
 	s := newSink(t, nil)
 	b := newBench(t, Config{})
@@ -129,12 +139,13 @@ func TestLongOutputIsShortened(t *testing.T) {
 }
 
 func TestRedactor(t *testing.T) {
-	r := newRedactor("https://user:pass%20word@example.com:8443/services/T000SECRET/x?token=tok%20en&a=b", "hunter2", "ab", "")
+	r := newRedactor("https://user:pass%20word@example.com:8443/services/T000SECRET/x?token=tok%20en&a=b", "hunter2", "hunter2-and-more", "ab", "")
 	for in, want := range map[string]string{
 		"hunter2 was refused":                           "(hidden) was refused",
 		"GET /services/T000SECRET/x?token=tok%20en&a=b": "GET (hidden)",
 		"T000SECRET not found":                          "(hidden) not found",
 		"bad token tok en":                              "bad token (hidden)",
+		"hunter2-and-more was refused":                  "(hidden) was refused",
 		"about that":                                    "about that",
 	} {
 		if got := r.Replace(in); got != want {

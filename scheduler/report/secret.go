@@ -77,10 +77,10 @@ func (s Secret) key() string { return s.Value + "\x00" + s.FromFile + "\x00" + s
 // newRedactor hides the secrets in external text, such as library errors and server responses. For
 // URLs it also hides each component that may be sensitive.
 func newRedactor(secrets ...string) *strings.Replacer {
-	var pairs []string
+	var parts, pairs []string
 	add := func(part string) {
 		if len(part) >= 4 { // shorter ones would hide ordinary words
-			pairs = append(pairs, part, "(hidden)")
+			parts = append(parts, part)
 		}
 	}
 	for _, s := range secrets {
@@ -110,6 +110,11 @@ func newRedactor(secrets ...string) *strings.Replacer {
 				add(v)
 			}
 		}
+	}
+	// The first match wins, and one secret may begin with another.
+	slices.SortFunc(parts, func(a, b string) int { return len(b) - len(a) })
+	for _, part := range parts {
+		pairs = append(pairs, part, "(hidden)")
 	}
 	return strings.NewReplacer(pairs...)
 }

@@ -33,7 +33,7 @@ func (r *Reporter) statsd(s *Statsd, job string, metrics ...string) {
 		}
 	}})
 	if !ok {
-		r.dropped("statsd", job)
+		r.drop("statsd", job)
 	}
 }
 
