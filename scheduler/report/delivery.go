@@ -38,7 +38,7 @@ func (h *Hooks) deliveries(job string) (all []delivery) {
 		all = append(all, delivery{kind: "shell", lane: job, group: s.Line + "\x00" + strings.Join(s.Argv, "\x00"), prepare: s.prepare})
 	}
 	if w := h.Webhook; w != nil {
-		all = append(all, delivery{kind: "webhook", lane: w.URL.key(), group: w.URL.key(), sources: w.secrets(), prepare: w.prepare})
+		all = append(all, delivery{kind: "webhook", lane: w.URL.key(), group: w.receiver(), sources: w.secrets(), prepare: w.prepare})
 	}
 	if h.Slack != nil {
 		all = append(all, service("slack", slackMessage, h.Slack.URL))

@@ -10,6 +10,15 @@ import (
 // maxGroup is how many reports one list names.
 const maxGroup = 200
 
+// group holds the reports that follow another to the same receivers within Hooks.Group. They are sent as one
+// list at the end of that window.
+type group struct {
+	reports []*Report
+	// The settings are those of the newest report: a group stays open as long as reports come, also over a reload.
+	delivery delivery
+	every    time.Duration
+}
+
 // addToGroup reports whether the report was held for batching. The first one only opens a group.
 func (r *Reporter) addToGroup(d delivery, every time.Duration, report *Report) bool {
 	if d.group == "" || every <= 0 {
@@ -18,21 +27,21 @@ func (r *Reporter) addToGroup(d delivery, every time.Duration, report *Report) b
 	key := d.kind + "\x00" + string(report.Hook) + "\x00" + d.group
 	r.groupsMu.Lock()
 	defer r.groupsMu.Unlock()
-	waiting, open := r.groups[key]
+	g, open := r.groups[key]
 	if !open {
-		if r.enqueue(d, &Report{Job: report.Job}, laneLength, " group", func() { r.flushGroup(d, key, every) }) {
-			r.groups[key] = nil
+		if r.enqueue(d, &Report{Job: report.Job}, laneLength, " group", func() { r.flushGroup(key, every) }) {
+			r.groups[key] = group{}
 		}
 		return false
 	}
 	report.Receipt.hold()
-	if len(waiting) == 1 {
-		waiting[0] = withoutOutput(waiting[0])
+	if len(g.reports) == 1 {
+		g.reports[0] = withoutOutput(g.reports[0])
 	}
-	if len(waiting) > 0 {
+	if len(g.reports) > 0 {
 		report = withoutOutput(report)
 	}
-	r.groups[key] = append(waiting, report)
+	r.groups[key] = group{append(g.reports, report), d, every}
 	return true
 }
 
@@ -43,23 +52,23 @@ func withoutOutput(report *Report) *Report {
 }
 
 // flushGroup sends the batched reports after each interval, until an interval has none.
-func (r *Reporter) flushGroup(d delivery, key string, every time.Duration) {
+func (r *Reporter) flushGroup(key string, every time.Duration) {
 	for {
 		stopping := !r.sleep(every)
 		r.groupsMu.Lock()
-		list := r.groups[key]
-		r.groups[key] = nil
-		last := stopping || len(list) == 0
+		g := r.groups[key]
+		r.groups[key], every = group{}, g.every
+		last := stopping || len(g.reports) == 0
 		if last {
 			delete(r.groups, key)
 		}
 		r.groupsMu.Unlock()
-		if len(list) > 0 {
-			all := list[0]
-			if len(list) > 1 {
-				all = combine(list)
+		if len(g.reports) > 0 {
+			all := g.reports[0]
+			if len(g.reports) > 1 {
+				all = combine(g.reports)
 			}
-			r.deliver(d, all)
+			r.deliver(g.delivery, all)
 			all.Receipt.Release()
 		}
 		if last {

@@ -3,6 +3,7 @@ package report
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -59,6 +60,48 @@ func TestGroup(t *testing.T) {
 			t.Errorf("%d requests", s.hits.Load())
 		}
 	})
+}
+
+// Three reports go to one URL, each with its own settings. They differ between jobs, and after a reload.
+func TestGroupUsesTheSettingsOfItsReports(t *testing.T) {
+	for name, c := range map[string]struct {
+		set      func(w *Webhook, job string)
+		get      func(request) string
+		requests []string
+	}{
+		"the body selects the receiver": {
+			func(w *Webhook, job string) { w.Body = text("channel " + job + ": {{ name }}") },
+			func(r request) string { return r.body }, []string{"channel a: a", "channel b: b", "channel c: c"},
+		},
+		"a header selects the receiver": {
+			func(w *Webhook, job string) { w.Headers = []Header{{"X-Tenant", job}} },
+			func(r request) string { return r.header.Get("X-Tenant") }, []string{"a", "b", "c"},
+		},
+		"the newest settings apply": {
+			func(w *Webhook, job string) { w.ContentType = "text/" + job },
+			func(r request) string { return r.header.Get("Content-Type") }, []string{"text/a", "text/c"},
+		},
+	} {
+		s := newSink(t, nil)
+		synctest.Test(t, func(t *testing.T) {
+			b := newBench(t, Config{})
+			b.http.RegisterProtocol("http", s)
+			for _, job := range []string{"a", "b", "c"} {
+				w := hookTo(s.URL)
+				c.set(w, job)
+				b.Report(&Hooks{Webhook: w, Group: time.Minute}, failed(job))
+				synctest.Wait()
+			}
+			b.lanes.wait()
+		})
+		var got []string
+		for _, r := range s.requests() {
+			got = append(got, c.get(r))
+		}
+		if !slices.Equal(got, c.requests) {
+			t.Errorf("%s: got %q, want %q", name, got, c.requests)
+		}
+	}
 }
 
 // Grouped reports are sent when the agent stops. A single report keeps its output.

@@ -72,9 +72,7 @@ type Reporter struct {
 
 	dialMail func(ctx context.Context, network, address string) (net.Conn, error)
 
-	// groups holds the reports that follow another to the same receivers within Hooks.Group. They are
-	// sent as one list at the end of that window. An empty list waits for its first report.
-	groups   map[string][]*Report
+	groups   map[string]group // the open ones
 	groupsMu sync.Mutex
 
 	// Stop ends running at once, which ends all pauses. It ends ctx, which aborts deliveries, last.
@@ -99,7 +97,7 @@ func New(cfg Config) *Reporter {
 		cfg:         cfg,
 		limits:      defaultLimits,
 		lanes:       newLanes(queueBytes),
-		groups:      make(map[string][]*Report),
+		groups:      make(map[string]group),
 		http:        newTransport(&cfg),
 		dialMail:    (&net.Dialer{Timeout: mailDialTimeout}).DialContext,
 		ctx:         ctx,

@@ -2,7 +2,9 @@ package report
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
@@ -16,6 +18,12 @@ func (hook *Webhook) secrets() []Secret {
 		secrets = append(secrets, Secret{Value: h.Value}, Secret{Value: token})
 	}
 	return secrets
+}
+
+// receiver identifies who gets the reports. Many APIs have one URL, and take the account from a header and the
+// channel from the body. The result may contain secrets: use it only as a map key.
+func (hook *Webhook) receiver() string {
+	return fmt.Sprintf("%s %q %s", hook.URL.key(), hook.Headers, *cmp.Or(hook.Body, new("")))
 }
 
 func (hook *Webhook) prepare(o *outgoing) (sender, error) {
