@@ -273,6 +273,16 @@ func TestFullDiskLeavesAGap(t *testing.T) {
 	}
 }
 
+func TestFullDiskTakesNoMemory(t *testing.T) {
+	s := open(t, t.TempDir(), 1<<10)
+	s.full.Store(true)
+	w := s.Create("job", runID(1))
+	record(w, 0, 9999, 10000)
+	if w.Finish(false); len(w.parts) > 2+tailParts {
+		t.Errorf("%d parts", len(w.parts))
+	}
+}
+
 func TestListAndRemove(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir, 100_000)

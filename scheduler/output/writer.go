@@ -123,8 +123,9 @@ func (w *Writer) add(number uint64, piece Piece) {
 		room /= tailParts
 	}
 	if w.last().text+int64(len(piece.Text)) >= room {
-		w.finishPart()
-		w.parts = append(w.parts, part{number: w.last().number + 1})
+		if w.finishPart(); w.last().text > 0 { // otherwise none of it could be written, and the part is used again
+			w.parts = append(w.parts, part{number: w.last().number + 1})
+		}
 	} else if !w.block.takes(w.end, at, piece) {
 		w.flush()
 	}
