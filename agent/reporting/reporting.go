@@ -29,9 +29,7 @@ type Sender struct {
 func (r Sender) Observe(e scheduler.Event) {
 	switch e.Kind {
 	case scheduler.RunStarted:
-		if e.Job.Statsd != nil {
-			r.Reporter.RunStarted(e.Job.Statsd, e.Job.Name)
-		}
+		r.Reporter.RunStarted(e.Job.Statsd, e.Job.Name)
 		if e.Job.Healthchecks != nil {
 			out := r.about(report.OnStart, e.Job)
 			out.RunID = e.RunID
@@ -60,7 +58,7 @@ func (r Sender) receipt(unreported bool, key string) *report.Receipt {
 // statsd sends the end of a process to statsd. Success means the same as in the history:
 // a run that was replaced did not succeed.
 func (r Sender) statsd(e scheduler.Event) {
-	if e.Job.Statsd == nil || e.Result == nil || e.Result.PID == 0 {
+	if e.Result == nil || !e.Result.Started() {
 		return
 	}
 	success := e.Run != nil && e.Run.Outcome == history.Success
