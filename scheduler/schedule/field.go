@@ -155,7 +155,7 @@ func (p *parser) step(f *field, w word, text string, from int) (int, error) {
 	switch {
 	case err == nil && n == 0:
 		return 0, p.fail(f, w, "a step of 0", fmt.Sprintf("a step is at least 1; write \"*\" for every %s", f.unit()))
-	case err != nil || from+n > f.max:
+	case err != nil || n > f.max-from: // from+n can overflow
 		hint := fmt.Sprintf("write %q", strconv.Itoa(from))
 		if f.names != nil && from <= f.top() && strings.ContainsFunc(w.text, unicode.IsLetter) {
 			hint = fmt.Sprintf("write %q", f.nameOf(from))

@@ -18,6 +18,7 @@ func TestScheduleErrors(t *testing.T) {
 	for _, c := range []struct{ text, field, value, hint string }{
 		// Steps.
 		{"*/60 * * * *", "minute", "*/60", `write "0", or a step of at most 59`},
+		{"5/9223372036854775807 * * * *", "minute", "5/9223372036854775807", `write "5"`},
 		{"* */24 * * *", "hour", "*/24", `write "0"`},
 		{"* * */31 * *", "day of month", "*/31", `write "1"`},
 		{"* * * */12 *", "month", "*/12", `write "1"`},
