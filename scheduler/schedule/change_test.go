@@ -27,6 +27,10 @@ func TestChanges(t *testing.T) {
 			"2026-03-29 04:00 CEST|02:00 was skipped, as the clock goes from 02:00 to 03:00",
 			"2026-10-25 02:00 CEST|02:00 occurs twice, as the clock goes back from 03:00 to 02:00: the first time",
 		}},
+		{"Europe/Berlin", "30 2 * 10 L0", []string{
+			"2026-10-25 02:30 CEST|02:30 occurs twice, as the clock goes back from 03:00 to 02:00: runs only now, the first time",
+		}},
+		{"Europe/Berlin", "30 2 31 10 * 2027", nil},
 		{"Europe/Berlin", "30 4 * * *", nil},
 		{"Europe/Berlin", "30 2 * * mon", nil},
 		{"Europe/Berlin", "30 * * * *", nil},

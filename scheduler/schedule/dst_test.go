@@ -149,6 +149,8 @@ func TestUpcomingNotes(t *testing.T) {
 			"29 01:30 CET|", "29 03:30 CEST|02:30 was skipped, as the clock goes from 02:00 to 03:00", "29 04:30 CEST|"}},
 		{"Europe/Berlin", "*/20 * * * *", "2026-03-29T00:30:00Z", []string{
 			"29 01:40 CET|", "29 03:00 CEST|3 times starting at 02:00 were skipped", "29 03:20 CEST|"}},
+		{"Europe/Berlin", "*/30 2 * * sun", "2026-03-28T00:00:00Z", []string{
+			"05 02:00 CEST|2 times starting at 2026-03-29 02:00 were skipped", "05 02:30 CEST|"}},
 		{"Europe/Berlin", "30 2 * * *", "2026-10-24T12:00:00Z", []string{
 			"25 02:30 CEST|02:30 occurs twice, as the clock goes back from 03:00 to 02:00: runs only now, the first time", "26 02:30 CET|"}},
 		{"Europe/Berlin", "30 * * * *", "2026-10-24T23:00:00Z", []string{

@@ -48,7 +48,7 @@ func (s *spec) note(t int64, loc *time.Location) string {
 	if seg.start == math.MinInt64 {
 		return ""
 	}
-	first, shown := seg.start+seg.offset, seg.shown(t, loc)
+	first, shown := seg.start+seg.offset, seg.shown(seg.start, loc)
 	if w < shown {
 		return fmt.Sprintf("%s occurs twice, as the clock went back from %s to %s: the second time",
 			wall(w, w), wall(shown, w), wall(first, w))
@@ -108,7 +108,8 @@ func Changes(s *Schedule, loc *time.Location, from, until time.Time) []ClockChan
 		// If the clock is set back, start at the first wall time that is repeated.
 		back := max(0, seg.offset-after.offset)
 		at := s.Next(time.Unix(seg.end-back-1, 0), loc)
-		if note := s.firings.note(at.Unix(), loc); !at.IsZero() && after.offset != seg.offset && note != "" {
+		beforeNext := !at.IsZero() && at.Unix() < after.end-slack // a later note is about another change
+		if note := s.firings.note(at.Unix(), loc); beforeNext && after.offset != seg.offset && note != "" {
 			list = append(list, ClockChange{time.Unix(seg.end, 0).In(loc), Occurrence{At: at, Local: at.In(loc), Note: note}})
 		}
 		seg = after
