@@ -16,8 +16,10 @@ import (
 var (
 	secretKey = lazyregexp.New(`(?i)(?:^|[\s{,"'])(` + secretNames + `|authorization|x-[a-z-]*(?:key|token)|api-?key)["']?\s*[:=]\s*`)
 	// setenv is a line of a crontab that other programs would take for a variable.
-	setenv      = lazyregexp.New(`^\s*(?:export|setenv|set|declare)\s+[^\s=]+[\s=]+`)
-	urlUserInfo = lazyregexp.New(`://[^/@\s"']+@`)
+	setenv = lazyregexp.New(`^\s*(?:export|setenv|set|declare)\s+[^\s=]+[\s=]+`)
+	// urlUserInfo matches up to the last @, because passwords are often not escaped. A slash ends it, unless it
+	// follows a colon and something that is not a port.
+	urlUserInfo = lazyregexp.New(`://(?:[^/:\[\s"']+:\d*[^\d/\s"'][^\s"']*|[^/\s"']+)@`)
 )
 
 var mask = []rune("***")

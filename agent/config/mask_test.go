@@ -71,6 +71,7 @@ func TestSecretsInWrongPlaces(t *testing.T) {
 		"cluster: {backend: consul, consul: {tokn: hunter2}}\n",
 		"cluster: {backend: consul, consul: {token: hunter2}}\n",
 		"cluster: {backend: etcd, etcd: {endpoints: ['https://u:hunter2@e']}}\n",
+		"cluster: {backend: etcd, etcd: {endpoints: ['https://u:p@hunter2@e', 'https://u:hunter2/x@e']}}\n",
 		"cluster: {backend: etcd, etcd: {endpoints: ['https://e'], username: u, pasword: hunter2}}\n",
 		block + "  environment {\n    A = hunter2\n  }\n}\n",
 		block + "  environment {\n    \"A-B\" = \"hunter2\"\n  }\n}\n",
