@@ -128,7 +128,7 @@ func (d *Definition) addValue(path string, f *field, n *node) (descend bool) {
 	switch {
 	case n == nil:
 	case n.kind == scalar:
-		if text := normalText(f, n.text); f.fallback == nil || text != normalText(f, *f.fallback) {
+		if text := normalText(f, n.text); f.fallback == nil || f.explicit || text != normalText(f, *f.fallback) {
 			d.add(path, text, f.sensitive)
 		}
 	case n.kind == list && !f.pairs && !slices.ContainsFunc(n.items, func(item *node) bool { return item.kind != scalar }):

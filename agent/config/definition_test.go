@@ -67,6 +67,20 @@ job "a" {
 	}
 }
 
+// For some keys, the built-in value has another effect if it is written.
+func TestDefinitionsShowWrittenDefaults(t *testing.T) {
+	t.Parallel()
+	for keys, want := range map[string]string{
+		"startingDeadline: 30": "a startingDeadline 30s",
+		"onFailure: {report: {mail: {from: a@b, to: c@d, validate_certs: yes}}}": "a onFailure.report.mail.validate_certs true",
+	} {
+		list, diags := Define(Sources{Inline: []Inline{{"a.yaml", "jobs: [{name: a, command: x, schedule: '@daily', " + keys + "}]"}}})
+		if got := compared(t, list, diags); !slices.Contains(got, want) {
+			t.Errorf("%q is missing in %q", want, got)
+		}
+	}
+}
+
 func TestDefinitionsMaskSecrets(t *testing.T) {
 	t.Parallel()
 	list, diags := Define(Sources{Inline: []Inline{{"a.yaml", `

@@ -90,7 +90,7 @@ var jobKeys = object("job",
 	integer("nice").or("0").between(-20, 19).rangeAs("-20 to 19").doc("nice value of the job's processes; negative values need root"),
 	text("memoryLimit").limits("bytes, or with K, M, G or T; at least 1M").absent("none").doc("[memory limit](resources.md) for a run"),
 	float("cpuLimit").to("CPULimit").between(cgroup.MinCPU, cgroup.MaxCPU).absent("none").doc("CPU limit for a run, in cores, such as 1.5"),
-	duration("startingDeadline").or("30").between(0, 300).rangeAs("0 (never late) to 300").doc("overrides the top-level value"),
+	duration("startingDeadline").or("30").between(0, 300).rangeAs("0 (never late) to 300").mattersIfWritten().doc("overrides the top-level value"),
 	enum("onMissed", "skip", "run-once", "run-all").or("skip").doc("whether missed firings are [caught up](jobs.md#what-was-missed)"),
 	duration("startingDeadlineSeconds").to("MissedWithin").positive().absent("no limit").doc("how long after its due time a missed firing may still run"),
 	duration("catchupJitterSeconds").to("CatchupJitter").or("0").from(0).doc("spreads the first catch-up runs of different jobs over this time"),
@@ -143,7 +143,7 @@ var reportKeys = object("report",
 		integer("smtpPort").or("25").between(1, 65535).doc("its port"),
 		boolean("tls").or("false").doc("use implicit TLS"),
 		boolean("starttls").or("false").doc("require STARTTLS; otherwise it is used if the server offers it"),
-		boolean("validate_certs").or("true").doc("[verify](reporting.md#mail) the server's certificate"),
+		boolean("validate_certs").or("true").mattersIfWritten().doc("[verify](reporting.md#mail) the server's certificate"),
 		text("username").absent("no login").doc("login, together with `password`"),
 		secret("password").doc("login, together with `username`"),
 		boolean("html").or("false").doc("the body is HTML"),
@@ -188,7 +188,7 @@ var reportKeys = object("report",
 
 // chatKeys returns the keys of a receiver that only needs a URL.
 func chatKeys(name, about string) *field {
-	return object(name, secret("url").limits("http or https").doc("address of the webhook")).doc(about + "")
+	return object(name, secret("url").limits("http or https").doc("address of the webhook")).doc(about)
 }
 
 // webKeys is the HTTP API.

@@ -68,6 +68,7 @@ type field struct {
 	fallback *string // the value if the key is absent; nil: none, or not one text
 	implied  bool    // a mapping that is in effect with its fallbacks even if absent
 	empty    bool    // an empty text is a value, and does not stand for the fallback
+	explicit bool    // writing the fallback has another effect than leaving the key out
 	target   string  // the struct field that holds the value, if it has another name
 
 	bounds bounds
@@ -160,6 +161,7 @@ func (f *field) wholeSeconds() *field           { f.whole = true; return f }
 func (f *field) knownAs(names ...string) *field { f.aliases = names; return f }
 func (f *field) or(text string) *field          { f.fallback = &text; return f }
 func (f *field) orEmpty() *field                { f.empty = true; return f }
+func (f *field) mattersIfWritten() *field       { f.explicit = true; return f }
 func (f *field) of(value *field) *field         { f.elem = value; return f }
 func (f *field) always() *field                 { f.implied = true; return f }
 func (f *field) to(target string) *field        { f.target = target; return f }
