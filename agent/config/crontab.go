@@ -183,7 +183,7 @@ func (r *crontabReader) assign(name, value string, at, valueAt pos) {
 		value = value[1 : len(value)-1]
 		valueAt = valueAt.moved(1)
 	}
-	if name == "CRON_TZ" && r.zoned() {
+	if local := value == "" && r.cronie(); name == "CRON_TZ" && r.zoned() && !local {
 		if _, err := r.host.zone(value); err != nil {
 			r.fail(valueAt, "CRON_TZ: unknown time zone "+quote(value), r.host.zoneHint(value))
 			return
@@ -238,8 +238,8 @@ func (r *crontabReader) job(e *crontabEntry, command string) *node {
 	if e.variables.str("SHELL") != "" {
 		n.set(entry{"shell", e.at, e.variables.get("SHELL")})
 	}
-	if zone := e.variables.get("CRON_TZ"); zone != nil && r.zoned() {
-		n.set(entry{"timezone", e.at, zone})
+	if e.variables.str("CRON_TZ") != "" && r.zoned() {
+		n.set(entry{"timezone", e.at, e.variables.get("CRON_TZ")})
 	}
 	return n
 }

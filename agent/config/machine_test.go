@@ -281,6 +281,15 @@ func TestTimesOfMachineCrontabs(t *testing.T) {
 	}
 }
 
+// In cronie, an empty CRON_TZ returns to the machine's zone.
+func TestEmptyZoneOfCronie(t *testing.T) {
+	dir := machineFiles(t, map[string]string{"crontab": "CRON_TZ=Asia/Tokyo\nCRON_TZ=\n@daily alice x\n", "cron.d/a": "", "users/alice": ""})
+	cfg, diags := loadMachine(t, dir, testHost{root: true, zone: "Europe/Berlin"}, "")
+	if zone := jobNamed(t, cfg, "crontab:x").Timezone; zone != "Europe/Berlin" || len(diags) > 0 {
+		t.Errorf("in %s: %v", zone, diags)
+	}
+}
+
 func mustCanonical(t *testing.T, text string) string {
 	t.Helper()
 	s, err := schedule.Parse(text, schedule.DayMatchOr)
