@@ -37,6 +37,18 @@ func TestResolveHashed(t *testing.T) {
 	}
 }
 
+func TestHintsForHashedValues(t *testing.T) {
+	for _, text := range []string{"H/60 * * * *", "H(50-70) * * * *", "0 0 H(1-31) * *"} {
+		_, ds := loadFiles(t, testHost{}, yamlFile("jobs: [{name: a, command: x, schedule: "+text+"}]"))
+		if len(ds) != 1 || !strings.Contains(ds[0].Hint, "H(0-29)") {
+			t.Errorf("%s: %v", text, ds)
+		}
+	}
+	if _, ds := Try(given("schedule=H(0-29) * * * *"), testHost{}); !strings.Contains(ds.Reasons(), "-job") {
+		t.Errorf("without a job: %v", ds)
+	}
+}
+
 // Whether a schedule is valid does not depend on the name of the job.
 func TestHashedStepIsValidForEveryName(t *testing.T) {
 	for _, text := range []string{"H/45 * * * *", "H/59 H/23 * * *", "0 0 H/27 H/11 *", "0 0 * * H/6", "H(50-59)/9 * * * *", "H/45 * * * * * *"} {

@@ -164,8 +164,11 @@ func (b *jobBuilder) scheduleError(n *node, text string, se *schedule.Error) {
 	if trimmed := strings.Trim(text, quotationMarks); trimmed != text && n.kind == scalar {
 		hint = "remove the quotes inside the value: write " + quote(trimmed)
 	}
-	if b.job.Name == "" && hashedItem().MatchString(se.Value) {
+	switch hashed := se.Value == "H" || strings.HasPrefix(se.Value, "H("); {
+	case hashed && b.job.Name == "":
 		hint = "H depends on the name of the job: yacron2 next takes it as -job"
+	case hashed:
+		hint = "write H, or a range or a step within the field, such as H(0-29) or H/15; for H, days of the month end at 28 and days of the week at 6"
 	}
 	if strings.Contains(text, ";") {
 		hint = `write several schedules as a list: ["0 6 * * *", "0 12 * * sat"]`
