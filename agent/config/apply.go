@@ -77,7 +77,7 @@ func (l *loader) apply(e *entry) *Apply {
 		a.Unusable = a.Signers + ": " + reason(err)
 		return a
 	}
-	l.disk.checkWriters(a.Signers, false)
+	l.disk.warnIfWritable(a.Signers)
 	if info, err := l.disk.stat(a.Signers); err == nil {
 		if message, hint := othersCanChange(a.Signers, info, false); message != "" {
 			a.Unusable = a.Signers + ": " + message + " (" + hint + ")"

@@ -67,7 +67,16 @@ func (d *disk) warnIfPublic(at *node, key, path string, missing bool) {
 	case err == nil && readableByAll(info):
 		d.out.warn(at.pos, key, "all users on this machine can read "+quote(path), "chmod o-rwx "+path)
 	}
-	d.checkWriters(absolute(path), false)
+	d.warnIfWritable(path)
+}
+
+// warnIfWritable warns if another account can change one of these files. Empty paths are ignored.
+func (d *disk) warnIfWritable(paths ...string) {
+	for _, path := range paths {
+		if path != "" {
+			d.checkWriters(absolute(path), false)
+		}
+	}
 }
 
 func readableByAll(info fs.FileInfo) bool {

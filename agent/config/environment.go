@@ -126,7 +126,7 @@ func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
 	if err != nil {
 		return envFile{}, err
 	}
-	b.disk.checkWriters(absolute(path), false)
+	b.disk.warnIfWritable(path)
 	if slices.ContainsFunc(f.vars, func(v scheduler.EnvVar) bool { return isSecretName(v.Key) }) {
 		b.disk.warnIfPublic(n, "env_file", path, false)
 	}

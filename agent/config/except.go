@@ -94,6 +94,7 @@ func (x *exceptions) dates(n *node) *schedule.Dates {
 func (x *exceptions) file(n *node, path string) *schedule.DateSet {
 	read := func() ([]byte, error) {
 		x.disk.watch(path)
+		x.disk.warnIfWritable(path)
 		return x.disk.content(path, readfile.Regular, schedule.MaxDateFile)
 	}
 	if b, name := n.src.bundle, path; b != nil {

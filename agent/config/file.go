@@ -133,7 +133,7 @@ func (r *fileReader) open(name string, read func(path string, limit int64) ([]by
 		r.unreadable(&source{name: name, path: path}, include, err)
 		return nil
 	}
-	r.disk.checkWriters(path, false)
+	r.disk.warnIfWritable(path)
 	info, err := r.disk.stat(path)
 	src := &source{name: name, path: path, text: text, public: err == nil && readableByAll(info) && !r.disk.portable}
 	f := r.read(src)

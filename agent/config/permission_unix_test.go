@@ -36,17 +36,14 @@ func TestPermissions(t *testing.T) {
 		{"env_file", map[string]fs.FileMode{"conf.d/vars": 0o644}, job[:len(job)-3] + ", env_file: vars}]\n", []string{"all users on this machine can read"}},
 		{"env_file without secrets", map[string]fs.FileMode{"conf.d/plain": 0o644}, job[:len(job)-3] + ", env_file: plain}]\n", nil},
 		{"env_file that others can change", map[string]fs.FileMode{"conf.d/plain": 0o666}, job[:len(job)-3] + ", env_file: plain}]\n", []string{"plain: warning: every account on this machine can change this file"}},
+		{"except file", map[string]fs.FileMode{"conf.d/days": 0o666}, job[:len(job)-3] + ", except: days}]\n", []string{"days: warning: every account"}},
+		{"certificate", map[string]fs.FileMode{"conf.d/plain": 0o666}, "web: {listen: ['unix:///x'], tls: {cert: conf.d/plain, key: conf.d/vars}}\n", []string{"plain: warning: every account"}},
+		{"CA and key of a store", map[string]fs.FileMode{"conf.d/plain": 0o666, "conf.d/vars": 0o666},
+			"cluster: {backend: etcd, etcd: {endpoints: ['https://e'], tls: {ca: conf.d/plain, cert: conf.d/days, key: conf.d/vars}}}\n", []string{"plain: warning: every account", "vars: warning: every account"}},
+		{"kubeconfig", map[string]fs.FileMode{"conf.d/plain": 0o666}, "cluster: {backend: kubernetes, kubernetes: {kubeconfig: conf.d/plain}}\n", []string{"plain: warning: every account"}},
 	} {
-		dir := t.TempDir()
-		for name, text := range map[string]string{"conf.d/a.yaml": tt.text, "conf.d/vars": "A=b\nDB_PW=c\n", "conf.d/plain": "LANG=C\n"} {
-			path := filepath.Join(dir, name)
-			if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
+		dir := directoryWith(t, map[string]string{"conf.d/a.yaml": tt.text, "conf.d/vars": "A=b\nDB_PW=c\n", "conf.d/plain": "LANG=C\n", "conf.d/days": "*-12-25\n"})
+		t.Chdir(dir)
 		for name, mode := range tt.mode {
 			if err := os.Chmod(filepath.Join(dir, name), mode); err != nil {
 				t.Fatal(err)

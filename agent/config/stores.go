@@ -36,6 +36,7 @@ func (r *clusterReader) kubernetes(b *node) {
 		r.fail(n.pos, "cluster.kubernetes.apiServer", spell(n, "apiServer")+" "+quoteURL(n.text)+" must begin with https://", "")
 	}
 	r.leaseTimes(k, b)
+	r.disk.warnIfWritable(k.Kubeconfig)
 	if n := b.get("clientLibrary"); n != nil {
 		effect := " has no effect: there is one client"
 		if n.text == "http" {

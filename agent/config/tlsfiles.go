@@ -30,6 +30,7 @@ type CheckTLS func(use TLSUse, files TLSFiles, now time.Time) []TLSProblem
 // without them.
 func (d *decoder) tlsFiles(block *node, key string, use TLSUse) TLSFiles {
 	files := TLSFiles{CA: block.str("ca"), Cert: block.str("cert"), Key: block.str("key")}
+	d.disk.warnIfWritable(files.CA, files.Cert, files.Key)
 	if use != TLSStore {
 		d.disk.warnIfPublic(block.get("key"), key+".key", files.Key, false)
 	}
