@@ -138,7 +138,12 @@ func (c *checker) authorities(path string, list []*x509.Certificate) {
 	case len(list) == 0:
 		c.add("ca", "%s has no certificate", path)
 	case !slices.ContainsFunc(list, valid):
-		c.add("ca", "%s: no CA certificate is currently valid; the last one expired on %s", path, slices.MaxFunc(list, byExpiry).NotAfter.UTC().Format(time.RFC3339))
+		last := slices.MaxFunc(list, byExpiry)
+		why, at := "expired on", last.NotAfter
+		if c.now.Before(last.NotBefore) {
+			why, at = "is not valid before", last.NotBefore
+		}
+		c.add("ca", "%s: no CA certificate is currently valid; the last one %s %s", path, why, at.UTC().Format(time.RFC3339))
 	}
 }
 

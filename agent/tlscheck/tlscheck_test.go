@@ -1,0 +1,26 @@
+package tlscheck
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// A clock that is behind must not make a new CA look expired.
+func TestAuthorityThatIsNotValidYet(t *testing.T) {
+	start := testutil.Time(t, "2030-01-01T00:00:00Z")
+	ca, err := pki.NewCA(pki.CAOptions{CommonName: "CA", NotBefore: start, NotAfter: start.AddDate(1, 0, 0)})
+	testutil.Must(t, err)
+	path := filepath.Join(t.TempDir(), "ca.pem")
+	testutil.Must(t, os.WriteFile(path, ca.CertPEM(), 0o600))
+	problems := Check(config.TLSStore, config.TLSFiles{CA: path}, start.Add(-time.Hour))
+	if len(problems) != 1 || !strings.Contains(problems[0].Message, "not valid before 2030-01-01") {
+		t.Errorf("%+v", problems)
+	}
+}
