@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
+	"os"
 	"sync"
 	"time"
 
@@ -30,7 +31,8 @@ type Watcher struct {
 	log    hclog.Logger
 	notify *fsnotify.Watcher // nil if notifications are unavailable; polling still works
 	paths  watchPaths
-	added  chan struct{} // signalled by Watch
+	dirs   map[string]fs.FileInfo // what the watched paths led to at the last call of Watch
+	added  chan struct{}          // signalled by Watch
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 }
@@ -64,12 +66,19 @@ func (w *Watcher) Watch(cfg *config.Config) {
 		return
 	}
 	w.paths = newWatchPaths(cfg)
+	before := w.dirs
+	w.dirs = map[string]fs.FileInfo{}
+	for dir := range w.paths.dirs {
+		w.dirs[dir], _ = os.Stat(dir) // nil if it is missing
+	}
 	wanted := maps.Clone(w.paths.dirs)
 	for _, have := range w.notify.WatchList() {
-		if _, ok := wanted[have]; !ok {
+		// A watch stays with its directory when one above it is renamed.
+		if os.SameFile(before[have], w.dirs[have]) {
+			delete(wanted, have)
+		} else {
 			_ = w.notify.Remove(have)
 		}
-		delete(wanted, have)
 	}
 	for folder := range wanted {
 		if err := w.notify.Add(folder); err != nil && !errors.Is(err, fs.ErrNotExist) {
