@@ -245,17 +245,11 @@ jobs:
 }
 
 func TestExplanation(t *testing.T) {
-	dir := t.TempDir()
-	for name, text := range map[string]string{
+	t.Chdir(directoryWith(t, map[string]string{
 		"a.yaml": "include: [b.yaml]\nstartingDeadline: 5\njobs:\n  - name: one\n    command: [echo, hi]\n    schedule: \"@daily\"\n    environment: [{key: A, value: hunter2}]\n" +
 			"    onFailure: {report: {webhook: {url: {value: \"https://hunter2\"}, headers: {X: hunter2}}}}\nweb: {listen: [\"http://127.0.0.1:1\"], authToken: {value: hunter2}}\n",
 		"b.yaml": "defaults:\n  shell: /bin/bash\n  failsWhen: {producesStdout: yes}\n",
-	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Chdir(dir)
+	}))
 	cfg, ds := Load(Sources{Files: []string{"a.yaml"}, Host: testHost{}, Explain: true})
 	if cfg == nil {
 		t.Fatal(ds)

@@ -17,7 +17,7 @@ var cronieRoot = testHost{root: true, zone: "Europe/Berlin"}
 // loadUserCrontab loads the crontab of alice.
 func loadUserCrontab(t *testing.T, host testHost, text string) (*Config, Diagnostics) {
 	t.Helper()
-	return loadMachine(t, machineFiles(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": text}), host, "")
+	return loadMachine(t, directoryWith(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": text}), host, "")
 }
 
 // Each reader is Debian's cron (d), cronie (c) or a crontab in the configuration (f). The others reject the
@@ -84,7 +84,7 @@ func TestRandomRangesOfCronie(t *testing.T) {
 	for i := range 40 {
 		text.WriteString("10~12 ~1 30~ ~ * job" + strconv.Itoa(i) + "\n")
 	}
-	dir := machineFiles(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": text.String()})
+	dir := directoryWith(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": text.String()})
 	first, _ := loadMachine(t, dir, cronieRoot, "")
 	again, _ := loadMachine(t, dir, cronieRoot, "")
 	times := map[string]bool{}
@@ -143,7 +143,7 @@ func TestFilesOfCronie(t *testing.T) {
 	for _, name := range []string{"a.sh", "b \u202e", long, ".a", "#a", "a~", "a.rpmnew", "a.rpmsave", "a.rpmorig"} {
 		files["cron.d/"+name] = line
 	}
-	dir := machineFiles(t, files)
+	dir := directoryWith(t, files)
 	if err := os.Link(dir+"/cron.d/a.sh", dir+"/second"); err != nil {
 		t.Fatal(err)
 	}

@@ -2,8 +2,6 @@ package config
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -27,10 +25,7 @@ func TestCrontabZoneNote(t *testing.T) {
 		{"a machine whose zone has no name", testHost{zoneErr: errors.New("no name")}, "15 3 * * * backup\n", 0},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			dir := t.TempDir()
-			if err := os.WriteFile(filepath.Join(dir, "a.crontab"), []byte(test.text), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			dir := directoryWith(t, map[string]string{"a.crontab": test.text})
 			cfg, diags := Load(Sources{Dirs: []string{dir}, Host: test.host})
 			if cfg == nil {
 				t.Fatal(diags)

@@ -8,7 +8,7 @@ import (
 )
 
 func TestSessionsOfMachineJobs(t *testing.T) {
-	dir := machineFiles(t, map[string]string{"crontab": "* * * * * root x\n", "cron.d/a": "", "users/alice": "* * * * * y\n"})
+	dir := directoryWith(t, map[string]string{"crontab": "* * * * * root x\n", "cron.d/a": "", "users/alice": "* * * * * y\n"})
 	for _, debian := range []bool{true, false} {
 		host := testHost{root: true, debian: debian, files: map[string]string{
 			"/etc/pam.d/cron":               "account required pam_unix.so\nsession required pam_limits.so\nsession required pam_loginuid.so\n",

@@ -13,22 +13,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
-// machineFiles writes crontabs and returns the folder. Names end in / for directories.
-func machineFiles(t *testing.T, files map[string]string) string {
-	t.Helper()
-	dir := t.TempDir()
-	for name, text := range files {
-		path := filepath.Join(dir, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return dir
-}
-
 func loadMachine(t *testing.T, dir string, host testHost, more string) (*Config, Diagnostics) {
 	t.Helper()
 	text := "crontabs: {system: [" + dir + "/crontab, " + dir + "/cron.d], users: " + dir + "/users}\n" + more
@@ -57,7 +41,7 @@ func jobNamed(t *testing.T, cfg *Config, name string) *scheduler.Job {
 var berlinRoot = testHost{root: true, debian: true, zone: "Europe/Berlin"}
 
 func TestMachineCrontabs(t *testing.T) {
-	dir := machineFiles(t, map[string]string{
+	dir := directoryWith(t, map[string]string{
 		"crontab":     "PATH=/sbin:/bin\n17 * * * * alice cd / && run-parts --report /etc/cron.hourly\n",
 		"cron.d/php":  "09,39 * * * * alice [ -x /usr/lib/php/sessionclean ] && /usr/lib/php/sessionclean\n",
 		"users/alice": "HOME=/srv\nSHELL=/bin/bash\nLOGNAME=root\nUSER=ops\nMAILTO=\"\"\n*/5 * * * * mail -s report ops%one%two\n",
@@ -101,7 +85,7 @@ func TestMachineCrontabs(t *testing.T) {
 // Nodes with different crontabs have the same job-set ID.
 func TestMachineCrontabsAreNotPartOfTheJobSet(t *testing.T) {
 	const job = "jobs: [{name: a, command: a, schedule: '@daily'}]\n"
-	dir := machineFiles(t, map[string]string{"crontab": "1 * * * * alice x\n", "cron.d/a": "", "users/alice": "* * * * * y\n"})
+	dir := directoryWith(t, map[string]string{"crontab": "1 * * * * alice x\n", "cron.d/a": "", "users/alice": "* * * * * y\n"})
 	with, _ := loadMachine(t, dir, berlinRoot, job)
 	without, diags := Load(Sources{Inline: []Inline{{"a.yaml", job}}, Host: berlinRoot})
 	if without == nil {
@@ -139,7 +123,7 @@ func TestRefusedCrontabs(t *testing.T) {
 		{"too long", strings.Repeat("\n", crontabMaxLines+1), nil, "10000 lines", "cron.d/bad"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			dir := machineFiles(t, map[string]string{"crontab": "", "cron.d/ok": good, "users/.hidden": good, "users/tmp.x": good, test.file: test.text})
+			dir := directoryWith(t, map[string]string{"crontab": "", "cron.d/ok": good, "users/.hidden": good, "users/tmp.x": good, test.file: test.text})
 			if test.change != nil {
 				if err := test.change(filepath.Join(dir, test.file)); err != nil {
 					t.Fatal(err)
@@ -162,7 +146,7 @@ func TestRefusedCrontabs(t *testing.T) {
 func TestErrorInACrontabOfCronie(t *testing.T) {
 	host := berlinRoot
 	host.debian = false
-	dir := machineFiles(t, map[string]string{"crontab": "61 * * * * alice x\n* * * * * alice good", "cron.d/a": "", "users/alice": ""})
+	dir := directoryWith(t, map[string]string{"crontab": "61 * * * * alice x\n* * * * * alice good", "cron.d/a": "", "users/alice": ""})
 	if cfg, diags := loadMachine(t, dir, host, ""); len(cfg.Jobs) != 1 || !strings.Contains(diags.Error(), "crontab:1") {
 		t.Errorf("%d jobs, %v", len(cfg.Jobs), diags)
 	}
@@ -173,7 +157,7 @@ func TestManyErrorsInACrontabOfCronie(t *testing.T) {
 	host := berlinRoot
 	host.debian = false
 	text := strings.Repeat("61 * * * * alice x\n", maxDiagnostics+1) + "* * * * * bob x\n* * * * * alice good\n"
-	dir := machineFiles(t, map[string]string{"crontab": text, "cron.d/a": "", "users/alice": ""})
+	dir := directoryWith(t, map[string]string{"crontab": text, "cron.d/a": "", "users/alice": ""})
 	if cfg, _ := loadMachine(t, dir, host, ""); len(cfg.Jobs) != 1 || cfg.Jobs[0].Name != "crontab:good" {
 		t.Errorf("%d jobs", len(cfg.Jobs))
 	}
@@ -181,7 +165,7 @@ func TestManyErrorsInACrontabOfCronie(t *testing.T) {
 
 func TestNamesInCronD(t *testing.T) {
 	const line = "* * * * * alice x\n"
-	dir := machineFiles(t, map[string]string{"crontab": "", "users/alice": "", "cron.d/.placeholder": "# empty\n",
+	dir := directoryWith(t, map[string]string{"crontab": "", "users/alice": "", "cron.d/.placeholder": "# empty\n",
 		"cron.d/good_Name-1": line, "cron.d/a.sh": line, "cron.d/a~": line, "cron.d/a.dpkg-old": line, "cron.d/#a#": line})
 	cfg, diags := loadMachine(t, dir, berlinRoot, "")
 	if len(cfg.Jobs) != 1 || len(diags) != 4 || len(diags.Warnings()) > 0 {
@@ -200,7 +184,7 @@ func TestMailRecipients(t *testing.T) {
 		"a\rBcc: b":                      nil,
 		" ":                              nil,
 	} {
-		dir := machineFiles(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": "MAILTO=\"" + value + "\"\n* * * * * x\n"})
+		dir := directoryWith(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": "MAILTO=\"" + value + "\"\n* * * * * x\n"})
 		cfg, diags := loadMachine(t, dir, berlinRoot, "")
 		var got []string
 		if len(cfg.Jobs) == 1 && cfg.Jobs[0].OnSuccess != nil {
@@ -214,7 +198,7 @@ func TestMailRecipients(t *testing.T) {
 
 func TestNamesOfMachineJobs(t *testing.T) {
 	names := func(lines string) []string {
-		dir := machineFiles(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": lines})
+		dir := directoryWith(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": lines})
 		cfg, _ := loadMachine(t, dir, berlinRoot, "")
 		var names []string
 		for _, j := range cfg.Jobs {
@@ -252,7 +236,7 @@ func TestProgramOf(t *testing.T) {
 
 // A machine whose cron still runs would start every job twice.
 func TestWarnOfCron(t *testing.T) {
-	dir := machineFiles(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": ""})
+	dir := directoryWith(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": ""})
 	host := berlinRoot
 	host.cron = true
 	if _, diags := loadMachine(t, dir, host, ""); len(diags) != 1 || diags[0].Severity != Warning || !strings.HasPrefix(diags[0].Message, "cron is running on this machine") {
@@ -263,7 +247,7 @@ func TestWarnOfCron(t *testing.T) {
 // Only cronie supports CRON_TZ. In both crons, a step larger than its field matches the field's first
 // value.
 func TestTimesOfMachineCrontabs(t *testing.T) {
-	dir := machineFiles(t, map[string]string{"crontab": "CRON_TZ=Asia/Tokyo\n*/60 */24 * */12 * alice x\n", "cron.d/a": "", "users/alice": ""})
+	dir := directoryWith(t, map[string]string{"crontab": "CRON_TZ=Asia/Tokyo\n*/60 */24 * */12 * alice x\n", "cron.d/a": "", "users/alice": ""})
 	for _, debian := range []bool{true, false} {
 		host := berlinRoot
 		host.debian = debian
@@ -283,7 +267,7 @@ func TestTimesOfMachineCrontabs(t *testing.T) {
 
 // In cronie, an empty CRON_TZ returns to the machine's zone.
 func TestEmptyZoneOfCronie(t *testing.T) {
-	dir := machineFiles(t, map[string]string{"crontab": "CRON_TZ=Asia/Tokyo\nCRON_TZ=\n@daily alice x\n", "cron.d/a": "", "users/alice": ""})
+	dir := directoryWith(t, map[string]string{"crontab": "CRON_TZ=Asia/Tokyo\nCRON_TZ=\n@daily alice x\n", "cron.d/a": "", "users/alice": ""})
 	cfg, diags := loadMachine(t, dir, testHost{root: true, zone: "Europe/Berlin"}, "")
 	if zone := jobNamed(t, cfg, "crontab:x").Timezone; zone != "Europe/Berlin" || len(diags) > 0 {
 		t.Errorf("in %s: %v", zone, diags)
