@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"time"
 )
 
@@ -82,6 +81,5 @@ type DecisionRequest struct {
 
 // Decide approves or rejects a round of a job that awaits approval.
 func (c *Client) Decide(ctx context.Context, job string, request DecisionRequest) error {
-	_, err := c.do(ctx, http.MethodPost, jobPath(job, "decision"), "", request)
-	return err
+	return c.act(ctx, jobPath(job, "decision"), request)
 }

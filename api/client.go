@@ -156,15 +156,13 @@ func (c *Client) Runs(ctx context.Context, job string) (Runs, error) {
 // Start runs one job now on the agent asked. There is no error if its concurrency policy
 // prevents the run; see StartRun.
 func (c *Client) Start(ctx context.Context, job string) error {
-	_, err := c.do(ctx, http.MethodPost, jobPath(job, "start"), "", nil)
-	return err
+	return c.act(ctx, jobPath(job, "start"), nil)
 }
 
 // Cancel ends the running instances of one job on the agent asked, and returns when
 // they have ended. After a minute it returns an error, and the cancellation goes on.
 func (c *Client) Cancel(ctx context.Context, job string) error {
-	_, err := c.do(ctx, http.MethodPost, jobPath(job, "cancel"), "", nil)
-	return err
+	return c.act(ctx, jobPath(job, "cancel"), nil)
 }
 
 // Cluster returns the cluster as the agent sees it.

@@ -175,6 +175,15 @@ func TestClientAnswersOfOthers(t *testing.T) {
 			t.Errorf("%q read as %+v, %v", text, got, err)
 		}
 	}
+	// A proxy may answer with its login page.
+	c, ctx := serve(t, answer("<html>log in</html>"), ""), t.Context()
+	for name, err := range map[string]error{
+		"Start": c.Start(ctx, "a"), "Cancel": c.Cancel(ctx, "a"), "Resume": c.Resume(ctx, "a"), "Decide": c.Decide(ctx, "a", DecisionRequest{}),
+	} {
+		if !errors.Is(err, ErrNotAgent) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
 }
 
 func TestClientUnreachable(t *testing.T) {

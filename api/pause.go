@@ -1,9 +1,6 @@
 package api
 
-import (
-	"context"
-	"net/http"
-)
+import "context"
 
 // Pause keeps a job from firing on one node or on all nodes. Manual starts are not affected.
 type Pause struct {
@@ -48,8 +45,7 @@ func (c *Client) Pause(ctx context.Context, job string, request PauseRequest) (P
 
 // Resume ends the pause of a job on the agent asked.
 func (c *Client) Resume(ctx context.Context, job string) error {
-	_, err := c.do(ctx, http.MethodPost, jobPath(job, "resume"), "", nil)
-	return err
+	return c.act(ctx, jobPath(job, "resume"), nil)
 }
 
 // PauseAll keeps a job from firing on all nodes of the cluster, in place of an earlier pause

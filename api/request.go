@@ -63,6 +63,15 @@ func post[T any](ctx context.Context, c *Client, path string, content any) (T, e
 	return call[T](ctx, c, http.MethodPost, path, content)
 }
 
+// act sends a POST request whose response is empty. A later agent may send JSON, but other text is from another server.
+func (c *Client) act(ctx context.Context, path string, content any) error {
+	body, err := c.do(ctx, http.MethodPost, path, "", content)
+	if len(body) > 0 {
+		_, err = decode[any](c.address+path, body)
+	}
+	return err
+}
+
 // call sends a request and decodes its JSON response. expected lists the error statuses whose body is
 // also a T.
 func call[T any](ctx context.Context, c *Client, method, path string, content any, expected ...int) (result T, err error) {
