@@ -120,7 +120,7 @@ func (c *Client) events(ctx context.Context, path, after string, take func(messa
 	}
 	scanner := bufio.NewScanner(resp.Body)
 	scanner.Buffer(nil, maxEventSize)
-	var m message
+	m := message{id: after}
 	for scanner.Scan() {
 		field, value, _ := bytes.Cut(scanner.Bytes(), []byte(":"))
 		value = bytes.TrimPrefix(value, []byte(" "))

@@ -33,3 +33,19 @@ func TestClientMonitor(t *testing.T) {
 		t.Errorf("asked %s after %q: %v", asked, after, err)
 	}
 }
+
+// A client that resumes with the ID of the last line must not lose its position if that line only reports a gap.
+func TestGapKeepsTheResumedID(t *testing.T) {
+	c := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/event-stream")
+		_, _ = io.WriteString(w, "event: lost\ndata: {\"lost\": 0}\n\n")
+	}), "")
+	var id string
+	err := c.Monitor(t.Context(), MonitorFilter{After: "x-7"}, func(line AgentLine) error {
+		id = line.ID
+		return nil
+	})
+	if id != "x-7" {
+		t.Errorf("ID %q, %v", id, err)
+	}
+}
