@@ -44,10 +44,18 @@ from the agent at `+envAddress+`. To enable it in new shells:
 		}
 		path, err := os.Executable()
 		if err == nil {
-			c.printf("%s", strings.ReplaceAll(shells[c.args[0]], "PATH", shellJoin(path)))
+			c.printf("%s", completionScript(c.args[0], path))
 		}
 		return err
 	}
+}
+
+// completionScript returns the script of a shell for the program at a path.
+func completionScript(shell, path string) string {
+	if shell != "fish" { // complete -C takes a command line, which is parsed again
+		path = shellJoin(path)
+	}
+	return strings.ReplaceAll(shells[shell], "PATH", shellJoin(path))
 }
 
 // AutocompleteArgs completes the arguments of the command.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -66,6 +67,18 @@ func TestCompletionScripts(t *testing.T) {
 	}
 	run(t, nil, "completion", "csh").expect(t, exitMisuse, nil, []string{"specify a shell: bash, zsh or fish"})
 	run(t, nil, "completion").expect(t, exitMisuse, nil, []string{"specify a shell: bash, zsh or fish"})
+}
+
+func TestCompletionWithSpaceInPath(t *testing.T) {
+	program := filepath.Join(t.TempDir(), "my program")
+	if err := os.WriteFile(program, []byte("#!/bin/sh\necho members\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	script := `complete() { compgen "$1" "$2"; }; ` + completionScript("bash", program) // compgen runs what complete would register
+	out, err := exec.CommandContext(t.Context(), testutil.Program(t, "bash", "bash"), "-c", script).CombinedOutput()
+	if !strings.HasSuffix(string(out), "members\n") {
+		t.Errorf("%v: %s", err, out)
+	}
 }
 
 // A .zshrc need not load the completion system before.
