@@ -248,8 +248,8 @@ func (c *jobRun) backfill(ctx context.Context) error {
 // runOne runs one firing, waits for its end, and describes the result.
 func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok bool) {
 	start, err := c.start(ctx, at)
-	switch {
-	case api.StatusOf(err) == http.StatusConflict && strings.Contains(err.Error(), "has run"):
+	switch refusal, ok := errors.AsType[*api.Error](err); {
+	case ok && refusal.StatusCode == http.StatusConflict && strings.HasSuffix(refusal.Message(), "has run, or another node is running it"):
 		return "has run", true
 	case err != nil:
 		c.report(err)

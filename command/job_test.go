@@ -162,6 +162,11 @@ func TestJobRunSaysWhatCameOfIt(t *testing.T) {
 	run(t, env, "job", "run", "held").expect(t, exitFailed, nil, []string{`error: held did not start: an instance\x1b[1m runs`, "hint: yacron2 why held "})
 }
 
+func TestBackfillOfRefusedFiring(t *testing.T) {
+	env := runningAgent(t, "jobs: [{name: check what has run, command: exit 0, schedule: '@daily', enabled: false}]\n")
+	run(t, env, "job", "run", "check what has run", "-from=2026-02-01", "-to=2026-02-01").expect(t, exitFailed, []string{"was not started"}, []string{"is disabled"})
+}
+
 func TestSecondsText(t *testing.T) {
 	for seconds, want := range map[float64]string{0: "0s", 0.0123: "12ms", 0.9: "900ms", 1.26: "1.3s", 59.94: "59.9s", 61.4: "1m1s", 7322: "2h2m2s"} {
 		if got := secondsText(&seconds); got != want {
