@@ -5,9 +5,12 @@ package command
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -339,6 +342,43 @@ func TestAgentRunsJobs(t *testing.T) {
 	run(t, env, "job", "run", "clean-up").expect(t, exitFailed, nil, []string{`no job "clean-up", did you mean "clean up"?`})
 	p.signal(syscall.SIGTERM)
 	p.exits(exitOK)
+}
+
+// A follower that is behind gets the rest of a run, also if a newer run has replaced its lines in memory.
+func TestFollowerOfEarlierRun(t *testing.T) {
+	for _, tt := range []struct {
+		name, settings string
+		after, want    int // numbers of the last line that was read, and of the next one that is kept
+	}{
+		{"in the history", "", 148, 149},
+		{"not kept", "", 5, 51},
+		{"stored", "dataDir: " + t.TempDir(), 5, 6},
+		{"from the start", "", 0, 51},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			env := runningAgent(t, tt.settings+"\njobs: [{name: a, command: seq 150, captureStdout: true, schedule: '0 3 1 1 * 2098'}]\n")
+			for range 2 {
+				run(t, env, "job", "run", "-wait", "a").expect(t, exitOK, []string{"150\n"}, nil)
+			}
+			var runs api.Runs
+			if err := json.Unmarshal([]byte(run(t, env, "job", "history", "-format=json", "a").out), &runs); err != nil {
+				t.Fatal(err)
+			}
+			id := runs.Runs[0].ID
+			r, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+env[envAddress]+"/jobs/a/runs/"+id+"/logs", nil)
+			r.Header, r.Close = http.Header{"Authorization": {"Bearer read"}, "Last-Event-Id": {fmt.Sprint(id, "-", tt.after)}}, true
+			answer, err := new(http.Transport).RoundTrip(r)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer answer.Body.Close()
+			body, err := io.ReadAll(answer.Body)
+			first := fmt.Sprintf("id: %s-%d\nevent: line\ndata: {\"stream\":\"stdout\",\"line\":\"%[2]d\"", id, tt.want)
+			if n := strings.Count(string(body), "event: line"); !strings.HasPrefix(string(body), first) || n != 151-tt.want {
+				t.Errorf("%d lines, %v: %.200s", n, err, body)
+			}
+		})
+	}
 }
 
 func TestAgentDoesNotStart(t *testing.T) {

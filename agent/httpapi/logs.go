@@ -192,17 +192,32 @@ func (t Tail) Read(d *scheduler.Dispatcher, records History, stored *output.Stor
 	if log != nil {
 		return t.fillGap(tailOf(log, t.After), stored)
 	}
-	out := TailLines{After: t.After, Ended: !pending}
-	if pending || t.After > 0 {
-		return out
+	if pending {
+		return TailLines{After: t.After}
 	}
-	if isRunOf(records, t.Job, t.Run) {
-		out.Lines, _ = records.Output(t.Job, t.Run) // what can't be read is left out
+	return t.fillGap(t.rest(records, stored), stored)
+}
+
+// rest returns the last lines of a run that is no longer in memory, without those that were read.
+func (t Tail) rest(records History, stored *output.Store) TailLines {
+	var last []history.Line
+	var total uint64 // 0 also if it is not known
+	runs := records.ClusterRuns(t.Job, 2*shownRuns)
+	// The history keeps output by ID alone, so the run must be one of this job.
+	if i := slices.IndexFunc(runs, func(r history.Run) bool { return r.ID == t.Run }); i >= 0 {
+		total, _ = runs[i].Printed()
+		last, _ = records.Output(t.Job, t.Run) // what can't be read is left out
 	}
-	if len(out.Lines) == 0 {
-		out.Lines = stored.Last(t.Job, t.Run)
+	if total == 0 && t.After > 0 { // the lines have no numbers
+		return TailLines{After: t.After, Ended: true}
 	}
-	return out
+	if len(last) == 0 {
+		last = stored.Last(t.Job, t.Run)
+	}
+	count := uint64(len(last))
+	first := total - min(total, count) // how many lines precede them
+	after := max(t.After, first)
+	return TailLines{Lines: last[min(count, after-first):], After: after, Ended: true}
 }
 
 // fillGap replaces an answer by stored lines if a follower has fallen behind the lines in memory.
@@ -243,11 +258,6 @@ func tailOf(log *run.Log, after uint64) (out TailLines) {
 		out.Lines = append(out.Lines, history.Line(line))
 	}
 	return out
-}
-
-// isRunOf reports whether an ended run belongs to a job. The output of a run is stored by its ID alone.
-func isRunOf(records History, job, id string) bool {
-	return slices.ContainsFunc(records.ClusterRuns(job, 2*shownRuns), func(r history.Run) bool { return r.ID == id })
 }
 
 // runLogs streams the output of one run of any node until it ends: its last lines, or with all=true all of them.
