@@ -35,16 +35,12 @@ func (rt router) serve(w response, r *http.Request) error {
 		}
 		path[i] = text
 	}
-	method := r.Method
-	if method == http.MethodHead {
-		method = http.MethodGet
-	}
 	var allow []string
 	for _, route := range rt {
 		if !route.matches(path) || route.on != nil && !route.on() {
 			continue
 		}
-		if method != route.method {
+		if !route.takes(r.Method) {
 			allow = append(allow, strings.Replace(route.method, "GET", "GET,HEAD", 1))
 			continue
 		}
@@ -80,8 +76,13 @@ func (rt router) serve(w response, r *http.Request) error {
 // needsAdmin reports whether a request is for a route of scope admin.
 func (rt router) needsAdmin(r *http.Request) bool {
 	path := strings.Split(r.URL.EscapedPath(), "/")
-	i := slices.IndexFunc(rt, func(route route) bool { return route.method == r.Method && route.matches(path) })
+	i := slices.IndexFunc(rt, func(route route) bool { return route.takes(r.Method) && route.matches(path) })
 	return i >= 0 && rt[i].scope == scopeAdmin
+}
+
+// takes reports whether the route is for a method.
+func (r route) takes(method string) bool {
+	return method == r.method || method == http.MethodHead && r.method == http.MethodGet
 }
 
 // matches compares the segments of a path with the pattern.

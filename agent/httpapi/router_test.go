@@ -60,3 +60,11 @@ func TestRouter(t *testing.T) {
 		})
 	}
 }
+
+func TestHeadNeedsAdminLikeGet(t *testing.T) {
+	for _, method := range []string{http.MethodGet, http.MethodHead} {
+		if !routes(Config{}).needsAdmin(httptest.NewRequest(method, "/cluster/invitations", nil)) {
+			t.Errorf("root may not use %s", method)
+		}
+	}
+}
