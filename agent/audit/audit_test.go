@@ -308,3 +308,17 @@ func TestAuditProperty(t *testing.T) {
 		}
 	})
 }
+
+// BenchmarkLargeCluster audits a job after a rolling restart of 97 nodes.
+func BenchmarkLargeCluster(b *testing.B) {
+	w := newWorld()
+	for n := range 97 {
+		w.load(0.5, Fresh, every(1), fmt.Sprint(n))
+		w.load(1+float64(n)/10, Stopped, every(1), fmt.Sprint(n))
+		w.load(1.05+float64(n)/10, Started, every(1), fmt.Sprint(n))
+	}
+	timeline := NewTimeline(w.loads, w.sets, at(w.now))
+	for b.Loop() {
+		timeline.eras("tick", timeline.cluster)
+	}
+}

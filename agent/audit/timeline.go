@@ -54,7 +54,23 @@ type tenure struct {
 // segment is a time in which the same agents were running, with the same sets.
 type segment struct {
 	span
-	sets []string // in the order in which they were loaded
+	sets []share // in the order in which they were last loaded
+}
+
+// share is how many agents have a set.
+type share struct {
+	set    string
+	agents int
+}
+
+// add counts an agent that has loaded a set after the others.
+func (s *segment) add(set string) {
+	agents := 1
+	if i := slices.IndexFunc(s.sets, func(other share) bool { return other.set == set }); i >= 0 {
+		agents += s.sets[i].agents
+		s.sets = slices.Delete(s.sets, i, i+1)
+	}
+	s.sets = append(s.sets, share{set, agents})
 }
 
 // NewTimeline returns the timeline up to now. sets has the sets by ID; some may be missing.
@@ -129,7 +145,7 @@ func segments(tenures []tenure) []segment {
 	}
 	for _, t := range tenures {
 		for i, _ := slices.BinarySearch(edges, t.first); i < len(list) && list[i].last <= t.last; i++ {
-			list[i].sets = append(list[i].sets, t.set)
+			list[i].add(t.set)
 		}
 	}
 	return list
@@ -146,7 +162,7 @@ func (t *Timeline) Began() time.Time {
 // Unknown returns the periods in which no set of any running agent is known.
 func (t *Timeline) Unknown() (periods []Period) {
 	for _, s := range t.cluster.segments {
-		if len(s.sets) > 0 && !slices.ContainsFunc(s.sets, func(id string) bool { return t.sets[id] != nil }) {
+		if len(s.sets) > 0 && !slices.ContainsFunc(s.sets, func(of share) bool { return t.sets[of.set] != nil }) {
 			periods = append(periods, Period{time.Unix(s.first, 0), time.Unix(s.last, 0)})
 		}
 	}
@@ -194,31 +210,24 @@ func (t *Timeline) eras(job string, s *scope) (eras []era, changes []span) {
 	return eras, changes
 }
 
-// vote returns the definition that most sets have, or else the newest. It is zero if all lack the job: nodes without
+// vote returns the definition that most agents have, or else the newest. It is zero if all lack the job: nodes without
 // it may have no vote yet.
-func (t *Timeline) vote(job string, s *scope, sets []string) (winner era, disputed bool) {
-	var known []Definition
-	for _, id := range sets {
-		switch d := t.sets[id][job]; {
-		case t.sets[id] == nil:
-		case (d.Backend != "") == (s.node == ""):
-			known = append(known, d)
-		default: // it belongs to another scope
-			known = append(known, Definition{})
+func (t *Timeline) vote(job string, s *scope, sets []share) (winner era, disputed bool) {
+	votes := make(map[Definition]int)
+	agents, most, strict := 0, 0, true
+	for _, of := range sets {
+		if agents += of.agents; t.sets[of.set] == nil {
+			continue
 		}
-	}
-	most, strict := 0, true
-	for _, d := range known {
-		votes := 0
-		for _, other := range known {
-			if other == d {
-				votes++
-			}
+		d := t.sets[of.set][job]
+		if (d.Backend != "") != (s.node == "") { // it belongs to another scope
+			d = Definition{}
 		}
-		if strict = strict && d.Leader; votes >= most && (d != Definition{} || votes == len(known)) {
-			most, winner.Definition = votes, d
+		votes[d] += of.agents
+		if strict = strict && d.Leader; votes[d] >= most && d != (Definition{}) {
+			most, winner.Definition = votes[d], d
 		}
 	}
 	winner.strict = strict && most > 0
-	return winner, most < len(sets)
+	return winner, cmp.Or(most, votes[Definition{}]) < agents
 }
