@@ -194,7 +194,7 @@ func startingPoints(chain *api.Chain, from string) (steps []api.Step) {
 		switch {
 		case slices.ContainsFunc(s.After, func(name string) bool { return repeated[name] }):
 			repeated[s.Name] = true
-		case s.Name == from, s.Name == chain.DAG+"."+from,
+		case s.Name == from, chain.DAG != "" && s.Name == chain.DAG+"."+from,
 			from == "" && slices.Contains([]string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown}, s.State):
 			steps, repeated[s.Name] = append(steps, s), true
 		}

@@ -13,6 +13,8 @@ func TestChainShowAndRetry(t *testing.T) {
 		"/jobs/dump/chain": api.Chain{Name: "dump", Firing: api.At(noon), Steps: []api.Step{
 			{Name: "dump", State: api.StepSucceeded},
 			{Name: "check", After: []string{"dump"}, State: api.StepUnknown},
+			{Name: ".", After: []string{"dump"}, State: api.StepSucceeded},
+			{Name: ".x", After: []string{"dump"}, State: api.StepSucceeded},
 			{Name: "mail", After: []string{"dump"}, State: api.StepSucceeded},
 			{Name: "tidy", After: []string{"check", "dump"}, State: api.StepFailed},
 		}},
@@ -21,6 +23,21 @@ func TestChainShowAndRetry(t *testing.T) {
 	run(t, env, "chain", "show", "dump").expect(t, exitOK, []string{"\ndump ", "\n├─ check ", "\n│  └─ tidy (also after dump) ", "\n└─ mail "}, nil)
 	run(t, env, "chain", "retry", "dump").expect(t, exitOK, []string{"Started check on b"}, nil) // tidy follows by itself
 	run(t, env, "chain", "retry", "dump", "-from", "x").expect(t, exitFailed, nil, []string{"x is not a job of this chain"})
+}
+
+func TestChainRunChecksAllParametersFirst(t *testing.T) {
+	env := runningAgent(t, "dataDir: "+t.TempDir()+`
+jobs:
+  - {name: a, command: exit 0, schedule: '0 3 1 1 * 2098', parameters: [{name: A, default: x, values: [x, y]}]}
+  - {name: b, command: exit 0, schedule: '0 3 1 1 * 2098', parameters: [{name: B, default: x}]}
+  - {name: c, command: exit 0, schedule: '0 3 1 1 * 2098'}
+  - {name: last, command: exit 0, after: [a, b, c]}
+`)
+	run(t, env, "chain", "run", "a", "-set", "A=z").expect(t, exitFailed, nil, []string{"A must be one of x, y"})
+	run(t, env, "chain", "run", "a", "-set", "C=y").expect(t, exitFailed, nil, []string{"parameter C"})
+	run(t, env, "actions", "-action=start").expect(t, exitOK, []string{"No actions"}, nil)
+	run(t, env, "chain", "run", "a", "-set", "A=y", "-set", "B=y").expect(t, exitOK, []string{"Started a"}, []string{"-set applies to"})
+	run(t, env, "actions", "-action=start").expect(t, exitOK, []string{"a new round; with A;", "a new round; with B;", "a new round; run"}, nil)
 }
 
 func TestNextShowsWhatIsOwed(t *testing.T) {

@@ -216,6 +216,11 @@ func (h *orderRoutes) startAll(w response, r *http.Request, orders ...Order) err
 		}
 		orders[i].Parameters = request.Parameters
 	}
+	if len(orders) > 1 {
+		if err := h.divideParameters(orders); err != nil {
+			return err
+		}
+	}
 	answers, errs := make([]api.Start, len(orders)), make([]error, len(orders))
 	var wg sync.WaitGroup
 	for i, o := range orders {
@@ -224,6 +229,35 @@ func (h *orderRoutes) startAll(w response, r *http.Request, orders ...Order) err
 	wg.Wait()
 	failed := slices.IndexFunc(answers, func(a api.Start) bool { return a.State == api.StartFailed })
 	return h.respondOrder(w, r, answers[max(0, failed)], cmp.Or(errs...))
+}
+
+// divideParameters leaves each order with the values for its own job. It checks them before any job starts, because
+// the refusal of one job would not stop the others.
+func (h *orderRoutes) divideParameters(orders []Order) error {
+	unknown := make(map[string]string)
+	for _, o := range orders {
+		maps.Copy(unknown, o.Parameters)
+	}
+	for i, o := range orders {
+		job, ok := h.dispatcher.Job(o.Job)
+		if !ok {
+			return errNotFound
+		}
+		orders[i].Parameters = make(map[string]string)
+		for _, p := range job.Job.Parameters {
+			if value, set := o.Parameters[p.Name]; set {
+				if err := p.Check(value); err != nil {
+					return badRequest(err.Error())
+				}
+				orders[i].Parameters[p.Name] = value
+				delete(unknown, p.Name)
+			}
+		}
+	}
+	if len(unknown) > 0 {
+		return badRequest("no first job of the chain has the parameter " + slices.Sorted(maps.Keys(unknown))[0])
+	}
+	return nil
 }
 
 // respondOrder answers with the result of an order. A request that names no node gets a body only if it asks for JSON.
