@@ -24,10 +24,12 @@ type actionLog struct {
 	store account.Actions
 }
 
-// record logs and stores a request that was carried out.
-func (l actionLog) record(r *http.Request, a api.Action) {
-	l.logRequest(r, cmp.Or(a.Job, a.Match))
-	l.keep(r, a, nil)
+// record is keep, and also logs a request that was carried out.
+func (l actionLog) record(r *http.Request, a api.Action, err error) {
+	if err == nil {
+		l.logRequest(r, cmp.Or(a.Job, a.Match))
+	}
+	l.keep(r, a, err)
 }
 
 // keep stores a request, unless err refuses it. After other errors, such as a client that has left, it may

@@ -67,7 +67,7 @@ func (h *applyRoutes) apply(w response, r *http.Request) error {
 	if signed.Note != "" {
 		detail += ": " + signed.Note
 	}
-	h.actions.record(r, api.Action{Action: "apply", Detail: detail})
+	h.actions.record(r, api.Action{Action: "apply", Detail: detail}, nil)
 	return w.json(result)
 }
 

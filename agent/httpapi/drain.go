@@ -74,12 +74,15 @@ func (h *clusterRoutes) jobsThatNeed(view *election.View, node string) (names []
 func (h *clusterRoutes) changeDrains(w response, r *http.Request, action, node string, change func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(r.Context(), drainTimeout)
 	defer cancel()
-	if err := change(ctx); errors.Is(err, drain.ErrTooMany) {
+	err := change(ctx)
+	if errors.Is(err, drain.ErrTooMany) {
 		return conflict(err.Error())
 	} else if err != nil {
-		return unavailable("the cluster has not confirmed the change, which may still take effect: " + err.Error())
+		err = unavailable("the cluster has not confirmed the change, which may still take effect: " + err.Error())
 	}
-	h.actions.record(r, api.Action{Action: action, Target: node})
+	if h.actions.record(r, api.Action{Action: action, Target: node}, err); err != nil {
+		return err
+	}
 	return w.json(api.DrainResult{Node: node, Drained: h.apiDrains(r)})
 }
 

@@ -48,15 +48,15 @@ func changeOfMembers[T any](h *memberRoutes, keys string, change func(*http.Requ
 			return unavailable(err.Error())
 		}
 		answer, action, err := change(r, request)
-		switch {
-		case errors.As(err, new(roster.Refusal)):
+		if errors.As(err, new(roster.Refusal)) {
 			return conflict(err.Error())
-		case err != nil:
-			return unavailable(err.Error())
-		case action.Action != "":
-			h.actions.record(r, action)
+		} else if err != nil {
+			err = unavailable(err.Error())
 		}
-		return w.json(answer)
+		if action.Action != "" {
+			h.actions.record(r, action, err)
+		}
+		return w.result(answer, err)
 	}
 }
 

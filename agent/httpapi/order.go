@@ -283,6 +283,6 @@ func (h *orderRoutes) cancel(w response, r *http.Request) error {
 
 // testReports sends a test to each receiver that a job has for its reports.
 func (h *orderRoutes) testReports(w response, r *http.Request, job scheduler.JobStatus) error {
-	h.actions.record(r, api.Action{Action: "test-reports", Job: job.Job.Name})
+	h.actions.record(r, api.Action{Action: "test-reports", Job: job.Job.Name}, nil)
 	return w.json(h.sendTests(r.Context(), job.Job))
 }

@@ -51,7 +51,7 @@ func (h *pauseRoutes) pause(w response, r *http.Request) error {
 	} else if err != nil {
 		return jobError(p.Job, err)
 	}
-	h.actions.record(r, pauseAction(p, false, h.local.name()))
+	h.actions.record(r, pauseAction(p, false, h.local.name()), nil)
 	h.events.PauseChanged(p, false)
 	return w.json(answer)
 }
@@ -120,7 +120,7 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 	if err != nil {
 		return jobError(p.Job, err)
 	}
-	h.actions.record(r, pauseAction(p, over, ""))
+	h.actions.record(r, pauseAction(p, over, ""), nil)
 	answer := api.ClusterPause{Unreached: unreached}
 	if !over {
 		p.Everywhere = true

@@ -28,7 +28,7 @@ func (h *archiveRoutes) saveSnapshot(w response, r *http.Request) error {
 		h.log.Warn("the snapshot is incomplete", "error", err)
 		panic(http.ErrAbortHandler) // the only way to tell the client after the status was sent
 	}
-	h.actions.record(r, api.Action{Action: "snapshot"})
+	h.actions.record(r, api.Action{Action: "snapshot"}, nil)
 	return nil
 }
 
@@ -43,7 +43,7 @@ func (h *archiveRoutes) restoreSnapshot(w response, r *http.Request) error {
 	case err != nil:
 		return unavailable("only a part of the snapshot was restored: " + err.Error())
 	}
-	h.actions.record(r, api.Action{Action: "restore", Detail: fmt.Sprintf("%d of %d records added", n.Added, n.Records)})
+	h.actions.record(r, api.Action{Action: "restore", Detail: fmt.Sprintf("%d of %d records added", n.Added, n.Records)}, nil)
 	return w.json(api.Restored(n))
 }
 
