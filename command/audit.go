@@ -54,7 +54,7 @@ func printAudit(e Env, a *api.Audit) {
 		sum.Due, sum.Unaccounted, sum.Twice = sum.Due+j.Due, sum.Unaccounted+j.Unaccounted, sum.Twice+j.Twice
 		rows = append(rows, []string{j.Name, number(j.Due), number(j.Ran), causesText(j.Skipped), causesText(j.Missed), number(j.Unknown), number(j.Unaccounted), number(j.Twice)})
 		for _, f := range j.Findings {
-			findings = append(findings, []string{f.Kind, j.Name + prefixed(" on ", f.Node), countedSpan(f.First, f.Last, f.Count), strings.Join(f.Runs, ", ")})
+			findings = append(findings, []string{f.Kind, j.Name + prefixed(" on ", f.Node), firingsText(f.First, f.Last, f.Count), strings.Join(f.Runs, ", ")})
 		}
 	}
 	e.printSection([]string{"JOB", "DUE", "RAN", "SKIPPED", "MISSED", "UNKNOWN", "UNACCOUNTED", "RAN TWICE"}, rows)
@@ -78,10 +78,6 @@ func causesText(causes map[string]int64) string {
 	return strings.Join(each(slices.Sorted(maps.Keys(causes)), func(cause string) string { return fmt.Sprint(causes[cause], " ", cause) }), ", ")
 }
 
-func countedSpan(first, last api.Instant, n int64) string {
-	return spanText(first, last) + textIf(n > 1, fmt.Sprintf(" (%d)", n))
-}
-
 // notJudgedRows returns a row for each period and reason, which many jobs may share.
 func notJudgedRows(a *api.Audit) [][]string {
 	rows := each(a.NotJudged, func(p api.AuditPeriod) []string { return []string{spanText(p.From, p.To), "all", p.Reason} })
@@ -89,7 +85,7 @@ func notJudgedRows(a *api.Audit) [][]string {
 	jobs := make(map[[2]string][]string)
 	for _, j := range a.Jobs {
 		for _, p := range j.NotJudged {
-			key := [2]string{countedSpan(p.From, p.To, p.Count), p.Reason}
+			key := [2]string{firingsText(p.From, p.To, p.Count), p.Reason}
 			if jobs[key] == nil {
 				order = append(order, key)
 			}

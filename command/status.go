@@ -192,7 +192,7 @@ func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 			add(&s.Failing, "on "+strings.Join(j.FailingOn, ", ")+prefixed(": ", j.LastError))
 		}
 		if m := j.Missed; m != nil && (j.Enabled || m.Code == "disabled") {
-			add(&s.Missed, countedSpan(m.First, m.Firing, m.Count)+": "+m.Reason)
+			add(&s.Missed, firingsText(m.First, m.Firing, m.Count)+": "+m.Reason)
 		}
 		if len(j.Overdue) > 0 {
 			add(&s.Overdue, "beyond its "+strings.Join(j.Overdue, ", "))
