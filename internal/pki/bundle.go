@@ -23,18 +23,20 @@ type Bundle struct {
 // comments: a truncated, corrupt or unknown block is an error.
 func ParseBundle(data []byte) (*Bundle, error) {
 	b := &Bundle{}
-	for {
-		block, rest := pem.Decode(data)
-		if block == nil {
-			break
+	skipped := 0 // blocks that begin, and that pem.Decode does not return
+	for line := range bytes.Lines(data) {
+		if uncommented, _, _ := bytes.Cut(line, []byte("#")); bytes.Contains(uncommented, []byte("-----BEGIN")) {
+			skipped++
 		}
-		data = rest
+	}
+	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
 		if err := b.add(block); err != nil {
 			return nil, err
 		}
+		skipped--
 	}
 	switch {
-	case bytes.Contains(data, []byte("-----BEGIN")):
+	case skipped > 0:
 		return nil, errors.New("truncated PEM block")
 	case len(b.Certificates)+len(b.Keys) == 0:
 		return nil, errors.New("no PEM certificate or private key found")

@@ -25,7 +25,7 @@ func keyPEM(t testing.TB, p *Pair) []byte {
 func TestParseBundle(t *testing.T) {
 	ca := newCA(t, "ours")
 	leaf := issue(t, ca, CertOptions{CommonName: "a", DNSNames: []string{"a"}})
-	text := slicesOf([]byte("a comment\n"), leaf.CertPEM(), ca.CertPEM(), keyPEM(t, leaf), []byte("\nthe end\n"))
+	text := slicesOf([]byte("a comment\n"), leaf.CertPEM(), ca.CertPEM(), keyPEM(t, leaf), []byte("\n# -----BEGIN CERTIFICATE-----\nthe end\n"))
 	b, err := ParseBundle(text)
 	if err != nil {
 		t.Fatal(err)
@@ -86,6 +86,12 @@ func TestParseBundleRefuses(t *testing.T) {
 	} {
 		if b, err := ParseBundle(text); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got %+v, %v, want %q", b, err, want)
+		}
+	}
+	// The standard library skips these.
+	for _, damaged := range [][]byte{slicesOf(whole[:len(whole)/2], []byte("\n")), bytes.Replace(whole, []byte("\nMI"), []byte("\n!I"), 1), slicesOf([]byte("\ufeff"), whole)} {
+		if _, err := ParseBundle(slicesOf(damaged, whole)); err == nil {
+			t.Errorf("no error for %q before a valid block", damaged)
 		}
 	}
 	legacy := pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Headers: map[string]string{"Proc-Type": "4,ENCRYPTED", "DEK-Info": "AES-128-CBC,00"}, Bytes: []byte("x")})

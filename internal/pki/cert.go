@@ -71,7 +71,7 @@ func LoadCA(certFile, keyFile string) (*CA, error) {
 	if !ok {
 		return nil, fmt.Errorf("%s: key type %T cannot sign", keyFile, loaded.PrivateKey)
 	}
-	if !loaded.Leaf.IsCA || loaded.Leaf.KeyUsage&x509.KeyUsageCertSign == 0 {
+	if !loaded.Leaf.IsCA || !maySign(loaded.Leaf) {
 		return nil, fmt.Errorf("%s: %w", certFile, ErrNotCA)
 	}
 	return &CA{Pair: Pair{Certificate: loaded.Leaf, Key: key}}, nil

@@ -44,7 +44,7 @@ func Check(cert *x509.Certificate, use Use, now time.Time) []string {
 		bad("it is not valid before %s", cert.NotBefore.UTC().Format(time.RFC3339))
 	}
 	if cert.IsCA {
-		if cert.KeyUsage != 0 && cert.KeyUsage&x509.KeyUsageCertSign == 0 {
+		if !maySign(cert) {
 			bad("it is a CA without the key usage to sign certificates")
 		}
 		return problems
@@ -58,6 +58,11 @@ func Check(cert *x509.Certificate, use Use, now time.Time) []string {
 		}
 	}
 	return problems
+}
+
+// maySign reports whether the key usages of a CA allow it to sign certificates. Having none allows all.
+func maySign(ca *x509.Certificate) bool {
+	return ca.KeyUsage == 0 || ca.KeyUsage&x509.KeyUsageCertSign != 0
 }
 
 // Allows reports whether a certificate permits an extended key usage.

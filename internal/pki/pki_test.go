@@ -104,6 +104,23 @@ func TestLeafCanNotSign(t *testing.T) {
 	}
 }
 
+// "openssl req -x509" makes a CA without key usages, which allows all.
+func TestLoadCAFollowsKeyUsage(t *testing.T) {
+	certFile, keyFile := filepath.Join(t.TempDir(), "ca.pem"), filepath.Join(t.TempDir(), "ca-key.pem")
+	for usage, want := range map[x509.KeyUsage]error{0: nil, x509.KeyUsageDigitalSignature: ErrNotCA} {
+		pair, err := sign(&x509.Certificate{NotBefore: epoch, NotAfter: epoch.AddDate(1, 0, 0), IsCA: true, BasicConstraintsValid: true, KeyUsage: usage}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := pair.Write(certFile, keyFile, true); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := LoadCA(certFile, keyFile); !errors.Is(err, want) {
+			t.Errorf("key usage %d: got %v, want %v", usage, err, want)
+		}
+	}
+}
+
 func TestKeysAndSerials(t *testing.T) {
 	ca := newCA(t, "ours")
 	seen := map[string]bool{ca.Certificate.SerialNumber.String(): true}
