@@ -8,7 +8,6 @@ import (
 
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/retry"
 )
 
@@ -93,7 +92,8 @@ func (n *Node) sync(ctx context.Context) error {
 		}
 		n.failure = err
 	}
-	changed := n.changed
+	h = n.agreed // a later version may have become the current one meanwhile
+	changed, loadsAgreed := n.changed, n.shelf.isCurrent(h.Hash)
 	n.changed = false
 	n.mu.Unlock()
 	if !changed {
@@ -105,7 +105,7 @@ func (n *Node) sync(ctx context.Context) error {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if err == nil && h == n.agreed {
+	if loadsAgreed && h == n.agreed {
 		n.failure = failure
 	}
 	return err
@@ -113,7 +113,7 @@ func (n *Node) sync(ctx context.Context) error {
 
 // adopt makes the version that a head names the current one.
 func (n *Node) adopt(ctx context.Context, h head) error {
-	if current, _, damage := n.shelf.newest(); h.Version == 0 || damage == nil && current.Signed != nil && current.Hash == h.Hash {
+	if h.Version == 0 || n.shelf.isCurrent(h.Hash) {
 		return nil
 	}
 	s, from, err := n.find(ctx, h.Hash)
@@ -133,11 +133,11 @@ func (n *Node) adopt(ctx context.Context, h head) error {
 	return n.advance(v)
 }
 
-// advance makes a stored version the current one, unless that is the same or newer.
+// advance makes a stored version the current one, unless that is the same or newer. The next sync reloads.
 func (n *Node) advance(v version) error {
 	n.moving.Lock()
 	defer n.moving.Unlock()
-	if current, _, damage := n.shelf.newest(); damage == nil && current.Signed != nil && current.Hash == v.Hash {
+	if n.shelf.isCurrent(v.Hash) {
 		return nil
 	}
 	if err := n.follows(v.Signed); err != nil {
@@ -154,7 +154,6 @@ func (n *Node) advance(v version) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.changed = true
-	notify.Send(n.wake)
 	return nil
 }
 

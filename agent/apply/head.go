@@ -68,14 +68,16 @@ func (n *Node) awaitsCommit(v version) bool {
 	return err == nil && v.Cluster == id && time.Now().Before(v.Deadline) && n.follows(v.Signed) == nil
 }
 
-// learn notes the agreed head.
+// learn notes the agreed head, and starts a sync if there is work for one.
 func (n *Node) learn(h head) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if h != n.agreed || n.changed {
+		notify.Send(n.wake)
+	}
 	if h != n.agreed {
 		n.agreed, n.failure = h, nil
 		n.window.close(time.Now())
-		notify.Send(n.wake)
 	}
 }
 

@@ -130,6 +130,26 @@ func TestNodeVerifiesWhatPeersOffer(t *testing.T) {
 	}
 }
 
+// The next version is committed while the node still fetches the one before.
+func TestFailedReloadOfALaterVersionIsReported(t *testing.T) {
+	t.Parallel()
+	n := newTestNode(t, t.TempDir(), newKey())
+	first := n.next(n.key, time.Now(), nil)
+	second := n.next(n.key, time.Now(), func(s *bundle.Statement) { s.Version, s.Previous = 2, must(bundle.Parse(first)).Hash })
+	v, ask := must(n.admit(second)), n.cfg.Ask
+	n.cfg.Ask = func(ctx context.Context, node string, q Request) (Reply, error) {
+		if err := errors.Join(n.receive(v, second.Content), keeper{n.Node}.Agreed(headOf(v.Signed).encode())); err != nil {
+			t.Error(err)
+		}
+		return ask(ctx, node, q)
+	}
+	n.cfg.Reload = func(context.Context) error { return errors.New("no such account") }
+	_ = n.follow(t.Context(), first) // it is outdated
+	if err := n.sync(t.Context()); err != nil || !strings.Contains(n.Trouble(), "version 2 of the applied jobs is not in effect: no such account") {
+		t.Errorf("%v, with the trouble %q", err, n.Trouble())
+	}
+}
+
 func TestApplyRejects(t *testing.T) {
 	t.Parallel()
 	n, now := newTestNode(t, t.TempDir(), newKey()), time.Now()

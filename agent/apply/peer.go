@@ -78,8 +78,7 @@ func (n *Node) state() Reply {
 	defer n.mu.Unlock()
 	r.Agreed = n.agreed
 	// A reload that failed may have succeeded since.
-	current, _, damage := n.shelf.newest()
-	if inEffect := damage == nil && current.Signed != nil && current.Hash == n.agreed.Hash && current.Version == r.Version; !inEffect && n.failure != nil {
+	if inEffect := n.shelf.isCurrent(n.agreed.Hash) && n.agreed.Version == r.Version; !inEffect && n.failure != nil {
 		r.Error = n.failure.Error()
 	}
 	return r

@@ -115,6 +115,12 @@ func (s *shelf) newest() (version, *config.Bundle, error) {
 	return s.current, s.files, s.damage
 }
 
+// isCurrent reports whether the version with a hash is the current one, and its files can be read.
+func (s *shelf) isCurrent(hash string) bool {
+	current, _, damage := s.newest()
+	return damage == nil && current.Signed != nil && current.Hash == hash
+}
+
 // get returns a version by its hash.
 func (s *shelf) get(hash string) (version, bool) {
 	s.mu.Lock()
