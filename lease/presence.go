@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -28,6 +30,7 @@ const (
 
 // beat is the value of a node's heartbeat key.
 type beat struct {
+	Node     string      `json:"node,omitempty"` // if the key has only the hash of the name
 	Holder   core.Holder `json:"holder"`
 	Instance string      `json:"instance"`
 	Tags     []string    `json:"tags,omitempty"`
@@ -37,9 +40,18 @@ type beat struct {
 	Count    uint64      `json:"n"`
 }
 
+// beatKey returns the key of a node's heartbeat, and whether that has a hash instead of a name that is too long.
+func beatKey(node string) (key string, hashed bool) {
+	if key = BeatPrefix + node; len(key) <= store.MaxKey {
+		return key, false
+	}
+	return fmt.Sprintf("%s%x", BeatPrefix, sha256.Sum256([]byte(node))), true
+}
+
 // seenBeat is a heartbeat with the time at which this process first saw it.
 type seenBeat struct {
 	beat
+	key   string
 	value []byte
 	at    time.Duration
 }
@@ -69,14 +81,14 @@ type presence struct {
 
 // saw takes the value of a heartbeat key.
 func (p *presence) saw(key string, value []byte, now time.Duration) {
-	node := strings.TrimPrefix(key, BeatPrefix)
-	before, known := p.beats[node]
-	b := seenBeat{value: value, at: now}
-	switch {
-	case bytes.Equal(value, before.value):
+	b := seenBeat{key: key, value: value, at: now}
+	if json.Unmarshal(value, &b.beat) != nil {
+		maps.DeleteFunc(p.beats, func(_ string, old seenBeat) bool { return old.key == key })
 		return
-	case json.Unmarshal(value, &b.beat) != nil:
-		delete(p.beats, node)
+	}
+	node := cmp.Or(b.Node, strings.TrimPrefix(key, BeatPrefix))
+	switch before, known := p.beats[node]; {
+	case bytes.Equal(value, before.value):
 		return
 	case b.Phase == stopped: // the sign of an earlier holder would make this one gone
 		maps.DeleteFunc(p.signs, func(_ core.Holder, s sign) bool { return s.node == node })
@@ -190,8 +202,13 @@ func (m *Manager) beat(ctx context.Context, final bool) {
 	if b.Count++; final {
 		b.Phase = stopped
 	}
-	own, value := BeatPrefix+m.cfg.Identity.NodeName, JSON(b)
 	m.mu.Unlock()
+	own, hashed := beatKey(m.cfg.Identity.NodeName)
+	stored := b
+	if hashed {
+		stored.Node = m.cfg.Identity.NodeName
+	}
+	value := JSON(stored)
 	if m.Update(ctx, []string{own}, func(string, store.Read) ([]byte, error) { return value, nil })[0] != nil {
 		return // write has logged it
 	}
@@ -209,7 +226,7 @@ func (m *Manager) dropBeats(ctx context.Context) {
 	for node, b := range m.presence.beats {
 		surplus := b.Phase == stopped && len(m.presence.beats) > maxBeats
 		if (surplus || m.clock()-b.at > beatAge) && node != m.cfg.Identity.NodeName {
-			silent[BeatPrefix+node] = b.value
+			silent[b.key] = b.value
 		}
 	}
 	if len(silent) == 0 {

@@ -148,6 +148,23 @@ func TestNodeIsBackWithAnotherJournal(t *testing.T) {
 	}
 }
 
+// A name of 256 characters can be longer than a key.
+func TestLongestNodeNameIsHeard(t *testing.T) {
+	inWorld(t, func(t *testing.T, world *memory) {
+		name := strings.Repeat("機", 255)
+		a := join(t, world, 0)
+		defer a.stop(t)
+		b := joinBy(t, world.openAs(1, Identity{NodeName: name + "b", InstanceID: "b"}), nil)
+		defer b.stop(t)
+		c := joinBy(t, world.openAs(2, Identity{NodeName: name + "c", InstanceID: "c"}), nil)
+		pass(time.Second)
+		a.hears(t, "after the start", b, c)
+		c.stop(t)
+		pass(time.Second)
+		a.hears(t, "after one has stopped", b)
+	})
+}
+
 func TestSilentHeartbeatsAreRemoved(t *testing.T) {
 	inWorld(t, func(t *testing.T, world *memory) {
 		var skipped atomic.Int64

@@ -26,7 +26,7 @@ var (
 	ErrTooLarge = errors.New("the state is too large for the store")
 )
 
-// BeatPrefix begins the key of each node's heartbeat. The node's name follows.
+// BeatPrefix begins the key of each node's heartbeat. The node's name follows, or its hash.
 const BeatPrefix = "\x00node/"
 
 // States is the part of a Store that keeps the values of [store.Store]. The Manager merges concurrent

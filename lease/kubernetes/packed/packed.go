@@ -46,8 +46,9 @@ func (t Table) Pack() (string, bool) {
 	keys := slices.Sorted(maps.Keys(t.Values))
 	plain, _ := binary.Append(nil, binary.BigEndian, t.Header) // fails only for types without a fixed size
 	plain = binary.AppendUvarint(plain, uint64(len(keys)))
-	last := ""
+	last, longest := "", 0
 	for _, key := range keys {
+		longest = max(longest, len(key))
 		shared := 0
 		for shared < min(len(key), len(last)) && key[shared] == last[shared] {
 			shared++
@@ -66,7 +67,7 @@ func (t Table) Pack() (string, bool) {
 	_ = w.Flush()
 	_, _ = w.Write(plain[names:])
 	_, _ = w.Close(), encoder.Close()
-	return text.String(), len(plain) <= maxPlain && len(keys) <= maxKeys
+	return text.String(), len(plain) <= maxPlain && len(keys) <= maxKeys && longest <= store.MaxKey
 }
 
 func appendField[T string | []byte](b []byte, field T) []byte {

@@ -45,9 +45,11 @@ func TestUnpackNoticesDamage(t *testing.T) {
 
 // A table that compresses well is refused before it becomes unreadable.
 func TestPlainSizeIsLimited(t *testing.T) {
-	text, ok := Table{Values: map[string][]byte{"a": make([]byte, maxPlain)}}.Pack()
-	if _, err := Unpack(text); ok || err == nil {
-		t.Errorf("Pack: %t, Unpack: %v", ok, err)
+	for key, value := range map[string][]byte{"a": make([]byte, maxPlain), strings.Repeat("a", store.MaxKey+1): {1}} {
+		text, ok := Table{Values: map[string][]byte{key: value}}.Pack()
+		if _, err := Unpack(text); ok || err == nil {
+			t.Errorf("a key of %d bytes: Pack: %t, Unpack: %v", len(key), ok, err)
+		}
 	}
 }
 
