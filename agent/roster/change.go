@@ -53,15 +53,20 @@ func (n *Node) change(ctx context.Context, edit func(*Roster) error) error {
 	return err
 }
 
-// try is one attempt of change.
+// try is one attempt of change. edit gets only a roster that has this node.
 func (n *Node) try(ctx context.Context, edit func(*Roster) error) error {
-	if _, err := n.voter(); err != nil {
+	s, err := n.voter()
+	if err != nil {
 		return err
 	}
-	_, err := n.setting.Update(ctx, func(value []byte) ([]byte, error) {
+	removed := false
+	_, err = n.setting.Update(ctx, func(value []byte) ([]byte, error) {
 		r := decode(value)
 		if r == nil {
 			return nil, errors.New("the stored member list cannot be read")
+		}
+		if removed = r.byKey(s.self) == nil; removed {
+			return value, nil // without an error, so that this node learns it
 		}
 		if err := edit(r); err != nil {
 			return nil, err
@@ -71,6 +76,9 @@ func (n *Node) try(ctx context.Context, edit func(*Roster) error) error {
 		}
 		return r.encode(), nil
 	})
+	if err == nil && removed {
+		return errRemoved
+	}
 	return err
 }
 

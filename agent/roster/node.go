@@ -148,10 +148,9 @@ func (n *Node) configure(o Options) {
 		n.contacts.reset()
 		n.Changed()
 	}
-	if s.IsMember() && s.Roster.byAddress(o.Address) == nil {
+	if s.IsMember() {
 		moved := s.Roster.clone()
-		m := moved.byKey(s.self)
-		m.Address, m.Moves = o.Address, m.Moves+1
+		moved.move(s.self, o.Address)
 		_ = n.replace(moved, false) // Status reports it
 	}
 }
@@ -184,10 +183,20 @@ func (n *Node) load(o Options) state {
 func (n *Node) adopt(r *Roster, removed bool) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if s := n.state.Load(); s.IsMember() {
-		return n.replace(s.Roster.merge(r), removed)
+	s := n.state.Load()
+	if !s.IsMember() {
+		return nil
 	}
-	return nil
+	r = s.Roster.merge(r)
+	if s.rival() != nil { // it may have moved or left
+		r.move(s.self, s.Address)
+	}
+	return n.replace(r, removed)
+}
+
+// rival returns the other member that has this node's configured address, or nil.
+func (s *state) rival() *Member {
+	return s.Roster.find(func(m Member) bool { return m.Address == s.Address && m.Key != s.self })
 }
 
 // replace puts a roster into effect, also if it cannot be stored. mu is held.
@@ -272,7 +281,7 @@ func (s *state) seat() Seat {
 	case s.Identity == nil:
 		return Seat{Barred: s.problem}
 	case s.Removed:
-		return Seat{Barred: "this node was removed from its cluster: to return, run `yacron2 cluster join` with a new token"}
+		return Seat{Barred: errRemoved.Error()}
 	}
 	seat, own := Seat{Key: s.self, Certificate: s.cert, Founds: s.Roster.Version == 1}, s.Roster.byKey(s.self)
 	if !own.Vote || own.Leaving {

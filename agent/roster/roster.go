@@ -66,7 +66,10 @@ func (r Refusal) Error() string { return string(r) }
 
 func refuse(format string, args ...any) error { return Refusal(fmt.Sprintf(format, args...)) }
 
-const errToken = Refusal("the token is not valid: it was used or revoked, or has expired")
+const (
+	errToken   = Refusal("the token is not valid: it was used or revoked, or has expired")
+	errRemoved = Refusal("this node was removed from its cluster: to return, run `yacron2 cluster join` with a new token")
+)
 
 // CheckName returns why a node cannot have a name.
 func CheckName(name string) error {
@@ -79,7 +82,7 @@ func CheckName(name string) error {
 // checkAddress returns why other nodes cannot dial an address.
 func checkAddress(address string) error {
 	host, port, err := net.SplitHostPort(address)
-	if n, _ := strconv.ParseUint(port, 10, 16); err != nil || host == "" || n == 0 || !election.Printable(address, maxName) {
+	if n, badPort := strconv.ParseUint(port, 10, 16); err != nil || badPort != nil || host == "" || n == 0 || !election.Printable(address, maxName) {
 		return refuse("the address %.60q must be HOST:PORT", address)
 	}
 	return nil
@@ -148,6 +151,13 @@ func (r *Roster) withAddresses(other *Roster) *Roster {
 		}
 	}
 	return c
+}
+
+// move gives a member an address, unless that is in use or not valid.
+func (r *Roster) move(key Key, address string) {
+	if m := r.byKey(key); m != nil && r.byAddress(address) == nil && checkAddress(address) == nil {
+		m.Address, m.Moves = address, m.Moves+1
+	}
 }
 
 // find returns the first member that matches, or nil.

@@ -32,7 +32,9 @@ func (n *Node) Status() (out Status) {
 	if s.unsaved != nil {
 		out.Troubles = append(out.Troubles, "cannot store the member list: "+s.unsaved.Error())
 	}
-	if other := s.Roster.byAddress(s.Address); other != nil && other.Key != s.self {
+	if err := checkAddress(s.Address); err != nil {
+		out.Troubles = append(out.Troubles, "cluster.advertise is not in effect: "+err.Error())
+	} else if other := s.rival(); other != nil {
 		out.Troubles = append(out.Troubles, fmt.Sprintf("cluster.advertise is not in effect: %s is the address of the member %s", s.Address, other.Name))
 	}
 	results, jobSet := make(map[Key]result), ""

@@ -1,0 +1,92 @@
+package roster
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/store"
+)
+
+func inBubble(t *testing.T, name string, test func(*testing.T)) {
+	t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
+}
+
+// newMember returns the node a, which reaches no other member, with the store of its roster.
+func newMember(t *testing.T, voters, others string) (*Node, *store.Local) {
+	id, dir, settings, stored := newIdentity("a"), t.TempDir(), store.NewSettings(), store.NewLocal(nil, nil)
+	t.Cleanup(settings.Close)
+	id.Roster = rosterOf(voters, others)
+	id.Roster.byName("a").Key = id.key()
+	if err := id.Save(dir); err != nil {
+		t.Fatal(err)
+	}
+	settings.SetAlone(false)
+	settings.Share(stored, nil, nil)
+	n := New(Config{
+		DataDir: dir, Logger: hclog.NewNullLogger(), Now: time.Now, Settings: settings,
+		Dial:    func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("no route") },
+		Cluster: func() Cluster { return Cluster{Store: storeOf(voters)} }, Unsettle: func() {}, Reseat: func(context.Context) {},
+	})
+	n.Configure(Options{Node: "a", Address: "a:1"})
+	synctest.Wait()
+	return n, stored
+}
+
+// Another member has stored the removal, and this node has not read it yet.
+func TestRemovedNodeChangesNothing(t *testing.T) {
+	for name, change := range map[string]func(*Node) error{
+		"remove": func(n *Node) error { _, err := n.Remove(context.Background(), "d", false); return err },
+		"invite": func(n *Node) error { _, _, _, err := n.Invite(context.Background(), "e", time.Hour, false); return err },
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			n, stored := newMember(t, "abc", "d")
+			r := n.state.Load().Roster.clone()
+			r.drop(func(m Member) bool { return m.Name == "a" })
+			r.Version++
+			stored.Update(t.Context(), []string{"\x03roster"}, func(string, store.Read) ([]byte, error) { return r.encode(), nil })
+			if err := change(n); !errors.As(err, new(Refusal)) || !strings.Contains(err.Error(), "was removed") || n.state.Load().Roster.Version != r.Version {
+				t.Errorf("%v, with the members %s", err, n.state.Load().Roster)
+			}
+		})
+	}
+}
+
+func TestAddressTakesEffectOnceItIsFree(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, _ := newMember(t, "a", "b")
+		n.Start()
+		defer n.Stop(t.Context())
+		n.Configure(Options{Node: "a", Address: "b:1"})
+		if troubles := n.Status().Troubles; len(troubles) != 1 {
+			t.Errorf("while it is taken: %q", troubles)
+		}
+		if _, err := n.Remove(t.Context(), "b", false); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		if s := n.Status(); len(s.Troubles) > 0 || s.Members[0].Address != "b:1" {
+			t.Errorf("after the removal: %+v", s)
+		}
+	})
+}
+
+// Neither this node nor another could read a roster with such an address.
+func TestInvalidAddressIsNotStored(t *testing.T) {
+	for name, address := range map[string]string{"newline": "a\n:1", "length": strings.Repeat("a", maxName) + ":1", "port": "a:65536"} {
+		inBubble(t, name, func(t *testing.T) {
+			n, _ := newMember(t, "a", "")
+			n.Configure(Options{Node: "a", Address: address})
+			id, err := Load(n.cfg.DataDir)
+			if troubles := n.Status().Troubles; err != nil || id.Roster.String() != "a at a:1" || len(troubles) != 1 {
+				t.Errorf("%v, with the troubles %q", err, troubles)
+			}
+		})
+	}
+}
