@@ -61,19 +61,7 @@ func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error)
 
 // succeedsHead checks that a version is the next one.
 func (n *Node) succeedsHead(ctx context.Context, s *bundle.Signed) error {
-	ctx, cancel := context.WithTimeout(ctx, readLimit)
-	defer cancel()
-	var h head
-	var err error
-	retry.Until(ctx, func() bool {
-		if !n.hasMajority() {
-			err = errNoMajority
-			return true
-		}
-		h, err = n.readHead(ctx)
-		return err == nil
-	})
-	switch {
+	switch h, err := n.awaitHead(ctx, 0, readLimit); {
 	case err != nil:
 		return fmt.Errorf("nothing has changed: %w", err)
 	case !h.precedes(s):

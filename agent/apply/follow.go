@@ -31,18 +31,7 @@ func (n *Node) CatchUp(ctx context.Context) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	defer context.AfterFunc(n.ctx, stop)()
-	reading, cancel := context.WithTimeout(ctx, majorityWait)
-	defer cancel()
-	var err error
-	retry.Until(reading, func() bool {
-		if !n.hasMajority() {
-			err = errNoMajority
-			return time.Since(began) > connectWait
-		}
-		_, err = n.readHead(reading)
-		return err == nil
-	})
-	if err != nil {
+	if _, err := n.awaitHead(ctx, connectWait, majorityWait); err != nil {
 		n.cfg.Logger.Warn("cannot ask a majority for the current version: running the last verified one", "version", n.cfg.Current().Version, "error", err)
 		return
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/retry"
 )
 
 const settingName = "apply"
@@ -83,6 +84,22 @@ func (n *Node) learn(h head) {
 
 // readHead returns the head that a majority has.
 func (n *Node) readHead(ctx context.Context) (head, error) { return n.updateHead(ctx, nil) }
+
+// awaitHead tries readHead until limit has passed. It gives up after connect if no majority is reachable.
+func (n *Node) awaitHead(ctx context.Context, connect, limit time.Duration) (h head, err error) {
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	retry.Until(ctx, func() bool {
+		if !n.cfg.Cluster().isMajority(func(p Peer) bool { return p.Reachable }) {
+			err = errNoMajority
+			return time.Since(began) >= connect
+		}
+		h, err = n.readHead(ctx)
+		return err == nil
+	})
+	return h, err
+}
 
 // updateHead makes a checked version the head if it is the next one and in time, and returns the head after that.
 // With nil it only reads. A node without a vote has another do that.

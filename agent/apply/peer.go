@@ -125,10 +125,6 @@ func (c Cluster) isMajority(ok func(Peer) bool) bool {
 	return votes >= c.Needed
 }
 
-func (n *Node) hasMajority() bool {
-	return n.cfg.Cluster().isMajority(func(p Peer) bool { return p.Reachable })
-}
-
 // survey returns the state of each node, this one first, and the newest head that one of them knows.
 func (n *Node) survey(ctx context.Context) (nodes []api.ApplyNode, newest head) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
