@@ -1,6 +1,7 @@
 package roster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -140,15 +141,12 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 	}
 	n.contacts.update(m.Key, func(r *result) {
 		if r.err, r.roster, r.told = err, nil, false; err == nil {
-			r.roster, r.jobSet, r.ahead, r.pause = answer.Roster, answer.JobSet, answer.ahead, exchangeEvery
+			r.roster, r.jobSet, r.ahead, r.pause = answer.Roster, answer.JobSet, answer.ahead, 0
 		} else {
 			r.pause = min(max(2*r.pause, retryPause), exchangeEvery)
 		}
 		if changes == n.contacts.changes {
-			r.told, r.next = err == nil, time.Now().Add(r.pause)
-		}
-		if err == nil {
-			r.pause = 0
+			r.told, r.next = err == nil, time.Now().Add(cmp.Or(r.pause, exchangeEvery))
 		}
 	})
 	return err == nil
