@@ -1,7 +1,6 @@
 package consul
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -46,16 +45,12 @@ func (k keys) Keys(ctx context.Context, prefix string) ([]string, error) {
 
 func (k keys) Await(ctx context.Context, key string, done func(revision uint64) bool) error {
 	for {
-		var pair *api.KVPair
-		err := k.next(ctx, k.stateQuery, func(c *api.Client, o *api.QueryOptions) (meta *api.QueryMeta, err error) {
-			pair, meta, err = c.KV().Get(key, o)
-			return meta, err
-		})
+		pair, err := k.nextPair(ctx, k.stateQuery, key)
 		if err != nil {
 			k.stateQuery.index = 0 // the servers may have been restored
 			return err
 		}
-		if done(cmp.Or(pair, new(api.KVPair)).ModifyIndex) {
+		if done(pair.ModifyIndex) {
 			return nil
 		}
 	}

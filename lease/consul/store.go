@@ -111,9 +111,7 @@ func New(cfg Config) (*Store, error) {
 	case cfg.LockDelay < 0 || cfg.LockDelay > time.Minute:
 		return nil, fmt.Errorf("consul: lock delay is %s, must be between 0s and 1m", cfg.LockDelay)
 	}
-	if cfg.Logger == nil {
-		cfg.Logger = hclog.NewNullLogger()
-	}
+	cfg.Logger = cmp.Or(cfg.Logger, hclog.NewNullLogger())
 	s := &Store{cfg: cfg, key: key, blocking: blocking, pageQuery: newBlockingQuery(pagesPause), stateQuery: newBlockingQuery(pagesPause)}
 	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: cfg.Logger.Named("consul"),
 		Claims: s.key + "-claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor"}

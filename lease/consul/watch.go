@@ -31,15 +31,10 @@ func (s *Store) Watch(ctx context.Context, changed func()) error {
 	var last *api.KVPair
 	query := newBlockingQuery(watchPause)
 	for {
-		var pair *api.KVPair
-		err := s.next(ctx, query, func(c *api.Client, o *api.QueryOptions) (meta *api.QueryMeta, err error) {
-			pair, meta, err = c.KV().Get(s.key, o)
-			return meta, err
-		})
+		pair, err := s.nextPair(ctx, query, s.key)
 		if err != nil {
 			return err
 		}
-		pair = cmp.Or(pair, new(api.KVPair)) // the key may not exist
 		differs := last == nil || pair.ModifyIndex != last.ModifyIndex || pair.Session != last.Session
 		if differs && !s.own(pair.Session) {
 			changed()
@@ -56,6 +51,15 @@ type blockingQuery struct {
 
 func newBlockingQuery(pause time.Duration) *blockingQuery {
 	return &blockingQuery{limit: rate.NewLimiter(rate.Every(pause), watchBurst)}
+}
+
+// nextPair is next for one key. The pair is zero if that does not exist.
+func (s *Store) nextPair(ctx context.Context, q *blockingQuery, key string) (pair *api.KVPair, err error) {
+	err = s.next(ctx, q, func(c *api.Client, o *api.QueryOptions) (meta *api.QueryMeta, err error) {
+		pair, meta, err = c.KV().Get(key, o)
+		return meta, err
+	})
+	return cmp.Or(pair, new(api.KVPair)), err
 }
 
 // next waits for the next result and stores its index for the following query. If the index

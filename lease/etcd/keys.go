@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/yacron2/yacron2/lease"
@@ -39,15 +38,11 @@ func (k keys) find(ctx context.Context, key string, options ...clientv3.OpOption
 	if err != nil {
 		return nil, err
 	}
-	return keyValues(r.Kvs), nil
-}
-
-func keyValues(kvs []*mvccpb.KeyValue) []lease.KeyValue {
-	out := make([]lease.KeyValue, len(kvs))
-	for i, kv := range kvs {
+	out := make([]lease.KeyValue, len(r.Kvs))
+	for i, kv := range r.Kvs {
 		out[i] = lease.KeyValue{Key: string(kv.Key), Value: kv.Value, Revision: uint64(kv.ModRevision)}
 	}
-	return out
+	return out, nil
 }
 
 func (k keys) Commit(ctx context.Context, hold *lease.Hold, writes []lease.KeyWrite) (revision uint64, err error) {

@@ -98,9 +98,7 @@ func New(cfg Config) (*Store, error) {
 	case cfg.TTL < MinTTL:
 		return nil, fmt.Errorf("etcd: ttl is %s, must be at least %s", cfg.TTL, MinTTL)
 	}
-	if cfg.Logger == nil {
-		cfg.Logger = hclog.NewNullLogger()
-	}
+	cfg.Logger = cmp.Or(cfg.Logger, hclog.NewNullLogger())
 	s := &Store{cfg: cfg, key: cfg.ElectionName, spaceCheck: rate.Sometimes{Interval: time.Minute}}
 	s.Records = &lease.Records{KV: keys{s}, Identity: cfg.Identity, Log: cfg.Logger.Named("etcd"),
 		Claims: s.key + "/claims/", Running: s.key + "/running/", Reboot: s.key + "/reboot", Floor: s.key + "/floor"}

@@ -58,9 +58,7 @@ type Config struct {
 // complete applies the defaults and validates the configuration.
 func (c *Config) complete() error {
 	c.HolderIdentity = cmp.Or(c.HolderIdentity, c.Identity.NodeName)
-	if c.Logger == nil {
-		c.Logger = hclog.NewNullLogger()
-	}
+	c.Logger = cmp.Or(c.Logger, hclog.NewNullLogger())
 	if c.WallClock == nil {
 		c.WallClock = time.Now
 	}
