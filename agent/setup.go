@@ -265,26 +265,19 @@ func (a *Agent) watchClock(log hclog.Logger) <-chan struct{} {
 	return watch.C()
 }
 
-// reapingRunner starts OS processes and reaps orphans that are reparented to this process.
-type reapingRunner struct{ reaper *run.Reaper }
-
-func (r reapingRunner) Start(spec run.Spec) scheduler.Process { return r.reaper.Start(spec) }
-
 // newRunner returns the process runner. As PID 1 in a container, it also reaps orphans.
 func (a *Agent) newRunner(log hclog.Logger) scheduler.Runner {
 	if a.opts.Machine != nil {
 		return a.opts.Machine
 	}
-	if !run.IsReaper() {
-		return scheduler.ProcessRunner{}
+	if run.IsReaper() {
+		var resumed []*run.Handover
+		if a.previous != nil {
+			resumed = a.previous.Scheduler.Processes()
+		}
+		a.down.pushFunc(run.NewReaper(log.Named("reaper"), resumed...).Close)
 	}
-	var resumed []*run.Handover
-	if a.previous != nil {
-		resumed = a.previous.Scheduler.Processes()
-	}
-	reaper := run.NewReaper(log.Named("reaper"), resumed...)
-	a.down.pushFunc(reaper.Close)
-	return reapingRunner{reaper}
+	return scheduler.ProcessRunner{}
 }
 
 // fileOf returns the file behind w, nil if there is none.

@@ -100,8 +100,5 @@ type Reaper struct{}
 // NewReaper returns a Reaper.
 func NewReaper(hclog.Logger, ...*Handover) *Reaper { return &Reaper{} }
 
-// Start calls the function Start.
-func (*Reaper) Start(spec Spec) *Process { return Start(spec) }
-
 // Close does nothing.
 func (*Reaper) Close() {}

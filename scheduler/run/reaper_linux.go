@@ -74,9 +74,6 @@ func NewReaper(log hclog.Logger, resumed ...*Handover) *Reaper {
 	return r
 }
 
-// Start calls the function Start.
-func (*Reaper) Start(spec Spec) *Process { return Start(spec) }
-
 // Close stops reaping and waits until it has stopped. Runs are not affected.
 func (r *Reaper) Close() {
 	r.stop()
