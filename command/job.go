@@ -3,6 +3,8 @@ package command
 import (
 	"cmp"
 	"context"
+	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
@@ -89,6 +91,7 @@ func printJob(e Env, job *api.Job) {
 	} else {
 		add("Last run", runText(last, e.Now())+prefixed(", took ", secondsText(last.Duration)))
 		add("Reason", causeText(last))
+		add("Retry", textIf(!job.Running, prefixed("due at ", instantText(last.RetryAt))))
 	}
 	pairs(e.Stdout, rows)
 }
@@ -96,27 +99,56 @@ func printJob(e Env, job *api.Job) {
 func jobCancelCommand(c *command) action {
 	c.describe("Cancel a running job", "[options] JOB", `
 Terminates all runs of a job on the connected node, or on -node, and waits for
-them to end. They get SIGTERM, then SIGKILL after killTimeout. Pending retries
-are dropped. The command waits for at most a minute; the cancellation goes on.
+them to end. They get SIGTERM, then SIGKILL after killTimeout. That also drops
+pending retries. The command waits at most a minute; the cancellation goes on.
 
 Exit codes: 0 cancelled, 1 not running or the request failed, 2 invalid usage.`)
-	node := c.flags.String("node", "", "Cancel the runs on this `NODE`.")
+	node := c.flags.String("node", "", "Cancel the runs on this `NODE`, or on all.")
 	return func(ctx context.Context) error {
-		if *node == "" {
-			return c.confirm("Cancelled", c.client.Cancel(ctx, c.job))
-		}
-		done, err := c.client.CancelOn(ctx, c.job, *node)
-		switch {
-		case err != nil:
+		switch *node {
+		case "":
+			err := c.confirm("Cancelled", c.client.Cancel(ctx, c.job))
+			if api.StatusOf(err) == http.StatusConflict {
+				if nodes, _ := c.runningNodes(ctx); len(nodes) > 0 {
+					return c.explain(err).withHint("it runs on %s: use -node", strings.Join(nodes, ", "))
+				}
+			}
 			return err
-		case done.State == api.StartFailed:
-			return failf("%s: %s", *node, done.Reason)
-		case done.State == api.StartWaiting:
-			c.warnf("it has not ended yet: %s", done.Reason)
+		case allNodes:
+			nodes, err := c.runningNodes(ctx)
+			if err == nil && len(nodes) == 0 {
+				err = failf("%s is not running on any node", c.job)
+			}
+			code := c.report(err)
+			for _, node := range nodes {
+				code = max(code, c.report(c.cancelOn(ctx, node)))
+			}
+			return exitCode(code)
 		}
-		c.printf("Cancelled %s on %s.\n", plain(c.job), plain(*node))
-		return nil
+		return c.cancelOn(ctx, *node)
 	}
+}
+
+// runningNodes returns the nodes on which the job in the arguments is running.
+func (c *command) runningNodes(ctx context.Context) ([]string, error) {
+	job, err := c.client.AllNodes().Job(ctx, c.job)
+	nodes := each(job.RunningOn, func(r api.RunningRun) string { return r.Node })
+	slices.Sort(nodes)
+	return slices.Compact(nodes), err
+}
+
+func (c *command) cancelOn(ctx context.Context, node string) error {
+	done, err := c.client.CancelOn(ctx, c.job, node)
+	switch {
+	case err != nil:
+		return err
+	case done.State == api.StartFailed:
+		return failf("%s: %s", node, done.Reason)
+	case done.State == api.StartWaiting:
+		c.warnf("it has not ended yet: %s", done.Reason)
+	}
+	c.printf("Cancelled %s on %s.\n", plain(c.job), plain(node))
+	return nil
 }
 
 // confirm prints that an action on the job in the arguments is done, unless it returned an error.

@@ -120,6 +120,27 @@ func TestJobCancelOfSlowJob(t *testing.T) {
 		expect(t, exitOK, []string{"Cancelled slow on b.\n"}, []string{"warning: it has not ended yet: termination requested\n"})
 }
 
+func TestJobCancelFindsTheNodes(t *testing.T) {
+	job := api.Job{Name: "long", RunningOn: []api.RunningRun{{Node: "c"}, {Node: "b"}, {Node: "c"}}}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch w.Header().Set(api.HeaderScope, api.ScopeCluster); {
+		case r.URL.Path == "/jobs/idle":
+			_ = json.NewEncoder(w).Encode(api.Job{Name: "idle"})
+		case r.Method == http.MethodGet:
+			_ = json.NewEncoder(w).Encode(job)
+		case r.URL.Query().Has("node"):
+			_ = json.NewEncoder(w).Encode(api.Start{State: api.StartStarted, Node: r.URL.Query().Get("node")})
+		default:
+			http.Error(w, "job 'long' is not running", http.StatusConflict)
+		}
+	}))
+	t.Cleanup(server.Close)
+	env := map[string]string{envAddress: server.URL}
+	run(t, env, "job", "cancel", "long").expect(t, exitFailed, nil, []string{"is not running\nhint: it runs on b, c: use -node\n"})
+	run(t, env, "job", "cancel", "long", "-node=all").expect(t, exitOK, []string{"Cancelled long on b.\nCancelled long on c.\n"}, nil)
+	run(t, env, "job", "cancel", "idle", "-node=all").expect(t, exitFailed, nil, []string{"idle is not running on any node"})
+}
+
 func TestJobRunAndCancel(t *testing.T) {
 	var asked string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
