@@ -92,4 +92,9 @@ func TestWhyOnAFollowerKnowsTheSkipOfTheOwner(t *testing.T) {
 		why, err := agents[(i+1)%3].client.Why(t.Context(), "j", agents[i].awaitSkip("j", "last-failed"))
 		return err == nil && len(why.Decisions) == 1 && why.Decisions[0].Code == "last-failed"
 	})
+	eventually(t, "the follower lists the skips of the owner", func() bool {
+		why, err := agents[(i+1)%3].client.AllNodes().Why(t.Context(), "j", time.Time{})
+		last := len(why.Decisions) - 1
+		return err == nil && last > 0 && why.Decisions[last].Code == "last-failed" && why.Decisions[last].Node == leader
+	})
 }

@@ -14,9 +14,9 @@ func whyCommand(c *command) action {
 	c.describe("Explain why a job did or did not run", "[options] JOB", `
 Says what became of a job's latest firing, and what would happen if the job were
 due now. It then lists the latest runs and missed firings of all nodes, and the
-firings that the connected node skipped.
+firings that were skipped.
 
-Each node knows only its own decisions, so also run this on the job's owner.
+Only the job's owner knows why a firing is pending, so also run this there.
 -format=json covers other nodes only with -cluster.
 
 Exit codes: 0 success, 1 unknown job or the request failed, 2 invalid usage.`)
@@ -68,9 +68,22 @@ func factsOf(why *api.Why) (facts []fact) {
 		return fact{r.StartedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), "running" + attempt(r.Attempt), r.Node,
 			"since " + instantText(r.StartedAt) + textIf(r.Unreachable, unreachableText)}
 	})
+	decided := func(d api.Decision) fact {
+		return fact{d.At.Time, firingsText(d.First, d.Firing, int64(d.Count)), d.Outcome + " (" + d.Code + ")", cmp.Or(d.Node, why.Node), d.Reason}
+	}
+	for _, d := range why.Decisions { // the skips of other nodes count as records
+		if cmp.Or(d.Node, why.Node) != why.Node && !recorded[d.Firing.Unix()] {
+			facts, recorded[d.Firing.Unix()] = append(facts, decided(d)), true
+		}
+	}
 	for _, d := range why.Decisions {
+		for firing := range recorded { // of those that this node left to another, only the newest may lack its record
+			if d.Owner != "" && string(d.Owner) != why.Node && firing >= d.First.Unix() && firing < d.Firing.Unix() {
+				d.First, d.Count = d.Firing, 1
+			}
+		}
 		if !recorded[d.Firing.Unix()] || d.Firing.IsZero() && d.Outcome != "run" {
-			facts = append(facts, fact{d.At.Time, firingsText(d.First, d.Firing, int64(d.Count)), d.Outcome + " (" + d.Code + ")", why.Node, d.Reason})
+			facts = append(facts, decided(d))
 		}
 	}
 	slices.SortStableFunc(facts, func(a, b fact) int { return a.at.Compare(b.at) })

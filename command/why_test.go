@@ -116,6 +116,19 @@ func TestWhyFitsAScreen(t *testing.T) {
 	}
 }
 
+// A follower has one decision for all firings that it has left to the leader.
+func TestWhyOnAFollower(t *testing.T) {
+	why := someReasons()
+	left := why.Decisions[2]
+	why.Runs[0].Firing, why.Runs[0].Node, why.Decisions = left.First, "yacron-b", why.Decisions[2:]
+	ask := func() result {
+		return run(t, nil, "why", "backup", "-address", serve(t, map[string]any{"/jobs/backup/why": why}))
+	}
+	ask().expect(t, exitOK, []string{"Latest      2026-03-01 11:50:00Z: skipped (not-leader) on yacron-a"}, nil)
+	why.Decisions = append(why.Decisions, api.Decision{First: left.Firing, Firing: left.Firing, Count: 1, At: left.Firing, Outcome: "skipped", Code: "paused", Node: "yacron-b"})
+	ask().expect(t, exitOK, []string{"Latest      2026-03-01 11:50:00Z: skipped (paused) on yacron-b"}, nil)
+}
+
 func TestWhyOfNothing(t *testing.T) {
 	address := serve(t, map[string]any{"/jobs": someJobs(), "/jobs/new/why": api.Why{Name: "new", Node: "yacron-a"}})
 	run(t, nil, "why", "new", "-address", address).expect(t, exitOK, []string{"the job has not run or been due yet\n"}, nil)

@@ -59,6 +59,7 @@ type Decided struct {
 	Code    string // short and stable
 	Reason  string // human-readable
 	Owner   string // node that runs it, as far as known
+	Node    string // that decided; "": this one
 }
 
 // decisionsKept bounds the rows kept per job.

@@ -58,7 +58,7 @@ func (d *Dispatcher) Skips(name string) (skips []Decided) {
 	for _, n := range d.history.Notes(SkipKind, name) {
 		var skip Skip
 		if json.Unmarshal(n.Data, &skip) == nil && (node == "" || n.Node == node) {
-			v := Decided{First: cmp.Or(skip.First, n.At), Firing: n.At, Count: int(max(skip.Count, 1)), At: n.At, Trigger: TriggerSchedule}
+			v := Decided{First: cmp.Or(skip.First, n.At), Firing: n.At, Count: int(max(skip.Count, 1)), At: n.At, Trigger: TriggerSchedule, Node: n.Node}
 			skips = append(skips, v.with(DecidedSkipped, skip.Code, skipTexts[skip.Code]))
 		}
 	}

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"time"
@@ -21,11 +22,12 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	j, runs := job.Job, scopedRuns(h.local, h.history, clusterScope(r))
 	why := api.Why{Name: j.Name, Node: h.local.name(), Owed: apiOwed(job.Owed), Running: runs.runningOn(j.Name)}
 	why.Runs, why.Missed = runs.recorded(j.Name)
-	why.Decisions = each(withSkips(h.dispatcher.Decisions(j.Name), h.dispatcher.Skips(j.Name), at), apiDecision)
-	if runs.cluster {
-		for i := range why.Decisions {
-			why.Decisions[i].Node = why.Node
+	for _, v := range withSkips(h.dispatcher.Decisions(j.Name), h.dispatcher.Skips(j.Name), at) {
+		d := apiDecision(v)
+		if runs.cluster {
+			d.Node = cmp.Or(v.Node, why.Node)
 		}
+		why.Decisions = append(why.Decisions, d)
 	}
 	if at.IsZero() {
 		why.Now = h.whyNow(job)
@@ -50,22 +52,32 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	return w.json(why)
 }
 
-// withSkips adds stored skips to a node's decisions: those from before them, and that of the firing at an instant
-// if another node has decided it.
+// withSkips adds stored skips to a node's decisions: those from before them, and those of firings that it has left
+// to another node. For the firing at an instant, such a skip replaces the decision.
 func withSkips(decisions, skips []scheduler.Decided, at time.Time) []scheduler.Decided {
-	covers := func(v scheduler.Decided) bool { return !at.Before(v.First) && !at.After(v.Firing) }
-	var earlier []scheduler.Decided
+	var earlier, others []scheduler.Decided
 	for _, skip := range skips {
-		own := slices.IndexFunc(decisions, covers)
-		switch {
-		case at.IsZero() && (len(decisions) == 0 || skip.Firing.Before(decisions[0].First)), covers(skip) && own < 0:
-			earlier = append(earlier, skip)
-		case covers(skip) && decisions[own].Owner != "" && decisions[own].Code != skip.Code:
+		firing := cmp.Or(at, skip.Firing)
+		covers := func(v scheduler.Decided) bool { return !firing.Before(v.First) && !firing.After(v.Firing) }
+		switch own := slices.IndexFunc(decisions, covers); {
+		case !covers(skip):
+		case own < 0:
+			if !at.IsZero() || len(decisions) == 0 || skip.Firing.Before(decisions[0].First) {
+				earlier = append(earlier, skip)
+			}
+		case decisions[own].Owner == "" || decisions[own].Code == skip.Code:
+		case at.IsZero():
+			others = append(others, skip)
+		default:
 			skip.At = decisions[own].At
 			decisions[own] = skip
 		}
 	}
-	return append(earlier, decisions...)
+	all := slices.Concat(earlier, decisions, others)
+	if len(others) > 0 {
+		slices.SortStableFunc(all, func(a, b scheduler.Decided) int { return a.Firing.Compare(b.Firing) })
+	}
+	return all
 }
 
 // whyNow is the verdict on a firing that is due now. Other nodes can still deny the claim of
