@@ -34,6 +34,7 @@ func (w *world) check() {
 		if !w.volatile { // it keeps only the newest records
 			n.checkRecords(processes, page.Runs)
 			n.checkFirings(processes, page.Runs)
+			n.checkApprovals(processes, page.Runs)
 		}
 		n.checkAudit(processes)
 		n.checkStatus()
@@ -150,9 +151,25 @@ func (w *world) checkOrder(processes []*process) {
 			w.broken("retry without a failure", p)
 		}
 		before := map[string]string{"left": "dump", "right": "dump", "ship": "left", "store": "fetch"}[p.job]
-		manual := p.firing.IsZero() || slices.ContainsFunc(w.backfills, func(b attempt) bool { return b.firing.Equal(p.firing) })
-		if before != "" && !manual && !ended(before, 0, true) {
+		if before != "" && !w.manual(p) && !ended(before, 0, true) {
 			w.broken("out of order", p)
+		}
+	}
+}
+
+// manual reports whether a person may have started a process.
+func (w *world) manual(p *process) bool {
+	return p.firing.IsZero() || slices.ContainsFunc(w.backfills, func(b attempt) bool { return b.firing.Equal(p.firing) })
+}
+
+// checkApprovals checks that nothing passes the gate unless a person has let it.
+func (n *node) checkApprovals(processes []*process, records []api.RunRecord) {
+	for _, p := range processes {
+		approves := func(r api.RunRecord) bool {
+			return r.Job == "gate" && r.Status == api.OutcomeSuccess && r.Run.Firing.Equal(p.firing)
+		}
+		if (p.job == "seal" || p.job == "ship") && !n.manual(p) && !slices.ContainsFunc(records, approves) && !n.wipes && !n.migrates {
+			n.broken("not approved", n.name, p)
 		}
 	}
 }

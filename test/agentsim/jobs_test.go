@@ -52,6 +52,7 @@ func firstEdition() edition {
 		"left":  {"after": []string{"dump"}, "onFailure": retries(2, 1), "fails": 3, "lasts": 2000},
 		"right": {"after": []string{"dump"}, "fails": 5, "lasts": 500},
 		"gate":  {"after": []string{"left", "right"}, "approval": true},
+		"seal":  {"after": []string{"gate"}, "absent": true}, // see regroup
 		"ship":  {"after": []string{"gate"}},
 		"tidy":  {"after": []string{"left", "right"}, "triggerRule": "all_done"},
 
@@ -108,7 +109,7 @@ func (e edition) file() object {
 // edit adds an edition in which one key of one job has another value.
 func (w *world) edit() {
 	e := w.editions[len(w.editions)-1]
-	constant := []string{"tick", "broken", "gate", "boot", "assets"}
+	constant := []string{"tick", "broken", "gate", "seal", "boot", "assets"}
 	name := pick(w, slices.DeleteFunc(e.names(), func(name string) bool { return slices.Contains(constant, name) })...)
 	j := maps.Clone(e[name])
 	choices := map[string][]any{
@@ -162,11 +163,15 @@ func (w *world) joinable(name string) bool {
 	return w.regroups && slices.Contains([]string{"dump", "assets", "all", "slot-2"}, name)
 }
 
-// regroup adds an edition in which a job belongs to another chain.
+// regroup adds an edition in which a job belongs to another chain, or follows another step.
 func (w *world) regroup() {
-	name := pick(w, "rover", "rover", "right")
+	name := pick(w, "rover", "rover", "right", "ship")
 	j := maps.Clone(w.editions[len(w.editions)-1][name])
-	if name == "right" { // the chain gets another name
+	if name == "ship" { // open rounds lack the step before it
+		before := pick(w, "gate", "seal")
+		w.addEdition("seal", job{"after": []string{"gate"}, "clusterPolicy": leader, "absent": before == "gate"})
+		j["after"] = []string{before}
+	} else if name == "right" { // the chain gets another name
 		j["after"] = pick(w, []string{"dump"}, []string{"dump", "assets"})
 	} else if j["after"], j["schedule"] = nil, every(10); w.rand.IntN(3) > 0 {
 		j["after"] = pick(w, []string{"dump"}, []string{"tick"}, []string{"all"}, []string{"slot-2"}, []string{"all", "slot-2"}) // some have a backlog
