@@ -100,6 +100,8 @@ type Job struct {
 	OnlyIfLastSucceeded bool
 	Retry               Retry
 	Uses                []string // shared limits
+
+	sum uint32 // see follows
 }
 
 // Retry says how a failed run is repeated.

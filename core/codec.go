@@ -159,7 +159,10 @@ func (s *State) code(c *coder) {
 			c.times(&w.Asked, &w.From, &w.Until)
 			number(c, &w.Result)
 			number(c, &w.Cause)
-			c.flags(&w.Owed, &w.Manual, &w.Last, &w.Settled, &w.Moved)
+			step := w.Follows != 0
+			if c.flags(&w.Owed, &w.Manual, &w.Last, &w.Settled, &w.Moved, &step); step {
+				number(c, &w.Follows)
+			}
 		})
 	})
 	list(c, &s.Outbox, func(o *Outcome) {

@@ -68,7 +68,7 @@ func (p *planner) grant() (ended bool) {
 			w.Result, w.Cause, ended = Skipped, Changed, true
 			continue
 		}
-		if j.limited() && !p.Slots[p.run(r, w)] {
+		if j.limited() && !p.Slots.cover(p.run(r, w), j.Uses) {
 			p.queued, l.queued = append(p.queued, p.ticket(r, w, j)), true
 			continue
 		}
@@ -94,7 +94,7 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	case w.Attempt > 1:
 		return 0, 0
 	}
-	settled, obstacle := p.chain.upstream(r, j)
+	settled, obstacle := p.chain.upstream(r, w, j)
 	switch {
 	case obstacle != 0:
 		return obstacle, Upstream
@@ -126,11 +126,13 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 
 // ready reports whether waiting work lacks at most its slots.
 func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
-	if settled, _ := p.chain.upstream(r, j); !settled || j.Approval || p.role(j) != Here {
+	if settled, _ := p.chain.upstream(r, w, j); !settled || j.Approval || p.role(j) != Here {
 		return false
 	}
-	if w.From > p.Now+max(j.Retry.MaximumDelay, j.CatchUpDelay, RequestLimit)+SetBack { // it was planned while the clocks were ahead
-		w.From = p.Now
+	if w.From > p.Now+max(j.Retry.MaximumDelay, j.CatchUpDelay, RequestLimit)+SetBack { // the clocks were ahead, or the delay was longer
+		if w.From = p.Now; w.Attempt > 1 {
+			w.From += j.Retry.delay(Run{Job: w.Job, Firing: r.Firing, Attempt: w.Attempt - 1})
+		}
 	}
 	p.wakeAt(w.From)
 	switch inTurn := j.step() || w.Owed; {

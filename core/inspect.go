@@ -46,12 +46,17 @@ func (l *Loop) Wants(name string) []Ticket {
 // has only the work that is next.
 func (l *Loop) Tickets() Queue { return l.slots.next }
 
-// Reached returns the definition of some work in a round of a chain, if all work before it has ended and lets it run.
-// Otherwise it returns nil.
-func (l *Loop) Reached(name string, r *Round, w *Work) *Job {
+// Reached returns the definition of a job that waits in the round of a firing, if all work before it has ended and
+// lets it run. Otherwise it returns nil.
+func (l *Loop) Reached(name string, firing Time, job string) *Job {
+	r := (&State{Rounds: l.Rounds(name)}).Round(firing)
+	w := r.Of(job)
+	if w == nil || !w.Waiting() {
+		return nil
+	}
 	c := l.units[name].chain
 	if j := c.jobOf(r, w); j != nil {
-		if settled, obstacle := c.upstream(r, j); settled && obstacle == 0 {
+		if settled, obstacle := c.upstream(r, w, j); settled && obstacle == 0 {
 			return j
 		}
 	}

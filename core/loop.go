@@ -334,7 +334,7 @@ func (l *Loop) act(u *unit) {
 	u.published, u.decision, u.inherited, u.offered = published, nil, nil, nil
 	for _, s := range d.Starts {
 		late := l.clock.Uptime-u.planned > grantLimit || s.Until != 0 && l.clock.Wall > s.Until
-		if late || len(s.Uses) > 0 && !l.slots.held[s.Run] || s.Manual && u.request(s.Request) < 0 {
+		if late || len(s.Uses) > 0 && !l.slots.held.cover(s.Run, s.Uses) || s.Manual && u.request(s.Request) < 0 {
 			u.offer(s.Run)
 			u.changed = true
 			d.Answers = slices.DeleteFunc(d.Answers, func(a Answer) bool { return s.Manual && a.ID == s.Request })
@@ -370,6 +370,7 @@ func (u *unit) request(id uint64) int {
 func (l *Loop) answer(u *unit, a Answer) {
 	if i := u.request(a.ID); i >= 0 {
 		u.requests, l.out.Answers = slices.Delete(u.requests, i, i+1), append(l.out.Answers, a)
+		u.changed = u.changed || a.Reply != Accepted // it may have kept a round open
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 type slotsKey struct {
 	key
 	sizes map[string]int
-	held  map[Run]bool   // stored as held, and not given back in any write since
+	held  Slots          // stored as held, and not given back in any write since
 	seen  map[Run]Holder // the held tickets of the value that was planned last
 	next  Queue          // of the newest plan
 
@@ -57,7 +57,7 @@ func (l *Loop) tickets() []Ticket {
 		}
 	}
 	for _, t := range s.next { // it is being granted, even if earlier work has arrived since
-		if t.Holder == l.me && s.held[t.Run] && slices.ContainsFunc(l.Wants(t.Chain), func(w Ticket) bool { return w.Run == t.Run }) {
+		if t.Holder == l.me && slices.ContainsFunc(l.Wants(t.Chain), func(w Ticket) bool { return w.Run == t.Run && s.held.cover(w.Run, w.Uses) }) {
 			t.Held = false
 			wanted[t.Run] = t
 		}
@@ -95,12 +95,12 @@ func (l *Loop) planSlots(value []byte, fence Time) ([]byte, error) {
 	return encode(SlotsKey, l.slots.next.code), nil
 }
 
-// mine returns the runs for which the newest plan gives this node slots.
-func (s *slotsKey) mine(me Holder) map[Run]bool {
-	held := make(map[Run]bool)
+// mine returns the slots that the newest plan gives this node.
+func (s *slotsKey) mine(me Holder) Slots {
+	held := make(Slots)
 	for _, t := range s.next {
 		if t.Held && t.Holder == me {
-			held[t.Run] = true
+			held[t.Run] = t.Uses
 		}
 	}
 	return held
@@ -109,13 +109,13 @@ func (s *slotsKey) mine(me Holder) map[Run]bool {
 func (l *Loop) slotsNeedUpdate() bool {
 	s := &l.slots
 	next, _ := l.planSlots(s.value, 0) // Change reports the error
-	return s.rewrite || !maps.Equal(s.mine(l.me), s.held) || !bytes.Equal(next, s.value)
+	return s.rewrite || !maps.EqualFunc(s.mine(l.me), s.held, slices.Equal) || !bytes.Equal(next, s.value)
 }
 
 func (l *Loop) changeSlots(value []byte, fence Time) ([]byte, error) {
 	next, err := l.planSlots(value, fence)
 	keeps := l.slots.mine(l.me)
-	maps.DeleteFunc(l.slots.held, func(run Run, _ bool) bool { return !keeps[run] }) // the write may succeed unnoticed
+	maps.DeleteFunc(l.slots.held, func(run Run, uses []string) bool { return !keeps.cover(run, uses) }) // the write may succeed unnoticed
 	return next, err
 }
 

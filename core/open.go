@@ -43,7 +43,7 @@ func (p *planner) begin(at Time, owed bool) {
 	}
 	r, had := Round{Firing: at}, p.had()
 	for _, j := range p.chain.Jobs {
-		w := Work{Job: j.Name, Attempt: 1, Until: j.until(at), Owed: owed && j.catchesUp() && !j.step(), Moved: at <= had[j.Name]}
+		w := Work{Job: j.Name, Attempt: 1, Until: j.until(at), Owed: owed && j.catchesUp() && !j.step(), Moved: at <= had[j.Name], Follows: j.follows()}
 		if w.Owed && at <= p.Started && j.CatchUpDelay > 0 {
 			w.From = p.Started + j.CatchUpDelay
 		}

@@ -1,44 +1,51 @@
 package core
 
-import "slices"
+import "hash/crc32"
+
+// follows returns Work.Follows for new work of a job.
+func (j *Job) follows() uint32 {
+	if j.sum == 0 && j.step() {
+		for _, name := range j.After {
+			j.sum += crc32.ChecksumIEEE([]byte(name))
+		}
+		j.sum = 1 + j.sum%(1<<21-1) // three bytes in the state
+	}
+	return j.sum
+}
 
 // upstream reports whether the work before a step is settled, and if so, what keeps the step from running.
-func (c *Chain) upstream(r *Round, j *Job) (settled bool, obstacle Result) {
-	for _, name := range c.before(r, j) {
+//
+// A restart or another owner may lack the definition with which the step was added. It then follows all work that
+// precedes it in the round, which includes what it followed by that definition.
+func (c *Chain) upstream(r *Round, step *Work, j *Job) (settled bool, obstacle Result) {
+	if step.Attempt > 1 {
+		return true, 0
+	}
+	after := j.After
+	if step.Follows != 0 && step.Follows != j.follows() {
+		after = nil
+		for i := 0; r.Work[i].Job != step.Job; i++ {
+			after = append(after, r.Work[i].Job)
+		}
+	}
+	for _, name := range after {
+		result := Skipped // it was added after the round began
 		switch w := c.work(r, name); {
+		case w == nil && (c.job(name) == nil || c.job(name).Disabled):
+			continue
 		case w == nil:
 		case !w.Settled:
 			return false, 0
-		case w.Result == Succeeded, j.AllDone:
-		case w.Result == Skipped && obstacle != Blocked:
+		default:
+			result = w.Result
+		}
+		switch {
+		case result == Succeeded, j.AllDone:
+		case result == Skipped && obstacle != Blocked:
 			obstacle = Skipped
 		default:
 			obstacle = Blocked
 		}
 	}
 	return true, obstacle
-}
-
-// before returns the jobs that a step follows in a round. If the round began with other definitions, it may lack some
-// of them. The step then follows the jobs before those, and the removed ones that they may have replaced.
-func (c *Chain) before(r *Round, j *Job) []string {
-	added := func(name string) bool { return c.work(r, name) == nil && c.job(name) != nil && !c.job(name).Disabled }
-	if !slices.ContainsFunc(j.After, added) {
-		return j.After
-	}
-	names, seen := slices.Clone(j.After), make(map[string]bool)
-	for i := 0; i < len(names); i++ {
-		if name := names[i]; !seen[name] && added(name) {
-			names, seen[name] = append(names, c.job(name).After...), true
-		}
-	}
-	for _, w := range r.Work { // each comes after those that it followed when the round began
-		if w.Job == j.Name {
-			break
-		}
-		if c.job(w.Job) == nil {
-			names = append(names, w.Job)
-		}
-	}
-	return names
 }

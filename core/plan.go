@@ -77,7 +77,7 @@ type Input struct {
 
 	Journal   map[Run]*Entry
 	Offered   map[Run]bool     // the grants that this agent has tried to store, and has not started
-	Slots     map[Run]bool     // the runs for which this node has all slots
+	Slots     Slots            // of this node
 	Delivered map[Outcome]bool // what has reached the history
 	Requests  []Request
 }

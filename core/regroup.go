@@ -50,9 +50,9 @@ func (p *planner) hasRun(job string, firing Time) bool {
 	return slices.Contains(p.Handled(p.chain.Key, firing, job), Span{firing, firing})
 }
 
-// overtaken reports whether a first job has left the chain, and has had a newer firing in its next one.
+// overtaken reports whether a first job gets its firings in another state now, and has had a newer one there.
 func (p *planner) overtaken(r *Round, j *Job) bool {
-	return !j.step() && r.Firing != 0 && p.chain.job(j.Name) == nil &&
+	return !j.step() && r.Firing != 0 && (p.chain.job(j.Name) == nil || p.chain.Timetable.Sum == Never.Sum) &&
 		slices.ContainsFunc(p.Handled(p.chain.Key, r.Firing+1, j.Name), func(s Span) bool { return s.First > r.Firing })
 }
 

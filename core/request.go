@@ -182,8 +182,8 @@ func (p *planner) unrun(q Request) bool {
 		first := w.Request == 0 || q.Action == StartRound && w.Waiting() // other requests may repeat a run
 		return first && (w.Result == 0 || w.Result >= Missed) && !p.fenced(r, w)
 	}
-	return q.Action == StartRound || p.Unrun.has(q.Firing) || p.owes(q.Firing) ||
-		q.Passed && q.Firing > p.Fence && !p.hasRun(q.Job, q.Firing) // since it was asked
+	return p.Unrun.has(q.Firing) || p.owes(q.Firing) ||
+		(q.Action == StartRound || q.Passed && q.Firing > p.Fence) && !p.hasRun(q.Job, q.Firing) // since it was asked
 }
 
 // owes reports whether an instant is a firing in the backlog.
@@ -201,7 +201,7 @@ func (p *planner) admit(q Request, j *Job) Reply {
 	case j.Concurrency == Replace && len(l.mine) > 0:
 		p.out.Cancels = append(p.out.Cancels, l.mine...)
 		return 0
-	case j.limited() && !p.Slots[run]:
+	case j.limited() && !p.Slots.cover(run, j.Uses):
 		p.out.Wants = append(p.out.Wants, Ticket{Run: run, Holder: p.Me, Uses: j.Uses, Due: q.At})
 		return 0
 	}
@@ -214,7 +214,7 @@ func (p *planner) decide(q Request, j *Job) (*Work, Reply) {
 	w := r.Of(j.Name)
 	switch {
 	case w != nil && w.Waiting() && !p.fenced(r, w):
-		if settled, obstacle := p.chain.upstream(r, j); !settled || obstacle != 0 {
+		if settled, obstacle := p.chain.upstream(r, w, j); !settled || obstacle != 0 {
 			return nil, NotWaiting
 		}
 	case !q.Again || w != nil && (w.Result == Succeeded || w.Asked > q.Replaces):
@@ -256,7 +256,8 @@ func (p *planner) add(q Request) *Round {
 		if !names[j.Name] {
 			continue
 		}
-		next := Work{Job: j.Name, Request: q.ID, Asked: asked, Attempt: 1, Moved: q.Action == Backfill && !q.Again && q.Firing <= had[j.Name]}
+		next := Work{Job: j.Name, Request: q.ID, Asked: asked, Attempt: 1, Follows: j.follows()}
+		next.Moved = q.Action == Backfill && !q.Again && q.Firing <= had[j.Name]
 		w := r.Of(j.Name)
 		switch {
 		case w == nil:
@@ -296,11 +297,11 @@ func (p *planner) roundFor(q Request) *Round {
 	}
 	r := Round{Firing: q.Firing}
 	for _, j := range p.chain.Jobs {
-		w := Work{Job: j.Name, Request: q.ID, Asked: p.Now, Attempt: 1}
+		w := Work{Job: j.Name, Request: q.ID, Asked: p.Now, Attempt: 1, Follows: j.follows()}
 		switch result := q.Ended[j.Name]; {
 		case result != 0:
-			w.Asked, w.Result, w.Settled = 0, result, true
-		case q.Action != StartRound || j.Disabled || j.Name == q.Job:
+			w.Asked, w.Result, w.Settled, w.Follows = 0, result, true, 0
+		case q.Action != StartRound || j.Disabled:
 			continue
 		case !j.step():
 			w.From = p.Now + RequestLimit

@@ -25,7 +25,8 @@ func (p *planner) settle() {
 			p.neverStarted(p.chain.Timetable, Span{r.Firing, r.Firing})
 			return true
 		}
-		return !slices.ContainsFunc(r.Work, func(w Work) bool { return !w.Settled })
+		repeats := func(q Request) bool { return q.Action == Backfill && q.Firing == r.Firing && q.Ended != nil } // its Ended may be outdated
+		return !slices.ContainsFunc(r.Work, func(w Work) bool { return !w.Settled }) && !slices.ContainsFunc(p.Requests, repeats)
 	})
 }
 
@@ -47,7 +48,7 @@ func (p *planner) conclude(r *Round, w *Work) {
 		}
 		*w = next
 	} else {
-		w.Holder, w.Token, w.From, w.Until, w.Delays = min(w.Holder, 1), 0, 0, 0, 0 // these take most of its room
+		w.Holder, w.Token, w.From, w.Until, w.Delays, w.Follows = min(w.Holder, 1), 0, 0, 0, 0, 0 // these take most of its room
 	}
 }
 

@@ -20,6 +20,12 @@ type Ticket struct {
 // Queue is the state of all shared limits.
 type Queue []Ticket
 
+// Slots has the limits of which each run of a node has a slot.
+type Slots map[Run][]string
+
+// cover reports whether a run has its slots. A reload may have changed which it needs.
+func (s Slots) cover(run Run, uses []string) bool { return slices.Equal(s[run], uses) }
+
 // PlanSlots makes this node's tickets the wanted ones, and gives them their slots when it is their turn. A
 // wanted ticket that is Held belongs to a process that exists, so it keeps its slots in any case. A limit that
 // is not in sizes has no bound. q is not changed.
@@ -27,17 +33,19 @@ type Queue []Ticket
 // A node takes slots only for itself, or a dead node could get one. It writes only to join, to take slots and
 // to leave: waiters that polled by writing would outbid each other for ever.
 func PlanSlots(q Queue, wanted []Ticket, sizes map[string]int, me Holder, c Cluster) Queue {
-	held := make(map[Run]bool)
+	held := make(Slots)
 	var next Queue
 	for _, t := range q {
 		if t.Holder == me {
-			held[t.Run] = t.Held
+			if t.Held {
+				held[t.Run] = t.Uses
+			}
 		} else if presence := c.Presence(t.Holder); presence == Alive || presence == Silent && t.Held {
 			next = append(next, t)
 		}
 	}
 	for _, t := range wanted {
-		t.Held = t.Held || held[t.Run]
+		t.Held = t.Held || held.cover(t.Run, t.Uses)
 		next = append(next, t)
 	}
 	slices.SortFunc(next, compareTickets)

@@ -38,7 +38,7 @@ type Member struct {
 // Round is the work for one firing, or for one start that stands for no firing.
 type Round struct {
 	Firing Time   // 0 for such a start
-	Work   []Work // one for each job
+	Work   []Work // one for each job; a step comes after the jobs that it follows
 }
 
 // Work is the current attempt of one job in a round. It waits, is held, has ended, or is settled.
@@ -53,6 +53,7 @@ type Work struct {
 	Manual      bool   // a person asked for this job to run
 	Last        bool   // no retry follows
 	Moved       bool   // see Member.Had
+	Follows     uint32 // a checksum of Job.After when it was added; 0: none, or no longer needed
 
 	Holder  Holder // 0 while it waits; 1 once it is settled, if it had one
 	Token   uint64

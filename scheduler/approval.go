@@ -73,8 +73,8 @@ func (r *rounds) awaiting(e *entry) (list []Awaited) {
 		if w == nil || !w.Waiting() {
 			continue
 		}
-		key := r.keyOf(at)
-		if job := r.d.loop.Reached(key, &round, w); job != nil && job.Approval {
+		key := r.keyOf(e.name, at)
+		if job := r.d.loop.Reached(key, round.Firing, e.name); job != nil && job.Approval {
 			list = append(list, Awaited{at, timeOf(w.Asked), laneOf(key) != shared})
 		}
 	}
@@ -114,15 +114,18 @@ func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err 
 	if at.IsZero() || step.State != StepWaiting && !again {
 		return at, notWaiting(step.Run)
 	}
-	q := core.Request{Action: core.Reject, Chain: rounds.keyOf(at), Job: a.Job, Firing: millis(at), Again: again}
+	q := core.Request{Action: core.Reject, Chain: rounds.keyOf(a.Job, at), Job: a.Job, Firing: millis(at), Again: again}
 	if again {
 		q.Replaces, q.Ended = millis(step.Run.Repeat), rounds.results(at)
 	}
 	v := &decision{entry: e, record: history.Run{Firing: at, Trigger: string(TriggerManual), Attempt: 1, StartedAt: d.now(), By: a.By}}
+	if w := rounds.state.Round(q.Firing).Of(a.Job); w != nil && w.Waiting() { // it may have been a command that failed
+		v.record.Attempt = w.Attempt
+	}
 	switch r := &v.record; {
 	case a.Granted:
 		q.Action, r.Outcome, r.Notes = core.Approve, history.Success, []string{a.text()}
-	case e.job.OnReject == RejectSkip:
+	case step.Job.OnReject == RejectSkip:
 		r.Outcome, r.FailReason = history.Cancelled, a.text()
 	default:
 		r.Outcome, r.FailReason = history.Failure, a.text()

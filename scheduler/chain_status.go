@@ -137,8 +137,8 @@ func (d *Dispatcher) NextAttempt(r *history.Run) time.Time {
 type rounds struct {
 	*jobChain
 	d     *Dispatcher
-	state core.State           // with the rounds of all lanes
-	keys  map[core.Time]string // of the rounds that are in other states
+	state core.State         // with the rounds of all lanes
+	keys  map[stepKey]string // of the work that is in other states
 	steps map[stepKey]*Step
 }
 
@@ -152,20 +152,43 @@ func (p *planned) rounds(c *jobChain) *rounds {
 	r := &rounds{jobChain: c, d: d, state: d.loop.State(c.key())}
 	for _, key := range c.keys()[1:] {
 		for _, round := range d.loop.State(key).Rounds {
-			if r.keys == nil {
-				r.keys = make(map[core.Time]string)
+			if slices.ContainsFunc(round.Work, func(w core.Work) bool { return p.recorded(w.Job).chain == c }) {
+				r.merge(key, round)
 			}
-			r.state.Rounds, r.keys[round.Firing] = append(r.state.Rounds, round), key
 		}
-	}
-	if r.keys != nil {
-		slices.SortStableFunc(r.state.Rounds, func(a, b core.Round) int { return cmp.Compare(a.Firing, b.Firing) })
 	}
 	return r
 }
 
-// keyOf returns the key of the state that has a round.
-func (r *rounds) keyOf(at time.Time) string { return cmp.Or(r.keys[millis(at)], r.key()) }
+// merge adds the work in a round of another state. Of two for one job and firing, it keeps one that has not ended.
+func (r *rounds) merge(key string, other core.Round) {
+	if r.keys == nil {
+		r.keys = make(map[stepKey]string)
+	}
+	round := r.state.Round(other.Firing)
+	if round == nil {
+		i, _ := slices.BinarySearchFunc(r.state.Rounds, other.Firing, func(r core.Round, at core.Time) int { return cmp.Compare(r.Firing, at) })
+		r.state.Rounds = slices.Insert(r.state.Rounds, i, core.Round{Firing: other.Firing})
+		round = &r.state.Rounds[i]
+	}
+	own := core.Round{Work: round.Work}
+	for _, w := range other.Work {
+		switch known := own.Of(w.Job); {
+		case known == nil:
+			round.Work = append(round.Work, w)
+		case known.Settled && !w.Settled:
+			*round.Of(w.Job) = w
+		default:
+			continue
+		}
+		r.keys[stepKey{w.Job, other.Firing}] = key
+	}
+}
+
+// keyOf returns the key of the state that has the work of a job in a round.
+func (r *rounds) keyOf(job string, at time.Time) string {
+	return cmp.Or(r.keys[stepKey{job, millis(at)}], r.key())
+}
 
 // scope returns the node on which a run of the job counts, "" for all.
 func (p *planned) scope(job *Job) string {
@@ -230,7 +253,7 @@ func (r *rounds) step(name string, at time.Time) *Step {
 	}
 	round := r.state.Round(key.at)
 	w, step := round.Of(name), &Step{Job: &Job{Name: name}, ready: at}
-	run := core.Run{Chain: r.keyOf(at), Job: name, Firing: key.at}
+	run := core.Run{Chain: r.keyOf(name, at), Job: name, Firing: key.at}
 	if w != nil {
 		run.Request, step.repeat = w.Request, timeOf(w.Asked)
 	}
@@ -250,16 +273,18 @@ func (r *rounds) step(name string, at time.Time) *Step {
 		if step.State = StepRunning; r.d.roles.Presence(w.Holder) != core.Alive {
 			step.State, step.Reason = StepUnknown, "node "+cmp.Or(r.d.roles.nodeOf(w.Holder), "unknown")+" does not answer"
 		}
-	case w != nil && w.Waiting() && w.Attempt > 1:
+	case w != nil && w.Waiting() && w.Attempt > 1 && !step.Job.Approval:
 		step.State, step.Reason = StepRetrying, "the next attempt is due at "+timeOf(w.From).Format(time.RFC3339)
 	case w != nil && w.Waiting():
 		step.State, step.Reason = StepWaiting, r.waitsFor(step, awaited, at)
 	case step.Run != nil && (step.Run.Outcome != "" || result == 0):
 		step.State, step.Reason = stateOfRun(step, w != nil && !w.Settled || round == nil && r.d.now().Sub(step.Run.FinishedAt) < deliverAfter)
-	case obstacle != nil && obstacle.State == StepSkipped && !r.blocked(step, at):
-		step.State, step.Reason = StepSkipped, obstacle.Job.Name+" was skipped"
-	case obstacle != nil:
+	case obstacle != nil && obstacle.State != StepSkipped:
 		step.State, step.Reason = StepBlocked, obstacle.Job.Name+" did not succeed"
+	case r.blocked(step, at):
+		step.State, step.Reason = StepBlocked, blockedText
+	case obstacle != nil:
+		step.State, step.Reason = StepSkipped, obstacle.Job.Name+" was skipped"
 	case result != 0 && result != core.Skipped:
 		step.State = resultStates[result]
 	case step.Job.switchedOff():

@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
-
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // after makes a job a step of a chain.
@@ -240,48 +237,4 @@ func TestRetainRoundsCountsFinishedRounds(t *testing.T) {
 		c, _ := h.Chain("dump", time.Time{})
 		equal(t, "rounds", c.Rounds, []time.Time{oneOClock.Add(2 * time.Hour), oneOClock.Add(time.Hour)})
 	})
-}
-
-// A restart forgets the definitions with which a round began. Its steps must not overtake each other then.
-func TestOpenRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
-	approval := func(j *Job) { j.Approval = true }
-	for name, c := range map[string]struct {
-		old     func(*Job) // changes the step after dump
-		fails   bool
-		between []string // the steps before upload after the restart
-		want    StepState
-	}{
-		"an approval is renamed":               {approval, false, []string{"verify"}, StepBlocked},
-		"a step with a retry is renamed":       {retries(1, time.Hour, time.Hour), true, []string{"verify"}, StepBlocked},
-		"a step is split":                      {approval, false, []string{"verify", "sign"}, StepBlocked},
-		"a step is added after an approval":    {approval, false, []string{"check", "sign"}, StepWaiting},
-		"two are added after a pending retry":  {retries(1, time.Hour, time.Hour), true, []string{"check", "verify", "sign"}, StepWaiting},
-		"a step that has succeeded is renamed": {func(*Job) {}, false, []string{"verify"}, StepSucceeded},
-	} {
-		jobs := func(between ...string) []*Job {
-			list := []*Job{testJob(t, "dump", "0 1 * * *")}
-			for _, step := range append(between, "upload") {
-				list = append(list, testJob(t, step, everyHour, after(list[len(list)-1].Name)))
-			}
-			c.old(list[1])
-			return list
-		}
-		t.Run(name, func(t *testing.T) {
-			agents(t, 0, func(h *harness) {
-				if c.fails {
-					h.runner.behave = func(job string, _ int) behaviour { return behaviour{code: strings.Count(job, "check")} }
-				}
-				h.begin(false, nil, jobs("check")...)
-				must(t, h.PauseJob(history.Pause{Job: "upload", Since: time.Now(), Until: oneOClock.Add(10 * time.Minute)}))
-				wait(time.Hour + 5*time.Minute)
-			}, func(h *harness) {
-				h.begin(false, nil, jobs(c.between...)...)
-				wait(30 * time.Minute)
-				round, _ := h.Chain("upload", time.Time{})
-				if got := round.Steps[len(round.Steps)-1].State; got != c.want || (len(h.firings("upload")) > 0) != (c.want == StepSucceeded) {
-					t.Errorf("%supload ran %v; want it %s", h.steps(t), h.firings("upload"), c.want)
-				}
-			})
-		})
-	}
 }

@@ -329,3 +329,21 @@ func heldBy(node string) *election.View {
 	return election.NewView(election.State{Backend: "etcd", NodeName: me, ElectLeader: true,
 		Lease: &election.Lease{Fresh: true, Holder: node, HolderID: node, Leading: node == me, Own: node == me}})
 }
+
+// reload gives all nodes new jobs.
+func (c *cluster) reload(jobs ...*Job) {
+	c.jobs = jobs
+	for _, h := range c.nodes() {
+		h.Apply(Plan{Elect: true, Jobs: jobs})
+	}
+}
+
+// restart replaces the agent of node a by one with the same history.
+func (c *cluster) restart() {
+	c.a.stop()
+	next := c.node("a", c.a.history.DB)
+	next.runner.starts = c.a.runner.all()
+	c.locked(func() { c.a = next })
+	c.cut()
+	next.begin(true, next.co, c.jobs...)
+}

@@ -174,3 +174,80 @@ func TestPausedJobGivesUpItsPlace(t *testing.T) {
 		h.started("a@00:01:00 c@00:11:00 b@00:21:00")
 	})
 }
+
+func wantWaiting(t *testing.T, err error) {
+	t.Helper()
+	if _, ok := errors.AsType[*WaitingError](err); !ok {
+		t.Fatalf("it does not wait for a slot: %v", err)
+	}
+}
+
+// The reload comes while the slot of the old limit is being written.
+func TestSlotOfAnOldLimitDoesNotCountForANewOne(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.lasts("hog", time.Hour)
+		hog, co := testJob(t, "hog", "30 0 * * *", leader, uses("db", 1)), newFakeCoordinator(leading())
+		co.wait = 100 * time.Millisecond
+		h.begin(true, co, hog, testJob(t, "j", atOne, leader, uses("net", 1)))
+		wait(time.Hour + 150*time.Millisecond)
+		h.Apply(Plan{Elect: true, Jobs: []*Job{hog, testJob(t, "j", atOne, leader, uses("db", 1))}})
+		wait(time.Hour)
+		equal(t, "j", h.runner.of("j"), []string{"01:30:00"})
+	})
+}
+
+// The manual start ends with its agent, and has never run.
+func TestWaitingManualStartIsNoFailureOfItsJob(t *testing.T) {
+	jobs := []*Job{testJob(t, "hog", "1 0 * * *", uses("db", 1)), testJob(t, "j", everyHour, uses("db", 1), func(j *Job) { j.OnlyIfLastSucceeded = true })}
+	agents(t, 0, func(h *harness) {
+		h.lasts("hog", time.Hour)
+		h.begin(false, nil, jobs...)
+		wait(2 * time.Minute)
+		waitsForASlot(h.t, h, "j")
+	}, func(h *harness) {
+		h.begin(false, nil, jobs...)
+		wait(2 * time.Hour)
+		equal(t, "starts", h.firings("j"), []string{"01:00/1", "02:00/1"})
+	})
+}
+
+// While node c is cut off, the owner runs the job for which c has a waiting request, and ends the round.
+func TestManualRoundRunsOnceAfterItsNodeWasCutOff(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.lasts("hog", 10*time.Minute)
+		c.begin(testJob(t, "hog", "1 0 * * *", leader, uses("db", 1)), testJob(t, "x", atOne, leader, uses("db", 1)),
+			testJob(t, "y", atOne, leader), testJob(t, "step", atOne, leader, after("x", "y")))
+		wait(2 * time.Minute)
+		at, _, err := c.c.NewRound("x")
+		must(t, err)
+		_, err = c.c.StartRound(t.Context(), "x", at, 0)
+		wantWaiting(t, err)
+		_, err = c.c.StartRound(t.Context(), "y", at, 0)
+		must(t, err)
+		wait(time.Minute)
+		c.cut(c.c)
+		wait(time.Hour) // the next write drops the outcomes of the round
+		c.cut()
+		wait(time.Minute)
+		c.ran("x", "a 00:02/1", "a 01:00/1")
+		c.ran("y", "a 01:00/1", "c 00:02/1")
+		c.ran("step", "a 00:02/1", "a 01:00/1")
+	})
+}
+
+// The round ends while the request waits for its slot. By then y has succeeded.
+func TestWaitingRepeatSeesHowTheOtherStepsHaveEnded(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*Job)) {
+		h.runner.behave = func(job string, n int) behaviour {
+			return map[string]behaviour{"x": {code: max(0, 2-n)}, "y": {lasts: 10 * time.Minute}, "hog": {lasts: 20 * time.Minute}}[job]
+		}
+		begin(testJob(t, "hog", "1 1 * * *", leader, uses("db", 1)), testJob(t, "dump", atOne, leader), testJob(t, "x", atOne, leader, after("dump"), uses("db", 1)),
+			testJob(t, "y", atOne, leader, after("dump")), testJob(t, "last", atOne, leader, after("x", "y")))
+		wait(65 * time.Minute)
+		_, err := h.StartFiring(t.Context(), "x", oneOClock, true, 0)
+		wantWaiting(t, err)
+		wait(time.Hour)
+		equal(t, "x", h.runner.of("x"), []string{"01:00:00", "01:21:00"})
+		equal(t, "last", h.runner.of("last"), []string{"01:21:00"})
+	})
+}

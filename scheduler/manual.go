@@ -228,11 +228,12 @@ func (s *supervisor) answered(inst *instance) {
 }
 
 // reroute moves the manual starts that wait for the shared store to the alone lane if that does not answer. It
-// ends the backfills that rely on the history.
+// ends those that rely on the history.
 func (s *supervisor) reroute() {
 	for _, inst := range slices.Collect(maps.Values(s.asked)) {
 		q, e := *inst.request, inst.entry
-		if q.Passed && !q.Again && laneOf(q.Chain) == shared && !s.d.roles.reachable { // another node may run it unseen
+		contested := q.Passed && !q.Again || q.Action == core.StartRound && e.chain != nil && len(e.chain.firsts) > 1
+		if contested && laneOf(q.Chain) == shared && !s.d.roles.reachable { // another node may run it unseen
 			s.d.loop.Withdraw(q)
 			s.answer(core.Answer{ID: q.ID, Reply: core.Unconfirmed})
 		}

@@ -380,9 +380,12 @@ func (s *scribe) whySkipped(e *entry, o core.Outcome) election.Decision {
 	case o.Cause == core.Upstream && e.chain != nil && len(e.chain.members) < 100: // or it takes long
 		return election.Decision{Code: CodeUpstream, Reason: s.d.plan.rounds(e.chain).step(e.name, timeOf(o.Firing)).Reason}
 	case o.Cause == core.Upstream:
-		return election.Decision{Code: CodeUpstream, Reason: "a job before it did not succeed"}
+		return election.Decision{Code: CodeUpstream, Reason: blockedText}
 	}
 	return election.Decision{Code: CodeReplaced, Reason: "replaced by a newer firing before it started"}
 }
 
-const pausedText = "the job was paused when it was due"
+const (
+	pausedText  = "the job was paused when it was due"
+	blockedText = "a job before it did not succeed"
+)

@@ -125,7 +125,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 	previous, keys := make(map[string]*jobChain, len(p.chains)), make(map[*entry][]string)
 	for _, c := range p.chains {
 		previous[c.key()] = c
-		for _, key := range c.keysOverTime() {
+		for _, key := range c.keys() {
 			if s := d.loop.State(key); len(s.Rounds)+len(s.Outbox) > 0 {
 				for _, e := range c.members {
 					keys[e] = append(keys[e], key)
@@ -143,14 +143,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 		}
 		for _, e := range c.members {
 			for _, key := range keys[e] {
-				if core.Name(key) != c.name && !slices.Contains(c.formers, key) {
-					c.formers = append(c.formers, key)
-				}
-			}
-		}
-		if len(c.formers) > 0 {
-			for _, key := range c.keysOverTime() {
-				p.heirs[key] = append(p.heirs[key], c)
+				p.addFormer(c, key)
 			}
 		}
 		c.table = c.timetable()
@@ -165,6 +158,17 @@ func (d *Dispatcher) Apply(plan Plan) {
 	p.configure()
 }
 
+// addFormer notes that a state has work of a job of a chain.
+func (p *planned) addFormer(c *jobChain, key string) {
+	if core.Name(key) == c.name || slices.Contains(c.formers, key) {
+		return
+	}
+	if len(c.formers) == 0 {
+		p.heirs[c.key()] = append(p.heirs[c.key()], c)
+	}
+	c.formers, p.heirs[key] = append(c.formers, key), append(p.heirs[key], c)
+}
+
 // shares reports whether one node of the cluster runs the firings of a job.
 func (p *planned) shares(job *Job) bool { return p.elect && job.ClusterPolicy != election.EveryNode }
 
@@ -173,7 +177,7 @@ func (p *planned) shares(job *Job) bool { return p.elect && job.ClusterPolicy !=
 func (p *planned) replaceJobs(jobs []*Job) {
 	kept := make(map[string]map[core.Run]*Job)
 	for _, c := range p.chains {
-		for _, key := range c.keysOverTime() {
+		for _, key := range c.keys() {
 			if open := p.openWork(key); len(open) > 0 {
 				kept[key] = open
 			}

@@ -189,3 +189,51 @@ func TestStepStartsWhenItsRunInAFormerStateEnds(t *testing.T) {
 		equal(t, "step", c.a.runner.of("step"), []string{"01:20:00"})
 	})
 }
+
+// Node c still runs the job in its former state at 01:00.
+func TestForbidAcrossStatesAfterARestart(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.c.lasts("j", time.Hour)
+		j := testJob(t, "j", everyHour, leader, concurrency(Forbid))
+		c.begin(j)
+		wait(30 * time.Minute)
+		_, err := c.c.Dispatcher.StartJob(t.Context(), "j", 0)
+		must(t, err)
+		wait(time.Minute)
+		c.reload(j, testJob(t, "a", everyHour, leader), testJob(t, "step", everyHour, leader, after("a", "j")))
+		wait(time.Minute)
+		c.restart()
+		wait(40 * time.Minute)
+		c.ran("j", "c none/1")
+	})
+}
+
+// Both chains have a round at the same instant.
+func TestApprovalsOfTwoStatesCanBeDecided(t *testing.T) {
+	for name, c := range map[string]struct {
+		last []string // what the step follows after the reload
+		at   time.Time
+	}{
+		"the chains are joined":                {[]string{"askA", "askB"}, oneOClock},
+		"a step moves, and a new round begins": {[]string{"askB"}, oneOClock.Add(time.Hour)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+				jobs := func(last ...string) []*Job {
+					return []*Job{testJob(t, "a", everyHour, leader), testJob(t, "askA", everyHour, leader, after("a"), asApproval),
+						testJob(t, "b", everyHour, leader), testJob(t, "askB", everyHour, leader, after("b"), asApproval),
+						testJob(t, "step", everyHour, leader, after(last...))}
+				}
+				begin(jobs("askA")...)
+				wait(65 * time.Minute)
+				reload(jobs(c.last...)...)
+				wait(time.Hour)
+				for _, job := range []string{"askB", "askA"} {
+					if _, err := h.Decide(t.Context(), Approval{Job: job, At: c.at, Granted: true}); err != nil {
+						t.Errorf("%s: %v", job, err)
+					}
+				}
+			})
+		})
+	}
+}

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 )
@@ -269,5 +270,37 @@ func TestOnlyIfLastSucceeded(t *testing.T) {
 		wait(time.Minute)
 		equal(t, "starts", h.firings("j"), []string{"00:01/1", "none/1", "00:04/1"})
 		equal(t, "why", h.verdicts("j"), []string{"run election-off x1", "skipped last-failed x2", "run election-off x1"})
+	})
+}
+
+func TestNewFiringEndsTheRetriesInAnotherLane(t *testing.T) {
+	for _, joins := range []bool{false, true} {
+		t.Run(map[bool]string{false: "the majority returns", true: "the agent joins a cluster"}[joins], func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				h.runner.behave = func(string, int) behaviour {
+					all := h.runner.all()
+					return behaviour{code: strings.Count(all[len(all)-1].firing, "T01:00")}
+				}
+				j, co := testJob(t, "j", everyHour, prefer, retries(-1, 25*time.Minute, 25*time.Minute)), newFakeCoordinator(cutOff())
+				h.begin(!joins, co, j)
+				wait(65 * time.Minute)
+				if co.set(leading()); joins {
+					h.Apply(Plan{Elect: true, Jobs: []*Job{j}})
+				}
+				wait(2 * time.Hour)
+				equal(t, "starts", h.firings("j"), []string{"01:00/1", "01:00/2", "01:00/3", "02:00/1", "03:00/1"})
+			})
+		})
+	}
+}
+
+func TestShorterRetryDelayStartsNoRetryAtOnce(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.failsOnce()
+		begin(testJob(t, "j", atOne, leader, retries(1, time.Hour, time.Hour)))
+		wait(61 * time.Minute)
+		reload(testJob(t, "j", atOne, leader, retries(1, 30*time.Minute, 30*time.Minute)))
+		wait(20 * time.Minute)
+		equal(t, "starts", h.runner.of("j"), []string{"01:00:00"})
 	})
 }

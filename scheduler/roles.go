@@ -83,9 +83,9 @@ func (r *roles) Role(key, job string) core.Role {
 		return core.Elsewhere
 	case l != shared:
 		return core.Here
-	case e != nil && r.d.plan.shares(e.job):
+	case e != nil && e.chain != nil && e.chain.lane == shared:
 		return e.role
-	case r.leads && e != nil && !e.job.Excluded:
+	case r.leads && e != nil: // it finishes what is left, or records what it can't run
 		return core.Here
 	case r.leads:
 		return core.Nowhere
@@ -176,7 +176,7 @@ func (r *roles) busyAcross(e *entry, key string) bool {
 				return true
 			}
 			if w.Waiting() && key == e.chain.key() {
-				if kept := r.d.loop.Reached(other, &round, w); kept != nil && len(kept.After) > 0 {
+				if kept := r.d.loop.Reached(other, round.Firing, e.name); kept != nil && len(kept.After) > 0 {
 					return true
 				}
 			}
@@ -257,8 +257,14 @@ func (r *roles) LastFailed(job string) bool {
 	if e := r.d.plan.configured(job); e != nil && r.d.plan.shares(e.job) {
 		newest = r.d.history.ClusterRuns
 	}
+	withdrawn := func(r history.Run) bool {
+		return r.Trigger == string(TriggerManual) && r.Outcome == history.Cancelled && r.StartedAt.IsZero()
+	}
 	runs := newest(job, 1)
-	return len(runs) > 0 && runs[0].Outcome != history.Success
+	if len(runs) > 0 && withdrawn(runs[0]) {
+		runs = slices.DeleteFunc(newest(job, history.DefaultLimits().RunsPerJob), withdrawn)
+	}
+	return len(runs) > 0 && runs[len(runs)-1].Outcome != history.Success
 }
 
 // Mended implements core.Cluster.

@@ -244,8 +244,15 @@ func (w watcher) Busy() bool {
 
 // observed is called when another node has written a state.
 func (p *planned) observed(key string) {
-	p.sweep(key)
-	if s := p.d.loop.State(key); s.Imported != 0 {
+	s := p.d.loop.State(key)
+	for _, round := range s.Rounds { // the reload that moved a job may have been before this agent started
+		for _, w := range round.Work {
+			if e := p.configured(w.Job); e != nil && e.chain != nil && w.Held() {
+				p.addFormer(e.chain, key)
+			}
+		}
+	}
+	if p.sweep(key); s.Imported != 0 {
 		p.d.upgrade.watch(key, &s)
 	}
 	// The role in a PreferLeader job depends on its state while this node does not speak for the cluster.

@@ -54,7 +54,7 @@ func (r *rounds) owed(e *entry) *OwedStatus {
 func (r *rounds) retry(e *entry) *RetryStatus {
 	for _, round := range r.state.Rounds {
 		w := round.Of(e.name)
-		if w == nil || !w.Waiting() || w.Attempt == 1 || r.lane == shared && r.keys[round.Firing] == "" && e.owner.Action != election.Run && e.owner.Owner != "" {
+		if w == nil || !w.Waiting() || w.Attempt == 1 || r.lane == shared && r.keys[stepKey{e.name, round.Firing}] == "" && e.owner.Action != election.Run && e.owner.Owner != "" {
 			continue
 		}
 		s := &RetryStatus{Attempt: w.Attempt, At: timeOf(w.From)}

@@ -1,0 +1,208 @@
+package scheduler
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// These tests edit a chain while it has an open round.
+
+const atOne = "0 1 * * *"
+
+func asApproval(j *Job) { j.Approval = true }
+func elsewhere(j *Job)  { j.Excluded = true }
+
+// A restart forgets the definitions with which a round began. Its steps must not overtake each other then.
+func TestOpenRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
+	for name, c := range map[string]struct {
+		old     func(*Job) // changes the step after dump
+		fails   bool
+		between []string // the steps before upload after the restart
+		want    StepState
+	}{
+		"an approval is renamed":               {asApproval, false, []string{"verify"}, StepBlocked},
+		"a step with a retry is renamed":       {retries(1, time.Hour, time.Hour), true, []string{"verify"}, StepBlocked},
+		"a step is split":                      {asApproval, false, []string{"verify", "sign"}, StepBlocked},
+		"a step is added after an approval":    {asApproval, false, []string{"check", "sign"}, StepWaiting},
+		"two are added after a pending retry":  {retries(1, time.Hour, time.Hour), true, []string{"check", "verify", "sign"}, StepWaiting},
+		"a step that has succeeded is renamed": {func(*Job) {}, false, []string{"verify"}, StepSucceeded},
+	} {
+		jobs := func(between ...string) []*Job {
+			list := []*Job{testJob(t, "dump", "0 1 * * *")}
+			for _, step := range append(between, "upload") {
+				list = append(list, testJob(t, step, everyHour, after(list[len(list)-1].Name)))
+			}
+			c.old(list[1])
+			return list
+		}
+		t.Run(name, func(t *testing.T) {
+			agents(t, 0, func(h *harness) {
+				if c.fails {
+					h.runner.behave = func(job string, _ int) behaviour { return behaviour{code: strings.Count(job, "check")} }
+				}
+				h.begin(false, nil, jobs("check")...)
+				must(t, h.PauseJob(history.Pause{Job: "upload", Since: time.Now(), Until: oneOClock.Add(10 * time.Minute)}))
+				wait(time.Hour + 5*time.Minute)
+			}, func(h *harness) {
+				h.begin(false, nil, jobs(c.between...)...)
+				wait(30 * time.Minute)
+				round, _ := h.Chain("upload", time.Time{})
+				if got := round.Steps[len(round.Steps)-1].State; got != c.want || (len(h.firings("upload")) > 0) != (c.want == StepSucceeded) {
+					t.Errorf("%supload ran %v; want it %s", h.steps(t), h.firings("upload"), c.want)
+				}
+			})
+		})
+	}
+}
+
+// Both definitions of send need an approval.
+func TestStepThatGetsAnotherApprovalWaitsAfterARestart(t *testing.T) {
+	for name, old := range map[string]func(*Job){"the old one stays": asApproval, "the old one is disabled": disabled} {
+		t.Run(name, func(t *testing.T) {
+			dump := testJob(t, "dump", atOne)
+			agents(t, 0, func(h *harness) {
+				h.begin(false, nil, dump, testJob(t, "ask", atOne, after("dump"), asApproval), testJob(t, "send", atOne, after("ask")))
+				wait(65 * time.Minute)
+			}, func(h *harness) {
+				h.begin(false, nil, dump, testJob(t, "ask", atOne, after("dump"), asApproval, old),
+					testJob(t, "sign", atOne, after("dump"), asApproval), testJob(t, "send", atOne, after("sign")))
+				wait(time.Minute)
+				equal(t, "send without approval", h.firings("send"), nil)
+			})
+		})
+	}
+}
+
+// The round is still open, because slow runs. deploy has never had a definition without its approval.
+func TestRepeatedRoundStartsNoNewStepWithoutItsApproval(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.lasts("slow", time.Hour)
+		dump, check, slow := testJob(t, "dump", atOne, leader), testJob(t, "check", atOne, leader, after("dump")), testJob(t, "slow", atOne, leader, after("dump"))
+		begin(dump, check, slow)
+		wait(65 * time.Minute)
+		reload(dump, check, slow, testJob(t, "ask", atOne, leader, after("dump"), asApproval), testJob(t, "deploy", atOne, leader, after("check", "ask")))
+		_, err := h.StartFiring(t.Context(), "check", oneOClock, true, 0)
+		must(t, err)
+		wait(time.Minute)
+		equal(t, "deploy without approval", h.firings("deploy"), nil)
+	})
+}
+
+// The job that begins a manual round is the last one in its work.
+func TestManualRoundWaitsForARenamedFirstJob(t *testing.T) {
+	jobs := func(name string) []*Job {
+		return []*Job{testJob(t, name, atOne, retries(1, time.Hour, time.Hour)), testJob(t, "a", atOne), testJob(t, "step", atOne, after("a", name))}
+	}
+	agents(t, 0, func(h *harness) {
+		h.runner.behave = func(job string, _ int) behaviour { return behaviour{code: strings.Count(job, "b")} }
+		h.begin(false, nil, jobs("b")...)
+		wait(time.Minute)
+		at, firsts, err := h.NewRound("b")
+		must(h.t, err)
+		for _, first := range firsts {
+			_, err = h.StartRound(h.t.Context(), first.Name, at, 0)
+			must(h.t, err)
+		}
+		wait(time.Minute)
+	}, func(h *harness) {
+		h.begin(false, nil, jobs("c")...)
+		wait(time.Minute)
+		equal(t, "step after a failure", h.firings("step"), nil)
+	})
+}
+
+// x gets its new definition, because its nodes change. y keeps the old one.
+func TestSwappedStepsWithOtherNodesEndTheirRound(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.lasts("dump", 10*time.Minute)
+		dump := testJob(t, "dump", atOne, leader)
+		begin(dump, testJob(t, "x", atOne, leader, after("dump"), elsewhere), testJob(t, "y", atOne, leader, after("x")))
+		wait(65 * time.Minute)
+		reload(dump, testJob(t, "y", atOne, leader, after("dump")), testJob(t, "x", atOne, leader, after("y")))
+		wait(10 * time.Hour)
+		equal(t, "no record", append(unaccounted(h, "x", 1), unaccounted(h, "y", 1)...), nil)
+	})
+}
+
+func TestRoundEndsAfterItsChainBecameEveryNode(t *testing.T) {
+	for name, steps := range map[string][]*Job{"the step is removed": nil, "the leader does not match": {testJob(t, "step", atOne, after("dump"), elsewhere)}} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				h.lasts("dump", 10*time.Minute)
+				h.begin(true, newFakeCoordinator(leading()), testJob(t, "dump", atOne, leader), testJob(t, "step", atOne, leader, after("dump")))
+				wait(65 * time.Minute)
+				h.Apply(Plan{Elect: true, Jobs: append(steps, testJob(t, "dump", atOne))})
+				wait(10 * time.Hour)
+				equal(t, "no record", unaccounted(h, "step", 1), nil)
+			})
+		})
+	}
+}
+
+// The round is not in the lane in which its chain gets new firings.
+func TestRoundInAnotherLaneKeepsItsSteps(t *testing.T) {
+	for _, joins := range []bool{false, true} {
+		t.Run(map[bool]string{false: "without a majority", true: "after joining a cluster"}[joins], func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				dump := testJob(t, "dump", atOne, prefer)
+				jobs := []*Job{dump, testJob(t, "ask", atOne, prefer, after("dump"), asApproval), testJob(t, "send", atOne, prefer, after("ask"))}
+				co := newFakeCoordinator(cutOff())
+				h.begin(!joins, co, jobs...)
+				wait(65 * time.Minute)
+				if joins {
+					co.set(leading())
+					h.Apply(Plan{Elect: true, Jobs: jobs})
+				}
+				h.Apply(Plan{Elect: true, Jobs: []*Job{dump, testJob(t, "send", atOne, prefer, after("dump"))}})
+				wait(time.Minute)
+				equal(t, "send without approval", h.firings("send"), nil)
+			})
+		})
+	}
+}
+
+// Node b reloads before the round begins under the old jobs, and then takes it over. No agent restarts.
+func TestRoundKeepsItsStepsInARollingReload(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		dump := testJob(t, "dump", atOne, leader)
+		c.begin(dump, testJob(t, "ask", atOne, leader, after("dump"), asApproval), testJob(t, "send", atOne, leader, after("ask")))
+		next := Plan{Elect: true, Jobs: []*Job{dump, testJob(t, "send", atOne, leader, after("dump"))}}
+		wait(59 * time.Minute)
+		c.b.Apply(next)
+		wait(2 * time.Minute)
+		c.c.Apply(next)
+		c.cut(c.a) // b and c are the majority now
+		wait(time.Minute)
+		c.ran("send")
+	})
+}
+
+func TestRejectionIsRecordedAsItsRoundTreatsIt(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		jobs := func(rule OnReject) []*Job {
+			return []*Job{testJob(t, "dump", atOne), testJob(t, "ask", atOne, after("dump"), asApproval, func(j *Job) { j.OnReject = rule })}
+		}
+		h.begin(false, nil, jobs(RejectSkip)...)
+		wait(65 * time.Minute)
+		h.Apply(Plan{Jobs: jobs(RejectFail)})
+		_, err := h.Decide(t.Context(), Approval{Job: "ask"})
+		must(t, err)
+		equal(t, "records", h.history.of("ask"), []string{"cancelled 1 rejected"})
+	})
+}
+
+func TestStepWithAPendingRetryBecomesAnApproval(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.runner.behave = func(job string, _ int) behaviour { return behaviour{code: strings.Count(job, "check")} }
+		dump := testJob(t, "dump", atOne, leader)
+		begin(dump, testJob(t, "check", atOne, leader, after("dump"), retries(1, time.Hour, time.Hour)))
+		wait(65 * time.Minute)
+		reload(dump, testJob(t, "check", atOne, leader, after("dump"), asApproval))
+		wait(2 * time.Hour)
+		_, err := h.Decide(t.Context(), Approval{Job: "check", Granted: true})
+		must(t, err)
+	})
+}
