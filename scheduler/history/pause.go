@@ -119,9 +119,7 @@ func (s *Pauses) of(job string) (Pause, bool) {
 		p, ok = everywhere.Pause, true
 	}
 	for _, q := range s.patterns {
-		// A job that was resumed since is left out.
-		resumed := decided && everywhere.Over && everywhere.Since.After(q.Since)
-		if !q.Over && !resumed && q.Active(s.now()) && Match(q.Job, job) && (!ok || !p.Active(s.now()) || q.outlasts(p)) {
+		if !q.Over && !everywhere.resumedAfter(q.Since) && q.Active(s.now()) && Match(q.Job, job) && (!ok || !p.Active(s.now()) || q.outlasts(p)) {
 			p, ok = q.Pause, true
 		}
 	}

@@ -37,6 +37,11 @@ func (p ClusterPause) decision() decision {
 
 func (p ClusterPause) decisions() []decision { return append(slices.Clip(p.Earlier), p.decision()) }
 
+// resumedAfter reports whether a job was resumed after an instant. That exempts it from the patterns that were paused then.
+func (p ClusterPause) resumedAfter(at time.Time) bool {
+	return p.Over && p.Since.After(at) || slices.ContainsFunc(p.Earlier, func(d decision) bool { return d[1] == 0 && d[0] > at.UnixMilli() })
+}
+
 // replacing returns p with the decisions of an older record added to Earlier.
 func (p ClusterPause) replacing(old ClusterPause) ClusterPause {
 	all := slices.DeleteFunc(slices.Concat(p.Earlier, old.decisions()), func(d decision) bool { return d == p.decision() })

@@ -57,6 +57,8 @@ func TestPauseOfManyJobs(t *testing.T) {
 	decide("backup-mail", false, true, 0)
 	expect("one is resumed", "backup-mail", "")
 	expect("one is resumed", "backup-db", "backup-*")
+	decide("backup-mail", false, false, time.Second)
+	expect("its own pause is over, and it stays exempt", "backup-mail", "")
 	decide("*", true, false, time.Minute)
 	expect("all", "report", "*")
 	expect("all", "backup-mail", "*")
