@@ -55,6 +55,12 @@ type Note struct {
 // list names the notes that share a limit.
 func (n *Note) list() string { return n.Kind + "\x00" + n.Job }
 
+// validData reports whether Data is JSON of at most MaxNoteData bytes once it is encoded, which adds escapes.
+func (n *Note) validData() bool {
+	data, err := json.Marshal(n.Data)
+	return err == nil && len(data) <= MaxNoteData
+}
+
 func compareNotes(a, b *Note) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.ID, b.ID)) }
 
 // AddNote records a note, and gives it an ID if it has none. It returns an error if the note has no Kind, or if

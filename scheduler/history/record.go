@@ -83,7 +83,7 @@ func (r Record) Valid() bool {
 		names = []string{r.Run.ID, r.Run.Trigger}
 	case r.Run == nil && r.Missed != nil && r.Note == nil && r.Missed.Job != "":
 		names = []string{r.Missed.Code}
-	case r.Run == nil && r.Missed == nil && r.Note != nil && r.Note.ID != "" && r.Note.Kind != "" && len(r.Note.Data) <= MaxNoteData:
+	case r.Run == nil && r.Missed == nil && r.Note != nil && r.Note.ID != "" && r.Note.Kind != "" && r.Note.validData():
 		names = []string{r.Note.ID, r.Note.Kind}
 	default:
 		return false

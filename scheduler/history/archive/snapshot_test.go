@@ -81,6 +81,7 @@ func TestBadSnapshotChangesNothing(t *testing.T) {
 		"newer":      zipped(strings.Replace(text, ":1}", ":2}", 1)),
 		"no trailer": zipped(strings.Join(lines[:len(lines)-1], "")),
 		"no record":  zipped(strings.Join(slices.Delete(slices.Clone(lines), 5, 6), "")),
+		"long note":  zipped(strings.Replace(text, lines[1], `{"note":{"id":"n","kind":"k","data":"`+strings.Repeat("<", history.MaxNoteData/2)+`"}}`+"\n", 1)),
 		"running":    zipped(strings.Replace(text, `"outcome":"success",`, "", 1)),
 	} {
 		if _, err := b.Restore(t.Context(), bytes.NewReader(data)); !errors.Is(err, ErrSnapshot) {
