@@ -41,6 +41,7 @@ type jobRecords[T any] struct {
 	size  int
 
 	version uint64 // value of changes at the last change to this job
+	trimmed bool   // one was dropped for room
 }
 
 func newJobIndex[T any](perJob, total int, evicted func(*record[T])) *jobIndex[T] {
@@ -66,11 +67,10 @@ func (s *jobIndex[T]) add(job string, item *record[T]) {
 	}
 	s.count++
 	s.reindex(r)
-	if len(r.items) > s.perJob {
+	for len(r.items) > s.perJob || s.count > s.total {
+		r = s.fullest()
+		r.trimmed = true
 		s.evict(r, 0)
-	}
-	for s.count > s.total {
-		s.evict(s.fullest(), 0)
 	}
 }
 
@@ -156,19 +156,16 @@ func (s *jobIndex[T]) all(yield func(*record[T]) bool) {
 	}
 }
 
-// full returns the number of records from which a job is at a limit.
-func (s *jobIndex[T]) full() int {
-	if s.count >= s.total {
-		return s.fullest().size - 1
-	}
-	return s.perJob
+// full reports whether a job may have had older records. What an earlier agent has dropped is not stored, so that
+// also holds for each job that is at a limit.
+func (s *jobIndex[T]) full(r *jobRecords[T]) bool {
+	return r.trimmed || r.size >= s.perJob || s.count >= s.total && r.size >= s.fullest().size-1
 }
 
-// oldestOfFull iterates over the oldest record of each job that is at a limit, and may have had older ones.
+// oldestOfFull iterates over the oldest record of each job that is full.
 func (s *jobIndex[T]) oldestOfFull(yield func(*record[T]) bool) {
-	full := s.full()
 	for _, r := range s.byJob {
-		if r.size >= full && !yield(r.items[0]) {
+		if s.full(r) && !yield(r.items[0]) {
 			return
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // Started returns the runs in progress, unordered.
@@ -40,8 +42,8 @@ func (h *DB) RunsSince(job string) (since time.Time) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	for _, r := range h.book.both() {
-		if runs := r.runs.of(job); len(runs) > 0 && len(runs) >= r.runs.full() && runs[0].value.FinishedAt.After(since) {
-			since = runs[0].value.FinishedAt
+		if runs := r.runs.byJob[job]; runs != nil && r.runs.full(runs) {
+			since = timing.Later(since, runs.items[0].value.FinishedAt)
 		}
 	}
 	return since

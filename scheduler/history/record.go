@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // Record is an ended run, a missed firing or a note. Exactly one field is set, and its value must not be changed.
@@ -145,14 +147,16 @@ func (h *DB) Trimmed() map[string]time.Time {
 	defer h.mu.RUnlock()
 	since := make(map[string]time.Time)
 	eachOldest(h.book, h.notes, func(_ string, _ uint64, r Record) {
-		if r.Time().After(since[r.Job()]) {
-			since[r.Job()] = r.Time()
+		at := r.Time()
+		if r.Run != nil {
+			at = timing.Later(at, r.Run.FinishedAt) // one that was dropped has ended earlier, but may have started later
 		}
+		since[r.Job()] = timing.Later(since[r.Job()], at)
 	})
 	return since
 }
 
-// eachOldest visits the oldest record of each list that is at its limit; mu is held.
+// eachOldest visits the oldest record of each list that may have had older ones; mu is held.
 func eachOldest(b *book, n notes, visit func(origin string, number uint64, r Record)) {
 	for _, r := range b.both() {
 		for k := range r.runs.oldestOfFull {

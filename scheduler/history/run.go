@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -189,7 +190,7 @@ func LastLines(log *run.Log) []Line {
 	return LastOutput(log.Last(OutputLines))
 }
 
-// LastOutput cuts lines down to the last ones within the limits.
+// LastOutput cuts lines down to the last ones within the limits. If the last line alone exceeds them, it returns its end.
 func LastOutput(lines []Line) []Line {
 	size, from := 0, len(lines)
 	for from > 0 && len(lines)-from < OutputLines {
@@ -198,6 +199,12 @@ func LastOutput(lines []Line) []Line {
 			break
 		}
 		from--
+	}
+	if from > 0 && from == len(lines) {
+		last := lines[from-1]
+		end := last.Text[min(size-OutputBytes, len(last.Text)):]
+		last.Text = strings.Clone(strings.ToValidUTF8(end, "")) // without a cut character, and the memory of the rest
+		return []Line{last}
 	}
 	return append([]Line(nil), lines[from:]...)
 }

@@ -1,10 +1,12 @@
 package history
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -441,4 +443,45 @@ func TestConcurrentUse(t *testing.T) {
 			t.Errorf("%d runs, want %d", total, limits.Runs)
 		}
 	})
+}
+
+func TestLongLastLineKeepsItsEnd(t *testing.T) {
+	got := LastOutput([]Line{{Stream: "stdout", Text: "first"}, {Stream: "stderr", Text: strings.Repeat("ü", OutputBytes) + "end"}})
+	if want := []Line{{Stream: "stderr", Text: strings.Repeat("ü", (OutputBytes-len("stderr")-len("end"))/2) + "end"}}; !slices.Equal(got, want) {
+		t.Errorf("%d lines: %.20v", len(got), got)
+	}
+}
+
+// A record that was dropped for room is never within the time for which the records count as complete.
+func TestDroppedRecordsAreNotCovered(t *testing.T) {
+	limits := DefaultLimits()
+	limits.RunsPerJob, limits.MissedPerJob = 2, 2
+	now := func() time.Time { return epoch }
+	h, other := NewMemoryWith(limits, now), NewMemoryWith(limits, now)
+
+	slow, quick := finished("overlapping", 0), finished("overlapping", 1)
+	slow.FinishedAt = quick.FinishedAt.Add(time.Millisecond)
+	must(t, cmp.Or(h.AddRun(quick), h.AddRun(slow), h.AddRun(finished("overlapping", 9))))
+
+	inferred := finished("inferred", 3)
+	must(t, other.AddRun(inferred))
+	inferred.Inferred = true
+	must(t, cmp.Or(h.AddRun(finished("inferred", 1)), h.AddRun(finished("inferred", 2)), h.AddRun(inferred)))
+	catchUp(t, h, other)
+
+	for n := 1; n <= 3; n++ {
+		h.AddMissed(Missed{Job: "backfilled", Firing: finished("", n).StartedAt, At: epoch, Once: true})
+	}
+	backfill := finished("backfilled", 9)
+	backfill.Firing = finished("", 3).StartedAt
+	must(t, h.AddRun(backfill))
+
+	for _, job := range []string{"overlapping", "inferred", "backfilled"} {
+		if since := h.Trimmed()[job]; since.Before(quick.StartedAt) {
+			t.Errorf("the records of %s count as complete since %v", job, since)
+		}
+	}
+	if since := h.RunsSince("inferred"); since.Before(quick.FinishedAt) {
+		t.Errorf("the runs count as complete since %v", since)
+	}
 }

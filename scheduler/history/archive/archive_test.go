@@ -298,7 +298,7 @@ func TestKeepsMoreThanHistory(t *testing.T) {
 		check(t, a.cfg.Recent.AddRun(*r.Run))
 	}
 	wantRecords(t, all(t, a, Query{}), want...)
-	if c := must(New(a.cfg.Recent).Coverage()); !c.Pruned["a"].Equal(want[150].Time()) {
+	if c := must(New(a.cfg.Recent).Coverage()); !c.Pruned["a"].Equal(want[150].Run.FinishedAt) {
 		t.Errorf("without a file, the records are complete since %v", c.Pruned)
 	}
 }
