@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"strings"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -77,7 +78,8 @@ func OpenOrCreate(path string, lockWait time.Duration) (*File, error) {
 		}
 	}
 	f, err := Open(path, os.O_CREATE, lockWait) // the path may be a link to a missing file
-	if errors.Is(err, bolterrors.ErrInvalid) || errors.Is(err, bolterrors.ErrChecksum) {
+	cut := err != nil && strings.HasPrefix(err.Error(), "file size too small") // bbolt has no error value for this
+	if cut || errors.Is(err, bolterrors.ErrInvalid) || errors.Is(err, bolterrors.ErrChecksum) {
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	return f, err

@@ -304,13 +304,21 @@ func TestKeepsMoreThanHistory(t *testing.T) {
 }
 
 func TestDamagedFileIsReplaced(t *testing.T) {
-	dir := t.TempDir()
-	path := filepath.Join(dir, "archive.db")
-	check(t, os.WriteFile(path, slices.Repeat([]byte("damaged "), 4096), 0o600))
-	a := open(t, Config{Dir: dir})
-	fill(t, a, ran("a", 1, history.Success))
-	if info, err := os.Stat(path + ".damaged"); err != nil || info.Size() != 8*4096 {
-		t.Errorf("the damaged file was not kept: %v", err)
+	good := open(t, Config{})
+	check(t, good.Close())
+	data, page := must(os.ReadFile(good.file.path)), os.Getpagesize()
+	for name, content := range map[string][]byte{
+		"text": slices.Repeat([]byte("damaged "), 4096), "one page": data[:page], "headers only": data[:2*page],
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			path := filepath.Join(dir, "archive.db")
+			check(t, os.WriteFile(path, content, 0o600))
+			fill(t, open(t, Config{Dir: dir}), ran("a", 1, history.Success))
+			if kept, err := os.ReadFile(path + ".damaged"); !slices.Equal(kept, content) {
+				t.Errorf("the damaged file was not kept: %v", err)
+			}
+		})
 	}
 }
 
