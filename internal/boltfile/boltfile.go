@@ -21,16 +21,14 @@ var (
 	ErrLocked = errors.New("in use by another process")
 	// ErrDamaged means that the file is corrupt.
 	ErrDamaged = errors.New("damaged")
-	// ErrPanicked is an ErrDamaged after which bbolt may still hold its own locks.
-	ErrPanicked = fmt.Errorf("%w: it cannot be read", ErrDamaged)
 )
 
-// Guard calls do, and converts the panics and memory faults of a corrupt file into ErrPanicked.
+// Guard calls do, and converts the panics and memory faults of a corrupt file into ErrDamaged.
 func Guard(do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%w: %v", ErrPanicked, p)
+			err = fmt.Errorf("%w: it cannot be read: %v", ErrDamaged, p)
 		}
 	}()
 	return do()
@@ -40,10 +38,7 @@ func Guard(do func() error) (err error) {
 const growth = 128 << 10
 
 // File is an open and locked bbolt file.
-type File struct {
-	*bolt.DB
-	Handle *os.File // closed by Close
-}
+type File struct{ *bolt.DB }
 
 // Open opens and locks a file. It returns ErrLocked if that takes longer than lockWait. flag is
 // os.O_CREATE, or 0 if the file must exist.
@@ -53,9 +48,8 @@ func Open(path string, flag int, lockWait time.Duration) (*File, error) {
 		f.DB, err = bolt.Open(path, 0o600, &bolt.Options{
 			Timeout:      max(lockWait, time.Millisecond), // 0 would wait forever
 			FreelistType: bolt.FreelistMapType,
-			OpenFile: func(name string, boltFlag int, mode os.FileMode) (_ *os.File, err error) {
-				f.Handle, err = os.OpenFile(name, boltFlag&^os.O_CREATE|flag, mode)
-				return f.Handle, err
+			OpenFile: func(name string, boltFlag int, mode os.FileMode) (*os.File, error) {
+				return os.OpenFile(name, boltFlag&^os.O_CREATE|flag, mode)
 			},
 		})
 		return err
@@ -77,7 +71,7 @@ func OpenOrCreate(path string, lockWait time.Duration) (*File, error) {
 			return nil, err
 		}
 	}
-	f, err := Open(path, os.O_CREATE, lockWait) // the path may be a link to a missing file
+	f, err := Open(path, os.O_CREATE, lockWait)                                // the path may be a link to a missing file
 	cut := err != nil && strings.HasPrefix(err.Error(), "file size too small") // bbolt has no error value for this
 	if cut || errors.Is(err, bolterrors.ErrInvalid) || errors.Is(err, bolterrors.ErrChecksum) {
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -85,31 +79,22 @@ func OpenOrCreate(path string, lockWait time.Duration) (*File, error) {
 	return f, err
 }
 
-// CreateTemp creates and opens an empty file with mode 0600 next to path. The caller renames or
-// removes temp.
-func CreateTemp(path string) (f *File, temp string, err error) {
-	empty, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".new-*")
-	if err != nil {
-		return nil, "", err
-	}
-	temp = empty.Name()
-	if err = empty.Close(); err == nil {
-		f, err = Open(temp, 0, 5*time.Second)
-	}
-	if err != nil {
-		return nil, "", errors.Join(err, os.Remove(temp))
-	}
-	return f, temp, nil
-}
-
 // Create creates a file with the content that fill writes; fill may be nil. A crash leaves the
 // whole file or none. If path exists, it is left unchanged and created is false.
 func Create(path string, fill func(*bolt.Tx) error) (created bool, err error) {
-	f, temp, err := CreateTemp(path)
+	empty, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".new-*")
 	if err != nil {
 		return false, err
 	}
+	temp := empty.Name()
 	defer os.Remove(temp)
+	if err := empty.Close(); err != nil {
+		return false, err
+	}
+	f, err := Open(temp, 0, 5*time.Second)
+	if err != nil {
+		return false, err
+	}
 	if fill != nil {
 		err = f.Update(fill)
 	}
