@@ -25,7 +25,7 @@ const (
 	bucketSeries        // series.key → series ID
 	bucketIndex         // series ID, position → entry. Each record is in the series of its job, and in that of all jobs
 	bucketLinks         // finds the records of one run or firing, see linksOf
-	bucketMarks         // job → Mark
+	bucketMarks         // job → mark
 )
 
 var bucketNames = [...]string{"meta", "log", "series", "index", "links", "marks"}

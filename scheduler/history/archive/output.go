@@ -36,18 +36,15 @@ func (k *keeper) limitOutput(size, room int64, expire bool) error {
 		return err
 	}
 	oldest, left := k.ageLimit(), size
-	remove := func(o Output) {
+	for _, o := range removalOrder(all, oldest) {
+		if k.ctx.Err() != nil || !o.At.Before(oldest) && (size <= room || left <= room/10*9) {
+			break
+		}
 		if failed := k.outputs.Remove(o); failed != nil {
 			err = cmp.Or(err, failed)
 		} else {
 			left -= o.Size
 		}
-	}
-	for _, o := range removalOrder(all, oldest) {
-		if k.ctx.Err() != nil || !o.At.Before(oldest) && (size <= room || left <= room/10*9) {
-			break
-		}
-		remove(o)
 	}
 	k.outputFull.Store(left > room)
 	return err
