@@ -59,6 +59,7 @@ type Archive struct {
 	cfg     Config
 	file    *file // nil: none
 	gaps    gaps
+	offers  offers
 	created time.Time
 	keeper  keeper
 	puller  puller
@@ -247,7 +248,11 @@ func (a *Archive) store(records []history.Record) (added int, err error) {
 	}
 	err = a.file.update(func(t *txn) error {
 		for _, r := range records {
-			if r.Valid() && t.add(r) {
+			if !r.Valid() {
+				continue
+			}
+			if number := t.add(r); number > 0 {
+				a.offers.put(number, r)
 				added++
 			}
 		}

@@ -124,3 +124,27 @@ func BenchmarkMillion(b *testing.B) {
 		})
 	}
 }
+
+// One operation is 20 seconds of a cluster of three: the records arrive, and both peers list them.
+func BenchmarkOffers(b *testing.B) {
+	a, next := open(b, Config{}), 0
+	var at [2]cursor
+	var listing time.Duration
+	began := cpuTime()
+	for b.Loop() {
+		for range benchJobs / 3 {
+			a.Keep(benchRun(next))
+			next++
+		}
+		fill(b, a)
+		listing -= cpuTime()
+		for peer := range at {
+			for r := (Reply{More: true}); r.More; at[peer] = r.Cursor {
+				r = must(a.Answer(Request{Cursor: at[peer]}))
+			}
+		}
+		listing += cpuTime()
+	}
+	b.ReportMetric(listing.Seconds()*1000/float64(b.N), "listing-cpu-ms")
+	b.ReportMetric((cpuTime()-began).Seconds()*1000/float64(b.N), "cpu-ms")
+}

@@ -36,25 +36,26 @@ func (t *txn) has(s series, p position) bool {
 	return id != nil && t.get(bucketIndex, join(id, p[:])) != nil
 }
 
-// add stores a record, unless it is known or a better one is, and removes those that it replaces.
-func (t *txn) add(r history.Record) bool {
+// add stores a record, unless it is known or a better one is, and removes those that it replaces. It returns the
+// number of the record, or 0.
+func (t *txn) add(r history.Record) (number uint64) {
 	s, p, links := seriesOf(r), positionOf(r), linksOf(r)
 	id := t.get(bucketSeries, s.key(ofJob))
 	if id != nil && t.get(bucketIndex, join(id, p[:])) != nil {
-		return false
+		return 0
 	}
 	var replaced []stored
 	for _, other := range t.related(r, links) {
 		switch {
 		case replaces(other.Record, r):
-			return false
+			return 0
 		case replaces(r, other.Record):
 			replaced = append(replaced, other)
 		}
 	}
 	data, err := pack(r)
 	if err != nil {
-		return false // a time beyond the year 9999
+		return 0 // a time beyond the year 9999
 	}
 	for _, other := range replaced {
 		t.remove(other)
@@ -74,7 +75,7 @@ func (t *txn) add(r history.Record) bool {
 	for _, link := range links {
 		t.put(bucketLinks, append(link, value.number()...), kind)
 	}
-	return true
+	return decodeNumber(value.number())
 }
 
 // replaces reports whether a record makes another one of the same job obsolete.
