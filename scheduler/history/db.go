@@ -95,6 +95,7 @@ type Starting struct {
 // writer retries by itself.
 func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error {
 	err := h.change(func() {
+		sync = sync && h.writer != nil && !h.writer.pending.failed
 		for i := range runs {
 			s := &runs[i]
 			if s.Name != "" {
@@ -108,7 +109,6 @@ func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error 
 				h.writer.wal.add(s)
 			}
 		}
-		sync = sync && h.writer != nil && !h.writer.pending.failed
 	})
 	if err != nil || !sync {
 		h.writer.awaitWAL()

@@ -177,12 +177,14 @@ func TestSharedRecordsSurviveAPowerFailure(t *testing.T) {
 
 // The agent dies before it has recorded which of three runs have started.
 func TestStartingRunsSurviveACrash(t *testing.T) {
-	t.Run("synced", func(t *testing.T) { startingRunsSurviveACrash(t, true) })
-	t.Run("in the log only", func(t *testing.T) { startingRunsSurviveACrash(t, false) })
+	t.Run("synced", func(t *testing.T) { startingRunsSurviveACrash(t, true, false) })
+	t.Run("in the log only", func(t *testing.T) { startingRunsSurviveACrash(t, false, false) })
+	t.Run("after a failed write", func(t *testing.T) { startingRunsSurviveACrash(t, true, true) })
 }
 
-func startingRunsSurviveACrash(t *testing.T, sync bool) {
+func startingRunsSurviveACrash(t *testing.T, sync, failed bool) {
 	f, path := openUncommitted(t)
+	must(t, f.change(func() { f.writer.pending.failed = failed }))
 	id := func(name string) string { return f.origin + name }
 	must(t, f.AddStarting(t.Context(), []Starting{
 		{Run{ID: id("alive"), Job: "j"}, "grant", []byte("value")}, {Run: Run{ID: id("gone"), Job: "j"}}, {Run: Run{ID: id("refused"), Job: "j"}},
