@@ -5,9 +5,9 @@
  * @typedef {{text: string, classes: string}} Piece
  */
 
-// CSI, OSC (ended by BEL or ST), and the two-character sequences.
+// SGR, other CSI, OSC (ended by BEL or ST), and the two-character sequences.
 // eslint-disable-next-line no-control-regex
-const escapes = /\x1b(?:\[([0-9;:]*)[ -/]*([@-~])|\][^\x07\x1b]*(?:\x07|\x1b\\)?|[ -/]*[0-~])/g;
+const escapes = /\x1b(?:\[([0-9;:]*)m|\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)?|[ -/]*[0-~])/g;
 // Control characters that show nothing, or would show as boxes.
 // eslint-disable-next-line no-control-regex
 const invisible = /[\x00-\x08\x0b-\x1f\x7f]/g;
@@ -25,19 +25,20 @@ class Style {
 
   /** @param {string} parameters of SGR */
   set(parameters) {
-    const codes = parameters.split(/[;:]/).map(Number);
-    for (let i = 0; i < codes.length; i++) {
-      const code = codes[i] ?? 0;
+    const list = parameters.split(';');
+    for (let i = 0; i < list.length; i++) {
+      const [code, ...more] = list[i].split(':').map(Number);
       if (code === 38 || code === 48) {
-        const [color, used] = extended(codes.slice(i + 1));
-        i += used;
+        // The arguments follow after semicolons or colons. With colons, a colour space may precede red, green and blue.
+        const [color, used] = extended(more.length === 0 ? list.slice(i + 1, i + 5).map(Number) : more.length > 4 ? [more[0], ...more.slice(2)] : more);
+        i += more.length === 0 ? used : 0;
         if (code === 38) {
           this.fg = color === null ? this.fg : `fg-${color}`;
         } else {
           this.bg = color === null ? this.bg : `bg-${color}`;
         }
       } else {
-        this.#one(code);
+        this.#one(code === 4 && more[0] === 0 ? 24 : code); // 4:0 ends an underline
       }
     }
   }
@@ -114,11 +115,7 @@ function nearest(r, g, b) {
 }
 
 /** The text after the last carriage return, as in a progress bar. */
-function overwritten(/** @type {string} */ line) {
-  const kept = line.replace(/\r+$/, '');
-  const at = kept.lastIndexOf('\r');
-  return at < 0 ? kept : kept.slice(at + 1);
-}
+const overwritten = (/** @type {string} */ line) => line.split('\r').findLast(Boolean) ?? '';
 
 /**
  * Splits a line into styled pieces.
@@ -139,8 +136,8 @@ export function pieces(line) {
   let from = 0;
   for (const match of text.matchAll(escapes)) {
     add(text.slice(from, match.index));
-    if (match[2] === 'm') {
-      style.set(match[1] ?? '');
+    if (match[1] !== undefined) {
+      style.set(match[1]);
     }
     from = match.index + match[0].length;
   }

@@ -4,6 +4,8 @@
 
 // Lines before and after each match.
 const context = 2;
+// What the agent writes in place of output that it does not have, with the number of lines if that is known.
+const agentNote = /^\[\.\.\. (?=.*(?: left out: | are not kept| may be missing: ))(?:(\d+) lines? )?.* \.\.\.\]$/;
 
 /**
  * Splits text into numbered lines. Lines that the agent did not keep count too.
@@ -13,7 +15,7 @@ const context = 2;
 async function* numbered(chunks) {
   let [rest, number] = ['', 0];
   const line = (/** @type {string} */ text) => {
-    const note = /^\[\.\.\. (?:(\d+) lines? )?.* \.\.\.\]$/.exec(text);
+    const note = agentNote.exec(text);
     number += note ? Number(note[1] ?? 0) : 1;
     return { number: note ? 0 : number, text };
   };

@@ -15,6 +15,9 @@ const cases = [
   ["with colons", "\x1b[38:5:4mx", [["x", "fg-4"]]],
   ["an extended colour of no kind", "\x1b[38mx\x1b[38;9mz", [["x", ""], ["z", "strike"]]],
   ["movements and titles", "a\x1b[2Jb\x1b]0;title\x07c\x1b]8;;http://x\x1b\\d", [["a", ""], ["b", ""], ["c", ""], ["d", ""]]],
+  ["private sequences", "\x1b[?25la\x1b[>4;2mb\x1b[?25h", [["a", ""], ["b", ""]]],
+  ["of 16 million, with colons", "\x1b[38:2::0:200:0mx\x1b[38:2:200:0:0;1my", [["x", "fg-2"], ["y", "fg-1 bold"]]],
+  ["a kind of underline", "\x1b[4:3mx\x1b[4:0my", [["x", "underline"], ["y", ""]]],
   ["what was overwritten", "10 %\r50 %\r100 %\r", [["100 %", ""]]],
   ["controls", "a\x00b\x07c\x7f", [["abc", ""]]],
   ["a sequence that does not end", "a\x1b[31", [["a", ""], ["31", ""]]],
@@ -34,4 +37,5 @@ test("lines of a megabyte are processed in linear time", () => {
     const text = plain(part.repeat(200_000));
     assert.ok(text.length <= 400_000, part);
   }
+  assert.equal(plain(`${"\r".repeat(1_000_000)}x`), "x");
 });

@@ -19,3 +19,9 @@ test("matches keep their context and numbers, wherever the chunks end", async ()
 test("beyond the limit, matches are only counted", async () => {
   assert.equal(shown(await excerpt([text], errors, 3)), "2:b 3:c 4:error 1 0:[... 10 = 3");
 });
+
+test("only the notes of the agent are left uncounted", async () => {
+  const notes = ["1 line and a part of a long line left out: not kept", "earlier lines are not kept", "output may be missing: no answer"];
+  const output = [...notes, "5 lines with an error"].map((words) => `[... ${words} ...]\n`);
+  assert.equal(shown(await excerpt([...output, "a"], errors, 100)), "0:[... 1  0:[... ea 0:[... ou 2:[... 5  3:a = 1");
+});
