@@ -201,7 +201,7 @@ class Sandbox {
       }
       return;
     }
-    const rareNote = rare(entered.schedule);
+    const rareNote = rare(entered.schedule, entered.either);
     this.#show('holds', describe(entered.schedule, zone, entered.either) || 'This schedule is valid.', [
       ...answer.warnings.map(({ message, hint }) => h('p', { class: 'remark' }, sentence(message), hint ? h('span', { class: 'dim' }, ` ${sentence(hint)}`) : null)),
       rareNote ? h('p', { class: 'remark', text: rareNote }) : null,

@@ -26,7 +26,7 @@ function draw(next) {
   const { job } = entry;
   const zone = zoneOf(entry);
   const either = next.dayMatch === 'or';
-  const list = [...remarks(job.schedule, zone), overlaps(next, job.history.map((run) => run.duration ?? 0))].filter(Boolean);
+  const list = [...remarks(job.schedule, zone, either), overlaps(next, job.history.map((run) => run.duration ?? 0))].filter(Boolean);
   const when = job.after ? [h('p', {}, 'It runs each time these jobs have ended: ', isolated(job.after.join(', ')), '.')] : job.schedule === 'manual' ? [h('p', {}, 'It runs only on request.')] : [
     h('p', {}, isolated(job.schedule, 'mono'), h('span', { class: 'dim' }, `  ${zone}`)),
     h('p', { text: describe(job.schedule, zone, either) }),

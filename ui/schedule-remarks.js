@@ -1,42 +1,50 @@
 // Warnings about schedules.
 
-import { any, fields, monthName, number } from './schedule-words.js';
+import { any, dayMatchApplies, fields, monthName, number } from './schedule-words.js';
 
 /** @type {Record<number, number>} */
 const longest = { 2: 29, 4: 30, 6: 30, 9: 30, 11: 30 };
 
+/** The day of the month to which all firings are limited, or null. @param {import('./schedule-words.js').Fields} f @param {boolean} [either] */
+const onlyDay = (f, either) => (either && dayMatchApplies(f) ? null : number(f.day));
+
 /**
  * Which months or years a schedule leaves out, '' if none.
  * @param {string} schedule
+ * @param {boolean} [either] one of the two day fields is enough
  */
-export function rare(schedule) {
+export function rare(schedule, either) {
   const f = fields(schedule);
-  const [day, month] = [number(f?.day ?? ''), number(f?.month ?? '')];
+  if (!f) {
+    return '';
+  }
+  const [day, month] = [onlyDay(f, either), number(f.month)];
   if (day === 29 && month === 2) {
     return 'This fires in leap years only.';
   }
-  return day !== null && day > 28 && day < 32 && any(f?.month ?? '') ? `Months without a day ${day} are skipped.` : '';
+  return day !== null && day > 28 && day < 32 && any(f.month) ? `Months without a day ${day} are skipped.` : '';
 }
 
 /**
  * Lists likely mistakes and unexpected effects of a schedule.
  * @param {string} schedule
  * @param {string} zone
+ * @param {boolean} [either] one of the two day fields is enough
  * @returns {string[]}
  */
-export function remarks(schedule, zone) {
+export function remarks(schedule, zone, either) {
   const f = fields(schedule);
   if (!f) {
     return [];
   }
   const list = [];
-  const [day, month, seldom] = [number(f.day), number(f.month), rare(schedule)];
+  const [day, month, seldom] = [onlyDay(f, either), number(f.month), rare(schedule, either)];
   if (day !== null && month !== null && day > (longest[month] ?? 31)) {
     list.push(`There is no ${monthName(f.month)} ${day}: this never fires.`);
   } else if (seldom) {
     list.push(seldom);
   }
-  if (!any(f.day) && !any(f.weekday)) {
+  if (dayMatchApplies(f)) {
     list.push('Day of the month and day of the week are both restricted: dayMatch sets whether one or both must match.');
   }
   const hour = number(f.hour);

@@ -1,7 +1,7 @@
 // Converts the sandbox's input to and from queries, URL fragments, configuration text and the list
 // of recent schedules.
 
-import { fields } from './schedule-words.js';
+import { dayMatchApplies, fields } from './schedule-words.js';
 
 /** @typedef {{schedule: string, zone: string, either: boolean}} ScheduleInput a zone 'local' is that of the agent's machine */
 
@@ -103,7 +103,7 @@ export function lines({ schedule, zone, either }, language) {
  */
 export function bothDays(schedule) {
   const f = fields(schedule);
-  return f !== null && [f.day, f.weekday].every((field) => !/^[*?]/.test(field));
+  return f !== null && dayMatchApplies(f);
 }
 
 /**

@@ -39,6 +39,8 @@ export function fields(schedule) {
 export const any = (field) => field === '*' || field === '?';
 /** @param {string} field */
 export const number = (field) => (/^\d+$/.test(field) ? Number(field) : null);
+/** Whether both day fields are restricted, so that dayMatch matters. @param {Fields} f */
+export const dayMatchApplies = (f) => [f.day, f.weekday].every((field) => !/^[*?]/.test(field));
 /** @param {number} n */
 const two = (n) => String(n).padStart(2, '0');
 
@@ -127,7 +129,7 @@ function timeWords(f) {
       return `at ${two(hour)}:${two(minute)}${tail}`;
     }
     if (any(f.hour)) {
-      return minute === 0 && second === 0 ? 'every hour' : `every hour at ${two(minute)}${tail || ' past'}`;
+      return second > 0 ? `every hour at minute ${minute}, second ${second}` : minute > 0 ? `every hour at ${two(minute)} past` : 'every hour';
     }
     if (/^\d+(,\d+)+$/.test(f.hour)) {
       return `at ${f.hour.split(',').map((value) => `${two(Number(value))}:${two(minute)}${tail}`).join(', ')}`;
@@ -156,7 +158,7 @@ function timeWords(f) {
  * A schedule in words, '' for one that is not understood.
  * @param {string} schedule
  * @param {string} zone
- * @param {boolean} [either] one of the two day fields is enough
+ * @param {boolean} [either] one of the two day fields is enough; undefined if that is not known
  * @returns {string}
  */
 export function describe(schedule, zone, either) {
@@ -176,20 +178,22 @@ export function describe(schedule, zone, either) {
   if (!f || /\bH\b/.test(text)) { // H is a number that only the agent knows
     return '';
   }
+  if (dayMatchApplies(f) && either === undefined) {
+    return '';
+  }
+  const or = either && dayMatchApplies(f);
   const parts = [timeWords(f)];
-  const dated = !any(f.day);
   if (!any(f.weekday)) {
     parts.push(`on ${words(f.weekday, dayName, 'day of the week')}`);
   }
-  if (dated) {
-    parts.push(`${any(f.weekday) ? 'on' : either ? 'or on' : 'restricted to'} day ${words(f.day, dateName, 'day')} of the month`.replace('day the', 'the').replace('day every', 'every'));
+  if (!any(f.day)) {
+    parts.push(`${any(f.weekday) ? 'on' : or ? 'or on' : 'restricted to'} day ${words(f.day, dateName, 'day')} of the month`.replace('day the', 'the').replace('day every', 'every'));
   }
   if (!any(f.month)) {
     parts.push(`in ${words(f.month, monthName, 'month')}`);
   }
-  if (!any(f.year)) {
-    parts.push(`in the year ${f.year}`);
-  }
-  const sentence = parts.join(' ').replace('of the month in', 'of');
+  // With "or", the month applies to both days.
+  const days = or ? parts.join(' ') : parts.join(' ').replace('of the month in', 'of');
+  const sentence = any(f.year) ? days : `${days} in the year ${f.year}`;
   return `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}, ${zone === 'local' ? "the agent's local time" : zone}.`;
 }

@@ -106,6 +106,7 @@ func TestSandbox(t *testing.T) {
 	p.Await("the job is still open", "location.hash === '#job/nightly/schedule' && one("+browser.Quote(jobPage)+")")
 	p.Visit(n.API() + "/#job/either/schedule")
 	p.SeeText(jobPage, "on Friday or on day 13")
+	p.Await("the facts do not contradict it", "!text('job-page aside').includes('restricted')")
 	p.Click(browser.TestID("try-schedule"))
 	p.SeeText(sandboxVerdict, "on Friday or on day 13")
 	p.SeeText(sandboxJobs, "either")

@@ -19,6 +19,8 @@ const words = {
   "0 0 * * L5": "At 00:00 on the last Friday of the month, UTC.",
   "0 0 * * 5#2": "At 00:00 on the 2nd Friday of the month, UTC.",
   "0 9 24 12 * 2026": "At 09:00 on day 24 of December in the year 2026, UTC.",
+  "0 0 L * * 2030": "At 00:00 on the last day of the month in the year 2030, UTC.",
+  "30 15 * * * * *": "Every hour at minute 15, second 30, UTC.",
   "*/10 * * * * * *": "Every 10th second, UTC.",
   "30 0 12 * * * *": "At 12:00:30, UTC.",
   "@daily": "At 00:00, UTC.",
@@ -35,6 +37,20 @@ for (const [schedule, want] of Object.entries(words)) {
 test("either day is enough, or both must match", () => {
   assert.equal(describe("0 0 13 * 5", "UTC", true), "At 00:00 on Friday or on day 13 of the month, UTC.");
   assert.equal(describe("0 0 13 * 5", "UTC", false), "At 00:00 on Friday restricted to day 13 of the month, UTC.");
+  assert.equal(describe("0 0 */2 * 5", "UTC", true), describe("0 0 */2 * 5", "UTC", false));
+  assert.equal(describe("0 0 13 12 5", "UTC", true), "At 00:00 on Friday or on day 13 of the month in December, UTC.");
+});
+
+test("no words if they depend on a dayMatch that is not known", () => {
+  assert.equal(describe("0 0 13 * 5", "UTC"), "");
+  assert.equal(describe("@daily; 0 0 13 * 5", "UTC"), "");
+});
+
+test("a date that does not exist leaves the day of the week, if either is enough", () => {
+  for (const schedule of ["5 4 30 2 mon", "5 4 29 2 mon", "5 4 31 * mon"]) {
+    assert.doesNotMatch(remarks(schedule, "UTC", true).join(), /never|leap|skipped/);
+    assert.match(remarks(schedule, "UTC", false).join(), /never|leap|skipped/);
+  }
 });
 
 const surprises = {
