@@ -235,7 +235,7 @@ class Store {
         this.#emit('link');
       });
     }
-    if (pref('interval') > 0) {
+    if (pref('interval') > 0 && !this.#idle) {
       void this.#follow();
     } else {
       this.#unfollow();
@@ -319,10 +319,13 @@ class Store {
     }
   }
 
-  /** Polls readiness, the cluster state, and whatever the event stream does not cover. */
+  /** Polls readiness, the cluster state, and whatever the event stream does not cover. Only once if updates are off. */
   async #poll() {
     clearTimeout(this.#pollTimer);
-    if (pref('interval') > 0 && this.link !== 'locked') {
+    if (pref('interval') === 0) {
+      this.#setLink('paused', '');
+    }
+    if (this.link !== 'locked') {
       const jobsDue = !this.#streaming || Date.now() - this.jobsAt > fullEvery;
       await Promise.all([
         this.#ask('cluster'),
@@ -335,8 +338,6 @@ class Store {
     clearTimeout(this.#pollTimer); // two polls may have overlapped
     if (pref('interval') > 0) {
       this.#pollTimer = setTimeout(() => void this.#poll(), this.#idle ? hiddenEvery : 1000 * pref('interval'));
-    } else {
-      this.#setLink('paused', '');
     }
   }
 

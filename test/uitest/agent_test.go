@@ -61,6 +61,36 @@ func TestBackground(t *testing.T) {
 	p.Gone(banner("stale"))
 }
 
+// A page that is opened in a background tab holds no stream until it is visible.
+func TestOpenedInBackground(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
+	p := browser.Open(t, browser.Options{})
+	p.Inject(`Object.defineProperty(document, 'hidden', {value: true, configurable: true});
+		window.yacron2TestStreams = 0;
+		window.fetch = ((send) => (path, init) => (yacron2TestStreams += path.startsWith('events'), send(path, init)))(fetch);`)
+	p.Visit(n.API() + "/")
+	p.See(row("job"))
+	if got := browser.Eval[int](p, "yacron2TestStreams"); got != 0 {
+		t.Errorf("a hidden page has opened %d streams", got)
+	}
+	browser.Eval[bool](p, "delete document.hidden, document.dispatchEvent(new Event('visibilitychange'))")
+	p.Await("the stream", "yacron2TestStreams === 1")
+}
+
+// With updates turned off, the page still loads the state of the cluster once.
+func TestUpdatesOff(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
+	p := browser.Open(t, browser.Options{})
+	p.Inject(`localStorage.setItem('yacron2.interval', '0')`)
+	p.Visit(n.API() + "/#nodes")
+	p.SeeText(panel, "This agent runs alone")
+	p.See(banner("paused"))
+}
+
 // A stopping agent shows that it waits for its last run, and rejects new starts.
 func TestStopping(t *testing.T) {
 	long(t)
