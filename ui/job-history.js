@@ -42,14 +42,12 @@ class JobHistory extends HTMLElement {
 
   /** @param {URLSearchParams} query */
   async #page(query) {
-    const job = this.#job;
     const span = query.get('span') ?? '';
     query.delete('span');
-    query.set('job', job);
+    query.set('name', this.#job);
     void this.#drawPlot(new URLSearchParams(query), Object.hasOwn(spans, span) ? span : '24h');
     const page = await api.history(query);
-    // A name with * also matches other jobs.
-    return { rows: page.runs.filter((record) => record.job === job).map(row), next: page.next_cursor, note: coverage(page) };
+    return { rows: page.runs.map(row), next: page.next_cursor, note: coverage(page) };
   }
 
   /** The plot has its own period, and follows the other filters. @param {URLSearchParams} query @param {string} span */

@@ -23,7 +23,7 @@ import { drawTrend, trend } from './trend.js';
 import { agreement, headline, needsAttention, unhealthyPeers } from './verdict.js';
 
 /** @typedef {{text: string, show: string, node: string}} Query */
-/** @typedef {{key: string, top: number, height: number, title?: string, entry?: Entry, at?: number, peer?: Peer}} Item at: among the jobs, from 1 */
+/** @typedef {{key: string, top: number, height: number, title?: string, entry?: Entry, at?: number, peer?: Peer}} Item key: the name of a job, or else a line feed, which no name has, and a label; at: among the jobs, from 1 */
 
 /** @type {Record<string, [string, (entry: Entry) => boolean]>} */
 const shows = {
@@ -271,7 +271,7 @@ export class JobList extends HTMLElement {
 
   /** Scrolls to the selected row and focuses it. */
   focusRow() {
-    const item = this.#items.find((one) => one.key === this.chosen && one.entry);
+    const item = this.#items.find((one) => one.key === this.chosen);
     if (!item || this.hidden) {
       return;
     }
@@ -368,14 +368,14 @@ export class JobList extends HTMLElement {
     };
     let [group, at] = [0, 0];
     const peers = show === 'all' && !text ? unhealthyPeers().filter((peer) => !node || peer.node_name === node) : [];
-    peers.slice(0, listedNodes).forEach((peer) => put({ key: `node ${peer.host}`, height: tall ?? 0, peer }));
+    peers.slice(0, listedNodes).forEach((peer) => put({ key: `\nnode ${peer.host}`, height: tall ?? 0, peer }));
     if (peers.length > listedNodes) {
-      put({ key: 'more nodes', height: low ?? 0, title: `… and ${count(peers.length - listedNodes, 'more node')}` });
+      put({ key: '\nmore nodes', height: low ?? 0, title: `… and ${count(peers.length - listedNodes, 'more node')}` });
     }
     for (const one of list) {
       if (one.group !== group) {
         group = one.group;
-        put({ key: `group ${group}`, height: title ?? 0, title: group === 2 && items.length === 0 ? 'Jobs' : groups[group] });
+        put({ key: `\ngroup ${group}`, height: title ?? 0, title: group === 2 && items.length === 0 ? 'Jobs' : groups[group] });
       }
       put({ key: one.entry.job.name, height: (group < 2 ? tall : low) ?? 0, entry: one.entry, at: ++at });
     }

@@ -103,7 +103,7 @@ class MaintenancePage extends HTMLElement {
       h('span', {}, isolated(pausedWords(pause), 'name'), `${pause.pause.until ? ` until ${when(pause.pause.until, now)}` : ''}${pause.pause.note ? `: ${pause.pause.note}` : ''}${pause.pause.by ? ` (${pause.pause.by})` : ''}`),
       button('Resume', () => void actions.resume(pause.match === undefined ? { job: pause.job ?? '' } : { match: pause.match }), { class: 'operates' }))));
     const length = seconds % hour === 0 ? `${seconds / hour}h` : `${Math.round(seconds / 60)}m`;
-    const what = match === '*' ? '-all' : job === undefined ? `-match=${shellWord(match ?? '')}` : `-cluster ${shellWord(job)}`;
+    const what = match === '*' ? '-all' : job === undefined ? `-match=${shellWord(match ?? '')}` : `-cluster ${job.startsWith('-') ? '-- ' : ''}${shellWord(job)}`;
     replace(this.#preview, h('h2', {}, 'What this does'),
       h('p', {}, chosen.length === 0 ? 'No job matches.' : due.length === 0 ? 'Nothing is due in this time.' : `${count(due.length, 'job')} would have run in this time.`),
       due.length > 0 ? h('ul', {}, ...due.slice(0, shownFirings).map((entry) => h('li', {}, h('strong', {}, when(entry.nextAt ?? now, now)), ' ', isolated(entry.job.name)))) : null,

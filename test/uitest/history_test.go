@@ -163,3 +163,15 @@ func TestActions(t *testing.T) {
 	p.Click(list + " tbody a")
 	p.SeeText(logView, "hi there")
 }
+
+// A * in the name of a job is not a pattern for its history.
+func TestHistoryOfNameWithStar(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "ex*", Schedule: never, Command: "true"}, testcluster.Job{Name: "export", Schedule: never, Command: "true"})
+	command(t, n, "job", "run", "-wait", "ex*")
+	command(t, n, "job", "run", "-wait", "export")
+	p := openAt(t, n, "/#job/ex*/history", browser.Options{})
+	p.SeeText(".plot .totals", "1 succeeded")
+	p.Await("one run", "all('job-history tbody tr').length === 1")
+}

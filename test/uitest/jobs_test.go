@@ -334,3 +334,14 @@ func TestOpenByAddress(t *testing.T) {
 	p.Click(browser.TestID("tab-why"))
 	p.SeeText(jobPage, "a firing now would run")
 }
+
+// A job may have the name of a heading's key, or one that looks like an option.
+func TestAmbiguousNames(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "group 2", Schedule: never, Command: "true"}, testcluster.Job{Name: "-all", Schedule: never, Command: "true"})
+	p := open(t, n, browser.Options{})
+	p.Await("a heading and both jobs", "all('.rows .group').length === 1 && all('.rows .row').length === 2")
+	p.Visit(n.API() + "/#pause/-all")
+	p.SeeText(browser.TestID("maintenance"), "yacron2 job pause -for=2h -cluster -- -all")
+}
