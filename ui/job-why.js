@@ -20,25 +20,26 @@ function draw({ node, now, owed, decisions, missed }) {
       h('strong', {}, `A firing now would ${now.action === 'run' ? 'run' : 'not run'} on `, isolated(node)), ': ', isolated(now.reason), '.',
       now.owner && now.owner !== node ? h('span', {}, ' Its owner is ', isolated(now.owner), '.') : null) : null,
     owed ? h('p', { class: 'remark' }, `Owed: ${format.count(owed.count, 'firing')} since ${when(owed.first)}. `, isolated(owed.waits ?? '')) : null,
-    h('h2', {}, `Recent firings on ${node}`),
+    h('h2', {}, 'Recent firings'),
     decisions.length === 0
       ? h('p', { class: 'dim' }, 'No firing was due on this node since the agent started.')
       : h('table', { class: 'list', 'data-testid': 'why-table' },
         h('thead', {}, h('tr', {}, ...['Firing', 'Outcome', 'Why'].map((label) => h('th', { scope: 'col' }, label)))),
-        h('tbody', {}, ...[...decisions].reverse().map(row))),
+        h('tbody', {}, ...[...decisions].reverse().map((d) => row(d, node)))),
     missed.length > 0 ? missedTable(missed) : null,
   ];
 }
 
-/** @param {Decision} d */
-function row(d) {
+/** @param {Decision} d @param {string} node the one that answers */
+function row(d, node) {
   return h('tr', {},
     h('td', { class: 'tight', title: format.utc(d.firing) },
       when(d.firing ?? d.at),
       d.count > 1 ? h('div', { class: 'faint loose' }, `and ${d.count - 1} before, since ${when(d.first)}`) : null),
     h('td', { class: `tight ${kinds[d.outcome] ?? 'dim'}`, text: d.outcome }),
     h('td', {}, isolated(d.reason), h('div', { class: 'faint' }, h('span', { class: 'mono', text: d.code }),
-      d.trigger === 'schedule' ? null : ` · ${d.trigger}`, d.owner ? ' · owner ' : null, d.owner ? isolated(d.owner) : null)));
+      d.trigger === 'schedule' ? null : ` · ${d.trigger}`, d.owner ? ' · owner ' : null, d.owner ? isolated(d.owner) : null,
+      d.node && d.node !== node ? h('span', {}, ' · decided by ', isolated(d.node)) : null)));
 }
 
 /** @param {Missed[]} missed oldest first */

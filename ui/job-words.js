@@ -10,6 +10,9 @@ const trimPeriod = (text) => (text ?? '').replace(/\.$/, '');
 /** @param {number} times */
 const ratio = (times) => (times < 10 ? times.toFixed(1) : String(Math.round(times)));
 
+// How many runs the history of a job has at most.
+const maxHistory = 20;
+
 /** The number of consecutive failures at the end of the history. @param {Job} job */
 function streak({ history }) {
   const good = history.findLastIndex((run) => run.outcome !== 'failure');
@@ -26,7 +29,7 @@ function failure(job, last, now) {
   if (tries > 1) {
     return `Failed ${tries} times since ${when(last.firing ?? last.started_at ?? last.finished_at, now)}.`;
   }
-  return rounds > 1 ? `Failed ${rounds} times in a row, last at ${when(last.finished_at, now)}.` : `Failed at ${when(last.finished_at, now)}.`;
+  return rounds > 1 ? `Failed ${rounds === maxHistory ? 'at least ' : ''}${rounds} times in a row, last at ${when(last.finished_at, now)}.` : `Failed at ${when(last.finished_at, now)}.`;
 }
 
 /** What comes after a failure. @param {Job} job @param {Run} last @param {number} now */
@@ -62,8 +65,8 @@ export function sentence(job, now) {
   const took = runningFor(job, now);
   switch (healthOf(job, now)) {
     case 'missed': {
-      const { firing, first, count: n } = /** @type {import('./types.js').Missed} */ (job.missed);
-      return n && n > 1 ? `Missed ${n.toLocaleString('en')} times since ${when(first ?? firing, now)}.` : `Missed at ${when(firing, now)}.`;
+      const { firing, at, first, count: n } = /** @type {import('./types.js').Missed} */ (job.missed);
+      return n && n > 1 ? `Missed ${n.toLocaleString('en')} times since ${when(first ?? at, now)}.` : `Missed at ${when(firing ?? at, now)}.`;
     }
     case 'late':
       if (job.overdue) {

@@ -71,7 +71,7 @@
 /** @typedef {{name: string, dag?: string, firing?: string, rounds: string[], steps: Step[]}} Chain */
 /** @typedef {{decision: string, reason: string, firing: string}} Approval */
 
-/** @typedef {{firing: string, at: string, code: string, reason: string, first?: string, count?: number, node?: string}} Missed */
+/** @typedef {{firing: string|null, at: string, code: string, reason: string, first?: string, count?: number, node?: string}} Missed */
 
 /**
  * @typedef {object} Stats
@@ -135,6 +135,7 @@
  * @property {string} code
  * @property {string} reason
  * @property {string|null} owner
+ * @property {string} [node] the one that decided
  */
 
 /**

@@ -231,3 +231,14 @@ func TestStoreUnreachable(t *testing.T) {
 	p.SeeText(banner("store"), "store")
 	p.SeeText(panel, "solo", "etcd", "no quorum (store unreachable)")
 }
+
+// The Why tab of a follower names the node that has skipped a firing.
+func TestWhyOnFollower(t *testing.T) {
+	long(t)
+	t.Parallel()
+	g := newGate(t)
+	c := three(t, testcluster.Job{Name: "slow", Command: g.wait(), Policy: "Leader", More: "concurrencyPolicy: Forbid"})
+	p := openAt(t, c.Nodes[1], "/#job/slow/why", browser.Options{})
+	p.SeeText(browser.TestID("why-table"), "decided by yacron-a")
+	g.open(t)
+}
