@@ -60,7 +60,8 @@ async function request(path, init) {
   headers.set('Accept', headers.get('Accept') ?? 'application/json');
   const sent = token();
   if (sent) {
-    headers.set('Authorization', `Bearer ${sent}`);
+    // A header takes one byte per character, and the agent compares the token in UTF-8.
+    headers.set('Authorization', `Bearer ${String.fromCharCode(...new TextEncoder().encode(sent))}`);
   }
   let response;
   try {

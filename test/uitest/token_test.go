@@ -13,7 +13,7 @@ func TestToken(t *testing.T) {
 	t.Parallel()
 	c := start(t, testcluster.Options{
 		Names: []string{"solo"}, Token: "to-work",
-		Web: "tokens:\n  - {name: look, scope: read, value: to-look}\n  - {name: work, scope: operate, value: to-work}",
+		Web: "tokens:\n  - {name: look, scope: read, value: tö-look-€}\n  - {name: work, scope: operate, value: to-work}",
 	}, testcluster.Job{Name: "guarded", Schedule: never, Command: "true"})
 	n := c.Nodes[0]
 	p := browser.Open(t, browser.Options{})
@@ -26,7 +26,7 @@ func TestToken(t *testing.T) {
 	p.Type(tokenInput, "wrong")
 	p.Press("\r")
 	p.See(tokenBox)
-	p.Type(tokenInput, "to-look")
+	p.Type(tokenInput, "tö-look-€")
 	p.Press("\r")
 	p.See(row("guarded"))
 	p.Gone(tokenBox)
@@ -39,7 +39,7 @@ func TestToken(t *testing.T) {
 	p.Reload()
 	p.See(row("guarded"))
 	p.Gone(tokenBox)
-	if browser.Eval[bool](p, "Object.values(localStorage).concat(document.cookie, location.href).join().includes('to-look')") {
+	if browser.Eval[bool](p, "Object.values(localStorage).concat(document.cookie, location.href).join().includes('tö-look-€')") {
 		t.Error("the token is kept beyond the tab")
 	}
 
@@ -51,7 +51,7 @@ func TestToken(t *testing.T) {
 	p.Gone(tokenBox)
 	p.See(banner("locked"))
 	p.ClickButton(banner("locked"), "Enter token")
-	p.Type(tokenInput, "to-look\r")
+	p.Type(tokenInput, "tö-look-€\r")
 	p.Gone(banner("locked"))
 
 	other := browser.Open(t, browser.Options{})
