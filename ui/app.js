@@ -27,7 +27,7 @@ import { pref, setPref } from './prefs.js';
 import { store } from './store.js';
 import { startTheme, themes } from './theme.js';
 import { startTokens } from './token-dialog.js';
-import { openWallboard } from './wallboard.js';
+import { closeWallboard, openWallboard } from './wallboard.js';
 
 /** The views by their addresses, and the elements that show them. @type {Record<string, string>} */
 const views = {
@@ -57,10 +57,11 @@ function route() {
   const [what = '', name = '', part = '', run = ''] = segments();
   const over = what === 'tv' ? openWallboard : what === 'sandbox' ? openSandbox : null;
   if (over) {
-    over(() => go(below || '#jobs'));
+    over(() => segments()[0] === what && go(below || '#jobs')); // unless the user has already navigated
     show(view || 'jobs');
     return;
   }
+  closeWallboard();
   below = location.hash;
   if (what === 'job' && name) {
     const job = name;

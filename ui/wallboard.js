@@ -42,6 +42,9 @@ function weight({ failing, health, nextAt }) {
   return [failing ? 0 : first[health], nextAt ?? Infinity];
 }
 
+/** Closes the wallboard if it is open. */
+export const closeWallboard = () => shown?.close();
+
 /** @param {() => void} closed called when it closes */
 export function openWallboard(closed) {
   if (shown) {

@@ -109,6 +109,9 @@ func TestWallboard(t *testing.T) {
 	p.Press("w")
 	p.SeeText(wall, "All clear")
 	p.Accessible("the wallboard when all is clear")
+	browser.Eval[bool](p, "history.back(), true")
+	p.Gone(wall)
+	p.Press("w")
 
 	g.open(t)
 	command(t, n, "job", "run", "worse")
