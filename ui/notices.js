@@ -9,8 +9,9 @@ export function startNotices() {
   /** @type {AgentEvent|undefined} */
   let newest;
   store.on('events', () => {
-    const at = newest ? store.events.lastIndexOf(newest) : store.events.length - 1;
-    const fresh = store.events.slice(at + 1);
+    // The stream begins with past events, in any number of chunks.
+    const openedAt = store.now() - performance.now();
+    const fresh = store.events.slice(newest ? store.events.lastIndexOf(newest) + 1 : 0).filter((event) => Date.parse(event.at) > openedAt);
     newest = store.events.at(-1);
     // Without permission, the browser drops the notification.
     if (!pref('notify') || !('Notification' in window)) {

@@ -111,7 +111,13 @@ func TestNotices(t *testing.T) {
 	p.Click(browser.TestID("settings-button"))
 	p.Click(browser.TestID("notify-check"))
 	p.Press("\x1b")
-	p.Reload() // earlier failures cause no notification
+	// Earlier failures cause no notification, also if the past events arrive in several chunks.
+	p.Inject(`window.TextDecoderStream = class extends TransformStream {
+		constructor() {
+			super({transform: (bytes, out) => new TextDecoder().decode(bytes).split(/(?<=\n\n)/).forEach((text) => out.enqueue(text))});
+		}
+	}`)
+	p.Reload()
 	press(p, "good", "run-button")
 	p.SeeText(row("good"), "done")
 	press(p, "again", "run-button")
