@@ -26,22 +26,22 @@ export function openTail(names) {
   const raw = [];
 
   const fits = (/** @type {Element} */ line) => line.textContent?.toLowerCase().includes(search.value.toLowerCase()) ?? true;
-  const put = (/** @type {HTMLElement} */ line) => {
+  // Reading the scroll position forces a layout, so lines are added in batches.
+  const put = (/** @type {HTMLElement[]} */ lines) => {
     const below = text.scrollHeight - text.scrollTop - text.clientHeight < 40;
-    line.hidden = search.value !== '' && !fits(line);
-    text.append(line);
-    while (text.childElementCount > maxLines) {
-      text.firstElementChild?.remove();
-      raw.shift();
+    for (const line of lines) {
+      line.hidden = search.value !== '' && !fits(line);
+      text.append(line);
     }
+    raw.splice(0, raw.length - maxLines).forEach(() => text.firstElementChild?.remove());
     if (below) {
       text.scrollTop = text.scrollHeight;
     }
   };
-  const add = (/** @type {string} */ name, /** @type {number} */ hue, /** @type {LogLine} */ line) => {
+  const draw = (/** @type {string} */ name, /** @type {number} */ hue, /** @type {LogLine} */ line) => {
     raw.push(`${name}\t${plain(line.line)}`);
-    put(h('div', { class: `line ${line.stream}` }, isolated(name, `who hue-${hue}`),
-      h('span', { class: 'said', dir: 'auto' }, ...pieces(line.line).map((piece) => (piece.classes ? h('span', { class: piece.classes, text: piece.text }) : piece.text)))));
+    return h('div', { class: `line ${line.stream}` }, isolated(name, `who hue-${hue}`),
+      h('span', { class: 'said', dir: 'auto' }, ...pieces(line.line).map((piece) => (piece.classes ? h('span', { class: piece.classes, text: piece.text }) : piece.text))));
   };
 
   const list = () => {
@@ -68,13 +68,13 @@ export function openTail(names) {
       signal: stop.signal,
       take: (lines) => {
         printed = true;
-        lines.forEach((line) => add(name, hue, line));
+        put(lines.slice(-maxLines).map((line) => draw(name, hue, line)));
       },
       ended: () => {
         if (printed) {
           printed = false;
           raw.push('');
-          put(h('div', { class: 'line rule-line' }, isolated(name, `who hue-${hue}`), h('span', { class: 'faint' }, '── end of run output ──')));
+          put([h('div', { class: 'line rule-line' }, isolated(name, `who hue-${hue}`), h('span', { class: 'faint' }, '── end of run output ──'))]);
         }
       },
       failed: () => true,

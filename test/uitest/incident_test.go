@@ -202,3 +202,25 @@ func TestClickOnMovedRow(t *testing.T) {
 	p.Click(row("other")) // after a human reaction time
 	p.SeeText(jobPage, "other")
 }
+
+// The tail lays out the page for each batch of lines, not for each line, and keeps the newest 2000.
+func TestTailOfManyLines(t *testing.T) {
+	long(t)
+	t.Parallel()
+	g := newGate(t)
+	n := alone(t, testcluster.Job{Name: "talk", Schedule: never, More: "captureStdout: true", Command: "seq 900; " + g.wait() + "; seq 901 2500"})
+	command(t, n, "job", "run", "talk")
+	p := open(t, n, browser.Options{})
+	p.SeeText(row("talk"), "Running")
+	browser.Eval[bool](p, `window.layouts = 0, ((get) => Object.defineProperty(Element.prototype, 'scrollHeight', {get() { layouts++; return get.call(this); }}))(
+		Object.getOwnPropertyDescriptor(Element.prototype, 'scrollHeight').get), true`)
+	p.PressControl("k")
+	p.See(palette)
+	p.Press("tail\r")
+	p.Await("the first lines", "all('.tail .line').length === 900")
+	if got := browser.Eval[int](p, "layouts"); got >= 900 {
+		t.Fatalf("%d layouts for 900 lines", got)
+	}
+	g.open(t)
+	p.Await("the newest lines", "all('.tail .line').length === 2000 && one('.tail .rule-line').previousSibling.lastChild.textContent === '2500'")
+}
