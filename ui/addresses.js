@@ -3,9 +3,9 @@
 /** @param {string} name @param {string} [part] */
 export const jobAddress = (name, part = '') => `#job/${encodeURIComponent(name)}${part && `/${part}`}`;
 
-/** The segments of the current fragment, decoded. */
-export function segments() {
-  return location.hash.slice(1).split('/').map((text) => {
+/** The segments of a fragment, decoded. */
+export function segments(hash = location.hash) {
+  return hash.slice(1).split('/').map((text) => {
     try {
       return decodeURIComponent(text);
     } catch {

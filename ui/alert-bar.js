@@ -228,9 +228,6 @@ class AlertBar extends HTMLElement {
     }
     element.className = `alert ${alert.kind}`;
     const [title, what, acts, problems] = /** @type {HTMLElement[]} */ ([...element.children]);
-    if (!title || !what || !acts || !problems) {
-      return;
-    }
     setText(/** @type {Element} */ (title.firstElementChild), alert.title);
     setText(/** @type {Element} */ (what.firstElementChild), alert.text);
     if (shown.problems !== key) {
@@ -249,7 +246,7 @@ class AlertBar extends HTMLElement {
 }
 
 /** @param {Problem} problem */
-export function problemItem(problem) {
+function problemItem(problem) {
   const place = [problem.file, problem.line, problem.column].filter((part) => part !== undefined && part !== '').join(':');
   return h('li', {},
     place ? isolated(place, 'mono') : null, place ? ' ' : null,
@@ -259,4 +256,3 @@ export function problemItem(problem) {
 }
 
 customElements.define('alert-bar', AlertBar);
-export { AlertBar };

@@ -52,10 +52,12 @@ function jobPath(name, resource = '', query = '') {
 }
 
 /**
+ * Sends a request, and throws unless it succeeds.
  * @param {string} path
  * @param {RequestInit} init
+ * @param {number} [expected] a status that is a result, not a failure
  */
-async function request(path, init) {
+async function request(path, init, expected) {
   const headers = new Headers(init.headers);
   headers.set('Accept', headers.get('Accept') ?? 'application/json');
   const sent = token();
@@ -75,10 +77,10 @@ async function request(path, init) {
     }
     throw new APIError(0, 'the agent does not answer');
   }
-  if (response.status === 401) {
+  if (!response.ok && response.status !== expected) {
     const error = await responseError(response);
     // If the token has changed since the request was sent, the new one may be valid.
-    throw token() === sent ? error : new DOMException('asked with a token that was replaced', 'AbortError');
+    throw error.status === 401 && token() !== sent ? new DOMException('asked with a token that was replaced', 'AbortError') : error;
   }
   return response;
 }
@@ -131,9 +133,6 @@ async function get(path, signal) {
       listener(date, from, Date.now());
     }
   }
-  if (!response.ok) {
-    throw await responseError(response);
-  }
   return readBody(response.json());
 }
 
@@ -142,26 +141,19 @@ async function get(path, signal) {
  * @param {string} path
  * @param {object} [body]
  */
-async function post(path, body) {
+function post(path, body) {
   /** @type {RequestInit} */
   const init = { method: 'POST' };
   if (body) {
     init.body = JSON.stringify(body);
     init.headers = { 'Content-Type': 'application/json' };
   }
-  const response = await request(path, init);
-  if (!response.ok) {
-    throw await responseError(response);
-  }
-  return response;
+  return request(path, init);
 }
 
 /** @returns {Promise<string>} */
 export async function version() {
   const response = await request('version', { signal: AbortSignal.timeout(requestTimeout) });
-  if (!response.ok) {
-    throw await responseError(response);
-  }
   return readBody(response.text());
 }
 
@@ -204,13 +196,7 @@ export const configStatus = () => get('config/status');
 export const access = () => get('token');
 
 /** Requests the whole output of a run as text. @param {string} name @param {string} run @param {AbortSignal} [signal] */
-export async function wholeOutput(name, run, signal) {
-  const response = await request(jobPath(name, `runs/${encodeURIComponent(run)}/output.txt`), { signal });
-  if (!response.ok) {
-    throw await responseError(response);
-  }
-  return response;
-}
+export const wholeOutput = (name, run, signal) => request(jobPath(name, `runs/${encodeURIComponent(run)}/output.txt`), { signal });
 
 /**
  * Reads a response as pieces of text. Not all browsers can iterate over a stream.
@@ -226,13 +212,10 @@ export async function* chunks(response) {
 
 /** Why the agent is not ready, '' if it is. */
 export async function notReady() {
-  const response = await request('ready', { signal: AbortSignal.timeout(requestTimeout) });
+  const response = await request('ready', { signal: AbortSignal.timeout(requestTimeout) }, 503);
   if (response.status === 503) {
     const body = await response.json().catch(() => ({}));
     return String(body.reason ?? 'the agent is not ready');
-  }
-  if (!response.ok) {
-    throw await responseError(response);
   }
   return '';
 }
@@ -289,10 +272,7 @@ const pausePath = ({ job: name, match = '' }, action) => (name === undefined ? `
 
 /** Reloads the configuration. Invalid files are reported in the result. @returns {Promise<ConfigStatus>} */
 export async function reload() {
-  const response = await request('reload', { method: 'POST' });
-  if (!response.ok && response.status !== 422) {
-    throw await responseError(response);
-  }
+  const response = await request('reload', { method: 'POST' }, 422);
   return readBody(response.json());
 }
 
@@ -312,7 +292,7 @@ export async function stream(path, { signal, after, open, take }) {
     headers['Last-Event-ID'] = after;
   }
   const response = await request(path, { headers, signal: AbortSignal.any([signal, dead.signal]) });
-  if (!response.ok || !response.body) {
+  if (!response.body) {
     throw await responseError(response);
   }
   open?.();

@@ -64,11 +64,10 @@ function route() {
   closeWallboard();
   below = location.hash;
   if (what === 'job' && name) {
-    const job = name;
-    const other = page.job !== job;
-    list.chosen = job;
+    const other = page.job !== name;
+    list.chosen = name;
     show('job');
-    page.show(job, part === 'run' ? run : '', part === 'history' || part === 'schedule' || part === 'why' ? part : 'output');
+    page.show(name, part === 'run' ? run : '', part === 'history' || part === 'schedule' || part === 'why' ? part : 'output');
     if (other) {
       page.focusName();
     }
@@ -155,10 +154,7 @@ startKeys({
   g: () => store.refresh(),
   t: () => {
     const at = themes.findIndex(([theme]) => theme === pref('theme'));
-    const next = themes[(at + 1) % themes.length];
-    if (next) {
-      setPref('theme', next[0]);
-    }
+    setPref('theme', themes[(at + 1) % themes.length][0]);
   },
   a: () => list.acknowledge(),
   i: () => go('#timeline'),
@@ -174,7 +170,6 @@ startKeys({
   Escape: () => view !== 'jobs' && go('#jobs'),
 });
 
-document.addEventListener('open-job', (event) => go(jobAddress(/** @type {CustomEvent<string>} */ (event).detail)));
 find(document, '.skip', HTMLElement).addEventListener('click', (event) => {
   event.preventDefault(); // the fragment selects the view
   find(document, 'main', HTMLElement).focus();

@@ -7,7 +7,7 @@ import { plain } from './ansi.js';
 import * as api from './api.js';
 import { needsApproval, roundWords, stages, stepLook, stepState, stopped } from './chains.js';
 import { open } from './dialog.js';
-import { actionButton, button, h, isolated, redraw } from './dom.js';
+import { actionButton, button, h, isolated, redraw, tableHead } from './dom.js';
 import { duration, errorText, listed, when } from './format.js';
 import { unusual, usual } from './health.js';
 import { explanation } from './job-words.js';
@@ -140,7 +140,7 @@ function roundTable(rounds, now) {
       times !== null && h('strong', {}, ` ${times.toFixed(1)} × usual`));
   };
   return h('div', { class: 'scrolled' }, h('table', { class: 'list', 'data-testid': 'rounds' },
-    h('thead', {}, h('tr', {}, ...['Round', ...rounds[0].steps.map((step) => step.name)].map((label) => h('th', { scope: 'col' }, isolated(label))))),
+    tableHead(['Round', ...rounds[0].steps.map((step) => isolated(step.name))]),
     h('tbody', {}, ...rounds.map(({ name, firing = '', steps }) => h('tr', {},
       h('td', { class: 'tight' }, h('a', { href: chainAddress(name, firing) }, when(firing, now, true))), ...steps.map(cell))))));
 }

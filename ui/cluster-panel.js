@@ -3,7 +3,7 @@
 /** @import {Cluster, Peer} from './types.js' */
 import * as actions from './actions.js';
 import { conflictWords } from './alert-bar.js';
-import { button, h, isolated, redraw, replace, setText } from './dom.js';
+import { button, h, isolated, redraw, replace, setText, tableHead } from './dom.js';
 import * as format from './format.js';
 import { leaseGraph, membersGraph } from './members-graph.js';
 import { remaining, role, standbys, statuses } from './members.js';
@@ -167,7 +167,7 @@ function peerTable(cluster, owned) {
   // A node without a vote and the others are not peers of each other.
   const others = (cluster.roster ?? []).filter(({ name, vote }) => name !== cluster.node_name && (!vote || cluster.no_vote) && !cluster.peers.some((peer) => peer.node_name === name));
   return h('div', { class: 'scrolled', tabindex: '0', role: 'group', 'aria-label': 'Peers' }, h('table', { class: 'list', 'data-testid': 'peer-table' },
-    h('thead', {}, h('tr', {}, ...heads.map((label) => h('th', { scope: 'col' }, label)))),
+    tableHead(heads),
     h('tbody', {}, ...[...new Set([...unhealthyPeers(), ...cluster.peers])].map((peer) => peerRow(peer, cluster, owned, skews, certs)),
       ...others.map(({ name, address, vote, note }) => h('tr', {},
         h('td', { class: 'tight' }, isolated(address, 'mono')), h('td', { class: 'tight' }, isolated(name), ...tags({ node_name: name })),

@@ -1,7 +1,7 @@
 // Recent events, the newest first: changes of the cluster, and who did what manually.
 
 /** @import {AgentEvent} from './types.js' */
-import { h, isolated, replace } from './dom.js';
+import { h, isolated, replace, tableHead } from './dom.js';
 import * as format from './format.js';
 import { roleIntervals } from './history-lanes.js';
 import { statuses } from './members.js';
@@ -61,7 +61,7 @@ class ClusterStory extends HTMLElement {
     this.#shown = rows.at(-1)?.event;
     replace(this, h('h2', {}, 'Events'),
       rows.length === 0 ? h('p', { class: 'dim' }, 'Nothing has changed since the agent started.') : h('table', { class: 'list' },
-        h('thead', {}, h('tr', {}, ...['When', 'Node', 'What'].map((label) => h('th', { scope: 'col' }, label)))),
+        tableHead(['When', 'Node', 'What']),
         h('tbody', {}, ...rows.slice(-limit).reverse().map(({ event, said: [look, who, what] }) => h('tr', {},
           h('td', { class: 'tight dim', title: format.utc(event.at) }, format.when(event.at, store.now(), true)),
           h('td', { class: 'tight' }, isolated(who)),

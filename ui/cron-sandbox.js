@@ -9,7 +9,7 @@ import * as api from './api.js';
 import { open } from './dialog.js';
 import { button, h, isolated, replace, setAttribute } from './dom.js';
 import { countDown, firingList } from './firing-list.js';
-import { count } from './format.js';
+import { count, errorText } from './format.js';
 import { pref, setPref } from './prefs.js';
 import { rare } from './schedule-remarks.js';
 import { address, parseAddress, bothDays, keep, lines, local, marked, query, tried } from './schedule-try.js';
@@ -222,7 +222,7 @@ class Sandbox {
       document.dispatchEvent(new CustomEvent('locked'));
     }
     if (problems.length === 0) {
-      this.#show('fails', error instanceof Error ? error.message : String(error));
+      this.#show('fails', errorText(error));
       return;
     }
     const first = problems.find(({ key }) => key === 'schedule');
@@ -273,12 +273,10 @@ class Sandbox {
     const list = tried(pref('tried'));
     /** @type {HTMLElement} */ (this.#tried.previousElementSibling ?? this.#tried).textContent = list.length > 0 ? 'Recent' : 'Examples';
     const all = list.length > 0 ? list : examples.map((schedule) => ({ schedule, zone: this.#zone.value, either: false }));
-    replace(this.#tried, ...all.map((entered) => button('', () => {
+    replace(this.#tried, ...all.map((entered) => h('button', { type: 'button', class: 'chip-button', onclick: () => {
       this.#setInput(entered);
       this.#schedule.focus();
-    }, { class: 'chip-button' })));
-    all.forEach(({ schedule, zone, either }, i) => this.#tried.children[i]?.append(isolated(schedule, 'mono'),
-      ...[zone, either ? 'either day' : ''].filter(Boolean).map((text) => h('span', { class: 'dim' }, ' ', isolated(text)))));
+    } }, isolated(entered.schedule, 'mono'), ...[entered.zone, entered.either ? 'either day' : ''].filter(Boolean).map((text) => h('span', { class: 'dim' }, ' ', isolated(text))))));
   }
 
   /** @param {string} text @param {string} what */

@@ -124,6 +124,16 @@ export function button(label, act, props) {
   return h('button', { type: 'button', onclick: act, ...props }, label);
 }
 
+/** The head of a table. @param {Child[]} labels of the columns */
+export const tableHead = (labels) => h('thead', {}, h('tr', {}, ...labels.map((label) => h('th', { scope: 'col' }, label))));
+
+/** Saves data as a file. @param {Blob} blob @param {string} name */
+export function download(blob, name) {
+  const link = h('a', { href: URL.createObjectURL(blob), download: name });
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 1000);
+}
+
 /**
  * Returns the first matching element, and throws if there is none.
  * @template {Element} T

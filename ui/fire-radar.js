@@ -2,7 +2,7 @@
 // the firing, and its angle is the minute of the hour.
 
 /** @import {Entry} from './store.js' */
-import { h, isolated, replace, setAttribute, setText, svg } from './dom.js';
+import { h, isolated, replace, setAttribute, setText, svg, tableHead } from './dom.js';
 import * as format from './format.js';
 import { healths } from './health.js';
 import { mark } from './marks.js';
@@ -125,7 +125,7 @@ function list(due) {
   return [
     h('h2', {}, 'Next firings'),
     due.length === 0 ? h('p', { class: 'dim' }, 'No job will fire.') : h('table', { class: 'list', 'data-testid': 'due-table' },
-      h('thead', {}, h('tr', {}, ...['In', 'At', 'Job', 'State'].map((label) => h('th', { scope: 'col' }, label)))),
+      tableHead(['In', 'At', 'Job', 'State']),
       h('tbody', {}, ...due.slice(0, maxRows).map(({ entry: { job, health, failing }, at }) => {
         const look = failing ? 'failed' : health;
         return h('tr', {},

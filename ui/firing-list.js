@@ -1,7 +1,7 @@
 // The table of the coming firings of a schedule.
 
 /** @import {Firing} from './types.js' */
-import { h, setText } from './dom.js';
+import { h, setText, tableHead } from './dom.js';
 import * as format from './format.js';
 
 // The browser's time zone.
@@ -27,7 +27,7 @@ export function firingList(list, zone, now) {
   const noted = list.some(({ note }) => note);
   const head = [zone === 'local' ? "Agent's time" : zone, 'In', ...(foreign ? [`Your time (${here})`] : []), ...(noted ? ['Note'] : [])];
   return h('table', { class: 'list', 'data-testid': 'next-table' },
-    h('thead', {}, h('tr', {}, ...head.map((label) => h('th', { scope: 'col' }, label)))),
+    tableHead(head),
     h('tbody', {}, ...list.map(({ at, local, note }) => h('tr', {},
       h('td', { class: 'tight', title: format.utc(at) }, wall(local)),
       h('td', { class: 'tight', 'data-at': at }, format.countdown(Date.parse(at) - now)),

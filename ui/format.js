@@ -132,35 +132,11 @@ export function utc(instant) {
 export const time = (instant) => new Date(instant).toTimeString().slice(0, 8);
 
 /**
- * An instant in the browser's zone, for hovering.
- * @param {string|number|null|undefined} instant
- */
-export function local(instant) {
-  if (instant === null || instant === undefined) {
-    return '';
-  }
-  return new Date(instant).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'medium' });
-}
-
-/**
  * The short form of a job-set id: the first 12 hex digits.
  * @param {string|null|undefined} id
  */
 export function shortID(id) {
   return id ? id.replace(/^v\d+:/, '').slice(0, 12) : '–';
-}
-
-/**
- * A share as a percentage.
- * @param {number|null} share 0 to 1
- */
-export function percent(share) {
-  if (share === null) {
-    return '–';
-  }
-  // Only exactly 0 and 100 are shown without a decimal.
-  const value = share * 100;
-  return `${value === 100 || value === 0 ? value : value.toFixed(1)} %`;
 }
 
 /**

@@ -3,6 +3,7 @@
 
 /** @import {Child} from './dom.js' */
 import { h, replace } from './dom.js';
+import { errorText } from './format.js';
 
 /** @template T what is asked for */
 export class JobPart extends HTMLElement {
@@ -41,7 +42,7 @@ export class JobPart extends HTMLElement {
     try {
       content = this.#draw(await this.#ask(this.#job));
     } catch (error) {
-      content = [h('p', { class: 'is-warning' }, `Could not load this: ${error instanceof Error ? error.message : error}`)];
+      content = [h('p', { class: 'is-warning' }, `Could not load this: ${errorText(error)}`)];
     }
     if (asked === this.#asked) {
       replace(this, ...content);

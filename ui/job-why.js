@@ -2,7 +2,7 @@
 
 /** @import {Decision, Missed, Why} from './types.js' */
 import * as api from './api.js';
-import { h, isolated } from './dom.js';
+import { h, isolated, tableHead } from './dom.js';
 import * as format from './format.js';
 import { JobPart } from './job-part.js';
 import { store } from './store.js';
@@ -24,7 +24,7 @@ function draw({ node, now, owed, decisions, missed }) {
     decisions.length === 0
       ? h('p', { class: 'dim' }, 'No firing was due on this node since the agent started.')
       : h('table', { class: 'list', 'data-testid': 'why-table' },
-        h('thead', {}, h('tr', {}, ...['Firing', 'Outcome', 'Why'].map((label) => h('th', { scope: 'col' }, label)))),
+        tableHead(['Firing', 'Outcome', 'Why']),
         h('tbody', {}, ...[...decisions].reverse().map((d) => row(d, node)))),
     missed.length > 0 ? missedTable(missed) : null,
   ];
@@ -47,7 +47,7 @@ function missedTable(missed) {
   return h('section', {},
     h('h2', {}, 'Missed'),
     h('table', { class: 'list', 'data-testid': 'missed-table' },
-      h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Firing'), h('th', { scope: 'col' }, 'Why it did not run'))),
+      tableHead(['Firing', 'Why it did not run']),
       h('tbody', {}, ...[...missed].reverse().map((m) => h('tr', {},
         h('td', { class: 'tight', title: format.utc(m.firing) }, when(m.firing),
           m.count ? h('div', { class: 'faint loose' }, `and ${(m.count - 1).toLocaleString('en')} before, since ${when(m.first)}`) : null),

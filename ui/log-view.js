@@ -4,7 +4,7 @@
 /** @import {LogLine} from './types.js' */
 import * as api from './api.js';
 import { pieces, plain } from './ansi.js';
-import { button, h, setAttribute, setText } from './dom.js';
+import { button, download, h, setAttribute, setText } from './dom.js';
 import { excerpt } from './excerpt.js';
 import { followOutput, readRun } from './follow-output.js';
 import * as format from './format.js';
@@ -414,9 +414,7 @@ class LogView extends HTMLElement {
     }
     try {
       const blob = await (await api.wholeOutput(this.#job, run)).blob();
-      const link = h('a', { href: URL.createObjectURL(blob), download: `${`${this.#job}-${run}`.replace(/[^\w.-]+/g, '_')}.log` });
-      link.click();
-      setTimeout(() => URL.revokeObjectURL(link.href), 1000);
+      download(blob, `${`${this.#job}-${run}`.replace(/[^\w.-]+/g, '_')}.log`);
     } catch (error) {
       toast(`The output was not downloaded: ${format.errorText(error)}`, 'bad');
     }

@@ -2,7 +2,7 @@
 
 /** @import {LogLine} from './types.js' */
 import { pieces, plain } from './ansi.js';
-import { button, h, isolated, setAttribute, setText } from './dom.js';
+import { button, download, h, isolated, setAttribute, setText } from './dom.js';
 import { open } from './dialog.js';
 import { followOutput } from './follow-output.js';
 import { store } from './store.js';
@@ -95,11 +95,7 @@ export function openTail(names) {
         text.replaceChildren();
         raw.length = 0;
       }, { class: 'small' }),
-      button('Download', () => {
-        const link = h('a', { href: URL.createObjectURL(new Blob([raw.join('\n'), '\n'], { type: 'text/plain' })), download: 'tail.log' });
-        link.click();
-        setTimeout(() => URL.revokeObjectURL(link.href), 1000);
-      }, { class: 'small' })),
+      button('Download', () => download(new Blob([raw.join('\n'), '\n'], { type: 'text/plain' }), 'tail.log'), { class: 'small' })),
     text,
   ]);
   setAttribute(dialog, 'class', 'wide');

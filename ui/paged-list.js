@@ -2,7 +2,7 @@
 // that links and the browser's Back button keep them.
 
 /** @import {Child} from './dom.js' */
-import { button, h, redraw, setText } from './dom.js';
+import { button, h, redraw, setText, tableHead } from './dom.js';
 import { errorText } from './format.js';
 import { store } from './store.js';
 
@@ -119,7 +119,7 @@ export class PagedList {
     this.#newer.disabled = !this.query.has('cursor');
     setText(this.#note, page.note ?? '');
     const table = h('table', { class: 'list' },
-      h('thead', {}, h('tr', {}, ...this.#heads.map((label) => h('th', { scope: 'col' }, label)))),
+      tableHead(this.#heads),
       h('tbody', {}, ...page.rows.map((cells) => h('tr', {}, ...cells.map((cell) => h('td', {}, cell))))));
     redraw(this.#rows, [String(this.query), table.textContent, table.querySelector('a')?.hash], () => [page.rows.length > 0 && table]);
   }

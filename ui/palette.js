@@ -22,7 +22,7 @@ const limit = 30;
  * @param {string} typed lower case
  * @param {string} text
  */
-export function fit(typed, text) {
+function fit(typed, text) {
   const lower = text.toLowerCase();
   let score = 0;
   let at = -1;

@@ -6,8 +6,8 @@
 import './fire-radar.js';
 import './heat-map.js';
 import './week-calendar.js';
-import { segments } from './addresses.js';
-import { button, h, isolated, replace, setAttribute, setText, svg } from './dom.js';
+import { jobAddress, segments } from './addresses.js';
+import { button, h, isolated, replace, setAttribute, setText, svg, tableHead } from './dom.js';
 import * as format from './format.js';
 import { withSameError, healthOfOutcome } from './health.js';
 import { jobLanes, memberIntervals, roleIntervals } from './history-lanes.js';
@@ -66,7 +66,7 @@ class RunTimeline extends HTMLElement {
     this.addEventListener('click', (event) => {
       const name = /** @type {Element} */ (event.target).closest('[data-open]')?.getAttribute('data-open');
       if (name) {
-        document.dispatchEvent(new CustomEvent('open-job', { detail: name }));
+        location.hash = jobAddress(name);
       }
     });
     for (const topic of /** @type {const} */ (['events', 'jobs', 'cluster'])) {
@@ -157,7 +157,7 @@ class RunTimeline extends HTMLElement {
       .sort((a, b) => b.at - a.at);
     replace(this.#list, h('h2', {}, 'Newest run of every job'),
       ran.length === 0 ? h('p', { class: 'dim' }, 'Nothing has run yet.') : h('table', { class: 'list' },
-        h('thead', {}, h('tr', {}, ...['Job', 'Outcome', 'Finished', 'Took', 'Reason'].map((label) => h('th', { scope: 'col' }, label)))),
+        tableHead(['Job', 'Outcome', 'Finished', 'Took', 'Reason']),
         h('tbody', {}, ...ran.slice(0, maxRows).map(({ job, run, at }) => {
           const health = healthOfOutcome(run.outcome);
           return h('tr', { class: same.has(job.name) ? 'alike' : undefined, title: same.has(job.name) ? 'ended with the same line as the others that are marked' : undefined },

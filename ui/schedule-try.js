@@ -1,6 +1,7 @@
 // Converts the sandbox's input to and from queries, URL fragments, configuration text and the list
 // of recent schedules.
 
+import { segments } from './addresses.js';
 import { dayMatchApplies, fields } from './schedule-words.js';
 
 /** @typedef {{schedule: string, zone: string, either: boolean}} ScheduleInput a zone 'local' is that of the agent's machine */
@@ -45,13 +46,7 @@ export function address({ schedule, zone, either }) {
  * @returns {ScheduleInput|null}
  */
 export function parseAddress(hash) {
-  const [what, schedule = '', zone = '', rule = ''] = hash.slice(1).split('/').map((part) => {
-    try {
-      return decodeURIComponent(part);
-    } catch {
-      return part; // not percent-encoded
-    }
-  });
+  const [what, schedule = '', zone = '', rule = ''] = segments(hash);
   return what === 'sandbox' ? { schedule, zone, either: rule === 'or' } : null;
 }
 

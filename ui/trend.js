@@ -36,12 +36,7 @@ export function drawTrend(drawing, history) {
     paths[kind] = `${paths[kind] ?? ''}M${x} ${height}v${-tall}h${step - 1.5}v${tall}z${kind === 'ok' ? '' : `m0 2h${step - 1.5}v3h${1.5 - step}z`}`;
     counts[kind] = (counts[kind] ?? 0) + 1;
   });
-  kinds.forEach((kind, i) => {
-    const path = drawing.children[i];
-    if (path) {
-      setAttribute(path, 'd', paths[kind] ?? '');
-    }
-  });
+  kinds.forEach((kind, i) => setAttribute(drawing.children[i], 'd', paths[kind] ?? ''));
   const words = kinds.filter((kind) => counts[kind]).map((kind) => `${counts[kind]} ${healths[kind].toLowerCase()}`);
   setText(drawing.children[kinds.length], shown.length ? `Durations of the last ${count(shown.length, 'run')}: ${words.join(', ')}` : 'No runs yet');
 }

@@ -37,9 +37,9 @@ function fit(n, width, height) {
 }
 
 /** The sort key of a tile. @param {Entry} entry */
-function weight({ failing, health, nextAt }) {
+function weight({ failing, health }) {
   const first = { failed: 0, missed: 1, late: 2, lost: 3, running: 4, cancelled: 5, pending: 6, ok: 6, paused: 7, disabled: 8 };
-  return [failing ? 0 : first[health], nextAt ?? Infinity];
+  return failing ? 0 : first[health];
 }
 
 /** Closes the wallboard if it is open. */
@@ -80,10 +80,7 @@ export function openWallboard(closed) {
         h('div', { class: 'dots', 'aria-hidden': 'true' }, ...list.slice(0, 400).map((entry) => h('span', { class: entry.nextAt !== null && Math.abs(entry.nextAt - now) < 1500 ? 'dot firing' : 'dot' })))));
       return;
     }
-    const ordered = [...list].sort((a, b) => {
-      const [x, y] = [weight(a), weight(b)];
-      return /** @type {number} */ (x[0]) - /** @type {number} */ (y[0]) || /** @type {number} */ (x[1]) - /** @type {number} */ (y[1]) || a.order - b.order;
-    });
+    const ordered = list.sort((a, b) => weight(a) - weight(b) || (a.nextAt ?? Infinity) - (b.nextAt ?? Infinity) || a.order - b.order);
     // The last tile counts the jobs that do not fit.
     const { across, tall, limit } = fit(ordered.length, tiles.clientWidth, tiles.clientHeight);
     tiles.style.setProperty('--across', String(across));

@@ -3,7 +3,7 @@
 /** @import {Calendar} from './types.js' */
 import * as api from './api.js';
 import { h, isolated, replace } from './dom.js';
-import { count, time, utc } from './format.js';
+import { count, errorText, time, utc } from './format.js';
 import { store } from './store.js';
 
 // More firings of a day are only counted.
@@ -33,7 +33,7 @@ class WeekCalendar extends HTMLElement {
     try {
       replace(this, ...draw(await api.calendar(), store.now()));
     } catch (error) {
-      replace(this, h('p', { class: 'is-warning' }, `Could not load this: ${error instanceof Error ? error.message : error}`));
+      replace(this, h('p', { class: 'is-warning' }, `Could not load this: ${errorText(error)}`));
     }
   }
 }

@@ -19,6 +19,5 @@ table("age", format.age, [[-500, "now"], [999, "now"], [12_000, "12 s ago"], [11
 table("countdown", format.countdown, [[-1, "due"], [0, "due"], [1, "in 1 s"], [61_000, "in 1 min 1 s"]]);
 table("utc", format.utc, [[null, "–"], ["2026-01-31T06:00:00.25+01:00", "2026-01-31 05:00:00 UTC"]]);
 table("exit", format.exit, [[null, "no exit code"], [0, "exit 0"], [127, "exit 127"], [-15, "SIGTERM"], [-44, "signal 44"], [-100, "timed out"]]);
-table("percent", format.percent, [[null, "–"], [0, "0 %"], [0.9996, "100.0 %"], [1, "100 %"], [0.5, "50.0 %"]]);
 table("bytes", format.bytes, [[0, "0 B"], [1023, "1023 B"], [1024, "1.0 KiB"], [5 * 1024 ** 3, "5.0 GiB"]]);
 table("short id", format.shortID, [[null, "–"], ["v1:0123456789abcdef", "0123456789ab"]]);
