@@ -110,7 +110,7 @@ func TestWallboard(t *testing.T) {
 	p.SeeText(wall, "All clear")
 	p.Accessible("the wallboard when all is clear")
 	browser.Eval[bool](p, "history.back(), true")
-	p.Gone(wall)
+	p.Await("Back closes it", "!document.querySelector('dialog.wall')")
 	p.Press("w")
 
 	g.open(t)
