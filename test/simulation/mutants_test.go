@@ -51,7 +51,7 @@ var mutants = []mutant{
 	off("a backfill runs once", "request.go", "!p.unrun(q)", "single"),
 	off("the gap is planned again", "due.go", "p.Now+SetBack < p.Gap.Last", setBack),
 	off("fenced rounds are not granted", "state.go", "r.earliest(w) <= s.Fence", wiped),
-	{"steps wait for the jobs before them", "order.go", "case !w.Settled:\n", "case MUTANT && w.Held():\ncase !w.Settled:\n", "single"},
+	{"steps wait for the jobs before them", "order.go", "case !w.Settled:\n", "case MUTANT && w.Held():\ncontinue\ncase !w.Settled:\n", "single"},
 	{"a chain starts when it was loaded", "due.go", "	p.Decided = max(p.Decided, since)\n", "if MUTANT && p.Timetable == 0 {\nsince -= 5000\n}\n	p.Decided = max(p.Decided, since)\n", "single"},
 	{"each attempt has an outcome", "settle.go", "	if w.Settled = true; retry {\n", "if MUTANT && retry {\np.Outbox = p.Outbox[:len(p.Outbox)-1]\n}\n	if w.Settled = true; retry {\n", "single"},
 	{"tokens rise after a lost state", "grant.go", "	w.Holder, w.Token, p.State.Token =", "if MUTANT {\ntoken = p.State.Token + 1\n}\n	w.Holder, w.Token, p.State.Token =", wiped},
