@@ -116,7 +116,7 @@ func (c *credentials) read() (pemFiles, error) {
 }
 
 // parsePool returns the CAs and their earliest expiry. Unlike x509.CertPool.AppendCertsFromPEM, it rejects
-// a truncated block.
+// a file that ends in a truncated block.
 func parsePool(data []byte) (pool *x509.CertPool, ends time.Time, err error) {
 	pool = x509.NewCertPool()
 	for {
@@ -137,8 +137,10 @@ func parsePool(data []byte) (pool *x509.CertPool, ends time.Time, err error) {
 			ends = cert.NotAfter
 		}
 	}
-	if bytes.Contains(data, []byte("-----BEGIN")) {
-		return nil, time.Time{}, errors.New("truncated PEM block")
+	for line := range bytes.Lines(data) {
+		if uncommented, _, _ := bytes.Cut(line, []byte("#")); bytes.Contains(uncommented, []byte("-----BEGIN")) {
+			return nil, time.Time{}, errors.New("truncated PEM block")
+		}
 	}
 	if ends.IsZero() {
 		return nil, time.Time{}, errors.New("no certificate in PEM format")

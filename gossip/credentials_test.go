@@ -259,3 +259,14 @@ func TestHalfWritten(t *testing.T) {
 		}
 	}
 }
+
+// A CA that was retired by commenting it out is not a truncated block.
+func TestCommentedAuthority(t *testing.T) {
+	ca := string(newTestCA(t, "CA").CertPEM())
+	commented := "# " + strings.ReplaceAll(ca, "\n", "\n# ") + "\n"
+	for _, file := range []string{commented + ca, ca + commented} {
+		if _, _, err := parsePool([]byte(file)); err != nil {
+			t.Errorf("%v:\n%s", err, file)
+		}
+	}
+}
