@@ -76,6 +76,7 @@ func TestStateDegrades(t *testing.T) {
 		{`"version": -1`, func(s state) any { return s.version }, uint64(0)},
 		{`"job_summaries": []`, func(s state) any { return s.summaries }, map[string]JobSummary(nil)},
 		{`"job_summaries": {"a": 1, "b": {"running": "no", "scheduled_in": "soon", "last": {"outcome": "odd"}}}`, func(s state) any { return s.summaries }, map[string]JobSummary{"b": {}}},
+		{`"job_summaries": {"b": {"last": {"outcome": "lost"}}}`, func(s state) any { return s.summaries }, map[string]JobSummary{"b": {Last: &LastRun{Outcome: "lost"}}}},
 		{`"job_summaries": {"b": {"scheduled_in": 1e999, "last": {"outcome": "success", "finished_at": 3, "duration": NaN}}}`, nil, nil},
 	} {
 		s, err := decodeState([]byte(`{"node_name": "b", ` + test.field + `}`))

@@ -20,7 +20,7 @@ type JobSummary struct {
 
 // LastRun is the newest finished run of a job.
 type LastRun struct {
-	Outcome    string    `json:"outcome"` // success, failure or cancelled
+	Outcome    string    `json:"outcome"` // success, failure, cancelled or lost
 	FinishedAt Timestamp `json:"finished_at"`
 	Duration   *float64  `json:"duration"` // seconds
 	ExitCode   *int      `json:"exit_code"`
@@ -166,7 +166,9 @@ func decodeSummaries(raw json.RawMessage) map[string]JobSummary {
 	return validSummaries(jobs)
 }
 
-func knownOutcome(s string) bool { return s == "success" || s == "failure" || s == "cancelled" }
+func knownOutcome(s string) bool {
+	return s == "success" || s == "failure" || s == "cancelled" || s == "lost"
+}
 
 // finite returns nil for NaN and infinity, which JSON cannot encode.
 func finite(f *float64) *float64 {
