@@ -106,6 +106,7 @@ jobs:
 	set := c.config.Load().JobSetID
 	for _, bad := range []struct{ key, value, want string }{
 		{"listen", taken.Addr().String(), "address already in use"},
+		{"listen", "no..such:" + portOf(c.listen), "no such host"},
 		{"tls", "{ca: " + c.tls + "/ca.pem, cert: " + c.tls + "/none.pem, key: " + c.tls + "/node-key.pem}", "none.pem"},
 		{"nodeName", "other", "a restart is required"},
 		{"interval", "0", "interval must be above 0"},

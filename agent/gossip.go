@@ -99,8 +99,13 @@ func (a *Agent) checkGossip(before, cluster *config.Cluster, pinned *gossip.Pinn
 	if err := g.CheckCertificates(); err != nil {
 		return fmt.Errorf("certificates: %w", err)
 	}
-	if before != nil && before.Gossip != nil && portOf(before.Gossip.Listen) == portOf(g.Listen) {
-		return nil
+	if before != nil && before.Gossip != nil {
+		if before.Gossip.Listen == g.Listen {
+			return nil
+		}
+		if port := portOf(g.Listen); port == portOf(before.Gossip.Listen) {
+			g.Listen = strings.TrimSuffix(g.Listen, port) + "0" // the host can still be tested
+		}
 	}
 	return g.CheckListen()
 }
