@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"testing"
 
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -52,4 +53,39 @@ func (x *contractRun) members() {
 	ask(survivor, "POST /cluster/recover", `{"keep": ["a", "b"]}`, 409, "nothing was changed")
 	ask(survivor, "POST /cluster/recover", `{"keep": ["a"]}`, 200, `"lost":["b","c"]`)
 	ask(survivor, "POST /cluster/invite", `{"name": "b"}`, 200, `"token"`)
+}
+
+// Searches and pauses cover all nodes, also those that gossip does not connect because one has no vote.
+func TestAllNodesIncludesThoseWithoutAVote(t *testing.T) {
+	t.Parallel()
+	const jobs = "jobs: [{name: greet, schedule: manual, clusterPolicy: EveryNode, captureStdout: true, command: 'echo hello from $YACRON2_NODE'}]\n"
+	addresses := freeAddresses(t, 2)
+	voter, err := roster.Found("a", addresses[0])
+	testutil.Must(t, err)
+	other, err := roster.Found("b", addresses[1])
+	testutil.Must(t, err)
+	other.Roster.Members[0].Vote = false
+	voter.Roster.Members = append(voter.Roster.Members, other.Roster.Members...)
+	other.Roster = voter.Roster
+	var agents []*testAgent
+	for i, id := range []*roster.Identity{voter, other} {
+		dataDir := t.TempDir()
+		testutil.Must(t, id.Save(dataDir))
+		a := startNode(t, id.Name, fmt.Sprintf("dataDir: %q\ncluster: {advertise: %q, listen: %[2]q}\n%s", dataDir, addresses[i], jobs), "", nil)
+		a.finishedRun("greet")
+		agents = append(agents, a)
+	}
+	for _, a := range agents {
+		eventually(t, "the nodes have met", func() bool { return len(a.members.Outsiders()) == 1 })
+		if _, body := a.request("GET", "/output?text=hello", nil); strings.Count(body, "hello from a") != 1 || strings.Count(body, "hello from b") != 1 {
+			t.Errorf("search on %s: %s", a.node(), body)
+		}
+	}
+	if _, body := agents[0].request("POST", "/jobs/greet/pause?scope=cluster", nil); !strings.Contains(body, `"unreached":[]`) {
+		t.Errorf("pause while b runs: %s", body)
+	}
+	testutil.Must(t, agents[1].Stop(t.Context()))
+	if _, body := agents[0].request("POST", "/jobs/greet/resume?scope=cluster", nil); !strings.Contains(body, `"unreached":["b"]`) {
+		t.Errorf("resume while b is down: %s", body)
+	}
 }

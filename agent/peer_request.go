@@ -183,10 +183,10 @@ func (r *peers) search(text string, among httpapi.JobPatterns) []httpapi.Found {
 
 // Search queries this node and all reachable peers concurrently. Peers that fail are skipped.
 func (r *peers) Search(ctx context.Context, text string, among httpapi.JobPatterns) []httpapi.Found {
-	var nodes []string
+	nodes := r.members.Outsiders()
 	if view := r.view(); view != nil {
 		for _, p := range view.Peers() {
-			if p.Status.Fresh() {
+			if p.Status.Fresh() && !slices.Contains(nodes, p.NodeName) {
 				nodes = append(nodes, p.NodeName)
 			}
 		}

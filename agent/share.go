@@ -39,16 +39,18 @@ func (r *peers) Pause(ctx context.Context, pause history.Pause, over bool) (unre
 	if err != nil {
 		return nil, err
 	}
-	view := r.view()
-	if view == nil {
-		if c := r.config().Cluster; c != nil && c.Gossip != nil {
-			return c.Gossip.Peers, nil
+	if view := r.view(); view != nil {
+		for _, p := range view.Peers() {
+			if p.Status != election.StatusSelf && !slices.Contains(reached, p.InstanceID) {
+				unreached = append(unreached, cmp.Or(p.NodeName, p.Host))
+			}
 		}
-		return nil, nil
+	} else if c := r.config().Cluster; c != nil && c.Gossip != nil {
+		unreached = slices.Clone(c.Gossip.Peers)
 	}
-	for _, p := range view.Peers() {
-		if p.Status != election.StatusSelf && !slices.Contains(reached, p.InstanceID) {
-			unreached = append(unreached, cmp.Or(p.NodeName, p.Host))
+	for _, m := range r.members.Status().Members {
+		if r.members.Outside(m.Name) && !slices.Contains(reached, outsider+m.Name) && !slices.Contains(unreached, m.Name) {
+			unreached = append(unreached, m.Name)
 		}
 	}
 	return unreached, nil
