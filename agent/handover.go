@@ -17,6 +17,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/logging"
+	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -57,6 +58,14 @@ func Check(opts Options) error {
 	}
 	if _, err := httpapi.NewSettings(cfg.Web, node); err != nil {
 		return fmt.Errorf("web: %w", err)
+	}
+	switch dir, c := opts.dataDir(cfg), cfg.Cluster; {
+	case dir == "" && cfg.Apply != nil:
+		return errApplyNeedsDataDir
+	case dir != "" && c != nil && c.Gossip != nil && c.ElectLeader:
+		if err := states.Check(dir, node); err != nil {
+			return err
+		}
 	}
 	logs := logging.New(io.Discard, io.Discard, "")
 	target, err := logs.Open(logSettings(opts, cfg))

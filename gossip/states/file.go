@@ -79,12 +79,28 @@ func Open(dir, node string, lockWait time.Duration) (*File, Content, error) {
 		return f, c, nil
 	case errors.Is(err, ErrLocked):
 		err = fmt.Errorf("%w (waited %v; stop the other agent, or give each its own data directory)", err, lockWait)
+	}
+	return nil, Content{}, errors.Join(explain(f.path, err), f.Close())
+}
+
+// Check returns why Open would refuse the content of the file in dir, or nil. Another process may have it open.
+func Check(dir, node string) error {
+	path := filepath.Join(dir, Name)
+	if _, err := read(path, node); err != nil {
+		return explain(path, err)
+	}
+	return nil
+}
+
+// explain adds the path and the remedy to an error.
+func explain(path string, err error) error {
+	switch {
 	case errors.Is(err, ErrForeign):
 		err = fmt.Errorf("%w (give each node its own data directory; if this node was renamed, move the file away)", err)
 	case errors.Is(err, ErrDamaged):
 		err = fmt.Errorf("%w (move the file away: the node then gets the states of the jobs from its peers)", err)
 	}
-	return nil, Content{}, errors.Join(fmt.Errorf("states file %s: %w", f.path, err), f.Close())
+	return fmt.Errorf("states file %s: %w", path, err)
 }
 
 func (f *File) open(dir, node string, lockWait time.Duration) (c Content, err error) {
@@ -104,21 +120,27 @@ func (f *File) open(dir, node string, lockWait time.Duration) (c Content, err er
 	if err := retire(dir, false); err != nil {
 		return c, err
 	}
-	data, err := os.ReadFile(f.path)
-	if errors.Is(err, fs.ErrNotExist) {
-		c, err = Content{Node: node}, nil
-	} else if err == nil {
-		c, err = Parse(data)
-	}
-	if err != nil {
+	if c, err = read(f.path, node); err != nil {
 		return c, err
-	}
-	if c.Node != node {
-		return c, fmt.Errorf("%w, %q", ErrForeign, c.Node)
 	}
 	// What was read may not be durable yet. If this fails, so does the first Write, and the node can still propose.
 	_ = f.replace(c)
 	return c, nil
+}
+
+// read returns the content of a node's file, which need not exist.
+func read(path, node string) (Content, error) {
+	data, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return Content{Node: node}, nil
+	} else if err != nil {
+		return Content{}, err
+	}
+	c, err := Parse(data)
+	if err == nil && c.Node != node {
+		err = fmt.Errorf("%w, %q", ErrForeign, c.Node)
+	}
+	return c, err
 }
 
 // Remove removes the file in dir, if there is one, and renames the votes of earlier versions. It must not be open.
