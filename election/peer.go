@@ -66,14 +66,12 @@ type Peer struct {
 	Other bool
 
 	// What the peer reported in the newest exchange. A failure drops it.
-	Members             []Member // nil: the peer does not report members
-	MutualAgreeing      []string // nil: not reported
-	QuorateVouched      []string // nil: not reported
-	RanRebootJobs       []string
-	RebootHolders       map[string]string // job → instance id for which its record stands
-	DeclaredSize        int               // 0: not reported
-	DeclaredPolicy      Distribution      // "": not reported
-	DeclaredElectLeader *bool             // nil: not reported
+	Members             []Member     // nil: the peer does not report members
+	MutualAgreeing      []string     // nil: not reported
+	QuorateVouched      []string     // nil: not reported
+	DeclaredSize        int          // 0: not reported
+	DeclaredPolicy      Distribution // "": not reported
+	DeclaredElectLeader *bool        // nil: not reported
 	Stopping            bool
 
 	// Skew compares the peer's clock with this node's; nil: not measured since the peer
@@ -178,8 +176,6 @@ func Observe(row Peer, self Self, o Observation) Peer {
 		Members:             r.Members,
 		MutualAgreeing:      r.MutualAgreeing,
 		QuorateVouched:      r.QuorateVouched,
-		RanRebootJobs:       r.RanRebootJobs,
-		RebootHolders:       r.RebootHolders,
 		DeclaredSize:        r.Size,
 		DeclaredPolicy:      r.Policy,
 		DeclaredElectLeader: r.ElectLeader,
@@ -216,8 +212,6 @@ func fail(row Peer, f Failure) Peer {
 	row.Members = nil
 	row.MutualAgreeing = nil
 	row.QuorateVouched = nil
-	row.RanRebootJobs = nil
-	row.RebootHolders = nil
 	row.Skew = nil
 	switch {
 	case row.Status == StatusSelf:

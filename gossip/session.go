@@ -55,7 +55,6 @@ type sessionConfig struct {
 type session struct {
 	sessionConfig
 	remote  string
-	guard   *frameGuard
 	mux     *yamux.Session
 	packets chan *[]byte // pointers, because the queue is allocated in full
 
@@ -93,7 +92,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 		asks:          semaphore.NewWeighted(maxAsks),
 	}
 	s.ctx, s.close = context.WithCancelCause(ctx)
-	s.guard = newFrameGuard(c.conn, func(err error) {
+	guard := newFrameGuard(c.conn, func(err error) {
 		s.close(endReason(err))
 		s.interrupt()
 	})
@@ -102,7 +101,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 		newMux = yamux.Client
 	}
 	var err error
-	if s.mux, err = newMux(s.guard, config); err != nil {
+	if s.mux, err = newMux(guard, config); err != nil {
 		s.close(err)
 		return nil, errors.Join(err, c.conn.Close())
 	}
