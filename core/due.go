@@ -111,10 +111,15 @@ func (p *planner) changeTimetable() {
 	case uint32(p.Timetable) == uint32(c.Timetable.Sum): //nolint:gosec // only the excepted dates differ
 		since = p.Decided
 	default:
-		for _, s := range p.pending(since) {
-			p.record(s, 0, Missed, Changed)
-		}
+		pending, owed := p.pending(since), len(p.Backlog)
 		p.Backlog = nil
+		for i, s := range pending {
+			if i < owed && s.First == s.Last { // another node may have changed the timetable just before
+				p.Backlog = append(p.Backlog, s)
+			} else {
+				p.record(s, 0, Missed, Changed)
+			}
+		}
 	}
 	p.Decided = max(p.Decided, since)
 	p.Timetable, p.Since, p.Next = c.Timetable.Sum, p.Decided, c.Timetable.Next(p.Decided)

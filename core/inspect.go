@@ -2,6 +2,7 @@ package core
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 )
 
@@ -14,6 +15,9 @@ func (l *Loop) State(name string) (s State) {
 	}
 	return s
 }
+
+// Keys returns the keys of all chains that are or were configured, or have a state.
+func (l *Loop) Keys() []string { return slices.Sorted(maps.Keys(l.units)) }
 
 // shownRounds is the last result of Loop.Rounds, and what it was decoded from.
 type shownRounds struct {

@@ -151,23 +151,24 @@ func (l *Loop) Configure(chains []*Chain, sizes map[string]int, now Clock) {
 		configured[c.Key] = c
 	}
 	for _, u := range l.ordered {
-		c, old := cmp.Or(configured[u.name], noChain), u.chain
-		if u.chain = c; len(c.Jobs) > 0 {
-			continue
-		}
-		u.chain = &Chain{Key: u.name, Kept: c.Kept, Timetable: Never, Since: old.Since, Before: old.Before, MaxWaiting: MaxWork}
-		if len(old.Jobs) > 0 {
-			u.chain.Since, u.chain.Before = now.Wall, old.Timetable
-		}
+		u.configure(cmp.Or(configured[u.name], noChain), now.Wall)
 	}
 	l.slots.sizes, l.loaded = sizes, now.Wall
 	l.ClusterChanged()
 }
 
 // Set replaces or adds one chain.
-func (l *Loop) Set(c *Chain) {
-	u := l.unit(c.Key)
-	u.chain, u.changed = c, true
+func (l *Loop) Set(c *Chain) { l.unit(c.Key).configure(c, l.clock.Wall) }
+
+func (u *unit) configure(c *Chain, now Time) {
+	old := u.chain
+	if u.chain, u.changed = c, true; len(c.Jobs) > 0 {
+		return
+	}
+	u.chain = &Chain{Key: u.name, Kept: c.Kept, Timetable: Never, Since: old.Since, Before: old.Before, MaxWaiting: MaxWork}
+	if len(old.Jobs) > 0 {
+		u.chain.Since, u.chain.Before = now, old.Timetable
+	}
 }
 
 // ClusterChanged says that the Cluster may answer differently now.

@@ -15,25 +15,27 @@ func (j *Job) follows() uint32 {
 
 // upstream reports whether the work before a step is settled, and if so, what keeps the step from running.
 //
-// A restart or another owner may lack the definition with which the step was added. It then follows all work that
-// precedes it in the round, which includes what it followed by that definition.
+// A restart or another owner may lack the definition with which the step was added. It then also needs all work that
+// precedes it in the round, which includes what it followed by that definition. It never waits for later work, which
+// may be waiting for the step.
 func (c *Chain) upstream(r *Round, step *Work, j *Job) (settled bool, obstacle Result) {
 	if step.Attempt > 1 {
 		return true, 0
 	}
-	after := j.After
+	after, awaited := j.After, len(j.After)
 	if step.Follows != 0 && step.Follows != j.follows() {
 		after = nil
-		for i := 0; r.Work[i].Job != step.Job; i++ {
-			after = append(after, r.Work[i].Job)
+		for awaited = 0; r.Work[awaited].Job != step.Job; awaited++ {
+			after = append(after, r.Work[awaited].Job)
 		}
+		after = append(after, j.After...)
 	}
-	for _, name := range after {
-		result := Skipped // it was added after the round began
+	for i, name := range after {
+		result := Blocked
 		switch w := c.work(r, name); {
-		case w == nil && (c.job(name) == nil || c.job(name).Disabled):
+		case w == nil && c.job(name) != nil && c.job(name).Disabled:
 			continue
-		case w == nil:
+		case w == nil, i >= awaited && !w.Settled: // the round began with other definitions
 		case !w.Settled:
 			return false, 0
 		default:

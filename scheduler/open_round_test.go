@@ -1,10 +1,12 @@
 package scheduler
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -28,14 +30,18 @@ func TestOpenRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
 		"a step is split":                      {asApproval, false, []string{"verify", "sign"}, StepBlocked},
 		"a step is added after an approval":    {asApproval, false, []string{"check", "sign"}, StepWaiting},
 		"two are added after a pending retry":  {retries(1, time.Hour, time.Hour), true, []string{"check", "verify", "sign"}, StepWaiting},
-		"a step that has succeeded is renamed": {func(*Job) {}, false, []string{"verify"}, StepSucceeded},
+		"a step that has succeeded is renamed": {func(*Job) {}, false, []string{"verify"}, StepBlocked},
+		"a step that has succeeded is removed": {func(*Job) {}, false, nil, StepSucceeded},
+		"a step is added after a success":      {func(*Job) {}, false, []string{"check", "sign"}, StepBlocked},
 	} {
 		jobs := func(between ...string) []*Job {
 			list := []*Job{testJob(t, "dump", "0 1 * * *")}
 			for _, step := range append(between, "upload") {
 				list = append(list, testJob(t, step, everyHour, after(list[len(list)-1].Name)))
 			}
-			c.old(list[1])
+			if len(between) > 0 {
+				c.old(list[1])
+			}
 			return list
 		}
 		t.Run(name, func(t *testing.T) {
@@ -204,5 +210,76 @@ func TestStepWithAPendingRetryBecomesAnApproval(t *testing.T) {
 		wait(2 * time.Hour)
 		_, err := h.Decide(t.Context(), Approval{Job: "check", Granted: true})
 		must(t, err)
+	})
+}
+
+// The state is named after the first job, and the edit comes before this agent starts.
+func TestApprovalSurvivesAnEditOfItsChainAndARestart(t *testing.T) {
+	for name, edit := range map[string]func(dump, ask, send *Job) []*Job{
+		"it gets another first job": func(dump, ask, send *Job) []*Job {
+			return []*Job{testJob(t, "assets", atOne, leader), dump, ask, send, testJob(t, "tidy", atOne, leader, after("assets", "send"))}
+		},
+		"a job is added before it": func(dump, ask, send *Job) []*Job {
+			after("begin")(dump)
+			return []*Job{testJob(t, "begin", atOne, leader), dump, ask, send}
+		},
+		"the chain becomes EveryNode": func(dump, ask, send *Job) []*Job {
+			dump.ClusterPolicy, ask.ClusterPolicy, send.ClusterPolicy = election.EveryNode, election.EveryNode, election.EveryNode
+			return []*Job{dump, ask, send}
+		},
+	} {
+		for _, elect := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", election ", elect), func(t *testing.T) {
+				store := newSharedStore()
+				begin := func(h *harness, edit func(dump, ask, send *Job) []*Job) {
+					var c Coordinator
+					if elect {
+						c = store.connect(leading())
+					}
+					h.begin(elect, c, edit(testJob(t, "dump", atOne, leader), testJob(t, "ask", atOne, leader, after("dump"), asApproval), testJob(t, "send", atOne, leader, after("ask")))...)
+					wait(65 * time.Minute)
+				}
+				agents(t, 0, func(h *harness) {
+					begin(h, func(dump, ask, send *Job) []*Job { return []*Job{dump, ask, send} })
+				}, func(h *harness) {
+					begin(h, edit)
+					_, err := h.Decide(h.t.Context(), Approval{Job: "ask", Granted: true})
+					must(h.t, err)
+					wait(time.Minute)
+					equal(h.t, "send", h.firings("send"), []string{"01:00/1"})
+				})
+			})
+		}
+	}
+}
+
+func TestWorkThatASingleAgentMayNoLongerRunHasARecord(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.lasts("dump", 10*time.Minute)
+		dump := testJob(t, "dump", atOne, uses("db", 1))
+		h.begin(false, nil, dump, testJob(t, "step", atOne, after("dump")), testJob(t, "waits", "1 1 * * *", uses("db", 1)))
+		wait(65 * time.Minute)
+		h.Apply(Plan{Jobs: []*Job{dump, testJob(t, "step", atOne, after("dump"), elsewhere), testJob(t, "waits", "1 1 * * *", uses("db", 1), elsewhere)}})
+		wait(time.Hour)
+		equal(t, "missed", append(h.history.missedOf("step"), h.history.missedOf("waits")...), []string{"01:00:00 no-node", "01:01:00 no-node"})
+	})
+}
+
+// The leader reloads first, and writes the new timetable before it notices that it is outvoted.
+func TestBacklogSurvivesARollingChangeOfItsSchedule(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		hog := testJob(t, "hog", "30 0 1 1 *", leader, uses("db", 1))
+		c.a.lasts("hog", 3*time.Hour)
+		c.begin(hog, testJob(t, "j", everyHour, leader, uses("db", 1)))
+		wait(3*time.Hour + 5*time.Minute)
+		next := []*Job{hog, testJob(t, "j", "0 12 * * *", leader, uses("db", 1))}
+		c.a.Apply(Plan{Elect: true, Jobs: next})
+		wait(time.Second)
+		c.cut(c.a)
+		wait(time.Second)
+		c.reload(next...)
+		c.cut()
+		wait(time.Hour)
+		c.ran("j", "a 01:00/1", "a 02:00/1", "a 03:00/1")
 	})
 }

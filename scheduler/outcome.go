@@ -71,7 +71,7 @@ func (s *scribe) publish(o core.Outcome) {
 	case o.Holder != 0 && o.Result == core.Cancelled:
 		s.keepReplaced(e, o)
 	case o.Holder != 0, o.Result == core.Succeeded, o.Cause == core.Rejected, o.Cause == core.Resolved:
-	case e.lastJob.Excluded && laneOf(o.Chain) == local && o.Attempt == 1: // the nodes that match run it
+	case e.lastJob.Excluded && laneOf(o.Chain) == local && o.Attempt == 1 && (d.plan.elect || d.roles.view != nil): // the nodes that match run it
 	case o.Result == core.Skipped, o.Result == core.Blocked:
 		v = v.because(DecidedSkipped, s.whySkipped(e, o))
 		s.note(e, v)
@@ -326,7 +326,7 @@ func (s *scribe) whyMissed(e *entry, o core.Outcome) election.Decision {
 		return why(CodeDown, "no agent that could start it was running when it was due")
 	case o.Cause == core.Down:
 		return why(CodeDown, "no agent was running when it was due")
-	case o.Cause == core.NoNode:
+	case o.Cause == core.NoNode, o.Cause == core.Changed && job.Excluded && job.Enabled && laneOf(o.Chain) == local:
 		return job.Nodes.Unavailable()
 	case o.Cause == core.Overflow:
 		return why(CodeOwed, fmt.Sprintf("more than %d firings to catch up on: only the newest are run", OwedLimit))

@@ -153,6 +153,9 @@ func (d *Dispatcher) Apply(plan Plan) {
 			}
 		}
 	}
+	for _, key := range d.loop.Keys() {
+		p.inherit(key)
+	}
 	p.retire()
 	d.roles.reloaded()
 	p.configure()
@@ -169,11 +172,34 @@ func (p *planned) addFormer(c *jobChain, key string) {
 	c.formers, p.heirs[key] = append(c.formers, key), append(p.heirs[key], c)
 }
 
+// named returns the chain that has the name in a key, or nil.
+func (p *planned) named(key string) *jobChain {
+	if e := p.configured(core.Name(key)); e != nil && e.chain != nil && e.chain.name == e.name {
+		return e.chain
+	}
+	return nil
+}
+
+// inherit lets the rounds of a chain that has lost its name go on with the present definitions of their steps, if
+// the earlier ones are not known. It reports whether there are any.
+func (p *planned) inherit(key string) bool {
+	if p.named(key) != nil || len(p.kept[key]) > 0 || p.d.roles.abandons(laneOf(key)) {
+		return false
+	}
+	open := p.openWork(key)
+	maps.DeleteFunc(open, func(run core.Run, job *Job) bool { return !job.step() || p.entries[run.Job].chain == nil })
+	for run := range open {
+		p.kept[key] = open
+		p.addFormer(p.entries[run.Job].chain, key)
+	}
+	return len(open) > 0
+}
+
 // shares reports whether one node of the cluster runs the firings of a job.
 func (p *planned) shares(job *Job) bool { return p.elect && job.ClusterPolicy != election.EveryNode }
 
 // replaceJobs gives the entries their new definitions. Open rounds keep the old ones, unless the job is disabled
-// or can no longer run here.
+// or has other nodes.
 func (p *planned) replaceJobs(jobs []*Job) {
 	kept := make(map[string]map[core.Run]*Job)
 	for _, c := range p.chains {
@@ -195,7 +221,7 @@ func (p *planned) replaceJobs(jobs []*Job) {
 	for _, open := range kept {
 		maps.DeleteFunc(open, func(run core.Run, old *Job) bool {
 			job := p.entries[run.Job].job
-			return job == nil && !old.step() || job != nil && (!job.Enabled || job.Excluded != old.Excluded)
+			return job == nil && !old.step() || job != nil && (!job.Enabled || job.Excluded != old.Excluded || job.Nodes.String() != old.Nodes.String())
 		})
 		for run, old := range open {
 			if job := p.entries[run.Job].job; job != nil && run.Attempt == 0 {
@@ -351,7 +377,7 @@ func (p *planned) configure() {
 		}
 	}
 	for key := range p.kept {
-		if e := p.configured(core.Name(key)); (e == nil || e.chain.name != e.name) && !d.roles.abandons(laneOf(key)) {
+		if p.named(key) == nil && !d.roles.abandons(laneOf(key)) {
 			chains = append(chains, &core.Chain{Key: key, Kept: p.keptRules(key)})
 		}
 	}

@@ -218,11 +218,10 @@ func (r *roles) Handled(key string, from core.Time, jobs ...string) (spans []cor
 			spans = append(spans, spansOf(r.d.history.Handled(job, time.UnixMilli(int64(from)), p.scope(e.job)))...)
 		}
 	}
-	e := p.configured(core.Name(key))
-	if e == nil || e.chain.name != e.name { // the state has only what its jobs have left behind
+	c := p.named(key)
+	if c == nil { // the state has only what its jobs have left behind
 		return spans
 	}
-	c := e.chain
 	for _, former := range c.formers { // its newest records may still be on their way
 		s := r.d.loop.State(former)
 		for _, round := range s.Rounds {

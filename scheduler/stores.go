@@ -245,7 +245,13 @@ func (w watcher) Busy() bool {
 // observed is called when another node has written a state.
 func (p *planned) observed(key string) {
 	s := p.d.loop.State(key)
-	for _, round := range s.Rounds { // the reload that moved a job may have been before this agent started
+	// The reload that gave its jobs another state may have been before this agent started.
+	if c := p.named(key); c != nil && c.lane != shared && len(s.Rounds) > 0 && !p.d.roles.abandons(shared) {
+		p.d.loop.Set(p.chainIn(c, shared))
+	} else if p.inherit(key) {
+		p.d.loop.Set(&core.Chain{Key: key, Kept: p.keptRules(key)})
+	}
+	for _, round := range s.Rounds {
 		for _, w := range round.Work {
 			if e := p.configured(w.Job); e != nil && e.chain != nil && w.Held() {
 				p.addFormer(e.chain, key)
