@@ -1,12 +1,14 @@
 package core
 
-import "hash/crc32"
+import "hash/fnv"
 
 // follows returns Work.Follows for new work of a job.
 func (j *Job) follows() uint32 {
 	if j.sum == 0 && j.step() {
 		for _, name := range j.After {
-			j.sum += crc32.ChecksumIEEE([]byte(name))
+			h := fnv.New32a()
+			_, _ = h.Write([]byte(name)) // never fails
+			j.sum += h.Sum32()
 		}
 		j.sum = 1 + j.sum%(1<<21-1) // three bytes in the state
 	}
