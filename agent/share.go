@@ -33,7 +33,7 @@ func (r *peers) Output(ctx context.Context, run history.Run) ([]history.Line, er
 }
 
 // Pause pauses or resumes jobs on all nodes. With a lease backend, nodes read the pause from the
-// store, so unreached is always empty.
+// store, so unreached is empty while this node can use that.
 func (r *peers) Pause(ctx context.Context, pause history.Pause, over bool) (unreached []string, err error) {
 	reached, err := r.ledger.Pause(ctx, pause, over)
 	if err != nil {
@@ -43,6 +43,11 @@ func (r *peers) Pause(ctx context.Context, pause history.Pause, over bool) (unre
 		for _, p := range view.Peers() {
 			if p.Status != election.StatusSelf && !slices.Contains(reached, p.InstanceID) {
 				unreached = append(unreached, cmp.Or(p.NodeName, p.Host))
+			}
+		}
+		if l := view.Lease(); l != nil && (!l.Fresh || l.Full) {
+			for _, other := range l.Others {
+				unreached = append(unreached, other.NodeName)
 			}
 		}
 	} else if c := r.config().Cluster; c != nil && c.Gossip != nil {

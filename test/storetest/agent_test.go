@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"testing"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -68,10 +69,15 @@ func TestStoreOutage(t *testing.T) {
 		f := build(t, fastest, ticks)
 		f.Start()
 		f.awaitActiveLeader(t, f.Nodes...)
-		for _, outage := range []struct{ begin, end func() }{{f.store.Kill, f.store.Start}, {f.store.Pause, f.store.Resume}} {
+		for i, outage := range []struct{ begin, end func() }{{f.store.Kill, f.store.Start}, {f.store.Pause, f.store.Resume}} {
 			outage.begin()
 			f.awaitNoStore(t)
 			f.awaitRuns(t, preferJob, f.Nodes...)
+			if i > 0 { // the first outage may begin before the nodes have heard of each other
+				if p, err := f.Nodes[0].Client.PauseAll(t.Context(), leaderJob, api.PauseRequest{Seconds: new(1.0)}); err != nil || len(p.Unreached) == 0 {
+					t.Errorf("a pause without the store has reached all nodes: %v", err)
+				}
+			}
 			outage.end()
 			f.awaitActiveLeader(t, f.Nodes...)
 		}
