@@ -65,12 +65,12 @@ func (r *Report) variables() templateData {
 		"finished_at": instant(r.FinishedAt),
 		"duration":    orNil(r.FinishedAt.Sub(r.StartedAt).Seconds(), !r.StartedAt.IsZero()),
 
-		"trouble": nil, "sla_check": nil, "recovered": false, "threshold_seconds": nil, "observed_seconds": nil, "last_success_at": nil,
+		"trouble": nil, "sla_check": nil, "recovered": r.recovered(), "threshold_seconds": nil, "observed_seconds": nil, "last_success_at": nil,
 	}
 	if l := r.Alarm; r.Hook == OnTrouble && l != nil {
-		v["trouble"], v["recovered"] = l.Check, l.Over
+		v["trouble"] = l.Check
 	} else if l != nil && r.Hook != OnApproval {
-		v["sla_check"], v["recovered"], v["threshold_seconds"] = l.Check, l.Over, int(l.Limit.Seconds())
+		v["sla_check"], v["threshold_seconds"] = l.Check, int(l.Limit.Seconds())
 		v["observed_seconds"], v["last_success_at"] = orNil(int(l.Observed.Seconds()), l.Observed > 0), instant(l.LastSuccess)
 	}
 	if r.Argv != nil {

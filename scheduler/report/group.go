@@ -98,6 +98,14 @@ func combine(list []*Report) *Report {
 	return out
 }
 
+// recovered reports whether the report, or each one in its list, says that a problem has ended.
+func (r *Report) recovered() bool {
+	if r.Group != nil {
+		return !slices.ContainsFunc(r.Group, func(one *Report) bool { return !one.recovered() })
+	}
+	return r.Alarm != nil && r.Alarm.Over && r.Hook != OnApproval
+}
+
 // sharedReceipt releases the receipts of all reports when the list is delivered or given up. It is nil
 // if none has one.
 func sharedReceipt(list []*Report) *Receipt {

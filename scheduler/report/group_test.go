@@ -142,3 +142,16 @@ func TestLongGroup(t *testing.T) {
 		t.Error("two lists have one ID")
 	}
 }
+
+func TestListHasRecoveredIfAllOfItsReportsHave(t *testing.T) {
+	late := func(over bool) *Report {
+		return &Report{Hook: OnLate, Job: "j", Alarm: &Alarm{Check: "lateAfter", Over: over}}
+	}
+	for _, over := range []bool{false, true} {
+		list := combine([]*Report{late(true), late(over)})
+		if got, err := list.variables().text(new("{{ recovered|tojson }}"), ""); err != nil || got != fmt.Sprint(over) ||
+			!slices.Contains(shellEnviron(nil, list), "YACRON2_RECOVERED="+flag(over)) {
+			t.Errorf("recovered is %s, want %t: %v", got, over, err)
+		}
+	}
+}

@@ -90,7 +90,7 @@ func shellEnviron(base []string, report *Report) []string {
 		{"YACRON2_URL", report.URL},
 		{"YACRON2_TROUBLE", trouble},
 		{"YACRON2_SLA_CHECK", check},
-		{"YACRON2_RECOVERED", flag(late.Over)},
+		{"YACRON2_RECOVERED", flag(report.recovered())},
 		{"YACRON2_SLA_THRESHOLD_SECONDS", wholeSeconds(late.Limit)},
 		{"YACRON2_SLA_OBSERVED_SECONDS", wholeSeconds(late.Observed)},
 		{"YACRON2_LAST_SUCCESS_AT", rfc3339(late.LastSuccess)},
