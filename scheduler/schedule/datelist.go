@@ -55,6 +55,7 @@ func (s *DateSet) addList(text string) ([]*DateError, error) {
 
 var (
 	numberedRow = lazyregexp.New(`^#\d{1,3}\b`)
+	noEnd       = lazyregexp.New(`^(?:[-–—]*$|\d\d?:\d\d)`) // nothing, or a time of day
 	serialDate  = lazyregexp.New(`^[3-6]\d{4}$`)
 	years       = lazyregexp.New(`(?:19|20)\d\d(?:[-/]\d\d\b)?`)
 )
@@ -210,6 +211,9 @@ func (r *listReader) add(e entry) *DateError {
 		return several
 	}
 	if last.IsZero() {
+		if end := slices.Index(r.roles, endColumn); end >= 0 && end < len(e.cells) && e.dates[0].column != end && !noEnd().MatchString(e.cells[end]) {
+			r.warnings = append(r.warnings, &DateError{e.line, "the end in this line is not a date, so only the first day is left out", dateHint})
+		}
 		last = first
 	}
 	if r.spans++; last.Equal(first.AddDate(0, 0, 1)) {

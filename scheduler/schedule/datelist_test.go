@@ -29,6 +29,8 @@ var lists = []dateFile{
 	{text: "01/01/2030", want: "2030-01-01"},
 	{text: "2099-12-25\n2100-01-01\n2100-12-25", want: "2099-12-25", warnings: []string{"2: after 2099"}},
 
+	{text: "Start,End\n2030-05-01,6. Mai 2030\n2030-06-01,46393\n2030-07-01,\n2030-08-01,-\n2030-09-01,17:00",
+		want: "2030-05-01 2030-06-01 2030-07-01 2030-08-01 2030-09-01", warnings: []string{"2: only the first day", "3: only the first day"}},
 	// other columns
 	{text: "Id;Day;Name\n0a1b2c3d-4e57-4123-89ab-0123456789ab;2030-05-01;a, b", want: "2030-05-01"},
 	{text: "_id,Date,Name,Information,More Information\n1,20300501,a,\"Since 12 March 1913, see\n\"\"Act 2008\"\"\",https://example.org/2019/01/02/\n" +
