@@ -1,16 +1,27 @@
 package core
 
-import "hash/fnv"
+import (
+	"cmp"
+	"hash/fnv"
+	"slices"
+)
 
-// follows returns Work.Follows for new work of a job.
+// Follows returns Work.Follows for a job with this Job.After, in any order.
+func Follows(after []string) (sum uint32) {
+	for _, name := range after {
+		h := fnv.New32a()
+		_, _ = h.Write([]byte(name)) // never fails
+		sum = 1 + (sum+h.Sum32()%checksums)%checksums
+	}
+	return sum
+}
+
+// checksums is how many there are; one takes three bytes in a state.
+const checksums = 1<<21 - 1
+
 func (j *Job) follows() uint32 {
-	if j.sum == 0 && j.step() {
-		for _, name := range j.After {
-			h := fnv.New32a()
-			_, _ = h.Write([]byte(name)) // never fails
-			j.sum += h.Sum32()
-		}
-		j.sum = 1 + j.sum%(1<<21-1) // three bytes in the state
+	if j.sum == 0 {
+		j.sum = Follows(j.After)
 	}
 	return j.sum
 }
@@ -24,25 +35,7 @@ func (c *Chain) upstream(r *Round, step *Work, j *Job) (settled bool, obstacle R
 	if step.Attempt > 1 {
 		return true, 0
 	}
-	after, awaited := j.After, len(j.After)
-	if step.Follows != 0 && step.Follows != j.follows() {
-		after = nil
-		for awaited = 0; r.Work[awaited].Job != step.Job; awaited++ {
-			after = append(after, r.Work[awaited].Job)
-		}
-		after = append(after, j.After...)
-	}
-	for i, name := range after {
-		result := Blocked
-		switch w := c.work(r, name); {
-		case w == nil && c.job(name) != nil && c.job(name).Disabled:
-			continue
-		case w == nil, i >= awaited && !w.Settled: // the round began with other definitions
-		case !w.Settled:
-			return false, 0
-		default:
-			result = w.Result
-		}
+	need := func(result Result) {
 		switch {
 		case result == Succeeded, j.AllDone:
 		case result == Skipped && obstacle != Blocked:
@@ -51,5 +44,37 @@ func (c *Chain) upstream(r *Round, step *Work, j *Job) (settled bool, obstacle R
 			obstacle = Blocked
 		}
 	}
+	changed := step.Follows != 0 && step.Follows != j.follows()
+	for i := 0; changed && &r.Work[i] != step; i++ {
+		if !r.Work[i].Settled {
+			return false, 0
+		}
+		need(r.Work[i].Result)
+	}
+	for _, name := range j.After {
+		switch w := c.work(r, name); {
+		case w == nil && (!changed && step.Request == 0 || c.job(name) != nil && c.job(name).Disabled): // the round began without it
+		case w == nil, changed && !w.Settled:
+			need(Blocked)
+		case !w.Settled:
+			return false, 0
+		default:
+			need(w.Result)
+		}
+	}
 	return true, obstacle
+}
+
+// reorder moves the work that a request has added behind the rest, if the round began with other definitions.
+func (c *Chain) reorder(r *Round, request uint64) {
+	if slices.IsSortedFunc(r.Work, func(a, b Work) int { return c.position(a.Job) - c.position(b.Job) }) {
+		return
+	}
+	place := func(w Work) int {
+		if w.Request != request || w.Settled {
+			return -1
+		}
+		return c.position(w.Job)
+	}
+	slices.SortStableFunc(r.Work, func(a, b Work) int { return cmp.Compare(place(a), place(b)) })
 }

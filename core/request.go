@@ -275,6 +275,7 @@ func (p *planner) add(q Request) *Round {
 		}
 		*w = next
 	}
+	p.chain.reorder(r, q.ID)
 	return r
 }
 

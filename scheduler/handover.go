@@ -62,7 +62,7 @@ func (d *Dispatcher) Suspend(ctx context.Context) {
 		h.Runs = append(h.Runs, HandedRun{Record: inst.record, Request: inst.request, Parameters: inst.parameters})
 		d.loop.Withdraw(*inst.request)
 		d.runs.answered(inst)
-		inst.refusal = ErrStopping
+		inst.refusal = &WaitingError{"the agent is being upgraded, and starts it afterwards"}
 		close(inst.begun)
 		d.runs.remove(inst)
 	}
@@ -201,6 +201,7 @@ func (s *supervisor) begin() {
 			continue
 		}
 		d.log.Warn("dropping a manual start that was waiting", "job", q.Job, "run", r.Record.ID, "reason", err)
+		r.Record.Firing, r.Record.Backfill = time.Time{}, false // that firing can still run
 		r.Record.Outcome, r.Record.FailReason, r.Record.FinishedAt = history.Cancelled, err.Error(), d.now()
 		d.outcomes.logHistoryError(e.lastJob, d.history.AddRun(r.Record))
 	}

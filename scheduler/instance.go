@@ -131,6 +131,7 @@ func (s *supervisor) remove(inst *instance) {
 func (s *supervisor) stop(inst *instance, cause error) {
 	inst.cancel(cause)
 	if q := inst.request; q != nil {
+		inst.record.Firing, inst.record.Backfill = time.Time{}, false // that firing can still run
 		s.d.loop.Withdraw(*q)
 		s.answered(inst)
 		close(inst.begun)

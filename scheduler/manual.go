@@ -58,7 +58,7 @@ type NotStartedError struct{ Reason string }
 
 func (e *NotStartedError) Error() string { return "the job did not start: " + e.Reason }
 
-// WaitingError says that a manual start waits for a shared limit. The job starts when it has a slot.
+// WaitingError says that a manual start waits for a shared limit, or for the next agent. The job starts later.
 type WaitingError struct{ Reason string }
 
 func (e *WaitingError) Error() string { return e.Reason }
@@ -130,7 +130,9 @@ func (s *supervisor) startManually(ctx context.Context, q core.Request, watch ti
 			}
 		}
 	}
-	if inst.refusal != nil {
+	if _, waits := errors.AsType[*WaitingError](inst.refusal); waits {
+		return runID, inst.refusal
+	} else if inst.refusal != nil {
 		return "", inst.refusal
 	}
 	if inst.process != nil && watch > 0 {
@@ -227,13 +229,17 @@ func (s *supervisor) answered(inst *instance) {
 	inst.request = nil
 }
 
+// connectWait is how long an agent that has taken over manual starts may need to reach the shared store.
+const connectWait = 5 * time.Second
+
 // reroute moves the manual starts that wait for the shared store to the alone lane if that does not answer. It
 // ends those that rely on the history.
 func (s *supervisor) reroute() {
 	for _, inst := range slices.Collect(maps.Values(s.asked)) {
 		q, e := *inst.request, inst.entry
 		contested := q.Passed && !q.Again || q.Action == core.StartRound && e.chain != nil && len(e.chain.firsts) > 1
-		if contested && laneOf(q.Chain) == shared && !s.d.roles.reachable { // another node may run it unseen
+		cutOff := !s.d.roles.reachable && s.d.now().Sub(s.d.started).Abs() > connectWait
+		if contested && laneOf(q.Chain) == shared && cutOff { // another node may run it unseen
 			s.d.loop.Withdraw(q)
 			s.answer(core.Answer{ID: q.ID, Reply: core.Unconfirmed})
 		}
@@ -267,7 +273,6 @@ func (s *supervisor) answer(a core.Answer) {
 	}
 	d.log.Info("manual start refused", "job", inst.entry.name, "run", inst.record.ID, "reason", inst.refusal)
 	if !inst.awaited { // only a record can tell the caller
-		inst.record.Firing, inst.record.Backfill = time.Time{}, false // another run may have that firing
 		s.stop(inst, inst.refusal)
 		return
 	}

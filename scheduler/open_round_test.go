@@ -2,8 +2,10 @@ package scheduler
 
 import (
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -282,4 +284,70 @@ func TestBacklogSurvivesARollingChangeOfItsSchedule(t *testing.T) {
 		wait(time.Hour)
 		c.ran("j", "a 01:00/1", "a 02:00/1", "a 03:00/1")
 	})
+}
+
+// The round began without a, which does not run on this node. The step is not edited, or keeps its definition.
+func TestStepDoesNotNeedAFirstJobThatItsRoundLeftOut(t *testing.T) {
+	for name, edit := range map[string]func(a, b, step *Job) []*Job{
+		"it matches this node now": func(_, b, step *Job) []*Job { return []*Job{testJob(t, "a", atOne), b, step} },
+		"it is removed":            func(_, b, _ *Job) []*Job { return []*Job{b, testJob(t, "step", atOne, after("b"))} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				h.lasts("b", 10*time.Minute)
+				a, b, step := testJob(t, "a", atOne, elsewhere), testJob(t, "b", atOne), testJob(t, "step", atOne, after("a", "b"))
+				h.begin(true, newFakeCoordinator(following()), a, b, step)
+				wait(65 * time.Minute)
+				h.Apply(Plan{Elect: true, Jobs: edit(a, b, step)})
+				wait(time.Hour)
+				equal(t, "step", h.firings("step"), []string{"01:00/1"})
+			})
+		})
+	}
+}
+
+// The repeat adds ask to the round behind send, which follows it.
+func TestRepeatedRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
+	dump, hold := testJob(t, "dump", atOne), testJob(t, "hold", atOne, after("dump"), asApproval)
+	jobs := []*Job{dump, testJob(t, "send", atOne, after("dump")), hold}
+	agents(t, 0, func(h *harness) {
+		h.begin(false, nil, jobs...)
+		wait(65 * time.Minute)
+		h.Apply(Plan{Jobs: []*Job{dump, testJob(t, "ask", atOne, after("dump"), asApproval), testJob(t, "send", atOne, after("ask")), hold}})
+		_, err := h.StartFiring(h.t.Context(), "dump", oneOClock, true, 0)
+		must(h.t, err)
+		wait(time.Minute)
+	}, func(h *harness) {
+		h.begin(false, nil, jobs...)
+		wait(time.Minute)
+		equal(t, "send without approval", h.firings("send"), nil)
+	})
+}
+
+func TestPlanOfAnEditedRoundAllocatesLinearly(t *testing.T) {
+	allocated := func(steps int) uint64 {
+		jobs := func(before ...string) []*Job {
+			list := []*Job{testJob(t, "dump", atOne), testJob(t, "ask", atOne, after("dump"), asApproval)}
+			for i := range steps {
+				list = append(list, testJob(t, fmt.Sprint("step", i), atOne, after(before...)))
+			}
+			return list
+		}
+		var from, to runtime.MemStats
+		agents(t, 0, func(h *harness) {
+			h.begin(false, nil, jobs("dump", "ask")...)
+			wait(61 * time.Minute)
+		}, func(h *harness) {
+			h.begin(false, nil, jobs("ask")...)
+			wait(time.Second)
+			runtime.ReadMemStats(&from)
+			h.PausesChanged()
+			synctest.Wait()
+			runtime.ReadMemStats(&to)
+		})
+		return to.TotalAlloc - from.TotalAlloc
+	}
+	if small, large := allocated(250), allocated(1000); large > 8*small {
+		t.Errorf("one plan allocates %d kB for 250 steps, and %d kB for 1,000", small>>10, large>>10)
+	}
 }

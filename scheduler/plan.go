@@ -180,19 +180,22 @@ func (p *planned) named(key string) *jobChain {
 	return nil
 }
 
-// inherit lets the rounds of a chain that has lost its name go on with the present definitions of their steps, if
-// the earlier ones are not known. It reports whether there are any.
-func (p *planned) inherit(key string) bool {
-	if p.named(key) != nil || len(p.kept[key]) > 0 || p.d.roles.abandons(laneOf(key)) {
+// inherit lets the rounds of a chain that has lost its name go on with the present definitions of their steps, where
+// no earlier ones are kept. It reports whether it has added any.
+func (p *planned) inherit(key string) (added bool) {
+	if p.named(key) != nil || p.d.roles.abandons(laneOf(key)) {
 		return false
 	}
-	open := p.openWork(key)
-	maps.DeleteFunc(open, func(run core.Run, job *Job) bool { return !job.step() || p.entries[run.Job].chain == nil })
-	for run := range open {
-		p.kept[key] = open
-		p.addFormer(p.entries[run.Job].chain, key)
+	for run, job := range p.openWork(key) {
+		if c := p.entries[run.Job].chain; c != nil && job.step() && p.kept[key][run] == nil {
+			if p.kept[key] == nil {
+				p.kept[key] = make(map[core.Run]*Job)
+			}
+			p.kept[key][run], added = job, true
+			p.addFormer(c, key)
+		}
 	}
-	return len(open) > 0
+	return added
 }
 
 // shares reports whether one node of the cluster runs the firings of a job.
@@ -285,6 +288,9 @@ func (p *planned) openWork(key string) (open map[core.Run]*Job) {
 			// The definition of a job that can't run on this node is incomplete: it lacks RunAs.
 			job := p.jobFor(run)
 			if job == nil || !job.Enabled || r.Firing == 0 || w.Settled || !w.Held() && len(r.Work) == 1 {
+				continue
+			}
+			if w.Follows != 0 && w.Follows != core.Follows(job.After) { // the round began with another definition
 				continue
 			}
 			if len(r.Work) > 1 {

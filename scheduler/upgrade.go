@@ -191,13 +191,19 @@ func unfinished(r *history.Run) bool { return r != nil && (r.Outcome == "" || !r
 // prepare returns what the loop is to see of a stored value.
 func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
 	d := u.d
-	e := d.plan.configured(core.Name(key))
-	if e == nil || e.chain == nil || e.chain.key() != key {
+	if key == core.SlotsKey {
 		return read, nil
 	}
 	s, err := core.Decode(key, read.Value)
 	if err != nil {
 		return read, err
+	}
+	e := d.plan.configured(core.Name(key))
+	if e == nil || e.chain == nil || e.chain.key() != key { // only runs and rounds are left in it
+		if s.Imported != 0 && u.watch(key, &s) {
+			read.Value = s.Encode(key)
+		}
+		return read, nil
 	}
 	changed := u.migrate(e, &s, &read.Fence)
 	changed = s.Imported != 0 && u.watch(key, &s) || changed
@@ -386,7 +392,7 @@ func (u *upgrade) owed(c *jobChain, old *history.Legacy) map[string][]core.Time 
 func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, runs map[string][]history.Run) core.Round {
 	round, repeats := core.Round{Firing: at}, make(map[string]time.Time)
 	for _, e := range c.members {
-		w, job := core.Work{Job: e.name, Attempt: 1}, e.job
+		w, job := core.Work{Job: e.name, Attempt: 1, Follows: core.Follows(e.job.After)}, e.job
 		for _, name := range job.After {
 			repeats[e.name] = timing.Later(repeats[e.name], repeats[name])
 		}

@@ -177,3 +177,46 @@ func TestUpgradeAfterAManualStartOnAFollower(t *testing.T) {
 		})
 	}
 }
+
+// A reload gives a job another state while version 0.2 still runs it.
+func TestRunOfTheOldVersionEndsInAFormerState(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		h := c.b
+		_, old := oldWork(t, h.history.DB)
+		end := stillRunning(t, h.history.DB)
+		jobs := []*Job{testJob(t, "running", everyHour, leader, concurrency(Forbid)), testJob(t, "next", everyHour, leader, after("running"))}
+		c.fence, h.co.wait = millis(time.Now()), 100*time.Millisecond
+		h.create(h.cfg)
+		h.cfg.Legacy = func() *history.Legacy { return old }
+		h.co.set(leading())
+		h.begin(true, h.co, jobs...)
+		wait(time.Minute)
+		h.Apply(Plan{Elect: true, Jobs: append(jobs, testJob(t, "assets", everyHour, leader), testJob(t, "tidy", everyHour, leader, after("assets", "next")))})
+		end()
+		wait(time.Hour)
+		equal(t, "running", h.firings("running"), []string{"04:00/1"})
+		equal(t, "next", h.firings("next"), []string{"03:00/1", "04:00/1"})
+		h.co.locked(func() {
+			if h.co.writes > 100 {
+				t.Errorf("%d writes in an hour", h.co.writes)
+			}
+		})
+	})
+}
+
+func TestImportedRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
+	agents(t, 0, func(h *harness) {
+		jobs, old := oldWork(h.t, h.history.DB)
+		text, err := json.Marshal(old)
+		must(h.t, err)
+		h.history.Values.Set("legacy", text)
+		h.Apply(Plan{Node: "a"})
+		h.begin(false, nil, jobs...)
+		wait(5 * time.Minute)
+	}, func(h *harness) {
+		h.Apply(Plan{Node: "a"})
+		h.begin(false, nil, testJob(t, "prepare", everyHour), testJob(t, "send", everyHour, after("prepare")))
+		wait(time.Minute)
+		equal(t, "send without approval", h.firings("send"), nil)
+	})
+}

@@ -1,0 +1,62 @@
+package scheduler
+
+import (
+	"testing"
+	"time"
+)
+
+// These tests have rounds that nodes with other jobs began, or that are left in the former state of their chain.
+
+// The round begins under the new jobs. Node b reloads after that, and then takes it over.
+func TestRoundOfTheNewJobsGoesOnAfterALateReload(t *testing.T) {
+	for name, first := range map[string]string{"a step is removed": "dump", "the first job is renamed": "export"} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, func(t *testing.T, c *cluster) {
+				c.begin(testJob(t, "dump", atOne, leader), testJob(t, "check", atOne, leader, after("dump")),
+					testJob(t, "ask", atOne, leader, after("check"), asApproval), testJob(t, "send", atOne, leader, after("ask")))
+				next := Plan{Elect: true, Jobs: []*Job{testJob(t, first, atOne, leader),
+					testJob(t, "ask", atOne, leader, after(first), asApproval), testJob(t, "send", atOne, leader, after("ask"))}}
+				wait(59 * time.Minute)
+				c.a.Apply(next)
+				c.c.Apply(next)
+				wait(2 * time.Minute)
+				c.b.Apply(next)
+				c.cut(c.a)
+				wait(time.Minute)
+				_, err := c.b.Decide(t.Context(), Approval{Job: "ask", Granted: true})
+				wantError(t, err, nil)
+				wait(time.Minute)
+				c.ran("send", "b 01:00/1")
+			})
+		})
+	}
+}
+
+// The chain gets another state, and one of its steps other nodes. This node matches both.
+func TestStepWithOtherNodesGoesOnInAFormerState(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.lasts("dump", 10*time.Minute)
+		dump := testJob(t, "dump", atOne, leader)
+		begin(dump, testJob(t, "send", atOne, leader, after("dump")))
+		wait(65 * time.Minute)
+		reload(testJob(t, "assets", atOne, leader), dump, testJob(t, "send", atOne, leader, after("dump"), onNodes(me)),
+			testJob(t, "tidy", atOne, leader, after("assets", "send")))
+		wait(time.Hour)
+		equal(t, "send", h.firings("send"), []string{"01:00/1"})
+	})
+}
+
+// Node b reloads early. The others begin two rounds in the old state before it takes over.
+func TestAllRoundsOfAFormerStateAreInherited(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		jobs := []*Job{testJob(t, "dump", everyHour, leader), testJob(t, "ask", everyHour, leader, after("dump"), asApproval), testJob(t, "send", everyHour, leader, after("ask"))}
+		c.begin(jobs...)
+		next := Plan{Elect: true, Jobs: append(jobs, testJob(t, "assets", everyHour, leader), testJob(t, "tidy", everyHour, leader, after("assets", "send")))}
+		wait(59 * time.Minute)
+		c.b.Apply(next)
+		wait(62 * time.Minute)
+		c.cut(c.a)
+		wait(time.Minute)
+		equal(t, "missed", c.b.history.missedOf("ask"), nil)
+	})
+}
