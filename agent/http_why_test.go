@@ -76,8 +76,10 @@ func TestWhyKnowsSkipsAfterARestart(t *testing.T) {
 	a.startAgain()
 	for _, at := range []time.Time{firing, {}} {
 		why, err := a.client.Why(t.Context(), "j", at)
-		if err != nil || !slices.ContainsFunc(why.Decisions, func(d api.Decision) bool { return d.Firing.Equal(firing) && d.Code == "last-failed" }) ||
-			at.IsZero() && why.Now.Code != "last-failed" {
+		skipped := func(d api.Decision) bool { // the next agent may add later firings to the row
+			return !d.First.After(firing) && !d.Firing.Before(firing) && d.Code == "last-failed"
+		}
+		if err != nil || !slices.ContainsFunc(why.Decisions, skipped) || at.IsZero() && why.Now.Code != "last-failed" {
 			t.Errorf("at %v: %+v, now %+v: %v", at, why.Decisions, why.Now, err)
 		}
 	}
