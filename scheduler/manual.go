@@ -160,7 +160,7 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 		return nil, &NotStartedError{"it is an approval step and has no command"}
 	case q.Firing != 0 && !q.Again && rounds.ran(e, at):
 		return nil, ErrRan
-	case e.job.ConcurrencyPolicy == Forbid && (len(e.instances) > 0 || d.roles.runsAloneOn(e.name) != ""):
+	case e.job.ConcurrencyPolicy == Forbid && (len(e.instances) > 0 || d.roles.runsUnseenOn(e.name, shared) != ""):
 		return nil, s.forbidden(e)
 	}
 	parameters, err := e.job.parameterValues(ctx)
@@ -295,7 +295,7 @@ func (s *supervisor) forbidden(e *entry) error {
 
 // stillRunning says where a job is running whose concurrency policy prevents a start.
 func (s *supervisor) stillRunning(e *entry) election.Decision {
-	node := s.d.roles.runsAloneOn(e.name)
+	node := cmp.Or(s.d.roles.runsUnseenOn(e.name, shared), s.d.roles.runsUnseenOn(e.name, alone))
 	if e.chain != nil {
 		for _, r := range s.d.loop.State(e.chain.key()).Rounds {
 			if w := r.Of(e.name); w != nil && w.Held() && w.Holder != s.d.me {

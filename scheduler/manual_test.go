@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/election"
 )
 
 // startJob starts a job without watching its process. A job that does not start is no
@@ -78,4 +80,24 @@ func TestRefusedSecretIsNotRepeated(t *testing.T) {
 			t.Errorf("%s: %v", p.Name, err)
 		}
 	}
+}
+
+// Two of five nodes are left, so the start does without the state that shows the run.
+func TestForbidRefusesAStartBesideAPeerWithoutAMajority(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.lasts("j", 10*time.Minute)
+		c.begin(testJob(t, "j", atOne, leader, concurrency(Forbid)))
+		wait(61 * time.Minute)
+		for h, peer := range map[*harness]string{c.a: "b", c.b: "a"} {
+			h.co.set(election.NewView(election.State{Backend: "gossip", NodeName: h.node(), ElectLeader: true, ConfiguredSize: 5,
+				Peers: []election.Peer{{Host: peer, NodeName: peer, InstanceID: "i" + peer, Status: election.StatusAgreed}}}))
+		}
+		wait(time.Second)
+		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err == nil || !strings.Contains(err.Error(), "still running on a") {
+			t.Errorf("beside the run: %v", err)
+		}
+		wait(10 * time.Minute)
+		_, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0)
+		must(t, err)
+	})
 }

@@ -154,7 +154,7 @@ func spansOf(periods []history.Span) (spans []core.Span) {
 func (r *roles) Busy(key, job string) bool {
 	e := r.d.plan.entries[job]
 	return e != nil && slices.ContainsFunc(e.instances, func(i *instance) bool { return i.request == nil }) ||
-		laneOf(key) == shared && r.runsAloneOn(job) != "" || e != nil && e.chain != nil && r.busyAcross(e, key)
+		laneOf(key) != local && r.runsUnseenOn(job, laneOf(key)) != "" || e != nil && e.chain != nil && r.busyAcross(e, key)
 }
 
 // busyAcross is Busy for the other states of a job that a reload has moved. A step that is ready in a former one
@@ -185,10 +185,13 @@ func (r *roles) busyAcross(e *entry, key string) bool {
 	return false
 }
 
-// runsAloneOn returns another node that is heard and still runs a job that it started without a majority, or "".
-func (r *roles) runsAloneOn(job string) string {
+// runsUnseenOn returns another node that is heard and has a run of a job which the state in a lane does not show, or "".
+// The alone lane shows none. Only the records of a connected peer are current while there is no majority.
+func (r *roles) runsUnseenOn(job string, l lane) string {
 	for _, run := range r.d.history.Running(job) {
-		if !run.AloneSince.IsZero() && run.Node != r.d.node() && r.hears(run.Node) {
+		connected := func(p election.Peer) bool { return p.NodeName == run.Node && p.Status.Fresh() }
+		if run.Node != r.d.node() && r.hears(run.Node) &&
+			(l == shared && !run.AloneSince.IsZero() || l == alone && r.view != nil && slices.ContainsFunc(r.view.Peers(), connected)) {
 			return run.Node
 		}
 	}
@@ -200,10 +203,10 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, n := range news {
-		if n.Run == nil || n.Run.AloneSince.IsZero() && !n.Dropped {
+		if n.Run == nil {
 			continue
 		}
-		if e := d.plan.configured(n.Run.Job); e != nil {
+		if e := d.plan.configured(n.Run.Job); e != nil && (!n.Run.AloneSince.IsZero() || n.Dropped || e.chain != nil && e.chain.alone.First != 0) {
 			d.plan.touch(e.chain)
 			d.wakeLoop()
 		}
