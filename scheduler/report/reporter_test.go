@@ -76,7 +76,7 @@ func TestQueueIsBounded(t *testing.T) {
 	}
 }
 
-// The wait of a group is queued like a report, but it is none.
+// The timer of a group shares the queue of reports, but does not count as a dropped report.
 func TestDroppedCountsOnlyReports(t *testing.T) {
 	b := newBench(t, Config{})
 	b.lanes.maxBytes = 0
