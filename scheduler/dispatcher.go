@@ -159,7 +159,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	d.roles = newRoles(d)
 	d.runs = newSupervisor(d)
 	d.outcomes, d.upgrade = scribe{d: d, decisions: make(map[uint64]*decision)}, upgrade{d: d}
-	d.reboots = reboots{d: d, pending: make(map[string]*pendingReboot)}
+	d.reboots = reboots{d: d, pending: make(map[string]*pendingReboot), fired: make(map[uint64]string)}
 
 	states, journal := d.runs.load()
 	d.loop = core.NewLoop(d.me, &d.roles, journal, d.clock.reading())

@@ -118,6 +118,7 @@ func (d *Dispatcher) Stop(ctx context.Context) error {
 		d.loop.ClusterChanged() // ends are written at once
 		d.stores.carryOut()
 		_ = d.mu.await(last, func() bool { return d.stores.updates == 0 && (!d.loop.Unreported() || !d.roles.reachable) })
+		d.reboots.giveUp()
 		d.upgrade.leave()
 	}
 	d.mu.Unlock()

@@ -255,6 +255,7 @@ func (s *supervisor) reroute() {
 func (s *supervisor) answer(a core.Answer) {
 	d := s.d
 	d.outcomes.answer(a)
+	delete(d.reboots.fired, a.ID)
 	inst := s.asked[a.ID]
 	if inst == nil {
 		return

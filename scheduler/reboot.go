@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // rebootPause is how long a pending one-shot that was asked for waits before it is asked for again.
@@ -18,8 +19,9 @@ type reboots struct {
 	d        *Dispatcher
 	booted   bool
 	pending  map[string]*pendingReboot
-	ranAlone []string        // clustered jobs that ran here without an election
-	skipped  map[string]bool // see SkipReboots
+	fired    map[uint64]string // the jobs whose request has no answer yet, by its ID
+	ranAlone []string          // clustered jobs that ran here without an election
+	skipped  map[string]bool   // see SkipReboots
 }
 
 // pendingReboot is an @reboot one-shot that waits until it is clear which node runs it.
@@ -30,6 +32,8 @@ type pendingReboot struct {
 	asking bool // a claim or a record is under way
 	notice string
 }
+
+const unconfirmedBootText = "the agent stopped before the cluster's store had confirmed its start; another node may have run it"
 
 var atBoot = Decided{Trigger: TriggerReboot}
 
@@ -84,7 +88,8 @@ func (r *reboots) fire(e *entry) {
 		key = d.plan.openAlone(e.chain)
 	}
 	delete(r.pending, e.name)
-	d.plan.submit(core.Request{Action: core.Boot, Chain: key, Job: e.name, At: math.MaxInt64 / 2}) // it never expires
+	q := d.plan.submit(core.Request{Action: core.Boot, Chain: key, Job: e.name, At: math.MaxInt64 / 2}) // it never expires
+	r.fired[q.ID] = e.name
 }
 
 // markRan tells the cluster that a one-shot runs here, so that no other node runs it. A failure
@@ -276,4 +281,13 @@ func (r *reboots) stop() {
 			delete(r.pending, name)
 		}
 	}
+}
+
+// giveUp records the one-shots that no state is known to have when the agent ends. The cluster takes them for run.
+func (r *reboots) giveUp() {
+	for _, name := range r.fired {
+		lost := &history.Run{Attempt: 1, Trigger: string(TriggerReboot), Outcome: history.Lost, FailReason: unconfirmedBootText}
+		r.d.outcomes.addRun(r.d.plan.recorded(name), RunFinished, lost, nil)
+	}
+	clear(r.fired)
 }

@@ -224,3 +224,22 @@ func TestRebootWaitsForTheNewJobSet(t *testing.T) {
 		equal(t, "starts", h.runner.of("boot"), []string{"00:00:02"})
 	})
 }
+
+// The cluster has noted that the one-shot ran, so no node asks for it again.
+func TestGrantedBootThatIsNeverStoredLeavesARecord(t *testing.T) {
+	for name, end := range map[string]func(*harness){
+		"stop":    (*harness).stop,
+		"upgrade": func(h *harness) { upgradeInPlace(h, Plan{}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, h *harness) {
+				c := newFakeCoordinator(leading())
+				c.answers(func(f election.Firing) election.Verdict { c.stall(true); return granted(f) })
+				h.begin(true, c, testJob(t, "boot", "@reboot", leader))
+				wait(time.Minute)
+				end(h)
+				equal(t, "records", h.history.of("boot"), []string{"lost 1 " + unconfirmedBootText})
+			})
+		})
+	}
+}
