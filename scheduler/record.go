@@ -65,22 +65,22 @@ type Decided struct {
 // decisionsKept bounds the rows kept per job.
 const decisionsKept = 16
 
-// decisionRing keeps a job's newest decisions. Consecutive equal ones share a row.
+// decisionRing keeps a job's newest decisions. Consecutive equal ones share a row. A pending one stays until the
+// next decision on its firing.
 type decisionRing struct{ rows []Decided }
 
 func (r *decisionRing) add(v Decided) {
 	if v.Count == 0 {
 		v.First, v.Count = v.Firing, 1
 	}
+	r.rows = slices.DeleteFunc(r.rows, func(old Decided) bool {
+		return old.Outcome == DecidedPending && !old.Firing.Before(v.First) && !old.Firing.After(v.Firing)
+	})
 	if n := len(r.rows); n > 0 {
 		last := &r.rows[n-1]
-		switch {
-		case last.Outcome == DecidedPending && last.Trigger == v.Trigger && last.Firing.Equal(v.Firing):
-			*last = v
-			return
-		case last.Outcome == v.Outcome && last.Code == v.Code && last.Reason == v.Reason &&
+		if last.Outcome == v.Outcome && last.Code == v.Code && last.Reason == v.Reason &&
 			last.Owner == v.Owner && last.Trigger == v.Trigger && v.Outcome != DecidedPending &&
-			!v.Firing.Before(last.Firing):
+			!v.Firing.Before(last.Firing) {
 			last.Firing, last.At = v.Firing, v.At
 			last.Count += v.Count
 			return

@@ -43,6 +43,16 @@ func TestNewDispatcherNeeds(t *testing.T) {
 	}
 }
 
+func TestDecidedFiringIsNoLongerPending(t *testing.T) {
+	var r decisionRing
+	r.add(Decided{Firing: oneOClock, Trigger: TriggerSchedule, Outcome: DecidedPending})
+	r.add(Decided{Firing: oneOClock.Add(time.Hour), Trigger: TriggerSchedule, Outcome: DecidedSkipped})
+	r.add(Decided{Firing: oneOClock, Trigger: TriggerLate, Outcome: DecidedRun})
+	if len(r.rows) != 2 || r.rows[0].Outcome != DecidedSkipped {
+		t.Errorf("%+v", r.rows)
+	}
+}
+
 func TestDecisionsCoalesce(t *testing.T) {
 	var r decisionRing
 	at := time.Unix(1_900_000_000, 0)
