@@ -87,7 +87,7 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 		return Cancelled, Changed
 	case j == nil || j.Disabled:
 		return Missed, Changed
-	case w.Attempt > 1 && len(p.chain.Jobs) == 1 && p.Mended(j.Name) > max(r.Firing, w.Asked):
+	case w.Attempt > 1 && p.Mended(p.run(r, w)) > max(r.Firing, w.Asked):
 		return Cancelled, Resolved
 	case w.Attempt > 1 && w.Request == 0 && p.overtaken(r, j):
 		return Cancelled, Superseded

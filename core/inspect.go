@@ -16,7 +16,7 @@ func (l *Loop) State(name string) (s State) {
 	return s
 }
 
-// Keys returns the keys of all chains that are or were configured, or have a state.
+// Keys returns the keys of all chains that are configured, were so recently, or have a state.
 func (l *Loop) Keys() []string { return slices.Sorted(maps.Keys(l.units)) }
 
 // shownRounds is the last result of Loop.Rounds, and what it was decoded from.

@@ -150,11 +150,19 @@ func (l *Loop) Configure(chains []*Chain, sizes map[string]int, now Clock) {
 		l.unit(c.Key)
 		configured[c.Key] = c
 	}
+	l.ordered = slices.DeleteFunc(l.ordered, func(u *unit) bool { return configured[u.name] == nil && u.spent() })
+	clear(l.units)
 	for _, u := range l.ordered {
+		l.units[u.name] = u
 		u.configure(cmp.Or(configured[u.name], noChain), now.Wall)
 	}
 	l.slots.sizes, l.loaded = sizes, now.Wall
 	l.ClusterChanged()
+}
+
+// spent reports whether the chain was removed, and nothing is left of it.
+func (u *unit) spent() bool {
+	return len(u.chain.Jobs)+len(u.value)+len(u.journal)+len(u.requests)+len(u.wants) == 0 && !u.busy && !u.rewrite
 }
 
 // Set replaces or adds one chain.

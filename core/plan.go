@@ -45,8 +45,9 @@ type Cluster interface {
 	Handled(chain string, from Time, jobs ...string) []Span
 	// LastFailed reports whether the newest run of a job did not succeed.
 	LastFailed(job string) bool
-	// Mended returns when the newest run of a job ended, if that was a manual success without the store; else 0.
-	Mended(job string) Time
+	// Mended returns when a person last made a retry needless outside of its state; 0: nobody has. That is a repeat of
+	// its firing, or for a job without steps a manual success.
+	Mended(retry Run) Time
 	// Outvoted returns until when a node with other jobs may have planned a chain; 0: none has. A timetable that
 	// this node has loaded meanwhile applies from then on.
 	Outvoted(chain string) Time

@@ -29,7 +29,7 @@ func (sole) Presence(Holder) Presence               { return Alive }
 func (sole) Holders(Time) []Holder                  { return nil }
 func (sole) LastFailed(string) bool                 { return false }
 func (sole) Outvoted(string) Time                   { return 0 }
-func (sole) Mended(string) Time                     { return 0 }
+func (sole) Mended(Run) Time                        { return 0 }
 func (sole) Reported(Run, Time) Result              { return 0 }
 func (sole) Heard(Holder)                           {}
 func (sole) Pauses(string) []Span                   { return nil }

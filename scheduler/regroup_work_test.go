@@ -237,3 +237,37 @@ func TestApprovalsOfTwoStatesCanBeDecided(t *testing.T) {
 		})
 	}
 }
+
+func TestRepeatedRoundEndsTheRetriesInAFormerState(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.runner.behave = func(job string, n int) behaviour { return behaviour{code: map[string]int{"dump": max(0, 2-n)}[job]} }
+		dump, step := testJob(t, "dump", atOne, leader, retries(1, 20*time.Minute, 20*time.Minute)), testJob(t, "step", atOne, leader, after("dump"))
+		begin(dump, step)
+		wait(65 * time.Minute)
+		reload(testJob(t, "assets", atOne, leader), dump, step, testJob(t, "tidy", atOne, leader, after("assets", "step")))
+		wait(time.Minute)
+		_, err := h.StartFiring(t.Context(), "dump", oneOClock, true, 0)
+		must(t, err)
+		wait(time.Hour)
+		equal(t, "dump", h.runner.of("dump"), []string{"01:00:00", "01:06:00"})
+		equal(t, "step", h.runner.of("step"), []string{"01:06:00"})
+		if c, _ := h.Chain("step", oneOClock); c.Steps[2].Job.Name != "step" || c.Steps[2].State != StepSucceeded {
+			t.Errorf("the round shows %s as %s", c.Steps[2].Job.Name, c.Steps[2].State)
+		}
+	})
+}
+
+// Generated jobs may get new names every day.
+func TestRemovedJobsAreForgotten(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		h.cfg.ClockSet = make(chan struct{})
+		begin(testJob(t, "old", atOne, leader))
+		wait(2 * time.Hour)
+		reload()
+		wait(8 * 24 * time.Hour)
+		reload()
+		h.Dispatcher.mu.Lock()
+		defer h.Dispatcher.mu.Unlock()
+		equal(t, "keys", h.loop.Keys(), nil)
+	})
+}

@@ -270,9 +270,18 @@ func (r *roles) LastFailed(job string) bool {
 }
 
 // Mended implements core.Cluster.
-func (r *roles) Mended(job string) core.Time {
-	for _, run := range r.d.history.ClusterRuns(job, 1) {
-		if run.Trigger == string(TriggerManual) && run.Outcome == history.Success && !run.AloneSince.IsZero() {
+func (r *roles) Mended(retry core.Run) core.Time {
+	e := r.d.plan.configured(retry.Job)
+	if e == nil || e.chain == nil {
+		return 0
+	}
+	if retry.Chain != e.chain.key() { // requests go to the present state
+		if newest := r.d.history.Attempt(e.name, timeOf(retry.Firing), r.d.plan.scope(e.job)); newest != nil && !newest.Repeat.IsZero() {
+			return millis(newest.Repeat)
+		}
+	}
+	for _, run := range r.d.history.ClusterRuns(e.name, 1) {
+		if len(e.chain.members) == 1 && run.Trigger == string(TriggerManual) && run.Outcome == history.Success && !run.AloneSince.IsZero() {
 			return millis(run.FinishedAt)
 		}
 	}

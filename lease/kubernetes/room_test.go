@@ -43,7 +43,7 @@ func (*fleet) Presence(core.Holder) core.Presence               { return core.Al
 func (*fleet) Pauses(string) []core.Span                        { return nil }
 func (*fleet) Busy(_, _ string) bool                            { return false }
 func (*fleet) Outvoted(string) core.Time                        { return 0 }
-func (*fleet) Mended(string) core.Time                          { return 0 }
+func (*fleet) Mended(core.Run) core.Time                        { return 0 }
 func (*fleet) LastFailed(string) bool                           { return false }
 func (*fleet) Handled(string, core.Time, ...string) []core.Span { return nil }
 

@@ -92,7 +92,7 @@ func (a *agent) Holders(Time) (holders []core.Holder) {
 }
 
 func (a *agent) Outvoted(string) Time { return 0 }
-func (a *agent) Mended(string) Time   { return 0 }
+func (a *agent) Mended(core.Run) Time { return 0 }
 
 // LastFailed reads the history, which all nodes have at once here.
 func (a *agent) LastFailed(job string) bool {
