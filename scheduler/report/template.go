@@ -42,12 +42,15 @@ func compile(text string) (t *compiledTemplate, err error) {
 	if err != nil {
 		return nil, err
 	}
-	compiled, err := exec.NewTemplate("template", gonja.New(), source(text), env)
+	compiled, err := exec.NewTemplate("template", gonja.New(), &source{text: text}, env)
 	if err != nil {
 		if inner := errors.Unwrap(err); inner != nil {
 			err = inner // what it is wrapped in repeats the whole text
 		}
 		return nil, err
+	}
+	for _, block := range compiled.Root().Blocks {
+		limitDepth(block)
 	}
 	return &compiledTemplate{compiled: compiled, names: names}, nil
 }
@@ -107,15 +110,21 @@ func inspect(text string, env *exec.Environment) (names []string, err error) {
 	return names, nil
 }
 
-// source is the loader of one template text; there are no others.
-type source string
-
-func (s source) Read(name string) (io.Reader, error) {
-	_, err := s.Resolve(name)
-	return strings.NewReader(string(s)), err
+// source is the loader of one template text; there are no others. It can be read once, so it cannot include itself.
+type source struct {
+	text string
+	read bool
 }
 
-func (s source) Resolve(name string) (string, error) {
+func (s *source) Read(string) (io.Reader, error) {
+	if s.read {
+		return nil, errNoFiles
+	}
+	s.read = true
+	return strings.NewReader(s.text), nil
+}
+
+func (s *source) Resolve(name string) (string, error) {
 	if name != "template" {
 		return "", errNoFiles
 	}
@@ -123,7 +132,7 @@ func (s source) Resolve(name string) (string, error) {
 }
 
 // Inherit rejects includes.
-func (s source) Inherit(name string) (loaders.Loader, error) {
+func (s *source) Inherit(name string) (loaders.Loader, error) {
 	if name != "" && name != "template" {
 		return nil, errNoFiles
 	}
@@ -155,7 +164,7 @@ var environment = sync.OnceValue(func() *exec.Environment {
 		Context:           exec.EmptyContext().Update(builtins.GlobalFunctions).Update(builtins.GlobalVariables),
 		Filters:           filters,
 		Tests:             tests,
-		ControlStructures: builtins.ControlStructures,
+		ControlStructures: limitedTags(),
 		Methods:           builtins.Methods,
 	}
 })

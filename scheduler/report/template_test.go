@@ -19,6 +19,7 @@ func TestTemplates(t *testing.T) {
 		{"plain {{ name }}", "plain nightly"},
 		{"{{ stdout }}|{{ stderr }}", "a<b>&'\"\nline 2|None"},
 		{"one\n", "one"},
+		{"{% macro f(n) %}{% if n > 0 %}{{ f(n - 1) }}{% else %}end{% endif %}{% endmacro %}{{ f(200) }}", "end"},
 		{"two\n\n", "two\n"},
 		{"{{ no_such_name }}|{{ no_such_name.attr }}|{{ no_such_name['x'] }}", "||"},
 		{"{{ stderr.attr }}|{{ stderr['x'] }}", "|"},
@@ -83,6 +84,12 @@ func TestTemplatesThatFailWhenUsed(t *testing.T) {
 		"{% include name %}",
 		"{% import 'x' as y %}{{ y }}",
 		"{{ name.no_such_method() }}",
+		"{% macro f() %}{{ f() }}{% endmacro %}{{ f() }}",
+		"{% macro f() %}{{ f()|default('') }}{{ f() }}{% endmacro %}{{ f() }}",
+		"{% block b %}{{ self.b() }}{% endblock %}",
+		"{% include 'template' %}",
+		"{% extends 'template' %}",
+		"{% for x in [1] recursive %}{{ loop([1]) }}{% endfor %}",
 		"{% for i in range(100000) %}{{ 'xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx' }}{% endfor %}",
 	} {
 		compiled, err := compile(text)
