@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -53,9 +54,9 @@ func (c *command) monitor(ctx context.Context, filter api.MonitorFilter, retry t
 			return c.printAgentLine(line)
 		})
 		switch lost, ok := errors.AsType[*api.UnreachableError](err); {
-		case !ok || retry == 0:
+		case !ok && api.StatusOf(err) < http.StatusBadGateway, retry == 0: // a proxy answers for an agent that restarts
 			return err
-		case lost.Began:
+		case ok && lost.Began:
 			deadline = time.Now().Add(retry)
 			c.hintf("lost the connection to %s: retrying for %s", c.client.Address(), retry)
 		case !time.Now().Before(deadline):

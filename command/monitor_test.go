@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -91,6 +92,19 @@ func TestMonitorReconnects(t *testing.T) {
 		[]string{"hint: lost the connection to " + address + ": retrying for 20ms", "error: request failed: this token may only read"})
 	if got := strings.Join(*asked, ", "); got != "/monitor?last=2&level=info , /monitor?level=info x-1, /monitor?level=info x-2, /monitor?level=info x-3" {
 		t.Errorf("asked %s", got)
+	}
+}
+
+func TestMonitorReconnectsThroughAProxy(t *testing.T) {
+	var requests atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/event-stream")
+		w.WriteHeader([]int{http.StatusOK, http.StatusBadGateway, http.StatusForbidden}[requests.Add(1)-1])
+	}))
+	defer server.Close()
+	r := run(t, map[string]string{envAddress: server.URL}, "monitor", "-retry=1h")
+	if r.expect(t, exitFailed, nil, []string{"lost the connection"}); requests.Load() != 3 {
+		t.Errorf("%d requests", requests.Load())
 	}
 }
 
