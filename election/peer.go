@@ -202,8 +202,8 @@ func (r *Report) own() Member {
 }
 
 // fail returns row updated for a failed exchange. State reported by the peer is cleared, with two
-// exceptions: its identity, so that N does not change when a node dies, and its stopping flag, which is
-// irreversible.
+// exceptions: its identity, so that N does not change when a node dies, and its stopping flag, until
+// a newer report contradicts it.
 func fail(row Peer, f Failure) Peer {
 	row.LastError = f.Text
 	if row.LastError == "" {

@@ -128,7 +128,7 @@ func (s *State) stoppingNames() names {
 		if p.Status.Fresh() {
 			met[p.InstanceID] = true
 		}
-		if p.Stopping {
+		if p.Stopping && (p.Status.Fresh() || !s.resumed(p)) {
 			stopping[p.InstanceID] = true
 		}
 	}
@@ -167,6 +167,17 @@ func (s *State) stoppingNames() names {
 		delete(set, name)
 	}
 	return set
+}
+
+// resumed reports whether another peer has since seen that a peer out of reach no longer hands over.
+func (s *State) resumed(lost *Peer) bool {
+	active := func(m Member) bool { return m.InstanceID == lost.InstanceID && !m.Stopping }
+	for i := range s.Peers {
+		if p := &s.Peers[i]; p.Status.Fresh() && p.LastSeen.After(lost.LastSeen) && slices.ContainsFunc(p.members(), active) {
+			return true
+		}
+	}
+	return false
 }
 
 // computeSets finds the nodes that can be elected. The package comment defines the terms.

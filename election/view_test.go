@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // converged returns the view of node me in a cluster of the given names in which all
@@ -170,6 +171,21 @@ func TestViewHearsThatANodeOutOfReachStops(t *testing.T) {
 	})
 	if v.Leader() != "a" {
 		t.Errorf("leader %q: a is back", v.Leader())
+	}
+}
+
+// A node also hands over while its clock is wrong or it has no vote, and that can end.
+func TestViewHearsThatANodeOutOfReachNoLongerHandsOver(t *testing.T) {
+	lost := time.Unix(1_900_000_000, 0)
+	for heard, want := range map[time.Duration]string{0: "yacron-b", time.Minute: "yacron-a"} {
+		v := converged("yacron-b", abc, func(s *State) {
+			a, c := &s.Peers[0], &s.Peers[1]
+			*a = Observe(*a, Self{}, Observation{Failure: &Failure{}})
+			a.Stopping, a.LastSeen, c.LastSeen = true, lost, lost.Add(heard)
+		})
+		if v.Leader() != want {
+			t.Errorf("yacron-c vouches for it %s later: the leader is %s, want %s", heard, v.Leader(), want)
+		}
 	}
 }
 
