@@ -1,11 +1,13 @@
 package agent
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 func TestWhyTellsWhatBecameOfAFiring(t *testing.T) {
@@ -52,6 +54,24 @@ jobs:
 	}
 	if resp, _ := a.request("GET", "/jobs/ticking/why?at=yesterday", nil); resp.StatusCode != 400 {
 		t.Errorf("a bad instant: %d", resp.StatusCode)
+	}
+}
+
+func TestWhyFindsOldFiringsInTheArchive(t *testing.T) {
+	t.Parallel()
+	a := startAgent(t, `jobs: [{name: j, command: "true", schedule: "0 0 1 1 *"}]`+"\ndataDir: "+t.TempDir(), "")
+	first := time.Now().Add(-time.Hour).Truncate(time.Second)
+	for i := range 2 * history.DefaultLimits().RunsPerJob {
+		at := first.Add(time.Duration(i) * time.Second)
+		run := history.Run{ID: fmt.Sprintf("%032x", i), Job: "j", Node: "node-a", Attempt: 1, Outcome: history.Success, Firing: at, StartedAt: at, FinishedAt: at}
+		if err := a.history.AddRun(run); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, client := range []*api.Client{a.client, a.client.AllNodes()} {
+		if why, err := client.Why(t.Context(), "j", first); err != nil || len(why.Runs) != 1 || !why.Runs[0].Firing.Equal(first) {
+			t.Errorf("%+v: %v", why.Runs, err)
+		}
 	}
 }
 

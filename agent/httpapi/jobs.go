@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
 // Limits of the lists in answers.
@@ -24,6 +25,7 @@ type jobRoutes struct {
 	local      localNode
 	dispatcher *scheduler.Dispatcher
 	history    History
+	archive    *archive.Archive
 	answers    *largeResponses
 	list, all  jobList // of GET /jobs, without and with scope=cluster
 }

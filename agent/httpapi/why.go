@@ -9,6 +9,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
 // why explains the firings of a job, or the one at the instant in the parameter at: what this
@@ -44,12 +45,40 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	why.Missed = slices.DeleteFunc(why.Missed, func(m api.Missed) bool {
 		return !m.Firing.Equal(at) && (m.Count == 0 || outside(m.First, m.Firing))
 	})
+	if len(why.Running)+len(why.Runs)+len(why.Missed) == 0 {
+		if err := h.addArchived(&why, at, runs.cluster); err != nil {
+			return err
+		}
+	}
 	// An instant on an excepted date is not a firing, so nothing is recorded for it.
 	if len(why.Decisions)+len(why.Running)+len(why.Runs)+len(why.Missed) == 0 && j.Schedule.Excludes(at, j.Location) {
 		why.Decisions = []api.Decision{apiDecision(scheduler.Decided{First: at, Firing: at, At: at, Count: 1,
 			Trigger: scheduler.TriggerSchedule, Outcome: scheduler.DecidedSkipped, Code: codeExcept, Reason: exceptReason(j, at)})}
 	}
 	return w.json(why)
+}
+
+// archiveSearch is for how long after a firing its records are looked for. The archive has no index of firings.
+const archiveSearch = 24 * time.Hour
+
+// addArchived adds the records of a firing that are no longer among the recent ones.
+func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error {
+	q, missed := archive.Query{Job: why.Name, From: at, To: at.Add(archiveSearch)}, apiClusterMissed
+	if !cluster {
+		q.Node, missed = why.Node, apiMissed
+	}
+	for r, err := range h.archive.All(q) {
+		switch {
+		case err != nil:
+			return err
+		case r.Job() != why.Name: // its name is also a pattern
+		case r.Run != nil && r.Run.Firing.Equal(at):
+			why.Runs = slices.Insert(why.Runs, 0, apiRun(*r.Run))
+		case r.Missed != nil && r.Missed.Covers(at):
+			why.Missed = slices.Insert(why.Missed, 0, missed(*r.Missed))
+		}
+	}
+	return nil
 }
 
 // withSkips adds stored skips to a node's decisions: those from before them, and those of firings that it has left
