@@ -110,7 +110,7 @@ func (f *File) open(dir, node string, lockWait time.Duration) (c Content, err er
 	// The log is replaced now and then, so another file has the lock. bbolt can lock files on every system.
 	lock := filepath.Join(dir, lockName)
 	if _, err := os.Lstat(lock); err != nil {
-		if _, err := boltfile.Create(lock, nil); err != nil {
+		if err := boltfile.Create(lock); err != nil {
 			return c, err
 		}
 	}

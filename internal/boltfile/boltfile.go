@@ -67,7 +67,7 @@ func Open(path string, flag int, lockWait time.Duration) (*File, error) {
 // OpenOrCreate is Open for a file that may not exist yet. One that is no database is ErrDamaged.
 func OpenOrCreate(path string, lockWait time.Duration) (*File, error) {
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		if _, err := Create(path, nil); err != nil {
+		if err := Create(path); err != nil {
 			return nil, err
 		}
 	}
@@ -79,32 +79,28 @@ func OpenOrCreate(path string, lockWait time.Duration) (*File, error) {
 	return f, err
 }
 
-// Create creates a file with the content that fill writes; fill may be nil. A crash leaves the
-// whole file or none. If path exists, it is left unchanged and created is false.
-func Create(path string, fill func(*bolt.Tx) error) (created bool, err error) {
+// Create creates an empty database. A crash leaves the whole file or none. If path exists, it is left unchanged.
+func Create(path string) error {
 	empty, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".new-*")
 	if err != nil {
-		return false, err
+		return err
 	}
 	temp := empty.Name()
 	defer os.Remove(temp)
 	if err := empty.Close(); err != nil {
-		return false, err
+		return err
 	}
 	f, err := Open(temp, 0, 5*time.Second)
 	if err != nil {
-		return false, err
+		return err
 	}
-	if fill != nil {
-		err = f.Update(fill)
-	}
-	if err := errors.Join(err, f.Close()); err != nil {
-		return false, err
+	if err := f.Close(); err != nil {
+		return err
 	}
 	if err = publish(temp, path); errors.Is(err, fs.ErrExist) {
-		return false, nil
+		return nil
 	}
-	return err == nil, err
+	return err
 }
 
 // publish gives the closed file temp the name path, which must be on the same file system.
