@@ -96,6 +96,8 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	}
 	settled, obstacle := p.chain.upstream(r, w, j)
 	switch {
+	case p.chain.displaced(r, j):
+		return Skipped, Changed
 	case obstacle != 0:
 		return obstacle, Upstream
 	case !p.decides(j): // only the owner knows its own pauses

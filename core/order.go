@@ -65,6 +65,15 @@ func (c *Chain) upstream(r *Round, step *Work, j *Job) (settled bool, obstacle R
 	return true, obstacle
 }
 
+// displaced reports whether a job before a step was skipped because it had the firing in another chain. The round may
+// still go on there, so not even a step with AllDone can tell that it has ended.
+func (c *Chain) displaced(r *Round, j *Job) bool {
+	return slices.ContainsFunc(j.After, func(name string) bool {
+		w := c.work(r, name)
+		return w != nil && w.Result == Skipped && w.Cause == Changed
+	})
+}
+
 // reorder moves the work that a request has added behind the rest, if the round began with other definitions.
 func (c *Chain) reorder(r *Round, request uint64) {
 	if slices.IsSortedFunc(r.Work, func(a, b Work) int { return c.position(a.Job) - c.position(b.Job) }) {

@@ -268,3 +268,25 @@ func TestNewStateKeepsTheFiringBeforeAManualRound(t *testing.T) {
 		t.Errorf("it has run %v", ran)
 	}
 }
+
+// elsewhere is a node that knows of a run of the job dump at one o'clock.
+type elsewhere struct{ sole }
+
+func (elsewhere) Handled(_ string, _ Time, jobs ...string) []Span {
+	if slices.Contains(jobs, "dump") {
+		return []Span{{hour, hour}}
+	}
+	return nil
+}
+
+// The step load may still be running in the chain that dump came from.
+func TestNoStepFollowsAJobThatHadTheFiringElsewhere(t *testing.T) {
+	c, s, in := hourly("assets", 2), State{}, owner(hour)
+	c.Jobs = append(c.Jobs, &Job{Name: "dump", Deadline: 30_000}, &Job{Name: "load", After: []string{"dump"}},
+		&Job{Name: "tidy", After: []string{"assets", "load"}, AllDone: true})
+	drain(c, &s, owner(hour/2))
+	in.Cluster = elsewhere{}
+	if ran, others := drain(c, &s, in); len(ran) != 1 || len(others) != 3 {
+		t.Errorf("ran %v, others %v", ran, others)
+	}
+}

@@ -312,6 +312,7 @@ func (s *scribe) leave(c *jobChain) {
 const (
 	leftText    = "it was pending when this node left the cluster's backend, so whether another node ran it is not known"
 	fencedText  = "it was due before the cluster had a state for this job, or that was lost, so whether another node ran it is not known"
+	movedText   = "it was pending when the job was moved to another chain, which may have run it"
 	changedText = "its schedule or its chain was changed before an agent could run it"
 )
 
@@ -340,6 +341,8 @@ func (s *scribe) whyMissed(e *entry, o core.Outcome) election.Decision {
 		return why(election.CodeStopping, "the agent stopped while it was pending, and has no dataDir")
 	case o.Cause == core.Changed && e.job != nil && job.DisabledReason != "":
 		return why(CodeDisabled, job.DisabledReason)
+	case o.Cause == core.Changed && e.chain != nil && job.Enabled && !e.retired && e.chain.name != core.Name(o.Chain):
+		return why(CodeRemoved, movedText)
 	case o.Cause == core.Changed && e.job != nil && job.Enabled && o.Count == 0:
 		return why(CodeRemoved, changedText)
 	case o.Cause == core.Changed:

@@ -271,3 +271,41 @@ func TestRemovedJobsAreForgotten(t *testing.T) {
 		equal(t, "keys", h.loop.Keys(), nil)
 	})
 }
+
+// The round in the former state reaches the step while the grant of the next round is being written.
+func TestStepIsNotGrantedInTwoStatesAtOnce(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.runner.behave = func(job string, n int) behaviour {
+			if job == "dump" && n == 1 {
+				return behaviour{lasts: time.Hour + 6500*time.Millisecond}
+			}
+			return behaviour{lasts: map[string]time.Duration{"dump": 5 * time.Second, "step": 10 * time.Minute}[job]}
+		}
+		co, dump, step := newFakeCoordinator(leading()), testJob(t, "dump", everyHour, leader), testJob(t, "step", everyHour, leader, after("dump"))
+		h.begin(true, co, dump, step)
+		wait(75 * time.Minute)
+		h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "assets", everyHour, leader), dump, step, testJob(t, "tidy", everyHour, leader, after("assets", "dump"))}})
+		wait(time.Minute)
+		co.locked(func() { co.wait = time.Second })
+		wait(80 * time.Minute)
+		if starts := h.runner.of("step"); len(starts) != 2 || starts[0] != "02:00:07" || starts[1] < "02:10:07" {
+			t.Errorf("the step starts at %v", starts)
+		}
+	})
+}
+
+// The chain runs its pending firing with the job, whose former state cannot know that.
+func TestMissOfAJobThatJoinsAChainAdmitsARun(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		co, dump := newFakeCoordinator(leading()), testJob(t, "dump", everyHour, leader)
+		h.begin(true, co, dump, testJob(t, "j", everyHour, leader))
+		wait(time.Hour - time.Second)
+		co.set(cutOff())
+		wait(5 * time.Second)
+		h.Apply(Plan{Elect: true, Jobs: []*Job{dump, testJob(t, "j", everyHour, leader, after("dump"))}})
+		co.set(leading())
+		wait(time.Minute)
+		equal(t, "j", h.firings("j"), []string{"01:00/1"})
+		equal(t, "reason", []string{h.Decisions("j")[1].Reason}, []string{movedText})
+	})
+}

@@ -167,6 +167,9 @@ func (r *roles) busyAcross(e *entry, key string) bool {
 		if other == key {
 			continue
 		}
+		if r.d.loop.Offers(other, e.name) {
+			return true
+		}
 		for _, round := range r.d.loop.Rounds(other) {
 			w := round.Of(e.name)
 			if w == nil {

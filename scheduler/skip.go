@@ -46,7 +46,7 @@ func (s *scribe) keepSkip(e *entry, o core.Outcome, code string) {
 var skipTexts = map[string]string{
 	CodePaused: pausedText, CodeRunning: RunningText, CodeRunningElsewhere: RunningText, CodeLastFailed: LastFailedText,
 	CodeUpstream: "a job before it did not succeed, or was skipped", CodeReplaced: "a newer firing replaced it",
-	CodeRemoved: "it had this firing or a later one before it was moved to this chain",
+	CodeRemoved: "it or a job before it had this firing, or a later one, before it was moved to this chain",
 }
 
 // Skips returns the newest stored skips of a job, oldest first. Unlike Decisions, they outlast a restart, and
