@@ -83,11 +83,11 @@ func (r *run) cut(s step) func() func() {
 	}
 }
 
-// reload adds or removes the extra job on one node after the other. Agents notice changed files themselves.
+// reload makes or undoes an edit on one node after the other. Agents notice changed files themselves.
 func (r *run) reload(s step) {
-	r.extra = !r.extra
+	r.version = r.version.toggled(s.edit)
 	for i, name := range s.nodes {
-		r.schedule(now().Add(time.Duration(i)*s.length), func() { r.writeJobs(r.cluster.Node(name), r.extra) })
+		r.schedule(now().Add(time.Duration(i)*s.length), func() { r.writeJobs(r.cluster.Node(name)) })
 	}
 	s.length *= time.Duration(len(s.nodes))
 	r.during(s, func() func() { return func() {} })

@@ -66,8 +66,12 @@ func workload(s setup) []job {
 		jobs = append(jobs, job{Job: spec{Name: "pinned", Period: 3 * second, Nodes: tagged}},
 			job{Job: spec{Name: "pinned-every", Period: 6 * second, Nodes: tagged, Policy: judge.EveryNode}})
 	}
+	if s.edit {
+		jobs = append(jobs, job{Job: spec{Name: movingJob, Joins: firstStep, Period: 5 * second, OnMissed: judge.RunAll, Lasts: second / 5}})
+	}
 	for i := range jobs {
 		j := &jobs[i]
+		j.Edited = s.edit && (j.After != nil || j.Name == firstStep || j.Name == movingJob)
 		j.Policy, j.Deadline = cmp.Or(j.Policy, judge.Leader), cmp.Or(j.Deadline, 5*second)
 	}
 	return jobs
@@ -140,7 +144,7 @@ func jobsFile(jobs []job, limits map[string]int, hook object, extra bool) string
 		list = append(list, j.keys(hook))
 	}
 	if extra {
-		list = append(list, object{"name": "extra", "schedule": "0 0 1 1 *", "command": "true"})
+		list = append(list, object{"name": extraJob, "schedule": "0 0 1 1 *", "command": "true"})
 	}
 	file := object{"jobs": list}
 	if limits != nil {

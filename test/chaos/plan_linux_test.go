@@ -25,6 +25,8 @@ type step struct {
 	// With +join, reset makes a wipe remove its node while that still runs.
 	oneLink, reset bool
 
+	edit string // that a reload makes or undoes
+
 	request, job string
 }
 
@@ -37,7 +39,7 @@ type planner struct {
 // plan returns the steps of a run, in order. They depend only on the arguments.
 func plan(s setup, seed uint64, duration time.Duration) []step {
 	p := planner{rand.New(rand.NewPCG(seed, 0)), s}
-	steps := slices.Concat(p.faults(duration), p.pauses(duration), p.starts(duration), p.drains(duration), p.leaves(duration))
+	steps := slices.Concat(p.faults(duration), p.pauses(duration), p.starts(duration), p.drains(duration), p.leaves(duration), p.edits(duration))
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	return steps
 }
@@ -87,7 +89,7 @@ func (p planner) deck() []step {
 	deck := []step{
 		one(judge.Kill), one(judge.Crash), one(judge.PowerOff), one(judge.Stop), one(judge.Freeze), one(judge.Freeze),
 		{fault: []judge.Kind{judge.Kill, judge.PowerOff, judge.Stop}[p.IntN(3)], nodes: all},
-		{fault: judge.Reload, nodes: p.shuffled()},
+		{fault: judge.Reload, nodes: p.shuffled(), edit: extraJob},
 	}
 	switch {
 	case p.setup.gossip():

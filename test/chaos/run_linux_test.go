@@ -38,9 +38,9 @@ type run struct {
 	store   realstore.Store
 	lease   string // the settings for the store
 	links   []*link
-	webhook string // URL
-	extra   bool   // the newest job set has the extra job
-	out     bool   // a node is not a member
+	webhook string  // URL
+	version version // the newest
+	out     bool    // a node is not a member
 	agenda  []task
 	pids    sync.Map // of the newest agents, by node
 
@@ -59,7 +59,7 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	for _, j := range r.jobs {
 		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)
 	}
-	r.evidence.Limits = map[string]int{limit: 1}
+	r.evidence.Limits, r.evidence.Blocked = map[string]int{limit: 1}, map[string][]time.Time{}
 	if s.Store != "" {
 		r.store, r.lease = startStore(t, s.Store)
 	}
@@ -127,11 +127,11 @@ func (r *run) configure(n *testcluster.Node) {
 		cmd.Env = append(cmd.Environ(), dirVariable+"="+r.cluster.Dir, nodeVariable+"="+n.NodeName, hookVariable+"="+r.webhook+"/"+n.NodeName)
 	}
 	n.WriteConfig()
-	r.writeJobs(n, r.extra)
+	r.writeJobs(n)
 }
 
-func (r *run) writeJobs(n *testcluster.Node, extra bool) {
-	n.WriteFile("jobs.yaml", jobsFile(r.jobs, r.evidence.Limits, hook(), extra))
+func (r *run) writeJobs(n *testcluster.Node) {
+	n.WriteFile("jobs.yaml", jobsFile(r.version.of(r.jobs), r.evidence.Limits, hook(), r.version[extraJob]))
 }
 
 // awaitStart waits until all agents answer and a Leader job has run. Firings are judged from then on.
@@ -181,6 +181,7 @@ func (r *run) settle() (*judge.Evidence, []judge.Finding) {
 		for _, n := range r.cluster.Nodes {
 			r.expectRunning(n)
 			r.collect(n, true)
+			r.collectBlocked(n)
 			r.audit(n)
 		}
 		e := r.snapshot()

@@ -16,6 +16,7 @@ type setup struct {
 	judge.Setup
 	spread, wipe bool
 	apply        bool // its jobs come from yacron2 apply, which replaces the reloads
+	edit         bool // further reloads change the chain
 }
 
 // parseSetup reads a name such as gossip5+spread+wipe.
@@ -45,12 +46,17 @@ func parseSetup(name string) (setup, error) {
 			s.Joins, s.wipe = true, true
 		case option == "apply" && s.Store == "":
 			s.apply = true
+		case option == "edit":
+			s.edit = true
 		default:
-			return s, fmt.Errorf("setup %q: the options are +spread and +join for gossip, +wipe for any cluster, and +apply without a store", name)
+			return s, fmt.Errorf("setup %q: the options are +edit, +spread and +join for gossip, +wipe for any cluster, and +apply without a store", name)
 		}
 	}
 	if s.apply && s.wipe {
 		return s, fmt.Errorf("setup %q: the rules expect a wiped node to keep its jobs, which it does not with +apply", name)
+	}
+	if s.apply && s.edit {
+		return s, fmt.Errorf("setup %q: +edit changes the files, and +apply has no jobs in them", name)
 	}
 	return s, nil
 }

@@ -108,10 +108,11 @@ func (e *Evidence) lastProgress(j Job, round time.Time) time.Time {
 	return last
 }
 
-// givenUp reports whether a step was missed in a round, has used its last attempt without success, or
-// has a retry that a lost state may have started.
+// givenUp reports whether a step was missed in a round, was blocked by an edit, has used its last attempt without
+// success, or has a retry that a lost state may have started.
 func (e *Evidence) givenUp(j Job, round time.Time) bool {
-	return len(e.missed(j, round, anyNode)) > 0 || slices.ContainsFunc(e.Shown[j.Name].Runs, func(s api.Run) bool {
+	blocked := slices.ContainsFunc(e.Blocked[j.Name], round.Equal) && e.hit(anyNode, round.Add(-catchUpTime), e.To, Reload)
+	return blocked || len(e.missed(j, round, anyNode)) > 0 || slices.ContainsFunc(e.Shown[j.Name].Runs, func(s api.Run) bool {
 		fenced := s.Outcome == api.OutcomeLost && s.Node == "" && e.hit(anyNode, round.Add(-slack), s.FinishedAt.Time, Wipe)
 		return s.Firing.Equal(round) && (s.Attempt > j.Retries || fenced)
 	})

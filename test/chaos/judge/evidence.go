@@ -27,6 +27,8 @@ type Evidence struct {
 	Shown map[string]Records
 	// Final has the records that each node shows after To, by node and job.
 	Final map[string]map[string]Records
+	// Blocked has the rounds in which a node has shown a step as blocked, by job. It is empty without edits.
+	Blocked map[string][]time.Time
 	// Audits has what yacron2 audit says on each node after To. It is empty for a version without that command.
 	Audits map[string]api.Audit
 }
@@ -70,6 +72,9 @@ type Job struct {
 	After    []string
 	AllDone  bool // triggerRule
 	Approval bool
+	// Edited: reloads add steps before it, or move it to another chain. It follows After in each version.
+	Edited bool
+	Joins  string // the first job that it follows in some versions, in place of its Period
 
 	MaxSinceSuccess time.Duration // of its sla; 0 for none
 	Broken          bool          // it fails until that has been reported to onLate
@@ -103,7 +108,7 @@ const (
 	Freeze    Kind = "freeze"     // SIGSTOP for the agent
 	Cut       Kind = "cut"        // the nodes lose some of their links to other nodes or the store
 	StoreDown Kind = "store-down" // SIGSTOP for the store
-	Reload    Kind = "reload"     // an unrelated job is added or removed, node by node
+	Reload    Kind = "reload"     // an unrelated job is added or removed, or those with Job.Edited change, node by node
 	Stall     Kind = "stall"      // not injected: the machine was too busy to run the checker on time
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// absent calls found for each firing that did not run, unless a pause or Forbid may have skipped it. Skips
+// absent calls found for each firing that did not run, unless a pause, Forbid or a chain may have skipped it. Skips
 // are not among the records that nodes show. For an EveryNode job it is called for each node, and otherwise with anyNode.
 func (e *Evidence) absent(found func(j Job, firing time.Time, node string)) {
 	for _, j := range e.Jobs {
@@ -17,6 +17,9 @@ func (e *Evidence) absent(found func(j Job, firing time.Time, node string)) {
 			nodes = e.nodesOf(j)
 		}
 		for _, firing := range e.firings(j) {
+			if j.Joins != "" && !e.recorded(e.job(j.Joins), firing, anyNode, api.OutcomeSuccess) {
+				continue
+			}
 			for _, node := range nodes {
 				if len(e.attempts(j, firing, node)) == 0 && !e.mayBePaused(j, firing) && !e.mayBeForbidden(j, firing) {
 					found(j, firing, node)
