@@ -17,7 +17,8 @@ due now. It then lists the latest runs and missed firings of all nodes, and the
 firings that were skipped.
 
 Only the job's owner knows why a firing is pending, so also run this there.
--format=json covers other nodes only with -cluster.
+-format=json covers other nodes only with -cluster. For an old firing, -at finds
+the records from the 24 hours after it.
 
 Exit codes: 0 success, 1 unknown job or the request failed, 2 invalid usage.`)
 	at := c.flags.instant("at", "Explain only the firing at this `TIME`, in RFC 3339 form or as the tables show it.")

@@ -12,9 +12,9 @@ import (
 	"github.com/nikolalohinski/gonja/v2/parser"
 )
 
-// maxFrames bounds the stack of a template, because Go cannot recover from an overflow. It allows some hundred
+// maxFrames bounds the stack of a template, because Go cannot recover from an overflow. It allows about 300
 // nested calls, like Jinja2.
-const maxFrames = 10_000
+const maxFrames = 5000
 
 var errTooDeep = errors.New("a macro, block or recursive loop calls itself without end")
 
