@@ -21,7 +21,6 @@ func (p *planner) due() {
 	if p.Timetable == 0 && t.Sum == Never.Sum {
 		return // there is nothing to remember
 	}
-	p.enrol()
 	if p.regroup(); p.Timetable != t.Sum {
 		p.changeTimetable()
 	}

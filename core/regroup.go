@@ -1,13 +1,14 @@
 package core
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
 
 // enrol lists the jobs of the chain. For one that joins it, it notes the newest firing so far: the history may have
-// dropped the older ones by the time the backlog reaches them.
-func (p *planner) enrol() {
+// dropped the older ones by the time the backlog reaches them. It returns the members that have left.
+func (p *planner) enrol() (gone []string) {
 	had := p.had()
 	p.Members = nil
 	for _, j := range p.chain.Jobs {
@@ -24,9 +25,11 @@ func (p *planner) enrol() {
 			newest = p.Now
 		}
 		p.Members = append(p.Members, Member{j.Name, newest})
+		delete(had, j.Name)
 	}
 	// Two nodes that list the jobs in different orders must not keep overwriting each other's state.
 	slices.SortFunc(p.Members, func(a, b Member) int { return strings.Compare(a.Job, b.Job) })
+	return slices.Sorted(maps.Keys(had))
 }
 
 // had returns Member.Had by job.
@@ -56,10 +59,10 @@ func (p *planner) overtaken(r *Round, j *Job) bool {
 		slices.ContainsFunc(p.Handled(p.chain.Key, r.Firing+1, j.Name), func(s Span) bool { return s.First > r.Firing })
 }
 
-// regroup records the firings that first jobs leave behind when they leave the chain or are disabled. Their next
+// regroup records the firings that jobs leave behind when they leave the chain, or first jobs are disabled. Their next
 // state begins when they were loaded.
 func (p *planner) regroup() {
-	left := p.firsts()
+	left, gone := p.firsts(), p.enrol()
 	p.Firsts = nil
 	for _, j := range p.chain.firsts() {
 		if !j.Disabled {
@@ -69,7 +72,7 @@ func (p *planner) regroup() {
 	if slices.Sort(p.Firsts); len(p.Firsts) == 1 && p.Firsts[0] == Name(p.chain.Key) {
 		p.Firsts = nil
 	}
-	if slices.Equal(left, p.firsts()) {
+	if len(gone) == 0 && slices.Equal(left, p.firsts()) {
 		return
 	}
 	for r, w := range p.all() { // as a step, it would have no outcome in a round that never begins
@@ -77,9 +80,13 @@ func (p *planner) regroup() {
 			w.Result, w.Cause = Missed, Changed
 		}
 	}
+	stays := func(job string) bool { return slices.Contains(p.firsts(), job) }
+	if len(p.chain.Jobs) > 0 && slices.ContainsFunc(left, stays) { // else the rounds never begin, and their steps have no outcome
+		left = slices.Compact(slices.Sorted(slices.Values(slices.Concat(left, gone))))
+	}
 	pending := p.pending(min(max(p.Loaded, p.Outvoted(p.chain.Key)), p.Now))
 	for _, job := range left {
-		for i := 0; i < len(pending) && !slices.Contains(p.firsts(), job); i++ {
+		for i := 0; i < len(pending) && !stays(job); i++ {
 			p.recordFor(job, pending[i], 0, Missed, Changed)
 		}
 	}

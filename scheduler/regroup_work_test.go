@@ -309,3 +309,19 @@ func TestMissOfAJobThatJoinsAChainAdmitsARun(t *testing.T) {
 		equal(t, "reason", []string{h.Decisions("j")[1].Reason}, []string{movedText})
 	})
 }
+
+// Its own state begins with the reload, and the round of the chain begins without it.
+func TestStepThatLeavesAChainRecordsThePendingFiring(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		co, dump := newFakeCoordinator(leading()), testJob(t, "dump", everyHour, leader)
+		h.begin(true, co, dump, testJob(t, "j", everyHour, leader, after("dump")))
+		wait(time.Hour - time.Second)
+		co.set(cutOff())
+		wait(5 * time.Second)
+		h.Apply(Plan{Elect: true, Jobs: []*Job{dump, testJob(t, "j", everyHour, leader)}})
+		co.set(leading())
+		wait(time.Hour)
+		equal(t, "dump", h.firings("dump"), []string{"01:00/1", "02:00/1"})
+		equal(t, "hours without a record", unaccounted(h, "j", 1, 2), nil)
+	})
+}
