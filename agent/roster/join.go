@@ -67,7 +67,8 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 		id.Token = hash(a.Token.Secret)
 	}
 	cert := id.certificate()
-	defer answerProbes(a.Port, cert)()
+	closePort := sync.OnceFunc(answerProbes(a.Port, cert))
+	defer closePort()
 	var signers atomic.Pointer[[]byte]
 	ask := func(to contact, commit bool) (*message, error) {
 		ctx, cancel := context.WithTimeout(ctx, changeTimeout+2*exchangeTimeout)
@@ -109,6 +110,7 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	if err != nil {
 		return nil, err
 	}
+	closePort() // a running agent binds it as soon as it finds the roster
 	id.Roster = answer.Roster
 	via := cmp.Or(id.Roster.byKey(member.Key), new(Member))
 	return &Admission{id, *via, answer.JobSet, answer.Distribution, unchecked, *cmp.Or(signers.Load(), new([]byte))}, a.Save(id)

@@ -202,6 +202,25 @@ func TestInterruptedJoin(t *testing.T) {
 	}
 }
 
+// A running agent listens as soon as the identity has a roster.
+func TestJoinFreesThePortFirst(t *testing.T) {
+	f := newFounder(t)
+	a := f.applicant(f.invite("b"))
+	a.Save = func(id *Identity) error {
+		if id.Roster == nil {
+			return nil
+		}
+		port, err := net.Listen("tcp", a.Address)
+		if err != nil {
+			return err
+		}
+		return port.Close()
+	}
+	if _, err := a.Join(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
+
 // What others than members can get from the port.
 func TestStrangers(t *testing.T) {
 	f := newFounder(t)
