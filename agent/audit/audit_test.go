@@ -206,6 +206,13 @@ func TestAudit(t *testing.T) {
 			w.remove(6, 9)
 			w.run("tick", 6, "a").Repeat = at(15)
 		}},
+		{"a reload just before a stop", "13 map[ran:13]", func(w *world) {
+			w.load(5.5, "", every(2), "a", "b", "c")
+			w.load(5.501, Stopped, every(2), "a", "b", "c")
+			w.load(12.5, Started, every(2), "a", "b", "c")
+			w.progress.Since = at(5.5)
+			w.records["tick"] = slices.DeleteFunc(w.records["tick"], func(r Record) bool { return r.Last.After(at(5)) && r.Last.Minute()%2 == 1 })
+		}},
 		{"a leader with another schedule", "18 map[not judged:2 ran:18]", func(w *world) {
 			w.load(5.5, "", every(2), "c")
 			w.load(10.5, "", every(1), "c")

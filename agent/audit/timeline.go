@@ -116,6 +116,9 @@ func (s *scope) read(loads []Load, now time.Time) (tenures []tenure) {
 			} else if next.Event == Fresh && next.Origin == l.Origin {
 				s.fresh = append(s.fresh, span{l.At.Unix(), next.At.Unix()})
 			}
+			if next.Event == Stopped { // the last set applies to the downtime, however briefly it was in force
+				to = max(to, from)
+			}
 		}
 		if l.Event == Started || l.Event == Fresh || i > 0 && l.Set != loads[i-1].Set {
 			s.starts = append(s.starts, from)
