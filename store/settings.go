@@ -220,12 +220,13 @@ func (v *Setting) follow(ctx context.Context) {
 		case <-stale:
 		case <-again:
 		}
-		if !v.exists() {
-			continue
+		var err error
+		exists, began := v.exists(), time.Now()
+		if exists {
+			_, err = v.Update(ctx, nil)
 		}
 		// All nodes read at the same moment, and may abort each other. So a failure is followed by the whole pause.
-		began := time.Now()
-		if _, err := v.Update(ctx, nil); err != nil {
+		if err != nil {
 			pause = min(max(2*pause, rereadMin, rereadFactor*time.Since(began)), rereadMax)
 			stale, again = nil, time.After(rand.N(pause)) //nolint:gosec // no secret
 		} else {
