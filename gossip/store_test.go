@@ -184,7 +184,9 @@ func (n *storeNode) exact(old, value string) {
 // has reports whether the node's acceptor has a value of the key "k".
 func (n *storeNode) has(value string) (ok bool) {
 	n.inside(func(r *Replica) {
-		ok = slices.ContainsFunc(r.node.Snapshot().Cells, func(c register.Cell) bool { return c.Key == "k" && string(c.Value) == value })
+		ok = slices.ContainsFunc(r.node.Snapshot().Cells, func(c register.Cell) bool {
+			return c.Key == "k" && c.Ballot != register.Ballot{} && string(c.Value) == value // a promise has no value
+		})
 	})
 	return ok
 }
