@@ -71,7 +71,6 @@ func workload(s setup) []job {
 	}
 	for i := range jobs {
 		j := &jobs[i]
-		j.Edited = s.edit && (j.After != nil || j.Name == firstStep || j.Name == movingJob)
 		j.Policy, j.Deadline = cmp.Or(j.Policy, judge.Leader), cmp.Or(j.Deadline, 5*second)
 	}
 	return jobs

@@ -72,9 +72,7 @@ type Job struct {
 	After    []string
 	AllDone  bool // triggerRule
 	Approval bool
-	// Edited: reloads add steps before it, or move it to another chain. It follows After in each version.
-	Edited bool
-	Joins  string // the first job that it follows in some versions, in place of its Period
+	Joins    string // the first job that it follows in some versions, in place of its Period
 
 	MaxSinceSuccess time.Duration // of its sla; 0 for none
 	Broken          bool          // it fails until that has been reported to onLate
@@ -108,7 +106,7 @@ const (
 	Freeze    Kind = "freeze"     // SIGSTOP for the agent
 	Cut       Kind = "cut"        // the nodes lose some of their links to other nodes or the store
 	StoreDown Kind = "store-down" // SIGSTOP for the store
-	Reload    Kind = "reload"     // an unrelated job is added or removed, or those with Job.Edited change, node by node
+	Reload    Kind = "reload"     // an unrelated job is added or removed, or chains are edited, node by node
 	Stall     Kind = "stall"      // not injected: the machine was too busy to run the checker on time
 )
 
