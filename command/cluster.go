@@ -183,7 +183,7 @@ func printHeadline(e Env, cluster *api.Cluster) {
 		{"Leader", leaderText(cluster)},
 	}
 	for _, d := range cluster.Drained {
-		rows = append(rows, [2]string{"Drained", drainText(d)})
+		rows = append(rows, [2]string{"Drained", drainText(cluster, d)})
 	}
 	for _, text := range conflicts(cluster) {
 		rows = append(rows, [2]string{"CONFLICT", text})

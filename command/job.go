@@ -37,7 +37,7 @@ func printJobs(e Env, jobs []api.Job) {
 		if !j.Enabled {
 			disabled++
 		}
-		rows[i] = []string{j.Name, j.Schedule, zoneText(&j), stateText(&j), runText(j.LastRun, e.Now()), j.ClusterPolicy, ownerText(&j, "-")}
+		rows[i] = []string{j.Name, j.Schedule, zoneText(&j), stateText(&j, e.Now()), runText(j.LastRun, e.Now()), j.ClusterPolicy, ownerText(&j, "-")}
 	}
 	e.printf("%s, %d running, %d disabled\n\n", count(len(jobs), "job"), running, disabled)
 	table(e.Stdout, []string{"JOB", "SCHEDULE", "ZONE", "STATE", "LAST RUN", "POLICY", "OWNER"}, rows, "POLICY", "OWNER")
@@ -62,7 +62,7 @@ func printJob(e Env, job *api.Job) {
 		{"Schedule", job.Schedule + textIf(len(job.After) == 0, " in zone "+zoneText(job))},
 		{"Command", job.Command},
 		{"Captures", cmp.Or(join(", ", textIf(job.CaptureStdout, "standard output"), textIf(job.CaptureStderr, "standard error")), "nothing")},
-		{"State", stateText(job)},
+		{"State", stateText(job, e.Now())},
 	}, each(job.RunningOn, runningRow)...)
 	add := func(name, value string) {
 		if value != "" {

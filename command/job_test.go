@@ -202,8 +202,21 @@ func TestSecondsText(t *testing.T) {
 // A job due within a second is shown as "due now", not "in 0 second".
 func TestStateTextOfWhatIsDue(t *testing.T) {
 	for in, want := range map[float64]string{-1: "due now", 0.4: "due now", 1: "due in 1 second", 90: "due in 90 seconds"} {
-		if got := stateText(&api.Job{Enabled: true, ScheduledIn: &in}); got != want {
+		if got := stateText(&api.Job{Enabled: true, ScheduledIn: &in}, noon); got != want {
 			t.Errorf("%v gives %q, want %q", in, got, want)
 		}
+	}
+}
+
+func TestPendingRetryIsShown(t *testing.T) {
+	failed := api.Run{Outcome: api.OutcomeFailure, FinishedAt: api.At(noon), RetryAt: api.At(noon.Add(time.Minute))}
+	job := &api.Job{Enabled: true, ScheduledIn: new(90.0), LastRun: &failed}
+	for now, want := range map[time.Time]string{noon.Add(time.Second): "retry due in 59 seconds", noon.Add(time.Hour): "due in 90 seconds"} {
+		if got := stateText(job, now); got != want {
+			t.Errorf("at %v: %q, want %q", now, got, want)
+		}
+	}
+	if got := factsOf(&api.Why{Runs: []api.Run{failed}})[0].reason; !strings.Contains(got, "retry due at "+instantText(failed.RetryAt)) {
+		t.Errorf("why: %q", got)
 	}
 }

@@ -15,7 +15,7 @@ import (
 func jobNames(jobs []api.Job) []string { return each(jobs, func(j api.Job) string { return j.Name }) }
 
 // stateText describes a job's current state or its next firing.
-func stateText(j *api.Job) string {
+func stateText(j *api.Job, now time.Time) string {
 	switch {
 	case j.Waiting != "" && len(j.PIDs)+len(j.RunningOn) == 0:
 		return "waiting for a slot of " + strings.Join(j.Uses, ", ")
@@ -31,6 +31,8 @@ func stateText(j *api.Job) string {
 		return "owes " + count(int(j.Owed.Count), "firing")
 	case j.Paused != nil:
 		return "paused" + textIf(j.Paused.Everywhere, " on all nodes") + prefixed(" until ", instantText(j.Paused.Until))
+	case j.LastRun != nil && j.LastRun.RetryAt.After(now):
+		return "retry " + dueText(j.LastRun.RetryAt.Sub(now).Seconds())
 	case len(j.After) > 0:
 		return "waiting for the next round"
 	case j.ScheduledIn != nil:

@@ -260,7 +260,7 @@ func clusterRows(c *api.Cluster) [][2]string {
 		}), ", ")})
 	}
 	for _, d := range c.Drained {
-		rows = append(rows, [2]string{"Drained", drainText(d)})
+		rows = append(rows, [2]string{"Drained", drainText(c, d)})
 	}
 	return rows
 }

@@ -58,8 +58,9 @@ func factsOf(why *api.Why) (facts []fact) {
 		return instantText(firing)
 	}
 	attempt := func(n int) string { return textIf(n > 1, fmt.Sprint(" (attempt ", n, ")")) }
-	for _, r := range why.Runs {
-		facts = append(facts, fact{r.FinishedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), r.Outcome + attempt(r.Attempt), r.Node, reasonText(&r)})
+	for i, r := range why.Runs {
+		retry := textIf(i == len(why.Runs)-1 && len(why.Running) == 0, prefixed("retry due at ", instantText(r.RetryAt)))
+		facts = append(facts, fact{r.FinishedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), r.Outcome + attempt(r.Attempt), r.Node, join("; ", reasonText(&r), retry)})
 	}
 	for _, m := range why.Missed {
 		recorded[m.Firing.Unix()] = true
