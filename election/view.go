@@ -82,7 +82,7 @@ type View struct {
 	electorate          []string // {me} ∪ eligible ∪ unconfirmed contenders without stopping nodes
 	availableElectorate []string // {me} ∪ mutual ∪ available contenders without stopping nodes
 	twins               []twin   // lower instances of this node's name
-	settled             bool
+	converged, settled  bool
 	astray              bool // it hands over like a stopping node, because its clock is wrong
 	unconfirmedMutual   bool // a mutual peer has not reported a quorum
 	conflicts           Conflicts
@@ -94,7 +94,7 @@ func NewView(s State) *View {
 	v := &View{state: s}
 	if s.Lease != nil {
 		v.size, v.claimSize, v.quorum = 1, 1, 1
-		v.settled = true
+		v.converged, v.settled = true, true
 		return v
 	}
 	v.size, v.claimSize = s.sizes()
@@ -102,7 +102,8 @@ func NewView(s State) *View {
 	v.astray = !s.Stopping && s.skewedPeers() >= v.quorum
 	v.state.Stopping = s.Stopping || v.astray || s.Barred != ""
 	v.conflicts, v.twins, v.tags = findConflicts(&s, v.size), s.twins(), s.tagsByNode()
-	v.settled = !s.Hold && s.converged()
+	v.converged = s.converged()
+	v.settled = v.converged && !s.Hold
 	v.computeSets(s.mutualPeers(v.size))
 	return v
 }
@@ -249,8 +250,10 @@ func (v *View) JobSetsAhead() int {
 	return len(ahead)
 }
 
-// Settled reports whether the view has converged since its manager started. PreferLeader jobs wait for
-// that.
+// Converged reports whether the view has taken in all peers since its manager started.
+func (v *View) Converged() bool { return v.converged }
+
+// Settled reports whether the view has converged, and no State.Hold applies. PreferLeader jobs wait for that.
 func (v *View) Settled() bool { return v.settled }
 
 // Conflict reports whether any conflict pauses Leader jobs.

@@ -614,3 +614,40 @@ func TestReturningMajorityHoldsNoJobBeyondItsDeadline(t *testing.T) {
 		equal(t, "starts", h.firings("j"), []string{"00:01/1"})
 	})
 }
+
+// After a change of the members, the view is on hold for PreferLeader jobs.
+func TestLeaderJobsDoNotWaitForAHold(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		co := newFakeCoordinator(leading())
+		h.begin(true, co, testJob(t, "j", "1 * * * *", leader))
+		wait(59 * time.Second)
+		co.set(cutOff())
+		wait(900 * time.Millisecond)
+		held := leading().State()
+		held.Hold = true
+		co.set(election.NewView(held))
+		wait(5 * time.Second)
+		equal(t, "starts", h.runner.of("j"), []string{"00:01:00"})
+	})
+}
+
+// The owner has lost its disk, so the record of the start comes from a peer, after the state.
+func TestWipedOwnerAwaitsTheStartOfALostRun(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.lasts("j", time.Hour)
+		c.begin(testJob(t, "j", "1 0 * * *", leader))
+		wait(61 * time.Second)
+		started := c.b.history.Running("j")[0].ID
+		c.cut(c.a)
+		wiped := c.node("a", history.NewMemory())
+		wiped.roles.roster.GoneAfter = 10_000
+		c.locked(func() { c.a, c.apart = wiped, []*harness{wiped} }) // it reaches the store, but gets no records
+		wiped.begin(true, wiped.co, c.jobs...)
+		wait(11500 * time.Millisecond)
+		c.cut()
+		wait(time.Minute)
+		if runs := wiped.history.ClusterRuns("j", 10); len(runs) != 1 || runs[0].Outcome != history.Lost || runs[0].ID != started {
+			t.Errorf("records of %s: %+v", started, runs)
+		}
+	})
+}

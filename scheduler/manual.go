@@ -190,6 +190,7 @@ func (s *supervisor) route(q *core.Request, e *entry) error {
 		return &NotStartedError{"no majority has the jobs of this node, so another state may have run this firing; -again runs it anyway"}
 	case c.lane != shared, e.job.limited():
 	case d.roles.reachable && (!d.stores.stalled || e.job.ConcurrencyPolicy == Forbid): // a slow store still knows what runs
+	case q.Action == core.StartJob && e.job.ConcurrencyPolicy == Forbid && time.Since(d.roles.lost) < silentAfter: // and so does one that is back soon
 	case q.Action == core.Backfill && !q.Again:
 		return &NotStartedError{"it is not known whether another node has run this firing: " + d.stores.trouble() + "; -again runs it anyway"}
 	case q.Firing != 0 && len(c.members) > 1 && !c.mayBeAlone():

@@ -101,3 +101,24 @@ func TestForbidRefusesAStartBesideAPeerWithoutAMajority(t *testing.T) {
 		must(t, err)
 	})
 }
+
+// All nodes reconnect after a change of the members.
+func TestForbidWaitsOutAGapInTheMajority(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.lasts("j", 10*time.Minute)
+		c.begin(testJob(t, "j", atOne, leader, concurrency(Forbid)))
+		wait(61 * time.Minute)
+		c.cut(c.b)
+		wait(time.Millisecond)
+		time.AfterFunc(time.Second, func() { c.cut() })
+		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err == nil || !strings.Contains(err.Error(), "still running on a") {
+			t.Errorf("in a gap: %v", err)
+		}
+		c.cut(c.b)
+		wait(time.Millisecond)
+		asked := time.Now()
+		if _, err := c.b.Dispatcher.StartJob(t.Context(), "j", 0); err != nil || time.Since(asked) > silentAfter+time.Second {
+			t.Errorf("in a partition, after %v: %v", time.Since(asked), err)
+		}
+	})
+}

@@ -94,9 +94,14 @@ func (s *scribe) publish(o core.Outcome) {
 	}
 }
 
-// inherit publishes an outcome later, so that the record of an earlier owner can arrive and prevent a second report.
+// inherit publishes an outcome later, so that another node's record of it can arrive and prevent a second one.
 func (s *scribe) inherit(o core.Outcome) {
 	s.postpone(published{Outcome: o, since: time.Now(), inherited: true})
+}
+
+// lacksStart reports whether an outcome is a lost run whose start only other nodes may have recorded.
+func (s *scribe) lacksStart(o core.Outcome) bool {
+	return o.Cause == core.Unheard && o.Holder != s.d.me && s.recordOf(o) == nil
 }
 
 // postpone queues an outcome for deliver. All wait equally long, so the queue stays in order.

@@ -28,6 +28,7 @@ type roles struct {
 	view      *election.View
 	heard     map[core.Holder]string // with this node
 	reachable bool                   // the shared store answers
+	lost      time.Time              // when it last stopped answering
 	leads     bool
 	outvoted  core.Time // see core.Cluster
 	stale     bool      // the roles of the jobs must be computed again
@@ -346,11 +347,14 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	if isOutvoted(r.view) {
 		r.outvoted = millis(d.now().Add(-time.Second)) // that may have ended a moment ago
 	}
+	if r.reachable && !reachable {
+		r.lost = time.Now()
+	}
 	r.stale = r.stale || view != r.view || reachable != r.reachable
 	r.view, r.reachable = view, reachable
 	if !r.returned.IsZero() {
 		waited := time.Since(r.returned)
-		if view == nil || view.Settled() && synced || waited >= pausesWait || time.Until(r.waitEnds) <= 0 {
+		if view == nil || view.Converged() && synced || waited >= pausesWait || time.Until(r.waitEnds) <= 0 {
 			r.returned, r.stale = time.Time{}, true
 		} else if sleep = pausesWait / 100; waited >= pausesWait/4 && !r.hurried {
 			r.hurried, r.stale = true, true

@@ -88,7 +88,7 @@ func (s *stores) carryOut() time.Duration {
 	for {
 		e := d.loop.Ready(d.clock.reading())
 		for _, o := range e.Publish {
-			if e.Inherited[o] && laneOf(o.Chain) == shared {
+			if laneOf(o.Chain) == shared && (e.Inherited[o] || d.outcomes.lacksStart(o)) {
 				d.outcomes.inherit(o)
 			} else {
 				d.outcomes.publish(o)
