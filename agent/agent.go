@@ -93,7 +93,7 @@ func New(opts Options) (*Agent, error) {
 		return nil, err
 	}
 	seen := watch.Stamps{}
-	cfg, diags := loadAtStart(opts, seen)
+	cfg, diags := loadAtStart(opts, previous, seen)
 	if cfg == nil {
 		return nil, diags.Errors()
 	}

@@ -30,10 +30,14 @@ func storedFiles(dataDir string) (*config.Bundle, error) {
 
 // loadAtStart is Load for a new agent. If only the applied files keep the configuration from loading, it returns
 // one without them beside the errors: the version that repairs them can reach a running agent only.
-func loadAtStart(opts Options, seen watch.Stamps) (*config.Config, config.Diagnostics) {
+// previous may be nil.
+func loadAtStart(opts Options, previous *handover, seen watch.Stamps) (*config.Config, config.Diagnostics) {
 	s, applied := sources(opts), false
 	s.Reading = seen.Add
 	s.Applied = func(dataDir string) (*config.Bundle, error) {
+		if previous != nil {
+			dataDir = previous.DataDir
+		}
 		files, err := apply.Stored(dataDir)
 		applied = files != nil || err != nil
 		return files, err

@@ -46,7 +46,8 @@ type handover struct {
 	History   *history.Dump       `json:"history,omitempty"` // nil with a data directory
 }
 
-// Check returns why an agent with these options could not take over from a running one, or nil.
+// Check returns why an agent with these options could not take over from a running one, or nil. opts.DataDir is the
+// directory that the running one uses: only a restart changes it.
 func Check(opts Options) error {
 	cfg, diags := Load(opts)
 	if diags.HasErrors() {
@@ -59,7 +60,7 @@ func Check(opts Options) error {
 	if _, err := httpapi.NewSettings(cfg.Web, node); err != nil {
 		return fmt.Errorf("web: %w", err)
 	}
-	switch dir, c := opts.dataDir(cfg), cfg.Cluster; {
+	switch dir, c := opts.DataDir, cfg.Cluster; {
 	case dir == "" && cfg.Apply != nil:
 		return errApplyNeedsDataDir
 	case dir != "" && c != nil && c.Gossip != nil && c.ElectLeader:
@@ -78,6 +79,9 @@ func Check(opts Options) error {
 
 // Logger returns the log of the agent.
 func (a *Agent) Logger() hclog.Logger { return a.log }
+
+// DataDir returns the data directory in use; "" if there is none.
+func (a *Agent) DataDir() string { return a.dataInUse }
 
 // AwaitReports waits up to three seconds for a moment without pending reports. A handover interrupts
 // deliveries, and the next agent repeats them.

@@ -119,7 +119,7 @@ func (p *agentProcess) prepareUpgrade(ctx context.Context) (*os.File, error) {
 	defer cancel()
 	o := p.options
 	args := []string{"agent", "-check-handover=" + strconv.Itoa(agent.HandoverFormat), "-dev=" + strconv.FormatBool(o.Dev),
-		"-data-dir=" + o.DataDir, "-node-name=" + o.NodeName, "-log-level=" + o.LogLevel, "-log-format=" + o.LogFormat}
+		"-data-dir=" + p.DataDir(), "-node-name=" + o.NodeName, "-log-level=" + o.LogLevel, "-log-format=" + o.LogFormat}
 	for _, dir := range o.ConfigDirs {
 		args = append(args, "-config-dir="+dir)
 	}

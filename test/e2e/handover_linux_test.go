@@ -286,11 +286,13 @@ func TestUpgradeInPlaceIsRefused(t *testing.T) {
 	link := s.installAs(a.Node)
 	a.begin()
 	a.launch("long")
+	a.WriteFile("signers", testutil.PublicKeys(t, testutil.SSHKey(t, "anna")))
 	type refusal struct{ program, config, why string }
 	cases := []refusal{
 		{"/nonexistent", "", "no such file or directory"},
 		{"/bin/true", "", "that program is not yacron2"},
 		{testcluster.Binary(t), "surprise: 1\n", "more.yaml:1"},
+		{testcluster.Binary(t), fmt.Sprintf("dataDir: %s\napply: {signers: signers, cluster: c}\n", t.TempDir()), "restart the agent"},
 	}
 	if !testing.Short() {
 		cases = append(cases, refusal{testcluster.ReleasedBinary(t), "", "restart the agent instead"})
