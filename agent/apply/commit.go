@@ -24,9 +24,12 @@ const (
 	switchLimit = 10 * time.Second
 )
 
+// ErrUnconfirmed means that the cluster may or may not have taken a version.
+var ErrUnconfirmed = errors.New("it is not known")
+
 // Apply checks a version on all reachable nodes, commits it, and waits until they have switched. A failed check is
-// no error. Nothing has changed after ErrDisabled, ErrInvalid, ErrUntrusted or ErrConflict; any other error says
-// whether something may have.
+// no error. Errors include ErrDisabled, ErrInvalid, ErrUntrusted and ErrConflict. Only after ErrUnconfirmed may
+// something have changed.
 func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error) {
 	v, err := n.admit(b)
 	if err == nil {
@@ -164,7 +167,7 @@ func (n *Node) commit(s *bundle.Signed) error {
 	later, _ := n.shelf.get(h.Hash) // may follow an attempt whose result was lost
 	switch {
 	case err != nil:
-		return fmt.Errorf("it is not known whether version %d was applied; all nodes will have it, or none: %w", s.Version, err)
+		return fmt.Errorf("%w whether version %d was applied; all nodes will have it, or none: %w", ErrUnconfirmed, s.Version, err)
 	case h.Hash == s.Hash, later.Signed != nil && later.Previous == s.Hash:
 		return nil
 	case h.precedes(s):

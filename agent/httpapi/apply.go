@@ -57,18 +57,26 @@ func (h *applyRoutes) apply(w response, r *http.Request) error {
 		return &statusError{status: http.StatusForbidden, text: err.Error()}
 	case errors.Is(err, apply.ErrConflict), errors.Is(err, apply.ErrDisabled):
 		return conflict(err.Error())
+	case errors.Is(err, apply.ErrUnconfirmed):
+		h.actions.record(r, applyAction(b), err)
+		fallthrough
 	case err != nil:
 		return unavailable(err.Error())
 	case !result.Applied:
 		return w.jsonStatus(http.StatusUnprocessableEntity, result)
 	}
-	signed, _ := bundle.Parse(b) // Apply has checked it
+	h.actions.record(r, applyAction(b), nil)
+	return w.json(result)
+}
+
+// applyAction describes a version that Apply has checked.
+func applyAction(b api.Bundle) api.Action {
+	signed, _ := bundle.Parse(b)
 	detail := fmt.Sprintf("version %d, signed by %s", signed.Version, signed.Fingerprint())
 	if signed.Note != "" {
 		detail += ": " + signed.Note
 	}
-	h.actions.record(r, api.Action{Action: "apply", Detail: detail}, nil)
-	return w.json(result)
+	return api.Action{Action: "apply", Detail: detail}
 }
 
 // version serves a version with its files, which may contain secrets.
