@@ -9,7 +9,6 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
-	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
@@ -19,7 +18,6 @@ import (
 // clusterRoutes show the cluster and drain its nodes.
 type clusterRoutes struct {
 	local        localNode
-	members      *roster.Node
 	drains       *drain.List
 	history      History
 	records      Records
@@ -34,7 +32,7 @@ func (h *clusterRoutes) cluster(w response, r *http.Request) error {
 	if c.Enabled {
 		c.Certificates, c.Troubles = h.certificates(), h.local.cluster.Troubles()
 		c.Drained = h.apiDrains(r)
-		addRoster(&c, h.members.Status())
+		addRoster(&c, h.local.members.Status())
 		if h.loaded().Failure != nil {
 			c.Troubles = append(c.Troubles, "the last reload failed, and the previous configuration stays in effect: run yacron2 reload to see the errors")
 		}
@@ -183,8 +181,8 @@ func (h *clusterRoutes) differences(w response, r *http.Request) error {
 			}
 		}
 	}
-	for _, m := range h.members.Status().Members {
-		if h.members.Outside(m.Name) && m.JobSet != "" && m.JobSet != h.local.config().JobSetID && len(answer) < maxCompared {
+	for _, m := range h.local.members.Status().Members {
+		if h.local.members.Outside(m.Name) && m.JobSet != "" && m.JobSet != h.local.config().JobSetID && len(answer) < maxCompared {
 			answer = append(answer, api.Differences{Node: m.Name})
 		}
 	}

@@ -118,6 +118,7 @@ type localNode struct {
 	name    func() string
 	config  func() *config.Config
 	cluster Cluster
+	members *roster.Node
 }
 
 // view returns the newest view of the cluster; nil without one.

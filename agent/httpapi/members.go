@@ -31,7 +31,6 @@ func addRoster(c *api.Cluster, s roster.Status) {
 // memberRoutes change the members of a cluster.
 type memberRoutes struct {
 	local   localNode
-	members *roster.Node
 	actions actionLog
 	ready   func() error
 	reload  func(context.Context) error
@@ -65,7 +64,7 @@ func (h *memberRoutes) invite(r *http.Request, q api.InviteRequest) (any, api.Ac
 		_ = h.reload(r.Context()) // the file of "cluster init" may be a moment old; Invite reports a missing one
 	}
 	seconds := min(max(cmp.Or(q.TTL, time.Hour.Seconds()), 0), roster.MaxTTL.Seconds()+1)
-	token, expires, behind, err := h.members.Invite(r.Context(), q.Name, time.Duration(seconds*float64(time.Second)), q.Replace)
+	token, expires, behind, err := h.local.members.Invite(r.Context(), q.Name, time.Duration(seconds*float64(time.Second)), q.Replace)
 	action := api.Action{Action: "invite", Target: q.Name}
 	if q.Replace {
 		action.Action = "replace"
@@ -74,7 +73,7 @@ func (h *memberRoutes) invite(r *http.Request, q api.InviteRequest) (any, api.Ac
 }
 
 func (h *memberRoutes) invitations(w response, _ *http.Request) error {
-	open, err := h.members.Invitations()
+	open, err := h.local.members.Invitations()
 	if err != nil {
 		return conflict(err.Error())
 	}
@@ -86,16 +85,16 @@ func (h *memberRoutes) invitations(w response, _ *http.Request) error {
 }
 
 func (h *memberRoutes) revoke(r *http.Request, q api.RevokeRequest) (any, api.Action, error) {
-	return struct{}{}, api.Action{Action: "revoke", Target: q.Name}, h.members.Revoke(r.Context(), q.Name)
+	return struct{}{}, api.Action{Action: "revoke", Target: q.Name}, h.local.members.Revoke(r.Context(), q.Name)
 }
 
 func (h *memberRoutes) remove(r *http.Request, q api.RemoveRequest) (any, api.Action, error) {
-	behind, err := h.members.Remove(r.Context(), q.Name, q.Force)
+	behind, err := h.local.members.Remove(r.Context(), q.Name, q.Force)
 	return api.Removal{Behind: behind}, api.Action{Action: "remove", Target: q.Name}, err
 }
 
 func (h *memberRoutes) recover(r *http.Request, q api.RecoverRequest) (_ any, action api.Action, _ error) {
-	survivors, lost, err := h.members.Recover(r.Context(), q.Keep)
+	survivors, lost, err := h.local.members.Recover(r.Context(), q.Keep)
 	if len(q.Keep) > 0 {
 		action = api.Action{Action: "recover", Detail: "without " + strings.Join(lost, ", ")}
 	}

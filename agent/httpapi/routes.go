@@ -9,7 +9,7 @@ import (
 
 // routes lists every route of the API. Each group of routes gets only the components that it needs.
 func routes(c Config) router {
-	d, local, answers := c.Dispatcher, localNode{c.Node, c.Current, c.Cluster}, newLargeResponses()
+	d, local, answers := c.Dispatcher, localNode{c.Node, c.Current, c.Cluster, c.Members}, newLargeResponses()
 	actions := actionLog{c.Logger, c.Actions}
 	streams := streams{make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2)), c.Logger}
 	jobs := &jobRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, answers: answers}
@@ -17,8 +17,8 @@ func routes(c Config) router {
 	pauses := &pauseRoutes{local: local, dispatcher: d, history: c.History, records: c.Records, actions: actions, events: c.Events}
 	runs := &runRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, records: c.Records, streams: streams}
 	records := &archiveRoutes{archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger}
-	cluster := &clusterRoutes{local: local, members: c.Members, drains: c.Drains, history: c.History, records: c.Records, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
-	members := &memberRoutes{local: local, members: c.Members, actions: actions, ready: c.Ready, reload: c.Reload}
+	cluster := &clusterRoutes{local: local, drains: c.Drains, history: c.History, records: c.Records, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
+	members := &memberRoutes{local: local, actions: actions, ready: c.Ready, reload: c.Reload}
 	applied := &applyRoutes{local: local, versions: c.Apply, actions: actions, log: c.Logger}
 	node := &nodeRoutes{dispatcher: d, archive: c.Archive, answers: answers, local: local, durable: c.Durable, ready: c.Ready, certificates: c.Certificates, scrape: c.Metrics, log: c.Logger}
 	loading := &configRoutes{local: local, actions: actions, loaded: c.Loaded, reload: c.Reload}

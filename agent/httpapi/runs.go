@@ -33,6 +33,9 @@ func scopedRuns(local localNode, records History, cluster bool) jobRuns {
 			}
 		}
 	}
+	for _, node := range local.members.Outsiders() {
+		reached[node] = true
+	}
 	unknown := view != nil && view.Lease() != nil // the nodes of a lease do not ask each other
 	return jobRuns{History: records, cluster: true, reachable: func(node string) bool { return unknown || reached[node] }}
 }

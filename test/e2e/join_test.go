@@ -144,6 +144,14 @@ func TestNodeWithoutVoteSharesRuns(t *testing.T) {
 		}
 		return nil
 	})
+	a.WriteJobs(testcluster.Job{Name: "own", Schedule: manualOnly, Command: "true"})
+	testcluster.Eventually(t, "the voter sees the run", func() error {
+		job, err := a.Client.AllNodes().Job(t.Context(), "own")
+		if err != nil || len(job.RunningOn) != 1 || job.RunningOn[0].Unreachable {
+			return fmt.Errorf("%+v, %w", job.RunningOn, err)
+		}
+		return nil
+	})
 }
 
 // A node loses its disk and is replaced, and another one moves.
