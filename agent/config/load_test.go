@@ -545,3 +545,11 @@ func TestSuggestionsAreLimited(t *testing.T) {
 		}
 	}
 }
+
+func TestAddressWithAControlCharacterIsRejected(t *testing.T) {
+	for _, address := range []string{"a\nb:1", "a\tb:1", "\x1b[2Ja:1", "[fe80::1%a\x00]:1"} {
+		if _, _, err := splitHostPort(address); err == nil || !strings.Contains(err.Error(), "control character") {
+			t.Errorf("%q: %v", address, err)
+		}
+	}
+}

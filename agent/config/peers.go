@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/yacron2/yacron2/election"
 )
@@ -134,6 +135,8 @@ func splitHostPort(s string) (host string, port int, err error) {
 		return "", 0, errors.New("unexpected URL: " + want)
 	case i < 0:
 		return "", 0, errors.New("missing port: " + want)
+	case strings.ContainsFunc(s, unicode.IsControl):
+		return "", 0, errors.New("unexpected control character: " + want)
 	}
 	host, bracketed := strings.CutPrefix(s[:i], "[")
 	if bracketed {
@@ -148,7 +151,7 @@ func splitHostPort(s string) (host string, port int, err error) {
 	case bracketed:
 	case strings.ContainsRune(host, ':'):
 		return "", 0, errors.New("an IPv6 address needs brackets: write [address]:port")
-	case strings.ContainsAny(host, "[]/ \t@"):
+	case strings.ContainsAny(host, "[]/ @"):
 		return "", 0, errors.New("invalid host: " + want)
 	case host == "":
 		return "", 0, errors.New("missing host: " + want)
