@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -175,6 +176,23 @@ func TestApplyRejects(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", test.b.Statement, err, test.want)
 		}
 	}
+}
+
+// The store fails between the check and the commit.
+func TestApplyIsUnconfirmedOnlyOnceItCommits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newTestNode(t, t.TempDir(), newKey())
+		n.cfg.Try = func(*config.Bundle) (*config.Config, config.Diagnostics) {
+			n.cfg.Settings.SetAlone(false)
+			return &config.Config{}, nil
+		}
+		n.Start()
+		for _, want := range []bool{true, false} {
+			if _, err := n.Apply(t.Context(), n.next(n.key, time.Now(), nil)); err == nil || errors.Is(err, ErrUnconfirmed) != want {
+				t.Errorf("unconfirmed must be %v: %v", want, err)
+			}
+		}
+	})
 }
 
 func TestShelfKeepsTwentyVersions(t *testing.T) {
