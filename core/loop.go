@@ -245,6 +245,17 @@ func (l *Loop) Delivered(outcomes []Outcome) {
 	}
 }
 
+// GiveUp leaves an outcome that was published, but not recorded, to the next owner of its chain. It reports false if
+// this node is still the owner, or the state no longer has the outcome.
+func (l *Loop) GiveUp(o Outcome) bool {
+	u := l.unit(o.Chain)
+	if s, _ := Decode(u.name, u.value); u.chain.ownedBy(l.cluster) || !slices.Contains(s.Outbox, o) {
+		return false
+	}
+	delete(u.published, o)
+	return true
+}
+
 func (l *Loop) key(name string) *key {
 	if name == SlotsKey {
 		return &l.slots.key

@@ -237,6 +237,48 @@ func TestNewOwnerAwaitsTheRecordOfAMiss(t *testing.T) {
 	})
 }
 
+// The job changes its owner twice, and no records arrive. Both new owners wait for that of the first.
+func TestFormerOwnerLeavesAnAwaitedRecordToTheNext(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.begin(testJob(t, "j", "1 0 * * *", leader))
+		wait(time.Second)
+		c.cut(c.nodes()...)
+		wait(2 * time.Minute)
+		c.a.co.set(viewOf("a"))
+		wait(time.Second)
+		c.a.co.set(viewOf("a", "b", "c"))
+		c.b.co.set(viewOf("b", "a"))
+		c.b.co.tell()
+		wait(time.Second)
+		c.b.co.set(viewOf("b"))
+		wait(5 * time.Second)
+		if first, second := c.a.kinds(FiringMissed, "j"), c.b.kinds(FiringMissed, "j"); first != 1 || second != 0 {
+			t.Errorf("%d reports of the first owner, %d of the second", first, second)
+		}
+		c.b.co.set(viewOf("b", "a")) // no other has recorded it after all
+		wait(5 * time.Second)
+		equal(t, "missed", c.b.history.missedOf("j"), []string{"00:01:00 no-quorum"})
+	})
+}
+
+// The others have a majority with the same jobs when this node reaches them, but have not written a state yet.
+func TestNewJobKeepsItsFiringsWhenItsOwnerArrivesLate(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		co := newFakeCoordinator(cutOff())
+		h.begin(true, co, testJob(t, "j", "1 * * * *", leader))
+		wait(3 * time.Minute)
+		arriving := following().State()
+		for i, p := range arriving.Peers { // they have yet to see this node
+			arriving.Peers[i].Members = slices.DeleteFunc(p.Members, func(m election.Member) bool { return m.NodeName == me })
+		}
+		co.set(election.NewView(arriving))
+		wait(10 * time.Millisecond)
+		co.set(leading())
+		wait(time.Minute)
+		equal(t, "missed", h.history.missedOf("j"), []string{"00:01:00 no-quorum"})
+	})
+}
+
 func TestNewOwnerAwaitsTheRecordOfALostRun(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		c.c.lasts("j", 2*time.Minute)

@@ -121,7 +121,9 @@ func (s *scribe) deliver() {
 		p := s.pending[0]
 		s.pending = s.pending[1:]
 		if p.inherited {
-			s.publish(p.Outcome)
+			if !d.roles.reachable || !d.loop.GiveUp(p.Outcome) { // or the next owner would report it at the same time
+				s.publish(p.Outcome)
+			}
 			continue
 		}
 		ran := p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected

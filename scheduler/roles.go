@@ -309,7 +309,8 @@ func isOutvoted(v *election.View) bool {
 		return l.Fresh && l.Holder != "" && !l.Own
 	}
 	return !v.Quorate() && slices.ContainsFunc(v.Peers(), func(p election.Peer) bool {
-		return p.Status.Fresh() && !p.Older && p.DeclaredSize > 0 && len(p.MutualAgreeing)+1 >= election.Quorum(p.DeclaredSize)
+		return p.Status.Fresh() && !p.Older && p.JobSetID != v.JobSetID() && p.DeclaredSize > 0 &&
+			len(p.MutualAgreeing)+1 >= election.Quorum(p.DeclaredSize)
 	})
 }
 
