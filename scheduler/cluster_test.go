@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
@@ -181,6 +183,30 @@ func TestStalledStore(t *testing.T) {
 		equal(t, "missed", append(h.history.missedOf("leader"), h.history.missedOf("prefer")...), []string{"00:01:00 unsettled"})
 		if co.writes > 500 {
 			t.Errorf("%d writes in three minutes", co.writes)
+		}
+	})
+}
+
+// contested is a store in which each update loses to other nodes for two seconds.
+type contested struct{ *fakeCoordinator }
+
+func (c contested) Update(ctx context.Context, keys []string, change store.Change) []error {
+	for range 5 {
+		for _, key := range keys {
+			_, _ = change(key, store.Read{})
+		}
+		delay(ctx, 400*time.Millisecond)
+	}
+	return c.fakeCoordinator.Update(ctx, keys, change)
+}
+
+// While the lease has no holder, all nodes write the states of PreferLeader jobs. The one that wins runs them.
+func TestContestedStoreIsNotStalled(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.begin(true, contested{newFakeCoordinator(heldBy(""))}, testJob(t, "j", "1 * * * *", prefer))
+		wait(2 * time.Minute)
+		if runs := h.history.ClusterRuns("j", 10); len(runs) != 1 || !runs[0].AloneSince.IsZero() {
+			t.Errorf("runs: %+v", runs)
 		}
 	})
 }

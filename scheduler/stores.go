@@ -55,7 +55,7 @@ type stores struct {
 
 	updates  int       // of the shared store, under way
 	granting int       // those that began while this node could grant work
-	waiting  time.Time // since when no update has succeeded; zero: the last one has
+	waiting  time.Time // since when no write is known to have succeeded; zero: the last update has
 	stalled  bool      // for longer than stallLimit
 	failure  error     // of the last update that failed
 }
@@ -147,12 +147,16 @@ func (s *stores) updateShared(keys, more []string) {
 	s.updates, s.granting, s.waiting = s.updates+1, s.granting+granting, cmp.Or(s.waiting, time.Now())
 	d.events.add(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(keys)})
 	d.workers.Go(func() {
+		calls := 0
 		errs := to.Update(d.ctx, keys, func(key string, read store.Read) ([]byte, error) {
 			d.mu.Lock()
 			defer d.mu.Unlock()
 			if l := d.roles.view; l != nil && l.Lease() != nil {
 				if l.Lease().Leading && read.Token == 0 && d.phase == phaseRunning {
 					return nil, errNoLease
+				}
+				if calls++; calls > len(keys) && !l.Lease().Leading { // another node has written first, so the store works
+					s.waiting = time.Now()
 				}
 				read.Token = max(read.Token, 1) // the state has the token of the last leader
 			}
