@@ -61,6 +61,7 @@ type Agent struct {
 	peers        peers // components get its methods before it is filled, but call them only later
 	events       *httpapi.Events
 	reports      reporting.Sender
+	lost         reporting.LostRuns
 	alarms       *alarm.Watcher
 	metrics      *metrics.Metrics
 	web          *httpapi.Server

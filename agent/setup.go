@@ -122,6 +122,9 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 			if e.Chained {
 				a.ledger.Hurry()
 			}
+			if e.Kind == scheduler.ViewChanged {
+				a.reportLost(nil)
+			}
 			a.reports.Observe(e)
 			a.metrics.Observe(e)
 			a.events.Observe(e)

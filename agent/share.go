@@ -70,16 +70,19 @@ func (r *peers) output(job, id string) ([]history.Line, error) {
 }
 
 // reportLost reports the runs that the ledger has declared lost, unless the cluster's states have them. Their
-// entries have no number, unlike those that another node has sent.
+// entries have no number, unlike those that another node has sent. It is also called when the view has changed.
 func (a *Agent) reportLost(news []history.Entry) {
+	var runs []*history.Run
 	for _, e := range news {
-		if e.Number != 0 || e.Run == nil || e.Run.Outcome != history.Lost {
-			continue
+		if e.Number == 0 && e.Run != nil && e.Run.Outcome == history.Lost {
+			runs = append(runs, e.Run)
 		}
-		view := a.coordination.View()
-		status, ok := a.dispatcher.Job(e.Run.Job)
-		if ok && view != nil && (e.Run.Firing.IsZero() || !view.ElectLeader() || status.Job.ClusterPolicy == election.EveryNode) {
-			a.reports.Lost(view, status.Job, e.Run)
+	}
+	for _, run := range a.lost.Take(a.coordination.View, runs...) {
+		cluster := a.config.Load().Cluster
+		status, ok := a.dispatcher.Job(run.Job)
+		if ok && cluster != nil && (run.Firing.IsZero() || !cluster.ElectLeader || status.Job.ClusterPolicy == election.EveryNode) {
+			a.reports.Lost(status.Job, run)
 		}
 	}
 }

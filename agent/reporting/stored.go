@@ -2,6 +2,7 @@ package reporting
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -73,11 +74,28 @@ func (r Sender) storedResult(last *history.Run) *run.Result {
 	return result
 }
 
-// Lost reports a run whose node can no longer do so, if that is this node's task.
-func (r Sender) Lost(view *election.View, job *scheduler.Job, lost *history.Run) {
-	if reportsFor(view, r.Node(), lost.Node) {
-		r.finished(r.storedEvent(job, lost))
+// Lost reports a run whose node can no longer do so.
+func (r Sender) Lost(job *scheduler.Job, lost *history.Run) { r.finished(r.storedEvent(job, lost)) }
+
+// LostRuns keeps the lost runs of other nodes until a view shows whose task their report is. The zero value is
+// ready, and safe for concurrent use.
+type LostRuns struct {
+	mu      sync.Mutex
+	waiting []*history.Run
+}
+
+// Take adds runs, and removes and returns those that this node must report now. current returns the newest view, or
+// nil. Take must be called again after that has changed.
+func (l *LostRuns) Take(current func() *election.View, runs ...*history.Run) []*history.Run {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.waiting = append(l.waiting, runs...)
+	view := current()
+	if view == nil || view.Lease() == nil && view.State().Barred == "" && !(view.Quorate() && view.Converged()) {
+		return nil
 	}
+	runs, l.waiting = l.waiting, nil
+	return slices.DeleteFunc(runs, func(r *history.Run) bool { return !reportsFor(view, view.NodeName(), r.Node) })
 }
 
 // reportsFor reports whether this node sends for the lost node. That is the task of the lease holder. If no other
@@ -87,7 +105,7 @@ func reportsFor(view *election.View, me, lost string) bool {
 	lease := view.Lease()
 	switch {
 	case lease == nil:
-		return view.Quorate() && view.State().Barred == "" && lost != me && !slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
+		return view.State().Barred == "" && lost != me && !slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
 			return p.Status.Fresh() && p.Status != election.StatusSelf && precedes(p.NodeName)
 		})
 	case lease.Leading:

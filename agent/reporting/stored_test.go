@@ -5,7 +5,29 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
+
+// A node learns that another has lost its disk while all reconnect.
+func TestLostRunWaitsForAMajority(t *testing.T) {
+	peer := func(name string, status election.Status) election.Peer {
+		return election.Peer{Host: name, NodeName: name, InstanceID: name, Status: status}
+	}
+	view := func(a election.Status, c election.Status) func() *election.View {
+		return func() *election.View {
+			return election.NewView(election.State{NodeName: "b", ConfiguredSize: 3, Peers: []election.Peer{peer("a", a), peer("c", c)}})
+		}
+	}
+	for first, want := range map[election.Status]int{election.StatusUnreachable: 1, election.StatusAgreed: 0} {
+		var lost LostRuns
+		early := slices.Concat(lost.Take(func() *election.View { return nil }, &history.Run{Node: "c"}),
+			lost.Take(view(election.StatusUnreachable, election.StatusUnreachable)), lost.Take(view(election.StatusUnknown, election.StatusAgreed)))
+		settled := view(first, election.StatusAgreed)
+		if due, again := lost.Take(settled), lost.Take(settled); len(due) != want || len(early)+len(again) > 0 {
+			t.Errorf("a is %s: %d reports too early, %d in time, %d again", first, len(early), len(due), len(again))
+		}
+	}
+}
 
 func TestOneNodeReportsALostRunWhoeverHoldsTheLease(t *testing.T) {
 	nodes := []string{"a", "b", "c"}
