@@ -147,7 +147,7 @@ func (a *account) weigh(e Evidence, s *scope, latest era, changes []span) {
 	}
 	a.changes = append(changes, span{latest.last + 1, forever})
 	for _, start := range s.starts {
-		a.changes = append(a.changes, span{start, start})
+		a.changes = append(a.changes, span{start - 1, start}) // jobs can start before the note is written
 	}
 }
 

@@ -242,6 +242,12 @@ func TestAudit(t *testing.T) {
 			everyNode(w)
 			w.records["tick"] = w.records["tick"][:30]
 		}},
+		{"a wiped node runs a firing just before it notes its start", "37 map[not judged:3 ran:37]", func(w *world) {
+			everyNode(w)
+			w.load(10.001, Fresh, perNode, "b")
+			w.loads[2].Origin = "new"
+			w.records["tick"] = slices.Delete(w.records["tick"], 26, 29)
+		}},
 		{"a node with a new name", "20 map[ran:20]", func(w *world) {
 			w.loads, w.progress.Shared = nil, false
 			w.load(0.5, Fresh, perNode, "old")
