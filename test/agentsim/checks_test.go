@@ -120,6 +120,13 @@ func (w *world) limitChanged(p *process) bool {
 	return !w.always(p.job, "uses", []string{limit}) && (p.firing.IsZero() || p.result.StartedAt.Sub(p.loaded) < time.Second)
 }
 
+// removedDuring reports whether the node of a process was removed while that ran, before an instant. The process then
+// counts as lost. A removal takes a moment to reach the node.
+func (w *world) removedDuring(p *process, before time.Time) bool {
+	from := p.result.StartedAt.Add(-time.Second)
+	return w.hit(p.on.node, from, before, func(f fault) bool { return f.kind == "leave" && f.from.After(from) })
+}
+
 func (w *world) checkStarts(processes []*process) {
 	for i, p := range processes {
 		for _, old := range processes[:i] {
@@ -128,6 +135,7 @@ func (w *world) checkStarts(processes []*process) {
 			case old.attempt == p.attempt && !p.firing.IsZero() && !w.mayRunTwice(old, p):
 				w.broken("twice", old, p)
 			case !ended.After(began):
+			case old.on.node != p.on.node && w.removedDuring(old, began):
 			case old.limited && p.limited && !w.limitChanged(old) && !w.limitChanged(p):
 				w.broken("over the limit", old, p)
 			case old.job == p.job && w.always(p.job, "concurrencyPolicy", "Forbid") &&
