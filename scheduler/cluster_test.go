@@ -12,8 +12,8 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/scheduler/schedule"
+	"github.com/yacron2/yacron2/store"
 )
 
 // reported counts the events of a kind on all nodes.
