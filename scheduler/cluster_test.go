@@ -98,6 +98,25 @@ func TestPreferLeaderWithoutAMajority(t *testing.T) {
 	}
 }
 
+// Another node has run a later firing, so this one does not go back to the earlier ones while it is alone.
+func TestTimeAloneCoversOnlyWhatItDecided(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		co, began := newFakeCoordinator(leading()), time.Now()
+		h.begin(true, co, testJob(t, "j", "1-5 * * * *", prefer, startsWithin(time.Hour)))
+		wait(90 * time.Second)
+		co.set(election.NewView(election.State{Backend: "gossip", NodeName: me, ElectLeader: true, ConfiguredSize: 5,
+			Peers: []election.Peer{{Host: "a", NodeName: "a", InstanceID: "ia", Status: election.StatusAgreed}}}))
+		wait(3 * time.Minute)
+		must(t, h.history.AddRun(history.Run{ID: "1", Job: "j", Node: "a", Attempt: 1, Outcome: history.Success, FinishedAt: time.Now(),
+			Firing: began.Add(4 * time.Minute), AloneSince: began.Add(210 * time.Second)}))
+		co.set(cutOff())
+		wait(time.Minute)
+		co.set(leading())
+		wait(time.Minute)
+		equal(t, "starts", slices.Sorted(slices.Values(h.firings("j"))), []string{"00:01/1", "00:02/1", "00:03/1", "00:05/1"})
+	})
+}
+
 // Both sides of a partition have started the firing. The success on one says nothing about the other.
 func TestRunWithoutAMajorityKeepsItsOwnOutcome(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {

@@ -73,8 +73,8 @@ func (s *supervisor) granted(g core.Start) {
 	switch l := laneOf(g.Chain); {
 	case l == shared:
 		r.Token = g.Token
-	case l == alone && g.Request == 0 && !job.step() && g.Firing > e.chain.alone.First:
-		r.AloneSince = timeOf(e.chain.alone.First)
+	case l == alone && g.Request == 0 && !job.step() && g.Firing > d.plan.aloneSince(e.chain):
+		r.AloneSince = timeOf(d.plan.aloneSince(e.chain))
 	case l == alone:
 		r.AloneSince = cmp.Or(r.Firing, d.now()).Add(-time.Millisecond)
 	}

@@ -97,6 +97,15 @@ func (c *jobChain) keys() []string {
 // isAlone reports whether the chain gets its firings in the alone lane.
 func (c *jobChain) isAlone() bool { return c.alone.First != 0 && c.alone.Last == 0 }
 
+// aloneSince returns the instant after which the alone lane decides the firings of a chain. A new state leaves out
+// those before the newest that is known to be handled.
+func (p *planned) aloneSince(c *jobChain) core.Time {
+	if !c.isAlone() {
+		return c.alone.First
+	}
+	return max(c.alone.First, p.d.loop.State(alone.key(c.name)).Since)
+}
+
 // chained reports whether a job has rounds.
 func (e *entry) chained() bool {
 	return e.chain != nil && (len(e.chain.members) > 1 || e.job.DAG != "")

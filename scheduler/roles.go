@@ -468,6 +468,7 @@ func (r *roles) peerMissing() bool {
 func (r *roles) switchLane(c *jobChain) {
 	d, now := r.d, millis(r.d.now())
 	if c.isAlone() {
+		c.alone.First = d.plan.aloneSince(c)
 		c.alone.Last = max(c.alone.First, d.loop.State(alone.key(c.name)).Decided)
 	} else {
 		s := d.loop.State(c.key())
