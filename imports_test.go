@@ -142,7 +142,7 @@ var testsMayImport = map[string][]string{
 	"test/agentsim":    {"agent", "agent/bundle", "agent/roster", "api", "lease", "scheduler", "scheduler/run"},
 	"test/storetest":   {"test/testcluster", "test/realstore", "api"},
 	"test/nettest":     {"test/testcluster", "test/netcluster", "api", "election"},
-	"test/simulation":  {"core/..."},
+	"test/simulation":  {"core/...", "election"},
 	"test/uitest":      {"test/testcluster", "test/browser", "api"},
 	"test/monitoring":  {"test/testcluster"},
 	"test/soak":        {"test/testcluster", "test/netcluster"},

@@ -28,13 +28,11 @@ type Clock struct {
 type Effects struct {
 	Answers []Answer
 	Publish []Outcome // add to the history, unless it has them, and then call Loop.Delivered
-	// Inherited has the outcomes in Publish that were stored before, and that an earlier owner may have reported.
-	Inherited map[Outcome]bool
-	Start     []Start // add to the journal, then start the processes; see the package comment
-	Cancel    []Run
-	Forget    []Run    // remove from the journal; this needs no sync
-	Update    []string // keys; see the package comment
-	Sleep     Time     // call Ready again after this time at the latest; 0: only after another call
+	Start   []Start   // add to the journal, then start the processes; see the package comment
+	Cancel  []Run
+	Forget  []Run    // remove from the journal; this needs no sync
+	Update  []string // keys; see the package comment
+	Sleep   Time     // call Ready again after this time at the latest; 0: only after another call
 }
 
 // key is this node's side of one value in the store.
@@ -62,6 +60,7 @@ type unit struct {
 	requests  []Request
 	offered   map[Run]bool     // see Input
 	published map[Outcome]bool // true once delivered
+	awaited   []awaited        // outcomes that it does not publish yet
 	foreign   []claim          // what other nodes held in the value that was planned last
 	decision  *Decision        // of the newest Change, until that is stored
 	inherited []Outcome        // the outbox that this decision began with
@@ -233,29 +232,6 @@ func (u *unit) queues() bool {
 	return len(s.Backlog)+len(s.Rounds) != 1
 }
 
-// Delivered says that outcomes would survive the loss of this node. They leave the state with its next write, or at
-// once if another node would report them again.
-func (l *Loop) Delivered(outcomes []Outcome) {
-	for _, o := range outcomes {
-		if u := l.unit(o.Chain); u.published != nil {
-			u.published[o] = true
-			u.rewrite = u.rewrite || o.reportable()
-			u.changed = u.changed || u.rewrite
-		}
-	}
-}
-
-// GiveUp leaves an outcome that was published, but not recorded, to the next owner of its chain. It reports false if
-// this node is still the owner, or the state no longer has the outcome.
-func (l *Loop) GiveUp(o Outcome) bool {
-	u := l.unit(o.Chain)
-	if s, _ := Decode(u.name, u.value); u.chain.ownedBy(l.cluster) || !slices.Contains(s.Outbox, o) {
-		return false
-	}
-	delete(u.published, o)
-	return true
-}
-
 func (l *Loop) key(name string) *key {
 	if name == SlotsKey {
 		return &l.slots.key
@@ -275,6 +251,7 @@ func (l *Loop) Reset(match func(name string) bool) {
 	for _, u := range l.ordered {
 		if match(u.name) {
 			l.Observe(u.name, nil)
+			l.stopAwaiting(u)
 		}
 	}
 	if match(SlotsKey) {
@@ -332,26 +309,8 @@ func (l *Loop) Stored(name string, now Clock) {
 // act turns a stored decision into effects.
 func (l *Loop) act(u *unit) {
 	d := u.decision
-	var published map[Outcome]bool
-	for _, o := range d.State.Outbox {
-		delivered, known := u.published[o]
-		if !known && !d.Records {
-			continue
-		}
-		if published == nil {
-			published = make(map[Outcome]bool, len(d.State.Outbox))
-		}
-		if published[o] = delivered; known {
-			continue
-		}
-		if l.out.Publish = append(l.out.Publish, o); o.reportable() && slices.Contains(u.inherited, o) {
-			if l.out.Inherited == nil {
-				l.out.Inherited = make(map[Outcome]bool)
-			}
-			l.out.Inherited[o] = true
-		}
-	}
-	u.published, u.decision, u.inherited, u.offered = published, nil, nil, nil
+	l.publish(u)
+	u.decision, u.inherited, u.offered = nil, nil, nil
 	for _, s := range d.Starts {
 		late := l.clock.Uptime-u.planned > grantLimit || s.Until != 0 && l.clock.Wall > s.Until
 		if late || len(s.Uses) > 0 && !l.slots.held.cover(s.Run, s.Uses) || s.Manual && u.request(s.Request) < 0 {
@@ -442,6 +401,7 @@ func (l *Loop) plan(u *unit, s State, token uint64) Decision {
 	l.slots.want(u.wants, d.Wants)
 	if u.wake, u.wants, u.next = d.Wake, d.Wants, 0; d.Records {
 		u.next = d.State.Next
+		l.wakeForAwaited(u)
 	}
 	return d
 }
@@ -458,11 +418,7 @@ func (l *Loop) needsUpdate(u *unit) bool {
 	d := l.plan(u, before, 0)
 	// A copy that is not known to be stored may vanish, with the firings that it shows as handled.
 	doubtful := !u.stored && len(before.Rounds) > 0
-	unrecorded := slices.ContainsFunc(before.Outbox, func(o Outcome) bool {
-		delivered, known := u.published[o]
-		return !known || !delivered && !u.stored // it may have stored them before it became the owner
-	})
-	if d.Records && (doubtful || unrecorded) || u.rewrite || len(d.Starts)+len(d.Answers)+len(u.reported) > 0 {
+	if d.Records && (doubtful || l.unrecorded(u, before.Outbox)) || u.rewrite || len(d.Starts)+len(d.Answers)+len(u.reported) > 0 {
 		return true
 	}
 	l.out.Cancel = append(l.out.Cancel, d.Cancels...)

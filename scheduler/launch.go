@@ -70,13 +70,14 @@ func (s *supervisor) granted(g core.Start) {
 	if g.Firing != 0 {
 		r.Repeat = timeOf(g.Asked)
 	}
-	switch l := laneOf(g.Chain); {
-	case l == shared:
+	switch laneOf(g.Chain) {
+	case shared:
 		r.Token = g.Token
-	case l == alone && g.Request == 0 && !job.step() && g.Firing > d.plan.aloneSince(e.chain):
-		r.AloneSince = timeOf(d.plan.aloneSince(e.chain))
-	case l == alone:
+	case alone:
 		r.AloneSince = cmp.Or(r.Firing, d.now()).Add(-time.Millisecond)
+		if since := d.plan.aloneSince(e.chain); g.Request == 0 && !job.step() && g.Firing > since {
+			r.AloneSince = timeOf(since)
+		}
 	}
 	if len(e.instances) > 1 && job.ConcurrencyPolicy == Allow {
 		s.logOverlap(e)

@@ -33,7 +33,6 @@ type scribe struct {
 type published struct {
 	core.Outcome
 	since, due time.Time
-	inherited  bool // it is not recorded yet
 }
 
 // note adds a decision to the recent ones of a job.
@@ -94,22 +93,9 @@ func (s *scribe) publish(o core.Outcome) {
 	}
 }
 
-// inherit publishes an outcome later, so that another node's record of it can arrive and prevent a second one.
-func (s *scribe) inherit(o core.Outcome) {
-	s.postpone(published{Outcome: o, since: time.Now(), inherited: true})
-}
-
-// lacksStart reports whether an outcome is a lost run whose start only other nodes may have recorded.
-func (s *scribe) lacksStart(o core.Outcome) bool {
-	return o.Cause == core.Unheard && o.Holder != s.d.me && s.recordOf(o) == nil
-}
-
 // postpone queues an outcome for deliver. All wait equally long, so the queue stays in order.
 func (s *scribe) postpone(p published) {
-	p.due = time.Now().Add(deliverAfter)
-	if v := s.d.roles.view; v != nil && v.Lease() != nil {
-		p.due = time.Now().Add(pageWait)
-	}
+	p.due = time.Now().Add(time.Duration(s.d.roles.RecordDelay(p.Chain)) * time.Millisecond)
 	s.pending = append(s.pending, p)
 }
 
@@ -120,12 +106,6 @@ func (s *scribe) deliver() {
 	for len(s.pending) > 0 && time.Until(s.pending[0].due) < deliverAfter/4 { // many share one pass
 		p := s.pending[0]
 		s.pending = s.pending[1:]
-		if p.inherited {
-			if !d.roles.reachable || !d.loop.GiveUp(p.Outcome) { // or the next owner would report it at the same time
-				s.publish(p.Outcome)
-			}
-			continue
-		}
 		ran := p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected
 		own := p.Holder == d.me && p.Firing > millis(d.started) // a power failure may have taken the records of an earlier agent
 		if e := d.plan.entries[p.Job]; ran && p.Firing != 0 && !own && e != nil && !s.recorded(p.Outcome) {

@@ -292,6 +292,17 @@ func (r *roles) Mended(retry core.Run) core.Time {
 	return 0
 }
 
+// RecordDelay implements core.Cluster.
+func (r *roles) RecordDelay(key string) core.Time {
+	switch {
+	case laneOf(key) != shared:
+		return 0
+	case r.view != nil && r.view.Lease() != nil:
+		return core.Time(pageWait.Milliseconds())
+	}
+	return core.Time(deliverAfter.Milliseconds())
+}
+
 // Outvoted implements core.Cluster.
 func (r *roles) Outvoted(key string) core.Time {
 	if laneOf(key) != shared {

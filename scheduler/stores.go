@@ -88,11 +88,7 @@ func (s *stores) carryOut() time.Duration {
 	for {
 		e := d.loop.Ready(d.clock.reading())
 		for _, o := range e.Publish {
-			if laneOf(o.Chain) == shared && (e.Inherited[o] || d.outcomes.lacksStart(o)) {
-				d.outcomes.inherit(o)
-			} else {
-				d.outcomes.publish(o)
-			}
+			d.outcomes.publish(o)
 			d.plan.sweep(o.Chain)
 		}
 		d.runs.apply(&e)

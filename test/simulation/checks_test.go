@@ -21,7 +21,9 @@ type checker struct {
 
 	outcomes  map[core.Run]core.Outcome // the history, in which Unknown and Lost never replace anything else
 	delivered map[core.Run]bool         // with Attempt 0: a final outcome of the job in that round
+	authors   map[core.Outcome][]author // of the misses
 	newest    map[string]core.State     // the newest proposal for each key
+	changer   map[string]*agent         // its author; nil: it changed nothing
 	writes    int                       // in the calm phase
 	idle      int                       // those that changed nothing
 
@@ -48,6 +50,12 @@ type checker struct {
 	excursion   core.Span       // when all clocks were ahead
 }
 
+// author is an agent that has added an outcome to a state.
+type author struct {
+	*agent
+	at Time
+}
+
 type claim struct {
 	core.Run
 	holder core.Holder
@@ -63,6 +71,7 @@ type request struct {
 func newChecker() checker {
 	return checker{ran: map[core.Run]*process{}, once: map[core.Run]bool{}, requests: map[uint64]*request{}, decisions: map[Time]int{},
 		outcomes: map[core.Run]core.Outcome{}, delivered: map[core.Run]bool{}, newest: map[string]core.State{},
+		authors: map[core.Outcome][]author{}, changer: map[string]*agent{},
 		paused: map[string][]core.Span{}, holders: map[core.Holder]*node{}, lostDisk: map[core.Holder]bool{}, claimed: map[claim]Time{},
 		gone: map[core.Holder]Time{}, interrupted: map[core.Run]bool{}, added: map[string]Time{}, fence: map[string]Time{}, cold: map[string]Time{}}
 }
@@ -97,8 +106,13 @@ func (w *world) fenced(r core.Run, asked Time) bool {
 // proposed sees each value before it is sent to the store.
 func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, err error) {
 	w.check(err == nil, "unreadable state", key)
+	// An owner confirms a change of another node with one write, and each request is a write.
+	unchanged, confirms := bytes.Equal(before, next), cmp.Or(w.changer[key], a) != a
+	if w.changer[key] = a; unchanged {
+		w.changer[key] = nil
+	}
 	if w.time > calmFrom {
-		if w.writes++; bytes.Equal(before, next) && key != "prepare" { // each request is a write
+		if w.writes++; unchanged && !confirms && key != "prepare" {
 			w.idle++
 		}
 	}
@@ -125,6 +139,11 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 	}
 	if verbose {
 		fmt.Printf("%d %s proposes %s fence %d: %+v\n", w.time, a.name, key, fence, s)
+	}
+	for _, o := range s.Outbox {
+		if o.Result == core.Missed && !slices.Contains(old.Outbox, o) {
+			w.authors[o] = append(w.authors[o], author{a, w.time})
+		}
 	}
 	for _, r := range s.Rounds {
 		for _, x := range r.Work {

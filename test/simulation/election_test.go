@@ -7,9 +7,6 @@ import (
 	"github.com/yacron2/yacron2/core"
 )
 
-// The election is a model. Its nodes disagree while links are cut, and a rival takes itself for the owner of
-// everything, so the checks show that safety does not depend on it.
-
 const (
 	electEvery  = 200
 	silentAfter = 3000
@@ -60,6 +57,21 @@ func (a *agent) elect(heard []*node) {
 		a.rewatch()
 	}
 
+	var roles map[string]core.Role
+	if a.elected != "" {
+		roles = a.electedRoles()
+	} else {
+		roles = a.modelRoles(heard)
+	}
+	if changed || !maps.Equal(roles, a.roles) {
+		a.roles = roles
+		a.loop.ClusterChanged()
+	}
+}
+
+// modelRoles is a model of the election. Its nodes disagree while links are cut, and a rival takes itself for the owner
+// of everything, so the checks show that safety does not depend on the election.
+func (a *agent) modelRoles(heard []*node) map[string]core.Role {
 	agreeing := slices.DeleteFunc(slices.Clone(heard), func(o *node) bool {
 		return a.store == gossip && (o.edition != a.edition || max(o.offset-a.offset, a.offset-o.offset) >= skew) || !slices.Contains(a.members, o.name)
 	})
@@ -70,10 +82,7 @@ func (a *agent) elect(heard []*node) {
 		owners = slices.DeleteFunc(slices.Clone(agreeing), func(o *node) bool { return o == a.drained })
 	}
 	a.leads = decides && (owners[0] == a.node || a.rival == a.index)
-	last := a.members[len(a.members)-1]
-	if a.quiet {
-		last = a.members[0] // a node that joins may not be up yet
-	}
+	last := a.pinnedTo()
 	for name, j := range jobs {
 		switch {
 		case !decides:
@@ -83,10 +92,15 @@ func (a *agent) elect(heard []*node) {
 			roles[name] = core.Nowhere
 		}
 	}
-	if changed || !maps.Equal(roles, a.roles) {
-		a.roles = roles
-		a.loop.ClusterChanged()
+	return roles
+}
+
+// pinnedTo returns the only node that may run the pinned jobs.
+func (n *node) pinnedTo() string {
+	if n.quiet {
+		return n.members[0] // a node that joins may not be up yet
 	}
+	return n.members[len(n.members)-1]
 }
 
 // spread gives jobs different owners, except on a store, whose leader runs all.

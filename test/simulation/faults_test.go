@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
 )
 
 // scenario says what goes wrong. Unless it is quiet, agents crash and freeze, the power fails, links are cut,
@@ -22,12 +23,15 @@ type scenario struct {
 	rolling bool     // one node after the other restarts without its disk
 	quiet   bool     // nothing else goes wrong, and all must run on time throughout
 
+	elected     election.Distribution // of the real election; "": a model takes its place
+	recordDelay Time                  // see core.Cluster
+
 	only     func(*world) // injects all faults of the run; nil: they are random
 	recovers bool         // a minority with an edited configuration soon replaces the members
 	ignore   func(*world) // breaks a condition of the promise; nil: none is broken
 }
 
-var scenarios = []scenario{
+var scenarios = withVariants([]scenario{
 	{name: "single", store: local, size: 1},
 	{name: "single, clock ahead and back", store: local, size: 1, ahead: true},
 	{name: "store", store: shared, size: 3},
@@ -51,6 +55,22 @@ var scenarios = []scenario{
 	{name: "quiet, rolling restart without disks", store: gossip, size: 3, rolling: true, quiet: true},
 	{name: "gossip, the limits are lost while in use", store: gossip, size: 3, only: (*world).loseSlots},
 	{name: "gossip, a node has an old list", store: gossip, size: 3, only: (*world).askWithOldList},
+})
+
+// withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.
+func withVariants(list []scenario) []scenario {
+	for i, s := range list {
+		if s.store == local || s.only != nil {
+			continue
+		}
+		if s.recordDelay = 2000; s.store == gossip {
+			s.name, s.elected = s.name+", elected", []election.Distribution{election.Spread, election.SingleLeader}[i%2]
+		} else {
+			s.name += ", slow records"
+		}
+		list = append(list, s)
+	}
+	return list
 }
 
 // shift is how far all clocks are ahead.

@@ -25,6 +25,8 @@ func each(o core.Outcome, f func(core.Run)) {
 func (w *world) publish(by *node, outcomes []core.Outcome) {
 	for _, o := range outcomes {
 		w.note("outcome", by.name, o)
+		mayReport := func(a author) bool { return a.agent == by.agent || w.time >= a.at+w.recordDelay }
+		w.check(o.Result != core.Missed || slices.ContainsFunc(w.authors[o], mayReport), "reported before an earlier owner's record could arrive", o)
 		each(o, func(run core.Run) {
 			old, known := w.outcomes[run]
 			// The outcomes of the time when all clocks were ahead are withdrawn, but arrive in any order.
@@ -105,7 +107,7 @@ func (w *world) finish() {
 			w.check(q.reply != 0 || !q.agent.alive() || q.at > calmTo, "request without answer", q.Request)
 		}
 	}
-	w.check(w.idle*20 <= w.writes, "writes that change nothing", []int{w.idle, w.writes})
+	w.check(w.idle*50 <= w.writes, "writes that change nothing", []int{w.idle, w.writes})
 	for _, n := range w.nodes {
 		if n.agent != nil && n.store == gossip && slices.Contains(n.members, n.name) {
 			agreed := n.agent.gossip.Members()

@@ -50,6 +50,7 @@ type agent struct {
 	loop    *core.Loop
 	gossip  *register.Node
 	roster  core.Roster
+	voter   voter // with the real election
 	roles   map[string]core.Role
 	leads   bool
 	booted  Time
@@ -91,8 +92,9 @@ func (a *agent) Holders(Time) (holders []core.Holder) {
 	return holders
 }
 
-func (a *agent) Outvoted(string) Time { return 0 }
-func (a *agent) Mended(core.Run) Time { return 0 }
+func (a *agent) RecordDelay(string) Time { return a.recordDelay }
+func (a *agent) Outvoted(string) Time    { return 0 }
+func (a *agent) Mended(core.Run) Time    { return 0 }
 
 // LastFailed reads the history, which all nodes have at once here.
 func (a *agent) LastFailed(job string) bool {
