@@ -196,8 +196,10 @@ chaos: ## Check real agents from outside, with all features and faults (CHAOS_SE
 		$(GO) test -count=1 -v -timeout 0 -parallel 16 -run '^TestChaos$$' ./test/chaos
 
 .PHONY: stores
-stores: ## Build the real etcd and kube-apiserver that tests run, once, and print where they are
-	@$(GO) run ./test/realstore/build
+stores: bin/etcd ## Build the current etcd that tests run
+
+bin/etcd: tools/etcd/go.mod tools/etcd/go.sum
+	cd tools/etcd && $(GO) build -ldflags '-s -w' -o ../../$@ go.etcd.io/etcd/server/v3
 
 .PHONY: soak
 soak: ## Run 3 agents with 200 jobs and faults for SOAK; resource usage must not grow

@@ -2,10 +2,8 @@ package browser
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -42,31 +40,9 @@ func (f Finding) String() string {
 // axe reads axe-core. A test is skipped, or fails on a CI machine, if it is not there.
 func axe(tb testing.TB) string {
 	tb.Helper()
-	root, err := moduleRoot()
-	if err != nil {
-		tb.Fatal(err)
-	}
-	data, err := os.ReadFile(filepath.Join(root, axePath))
-	if err != nil {
-		testutil.Missing(tb, "axe, which make uitools installs: "+err.Error())
-	}
+	data, err := os.ReadFile(testutil.Made(tb, axePath, "uitools"))
+	testutil.Must(tb, err)
 	return string(data)
-}
-
-// moduleRoot returns the folder of go.mod above the test.
-func moduleRoot() (string, error) {
-	dir, err := os.Getwd()
-	if err != nil {
-		return "", err
-	}
-	for ; ; dir = filepath.Dir(dir) {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			return dir, nil
-		}
-		if dir == filepath.Dir(dir) {
-			return "", errors.New("there is no go.mod above the test")
-		}
-	}
 }
 
 // Accessible fails the test for each axe-core violation that is not minor. It waits for transitions first,

@@ -52,7 +52,7 @@ func StartConsul(tb testing.TB, o ConsulOptions) *Consul {
 	tb.Helper()
 	program, err := exec.LookPath("consul")
 	if err != nil {
-		missing(tb, "needs consul in the PATH")
+		testutil.Missing(tb, "consul in the PATH")
 	}
 	dir, ports := memoryDir(tb), testutil.FreePorts(tb, 4)
 	c := &Consul{URL: "http://" + loopback(ports[0]), tb: tb, dir: dir, voters: []string{loopback(ports[1]), loopback(ports[3])}}

@@ -65,7 +65,7 @@ type SharedAPIServer struct {
 // Get returns the server.
 func (s *SharedAPIServer) Get(tb testing.TB) *APIServer {
 	tb.Helper()
-	Require(tb)
+	kubePrograms(tb) // each test must report them as missing
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.dir == "" {
@@ -96,7 +96,7 @@ func (s *SharedAPIServer) Close() error {
 // newAPIServer prepares a server with its files in dir, without starting it.
 func newAPIServer(tb testing.TB, dir string) *APIServer {
 	tb.Helper()
-	etcd, kube := built(tb, "etcd"), built(tb, "kube-apiserver")
+	etcd, kube := kubePrograms(tb)
 	ports := testcluster.FreePorts(tb, 3)
 	c := newCertificates(tb, dir)
 	files, tokens := c.Server(tb), filepath.Join(dir, "tokens.csv")

@@ -1,15 +1,10 @@
 package realstore
 
 import (
-	"context"
-	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
-	"sync"
 	"testing"
 
-	"github.com/yacron2/yacron2/test/realstore/cache"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Flavour selects the etcd that a test runs.
@@ -27,50 +22,21 @@ const (
 // Flavours returns all of them, for tests that run on each.
 func Flavours() []Flavour { return []Flavour{Current, Debian} }
 
-// programs returns the directory of the built programs. It is looked up once.
-var programs = sync.OnceValues(func() (string, error) {
-	c, err := cache.Open(context.Background(), ".")
-	if err != nil {
-		return "", err
-	}
-	return c.Dir(), c.Check(context.Background())
-})
-
-// etcdProgram returns the path of an etcd. Without it the test is skipped, or fails on
-// a CI machine.
+// etcdProgram returns the path of an etcd, or reports it as missing.
 func etcdProgram(tb testing.TB, flavour Flavour) string {
 	tb.Helper()
 	if flavour == Debian {
-		if _, err := exec.LookPath(debianEtcd); err != nil {
-			missing(tb, "needs "+debianEtcd+" of Debian's package etcd-server")
-		}
-		return debianEtcd
+		return testutil.Program(tb, debianEtcd, "etcd-server")
 	}
-	return built(tb, "etcd")
+	return testutil.Made(tb, "bin/etcd", "stores")
 }
 
-// Require skips a test, or fails it on a CI machine, if the programs that `make stores`
-// builds are not there.
-func Require(tb testing.TB) {
+// kubePrograms returns the paths of what a Kubernetes API server needs, or reports them as missing.
+func kubePrograms(tb testing.TB) (etcd, server string) {
 	tb.Helper()
-	built(tb, "kube-apiserver")
-}
-
-func built(tb testing.TB, name string) string {
-	tb.Helper()
-	dir, err := programs()
+	server, err := exec.LookPath("kube-apiserver")
 	if err != nil {
-		missing(tb, fmt.Sprintf("needs the programs that make stores builds: %v", err))
+		testutil.Missing(tb, "kube-apiserver in the PATH")
 	}
-	return filepath.Join(dir, name)
-}
-
-// missing skips a test that cannot run here. In CI the test fails instead, so that a passing run has
-// used the real stores.
-func missing(tb testing.TB, reason string) {
-	tb.Helper()
-	if os.Getenv("CI") == "true" {
-		tb.Fatal(reason)
-	}
-	tb.Skip(reason)
+	return etcdProgram(tb, Current), server
 }

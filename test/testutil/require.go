@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 )
 
@@ -23,6 +24,23 @@ func Program(tb testing.TB, name, debianPackage string) string {
 	path, err := exec.LookPath(name)
 	if err != nil {
 		Missing(tb, fmt.Sprintf("%s of Debian's package %s", name, debianPackage))
+	}
+	return path
+}
+
+// Made returns the path of a file below the root of the module that a make target creates, or reports it as Missing.
+func Made(tb testing.TB, file, target string) string {
+	tb.Helper()
+	dir, err := os.Getwd()
+	Must(tb, err)
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			break
+		}
+	}
+	path := filepath.Join(dir, file)
+	if _, err := os.Stat(path); err != nil {
+		Missing(tb, fmt.Sprintf("%s, which make %s creates", file, target))
 	}
 	return path
 }
