@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler"
 )
@@ -26,18 +27,21 @@ const (
 // backend is the agent's interface to a coordination backend.
 type backend interface {
 	scheduler.Coordinator
-	// Adopt applies a job set, and a section for which canAdopt holds, without a restart.
-	Adopt(next *config.Cluster, set jobSet)
+	// Adopt applies a job set, and a plan for which canAdopt holds, without a restart.
+	Adopt(next *backendPlan, set jobSet)
 }
 
 // canAdopt reports whether a backend can keep running when its section changes. The node name cannot change
-// at run time. Gossip ignores the order of peers, and can change what is not part of a session.
+// at run time. Gossip can change its peers, and what is not part of a session.
 func canAdopt(before, next *config.Cluster) bool {
 	fixed := func(c config.Cluster) config.Cluster {
 		c.NodeName, c.Tags = "", nil
 		if c.Gossip != nil {
 			g := *c.Gossip
 			g.Interval, g.DriftAfter, g.Peers = 0, 0, slices.Sorted(slices.Values(g.Peers))
+			if len(g.Peers) <= gossip.MaxChangedPeers {
+				g.Peers = nil
+			}
 			c.Gossip = &g
 		}
 		return c
@@ -54,7 +58,8 @@ type jobSet struct {
 // backendPlan describes a backend to run.
 type backendPlan struct {
 	cluster *config.Cluster
-	seat    roster.Seat // if the section has advertise
+	seat    roster.Seat    // if the section has advertise
+	pinned  *gossip.Pinned // follows from seat
 	build   func(set jobSet) (backend, error)
 	// check tests, without side effects, that the new backend could replace one configured by before (nil if
 	// there was no cluster section).
@@ -208,8 +213,8 @@ func (c *coordination) Apply(ctx context.Context, plan *backendPlan, set jobSet)
 		}
 		c.uninstall()
 	case old == nil:
-	case canAdopt(before.cluster, plan.cluster) && before.seat.Equal(plan.seat):
-		old.Adopt(plan.cluster, set)
+	case canAdopt(before.cluster, plan.cluster) && before.seat.Continues(plan.seat):
+		old.Adopt(plan, set)
 		return
 	default:
 		// The old backend stays installed with its final view (the handover) until there is a new one. Without a

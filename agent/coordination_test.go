@@ -37,10 +37,10 @@ func (b *scriptedBackend) Resign(context.Context) error { b.resigned = true; ret
 func (b *scriptedBackend) View() *election.View {
 	return election.NewView(election.State{NodeName: "n", JobSetID: b.set.id})
 }
-func (b *scriptedBackend) Adopt(next *config.Cluster, set jobSet) {
+func (b *scriptedBackend) Adopt(next *backendPlan, set jobSet) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.cluster, b.set = next, set
+	b.cluster, b.set = next.cluster, set
 }
 
 // pass lets the time of a bubble pass.
@@ -83,7 +83,7 @@ func TestCoordinationTriesUntilTheBackendStarts(t *testing.T) {
 			if attempts < 4 {
 				return &scriptedBackend{err: failure}, nil
 			}
-			good.Adopt(nil, set)
+			good.Adopt(new(backendPlan), set)
 			return good, nil
 		}}, jobSet{id: "v1:x"})
 		c.Start()

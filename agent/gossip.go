@@ -32,10 +32,12 @@ func (b *gossipBackend) Watch(w store.Watcher) {
 }
 
 // Adopt also rechecks the certificates, so that a reload picks up renewals.
-func (b *gossipBackend) Adopt(next *config.Cluster, set jobSet) {
+func (b *gossipBackend) Adopt(plan *backendPlan, set jobSet) {
+	next := plan.cluster
 	if err := b.Retune(next.Gossip.Interval, next.Gossip.DriftAfter); err != nil {
 		b.log.Warn("cannot change the gossip interval", "error", err)
 	}
+	b.SetPeers(next.Gossip.Peers, plan.pinned)
 	b.SetTags(next.Tags)
 	if err := b.ReloadCertificates(); err != nil {
 		b.log.Warn("cannot reload certificates; keeping the previous ones", "error", err)

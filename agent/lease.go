@@ -28,7 +28,8 @@ func (b *leaseBackend) Watch(w store.Watcher) {
 }
 
 // Adopt also rechecks the credentials, so that a reload picks up renewals.
-func (b *leaseBackend) Adopt(cluster *config.Cluster, set jobSet) {
+func (b *leaseBackend) Adopt(plan *backendPlan, set jobSet) {
+	cluster := plan.cluster
 	if err := b.Reload(); err != nil {
 		b.log.Warn("cannot reload lease store credentials; keeping the previous ones", "error", err)
 	}

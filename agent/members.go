@@ -36,9 +36,9 @@ func (s seating) newRoster() *roster.Node {
 	return roster.New(roster.Config{
 		DataDir: s.dataInUse, Logger: s.logs.Root.Named("members"), Now: now, Dial: dial, Settings: s.settings,
 		Cluster: s.cluster, Reseat: s.reseat, Answer: s.peers.answer, Signers: applyLink(s).signers,
-		Unsettle: func() {
+		Moved: func() {
 			if b := s.gossip(); b != nil {
-				b.Hold()
+				b.CheckBarred()
 			}
 		},
 		Joined: func(name, address string) {
@@ -74,7 +74,7 @@ func (s seating) configure(cfg *config.Config, node string) {
 	s.schedules.SetVote(!advertised(cfg) || s.members.Seat().Barred == "")
 }
 
-// reseat restarts gossip if the seat has changed. It reads no configuration, which may have errors by now.
+// reseat passes a changed seat on to gossip. It reads no configuration, which may have errors by now.
 func (s seating) reseat(ctx context.Context) {
 	if s.members.Seat().Equal(*s.voting.seat.Load()) {
 		return
@@ -100,7 +100,7 @@ func (s seating) seated(section config.Cluster, seat roster.Seat) (*config.Clust
 	section.Gossip = new(*section.Gossip)
 	section.Gossip.Peers = slices.Sorted(maps.Keys(seat.Peers))
 	return &section, &gossip.Pinned{
-		Roster: s.members, Certificate: seat.Certificate, Names: seat.Peers, Voters: seat.Voters, Store: seat.Store, Barred: seat.Barred,
+		Roster: s.members, Certificate: seat.Certificate, Names: seat.Peers, Voters: seat.Voters, Store: seat.Store,
 	}
 }
 

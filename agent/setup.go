@@ -304,8 +304,14 @@ func (a *Agent) backendPlan(cfg *config.Config) *backendPlan {
 		return &backendPlan{
 			cluster: cluster,
 			seat:    seat,
-			build:   func(set jobSet) (backend, error) { return a.newGossip(cluster, pinned, set, replica) },
-			check:   func(before *config.Cluster) error { return a.checkGossip(before, cluster, pinned) },
+			pinned:  pinned,
+			build: func(set jobSet) (backend, error) {
+				if pinned != nil && seat.Key == "" {
+					a.logs.Root.Named("members").Error("this node runs no Leader or PreferLeader job", "reason", seat.Barred)
+				}
+				return a.newGossip(cluster, pinned, set, replica)
+			},
+			check: func(before *config.Cluster) error { return a.checkGossip(before, cluster, pinned) },
 		}
 	}
 	return &backendPlan{

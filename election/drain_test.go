@@ -87,7 +87,4 @@ func TestNodeWithoutAVote(t *testing.T) {
 	if !v.Report(nil).Stopping {
 		t.Error("its peers may elect it")
 	}
-	if converged("yacron-a", abc, func(s *State) { s.Hold = true }).Settled() {
-		t.Error("a held view is settled")
-	}
 }

@@ -26,8 +26,6 @@ type State struct {
 	Drained []string
 	// Barred says why this node has no vote, and is "" if it has one. It runs no Leader or PreferLeader job then.
 	Barred string
-	// Hold keeps the view from being settled, because the nodes are about to reconnect.
-	Hold bool
 }
 
 // Lease is what a lease backend knows of its store at one instant.
@@ -82,7 +80,7 @@ type View struct {
 	electorate          []string // {me} ∪ eligible ∪ unconfirmed contenders without stopping nodes
 	availableElectorate []string // {me} ∪ mutual ∪ available contenders without stopping nodes
 	twins               []twin   // lower instances of this node's name
-	converged, settled  bool
+	settled             bool
 	astray              bool // it hands over like a stopping node, because its clock is wrong
 	unconfirmedMutual   bool // a mutual peer has not reported a quorum
 	conflicts           Conflicts
@@ -94,7 +92,7 @@ func NewView(s State) *View {
 	v := &View{state: s}
 	if s.Lease != nil {
 		v.size, v.claimSize, v.quorum = 1, 1, 1
-		v.converged, v.settled = true, true
+		v.settled = true
 		return v
 	}
 	v.size, v.claimSize = s.sizes()
@@ -102,8 +100,7 @@ func NewView(s State) *View {
 	v.astray = !s.Stopping && s.skewedPeers() >= v.quorum
 	v.state.Stopping = s.Stopping || v.astray || s.Barred != ""
 	v.conflicts, v.twins, v.tags = findConflicts(&s, v.size), s.twins(), s.tagsByNode()
-	v.converged = s.converged()
-	v.settled = v.converged && !s.Hold
+	v.settled = s.converged()
 	v.computeSets(s.mutualPeers(v.size))
 	return v
 }
@@ -250,10 +247,7 @@ func (v *View) JobSetsAhead() int {
 	return len(ahead)
 }
 
-// Converged reports whether the view has taken in all peers since its manager started.
-func (v *View) Converged() bool { return v.converged }
-
-// Settled reports whether the view has converged, and no State.Hold applies. PreferLeader jobs wait for that.
+// Settled reports whether the view has taken in all peers since they were configured. PreferLeader jobs wait for that.
 func (v *View) Settled() bool { return v.settled }
 
 // Conflict reports whether any conflict pauses Leader jobs.

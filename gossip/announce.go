@@ -65,13 +65,13 @@ type announcer struct {
 // nodes goes to those nodes at once, and to the others when no more nodes join. Scheduled rounds
 // limit how long that can take.
 func (a *announcer) run(ctx context.Context) {
-	delay := perExtraPeers(len(a.registry.links), joinDelay)
 	var last wireState
 	var delayed <-chan time.Time
 	for ctx.Err() == nil {
 		changed := a.table.changed()
 		if now := a.table.reportNow(); now.Version != last.Version {
 			delayed = nil
+			delay := perExtraPeers(len(a.registry.links()), joinDelay)
 			if joined, only := joinedSince(last, now); only && delay > 0 {
 				for _, member := range joined {
 					a.to(member.InstanceID, now.Version)
@@ -82,7 +82,7 @@ func (a *announcer) run(ctx context.Context) {
 			}
 			last = now
 		}
-		_ = timing.Sleep(ctx, paceGap(len(a.registry.links)))
+		_ = timing.Sleep(ctx, paceGap(len(a.registry.links())))
 		select {
 		case <-ctx.Done():
 		case <-changed:
@@ -107,7 +107,7 @@ func joinedSince(then, now wireState) (joined []wireMember, only bool) {
 // toAll sends a version over all open sessions, and for a while through memberlist's gossip.
 func (a *announcer) toAll(version uint64) {
 	a.broadcasts.QueueBroadcast(announcement(appendAnnouncement(nil, a.self, version)))
-	for _, l := range a.registry.links {
+	for _, l := range a.registry.links() {
 		a.to(l.instance(), version)
 	}
 }
@@ -169,7 +169,7 @@ func (a *announcer) answerSync(s *session, version uint64) *response {
 	l, timeout := links[0], time.After(a.timeout)
 	for first := true; ; first = false {
 		changed := a.table.changed()
-		if r := a.table.row(l.row); r.peer.InstanceID == s.instance && r.peer.Status.Fresh() && r.version >= version {
+		if r := a.table.read(l.row); r.peer.InstanceID == s.instance && r.peer.Status.Fresh() && r.version >= version {
 			return &response{}
 		}
 		if first {

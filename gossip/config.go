@@ -20,7 +20,7 @@ import (
 )
 
 // Config describes one node of a gossip cluster. It is fixed for the lifetime of a Manager,
-// except for the fields that SetJobSet, SetTags and Retune replace.
+// except for the fields that SetJobSet, SetTags, SetPeers and Retune replace.
 type Config struct {
 	// NodeName is the node's stable name, unique in the cluster: 1 to 256 printable
 	// characters.
@@ -133,7 +133,9 @@ func (c *Config) listen() (net.Listener, error) {
 }
 
 func (c *Config) credentials() *credentials {
-	return &credentials{pinned: c.Pinned, caFile: c.CAFile, certFile: c.CertFile, keyFile: c.KeyFile}
+	creds := &credentials{caFile: c.CAFile, certFile: c.CertFile, keyFile: c.KeyFile}
+	creds.pinned.Store(c.Pinned)
+	return creds
 }
 
 // Validate reports everything that is wrong with c, one error each, joined.

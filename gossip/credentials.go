@@ -42,7 +42,7 @@ type material struct {
 // never replace it.
 type credentials struct {
 	caFile, certFile, keyFile string
-	pinned                    *Pinned // if it is not nil, there are no files and no material
+	pinned                    atomic.Pointer[Pinned] // if it is not nil, there are no files and no material
 
 	mu      sync.Mutex // one refresh at a time
 	newest  pemFiles   // valid or not; empty if unreadable
@@ -68,7 +68,7 @@ func (c *credentials) refresh() (changed bool, err error) {
 
 // load is refresh, but also returns an error that was returned before.
 func (c *credentials) load() error {
-	if c.pinned != nil {
+	if c.pinned.Load() != nil {
 		return nil
 	}
 	_, _ = c.refresh()
@@ -152,8 +152,8 @@ func parsePool(data []byte) (pool *x509.CertPool, ends time.Time, err error) {
 // material, so rotation needs no restart. Resumption is disabled because it would skip the check
 // against the current CA.
 func (c *credentials) serverConfig(verify func(tls.ConnectionState) error) *tls.Config {
-	if c.pinned != nil {
-		return c.pinned.serverConfig()
+	if p := c.pinned.Load(); p != nil {
+		return p.serverConfig()
 	}
 	return &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		m := c.get()
@@ -171,8 +171,8 @@ func (c *credentials) serverConfig(verify func(tls.ConnectionState) error) *tls.
 
 // clientConfig returns the TLS configuration of one dial to the configured peer at host.
 func (c *credentials) clientConfig(host string) *tls.Config {
-	if c.pinned != nil {
-		return c.pinned.clientConfig(host)
+	if p := c.pinned.Load(); p != nil {
+		return p.clientConfig(host)
 	}
 	m := c.get()
 	return &tls.Config{
@@ -188,25 +188,25 @@ func (c *credentials) clientConfig(host string) *tls.Config {
 
 // own returns this node's certificate.
 func (c *credentials) own() []byte {
-	if c.pinned != nil {
-		return c.pinned.Certificate.Certificate[0]
+	if p := c.pinned.Load(); p != nil {
+		return p.Certificate.Certificate[0]
 	}
 	return c.get().cert.Certificate[0]
 }
 
 // names reports whether a certificate that has been verified is that of the configured peer at host.
 func (c *credentials) names(leaf *x509.Certificate, host string) bool {
-	if c.pinned != nil {
-		return c.pinned.verify(leaf, host) == nil
+	if p := c.pinned.Load(); p != nil {
+		return p.verify(leaf, host) == nil
 	}
 	return leaf.VerifyHostname(serverName(host)) == nil
 }
 
 // verify checks the certificates of the configured peer at host again, or those of a client if host is "".
 func (c *credentials) verify(chain []*x509.Certificate, host string) error {
-	switch {
-	case c.pinned != nil:
-		return c.pinned.verify(chain[0], host)
+	switch p := c.pinned.Load(); {
+	case p != nil:
+		return p.verify(chain[0], host)
 	case host == "":
 		return verifyChain(chain, c.get().pool, "", x509.ExtKeyUsageClientAuth)
 	}
@@ -225,7 +225,7 @@ func (m *Manager) ReloadCertificates() error {
 	}
 	if changed {
 		m.log.Info("the cluster certificates have changed; renewing all sessions")
-		for _, l := range m.links {
+		for _, l := range m.links() {
 			notify.Send(l.renew)
 		}
 	}

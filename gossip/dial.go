@@ -81,7 +81,7 @@ func (l *link) connectTo(ctx context.Context, slot *slot, address string) error 
 		conn.Close()
 		return err
 	}
-	s, err := l.m.newSession(conn, instance, l.host)
+	s, err := l.m.newSession(l.ctx, conn, instance, l.host)
 	if err == nil {
 		slot.release() // closing the previous session can take seconds
 		l.replaceSession(s, errReplaced)
@@ -117,7 +117,7 @@ func (l *link) admit(instance string, leaf *x509.Certificate, resolved bool) err
 	// Another node may now have a fallback address. Accept the same instance as before, or a certificate that
 	// matches no other peer.
 	if !resolved && l.instance() != instance {
-		for _, other := range l.m.links {
+		for _, other := range l.m.links() {
 			if other != l && other.certified(leaf) {
 				return &trustError{"its certificate also matches peer " + other.host}
 			}

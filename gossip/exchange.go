@@ -45,9 +45,9 @@ func (l *link) exchange() error {
 			return err
 		}
 	}
-	if p, r := l.m.cfg.Pinned, &l.known.report; p != nil {
-		if r.NodeName != p.Names[l.host] {
-			return &trustError{"it has the key of " + p.Names[l.host] + ", but another name"}
+	if r := &l.known.report; l.m.cfg.Pinned != nil {
+		if r.NodeName != l.name {
+			return &trustError{"it has the key of " + l.name + ", but another name"}
 		}
 		r.Size = 0 // all nodes follow one list, so a peer with another size is only behind or ahead
 	}

@@ -26,10 +26,16 @@ const (
 // link is this node's own connection to one configured peer: it keeps a session open,
 // exchanges state over it, and writes the peer's row.
 type link struct {
-	m     *Manager
-	row   int
-	host  string
-	bound atomic.Value // see instance
+	m      *Manager
+	number int // unique in its manager
+	row    *row
+	host   string
+	name   string       // that Pinned gives the host; "" without that
+	bound  atomic.Value // see instance
+
+	ctx    context.Context // ends it with its sessions; see start
+	cancel context.CancelCauseFunc
+	ended  chan struct{}
 
 	kick    chan struct{}   // dial now
 	want    chan struct{}   // an extra exchange
@@ -58,11 +64,13 @@ type roundCall struct {
 	whole bool
 }
 
-func newLink(m *Manager, row int, host string) *link {
+func newLink(m *Manager, host, name string, peers int) *link {
+	m.linksMade++
 	return &link{
-		m: m, row: row, host: host, pace: newPace(len(m.cfg.Peers)),
+		m: m, number: m.linksMade, host: host, name: name, pace: newPace(peers),
+		row:  &row{peer: election.Peer{Host: host, NodeName: name, Status: election.StatusUnknown}},
 		kick: make(chan struct{}, 1), want: make(chan struct{}, 1), renew: make(chan struct{}, 1),
-		compare: make(chan struct{}, 1), rounds: make(chan *roundCall, 1),
+		compare: make(chan struct{}, 1), rounds: make(chan *roundCall, 1), ended: make(chan struct{}),
 	}
 }
 
@@ -81,6 +89,15 @@ func (l *link) bind(instance string, certExpiry time.Time) {
 	}
 	l.m.table.bind(l.row, certExpiry)
 	l.m.registry.bind(l, instance)
+}
+
+// start runs the link until its manager stops, or its host is no longer a peer.
+func (l *link) start() {
+	l.ctx, l.cancel = context.WithCancelCause(l.m.ctx)
+	l.m.wg.Go(func() {
+		defer close(l.ended)
+		l.run(l.ctx)
+	})
 }
 
 // run keeps the link up until ctx ends.
@@ -114,7 +131,7 @@ func (l *link) pause(ctx context.Context, self bool) {
 	var kick <-chan struct{}
 	if !self {
 		kick = l.kick
-		expired = time.After(backoff(l.failed, paceInterval(len(l.m.links), longestPause), rand.Float64())) //nolint:gosec // jitter
+		expired = time.After(backoff(l.failed, paceInterval(len(l.m.links()), longestPause), rand.Float64())) //nolint:gosec // jitter
 	}
 	select {
 	case <-ctx.Done():
@@ -168,8 +185,8 @@ func (l *link) serve(ctx context.Context) error {
 		case <-l.want:
 			if due == nil {
 				// Tokens that ended sessions have reserved must not add up to a longer wait.
-				token := min(l.pace.Reserve().Delay(), paceInterval(len(l.m.links), paceEvery))
-				wait := max(token, paceGap(len(l.m.links))-time.Since(exchanged))
+				token := min(l.pace.Reserve().Delay(), paceInterval(len(l.m.links()), paceEvery))
+				wait := max(token, paceGap(len(l.m.links()))-time.Since(exchanged))
 				due = time.After(wait + rand.N(jitterMax)) //nolint:gosec // jitter
 			}
 			continue

@@ -32,29 +32,28 @@ type Manager struct {
 	creds     *credentials
 	table     *table
 	registry  *registry
-	links     []*link
 	announcer *announcer
 	publisher *publisher
 	ballots   *ballots
 	replica   *Replica // nil without an election
 	holders   atomic.Pointer[map[core.Holder]string]
-	// storeMembers and holdEnd are used with Config.Pinned.
+	// storeMembers is used with Config.Pinned.
 	storeMembers atomic.Pointer[register.Members]
-	holdEnd      *time.Timer
 	ranHere      sync.Map // set of the oneShot values passed to MarkRebootRan
 
 	dials, exchanges slots
 
 	interval  atomic.Int64  // time.Duration from one scheduled round to the next
 	retuned   chan struct{} // the interval has changed
-	clockTurn int           // the link whose clock is read next; used by runRounds only
+	clockTurn int           // the link whose clock was read last; used by runRounds only
 	updates   chan struct{}
 
-	life    sync.Mutex // serialises Start and Stop
-	stopped bool
-	watcher store.Watcher   // from a call of Watch before Start
-	ctx     context.Context // ends all goroutines and sessions
-	cancel  context.CancelCauseFunc
+	life      sync.Mutex // serialises Start, Stop and SetPeers
+	linksMade int
+	stopped   bool
+	watcher   store.Watcher   // from a call of Watch before Start
+	ctx       context.Context // ends all goroutines and sessions
+	cancel    context.CancelCauseFunc
 
 	transport *transport
 	members   *memberlist.Memberlist
@@ -65,6 +64,7 @@ type Manager struct {
 // The reasons for which the manager ends a session.
 var (
 	errStopped         = errors.New("this node is stopping")
+	errRemoved         = errors.New("it is no longer a peer")
 	errReplaced        = errors.New("replaced by a newer session")
 	errTooManySessions = errors.New("too many sessions of this kind")
 )
@@ -88,18 +88,14 @@ func New(cfg Config) (*Manager, error) {
 	voter := cmp.Or(cfg.Voter, new(Voter))
 	voter.change(func(o *election.OneShots) { o.SetJobSet(cfg.JobSetID) })
 	m.table = newTable(&cfg, voter.ran.Load)
-	for i, host := range cfg.Peers {
-		m.links = append(m.links, newLink(m, i, host))
-	}
-	m.registry = &registry{links: m.links, meter: m.meter}
+	m.registry = &registry{meter: m.meter}
+	m.SetPeers(cfg.Peers, cfg.Pinned)
 	m.announcer = &announcer{self: cfg.InstanceID, table: m.table, registry: m.registry, activity: &m.activity,
 		timeout:    cfg.timeouts.sync,
-		broadcasts: memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(cfg.Peers) + 1 }}}
+		broadcasts: memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(m.links()) + 1 }}}
 	m.publisher = &publisher{table: m.table, source: cfg.Summaries, activity: &m.activity, log: m.log}
 	m.publisher.summaries.Store(&snapshot{})
 	m.ballots = &ballots{voter: voter, table: m.table, registry: m.registry, timeout: min(cfg.ConnectTimeout, cfg.timeouts.request), wg: &m.wg}
-	m.holdEnd = time.AfterFunc(holdTime, func() { m.table.update(func(s *ownState) { s.Hold = false }) })
-	m.holdEnd.Stop()
 	m.noteHolders(m.View())
 	return m, nil
 }
@@ -122,7 +118,6 @@ func (m *Manager) Start(ctx context.Context) error {
 		return fmt.Errorf("load the cluster certificates: %w", err)
 	}
 	if p := m.cfg.Pinned; p != nil && p.Certificate.PrivateKey == nil {
-		m.log.Error("this node runs no Leader or PreferLeader job", "reason", p.Barred)
 		return nil
 	}
 	ln, err := m.cfg.listen()
@@ -140,32 +135,27 @@ func (m *Manager) Start(ctx context.Context) error {
 	}
 	m.setRunning(true)
 	m.wg.Go(func() { newListener(m, ln).run(ctx) })
-	for _, l := range m.links {
-		m.wg.Go(func() { l.run(ctx) })
+	for _, l := range m.links() {
+		l.start()
 	}
 	m.wg.Go(func() { m.runRounds(ctx) })
 	m.wg.Go(func() { m.announcer.run(ctx) })
 	m.wg.Go(func() { m.watch(ctx) })
-	if m.cfg.Pinned.holds() {
-		m.Hold()
-	}
-	if n := len(m.links) + 1; m.cfg.ElectLeader && n > 2 && n%2 == 0 {
-		m.log.Warn("an even number of nodes tolerates no more failures than one node less", "size", n)
-	}
+	m.warnOfEvenSize()
 	m.log.Info("gossip started", "node", m.cfg.NodeName, "instance", m.cfg.InstanceID,
-		"listen", ln.Addr().String(), "peers", len(m.cfg.Peers))
+		"listen", ln.Addr().String(), "peers", len(m.links()))
 	return nil
 }
 
 // newSession starts a session after the hello. host is the configured peer that was dialled; "" if inbound.
-func (m *Manager) newSession(conn *tls.Conn, instance, host string) (*session, error) {
+func (m *Manager) newSession(ctx context.Context, conn *tls.Conn, instance, host string) (*session, error) {
 	keepAlive := keepAliveEvery
 	if host == "" {
 		keepAlive = m.cfg.inboundKeepAlive
 	}
-	return startSession(m.ctx, sessionConfig{
+	return startSession(ctx, sessionConfig{
 		conn: conn, instance: instance, outgoing: host != "", host: host, chain: conn.ConnectionState().PeerCertificates,
-		keepAlive: pingInterval(len(m.links), keepAlive), timeouts: m.cfg.timeouts,
+		keepAlive: pingInterval(len(m.links()), keepAlive), timeouts: m.cfg.timeouts,
 		log: m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
 	})
 }
@@ -219,7 +209,6 @@ func (m *Manager) Stop(ctx context.Context) error {
 
 // halt stops everything without notifying the peers. m.life is held.
 func (m *Manager) halt() {
-	m.holdEnd.Stop()
 	m.table.close()
 	m.setRunning(false)
 	m.cancel(errStopped)
@@ -239,7 +228,7 @@ func (m *Manager) Updates() <-chan struct{} { return m.updates }
 func (m *Manager) SetJobSet(id string) {
 	m.ballots.voter.change(func(o *election.OneShots) { o.SetJobSet(id) })
 	m.table.update(func(s *ownState) { s.JobSetID = id })
-	for _, l := range m.links {
+	for _, l := range m.links() {
 		notify.Send(l.want)
 	}
 }

@@ -23,7 +23,7 @@ type neighbours struct {
 
 // route is the process that has a name now.
 type route struct {
-	link     *link
+	host     string
 	instance string
 	skewed   bool // its clock is too far from this node's
 }
@@ -62,9 +62,10 @@ func nameHosts(self string, peers []election.Peer, before map[string]string, agr
 // reroute follows the view that was computed last. In a large cluster, computing one for each event costs too much.
 func (r *Replica) reroute() {
 	peers := r.m.table.viewNow.Load().Peers()
-	names, pinned := nameHosts(r.cfg.NodeName, peers, r.names, r.node.Members().Version > 0), r.m.cfg.Pinned
+	names, pinned := nameHosts(r.cfg.NodeName, peers, r.names, r.node.Members().Version > 0), r.m.creds.pinned.Load()
 	if pinned != nil {
 		names = pinned.Names
+		r.node.Receive(register.Message{Members: pinned.Store}, r.now)
 	}
 	if !maps.Equal(names, r.names) {
 		r.names, r.renamed = names, true
@@ -79,7 +80,7 @@ func (r *Replica) reroute() {
 		case name == "":
 			name, r.complete = placeholder+p.Host, false
 		case p.Status.Fresh() && r.senders[p.InstanceID] == "":
-			r.routes[name], r.senders[p.InstanceID] = route{r.m.links[i], p.InstanceID, p.Skew.TooFar()}, name
+			r.routes[name], r.senders[p.InstanceID] = route{p.Host, p.InstanceID, p.Skew.TooFar()}, name
 		}
 		configured = append(configured, name)
 	}
@@ -112,7 +113,7 @@ func (r *Replica) reaches(node string) bool {
 // outletTo returns nil if there is no stream to a node.
 func (r *Replica) outletTo(node string) *outlet {
 	if p, ok := r.routes[node]; ok {
-		if o := r.outlets[p.link.host]; o != nil && o.instance == p.instance {
+		if o := r.outlets[p.host]; o != nil && o.instance == p.instance {
 			return o
 		}
 	}

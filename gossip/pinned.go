@@ -6,14 +6,9 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"slices"
-	"time"
 
 	"github.com/yacron2/yacron2/core/register"
 )
-
-// holdTime is how long the view is not settled around a change of members. All managers restart then, and a node
-// that finds itself alone meanwhile must not run PreferLeader jobs.
-const holdTime = 2 * time.Second
 
 // Pinned replaces the CA by a list of members with their public keys. Names and dates in certificates do not count.
 type Pinned struct {
@@ -25,14 +20,14 @@ type Pinned struct {
 	Voters []string
 	// Store is a list that the store's members have agreed on; zero if there is none yet.
 	Store register.Members
-	// Barred is why this node runs no Leader or PreferLeader job; "" if it does once it is a member of the store.
-	Barred string
 }
 
 // Roster knows the members' keys, and has its own protocol on the listener. Only Serve may block.
 type Roster interface {
 	// NameOf returns the member that has the key of a certificate now; "" if there is none.
 	NameOf(leaf *x509.Certificate) string
+	// Barred returns why this node runs no Leader or PreferLeader job; "" if it does once it is a member of the store.
+	Barred() string
 	// TLSConfig returns the configuration for a client of its protocol, and nil for others.
 	TLSConfig(*tls.ClientHelloInfo) *tls.Config
 	// Serve handles such a client, and closes the connection.
@@ -44,9 +39,13 @@ type Roster interface {
 // votes reports whether the node has a part in the store. p may be nil.
 func (p *Pinned) votes() bool { return p == nil || len(p.Voters) > 0 }
 
-// holds reports whether a manager starts with a hold. The first node of a new cluster has nobody to wait for, and must
-// store the states of its jobs before other nodes get a vote. p may be nil.
-func (p *Pinned) holds() bool { return p != nil && (len(p.Voters) != 1 || p.Store.Version > 0) }
+// nameAt returns the name of the peer at a host; "" if p is nil.
+func (p *Pinned) nameAt(host string) string {
+	if p == nil {
+		return ""
+	}
+	return p.Names[host]
+}
 
 func (p *Pinned) serverConfig() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
@@ -77,11 +76,20 @@ func (p *Pinned) verify(leaf *x509.Certificate, host string) error {
 	return nil
 }
 
-// Hold keeps the view from being settled for a while, because the members are about to change.
-func (m *Manager) Hold() {
-	m.table.update(func(s *ownState) { s.Hold = true })
-	m.holdEnd.Reset(holdTime)
+// barred returns election.State.Barred. A new node leads only once it is a member of the store: before, it has no states.
+func (m *Manager) barred() string {
+	switch p := m.cfg.Pinned; {
+	case p == nil:
+		return ""
+	case slices.Contains(m.StoreMembers().Nodes, m.cfg.NodeName):
+		return p.Roster.Barred()
+	default:
+		return cmp.Or(p.Roster.Barred(), "this node is getting its vote")
+	}
 }
+
+// CheckBarred takes in a change of Roster.Barred. It does not block.
+func (m *Manager) CheckBarred() { m.table.update(func(s *ownState) { s.Barred = m.barred() }) }
 
 // StoreMembers returns the newest list of the store's members that this node has heard of. It is kept only with
 // Config.Pinned.
@@ -92,17 +100,13 @@ func (m *Manager) StoreMembers() (list register.Members) {
 	return list
 }
 
-// noteStoreMembers publishes a list. A new node leads only once it is in the list: before, it has no states.
+// noteStoreMembers publishes a list.
 func (m *Manager) noteStoreMembers(list register.Members) {
 	p := m.cfg.Pinned
 	if before := m.storeMembers.Load(); p == nil || before != nil && before.Version == list.Version {
 		return
 	}
 	m.storeMembers.Store(new(list))
-	barred := p.Barred
-	if barred == "" && !slices.Contains(list.Nodes, m.cfg.NodeName) {
-		barred = "this node is getting its vote"
-	}
-	m.table.update(func(s *ownState) { s.Barred = barred })
+	m.CheckBarred()
 	p.Roster.Changed()
 }

@@ -24,6 +24,7 @@ func (l keyList) NameOf(leaf *x509.Certificate) string {
 }
 func (keyList) TLSConfig(*tls.ClientHelloInfo) *tls.Config { return nil }
 func (keyList) Serve(context.Context, *tls.Conn)           {}
+func (keyList) Barred() string                             { return "" }
 func (keyList) Changed()                                   {}
 
 // pinned prepares a, b and c with certificates that expired long ago, and name nobody.
@@ -84,9 +85,6 @@ func TestPinnedFirstNodeStartsSettled(t *testing.T) {
 	a := newTestCluster(t).pinned("a")[0]
 	p := a.config.Pinned
 	a.config.Peers, p.Names, p.Voters = []string{}, nil, []string{"a"}
-	if !p.holds() {
-		t.Error("the last voter of an older cluster does not wait for the others to leave")
-	}
 	p.Store = register.Members{}
 	if !a.start().View().Settled() {
 		t.Error("it waits")

@@ -31,7 +31,7 @@ func (l *link) fetch() (state, error) {
 		return state{}, err
 	}
 	defer opened.Close()
-	stream, label := &memberStream{muxStream: opened, answer: true}, linkLabel+strconv.Itoa(l.row)
+	stream, label := &memberStream{muxStream: opened, answer: true}, linkLabel+strconv.Itoa(l.number)
 	l.m.transport.exchanges.Store(label, stream)
 	// Join is memberlist's only way to start a push/pull. It requires an address, which the transport ignores.
 	const address = "0.0.0.0:1"

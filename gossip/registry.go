@@ -3,6 +3,7 @@ package gossip
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 )
 
 // The limits on inbound sessions.
@@ -13,12 +14,30 @@ const (
 
 // registry holds the open sessions, and knows which of them belong to configured hosts.
 type registry struct {
-	links []*link
+	all   atomic.Pointer[[]*link]
 	meter meter
 
 	mu         sync.Mutex
 	sessions   []*session // oldest first
 	byInstance sync.Map   // instance ID → []*link; written with mu held
+}
+
+// links returns one link for each configured peer. The caller must not change the slice.
+func (r *registry) links() []*link {
+	if all := r.all.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// linkAt returns the link to a host, nil if that is not a configured peer.
+func (r *registry) linkAt(host string) *link {
+	for _, l := range r.links() {
+		if l.host == host {
+			return l
+		}
+	}
+	return nil
 }
 
 // linksTo returns the links that are bound to the instance: usually one, and none if it is not a configured
@@ -36,7 +55,7 @@ func (r *registry) bind(l *link, instance string) {
 	before := l.instance()
 	l.bound.Store(instance)
 	for _, id := range []string{instance, before} {
-		if links := slices.DeleteFunc(slices.Clone(r.links), func(l *link) bool { return l.instance() != id }); id != "" && len(links) > 0 {
+		if links := slices.DeleteFunc(slices.Clone(r.links()), func(l *link) bool { return l.instance() != id }); id != "" && len(links) > 0 {
 			r.byInstance.Store(id, slices.Clone(links))
 		} else {
 			r.byInstance.Delete(id)

@@ -144,9 +144,6 @@ func (r *Replica) attach(m *Manager) {
 	r.m, r.beatAt = m, 0
 	r.outlets, r.inlets = make(map[string]*outlet), make(map[string]*inlet)
 	r.readClock()
-	if p := m.cfg.Pinned; p != nil {
-		r.node.Receive(register.Message{Members: p.Store}, r.now)
-	}
 	r.reroute()
 	m.noteStoreMembers(r.node.Members())
 	if m.watcher != nil {
@@ -247,7 +244,9 @@ func (r *Replica) beat() {
 		r.repeatBeat(name, p)
 		// A clock that was set is noticed by the timeouts that follow, and one that was corrected by asking again.
 		if r.timedOut || p.skewed {
-			notify.Send(p.link.compare)
+			if l := r.m.registry.linkAt(p.host); l != nil {
+				notify.Send(l.compare)
+			}
 			r.beatWithin(beatLater)
 		}
 	}
@@ -260,7 +259,7 @@ func sameSet(list, sorted []string) bool {
 }
 
 func (r *Replica) beatWithin(d time.Duration) {
-	r.beatAt = min(r.beatAt, r.now.Uptime+millis(d+perExtraPeers(len(r.m.links), max(d, beatLater/4))))
+	r.beatAt = min(r.beatAt, r.now.Uptime+millis(d+perExtraPeers(len(r.m.links()), max(d, beatLater/4))))
 }
 
 // survey publishes whether a majority would answer a request now, and returns whether one is connected.

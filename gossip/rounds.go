@@ -46,9 +46,10 @@ func (m *Manager) runRounds(ctx context.Context) {
 
 // check reloads certificates and measures peer clocks.
 func (m *Manager) check() {
-	for range min(len(m.links), pingPeers) {
-		notify.Send(m.links[m.clockTurn].compare)
-		m.clockTurn = (m.clockTurn + 1) % len(m.links)
+	links := m.links()
+	for range min(len(links), pingPeers) {
+		m.clockTurn = (m.clockTurn + 1) % len(links)
+		notify.Send(links[m.clockTurn].compare)
 	}
 	if err := m.ReloadCertificates(); err != nil {
 		m.log.Warn("cannot reload certificates; keeping the previous ones", "error", err)
@@ -62,19 +63,21 @@ func (m *Manager) check() {
 
 // round runs one exchange on every link. The links take turns to fetch the whole state.
 func (m *Manager) round(ctx context.Context) {
-	began, turn := time.Now(), m.View().State().Rounds
-	calls := make([]*roundCall, len(m.links))
-	for i, l := range m.links {
-		calls[i] = &roundCall{done: make(chan struct{}), whole: i == turn%len(m.links)}
+	began, turn, links := time.Now(), m.View().State().Rounds, m.links()
+	calls := make([]*roundCall, len(links))
+	for i, l := range links {
+		calls[i] = &roundCall{done: make(chan struct{}), whole: i == turn%len(links)}
 		select {
 		case l.rounds <- calls[i]:
+		case <-l.ended:
 		case <-ctx.Done():
 			return
 		}
 	}
-	for _, c := range calls {
+	for i, c := range calls {
 		select {
 		case <-c.done:
+		case <-links[i].ended:
 		case <-ctx.Done():
 			return
 		}

@@ -75,12 +75,13 @@ func (m *Manager) Fleet() []FleetNode {
 	v, own := m.View(), m.publisher.ownSummaries()
 	nodes := []FleetNode{{NodeName: v.NodeName(), Self: true, Status: election.StatusSelf, AsOf: own.at, Jobs: own.jobs, Truncated: own.truncated}}
 	seen := map[string]bool{v.InstanceID(): true}
-	for i, p := range v.Peers() {
-		if p.Status == election.StatusSelf || (p.InstanceID != "" && seen[p.InstanceID]) {
+	for _, p := range v.Peers() {
+		l := m.registry.linkAt(p.Host)
+		if l == nil || p.Status == election.StatusSelf || (p.InstanceID != "" && seen[p.InstanceID]) {
 			continue
 		}
 		seen[p.InstanceID] = true
-		s := m.table.row(i).snapshot
+		s := m.table.read(l.row).snapshot
 		nodes = append(nodes, FleetNode{
 			NodeName: p.NodeName, Host: p.Host, Status: p.Status, AsOf: s.at,
 			Jobs: aged(s.jobs, time.Since(s.at)), Truncated: s.truncated,

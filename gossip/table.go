@@ -19,7 +19,7 @@ type table struct {
 
 	mu       sync.Mutex
 	own      ownState
-	rows     []row
+	rows     []*row
 	version  uint64        // of the advertised state
 	reports  []wireState   // ring of advertised states, indexed by version
 	newer    chan struct{} // closed and replaced after every change
@@ -41,34 +41,34 @@ const reportsKept = 32
 // row is what is known of one configured peer.
 type row struct {
 	peer       election.Peer
-	certExpiry time.Time // of the certificate in the newest handshake
-	synced     string    // the newest job-set ID under which both ends agreed
-	version    uint64    // of the newest state
-	announced  uint64    // the newest version announced since then
+	certExpiry time.Time      // of the certificate in the newest handshake
+	shownSkew  *election.Skew // in the newest view
+	synced     string         // the newest job-set ID under which both ends agreed
+	version    uint64         // of the newest state
+	announced  uint64         // the newest version announced since then
 	snapshot   snapshot
 }
 
+// newTable returns a table that has no view until setRows is called.
 func newTable(c *Config, ran func() *oneShots) *table {
-	t := &table{
+	return &table{
 		ran: ran,
 		own: ownState{driftAfter: c.DriftAfter, State: election.State{
 			Backend: "gossip", NodeName: c.NodeName, InstanceID: c.InstanceID, Holder: uint64(c.Holder), Tags: c.Tags, JobSetID: c.JobSetID,
-			ElectLeader: c.ElectLeader, Distribution: c.Distribution, ConfiguredSize: len(c.Peers) + 1,
+			ElectLeader: c.ElectLeader, Distribution: c.Distribution,
 		}},
 		reports: make([]wireState, reportsKept+len(c.Peers)),
 		newer:   make(chan struct{}),
 	}
-	var names map[string]string
-	if p := c.Pinned; p != nil {
-		if t.own.Barred, t.own.Hold, names = p.Barred, p.holds(), p.Names; !p.votes() {
-			t.own.ConfiguredSize = 2 // so it has no quorum
-		}
-	}
-	for _, host := range c.Peers {
-		t.rows = append(t.rows, row{peer: election.Peer{Host: host, NodeName: names[host], Status: election.StatusUnknown}})
-	}
-	t.compute()
-	return t
+}
+
+// setRows replaces the rows together with a change of the node's own part.
+func (t *table) setRows(rows []*row, change func(*ownState)) {
+	t.update(func(s *ownState) {
+		t.rows = rows
+		change(s)
+		t.compute()
+	})
 }
 
 // changed returns a channel that the next change closes.
@@ -99,9 +99,9 @@ func (t *table) current() *election.View {
 func (t *table) compute() {
 	s := t.own.State
 	s.Peers = make([]election.Peer, len(t.rows))
-	for i := range t.rows {
-		s.Peers[i] = t.rows[i].peer
-		s.Peers[i].CertificateExpires = t.rows[i].certExpiry
+	for i, r := range t.rows {
+		s.Peers[i], r.shownSkew = r.peer, r.peer.Skew
+		s.Peers[i].CertificateExpires = r.certExpiry
 	}
 	v := election.NewView(s)
 	t.viewNow.Store(v)
@@ -169,19 +169,18 @@ func (t *table) reportNow() wireState {
 	return *t.report()
 }
 
-// bind resets row i for a new session, because a new Manager in the same process restarts the version counter.
-func (t *table) bind(i int, certExpiry time.Time) {
+// bind resets a row for a new session, because a new Manager in the same process restarts the version counter.
+func (t *table) bind(r *row, certExpiry time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	r := &t.rows[i]
 	r.certExpiry, r.version, r.announced = certExpiry, 0, 0
 }
 
-// row returns a copy of row i.
-func (t *table) row(i int) row {
+// read returns a copy of a row.
+func (t *table) read(r *row) row {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.rows[i]
+	return *r
 }
 
 // self returns what election.Observe compares a peer with. t.mu is held.
@@ -189,15 +188,15 @@ func (t *table) self() election.Self {
 	return election.Self{NodeName: t.own.NodeName, InstanceID: t.own.InstanceID, JobSetID: t.own.JobSetID, DriftAfter: t.own.driftAfter}
 }
 
-// succeed records an answer of the peer in row i. instance is the one of the session.
-func (t *table) succeed(i int, instance string, s state, scheduled bool) {
+// succeed records an answer of the peer in a row. instance is the one of the session.
+func (t *table) succeed(r *row, instance string, s state, scheduled bool) {
 	s.report.InstanceID = instance
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed {
 		return
 	}
-	r, now := &t.rows[i], time.Now()
+	now := time.Now()
 	before, version := r.peer.Status, r.version
 	r.peer = election.Observe(r.peer, t.self(), election.Observation{At: now, Scheduled: scheduled, Report: s.report})
 	r.peer.LastError = mismatchText(&r.peer, t.self())
@@ -228,30 +227,29 @@ func mismatchText(p *election.Peer, self election.Self) string {
 	return ""
 }
 
-// recordSkew records the measured clock offset of the peer in row i. instance is the session's instance
+// recordSkew records the measured clock offset of the peer in a row. instance is the session's instance
 // ID.
-func (t *table) recordSkew(i int, instance string, ahead, maxError time.Duration) {
+func (t *table) recordSkew(r *row, instance string, ahead, maxError time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	p := &t.rows[i].peer
+	p := &r.peer
 	if t.closed || p.InstanceID != instance || !p.Status.Fresh() {
 		return
 	}
-	before := t.viewNow.Load().Peers()[i].Skew // as it is shown
+	before := r.shownSkew
 	p.Skew = election.Compare(p.Skew, ahead, maxError)
 	if before == nil || before.Excessive != p.Skew.Excessive || (p.Skew.Ahead/2-before.Ahead/2).Abs() >= clockMinChange/2 { // halved to avoid overflow
 		t.invalidate()
 	}
 }
 
-// fail records that the peer in row i was not reached, or not trusted.
-func (t *table) fail(i int, f election.Failure, scheduled bool) {
+// fail records that the peer in a row was not reached, or not trusted.
+func (t *table) fail(r *row, f election.Failure, scheduled bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed {
 		return
 	}
-	r := &t.rows[i]
 	before := r.peer
 	r.peer = election.Observe(r.peer, t.self(), election.Observation{At: time.Now(), Scheduled: scheduled, Failure: &f})
 	if r.peer.Status != before.Status || r.peer.LastError != before.LastError {
@@ -259,11 +257,10 @@ func (t *table) fail(i int, f election.Failure, scheduled bool) {
 	}
 }
 
-// announced records a version that the peer in row i has announced, and reports whether it is new.
-func (t *table) announced(i int, version uint64) bool {
+// announced records a version that the peer in a row has announced, and reports whether it is new.
+func (t *table) announced(r *row, version uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	r := &t.rows[i]
 	news := version > max(r.version, r.announced)
 	r.announced = max(r.announced, version)
 	return news
@@ -274,8 +271,8 @@ func (t *table) exchangedWith() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	seen := map[string]bool{t.own.InstanceID: true}
-	for i := range t.rows {
-		if r := &t.rows[i]; r.synced == t.own.JobSetID && r.peer.Status != election.StatusSelf {
+	for _, r := range t.rows {
+		if r.synced == t.own.JobSetID && r.peer.Status != election.StatusSelf {
 			seen[r.peer.InstanceID] = true
 		}
 	}

@@ -1,10 +1,10 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,8 +17,7 @@ import (
 
 // watch signals Updates and logs what changes from view to view.
 func (m *Manager) watch(ctx context.Context) {
-	n := len(m.links)
-	w := &watcher{log: m.log, peers: slices.Repeat([]election.Peer{{Status: election.StatusUnknown}}, n), skewed: make([]bool, n)}
+	w := &watcher{log: m.log}
 	for {
 		changed := m.table.changed()
 		v := m.View()
@@ -31,7 +30,7 @@ func (m *Manager) watch(ctx context.Context) {
 			p.Roster.Changed()
 		}
 		w.logChanges(v)
-		_ = timing.Sleep(ctx, perExtraPeers(n, viewGap))
+		_ = timing.Sleep(ctx, perExtraPeers(len(v.Peers()), viewGap))
 		select {
 		case <-ctx.Done():
 			return
@@ -47,9 +46,14 @@ type watcher struct {
 	leading    bool
 	leader     string
 	conflict   string
-	peers      []election.Peer
-	skewed     []bool // per peer: its clock was warned about
+	peers      map[string]loggedPeer // by host
 	degenerate bool
+}
+
+type loggedPeer struct {
+	status election.Status
+	text   string // election.Peer.LastError
+	skewed bool   // its clock was warned about
 }
 
 // logChanges logs the differences to the view before.
@@ -100,15 +104,16 @@ func (w *watcher) logConflicts(v *election.View) {
 }
 
 func (w *watcher) logPeers(v *election.View) {
-	peers := v.Peers()
+	peers, logged := v.Peers(), make(map[string]loggedPeer, len(v.Peers()))
 	listed := false
 	for i := range peers {
 		p := &peers[i]
 		listed = listed || p.Status == election.StatusSelf
-		w.logClock(i, p)
-		was := w.peers[i].Status
+		before := w.peers[p.Host]
+		logged[p.Host] = loggedPeer{p.Status, p.LastError, w.logClock(p, before.skewed)}
+		was := cmp.Or(before.status, election.StatusUnknown)
 		// A certificate may be replaced by one that is wrong in another way.
-		if p.Status == was && (p.Status != election.StatusUntrusted || p.LastError == w.peers[i].LastError) {
+		if p.Status == was && (p.Status != election.StatusUntrusted || p.LastError == before.text) {
 			continue
 		}
 		args := []any{"peer", p.Host, "node", p.NodeName, "status", string(p.Status), "before", string(was)}
@@ -128,22 +133,22 @@ func (w *watcher) logPeers(v *election.View) {
 	if degenerate && !w.degenerate {
 		w.log.Warn("the peer list names this node itself: the cluster has two nodes, and if either fails no Leader job runs anywhere; remove the entry and add a node")
 	}
-	w.peers, w.degenerate = peers, degenerate
+	w.peers, w.degenerate = logged, degenerate
 }
 
 // logClock logs when a peer's clock offset exceeds the limit and when it recovers. It logs nothing while
-// the offset cannot be measured.
-func (w *watcher) logClock(i int, p *election.Peer) {
-	if p.Skew == nil || p.Skew.Excessive == w.skewed[i] {
-		return
+// the offset cannot be measured. It returns whether a warning is in effect.
+func (w *watcher) logClock(p *election.Peer, warned bool) bool {
+	if p.Skew == nil || p.Skew.Excessive == warned {
+		return warned
 	}
-	w.skewed[i] = p.Skew.Excessive
 	args := []any{"peer", p.Host, "node", p.NodeName, "ahead", p.Skew.Ahead.Round(time.Microsecond), "within", p.Skew.Error.Round(time.Microsecond)}
 	if p.Skew.Excessive {
 		w.log.Warn(fmt.Sprintf("clock skew with peer is too large: Leader jobs need clocks within %v of each other", election.ClockSkew), args...)
 	} else {
 		w.log.Info("clock skew with peer is within the limit again", args...)
 	}
+	return !warned
 }
 
 // traceLogger logs the output of a library at trace level. This package logs the relevant events itself,

@@ -702,22 +702,6 @@ func TestReturningMajorityHoldsNoJobBeyondItsDeadline(t *testing.T) {
 	})
 }
 
-// After a change of the members, the view is on hold for PreferLeader jobs.
-func TestLeaderJobsDoNotWaitForAHold(t *testing.T) {
-	bubble(t, func(t *testing.T, h *harness) {
-		co := newFakeCoordinator(leading())
-		h.begin(true, co, testJob(t, "j", "1 * * * *", leader))
-		wait(59 * time.Second)
-		co.set(cutOff())
-		wait(900 * time.Millisecond)
-		held := leading().State()
-		held.Hold = true
-		co.set(election.NewView(held))
-		wait(5 * time.Second)
-		equal(t, "starts", h.runner.of("j"), []string{"00:01:00"})
-	})
-}
-
 // The owner has lost its disk, so the record of the start comes from a peer, after the state.
 func TestWipedOwnerAwaitsTheStartOfALostRun(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {

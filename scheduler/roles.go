@@ -366,7 +366,7 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	r.view, r.reachable = view, reachable
 	if !r.returned.IsZero() {
 		waited := time.Since(r.returned)
-		if view == nil || view.Converged() && synced || waited >= pausesWait || time.Until(r.waitEnds) <= 0 {
+		if view == nil || view.Settled() && synced || waited >= pausesWait || time.Until(r.waitEnds) <= 0 {
 			r.returned, r.stale = time.Time{}, true
 		} else if sleep = pausesWait / 100; waited >= pausesWait/4 && !r.hurried {
 			r.hurried, r.stale = true, true

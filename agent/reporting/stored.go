@@ -91,7 +91,7 @@ func (l *LostRuns) Take(current func() *election.View, runs ...*history.Run) []*
 	defer l.mu.Unlock()
 	l.waiting = append(l.waiting, runs...)
 	view := current()
-	if view == nil || view.Lease() == nil && view.State().Barred == "" && !(view.Quorate() && view.Converged()) {
+	if view == nil || view.Lease() == nil && view.State().Barred == "" && !(view.Quorate() && view.Settled()) {
 		return nil
 	}
 	runs, l.waiting = l.waiting, nil

@@ -185,7 +185,7 @@ func (n *Node) heard(ctx context.Context, from *Member, m *message) {
 }
 
 // survey makes exchanges with all members now, and returns the job-set IDs of those that answer, and this node's.
-// Members restart their listeners after a change, so it asks those in expected again for a while.
+// A member restarts its listener when it gets or loses its vote, so it asks those in expected again for a while.
 func (n *Node) survey(ctx context.Context, expected ...string) (jobSets map[string]string) {
 	s := n.state.Load()
 	jobSets = map[string]string{s.Node: s.JobSet}

@@ -116,8 +116,8 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	return &Admission{id, *via, answer.JobSet, answer.Distribution, unchecked, *cmp.Or(signers.Load(), new([]byte))}, a.Save(id)
 }
 
-// askAny returns the first answer of one of the members. They restart their listeners after each change of the
-// voters, so it tries for a while.
+// askAny returns the first answer of one of the members. A member restarts its listener when it gets or loses its
+// vote, so it tries for a while.
 func askAny(ctx context.Context, members []contact, ask func(contact) (*message, error)) (by contact, answer *message, err error) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()

@@ -48,7 +48,7 @@ func newFounder(t *testing.T) *founder {
 	}
 	f.Node = New(Config{
 		DataDir: dir, Logger: hclog.New(&hclog.LoggerOptions{Output: f.log, Level: hclog.Trace}), Now: f.now, Settings: settings,
-		Cluster: func() Cluster { return Cluster{Store: storeOf("a")} }, Unsettle: func() {}, Joined: func(string, string) {},
+		Cluster: func() Cluster { return Cluster{Store: storeOf("a")} }, Moved: func() {}, Joined: func(string, string) {},
 	})
 	f.Configure(Options{Node: "a", Address: port.Addr().String(), JobSet: "jobs"})
 	var served sync.WaitGroup

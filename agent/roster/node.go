@@ -36,10 +36,10 @@ type Config struct {
 
 	// Cluster returns the state of gossip; the zero value while that does not run.
 	Cluster func() Cluster
-	// Unsettle is called as soon as the Seat has changed, and Reseat when the other nodes have been told. Only
+	// Moved is called as soon as the Seat has changed, and Reseat when the other nodes have been told. Only
 	// Reseat may block.
-	Unsettle func()
-	Reseat   func(context.Context)
+	Moved  func()
+	Reseat func(context.Context)
 	// Answer serves Node.Ask.
 	Answer func(body json.RawMessage) (json.RawMessage, error)
 	// Signers returns the file of apply.signers and the cluster ID that they sign for, which is "" without an apply
@@ -213,7 +213,7 @@ func (n *Node) replace(r *Roster, removed bool) error {
 	}
 	n.state.Store(&s)
 	if !s.seat().Equal(before.seat()) {
-		n.cfg.Unsettle()
+		n.cfg.Moved()
 	}
 	if text := r.String(); text != before.Roster.String() && !id.Removed {
 		n.log.Info("the members have changed", "members", text, "version", r.Version)
@@ -266,7 +266,12 @@ type Seat struct {
 	keys []Key // of Peers
 }
 
-// Equal reports whether gossip can continue with the other seat.
+// Continues reports whether gossip can take the next seat without a restart.
+func (s Seat) Continues(next Seat) bool {
+	return s.Key == next.Key && (s.Voters == nil) == (next.Voters == nil) && s.Store.Fence == next.Store.Fence
+}
+
+// Equal reports whether two seats are the same for gossip.
 func (s Seat) Equal(other Seat) bool {
 	s.Certificate, s.Founds, s.Store = other.Certificate, other.Founds, register.Members{Fence: s.Store.Fence}
 	other.Store = register.Members{Fence: other.Store.Fence}
@@ -275,6 +280,9 @@ func (s Seat) Equal(other Seat) bool {
 
 // Seat returns the node's present place.
 func (n *Node) Seat() Seat { return n.state.Load().seat() }
+
+// Barred returns Seat.Barred.
+func (n *Node) Barred() string { return n.Seat().Barred }
 
 func (s *state) seat() Seat {
 	switch {
@@ -298,7 +306,7 @@ func (s *state) seat() Seat {
 	return seat
 }
 
-// run tells the other nodes of changes before it restarts gossip, so that all restart at about the same time.
+// run tells the other nodes of changes before gossip follows them, so that a removed node knows why it is cut off.
 func (n *Node) run(ctx context.Context) {
 	for {
 		var wait <-chan time.Time

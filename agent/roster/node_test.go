@@ -32,7 +32,7 @@ func newMember(t *testing.T, voters, others string) (*Node, *store.Local) {
 	n := New(Config{
 		DataDir: dir, Logger: hclog.NewNullLogger(), Now: time.Now, Settings: settings,
 		Dial:    func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("no route") },
-		Cluster: func() Cluster { return Cluster{Store: storeOf(voters)} }, Unsettle: func() {}, Reseat: func(context.Context) {},
+		Cluster: func() Cluster { return Cluster{Store: storeOf(voters)} }, Moved: func() {}, Reseat: func(context.Context) {},
 	})
 	n.Configure(Options{Node: "a", Address: "a:1"})
 	synctest.Wait()
