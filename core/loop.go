@@ -178,15 +178,16 @@ func (u *unit) configure(c *Chain, now Time) {
 	}
 }
 
-// ClusterChanged says that the Cluster may answer differently now.
+// ClusterChanged says that the Cluster may answer differently now, or that the store answers again. Failed updates
+// are repeated at once.
 func (l *Loop) ClusterChanged() {
 	for _, u := range l.ordered {
-		u.changed = true
+		u.changed, u.retry = true, 0
 	}
-	l.slots.changed, l.touchedAll = true, true
+	l.slots.changed, l.slots.retry, l.touchedAll = true, 0, true
 }
 
-// Touch is ClusterChanged for one chain.
+// Touch says that the Cluster may answer differently about one chain.
 func (l *Loop) Touch(name string) {
 	if l.units[name] != nil {
 		l.unit(name).changed = true
@@ -251,7 +252,10 @@ func (l *Loop) Reset(match func(name string) bool) {
 	for _, u := range l.ordered {
 		if match(u.name) {
 			l.Observe(u.name, nil)
-			l.stopAwaiting(u)
+			for _, a := range u.awaited { // no node will read that state again
+				l.out.Publish = append(l.out.Publish, a.Outcome)
+			}
+			u.awaited = nil
 		}
 	}
 	if match(SlotsKey) {
@@ -401,7 +405,7 @@ func (l *Loop) plan(u *unit, s State, token uint64) Decision {
 	l.slots.want(u.wants, d.Wants)
 	if u.wake, u.wants, u.next = d.Wake, d.Wants, 0; d.Records {
 		u.next = d.State.Next
-		l.wakeForAwaited(u)
+		u.wakeForAwaited(l.clock)
 	}
 	return d
 }
@@ -418,7 +422,7 @@ func (l *Loop) needsUpdate(u *unit) bool {
 	d := l.plan(u, before, 0)
 	// A copy that is not known to be stored may vanish, with the firings that it shows as handled.
 	doubtful := !u.stored && len(before.Rounds) > 0
-	if d.Records && (doubtful || l.unrecorded(u, before.Outbox)) || u.rewrite || len(d.Starts)+len(d.Answers)+len(u.reported) > 0 {
+	if d.Records && (doubtful || u.unrecorded(before.Outbox, l.clock)) || u.rewrite || len(d.Starts)+len(d.Answers)+len(u.reported) > 0 {
 		return true
 	}
 	l.out.Cancel = append(l.out.Cancel, d.Cancels...)

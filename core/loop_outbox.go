@@ -44,32 +44,24 @@ func (l *Loop) publish(u *unit) {
 		published[o] = delivered
 	}
 	u.published, u.awaited = published, waiting
-	l.wakeForAwaited(u)
+	u.wakeForAwaited(l.clock)
 }
 
-func (l *Loop) wakeForAwaited(u *unit) {
+func (u *unit) wakeForAwaited(now Clock) {
 	for _, a := range u.awaited {
-		if left := a.until - l.clock.Uptime; left > 0 {
-			u.wake = sooner(u.wake, l.clock.Wall+left)
+		if left := a.until - now.Uptime; left > 0 {
+			u.wake = sooner(u.wake, now.Wall+left)
 		}
 	}
 }
 
-// stopAwaiting publishes the awaited outcomes of a state that no node will read again.
-func (l *Loop) stopAwaiting(u *unit) {
-	for _, a := range u.awaited {
-		l.out.Publish = append(l.out.Publish, a.Outcome)
-	}
-	u.awaited = nil
-}
-
 // unrecorded reports whether the owner of a chain needs a write to pass on an outcome in its copy.
-func (l *Loop) unrecorded(u *unit, outbox []Outcome) bool {
+func (u *unit) unrecorded(outbox []Outcome, now Clock) bool {
 	return slices.ContainsFunc(outbox, func(o Outcome) bool {
 		if delivered, known := u.published[o]; known {
 			return !delivered && !u.stored // it may have stored it before it became the owner
 		}
-		return u.awaitedUntil(o) <= l.clock.Uptime
+		return u.awaitedUntil(o) <= now.Uptime
 	})
 }
 

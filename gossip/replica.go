@@ -144,6 +144,10 @@ func (r *Replica) attach(m *Manager) {
 	r.m, r.beatAt = m, 0
 	r.outlets, r.inlets = make(map[string]*outlet), make(map[string]*inlet)
 	r.readClock()
+	for _, k := range r.calls { // they ended with the manager before, and must not keep their keys busy
+		k.retries, k.next = prepareRetries, nil
+	}
+	r.node.Abandon()
 	r.reroute()
 	m.noteStoreMembers(r.node.Members())
 	if m.watcher != nil {

@@ -23,6 +23,9 @@ var (
 	errNotStored  = errors.New("no majority of the nodes has confirmed the write")
 )
 
+// prepareRetries is how often an update repeats its prepare; see updates.Failed.
+const prepareRetries = 2
+
 // call is one call of Update.
 type call struct {
 	keys     []string
@@ -149,7 +152,7 @@ func (u *updates) Change(key string, value []byte, fence core.Time, _ core.Clock
 // node whose margin ends just then refuses the second. An accept is not, because it may have been stored.
 func (u *updates) Failed(key string, _ core.Clock) {
 	k := u.calls[key]
-	if !k.changed && k.retries < 2 {
+	if !k.changed && k.retries < prepareRetries {
 		k.retries, u.again = k.retries+1, append(u.again, key)
 		return
 	}

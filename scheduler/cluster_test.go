@@ -722,3 +722,23 @@ func TestWipedOwnerAwaitsTheStartOfALostRun(t *testing.T) {
 		}
 	})
 }
+
+// On gossip, the election has its majority a moment before the store. The previous leader may have run the firing.
+func TestPreferLeaderWaitsAMomentForTheStore(t *testing.T) {
+	for connects, alone := range map[time.Duration]bool{storeWait / 2: false, 2 * storeWait: true} {
+		bubble(t, func(t *testing.T, h *harness) {
+			co := newFakeCoordinator(following())
+			h.begin(true, co, testJob(t, "j", "1 * * * *", func(j *Job) { j.ClusterPolicy = election.PreferLeader }))
+			wait(time.Minute)
+			for _, behind := range []bool{true, false} {
+				co.locked(func() { co.behind = behind })
+				co.set(leading())
+				wait(connects)
+			}
+			wait(time.Minute)
+			if runs := h.history.Runs("j"); len(runs) != 1 || runs[0].AloneSince.IsZero() == alone {
+				t.Errorf("with a store after %v: %+v", connects, runs)
+			}
+		})
+	}
+}

@@ -41,6 +41,7 @@ type fakeCoordinator struct {
 	wait    time.Duration     // that a write takes
 	stalled bool              // writes fail although the view is fine
 	differs bool              // it reaches the store although its view has no majority
+	behind  bool              // the store is not connected yet although the view has a majority
 	writes  int               // calls of Update
 
 	answer    func(election.Firing) election.Verdict // to the claim of a one-shot
@@ -76,7 +77,7 @@ func (c *fakeCoordinator) View() (v *election.View) {
 }
 
 func (c *fakeCoordinator) Heard() (heard map[core.Holder]string, reachable bool) {
-	c.locked(func() { heard, reachable = c.heard, c.view.Quorate() || c.differs })
+	c.locked(func() { heard, reachable = c.heard, c.view.Quorate() && !c.behind || c.differs })
 	return heard, reachable
 }
 

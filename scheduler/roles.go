@@ -20,6 +20,9 @@ const (
 	// pausesWait is how long a node that was away waits for the pauses of the others at most, or a second longer
 	// if its majority keeps returning. Jobs with a short deadline wait for a quarter of it.
 	pausesWait = 2 * time.Second
+	// storeWait is how long PreferLeader jobs wait for the store while the election has a majority. On gossip, the
+	// store connects a moment after the election. It is within the shortest deadline.
+	storeWait = time.Second / 2
 )
 
 // roles is the core.Cluster of a Dispatcher.
@@ -32,6 +35,9 @@ type roles struct {
 	leads     bool
 	outvoted  core.Time // see core.Cluster
 	stale     bool      // the roles of the jobs must be computed again
+
+	storeDue   time.Time // the end of storeWait; zero: the store answers, or there is no majority
+	connecting bool      // that is still ahead
 
 	roster  core.Roster
 	counted time.Time // when silence was last counted; zero: all are heard
@@ -361,6 +367,8 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	}
 	if r.reachable && !reachable {
 		r.lost = time.Now()
+	} else if !r.reachable && reachable {
+		d.loop.ClusterChanged()
 	}
 	r.stale = r.stale || view != r.view || reachable != r.reachable
 	r.view, r.reachable = view, reachable
@@ -373,6 +381,7 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 		}
 	}
 
+	sleep = min(sleep, r.awaitStore())
 	all := make(map[core.Holder]string, len(heard)+1)
 	maps.Copy(all, heard)
 	all[d.me] = d.node()
@@ -390,6 +399,20 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 		r.assign()
 	}
 	return sleep
+}
+
+// awaitStore sets connecting, and returns how long that lasts.
+func (r *roles) awaitStore() time.Duration {
+	if r.reachable || r.view == nil || !r.view.Quorate() {
+		r.storeDue = time.Time{}
+	} else if r.storeDue.IsZero() {
+		r.storeDue = time.Now().Add(storeWait)
+	}
+	left := time.Until(r.storeDue)
+	if r.stale, r.connecting = r.stale || r.connecting != (left > 0), left > 0; !r.connecting {
+		return forever
+	}
+	return left
 }
 
 // reloaded is called after the jobs have changed.
@@ -420,7 +443,7 @@ func (r *roles) assign() {
 			e.held = !r.returned.IsZero() && !(r.hurried && e.job.deadline() < 2*pausesWait)
 			var cutOff bool
 			if e.role, cutOff = r.sharedRole(e); e.name == c.name {
-				sole = cutOff && !e.held
+				sole = cutOff && !e.held && (c.isAlone() || !r.connecting)
 			}
 			changed = changed || e.role != role || e.held != held
 		}

@@ -198,11 +198,23 @@ func (a *attempt) read() (newest Copy, horizon core.Time) {
 	return newest, horizon
 }
 
+// Abandon fails all updates that are under way, because the connections for their replies are gone.
+func (n *Node) Abandon() {
+	for _, k := range n.ordered {
+		if k.asking != nil {
+			n.fail(k)
+		}
+	}
+}
+
 // expire concludes the attempts whose time is over, and returns when the next one is.
 func (n *Node) expire() (next core.Time) {
 	for len(n.asking) > 0 {
 		a := n.asking[0]
 		k := n.registers[a.Key]
+		if k.asking == a && a.List < n.members.Version {
+			n.fail(k) // the acceptors that have the new list will not answer
+		}
 		if k.asking == a && a.deadline > n.now.Uptime {
 			return a.deadline
 		}

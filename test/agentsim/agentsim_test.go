@@ -27,6 +27,10 @@ var setups = []setup{
 	{name: "migrate", size: 3, migrates: true},
 	{name: "roster", size: 4, joins: true},
 	{name: "roster-wipes", size: 3, joins: true, wipes: true},
+	{name: "maintenance", size: 3, maintained: true},
+	{name: "roster-maintenance", size: 5, spread: true, joins: true, maintained: true},
+	{name: "apply-maintenance", size: 3, spread: true, applies: true, maintained: true},
+	{name: "store-maintenance", size: 3, leases: true, maintained: true},
 	{name: "apply", size: 3, applies: true},
 	{name: "apply-wipes", size: 3, applies: true, spread: true, wipes: true},
 }

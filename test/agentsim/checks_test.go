@@ -36,6 +36,9 @@ func (w *world) check() {
 			n.checkFirings(processes, page.Runs)
 			n.checkApprovals(processes, page.Runs)
 		}
+		if w.maintained {
+			n.checkMaintenance(processes, page.Runs)
+		}
 		n.checkAudit(processes)
 		n.checkStatus()
 		n.checkVersion()
@@ -190,7 +193,7 @@ func (w *world) checkCalm(processes []*process) {
 		switch {
 		case j["absent"] == true || j["enabled"] == false:
 			want = 0
-		case j["schedule"] == nil || name == "boot" || j["uses"] != nil || j["concurrencyPolicy"] != nil || name == "assets" && !w.unlimited(name):
+		case j["schedule"] == nil || name == "boot" || isBeat(name) || j["uses"] != nil || j["concurrencyPolicy"] != nil || name == "assets" && !w.unlimited(name):
 			continue
 		case j["clusterPolicy"] == everyNode:
 			nodes, _ := j["nodes"].([]string)

@@ -80,6 +80,9 @@ func (n *node) section() object {
 		section["backend"], section["etcd"] = "etcd", object{"endpoints": []string{"http://127.0.0.1:1"}, "ttl": ttl.Seconds()} // see Connect
 		return section
 	}
+	if n.spread {
+		section["distribution"] = "spread"
+	}
 	if section["listen"] = n.address.String(); n.joins {
 		section["advertise"] = n.address.String()
 		return section
@@ -91,9 +94,7 @@ func (n *node) section() object {
 		}
 	}
 	section["electLeader"], section["peers"] = true, peers
-	if section["tls"] = (object{"ca": n.file("ca"), "cert": n.file("cert"), "key": n.file("key")}); n.spread {
-		section["distribution"] = "spread"
-	}
+	section["tls"] = object{"ca": n.file("ca"), "cert": n.file("cert"), "key": n.file("key")}
 	return section
 }
 

@@ -40,6 +40,8 @@ type setup struct {
 	regroups bool // reloads move jobs between chains
 	applies  bool // the jobs come by apply
 	joins    bool // the members come from a roster; without wipes, some are removed while they run
+
+	maintained bool // there are no faults, only planned changes, one at a time
 }
 
 // world is one run.
@@ -95,6 +97,9 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 	sleep(time.Until(time.Now().Truncate(time.Hour).Add(time.Hour)))
 	w := &world{setup: s, t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 2)), began: time.Now(), editions: []edition{firstEdition()},
 		net: network{listeners: make(map[string]*listener), cuts: make(map[[2]*node]int), changed: make(chan struct{})}}
+	if s.maintained {
+		w.editions[0].addBeats()
+	}
 	w.net.latency = pick[time.Duration](w, 1, 1, 10, 50) * time.Millisecond
 	if s.leases || s.migrates { // a store must be close
 		w.net.latency = min(w.net.latency, 5*time.Millisecond)
@@ -125,9 +130,13 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 		}
 		n.start()
 	}
-	w.repeat(faultsTo, 12*time.Second, w.fault)
-	w.repeat(faultsTo, 20*time.Second, w.rollOut)
-	w.repeat(faultsTo, 6*time.Second, w.operate)
+	if s.maintained {
+		w.planMaintenance()
+	} else {
+		w.repeat(faultsTo, 12*time.Second, w.fault)
+		w.repeat(faultsTo, 20*time.Second, w.rollOut)
+		w.repeat(faultsTo, 6*time.Second, w.operate)
+	}
 	w.repeat(faultsTo, 3*time.Second, w.browse)
 	w.repeat(calmFrom, 4*time.Second, w.approve)
 	for at := calmFrom; at < end; at += time.Second { // steps that wait for a limit reach the gate late
@@ -136,7 +145,7 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 	for at := time.Second; s.joins && at < end; at += time.Second {
 		w.after(at, w.admit)
 	}
-	if s.joins && !s.wipes {
+	if s.joins && !s.wipes && !s.maintained {
 		w.repeat(faultsTo, 40*time.Second, w.expel)
 	}
 	if s.applies {

@@ -55,6 +55,7 @@ var scenarios = withVariants([]scenario{
 	{name: "quiet, rolling restart without disks", store: gossip, size: 3, rolling: true, quiet: true},
 	{name: "gossip, the limits are lost while in use", store: gossip, size: 3, only: (*world).loseSlots},
 	{name: "gossip, a node has an old list", store: gossip, size: 3, only: (*world).askWithOldList},
+	{name: "store, the leader stutters", store: shared, size: 1, only: (*world).stutter},
 })
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.
@@ -259,6 +260,18 @@ func (w *world) askWithOldList() {
 	})
 	w.at(faultsFrom+30_000+w.upTo(500), func() { w.partition(1<<1 | 1<<2) })
 	w.at(faultsFrom+35_000, w.heal)
+}
+
+// stutter lets the leader run only for moments, so that deadlines pass while their grants are being written.
+func (w *world) stutter() {
+	for at := faultsFrom; at < faultsTo; {
+		thaw := at + w.upTo(450) // within the timeout of a write
+		if w.oneIn(4) {
+			thaw += deadline - 500
+		}
+		w.at(at, func() { w.nodes[0].agent.frozen = thaw })
+		at = thaw + 1 + w.upTo(30)
+	}
 }
 
 // changeMembers configures any list in which the nodes that have heard of no list are a minority.

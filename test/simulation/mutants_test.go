@@ -74,7 +74,7 @@ func Plan(c *Chain, s State, in Input) Decision {
 	{"write, then act", "loop.go", "	k.pause = min(", "if MUTANT && name != SlotsKey && l.units[name].decision != nil {\nl.act(l.units[name])\n}\n	k.pause = min(", "store"},
 	on("outcomes stay until they are delivered", "state.go", "delivered[o]", "store"),
 	off("a new owner awaits earlier records", "loop_outbox.go", "until > l.clock.Uptime", "store, slow records"),
-	off("a late grant is not used", "loop.go", "l.clock.Wall > s.Until", "gossip"),
+	off("a late grant is not used", "loop.go", "l.clock.Wall > s.Until", "store, the leader stutters"),
 
 	// The register.
 	on("promises are kept", "register/acceptor.go", "!c.Promised.above(r.Ballot)", "gossip"),
