@@ -118,8 +118,10 @@ func replaces(k, other *record[Run]) bool {
 		return true
 	case ended && lost != (other.value.Outcome == Lost):
 		return !lost
+	case k.value.Inferred && other.value.Inferred:
+		return compareRuns(&k.value, &other.value) > 0 // all nodes keep the same one, as their archives do
 	case other.value.Inferred:
-		return ended && !lost && !k.value.Inferred
+		return ended && !lost
 	case k.value.Inferred:
 		return lost // it shows that the loss was reported
 	}

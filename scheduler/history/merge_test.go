@@ -40,6 +40,7 @@ func TestInferredRecords(t *testing.T) {
 			}
 			send(h)
 		}
+		ids := make(map[string]bool)
 		for i, h := range append(others, observer) {
 			for _, b := range rapid.Permutation(slices.Concat(sent, sent)).Draw(t, "order") {
 				h.Replica.Merge(b)
@@ -47,6 +48,9 @@ func TestInferredRecords(t *testing.T) {
 			got := h.ClusterRuns("j", 10)
 			if len(got) != 1 || got[0].Outcome != want || got[0].Inferred != (ended.Outcome == Lost) || len(h.Running("j")) > 0 {
 				t.Fatalf("node %d has %+v, running %+v; want one %s", i, got, h.Running("j"), want)
+			}
+			if ids[got[0].ID] = true; len(ids) > 1 {
+				t.Fatalf("the nodes keep different records: %v", ids)
 			}
 		}
 		for _, b := range sent {
