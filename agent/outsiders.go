@@ -3,9 +3,14 @@ package agent
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/ledger"
 )
 
@@ -44,4 +49,37 @@ func (n withOutsiders) Ask(ctx context.Context, process string, body json.RawMes
 		return nil, err
 	}
 	return n.members.Ask(ctx, name, request)
+}
+
+// Outsiders asks the members that gossip does not connect with this node for the state of their jobs, for a second at most.
+func (r *peers) Outsiders(ctx context.Context) (nodes []gossip.FleetNode) {
+	for _, m := range r.members.Status().Members {
+		if r.members.Outside(m.Name) {
+			status := election.StatusAgreed
+			if m.JobSet != r.config().JobSetID {
+				status = election.StatusDrifted
+			}
+			nodes = append(nodes, gossip.FleetNode{NodeName: m.Name, Host: m.Address, Status: status})
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	var asked sync.WaitGroup
+	answering := r.members.Outsiders()
+	for i := range nodes {
+		n := &nodes[i]
+		asked.Go(func() {
+			var out reply
+			if slices.Contains(answering, n.NodeName) {
+				out, _ = r.ask(ctx, n.NodeName, peerRequest{Fleet: true})
+			}
+			if out.Fleet == nil {
+				n.Status = election.StatusUnreachable
+				return
+			}
+			n.AsOf, n.Jobs, n.Truncated = time.Now(), out.Fleet.Jobs, out.Fleet.Truncated
+		})
+	}
+	asked.Wait()
+	return nodes
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -30,6 +31,7 @@ type peers struct {
 	node       func() string
 	config     func() *config.Config
 	view       func() *election.View
+	fleet      func() ([]gossip.FleetNode, bool)
 	ledger     *ledger.Ledger
 	members    *roster.Node // for nodes without a session
 	dispatcher *scheduler.Dispatcher
@@ -47,6 +49,7 @@ type peerRequest struct {
 	Tail    *httpapi.Tail       `json:"tail,omitempty"`    // what has a run printed since?
 	Order   *httpapi.Order      `json:"order,omitempty"`   // start or cancel a job
 	Records *outsideMessage     `json:"records,omitempty"` // its response is that of the ledger
+	Fleet   bool                `json:"fleet,omitempty"`   // what is the state of its jobs?
 	Apply   *apply.Request      `json:"apply,omitempty"`
 	Archive *archive.Request    `json:"archive,omitempty"` // which older records does the node have?
 
@@ -62,6 +65,7 @@ type reply struct {
 	Tail        httpapi.TailLines      `json:"tail,omitzero"`
 	Output      *httpapi.OutputPage    `json:"output,omitempty"`
 	Start       *api.Start             `json:"start,omitempty"` // result of Order
+	Fleet       *gossip.FleetNode      `json:"fleet,omitempty"`
 	Apply       *apply.Reply           `json:"apply,omitempty"`
 }
 
@@ -96,6 +100,11 @@ func (r *peers) answer(asked json.RawMessage) (json.RawMessage, error) {
 			return nil, err
 		}
 		out.Output = &page
+	}
+	if q.Fleet {
+		if nodes, ok := r.fleet(); ok {
+			out.Fleet = &nodes[0]
+		}
 	}
 	if q.Order != nil {
 		out.Start = new(r.executeOrder(*q.Order))

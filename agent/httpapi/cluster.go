@@ -124,10 +124,11 @@ func apiClock(s *election.Skew) *api.Clock {
 
 // fleet serves the jobs of all nodes as last reported, without contacting peers.
 func (h *clusterRoutes) fleet(w response, r *http.Request) error {
-	return h.answers.json(w, r, func() any { return h.apiFleet(tokenOf(r)) })
+	outside := h.records.Outsiders(r.Context()) // it waits for the network
+	return h.answers.json(w, r, func() any { return h.apiFleet(outside, tokenOf(r)) })
 }
 
-func (h *clusterRoutes) apiFleet(t *token) api.Fleet {
+func (h *clusterRoutes) apiFleet(outside []gossip.FleetNode, t *token) api.Fleet {
 	nodes, ok := h.local.cluster.Fleet()
 	view, cluster := h.local.view(), h.local.config().Cluster
 	if !ok || view == nil || cluster == nil || cluster.Gossip == nil {
@@ -140,7 +141,7 @@ func (h *clusterRoutes) apiFleet(t *token) api.Fleet {
 		Distribution: string(view.Distribution()),
 		ElectLeader:  view.ElectLeader(),
 		Interval:     int(cluster.Gossip.Interval.Seconds()),
-		Nodes:        each(nodes, func(n gossip.FleetNode) api.FleetNode { return apiFleetNode(n, t) }),
+		Nodes:        each(append(nodes, outside...), func(n gossip.FleetNode) api.FleetNode { return apiFleetNode(n, t) }),
 	}
 }
 

@@ -84,6 +84,8 @@ type Records interface {
 	// Pause pauses a job on all nodes, or resumes it there if over is true. unreached names
 	// the nodes that do not know of it yet.
 	Pause(ctx context.Context, pause history.Pause, over bool) (unreached []string, err error)
+	// Outsiders returns the members that Cluster.Fleet lacks, because they or this node have no vote.
+	Outsiders(ctx context.Context) []gossip.FleetNode
 	// Differences returns how the jobs of another node differ from those of this one.
 	Differences(ctx context.Context, node string) (config.JobDifferences, error)
 	// Order lets another node start or cancel a job.

@@ -150,6 +150,10 @@ func TestNodeWithoutVoteSharesRuns(t *testing.T) {
 		if err != nil || len(job.RunningOn) != 1 || job.RunningOn[0].Unreachable {
 			return fmt.Errorf("%+v, %w", job.RunningOn, err)
 		}
+		fleet, err := a.Client.Fleet(t.Context())
+		if err != nil || len(fleet.Nodes) != 2 || !fleet.Nodes[1].Jobs["own"].Running || fleet.Nodes[1].Status != "drifted" {
+			return fmt.Errorf("%+v, %w", fleet, err)
+		}
 		return nil
 	})
 }
