@@ -9,11 +9,13 @@ import (
 	"go/parser"
 	"go/token"
 	"io"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -347,15 +349,18 @@ func findPackage(t *testing.T, path string) *goPackage {
 	return nil
 }
 
-// listPackages asks go list for the packages of this module.
+var goList = sync.OnceValues(func() ([]byte, error) {
+	cmd := exec.Command("go", "list", "-json=ImportPath,Dir,Name,GoFiles,TestGoFiles,XTestGoFiles,Imports,TestImports,XTestImports,Deps", "./...")
+	cmd.Stderr = os.Stderr
+	return cmd.Output()
+})
+
+// listPackages returns the packages of this module.
 func listPackages(t *testing.T) []*goPackage {
 	t.Helper()
-	cmd := exec.Command("go", "list", "-json=ImportPath,Dir,Name,GoFiles,TestGoFiles,XTestGoFiles,Imports,TestImports,XTestImports,Deps", "./...")
-	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
+	out, err := goList()
 	if err != nil {
-		t.Fatalf("go list: %v\n%s", err, stderr.Bytes())
+		t.Fatalf("go list: %v", err)
 	}
 	var packages []*goPackage
 	for dec := json.NewDecoder(bytes.NewReader(out)); ; {

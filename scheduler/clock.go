@@ -16,6 +16,7 @@ type clock struct {
 	suspended time.Duration // how long the machine has slept since it booted
 	slept     time.Duration // how much of that lies between the newest two readings
 	asleep    time.Duration // the highest value of suspended, which is too low if it is interrupted
+	origin    time.Time     // began, by the wall clock when asleep was read
 	began     time.Time     // monotonic
 	setBack   bool          // that has happened since
 }
@@ -45,8 +46,12 @@ func (c *clock) read(wall time.Time) time.Duration {
 
 // reading returns the clocks as the loop needs them.
 func (c *clock) reading() core.Clock {
-	c.asleep = max(c.asleep, suspended())
-	return core.Clock{Wall: millis(c.source()), Uptime: core.Time((time.Since(c.began) + c.asleep).Milliseconds())}
+	wall, awake := wallClock(c.source()), time.Since(c.began)
+	// A suspend moves the wall clock against the monotonic one. Asking the system costs more than planning a job.
+	if origin := wall.Add(-awake); origin.Sub(c.origin).Abs() > time.Millisecond {
+		c.origin, c.asleep = origin, max(c.asleep, suspended())
+	}
+	return core.Clock{Wall: millis(wall), Uptime: core.Time((awake + c.asleep).Milliseconds())}
 }
 
 // clockStepped handles a change of the wall clock.

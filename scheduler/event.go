@@ -66,7 +66,7 @@ type eventQueue struct {
 	done    chan struct{}
 
 	mu      sync.Mutex
-	queue   []Event
+	queue   []*Event
 	dropped int
 	ended   bool
 }
@@ -82,7 +82,7 @@ func (q *eventQueue) add(e Event) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.queue) < eventLimit {
-		q.queue = append(q.queue, e)
+		q.queue = append(q.queue, &e)
 	} else {
 		q.dropped++
 	}
@@ -101,7 +101,7 @@ func (q *eventQueue) run(log hclog.Logger) {
 			log.Warn("event receivers are too slow, events were dropped", "dropped", dropped)
 		}
 		for _, e := range batch {
-			q.receive(e)
+			q.receive(*e)
 		}
 		if ended {
 			return
