@@ -67,13 +67,14 @@ func (h *DB) load(tx *bolt.Tx) error {
 	}
 	meta, w := bucket(tx, bucketMeta), h.writer
 	// A crash may have lost the newest changes, whose numbers other nodes know.
-	h.number = max(h.number, decodeNumber(meta.Get(keyNumber))) + numberGap
+	committed := decodeNumber(meta.Get(keyNumber))
+	h.number = max(h.number, committed) + numberGap
 	h.before = h.number
 	// A new file, or a copy of another node's, gets a new origin.
 	if origin, node, _ := strings.Cut(string(meta.Get(keyOrigin)), " "); origin != "" && node == w.cfg.Node {
 		h.origin = origin
 	}
-	if err := h.replayWAL(started); err != nil {
+	if err := h.replayWAL(started, committed); err != nil {
 		return err
 	}
 	h.recoverRuns(started, readTime(tx, keyAlive))
@@ -82,21 +83,26 @@ func (h *DB) load(tx *bolt.Tx) error {
 	return cmp.Or(meta.Put(keyOrigin, []byte(h.origin+" "+w.cfg.Node)), w.take().write(tx), read(tx, bucketUnreported, decoders[bucketUnreported]))
 }
 
-// replayWAL applies the starts and ends in the write-ahead log. It ignores damaged lines, and runs that
-// already have a final record.
-func (h *DB) replayWAL(started map[string]Run) error {
+// replayWAL applies the starts and ends in the write-ahead log. It ignores damaged lines, those up to the
+// committed change, and runs that already have a final record.
+func (h *DB) replayWAL(started map[string]Run, committed uint64) error {
 	text, err := io.ReadAll(io.LimitReader(h.writer.wal.file, walLimit))
 	if err != nil {
 		return err
 	}
 	for line := range bytes.Lines(text) {
-		var note Starting
-		err := json.Unmarshal(line, &note)
-		if _, known := h.Values.byName[note.Name]; err == nil && note.Name != "" && !known {
+		var note struct {
+			Starting
+			Change uint64 `json:"change"` // 0 before version 0.3
+		}
+		if json.Unmarshal(line, &note) != nil || note.Change != 0 && note.Change <= committed {
+			continue
+		}
+		if _, known := h.Values.byName[note.Name]; note.Name != "" && !known {
 			h.Values.set(note.Name, note.Value)
 		}
 		switch run := note.Run; {
-		case err != nil, run.ID == "", slices.ContainsFunc(h.book.own.runs.of(run.Job), func(k *record[Run]) bool { return k.value.ID == run.ID }):
+		case run.ID == "", slices.ContainsFunc(h.book.own.runs.of(run.Job), func(k *record[Run]) bool { return k.value.ID == run.ID }):
 		case run.Job == "": // see DropStarted
 			delete(started, run.ID)
 			h.writer.delete(key{bucketStarted, run.ID})

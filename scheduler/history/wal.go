@@ -3,6 +3,7 @@ package history
 import (
 	"bytes"
 	"os"
+	"strconv"
 	"sync"
 	"time"
 
@@ -23,12 +24,27 @@ type wal struct {
 	done chan struct{}
 
 	mu      sync.Mutex // guards what follows
-	lines   []any      // of *Run and *Starting, since the last commit
+	lines   []walLine  // since the last commit
 	written int        // how many of them work has taken
 	clear   bool       // the file has older lines, which these replace
 	closed  bool
 	// waiting are closed when the lines before them are in the file or the database.
 	waiting []chan struct{}
+}
+
+// walLine is a *Run or a *Starting. The database has it once it has the change with that number.
+type walLine struct {
+	run    any
+	number uint64
+}
+
+// appendTo appends the JSON object of the run, with one more field for the number.
+func (l walLine) appendTo(text []byte) ([]byte, error) {
+	text, err := AppendJSON(text, l.run)
+	if err != nil {
+		return nil, err
+	}
+	return append(strconv.AppendUint(append(text[:len(text)-1], `,"change":`...), l.number, 10), '}'), nil
 }
 
 // walPath returns the path of the write-ahead log of a history file.
@@ -45,10 +61,10 @@ func openWAL(path string) (*wal, error) {
 }
 
 // add queues the start or the end of a run, which must not change any more.
-func (l *wal) add(run any) {
+func (l *wal) add(line walLine) {
 	l.mu.Lock()
 	if len(l.lines) < walLines {
-		l.lines = append(l.lines, run)
+		l.lines = append(l.lines, line)
 	}
 	l.mu.Unlock()
 	notify.Send(l.wake)
@@ -81,7 +97,7 @@ func (l *wal) committed(position int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if position > 0 {
-		l.lines, l.written, l.clear = append([]any(nil), l.lines[position:]...), 0, true
+		l.lines, l.written, l.clear = append([]walLine(nil), l.lines[position:]...), 0, true
 		notify.Send(l.wake)
 	}
 }
@@ -99,8 +115,8 @@ func (l *wal) work() {
 		if text = text[:0]; anew {
 			at, text = 0, nil // an idle agent keeps no buffer
 		}
-		for _, run := range lines {
-			if longer, err := AppendJSON(text, run); err == nil && at+len(longer) < walLimit {
+		for _, line := range lines {
+			if longer, err := line.appendTo(text); err == nil && at+len(longer) < walLimit {
 				text = append(longer, '\n')
 			}
 		}

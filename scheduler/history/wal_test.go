@@ -113,7 +113,7 @@ func TestLogKeepsOnlyUncommittedLines(t *testing.T) {
 	log := f.writer.wal
 	for _, id := range []string{"a long first ID", "second", "third"} {
 		position := log.position()
-		log.add(&Run{ID: id})
+		log.add(walLine{run: &Run{ID: id}})
 		log.await()
 		log.committed(position)
 		testutil.Await(t, "a log with the line of "+id+" alone", func() bool {
@@ -239,5 +239,29 @@ func TestInferredRecordEndsItsRunAfterACrash(t *testing.T) {
 	defer next.Close()
 	if running, ended := next.Running("j"), next.ClusterRuns("j", 9); len(running) > 0 || len(ended) != 1 {
 		t.Errorf("running: %+v; ended: %+v", running, ended)
+	}
+}
+
+// The log is cut in the background and never synced, so a crash can leave lines that the database has outlived.
+func TestOutdatedLogRevivesNothing(t *testing.T) {
+	f, path := openUncommitted(t)
+	must(t, f.AddStarting(t.Context(), []Starting{{Run: Run{ID: "replaced", Job: "long"}, Name: "journal", Value: []byte("x")}}, false))
+	must(t, f.AddRun(finished("j", 0)))
+	f.writer.awaitWAL()
+	outdated, err := os.ReadFile(walPath(path))
+	must(t, err)
+	must(t, f.DropStarted("replaced"))
+	f.Values.Set("journal", nil)
+	for i := range DefaultLimits().RunsPerJob {
+		must(t, f.AddRun(finished("j", 1+i)))
+	}
+	must(t, f.flush(t.Context()))
+	copied := crashed(t, path)
+	must(t, os.WriteFile(walPath(copied), outdated, 0o600))
+
+	next := openPath(t, copied)
+	defer next.Close()
+	if last, _ := next.LastRun("j"); last.ID != finished("j", DefaultLimits().RunsPerJob).ID || len(next.Runs("long")) > 0 || len(next.Values.All()) > 0 {
+		t.Errorf("last run %s, lost %+v, values %q", last.ID, next.Runs("long"), next.Values.All())
 	}
 }

@@ -50,9 +50,9 @@ func (w *writer) put(k key, value any) {
 
 func (w *writer) delete(k key) { w.put(k, nil) }
 
-func (w *writer) writeAhead(run *Run) {
+func (w *writer) writeAhead(run any, number uint64) {
 	if w != nil {
-		w.wal.add(run)
+		w.wal.add(walLine{run, number})
 	}
 }
 
