@@ -145,11 +145,12 @@ func TestAuditFindsRemovedRecord(t *testing.T) {
 	eventually(t, "no run is in progress", func() bool { return !a.dispatcher.IsRunning("tick") })
 	runs := a.history.Runs("tick")
 	slices.SortFunc(runs, func(a, b history.Run) int { return a.Firing.Compare(b.Firing) })
+	// It starts before the snapshot. A gap between the two would excuse records that were written late.
+	next, removed := startAgent(t, jobs+t.TempDir(), ""), runs[len(runs)-3]
 	var snapshot bytes.Buffer
 	if err := a.archive.Save(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	next, removed := startAgent(t, jobs+t.TempDir(), ""), runs[len(runs)-3]
 	if _, err := next.archive.Restore(t.Context(), withoutRun(t, &snapshot, removed.ID)); err != nil {
 		t.Fatal(err)
 	}
