@@ -113,12 +113,12 @@ func TestLogKeepsOnlyUncommittedLines(t *testing.T) {
 	log := f.writer.wal
 	for _, id := range []string{"a long first ID", "second", "third"} {
 		position := log.position()
-		log.add(walLine{run: &Run{ID: id}})
+		log.add(walLine{&Run{ID: id}, 7})
 		log.await()
 		log.committed(position)
 		testutil.Await(t, "a log with the line of "+id+" alone", func() bool {
 			text, err := os.ReadFile(walPath(path))
-			return err == nil && string(text) == `{"id":"`+id+`","job":"","trigger":"","attempt":0}`+"\n"
+			return err == nil && string(text) == `{"id":"`+id+`","job":"","trigger":"","attempt":0,"change":7}`+"\n"
 		})
 	}
 }
