@@ -25,7 +25,7 @@ TIMEOUT     ?= 15m
 # How many packages are tested at a time: more than there are cores, since most tests wait.
 PARALLEL    ?= 6
 # Packages whose tests wait longest. They start first, and the others run meanwhile.
-SLOW        := ./test/e2e ./lease/kubernetes ./lease/etcd ./lease/consul ./test/storetest ./agent ./gossip \
+SLOW        := ./test/e2e ./lease/etcd ./test/storetest ./agent ./gossip \
 	./scheduler/run ./test/doctest ./test/uitest ./agent/config ./test/monitoring
 # Packages whose goroutines share data: their long tests run under the race detector.
 RACED       ?= ./test/e2e ./lease/consul ./lease/etcd ./lease/kubernetes/... ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/roster ./agent/watch ./api ./command ./gossip/... ./ledger
@@ -38,7 +38,7 @@ COMPUTING   := ./core ./test/simulation ./test/agentsim ./election ./agent/alarm
 UNRACED     := ^Test(MutantsAreCaught|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|LargestStates|ApplyReachesNodesThatWereAway)$$
 # Packages with tests that have a long version: they ask testing.Short, some of them through
 # testutil, rapid, leasetest or realstore.
-LONG        ?= $(shell grep -rlE --include='*_test.go' 'testing\.Short\(\)|rapid\.(Make)?Check|leasetest\.Run|testutil\.Long|StartAPIServer' . | xargs -n 1 dirname | sort -u)
+LONG        ?= $(shell grep -rlE --include='*_test.go' 'testing\.Short\(\)|rapid\.(Make)?Check|leasetest\.Run|testutil\.Long|StartAPIServer|realstore\.' . | xargs -n 1 dirname | sort -u)
 # How long each fuzz target searches, and the folders of packages that have any.
 FUZZTIME    ?= 10s
 FUZZPKGS    ?= $(shell grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n 1 dirname | sort -u)

@@ -47,9 +47,10 @@ type Consul struct {
 }
 
 // StartConsul runs the program consul from the PATH until the test ends, and waits until it accepts
-// sessions. Without that program the test is skipped, or fails on a CI machine.
+// sessions. Without that program the test is skipped, or fails on a CI machine. It makes a test a long one.
 func StartConsul(tb testing.TB, o ConsulOptions) *Consul {
 	tb.Helper()
+	testutil.Long(tb, "a session of Consul lasts ten seconds at least")
 	program, err := exec.LookPath("consul")
 	if err != nil {
 		testutil.Missing(tb, "consul in the PATH")

@@ -31,9 +31,11 @@ func etcdProgram(tb testing.TB, flavour Flavour) string {
 	return testutil.Made(tb, "bin/etcd", "stores")
 }
 
-// kubePrograms returns the paths of what a Kubernetes API server needs, or reports them as missing.
+// kubePrograms returns the paths of what a Kubernetes API server needs, or reports them as missing. It makes a test
+// a long one.
 func kubePrograms(tb testing.TB) (etcd, server string) {
 	tb.Helper()
+	testutil.Long(tb, "a Kubernetes API server needs many seconds of CPU time to start")
 	server, err := exec.LookPath("kube-apiserver")
 	if err != nil {
 		testutil.Missing(tb, "kube-apiserver in the PATH")

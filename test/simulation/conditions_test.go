@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Each of these scenarios ignores a condition in website/guarantees.md. The others show that the promise holds
@@ -26,6 +27,7 @@ var conditions = []scenario{
 
 // Each condition is needed: without it, a firing runs twice.
 func TestConditionsAreNeeded(t *testing.T) {
+	testutil.Long(t, "it searches for a seed for each condition")
 	for _, s := range conditions {
 		s.quiet = true
 		for seed := uint64(0); len(simulate(s, seed).violations) == 0; seed++ { // the seed decides which runs fail

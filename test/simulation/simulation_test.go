@@ -16,7 +16,10 @@ func TestScenarios(t *testing.T) {
 	if testing.Short() {
 		seeds = testutil.Seeds(1)
 	}
-	for _, s := range scenarios {
+	for i, s := range scenarios {
+		if testing.Short() && i%3 != 0 {
+			continue
+		}
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			began, faults, starts := time.Now(), 0, 0
@@ -35,6 +38,7 @@ func TestScenarios(t *testing.T) {
 
 // These seeds found defects.
 func TestEarlierFindings(t *testing.T) {
+	testutil.Long(t, "each seed is a whole run")
 	for _, c := range []struct {
 		defect, scenario string
 		seed             uint64
@@ -62,7 +66,7 @@ func TestEarlierFindings(t *testing.T) {
 
 func TestEqualSeedsGiveEqualTraces(t *testing.T) {
 	for i, s := range scenarios {
-		if testing.Short() && i%5 != 2 {
+		if testing.Short() && i%13 != 2 {
 			continue
 		}
 		a, b, other := simulate(s, 1), simulate(s, 1), simulate(s, 2)
