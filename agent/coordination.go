@@ -38,15 +38,16 @@ func canAdopt(before, next *config.Cluster) bool {
 		c.NodeName, c.Tags = "", nil
 		if c.Gossip != nil {
 			g := *c.Gossip
-			g.Interval, g.DriftAfter, g.Peers = 0, 0, slices.Sorted(slices.Values(g.Peers))
-			if len(g.Peers) <= gossip.MaxChangedPeers {
-				g.Peers = nil
-			}
+			g.Interval, g.DriftAfter, g.Peers = 0, 0, nil
 			c.Gossip = &g
 		}
 		return c
 	}
 	return reflect.DeepEqual(fixed(*before), fixed(*next))
+}
+
+func samePeers(before, next *config.Cluster) bool {
+	return before.Gossip == nil || slices.Equal(before.Gossip.Peers, next.Gossip.Peers)
 }
 
 // jobSet holds the jobs and their fingerprint, for the backend.
@@ -187,7 +188,7 @@ func (c *coordination) Check(plan *backendPlan) error {
 		return nil
 	case c.plan == nil:
 		return plan.check(nil)
-	case c.current == nil || canAdopt(c.plan.cluster, plan.cluster):
+	case c.current == nil || canAdopt(c.plan.cluster, plan.cluster) && samePeers(c.plan.cluster, plan.cluster):
 		return nil
 	}
 	return plan.check(c.plan.cluster)

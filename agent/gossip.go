@@ -37,11 +37,11 @@ func (b *gossipBackend) Adopt(plan *backendPlan, set jobSet) {
 	if err := b.Retune(next.Gossip.Interval, next.Gossip.DriftAfter); err != nil {
 		b.log.Warn("cannot change the gossip interval", "error", err)
 	}
-	b.SetPeers(next.Gossip.Peers, plan.pinned)
-	b.SetTags(next.Tags)
 	if err := b.ReloadCertificates(); err != nil {
 		b.log.Warn("cannot reload certificates; keeping the previous ones", "error", err)
 	}
+	b.SetPeers(next.Gossip.Peers, plan.pinned)
+	b.SetTags(next.Tags)
 	b.SetJobSet(set.id)
 }
 

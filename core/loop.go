@@ -406,6 +406,8 @@ func (l *Loop) plan(u *unit, s State, token uint64) Decision {
 	if u.wake, u.wants, u.next = d.Wake, d.Wants, 0; d.Records {
 		u.next = d.State.Next
 		u.wakeForAwaited(l.clock)
+	} else {
+		u.restartWaits(d.State.Outbox)
 	}
 	return d
 }

@@ -6,7 +6,7 @@ import "slices"
 // people get one report, and publishes the outcome only if a later write shows that it is still in the outbox.
 type awaited struct {
 	Outcome
-	until Time // uptime
+	until Time // uptime; 0 until the wait begins
 }
 
 // awaitedUntil returns awaited.until of an outcome; 0: it is not awaited.
@@ -52,6 +52,14 @@ func (u *unit) wakeForAwaited(now Clock) {
 		if left := a.until - now.Uptime; left > 0 {
 			u.wake = sooner(u.wake, now.Wall+left)
 		}
+	}
+}
+
+// restartWaits is for a node that is not the owner. The next owner may record what this one awaited.
+func (u *unit) restartWaits(outbox []Outcome) {
+	u.awaited = slices.DeleteFunc(u.awaited, func(a awaited) bool { return !slices.Contains(outbox, a.Outcome) })
+	for i := range u.awaited {
+		u.awaited[i].until = 0
 	}
 }
 

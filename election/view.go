@@ -18,7 +18,7 @@ type State struct {
 	Distribution   Distribution
 	Stopping       bool // this node hands over
 	ConfiguredSize int  // configured peers after clean-up + 1; 0 on lease backends
-	Rounds         int  // scheduled rounds completed by this manager
+	Rounds         int  // scheduled rounds completed with the present peers
 	Peers          []Peer
 	Lease          *Lease // nil on gossip
 

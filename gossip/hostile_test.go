@@ -554,7 +554,7 @@ func TestPeerPage(t *testing.T) {
 	if err := json.Unmarshal(body, &state); err != nil {
 		t.Fatal(err)
 	}
-	if res.StatusCode != http.StatusOK || res.Header.Get("Content-Type") != "application/json" ||
+	if res.StatusCode != http.StatusOK || !res.Close || res.Header.Get("Content-Type") != "application/json" ||
 		state.NodeName != "a" || state.InstanceID != a.InstanceID() || state.ClusterSize != 3 ||
 		len(state.Members) != 3 || !slices.Equal(state.MutualAgreeing, []string{"b", "c"}) || state.SchemeVersion != "v1" {
 		t.Errorf("%d %s", res.StatusCode, body)

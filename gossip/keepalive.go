@@ -26,7 +26,7 @@ var errUnacknowledged = errors.New("session timed out: the peer's machine does n
 // keepAlives pings the peer until the session ends.
 func (s *session) keepAlives() {
 	first := min(ackTimeout, s.timeouts.pong)
-	for timing.Sleep(s.ctx, s.keepAlive) == nil {
+	for timing.Sleep(s.ctx, s.keepAlive()) == nil {
 		var answered atomic.Bool
 		began := time.Now()
 		s.wg.Add(1)

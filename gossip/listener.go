@@ -230,6 +230,7 @@ func (l *listener) peerServer() *http.Server {
 	mux.HandleFunc("GET /peer", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")
+		w.Header().Set("Connection", "close")         // only a handshake checks that the client is still a member
 		_, _ = w.Write(l.m.publisher.stateJSON(true)) // the client is gone if this fails
 	})
 	return &http.Server{
@@ -237,7 +238,6 @@ func (l *listener) peerServer() *http.Server {
 		ReadHeaderTimeout: 5 * time.Second,
 		ReadTimeout:       5 * time.Second,
 		WriteTimeout:      10 * time.Second,
-		IdleTimeout:       30 * time.Second,
 		MaxHeaderBytes:    8 << 10,
 		ErrorLog:          traceLogger(l.m.log),
 	}

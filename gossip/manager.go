@@ -155,7 +155,7 @@ func (m *Manager) newSession(ctx context.Context, conn *tls.Conn, instance, host
 	}
 	return startSession(ctx, sessionConfig{
 		conn: conn, instance: instance, outgoing: host != "", host: host, chain: conn.ConnectionState().PeerCertificates,
-		keepAlive: pingInterval(len(m.links()), keepAlive), timeouts: m.cfg.timeouts,
+		keepAlive: func() time.Duration { return pingInterval(len(m.links()), keepAlive) }, timeouts: m.cfg.timeouts,
 		log: m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
 	})
 }

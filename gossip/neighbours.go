@@ -79,7 +79,7 @@ func (r *Replica) reroute() {
 			continue
 		case name == "":
 			name, r.complete = placeholder+p.Host, false
-		case p.Status.Fresh() && r.senders[p.InstanceID] == "":
+		case p.Status.Fresh() && p.NodeName == name && r.senders[p.InstanceID] == "":
 			r.routes[name], r.senders[p.InstanceID] = route{p.Host, p.InstanceID, p.Skew.TooFar()}, name
 		}
 		configured = append(configured, name)

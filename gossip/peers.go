@@ -1,14 +1,9 @@
 package gossip
 
-// MaxChangedPeers is the length up to which two lists of peers have the same timing of pings. To change from or to
-// a longer one, start a new Manager.
-const MaxChangedPeers = pingPeers
-
 func (m *Manager) links() []*link { return m.registry.links() }
 
-// SetPeers replaces Config.Peers and Config.Pinned, which must be valid. Sessions with the peers that stay are kept,
-// and so are the quorum and the lead. pinned may differ only in its Names, Voters and Store, and must not change
-// whether this node has a vote.
+// SetPeers replaces Config.Peers and Config.Pinned, which must be valid. Sessions with the peers that stay are kept.
+// pinned may differ only in its Names, Voters and Store, and must not change whether this node has a vote.
 func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 	m.life.Lock()
 	defer m.life.Unlock()
@@ -22,7 +17,11 @@ func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 		links[i], rows[i] = l, l.row
 	}
 	m.registry.all.Store(&links)
+	gone, added := without(before, links), without(links, before)
 	m.table.setRows(rows, func(s *ownState) {
+		if len(added) > 0 {
+			s.Rounds = 0 // they get time to notice this node
+		}
 		if s.ConfiguredSize, s.Barred = len(hosts)+1, m.barred(); !pinned.votes() {
 			s.ConfiguredSize = 2 // so it has no quorum
 		}
@@ -30,7 +29,6 @@ func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 	if !m.running {
 		return
 	}
-	gone, added := without(before, links), without(links, before)
 	for _, l := range gone {
 		l.cancel(errRemoved)
 		m.registry.bind(l, "")

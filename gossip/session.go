@@ -42,7 +42,7 @@ type sessionConfig struct {
 	outgoing  bool
 	host      string // the configured peer that was dialled; "" if inbound
 	chain     []*x509.Certificate
-	keepAlive time.Duration // between two pings
+	keepAlive func() time.Duration // until the next ping
 	timeouts  timeouts
 	log       hclog.Logger
 

@@ -18,7 +18,8 @@ import (
 func quietSession(t *testing.T, conn net.Conn, outgoing bool, keepAlive, timeout time.Duration) *session {
 	t.Helper()
 	s, err := startSession(t.Context(), sessionConfig{
-		conn: conn, instance: NewInstanceID(), outgoing: outgoing, keepAlive: keepAlive, timeouts: allTimeouts(timeout), log: hclog.NewNullLogger(),
+		conn: conn, instance: NewInstanceID(), outgoing: outgoing, keepAlive: func() time.Duration { return keepAlive },
+		timeouts: allTimeouts(timeout), log: hclog.NewNullLogger(),
 		onPacket: func(string, []byte) {},
 		onStream: func(_ byte, stream *muxStream) {
 			_, _ = io.Copy(io.Discard, stream)

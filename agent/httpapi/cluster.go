@@ -1,11 +1,14 @@
 package httpapi
 
 import (
+	"context"
 	"maps"
 	"net/http"
 	"slices"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/singleflight"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
@@ -22,6 +25,7 @@ type clusterRoutes struct {
 	history      History
 	records      Records
 	answers      *largeResponses
+	outsiders    singleflight.Group
 	actions      actionLog
 	certificates func() []api.Certificate
 	loaded       func() LoadStatus
@@ -122,10 +126,10 @@ func apiClock(s *election.Skew) *api.Clock {
 	}
 }
 
-// fleet serves the jobs of all nodes as last reported, without contacting peers.
+// fleet serves the jobs of all nodes as last reported. Members without a session are asked, once for all who wait.
 func (h *clusterRoutes) fleet(w response, r *http.Request) error {
-	outside := h.records.Outsiders(r.Context()) // it waits for the network
-	return h.answers.json(w, r, func() any { return h.apiFleet(outside, tokenOf(r)) })
+	outside, _, _ := h.outsiders.Do("", func() (any, error) { return h.records.Outsiders(context.WithoutCancel(r.Context())), nil })
+	return h.answers.json(w, r, func() any { return h.apiFleet(outside.([]gossip.FleetNode), tokenOf(r)) })
 }
 
 func (h *clusterRoutes) apiFleet(outside []gossip.FleetNode, t *token) api.Fleet {
@@ -134,6 +138,11 @@ func (h *clusterRoutes) apiFleet(outside []gossip.FleetNode, t *token) api.Fleet
 	if !ok || view == nil || cluster == nil || cluster.Gossip == nil {
 		return api.Fleet{}
 	}
+	for _, o := range outside { // while the members change, both can have a node
+		if !slices.ContainsFunc(nodes, func(n gossip.FleetNode) bool { return n.NodeName == o.NodeName }) {
+			nodes = append(nodes, o)
+		}
+	}
 	return api.Fleet{
 		Enabled:      true,
 		Backend:      view.State().Backend,
@@ -141,7 +150,7 @@ func (h *clusterRoutes) apiFleet(outside []gossip.FleetNode, t *token) api.Fleet
 		Distribution: string(view.Distribution()),
 		ElectLeader:  view.ElectLeader(),
 		Interval:     int(cluster.Gossip.Interval.Seconds()),
-		Nodes:        each(append(nodes, outside...), func(n gossip.FleetNode) api.FleetNode { return apiFleetNode(n, t) }),
+		Nodes:        each(nodes, func(n gossip.FleetNode) api.FleetNode { return apiFleetNode(n, t) }),
 	}
 }
 

@@ -268,7 +268,7 @@ type Seat struct {
 
 // Continues reports whether gossip can take the next seat without a restart.
 func (s Seat) Continues(next Seat) bool {
-	return s.Key == next.Key && (s.Voters == nil) == (next.Voters == nil) && s.Store.Fence == next.Store.Fence
+	return s.Key == next.Key && (s.Voters == nil) == (next.Voters == nil) && (s.Key != "" || s.Barred == next.Barred)
 }
 
 // Equal reports whether two seats are the same for gossip.

@@ -133,7 +133,10 @@ func TestNodeWithoutVoteSharesRuns(t *testing.T) {
 	testcluster.Eventually(t, "the voter has its skipped firings", func() error {
 		audit, err := a.Client.Audit(t.Context(), "", time.Now().Add(-time.Hour), time.Now())
 		// Twelve seconds include a check for the runs of removed nodes.
-		skipped := slices.ContainsFunc(audit.Jobs, func(j api.JobAudit) bool { return j.Name == "own" && j.Ran+j.Unknown > 0 && j.Due > 12 })
+		// The run is not counted if it began in the second in which the agent started.
+		skipped := slices.ContainsFunc(audit.Jobs, func(j api.JobAudit) bool {
+			return j.Name == "own" && j.Due > 12 && (j.Ran+j.Unknown > 0 || j.Skipped["running"] == j.Due)
+		})
 		if err != nil || !skipped {
 			return fmt.Errorf("%+v, %w", audit, err)
 		}
