@@ -277,11 +277,14 @@ PROGRAM := . ./agent/... ./api/... ./command/... ./election/... ./gossip/... ./l
 	./ui/... ./internal/exposition ./internal/pki ./internal/version
 
 .PHONY: cross
-cross: ## Check that everything compiles for other systems, and the program for 32 bits
-	GOOS=darwin $(GO) vet $(PKGS)
-	GOOS=freebsd $(GO) vet $(PKGS)
-	GOOS=windows $(GO) vet $(PROGRAM)
-	GOARCH=arm $(GO) vet .
+cross: bin/sourcevet ## Type-check and vet everything for other systems, and the program for 32 bits
+	GOOS=darwin $< $(PKGS)
+	GOOS=freebsd $< $(PKGS)
+	GOOS=windows $< $(PROGRAM)
+	GOARCH=arm $< .
+
+bin/sourcevet: tools/lint/go.mod tools/lint/sourcevet/main.go
+	cd tools/lint && $(GO) build -o ../../$@ ./sourcevet
 
 .PHONY: tools
 tools: $(LINTER) ## Build the pinned linter into bin/

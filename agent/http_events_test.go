@@ -306,7 +306,7 @@ func TestEventStreamOnTheWire(t *testing.T) {
 		lines = append(lines, scanner.Text())
 	}
 	if len(lines) < 4 || !strings.HasPrefix(lines[0], "id: ") || lines[1] != "event: run-started" || !strings.HasPrefix(lines[2], `data: {"kind":"run-started","at":"`) || lines[3] != "" {
-		t.Errorf("got %q", lines)
+		t.Errorf("got %q, %v", lines, scanner.Err())
 	}
 }
 

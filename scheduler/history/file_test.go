@@ -85,6 +85,7 @@ func TestSurvivesSIGKILL(t *testing.T) {
 		for lines.Scan() { // read what it printed before the kill
 			fmt.Sscan(lines.Text(), &acknowledged)
 		}
+		must(t, lines.Err())
 		cmd.Wait()
 		after := time.Now()
 

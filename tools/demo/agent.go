@@ -101,5 +101,7 @@ func (l *lineWriter) copy(prefix string, r io.Reader) {
 	for lines.Scan() {
 		l.printf("%s%s", prefix, lines.Text())
 	}
-	_, _ = io.Copy(io.Discard, r) // after an overlong line, keep reading so that the agent does not block
+	if lines.Err() != nil {
+		_, _ = io.Copy(io.Discard, r) // after an overlong line, keep reading so that the agent does not block
+	}
 }
