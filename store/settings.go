@@ -50,11 +50,20 @@ type Keeper interface {
 	Agreed(value []byte) error
 }
 
+// Previewer is a Keeper that can use a value before it is known to be stored. All nodes confirm a new value at the
+// same moment, which can take seconds on a slow network.
+type Previewer interface {
+	// Preview takes a value that may be old, or never be stored. nil follows once the store has been read. It may be
+	// called during the other methods.
+	Preview(value []byte)
+}
+
 // Setting is one agreed value.
 type Setting struct {
 	of    *Settings
 	key   string
 	stale chan struct{} // the value must be read again
+	heard chan []byte   // the newest copy that was observed
 	turn  chan struct{} // full during an update
 
 	// Guarded by of.mu.
@@ -137,7 +146,10 @@ func (s *Settings) Take(ctx context.Context, values map[string][]byte) (err erro
 // setting is called with mu held. A node also refills the settings that it has no Keeper for.
 func (s *Settings) setting(name string) *Setting {
 	if s.byName[name] == nil {
-		v := &Setting{of: s, key: settingPrefix + name, keeper: noKeeper{}, stale: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
+		v := &Setting{
+			of: s, key: settingPrefix + name, keeper: noKeeper{},
+			stale: make(chan struct{}, 1), heard: make(chan []byte, 1), turn: make(chan struct{}, 1),
+		}
 		if s.byName[name] = v; s.ctx.Err() == nil {
 			s.readers.Go(func() { v.follow(s.ctx) })
 		}
@@ -219,6 +231,10 @@ func (v *Setting) follow(ctx context.Context) {
 			return
 		case <-stale:
 		case <-again:
+		case value := <-v.heard:
+			if v.preview(value); again != nil {
+				continue
+			}
 		}
 		var err error
 		exists, began := v.exists(), time.Now()
@@ -231,7 +247,17 @@ func (v *Setting) follow(ctx context.Context) {
 			stale, again = nil, time.After(rand.N(pause)) //nolint:gosec // no secret
 		} else {
 			stale, again, pause = v.stale, nil, 0
+			v.preview(nil)
 		}
+	}
+}
+
+func (v *Setting) preview(value []byte) {
+	v.of.mu.Lock()
+	keeper := v.keeper
+	v.of.mu.Unlock()
+	if p, ok := keeper.(Previewer); ok {
+		p.Preview(value)
 	}
 }
 
@@ -241,28 +267,35 @@ type settingsWatcher struct {
 	s *Settings
 }
 
-// handle reports whether a key is that of a setting, and makes this node read it if outdated says so.
-func (w settingsWatcher) handle(key string, outdated func(*Setting) bool) bool {
+// handle reports whether a key is that of a setting, and passes that to f, with mu held.
+func (w settingsWatcher) handle(key string, f func(*Setting)) bool {
 	name, ok := strings.CutPrefix(key, settingPrefix)
 	if ok {
 		w.s.mu.Lock()
 		defer w.s.mu.Unlock()
 		v := w.s.setting(name)
-		if v.seen = true; outdated(v) {
-			notify.Send(v.stale)
-		}
+		v.seen = true
+		f(v)
 	}
 	return ok
 }
 
 func (w settingsWatcher) Observe(key string, value []byte) {
-	if !w.handle(key, func(v *Setting) bool { return v.keeper != noKeeper{} && !bytes.Equal(v.agreed, value) }) {
+	if !w.handle(key, func(v *Setting) {
+		if v.keeper != (noKeeper{}) && !bytes.Equal(v.agreed, value) {
+			select {
+			case <-v.heard:
+			default:
+			}
+			v.heard <- value
+		}
+	}) {
 		w.Watcher.Observe(key, value)
 	}
 }
 
 func (w settingsWatcher) Rewrite(key string) {
-	if !w.handle(key, func(*Setting) bool { return true }) {
+	if !w.handle(key, func(v *Setting) { notify.Send(v.stale) }) {
 		w.Watcher.Rewrite(key)
 	}
 }
