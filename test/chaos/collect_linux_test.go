@@ -94,6 +94,26 @@ func (r *run) collect(n *testcluster.Node, final bool) {
 	})
 }
 
+// collectDisplaced asks a node for those of its runs that were never seen among the newest. While it was down, others
+// may have displaced them.
+func (r *run) collectDisplaced(n *testcluster.Node) {
+	seen := r.snapshot()
+	ctx, cancel := context.WithTimeout(r.ctx, 10*time.Second)
+	defer cancel()
+	for _, p := range seen.Runs {
+		shown, watched := seen.Shown[p.Job]
+		if !watched || p.Node != n.NodeName || p.Start.After(seen.Healed) || slices.ContainsFunc(shown.Runs, func(s api.Run) bool { return s.ID == p.ID }) {
+			continue
+		}
+		if record, err := n.Client.RunRecord(ctx, p.Job, p.ID); err == nil && record.Run != nil {
+			r.t.Logf("run %s of %s is only in the archive", p.ID, p.Job)
+			r.note(func(e *judge.Evidence) {
+				e.Shown[p.Job] = judge.Records{Runs: append(e.Shown[p.Job].Runs, *record.Run), Missed: e.Shown[p.Job].Missed}
+			})
+		}
+	}
+}
+
 // audit adds a node's own audit of the judged firings to the evidence.
 func (r *run) audit(n *testcluster.Node) {
 	var from, to time.Time

@@ -181,6 +181,7 @@ func (r *run) settle() (*judge.Evidence, []judge.Finding) {
 		for _, n := range r.cluster.Nodes {
 			r.expectRunning(n)
 			r.collect(n, true)
+			r.collectDisplaced(n)
 			r.collectBlocked(n)
 			r.audit(n)
 		}
