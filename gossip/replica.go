@@ -205,8 +205,16 @@ func (r *Replica) step() core.Time {
 		r.beat()
 	}
 	keys, parked := r.begin(r.now.Uptime, len(r.parked) > 0 && r.survey())
-	if len(keys) > 0 {
-		r.node.Update(keys, r.now)
+	writes := keys[:0]
+	for _, key := range keys {
+		if r.calls[key].reads {
+			r.node.Read(key, r.now)
+		} else {
+			writes = append(writes, key)
+		}
+	}
+	if len(writes) > 0 {
+		r.node.Update(writes, r.now)
 		r.beatWithin(beatLater)
 	}
 	e := r.node.Ready(r.now)

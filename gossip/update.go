@@ -13,7 +13,10 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-var _ store.Store = (*Manager)(nil)
+var (
+	_ store.Store  = (*Manager)(nil)
+	_ store.Reader = (*Manager)(nil)
+)
 
 // The errors of Update.
 var (
@@ -26,10 +29,11 @@ var (
 // prepareRetries is how often an update repeats its prepare; see updates.Failed.
 const prepareRetries = 2
 
-// call is one call of Update.
+// call is one call of Update or Read.
 type call struct {
 	keys     []string
 	change   store.Change
+	reads    bool
 	deadline core.Time // the uptime until which it waits for a majority to connect
 	done     chan struct{}
 
@@ -62,7 +66,21 @@ type keyUpdate struct {
 
 // Update implements store.Store. Without a majority it waits a second for one.
 func (m *Manager) Update(ctx context.Context, keys []string, change store.Change) []error {
-	r := m.replica
+	return m.call(ctx, &call{keys: slices.Clone(keys), change: change})
+}
+
+// Read implements store.Reader. It waits like Update.
+func (m *Manager) Read(ctx context.Context, key string) (value []byte, err error) {
+	err = m.call(ctx, &call{keys: []string{key}, reads: true, change: func(_ string, read store.Read) ([]byte, error) {
+		value = read.Value
+		return nil, nil
+	}})[0]
+	return value, err
+}
+
+// call passes a call to the replica, and waits for the result of each key.
+func (m *Manager) call(ctx context.Context, c *call) []error {
+	r, keys := m.replica, c.keys
 	switch {
 	case len(keys) == 0:
 		return nil
@@ -77,7 +95,7 @@ func (m *Manager) Update(ctx context.Context, keys []string, change store.Change
 	defer cancel(nil)
 	defer context.AfterFunc(m.ctx, func() { cancel(errStopped) })()
 	unknown := errors.New("")
-	c := &call{keys: slices.Clone(keys), change: change, done: make(chan struct{}), errs: slices.Repeat([]error{unknown}, len(keys)), open: len(keys)}
+	c.done, c.errs, c.open = make(chan struct{}), slices.Repeat([]error{unknown}, len(keys)), len(keys)
 	if r.do(ctx, func() { c.deadline, r.parked = r.now.Uptime+millis(roundTripLimit), append(r.parked, c) }) {
 		select {
 		case <-c.done:
@@ -149,7 +167,8 @@ func (u *updates) Change(key string, value []byte, fence core.Time, _ core.Clock
 }
 
 // Failed implements register.Client. A prepare is repeated: the first one of a key only learns the epoch, and a
-// node whose margin ends just then refuses the second. An accept is not, because it may have been stored.
+// node whose margin ends just then refuses the second. So is a read, which may have met a write. An accept is not,
+// because it may have been stored.
 func (u *updates) Failed(key string, _ core.Clock) {
 	k := u.calls[key]
 	if !k.changed && k.retries < prepareRetries {

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/notify"
@@ -18,12 +19,14 @@ const settingPrefix = "\x03"
 // A Setting whose value could not be read is read again after a random pause, whose limit grows between these.
 const rereadMin, rereadMax = 50 * time.Millisecond, 2 * time.Second
 
-// rereadFactor makes that limit a multiple of the time of the failed read. A read aborts the writes of other nodes, so
-// on a slow network the readers must leave room for them.
+// rereadFactor makes that limit a multiple of the time of the failed read. A read that has to write aborts the
+// writes of other nodes, so on a slow network the readers must leave room for them.
 const rereadFactor = 16
 
 // ErrNoStore means that the agent is in a cluster whose store is not running.
 var ErrNoStore = errors.New("the cluster's store is not available")
+
+var errOutdated = errors.New("the stored value is older than this node's copy")
 
 // Settings keeps values that the nodes agree on besides the states of the jobs, such as the list of members. They
 // share the scheduler's store, which does not see them. Its methods are safe for concurrent use.
@@ -50,21 +53,14 @@ type Keeper interface {
 	Agreed(value []byte) error
 }
 
-// Previewer is a Keeper that can use a value before it is known to be stored. All nodes confirm a new value at the
-// same moment, which can take seconds on a slow network.
-type Previewer interface {
-	// Preview takes a value that may be old, or never be stored. nil follows once the store has been read. It may be
-	// called during the other methods.
-	Preview(value []byte)
-}
-
 // Setting is one agreed value.
 type Setting struct {
 	of    *Settings
 	key   string
 	stale chan struct{} // the value must be read again
-	heard chan []byte   // the newest copy that was observed
 	turn  chan struct{} // full during an update
+
+	rewrite atomic.Bool // the store asks for a write
 
 	// Guarded by of.mu.
 	keeper Keeper
@@ -146,10 +142,7 @@ func (s *Settings) Take(ctx context.Context, values map[string][]byte) (err erro
 // setting is called with mu held. A node also refills the settings that it has no Keeper for.
 func (s *Settings) setting(name string) *Setting {
 	if s.byName[name] == nil {
-		v := &Setting{
-			of: s, key: settingPrefix + name, keeper: noKeeper{},
-			stale: make(chan struct{}, 1), heard: make(chan []byte, 1), turn: make(chan struct{}, 1),
-		}
+		v := &Setting{of: s, key: settingPrefix + name, keeper: noKeeper{}, stale: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
 		if s.byName[name] = v; s.ctx.Err() == nil {
 			s.readers.Go(func() { v.follow(s.ctx) })
 		}
@@ -231,34 +224,41 @@ func (v *Setting) follow(ctx context.Context) {
 			return
 		case <-stale:
 		case <-again:
-		case value := <-v.heard:
-			if v.preview(value); again != nil {
-				continue
-			}
 		}
 		var err error
 		exists, began := v.exists(), time.Now()
 		if exists {
-			_, err = v.Update(ctx, nil)
+			err = v.refresh(ctx)
 		}
-		// All nodes read at the same moment, and may abort each other. So a failure is followed by the whole pause.
+		// All nodes may write at the same moment, and abort each other. So a failure is followed by the whole pause.
 		if err != nil {
 			pause = min(max(2*pause, rereadMin, rereadFactor*time.Since(began)), rereadMax)
 			stale, again = nil, time.After(rand.N(pause)) //nolint:gosec // no secret
 		} else {
 			stale, again, pause = v.stale, nil, 0
-			v.preview(nil)
 		}
 	}
 }
 
-func (v *Setting) preview(value []byte) {
+// refresh passes the stored value to the Keeper. All nodes do that after each change, so it avoids a write if it can.
+func (v *Setting) refresh(ctx context.Context) error {
 	v.of.mu.Lock()
-	keeper := v.keeper
+	reader, reads := v.of.store.(Reader)
+	reads = reads && !v.of.alone
 	v.of.mu.Unlock()
-	if p, ok := keeper.(Previewer); ok {
-		p.Preview(value)
+	if rewrite := v.rewrite.Swap(false); reads && !rewrite {
+		if _, err := v.exchange(ctx, func(k Keeper) ([]byte, error) {
+			value, err := reader.Read(ctx, v.key)
+			if err == nil && !bytes.Equal(k.Newest(value), value) {
+				err = errOutdated
+			}
+			return value, err
+		}); err == nil {
+			return nil
+		}
 	}
+	_, err := v.Update(ctx, nil)
+	return err
 }
 
 // settingsWatcher takes the keys of the settings from a store's Watcher.
@@ -267,35 +267,28 @@ type settingsWatcher struct {
 	s *Settings
 }
 
-// handle reports whether a key is that of a setting, and passes that to f, with mu held.
-func (w settingsWatcher) handle(key string, f func(*Setting)) bool {
+// handle reports whether a key is that of a setting, and makes this node read it if outdated says so.
+func (w settingsWatcher) handle(key string, outdated func(*Setting) bool) bool {
 	name, ok := strings.CutPrefix(key, settingPrefix)
 	if ok {
 		w.s.mu.Lock()
 		defer w.s.mu.Unlock()
 		v := w.s.setting(name)
-		v.seen = true
-		f(v)
+		if v.seen = true; outdated(v) {
+			notify.Send(v.stale)
+		}
 	}
 	return ok
 }
 
 func (w settingsWatcher) Observe(key string, value []byte) {
-	if !w.handle(key, func(v *Setting) {
-		if v.keeper != (noKeeper{}) && !bytes.Equal(v.agreed, value) {
-			select {
-			case <-v.heard:
-			default:
-			}
-			v.heard <- value
-		}
-	}) {
+	if !w.handle(key, func(v *Setting) bool { return v.keeper != noKeeper{} && !bytes.Equal(v.agreed, value) }) {
 		w.Watcher.Observe(key, value)
 	}
 }
 
 func (w settingsWatcher) Rewrite(key string) {
-	if !w.handle(key, func(v *Setting) { notify.Send(v.stale) }) {
+	if !w.handle(key, func(v *Setting) bool { v.rewrite.Store(true); return true }) {
 		w.Watcher.Rewrite(key)
 	}
 }

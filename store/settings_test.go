@@ -36,33 +36,3 @@ func TestSettingIsReadAgainAfterItsCopyWasDropped(t *testing.T) {
 		}
 	})
 }
-
-type previewKeeper struct {
-	noKeeper
-	previewed atomic.Value
-}
-
-func (k *previewKeeper) Preview(value []byte) { k.previewed.Store(string(value)) }
-
-// Copies are previewed at once, also while reads fail, and until a read shows that they were never stored.
-func TestPreview(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s, k := NewSettings(), new(previewKeeper)
-		defer s.Close()
-		s.SetAlone(false)
-		s.Keep("name", k)
-		w := s.Share(nil, nil, nil)
-		for _, value := range []string{"1", "2"} {
-			synctest.Wait()
-			w.Observe(settingPrefix+"name", []byte(value))
-			if synctest.Wait(); k.previewed.Load() != value {
-				t.Errorf("previewed %v, want %s", k.previewed.Load(), value)
-			}
-		}
-		s.Share(NewLocal(nil, nil), nil, nil)
-		<-time.After(2 * rereadMax)
-		if got := k.previewed.Load(); got != "" {
-			t.Errorf("still previews %v", got)
-		}
-	})
-}

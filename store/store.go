@@ -39,6 +39,13 @@ type Store interface {
 	Heard() (holders map[core.Holder]string, reachable bool)
 }
 
+// Reader is a Store in which updates of a key abort each other even if they leave its value as it is.
+type Reader interface {
+	// Read returns the stored value of a key, and disturbs no update. It counts as an update of this process, but
+	// settles no earlier one. It may fail until an Update has succeeded.
+	Read(ctx context.Context, key string) ([]byte, error)
+}
+
 // Change returns the value that is to replace one that was read, and must not modify it afterwards. An empty result
 // removes the key. After an error nothing is written for that key, and Update returns the error.
 type Change func(key string, read Read) ([]byte, error)

@@ -108,13 +108,13 @@ func (l *List) Attach(backend func(nodes []string)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.backend = backend
-	l.publish(l.value)
+	l.publish()
 }
 
 // publish is called with mu held.
-func (l *List) publish(v value) {
+func (l *List) publish() {
 	var names []string
-	for _, e := range v.Nodes {
+	for _, e := range l.value.Nodes {
 		names = append(names, e.Node)
 	}
 	l.backend(names)
@@ -203,17 +203,6 @@ func (k keeper) Newest(stored []byte) []byte {
 	return stored
 }
 
-// Preview lets all nodes change their election at the same moment. No grant depends on the owner being right.
-func (k keeper) Preview(data []byte) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	v := decode(data)
-	if v.Version <= k.value.Version {
-		v = k.value
-	}
-	k.publish(v)
-}
-
 func (k keeper) Agreed(data []byte) error {
 	next, node := decode(data), k.cfg.Node()
 	k.mu.Lock()
@@ -223,7 +212,7 @@ func (k keeper) Agreed(data []byte) error {
 		return nil
 	}
 	k.data, k.value = data, next
-	k.publish(next)
+	k.publish()
 	k.mu.Unlock()
 	k.cfg.Save(data)
 	if was, is := index(before.Nodes, node) >= 0, index(next.Nodes, node) >= 0; is && !was {

@@ -2,7 +2,7 @@
 // each key, with no log, leader or snapshots. It has no clock, lock, goroutine or I/O.
 //
 // A write takes two round trips, prepare and accept. A node that wrote last keeps its ballot, so its next write
-// takes one. All requests of one [Node.Ready] share one message and one sync.
+// takes one, like a [Node.Read]. All requests of one [Node.Ready] share one message and one sync.
 //
 // CASPaxos assumes that acceptors never forget. Nodes may lose their disks, so these rules are added:
 //

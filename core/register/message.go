@@ -27,7 +27,7 @@ type Copy struct {
 
 func (c Copy) exists() bool { return c.Ballot != Ballot{} }
 
-// Request is a prepare, or an accept if it has a Value.
+// Request is a read or a prepare, or an accept if it has a Value.
 type Request struct {
 	Key    string
 	Ballot Ballot

@@ -52,6 +52,7 @@ type Node struct {
 
 	aged    core.Time // Disk.Age at the start
 	changes uint64    // numbers the values that it has accepted
+	reads   uint64    // numbers the calls of Read
 
 	registers map[string]*register
 	ordered   []*register // by key

@@ -90,7 +90,7 @@ func (n *Node) Update(keys []string, now core.Clock) {
 		k.see(k.ballot)
 		k.ballot = Ballot{Epoch: max(k.seen.Epoch, n.members.Fence), Round: k.seen.Round + 1, Process: n.cfg.Process}
 		k.chosen, k.offset = nil, now.Wall-now.Uptime
-		n.ask(k, n.members, nil)
+		n.ask(k, n.members, k.ballot, nil)
 	}
 }
 
@@ -109,11 +109,11 @@ func (n *Node) write(k *register, members Members, value []byte, fence core.Time
 		return
 	}
 	k.ballot.Write++
-	n.ask(k, members, next)
+	n.ask(k, members, k.ballot, next)
 }
 
-func (n *Node) ask(k *register, members Members, value []byte) {
-	r := Request{Key: k.newest.Key, Ballot: k.ballot, Value: value, Has: k.newest.Ballot, Now: n.now.Wall, List: members.Version}
+func (n *Node) ask(k *register, members Members, ballot Ballot, value []byte) {
+	r := Request{Key: k.newest.Key, Ballot: ballot, Value: value, Has: k.newest.Ballot, Now: n.now.Wall, List: members.Version}
 	timeout := n.cfg.Timeout * core.Time(1+len(n.asking)/keysPerTimeout)
 	k.asking = &attempt{Request: r, members: members, had: k.newest, replies: make([]Reply, len(members.Nodes)), deadline: n.now.Uptime + timeout}
 	n.asking = append(n.asking, k.asking)
@@ -147,10 +147,18 @@ func (n *Node) replied(from string, r Reply) {
 		k.see(a.replies[i].Promised)
 		awaited = awaited || a.replies[i].missing() && (n.cfg.Reaches == nil || n.cfg.Reaches(a.members.Nodes[i]))
 	}
-	exact := a.Value != nil || a.exact()
-	if a.majority((*Reply).consents) && exact || !awaited || !a.majority(func(r *Reply) bool { return !r.refuses() }) {
+	if !awaited || a.decided() {
 		n.conclude(k)
 	}
+}
+
+// decided reports whether the attempt needs no further reply.
+func (a *attempt) decided() bool {
+	if a.reading() {
+		_, ok := a.agreed()
+		return ok
+	}
+	return a.majority((*Reply).consents) && (a.Value != nil || a.exact()) || !a.majority(func(r *Reply) bool { return !r.refuses() })
 }
 
 // conclude ends an attempt with the replies that it has.
@@ -159,6 +167,8 @@ func (n *Node) conclude(k *register) {
 	exact := a.Value != nil || a.exact()
 	refused := a.count((*Reply).refuses) > 0
 	switch {
+	case a.reading():
+		n.concludeRead(k)
 	case !a.majority((*Reply).consents), !exact && refused: // a node that refused may have the value
 		n.fail(k)
 	case a.Value != nil:

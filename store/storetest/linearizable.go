@@ -94,6 +94,21 @@ func (h *history) update(ctx context.Context, client int, keys []string, during 
 	return errors.Join(errs...) == nil
 }
 
+// read reads a key through one store, if that is a store.Reader.
+func (h *history) read(ctx context.Context, client int, key string) {
+	reader, ok := h.stores[client].(store.Reader)
+	if !ok {
+		return
+	}
+	call := h.clock.Add(1)
+	value, err := reader.Read(ctx, key)
+	if end := h.clock.Add(1); err == nil {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.ops[key] = append(h.ops[key], porcupine.Operation{ClientId: client, Call: call, Return: end, Input: swap{read: string(value), written: string(value)}})
+	}
+}
+
 // overtake updates a key through the last store while the first one is between its read and its write.
 func (h *history) overtake(ctx context.Context, keys []string) {
 	var wg sync.WaitGroup
@@ -122,10 +137,12 @@ func checkLinearizable(ctx context.Context, stores []store.Store, fault func()) 
 		for _, keys := range groups {
 			wg.Go(func() {
 				for !repaired.Load() {
+					h.read(ctx, client, keys[0])
 					h.update(ctx, client, keys, nil)
 					<-time.After(10 * time.Millisecond) // keeps the history short
 				}
 				for range 8 {
+					h.read(ctx, client, keys[0])
 					if !stuck.Load() && !poll(func() bool { return h.update(ctx, client, keys, nil) }) {
 						stuck.Store(true)
 					}

@@ -3,6 +3,7 @@ package agentsim
 import (
 	"fmt"
 	"maps"
+	"net/http"
 	"strings"
 	"time"
 
@@ -46,7 +47,8 @@ func (w *world) maintain() {
 		n.load()
 		w.during(f, 0, func() {})
 	case "drain":
-		w.post("/drain?node="+n.name, nil)
+		asked := pick(w, w.nodes...).running
+		w.background.Go(func() { w.drain(asked, n) })
 		w.during(f, 2*time.Second+length, func() { w.post("/undrain?node="+n.name, nil) })
 	case "reload":
 		j := maps.Clone(w.editions[0]["rover"])
@@ -55,6 +57,23 @@ func (w *world) maintain() {
 			w.apply()
 		} else {
 			w.loadAll(f.kind)
+		}
+	}
+}
+
+// drain drains a node, and checks that all nodes know it two round trips after the response. Until they agree, a job
+// may have no owner.
+func (w *world) drain(asked *machine, n *node) {
+	if err := asked.call(http.MethodPost, "/drain?node="+n.name, nil, nil); err != nil {
+		w.broken("not drained", err)
+	}
+	if sleep(4 * w.net.latency); w.leases {
+		sleep(time.Second) // see store.Store.Watch
+	}
+	for _, other := range w.nodes {
+		var c api.Cluster
+		if err := other.running.call(http.MethodGet, "/cluster", nil, &c); err != nil || len(c.Drained) != 1 {
+			w.broken("a drain is not known", other.name, w.net.latency, err)
 		}
 	}
 }

@@ -1,0 +1,39 @@
+package register
+
+import "github.com/yacron2/yacron2/core"
+
+// Read begins to read a key that is not being updated. It asks for no promise, so it aborts no update and needs no
+// sync. If a majority has the newest copy, the client gets that through Change, whose result is ignored, and then
+// Stored. Otherwise it gets Failed, and only an update may be able to tell the value.
+func (n *Node) Read(key string, now core.Clock) {
+	n.now, n.batch = now, 1
+	n.reads++
+	n.ask(n.register(key), n.members, Ballot{Process: n.cfg.Process, Write: n.reads}, nil)
+}
+
+// reading reports whether a request is that of a Read. Its ballot is below those of all updates, so acceptors refuse
+// it, and reply with their copies.
+func (r *Request) reading() bool { return r.Ballot.Round == 0 }
+
+// agreed returns the newest copy that a read knows of, and whether a majority has it.
+func (a *attempt) agreed() (newest Copy, ok bool) {
+	newest = a.had
+	for _, r := range a.replies {
+		if r.Ballot.above(newest.Ballot) {
+			newest = r.Copy
+		}
+	}
+	return newest, newest.exists() && a.majority(func(r *Reply) bool { return r.Ballot == newest.Ballot })
+}
+
+// concludeRead ends a read with the replies that it has.
+func (n *Node) concludeRead(k *register) {
+	newest, ok := k.asking.agreed()
+	if !ok {
+		n.fail(k)
+		return
+	}
+	k.asking = nil
+	_, _ = n.client.Change(newest.Key, newest.Value, 0, n.now)
+	n.client.Stored(newest.Key, n.now)
+}
