@@ -54,6 +54,9 @@ type Job struct {
 	// Owed has the firings that could not run when they were due and are still to run; absent if there
 	// is none.
 	Owed *Owed `json:"owed,omitempty"`
+	// Retry is the oldest attempt that waits after a failure; absent if there is none. For a job that runs on each
+	// node, it is that of the answering node.
+	Retry *PendingRetry `json:"retry,omitempty"`
 	// Awaiting lists the rounds that wait for a decision on this approval job, oldest first.
 	Awaiting []Instant `json:"awaiting,omitempty"`
 	// Parameters lists the parameters that a manual start can set; absent if empty.
@@ -85,6 +88,15 @@ type Owed struct {
 	First Instant `json:"first"`
 	Last  Instant `json:"last"`
 	// Waits describes what the next firing is waiting for; "" if it is about to start.
+	Waits string `json:"waits,omitempty"`
+}
+
+// PendingRetry is an attempt that has yet to start.
+type PendingRetry struct {
+	Attempt int     `json:"attempt"`         // from 2
+	Firing  Instant `json:"firing,omitzero"` // absent for an @reboot job
+	At      Instant `json:"at"`              // when it is or was due
+	// Waits describes why it has not started although it is due; "" before that, or if it is about to start.
 	Waits string `json:"waits,omitempty"`
 }
 

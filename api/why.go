@@ -13,8 +13,9 @@ type Why struct {
 	Node string `json:"node"`
 	// Now is the verdict on a firing due now; absent if the request names an instant.
 	Now *WhyNow `json:"now,omitempty"`
-	// Owed is that of Job.
-	Owed *Owed `json:"owed,omitempty"`
+	// Owed and Retry are those of Job.
+	Owed  *Owed         `json:"owed,omitempty"`
+	Retry *PendingRetry `json:"retry,omitempty"`
 	// Decisions are the verdicts that the answering node remembers, oldest first.
 	Decisions []Decision `json:"decisions"`
 	// Running lists the active runs on all nodes; absent if empty or without cluster scope.

@@ -91,8 +91,8 @@ func printJob(e Env, job *api.Job) {
 	} else {
 		add("Last run", runText(last, e.Now())+prefixed(", took ", secondsText(last.Duration)))
 		add("Reason", causeText(last))
-		add("Retry", textIf(!job.Running, prefixed("due at ", instantText(last.RetryAt))))
 	}
+	add("Retry", retryText(job.Retry))
 	pairs(e.Stdout, rows)
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // someJobs has one job for each state.
@@ -208,15 +209,24 @@ func TestStateTextOfWhatIsDue(t *testing.T) {
 	}
 }
 
+// The newest run does not tell whether a retry is pending, or why it is late.
 func TestPendingRetryIsShown(t *testing.T) {
-	failed := api.Run{Outcome: api.OutcomeFailure, FinishedAt: api.At(noon), RetryAt: api.At(noon.Add(time.Minute))}
-	job := &api.Job{Enabled: true, ScheduledIn: new(90.0), LastRun: &failed}
-	for now, want := range map[time.Time]string{noon.Add(time.Second): "retry due in 59 seconds", noon.Add(time.Hour): "due in 90 seconds"} {
-		if got := stateText(job, now); got != want {
-			t.Errorf("at %v: %q, want %q", now, got, want)
-		}
+	env := runningAgent(t, `
+jobs:
+  - {name: flaky, command: exit 1, schedule: "@reboot", onFailure: {retry: {maximumRetries: 1, initialDelay: 1h, maximumDelay: 1h}}}
+  - {name: endless, command: exit 1, schedule: "@reboot", onFailure: {retry: {maximumRetries: -1, initialDelay: 0.1, maximumDelay: 0.1}}}
+`)
+	shows := func(text string, args ...string) {
+		t.Helper()
+		testutil.Await(t, text, func() bool { return strings.Contains(run(t, env, args...).out, text) })
 	}
-	if got := factsOf(&api.Why{Runs: []api.Run{failed}})[0].reason; !strings.Contains(got, "retry due at "+instantText(failed.RetryAt)) {
-		t.Errorf("why: %q", got)
-	}
+	shows("attempt 2, due at ", "why", "flaky")
+	run(t, env, "job", "run", "flaky")
+	shows("(manual): failure", "why", "flaky")
+	shows("attempt 2, due at ", "job", "show", "flaky")
+	shows("retry due in ", "job", "show", "flaky")
+
+	shows("(attempt ", "why", "endless")
+	run(t, env, "job", "pause", "endless")
+	shows("; waiting: the job is paused", "why", "endless")
 }

@@ -31,8 +31,10 @@ func stateText(j *api.Job, now time.Time) string {
 		return "owes " + count(int(j.Owed.Count), "firing")
 	case j.Paused != nil:
 		return "paused" + textIf(j.Paused.Everywhere, " on all nodes") + prefixed(" until ", instantText(j.Paused.Until))
-	case j.LastRun != nil && j.LastRun.RetryAt.After(now):
-		return "retry " + dueText(j.LastRun.RetryAt.Sub(now).Seconds())
+	case j.Retry != nil && j.Retry.At.After(now):
+		return "retry " + dueText(j.Retry.At.Sub(now).Seconds())
+	case j.Retry != nil:
+		return "waiting to retry"
 	case len(j.After) > 0:
 		return "waiting for the next round"
 	case j.ScheduledIn != nil:
@@ -50,7 +52,19 @@ func owedText(o *api.Owed) string {
 	if o == nil {
 		return ""
 	}
-	return count(int(o.Count), "firing") + ", " + spanText(o.First, o.Last) + prefixed("; waiting: ", strings.TrimPrefix(o.Waits, "waiting "))
+	return count(int(o.Count), "firing") + ", " + spanText(o.First, o.Last) + waitsText(o.Waits)
+}
+
+// retryText describes a pending retry and what it is waiting for; "" for nil.
+func retryText(r *api.PendingRetry) string {
+	if r == nil {
+		return ""
+	}
+	return fmt.Sprintf("attempt %d, due at %s", r.Attempt, instantText(r.At)) + waitsText(r.Waits)
+}
+
+func waitsText(reason string) string {
+	return prefixed("; waiting: ", strings.TrimPrefix(reason, "waiting "))
 }
 
 // runningText says on which nodes a job runs, and by which processes if that is one node.

@@ -58,9 +58,8 @@ func factsOf(why *api.Why) (facts []fact) {
 		return instantText(firing)
 	}
 	attempt := func(n int) string { return textIf(n > 1, fmt.Sprint(" (attempt ", n, ")")) }
-	for i, r := range why.Runs {
-		retry := textIf(i == len(why.Runs)-1 && len(why.Running) == 0, prefixed("retry due at ", instantText(r.RetryAt)))
-		facts = append(facts, fact{r.FinishedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), r.Outcome + attempt(r.Attempt), r.Node, join("; ", reasonText(&r), retry)})
+	for _, r := range why.Runs {
+		facts = append(facts, fact{r.FinishedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), r.Outcome + attempt(r.Attempt), r.Node, reasonText(&r)})
 	}
 	for _, m := range why.Missed {
 		recorded[m.Firing.Unix()] = true
@@ -111,7 +110,8 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 		rows = append(rows, [2]string{"If due now", fmt.Sprintf("%s%s (%s): %s", now.Action, owner, now.Code, now.Reason)})
 		hint = textIf(now.Action != "run" && slices.Contains(clusterCodes, now.Code), "yacron2 members lists the cluster's problems and suggested fixes")
 	}
-	rows = append(rows, [2]string{"Owed", owedText(why.Owed)}, [2]string{"Ask next", hint}, [2]string{"Job", why.Name + ", as node " + why.Node + " sees it"})
+	rows = append(rows, [2]string{"Retry", retryText(why.Retry)}, [2]string{"Owed", owedText(why.Owed)},
+		[2]string{"Ask next", hint}, [2]string{"Job", why.Name + ", as node " + why.Node + " sees it"})
 	pairs(e.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
 }
 

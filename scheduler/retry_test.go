@@ -81,7 +81,7 @@ func TestRetries(t *testing.T) {
 			must(t, h.StartJob(context.Background(), "j"))
 			wait(10 * time.Second) // 01:00:15: the retry was due at :10
 			s, _ := h.Job("j")
-			if s.Retry == nil || s.Retry.Attempt != 2 || !s.Retry.At.IsZero() || s.Retry.Deferred != "the job is still running" {
+			if s.Retry == nil || s.Retry.Attempt != 2 || !s.Retry.At.Before(time.Now()) || s.Retry.Deferred != "the job is still running" {
 				t.Errorf("retry %+v", s.Retry)
 			}
 			wait(time.Minute)

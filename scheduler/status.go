@@ -11,7 +11,8 @@ import (
 // RetryStatus describes a pending retry.
 type RetryStatus struct {
 	Attempt  int       // number of the coming attempt, from 2
-	At       time.Time // when it is due; zero while it waits for a running instance
+	Firing   time.Time // zero: none
+	At       time.Time // when it is or was due
 	Deferred string    // why it was deferred, "" if it was not
 }
 

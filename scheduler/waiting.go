@@ -50,18 +50,16 @@ func (r *rounds) owed(e *entry) *OwedStatus {
 	return &o
 }
 
-// retry returns the pending retry of a job, nil if there is none or if another node will make it.
+// retry returns the oldest pending retry of a job, nil if there is none.
 func (r *rounds) retry(e *entry) *RetryStatus {
 	for _, round := range r.state.Rounds {
 		w := round.Of(e.name)
-		if w == nil || !w.Waiting() || w.Attempt == 1 || r.lane == shared && r.keys[stepKey{e.name, round.Firing}] == "" && e.owner.Action != election.Run && e.owner.Owner != "" {
+		if w == nil || !w.Waiting() || w.Attempt == 1 {
 			continue
 		}
-		s := &RetryStatus{Attempt: w.Attempt, At: timeOf(w.From)}
+		s := &RetryStatus{Attempt: w.Attempt, Firing: timeOf(round.Firing), At: timeOf(w.From)}
 		if s.At.Before(r.d.now()) {
-			if s.Deferred = r.obstacle(e, w); len(e.instances) > 0 || r.d.runs.slotWait(e) != "" {
-				s.At = time.Time{}
-			}
+			s.Deferred = r.obstacle(e, w)
 		}
 		return s
 	}

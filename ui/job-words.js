@@ -38,11 +38,15 @@ function follows(job, last, now) {
   if (run) {
     return `${run.trigger === 'retry' ? 'Tries again now' : 'Runs again'} on ${run.node}.`;
   }
-  if (!last.retry_at) {
+  const due = job.retry?.at ?? last.retry_at; // only the record shows another node's retry of an EveryNode job
+  if (!due) {
     return '';
   }
-  const wait = Date.parse(last.retry_at) - now;
-  return job.paused ? 'Tries again after the pause.' : wait < 1000 ? 'Tries again now.' : `Tries again in ${coarse(wait / 1000)}${last.node ? ` on ${last.node}` : ''}.`;
+  if (job.retry?.waits && !job.paused) {
+    return `Tries again later: ${job.retry.waits}.`;
+  }
+  const wait = Date.parse(due) - now;
+  return job.paused ? 'Tries again after the pause.' : wait < 1000 ? 'Tries again now.' : `Tries again in ${coarse(wait / 1000)}${last.retry_at && last.node ? ` on ${last.node}` : ''}.`;
 }
 
 /** The checks of a job's sla, in words. @type {Record<string, string>} */

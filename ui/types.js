@@ -53,6 +53,7 @@
  * @property {Pause} [paused]
  * @property {RunningRun[]} [running_on] the oldest first
  * @property {Owed} [owed]
+ * @property {{at: string, waits?: string}} [retry]
  * @property {string} [concurrencyPolicy]
  * @property {Missed} [missed]
  * @property {string[]} [failing_on]

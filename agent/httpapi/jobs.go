@@ -98,6 +98,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		Paused:        apiPause(j.Pause),
 		RunningOn:     on,
 		Owed:          apiOwed(j.Owed),
+		Retry:         apiRetry(j.Retry),
 		Awaiting:      apiAwaiting(j.Awaiting),
 
 		ConcurrencyPolicy: string(j.Job.ConcurrencyPolicy),
@@ -144,6 +145,13 @@ func apiOwed(o *scheduler.OwedStatus) *api.Owed {
 		return nil
 	}
 	return &api.Owed{Count: o.Count, First: api.At(o.First), Last: api.At(o.Last), Waits: o.Waits}
+}
+
+func apiRetry(r *scheduler.RetryStatus) *api.PendingRetry {
+	if r == nil {
+		return nil
+	}
+	return &api.PendingRetry{Attempt: r.Attempt, Firing: api.At(r.Firing), At: api.At(r.At), Waits: r.Deferred}
 }
 
 // visibleStatus returns the state of the jobs that the token of a request may see.

@@ -1792,6 +1792,16 @@ components:
         first: {$ref: "#/components/schemas/Instant"}
         last: {$ref: "#/components/schemas/Instant"}
         waits: {type: string, description: What the next one is waiting for.}
+    PendingRetry:
+      type: object
+      description: The oldest attempt that waits after a failure. For an EveryNode job, that of the answering node.
+      required: [attempt, at]
+      additionalProperties: false
+      properties:
+        attempt: {type: integer, minimum: 2}
+        firing: {$ref: "#/components/schemas/Instant"}
+        at: {$ref: "#/components/schemas/Instant"}
+        waits: {type: string, description: Why it has not started although it is due.}
     RunningRun:
       type: object
       required: [run_id, node, started_at, trigger, attempt]
@@ -1852,6 +1862,7 @@ components:
         clusterOwner: {$ref: "#/components/schemas/StringOrNull"}
         paused: {$ref: "#/components/schemas/Pause"}
         owed: {$ref: "#/components/schemas/Owed"}
+        retry: {$ref: "#/components/schemas/PendingRetry"}
         after: {type: array, description: The jobs before this one in its chain., items: {type: string}}
         awaiting: {type: array, description: "The rounds that wait for a decision on this approval job, oldest first.", items: {$ref: "#/components/schemas/Instant"}}
         parameters:
@@ -1966,6 +1977,7 @@ components:
         name: {type: string}
         node: {type: string}
         owed: {$ref: "#/components/schemas/Owed"}
+        retry: {$ref: "#/components/schemas/PendingRetry"}
         now:
           type: object
           description: The verdict on a firing due now. Absent if an instant was named.

@@ -21,7 +21,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 		return p.err
 	}
 	j, runs := job.Job, scopedRuns(h.local, h.history, clusterScope(r))
-	why := api.Why{Name: j.Name, Node: h.local.name(), Owed: apiOwed(job.Owed), Running: runs.runningOn(j.Name)}
+	why := api.Why{Name: j.Name, Node: h.local.name(), Owed: apiOwed(job.Owed), Retry: apiRetry(job.Retry), Running: runs.runningOn(j.Name)}
 	why.Runs, why.Missed = runs.recorded(j.Name)
 	for _, v := range withSkips(h.dispatcher.Decisions(j.Name), h.dispatcher.Skips(j.Name), at) {
 		d := apiDecision(v)
@@ -38,6 +38,9 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	outside := func(first, last api.Instant) bool { return at.Before(first.Time) || at.After(last.Time) }
 	if why.Owed != nil && outside(why.Owed.First, why.Owed.Last) {
 		why.Owed = nil
+	}
+	if why.Retry != nil && !why.Retry.Firing.Equal(at) {
+		why.Retry = nil
 	}
 	why.Decisions = slices.DeleteFunc(why.Decisions, func(d api.Decision) bool { return outside(d.First, d.Firing) })
 	why.Running = slices.DeleteFunc(why.Running, func(r api.RunningRun) bool { return !r.Firing.Equal(at) })

@@ -16,6 +16,7 @@ const failures = (n) => Array.from({ length: n }, () => ({ outcome: "failure", d
 
 const cases = {
   "Failed 4 times since 02:15. Tries again in 4 min on db2.": job(run("failure", "04:45", { attempt: 4, firing: at("00:15"), retry_at: at("06:45") })),
+  "Failed 4 times since 02:15. Tries again later: no quorum.": job(run("failure", "04:45", { attempt: 4, firing: at("00:15") }), { retry: { at: at("05:45"), waits: "no quorum" } }),
   "Failed 4 times since 02:15. Tries again after the pause.": job(run("failure", "04:45", { attempt: 4, firing: at("00:15"), retry_at: at("06:45") }), { paused: { until: at("08:00") } }),
   "Failed 2 times since 02:15. Tries again now on db1.": job(run("failure", "04:45", { attempt: 2, firing: at("00:15") }), { running: true, running_on: [{ run_id: "x", node: "db1", started_at: at("06:40"), trigger: "retry" }] }),
   "Failed at 04:09.": job(run("failure", "02:09")),
