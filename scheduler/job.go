@@ -229,6 +229,9 @@ func (j *Job) step() bool      { return len(j.After) > 0 }
 func (j *Job) limited() bool   { return len(j.Uses) > 0 }
 func (j *Job) catchesUp() bool { return j.OnMissed == MissedRunOnce || j.OnMissed == MissedRunAll }
 
+// queues reports whether the job's firings can wait beyond their deadline.
+func (j *Job) queues() bool { return j.catchesUp() || j.limited() }
+
 // deadline returns how late a firing may start. No process starts at the very instant.
 func (j *Job) deadline() time.Duration { return max(j.StartingDeadline, time.Second) }
 

@@ -251,3 +251,20 @@ func TestWaitingRepeatSeesHowTheOtherStepsHaveEnded(t *testing.T) {
 		equal(t, "last", h.runner.of("last"), []string{"01:21:00"})
 	})
 }
+
+func TestFiringsThatWaitWhenUsesIsRemovedAreRecordedAsSuch(t *testing.T) {
+	for _, after := range []time.Duration{5 * time.Second, 45 * time.Second} { // the newest can still start, or not
+		bubble(t, func(t *testing.T, h *harness) {
+			h.lasts("hog", time.Hour)
+			hog := testJob(t, "hog", "1 0 * * *", uses("db", 1))
+			h.begin(false, nil, hog, testJob(t, "j", "2-5 0 * * *", uses("db", 1)))
+			wait(5*time.Minute + after)
+			h.Apply(Plan{Jobs: []*Job{hog, testJob(t, "j", "2-5 0 * * *")}})
+			wait(time.Minute)
+			missed := h.history.ClusterMissed("j", 10)
+			if len(missed) != 1 || missed[0].Code != CodeRemoved || int(missed[0].Count)+len(h.firings("j")) != 4 {
+				t.Errorf("ran %v, missed %+v", h.firings("j"), missed)
+			}
+		})
+	}
+}

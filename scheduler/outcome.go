@@ -318,6 +318,8 @@ func (s *scribe) whyMissed(e *entry, o core.Outcome) election.Decision {
 		return job.Nodes.Unavailable()
 	case o.Cause == core.Overflow:
 		return why(CodeOwed, fmt.Sprintf("more than %d firings to catch up on: only the newest are run", OwedLimit))
+	case (o.Cause == core.Superseded || o.Cause == core.Late) && o.Firing <= e.queued && !job.queues():
+		return why(CodeRemoved, "it was waiting when a reload removed the job's uses or onMissed")
 	case o.Cause == core.Superseded && job.OnMissed == MissedRunOnce:
 		return why(CodeCovered, "the run of a newer firing replaces it (onMissed: run-once)")
 	case o.Cause == core.ClockJump && (job.Schedule == nil || !job.Schedule.Prev(d.now(), job.Location).After(at)):
@@ -334,7 +336,7 @@ func (s *scribe) whyMissed(e *entry, o core.Outcome) election.Decision {
 		return why(CodeRemoved, changedText)
 	case o.Cause == core.Changed:
 		return why(CodeRemoved, "it was pending when the job was changed, disabled or removed")
-	case job.catchesUp() || job.limited():
+	case job.queues():
 		return why(CodeLate, fmt.Sprintf("no agent could run it when it was due, and it is older than the %s of startingDeadlineSeconds", job.MissedWithin))
 	}
 	for _, v := range slices.Backward(e.decided.rows) { // what this node saw when it was due

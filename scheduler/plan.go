@@ -57,6 +57,7 @@ type entry struct {
 	held   bool               // it waits for the pauses of the other nodes
 	next   time.Time          // its coming firing; zero: none
 	passed core.Time          // the newest firing that was due while this node did not own it
+	queued core.Time          // until when an earlier definition let its firings wait for a slot, or to catch up; 0: none did
 
 	instances []*instance
 	decided   decisionRing
@@ -227,6 +228,9 @@ func (p *planned) replaceJobs(jobs []*Job) {
 	p.jobs, p.kept = make([]*entry, len(jobs)), kept
 	for i, job := range jobs {
 		e := cmp.Or(p.entries[job.Name], &entry{name: job.Name, owner: undecided})
+		if e.lastJob != nil && e.lastJob.queues() {
+			e.queued = millis(p.d.now())
+		}
 		e.job, e.lastJob, e.index = job, job, i
 		p.entries[job.Name], p.jobs[i] = e, e
 	}

@@ -30,7 +30,7 @@ func (r *rounds) owed(e *entry) *OwedStatus {
 			add(core.Span{First: round.Firing, Last: round.Firing}, 1)
 		}
 	}
-	if s, now := &r.state, r.d.now(); !e.job.step() && (e.job.catchesUp() || e.job.limited()) && s.Timetable == r.table.Sum {
+	if s, now := &r.state, r.d.now(); !e.job.step() && e.job.queues() && s.Timetable == r.table.Sum {
 		spans := s.Backlog
 		if s.Next != 0 && timeOf(s.Next).Before(now.Add(-deliverAfter)) && !r.isAlone() { // no node has planned them
 			spans = append(spans, core.Span{First: s.Next, Last: r.table.Prev(millis(now))})
