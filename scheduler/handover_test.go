@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -14,6 +15,24 @@ func upgradeInPlace(h *harness, plan Plan) *harness {
 	next.Apply(plan)
 	next.Resume(handover)
 	return next
+}
+
+func TestFiringsDuringAnUpgradeInPlaceStartLate(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		job := testJob(t, "j", "1-3 * * * *", func(j *Job) { j.StartingDeadline = 10 * time.Minute })
+		h.begin(false, nil, job)
+		wait(time.Second)
+		h.Suspend(t.Context())
+		handover := h.HandOver()
+		h.stop()
+		wait(5 * time.Minute)
+		next := newHarness(t, me, h.history.DB)
+		next.Apply(Plan{Jobs: []*Job{job}})
+		next.Resume(handover)
+		must(t, next.Start(t.Context()))
+		wait(time.Minute)
+		equal(t, "starts", slices.Sorted(slices.Values(next.firings("j"))), []string{"00:01/1", "00:02/1", "00:03/1"})
+	})
 }
 
 func TestBackfillThatNeverStartedCanBeAskedForAgain(t *testing.T) {

@@ -144,7 +144,7 @@ func TestAdoptOnlyTheSameProcess(t *testing.T) {
 		t.Fatalf("%+v is not alive", id)
 	}
 	for what, change := range map[string]func(*Identity){
-		"started later":   func(id *Identity) { id.After += time.Hour; id.Before += time.Hour },
+		"started later":   func(id *Identity) { id.After = id.Before + clockTick; id.Before = id.After },
 		"started earlier": func(id *Identity) { id.After -= time.Second; id.Before = id.After + time.Millisecond },
 		"another boot":    func(id *Identity) { id.Boot = "00000000-0000-0000-0000-000000000000" },
 		"no boot ID":      func(id *Identity) { id.Boot = "" },

@@ -348,12 +348,16 @@ func TestUpgradeInPlaceOfACluster(t *testing.T) {
 		install(t, link, s.holder())
 		// After 3 s without it, its runs no longer count for Forbid. The ID of a run begins with the time of its grant.
 		silent := fmt.Sprintf("%012x", time.Now().Add(3*time.Second).UnixMilli())
-		afterSilence := func(e testcluster.Entry) bool { return e.Job == "long" && e.Node == "yacron-b" && e.RunID > silent }
 		c.Nodes[0].Signal(syscall.SIGUSR2)
 		s.await("gap")
 		testcluster.Eventually(t, "a firing on another node", c.Journal.RanOn(leaderJob, "yacron-b", testcluster.NextSecond()))
 		s.touch("continue")
 		awaitLog(t, c.Nodes[0], tookOver, 1)
+		testcluster.Eventually(t, "a firing on the leader", c.Journal.RanOn(leaderJob, "yacron-a", testcluster.NextSecond()))
+		back := fmt.Sprintf("%012x", time.Now().UnixMilli())
+		inSilence := func(e testcluster.Entry) bool {
+			return e.Job == "long" && e.Node == "yacron-b" && e.RunID > silent && e.RunID < back
+		}
 		for _, n := range c.Nodes[1:] {
 			c.AwaitAgreement("yacron-a")
 			// Without a dataDir, the node before does not vote in its first seconds.
@@ -366,7 +370,7 @@ func TestUpgradeInPlaceOfACluster(t *testing.T) {
 			testcluster.Eventually(t, "each firing of "+job, func() error { return each(c, job, from, to, n) })
 		}
 		for _, job := range []string{"boot", "long", "slot"} {
-			if runs := slices.DeleteFunc(c.Entries().Of(job), afterSilence); len(runs) != 1 {
+			if runs := slices.DeleteFunc(c.Entries().Of(job), inSilence); len(runs) != 1 {
 				t.Errorf("runs of %s: %v", job, runs)
 			}
 		}

@@ -154,14 +154,15 @@ func TestOwnerRestarts(t *testing.T) {
 			testcluster.Eventually(t, "the newest firing", testcluster.All(
 				c.Journal.RanOn(leaderJob, owner.NodeName, newest), c.Journal.RanOn(preferJob, owner.NodeName, newest)))
 			end(owner)
-			if time.Since(newest) > everyThree { // it may have claimed a later firing without running it
-				from = time.Now()
-			}
+			next, ended := newest.Add(everyThree), time.Now() // if that took long, it may have a grant that it did not use
 			testcluster.Eventually(t, "a firing on the next node", c.Journal.RanOn(preferJob, "yacron-b", from))
 			owner.Start()
 			c.AwaitAgreement(owner.NodeName)
 			testcluster.Eventually(t, "a firing on the owner", c.Journal.RanOn(preferJob, owner.NodeName, time.Now()))
-			mustRunOnce(t, c, from)
+			mustRunOnce(t, c, from, exception{leaderJob, next, ended, 1}, exception{preferJob, next, ended, 1})
+			if ended.After(next) {
+				from = ended
+			}
 			mustNotReport(t, c, from)
 		})
 	}

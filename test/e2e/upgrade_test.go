@@ -45,7 +45,9 @@ func testUpgrade(t *testing.T, old string, order []int) {
 	defer w.Stop()
 
 	for _, version := range []func(*exec.Cmd){nil, released} {
+		var settled time.Time // from then on, this version has a majority that works
 		for _, i := range order {
+			settled = time.Now()
 			awaitPhase(t, 3*time.Second/2, 5*time.Second/2) // a released leader can lose a firing as it stops
 			c.Nodes[i].Stop()
 			c.Nodes[i].Prepare = version
@@ -68,6 +70,9 @@ func testUpgrade(t *testing.T, old string, order []int) {
 		t.Logf("%s", &report)
 		if version == nil {
 			mustKnowAllRuns(t, c)
+			if slices.ContainsFunc(report.Lost, func(l netcluster.Loss) bool { return l.Firing.After(settled) }) {
+				t.Errorf("the upgrade of the last node, from %v on, has cost a firing: %v", settled, report.Lost)
+			}
 		}
 	}
 	mustNotRunTwice(t, c, leaderJob)

@@ -16,19 +16,15 @@ import (
 type Audit struct {
 	From, To time.Time // both included
 	Period   time.Duration
-	Nodes    int
 
-	Ran       testcluster.Entries // from the journal
-	Missed    []Record            // firings recorded as missed or lost
-	Skipped   []Record            // firings skipped because the job was still running
-	Crashes   []Crash
-	Downtimes []Downtime
+	Ran     testcluster.Entries // from the journal
+	Missed  []Record            // firings recorded as missed or lost
+	Skipped []Record            // firings skipped because the job was still running
+	Crashes []Crash
 	// Deadline is the job's startingDeadline.
 	Deadline time.Duration
 	// RunTime is the duration of a run if the job forbids overlapping runs, and otherwise 0.
 	RunTime time.Duration
-	// InMemory is set if no node has a data directory, so that a restart loses states and records.
-	InMemory bool
 }
 
 // Report is the result of an Audit.
@@ -61,10 +57,8 @@ var durations = regexp.MustCompile(`\b[0-9.]+m?s\b`)
 
 // Report compares the runs with the records. A firing that did not run is explained if:
 //
-//   - a node recorded it as missed or lost, or as skipped because the job was still running;
-//   - the job was still running and a process was killed, because skips are kept only in memory;
-//   - a majority was killed and no node has a data directory; or
-//   - every node was down at some time between the due time and the deadline.
+//   - a node recorded it as missed or lost, or as skipped because the job was still running; or
+//   - the job was still running and a process was killed, because skips are kept only in memory.
 func (a *Audit) Report() Report {
 	b := Report{Duplicates: a.Ran.Duplicates()}
 	times := a.Ran.Times(a.From, a.To, a.Period)
@@ -93,12 +87,6 @@ func (a *Audit) cause(at time.Time) string {
 	if crashes := a.crashesDuring(at); len(crashes) > 0 && a.overlapsRun(at) {
 		return "the previous run was in progress, and the record of the skip was lost with " + crashes[0].Node
 	}
-	if n := a.killed(at); a.InMemory && n > a.Nodes/2 {
-		return fmt.Sprintf("%d nodes were killed and lost their records", n)
-	}
-	if a.allWereDown(at) {
-		return "all agents were down before its deadline"
-	}
 	return ""
 }
 
@@ -112,27 +100,6 @@ func (a *Audit) crashesDuring(at time.Time) []Crash {
 	return slices.DeleteFunc(slices.Clone(a.Crashes), func(d Crash) bool {
 		return d.At.Before(at) || d.At.After(at.Add(a.Deadline))
 	})
-}
-
-// killed counts the nodes that were killed between a firing's due time and its deadline.
-func (a *Audit) killed(at time.Time) int {
-	nodes := map[string]bool{}
-	for _, d := range a.crashesDuring(at) {
-		nodes[d.Node] = true
-	}
-	return len(nodes)
-}
-
-// allWereDown reports whether each agent was down at some time between a firing's due time and its
-// deadline.
-func (a *Audit) allWereDown(at time.Time) bool {
-	down := map[string]bool{}
-	for _, x := range a.Downtimes {
-		if x.From.Before(at.Add(a.Deadline)) && (x.To.IsZero() || x.To.After(at)) {
-			down[x.Node] = true
-		}
-	}
-	return len(down) == a.Nodes
 }
 
 // Unexplained returns the lost firings without a known cause.

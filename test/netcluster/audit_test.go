@@ -15,11 +15,8 @@ func noon(seconds float64) time.Time {
 
 func TestReport(t *testing.T) {
 	a := Audit{
-		From: noon(0), To: noon(9), Period: time.Second, Deadline: 10 * time.Second, Nodes: 3,
+		From: noon(0), To: noon(9), Period: time.Second, Deadline: 10 * time.Second,
 		Missed: []Record{{Node: "b", First: noon(2), Last: noon(2), Code: "no-quorum", Reason: "no quorum"}, {Node: "a", First: noon(3), Last: noon(5), Reason: "lost"}},
-		Downtimes: []Downtime{
-			{Node: "a", From: noon(-9), To: noon(8.5)}, {Node: "b", From: noon(17.9)}, {Node: "c", From: noon(8.1), To: noon(8.2)},
-		},
 	}
 	ran := func(seconds float64, node string) {
 		a.Ran = append(a.Ran, testcluster.Entry{Job: "x", Firing: noon(seconds), Node: node, Attempt: 1})
@@ -35,8 +32,7 @@ func TestReport(t *testing.T) {
 	causes := map[float64]string{
 		2: "b: no quorum",
 		3: "a: lost", 4: "a: lost", 5: "a: lost",
-		6: "", 7: "",
-		8: "all agents were down before its deadline",
+		6: "", 7: "", 8: "",
 	}
 	if len(b.Lost) != len(causes) {
 		t.Errorf("%d losses, want %d", len(b.Lost), len(causes))
@@ -46,10 +42,10 @@ func TestReport(t *testing.T) {
 			t.Errorf("cause of %v is %q, want %q", l.Firing, l.Cause, want)
 		}
 	}
-	if got := b.Unexplained(); len(got) != 2 || !got[0].Equal(noon(6)) || !got[1].Equal(noon(7)) {
+	if got := b.Unexplained(); len(got) != 3 || !got[0].Equal(noon(6)) || !got[1].Equal(noon(7)) {
 		t.Errorf("unexplained: %v", got)
 	}
-	if text := b.String(); !strings.Contains(text, "10 firings: 3 ran") || !strings.Contains(text, "2  unexplained") {
+	if text := b.String(); !strings.Contains(text, "10 firings: 3 ran") || !strings.Contains(text, "3  unexplained") {
 		t.Errorf("summary %q", text)
 	}
 }
@@ -57,7 +53,7 @@ func TestReport(t *testing.T) {
 // An overlapping run explains a lost firing only if a crash may have lost the record of the skip.
 func TestReportOfForbidJob(t *testing.T) {
 	a := Audit{
-		From: noon(0), To: noon(2), Period: time.Second, Deadline: 10 * time.Second, Nodes: 3,
+		From: noon(0), To: noon(2), Period: time.Second, Deadline: 10 * time.Second,
 		Ran: testcluster.Entries{{Job: "x", Firing: noon(0), Node: "a", Attempt: 1}},
 	}
 	for _, c := range []struct {
@@ -75,26 +71,6 @@ func TestReportOfForbidJob(t *testing.T) {
 		b := a.Report()
 		if got := b.Unexplained(); len(got) != c.unexplained {
 			t.Errorf("%v, %v: unexplained %v, want %d", c.runTime, c.crashes, got, c.unexplained)
-		}
-	}
-}
-
-// Without data directories, a firing leaves no trace if a majority that knew of it is killed.
-func TestReportWithoutDataDirs(t *testing.T) {
-	for _, c := range []struct {
-		inMemory    bool
-		crashes     []Crash
-		unexplained int
-	}{
-		{true, []Crash{{Node: "a", At: noon(5)}, {Node: "c", At: noon(8)}}, 0},
-		{true, []Crash{{Node: "a", At: noon(5)}, {Node: "a", At: noon(8)}}, 1},
-		{true, []Crash{{Node: "a", At: noon(5)}, {Node: "c", At: noon(11)}}, 1},
-		{false, []Crash{{Node: "a", At: noon(5)}, {Node: "c", At: noon(8)}}, 1},
-	} {
-		a := Audit{From: noon(0), To: noon(0), Period: time.Second, Deadline: 10 * time.Second, Nodes: 3, Crashes: c.crashes, InMemory: c.inMemory}
-		b := a.Report()
-		if got := b.Unexplained(); len(got) != c.unexplained {
-			t.Errorf("%v, in memory %v: unexplained %v", c.crashes, c.inMemory, got)
 		}
 	}
 }

@@ -34,8 +34,7 @@ type Record struct {
 // covers reports whether the record is about a firing.
 func (r Record) covers(at time.Time) bool { return !at.Before(r.First) && !at.After(r.Last) }
 
-// Watch collects all nodes' records of the firings of some jobs. Tests inject process faults through
-// it, so that it also knows each agent's downtime.
+// Watch collects all nodes' records of the firings of some jobs. Tests kill agents through it.
 type Watch struct {
 	cluster *testcluster.Cluster
 	jobs    []string
@@ -43,11 +42,10 @@ type Watch struct {
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
 
-	mu        sync.Mutex
-	missed    map[Record]bool
-	skipped   map[Record]bool
-	crashes   []Crash
-	downtimes []*Downtime
+	mu      sync.Mutex
+	missed  map[Record]bool
+	skipped map[Record]bool
+	crashes []Crash
 }
 
 // Watch starts polling all nodes for the records of a job. The caller must call Stop.
@@ -73,6 +71,21 @@ func (w *Watch) Stop() {
 	w.wg.Wait()
 }
 
+// Crash records that an agent was killed with SIGKILL.
+type Crash struct {
+	Node string
+	At   time.Time
+}
+
+// Kill kills a node's agent with SIGKILL.
+func (w *Watch) Kill(n *testcluster.Node) {
+	crash := Crash{Node: n.NodeName, At: time.Now()}
+	n.Kill()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.crashes = append(w.crashes, crash)
+}
+
 // poll queries one node for one job at a time. Errors are ignored, because nodes can be down.
 func (w *Watch) poll(ctx context.Context, n *testcluster.Node) {
 	tick := time.NewTicker(w.every / time.Duration(len(w.jobs)))
@@ -82,7 +95,7 @@ func (w *Watch) poll(ctx context.Context, n *testcluster.Node) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			_ = w.collectJob(n, w.jobs[i%len(w.jobs)])
+			_ = w.collectJob(ctx, n, w.jobs[i%len(w.jobs)])
 		}
 	}
 }
@@ -90,22 +103,7 @@ func (w *Watch) poll(ctx context.Context, n *testcluster.Node) {
 // Collect collects a node's current records of all jobs, if it answers.
 func (w *Watch) Collect(n *testcluster.Node) error {
 	for _, job := range w.jobs {
-		if err := w.collectJob(n, job); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// collectWithRetries is like Collect, but retries each request, because a busy machine causes
-// timeouts.
-func (w *Watch) collectWithRetries(n *testcluster.Node) error {
-	for _, job := range w.jobs {
-		err := w.collectJob(n, job)
-		for again := 0; err != nil && again < 10; again++ {
-			err = w.collectJob(n, job)
-		}
-		if err != nil {
+		if err := w.collectJob(context.Background(), n, job); err != nil {
 			return err
 		}
 	}
@@ -113,21 +111,19 @@ func (w *Watch) collectWithRetries(n *testcluster.Node) error {
 }
 
 // collectJob collects a node's current records of a job.
-func (w *Watch) collectJob(n *testcluster.Node, job string) error {
-	asked := time.Now()
-	why, err := n.Why(job)
+func (w *Watch) collectJob(ctx context.Context, n *testcluster.Node, job string) error {
+	ctx, cancel := context.WithTimeout(ctx, testcluster.Patience)
+	defer cancel()
+	why, err := n.Client.Why(ctx, job, time.Time{})
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-	defer cancel()
 	runs, err := n.Client.Runs(ctx, job)
 	if err != nil {
 		return err
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.endDowntime(n, asked)
 	for _, r := range runs.Runs {
 		if at := r.Firing.Time.UTC(); r.Outcome == api.OutcomeLost {
 			w.missed[Record{Node: n.NodeName, Job: job, First: at, Last: at, Code: r.Outcome, Reason: "its node was killed"}] = true
@@ -179,7 +175,7 @@ func (w *Watch) Audits(from, to time.Time, timings ...Timing) ([]*Audit, error) 
 	var logged []Record
 	for _, n := range w.cluster.Nodes {
 		if n.Running() {
-			if err := w.collectWithRetries(n); err != nil {
+			if err := w.Collect(n); err != nil {
 				return nil, err
 			}
 		}
@@ -194,16 +190,11 @@ func (w *Watch) Audits(from, to time.Time, timings ...Timing) ([]*Audit, error) 
 	var audits []*Audit
 	for _, t := range timings {
 		a := &Audit{
-			From: from, To: to, Period: t.Period, Deadline: t.Deadline, RunTime: t.RunTime, Nodes: len(w.cluster.Nodes),
+			From: from, To: to, Period: t.Period, Deadline: t.Deadline, RunTime: t.RunTime,
 			Ran:     entries.Of(t.Job).Between(from, to),
 			Missed:  append(of(t.Job, slices.Values(logged)), of(t.Job, maps.Keys(w.missed))...),
 			Skipped: of(t.Job, maps.Keys(w.skipped)),
 			Crashes: slices.Clone(w.crashes),
-
-			InMemory: !slices.ContainsFunc(w.cluster.Nodes, func(n *testcluster.Node) bool { return n.DataDir != "" }),
-		}
-		for _, x := range w.downtimes {
-			a.Downtimes = append(a.Downtimes, *x)
 		}
 		audits = append(audits, a)
 	}

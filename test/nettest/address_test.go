@@ -14,16 +14,16 @@ import (
 // Peers are host names, and their addresses can change.
 func TestAddressChanges(t *testing.T) {
 	t.Parallel()
-	c := start(t, testcluster.Options{})
+	c := start(t, testcluster.Options{Durable: true}) // all nodes stop, and their downtime must be recorded
 	w := c.Watch(leaderJob)
 	defer w.Stop()
 	from := testcluster.NextSecond()
 	second := c.Nodes[1]
 
-	w.Terminate(second)
+	second.Terminate()
 	second.AwaitExit()
 	c.Net.Move(second.NodeName, "10.77.0.102", true)
-	w.Restore(second)
+	second.Restore()
 	mustLeadAgain(t, c)
 
 	// While it runs, its connections break silently. New ones can follow within milliseconds, so only the
@@ -36,12 +36,12 @@ func TestAddressChanges(t *testing.T) {
 
 	// The leader too, and all nodes at once.
 	for i, n := range c.Nodes {
-		w.Terminate(n)
+		n.Terminate()
 		n.AwaitExit()
 		c.Net.Move(n.NodeName, []string{"10.77.0.201", "10.77.0.202", "10.77.0.203"}[i], true)
 	}
 	for _, n := range c.Nodes {
-		w.Restore(n)
+		n.Restore()
 	}
 	mustLeadAgain(t, c)
 	auditStrictly(t, w, from)

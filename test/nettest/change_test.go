@@ -26,7 +26,7 @@ func TestHandOverDuringARun(t *testing.T) {
 	testcluster.Eventually(t, "the long job", c.Journal.RanOn("long", leader.NodeName, time.Time{}))
 	from := testcluster.NextSecond()
 
-	w.Terminate(leader)
+	leader.Terminate()
 	testcluster.Eventually(t, "the next leader", testcluster.Leads(next, true))
 	testcluster.Eventually(t, "its runs", c.Journal.RanOn(leaderJob, next.NodeName, testcluster.NextSecond()))
 	leader.AwaitExit() // with exit code 0
@@ -40,7 +40,7 @@ func TestHandOverDuringARun(t *testing.T) {
 	if err := os.WriteFile(string(c.Journal)+".release", nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	w.Restore(leader)
+	leader.Restore()
 	mustLeadAgain(t, c)
 	if b := auditStrictly(t, w, from); len(b.Lost) > 0 {
 		t.Errorf("a graceful hand-over lost firings: %v", b.Lost)

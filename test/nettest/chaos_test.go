@@ -83,7 +83,7 @@ func (m *monkey) acts(lossy bool) []act {
 		}},
 		{"healed", net.Heal}, {"healed", net.Heal}, {"healed", net.Heal},
 		{"killed", func() { m.toggleFault(m.watch.Kill) }},
-		{"stopped", func() { m.toggleFault(m.watch.Terminate) }},
+		{"stopped", func() { m.toggleFault((*testcluster.Node).Terminate) }},
 		{"frozen", func() { m.toggleFault(m.freeze) }},
 	}
 	if !lossy {
@@ -123,13 +123,13 @@ func (m *monkey) toggleFault(inject func(*testcluster.Node)) {
 	case !n.Down():
 		inject(n)
 	case time.Now().After(m.frozenUntil[n.NodeName]):
-		m.watch.Restore(n)
+		n.Restore()
 	}
 }
 
 // freeze freezes an agent for a random minimum time of up to ten seconds.
 func (m *monkey) freeze(n *testcluster.Node) {
-	m.watch.Freeze(n)
+	n.Pause()
 	m.frozenUntil[n.NodeName] = time.Now().Add(time.Duration(m.Rand.IntN(10_000)) * time.Millisecond)
 }
 
@@ -142,6 +142,6 @@ func (m *monkey) heal() {
 	}
 	clear(m.frozenUntil)
 	for _, n := range m.Nodes {
-		m.watch.Restore(n)
+		n.Restore()
 	}
 }

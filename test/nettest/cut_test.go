@@ -147,11 +147,11 @@ func TestFrozenLeader(t *testing.T) {
 	from := testcluster.NextSecond()
 	for range 2 {
 		thaw := time.Now().Add(10 * time.Second)
-		w.Freeze(leader)
+		leader.Pause()
 		t.Logf("a new leader after %v", testcluster.Measure(t, "the next leader", testcluster.Leads(next, true)))
 		testcluster.Eventually(t, "its runs", c.Journal.RanOn(leaderJob, next.NodeName, testcluster.NextSecond()))
 		testcluster.SleepUntil(thaw)
-		w.Restore(leader)
+		leader.Restore()
 		mustLeadAgain(t, c)
 	}
 	auditStrictly(t, w, from)
@@ -210,7 +210,7 @@ func TestLeaderKilledBeforeAFiring(t *testing.T) {
 		testcluster.Measure(t, "the next leader", testcluster.Leads(next, true))
 		t.Logf("a new leader after %v", time.Since(killed))
 		testcluster.Eventually(t, "its runs", c.Journal.RanOn(leaderJob, next.NodeName, testcluster.NextSecond()))
-		w.Restore(leader)
+		leader.Restore()
 		mustLeadAgain(t, c)
 	}
 	// On a busy machine the kill can come after the due time. The audit explains such a loss by the
@@ -237,7 +237,7 @@ func TestLongCutAndCrashLoop(t *testing.T) {
 
 	for range 20 {
 		w.Kill(last)
-		w.Restore(last)
+		last.Restore()
 		testcluster.Eventually(t, "its return", c.Nodes[0].SeesPeer(last, "agreed"))
 	}
 	for _, n := range c.Nodes {

@@ -24,7 +24,7 @@ type monkey struct {
 func (m *monkey) act() {
 	n := m.Pick(m.nodes)
 	if n.Down() {
-		m.watch.Restore(n)
+		n.Restore()
 		return
 	}
 	switch m.Rand.IntN(4) {
@@ -38,10 +38,10 @@ func (m *monkey) act() {
 		if n == m.steady || m.watch.Collect(n) != nil {
 			return
 		}
-		m.watch.Terminate(n)
+		n.Terminate()
 		m.Count["stopped"]++
 	case 2:
-		m.watch.Freeze(n)
+		n.Pause()
 		m.Count["frozen"]++
 	default:
 		m.reload()
@@ -66,6 +66,6 @@ func (m *monkey) reload() {
 func (m *monkey) play(duration time.Duration) {
 	m.Run(duration, 6*time.Second, m.act)
 	for _, n := range m.nodes {
-		m.watch.Restore(n)
+		n.Restore()
 	}
 }
