@@ -167,11 +167,11 @@ func (u *updates) Change(key string, value []byte, fence core.Time, _ core.Clock
 }
 
 // Failed implements register.Client. A prepare is repeated: the first one of a key only learns the epoch, and a
-// node whose margin ends just then refuses the second. So is a read, which may have met a write. An accept is not,
-// because it may have been stored.
-func (u *updates) Failed(key string, _ core.Clock) {
+// node whose margin ends just then refuses the second. So is a read that may have met a write, unless it has timed out.
+// An accept is not, because it may have been stored.
+func (u *updates) Failed(key string, now core.Clock) {
 	k := u.calls[key]
-	if !k.changed && k.retries < prepareRetries {
+	if !k.changed && k.retries < prepareRetries && (!k.reads || now.Uptime < k.deadline) {
 		k.retries, u.again = k.retries+1, append(u.again, key)
 		return
 	}

@@ -246,7 +246,8 @@ func (v *Setting) refresh(ctx context.Context) error {
 	reader, reads := v.of.store.(Reader)
 	reads = reads && !v.of.alone
 	v.of.mu.Unlock()
-	if rewrite := v.rewrite.Swap(false); reads && !rewrite {
+	rewrite := v.rewrite.Swap(false)
+	if reads && !rewrite {
 		if _, err := v.exchange(ctx, func(k Keeper) ([]byte, error) {
 			value, err := reader.Read(ctx, v.key)
 			if err == nil && !bytes.Equal(k.Newest(value), value) {
@@ -258,6 +259,9 @@ func (v *Setting) refresh(ctx context.Context) error {
 		}
 	}
 	_, err := v.Update(ctx, nil)
+	if err != nil && rewrite {
+		v.rewrite.Store(true)
+	}
 	return err
 }
 
