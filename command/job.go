@@ -92,7 +92,7 @@ func printJob(e Env, job *api.Job) {
 		add("Last run", runText(last, e.Now())+prefixed(", took ", secondsText(last.Duration)))
 		add("Reason", causeText(last))
 	}
-	add("Retry", retryText(job.Retry))
+	add("Retry", retryText(pendingRetry(job.Retry, job.LastRun, e.Now())))
 	pairs(e.Stdout, rows)
 }
 

@@ -230,3 +230,13 @@ jobs:
 	run(t, env, "job", "pause", "endless")
 	shows("; waiting: the job is paused", "why", "endless")
 }
+
+func TestRetryOfAnotherNodeIsShownUntilItIsDue(t *testing.T) {
+	failed := api.Run{Outcome: api.OutcomeFailure, FinishedAt: api.At(noon), RetryAt: api.At(noon.Add(time.Minute))}
+	job := &api.Job{Enabled: true, ScheduledIn: new(90.0), LastRun: &failed}
+	for now, want := range map[time.Time]string{noon.Add(time.Second): "retry due in 59 seconds", noon.Add(time.Hour): "due in 90 seconds"} {
+		if got := stateText(job, now); got != want {
+			t.Errorf("at %v: %q, want %q", now, got, want)
+		}
+	}
+}

@@ -16,7 +16,7 @@ func jobNames(jobs []api.Job) []string { return each(jobs, func(j api.Job) strin
 
 // stateText describes a job's current state or its next firing.
 func stateText(j *api.Job, now time.Time) string {
-	switch {
+	switch retry := pendingRetry(j.Retry, j.LastRun, now); {
 	case j.Waiting != "" && len(j.PIDs)+len(j.RunningOn) == 0:
 		return "waiting for a slot of " + strings.Join(j.Uses, ", ")
 	case j.Running:
@@ -31,9 +31,9 @@ func stateText(j *api.Job, now time.Time) string {
 		return "owes " + count(int(j.Owed.Count), "firing")
 	case j.Paused != nil:
 		return "paused" + textIf(j.Paused.Everywhere, " on all nodes") + prefixed(" until ", instantText(j.Paused.Until))
-	case j.Retry != nil && j.Retry.At.After(now):
-		return "retry " + dueText(j.Retry.At.Sub(now).Seconds())
-	case j.Retry != nil:
+	case retry != nil && retry.At.After(now):
+		return "retry " + dueText(retry.At.Sub(now).Seconds())
+	case retry != nil:
 		return "waiting to retry"
 	case len(j.After) > 0:
 		return "waiting for the next round"
@@ -53,6 +53,15 @@ func owedText(o *api.Owed) string {
 		return ""
 	}
 	return count(int(o.Count), "firing") + ", " + spanText(o.First, o.Last) + waitsText(o.Waits)
+}
+
+// pendingRetry returns the retry that the agent shows, or else the one that a run announces; both may be nil. The agent
+// shows only the oldest, and not another node's of an EveryNode job. 0.2.0 shows none.
+func pendingRetry(shown *api.PendingRetry, newest *api.Run, now time.Time) *api.PendingRetry {
+	if shown == nil && newest != nil && newest.RetryAt.After(now) {
+		return &api.PendingRetry{Attempt: newest.Attempt + 1, Firing: newest.Firing, At: newest.RetryAt}
+	}
+	return shown
 }
 
 // retryText describes a pending retry and what it is waiting for; "" for nil.

@@ -110,7 +110,11 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 		rows = append(rows, [2]string{"If due now", fmt.Sprintf("%s%s (%s): %s", now.Action, owner, now.Code, now.Reason)})
 		hint = textIf(now.Action != "run" && slices.Contains(clusterCodes, now.Code), "yacron2 members lists the cluster's problems and suggested fixes")
 	}
-	rows = append(rows, [2]string{"Retry", retryText(why.Retry)}, [2]string{"Owed", owedText(why.Owed)},
+	retry := why.Retry
+	if len(why.Runs) > 0 {
+		retry = pendingRetry(retry, &why.Runs[len(why.Runs)-1], e.Now())
+	}
+	rows = append(rows, [2]string{"Retry", retryText(retry)}, [2]string{"Owed", owedText(why.Owed)},
 		[2]string{"Ask next", hint}, [2]string{"Job", why.Name + ", as node " + why.Node + " sees it"})
 	pairs(e.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
 }

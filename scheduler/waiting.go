@@ -59,7 +59,9 @@ func (r *rounds) retry(e *entry) *RetryStatus {
 		}
 		s := &RetryStatus{Attempt: w.Attempt, Firing: timeOf(round.Firing), At: timeOf(w.From)}
 		if s.At.Before(r.d.now()) {
-			s.Deferred = r.obstacle(e, w)
+			if s.Deferred = r.obstacle(e, w); s.Deferred != "" && r.lane == shared && !r.isAlone() && !r.d.roles.reachable {
+				s.Deferred += "; a node that is out of reach may have run it"
+			}
 		}
 		return s
 	}
