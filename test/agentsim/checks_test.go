@@ -81,6 +81,16 @@ func anyFault(f fault) bool { return f.kind != "reload" }
 func down(f fault) bool     { return slices.Contains(downs, f.kind) }
 func wipe(f fault) bool     { return f.wipe }
 
+// mayLack reports whether all copies of a state or a record from an instant may have been lost before this node had one.
+// A store has only the page of a node's present disk, and no node passes on the records of another.
+func (n *node) mayLack(from time.Time) bool {
+	wiped := slices.DeleteFunc(slices.Clone(n.nodes), func(o *node) bool { return !n.hit(o, from, time.Now(), wipe) })
+	if n.leases {
+		return len(wiped) > 0 && n.hit(n, from, time.Now(), anyFault)
+	}
+	return len(wiped) > n.size/2
+}
+
 // repeated reports whether a backfill may repeat a firing: the job follows the one that was asked for, a
 // majority has lost its data, or the nodes may have had different states for it.
 func (w *world) repeated(step string, firing time.Time) bool {
@@ -179,7 +189,7 @@ func (n *node) checkApprovals(processes []*process, records []api.RunRecord) {
 		approves := func(r api.RunRecord) bool {
 			return r.Job == "gate" && r.Status == api.OutcomeSuccess && r.Run.Firing.Equal(p.firing)
 		}
-		if (p.job == "seal" || p.job == "ship") && !n.manual(p) && !slices.ContainsFunc(records, approves) && !n.wipes && !n.migrates {
+		if (p.job == "seal" || p.job == "ship") && !n.manual(p) && !slices.ContainsFunc(records, approves) && !n.mayLack(p.firing) {
 			n.broken("not approved", n.name, p)
 		}
 	}
@@ -221,7 +231,7 @@ func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
 		}
 		stateless := p.firing.IsZero() || !n.always(p.job, "clusterPolicy", leader, everyNode) // no state may name its firing
 		switch {
-		case i < 0 && (wiped || p.cancelled.Load() && !p.killed): // a replaced run has none
+		case i < 0 && (wiped && (p.firing.IsZero() || !n.always(p.job, "clusterPolicy", leader) || n.mayLack(from)) || p.cancelled.Load() && !p.killed): // a replaced run has none
 		case i < 0 && stateless && n.hit(p.on.node, from, from.Add(time.Second), func(f fault) bool { return f.kind == "power" }):
 		case i < 0 && crashed && (n.migrates || n.leases && n.hit(nil, from, time.Now(), wipe)): // its round or its record stayed behind
 		case i < 0 && crashed && slices.ContainsFunc(records, func(r api.RunRecord) bool { return covers(r, p.job, p.firing) && r.Missed.Code == "fenced" }):
@@ -277,7 +287,7 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 				}
 			}
 			free := n.unlimited(name) && n.always(name, "nodes", nil)
-			wiped := n.hit(nil, at.Add(-n.failover()), time.Now(), wipe)
+			wiped := n.mayLack(at.Add(-n.failover()))
 			if j["clusterPolicy"] == everyNode { // only its own disk has its state, and a new one may get none before the job runs
 				wiped = n.hit(n, n.lastStart(processes, name, at), time.Now(), wipe)
 			}
@@ -351,13 +361,12 @@ func (n *node) checkAudit(processes []*process) {
 	for _, j := range get[api.Audit](n, "/audit?to="+n.began.Add(calmTo).UTC().Format(time.RFC3339)).Jobs {
 		for _, f := range j.Findings {
 			starts := slices.DeleteFunc(slices.Clone(processes), func(p *process) bool { return p.attempt != attempt{j.Name, f.First.UTC(), 1} })
-			// A store has only the page of a node's present disk, and no node passes on the records of another.
-			if f.Kind == api.AuditTwice && len(starts) < 2 || f.Kind != api.AuditTwice && (!n.leases || !n.hit(nil, f.First.Time, time.Now(), wipe)) {
+			if f.Kind == api.AuditTwice && len(starts) < 2 || f.Kind != api.AuditTwice && (!n.leases || !n.mayLack(f.First.Time)) {
 				n.broken("audit", n.name, j.Name, f.Kind, clock(f.First.Time), clock(f.Last.Time), f.Node)
 			}
 		}
 		for _, p := range j.NotJudged {
-			if p.Count > 0 && j.Name != "gate" && !n.wipes && !n.regroups && !n.migrates && n.always(j.Name, "clusterPolicy", leader) && n.always(j.Name, "absent", nil) && n.always(j.Name, "enabled", nil) &&
+			if p.Count > 0 && !n.wipes && !n.regroups && !n.migrates && n.always(j.Name, "clusterPolicy", leader) && n.always(j.Name, "absent", nil) && n.always(j.Name, "enabled", nil) &&
 				n.always(j.Name, "schedule", n.editions[0][j.Name]["schedule"]) && p.To.Before(n.began.Add(calmFrom)) && p.To.After(added) {
 				n.broken("not judged", n.name, j.Name, p.Reason, clock(p.From.Time), clock(p.To.Time))
 			}
@@ -376,6 +385,9 @@ func (n *node) checkStatus() {
 			if time.Since(r.StartedAt.Time) > 15*time.Second {
 				n.broken("still running", n.name, j.Name, r.Node, clock(r.StartedAt.Time))
 			}
+		}
+		if r := j.Retry; r != nil && r.Waits == "" && time.Since(r.At.Time) > time.Second {
+			n.broken("a retry waits without a reason", n.name, j.Name, *r)
 		}
 		if j.Paused != nil || j.Owed != nil && !n.nameless && j.Owed.First.Before(n.began.Add(faultsTo)) && newest[j.Name]["uses"] == nil && newest[j.Name]["lasts"] != 12_000 {
 			n.broken("still waiting", n.name, j.Name, j.Paused, *cmp.Or(j.Owed, new(api.Owed)))
