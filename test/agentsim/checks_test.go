@@ -223,7 +223,7 @@ func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
 		from, to := p.result.StartedAt, p.result.FinishedAt.Add(time.Second)
 		wiped, crashed := n.hit(p.on.node, from, time.Now(), wipe), n.hit(p.on.node, from, to, down)
 		i := slices.IndexFunc(records, func(r api.RunRecord) bool { return r.Run != nil && r.Run.ID == p.id })
-		if i < 0 && crashed && !p.firing.IsZero() { // the record may be from another node, which does not know its ID
+		if i < 0 && (crashed || wiped) && !p.firing.IsZero() { // the record may be from another node, which does not know its ID
 			i = slices.IndexFunc(records, func(r api.RunRecord) bool {
 				return r.Run != nil && cmp.Or(r.Run.Node, p.on.name) == p.on.name && p.attempt == attempt{r.Job, r.Run.Firing.UTC(), r.Run.Attempt} &&
 					!slices.ContainsFunc(processes, func(other *process) bool { return other.id == r.Run.ID })

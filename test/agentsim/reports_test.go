@@ -75,6 +75,9 @@ func (w *world) checkReports(processes []*process) {
 			w.broken("reports of a failure", p, reports)
 		}
 		for _, r := range misses {
+			if slices.Contains(w.backfills, attempt{job: p.job, firing: p.firing}) && strings.Contains(r.Reason, " firings from ") {
+				continue // it stands for the others, and must keep its ID
+			}
 			if r.Job == p.job && r.Firing.Equal(p.firing) && r.at.After(p.result.StartedAt) && w.always(p.job, "clusterPolicy", leader) &&
 				!strings.Contains(r.Reason, "is not known") && !(w.regroups && strings.Contains(r.Reason, "was changed")) {
 				w.broken("false report", p, r)
