@@ -166,6 +166,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"false-report", func(w *world) { w.miss("tick", "no quorum") }},
 		{"repeated-report", func(w *world) { w.Reports = append(w.Reports, w.Reports[0]) }},
 		{"missing-report", func(w *world) { w.Reports = w.Reports[1:] }},
+		{"missing-report", func(w *world) { w.fault(Wipe, 70, 80, "a").Reports = w.Reports[1:] }},
 		{"false-alarm", func(w *world) { w.late(90, false) }},
 		{"false-alarm", func(w *world) { w.late(30, true) }},
 		{"repeated-alarm", func(w *world) { w.late(30, false).late(31, false) }},
@@ -200,6 +201,10 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"Forbid skips":                 func(w *world) { w.erase("forbid").run("forbid", "b", 0, 1, 59.5, 0) },
 		"a retry":                      func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1); w.run("flaky", "a", 60, 2, 62, 0) },
 		"an alarm and its recovery":    func(w *world) { w.late(30, false).late(62, true) },
+		"a queued report and its disk are lost": func(w *world) {
+			w.fault(Wipe, 61.02, 70, "a").Reports = w.Reports[1:]
+			w.Shown["tick"].Runs[0].FinishedAt.Time = at(66)
+		},
 	} {
 		w := healthy()
 		if change(w); w.broken() != nil {
