@@ -129,8 +129,8 @@ func Plan(c *Chain, s State, in Input) Decision {
 	if plans {
 		p.settle() // so that requests see the steps that are ready
 	}
-	for _, r := range in.Requests {
-		p.request(r)
+	for _, q := range in.Requests {
+		q.plan(p)
 	}
 	for again := plans; again; {
 		p.settle()

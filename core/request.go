@@ -73,8 +73,8 @@ type Answer struct {
 	Asked Time // of the work that it has added or decided
 }
 
-// request applies a request once, however often it is planned.
-func (p *planner) request(q Request) {
+// plan applies a request once, however often it is planned.
+func (q Request) plan(p *planner) {
 	// Only this node can start a single job. If it has not used its grant, nothing has happened, whatever was lost.
 	unused := func(r Round) bool { w := r.Of(q.Job); return w != nil && w.Request == q.ID && w.Waiting() }
 	receipt := func(r Receipt) bool { return r.ID == q.ID }
@@ -82,16 +82,16 @@ func (p *planner) request(q Request) {
 		p.Rounds, p.Answered = slices.DeleteFunc(p.Rounds, unused), slices.DeleteFunc(p.Answered, receipt)
 	}
 	if i := slices.IndexFunc(p.Answered, receipt); i >= 0 {
-		p.repeated(q, p.Answered[i])
+		q.repeated(p, p.Answered[i])
 		return
 	}
 	for _, w := range p.all() {
 		if w.Request == q.ID && w.Job == q.Job { // a step of the clock has expired the receipt
-			p.repeated(q, Receipt{Asked: w.Asked})
+			q.repeated(p, Receipt{Asked: w.Asked})
 			return
 		}
 	}
-	w, reply := p.apply(q)
+	w, reply := q.apply(p)
 	a := Answer{ID: q.ID, Reply: reply}
 	if reply == Accepted {
 		a.Asked = w.Asked
@@ -103,13 +103,13 @@ func (p *planner) request(q Request) {
 }
 
 // repeated answers a request that an earlier write has applied. Its job may have yet to start.
-func (p *planner) repeated(q Request, applied Receipt) {
+func (q Request) repeated(p *planner, applied Receipt) {
 	reply := Accepted
 	for r, w := range p.all() {
 		if w.Request != q.ID || !w.Manual || !w.Waiting() {
 			continue
 		}
-		if j := p.chain.job(w.Job); j != nil && !p.fenced(r, w) && p.admit(q, j) == Accepted {
+		if j := p.chain.job(w.Job); j != nil && !p.fenced(r, w) && q.admit(p, j) == Accepted {
 			p.hold(r, w, j)
 		} else {
 			w.Result, w.Cause, reply = Cancelled, Resolved, Unconfirmed
@@ -119,7 +119,7 @@ func (p *planner) repeated(q Request, applied Receipt) {
 }
 
 // apply returns the work that an accepted request is about. The reply is 0 if the request has to wait.
-func (p *planner) apply(q Request) (*Work, Reply) {
+func (q Request) apply(p *planner) (*Work, Reply) {
 	j, decision := p.chain.job(q.Job), q.Action == Approve || q.Action == Reject
 	if r := p.Round(q.Firing); decision && r.Of(q.Job) != nil {
 		j = p.chain.jobOf(r, r.Of(q.Job))
@@ -135,7 +135,7 @@ func (p *planner) apply(q Request) (*Work, Reply) {
 		p.wakeAfter(p.Fence)
 		return nil, 0
 	case decision:
-		return p.decide(q, j)
+		return q.decide(p, j)
 	case q.Action == Boot:
 		for r, w := range p.all() {
 			if r.Firing == 0 && w.Waiting() && w.Attempt == 1 { // an earlier agent has asked for it
@@ -148,13 +148,13 @@ func (p *planner) apply(q Request) (*Work, Reply) {
 	case q.Action == StartJob, q.Again:
 	case p.granted(q.Job, q.Firing):
 		return nil, HasRun
-	case !p.unrun(q):
+	case !q.unrun(p):
 		return nil, MayHaveRun
 	}
-	if reply := p.admit(q, j); reply != Accepted {
+	if reply := q.admit(p, j); reply != Accepted {
 		return nil, reply
 	}
-	r := p.add(q)
+	r := q.add(p)
 	if r == nil {
 		return nil, StillRunning
 	}
@@ -173,7 +173,7 @@ func (s *State) granted(job string, firing Time) bool {
 }
 
 // unrun reports whether a job has certainly not run for the firing of a request, for which it shows no grant.
-func (p *planner) unrun(q Request) bool {
+func (q Request) unrun(p *planner) bool {
 	if q.Action == Backfill && q.Firing <= p.had()[q.Job] {
 		return false
 	}
@@ -193,7 +193,7 @@ func (p *planner) owes(at Time) bool {
 }
 
 // admit returns Accepted if a job may start here now, and 0 if it has to wait.
-func (p *planner) admit(q Request, j *Job) Reply {
+func (q Request) admit(p *planner, j *Job) Reply {
 	l := cmp.Or(p.loads()[j.Name], p.newLoad(j.Name))
 	switch run := (Run{p.chain.Key, j.Name, q.Firing, q.ID, 1}); {
 	case j.Concurrency == Forbid && l.running():
@@ -209,7 +209,7 @@ func (p *planner) admit(q Request, j *Job) Reply {
 }
 
 // decide ends an approval.
-func (p *planner) decide(q Request, j *Job) (*Work, Reply) {
+func (q Request) decide(p *planner, j *Job) (*Work, Reply) {
 	r := p.Round(q.Firing)
 	w := r.Of(j.Name)
 	switch {
@@ -220,7 +220,7 @@ func (p *planner) decide(q Request, j *Job) (*Work, Reply) {
 	case !q.Again || w != nil && (w.Result == Succeeded || w.Asked > q.Replaces):
 		return nil, NotWaiting
 	default:
-		if w = p.add(q).Of(j.Name); w == nil {
+		if w = q.add(p).Of(j.Name); w == nil {
 			return nil, StillRunning
 		}
 	}
@@ -237,7 +237,7 @@ func (p *planner) decide(q Request, j *Job) (*Work, Reply) {
 
 // add gives the job of a request and the steps after it new work in the round of its firing, and returns that
 // round. It returns nil if one of them is still running in it.
-func (p *planner) add(q Request) *Round {
+func (q Request) add(p *planner) *Round {
 	asked, old := p.Now, p.Round(q.Firing)
 	names := map[string]bool{q.Job: true}
 	for _, j := range p.chain.Jobs {
@@ -251,7 +251,7 @@ func (p *planner) add(q Request) *Round {
 			asked = max(asked, w.Asked+1)
 		}
 	}
-	r, had := p.roundFor(q), p.had()
+	r, had := q.round(p), p.had()
 	for _, j := range p.chain.Jobs {
 		if !names[j.Name] {
 			continue
@@ -263,7 +263,7 @@ func (p *planner) add(q Request) *Round {
 		case w == nil:
 			r.Work = append(r.Work, next)
 			continue
-		case w.Request == q.ID: // roundFor has just added it
+		case w.Request == q.ID: // q.round has just added it
 			w.Settled = true
 		case w.Held():
 			w.Result, w.Cause = Lost, Unheard
@@ -279,8 +279,8 @@ func (p *planner) add(q Request) *Round {
 	return r
 }
 
-// roundFor returns the round of a request, which it opens if necessary.
-func (p *planner) roundFor(q Request) *Round {
+// round returns the round of a request, which it opens if necessary.
+func (q Request) round(p *planner) *Round {
 	if t := p.chain.Timetable; q.Again && p.Timetable == t.Sum && q.Firing <= p.Now {
 		p.advance(t, q.Firing) // the owner may be behind, and the other jobs still owe this firing
 	}
