@@ -19,7 +19,7 @@ builds:
     targets: [linux_amd64_v1]
     skip: '{{ not (eq .Env.TARGET "" "linux/amd64") }}'
     env: [CGO_ENABLED=0, GOFLAGS=, GOEXPERIMENT=]
-    flags: [-trimpath, -buildvcs=false]
+    flags: [-trimpath, -buildvcs=false, -gcflags=all=-dwarf=false]
     ldflags: ["-s -w -X github.com/yacron2/yacron2/internal/version.release={{ .Version }}"]
     mod_timestamp: "{{ .Env.SOURCE_DATE_EPOCH }}"
   - {<<: *build, id: linux/arm64, targets: [linux_arm64_v8.0], skip: '{{ not (eq .Env.TARGET "" "linux/arm64") }}'}

@@ -8,8 +8,9 @@ LINTER      := bin/golangci-lint
 UITOOLS     := tools/ui/node_modules/.package-lock.json
 
 # Builds, tests and linters use the settings of a release, so they share their compiled packages.
+# Releases and tests are linked without debug information, so the compiler need not write it.
 export CGO_ENABLED := 0
-export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath
+export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false
 
 # A released build is stamped by `make build VERSION=1.2.3`.
 VERSION     ?=
