@@ -32,7 +32,7 @@ type Chain struct {
 type Step struct {
 	Name  string   `json:"name"`
 	After []string `json:"after,omitempty"` // the jobs before it
-	// State is one of the Step constants; absent if the round is not known.
+	// State is one of the Step constants; absent if the round, or the part of this job in it, is not known.
 	State  string `json:"state,omitempty"`
 	Reason string `json:"reason,omitempty"` // why it waits, failed or cannot run, in words
 	Run    *Run   `json:"run,omitempty"`    // its newest attempt, if that has ended

@@ -33,7 +33,7 @@ func withQuery(path string, params ...string) string {
 	query := url.Values{}
 	for pair := range slices.Chunk(params, 2) {
 		if pair[1] != "" {
-			query.Set(pair[0], pair[1])
+			query.Add(pair[0], pair[1])
 		}
 	}
 	return strings.TrimSuffix(path+"?"+query.Encode(), "?")

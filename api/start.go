@@ -24,6 +24,8 @@ type Start struct {
 	Node string `json:"node,omitempty"`
 	// Firing is the instant of the firing or round; absent for a plain start.
 	Firing Instant `json:"firing,omitzero"`
+	// Together is set if the other jobs of Client.RepeatJobs are repeated too.
+	Together bool `json:"together,omitempty"`
 }
 
 // StartRun runs a job now on the agent and returns the result. A run that did not start is not an error.
@@ -63,7 +65,26 @@ func (c *Client) StartFiringWith(ctx context.Context, job string, at time.Time, 
 	if again {
 		params = []string{"again", "true"}
 	}
-	return c.start(ctx, jobPath(job, "firings/"+at.UTC().Format(time.RFC3339)+"/start", params...), parameters)
+	return c.start(ctx, firingPath(job, at, params), parameters)
+}
+
+// RepeatJobs repeats jobs of one chain in a round, and the steps after them once. The result is that of job. Unless
+// it has Together, the others are not repeated: versions before 0.3 ignore them.
+func (c *Client) RepeatJobs(ctx context.Context, at time.Time, job string, others ...string) (Start, error) {
+	params := []string{"again", "true"}
+	for _, name := range others {
+		params = append(params, "with", name)
+	}
+	return c.start(ctx, firingPath(job, at, params), nil)
+}
+
+func firingPath(job string, at time.Time, params []string) string {
+	return jobPath(job, "firings/"+at.UTC().Format(time.RFC3339)+"/start", params...)
+}
+
+// CancelRetries drops the pending retries of a job. The status is 409 if there are none, and 404 before version 0.3.
+func (c *Client) CancelRetries(ctx context.Context, job string) error {
+	return c.act(ctx, jobPath(job, "retries/cancel"), nil)
 }
 
 func (c *Client) start(ctx context.Context, path string, parameters map[string]string) (Start, error) {

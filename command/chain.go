@@ -43,8 +43,8 @@ its latest round.`)
 // chainText summarizes a round by the worst state of its jobs.
 func chainText(chain *api.Chain) string {
 	for _, state := range []string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown, api.StepRetrying, api.StepRunning, api.StepWaiting, api.StepBlocked, api.StepSkipped} {
-		if i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.State == state }); i >= 0 {
-			return chain.Steps[i].Name + " " + state
+		if name, ok := stepIn(chain, state); ok {
+			return name + " " + state
 		}
 	}
 	if chain.Firing.IsZero() {
@@ -53,7 +53,18 @@ func chainText(chain *api.Chain) string {
 	if !slices.ContainsFunc(chain.Rounds, func(at api.Instant) bool { return at.Equal(chain.Firing.Time) }) {
 		return "unknown round"
 	}
+	if _, partly := stepIn(chain, ""); partly {
+		return "partly unknown"
+	}
 	return api.StepSucceeded
+}
+
+// stepIn returns the first job of a round that is in a state.
+func stepIn(chain *api.Chain, state string) (name string, ok bool) {
+	if i := slices.IndexFunc(chain.Steps, func(s api.Step) bool { return s.State == state }); i >= 0 {
+		return chain.Steps[i].Name, true
+	}
+	return "", false
 }
 
 func chainShowCommand(c *command) action {
@@ -71,7 +82,7 @@ wait for an approval.`)
 			var waiting [][]string
 			for _, s := range chain.Steps {
 				for _, at := range s.Awaiting {
-					waiting = append(waiting, []string{instantText(at), shellJoin("yacron2", "chain", "approve", s.Name, "-at", at.UTC().Format(time.RFC3339))})
+					waiting = append(waiting, []string{instantText(at), inRound(at, "approve", s.Name)})
 				}
 			}
 			c.printSection([]string{"WAITING FOR APPROVAL", "TO APPROVE"}, waiting)
@@ -146,58 +157,6 @@ func (c *command) printRound(start api.Start, err error) error {
 	case start.State == api.StartFailed:
 		return failf("%s did not start: %s", c.job, start.Reason)
 	}
-	c.printf("Started %s on %s in the round of %s, run %s.\n", plain(c.job), plain(start.Node), instantText(start.Firing), plain(start.RunID))
+	c.printStart(start, "on "+plain(start.Node)+" in the round of "+instantText(start.Firing))
 	return nil
-}
-
-func chainRetryCommand(c *command) action {
-	c.describe("Repeat part of a round of a chain", "[options] JOB", `
-Repeats the jobs that are failed, lost, missed or unknown in the newest round of a
-chain, and all jobs after them. An unknown job may still be running on its node.
-
-Exit codes: 0 started or nothing to do, 1 a job did not start, 2 invalid usage.`)
-	at := c.flags.instant("at", "Repeat the round that began at this `TIME`.")
-	from := c.flags.String("from", "", "Repeat this `JOB` and all jobs after it, even if they have succeeded.")
-	return func(ctx context.Context) error {
-		chain, err := c.client.Chain(ctx, c.job, *at)
-		steps := startingPoints(&chain, *from)
-		switch {
-		case err != nil:
-			return err
-		case chain.Firing.IsZero():
-			return failf("the chain has no round yet")
-		case len(steps) == 0 && *from != "":
-			return failf("%s is not a job of this chain", *from)
-		case len(steps) == 0:
-			c.printf("No job of the round of %s has failed. -at selects another round.\n", instantText(chain.Firing))
-		}
-		code := exitOK
-		for _, s := range steps {
-			c.job = s.Name // for the messages
-			if s.Approval {
-				err = failf("%s is an approval, and has no command to repeat", s.Name).withHint("%s continues a rejected round",
-					shellJoin("yacron2", "chain", "approve", s.Name, "-again", "-at", chain.Firing.UTC().Format(time.RFC3339)))
-			} else {
-				err = c.printRound(c.client.StartFiring(ctx, s.Name, chain.Firing.Time, true))
-			}
-			code = max(code, c.report(err))
-		}
-		return exitCode(code)
-	}
-}
-
-// startingPoints returns the job named from or, without a name, the first jobs that failed. Their
-// successors start automatically.
-func startingPoints(chain *api.Chain, from string) (steps []api.Step) {
-	repeated := make(map[string]bool)
-	for _, s := range chain.Steps {
-		switch {
-		case slices.ContainsFunc(s.After, func(name string) bool { return repeated[name] }):
-			repeated[s.Name] = true
-		case s.Name == from, chain.DAG != "" && s.Name == chain.DAG+"."+from,
-			from == "" && slices.Contains([]string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown}, s.State):
-			steps, repeated[s.Name] = append(steps, s), true
-		}
-	}
-	return steps
 }

@@ -3,9 +3,12 @@ package command
 import (
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestChainShowAndRetry(t *testing.T) {
@@ -48,4 +51,51 @@ func TestNextShowsWhatIsOwed(t *testing.T) {
 	agent := serve(t, map[string]any{"/jobs": []api.Job{{Name: "a", Owed: &api.Owed{Count: 2, First: api.At(noon), Last: api.At(noon), Waits: "no majority"}}}})
 	run(t, nil, "next", file, "-address", agent).expect(t, exitOK, []string{"OWED", "no majority", "after a"}, nil)
 	run(t, nil, "next", file, "-address", nobody).expect(t, exitOK, []string{"2026-03-02"}, []string{"cannot list owed firings"})
+}
+
+func TestChainRetryWithoutAFailedJob(t *testing.T) {
+	round := func(state string) api.Chain {
+		return api.Chain{Firing: api.At(noon), Rounds: []api.Instant{api.At(noon)}, Steps: []api.Step{{Name: "a", State: state}}}
+	}
+	env := map[string]string{envAddress: serve(t, map[string]any{"/jobs/old/chain": round(""), "/jobs/new/chain": round(api.StepRetrying)})}
+	run(t, env, "chain", "show", "old").expect(t, exitOK, []string{"partly unknown"}, nil)
+	run(t, env, "chain", "retry", "old").expect(t, exitFailed, nil, []string{"no recent record of a"})
+	run(t, env, "chain", "retry", "new").expect(t, exitOK, []string{"No job"}, []string{"chain retry a -from a -at 2026-03-01T12:00:00Z"})
+}
+
+// Version 0.2.0 repeats one job per request.
+func TestChainRetryOfBranchesOnAnOlderAgent(t *testing.T) {
+	env := map[string]string{envAddress: serve(t, map[string]any{
+		"/jobs/a/chain": api.Chain{Firing: api.At(noon), Steps: []api.Step{{Name: "a", State: api.StepFailed}, {Name: "b", State: api.StepLost}}},
+		"/jobs/a/firings/2026-03-01T12:00:00Z/start": api.Start{State: api.StartStarted},
+		"/jobs/b/firings/2026-03-01T12:00:00Z/start": api.Start{State: api.StartWaiting, Reason: "waiting for a slot"},
+	})}
+	run(t, env, "chain", "retry", "a").expect(t, exitOK, []string{"Started a", "Accepted b", "waiting for a slot"}, nil)
+}
+
+func TestCancelARetryAndRepeatTheBranches(t *testing.T) {
+	dir := t.TempDir()
+	env := runningAgent(t, strings.ReplaceAll(`
+dataDir: DIR/data
+jobs:
+  - {name: first, command: exit 0, schedule: '0 3 1 1 * 2098'}
+  - {name: a, command: test -e DIR/ok, after: first}
+  - {name: b, command: test -e DIR/ok, after: first, onFailure: {retry: {maximumRetries: 1, initialDelay: 200}}}
+  - {name: c, command: test -e DIR/ok, after: first}
+  - {name: last, command: exit 0, after: [a, b, c]}
+`, "DIR", dir))
+	shows := func(pattern string, args ...string) {
+		t.Helper()
+		eventually(t, pattern, func() bool { return regexp.MustCompile(pattern).MatchString(run(t, env, args...).out) })
+	}
+	run(t, env, "chain", "run", "first").expect(t, exitOK, []string{"Started"}, nil)
+	shows(`"retry":`, "job", "show", "-format=json", "b")
+	run(t, env, "job", "cancel", "b").expect(t, exitFailed, nil, []string{"-retries drops it"})
+	run(t, env, "job", "cancel", "b", "-retries").expect(t, exitOK, []string{"Cancelled the pending retries of b"}, nil)
+	run(t, env, "job", "cancel", "b", "-retries").expect(t, exitFailed, nil, []string{"no retry"})
+	shows("blocked", "chain", "show", "first")
+	shows("chain retry a -at 2", "status")
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "ok"), nil, 0o600))
+	run(t, env, "chain", "retry", "first").expect(t, exitOK, []string{"Started a", ": b, c."}, nil)
+	shows("State +succeeded", "chain", "show", "first")
 }

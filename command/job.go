@@ -102,19 +102,27 @@ Terminates all runs of a job on the connected node, or on -node, and waits for
 them to end. They get SIGTERM, then SIGKILL after killTimeout. That also drops
 pending retries. The command waits at most a minute; the cancellation goes on.
 
-Exit codes: 0 cancelled, 1 not running or the request failed, 2 invalid usage.`)
+Exit codes: 0 cancelled, 1 nothing to cancel or the request failed, 2 invalid usage.`)
 	node := c.flags.String("node", "", "Cancel the runs on this `NODE`, or on all.")
+	retries := c.flags.Bool("retries", false, "Only drop the retries that are pending. The job need not be running.")
 	return func(ctx context.Context) error {
-		switch *node {
-		case "":
+		switch {
+		case *retries && *node != "":
+			return usagef("-retries cannot be combined with -node")
+		case *retries:
+			return c.confirm("Cancelled the pending retries of", c.orTooOld(ctx, c.client.CancelRetries(ctx, c.job), "cancel retries"))
+		case *node == "":
 			err := c.confirm("Cancelled", c.client.Cancel(ctx, c.job))
 			if api.StatusOf(err) == http.StatusConflict {
 				if nodes, _ := c.runningNodes(ctx); len(nodes) > 0 {
 					return c.explain(err).withHint("it runs on %s: use -node", strings.Join(nodes, ", "))
 				}
+				if job, _ := c.client.Job(ctx, c.job); job.Retry != nil {
+					return c.explain(err).withHint("a retry is pending: -retries drops it")
+				}
 			}
 			return err
-		case allNodes:
+		case *node == allNodes:
 			nodes, err := c.runningNodes(ctx)
 			if err == nil && len(nodes) == 0 {
 				err = failf("%s is not running on any node", c.job)

@@ -97,7 +97,7 @@ func (c *jobRun) execute(ctx context.Context) error {
 }
 
 // printStart says that the job has started, or is waiting to start.
-func (c *jobRun) printStart(start api.Start, where string) {
+func (c *command) printStart(start api.Start, where string) {
 	done := "Started"
 	if start.State == api.StartWaiting {
 		done = "Accepted"

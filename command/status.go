@@ -74,7 +74,7 @@ type jobNote struct {
 	Detail string `json:"detail"`
 	Chain  bool   `json:"in_chain,omitempty"`
 
-	rejected time.Time // the round, if the job is an approval that has failed
+	repair string // the command that continues its round, if it has failed in a chain
 }
 
 func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, error) {
@@ -173,8 +173,8 @@ func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 	for _, j := range jobs {
 		add := func(list *[]jobNote, detail string) {
 			n := jobNote{Job: j.Name, Detail: detail, Chain: hasSteps[j.Name] || len(j.After) > 0}
-			if j.Command == "" && j.LastRun != nil {
-				n.rejected = j.LastRun.Firing.Time
+			if n.Chain {
+				n.repair = repairOf(&j)
 			}
 			*list = append(*list, n)
 		}
@@ -241,11 +241,19 @@ func (c *command) printStatus(s *overall) {
 		c.printf("\nAsk next: %s\n", plain(shellJoin("yacron2", "why", broken[0].Job)))
 	}
 	if i := slices.IndexFunc(s.Failing, func(n jobNote) bool { return n.Chain }); i >= 0 {
-		next := shellJoin("yacron2", "chain", "retry", s.Failing[i].Job)
-		if at := s.Failing[i].rejected; !at.IsZero() {
-			next = shellJoin("yacron2", "chain", "approve", s.Failing[i].Job, "-again", "-at", at.UTC().Format(time.RFC3339))
-		}
-		c.printf("Once the cause is fixed: %s\n", plain(next))
+		c.printf("Once the cause is fixed: %s\n", plain(s.Failing[i].repair))
+	}
+}
+
+// repairOf returns the command that continues the round in which a job has failed.
+func repairOf(j *api.Job) string {
+	switch last := j.LastRun; {
+	case last == nil || last.Firing.IsZero() || last.Outcome == api.OutcomeSuccess:
+		return inRound(api.Instant{}, "retry", j.Name)
+	case j.Command == "":
+		return inRound(last.Firing, "approve", j.Name, "-again")
+	default: // not -from, which would repeat the job if a retry has succeeded meanwhile
+		return inRound(last.Firing, "retry", j.Name)
 	}
 }
 

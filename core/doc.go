@@ -20,7 +20,7 @@
 //	order.go    a step waits for the work before it
 //	grant.go    waiting work is skipped, missed or granted
 //	settle.go   ended work becomes an outcome, and perhaps a retry
-//	request.go  people start jobs and decide approvals
+//	request.go  people start jobs, cancel retries and decide approvals
 //	slots.go    runs queue for shared limits
 //
 // [Loop] calls Plan when something has changed or is due, and returns the effects that follow.

@@ -96,7 +96,7 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	}
 	settled, obstacle := p.chain.upstream(r, w, j)
 	switch {
-	case p.chain.displaced(r, j):
+	case !w.Forced && p.chain.displaced(r, j):
 		return Skipped, Changed
 	case obstacle != 0:
 		return obstacle, Upstream
@@ -105,6 +105,7 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 		return Skipped, Paused
 	case j.Unable && settled && p.role(j) == Here:
 		return Missed, Changed
+	case w.Forced:
 	case w.Until != 0 && p.Now > w.Until:
 		return Missed, p.lateCause(j)
 	case l.waiting >= p.chain.MaxWaiting, j.step() && l.waiting >= MaxWork/len(r.Work):
@@ -137,8 +138,8 @@ func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
 		}
 	}
 	p.wakeAt(w.From)
-	switch inTurn := j.step() || w.Owed; {
-	case w.From > p.Now, l.queued, p.paused(j.Name, p.Now):
+	switch inTurn := j.step() && !w.Forced || w.Owed; {
+	case w.From > p.Now, l.queued, !w.Forced && p.paused(j.Name, p.Now):
 		return false
 	case inTurn && (l.running() || l.retrying && w.Attempt == 1 || j.step() && (l.silent || p.Busy(p.chain.Key, j.Name))):
 		return false
@@ -167,7 +168,7 @@ func (p *planner) hold(r *Round, w *Work, j *Job) (ended bool) {
 	if j.limited() {
 		p.out.Wants = append(p.out.Wants, p.ticket(r, w, j))
 	}
-	return w.Attempt == 1 && !w.Manual && !j.step() && p.endRetries(w, Superseded)
+	return w.Attempt == 1 && !w.Manual && !w.Forced && !j.step() && p.endRetries(w, Superseded)
 }
 
 // endRetries ends the retries of a job in all other rounds, and reports whether one was waiting.

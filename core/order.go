@@ -32,7 +32,7 @@ func (j *Job) follows() uint32 {
 // precedes it in the round, which includes what it followed by that definition. It never waits for later work, which
 // may be waiting for the step.
 func (c *Chain) upstream(r *Round, step *Work, j *Job) (settled bool, obstacle Result) {
-	if step.Attempt > 1 {
+	if step.Attempt > 1 || step.Forced {
 		return true, 0
 	}
 	need := func(result Result) {

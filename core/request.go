@@ -29,6 +29,8 @@ const (
 	// Approve and Reject decide an approval that waits in the round of a firing. The first decision wins.
 	Approve
 	Reject
+	// CancelRetries ends the retries of a job that wait, in all rounds.
+	CancelRetries
 )
 
 // Request is an action on a chain.
@@ -36,12 +38,15 @@ type Request struct {
 	ID         uint64 // random, not 0
 	Action     Action
 	Chain, Job string
-	Firing     Time // 0 for StartJob and Boot. The caller checks that it is a firing in the past, or a free instant for a new round
+	Firing     Time // 0 for StartJob, Boot and CancelRetries. The caller checks that it is a firing in the past, or a free instant for a new round
 	At         Time // when it was received
 
 	// Again: the firing may have run. For a decision: it replaces the one whose Work.Asked is Replaces.
 	Again    bool
 	Replaces Time
+	// With has other jobs that a Backfill with Again repeats. Their owners start them, and a step after several of
+	// them runs once.
+	With []string
 	// Once: the job is not retried, because only this request has the values of its parameters.
 	Once bool
 	// Ended has the results of the other jobs in the round of Firing, in case the state no longer has it.
@@ -62,7 +67,8 @@ const (
 	StillRunning       // its concurrency policy allows no further run, or the round still runs it
 	HasRun             // a Backfill without Again, of a firing that the state shows as granted
 	MayHaveRun         // the same, of a firing that is too old to tell
-	NotWaiting         // the round does not wait for this approval
+	NotWaiting         // the round does not wait for this approval, or no retry waits
+	NotReached         // a Backfill without Again, of a step that follows work in progress or an approval that was not given
 	Unconfirmed        // the store did not answer within RequestLimit, or has lost writes; the request may have been applied
 )
 
@@ -125,8 +131,10 @@ func (q Request) apply(p *planner) (*Work, Reply) {
 		j = p.chain.jobOf(r, r.Of(q.Job))
 	}
 	switch {
-	case (decision || q.Action == StartRound) && q.proposed != 0 && q.proposed <= max(p.Fence, p.Now-receiptsKept):
+	case (decision || q.Action == StartRound || q.Action == CancelRetries || len(q.With) > 0) && q.proposed != 0 && q.proposed <= max(p.Fence, p.Now-receiptsKept):
 		return nil, Unconfirmed // its receipt may be lost or expired, and other nodes may have acted on it
+	case q.Action == CancelRetries:
+		return q.cancelRetries(p)
 	case j == nil || j.Disabled || j.Approval != decision, q.Action == Backfill && q.Firing > p.Now: // a clock was ahead
 		return nil, NoSuchJob
 	case decision && q.Firing > max(p.Now, p.Decided) && p.Round(q.Firing) == nil: // its round would replace that firing
@@ -150,6 +158,8 @@ func (q Request) apply(p *planner) (*Work, Reply) {
 		return nil, HasRun
 	case !q.unrun(p):
 		return nil, MayHaveRun
+	case !q.reached(p):
+		return nil, NotReached
 	}
 	if reply := q.admit(p, j); reply != Accepted {
 		return nil, reply
@@ -184,6 +194,34 @@ func (q Request) unrun(p *planner) bool {
 	}
 	return p.Unrun.has(q.Firing) || p.owes(q.Firing) ||
 		(q.Action == StartRound || q.Passed && q.Firing > p.Fence) && !p.hasRun(q.Job, q.Firing) // since it was asked
+}
+
+// reached reports whether no job before that of a request is in progress, and all approvals among them were given.
+func (q Request) reached(p *planner) bool {
+	r, before := p.Round(q.Firing), make(map[string]bool)
+	for _, j := range slices.Backward(p.chain.Jobs) {
+		if before[j.Name] {
+			w := cmp.Or(r.Of(j.Name), &Work{Result: q.Ended[j.Name], Settled: true})
+			if !w.Settled || j.Approval && w.Result != Succeeded {
+				return false
+			}
+		}
+		for _, name := range j.After {
+			before[name] = before[name] || before[j.Name] || j.Name == q.Job
+		}
+	}
+	return !p.chain.job(q.Job).step() || !p.owes(q.Firing)
+}
+
+// cancelRetries returns one of the retries that it has ended.
+func (q Request) cancelRetries(p *planner) (ended *Work, reply Reply) {
+	reply = NotWaiting
+	for _, w := range p.all() {
+		if w.Job == q.Job && w.Waiting() && w.Attempt > 1 {
+			w.Result, w.Cause, ended, reply = Cancelled, Unwanted, w, Accepted
+		}
+	}
+	return ended, reply
 }
 
 // owes reports whether an instant is a firing in the backlog.
@@ -235,14 +273,16 @@ func (q Request) decide(p *planner, j *Job) (*Work, Reply) {
 	return w, Accepted
 }
 
-// add gives the job of a request and the steps after it new work in the round of its firing, and returns that
+// add gives the jobs of a request and the steps after them new work in the round of its firing, and returns that
 // round. It returns nil if one of them is still running in it.
 func (q Request) add(p *planner) *Round {
 	asked, old := p.Now, p.Round(q.Firing)
-	names := map[string]bool{q.Job: true}
+	names, forced := map[string]bool{q.Job: true}, make(map[string]bool)
 	for _, j := range p.chain.Jobs {
 		if q.Action != StartJob && slices.ContainsFunc(j.After, func(name string) bool { return names[name] }) {
 			names[j.Name] = !j.Disabled
+		} else if q.Again && !j.Disabled && !j.Approval && slices.Contains(q.With, j.Name) {
+			names[j.Name], forced[j.Name] = true, true
 		}
 		if w := old.Of(j.Name); w != nil && names[j.Name] {
 			if w.Held() && (w.Holder == p.Me || p.Presence(w.Holder) == Alive) {
@@ -256,7 +296,7 @@ func (q Request) add(p *planner) *Round {
 		if !names[j.Name] {
 			continue
 		}
-		next := Work{Job: j.Name, Request: q.ID, Asked: asked, Attempt: 1, Follows: j.follows()}
+		next := Work{Job: j.Name, Request: q.ID, Asked: asked, Attempt: 1, Forced: forced[j.Name], Follows: j.follows()}
 		next.Moved = q.Action == Backfill && !q.Again && q.Firing <= had[j.Name]
 		w := r.Of(j.Name)
 		switch {

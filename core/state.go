@@ -51,6 +51,7 @@ type Work struct {
 	Delays      Time   // the sum of the pauses before the retries of a step, up to this one
 	Owed        bool   // it could not start when it was due, and waits for the runs before it
 	Manual      bool   // a person asked for this job to run
+	Forced      bool   // the same, but its owner starts it; see Request.With
 	Last        bool   // no retry follows
 	Moved       bool   // see Member.Had
 	Follows     uint32 // a checksum of Job.After when it was added; 0: none, or no longer needed
@@ -111,6 +112,7 @@ const (
 	Rejected   // a person rejected the approval
 	Resolved   // a person has run or cancelled the job, so it needs no retry
 	Unheard    // the holder is gone, or has no trace of the run
+	Unwanted   // a person has cancelled the retry
 )
 
 // Outcome is the record of an attempt, or of several firings of a job that did not start. Each attempt has

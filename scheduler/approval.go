@@ -16,7 +16,7 @@ import (
 var (
 	ErrNoApproval  = errors.New("the job is not an approval step")
 	ErrNotWaiting  = errors.New("the job is not waiting for approval")
-	ErrUnconfirmed = errors.New("the cluster has not confirmed the decision: check the state of the chain before you try again")
+	ErrUnconfirmed = errors.New("the cluster has not confirmed the decision: check its result before you try again")
 )
 
 // OnReject says what the rejection of an approval means for its round.
@@ -36,7 +36,7 @@ type Approval struct {
 	Job     string
 	At      time.Time // the firing with which the round began; zero: the oldest that waits
 	Granted bool
-	Again   bool   // replace a rejection
+	Again   bool   // replace a rejection, or decide a round that has stopped without asking
 	By      string // who; "" if not known
 	Reason  string // why; may be ""
 }
@@ -81,11 +81,41 @@ func (r *rounds) awaiting(e *entry) (list []Awaited) {
 	return list
 }
 
-// decision is an Approval that waits for its answer.
+// stoppedAt reports whether a round came as far as an approval, and lacks a decision that it no longer asks for.
+// A reload may have renamed the approval, or too many rounds were waiting.
+func (r *rounds) stoppedAt(gate *Step, at time.Time) (stopped bool) {
+	if awaited, obstacle := r.readBefore(gate, at, false); awaited != nil || obstacle != nil ||
+		gate.State != StepSkipped && (gate.State != StepMissed || !gate.passed) {
+		return false
+	}
+	for _, e := range r.members {
+		if e.job.TriggerRule != AllDone && slices.Contains(e.job.After, gate.Job.Name) {
+			if stopped = r.step(e.name, at).State == StepBlocked; !stopped {
+				break
+			}
+		}
+	}
+	return stopped
+}
+
+// decision is a request that starts no process, and waits for its answer.
 type decision struct {
-	entry  *entry
+	entry  *entry      // nil: it leaves no record
 	record history.Run // that it leaves if it wins
 	reply  core.Reply  // 0 until it is answered
+}
+
+// await submits the request of a decision, and returns its reply. It unlocks mu meanwhile.
+func (s *scribe) await(ctx context.Context, q core.Request, v *decision) core.Reply {
+	d := s.d
+	s.decisions[d.plan.submit(q).ID] = v
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(core.RequestLimit)*time.Millisecond)
+	defer cancel()
+	_ = d.mu.await(ctx, func() bool { return v.reply != 0 })
+	if v.reply == core.Accepted && laneOf(q.Chain) == local {
+		d.mu.unlocked(func() { _ = d.history.AddStarting(ctx, nil, true) }) // syncs the state; the history logs a failure
+	}
+	return cmp.Or(v.reply, core.Unconfirmed)
 }
 
 // Decide ends a round of a job that waits for an approval, and returns the instant of the round. Of several
@@ -94,7 +124,7 @@ type decision struct {
 func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.awaitCopies(ctx, func() bool { return d.plan.settling(&a) })
+	d.outcomes.awaitCopies(ctx, func() bool { return d.plan.settling(&a) })
 	if err := d.runs.startable(a.Job); err != nil {
 		return at, err
 	}
@@ -110,13 +140,13 @@ func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err 
 		}
 	}
 	step := rounds.step(a.Job, at)
-	again := a.Again && step.Run != nil && step.State != StepSucceeded
+	again := a.Again && step.State != StepSucceeded && (step.Run != nil || rounds.stoppedAt(step, at))
 	if at.IsZero() || step.State != StepWaiting && !again {
 		return at, notWaiting(step.Run)
 	}
 	q := core.Request{Action: core.Reject, Chain: rounds.keyOf(a.Job, at), Job: a.Job, Firing: millis(at), Again: again}
 	if again {
-		q.Replaces, q.Ended = millis(step.Run.Repeat), rounds.results(at)
+		q.Replaces, q.Ended = millis(step.repeat), rounds.results(at)
 	}
 	v := &decision{entry: e, record: history.Run{Firing: at, Trigger: string(TriggerManual), Attempt: 1, StartedAt: d.now(), By: a.By}}
 	if w := rounds.state.Round(q.Firing).Of(a.Job); w != nil && w.Waiting() { // it may have been a command that failed
@@ -130,22 +160,15 @@ func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err 
 	default:
 		r.Outcome, r.FailReason = history.Failure, a.text()
 	}
-	d.outcomes.decisions[d.plan.submit(q).ID] = v
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(core.RequestLimit)*time.Millisecond)
-	defer cancel()
-	_ = d.mu.await(ctx, func() bool { return v.reply != 0 })
-	switch v.reply {
+	switch d.outcomes.await(ctx, q, v) {
 	case core.Accepted:
-		if laneOf(q.Chain) == local {
-			d.mu.unlocked(func() { _ = d.history.AddStarting(ctx, nil, true) }) // syncs the state; the history logs a failure
-		}
 		return at, nil
-	case 0, core.Unconfirmed:
+	case core.Unconfirmed:
 		return at, ErrUnconfirmed
 	}
 	// The record of the decision that has won is on its way.
 	winner := func() *history.Run { return d.plan.rounds(e.chain).step(a.Job, at).Run }
-	d.awaitCopies(ctx, func() bool { return e.chain != nil && winner() == nil })
+	d.outcomes.awaitCopies(ctx, func() bool { return e.chain != nil && winner() == nil })
 	if e.chain == nil {
 		return at, ErrUnknownJob
 	}
@@ -153,11 +176,11 @@ func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err 
 }
 
 // awaitCopies waits while the history or the state is behind the other, up to deliverAfter. It unlocks mu meanwhile.
-func (d *Dispatcher) awaitCopies(ctx context.Context, behind func() bool) {
+func (s *scribe) awaitCopies(ctx context.Context, behind func() bool) {
 	ctx, cancel := context.WithTimeout(ctx, deliverAfter)
 	defer cancel()
 	for ctx.Err() == nil && behind() {
-		d.mu.unlocked(func() { <-time.After(deliverAfter / 100) })
+		s.d.mu.unlocked(func() { <-time.After(deliverAfter / 100) })
 	}
 }
 
@@ -180,7 +203,7 @@ func (s *scribe) answer(a core.Answer) {
 		return
 	}
 	delete(s.decisions, a.ID)
-	if v.reply, v.record.Repeat = a.Reply, timeOf(a.Asked); a.Reply == core.Accepted {
+	if v.reply, v.record.Repeat = a.Reply, timeOf(a.Asked); a.Reply == core.Accepted && v.entry != nil {
 		s.addRun(v.entry, RunFinished, &v.record, nil)
 	}
 	s.d.mu.announce()

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -42,7 +43,7 @@ var resultStates = map[core.Result]StepState{
 // Step is one job in one round of its chain.
 type Step struct {
 	Job    *Job
-	State  StepState    // "" before the first round
+	State  StepState    // "" if the round is not known, or its records of this job were dropped
 	Reason string       // explains State; may be ""
 	Run    *history.Run // the newest attempt, without an Outcome while it runs; nil: none
 	// Awaiting has all rounds that wait for its approval, not only this one.
@@ -89,6 +90,9 @@ func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
 		step := Step{Job: member.job}
 		if known {
 			step = *r.step(member.name, c.At)
+		}
+		if known && member.job.limited() && r.queued(member.name, c.At) {
+			step.Reason = strings.TrimPrefix(step.Reason+"; a repeat is "+cmp.Or(d.runs.slotWait(member), "about to start"), "; ")
 		}
 		step.Awaiting = r.awaiting(member)
 		c.Steps = append(c.Steps, step)
@@ -221,16 +225,37 @@ func (r *rounds) ran(e *entry, at time.Time) bool {
 		slices.ContainsFunc(e.instances, func(i *instance) bool { return i.record.Firing.Equal(at) })
 }
 
+// queued reports whether a manual start of a job for a firing waits here, or for a slot on a node that is heard.
+func (r *rounds) queued(job string, at time.Time) bool {
+	w := r.state.Round(millis(at)).Of(job)
+	return slices.ContainsFunc(r.d.plan.recorded(job).instances, func(i *instance) bool { return i.request != nil && i.record.Firing.Equal(at) }) ||
+		slices.ContainsFunc(r.d.loop.Tickets(), func(t core.Ticket) bool {
+			return t.Job == job && t.Firing == millis(at) && t.Request != 0 && (w == nil || w.Request != t.Request) && !t.Held &&
+				laneOf(t.Chain) == shared && t.Holder != r.d.me && r.d.roles.heard[t.Holder] != ""
+		})
+}
+
+// wentOnWithout reports whether a step after a job has a run in a round.
+func (r *rounds) wentOnWithout(job string, at time.Time) bool {
+	later := map[string]bool{job: true}
+	return slices.ContainsFunc(r.members, func(e *entry) bool {
+		later[e.name] = later[e.name] || slices.ContainsFunc(e.job.After, func(name string) bool { return later[name] })
+		return later[e.name] && r.d.history.Ran(e.name, at, r.d.plan.scope(e.job))
+	})
+}
+
 // began reports whether there is a round at an instant.
 func (r *rounds) began(at time.Time) bool {
 	return r.state.Round(millis(at)) != nil || slices.ContainsFunc(r.members, func(e *entry) bool { return r.ran(e, at) })
 }
 
-// results returns how the jobs of a round have ended. A job that has not run counts as missed.
+// results returns how the jobs of a round have ended, as far as that is known. A job that has not run counts as missed.
 func (r *rounds) results(at time.Time) map[string]core.Result {
 	ended := make(map[string]core.Result, len(r.members))
 	for _, e := range r.members {
-		ended[e.name] = cmp.Or(stepResults[r.step(e.name, at).State], core.Missed)
+		if state := r.step(e.name, at).State; state != "" {
+			ended[e.name] = cmp.Or(stepResults[state], core.Missed)
+		}
 	}
 	return ended
 }
@@ -289,13 +314,15 @@ func (r *rounds) step(name string, at time.Time) *Step {
 		step.State = resultStates[result]
 	case step.Job.switchedOff():
 		step.State, step.Reason = StepSkipped, "the job was removed or disabled"
+	case result == 0 && awaited == nil && !r.d.history.RunsSince(name).Before(at):
+		step.Reason = "its recent records do not reach back to this round"
 	case paused:
 		step.State, step.Reason = StepSkipped, pausedText
 	case missed != nil:
 		step.State = StepMissed
 	case round == nil && result == 0 && (awaited != nil || r.d.now().Sub(step.ready) < deliverAfter && r.lane == shared):
 		step.State, step.Reason = StepWaiting, r.waitsFor(step, awaited, at) // the history is ahead of the copy of the state
-	case step.Job.step() || result == core.Skipped:
+	case step.Job.step() || result == core.Skipped || r.wentOnWithout(name, at):
 		step.State, step.Reason = StepSkipped, "it is not part of this round"
 	default:
 		step.State, step.Reason = StepMissed, "there is no record of a run"
@@ -315,6 +342,7 @@ func (r *rounds) readBefore(step *Step, at time.Time, closed bool) (awaited, obs
 			step.ready = timing.Later(step.ready, before.Run.FinishedAt)
 		}
 		switch {
+		case before.State == "":
 		case stepResults[before.State] == 0:
 			awaited = cmp.Or(awaited, before)
 		case before.State == StepSucceeded, step.Job.TriggerRule == AllDone:

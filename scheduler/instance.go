@@ -191,6 +191,34 @@ func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 	})
 }
 
+// CancelRetries drops and records the retries of a job that wait, whichever node owns them. The error is
+// ErrUnknownJob, ErrStopping, ErrNoRetry or ErrUnconfirmed.
+func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	e := d.plan.configured(name)
+	switch {
+	case e == nil || e.chain == nil:
+		return ErrUnknownJob
+	case d.phase != phaseRunning:
+		return ErrStopping
+	}
+	c, err := e.chain, ErrNoRetry
+	for _, key := range slices.Backward(c.keys()) { // last the chain's own state, whose copy may be behind
+		waits := func(r core.Round) bool { w := r.Of(name); return w != nil && w.Waiting() && w.Attempt > 1 }
+		if (key != c.key() || c.isAlone()) && !slices.ContainsFunc(d.loop.Rounds(key), waits) {
+			continue
+		}
+		switch d.outcomes.await(ctx, core.Request{Action: core.CancelRetries, Chain: key, Job: name}, new(decision)) {
+		case core.Accepted:
+			err = nil
+		case core.Unconfirmed:
+			return ErrUnconfirmed
+		}
+	}
+	return err
+}
+
 // cancelSuccessor cancels the firing that waits for the end of a replaced instance. That has no instance yet.
 func (s *supervisor) cancelSuccessor(replaced *instance, cause error) {
 	for _, r := range s.d.loop.State(replaced.run.Chain).Rounds {

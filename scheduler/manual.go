@@ -22,6 +22,7 @@ var (
 	ErrUnknownJob = errors.New("no such job")
 	ErrDisabled   = errors.New("the job is disabled")
 	ErrNotRunning = errors.New("the job is not running")
+	ErrNoRetry    = errors.New("no retry of the job is pending")
 	ErrStopping   = errors.New("the agent is stopping")
 	ErrNotPaused  = errors.New("the job is not paused")
 
@@ -80,12 +81,13 @@ func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Durat
 
 // StartFiring starts a job for one of its firings in the past, unless that may have run; again starts it
 // regardless. Beside the errors of StartJob it returns ErrNoFiring and ErrRan. In a chain, the steps after the
-// job are repeated too.
-func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time, again bool, watch time.Duration) (runID string, err error) {
+// job are repeated too. With again, the owners also repeat the jobs in with that are enabled commands of that chain,
+// if a runID is returned.
+func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time, again bool, watch time.Duration, with ...string) (runID string, err error) {
 	if at.Unix() <= 0 || !at.Truncate(time.Second).Equal(at) {
 		return "", ErrNoFiring
 	}
-	return d.runs.startManually(ctx, core.Request{Action: core.Backfill, Job: name, Firing: millis(at), Again: again}, watch)
+	return d.runs.startManually(ctx, core.Request{Action: core.Backfill, Job: name, Firing: millis(at), Again: again, With: with}, watch)
 }
 
 // StartRound starts a first job of a chain in a round from NewRound. It waits and returns errors like
@@ -160,6 +162,8 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 		return nil, &NotStartedError{"it is an approval step and has no command"}
 	case q.Firing != 0 && !q.Again && rounds.ran(e, at):
 		return nil, ErrRan
+	case q.Again && rounds.queued(e.name, at):
+		return nil, &NotStartedError{"a start for this firing is waiting already"}
 	case e.job.ConcurrencyPolicy == Forbid && (len(e.instances) > 0 || d.roles.runsUnseenOn(e.name, shared) != ""):
 		return nil, s.forbidden(e)
 	}
@@ -266,6 +270,8 @@ func (s *supervisor) answer(a core.Answer) {
 		inst.refusal = ErrRan
 	case core.MayHaveRun:
 		inst.refusal = ErrMayHaveRun
+	case core.NotReached:
+		inst.refusal = &NotStartedError{"a job before it has not ended, or an approval before it was not given; -again runs it anyway"}
 	case core.StillRunning:
 		inst.refusal = s.forbidden(inst.entry)
 	case core.Unconfirmed:

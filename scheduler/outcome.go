@@ -196,6 +196,8 @@ func (s *scribe) abandon(e *entry, o core.Outcome, v Decided) {
 		r.FailReason = e.lastJob.DisabledReason
 	case o.Cause == core.Superseded:
 		r.FailReason = "retry abandoned: a newer firing of the job started"
+	case o.Cause == core.Unwanted:
+		r.FailReason = "retry abandoned: a user cancelled it"
 	case s.d.phase > phaseRunning:
 		r.FailReason = "retry abandoned: the agent is stopping"
 	case job == nil:
@@ -216,6 +218,8 @@ func (s *scribe) abandon(e *entry, o core.Outcome, v Decided) {
 		failed = nil
 	case o.Cause == core.Superseded:
 		s.note(e, v.with(DecidedAbandoned, CodeCovered, r.FailReason))
+	case o.Cause == core.Unwanted:
+		s.note(e, v.with(DecidedAbandoned, CodeManual, r.FailReason))
 	default:
 		s.note(e, v.with(DecidedAbandoned, CodeRemoved, r.FailReason))
 	}

@@ -42,7 +42,7 @@ const (
 	CodeAfter            = "after"             // the jobs before it have ended
 	CodeUpstream         = "upstream-failed"   // a job before it did not succeed
 	CodeLastFailed       = "last-failed"       // the newest run of the job did not succeed
-	CodeManual           = "manual"            // a manual start counted as the boot run
+	CodeManual           = "manual"            // a person has started it, which may count as the boot run, or cancelled its retry
 	CodePaused           = "paused"            // a pause prevented the start
 	CodeBootRan          = "boot-ran"          // it has run since the machine booted
 )

@@ -44,8 +44,9 @@ func (s *scribe) keepSkip(e *entry, o core.Outcome, code string) {
 
 // skipTexts explain stored skips by their code.
 var skipTexts = map[string]string{
-	CodePaused: pausedText, CodeRunning: RunningText, CodeRunningElsewhere: RunningText, CodeLastFailed: LastFailedText,
-	CodeUpstream: "a job before it did not succeed, or was skipped", CodeReplaced: "a newer firing replaced it",
+	CodePaused: pausedText, CodeRunning: RunningText, CodeLastFailed: LastFailedText,
+	CodeRunningElsewhere: "the job was still running on another node",
+	CodeUpstream:         "a job before it did not succeed, or was skipped", CodeReplaced: "a newer firing replaced it",
 	CodeRemoved: "it or a job before it had this firing, or a later one, before it was moved to this chain",
 }
 

@@ -18,7 +18,7 @@ export const stopped = (step) => ['failed', 'missed', 'unknown', 'lost'].include
 export const stepLook = (step) => (needsApproval(step) ? 'late' : looks[step.state ?? ''] ?? 'pending');
 
 /** @param {Step} step */
-export const stepState = (step) => (needsApproval(step) ? 'needs approval' : step.state ?? 'not run yet');
+export const stepState = (step) => (needsApproval(step) ? 'needs approval' : step.state ?? (step.reason ? 'not known' : 'not run yet'));
 
 /**
  * Groups jobs into chains. Each list starts with a job that has a schedule of its own.

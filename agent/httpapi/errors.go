@@ -92,6 +92,8 @@ func jobError(name string, err error) error {
 		return conflict("that firing of job " + name + " has run, or another node is running it")
 	case errors.Is(err, scheduler.ErrNotRunning):
 		return conflict("job " + name + " is not running")
+	case errors.Is(err, scheduler.ErrNoRetry):
+		return conflict("no retry of job " + name + " is pending")
 	case errors.Is(err, scheduler.ErrNotPaused):
 		return conflict("job " + name + " is not paused")
 	case errors.Is(err, scheduler.ErrPausedEverywhere):

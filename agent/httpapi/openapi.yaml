@@ -973,6 +973,7 @@ paths:
         after it are repeated.
       parameters:
         - {name: again, in: query, description: Run it even if it has already run., schema: {type: boolean}}
+        - {name: with, in: query, description: "With again: other jobs of the chain to repeat, unless they are disabled. Their owners start them, and a step after several of them runs once.", schema: {type: array, items: {type: string}}}
       requestBody:
         description: Values for the parameters of the job. Jobs without parameters ignore it.
         required: false
@@ -1007,6 +1008,26 @@ paths:
           content:
             application/octet-stream: {schema: {type: string, maxLength: 0}}
             application/json: {schema: {$ref: "#/components/schemas/Start"}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /jobs/{name}/retries/cancel:
+    parameters: [{$ref: "#/components/parameters/JobName"}]
+    post:
+      operationId: cancelRetries
+      tags: [jobs]
+      summary: Drop the pending retries of a job.
+      description: Any node accepts it, except for an EveryNode job. 409 if no retry is pending.
+      responses:
+        "200":
+          description: They will not start.
+          content:
+            application/octet-stream: {schema: {type: string, maxLength: 0}}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
@@ -1639,6 +1660,7 @@ components:
         reason: {type: string, description: Why it waits or did not start.}
         node: {type: string, description: Where it runs.}
         firing: {$ref: "#/components/schemas/Instant"}
+        together: {type: boolean, description: The jobs in the parameter with are repeated too.}
     DecisionRequest:
       type: object
       required: [decision]

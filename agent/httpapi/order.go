@@ -26,6 +26,7 @@ type Order struct {
 	Firing   time.Time `json:"firing,omitzero"`
 	NewRound bool      `json:"new_round,omitempty"`
 	Again    bool      `json:"again,omitempty"` // run the firing although it has run
+	With     []string  `json:"with,omitempty"`  // other jobs of its chain that are repeated too
 }
 
 // start starts the job on this node.
@@ -35,7 +36,9 @@ func (o Order) start(ctx context.Context, d *scheduler.Dispatcher, watch time.Du
 	case o.NewRound:
 		return startOf(d.StartRound(ctx, o.Job, o.Firing, watch))
 	case !o.Firing.IsZero():
-		return startOf(d.StartFiring(ctx, o.Job, o.Firing, o.Again, watch))
+		answer, err := startOf(d.StartFiring(ctx, o.Job, o.Firing, o.Again, watch, o.With...))
+		answer.Together = len(o.With) > 0 && answer.RunID != ""
+		return answer, err
 	}
 	return startOf(d.StartJob(ctx, o.Job, watch))
 }
@@ -67,13 +70,17 @@ func (o Order) action(at time.Time, answer api.Start) api.Action {
 		a.Action = "cancel"
 	case o.NewRound:
 		details = append(details, "a new round")
+	case answer.Together:
+		details = append(details, "again, together with "+strings.Join(o.With, ", "))
 	case o.Again:
 		details = append(details, "again")
 	}
 	if len(o.Parameters) > 0 { // the run's record has the values
 		details = append(details, "with "+strings.Join(slices.Sorted(maps.Keys(o.Parameters)), ", "))
 	}
-	if answer.Reason != "" {
+	if answer.State == api.StartWaiting && strings.HasPrefix(answer.Reason, answer.State) {
+		details = append(details, answer.Reason)
+	} else if answer.Reason != "" {
 		details = append(details, answer.State+": "+answer.Reason)
 	}
 	a.Detail = strings.Join(details, "; ")
@@ -190,7 +197,16 @@ func (h *orderRoutes) startFiring(w response, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
-	return h.startAll(w, r, Order{Job: jobName(r), Firing: at, Again: again})
+	with := r.URL.Query()["with"]
+	if len(with) > 0 {
+		chain, _ := h.dispatcher.Chain(jobName(r), at)
+		for _, name := range with {
+			if !again || !slices.ContainsFunc(chain.Steps, func(s scheduler.Step) bool { return s.Job.Name == name && !s.Job.Approval }) {
+				return badRequest("with needs again=true, and jobs of the same chain that are no approvals")
+			}
+		}
+	}
+	return h.startAll(w, r, Order{Job: jobName(r), Firing: at, Again: again, With: with})
 }
 
 // startAll carries out orders to start jobs. It answers with the result of the first one that failed, or
@@ -277,6 +293,14 @@ func (h *orderRoutes) cancel(w response, r *http.Request) error {
 	}
 	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Target: h.local.name()}
 	err := h.dispatcher.CancelJob(r.Context(), name, origin(r))
+	h.actions.keep(r, action, jobError(name, err))
+	return h.actions.respondEmpty(w, r, name, err)
+}
+
+func (h *orderRoutes) cancelRetries(w response, r *http.Request) error {
+	name := jobName(r)
+	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Detail: "pending retries"}
+	err := h.dispatcher.CancelRetries(r.Context(), name)
 	h.actions.keep(r, action, jobError(name, err))
 	return h.actions.respondEmpty(w, r, name, err)
 }

@@ -57,6 +57,7 @@ func routes(c Config) router {
 		{method: http.MethodPost, pattern: "/dags/{name}/runs/{key}/tasks/{id}/decision", handler: orders.taskDecision, scope: scopeApprove, limited: filters},
 		{method: http.MethodPost, pattern: "/jobs/{name}/test-reports", handler: withJob(d, orders.testReports)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/cancel", handler: orders.cancel},
+		{method: http.MethodPost, pattern: "/jobs/{name}/retries/cancel", handler: orders.cancelRetries},
 		{method: http.MethodPost, pattern: "/jobs/{name}/pause", handler: scoped(pauses.pause)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/resume", handler: scoped(pauses.resume)},
 		{method: http.MethodPost, pattern: "/pause", handler: pauses.pauseMatching, limited: filters},

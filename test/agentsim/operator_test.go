@@ -28,8 +28,12 @@ func (w *world) operate() {
 	switch w.rand.IntN(9) {
 	case 8: // chain retry
 		step, past := pick(w, "left", "right", "fetch"), time.Now().Add(-w.upTo(30*time.Second)).Truncate(15*time.Second).UTC()
-		w.backfills, w.repeats = append(w.backfills, attempt{job: step, firing: past}), append(w.repeats, attempt{job: step, firing: past})
-		w.post("/jobs/"+step+"/firings/"+past.Format(time.RFC3339)+"/start?again=true", nil)
+		asked, query := []attempt{{job: step, firing: past}}, "?again=true"
+		if step == "left" {
+			asked, query = append(asked, attempt{job: "right", firing: past}), query+"&with=right"
+		}
+		w.backfills, w.repeats = append(w.backfills, asked...), append(w.repeats, asked...)
+		w.post("/jobs/"+step+"/firings/"+past.Format(time.RFC3339)+"/start"+query, nil)
 	case 0:
 		w.post(job+"/start", nil)
 	case 1, 2:
@@ -42,6 +46,7 @@ func (w *world) operate() {
 		w.post(pick(w, "/jobs/dump", "/jobs/fetch")+"/chain/start", nil)
 	case 4:
 		w.post(job+"/cancel", nil)
+		w.post("/jobs/"+pick(w, "flaky", "prefer-all", "left")+"/retries/cancel", nil)
 	case 5, 6:
 		scope, length := pick(w, "", "?scope=cluster"), time.Second+w.upTo(25*time.Second)
 		w.pauses = append(w.pauses, pause{name, time.Now(), time.Now().Add(length)})

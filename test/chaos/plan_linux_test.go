@@ -150,6 +150,9 @@ func (p planner) starts(duration time.Duration) []step {
 	var steps []step
 	for at := p.between(1, 5); at < duration; at += p.between(1, 6) {
 		steps = append(steps, step{at: at, request: judge.Start, job: manualJobs[p.IntN(len(manualJobs))], nodes: p.shuffled()})
+		if last := steps[len(steps)-1]; last.job != "flaky" {
+			steps = append(steps, step{at: at, request: judge.CancelRetries, job: "flaky", nodes: last.nodes})
+		}
 	}
 	return steps
 }

@@ -44,6 +44,8 @@ func (r *run) send(n *testcluster.Node, q judge.Request) error {
 		_, err = n.Client.Drain(ctx, q.Target, true)
 	case judge.Undrain:
 		_, err = n.Client.Undrain(ctx, q.Target)
+	case judge.CancelRetries:
+		err = n.Client.CancelRetries(ctx, q.Job)
 	case judge.Start:
 		var start api.Start
 		if start, err = n.Client.StartRun(ctx, q.Job); start.State == api.StartStarted {

@@ -163,7 +163,7 @@ func (w *world) answered(a core.Answer) {
 	q := w.requests[a.ID]
 	w.note("answer", a)
 	w.check(q.reply == 0, "two answers", q.Request)
-	if q.reply = a.Reply; a.Reply == core.Accepted && q.Action >= core.Approve {
+	if q.reply = a.Reply; a.Reply == core.Accepted && (q.Action == core.Approve || q.Action == core.Reject) {
 		w.decisions[q.Firing]++
 		w.check(w.decisions[q.Firing] <= 1+w.repeats(q.Chain, q.Firing) || w.fenced(core.Run{Chain: q.Chain, Firing: q.Firing}, 0), "two decisions", q.Request)
 	}
@@ -222,7 +222,8 @@ func (w *world) checkOrder(p *process, j *job, q *request) {
 		w.check(run.Attempt <= 1+j.Retry.Maximum && (w.ran[previous] != nil && w.ran[previous].result == core.Failed || lost && len(chainOf[j.Name].jobs) > 1),
 			"retry without a failure", run)
 	}
-	if q != nil && q.Job == j.Name {
+	if q != nil && (q.Job == j.Name || slices.Contains(q.With, j.Name)) {
+		w.check(q.Again || q.Firing == 0 || j.Name != "send" || w.approved(q.Firing), "a backfill passed an approval", run)
 		return
 	}
 	for _, name := range j.After {

@@ -49,6 +49,7 @@ var mutants = []mutant{
 	{"silence counts only with a majority", "roster.go", "case majority:", "case MUTANT || majority:", wiped},
 	off("a request is applied once", "request.go", "r.ID == q.ID", "store"),
 	off("a backfill runs once", "request.go", "!q.unrun(p)", "single"),
+	off("a backfill passes no approval", "request.go", "!q.reached(p)", "single"),
 	off("the gap is planned again", "due.go", "p.Now+SetBack < p.Gap.Last", setBack),
 	off("fenced rounds are not granted", "state.go", "r.earliest(w) <= s.Fence", wiped),
 	{"steps wait for the jobs before them", "order.go", "case !w.Settled:\n", "case MUTANT && w.Held():\ncontinue\ncase !w.Settled:\n", "single"},

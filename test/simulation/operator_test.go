@@ -22,6 +22,10 @@ func (w *world) operate() {
 	case j.Approval:
 		n.submit(core.Request{Action: core.Approve, Job: j.Name, Firing: past, Again: true})
 	case j.second || j.pinned:
+	case action == 3 && j.Retry.Maximum > 0:
+		n.submit(core.Request{Action: core.CancelRetries, Job: j.Name})
+	case action < 6 && j.step():
+		n.submit(core.Request{Action: core.Backfill, Job: j.Name, Firing: past})
 	case action < 7:
 		n.submit(core.Request{Action: core.StartJob, Job: j.Name})
 	case action < 13:
@@ -35,7 +39,7 @@ func (w *world) operate() {
 			}
 		}
 	case len(c.jobs) > 1:
-		n.submit(core.Request{Action: core.Backfill, Job: j.Name, Firing: past, Again: true})
+		n.submit(core.Request{Action: core.Backfill, Job: j.Name, Firing: past, Again: true, With: map[string][]string{"left": {"right"}}[j.Name]})
 	}
 	w.after(w.upTo(2500), nil, w.operate)
 }

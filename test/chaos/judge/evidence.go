@@ -119,11 +119,12 @@ type Fault struct {
 
 // The values of Request.Action, besides api.Approve and api.Reject.
 const (
-	Pause   = "pause" // on all nodes
-	Resume  = "resume"
-	Start   = "start"
-	Drain   = "drain"
-	Undrain = "undrain"
+	Pause         = "pause" // on all nodes
+	Resume        = "resume"
+	Start         = "start"
+	CancelRetries = "cancel-retries"
+	Drain         = "drain"
+	Undrain       = "undrain"
 )
 
 // Request is a call of a node's API. One with an Error may still have had its effect.

@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -134,7 +135,7 @@ func noRetry(e *Evidence) []Finding {
 	var fs findings
 	for _, r := range filter(e.Runs, func(r Run) bool { return r.Exit != 0 && within(r.Firing, e.From, e.To) && !e.manual(r) }) {
 		j, due := e.job(r.Job), r.End.Add(RetryDelay+slack)
-		if r.Attempt > j.Retries || e.inChain(j) || e.unsettled(anyNode, r.Start, due, outages...) || !e.steady(r.Start, due) {
+		if r.Attempt > j.Retries || e.inChain(j) || e.cancelled(r, r.Attempt+1) || e.unsettled(anyNode, r.Start, due, outages...) || !e.steady(r.Start, due) {
 			continue
 		}
 		if !slices.ContainsFunc(e.runsOf(j.Name), func(next Run) bool {
@@ -144,4 +145,13 @@ func noRetry(e *Evidence) []Finding {
 		}
 	}
 	return fs
+}
+
+// cancelled reports whether a retry of the firing of a run is recorded as cancelled by a user, and one has asked for that.
+func (e *Evidence) cancelled(r Run, attempt int) bool {
+	return slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool {
+		asked := func(q Request) bool { return q.Sent.Before(s.FinishedAt.Add(slack)) && q.Done.After(r.Firing) }
+		return s.Firing.Equal(r.Firing) && s.Attempt == attempt && strings.Contains(string(s.FailReason), "a user cancelled") &&
+			slices.ContainsFunc(e.requests(CancelRetries, r.Job), asked)
+	})
 }

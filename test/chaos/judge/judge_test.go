@@ -138,6 +138,14 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"limit-exceeded", func(w *world) { w.fault(Cut, 50, 70, "b").run("slot", "b", 0, 1, 60.5, 0) }},
 		{"wrong-retry", func(w *world) { w.run("flaky", "a", 60, 2, 63, 0) }},
 		{"wrong-retry", func(w *world) { w.erase("tick").run("tick", "a", 60, 1, 60, 1); w.run("tick", "a", 60, 2, 63, 0) }},
+		{"wrong-retry", func(w *world) {
+			w.erase("flaky").run("flaky", "a", 60, 1, 60, 1)
+			w.run("flaky", "a", 60, 2, 63, 0)
+			w.Requests = append(w.Requests, Request{Action: CancelRetries, Job: "flaky", Sent: at(61), Done: at(61)})
+			w.Shown["flaky"] = Records{Runs: append(w.Shown["flaky"].Runs, api.Run{
+				Firing: api.At(at(60)), Attempt: 2, FinishedAt: api.At(at(61)), Outcome: api.OutcomeCancelled, FailReason: "a user cancelled it",
+			})}
+		}},
 		{"unrecorded-firing", func(w *world) { w.erase("tick").fault(Kill, 59, 70, "a") }},
 		{"not-run", func(w *world) { w.erase("tick").miss("tick", "it may have run").fault(Kill, 10, 90, "c") }},
 		{"not-run", func(w *world) { w.erase("prefer").miss("prefer", "").fault(Kill, 10, 90, "a", "b") }},

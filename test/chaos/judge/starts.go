@@ -135,6 +135,8 @@ func wrongRetry(e *Evidence) []Finding {
 		switch {
 		case r.Attempt > j.Retries+1 || r.Firing.IsZero():
 			fs.run(r, "is more than its retries allow")
+		case e.cancelled(r, r.Attempt):
+			fs.run(r, "was cancelled before it started")
 		case len(before) == 0:
 			// In a chain, an attempt is also retried if it was lost before its process wrote anything.
 			if !e.inChain(j) || !e.hit(anyNode, r.Firing, r.Start, silences...) {

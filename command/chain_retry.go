@@ -1,0 +1,97 @@
+package command
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func chainRetryCommand(c *command) action {
+	c.describe("Repeat part of a round of a chain", "[options] JOB", `
+Repeats the jobs that are failed, lost, missed or unknown in the newest round of a
+chain, and all jobs after them. An unknown job may still be running on its node.
+
+Exit codes: 0 started or nothing to do, 1 a job did not start or the round is not
+known, 2 invalid usage.`)
+	at := c.flags.instant("at", "Repeat the round that began at this `TIME`.")
+	from := c.flags.String("from", "", "Repeat this `JOB` and all jobs after it, even if they have succeeded.")
+	return func(ctx context.Context) error {
+		chain, err := c.client.Chain(ctx, c.job, *at)
+		steps := startingPoints(&chain, *from)
+		switch {
+		case err != nil:
+			return err
+		case chain.Firing.IsZero():
+			return failf("the chain has no round yet")
+		case len(steps) == 0 && *from != "":
+			return failf("%s is not a job of this chain", *from)
+		case len(steps) == 0:
+			return c.explainNoRetry(&chain)
+		}
+		code := exitOK
+		var names []string
+		for _, s := range steps {
+			if s.Approval {
+				code = c.report(failf("%s is an approval, and has no command to repeat", s.Name).withHint("%s continues a rejected round",
+					inRound(chain.Firing, "approve", s.Name, "-again")))
+			} else {
+				names = append(names, s.Name)
+			}
+		}
+		return exitCode(max(code, c.repeatJobs(ctx, chain.Firing.Time, names)))
+	}
+}
+
+// repeatJobs repeats jobs of a round, and returns the exit code. That takes one request, unless a job is refused or the
+// agent is older than 0.3.
+func (c *command) repeatJobs(ctx context.Context, at time.Time, names []string) (code int) {
+	for i, name := range names {
+		c.job = name // for the messages
+		start, err := c.client.RepeatJobs(ctx, at, name, names[i+1:]...)
+		if code = max(code, c.report(c.printRound(start, err))); start.Together {
+			c.printf("Repeated with it, unless disabled: %s.\n", plain(strings.Join(names[i+1:], ", ")))
+			break
+		}
+	}
+	return code
+}
+
+// explainNoRetry says why a round has nothing to repeat.
+func (c *command) explainNoRetry(chain *api.Chain) error {
+	if name, ok := stepIn(chain, ""); ok {
+		return failf("the agent has no recent record of %s in the round of %s", name, instantText(chain.Firing)).
+			withHint("yacron2 runs lists older runs, and -from JOB repeats a job without such a record")
+	}
+	c.printf("No job of the round of %s has failed. -at selects another round.\n", instantText(chain.Firing))
+	if name, ok := stepIn(chain, api.StepRetrying); ok {
+		c.hintf("%s waits for a retry; %s starts it now", name, inRound(chain.Firing, "retry", name, "-from", name))
+	}
+	return nil
+}
+
+// inRound returns the command line of a chain command for a round, or for the newest one if at is zero.
+func inRound(at api.Instant, args ...string) string {
+	if !at.IsZero() {
+		args = append(args, "-at", at.UTC().Format(time.RFC3339))
+	}
+	return shellJoin(append([]string{"yacron2", "chain"}, args...)...)
+}
+
+// startingPoints returns the job named from or, without a name, the first jobs that failed. Their
+// successors start automatically.
+func startingPoints(chain *api.Chain, from string) (steps []api.Step) {
+	repeated := make(map[string]bool)
+	for _, s := range chain.Steps {
+		switch {
+		case slices.ContainsFunc(s.After, func(name string) bool { return repeated[name] }):
+			repeated[s.Name] = true
+		case s.Name == from, chain.DAG != "" && s.Name == chain.DAG+"."+from,
+			from == "" && slices.Contains([]string{api.StepFailed, api.StepLost, api.StepMissed, api.StepUnknown}, s.State):
+			steps, repeated[s.Name] = append(steps, s), true
+		}
+	}
+	return steps
+}

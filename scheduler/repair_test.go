@@ -1,0 +1,171 @@
+package scheduler
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+func isApproval(j *Job) { j.Approval = true }
+
+// failFirst lets the first run of some jobs fail. Their other runs take a minute.
+func (h *harness) failFirst(jobs string) {
+	h.runner.behave = func(job string, n int) behaviour {
+		switch {
+		case !strings.Contains(jobs, job):
+			return behaviour{}
+		case n == 1:
+			return behaviour{code: 1}
+		}
+		return behaviour{lasts: time.Minute}
+	}
+}
+
+// round checks the states of the round of one o'clock.
+func (h *harness) round(job string, want ...StepState) {
+	h.t.Helper()
+	c, _ := h.Chain(job, oneOClock)
+	var got []StepState
+	for _, s := range c.Steps {
+		got = append(got, s.State)
+	}
+	equal(h.t, "the round", got, want)
+}
+
+// repair starts a job for the round of one o'clock. The error must contain refusal, or be nil if that is "".
+func (h *harness) repair(job string, again bool, refusal string, with ...string) {
+	h.t.Helper()
+	_, err := h.StartFiring(h.t.Context(), job, oneOClock, again, 0, with...)
+	if (err == nil) != (refusal == "") || !strings.Contains(fmt.Sprint(err), refusal) {
+		h.t.Errorf("start of %s: %v, want %q", job, err, refusal)
+	}
+	wait(time.Second)
+}
+
+// chain retry repeats what is missed.
+func TestDroppedRecordIsNoMiss(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*Job)) {
+		const often = "* 1 * * *"
+		h.failFirst("tidy")
+		begin(testJob(t, "dump", often, leader), testJob(t, "pay", often, leader, after("dump")), testJob(t, "tidy", often, leader, after("pay")))
+		wait(time.Hour + time.Second)
+		must(t, h.PauseJob(history.Pause{Job: "tidy", Since: h.now(), Until: h.now().Add(2 * time.Hour)}))
+		wait(time.Hour)
+		h.round("tidy", "", "", StepFailed)
+		h.repair("tidy", true, "")
+		h.round("tidy", "", "", StepRunning)
+	})
+}
+
+func TestNewFirstJobHasNotMissedEarlierRounds(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		begin(testJob(t, "dump", atOne, leader), testJob(t, "pay", atOne, leader, after("dump")))
+		wait(61 * time.Minute)
+		reload(testJob(t, "new", atOne, leader), testJob(t, "renamed", atOne, leader, after("new")), testJob(t, "pay", atOne, leader, after("renamed")))
+		wait(time.Minute)
+		h.round("pay", StepSkipped, StepSkipped, StepSucceeded)
+		if at, cause := h.Unfinished("pay"); !at.IsZero() {
+			t.Errorf("unfinished: %s", cause)
+		}
+	})
+}
+
+func TestBackfillPassesNoApprovalAndNoRunningJob(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*Job)) {
+		const refusal = "-again runs it anyway"
+		h.lasts("dump", 2*time.Minute)
+		begin(testJob(t, "dump", atOne, leader), testJob(t, "copy", atOne, leader, after("dump")),
+			testJob(t, "gate", atOne, leader, after("dump"), isApproval),
+			testJob(t, "pay", atOne, leader, after("gate")), testJob(t, "mail", atOne, leader, after("pay")))
+		wait(61 * time.Minute)
+		h.repair("copy", false, refusal)
+		wait(2 * time.Minute)
+		h.repair("pay", false, refusal)
+		_, err := h.Decide(t.Context(), Approval{Job: "gate"})
+		must(t, err)
+		wait(time.Minute)
+		h.repair("pay", false, refusal)
+		h.repair("mail", false, refusal)
+		h.round("pay", StepSucceeded, StepSucceeded, StepFailed, StepBlocked, StepBlocked)
+		h.repair("pay", true, "")
+		equal(t, "mail", h.firings("mail"), []string{"01:00/1"})
+	})
+}
+
+func TestRepeatWaitsForItsSlotOnlyOnce(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.lasts("hog", 10*time.Minute)
+		c.begin(testJob(t, "hog", "1 1 * * *", leader, uses("db", 1)),
+			testJob(t, "dump", atOne, leader), testJob(t, "pay", atOne, leader, after("dump"), uses("db", 1)))
+		wait(62 * time.Minute)
+		c.b.repair("pay", true, "waiting for a slot")
+		for _, h := range c.nodes() {
+			h.repair("pay", true, "waiting already")
+			if round, _ := h.Chain("pay", oneOClock); !strings.Contains(round.Steps[1].Reason, "a repeat is waiting for a slot of limit db") {
+				t.Errorf("%s shows %q", h.node(), round.Steps[1].Reason)
+			}
+		}
+		wait(10 * time.Minute)
+		c.ran("pay", "a 01:00/1", "b 01:00/1")
+	})
+}
+
+// Like a manual start, the second branch ignores its pause and its last failure.
+func TestBranchesAreRepeatedTogether(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.failFirst("left right")
+		c.begin(testJob(t, "dump", atOne, leader), testJob(t, "left", atOne, leader, after("dump")),
+			testJob(t, "right", atOne, leader, after("dump"), uses("db", 1), func(j *Job) { j.OnlyIfLastSucceeded = true }),
+			testJob(t, "pay", atOne, leader, after("left", "right")), testJob(t, "tidy", atOne, leader, after("left", "right"), inAnyCase))
+		wait(61 * time.Minute)
+		must(t, c.a.PauseJob(history.Pause{Job: "right", Since: c.a.now(), Until: c.a.now().Add(time.Hour)}))
+		c.b.repair("left", true, "", "right")
+		c.c.round("pay", StepSucceeded, StepSucceeded, StepRunning, StepWaiting, StepWaiting)
+		wait(2 * time.Minute)
+		c.ran("right", "a 01:00/1", "a 01:00/1")
+		c.ran("pay", "a 01:00/1")
+		c.ran("tidy", "a 01:00/1", "a 01:00/1")
+	})
+}
+
+func TestCancelRetriesThroughAnotherNode(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.failFirst("plain step")
+		endless := retries(-1, time.Hour, time.Hour)
+		c.begin(testJob(t, "plain", atOne, leader, endless), testJob(t, "dump", "0,1 1 * * *", leader), testJob(t, "step", atOne, leader, after("dump"), endless))
+		wait(62 * time.Minute)
+		c.cut(c.c)
+		wantError(t, c.c.CancelRetries(t.Context(), "plain"), ErrUnconfirmed)
+		for _, job := range []string{"plain", "step"} {
+			must(t, c.b.CancelRetries(t.Context(), job))
+			wantError(t, c.a.CancelRetries(t.Context(), job), ErrNoRetry)
+		}
+		wait(61 * time.Minute)
+		c.ran("plain", "a 01:00/1")
+		c.ran("step", "a 01:00/1", "a 01:01/1") // its next round was waiting
+		equal(t, "records", records{c.a.Dispatcher.history}.of("plain")[1:], []string{"cancelled 2 retry abandoned: a user cancelled it"})
+	})
+}
+
+func TestRenamedApprovalCanBeGivenAfterARestart(t *testing.T) {
+	jobs := func(gate string) []*Job {
+		return []*Job{testJob(t, "dump", atOne), testJob(t, gate, atOne, after("dump"), isApproval), testJob(t, "pay", atOne, after(gate))}
+	}
+	approve := func(gate string, want error, runs ...string) func(*harness) {
+		return func(h *harness) {
+			h.begin(false, nil, jobs(gate)...)
+			wait(time.Minute)
+			if _, err := h.Decide(h.t.Context(), Approval{Job: gate, At: oneOClock, Granted: true, Again: true}); !errors.Is(err, want) {
+				h.t.Errorf("%s: %v, want %v", gate, err, want)
+			}
+			wait(time.Minute)
+			equal(h.t, "pay", h.firings("pay"), runs)
+		}
+	}
+	agents(t, 0, func(h *harness) { h.begin(false, nil, jobs("gate")...); wait(61 * time.Minute) },
+		approve("renamed", nil, "01:00/1"), approve("renamed twice", ErrNotWaiting))
+}
