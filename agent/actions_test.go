@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // actionLines returns all actions, oldest first, from pages of two.
@@ -58,13 +59,13 @@ func TestActions(t *testing.T) {
 	}
 	a.request("POST", "/pause?match=o*", http.Header{"Authorization": {"Bearer secret"}})
 	must(a.client.StartChain(ctx, "first"))
-	eventually(t, "the approval waits", func() bool { return a.client.Decide(ctx, "ask", api.DecisionRequest{Decision: api.Reject}) == nil })
+	testutil.Await(t, "the approval waits", func() bool { return a.client.Decide(ctx, "ask", api.DecisionRequest{Decision: api.Reject}) == nil })
 	must(a.client.Reload(ctx))
 
 	a.write("jobs.yaml", jobs(`, {name: new, command: "true", schedule: "@yearly", environment: [{key: A, value: b}]}`))
-	eventually(t, "the file is loaded", func() bool { return len(actionLines(t, a.client, api.ActionQuery{Job: "new"})) == 1 })
+	testutil.Await(t, "the file is loaded", func() bool { return len(actionLines(t, a.client, api.ActionQuery{Job: "new"})) == 1 })
 	a.write("jobs.yaml", jobs(`, {name: new, command: "true", schedule: "@yearly", environment: [{key: A, value: c}]}`))
-	eventually(t, "the file is loaded again", func() bool { return len(actionLines(t, a.client, api.ActionQuery{Job: "new"})) == 2 })
+	testutil.Await(t, "the file is loaded again", func() bool { return len(actionLines(t, a.client, api.ActionQuery{Job: "new"})) == 2 })
 	must(nil, a.Stop(ctx))
 	a.write("jobs.yaml", jobs(""))
 	a.startAgain()
@@ -110,7 +111,7 @@ func TestActionsInCluster(t *testing.T) {
 	if _, err := agents[0].client.StartWith(t.Context(), "fail", "node-b", nil); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the third node has the action", func() bool {
+	testutil.Await(t, "the third node has the action", func() bool {
 		return slices.Equal(actionLines(t, agents[2].client, api.ActionQuery{}), []string{"node-a " + account.Username + " start fail node-b"})
 	})
 }

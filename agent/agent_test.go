@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -31,28 +30,10 @@ type testAgent struct {
 	t       *testing.T
 	dir     string
 	socket  string
-	log     *lockedBuffer
+	log     *testutil.Buffer
 	client  *api.Client
 	begun   atomic.Int64 // event streams
 	streams atomic.Int64 // those that are open
-}
-
-// lockedBuffer is a log that is read while it is written.
-type lockedBuffer struct {
-	mu  sync.Mutex
-	buf bytes.Buffer
-}
-
-func (b *lockedBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.buf.Write(p)
-}
-
-func (b *lockedBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.buf.String()
 }
 
 // launch starts an agent that is stopped when the test ends.
@@ -98,7 +79,7 @@ func startAgent(t *testing.T, jobs, web string) *testAgent {
 // startNode is startAgent with a node's name and further files.
 func startNode(t *testing.T, name, jobs, web string, files map[string]string, change ...func(*Options)) *testAgent {
 	t.Helper()
-	a := &testAgent{t: t, dir: t.TempDir(), log: &lockedBuffer{}}
+	a := &testAgent{t: t, dir: t.TempDir(), log: &testutil.Buffer{}}
 	// Socket paths are short: the test's own folder may not be.
 	short, err := os.MkdirTemp("", "y2")
 	if err != nil {
@@ -201,21 +182,6 @@ func (a *testAgent) transport() *http.Transport {
 	return transport
 }
 
-// eventually waits up to 30 s for a condition.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.After(30 * time.Second)
-	poll := time.NewTicker(10 * time.Millisecond)
-	defer poll.Stop()
-	for !ok() {
-		select {
-		case <-poll.C:
-		case <-deadline:
-			t.Fatalf("still not so after 30 s: %s", what)
-		}
-	}
-}
-
 const someJobs = `
 jobs:
   - name: daily job
@@ -255,7 +221,7 @@ func TestAPIShowsAndRunsJobs(t *testing.T) {
 	if jobs[1].Enabled || jobs[1].ScheduledIn != nil || jobs[2].ScheduledIn != nil || jobs[3].ScheduledIn != nil {
 		t.Errorf("jobs without a next firing have one: %+v", jobs[1:4])
 	}
-	eventually(t, "the @reboot job ran once", func() bool {
+	testutil.Await(t, "the @reboot job ran once", func() bool {
 		runs, err := a.client.Runs(ctx, "boot")
 		return err == nil && runs.Stats.Success == 1 && runs.Runs[0].Trigger == "reboot"
 	})
@@ -270,7 +236,7 @@ func TestAPIShowsAndRunsJobs(t *testing.T) {
 	if err := a.client.Start(ctx, "daily job"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the manual run is recorded", func() bool {
+	testutil.Await(t, "the manual run is recorded", func() bool {
 		runs, err := a.client.Runs(ctx, "daily job")
 		return err == nil && runs.Stats.Success == 1 && runs.Runs[0].Trigger == "manual" && runs.Runs[0].Node == "node-a"
 	})
@@ -278,7 +244,7 @@ func TestAPIShowsAndRunsJobs(t *testing.T) {
 	if err := a.client.Start(ctx, "no/such program"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a program that is not there is a failure with code 127", func() bool {
+	testutil.Await(t, "a program that is not there is a failure with code 127", func() bool {
 		runs, err := a.client.Runs(ctx, "no/such program")
 		return err == nil && runs.Stats.Failure == 1 && *runs.Runs[0].ExitCode == 127
 	})
@@ -290,7 +256,7 @@ func TestAPICancelsJobs(t *testing.T) {
 	if err := a.client.Start(ctx, "long"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the job runs with a pid", func() bool {
+	testutil.Await(t, "the job runs with a pid", func() bool {
 		jobs, err := a.client.Jobs(ctx)
 		return err == nil && jobs[4].Running && len(jobs[4].PIDs) == 1
 	})
@@ -341,31 +307,6 @@ func TestAPIWithoutACluster(t *testing.T) {
 	}
 	if _, text := a.request("GET", "/job-set-id", http.Header{"Accept": {"*/*"}}); text != id.JobSetID {
 		t.Errorf("as text: %q", text)
-	}
-}
-
-func TestAPIStaysDownWithoutItsToken(t *testing.T) {
-	dir := t.TempDir()
-	socket := filepath.Join(dir, "s")
-	file := filepath.Join(dir, "agent.yaml")
-	text := "web:\n  listen:\n    - unix://" + socket + "\n  authToken:\n    fromEnvVar: YACRON2_TEST_NO_SUCH_VARIABLE\n" + someJobs
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	log := &lockedBuffer{}
-	a, err := New(Options{ConfigFiles: []string{file}, Stdout: log, Stderr: log})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = a.Stop(context.Background()) }()
-	if err := a.Start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(socket); !os.IsNotExist(err) {
-		t.Errorf("the API is open to everybody: %v", err)
-	}
-	if !strings.Contains(log.String(), "cannot start the HTTP API") {
-		t.Errorf("not said in the log:\n%s", log)
 	}
 }
 
@@ -425,7 +366,7 @@ func TestStopWaitsForRunningJobs(t *testing.T) {
 
 	// Of a job that ends by itself: the stop may come after the first attempts, and what
 	// these start is waited for.
-	eventually(t, "a start is refused while stopping", func() bool {
+	testutil.Await(t, "a start is refused while stopping", func() bool {
 		return api.StatusOf(a.client.Start(t.Context(), "other")) == http.StatusServiceUnavailable
 	})
 	select {

@@ -33,7 +33,7 @@ func TestLostMajorityIsToldOf(t *testing.T) {
 	agents := startCluster(t, 3, "heartbeat: {url: {value: \""+server.URL+"/beat\"}}\njobs: []\n",
 		"  onTrouble: {report: {webhook: {url: {value: \""+server.URL+"/trouble\"}, body: \"{{ node }} {{ trouble }} {{ recovered }} {{ fail_reason }}\"}}}\n")
 	awaitLeader(t, agents)
-	eventually(t, "the heart beats", func() bool { return len(messages("/beat")) > 0 })
+	testutil.Await(t, "the heart beats", func() bool { return len(messages("/beat")) > 0 })
 	if all := messages("/trouble"); len(all) != 0 {
 		t.Errorf("told of %q although all is well", all)
 	}
@@ -42,7 +42,7 @@ func TestLostMajorityIsToldOf(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "the last node tells", func() bool { return len(messages("/trouble")) > 0 })
+	testutil.Await(t, "the last node tells", func() bool { return len(messages("/trouble")) > 0 })
 	if all := messages("/trouble"); len(all) != 1 || !strings.HasPrefix(all[0], "node-c no-quorum False there is no majority: 1 of 3 nodes agree with node node-c, 2 are needed") {
 		t.Errorf("told of %q", all)
 	}

@@ -68,7 +68,7 @@ func TestDifferingNodeIsReportedOnce(t *testing.T) {
 			for i, want := range []string{check + " False ", check + " True "} {
 				test.set(last, peers, i == 0)
 				last.change(nil)
-				eventually(t, "a message", func() bool { return len(messages()) > i })
+				testutil.Await(t, "a message", func() bool { return len(messages()) > i })
 				if got := messages(); len(got) != i+1 || !strings.HasPrefix(got[i], want) || !strings.Contains(got[0], test.text) {
 					t.Fatalf("messages %q", got)
 				}
@@ -100,7 +100,7 @@ func TestPagerDutyAlertPerNode(t *testing.T) {
 		if err := a.client.Start(t.Context(), "disk"); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, want[i], func() bool {
+		testutil.Await(t, want[i], func() bool {
 			return slices.Contains(events(), want[i]) && len(agents[0].history.ClusterRuns("disk", 2)) == i+1
 		})
 	}

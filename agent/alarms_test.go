@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // A run takes too long. One node reports it for the cluster; after that node has left, another reports
@@ -66,7 +68,7 @@ jobs:
           body: "{{ node }} {{ name }} {{ sla_check }} {{ threshold_seconds }} {{ recovered }} {{ fail_reason }}"
 `)
 	var leader, other *testAgent
-	eventually(t, "one node leads", func() bool {
+	testutil.Await(t, "one node leads", func() bool {
 		leader, other = nil, nil
 		for _, a := range agents {
 			if c, err := a.client.Cluster(t.Context()); err == nil && c.IsLeader {
@@ -80,11 +82,11 @@ jobs:
 	if err := other.client.Start(t.Context(), "stuck"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "somebody is told", func() bool { return len(messages()) > 0 })
+	testutil.Await(t, "somebody is told", func() bool { return len(messages()) > 0 })
 	if m := messages()[0]; !strings.HasPrefix(m, leader.node()+" stuck maxRuntime 1 False a run has been active since ") || !strings.Contains(m, "on node "+other.node()) {
 		t.Errorf("the first message is %q", m)
 	}
-	eventually(t, "all nodes know that the message has arrived, and show the problem", func() bool {
+	testutil.Await(t, "all nodes know that the message has arrived, and show the problem", func() bool {
 		for _, a := range agents {
 			job, err := a.client.AllNodes().Job(t.Context(), "stuck")
 			if err != nil || !slices.Equal(job.Overdue, []string{"maxRuntime"}) || !a.history.Alarms.Get("stuck", "maxRuntime", "").Told ||
@@ -100,8 +102,8 @@ jobs:
 	if err := os.WriteFile(pipe, []byte("go\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "somebody is told that it is over", func() bool { return len(messages()) > 1 })
-	eventually(t, "that is known, too", func() bool { return other.history.Alarms.Get("stuck", "maxRuntime", "").Over })
+	testutil.Await(t, "somebody is told that it is over", func() bool { return len(messages()) > 1 })
+	testutil.Await(t, "that is known, too", func() bool { return other.history.Alarms.Get("stuck", "maxRuntime", "").Over })
 	all := messages()
 	if len(all) != 2 || strings.HasPrefix(all[1], leader.node()) || !strings.HasSuffix(all[1], " stuck maxRuntime 1 True the run has ended") {
 		t.Errorf("messages %q", all)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // auditedJobs has each way in which a firing ends without the record of a run.
@@ -32,7 +33,7 @@ jobs:
 // awaitAudit audits until the accounts, by job, are as wanted. No audit may raise an alarm.
 func (a *testAgent) awaitAudit(what string, ok func(map[string]api.JobAudit) bool) {
 	a.t.Helper()
-	eventually(a.t, what, func() bool {
+	testutil.Await(a.t, what, func() bool {
 		jobs := a.audit()
 		for _, j := range jobs {
 			if j.Unaccounted+j.Twice > 0 {
@@ -128,7 +129,7 @@ func TestAuditLeavesOutManualRounds(t *testing.T) {
 	if _, err := a.client.StartChain(t.Context(), "first"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the step is skipped", func() bool { return len(a.dispatcher.Decisions("step")) > 0 })
+	testutil.Await(t, "the step is skipped", func() bool { return len(a.dispatcher.Decisions("step")) > 0 })
 	if jobs := a.audit(); jobs["first"].Due+jobs["step"].Due != 0 {
 		t.Errorf("%+v", jobs)
 	}
@@ -142,7 +143,7 @@ func TestAuditFindsRemovedRecord(t *testing.T) {
 	// The first runs can precede the note of the agent's start, which excuses absent records next to it.
 	a.awaitAudit("it has run", func(jobs map[string]api.JobAudit) bool { return jobs["tick"].Ran >= 5 })
 	a.dispatcher.Quiesce()
-	eventually(t, "no run is in progress", func() bool { return !a.dispatcher.IsRunning("tick") })
+	testutil.Await(t, "no run is in progress", func() bool { return !a.dispatcher.IsRunning("tick") })
 	runs := a.history.Runs("tick")
 	slices.SortFunc(runs, func(a, b history.Run) int { return a.Firing.Compare(b.Firing) })
 	// It starts before the snapshot. A gap between the two would excuse records that were written late.

@@ -73,7 +73,7 @@ func TestCaseDoorsLeftOpen(t *testing.T) {
 	}
 }
 
-// TestCaseEmptyToken: a token that is configured and empty keeps the API down; the jobs run.
+// TestCaseEmptyToken: a token whose variable is not set keeps the API down; the jobs run.
 func TestCaseEmptyToken(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -84,9 +84,9 @@ func TestCaseEmptyToken(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	log := &lockedBuffer{}
+	log := &testutil.Buffer{}
 	a := launch(t, Options{ConfigFiles: []string{file}, NodeName: "node-a", Stdout: log, Stderr: log})
-	eventually(t, "the job runs", func() bool { return len(a.history.Runs("j")) > 0 })
+	testutil.Await(t, "the job runs", func() bool { return len(a.history.Runs("j")) > 0 })
 	if _, err := os.Stat(socket); !errors.Is(err, os.ErrNotExist) || len(a.Addresses()) != 0 {
 		t.Errorf("the API listens: %v, %v", a.Addresses(), err)
 	}
@@ -147,7 +147,7 @@ http {
 			t.Errorf("nginx: %v\n%s", err, log.String())
 		}
 	})
-	eventually(t, "nginx listens", func() bool {
+	testutil.Await(t, "nginx listens", func() bool {
 		conn, err := net.Dial("unix", socket)
 		if err != nil {
 			return false
@@ -276,7 +276,7 @@ func TestCaseThousandsOfJobs(t *testing.T) {
 			}
 		})
 	}
-	eventually(t, "each has several answers, and the job has run at five instants", func() bool {
+	testutil.Await(t, "each has several answers, and the job has run at five instants", func() bool {
 		mu.Lock()
 		defer mu.Unlock()
 		for _, n := range answers {
@@ -291,7 +291,7 @@ func TestCaseThousandsOfJobs(t *testing.T) {
 	first, last := slices.MinFunc(runs, earlier).Firing, slices.MaxFunc(runs, earlier).Firing
 	// Where other programs leave this one no processor for a second, it says so. A run can
 	// also end after a later one.
-	eventually(t, "each firing has run, or is told to be superseded", func() bool {
+	testutil.Await(t, "each firing has run, or is told to be superseded", func() bool {
 		came := map[time.Time]bool{}
 		for _, r := range a.history.Runs("ticking") {
 			came[r.Firing] = true
@@ -327,7 +327,7 @@ func TestCaseSeriesThatNeverGo(t *testing.T) {
 		}
 	}
 	edit(0)
-	log := &lockedBuffer{}
+	log := &testutil.Buffer{}
 	a := launch(t, Options{ConfigFiles: []string{file}, NodeName: "node-a", Stdout: log, Stderr: log})
 	// series counts those of jobs, and the names of the jobs that have any.
 	series := func() (n int, jobs map[string]bool) {
@@ -359,7 +359,7 @@ func TestCaseSeriesThatNeverGo(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		eventually(t, "all have run", func() bool {
+		testutil.Await(t, "all have run", func() bool {
 			for _, j := range a.config.Load().Jobs {
 				if len(a.history.Runs(j.Name)) == 0 || a.dispatcher.IsRunning(j.Name) {
 					return false

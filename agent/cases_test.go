@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // caseText returns a file of the cases. Its jobs fire each second instead of each
@@ -34,7 +35,7 @@ func (a *testAgent) runNow(job string) string {
 	if err := a.client.Start(a.t.Context(), job); err != nil {
 		a.t.Fatal(err)
 	}
-	eventually(a.t, job+" has run", func() bool { return len(a.runs(job)) > len(before) })
+	testutil.Await(a.t, job+" has run", func() bool { return len(a.runs(job)) > len(before) })
 	return a.output(job)
 }
 
@@ -115,11 +116,11 @@ func TestCaseReloadUnderALongJob(t *testing.T) {
 	text := strings.Replace(caseText(t, "CONF-10-1.yaml", true), "sleep 200", "read x < "+pipe, 1)
 	a := startAgent(t, text, "")
 	ctx := t.Context()
-	eventually(t, "the long job runs", func() bool {
+	testutil.Await(t, "the long job runs", func() bool {
 		job, err := a.client.Job(ctx, "long")
 		return err == nil && job.Running
 	})
-	eventually(t, "the job of each minute runs", func() bool { return len(a.runs("minutely")) > 0 })
+	testutil.Await(t, "the job of each minute runs", func() bool { return len(a.runs("minutely")) > 0 })
 
 	a.write("jobs.yaml", caseText(t, "CONF-10-2.yaml", true))
 	if err := a.Reload(ctx); err != nil {
@@ -127,7 +128,7 @@ func TestCaseReloadUnderALongJob(t *testing.T) {
 	}
 	from := time.Now()
 	for _, job := range []string{"added", "minutely"} {
-		eventually(t, job+" runs while the long job does", func() bool {
+		testutil.Await(t, job+" runs while the long job does", func() bool {
 			runs := a.runs(job)
 			return len(runs) > 0 && runs[0].Firing.After(from)
 		})
@@ -138,7 +139,7 @@ func TestCaseReloadUnderALongJob(t *testing.T) {
 	if err := os.WriteFile(pipe, []byte("go\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the long job is recorded", func() bool { return len(a.runs("long")) > 0 })
+	testutil.Await(t, "the long job is recorded", func() bool { return len(a.runs("long")) > 0 })
 	runs := a.runs("long")
 	if got := a.output("long"); len(runs) != 1 || runs[0].Outcome != history.Success || got != "begin\nend\n" {
 		t.Errorf("runs %+v, output %q", runs, got)
@@ -165,7 +166,7 @@ func TestCaseNoRunAtStart(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	log := &lockedBuffer{}
+	log := &testutil.Buffer{}
 	began := time.Now()
 	const restarts = 4
 	for i := range restarts {
@@ -177,7 +178,7 @@ func TestCaseNoRunAtStart(t *testing.T) {
 			t.Fatal(err)
 		}
 		before := len(j.counts(t, "every-minute"))
-		eventually(t, "the next firing runs, and the boot job", func() bool {
+		testutil.Await(t, "the next firing runs, and the boot job", func() bool {
 			return len(j.counts(t, "every-minute")) > before && j.counts(t, "at-boot")["boot"] == i+1
 		})
 		if err := a.Stop(context.Background()); err != nil {

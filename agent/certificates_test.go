@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // endOf returns when a certificate of the agent ends.
@@ -51,12 +52,12 @@ func TestExpiriesAreOfWhatIsInUse(t *testing.T) {
 	unfit := func() bool {
 		return slices.ContainsFunc((clusterState{a.coordination, a.Agent}).Troubles(), func(text string) bool { return strings.Contains(text, "private key does not match") })
 	}
-	eventually(t, "the file is told to be of no use", unfit)
+	testutil.Await(t, "the file is told to be of no use", unfit)
 	if got := endOf(t, a.Agent, "cluster"); !got.Equal(before) {
 		t.Errorf("the certificate in use ends at %v, told is %v, that of a file that is not in use", before, got)
 	}
 	copyFile(t, filepath.Join(fresh, "key.pem"), filepath.Join(a.tls, "node-key.pem"))
-	eventually(t, "the pair is taken up, and told", func() bool {
+	testutil.Await(t, "the pair is taken up, and told", func() bool {
 		return endOf(t, a.Agent, "cluster").After(before) && !unfit()
 	})
 }
@@ -82,7 +83,7 @@ func TestAuthoritiesAreTakenUpAtOnce(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(a.tls, "ca.pem"), append(both, ca.CertPEM()...), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the second authority is trusted", func() bool { return endOf(t, a.Agent, "cluster_ca").Before(before) })
+	testutil.Await(t, "the second authority is trusted", func() bool { return endOf(t, a.Agent, "cluster_ca").Before(before) })
 }
 
 func copyFile(t *testing.T, from, to string) {
@@ -99,7 +100,7 @@ func copyFile(t *testing.T, from, to string) {
 // While the cluster does not run, the files show when the certificates expire: that may be why.
 func TestExpiriesWithoutACluster(t *testing.T) {
 	a := startCluster(t, 1, someJobs, "")[0]
-	eventually(t, "the cluster runs", func() bool { return a.coordination.running() != nil })
+	testutil.Await(t, "the cluster runs", func() bool { return a.coordination.running() != nil })
 	before := a.certificates()
 	if len(before) != 2 || before[0].Use != "cluster" || before[1].Use != "cluster_ca" || !before[0].Expires.After(time.Now()) {
 		t.Fatalf("got %+v", before)

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // begin starts a new agent with the member's existing files.
@@ -40,10 +42,10 @@ jobs:
 	runs := func(what string) {
 		t.Helper()
 		before := len(j.counts(t, "tick"))
-		eventually(t, what, func() bool { return len(j.counts(t, "tick")) >= before+2 })
+		testutil.Await(t, what, func() bool { return len(j.counts(t, "tick")) >= before+2 })
 	}
 	runs("the cluster runs the job")
-	eventually(t, "the @reboot job", func() bool { return j.counts(t, "once")["boot"] > 0 })
+	testutil.Await(t, "the @reboot job", func() bool { return j.counts(t, "once")["boot"] > 0 })
 	first := time.Now().Truncate(time.Second)
 	stopped := []*Agent{members[1].Agent, members[2].Agent}
 	for _, other := range stopped {
@@ -81,7 +83,7 @@ jobs:
 
 	last := time.Now().Truncate(time.Second).Add(-time.Second)
 	agents := append(stopped, a.Agent, members[1].Agent, members[2].Agent)
-	eventually(t, "each firing has run or is recorded as missed", func() bool {
+	testutil.Await(t, "each firing has run or is recorded as missed", func() bool {
 		known := j.counts(t, "tick")
 		for _, agent := range agents {
 			for _, m := range agent.history.Missed("tick", 1000) {

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const secondly = `"* * * * * * *"`
@@ -28,10 +30,10 @@ jobs:
 	ran := func(after time.Time) {
 		t.Helper()
 		at := after.Truncate(time.Second).Add(time.Second)
-		eventually(t, "the firing at "+at.UTC().Format(time.TimeOnly), func() bool { return j.ranAt(t, "tick", at) })
+		testutil.Await(t, "the firing at "+at.UTC().Format(time.TimeOnly), func() bool { return j.ranAt(t, "tick", at) })
 	}
 	// A new process grants nothing in its first seconds.
-	eventually(t, "the first firing", func() bool { return len(j.counts(t, "tick")) > 0 })
+	testutil.Await(t, "the first firing", func() bool { return len(j.counts(t, "tick")) > 0 })
 	first := time.Now().Truncate(time.Second).Add(time.Second)
 	ran(first)
 
@@ -76,7 +78,7 @@ jobs:
 			step := func() {
 				before := now(m)
 				m.change(rebuild.keys)
-				eventually(t, rebuild.what+": a backend runs", func() bool { return m.backendNow() != nil })
+				testutil.Await(t, rebuild.what+": a backend runs", func() bool { return m.backendNow() != nil })
 				after := now(m)
 				if after == before || !listens(m) {
 					t.Errorf("%s: %s has no new backend at its address", rebuild.what, m.name)
@@ -131,9 +133,9 @@ jobs:
 	}
 }
 
-// TestRenewedCertificatesAreTakenUp: a reload checks the certificates, and keeps the old ones if the
+// TestBrokenCertificatesAreNotTakenUp: a reload checks the certificates, and keeps the old ones if the
 // new files do not match.
-func TestRenewedCertificatesAreTakenUp(t *testing.T) {
+func TestBrokenCertificatesAreNotTakenUp(t *testing.T) {
 	t.Parallel()
 	members := startMembers(t, 3, oneJob)
 	awaitAgreement(t, members)

@@ -62,7 +62,7 @@ func startCluster(t *testing.T, nodes int, jobs, more string, change ...func(i i
 func awaitLeader(t *testing.T, agents []*testAgent) string {
 	t.Helper()
 	var leader api.NullString
-	eventually(t, "all agents see one leader", func() bool {
+	testutil.Await(t, "all agents see one leader", func() bool {
 		for i, a := range agents {
 			c, err := a.client.Cluster(t.Context())
 			if err != nil || c.Leader == "" || c.Agreeing != len(agents) || i > 0 && c.Leader != leader {

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // A chain with two schedules stays idle on excepted dates, and runs once the file has changed.
@@ -30,7 +32,7 @@ jobs:
 		t.Fatalf("of one instant: %+v, %v", why, err)
 	}
 	write("2098-12-31\n")
-	eventually(t, "the chain has run", func() bool {
+	testutil.Await(t, "the chain has run", func() bool {
 		why, err := a.client.Why(t.Context(), "second", time.Time{})
 		return err == nil && len(why.Runs) > 0
 	})

@@ -21,6 +21,7 @@ import (
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // agentWithHistory returns an agent with so many jobs that do not fire, each with 20 runs
@@ -36,7 +37,7 @@ func agentWithHistory(b *testing.B, jobs int) *Agent {
 	if err := os.WriteFile(file, []byte(text.String()), 0o600); err != nil {
 		b.Fatal(err)
 	}
-	log := &lockedBuffer{}
+	log := &testutil.Buffer{}
 	a := launch(b, Options{ConfigFiles: []string{file}, NodeName: "node-a", Stdout: log, Stderr: log})
 	for _, j := range a.config.Load().Jobs {
 		for i := range 20 {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // An agent shows the agreement that its peers reported, and the expiry of its own and their
@@ -22,7 +23,7 @@ func TestClusterTellsOfLinksAndCertificates(t *testing.T) {
 		}
 		return c
 	}
-	eventually(t, "all agree with all", func() bool {
+	testutil.Await(t, "all agree with all", func() bool {
 		for _, p := range ask().Peers {
 			agreed := 0
 			for _, m := range p.Members {
@@ -56,7 +57,7 @@ func TestClusterTellsOfLinksAndCertificates(t *testing.T) {
 	if err := agents[2].Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the peer is gone", func() bool {
+	testutil.Await(t, "the peer is gone", func() bool {
 		for _, p := range ask().Peers {
 			if p.NodeName == "node-c" {
 				return p.Status == api.PeerUnreachable && p.Members == nil && !p.CertificateExpires.IsZero()

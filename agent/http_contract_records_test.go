@@ -3,6 +3,8 @@ package agent
 import (
 	"os"
 	"path/filepath"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // withRecords asks for old runs and for snapshots.
@@ -13,7 +15,7 @@ func (x *contractRun) withRecords() {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the run has ended", func() bool { return len(a.history.Runs("fail")) == 1 })
+	testutil.Await(t, "the run has ended", func() bool { return len(a.history.Runs("fail")) == 1 })
 	ask := func(a *testAgent, method, path, body string, status int) string {
 		got := x.exchange(a.transport(), method, path, nil, body)
 		if got.status != status {

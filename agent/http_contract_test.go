@@ -18,6 +18,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/openapi"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // contractRun exchanges requests with agents, holds the answers to the description, and
@@ -136,7 +137,7 @@ func (x *contractRun) answers() {
 	t := x.t
 	a := startAgent(t, contractJobs, "  headers: {X-Extra: yes}\n")
 	transport := a.transport()
-	eventually(t, "the @reboot job ran", func() bool {
+	testutil.Await(t, "the @reboot job ran", func() bool {
 		runs, err := a.client.Runs(t.Context(), "boot")
 		return err == nil && runs.Stats.Total == 1
 	})
@@ -348,10 +349,10 @@ func (x *contractRun) answers() {
 			t.Errorf("HEAD %s: %d %s %q", step.path, head.status, head.header.Get("Content-Type"), head.body)
 		}
 	}
-	eventually(t, "a job that waits for an approval", func() bool {
+	testutil.Await(t, "a job that waits for an approval", func() bool {
 		return x.exchange(transport, "POST", "/jobs/ask/decision", nil, `{"decision": "approve", "reason": "ü"}`).status == 200
 	})
-	eventually(t, "a task that waits for an approval", func() bool {
+	testutil.Await(t, "a task that waits for an approval", func() bool {
 		return x.exchange(transport, "POST", "/dags/etl/runs/2026-01-01T00:00:00Z/tasks/gate/decision", nil, `{"decision": "reject"}`).status == 200
 	})
 	a.write("jobs.yaml", "jobs: 5\n")
@@ -412,7 +413,7 @@ func (x *contractRun) withTokens() {
 		if got := x.exchange(unix, op.Method, path, header, ""); got.status != 401 || got.body != "401: Unauthorized" || got.header.Get("WWW-Authenticate") != "" {
 			t.Errorf("%s without a token: %d %q %v", op, got.status, got.body, got.header)
 		}
-		eventually(t, op.String()+" is refused for a while", func() bool {
+		testutil.Await(t, op.String()+" is refused for a while", func() bool {
 			got := x.exchange(tcp, op.Method, path, bearer("wrong"), "")
 			return got.status == 429 && got.header.Get("Retry-After") != ""
 		})
@@ -491,7 +492,7 @@ func (x *contractRun) withoutRoom() {
 		}
 	}
 	f.cancel()
-	eventually(x.t, "there is room again", func() bool {
+	testutil.Await(x.t, "there is room again", func() bool {
 		return x.exchange(a.transport(), "GET", "/jobs/long/logs", nil, "").status == 200
 	})
 }
@@ -514,7 +515,7 @@ func (x *contractRun) whileStopping() {
 	for _, route := range []string{"GET /ready", "POST /jobs/other/start", "POST /jobs/other/firings/2026-01-01T00:00:00Z/start", "POST /jobs/other/chain/start", "POST /dags/other/trigger", "POST /reload",
 		"POST /cluster/invite", "POST /cluster/revoke", "POST /cluster/remove", "POST /cluster/recover"} {
 		method, path, _ := strings.Cut(route, " ")
-		eventually(t, route+" is refused", func() bool {
+		testutil.Await(t, route+" is refused", func() bool {
 			got := x.exchange(transport, method, path, nil, "")
 			return got.status == 503 && strings.Contains(got.body, "the agent is stopping")
 		})

@@ -1,6 +1,10 @@
 package agent
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/yacron2/yacron2/test/testutil"
+)
 
 // drains asks to drain the only node of a cluster, and an agent without one.
 func (x *contractRun) drains() {
@@ -11,7 +15,7 @@ func (x *contractRun) drains() {
 			x.t.Errorf("%s: %d %s, want %d and %q", path, got.status, got.body, status, text)
 		}
 	}
-	eventually(x.t, "the store answers", func() bool { _, ok := a.coordination.running().Heard(); return ok })
+	testutil.Await(x.t, "the store answers", func() bool { _, ok := a.coordination.running().Heard(); return ok })
 	ask(a, "/drain", 409, "long, boot, last, ask, and 4 more")
 	ask(a, "/drain?force=true", 200, `"drained":[{"node":`)
 	ask(a, "/undrain", 200, `"}`)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // errEnough ends a stream that a test has seen enough of.
@@ -39,7 +40,7 @@ func (a *testAgent) follow(filter api.EventFilter) *follower {
 			return nil
 		})
 	}()
-	eventually(a.t, "the stream has begun", func() bool { return a.begun.Load() > before })
+	testutil.Await(a.t, "the stream has begun", func() bool { return a.begun.Load() > before })
 	a.t.Cleanup(func() {
 		cancel()
 		<-f.ended
@@ -182,7 +183,7 @@ func TestEventsRefuse(t *testing.T) {
 	if resp, body := a.request("HEAD", "/events", nil); resp.StatusCode != 200 || body != "" || resp.Header.Get("Content-Type") != "text/event-stream" {
 		t.Errorf("HEAD: %d %v", resp.StatusCode, resp.Header)
 	}
-	eventually(t, "its place is free again", func() bool { return a.streams.Load() == 0 })
+	testutil.Await(t, "its place is free again", func() bool { return a.streams.Load() == 0 })
 }
 
 // Who comes late can begin with what happened last.

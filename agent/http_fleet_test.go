@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestFleetWithoutACluster(t *testing.T) {
@@ -26,7 +27,7 @@ func TestFleetTellsOfAllNodes(t *testing.T) {
 	if err := b.client.Start(ctx, "daily job"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "one node tells what runs on the other", func() bool {
+	testutil.Await(t, "one node tells what runs on the other", func() bool {
 		fleet, err := a.client.Fleet(ctx)
 		if err != nil {
 			t.Fatal(err)

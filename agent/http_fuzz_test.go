@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // fuzzAgent is an agent whose handlers are called without a connection.
@@ -21,7 +23,7 @@ func fuzzAgent(f *testing.F) *Agent {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		f.Fatal(err)
 	}
-	log := &lockedBuffer{}
+	log := &testutil.Buffer{}
 	a, err := New(Options{ConfigFiles: []string{file}, NodeName: "node-a", Stdout: log, Stderr: log})
 	if err != nil {
 		f.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestProbesNeedNoToken(t *testing.T) {
@@ -48,7 +49,7 @@ func TestReadyWhileStoppingAndWithoutQuorum(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "quorum is lost", func() bool {
+	testutil.Await(t, "quorum is lost", func() bool {
 		c, err := one.client.Cluster(t.Context())
 		return err == nil && !c.Quorate
 	})
@@ -60,7 +61,7 @@ func TestReadyWhileStoppingAndWithoutQuorum(t *testing.T) {
 	}
 	stopped := make(chan error, 1)
 	go func() { stopped <- one.Stop(context.Background()) }()
-	eventually(t, "the agent tells that it stops", func() bool {
+	testutil.Await(t, "the agent tells that it stops", func() bool {
 		health, err := one.client.Ready(t.Context())
 		return err == nil && health == api.Health{Reason: "the agent is stopping"}
 	})
@@ -84,7 +85,7 @@ func TestReadyBeforeTheStart(t *testing.T) {
 	if err := os.WriteFile(file, []byte("web: {listen: ['http://127.0.0.1:0']}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	log := &lockedBuffer{}
+	log := &testutil.Buffer{}
 	a, err := New(Options{ConfigFiles: []string{file}, Stdout: log, Stderr: log})
 	if err != nil {
 		t.Fatal(err)

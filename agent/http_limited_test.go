@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Everything about the jobs of others has the word "hidden" in it.
@@ -64,7 +65,7 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "both have run", func() bool {
+	testutil.Await(t, "both have run", func() bool {
 		return len(a.history.Runs("hidden-job")) == 1 && len(a.history.Runs("mine-job")) == 1
 	})
 	if resp, body := a.request("POST", "/pause?match=hidden-*", http.Header{"Authorization": {"Bearer secret"}}); resp.StatusCode != 200 {
@@ -154,7 +155,7 @@ func TestLimitedTokenEvents(t *testing.T) {
 		if err := there.client.Start(ctx, job); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "the record arrives", func() bool { return len(here.history.ClusterRuns(job, 1)) == 1 })
+		testutil.Await(t, "the record arrives", func() bool { return len(here.history.ClusterRuns(job, 1)) == 1 })
 	}
 	team, err := api.NewClient(api.ClientConfig{Address: "unix://" + here.socket, Token: "limited"})
 	if err != nil {
@@ -176,7 +177,7 @@ func TestLimitedTokenEvents(t *testing.T) {
 	}
 	there.write("more.yaml", `jobs: [{name: hidden-new, command: "true", schedule: "@daily"}, {name: mine-new, command: "true", schedule: "@daily"}]`)
 	for _, path := range []string{"/fleet", "/cluster/differences"} {
-		eventually(t, path+" has the new job", func() bool {
+		testutil.Await(t, path+" has the new job", func() bool {
 			_, body := here.limitedRequest("GET", path)
 			if strings.Contains(body, "hidden") {
 				t.Fatalf("%s shows another job: %s", path, body)

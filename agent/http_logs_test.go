@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestLogsReplayAndFollow(t *testing.T) {
@@ -84,7 +85,7 @@ jobs:
 	}
 
 	var replay []api.LogLine
-	eventually(t, "the finished run is replayed", func() bool {
+	testutil.Await(t, "the finished run is replayed", func() bool {
 		replay = nil
 		_, err := a.client.Logs(ctx, "talker", func(l api.LogLine) error { replay = append(replay, l); return nil })
 		return err == nil && len(replay) == len(want)
@@ -144,7 +145,7 @@ jobs:
 				t.Fatalf("round %d: line %d is %q", round, i+1, line)
 			}
 		}
-		eventually(t, "the run has ended", func() bool {
+		testutil.Await(t, "the run has ended", func() bool {
 			runs, err := a.client.Runs(t.Context(), "counter")
 			return err == nil && runs.Stats.Total == round+1
 		})
@@ -181,7 +182,7 @@ jobs:
 	if err := a.client.Start(t.Context(), "counter"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the run has ended", func() bool {
+	testutil.Await(t, "the run has ended", func() bool {
 		runs, err := a.client.Runs(t.Context(), "counter")
 		return err == nil && runs.Stats.Total == 1
 	})
@@ -215,6 +216,7 @@ func TestLogsEndWithTheirAddress(t *testing.T) {
 			ended <- err
 		}()
 	}
+	testutil.Await(t, "all streams are open", func() bool { return a.streams.Load() == readers })
 	stopped := make(chan error, 1)
 	go func() { stopped <- a.web.Stop(context.Background()) }()
 	for i := range readers {
@@ -242,7 +244,7 @@ jobs:
 	if err := a.client.Start(t.Context(), "counter"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the run has a log", func() bool {
+	testutil.Await(t, "the run has a log", func() bool {
 		_, _, ok := a.dispatcher.Logs("counter")
 		return ok
 	})
@@ -293,20 +295,20 @@ jobs:
 	if err := a.client.Start(t.Context(), "talker"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "both lines", func() bool {
+	testutil.Await(t, "both lines", func() bool {
 		lines, end := soFar()
 		return len(lines) == 2 && end.Reason == api.LogEndRunning
 	})
 	if err := os.WriteFile(pipe, []byte("three\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the end of the run", func() bool {
+	testutil.Await(t, "the end of the run", func() bool {
 		lines, end := soFar()
 		return len(lines) == 3 && end == (api.LogEnd{})
 	})
 	// The end event names the run, even one without output. The output ends before the run is recorded.
 	var job api.Job
-	eventually(t, "the run is recorded", func() bool {
+	testutil.Await(t, "the run is recorded", func() bool {
 		var err error
 		job, err = a.client.Job(t.Context(), "talker")
 		return err == nil && job.LastRun != nil

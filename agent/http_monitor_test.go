@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // lines follows the log of an agent, until the test ends or cancel is called.
@@ -33,8 +34,8 @@ func (a *testAgent) monitored(filter api.MonitorFilter) *lines {
 			return nil
 		})
 	}()
-	eventually(a.t, "the log is followed", func() bool { return a.begun.Load() > before })
-	l.gone = func() { eventually(a.t, "the reader is gone", func() bool { return a.streams.Load() <= open }) }
+	testutil.Await(a.t, "the log is followed", func() bool { return a.begun.Load() > before })
+	l.gone = func() { testutil.Await(a.t, "the reader is gone", func() bool { return a.streams.Load() <= open }) }
 	a.t.Cleanup(l.stop)
 	return l
 }

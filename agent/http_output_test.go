@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // sequence returns what seq prints.
@@ -30,7 +31,7 @@ func (a *testAgent) finishedRun(job string, others ...*testAgent) string {
 	a.runNow(job)
 	id := a.runs(job)[0].ID
 	for _, other := range others {
-		eventually(a.t, "the record arrives", func() bool {
+		testutil.Await(a.t, "the record arrives", func() bool {
 			return slices.ContainsFunc(other.history.ClusterRuns(job, 10), func(r history.Run) bool { return r.ID == id })
 		})
 	}
@@ -84,7 +85,7 @@ func TestWholeOutputOnAnyNode(t *testing.T) {
 	t.Parallel()
 	gate := filepath.Join(t.TempDir(), "go")
 	jobs := outputJobs + `  - {name: live, schedule: "@yearly", command: "seq 3000; until [ -e ` + gate + ` ]; do sleep 0.01; done; seq 3001 20000"}`
-	nodes := startCluster(t, 3, jobs, "", func(_ int, o *Options) { o.DataDir, o.Stdout = t.TempDir(), &lockedBuffer{} })
+	nodes := startCluster(t, 3, jobs, "", func(_ int, o *Options) { o.DataDir, o.Stdout = t.TempDir(), &testutil.Buffer{} })
 	awaitLeader(t, nodes)
 	runner, asked := nodes[0], nodes[1]
 	ids := map[string]string{}
@@ -102,9 +103,9 @@ func TestWholeOutputOnAnyNode(t *testing.T) {
 	if err := runner.client.Start(t.Context(), "live"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the start is known", func() bool { return len(asked.history.Running("live")) > 0 })
+	testutil.Await(t, "the start is known", func() bool { return len(asked.history.Running("live")) > 0 })
 	id := asked.history.Running("live")[0].ID
-	eventually(t, "the output so far", func() bool {
+	testutil.Await(t, "the output so far", func() bool {
 		text, end := asked.wholeSoFar("live", id)
 		return text == sequence(1, 3000) && end.Reason == api.LogEndRunning
 	})
@@ -124,7 +125,7 @@ func TestWholeOutputOnAnyNode(t *testing.T) {
 	}
 	asked.wantWhole("few", ids["few"], sequence(1, 3))
 	asked.wantWhole("silent", ids["silent"], "")
-	eventually(t, "the node is gone", func() bool {
+	testutil.Await(t, "the node is gone", func() bool {
 		_, end := asked.wholeSoFar("many", ids["many"])
 		return end.Error == "node node-a is not reachable from this node"
 	})
@@ -136,7 +137,7 @@ func TestWholeOutputOnAnyNode(t *testing.T) {
 // A follower of the last lines loses none when it falls behind those in memory.
 func TestTailReadsStoredLines(t *testing.T) {
 	t.Parallel()
-	a := startNode(t, "node-a", outputJobs, "", nil, func(o *Options) { o.DataDir, o.Stdout = t.TempDir(), &lockedBuffer{} })
+	a := startNode(t, "node-a", outputJobs, "", nil, func(o *Options) { o.DataDir, o.Stdout = t.TempDir(), &testutil.Buffer{} })
 	got := httpapi.Tail{Job: "many", Run: a.finishedRun("many"), After: 5}.Read(a.dispatcher, a.history, a.stored)
 	if got.After != 5 || got.Ended || got.Lines[0].Text != "6" {
 		t.Errorf("got %q after line %d", got.Lines[0].Text, got.After)
@@ -147,7 +148,7 @@ func TestTailReadsStoredLines(t *testing.T) {
 func TestMaxOutputKeepsBothEnds(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	durable := func(o *Options) { o.DataDir, o.Stdout = dir, &lockedBuffer{} }
+	durable := func(o *Options) { o.DataDir, o.Stdout = dir, &testutil.Buffer{} }
 	a := startNode(t, "node-a", outputJobs+"history: {maxOutput: 64K}\n", "", nil, durable)
 	id := a.finishedRun("many")
 	text, _ := a.whole("many", id)
@@ -169,7 +170,7 @@ func TestMaxOutputKeepsBothEnds(t *testing.T) {
 
 func TestWholeOutputWithoutDataDir(t *testing.T) {
 	t.Parallel()
-	a := startNode(t, "node-a", outputJobs, "", nil, func(o *Options) { o.Stdout = &lockedBuffer{} })
+	a := startNode(t, "node-a", outputJobs, "", nil, func(o *Options) { o.Stdout = &testutil.Buffer{} })
 	older, newer := a.finishedRun("many"), a.finishedRun("many")
 	a.wantWhole("many", older, "[... 19900 lines left out: not kept ...]\n"+sequence(19901, 20000))
 	a.wantWhole("many", newer, "[... 19000 lines left out: not kept ...]\n"+sequence(19001, 20000))
@@ -187,7 +188,7 @@ func TestWholeOutputOnALeaseBackend(t *testing.T) {
 	section := onConsul(t)
 	var nodes []*testAgent
 	for _, name := range []string{"node-a", "node-b"} {
-		nodes = append(nodes, startNode(t, name, outputJobs+section(name), "", nil, func(o *Options) { o.DataDir, o.Stdout = t.TempDir(), &lockedBuffer{} }))
+		nodes = append(nodes, startNode(t, name, outputJobs+section(name), "", nil, func(o *Options) { o.DataDir, o.Stdout = t.TempDir(), &testutil.Buffer{} }))
 	}
 	id := nodes[0].finishedRun("many", nodes[1])
 	nodes[0].wantWhole("many", id, sequence(1, 20000))

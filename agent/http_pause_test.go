@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestPauseAndResume(t *testing.T) {
@@ -20,7 +21,7 @@ jobs:
     schedule: "* * * * * * *"
 `, "  tokens:\n    - {name: alice, scope: operate, value: secret}\n")
 	ctx := t.Context()
-	eventually(t, "the job runs every second", func() bool {
+	testutil.Await(t, "the job runs every second", func() bool {
 		runs, err := a.client.Runs(ctx, "ticking")
 		return err == nil && runs.Stats.Success > 0
 	})
@@ -35,7 +36,7 @@ jobs:
 	if err != nil || job.Paused == nil || *job.Paused != pause {
 		t.Errorf("the job shows %+v, %v", job.Paused, err)
 	}
-	eventually(t, "firings are skipped with that reason", func() bool {
+	testutil.Await(t, "firings are skipped with that reason", func() bool {
 		why, err := a.client.Why(ctx, "ticking", time.Time{})
 		if err != nil || why.Now == nil || why.Now.Action != "skip" || why.Now.Code != "paused" || !strings.Contains(why.Now.Reason, "the disk is full") {
 			t.Fatalf("why: %+v, %v", why.Now, err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func withDataDir(t *testing.T) func(*Options) {
@@ -136,7 +137,7 @@ func TestLeaseNodeNamesItsGap(t *testing.T) {
 	dir := t.TempDir()
 	writer, reader := start("node-a", t.TempDir()), start("node-b", dir)
 	await := func(job string, n int) (page api.RunPage) {
-		eventually(t, "the runs of "+job, func() bool {
+		testutil.Await(t, "the runs of "+job, func() bool {
 			page, _ = reader.client.QueryRuns(t.Context(), api.RunQuery{Job: job})
 			return len(page.Runs) == n
 		})
@@ -144,7 +145,7 @@ func TestLeaseNodeNamesItsGap(t *testing.T) {
 	}
 	addPastRuns(t, writer, "seen", 5, rand.Text)
 	origin, number := writer.history.Origin()
-	eventually(t, "no page is missing", func() bool { return reader.history.Replica.Marks()[origin] >= number })
+	testutil.Await(t, "no page is missing", func() bool { return reader.history.Replica.Marks()[origin] >= number })
 	if page := await("seen", 5); len(page.Gaps) > 0 {
 		t.Errorf("gaps without an absence: %v", page.Gaps)
 	}

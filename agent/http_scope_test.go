@@ -14,6 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const scopeJobs = `
@@ -40,7 +41,7 @@ func TestScopeCluster(t *testing.T) {
 		}
 	}
 	var jobs []api.Job
-	eventually(t, "the other node knows both runs", func() bool {
+	testutil.Await(t, "the other node knows both runs", func() bool {
 		var err error
 		if jobs, err = all.Jobs(ctx); err != nil {
 			t.Fatal(err)
@@ -83,7 +84,7 @@ func TestScopeCluster(t *testing.T) {
 	if found, err := here.client.Search(ctx, "GONE wrong"); err != nil || len(found) != 1 || found[0].Line != "gone wrong" || found[0].Node != "node-b" || found[0].RunID != jobs[0].LastRun.ID {
 		t.Errorf("search: %+v, %v", found, err)
 	}
-	eventually(t, "what goes on at the other node can be read", func() bool {
+	testutil.Await(t, "what goes on at the other node can be read", func() bool {
 		var text string
 		end, err := all.Logs(ctx, "long", func(line api.LogLine) error { text += line.Line; return nil })
 		if err != nil || end != (api.LogEnd{Reason: api.LogEndRunning, Node: "node-b"}) {
@@ -246,7 +247,7 @@ func TestDifferences(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []api.Differences{{Node: "node-b", Missing: []string{"fail"}, Extra: []string{"new"}, Changed: []api.ChangedJob{{Job: "long", Keys: []string{"command"}}}}}
-	eventually(t, "the differences are known", func() bool {
+	testutil.Await(t, "the differences are known", func() bool {
 		got, err := here.client.Differences(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -269,7 +270,7 @@ func TestScopeOverALease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the run is known", func() bool {
+	testutil.Await(t, "the run is known", func() bool {
 		runs, err := here.AllNodes().Runs(ctx, "fail")
 		return err == nil && len(runs.Runs) == 1 && runs.Runs[0].Node == "node-b"
 	})
@@ -279,7 +280,7 @@ func TestScopeOverALease(t *testing.T) {
 	if start, err = there.StartRun(ctx, "long"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the run that goes on is known", func() bool {
+	testutil.Await(t, "the run that goes on is known", func() bool {
 		_, err := here.Output(ctx, "long", start.RunID)
 		return api.StatusOf(err) == 503 && strings.Contains(err.Error(), "the output is on node node-b")
 	})
@@ -289,7 +290,7 @@ func TestScopeOverALease(t *testing.T) {
 	if answer, err := here.PauseAll(ctx, "fail", api.PauseRequest{}); err != nil || len(answer.Unreached) > 0 {
 		t.Errorf("pause: %+v, %v", answer, err)
 	}
-	eventually(t, "the other node has read the pause", func() bool {
+	testutil.Await(t, "the other node has read the pause", func() bool {
 		job, err := there.Job(ctx, "fail")
 		return err == nil && job.Paused != nil && job.Paused.Everywhere
 	})

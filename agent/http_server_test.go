@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // An address that another process still holds is served as soon as that one is gone.
@@ -30,7 +32,7 @@ func TestAnAddressInUseIsTriedAgain(t *testing.T) {
 	if err := holder.Close(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the freed address is bound", func() bool { return len(a.Addresses()) == 2 })
+	testutil.Await(t, "the freed address is bound", func() bool { return len(a.Addresses()) == 2 })
 	a.socket = taken
 	if resp, _ := a.request("GET", "/version", nil); resp.StatusCode != http.StatusOK {
 		t.Errorf("status %d", resp.StatusCode)
@@ -46,7 +48,7 @@ func TestReloadOverAnAddressThatItRemoves(t *testing.T) {
 	if status, err := a.client.Reload(t.Context()); err == nil && status.State != "loaded" {
 		t.Errorf("status: %+v", status)
 	}
-	eventually(t, "the address is replaced", func() bool {
+	testutil.Await(t, "the address is replaced", func() bool {
 		_, err := os.Stat(a.socket)
 		return os.IsNotExist(err) && len(a.Addresses()) == 1
 	})

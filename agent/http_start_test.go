@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const startJobs = `
@@ -169,7 +170,7 @@ func TestBackfillDoesNotClaimThatAnUnknownFiringHasRun(t *testing.T) {
 	if _, err := a.client.StartFiring(t.Context(), "daily", day, false); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it has run", func() bool { return len(a.runs("daily")) == 1 })
+	testutil.Await(t, "it has run", func() bool { return len(a.runs("daily")) == 1 })
 	a.write("jobs.yaml", daily+`, {name: a, command: "true", schedule: "0 3 * * *"}, {name: z, command: "true", after: [a, daily]}]`)
 	if err := a.Reload(t.Context()); err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestWhyTellsWhatBecameOfAFiring(t *testing.T) {
@@ -21,7 +22,7 @@ jobs:
 	ctx := t.Context()
 	var firing time.Time
 	// A firing missed because this process was busy is listed among those that ran.
-	eventually(t, "three firings in a row ran", func() bool {
+	testutil.Await(t, "three firings in a row ran", func() bool {
 		why, err := a.client.Why(ctx, "ticking", time.Time{})
 		if err != nil {
 			t.Fatal(err)
@@ -78,7 +79,7 @@ func TestWhyFindsOldFiringsInTheArchive(t *testing.T) {
 // awaitSkip waits until a node has skipped a firing of a job for a cause, and returns the firing.
 func (a *testAgent) awaitSkip(job, code string) (firing time.Time) {
 	a.t.Helper()
-	eventually(a.t, job+" is skipped", func() bool {
+	testutil.Await(a.t, job+" is skipped", func() bool {
 		for _, d := range a.dispatcher.Decisions(job) {
 			if d.Code == code {
 				firing = d.Firing
@@ -110,11 +111,11 @@ func TestWhyOnAFollowerKnowsTheSkipOfTheOwner(t *testing.T) {
 	agents := startCluster(t, 3, `jobs: [{name: j, command: "false", schedule: "* * * * * * *", onlyIfLastSucceeded: true, clusterPolicy: Leader}]`, "")
 	leader := awaitLeader(t, agents)
 	i := slices.IndexFunc(agents, func(a *testAgent) bool { return a.node() == leader })
-	eventually(t, "the follower names the cause", func() bool {
+	testutil.Await(t, "the follower names the cause", func() bool {
 		why, err := agents[(i+1)%3].client.Why(t.Context(), "j", agents[i].awaitSkip("j", "last-failed"))
 		return err == nil && len(why.Decisions) == 1 && why.Decisions[0].Code == "last-failed"
 	})
-	eventually(t, "the follower lists the skips of the owner", func() bool {
+	testutil.Await(t, "the follower lists the skips of the owner", func() bool {
 		why, err := agents[(i+1)%3].client.AllNodes().Why(t.Context(), "j", time.Time{})
 		last := len(why.Decisions) - 1
 		return err == nil && last > 0 && why.Decisions[last].Code == "last-failed" && why.Decisions[last].Node == leader

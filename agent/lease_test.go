@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // onConsul starts a Consul, and returns a function that writes the cluster section of a node on it.
@@ -22,7 +23,7 @@ func leaseholder(t *testing.T) *testAgent {
 	a := startNode(t, "node-l", `jobs:
 - {name: tick, schedule: "* * * * * * *", command: "true", clusterPolicy: Leader}
 `, "", map[string]string{"cluster.yaml": onConsul(t)("node-l")})
-	eventually(t, "a state and a page of records are written", func() bool {
+	testutil.Await(t, "a state and a page of records are written", func() bool {
 		_, text := a.request("GET", "/metrics", nil)
 		return strings.Contains(text, "yacron2_lease_claim_count ") && strings.Contains(text, "yacron2_lease_page_count ")
 	})

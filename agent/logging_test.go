@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // TestReloadChangesTheLog moves the log of a running agent through level, form, file
@@ -113,7 +114,7 @@ func TestLogOptionsWinOverFiles(t *testing.T) {
 	if err := os.WriteFile(file, []byte("logLevel: error\nlogFormat: json\n"+oneJob), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	log := &lockedBuffer{}
+	log := &testutil.Buffer{}
 	a, err := New(Options{ConfigFiles: []string{file}, Stdout: log, Stderr: log, LogLevel: "INFO", LogFormat: "text"})
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // member is one of several agents in this process that form a cluster over loopback.
@@ -22,7 +23,7 @@ type member struct {
 	dir    string // of its configuration
 	name   string
 	listen string
-	log    *lockedBuffer
+	log    *testutil.Buffer
 
 	// The cluster section.
 	tls   string // the folder of the TLS files
@@ -40,7 +41,7 @@ func startMembers(t *testing.T, n int, jobs string) []*member {
 	}
 	members, addresses := make([]*member, n), freeAddresses(t, n)
 	for i := range members {
-		m := &member{t: t, dir: t.TempDir(), tls: t.TempDir(), name: string(rune('a' + i)), log: &lockedBuffer{},
+		m := &member{t: t, dir: t.TempDir(), tls: t.TempDir(), name: string(rune('a' + i)), log: &testutil.Buffer{},
 			keys: map[string]string{"electLeader": "true"}}
 		m.listen = addresses[i]
 		m.issue(ca, "node")
@@ -154,7 +155,7 @@ func (m *member) backendNow() backend {
 // awaitAgreement waits until all members agree, each with every other.
 func awaitAgreement(t *testing.T, members []*member) {
 	t.Helper()
-	eventually(t, "all agree", func() bool {
+	testutil.Await(t, "all agree", func() bool {
 		return !slices.ContainsFunc(members, func(m *member) bool {
 			v := m.coordination.View()
 			return v == nil || len(v.MutualAgreeing()) != len(members)-1 || v.Conflict()

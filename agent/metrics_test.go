@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // scraped is a scrape: series with labels, as written, to value.
@@ -128,7 +129,7 @@ func TestMetricsCountRuns(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "one runs", func() bool { return a.scrape()[`yacron2_job_running{job_name="long"}`] == "1" })
+	testutil.Await(t, "one runs", func() bool { return a.scrape()[`yacron2_job_running{job_name="long"}`] == "1" })
 	running := a.scrape()
 	if next := running.number(t, `yacron2_job_next_run_timestamp_seconds{job_name="long"}`); next <= begin {
 		t.Errorf("a running job is due at %v", next)
@@ -169,7 +170,7 @@ func TestMetricsCountRuns(t *testing.T) {
 		`yacron2_job_paused{job_name="zeta"}`:                            "0",
 	}
 	var p scraped
-	eventually(t, "everything is counted", func() bool {
+	testutil.Await(t, "everything is counted", func() bool {
 		p = a.scrape()
 		for series, value := range want {
 			if p[series] != value && value != "absent" {
@@ -202,7 +203,7 @@ func TestMetricsPage(t *testing.T) {
 	leader := awaitLeader(t, agents)
 	i := slices.IndexFunc(agents, func(a *testAgent) bool { return a.node() == leader })
 	a := agents[i]
-	eventually(t, "a claim was granted", func() bool { return a.scrape()[`yacron2_claims_total{verdict="granted"}`] != "0" })
+	testutil.Await(t, "a claim was granted", func() bool { return a.scrape()[`yacron2_claims_total{verdict="granted"}`] != "0" })
 	resp, text := a.request("GET", "/metrics", nil)
 	if got := resp.Header.Get("Content-Type"); got != "text/plain; version=0.0.4; charset=utf-8" {
 		t.Errorf("content type %s", got)
@@ -320,7 +321,7 @@ func TestMetricsSurviveReloadsAndForgetJobs(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "two have ended", func() bool {
+	testutil.Await(t, "two have ended", func() bool {
 		p := a.scrape()
 		return p[`yacron2_job_runs_total{job_name="zeta",status="success"}`] == "1" && p[`yacron2_job_runs_total{job_name="alpha",status="failure"}`] == "1"
 	})
@@ -368,7 +369,7 @@ func TestMetricsSurviveReloadsAndForgetJobs(t *testing.T) {
 	if err := a.client.Cancel(ctx, "long"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the removed job's run is counted", func() bool {
+	testutil.Await(t, "the removed job's run is counted", func() bool {
 		return a.scrape()[`yacron2_job_runs_total{job_name="long",status="cancelled"}`] == "1"
 	})
 	// New bounds reset only the histograms. The removed job disappears.
@@ -396,7 +397,7 @@ func TestMetricsRecallWhatOutlivedTheAgent(t *testing.T) {
 		t.Fatal(err)
 	}
 	const success = `yacron2_job_last_success_timestamp_seconds{job_name="zeta"}`
-	eventually(t, "it has ended", func() bool { return a.scrape()[success] != "" })
+	testutil.Await(t, "it has ended", func() bool { return a.scrape()[success] != "" })
 	before := a.scrape()[success]
 	a.startAgain()
 	a.scrape().expect(t, map[string]string{success: before, `yacron2_job_runs_total{job_name="zeta",status="success"}`: "0"})
@@ -406,7 +407,7 @@ func TestMetricsOfTheProcess(t *testing.T) {
 	agents := startCluster(t, 3, someJobs, "", func(i int, o *Options) { o.ProcessMetrics = i == 0 })
 	awaitLeader(t, agents)
 	var text string
-	eventually(t, "memberlist counts", func() bool {
+	testutil.Await(t, "memberlist counts", func() bool {
 		_, text = agents[0].request("GET", "/metrics", nil)
 		return strings.Contains(text, "\nmemberlist_")
 	})

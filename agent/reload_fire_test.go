@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // firePace is how often the configuration changes in these tests: it is load, and
@@ -53,7 +54,7 @@ func fireJobs(j journal, n, reload int) string {
 func (j journal) fired(t *testing.T, jobs []string, from, to time.Time) {
 	t.Helper()
 	for _, job := range jobs {
-		eventually(t, "each firing of "+job+" has run", func() bool {
+		testutil.Await(t, "each firing of "+job+" has run", func() bool {
 			counts := j.counts(t, job)
 			for at := from.UTC(); !at.After(to); at = at.Add(time.Second) {
 				if counts[at.Format(time.RFC3339)] == 0 {
@@ -111,10 +112,10 @@ func TestReloadUnderFire(t *testing.T) {
 	first := time.Now().Truncate(time.Second).Add(time.Second)
 	names := tickNames(ticks)
 	for _, name := range names {
-		eventually(t, name+" fires", func() bool { return j.ranAt(t, name, first) })
+		testutil.Await(t, name+" fires", func() bool { return j.ranAt(t, name, first) })
 	}
 	pid := func() (pid int) {
-		eventually(t, "the long job runs once", func() bool {
+		testutil.Await(t, "the long job runs once", func() bool {
 			status, ok := a.dispatcher.Job("long")
 			if ok && len(status.PIDs) == 1 {
 				pid = status.PIDs[0]
@@ -145,7 +146,7 @@ func TestReloadUnderFire(t *testing.T) {
 		var state string
 		switch i % 10 {
 		case 4, 9: // no explicit reload: the file watch must detect it
-			eventually(t, "the file watch sees the change", func() bool {
+			testutil.Await(t, "the file watch sees the change", func() bool {
 				if broken {
 					return a.loaded.Load().Failure != nil
 				}
@@ -194,8 +195,8 @@ func TestReloadUnderFire(t *testing.T) {
 
 	// What runs at one moment holds a few of each; a leak in each reload exceeds the slack.
 	const slack = 50
-	eventually(t, "no descriptor is left over", func() bool { return openDescriptors(t) < descriptors+slack })
-	eventually(t, "no goroutine is left over", func() bool { return runtime.NumGoroutine() < goroutines+slack })
+	testutil.Await(t, "no descriptor is left over", func() bool { return openDescriptors(t) < descriptors+slack })
+	testutil.Await(t, "no goroutine is left over", func() bool { return runtime.NumGoroutine() < goroutines+slack })
 }
 
 // TestReloadUnderFireInACluster changes the jobs of all three members again and again:
@@ -211,7 +212,7 @@ func TestReloadUnderFireInACluster(t *testing.T) {
 	members := startMembers(t, 3, fireJobs(j, ticks, 0))
 	awaitAgreement(t, members)
 	names := tickNames(ticks)
-	eventually(t, "the first firing", func() bool { return len(j.counts(t, "tick-0")) > 0 })
+	testutil.Await(t, "the first firing", func() bool { return len(j.counts(t, "tick-0")) > 0 })
 	first := time.Now().Truncate(time.Second).Add(time.Second)
 	pace := time.NewTicker(2 * firePace)
 	defer pace.Stop()

@@ -25,7 +25,7 @@ func TestFileEditedDuringTheStart(t *testing.T) {
 	testutil.Must(t, os.WriteFile(file, []byte(oneJob), 0o600))
 	testutil.Must(t, a.Start(t.Context()))
 	defer func() { testutil.Must(t, a.Stop(t.Context())) }()
-	eventually(t, "the edit is loaded", func() bool { return len(a.config.Load().Jobs) == 1 })
+	testutil.Await(t, "the edit is loaded", func() bool { return len(a.config.Load().Jobs) == 1 })
 }
 
 func TestReloadOverTheAPI(t *testing.T) {
@@ -79,10 +79,10 @@ func TestChangedFilesAreNoticed(t *testing.T) {
 		return status.Jobs
 	}
 	a.write("jobs.yaml", oneJob)
-	eventually(t, "a rewritten file is in effect", func() bool { return jobs() == 1 })
+	testutil.Await(t, "a rewritten file is in effect", func() bool { return jobs() == 1 })
 
 	a.write("more.yaml", "jobs:\n  - name: more\n    command: 'true'\n    schedule: '@daily'\n")
-	eventually(t, "a new file is in effect", func() bool { return jobs() == 2 })
+	testutil.Await(t, "a new file is in effect", func() bool { return jobs() == 2 })
 
 	// As orchestrators do it: a link to a folder is swapped for another.
 	volume := t.TempDir()
@@ -102,7 +102,7 @@ func TestChangedFilesAreNoticed(t *testing.T) {
 	before, err := a.client.Reload(t.Context()) // after this, only the next change causes a reload
 	testutil.Must(t, err)
 	a.write("include.yaml", "include:\n  - "+filepath.Join(link, "jobs.yaml")+"\n")
-	eventually(t, "the link's first file is read", func() bool {
+	testutil.Await(t, "the link's first file is read", func() bool {
 		status, err := a.client.ConfigStatus(t.Context())
 		return err == nil && status.Reloads > before.Reloads && status.Jobs == 2
 	})
@@ -112,15 +112,15 @@ func TestChangedFilesAreNoticed(t *testing.T) {
 	if err := os.Rename(link+"-new", link); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the swapped link is in effect", func() bool { return jobs() == 3 })
+	testutil.Await(t, "the swapped link is in effect", func() bool { return jobs() == 3 })
 
 	if err := os.Remove(filepath.Join(a.dir, "more.yaml")); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a removed file is gone", func() bool { return jobs() == 2 })
+	testutil.Await(t, "a removed file is gone", func() bool { return jobs() == 2 })
 
 	a.write("jobs.yaml", "jobs: {broken\n")
-	eventually(t, "a broken file is told, and the old jobs stay", func() bool {
+	testutil.Await(t, "a broken file is told, and the old jobs stay", func() bool {
 		status, err := a.client.ConfigStatus(t.Context())
 		return err == nil && status.State == api.ConfigFailed && status.Jobs == 2 && status.Trigger == "file"
 	})
@@ -140,7 +140,7 @@ func TestNotesAreLoggedOnce(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "jobs.yaml"), []byte(jobs.String()), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var out lockedBuffer
+	var out testutil.Buffer
 	a, err := New(Options{ConfigDirs: []string{dir}, Stdout: &out, Stderr: &out})
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // A check is pinged at each start, and then at the end once no retry follows.
@@ -45,7 +47,7 @@ func TestHealthchecksIsToldOfRuns(t *testing.T) {
 		defer mu.Unlock()
 		return slices.Clone(signals[job])
 	}
-	eventually(t, "both have ended", func() bool { return len(got("good")) == 2 && len(got("bad")) == 3 })
+	testutil.Await(t, "both have ended", func() bool { return len(got("good")) == 2 && len(got("bad")) == 3 })
 	if got := got("good"); !slices.Equal(got, []string{"start", ""}) {
 		t.Errorf("of the success %q", got)
 	}

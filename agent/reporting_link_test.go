@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestReportsLinkToTheirRun(t *testing.T) {
@@ -17,7 +19,7 @@ jobs:
 `, "  externalUrl: https://example.com/cron/\n")
 	a.runNow("a/b @c")
 	want := "https://example.com/cron/#job/a%2Fb%20%40c/run/" + a.runs("a/b @c")[0].ID
-	eventually(t, "the report has the link "+want, func() bool {
+	testutil.Await(t, "the report has the link "+want, func() bool {
 		got, _ := os.ReadFile(file)
 		return string(got) == want
 	})

@@ -16,6 +16,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // What a job's outcomes lead to, through real receivers.
@@ -77,7 +78,7 @@ jobs:
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "three reports arrived", func() bool { return len(received()) == 3 })
+	testutil.Await(t, "three reports arrived", func() bool { return len(received()) == 3 })
 	got := strings.Join(received(), "\n")
 	for _, want := range []string{
 		"/failure failing 3 green out err",
@@ -131,7 +132,7 @@ jobs:
 	}
 	stopped := make(chan error, 1)
 	go func() { stopped <- a.Stop(context.Background()) }()
-	eventually(t, "a start is refused while stopping", func() bool {
+	testutil.Await(t, "a start is refused while stopping", func() bool {
 		return api.StatusOf(a.client.Start(t.Context(), "other")) == http.StatusServiceUnavailable
 	})
 	if err := os.WriteFile(pipe, []byte("go\n"), 0o600); err != nil {
@@ -161,7 +162,7 @@ func TestHistoryOutlivesTheAgent(t *testing.T) {
 		t.Fatal(err)
 	}
 	for start := 1; start <= 3; start++ {
-		log := &lockedBuffer{}
+		log := &testutil.Buffer{}
 		a, err := New(Options{ConfigFiles: []string{file}, Stdout: log, Stderr: log})
 		if err != nil {
 			t.Fatal(err)
@@ -170,7 +171,7 @@ func TestHistoryOutlivesTheAgent(t *testing.T) {
 			t.Fatal(err)
 		}
 		var runs []history.Run
-		eventually(t, "every start's run is there", func() bool { runs = a.history.Runs("boot"); return len(runs) == start })
+		testutil.Await(t, "every start's run is there", func() bool { runs = a.history.Runs("boot"); return len(runs) == start })
 		if err := a.Stop(t.Context()); err != nil {
 			t.Fatal(err)
 		}

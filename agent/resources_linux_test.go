@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestMemoryLimitInTheHistory(t *testing.T) {
@@ -19,7 +20,7 @@ func TestMemoryLimitInTheHistory(t *testing.T) {
 jobs:
   - {name: large, schedule: "@reboot", memoryLimit: 16M, command: [dd, if=/dev/zero, of=/dev/null, bs=64M, count=1]}
 `, "")
-	eventually(t, "a run has the note "+want, func() bool {
+	testutil.Await(t, "a run has the note "+want, func() bool {
 		why, err := a.client.Why(t.Context(), "large", time.Time{})
 		return err == nil && len(why.Runs) > 0 && slices.ContainsFunc(why.Runs[0].Notes, func(note string) bool { return strings.HasPrefix(note, want) })
 	})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // An agent shows the clocks of its peers: in the API, as a series, as an event when one
@@ -51,7 +52,7 @@ func TestClocksOfPeers(t *testing.T) {
 		}
 		return false
 	}
-	eventually(t, "the clocks are known", func() bool { return near("node-b", 0) && near("node-c", 0) })
+	testutil.Await(t, "the clocks are known", func() bool { return near("node-b", 0) && near("node-c", 0) })
 	host := peer("node-b").Host
 	series := `yacron2_cluster_peer_clock_skew_seconds{host="` + host + `"}`
 
@@ -68,26 +69,26 @@ func TestClocksOfPeers(t *testing.T) {
 	if m := until(true); m.Host != host || m.Status != api.PeerAgreed || !about(m.Clock, 60) {
 		t.Errorf("event: %+v, clock %+v", m, m.Clock)
 	}
-	eventually(t, "the clock is known as exactly as before", func() bool { return near("node-b", 60) })
+	testutil.Await(t, "the clock is known as exactly as before", func() bool { return near("node-b", 60) })
 	if !peer("node-b").Clock.Excessive || peer("node-c").Clock.Excessive {
 		t.Errorf("clocks: %+v, %+v", peer("node-b").Clock, peer("node-c").Clock)
 	}
 	if skew := a.scrape().number(t, series); skew < 59 || skew > 61 {
 		t.Errorf("%s is %v", series, skew)
 	}
-	eventually(t, "the warning", func() bool { return logged("Leader jobs need clocks within 2s") })
+	testutil.Await(t, "the warning", func() bool { return logged("Leader jobs need clocks within 2s") })
 
 	ahead.Store(-int64(time.Second))
 	if m := until(false); m.Host != host || m.Clock.Ahead > 0 {
 		t.Errorf("event: %+v, clock %+v", m, m.Clock)
 	}
-	eventually(t, "the recovery", func() bool { return logged("within the limit again") })
+	testutil.Await(t, "the recovery", func() bool { return logged("within the limit again") })
 
 	// An unmeasured offset is not shown.
 	if err := agents[1].Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the peer is gone", func() bool { return peer("node-b").Status == api.PeerUnreachable })
+	testutil.Await(t, "the peer is gone", func() bool { return peer("node-b").Status == api.PeerUnreachable })
 	if c := peer("node-b").Clock; c != nil {
 		t.Errorf("the clock of a stopped agent: %+v", c)
 	}
@@ -104,10 +105,10 @@ func TestLeaderWithAWrongClockHandsOver(t *testing.T) {
 				o.now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 			}
 		})
-		eventually(t, "node-a leads", func() bool { return awaitLeader(t, agents) == "node-a" })
+		testutil.Await(t, "node-a leads", func() bool { return awaitLeader(t, agents) == "node-a" })
 		ahead.Store(int64(off))
-		eventually(t, "node-b leads", func() bool { return awaitLeader(t, agents) == "node-b" })
+		testutil.Await(t, "node-b leads", func() bool { return awaitLeader(t, agents) == "node-b" })
 		ahead.Store(0)
-		eventually(t, "node-a leads again", func() bool { return awaitLeader(t, agents) == "node-a" })
+		testutil.Await(t, "node-a leads again", func() bool { return awaitLeader(t, agents) == "node-a" })
 	}
 }

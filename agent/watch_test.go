@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // onLine calls do when a line that is written to it holds the text.
@@ -77,7 +79,7 @@ func TestIndirectChangesAreNoticed(t *testing.T) {
 		if err := errors.Join(errs...); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "the job "+job+" is loaded", func() bool {
+		testutil.Await(t, "the job "+job+" is loaded", func() bool {
 			jobs := a.config.Load().Jobs
 			return len(jobs) == 1 && jobs[0].Name == job
 		})
@@ -92,6 +94,6 @@ func TestIndirectChangesAreNoticed(t *testing.T) {
 	expect("renamed", write("tmp", "renamed"), os.Rename(at("tmp"), at("jobs.yaml")))
 
 	a.write("jobs.yaml", "include: [_late.yaml]\n")
-	eventually(t, "the missing include is reported", func() bool { return a.loaded.Load().Failure != nil })
+	testutil.Await(t, "the missing include is reported", func() bool { return a.loaded.Load().Failure != nil })
 	expect("created", write("tmp", "created"), os.Rename(at("tmp"), at("_late.yaml")))
 }

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // The page about the metrics has every series of this program, and no other.
@@ -19,7 +21,7 @@ func TestSeriesAreDocumented(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "they have ended, the clocks are compared, and a round is over", func() bool {
+	testutil.Await(t, "they have ended, the clocks are compared, and a round is over", func() bool {
 		p := a.scrape()
 		compared := false
 		for series := range p {

@@ -24,6 +24,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // waitLimit is how long a test waits for what must happen.
@@ -251,20 +252,6 @@ func (p *process) signalAgain(s os.Signal) {
 	p.signal(s)
 }
 
-// eventually waits until a condition holds.
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	timeout, tick := time.After(waitLimit), time.NewTicker(20*time.Millisecond)
-	defer tick.Stop()
-	for !holds() {
-		select {
-		case <-tick.C:
-		case <-timeout:
-			t.Fatalf("no %s in time", what)
-		}
-	}
-}
-
 func TestAgentReloads(t *testing.T) {
 	p, dir, address := startAgent(t, daily)
 	client, err := api.NewClient(api.ClientConfig{Address: address})
@@ -293,7 +280,7 @@ func TestAgentReloads(t *testing.T) {
 
 	rewrite(badJobs)
 	p.signal(syscall.SIGHUP)
-	eventually(t, "reload by a signal", func() bool { return status().Trigger == string(agent.TriggerSignal) })
+	testutil.Await(t, "reload by a signal", func() bool { return status().Trigger == string(agent.TriggerSignal) })
 	if s := status(); s.State != api.ConfigFailed || s.JobSetID != before.JobSetID || len(s.Errors) == 0 {
 		t.Errorf("after a reload that failed: %+v", s)
 	}
@@ -303,7 +290,7 @@ func TestAgentReloads(t *testing.T) {
 	rewrite("jobs:\n" + daily + strings.ReplaceAll(daily, "name: daily", "name: other"))
 	run(t, env, "reload").expect(t, exitOK, []string{"Reloaded: 2 jobs, job set v1:"}, nil)
 	p.signal(syscall.SIGHUP)
-	eventually(t, "reload by a signal", func() bool { return status().Trigger == string(agent.TriggerSignal) })
+	testutil.Await(t, "reload by a signal", func() bool { return status().Trigger == string(agent.TriggerSignal) })
 	if s := status(); s.State != api.ConfigLoaded || s.Jobs != 2 || s.JobSetID == before.JobSetID {
 		t.Errorf("after the reload: %+v", s)
 	}
@@ -328,7 +315,7 @@ func TestAgentRunsJobs(t *testing.T) {
 `)
 	env := map[string]string{envAddress: address}
 	run(t, env, "job", "run", "clean up").expect(t, exitOK, []string{"Started clean up"}, nil)
-	eventually(t, "end of the run", func() bool { return strings.Contains(run(t, env, "job", "history", "clean up").out, "failure") })
+	testutil.Await(t, "end of the run", func() bool { return strings.Contains(run(t, env, "job", "history", "clean up").out, "failure") })
 	run(t, env, "job", "history", "clean up").expect(t, exitOK, []string{"1 run kept, 0 success, 1 failure", "manual", "exited with code 3"}, nil)
 	run(t, env, "job", "logs", "clean up").expect(t, exitOK, []string{"by hand\n"}, nil)
 	run(t, env, "job", "logs", "endless").expect(t, exitOK, nil, []string{"endless has not run"})

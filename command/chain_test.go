@@ -86,7 +86,7 @@ jobs:
 `, "DIR", dir))
 	shows := func(pattern string, args ...string) {
 		t.Helper()
-		eventually(t, pattern, func() bool { return regexp.MustCompile(pattern).MatchString(run(t, env, args...).out) })
+		testutil.Await(t, pattern, func() bool { return regexp.MustCompile(pattern).MatchString(run(t, env, args...).out) })
 	}
 	run(t, env, "chain", "run", "first").expect(t, exitOK, []string{"Started"}, nil)
 	shows(`"retry":`, "job", "show", "-format=json", "b")

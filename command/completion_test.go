@@ -41,7 +41,7 @@ func TestCompletion(t *testing.T) {
 		"yacron2 validate testdata/help/le": "testdata/help/leader.txt",
 	} {
 		// A shell waits for the names of jobs for a second, and then offers none.
-		eventually(t, fmt.Sprintf("way that %q goes on with %q", line, want), func() bool {
+		testutil.Await(t, fmt.Sprintf("way that %q goes on with %q", line, want), func() bool {
 			got := strings.Join(completions(t, address, line), " ")
 			if got != want && got != "" {
 				t.Fatalf("%q can go on with %q, want %q", line, got, want)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Only joins may be announced late: everything else can move a job to another node.
@@ -47,7 +49,7 @@ func TestJoinReachesAllOfALargeCluster(t *testing.T) {
 	}
 	for _, step := range []struct{ start, up []string }{{hosts[1:], hosts[1:]}, {hosts[:1], hosts}} {
 		c.startAll(step.start...)
-		wait(t, "all nodes know that all vouch for all", func() bool {
+		testutil.Await(t, "all nodes know that all vouch for all", func() bool {
 			for _, h := range step.up {
 				vouches := 0
 				for _, p := range c.nodes[h].View().Peers() {
@@ -71,9 +73,9 @@ func TestWrongAnnouncementIsForgotten(t *testing.T) {
 	a.awaitFirstRound()
 	before := time.Now()
 	delegate{a.Manager}.NotifyMsg(appendAnnouncement(nil, b.InstanceID(), math.MaxUint64))
-	wait(t, "an exchange", func() bool { return a.row("b").LastSeen.After(before) })
+	testutil.Await(t, "an exchange", func() bool { return a.row("b").LastSeen.After(before) })
 	for _, id := range []string{"v1:second", "v1:third"} { // a pending exchange may fetch the first
 		b.SetJobSet(id)
-		wait(t, "the new job set", func() bool { return a.row("b").JobSetID == id })
+		testutil.Await(t, "the new job set", func() bool { return a.row("b").JobSetID == id })
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // rarely makes scheduled rounds so rare that whatever a test sees between two of them
@@ -68,7 +69,7 @@ func TestRestart(t *testing.T) {
 		if p := n.row("a"); p.InstanceID == old {
 			t.Errorf("%s still binds the host to the dead instance", h)
 		}
-		wait(t, h+" buries the ghost of the dead instance", func() bool {
+		testutil.Await(t, h+" buries the ghost of the dead instance", func() bool {
 			names := memberNames(n)
 			return !slices.Contains(names, old) && slices.Contains(names, a.InstanceID()) && len(names) == 3
 		})
@@ -117,7 +118,7 @@ func TestOneWayFailure(t *testing.T) {
 	a.sees("b", election.StatusAgreed)
 	b.sees("a", election.StatusUnreachable)
 	for _, h := range []string{"a", "b"} {
-		wait(t, h+" agrees with c alone and follows a over the bridge", func() bool {
+		testutil.Await(t, h+" agrees with c alone and follows a over the bridge", func() bool {
 			v := c.nodes[h].View()
 			return slices.Equal(v.MutualAgreeing(), []string{"c"}) && v.Leader() == "a"
 		})
@@ -180,7 +181,7 @@ func TestDrift(t *testing.T) {
 	for i := range 2 * b.config.DriftAfter {
 		id := fmt.Sprint("v1:other-", i)
 		a.SetJobSet(id)
-		wait(t, "c has heard", func() bool { return c.nodes["c"].row("a").JobSetID == id })
+		testutil.Await(t, "c has heard", func() bool { return c.nodes["c"].row("a").JobSetID == id })
 	}
 	if p := c.nodes["c"].row("a"); p.Status != election.StatusSyncing || p.MismatchStreak != 0 {
 		t.Errorf("extra exchanges moved the streak: %+v", p)
@@ -215,7 +216,7 @@ func TestDuplicateName(t *testing.T) {
 	conflict := func() {
 		t.Helper()
 		for h, n := range c.nodes {
-			wait(t, h+" knows the name in conflict", func() bool {
+			testutil.Await(t, h+" knows the name in conflict", func() bool {
 				v := n.View()
 				return slices.Equal(v.Conflicts().Names, []string{"a"}) && !v.IsLeader()
 			})
@@ -241,7 +242,7 @@ func TestDuplicateName(t *testing.T) {
 	twin.start()
 	c.settled(3, "a", "a", "b", "c")
 	for h, n := range c.nodes {
-		wait(t, h+" sees the conflict end", func() bool { return !n.View().Conflict() })
+		testutil.Await(t, h+" sees the conflict end", func() bool { return !n.View().Conflict() })
 	}
 }
 
@@ -262,10 +263,10 @@ func TestSelfListed(t *testing.T) {
 		t.Errorf("size %d, for claims %d, conflict %v", v.Size(), v.ClaimSize(), v.Conflict())
 	}
 	rounds := a.View().State().Rounds
-	wait(t, "more rounds", func() bool { return a.View().State().Rounds > rounds+2 })
+	testutil.Await(t, "more rounds", func() bool { return a.View().State().Rounds > rounds+2 })
 	c.wires.set("a", "a", cutRefuse)
 	rounds = a.View().State().Rounds
-	wait(t, "more rounds", func() bool { return a.View().State().Rounds > rounds+2 })
+	testutil.Await(t, "more rounds", func() bool { return a.View().State().Rounds > rounds+2 })
 	if p := a.row("a"); p.Status != election.StatusSelf {
 		t.Errorf("the own row is not sticky: %+v", p)
 	}
@@ -285,7 +286,7 @@ func TestTwoAddressesOfOneProcess(t *testing.T) {
 	for _, host := range []string{"b", alias} {
 		a.sees(host, election.StatusAgreed)
 	}
-	wait(t, "the two addresses are known to be one process", func() bool { return a.View().Size() == 2 })
+	testutil.Await(t, "the two addresses are known to be one process", func() bool { return a.View().Size() == 2 })
 	if n := a.View().ClaimSize(); n != 3 {
 		t.Errorf("claims count %d nodes, want the configured 3", n)
 	}
@@ -295,7 +296,7 @@ func TestTwoAddressesOfOneProcess(t *testing.T) {
 	// Both rows follow when it has news.
 	b.SetJobSet("v1:other")
 	for _, host := range []string{"b", alias} {
-		wait(t, host+" follows", func() bool { return a.row(host).JobSetID == "v1:other" })
+		testutil.Await(t, host+" follows", func() bool { return a.row(host).JobSetID == "v1:other" })
 	}
 }
 
@@ -309,7 +310,7 @@ func TestSizeAndPolicyConflict(t *testing.T) {
 	c.nodes["c"].config.Distribution = election.Spread
 	c.startAll()
 	a := c.nodes["a"]
-	wait(t, "both conflicts show", func() bool {
+	testutil.Await(t, "both conflicts show", func() bool {
 		v := a.View()
 		return slices.Equal(v.Conflicts().Sizes, []int{5}) && len(v.Conflicts().Policies) == 1
 	})
@@ -328,7 +329,7 @@ func TestSpread(t *testing.T) {
 	c.startAll()
 	for _, h := range hosts {
 		n := c.nodes[h]
-		wait(t, h+" knows the owners", func() bool {
+		testutil.Await(t, h+" knows the owners", func() bool {
 			v := n.View()
 			return v.JobOwner("tick-leader-only") == "yacron-c" && v.AvailableOwner("tick-prefer-leader") == "yacron-b"
 		})
@@ -361,7 +362,7 @@ func TestHandOver(t *testing.T) {
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
 	for h, n := range c.nodes {
-		wait(t, h+" knows that the others have a quorum", func() bool { return len(n.View().Report(nil).QuorateVouched) == 2 })
+		testutil.Await(t, h+" knows that the others have a quorum", func() bool { return len(n.View().Report(nil).QuorateVouched) == 2 })
 	}
 	a := c.nodes["a"]
 	if err := a.Resign(context.Background()); err != nil {
@@ -397,7 +398,7 @@ func TestHandOver(t *testing.T) {
 // claimed waits until the node is granted the one-shot of the job.
 func claimed(t testing.TB, n *testNode, job string) {
 	t.Helper()
-	wait(t, n.host+" is granted "+job, func() bool {
+	testutil.Await(t, n.host+" is granted "+job, func() bool {
 		return n.Claim(context.Background(), []election.Firing{{Job: job}})[0].Outcome == election.Granted
 	})
 }
@@ -405,7 +406,7 @@ func claimed(t testing.TB, n *testNode, job string) {
 // stored waits until the node has written keys.
 func stored(t testing.TB, n *testNode, keys ...string) {
 	t.Helper()
-	wait(t, n.host+" writes", func() bool {
+	testutil.Await(t, n.host+" writes", func() bool {
 		return errors.Join(n.Update(context.Background(), keys, func(string, store.Read) ([]byte, error) { return make([]byte, 60), nil })...) == nil
 	})
 }
@@ -416,11 +417,11 @@ func TestRoundsCount(t *testing.T) {
 	a := c.node("a", often)
 	a.config.Peers = []string{"nowhere" + testPort}
 	a.start()
-	wait(t, "rounds count although the peer can't be reached", func() bool { return a.View().State().Rounds >= 3 })
+	testutil.Await(t, "rounds count although the peer can't be reached", func() bool { return a.View().State().Rounds >= 3 })
 	if p := a.row("nowhere"); p.Status != election.StatusUnreachable || !strings.Contains(p.LastError, "no such host") {
 		t.Errorf("row: %+v", p)
 	}
-	wait(t, "an update is signalled", func() bool { return len(a.Updates()) > 0 })
+	testutil.Await(t, "an update is signalled", func() bool { return len(a.Updates()) > 0 })
 }
 
 // Alone in its list a node is its own quorum.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Every node counts one key up, while nodes restart and links are cut and healed in one or both directions. No
@@ -64,6 +65,6 @@ func TestNoWriteIsLost(t *testing.T) {
 	}
 	cluster.sever(0, "a b c", "a b c")
 	before := writes.Load()
-	wait(t, "the writes go on", func() bool { return writes.Load() > before+10 })
+	testutil.Await(t, "the writes go on", func() bool { return writes.Load() > before+10 })
 	t.Logf("%d writes", writes.Load())
 }

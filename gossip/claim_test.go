@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // agreed starts a, b and c and waits until they agree. change applies to all.
@@ -45,7 +46,7 @@ func TestReboot(t *testing.T) {
 		t.Errorf("the holder asks again: %+v", v)
 	}
 	for _, n := range []*testNode{b, third} {
-		wait(t, n.host+" knows that it ran", func() bool { return n.RebootRan("boot") })
+		testutil.Await(t, n.host+" knows that it ran", func() bool { return n.RebootRan("boot") })
 		if v := claim(n); v.Outcome != election.Denied {
 			t.Errorf("%s claims it too: %+v", n.host, v)
 		}
@@ -57,7 +58,7 @@ func TestReboot(t *testing.T) {
 	}
 	a.start()
 	c.settled(3, "a", "a", "b", "c")
-	wait(t, "the restarted node learns that it ran", func() bool { return a.RebootRan("boot") })
+	testutil.Await(t, "the restarted node learns that it ran", func() bool { return a.RebootRan("boot") })
 
 	// PreferLeader one-shots are recorded without a claim. All peers have the record when the call
 	// returns.
@@ -79,7 +80,7 @@ func TestReboot(t *testing.T) {
 			t.Errorf("%s knows runs of a job set that has not run", h)
 		}
 	}
-	wait(t, "the one-shot of the next job set is granted", func() bool { return claim(third).Outcome == election.Granted })
+	testutil.Await(t, "the one-shot of the next job set is granted", func() bool { return claim(third).Outcome == election.Granted })
 }
 
 // No node grants a one-shot before it has synced with a quorum, and an early attempt leaves no vote.
@@ -96,7 +97,7 @@ func TestRebootTooEarly(t *testing.T) {
 	}
 	c.startAll("a", "c")
 	c.settled(3, "a", "a", "b", "c")
-	wait(t, "the leader is granted it", func() bool {
+	testutil.Await(t, "the leader is granted it", func() bool {
 		return c.nodes["a"].Claim(context.Background(), []election.Firing{{Job: "boot"}})[0].Outcome == election.Granted
 	})
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Whatever the two ways and the peer take, the true difference of the clocks is within
@@ -88,7 +89,7 @@ func TestClockSkew(t *testing.T) {
 	behind.Store(-int64(700 * time.Millisecond))
 	a, b := c.node("a", often), c.node("b", often, shifted(&ahead))
 	c.node("c", often, shifted(&behind))
-	var out lockedBuffer
+	var out testutil.Buffer
 	a.logger = hclog.New(&hclog.LoggerOptions{Output: &out, Level: hclog.Info})
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
@@ -100,7 +101,7 @@ func TestClockSkew(t *testing.T) {
 		{"a", "c", -700 * time.Millisecond}, {"c", "a", 700 * time.Millisecond},
 		{"b", "c", -5700 * time.Millisecond}, {"c", "b", 5700 * time.Millisecond},
 	} {
-		wait(t, test.at+" knows the clock of "+test.of, func() bool { return near(c.nodes[test.at].row(test.of), test.ahead) })
+		testutil.Await(t, test.at+" knows the clock of "+test.of, func() bool { return near(c.nodes[test.at].row(test.of), test.ahead) })
 		p := c.nodes[test.at].row(test.of)
 		if far := test.of == "b" || test.at == "b"; p.Skew.Excessive != far {
 			t.Errorf("%s finds %s too far off: %v", test.at, test.of, p.Skew.Excessive)
@@ -109,11 +110,11 @@ func TestClockSkew(t *testing.T) {
 	rounds := func(n int) { // of measurements
 		for range n {
 			before := a.View().State().Rounds
-			wait(t, "another round", func() bool { return a.View().State().Rounds > before })
+			testutil.Await(t, "another round", func() bool { return a.View().State().Rounds > before })
 		}
 	}
 	const warning, recovery = "Leader jobs need clocks within 2s of each other", "within the limit again"
-	wait(t, "the warning", func() bool { return out.has("[WARN]", warning, "peer=b:8443") })
+	testutil.Await(t, "the warning", func() bool { return logged(&out, "[WARN]", warning, "peer=b:8443") })
 	rounds(5)
 
 	// Clocks do not affect the election, so a node with a wrong clock remains a member.
@@ -121,18 +122,18 @@ func TestClockSkew(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 	ahead.Store(int64(1900 * time.Millisecond))
-	wait(t, "the new difference", func() bool { return near(a.row("b"), 1900*time.Millisecond) })
+	testutil.Await(t, "the new difference", func() bool { return near(a.row("b"), 1900*time.Millisecond) })
 	if !a.row("b").Skew.Excessive {
 		t.Error("the warning is taken back at once")
 	}
 	ahead.Store(-int64(time.Second))
-	wait(t, "the recovery", func() bool { return out.has("[INFO]", recovery, "peer=b:8443") })
+	testutil.Await(t, "the recovery", func() bool { return logged(&out, "[INFO]", recovery, "peer=b:8443") })
 	if a.row("b").Skew.Excessive {
 		t.Error("still too far off")
 	}
 	rounds(5)
 	for text, n := range map[string]int{warning: 1, recovery: 1} {
-		if got := out.count(text); got != n {
+		if got := out.Count(text); got != n {
 			t.Errorf("%q is logged %d times", text, got)
 		}
 	}
@@ -203,10 +204,10 @@ func TestClocksOfOddPeers(t *testing.T) {
 			c.startAll("a", "b")
 			c.settled(3, "a", "a", "b")
 			a := c.nodes["a"]
-			wait(t, "a knows the clock of b", func() bool { return near(a.row("b"), 0) })
+			testutil.Await(t, "a knows the clock of b", func() bool { return near(a.row("b"), 0) })
 			switch {
 			case test.measured:
-				wait(t, "a shows what c says", func() bool { s := a.row("c").Skew; return s != nil && s.Excessive })
+				testutil.Await(t, "a shows what c says", func() bool { s := a.row("c").Skew; return s != nil && s.Excessive })
 				return
 			case test.clock != nil:
 				<-asked

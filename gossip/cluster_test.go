@@ -29,21 +29,6 @@ func TestMain(m *testing.M) {
 // patience is how long a test waits for anything.
 const patience = 30 * time.Second
 
-// wait blocks until cond holds.
-func wait(t testing.TB, what string, cond func() bool) {
-	t.Helper()
-	start := time.Now()
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for !cond() {
-		if time.Since(start) > patience {
-			t.Fatalf("waited %v in vain: %s", patience, what)
-		}
-		<-tick.C
-		tick.Reset(time.Millisecond + time.Since(start)/100) // long waits need less precision
-	}
-}
-
 // wires is the network of a test: names instead of addresses, and every way from one
 // node to another can be cut. Underneath are real sockets on loopback.
 type wires struct {
@@ -458,14 +443,14 @@ func (n *testNode) row(host string) election.Peer {
 // sees waits until a peer's row has a status.
 func (n *testNode) sees(host string, status election.Status) (p election.Peer) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, fmt.Sprintf("%s sees %s as %s", n.host, host, status), func() bool { p = n.row(host); return p.Status == status })
+	testutil.Await(n.cluster.t, fmt.Sprintf("%s sees %s as %s", n.host, host, status), func() bool { p = n.row(host); return p.Status == status })
 	return p
 }
 
 // awaitFirstRound waits for the only scheduled round of a node with a long interval.
 func (n *testNode) awaitFirstRound() {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, "the first round of "+n.host, func() bool { return n.View().State().Rounds == 1 })
+	testutil.Await(n.cluster.t, "the first round of "+n.host, func() bool { return n.View().State().Rounds == 1 })
 }
 
 // settled waits until the given nodes agree on the number of agreeing members (itself
@@ -474,7 +459,7 @@ func (c *testCluster) settled(agreeing int, leader string, hosts ...string) {
 	c.t.Helper()
 	for _, h := range hosts {
 		n := c.nodes[h]
-		wait(c.t, fmt.Sprintf("%s agrees with %d nodes and sees %q lead", h, agreeing, leader), func() bool {
+		testutil.Await(c.t, fmt.Sprintf("%s agrees with %d nodes and sees %q lead", h, agreeing, leader), func() bool {
 			v := n.View()
 			return 1+len(v.MutualAgreeing()) == agreeing && v.Leader() == leader
 		})

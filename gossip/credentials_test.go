@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // shown returns the serial number of the certificate on a session that this node
@@ -51,7 +52,7 @@ func TestRotateLeaf(t *testing.T) {
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
 	b := c.nodes["b"]
-	wait(t, "a and b are connected", func() bool { return c.nodes["a"].shown("b") != "" })
+	testutil.Await(t, "a and b are connected", func() bool { return c.nodes["a"].shown("b") != "" })
 	old := c.nodes["a"].shown("b")
 
 	for _, n := range c.nodes {
@@ -65,7 +66,7 @@ func TestRotateLeaf(t *testing.T) {
 			return !s.outgoing && s.instance == b.InstanceID() && s.chain[0].SerialNumber.String() != old
 		})
 	}
-	wait(t, "a sees b's new certificate", func() bool { return len(inbound()) == 1 })
+	testutil.Await(t, "a sees b's new certificate", func() bool { return len(inbound()) == 1 })
 }
 
 // usable is for how long a certificate is good that expires within a test. Until then the
@@ -84,7 +85,7 @@ func TestRenewBeforeExpiry(t *testing.T) {
 	stop := a.watchAgreement(2)
 	c.issueNames("b", "b")
 	expires := time.Now().Add(usable + time.Second)
-	wait(t, "the former certificate has expired", func() bool { return time.Now().After(expires) })
+	testutil.Await(t, "the former certificate has expired", func() bool { return time.Now().After(expires) })
 	stop()
 	c.settled(2, "a", "a", "b")
 }
@@ -101,7 +102,7 @@ func TestExpiryEndsSession(t *testing.T) {
 	if p := a.sees("b", election.StatusUntrusted); !strings.Contains(p.LastError, "expired at") {
 		t.Errorf("%+v", p)
 	}
-	wait(t, "b is told that its certificate is not let in", func() bool {
+	testutil.Await(t, "b is told that its certificate is not let in", func() bool {
 		p := b.row("a")
 		return p.Status == election.StatusUntrusted && strings.Contains(p.LastError, "refused this node's certificate")
 	})
@@ -154,7 +155,7 @@ func TestRotateCA(t *testing.T) {
 	for _, h := range hosts {
 		for _, other := range hosts {
 			if other != h {
-				wait(t, h+" sees the new certificate of "+other, func() bool {
+				testutil.Await(t, h+" sees the new certificate of "+other, func() bool {
 					for _, s := range c.nodes[h].registry.list(func(s *session) bool { return !s.outgoing }) {
 						if s.chain[0].SerialNumber.String() == issued[other] {
 							return true
@@ -171,7 +172,7 @@ func TestRotateCA(t *testing.T) {
 	for _, h := range hosts {
 		for _, other := range hosts {
 			if other != h {
-				wait(t, h+" has a session under the new CA with "+other, func() bool { return c.nodes[h].shown(other) == issued[other] })
+				testutil.Await(t, h+" has a session under the new CA with "+other, func() bool { return c.nodes[h].shown(other) == issued[other] })
 			}
 		}
 	}

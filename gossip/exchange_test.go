@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Changes turn any state into the next, as if that had been fetched.
@@ -88,13 +89,13 @@ func TestNews(t *testing.T) {
 	a.config.Metrics = sink
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
-	wait(t, "rounds with nothing new", func() bool { return sink.count("spared") > 5 })
-	wait(t, "b has told of everybody", func() bool { p := a.row("b"); return len(p.MutualAgreeing) == 2 && len(p.QuorateVouched) == 2 })
+	testutil.Await(t, "rounds with nothing new", func() bool { return sink.count("spared") > 5 })
+	testutil.Await(t, "b has told of everybody", func() bool { p := a.row("b"); return len(p.MutualAgreeing) == 2 && len(p.QuorateVouched) == 2 })
 	version := c.nodes["b"].table.reportNow().Version
 	seen, spared := a.row("b").LastSeen, sink.count("spared")
 	running.Store(true)
-	wait(t, "what runs on b, by news", func() bool { return a.Fleet()[1].Jobs["on-b"].Running })
-	wait(t, "more news", func() bool { return sink.count("spared") > spared })
+	testutil.Await(t, "what runs on b, by news", func() bool { return a.Fleet()[1].Jobs["on-b"].Running })
+	testutil.Await(t, "more news", func() bool { return sink.count("spared") > spared })
 	if p := a.row("b"); !p.LastSeen.After(seen) || p.Status != election.StatusAgreed || len(p.MutualAgreeing) != 2 {
 		t.Errorf("%+v", p)
 	}
@@ -106,7 +107,7 @@ func TestNews(t *testing.T) {
 	c.nodes["b"].SetJobSet("v1:other")
 	a.sees("b", election.StatusDrifted)
 	spared = sink.count("spared")
-	wait(t, "news of a drifted peer", func() bool { return sink.count("spared") > spared+5 })
+	testutil.Await(t, "news of a drifted peer", func() bool { return sink.count("spared") > spared+5 })
 	if p := a.row("b"); p.Status != election.StatusDrifted || p.JobSetID != "v1:other" {
 		t.Errorf("%+v", p)
 	}

@@ -23,6 +23,7 @@ import (
 
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // rogueCluster prepares a, b and c. A rogue can take the place of c.
@@ -46,7 +47,7 @@ func TestImpersonation(t *testing.T) {
 		p.LastSeen, p.Skew = time.Time{}, nil // an honest exchange or clock measurement may come in between
 		return p
 	}
-	wait(t, "b has told a of everybody", func() bool {
+	testutil.Await(t, "b has told a of everybody", func() bool {
 		p := told()
 		return len(p.MutualAgreeing) == 2 && len(p.QuorateVouched) == 2
 	})
@@ -123,7 +124,7 @@ func TestStolenInstance(t *testing.T) {
 	thief.kill()
 	thief.config.InstanceID, thief.config.NodeName = a.InstanceID(), "a"
 	thief.start()
-	wait(t, "the thief is seen through", func() bool {
+	testutil.Await(t, "the thief is seen through", func() bool {
 		p := a.row("c")
 		return p.Status == election.StatusUntrusted && strings.Contains(p.LastError, "claims this node's instance ID")
 	})
@@ -175,7 +176,7 @@ func TestHostileAnswers(t *testing.T) {
 			}
 			c.settled(agreeing, "a", "a", "b")
 			a := c.nodes["a"]
-			wait(t, "the row shows it", func() bool {
+			testutil.Await(t, "the row shows it", func() bool {
 				p := a.row("c")
 				return p.Status == test.status && strings.Contains(p.LastError, test.want)
 			})
@@ -280,7 +281,7 @@ func TestHostileInput(t *testing.T) {
 		s := r2.stream(kindPackets, nil)
 		_, _ = s.Write([]byte{0xff, 0xff}) // fails if the session ends before it returns
 		closed(t, s)
-		wait(t, "a packet too long ends the session", r2.mux.IsClosed)
+		testutil.Await(t, "a packet too long ends the session", r2.mux.IsClosed)
 	})
 	t.Run("pings", func(t *testing.T) {
 		r := dialRogue(t, c, a, "c", c.nodes["c"].InstanceID())
@@ -290,7 +291,7 @@ func TestHostileInput(t *testing.T) {
 		}
 		// Beside yamux, which would wait for the answers.
 		_, _ = r.conn.Write(flood)
-		wait(t, "a flood of pings ends the session", r.mux.IsClosed)
+		testutil.Await(t, "a flood of pings ends the session", r.mux.IsClosed)
 	})
 	t.Run("streams without number", func(t *testing.T) {
 		r := dialRogue(t, c, a, "c", c.nodes["c"].InstanceID())
@@ -305,7 +306,7 @@ func TestHostileInput(t *testing.T) {
 				refused++
 			}
 		}
-		wait(t, "streams are bounded", func() bool {
+		testutil.Await(t, "streams are bounded", func() bool {
 			open := 0
 			for _, s := range a.registry.list(func(s *session) bool { return !s.outgoing }) {
 				open = max(open, len(s.slots))
@@ -341,7 +342,7 @@ func TestSessionFlood(t *testing.T) {
 			t.Fatal(r.err)
 		}
 	}
-	wait(t, "the number of inbound sessions is bounded", func() bool {
+	testutil.Await(t, "the number of inbound sessions is bounded", func() bool {
 		n := len(a.registry.list(func(s *session) bool { return !s.outgoing }))
 		return n <= maxInboundOther+2*maxInboundEach+1
 	})
@@ -426,7 +427,7 @@ func TestDeafPeers(t *testing.T) {
 		t.Errorf("b is %s, %q leads", p.Status, a.View().Leader())
 	}
 	a.sees("c", election.StatusUnreachable)
-	wait(t, "the sessions of those who do not answer are over", func() bool {
+	testutil.Await(t, "the sessions of those who do not answer are over", func() bool {
 		return len(a.registry.list(func(s *session) bool { return s.instance != c.nodes["b"].InstanceID() })) == 0
 	})
 	c.settled(2, "a", "a", "b")
@@ -500,7 +501,7 @@ func TestFlood(t *testing.T) {
 	for _, conn := range conns {
 		conn.Close()
 	}
-	wait(t, "only the connections of a and b are left", func() bool {
+	testutil.Await(t, "only the connections of a and b are left", func() bool {
 		// The session of the last rogue may not have started yet.
 		for _, s := range a.registry.list(func(s *session) bool { return s.instance != c.nodes["b"].InstanceID() }) {
 			s.close(errTooManySessions)
@@ -620,7 +621,7 @@ func TestHTTPSlotsAreReleased(t *testing.T) {
 	c := newTestCluster(t)
 	a := c.node("a").start()
 	for range maxHTTP + 1 {
-		wait(t, "a response", func() bool {
+		testutil.Await(t, "a response", func() bool {
 			conn := dialTLS(t, c, a, "b", protoHTTP)
 			_, err := io.WriteString(conn, "GET /peer HTTP/1.0\r\n\r\n")
 			return err == nil && strings.HasPrefix(string(closed(t, conn)), "HTTP/1.0 200")

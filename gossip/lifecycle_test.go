@@ -1,7 +1,6 @@
 package gossip
 
 import (
-	"bytes"
 	"context"
 	"net"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // A listener that can't be bound, or certificates that can't be read, are errors after
@@ -87,34 +87,8 @@ func TestStopAnyTime(t *testing.T) {
 	}
 }
 
-// lockedBuffer is a log that can be read while it is written.
-type lockedBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (l *lockedBuffer) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.Write(p)
-}
-
-func (l *lockedBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.String()
-}
-
-func (l *lockedBuffer) count(text string) int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return strings.Count(l.b.String(), text)
-}
-
-func (l *lockedBuffer) has(words ...string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for line := range strings.Lines(l.b.String()) {
+func logged(l *testutil.Buffer, words ...string) bool {
+	for line := range strings.Lines(l.String()) {
 		all := true
 		for _, w := range words {
 			all = all && strings.Contains(line, w)
@@ -129,7 +103,7 @@ func (l *lockedBuffer) has(words ...string) bool {
 // Events that matter to an operator are logged at the right level.
 func TestLog(t *testing.T) {
 	c := newTestCluster(t)
-	var out lockedBuffer
+	var out testutil.Buffer
 	logger := hclog.New(&hclog.LoggerOptions{Output: &out, Level: hclog.Info})
 	a, b := c.node("a", often), c.node("b", often)
 	c.node("c", often)
@@ -137,7 +111,7 @@ func TestLog(t *testing.T) {
 	a.logger = logger
 	line := func(words ...string) {
 		t.Helper()
-		wait(t, "a log line with "+strings.Join(words, ", "), func() bool { return out.has(words...) })
+		testutil.Await(t, "a log line with "+strings.Join(words, ", "), func() bool { return logged(&out, words...) })
 	}
 	c.startAll()
 	line("[WARN]", "even number of nodes")
@@ -165,7 +139,7 @@ func TestLog(t *testing.T) {
 	line("[ERROR]", "conflict", "uses the node name a")
 	b.kill()
 	line("[INFO]", "conflict resolved")
-	if out.has("memberlist:") || out.has("yamux:") {
+	if logged(&out, "memberlist:") || logged(&out, "yamux:") {
 		t.Error("the libraries speak at info level")
 	}
 }
@@ -173,13 +147,13 @@ func TestLog(t *testing.T) {
 // A node that lists itself may turn out to be one of two.
 func TestLogDegenerate(t *testing.T) {
 	c := newTestCluster(t)
-	var out lockedBuffer
+	var out testutil.Buffer
 	a := c.node("a", often)
 	c.node("b", often)
 	a.config.Peers = []string{"a" + testPort, "b" + testPort}
 	a.logger = hclog.New(&hclog.LoggerOptions{Output: &out})
 	c.startAll()
-	wait(t, "the warning about two nodes", func() bool { return out.has("[WARN]", "the cluster has two nodes") })
+	testutil.Await(t, "the warning about two nodes", func() bool { return logged(&out, "[WARN]", "the cluster has two nodes") })
 }
 
 // The fleet view lists each node once, and keeps and ages the summaries of a dead peer.
@@ -201,7 +175,7 @@ func TestFleet(t *testing.T) {
 	a.config.Peers = []string{"a" + testPort, "b" + testPort, "c" + testPort, "nowhere" + testPort}
 	c.startAll()
 	node := func(i int) FleetNode { return a.Fleet()[i] }
-	wait(t, "the fleet is known", func() bool { f := a.Fleet(); return len(f) == 4 && f[1].Jobs != nil && f[2].Jobs != nil })
+	testutil.Await(t, "the fleet is known", func() bool { f := a.Fleet(); return len(f) == 4 && f[1].Jobs != nil && f[2].Jobs != nil })
 	if n := node(0); n.NodeName != "a" || !n.Self || n.Host != "" || n.Status != election.StatusSelf || !n.Jobs["on-a"].Running || *n.Jobs["on-a"].ScheduledIn != in {
 		t.Errorf("this node: %+v", n)
 	}
@@ -214,7 +188,7 @@ func TestFleet(t *testing.T) {
 	c.nodes["b"].kill()
 	a.sees("b", election.StatusUnreachable)
 	before := node(1)
-	wait(t, "the countdown of a dead peer ages", func() bool {
+	testutil.Await(t, "the countdown of a dead peer ages", func() bool {
 		n := node(1)
 		return n.Status == election.StatusUnreachable && n.AsOf.Equal(before.AsOf) && *n.Jobs["on-b"].ScheduledIn < *before.Jobs["on-b"].ScheduledIn
 	})
@@ -241,5 +215,5 @@ func TestSlowSummaries(t *testing.T) {
 	c.nodes["b"].SetJobSet("v1:other")
 	c.nodes["a"].sees("b", election.StatusDrifted)
 	close(release)
-	wait(t, "the summaries arrive", func() bool { return c.nodes["a"].Fleet()[1].Jobs["job"].Enabled })
+	testutil.Await(t, "the summaries arrive", func() bool { return c.nodes["a"].Fleet()[1].Jobs["job"].Enabled })
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Three nodes started at the same moment agree; when the leader dies, the next takes
@@ -31,7 +32,7 @@ func TestThreeNodes(t *testing.T) {
 
 	firing := []election.Firing{{Job: "job"}}
 	b, other := c.nodes["b"], c.nodes["c"]
-	wait(t, "b is granted the one-shot", func() bool {
+	testutil.Await(t, "b is granted the one-shot", func() bool {
 		return b.Claim(context.Background(), firing)[0].Outcome == election.Granted
 	})
 	if v := other.Claim(context.Background(), firing)[0]; v.Outcome == election.Granted {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-metrics"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // ever is one interval of a sink that does not end within a test, as one of an hour does
@@ -36,9 +37,9 @@ func TestMetrics(t *testing.T) {
 		read(func(m *metrics.IntervalMetrics) { n = m.Gauges["yacron2.gossip.sessions;direction="+direction].Value })
 		return n
 	}
-	wait(t, "a session to each peer and from each", func() bool { return sessions("outgoing") == 2 && sessions("inbound") == 2 })
+	testutil.Await(t, "a session to each peer and from each", func() bool { return sessions("outgoing") == 2 && sessions("inbound") == 2 })
 	rounds := a.View().State().Rounds
-	wait(t, "more rounds", func() bool { return a.View().State().Rounds > rounds+2 })
+	testutil.Await(t, "more rounds", func() bool { return a.View().State().Rounds > rounds+2 })
 	stored(t, a, "job")
 	read(func(m *metrics.IntervalMetrics) {
 		for _, name := range []string{"session.dialled", "session.opened", "session.accepted", "exchange.done"} {
@@ -55,7 +56,7 @@ func TestMetrics(t *testing.T) {
 	})
 
 	c.nodes["b"].kill()
-	wait(t, "the sessions with b are gone", func() bool { return sessions("outgoing") == 1 && sessions("inbound") == 1 })
+	testutil.Await(t, "the sessions with b are gone", func() bool { return sessions("outgoing") == 1 && sessions("inbound") == 1 })
 	if err := a.Stop(context.Background()); err != nil {
 		t.Fatal(err)
 	}

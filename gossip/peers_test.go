@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestSetPeersKeepsTheSessionsThatStay(t *testing.T) {
@@ -39,8 +41,8 @@ func TestSetPeersKeepsTheSessionsThatStay(t *testing.T) {
 			t.Errorf("peers %+v, reachable %v", v.Peers(), a.Reachable())
 		}
 		c.settled(3, "a", three...)
-		wait(t, "the session with d ends", dropped.over)
-		wait(t, "the rounds go on", func() bool { return a.View().State().Rounds > rounds+1 })
+		testutil.Await(t, "the session with d ends", dropped.over)
+		testutil.Await(t, "the rounds go on", func() bool { return a.View().State().Rounds > rounds+1 })
 	}
 	if kept.over() {
 		t.Error("the session with b has ended")

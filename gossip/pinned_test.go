@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // keyList is a Roster without a protocol: the names by public key.
@@ -60,7 +61,7 @@ func TestPinnedKeyIsForOneName(t *testing.T) {
 		spoil(nodes[1], nodes[2])
 		cluster.startAll()
 		cluster.settled(2, "a", "a", "c")
-		wait(t, "b is untrusted: "+want, func() bool {
+		testutil.Await(t, "b is untrusted: "+want, func() bool {
 			p := nodes[0].row("b")
 			return p.Status == election.StatusUntrusted && strings.Contains(p.LastError, want)
 		})
@@ -109,5 +110,5 @@ func TestPinnedNewNodesWaitForTheStore(t *testing.T) {
 	}
 	nodes[2].start()
 	cluster.settled(3, "a", "a", "b", "c")
-	wait(t, "it can write", func() bool { return write() == nil })
+	testutil.Await(t, "it can write", func() bool { return write() == nil })
 }

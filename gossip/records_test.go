@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // As soon as Met is called, the two processes can ask each other.
@@ -48,7 +49,7 @@ func TestAsk(t *testing.T) {
 	}
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
-	wait(t, "each node has asked both others", func() bool { return greeted.Load() >= 6 })
+	testutil.Await(t, "each node has asked both others", func() bool { return greeted.Load() >= 6 })
 	a, b := c.nodes["a"], c.nodes["b"]
 	members := a.Reachable()
 	if len(members) != 2 || members[0] != (Member{b.InstanceID(), "b"}) || members[1].NodeName != "c" {
@@ -82,7 +83,7 @@ func TestAsk(t *testing.T) {
 		t.Errorf("nobody: %v", err)
 	}
 	c.nodes["c"].kill()
-	wait(t, "c is no longer reachable", func() bool { return len(a.Reachable()) == 1 })
+	testutil.Await(t, "c is no longer reachable", func() bool { return len(a.Reachable()) == 1 })
 }
 
 // Peers that do not serve such requests say so, whatever their version; those that cannot
@@ -124,7 +125,7 @@ func TestAskRefused(t *testing.T) {
 	b.kill()
 	c.wires.set("b", "a", cutRefuse)
 	b.start()
-	wait(t, "a reaches the new b", func() bool { return a.row("b").InstanceID == b.InstanceID() })
+	testutil.Await(t, "a reaches the new b", func() bool { return a.row("b").InstanceID == b.InstanceID() })
 	if _, err := a.Ask(context.Background(), b.InstanceID(), nil); !errors.Is(err, ErrUnreachable) {
 		t.Errorf("a one-way connection: %v", err)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Interval and drift limit change in a running node: its sessions stay, and so does
@@ -29,7 +30,7 @@ func TestRetune(t *testing.T) {
 	if err := a.Retune(10*time.Millisecond, 1000); err != nil {
 		t.Fatal(err)
 	}
-	wait(t, "many rounds", func() bool { return a.row("b").MismatchStreak >= 5 })
+	testutil.Await(t, "many rounds", func() bool { return a.row("b").MismatchStreak >= 5 })
 	if p := a.row("b"); p.Status != election.StatusSyncing {
 		t.Errorf("drifted below the limit: %+v", p)
 	}
@@ -63,8 +64,8 @@ func TestSetTags(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 	b.SetTags([]string{"db", "ssd"})
-	wait(t, "the new tags", func() bool { return slices.Equal(a.row("b").Tags, []string{"db", "ssd"}) })
-	wait(t, "the new tags, from another node", func() bool {
+	testutil.Await(t, "the new tags", func() bool { return slices.Equal(a.row("b").Tags, []string{"db", "ssd"}) })
+	testutil.Await(t, "the new tags, from another node", func() bool {
 		return slices.ContainsFunc(a.row("c").Members, func(m election.Member) bool {
 			return m.NodeName == "b" && slices.Equal(m.Tags, []string{"db", "ssd"})
 		})

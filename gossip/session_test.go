@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // quietSession starts a session that keeps its streams open and reads from them.
@@ -84,7 +85,7 @@ func TestSessionEndsWithoutReaders(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			wait(t, "the streams and the packets are read", func() bool { return inbound.openStreams() == 6 })
+			testutil.Await(t, "the streams and the packets are read", func() bool { return inbound.openStreams() == 6 })
 			end(outgoing, inbound)
 			inbound.wait()
 			outgoing.close(errStopped)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // logKeeper keeps a setting that only grows, so that its length is its version.
@@ -71,21 +72,21 @@ func TestSettings(t *testing.T) {
 	all := func(words int) {
 		t.Helper()
 		for i, k := range keepers {
-			wait(t, fmt.Sprintf("node %d has %d words", i, words), func() bool { return strings.Count(k.value(), "<") == words })
+			testutil.Await(t, fmt.Sprintf("node %d has %d words", i, words), func() bool { return strings.Count(k.value(), "<") == words })
 		}
 	}
 	all(1)
 
 	var writers sync.WaitGroup
 	for i, k := range keepers {
-		writers.Go(func() { wait(t, "a word is added", func() bool { return k.add(fmt.Sprintf("<%d>", i)) }) })
+		writers.Go(func() { testutil.Await(t, "a word is added", func() bool { return k.add(fmt.Sprintf("<%d>", i)) }) })
 	}
 	writers.Wait()
 	all(4)
 	outside, late := store.NewSettings(), &logKeeper{t: t}
 	t.Cleanup(outside.Close)
 	outside.Keep("log", late)
-	wait(t, "a node without the store takes the value", func() bool {
+	testutil.Await(t, "a node without the store takes the value", func() bool {
 		return outside.Take(t.Context(), first.Values()) == nil && late.value() == keepers[0].value()
 	})
 	for i, n := range nodes {

@@ -21,6 +21,7 @@ import (
 	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/store/storetest"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // storeNode is a node with a data directory, and a stand-in for its scheduler.
@@ -140,7 +141,7 @@ func (n *storeNode) list() (list register.Members) {
 func agree(names string, nodes ...*storeNode) {
 	for _, n := range nodes {
 		n.cluster.t.Helper()
-		wait(n.cluster.t, n.host+" has the members "+names, func() bool {
+		testutil.Await(n.cluster.t, n.host+" has the members "+names, func() bool {
 			list := n.list()
 			return list.Version > 0 && sameSet(list.Nodes, strings.Fields(names))
 		})
@@ -162,7 +163,7 @@ func (n *storeNode) try(value string) (read store.Read, err error) {
 func (n *storeNode) swap(old, value string) (fence core.Time) {
 	t := n.cluster.t
 	t.Helper()
-	wait(t, n.host+" writes "+value, func() bool {
+	testutil.Await(t, n.host+" writes "+value, func() bool {
 		read, err := n.try(value)
 		fence = max(fence, read.Fence)
 		if got := string(read.Value); err == nil && got != old && got != value {
@@ -193,7 +194,7 @@ func (n *storeNode) has(value string) (ok bool) {
 
 func (n *storeNode) holds(value string) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, n.host+" holds "+value, func() bool { return n.has(value) })
+	testutil.Await(n.cluster.t, n.host+" holds "+value, func() bool { return n.has(value) })
 }
 
 // spread writes a value again until all nodes have it. A write needs only a majority, and no refill replaces an
@@ -201,7 +202,7 @@ func (n *storeNode) holds(value string) {
 func (n *storeNode) spread(value string, nodes []*storeNode) {
 	n.cluster.t.Helper()
 	for _, other := range nodes {
-		wait(n.cluster.t, other.host+" holds "+value, func() bool {
+		testutil.Await(n.cluster.t, other.host+" holds "+value, func() bool {
 			if !other.has(value) {
 				_, _ = n.try(value)
 			}
@@ -212,7 +213,7 @@ func (n *storeNode) spread(value string, nodes []*storeNode) {
 
 func (n *storeNode) awaitReachable(want bool) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, fmt.Sprintf("%s says reachable: %v", n.host, want), func() bool { _, ok := n.Heard(); return ok == want })
+	testutil.Await(n.cluster.t, fmt.Sprintf("%s says reachable: %v", n.host, want), func() bool { _, ok := n.Heard(); return ok == want })
 }
 
 func (n *storeNode) refuses() {
@@ -227,7 +228,7 @@ func (n *storeNode) refuses() {
 func connected(nodes ...*storeNode) {
 	for _, n := range nodes {
 		for _, other := range nodes {
-			wait(n.cluster.t, n.host+" reaches "+other.host, func() (ok bool) {
+			testutil.Await(n.cluster.t, n.host+" reaches "+other.host, func() (ok bool) {
 				n.inside(func(r *Replica) { ok = r.reaches(other.config.NodeName) })
 				return ok
 			})
@@ -286,7 +287,7 @@ func TestNewClusterIsFencedAndARestartIsNot(t *testing.T) {
 	}
 	for _, n := range nodes {
 		// A crash must find the age on disk.
-		wait(t, "the age is stored", func() bool {
+		testutil.Await(t, "the age is stored", func() bool {
 			data, _ := os.ReadFile(filepath.Join(n.dir, states.Name))
 			c, _ := states.Parse(data)
 			return c.Age >= margin && len(c.Names) == 2
@@ -514,7 +515,7 @@ func TestNodeWithAFailedDiskProposesButDoesNotAnswer(t *testing.T) {
 		t.Fatal(err)
 	}
 	failed := func() bool { return strings.Contains(strings.Join(a.Troubles(), ""), "cannot store the states") }
-	wait(t, "the disk fails", func() bool {
+	testutil.Await(t, "the disk fails", func() bool {
 		a.Update(t.Context(), []string{"large"}, func(string, store.Read) ([]byte, error) { return make([]byte, 1<<20), nil })
 		return failed()
 	})
@@ -522,12 +523,12 @@ func TestNodeWithAFailedDiskProposesButDoesNotAnswer(t *testing.T) {
 	c.crash()
 	b.refuses()
 	outage := func() bool { return b.StoreOutage(0) != nil }
-	wait(t, "the election's majority is not mistaken for the store's", outage)
+	testutil.Await(t, "the election's majority is not mistaken for the store's", outage)
 	if err := os.RemoveAll(obstacle); err != nil {
 		t.Fatal(err)
 	}
 	b.exact("2", "3")
-	wait(t, "the outage ends", func() bool { return !outage() })
+	testutil.Await(t, "the outage ends", func() bool { return !outage() })
 	if failed() {
 		t.Error("the trouble stays")
 	}
@@ -609,7 +610,7 @@ func TestStoreBecomesIdle(t *testing.T) {
 	_, a, b, c := written(t)
 	idle := func(nodes ...*storeNode) {
 		t.Helper()
-		wait(t, "no beat is due soon", func() bool {
+		testutil.Await(t, "no beat is due soon", func() bool {
 			return !slices.ContainsFunc(nodes, func(n *storeNode) (busy bool) {
 				n.inside(func(r *Replica) { busy = !r.idle() })
 				return busy
@@ -621,6 +622,6 @@ func TestStoreBecomesIdle(t *testing.T) {
 	a.exact("1", "2")
 	idle(a, b)
 	c.boot("a", "b", "c")
-	wait(t, "c has fetched what it missed", func() bool { value, _ := c.copies.Load("k"); return value == "2" })
+	testutil.Await(t, "c has fetched what it missed", func() bool { value, _ := c.copies.Load("k"); return value == "2" })
 	idle(a, b, c)
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // A peer whose certificate fails a check is untrusted on the side that checks, with a
@@ -52,7 +53,7 @@ func TestUntrusted(t *testing.T) {
 			c.settled(2, "a", "a", "c")
 			for _, n := range []*testNode{a, third} {
 				p := n.sees("b", election.StatusUntrusted)
-				wait(t, "the reason is shown", func() bool { p = n.row("b"); return strings.Contains(p.LastError, test.want) })
+				testutil.Await(t, "the reason is shown", func() bool { p = n.row("b"); return strings.Contains(p.LastError, test.want) })
 				if p.NodeName != "" || p.JobSetID != "" || !p.LastSeen.IsZero() || p.InstanceID != "" {
 					t.Errorf("something of an untrusted peer counts: %+v", p)
 				}
@@ -66,7 +67,7 @@ func TestUntrusted(t *testing.T) {
 				return
 			}
 			b.sees("a", election.StatusUntrusted)
-			wait(t, "the refusal is shown", func() bool { return strings.Contains(b.row("a").LastError, test.refused) })
+			testutil.Await(t, "the refusal is shown", func() bool { return strings.Contains(b.row("a").LastError, test.refused) })
 		})
 	}
 }
@@ -86,7 +87,7 @@ func TestAddressAsName(t *testing.T) {
 			a.config.Peers = []string{b.address}
 			c.wires.addrs[b.address] = b.address
 			c.startAll()
-			wait(t, "a agrees with the peer at an address", func() bool {
+			testutil.Await(t, "a agrees with the peer at an address", func() bool {
 				return a.View().Peers()[0].Status == election.StatusAgreed
 			})
 		})

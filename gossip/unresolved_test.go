@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // apart breaks what two nodes have with each other, until together is called.
@@ -89,7 +90,7 @@ func TestAnotherNodeAtThePeersAddress(t *testing.T) {
 		}
 	}
 	a, b := c.nodes["a"], c.nodes["b"]
-	var heard lockedBuffer
+	var heard testutil.Buffer
 	a.logger = hclog.New(&hclog.LoggerOptions{Output: &heard, Level: hclog.Debug})
 	c.startAll()
 	c.settled(3, "a", "a", "b", "c")
@@ -109,8 +110,8 @@ func TestAnotherNodeAtThePeersAddress(t *testing.T) {
 	moved := c.nodes["c"]
 	moved.address = b.address
 	moved.start()
-	wait(t, "a finds another node at the address of b", func() bool { return strings.Contains(heard.String(), "also matches peer c"+testPort) })
-	wait(t, "a records the failure", func() bool { return strings.Contains(a.row("b").LastError, "no such host") })
+	testutil.Await(t, "a finds another node at the address of b", func() bool { return strings.Contains(heard.String(), "also matches peer c"+testPort) })
+	testutil.Await(t, "a records the failure", func() bool { return strings.Contains(a.row("b").LastError, "no such host") })
 	if p := a.row("b"); p.Status != election.StatusUnreachable {
 		t.Errorf("%+v", p)
 	}

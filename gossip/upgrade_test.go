@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // futureHello is what a later version may say.
@@ -60,7 +61,7 @@ func TestNewerPeer(t *testing.T) {
 		}
 		return got
 	}
-	wait(t, "a vote for the newer node", func() bool {
+	testutil.Await(t, "a vote for the newer node", func() bool {
 		got := ask(`{"type":"reboot","trace":"00-11","deadline":12,"ballot":{"size":3,"job_set_id":"v1:same","epoch":7,"jobs":["other"]}}`)
 		return len(got.Votes) == 1 && got.Votes[0].Granted
 	})
@@ -85,7 +86,7 @@ func TestTooNewPeer(t *testing.T) {
 	c.startAll("a", "b")
 	c.settled(2, "a", "a", "b")
 	a := c.nodes["a"]
-	wait(t, "the row says why", func() bool {
+	testutil.Await(t, "the row says why", func() bool {
 		p := a.row("c")
 		return p.Status == election.StatusUnreachable && strings.Contains(p.LastError, "no common protocol version: this node supports 1 to 1, the peer 2 to 7")
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // stubStore is a store whose Watch, Acquire, Reload and free space can be overridden.
@@ -54,9 +55,9 @@ func (o *stubStore) Acquire(ctx context.Context, seen Record) (Hold, error) {
 }
 
 // manage starts a process on the store.
-func manage(t *testing.T, store *stubStore) (*Manager, *logBuffer) {
+func manage(t *testing.T, store *stubStore) (*Manager, *testutil.Buffer) {
 	t.Helper()
-	start, log := time.Now(), &logBuffer{}
+	start, log := time.Now(), &testutil.Buffer{}
 	m, err := New(Config{Backend: "memory", Identity: store.who, JobSet: JobSet{ID: "v1:a"}, Timing: simTiming(), Store: store,
 		Clock:  func() time.Duration { return time.Since(start) },
 		Logger: hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Debug})})
@@ -120,7 +121,7 @@ func TestLockDelayIsPolled(t *testing.T) {
 		if most := int(barred/simTiming().Retry) + 3; asked > most || asked < 3 {
 			t.Errorf("it was asked for %d times in %v, want at most %d", asked, barred, most)
 		}
-		if n := log.count("request failed"); n != 0 {
+		if n := log.Count("request failed"); n != 0 {
 			t.Errorf("that was logged as a failure %d times", n)
 		}
 		if err := m.Stop(t.Context()); err != nil {

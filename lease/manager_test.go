@@ -1,11 +1,9 @@
 package lease
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,30 +11,14 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // member is a process in a test.
 type member struct {
 	*Manager
 	store *memoryStore
-	log   *logBuffer
-}
-
-type logBuffer struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *logBuffer) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(p)
-}
-
-func (l *logBuffer) count(text string) int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return strings.Count(l.text.String(), text)
+	log   *testutil.Buffer
 }
 
 // join starts a process; the test stops it.
@@ -49,7 +31,7 @@ func join(t *testing.T, world *memory, n int) *member {
 func joinBy(t *testing.T, store *memoryStore, received func([]Page)) *member {
 	t.Helper()
 	start := time.Now()
-	x := &member{store: store, log: &logBuffer{}}
+	x := &member{store: store, log: &testutil.Buffer{}}
 	m, err := New(Config{
 		Backend: "memory", Identity: x.store.who, Holder: holderOf(store), JobSet: JobSet{ID: "v1:a"}, Timing: simTiming(), Store: x.store,
 		Received: received,
@@ -160,12 +142,12 @@ func TestLeadershipEndsByTheOwnClock(t *testing.T) {
 		if v := a.Claim(t.Context(), []election.Firing{{Job: "boot"}})[0]; v.Outcome != election.Pending || v.Code != CodeNotHolder {
 			t.Errorf("a claim: %+v", v)
 		}
-		if n := a.log.count("lease store request failed"); n > 2 {
+		if n := a.log.Count("lease store request failed"); n > 2 {
 			t.Errorf("one failure was logged %d times", n)
 		}
 		a.store.setCut(false)
 		pass(2 * simTTL)
-		if !a.View().IsLeader() || a.log.count("lease store is reachable again") != 1 {
+		if !a.View().IsLeader() || a.log.Count("lease store is reachable again") != 1 {
 			t.Error("it does not lead again")
 		}
 		a.stop(t)
@@ -177,12 +159,12 @@ func TestStoreDownAtStart(t *testing.T) {
 		store := world.open(0)
 		store.setCut(true)
 		a := joinBy(t, store, nil)
-		if a.log.count("unreachable since startup") != 1 || a.log.count("full lease duration") != 0 {
-			t.Errorf("logged:\n%s", a.log.text.String())
+		if a.log.Count("unreachable since startup") != 1 || a.log.Count("full lease duration") != 0 {
+			t.Errorf("logged:\n%s", a.log.String())
 		}
 		a.store.setCut(false)
 		pass(2 * simTTL)
-		if !a.View().IsLeader() || a.log.count("lease store is reachable again") != 1 {
+		if !a.View().IsLeader() || a.log.Count("lease store is reachable again") != 1 {
 			t.Error("it does not lead although the store answers")
 		}
 		a.stop(t)
@@ -283,12 +265,12 @@ func TestGrantBelowTheFloor(t *testing.T) {
 		if a.View().IsLeader() {
 			t.Error("it leads on a grant that leaves half a second")
 		}
-		if n := a.log.count("duration is too short"); n != 1 {
+		if n := a.log.Count("duration is too short"); n != 1 {
 			t.Errorf("logged %d times", n)
 		}
 		setTTL(simTTL)
 		pass(simTTL)
-		if !a.View().IsLeader() || a.log.count("is long enough again") != 1 {
+		if !a.View().IsLeader() || a.log.Count("is long enough again") != 1 {
 			t.Error("it does not lead again")
 		}
 		a.stop(t)

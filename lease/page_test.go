@@ -65,7 +65,7 @@ func TestPages(t *testing.T) {
 
 		a.Publish(bytes.Repeat([]byte("x"), a.PageLimit()+1))
 		pass(time.Second)
-		if a.log.count("too large") != 1 {
+		if a.log.Count("too large") != 1 {
 			t.Error("a page above the limit was not reported")
 		}
 
@@ -87,7 +87,7 @@ func TestPages(t *testing.T) {
 		pass(time.Second)
 		atNext.want(t, map[string]string{one: "a4", two: "b1"})
 		atB.want(t, map[string]string{one: "a4", "next": "n1"})
-		if next.log.count("node's name") > 0 {
+		if next.log.Count("node's name") > 0 {
 			t.Error("the process before was taken for a duplicate")
 		}
 		next.stop(t)
@@ -104,13 +104,13 @@ func TestDuplicateNamesAreReported(t *testing.T) {
 		twin.who.NodeName = a.store.who.NodeName
 		b := joinBy(t, twin, nil)
 		pass(time.Minute)
-		if a.log.count("node's name") != 1 {
-			t.Errorf("reported %d times", a.log.count("node's name"))
+		if a.log.Count("node's name") != 1 {
+			t.Errorf("reported %d times", a.log.Count("node's name"))
 		}
 		a.Publish([]byte("a"))
 		pass(time.Second)
-		if b.log.count("node's name") != 1 {
-			t.Errorf("the other one has reported it %d times", b.log.count("node's name"))
+		if b.log.Count("node's name") != 1 {
+			t.Errorf("the other one has reported it %d times", b.log.Count("node's name"))
 		}
 		if !a.View().IsLeader() || b.View().IsLeader() {
 			t.Error("the holder does not lead any more")

@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestWarnings(t *testing.T) {
-	log := &logBuffer{}
+	log := &testutil.Buffer{}
 	logger := hclog.New(&hclog.LoggerOptions{Output: log})
 	var w warnings
 	var now time.Duration
@@ -24,10 +25,10 @@ func TestWarnings(t *testing.T) {
 		w.warn(logger, now, "it fails", err)
 	}
 	// One in ten minutes, then one in ten seconds.
-	if n := log.count("it fails"); n < 3+179 || n > 3+181 {
+	if n := log.Count("it fails"); n < 3+179 || n > 3+181 {
 		t.Errorf("%d lines", n)
 	}
-	if log.count("failures-not-logged=5999") != 3 {
+	if log.Count("failures-not-logged=5999") != 3 {
 		t.Error("the failures that are left out are not counted")
 	}
 }

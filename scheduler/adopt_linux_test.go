@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestAdoptedRunHoldsItsJob(t *testing.T) {
@@ -22,7 +23,7 @@ func TestAdoptedRunHoldsItsJob(t *testing.T) {
 	if !a.IsRunning("export") || !a.IsRunning("removed") {
 		t.Error("an adopted run does not count as running")
 	}
-	eventually(t, "PID", func() bool { s, _ := a.Job("export"); return len(s.PIDs) == 1 })
+	testutil.Await(t, "PID", func() bool { s, _ := a.Job("export"); return len(s.PIDs) == 1 })
 	if _, err := a.Dispatcher.StartJob(t.Context(), "export", 0); err == nil {
 		t.Error("started in spite of Forbid")
 	}
@@ -33,7 +34,7 @@ func TestAdoptedRunHoldsItsJob(t *testing.T) {
 		t.Errorf("cancelled run %+v", r)
 	}
 	must(t, os.WriteFile(filepath.Join(a.dir, "go"), nil, 0o600))
-	eventually(t, "the end", func() bool { return !a.IsRunning("export") })
+	testutil.Await(t, "the end", func() bool { return !a.IsRunning("export") })
 	r := a.lastRun(t, "export")
 	if r.ID != "old-export" || r.Attempt != 2 || r.Firing.Unix() != 1e9 {
 		t.Errorf("run %+v", r)
@@ -115,7 +116,7 @@ func TestUnknownExitIsNoFailure(t *testing.T) {
 	})}})
 	a.adopt(t, history.Run{ID: "old", Job: "j", Trigger: string(TriggerSchedule), Attempt: 1, Process: &run.Identity{PID: 1 << 30}})
 	r := a.lastRun(t, "j")
-	eventually(t, "the end", func() bool { return !a.IsRunning("j") })
+	testutil.Await(t, "the end", func() bool { return !a.IsRunning("j") })
 	if s, _ := a.Job("j"); r.Outcome != history.Lost || r.ExitCode != nil || r.FailReason == "" || len(r.Notes) > 0 || s.Retry != nil {
 		t.Errorf("run %+v, retry %+v", r, s.Retry)
 	}

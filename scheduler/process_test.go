@@ -18,6 +18,7 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // agent is a Dispatcher that starts real processes.
@@ -53,24 +54,11 @@ func idleAgent(t *testing.T) *agent {
 	return a
 }
 
-// eventually waits for a condition.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	over := time.After(30 * time.Second)
-	for !ok() {
-		select {
-		case <-over:
-			t.Fatalf("not within 30 s: %s", what)
-		case <-time.After(5 * time.Millisecond):
-		}
-	}
-}
-
 // wrote waits until a file of the agent's directory has lines, and returns them.
 func (a *agent) wrote(t *testing.T, file string, lines int) []string {
 	t.Helper()
 	var got []string
-	eventually(t, fmt.Sprintf("%d lines in %s", lines, file), func() bool {
+	testutil.Await(t, fmt.Sprintf("%d lines in %s", lines, file), func() bool {
 		text, _ := os.ReadFile(filepath.Join(a.dir, file))
 		got = strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
 		return len(text) > 0 && len(got) >= lines
@@ -81,7 +69,7 @@ func (a *agent) wrote(t *testing.T, file string, lines int) []string {
 func (a *agent) lastRun(t *testing.T, job string) history.Run {
 	t.Helper()
 	var last history.Run
-	eventually(t, "a run of "+job, func() (ok bool) { last, ok = a.history.LastRun(job); return ok })
+	testutil.Await(t, "a run of "+job, func() (ok bool) { last, ok = a.history.LastRun(job); return ok })
 	return last
 }
 
@@ -246,7 +234,7 @@ func TestProcessLogs(t *testing.T) {
 	if last := a.lastRun(t, "j"); last.ID != id {
 		t.Errorf("the log was said to be of run %s, not %s", id, last.ID)
 	}
-	eventually(t, "the end of the run", func() bool { return !a.IsRunning("j") })
+	testutil.Await(t, "the end of the run", func() bool { return !a.IsRunning("j") })
 	if log, of, ok := a.Logs("j"); !ok || of != id || len(log.Last(run.LogLines)) != 2 {
 		t.Error("the log is gone with the run")
 	}
@@ -257,7 +245,7 @@ func TestProcessLogs(t *testing.T) {
 	a.mu.Unlock()
 	must(t, a.StartJob(context.Background(), "k"))
 	a.lastRun(t, "k")
-	eventually(t, "the end of k", func() bool { return !a.IsRunning("k") })
+	testutil.Await(t, "the end of k", func() bool { return !a.IsRunning("k") })
 	if _, _, ok := a.Logs("j"); ok {
 		t.Error("the bound is not kept")
 	}

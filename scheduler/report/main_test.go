@@ -1,7 +1,6 @@
 package report
 
 import (
-	"bytes"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -12,7 +11,6 @@ import (
 	"math/big"
 	"net"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -20,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	_ "github.com/yacron2/yacron2/test/onethread"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // waitLimit is how long tests wait for what must happen.
@@ -30,33 +29,15 @@ const closedPort = 1
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// logBuffer is a log that tests read while it is written.
-type logBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (l *logBuffer) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.Write(p)
-}
-
-func (l *logBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.String()
-}
-
 // bench is a Reporter with short pauses, and its log.
 type bench struct {
 	*Reporter
-	log *logBuffer
+	log *testutil.Buffer
 }
 
 func newBench(t *testing.T, cfg Config) *bench {
 	t.Helper()
-	log := new(logBuffer)
+	log := new(testutil.Buffer)
 	cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Trace})
 	cfg.Version = "1.2.3"
 	b := &bench{New(cfg), log}

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -22,7 +21,6 @@ type Proxy struct {
 	mu     sync.Mutex // guards what follows
 	closed bool
 	cut    bool
-	delay  time.Duration
 	up     gate // to the store
 	down   gate // from it
 	links  map[*link]bool
@@ -141,18 +139,11 @@ func (p *Proxy) BlockAnswers() {
 	p.down = shut(p.down)
 }
 
-// Delay delays each chunk of data, in both directions.
-func (p *Proxy) Delay(d time.Duration) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.delay = d
-}
-
-// Heal ends Cut, Block, BlockAnswers and Delay.
+// Heal ends Cut, Block and BlockAnswers.
 func (p *Proxy) Heal() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.cut, p.delay = false, 0
+	p.cut = false
 	open(p.up)
 	open(p.down)
 }
@@ -249,7 +240,7 @@ func (p *Proxy) pass(l *link, from, to net.Conn, count *atomic.Uint64, observe f
 // await waits until data may be forwarded. It returns false if the link was closed.
 func (p *Proxy) await(l *link, up bool) bool {
 	p.mu.Lock()
-	g, delay := p.down, p.delay
+	g := p.down
 	if up {
 		g = p.up
 	}
@@ -259,16 +250,6 @@ func (p *Proxy) await(l *link, up bool) bool {
 	}
 	select {
 	case <-g:
-	case <-l.ended:
-		return false
-	}
-	if delay == 0 {
-		return true
-	}
-	timer := time.NewTimer(delay)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
 		return true
 	case <-l.ended:
 		return false

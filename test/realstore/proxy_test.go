@@ -134,16 +134,6 @@ func TestProxyCuts(t *testing.T) {
 	}
 }
 
-func TestProxyDelays(t *testing.T) {
-	p := echo(t)
-	c := dial(t, p)
-	p.Delay(50 * time.Millisecond)
-	start := time.Now()
-	if got, err := roundTrip(t, c, "word", soon); got != "word" || time.Since(start) < 100*time.Millisecond {
-		t.Errorf("%q, %v after %v", got, err, time.Since(start))
-	}
-}
-
 // Frames are counted regardless of how the stream is split.
 func TestFrameCounter(t *testing.T) {
 	var stream bytes.Buffer

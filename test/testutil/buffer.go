@@ -2,6 +2,7 @@ package testutil
 
 import (
 	"bytes"
+	"strings"
 	"sync"
 )
 
@@ -22,3 +23,6 @@ func (b *Buffer) String() string {
 	defer b.mu.Unlock()
 	return b.buf.String()
 }
+
+// Count returns how often a text occurs.
+func (b *Buffer) Count(text string) int { return strings.Count(b.String(), text) }

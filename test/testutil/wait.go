@@ -5,13 +5,16 @@ import (
 	"time"
 )
 
-// Await polls a cheap condition until it is true, and fails the test after 30 seconds.
+// Await polls a condition until it is true, and fails the test after 30 seconds. It pauses for longer in a long
+// wait, and after a slow check such as a request.
 func Await(tb testing.TB, what string, ok func() bool) {
 	tb.Helper()
 	const limit = 30 * time.Second
-	for deadline := time.Now().Add(limit); !ok(); <-time.After(2 * time.Millisecond) {
-		if time.Now().After(deadline) {
+	start := time.Now()
+	for asked := start; !ok(); asked = time.Now() {
+		if time.Since(start) > limit {
 			tb.Fatalf("not within %v: %s", limit, what)
 		}
+		<-time.After(min(time.Millisecond+time.Since(start)/100+10*time.Since(asked), 50*time.Millisecond))
 	}
 }
