@@ -58,9 +58,7 @@ func (s *supervisor) finish(inst *instance) {
 // ended tells the journal and the loop how a run has ended.
 func (s *supervisor) ended(inst *instance, result core.Result, at time.Time) {
 	if inst.run.Chain != "" {
-		if name, value := inst.journalValue(result, millis(at)); name != "" {
-			s.d.history.Values.Set(name, value)
-		}
+		s.rewrite(inst, result, millis(at))
 		s.d.loop.Ended(inst.run, result, millis(at))
 	}
 }
@@ -69,7 +67,9 @@ func (s *supervisor) ended(inst *instance, result core.Result, at time.Time) {
 func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 	cancelled := context.Cause(inst.ctx)
 	if errors.Is(cancelled, errReplaced) {
-		return nil
+		if cancelled = nil; !result.TimedOut { // or it had failed before
+			return nil
+		}
 	}
 	record := new(inst.record)
 	record.Token, record.Uses, record.Process = 0, nil, nil

@@ -96,10 +96,7 @@ func (s *supervisor) handedOver(inst *instance) bool {
 		return false
 	}
 	inst.output.Close()
-	r.Record.Process = &r.Process.Identity
-	if cause := context.Cause(inst.ctx); cause != nil {
-		r.Cancelled = cause.Error()
-	}
+	r.Record.Process, r.Cancelled = &r.Process.Identity, inst.cancelled()
 	s.d.mu.Lock()
 	defer s.d.mu.Unlock()
 	s.outgoing.Runs = append(s.outgoing.Runs, r)
@@ -120,7 +117,7 @@ func (d *Dispatcher) Resume(h *Handover) {
 	}
 	for _, r := range d.history.Started() {
 		if r.Process != nil && !slices.ContainsFunc(runs, func(handed HandedRun) bool { return handed.Record.ID == r.ID }) {
-			runs = append(runs, HandedRun{Record: r})
+			runs = append(runs, HandedRun{Record: r, Cancelled: d.runs.left[r.ID].Cancelled})
 			d.log.Info("a job of an earlier agent is still running", "job", r.Job, "run", r.ID, "pid", r.Process.PID, "started", r.StartedAt)
 		}
 	}
@@ -148,7 +145,7 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 		d.plan.entries[name] = e
 	}
 	inst := s.add(e, e.lastJob, r.Record)
-	inst.parameters, inst.run = r.Parameters, s.left[r.Record.ID]
+	inst.parameters, inst.run = r.Parameters, s.left[r.Record.ID].Run
 	if delete(s.left, r.Record.ID); inst.run.Chain == "" { // no state has it, but it may have slots
 		inst.run = core.Run{Chain: alone.key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
 		d.loop.Adopt(core.Entry{Run: inst.run, Uses: limitNames(r.Record.Uses)})
@@ -180,8 +177,8 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 // waiting, in their old order.
 func (s *supervisor) begin() {
 	d := s.d
-	for _, run := range s.left {
-		d.loop.Ended(run, core.Lost, millis(d.now()))
+	for _, j := range s.left {
+		d.loop.Ended(j.Run, core.Lost, millis(d.now()))
 	}
 	if s.left = nil; s.incoming == nil {
 		return

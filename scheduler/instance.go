@@ -36,7 +36,7 @@ type supervisor struct {
 	asked    map[uint64]*instance    // manual starts that wait for their grant, by request
 	unwanted map[string]cancellation // of the next grant, by job
 
-	left map[string]core.Run // the runs in the journal that a previous agent started, by ID, until they are adopted
+	left map[string]journaled // the runs in the journal that a previous agent started, by ID, until they are adopted
 
 	unsynced []*instance // wait for the journal; see sync
 	queue    []*instance // wait for a launcher
@@ -52,7 +52,7 @@ type supervisor struct {
 func newSupervisor(d *Dispatcher) supervisor {
 	return supervisor{
 		d: d, byRun: make(map[core.Run]*instance), asked: make(map[uint64]*instance), unwanted: make(map[string]cancellation),
-		left: make(map[string]core.Run), width: max(4, runtime.GOMAXPROCS(0)), detach: make(chan struct{}),
+		left: make(map[string]journaled), width: max(4, runtime.GOMAXPROCS(0)), detach: make(chan struct{}),
 		logs: finishedLogs{limit: logBytes, of: make(map[*entry]*list.Element)},
 	}
 }
@@ -94,6 +94,14 @@ var (
 	errShutdown = errors.New("cancelled: the agent was stopped")
 )
 
+// cancelled returns why the instance is being ended; "" if it is not.
+func (inst *instance) cancelled() string {
+	if cause := context.Cause(inst.ctx); cause != nil {
+		return cause.Error()
+	}
+	return ""
+}
+
 // event returns an event about the instance.
 func (inst *instance) event(kind EventKind, at time.Time) Event {
 	r := &inst.record
@@ -130,6 +138,7 @@ func (s *supervisor) remove(inst *instance) {
 // stop cancels an instance.
 func (s *supervisor) stop(inst *instance, cause error) {
 	inst.cancel(cause)
+	s.rewrite(inst, 0, 0) // or after a crash, a process that cleans up and exits with 0 would count as a success
 	if q := inst.request; q != nil {
 		inst.record.Firing, inst.record.Backfill = time.Time{}, false // that firing can still run
 		s.d.loop.Withdraw(*q)

@@ -30,7 +30,8 @@ const journalPrefix = "run "
 // journaled is a value of the journal.
 type journaled struct {
 	core.Entry
-	ID string // of the run
+	ID        string // of the run
+	Cancelled string `json:",omitempty"` // as in HandedRun
 }
 
 func journalName(r core.Run) string {
@@ -44,8 +45,15 @@ func (inst *instance) journalValue(result core.Result, at core.Time) (name strin
 		return "", nil
 	}
 	entry := core.Entry{Run: inst.run, Uses: limitNames(inst.record.Uses), Result: result, EndedAt: at}
-	value, _ = json.Marshal(journaled{entry, inst.record.ID}) // it has only numbers and text
+	value, _ = json.Marshal(journaled{entry, inst.record.ID, inst.cancelled()}) // it has only numbers and text
 	return journalName(inst.run), value
+}
+
+// rewrite updates a run in the journal, if it was granted.
+func (s *supervisor) rewrite(inst *instance, result core.Result, at core.Time) {
+	if name, value := inst.journalValue(result, at); name != "" && inst.run.Chain != "" {
+		s.d.history.Values.Set(name, value)
+	}
 }
 
 // load returns what the previous agent has left: the states of the local lane, and the journal.
@@ -68,7 +76,7 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 		runs := h.Runs(j.Job)
 		switch i := slices.IndexFunc(runs, func(r history.Run) bool { return r.ID == j.ID }); {
 		case running[j.ID]:
-			s.left[j.ID] = j.Run
+			s.left[j.ID] = j
 		case j.Result != 0:
 		case i >= 0:
 			j.Result, j.EndedAt = results[runs[i].Outcome], millis(runs[i].FinishedAt)

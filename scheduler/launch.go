@@ -25,7 +25,7 @@ func (s *supervisor) apply(e *core.Effects) {
 	for _, run := range e.Cancel {
 		if inst := s.byRun[run]; inst != nil && inst.ctx.Err() == nil {
 			s.logOverlap(inst.entry)
-			inst.cancel(errReplaced)
+			s.stop(inst, errReplaced)
 		}
 	}
 	for _, run := range e.Forget {

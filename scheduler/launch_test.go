@@ -6,6 +6,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 func TestConcurrencyPolicies(t *testing.T) {
@@ -282,5 +285,19 @@ func TestStop(t *testing.T) {
 		if err := h.Start(context.Background()); err == nil {
 			t.Error("started after Stop")
 		}
+	})
+}
+
+func TestReplaceKeepsARunThatHasTimedOut(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.runner.behave = func(string, int) behaviour {
+			return behaviour{lasts: 2 * time.Hour, result: run.Result{TimedOut: true}}
+		}
+		h.begin(false, nil, testJob(t, "j", everyHour, concurrency(Replace)))
+		wait(121 * time.Minute)
+		if runs := h.history.Runs("j"); len(runs) != 1 || runs[0].Outcome != history.Failure {
+			t.Errorf("runs %+v", runs)
+		}
+		equal(t, "starts", h.firings("j"), []string{"01:00/1", "02:00/1"})
 	})
 }

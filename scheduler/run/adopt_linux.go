@@ -15,17 +15,20 @@ import (
 const reapWait = 5 * time.Second
 
 // Adopt takes over a process that an earlier agent started for spec and that outlived it.
-// Time limits count from its start, and output that was written meanwhile is captured. The
+// Time limits count from its start, and its output is that in the Recorder and all that follows. The
 // exit code comes from the kernel (Linux 6.15 or later), otherwise it is ExitUnknown, as it
 // is if the process has ended before.
 func Adopt(spec Spec, id Identity) *Process {
 	h := &Handover{Identity: id, Settings: spec.settings()}
+	earlier := map[string]*retention{StdoutName: new(spec.retention()), StderrName: new(spec.retention())}
 	if spec.Recorder != nil {
 		h.Log, h.Lines = spec.Recorder.Last()
+		spec.Recorder.Replay(func(line Line) { earlier[line.Stream].add(retainedLine{text: line.Text}, true) })
 	}
 	for tag, inode := range id.Pipes {
 		if inode != 0 {
 			h.Streams[tag] = new(handedStream)
+			h.Streams[tag].keep(earlier[streamNames[tag]])
 		}
 	}
 	return Resume(spec, h)

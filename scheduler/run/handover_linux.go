@@ -92,12 +92,17 @@ func (s *stream) detach() *handedStream {
 	}
 	s.log.mu.Lock()
 	defer s.log.mu.Unlock()
-	r := &s.retained
-	h.Head, h.Discarded, h.Open, h.TooLong = string(r.head), r.discarded, r.open, s.tooLong
+	h.TooLong = s.tooLong
+	h.keep(&s.retained)
+	return h
+}
+
+// keep copies the retained lines.
+func (h *handedStream) keep(r *retention) {
+	h.Head, h.Discarded, h.Open = string(r.head), r.discarded, r.open
 	for _, line := range r.tail.lines() {
 		h.Tail = append(h.Tail, line.text)
 	}
-	return h
 }
 
 // restore continues from the state of a detached stream.

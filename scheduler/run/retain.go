@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -24,6 +25,11 @@ type retention struct {
 	tail      lineQueue[retainedLine]
 	discarded int
 	open      bool // the last line had no newline
+}
+
+// retention returns an empty one with the limits of a run.
+func (s *Spec) retention() retention {
+	return newRetention(max(0, s.SaveLimit), cmp.Or(s.SaveBytes, defaultSaveBytes))
 }
 
 func newRetention(saveLimit, saveBytes int) retention {

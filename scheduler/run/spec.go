@@ -66,6 +66,8 @@ type Recorder interface {
 	Record(number uint64, line Line, partial bool)
 	// Last returns some of the last lines that it has, and the number of all. An adopted run continues after them.
 	Last() (lines []Line, count uint64)
+	// Replay passes on all lines that it has, and of a long one only the end.
+	Replay(take func(Line))
 }
 
 // Credential is the user a run switches to. It needs root.

@@ -116,3 +116,39 @@ func TestJobOfARestartedNodeRunsNowhereElse(t *testing.T) {
 	write(t, end, "", 0o600)
 	testcluster.Eventually(t, "the next run", c.Journal.RanOn("long", "yacron-a", time.Time{}))
 }
+
+// Both processes exit with 0 under the next agent.
+func TestCrashTurnsNoRunIntoASuccess(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	const stay = "until [ -e end ]; do sleep 0.05; done 2>/dev/null"
+	a := newAlone(t, testcluster.Options{Durable: true},
+		testcluster.Job{Name: "noisy", Schedule: manualOnly, More: captured, Command: "cd " + dir + "; echo corrupt >&2; seq 2000; " + stay},
+		testcluster.Job{Name: "tidy", Schedule: manualOnly, More: "killTimeout: 600\n", Command: "cd " + dir + "; trap ': >term' TERM; : >ready; " + stay + "; exit 0"})
+	await := func(name string) {
+		testcluster.Eventually(t, name, func() error { _, err := os.Stat(filepath.Join(dir, name)); return err })
+	}
+	a.begin()
+	testutil.Must(t, a.Client.Start(t.Context(), "tidy"))
+	await("ready")
+	client := a.Client
+	go func() { _ = client.Cancel(t.Context(), "tidy") }() // it ends with the agent
+	await("term")
+	noisy, err := a.Client.StartRun(t.Context(), "noisy")
+	testutil.Must(t, err)
+	testutil.Await(t, "the stored output", func() bool {
+		lines := 0
+		_, err := a.Client.WholeLogs(t.Context(), "noisy", noisy.RunID, false, func(api.LogLine) error { lines++; return nil })
+		return err == nil && lines == 2001
+	})
+	awaitStored(t, a.Node, "noisy")
+	a.Kill()
+	a.restart()
+	write(t, filepath.Join(dir, "end"), "", 0o600)
+	for job, want := range map[string]string{"noisy": api.OutcomeFailure, "tidy": api.OutcomeCancelled} {
+		testutil.Await(t, "the end of "+job, func() bool { return len(a.runs(job)) > 0 })
+		if r := a.runs(job)[0]; r.Outcome != want {
+			t.Errorf("%s: %+v", job, r)
+		}
+	}
+}
