@@ -98,6 +98,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Process: a.instanceID, Node: a.node, Store: hist, Findings: a.findings, Report: a.reports.Alarm, Beat: a.reports.Heartbeat,
 		Role:       func() alarm.Role { return alarm.RoleOf(a.config.Load().Cluster != nil, a.coordination.View()) },
 		Unfinished: func(job string) (time.Time, string) { return a.dispatcher.Unfinished(job) },
+		Reaches:    func(node string) bool { return a.dispatcher.Reaches(node) },
 		Awaiting: func(job string) []scheduler.Awaited {
 			status, _ := a.dispatcher.Job(job) // a reload may have removed it
 			return status.Awaiting

@@ -110,7 +110,7 @@ func (d *Dispatcher) Unfinished(job string) (at time.Time, cause string) {
 		return at, ""
 	}
 	r := d.plan.rounds(e.chain)
-	for _, round := range r.known() {
+	for _, round := range r.known(r.replaced()...) {
 		i := slices.IndexFunc(r.members, func(m *entry) bool {
 			state := r.step(m.name, round).State
 			return state != StepSucceeded && state != StepSkipped
@@ -202,8 +202,9 @@ func (p *planned) scope(job *Job) string {
 	return p.d.node()
 }
 
-// known returns the instants of the rounds, the newest first.
-func (r *rounds) known() (all []time.Time) {
+// known returns the instants of the rounds together with some more, the newest first.
+func (r *rounds) known(more ...time.Time) []time.Time {
+	all := more
 	for _, round := range r.state.Rounds {
 		all = append(all, timeOf(round.Firing))
 	}

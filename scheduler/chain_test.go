@@ -238,3 +238,14 @@ func TestRetainRoundsCountsFinishedRounds(t *testing.T) {
 		equal(t, "rounds", c.Rounds, []time.Time{oneOClock.Add(2 * time.Hour), oneOClock.Add(time.Hour)})
 	})
 }
+
+func TestReplacedRoundIsUnfinished(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.lasts("dump", 2*time.Hour)
+		h.begin(false, nil, chain(t, concurrency(Replace))[:2]...)
+		wait(121 * time.Minute)
+		if at, _ := h.Unfinished("dump"); !at.Equal(oneOClock) {
+			t.Errorf("the oldest unfinished round is that of %v", at)
+		}
+	})
+}

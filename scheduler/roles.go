@@ -141,6 +141,15 @@ func (r *roles) hears(node string) bool {
 	return slices.Contains(slices.Collect(maps.Values(r.heard)), node)
 }
 
+// Reaches reports whether the runs of a node are known to be watched by its agent.
+func (d *Dispatcher) Reaches(node string) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	v := d.roles.view // the store does not hear versions before 0.3
+	return node == d.node() || d.roles.hears(node) || v != nil && (v.Lease() != nil && v.Lease().Holder == node ||
+		slices.ContainsFunc(v.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() }))
+}
+
 // Pauses implements core.Cluster.
 func (r *roles) Pauses(job string) []core.Span {
 	periods := r.d.history.Pauses.Periods(job)

@@ -75,6 +75,20 @@ func (r *rounds) blocked(step *Step, at time.Time) bool {
 	})
 }
 
+// replaced returns the rounds in which a first job was replaced. They may have no record of a run.
+func (r *rounds) replaced() (all []time.Time) {
+	for _, e := range r.firsts {
+		node := r.d.plan.scope(e.job)
+		for _, n := range r.d.history.Notes(SkipKind, e.name) {
+			var skip Skip
+			if e.job.ConcurrencyPolicy == Replace && (node == "" || n.Node == node) && json.Unmarshal(n.Data, &skip) == nil && skip.Code == CodeReplaced {
+				all = append(all, n.At)
+			}
+		}
+	}
+	return all
+}
+
 // keepReplaced stores a skip for a run that a newer one has replaced, since that leaves no record.
 func (s *scribe) keepReplaced(e *entry, o core.Outcome) {
 	r := s.d.history.Attempt(o.Job, timeOf(o.Firing), s.d.plan.scope(e.lastJob))

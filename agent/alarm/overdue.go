@@ -20,6 +20,8 @@ type state struct {
 	failed  bool         // the newest run did not succeed
 	running *history.Run // the oldest active run; nil: none
 	held    time.Time    // since when the job is paused or disabled; zero: it is not
+	resumed time.Time    // when that last ended; zero: not known
+	away    time.Time    // since when no node with an active run answers; zero: one does, or none is active
 	round   time.Time    // the oldest unfinished round of its chain; zero: none, or that is not watched
 	cause   string       // what holds that round up
 }
@@ -62,7 +64,7 @@ func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time
 		return r, nil
 	}
 	if !r.Held.IsZero() {
-		start = now.Add(-max(0, r.Held.Sub(start)))
+		start = s.heldUntil(r, now).Add(-max(0, r.Held.Sub(start)))
 		r.Since, r.Held = start, time.Time{}
 	}
 	took := now.Sub(start)
@@ -73,8 +75,16 @@ func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time
 		reason: fmt.Sprintf("no run has succeeded since %s; maxTimeSinceSuccessSeconds allows %s", instant(start), limit)}
 }
 
-// late checks for a due firing that has not started. It ignores firings that were due during a run,
-// during a pause or before the job had its schedule.
+// heldUntil returns the end of the time in which a check was suspended.
+func (s *state) heldUntil(r history.Alarm, now time.Time) time.Time {
+	if s.resumed.After(r.Held) && s.resumed.Before(now) {
+		return s.resumed
+	}
+	return now
+}
+
+// late checks for a due firing that has not started. It ignores firings that were due during a run on a node
+// that answered, during a pause or before the job had its schedule.
 func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
 	if r.Since.IsZero() || r.Since.After(now.Add(maxSkew)) || r.Schedule != s.sum {
 		r.Since, r.Schedule, r.Held = now, s.sum, time.Time{}
@@ -84,14 +94,14 @@ func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (histo
 		return r, nil
 	}
 	if !r.Held.IsZero() {
-		r.Since, r.Held = now, time.Time{}
+		r.Since, r.Held = s.heldUntil(r, now), time.Time{}
 	}
-	if s.running != nil || s.job.Schedule.Reboot() {
+	if s.running != nil && s.away.IsZero() || s.job.Schedule.Reboot() {
 		return r, nil
 	}
 	from := timing.Later(r.Since, s.active)
 	if !r.Open() && !s.loaded.After(now) { // the record may be from before the job was removed
-		from = timing.Later(from, s.loaded)
+		from = timing.Later(from, timing.Later(s.loaded, s.away))
 	}
 	due := s.job.Schedule.Next(from, s.job.Location)
 	if due.IsZero() || now.Sub(due) < limit {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -189,5 +190,37 @@ func TestProblemIsStoredBeforeItIsReported(t *testing.T) {
 	}
 	if !stored {
 		t.Error("the file lacked the problem")
+	}
+}
+
+func TestRunOnADeadNodeHidesNoLateFiring(t *testing.T) {
+	w := newWorld(t, 1, 3)
+	w.job = newJob(t, scheduler.SLA{LateAfter: time.Minute})
+	w.applyAll(true, w.job)
+	testutil.Must(t, w.nodes[2].store.AddStarted(history.Run{ID: "r", Job: w.job.Name, Node: "c", Attempt: 1, StartedAt: w.now}))
+	w.idle(22 * time.Minute)
+	w.nodes[2].kill()
+	w.idle(5 * time.Minute) // no firing has been due since
+	w.unwanted()
+	w.idle(10 * time.Minute)
+	w.applyAll(true, newJob(t, scheduler.SLA{LateAfter: 24 * time.Hour}))
+	if w.idle(time.Minute); len(w.sent) != 2 || !strings.Contains(w.sent[0].reason, "has not started") || !strings.Contains(w.sent[1].reason, "were changed") {
+		t.Errorf("messages %+v", w.sent)
+	}
+}
+
+func TestPauseEndsWhileNoAgentRuns(t *testing.T) {
+	w := newWorld(t, 1, 1)
+	w.job = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: time.Hour})
+	w.applyAll(true, w.job)
+	m := w.nodes[0]
+	testutil.Must(t, m.succeed(w.now))
+	testutil.Must(t, m.store.Pauses.Set(history.Pause{Job: w.job.Name, Since: w.now, Until: w.now.Add(2 * time.Minute)}))
+	w.idle(time.Minute)
+	m.kill()
+	w.now = w.now.Add(2 * time.Hour)
+	m.start()
+	if w.idle(time.Minute); len(w.sent) != 1 {
+		t.Errorf("messages %+v", w.sent)
 	}
 }

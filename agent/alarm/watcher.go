@@ -2,6 +2,7 @@ package alarm
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -41,6 +42,8 @@ type Config struct {
 	Report func(job *scheduler.Job, what report.Alarm, reason string, done func())
 	// Unfinished is scheduler.Dispatcher.Unfinished.
 	Unfinished func(job string) (round time.Time, cause string)
+	// Reaches is scheduler.Dispatcher.Reaches.
+	Reaches func(node string) bool
 	// Awaiting returns the rounds that wait for a decision on a job.
 	Awaiting func(job string) []scheduler.Awaited
 	// Beat pings the heartbeat URL without blocking.
@@ -86,6 +89,7 @@ type watched struct {
 	version [4]uint64 // of the runs that state was read from
 	read    bool
 	added   bool      // by a reload, and not evaluated since
+	edited  bool      // a reload has changed its limits or its schedule, and it was not evaluated since
 	ahead   time.Time // the newest time of a run that was in the future
 	noticed time.Time // when that was found
 	checks  []*check  // those with a limit
@@ -140,6 +144,8 @@ func (w *Watcher) Apply(s Settings) {
 		}
 		if old := before[job.Name]; old != nil {
 			j.late, j.counts, j.added, j.loaded, j.ahead, j.noticed = old.late, old.counts, old.added, old.loaded, old.ahead, old.noticed
+			j.away, j.held, j.resumed = old.away, old.held, old.resumed
+			j.edited = old.edited || old.job.SLA != job.SLA || old.sum != j.sum
 		} else {
 			j.added = before != nil
 			j.late, j.counts = make(map[string]bool), make(map[string]uint64)
@@ -202,6 +208,7 @@ func (w *Watcher) evaluate(now time.Time) {
 				send = append(send, report)
 			}
 		}
+		j.edited = j.edited && !may && w.role.Reports // the reload may delay its messages
 	}
 	w.mu.Unlock()
 	for _, report := range send {
@@ -257,18 +264,24 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 	if j.job.SLA.MaxChainRuntime > 0 {
 		j.round, j.cause = w.cfg.Unfinished(j.job.Name)
 	}
-	j.running = nil
-	for i := range running { // the oldest comes first
-		if node == "" || running[i].Node == node {
-			j.running = &running[i]
-			break
-		}
+	running = slices.DeleteFunc(running, func(r history.Run) bool { return node != "" && r.Node != node })
+	if j.running = nil; len(running) > 0 {
+		j.running = &running[0] // the oldest
 	}
-	j.held = time.Time{}
-	if pause, ok := w.cfg.Store.Pause(j.job.Name); ok && pause.Active(now) {
-		j.held = pause.Since
-	} else if !j.job.Enabled && j.job.DisabledReason == "" {
-		j.held = now
+	if j.running == nil || slices.ContainsFunc(running, func(r history.Run) bool { return w.cfg.Reaches(r.Node) }) {
+		j.away = time.Time{}
+	} else if j.away.IsZero() || j.away.After(now) {
+		j.away = now
+	}
+	switch pause, ok := w.cfg.Store.Pause(j.job.Name); {
+	case ok && pause.Active(now):
+		j.held, j.resumed = pause.Since, time.Time{}
+	case !j.job.Enabled && j.job.DisabledReason == "":
+		j.held, j.resumed = now, time.Time{}
+	case !j.held.IsZero():
+		j.held, j.resumed = time.Time{}, now
+	default: // it may have ended while no agent was running
+		j.resumed = timing.Later(j.resumed, pause.Until)
 	}
 }
 
@@ -319,6 +332,8 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 		reason, late.Observed = current.reason, current.observed
 	case !j.held.IsZero():
 		reason = "the job is paused or disabled, so it is not monitored"
+	case j.edited:
+		reason = "its limits or its schedule were changed, and it is within them now"
 	}
 	if alone {
 		reason += "; this node sees no majority, so runs on unreachable nodes are unknown"

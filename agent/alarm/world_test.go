@@ -131,6 +131,9 @@ func (m *member) start() {
 	}
 	m.up, m.process, m.rows = true, fmt.Sprint(m.host(), m.now.Unix()), map[int]election.Peer{}
 	m.watcher = New(Config{Process: m.process, Node: m.name, Store: m.store, Role: m.role, Report: m.notify, Beat: m.heartbeat, Findings: m.findings,
+		Reaches: func(node string) bool {
+			return slices.ContainsFunc(m.nodes, func(o *member) bool { return o.name() == node && (o == m || m.reaches(o)) })
+		},
 		Awaiting: func(string) []scheduler.Awaited { return m.awaiting }})
 	m.watcher.began = m.now
 	m.look()
