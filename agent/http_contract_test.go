@@ -83,8 +83,9 @@ jobs:
     command: exec sleep 600
     schedule: "@yearly"
   - name: boot
-    command: "true"
+    command: "false"
     schedule: "@reboot"
+    onFailure: {retry: {maximumRetries: 1, initialDelay: 300}}
   - name: last
     command: "true"
     after: ["a/b ü"]
@@ -259,6 +260,9 @@ func (x *contractRun) answers() {
 		{"POST", "/jobs/off/cancel?node=node-a", asJSON, "", 200, mediaJSON, `{"state":"failed","reason":"the job is not running"`},
 		{"POST", "/jobs/ask/decision", asJSON, `{"decision": "perhaps"}`, 400, mediaJSON, `{"error":"decision must be`},
 		{"POST", "/jobs/last/decision", asJSON, `{"decision": "approve"}`, 409, mediaJSON, `{"error":"'last': the job is not an approval step`},
+		{"POST", "/jobs/none/retries/cancel", asJSON, "", 404, mediaJSON, `{"error":"Not Found"}`},
+		{"POST", "/jobs/many/retries/cancel", asJSON, "", 409, mediaJSON, `{"error":"no retry of job 'many' is pending`},
+		{"POST", "/jobs/last/firings/2026-01-01T00:00:00Z/start?again=true&with=many", asJSON, "", 400, mediaJSON, `{"error":"with needs`},
 		{"POST", "/jobs/none/decision", asJSON, `{"decision": "approve"}`, 404, mediaJSON, `{"error":"Not Found"}`},
 		{"POST", "/jobs/etl._start/firings/2026-01-01T00:00:00Z/start", asJSON, "", 200, mediaJSON, `{"state":"started"`},
 		{"POST", "/dags/etl/trigger", nil, "", 200, mediaJSON, `{"state":"started"`},
@@ -349,6 +353,7 @@ func (x *contractRun) answers() {
 			t.Errorf("HEAD %s: %d %s %q", step.path, head.status, head.header.Get("Content-Type"), head.body)
 		}
 	}
+	testutil.Await(t, "a pending retry", func() bool { return x.exchange(transport, "POST", "/jobs/boot/retries/cancel", nil, "").status == 200 })
 	testutil.Await(t, "a job that waits for an approval", func() bool {
 		return x.exchange(transport, "POST", "/jobs/ask/decision", nil, `{"decision": "approve", "reason": "ü"}`).status == 200
 	})
@@ -520,7 +525,7 @@ func (x *contractRun) whileStopping() {
 			return got.status == 503 && strings.Contains(got.body, "the agent is stopping")
 		})
 	}
-	for _, path := range []string{"/jobs/d.task/decision", "/dags/d/runs/2026-01-01T00:00:00Z/tasks/task/decision"} {
+	for _, path := range []string{"/jobs/d.task/decision", "/jobs/d.task/retries/cancel", "/dags/d/runs/2026-01-01T00:00:00Z/tasks/task/decision"} {
 		if got := x.exchange(transport, "POST", path, asJSON, `{"decision": "approve"}`); got.status != 503 {
 			t.Errorf("%s: %d", path, got.status)
 		}

@@ -44,6 +44,8 @@ type Job struct {
 	// start waits, and who has it; absent if none waits.
 	Uses    []string `json:"uses,omitempty"`
 	Waiting string   `json:"waiting,omitempty"`
+	// Blocked is set while onlyIfLastSucceeded skips its firings.
+	Blocked bool `json:"blocked,omitempty"`
 	// Paused is absent unless a pause keeps the job from firing on this node.
 	Paused *Pause `json:"paused,omitempty"`
 	// Overdue lists the exceeded limits of the job's sla: maxTimeSinceSuccess, lateAfter, maxRuntime,

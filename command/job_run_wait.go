@@ -75,12 +75,16 @@ func (c *jobRun) offerCancel(ctx context.Context, runs []api.Start) bool {
 // follow prints the output of one run until it ends, and returns its exit code.
 func (c *jobRun) follow(ctx context.Context, start api.Start) int {
 	prefix, printed := textIf(c.node == allNodes, plain(start.Node)+": "), 0
+	var hint sync.Once
 	run, err := c.waitForRun(ctx, start, func(line api.LogLine) error {
 		c.output.Lock()
 		defer c.output.Unlock()
 		number, _ := strconv.Atoi(strings.TrimPrefix(line.ID, start.RunID+"-"))
 		if number > printed+1 {
 			c.warnf("%s%s dropped: the job prints faster than this command can read", prefix, count(number-printed-1, "line"))
+			hint.Do(func() {
+				c.hintf("with a dataDir, %s prints them", shellJoin("yacron2", "job", "logs", c.job, "-run", start.RunID))
+			})
 		}
 		printed, line.Line = number, prefix+line.Line
 		return printLine(c.Env, line, false)

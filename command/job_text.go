@@ -14,6 +14,8 @@ import (
 
 func jobNames(jobs []api.Job) []string { return each(jobs, func(j api.Job) string { return j.Name }) }
 
+const blockedText = "skipped until a manual run succeeds"
+
 // stateText describes a job's current state or its next firing.
 func stateText(j *api.Job, now time.Time) string {
 	switch retry := pendingRetry(j.Retry, j.LastRun, now); {
@@ -35,6 +37,8 @@ func stateText(j *api.Job, now time.Time) string {
 		return "retry " + dueText(retry.At.Sub(now).Seconds())
 	case retry != nil:
 		return "waiting to retry"
+	case j.Blocked:
+		return blockedText
 	case len(j.After) > 0:
 		return "waiting for the next round"
 	case j.ScheduledIn != nil:

@@ -24,7 +24,8 @@ func statusCommand(c *command) action {
 	c.describe("Show whether everything is all right", "[options]", `
 Shows the quorum, the nodes, the jobs that are failing, missed or overdue on any
 node, pauses, waiting approvals, certificates and the connected node's disk.
-Pauses, approvals and drained nodes are not problems.
+Pauses, approvals and drained nodes are not problems. For an EveryNode job,
+other nodes count only with failures among its last 50 runs.
 
 Exit codes: 0 all is well, 1 jobs have problems, 3 the cluster or the agent is
 in trouble or can't be asked, 2 invalid usage.`)
@@ -185,11 +186,13 @@ func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 			continue
 		}
 		switch last := j.LastRun; {
-		case last != nil && (last.Outcome == api.OutcomeFailure || last.Outcome == api.OutcomeLost):
+		case last != nil && (last.Outcome == api.OutcomeFailure || last.Outcome == api.OutcomeLost || droppedRetry(last)):
 			nodes := cmp.Or(strings.Join(j.FailingOn, ", "), last.Node)
 			add(&s.Failing, ago(last.FinishedAt.Time, now)+prefixed(" on ", nodes)+prefixed(": ", causeText(last))+prefixed("; retry at ", instantText(last.RetryAt)))
 		case len(j.FailingOn) > 0:
 			add(&s.Failing, "on "+strings.Join(j.FailingOn, ", ")+prefixed(": ", j.LastError))
+		case j.Blocked:
+			add(&s.Failing, blockedText+" (onlyIfLastSucceeded)")
 		}
 		if m := j.Missed; m != nil && (j.Enabled || m.Code == "disabled") {
 			add(&s.Missed, firingsText(m.First, m.Firing, m.Count)+": "+m.Reason)
@@ -204,6 +207,11 @@ func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 			add(&s.Approvals, count(len(j.Awaiting), "round")+", the oldest of "+instantText(j.Awaiting[0]))
 		}
 	}
+}
+
+// droppedRetry reports whether a record stands for a retry that never started, so that the failure before it is final.
+func droppedRetry(r *api.Run) bool {
+	return r.Outcome == api.OutcomeCancelled && r.Attempt > 1 && r.StartedAt.IsZero()
 }
 
 // listedNotes is how many rows of each kind status prints, so that it fits a screen.

@@ -47,7 +47,7 @@ type fact struct {
 }
 
 // factsOf merges the runs, the missed firings and the decisions that left no such record, oldest first. Runs in
-// progress come last.
+// progress come last, unless their node does not answer.
 func factsOf(why *api.Why) (facts []fact) {
 	recorded := map[int64]bool{}
 	start := func(firing, started api.Instant, trigger string) string {
@@ -65,10 +65,16 @@ func factsOf(why *api.Why) (facts []fact) {
 		recorded[m.Firing.Unix()] = true
 		facts = append(facts, fact{m.At.Time, firingsText(m.First, m.Firing, m.Count), "missed (" + m.Code + ")", "", m.Reason})
 	}
-	running := each(why.Running, func(r api.RunningRun) fact {
-		return fact{r.StartedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), "running" + attempt(r.Attempt), r.Node,
+	var running []fact
+	for _, r := range why.Running {
+		f := fact{r.StartedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), "running" + attempt(r.Attempt), r.Node,
 			"since " + instantText(r.StartedAt) + textIf(r.Unreachable, unreachableText)}
-	})
+		if r.Unreachable {
+			facts = append(facts, f)
+		} else {
+			running = append(running, f)
+		}
+	}
 	decided := func(d api.Decision) fact {
 		return fact{d.At.Time, firingsText(d.First, d.Firing, int64(d.Count)), d.Outcome + " (" + d.Code + ")", cmp.Or(d.Node, why.Node), d.Reason}
 	}

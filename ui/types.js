@@ -56,6 +56,7 @@
  * @property {{at: string, waits?: string}} [retry]
  * @property {string} [concurrencyPolicy]
  * @property {Missed} [missed]
+ * @property {boolean} [blocked]
  * @property {string[]} [failing_on]
  * @property {string} [last_error]
  * @property {string[]} [overdue] exceeded limits

@@ -89,6 +89,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		Timezone:      api.NullString(j.Job.Timezone),
 		Nodes:         j.Job.Nodes,
 		Waiting:       j.Waiting,
+		Blocked:       j.Blocked,
 		DAG:           j.Job.DAG,
 		After:         j.Job.After,
 		Running:       j.Running,
@@ -116,7 +117,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		})
 	}
 	if runs.cluster {
-		runs.addProblems(&out, !elect || j.Job.ClusterPolicy == election.EveryNode)
+		runs.addProblems(&out, !elect || j.Job.ClusterPolicy == election.EveryNode, view)
 	}
 	if elect {
 		out.ClusterPolicy = string(j.Job.ClusterPolicy)

@@ -1879,6 +1879,7 @@ components:
         dag: {type: string, description: The DAG of which the job is a task.}
         uses: {type: array, minItems: 1, description: Its shared limits., items: {type: string}}
         waiting: {type: string, description: The shared limit that a start is waiting for.}
+        blocked: {type: boolean, description: Its firings are skipped by onlyIfLastSucceeded.}
         nodes: {type: array, minItems: 1, description: 'Names and tags of the nodes on which it may run; ! excludes.', items: {type: string}}
         clusterPolicy: {type: string, enum: [Leader, PreferLeader, EveryNode]}
         clusterOwner: {$ref: "#/components/schemas/StringOrNull"}

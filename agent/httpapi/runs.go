@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -71,7 +72,7 @@ func (c jobRuns) runningOn(job string) []api.RunningRun {
 
 // addProblems adds missed firings and failures on any node to a job's entry. everywhere is true if
 // the job runs on every node.
-func (c jobRuns) addProblems(out *api.Job, everywhere bool) {
+func (c jobRuns) addProblems(out *api.Job, everywhere bool, view *election.View) {
 	out.Missed = c.lastMissed(out)
 	var failed history.Run
 	for _, r := range c.ClusterRuns(out.Name, 1) {
@@ -83,7 +84,7 @@ func (c jobRuns) addProblems(out *api.Job, everywhere bool) {
 			newest[r.Node] = r
 		}
 		for _, node := range slices.Sorted(maps.Keys(newest)) {
-			if r := newest[node]; r.Outcome == history.Failure {
+			if r := newest[node]; r.Outcome == history.Failure && !c.leftOut(view, node, out.Nodes) {
 				out.FailingOn = append(out.FailingOn, node)
 				failed = r
 			}
@@ -93,6 +94,17 @@ func (c jobRuns) addProblems(out *api.Job, everywhere bool) {
 		lines, _ := c.Output(out.Name, failed.ID) // what cannot be read is left out
 		out.LastError = lastError(lines)
 	}
+}
+
+// leftOut reports whether a view, which may be nil, shows that a node no longer runs a job.
+func (c jobRuns) leftOut(view *election.View, node string, nodes election.Selector) bool {
+	if view != nil && node == view.NodeName() {
+		return !nodes.Matches(node, view.State().Tags)
+	}
+	return view != nil && (scheduler.Removed(view, node) && !c.reachable(node) ||
+		slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
+			return p.NodeName == node && p.Status.Fresh() && !nodes.Matches(node, p.Tags)
+		}))
 }
 
 // lastMissed returns the newest missed firing of a job, nil if the job has run since.

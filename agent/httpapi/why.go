@@ -84,8 +84,8 @@ func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error 
 	return nil
 }
 
-// withSkips adds stored skips to a node's decisions: those from before them, and those of firings that it has left
-// to another node. For the firing at an instant, such a skip replaces the decision.
+// withSkips adds stored skips to a node's decisions: those from before them, of replaced runs, and of firings that it
+// has left to another node. For the firing at an instant, such a skip replaces the decision.
 func withSkips(decisions, skips []scheduler.Decided, at time.Time) []scheduler.Decided {
 	var earlier, others []scheduler.Decided
 	for _, skip := range skips {
@@ -97,7 +97,7 @@ func withSkips(decisions, skips []scheduler.Decided, at time.Time) []scheduler.D
 			if !at.IsZero() || len(decisions) == 0 || skip.Firing.Before(decisions[0].First) {
 				earlier = append(earlier, skip)
 			}
-		case decisions[own].Owner == "" || decisions[own].Code == skip.Code:
+		case decisions[own].Owner == "" && skip.Code != scheduler.CodeReplaced || decisions[own].Code == skip.Code:
 		case at.IsZero():
 			others = append(others, skip)
 		default:
