@@ -45,7 +45,9 @@ func loadAtStart(opts Options, previous *handover, seen watch.Stamps) (*config.C
 	cfg, diags := config.Load(s)
 	if cfg == nil && applied {
 		s.Applied = nil
-		cfg, _ = config.Load(s)
+		if cfg, _ = config.Load(s); cfg != nil {
+			cfg.Incomplete = true
+		}
 	}
 	return cfg, diags
 }

@@ -165,7 +165,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.alarms.Apply(alarm.Settings{
 		Jobs: cfg.Jobs, Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,
 	})
-	jobs := scheduler.Plan{Jobs: cfg.Jobs, JobSet: cfg.JobSetID, Node: a.node()}
+	jobs := scheduler.Plan{Jobs: cfg.Jobs, JobSet: cfg.JobSetID, Node: a.node(), Incomplete: cfg.Incomplete}
 	if c := cfg.Cluster; c != nil && c.ElectLeader {
 		jobs.Elect, jobs.Backend = true, c.Backend
 	}

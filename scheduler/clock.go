@@ -64,6 +64,7 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 		d.loop.ClusterChanged()
 	case d.clock.slept >= step/2:
 		direction = "forward, because the machine slept"
+		d.roles.woke()
 	}
 	d.log.Warn("the wall clock was set "+direction, "by", step.Abs().Round(time.Millisecond))
 	d.events.add(Event{Kind: ClockStepped, At: now})

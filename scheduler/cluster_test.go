@@ -742,3 +742,19 @@ func TestPreferLeaderWaitsAMomentForTheStore(t *testing.T) {
 		})
 	}
 }
+
+// It has no majority for a moment, and another node has run the firing.
+func TestNodeThatWakesRepeatsNoPreferLeaderFiring(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.begin(testJob(t, "j", everyHour, policy(election.PreferLeader)))
+		wait(time.Until(oneOClock) - time.Millisecond)
+		c.c.Dispatcher.mu.Lock()
+		c.c.roles.woke()
+		c.c.Dispatcher.mu.Unlock()
+		c.cut(c.c)
+		wait(200 * time.Millisecond)
+		c.cut()
+		wait(time.Minute)
+		c.ran("j", "a 01:00/1")
+	})
+}

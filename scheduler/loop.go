@@ -23,6 +23,7 @@ func (d *Dispatcher) run(life context.Context) {
 	over := life.Done()
 	for {
 		updates, sleep := d.pass()
+		due := time.Now().Add(max(sleep, 0))
 		timer.Reset(sleep)
 		select {
 		case <-d.ctx.Done():
@@ -35,6 +36,11 @@ func (d *Dispatcher) run(life context.Context) {
 		case <-d.cfg.ClockSet:
 		case <-updates:
 			d.events.add(Event{Kind: ViewChanged, At: d.now()})
+		}
+		if time.Since(due) > stallLimit {
+			d.mu.Lock()
+			d.roles.woke()
+			d.mu.Unlock()
 		}
 	}
 }

@@ -25,15 +25,18 @@ type Plan struct {
 	// no election.
 	JobSet string
 	Node   string // this node's name from now on; "" keeps it
+	// Incomplete: Jobs lacks some that could not be loaded. Their chains wait, instead of counting as removed.
+	Incomplete bool
 }
 
 // planned is the Plan in effect.
 type planned struct {
-	d       *Dispatcher
-	applied bool
-	elect   bool
-	backend history.Backend
-	jobSet  string
+	d          *Dispatcher
+	applied    bool
+	elect      bool
+	backend    history.Backend
+	jobSet     string
+	incomplete bool
 
 	jobs    []*entry // in configuration order, and then the retired ones
 	entries map[string]*entry
@@ -129,7 +132,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 		}
 		d.loop.Reset(func(key string) bool { return laneOf(key) == shared })
 	}
-	p.elect, p.jobSet, p.applied = plan.Elect, plan.JobSet, true
+	p.elect, p.jobSet, p.incomplete, p.applied = plan.Elect, plan.JobSet, plan.Incomplete, true
 	now := d.now()
 	p.backend = d.history.Values.UseBackend(plan.Backend, now)
 	previous, keys := make(map[string]*jobChain, len(p.chains)), make(map[*entry][]string)
@@ -206,6 +209,12 @@ func (p *planned) inherit(key string) (added bool) {
 		}
 	}
 	return added
+}
+
+// lacks reports whether a state has a job that may only be missing because the plan is incomplete.
+func (p *planned) lacks(key string) bool {
+	return p.incomplete && (p.configured(core.Name(key)) == nil ||
+		slices.ContainsFunc(p.d.loop.State(key).Members, func(m core.Member) bool { return p.configured(m.Job) == nil }))
 }
 
 // shares reports whether one node of the cluster runs the firings of a job.

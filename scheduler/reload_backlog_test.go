@@ -115,3 +115,23 @@ func TestApprovalBecomesACommandInOpenRounds(t *testing.T) {
 		equal(t, "send", h.firings("send"), []string{"01:00/1", "02:00/1", "03:00/1"})
 	})
 }
+
+// The second agent can load only the first job of the chain.
+func TestIncompletePlanRemovesNothing(t *testing.T) {
+	jobs := []*Job{testJob(t, "dump", everyHour, onMissed(MissedRunAll)), testJob(t, "step", everyHour, after("dump")),
+		testJob(t, "plain", everyHour), testJob(t, "flaky", atOne, retries(1, time.Hour, time.Hour))}
+	agents(t, 0, func(h *harness) {
+		h.failFirst("flaky")
+		h.begin(false, nil, jobs...)
+		wait(90 * time.Minute)
+	}, func(h *harness) {
+		h.Apply(Plan{Jobs: jobs[:1], Incomplete: true})
+		must(h.t, h.Start(h.t.Context()))
+		wait(time.Hour)
+		h.Apply(Plan{Jobs: jobs})
+		wait(time.Minute)
+		equal(h.t, "step", h.firings("step"), []string{"02:00/1"})
+		equal(h.t, "flaky", h.firings("flaky"), []string{"01:00/2"})
+		equal(h.t, "plain", h.history.missedOf("plain"), []string{"02:00:00 late"})
+	})
+}

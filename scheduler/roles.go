@@ -41,9 +41,10 @@ type roles struct {
 
 	roster  core.Roster
 	counted time.Time // when silence was last counted; zero: all are heard
-	// returned is when this node started or regained a majority, until it has the records of the others.
+	// returned is when this node started, woke or regained a majority, until it has the records of the others.
 	returned time.Time
 	waitEnds time.Time // however often that happens
+	woken    time.Time // when it was last frozen or suspended; its view is outdated then
 	hurried  bool      // jobs with a short deadline no longer wait for those
 	nextTick time.Time // the earliest entry.next; zero: none
 }
@@ -86,7 +87,7 @@ func (r *roles) Role(key, job string) core.Role {
 	switch {
 	case r.abandons(l):
 		return core.Nowhere
-	case r.d.phase != phaseRunning, e != nil && e.held:
+	case r.d.phase != phaseRunning, e != nil && e.held, r.d.plan.lacks(key):
 		return core.Elsewhere
 	case l != shared:
 		return core.Here
@@ -366,10 +367,7 @@ func (r *roles) Holders(before core.Time) (holders []core.Holder) {
 func (r *roles) update(view *election.View, heard map[core.Holder]string, reachable, synced bool) (sleep time.Duration) {
 	d, sleep := r.d, forever
 	if view != r.view && view != nil && (r.view == nil || view.Quorate() && !r.view.Quorate()) {
-		if r.returned.IsZero() {
-			r.waitEnds = time.Now().Add(pausesWait * 3 / 2) // within the deadlines that are not short
-		}
-		r.returned, r.hurried = time.Now(), false
+		r.awaitOthers()
 	}
 	if isOutvoted(r.view) {
 		r.outvoted = millis(d.now().Add(-time.Second)) // that may have ended a moment ago
@@ -383,7 +381,7 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	r.view, r.reachable = view, reachable
 	if !r.returned.IsZero() {
 		waited := time.Since(r.returned)
-		if view == nil || view.Settled() && synced || waited >= pausesWait || time.Until(r.waitEnds) <= 0 {
+		if view == nil || view.Settled() && synced && time.Since(r.woken) >= pausesWait/4 || waited >= pausesWait || time.Until(r.waitEnds) <= 0 {
 			r.returned, r.stale = time.Time{}, true
 		} else if sleep = pausesWait / 100; waited >= pausesWait/4 && !r.hurried {
 			r.hurried, r.stale = true, true
@@ -408,6 +406,22 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 		r.assign()
 	}
 	return sleep
+}
+
+// awaitOthers begins the wait for the pauses and records of the other nodes.
+func (r *roles) awaitOthers() {
+	if r.returned.IsZero() {
+		r.waitEnds = time.Now().Add(pausesWait * 3 / 2) // within the deadlines that are not short
+	}
+	r.returned, r.hurried, r.stale = time.Now(), false, true
+}
+
+// woke is called when the agent has not run for a while. The other nodes may have gone on without it.
+func (r *roles) woke() {
+	if r.view != nil {
+		r.woken = time.Now()
+		r.awaitOthers()
+	}
 }
 
 // awaitStore sets connecting, and returns how long that lasts.

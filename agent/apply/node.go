@@ -215,6 +215,9 @@ func (n *Node) Bundle(number int64) (b api.Bundle, err error) {
 // Trouble says why this node does not run the agreed version, or returns "".
 func (n *Node) Trouble() string {
 	if s := n.state(); s.Error != "" && n.enabled() {
+		if n.cfg.Current().Incomplete {
+			s.Error += "; this node runs no applied job"
+		}
 		return fmt.Sprintf("version %d of the applied jobs is not in effect: %s", s.Agreed.Version, s.Error)
 	}
 	return ""

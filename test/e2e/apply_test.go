@@ -293,7 +293,13 @@ func TestApplyOnASingleAgentAfterARestart(t *testing.T) {
 	if err := os.WriteFile(env, []byte("A=b\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c.mustApply(n, 1, c.files(1, "defaults: {env_file: "+env+"}\n"))
+	const dag = "dags: [{name: d, tasks: [{id: gate, type: approval}]}]\n"
+	c.mustApply(n, 1, c.files(1, dag+"defaults: {env_file: "+env+"}\n"))
+	_, err := n.Client.StartChain(t.Context(), "d")
+	testutil.Must(t, err)
+	waits := func() bool { gate, err := n.Job("d.gate"); return err == nil && len(gate.Awaiting) == 1 }
+	testutil.Await(t, "the approval", waits)
+	awaitStored(t, n, "d.gate")
 	n.Kill()
 	n.Start()
 	c.awaitVersion(1)
@@ -307,8 +313,11 @@ func TestApplyOnASingleAgentAfterARestart(t *testing.T) {
 	if status, err := n.Client.ConfigStatus(t.Context()); err != nil || status.State != "failed" || status.Jobs != 0 {
 		t.Errorf("%+v, %v", status, err)
 	}
-	c.mustApply(n, 2, c.files(2, ""))
+	c.mustApply(n, 2, c.files(2, dag))
 	awaitLeaderRun(t, c.Cluster)
+	if !waits() {
+		t.Error("the open round was dropped")
+	}
 }
 
 // The steps of the example run as a CI runner would run them.
