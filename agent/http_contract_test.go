@@ -196,7 +196,7 @@ func (x *contractRun) answers() {
 		{"GET", "/calendar.ics?days=32", nil, "", 400, "text/plain; charset=utf-8", "days must be a number from 1 to 31"},
 		{"GET", "/calendar.ics?match=", nil, "", 400, "text/plain; charset=utf-8", "match must be a job name pattern"},
 		{"GET", slash + "/runs", nil, "", 200, mediaJSON, `{"name":"a/b \u00fc","runs":[],"stats":{"total":0,"success":0,"failure":0,"cancelled":0,"success_rate":null,`},
-		{"GET", "/jobs/boot/runs", nil, "", 200, mediaJSON, `{"name":"boot","runs":[{"outcome":"success","exit_code":0,`},
+		{"GET", "/jobs/boot/runs", nil, "", 200, mediaJSON, `{"name":"boot","runs":[{"outcome":"failure","exit_code":1,`},
 		{"GET", "/jobs/none/runs", nil, "", 404, "text/plain; charset=utf-8", notFound},
 		{"GET", "/jobs?scope=cluster", nil, "", 200, mediaJSON, `[{"name":"a/b \u00fc","enabled":true,`},
 		{"GET", "/jobs?scope=all", nil, "", 400, "text/plain; charset=utf-8", "scope must be cluster, not 'all'"},

@@ -169,6 +169,11 @@ func matchingNodes(cluster *api.Cluster, selector election.Selector) (nodes []st
 			nodes = append(nodes, cmp.Or(name, p.Host))
 		}
 	}
+	for _, m := range cluster.Roster { // there is no session without a vote, so their tags are not known
+		if (!m.Vote || cluster.NoVote != "") && m.Name != cluster.NodeName && selector.Matches(m.Name, nil) {
+			nodes = append(nodes, m.Name)
+		}
+	}
 	if len(nodes) == 0 {
 		return nil, errors.New("no node matches the job's nodes setting")
 	}

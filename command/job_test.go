@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -238,5 +239,12 @@ func TestRetryOfAnotherNodeIsShownUntilItIsDue(t *testing.T) {
 		if got := stateText(job, now); got != want {
 			t.Errorf("at %v: %q, want %q", now, got, want)
 		}
+	}
+}
+
+func TestAllNodesIncludesThoseWithoutAVote(t *testing.T) {
+	nodes, err := matchingNodes(&api.Cluster{Enabled: true, NodeName: "a", Roster: []api.RosterMember{{Name: "a", Vote: true}, {Name: "b"}}}, nil)
+	if !slices.Equal(nodes, []string{"a", "b"}) {
+		t.Errorf("nodes %q, %v", nodes, err)
 	}
 }

@@ -28,9 +28,9 @@ func stateText(j *api.Job, now time.Time) string {
 	case len(j.Awaiting) > 0:
 		return "waiting for approval in " + count(len(j.Awaiting), "round")
 	case j.Owed != nil && len(j.After) > 0:
-		return "waiting in " + count(int(j.Owed.Count), "round")
+		return "waiting in " + count(int(j.Owed.Count), "round") + textIf(j.Paused != nil, ", paused")
 	case j.Owed != nil:
-		return "owes " + count(int(j.Owed.Count), "firing")
+		return "owes " + count(int(j.Owed.Count), "firing") + textIf(j.Paused != nil, ", paused")
 	case j.Paused != nil:
 		return "paused" + textIf(j.Paused.Everywhere, " on all nodes") + prefixed(" until ", instantText(j.Paused.Until))
 	case retry != nil && retry.At.After(now):

@@ -47,10 +47,11 @@ Exit codes: 0 drained, 1 the request failed or the node was not done in time,
 
 // awaitDrain waits until a node has confirmed its drain.
 func awaitDrain(ctx context.Context, e Env, client *api.Client, node string, limit time.Duration) error {
-	deadline, shown := time.After(limit), ""
+	const unconfirmed, takeoverWait = "it has not confirmed the handover", 10 * time.Second
+	began, deadline, shown := time.Now(), time.After(limit), ""
 	for {
 		cluster, err := client.Cluster(ctx)
-		drain, waits := drainOf(&cluster, node), "it has not confirmed the handover"
+		drain, waits := drainOf(&cluster, node), unconfirmed
 		switch {
 		case err != nil:
 			return err
@@ -58,19 +59,33 @@ func awaitDrain(ctx context.Context, e Env, client *api.Client, node string, lim
 		case drain == nil:
 			return failf("%s was undrained meanwhile", plain(node))
 		case drain.Done:
+			warnOfManualRuns(ctx, e, client, node)
 			return nil
 		case slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == node && p.Status == api.PeerUnreachable }):
 			return failf("%s is unreachable, so it is not known whether its runs have ended", plain(node)).withHint("it is drained when it returns")
 		case len(drain.Running) > 0:
-			if waits = "it still runs " + plain(strings.Join(drain.Running, ", ")); waits != shown {
-				e.hintf("waiting for %s: %s", plain(node), waits)
-			}
+			waits = "it still runs " + plain(strings.Join(drain.Running, ", "))
+		case cluster.Lease != nil && string(cluster.Leader) == node && time.Since(began) > takeoverWait:
+			waits = "no other node has taken the lease; check that one is running"
+		}
+		if waits != shown && waits != unconfirmed {
+			e.hintf("waiting for %s: %s", plain(node), waits)
 			shown = waits
 		}
 		select {
 		case <-deadline:
 			return failf("%s is not done after %s: %s", plain(node), limit, waits).withHint("it stays drained; repeat the command to wait longer")
 		case <-time.After(drainPoll):
+		}
+	}
+}
+
+// warnOfManualRuns names the jobs that were started on a node after it was drained.
+func warnOfManualRuns(ctx context.Context, e Env, client *api.Client, node string) {
+	jobs, _ := client.AllNodes().Jobs(ctx) // the node is drained in any case
+	for _, j := range jobs {
+		if slices.ContainsFunc(j.RunningOn, func(r api.RunningRun) bool { return r.Node == node && r.Trigger == "manual" }) {
+			e.warnf("a manual run of %s is still recorded as running on %s", plain(j.Name), plain(node))
 		}
 	}
 }

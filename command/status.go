@@ -200,6 +200,9 @@ func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 		if len(j.Overdue) > 0 {
 			add(&s.Overdue, "beyond its "+strings.Join(j.Overdue, ", "))
 		}
+		if len(j.Overdue) == 0 && strings.Contains(j.Waiting, "(unreachable)") {
+			add(&s.Overdue, j.Waiting)
+		}
 		if j.Paused != nil {
 			add(&s.Paused, pauseText(j.Paused))
 		}

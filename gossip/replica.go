@@ -365,7 +365,7 @@ func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
 }
 
 var errStoreOutage = errors.New("most nodes agree, but most of those that store the states of the jobs do not answer, so Leader jobs do not run: " +
-	"check disks and clocks, and after a change of the members, start the earlier ones")
+	"check disks and clocks, and after a change of the members, start the earlier ones or see yacron2 cluster recover")
 
 // StoreOutage returns an error if the election has a majority, but the store has had none for at least d.
 func (m *Manager) StoreOutage(d time.Duration) error {

@@ -132,6 +132,9 @@ func (h *jobRoutes) whyNow(job scheduler.JobStatus) *api.WhyNow {
 		return skip(scheduler.CodePaused, scheduler.PauseText(pause))
 	}
 	d := j.Decide(h.local.elects(), h.local.view())
+	if d.Code == election.CodeNoNode {
+		d.Reason += "; a node whose jobs differ from the leader's does not count"
+	}
 	if d.Action == election.Run && job.Blocked {
 		return skip(scheduler.CodeLastFailed, scheduler.LastFailedText)
 	}

@@ -192,7 +192,15 @@ func (n *Node) Remove(ctx context.Context, name string, force bool) (behind []st
 	if now := n.state.Load(); err != nil && (name != s.Name || now.Identity == nil || !now.Removed) {
 		return nil, err
 	}
-	return slices.DeleteFunc(n.tell(ctx, reached), func(other string) bool { return other == name }), nil
+	behind = slices.DeleteFunc(n.tell(ctx, reached), func(other string) bool { return other == name })
+	// Until the store has followed, the removed node counts as one that has failed. That node can't see the change.
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout/2)
+	defer cancel()
+	retry.Until(ctx, func() bool {
+		_, err := n.voter()
+		return err != nil || !slices.Contains(n.cfg.Cluster().Store.Nodes, name)
+	})
+	return behind, nil
 }
 
 // tell sends the roster to all members, and returns the names of those that do not answer. reached are those that

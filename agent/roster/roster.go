@@ -271,6 +271,9 @@ func (r *Roster) remove(name string, force bool, store register.Members, jobSets
 		case len(rest.Nodes) == 2 && !force:
 			return refuse("without %s only one node keeps its vote, and the cluster survives no failure: add a node first, or use -force", name)
 		case !store.Majority(func(n string) bool { return n != name && jobSets[n] != "" }):
+			if slices.Equal(slices.Sorted(slices.Values(store.Nodes)), r.voters()) {
+				return refuse("without %s, too few nodes are reachable to agree on the change: first start or remove those that are down", name)
+			}
 			return errBusy
 		}
 	}
