@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -54,6 +55,9 @@ func (c *command) repeatJobs(ctx context.Context, at time.Time, names []string) 
 		if code = max(code, c.report(c.printRound(start, err))); start.Together {
 			c.printf("Repeated with it, unless disabled: %s.\n", plain(strings.Join(names[i+1:], ", ")))
 			break
+		}
+		if err != nil && api.StatusOf(err) != http.StatusConflict || strings.HasPrefix(start.Reason, "the cluster did not grant") {
+			break // the request may have repeated the others
 		}
 	}
 	return code

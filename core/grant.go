@@ -146,6 +146,9 @@ func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
 	case j.Concurrency == Replace && len(l.mine) > 0 && w.Attempt == 1:
 		// It starts when they have ended, however long that takes.
 		p.out.Cancels, w.Until = append(p.out.Cancels, l.mine...), 0
+		for _, old := range p.all() { // one that has timed out fails
+			old.Last = old.Last || old.Job == w.Job && old.Holder == p.Me && old.Held()
+		}
 		return false
 	}
 	return j.Concurrency == Allow || !l.running()

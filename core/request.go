@@ -44,8 +44,8 @@ type Request struct {
 	// Again: the firing may have run. For a decision: it replaces the one whose Work.Asked is Replaces.
 	Again    bool
 	Replaces Time
-	// With has other jobs that a Backfill with Again repeats. Their owners start them, and a step after several of
-	// them runs once.
+	// With has jobs that a Backfill with Again leaves to their owners to repeat. A step after several of them runs
+	// once. If Job is among them, the request starts nothing itself, and so never waits for a slot.
 	With []string
 	// Once: the job is not retried, because only this request has the values of its parameters.
 	Once bool
@@ -153,6 +153,11 @@ func (q Request) apply(p *planner) (*Work, Reply) {
 		r := p.insert(Round{Work: []Work{{Job: j.Name, Request: q.ID, Asked: p.Now, Attempt: 1}}})
 		p.endRetries(&r.Work[0], Superseded) // one that is due would start beside it
 		return &r.Work[0], Accepted
+	case q.Again && slices.Contains(q.With, q.Job):
+		if w := q.add(p).Of(q.Job); w != nil {
+			return w, Accepted
+		}
+		return nil, StillRunning
 	case q.Action == StartJob, q.Again:
 	case p.granted(q.Job, q.Firing):
 		return nil, HasRun

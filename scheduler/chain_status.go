@@ -110,10 +110,10 @@ func (d *Dispatcher) Unfinished(job string) (at time.Time, cause string) {
 		return at, ""
 	}
 	r := d.plan.rounds(e.chain)
-	for _, round := range r.known(r.replaced()...) {
+	for _, round := range r.known(r.replaced(r.firsts...)...) {
 		i := slices.IndexFunc(r.members, func(m *entry) bool {
 			state := r.step(m.name, round).State
-			return state != StepSucceeded && state != StepSkipped
+			return state != StepSucceeded && state != StepSkipped && state != ""
 		})
 		if i < 0 {
 			break
@@ -236,10 +236,10 @@ func (r *rounds) queued(job string, at time.Time) bool {
 		})
 }
 
-// wentOnWithout reports whether a step after a job has a run in a round.
+// wentOnWithout reports whether a step after a job has a run in a round, and the job was not replaced there.
 func (r *rounds) wentOnWithout(job string, at time.Time) bool {
 	later := map[string]bool{job: true}
-	return slices.ContainsFunc(r.members, func(e *entry) bool {
+	return !slices.ContainsFunc(r.replaced(r.d.plan.recorded(job)), at.Equal) && slices.ContainsFunc(r.members, func(e *entry) bool {
 		later[e.name] = later[e.name] || slices.ContainsFunc(e.job.After, func(name string) bool { return later[name] })
 		return later[e.name] && r.d.history.Ran(e.name, at, r.d.plan.scope(e.job))
 	})

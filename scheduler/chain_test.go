@@ -244,6 +244,11 @@ func TestReplacedRoundIsUnfinished(t *testing.T) {
 		h.lasts("dump", 2*time.Hour)
 		h.begin(false, nil, chain(t, concurrency(Replace))[:2]...)
 		wait(121 * time.Minute)
+		h.Apply(Plan{Jobs: chain(t, concurrency(Replace))})
+		wait(2 * time.Hour)
+		if c, _ := h.Chain("dump", oneOClock.Add(2*time.Hour)); c.Steps[0].State != StepMissed || c.Steps[3].State != StepSucceeded {
+			t.Errorf("a round in which only tidy has ended: %+v", c.Steps)
+		}
 		if at, _ := h.Unfinished("dump"); !at.Equal(oneOClock) {
 			t.Errorf("the oldest unfinished round is that of %v", at)
 		}

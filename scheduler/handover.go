@@ -61,10 +61,7 @@ func (d *Dispatcher) Suspend(ctx context.Context) {
 	for _, inst := range d.runs.asked {
 		h.Runs = append(h.Runs, HandedRun{Record: inst.record, Request: inst.request, Parameters: inst.parameters})
 		d.loop.Withdraw(*inst.request)
-		d.runs.answered(inst)
-		inst.refusal = &WaitingError{"the agent is being upgraded, and starts it afterwards"}
-		close(inst.begun)
-		d.runs.remove(inst)
+		d.runs.dismiss(inst, &WaitingError{"the agent is being upgraded, and starts it afterwards"})
 	}
 	d.runs.outgoing = h
 	d.quiesce()
@@ -178,7 +175,7 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 func (s *supervisor) begin() {
 	d := s.d
 	for _, j := range s.left {
-		d.loop.Ended(j.Run, core.Lost, millis(d.now()))
+		d.loop.Ended(j.Run, j.ending(core.Lost), millis(d.now()))
 	}
 	if s.left = nil; s.incoming == nil {
 		return

@@ -34,6 +34,14 @@ type journaled struct {
 	Cancelled string `json:",omitempty"` // as in HandedRun
 }
 
+// ending returns the result for the state. A chain would retry a lost run, although it was being cancelled.
+func (j journaled) ending(result core.Result) core.Result {
+	if result == core.Lost && j.Cancelled != "" {
+		return core.Cancelled
+	}
+	return result
+}
+
 func journalName(r core.Run) string {
 	return fmt.Sprintf("%s%d %d %d %s\x00%s", journalPrefix, r.Firing, r.Request, r.Attempt, r.Job, r.Chain)
 }
@@ -79,7 +87,7 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 			s.left[j.ID] = j
 		case j.Result != 0:
 		case i >= 0:
-			j.Result, j.EndedAt = results[runs[i].Outcome], millis(runs[i].FinishedAt)
+			j.Result, j.EndedAt = j.ending(results[runs[i].Outcome]), millis(runs[i].FinishedAt)
 		default: // the loop takes it for lost
 			h.Values.Set(name, nil)
 			continue

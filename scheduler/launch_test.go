@@ -291,9 +291,9 @@ func TestStop(t *testing.T) {
 func TestReplaceKeepsARunThatHasTimedOut(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(string, int) behaviour {
-			return behaviour{lasts: 2 * time.Hour, result: run.Result{TimedOut: true}}
+			return behaviour{lasts: 2 * time.Hour, stubborn: time.Second, result: run.Result{TimedOut: true}}
 		}
-		h.begin(false, nil, testJob(t, "j", everyHour, concurrency(Replace)))
+		h.begin(false, nil, testJob(t, "j", everyHour, concurrency(Replace), retries(1, 0, 0)))
 		wait(121 * time.Minute)
 		if runs := h.history.Runs("j"); len(runs) != 1 || runs[0].Outcome != history.Failure {
 			t.Errorf("runs %+v", runs)

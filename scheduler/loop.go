@@ -96,6 +96,9 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	case d.cfg.ClockSet == nil || len(ran) > 0: // one-shots that run on other nodes must be polled
 		sleep = min(sleep, clockCheck)
 	}
+	if view != nil && sleep > 2*stallLimit {
+		sleep -= stallLimit * 3 / 2 // so that run also notices a freeze that ends just when a job is due
+	}
 	if sleep > clockCheck {
 		sleep -= sleep / 1000 // wake early by twice the maximum clock slew
 	}

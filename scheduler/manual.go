@@ -82,7 +82,7 @@ func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Durat
 // StartFiring starts a job for one of its firings in the past, unless that may have run; again starts it
 // regardless. Beside the errors of StartJob it returns ErrNoFiring and ErrRan. In a chain, the steps after the
 // job are repeated too. With again, the owners also repeat the jobs in with that are enabled commands of that chain,
-// if a runID is returned.
+// if a runID or a *WaitingError is returned.
 func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time, again bool, watch time.Duration, with ...string) (runID string, err error) {
 	if at.Unix() <= 0 || !at.Truncate(time.Second).Equal(at) {
 		return "", ErrNoFiring
@@ -132,7 +132,7 @@ func (s *supervisor) startManually(ctx context.Context, q core.Request, watch ti
 			}
 		}
 	}
-	if _, waits := errors.AsType[*WaitingError](inst.refusal); waits {
+	if _, waits := errors.AsType[*WaitingError](inst.refusal); waits && !errors.Is(inst.refusal, errLeftToOwner) {
 		return runID, inst.refusal
 	} else if inst.refusal != nil {
 		return "", inst.refusal
@@ -171,7 +171,12 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 	if err != nil {
 		return nil, err
 	}
-	q.Once = len(parameters) > 0
+	if q.Once = len(parameters) > 0; q.Once && len(q.With) > 0 {
+		return nil, &NotStartedError{"parameters cannot be set when several jobs are repeated"}
+	}
+	if len(q.With) > 0 && (e.job.limited() || e.job.ConcurrencyPolicy == Replace) { // the others must not wait unseen
+		q.With = append(slices.Clip(q.With), q.Job)
+	}
 	record := history.Run{ID: newRunID(d.now()), By: Origin(ctx), Backfill: q.Action == core.Backfill && !q.Again}
 	if q.Action == core.Backfill && e.chained() {
 		// The state knows only that the round has begun, once that is over. An absent record proves little: in a
@@ -265,6 +270,10 @@ func (s *supervisor) answer(a core.Answer) {
 	if inst == nil {
 		return
 	}
+	if a.Reply == core.Accepted && slices.Contains(inst.request.With, inst.entry.name) {
+		s.dismiss(inst, errLeftToOwner)
+		return
+	}
 	switch a.Reply {
 	case core.HasRun:
 		inst.refusal = ErrRan
@@ -284,6 +293,14 @@ func (s *supervisor) answer(a core.Answer) {
 		s.stop(inst, inst.refusal)
 		return
 	}
+	s.dismiss(inst, inst.refusal)
+}
+
+var errLeftToOwner = &WaitingError{"its owner starts it as soon as it may run"}
+
+// dismiss ends a manual start that has no grant, without a record.
+func (s *supervisor) dismiss(inst *instance, why error) {
+	inst.refusal = why
 	s.answered(inst)
 	close(inst.begun)
 	s.remove(inst)

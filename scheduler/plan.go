@@ -37,6 +37,7 @@ type planned struct {
 	backend    history.Backend
 	jobSet     string
 	incomplete bool
+	lacking    map[string]bool // results of lacks, by key
 
 	jobs    []*entry // in configuration order, and then the retired ones
 	entries map[string]*entry
@@ -133,6 +134,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 		d.loop.Reset(func(key string) bool { return laneOf(key) == shared })
 	}
 	p.elect, p.jobSet, p.incomplete, p.applied = plan.Elect, plan.JobSet, plan.Incomplete, true
+	p.lacking = make(map[string]bool)
 	now := d.now()
 	p.backend = d.history.Values.UseBackend(plan.Backend, now)
 	previous, keys := make(map[string]*jobChain, len(p.chains)), make(map[*entry][]string)
@@ -213,8 +215,11 @@ func (p *planned) inherit(key string) (added bool) {
 
 // lacks reports whether a state has a job that may only be missing because the plan is incomplete.
 func (p *planned) lacks(key string) bool {
-	return p.incomplete && (p.configured(core.Name(key)) == nil ||
-		slices.ContainsFunc(p.d.loop.State(key).Members, func(m core.Member) bool { return p.configured(m.Job) == nil }))
+	if _, known := p.lacking[key]; p.incomplete && !known {
+		p.lacking[key] = p.configured(core.Name(key)) == nil ||
+			slices.ContainsFunc(p.d.loop.State(key).Members, func(m core.Member) bool { return p.configured(m.Job) == nil })
+	}
+	return p.lacking[key]
 }
 
 // shares reports whether one node of the cluster runs the firings of a job.

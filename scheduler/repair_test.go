@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -168,4 +169,39 @@ func TestRenamedApprovalCanBeGivenAfterARestart(t *testing.T) {
 	}
 	agents(t, 0, func(h *harness) { h.begin(false, nil, jobs("gate")...); wait(61 * time.Minute) },
 		approve("renamed", nil, "01:00/1"), approve("renamed twice", ErrNotWaiting))
+}
+
+func TestBranchDoesNotWaitForTheSlotOfAnother(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.lasts("hog", 10*time.Minute)
+		c.begin(testJob(t, "hog", "1 1 * * *", leader, uses("db", 1)), testJob(t, "dump", atOne, leader),
+			testJob(t, "left", atOne, leader, after("dump"), uses("db", 1)), testJob(t, "right", atOne, leader, after("dump")))
+		wait(62 * time.Minute)
+		c.b.repair("left", true, "its owner starts it", "right")
+		c.c.round("dump", StepSucceeded, StepWaiting, StepSucceeded)
+		c.ran("right", "a 01:00/1", "a 01:00/1")
+		wait(10 * time.Minute)
+		c.ran("left", "a 01:00/1", "a 01:00/1")
+	})
+}
+
+func TestRetriesThatDisplaceASuccessLeaveItsRoundFinished(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.runner.behave = func(job string, n int) behaviour { return map[string]behaviour{"poll": {code: n - 1}}[job] }
+		h.begin(false, nil, testJob(t, "dump", everyHour), testJob(t, "poll", everyHour, after("dump"), retries(-1, time.Second, time.Second)))
+		wait(122 * time.Minute)
+		if at, cause := h.Unfinished("dump"); !at.Equal(oneOClock.Add(time.Hour)) {
+			t.Errorf("unfinished: %v, %s", at, cause)
+		}
+	})
+}
+
+func TestCancelledRunThatIsLostIsNotRetried(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		must(t, h.history.AddRun(history.Run{ID: "r", Job: "j", Attempt: 1, Outcome: history.Lost, FinishedAt: h.now()}))
+		h.history.Values.Set(journalPrefix+"j", []byte(`{"Job": "j", "ID": "r", "Cancelled": "cancelled via API"}`))
+		if _, journal := h.runs.load(); len(journal) != 1 || journal[0].Result != core.Cancelled {
+			t.Errorf("journal %+v", journal)
+		}
+	})
 }

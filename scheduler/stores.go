@@ -245,6 +245,7 @@ func (w watcher) Busy() bool {
 // observed is called when another node has written a state.
 func (p *planned) observed(key string) {
 	s := p.d.loop.State(key)
+	delete(p.lacking, key)
 	// The reload that gave its jobs another state may have been before this agent started.
 	if c := p.named(key); c != nil && c.lane != shared && len(s.Rounds) > 0 && !p.d.roles.abandons(shared) {
 		p.d.loop.Set(p.chainIn(c, shared))

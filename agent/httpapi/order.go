@@ -37,7 +37,7 @@ func (o Order) start(ctx context.Context, d *scheduler.Dispatcher, watch time.Du
 		return startOf(d.StartRound(ctx, o.Job, o.Firing, watch))
 	case !o.Firing.IsZero():
 		answer, err := startOf(d.StartFiring(ctx, o.Job, o.Firing, o.Again, watch, o.With...))
-		answer.Together = len(o.With) > 0 && answer.RunID != ""
+		answer.Together = len(o.With) > 0 && (answer.RunID != "" || answer.State == api.StartWaiting)
 		return answer, err
 	}
 	return startOf(d.StartJob(ctx, o.Job, watch))

@@ -20,15 +20,13 @@ const reapWait = 5 * time.Second
 // is if the process has ended before.
 func Adopt(spec Spec, id Identity) *Process {
 	h := &Handover{Identity: id, Settings: spec.settings()}
-	earlier := map[string]*retention{StdoutName: new(spec.retention()), StderrName: new(spec.retention())}
 	if spec.Recorder != nil {
 		h.Log, h.Lines = spec.Recorder.Last()
-		spec.Recorder.Replay(func(line Line) { earlier[line.Stream].add(retainedLine{text: line.Text}, true) })
+		h.replay = true
 	}
 	for tag, inode := range id.Pipes {
 		if inode != 0 {
 			h.Streams[tag] = new(handedStream)
-			h.Streams[tag].keep(earlier[streamNames[tag]])
 		}
 	}
 	return Resume(spec, h)

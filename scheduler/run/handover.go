@@ -27,6 +27,8 @@ type Handover struct {
 	Streams [2]*handedStream `json:"streams"` // by tag; nil: not captured
 	Log     []Line           `json:"log,omitempty"`
 	Lines   uint64           `json:"lines,omitempty"` // how many the log has had
+
+	replay bool // the retained lines of the streams are those in the Recorder
 }
 
 // settings are the fields of a Spec that matter after the start. A run keeps them if its job changes.

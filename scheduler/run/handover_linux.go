@@ -92,17 +92,12 @@ func (s *stream) detach() *handedStream {
 	}
 	s.log.mu.Lock()
 	defer s.log.mu.Unlock()
-	h.TooLong = s.tooLong
-	h.keep(&s.retained)
-	return h
-}
-
-// keep copies the retained lines.
-func (h *handedStream) keep(r *retention) {
-	h.Head, h.Discarded, h.Open = string(r.head), r.discarded, r.open
+	r := &s.retained
+	h.Head, h.Discarded, h.Open, h.TooLong = string(r.head), r.discarded, r.open, s.tooLong
 	for _, line := range r.tail.lines() {
 		h.Tail = append(h.Tail, line.text)
 	}
+	return h
 }
 
 // restore continues from the state of a detached stream.
@@ -211,6 +206,13 @@ func Resume(spec Spec, h *Handover) *Process {
 		if gone {
 			s.finish()
 		}
+	}
+	if h.replay { // last, because it takes time in which the process may end
+		spec.Recorder.Replay(func(line Line) {
+			if s := p.streams[slices.Index(streamNames[:], line.Stream)]; s != nil {
+				s.retained.add(retainedLine{text: line.Text}, true)
+			}
+		})
 	}
 	if gone {
 		e := exit{code: ExitUnknown, at: time.Now()}

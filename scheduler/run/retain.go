@@ -1,7 +1,6 @@
 package run
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 )
@@ -25,11 +24,6 @@ type retention struct {
 	tail      lineQueue[retainedLine]
 	discarded int
 	open      bool // the last line had no newline
-}
-
-// retention returns an empty one with the limits of a run.
-func (s *Spec) retention() retention {
-	return newRetention(max(0, s.SaveLimit), cmp.Or(s.SaveBytes, defaultSaveBytes))
 }
 
 func newRetention(saveLimit, saveBytes int) retention {

@@ -2,6 +2,7 @@ package run
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -83,7 +84,7 @@ func newStream(spec *Spec, tag uint8, p *Process) *stream {
 		log:      p.log,
 		logger:   p.logger,
 		done:     make(chan struct{}),
-		retained: spec.retention(),
+		retained: newRetention(max(0, spec.SaveLimit), cmp.Or(spec.SaveBytes, defaultSaveBytes)),
 		tempDir:  spec.TempDir,
 		secrets:  spec.Secrets,
 		record:   spec.Recorder,

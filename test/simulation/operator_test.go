@@ -39,7 +39,11 @@ func (w *world) operate() {
 			}
 		}
 	case len(c.jobs) > 1:
-		n.submit(core.Request{Action: core.Backfill, Job: j.Name, Firing: past, Again: true, With: map[string][]string{"left": {"right"}}[j.Name]})
+		q := core.Request{Action: core.Backfill, Job: j.Name, Firing: past, Again: true}
+		if j.Name == "left" {
+			q.With = []string{"right", "left"}[:action%3]
+		}
+		n.submit(q)
 	}
 	w.after(w.upTo(2500), nil, w.operate)
 }
