@@ -132,6 +132,11 @@ func (n *Node) fail(k *register) {
 func (n *Node) replied(from string, r Reply) {
 	k := n.registers[r.Key]
 	if k == nil || k.asking == nil || k.asking.Ballot != r.To {
+		// A majority has answered that request. If a node without the value is always the slowest, only its late
+		// refusal tells the epoch that it needs.
+		if k != nil && k.chosen != nil && !r.exists() && r.To == (Ballot{Epoch: k.ballot.Epoch, Round: k.ballot.Round, Process: k.ballot.Process, Write: r.To.Write}) {
+			k.see(r.Promised)
+		}
 		return
 	}
 	a := k.asking

@@ -34,3 +34,39 @@ func TestHopelessUpdateFailsBeforeItsTimeout(t *testing.T) {
 		}
 	}
 }
+
+// writer is a client that stores the same value again and again.
+type writer struct{ failures }
+
+func (*writer) Observe(string, []byte)    {}
+func (*writer) Stored(string, core.Clock) {}
+func (*writer) Change(string, []byte, core.Time, core.Clock) ([]byte, error) {
+	return []byte("value"), nil
+}
+
+func TestSlowestMemberIsRefilled(t *testing.T) {
+	names, nodes := []string{"a", "b", "c"}, map[string]*Node{}
+	start := func(name string, age core.Time) {
+		nodes[name] = New(Config{Name: name, Process: uint64(name[0]), Nodes: names, Owns: func(string) bool { return false }, Timeout: 1000, BeatEvery: 1000},
+			Disk{Age: age, Members: Members{Version: 1, Nodes: names}}, new(writer))
+	}
+	write := func(now core.Clock) {
+		for range 3 {
+			nodes["a"].Update([]string{"job"}, now)
+			for _, name := range slices.Repeat([]string{"a", "a", "b", "c"}, 5) { // c answers last
+				for _, m := range nodes[name].Ready(now).Send {
+					nodes[m.To].Receive(m, now)
+				}
+			}
+		}
+	}
+	for _, name := range names {
+		start(name, 0)
+	}
+	write(core.Clock{Wall: 1_000_000})
+	start("c", -4000) // without its disk, four seconds after the others
+	write(core.Clock{Wall: 1_005_000, Uptime: 5000})
+	if cells := nodes["c"].Snapshot().Cells; len(cells) != 1 || string(cells[0].Value) != "value" {
+		t.Errorf("c has %+v", cells)
+	}
+}
