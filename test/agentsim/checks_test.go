@@ -226,7 +226,12 @@ func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
 		if i < 0 && (crashed || wiped) && !p.firing.IsZero() { // the record may be from another node, which does not know its ID
 			i = slices.IndexFunc(records, func(r api.RunRecord) bool {
 				return r.Run != nil && cmp.Or(r.Run.Node, p.on.name) == p.on.name && p.attempt == attempt{r.Job, r.Run.Firing.UTC(), r.Run.Attempt} &&
-					!slices.ContainsFunc(processes, func(other *process) bool { return other.id == r.Run.ID })
+					!slices.ContainsFunc(processes, func(other *process) bool {
+						// A node without its disk may begin the firing again, and abandon the retry of that run.
+						again := wiped && other.on.name == p.on.name &&
+							other.result.StartedAt.After(from) && other.attempt == attempt{r.Job, p.firing, r.Run.Attempt - 1}
+						return other.id == r.Run.ID || again && r.Status == api.OutcomeCancelled
+					})
 			})
 		}
 		stateless := p.firing.IsZero() || !n.always(p.job, "clusterPolicy", leader, everyNode) // no state may name its firing
