@@ -79,11 +79,10 @@ func (c clusterState) Troubles() (list []string) {
 	if b, ok := c.running().(interface{ Troubles() []string }); ok {
 		list = b.Troubles()
 	}
-	if trouble := c.agent.applied.Trouble(); trouble != "" {
-		list = append(list, trouble)
-	}
-	if trouble := c.agent.dataDirTrouble(); trouble != "" {
-		list = append(list, trouble)
+	for _, trouble := range []string{c.agent.applied.Trouble(), c.agent.dataDirTrouble(), alarm.OtherJobs(c.View())} {
+		if trouble != "" {
+			list = append(list, trouble)
+		}
 	}
 	return list
 }

@@ -50,6 +50,8 @@ type Lease struct {
 	Candidates []Candidate
 	// Others are the other nodes whose last heartbeat says that they run, sorted by name. They may have crashed since.
 	Others []Candidate
+	// Differing names the live nodes, this one included, whose job-set ID is not the leader's. It is sorted.
+	Differing []string
 }
 
 // Candidate is a node that can own a job with a Selector on a lease backend.

@@ -111,7 +111,7 @@ func (m *Manager) ownBeat() beat {
 	return b
 }
 
-// listen works out who is heard, fills in l.Candidates, and reports whether the result of Heard has changed. mu is held.
+// listen works out who is heard, fills in the nodes of l, and reports whether the result of Heard has changed. mu is held.
 func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	p, me := &m.presence, m.cfg.Identity.NodeName
 	heard := map[core.Holder]string{m.cfg.Holder: me}
@@ -142,11 +142,16 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 		leader = me
 	}
 	for node, b := range beats {
-		if l.Fresh && leader != "" && (node == leader || heard[b.Holder] != "" && b.Phase == running && b.JobSetID == beats[leader].JobSetID) {
+		switch {
+		case !l.Fresh, leader == "", node != leader && (heard[b.Holder] == "" || b.Phase != running):
+		case b.JobSetID != beats[leader].JobSetID:
+			l.Differing = append(l.Differing, node)
+		default:
 			l.Candidates = append(l.Candidates, election.Candidate{NodeName: node, Tags: b.Tags, Leads: node == leader})
 		}
 	}
 	slices.SortFunc(l.Candidates, func(a, b election.Candidate) int { return cmp.Compare(a.NodeName, b.NodeName) })
+	slices.Sort(l.Differing)
 	l.Others = p.others(me)
 	if yields := p.mustYield(me, l.Others, heard); yields != p.yields {
 		p.yields = yields
@@ -188,8 +193,9 @@ func (m *Manager) keepBeating(ctx context.Context) {
 		// A heartbeat also finds out whether a failing store accepts writes again.
 		needed := m.unwritten || !stored && now-p.sentAt < beatAge/2 || !reflect.DeepEqual(m.ownBeat(), p.sent)
 		due, placed, fresh := now-p.sentAt >= pause, m.jobs.Placed || len(p.drained) > 0, m.view.Quorate()
+		differs := slices.Contains(m.view.Lease().Differing, m.cfg.Identity.NodeName) // the leader reports that
 		m.mu.Unlock()
-		if fresh && (needed || due && (placed || w != nil && w.Busy())) {
+		if fresh && (needed || due && (placed || differs || w != nil && w.Busy())) {
 			m.beat(ctx, false)
 		}
 	}

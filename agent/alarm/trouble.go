@@ -95,13 +95,27 @@ func FindingsOf(node string, view *election.View, err error) Findings {
 			f.Undecided = append(f.Undecided, JobsDiffer) // also before driftAfter, and while the node restarts
 		}
 	}
-	if len(others) > 0 {
+	if l := view.Lease(); l != nil && len(l.Candidates) == 0 { // the leader is not known
+		f.Undecided = append(f.Undecided, JobsDiffer)
+	}
+	if reason := OtherJobs(view); reason != "" {
+		f.Troubles = append(f.Troubles, Trouble{Check: JobsDiffer, Grace: holderGrace, Reason: reason})
+	} else if len(others) > 0 {
 		f.Troubles = append(f.Troubles, Trouble{Check: JobsDiffer, Reason: "nodes whose jobs differ from node " + node + ": " + strings.Join(others, ", ")})
 	} else if len(older) > 0 {
 		f.Troubles = append(f.Troubles, Trouble{Check: JobsDiffer, Grace: upgradeGrace,
 			Reason: "nodes that still run a version before 0.3 and do not count for node " + node + ": " + strings.Join(older, ", ")})
 	}
 	return f
+}
+
+// OtherJobs says which nodes have other jobs than the holder of the lease; "" if none has. view may be nil.
+func OtherJobs(view *election.View) string {
+	if view == nil || view.Lease() == nil || len(view.Lease().Differing) == 0 {
+		return ""
+	}
+	return "the jobs of " + strings.Join(view.Lease().Differing, ", ") + " differ from those of the lease holder " + view.Leader() +
+		", and only its Leader jobs run: give all nodes the same files"
 }
 
 // leaderJobsRun reports whether Leader jobs can run on this node or on another one that it knows of.

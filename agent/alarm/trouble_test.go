@@ -156,3 +156,11 @@ func TestUpgradeIsGivenTime(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherJobsThanTheLeaseHolder(t *testing.T) {
+	view := election.NewView(election.State{Backend: "etcd", NodeName: "a", ElectLeader: true,
+		Lease: &election.Lease{Fresh: true, Leading: true, Own: true, Holder: "a", Differing: []string{"b"}}})
+	if got := FindingsOf("a", view, nil).Troubles; len(got) != 1 || got[0].Check != JobsDiffer {
+		t.Errorf("troubles %+v", got)
+	}
+}

@@ -2,6 +2,7 @@ package storetest
 
 import (
 	"cmp"
+	"strings"
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
@@ -122,6 +123,26 @@ func TestChain(t *testing.T) {
 				t.Errorf("%+v ran in place of %s", e, want)
 			}
 			next[e.Firing.Unix()] = map[string]string{leaderJob: "step", "step": "nothing"}[e.Job]
+		}
+	})
+}
+
+// Only the jobs of the holder run, so all nodes must say that another one has more.
+func TestDifferentJobsAreTrouble(t *testing.T) {
+	t.Parallel()
+	testutil.Long(t, "it starts three agents for each store")
+	onEach(t, false, func(t *testing.T, build builder) {
+		f := build(t, steady, ticks)
+		f.Start()
+		follower := f.Others(f.AwaitLeader())[0]
+		for _, jobs := range []string{"jobs: [{name: more, schedule: '@daily', command: 'true'}]", ""} {
+			follower.WriteFile("more.yaml", jobs)
+			for _, n := range f.Nodes {
+				testcluster.Eventually(t, "the status of "+n.NodeName, func() error {
+					out, _, _ := n.Command("status")
+					return testcluster.Expect(out, strings.Contains(out, "differ from those of the lease holder"), jobs != "")
+				})
+			}
 		}
 	})
 }
