@@ -105,6 +105,10 @@ func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	}
 }
 
+// errOthersRun keeps a node in its cluster if a deployment removes the cluster.yaml that init or join has written.
+var errOthersRun = errors.New("the cluster section is gone, so this node would repeat the jobs that the other members run: " +
+	"restore cluster.yaml, or first stop them or use yacron2 cluster remove")
+
 // reload performs every step that can fail before it applies any change.
 func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	a.seen = watch.Stamps{}
@@ -121,6 +125,8 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 		return diags, err
 	case cfg.Apply != nil && a.dataInUse == "":
 		return diags, errApplyNeedsDataDir
+	case cfg.Cluster == nil && advertised(old) && len(seating{a}.cluster().Agreed) > 0:
+		return diags, errOthersRun
 	case node != a.node() && old.Cluster != nil && cfg.Cluster != nil:
 		return diags, fmt.Errorf("cluster.nodeName: the name cannot change from %q to %q while the agent is in a cluster: a restart is required", a.node(), node)
 	}
@@ -148,6 +154,9 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	a.logs.Use(target)
 	if before := a.name.Swap(&node); *before != node {
 		a.log.Info("the node name has changed", "before", *before, "node", node)
+	}
+	if old.Cluster != nil && cfg.Cluster == nil {
+		a.log.Warn("the cluster section was removed: this agent runs all jobs, also those that other nodes run")
 	}
 	a.install(ctx, cfg, plan, web)
 	logWarnings(a.log, diags)

@@ -36,7 +36,7 @@ known, 2 invalid usage.`)
 		var names []string
 		for _, s := range steps {
 			if s.Approval {
-				code = c.report(failf("%s is an approval, and has no command to repeat", s.Name).withHint("%s continues a rejected round",
+				code = c.report(failf("%s is an approval, and has no command to repeat", s.Name).withHint("%s continues the round",
 					inRound(chain.Firing, "approve", s.Name, "-again")))
 			} else {
 				names = append(names, s.Name)

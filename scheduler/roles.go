@@ -370,7 +370,7 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 		r.awaitOthers()
 	}
 	if isOutvoted(r.view) {
-		r.outvoted = millis(d.now().Add(-time.Second)) // that may have ended a moment ago
+		r.outvoted = millis(d.now()) // not earlier: a job that was renamed would repeat a firing
 	}
 	if r.reachable && !reachable {
 		r.lost = time.Now()

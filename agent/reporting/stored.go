@@ -23,10 +23,14 @@ func (r Sender) Resume(log hclog.Logger) {
 	for _, job := range r.Config().Jobs {
 		byName[job.Name] = job
 	}
+	drop := func(job, key string) {
+		log.Warn("dropping an undelivered report: its job or its receivers are no longer configured", "job", job)
+		r.History.Reported(key)
+	}
 	for _, last := range runs {
 		job := byName[last.Job]
 		if job == nil {
-			r.History.Reported(last.ID)
+			drop(last.Job, last.ID)
 			continue
 		}
 		last.Unreported = true
@@ -43,7 +47,7 @@ func (r Sender) Resume(log hclog.Logger) {
 			m.Unreported = true
 			r.missed(scheduler.Event{Job: job, Missed: &m})
 		} else {
-			r.History.Reported(m.ReportKey())
+			drop(m.Job, m.ReportKey())
 		}
 	}
 }

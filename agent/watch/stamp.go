@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"io/fs"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/retry"
 )
 
 // Stamps holds the fingerprints of files, by path.
@@ -27,7 +29,19 @@ type fileState struct {
 }
 
 // Add takes the fingerprint of a file. It reads the file: an edit can keep the size and the modification time.
-func (s Stamps) Add(path string) { s[path] = stateOf(path) }
+// It first waits up to writerWait for a process that is still writing the file.
+func (s Stamps) Add(path string) {
+	state := stateOf(path)
+	if state.mode.IsRegular() && time.Since(state.modified).Abs() < writerWait && hasWriter(path) {
+		ctx, cancel := context.WithTimeout(context.Background(), writerWait)
+		defer cancel()
+		retry.Until(ctx, func() bool { return !hasWriter(path) })
+		state = stateOf(path)
+	}
+	s[path] = state
+}
+
+const writerWait = 10 * time.Second
 
 // Changed reports whether any file differs from its fingerprint.
 func (s Stamps) Changed() bool {

@@ -99,6 +99,13 @@ func TestJoinAndRemove(t *testing.T) {
 		t.Error("a log has the token, or a conflict")
 	}
 
+	section, err := os.ReadFile(filepath.Join(c.ConfigDir(), "cluster.yaml"))
+	testutil.Must(t, err)
+	c.WriteFile("cluster.yaml", "")
+	isRefused(t, c, "restore cluster.yaml", "reload")
+	c.WriteFile("cluster.yaml", string(section))
+	c.MustCommand("reload")
+
 	isRefused(t, b, "-force", "cluster", "remove", "b")
 	b.MustCommand("cluster", "remove", "-force", "b")
 	voter, waiter := c, m

@@ -133,7 +133,7 @@ func (o *Options) place(tb testing.TB) func(name string) (Settings, []string) {
 func (c *Cluster) newNode(folder string, s Settings) *Node {
 	c.tb.Helper()
 	n := &Node{Settings: s, tb: c.tb, dir: filepath.Join(c.Dir, folder)}
-	for _, dir := range []string{n.configDir(), n.tlsDir()} {
+	for _, dir := range []string{n.ConfigDir(), n.tlsDir()} {
 		testutil.Must(c.tb, os.MkdirAll(dir, 0o700))
 	}
 	n.WriteCA(c.CA)

@@ -161,7 +161,7 @@ func (n *Node) WriteConfig() {
 // WriteFile writes a file in the node's configuration directory.
 func (n *Node) WriteFile(name, content string) {
 	n.tb.Helper()
-	n.write(filepath.Join(n.configDir(), name), content)
+	n.write(filepath.Join(n.ConfigDir(), name), content)
 }
 
 // WriteJobs replaces the node's jobs.

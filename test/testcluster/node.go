@@ -54,7 +54,7 @@ func (n *Node) Start() {
 	if binary == "" {
 		binary = Binary(n.tb)
 	}
-	words := append(slices.Clone(n.prefix), binary, "agent", "-config-dir", n.configDir())
+	words := append(slices.Clone(n.prefix), binary, "agent", "-config-dir", n.ConfigDir())
 	cmd := exec.Command(words[0], words[1:]...)
 	cmd.SysProcAttr = ProcessAttributes()
 	n.loggedBefore.Store(n.logSize())
@@ -308,4 +308,5 @@ func (n *Node) logSize() int64 {
 }
 
 func (n *Node) logFile() string   { return filepath.Join(n.dir, "log") }
-func (n *Node) configDir() string { return filepath.Join(n.dir, "config") }
+// ConfigDir returns the directory with the configuration of the node.
+func (n *Node) ConfigDir() string { return filepath.Join(n.dir, "config") }
