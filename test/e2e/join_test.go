@@ -61,7 +61,7 @@ func says(n *testcluster.Node, command string, texts ...string) func() error {
 func isRefused(t *testing.T, n *testcluster.Node, why string, args ...string) {
 	t.Helper()
 	if stdout, stderr, code := n.Command(args...); code != 1 || !strings.Contains(stderr, why) {
-		t.Fatalf("%s: %s: exit code %d, want 1 and %q\n%s%s", n.NodeName, args[1], code, why, stdout, stderr)
+		t.Fatalf("%s: %s: exit code %d, want 1 and %q\n%s%s", n.NodeName, args[:min(2, len(args))], code, why, stdout, stderr)
 	}
 }
 
@@ -99,11 +99,12 @@ func TestJoinAndRemove(t *testing.T) {
 		t.Error("a log has the token, or a conflict")
 	}
 
-	section, err := os.ReadFile(filepath.Join(c.ConfigDir(), "cluster.yaml"))
+	written, err := filepath.Glob(filepath.Join(c.ConfigDir(), "cluster?*.yaml")) // by join; the plain name was taken
 	testutil.Must(t, err)
-	c.WriteFile("cluster.yaml", "")
+	aside := filepath.Join(t.TempDir(), "aside")
+	testutil.Must(t, os.Rename(written[0], aside))
 	isRefused(t, c, "restore cluster.yaml", "reload")
-	c.WriteFile("cluster.yaml", string(section))
+	testutil.Must(t, os.Rename(aside, written[0]))
 	c.MustCommand("reload")
 
 	isRefused(t, b, "-force", "cluster", "remove", "b")

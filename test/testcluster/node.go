@@ -307,6 +307,7 @@ func (n *Node) logSize() int64 {
 	return info.Size()
 }
 
-func (n *Node) logFile() string   { return filepath.Join(n.dir, "log") }
+func (n *Node) logFile() string { return filepath.Join(n.dir, "log") }
+
 // ConfigDir returns the directory with the configuration of the node.
 func (n *Node) ConfigDir() string { return filepath.Join(n.dir, "config") }
