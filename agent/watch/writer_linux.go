@@ -11,7 +11,7 @@ import (
 // hasWriter reports whether a process has a file open for writing. The kernel refuses a read lease then. It tells that
 // only to root and to the file's owner, and network file systems refuse leases for other reasons too.
 func hasWriter(path string) bool {
-	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0) //nolint:gosec // a configuration file
+	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return false
 	}
