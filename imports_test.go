@@ -45,7 +45,7 @@ var mayImport = map[string][]string{
 	"agent/boot":      {"internal/pki"},
 	"agent/reporting": {"agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/output", "scheduler/report", "scheduler/run"},
 	"agent/tlscheck":  {"agent/config", "internal/pki", "internal/readfile"},
-	"agent/watch":     {"agent/config", "internal/notify", "internal/readfile"},
+	"agent/watch":     {"agent/config", "internal/notify", "internal/readfile", "internal/retry"},
 	"agent/feed":      {"api"},
 	"agent/pam":       {"scheduler/run"},
 	"agent/config":    {"agent/pam", "scheduler", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp"},
