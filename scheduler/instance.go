@@ -205,14 +205,10 @@ func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.plan.configured(name)
-	switch {
-	case e == nil || e.chain == nil:
-		return ErrUnknownJob
-	case d.phase != phaseRunning:
-		return ErrStopping
+	if err := d.runs.startable(name); errors.Is(err, ErrUnknownJob) || errors.Is(err, ErrStopping) { // it need not be able to run here
+		return err
 	}
-	c, err := e.chain, ErrNoRetry
+	c, err := d.plan.entries[name].chain, ErrNoRetry
 	for _, key := range slices.Backward(c.keys()) { // last the chain's own state, whose copy may be behind
 		waits := func(r core.Round) bool { w := r.Of(name); return w != nil && w.Waiting() && w.Attempt > 1 }
 		if (key != c.key() || c.isAlone()) && !slices.ContainsFunc(d.loop.Rounds(key), waits) {

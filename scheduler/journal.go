@@ -59,7 +59,10 @@ func (inst *instance) journalValue(result core.Result, at core.Time) (name strin
 
 // rewrite updates a run in the journal, if it was granted.
 func (s *supervisor) rewrite(inst *instance, result core.Result, at core.Time) {
-	if name, value := inst.journalValue(result, at); name != "" && inst.run.Chain != "" {
+	if inst.run.Chain == "" {
+		return
+	}
+	if name, value := inst.journalValue(result, at); name != "" {
 		s.d.history.Values.Set(name, value)
 	}
 }

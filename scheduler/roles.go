@@ -147,8 +147,12 @@ func (d *Dispatcher) Reaches(node string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	v := d.roles.view // the store does not hear versions before 0.3
-	return node == d.node() || d.roles.hears(node) || v != nil && (v.Lease() != nil && v.Lease().Holder == node ||
-		slices.ContainsFunc(v.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() }))
+	return node == d.node() || d.roles.hears(node) || d.roles.connected(node) || v != nil && v.Lease() != nil && v.Lease().Holder == node
+}
+
+// connected reports whether a node is a peer that answers.
+func (r *roles) connected(node string) bool {
+	return r.view != nil && slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() })
 }
 
 // Pauses implements core.Cluster.
@@ -209,9 +213,8 @@ func (r *roles) busyAcross(e *entry, key string) bool {
 // The alone lane shows none. Only the records of a connected peer are current while there is no majority.
 func (r *roles) runsUnseenOn(job string, l lane) string {
 	for _, run := range r.d.history.Running(job) {
-		connected := func(p election.Peer) bool { return p.NodeName == run.Node && p.Status.Fresh() }
 		if run.Node != r.d.node() && r.hears(run.Node) &&
-			(l == shared && !run.AloneSince.IsZero() || l == alone && r.view != nil && slices.ContainsFunc(r.view.Peers(), connected)) {
+			(l == shared && !run.AloneSince.IsZero() || l == alone && r.connected(run.Node)) {
 			return run.Node
 		}
 	}
@@ -351,7 +354,7 @@ func (r *roles) Holders(before core.Time) (holders []core.Holder) {
 		h := HolderOf(origin)
 		node := r.nodeOf(h)
 		wiped, nodes[node] = wiped || nodes[node], true
-		if !slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() }) {
+		if !r.connected(node) {
 			holders = append(holders, h)
 		}
 	}

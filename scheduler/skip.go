@@ -78,10 +78,13 @@ func (r *rounds) blocked(step *Step, at time.Time) bool {
 // replaced returns the rounds in which one of some jobs was replaced. They may have no record of a run.
 func (r *rounds) replaced(jobs ...*entry) (all []time.Time) {
 	for _, e := range jobs {
+		if e.lastJob.ConcurrencyPolicy != Replace {
+			continue
+		}
 		node := r.d.plan.scope(e.lastJob)
 		for _, n := range r.d.history.Notes(SkipKind, e.name) {
 			var skip Skip
-			if e.lastJob.ConcurrencyPolicy == Replace && (node == "" || n.Node == node) && json.Unmarshal(n.Data, &skip) == nil && skip.Code == CodeReplaced {
+			if (node == "" || n.Node == node) && json.Unmarshal(n.Data, &skip) == nil && skip.Code == CodeReplaced {
 				all = append(all, n.At)
 			}
 		}
