@@ -126,7 +126,7 @@ func New(opts Options) (*Agent, error) {
 	}
 	a.loaded.Store(&status)
 	a.metrics.Loaded(now, status.Failure == nil)
-	a.metrics.Restore(a.history.Runs)
+	a.metrics.Restore(func(job string, outcome history.Outcome) *history.Run { return a.archive.Newest(job, node, outcome) })
 	logWarnings(a.log, diags)
 	a.log.Info("yacron2", "version", version.Version, "node", node, "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID)
 	return a, nil

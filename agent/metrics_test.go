@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -401,6 +403,13 @@ func TestMetricsRecallWhatOutlivedTheAgent(t *testing.T) {
 	before := a.scrape()[success]
 	a.startAgain()
 	a.scrape().expect(t, map[string]string{success: before, `yacron2_job_runs_total{job_name="zeta",status="success"}`: "0"})
+	for i := range history.DefaultLimits().RunsPerJob {
+		if err := a.history.AddRun(history.Run{ID: fmt.Sprint(i), Job: "zeta", Node: a.node(), Outcome: history.Failure, FinishedAt: time.Now()}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	a.startAgain()
+	a.scrape().expect(t, map[string]string{success: before})
 }
 
 func TestMetricsOfTheProcess(t *testing.T) {

@@ -222,13 +222,15 @@ func (m *Metrics) Apply(cfg *config.Config, running func(job string) bool) {
 	m.jobs, m.bounds = jobs, bounds
 }
 
-// Restore restores the time of each job's last success and failure from the history.
-func (m *Metrics) Restore(runs func(job string) []history.Run) {
+// Restore restores the time of each job's last success and failure from the history. newest returns nil if there is none.
+func (m *Metrics) Restore(newest func(job string, outcome history.Outcome) *history.Run) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for name := range m.jobs {
-		for _, r := range runs(name) {
-			m.counts(name).updateLast(&r)
+		for _, outcome := range []history.Outcome{history.Success, history.Failure} {
+			if r := newest(name, outcome); r != nil {
+				m.counts(name).updateLast(r)
+			}
 		}
 	}
 }

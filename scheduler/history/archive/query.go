@@ -139,6 +139,24 @@ func (a *Archive) repeated(r history.Record) bool {
 	return r.Missed != nil && a.cfg.Recent.MissedEarlier(r.Missed)
 }
 
+// Newest returns the newest run of a job with an outcome on this node, which has that name; nil if none is kept.
+func (a *Archive) Newest(job, node string, outcome history.Outcome) *history.Run {
+	runs := a.cfg.Recent.Runs(job)
+	for i := range slices.Backward(runs) {
+		if runs[i].Outcome == outcome {
+			return &runs[i]
+		}
+	}
+	if a.file == nil || a.cfg.Recent.RunsSince(job).IsZero() {
+		return nil
+	}
+	q := Query{Job: job, Allow: func(name string) bool { return name == job }, Node: node, Status: []string{string(outcome)}}
+	if found, _, _ := a.Page(q, "", 1); len(found) > 0 { // what cannot be read is not kept
+		return found[0].Run
+	}
+	return nil
+}
+
 // Run returns the record of an ended run, if the file has it.
 func (a *Archive) Run(job, id string) (run history.Run, found bool) {
 	if a.file == nil {
