@@ -81,6 +81,11 @@ func (c *Client) WholeLogs(ctx context.Context, job, run string, follow bool, ta
 	return c.logs(ctx, jobPath(job, "runs/"+url.PathEscape(run)+"/logs", "all", "true", "follow", strconv.FormatBool(follow)), "", take)
 }
 
+// WholeLogsAfter is WholeLogs without follow, and leaves out the first lines.
+func (c *Client) WholeLogsAfter(ctx context.Context, job, run string, lines int, take func(LogLine) error) (LogEnd, error) {
+	return c.logs(ctx, jobPath(job, "runs/"+url.PathEscape(run)+"/logs", "all", "true", "follow", "false"), run+"-"+strconv.Itoa(lines), take)
+}
+
 func (c *Client) logs(ctx context.Context, path, id string, take func(LogLine) error) (LogEnd, error) {
 	var end LogEnd
 	err := c.events(ctx, path, id, func(m message) (err error) {

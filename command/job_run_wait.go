@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"slices"
@@ -74,21 +75,9 @@ func (c *jobRun) offerCancel(ctx context.Context, runs []api.Start) bool {
 
 // follow prints the output of one run until it ends, and returns its exit code.
 func (c *jobRun) follow(ctx context.Context, start api.Start) int {
-	prefix, printed := textIf(c.node == allNodes, plain(start.Node)+": "), 0
-	var hint sync.Once
-	run, err := c.waitForRun(ctx, start, func(line api.LogLine) error {
-		c.output.Lock()
-		defer c.output.Unlock()
-		number, _ := strconv.Atoi(strings.TrimPrefix(line.ID, start.RunID+"-"))
-		if number > printed+1 {
-			c.warnf("%s%s dropped: the job prints faster than this command can read", prefix, count(number-printed-1, "line"))
-			hint.Do(func() {
-				c.hintf("with a dataDir, %s prints them", shellJoin("yacron2", "job", "logs", c.job, "-run", start.RunID))
-			})
-		}
-		printed, line.Line = number, prefix+line.Line
-		return printLine(c.Env, line, false)
-	})
+	prefix := textIf(c.node == allNodes, plain(start.Node)+": ")
+	out := runOutput{jobRun: c, run: start.RunID, prefix: prefix}
+	run, err := c.waitForRun(ctx, start, func(line api.LogLine) error { return out.take(ctx, line) })
 	c.output.Lock()
 	defer c.output.Unlock()
 	switch {
@@ -104,6 +93,52 @@ func (c *jobRun) follow(ctx context.Context, start api.Start) int {
 		return *run.ExitCode
 	}
 	return exitFailed
+}
+
+// runOutput prints the lines of one run.
+type runOutput struct {
+	*jobRun
+	run, prefix string
+	printed     int  // the number of the last line that was begun, from 1
+	open        bool // more pieces of that line follow
+}
+
+// number returns the number of the line that a piece belongs to.
+func (o *runOutput) number(line api.LogLine) int {
+	whole, _, within := strings.Cut(strings.TrimPrefix(line.ID, o.run+"-"), ".")
+	n, _ := strconv.Atoi(whole)
+	if within {
+		n++
+	}
+	return n
+}
+
+// take prints a line of the live stream. If that has skipped lines, it first gets them from the stored output.
+func (o *runOutput) take(ctx context.Context, line api.LogLine) error {
+	if next := o.number(line); next > o.printed+1 {
+		_, _ = o.client.WholeLogsAfter(ctx, o.job, o.run, o.printed, func(stored api.LogLine) error { // print warns of what is missing
+			if o.number(stored) >= next {
+				return io.EOF
+			}
+			return o.print(stored)
+		})
+	}
+	return o.print(line)
+}
+
+func (o *runOutput) print(line api.LogLine) error {
+	o.output.Lock()
+	defer o.output.Unlock()
+	n := o.number(line)
+	if line.Stream == api.StreamAgent {
+		return nil
+	}
+	if n > o.printed+1 {
+		o.warnf("%s%s dropped: the job prints faster than this command can read, and its node has not stored them", o.prefix, count(n-o.printed-1, "line"))
+	}
+	line.Line = textIf(!o.open, o.prefix) + line.Line
+	o.printed, o.open = n, line.Partial
+	return printLine(o.Env, line, false)
 }
 
 // waitForRun passes the output of a run to take, and returns its record when it has ended.
