@@ -44,6 +44,8 @@ type Job struct {
 	// start waits, and who has it; absent if none waits.
 	Uses    []string `json:"uses,omitempty"`
 	Waiting string   `json:"waiting,omitempty"`
+	// WaitsFor names the unreachable nodes whose runs hold the job up.
+	WaitsFor []string `json:"waits_for,omitempty"`
 	// Blocked is set while onlyIfLastSucceeded skips its firings.
 	Blocked bool `json:"blocked,omitempty"`
 	// Paused is absent unless a pause keeps the job from firing on this node.

@@ -13,6 +13,12 @@ const (
 	StartFailed  = "failed"  // nothing runs, for the reason given
 )
 
+// The values of Start.Code.
+const (
+	StartForbidden   = "running"   // concurrencyPolicy Forbid prevents it until another run has ended
+	StartUnconfirmed = "unsettled" // the cluster may have stored the request, so the other jobs of RepeatJobs may start
+)
+
 // Start is the response to POST /jobs/{name}/start.
 type Start struct {
 	State string `json:"state"` // started, waiting or failed
@@ -20,6 +26,8 @@ type Start struct {
 	// from an older agent.
 	RunID  string `json:"run_id,omitempty"`
 	Reason string `json:"reason,omitempty"` // in words; "" if it started
+	// Code classifies some failures; absent for others, and before version 0.3.
+	Code string `json:"code,omitempty"`
 	// Node is where it runs; absent from an agent of version 0.1.
 	Node string `json:"node,omitempty"`
 	// Firing is the instant of the firing or round; absent for a plain start.

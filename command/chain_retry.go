@@ -56,7 +56,7 @@ func (c *command) repeatJobs(ctx context.Context, at time.Time, names []string) 
 			c.printf("Repeated with it, unless disabled: %s.\n", plain(strings.Join(names[i+1:], ", ")))
 			break
 		}
-		if err != nil && api.StatusOf(err) != http.StatusConflict || strings.HasPrefix(start.Reason, "the cluster did not grant") {
+		if err != nil && api.StatusOf(err) != http.StatusConflict || start.Code == api.StartUnconfirmed {
 			break // the request may have repeated the others
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // jobRun starts a job now, or runs past firings.
@@ -29,7 +30,7 @@ func jobRunCommand(c *command) action {
 	c.describe("Start a job now, or run what it missed", "[options] JOB", `
 Starts a job on the connected node, regardless of its schedule and the leader,
 and prints the run ID. With concurrencyPolicy: Forbid, nothing starts while the
-job is running on any node.
+job is running on any node; -from then waits.
 
 -at and -from run past firings that have not run on any node. The job receives
 the scheduled time in YACRON2_FIRING. A date such as 2026-03-29 in -from and -to
@@ -253,6 +254,12 @@ func (c *jobRun) backfill(ctx context.Context) error {
 // runOne runs one firing, waits for its end, and describes the result.
 func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok bool) {
 	start, err := c.start(ctx, at)
+	for err == nil && start.Code == api.StartForbidden {
+		c.hintf("waiting: %s", plain(start.Reason))
+		if err = c.awaitRunning(ctx); err == nil {
+			start, err = c.start(ctx, at)
+		}
+	}
 	switch refusal, ok := errors.AsType[*api.Error](err); {
 	case ok && refusal.StatusCode == http.StatusConflict && strings.HasSuffix(refusal.Message(), "has run, or another node is running it"):
 		return "has run", true
@@ -267,4 +274,14 @@ func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok b
 		return "started, result unknown: " + err.Error(), false
 	}
 	return exitText(r.Outcome, r.ExitCode) + prefixed(", took ", secondsText(r.Duration)), r.Outcome == api.OutcomeSuccess
+}
+
+// awaitRunning waits until the job runs on no node. It does not just try again, because each refusal is recorded.
+func (c *jobRun) awaitRunning(ctx context.Context) error {
+	for timing.Sleep(ctx, 700*time.Millisecond) == nil { // not a whole second, which a schedule could keep pace with
+		if job, err := c.client.AllNodes().Job(ctx, c.job); err != nil || !job.Running {
+			return err
+		}
+	}
+	return ctx.Err()
 }

@@ -2,12 +2,14 @@ package command
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -247,4 +249,29 @@ func TestAllNodesIncludesThoseWithoutAVote(t *testing.T) {
 	if !slices.Equal(nodes, []string{"a", "b"}) {
 		t.Errorf("nodes %q, %v", nodes, err)
 	}
+}
+
+func TestWaitPrintsMoreLinesThanTheAgentBuffers(t *testing.T) {
+	t.Parallel()
+	env := runningAgent(t, "dataDir: "+t.TempDir()+"\njobs: [{name: j, command: seq 20000, schedule: manual, captureStdout: true}]\n")
+	var want strings.Builder
+	for i := range 20000 {
+		fmt.Fprintln(&want, i+1)
+	}
+	if r := run(t, env, "job", "run", "-wait", "j"); r.code != exitOK || r.out != want.String() || r.err != "" {
+		t.Errorf("exit code %d, %d lines, %s", r.code, strings.Count(r.out, "\n"), r.err)
+	}
+}
+
+func TestBackfillWaitsForARunThatForbidsIt(t *testing.T) {
+	t.Parallel()
+	env := runningAgent(t, `jobs: [{name: j, command: 'test -n "$YACRON2_FIRING" || sleep 600', schedule: '@yearly', concurrencyPolicy: Forbid}]`)
+	run(t, env, "job", "run", "j")
+	var backfill sync.WaitGroup
+	defer backfill.Wait()
+	backfill.Go(func() {
+		run(t, env, "job", "run", "j", "-from=2026-01-01", "-to=2026-01-01").expect(t, exitOK, []string{"success"}, []string{"waiting: the job is still running"})
+	})
+	defer run(t, env, "job", "cancel", "j")
+	testutil.Await(t, "the refusal", func() bool { return strings.Contains(run(t, env, "why", "-verbose", "j").out, "manual start: ") })
 }

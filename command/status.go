@@ -200,7 +200,7 @@ func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 		if len(j.Overdue) > 0 {
 			add(&s.Overdue, "beyond its "+strings.Join(j.Overdue, ", "))
 		}
-		if len(j.Overdue) == 0 && strings.Contains(j.Waiting, "(unreachable)") {
+		if len(j.Overdue) == 0 && len(j.WaitsFor) > 0 {
 			add(&s.Overdue, j.Waiting)
 		}
 		if j.Paused != nil {

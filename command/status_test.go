@@ -45,7 +45,7 @@ func TestStatus(t *testing.T) {
 		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeCancelled}, Blocked: true}), exitFailed, "until a manual run succeeds"},
 		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeCancelled, Attempt: 2}}), exitFailed, "1 failing"},
 		{"/jobs", job(api.Job{Waiting: "in use by x on c"}), exitOK, "All is well."},
-		{"/jobs", job(api.Job{Waiting: "in use by x on c (unreachable)"}), exitFailed, "1 overdue"},
+		{"/jobs", job(api.Job{Waiting: "in use by x on c (unreachable)", WaitsFor: []string{"c"}}), exitFailed, "1 overdue"},
 		{"/jobs", many, exitFailed, "52 more"},
 		{"/cluster", troubled(), exitTrouble, "The cluster is in trouble."},
 		{"/cluster", api.Cluster{}, exitOK, "none"},

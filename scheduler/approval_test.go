@@ -2,15 +2,10 @@ package scheduler
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
-
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 func TestApproval(t *testing.T) {
@@ -41,23 +36,15 @@ func TestApproval(t *testing.T) {
 }
 
 func TestAcceptedDecisionSurvivesACrash(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		dirs := []string{t.TempDir(), t.TempDir()}
-		for i, want := range []error{nil, ErrNotWaiting} {
-			db, err := history.OpenFile(history.DefaultFileConfig(filepath.Join(dirs[i], "history.db")))
-			must(t, err)
-			h := newHarness(t, me, db)
+	decide := func(want error) func(*harness) {
+		return func(h *harness) {
 			h.begin(false, nil, testJob(t, "prepare", "1 0 * * *"), testJob(t, "ask", "1 0 * * *", after("prepare"), func(j *Job) { j.Approval = true }))
 			wait(2 * time.Minute)
-			_, err = h.Decide(t.Context(), Approval{Job: "ask"})
-			if wantError(t, err, want); i == 0 {
-				synctest.Wait()
-				must(t, os.CopyFS(dirs[1], os.DirFS(dirs[0])))
-			}
-			h.stop()
-			must(t, db.Close())
+			_, err := h.Decide(h.t.Context(), Approval{Job: "ask"})
+			wantError(h.t, err, want)
 		}
-	})
+	}
+	crashing(t, decide(nil), decide(ErrNotWaiting))
 }
 
 // By the time of the decisions, the history has dropped the first runs of prepare.

@@ -401,7 +401,7 @@ func TestSilentNodeKeepsItsSlotsButDoesNotBlockForbid(t *testing.T) {
 		c.cut(c.a)
 		wait(time.Hour)
 		c.ran("forbid", "a 00:01/1", "b 00:03/1")
-		if s, _ := c.b.Job("limited"); s.Waiting != "waiting for a slot of limit db, in use by limited on a (unreachable)" {
+		if s, _ := c.b.Job("limited"); s.Waiting != "waiting for a slot of limit db, in use by limited on a (unreachable)" || !slices.Equal(s.WaitsFor, []string{"a"}) {
 			t.Errorf("waiting: %q", s.Waiting)
 		}
 		c.cut()

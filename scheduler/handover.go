@@ -191,13 +191,10 @@ func (s *supervisor) begin() {
 			err = s.route(&q, e)
 		}
 		if err == nil {
-			s.ask(e, q, r.Record, r.Parameters)
-			continue
+			s.keepAsked(s.ask(e, q, r.Record, r.Parameters))
+		} else {
+			s.dropAsked(r.Record, err.Error())
 		}
-		d.log.Warn("dropping a manual start that was waiting", "job", q.Job, "run", r.Record.ID, "reason", err)
-		r.Record.Firing, r.Record.Backfill = time.Time{}, false // that firing can still run
-		r.Record.Outcome, r.Record.FailReason, r.Record.FinishedAt = history.Cancelled, err.Error(), d.now()
-		d.outcomes.logHistoryError(e.lastJob, d.history.AddRun(r.Record))
 	}
 	s.incoming.Runs = nil
 }

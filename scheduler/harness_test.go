@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -94,6 +96,25 @@ func agents(t *testing.T, down time.Duration, lives ...func(h *harness)) {
 			live(h)
 			h.stop()
 			wait(down)
+		}
+	})
+}
+
+// crashing is like agents, but each agent gets a copy of the files that the one before had written by the end of its life.
+func crashing(t *testing.T, lives ...func(h *harness)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		for _, life := range lives {
+			db, err := history.OpenFile(history.DefaultFileConfig(filepath.Join(dir, "history.db")))
+			must(t, err)
+			h, files := newHarness(t, me, db), os.DirFS(dir)
+			life(h)
+			synctest.Wait()
+			dir = t.TempDir()
+			must(t, os.CopyFS(dir, files))
+			h.stop()
+			must(t, db.Close())
 		}
 	})
 }

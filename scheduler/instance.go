@@ -128,6 +128,9 @@ func (s *supervisor) remove(inst *instance) {
 	if e.chain != nil && inst.run.Chain != e.chain.key() { // see roles.Busy
 		d.plan.touch(e.chain)
 	}
+	if inst.record.Trigger == string(TriggerManual) {
+		d.history.Values.Set(askedPrefix+inst.record.ID, nil)
+	}
 	delete(s.byRun, inst.run)
 	close(inst.done)
 	d.busy--

@@ -27,6 +27,9 @@ const firstBatch = 8
 // journalPrefix begins the names of the journal's values in the history.
 const journalPrefix = "run "
 
+// askedPrefix does the same for the records of manual starts that were accepted, and are not in the journal yet.
+const askedPrefix = "asked "
+
 // journaled is a value of the journal.
 type journaled struct {
 	core.Entry
@@ -67,6 +70,31 @@ func (s *supervisor) rewrite(inst *instance, result core.Result, at core.Time) {
 	}
 }
 
+// promise stores a manual start whose caller stops waiting for the grant, so that it gets a record even after a crash.
+// It unlocks mu meanwhile.
+func (s *supervisor) promise(inst *instance) {
+	if inst.awaited = false; inst.request != nil {
+		s.keepAsked(inst)
+		ctx, cancel := context.WithTimeout(context.Background(), manualSlotWait)
+		defer cancel()
+		s.d.mu.unlocked(func() { _ = s.d.history.AddStarting(ctx, nil, true) }) // the history logs a failure
+	}
+}
+
+func (s *supervisor) keepAsked(inst *instance) {
+	value, _ := json.Marshal(inst.record) // it has only times, numbers and text
+	s.d.history.Values.Set(askedPrefix+inst.record.ID, value)
+}
+
+// dropAsked records a manual start of an earlier agent that never got its grant.
+func (s *supervisor) dropAsked(r history.Run, reason string) {
+	d := s.d
+	d.log.Warn("dropping a manual start that was waiting", "job", r.Job, "run", r.ID, "reason", reason)
+	r.Firing, r.Backfill = time.Time{}, false // that firing can still run
+	r.Outcome, r.FailReason, r.FinishedAt = history.Cancelled, reason, d.now()
+	d.outcomes.logHistoryError(&Job{Name: r.Job}, d.history.AddRun(r))
+}
+
 // load returns what the previous agent has left: the states of the local lane, and the journal.
 func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 	h := s.d.history
@@ -80,6 +108,12 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 			continue
 		}
 		delete(states, name)
+		if r := new(history.Run); strings.HasPrefix(name, askedPrefix) && json.Unmarshal(text, r) == nil {
+			if !running[r.ID] && !slices.ContainsFunc(h.Runs(r.Job), func(known history.Run) bool { return known.ID == r.ID }) {
+				s.dropAsked(*r, "cancelled: the agent ended while it was waiting")
+			}
+			h.Values.Set(name, nil)
+		}
 		var j journaled
 		if !strings.HasPrefix(name, journalPrefix) || json.Unmarshal(text, &j) != nil {
 			continue

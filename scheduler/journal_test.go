@@ -100,3 +100,22 @@ func TestBrokenHistory(t *testing.T) {
 		})
 	})
 }
+
+func TestAcceptedStartHasOneRecordAfterACrash(t *testing.T) {
+	for crashAfter, want := range map[time.Duration]history.Outcome{0: history.Cancelled, 15 * time.Minute: history.Lost, time.Hour: history.Success} {
+		var id string
+		jobs := []*Job{testJob(t, "first", "1 0 * * *", uses("db", 1)), testJob(t, "j", "0 9 * * *", uses("db", 1))}
+		check := func(h *harness) {
+			h.begin(false, nil, jobs...)
+			if wait(time.Second); len(h.history.Runs("j")) != 1 || h.history.Runs("j")[0].ID != id || h.history.Runs("j")[0].Outcome != want {
+				t.Errorf("want %s %s, got %+v", id, want, h.history.Runs("j"))
+			}
+		}
+		crashing(t, func(h *harness) {
+			h.takesTenMinutes(jobs...)
+			wait(2 * time.Minute)
+			id, _ = h.Dispatcher.StartJob(h.t.Context(), "j", 0)
+			wait(crashAfter)
+		}, check, check)
+	}
+}

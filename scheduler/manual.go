@@ -55,7 +55,12 @@ func Origin(ctx context.Context) string {
 }
 
 // NotStartedError gives the reason why a manual start failed.
-type NotStartedError struct{ Reason string }
+type NotStartedError struct {
+	Reason string
+	// Code is CodeRunning if concurrencyPolicy Forbid prevents it, and CodeUnsettled if the request may have been
+	// stored without a confirmation; else "".
+	Code string
+}
 
 func (e *NotStartedError) Error() string { return "the job did not start: " + e.Reason }
 
@@ -119,13 +124,15 @@ func (s *supervisor) startManually(ctx context.Context, q core.Request, watch ti
 		case <-ctx.Done():
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			inst.awaited = false
+			s.promise(inst)
 			return runID, ctx.Err()
 		case <-impatient:
 			d.mu.Lock()
 			reason := s.slotWait(inst.entry)
 			leaves := reason != "" && inst.refusal == nil
-			inst.awaited = !leaves
+			if leaves {
+				s.promise(inst)
+			}
 			d.mu.Unlock()
 			if impatient = time.After(manualSlotWait); leaves {
 				return runID, &WaitingError{reason}
@@ -159,11 +166,11 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 	case q.Action == core.Backfill && (at.After(d.now()) || !e.job.firesAt(at) && !rounds.began(at)):
 		return nil, ErrNoFiring
 	case e.job.Approval:
-		return nil, &NotStartedError{"it is an approval step and has no command"}
+		return nil, &NotStartedError{Reason: "it is an approval step and has no command"}
 	case q.Firing != 0 && !q.Again && rounds.ran(e, at):
 		return nil, ErrRan
 	case q.Again && rounds.queued(e.name, at):
-		return nil, &NotStartedError{"a start for this firing is waiting already"}
+		return nil, &NotStartedError{Reason: "a start for this firing is waiting already"}
 	case e.job.ConcurrencyPolicy == Forbid && (len(e.instances) > 0 || d.roles.runsUnseenOn(e.name, shared) != ""):
 		return nil, s.forbidden(e)
 	}
@@ -172,7 +179,7 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 		return nil, err
 	}
 	if q.Once = len(parameters) > 0; q.Once && len(q.With) > 0 {
-		return nil, &NotStartedError{"parameters cannot be set when several jobs are repeated"}
+		return nil, &NotStartedError{Reason: "parameters cannot be set when several jobs are repeated"}
 	}
 	if len(q.With) > 0 && (e.job.limited() || e.job.ConcurrencyPolicy == Replace) { // the others must not wait unseen
 		q.With = append(slices.Clip(q.With), q.Job)
@@ -196,14 +203,14 @@ func (s *supervisor) route(q *core.Request, e *entry) error {
 	d, c := s.d, e.chain
 	switch q.Chain = c.key(); {
 	case c.lane == shared && q.Action == core.Backfill && !q.Again && d.roles.reachable && d.roles.view != nil && !d.roles.view.Quorate():
-		return &NotStartedError{"no majority has the jobs of this node, so another state may have run this firing; -again runs it anyway"}
+		return &NotStartedError{Reason: "no majority has the jobs of this node, so another state may have run this firing; -again runs it anyway"}
 	case c.lane != shared, e.job.limited():
 	case d.roles.reachable && (!d.stores.stalled || e.job.ConcurrencyPolicy == Forbid): // a slow store still knows what runs
 	case q.Action == core.StartJob && e.job.ConcurrencyPolicy == Forbid && time.Since(d.roles.lost) < silentAfter: // and so does one that is back soon
 	case q.Action == core.Backfill && !q.Again:
-		return &NotStartedError{"it is not known whether another node has run this firing: " + d.stores.trouble() + "; -again runs it anyway"}
+		return &NotStartedError{Reason: "it is not known whether another node has run this firing: " + d.stores.trouble() + "; -again runs it anyway"}
 	case q.Firing != 0 && len(c.members) > 1 && !c.mayBeAlone():
-		return &NotStartedError{"the steps of its chain need the cluster: " + d.stores.trouble()}
+		return &NotStartedError{Reason: "the steps of its chain need the cluster: " + d.stores.trouble()}
 	default:
 		q.Chain = d.plan.openAlone(c)
 	}
@@ -280,13 +287,13 @@ func (s *supervisor) answer(a core.Answer) {
 	case core.MayHaveRun:
 		inst.refusal = ErrMayHaveRun
 	case core.NotReached:
-		inst.refusal = &NotStartedError{"a job before it has not ended, or an approval before it was not given; -again runs it anyway"}
+		inst.refusal = &NotStartedError{Reason: "a job before it has not ended, or an approval before it was not given; -again runs it anyway"}
 	case core.StillRunning:
 		inst.refusal = s.forbidden(inst.entry)
 	case core.Unconfirmed:
-		inst.refusal = &NotStartedError{"the cluster did not grant it: " + d.stores.trouble()}
+		inst.refusal = &NotStartedError{Reason: "the cluster did not grant it: " + d.stores.trouble(), Code: CodeUnsettled}
 	default:
-		inst.refusal = &NotStartedError{removedText}
+		inst.refusal = &NotStartedError{Reason: removedText}
 	}
 	d.log.Info("manual start refused", "job", inst.entry.name, "run", inst.record.ID, "reason", inst.refusal)
 	if !inst.awaited { // only a record can tell the caller
@@ -311,11 +318,11 @@ func (s *supervisor) dismiss(inst *instance, why error) {
 func (s *supervisor) forbidden(e *entry) error {
 	d, now, reason := s.d, s.d.now(), s.stillRunning(e).Reason
 	if e.lastJob.ConcurrencyPolicy != Forbid {
-		return &NotStartedError{"the job or a step after it is still running for this firing"}
+		return &NotStartedError{Reason: "the job or a step after it is still running for this firing"}
 	}
 	d.log.Warn("manual start refused", "job", e.name, "reason", reason)
 	d.history.AddMissed(history.Missed{Job: e.name, Firing: now, At: now, Code: CodeRunning, Reason: "manual start: " + reason})
-	return &NotStartedError{reason}
+	return &NotStartedError{Reason: reason, Code: CodeRunning}
 }
 
 // stillRunning says where a job is running whose concurrency policy prevents a start.
@@ -338,7 +345,7 @@ func (s *supervisor) stillRunning(e *entry) election.Decision {
 // notStarted returns a *NotStartedError if the instance's command is known not to have started.
 func (inst *instance) notStarted() error {
 	if inst.process == nil {
-		return &NotStartedError{cmp.Or(context.Cause(inst.ctx), errReplaced).Error()}
+		return &NotStartedError{Reason: cmp.Or(context.Cause(inst.ctx), errReplaced).Error()}
 	}
 	select {
 	case <-inst.process.Done():
@@ -349,14 +356,14 @@ func (inst *instance) notStarted() error {
 	line := strings.ReplaceAll(strings.TrimSpace(inst.job.Command.Line), ">&", "")
 	switch code := result.ExitCode; {
 	case result.StartError != "":
-		return &NotStartedError{result.StartError}
+		return &NotStartedError{Reason: result.StartError}
 	case strings.ContainsAny(line, ";&|\n(`"): // its other commands may have done their work
 	case inst.job.Command.Argv == nil && (code == run.ExitNotExecutable || code == run.ExitNotFound):
 		reason := fmt.Sprintf("the shell could not run its command (exit code %d)", code)
 		if lines := history.LastLines(inst.process.Log()); len(lines) > 0 {
 			reason += ": " + lines[len(lines)-1].Text
 		}
-		return &NotStartedError{reason}
+		return &NotStartedError{Reason: reason}
 	}
 	return nil
 }
@@ -373,7 +380,7 @@ func (s *supervisor) startable(name string) error {
 	case !e.job.Enabled:
 		return ErrDisabled
 	case e.job.Excluded && !e.job.Approval:
-		return &NotStartedError{fmt.Sprintf("node %s does not match %s: start it on a node that does, for example with -node owner", d.node(), e.job.Nodes)}
+		return &NotStartedError{Reason: fmt.Sprintf("node %s does not match %s: start it on a node that does, for example with -node owner", d.node(), e.job.Nodes)}
 	}
 	return nil
 }
@@ -410,5 +417,5 @@ func (d *Dispatcher) NewRound(name string) (at time.Time, firsts []*Job, err err
 			return at, firsts, nil
 		}
 	}
-	return at, nil, &NotStartedError{"too many rounds: a chain can start at most one per second"}
+	return at, nil, &NotStartedError{Reason: "too many rounds: a chain can start at most one per second"}
 }

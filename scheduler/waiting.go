@@ -107,6 +107,17 @@ func (r *rounds) obstacle(e *entry, w *core.Work) string {
 	return ""
 }
 
+// stranded returns the unreachable nodes that have a slot of one of the job's limits.
+func (s *supervisor) stranded(e *entry) (nodes []string) {
+	for _, t := range s.d.loop.Tickets() {
+		if t.Held && s.d.roles.heard[t.Holder] == "" && slices.ContainsFunc(e.job.Uses, func(l Limit) bool { return slices.Contains(t.Uses, l.Name) }) {
+			nodes = append(nodes, cmp.Or(s.d.roles.nodeOf(t.Holder), "unknown"))
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
 // slotWait says for which slot a start of the job waits, on this node or another; "" if none does.
 func (s *supervisor) slotWait(e *entry) string {
 	d := s.d

@@ -89,6 +89,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		Timezone:      api.NullString(j.Job.Timezone),
 		Nodes:         j.Job.Nodes,
 		Waiting:       j.Waiting,
+		WaitsFor:      j.WaitsFor,
 		Blocked:       j.Blocked,
 		DAG:           j.Job.DAG,
 		After:         j.Job.After,

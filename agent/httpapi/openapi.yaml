@@ -1658,6 +1658,7 @@ components:
         state: {type: string, enum: [started, waiting, failed]}
         run_id: {type: string, description: Of the run in the history; absent if concurrencyPolicy prevented it.}
         reason: {type: string, description: Why it waits or did not start.}
+        code: {type: string, enum: [running, unsettled], description: "Of some failures: Forbid prevents the start, or the cluster did not confirm the request."}
         node: {type: string, description: Where it runs.}
         firing: {$ref: "#/components/schemas/Instant"}
         together: {type: boolean, description: The jobs in the parameter with are repeated too.}
@@ -1879,6 +1880,7 @@ components:
         dag: {type: string, description: The DAG of which the job is a task.}
         uses: {type: array, minItems: 1, description: Its shared limits., items: {type: string}}
         waiting: {type: string, description: The shared limit that a start is waiting for.}
+        waits_for: {type: array, minItems: 1, description: The unreachable nodes whose runs hold it up., items: {type: string}}
         blocked: {type: boolean, description: Its firings are skipped by onlyIfLastSucceeded.}
         nodes: {type: array, minItems: 1, description: 'Names and tags of the nodes on which it may run; ! excludes.', items: {type: string}}
         clusterPolicy: {type: string, enum: [Leader, PreferLeader, EveryNode]}

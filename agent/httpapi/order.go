@@ -96,7 +96,7 @@ func startOf(id string, err error) (api.Start, error) {
 	case waits:
 		answer.State, answer.Reason = api.StartWaiting, waiting.Reason
 	case failed:
-		answer.State, answer.Reason = api.StartFailed, notStarted.Reason
+		answer.State, answer.Reason, answer.Code = api.StartFailed, notStarted.Reason, notStarted.Code
 	case errors.Is(err, context.DeadlineExceeded):
 		answer.State, answer.Reason = api.StartWaiting, "it starts when the instances that it replaces have ended"
 	case err != nil:
