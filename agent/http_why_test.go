@@ -1,12 +1,14 @@
 package agent
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -65,13 +67,17 @@ func TestWhyFindsOldFiringsInTheArchive(t *testing.T) {
 	for i := range 2 * history.DefaultLimits().RunsPerJob {
 		at := first.Add(time.Duration(i) * time.Second)
 		run := history.Run{ID: fmt.Sprintf("%032x", i), Job: "j", Node: "node-a", Attempt: 1, Outcome: history.Success, Firing: at, StartedAt: at, FinishedAt: at}
-		if err := a.history.AddRun(run); err != nil {
+		skip := history.Note{Kind: scheduler.SkipKind, Job: "j", Node: "node-a", At: at.Add(-time.Hour), Data: []byte(`{"code": "paused"}`)}
+		if err := cmp.Or(a.history.AddRun(run), a.history.AddNote(skip)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, client := range []*api.Client{a.client, a.client.AllNodes()} {
 		if why, err := client.Why(t.Context(), "j", first); err != nil || len(why.Runs) != 1 || !why.Runs[0].Firing.Equal(first) {
 			t.Errorf("%+v: %v", why.Runs, err)
+		}
+		if why, err := client.Why(t.Context(), "j", first.Add(-time.Hour)); err != nil || len(why.Decisions) != 1 || why.Decisions[0].Code != "paused" {
+			t.Errorf("%+v: %v", why.Decisions, err)
 		}
 	}
 }

@@ -142,7 +142,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 		return diags, fmt.Errorf("web: %w", err)
 	}
 	if dir := a.opts.dataDir(cfg); dir != a.dataInUse {
-		diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir",
+		diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir", Ignored: true,
 			Message: "the data directory cannot change while the agent runs: a restart is required"})
 	}
 	if err := a.prepareVoting(cfg, node); err != nil {

@@ -195,6 +195,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Events:       a.events,
 		Log:          a.logs,
 		Metrics:      a.metrics.Scrape,
+		Undelivered:  reporter.Undelivered,
 		TestReports:  a.reports.Sample,
 		MaxStreams:   a.opts.maxStreams,
 	})

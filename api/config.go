@@ -38,6 +38,8 @@ type Problem struct {
 	Message string `json:"message"`
 	Hint    string `json:"hint,omitempty"`   // what to write instead
 	Source  string `json:"source,omitempty"` // the line, secrets masked
+	// Ignored marks a warning about a crontab, an entry or a setting that is not in effect because of the problem.
+	Ignored bool `json:"ignored,omitempty"`
 }
 
 // MarshalJSON implements json.Marshaler. Lists are never null.

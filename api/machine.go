@@ -7,6 +7,17 @@ type Node struct {
 	Name         string        `json:"name"`
 	Certificates []Certificate `json:"certificates,omitempty"` // in use
 	Disk         *Disk         `json:"disk,omitempty"`         // absent without a dataDir
+	// Undelivered has the newest lost report of each receiver that has taken none since, for a day or until a restart.
+	Undelivered []Undelivered `json:"undelivered,omitempty"`
+}
+
+// Undelivered is a report that an agent has given up.
+type Undelivered struct {
+	At       Instant `json:"at"`
+	Job      string  `json:"job,omitempty"` // absent for a report about the cluster
+	Hook     string  `json:"hook"`
+	Reporter string  `json:"reporter"`
+	Error    string  `json:"error"`
 }
 
 // Disk is the state of the data directory, as it was a few seconds ago. Sizes are in bytes.
@@ -18,5 +29,5 @@ type Disk struct {
 	Error string `json:"error,omitempty"` // why records cannot be written
 }
 
-// Node returns the agent's certificates and disk.
+// Node returns the agent's certificates, disk and undelivered reports.
 func (c *Client) Node(ctx context.Context) (Node, error) { return get[Node](ctx, c, "/node") }

@@ -23,7 +23,8 @@ const statusTimeout = 20 * time.Second
 func statusCommand(c *command) action {
 	c.describe("Show whether everything is all right", "[options]", `
 Shows the quorum, the nodes, the jobs that are failing, missed or overdue on any
-node, pauses, waiting approvals, certificates and the connected node's disk.
+node, pauses, waiting approvals and certificates. For the connected node, it also
+shows the disk, lost reports, and crontabs or settings that are not in effect.
 Pauses, approvals and drained nodes are not problems. For an EveryNode job,
 other nodes count only with failures among its last 50 runs.
 
@@ -114,6 +115,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		trouble(cert.Expires.Sub(e.Now()) < tlscheck.RenewBefore && (cert.Use != "cluster" || len(cluster.Troubles) == 0), // or it is among them
 			"A certificate needs to be renewed: "+expiryText(cert, e.Now())+".")
 	}
+	s.Troubles = slices.Concat(s.Troubles, ignoredTexts(loaded.Warnings), each(node.Undelivered, undeliveredText))
 	s.addJobs(jobs, e.Now())
 	switch s.State = stateOK; {
 	case len(s.Troubles) > 0:
@@ -122,6 +124,21 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		s.State = stateJobs
 	}
 	return s, nil
+}
+
+// ignoredTexts describes the first parts of the configuration that are not in effect.
+func ignoredTexts(warnings []api.Problem) (texts []string) {
+	for _, w := range warnings {
+		if w.Ignored && len(texts) < listedNotes {
+			texts = append(texts, "Not in effect: "+cmp.Or(w.File, w.Key)+textIf(w.Line > 0, fmt.Sprint(":", w.Line))+": "+w.Message+prefixed("; ", w.Hint)+".")
+		}
+	}
+	return texts
+}
+
+func undeliveredText(u api.Undelivered) string {
+	return fmt.Sprintf("The %s report%s was not delivered by %s at %s: %s.%s", u.Hook, prefixed(" of ", u.Job), u.Reporter, instantText(u.At), u.Error,
+		textIf(u.Job != "", " After a fix, run `"+shellJoin("yacron2", "report", "test", u.Job)+"`."))
 }
 
 // clusterTroubles is advice, and covers the troubles for which that has none.

@@ -4,10 +4,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestStatus(t *testing.T) {
@@ -71,4 +74,27 @@ func TestStatus(t *testing.T) {
 	}
 	run(t, map[string]string{envAddress: nobody}, "status").expect(t, exitTrouble, nil, []string{"cannot reach an agent"})
 	run(t, map[string]string{envAddress: nobody}, "status", "-format=json").expect(t, exitTrouble, []string{`"state": "trouble"`}, []string{"cannot reach an agent"})
+}
+
+func TestStatusShowsALostReportUntilOneArrives(t *testing.T) {
+	t.Parallel()
+	fixed := filepath.Join(t.TempDir(), "fixed")
+	env := runningAgent(t, `jobs: [{name: j, command: exit 0, schedule: "@reboot", onSuccess: {report: {shell: {command: test -d `+fixed+`}}}}]`)
+	testutil.Await(t, "the report is lost", func() bool { return run(t, env, "status").code == exitTrouble })
+	run(t, env, "report", "test", "j")
+	run(t, env, "status").expect(t, exitTrouble, []string{"onSuccess report of j was not delivered by shell"}, nil)
+	if err := os.Mkdir(fixed, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	run(t, env, "report", "test", "j")
+	run(t, env, "status").expect(t, exitOK, []string{"All is well."}, nil)
+}
+
+func TestStatusShowsACrontabThatIsNotUsed(t *testing.T) {
+	t.Parallel()
+	crontab := filepath.Join(t.TempDir(), "crontab")
+	if err := os.WriteFile(crontab, []byte("61 * * * * root true\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	run(t, runningAgent(t, "crontabs: {system: ["+crontab+"]}"), "status").expect(t, exitTrouble, []string{"Not in effect:", crontab + ":1: "}, nil)
 }

@@ -58,7 +58,7 @@ func TestStoredSkipCountsItsFirings(t *testing.T) {
 	}, func(h *harness) {
 		h.begin(false, nil, testJob(t, "j", "0 * * * *"))
 		wait(time.Minute)
-		if skips := h.Skips("j"); len(skips) != 1 || skips[0].Count != 3 || skips[0].Firing.Sub(skips[0].First) != 2*time.Hour {
+		if skips := h.Skips("j", h.history.Notes(SkipKind, "j")); len(skips) != 1 || skips[0].Count != 3 || skips[0].Firing.Sub(skips[0].First) != 2*time.Hour {
 			t.Errorf("skips of three paused firings: %+v", skips)
 		}
 	})

@@ -50,13 +50,13 @@ var skipTexts = map[string]string{
 	CodeRemoved: "it or a job before it had this firing, or a later one, before it was moved to this chain",
 }
 
-// Skips returns the newest stored skips of a job, oldest first. Unlike Decisions, they outlast a restart, and
-// include those of the job's owner.
-func (d *Dispatcher) Skips(name string) (skips []Decided) {
+// Skips explains notes of SkipKind about a job, as far as they apply to this node. Unlike Decisions, these outlast a
+// restart, and include those of the job's owner.
+func (d *Dispatcher) Skips(name string, notes []history.Note) (skips []Decided) {
 	d.mu.Lock()
 	node := d.plan.scope(d.plan.recorded(name).lastJob)
 	d.mu.Unlock()
-	for _, n := range d.history.Notes(SkipKind, name) {
+	for _, n := range notes {
 		var skip Skip
 		if json.Unmarshal(n.Data, &skip) == nil && (node == "" || n.Node == node) {
 			v := Decided{First: cmp.Or(skip.First, n.At), Firing: n.At, Count: int(max(skip.Count, 1)), At: n.At, Trigger: TriggerSchedule, Node: n.Node}

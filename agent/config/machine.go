@@ -86,7 +86,7 @@ var leftover = lazyregexp.New(`^[.#]|~$|.\.rpm(?:save|orig|new)$`)
 func (m *machineCrontabs) readDir(root string, kind crontabKind) {
 	entries, err := os.ReadDir(root)
 	if err != nil {
-		m.warn(inFile(root), "", "cannot read this directory: "+reason(err), "")
+		m.ignore(root, "cannot read this directory: "+reason(err), "")
 	}
 	for _, e := range entries {
 		switch name, path := e.Name(), filepath.Join(root, e.Name()); {
@@ -122,7 +122,7 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 		if !ok {
 			d.Message = "this crontab cannot be read: " + reason(err)
 		}
-		m.warn(inFile(path), "", d.Message, d.Hint)
+		m.ignore(path, d.Message, d.Hint)
 		return
 	}
 	src := &source{name: path, path: path, text: text, dialect: crontabDialect}
@@ -145,15 +145,20 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 	*m.collector = outer
 	for _, d := range found.list {
 		if d.Severity != Note {
-			d.Severity, d.Job = Warning, "" // the job has no final name yet
+			d.Severity, d.Ignored, d.Job = Warning, d.Severity == Error, "" // the job has no final name yet
 			m.add(d.at, d)
 		}
 	}
 	if found.errors > 0 && m.host.Debian() {
-		m.warn(inFile(path), "", "this crontab is not used: like Debian's cron, the agent ignores the whole file if it has an error", "correct the error")
+		m.ignore(path, "this crontab is not used: like Debian's cron, the agent ignores the whole file if it has an error", "correct the error")
 		return
 	}
 	m.jobs = append(m.jobs, jobs...)
+}
+
+// ignore warns that the jobs at a path do not run.
+func (m *machineCrontabs) ignore(path, message, hint string) {
+	m.add(inFile(path), Diagnostic{Severity: Warning, Message: message, Hint: hint, Ignored: true})
 }
 
 // account looks up a user. It records a missing one, so that its crontab is loaded once it exists.

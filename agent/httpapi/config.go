@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
@@ -81,7 +82,11 @@ func (h *configRoutes) apiConfigStatus() api.ConfigStatus {
 }
 
 func apiProblems(diags config.Diagnostics) []api.Problem {
-	return each(diags[:min(len(diags), shownProblems)], func(d config.Diagnostic) api.Problem {
-		return api.Problem{File: d.File, Line: d.Line, Column: d.Column, Job: d.Job, Key: d.Key, Message: d.Message, Hint: d.Hint, Source: d.Source}
+	shown := diags[:min(len(diags), shownProblems)]
+	if i := slices.IndexFunc(diags, func(d config.Diagnostic) bool { return d.Ignored }); i >= len(shown) { // status needs one
+		shown = slices.Concat(shown[:len(shown)-1], diags[i:i+1])
+	}
+	return each(shown, func(d config.Diagnostic) api.Problem {
+		return api.Problem{File: d.File, Line: d.Line, Column: d.Column, Job: d.Job, Key: d.Key, Message: d.Message, Hint: d.Hint, Source: d.Source, Ignored: d.Ignored}
 	})
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/report"
 )
 
 // Config holds the dependencies of the handler.
@@ -47,12 +48,14 @@ type Config struct {
 	Events       *Events
 	Log          *logging.Log
 	Metrics      func(exposition.Format) ([]byte, error)
+	Undelivered  func() []report.Undelivered
 	TestReports  func(context.Context, *scheduler.Job) []api.ReportAnswer
 	MaxStreams   int // how many event streams may be open; 0 is half of the connections
 }
 
 // History is the part of the history that the API reads.
 type History interface {
+	Notes(kind, job string) []history.Note
 	Runs(job string) []history.Run // oldest first
 	RecentRuns(job string, n int) []history.Run
 	Output(job, id string) ([]history.Line, error)

@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/ui"
 )
 
@@ -48,6 +49,7 @@ type nodeRoutes struct {
 	durable      bool
 	ready        func() error
 	certificates func() []api.Certificate
+	undelivered  func() []report.Undelivered
 	scrape       func(exposition.Format) ([]byte, error)
 	log          hclog.Logger
 }
@@ -97,10 +99,13 @@ func respondHealth(w response, r *http.Request, err error) error {
 }
 
 // node serves what the agent needs from its machine.
-func (h *nodeRoutes) node(w response, _ *http.Request) error {
+func (h *nodeRoutes) node(w response, r *http.Request) error {
 	out := api.Node{Name: h.local.name(), Certificates: h.certificates()}
 	if u := h.archive.Usage(); h.durable {
 		out.Disk = &api.Disk{Used: u.Used, Limit: u.Limit, Free: u.Free, Full: u.DiskFull, Error: errorText(u.Err)}
+	}
+	for _, u := range visible(r, h.undelivered(), func(u report.Undelivered) string { return u.Job }) {
+		out.Undelivered = append(out.Undelivered, api.Undelivered{At: api.At(u.At), Job: u.Job, Hook: string(u.Hook), Reporter: u.Reporter, Error: u.Error})
 	}
 	return w.json(out)
 }

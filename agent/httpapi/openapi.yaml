@@ -1455,6 +1455,18 @@ components:
         name: {type: string}
         certificates: {type: array, items: {$ref: "#/components/schemas/Certificate"}}
         disk: {$ref: "#/components/schemas/Disk"}
+        undelivered: {type: array, items: {$ref: "#/components/schemas/Undelivered"}}
+    Undelivered:
+      type: object
+      description: The newest lost report of a receiver that has taken none since. It is listed for a day, or until a restart.
+      required: [at, hook, reporter, error]
+      additionalProperties: false
+      properties:
+        at: {$ref: "#/components/schemas/Instant"}
+        job: {type: string}
+        hook: {type: string}
+        reporter: {type: string}
+        error: {type: string}
     Certificate:
       type: object
       required: [use, expires]
@@ -1561,6 +1573,7 @@ components:
         message: {type: string}
         hint: {type: string}
         source: {type: string, description: "The line, with possible secrets masked."}
+        ignored: {type: boolean, description: "A crontab, an entry or a setting is not in effect because of this warning."}
     Bundle:
       type: object
       required: [statement, signature]

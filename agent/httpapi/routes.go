@@ -20,7 +20,10 @@ func routes(c Config) router {
 	cluster := &clusterRoutes{local: local, drains: c.Drains, history: c.History, records: c.Records, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
 	members := &memberRoutes{local: local, actions: actions, ready: c.Ready, reload: c.Reload}
 	applied := &applyRoutes{local: local, versions: c.Apply, actions: actions, log: c.Logger}
-	node := &nodeRoutes{dispatcher: d, archive: c.Archive, answers: answers, local: local, durable: c.Durable, ready: c.Ready, certificates: c.Certificates, scrape: c.Metrics, log: c.Logger}
+	node := &nodeRoutes{
+		dispatcher: d, archive: c.Archive, answers: answers, local: local, durable: c.Durable, ready: c.Ready,
+		certificates: c.Certificates, undelivered: c.Undelivered, scrape: c.Metrics, log: c.Logger,
+	}
 	loading := &configRoutes{local: local, actions: actions, loaded: c.Loaded, reload: c.Reload}
 	feeds := &feedRoutes{local: local, streams: streams, events: c.Events, agentLog: c.Log}
 	metricsOn := func() bool { return webOf(c.Current()).Metrics.Enabled }

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"cmp"
+	"encoding/json"
 	"net/http"
 	"slices"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
@@ -23,7 +25,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	j, runs := job.Job, scopedRuns(h.local, h.history, clusterScope(r))
 	why := api.Why{Name: j.Name, Node: h.local.name(), Owed: apiOwed(job.Owed), Retry: apiRetry(job.Retry), Running: runs.runningOn(j.Name)}
 	why.Runs, why.Missed = runs.recorded(j.Name)
-	for _, v := range withSkips(h.dispatcher.Decisions(j.Name), h.dispatcher.Skips(j.Name), at) {
+	for _, v := range withSkips(h.dispatcher.Decisions(j.Name), h.dispatcher.Skips(j.Name, h.skipNotes(j.Name, at)), at) {
 		d := apiDecision(v)
 		if runs.cluster {
 			d.Node = cmp.Or(v.Node, why.Node)
@@ -63,6 +65,22 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 
 // archiveSearch is for how long after a firing its records are looked for. The archive has no index of firings.
 const archiveSearch = 24 * time.Hour
+
+// skipNotes returns the recent notes of a job's skips. For an older firing, it adds those that cover it.
+func (h *jobRoutes) skipNotes(job string, at time.Time) []history.Note {
+	notes := h.history.Notes(scheduler.SkipKind, job)
+	if at.IsZero() || len(notes) > 0 && !at.Before(notes[0].At) {
+		return notes
+	}
+	for r, err := range h.archive.All(archive.Query{Job: job, Kind: scheduler.SkipKind, From: at, To: at.Add(archiveSearch)}) {
+		var skip scheduler.Skip
+		if err == nil && r.Job() == job && json.Unmarshal(r.Note.Data, &skip) == nil && !cmp.Or(skip.First, r.Note.At).After(at) &&
+			!slices.ContainsFunc(notes, func(n history.Note) bool { return n.ID == r.Note.ID }) {
+			notes = slices.Insert(notes, 0, *r.Note)
+		}
+	}
+	return notes
+}
 
 // addArchived adds the records of a firing that are no longer among the recent ones.
 func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error {

@@ -84,6 +84,7 @@ func (r *Reporter) attempt(o *outgoing) {
 	_, err := o.send(ctx)
 	cancel()
 	if err == nil {
+		r.undelivered.note(o, nil)
 		return
 	}
 	o.made++
@@ -126,6 +127,7 @@ func (r *Reporter) fail(o *outgoing, err error) {
 		return
 	}
 	r.failed.Add(1)
+	r.undelivered.note(o, err)
 	if o.report.RunID != "" {
 		log = append(log, "run", o.report.RunID)
 	}

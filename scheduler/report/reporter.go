@@ -69,6 +69,7 @@ type Reporter struct {
 	http   *http.Transport
 
 	failed, dropped atomic.Uint64
+	undelivered     undelivered
 
 	dialMail func(ctx context.Context, network, address string) (net.Conn, error)
 
@@ -199,7 +200,9 @@ func (r *Reporter) Try(ctx context.Context, hooks *Hooks, report *Report) []Answ
 			o := &outgoing{delivery: d, reporter: r, report: report, wantAnswer: true}
 			text, err := "nothing to send", o.render()
 			if err == nil && o.send != nil {
-				text, err = o.send(ctx)
+				if text, err = o.send(ctx); err == nil {
+					r.undelivered.note(o, nil)
+				}
 			}
 			if text = newRedactor(o.secrets...).Replace(text); err != nil {
 				text = o.errorText(err)
