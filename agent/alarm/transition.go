@@ -10,6 +10,17 @@ import (
 // other one may have died.
 const disputeLimit = 24 * time.Hour
 
+// sendWait is how long the next message of an alarm waits for the delivery of the one before. A record holds only
+// one message for the next process to send again, but a slow receiver must not delay the others.
+const sendWait = 5 * time.Second
+
+// sending describes the messages of an alarm that are on their way.
+type sending struct {
+	count  int
+	newest history.Alarm
+	since  time.Time // of the newest
+}
+
 type alarmKey struct{ job, check, node string }
 
 func keyOf(r history.Alarm) alarmKey { return alarmKey{r.Job, r.Check, r.Node} }
@@ -39,8 +50,10 @@ func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (
 		agrees = true
 	}
 	failing, last := current != nil, w.overruled[keyOf(r)]
+	under := w.sending[keyOf(r)]
+	follows := under.count > 0 && r.By == w.cfg.Process && failing != r.Open() && now.Sub(under.since).Abs() >= sendWait
 	switch {
-	case w.sending[keyOf(r)], r.Problem != "" && !r.Told && alive:
+	case !follows && (under.count > 0 || r.Problem != "" && !r.Told && alive):
 		return r, false
 	case failing == r.Open():
 		if r.Problem == "" || r.Told {
@@ -59,7 +72,7 @@ func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (
 		}
 	}
 	r.By, r.Told = w.cfg.Process, false
-	w.sending[keyOf(r)] = true
+	w.sending[keyOf(r)] = sending{under.count + 1, r, now}
 	return r, true
 }
 
@@ -67,9 +80,14 @@ func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (
 func (w *Watcher) markSent(a history.Alarm) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	under := w.sending[keyOf(a)]
+	if under.count--; under.count > 0 {
+		w.sending[keyOf(a)] = under
+		return
+	}
 	delete(w.sending, keyOf(a))
 	now := w.cfg.Store.Alarms.Get(a.Job, a.Check, a.Node)
-	if now.Problem == a.Problem && now.Over == a.Over && !now.Told {
+	if now.Problem == under.newest.Problem && now.Over == under.newest.Over && !now.Told {
 		now.Told = true
 		w.cfg.Store.Alarms.Set(now)
 	}

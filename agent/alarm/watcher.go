@@ -78,7 +78,7 @@ type Watcher struct {
 
 	findings  map[troubleKey]finding
 	overruled map[alarmKey]overruled
-	sending   map[alarmKey]bool // a message of this process is on its way
+	sending   map[alarmKey]sending
 }
 
 // watched is a job with limits.
@@ -100,7 +100,7 @@ type watched struct {
 // New returns a Watcher that watches nothing yet.
 func New(cfg Config) *Watcher {
 	return &Watcher{cfg: cfg, wake: make(chan struct{}, 1), retired: make(map[retiredKey]*watched),
-		overruled: make(map[alarmKey]overruled), sending: make(map[alarmKey]bool)}
+		overruled: make(map[alarmKey]overruled), sending: make(map[alarmKey]sending)}
 }
 
 // Start runs periodic checks until Stop is called.

@@ -95,3 +95,24 @@ func TestRunInTheFutureTurnsOffNoCheck(t *testing.T) {
 		}
 	}
 }
+
+func TestSlowReceiverHoldsUpNoLaterMessage(t *testing.T) {
+	w := newWorld(t, 1, 1)
+	m := w.nodes[0]
+	w.job, m.slow = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: time.Minute}), true
+	w.applyAll(true, w.job)
+	w.idle(3 * time.Minute)
+	if err := m.succeed(w.now); err != nil {
+		t.Fatal(err)
+	}
+	if w.idle(3 * time.Minute); len(m.pending) != 3 || !m.pending[1].message.Over {
+		t.Fatalf("on their way: %+v", m.pending)
+	}
+	m.slow = false
+	w.idle(time.Minute)
+	m.kill()
+	m.start()
+	if w.idle(3 * time.Minute); len(w.sent) != 3 {
+		w.unwanted()
+	}
+}

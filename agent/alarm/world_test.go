@@ -98,6 +98,7 @@ type settings struct {
 	distribution     election.Distribution
 	noElection       bool
 	lease            *election.Lease
+	slow             bool // one of its receivers takes no messages
 }
 
 // delivery is a message on its way.
@@ -247,7 +248,7 @@ func (w *world) step() {
 		if !m.up {
 			continue
 		}
-		if m.random.IntN(2) == 0 { // messages take some seconds
+		if m.random.IntN(2) == 0 && !m.slow { // messages take some seconds
 			for _, d := range m.pending {
 				d.message.at = w.now
 				w.sent = append(w.sent, d.message)

@@ -20,6 +20,9 @@ type delivery struct {
 	prepare func(*outgoing) (sender, error)
 }
 
+// receiver identifies where the reports go. It may contain secrets.
+func (d *delivery) receiver() string { return d.kind + "\x00" + d.lane + "\x00" + d.group }
+
 // sender makes one delivery attempt and returns the receiver's response, if any.
 type sender func(context.Context) (answer string, err error)
 
@@ -29,7 +32,7 @@ func (h *Hooks) deliveries(job string) (all []delivery) {
 		return nil
 	}
 	if m := h.Mail; m != nil {
-		all = append(all, delivery{kind: "mail", lane: m.address(), group: m.address() + "\x00" + m.To, sources: m.secrets(), prepare: m.prepare})
+		all = append(all, delivery{kind: "mail", lane: m.address(), group: m.receiver(), sources: m.secrets(), prepare: m.prepare})
 	}
 	if s := h.Sentry; s != nil {
 		all = append(all, delivery{kind: "sentry", lane: s.DSN.key(), sources: []Secret{s.DSN}, prepare: s.prepare})

@@ -16,7 +16,6 @@ type group struct {
 	reports []*Report
 	// The settings are those of the newest report: a group stays open as long as reports come, also over a reload.
 	delivery delivery
-	every    time.Duration
 }
 
 // addToGroup reports whether the report was held for batching. The first one only opens a group.
@@ -24,7 +23,7 @@ func (r *Reporter) addToGroup(d delivery, every time.Duration, report *Report) b
 	if d.group == "" || every <= 0 {
 		return false
 	}
-	key := d.kind + "\x00" + string(report.Hook) + "\x00" + d.group
+	key := fmt.Sprintln(d.kind, report.Hook, every, d.group)
 	r.groupsMu.Lock()
 	defer r.groupsMu.Unlock()
 	g, open := r.groups[key]
@@ -41,12 +40,13 @@ func (r *Reporter) addToGroup(d delivery, every time.Duration, report *Report) b
 	if len(g.reports) > 0 {
 		report = withoutOutput(report)
 	}
-	r.groups[key] = group{append(g.reports, report), d, every}
+	r.groups[key] = group{append(g.reports, report), d}
 	return true
 }
 
 func withoutOutput(report *Report) *Report {
 	short := *report
+	short.hadStdout, short.hadStderr = report.Stdout.Text != "", report.Stderr.Text != ""
 	short.Stdout, short.Stderr, short.Environ = Output{}, Output{}, nil
 	return &short
 }
@@ -57,7 +57,7 @@ func (r *Reporter) flushGroup(key string, every time.Duration) {
 		stopping := !r.sleep(every)
 		r.groupsMu.Lock()
 		g := r.groups[key]
-		r.groups[key], every = group{}, g.every
+		r.groups[key] = group{}
 		last := stopping || len(g.reports) == 0
 		if last {
 			delete(r.groups, key)

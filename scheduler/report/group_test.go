@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/yacron2/yacron2/test/smtptest"
 )
 
 func chatText(t *testing.T, r request) string {
@@ -152,6 +154,29 @@ func TestListHasRecoveredIfAllOfItsReportsHave(t *testing.T) {
 		if got, err := list.variables().text(new("{{ recovered|tojson }}"), ""); err != nil || got != fmt.Sprint(over) ||
 			!slices.Contains(shellEnviron(nil, list), "YACRON2_RECOVERED="+flag(over)) {
 			t.Errorf("recovered is %s, want %t: %v", got, over, err)
+		}
+	}
+}
+
+func TestGroupsLoseNoMail(t *testing.T) {
+	for name, c := range map[string]struct {
+		set   func(h *Hooks, i int)
+		mails int // for three reports
+	}{
+		"subjects differ":         {func(h *Hooks, i int) { h.Mail.Subject = text(fmt.Sprint(i)) }, 3},
+		"windows differ":          {func(h *Hooks, i int) { h.Group += time.Duration(i) }, 3},
+		"only the output is sent": {func(h *Hooks, _ int) { h.Mail.Body = text("{{ stdout or '' }}") }, 2},
+		"nothing is sent":         {func(h *Hooks, _ int) { h.Mail.Body = text(" ") }, 0},
+	} {
+		s := &smtptest.Server{}
+		port, b := s.Start(t), newBench(t, Config{})
+		for i := range 3 {
+			hooks := &Hooks{Mail: mailTo(port), Group: time.Hour}
+			c.set(hooks, i)
+			b.Report(hooks, succeeded("j"))
+		}
+		if err := b.Stop(t.Context()); err != nil || len(s.Mails()) != c.mails {
+			t.Errorf("%s: %d mails, %v", name, len(s.Mails()), err)
 		}
 	}
 }

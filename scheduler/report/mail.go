@@ -6,6 +6,7 @@ import (
 	"html"
 	"net"
 	"net/mail"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,6 +20,11 @@ func (m *Mail) host() string {
 }
 
 func (m *Mail) address() string { return net.JoinHostPort(m.host(), strconv.Itoa(m.SMTPPort)) }
+
+// receiver is equal for the mails that can be combined. A list has only one template, which may not name its jobs.
+func (m *Mail) receiver() string {
+	return fmt.Sprintf("%s %q %q %q", m.address(), m.To, *cmp.Or(m.Subject, new("")), *cmp.Or(m.Body, new("")))
+}
 
 // secrets returns the password. m may be nil.
 func (m *Mail) secrets() []Secret {
@@ -34,6 +40,11 @@ func (m *Mail) prepare(o *outgoing) (sender, error) {
 		return nil, err
 	}
 	if o.report.Success && strings.TrimSpace(body) == "" {
+		if slices.ContainsFunc(o.report.Group, m.showsOutputOf) {
+			plain := *m // the template may only lack the output
+			plain.Body = nil
+			return plain.prepare(o)
+		}
 		return nil, nil
 	}
 	switch {
@@ -47,6 +58,11 @@ func (m *Mail) prepare(o *outgoing) (sender, error) {
 		body = o.report.withLink(body)
 	}
 	return m.transfer(o, subject, body)
+}
+
+// showsOutputOf reports whether a custom body uses a stream of which a report in a list has lost some text.
+func (m *Mail) showsOutputOf(r *Report) bool {
+	return m.Body != nil && (r.hadStdout && strings.Contains(*m.Body, "stdout") || r.hadStderr && strings.Contains(*m.Body, "stderr"))
 }
 
 // transfer composes the message and returns its sender.

@@ -64,6 +64,8 @@ type Report struct {
 	Sample bool
 
 	Receipt *Receipt // may be nil
+
+	hadStdout, hadStderr bool // before it became part of a list
 }
 
 // Approval is the Alarm.Check of a round that waits for an approval.

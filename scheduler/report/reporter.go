@@ -73,8 +73,9 @@ type Reporter struct {
 
 	dialMail func(ctx context.Context, network, address string) (net.Conn, error)
 
-	groups   map[string]group // the open ones
-	groupsMu sync.Mutex
+	groups    map[string]group // the open ones
+	groupsMu  sync.Mutex
+	following following
 
 	// Stop ends running at once, which ends all pauses. It ends ctx, which aborts deliveries, last.
 	running, ctx context.Context
@@ -99,6 +100,7 @@ func New(cfg Config) *Reporter {
 		limits:      defaultLimits,
 		lanes:       newLanes(queueBytes),
 		groups:      make(map[string]group),
+		following:   following{byKey: make(map[string][]follower)},
 		http:        newTransport(&cfg),
 		dialMail:    (&net.Dialer{Timeout: mailDialTimeout}).DialContext,
 		ctx:         ctx,
@@ -114,7 +116,9 @@ func (r *Reporter) Report(hooks *Hooks, report *Report) {
 	report.Receipt.hold() // until all are queued
 	defer report.Receipt.Release()
 	for _, d := range hooks.deliveries(report.Job) {
-		if !r.addToGroup(d, hooks.Group, report) {
+		if report.Alarm != nil && !d.persistent { // those keep the order in their lane
+			r.sendInOrder(follower{d, hooks.Group, report})
+		} else if !r.addToGroup(d, hooks.Group, report) {
 			r.queue(d, report)
 		}
 	}

@@ -31,11 +31,11 @@ type undelivered struct {
 
 // note takes the final result of a delivery.
 func (u *undelivered) note(o *outgoing, err error) {
-	next := Undelivered{At: time.Now(), Job: o.report.Job, Hook: o.report.Hook, Reporter: o.kind, receiver: o.lane + "\x00" + o.group}
+	next := Undelivered{At: time.Now(), Job: o.report.Job, Hook: o.report.Hook, Reporter: o.kind, receiver: o.receiver()}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.list = slices.DeleteFunc(u.list, func(old Undelivered) bool { // a reload may have given the hook another receiver
-		return old.Reporter == next.Reporter && (old.receiver == next.receiver || old.Job == next.Job && old.Hook == next.Hook)
+		return old.receiver == next.receiver || old.Reporter == next.Reporter && old.Job == next.Job && old.Hook == next.Hook
 	})
 	if err != nil {
 		next.Error = o.errorText(err)

@@ -1,0 +1,69 @@
+package report
+
+import (
+	"sync"
+	"time"
+)
+
+// maxFollowing is how many messages of one alarm wait for one receiver. Older ones are dropped.
+const maxFollowing = 16
+
+// following has the messages of alarms that wait for an earlier one to the same receiver, so that a recovery can't
+// overtake its problem. A key exists while a message is on its way.
+type following struct {
+	mu    sync.Mutex
+	byKey map[string][]follower
+}
+
+type follower struct {
+	delivery
+	every  time.Duration // Hooks.Group
+	report *Report
+}
+
+// sendInOrder groups or queues the message of an alarm once the earlier ones are grouped, delivered or given up.
+func (r *Reporter) sendInOrder(f follower) {
+	key := f.receiver() + "\x00" + f.report.subject()
+	f.report.Receipt.hold()
+	r.following.mu.Lock()
+	waiting, busy := r.following.byKey[key]
+	surplus := max(0, len(waiting)+1-maxFollowing)
+	r.following.byKey[key] = append(waiting[surplus:], f)
+	r.following.mu.Unlock()
+	for _, old := range waiting[:surplus] {
+		r.drop(old.kind, old.report.Job)
+		old.report.Receipt.Release()
+	}
+	if !busy {
+		r.sendNext(key)
+	}
+}
+
+// sendNext passes on the oldest message that waits under a key.
+func (r *Reporter) sendNext(key string) {
+	f, ok := r.following.take(key)
+	if !ok {
+		return
+	}
+	own := *f.report
+	own.Receipt = NewReceipt(func() {
+		f.report.Receipt.Release()
+		r.sendNext(key)
+	})
+	defer own.Receipt.Release()
+	if !r.addToGroup(f.delivery, f.every, f.report) {
+		r.queue(f.delivery, &own)
+	}
+}
+
+func (f *following) take(key string) (next follower, ok bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	waiting := f.byKey[key]
+	if len(waiting) == 0 {
+		delete(f.byKey, key)
+		return next, false
+	}
+	f.byKey[key] = waiting[1:]
+	return waiting[0], true
+}
