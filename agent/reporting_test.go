@@ -196,3 +196,33 @@ func TestDataDirectoryIsLocked(t *testing.T) {
 		t.Errorf("a second agent in the same data directory: %v", err)
 	}
 }
+
+func TestReportOfAnEarlierAgentHasOutputAndVariables(t *testing.T) {
+	t.Parallel()
+	bodies := make(chan string, 2)
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		bodies <- string(body)
+		w.Header().Set("Retry-After", "300")
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}))
+	defer hook.Close()
+	a := startAgent(t, "dataDir: "+t.TempDir()+`
+jobs:
+  - name: j
+    schedule: manual
+    command: echo fatal >&2; seq 500
+    captureStdout: true
+    saveLimit: 4
+    environment: [{key: TEAM, value: db}]
+    onFailure: {report: {webhook: {url: {value: `+hook.URL+`}, body: "{{ environment.TEAM }} {{ stderr }}{{ stdout }}"}}}
+`, "")
+	if err := a.client.Start(t.Context(), "j"); err != nil {
+		t.Fatal(err)
+	}
+	first := <-bodies
+	a.startAgain()
+	if second := <-bodies; second != first || !strings.HasPrefix(first, "db fatal\n1\n") {
+		t.Errorf("first %q, then %q", first, second)
+	}
+}

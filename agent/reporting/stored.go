@@ -35,7 +35,7 @@ func (r Sender) Resume(log hclog.Logger) {
 		}
 		last.Unreported = true
 		e := r.storedEvent(job, &last)
-		e.Result = r.storedResult(&last)
+		e.Result = r.storedResult(job, &last)
 		if last.Outcome == history.Cancelled {
 			r.abandoned(e)
 		} else {
@@ -54,28 +54,21 @@ func (r Sender) Resume(log hclog.Logger) {
 
 // storedEvent rebuilds the event of a finished run from its record.
 func (r Sender) storedEvent(job *scheduler.Job, of *history.Run) scheduler.Event {
-	return scheduler.Event{Job: job, RunID: of.ID, Trigger: scheduler.Trigger(of.Trigger), Firing: of.Firing, Attempt: of.Attempt, Run: of, RetryAt: r.NextAttempt(of)}
+	e := scheduler.Event{Job: job, RunID: of.ID, Trigger: scheduler.Trigger(of.Trigger), Firing: of.Firing, Attempt: of.Attempt, Run: of, RetryAt: r.NextAttempt(of)}
+	for _, v := range job.Environment {
+		e.Environ = append(e.Environ, v.Key+"="+v.Value)
+	}
+	return e
 }
 
-// storedResult rebuilds the output of a run from its last lines. The history has none of a lost run.
-func (r Sender) storedResult(last *history.Run) *run.Result {
-	lines, _ := r.History.Output(last.Job, last.ID) // a report without output is better than none
-	if len(lines) == 0 {
-		lines = r.Output.Last(last.Job, last.ID)
+// storedResult rebuilds the output of a run. The history has its last lines, and none of a lost run.
+func (r Sender) storedResult(job *scheduler.Job, of *history.Run) *run.Result {
+	last, _ := r.History.Output(of.Job, of.ID) // a report without output is better than none
+	// A full disk may have cut off the stored output.
+	if stored := r.Output.Last(of.Job, of.ID); len(last) > 0 && (len(stored) == 0 || stored[len(stored)-1].Text != last[len(last)-1].Text) {
+		return run.Retain(slices.Values(last), job.SaveLimit)
 	}
-	if len(lines) == 0 {
-		return nil
-	}
-	result := &run.Result{}
-	for _, line := range lines {
-		stream := &result.Stdout
-		if line.Stream == "stderr" {
-			stream = &result.Stderr
-		}
-		stream.Captured = true
-		stream.Text += line.Text + "\n"
-	}
-	return result
+	return run.Retain(r.Output.Lines(of.Job, of.ID), job.SaveLimit)
 }
 
 // Lost reports a run whose node can no longer do so.

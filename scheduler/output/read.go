@@ -157,6 +157,19 @@ func (d *decoder) blocks(file io.ReaderAt, id string, c Cursor) iter.Seq2[*block
 	}
 }
 
+// Lines yields the stored lines of a run, and of a long one only the end. What cannot be read is left out.
+func (s *Store) Lines(job, id string) iter.Seq[run.Line] {
+	return func(yield func(run.Line) bool) {
+		for page, _ := s.Read(job, id, Cursor{}); len(page.Pieces) > 0; page, _ = s.Read(job, id, page.Next) {
+			for _, piece := range page.Pieces {
+				if !piece.Partial && !yield(piece.Line) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // Last returns the last stored lines of a run, within the limits of the history. What cannot be read is left out.
 func (s *Store) Last(job, id string) (lines []run.Line) {
 	if s == nil || !validID(id) {

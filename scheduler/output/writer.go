@@ -88,14 +88,10 @@ func (w *Writer) Last() (lines []run.Line, count uint64) {
 	return lines, w.end.Begun()
 }
 
-// Replay implements run.Recorder. What cannot be read is left out.
+// Replay implements run.Recorder.
 func (w *Writer) Replay(take func(run.Line)) {
-	for page, _ := w.store.Read(w.job, w.id, Cursor{}); len(page.Pieces) > 0; page, _ = w.store.Read(w.job, w.id, page.Next) {
-		for _, piece := range page.Pieces {
-			if !piece.Partial {
-				take(piece.Line)
-			}
-		}
+	for line := range w.store.Lines(w.job, w.id) {
+		take(line)
 	}
 }
 

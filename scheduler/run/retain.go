@@ -2,6 +2,7 @@ package run
 
 import (
 	"fmt"
+	"iter"
 	"strings"
 )
 
@@ -75,4 +76,19 @@ func (r *retention) text() string {
 		return strings.TrimSuffix(b.String(), "\n")
 	}
 	return b.String()
+}
+
+// Retain returns a Result with only the output that a run with a Spec.SaveLimit keeps of some lines. A stream without
+// any counts as not captured.
+func Retain(lines iter.Seq[Line], saveLimit int) *Result {
+	stdout, stderr := newRetention(saveLimit, defaultSaveBytes), newRetention(saveLimit, defaultSaveBytes)
+	for line := range lines {
+		to := &stdout
+		if line.Stream == StderrName {
+			to = &stderr
+		}
+		to.add(retainedLine{text: line.Text}, true)
+	}
+	stream := func(text string) Stream { return Stream{Captured: text != "", Text: text} }
+	return &Result{Stdout: stream(stdout.text()), Stderr: stream(stderr.text())}
 }
