@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -184,5 +185,17 @@ func TestLimitedTokenEvents(t *testing.T) {
 			}
 			return strings.Contains(body, "mine-new")
 		})
+	}
+}
+
+// The node that has checked the token may have an older chain.
+func TestOrderOfALimitedTokenStartsNoOtherStep(t *testing.T) {
+	t.Parallel()
+	a := startAgent(t, limitedJobs, "")
+	for only, want := range map[httpapi.JobPatterns]string{"mine-*": api.StartFailed, "mine-*\nhidden-step": api.StartStarted} {
+		order := httpapi.Order{Job: "mine-first", Firing: time.Now().Truncate(time.Second), NewRound: true, Only: only}
+		if got := order.Execute(t.Context(), a.dispatcher); got.State != want {
+			t.Errorf("%q: %+v", only, got)
+		}
 	}
 }

@@ -23,7 +23,7 @@ func TestSecretsAreMasked(t *testing.T) {
 defaults:
   captureStdout: true
   environment: [{key: db_password, value: configured-value}, {key: PIN_KEY, value: "1234567"}, {key: COLOUR, value: light-green}]
-  parameters: [{name: API_TOKEN}]
+  parameters: [{name: API_TOKEN, default: default-value}]
   onSuccess:
     report:
       webhook:
@@ -37,6 +37,11 @@ jobs:
   - {name: plain, schedule: "@yearly", command: *print, maskSecrets: false}
   - {name: other, schedule: "@yearly", command: "true", healthchecks: {url: {fromEnvVar: OTHER_HOOK}}}
 `, "")
+	for _, path := range []string{"/jobs", "/config/jobs"} {
+		if _, body := a.request("GET", path, nil); !strings.Contains(body, "API_TOKEN") || strings.Contains(body, "default-value") {
+			t.Errorf("%s: %s", path, body)
+		}
+	}
 	const public = " 1234567 light-green application/json\n"
 	for job, want := range map[string][2]string{
 		"masked": {"*** *** *** *** *** ***" + public, "***"},

@@ -38,6 +38,11 @@ func (p *Parameter) Expression() string {
 	return strings.TrimSuffix(strings.TrimPrefix(p.Pattern.String(), "^(?:"), ")$")
 }
 
+// Secret reports whether the parameter has a default that must not be shown.
+func (p *Parameter) Secret() bool {
+	return report.SecretName(p.Name) && len(p.Values) == 0 && run.Mask(p.Default, []string{p.Default}) != p.Default
+}
+
 // Check returns an error unless the parameter can have a value.
 func (p *Parameter) Check(value string) error {
 	shown := strconv.Quote(value)

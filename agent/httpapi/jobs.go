@@ -109,6 +109,9 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		out.Uses = append(out.Uses, l.Name)
 	}
 	for _, p := range j.Job.Parameters {
+		if p.Secret() {
+			p.Default = "***"
+		}
 		out.Parameters = append(out.Parameters, api.Parameter{Name: p.Name, Default: p.Default, Description: p.Description, Pattern: p.Expression(), Values: p.Values})
 	}
 	if recent := runs.recent(j.Job.Name, shownHistory); len(recent) > 0 {

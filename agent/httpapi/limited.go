@@ -37,7 +37,10 @@ const (
 	noJobs             // the answer names no job
 )
 
-var errLimited = bareError(http.StatusForbidden, "this token is limited to some jobs")
+var (
+	errLimited     = bareError(http.StatusForbidden, "this token is limited to some jobs")
+	errPartOfChain = bareError(http.StatusForbidden, "this token may not start all jobs of the chain")
+)
 
 // admitLimited checks a request against the job patterns of its token. Other jobs appear not to exist.
 func (rt route) admitLimited(r *http.Request) error {
@@ -80,7 +83,7 @@ func wholeChain(d *scheduler.Dispatcher, next handlerFunc) handlerFunc {
 			case len(seen) == 0:
 				return errNotFound
 			case len(seen) < len(c.Steps):
-				return bareError(http.StatusForbidden, "this token may not start all jobs of the chain")
+				return errPartOfChain
 			}
 		}
 		return next(w, r)

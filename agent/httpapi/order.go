@@ -23,10 +23,11 @@ type Order struct {
 	Cancel     bool              `json:"cancel,omitempty"`
 	Parameters map[string]string `json:"parameters,omitempty"`
 	// Firing is a past firing, or with NewRound the instant of a manual round; zero: neither.
-	Firing   time.Time `json:"firing,omitzero"`
-	NewRound bool      `json:"new_round,omitempty"`
-	Again    bool      `json:"again,omitempty"` // run the firing although it has run
-	With     []string  `json:"with,omitempty"`  // other jobs of its chain that are repeated too
+	Firing   time.Time   `json:"firing,omitzero"`
+	NewRound bool        `json:"new_round,omitempty"`
+	Again    bool        `json:"again,omitempty"` // run the firing although it has run
+	With     []string    `json:"with,omitempty"`  // other jobs of its chain that are repeated too
+	Only     JobPatterns `json:"only,omitempty"`  // of the token
 }
 
 // start starts the job on this node.
@@ -53,6 +54,11 @@ func (o Order) Execute(ctx context.Context, d *scheduler.Dispatcher) api.Start {
 			return api.Start{State: api.StartFailed, Reason: err.Error()}
 		}
 		return api.Start{State: api.StartStarted}
+	}
+	if o.Only != "" && !o.Firing.IsZero() { // the chain may have more jobs here
+		if c, _ := d.Chain(o.Job, time.Time{}); slices.ContainsFunc(c.Steps, func(s scheduler.Step) bool { return !o.Only.Match(s.Job.Name) }) {
+			return api.Start{State: api.StartFailed, Reason: errPartOfChain.Error()}
+		}
 	}
 	answer, err := o.start(ctx, d, startWatch)
 	if err != nil {
@@ -124,7 +130,7 @@ func (h *orderRoutes) dispatch(r *http.Request, o Order) (answer api.Start, err 
 	if node == api.OwnerNode {
 		node = h.ownerOf(job.Job)
 	}
-	o.By = origin(r)
+	o.By, o.Only = origin(r), tokenOf(r).jobs
 	asked := time.Now()
 	ctx, cancel := context.WithTimeout(r.Context(), startLimit)
 	defer cancel()

@@ -14,6 +14,9 @@ const (
 	minSecret = 8
 
 	maskText = "***"
+
+	// maxColoured is how many bytes are held back at most for a secret with colour codes in it.
+	maxColoured = 4096
 )
 
 // masker replaces secrets in a stream, wherever its chunks end.
@@ -52,13 +55,24 @@ func (m *masker) filter(chunk []byte, last bool) []byte {
 	if len(m.held) > 0 {
 		chunk = append(m.held, chunk...)
 	}
-	end := len(chunk)
-	if !last {
-		end = m.undecided(chunk)
+	end, all := m.undecided(chunk), m.find(chunk)
+	if len(m.secrets) > 0 && bytes.IndexByte(chunk, escape) >= 0 { // reports drop colours, which would join the parts
+		plain, offsets := withoutColours(chunk)
+		for _, found := range m.find(plain) {
+			all = append(all, match{offsets[found.from], offsets[found.to-1] + 1})
+		}
+		if i := m.undecided(plain); i < len(plain) && len(chunk)-offsets[i] <= maxColoured {
+			end = min(end, offsets[i])
+		}
 	}
+	if last {
+		end = len(chunk)
+	}
+	all = slices.DeleteFunc(all, func(found match) bool { return found.from >= end })
+	slices.SortFunc(all, func(a, b match) int { return cmp.Compare(a.from, b.from) })
 	var out []byte
 	done := m.covered
-	for _, found := range m.find(chunk, end) {
+	for _, found := range all {
 		if found.from >= done {
 			out = append(append(out, chunk[done:found.from]...), maskText...)
 		}
@@ -74,19 +88,35 @@ func (m *masker) filter(chunk []byte, last bool) []byte {
 
 type match struct{ from, to int }
 
-// find returns the secrets that begin before end, in order.
-func (m *masker) find(text []byte, end int) (all []match) {
+const escape = 0x1b
+
+// withoutColours returns a text without its CSI sequences, even an unfinished one, and the offset of each byte that is left.
+func withoutColours(text []byte) (plain []byte, offsets []int) {
+	plain, offsets = make([]byte, 0, len(text)), make([]int, 0, len(text))
+	for i := 0; i < len(text); i++ {
+		if text[i] != escape || i+1 < len(text) && text[i+1] != '[' {
+			plain, offsets = append(plain, text[i]), append(offsets, i)
+			continue
+		}
+		for i += 2; i < len(text) && text[i] >= ' ' && text[i] < '@'; {
+			i++
+		}
+	}
+	return plain, offsets
+}
+
+// find returns the secrets in a text.
+func (m *masker) find(text []byte) (all []match) {
 	for _, secret := range m.secrets {
 		for at := 0; ; {
 			i := bytes.Index(text[at:], secret)
-			if i < 0 || at+i >= end {
+			if i < 0 {
 				break
 			}
 			all = append(all, match{at + i, at + i + len(secret)})
 			at += i + len(secret)
 		}
 	}
-	slices.SortFunc(all, func(a, b match) int { return cmp.Compare(a.from, b.from) })
 	return all
 }
 

@@ -11,14 +11,16 @@ func TestMask(t *testing.T) {
 	const key = "-----BEGIN KEY-----\nMIIEvQIBADAN\nAB==\n"
 	secrets := []string{"hunter2hunter2", "hunter2hunter2-and-more", "and-more-still", "seven77", "äöüäöüä", key, "abcd\nefgh", ""}
 	for text, want := range map[string]string{
-		"a hunter2hunter2 b hunter2hunter2": "a *** b ***",
-		"hunter2hunter2-and-more!":          "***!",
-		"hunter2hunter2-and-more-still!":    "***!",
-		"hunter2hunter":                     "hunter2hunter",
-		"seven77 äöüäöüä":                   "seven77 äöüäöüä",
-		"key: " + key:                       "key: ***\n",
-		"  MIIEvQIBADAN\r\n":                "  ***\r\n",
-		"abcd\nefgh\nabcd\n":                "***\nabcd\n",
+		"a hunter2hunter2 b hunter2hunter2":   "a *** b ***",
+		"hunter2hunter2-and-more!":            "***!",
+		"hunter2hunter2-and-more-still!":      "***!",
+		"\x1b[31mhunt\x1b[m\x1b[Ker2hunter2!": "\x1b[31m***!",
+		"hunt\x1b[mer\x1b[":                   "hunt\x1b[mer\x1b[",
+		"hunter2hunter":                       "hunter2hunter",
+		"seven77 äöüäöüä":                     "seven77 äöüäöüä",
+		"key: " + key:                         "key: ***\n",
+		"  MIIEvQIBADAN\r\n":                  "  ***\r\n",
+		"abcd\nefgh\nabcd\n":                  "***\nabcd\n",
 	} {
 		if got := Mask(text, secrets); got != want {
 			t.Errorf("%q became %q, want %q", text, got, want)
