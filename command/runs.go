@@ -140,7 +140,7 @@ func (p *runPrinter) table(records []api.RunRecord) {
 
 func runCells(r api.RunRecord) []string {
 	if m := r.Missed; m != nil {
-		several := textIf(m.Count > 1, fmt.Sprintf(" (%d firings since %s)", m.Count, instantText(m.First)))
+		several := textIf(m.Count > 0, fmt.Sprintf(" (%s firings since %s)", cmp.Or(textIf(m.Count > 1, fmt.Sprint(m.Count)), "all"), instantText(m.First)))
 		return []string{instantText(r.Time), r.Job, r.Status, "", "", m.Node, "", join(": ", m.Code, m.Reason) + several}
 	}
 	run := cmp.Or(r.Run, new(api.Run))

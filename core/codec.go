@@ -178,13 +178,22 @@ func (s *State) code(c *coder) {
 		number(c, &r.ID)
 		c.times(&r.At, &r.Asked)
 	})
-	if len(s.Firsts)+len(s.Members) > 0 || c.reading && len(c.data) > 0 { // a single job has neither
+	rare := len(s.Source) + len(s.Halts)
+	follows := func(items int) bool { return items > 0 || c.reading && len(c.data) > 0 } // most states end here
+	if follows(len(s.Firsts) + len(s.Members) + rare) {
 		list(c, &s.Firsts, c.name)
 	}
-	if len(s.Members) > 0 || c.reading && len(c.data) > 0 {
+	if follows(len(s.Members) + rare) {
 		list(c, &s.Members, func(m *Member) {
 			c.name(&m.Job)
 			c.times(&m.Had)
+		})
+	}
+	if follows(rare) {
+		c.text(&s.Source, "")
+		list(c, &s.Halts, func(h *Halt) {
+			c.name(&h.Job)
+			c.times(&h.At)
 		})
 	}
 }

@@ -70,60 +70,6 @@ func (p *planner) remove() {
 	}
 }
 
-// pending returns the firings up to an instant that have neither a round nor an outcome, without their timetable.
-func (p *planner) pending(upTo Time) Spans {
-	if p.Next == 0 || p.Next > upTo {
-		return p.Backlog
-	}
-	return append(slices.Clip(p.Backlog), Span{p.Next, upTo})
-}
-
-// changeTimetable finishes the old timetable up to the change. Nothing is recorded about the time before a
-// chain was first loaded.
-func (p *planner) changeTimetable() {
-	c := p.chain
-	since := min(max(c.Since, p.Outvoted(c.Key)), p.Now)
-	switch {
-	case p.Timetable == 0:
-		names := make([]string, len(c.Jobs))
-		for i, j := range c.Jobs {
-			names[i] = j.Name
-		}
-		handled := p.Handled(c.Key, 0, names...) // they may have had another state
-		if len(handled) == 0 {
-			p.Unrun = Spans{{1, since}}
-		}
-		since = max(since, p.Now-Retention)
-		for _, s := range handled {
-			if s.First < s.Last || c.Timetable.Prev(s.Last) == s.Last { // a manual round says nothing about earlier firings
-				since = max(since, min(s.Last, p.Now))
-			}
-		}
-	case p.Timetable == c.Before.Sum:
-		p.advance(c.Before, since)
-		p.trim(c.Before)
-		var single Spans // mean the same under the new timetable
-		for len(p.Backlog) > 0 {
-			single = append(single, p.Backlog.cut(c.Before, 0, p.Backlog[0].First)...)
-		}
-		p.Backlog = single
-	case uint32(p.Timetable) == uint32(c.Timetable.Sum): //nolint:gosec // only the excepted dates differ
-		since = p.Decided
-	default:
-		pending, owed := p.pending(since), len(p.Backlog)
-		p.Backlog = nil
-		for i, s := range pending {
-			if i < owed && s.First == s.Last { // another node may have changed the timetable just before
-				p.Backlog = append(p.Backlog, s)
-			} else {
-				p.record(s, 0, Missed, Changed)
-			}
-		}
-	}
-	p.Decided = max(p.Decided, since)
-	p.Timetable, p.Since, p.Next = c.Timetable.Sum, p.Decided, c.Timetable.Next(p.Decided)
-}
-
 // replay returns the firings of the gap to the backlog as they become due again. Those after the gap stay
 // decided, because they may have run while the clocks were ahead.
 func (p *planner) replay() {

@@ -110,13 +110,13 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 		return Missed, p.lateCause(j)
 	case l.waiting >= p.chain.MaxWaiting, j.step() && l.waiting >= MaxWork/len(r.Work):
 		return Missed, Overflow
-	case j.step() && settled && j.OnlyIfLastSucceeded && p.LastFailed(j.Name) && !l.running() && !l.retrying:
+	case j.step() && settled && j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halted(j.Name)) && !l.running() && !l.retrying:
 		return Missed, LastFailed
 	case j.step():
 	case w.Owed && j.OnMissed == RunOnce && (l.waiting > 0 || len(p.Backlog) > 0 && p.Backlog[len(p.Backlog)-1].Last > r.Firing):
 		return Missed, Superseded
 	case w.Owed && (l.running() || l.retrying):
-	case j.OnlyIfLastSucceeded && p.LastFailed(j.Name):
+	case j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halted(j.Name)):
 		return Skipped, LastFailed
 	case w.Owed:
 	case j.Concurrency == Forbid && (l.running() || l.queued), j.Concurrency == Replace && l.elsewhere:

@@ -43,8 +43,9 @@ type Cluster interface {
 	// Handled returns periods, from an instant on, in which firings of some jobs were decided outside of a chain's
 	// state: without a majority, by an older version, in another chain, or in a state that was lost.
 	Handled(chain string, from Time, jobs ...string) []Span
-	// LastFailed reports whether the newest run of a job did not succeed.
-	LastFailed(job string) bool
+	// LastFailed reports whether the newest run of a job did not succeed. Unless halted is 0, that also holds while no
+	// success after that instant is known.
+	LastFailed(job string, halted Time) bool
 	// Mended returns when a person last made a retry needless outside of its state; 0: nobody has. That is a repeat of
 	// its firing, or for a job without steps a manual success.
 	Mended(retry Run) Time
@@ -138,6 +139,9 @@ func Plan(c *Chain, s State, in Input) Decision {
 	}
 	if len(p.Backlog) > 0 && begins {
 		p.wakeAfter(c.lead().until(p.Backlog[0].First))
+	}
+	if begins {
+		p.describeBacklog(c.Timetable)
 	}
 	if len(c.Jobs) == 0 && begins {
 		p.remove()

@@ -27,7 +27,7 @@ func (sole) Busy(_, _ string) bool                  { return false }
 func (sole) Handled(string, Time, ...string) []Span { return nil }
 func (sole) Presence(Holder) Presence               { return Alive }
 func (sole) Holders(Time) []Holder                  { return nil }
-func (sole) LastFailed(string) bool                 { return false }
+func (sole) LastFailed(_ string, halted Time) bool  { return halted != 0 }
 func (sole) RecordDelay(string) Time                { return 0 }
 func (sole) Outvoted(string) Time                   { return 0 }
 func (sole) Mended(Run) Time                        { return 0 }

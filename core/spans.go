@@ -81,3 +81,35 @@ func (l Spans) newest(t Schedule, n int) Time {
 	}
 	return 0
 }
+
+// singly returns the same firings with one span for each.
+func (l Spans) singly(t Schedule) (single Spans) {
+	for len(l) > 0 {
+		single = append(single, l.cut(t, 0, l[0].First)...)
+	}
+	return single
+}
+
+// split divides firings of t where plain has others between them. plain has all firings of t.
+func (s Span) split(t, plain Schedule) Spans {
+	if s.First == s.Last || s.count(t) == s.count(plain) {
+		return Spans{s}
+	}
+	rest := Spans{s}
+	parts := rest.cut(t, 0, (s.First+s.Last)/2)[0].split(t, plain)
+	for _, part := range rest[0].split(t, plain) {
+		parts.add(plain, 0, part)
+	}
+	return parts
+}
+
+// excepted returns those firings of plain in a span that t lacks.
+func (s Span) excepted(t, plain Schedule) Spans {
+	left := Spans{s}
+	if first := t.Next(s.First - 1); s.Has(first) {
+		for _, part := range (Span{first, t.Prev(s.Last)}).split(t, plain) {
+			left.cut(plain, part.First, part.Last)
+		}
+	}
+	return left
+}

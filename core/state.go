@@ -18,14 +18,16 @@ type State struct {
 	Members   []Member // all jobs besides the one in the key
 
 	Backlog Spans     // firings that are due and have no round yet
+	Source  string    // Portable.Text of their timetable, while a span has several
 	Rounds  []Round   // in the order of their firings
 	Outbox  []Outcome // outcomes that may not have reached the history
 
-	Unrun    Spans     // some periods in which no firing has started; a backfill takes its firing from here
-	Gap      Span      // the longest recent such period, which is planned again if all clocks return into it
-	Fence    Time      // rounds up to here may have been granted in a state that was lost
-	Imported Time      // the fence up to which the work of versions before 0.3 was taken over
-	Token    uint64    // of the newest grant
+	Unrun    Spans  // some periods in which no firing has started; a backfill takes its firing from here
+	Gap      Span   // the longest recent such period, which is planned again if all clocks return into it
+	Fence    Time   // rounds up to here may have been granted in a state that was lost
+	Imported Time   // the fence up to which the work of versions before 0.3 was taken over
+	Token    uint64 // of the newest grant
+	Halts    []Halt
 	Answered []Receipt // recent requests that were applied
 }
 
@@ -33,6 +35,12 @@ type State struct {
 type Member struct {
 	Job string
 	Had Time // its newest firing from before it joined the chain; it does not run here for any up to that. 0: none
+}
+
+// Halt says that the newest run of a job with OnlyIfLastSucceeded did not succeed. The next owner may lack its record.
+type Halt struct {
+	Job string
+	At  Time // when it ended; of a lost run, when it could first start
 }
 
 // Round is the work for one firing, or for one start that stands for no firing.
@@ -143,7 +151,7 @@ type Receipt struct {
 // clone returns a copy that shares no memory with s.
 func (s State) clone() State {
 	s.Backlog, s.Unrun, s.Outbox = slices.Clone(s.Backlog), slices.Clone(s.Unrun), slices.Clone(s.Outbox)
-	s.Answered, s.Rounds = slices.Clone(s.Answered), slices.Clone(s.Rounds)
+	s.Answered, s.Halts, s.Rounds = slices.Clone(s.Answered), slices.Clone(s.Halts), slices.Clone(s.Rounds)
 	for i := range s.Rounds {
 		s.Rounds[i].Work = slices.Clone(s.Rounds[i].Work)
 	}
@@ -168,6 +176,14 @@ func (s State) Fenced(upTo Time) State {
 func (s *State) forget(delivered map[Outcome]bool, now Time) {
 	s.Outbox = slices.DeleteFunc(s.Outbox, func(o Outcome) bool { return delivered[o] })
 	s.Answered = slices.DeleteFunc(s.Answered, func(r Receipt) bool { return r.At < now-receiptsKept })
+}
+
+// Halted returns Halt.At of a job; 0 if it has none.
+func (s *State) Halted(job string) Time {
+	if i := slices.IndexFunc(s.Halts, func(h Halt) bool { return h.Job == job }); i >= 0 {
+		return s.Halts[i].At
+	}
+	return 0
 }
 
 // fenced reports whether some work must never be granted.

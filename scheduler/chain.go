@@ -2,12 +2,14 @@ package scheduler
 
 import (
 	"cmp"
+	"fmt"
 	"hash/crc32"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // link divides the jobs into chains.
@@ -72,13 +74,40 @@ func (c *jobChain) timetable() core.Timetable {
 		return core.Never
 	}
 	job := c.firsts[i].job
-	schedule, except, _ := strings.Cut(job.Schedule.Canonical(), " except ")
-	sum := max(crc32.ChecksumIEEE([]byte(schedule+"\x00"+job.zone())), uint32(core.Never.Sum)+1) //nolint:gosec // a small constant
-	return core.Timetable{Schedule: firings{job}, Sum: uint64(crc32.ChecksumIEEE([]byte(except)))<<32 | uint64(sum)}
+	times, except, _ := strings.Cut(job.Schedule.Canonical(), " except ")
+	sum := max(crc32.ChecksumIEEE([]byte(times+"\x00"+job.zone())), uint32(core.Never.Sum)+1) //nolint:gosec // a small constant
+	return core.Timetable{Schedule: firings{job.Schedule, job.Location}, Sum: uint64(crc32.ChecksumIEEE([]byte(except)))<<32 | uint64(sum)}
 }
 
-// firings is the schedule of a job as a core.Schedule.
-type firings struct{ *Job }
+// firings is the schedule of a job as a core.Portable.
+type firings struct {
+	Schedule *schedule.Schedule
+	Location *time.Location
+}
+
+// maxSource bounds the text of a schedule in a state, in bytes.
+const maxSource = 1000
+
+func (f firings) Plain() core.Schedule { return firings{f.Schedule.Plain(), f.Location} }
+
+func (f firings) Text() string {
+	saved := f.Schedule.Plain().Save()
+	if len(saved.Text) > maxSource {
+		return ""
+	}
+	return fmt.Sprintf("%s\n%t\n%s", f.Location, saved.Either, saved.Text)
+}
+
+func (firings) Parse(text string) core.Schedule {
+	zone, text, _ := strings.Cut(text, "\n")
+	either, text, _ := strings.Cut(text, "\n")
+	location, unknown := time.LoadLocation(zone)
+	s, err := schedule.Saved{Text: text, Either: either == "true"}.Restore()
+	if unknown != nil || err != nil {
+		return nil
+	}
+	return firings{s, location}
+}
 
 func (f firings) Next(after core.Time) core.Time {
 	return millis(f.Schedule.Next(time.UnixMilli(int64(after)), f.Location))

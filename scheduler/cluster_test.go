@@ -758,3 +758,40 @@ func TestNodeThatWakesRepeatsNoPreferLeaderFiring(t *testing.T) {
 		c.ran("j", "a 01:00/1")
 	})
 }
+
+// Each agent is a new pod, which has the store but no history.
+func TestFailureBlocksAJobOnANodeWithoutItsRecord(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		for i, want := range [][]string{{"01:00/1"}, nil, {"05:00/1", "06:00/1"}} {
+			h := newHarness(t, me, history.NewMemory())
+			if i == 0 {
+				h.runner.behave = fails
+			}
+			h.begin(true, c.connect(heldBy(me)), testJob(t, "j", everyHour, leader, func(j *Job) { j.OnlyIfLastSucceeded = true }))
+			wait(2*time.Hour + time.Minute)
+			equal(t, "firings", h.firings("j"), want)
+			if s, _ := h.Job("j"); s.Blocked != (i < 2) {
+				t.Errorf("agent %d: blocked is %t", i, s.Blocked)
+			}
+			if i == 1 {
+				must(t, h.StartJob(t.Context(), "j"))
+				wait(time.Minute)
+			}
+			h.stop()
+		}
+	})
+}
+
+func TestNextHolderRecordsTheBacklogOfALostState(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		h := c.b
+		h.co.set(heldBy("a"))
+		h.begin(true, h.co, testJob(t, "j", everyHour, leader, onMissed(MissedRunAll)))
+		wait(3*time.Hour + time.Minute)
+		must(t, h.history.AddRun(history.Run{ID: "1", Job: "j", Node: "a", Firing: oneOClock, Attempt: 1, Outcome: history.Success, FinishedAt: time.Now()}))
+		c.locked(func() { c.fence = millis(time.Now()) + 2000 })
+		h.co.set(heldBy(me))
+		wait(time.Minute)
+		equal(t, "missed", h.history.missedOf("j"), []string{"03:00:00 fenced x2"})
+	})
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -180,6 +181,11 @@ func (s *scribe) infer(e *entry, o core.Outcome) {
 		return
 	}
 	r.ID, r.Job, r.FinishedAt = cmp.Or(r.ID, newRunID(s.d.now())), e.name, s.d.now()
+	for _, next := range s.d.history.ClusterRuns(e.name, history.DefaultLimits().RunsPerJob) { // it must not become the newest run
+		if cmp.Or(next.Firing.Compare(r.Firing), next.Attempt-r.Attempt) > 0 && next.StartedAt.After(timing.Later(r.Repeat, r.StartedAt)) {
+			r.FinishedAt = earliest(r.FinishedAt, next.StartedAt)
+		}
+	}
 	s.logHistoryError(e.lastJob, s.d.history.AddRun(*r))
 }
 

@@ -1,11 +1,13 @@
 package scheduler
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // These reloads change jobs that have a backlog or an open round.
@@ -134,4 +136,45 @@ func TestIncompletePlanRemovesNothing(t *testing.T) {
 		equal(h.t, "flaky", h.firings("flaky"), []string{"01:00/2"})
 		equal(h.t, "plain", h.history.missedOf("plain"), []string{"02:00:00 late"})
 	})
+}
+
+// The second agent has never had the old schedule, as after a rolling update. Firings are at noon in January 2000.
+func TestNextAgentHasAnotherSchedule(t *testing.T) {
+	daily := func(text string, except ...int) *Job {
+		var days schedule.DateSet
+		for _, day := range except {
+			must(t, days.Add(fmt.Sprintf("2000-01-%02d", day)))
+		}
+		return testJob(t, "j", text, uses("db", 1), onMissed(MissedRunAll), func(j *Job) { j.Schedule = j.Schedule.Except(days.Dates()) })
+	}
+	const noon = "0 12 * * *"
+	for name, c := range map[string]struct {
+		old, next   *Job
+		ran, missed []int // days; the agents are down on 8 to 10
+	}{
+		"another time": {daily(noon, 4), daily("0 13 * * *"), []int{1, 2, 3, 5, 6, 7}, []int{8, 9, 10}},
+		"more dates":   {daily(noon), daily(noon, 3, 4, 8, 10), []int{1, 2, 3, 4, 5, 6, 7, 9}, []int{8, 10}},
+		"fewer dates":  {daily(noon, 4, 6, 7), daily(noon), []int{1, 2, 3, 5, 8, 9, 10}, nil},
+	} {
+		agents(t, 3*24*time.Hour, func(h *harness) {
+			h.cfg.ClockSet = make(chan struct{})
+			h.lasts("hog", 30*24*time.Hour)
+			h.begin(false, nil, c.old, testJob(t, "hog", "30 0 1 1 *", uses("db", 1)))
+			wait(7 * 24 * time.Hour)
+		}, func(h *harness) {
+			h.begin(false, nil, c.next)
+			wait(time.Minute)
+			var ran, missed []int
+			for _, r := range h.history.Runs("j") {
+				ran = append(ran, r.Firing.Day())
+			}
+			for at := oneOClock.Add(11 * time.Hour); at.Before(time.Now()); at = at.AddDate(0, 0, 1) {
+				if slices.ContainsFunc(h.history.Missed("j", 50), func(m history.Missed) bool { return m.Covers(at) }) {
+					missed = append(missed, at.Day())
+				}
+			}
+			equal(h.t, name+", ran", ran, c.ran)
+			equal(h.t, name+", missed", missed, c.missed)
+		})
+	}
 }

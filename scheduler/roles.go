@@ -277,7 +277,7 @@ func (r *roles) Handled(key string, from core.Time, jobs ...string) (spans []cor
 }
 
 // LastFailed implements core.Cluster.
-func (r *roles) LastFailed(job string) bool {
+func (r *roles) LastFailed(job string, halted core.Time) bool {
 	newest := r.d.history.RecentRuns
 	if e := r.d.plan.configured(job); e != nil && r.d.plan.shares(e.job) {
 		newest = r.d.history.ClusterRuns
@@ -289,7 +289,11 @@ func (r *roles) LastFailed(job string) bool {
 	if len(runs) > 0 && withdrawn(runs[0]) {
 		runs = slices.DeleteFunc(newest(job, history.DefaultLimits().RunsPerJob), withdrawn)
 	}
-	return len(runs) > 0 && runs[len(runs)-1].Outcome != history.Success
+	if len(runs) == 0 {
+		return halted != 0
+	}
+	last := runs[len(runs)-1]
+	return last.Outcome != history.Success || halted != 0 && (last.Inferred || millis(last.FinishedAt) <= halted)
 }
 
 // Mended implements core.Cluster.

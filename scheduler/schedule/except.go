@@ -1,6 +1,9 @@
 package schedule
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // Except returns the schedule without the firings whose local date is one of dates. @reboot
 // is returned unchanged, as is any schedule if dates is nil.
@@ -9,6 +12,16 @@ func (s *Schedule) Except(dates *Dates) *Schedule {
 		return s
 	}
 	return &Schedule{text: s.text, fixed: s.fixed, canonical: s.canonical + " except " + dates.sum, firings: &exception{s.firings, dates}}
+}
+
+// Plain returns the schedule as it was before Except.
+func (s *Schedule) Plain() *Schedule {
+	e, ok := s.firings.(*exception)
+	if !ok {
+		return s
+	}
+	canonical, _, _ := strings.Cut(s.canonical, " except ")
+	return &Schedule{text: s.text, fixed: s.fixed, canonical: canonical, firings: e.firings}
 }
 
 // Excludes reports whether the local date of an instant was given to Except. A nil location

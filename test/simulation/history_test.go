@@ -84,8 +84,12 @@ func (w *world) finish() {
 	slices.SortFunc(w.processes, func(a, b *process) int {
 		return cmp.Or(cmp.Compare(a.plan.order, b.plan.order), cmp.Compare(a.Token, b.Token))
 	})
-	tokens := make(map[string]uint64)
+	tokens, failed := make(map[string]uint64), false
 	for _, p := range w.processes {
+		if jobs[p.Job].OnlyIfLastSucceeded && w.store == local && !w.ahead { // elsewhere a node may report its failure late
+			w.check(!failed || p.Request != 0, "started after a failure", p.Run)
+			failed = p.Request == 0 && w.outcomes[p.Run].Result == core.Failed
+		}
 		w.check(p.Token > tokens[p.Chain], "token did not rise", p.Run)
 		tokens[p.Chain] = p.Token
 		o, known := w.outcomes[p.Run]

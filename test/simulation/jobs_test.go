@@ -1,6 +1,10 @@
 package simulation
 
-import "github.com/yacron2/yacron2/core"
+import (
+	"strconv"
+
+	"github.com/yacron2/yacron2/core"
+)
 
 type Time = core.Time
 
@@ -13,12 +17,20 @@ func (e every) Count(after, upTo Time) int64 {
 	return max(0, int64(upTo/Time(e)-after/Time(e)))
 }
 
+func (e every) Plain() core.Schedule { return e }
+func (e every) Text() string         { return strconv.Itoa(int(e)) }
+func (every) Parse(text string) core.Schedule {
+	period, _ := strconv.Atoi(text)
+	return every(period)
+}
+
 // later is a schedule in a zone whose local times come later.
 type later struct {
 	every
 	by Time
 }
 
+func (l later) Plain() core.Schedule         { return l }
 func (l later) Next(after Time) Time         { return l.every.Next(after-l.by) + l.by }
 func (l later) Prev(upTo Time) Time          { return l.every.Prev(upTo-l.by) + l.by }
 func (l later) Count(after, upTo Time) int64 { return l.every.Count(after-l.by, upTo-l.by) }
@@ -113,7 +125,9 @@ func (n *node) configuration() (list []*core.Chain) {
 			out.Since = max(n.loaded, n.reloaded)
 		}
 		if c.periods[0] != c.periods[1] && n.reloaded != 0 {
-			out.Since, out.Before = n.reloaded, timetable(c.periods[1-n.edition])
+			if out.Since = n.reloaded; n.reloaded%2 == 0 { // or it forgets, as if it was restarted with the new jobs
+				out.Before = timetable(c.periods[1-n.edition])
+			}
 		}
 		if n.regrouped != 0 {
 			out.Key, out.Since = "new "+out.Key, n.regrouped

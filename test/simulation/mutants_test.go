@@ -50,10 +50,12 @@ var mutants = []mutant{
 	off("a request is applied once", "request.go", "r.ID == q.ID", "store"),
 	off("a backfill runs once", "request.go", "!q.unrun(p)", "single"),
 	off("a backfill passes no approval", "request.go", "!q.reached(p)", "single"),
+	off("a failure halts its job", "settle.go", "j.OnlyIfLastSucceeded", "single"),
+	off("the backlog outlasts its schedule", "edit.go", `p.Source != ""`, "store, disks lost, one dies"),
 	off("the gap is planned again", "due.go", "p.Now+SetBack < p.Gap.Last", setBack),
 	off("fenced rounds are not granted", "state.go", "r.earliest(w) <= s.Fence", wiped),
 	{"steps wait for the jobs before them", "order.go", "case !w.Settled:\n", "case MUTANT && w.Held():\ncontinue\ncase !w.Settled:\n", "single"},
-	{"a chain starts when it was loaded", "due.go", "	p.Decided = max(p.Decided, since)\n", "if MUTANT && p.Timetable == 0 {\nsince -= 5000\n}\n	p.Decided = max(p.Decided, since)\n", "single"},
+	{"a chain starts when it was loaded", "edit.go", "	p.Decided = max(p.Decided, since)\n", "if MUTANT && p.Timetable == 0 {\nsince -= 5000\n}\n	p.Decided = max(p.Decided, since)\n", "single"},
 	{"each attempt has an outcome", "settle.go", "	if w.Settled = true; retry {\n", "if MUTANT && retry {\np.Outbox = p.Outbox[:len(p.Outbox)-1]\n}\n	if w.Settled = true; retry {\n", "single"},
 	{"tokens rise after a lost state", "grant.go", "	w.Holder, w.Token, p.State.Token =", "if MUTANT {\ntoken = p.State.Token + 1\n}\n	w.Holder, w.Token, p.State.Token =", wiped},
 	{"pauses apply by firing time", "plan.go", "func Plan(c *Chain, s State, in Input) Decision {\n", `type inForce struct {

@@ -96,14 +96,9 @@ func (a *agent) RecordDelay(string) Time { return a.recordDelay }
 func (a *agent) Outvoted(string) Time    { return 0 }
 func (a *agent) Mended(core.Run) Time    { return 0 }
 
-// LastFailed reads the history, which all nodes have at once here.
-func (a *agent) LastFailed(job string) bool {
-	for _, p := range slices.Backward(a.processes) {
-		if p.Job == job && p.result != 0 {
-			return p.result != core.Succeeded
-		}
-	}
-	return false
+// LastFailed does without the history, as a new node may have to.
+func (a *agent) LastFailed(job string, halted Time) bool {
+	return halted != 0
 }
 
 // Reported knows the ends of some runs: the other records were lost with their nodes.

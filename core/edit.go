@@ -1,0 +1,97 @@
+package core
+
+import "slices"
+
+// Portable is a Schedule whose backlog can pass to a node that has never had it, as in a rolling update.
+type Portable interface {
+	Schedule
+	Plain() Schedule            // the same without its excepted dates
+	Text() string               // of Plain, with its zone; "" if that is too long to store
+	Parse(text string) Schedule // the inverse, for the Text of any schedule; nil if this node can't compute that
+}
+
+// describeBacklog makes the backlog independent of the nodes that know its timetable: no span reaches over an excepted
+// date, and Source has the schedule.
+func (s *State) describeBacklog(t Timetable) {
+	own, portable := t.Schedule.(Portable)
+	if !portable || !slices.ContainsFunc(s.Backlog, func(x Span) bool { return x.First < x.Last }) {
+		s.Source = ""
+		return
+	}
+	var parts Spans
+	for _, x := range s.Backlog {
+		parts = append(parts, x.split(own, own.Plain())...)
+	}
+	if s.Backlog = parts; s.Source == "" {
+		s.Source = own.Text()
+	}
+}
+
+// pending returns the firings up to an instant that have neither a round nor an outcome, without their timetable.
+func (s *State) pending(upTo Time) Spans {
+	if s.Next == 0 || s.Next > upTo {
+		return s.Backlog
+	}
+	return append(slices.Clip(s.Backlog), Span{s.Next, upTo})
+}
+
+// changeTimetable finishes the old timetable up to the change. Nothing is recorded about the time before a
+// chain was first loaded.
+func (p *planner) changeTimetable() {
+	c := p.chain
+	since := min(max(c.Since, p.Outvoted(c.Key)), p.Now)
+	own, portable := c.Timetable.Schedule.(Portable)
+	keepBacklog := func(old Schedule) {
+		if old != nil {
+			p.trim(old)
+			p.Backlog = p.Backlog.singly(old)
+		}
+	}
+	switch {
+	case p.Timetable == 0:
+		names := make([]string, len(c.Jobs))
+		for i, j := range c.Jobs {
+			names[i] = j.Name
+		}
+		handled := p.Handled(c.Key, 0, names...) // they may have had another state
+		if len(handled) == 0 {
+			p.Unrun = Spans{{1, since}}
+		} else if since <= p.Fence { // another owner's state was lost, with its backlog
+			since = min(since, c.Since)
+		}
+		since = max(since, p.Now-Retention)
+		for _, s := range handled {
+			if s.First < s.Last || c.Timetable.Prev(s.Last) == s.Last { // a manual round says nothing about earlier firings
+				since = max(since, min(s.Last, p.Now))
+			}
+		}
+	case p.Timetable == c.Before.Sum:
+		p.advance(c.Before, since)
+		keepBacklog(c.Before)
+	case portable && uint32(p.Timetable) == uint32(c.Timetable.Sum): //nolint:gosec // only the excepted dates differ
+		plain := own.Plain()
+		if keepBacklog(plain); p.Next == 0 || p.Next > since {
+			break
+		}
+		for _, s := range (Span{p.Next, max(p.Next, plain.Prev(since))}).excepted(own, plain) { // they may have been due
+			p.record(s, s.count(plain), Missed, Changed)
+		}
+		p.Next = own.Next(p.Next - 1)
+		p.advance(own, since)
+	default:
+		if portable && p.Source != "" {
+			keepBacklog(own.Parse(p.Source))
+		}
+		pending, owed := p.pending(since), len(p.Backlog)
+		p.Backlog = nil
+		for i, s := range pending {
+			if i < owed && s.First == s.Last {
+				p.Backlog = append(p.Backlog, s)
+			} else {
+				p.record(s, 0, Missed, Changed)
+			}
+		}
+	}
+	p.Decided = max(p.Decided, since)
+	p.Timetable, p.Source, p.Since, p.Next = c.Timetable.Sum, "", p.Decided, c.Timetable.Next(p.Decided)
+}
