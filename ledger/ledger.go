@@ -244,13 +244,22 @@ func (l *Ledger) Synced() bool {
 
 // Legacy returns the newest progress of a version before 0.3 that this node or another one knows of, or nil.
 func (l *Ledger) Legacy() *history.Legacy {
-	newest := l.cfg.Seen().Legacy
+	var newest *history.Legacy
+	var ends []time.Time
+	add := func(old *history.Legacy) {
+		if old == nil {
+			return
+		}
+		if ends = append(ends, old.End); newest == nil || old.Until.After(newest.Until) {
+			newest = new(*old)
+		}
+		newest.Ends = ends
+	}
+	add(l.cfg.Seen().Legacy)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, seen := range l.seen {
-		if old := seen.Old(); old != nil && (newest == nil || old.Until.After(newest.Until)) {
-			newest = old
-		}
+		add(seen.Old())
 	}
 	return newest
 }

@@ -133,6 +133,9 @@ func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err 
 		return at, ErrNoApproval
 	}
 	rounds := d.plan.rounds(e.chain)
+	if d.upgrade.holds(rounds, a.Job, a.At) {
+		return at, fmt.Errorf("%w on this node: %s", ErrNotWaiting, olderText)
+	}
 	if at = a.At.UTC(); at.IsZero() {
 		at = rounds.oldestWaiting(a.Job)
 		if ready := rounds.awaiting(e); len(ready) > 0 { // an older round may not have come this far

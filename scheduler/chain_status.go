@@ -321,6 +321,8 @@ func (r *rounds) step(name string, at time.Time) *Step {
 		step.State, step.Reason = StepSkipped, pausedText
 	case missed != nil:
 		step.State = StepMissed
+	case awaited == nil && r.d.upgrade.holds(r, name, at):
+		step.State, step.Reason = StepWaiting, olderText
 	case round == nil && result == 0 && (awaited != nil || r.d.now().Sub(step.ready) < deliverAfter && r.lane == shared):
 		step.State, step.Reason = StepWaiting, r.waitsFor(step, awaited, at) // the history is ahead of the copy of the state
 	case step.Job.step() || result == core.Skipped || r.wentOnWithout(name, at):

@@ -21,10 +21,11 @@ import (
 
 // sharedStore has the values of several coordinators. Its mutex guards them too.
 type sharedStore struct {
-	mu      sync.Mutex
-	values  map[string][]byte
-	fence   core.Time     // of keys without a value
-	changed chan struct{} // nil unless a cluster passes the values on
+	outdated bool // the fence also applies to keys that have a value
+	mu       sync.Mutex
+	values   map[string][]byte
+	fence    core.Time     // of keys without a value
+	changed  chan struct{} // nil unless a cluster passes the values on
 }
 
 func newSharedStore() *sharedStore { return &sharedStore{values: map[string][]byte{}} }
@@ -106,7 +107,7 @@ func (c *fakeCoordinator) Update(ctx context.Context, keys []string, change stor
 		c.writes, down = c.writes+1, c.stalled || !c.view.Quorate()
 		for i, key := range keys {
 			lease := c.view.Lease()
-			if reads[i].Value = c.values[key]; len(reads[i].Value) == 0 || lease != nil {
+			if reads[i].Value = c.values[key]; len(reads[i].Value) == 0 || lease != nil || c.outdated {
 				reads[i].Fence = c.fence
 			}
 			if lease != nil && lease.Leading {

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"math"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/store"
@@ -30,6 +32,8 @@ const (
 	// state after that was absent for some time.
 	migrationLimit core.Time = 24 * 3_600_000
 )
+
+const olderText = "the nodes with a version before 0.3 have this round: ask one of them, or finish the upgrade"
 
 var errImportWaits = errors.New("waiting for the last records of the previous version")
 
@@ -113,12 +117,17 @@ func (u *upgrade) begin() {
 	}
 }
 
-// leave stores the backlogs and the open rounds of the local lane for a downgrade. Version 0.2 finds retries in
-// the history.
+// leave stores the backlogs and the open rounds of the local lane for a downgrade, and up to when a single agent has
+// decided its firings. Version 0.2 finds retries in the history.
 func (u *upgrade) leave() {
+	var progress history.Legacy
+	until, decided := millis(u.d.now()), core.Time(0)
 	for _, c := range u.d.plan.chains {
 		s := u.d.loop.State(local.key(c.name))
 		for _, e := range c.members {
+			if s.Timetable == c.table.Sum && s.Next != 0 {
+				progress.Jobs, until, decided = append(progress.Jobs, e.job.ScheduleSum()), min(until, s.Next-1), max(decided, s.Decided)
+			}
 			var spans []history.Span
 			for _, r := range s.Rounds {
 				if w := r.Of(e.name); w != nil && w.Waiting() && w.Attempt == 1 && (e.job.step() || w.Request == 0) {
@@ -129,10 +138,14 @@ func (u *upgrade) leave() {
 				spans = append(spans, history.Span{First: timeOf(s.Backlog[i].First), Last: timeOf(s.Backlog[i].Last)})
 			}
 			if slices.SortFunc(spans, func(a, b history.Span) int { return a.First.Compare(b.First) }); len(spans) > 0 {
-				u.d.history.Values.LeaveOwed(history.Owed{Job: e.name, Schedule: e.job.ScheduleSum(), Spans: spans})
+				progress.Owed = append(progress.Owed, history.Owed{Job: e.name, Schedule: e.job.ScheduleSum(), Spans: spans})
 			}
 		}
 	}
+	if !u.d.plan.elect && len(progress.Jobs) > 0 {
+		progress.Until = timeOf(max(until, decided))
+	}
+	u.d.history.Values.Leave(progress)
 }
 
 // watch notes whether a state has runs of the old version.
@@ -214,6 +227,9 @@ func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
 	}
 	// After a downgrade, a write of another node raises the fence of the state, but leaves its firings undecided.
 	downgraded := onLease && fence > s.Imported && (fence > s.Fence || s.Next != 0 && s.Next <= fence)
+	if !onLease && e.chain.lane == shared && u.wasOutvoted(&s, max(fence, s.Fence)) {
+		downgraded, fence = true, max(fence, s.Fence)
+	}
 	behind := (s.Timetable == 0 || downgraded) && (fence != 0 || e.chain.lane != shared)
 	if behind && d.roles.Role(key, e.name) != core.Elsewhere {
 		if old := u.legacy(e.chain); old != nil {
@@ -239,6 +255,30 @@ func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
 		read.Value = s.Encode(key)
 	}
 	return read, nil
+}
+
+// wasOutvoted reports whether a fence on gossip is that of another upgrade: a majority has run the old version since
+// the state last changed. Any other fence means that data was lost, and then nothing may be rebuilt from the records.
+func (u *upgrade) wasOutvoted(s *core.State, fence core.Time) bool {
+	last := max(s.Imported, s.Decided)
+	if fence <= last || u.d.roles.view == nil {
+		return false
+	}
+	old := cmp.Or(u.d.cfg.Legacy(), new(history.Legacy))
+	since := slices.DeleteFunc(slices.Clone(old.Ends), func(end time.Time) bool { return millis(end) <= last })
+	return len(since) >= election.Quorum(u.d.roles.view.Size())
+}
+
+// holds reports whether the old version has yet to run a step of a round, or of any if at is zero, and no state has
+// taken that over.
+func (u *upgrade) holds(r *rounds, job string, at time.Time) bool {
+	if r.lane != shared || r.state.Timetable != 0 {
+		return false
+	}
+	old := u.legacy(r.jobChain)
+	return old != nil && slices.ContainsFunc(old.Owed, func(o history.Owed) bool {
+		return o.Job == job && (at.IsZero() && len(o.Spans) > 0 || spansHave(spansOf(o.Spans), millis(at)))
+	})
 }
 
 // migrate fences the firings that were due while the cluster used another backend, or changed to this one. A new
@@ -313,9 +353,10 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	if known := slices.Contains(old.Jobs, first.ScheduleSum()) || old.Jobs == nil && (newest != 0 || owed[first.Name] != nil); !known && s.Timetable == 0 {
 		until = max(until, c.since) // the job is new, or has another schedule
 	}
+	before := *s // from before a downgrade
 	s.Decided = max(s.Decided, until, newest)
 	s.Timetable, s.Since, s.Next, s.Backlog = c.table.Sum, s.Decided, c.table.Next(s.Decided), nil
-	s.Rounds = slices.DeleteFunc(s.Rounds, func(r core.Round) bool { return r.Firing != 0 })
+	s.Rounds = slices.DeleteFunc(slices.Clone(s.Rounds), func(r core.Round) bool { return r.Firing != 0 })
 	if s.Unrun = nil; len(u.runs(first)) < history.DefaultLimits().RunsPerJob { // the history shows all that ran
 		s.Unrun = core.Spans{{First: 1, Last: s.Decided}}
 	}
@@ -354,7 +395,66 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 			s.Rounds = append(s.Rounds, round)
 		}
 	}
+	for _, round := range before.Rounds {
+		if round.Firing != 0 && !open[round.Firing] {
+			s.Rounds = append(s.Rounds, u.resume(round, u.round(c, round.Firing, owed, runs), fence, certain))
+		}
+	}
+	slices.SortStableFunc(s.Rounds, func(a, b core.Round) int { return cmp.Compare(a.Firing, b.Firing) })
+	for _, span := range append(before.Backlog, u.changeover(c, &before, s)...) {
+		for _, e := range c.firsts {
+			run := core.Run{Chain: c.key(), Job: e.name, Firing: span.Last, Attempt: 1}
+			s.Outbox = append(s.Outbox, core.Outcome{Run: run, First: span.First, Result: core.Unknown, Cause: core.Fenced, Final: true})
+		}
+	}
 	return certain
+}
+
+// changeover returns the firings from the end of a state before a downgrade until the old version's first record or
+// backlog. That version does not record them. There are none if the records do not reach back that far.
+func (u *upgrade) changeover(c *jobChain, before, after *core.State) core.Spans {
+	job, from, to := c.firsts[0].job, before.Next, after.Decided
+	endBefore := func(first, last core.Time) {
+		if last >= from {
+			to = min(to, first-1)
+		}
+	}
+	for _, r := range u.runs(job) {
+		endBefore(millis(r.Firing), millis(r.Firing))
+	}
+	for _, m := range u.d.history.ClusterMissed(job.Name, history.DefaultLimits().MissedPerJob) {
+		endBefore(millis(cmp.Or(m.First, m.Firing)), millis(m.Firing))
+	}
+	for _, s := range slices.Concat(after.Backlog, u.d.roles.Pauses(job.Name)) {
+		endBefore(s.First, s.Last)
+	}
+	if before.Timetable != c.table.Sum || from == 0 || to < from || millis(u.d.history.RunsSince(job.Name)) >= from {
+		return nil
+	}
+	return core.Spans{{First: from, Last: c.table.Prev(to)}}
+}
+
+// resume updates a round from before a downgrade that the old version does not have open, given what the records
+// show of it. Work that was ready does not start, since that version may have run it, or newer rounds.
+func (u *upgrade) resume(round, recorded core.Round, fence core.Time, certain bool) core.Round {
+	for i := range round.Work {
+		w := &round.Work[i]
+		e, r := u.d.plan.configured(w.Job), u.newest(w.Job, timeOf(round.Firing))
+		if w.Settled || e == nil || max(round.Firing, w.Asked) > fence {
+			continue
+		}
+		if known := recorded.Of(w.Job); known != nil && r != nil && cmp.Or(cmp.Compare(millis(r.Repeat), w.Asked), r.Attempt-w.Attempt) >= 0 {
+			*w = *known
+		}
+		switch {
+		case !w.Waiting():
+		case mayHaveStarted(e.job, &round, w, fence):
+			w.Result, w.Cause = core.Unknown, core.Fenced
+		case !certain:
+			w.Asked = fence + 1
+		}
+	}
+	return round
 }
 
 // owed returns the firings that each job of a chain had yet to run, in order.

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -218,5 +220,50 @@ func TestImportedRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
 		h.begin(false, nil, testJob(t, "prepare", everyHour), testJob(t, "send", everyHour, after("prepare")))
 		wait(time.Minute)
 		equal(t, "send without approval", h.firings("send"), nil)
+	})
+}
+
+// The states are left from an upgrade at 00:00 to 01:01. Only if a majority has run the old version since, the
+// fence does not mean that data was lost.
+func TestSecondUpgradeOnGossip(t *testing.T) {
+	for nodes, want := range map[int][]string{1: nil, 2: {"a 04:00/1"}} {
+		inCluster(t, func(t *testing.T, c *cluster) {
+			jobs := []*Job{testJob(t, "first", everyHour, leader), testJob(t, "ready", everyHour, leader, after("first")),
+				testJob(t, "ask", everyHour, leader, after("first"), func(j *Job) { j.Approval = true })}
+			before := newHarness(t, me, history.NewMemory())
+			before.begin(true, c.connect(leading()), jobs...)
+			wait(61 * time.Minute)
+			before.stop()
+			wait(3 * time.Hour)
+			four := oneOClock.Add(3 * time.Hour)
+			must(t, c.a.history.AddRun(history.Run{ID: "1", Job: "first", Node: "a", Firing: four, Attempt: 1, Outcome: history.Success, FinishedAt: four}))
+			old := &history.Legacy{Until: time.Now(), Ends: slices.Repeat([]time.Time{time.Now()}, nodes),
+				Owed: []history.Owed{{Job: "ready", Schedule: jobs[1].ScheduleSum(), Spans: []history.Span{{First: four, Last: four}}}}}
+			c.fence, c.outdated = millis(time.Now()), true
+			for _, h := range c.nodes() {
+				h.create(h.cfg)
+				h.cfg.Legacy = func() *history.Legacy { return old }
+			}
+			c.begin(jobs...)
+			wait(time.Minute)
+			c.ran("ready", want...)
+			equal(t, "hours without a record", unaccounted(c.a, "first", 2, 3, 4), nil)
+			if _, err := c.b.Decide(t.Context(), Approval{Job: "ask", At: oneOClock, Granted: true}); (err == nil) != (want != nil) {
+				t.Errorf("%d old nodes: the approval from before the downgrade: %v", nodes, err)
+			}
+		})
+	}
+}
+
+func TestRoundOfTheOldVersionIsShownAsWaiting(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		jobs, old := oldWork(t, h.history.DB)
+		h.cfg.Legacy = func() *history.Legacy { return old }
+		h.begin(true, newFakeCoordinator(heldBy("a")), jobs...)
+		wait(time.Minute)
+		_, err := h.Decide(t.Context(), Approval{Job: "ask"})
+		if c, _ := h.Chain("ask", time.Time{}); c.Steps[1].Reason != olderText || c.Steps[2].State != StepWaiting || !strings.HasSuffix(fmt.Sprint(err), olderText) {
+			t.Errorf("%+v, %v", c.Steps, err)
+		}
 	})
 }

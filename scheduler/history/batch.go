@@ -79,6 +79,8 @@ func (b *batch) write(tx *bolt.Tx) error {
 		var err error
 		if value := b.changes[k]; value == nil {
 			err = bucket(tx, k.bucket).Delete([]byte(k.name))
+		} else if at, ok := value.(time.Time); ok { // see readTime
+			err = bucket(tx, k.bucket).Put([]byte(k.name), at.UTC().AppendFormat(nil, time.RFC3339Nano))
 		} else if data, err = AppendJSON(data[:0], value); err == nil {
 			err = bucket(tx, k.bucket).Put([]byte(k.name), bytes.Clone(data))
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"slices"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -18,6 +19,10 @@ type Legacy struct {
 	Until time.Time `json:"until"`
 	Owed  []Owed    `json:"owed,omitempty"`
 	Jobs  []uint64  `json:"jobs,omitempty"` // the values of Owed.Schedule of all jobs; nil: not known
+	// End is when it last ran. Until can be much earlier.
+	End time.Time `json:"end,omitzero"`
+	// Ends has the End of each node that is known to have run such a version.
+	Ends []time.Time `json:"-"`
 }
 
 // Owed are firings of a job that could not run when they were due, and that are still to run.
@@ -45,18 +50,21 @@ func (s Seen) Old() *Legacy {
 	if s.Current || s.Until.IsZero() {
 		return s.Legacy
 	}
-	return &Legacy{Until: s.Until, Owed: s.Owed}
+	return &Legacy{Until: s.Until, Owed: s.Owed, End: time.Now()}
 }
 
 // legacyName is the name of the Legacy among the values.
 const legacyName = "legacy"
 
+// keyWatched is the key of Legacy.Until in bucketMeta.
+const keyWatched = "watched"
+
 // upgrade moves the progress of an old version into the values if that has written the file last. The other
-// values are outdated then. After a downgrade, the old version finds only what LeaveOwed has
+// values are outdated then. After a downgrade, the old version finds only what Leave has
 // stored, so it repeats nothing.
 func upgrade(tx *bolt.Tx) error {
 	meta, cluster := bucket(tx, bucketMeta), bucket(tx, bucketCluster)
-	old := Legacy{Until: readTime(tx, []byte("watched"))}
+	old := Legacy{Until: readTime(tx, []byte(keyWatched)), End: readTime(tx, keyAlive)}
 	var obsolete []string
 	err := read(tx, bucketCluster, func(name string, data []byte) (err error) {
 		switch name[0] {
@@ -71,6 +79,7 @@ func upgrade(tx *bolt.Tx) error {
 		obsolete = append(obsolete, name)
 		return err
 	})
+	err = cmp.Or(err, meta.Delete([]byte(keyWatched)))
 	for _, name := range obsolete {
 		err = cmp.Or(err, cluster.Delete([]byte(name)))
 	}
@@ -79,13 +88,21 @@ func upgrade(tx *bolt.Tx) error {
 	}
 	text, _ := json.Marshal(old) // it was JSON before
 	text, _ = json.Marshal(text) // as each value
-	return cmp.Or(err, meta.Delete([]byte("watched")), tx.DeleteBucket([]byte(bucketValues)), prepare(tx),
+	return cmp.Or(err, tx.DeleteBucket([]byte(bucketValues)), prepare(tx),
 		bucket(tx, bucketValues).Put([]byte(legacyName), text))
 }
 
-// LeaveOwed stores owed firings for version 0.2, in case that opens the file next. This version deletes them.
-func (v *Values) LeaveOwed(o Owed) {
-	_ = v.change(func() { v.writer.put(clusterKey('w', o.Job), &o) })
+// Leave stores the progress for version 0.2, in case that opens the file next. This version deletes it.
+func (v *Values) Leave(progress Legacy) {
+	_ = v.change(func() {
+		for _, o := range progress.Owed {
+			v.writer.put(clusterKey('w', o.Job), &o)
+		}
+		if !progress.Until.IsZero() {
+			v.writer.put(clusterKey('j', ""), slices.Sorted(slices.Values(progress.Jobs)))
+			v.writer.put(key{bucketMeta, keyWatched}, progress.Until)
+		}
+	})
 }
 
 // Legacy returns the progress of an old version that used the file, or nil. It must not be changed.

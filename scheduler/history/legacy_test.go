@@ -18,7 +18,7 @@ var oldProgress = map[string]string{
 }
 
 func oldLegacy(until time.Time) *Legacy {
-	return &Legacy{Until: until, Jobs: []uint64{7, 9}, Owed: []Owed{{"backup", 7, []Span{{epoch.Add(-time.Hour), epoch}}}}}
+	return &Legacy{Until: until, End: until, Jobs: []uint64{7, 9}, Owed: []Owed{{"backup", 7, []Span{{epoch.Add(-time.Hour), epoch}}}}}
 }
 
 // useAsOldVersion writes to a file as version 0.2.0 does. It must find no progress of an earlier time.
