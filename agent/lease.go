@@ -1,11 +1,14 @@
 package agent
 
 import (
+	"context"
+	"errors"
 	"fmt"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/consul"
@@ -34,6 +37,18 @@ func (b *leaseBackend) Adopt(plan *backendPlan, set jobSet) {
 		b.log.Warn("cannot reload lease store credentials; keeping the previous ones", "error", err)
 	}
 	b.SetJobSet(leaseJobs(cluster, set))
+}
+
+// Remove removes a node from the members, or with a lease backend declares it gone.
+func (c clusterState) Remove(ctx context.Context, node string, force bool) (behind []string, err error) {
+	b, ok := c.running().(*leaseBackend)
+	if !ok {
+		return c.agent.members.Remove(ctx, node, force)
+	}
+	if err = b.Remove(ctx, node); errors.Is(err, lease.ErrUnknownNode) || errors.Is(err, lease.ErrNodeAnswers) {
+		err = roster.Refusal(err.Error())
+	}
+	return nil, err
 }
 
 // leaseJobs returns what a lease backend needs to know about the jobs.

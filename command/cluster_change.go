@@ -83,7 +83,10 @@ Removes a running or dead node, and revokes its key. If it still runs, it starts
 no more Leader or PreferLeader jobs. Its running jobs continue, but the cluster
 records them as lost, so use "yacron2 node drain" first.
 
-The change is refused if no majority of the remaining nodes is reachable.`+adminHelp)
+The change is refused if no majority of the remaining nodes is reachable.
+
+With a lease backend, it gives up the runs of a dead node, which frees their
+slots and chains. A node that still runs takes part again.`+adminHelp)
 	force := c.flags.Bool("force", false, "Remove one of three nodes. One of the other two then gives up its vote until a third joins. Its running jobs also count as lost.")
 	return func(ctx context.Context) error {
 		if len(c.args) == 0 {
@@ -91,7 +94,7 @@ The change is refused if no majority of the remaining nodes is reachable.`+admin
 		}
 		removal, err := c.client.Remove(ctx, api.RemoveRequest{Name: c.args[0], Force: *force})
 		return c.show(removal, changeError(err), func() {
-			c.printf("%s is removed, and its key is revoked.\n", plain(c.args[0]))
+			c.printf("%s is removed.\n", plain(c.args[0]))
 			warnBehind(c.Env, removal.Behind, c.args[0])
 		})
 	}

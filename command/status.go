@@ -68,6 +68,8 @@ type overall struct {
 
 	Node    *api.Node    `json:"node,omitempty"` // absent for an agent before 0.3
 	Cluster *api.Cluster `json:"cluster,omitempty"`
+
+	stranded string // an unreachable node that holds up a job
 }
 
 // jobNote says why status lists a job.
@@ -217,8 +219,8 @@ func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 		if len(j.Overdue) > 0 {
 			add(&s.Overdue, "beyond its "+strings.Join(j.Overdue, ", "))
 		}
-		if len(j.Overdue) == 0 && len(j.WaitsFor) > 0 {
-			add(&s.Overdue, j.Waiting)
+		if s.stranded = cmp.Or(s.stranded, cmp.Or(j.WaitsFor...)); len(j.Overdue) == 0 && len(j.WaitsFor) > 0 {
+			add(&s.Overdue, cmp.Or(j.Waiting, "its chain waits for a run on "+strings.Join(j.WaitsFor, ", ")+" (unreachable)"))
 		}
 		if j.Paused != nil {
 			add(&s.Paused, pauseText(j.Paused))
@@ -267,6 +269,9 @@ func (c *command) printStatus(s *overall) {
 	advise(c.Env, s.Troubles)
 	if broken := slices.Concat(s.Failing, s.Missed, s.Overdue); len(broken) > 0 {
 		c.printf("\nAsk next: %s\n", plain(shellJoin("yacron2", "why", broken[0].Job)))
+	}
+	if s.stranded != "" && s.Cluster.Lease != nil { // on gossip, the advice covers it
+		c.printf("If the node is gone for good: %s\n", plain(shellJoin("yacron2", "cluster", "remove", s.stranded)))
 	}
 	if i := slices.IndexFunc(s.Failing, func(n jobNote) bool { return n.Chain }); i >= 0 {
 		c.printf("Once the cause is fixed: %s\n", plain(s.Failing[i].repair))

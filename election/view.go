@@ -52,6 +52,8 @@ type Lease struct {
 	Others []Candidate
 	// Differing names the live nodes, this one included, whose job-set ID is not the leader's. It is sorted.
 	Differing []string
+	// Removed names the nodes that an operator has declared gone, and that have not returned. It is sorted.
+	Removed []string
 }
 
 // Candidate is a node that can own a job with a Selector on a lease backend.

@@ -37,6 +37,7 @@ type beat struct {
 	JobSetID string      `json:"jobs"`
 	Hold     string      `json:"hold,omitempty"` // Record.HoldID, if the process holds the lease
 	Phase    phase       `json:"phase,omitempty"`
+	Removed  bool        `json:"removed,omitempty"` // see Manager.Remove
 	Count    uint64      `json:"n"`
 }
 
@@ -143,6 +144,8 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	}
 	for node, b := range beats {
 		switch {
+		case b.Removed:
+			l.Removed = append(l.Removed, node)
 		case !l.Fresh, leader == "", node != leader && (heard[b.Holder] == "" || b.Phase != running):
 		case b.JobSetID != beats[leader].JobSetID:
 			l.Differing = append(l.Differing, node)
@@ -152,6 +155,7 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	}
 	slices.SortFunc(l.Candidates, func(a, b election.Candidate) int { return cmp.Compare(a.NodeName, b.NodeName) })
 	slices.Sort(l.Differing)
+	slices.Sort(l.Removed)
 	l.Others = p.others(me)
 	if yields := p.mustYield(me, l.Others, heard); yields != p.yields {
 		p.yields = yields
@@ -189,9 +193,9 @@ func (m *Manager) keepBeating(ctx context.Context) {
 		if len(p.signs) > 0 {
 			m.publish()
 		}
-		_, stored := p.beats[m.cfg.Identity.NodeName]
+		own, stored := p.beats[m.cfg.Identity.NodeName]
 		// A heartbeat also finds out whether a failing store accepts writes again.
-		needed := m.unwritten || !stored && now-p.sentAt < beatAge/2 || !reflect.DeepEqual(m.ownBeat(), p.sent)
+		needed := m.unwritten || own.Removed || !stored && now-p.sentAt < beatAge/2 || !reflect.DeepEqual(m.ownBeat(), p.sent)
 		due, placed, fresh := now-p.sentAt >= pause, m.jobs.Placed || len(p.drained) > 0, m.view.Quorate()
 		differs := slices.Contains(m.view.Lease().Differing, m.cfg.Identity.NodeName) // the leader reports that
 		m.mu.Unlock()

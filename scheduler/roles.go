@@ -59,7 +59,10 @@ func newRoles(d *Dispatcher) roles {
 
 // Removed reports whether a node is certainly no longer among the peers of a view, which may be nil.
 func Removed(view *election.View, node string) bool {
-	return view != nil && view.Lease() == nil && view.Quorate() && !view.Conflict() && node != view.NodeName() &&
+	if view != nil && view.Lease() != nil {
+		return slices.Contains(view.Lease().Removed, node)
+	}
+	return view != nil && view.Quorate() && !view.Conflict() && node != view.NodeName() &&
 		!slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
 			return p.Status != election.StatusSelf && (p.NodeName == "" || p.NodeName == node)
 		})

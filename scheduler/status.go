@@ -36,7 +36,7 @@ type JobStatus struct {
 	Owed      *OwedStatus    // nil: nothing is owed
 	Awaiting  []Awaited      // the rounds that wait for its approval
 	Waiting   string         // for which slot of a shared limit a start waits; "": none does
-	WaitsFor  []string       // the unreachable nodes that have such slots
+	WaitsFor  []string       // the unreachable nodes whose runs hold it or its chain up
 	Pause     *history.Pause // in force now
 	Late      []string       // limits of the SLA that are passed
 	Blocked   bool           // by Job.OnlyIfLastSucceeded
@@ -105,9 +105,7 @@ func (r *rounds) status(e *entry) JobStatus {
 		Retry: r.retry(e), Owed: r.owed(e), Awaiting: r.awaiting(e), Waiting: r.d.runs.slotWait(e), Pause: r.d.roles.pauseOf(e.name),
 	}
 	s.Chain, s.Blocked = r.name, e.job.OnlyIfLastSucceeded && r.d.roles.LastFailed(e.name, r.state.Halted(e.name))
-	if s.Waiting != "" {
-		s.WaitsFor = r.d.runs.stranded(e)
-	}
+	s.WaitsFor = r.stranded(e, s.Waiting != "")
 	for _, round := range r.state.Rounds {
 		switch w := round.Of(e.name); {
 		case w == nil || !w.Waiting():

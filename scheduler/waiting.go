@@ -107,11 +107,24 @@ func (r *rounds) obstacle(e *entry, w *core.Work) string {
 	return ""
 }
 
-// stranded returns the unreachable nodes that have a slot of one of the job's limits.
-func (s *supervisor) stranded(e *entry) (nodes []string) {
-	for _, t := range s.d.loop.Tickets() {
-		if t.Held && s.d.roles.heard[t.Holder] == "" && slices.ContainsFunc(e.job.Uses, func(l Limit) bool { return slices.Contains(t.Uses, l.Name) }) {
-			nodes = append(nodes, cmp.Or(s.d.roles.nodeOf(t.Holder), "unknown"))
+// stranded returns the unreachable nodes whose runs hold up a job: its own in a chain, and those with a slot that it
+// waits for.
+func (r *rounds) stranded(e *entry, waitsForSlot bool) (nodes []string) {
+	add := func(h core.Holder) {
+		if r.d.roles.Presence(h) != core.Alive {
+			nodes = append(nodes, cmp.Or(r.d.roles.nodeOf(h), "unknown"))
+		}
+	}
+	for _, round := range r.state.Rounds {
+		if w := round.Of(e.name); w != nil && w.Held() && len(round.Work) > 1 {
+			add(w.Holder)
+		}
+	}
+	if waitsForSlot {
+		for _, t := range r.d.loop.Tickets() {
+			if t.Held && slices.ContainsFunc(e.job.Uses, func(l Limit) bool { return slices.Contains(t.Uses, l.Name) }) {
+				add(t.Holder)
+			}
 		}
 	}
 	slices.Sort(nodes)

@@ -65,7 +65,7 @@ func (l *jobList) encode(jobs []scheduler.JobStatus, now time.Time, elect bool, 
 		if i > 0 {
 			out = append(out, ',')
 		}
-		if j.Running || j.Owed != nil || j.Retry != nil || j.Waiting != "" || j.Blocked || len(runs.runningOn(j.Job.Name)) > 0 {
+		if j.Running || j.Owed != nil || j.Retry != nil || j.Waiting != "" || j.Blocked || j.WaitsFor != nil || len(runs.runningOn(j.Job.Name)) > 0 {
 			data, err := api.Marshal(apiJob(*j, now, elect, view, runs))
 			if err != nil {
 				return nil, err

@@ -89,7 +89,7 @@ func (h *memberRoutes) revoke(r *http.Request, q api.RevokeRequest) (any, api.Ac
 }
 
 func (h *memberRoutes) remove(r *http.Request, q api.RemoveRequest) (any, api.Action, error) {
-	behind, err := h.local.members.Remove(r.Context(), q.Name, q.Force)
+	behind, err := h.local.cluster.Remove(r.Context(), q.Name, q.Force)
 	return api.Removal{Behind: behind}, api.Action{Action: "remove", Target: q.Name}, err
 }
 

@@ -1212,7 +1212,7 @@ paths:
       operationId: removeMember
       tags: [cluster]
       summary: Remove a member and revoke its key.
-      description: Requires the scope admin. behind names the members that still accept the key.
+      description: Requires the scope admin. behind names the members that still accept the key. With a lease backend, it gives up the runs of a dead node.
       requestBody:
         content:
           application/json:

@@ -2,7 +2,7 @@
 # namespace and the API server's address are those of the pod.
 web:
   listen: ["http://*:8080"]
-  authToken: {fromFile: /secret/token}
+  tokens: [{name: ops, scope: admin, fromFile: /secret/token}]
 
 cluster:
   backend: kubernetes

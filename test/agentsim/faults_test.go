@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -23,7 +24,9 @@ func (w *world) fault() {
 		if n.crash(false); unsynced {
 			testutil.Must(w.t, os.RemoveAll(filepath.Join(n.dataDir(), "history.db.started")))
 		}
-		undo = func() { heal(); n.start() }
+		if undo = func() { heal(); n.start() }; w.leases && !w.migrates {
+			w.after(length*9/10, func() { w.declareGone(n) })
+		}
 	case "outage":
 		f.nodes = w.nodes
 		migrates := w.migrates && !slices.ContainsFunc(f.nodes, func(n *node) bool { return !n.up() || time.Since(n.running.since) < time.Second })
@@ -59,6 +62,13 @@ func (w *world) fault() {
 		n.load()
 	}
 	w.during(f, length, undo)
+}
+
+// declareGone removes a node of a lease backend if it is down. It returns soon all the same.
+func (w *world) declareGone(n *node) {
+	if n.running == nil {
+		w.post("/cluster/remove", api.RemoveRequest{Name: n.name})
+	}
 }
 
 // during notes a fault, and undoes it after a time.

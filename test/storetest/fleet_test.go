@@ -3,6 +3,7 @@ package storetest
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // A Leader job runs on the first matching node, unless the leader matches.
@@ -81,5 +83,44 @@ func TestDrain(t *testing.T) {
 		f := build(t, steady, testcluster.DrainJobs).durable(3)
 		f.Start()
 		testcluster.CheckDrain(t, f.Cluster, f.AwaitLeader())
+	})
+}
+
+// A pod that is killed during a step never returns under its name.
+func TestRemoveFreesTheWorkOfADeadNode(t *testing.T) {
+	testutil.Long(t, "it waits for a heartbeat to expire")
+	t.Parallel()
+	onEach(t, false, func(t *testing.T, build builder) {
+		f := build(t, steady, func(j testcluster.Journal) []testcluster.Job {
+			hangs := `; while [ $YACRON2_NODE = yacron-a ] && kill -0 $PPID; do sleep 0.2; done`
+			return []testcluster.Job{{Name: leaderJob, Command: j.Write()}, {Name: "step", After: leaderJob, Command: j.Write() + hangs, More: "uses: [db]"}}
+		})
+		a, b := f.Nodes[0], f.Nodes[1]
+		b.Socket = filepath.Join(f.Dir, "api.sock") // for the scope admin
+		b.WriteConfig()
+		var err error
+		b.Client, err = api.NewClient(api.ClientConfig{Address: b.API()})
+		testutil.Must(t, err)
+		says := func(text string, args ...string) {
+			t.Helper()
+			testcluster.Eventually(t, text, func() error {
+				out, stderr, _ := b.Command(args...)
+				return testcluster.Expect(out+stderr, strings.Contains(out+stderr, text), true)
+			})
+		}
+		for _, n := range []*testcluster.Node{a, b} {
+			n.WriteFile("limits.yaml", "limits: {db: 1}")
+			n.Start()
+			f.AwaitLeader(a)
+		}
+		says("still heard", "cluster", "remove", a.NodeName)
+		says("no node of that name", "cluster", "remove", "typo")
+		testcluster.Eventually(t, "the step", func() error { return testcluster.Expect("starts", len(f.Entries().Of("step")), 1) })
+		a.Kill()
+		says("yacron2 cluster remove yacron-a", "status")
+		b.MustCommand("cluster", "remove", a.NodeName)
+		f.awaitRuns(t, "step", b)
+		says("lost", "runs", "-status=lost")
+		f.check(t)
 	})
 }

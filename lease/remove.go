@@ -1,0 +1,46 @@
+package lease
+
+import (
+	"bytes"
+	"context"
+	"errors"
+
+	"github.com/yacron2/yacron2/store"
+)
+
+// The refusals of Remove.
+var (
+	ErrUnknownNode = errors.New("the store has no node of that name")
+	ErrNodeAnswers = errors.New("that node is still heard: stop it, and wait until its heartbeat has expired")
+)
+
+// Remove declares a silent node gone, so that its runs count as lost and free their slots and chains. That ends with
+// the node's next heartbeat. The error is ErrUnknownNode, ErrNodeAnswers, or that of the store.
+func (m *Manager) Remove(ctx context.Context, node string) error {
+	m.mu.Lock()
+	m.catchUp()
+	b, known := m.presence.beats[node]
+	heard := m.presence.heard[b.Holder] != ""
+	m.mu.Unlock()
+	switch {
+	case !known:
+		return ErrUnknownNode
+	case heard:
+		return ErrNodeAnswers
+	}
+	b.Phase, b.Removed = stopped, true
+	value := JSON(b.beat)
+	if err := m.Update(ctx, []string{b.key}, func(_ string, read store.Read) ([]byte, error) {
+		if !bytes.Equal(read.Value, b.value) && !bytes.Equal(read.Value, value) {
+			return nil, ErrNodeAnswers
+		}
+		return value, nil
+	})[0]; err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.presence.saw(b.key, m.store.Peek(b.key), m.clock())
+	m.publish()
+	return nil
+}
