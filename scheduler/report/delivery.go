@@ -14,6 +14,8 @@ type delivery struct {
 	width int // how many reports in the lane are sent concurrently; 0 is laneWidth
 	// persistent: retries follow limits.alertPauses, and later reports in the lane wait for them.
 	persistent bool
+	// inline: even a retry after a long pause is made by the goroutine of the first attempt.
+	inline bool
 	// sources are resolved once per report into outgoing.secrets, and redacted from errors.
 	sources []Secret
 	// prepare renders the report and returns its sender; nil if there is nothing to send.

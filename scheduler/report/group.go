@@ -68,6 +68,7 @@ func (r *Reporter) flushGroup(key string, every time.Duration) {
 			if len(g.reports) > 1 {
 				all = combine(g.reports)
 			}
+			g.delivery.inline = g.reports[0].Alarm != nil // the next list may have its recovery
 			r.deliver(g.delivery, all)
 			all.Receipt.Release()
 		}

@@ -35,12 +35,12 @@ func (r *Reporter) sendInOrder(f follower) {
 		old.report.Receipt.Release()
 	}
 	if !busy {
-		r.sendNext(key)
+		r.sendNext(key, r.queue)
 	}
 }
 
 // sendNext passes on the oldest message that waits under a key.
-func (r *Reporter) sendNext(key string) {
+func (r *Reporter) sendNext(key string, send func(delivery, *Report)) {
 	f, ok := r.following.take(key)
 	if !ok {
 		return
@@ -48,11 +48,15 @@ func (r *Reporter) sendNext(key string) {
 	own := *f.report
 	own.Receipt = NewReceipt(func() {
 		f.report.Receipt.Release()
-		r.sendNext(key)
+		if r.running.Err() != nil { // the lanes are closed, but Stop waits for this goroutine
+			r.sendNext(key, r.deliver)
+		} else {
+			r.sendNext(key, r.queue)
+		}
 	})
 	defer own.Receipt.Release()
 	if !r.addToGroup(f.delivery, f.every, f.report) {
-		r.queue(f.delivery, &own)
+		send(f.delivery, &own)
 	}
 }
 

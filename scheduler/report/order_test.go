@@ -1,49 +1,60 @@
 package report
 
 import (
-	"fmt"
 	"net/http"
-	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 func TestMessagesOfAnAlarmKeepTheirOrder(t *testing.T) {
-	s := newSink(t, func(w http.ResponseWriter, n int) {
-		if n == 1 {
-			w.Header().Set("Retry-After", "300")
-			w.WriteHeader(http.StatusServiceUnavailable)
-		}
-	})
-	synctest.Test(t, func(t *testing.T) {
-		b, hook := newBench(t, Config{}), hookTo(s.URL)
-		b.http.RegisterProtocol("http", s)
-		hook.Body = text("{{ fail_reason }}")
-		var open sync.WaitGroup
-		send := func(job, reason string) {
-			open.Add(1)
-			r := &Report{Hook: OnLate, Job: job, FailReason: reason, Alarm: &Alarm{Check: "lateAfter"}, Receipt: NewReceipt(open.Done)}
-			b.Report(&Hooks{Webhook: hook}, r)
-			r.Receipt.Release()
-			synctest.Wait()
-		}
-		send("j", "first")
-		send("j", "dropped")
-		want := []string{"first", "other", "first"}
-		for i := range maxFollowing {
-			send("j", fmt.Sprint(i))
-			want = append(want, fmt.Sprint(i))
-		}
-		send("k", "other")
-		open.Wait()
-		b.lanes.wait()
-		var got []string
-		for _, r := range s.requests() {
-			got = append(got, r.body)
-		}
-		if !slices.Equal(got, want) || b.Dropped() != 1 || len(b.following.byKey) > 0 {
-			t.Errorf("got %q, dropped %d, left %v", got, b.Dropped(), b.following.byKey)
-		}
-	})
+	busy := func(w http.ResponseWriter) {
+		w.Header().Set("Retry-After", "300")
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}
+	many := strings.Repeat(" j3", maxFollowing)
+	for name, c := range map[string]struct {
+		second     func(http.ResponseWriter) // answers the second request
+		group      time.Duration
+		stops      bool
+		sent, want string // the first letter of a message is its job
+	}{
+		"a retry":            {second: busy, sent: "k0 j1 j2 k1", want: "k0 j1 k1 j1 j2"},
+		"too many":           {second: busy, sent: "k0 j1 j2" + many, want: "k0 j1 j1" + many},
+		"a retry of a group": {second: busy, group: 4 * time.Second, sent: "k0 j1 j2", want: "k0 j1 j1 j2"},
+		"the agent stops":    {second: func(http.ResponseWriter) { time.Sleep(8 * time.Second) }, stops: true, sent: "k0 j1 j2", want: "k0 j1 j2"},
+	} {
+		s := newSink(t, func(w http.ResponseWriter, n int) {
+			if n == 2 {
+				c.second(w)
+			}
+		})
+		synctest.Test(t, func(t *testing.T) {
+			b, hook := newBench(t, Config{}), hookTo(s.URL)
+			b.http.RegisterProtocol("http", s)
+			hook.Body = text("{{ fail_reason }}")
+			var open sync.WaitGroup
+			for message := range strings.FieldsSeq(c.sent) {
+				open.Add(1)
+				r := &Report{Hook: OnLate, Job: message[:1], FailReason: message, Alarm: &Alarm{Check: "lateAfter"}, Receipt: NewReceipt(open.Done)}
+				b.Report(&Hooks{Webhook: hook, Group: c.group}, r)
+				r.Receipt.Release()
+				time.Sleep(3 * time.Second)
+			}
+			if c.stops && b.Stop(t.Context()) != nil {
+				t.Error("reports were abandoned")
+			}
+			open.Wait()
+			b.lanes.wait()
+			var got []string
+			for _, r := range s.requests() {
+				got = append(got, r.body)
+			}
+			if strings.Join(got, " ") != c.want || len(b.following.byKey) > 0 {
+				t.Errorf("%s: got %q, left %v", name, got, b.following.byKey)
+			}
+		})
+	}
 }

@@ -105,7 +105,7 @@ func (r *Reporter) attempt(o *outgoing) {
 	}
 	if !again {
 		r.fail(o, err)
-	} else if wait < longPause || o.persistent || !r.enqueue(o.delivery, o.report, laneLength, " later", retry) {
+	} else if wait < longPause || o.persistent || o.inline || !r.enqueue(o.delivery, o.report, laneLength, " later", retry) {
 		retry()
 	}
 }

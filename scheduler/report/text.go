@@ -6,7 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/yacron2/yacron2/internal/lazyregexp"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // maxText is how much output of each stream templates get, in bytes. Few servers accept
@@ -17,15 +17,11 @@ const maxText = 1 << 20
 // too long.
 func (o Output) plain() string { return shorten(stripANSI(o.Text), maxText) }
 
-// escapeSequence matches a terminal control sequence, or as much of it as there is on the line: colours and
-// cursor movement (CSI), titles and links (a string up to BEL or ESC \), and the short escapes.
-var escapeSequence = lazyregexp.New(`\x1b(?:\[[ -?]*[@-~]?|[\]P^_](?:.*?(?:\a|\x1b\\)|.*)|[ -/]*[0-~]?)`)
-
 func stripANSI(text string) string {
 	if !strings.Contains(text, "\x1b") {
 		return text // without a copy
 	}
-	return escapeSequence().ReplaceAllString(text, "")
+	return run.EscapeSequence().ReplaceAllString(text, "")
 }
 
 // printable replaces control characters, some of which Mattermost cannot store, and bytes

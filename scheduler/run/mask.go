@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 const (
@@ -56,7 +58,7 @@ func (m *masker) filter(chunk []byte, last bool) []byte {
 		chunk = append(m.held, chunk...)
 	}
 	end, all := m.undecided(chunk), m.find(chunk)
-	if len(m.secrets) > 0 && bytes.IndexByte(chunk, escape) >= 0 { // reports drop colours, which would join the parts
+	if len(m.secrets) > 0 && bytes.IndexByte(chunk, '\x1b') >= 0 { // reports drop colours, which would join the parts
 		plain, offsets := withoutColours(chunk)
 		for _, found := range m.find(plain) {
 			all = append(all, match{offsets[found.from], offsets[found.to-1] + 1})
@@ -88,19 +90,18 @@ func (m *masker) filter(chunk []byte, last bool) []byte {
 
 type match struct{ from, to int }
 
-const escape = 0x1b
+// EscapeSequence matches a terminal control sequence, or as much of it as there is on the line: colours and
+// cursor movement (CSI), titles and links (a string up to BEL or ESC \), and the short escapes.
+var EscapeSequence = lazyregexp.New(`\x1b(?:\[[ -?]*[@-~]?|[\]P^_](?:.*?(?:\a|\x1b\\)|.*)|[ -/]*[0-~]?)`)
 
-// withoutColours returns a text without its CSI sequences, even an unfinished one, and the offset of each byte that is left.
+// withoutColours returns a text without its control sequences, and the offset of each byte that is left.
 func withoutColours(text []byte) (plain []byte, offsets []int) {
-	plain, offsets = make([]byte, 0, len(text)), make([]int, 0, len(text))
-	for i := 0; i < len(text); i++ {
-		if text[i] != escape || i+1 < len(text) && text[i+1] != '[' {
-			plain, offsets = append(plain, text[i]), append(offsets, i)
-			continue
+	plain, offsets, at := make([]byte, 0, len(text)), make([]int, 0, len(text)), 0
+	for _, sequence := range append(EscapeSequence().FindAllIndex(text, -1), []int{len(text), len(text)}) {
+		for ; at < sequence[0]; at++ {
+			plain, offsets = append(plain, text[at]), append(offsets, at)
 		}
-		for i += 2; i < len(text) && text[i] >= ' ' && text[i] < '@'; {
-			i++
-		}
+		at = sequence[1]
 	}
 	return plain, offsets
 }

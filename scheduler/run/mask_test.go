@@ -14,7 +14,7 @@ func TestMask(t *testing.T) {
 		"a hunter2hunter2 b hunter2hunter2":   "a *** b ***",
 		"hunter2hunter2-and-more!":            "***!",
 		"hunter2hunter2-and-more-still!":      "***!",
-		"\x1b[31mhunt\x1b[m\x1b[Ker2hunter2!": "\x1b[31m***!",
+		"\x1b[31mhunt\x1b(B\x1b[mer2hunter2!": "\x1b[31m***!",
 		"hunt\x1b[mer\x1b[":                   "hunt\x1b[mer\x1b[",
 		"hunter2hunter":                       "hunter2hunter",
 		"seven77 äöüäöüä":                     "seven77 äöüäöüä",
