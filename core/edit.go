@@ -65,6 +65,14 @@ func (p *planner) changeTimetable() {
 				since = max(since, min(s.Last, p.Now))
 			}
 		}
+	case p.Timetable == Never.Sum && p.Disputed(c.Key, p.Since):
+		// These firings do not start, because the job may have had them under another name.
+		for _, moved := range p.Handled(c.Key, p.Decided+1, p.firsts()...) {
+			p.Decided = max(p.Decided, min(moved.Last, since))
+		}
+		if s := (Span{c.Timetable.Next(p.Decided), c.Timetable.Prev(since)}); s.Has(s.First) {
+			p.record(s, s.count(c.Timetable), Missed, Lacked)
+		}
 	case p.Timetable == c.Before.Sum:
 		p.advance(c.Before, since)
 		keepBacklog(c.Before)

@@ -58,7 +58,7 @@ func (r *Roster) Tick(elapsed Time, heard map[Holder]string, majority bool) (cha
 		switch {
 		case heard[h] != "":
 			r.silence[h] = 0
-		case r.nodes[h] != "" && r.Removed != nil && r.Removed(r.nodes[h]):
+		case r.nodes[h] != "" && r.silence[h] >= r.SilentAfter && r.Removed != nil && r.Removed(r.nodes[h]):
 			r.silence[h] = r.GoneAfter
 		case majority:
 			if r.silence[h] += elapsed; answering[r.nodes[h]] && r.silence[h] >= r.SilentAfter {

@@ -36,7 +36,7 @@ func (p *planner) conclude(r *Round, w *Work) {
 	if w.Holder == 0 && p.fenced(r, w) { // a lost state may have started it, or ended it in another way
 		w.Result, w.Cause = Unknown, Fenced
 	}
-	p.halt(p.chain, r, w)
+	p.halt(p.chain, &p.Input, r, w)
 	retry := j.retries(w, w.Result, len(r.Work) > 1)
 	p.Outbox = append(p.Outbox, Outcome{Run: run, First: r.Firing, Count: 1, Asked: w.Asked,
 		Result: w.Result, Cause: w.Cause, Holder: w.Holder, Final: !retry})
@@ -54,18 +54,20 @@ func (p *planner) conclude(r *Round, w *Work) {
 }
 
 // halt updates Halts after the end of some work. The state can't tell a replaced run from a cancelled one.
-func (s *State) halt(c *Chain, r *Round, w *Work) {
-	j := c.job(w.Job)
-	if j == nil || w.Holder == 0 || w.Result > Lost || w.Result == Cancelled && j.Concurrency == Replace {
+func (s *State) halt(c *Chain, in *Input, r *Round, w *Work) {
+	j, at := c.job(w.Job), w.From
+	if j == nil || w.Holder == 0 || w.Result > Lost || w.Result == Cancelled && j.Concurrency == Replace || !j.OnlyIfLastSucceeded && len(s.Halts) == 0 {
+		return
+	}
+	if w.Result == Lost || w.Holder != in.Me && in.Presence(w.Holder) == Gone {
+		at = r.earliest(w)
+	}
+	if newer := s.Halted(w.Job); newer > at+SetBack && newer <= in.Now { // its node has reported it late
 		return
 	}
 	s.Halts = slices.DeleteFunc(s.Halts, func(h Halt) bool { return h.Job == w.Job || c.job(h.Job) == nil })
-	switch {
-	case w.Result == Succeeded || !j.OnlyIfLastSucceeded:
-	case w.Result == Lost: // its node may still report a success
-		s.Halts = append(s.Halts, Halt{w.Job, r.earliest(w)})
-	default:
-		s.Halts = append(s.Halts, Halt{w.Job, w.From})
+	if w.Result != Succeeded && j.OnlyIfLastSucceeded {
+		s.Halts = append(s.Halts, Halt{w.Job, at})
 	}
 }
 

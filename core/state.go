@@ -40,7 +40,7 @@ type Member struct {
 // Halt says that the newest run of a job with OnlyIfLastSucceeded did not succeed. The next owner may lack its record.
 type Halt struct {
 	Job string
-	At  Time // when it ended; of a lost run, when it could first start
+	At  Time // when it ended; if that is not known, when it could first start
 }
 
 // Round is the work for one firing, or for one start that stands for no firing.
@@ -121,6 +121,7 @@ const (
 	Resolved   // a person has run or cancelled the job, so it needs no retry
 	Unheard    // the holder is gone, or has no trace of the run
 	Unwanted   // a person has cancelled the retry
+	Lacked     // the deciding node did not have the job, but others did
 )
 
 // Outcome is the record of an attempt, or of several firings of a job that did not start. Each attempt has

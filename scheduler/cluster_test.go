@@ -795,3 +795,47 @@ func TestNextHolderRecordsTheBacklogOfALostState(t *testing.T) {
 		equal(t, "missed", h.history.missedOf("j"), []string{"03:00:00 fenced x2"})
 	})
 }
+
+func TestFiringsThatOnlyTheHolderLackedAreRecorded(t *testing.T) {
+	for others, want := range map[string][]string{"": nil, "a": {"03:00:00 removed x2"}} {
+		bubble(t, func(t *testing.T, h *harness) {
+			j, co := testJob(t, "j", everyHour, leader, onMissed(MissedRunAll)), newFakeCoordinator(heldBy(me))
+			differing := func(nodes string) {
+				s := heldBy(me).State()
+				s.Lease.Candidates, s.Lease.Differing = []election.Candidate{{NodeName: me, Leads: true}}, strings.Fields(nodes)
+				co.set(election.NewView(s))
+				wait(time.Minute)
+			}
+			h.begin(true, co, j)
+			wait(61 * time.Minute)
+			h.Apply(Plan{Elect: true})
+			differing("a")
+			differing(others)
+			wait(2 * time.Hour)
+			differing("a")
+			h.Apply(Plan{Elect: true, Jobs: []*Job{j}})
+			wait(time.Hour)
+			equal(t, "firings", h.firings("j"), []string{"01:00/1", "04:00/1"})
+			equal(t, "missed", h.history.missedOf("j"), want)
+		})
+	}
+}
+
+// Node a shares the record of its failure, but the state learns of it only when that node counts as gone.
+func TestOldFailureOfAGoneNodeBlocksNothing(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.a.runner.behave = func(string, int) behaviour { return behaviour{code: 1, lasts: 10 * time.Second} }
+		c.begin(testJob(t, "j", "* * * * *", leader, func(j *Job) { j.OnlyIfLastSucceeded = true }))
+		c.b.Dispatcher.mu.Lock()
+		c.b.roles.roster.GoneAfter = 120_000
+		c.b.Dispatcher.mu.Unlock()
+		wait(65 * time.Second)
+		c.a.co.stall(true)
+		wait(10 * time.Second)
+		c.cut(c.a)
+		wait(10 * time.Second)
+		must(t, c.b.StartJob(t.Context(), "j"))
+		wait(4 * time.Minute)
+		equal(t, "firings", c.b.firings("j")[1:], []string{"00:02/1", "00:03/1", "00:04/1", "00:05/1"})
+	})
+}

@@ -326,6 +326,8 @@ func (s *scribe) whyMissed(e *entry, o core.Outcome) election.Decision {
 		return why(CodeDown, "no agent was running when it was due")
 	case o.Cause == core.NoNode, o.Cause == core.Changed && job.Excluded && job.Enabled && laneOf(o.Chain) == local:
 		return job.Nodes.Unavailable()
+	case o.Cause == core.Lacked:
+		return why(CodeRemoved, "the holder of the lease had other jobs, in which this one was missing, disabled or in another chain")
 	case o.Cause == core.Overflow:
 		return why(CodeOwed, fmt.Sprintf("more than %d firings to catch up on: only the newest are run", OwedLimit))
 	case (o.Cause == core.Superseded || o.Cause == core.Late) && o.Firing <= e.queued && !job.queues():

@@ -402,9 +402,13 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	}
 	slices.SortStableFunc(s.Rounds, func(a, b core.Round) int { return cmp.Compare(a.Firing, b.Firing) })
 	for _, span := range append(before.Backlog, u.changeover(c, &before, s)...) {
+		var count int64
+		if before.Timetable == c.table.Sum {
+			count = 1 + c.table.Count(span.First, span.Last)
+		}
 		for _, e := range c.firsts {
 			run := core.Run{Chain: c.key(), Job: e.name, Firing: span.Last, Attempt: 1}
-			s.Outbox = append(s.Outbox, core.Outcome{Run: run, First: span.First, Result: core.Unknown, Cause: core.Fenced, Final: true})
+			s.Outbox = append(s.Outbox, core.Outcome{Run: run, First: span.First, Count: count, Result: core.Unknown, Cause: core.Fenced, Final: true})
 		}
 	}
 	return certain
@@ -448,7 +452,7 @@ func (u *upgrade) resume(round, recorded core.Round, fence core.Time, certain bo
 		}
 		switch {
 		case !w.Waiting():
-		case mayHaveStarted(e.job, &round, w, fence):
+		case mayHaveStarted(e.job, &round, w, fence), millis(u.d.history.RunsSince(w.Job)) >= round.Firing: // its record may be gone
 			w.Result, w.Cause = core.Unknown, core.Fenced
 		case !certain:
 			w.Asked = fence + 1

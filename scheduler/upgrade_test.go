@@ -226,7 +226,8 @@ func TestImportedRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
 // The states are left from an upgrade at 00:00 to 01:01. Only if a majority has run the old version since, the
 // fence does not mean that data was lost.
 func TestSecondUpgradeOnGossip(t *testing.T) {
-	for nodes, want := range map[int][]string{1: nil, 2: {"a 04:00/1"}} {
+	for _, x := range []struct{ nodes, approvals int }{{1, 0}, {2, 0}, {2, history.DefaultLimits().RunsPerJob}} {
+		nodes, want := x.nodes, []string{"a 04:00/1"}[:x.nodes-1]
 		inCluster(t, func(t *testing.T, c *cluster) {
 			jobs := []*Job{testJob(t, "first", everyHour, leader), testJob(t, "ready", everyHour, leader, after("first")),
 				testJob(t, "ask", everyHour, leader, after("first"), func(j *Job) { j.Approval = true })}
@@ -237,6 +238,9 @@ func TestSecondUpgradeOnGossip(t *testing.T) {
 			wait(3 * time.Hour)
 			four := oneOClock.Add(3 * time.Hour)
 			must(t, c.a.history.AddRun(history.Run{ID: "1", Job: "first", Node: "a", Firing: four, Attempt: 1, Outcome: history.Success, FinishedAt: four}))
+			for i := range x.approvals { // that of 01:00 may be among those that they displace
+				must(t, c.a.history.AddRun(history.Run{ID: fmt.Sprint("ask", i), Job: "ask", Node: "a", Outcome: history.Success, FinishedAt: four}))
+			}
 			old := &history.Legacy{Until: time.Now(), Ends: slices.Repeat([]time.Time{time.Now()}, nodes),
 				Owed: []history.Owed{{Job: "ready", Schedule: jobs[1].ScheduleSum(), Spans: []history.Span{{First: four, Last: four}}}}}
 			c.fence, c.outdated = millis(time.Now()), true
@@ -248,8 +252,8 @@ func TestSecondUpgradeOnGossip(t *testing.T) {
 			wait(time.Minute)
 			c.ran("ready", want...)
 			equal(t, "hours without a record", unaccounted(c.a, "first", 2, 3, 4), nil)
-			if _, err := c.b.Decide(t.Context(), Approval{Job: "ask", At: oneOClock, Granted: true}); (err == nil) != (want != nil) {
-				t.Errorf("%d old nodes: the approval from before the downgrade: %v", nodes, err)
+			if _, err := c.b.Decide(t.Context(), Approval{Job: "ask", At: oneOClock, Granted: true}); (err == nil) != (nodes == 2 && x.approvals == 0) {
+				t.Errorf("%+v: the approval from before the downgrade: %v", x, err)
 			}
 		})
 	}

@@ -50,7 +50,7 @@ var mutants = []mutant{
 	off("a request is applied once", "request.go", "r.ID == q.ID", "store"),
 	off("a backfill runs once", "request.go", "!q.unrun(p)", "single"),
 	off("a backfill passes no approval", "request.go", "!q.reached(p)", "single"),
-	off("a failure halts its job", "settle.go", "j.OnlyIfLastSucceeded", "single"),
+	off("a failure halts its job", "settle.go", "w.Result != Succeeded", "single"),
 	off("the backlog outlasts its schedule", "edit.go", `p.Source != ""`, "store, disks lost, one dies"),
 	off("the gap is planned again", "due.go", "p.Now+SetBack < p.Gap.Last", setBack),
 	off("fenced rounds are not granted", "state.go", "r.earliest(w) <= s.Fence", wiped),

@@ -92,9 +92,10 @@ func (a *agent) Holders(Time) (holders []core.Holder) {
 	return holders
 }
 
-func (a *agent) RecordDelay(string) Time { return a.recordDelay }
-func (a *agent) Outvoted(string) Time    { return 0 }
-func (a *agent) Mended(core.Run) Time    { return 0 }
+func (a *agent) RecordDelay(string) Time    { return a.recordDelay }
+func (a *agent) Disputed(string, Time) bool { return false }
+func (a *agent) Outvoted(string) Time       { return 0 }
+func (a *agent) Mended(core.Run) Time       { return 0 }
 
 // LastFailed does without the history, as a new node may have to.
 func (a *agent) LastFailed(job string, halted Time) bool {
