@@ -45,7 +45,7 @@ func (*fleet) Busy(_, _ string) bool                            { return false }
 func (*fleet) RecordDelay(string) core.Time                     { return 0 }
 func (*fleet) Outvoted(string) core.Time                        { return 0 }
 func (*fleet) Mended(core.Run) core.Time                        { return 0 }
-func (*fleet) LastFailed(string) bool                           { return false }
+func (*fleet) LastFailed(string, core.Time) bool                { return false }
 func (*fleet) Handled(string, core.Time, ...string) []core.Span { return nil }
 
 const loaded core.Time = 1_790_000_000_123

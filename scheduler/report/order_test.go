@@ -24,7 +24,7 @@ func TestMessagesOfAnAlarmKeepTheirOrder(t *testing.T) {
 		"a retry":            {second: busy, sent: "k0 j1 j2 k1", want: "k0 j1 k1 j1 j2"},
 		"too many":           {second: busy, sent: "k0 j1 j2" + many, want: "k0 j1 j1" + many},
 		"a retry of a group": {second: busy, group: 4 * time.Second, sent: "k0 j1 j2", want: "k0 j1 j1 j2"},
-		"the agent stops":    {second: func(http.ResponseWriter) { time.Sleep(8 * time.Second) }, stops: true, sent: "k0 j1 j2", want: "k0 j1 j2"},
+		"the agent stops":    {second: func(http.ResponseWriter) { <-time.After(8 * time.Second) }, stops: true, sent: "k0 j1 j2", want: "k0 j1 j2"},
 	} {
 		s := newSink(t, func(w http.ResponseWriter, n int) {
 			if n == 2 {
@@ -41,7 +41,7 @@ func TestMessagesOfAnAlarmKeepTheirOrder(t *testing.T) {
 				r := &Report{Hook: OnLate, Job: message[:1], FailReason: message, Alarm: &Alarm{Check: "lateAfter"}, Receipt: NewReceipt(open.Done)}
 				b.Report(&Hooks{Webhook: hook, Group: c.group}, r)
 				r.Receipt.Release()
-				time.Sleep(3 * time.Second)
+				<-time.After(3 * time.Second)
 			}
 			if c.stops && b.Stop(t.Context()) != nil {
 				t.Error("reports were abandoned")

@@ -3,11 +3,11 @@ package run
 import (
 	"bytes"
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode/utf8"
-
-	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 const (
@@ -92,7 +92,9 @@ type match struct{ from, to int }
 
 // EscapeSequence matches a terminal control sequence, or as much of it as there is on the line: colours and
 // cursor movement (CSI), titles and links (a string up to BEL or ESC \), and the short escapes.
-var EscapeSequence = lazyregexp.New(`\x1b(?:\[[ -?]*[@-~]?|[\]P^_](?:.*?(?:\a|\x1b\\)|.*)|[ -/]*[0-~]?)`)
+var EscapeSequence = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\x1b(?:\[[ -?]*[@-~]?|[\]P^_](?:.*?(?:\a|\x1b\\)|.*)|[ -/]*[0-~]?)`)
+})
 
 // withoutColours returns a text without its control sequences, and the offset of each byte that is left.
 func withoutColours(text []byte) (plain []byte, offsets []int) {
