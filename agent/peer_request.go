@@ -27,7 +27,8 @@ import (
 
 // peers exchanges requests and records with the other nodes. The HTTP API reaches all nodes through it, this one too.
 type peers struct {
-	log        hclog.Logger // the root
+	backend    func() backend // that runs, or nil
+	log        hclog.Logger   // the root
 	node       func() string
 	config     func() *config.Config
 	view       func() *election.View

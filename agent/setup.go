@@ -167,7 +167,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		},
 	})
 	a.peers = peers{
-		log: log, node: a.node, config: a.config.Load, view: a.coordination.View, ledger: a.ledger, members: a.members,
+		log: log, node: a.node, config: a.config.Load, view: a.coordination.View, backend: a.coordination.running, ledger: a.ledger, members: a.members,
 		dispatcher: dispatcher, history: hist, archive: a.archive, stored: a.stored, applied: a.applied, fleet: a.coordination.Fleet,
 	}
 	handler := httpapi.NewHandler(httpapi.Config{

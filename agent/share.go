@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/election"
@@ -33,7 +34,7 @@ func (r *peers) Output(ctx context.Context, run history.Run) ([]history.Line, er
 }
 
 // Pause pauses or resumes jobs on all nodes. With a lease backend, nodes read the pause from the
-// store, so unreached is empty while this node can use that.
+// store, so unreached is empty once that has it.
 func (r *peers) Pause(ctx context.Context, pause history.Pause, over bool) (unreached []string, err error) {
 	reached, err := r.ledger.Pause(ctx, pause, over)
 	if err != nil {
@@ -45,7 +46,7 @@ func (r *peers) Pause(ctx context.Context, pause history.Pause, over bool) (unre
 				unreached = append(unreached, cmp.Or(p.NodeName, p.Host))
 			}
 		}
-		if l := view.Lease(); l != nil && (!l.Fresh || l.Full) {
+		if l := view.Lease(); l != nil && (!l.Fresh || l.Full || len(l.Others) > 0 && !r.posted(ctx, pause)) {
 			for _, other := range l.Others {
 				unreached = append(unreached, other.NodeName)
 			}
@@ -95,4 +96,12 @@ func (r *peers) received(pages []lease.Page) {
 		}
 	}
 	r.ledger.PagesRead()
+}
+
+// posted reports whether the lease store accepts a pause or its end within two seconds.
+func (r *peers) posted(ctx context.Context, pause history.Pause) bool {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	b, ok := r.backend().(*leaseBackend)
+	return ok && b.AwaitPage(ctx, func(page []byte) bool { return r.ledger.Shows(page, pause) })
 }

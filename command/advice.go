@@ -34,7 +34,7 @@ func advice(c *api.Cluster) []string {
 	}
 	switch {
 	case c.Lease != nil && !c.Quorate:
-		list = append(list, "The store is not responding: check the store, the network and this agent's log. Until then, Leader jobs do not run here.")
+		list = append(list, "The store is not responding or is full: check the store, the network and this agent's log. Until then, Leader jobs do not run here.")
 	case c.NoVote != "":
 	case c.Lease == nil && c.ElectLeader && !c.Quorate:
 		list = append(list, fmt.Sprintf("Leader jobs do not run on this node until it agrees with %s. PreferLeader and EveryNode jobs still run.",

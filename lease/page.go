@@ -40,6 +40,7 @@ type Page struct {
 type pages struct {
 	cfg     *Config
 	own     atomic.Pointer[[]byte] // as of the last Publish; nil: none
+	stored  atomic.Pointer[[]byte] // the last one that the store has accepted
 	dirty   chan struct{}          // has an element while the store lacks that
 	leaving atomic.Bool            // a successor with this node's name may be running
 }
@@ -56,6 +57,16 @@ func (p *pages) Publish(page []byte) {
 	}
 	p.own.Store(&page)
 	notify.Send(p.dirty)
+}
+
+// AwaitPage reports whether the store has accepted a page of this process for which wanted holds, before ctx ends.
+func (p *pages) AwaitPage(ctx context.Context, wanted func(page []byte) bool) bool {
+	for !wanted(*cmp.Or(p.stored.Load(), new([]byte))) {
+		if timing.Sleep(ctx, pagePause/10) != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // run passes on changed pages of other processes. It starts to write only after the first read.
@@ -124,7 +135,11 @@ func (p *pages) send(ctx context.Context) {
 // put writes this node's page.
 func (p *pages) put(ctx context.Context) error {
 	page := *cmp.Or(p.own.Load(), new([]byte))
-	return p.cfg.call(ctx, "page", func(ctx context.Context) error { return p.cfg.Store.PutPage(ctx, compress(page)) })
+	err := p.cfg.call(ctx, "page", func(ctx context.Context) error { return p.cfg.Store.PutPage(ctx, compress(page)) })
+	if err == nil {
+		p.stored.Store(&page)
+	}
+	return err
 }
 
 // compressors are reused, because each has a megabyte of tables.

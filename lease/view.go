@@ -130,3 +130,13 @@ func (m *Manager) report(was, l *election.Lease) {
 		m.lastLeader = l.HolderID
 	}
 }
+
+// Troubles returns why the store rejects writes, if it does.
+func (m *Manager) Troubles() []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.snapshot.Full == nil {
+		return nil
+	}
+	return []string{"the store answers, but rejects writes: " + m.snapshot.Full.Error()}
+}

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -60,6 +61,17 @@ func (l *Ledger) Post(b Board) {
 	defer l.mu.Unlock()
 	l.board.Board, l.board.whole = b, time.Time{}
 	l.listen()
+}
+
+// Shows reports whether a page of this node has the newest decision on the job or pattern of a pause.
+func (l *Ledger) Shows(page []byte, pause history.Pause) bool {
+	return slices.ContainsFunc(l.cfg.Store.Pauses.Cluster(), func(p history.ClusterPause) bool {
+		if p.Job != pause.Job || p.Pattern != pause.Pattern {
+			return false
+		}
+		text, err := json.Marshal(p)
+		return err == nil && bytes.Contains(page, text)
+	})
 }
 
 // hurryPage asks for a page without the delay of a busy node.

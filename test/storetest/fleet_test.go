@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -123,4 +124,21 @@ func TestRemoveFreesTheWorkOfADeadNode(t *testing.T) {
 		says("lost", "runs", "-status=lost")
 		f.check(t)
 	})
+}
+
+// The node has not noticed yet that its link to the store is down.
+func TestPauseIsConfirmedOnlyOnceItIsStored(t *testing.T) {
+	t.Parallel()
+	f := onEtcd(t, steady, ticks).durable(2)
+	f.Start()
+	n := f.Others(f.AwaitLeader())[0]
+	f.awaitRuns(t, leaderJob, f.Others(n)...)
+	unreached := func(want int) error {
+		p, err := n.Client.PauseAll(t.Context(), leaderJob, api.PauseRequest{Note: "<a & b>"})
+		return errors.Join(err, testcluster.Expect("unreached", len(p.Unreached), want))
+	}
+	testcluster.Eventually(t, "a confirmed pause", func() error { return unreached(0) })
+	f.links[n.NodeName].Block()
+	defer f.links[n.NodeName].Heal()
+	testutil.Must(t, unreached(1))
 }
