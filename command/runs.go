@@ -7,6 +7,7 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -57,7 +58,7 @@ RFC 3339. Without an offset it is in UTC. For example:
 				return err
 			}
 			if q.Cursor = page.NextCursor; last {
-				noteCoverage(c.Env, page, q.From)
+				noteCoverage(c.Env, page, q.From, q.To)
 				return nil
 			}
 		}
@@ -65,10 +66,11 @@ RFC 3339. Without an offset it is in UTC. For example:
 }
 
 // noteCoverage says where the list that ends with a page may be incomplete.
-func noteCoverage(e Env, page api.RunPage, from time.Time) {
+func noteCoverage(e Env, page api.RunPage, from, to time.Time) {
+	older := func(r api.RunRecord) bool { return r.Time.Before(page.CompleteSince.Time) }
 	if page.NextCursor != "" && len(page.Runs) > 0 {
 		from = page.Runs[len(page.Runs)-1].Time.Time
-	} else if !from.IsZero() && page.CompleteSince.After(from) {
+	} else if (!from.IsZero() || !to.IsZero() || slices.ContainsFunc(page.Runs, older)) && page.CompleteSince.After(from) {
 		e.hintf("records before %s may have been pruned, or were never kept", instantText(page.CompleteSince))
 	}
 	for _, gap := range page.Gaps {

@@ -839,3 +839,17 @@ func TestOldFailureOfAGoneNodeBlocksNothing(t *testing.T) {
 		equal(t, "firings", c.b.firings("j")[1:], []string{"00:02/1", "00:03/1", "00:04/1", "00:05/1"})
 	})
 }
+
+func TestSuccessWithoutARecordIsNotDatedNow(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		for range 2 {
+			h := newHarness(t, me, history.NewMemory())
+			h.begin(true, c.connect(heldBy(me)), testJob(t, "j", atOne, leader))
+			wait(2 * time.Hour)
+			if runs := h.history.Runs("j"); len(runs) != 1 || !runs[0].FinishedAt.Equal(oneOClock) {
+				t.Errorf("%+v", runs)
+			}
+			h.stop()
+		}
+	})
+}

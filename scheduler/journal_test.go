@@ -96,7 +96,7 @@ func TestBrokenHistory(t *testing.T) {
 		wait(time.Minute)
 		h.started("")
 		equal(t, "runs", h.history.of("j"), []string{
-			"lost 2 it was granted to node b, and there is no record of a start", "failure 1 it failed, and its node has not shared the reason",
+			"failure 1 it failed, and its node has not shared the reason", "lost 2 it was granted to node b, and there is no record of a start",
 		})
 	})
 }

@@ -180,13 +180,20 @@ func (s *scribe) infer(e *entry, o core.Outcome) {
 		s.addRun(e, RunFinished, r, nil)
 		return
 	}
-	r.ID, r.Job, r.FinishedAt = cmp.Or(r.ID, newRunID(s.d.now())), e.name, s.d.now()
-	for _, next := range s.d.history.ClusterRuns(e.name, history.DefaultLimits().RunsPerJob) { // it must not become the newest run
-		if cmp.Or(next.Firing.Compare(r.Firing), next.Attempt-r.Attempt) > 0 && next.StartedAt.After(timing.Later(r.Repeat, r.StartedAt)) {
-			r.FinishedAt = earliest(r.FinishedAt, next.StartedAt)
+	r.ID, r.Job, r.FinishedAt = cmp.Or(r.ID, newRunID(s.d.now())), e.name, s.earliestEnd(e.name, r)
+	s.logHistoryError(e.lastJob, s.d.history.AddRun(*r))
+}
+
+// earliestEnd dates a run whose end has no known time, after the scheduled runs before it. The present time could hide
+// a newer failure, or that the job is overdue.
+func (s *scribe) earliestEnd(job string, r *history.Run) time.Time {
+	end := timing.Later(r.Firing, timing.Later(r.Repeat, r.StartedAt))
+	for _, other := range s.d.history.ClusterRuns(job, history.DefaultLimits().RunsPerJob) {
+		if !other.Firing.IsZero() && other.Repeat.Equal(r.Repeat) && cmp.Or(other.Firing.Compare(r.Firing), other.Attempt-r.Attempt) < 0 {
+			end = timing.Later(end, other.FinishedAt.Add(time.Millisecond))
 		}
 	}
-	s.logHistoryError(e.lastJob, s.d.history.AddRun(*r))
+	return earliest(end, s.d.now())
 }
 
 // abandon records that an attempt or a step is not made.
