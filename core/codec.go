@@ -160,7 +160,7 @@ func (s *State) code(c *coder) {
 			number(c, &w.Result)
 			number(c, &w.Cause)
 			step := w.Follows != 0
-			if c.flags(&w.Owed, &w.Manual, &w.Last, &w.Settled, &w.Moved, &step, &w.Forced); step {
+			if c.flags(&w.Owed, &w.Manual, &w.Last, &w.Settled, &w.Moved, &step, &w.Forced, &w.Replaces); step {
 				number(c, &w.Follows)
 			}
 		})

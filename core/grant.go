@@ -119,7 +119,7 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	case j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halted(j.Name)):
 		return Skipped, LastFailed
 	case w.Owed:
-	case j.Concurrency == Forbid && (l.running() || l.queued), j.Concurrency == Replace && l.elsewhere:
+	case j.Concurrency == Forbid && (l.running() || l.queued), j.Concurrency == Replace && l.elsewhere && !w.Replaces:
 		return Skipped, Running
 	case j.Concurrency == Replace && l.waiting > 0:
 		return Skipped, Superseded
@@ -145,7 +145,7 @@ func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
 		return false
 	case j.Concurrency == Replace && len(l.mine) > 0 && w.Attempt == 1:
 		// It starts when they have ended, however long that takes.
-		p.out.Cancels, w.Until = append(p.out.Cancels, l.mine...), 0
+		p.out.Cancels, w.Until, w.Replaces = append(p.out.Cancels, l.mine...), 0, true
 		for _, old := range p.all() { // one that has timed out fails
 			old.Last = old.Last || old.Job == w.Job && old.Holder == p.Me && old.Held()
 		}

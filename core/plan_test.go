@@ -292,3 +292,20 @@ func TestNoStepFollowsAJobThatHadTheFiringElsewhere(t *testing.T) {
 		t.Errorf("ran %v, others %v", ran, others)
 	}
 }
+
+// Node 1 cancels its run for the firing at 02:00, and node 2 becomes the owner before that has ended.
+func TestNextOwnerStartsTheFiringThatReplacedARun(t *testing.T) {
+	c := hourly("j", 2)
+	c.Jobs[0].Concurrency = Replace
+	d := Plan(c, State{}, Input{Cluster: sole{}, Me: 1, Now: hour})
+	old := &d.Starts[0].Entry
+	first := Input{Cluster: sole{}, Me: 1, Now: 2 * hour, Journal: map[Run]*Entry{old.Run: old}}
+	second := Input{Cluster: sole{}, Me: 2, Now: 2*hour + 60_000}
+	if d = Plan(c, Plan(c, d.State, first).State, second); len(d.Starts) > 0 {
+		t.Errorf("it overlaps: %+v", d.Starts)
+	}
+	old.Result, first.Cluster = Cancelled, partial{job: "none"}
+	if d = Plan(c, Plan(c, d.State, first).State, second); len(d.Starts) != 1 || d.Starts[0].Firing != 2*hour {
+		t.Errorf("%+v", d)
+	}
+}

@@ -61,6 +61,7 @@ type Work struct {
 	Manual      bool   // a person asked for this job to run
 	Forced      bool   // the same, but its owner starts it; see Request.With
 	Last        bool   // no retry follows
+	Replaces    bool   // runs were cancelled for it, so it waits for their end on any node
 	Moved       bool   // see Member.Had
 	Follows     uint32 // a checksum of Job.After when it was added; 0: none, or no longer needed
 
