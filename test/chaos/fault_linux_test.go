@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/testcluster"
 )
@@ -118,8 +120,21 @@ func (r *run) halt(n *testcluster.Node, kind judge.Kind) (undo func()) {
 		if n.Await(); kind == judge.Stop && n.ExitCode() != 0 {
 			r.problem("%s exited with %d after SIGTERM", n.NodeName, n.ExitCode())
 		}
+		if kind == judge.PowerOff && r.setup.Store != "" {
+			r.declareGone(n)
+		}
 		r.start(n)
 		setHalted(false)
+	}
+}
+
+// declareGone removes a node of a lease backend, just before it returns. That is refused while it is still heard.
+func (r *run) declareGone(n *testcluster.Node) {
+	if others := r.up(r.setup.Nodes); len(others) > 0 {
+		ctx, cancel := context.WithTimeout(r.ctx, time.Second)
+		defer cancel()
+		_, err := others[0].Client.Remove(ctx, api.RemoveRequest{Name: n.NodeName})
+		r.t.Logf("cluster remove %s: %v", n.NodeName, err)
 	}
 }
 

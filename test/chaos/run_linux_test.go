@@ -67,7 +67,7 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	t.Cleanup(webhook.Close)
 	r.webhook = webhook.URL
 
-	r.cluster = testcluster.New(t, testcluster.Options{Names: s.Nodes, Durable: true, Joined: s.Joins, Binary: binary, OmitLogs: true})
+	r.cluster = testcluster.New(t, testcluster.Options{Names: s.Nodes, Durable: true, Joined: s.Joins, Admin: s.Store != "", Binary: binary, OmitLogs: true})
 	r.must(os.WriteFile(r.file(journalFile), nil, 0o600))
 	for _, n := range r.cluster.Nodes {
 		r.configure(n)

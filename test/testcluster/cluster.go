@@ -34,6 +34,8 @@ type Options struct {
 	Durable bool
 	// Joined leaves the cluster sections to Node.Init and Node.Join. The nodes are durable, and their API is on a socket.
 	Joined bool
+	// Admin puts the API on a socket, where it allows the scope admin.
+	Admin bool
 	// Store returns a node's Settings.Store; nil selects gossip.
 	Store func(name string) string
 	// Places returns the location of each node; nil puts them on the loopback interface.
@@ -106,7 +108,7 @@ func New(tb testing.TB, o Options) *Cluster {
 // place returns a function that gives each node its address and command prefix.
 func (o *Options) place(tb testing.TB) func(name string) (Settings, []string) {
 	tb.Helper()
-	if o.Places == nil && !o.Joined {
+	if o.Places == nil && !o.Joined && !o.Admin {
 		return func(string) (Settings, []string) {
 			ports := FreePorts(tb, 2)
 			return Settings{Listen: loopback(ports[0]), APIPort: ports[1]}, nil
