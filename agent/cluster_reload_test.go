@@ -118,6 +118,9 @@ jobs:
 		if err := c.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), bad.want) {
 			t.Errorf("%s: %v", bad.key, err)
 		}
+		if err := c.CheckCluster(t.Context()); (err != nil) != (bad.key == "listen" || bad.key == "tls") { // Check finds the others
+			t.Errorf("%s: before an upgrade in place: %v", bad.key, err)
+		}
 		if now(c) != before || c.config.Load().JobSetID != set {
 			t.Errorf("%s: a refused reload changed something", bad.key)
 		}

@@ -77,6 +77,16 @@ func Check(opts Options) error {
 	return logs.Close()
 }
 
+// CheckCluster reloads the configuration if it has changed, and returns why its backend could not start, or nil. Check
+// can't tell, because this agent has the ports.
+func (a *Agent) CheckCluster(ctx context.Context) error {
+	a.reloadIfChanged(ctx, true)
+	if err := a.loaded.Load().Failure; errors.Is(err, errCluster) {
+		return err
+	}
+	return nil
+}
+
 // Logger returns the log of the agent.
 func (a *Agent) Logger() hclog.Logger { return a.log }
 

@@ -111,6 +111,9 @@ func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 var errOthersRun = errors.New("the cluster section is gone, so this node would repeat the jobs that the other members run: " +
 	"restore cluster.yaml, or first stop them or use yacron2 cluster remove")
 
+// errCluster begins the error of a cluster section with which the backend cannot start.
+var errCluster = errors.New("cluster")
+
 // reachesPeer reports whether another node answers in a view, which may be nil.
 func reachesPeer(v *election.View) bool {
 	return v != nil && slices.ContainsFunc(v.Peers(), func(p election.Peer) bool { return p.Status.Fresh() && p.Status != election.StatusSelf })
@@ -150,7 +153,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	}
 	plan := a.backendPlan(cfg)
 	if err := a.coordination.Check(plan); err != nil {
-		return diags, fmt.Errorf("cluster: %w", err)
+		return diags, fmt.Errorf("%w: %w", errCluster, err)
 	}
 	// This comes last because it opens a file. The log is reopened even if nothing has changed, to support
 	// log rotation.
@@ -165,7 +168,9 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	if old.Cluster != nil && cfg.Cluster == nil {
 		a.log.Warn("the cluster section was removed: this agent runs all jobs, also those that other nodes run")
 	}
+	forget := a.movePauses(old.Jobs, cfg.Jobs)
 	a.install(ctx, cfg, plan, web)
+	forget()
 	logWarnings(a.log, diags)
 	a.log.Info("configuration loaded", "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID,
 		"job-set-changed", old.JobSetID != cfg.JobSetID)

@@ -115,6 +115,9 @@ func (p *agentProcess) Upgrade(ctx context.Context) error {
 
 // prepareUpgrade does what can fail while the agent still runs. It returns a file for the state.
 func (p *agentProcess) prepareUpgrade(ctx context.Context) (*os.File, error) {
+	if err := p.CheckCluster(ctx); err != nil {
+		return nil, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, checkLimit)
 	defer cancel()
 	o := p.options

@@ -108,3 +108,13 @@ func TestStartThatIsHandedOverIsNotReportedAsRefused(t *testing.T) {
 		equal(t, "starts of the next agent", next.firings("j"), []string{"none/1"})
 	})
 }
+
+func TestHandoverEndsNoDrain(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.begin(false, nil, testJob(t, "j", everyHour))
+		must(t, h.AwaitRuns(t.Context()))
+		h.Suspend(t.Context())
+		h.HandOver()
+		wantError(t, h.AwaitRuns(t.Context()), ErrStopping)
+	})
+}

@@ -68,6 +68,7 @@ func (d *Dispatcher) Drain(ctx context.Context) error {
 func (d *Dispatcher) drained() bool { return d.busy+d.stores.granting == 0 }
 
 // AwaitRuns takes in the newest view, and waits for the runs that this node has been granted until then, or for ctx.
+// After Suspend the error is ErrStopping, because the runs may go on under the next agent.
 func (d *Dispatcher) AwaitRuns(ctx context.Context) error {
 	d.pass()
 	d.mu.Lock()
@@ -76,10 +77,14 @@ func (d *Dispatcher) AwaitRuns(ctx context.Context) error {
 		return err
 	}
 	runs := maps.Clone(d.runs.byRun)
-	return d.mu.await(ctx, func() bool {
+	err := d.mu.await(ctx, func() bool {
 		maps.DeleteFunc(runs, func(run core.Run, inst *instance) bool { return d.runs.byRun[run] != inst })
 		return len(runs) == 0
 	})
+	if d.runs.outgoing != nil {
+		return ErrStopping
+	}
+	return err
 }
 
 // AwaitClaims waits until no grant is being written, or for ctx. It is called before the coordinator is
