@@ -82,14 +82,29 @@ export async function run(name) {
   }
 }
 
-/** Cancels the runs of a job on this node, or else on the node with its oldest run. @param {string} name */
-export function sendCancel(name) {
-  const on = store.entries.get(name)?.job.running_on ?? [];
-  return on.length === 0 || on.some((one) => one.node === store.node) ? api.cancel(name) : api.cancelOn(name, on[0].node);
+/**
+ * The node on which to stop a job: the preferred one, this one, or that of its oldest run. '' if no run has begun.
+ * @param {string} name
+ * @param {string} [preferred]
+ */
+function nodeToStop(name, preferred) {
+  const nodes = store.entries.get(name)?.job.running_on?.map((one) => one.node) ?? [];
+  return [preferred ?? '', store.node].find((node) => nodes.includes(node)) ?? nodes[0] ?? '';
 }
 
-/** @param {string} name */
-export const cancel = (name) => actOnJob(name, 'stopped', () => sendCancel(name));
+/** Cancels the runs of a job on one node. @param {string} name */
+export const sendCancel = (name, node = nodeToStop(name)) => (node && node !== store.node ? api.cancelOn(name, node) : api.cancel(name));
+
+/**
+ * Cancels the runs of a job on one node, or else its pending retries.
+ * @param {string} name
+ * @param {string} [shown] the node of the run that the page shows
+ */
+export function cancel(name, shown) {
+  const [job, node] = [store.entries.get(name)?.job, nodeToStop(name, shown)];
+  return job?.retry && !job.running ? actOnJob(name, 'stopped', () => api.cancelRetries(name))
+    : actOnJob(name, node && store.nodes.length > 1 ? `stopped on ${node}` : 'stopped', () => sendCancel(name, node));
+}
 
 /** Starts a round and shows it. @param {string} name */
 export async function runChain(name) {

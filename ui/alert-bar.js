@@ -7,7 +7,7 @@ import * as format from './format.js';
 import { standbys } from './members.js';
 import { ignoreClickAfterMove } from './steady.js';
 import { store } from './store.js';
-import { pausedWords, pauses, unhealthyPeers } from './verdict.js';
+import { ignored, pausedWords, pauses, unhealthyPeers } from './verdict.js';
 
 /**
  * @typedef {object} Alert
@@ -114,6 +114,15 @@ function agentAlerts() {
       text: `The configuration of ${format.when(config.at, store.now())} has ${format.count(config.errors.length, 'error')}. The one loaded at ${format.when(config.loaded_at, store.now())} stays in effect.`,
       problems: config.errors,
       acts: store.may('reload') ? [['Reload', () => void actions.reload()]] : [],
+    });
+  }
+  if (ignored().length > 0) {
+    list.push({ id: 'ignored-banner', kind: 'bad', title: 'NOT IN EFFECT', text: '', problems: ignored() });
+  }
+  if (store.machine?.undelivered) {
+    list.push({
+      id: 'undelivered-banner', kind: 'bad', title: 'REPORTS LOST', text: 'After a fix, run yacron2 report test.',
+      problems: store.machine.undelivered.map(({ at, job = '', hook, reporter, error }) => ({ job, message: `${hook} by ${reporter} at ${format.when(at, store.now())}: ${error}` })),
     });
   }
   return list;

@@ -1,7 +1,7 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {Access, ActionPage, AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Differences, FoundLine, Job, LogLine, Next, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, SchedulePreview, Start, Why} from './types.js' */
+/** @import {Access, ActionPage, AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Differences, FoundLine, Job, LogLine, Machine, Next, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, SchedulePreview, Start, Why} from './types.js' */
 
 const tokenKey = 'yacron2.token';
 // In milliseconds. It does not apply to streams.
@@ -192,6 +192,8 @@ export const cluster = () => get('cluster');
 export const differences = () => get('cluster/differences');
 /** @returns {Promise<ConfigStatus>} */
 export const configStatus = () => get('config/status');
+/** @returns {Promise<Machine>} */
+export const machine = () => get('node');
 /** @returns {Promise<Access>} */
 export const access = () => get('token');
 
@@ -241,6 +243,8 @@ const onNode = (node) => node && `node=${encodeURIComponent(node)}`;
 export const start = (name, node, parameters) => postAction(jobPath(name, 'start', onNode(node)), parameters && { parameters });
 /** @param {string} name */
 export const cancel = (name) => post(jobPath(name, 'cancel'));
+/** @param {string} name */
+export const cancelRetries = (name) => post(jobPath(name, 'retries/cancel'));
 /** @param {string} name @param {string} node */
 export const cancelOn = (name, node) => postAction(jobPath(name, 'cancel', onNode(node)));
 

@@ -148,7 +148,7 @@ startKeys({
   ArrowUp: move(-1),
   Enter: onSubject((name) => go(jobAddress(name))),
   r: operate((name) => void actions.run(name)),
-  x: operate((name) => void actions.cancel(name)),
+  x: operate((name) => (page.job === name ? page.stop() : void actions.cancel(name))),
   p: operate((name) => (store.entries.get(name)?.job.paused ? void actions.resume({ job: name }) : go(`#pause/${encodeURIComponent(name)}`))),
   c: onSubject((name) => void actions.copy(store.entries.get(name)?.job.command ?? '', 'the command')),
   g: () => store.refresh(),

@@ -1,7 +1,9 @@
 // All chains, those with problems first.
 
+/** @import {Entry} from './store.js' */
 import { chainAddress } from './addresses.js';
-import { chains } from './chains.js';
+import * as api from './api.js';
+import { chains, stopped } from './chains.js';
 import { h, isolated, redraw } from './dom.js';
 import { count } from './format.js';
 import { sentence } from './job-words.js';
@@ -12,9 +14,29 @@ import { needsAttention } from './verdict.js';
 const maxRows = 200;
 
 class ChainList extends HTMLElement {
+  /** By chain: the step at which its newest round had stopped, and the runs that its jobs had then. @type {Map<string, {runs: string, step?: string|undefined}>} */
+  #stops = new Map();
+
   connectedCallback() {
     store.on('tick', () => this.#draw());
     document.addEventListener('route', () => this.#draw());
+  }
+
+  /**
+   * The step at which a chain has stopped although no job fails: its run was cancelled, or repeated outside of the round.
+   * @param {Entry[]} entries
+   */
+  #stop(entries) {
+    if (!entries.some(({ job: { last_run: last } }) => last && (last.outcome === 'cancelled' || !last.firing))) {
+      return undefined;
+    }
+    const [{ name }, runs] = [entries[0].job, entries.map(({ job }) => `${job.last_run?.run_id} ${job.running}`).join()];
+    if (this.#stops.get(name)?.runs !== runs) {
+      const known = { runs, step: this.#stops.get(name)?.step };
+      this.#stops.set(name, known);
+      api.chain(name, '').then((round) => { known.step = round.steps.find(stopped)?.name; }, () => this.#stops.delete(name));
+    }
+    return this.#stops.get(name)?.step;
   }
 
   #draw() {
@@ -24,7 +46,11 @@ class ChainList extends HTMLElement {
     const rows = chains(store.list().map((entry) => entry.job)).map((names) => {
       const entries = names.flatMap((name) => store.entries.get(name) ?? []);
       const entry = entries.find(needsAttention) ?? entries.find(({ job }) => job.running) ?? entries[entries.length - 1];
-      return { name: names[0], label: entries[0].job.dag ?? names[0], size: names.length, problem: needsAttention(entry), look: entry.health, text: `${entry.job.name}: ${sentence(entry.job, store.now())}` };
+      const stop = needsAttention(entry) ? undefined : this.#stop(entries);
+      return {
+        name: names[0], label: entries[0].job.dag ?? names[0], size: names.length, problem: needsAttention(entry) || stop !== undefined,
+        look: stop ? /** @type {const} */ ('failed') : entry.health, text: stop ? `Stopped at ${stop}.` : `${entry.job.name}: ${sentence(entry.job, store.now())}`,
+      };
     }).sort((a, b) => Number(b.problem) - Number(a.problem));
     const problems = rows.filter((row) => row.problem).length;
     redraw(this, rows, () => [

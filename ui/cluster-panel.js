@@ -231,7 +231,7 @@ function certificates(cluster) {
 /** @param {Cluster} cluster */
 function leaseTable(cluster) {
   const lease = Object.entries(cluster.lease ?? {}).filter(([, value]) => value !== null);
-  return h('dl', { class: 'pairs', 'data-testid': 'lease-table' }, ...lease.flatMap(([key, value]) => [
+  return h('dl', { class: 'pairs' }, ...lease.flatMap(([key, value]) => [
     h('dt', {}, isolated(key)), key === 'expiry' ? h('dd', { 'data-expiry': true }) : h('dd', {}, isolated(String(value))),
   ]));
 }

@@ -54,7 +54,7 @@ class Sandbox {
   #jobs = h('div', {});
   #tried = h('div', { class: 'chips', 'data-testid': 'sandbox-tried' });
   #copies = [
-    button('Copy', () => this.#copy(this.#input().schedule, 'the schedule'), { 'data-testid': 'sandbox-copy' }),
+    button('Copy', () => this.#copy(this.#input().schedule, 'the schedule')),
     button('as YAML', () => this.#copy(lines(this.#input(), 'yaml'), 'the schedule as YAML'), {}),
     button('as HCL', () => this.#copy(lines(this.#input(), 'hcl'), 'the schedule as HCL'), {}),
     button('as a link', () => this.#copy(location.href, 'the link'), {}),

@@ -20,7 +20,7 @@ export function open(title, testid, content, submit, act) {
     h('h2', { id }, isolated(title)), ...content,
     h('div', { class: 'acts' },
       button(submit ? 'Cancel' : 'Close', () => dialog.close(), {}),
-      submit ? h('button', { class: 'primary', type: 'submit', 'data-testid': 'dialog-submit' }, submit) : null));
+      submit ? h('button', { class: 'primary', type: 'submit' }, submit) : null));
   form.addEventListener('submit', (event) => {
     event.preventDefault();
     if (act?.() ?? true) {

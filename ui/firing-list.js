@@ -26,7 +26,7 @@ export function firingList(list, zone, now) {
   const foreign = zone !== here;
   const noted = list.some(({ note }) => note);
   const head = [zone === 'local' ? "Agent's time" : zone, 'In', ...(foreign ? [`Your time (${here})`] : []), ...(noted ? ['Note'] : [])];
-  return h('table', { class: 'list', 'data-testid': 'next-table' },
+  return h('table', { class: 'list' },
     tableHead(head),
     h('tbody', {}, ...list.map(({ at, local, note }) => h('tr', {},
       h('td', { class: 'tight', title: format.utc(at) }, wall(local)),

@@ -35,7 +35,7 @@ class HeaderBar extends HTMLElement {
       h('nav', { class: 'views', 'aria-label': 'Views' }, ...this.#views),
       h('div', { class: 'state' }, this.#light, this.#clock),
       h('div', { class: 'tools' },
-        button('Commands', () => openPalette(), { title: 'Command palette  Ctrl-K', 'data-testid': 'palette-button' }),
+        button('Commands', () => openPalette(), { title: 'Command palette  Ctrl-K' }),
         button('Try a schedule', () => { location.hash = 'sandbox'; }, { class: 'extra', title: 'Try a schedule  s', 'data-testid': 'sandbox-button' }),
         this.#token,
         button('Settings', () => openSettings(), { 'data-testid': 'settings-button' }),

@@ -67,12 +67,15 @@ export function runningFor(job, now) {
 }
 
 /**
- * Whether the newest run failed, also while the next one is running.
+ * Whether the newest run failed, also while the next one is running, or keeps the job from running.
  * @param {Job} job
  */
 export function failing(job) {
-  return job.enabled && (job.last_run?.outcome === 'failure' || (job.failing_on ?? []).length > 0);
+  return job.enabled && (job.last_run?.outcome === 'failure' || job.blocked === true || droppedRetry(job) || (job.failing_on ?? []).length > 0);
 }
+
+/** Whether the newest record is of a retry that never started, so that the failure before it is final. @param {Job} job */
+export const droppedRetry = ({ last_run: last }) => last?.outcome === 'cancelled' && (last.attempt ?? 1) > 1 && !last.started_at;
 
 /** The icon of a job. A failure stays visible during the next run. @param {{health: Health, failing: boolean}} entry */
 export const lookOf = (entry) => (entry.failing ? 'failed' : entry.health);
@@ -88,7 +91,10 @@ export const isApproval = (reason) => reason === 'it waits for an approval';
  */
 export function healthOf(job, now) {
   if (!job.enabled) {
-    return 'disabled';
+    return job.missed?.code === 'disabled' ? 'missed' : 'disabled'; // the former: this machine can't run it
+  }
+  if (job.waits_for && !failing(job)) {
+    return 'late';
   }
   if (job.running) {
     return job.overdue || (job.waiting && activeRuns(job).length === 0) || (unusual(runningFor(job, now), usual(job.history)) ?? 0) > 1 ? 'late' : 'running';

@@ -204,7 +204,7 @@ export class JobList extends HTMLElement {
   #tail = button('Tail', () => openTail(this.#failing()), { title: 'Follow the output of failing jobs', 'data-testid': 'tail-button' });
   #mitigate = button('Start or stop …', () => openMitigation(this.#failing()), { class: 'operates', title: 'Start or cancel failing jobs one by one', 'data-testid': 'mitigate-button' });
   #legend = h('span', { class: 'marks', 'data-testid': 'legend' });
-  #rowsAt = h('ul', { class: 'rows', 'aria-label': 'Jobs', 'data-testid': 'job-table' });
+  #rowsAt = h('ul', { class: 'rows', 'aria-label': 'Jobs' });
   #empty = h('p', { class: 'empty', hidden: true });
   #found = new FoundLines();
 

@@ -50,7 +50,7 @@ export class JobPage extends HTMLElement {
   // Buttons keep their position in every state, so that none moves under the pointer.
   #start = actionButton('Run now', () => void actions.run(this.job), { class: 'primary operates', 'data-testid': 'run-button' });
   #pause = actionButton('Pause', () => this.pauseOrResume(), { class: 'operates', 'data-testid': 'pause-button' });
-  #stop = button('Stop', () => void actions.cancel(this.job), { class: 'danger apart operates', 'data-testid': 'cancel-button' });
+  #stop = button('Stop', () => this.stop(), { class: 'danger apart operates', 'data-testid': 'cancel-button' });
   #form = button('Run on …', () => { location.hash = startAddress(this.job); }, { class: 'operates', 'data-testid': 'start-button' });
   #chain = h('a', { 'data-testid': 'chain-link' }, 'Chain');
   #parts = parts.map(([id, label]) => h('a', { 'data-testid': `tab-${id}` }, label));
@@ -109,6 +109,10 @@ export class JobPage extends HTMLElement {
   #copyLink() {
     const id = this.section === 'output' && this.#shown(store.entries.get(this.job)?.job)?.run_id;
     void actions.copy(id ? new URL(jobAddress(this.job, `run/${id}`), location.href).href : location.href, 'the link');
+  }
+
+  stop() {
+    void actions.cancel(this.job, this.#shown(store.entries.get(this.job)?.job)?.node);
   }
 
   pauseOrResume() {
@@ -202,7 +206,7 @@ export class JobPage extends HTMLElement {
     // Not hidden: the cluster may become known later, and the other buttons would move.
     this.#form.disabled = this.#start.disabled || store.cluster?.backend !== 'gossip';
     setText(this.#start, job.parameters ? 'Run …' : 'Run now');
-    this.#stop.disabled = !job.running;
+    this.#stop.disabled = !job.running && !job.retry;
     setText(this.#pause, job.paused ? 'Resume' : 'Pause');
     this.#pause.disabled = !job.enabled && !job.paused;
     const facts = [...runFacts(run, usual(job.history)), ...jobFacts(entry)];
@@ -219,7 +223,7 @@ export class JobPage extends HTMLElement {
 
 /** Where a job runs, if that is not only here. @param {Entry} entry */
 function elsewhere({ job, nodes }) {
-  return job.running && store.nodes.length > 1 && nodes.length > 0 ? ` It runs on ${format.listed(nodes)}.` : '';
+  return job.running && !job.waits_for && store.nodes.length > 1 && nodes.length > 0 ? ` It runs on ${format.listed(nodes)}.` : '';
 }
 
 /** @typedef {[name: string, value: string, title: string]} Fact */

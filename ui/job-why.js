@@ -16,7 +16,7 @@ const when = (at) => (at ? format.when(at, store.now(), true) : '–');
 /** @param {Why} why */
 function draw({ node, now, owed, decisions, missed }) {
   return [
-    now ? h('p', { class: `verdict would-${now.action}`, 'data-testid': 'why-now' },
+    now ? h('p', { class: `verdict would-${now.action}` },
       h('strong', {}, `A firing now would ${now.action === 'run' ? 'run' : 'not run'} on `, isolated(node)), ': ', isolated(now.reason), '.',
       now.owner && now.owner !== node ? h('span', {}, ' Its owner is ', isolated(now.owner), '.') : null) : null,
     owed ? h('p', { class: 'remark' }, `Owed: ${format.count(owed.count, 'firing')} since ${when(owed.first)}. `, isolated(owed.waits ?? '')) : null,
@@ -46,7 +46,7 @@ function row(d, node) {
 function missedTable(missed) {
   return h('section', {},
     h('h2', {}, 'Missed'),
-    h('table', { class: 'list', 'data-testid': 'missed-table' },
+    h('table', { class: 'list' },
       tableHead(['Firing', 'Why it did not run']),
       h('tbody', {}, ...[...missed].reverse().map((m) => h('tr', {},
         h('td', { class: 'tight', title: format.utc(m.firing) }, when(m.firing),

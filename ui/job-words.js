@@ -2,7 +2,7 @@
 
 /** @import {Job, Run} from './types.js' */
 import { count, coarse, duration, span, when } from './format.js';
-import { failing, activeRuns, healthOf, isApproval, runningFor, unusual, usual } from './health.js';
+import { droppedRetry, failing, activeRuns, healthOf, isApproval, runningFor, unusual, usual } from './health.js';
 
 /** @param {string|null|undefined} text */
 const trimPeriod = (text) => (text ?? '').replace(/\.$/, '');
@@ -25,12 +25,17 @@ function failure(job, last, now) {
   if (on.some((node) => node !== last.node)) {
     return `Failed on ${on.length > 3 ? `${on.slice(0, 2).join(', ')} and ${on.length - 2} more nodes` : on.join(', ')}.`;
   }
+  if (last.outcome !== 'failure' && on.length === 0) {
+    return droppedRetry(job) ? `Failed, and its retry was dropped at ${when(last.finished_at, now)}.` : outcome(last, now, null);
+  }
   const [tries, rounds] = [last.attempt ?? 1, streak(job)];
   if (tries > 1) {
     return `Failed ${tries} times since ${when(last.firing ?? last.started_at ?? last.finished_at, now)}.`;
   }
   return rounds > 1 ? `Failed ${rounds === maxHistory ? 'at least ' : ''}${rounds} times in a row, last at ${when(last.finished_at, now)}.` : `Failed at ${when(last.finished_at, now)}.`;
 }
+
+const blocked = 'Skipped until a manual run succeeds.';
 
 /** What comes after a failure. @param {Job} job @param {Run} last @param {number} now */
 function follows(job, last, now) {
@@ -40,7 +45,7 @@ function follows(job, last, now) {
   }
   const due = job.retry?.at ?? last.retry_at; // only the record shows another node's retry of an EveryNode job
   if (!due) {
-    return '';
+    return job.blocked ? blocked : '';
   }
   if (job.retry?.waits && !job.paused) {
     return `Tries again later: ${job.retry.waits}.`;
@@ -68,11 +73,16 @@ export function sentence(job, now) {
   }
   const took = runningFor(job, now);
   switch (healthOf(job, now)) {
+    case 'failed':
+      return blocked; // this node has no record of the failure
     case 'missed': {
       const { firing, at, first, count: n } = /** @type {import('./types.js').Missed} */ (job.missed);
       return n && n > 1 ? `Missed ${n.toLocaleString('en')} times since ${when(first ?? at, now)}.` : `Missed at ${when(firing ?? at, now)}.`;
     }
     case 'late':
+      if (job.waits_for && !job.waiting) {
+        return `Its chain waits for ${job.waits_for.join(', ')}, which does not answer.`;
+      }
       if (job.overdue) {
         return job.overdue.map((limit) => limits[limit] ?? limit).join(' ');
       }

@@ -57,7 +57,7 @@ class LogView extends HTMLElement {
   #cut = h('span', { class: 'dim' });
   #beginning = toggle('Show the beginning', `The first ${excerptLines} lines`, false, () => this.#searched());
   #note = h('div', { class: 'log-note dim', role: 'status', 'data-testid': 'log-note' });
-  #uncaptured = h('p', { class: 'dim', 'data-testid': 'uncaptured' });
+  #uncaptured = h('p', { class: 'dim' });
   #search = h('input', { type: 'search', placeholder: 'Search', 'aria-label': 'Search in the output', spellcheck: 'false', maxlength: maxPattern, 'data-testid': 'log-search' });
   #regex = toggle('Regex', 'Search is a regular expression', false, () => this.#searched());
   #only = toggle('Matches only', 'Show only lines that match', false, () => this.#applyPrefs());

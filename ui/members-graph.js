@@ -41,7 +41,7 @@ export function membersGraph(cluster) {
   /** @type {(member: Member) => [number, number]} */
   const where = (member) => at.get(member.key) ?? [0, 0];
   return svg('svg', {
-    class: 'graph', viewBox: `0 0 ${width} ${height}`, role: 'img', 'data-testid': 'members-graph',
+    class: 'graph', viewBox: `0 0 ${width} ${height}`, role: 'img',
     'aria-label': 'Which nodes agree with each other. The table beside says the same.',
   },
   svg('defs', {}, svg('marker', { id: 'arrow', viewBox: '0 0 8 8', refX: 7, refY: 4, markerWidth: 7, markerHeight: 7, orient: 'auto-start-reverse' }, svg('path', { d: 'M0 0L8 4L0 8z', fill: 'context-stroke' }))),
@@ -112,7 +112,7 @@ export function leaseGraph(cluster) {
     kind === 'none' ? svg('path', { class: 'cross', d: `M${(x1 + x2) / 2 - 5} ${y - 5}l10 10m0 -10l-10 10` }) : null);
   const other = !mine && holder !== '';
   return svg('svg', {
-    class: 'graph', viewBox: `0 0 ${width} ${height}`, role: 'img', 'data-testid': 'members-graph',
+    class: 'graph', viewBox: `0 0 ${width} ${height}`, role: 'img',
     'aria-label': `This node ${reach ? 'reaches' : 'does not reach'} the store; ${mine ? 'it holds the lease' : holder ? `${holder} holds the lease` : 'nobody holds the lease'}.`,
   },
   line(90 + radius + 6, xs - 40, reach ? 'both' : 'none'),

@@ -1,6 +1,6 @@
 // Fetches and caches the state that views share. Views subscribe to its changes.
 
-/** @import {Access, AgentEvent, Cluster, ConfigStatus, Job} from './types.js' */
+/** @import {Access, AgentEvent, Cluster, ConfigStatus, Job, Machine} from './types.js' */
 /** @import {Health} from './health.js' */
 import * as api from './api.js';
 import { failing, activeRuns, healthOf } from './health.js';
@@ -23,7 +23,7 @@ import { onPref, pref } from './prefs.js';
 /**
  * jobs: passes the changed names, or null if the list changed; link: the connection state changed;
  * tick: once a second.
- * @typedef {'jobs'|'cluster'|'config'|'access'|'link'|'events'|'tick'} Topic
+ * @typedef {'jobs'|'cluster'|'config'|'access'|'machine'|'link'|'events'|'tick'} Topic
  */
 
 /** @typedef {'starting'|'live'|'polling'|'paused'|'lost'|'locked'} Link */
@@ -69,6 +69,8 @@ class Store {
   config = null;
   /** @type {Access|null} */
   access = null;
+  /** @type {Machine|null} */
+  machine = null;
   /** @type {AgentEvent[]} oldest first */
   events = [];
   /** Why the agent is not ready, '' if it is. */
@@ -83,7 +85,7 @@ class Store {
   goodAt = 0;
   loaded = false;
   /** The error of the last request for each, or ''. */
-  trouble = { cluster: '', config: '', access: '' };
+  trouble = { cluster: '', config: '', access: '', machine: '' };
 
   /** @type {Map<Topic, Set<(changed: Set<string>|null) => void>>} */
   #listeners = new Map();
@@ -94,7 +96,7 @@ class Store {
   #streaming = false;
   /** Events before this time are replayed history, in milliseconds of the agent's clock. */
   #streamFrom = 0;
-  #latest = { cluster: new Latest(), config: new Latest(), access: new Latest() };
+  #latest = { cluster: new Latest(), config: new Latest(), access: new Latest(), machine: new Latest() };
   /** Sequence number of the last request for one or all jobs. */
   #asked = 0;
   /** @type {Set<string>} */
@@ -331,6 +333,7 @@ class Store {
         this.#ask('cluster'),
         this.#tryRequest(async () => this.#setReady(await api.notReady())),
         jobsDue ? this.#fetchJobs() : undefined,
+        jobsDue ? this.#ask('machine') : undefined,
         this.#streaming ? undefined : this.#ask('config'),
         jobsDue || this.trouble.access ? this.#ask('access') : undefined,
       ]);
@@ -341,10 +344,10 @@ class Store {
     }
   }
 
-  /** @param {'cluster'|'config'|'access'} what */
+  /** @param {'cluster'|'config'|'access'|'machine'} what */
   async #ask(what) {
     /** @type {() => Promise<any>} */
-    const ask = { cluster: api.cluster, config: api.configStatus, access: api.access }[what];
+    const ask = { cluster: api.cluster, config: api.configStatus, access: api.access, machine: api.machine }[what];
     const trouble = await this.#tryRequest(() => this.#latest[what].run(ask, (answer) => {
       this[what] = answer;
       this.clusterAt = what === 'cluster' ? Date.now() : this.clusterAt;
@@ -567,7 +570,7 @@ class Store {
       before.order = order; // the rest of this response is outdated
       return;
     }
-    let nextAt = job.scheduled_in === null ? null : this.now() + 1000 * job.scheduled_in;
+    let nextAt = job.scheduled_in === null || job.blocked ? null : this.now() + 1000 * job.scheduled_in;
     // Ignore small differences, so that countdowns do not jump.
     if (nextAt !== null && before?.nextAt && Math.abs(before.nextAt - nextAt) < 1500) {
       nextAt = before.nextAt;

@@ -65,6 +65,8 @@
  * @property {Parameter[]} [parameters]
  * @property {string[]} [nodes] names and tags of the nodes that may run it; "!" excludes
  * @property {string[]} [uses] shared limits
+ * @property {boolean} [blocked] by onlyIfLastSucceeded
+ * @property {string[]} [waits_for] the unreachable nodes that hold it up
  * @property {string} [waiting] for which slot of a shared limit a run waits
  */
 
@@ -215,7 +217,10 @@
  * @property {string} message
  * @property {string} [hint]
  * @property {string} [source]
+ * @property {boolean} [ignored] what it is about is not in effect
  */
+
+/** @typedef {{undelivered?: {at: string, job?: string, hook: string, reporter: string, error: string}[]}} Machine */
 
 /**
  * @typedef {object} ConfigStatus

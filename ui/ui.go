@@ -60,7 +60,7 @@ func load(path, mediaType string) func() file {
 	return sync.OnceValue(func() file {
 		plain, _ := files.ReadFile(path) // embedded, so it is there
 		sum := sha256.Sum256(plain)
-		return file{mediaType + "; charset=utf-8", hex.EncodeToString(sum[:16]), plain, Gzip(plain, gzip.DefaultCompression)}
+		return file{mediaType + "; charset=utf-8", hex.EncodeToString(sum[:16]), plain, Gzip(plain, gzip.BestCompression)}
 	})
 }
 

@@ -47,7 +47,7 @@ func TestBundleIsCurrent(t *testing.T) {
 		digest.Write(source)
 	}
 	for _, name := range []string{"app.js", "app.css"} {
-		if !bytes.Contains(site[name]().plain, hex.AppendEncode(nil, digest.Sum(nil))) {
+		if !bytes.Contains(site[name]().plain, hex.AppendEncode(nil, digest.Sum(nil)[:8])) {
 			t.Errorf(`bundle/%s is out of date: run "make bundle"`, name)
 		}
 	}

@@ -41,9 +41,14 @@ export function canAssignJobs() {
   return !cluster?.enabled ? !cluster?.error : !cluster.elect_leader || (cluster.quorate === true && !cluster.conflict);
 }
 
+/** The crontabs and settings that are not in effect. */
+export const ignored = () => store.config?.warnings.filter((warning) => warning.ignored) ?? [];
+
+const agentInTrouble = () => store.config?.state === 'failed' || ignored().length > 0 || store.machine?.undelivered !== undefined;
+
 /** Whether nothing needs attention. */
 export function allHealthy() {
-  return canAssignJobs() && !pauses().some((pause) => pause.match === '*') && !store.trouble.cluster && !store.list().some(needsAttention) && unhealthyPeers().length === 0 && store.config?.state !== 'failed' && !store.notReady;
+  return canAssignJobs() && !pauses().some((pause) => pause.match === '*') && !store.trouble.cluster && !store.list().some(needsAttention) && unhealthyPeers().length === 0 && !agentInTrouble() && !store.notReady;
 }
 
 /**
@@ -92,6 +97,9 @@ export function headline(jobs, seen) {
   }
   if (!canAssignJobs()) {
     return 'The cluster cannot decide who runs the jobs';
+  }
+  if (agentInTrouble()) {
+    return 'This agent needs a look';
   }
   const all = pauses().find((pause) => pause.match === '*');
   if (all) {

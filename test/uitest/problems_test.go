@@ -1,10 +1,13 @@
 package uitest
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/yacron2/yacron2/test/browser"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // The list shows pending retries, and missed and owed firings. The Why tab follows the cluster.
@@ -73,4 +76,55 @@ func TestSeveralSchedules(t *testing.T) {
 	p := openAt(t, c.Nodes[0], "/#job/report/schedule", browser.Options{})
 	p.SeeText("job-schedule", "At 06:00 in January", "At 12:00 on Saturday", "Pacific/Chatham", "Sat 2099-01-03 12:00:00", "except")
 	examine(t, p, "schedules", "light")
+}
+
+// None of these problems has a failure as the newest run of a job.
+func TestProblemsWithoutAFailedRun(t *testing.T) {
+	long(t)
+	t.Parallel()
+	g := newGate(t)
+	n := alone(t,
+		testcluster.Job{Name: "guarded", Schedule: never, Command: g.wait(), More: "onlyIfLastSucceeded: true"},
+		testcluster.Job{Name: "flaky", Schedule: "@reboot", Command: "exit 1",
+			More: "onFailure: {retry: {maximumRetries: 1, initialDelay: 1h, maximumDelay: 1h}, report: {shell: {command: exit 1}}}"},
+		testcluster.Job{Name: "dump", Schedule: never, Command: g.wait()},
+		testcluster.Job{Name: "load", After: "dump", Command: "true"})
+	command(t, n, "job", "run", "guarded")
+	command(t, n, "chain", "run", "dump")
+	testcluster.Eventually(t, "the lost report", n.Logged("a report was not delivered"))
+	p := open(t, n, browser.Options{})
+	p.SeeText(banner("undelivered"), "flaky", "onFailure by shell")
+	for job, want := range map[string]string{"guarded": "until a manual run succeeds", "flaky": "its retry was dropped", "dump": "cancelled"} {
+		p.Visit(n.API() + "/#job/" + job)
+		p.SeeText(jobPage+" h1", job)
+		p.Click(button(jobPage, "cancel-button"))
+		p.SeeText(jobPage, want)
+	}
+	p.Visit(n.API() + "/#jobs")
+	p.SeeText(headline, "2 jobs need a look")
+	p.Visit(n.API() + "/#chains")
+	p.SeeText("chain-list", "1 chain needs a look", "Stopped at dump")
+
+	crontab := filepath.Join(t.TempDir(), "crontab")
+	testutil.Must(t, os.WriteFile(crontab, []byte("61 * * * * root true\n"), 0o600))
+	n.WriteFile("crontabs.yaml", "crontabs: {system: ["+crontab+"]}")
+	p.SeeText(banner("ignored"), "crontab:1")
+	examine(t, p, "ignored", "light")
+}
+
+func TestStopActsOnTheNodeOfTheShownRun(t *testing.T) {
+	long(t)
+	t.Parallel()
+	g := newGate(t)
+	c := three(t, testcluster.Job{Name: "each", Schedule: never, Policy: "EveryNode", Command: g.wait()})
+	a, b := c.Nodes[0], c.Nodes[1]
+	there, err := b.Client.StartRun(t.Context(), "each")
+	testutil.Must(t, err)
+	command(t, a, "job", "run", "each")
+	p := openAt(t, a, "/#job/each/run/"+there.RunID, browser.Options{})
+	p.SeeText(jobPage+" .lead", "yacron-a", "yacron-b")
+	p.Click(button(jobPage, "cancel-button"))
+	testcluster.Eventually(t, "the end there", lastOutcome(b, "each", "cancelled"))
+	g.open(t)
+	testcluster.Eventually(t, "the end here", lastOutcome(a, "each", "success"))
 }
