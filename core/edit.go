@@ -95,8 +95,8 @@ func (p *planner) changeTimetable() {
 		for i, s := range pending {
 			if i < owed && s.First == s.Last {
 				p.Backlog = append(p.Backlog, s)
-			} else {
-				p.record(s, 0, Missed, Changed)
+			} else if p.record(s, 0, Missed, Changed); s.First > p.Fence && s.reach() > p.Gap.reach() {
+				p.Gap = s
 			}
 		}
 	}

@@ -309,3 +309,15 @@ func TestNextOwnerStartsTheFiringThatReplacedARun(t *testing.T) {
 		t.Errorf("%+v", d)
 	}
 }
+
+// The agent starts with another schedule while its clock is 100 hours ahead.
+func TestEditWhileTheClockIsAhead(t *testing.T) {
+	var s State
+	c := hourly("j", 2)
+	drain(c, &s, owner(hour))
+	c.Timetable, c.Since = Timetable{hours(3), 3}, 101*hour
+	drain(c, &s, owner(101*hour))
+	if ran, _ := drain(c, &s, owner(3*hour)); !slices.Equal(ran, []Time{3}) {
+		t.Errorf("ran %v", ran)
+	}
+}
