@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -63,7 +64,7 @@ func falseRecord(e *Evidence) []Finding {
 					wrong("but its agent did not crash")
 				}
 			case s.Outcome == api.OutcomeFailure && e.hit(s.Node, s.StartedAt.Time, s.FinishedAt.Time, PowerOff, Wipe):
-			case i < 0 && s.StartedAt.IsZero() && e.hit(s.Node, s.Firing.Time, s.FinishedAt.Time, outages...) && slices.ContainsFunc(runs, func(r Run) bool {
+			case i < 0 && s.StartedAt.IsZero() && e.hit(s.Node, s.Firing.Time, written(s), outages...) && slices.ContainsFunc(runs, func(r Run) bool {
 				// Another node has written the record from the agreed state, which has no run IDs.
 				return r.Firing.Equal(s.Firing.Time) && r.Attempt == s.Attempt && r.succeeded() == (s.Outcome == api.OutcomeSuccess)
 			}):
@@ -86,6 +87,15 @@ func falseRecord(e *Evidence) []Finding {
 		}
 	}
 	return fs
+}
+
+// written returns when a record was written in place of its node. Its ID begins with that time.
+func written(r api.Run) time.Time {
+	var ms int64
+	if _, err := fmt.Sscanf(r.ID, "%12x", &ms); err != nil || ms < r.FinishedAt.UnixMilli() {
+		return r.FinishedAt.Time
+	}
+	return time.UnixMilli(ms)
 }
 
 // unrecordedRun checks that each run appears in the history, unless its node lost its dataDir.
