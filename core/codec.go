@@ -132,6 +132,11 @@ func (c *coder) text(s *string, usual string) {
 
 func (c *coder) span(s *Span) { c.times(&s.First, &s.Last) }
 
+func (c *coder) mark(m *Mark) {
+	c.name(&m.Job)
+	c.times(&m.At)
+}
+
 func (c *coder) run(r *Run) {
 	c.text(&r.Chain, c.key)
 	c.name(&r.Job)
@@ -178,7 +183,7 @@ func (s *State) code(c *coder) {
 		number(c, &r.ID)
 		c.times(&r.At, &r.Asked)
 	})
-	rare := len(s.Source) + len(s.Halts)
+	rare := len(s.Source) + len(s.Halts) + len(s.Places)
 	follows := func(items int) bool { return items > 0 || c.reading && len(c.data) > 0 } // most states end here
 	if follows(len(s.Firsts) + len(s.Members) + rare) {
 		list(c, &s.Firsts, c.name)
@@ -191,10 +196,8 @@ func (s *State) code(c *coder) {
 	}
 	if follows(rare) {
 		c.text(&s.Source, "")
-		list(c, &s.Halts, func(h *Halt) {
-			c.name(&h.Job)
-			c.times(&h.At)
-		})
+		list(c, &s.Halts, c.mark)
+		list(c, &s.Places, c.mark)
 	}
 }
 

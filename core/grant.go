@@ -1,5 +1,7 @@
 package core
 
+import "cmp"
+
 // load is what a job has in all rounds.
 type load struct {
 	mine      []Run // held by this node
@@ -55,7 +57,9 @@ func (p *planner) grant() (ended bool) {
 			l.waiting--
 		}
 		if w.Result, w.Cause = p.verdict(r, w, j, l); w.Result != 0 {
-			ended = true
+			if ended = true; w.Cause == Superseded && w.Attempt == 1 && j.limited() && p.Places.Of(w.Job) == 0 {
+				p.Places.set(p.chain, w.Job, r.Firing)
+			}
 			continue
 		}
 		if p.decides(j) {
@@ -110,13 +114,13 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 		return Missed, p.lateCause(j)
 	case l.waiting >= p.chain.MaxWaiting, j.step() && l.waiting >= MaxWork/len(r.Work):
 		return Missed, Overflow
-	case j.step() && settled && j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halted(j.Name)) && !l.running() && !l.retrying:
+	case j.step() && settled && j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halts.Of(j.Name)) && !l.running() && !l.retrying:
 		return Missed, LastFailed
 	case j.step():
 	case w.Owed && j.OnMissed == RunOnce && (l.waiting > 0 || len(p.Backlog) > 0 && p.Backlog[len(p.Backlog)-1].Last > r.Firing):
 		return Missed, Superseded
 	case w.Owed && (l.running() || l.retrying):
-	case j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halted(j.Name)):
+	case j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halts.Of(j.Name)):
 		return Skipped, LastFailed
 	case w.Owed:
 	case j.Concurrency == Forbid && (l.running() || l.queued), j.Concurrency == Replace && l.elsewhere && !w.Replaces:
@@ -155,7 +159,7 @@ func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
 }
 
 func (p *planner) ticket(r *Round, w *Work, j *Job) Ticket {
-	return Ticket{Run: p.run(r, w), Holder: p.Me, Uses: j.Uses, Due: max(r.Firing, w.Asked, w.From)}
+	return Ticket{Run: p.run(r, w), Holder: p.Me, Uses: j.Uses, Due: max(cmp.Or(p.Places.Of(w.Job), r.Firing), w.Asked, w.From)}
 }
 
 // hold grants work to this node. A new firing ends the retries of those before it; hold reports whether it
@@ -170,6 +174,9 @@ func (p *planner) hold(r *Round, w *Work, j *Job) (ended bool) {
 	p.out.Starts = append(p.out.Starts, Start{entry, w.Until, w.Owed, w.Manual})
 	if j.limited() {
 		p.out.Wants = append(p.out.Wants, p.ticket(r, w, j))
+	}
+	if w.Attempt == 1 && !w.Manual {
+		p.Places.set(p.chain, w.Job, 0)
 	}
 	return w.Attempt == 1 && !w.Manual && !w.Forced && !j.step() && p.endRetries(w, Superseded)
 }

@@ -62,12 +62,11 @@ func (s *State) halt(c *Chain, in *Input, r *Round, w *Work) {
 	if w.Result == Lost || w.Holder != in.Me && in.Presence(w.Holder) == Gone {
 		at = r.earliest(w)
 	}
-	if newer := s.Halted(w.Job); newer > at+SetBack && newer <= in.Now { // its node has reported it late
+	if newer := s.Halts.Of(w.Job); newer > at+SetBack && newer <= in.Now { // its node has reported it late
 		return
 	}
-	s.Halts = slices.DeleteFunc(s.Halts, func(h Halt) bool { return h.Job == w.Job || c.job(h.Job) == nil })
-	if w.Result != Succeeded && j.OnlyIfLastSucceeded {
-		s.Halts = append(s.Halts, Halt{w.Job, at})
+	if s.Halts.set(c, w.Job, 0); w.Result != Succeeded && j.OnlyIfLastSucceeded {
+		s.Halts.set(c, w.Job, at)
 	}
 }
 

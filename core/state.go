@@ -22,13 +22,19 @@ type State struct {
 	Rounds  []Round   // in the order of their firings
 	Outbox  []Outcome // outcomes that may not have reached the history
 
-	Unrun    Spans  // some periods in which no firing has started; a backfill takes its firing from here
-	Gap      Span   // the longest recent such period, which is planned again if all clocks return into it
-	Fence    Time   // rounds up to here may have been granted in a state that was lost
-	Imported Time   // the fence up to which the work of versions before 0.3 was taken over
-	Token    uint64 // of the newest grant
-	Halts    []Halt
+	Unrun    Spans     // some periods in which no firing has started; a backfill takes its firing from here
+	Gap      Span      // the longest recent such period, which is planned again if all clocks return into it
+	Fence    Time      // rounds up to here may have been granted in a state that was lost
+	Imported Time      // the fence up to which the work of versions before 0.3 was taken over
+	Token    uint64    // of the newest grant
 	Answered []Receipt // recent requests that were applied
+
+	// Halts has the jobs with OnlyIfLastSucceeded whose newest run did not succeed, since the next owner may lack that
+	// record. The instant is its end or, if that is not known, when it could first start.
+	Halts Marks
+	// Places has the oldest firing of a job that a newer one has superseded while it waited for a slot. The newer one
+	// takes that place in the queue, or the job might never reach its head.
+	Places Marks
 }
 
 // Member is a job of a chain.
@@ -37,10 +43,28 @@ type Member struct {
 	Had Time // its newest firing from before it joined the chain; it does not run here for any up to that. 0: none
 }
 
-// Halt says that the newest run of a job with OnlyIfLastSucceeded did not succeed. The next owner may lack its record.
-type Halt struct {
+// Marks has an instant for some jobs.
+type Marks []Mark
+
+// Mark is one of them.
+type Mark struct {
 	Job string
-	At  Time // when it ended; if that is not known, when it could first start
+	At  Time
+}
+
+// Of returns the instant of a job; 0 if it has none.
+func (l Marks) Of(job string) Time {
+	if i := slices.IndexFunc(l, func(m Mark) bool { return m.Job == job }); i >= 0 {
+		return l[i].At
+	}
+	return 0
+}
+
+// set replaces the instant of a job, and drops those of jobs that have left the chain.
+func (l *Marks) set(c *Chain, job string, at Time) {
+	if *l = slices.DeleteFunc(*l, func(m Mark) bool { return m.Job == job || c.job(m.Job) == nil }); at != 0 {
+		*l = append(*l, Mark{job, at})
+	}
 }
 
 // Round is the work for one firing, or for one start that stands for no firing.
@@ -153,7 +177,7 @@ type Receipt struct {
 // clone returns a copy that shares no memory with s.
 func (s State) clone() State {
 	s.Backlog, s.Unrun, s.Outbox = slices.Clone(s.Backlog), slices.Clone(s.Unrun), slices.Clone(s.Outbox)
-	s.Answered, s.Halts, s.Rounds = slices.Clone(s.Answered), slices.Clone(s.Halts), slices.Clone(s.Rounds)
+	s.Answered, s.Halts, s.Places, s.Rounds = slices.Clone(s.Answered), slices.Clone(s.Halts), slices.Clone(s.Places), slices.Clone(s.Rounds)
 	for i := range s.Rounds {
 		s.Rounds[i].Work = slices.Clone(s.Rounds[i].Work)
 	}
@@ -178,14 +202,6 @@ func (s State) Fenced(upTo Time) State {
 func (s *State) forget(delivered map[Outcome]bool, now Time) {
 	s.Outbox = slices.DeleteFunc(s.Outbox, func(o Outcome) bool { return delivered[o] })
 	s.Answered = slices.DeleteFunc(s.Answered, func(r Receipt) bool { return r.At < now-receiptsKept })
-}
-
-// Halted returns Halt.At of a job; 0 if it has none.
-func (s *State) Halted(job string) Time {
-	if i := slices.IndexFunc(s.Halts, func(h Halt) bool { return h.Job == job }); i >= 0 {
-		return s.Halts[i].At
-	}
-	return 0
 }
 
 // fenced reports whether some work must never be granted.

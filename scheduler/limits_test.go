@@ -268,3 +268,15 @@ func TestFiringsThatWaitWhenUsesIsRemovedAreRecordedAsSuch(t *testing.T) {
 		})
 	}
 }
+
+// The queue of the other job grows without end, and always has older firings than the newest of j.
+func TestSupersededFiringPassesOnItsPlace(t *testing.T) {
+	for _, newestOnly := range []func(*Job){concurrency(Replace), onMissed(MissedRunOnce)} {
+		agents(t, 0, func(h *harness) {
+			h.lasts("busy", 10*time.Minute)
+			h.begin(false, nil, testJob(t, "busy", "1-59/6 * * * *", uses("db", 1)), testJob(t, "j", "*/2 * * * *", uses("db", 1), newestOnly))
+			wait(25 * time.Minute)
+			equal(h.t, "firings", h.firings("j"), []string{"00:10/1", "00:20/1"})
+		})
+	}
+}

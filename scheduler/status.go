@@ -104,7 +104,7 @@ func (r *rounds) status(e *entry) JobStatus {
 		Job: e.job, Chained: e.chained(), Running: len(e.instances) > 0, Instances: len(e.instances), NextAt: e.next,
 		Retry: r.retry(e), Owed: r.owed(e), Awaiting: r.awaiting(e), Waiting: r.d.runs.slotWait(e), Pause: r.d.roles.pauseOf(e.name),
 	}
-	s.Chain, s.Blocked = r.name, e.job.OnlyIfLastSucceeded && r.d.roles.LastFailed(e.name, r.state.Halted(e.name))
+	s.Chain, s.Blocked = r.name, e.job.OnlyIfLastSucceeded && r.d.roles.LastFailed(e.name, r.state.Halts.Of(e.name))
 	s.WaitsFor = r.stranded(e, s.Waiting != "")
 	for _, round := range r.state.Rounds {
 		switch w := round.Of(e.name); {
