@@ -853,3 +853,36 @@ func TestSuccessWithoutARecordIsNotDatedNow(t *testing.T) {
 		}
 	})
 }
+
+func TestLossThatIsRecordedLateBlocksNothing(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.begin(false, nil, testJob(t, "j", everyHour, func(j *Job) { j.OnlyIfLastSucceeded = true }))
+		wait(90 * time.Minute)
+		for i, began := range []time.Time{oneOClock.Add(-time.Hour), oneOClock.Add(time.Minute)} {
+			must(t, h.history.AddRun(history.Run{ID: fmt.Sprint(i), Job: "j", Outcome: history.Lost, StartedAt: began, FinishedAt: time.Now()}))
+			if s, _ := h.Job("j"); s.Blocked != (i == 1) {
+				t.Errorf("lost run of %v: blocked is %t", began, s.Blocked)
+			}
+		}
+	})
+}
+
+// Node b has a retry and a run of its own when their jobs become those of the cluster, which a leads.
+func TestWorkFromBeforeAJobWasShared(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		jobs := func(p election.Policy) []*Job {
+			return []*Job{testJob(t, "flaky", atOne, policy(p), retries(1, time.Hour, time.Hour)), testJob(t, "long", everyHour, policy(p), concurrency(Forbid))}
+		}
+		c.b.runner.behave = func(job string, _ int) behaviour {
+			return map[string]behaviour{"flaky": {code: 1}, "long": {lasts: 90 * time.Minute}}[job]
+		}
+		c.begin(jobs(election.EveryNode)...)
+		wait(61 * time.Minute)
+		c.reload(jobs(election.Leader)...)
+		wait(time.Minute)
+		must(t, c.a.StartJob(t.Context(), "flaky"))
+		wait(2 * time.Hour)
+		equal(t, "flaky", c.b.firings("flaky"), []string{"01:00/1"})
+		equal(t, "long", c.a.firings("long"), []string{"01:00/1", "03:00/1"})
+	})
+}

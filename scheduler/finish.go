@@ -72,7 +72,7 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 		}
 	}
 	record := new(inst.record)
-	record.Token, record.Uses, record.Process = 0, nil, nil
+	record.Token, record.Uses, record.Process, record.Local = 0, nil, nil, false
 	if inst.process == nil {
 		record.FinishedAt = now
 	} else {

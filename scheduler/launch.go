@@ -73,6 +73,8 @@ func (s *supervisor) granted(g core.Start) {
 	switch laneOf(g.Chain) {
 	case shared:
 		r.Token = g.Token
+	case local:
+		r.Local = true
 	case alone:
 		r.AloneSince = cmp.Or(r.Firing, d.now()).Add(-time.Millisecond)
 		if since := d.plan.aloneSince(e.chain); g.Request == 0 && !job.step() && g.Firing > since {

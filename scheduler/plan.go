@@ -63,6 +63,8 @@ type entry struct {
 	passed core.Time          // the newest firing that was due while this node did not own it
 	queued core.Time          // until when an earlier definition let its firings wait for a slot, or to catch up; 0: none did
 
+	awaitsRecord bool // a decision has depended on a run that only the history shows
+
 	instances []*instance
 	decided   decisionRing
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -181,7 +182,7 @@ func spansOf(periods []history.Span) (spans []core.Span) {
 func (r *roles) Busy(key, job string) bool {
 	e := r.d.plan.entries[job]
 	return e != nil && slices.ContainsFunc(e.instances, func(i *instance) bool { return i.request == nil }) ||
-		laneOf(key) != local && r.runsUnseenOn(job, laneOf(key)) != "" || e != nil && e.chain != nil && r.busyAcross(e, key)
+		(laneOf(key) != local || e != nil && r.d.plan.shares(e.lastJob)) && r.runsUnseenOn(job, laneOf(key)) != "" || e != nil && e.chain != nil && r.busyAcross(e, key)
 }
 
 // busyAcross is Busy for the other states of a job that a reload has moved. A step that is ready in a former one
@@ -216,11 +217,13 @@ func (r *roles) busyAcross(e *entry, key string) bool {
 }
 
 // runsUnseenOn returns another node that is heard and has a run of a job which the state in a lane does not show, or "".
-// The alone lane shows none. Only the records of a connected peer are current while there is no majority.
+// Only the shared lane shows any. Only the records of a connected peer are current while there is no majority.
 func (r *roles) runsUnseenOn(job string, l lane) string {
+	e := r.d.plan.recorded(job)
 	for _, run := range r.d.history.Running(job) {
 		if run.Node != r.d.node() && r.hears(run.Node) &&
-			(l == shared && !run.AloneSince.IsZero() || l == alone && r.connected(run.Node)) {
+			(l == shared && (!run.AloneSince.IsZero() || run.Local && r.d.plan.shares(e.lastJob)) || l == local || l == alone && r.connected(run.Node)) {
+			e.awaitsRecord = true
 			return run.Node
 		}
 	}
@@ -235,7 +238,8 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 		if n.Run == nil {
 			continue
 		}
-		if e := d.plan.configured(n.Run.Job); e != nil && (!n.Run.AloneSince.IsZero() || n.Dropped || e.chain != nil && e.chain.alone.First != 0) {
+		if e := d.plan.configured(n.Run.Job); e != nil && (!n.Run.AloneSince.IsZero() || n.Dropped || e.awaitsRecord || e.chain != nil && e.chain.alone.First != 0) {
+			e.awaitsRecord = false
 			d.plan.touch(e.chain)
 			d.wakeLoop()
 		}
@@ -292,8 +296,14 @@ func (r *roles) LastFailed(job string, halted core.Time) bool {
 		return r.Trigger == string(TriggerManual) && r.Outcome == history.Cancelled && r.StartedAt.IsZero()
 	}
 	runs := newest(job, 1)
-	if len(runs) > 0 && withdrawn(runs[0]) {
-		runs = slices.DeleteFunc(newest(job, history.DefaultLimits().RunsPerJob), withdrawn)
+	if len(runs) > 0 && (withdrawn(runs[0]) || runs[0].Outcome == history.Lost) {
+		var succeeded time.Time // when the newest success so far began; a loss may be recorded long after its run
+		runs = slices.DeleteFunc(newest(job, history.DefaultLimits().RunsPerJob), func(r history.Run) bool {
+			if r.Outcome == history.Success {
+				succeeded = cmp.Or(timing.Later(r.Firing, r.Repeat), r.StartedAt)
+			}
+			return withdrawn(r) || r.Outcome == history.Lost && cmp.Or(r.StartedAt, timing.Later(r.Firing, r.Repeat)).Before(succeeded)
+		})
 	}
 	if len(runs) == 0 {
 		return halted != 0
@@ -314,7 +324,8 @@ func (r *roles) Mended(retry core.Run) core.Time {
 		}
 	}
 	for _, run := range r.d.history.ClusterRuns(e.name, 1) {
-		if len(e.chain.members) == 1 && run.Trigger == string(TriggerManual) && run.Outcome == history.Success && !run.AloneSince.IsZero() {
+		if len(e.chain.members) == 1 && run.Trigger == string(TriggerManual) && run.Outcome == history.Success &&
+			(!run.AloneSince.IsZero() || retry.Chain != e.chain.key()) {
 			return millis(run.FinishedAt)
 		}
 	}

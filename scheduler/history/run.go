@@ -67,6 +67,8 @@ type Run struct {
 	// and the fencing token of its firing.
 	Process *run.Identity `json:"process,omitempty"`
 	Token   uint64        `json:"token,omitempty"`
+	// Local is set while a run is in progress that only a state of its own node has.
+	Local bool `json:"local,omitempty"`
 	// Uses has the shared limits of which a run in progress holds a slot.
 	Uses []Limit `json:"uses,omitempty"`
 
