@@ -13,7 +13,7 @@ import (
 // entryOf identifies a job of the machine's crontabs without its name, which depends on the other entries.
 func entryOf(j *scheduler.Job) string {
 	file, _, _ := strings.Cut(j.Name, ":")
-	return fmt.Sprintf("%q %q", []string{j.Crontab.Root, file, j.ScheduleText, j.Command.Line}, j.Environment)
+	return fmt.Sprintf("%q %q", []string{j.Crontab.Root, file, j.ScheduleText, j.Command.Line, j.Crontab.Input}, j.Environment)
 }
 
 // movePauses pauses the unchanged crontab entries that a reload renames, if they were paused. forget ends the pauses

@@ -177,7 +177,10 @@ func (s *State) code(c *coder) {
 		number(c, &o.Result)
 		number(c, &o.Cause)
 		number(c, &o.Holder)
-		c.flags(&o.Final)
+		dated := o.Ended != 0
+		if c.flags(&o.Final, &dated); dated {
+			c.times(&o.Ended)
+		}
 	})
 	list(c, &s.Answered, func(r *Receipt) {
 		number(c, &r.ID)

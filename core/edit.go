@@ -66,12 +66,8 @@ func (p *planner) changeTimetable() {
 			}
 		}
 	case p.Timetable == Never.Sum && p.Disputed(c.Key, p.Since):
-		// These firings do not start, because the job may have had them under another name.
-		for _, moved := range p.Handled(c.Key, p.Decided+1, p.firsts()...) {
-			p.Decided = max(p.Decided, min(moved.Last, since))
-		}
-		if s := (Span{c.Timetable.Next(p.Decided), c.Timetable.Prev(since)}); s.Has(s.First) {
-			p.record(s, s.count(c.Timetable), Missed, Lacked)
+		for _, job := range p.firsts() {
+			p.recordLacked(job, since)
 		}
 	case p.Timetable == c.Before.Sum:
 		p.advance(c.Before, since)
@@ -102,4 +98,25 @@ func (p *planner) changeTimetable() {
 	}
 	p.Decided = max(p.Decided, since)
 	p.Timetable, p.Source, p.Since, p.Next = c.Timetable.Sum, "", p.Decided, c.Timetable.Next(p.Decided)
+}
+
+// recordLacked records the firings of a job since a node that lacked it has removed it. They do not start, because the
+// job may have had them under another name.
+func (p *planner) recordLacked(job string, upTo Time) {
+	t, after := p.chain.Timetable, p.Decided
+	for _, moved := range p.Handled(p.chain.Key, after+1, job) {
+		after = max(after, moved.Last)
+	}
+	lacked := Spans{{t.Next(after), t.Prev(upTo)}}
+	if !lacked.has(lacked[0].First) {
+		return
+	}
+	for _, pause := range p.Pauses(job) {
+		for _, s := range lacked.cut(t, pause.First, pause.Last) {
+			p.recordFor(job, s, s.count(t), Skipped, Paused)
+		}
+	}
+	for _, s := range lacked {
+		p.recordFor(job, s, s.count(t), Missed, Lacked)
+	}
 }

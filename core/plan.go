@@ -143,6 +143,9 @@ func Plan(c *Chain, s State, in Input) Decision {
 	if len(p.Backlog) > 0 && begins {
 		p.wakeAfter(c.lead().until(p.Backlog[0].First))
 	}
+	if len(p.Backlog)+len(p.Rounds) == 0 {
+		p.Places = nil
+	}
 	if begins {
 		p.describeBacklog(c.Timetable)
 	}

@@ -38,7 +38,11 @@ func (p *planner) conclude(r *Round, w *Work) {
 	}
 	p.halt(p.chain, &p.Input, r, w)
 	retry := j.retries(w, w.Result, len(r.Work) > 1)
-	p.Outbox = append(p.Outbox, Outcome{Run: run, First: r.Firing, Count: 1, Asked: w.Asked,
+	var ended Time
+	if w.Attempt > 1 && w.Holder != 0 {
+		ended = w.From
+	}
+	p.Outbox = append(p.Outbox, Outcome{Run: run, First: r.Firing, Count: 1, Asked: w.Asked, Ended: ended,
 		Result: w.Result, Cause: w.Cause, Holder: w.Holder, Final: !retry})
 	if w.Settled = true; retry {
 		delay := j.Retry.delay(run)

@@ -156,6 +156,7 @@ type Outcome struct {
 	First  Time  // the oldest of the firings; Run.Firing is the newest
 	Count  int64 // how many they are; 0: not known, because their timetable is not
 	Asked  Time  // see Work
+	Ended  Time  // of a retry that ran. First attempts are too many to spend the room on
 	Result Result
 	Cause  Cause
 	Holder Holder

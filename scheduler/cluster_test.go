@@ -797,7 +797,7 @@ func TestNextHolderRecordsTheBacklogOfALostState(t *testing.T) {
 }
 
 func TestFiringsThatOnlyTheHolderLackedAreRecorded(t *testing.T) {
-	for others, want := range map[string][]string{"": nil, "a": {"03:00:00 removed x2"}} {
+	for others, want := range map[string][]string{"": nil, "a": {"03:00:00 removed"}} {
 		bubble(t, func(t *testing.T, h *harness) {
 			j, co := testJob(t, "j", everyHour, leader, onMissed(MissedRunAll)), newFakeCoordinator(heldBy(me))
 			differing := func(nodes string) {
@@ -808,6 +808,8 @@ func TestFiringsThatOnlyTheHolderLackedAreRecorded(t *testing.T) {
 			}
 			h.begin(true, co, j)
 			wait(61 * time.Minute)
+			_, err := h.history.Pauses.SetEverywhere(history.Pause{Job: "j", Since: time.Now(), Until: time.Now().Add(time.Hour)}, false)
+			must(t, err)
 			h.Apply(Plan{Elect: true})
 			differing("a")
 			differing(others)
@@ -854,17 +856,31 @@ func TestSuccessWithoutARecordIsNotDatedNow(t *testing.T) {
 	})
 }
 
-func TestLossThatIsRecordedLateBlocksNothing(t *testing.T) {
-	bubble(t, func(t *testing.T, h *harness) {
-		h.begin(false, nil, testJob(t, "j", everyHour, func(j *Job) { j.OnlyIfLastSucceeded = true }))
-		wait(90 * time.Minute)
-		for i, began := range []time.Time{oneOClock.Add(-time.Hour), oneOClock.Add(time.Minute)} {
-			must(t, h.history.AddRun(history.Run{ID: fmt.Sprint(i), Job: "j", Outcome: history.Lost, StartedAt: began, FinishedAt: time.Now()}))
-			if s, _ := h.Job("j"); s.Blocked != (i == 1) {
-				t.Errorf("lost run of %v: blocked is %t", began, s.Blocked)
+// The job succeeds at 01:00, and manually at 01:30. Then a record is written in place of another node.
+func TestRecordThatIsWrittenLateBlocksOnlyIfItsRunIsTheNewest(t *testing.T) {
+	at := func(minutes time.Duration) time.Time { return oneOClock.Add(minutes * time.Minute) }
+	for _, c := range []struct {
+		history.Run
+		blocks bool
+	}{
+		{history.Run{Outcome: history.Lost, StartedAt: at(10), FinishedAt: at(40)}, false},
+		{history.Run{Outcome: history.Lost, StartedAt: at(35), FinishedAt: at(40)}, true},
+		{history.Run{Outcome: history.Lost, Firing: at(-60), FinishedAt: at(40)}, false},
+		{history.Run{Outcome: history.Lost, Firing: at(10), FinishedAt: at(40)}, true}, // it may have waited
+		{history.Run{Outcome: history.Failure, Firing: at(-60), FinishedAt: at(-60)}, false},
+	} {
+		bubble(t, func(t *testing.T, h *harness) {
+			h.begin(false, nil, testJob(t, "j", everyHour, func(j *Job) { j.OnlyIfLastSucceeded = true }))
+			wait(90 * time.Minute)
+			must(t, h.StartJob(t.Context(), "j"))
+			wait(10 * time.Minute)
+			c.ID, c.Job, c.Inferred = "late", "j", true
+			must(t, h.history.AddRun(c.Run))
+			if s, _ := h.Job("j"); s.Blocked != c.blocks {
+				t.Errorf("%+v: blocked is %t", c.Run, s.Blocked)
 			}
-		}
-	})
+		})
+	}
 }
 
 // Node b has a retry and a run of its own when their jobs become those of the cluster, which a leads.

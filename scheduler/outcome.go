@@ -180,7 +180,7 @@ func (s *scribe) infer(e *entry, o core.Outcome) {
 		s.addRun(e, RunFinished, r, nil)
 		return
 	}
-	r.ID, r.Job, r.FinishedAt = cmp.Or(r.ID, newRunID(s.d.now())), e.name, s.earliestEnd(e.name, r)
+	r.ID, r.Job, r.FinishedAt = cmp.Or(r.ID, newRunID(s.d.now())), e.name, cmp.Or(timeOf(o.Ended), s.earliestEnd(e.name, r))
 	s.logHistoryError(e.lastJob, s.d.history.AddRun(*r))
 }
 
@@ -189,7 +189,7 @@ func (s *scribe) infer(e *entry, o core.Outcome) {
 func (s *scribe) earliestEnd(job string, r *history.Run) time.Time {
 	end := timing.Later(r.Firing, timing.Later(r.Repeat, r.StartedAt))
 	for _, other := range s.d.history.ClusterRuns(job, history.DefaultLimits().RunsPerJob) {
-		if !other.Firing.IsZero() && other.Repeat.Equal(r.Repeat) && cmp.Or(other.Firing.Compare(r.Firing), other.Attempt-r.Attempt) < 0 {
+		if !other.Firing.IsZero() && other.Firing.Before(r.Firing) && other.Repeat.Equal(r.Repeat) && other.Outcome != history.Lost {
 			end = timing.Later(end, other.FinishedAt.Add(time.Millisecond))
 		}
 	}

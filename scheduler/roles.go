@@ -297,12 +297,16 @@ func (r *roles) LastFailed(job string, halted core.Time) bool {
 	}
 	runs := newest(job, 1)
 	if len(runs) > 0 && (withdrawn(runs[0]) || runs[0].Outcome == history.Lost) {
-		var succeeded time.Time // when the newest success so far began; a loss may be recorded long after its run
+		var started, fired time.Time // of the successes so far; a loss may be recorded long after its run
 		runs = slices.DeleteFunc(newest(job, history.DefaultLimits().RunsPerJob), func(r history.Run) bool {
 			if r.Outcome == history.Success {
-				succeeded = cmp.Or(timing.Later(r.Firing, r.Repeat), r.StartedAt)
+				started, fired = timing.Later(started, r.StartedAt), timing.Later(fired, r.Firing)
 			}
-			return withdrawn(r) || r.Outcome == history.Lost && cmp.Or(r.StartedAt, timing.Later(r.Firing, r.Repeat)).Before(succeeded)
+			overtaken := r.StartedAt.Before(started)
+			if r.StartedAt.IsZero() {
+				overtaken = timing.Later(r.Firing, r.Repeat).Before(fired)
+			}
+			return withdrawn(r) || r.Outcome == history.Lost && overtaken
 		})
 	}
 	if len(runs) == 0 {
@@ -325,7 +329,7 @@ func (r *roles) Mended(retry core.Run) core.Time {
 	}
 	for _, run := range r.d.history.ClusterRuns(e.name, 1) {
 		if len(e.chain.members) == 1 && run.Trigger == string(TriggerManual) && run.Outcome == history.Success &&
-			(!run.AloneSince.IsZero() || retry.Chain != e.chain.key()) {
+			(!run.AloneSince.IsZero() || retry.Chain != e.chain.key() && (r.d.plan.shares(e.job) || run.Node == r.d.node())) {
 			return millis(run.FinishedAt)
 		}
 	}

@@ -31,6 +31,12 @@ func newBook(c *changes, limits Limits) *book {
 		r.started = startedRuns{byID: make(map[string]*record[Run]), byJob: make(map[string][]*record[Run])}
 	}
 	b.others.runs.compare, b.others.missed.compare = compareRuns, compareMissed
+	b.own.runs.compare = func(earlier, added *Run) int { // the others keep their order if the clock is set back
+		if added.Inferred {
+			return compareRuns(earlier, added)
+		}
+		return 0
+	}
 	return b
 }
 

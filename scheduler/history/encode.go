@@ -71,9 +71,7 @@ func (e *encoder) run(r *Run) {
 	if r.Token != 0 {
 		e.data = strconv.AppendUint(append(e.data, `,"token":`...), r.Token, 10)
 	}
-	if r.Local {
-		e.data = append(e.data, `,"local":true`...)
-	}
+	e.flag(`,"local":true`, r.Local)
 	if len(r.Uses) > 0 {
 		e.any(`,"uses":`, r.Uses)
 	}
