@@ -163,6 +163,12 @@ func (r *Replica) Batch(origin string, after uint64, limit int) Batch {
 		for _, k := range r.book.activeRuns(origin) {
 			b.Running = append(b.Running, k.value.ID)
 		}
+		for k := range r.book.others.runs.all { // Lose is no change of the origin, so the receiver has to repeat it
+			if k.origin == origin && k.number <= after && k.value.Outcome == Lost && k.value.FinishedAt.Equal(k.value.StartedAt) {
+				b.Running = append(b.Running, k.value.ID)
+			}
+		}
+		slices.Sort(b.Running)
 	}
 	return b
 }
