@@ -228,9 +228,6 @@ class Store {
   /** Fetches everything, and opens the stream if necessary. */
   refresh() {
     this.#setLink(this.link === 'paused' || this.link === 'locked' ? 'starting' : this.link, '');
-    void this.#ask('access');
-    void this.#fetchJobs();
-    void this.#ask('config');
     if (!this.version) {
       void this.#tryRequest(async () => {
         this.version = await api.version();
@@ -242,7 +239,7 @@ class Store {
     } else {
       this.#unfollow();
     }
-    void this.#poll();
+    void this.#poll(true);
   }
 
   /** Reconnects after the token has changed. */
@@ -322,19 +319,19 @@ class Store {
   }
 
   /** Polls readiness, the cluster state, and whatever the event stream does not cover. Only once if updates are off. */
-  async #poll() {
+  async #poll(all = !this.#streaming) {
     clearTimeout(this.#pollTimer);
     if (pref('interval') === 0) {
       this.#setLink('paused', '');
     }
     if (this.link !== 'locked') {
-      const jobsDue = !this.#streaming || Date.now() - this.jobsAt > fullEvery;
+      const jobsDue = all || Date.now() - this.jobsAt > fullEvery;
       await Promise.all([
         this.#ask('cluster'),
         this.#tryRequest(async () => this.#setReady(await api.notReady())),
         jobsDue ? this.#fetchJobs() : undefined,
         jobsDue ? this.#ask('machine') : undefined,
-        this.#streaming ? undefined : this.#ask('config'),
+        all ? this.#ask('config') : undefined,
         jobsDue || this.trouble.access ? this.#ask('access') : undefined,
       ]);
     }

@@ -81,6 +81,10 @@ func TestSettings(t *testing.T) {
 	g.open(t)
 	testcluster.Eventually(t, "the run", lastOutcome(n, "busy", "success"))
 	p.SeeText(row("busy"), "running")
+	asked := browser.Eval[[]string](p, "performance.getEntriesByType('resource').map((entry) => entry.name).sort()")
+	if len(slices.Compact(slices.Clone(asked))) != len(asked) {
+		t.Errorf("one load has repeated requests: %q", asked)
+	}
 	p.Click(browser.TestID("settings-button"))
 	p.Choose(browser.TestID("interval-select"), "1")
 	p.Press("\x1b")
