@@ -157,6 +157,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"false-record", func(w *world) { w.Runs[0].Exit = 1 }},
 		{"false-record", func(w *world) { w.Runs = w.Runs[1:] }},
 		{"false-record", func(w *world) { w.lose("tick").fault(Wipe, 63.5, 70, "a") }},
+		{"false-record", func(w *world) { w.lose("tick").fault(Cut, 61.5, 62, "a").fault(Wipe, 65, 70, "a") }},
 		{"unrecorded-run", func(w *world) { delete(w.Shown, "tick") }},
 		{"nodes-disagree", func(w *world) { w.Final = map[string]map[string]Records{"a": w.Shown, "b": w.Shown, "c": {}} }},
 		{"audit", func(w *world) {
@@ -203,6 +204,7 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"PreferLeader on both sides":   func(w *world) { w.fault(Cut, 50, 70, "b").run("prefer", "b", 60, 1, 60, 0) },
 		"PreferLeader during a join":   func(w *world) { w.fault(Wipe, 50, 70, "c").run("prefer", "b", 60, 1, 60, 0); w.Setup.Joins = true },
 		"PreferLeader without a store": func(w *world) { w.fault(Wipe, 50, 59, "b", "c").run("prefer", "b", 60, 1, 60, 0) },
+		"an end behind a cut":          func(w *world) { w.lose("tick").fault(Cut, 61.5, 66, "a").fault(Wipe, 65, 70, "a") },
 		"an end that was not shared":   func(w *world) { w.lose("tick").fault(Wipe, 62.5, 70, "a") },
 		"a pause skips":                func(w *world) { w.erase("all").pause("all") },
 		"a pause does not cross a cut": func(w *world) { w.pause("prefer").fault(Cut, 45, 70, "b") },

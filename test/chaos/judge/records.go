@@ -60,7 +60,8 @@ func falseRecord(e *Evidence) []Finding {
 				if i >= 0 && e.aliveUntil(runs[i]).After(end) {
 					end = e.aliveUntil(runs[i])
 				}
-				if !e.hit(s.Node, s.StartedAt.Add(-slack), end.Add(slack), crashes...) {
+				unshared := e.hit(s.Node, end, e.noticed(s.Node, end, Cut, StoreDown, Freeze, Stall), Wipe) // only that disk had the end
+				if !unshared && !e.hit(s.Node, s.StartedAt.Add(-slack), end.Add(slack), crashes...) {
 					wrong("but its agent did not crash")
 				}
 			case s.Outcome == api.OutcomeFailure && e.hit(s.Node, s.StartedAt.Time, s.FinishedAt.Time, PowerOff, Wipe):
