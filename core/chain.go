@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"hash/fnv"
 	"slices"
 	"strconv"
@@ -114,14 +115,15 @@ type Retry struct {
 
 func (j *Job) step() bool      { return len(j.After) > 0 }
 func (j *Job) limited() bool   { return len(j.Uses) > 0 }
-func (j *Job) catchesUp() bool { return j.OnMissed != Skip }
+func (j *Job) catchesUp() bool { return j.OnMissed != Skip && !j.step() }
+func (j *Job) queues() bool    { return j.catchesUp() || j.limited() }
 
 // until returns the last instant at which a firing may start; 0: any.
 func (j *Job) until(firing Time) Time {
 	switch {
 	case j.step():
 		return 0
-	case !j.catchesUp() && !j.limited():
+	case !j.queues():
 		return firing + j.Deadline
 	case j.MissedWithin == 0:
 		return 0
@@ -199,17 +201,37 @@ func (c *Chain) firsts() []*Job {
 	return c.Jobs
 }
 
-// lead returns the first job whose firings wait longest. The backlog follows its policy, and the other
-// first jobs apply theirs when a round opens.
+// inStep reports whether the firings of all first jobs queue in the same way, so that they can wait in one backlog.
+func (c *Chain) inStep() bool {
+	return !slices.ContainsFunc(c.firsts(), func(j *Job) bool {
+		first := c.Jobs[0]
+		return j.OnMissed != first.OnMissed || !slices.Equal(j.Uses, first.Uses) ||
+			j.queues() && (j.Concurrency != first.Concurrency || j.MissedWithin != first.MissedWithin)
+	})
+}
+
+// lead returns the settings of the backlog. They keep each firing that any first job may still run, and the jobs
+// apply their own when its round opens.
 func (c *Chain) lead() *Job {
-	if len(c.Jobs) == 0 {
+	firsts := c.firsts()
+	switch len(firsts) {
+	case 0:
 		return &Job{Name: Name(c.Key)}
+	case 1:
+		return firsts[0]
 	}
-	lead := c.Jobs[0]
-	for _, j := range c.firsts() {
-		if a, b := lead.until(0), j.until(0); a != 0 && (b == 0 || b > a) {
-			lead = j
+	lead := *slices.MaxFunc(firsts, func(a, b *Job) int { return cmp.Compare(a.Deadline, b.Deadline) })
+	if c.inStep() {
+		return &lead
+	}
+	lead.OnMissed, lead.Uses, lead.MissedWithin = RunOnce, nil, lead.Deadline
+	for _, j := range firsts {
+		if j.queues() && j.OnMissed != RunOnce {
+			lead.OnMissed = RunAll
+		}
+		if window := j.until(0); lead.MissedWithin != 0 && (window == 0 || window > lead.MissedWithin) {
+			lead.MissedWithin = window
 		}
 	}
-	return lead
+	return &lead
 }

@@ -115,11 +115,11 @@ func (p *planner) trim(t Schedule) {
 	}
 	overdue := p.Now - lead.Deadline - 1
 	drop(p.Jumped.First, min(p.Jumped.Last, overdue), Missed, ClockJump)
-	newestOnly := p.chain.Sole && !lead.catchesUp() && !lead.limited()
+	newestOnly := p.chain.Sole && !lead.queues()
 	switch {
 	case newestOnly:
 		drop(0, p.Started, Missed, Down)
-	case !lead.catchesUp() && !lead.limited():
+	case !lead.queues():
 		drop(0, min(p.Started, overdue), Missed, Down)
 	}
 	if len(p.Backlog) == 0 {

@@ -8,8 +8,10 @@ type load struct {
 	elsewhere bool  // held by another one that is alive
 	silent    bool  // held by one that is not
 	retrying  bool
+	owing     bool // see catchingUp
 	waiting   int  // first attempts that the pass has yet to reach
-	queued    bool // the pass has left an older attempt waiting for its turn
+	queued    bool // the pass has left an older attempt waiting for its slots
+	behind    bool // or an older one that is owed, for any reason
 }
 
 func (l *load) running() bool { return len(l.mine) > 0 || l.elsewhere }
@@ -27,7 +29,8 @@ func (p *planner) loads() map[string]*load {
 		if loads[w.Job] == nil {
 			loads[w.Job] = p.newLoad(w.Job)
 		}
-		switch l := loads[w.Job]; {
+		l := loads[w.Job]
+		switch l.owing = l.owing || p.catchingUp(w); {
 		case w.Held() && w.Holder == p.Me:
 			l.mine = append(l.mine, p.run(r, w))
 		case w.Held() && p.Presence(w.Holder) == Alive:
@@ -56,8 +59,13 @@ func (p *planner) grant() (ended bool) {
 		if w.Attempt == 1 {
 			l.waiting--
 		}
+		if j != nil && j.catchesUp() && w.Attempt == 1 && w.Request == 0 && !w.Owed && !w.Replaces && p.decides(j) &&
+			p.takesTurn(p.chain, j, r.Firing, l.owing || w.Last, l.waiting > 0) { // it may have waited in its round
+			p.owe(w, j, r.Firing)
+			l.owing = true
+		}
 		if w.Result, w.Cause = p.verdict(r, w, j, l); w.Result != 0 {
-			if ended = true; w.Cause == Superseded && w.Attempt == 1 && j.limited() && p.Places.Of(w.Job) == 0 {
+			if ended = true; (w.Cause == Superseded || w.Cause == Overflow) && w.Attempt == 1 && j.limited() && p.Places.Of(w.Job) == 0 {
 				p.Places.set(p.chain, w.Job, r.Firing)
 			}
 			continue
@@ -66,6 +74,7 @@ func (p *planner) grant() (ended bool) {
 			p.wakeAfter(w.Until)
 		}
 		if !p.ready(r, w, j, l) {
+			l.behind = l.behind || w.Owed
 			continue
 		}
 		if p.moved(r, w) {
@@ -117,7 +126,7 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	case j.step() && settled && j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halts.Of(j.Name)) && !l.running() && !l.retrying:
 		return Missed, LastFailed
 	case j.step():
-	case w.Owed && j.OnMissed == RunOnce && (l.waiting > 0 || len(p.Backlog) > 0 && p.Backlog[len(p.Backlog)-1].Last > r.Firing):
+	case w.Owed && j.OnMissed == RunOnce && (l.waiting > 0 || w.Last || len(p.Backlog) > 0 && p.Backlog[len(p.Backlog)-1].Last > r.Firing):
 		return Missed, Superseded
 	case w.Owed && (l.running() || l.retrying):
 	case j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halts.Of(j.Name)):
@@ -125,7 +134,7 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	case w.Owed:
 	case j.Concurrency == Forbid && (l.running() || l.queued), j.Concurrency == Replace && l.elsewhere && !w.Replaces:
 		return Skipped, Running
-	case j.Concurrency == Replace && l.waiting > 0:
+	case j.Concurrency == Replace && (l.waiting > 0 || w.Last): // Last: a newer run came while it was granted and unused
 		return Skipped, Superseded
 	}
 	return 0, 0
@@ -145,7 +154,7 @@ func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
 	switch inTurn := j.step() && !w.Forced || w.Owed; {
 	case w.From > p.Now, l.queued, !w.Forced && p.paused(j.Name, p.Now):
 		return false
-	case inTurn && (l.running() || l.retrying && w.Attempt == 1 || j.step() && (l.silent || p.Busy(p.chain.Key, j.Name))):
+	case inTurn && (l.running() || (l.retrying || l.behind) && w.Attempt == 1 || j.step() && (l.silent || p.Busy(p.chain.Key, j.Name))):
 		return false
 	case j.Concurrency == Replace && len(l.mine) > 0 && w.Attempt == 1:
 		// It starts when they have ended, however long that takes.
@@ -178,14 +187,15 @@ func (p *planner) hold(r *Round, w *Work, j *Job) (ended bool) {
 	if w.Attempt == 1 && !w.Manual {
 		p.Places.set(p.chain, w.Job, 0)
 	}
-	return w.Attempt == 1 && !w.Manual && !w.Forced && !j.step() && p.endRetries(w, Superseded)
+	return w.Attempt == 1 && !w.Manual && !w.Forced && !j.step() && p.endRetries(r, w, Superseded)
 }
 
-// endRetries ends the retries of a job in all other rounds, and reports whether one was waiting.
-func (p *planner) endRetries(by *Work, cause Cause) (ended bool) {
-	for _, w := range p.all() {
+// endRetries ends the retries of a job in all other rounds, and reports whether one was waiting. A firing supersedes
+// only those before it.
+func (s *State) endRetries(in *Round, by *Work, cause Cause) (ended bool) {
+	for r, w := range s.all() {
 		switch {
-		case w == by || w.Job != by.Job:
+		case w == by || w.Job != by.Job, cause == Superseded && in.Firing != 0 && r.Firing > in.Firing:
 		case w.Waiting() && w.Attempt > 1:
 			w.Result, w.Cause, ended = Cancelled, cause, true
 		case w.Holder != 0:

@@ -2,30 +2,34 @@ package core
 
 import "slices"
 
-// open turns one firing of the backlog into a round if it is its turn, and reports whether it did. Firings
-// that have to queue stay in the backlog, where any number of them takes the same room.
-func (p *planner) open() bool {
-	firsts := p.chain.firsts()
-	if len(p.Backlog) == 0 || !slices.ContainsFunc(firsts, func(j *Job) bool { return p.role(j) == Here }) {
+// open turns firings of the backlog into rounds if it is their turn, and reports whether it did. Firings that have
+// to queue stay in the backlog, where any number of them takes the same room. If the first jobs do not queue alike,
+// one would hold up the others there, so their firings wait as rounds while the state has room.
+func (p *planner) open() (opened bool) {
+	c := p.chain
+	if len(p.Backlog) == 0 || !slices.ContainsFunc(c.firsts(), func(j *Job) bool { return p.role(j) == Here }) {
 		return false
 	}
 	waiting, owing := false, false
 	for _, w := range p.all() {
-		if j := p.chain.job(w.Job); j != nil && !j.step() && w.Request == 0 {
+		if j := c.job(w.Job); j != nil && !j.step() && w.Request == 0 {
 			waiting = waiting || w.Waiting() && w.Attempt == 1
-			owing = owing || w.Owed && (w.Waiting() || w.Held() && p.Presence(w.Holder) == Alive)
+			owing = owing || p.catchingUp(w)
 		}
 	}
-	lead := p.chain.lead()
-	at, owed := p.Backlog[0].First, false
-	// Of several firings that are all to run, one would skip or replace the other. So they take turns.
-	inTurn := owing || lead.OnMissed == RunAll && at != p.Backlog[len(p.Backlog)-1].Last
-	switch fresh := p.oldestFrom(p.Now - lead.Deadline); {
+	if !c.inStep() {
+		for ; len(p.Backlog) > 0 && (!waiting && !opened || len(p.Rounds)*len(c.Jobs) < MaxWork/2); opened = true {
+			p.begin(p.Backlog[0].First, false)
+		}
+		return opened
+	}
+	lead, at, owed := c.lead(), p.Backlog[0].First, false
+	switch fresh := p.Backlog.oldestFrom(c.Timetable, p.Now-lead.Deadline); {
 	case !lead.catchesUp():
 		if waiting && lead.limited() && lead.Concurrency == Allow {
 			return false
 		}
-	case fresh != 0 && !lead.limited() && !(p.chain.Sole && fresh <= p.Started) && (lead.Concurrency == Allow || fresh == at && !inTurn):
+	case fresh != 0 && !p.takesTurn(c, lead, fresh, owing || fresh != at, at != p.Backlog[len(p.Backlog)-1].Last):
 		at = fresh
 	case waiting || owing:
 		return false
@@ -36,6 +40,24 @@ func (p *planner) open() bool {
 	return true
 }
 
+// catchingUp reports whether newer firings have to queue behind some work.
+func (in *Input) catchingUp(w *Work) bool {
+	return w.Owed && (w.Waiting() || w.Held() && in.Presence(w.Holder) == Alive)
+}
+
+// takesTurn reports whether a firing is to be caught up, given whether older ones are, and whether newer ones wait. Of
+// several that are all to run, one would otherwise skip or replace the other.
+func (in *Input) takesTurn(c *Chain, j *Job, at Time, older, newer bool) bool {
+	return j.limited() || at < in.Now-j.Deadline || c.Sole && at <= in.Started || j.Concurrency != Allow && (older || newer && j.OnMissed == RunAll)
+}
+
+// owe sets Work.Owed.
+func (in *Input) owe(w *Work, j *Job, at Time) {
+	if w.Owed = true; at <= in.Started && j.CatchUpDelay > 0 {
+		w.From = in.Started + j.CatchUpDelay
+	}
+}
+
 // begin moves a firing from the backlog into a round, unless a request has begun that round.
 func (p *planner) begin(at Time, owed bool) {
 	if p.Backlog.cut(p.chain.Timetable, at, at); p.Round(at) != nil {
@@ -43,9 +65,9 @@ func (p *planner) begin(at Time, owed bool) {
 	}
 	r, had := Round{Firing: at}, p.had()
 	for _, j := range p.chain.Jobs {
-		w := Work{Job: j.Name, Attempt: 1, Until: j.until(at), Owed: owed && j.catchesUp() && !j.step(), Moved: at <= had[j.Name], Follows: j.follows()}
-		if w.Owed && at <= p.Started && j.CatchUpDelay > 0 {
-			w.From = p.Started + j.CatchUpDelay
+		w := Work{Job: j.Name, Attempt: 1, Until: j.until(at), Moved: at <= had[j.Name], Follows: j.follows()}
+		if owed && j.catchesUp() {
+			p.owe(&w, j, at)
 		}
 		if !j.Disabled {
 			r.Work = append(r.Work, w)
@@ -54,21 +76,12 @@ func (p *planner) begin(at Time, owed bool) {
 	p.insert(r)
 }
 
-// oldestFrom returns the first firing of the backlog that is not before an instant; 0: none.
-func (p *planner) oldestFrom(from Time) Time {
-	rest := slices.Clone(p.Backlog)
-	if rest.cut(p.chain.Timetable, 0, from-1); len(rest) == 0 {
-		return 0
-	}
-	return rest[0].First
-}
-
 // insert adds a round after those with the same or an earlier firing, and returns it.
-func (p *planner) insert(r Round) *Round {
-	i := len(p.Rounds)
-	for i > 0 && p.Rounds[i-1].Firing > r.Firing {
+func (s *State) insert(r Round) *Round {
+	i := len(s.Rounds)
+	for i > 0 && s.Rounds[i-1].Firing > r.Firing {
 		i--
 	}
-	p.Rounds = slices.Insert(p.Rounds, i, r)
-	return &p.Rounds[i]
+	s.Rounds = slices.Insert(s.Rounds, i, r)
+	return &s.Rounds[i]
 }

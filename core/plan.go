@@ -113,6 +113,7 @@ type planner struct {
 	State
 	chain  *Chain
 	out    Decision
+	older  int      // outcomes in the outbox from before this plan
 	queued []Ticket // by the newest pass of grant
 }
 
@@ -121,6 +122,7 @@ type planner struct {
 func Plan(c *Chain, s State, in Input) Decision {
 	p := &planner{Input: in, State: s.clone(), chain: c}
 	p.report()
+	p.older = len(p.Outbox)
 	p.out.Records = c.ownedBy(in.Cluster)
 	begins := p.out.Records || p.decides(c.firsts()...)
 	if begins {
@@ -195,10 +197,10 @@ func (p *planner) asks(w *Work) bool {
 }
 
 // all yields the work of all rounds, oldest first.
-func (p *planner) all() iter.Seq2[*Round, *Work] {
+func (s *State) all() iter.Seq2[*Round, *Work] {
 	return func(yield func(*Round, *Work) bool) {
-		for i := range p.Rounds {
-			r := &p.Rounds[i]
+		for i := range s.Rounds {
+			r := &s.Rounds[i]
 			for k := range r.Work {
 				if !yield(r, &r.Work[k]) {
 					return

@@ -321,3 +321,38 @@ func TestEditWhileTheClockIsAhead(t *testing.T) {
 		t.Errorf("ran %v", ran)
 	}
 }
+
+// The agent runs the firing at 01:00, and is down until 05:30.
+func TestFirstJobsKeepTheirOwnPolicies(t *testing.T) {
+	for policy, want := range map[OnMissed]struct {
+		ran   []Time
+		other string
+	}{
+		Skip:    {[]Time{2, 3, 4, 5}, outcome(2, 5, 4, Late)},
+		RunOnce: {[]Time{2, 5, 3, 4, 5}, outcome(2, 4, 3, Superseded)},
+	} {
+		var s State
+		c := hourly("j", 2)
+		c.Jobs[0].OnMissed, c.Jobs = policy, append(c.Jobs, &Job{Name: "k", OnMissed: RunAll, Deadline: 30_000})
+		drain(c, &s, owner(hour))
+		if ran, others := drain(c, &s, owner(5*hour+hour/2)); !slices.Equal(ran, want.ran) || !slices.Equal(others, []string{want.other}) {
+			t.Errorf("policy %d: ran %v, and recorded %q", policy, ran, others)
+		}
+	}
+}
+
+// The node of the firing at 01:00 was cut off during the grant. It returns when that at 02:00 waits for a retry.
+func TestUnusedGrantEndsNoNewerRetry(t *testing.T) {
+	for policy, starts := range map[Concurrency]int{Allow: 1, Replace: 0} {
+		c, in := hourly("j", 2), owner(2*hour+1000)
+		c.Jobs[0].Concurrency, c.Jobs[0].Retry.MaximumDelay = policy, hour
+		in.Offered = map[Run]bool{{Chain: "j", Job: "j", Firing: hour, Attempt: 1}: true}
+		d := Plan(c, State{Timetable: 2, Decided: 2 * hour, Next: 3 * hour, Rounds: []Round{
+			{hour, []Work{{Job: "j", Attempt: 1, Holder: in.Me, Last: true}}},
+			{2 * hour, []Work{{Job: "j", Attempt: 2, From: in.Now + 1000}}},
+		}}, in)
+		if len(d.Starts) != starts || d.State.Round(2*hour) == nil {
+			t.Errorf("policy %d: %+v", policy, d)
+		}
+	}
+}

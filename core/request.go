@@ -151,7 +151,7 @@ func (q Request) apply(p *planner) (*Work, Reply) {
 			}
 		}
 		r := p.insert(Round{Work: []Work{{Job: j.Name, Request: q.ID, Asked: p.Now, Attempt: 1}}})
-		p.endRetries(&r.Work[0], Superseded) // one that is due would start beside it
+		p.endRetries(r, &r.Work[0], Superseded) // one that is due would start beside it
 		return &r.Work[0], Accepted
 	case q.Again && slices.Contains(q.With, q.Job):
 		if w := q.add(p).Of(q.Job); w != nil {

@@ -60,6 +60,14 @@ func (l *Spans) cut(t Schedule, from, to Time) (removed Spans) {
 	return removed
 }
 
+// oldestFrom returns the first firing that is not before an instant; 0: none.
+func (l Spans) oldestFrom(t Schedule, from Time) Time {
+	if l.cut(t, 0, from-1); len(l) == 0 {
+		return 0
+	}
+	return l[0].First
+}
+
 // newest returns the oldest of the newest n firings; 0 if there are no more than n.
 func (l Spans) newest(t Schedule, n int) Time {
 	total := int64(0)

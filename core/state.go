@@ -32,7 +32,7 @@ type State struct {
 	// Halts has the jobs with OnlyIfLastSucceeded whose newest run did not succeed, since the next owner may lack that
 	// record. The instant is its end or, if that is not known, when it could first start.
 	Halts Marks
-	// Places has the oldest firing of a job that a newer one has superseded while it waited for a slot. The newer one
+	// Places has the oldest firing of a job that a newer one has pushed out while it waited for a slot. The newer one
 	// takes that place in the queue, or the job might never reach its head.
 	Places Marks
 }

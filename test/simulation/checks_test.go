@@ -16,12 +16,13 @@ type checker struct {
 	processes []*process
 	ran       map[core.Run]*process
 	once      map[core.Run]bool // the firings that were started by their schedule, or by a backfill without Again
+	replacers map[core.Run]bool // those for which a run was cancelled
 	requests  map[uint64]*request
 	decisions map[Time]int // accepted for the approval of a firing
 
 	outcomes  map[core.Run]core.Outcome // the history, in which Unknown and Lost never replace anything else
 	delivered map[core.Run]bool         // with Attempt 0: a final outcome of the job in that round
-	authors   map[core.Outcome][]author // of the misses
+	authors   map[core.Outcome][]author // of the misses, and of the skips for Forbid
 	newest    map[string]core.State     // the newest proposal for each key
 	changer   map[string]*agent         // its author; nil: it changed nothing
 	writes    int                       // in the calm phase
@@ -71,7 +72,7 @@ type request struct {
 func newChecker() checker {
 	return checker{ran: map[core.Run]*process{}, once: map[core.Run]bool{}, requests: map[uint64]*request{}, decisions: map[Time]int{},
 		outcomes: map[core.Run]core.Outcome{}, delivered: map[core.Run]bool{}, newest: map[string]core.State{},
-		authors: map[core.Outcome][]author{}, changer: map[string]*agent{},
+		authors: map[core.Outcome][]author{}, changer: map[string]*agent{}, replacers: map[core.Run]bool{},
 		paused: map[string][]core.Span{}, holders: map[core.Holder]*node{}, lostDisk: map[core.Holder]bool{}, claimed: map[claim]Time{},
 		gone: map[core.Holder]Time{}, interrupted: map[core.Run]bool{}, added: map[string]Time{}, fence: map[string]Time{}, cold: map[string]Time{}}
 }
@@ -114,6 +115,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 	if w.time > calmFrom {
 		if w.writes++; unchanged && !confirms && key != "prepare" {
 			w.idle++
+			w.note("idle write", a.name, key)
 		}
 	}
 	if fence > w.fence[key] {
@@ -141,7 +143,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 		fmt.Printf("%d %s proposes %s fence %d: %+v\n", w.time, a.name, key, fence, s)
 	}
 	for _, o := range s.Outbox {
-		if o.Result == core.Missed && !slices.Contains(old.Outbox, o) {
+		if (o.Result == core.Missed || o.Cause == core.Running) && !slices.Contains(old.Outbox, o) {
 			w.authors[o] = append(w.authors[o], author{a, w.time})
 			w.check(key != "moving" || o.Cause != core.Changed || !within(old.Backlog, o.First, o.Firing), "an edit dropped the backlog", o)
 		}
@@ -181,12 +183,12 @@ func (w *world) repeats(chain string, firing Time) (n int) {
 }
 
 func (w *world) started(p *process) {
-	run, j, q, n := p.Run, jobs[p.Job], w.requests[p.Request], p.node
+	run, j, q, n := p.Run, w.jobs[p.Job], w.requests[p.Request], p.node
 	w.note("start", n.name, run, p.Token)
 	w.check(w.ran[run] == nil, "twice", run)
 	once := core.Run{Job: run.Job, Firing: run.Firing}
 	if n.zone != 0 { // the same local time
-		once.Firing = every(chainOf[run.Job].periods[n.edition]).Prev(run.Firing)
+		once.Firing = every(w.chainOf[run.Job].periods[n.edition]).Prev(run.Firing)
 	}
 	if run.Attempt == 1 && !j.step() && (q == nil || q.Firing != 0 && !q.Again && q.Action < core.Approve) {
 		// A cluster that has lost all of a state can't know what ran before.
@@ -198,7 +200,8 @@ func (w *world) started(p *process) {
 	w.check(run.Firing <= w.time+2*skew || w.ahead && w.time >= w.excursion.First && run.Firing <= w.excursion.Last+shift+skew ||
 		q != nil, "early", run)
 	if q == nil && run.Attempt == 1 {
-		w.check(j.step() || j.OnMissed != core.Skip || len(j.Uses) > 0 || j.Concurrency == core.Replace || n.now() <= run.Firing+deadline, "after the deadline", run)
+		mayWait := func(j *core.Job) bool { return queues(j) || j.Concurrency == core.Replace }
+		w.check(j.step() || j.ever(mayWait) || n.now() <= run.Firing+deadline, "after the deadline", run)
 		w.check(j.step() || !slices.ContainsFunc(n.pauses[j.Name], func(x pause) bool {
 			return x.heard != 0 && x.heard < p.plan.at && x.First <= run.Firing && run.Firing <= min(x.Last, w.pauseEnd(j.Name, x.First))
 		}), "ran in a pause", run)
@@ -220,7 +223,8 @@ func (w *world) checkOrder(p *process, j *job, q *request) {
 	if run.Attempt > 1 {
 		previous := attempt(run, run.Job, run.Attempt-1)
 		lost := w.outcomes[previous].Result == core.Lost || w.mayBeLost(previous)
-		w.check(run.Attempt <= 1+j.Retry.Maximum && (w.ran[previous] != nil && w.ran[previous].result == core.Failed || lost && len(chainOf[j.Name].jobs) > 1),
+		allowed := j.ever(func(j *core.Job) bool { return run.Attempt <= 1+j.Retry.Maximum })
+		w.check(allowed && (w.ran[previous] != nil && w.ran[previous].result == core.Failed || lost && len(w.chainOf[j.Name].jobs) > 1),
 			"retry without a failure", run)
 	}
 	if q != nil && (q.Job == j.Name || slices.Contains(q.With, j.Name)) {
@@ -237,7 +241,7 @@ func (w *world) checkOrder(p *process, j *job, q *request) {
 
 // succeeded reports whether a job has ever succeeded for a firing.
 func (w *world) succeeded(job string, firing Time) bool {
-	return jobs[job].Approval && w.approved(firing) || slices.ContainsFunc(w.processes, func(p *process) bool {
+	return w.jobs[job].Approval && w.approved(firing) || slices.ContainsFunc(w.processes, func(p *process) bool {
 		return p.Job == job && p.Firing == firing && p.result == core.Succeeded
 	})
 }
@@ -274,7 +278,7 @@ func (w *world) checkOverlap(p *process, j *job) {
 		}
 		return n
 	}
-	if j.Concurrency != core.Allow {
+	if j.Concurrency != core.Allow && j.edited == nil {
 		// Replace ends only the runs of its own node, and does not refuse a manual start.
 		excludes := func(o *process) bool {
 			granted := p // the later one
@@ -286,7 +290,7 @@ func (w *world) checkOverlap(p *process, j *job) {
 		}
 		w.check(others(silentAfter, excludes) == 0, "overlap", p.Run)
 	}
-	for _, limit := range j.Uses {
+	for _, limit := range p.Uses {
 		uses := func(o *process) bool {
 			// A holder that was gone before it took a slot stays gone if the state that shows this is lost.
 			unseen := o.plan.at <= w.fence[core.SlotsKey] && w.gone[o.holder] >= o.plan.at

@@ -86,7 +86,7 @@ func (w *world) wipeWhileGrowing() {
 // wipeAndRaiseDelay leaves only a copy that shows a step's first attempt. The second one has run, but with the new
 // delay it is due after the fence.
 func (w *world) wipeAndRaiseDelay() {
-	firing := every(chainOf["left"].periods[0]).Next(faultsFrom)
+	firing := every(w.chainOf["left"].periods[0]).Next(faultsFrom)
 	w.at(firing-w.nodes[1].offset+250, func() { w.partition(1 << 2) }) // node 1 runs the step and the job before it
 	w.at(firing+2000, func() {
 		w.retryDelay = 15_000

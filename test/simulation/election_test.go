@@ -83,7 +83,7 @@ func (a *agent) modelRoles(heard []*node) map[string]core.Role {
 	}
 	a.leads = decides && (owners[0] == a.node || a.rival == a.index)
 	last := a.pinnedTo()
-	for name, j := range jobs {
+	for name, j := range a.jobs {
 		switch {
 		case !decides:
 		case j.pinned && a.name == last, !j.pinned && (owners[a.spread(name)%len(owners)] == a.node || a.rival == a.index):
@@ -113,7 +113,7 @@ func (w *world) spread(job string) int {
 
 // owns reports whether the agent looks after a key of the register.
 func (a *agent) owns(key string) bool {
-	if jobs[key] != nil {
+	if a.jobs[key] != nil {
 		return a.roles[key] != core.Elsewhere
 	}
 	return a.leads

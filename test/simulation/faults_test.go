@@ -21,6 +21,7 @@ type scenario struct {
 	become  []string // the configured members change once
 	drains  bool     // one node after the other is drained
 	rolling bool     // one node after the other restarts without its disk
+	mixed   bool     // the settings of the jobs are random
 	quiet   bool     // nothing else goes wrong, and all must run on time throughout
 
 	elected     election.Distribution // of the real election; "": a model takes its place
@@ -56,6 +57,12 @@ var scenarios = withVariants([]scenario{
 	{name: "gossip, the limits are lost while in use", store: gossip, size: 3, only: (*world).loseSlots},
 	{name: "gossip, a node has an old list", store: gossip, size: 3, only: (*world).askWithOldList},
 	{name: "store, the leader stutters", store: shared, size: 1, only: (*world).stutter},
+	{name: "gossip, the members shrink to a stale node", store: gossip, size: 3, only: (*world).shrinkToStale},
+	{name: "quiet, mixed jobs", store: local, size: 1, mixed: true, quiet: true},
+	{name: "single, mixed jobs", store: local, size: 1, mixed: true},
+	{name: "store, mixed jobs, drains", store: shared, size: 3, mixed: true, drains: true},
+	{name: "gossip, mixed jobs, disks lost", store: gossip, size: 3, mixed: true, wipes: true},
+	{name: "quiet, mixed jobs, drains", store: gossip, size: 3, mixed: true, drains: true, quiet: true},
 })
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.
@@ -239,7 +246,7 @@ func (w *world) strand(stale *node) Time {
 
 // loseSlots cuts off the node that has the only slot of a limit. The others lose their disks, and ask for that slot.
 func (w *world) loseSlots() {
-	w.at(every(chainOf["hog"].periods[0]).Next(faultsFrom)+3000, func() {
+	w.at(every(w.chainOf["hog"].periods[0]).Next(faultsFrom)+3000, func() {
 		w.partition(1) // node 0 runs the job
 		w.nodes[1].crash(100, powerAndDisk)
 		w.nodes[2].crash(100, powerAndDisk)
@@ -254,12 +261,20 @@ func (w *world) askWithOldList() {
 	w.at(faultsFrom, func() {
 		w.partition(1 << 2)
 		w.configure([]string{"0"})
-		for _, c := range chains { // the failed attempts raise its ballots above those of node 0
+		for _, c := range w.chains { // the failed attempts raise its ballots above those of node 0
 			w.nodes[2].submit(core.Request{Action: core.StartJob, Job: c.key()})
 		}
 	})
 	w.at(faultsFrom+30_000+w.upTo(500), func() { w.partition(1<<1 | 1<<2) })
 	w.at(faultsFrom+35_000, w.heal)
+}
+
+// shrinkToStale makes node 0 the only member after it has missed writes.
+func (w *world) shrinkToStale() {
+	w.at(faultsFrom, func() { w.partition(1) })
+	back := faultsFrom + 5000 + w.upTo(15_000)
+	w.at(back-2000, func() { w.configure([]string{"0"}) })
+	w.at(back, w.heal)
 }
 
 // stutter lets the leader run only for moments, so that deadlines pass while their grants are being written.

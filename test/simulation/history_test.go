@@ -8,8 +8,8 @@ import (
 )
 
 // each calls f for the firings of an outcome.
-func each(o core.Outcome, f func(core.Run)) {
-	c := chainOf[o.Job]
+func (w *world) each(o core.Outcome, f func(core.Run)) {
+	c := w.chainOf[o.Job]
 	for run := o.Run; run.Firing >= o.First; run.Firing = (run.Firing - 1) / 1000 * 1000 {
 		// Both timetables have the firings that are checked.
 		if o.Count == 1 || run.Firing%c.periods[0] == 0 && run.Firing%c.periods[1] == 0 {
@@ -27,11 +27,11 @@ func (w *world) publish(by *node, outcomes []core.Outcome) {
 		w.note("outcome", by.name, o)
 		mayReport := func(a author) bool { return a.agent == by.agent || w.time >= a.at+w.recordDelay }
 		w.check(o.Result != core.Missed || slices.ContainsFunc(w.authors[o], mayReport), "reported before an earlier owner's record could arrive", o)
-		each(o, func(run core.Run) {
+		w.each(o, func(run core.Run) {
 			old, known := w.outcomes[run]
 			// The outcomes of the time when all clocks were ahead are withdrawn, but arrive in any order.
 			provisional := w.ahead && run.Firing > w.excursion.First-deadline-skew && run.Request == 0 && o.Holder == 0 && run.Attempt == 1
-			if provisional && !jobs[o.Job].step() && w.time < calmFrom-skew || w.ahead && o.Holder == 0 && o.Firing > w.time+2*skew {
+			if provisional && !w.jobs[o.Job].step() && w.time < calmFrom-skew || w.ahead && o.Holder == 0 && o.Firing > w.time+2*skew {
 				return
 			}
 			w.checkOutcome(run, o)
@@ -48,7 +48,7 @@ func (w *world) publish(by *node, outcomes []core.Outcome) {
 
 func (w *world) deliver(outcomes []core.Outcome) {
 	for _, o := range outcomes {
-		each(o, func(run core.Run) {
+		w.each(o, func(run core.Run) {
 			w.delivered[run] = true
 			if o.Final {
 				w.delivered[attempt(run, run.Job, 0)] = true
@@ -59,7 +59,7 @@ func (w *world) deliver(outcomes []core.Outcome) {
 
 // checkOutcome checks that an outcome is true, and has a reason.
 func (w *world) checkOutcome(run core.Run, o core.Outcome) {
-	p, j := w.ran[run], jobs[run.Job]
+	p, j := w.ran[run], w.jobs[run.Job]
 	// A node without a disk takes the time of loading from its own clock, which may be behind.
 	w.check(run.Firing >= begin || run.Request != 0 || w.clocks && o.Result == core.Unknown, "record from before the job was loaded", o)
 	switch {
@@ -73,9 +73,11 @@ func (w *world) checkOutcome(run core.Run, o core.Outcome) {
 		w.check(w.approved(run.Firing), "false record", o)
 	case o.Cause == core.Late, o.Cause == core.NoNode, o.Cause == core.Down:
 		w.check(w.time+2*skew > run.Firing+deadline || w.store == local && o.Cause == core.Down, "missed before the deadline", o)
-		w.check(j.OnMissed == core.Skip || j.MissedWithin > 0, "missed although it catches up", o)
+		w.check(j.ever(func(j *core.Job) bool { return j.OnMissed == core.Skip || j.MissedWithin > 0 }), "missed although it catches up", o)
 	case o.Cause == core.Paused:
 		w.check(within(w.paused[run.Job], run.Firing-skew, run.Firing) || w.ahead, "paused without a pause", o)
+	case j.edited == nil:
+		w.checkCause(run, o, j)
 	}
 }
 
@@ -84,12 +86,8 @@ func (w *world) finish() {
 	slices.SortFunc(w.processes, func(a, b *process) int {
 		return cmp.Or(cmp.Compare(a.plan.order, b.plan.order), cmp.Compare(a.Token, b.Token))
 	})
-	tokens, failed := make(map[string]uint64), false
+	tokens := make(map[string]uint64)
 	for _, p := range w.processes {
-		if jobs[p.Job].OnlyIfLastSucceeded && w.store == local && !w.ahead { // elsewhere a node may report its failure late
-			w.check(!failed || p.Request != 0, "started after a failure", p.Run)
-			failed = p.Request == 0 && w.outcomes[p.Run].Result == core.Failed
-		}
 		w.check(p.Token > tokens[p.Chain], "token did not rise", p.Run)
 		tokens[p.Chain] = p.Token
 		o, known := w.outcomes[p.Run]
@@ -98,8 +96,11 @@ func (w *world) finish() {
 		lost := w.fenced(p.Run, p.Asked) || w.vanished(p.Chain)
 		w.check(w.delivered[p.Run] || p.plan.at > calmTo || lost, "attempt without outcome", p.Run)
 	}
-	for i := range chains {
-		c := &chains[i]
+	for i := range w.chains {
+		c := &w.chains[i]
+		for _, j := range c.jobs {
+			w.checkSequence(j)
+		}
 		for at := begin + 1000; at < calmTo; at += 1000 {
 			if at%c.periods[0] == 0 && at%c.periods[1] == 0 && at > w.cold[c.key()] {
 				w.checkRound(c, core.Run{Chain: c.key(), Firing: at})
@@ -111,7 +112,8 @@ func (w *world) finish() {
 			w.check(q.reply != 0 || !q.agent.alive() || q.at > calmTo, "request without answer", q.Request)
 		}
 	}
-	w.check(w.idle*50 <= w.writes, "writes that change nothing", []int{w.idle, w.writes})
+	// Mixed chains may have several owners that write at once, and each then confirms its copy.
+	w.check(w.idle*50 <= w.writes || w.mixed && w.idle*10 <= w.writes, "writes that change nothing", []int{w.idle, w.writes})
 	for _, n := range w.nodes {
 		if n.agent != nil && n.store == gossip && slices.Contains(n.members, n.name) {
 			agreed := n.agent.gossip.Members()
@@ -129,7 +131,7 @@ func (w *world) vanished(key string) bool {
 
 // checkRound checks that each job of a round has a final outcome, and in the calm phase that it ran on time.
 func (w *world) checkRound(c *chain, round core.Run) {
-	strict := round.Firing >= calmFrom || w.quiet && !w.rolling && round.Firing > faultsFrom
+	strict := round.Firing >= calmFrom || w.quiet && !w.rolling && !w.mixed && round.Firing > faultsFrom
 	// What was decided while all clocks were ahead stays decided; it lies after the end of the run.
 	began := slices.ContainsFunc(c.jobs, func(j *job) bool { return !j.step() && w.ran[attempt(round, j.Name, 1)] != nil })
 	for _, j := range c.jobs {
@@ -147,7 +149,7 @@ func (w *world) checkRound(c *chain, round core.Run) {
 			if w.edit.Has(due) { // nodes with different lists pause their Leader jobs
 				due = w.edit.Last
 			}
-			w.check(j.step() || len(j.Uses) > 0 || p.plan.at <= due+1500, "late", first)
+			w.check(j.step() || len(p.Uses) > 0 || p.plan.at <= due+1500, "late", first)
 		case j.Approval, o.Result == core.Blocked, o.Cause == core.Upstream:
 		default:
 			w.check(o.Cause == core.LastFailed || o.Cause == core.Running && j.Concurrency != core.Allow, "not run", []any{first, o})

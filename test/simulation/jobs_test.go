@@ -46,6 +46,8 @@ type job struct {
 	fails  int  // one run in so many fails; 0: none
 	pinned bool // only one node may run it
 	second bool // only the second edition has it
+
+	edited *core.Job // its settings in the second edition; nil: the same
 }
 
 // chain has the jobs of a core.Chain. Reloads switch between two editions of the configuration.
@@ -70,7 +72,7 @@ func periodic(period Time, jobs ...*job) chain {
 	return chain{periods: [2]Time{period, period}, jobs: jobs}
 }
 
-var chains = []chain{
+var standard = newJobSet([]chain{
 	periodic(1000, &job{Job: core.Job{Name: "tick"}, lasts: 50}),
 	periodic(2000, &job{Job: core.Job{Name: "all", OnMissed: core.RunAll}, lasts: 100, pinned: true}),
 	periodic(4000, &job{Job: core.Job{Name: "all-in-turn", OnMissed: core.RunAll, Concurrency: core.Forbid, Retry: retry, MissedWithin: 20_000}, lasts: 200, fails: 3}),
@@ -98,27 +100,33 @@ var chains = []chain{
 		&job{Job: core.Job{Name: "fetch"}, lasts: 100},
 		&job{Job: core.Job{Name: "checked", After: after("prepare", "fetch"), Approval: true}},
 		&job{Job: core.Job{Name: "send", After: after("checked")}, lasts: 50}),
+})
+
+// jobSet is the configuration of a run.
+type jobSet struct {
+	chains  []chain
+	jobs    map[string]*job
+	chainOf map[string]*chain // by job
 }
 
-// jobs and chainOf find jobs and their chains by name.
-var jobs, chainOf = func() (map[string]*job, map[string]*chain) {
-	jobs, chainOf := make(map[string]*job), make(map[string]*chain)
-	for i := range chains {
-		for _, j := range chains[i].jobs {
+func newJobSet(list []chain) jobSet {
+	s := jobSet{list, make(map[string]*job), make(map[string]*chain)}
+	for i := range list {
+		for _, j := range list[i].jobs {
 			j.Deadline = deadline
-			jobs[j.Name], chainOf[j.Name] = j, &chains[i]
+			s.jobs[j.Name], s.chainOf[j.Name] = j, &list[i]
 		}
 	}
-	return jobs, chainOf
-}()
+	return s
+}
 
 func (c *chain) key() string { return c.jobs[0].Name }
 func (j *job) step() bool    { return len(j.After) > 0 }
 
 // configuration returns the chains of a node.
 func (n *node) configuration() (list []*core.Chain) {
-	for i := range chains {
-		c := &chains[i]
+	for i := range n.chains {
+		c := &n.chains[i]
 		out := &core.Chain{Key: c.key(), Timetable: timetable(c.periods[n.edition]), Since: n.loaded,
 			Sole: n.store == local, MaxWaiting: maxWaiting}
 		if c.jobs[0].second {
@@ -137,6 +145,9 @@ func (n *node) configuration() (list []*core.Chain) {
 		}
 		for _, j := range c.jobs {
 			job := j.Job
+			if n.edition == 1 && j.edited != nil {
+				job = *j.edited
+			}
 			if n.retryDelay != 0 {
 				job.Retry.InitialDelay, job.Retry.MaximumDelay = n.retryDelay, n.retryDelay
 			}

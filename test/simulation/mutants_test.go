@@ -29,7 +29,7 @@ func on(rule, file, condition, scenario string) mutant {
 const (
 	wiped      = "gossip, disks lost"
 	wrongClock = "gossip, disks lost, a clock wrong"
-	changing   = "gossip, members change"
+	mixed      = "quiet, mixed jobs"
 	setBack    = "single, clock ahead and back"
 )
 
@@ -52,6 +52,10 @@ var mutants = []mutant{
 	off("a backfill passes no approval", "request.go", "!q.reached(p)", "single"),
 	off("a failure halts its job", "settle.go", "w.Result != Succeeded", "single"),
 	off("the backlog outlasts its schedule", "edit.go", `p.Source != ""`, "store, disks lost, one dies"),
+	off("first jobs do not hold each other up", "open.go", "!c.inStep()", mixed),
+	off("a job keeps its place in a queue", "grant.go", "p.Places.Of(w.Job) == 0", mixed),
+	{"a replacement waits under another owner", "grant.go", "l.elsewhere && !w.Replaces", "l.elsewhere && (MUTANT || !w.Replaces)", "quiet, mixed jobs, drains"},
+	off("a firing that waited in its round is caught up", "grant.go", "j.catchesUp()", mixed),
 	off("the gap is planned again", "due.go", "p.Now+SetBack < p.Gap.Last", setBack),
 	off("fenced rounds are not granted", "state.go", "r.earliest(w) <= s.Fence", wiped),
 	{"steps wait for the jobs before them", "order.go", "case !w.Settled:\n", "case MUTANT && w.Held():\ncontinue\ncase !w.Settled:\n", "single"},
@@ -88,7 +92,7 @@ func Plan(c *Chain, s State, in Input) Decision {
 	{"an inexact read is fenced", "register/proposer.go", "		if !exact {\n", "		if !exact && !MUTANT {\n", wiped},
 	off("a replaced list is fenced", "register/proposer.go", "newest.Ballot.Epoch < a.members.Fence", "gossip, a majority dies"),
 	off("empty members are refilled", "register/beat.go", "k.asking == nil && p.lacks(k)", "quiet, rolling restart without disks"),
-	off("keys are written before the list changes", "register/members.go", "!n.sweep()", changing),
+	off("keys are written before the list changes", "register/members.go", "!n.sweep()", "gossip, the members shrink to a stale node"),
 	off("nothing wedges", "register/members.go", "c.recover()", "gossip, a majority dies"),
 }
 

@@ -277,6 +277,7 @@ func (a *agent) carryOut(e core.Effects) (alive bool) {
 	for _, p := range a.running {
 		if slices.Contains(e.Cancel, p.Run) && !p.cancelled {
 			p.cancelled = true
+			a.replacing(p)
 			a.after(a.upTo(300), nil, func() { p.end(core.Cancelled) })
 		}
 	}
@@ -295,6 +296,7 @@ type process struct {
 	plan      plan
 	away      Time // of its node, when it started
 	result    core.Result
+	ended     Time // 0: not yet, or by a power failure
 	cancelled bool
 }
 
@@ -302,11 +304,14 @@ func (a *agent) start(e core.Entry) {
 	p := &process{Entry: e, node: a.node, holder: a.disk.holder, plan: a.planned[e.Chain], away: a.away[a.index]}
 	a.started(p)
 	a.running = append(a.running, p)
-	j, result := jobs[e.Job], core.Succeeded
-	if j.fails > 0 && a.oneIn(j.fails) {
+	j, result := a.jobs[e.Job], core.Succeeded
+	lasts := j.lasts
+	if a.mixed && a.time > relief {
+		lasts = 10
+	} else if j.fails > 0 && a.oneIn(j.fails) {
 		result = core.Failed
 	}
-	a.after(j.lasts, nil, func() { p.end(result) })
+	a.after(lasts, nil, func() { p.end(result) })
 }
 
 func (p *process) end(result core.Result) {
@@ -314,7 +319,7 @@ func (p *process) end(result core.Result) {
 	if p.result != 0 {
 		return
 	}
-	p.result = result
+	p.result, p.ended = result, n.time
 	if a := n.agent; a != nil {
 		n.after(0, a, func() {
 			n.running = slices.DeleteFunc(n.running, func(other *process) bool { return other == p })

@@ -11,7 +11,7 @@ func (w *world) operate() {
 	if !w.faulty {
 		return
 	}
-	c := &chains[w.rand.IntN(len(chains))]
+	c := &w.chains[w.rand.IntN(len(w.chains))]
 	j, n := c.jobs[w.rand.IntN(len(c.jobs))], w.member()
 	past := every(c.periods[n.edition]).Prev(n.now() - w.upTo(30_000))
 	switch action := w.rand.IntN(16); {
@@ -79,8 +79,8 @@ func (n *node) submit(q core.Request) {
 		return
 	}
 	a := n.agent
-	q.ID, q.Chain, q.At = uint64(n.next()), chainOf[q.Job].key(), n.now()
-	if c := chainOf[q.Job]; len(c.jobs) > 1 && q.Firing != 0 && q.Action != core.StartRound {
+	q.ID, q.Chain, q.At = uint64(n.next()), n.chainOf[q.Job].key(), n.now()
+	if c := n.chainOf[q.Job]; len(c.jobs) > 1 && q.Firing != 0 && q.Action != core.StartRound {
 		q.Ended = make(map[string]core.Result)
 		for _, j := range c.jobs {
 			if q.Ended[j.Name] = core.Missed; n.succeeded(j.Name, q.Firing) {

@@ -52,7 +52,7 @@ func (a *agent) electedRoles() map[string]core.Role {
 
 	a.leads = election.Decide(election.Leader, true, view, "").Action == election.Run
 	roles, pinned := make(map[string]core.Role), view.Among(election.Selector{a.pinnedTo()})
-	for name, j := range jobs {
+	for name, j := range a.jobs {
 		among := view
 		if j.pinned {
 			among = pinned

@@ -46,6 +46,7 @@ func (e events) Less(i, j int) bool {
 type world struct {
 	scenario
 	checker
+	jobSet
 	rand   *rand.Rand
 	time   Time
 	queue  events
@@ -70,6 +71,9 @@ var verbose = os.Getenv("YACRON2_SIM_TRACE") != ""
 func simulate(s scenario, seed uint64) *world {
 	w := &world{scenario: s, checker: newChecker(), rand: rand.New(rand.NewPCG(seed, 1)), time: begin, rival: -1,
 		trace: fnv.New64a(), shared: make(map[string]stored)}
+	if w.jobSet = standard; s.mixed {
+		w.jobSet = w.drawJobs()
+	}
 	var members []string
 	for i := range machines {
 		n := &node{world: w, index: i, name: strconv.Itoa(i), offset: w.upTo(skew - 20), pauses: make(map[string][]pause)}
