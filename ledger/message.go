@@ -142,7 +142,7 @@ func malformedEntry(e history.Entry) bool {
 	good := m == nil || election.Printable(m.Job, maxName) && len(m.Reason) <= maxText && len(m.Code) <= maxName
 	if a := e.Alarm; a != nil {
 		good = good && election.Printable(a.Check, maxName) && len(a.Job) <= 4*maxName && len(a.Node) <= 4*maxName &&
-			len(a.Problem) <= maxName && len(a.By) <= maxName
+			len(a.Problem) <= maxName && len(a.By) <= maxName && len(a.Unsent) <= maxText
 	}
 	if r := e.Run; r != nil {
 		good = good && (election.Printable(r.Job, maxName) && election.Printable(r.ID, maxName) && len(r.Node) <= 4*maxName &&

@@ -27,6 +27,8 @@ type Alarm struct {
 	Over    bool   `json:"over,omitempty"`
 	By      string `json:"by,omitempty"`   // the process that reports the problem or the recovery
 	Told    bool   `json:"told,omitempty"` // it has done so
+	// Unsent has a line for each message that is on its way, oldest first, and at most MaxText bytes.
+	Unsent string `json:"unsent,omitempty"`
 }
 
 // Open reports whether the newest problem has not ended.

@@ -3,6 +3,7 @@ package history
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -29,9 +30,14 @@ func (e Entry) shortened(limit int) Entry {
 		m.Reason = shorten(m.Reason, limit)
 		e.Missed = &m
 	}
-	if a := e.Alarm; a != nil && len(a.Problem) > MaxName {
+	if a := e.Alarm; a != nil {
 		e.Alarm = new(*a)
-		e.Alarm.Problem = shorten(a.Problem, MaxName)
+		if len(a.Problem) > MaxName {
+			e.Alarm.Problem = shorten(a.Problem, MaxName)
+		}
+		for textSize(e.Alarm.Unsent) > limit {
+			_, e.Alarm.Unsent, _ = strings.Cut(e.Alarm.Unsent, "\n")
+		}
 	}
 	return e
 }
@@ -107,7 +113,7 @@ func (e *Entry) size() int {
 		n += 160 + len(x.Job) + 2*len(x.Reason)
 	}
 	if a := e.Alarm; a != nil {
-		n += 360 + textSize(a.Job, a.Node, a.Problem)
+		n += 360 + textSize(a.Job, a.Node, a.Problem, a.Unsent)
 	}
 	if note := e.Note; note != nil {
 		n += 100 + textSize(note.ID, note.Kind, note.Job, note.Node) + len(note.Data)
