@@ -68,12 +68,10 @@ func (w *Watcher) announce(job *scheduler.Job, node string, rounds []scheduler.A
 			}
 		}
 		after, send := w.transition(before, &problem{id: id}, now)
-		if send || after.Told && now.Sub(after.At) >= approvalRefresh {
-			w.cfg.Store.Alarms.Set(after)
-		}
 		if send {
-			what := report.Alarm{Check: report.Approval, Node: node, Problem: id, Round: round.At}
-			notify = append(notify, func() { w.cfg.Report(job, what, "", func() { w.markSent(after) }) })
+			notify = append(notify, w.send(job, after, report.Alarm{Check: report.Approval, Node: node, Round: round.At}, "")...)
+		} else if after.Told && now.Sub(after.At) >= approvalRefresh {
+			w.cfg.Store.Alarms.Set(after)
 		}
 	}
 	return notify

@@ -95,9 +95,7 @@ func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (noti
 			}
 		}
 		if after, changed := w.transition(before, current, now); changed {
-			w.cfg.Store.Alarms.Set(after)
-			alarm := report.Alarm{Check: key.check, Node: key.node, Problem: after.Problem, Over: after.Over}
-			notify = append(notify, func() { w.cfg.Report(nil, alarm, reason, func() { w.markSent(after) }) })
+			notify = append(notify, w.send(nil, after, report.Alarm{Check: key.check, Node: key.node}, reason)...)
 		}
 	}
 	for key := range w.findings {

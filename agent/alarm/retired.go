@@ -56,9 +56,7 @@ func (w *Watcher) evaluateRetired(now, wall time.Time, reports bool) (notify []f
 			continue
 		}
 		node, may := w.scope(j, now, reports)
-		if report := w.check(j, j.checks[0], node, may, wall); report != nil {
-			notify = append(notify, report)
-		}
+		notify = append(notify, w.check(j, j.checks[0], node, may, wall)...)
 	}
 	return notify
 }

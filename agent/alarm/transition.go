@@ -1,17 +1,22 @@
 package alarm
 
 import (
+	"encoding/json"
+	"fmt"
+	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
 )
 
 // disputeLimit is how long a process does not overrule the same other process again. It ends because the
 // other one may have died.
 const disputeLimit = 24 * time.Hour
 
-// sendWait is how long the next message of an alarm waits for the delivery of the one before. A record holds only
-// one message for the next process to send again, but a slow receiver must not delay the others.
+// sendWait is how long the next message of an alarm waits for the delivery of the one before. Version 0.2.0
+// sends only the newest message of a record again, but a slow receiver must not delay the others.
 const sendWait = 5 * time.Second
 
 // sending describes the messages of an alarm that are on their way.
@@ -40,8 +45,8 @@ func (w *Watcher) observe(r history.Alarm, failing bool) {
 }
 
 // transition returns the updated record and whether this process must send a report now: for a new problem, a
-// resolved one, or one that another process did not finish reporting. If so, the caller must call markSent
-// after the delivery. mu is held.
+// resolved one, or one that another process did not finish reporting. If so, the caller must call send.
+// mu is held.
 func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (after history.Alarm, notify bool) {
 	agrees, alive := w.role.Peers[r.By]
 	if r.By == w.cfg.Process {
@@ -71,24 +76,75 @@ func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (
 			r.Problem = current.id
 		}
 	}
+	if r.Told {
+		r.Unsent = ""
+	}
 	r.By, r.Told = w.cfg.Process, false
-	w.sending[keyOf(r)] = sending{under.count + 1, r, now}
+	w.sending[keyOf(r)] = sending{under.count, r, now}
 	return r, true
 }
 
+// message is a line of history.Alarm.Unsent.
+type message struct {
+	Problem     string        `json:"p"`
+	Over        bool          `json:"o,omitempty"`
+	Reason      string        `json:"r,omitempty"`
+	Observed    time.Duration `json:"d,omitempty"`
+	LastSuccess time.Time     `json:"s,omitzero"`
+}
+
+func (m message) line() string {
+	m.Reason = fmt.Sprintf("%.500s", m.Reason)
+	data, _ := json.Marshal(m) // send skips an empty line
+	return string(data) + "\n"
+}
+
+// send stores the record from transition. It returns the functions that report the messages which another process
+// has left in it, and then the new one. mu is held.
+func (w *Watcher) send(job *scheduler.Job, r history.Alarm, what report.Alarm, reason string) (notify []func()) {
+	var left []message
+	under := w.sending[keyOf(r)]
+	if under.count == 0 {
+		for line := range strings.Lines(r.Unsent) {
+			if m := (message{}); json.Unmarshal([]byte(line), &m) == nil {
+				left = append(left, m)
+			}
+		}
+		if n := len(left) - 1; n >= 0 && left[n].Problem == r.Problem && left[n].Over == r.Over {
+			left = left[:n]
+		}
+		r.Unsent = ""
+	}
+	for _, m := range append(left, message{r.Problem, r.Over, reason, what.Observed, what.LastSuccess}) {
+		one, line := what, m.line()
+		one.Problem, one.Over, one.Observed, one.LastSuccess = m.Problem, m.Over, m.Observed, m.LastSuccess
+		notify = append(notify, func() { w.cfg.Report(job, one, m.Reason, func() { w.markSent(r, line) }) })
+		r.Unsent += line
+	}
+	for len(r.Unsent) > history.MaxText {
+		_, r.Unsent, _ = strings.Cut(r.Unsent, "\n")
+	}
+	under.count += len(notify)
+	w.sending[keyOf(r)] = under
+	w.cfg.Store.Alarms.Set(r)
+	return notify
+}
+
 // markSent records that a message was delivered or abandoned.
-func (w *Watcher) markSent(a history.Alarm) {
+func (w *Watcher) markSent(a history.Alarm, line string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	under := w.sending[keyOf(a)]
+	under, now := w.sending[keyOf(a)], w.cfg.Store.Alarms.Get(a.Job, a.Check, a.Node)
 	if under.count--; under.count > 0 {
 		w.sending[keyOf(a)] = under
+		if now.Unsent = strings.Replace(now.Unsent, line, "", 1); now.By == w.cfg.Process {
+			w.cfg.Store.Alarms.Set(now)
+		}
 		return
 	}
 	delete(w.sending, keyOf(a))
-	now := w.cfg.Store.Alarms.Get(a.Job, a.Check, a.Node)
 	if now.Problem == under.newest.Problem && now.Over == under.newest.Over && !now.Told {
-		now.Told = true
+		now.Told, now.Unsent = true, ""
 		w.cfg.Store.Alarms.Set(now)
 	}
 }

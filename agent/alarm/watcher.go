@@ -204,9 +204,7 @@ func (w *Watcher) evaluate(now time.Time) {
 		node, may := w.scope(j, now, reports)
 		w.update(j, node, wall)
 		for _, c := range j.checks {
-			if report := w.check(j, c, node, may, wall); report != nil {
-				send = append(send, report)
-			}
+			send = append(send, w.check(j, c, node, may, wall)...)
 		}
 		j.edited = j.edited && !may && w.role.Reports // the reload may delay its messages
 	}
@@ -297,9 +295,8 @@ func (j *watched) believed(at, now time.Time) time.Time {
 	return j.noticed
 }
 
-// check evaluates one limit of a job. It returns a function that reports a new or resolved problem, or
-// nil if there is nothing to report. mu is held.
-func (w *Watcher) check(j *watched, c *check, node string, reports bool, now time.Time) func() {
+// check evaluates one limit of a job. It returns the functions that report a new or resolved problem. mu is held.
+func (w *Watcher) check(j *watched, c *check, node string, reports bool, now time.Time) []func() {
 	limit, before := c.limit(j.job), w.cfg.Store.Alarms.Get(j.job.Name, c.name, node)
 	after, current := c.evaluate(&j.state, limit, before, now)
 	j.late[c.name] = current != nil
@@ -312,17 +309,16 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 	after, notify := w.transition(after, current, now)
 	// A node in a minority may lack the latest runs.
 	alone := j.shared && !w.role.Majority
-	if !notify && (after == before || alone) {
-		return nil
-	}
-	w.cfg.Store.Alarms.Set(after)
 	if !notify {
+		if after != before && !alone {
+			w.cfg.Store.Alarms.Set(after)
+		}
 		return nil
 	}
 	if !after.Over && !before.Open() {
 		j.counts[c.name]++
 	}
-	late := report.Alarm{Check: c.name, Problem: after.Problem, Over: after.Over, Limit: limit, LastSuccess: j.success}
+	late := report.Alarm{Check: c.name, Limit: limit, LastSuccess: j.success}
 	if j.elect {
 		late.Node = node
 	}
@@ -338,7 +334,7 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 	if alone {
 		reason += "; this node sees no majority, so runs on unreachable nodes are unknown"
 	}
-	return func() { w.cfg.Report(j.job, late, reason, func() { w.markSent(after) }) }
+	return w.send(j.job, after, late, reason)
 }
 
 // Check is the status of one limit of a job.

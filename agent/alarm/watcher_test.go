@@ -2,6 +2,7 @@ package alarm
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func (w *world) applyAll(elect bool, jobs ...*scheduler.Job) {
@@ -114,5 +116,62 @@ func TestSlowReceiverHoldsUpNoLaterMessage(t *testing.T) {
 	m.start()
 	if w.idle(3 * time.Minute); len(w.sent) != 3 {
 		w.unwanted()
+	}
+}
+
+// Three messages wait for a receiver, which takes some of them before their sender dies. So does its successor.
+func TestWaitingMessagesSurviveTheirSender(t *testing.T) {
+	for name, c := range map[string]struct {
+		nodes, taken  int
+		cluster, ends bool
+	}{
+		"restart": {nodes: 1}, "failover": {nodes: 5}, "one was delivered": {nodes: 1, taken: 1},
+		"onTrouble": {nodes: 1, cluster: true}, "it ends meanwhile": {nodes: 1, taken: 2, ends: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, 1, c.nodes)
+			w.job, w.cluster = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: 10 * time.Minute}), c.cluster
+			for _, m := range w.nodes {
+				m.slow = true
+				m.start()
+			}
+			m, trouble := w.nodes[0], []Trouble{{Check: NoDataDir, Reason: "one\ntwo"}}
+			m.troubles = trouble
+			w.idle(11 * time.Minute)
+			m.troubles = nil
+			testutil.Must(t, m.succeed(w.now))
+			w.idle(time.Minute)
+			m.troubles = trouble
+			if w.idle(10 * time.Minute); len(m.pending) != 3 {
+				t.Fatalf("on their way: %+v", m.pending)
+			}
+			for _, d := range m.pending[:c.taken] {
+				d.done()
+			}
+			var want, got []string
+			for _, d := range m.pending[c.taken:] {
+				want = append(want, d.message.id()+d.message.reason)
+			}
+			if c.ends {
+				want = append(want, m.pending[2].message.Problem+" true"+checks[0].end)
+				testutil.Must(t, m.succeed(w.now))
+			}
+			for i := range 3 {
+				m.pending = nil
+				if m.kill(); c.nodes == 1 || i == 2 {
+					m.start()
+				} else {
+					m = w.nodes[i+1]
+				}
+				m.slow = i == 0
+				w.idle(2 * time.Minute)
+			}
+			for _, s := range w.sent {
+				got = append(got, s.id()+s.reason)
+			}
+			if !slices.Equal(got, want) {
+				t.Errorf("sent %q, want %q", got, want)
+			}
+		})
 	}
 }
