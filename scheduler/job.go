@@ -248,7 +248,7 @@ func (j *Job) notifies(r *history.Run) bool {
 	switch r.Outcome {
 	case history.Success:
 		return j.OnSuccess != nil || j.Healthchecks != nil
-	case history.Failure:
+	case history.Failure, history.Lost:
 		return j.OnFailure != nil || (j.OnPermanentFailure != nil || j.Healthchecks != nil) && r.RetryAt.IsZero()
 	}
 	return false
