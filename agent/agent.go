@@ -176,7 +176,7 @@ func (a *Agent) Start(ctx context.Context) error {
 	if err := a.dispatcher.Start(context.WithoutCancel(ctx)); err != nil {
 		return fmt.Errorf("scheduler: %w", err)
 	}
-	a.reports.Resume(a.log)
+	a.reports.Resume()
 	a.alarms.Start()
 	a.archive.Start()
 	a.drains.Start()

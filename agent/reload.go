@@ -191,6 +191,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 		jobs.Elect, jobs.Backend = true, c.Backend
 	}
 	a.dispatcher.Apply(jobs)
+	a.reports.Reloaded()
 	a.schedules.Apply(jobs.Jobs, jobs.Backend)
 	a.coordination.Apply(ctx, plan, jobSet{cfg.JobSetID, cfg.Jobs})
 	a.endVoting(cfg)

@@ -92,6 +92,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	})
 	a.reports = reporting.Sender{
 		Reporter: reporter, History: hist, Output: a.stored, Config: a.config.Load, Node: a.node, Durable: a.dataInUse != "",
+		Backlog:     &reporting.Backlog{Logger: a.log},
 		NextAttempt: func(r *history.Run) time.Time { return a.dispatcher.NextAttempt(r) },
 	}
 	a.alarms = alarm.New(alarm.Config{

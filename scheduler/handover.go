@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -133,12 +134,17 @@ func (d *Dispatcher) Resume(h *Handover) {
 	})
 }
 
+// UnknownHooks stands for the receivers of an adopted run whose job was not configured. It has none, but the report of
+// the run is stored as pending.
+var UnknownHooks = new(report.Hooks)
+
 // adopt takes over a process of an earlier agent.
 func (s *supervisor) adopt(r HandedRun) *instance {
 	d, name := s.d, r.Record.Job
 	e := d.plan.entries[name]
 	if e == nil { // the job was removed since
 		e = &entry{name: name, lastJob: &Job{Name: name, FailsWhen: FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20, MaskSecrets: true}}
+		e.lastJob.OnFailure, e.lastJob.OnSuccess = UnknownHooks, UnknownHooks
 		d.plan.entries[name] = e
 	}
 	inst := s.add(e, e.lastJob, r.Record)

@@ -16,6 +16,7 @@ import (
 // Sender sends the reports of one node. Its fields are required unless they say otherwise.
 type Sender struct {
 	Reporter *report.Reporter
+	Backlog  *Backlog
 	History  *history.DB
 	Output   *output.Store         // may be nil
 	Config   func() *config.Config // in effect
@@ -67,6 +68,14 @@ func (r Sender) statsd(e scheduler.Event) {
 
 // finished reports a finished run, unless it was cancelled. Healthchecks receives only the last attempt.
 func (r Sender) finished(e scheduler.Event) {
+	if e.Job.OnFailure == scheduler.UnknownHooks && e.Run.Unreported {
+		r.flush(pending{e.Job.Name, e.Run.ID, e.Run.FinishedAt, e.Run.Outcome == history.Success, func(job *scheduler.Job) {
+			known := r.storedEvent(job, e.Run)
+			known.Result = e.Result
+			r.finished(known)
+		}})
+		return
+	}
 	receipt := r.receipt(e.Run.Unreported, e.Run.ID)
 	defer receipt.Release()
 	switch e.Run.Outcome {

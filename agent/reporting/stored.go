@@ -4,8 +4,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -14,42 +12,36 @@ import (
 
 // Resume sends the reports that a previous agent did not deliver, and those of its lost runs. It uses
 // the current job definitions.
-func (r Sender) Resume(log hclog.Logger) {
+func (r Sender) Resume() {
 	runs, missed, err := r.History.Unreported()
 	if err != nil {
-		log.Error("cannot load undelivered reports", "error", err)
+		r.Backlog.Logger.Error("cannot load undelivered reports", "error", err)
 	}
-	byName := make(map[string]*scheduler.Job)
-	for _, job := range r.Config().Jobs {
-		byName[job.Name] = job
-	}
-	drop := func(job, key string) {
-		log.Warn("dropping an undelivered report: its job or its receivers are no longer configured", "job", job)
-		r.History.Reported(key)
-	}
+	var all []pending
 	for _, last := range runs {
-		job := byName[last.Job]
-		if job == nil {
-			drop(last.Job, last.ID)
-			continue
-		}
 		last.Unreported = true
-		e := r.storedEvent(job, &last)
-		e.Result = r.storedResult(job, &last)
-		if last.Outcome == history.Cancelled {
-			r.abandoned(e)
-		} else {
-			r.finished(e)
-		}
+		all = append(all, pending{last.Job, last.ID, last.FinishedAt, last.Outcome == history.Success, func(job *scheduler.Job) {
+			e := r.storedEvent(job, &last)
+			if e.Result = r.storedResult(job, &last); last.Outcome == history.Cancelled {
+				r.abandoned(e)
+			} else {
+				r.finished(e)
+			}
+		}})
 	}
 	for _, m := range missed {
-		if job := byName[m.Job]; job != nil && job.OnMiss != nil {
-			m.Unreported = true
-			r.missed(scheduler.Event{Job: job, Missed: &m})
-		} else {
-			drop(m.Job, m.ReportKey())
+		m.Unreported = true
+		p := pending{job: m.Job, key: m.ReportKey(), at: m.At}
+		p.send = func(job *scheduler.Job) {
+			if job.OnMiss == nil {
+				r.drop(p)
+			} else {
+				r.missed(scheduler.Event{Job: job, Missed: &m})
+			}
 		}
+		all = append(all, p)
 	}
+	r.flush(all...)
 }
 
 // storedEvent rebuilds the event of a finished run from its record.

@@ -172,6 +172,9 @@ func (r *Reporter) Pending() int { return int(r.lanes.pending.Load()) }
 // Failed returns how many reports were not delivered, after all attempts.
 func (r *Reporter) Failed() uint64 { return r.failed.Load() }
 
+// CountFailed counts a report that was given up before it reached the Reporter.
+func (r *Reporter) CountFailed() { r.failed.Add(1) }
+
 // Stop rejects new reports and delivers the queued ones without retries. When ctx ends, it abandons the
 // rest.
 func (r *Reporter) Stop(ctx context.Context) error {

@@ -1,0 +1,61 @@
+package reporting
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// backlogAge is the age from which a report no longer waits for its job.
+const backlogAge = 24 * time.Hour
+
+// Backlog holds stored reports until their jobs are configured, because only those name the receivers.
+type Backlog struct {
+	Logger hclog.Logger
+
+	mu      sync.Mutex
+	waiting []pending
+}
+
+// pending is the report of a record in the history.
+type pending struct {
+	job, key string // key is for history.DB.Reported
+	at       time.Time
+	success  bool
+	send     func(*scheduler.Job)
+}
+
+// Reloaded sends the reports whose jobs have returned.
+func (r Sender) Reloaded() { r.flush() }
+
+// flush adds reports to the backlog, sends those whose jobs are configured, and drops old ones.
+func (r Sender) flush(added ...pending) {
+	b := r.Backlog
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	cfg, earlier, all := r.Config(), len(b.waiting), slices.Concat(b.waiting, added)
+	b.waiting = nil
+	for n, p := range all {
+		switch i := slices.IndexFunc(cfg.Jobs, func(j *scheduler.Job) bool { return j.Name == p.job }); {
+		case i >= 0:
+			p.send(cfg.Jobs[i])
+		case time.Since(p.at) < backlogAge || cfg.Incomplete:
+			if b.waiting = append(b.waiting, p); n >= earlier {
+				b.Logger.Warn("a report is not sent unless its job is configured again", "job", p.job, "record", p.key)
+			}
+		default:
+			r.drop(p)
+		}
+	}
+}
+
+func (r Sender) drop(p pending) {
+	r.Backlog.Logger.Warn("dropping an undelivered report: its job or its receivers are no longer configured", "job", p.job, "record", p.key)
+	if r.History.Reported(p.key); !p.success { // most jobs report no successes
+		r.Reporter.CountFailed()
+	}
+}
