@@ -102,7 +102,7 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 		// Only chains repeat it, because it may have succeeded.
 		record.Outcome, record.FailReason = history.Lost, "the exit code is not known, because the process outlived the agent that started it"
 	default:
-		record.Outcome = history.Success
+		record.Outcome, record.Holder = history.Success, 0
 	}
 	return record
 }

@@ -72,7 +72,7 @@ func (s *supervisor) granted(g core.Start) {
 	}
 	switch laneOf(g.Chain) {
 	case shared:
-		r.Token = g.Token
+		r.Token, r.Holder = g.Token, uint64(d.me)
 	case local:
 		r.Local = true
 	case alone:

@@ -177,6 +177,9 @@ func (s *scribe) infer(e *entry, o core.Outcome) {
 		r.RetryAt = s.d.now().Add(e.lastJob.Retry.InitialDelay)
 	}
 	if o.Cause == core.Unheard || o.Result == core.Unknown {
+		if laneOf(o.Chain) == shared && o.Holder != legacyHolder {
+			r.Holder = cmp.Or(r.Holder, uint64(o.Holder))
+		}
 		s.addRun(e, RunFinished, r, nil)
 		return
 	}

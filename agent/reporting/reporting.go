@@ -112,6 +112,7 @@ func (r Sender) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event, r
 		return
 	}
 	out, prefix := r.about(hook, e.Job), ""
+	out.Grant = e.Run.Grant()
 	if e.Failed != nil { // an abandoned retry is reported with the attempt before it
 		prefix, e.Run = e.Run.FailReason+"; the last attempt: ", e.Failed
 	}

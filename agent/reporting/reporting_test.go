@@ -3,6 +3,7 @@ package reporting
 import (
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"testing"
 	"time"
 
@@ -37,5 +38,33 @@ func TestMissesShareAnIDOnlyIfOneNodeWasToRun(t *testing.T) {
 	}
 	if a, again, b := id("a", false), id("a", false), id("b", false); a != again || a == b {
 		t.Errorf("node a reports its missed firing as %s and %s, and node b its own as %s", a, again, b)
+	}
+}
+
+func TestRecordsOfOneGrantShareAnID(t *testing.T) {
+	ids := make(chan string, 1)
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { ids <- r.Header.Get("Idempotency-Key") }))
+	defer server.Close()
+	job := &scheduler.Job{Name: "j", OnFailure: &report.Hooks{Webhook: &report.Webhook{URL: report.Secret{Value: server.URL}}}}
+	id := func(r history.Run) string {
+		s := Sender{Reporter: report.New(report.Config{}), Config: func() *config.Config { return new(config.Config) }, Node: func() string { return "a" }}
+		r.Outcome = history.Lost
+		s.Observe(scheduler.Event{Kind: scheduler.RunFinished, Job: job, RunID: r.ID, Run: &r})
+		testutil.Must(t, s.Reporter.Stop(t.Context()))
+		return <-ids
+	}
+	at := time.Now()
+	seen := map[string]bool{id(history.Run{ID: "inferred", Inferred: true, Holder: 1, Firing: at.UTC()}): true}
+	for i, r := range []history.Run{
+		{Holder: 1, Firing: at}, // the same run, unlike the others
+		{Holder: 2, Firing: at}, {Holder: 1, Firing: at, Attempt: 2}, {Holder: 1, Firing: at, Repeat: at}, {Holder: 1, Firing: at.Add(time.Second)},
+		{Holder: 1}, {Holder: 1}, {Firing: at}, {Firing: at},
+	} {
+		r.ID = strconv.Itoa(i)
+		got := id(r)
+		if seen[got] != (i == 0) {
+			t.Errorf("run %d has a known ID: %t", i, seen[got])
+		}
+		seen[got] = true
 	}
 }

@@ -71,6 +71,9 @@ func (e *encoder) run(r *Run) {
 	if r.Token != 0 {
 		e.data = strconv.AppendUint(append(e.data, `,"token":`...), r.Token, 10)
 	}
+	if r.Holder != 0 {
+		e.data = strconv.AppendUint(append(e.data, `,"holder":`...), r.Holder, 10)
+	}
 	e.flag(`,"local":true`, r.Local)
 	if len(r.Uses) > 0 {
 		e.any(`,"uses":`, r.Uses)

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"time"
 
@@ -67,6 +68,8 @@ type Run struct {
 	// and the fencing token of its firing.
 	Process *run.Identity `json:"process,omitempty"`
 	Token   uint64        `json:"token,omitempty"`
+	// Holder is the core.Holder to which the cluster granted the run. Successes omit it. See Grant.
+	Holder uint64 `json:"holder,omitempty"`
 	// Local is set while a run is in progress that only a state of its own node has.
 	Local bool `json:"local,omitempty"`
 	// Uses has the shared limits of which a run in progress holds a slot.
@@ -122,6 +125,15 @@ func compareRuns(a, b *Run) int {
 func (r *Run) Same(other *Run) bool {
 	return r.ID == other.ID || (r.Inferred || other.Inferred) && r.Firing.Equal(other.Firing) && r.Repeat.Equal(other.Repeat) &&
 		r.Attempt == other.Attempt && (r.Node == other.Node || r.Node == "" || other.Node == "")
+}
+
+// Grant identifies a run of a job also for the nodes that have only the agreed state, and not its ID. It is "" if
+// they do not report the run.
+func (r *Run) Grant() string {
+	if r.Holder == 0 || r.Firing.IsZero() {
+		return ""
+	}
+	return fmt.Sprint(r.Holder, r.Firing.UnixMilli(), r.Repeat.UnixMilli(), r.Attempt)
 }
 
 // markLost turns a run in progress into a lost run.

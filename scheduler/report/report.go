@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"strings"
@@ -44,6 +45,7 @@ type Report struct {
 	Stderr     Output
 
 	RunID      string // "" for a missed firing
+	Grant      string // replaces RunID in ID, if another node may report the run without knowing that
 	URL        string // of the dashboard's page about the run, the job or the cluster; "": none
 	Node       string // that reports
 	RanOn      string // the node of the run; "": Node
@@ -94,7 +96,7 @@ type Output struct {
 
 // ID identifies the report: 32 hex digits, the same each time that it is sent.
 func (r *Report) ID() string {
-	about := r.RunID
+	about := cmp.Or(r.Grant, r.RunID)
 	switch {
 	case r.Group != nil:
 		ids := make([]string, len(r.Group))
