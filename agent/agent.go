@@ -122,7 +122,7 @@ func New(opts Options) (*Agent, error) {
 	if diags.HasErrors() {
 		status.Failure = diags.Errors()
 		logProblems(a.log, status.Failure)
-		a.log.Error("starting without the applied jobs, which cannot be loaded")
+		a.log.Error("starting without the current version of the applied jobs, which cannot be loaded", "in-effect", cfg.Version)
 	}
 	a.loaded.Store(&status)
 	a.metrics.Loaded(now, status.Failure == nil)

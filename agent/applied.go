@@ -29,23 +29,27 @@ func storedFiles(dataDir string) (*config.Bundle, error) {
 }
 
 // loadAtStart is Load for a new agent. If only the applied files keep the configuration from loading, it returns
-// one without them beside the errors: the version that repairs them can reach a running agent only.
-// previous may be nil.
+// one beside the errors, with the last version that was in effect or else with none: the version that repairs them
+// can reach a running agent only. previous may be nil.
 func loadAtStart(opts Options, previous *handover, seen watch.Stamps) (*config.Config, config.Diagnostics) {
-	s, applied := sources(opts), false
+	s, read, applied := sources(opts), apply.Stored, false
 	s.Reading = seen.Add
 	s.Applied = func(dataDir string) (*config.Bundle, error) {
 		if previous != nil {
 			dataDir = previous.DataDir
 		}
-		files, err := apply.Stored(dataDir)
+		files, err := read(dataDir)
 		applied = files != nil || err != nil
 		return files, err
 	}
 	cfg, diags := config.Load(s)
 	if cfg == nil && applied {
-		s.Applied = nil
-		if cfg, _ = config.Load(s); cfg != nil {
+		read = apply.LastLoaded
+		if cfg, _ = config.Load(s); cfg == nil {
+			s.Applied = nil
+			cfg, _ = config.Load(s)
+		}
+		if cfg != nil {
 			cfg.Incomplete = true
 		}
 	}

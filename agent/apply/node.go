@@ -106,6 +106,11 @@ func (n *Node) spawn(f func()) {
 // Configured is called after a configuration was put into effect. It may have other signers.
 func (n *Node) Configured() {
 	if n.enabled() {
+		if cfg := n.cfg.Current(); !cfg.Incomplete {
+			if err := n.shelf.markLoaded(cfg.Version); err != nil {
+				n.cfg.Logger.Warn("cannot record which version is in effect", "error", err)
+			}
+		}
 		n.setting()
 		notify.Send(n.wake)
 	}
@@ -215,7 +220,7 @@ func (n *Node) Bundle(number int64) (b api.Bundle, err error) {
 // Trouble says why this node does not run the agreed version, or returns "".
 func (n *Node) Trouble() string {
 	if s := n.state(); s.Error != "" && n.enabled() {
-		if n.cfg.Current().Incomplete {
+		if s.Version == 0 {
 			s.Error += "; this node runs no applied job"
 		}
 		return fmt.Sprintf("version %d of the applied jobs is not in effect: %s", s.Agreed.Version, s.Error)

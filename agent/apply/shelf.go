@@ -28,6 +28,7 @@ const (
 // The files in the directory of a shelf.
 const (
 	currentFile     = "current" // the hash of the current version
+	loadedFile      = "loaded"  // the hash of the last version that was in effect
 	idFile          = "id"      // the cluster ID of a single agent
 	statementSuffix = ".json"   // after the hash of a version
 	archiveSuffix   = ".tar.gz" // after the hash of an archive
@@ -55,6 +56,7 @@ type shelf struct {
 	current  version            // the newest agreed one that is here; zero: none
 	files    *config.Bundle     // of current
 	damage   error              // why current could not be read
+	loaded   string             // the content of loadedFile
 }
 
 // openShelf reads the versions in a data directory. It skips damaged ones, which other nodes can replace.
@@ -76,6 +78,8 @@ func openShelf(dataDir string) *shelf {
 			s.versions[signed.Hash] = version{signed, stored.Signer}
 		}
 	}
+	loaded, _ := os.ReadFile(s.path(loadedFile)) // without it there is no fallback
+	s.loaded = strings.TrimSpace(string(loaded))
 	hash, err := os.ReadFile(s.path(currentFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return s
@@ -97,6 +101,31 @@ func openShelf(dataDir string) *shelf {
 func Stored(dataDir string) (*config.Bundle, error) {
 	_, files, err := openShelf(dataDir).newest()
 	return files, err
+}
+
+// LastLoaded is Stored for the last version that was in effect, which may be older than the current one.
+func LastLoaded(dataDir string) (*config.Bundle, error) {
+	s := openShelf(dataDir)
+	if v, ok := s.get(s.loaded); ok {
+		return s.unpack(v.Signed)
+	}
+	return nil, ErrUnknown
+}
+
+// markLoaded durably notes that the version with a number is in effect.
+func (s *shelf) markLoaded(number int64) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, v := range s.chain() {
+		if v.Version != number || v.Hash == s.loaded {
+			continue
+		}
+		if err := s.write(loadedFile, []byte(v.Hash+"\n")); err != nil {
+			return errors.Join(err, os.Remove(s.path(loadedFile))) // or a restart could go back a version
+		}
+		s.loaded = v.Hash
+	}
+	return nil
 }
 
 func (s *shelf) path(name string) string { return filepath.Join(s.dir, name) }
@@ -193,7 +222,7 @@ func (s *shelf) chain() (list []version) {
 
 // prune removes the versions that are too old or can no longer be committed, and what a crash has left.
 func (s *shelf) prune() {
-	keep := map[string]bool{currentFile: true, idFile: true}
+	keep := map[string]bool{currentFile: true, idFile: true, loadedFile: true, s.loaded + statementSuffix: true}
 	for _, v := range s.chain() {
 		keep[v.Hash+statementSuffix] = true
 	}

@@ -225,6 +225,36 @@ func TestApplyReachesNodesThatWereAway(t *testing.T) {
 	c.awaitVersion(3)
 }
 
+func TestApplyKeepsTheLastLoadedVersionAfterARestart(t *testing.T) {
+	t.Parallel()
+	testutil.Long(t, "it restarts a node twice")
+	c := startApplyCluster(t, testcluster.Options{})
+	a, n := c.Nodes[0], c.Nodes[2]
+	const own = "  - {name: own, command: 'true', schedule: manual}\n"
+	c.mustApply(a, 1, c.files(1, ""))
+	n.Kill()
+	n.WriteFile("own.yaml", "jobs:\n"+own)
+	c.mustApply(a, 2, c.files(2, "")) // it would load, but the node has never run it
+	c.mustApply(a, 3, c.files(3, own))
+	for i := range 2 {
+		if i > 0 {
+			n.Kill()
+		}
+		n.Start()
+		testcluster.Eventually(t, "the error", func() error {
+			out, _, _ := n.Command("status")
+			return testcluster.Expect(out, strings.Contains(out, "version 3 of the applied jobs is not in effect"), true)
+		})
+		if s, err := n.Client.ApplyStatus(t.Context()); err != nil || s.Nodes[0].Version != 1 {
+			t.Fatalf("%+v, %v", s.Nodes, err)
+		}
+		testcluster.Eventually(t, "a run", c.Journal.RanOn(everyJob, n.NodeName, time.Now()))
+	}
+	n.WriteFile("own.yaml", "jobs: []\n")
+	c.awaitVersion(3)
+	mustNotRunTwice(t, c.Cluster, leaderJob)
+}
+
 // Each round kills some nodes once the version is on a disk, or once a node has begun to switch.
 func TestApplySurvivesKills(t *testing.T) {
 	t.Parallel()
