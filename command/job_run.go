@@ -23,6 +23,7 @@ type jobRun struct {
 	again, wait bool
 	set         map[string]string // parameters
 	node        string            // "": that of the connected agent
+	giveUp      time.Time         // when -from stops waiting for Forbid; zero: nothing was refused since the last start
 	output      sync.Mutex        // held while runs are followed and something is printed
 }
 
@@ -30,7 +31,7 @@ func jobRunCommand(c *command) action {
 	c.describe("Start a job now, or run what it missed", "[options] JOB", `
 Starts a job on the connected node, regardless of its schedule and the leader,
 and prints the run ID. With concurrencyPolicy: Forbid, nothing starts while the
-job is running on any node; -from then waits.
+job is running on any node; -from waits up to 30 seconds for its end.
 
 -at and -from run past firings that have not run on any node. The job receives
 the scheduled time in YACRON2_FIRING. A date such as 2026-03-29 in -from and -to
@@ -251,10 +252,17 @@ func (c *jobRun) backfill(ctx context.Context) error {
 	return failedIf(failed)
 }
 
+// forbidWait lets a backfill outlast a scheduled run. Version 0.2.0 did not wait, so scripts expect an end even if
+// that run is stuck.
+const forbidWait = 30 * time.Second
+
 // runOne runs one firing, waits for its end, and describes the result.
 func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok bool) {
 	start, err := c.start(ctx, at)
 	for err == nil && start.Code == api.StartForbidden {
+		if c.giveUp = cmp.Or(c.giveUp, c.Now().Add(forbidWait)); !c.Now().Before(c.giveUp) {
+			break
+		}
 		c.hintf("waiting: %s", plain(start.Reason))
 		if err = c.awaitRunning(ctx); err == nil {
 			start, err = c.start(ctx, at)
@@ -269,6 +277,7 @@ func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok b
 	case start.State == api.StartFailed:
 		return "did not start: " + start.Reason, false
 	}
+	c.giveUp = time.Time{}
 	r, err := c.waitForRun(ctx, start, func(api.LogLine) error { return nil })
 	if err != nil {
 		return "started, result unknown: " + err.Error(), false
@@ -276,9 +285,10 @@ func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok b
 	return exitText(r.Outcome, r.ExitCode) + prefixed(", took ", secondsText(r.Duration)), r.Outcome == api.OutcomeSuccess
 }
 
-// awaitRunning waits until the job runs on no node. It does not just try again, because each refusal is recorded.
+// awaitRunning waits until the job runs on no node, or until giveUp. It does not just try again, because each
+// refusal is recorded.
 func (c *jobRun) awaitRunning(ctx context.Context) error {
-	for timing.Sleep(ctx, 700*time.Millisecond) == nil { // not a whole second, which a schedule could keep pace with
+	for c.Now().Before(c.giveUp) && timing.Sleep(ctx, 700*time.Millisecond) == nil { // not a whole second, which a schedule could keep pace with
 		if job, err := c.client.AllNodes().Job(ctx, c.job); err != nil || !job.Running {
 			return err
 		}

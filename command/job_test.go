@@ -275,3 +275,19 @@ func TestBackfillWaitsForARunThatForbidsIt(t *testing.T) {
 	defer run(t, env, "job", "cancel", "j")
 	testutil.Await(t, "the refusal", func() bool { return strings.Contains(run(t, env, "why", "-verbose", "j").out, "manual start: ") })
 }
+
+func TestBackfillGivesUpBehindAStuckRun(t *testing.T) {
+	t.Parallel()
+	env := runningAgent(t, `jobs: [{name: j, command: sleep 20, schedule: '@yearly', concurrencyPolicy: Forbid}]`)
+	run(t, env, "job", "run", "j")
+	defer run(t, env, "job", "cancel", "j")
+	var out strings.Builder
+	now := noon
+	code := Run([]string{"job", "run", "j", "-from=2025-01-01", "-to=2026-01-01"}, Env{
+		Stdout: &out, Stderr: &out, Getenv: func(name string) string { return env[name] }, Terminal: func(io.Writer) bool { return false },
+		Now: func() time.Time { now = now.Add(10 * time.Second); return now },
+	})
+	if text := out.String(); code != exitFailed || strings.Count(text, "waiting:") != 1 || strings.Count(text, "did not start: the job is still running") != 2 {
+		t.Errorf("exit code %d:\n%s", code, text)
+	}
+}
