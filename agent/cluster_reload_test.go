@@ -155,3 +155,15 @@ func TestBrokenCertificatesAreNotTakenUp(t *testing.T) {
 		t.Error("a running manager did not survive that")
 	}
 }
+
+func TestFailedReloadIsShownOnOtherNodes(t *testing.T) {
+	t.Parallel()
+	agents := startCluster(t, 3, "jobs: []", "")
+	for _, c := range []struct{ text, want string }{{"jobs: [", "node-b"}, {"jobs: []", ""}} {
+		agents[1].write("jobs.yaml", c.text)
+		testutil.Await(t, "the result of "+c.text, func() bool {
+			s, err := agents[0].client.AllNodes().ConfigStatus(t.Context())
+			return err == nil && strings.Join(s.FailedOn, " ") == c.want
+		})
+	}
+}

@@ -235,6 +235,7 @@ func (x *contractRun) answers() {
 		{"GET", "/cluster/differences", nil, "", 200, mediaJSON, `[]`},
 		{"GET", "/fleet", nil, "", 200, mediaJSON, `{"enabled":false,"nodes":[]}`},
 		{"GET", "/config/status", nil, "", 200, mediaJSON, `{"state":"loaded","trigger":"start",`},
+		{"GET", "/config/status?scope=all", nil, "", 400, "text/plain; charset=utf-8", "scope must be cluster"},
 		{"GET", "/config/jobs", nil, "", 200, mediaJSON, `{"node":"node-a",`},
 		{"POST", slash + "/start", nil, "ignored", 200, "application/octet-stream", ""},
 		{"POST", slash + "/firings/2026-01-01T00:00:00Z/start", nil, "", 200, "application/octet-stream", ""},

@@ -31,6 +31,7 @@ type peers struct {
 	log        hclog.Logger   // the root
 	node       func() string
 	config     func() *config.Config
+	loaded     func() *httpapi.LoadStatus
 	view       func() *election.View
 	fleet      func() ([]gossip.FleetNode, bool)
 	ledger     *ledger.Ledger
@@ -51,6 +52,7 @@ type peerRequest struct {
 	Order   *httpapi.Order      `json:"order,omitempty"`   // start or cancel a job
 	Records *outsideMessage     `json:"records,omitempty"` // its response is that of the ledger
 	Fleet   bool                `json:"fleet,omitempty"`   // what is the state of its jobs?
+	Loaded  bool                `json:"loaded,omitempty"`  // has its last reload failed?
 	Apply   *apply.Request      `json:"apply,omitempty"`
 	Archive *archive.Request    `json:"archive,omitempty"` // which older records does the node have?
 
@@ -67,6 +69,7 @@ type reply struct {
 	Output      *httpapi.OutputPage    `json:"output,omitempty"`
 	Start       *api.Start             `json:"start,omitempty"` // result of Order
 	Fleet       *gossip.FleetNode      `json:"fleet,omitempty"`
+	LoadFailed  bool                   `json:"load_failed,omitempty"`
 	Apply       *apply.Reply           `json:"apply,omitempty"`
 }
 
@@ -79,7 +82,7 @@ func (r *peers) answer(asked json.RawMessage) (json.RawMessage, error) {
 	if q.Records != nil {
 		return r.ledger.Serve(q.Records.Process, q.Records.Body)
 	}
-	var out reply
+	out := reply{LoadFailed: q.Loaded && r.loaded().Failure != nil}
 	if q.Archive != nil {
 		var err error
 		if out.Archive, err = r.archive.Answer(*q.Archive); err != nil {
@@ -191,8 +194,8 @@ func (r *peers) search(text string, among httpapi.JobPatterns) []httpapi.Found {
 	return httpapi.SearchOutput(r.history, jobs, r.node(), text)
 }
 
-// Search queries this node and all reachable peers concurrently. Peers that fail are skipped.
-func (r *peers) Search(ctx context.Context, text string, among httpapi.JobPatterns) []httpapi.Found {
+// askAll sends a request to all reachable peers concurrently. The reply of one that fails is empty.
+func (r *peers) askAll(ctx context.Context, q peerRequest) ([]string, []reply) {
 	nodes := r.members.Outsiders()
 	if view := r.view(); view != nil {
 		for _, p := range view.Peers() {
@@ -201,18 +204,38 @@ func (r *peers) Search(ctx context.Context, text string, among httpapi.JobPatter
 			}
 		}
 	}
-	found := make([][]httpapi.Found, len(nodes)+1)
+	replies := make([]reply, len(nodes))
 	var asked sync.WaitGroup
 	for i, node := range nodes {
-		asked.Go(func() {
-			if out, err := r.ask(ctx, node, peerRequest{Search: text, Among: among}); err == nil {
-				found[i+1] = out.Found
-			}
-		})
+		asked.Go(func() { replies[i], _ = r.ask(ctx, node, q) })
 	}
-	found[0] = r.search(text, among)
 	asked.Wait()
-	return slices.Concat(found...)
+	return nodes, replies
+}
+
+// Search queries this node and all reachable peers concurrently.
+func (r *peers) Search(ctx context.Context, text string, among httpapi.JobPatterns) (found []httpapi.Found) {
+	var own sync.WaitGroup
+	own.Go(func() { found = r.search(text, among) })
+	_, replies := r.askAll(ctx, peerRequest{Search: text, Among: among})
+	own.Wait()
+	for _, out := range replies {
+		found = append(found, out.Found...)
+	}
+	return found
+}
+
+// FailedReloads asks the reachable peers, for a second at most.
+func (r *peers) FailedReloads(ctx context.Context) (failed []string) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	nodes, replies := r.askAll(ctx, peerRequest{Loaded: true})
+	for i, out := range replies {
+		if out.LoadFailed {
+			failed = append(failed, nodes[i])
+		}
+	}
+	return failed
 }
 
 // OutputPage returns the next page of the whole output of a run on any node.

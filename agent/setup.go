@@ -169,7 +169,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	})
 	a.peers = peers{
 		log: log, node: a.node, config: a.config.Load, view: a.coordination.View, backend: a.coordination.running, ledger: a.ledger, members: a.members,
-		dispatcher: dispatcher, history: hist, archive: a.archive, stored: a.stored, applied: a.applied, fleet: a.coordination.Fleet,
+		dispatcher: dispatcher, history: hist, archive: a.archive, stored: a.stored, applied: a.applied, fleet: a.coordination.Fleet, loaded: a.loaded.Load,
 	}
 	handler := httpapi.NewHandler(httpapi.Config{
 		Logger:     log.Named("http"),

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"net/http"
 )
 
@@ -26,6 +27,8 @@ type ConfigStatus struct {
 	Failures int       `json:"failures"` // failed ones since the start
 	Errors   []Problem `json:"errors"`
 	Warnings []Problem `json:"warnings"`
+	// FailedOn names the other nodes whose latest attempt has failed. It needs Client.AllNodes and gossip.
+	FailedOn []string `json:"failed_on,omitempty"`
 }
 
 // Problem is one error or warning of the configuration.
@@ -51,7 +54,11 @@ func (s ConfigStatus) MarshalJSON() ([]byte, error) {
 
 // ConfigStatus returns the result of the latest attempt to load the configuration.
 func (c *Client) ConfigStatus(ctx context.Context) (ConfigStatus, error) {
-	return get[ConfigStatus](ctx, c, "/config/status")
+	const path = "/config/status"
+	if s, err := get[ConfigStatus](ctx, c, c.scoped(path)); !errors.Is(err, ErrNodeOnly) {
+		return s, err
+	}
+	return get[ConfigStatus](ctx, c, path) // an agent before 0.3
 }
 
 // Reload asks the agent to reload its configuration. Invalid files do not cause an error: the status is

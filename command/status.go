@@ -26,7 +26,8 @@ Shows the quorum, the nodes, the jobs that are failing, missed or overdue on any
 node, pauses, waiting approvals and certificates. For the connected node, it also
 shows the disk, lost reports, and crontabs or settings that are not in effect.
 Pauses, approvals and drained nodes are not problems. For an EveryNode job,
-other nodes count only with failures among its last 50 runs.
+other nodes count only with failures among its last 50 runs. With a lease
+backend, a failed reload is shown only by its own node.
 
 Exit codes: 0 all is well, 1 jobs have problems, 3 the cluster or the agent is
 in trouble or can't be asked, 2 invalid usage.`)
@@ -97,7 +98,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		s.Node, nodeErr = nil, nil
 	}
 	ready, readyErr := client.Ready(ctx)
-	loaded, loadedErr := client.ConfigStatus(ctx)
+	loaded, loadedErr := client.AllNodes().ConfigStatus(ctx)
 	if err := cmp.Or(jobsErr, nodeErr, readyErr, loadedErr); err != nil {
 		return nil, err
 	}
@@ -109,6 +110,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	trouble(!ready.OK, "The agent is not ready: "+ready.Reason+".")
 	trouble(loaded.State == api.ConfigFailed && !cluster.Enabled, // a cluster has it among its troubles
 		"The last reload failed, and the previous configuration stays in effect. Run `yacron2 reload` to see the errors.")
+	trouble(len(loaded.FailedOn) > 0, "The last reload failed on "+strings.Join(loaded.FailedOn, ", ")+". Run `yacron2 reload` there to see the errors.")
 	if d := node.Disk; d != nil {
 		trouble(d.Full, "The disk of dataDir is nearly full, so no more output is stored. Free some space, or lower history.maxSize.")
 		trouble(d.Error != "", "Records cannot be written: "+d.Error+".")
@@ -191,8 +193,9 @@ func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 		}
 	}
 	for _, j := range jobs {
+		chained := hasSteps[j.Name] || len(j.After) > 0
 		add := func(list *[]jobNote, detail string) {
-			n := jobNote{Job: j.Name, Detail: detail, Chain: hasSteps[j.Name] || len(j.After) > 0}
+			n := jobNote{Job: j.Name, Detail: detail, Chain: chained}
 			if n.Chain {
 				n.repair = repairOf(&j)
 			}
@@ -205,7 +208,7 @@ func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 			continue
 		}
 		switch last := j.LastRun; {
-		case last != nil && (last.Outcome == api.OutcomeFailure || last.Outcome == api.OutcomeLost || droppedRetry(last)):
+		case last != nil && (last.Outcome == api.OutcomeFailure || last.Outcome == api.OutcomeLost || droppedRetry(last) || chained && cancelledInRound(&j)):
 			nodes := cmp.Or(strings.Join(j.FailingOn, ", "), last.Node)
 			add(&s.Failing, ago(last.FinishedAt.Time, now)+prefixed(" on ", nodes)+prefixed(": ", causeText(last))+prefixed("; retry at ", instantText(last.RetryAt)))
 		case len(j.FailingOn) > 0:
@@ -234,6 +237,12 @@ func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 // droppedRetry reports whether a record stands for a retry that never started, so that the failure before it is final.
 func droppedRetry(r *api.Run) bool {
 	return r.Outcome == api.OutcomeCancelled && r.Attempt > 1 && r.StartedAt.IsZero()
+}
+
+// cancelledInRound reports whether a cancel of a job's last run has made its round fail. An approval with that
+// outcome was only skipped.
+func cancelledInRound(j *api.Job) bool {
+	return j.LastRun.Outcome == api.OutcomeCancelled && !j.LastRun.Firing.IsZero() && j.Command != ""
 }
 
 // listedNotes is how many rows of each kind status prints, so that it fits a screen.

@@ -20,6 +20,7 @@ func TestStatus(t *testing.T) {
 		return []api.Job{j}
 	}
 	failed := &api.Run{Outcome: api.OutcomeFailure, Cause: "exited with code 3", Node: "b", FinishedAt: api.At(noon.Add(-5 * time.Minute))}
+	cancelled := &api.Run{Outcome: api.OutcomeCancelled, Firing: inDays(0)}
 	cluster := func(change func(*api.Cluster)) api.Cluster {
 		c := threeNodes()
 		change(&c)
@@ -49,6 +50,11 @@ func TestStatus(t *testing.T) {
 		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeCancelled, Attempt: 2}}), exitFailed, "1 failing"},
 		{"/jobs", job(api.Job{Waiting: "in use by x on c"}), exitOK, "All is well."},
 		{"/jobs", job(api.Job{Waiting: "in use by x on c (unreachable)", WaitsFor: []string{"c"}}), exitFailed, "1 overdue"},
+		{"/jobs", job(api.Job{LastRun: cancelled, Command: "x", After: []string{"dump"}}), exitFailed, "chain retry backup -at 20"},
+		{"/jobs", job(api.Job{LastRun: cancelled, Command: "x"}), exitOK, "All is well."},
+		{"/jobs", job(api.Job{LastRun: cancelled, After: []string{"dump"}}), exitOK, "All is well."},
+		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeCancelled}, Command: "x", After: []string{"dump"}}), exitOK, "All is well."},
+		{"/config/status", `{"failed_on": ["b"]}`, exitTrouble, "The last reload failed on b"},
 		{"/jobs", many, exitFailed, "52 more"},
 		{"/cluster", troubled(), exitTrouble, "The cluster is in trouble."},
 		{"/cluster", api.Cluster{}, exitOK, "none"},

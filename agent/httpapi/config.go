@@ -30,6 +30,7 @@ type LoadStatus struct {
 type configRoutes struct {
 	local   localNode
 	actions actionLog
+	records Records
 	loaded  func() LoadStatus
 	reload  func(context.Context) error
 }
@@ -38,6 +39,9 @@ func (h *configRoutes) configStatus(w response, r *http.Request) error {
 	status := h.apiConfigStatus()
 	if tokenOf(r).jobs != "" { // a problem can quote any line of a file
 		status.Errors, status.Warnings = nil, nil
+	}
+	if clusterScope(r) {
+		status.FailedOn = h.records.FailedReloads(r.Context())
 	}
 	return w.json(status)
 }

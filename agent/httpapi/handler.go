@@ -93,6 +93,8 @@ type Records interface {
 	Outsiders(ctx context.Context) []gossip.FleetNode
 	// Differences returns how the jobs of another node differ from those of this one.
 	Differences(ctx context.Context, node string) (config.JobDifferences, error)
+	// FailedReloads names the other nodes that say that their last reload has failed.
+	FailedReloads(ctx context.Context) []string
 	// Order lets another node start or cancel a job.
 	Order(ctx context.Context, node string, o Order) (api.Start, error)
 	// Tail returns the next lines of a run on a node, which may be this one.

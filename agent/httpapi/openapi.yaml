@@ -159,8 +159,10 @@ paths:
       operationId: getConfigStatus
       tags: [agent]
       summary: The result of the last configuration load.
+      parameters: [{$ref: "#/components/parameters/Scope"}]
       responses:
         "200": {description: The outcome., content: {application/json: {schema: {$ref: "#/components/schemas/ConfigStatus"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
@@ -1613,6 +1615,7 @@ components:
       additionalProperties: false
       properties:
         state: {type: string, enum: [loaded, failed]}
+        failed_on: {type: array, items: {type: string}, description: "With scope=cluster on gossip: the other nodes whose last load has failed."}
         trigger: {type: string, enum: [start, signal, api, file, check, apply]}
         by: {type: string, description: "Who requested it through the API."}
         at: {$ref: "#/components/schemas/Instant"}

@@ -24,7 +24,7 @@ func routes(c Config) router {
 		dispatcher: d, archive: c.Archive, answers: answers, local: local, durable: c.Durable, ready: c.Ready,
 		certificates: c.Certificates, undelivered: c.Undelivered, scrape: c.Metrics, log: c.Logger,
 	}
-	loading := &configRoutes{local: local, actions: actions, loaded: c.Loaded, reload: c.Reload}
+	loading := &configRoutes{local: local, records: c.Records, actions: actions, loaded: c.Loaded, reload: c.Reload}
 	feeds := &feedRoutes{local: local, streams: streams, events: c.Events, agentLog: c.Log}
 	metricsOn := func() bool { return webOf(c.Current()).Metrics.Enabled }
 	dashboardOn := func() bool { return webOf(c.Current()).UI }
@@ -81,7 +81,7 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: "/openapi.yaml", handler: description, limited: noJobs},
 		{method: http.MethodGet, pattern: pathMetrics, handler: node.metrics, on: metricsOn, limited: refused},
 		{method: http.MethodGet, pattern: "/node", handler: node.node, limited: noJobs},
-		{method: http.MethodGet, pattern: "/config/status", handler: loading.configStatus, limited: filters},
+		{method: http.MethodGet, pattern: "/config/status", handler: scoped(loading.configStatus), limited: filters},
 		{method: http.MethodPost, pattern: "/drain", handler: cluster.drain, limited: refused},
 		{method: http.MethodPost, pattern: "/undrain", handler: cluster.undrain, limited: refused},
 		{method: http.MethodGet, pattern: "/config/jobs", handler: jobs.definitions, limited: refused},
