@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -15,6 +17,7 @@ import (
 	"github.com/yacron2/yacron2/lease/etcd"
 	"github.com/yacron2/yacron2/lease/kubernetes"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -49,6 +52,21 @@ func (c clusterState) Remove(ctx context.Context, node string, force bool) (behi
 		err = roster.Refusal(err.Error())
 	}
 	return nil, err
+}
+
+// firstBeat is how long after the start of a run its node's first heartbeat may arrive.
+const firstBeat = 5 * time.Second
+
+// Unwatched is false for runs without heartbeats: those that no shared state has, and those of versions before 0.3.
+func (c clusterState) Unwatched(r history.Run) bool {
+	recent := func(at time.Time) bool { return time.Since(at) < firstBeat }
+	v := c.View()
+	if v == nil || v.Lease() == nil || r.Local || !r.AloneSince.IsZero() || recent(r.StartedAt) || c.agent.dispatcher.Reaches(r.Node) {
+		return false
+	}
+	old := c.agent.ledger.Legacy()
+	mixed := old != nil && slices.ContainsFunc(old.Ends, recent)
+	return !mixed || slices.ContainsFunc(v.Lease().Others, func(n election.Candidate) bool { return n.NodeName == r.Node })
 }
 
 // leaseJobs returns what a lease backend needs to know about the jobs.

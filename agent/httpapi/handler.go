@@ -78,6 +78,8 @@ type Cluster interface {
 	// Fleet returns what is known of the jobs of all nodes, this one first; false if the
 	// backend does not share that.
 	Fleet() ([]gossip.FleetNode, bool)
+	// Unwatched reports whether a lease backend lacks the heartbeats that the node of a run must write during it.
+	Unwatched(history.Run) bool
 	// Remove is roster.Node.Remove, and also works with a lease backend.
 	Remove(ctx context.Context, node string, force bool) (behind []string, err error)
 }

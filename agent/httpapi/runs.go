@@ -19,6 +19,7 @@ type jobRuns struct {
 	History
 	cluster   bool
 	reachable func(node string) bool // nil with node scope
+	unwatched func(history.Run) bool // see Cluster; nil with node scope
 }
 
 // scopedRuns returns the runs of this node or of the cluster.
@@ -38,7 +39,7 @@ func scopedRuns(local localNode, records History, cluster bool) jobRuns {
 		reached[node] = true
 	}
 	unknown := view != nil && view.Lease() != nil // the nodes of a lease do not ask each other
-	return jobRuns{History: records, cluster: true, reachable: func(node string) bool { return unknown || reached[node] }}
+	return jobRuns{History: records, cluster: true, unwatched: local.cluster.Unwatched, reachable: func(node string) bool { return unknown || reached[node] }}
 }
 
 // recent returns the last n finished runs of a job, oldest first.
@@ -65,7 +66,7 @@ func (c jobRuns) runningOn(job string) []api.RunningRun {
 	return each(c.Running(job), func(r history.Run) api.RunningRun {
 		return api.RunningRun{
 			ID: r.ID, Node: r.Node, StartedAt: api.At(r.StartedAt), Trigger: r.Trigger, Attempt: r.Attempt, By: r.By, Firing: api.At(r.Firing),
-			Unreachable: !c.reachable(r.Node),
+			Unreachable: !c.reachable(r.Node) || c.unwatched(r),
 		}
 	})
 }
