@@ -48,10 +48,20 @@ type Step struct {
 // Chain returns the round of a job's chain that began at the given time, or the newest round if the time
 // is zero. A version 0.1 agent responds as if the job did not exist.
 func (c *Client) Chain(ctx context.Context, job string, at time.Time) (Chain, error) {
+	return c.chain(ctx, job, at, "")
+}
+
+// ChainWithArchive is Chain, and also reads the archive if the recent records do not reach back to the round.
+// The archive can lack the newest attempt, so the result is no reason to repeat a job.
+func (c *Client) ChainWithArchive(ctx context.Context, job string, at time.Time) (Chain, error) {
+	return c.chain(ctx, job, at, "true")
+}
+
+func (c *Client) chain(ctx context.Context, job string, at time.Time, archive string) (Chain, error) {
 	if whole := at.Truncate(time.Second); !whole.IsZero() { // a time that is set must not become zero
 		at = whole
 	}
-	return get[Chain](ctx, c, jobPath(job, "chain", "at", timeParam(at)))
+	return get[Chain](ctx, c, jobPath(job, "chain", "at", timeParam(at), "archive", archive))
 }
 
 // StartChain starts a round of a chain, which is named by a first job or by its DAG.

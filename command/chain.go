@@ -75,7 +75,7 @@ wait for an approval.`)
 	at := c.flags.instant("at", "Show the round that began at this `TIME`, in RFC 3339 form or as the tables show it.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
-		chain, err := c.client.Chain(ctx, c.job, *at)
+		chain, err := c.client.ChainWithArchive(ctx, c.job, *at)
 		return c.show(&chain, err, func() {
 			pairs(c.Stdout, [][2]string{{"Chain", cmp.Or(chain.DAG, chain.Name)}, {"Round", instantText(chain.Firing)}, {"State", chainText(&chain)}})
 			c.printSection([]string{"JOB", "STATE", "NODE", "STARTED", "TOOK", "REASON"}, chainRows(chain.Steps))

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -98,4 +99,26 @@ jobs:
 	testutil.Must(t, os.WriteFile(filepath.Join(dir, "ok"), nil, 0o600))
 	run(t, env, "chain", "retry", "first").expect(t, exitOK, []string{"Started a", ": b, c."}, nil)
 	shows("State +succeeded", "chain", "show", "first")
+}
+
+func TestChainShowReadsTheArchive(t *testing.T) {
+	t.Parallel()
+	env := runningAgent(t, "dataDir: "+t.TempDir()+`
+jobs:
+  - {name: first, command: 'exit $((YACRON2_ATTEMPT+2))', schedule: '@yearly', onFailure: {retry: {maximumRetries: 1, initialDelay: 0.01}}}
+  - {name: last, command: exit 0, after: first}
+`)
+	const at = "-at=2026-01-01T00:00:00Z"
+	run(t, env, "job", "run", "first", at)
+	var before string
+	testutil.Await(t, "the end of the round", func() bool {
+		before = run(t, env, "chain", "show", "first", at).out
+		return strings.Contains(before, "blocked") && strings.Contains(before, "code 4")
+	})
+	for range history.DefaultLimits().RunsPerJob + 1 {
+		run(t, env, "job", "run", "first", "-wait")
+	}
+	run(t, env, "chain", "show", "first", at).expect(t, exitOK, []string{before}, nil)
+	run(t, env, "chain", "show", "first", "-at=2025-01-01T00:00:00Z").expect(t, exitOK, []string{"unknown round"}, nil)
+	run(t, env, "chain", "retry", "first", at).expect(t, exitFailed, nil, []string{"no recent record"})
 }

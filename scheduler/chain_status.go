@@ -63,8 +63,9 @@ type Chain struct {
 }
 
 // Chain returns a round of the chain of a job, or of a DAG; the newest round if at is zero. A job outside
-// of chains is a chain of its own. ok is false if the name is unknown.
-func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
+// of chains is a chain of its own. ok is false if the name is unknown. archived are records of that round, which
+// the history may have dropped.
+func (d *Dispatcher) Chain(name string, at time.Time, archived ...history.Record) (c Chain, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	e := d.plan.jobOrDAG(name)
@@ -73,6 +74,9 @@ func (d *Dispatcher) Chain(name string, at time.Time) (c Chain, ok bool) {
 	}
 	r := d.plan.rounds(e.chain)
 	c = Chain{First: r.members[0].name, At: at.UTC(), Rounds: r.known()}
+	if r.archived = archived; len(archived) > 0 && slices.ContainsFunc(r.members, func(e *entry) bool { return r.attempt(e.job, at) != nil }) {
+		c.Rounds = r.known(c.At)
+	}
 	if left := e.job.RetainRounds; left > 0 {
 		c.Rounds = slices.DeleteFunc(c.Rounds, func(round time.Time) bool {
 			if r.state.Round(millis(round)) != nil {
@@ -144,6 +148,8 @@ type rounds struct {
 	state core.State         // with the rounds of all lanes
 	keys  map[stepKey]string // of the work that is in other states
 	steps map[stepKey]*Step
+
+	archived []history.Record // of the one round that is shown
 }
 
 type stepKey struct {
@@ -288,7 +294,7 @@ func (r *rounds) step(name string, at time.Time) *Step {
 	}
 	r.steps[key] = step
 	awaited, obstacle := r.readBefore(step, at, w == nil)
-	if last := r.d.history.Attempt(name, at, r.d.plan.scope(step.Job)); last != nil && (!last.Repeat.Before(step.repeat) || w != nil && w.Request == 0) {
+	if last := r.attempt(step.Job, at); last != nil && (!last.Repeat.Before(step.repeat) || w != nil && w.Request == 0) {
 		step.Run, step.repeat = last, last.Repeat
 	}
 	result, missed := r.resultOf(name, key.at, w), r.missed(name, at)
@@ -315,7 +321,7 @@ func (r *rounds) step(name string, at time.Time) *Step {
 		step.State = resultStates[result]
 	case step.Job.switchedOff():
 		step.State, step.Reason = StepSkipped, "the job was removed or disabled"
-	case result == 0 && awaited == nil && !r.d.history.RunsSince(name).Before(at):
+	case result == 0 && awaited == nil && (missed == nil || r.archived == nil) && !r.d.history.RunsSince(name).Before(at):
 		step.Reason = "its recent records do not reach back to this round"
 	case paused:
 		step.State, step.Reason = StepSkipped, pausedText
@@ -331,6 +337,19 @@ func (r *rounds) step(name string, at time.Time) *Step {
 		step.State, step.Reason = StepMissed, "there is no record of a run"
 	}
 	return step
+}
+
+// attempt returns the newest attempt of a job in a round, or nil.
+func (r *rounds) attempt(job *Job, at time.Time) *history.Run {
+	node := r.d.plan.scope(job)
+	last := r.d.history.Attempt(job.Name, at, node)
+	for _, record := range r.archived {
+		if run := record.Run; run != nil && run.Job == job.Name && (node == "" || run.Node == node) &&
+			(last == nil || cmp.Or(run.Repeat.Compare(last.Repeat), run.Attempt-last.Attempt, run.StartedAt.Compare(last.StartedAt)) > 0) {
+			last = run
+		}
+	}
+	return last
 }
 
 // readBefore fills in what follows from the jobs before a step. It returns one that has not ended, and one that
@@ -374,6 +393,11 @@ func (r *rounds) missed(job string, at time.Time) *history.Missed {
 	for _, m := range r.d.history.ClusterMissed(job, history.DefaultLimits().MissedPerJob) {
 		if m.Covers(at) {
 			return &m
+		}
+	}
+	for _, record := range r.archived {
+		if record.Missed != nil && record.Missed.Job == job {
+			return record.Missed
 		}
 	}
 	return nil

@@ -2,22 +2,33 @@ package httpapi
 
 import (
 	"cmp"
+	"context"
 	"net/http"
+	"slices"
 	"time"
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
 // chain shows a round of the chain to which a job belongs.
 func (h *jobRoutes) chain(w response, r *http.Request) error {
 	p := paramsOf(r)
-	at := p.time("at", time.Time{})
+	at, archived := p.time("at", time.Time{}), p.bool("archive", false)
 	if p.err != nil {
 		return p.err
 	}
 	c, _ := h.dispatcher.Chain(jobName(r), at)
+	if archived && !c.At.IsZero() && slices.ContainsFunc(c.Steps, func(s scheduler.Step) bool { return s.State == "" }) {
+		records, err := h.archivedRound(r.Context(), c)
+		if err != nil {
+			return err
+		}
+		c, _ = h.dispatcher.Chain(jobName(r), c.At, records...)
+	}
 	if c.Steps = visibleSteps(r, c); len(c.Steps) == 0 {
 		return errNotFound
 	}
@@ -27,6 +38,21 @@ func (h *jobRoutes) chain(w response, r *http.Request) error {
 	}
 	answer.Rounds = append([]api.Instant{}, each(c.Rounds, api.At)...)
 	return w.json(answer)
+}
+
+// archivedRound returns the records of a round. It reads all later ones, because a repeat can come at any time.
+func (h *jobRoutes) archivedRound(ctx context.Context, c scheduler.Chain) (records []history.Record, err error) {
+	const clockSkew = time.Minute
+	names := each(c.Steps, func(s scheduler.Step) string { return s.Job.Name })
+	for r, err := range h.archive.All(archive.Query{From: c.At.Add(-clockSkew), Allow: func(job string) bool { return slices.Contains(names, job) }}) {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return nil, err
+		}
+		if r.Run != nil && r.Run.Firing.Equal(c.At) || r.Missed != nil && r.Missed.Covers(c.At) {
+			records = append(records, r)
+		}
+	}
+	return records, nil
 }
 
 func apiStep(s scheduler.Step) api.Step {

@@ -635,6 +635,7 @@ paths:
       summary: A round of the chain to which a job belongs.
       parameters:
         - {name: at, in: query, description: The round that began at this instant; without it the newest., schema: {type: string, format: date-time}}
+        - {name: archive, in: query, description: Also read the archive if the recent records do not reach back to the round., schema: {type: boolean}}
       responses:
         "200": {description: The round., content: {application/json: {schema: {$ref: "#/components/schemas/Chain"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
