@@ -148,7 +148,7 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 		d.plan.entries[name] = e
 	}
 	inst := s.add(e, e.lastJob, r.Record)
-	inst.parameters, inst.run = r.Parameters, s.left[r.Record.ID].Run
+	inst.parameters, inst.run, inst.bootSum = r.Parameters, s.left[r.Record.ID].Run, s.left[r.Record.ID].BootSum
 	if delete(s.left, r.Record.ID); inst.run.Chain == "" { // no state has it, but it may have slots
 		inst.run = core.Run{Chain: alone.key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
 		d.loop.Adopt(core.Entry{Run: inst.run, Uses: limitNames(r.Record.Uses)})

@@ -68,6 +68,7 @@ type instance struct {
 	entry       *entry
 	job         *Job        // as it was started
 	record      history.Run // the fields that the records of its start and its end have in common
+	bootSum     uint32      // see Job.bootSum; for an adopted process, that of its original job
 	parameters  []EnvVar
 	startedWith []string // the environment of an adopted process, for its secrets
 
@@ -111,7 +112,7 @@ func (inst *instance) event(kind EventKind, at time.Time) Event {
 // add returns a new instance, which counts as running until remove.
 func (s *supervisor) add(e *entry, job *Job, record history.Run) *instance {
 	record.Job, record.Node, record.Version = e.name, s.d.node(), job.Version
-	inst := &instance{entry: e, job: job, record: record, begun: make(chan struct{}), done: make(chan struct{})}
+	inst := &instance{entry: e, job: job, record: record, bootSum: job.bootSum(), begun: make(chan struct{}), done: make(chan struct{})}
 	inst.ctx, inst.cancel = context.WithCancelCause(context.Background())
 	e.instances = append(e.instances, inst)
 	s.d.busy++

@@ -35,6 +35,7 @@ type journaled struct {
 	core.Entry
 	ID        string // of the run
 	Cancelled string `json:",omitempty"` // as in HandedRun
+	BootSum   uint32 `json:",omitempty"`
 }
 
 // ending returns the result for the state. A chain would retry a lost run, although it was being cancelled.
@@ -56,7 +57,7 @@ func (inst *instance) journalValue(result core.Result, at core.Time) (name strin
 		return "", nil
 	}
 	entry := core.Entry{Run: inst.run, Uses: limitNames(inst.record.Uses), Result: result, EndedAt: at}
-	value, _ = json.Marshal(journaled{entry, inst.record.ID, inst.cancelled()}) // it has only numbers and text
+	value, _ = json.Marshal(journaled{entry, inst.record.ID, inst.cancelled(), inst.bootSum}) // it has only numbers and text
 	return journalName(inst.run), value
 }
 

@@ -2,8 +2,12 @@ package scheduler
 
 import (
 	"context"
+	"fmt"
+	"hash/crc32"
+	"maps"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -54,9 +58,37 @@ func (r *reboots) names() map[string]bool {
 	return names
 }
 
+// bootSum identifies an @reboot entry of a crontab without the part of its name that edits of other lines change.
+// It is 0 for other jobs.
+func (j *Job) bootSum() uint32 {
+	file, _, entry := strings.Cut(j.Name, ":")
+	if !entry || j.ScheduleText != "@reboot" {
+		return 0
+	}
+	return crc32.ChecksumIEEE(fmt.Append(nil, file, j.Command))
+}
+
+// adopted assigns each instance of an earlier agent to a job: to the same crontab entry, or else by its name.
+func (r *reboots) adopted() map[*entry]*instance {
+	left, found := slices.Collect(maps.Values(r.d.runs.byRun)), make(map[*entry]*instance)
+	jobs := slices.DeleteFunc(slices.Clone(r.d.plan.jobs), func(e *entry) bool { return !e.job.Enabled || !e.job.Schedule.Reboot() })
+	for _, same := range []struct{ name, sum bool }{{true, true}, {false, true}, {true, false}} {
+		left = slices.DeleteFunc(left, func(inst *instance) bool {
+			for _, e := range jobs {
+				if (!same.name || e == inst.entry) && (!same.sum || inst.bootSum != 0 && inst.bootSum == e.job.bootSum()) && found[e] == nil {
+					found[e] = inst
+					return true
+				}
+			}
+			return false
+		})
+	}
+	return found
+}
+
 // boot starts the @reboot jobs, or makes them pending until the cluster has an owner for them.
 func (r *reboots) boot() {
-	d, in := r.d, r.d.runs.incoming
+	d, in, adopted := r.d, r.d.runs.incoming, r.adopted()
 	for _, e := range d.plan.jobs {
 		job, shared := e.job, d.plan.shares(e.job)
 		switch pause := d.roles.pauseOf(e.name); {
@@ -67,7 +99,7 @@ func (r *reboots) boot() {
 		case shared:
 			r.pending[job.Name] = &pendingReboot{name: job.Name}
 			d.log.Info("@reboot job deferred until the cluster has an owner for it", "job", job.Name)
-		case len(e.instances) > 0 && job.ConcurrencyPolicy != Replace:
+		case adopted[e] != nil && (job.ConcurrencyPolicy != Replace || adopted[e].entry != e):
 			// Such a job is often a service, and two of them would run beside each other forever.
 			d.outcomes.note(e, atBoot.with(DecidedRetired, CodeRunning, "the instance that an earlier agent started is still running"))
 		case pause != nil:

@@ -25,7 +25,7 @@ type Config struct {
 	Jobs     []*scheduler.Job // in order of the files, includes first, then those of this machine's crontabs; never nil elements
 	JobSetID string           // JobSetID(Jobs)
 	Version  int64            // of the applied Bundle; 0: none
-	// Incomplete is set by an agent that starts without its applied jobs, because they cannot be loaded.
+	// Incomplete is set by an agent that starts without the current version of its applied jobs, because that cannot be loaded.
 	Incomplete bool
 
 	Crontabs []string // absolute paths of the machine's crontabs, as configured
