@@ -32,7 +32,7 @@ func (p *planner) due() {
 	if len(p.Unrun) > 0 && p.Unrun[0].First == 1 && p.Now+SetBack < p.Unrun[0].Last && !p.Gap.Has(p.Now+SetBack) {
 		p.Gap = Span{p.Now + 1, p.Unrun[0].Last} // the chain was loaded while the clocks were ahead
 	}
-	if p.Now+SetBack < p.Gap.Last {
+	if p.Now+SetBack < p.Gap.Last && t.Sum != Never.Sum {
 		p.replay()
 	}
 	p.trim(t)
@@ -59,7 +59,7 @@ func (p *planner) rewind(t Schedule) {
 
 // remove drops the state of a removed chain once nothing is left to do and no node can need it.
 func (p *planner) remove() {
-	p.Unrun, p.Gap = nil, Span{} // its jobs may get those firings in another state
+	p.Unrun = nil // its jobs may get those firings in another state
 	if len(p.Rounds)+len(p.Outbox) > 0 || p.Timetable == 0 && p.Fence == 0 {
 		return
 	}
@@ -74,6 +74,9 @@ func (p *planner) remove() {
 // decided, because they may have run while the clocks were ahead.
 func (p *planner) replay() {
 	t := p.chain.Timetable
+	if p.Dormant {
+		p.Gap.First, p.Dormant = max(p.Gap.First, p.Now+1), false
+	}
 	if first := t.Next(p.Gap.First - 1); first != 0 && first <= p.Now {
 		s := Span{first, t.Prev(p.Now)}
 		p.Unrun.cut(t, p.Gap.First, s.Last)
@@ -168,12 +171,17 @@ func (p *planner) recordFor(job string, s Span, count int64, result Result, caus
 
 // neverStarted notes firings that were passed over without a grant.
 func (p *planner) neverStarted(t Schedule, s Span) {
-	if s.reach() > p.Gap.reach() {
-		p.Gap = s
-	}
+	p.widenGap(s)
 	if p.Unrun.add(t, p.Since, s); len(p.Unrun) > unrunKept {
 		// The first one reaches back to before the chain was loaded, and so outranks all others.
 		least := slices.MinFunc(p.Unrun, func(a, b Span) int { return cmp.Compare(a.reach(), b.reach()) })
 		p.Unrun = slices.DeleteFunc(p.Unrun, func(s Span) bool { return s == least })
+	}
+}
+
+// widenGap makes a period in which no firing has started the gap, if it is more worth keeping.
+func (s *State) widenGap(to Span) {
+	if to.First > s.Fence && to.First <= to.Last && to.reach() > s.Gap.reach() {
+		s.Gap, s.Dormant = to, false
 	}
 }

@@ -41,6 +41,10 @@ func (p *planner) changeTimetable() {
 	c := p.chain
 	since := min(max(c.Since, p.Outvoted(c.Key)), p.Now)
 	own, portable := c.Timetable.Schedule.(Portable)
+	names := make([]string, len(c.Jobs))
+	for i, j := range c.Jobs {
+		names[i] = j.Name
+	}
 	keepBacklog := func(old Schedule) {
 		if old != nil {
 			p.trim(old)
@@ -49,10 +53,6 @@ func (p *planner) changeTimetable() {
 	}
 	switch {
 	case p.Timetable == 0:
-		names := make([]string, len(c.Jobs))
-		for i, j := range c.Jobs {
-			names[i] = j.Name
-		}
 		handled := p.Handled(c.Key, 0, names...) // they may have had another state
 		if len(handled) == 0 {
 			p.Unrun = Spans{{1, since}}
@@ -91,8 +91,21 @@ func (p *planner) changeTimetable() {
 		for i, s := range pending {
 			if i < owed && s.First == s.Last {
 				p.Backlog = append(p.Backlog, s)
-			} else if p.record(s, 0, Missed, Changed); s.First > p.Fence && s.reach() > p.Gap.reach() {
-				p.Gap = s
+			} else {
+				p.record(s, 0, Missed, Changed)
+				p.widenGap(s)
+			}
+		}
+	}
+	if p.Timetable != 0 && (p.Next == 0 || p.Next > since) { // the clocks may be ahead
+		idle := Span{max(p.Decided, p.Fence) + 1, since}
+		p.widenGap(idle)
+		p.Dormant = p.Dormant || p.Gap == idle || p.Timetable == Never.Sum
+	}
+	if p.Timetable == Never.Sum { // its jobs may have had firings of the gap in another state
+		for _, s := range p.Handled(c.Key, p.Gap.First, names...) {
+			if s.First <= p.Gap.Last {
+				p.Gap.First = max(p.Gap.First, min(s.Last, p.Gap.Last)+1)
 			}
 		}
 	}

@@ -66,7 +66,9 @@ func (p *planner) begin(at Time, owed bool) {
 	r, had := Round{Firing: at}, p.had()
 	for _, j := range p.chain.Jobs {
 		w := Work{Job: j.Name, Attempt: 1, Until: j.until(at), Moved: at <= had[j.Name], Follows: j.follows()}
-		if owed && j.catchesUp() {
+		if at <= p.Left.Of(j.Name) {
+			w = Work{Job: j.Name, Attempt: 1, Result: Missed, Cause: Changed, Settled: true}
+		} else if owed && j.catchesUp() {
 			p.owe(&w, j, at)
 		}
 		if !j.Disabled {

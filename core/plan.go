@@ -149,6 +149,7 @@ func Plan(c *Chain, s State, in Input) Decision {
 		p.Places = nil
 	}
 	if begins {
+		p.Left = slices.DeleteFunc(p.Left, func(m Mark) bool { return len(p.Backlog) == 0 || m.At < p.Backlog[0].First || m.At > p.Now+SetBack })
 		p.describeBacklog(c.Timetable)
 	}
 	if len(c.Jobs) == 0 && begins {

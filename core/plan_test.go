@@ -356,3 +356,34 @@ func TestUnusedGrantEndsNoNewerRetry(t *testing.T) {
 		}
 	}
 }
+
+// ranElsewhere is a node that knows of a run in another state.
+type ranElsewhere struct {
+	sole
+	firing Time
+}
+
+func (e ranElsewhere) Handled(string, Time, ...string) []Span { return []Span{{e.firing, e.firing}} }
+
+// The job leaves at 01:30, and returns when the clock is ahead at 100:30. Then the clock is set to 05:30.
+func TestReturnedWhileTheClockWasAhead(t *testing.T) {
+	for moved, want := range map[Time][]Time{hour: {6, 7}, 6 * hour: {7}} {
+		var s State
+		c := hourly("j", 2)
+		c.Sole, c.Jobs[0].OnMissed = true, RunAll
+		drain(c, &s, owner(hour))
+		drain(&Chain{Key: "j", Timetable: Never, Since: hour + hour/2}, &s, owner(hour+hour/2))
+		c.Since = 100*hour + hour/2
+		var all []Time
+		for _, now := range []Time{c.Since, 5*hour + hour/2, 6 * hour, 7 * hour} {
+			in := owner(now)
+			in.Cluster = ranElsewhere{firing: moved}
+			ran, _ := drain(c, &s, in)
+			s, _ = Decode("j", s.Encode("j"))
+			all = append(all, ran...)
+		}
+		if !slices.Equal(all, want) {
+			t.Errorf("ran %v, want %v", all, want)
+		}
+	}
+}

@@ -86,9 +86,13 @@ func (p *planner) regroup() {
 	}
 	pending := p.pending(min(max(p.Loaded, p.Outvoted(p.chain.Key)), p.Now))
 	for _, job := range left {
-		for i := 0; i < len(pending) && !stays(job); i++ {
-			p.recordFor(job, pending[i], 0, Missed, Changed)
+		if len(pending) == 0 || stays(job) {
+			continue
 		}
+		for _, s := range pending {
+			p.recordFor(job, s, 0, Missed, Changed)
+		}
+		p.Left = append(slices.DeleteFunc(p.Left, func(m Mark) bool { return m.Job == job }), Mark{job, min(pending[len(pending)-1].Last, p.Now)})
 	}
 }
 

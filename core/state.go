@@ -24,6 +24,7 @@ type State struct {
 
 	Unrun    Spans     // some periods in which no firing has started; a backfill takes its firing from here
 	Gap      Span      // the longest recent such period, which is planned again if all clocks return into it
+	Dormant  bool      // the chain had other firings or none during Gap, so only those after such a return are planned
 	Fence    Time      // rounds up to here may have been granted in a state that was lost
 	Imported Time      // the fence up to which the work of versions before 0.3 was taken over
 	Token    uint64    // of the newest grant
@@ -35,6 +36,8 @@ type State struct {
 	// Places has the oldest firing of a job that a newer one has pushed out while it waited for a slot. The newer one
 	// takes that place in the queue, or the job might never reach its head.
 	Places Marks
+	// Left has up to when the backlog was recorded as missed for jobs that left the chain. That stands if they return.
+	Left Marks
 }
 
 // Member is a job of a chain.
@@ -179,6 +182,7 @@ type Receipt struct {
 func (s State) clone() State {
 	s.Backlog, s.Unrun, s.Outbox = slices.Clone(s.Backlog), slices.Clone(s.Unrun), slices.Clone(s.Outbox)
 	s.Answered, s.Halts, s.Places, s.Rounds = slices.Clone(s.Answered), slices.Clone(s.Halts), slices.Clone(s.Places), slices.Clone(s.Rounds)
+	s.Left = slices.Clone(s.Left)
 	for i := range s.Rounds {
 		s.Rounds[i].Work = slices.Clone(s.Rounds[i].Work)
 	}

@@ -63,6 +63,8 @@ var scenarios = withVariants([]scenario{
 	{name: "store, mixed jobs, drains", store: shared, size: 3, mixed: true, drains: true},
 	{name: "gossip, mixed jobs, disks lost", store: gossip, size: 3, mixed: true, wipes: true},
 	{name: "quiet, mixed jobs, drains", store: gossip, size: 3, mixed: true, drains: true, quiet: true},
+	{name: "single, mixed jobs, reloads, clock ahead and back", store: local, size: 1, mixed: true, ahead: true, only: (*world).keepReloading},
+	{name: "store, mixed jobs, all clocks ahead and back", store: shared, size: 2, mixed: true, ahead: true},
 })
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.
@@ -275,6 +277,14 @@ func (w *world) shrinkToStale() {
 	back := faultsFrom + 5000 + w.upTo(15_000)
 	w.at(back-2000, func() { w.configure([]string{"0"}) })
 	w.at(back, w.heal)
+}
+
+// keepReloading switches between the editions, and ends with the one that has all jobs.
+func (w *world) keepReloading() {
+	if w.time < faultsTo || w.latest == 0 {
+		w.reload()
+		w.after(2000+w.upTo(4000), nil, w.keepReloading)
+	}
 }
 
 // stutter lets the leader run only for moments, so that deadlines pass while their grants are being written.

@@ -136,7 +136,7 @@ func (w *world) checkRound(c *chain, round core.Run) {
 	began := slices.ContainsFunc(c.jobs, func(j *job) bool { return !j.step() && w.ran[attempt(round, j.Name, 1)] != nil })
 	for _, j := range c.jobs {
 		first := attempt(round, j.Name, 1)
-		if j.second || j.step() && (!began || w.fenced(round, 0)) {
+		if j.second && (w.latest == 0 || round.Firing < calmFrom || w.fenced(round, 0)) || j.step() && (!began || w.fenced(round, 0)) {
 			continue
 		}
 		w.check(w.delivered[attempt(round, j.Name, 0)], "no outcome", first)

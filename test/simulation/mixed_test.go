@@ -21,6 +21,9 @@ func (w *world) drawJobs() jobSet {
 		if steps > 0 {
 			firsts = pick(w, 1, 2)
 		}
+		if !w.quiet && w.oneIn(3) {
+			c.periods[1] = pick[Time](w, 2000, 3000, 5000)
+		}
 		for i := range firsts + steps {
 			place := core.Job{Name: fmt.Sprint(string(letter), i, strings.Repeat("'", w.rand.IntN(3))), Deadline: deadline} // see spread
 			for k, before := range c.jobs {
@@ -33,7 +36,8 @@ func (w *world) drawJobs() jobSet {
 				j.edited = new(w.drawSettings(place))
 				w.note("edited", *j.edited)
 			}
-			w.note("job", c.periods, j.Job, j.lasts, j.fails, j.pinned)
+			j.second = !w.quiet && i == firsts+steps-1 && (firsts == 1 || steps > 1) && w.oneIn(5)
+			w.note("job", c.periods, j.Job, j.lasts, j.fails, j.pinned, j.second)
 			c.jobs = append(c.jobs, j)
 		}
 		list = append(list, c)

@@ -30,6 +30,7 @@ const (
 	wiped      = "gossip, disks lost"
 	wrongClock = "gossip, disks lost, a clock wrong"
 	mixed      = "quiet, mixed jobs"
+	reloading  = "single, mixed jobs, reloads, clock ahead and back"
 	setBack    = "single, clock ahead and back"
 )
 
@@ -57,6 +58,8 @@ var mutants = []mutant{
 	{"a replacement waits under another owner", "grant.go", "l.elsewhere && !w.Replaces", "l.elsewhere && (MUTANT || !w.Replaces)", "quiet, mixed jobs, drains"},
 	off("a firing that waited in its round is caught up", "grant.go", "j.catchesUp()", mixed),
 	off("the gap is planned again", "due.go", "p.Now+SetBack < p.Gap.Last", setBack),
+	{"the gap outlasts a removal", "due.go", "	p.Unrun = nil //", "if MUTANT {\np.Gap = Span{}\n}\n	p.Unrun = nil //", reloading},
+	off("a job that returns does not run what it missed", "open.go", "at <= p.Left.Of(j.Name)", reloading),
 	off("fenced rounds are not granted", "state.go", "r.earliest(w) <= s.Fence", wiped),
 	{"steps wait for the jobs before them", "order.go", "case !w.Settled:\n", "case MUTANT && w.Held():\ncontinue\ncase !w.Settled:\n", "single"},
 	{"a chain starts when it was loaded", "edit.go", "	p.Decided = max(p.Decided, since)\n", "if MUTANT && p.Timetable == 0 {\nsince -= 5000\n}\n	p.Decided = max(p.Decided, since)\n", "single"},

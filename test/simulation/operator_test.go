@@ -17,7 +17,7 @@ func (w *world) operate() {
 	switch action := w.rand.IntN(16); {
 	case action < 2:
 		w.pause(j.Name)
-	case action == 2 && w.oneIn(3):
+	case action == 2 && (w.mixed || w.oneIn(3)):
 		w.reload()
 	case j.Approval:
 		n.submit(core.Request{Action: core.Approve, Job: j.Name, Firing: past, Again: true})
