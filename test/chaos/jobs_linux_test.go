@@ -59,6 +59,10 @@ func workload(s setup) []job {
 		{Job: spec{Name: gateStep, After: []string{firstStep}, Approval: true}},
 		{Job: spec{Name: "ship", After: []string{gateStep}}},
 
+		{Job: spec{Name: "pair-1", Period: 6 * second, OnMissed: judge.RunOnce}},
+		{Job: spec{Name: "pair-2", Period: 6 * second, OnMissed: judge.RunAll, Lasts: second / 5}},
+		{Job: spec{Name: "paired", After: []string{"pair-1", "pair-2"}}},
+
 		{Job: spec{Name: "slot-1", Period: 4 * second, Uses: limit, Lasts: second / 2}},
 		{Job: spec{Name: "slot-2", Period: 6 * second, Uses: limit, Lasts: second / 2, OnMissed: judge.RunAll}},
 	}

@@ -67,29 +67,27 @@ func (e *Evidence) obstacle(step Job, r Run, before Job) string {
 // and of the steps after it, only wait for it and are left out.
 func chainStalled(e *Evidence) []Finding {
 	var fs findings
-	for _, first := range filter(e.Jobs, func(j Job) bool { return j.After == nil && e.inChain(j) }) {
-		stalled := map[string]bool{}
-		for _, round := range e.firings(first) {
-			if !e.recorded(first, round, anyNode, api.OutcomeSuccess) {
+	firsts, stalled := filter(e.Jobs, func(j Job) bool { return j.After == nil && e.inChain(j) }), map[string]bool{}
+	for _, round := range e.firings(Job{Period: time.Second}) {
+		ended, succeeded := map[string]bool{}, map[string]bool{}
+		for _, first := range filter(firsts, func(j Job) bool { return e.recorded(j, round, anyNode, api.OutcomeSuccess) }) {
+			ended[first.Name], succeeded[first.Name] = true, true
+		}
+		// Jobs are listed after those that they follow.
+		for _, j := range filter(e.Jobs, func(j Job) bool { return j.After != nil }) {
+			if slices.ContainsFunc(j.After, func(name string) bool { return !ended[name] }) {
 				continue
 			}
-			// Jobs are listed after those that they follow.
-			ended, succeeded := map[string]bool{first.Name: true}, map[string]bool{first.Name: true}
-			for _, j := range filter(e.Jobs, func(j Job) bool { return j.After != nil }) {
-				if slices.ContainsFunc(j.After, func(name string) bool { return !ended[name] }) {
-					continue
-				}
-				blocked := !j.AllDone && slices.ContainsFunc(j.After, func(name string) bool { return !succeeded[name] })
-				succeeded[j.Name] = e.recorded(j, round, anyNode, api.OutcomeSuccess)
-				if ended[j.Name] = blocked || succeeded[j.Name] || e.givenUp(j, round); ended[j.Name] {
-					continue
-				}
-				if !stalled[j.Name] && !slices.ContainsFunc(j.After, func(name string) bool { return stalled[name] }) {
-					fs.add(j.Name, round, "", e.lastProgress(j, round), "has no result after %d attempts, although %v have ended",
-						len(e.attempts(j, round, anyNode)), j.After)
-				}
-				stalled[j.Name] = true
+			blocked := !j.AllDone && slices.ContainsFunc(j.After, func(name string) bool { return !succeeded[name] })
+			succeeded[j.Name] = e.recorded(j, round, anyNode, api.OutcomeSuccess)
+			if ended[j.Name] = blocked || succeeded[j.Name] || e.givenUp(j, round); ended[j.Name] {
+				continue
 			}
+			if !stalled[j.Name] && !slices.ContainsFunc(j.After, func(name string) bool { return stalled[name] }) {
+				fs.add(j.Name, round, "", e.lastProgress(j, round), "has no result after %d attempts, although %v have ended",
+					len(e.attempts(j, round, anyNode)), j.After)
+			}
+			stalled[j.Name] = true
 		}
 	}
 	return fs
