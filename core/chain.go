@@ -118,6 +118,9 @@ func (j *Job) limited() bool   { return len(j.Uses) > 0 }
 func (j *Job) catchesUp() bool { return j.OnMissed != Skip && !j.step() }
 func (j *Job) queues() bool    { return j.catchesUp() || j.limited() }
 
+// keepsOld reports whether a firing may wait and still run when a newer one is due.
+func (j *Job) keepsOld() bool { return !j.step() && j.queues() && j.OnMissed != RunOnce }
+
 // until returns the last instant at which a firing may start; 0: any.
 func (j *Job) until(firing Time) Time {
 	switch {
@@ -201,19 +204,31 @@ func (c *Chain) firsts() []*Job {
 	return c.Jobs
 }
 
-// inStep reports whether the firings of all first jobs queue in the same way, so that they can wait in one backlog.
-func (c *Chain) inStep() bool {
-	return !slices.ContainsFunc(c.firsts(), func(j *Job) bool {
-		first := c.Jobs[0]
-		return j.OnMissed != first.OnMissed || !slices.Equal(j.Uses, first.Uses) ||
-			j.queues() && (j.Concurrency != first.Concurrency || j.MissedWithin != first.MissedWithin)
+// starters returns the first jobs that are enabled, or else one that is not.
+func (c *Chain) starters() []*Job {
+	firsts := c.firsts()
+	if len(firsts) < 2 {
+		return firsts
+	}
+	if enabled := slices.DeleteFunc(slices.Clone(firsts), func(j *Job) bool { return j.Disabled }); len(enabled) > 0 {
+		return enabled
+	}
+	return firsts[:1]
+}
+
+// apart reports whether the firings of the first jobs queue in different ways.
+func (c *Chain) apart() bool {
+	all := c.starters()
+	return slices.ContainsFunc(all, func(j *Job) bool {
+		return j.OnMissed != all[0].OnMissed || !slices.Equal(j.Uses, all[0].Uses) ||
+			j.queues() && (j.Concurrency != all[0].Concurrency || j.MissedWithin != all[0].MissedWithin)
 	})
 }
 
 // lead returns the settings of the backlog. They keep each firing that any first job may still run, and the jobs
 // apply their own when its round opens.
 func (c *Chain) lead() *Job {
-	firsts := c.firsts()
+	firsts := c.starters()
 	switch len(firsts) {
 	case 0:
 		return &Job{Name: Name(c.Key)}
@@ -221,12 +236,12 @@ func (c *Chain) lead() *Job {
 		return firsts[0]
 	}
 	lead := *slices.MaxFunc(firsts, func(a, b *Job) int { return cmp.Compare(a.Deadline, b.Deadline) })
-	if c.inStep() {
+	if !c.apart() {
 		return &lead
 	}
 	lead.OnMissed, lead.Uses, lead.MissedWithin = RunOnce, nil, lead.Deadline
 	for _, j := range firsts {
-		if j.queues() && j.OnMissed != RunOnce {
+		if j.keepsOld() {
 			lead.OnMissed = RunAll
 		}
 		if window := j.until(0); lead.MissedWithin != 0 && (window == 0 || window > lead.MissedWithin) {

@@ -186,10 +186,11 @@ func (s *State) code(c *coder) {
 		number(c, &r.ID)
 		c.times(&r.At, &r.Asked)
 	})
-	rare := len(s.Source) + len(s.Halts) + len(s.Places) + len(s.Left)
+	edited := len(s.Left)
 	if s.Dormant {
-		rare++
+		edited++
 	}
+	rare := len(s.Source) + len(s.Halts) + len(s.Places) + edited
 	follows := func(items int) bool { return items > 0 || c.reading && len(c.data) > 0 } // most states end here
 	if follows(len(s.Firsts) + len(s.Members) + rare) {
 		list(c, &s.Firsts, c.name)
@@ -204,6 +205,8 @@ func (s *State) code(c *coder) {
 		c.text(&s.Source, "")
 		list(c, &s.Halts, c.mark)
 		list(c, &s.Places, c.mark)
+	}
+	if follows(edited) {
 		list(c, &s.Left, c.mark)
 		c.flags(&s.Dormant)
 	}

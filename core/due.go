@@ -128,7 +128,7 @@ func (p *planner) trim(t Schedule) {
 	if len(p.Backlog) == 0 {
 		return
 	}
-	newest := p.Backlog[len(p.Backlog)-1].Last
+	newest := p.Backlog.last()
 	if newestOnly && newest > overdue {
 		drop(min(p.Resumed, p.Now)+1, newest-1, Missed, Superseded) // all firings of a handover start late
 	}

@@ -60,7 +60,7 @@ func (p *planner) grant() (ended bool) {
 			l.waiting--
 		}
 		if j != nil && j.catchesUp() && w.Attempt == 1 && w.Request == 0 && !w.Owed && !w.Replaces && p.decides(j) &&
-			p.takesTurn(p.chain, j, r.Firing, l.owing || w.Last, l.waiting > 0) { // it may have waited in its round
+			p.takesTurn(p.chain, j, r.Firing, l.owing || w.Last || j.keepsOld() && p.early(r), l.waiting > 0 || p.Backlog.last() > r.Firing) { // it may have waited in its round
 			p.owe(w, j, r.Firing)
 			l.owing = true
 		}
@@ -108,6 +108,11 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 		return 0, 0
 	}
 	settled, obstacle := p.chain.upstream(r, w, j)
+	// The round of a newer firing may be over, if that was early or this one's grant came back unused.
+	passed := func() bool {
+		newest := p.chain.Timetable.Prev(min(p.Decided, p.Now))
+		return newest > max(r.Firing, p.Since) && !p.paused(j.Name, newest)
+	}
 	switch {
 	case !w.Forced && p.chain.displaced(r, j):
 		return Skipped, Changed
@@ -119,14 +124,17 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	case j.Unable && settled && p.role(j) == Here:
 		return Missed, Changed
 	case w.Forced:
+	case p.apart && p.chain.Sole && !j.step() && !j.queues() && w.Request == 0 && !w.Replaces && r.Firing <= p.Started: // as in trim
+		return Missed, Down
 	case w.Until != 0 && p.Now > w.Until:
 		return Missed, p.lateCause(j)
-	case l.waiting >= p.chain.MaxWaiting, j.step() && l.waiting >= MaxWork/len(r.Work):
+	case l.waiting >= p.chain.MaxWaiting && settled && p.chain.reached(p.Rounds, j) > p.chain.MaxWaiting,
+		j.step() && l.waiting >= MaxWork/len(r.Work):
 		return Missed, Overflow
 	case j.step() && settled && j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halts.Of(j.Name)) && !l.running() && !l.retrying:
 		return Missed, LastFailed
 	case j.step():
-	case w.Owed && j.OnMissed == RunOnce && (l.waiting > 0 || w.Last || len(p.Backlog) > 0 && p.Backlog[len(p.Backlog)-1].Last > r.Firing):
+	case w.Owed && j.OnMissed == RunOnce && (l.waiting > 0 || p.Backlog.last() > r.Firing || (w.Last || p.apart) && passed()):
 		return Missed, Superseded
 	case w.Owed && (l.running() || l.retrying):
 	case j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halts.Of(j.Name)):
@@ -134,7 +142,7 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	case w.Owed:
 	case j.Concurrency == Forbid && (l.running() || l.queued), j.Concurrency == Replace && l.elsewhere && !w.Replaces:
 		return Skipped, Running
-	case j.Concurrency == Replace && (l.waiting > 0 || w.Last): // Last: a newer run came while it was granted and unused
+	case j.Concurrency == Replace && (l.waiting > 0 || w.Last && passed()):
 		return Skipped, Superseded
 	}
 	return 0, 0
@@ -152,7 +160,8 @@ func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
 	}
 	p.wakeAt(w.From)
 	switch inTurn := j.step() && !w.Forced || w.Owed; {
-	case w.From > p.Now, l.queued, !w.Forced && p.paused(j.Name, p.Now):
+	case w.From > p.Now, l.queued, w.Attempt == 1 && w.Request == 0 && (w.Owed || j.limited()) && j.keepsOld() && p.early(r),
+		!w.Forced && p.paused(j.Name, p.Now):
 		return false
 	case inTurn && (l.running() || (l.retrying || l.behind) && w.Attempt == 1 || j.step() && (l.silent || p.Busy(p.chain.Key, j.Name))):
 		return false

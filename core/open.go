@@ -2,34 +2,33 @@ package core
 
 import "slices"
 
-// open turns firings of the backlog into rounds if it is their turn, and reports whether it did. Firings that have
-// to queue stay in the backlog, where any number of them takes the same room. If the first jobs do not queue alike,
-// one would hold up the others there, so their firings wait as rounds while the state has room.
-func (p *planner) open() (opened bool) {
+// open turns one firing of the backlog into a round if it is its turn, and reports whether it did. Firings
+// that have to queue stay in the backlog, where any number of them takes the same room. If the first jobs are
+// apart, one must not hold up the new firings of the others, so those get rounds while the state has room.
+func (p *planner) open() bool {
 	c := p.chain
 	if len(p.Backlog) == 0 || !slices.ContainsFunc(c.firsts(), func(j *Job) bool { return p.role(j) == Here }) {
 		return false
 	}
+	lead, at, owed := c.lead(), p.Backlog[0].First, false
 	waiting, owing := false, false
-	for _, w := range p.all() {
-		if j := c.job(w.Job); j != nil && !j.step() && w.Request == 0 {
+	for r, w := range p.all() {
+		if j := c.job(w.Job); j != nil && !j.step() && w.Request == 0 && !p.early(r) {
 			waiting = waiting || w.Waiting() && w.Attempt == 1
 			owing = owing || p.catchingUp(w)
 		}
 	}
-	if !c.inStep() {
-		for ; len(p.Backlog) > 0 && (!waiting && !opened || len(p.Rounds)*len(c.Jobs) < MaxWork/2); opened = true {
-			p.begin(p.Backlog[0].First, false)
-		}
-		return opened
-	}
-	lead, at, owed := c.lead(), p.Backlog[0].First, false
 	switch fresh := p.Backlog.oldestFrom(c.Timetable, p.Now-lead.Deadline); {
+	case p.apart && !waiting && !owing:
+	case p.apart:
+		if at = fresh; fresh == 0 || len(p.Rounds)*len(c.Jobs) >= MaxWork/2 {
+			return false
+		}
 	case !lead.catchesUp():
 		if waiting && lead.limited() && lead.Concurrency == Allow {
 			return false
 		}
-	case fresh != 0 && !p.takesTurn(c, lead, fresh, owing || fresh != at, at != p.Backlog[len(p.Backlog)-1].Last):
+	case fresh != 0 && !p.takesTurn(c, lead, fresh, owing || fresh != at, at != p.Backlog.last()):
 		at = fresh
 	case waiting || owing:
 		return false
@@ -38,6 +37,11 @@ func (p *planner) open() (opened bool) {
 	}
 	p.begin(at, owed)
 	return true
+}
+
+// early reports whether a round was opened ahead of the backlog, for the first jobs that do not wait for that.
+func (p *planner) early(r *Round) bool {
+	return p.apart && len(p.Backlog) > 0 && p.Backlog[0].First < r.Firing
 }
 
 // catchingUp reports whether newer firings have to queue behind some work.
@@ -67,7 +71,7 @@ func (p *planner) begin(at Time, owed bool) {
 	for _, j := range p.chain.Jobs {
 		w := Work{Job: j.Name, Attempt: 1, Until: j.until(at), Moved: at <= had[j.Name], Follows: j.follows()}
 		if at <= p.Left.Of(j.Name) {
-			w = Work{Job: j.Name, Attempt: 1, Result: Missed, Cause: Changed, Settled: true}
+			w = Work{Job: j.Name, Attempt: 1, Result: Skipped, Cause: Changed, Settled: true} // see displaced
 		} else if owed && j.catchesUp() {
 			p.owe(&w, j, at)
 		}

@@ -65,6 +65,19 @@ func (c *Chain) upstream(r *Round, step *Work, j *Job) (settled bool, obstacle R
 	return true, obstacle
 }
 
+// reached counts the first attempts of a job that wait, but not for a job before it. If those counted, a full queue
+// before a step would push out each round that gets through.
+func (c *Chain) reached(rounds []Round, j *Job) (n int) {
+	for i := range rounds {
+		if w := c.work(&rounds[i], j.Name); w != nil && w.Waiting() && w.Attempt == 1 {
+			if settled, _ := c.upstream(&rounds[i], w, j); settled {
+				n++
+			}
+		}
+	}
+	return n
+}
+
 // displaced reports whether a job before a step was skipped because it had the firing in another chain. The round may
 // still go on there, so not even a step with AllDone can tell that it has ended.
 func (c *Chain) displaced(r *Round, j *Job) bool {

@@ -113,16 +113,15 @@ type planner struct {
 	State
 	chain  *Chain
 	out    Decision
-	older  int      // outcomes in the outbox from before this plan
+	apart  bool     // see Chain.apart
 	queued []Ticket // by the newest pass of grant
 }
 
 // Plan returns the next state of a chain. A node that has no role in it only adds what no other node
 // knows: the ends of its runs, and the requests that it received. s is not changed.
 func Plan(c *Chain, s State, in Input) Decision {
-	p := &planner{Input: in, State: s.clone(), chain: c}
+	p := &planner{Input: in, State: s.clone(), chain: c, apart: c.apart()}
 	p.report()
-	p.older = len(p.Outbox)
 	p.out.Records = c.ownedBy(in.Cluster)
 	begins := p.out.Records || p.decides(c.firsts()...)
 	if begins {

@@ -322,20 +322,20 @@ func TestEditWhileTheClockIsAhead(t *testing.T) {
 	}
 }
 
-// The agent runs the firing at 01:00, and is down until 05:30.
+// The agent runs the firing at 01:00, and is down until 03:30.
 func TestFirstJobsKeepTheirOwnPolicies(t *testing.T) {
 	for policy, want := range map[OnMissed]struct {
-		ran   []Time
-		other string
+		ran    []Time
+		others []string
 	}{
-		Skip:    {[]Time{2, 3, 4, 5}, outcome(2, 5, 4, Late)},
-		RunOnce: {[]Time{2, 5, 3, 4, 5}, outcome(2, 4, 3, Superseded)},
+		Skip:    {[]Time{2, 3}, []string{outcome(2, 2, 1, Late), outcome(3, 3, 1, Late)}},
+		RunOnce: {[]Time{2, 3, 3}, []string{outcome(2, 2, 1, Superseded)}},
 	} {
 		var s State
 		c := hourly("j", 2)
 		c.Jobs[0].OnMissed, c.Jobs = policy, append(c.Jobs, &Job{Name: "k", OnMissed: RunAll, Deadline: 30_000})
 		drain(c, &s, owner(hour))
-		if ran, others := drain(c, &s, owner(5*hour+hour/2)); !slices.Equal(ran, want.ran) || !slices.Equal(others, []string{want.other}) {
+		if ran, others := drain(c, &s, owner(3*hour+hour/2)); !slices.Equal(ran, want.ran) || !slices.Equal(others, want.others) {
 			t.Errorf("policy %d: ran %v, and recorded %q", policy, ran, others)
 		}
 	}

@@ -92,7 +92,7 @@ func (p *planner) regroup() {
 		for _, s := range pending {
 			p.recordFor(job, s, 0, Missed, Changed)
 		}
-		p.Left = append(slices.DeleteFunc(p.Left, func(m Mark) bool { return m.Job == job }), Mark{job, min(pending[len(pending)-1].Last, p.Now)})
+		p.Left = append(slices.DeleteFunc(p.Left, func(m Mark) bool { return m.Job == job }), Mark{job, min(pending.last(), p.Now)})
 	}
 }
 

@@ -42,10 +42,8 @@ func (p *planner) conclude(r *Round, w *Work) {
 	if w.Attempt > 1 && w.Holder != 0 {
 		ended = w.From
 	}
-	o := Outcome{Run: run, First: r.Firing, Count: 1, Asked: w.Asked, Ended: ended, Result: w.Result, Cause: w.Cause, Holder: w.Holder, Final: !retry}
-	if j == nil || j.step() || !p.extend(o) {
-		p.Outbox = append(p.Outbox, o)
-	}
+	p.Outbox = append(p.Outbox, Outcome{Run: run, First: r.Firing, Count: 1, Asked: w.Asked, Ended: ended,
+		Result: w.Result, Cause: w.Cause, Holder: w.Holder, Final: !retry})
 	if w.Settled = true; retry {
 		delay := j.Retry.delay(run)
 		next := Work{Job: w.Job, Request: w.Request, Asked: w.Asked, Attempt: w.Attempt + 1, From: w.From + delay, Owed: w.Owed}
@@ -57,21 +55,6 @@ func (p *planner) conclude(r *Round, w *Work) {
 	} else {
 		w.Holder, w.Token, w.From, w.Until, w.Delays, w.Follows = min(w.Holder, 1), 0, 0, 0, 0, 0 // these take most of its room
 	}
-}
-
-// extend adds a missed firing to the outcome that this plan has given the one before, and reports whether it did.
-func (p *planner) extend(o Outcome) bool {
-	t := p.chain.Timetable
-	for i := len(p.Outbox) - 1; i >= p.older && o.Result == Missed && o.Holder == 0 && o.Request == 0 && p.Timetable == t.Sum; i-- {
-		if last := &p.Outbox[i]; last.Job == o.Job {
-			if last.Result != Missed || last.Cause != o.Cause || last.Request != 0 || last.Count == 0 || last.First <= p.Since || t.Next(last.Firing) != o.Firing {
-				return false
-			}
-			last.Firing, last.Count = o.Firing, last.Count+1
-			return true
-		}
-	}
-	return false
 }
 
 // halt updates Halts after the end of some work. The state can't tell a replaced run from a cancelled one.

@@ -25,6 +25,14 @@ func (l Spans) has(at Time) bool {
 	return slices.ContainsFunc(l, func(s Span) bool { return s.Has(at) })
 }
 
+// last returns the newest instant; 0: none.
+func (l Spans) last() Time {
+	if len(l) == 0 {
+		return 0
+	}
+	return l[len(l)-1].Last
+}
+
 // add inserts firings that are not in the set. It joins spans only after since, when t came into force.
 func (l *Spans) add(t Schedule, since Time, s Span) {
 	i, _ := slices.BinarySearchFunc(*l, s.First, func(s Span, at Time) int { return cmp.Compare(s.First, at) })

@@ -58,6 +58,7 @@ var scenarios = withVariants([]scenario{
 	{name: "gossip, a node has an old list", store: gossip, size: 3, only: (*world).askWithOldList},
 	{name: "store, the leader stutters", store: shared, size: 1, only: (*world).stutter},
 	{name: "gossip, the members shrink to a stale node", store: gossip, size: 3, only: (*world).shrinkToStale},
+	{name: "single, backfills behind an approval", store: local, size: 1, only: (*world).keepBackfilling},
 	{name: "quiet, mixed jobs", store: local, size: 1, mixed: true, quiet: true},
 	{name: "single, mixed jobs", store: local, size: 1, mixed: true},
 	{name: "store, mixed jobs, drains", store: shared, size: 3, mixed: true, drains: true},
@@ -284,6 +285,14 @@ func (w *world) keepReloading() {
 	if w.time < faultsTo || w.latest == 0 {
 		w.reload()
 		w.after(2000+w.upTo(4000), nil, w.keepReloading)
+	}
+}
+
+// keepBackfilling asks for the step after the approval, in rounds that are decided or still wait.
+func (w *world) keepBackfilling() {
+	for at := faultsFrom; at < faultsTo; at += w.upTo(3000) {
+		firing := every(w.chainOf["send"].periods[0]).Prev(at)
+		w.at(at, func() { w.nodes[0].submit(core.Request{Action: core.Backfill, Job: "send", Firing: firing}) })
 	}
 }
 

@@ -36,7 +36,7 @@ func (w *world) drawJobs() jobSet {
 				j.edited = new(w.drawSettings(place))
 				w.note("edited", *j.edited)
 			}
-			j.second = !w.quiet && i == firsts+steps-1 && (firsts == 1 || steps > 1) && w.oneIn(5)
+			j.second = !w.quiet && i == firsts+steps-1 && (firsts == 1 || steps > 1) && (w.only != nil && steps > 0 || w.oneIn(5))
 			w.note("job", c.periods, j.Job, j.lasts, j.fails, j.pinned, j.second)
 			c.jobs = append(c.jobs, j)
 		}
@@ -94,6 +94,7 @@ func (w *world) checkCause(run core.Run, o core.Outcome, j *job) {
 		w.check(run.Attempt == 1 || w.claims(func(c claim) bool { return c.Job == run.Job && c.Firing > run.Firing }) > 0, "superseded by an older firing", o)
 	case core.Overflow:
 		w.check(!calm || w.time+2*skew >= run.Firing+maxWaiting*w.chainOf[j.Name].periods[0], "overflow of a short queue", o)
+		w.check(!calm || j.lasts > 1000 || len(j.Uses) > 0 || j.Retry.Maximum > 0 || !j.step() || j.AllDone || w.time > relief, "overflow of an idle step", o)
 	default:
 	}
 }
@@ -114,7 +115,7 @@ func (w *world) checkSequence(j *job) {
 		}
 		if p.Attempt == 1 && p.Request == 0 {
 			// Elsewhere a node may report its failure late.
-			if n := len(runs) - 1; n >= 0 && j.OnlyIfLastSucceeded && w.store == local && runs[n].ended < p.plan.at {
+			if n := len(runs) - 1; n >= 0 && j.OnlyIfLastSucceeded && w.store == local && runs[n].seen < p.plan.order {
 				w.check(w.outcomes[runs[n].Run].Result != core.Failed, "started after a failure", p.Run)
 			}
 			if !j.step() && j.Concurrency != core.Allow && p.Firing < firing && w.repeats(p.Chain, firing) == 0 {

@@ -297,6 +297,7 @@ type process struct {
 	away      Time // of its node, when it started
 	result    core.Result
 	ended     Time // 0: not yet, or by a power failure
+	seen      Time // the plan.order at which an agent learned of that
 	cancelled bool
 }
 
@@ -336,6 +337,9 @@ func (a *agent) end(run core.Run, result core.Result) {
 		if e := &a.disk.journal[i]; e.Run == run {
 			e.Result, e.EndedAt = result, a.now()
 		}
+	}
+	if p := a.ran[run]; p != nil {
+		p.seen = a.serial
 	}
 	a.loop.Ended(run, result, a.now())
 }

@@ -1,0 +1,56 @@
+package scheduler
+
+import (
+	"testing"
+	"time"
+)
+
+// unequalFirsts returns a chain with the first jobs a and b, of which b has more settings, and the step s.
+func unequalFirsts(t *testing.T, schedule string, b ...func(*Job)) []*Job {
+	return []*Job{testJob(t, "a", schedule), testJob(t, "b", schedule, b...), testJob(t, "s", schedule, after("a", "b"), inAnyCase)}
+}
+
+// afterOutage runs a test in an agent that has been down. The runs of job b last 90 seconds.
+func afterOutage(t *testing.T, down time.Duration, jobs []*Job, test func(h *harness)) {
+	agents(t, down, func(h *harness) {
+		h.begin(false, nil, jobs...)
+		wait(15 * time.Second)
+	}, func(h *harness) {
+		h.lasts("b", 90*time.Second)
+		h.begin(false, nil, jobs...)
+		wait(time.Second)
+		test(h)
+	})
+}
+
+func TestFullBacklogOfOneFirstJobHoldsUpNoOtherJob(t *testing.T) {
+	afterOutage(t, 24*time.Hour, unequalFirsts(t, everyMinute, onMissed(MissedRunAll), concurrency(Forbid)), func(h *harness) {
+		wait(3 * time.Minute)
+		equal(t, "a", h.firings("a"), []string{"00:01/1", "00:02/1", "00:03/1"})
+		equal(t, "b", h.firings("b"), []string{"07:21/1", "07:22/1", "07:23/1"})
+		equal(t, "s", h.firings("s"), []string{"07:21/1", "07:22/1"})
+	})
+}
+
+func TestReloadEndsTheCatchUpOfOneFirstJob(t *testing.T) {
+	afterOutage(t, 330*time.Minute, unequalFirsts(t, everyHour, onMissed(MissedRunAll)), func(h *harness) {
+		h.Apply(Plan{Jobs: unequalFirsts(t, everyHour)})
+		wait(20 * time.Minute)
+		equal(t, "b", h.firings("b"), []string{"01:00/1"})
+		equal(t, "hours without a record", unaccounted(h, "b", 2, 3, 4, 5), nil)
+	})
+}
+
+func TestStepThatReturnsSkipsTheBacklogThatItMissed(t *testing.T) {
+	b := testJob(t, "b", everyHour, onMissed(MissedRunAll))
+	all := []*Job{b, testJob(t, "s", everyHour, after("b")), testJob(t, "tidy", everyHour, after("s"), inAnyCase)}
+	afterOutage(t, 210*time.Minute, all, func(h *harness) {
+		h.Apply(Plan{Jobs: []*Job{b, testJob(t, "tidy", everyHour, after("b"), inAnyCase)}})
+		wait(time.Second)
+		h.Apply(Plan{Jobs: all})
+		wait(40 * time.Minute)
+		equal(t, "s", h.firings("s"), []string{"01:00/1", "04:00/1"})
+		equal(t, "tidy", h.firings("tidy"), []string{"01:00/1", "04:00/1"})
+		equal(t, "hours without a record", unaccounted(h, "s", 2, 3), nil)
+	})
+}
