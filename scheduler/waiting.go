@@ -44,10 +44,24 @@ func (r *rounds) owed(e *entry) *OwedStatus {
 		return nil
 	case e.job.step():
 		o.Waits = r.step(e.name, o.First).Reason
+	case next == nil:
+		o.Waits = cmp.Or(r.obstacle(e, nil), r.holdsBacklog())
 	default:
 		o.Waits = r.obstacle(e, next)
 	}
 	return &o
+}
+
+// holdsBacklog says which first job keeps the next round from opening; "" if none does.
+func (r *rounds) holdsBacklog() string {
+	for _, round := range r.state.Rounds {
+		for _, e := range r.firsts {
+			if w := round.Of(e.name); w != nil && w.Request == 0 && !w.Settled && (w.Owed || w.Waiting() && w.Attempt == 1) {
+				return e.name + " has not ended in the round of " + timeOf(round.Firing).Format(time.RFC3339)
+			}
+		}
+	}
+	return ""
 }
 
 // retry returns the oldest pending retry of a job, nil if there is none.
@@ -142,7 +156,9 @@ func (s *supervisor) slotWait(e *entry) string {
 	switch {
 	case mine >= 0 && d.plan.elect && (!d.roles.reachable || d.stores.stalled):
 		return "waiting for a slot: no majority of the nodes has stored the request"
-	case mine >= 0 && slices.ContainsFunc(tickets, func(t core.Ticket) bool { return t.Held && t.Run == d.loop.Wants(e.chain.key())[mine].Run }):
+	case mine >= 0 && slices.ContainsFunc(tickets, func(t core.Ticket) bool {
+		return t.Held && t.Holder == d.me && t.Run == d.loop.Wants(e.chain.key())[mine].Run
+	}):
 		return "" // it is about to start
 	case mine < 0 && !slices.ContainsFunc(tickets, func(t core.Ticket) bool { return t.Job == e.name && !t.Held && laneOf(t.Chain) == shared }):
 		return ""
