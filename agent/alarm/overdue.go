@@ -17,6 +17,7 @@ type state struct {
 	loaded  time.Time    // when a reload added the job; zero: it was there from the start
 	success time.Time    // when the newest run that succeeded ended; zero: none is known
 	active  time.Time    // the newest firing that ran, or the start or the end of a run
+	started time.Time    // of the last run that was seen active under Replace, which may leave no record
 	failed  bool         // the newest run did not succeed
 	running *history.Run // the oldest active run; nil: none
 	held    time.Time    // since when the job is paused or disabled; zero: it is not
@@ -96,10 +97,16 @@ func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (histo
 	if !r.Held.IsZero() {
 		r.Since, r.Held = s.heldUntil(r, now), time.Time{}
 	}
+	if s.running != nil && s.job.ConcurrencyPolicy == scheduler.Replace {
+		s.started = s.running.StartedAt
+	}
 	if s.running != nil && s.away.IsZero() || s.job.Schedule.Reboot() {
 		return r, nil
 	}
 	from := timing.Later(r.Since, s.active)
+	if !s.started.After(now) {
+		from = timing.Later(from, s.started)
+	}
 	if !r.Open() && !s.loaded.After(now) { // the record may be from before the job was removed
 		from = timing.Later(from, timing.Later(s.loaded, s.away))
 	}

@@ -105,6 +105,14 @@ func TestLate(t *testing.T) {
 	})
 	expect(t, "after a long run", began, 55)
 
+	// A replaced run leaves no record, and the next one may have to wait.
+	began, _, _ = evaluate(t, "lateAfter", state{active: at(0)}, history.Alarm{}, 1, 60, func(minute int, s *state) {
+		if s.job.ConcurrencyPolicy, s.running = scheduler.Replace, nil; minute >= 10 && minute < 20 {
+			s.running = &history.Run{StartedAt: at(10)}
+		}
+	})
+	expect(t, "after a replaced run", began, 25)
+
 	// What was due before the job had this schedule, or while it was paused, does not count.
 	began, _, _ = evaluate(t, "lateAfter", state{active: at(-1000)}, history.Alarm{Since: at(-2000), Schedule: 1}, 11, 60, nil)
 	expect(t, "with a new schedule", began, 25)

@@ -144,7 +144,7 @@ func (w *Watcher) Apply(s Settings) {
 		}
 		if old := before[job.Name]; old != nil {
 			j.late, j.counts, j.added, j.loaded, j.ahead, j.noticed = old.late, old.counts, old.added, old.loaded, old.ahead, old.noticed
-			j.away, j.held, j.resumed = old.away, old.held, old.resumed
+			j.away, j.held, j.resumed, j.started = old.away, old.held, old.resumed, old.started
 			j.edited = old.edited || old.job.SLA != job.SLA || old.sum != j.sum
 		} else {
 			j.added = before != nil
