@@ -81,6 +81,7 @@ func (s *scribe) publish(o core.Outcome) {
 	case o.Attempt > 1, e.lastJob.step() && (o.Cause == core.LastFailed || o.Cause == core.Changed && e.lastJob.DisabledReason != ""):
 		s.abandon(e, o, v)
 	case o.Firing != 0:
+		o.Cause = s.ownCause(e, o)
 		why := s.whyMissed(e, o)
 		if (o.Cause == core.Down || o.Cause == core.Late) && d.roles.mayRunUnseen(e.chain) {
 			why.Reason += "; a node that is out of reach may have run it"
@@ -322,6 +323,22 @@ const (
 	movedText   = "it was pending when the job was moved to another chain, which may have run it"
 	changedText = "its schedule or its chain was changed before an agent could run it"
 )
+
+// ownCause returns why a job has missed firings by its own settings. The backlog of a chain gives all first jobs
+// the same cause.
+func (s *scribe) ownCause(e *entry, o core.Outcome) core.Cause {
+	if o.Cause == core.NoNode && len(e.lastJob.Nodes) == 0 {
+		o.Cause = core.Late
+	}
+	switch {
+	case o.Cause != core.Late && o.Cause != core.Superseded, e.lastJob.queues(), o.Firing <= e.queued, e.chain == nil, len(e.chain.firsts) < 2:
+	case o.Firing <= millis(s.d.started):
+		return core.Down
+	case laneOf(o.Chain) == shared:
+		return core.Late
+	}
+	return o.Cause
+}
 
 // whyMissed explains an outcome that is Missed or Unknown.
 func (s *scribe) whyMissed(e *entry, o core.Outcome) election.Decision {
