@@ -335,3 +335,12 @@ func BenchmarkLargeCluster(b *testing.B) {
 		timeline.eras("tick", timeline.cluster)
 	}
 }
+
+func TestRefusedManualStartIsNoFiring(t *testing.T) {
+	w := newWorld()
+	w.records["step"] = append(slices.Clone(w.records["tick"]),
+		MissedRecord(&history.Missed{Firing: at(7.51), At: at(7.51), Code: scheduler.CodeRunning, Reason: "manual start: " + scheduler.RunningText}))
+	if got := summary(w.audit("step")); got != "20 map[ran:20]" {
+		t.Error(got)
+	}
+}

@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler"
@@ -54,8 +55,11 @@ func RunRecord(r *history.Run) Record {
 	return out
 }
 
-// MissedRecord returns the record of missed firings.
+// MissedRecord returns the record of missed firings. That of a refused manual start has no firing.
 func MissedRecord(m *history.Missed) Record {
+	if strings.HasPrefix(m.Reason, "manual start: ") {
+		return Record{Kind: Missed, Manual: true}
+	}
 	out := Record{Kind: Missed, First: cmp.Or(m.First, m.Firing), Last: m.Firing, Written: m.At, Node: m.Node, Cause: m.Code}
 	if m.Code == scheduler.CodeFenced {
 		out.Kind = Fenced
