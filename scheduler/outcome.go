@@ -409,7 +409,7 @@ func (s *scribe) whySkipped(e *entry, o core.Outcome) election.Decision {
 	case o.Cause == core.Upstream && len(e.lastJob.After) == 1:
 		return election.Decision{Code: CodeUpstream, Reason: e.lastJob.After[0] + " was skipped"}
 	case o.Cause == core.Upstream && e.chain != nil && len(e.chain.members) < 100: // or it takes long
-		return election.Decision{Code: CodeUpstream, Reason: s.d.plan.rounds(e.chain).step(e.name, timeOf(o.Firing)).Reason}
+		return election.Decision{Code: CodeUpstream, Reason: cmp.Or(s.d.plan.rounds(e.chain).step(e.name, timeOf(o.Firing)).Reason, skipTexts[CodeUpstream])}
 	case o.Cause == core.Upstream:
 		return election.Decision{Code: CodeUpstream, Reason: blockedText}
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -38,4 +39,18 @@ func TestCauseOfAMissDoesNotDependOnOtherFirstJobs(t *testing.T) {
 			equal(t, name, causes(c.a), []string{election.CodeNoQuorum})
 		})
 	}
+}
+
+func TestBlockedStepHasAReasonBeforeTheRecordsArrive(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.lasts("ship", time.Hour) // its state has no reason, like that of a step whose obstacle has no record yet
+		h.begin(false, nil, joined(t, leader, leader)...)
+		wait(61 * time.Minute)
+		h.Dispatcher.mu.Lock()
+		defer h.Dispatcher.mu.Unlock()
+		o := core.Outcome{Run: core.Run{Job: "ship", Firing: millis(oneOClock)}, Result: core.Blocked, Cause: core.Upstream}
+		if why := h.outcomes.whySkipped(h.plan.configured("ship"), o); why.Reason == "" {
+			t.Errorf("%+v", why)
+		}
+	})
 }
