@@ -33,13 +33,15 @@ var setups = []setup{
 	{name: "store-maintenance", size: 3, leases: true, maintained: true},
 	{name: "apply", size: 3, applies: true},
 	{name: "apply-wipes", size: 3, applies: true, spread: true, wipes: true},
+	{name: "single-mixed", size: 1, mixed: true},
+	{name: "mixed", size: 3, mixed: true},
 }
 
 // TestAgents runs each setup with YACRON2_SIM_RUNS seeds, from YACRON2_SIM_SEED on.
 func TestAgents(t *testing.T) {
 	for _, seed := range testutil.Seeds(1) {
 		for _, s := range setups {
-			if testing.Short() && s.size > 1 {
+			if testing.Short() && (s.size > 1 || s.mixed) {
 				continue
 			}
 			t.Run(fmt.Sprint(s.name, "-", seed), func(t *testing.T) {

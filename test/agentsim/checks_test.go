@@ -26,6 +26,9 @@ func (w *world) check() {
 	w.checkReports(processes)
 	w.checkAlarms()
 	w.checkIDs()
+	if w.mixed {
+		w.checkOverdue(processes)
+	}
 	for _, n := range w.nodes {
 		page := get[api.RunPage](n, "/runs?limit=1000")
 		for next := page; next.NextCursor != ""; page.Runs = append(page.Runs, next.Runs...) {
@@ -35,6 +38,10 @@ func (w *world) check() {
 			n.checkRecords(processes, page.Runs)
 			n.checkFirings(processes, page.Runs)
 			n.checkApprovals(processes, page.Runs)
+		}
+		if w.mixed {
+			n.checkBacklogs(processes)
+			n.checkMixed(processes, page.Runs)
 		}
 		if w.maintained {
 			n.checkMaintenance(processes, page.Runs)
@@ -128,9 +135,9 @@ func (w *world) mayRunTwice(first, second *process) bool {
 }
 
 // limitChanged reports whether a run may have been granted by a definition without the limit. That of a manual
-// start may be as old as its request.
+// start may be as old as its request. An open round keeps its old command, which mixed jobs have for long.
 func (w *world) limitChanged(p *process) bool {
-	return !w.always(p.job, "uses", []string{limit}) && (p.firing.IsZero() || p.result.StartedAt.Sub(p.loaded) < time.Second)
+	return !w.always(p.job, "uses", []string{limit}) && (w.mixed || p.firing.IsZero() || p.result.StartedAt.Sub(p.loaded) < time.Second)
 }
 
 // removedDuring reports whether the node of a process was removed while that ran, before an instant. The process then
@@ -175,6 +182,10 @@ func (w *world) checkOrder(processes []*process) {
 		if before != "" && !w.manual(p) && !ended(before, 0, true) {
 			w.broken("out of order", p)
 		}
+		after, _ := w.editions[0][p.job]["after"].([]string)
+		if w.mixed && !w.manual(p) && w.always(p.job, "triggerRule", nil) && slices.ContainsFunc(after, func(job string) bool { return !ended(job, 0, true) }) {
+			w.broken("out of order", p)
+		}
 	}
 }
 
@@ -203,7 +214,7 @@ func (w *world) checkCalm(processes []*process) {
 		switch {
 		case j["absent"] == true || j["enabled"] == false:
 			want = 0
-		case j["schedule"] == nil || name == "boot" || isBeat(name) || j["uses"] != nil || j["concurrencyPolicy"] != nil || name == "assets" && !w.unlimited(name):
+		case j["schedule"] == nil || name == "boot" || isBeat(name) || j["onlyIfLastSucceeded"] != nil || j["uses"] != nil || j["concurrencyPolicy"] != nil || name == "assets" && !w.unlimited(name):
 			continue
 		case j["clusterPolicy"] == everyNode:
 			nodes, _ := j["nodes"].([]string)
@@ -271,7 +282,7 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 	for name, j := range n.editions[0] {
 		constant := func(key string) bool { return n.always(name, key, j[key]) }
 		if j["schedule"] == nil || name == "boot" || !constant("absent") || !constant("enabled") || !constant("clusterPolicy") ||
-			!n.always(name, "schedule", every(5), every(10), every(15), every(common)) || !n.always(name, "concurrencyPolicy", nil) {
+			!n.always(name, "schedule", every(5), every(10), every(15), every(common)) || !n.always(name, "concurrencyPolicy", nil) || !n.always(name, "onlyIfLastSucceeded", nil) {
 			continue
 		}
 		period := common
@@ -287,7 +298,7 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 			for _, r := range records {
 				if m := r.Missed; covers(r, name, at) && own(m.Node) {
 					code = m.Code
-				} else if r.Job == name && r.Run != nil && own(r.Run.Node) && r.Run.Firing.Equal(at) {
+				} else if r.Job == name && r.Run != nil && own(r.Run.Node) && r.Run.Firing.Equal(at) && (code != api.OutcomeLost || r.Run.Attempt == 1) { // its retry may be abandoned
 					code = r.Status
 				}
 			}
@@ -306,7 +317,7 @@ func (n *node) checkFirings(processes []*process, records []api.RunRecord) {
 			case code == "" && !wiped && (free || n.always(name, "clusterPolicy", leader)):
 				n.broken("disappeared", n.name, name, clock(at))
 			case !free:
-			case j["onMissed"] == "run-all" && constant("onMissed") && constant("schedule") && !wiped && code != api.OutcomeLost && !((n.migrates || n.wipes) && code == "fenced"):
+			case j["onMissed"] == "run-all" && constant("onMissed") && n.always(name, "startingDeadlineSeconds", nil) && constant("schedule") && !wiped && code != api.OutcomeLost && !((n.migrates || n.wipes) && code == "fenced"):
 				n.broken("not caught up", n.name, name, clock(at), code)
 			case n.possible(name, at):
 				n.broken("not run", n.name, name, clock(at), code)
@@ -348,7 +359,7 @@ func (n *node) possible(name string, at time.Time) bool {
 	switch policy := n.editions[0][name]["clusterPolicy"]; {
 	case policy == everyNode:
 		return !n.hit(n, at, at.Add(3*time.Second), down) // a node that was away first waits for the pauses of the others
-	case policy == prefer && (name != "fetch" || n.unlimited("store")): // a chain with a limit needs a majority
+	case policy == prefer && (name != "fetch" || n.unlimited("store")) && !n.needsMajority(name): // a chain with a limit needs a majority
 		return !n.hit(nil, at, to, func(f fault) bool { return down(f) && f.from.After(from) }) &&
 			slices.ContainsFunc(n.nodes, func(o *node) bool {
 				return !n.hit(o, at, at.Add(30*time.Second), down) && !n.paused(o.name, at, at.Add(30*time.Second))

@@ -132,6 +132,9 @@ func (w *world) edit() {
 	if w.joinable(name) {
 		delete(choices, "schedule") // first jobs of a chain have the same
 	}
+	if w.mixed {
+		choices = w.mixedChoices(j)
+	}
 	key := pick(w, slices.Sorted(maps.Keys(choices))...)
 	if j[key] = pick(w, choices[key]...); name == "chameleon" {
 		j["clusterPolicy"] = pick(w, leader, prefer, everyNode)

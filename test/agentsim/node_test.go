@@ -31,6 +31,7 @@ type node struct {
 	lives   int      // each has its own dataDir, because a crashed agent goes on writing to the old one
 	running *machine // nil: no agent is running or stopping
 	timeout int      // a change of it restarts the backend
+	samples []sample
 }
 
 // machine is a node from one start of its agent to the end.

@@ -25,9 +25,15 @@ func (w *world) post(path string, body any) {
 func (w *world) operate() {
 	name := pick(w, w.editions[0].names()...)
 	job := "/jobs/" + name
+	oneOf := func(names ...string) string {
+		if w.mixed {
+			return name
+		}
+		return pick(w, names...)
+	}
 	switch w.rand.IntN(9) {
 	case 8: // chain retry
-		step, past := pick(w, "left", "right", "fetch"), time.Now().Add(-w.upTo(30*time.Second)).Truncate(15*time.Second).UTC()
+		step, past := oneOf("left", "right", "fetch"), time.Now().Add(-w.upTo(30*time.Second)).Truncate(15*time.Second).UTC()
 		asked, query := []attempt{{job: step, firing: past}}, "?again=true"
 		if step == "left" {
 			asked, query = append(asked, attempt{job: "right", firing: past}), query+"&with=right"
@@ -43,10 +49,10 @@ func (w *world) operate() {
 			w.post(job+"/firings/"+past.Format(time.RFC3339)+"/start", nil)
 		}
 	case 3:
-		w.post(pick(w, "/jobs/dump", "/jobs/fetch")+"/chain/start", nil)
+		w.post("/jobs/"+oneOf("dump", "fetch")+"/chain/start", nil)
 	case 4:
 		w.post(job+"/cancel", nil)
-		w.post("/jobs/"+pick(w, "flaky", "prefer-all", "left")+"/retries/cancel", nil)
+		w.post("/jobs/"+oneOf("flaky", "prefer-all", "left")+"/retries/cancel", nil)
 	case 5, 6:
 		scope, length := pick(w, "", "?scope=cluster"), time.Second+w.upTo(25*time.Second)
 		w.pauses = append(w.pauses, pause{name, time.Now(), time.Now().Add(length)})

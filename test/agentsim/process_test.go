@@ -52,6 +52,9 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 	var lasts, fails uint32
 	p.command = spec.Argv[len(spec.Argv)-1]
 	_, _ = fmt.Sscan(p.command, &lasts, &fails, &p.limited)
+	if m.mixed && p.job != "broken" && time.Since(m.began) > relief {
+		lasts, fails = 0, 0
+	}
 	ctx, cancel := context.WithCancel(m.alive)
 	if p.cancel = cancel; m.alive.Err() == nil {
 		m.locked(func() { m.processes, p.loaded = append(m.processes, p), m.loaded })

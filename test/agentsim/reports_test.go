@@ -26,6 +26,7 @@ type report struct {
 	Firing    time.Time `json:"firing"`
 	RunID     string    `json:"run_id"`
 	Reason    string    `json:"fail_reason"`
+	Check     string    `json:"sla_check"`
 	Trouble   string    `json:"trouble"`
 	Recovered bool      `json:"recovered"`
 }
@@ -36,7 +37,7 @@ func (r report) String() string {
 
 func hook() object {
 	var fields []string
-	for name := range strings.FieldsSeq("hook name firing run_id fail_reason trouble recovered") {
+	for name := range strings.FieldsSeq("hook name firing run_id fail_reason sla_check trouble recovered") {
 		fields = append(fields, fmt.Sprintf(`"%s": {{ %[1]s|default(none)|tojson }}`, name))
 	}
 	return object{"report": object{"webhook": object{"url": object{"value": "http://" + webhook}, "body": "{" + strings.Join(fields, ", ") + "}"}}}
@@ -104,7 +105,7 @@ func (w *world) checkAlarms() {
 	alarms := w.received("onLate", "onTrouble")
 	for i, a := range alarms {
 		switch {
-		case a.Recovered, w.volatile && a.Trouble == "no-data-dir":
+		case a.Recovered, w.volatile && a.Trouble == "no-data-dir", w.mayHalt(a.Job):
 		case a.at.After(w.began.Add(calmFrom)) && w.always(a.Job, "uses", nil):
 			w.broken("false alarm", a)
 		case a.Job != "broken" && !w.always(a.Job, "absent", nil): // a restart may have followed its removal

@@ -38,6 +38,7 @@ type setup struct {
 	resizes  bool // the last two nodes leave and join
 	migrates bool // the backend changes while all nodes are down
 	regroups bool // reloads move jobs between chains
+	mixed    bool // the jobs are drawn at random
 	applies  bool // the jobs come by apply
 	joins    bool // the members come from a roster; without wipes, some are removed while they run
 
@@ -99,6 +100,12 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 		net: network{listeners: make(map[string]*listener), cuts: make(map[[2]*node]int), changed: make(chan struct{})}}
 	if s.maintained {
 		w.editions[0].addBeats()
+	}
+	if s.mixed {
+		w.editions[0] = w.drawEdition()
+		for at := faultsFrom + time.Second/2; at < calmFrom; at += 2 * time.Second {
+			w.after(at, w.sampleJobs)
+		}
 	}
 	w.net.latency = pick[time.Duration](w, 1, 1, 10, 50) * time.Millisecond
 	if s.leases || s.migrates { // a store must be close
