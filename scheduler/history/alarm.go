@@ -27,6 +27,8 @@ type Alarm struct {
 	Over    bool   `json:"over,omitempty"`
 	By      string `json:"by,omitempty"`   // the process that reports the problem or the recovery
 	Told    bool   `json:"told,omitempty"` // it has done so
+	// Ended is when Over was set. Version 0.2.0 does not keep it.
+	Ended time.Time `json:"ended,omitzero"`
 	// Unsent has a line for each message that is on its way, oldest first, and at most MaxText bytes.
 	Unsent string `json:"unsent,omitempty"`
 }
@@ -53,6 +55,8 @@ type storedAlarm struct {
 	Origin string `json:"origin,omitempty"`
 	Number uint64 `json:"n"`
 	Alarm
+
+	own *Alarm // the open problem of this node that open ones of others have replaced; nil: none
 }
 
 // Alarms holds the newest state of each check.
@@ -67,7 +71,9 @@ func (s *Alarms) Set(a Alarm) {
 	_ = s.change(func() {
 		a.Revision, a.At = 1, s.now()
 		if known := s.byKey[a.key()]; known != nil {
-			a.Revision = known.Revision + 1
+			if a.Revision, a.Ended = known.Revision+1, known.Ended; a.Over && !known.Over {
+				a.Ended = a.At
+			}
 		}
 		s.set(a)
 	})
@@ -91,11 +97,21 @@ func (s *Alarms) merge(k *storedAlarm) bool {
 	if known != nil && known.compare(&k.Alarm) >= 0 || known == nil && len(s.byKey) >= s.limit {
 		return false
 	}
+	if known != nil {
+		if k.own = known.own; known.Origin == "" && known.Open() {
+			k.own = &known.Alarm
+		}
+	}
+	own := k.own
+	if !k.Open() {
+		k.own = nil
+	}
 	s.put(k)
-	// A node that was away may have reported a problem after the others had reported its end. It still needs a recovery.
-	if known != nil && known.Origin == "" && known.Open() && !k.Open() && known.At.After(k.At) {
+	// A node that was away may have reported a problem after the others had reported its end, or one that they never
+	// saw. It still needs a recovery.
+	if own != nil && !k.Open() && (k.Problem == "" || own.At.After(cmp.Or(k.Ended, k.At))) {
 		again := k.Alarm // with its At, so that this happens once, however the clocks differ
-		again.Problem, again.Over, again.By, again.Told = known.Problem, false, known.By, known.Told
+		again.Problem, again.Over, again.By, again.Told = own.Problem, false, own.By, own.Told
 		again.Revision += 1000 // more of their records may be on the way
 		s.set(again)
 	}

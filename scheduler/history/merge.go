@@ -55,7 +55,7 @@ func (r *Replica) mergeEntry(origin string, e Entry) bool {
 	case e.Missed != nil:
 		return r.book.mergeMissed(&record[Missed]{origin: origin, number: e.Number, value: *e.Missed})
 	case e.Alarm != nil:
-		return r.alarms.merge(&storedAlarm{origin, e.Number, *e.Alarm})
+		return r.alarms.merge(&storedAlarm{Origin: origin, Number: e.Number, Alarm: *e.Alarm})
 	case e.Note != nil:
 		return Record{Note: e.Note}.Valid() && r.notes.add(&record[Note]{origin: origin, number: e.Number, value: *e.Note})
 	case e.Run == nil:

@@ -155,3 +155,28 @@ func TestProblemOutlastsTheRecordsOfAnEarlierEnd(t *testing.T) {
 		t.Error("the problem is open after its end")
 	}
 }
+
+func TestProblemOutlastsReplayedAndLaterRecords(t *testing.T) {
+	for _, problem := range []string{"old", ""} {
+		now := epoch
+		clock := func() time.Time { return now }
+		away, others := NewMemoryWith(DefaultLimits(), clock), NewMemoryWith(DefaultLimits(), clock)
+		others.Replica.OnChange(func() {})
+		theirs := Alarm{Check: "c", Problem: problem, Told: true}
+		others.Alarms.Set(theirs)
+		origin, _ := others.Origin()
+		replayed := others.Replica.Batch(origin, 0, 100_000)
+		theirs.Over = problem != ""
+		others.Alarms.Set(theirs)
+
+		now = now.Add(time.Second)
+		away.Alarms.Set(Alarm{Check: "c", Problem: "new", By: "a"})
+		now = now.Add(time.Second)
+		theirs.Since = now
+		others.Alarms.Set(theirs)
+		away.Replica.Merge(replayed)
+		if catchUp(t, away, others); !away.Alarms.Get("", "c", "").Open() {
+			t.Errorf("after problem %q: no recovery will be sent", problem)
+		}
+	}
+}
