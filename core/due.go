@@ -142,7 +142,13 @@ func (p *planner) trim(t Schedule) {
 	default:
 		drop(0, min(newest-1, overdue), Missed, Superseded)
 	}
-	drop(0, p.Backlog.newest(t, p.chain.MaxWaiting)-1, Missed, Overflow)
+	room := p.chain.MaxWaiting
+	for _, j := range p.chain.starters() {
+		if p.apart { // early rounds count too, or they would push out the backlog one firing at a time
+			room = min(room, max(1, p.chain.MaxWaiting-p.chain.reached(p.Rounds, j)))
+		}
+	}
+	drop(0, p.Backlog.newest(t, room)-1, Missed, Overflow)
 }
 
 func (p *planner) lateCause(j *Job) Cause {

@@ -10,6 +10,7 @@ type load struct {
 	retrying  bool
 	owing     bool // see catchingUp
 	waiting   int  // first attempts that the pass has yet to reach
+	fits      bool // see overflows
 	queued    bool // the pass has left an older attempt waiting for its slots
 	behind    bool // or an older one that is owed, for any reason
 }
@@ -60,7 +61,7 @@ func (p *planner) grant() (ended bool) {
 			l.waiting--
 		}
 		if j != nil && j.catchesUp() && w.Attempt == 1 && w.Request == 0 && !w.Owed && !w.Replaces && p.decides(j) &&
-			p.takesTurn(p.chain, j, r.Firing, l.owing || w.Last || j.keepsOld() && p.early(r), l.waiting > 0 || p.Backlog.last() > r.Firing) { // it may have waited in its round
+			p.takesTurn(p.chain, j, r.Firing, l.owing || w.Last || p.afterBacklog(r, j), l.waiting > 0 || p.Backlog.last() > r.Firing) { // it may have waited in its round
 			p.owe(w, j, r.Firing)
 			l.owing = true
 		}
@@ -111,7 +112,7 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	// The round of a newer firing may be over, if that was early or this one's grant came back unused.
 	passed := func() bool {
 		newest := p.chain.Timetable.Prev(min(p.Decided, p.Now))
-		return newest > max(r.Firing, p.Since) && !p.paused(j.Name, newest)
+		return newest > max(r.Firing, p.Since) && !p.paused(j.Name, newest) && !p.Jumped.Has(newest)
 	}
 	switch {
 	case !w.Forced && p.chain.displaced(r, j):
@@ -128,7 +129,7 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 		return Missed, Down
 	case w.Until != 0 && p.Now > w.Until:
 		return Missed, p.lateCause(j)
-	case l.waiting >= p.chain.MaxWaiting && settled && p.chain.reached(p.Rounds, j) > p.chain.MaxWaiting,
+	case l.waiting >= p.chain.MaxWaiting && settled && p.overflows(j, l),
 		j.step() && l.waiting >= MaxWork/len(r.Work):
 		return Missed, Overflow
 	case j.step() && settled && j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halts.Of(j.Name)) && !l.running() && !l.retrying:
@@ -148,6 +149,12 @@ func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
 	return 0, 0
 }
 
+// overflows reports whether too many rounds have reached a job. Their number does not rise during a pass.
+func (p *planner) overflows(j *Job, l *load) bool {
+	l.fits = l.fits || p.chain.reached(p.Rounds, j) <= p.chain.MaxWaiting
+	return !l.fits
+}
+
 // ready reports whether waiting work lacks at most its slots.
 func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
 	if settled, _ := p.chain.upstream(r, w, j); !settled || j.Approval || p.role(j) != Here {
@@ -160,7 +167,7 @@ func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
 	}
 	p.wakeAt(w.From)
 	switch inTurn := j.step() && !w.Forced || w.Owed; {
-	case w.From > p.Now, l.queued, w.Attempt == 1 && w.Request == 0 && (w.Owed || j.limited()) && j.keepsOld() && p.early(r),
+	case w.From > p.Now, l.queued, w.Attempt == 1 && w.Request == 0 && (w.Owed || j.limited()) && p.afterBacklog(r, j),
 		!w.Forced && p.paused(j.Name, p.Now):
 		return false
 	case inTurn && (l.running() || (l.retrying || l.behind) && w.Attempt == 1 || j.step() && (l.silent || p.Busy(p.chain.Key, j.Name))):

@@ -40,8 +40,16 @@ func (p *planner) open() bool {
 }
 
 // early reports whether a round was opened ahead of the backlog, for the first jobs that do not wait for that.
-func (p *planner) early(r *Round) bool {
-	return p.apart && len(p.Backlog) > 0 && p.Backlog[0].First < r.Firing
+func (s *State) early(r *Round) bool { return len(s.Backlog) > 0 && s.Backlog[0].First < r.Firing }
+
+// afterBacklog reports whether the backlog has a firing before a round that a job may still run.
+func (p *planner) afterBacklog(r *Round, j *Job) bool {
+	if early := j.keepsOld() && p.early(r); !early || j.MissedWithin == 0 {
+		return early
+	}
+	at := p.Backlog.oldestFrom(p.chain.Timetable, p.Now-j.until(0))
+	p.wakeAfter(j.until(at))
+	return at != 0 && at < r.Firing
 }
 
 // catchingUp reports whether newer firings have to queue behind some work.

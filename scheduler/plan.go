@@ -319,6 +319,9 @@ func (p *planned) openWork(key string) (open map[core.Run]*Job) {
 			if job == nil || !job.Enabled || r.Firing == 0 || w.Settled || !w.Held() && len(r.Work) == 1 {
 				continue
 			}
+			if w.Owed && w.Waiting() && w.Attempt == 1 { // like the backlog, it follows a reload
+				continue
+			}
 			if w.Follows != 0 && w.Follows != core.Follows(job.After) { // the round began with another definition
 				continue
 			}

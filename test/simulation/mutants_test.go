@@ -60,7 +60,7 @@ var mutants = []mutant{
 	off("the gap is planned again", "due.go", "p.Now+SetBack < p.Gap.Last", setBack),
 	{"the gap outlasts a removal", "due.go", "	p.Unrun = nil //", "if MUTANT {\np.Gap = Span{}\n}\n	p.Unrun = nil //", reloading},
 	off("a job that returns does not run what it missed", "open.go", "at <= p.Left.Of(j.Name)", reloading),
-	on("a full queue does not starve the steps after it", "grant.go", "settled && p.chain.reached(p.Rounds, j) > p.chain.MaxWaiting", mixed),
+	on("a full queue does not starve the steps after it", "grant.go", "settled && p.overflows(j, l)", mixed),
 	off("fenced rounds are not granted", "state.go", "r.earliest(w) <= s.Fence", wiped),
 	{"steps wait for the jobs before them", "order.go", "case !w.Settled:\n", "case MUTANT && w.Held():\ncontinue\ncase !w.Settled:\n", "single"},
 	{"a chain starts when it was loaded", "edit.go", "	p.Decided = max(p.Decided, since)\n", "if MUTANT && p.Timetable == 0 {\nsince -= 5000\n}\n	p.Decided = max(p.Decided, since)\n", "single"},
