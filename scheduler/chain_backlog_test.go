@@ -23,12 +23,12 @@ func afterOutage(t *testing.T, down time.Duration, jobs []*Job, test func(h *har
 	})
 }
 
-func TestFullBacklogOfOneFirstJobHoldsUpNoOtherJob(t *testing.T) {
-	afterOutage(t, 24*time.Hour, unequalFirsts(t, everyMinute, onMissed(MissedRunAll), concurrency(Forbid)), func(h *harness) {
+func TestBacklogOfOneFirstJobHoldsUpNoOtherJob(t *testing.T) {
+	afterOutage(t, 16*time.Hour, unequalFirsts(t, everyMinute, onMissed(MissedRunAll), concurrency(Forbid)), func(h *harness) {
 		wait(3 * time.Minute)
-		equal(t, "a", h.firings("a"), []string{"00:01/1", "00:02/1", "00:03/1"})
-		equal(t, "b", h.firings("b"), []string{"07:21/1", "07:22/1", "07:23/1"})
-		equal(t, "s", h.firings("s"), []string{"07:21/1", "07:22/1"})
+		equal(t, "a", h.firings("a"), []string{"16:01/1", "16:02/1", "16:03/1"})
+		equal(t, "b", h.firings("b"), []string{"00:01/1", "00:02/1", "00:03/1"})
+		equal(t, "s", h.firings("s"), []string{"00:01/1", "00:02/1"})
 	})
 }
 
@@ -52,5 +52,43 @@ func TestStepThatReturnsSkipsTheBacklogThatItMissed(t *testing.T) {
 		equal(t, "s", h.firings("s"), []string{"01:00/1", "04:00/1"})
 		equal(t, "tidy", h.firings("tidy"), []string{"01:00/1", "04:00/1"})
 		equal(t, "hours without a record", unaccounted(h, "s", 2, 3), nil)
+	})
+}
+
+func TestChainShowsAFirstJobThatForbidHasSkipped(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.lasts("b", 90*time.Minute)
+		h.begin(false, nil, unequalFirsts(t, everyHour, concurrency(Forbid))...)
+		wait(170 * time.Minute)
+		c, _ := h.Chain("b", oneOClock.Add(time.Hour))
+		equal(t, "b", []string{string(c.Steps[1].State), c.Steps[1].Reason}, []string{string(StepSkipped), skipTexts[CodeRunning]})
+	})
+}
+
+// The round of 06:00 opens for job a while b is catching up.
+func TestEarlyRoundKeepsItsPlaceAndFollowsAReload(t *testing.T) {
+	jobs := func() []*Job { return unequalFirsts(t, everyHour, onMissed(MissedRunAll), concurrency(Forbid)) }
+	afterOutage(t, 359*time.Minute, jobs(), func(h *harness) {
+		wait(time.Minute)
+		next := jobs()
+		next[0].OnMissed, next[0].ConcurrencyPolicy, next[1].Command.Line = MissedRunAll, Forbid, "corrected"
+		h.Apply(Plan{Jobs: next})
+		wait(20 * time.Minute)
+		equal(t, "b", h.firings("b"), []string{"01:00/1", "02:00/1", "03:00/1", "04:00/1", "05:00/1", "06:00/1"})
+		h.stop()
+		for _, e := range h.events {
+			if e.Kind == RunStarted && e.Job.Name == "b" && e.Firing.After(oneOClock) {
+				equal(t, "command", []string{e.Job.Command.Line}, []string{"corrected"})
+			}
+		}
+	})
+}
+
+func TestFirstJobDoesNotWaitForABacklogThatIsTooOldForIt(t *testing.T) {
+	jobs := unequalFirsts(t, everyHour, onMissed(MissedRunAll))
+	jobs[0] = testJob(t, "a", everyHour, uses("db", 1), func(j *Job) { j.MissedWithin = time.Minute })
+	afterOutage(t, 359*time.Minute, jobs, func(h *harness) {
+		wait(time.Minute)
+		equal(t, "a", h.firings("a"), []string{"06:00/1"})
 	})
 }

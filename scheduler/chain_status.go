@@ -119,7 +119,9 @@ func (d *Dispatcher) Unfinished(job string) (at time.Time, cause string) {
 			state := r.step(m.name, round).State
 			return state != StepSucceeded && state != StepSkipped && state != ""
 		})
-		if i < 0 {
+		if i < 0 && slices.ContainsFunc(r.firsts, func(m *entry) bool { return !r.ran(m, round) && r.whySkipped(m.job, round) != "" }) {
+			continue // it is over, but does not make up for an earlier one
+		} else if i < 0 {
 			break
 		}
 		step := r.step(r.members[i].name, round)
@@ -327,12 +329,16 @@ func (r *rounds) step(name string, at time.Time) *Step {
 		step.State, step.Reason = StepSkipped, pausedText
 	case missed != nil:
 		step.State = StepMissed
+	case r.whySkipped(step.Job, at) != "":
+		step.State, step.Reason = StepSkipped, r.whySkipped(step.Job, at)
 	case awaited == nil && r.d.upgrade.holds(r, name, at):
 		step.State, step.Reason = StepWaiting, olderText
 	case round == nil && result == 0 && (awaited != nil || r.d.now().Sub(step.ready) < deliverAfter && r.lane == shared):
 		step.State, step.Reason = StepWaiting, r.waitsFor(step, awaited, at) // the history is ahead of the copy of the state
 	case step.Job.step() || result == core.Skipped || r.wentOnWithout(name, at):
 		step.State, step.Reason = StepSkipped, "it is not part of this round"
+	case len(r.d.history.Notes(SkipKind, name)) >= history.NotesPerJob && !r.d.history.Notes(SkipKind, name)[0].At.Before(at):
+		step.Reason = "its recent records do not reach back to this round"
 	default:
 		step.State, step.Reason = StepMissed, "there is no record of a run"
 	}
@@ -390,13 +396,14 @@ func (r *rounds) resultOf(job string, at core.Time, w *core.Work) core.Result {
 
 // missed returns the record that a firing of a job was missed, or nil.
 func (r *rounds) missed(job string, at time.Time) *history.Missed {
+	node := r.d.plan.scope(r.d.plan.recorded(job).lastJob)
 	for _, m := range r.d.history.ClusterMissed(job, history.DefaultLimits().MissedPerJob) {
-		if m.Covers(at) {
+		if m.Covers(at) && (node == "" || m.Node == node) {
 			return &m
 		}
 	}
 	for _, record := range r.archived {
-		if record.Missed != nil && record.Missed.Job == job {
+		if record.Missed != nil && record.Missed.Job == job && (node == "" || record.Missed.Node == node) {
 			return record.Missed
 		}
 	}

@@ -39,7 +39,7 @@ type published struct {
 // note adds a decision to the recent ones of a job.
 func (s *scribe) note(e *entry, v Decided) {
 	v.At = s.d.now()
-	e.decided.add(v)
+	e.decided.add(e.lastJob, v)
 	s.d.events.add(Event{Kind: FiringDecided, At: v.At, Job: e.lastJob, Trigger: v.Trigger, Firing: v.Firing, Decision: &v})
 }
 

@@ -69,7 +69,7 @@ const decisionsKept = 16
 // next decision on its firing.
 type decisionRing struct{ rows []Decided }
 
-func (r *decisionRing) add(v Decided) {
+func (r *decisionRing) add(job *Job, v Decided) {
 	if v.Count == 0 {
 		v.First, v.Count = v.Firing, 1
 	}
@@ -80,7 +80,7 @@ func (r *decisionRing) add(v Decided) {
 		last := &r.rows[n-1]
 		if last.Outcome == v.Outcome && last.Code == v.Code && last.Reason == v.Reason &&
 			last.Owner == v.Owner && last.Trigger == v.Trigger && v.Outcome != DecidedPending &&
-			!v.Firing.Before(last.Firing) {
+			!v.Firing.Before(last.Firing) && !v.leavesGap(job, last.Firing) {
 			last.Firing, last.At = v.Firing, v.At
 			last.Count += v.Count
 			return
@@ -90,6 +90,11 @@ func (r *decisionRing) add(v Decided) {
 		}
 	}
 	r.rows = append(r.rows, v)
+}
+
+// leavesGap reports whether other firings lie between an earlier one and a decision that may be out of their order.
+func (v Decided) leavesGap(job *Job, after time.Time) bool {
+	return (v.Trigger == TriggerRetry || v.Outcome == DecidedMissed) && job.Schedule != nil && job.Schedule.Next(after, job.Location).Before(v.First)
 }
 
 // newest returns the newest decision, or nil.

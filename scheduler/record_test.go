@@ -45,9 +45,9 @@ func TestNewDispatcherNeeds(t *testing.T) {
 
 func TestDecidedFiringIsNoLongerPending(t *testing.T) {
 	var r decisionRing
-	r.add(Decided{Firing: oneOClock, Trigger: TriggerSchedule, Outcome: DecidedPending})
-	r.add(Decided{Firing: oneOClock.Add(time.Hour), Trigger: TriggerSchedule, Outcome: DecidedSkipped})
-	r.add(Decided{Firing: oneOClock, Trigger: TriggerLate, Outcome: DecidedRun})
+	r.add(new(Job), Decided{Firing: oneOClock, Trigger: TriggerSchedule, Outcome: DecidedPending})
+	r.add(new(Job), Decided{Firing: oneOClock.Add(time.Hour), Trigger: TriggerSchedule, Outcome: DecidedSkipped})
+	r.add(new(Job), Decided{Firing: oneOClock, Trigger: TriggerLate, Outcome: DecidedRun})
 	if len(r.rows) != 2 || r.rows[0].Outcome != DecidedSkipped {
 		t.Errorf("%+v", r.rows)
 	}
@@ -58,12 +58,12 @@ func TestDecisionsCoalesce(t *testing.T) {
 	at := time.Unix(1_900_000_000, 0)
 	step := func(n int) time.Time { return at.Add(time.Duration(n) * time.Minute) }
 	for i := range 100 {
-		r.add(Decided{Firing: step(i), At: step(i), Outcome: DecidedSkipped, Code: "not-leader", Owner: "a"})
+		r.add(new(Job), Decided{Firing: step(i), At: step(i), Outcome: DecidedSkipped, Code: "not-leader", Owner: "a"})
 	}
-	r.add(Decided{Firing: step(100), Outcome: DecidedSkipped, Code: "not-leader", Owner: "c"})
-	r.add(Decided{Firing: step(101), Outcome: DecidedPending, Code: "unsettled"})
-	r.add(Decided{Firing: step(101), Outcome: DecidedPending, Code: "conflict"})
-	r.add(Decided{Firing: step(101), Outcome: DecidedRun, Code: "granted"})
+	r.add(new(Job), Decided{Firing: step(100), Outcome: DecidedSkipped, Code: "not-leader", Owner: "c"})
+	r.add(new(Job), Decided{Firing: step(101), Outcome: DecidedPending, Code: "unsettled"})
+	r.add(new(Job), Decided{Firing: step(101), Outcome: DecidedPending, Code: "conflict"})
+	r.add(new(Job), Decided{Firing: step(101), Outcome: DecidedRun, Code: "granted"})
 	if len(r.rows) != 3 {
 		t.Fatalf("%+v", r.rows)
 	}
@@ -74,7 +74,7 @@ func TestDecisionsCoalesce(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 	for i := range 100 {
-		r.add(Decided{Firing: step(200 + i), Outcome: DecidedRun, Code: time.Duration(i).String()})
+		r.add(new(Job), Decided{Firing: step(200 + i), Outcome: DecidedRun, Code: time.Duration(i).String()})
 	}
 	if len(r.rows) != decisionsKept || r.rows[0].Code != "84ns" {
 		t.Errorf("%d rows from %+v", len(r.rows), r.rows[0])

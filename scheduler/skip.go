@@ -99,3 +99,18 @@ func (s *scribe) keepReplaced(e *entry, o core.Outcome) {
 		s.keepSkip(e, o, CodeReplaced)
 	}
 }
+
+// whySkipped explains a stored skip of a first job in a round; "" if there is none, or the job was replaced.
+func (r *rounds) whySkipped(job *Job, at time.Time) string {
+	if job.step() {
+		return ""
+	}
+	node := r.d.plan.scope(job)
+	for _, n := range r.d.history.Notes(SkipKind, job.Name) {
+		var skip Skip
+		if n.At.Equal(at) && (node == "" || n.Node == node) && json.Unmarshal(n.Data, &skip) == nil && skip.Code != CodeReplaced {
+			return skipTexts[skip.Code]
+		}
+	}
+	return ""
+}

@@ -44,7 +44,7 @@ func (r *rounds) owed(e *entry) *OwedStatus {
 		return nil
 	case e.job.step():
 		o.Waits = r.step(e.name, o.First).Reason
-	case next == nil:
+	case next == nil || len(r.state.Backlog) > 0 && timeOf(r.state.Backlog[0].First).Equal(o.First):
 		o.Waits = cmp.Or(r.obstacle(e, nil), r.holdsBacklog())
 	default:
 		o.Waits = r.obstacle(e, next)

@@ -69,7 +69,7 @@ const archiveSearch = 24 * time.Hour
 // skipNotes returns the recent notes of a job's skips. For an older firing, it adds those that cover it.
 func (h *jobRoutes) skipNotes(job string, at time.Time) []history.Note {
 	notes := h.history.Notes(scheduler.SkipKind, job)
-	if at.IsZero() || len(notes) > 0 && !at.Before(notes[0].At) {
+	if at.IsZero() || len(notes) > 0 && at.After(notes[0].At) { // several nodes can have one for the oldest firing
 		return notes
 	}
 	for r, err := range h.archive.All(archive.Query{Job: job, Kind: scheduler.SkipKind, From: at, To: at.Add(archiveSearch)}) {

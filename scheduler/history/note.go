@@ -19,9 +19,12 @@ type notes struct {
 	indexes [2]*jobIndex[Note] // without and with a job
 }
 
+// NotesPerJob is how many recent notes of one kind are kept for a job.
+const NotesPerJob = 50
+
 func newNotes(c *changes) notes {
 	evicted := func(k *record[Note]) { c.evict(noteKey(k), Record{Note: &k.value}) }
-	n := notes{c, [2]*jobIndex[Note]{newJobIndex(1000, 5000, evicted), newJobIndex(50, 20_000, evicted)}}
+	n := notes{c, [2]*jobIndex[Note]{newJobIndex(1000, 5000, evicted), newJobIndex(NotesPerJob, 20_000, evicted)}}
 	n.indexes[0].compare, n.indexes[1].compare = compareNotes, compareNotes
 	return n
 }

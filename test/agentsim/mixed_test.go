@@ -210,8 +210,7 @@ func (n *node) checkWhy(at time.Time, why api.Why) {
 		causes[m.Code] = m.Reason
 	}
 	first, unset := n.editions[0][name]["schedule"] != nil, func(key string) bool { return n.always(name, key, nil) }
-	// Of the skips of several nodes for one firing, why may lack some when they leave the recent records.
-	if first && (n.size == 1 || !n.always(name, "clusterPolicy", everyNode)) && len(causes)+len(why.Runs) == 0 {
+	if first && len(causes)+len(why.Runs) == 0 {
 		n.broken("no explanation", n.name, name, clock(at), why.Decisions)
 	}
 	for code, reason := range causes {
@@ -238,7 +237,6 @@ func (n *node) checkStep(at time.Time, step api.Step, runs []*process, why api.W
 	want := []string{api.StepFailed, api.StepLost, api.StepSkipped, api.StepBlocked, api.StepMissed}
 	switch last := len(runs) - 1; {
 	case last < 0 && !n.always(step.Name, "concurrencyPolicy", nil, "Forbid"): // a replaced job counts as missed
-	case last < 0 && step.After == nil: // so does a skipped first job, although it should not
 	case last < 0 && len(why.Missed)+len(why.Runs) == 0:
 		want = []string{api.StepSkipped, api.StepBlocked}
 	case last < 0:
