@@ -375,7 +375,7 @@ func (s *scribe) whyMissed(e *entry, o core.Outcome) election.Decision {
 		return why(CodeRemoved, changedText)
 	case o.Cause == core.Changed:
 		return why(CodeRemoved, "it was pending when the job was changed, disabled or removed")
-	case job.queues():
+	case job.queues() && job.MissedWithin > 0: // else its round began before a reload
 		return why(CodeLate, fmt.Sprintf("no agent could run it when it was due, and it is older than the %s of startingDeadlineSeconds", job.MissedWithin))
 	}
 	for _, v := range slices.Backward(e.decided.rows) { // what this node saw when it was due
