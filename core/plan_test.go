@@ -387,3 +387,19 @@ func TestReturnedWhileTheClockWasAhead(t *testing.T) {
 		}
 	}
 }
+
+// The first request has waited for a slot while an edit took its firing out of the schedule.
+func TestBackfillUnderAnotherScheduleRunsOnce(t *testing.T) {
+	var s State
+	var all []Time
+	for _, period := range []hours{2, 1} {
+		c, in := hourly("j", 2), owner(10*hour+1)
+		c.Timetable, c.Since = Timetable{period, uint64(period + 1)}, in.Now
+		in.Requests = []Request{{ID: uint64(period), Action: Backfill, Job: "j", Firing: 5 * hour}}
+		ran, _ := drain(c, &s, in)
+		all = append(all, ran...)
+	}
+	if !slices.Equal(all, []Time{5}) {
+		t.Errorf("ran %v", all)
+	}
+}

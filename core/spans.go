@@ -25,6 +25,13 @@ func (l Spans) has(at Time) bool {
 	return slices.ContainsFunc(l, func(s Span) bool { return s.Has(at) })
 }
 
+// instants is the schedule that has every instant.
+type instants struct{}
+
+func (instants) Next(after Time) Time         { return after + 1 }
+func (instants) Prev(upTo Time) Time          { return upTo }
+func (instants) Count(after, upTo Time) int64 { return int64(upTo - after) }
+
 // last returns the newest instant; 0: none.
 func (l Spans) last() Time {
 	if len(l) == 0 {

@@ -114,8 +114,8 @@ func (w *world) checkSequence(j *job) {
 			w.check(p.plan.at+skew >= before.ended+j.Retry.InitialDelay/2, "retry before its delay", p.Run)
 		}
 		if p.Attempt == 1 && p.Request == 0 {
-			// Elsewhere a node may report its failure late.
-			if n := len(runs) - 1; n >= 0 && j.OnlyIfLastSucceeded && w.store == local && runs[n].seen < p.plan.order {
+			// Elsewhere a node may report its failure late. Only the history knows that of a job which was removed since.
+			if n := len(runs) - 1; n >= 0 && j.OnlyIfLastSucceeded && !j.second && w.store == local && runs[n].seen < p.plan.order {
 				w.check(w.outcomes[runs[n].Run].Result != core.Failed, "started after a failure", p.Run)
 			}
 			if !j.step() && j.Concurrency != core.Allow && p.Firing < firing && w.repeats(p.Chain, firing) == 0 {
