@@ -52,7 +52,7 @@ func falseRecord(e *Evidence) []Finding {
 			i := slices.IndexFunc(runs, func(r Run) bool { return r.ID == s.ID })
 			switch {
 			case s.Outcome == api.OutcomeLost && s.StartedAt.IsZero(): // a step was claimed by a node that then failed
-				if !e.hit(anyNode, s.Firing.Time, s.FinishedAt.Time, outages...) {
+				if !e.hit(anyNode, s.Firing.Time, written(s), outages...) {
 					wrong("but there was no fault")
 				}
 			case s.Outcome == api.OutcomeLost:
