@@ -3,6 +3,7 @@ package etcd
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/metadata"
 	"golang.org/x/time/rate"
 
 	"github.com/yacron2/yacron2/lease"
@@ -278,16 +280,25 @@ func (s *Store) watch(ctx context.Context, key string, done func(clientv3.WatchR
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	_, err := call(s, func(c *client) (any, error) {
-		// Watches with equal metadata share a stream, and etcd checks each new one against the token that opened
-		// the stream. With the token in the metadata, no watch joins a stream of an earlier login.
 		return nil, c.authorized(ctx, func(ctx context.Context) error {
+			// Watches with equal metadata share a stream. etcd checks each against the token that opened it, and after a
+			// reconnect the library can lose one, whose channel it then never closes. So each gets its own.
+			ctx = metadata.AppendToOutgoingContext(ctx, "watch", rand.Text())
 			// Without this a member that has lost etcd's leader would keep the watch open and silent.
-			for r := range c.Watch(clientv3.WithRequireLeader(ctx), key, append(options, clientv3.WithCreatedNotify())...) {
-				if r.Err() != nil || done(r) {
-					return r.Err()
+			responses := c.Watch(clientv3.WithRequireLeader(ctx), key, append(options, clientv3.WithCreatedNotify())...)
+			for {
+				select {
+				case <-ctx.Done():
+					return ctx.Err()
+				case r, open := <-responses:
+					if !open {
+						return cmp.Or(ctx.Err(), errors.New("the watch has ended"))
+					}
+					if r.Err() != nil || done(r) {
+						return r.Err()
+					}
 				}
 			}
-			return cmp.Or(ctx.Err(), errors.New("the watch has ended"))
 		})
 	})
 	return err
