@@ -266,10 +266,13 @@ vuln: bin/govulncheck ## Check for known vulnerabilities; an unreachable databas
 imports: ## Check the import rules, and that package election has no side effects
 	$(GO) test -count=1 imports_test.go
 
-.PHONY: vet
-vet: ## Check formatting, go vet, and that go.mod is tidy
+.PHONY: fmtcheck
+fmtcheck: ## Check formatting
 	@unformatted=$$(gofmt -l .) && test -z "$$unformatted" || \
 		{ echo "not gofmt-ed: $$unformatted" >&2; exit 1; }
+
+.PHONY: vet
+vet: fmtcheck ## Check formatting, go vet, and that go.mod is tidy
 	$(GO) vet $(PKGS)
 	$(GO) mod tidy -diff
 

@@ -333,7 +333,8 @@ func (q Request) round(p *planner) *Round {
 		p.begin(q.Firing, true)
 	}
 	p.Unrun.cut(p.chain.Timetable, q.Firing, q.Firing)
-	p.Unrun.cut(instants{}, q.Firing, q.Firing) // an edit may have taken it out of the timetable
+	// An edit may have taken it out of the timetable.
+	p.Unrun.cut(instants{}, q.Firing, q.Firing)
 	if g := &p.Gap; g.Has(q.Firing) && q.Firing-g.First > g.Last-q.Firing { // the longer part stays
 		g.Last = q.Firing - 1
 	} else if g.Has(q.Firing) {

@@ -17,8 +17,8 @@ import (
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"google.golang.org/grpc/metadata"
 	"golang.org/x/time/rate"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/yacron2/yacron2/lease"
 )
