@@ -52,8 +52,8 @@ type Chain struct {
 	// Sole: no other node can take the jobs over. Of several firings that are due at once and not caught up,
 	// only the newest starts then, and none from before the agent started.
 	Sole bool
-	// Rewinds: after the clock was set back, firings continue from the new time, although they may have run.
-	Rewinds    bool
+	// Repeats: after the clock was set back, firings continue from the new time, although they may have run.
+	Repeats    bool
 	MaxWaiting int // firings of a job that wait at most; positive
 
 	index map[string]int // of Jobs; see position

@@ -186,7 +186,11 @@ func (s *State) code(c *coder) {
 		number(c, &r.ID)
 		c.times(&r.At, &r.Asked)
 	})
-	edited := len(s.Left)
+	rewound := len(s.Ahead)
+	if s.Rewound != 0 {
+		rewound++
+	}
+	edited := len(s.Left) + rewound
 	if s.Dormant {
 		edited++
 	}
@@ -209,6 +213,10 @@ func (s *State) code(c *coder) {
 	if follows(edited) {
 		list(c, &s.Left, c.mark)
 		c.flags(&s.Dormant)
+	}
+	if follows(rewound) {
+		list(c, &s.Ahead, c.span)
+		c.times(&s.Rewound)
 	}
 }
 

@@ -16,6 +16,7 @@
 //
 //	due.go      time moves firings into the backlog, which is trimmed by pauses and deadlines
 //	edit.go     the backlog outlasts an edit of the schedule
+//	rewind.go   a chain continues after the clocks were set back
 //	regroup.go  jobs join and leave a chain
 //	open.go     a firing leaves the backlog as a round, with work for each job of the chain
 //	order.go    a step waits for the work before it

@@ -5,10 +5,6 @@ import (
 	"slices"
 )
 
-// SetBack is how far the clock must be behind the end of State.Gap for the gap to be planned again. It is
-// well above the difference between the clocks of two nodes.
-const SetBack Time = 10_000
-
 // Retention is how long the state of a removed chain is kept, in case a node still has the chain.
 const Retention Time = 7 * 24 * 3_600_000
 
@@ -24,37 +20,30 @@ func (p *planner) due() {
 	if p.regroup(); p.Timetable != t.Sum {
 		p.changeTimetable()
 	}
-	if p.chain.Rewinds && p.Now < p.Decided {
-		p.rewind(t)
+	if p.chain.Repeats {
+		p.repeat(t, p.Now)
+	} else if t.Sum != Never.Sum {
+		p.wakeAt(p.rewind(t, p.Now))
 	}
 	p.advance(t, p.Now)
 	p.wakeAt(p.Next)
-	if len(p.Unrun) > 0 && p.Unrun[0].First == 1 && p.Now+SetBack < p.Unrun[0].Last && !p.Gap.Has(p.Now+SetBack) {
-		p.Gap = Span{p.Now + 1, p.Unrun[0].Last} // the chain was loaded while the clocks were ahead
-	}
-	if p.Now+SetBack < p.Gap.Last && t.Sum != Never.Sum {
-		p.replay()
-	}
 	p.trim(t)
 }
 
-// advance adds the firings up to an instant to the backlog. Decided never moves back.
-func (p *planner) advance(t Schedule, upTo Time) {
-	if p.Next == 0 || p.Next > upTo {
+// advance adds the firings up to an instant to the backlog.
+func (s *State) advance(t Schedule, upTo Time) {
+	if s.Next == 0 || s.Next > upTo {
 		return
 	}
-	p.Decided = max(p.Next, t.Prev(upTo))
-	p.Backlog.add(t, p.Since, Span{p.Next, p.Decided})
-	p.Next = t.Next(p.Decided)
-}
-
-// rewind continues from the present time after the clock was set back, unless that is a small step.
-func (p *planner) rewind(t Schedule) {
-	const smallStep = 60_000
-	if step := p.Decided - p.Now; step >= smallStep || step >= p.Next-p.Decided {
-		p.Backlog.cut(t, p.Now, p.Decided)
-		p.Since, p.Decided, p.Next, p.Gap, p.Unrun = min(p.Since, p.Now), p.Now, t.Next(p.Now), Span{}, nil
+	s.Decided = max(s.Next, t.Prev(upTo))
+	due := Spans{{s.Next, s.Decided}}
+	for _, x := range s.Ahead {
+		due.cut(t, x.First, x.Last)
 	}
+	for _, x := range due {
+		s.Backlog.add(t, s.Since, x)
+	}
+	s.Next = s.next(t, s.Decided)
 }
 
 // remove drops the state of a removed chain once nothing is left to do and no node can need it.
@@ -63,27 +52,11 @@ func (p *planner) remove() {
 	if len(p.Rounds)+len(p.Outbox) > 0 || p.Timetable == 0 && p.Fence == 0 {
 		return
 	}
-	if until := max(p.Since, p.Fence) + Retention; p.Now <= until {
+	if until := max(p.Since, p.Fence, p.Ahead.last()) + Retention; p.Now <= until {
 		p.wakeAfter(until)
 	} else {
 		p.State = State{}
 	}
-}
-
-// replay returns the firings of the gap to the backlog as they become due again. Those after the gap stay
-// decided, because they may have run while the clocks were ahead.
-func (p *planner) replay() {
-	t := p.chain.Timetable
-	if p.Dormant {
-		p.Gap.First, p.Dormant = max(p.Gap.First, p.Now+1), false
-	}
-	if first := t.Next(p.Gap.First - 1); first != 0 && first <= p.Now {
-		s := Span{first, t.Prev(p.Now)}
-		p.Unrun.cut(t, p.Gap.First, s.Last)
-		p.Backlog.add(t, p.Since, s)
-		p.Gap.First = s.Last + 1
-	}
-	p.wakeAt(t.Next(p.Now))
 }
 
 // trim drops the firings from the backlog that will never start, with one outcome for each span of them.

@@ -110,7 +110,7 @@ func (p *planner) changeTimetable() {
 		}
 	}
 	p.Decided = max(p.Decided, since)
-	p.Timetable, p.Source, p.Since, p.Next = c.Timetable.Sum, "", p.Decided, c.Timetable.Next(p.Decided)
+	p.Timetable, p.Source, p.Since, p.Next = c.Timetable.Sum, "", p.Decided, p.next(c.Timetable, p.Decided)
 }
 
 // recordLacked records the firings of a job since a node that lacked it has removed it. They do not start, because the

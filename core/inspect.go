@@ -16,6 +16,12 @@ func (l *Loop) State(name string) (s State) {
 	return s
 }
 
+// Ahead reports whether a firing is in State.Ahead.
+func (l *Loop) Ahead(name string, firing Time) bool {
+	u := l.units[name]
+	return u != nil && u.rewound && l.State(name).Ahead.has(firing)
+}
+
 // Keys returns the keys of all chains that are configured, were so recently, or have a state.
 func (l *Loop) Keys() []string { return slices.Sorted(maps.Keys(l.units)) }
 

@@ -66,6 +66,7 @@ type unit struct {
 	inherited []Outcome        // the outbox that this decision began with
 	next      Time             // the next firing, if this node plans it
 	touched   bool             // it is in Loop.touched
+	rewound   bool             // the newest plan had a State.Ahead
 	wants     []Ticket         // of the newest plan
 	reported  []Run            // the ended runs that it had
 }
@@ -395,7 +396,7 @@ func (l *Loop) plan(u *unit, s State, token uint64) Decision {
 		Cluster: l.cluster, Me: l.me, Now: l.clock.Wall, Started: l.started, Loaded: l.loaded, Resumed: l.resumed, Jumped: l.jumped,
 		Token: token, Journal: u.journal, Offered: u.offered, Slots: l.slots.held, Delivered: u.published, Requests: u.requests,
 	})
-	u.reported = nil
+	u.reported, u.rewound = nil, len(d.State.Ahead) > 0
 	for run, e := range u.journal {
 		if e.Result != 0 {
 			u.reported = append(u.reported, run)

@@ -44,7 +44,7 @@ func (s *State) had() map[string]Time {
 // moved reports whether a job may have had the firing of a round in the chain that it belonged to before. Firings
 // that repeat after the clock was set back do not count.
 func (p *planner) moved(r *Round, w *Work) bool {
-	return len(r.Work) > 1 && w.Attempt == 1 && (!p.chain.Rewinds || r.Firing <= p.Loaded) &&
+	return len(r.Work) > 1 && w.Attempt == 1 && (!p.chain.Repeats || r.Firing <= p.Loaded) &&
 		(w.Moved || w.Request == 0 && p.hasRun(w.Job, r.Firing)) // its record may be newer than Member.Had
 }
 

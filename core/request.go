@@ -189,7 +189,7 @@ func (s *State) granted(job string, firing Time) bool {
 
 // unrun reports whether a job has certainly not run for the firing of a request, for which it shows no grant.
 func (q Request) unrun(p *planner) bool {
-	if q.Action == Backfill && q.Firing <= p.had()[q.Job] {
+	if q.Action == Backfill && (q.Firing <= p.had()[q.Job] || p.Ahead.has(q.Firing)) {
 		return false
 	}
 	if r := p.Round(q.Firing); r.Of(q.Job) != nil {

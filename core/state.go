@@ -13,7 +13,7 @@ type State struct {
 	Timetable uint64   // Timetable.Sum of the firings below
 	Since     Time     // when that timetable came into force
 	Decided   Time     // each firing up to here is in Backlog or Rounds, or has an outcome
-	Next      Time     // the firing after Decided, for a node that does not know the timetable
+	Next      Time     // the firing after Decided that is not in Ahead, for a node that does not know the timetable
 	Firsts    []string // the enabled first jobs, whose firings these are; none: only the job in the key
 	Members   []Member // all jobs besides the one in the key
 
@@ -23,8 +23,10 @@ type State struct {
 	Outbox  []Outcome // outcomes that may not have reached the history
 
 	Unrun    Spans     // some periods in which no firing has started; a backfill takes its firing from here
-	Gap      Span      // the longest recent such period, which is planned again if all clocks return into it
-	Dormant  bool      // the chain had other firings or none during Gap, so only those after such a return are planned
+	Gap      Span      // the longest recent such period; it also outlasts an edit or a removal, for rewind
+	Dormant  bool      // the chain had other firings or none during Gap, so rewind does not go back to its start
+	Ahead    Spans     // periods in which firings may have started while the clocks were ahead; none becomes due again
+	Rewound  Time      // when Ahead was last computed
 	Fence    Time      // rounds up to here may have been granted in a state that was lost
 	Imported Time      // the fence up to which the work of versions before 0.3 was taken over
 	Token    uint64    // of the newest grant
@@ -182,7 +184,7 @@ type Receipt struct {
 func (s State) clone() State {
 	s.Backlog, s.Unrun, s.Outbox = slices.Clone(s.Backlog), slices.Clone(s.Unrun), slices.Clone(s.Outbox)
 	s.Answered, s.Halts, s.Places, s.Rounds = slices.Clone(s.Answered), slices.Clone(s.Halts), slices.Clone(s.Places), slices.Clone(s.Rounds)
-	s.Left = slices.Clone(s.Left)
+	s.Left, s.Ahead = slices.Clone(s.Left), slices.Clone(s.Ahead)
 	for i := range s.Rounds {
 		s.Rounds[i].Work = slices.Clone(s.Rounds[i].Work)
 	}
@@ -193,7 +195,10 @@ func (s State) clone() State {
 // as not started may have started in those writes.
 func (s State) Fenced(upTo Time) State {
 	s = s.clone()
-	s.Fence, s.Unrun, s.Gap = max(s.Fence, upTo), nil, Span{}
+	s.Fence, s.Unrun = max(s.Fence, upTo), nil
+	if s.Gap.Last <= s.Fence+SetBack { // or the clocks were set back, and rewind needs the rest
+		s.Gap = Span{}
+	}
 	for i := range s.Outbox {
 		o := &s.Outbox[i]
 		if o.Holder == 0 && max(o.First, o.Asked) <= upTo {

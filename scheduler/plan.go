@@ -453,7 +453,7 @@ func (p *planned) chainIn(c *jobChain, l lane) *core.Chain {
 	case l != c.lane:
 		out.Timetable, out.Before, out.Since = core.Never, c.table, max(c.since, c.alone.Last)
 	case l == local:
-		out.Rewinds = !c.firsts[0].job.Schedule.FixedTime()
+		out.Repeats = !c.firsts[0].job.Schedule.FixedTime()
 	}
 	for _, e := range c.members {
 		if !e.retired {

@@ -276,8 +276,8 @@ func (r *roles) Handled(key string, from core.Time, jobs ...string) (spans []cor
 		}
 	}
 	if laneOf(key) == local {
-		if decided := r.d.loop.State(shared.key(c.name)).Decided; decided != 0 { // other nodes ran it under another policy
-			spans = append(spans, core.Span{First: 1, Last: decided})
+		if s := r.d.loop.State(shared.key(c.name)); s.Decided != 0 { // other nodes ran it under another policy
+			spans = append(append(spans, core.Span{First: 1, Last: s.Decided}), s.Ahead...)
 		}
 	}
 	if laneOf(key) == shared && c.alone.Last > max(from, 1) {

@@ -47,13 +47,13 @@ func (r *roles) pass(e *entry, v Decided) {
 			d.outcomes.miss(e, v.because(DecidedMissed, e.job.Nodes.Unavailable()))
 		}
 		return
-	case c.lane == local && !e.job.Excluded, c.isAlone(), why.Action == election.Run && e.held:
-		return
-	case e.role == core.Here && d.clock.setBack && d.loop.State(c.key()).Decided > millis(v.Firing):
+	case (e.role == core.Here || c.lane == local && !e.job.Excluded) && r.decidedAhead(c, millis(v.Firing)):
 		why = election.Decision{Code: CodeAlreadyClaimed, Reason: "the clock was set back, and this firing was decided before"}
 		if last := e.decided.newest(); last == nil || last.Code != why.Code {
 			d.log.Warn("skipping firings that were decided before the clock was set back", "job", e.name, "firing", v.Firing.Format(time.RFC3339))
 		}
+	case c.lane == local && !e.job.Excluded, c.isAlone(), why.Action == election.Run && e.held:
+		return
 	case e.role == core.Here && !d.stores.stalled:
 		return
 	case why.Action == election.Run && (!r.reachable || d.stores.stalled):
@@ -63,6 +63,12 @@ func (r *roles) pass(e *entry, v Decided) {
 	}
 	e.passed = millis(v.Firing)
 	d.outcomes.note(e, v.because(DecidedSkipped, why))
+}
+
+// decidedAhead reports whether a firing that is due was decided before the clock was set back.
+func (r *roles) decidedAhead(c *jobChain, firing core.Time) bool {
+	d := r.d
+	return !c.isAlone() && (d.loop.Ahead(c.key(), firing) || d.clock.setBack && d.loop.State(c.key()).Decided > millis(d.now()))
 }
 
 // noNodeFor reports whether this node has to record that no node runs a job that each matching node should.

@@ -126,7 +126,7 @@ func (u *upgrade) leave() {
 		s := u.d.loop.State(local.key(c.name))
 		for _, e := range c.members {
 			if s.Timetable == c.table.Sum && s.Next != 0 {
-				progress.Jobs, until, decided = append(progress.Jobs, e.job.ScheduleSum()), min(until, s.Next-1), max(decided, s.Decided)
+				progress.Jobs, until, decided = append(progress.Jobs, e.job.ScheduleSum()), min(until, s.Next-1), max(decided, s.Furthest())
 			}
 			var spans []history.Span
 			for _, r := range s.Rounds {
@@ -260,7 +260,7 @@ func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
 // wasOutvoted reports whether a fence on gossip is that of another upgrade: a majority has run the old version since
 // the state last changed. Any other fence means that data was lost, and then nothing may be rebuilt from the records.
 func (u *upgrade) wasOutvoted(s *core.State, fence core.Time) bool {
-	last := max(s.Imported, s.Decided)
+	last := max(s.Imported, s.Furthest())
 	if fence <= last || u.d.roles.view == nil {
 		return false
 	}

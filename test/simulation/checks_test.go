@@ -127,7 +127,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 				(n.agent == nil || fence <= n.agent.booted+3*skew)
 		}
 		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || fence < w.added[key] ||
-			w.ahead && fence-shift < w.added[key] || slices.ContainsFunc(w.nodes, restarted)
+			w.ahead && fence-w.shift() < w.added[key] || slices.ContainsFunc(w.nodes, restarted)
 		w.check(lost && (!w.quiet || w.time < faultsFrom), "fence without cause", key)
 		w.fence[key] = fence
 	}
@@ -197,7 +197,7 @@ func (w *world) started(p *process) {
 		w.once[once] = true
 	}
 	w.check(q == nil || q.reply <= core.Accepted || q.reply == core.Unconfirmed, "a refused request ran", run)
-	w.check(run.Firing <= w.time+2*skew || w.ahead && w.time >= w.excursion.First && run.Firing <= w.excursion.Last+shift+skew ||
+	w.check(run.Firing <= w.time+2*skew || w.ahead && w.time >= w.excursion.First && run.Firing <= w.excursion.Last+w.shift()+skew ||
 		q != nil, "early", run)
 	if q == nil && run.Attempt == 1 {
 		mayWait := func(j *core.Job) bool { return queues(j) || j.Concurrency == core.Replace }

@@ -17,6 +17,7 @@ type scenario struct {
 	wipes   bool     // any number of disks are lost
 	clocks  bool     // a minority of the clocks is set, a little or far, ahead or back
 	ahead   bool     // all clocks are far ahead for some seconds
+	near    bool     // so little that the run reaches that time again
 	changes bool     // the configured members change again and again
 	become  []string // the configured members change once
 	drains  bool     // one node after the other is drained
@@ -66,6 +67,8 @@ var scenarios = withVariants([]scenario{
 	{name: "quiet, mixed jobs, drains", store: gossip, size: 3, mixed: true, drains: true, quiet: true},
 	{name: "single, mixed jobs, reloads, clock ahead and back", store: local, size: 1, mixed: true, ahead: true, only: (*world).keepReloading},
 	{name: "store, mixed jobs, all clocks ahead and back", store: shared, size: 2, mixed: true, ahead: true},
+	{name: "single, clock a little ahead and back", store: local, size: 1, ahead: true, near: true},
+	{name: "gossip, all clocks a little ahead and back", store: gossip, size: 3, ahead: true, near: true},
 })
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.
@@ -84,8 +87,13 @@ func withVariants(list []scenario) []scenario {
 	return list
 }
 
-// shift is how far all clocks are ahead.
-const shift = 500_000
+// shift returns how far all clocks are ahead.
+func (s scenario) shift() Time {
+	if s.near {
+		return 30_000
+	}
+	return 500_000
+}
 
 // recoverAfter outlasts all partitions, unless the others are really gone.
 func (s scenario) recoverAfter() Time {
@@ -122,8 +130,8 @@ func (w *world) script() {
 		from := begin + 30_000 + w.upTo(10_000)
 		w.excursion = core.Span{First: from, Last: from + 4000 + w.upTo(7000)}
 		for _, n := range w.nodes {
-			w.at(from+w.upTo(1000), func() { n.offset += shift })
-			w.at(w.excursion.Last-w.upTo(1000), func() { n.offset -= shift })
+			w.at(from+w.upTo(1000), func() { n.offset += w.shift() })
+			w.at(w.excursion.Last-w.upTo(1000), func() { n.offset -= w.shift() })
 		}
 	}
 }

@@ -111,7 +111,7 @@ func (w *world) pause(job string) {
 				n.tell((*core.Loop).ClusterChanged)
 			}
 		}
-		w.after(w.upTo(late), nil, func() { learn(core.Span{First: span.First, Last: end + 2*shift}) })
+		w.after(w.upTo(late), nil, func() { learn(core.Span{First: span.First, Last: end + 2*w.shift()}) })
 		w.at(span.Last+w.upTo(late), func() { learn(span) })
 	}
 }

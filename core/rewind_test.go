@@ -1,0 +1,115 @@
+package core
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+// The clocks are hours or days ahead for a while, several times. Each firing starts once: early, or on time.
+func TestFiringsStartOnceAroundWrongClocks(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		between := func(low, high Time) Time { return Time(rapid.Int64Range(int64(low), int64(high)).Draw(t, "number")) }
+		var s State
+		c, in, started := hourly("j", 2), owner(100*hour+1), make(map[Time]bool)
+		c.Jobs[0].OnMissed, c.MaxWaiting, c.Sole = OnMissed(between(0, 2)), 3, between(0, 1) == 1
+		plan := func(now Time) {
+			in.Now, in.Started = now, min(in.Started, now)
+			ran, _ := drain(c, &s, in)
+			for _, at := range ran {
+				if started[at*hour] {
+					t.Fatalf("hour %d started twice", at)
+				}
+				started[at*hour] = true
+			}
+			in.Requests = nil
+		}
+		edit := func() {
+			every := rapid.SampledFrom([]hours{1, 2, 3, 24}).Draw(t, "schedule")
+			c.Before, c.Timetable, c.Since = c.Timetable, Timetable{every, 1 + uint64(every)}, in.Now
+			if between(0, 1) == 1 { // with a restart
+				c.Before, in.Started = Timetable{}, in.Now
+			}
+			plan(in.Now)
+		}
+		backfill := func() {
+			in.Requests = []Request{{ID: uint64(in.Now), Action: Backfill, Job: "j", Firing: c.Timetable.Prev(in.Now - between(0, 30)*hour)}}
+			plan(in.Now)
+		}
+		edit()
+		var unsure Time // up to here, the state can't tell which timetable had started a firing
+		var furthest Time
+		for now := 101 * hour; now < 300*hour; now += hour {
+			if plan(now); c.Timetable.Prev(now) == now && !started[now] && now > unsure {
+				t.Fatalf("hour %d did not start: %+v", now/hour, s)
+			}
+			switch in.Now += hour / 4; between(0, 30) {
+			case 10:
+				edit()
+				for _, x := range s.Ahead {
+					if x.First < x.Last { // it has the time between its firings too
+						unsure = max(unsure, x.Last)
+					}
+				}
+			case 11:
+				backfill()
+			case 12, 13:
+				ahead := in.Now + between(1, 80)*hour
+				if in.Jumped = (Span{in.Now, ahead}); between(0, 1) == 1 { // or at a restart
+					in.Jumped, in.Started = Span{}, ahead
+				}
+				plan(ahead)
+				for range between(0, 2) {
+					plan(hours(1).Next(in.Now))
+				}
+				switch furthest = max(furthest, in.Now); between(0, 5) {
+				case 3:
+					backfill()
+				case 4:
+					edit()
+					unsure = furthest
+				}
+				in.Jumped = Span{}
+				plan(now + hour/2)
+			}
+		}
+	})
+}
+
+// A node loses its data while the clocks are corrected, or later.
+func TestFenceDoesNotStopAJobAfterTheClocksWereAhead(t *testing.T) {
+	for _, lost := range []Time{2, 3} {
+		var s State
+		c := hourly("j", 2)
+		drain(c, &s, owner(hour))
+		drain(c, &s, owner(5*hour))
+		var all []Time
+		for h := Time(2); h <= 6; h++ {
+			if h == lost {
+				s = s.Fenced(h*hour - 1)
+			}
+			ran, _ := drain(c, &s, owner(h*hour))
+			all = append(all, ran...)
+		}
+		if !slices.Equal(all, []Time{2, 3, 4, 6}) {
+			t.Errorf("lost before hour %d: ran %v", lost, all)
+		}
+	}
+}
+
+func TestNodesWithDifferentClocksDoNotKeepWriting(t *testing.T) {
+	var s State
+	c, writes := hourly("j", 2), 0
+	drain(c, &s, owner(hour))
+	for i := range Time(100) {
+		before := s.Encode("j")
+		if drain(c, &s, owner(5*hour+hour/2-i%2*4*hour+i)); !bytes.Equal(before, s.Encode("j")) {
+			writes++
+		}
+	}
+	if writes > 3 {
+		t.Errorf("%d writes", writes)
+	}
+}
