@@ -93,12 +93,12 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	a.reports = reporting.Sender{
 		Reporter: reporter, History: hist, Output: a.stored, Config: a.config.Load, Node: a.node, Durable: a.dataInUse != "",
 		Backlog:     &reporting.Backlog{Logger: a.log},
-		NextAttempt: func(r *history.Run) time.Time { return a.dispatcher.NextAttempt(r) },
+		NextAttempt: func(r *history.Run) time.Time { return a.dispatcher.Chains.NextAttempt(r) },
 	}
 	a.alarms = alarm.New(alarm.Config{
 		Process: a.instanceID, Node: a.node, Store: hist, Findings: a.findings, Report: a.reports.Alarm, Beat: a.reports.Heartbeat,
 		Role:       func() alarm.Role { return alarm.RoleOf(a.config.Load().Cluster != nil, a.coordination.View()) },
-		Unfinished: func(job string) (time.Time, string) { return a.dispatcher.Unfinished(job) },
+		Unfinished: func(job string) (time.Time, string) { return a.dispatcher.Chains.Unfinished(job) },
 		Reaches:    func(node string) bool { return a.dispatcher.Reaches(node) },
 		Awaiting: func(job string) []scheduler.Awaited {
 			status, _ := a.dispatcher.Job(job) // a reload may have removed it

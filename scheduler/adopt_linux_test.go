@@ -146,9 +146,9 @@ func TestHandoverDuringARound(t *testing.T) {
 		old.shell(t, "step", never, "echo step >> out", after("first"))}}
 	old.Apply(plan)
 	must(t, old.Start(t.Context()))
-	at, _, err := old.NewRound("first")
+	at, _, err := old.Chains.NewRound("first")
 	must(t, err)
-	_, err = old.StartRound(t.Context(), "first", at, 0)
+	_, err = old.Chains.StartRound(t.Context(), "first", at, 0)
 	must(t, err)
 	old.Suspend(t.Context())
 	handover := old.HandOver()

@@ -121,7 +121,8 @@ func (s *scribe) await(ctx context.Context, q core.Request, v *decision) core.Re
 // Decide ends a round of a job that waits for an approval, and returns the instant of the round. Of several
 // decisions, on any nodes, the first one that is stored wins. The error is ErrUnknownJob, ErrDisabled,
 // ErrStopping, ErrNoApproval, ErrNotWaiting or ErrUnconfirmed.
-func (d *Dispatcher) Decide(ctx context.Context, a Approval) (at time.Time, err error) {
+func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err error) {
+	d := cs.d
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.outcomes.awaitCopies(ctx, func() bool { return d.plan.settling(&a) })

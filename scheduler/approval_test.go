@@ -13,17 +13,17 @@ func TestApproval(t *testing.T) {
 		const hourly = "0 * * * *"
 		h.begin(false, nil, testJob(t, "prepare", hourly), testJob(t, "ask", hourly, after("prepare"), func(j *Job) { j.Approval = true }),
 			testJob(t, "send", hourly, after("ask")))
-		if _, err := h.Decide(h.t.Context(), Approval{Job: "ask", Granted: true}); !errors.Is(err, ErrNotWaiting) {
+		if _, err := h.Chains.Decide(h.t.Context(), Approval{Job: "ask", Granted: true}); !errors.Is(err, ErrNotWaiting) {
 			t.Errorf("before it waits: %v", err)
 		}
 		wait(2*time.Hour + time.Minute)
 		equal(t, "before anybody has decided", h.firings("send"), nil)
-		if at, err := h.Decide(h.t.Context(), Approval{Job: "ask", By: "anna", Reason: "a mistake"}); err != nil || at.Hour() != 1 {
+		if at, err := h.Chains.Decide(h.t.Context(), Approval{Job: "ask", By: "anna", Reason: "a mistake"}); err != nil || at.Hour() != 1 {
 			t.Errorf("rejected %v, %v", at, err)
 		}
 		wait(time.Second)
 		equal(t, "after a rejection", h.firings("send"), nil)
-		if _, err := h.Decide(h.t.Context(), Approval{Job: "ask", Granted: true}); err != nil {
+		if _, err := h.Chains.Decide(h.t.Context(), Approval{Job: "ask", Granted: true}); err != nil {
 			t.Error(err)
 		}
 		wait(time.Second)
@@ -40,7 +40,7 @@ func TestAcceptedDecisionSurvivesACrash(t *testing.T) {
 		return func(h *harness) {
 			h.begin(false, nil, testJob(t, "prepare", "1 0 * * *"), testJob(t, "ask", "1 0 * * *", after("prepare"), func(j *Job) { j.Approval = true }))
 			wait(2 * time.Minute)
-			_, err := h.Decide(h.t.Context(), Approval{Job: "ask"})
+			_, err := h.Chains.Decide(h.t.Context(), Approval{Job: "ask"})
 			wantError(h.t, err, want)
 		}
 	}
@@ -55,9 +55,9 @@ func TestApprovalAfterManyRounds(t *testing.T) {
 			testJob(t, "ask", everyHour, after("prepare"), func(j *Job) { j.Approval, j.OnReject = true, RejectSkip }))
 		wait(60 * time.Hour)
 		for _, want := range []StepState{StepSkipped, StepSucceeded} {
-			_, err := h.Decide(h.t.Context(), Approval{Job: "ask", At: oneOClock, Granted: want == StepSucceeded, Again: want == StepSucceeded})
+			_, err := h.Chains.Decide(h.t.Context(), Approval{Job: "ask", At: oneOClock, Granted: want == StepSucceeded, Again: want == StepSucceeded})
 			wait(time.Second)
-			if c, _ := h.Chain("send", oneOClock); err != nil || slices.ContainsFunc(c.Steps[1:], func(s Step) bool { return s.State != want }) {
+			if c, _ := h.Chains.Round("send", oneOClock); err != nil || slices.ContainsFunc(c.Steps[1:], func(s Step) bool { return s.State != want }) {
 				t.Errorf("want %s: %v, %+v", want, err, c.Steps)
 			}
 		}
@@ -71,22 +71,22 @@ func TestFirstDecisionInAClusterWins(t *testing.T) {
 			testJob(t, "ask", everyHour, leader, after("prepare"), func(j *Job) { j.Approval = true }))
 		wait(61 * time.Minute)
 		c.cut(c.c)
-		_, err := c.c.Decide(t.Context(), Approval{Job: "ask", Granted: true})
+		_, err := c.c.Chains.Decide(t.Context(), Approval{Job: "ask", Granted: true})
 		wantError(t, err, ErrUnconfirmed)
 		wait(2 * time.Second)
 		c.cut()
 		wait(2 * time.Second)
-		_, err = c.b.Decide(t.Context(), Approval{Job: "ask", By: "anna"})
+		_, err = c.b.Chains.Decide(t.Context(), Approval{Job: "ask", By: "anna"})
 		must(t, err)
 		for _, h := range c.nodes() { // the first one has not heard of it yet
-			if _, err := h.Decide(t.Context(), Approval{Job: "ask", At: oneOClock, Granted: true}); !errors.Is(err, ErrNotWaiting) || !strings.HasSuffix(err.Error(), "rejected by anna") {
+			if _, err := h.Chains.Decide(t.Context(), Approval{Job: "ask", At: oneOClock, Granted: true}); !errors.Is(err, ErrNotWaiting) || !strings.HasSuffix(err.Error(), "rejected by anna") {
 				t.Errorf("a later decision on %s: %v", h.node(), err)
 			}
 		}
 		wait(time.Minute)
 		c.ran("send")
 		equal(t, "records", c.c.history.of("ask"), []string{"failure 1 rejected by anna"})
-		_, err = c.c.Decide(t.Context(), Approval{Job: "ask", At: oneOClock, Granted: true, Again: true})
+		_, err = c.c.Chains.Decide(t.Context(), Approval{Job: "ask", At: oneOClock, Granted: true, Again: true})
 		must(t, err)
 		wait(time.Second)
 		c.ran("send", "a 01:00/1")
@@ -104,7 +104,7 @@ func TestApprovalAheadOfTheState(t *testing.T) {
 		wait(100 * time.Millisecond)
 		equal(t, "records", c.b.history.of("prepare"), []string{"success 1"})
 		time.AfterFunc(100*time.Millisecond, func() { c.a.co.stall(false) })
-		_, err := c.b.Decide(t.Context(), Approval{Job: "ask", Granted: true})
+		_, err := c.b.Chains.Decide(t.Context(), Approval{Job: "ask", Granted: true})
 		must(t, err)
 		wait(time.Second)
 		c.ran("send", "a 01:00/1")

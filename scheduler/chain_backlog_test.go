@@ -60,7 +60,7 @@ func TestChainShowsAFirstJobThatForbidHasSkipped(t *testing.T) {
 		h.lasts("b", 90*time.Minute)
 		h.begin(false, nil, unequalFirsts(t, everyHour, concurrency(Forbid))...)
 		wait(170 * time.Minute)
-		c, _ := h.Chain("b", oneOClock.Add(time.Hour))
+		c, _ := h.Chains.Round("b", oneOClock.Add(time.Hour))
 		equal(t, "b", []string{string(c.Steps[1].State), c.Steps[1].Reason}, []string{string(StepSkipped), skipTexts[CodeRunning]})
 	})
 }

@@ -62,10 +62,14 @@ type Chain struct {
 	Steps  []Step      // each after the jobs that it follows
 }
 
-// Chain returns a round of the chain of a job, or of a DAG; the newest round if at is zero. A job outside
+// Chains is the part of a Dispatcher that shows, starts and approves the rounds of chains.
+type Chains struct{ d *Dispatcher }
+
+// Round returns a round of the chain of a job, or of a DAG; the newest round if at is zero. A job outside
 // of chains is a chain of its own. ok is false if the name is unknown. archived are records of that round, which
 // the history may have dropped.
-func (d *Dispatcher) Chain(name string, at time.Time, archived ...history.Record) (c Chain, ok bool) {
+func (cs Chains) Round(name string, at time.Time, archived ...history.Record) (c Chain, ok bool) {
+	d := cs.d
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	e := d.plan.jobOrDAG(name)
@@ -106,7 +110,8 @@ func (d *Dispatcher) Chain(name string, at time.Time, archived ...history.Record
 
 // Unfinished returns the oldest round of a job's chain that is in progress or has stopped, and the job that
 // holds it up. Rounds before a finished one do not count. at is zero if there is no such round.
-func (d *Dispatcher) Unfinished(job string) (at time.Time, cause string) {
+func (cs Chains) Unfinished(job string) (at time.Time, cause string) {
+	d := cs.d
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	e := d.plan.configured(job)
@@ -131,7 +136,8 @@ func (d *Dispatcher) Unfinished(job string) (at time.Time, cause string) {
 }
 
 // NextAttempt returns when the attempt after a run is due, zero if none follows.
-func (d *Dispatcher) NextAttempt(r *history.Run) time.Time {
+func (cs Chains) NextAttempt(r *history.Run) time.Time {
+	d := cs.d
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if e := d.plan.configured(r.Job); r.Outcome == history.Lost && !r.Inferred && e != nil && e.chained() && !r.Firing.IsZero() {

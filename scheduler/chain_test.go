@@ -29,7 +29,7 @@ func chain(t *testing.T, change ...func(*Job)) []*Job {
 // steps returns the state of each job of a chain in its newest round.
 func (h *harness) steps(t *testing.T) string {
 	t.Helper()
-	c, ok := h.Chain("upload", time.Time{})
+	c, ok := h.Chains.Round("upload", time.Time{})
 	if !ok || c.First != "dump" {
 		t.Errorf("the chain %+v", c)
 	}
@@ -93,7 +93,7 @@ func TestChainWithManyWays(t *testing.T) {
 			before = []string{a, b}
 		}
 		h.begin(false, nil, jobs...)
-		c, _ := h.Chain("b39", time.Time{})
+		c, _ := h.Chains.Round("b39", time.Time{})
 		if len(c.Steps) != len(jobs) {
 			t.Fatalf("%d steps", len(c.Steps))
 		}
@@ -128,9 +128,9 @@ func TestChainOutlivesTheAgent(t *testing.T) {
 
 func (h *harness) startRound(name string) {
 	h.t.Helper()
-	at, firsts, err := h.NewRound(name)
+	at, firsts, err := h.Chains.NewRound(name)
 	for _, job := range firsts {
-		_, failure := h.StartRound(h.t.Context(), job.Name, at, 0)
+		_, failure := h.Chains.StartRound(h.t.Context(), job.Name, at, 0)
 		err = errors.Join(err, failure)
 	}
 	if err != nil {
@@ -143,7 +143,7 @@ func TestManualRoundsBetweenScheduledOnes(t *testing.T) {
 		h.lasts("check", 3*time.Hour)
 		h.begin(false, nil, chain(t)...)
 		wait(90*time.Minute + 30*time.Second)
-		_, _, err := h.NewRound("check")
+		_, _, err := h.Chains.NewRound("check")
 		wantError(t, err, ErrNoChain)
 		h.startRound("dump")
 		h.startRound("dump") // in the same second
@@ -172,9 +172,9 @@ func TestStartWithValuesIsNotRetriedWithDefaults(t *testing.T) {
 		dated := func(j *Job) { j.Parameters = []Parameter{{Name: "DAY"}} }
 		h.begin(false, nil, testJob(t, "first", everyHour, dated, retries(1, time.Second, time.Second)), testJob(t, "step", everyHour, after("first")))
 		wait(time.Minute)
-		at, _, err := h.NewRound("first")
+		at, _, err := h.Chains.NewRound("first")
 		must(t, err)
-		_, err = h.StartRound(WithParameters(h.t.Context(), map[string]string{"DAY": "monday"}), "first", at, 0)
+		_, err = h.Chains.StartRound(WithParameters(h.t.Context(), map[string]string{"DAY": "monday"}), "first", at, 0)
 		must(t, err)
 		wait(time.Minute)
 		equal(t, "starts", h.firings("first"), []string{"00:01/1"})
@@ -234,7 +234,7 @@ func TestRetainRoundsCountsFinishedRounds(t *testing.T) {
 		h.lasts("check", 10*time.Minute)
 		h.begin(false, nil, chain(t, func(j *Job) { j.RetainRounds = 1 })...)
 		wait(3*time.Hour + time.Minute)
-		c, _ := h.Chain("dump", time.Time{})
+		c, _ := h.Chains.Round("dump", time.Time{})
 		equal(t, "rounds", c.Rounds, []time.Time{oneOClock.Add(2 * time.Hour), oneOClock.Add(time.Hour)})
 	})
 }
@@ -246,10 +246,10 @@ func TestReplacedRoundIsUnfinished(t *testing.T) {
 		wait(121 * time.Minute)
 		h.Apply(Plan{Jobs: chain(t, concurrency(Replace))})
 		wait(2 * time.Hour)
-		if c, _ := h.Chain("dump", oneOClock.Add(2*time.Hour)); c.Steps[0].State != StepMissed || c.Steps[3].State != StepSucceeded {
+		if c, _ := h.Chains.Round("dump", oneOClock.Add(2*time.Hour)); c.Steps[0].State != StepMissed || c.Steps[3].State != StepSucceeded {
 			t.Errorf("a round in which only tidy has ended: %+v", c.Steps)
 		}
-		if at, _ := h.Unfinished("dump"); !at.Equal(oneOClock) {
+		if at, _ := h.Chains.Unfinished("dump"); !at.Equal(oneOClock) {
 			t.Errorf("the oldest unfinished round is that of %v", at)
 		}
 	})

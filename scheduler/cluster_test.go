@@ -458,7 +458,7 @@ func TestStepOnANodeThatIsGone(t *testing.T) {
 				equal(t, "states", []string{c.c.steps(t)}, []string{"dump succeeded, check unknown, upload waiting, tidy waiting, "})
 				wait(time.Hour)
 				c.ran("check", "a 01:00/1")
-				if at, cause := c.b.Unfinished("dump"); !at.Equal(oneOClock) || cause != "check: node a does not answer" {
+				if at, cause := c.b.Chains.Unfinished("dump"); !at.Equal(oneOClock) || cause != "check: node a does not answer" {
 					t.Errorf("unfinished: %v, %s", at, cause)
 				}
 				test.then(c)
@@ -466,7 +466,7 @@ func TestStepOnANodeThatIsGone(t *testing.T) {
 				c.ran("check", append([]string{"a 01:00/1"}, test.check...)...)
 				c.ran("upload", test.upload...)
 				lost := slices.DeleteFunc(c.c.history.ClusterRuns("check", 9), func(r history.Run) bool { return r.Outcome != history.Lost })
-				if at, cause := c.c.Unfinished("dump"); !at.IsZero() || len(lost) != test.lost || len(c.c.history.Running("check")) > 0 {
+				if at, cause := c.c.Chains.Unfinished("dump"); !at.IsZero() || len(lost) != test.lost || len(c.c.history.Running("check")) > 0 {
 					t.Errorf("unfinished: %v, %s; lost: %+v", at, cause, lost)
 				}
 			})

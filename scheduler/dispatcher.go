@@ -89,6 +89,8 @@ type Coordinator interface {
 // Exported methods lock mu. Unexported ones, also those of its parts, are called with mu held unless their
 // comment says otherwise. now, node, wakeLoop and events need no lock.
 type Dispatcher struct {
+	Chains Chains
+
 	cfg     DispatcherConfig
 	log     hclog.Logger
 	history *history.DB
@@ -156,7 +158,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	d.clock = newClock(cfg.Now)
 	d.started = d.clock.wall
 	d.plan = planned{d: d, entries: make(map[string]*entry)}
-	d.roles = newRoles(d)
+	d.roles, d.Chains = newRoles(d), Chains{d}
 	d.runs = newSupervisor(d)
 	d.outcomes, d.upgrade = scribe{d: d, decisions: make(map[uint64]*decision)}, upgrade{d: d}
 	d.reboots = reboots{d: d, pending: make(map[string]*pendingReboot), fired: make(map[uint64]string)}

@@ -23,7 +23,7 @@ func TestRoundOfTheNewJobsGoesOnAfterALateReload(t *testing.T) {
 				c.b.Apply(next)
 				c.cut(c.a)
 				wait(time.Minute)
-				_, err := c.b.Decide(t.Context(), Approval{Job: "ask", Granted: true})
+				_, err := c.b.Chains.Decide(t.Context(), Approval{Job: "ask", Granted: true})
 				wantError(t, err, nil)
 				wait(time.Minute)
 				c.ran("send", "b 01:00/1")

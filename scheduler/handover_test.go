@@ -75,10 +75,10 @@ func TestManualRoundThatWaitsForASlotSurvivesAnUpgradeInPlace(t *testing.T) {
 			testJob(t, "step", "0 9 * * *", leader, after("a", "b"))}
 		h.begin(true, store.connect(leading()), jobs...)
 		wait(65 * time.Minute)
-		at, firsts, err := h.NewRound("a")
+		at, firsts, err := h.Chains.NewRound("a")
 		must(t, err)
 		for _, first := range firsts {
-			_, err = h.StartRound(t.Context(), first.Name, at, 0)
+			_, err = h.Chains.StartRound(t.Context(), first.Name, at, 0)
 			wantWaiting(t, err)
 		}
 		next, co := upgradeInPlace(h, Plan{Elect: true, Jobs: jobs}), store.connect(cutOff())

@@ -97,8 +97,8 @@ func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time,
 
 // StartRound starts a first job of a chain in a round from NewRound. It waits and returns errors like
 // StartJob, and ErrRan if a concurrent request got the same round.
-func (d *Dispatcher) StartRound(ctx context.Context, name string, at time.Time, watch time.Duration) (runID string, err error) {
-	return d.runs.startManually(ctx, core.Request{Action: core.StartRound, Job: name, Firing: millis(at)}, watch)
+func (cs Chains) StartRound(ctx context.Context, name string, at time.Time, watch time.Duration) (runID string, err error) {
+	return cs.d.runs.startManually(ctx, core.Request{Action: core.StartRound, Job: name, Firing: millis(at)}, watch)
 }
 
 // startManually submits a request, and waits as StartJob describes. mu is not held.
@@ -391,7 +391,8 @@ const roundSearch = 10 * time.Second
 // NewRound prepares a manual round of the chain that begins with a job, or of a DAG. It returns the instant
 // of the round, and the jobs for which to call StartRound, on any node. The error is ErrUnknownJob,
 // ErrStopping, ErrDisabled, ErrNoChain or a *NotStartedError.
-func (d *Dispatcher) NewRound(name string) (at time.Time, firsts []*Job, err error) {
+func (cs Chains) NewRound(name string) (at time.Time, firsts []*Job, err error) {
+	d := cs.d
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	e := d.plan.jobOrDAG(name)

@@ -57,7 +57,7 @@ func TestOpenRoundKeepsItsOrderWithOtherDefinitions(t *testing.T) {
 			}, func(h *harness) {
 				h.begin(false, nil, jobs(c.between...)...)
 				wait(30 * time.Minute)
-				round, _ := h.Chain("upload", time.Time{})
+				round, _ := h.Chains.Round("upload", time.Time{})
 				if got := round.Steps[len(round.Steps)-1].State; got != c.want || (len(h.firings("upload")) > 0) != (c.want == StepSucceeded) {
 					t.Errorf("%supload ran %v; want it %s", h.steps(t), h.firings("upload"), c.want)
 				}
@@ -108,10 +108,10 @@ func TestManualRoundWaitsForARenamedFirstJob(t *testing.T) {
 		h.runner.behave = func(job string, _ int) behaviour { return behaviour{code: strings.Count(job, "b")} }
 		h.begin(false, nil, jobs("b")...)
 		wait(time.Minute)
-		at, firsts, err := h.NewRound("b")
+		at, firsts, err := h.Chains.NewRound("b")
 		must(h.t, err)
 		for _, first := range firsts {
-			_, err = h.StartRound(h.t.Context(), first.Name, at, 0)
+			_, err = h.Chains.StartRound(h.t.Context(), first.Name, at, 0)
 			must(h.t, err)
 		}
 		wait(time.Minute)
@@ -196,7 +196,7 @@ func TestRejectionIsRecordedAsItsRoundTreatsIt(t *testing.T) {
 		h.begin(false, nil, jobs(RejectSkip)...)
 		wait(65 * time.Minute)
 		h.Apply(Plan{Jobs: jobs(RejectFail)})
-		_, err := h.Decide(t.Context(), Approval{Job: "ask"})
+		_, err := h.Chains.Decide(t.Context(), Approval{Job: "ask"})
 		must(t, err)
 		equal(t, "records", h.history.of("ask"), []string{"cancelled 1 rejected"})
 	})
@@ -210,7 +210,7 @@ func TestStepWithAPendingRetryBecomesAnApproval(t *testing.T) {
 		wait(65 * time.Minute)
 		reload(dump, testJob(t, "check", atOne, leader, after("dump"), asApproval))
 		wait(2 * time.Hour)
-		_, err := h.Decide(t.Context(), Approval{Job: "check", Granted: true})
+		_, err := h.Chains.Decide(t.Context(), Approval{Job: "check", Granted: true})
 		must(t, err)
 	})
 }
@@ -245,7 +245,7 @@ func TestApprovalSurvivesAnEditOfItsChainAndARestart(t *testing.T) {
 					begin(h, func(dump, ask, send *Job) []*Job { return []*Job{dump, ask, send} })
 				}, func(h *harness) {
 					begin(h, edit)
-					_, err := h.Decide(h.t.Context(), Approval{Job: "ask", Granted: true})
+					_, err := h.Chains.Decide(h.t.Context(), Approval{Job: "ask", Granted: true})
 					must(h.t, err)
 					wait(time.Minute)
 					equal(h.t, "send", h.firings("send"), []string{"01:00/1"})

@@ -229,7 +229,7 @@ func TestApprovalsOfTwoStatesCanBeDecided(t *testing.T) {
 				reload(jobs(c.last...)...)
 				wait(time.Hour)
 				for _, job := range []string{"askB", "askA"} {
-					if _, err := h.Decide(t.Context(), Approval{Job: job, At: c.at, Granted: true}); err != nil {
+					if _, err := h.Chains.Decide(t.Context(), Approval{Job: job, At: c.at, Granted: true}); err != nil {
 						t.Errorf("%s: %v", job, err)
 					}
 				}
@@ -251,7 +251,7 @@ func TestRepeatedRoundEndsTheRetriesInAFormerState(t *testing.T) {
 		wait(time.Hour)
 		equal(t, "dump", h.runner.of("dump"), []string{"01:00:00", "01:06:00"})
 		equal(t, "step", h.runner.of("step"), []string{"01:06:00"})
-		if c, _ := h.Chain("step", oneOClock); c.Steps[2].Job.Name != "step" || c.Steps[2].State != StepSucceeded {
+		if c, _ := h.Chains.Round("step", oneOClock); c.Steps[2].Job.Name != "step" || c.Steps[2].State != StepSucceeded {
 			t.Errorf("the round shows %s as %s", c.Steps[2].Job.Name, c.Steps[2].State)
 		}
 	})

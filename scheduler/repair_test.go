@@ -29,7 +29,7 @@ func (h *harness) failFirst(jobs string) {
 // round checks the states of the round of one o'clock.
 func (h *harness) round(job string, want ...StepState) {
 	h.t.Helper()
-	c, _ := h.Chain(job, oneOClock)
+	c, _ := h.Chains.Round(job, oneOClock)
 	var got []StepState
 	for _, s := range c.Steps {
 		got = append(got, s.State)
@@ -69,7 +69,7 @@ func TestNewFirstJobHasNotMissedEarlierRounds(t *testing.T) {
 		reload(testJob(t, "new", atOne, leader), testJob(t, "renamed", atOne, leader, after("new")), testJob(t, "pay", atOne, leader, after("renamed")))
 		wait(time.Minute)
 		h.round("pay", StepSkipped, StepSkipped, StepSucceeded)
-		if at, cause := h.Unfinished("pay"); !at.IsZero() {
+		if at, cause := h.Chains.Unfinished("pay"); !at.IsZero() {
 			t.Errorf("unfinished: %s", cause)
 		}
 	})
@@ -86,7 +86,7 @@ func TestBackfillPassesNoApprovalAndNoRunningJob(t *testing.T) {
 		h.repair("copy", false, refusal)
 		wait(2 * time.Minute)
 		h.repair("pay", false, refusal)
-		_, err := h.Decide(t.Context(), Approval{Job: "gate"})
+		_, err := h.Chains.Decide(t.Context(), Approval{Job: "gate"})
 		must(t, err)
 		wait(time.Minute)
 		h.repair("pay", false, refusal)
@@ -106,7 +106,7 @@ func TestRepeatWaitsForItsSlotOnlyOnce(t *testing.T) {
 		c.b.repair("pay", true, "waiting for a slot")
 		for _, h := range c.nodes() {
 			h.repair("pay", true, "waiting already")
-			if round, _ := h.Chain("pay", oneOClock); !strings.Contains(round.Steps[1].Reason, "a repeat is waiting for a slot of limit db") {
+			if round, _ := h.Chains.Round("pay", oneOClock); !strings.Contains(round.Steps[1].Reason, "a repeat is waiting for a slot of limit db") {
 				t.Errorf("%s shows %q", h.node(), round.Steps[1].Reason)
 			}
 		}
@@ -160,7 +160,7 @@ func TestRenamedApprovalCanBeGivenAfterARestart(t *testing.T) {
 		return func(h *harness) {
 			h.begin(false, nil, jobs(gate)...)
 			wait(time.Minute)
-			if _, err := h.Decide(h.t.Context(), Approval{Job: gate, At: oneOClock, Granted: true, Again: true}); !errors.Is(err, want) {
+			if _, err := h.Chains.Decide(h.t.Context(), Approval{Job: gate, At: oneOClock, Granted: true, Again: true}); !errors.Is(err, want) {
 				h.t.Errorf("%s: %v, want %v", gate, err, want)
 			}
 			wait(time.Minute)
@@ -190,7 +190,7 @@ func TestRetriesThatDisplaceASuccessLeaveItsRoundFinished(t *testing.T) {
 		h.runner.behave = func(job string, n int) behaviour { return map[string]behaviour{"poll": {code: n - 1}}[job] }
 		h.begin(false, nil, testJob(t, "dump", everyHour), testJob(t, "poll", everyHour, after("dump"), retries(-1, time.Second, time.Second)))
 		wait(122 * time.Minute)
-		if at, cause := h.Unfinished("dump"); !at.Equal(oneOClock.Add(time.Hour)) {
+		if at, cause := h.Chains.Unfinished("dump"); !at.Equal(oneOClock.Add(time.Hour)) {
 			t.Errorf("unfinished: %v, %s", at, cause)
 		}
 	})

@@ -72,7 +72,7 @@ func TestUpgradeOfASingleAgent(t *testing.T) {
 			h.begin(false, nil, jobs...)
 			if wait(5 * time.Minute); want["send"] != nil {
 				end()
-				_, err = h.Decide(t.Context(), Approval{Job: "ask", Granted: true})
+				_, err = h.Chains.Decide(t.Context(), Approval{Job: "ask", Granted: true})
 				must(t, err)
 				wait(5 * time.Minute)
 			}
@@ -112,7 +112,7 @@ func TestUpgradeOfACluster(t *testing.T) {
 				c.ran("next")
 				c.ran("send")
 				end()
-				_, err := c.b.Decide(t.Context(), Approval{Job: "ask", Granted: true})
+				_, err := c.b.Chains.Decide(t.Context(), Approval{Job: "ask", Granted: true})
 				must(t, err)
 				wait(10 * time.Minute)
 				for _, j := range jobs {
@@ -252,7 +252,7 @@ func TestSecondUpgradeOnGossip(t *testing.T) {
 			wait(time.Minute)
 			c.ran("ready", want...)
 			equal(t, "hours without a record", unaccounted(c.a, "first", 2, 3, 4), nil)
-			if _, err := c.b.Decide(t.Context(), Approval{Job: "ask", At: oneOClock, Granted: true}); (err == nil) != (nodes == 2 && x.approvals == 0) {
+			if _, err := c.b.Chains.Decide(t.Context(), Approval{Job: "ask", At: oneOClock, Granted: true}); (err == nil) != (nodes == 2 && x.approvals == 0) {
 				t.Errorf("%+v: the approval from before the downgrade: %v", x, err)
 			}
 		})
@@ -265,8 +265,8 @@ func TestRoundOfTheOldVersionIsShownAsWaiting(t *testing.T) {
 		h.cfg.Legacy = func() *history.Legacy { return old }
 		h.begin(true, newFakeCoordinator(heldBy("a")), jobs...)
 		wait(time.Minute)
-		_, err := h.Decide(t.Context(), Approval{Job: "ask"})
-		if c, _ := h.Chain("ask", time.Time{}); c.Steps[1].Reason != olderText || c.Steps[2].State != StepWaiting || !strings.HasSuffix(fmt.Sprint(err), olderText) {
+		_, err := h.Chains.Decide(t.Context(), Approval{Job: "ask"})
+		if c, _ := h.Chains.Round("ask", time.Time{}); c.Steps[1].Reason != olderText || c.Steps[2].State != StepWaiting || !strings.HasSuffix(fmt.Sprint(err), olderText) {
 			t.Errorf("%+v, %v", c.Steps, err)
 		}
 	})

@@ -40,7 +40,7 @@ type Config struct {
 	// Report sends a new or resolved problem with a job, or with the cluster if job is nil. It does not
 	// block, and calls done once delivery has succeeded or been abandoned.
 	Report func(job *scheduler.Job, what report.Alarm, reason string, done func())
-	// Unfinished is scheduler.Dispatcher.Unfinished.
+	// Unfinished is scheduler.Chains.Unfinished.
 	Unfinished func(job string) (round time.Time, cause string)
 	// Reaches is scheduler.Dispatcher.Reaches.
 	Reaches func(node string) bool

@@ -21,13 +21,13 @@ func (h *jobRoutes) chain(w response, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
-	c, _ := h.dispatcher.Chain(jobName(r), at)
+	c, _ := h.dispatcher.Chains.Round(jobName(r), at)
 	if archived && !c.At.IsZero() && slices.ContainsFunc(c.Steps, func(s scheduler.Step) bool { return s.State == "" }) {
 		records, err := h.archivedRound(r.Context(), c)
 		if err != nil {
 			return err
 		}
-		c, _ = h.dispatcher.Chain(jobName(r), c.At, records...)
+		c, _ = h.dispatcher.Chains.Round(jobName(r), c.At, records...)
 	}
 	if c.Steps = visibleSteps(r, c); len(c.Steps) == 0 {
 		return errNotFound
@@ -72,7 +72,7 @@ func apiAwaiting(rounds []scheduler.Awaited) []api.Instant {
 
 // startChain starts a round of a chain.
 func (h *orderRoutes) startChain(w response, r *http.Request) error {
-	at, firsts, err := h.dispatcher.NewRound(jobName(r))
+	at, firsts, err := h.dispatcher.Chains.NewRound(jobName(r))
 	if err != nil {
 		answer, err := startOf("", err)
 		return h.respondOrder(w, r, answer, err)
@@ -126,7 +126,7 @@ func (h *orderRoutes) decide(w response, r *http.Request, name string, at time.T
 	case at.IsZero():
 		at = request.Firing.Time
 	}
-	at, err = h.dispatcher.Decide(r.Context(), scheduler.Approval{Job: name, At: at, Granted: request.Decision == api.Approve,
+	at, err = h.dispatcher.Chains.Decide(r.Context(), scheduler.Approval{Job: name, At: at, Granted: request.Decision == api.Approve,
 		By: cmp.Or(request.By, tokenOf(r).name), Reason: request.Reason, Again: request.Again})
 	h.actions.keep(r, api.Action{Action: request.Decision, Job: name, Firing: api.At(at), Claimed: request.By, Detail: request.Reason}, jobError(name, err))
 	return h.actions.respondEmpty(w, r, name, err)

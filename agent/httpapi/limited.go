@@ -78,7 +78,7 @@ func visibleNames(r *http.Request, names []string) []string {
 func wholeChain(d *scheduler.Dispatcher, next handlerFunc) handlerFunc {
 	return func(w response, r *http.Request) error {
 		if t := tokenOf(r); t.jobs != "" {
-			c, _ := d.Chain(jobName(r), time.Time{})
+			c, _ := d.Chains.Round(jobName(r), time.Time{})
 			switch seen := visibleSteps(r, c); {
 			case len(seen) == 0:
 				return errNotFound

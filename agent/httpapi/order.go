@@ -35,7 +35,7 @@ func (o Order) start(ctx context.Context, d *scheduler.Dispatcher, watch time.Du
 	ctx = scheduler.WithParameters(scheduler.WithOrigin(ctx, o.By), o.Parameters)
 	switch {
 	case o.NewRound:
-		return startOf(d.StartRound(ctx, o.Job, o.Firing, watch))
+		return startOf(d.Chains.StartRound(ctx, o.Job, o.Firing, watch))
 	case !o.Firing.IsZero():
 		answer, err := startOf(d.StartFiring(ctx, o.Job, o.Firing, o.Again, watch, o.With...))
 		answer.Together = len(o.With) > 0 && (answer.RunID != "" || answer.State == api.StartWaiting)
@@ -56,7 +56,7 @@ func (o Order) Execute(ctx context.Context, d *scheduler.Dispatcher) api.Start {
 		return api.Start{State: api.StartStarted}
 	}
 	if o.Only != "" && !o.Firing.IsZero() { // the chain may have more jobs here
-		if c, _ := d.Chain(o.Job, time.Time{}); slices.ContainsFunc(c.Steps, func(s scheduler.Step) bool { return !o.Only.Match(s.Job.Name) }) {
+		if c, _ := d.Chains.Round(o.Job, time.Time{}); slices.ContainsFunc(c.Steps, func(s scheduler.Step) bool { return !o.Only.Match(s.Job.Name) }) {
 			return api.Start{State: api.StartFailed, Reason: errPartOfChain.Error()}
 		}
 	}
@@ -205,7 +205,7 @@ func (h *orderRoutes) startFiring(w response, r *http.Request) error {
 	}
 	with := r.URL.Query()["with"]
 	if len(with) > 0 {
-		chain, _ := h.dispatcher.Chain(jobName(r), at)
+		chain, _ := h.dispatcher.Chains.Round(jobName(r), at)
 		for _, name := range with {
 			if !again || !slices.ContainsFunc(chain.Steps, func(s scheduler.Step) bool { return s.Job.Name == name && !s.Job.Approval }) {
 				return badRequest("with needs again=true, and jobs of the same chain that are no approvals")

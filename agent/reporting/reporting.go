@@ -22,7 +22,7 @@ type Sender struct {
 	Config   func() *config.Config // in effect
 	Node     func() string
 	Durable  bool // History survives a restart
-	// NextAttempt is scheduler.Dispatcher.NextAttempt.
+	// NextAttempt is scheduler.Chains.NextAttempt.
 	NextAttempt func(*history.Run) time.Time
 }
 
