@@ -74,16 +74,15 @@ type Ledger struct {
 	done   sync.WaitGroup
 
 	changed chan struct{} // this node has recorded something
-	urgent  chan struct{} // see hurryPage
 	began   time.Time
 	synced  sync.Map // origin → when its records were last complete
 	pauses  *pauses
+	page    *pageWriter
 
 	mu      sync.Mutex              // guards what follows
 	seen    map[string]history.Seen // reports of other nodes, by process, or by node for pages
 	network Network                 // nil: there is none
-	board   posting
-	peers   map[string]*peer // by process
+	peers   map[string]*peer        // by process
 
 	// cached is the newest message with changes. Without it, each change would be encoded once per peer.
 	cached struct {
@@ -113,10 +112,10 @@ func New(cfg Config) *Ledger {
 	l := &Ledger{
 		cfg: cfg, log: cfg.Logger.Named("ledger"), changed: make(chan struct{}, 1), began: time.Now(),
 		seen: map[string]history.Seen{}, peers: map[string]*peer{},
-		urgent: make(chan struct{}, 1), board: posting{debts: map[string]debt{}},
 	}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.pauses = &pauses{store: cfg.Store.Pauses, onNews: cfg.Paused, changed: l.changed}
+	l.page = &pageWriter{cfg: &l.cfg, pauses: l.pauses, changed: l.changed, urgent: make(chan struct{}, 1), debts: map[string]debt{}}
 	l.done.Go(l.run)
 	return l
 }
@@ -126,7 +125,7 @@ func (l *Ledger) Stop(ctx context.Context) {
 	l.flush(ctx)
 	l.cancel()
 	l.done.Wait()
-	l.publish(true)
+	l.page.publish(true)
 }
 
 // Connect sets the network used to reach other nodes; nil disconnects.
@@ -140,7 +139,7 @@ func (l *Ledger) Connect(n Network) {
 // listen follows the changes of the store while there is a way to send them; mu is held.
 func (l *Ledger) listen() {
 	var changed func()
-	if l.network != nil || l.board.Board != nil {
+	if board, _ := l.page.target(); l.network != nil || board != nil {
 		changed = func() { notify.Send(l.changed) }
 		changed()
 	}
@@ -167,10 +166,10 @@ func (l *Ledger) run() {
 			for _, p := range l.reachable() {
 				l.peer(p.Process).notify()
 			}
-			l.rest(max(l.publish(false), pushGap/10))
+			l.page.rest(l.ctx, max(l.page.publish(false), pushGap/10))
 		case <-compare.C:
-			if l.wholeDue() {
-				l.rest(l.publish(true))
+			if l.page.wholeDue() {
+				l.page.rest(l.ctx, l.page.publish(true))
 			}
 			l.expire()
 			l.mu.Lock()
@@ -237,9 +236,8 @@ func (l *Ledger) Synced() bool {
 		p := l.peer(r.Process) // begins the exchange if Met was not called
 		return p == nil || !p.known.Load() && !p.silent.Load()
 	})
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return !behind && (l.board.Board == nil || l.board.read)
+	board, read := l.page.target()
+	return !behind && (board == nil || read)
 }
 
 // Legacy returns the newest progress of a version before 0.3 that this node or another one knows of, or nil.
@@ -298,15 +296,15 @@ func (l *Ledger) storeSeen(from string, seen *history.Seen) {
 	l.seen[from] = *seen
 }
 
-// links returns the network and the board. Each may be nil.
-func (l *Ledger) links() (Network, Board) {
+// connected returns the network, or nil.
+func (l *Ledger) connected() Network {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.network, l.board.Board
+	return l.network
 }
 
 func (l *Ledger) reachable() []Peer {
-	if n, _ := l.links(); n != nil {
+	if n := l.connected(); n != nil {
 		return n.Reachable()
 	}
 	return nil
@@ -323,7 +321,7 @@ func (l *Ledger) ask(ctx context.Context, process string, m message) (reply, err
 
 // send is ask for an encoded message.
 func (l *Ledger) send(ctx context.Context, process string, body json.RawMessage) (r reply, err error) {
-	n, _ := l.links()
+	n := l.connected()
 	if n == nil {
 		return reply{}, errors.New("this node is not connected to the others")
 	}

@@ -200,7 +200,7 @@ func (l *Ledger) flush(ctx context.Context) {
 func (l *Ledger) Pause(ctx context.Context, pause history.Pause, over bool) (acked []string, err error) {
 	pause = pause.Shortened()
 	limit := maxState
-	if _, board := l.links(); board != nil {
+	if board, _ := l.page.target(); board != nil {
 		limit = cmp.Or(board.PageLimit(), limit)
 	}
 	if !over && !pause.Pattern && !l.pauses.hasRoomFor(pause, limit) {
@@ -211,7 +211,7 @@ func (l *Ledger) Pause(ctx context.Context, pause history.Pause, over bool) (ack
 		return nil, err
 	}
 	l.cfg.Paused([]history.ClusterPause{p})
-	l.hurryPage() // writes it into the store of a lease backend
+	l.page.hurry() // writes it into the store of a lease backend
 	var mu sync.Mutex
 	var asked sync.WaitGroup
 	for _, r := range l.reachable() {

@@ -1,0 +1,203 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// A store may keep every version of a page for a while. So a page has only the changes since the one before it. A whole
+// page, with all that a node that was away may lack, follows when the changes stop. A node that has
+// missed some says so in its own page, and gets them in the room that the next pages have left.
+const (
+	wholePage = 128 << 10 // bytes before compression
+	// wholeEvery is the time between whole pages while the changes do not stop.
+	wholeEvery = 5 * time.Minute
+	// debtKept is how long the pages repeat a request or its answer to a silent node, which may read only some of them.
+	debtKept = 10 * time.Second
+	// olderGap is the delay after a page while a node catches up. On Kubernetes, pages compete with the grants.
+	olderGap = time.Second
+	// The delay after a page is entryGap for each of its new entries, from postGap to maxPostGap. Larger pages
+	// compress better, and have fewer runs in progress, which are sent again when they end.
+	entryGap, postGap, maxPostGap = 100 * time.Millisecond, 400 * time.Millisecond, 4 * time.Second
+)
+
+// pageWriter decides when this node writes its page, and what the page contains.
+type pageWriter struct {
+	cfg     *Config
+	pauses  *pauses
+	changed chan struct{} // asks for a page
+	urgent  chan struct{} // see hurry
+
+	mu          sync.Mutex      // guards what follows
+	board       Board           // nil: there is none
+	upto        uint64          // the number of the last change that was published
+	news, whole time.Time       // when the last page of each kind was published
+	former      []string        // see message
+	read        bool            // the pages of the other nodes were read
+	debts       map[string]debt // by the origin of the other node
+}
+
+// debt is what two nodes lacked of each other when the newest page of the other one was read.
+type debt struct {
+	here, there []history.Range
+	at          time.Time
+}
+
+// use sets the Board, which gets a whole page first.
+func (w *pageWriter) use(b Board) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.board, w.whole = b, time.Time{}
+}
+
+// target returns the Board or nil, and whether its pages were read.
+func (w *pageWriter) target() (b Board, read bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.board, w.read
+}
+
+// begin allows the first page.
+func (w *pageWriter) begin() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.read {
+		w.read = true
+		w.hurry()
+	}
+}
+
+func (w *pageWriter) setFormer(origins []string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.former = origins
+}
+
+// hurry asks for a page without the delay of a busy node.
+func (w *pageWriter) hurry() {
+	notify.Send(w.urgent)
+	notify.Send(w.changed)
+}
+
+// rest waits for the delay after a page.
+func (w *pageWriter) rest(ctx context.Context, gap time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(min(gap, postGap)):
+	}
+	select {
+	case <-ctx.Done():
+	case <-w.urgent:
+	case <-time.After(gap - postGap):
+	}
+}
+
+// wholeDue reports whether it is time for a whole page.
+func (w *pageWriter) wholeDue() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	age := time.Since(w.whole)
+	return w.news.After(w.whole) && (time.Since(w.news) >= compareEvery/2 || age >= wholeEvery) || age >= goneAfter/4
+}
+
+// publish writes this node's page. It returns the delay before the next one, or 0 if it has written none.
+func (w *pageWriter) publish(whole bool) time.Duration {
+	w.mu.Lock()
+	b, upto, former := w.board, w.upto, w.former
+	if !w.read { // the page of a predecessor has yet to pass on its origins
+		w.mu.Unlock()
+		return 0
+	}
+	if whole = whole || w.whole.IsZero(); whole {
+		w.whole = time.Now()
+	} else {
+		w.news = time.Now()
+	}
+	lacks, asked := w.open()
+	w.mu.Unlock()
+	if b == nil || b.PageLimit() == 0 {
+		return 0
+	}
+	pauses, seen, news := w.pauses.within(b.PageLimit()), w.cfg.Seen(), history.Range{After: upto, Upto: math.MaxUint64}
+	if whole {
+		news.After = 0
+	}
+	for limit := min(wholePage, b.PageLimit()); limit > 0; limit = limit * 3 / 4 { // batch sizes are estimates
+		seen = shortened(seen, limit/4)
+		changes := w.part(news, limit, b)
+		if size(changes.Running) > (b.PageLimit()-size(pauses))*3/4 {
+			changes.Whole, changes.Running = false, nil // the list would leave no room for records
+		}
+		gap := min(max(time.Duration(len(changes.Entries))*entryGap, postGap), maxPostGap)
+		if whole { // version 0.2.0 waits for a page that begins with 0
+			changes.After, changes.Floor, gap = 0, max(changes.After, changes.Floor), postGap
+		}
+		m := message{Changes: &changes, Pauses: pauses, Seen: seen, Lacks: lacks, Former: former}
+		if len(asked) > 0 {
+			m.Older, gap = w.older(asked, limit-size(m), b), olderGap
+		} else if len(lacks) > 0 {
+			gap = max(gap, olderGap)
+		}
+		if page, err := json.Marshal(m); err == nil && len(page) <= b.PageLimit() {
+			b.Publish(page)
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			w.upto = changes.Upto
+			return gap
+		}
+	}
+	return 0
+}
+
+// part returns the newest changes in a range that fit into about limit bytes of a page.
+func (w *pageWriter) part(of history.Range, limit int, b Board) history.Batch {
+	changes := w.cfg.Store.Replica.Page(of, limit, b.PageLimit()/4)
+	changes.Node, changes.Entries = w.cfg.Node(), slices.DeleteFunc(changes.Entries, malformedEntry)
+	return changes
+}
+
+// older returns the changes that were asked for, as long as the room is enough for the largest entry.
+func (w *pageWriter) older(asked []history.Range, room int, b Board) (parts []history.Batch) {
+	for i := 0; i < len(asked) && room > b.PageLimit()/3; i++ {
+		parts = append(parts, w.part(asked[i], room, b))
+		room -= size(parts[i])
+	}
+	return parts
+}
+
+// open returns message.Lacks, and what other nodes lack of this one, newest first; mu is held.
+func (w *pageWriter) open() (lacks map[string][]history.Range, asked []history.Range) {
+	lacks = make(map[string][]history.Range)
+	for origin, d := range w.debts {
+		if time.Since(d.at) > debtKept {
+			delete(w.debts, origin)
+		} else if asked = append(asked, d.there...); len(d.here) > 0 {
+			lacks[origin] = d.here
+		}
+	}
+	slices.SortFunc(asked, func(a, b history.Range) int {
+		return cmp.Or(cmp.Compare(b.Upto, a.Upto), cmp.Compare(a.After, b.After))
+	})
+	return lacks, slices.CompactFunc(asked, func(a, b history.Range) bool { return a.Upto == b.Upto })
+}
+
+// noteDebt takes in what this node and the writer of a page lack of each other. They write in turn until that is nothing.
+func (w *pageWriter) noteDebt(page *message) {
+	own, _ := w.cfg.Store.Origin()
+	origin := page.Changes.Origin
+	d := debt{w.cfg.Store.Replica.Lacks(origin), page.Lacks[own], time.Now()}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(d.here)+len(d.there)+len(w.debts[origin].here) > 0 {
+		notify.Send(w.changed)
+	}
+	w.debts[origin] = d
+}
