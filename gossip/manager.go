@@ -35,6 +35,7 @@ type Manager struct {
 	announcer *announcer
 	publisher *publisher
 	ballots   *ballots
+	rounds    *rounds
 	replica   *Replica // nil without an election
 	holders   atomic.Pointer[map[core.Holder]string]
 	// storeMembers is used with Config.Pinned.
@@ -43,10 +44,7 @@ type Manager struct {
 
 	dials, exchanges slots
 
-	interval  atomic.Int64  // time.Duration from one scheduled round to the next
-	retuned   chan struct{} // the interval has changed
-	clockTurn int           // the link whose clock was read last; used by runRounds only
-	updates   chan struct{}
+	updates chan struct{}
 
 	life      sync.Mutex // serialises Start, Stop and SetPeers
 	linksMade int
@@ -57,8 +55,6 @@ type Manager struct {
 
 	transport *transport
 	members   *memberlist.Memberlist
-
-	expiryLog limiter
 }
 
 // The reasons for which the manager ends a session.
@@ -79,9 +75,10 @@ func New(cfg Config) (*Manager, error) {
 	m := &Manager{
 		cfg: cfg, log: cfg.Logger.Named("gossip"), creds: cfg.credentials(), meter: meter{cfg.Metrics},
 		dials: make(slots, maxDials), exchanges: make(slots, maxExchanges),
-		updates: make(chan struct{}, 1), retuned: make(chan struct{}, 1),
+		updates: make(chan struct{}, 1),
 	}
-	m.interval.Store(int64(cfg.Interval))
+	m.rounds = &rounds{m: m, retuned: make(chan struct{}, 1)}
+	m.rounds.interval.Store(int64(cfg.Interval))
 	if cfg.ElectLeader && cfg.Pinned.votes() {
 		m.replica = cmp.Or(cfg.Replica, newReplica(ReplicaConfig{NodeName: cfg.NodeName, Logger: cfg.Logger, Now: cfg.Now}, nil, states.Content{}))
 	}
@@ -92,7 +89,7 @@ func New(cfg Config) (*Manager, error) {
 	m.SetPeers(cfg.Peers, cfg.Pinned)
 	m.announcer = &announcer{self: cfg.InstanceID, table: m.table, registry: m.registry, activity: &m.activity,
 		timeout:    cfg.timeouts.sync,
-		broadcasts: memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(m.links()) + 1 }}}
+		broadcasts: memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(m.registry.links()) + 1 }}}
 	m.publisher = &publisher{table: m.table, source: cfg.Summaries, activity: &m.activity, log: m.log}
 	m.publisher.summaries.Store(&snapshot{})
 	m.ballots = &ballots{voter: voter, table: m.table, registry: m.registry, timeout: min(cfg.ConnectTimeout, cfg.timeouts.request), wg: &m.wg}
@@ -135,15 +132,15 @@ func (m *Manager) Start(ctx context.Context) error {
 	}
 	m.setRunning(true)
 	m.wg.Go(func() { newListener(m, ln).run(ctx) })
-	for _, l := range m.links() {
+	for _, l := range m.registry.links() {
 		l.start()
 	}
-	m.wg.Go(func() { m.runRounds(ctx) })
+	m.wg.Go(func() { m.rounds.run(ctx) })
 	m.wg.Go(func() { m.announcer.run(ctx) })
 	m.wg.Go(func() { m.watch(ctx) })
 	m.warnOfEvenSize()
 	m.log.Info("gossip started", "node", m.cfg.NodeName, "instance", m.cfg.InstanceID,
-		"listen", ln.Addr().String(), "peers", len(m.links()))
+		"listen", ln.Addr().String(), "peers", len(m.registry.links()))
 	return nil
 }
 
@@ -155,7 +152,7 @@ func (m *Manager) newSession(ctx context.Context, conn *tls.Conn, instance, host
 	}
 	return startSession(ctx, sessionConfig{
 		conn: conn, instance: instance, outgoing: host != "", host: host, chain: conn.ConnectionState().PeerCertificates,
-		keepAlive: func() time.Duration { return pingInterval(len(m.links()), keepAlive) }, timeouts: m.cfg.timeouts,
+		keepAlive: func() time.Duration { return pingInterval(len(m.registry.links()), keepAlive) }, timeouts: m.cfg.timeouts,
 		log: m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
 	})
 }
@@ -228,7 +225,7 @@ func (m *Manager) Updates() <-chan struct{} { return m.updates }
 func (m *Manager) SetJobSet(id string) {
 	m.ballots.voter.change(func(o *election.OneShots) { o.SetJobSet(id) })
 	m.table.update(func(s *ownState) { s.JobSetID = id })
-	for _, l := range m.links() {
+	for _, l := range m.registry.links() {
 		notify.Send(l.want)
 	}
 }
@@ -239,8 +236,7 @@ func (m *Manager) Retune(interval time.Duration, driftAfter int) error {
 	if interval <= 0 || driftAfter < 1 {
 		return fmt.Errorf("interval %v, drift after %d rounds: both must be positive", interval, driftAfter)
 	}
-	m.interval.Store(int64(interval))
-	notify.Send(m.retuned)
+	m.rounds.setInterval(interval)
 	m.table.update(func(s *ownState) { s.driftAfter = driftAfter })
 	return nil
 }

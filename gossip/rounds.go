@@ -19,10 +19,26 @@ const (
 	expiryEvery   = 24 * time.Hour
 )
 
-// runRounds starts a scheduled round every interval, the first one at once.
-func (m *Manager) runRounds(ctx context.Context) {
-	rounds := time.NewTimer(0)
-	defer rounds.Stop()
+// rounds is the periodic work of a Manager: exchanges with the peers, and checks of certificates and clocks.
+type rounds struct {
+	m        *Manager
+	interval atomic.Int64  // time.Duration from one scheduled round to the next
+	retuned  chan struct{} // the interval has changed
+
+	// Only run uses these.
+	clockTurn int // the link whose clock was read last
+	expiryLog limiter
+}
+
+func (r *rounds) setInterval(d time.Duration) {
+	r.interval.Store(int64(d))
+	notify.Send(r.retuned)
+}
+
+// run starts a scheduled round every interval, the first one at once.
+func (r *rounds) run(ctx context.Context) {
+	next := time.NewTimer(0)
+	defer next.Stop()
 	checks := time.NewTicker(checkEvery)
 	defer checks.Stop()
 	var began time.Time // of the newest round; zero keeps the first one due after a Retune
@@ -31,39 +47,40 @@ func (m *Manager) runRounds(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-checks.C:
-			m.check()
+			r.check()
 			continue
-		case <-m.retuned:
-		case <-rounds.C:
+		case <-r.retuned:
+		case <-next.C:
 			began = time.Now()
 			checks.Reset(checkEvery)
-			m.check()
-			m.round(ctx)
+			r.check()
+			r.round(ctx)
 		}
-		rounds.Reset(time.Duration(m.interval.Load()) - time.Since(began))
+		next.Reset(time.Duration(r.interval.Load()) - time.Since(began))
 	}
 }
 
 // check reloads certificates and measures peer clocks.
-func (m *Manager) check() {
-	links := m.links()
+func (r *rounds) check() {
+	m, links := r.m, r.m.registry.links()
 	for range min(len(links), pingPeers) {
-		m.clockTurn = (m.clockTurn + 1) % len(links)
-		notify.Send(links[m.clockTurn].compare)
+		r.clockTurn = (r.clockTurn + 1) % len(links)
+		notify.Send(links[r.clockTurn].compare)
 	}
 	if err := m.ReloadCertificates(); err != nil {
 		m.log.Warn("cannot reload certificates; keeping the previous ones", "error", err)
 	}
 	if ends, _ := m.CertificateExpiry(); !ends.IsZero() && time.Until(ends) < expiryWarning {
-		if _, ok := m.expiryLog.allow(time.Now(), expiryEvery); ok {
+		if _, ok := r.expiryLog.allow(time.Now(), expiryEvery); ok {
 			m.log.Warn("this node's certificate expires soon", "at", ends.UTC().Format(time.RFC3339))
 		}
 	}
 }
 
 // round runs one exchange on every link. The links take turns to fetch the whole state.
-func (m *Manager) round(ctx context.Context) {
-	began, turn, links := time.Now(), m.View().State().Rounds, m.links()
+func (r *rounds) round(ctx context.Context) {
+	m := r.m
+	began, turn, links := time.Now(), m.View().State().Rounds, m.registry.links()
 	calls := make([]*roundCall, len(links))
 	for i, l := range links {
 		calls[i] = &roundCall{done: make(chan struct{}), whole: i == turn%len(links)}
