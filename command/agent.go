@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -83,6 +84,12 @@ type agentProcess struct {
 // settleTime is how soon after a start the first states of all jobs are usually written, which leaves garbage too.
 const settleTime = 10 * time.Second
 
+// releaseMemory returns unused memory to the system. The buffers in a sync.Pool survive one collection, so it runs two.
+func releaseMemory() {
+	runtime.GC()
+	debug.FreeOSMemory()
+}
+
 // runAgent runs an agent until a signal stops it, and reports its state to systemd.
 func runAgent(ctx context.Context, e Env, options agent.Options) error {
 	// Before the start, so that a signal during it is not lost.
@@ -124,7 +131,7 @@ func runAgent(ctx context.Context, e Env, options agent.Options) error {
 	systemd.send(daemon.SdNotifyReady)
 	systemd.status(runningStatus)
 	debug.FreeOSMemory() // loading a configuration allocates far more than it retains
-	defer time.AfterFunc(settleTime, debug.FreeOSMemory).Stop()
+	defer time.AfterFunc(settleTime, releaseMemory).Stop()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if systemd.watchdog > 0 {
