@@ -70,7 +70,7 @@ func (c *calendar) next(w int64) (int64, bool) {
 		return w - w%secondsPerDay + t, true
 	}
 	for days &^= 1<<(d+1) - 1; days == 0; days = c.days(y, m) {
-		if m++; m > time.December {
+		if m++; m > time.December || !c.years.has(y) {
 			y, m = y+1, time.January
 		}
 		if y > lastYear {
