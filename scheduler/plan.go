@@ -283,6 +283,9 @@ func (p *planned) retire() {
 	needed := make(map[string]bool)
 	for _, c := range p.chains {
 		for _, key := range c.keys() {
+			if p.kept[key] == nil {
+				continue
+			}
 			needed[key] = true
 			for _, run := range slices.SortedFunc(maps.Keys(p.kept[key]), func(a, b core.Run) int { return strings.Compare(a.Job, b.Job) }) {
 				if e := p.entries[run.Job]; e.job == nil {

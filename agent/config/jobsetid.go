@@ -319,8 +319,9 @@ func Sums(jobs []*scheduler.Job) JobSums {
 // AllSums is Sums, with the jobs of this machine's crontabs.
 func AllSums(jobs []*scheduler.Job) JobSums {
 	sums := make(JobSums, len(jobs))
+	var c canonical // escapes to the heap
 	for _, j := range jobs {
-		c := canonicalJob(j, variableNames(j))
+		c = canonicalJob(j, variableNames(j))
 		sums[j.Name] = fingerprint(&c)
 	}
 	return sums
