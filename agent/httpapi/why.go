@@ -63,8 +63,30 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	return w.json(why)
 }
 
-// archiveSearch is for how long after a firing its records are looked for. The archive has no index of firings.
-const archiveSearch = 24 * time.Hour
+// searchLimit is after how many records of other firings a search ends. It is well above how many firings can wait.
+const searchLimit = 5000
+
+// archived returns the records that match, oldest first, for a firing at q.From. The archive has no index of firings,
+// and a record can be much later than its firing. So this searches the first day, and then ever longer periods.
+func (h *jobRoutes) archived(q archive.Query, match func(history.Record) bool) (found []history.Record, err error) {
+	const day = 24 * time.Hour
+	for period, seen := day, 0; len(found) == 0 && seen < searchLimit && period < 1000*day; period *= 2 {
+		q.To = q.From.Add(period)
+		for r, err := range h.archive.All(q) {
+			if err != nil {
+				return nil, err
+			}
+			if seen++; r.Job() == q.Job && match(r) { // its name is also a pattern
+				found = append(found, r)
+			} else if seen > searchLimit && period > day {
+				break
+			}
+		}
+		q.From = q.To
+	}
+	slices.Reverse(found)
+	return found, nil
+}
 
 // skipNotes returns the recent notes of a job's skips. For an older firing, it adds those that cover it.
 func (h *jobRoutes) skipNotes(job string, at time.Time) []history.Note {
@@ -72,10 +94,12 @@ func (h *jobRoutes) skipNotes(job string, at time.Time) []history.Note {
 	if at.IsZero() || len(notes) > 0 && at.After(notes[0].At) { // several nodes can have one for the oldest firing
 		return notes
 	}
-	for r, err := range h.archive.All(archive.Query{Job: job, Kind: scheduler.SkipKind, From: at, To: at.Add(archiveSearch)}) {
+	older, _ := h.archived(archive.Query{Job: job, Kind: scheduler.SkipKind, From: at}, func(r history.Record) bool { // the recent ones will do
 		var skip scheduler.Skip
-		if err == nil && r.Job() == job && json.Unmarshal(r.Note.Data, &skip) == nil && !cmp.Or(skip.First, r.Note.At).After(at) &&
-			!slices.ContainsFunc(notes, func(n history.Note) bool { return n.ID == r.Note.ID }) {
+		return json.Unmarshal(r.Note.Data, &skip) == nil && !cmp.Or(skip.First, r.Note.At).After(at)
+	})
+	for _, r := range slices.Backward(older) {
+		if !slices.ContainsFunc(notes, func(n history.Note) bool { return n.ID == r.Note.ID }) {
 			notes = slices.Insert(notes, 0, *r.Note)
 		}
 	}
@@ -84,22 +108,21 @@ func (h *jobRoutes) skipNotes(job string, at time.Time) []history.Note {
 
 // addArchived adds the records of a firing that are no longer among the recent ones.
 func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error {
-	q, missed := archive.Query{Job: why.Name, From: at, To: at.Add(archiveSearch)}, apiClusterMissed
+	q, missed := archive.Query{Job: why.Name, From: at}, apiClusterMissed
 	if !cluster {
 		q.Node, missed = why.Node, apiMissed
 	}
-	for r, err := range h.archive.All(q) {
-		switch {
-		case err != nil:
-			return err
-		case r.Job() != why.Name: // its name is also a pattern
-		case r.Run != nil && r.Run.Firing.Equal(at):
-			why.Runs = slices.Insert(why.Runs, 0, apiRun(*r.Run))
-		case r.Missed != nil && r.Missed.Covers(at):
-			why.Missed = slices.Insert(why.Missed, 0, missed(*r.Missed))
+	records, err := h.archived(q, func(r history.Record) bool {
+		return r.Run != nil && r.Run.Firing.Equal(at) || r.Missed != nil && r.Missed.Covers(at)
+	})
+	for _, r := range records {
+		if r.Run != nil {
+			why.Runs = append(why.Runs, apiRun(*r.Run))
+		} else {
+			why.Missed = append(why.Missed, missed(*r.Missed))
 		}
 	}
-	return nil
+	return err
 }
 
 // withSkips adds stored skips to a node's decisions: those from before them, of replaced runs, and of firings that it

@@ -1,0 +1,25 @@
+package httpapi
+
+import (
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// A step may wait for an approval, and one record stands for all firings of an outage.
+func TestWhyFindsRecordsThatAreDaysAfterTheirFiring(t *testing.T) {
+	db, later := history.NewMemory(), time.Now().UTC().Truncate(time.Second)
+	h, at := &jobRoutes{archive: archive.New(db)}, later.AddDate(0, 0, -3)
+	testutil.Must(t, db.AddRun(history.Run{ID: "1", Job: "late", Firing: at, StartedAt: later, FinishedAt: later, Outcome: history.Success, Attempt: 1}))
+	db.AddMissed(history.Missed{Job: "missed", First: at, Firing: later, At: later, Count: 4, Code: "down"})
+	for _, job := range []string{"late", "missed"} {
+		why := api.Why{Name: job}
+		if err := h.addArchived(&why, at, true); err != nil || len(why.Runs)+len(why.Missed) != 1 {
+			t.Errorf("%+v, %v", why, err)
+		}
+	}
+}
