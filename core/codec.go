@@ -186,8 +186,9 @@ func (s *State) code(c *coder) {
 		number(c, &r.ID)
 		c.times(&r.At, &r.Asked)
 	})
-	rewound := len(s.Ahead)
-	if s.Rewound != 0 {
+	r := &s.Rewound
+	rewound := len(s.Ahead) + len(r.Peaks)
+	if r.At != 0 || r.Since != 0 || r.Missed != (Span{}) {
 		rewound++
 	}
 	edited := len(s.Left) + rewound
@@ -216,7 +217,8 @@ func (s *State) code(c *coder) {
 	}
 	if follows(rewound) {
 		list(c, &s.Ahead, c.span)
-		c.times(&s.Rewound)
+		list(c, &r.Peaks, func(peak *Time) { c.times(peak) })
+		c.times(&r.At, &r.Since, &r.Missed.First, &r.Missed.Last)
 	}
 }
 

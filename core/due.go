@@ -31,19 +31,20 @@ func (p *planner) due() {
 }
 
 // advance adds the firings up to an instant to the backlog.
-func (s *State) advance(t Schedule, upTo Time) {
-	if s.Next == 0 || s.Next > upTo {
+func (p *planner) advance(t Schedule, upTo Time) {
+	if p.Next == 0 || p.Next > upTo {
 		return
 	}
-	s.Decided = max(s.Next, t.Prev(upTo))
-	due := Spans{{s.Next, s.Decided}}
-	for _, x := range s.Ahead {
+	p.Decided = max(p.Next, t.Prev(upTo))
+	due := Spans{{p.Next, p.Decided}}
+	for _, x := range p.Ahead {
 		due.cut(t, x.First, x.Last)
 	}
+	p.resume(t, &due, upTo)
 	for _, x := range due {
-		s.Backlog.add(t, s.Since, x)
+		p.Backlog.add(t, p.Since, x)
 	}
-	s.Next = s.next(t, s.Decided)
+	p.Next = p.next(t, p.Decided)
 }
 
 // remove drops the state of a removed chain once nothing is left to do and no node can need it.
@@ -69,7 +70,7 @@ func (p *planner) trim(t Schedule) {
 		for _, s := range p.Backlog.cut(t, from, to) {
 			p.record(s, s.count(t), result, cause)
 			if result != Unknown {
-				p.neverStarted(t, s)
+				p.neverStarted(t, s, result)
 			}
 		}
 	}
@@ -149,18 +150,18 @@ func (p *planner) recordFor(job string, s Span, count int64, result Result, caus
 }
 
 // neverStarted notes firings that were passed over without a grant.
-func (p *planner) neverStarted(t Schedule, s Span) {
-	p.widenGap(s)
-	if p.Unrun.add(t, p.Since, s); len(p.Unrun) > unrunKept {
+func (s *State) neverStarted(t Schedule, firings Span, result Result) {
+	s.widenGap(firings, result != Missed)
+	if s.Unrun.add(t, s.Since, firings); len(s.Unrun) > unrunKept {
 		// The first one reaches back to before the chain was loaded, and so outranks all others.
-		least := slices.MinFunc(p.Unrun, func(a, b Span) int { return cmp.Compare(a.reach(), b.reach()) })
-		p.Unrun = slices.DeleteFunc(p.Unrun, func(s Span) bool { return s == least })
+		least := slices.MinFunc(s.Unrun, func(a, b Span) int { return cmp.Compare(a.reach(), b.reach()) })
+		s.Unrun = slices.DeleteFunc(s.Unrun, func(x Span) bool { return x == least })
 	}
 }
 
 // widenGap makes a period in which no firing has started the gap, if it is more worth keeping.
-func (s *State) widenGap(to Span) {
+func (s *State) widenGap(to Span, dormant bool) {
 	if to.First > s.Fence && to.First <= to.Last && to.reach() > s.Gap.reach() {
-		s.Gap, s.Dormant = to, false
+		s.Gap, s.Dormant = to, dormant
 	}
 }

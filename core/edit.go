@@ -56,6 +56,9 @@ func (p *planner) changeTimetable() {
 		handled := p.Handled(c.Key, 0, names...) // they may have had another state
 		if len(handled) == 0 {
 			p.Unrun = Spans{{1, since}}
+			if old := (Span{c.Timetable.Next(since), c.Timetable.Prev(p.Now - Retention)}); old.Has(old.First) && !p.Jumped.Has(old.Last) {
+				p.record(old, old.count(c.Timetable), Unknown, Fenced) // a state that had them may have been removed since
+			}
 		} else if since <= p.Fence { // another owner's state was lost, with its backlog
 			since = min(since, c.Since)
 		}
@@ -93,14 +96,13 @@ func (p *planner) changeTimetable() {
 				p.Backlog = append(p.Backlog, s)
 			} else {
 				p.record(s, 0, Missed, Changed)
-				p.widenGap(s)
+				p.widenGap(s, false)
 			}
 		}
 	}
 	if p.Timetable != 0 && (p.Next == 0 || p.Next > since) { // the clocks may be ahead
-		idle := Span{max(p.Decided, p.Fence) + 1, since}
-		p.widenGap(idle)
-		p.Dormant = p.Dormant || p.Gap == idle || p.Timetable == Never.Sum
+		p.widenGap(Span{max(p.Decided, p.Fence) + 1, since}, true)
+		p.Dormant = p.Dormant || p.Timetable == Never.Sum
 	}
 	if p.Timetable == Never.Sum { // its jobs may have had firings of the gap in another state
 		for _, s := range p.Handled(c.Key, p.Gap.First, names...) {

@@ -113,3 +113,54 @@ func TestNodesWithDifferentClocksDoNotKeepWriting(t *testing.T) {
 		t.Errorf("%d writes", writes)
 	}
 }
+
+// The clock, the schedule and backfills do anything.
+func TestNoClockRepeatsAFiring(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var s State
+		c, in, started := hourly("j", 2), owner(10_000*hour+5), make(map[Time]bool)
+		c.Since, c.Jobs[0].OnMissed = in.Now, OnMissed(rapid.Uint8Max(2).Draw(t, "onMissed"))
+		t.Repeat(map[string]func(*rapid.T){
+			"clock": func(t *rapid.T) { in.Now += Time(rapid.IntRange(-8, 8).Draw(t, "hours")) * hour },
+			"edit": func(t *rapid.T) {
+				next := rapid.SampledFrom([]Timetable{Never, {hours(1), 2}, {hours(2), 3}, {hours(3), 4}}).Draw(t, "schedule")
+				c.Before, c.Timetable, c.Since = rapid.SampledFrom([]Timetable{c.Timetable, {}}).Draw(t, "known"), next, in.Now
+			},
+			"backfill": func(t *rapid.T) {
+				if at := c.Timetable.Prev(in.Now - Time(rapid.IntRange(0, 4).Draw(t, "age"))*hour); at != 0 {
+					in.Requests = []Request{{ID: uint64(len(started)) + 1, Action: Backfill, Job: "j", Firing: at}}
+				}
+			},
+			"": func(t *rapid.T) {
+				ran, _ := drain(c, &s, in)
+				for _, at := range ran {
+					if started[at] {
+						t.Fatalf("hour %d started twice", at)
+					}
+					started[at] = true
+				}
+				in.Requests = nil
+			},
+		})
+	})
+}
+
+// The history has withdrawn the first record, because a firing of it has run.
+func TestDowntimeUpToTheWrongTimeIsRecorded(t *testing.T) {
+	var s State
+	c := hourly("j", 2)
+	for _, now := range []Time{hour, 5*hour + hour/2, 2 * hour} {
+		drain(c, &s, owner(now))
+	}
+	if ran, others := drain(c, &s, owner(6*hour)); !slices.Equal(ran, []Time{6}) || !slices.Equal(others, []string{outcome(3, 5, 3, Late)}) {
+		t.Errorf("ran %v, and recorded %q", ran, others)
+	}
+}
+
+// No node could write a first state for over a week.
+func TestFiringsLongBeforeTheFirstStateAreRecorded(t *testing.T) {
+	_, others := drain(hourly("j", 2), new(State), owner(Retention+3*hour))
+	if !slices.Equal(others, []string{outcome(1, 3, 3, Fenced), outcome(4, 170, 167, Late)}) {
+		t.Errorf("recorded %q", others)
+	}
+}

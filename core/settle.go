@@ -22,7 +22,7 @@ func (p *planner) settle() {
 	}
 	p.Rounds = slices.DeleteFunc(p.Rounds, func(r Round) bool {
 		if p.void(&r) {
-			p.neverStarted(p.chain.Timetable, Span{r.Firing, r.Firing})
+			p.neverStarted(p.chain.Timetable, Span{r.Firing, r.Firing}, r.Work[0].Result)
 			return true
 		}
 		repeats := func(q Request) bool { return q.Action == Backfill && q.Firing == r.Firing && q.Ended != nil } // its Ended may be outdated

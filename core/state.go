@@ -22,11 +22,11 @@ type State struct {
 	Rounds  []Round   // in the order of their firings
 	Outbox  []Outcome // outcomes that may not have reached the history
 
-	Unrun    Spans     // some periods in which no firing has started; a backfill takes its firing from here
-	Gap      Span      // the longest recent such period; it also outlasts an edit or a removal, for rewind
-	Dormant  bool      // the chain had other firings or none during Gap, so rewind does not go back to its start
-	Ahead    Spans     // periods in which firings may have started while the clocks were ahead; none becomes due again
-	Rewound  Time      // when Ahead was last computed
+	Unrun    Spans // some periods in which no firing has started; a backfill takes its firing from here
+	Gap      Span  // the longest recent such period; it also outlasts an edit or a removal, for rewind
+	Dormant  bool  // no firing was missed during Gap: the chain had none, or they were skipped
+	Ahead    Spans // periods in which firings may have started while the clocks were ahead; none becomes due again
+	Rewound  Rewound
 	Fence    Time      // rounds up to here may have been granted in a state that was lost
 	Imported Time      // the fence up to which the work of versions before 0.3 was taken over
 	Token    uint64    // of the newest grant
@@ -184,7 +184,7 @@ type Receipt struct {
 func (s State) clone() State {
 	s.Backlog, s.Unrun, s.Outbox = slices.Clone(s.Backlog), slices.Clone(s.Unrun), slices.Clone(s.Outbox)
 	s.Answered, s.Halts, s.Places, s.Rounds = slices.Clone(s.Answered), slices.Clone(s.Halts), slices.Clone(s.Places), slices.Clone(s.Rounds)
-	s.Left, s.Ahead = slices.Clone(s.Left), slices.Clone(s.Ahead)
+	s.Left, s.Ahead, s.Rewound.Peaks = slices.Clone(s.Left), slices.Clone(s.Ahead), slices.Clone(s.Rewound.Peaks)
 	for i := range s.Rounds {
 		s.Rounds[i].Work = slices.Clone(s.Rounds[i].Work)
 	}

@@ -18,6 +18,7 @@ type clock struct {
 	asleep    time.Duration // the highest value of suspended, which is too low if it is interrupted
 	origin    time.Time     // began, by the wall clock when asleep was read
 	began     time.Time     // monotonic
+	jumped    core.Time     // what it was last set forward to, unless it was set back since
 	setBack   bool          // that has happened since
 }
 
@@ -59,12 +60,19 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 	direction := "forward"
 	switch {
 	case step < 0:
-		direction, d.clock.setBack = "back", true
+		direction, d.clock.setBack, d.clock.jumped = "back", true, 0
+		for _, c := range d.plan.chains {
+			if c.alone.Last > millis(now)+core.SetBack { // the shared state must not leave out that time
+				c.alone = core.Span{First: min(c.alone.First, millis(now)), Last: millis(now)}
+			}
+		}
 		d.roles.restartTicks(now)
 		d.loop.ClusterChanged()
 	case d.clock.slept >= step/2:
 		direction = "forward, because the machine slept"
 		d.roles.woke()
+	default:
+		d.clock.jumped = millis(now)
 	}
 	d.log.Warn("the wall clock was set "+direction, "by", step.Abs().Round(time.Millisecond))
 	d.events.add(Event{Kind: ClockStepped, At: now})

@@ -6,49 +6,85 @@ import (
 	"time"
 )
 
-// The clock is two days and two hours ahead for a minute. The firings that it passed over run at their true time,
-// and one that has run meanwhile says so.
-func TestFiringsRunAfterTheClockWasAhead(t *testing.T) {
-	const ahead = 50 * time.Hour
-	for _, c := range []struct{ elect, restart bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
-		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
-			shared := newSharedStore()
-			begin := func(h *harness) {
-				var co Coordinator
-				if c.elect {
-					co = shared.connect(viewOf(me, "a"))
-				}
-				h.cfg.ClockSet = make(chan struct{}) // so that the loop does not poll the clock
-				h.begin(c.elect, co, testJob(t, "daily", "30 1 * * *", leader), testJob(t, "monthly", "30 1 1 * *", leader),
-					testJob(t, "early", "2 2 3 * *", leader))
-				wait(time.Minute)
+const oneDay = 24 * time.Hour
+
+// boot starts an agent whose clock is wrong by so much, and lets a minute pass. Without a store it is a single agent.
+func (h *harness) boot(wrong time.Duration, s *sharedStore, jobs ...*Job) {
+	var co Coordinator
+	if s != nil {
+		co = s.connect(leading())
+	}
+	h.begins(time.Now().Add(wrong))
+	h.begin(s != nil, co, jobs...)
+	wait(time.Minute)
+}
+
+// setClock makes the clock wrong by so much, and lets a minute pass.
+func (h *harness) setClock(wrong time.Duration) {
+	h.offset.Store(int64(wrong))
+	h.wakeLoop()
+	wait(time.Minute)
+}
+
+// afterWrongClock runs jobs for a while, then for a minute with a wrong clock, and calls check a minute later. It does
+// so for a single agent and a cluster, with steps of the clock and with restarts.
+func afterWrongClock(t *testing.T, before, wrong time.Duration, jobs []*Job, check func(h *harness)) {
+	for i, s := range []*sharedStore{nil, nil, newSharedStore(), newSharedStore()} {
+		t.Run(fmt.Sprintf("cluster %t, restarts %t", s != nil, i%2 == 1), func(t *testing.T) {
+			begin := func(h *harness) { h.boot(0, s, jobs...); wait(before) }
+			if i%2 == 1 {
+				agents(t, 0, begin, func(h *harness) { h.boot(wrong, s, jobs...) }, func(h *harness) { h.boot(0, s, jobs...); check(h) })
+			} else {
+				agents(t, 0, func(h *harness) { begin(h); h.setClock(wrong); h.setClock(0); check(h) })
 			}
-			check := func(h *harness) {
-				wait(ahead + time.Minute)
-				equal(t, "daily", h.startsOf(t, "daily"), []string{"Jan 1 01:30:00", "Jan 2 01:30:00", "Jan 3 01:30:00"})
-				equal(t, "monthly", h.startsOf(t, "monthly"), []string{"Jan 1 01:30:00"})
-				if v := h.lastDecision("daily"); v.Outcome != DecidedRun || v.Count != 3 {
-					t.Errorf("decisions: %v", h.verdicts("daily"))
-				}
-				if h.lastDecision("early").Code != CodeAlreadyClaimed || len(h.history.of("early")) != 1 {
-					t.Errorf("decisions: %v", h.verdicts("early"))
-				}
-			}
-			agents(t, 0, func(h *harness) {
-				begin(h)
-				h.offset.Add(int64(ahead))
-				h.wakeLoop()
-				wait(time.Minute)
-				if equal(t, "early", h.firings("early"), []string{"02:02/1"}); !c.restart {
-					h.offset.Add(-int64(ahead))
-					check(h)
-				}
-			}, func(h *harness) {
-				if c.restart {
-					begin(h)
-					check(h)
-				}
-			})
 		})
 	}
+}
+
+// The firings that the clock has passed over run at their true time, and one that has run meanwhile says so.
+func TestFiringsRunAfterTheClockWasAhead(t *testing.T) {
+	const ahead = 50 * time.Hour
+	jobs := []*Job{testJob(t, "daily", "30 1 * * *", leader), testJob(t, "monthly", "30 1 1 * *", leader), testJob(t, "early", "2 2 3 * *", leader)}
+	afterWrongClock(t, 0, ahead, jobs, func(h *harness) {
+		t := h.t
+		if s, _ := h.Job("daily"); !s.NextAt.Equal(oneOClock.Add(30 * time.Minute)) {
+			t.Errorf("the next firing is shown as %s", s.NextAt)
+		}
+		wait(ahead)
+		equal(t, "daily", h.startsOf(t, "daily"), []string{"Jan 1 01:30:00", "Jan 2 01:30:00", "Jan 3 01:30:00"})
+		equal(t, "monthly", h.startsOf(t, "monthly"), []string{"Jan 1 01:30:00"})
+		if v := h.lastDecision("daily"); v.Outcome != DecidedRun || v.Count != 3 {
+			t.Errorf("decisions: %v", h.verdicts("daily"))
+		}
+		if h.lastDecision("early").Code != CodeAlreadyClaimed || len(h.history.of("early")) != 1 {
+			t.Errorf("decisions: %v", h.verdicts("early"))
+		}
+	})
+}
+
+func TestNothingIsCaughtUpAfterTheClockWasBehind(t *testing.T) {
+	jobs := []*Job{testJob(t, "all", "0 2 * * *", leader, onMissed(MissedRunAll)), testJob(t, "once", "0 2 * * *", leader, onMissed(MissedRunOnce)),
+		testJob(t, "skip", "0 2 * * *", leader), testJob(t, "wildcard", "0 */14 * * *", leader, onMissed(MissedRunAll))}
+	afterWrongClock(t, oneDay, -10_000*oneDay, jobs, func(h *harness) {
+		wait(3 * time.Hour)
+		for _, j := range jobs {
+			equal(h.t, j.Name, append(h.history.of(j.Name), h.history.missedOf(j.Name)...), []string{"success 1", "success 1"})
+		}
+	})
+}
+
+func TestCutOffNodeWithAFastClockDoesNotStopTheOthers(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.begin(testJob(t, "j", "0 * * * *", prefer))
+		wait(50 * time.Minute)
+		c.cut(c.c)
+		wait(time.Minute)
+		c.c.setClock(3 * time.Hour)
+		wait(20 * time.Minute)
+		c.c.setClock(0)
+		c.cut()
+		wait(4 * time.Hour)
+		equal(t, "the node", c.c.firings("j"), []string{"04:00/1"})
+		equal(t, "the leader", c.a.firings("j"), []string{"01:00/1", "02:00/1", "03:00/1", "05:00/1"})
+	})
 }

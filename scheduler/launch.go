@@ -77,7 +77,8 @@ func (s *supervisor) granted(g core.Start) {
 		r.Local = true
 	case alone:
 		r.AloneSince = cmp.Or(r.Firing, d.now()).Add(-time.Millisecond)
-		if since := d.plan.aloneSince(e.chain); g.Request == 0 && !job.step() && g.Firing > since {
+		// The other nodes must not skip the firings that a wrong clock has passed over.
+		if since := max(d.plan.aloneSince(e.chain), d.clock.jumped); g.Request == 0 && !job.step() && g.Firing > since {
 			r.AloneSince = timeOf(since)
 		}
 	}

@@ -47,7 +47,7 @@ func (r *roles) pass(e *entry, v Decided) {
 			d.outcomes.miss(e, v.because(DecidedMissed, e.job.Nodes.Unavailable()))
 		}
 		return
-	case (e.role == core.Here || c.lane == local && !e.job.Excluded) && r.decidedAhead(c, millis(v.Firing)):
+	case (e.role == core.Here || c.lane == local && !e.job.Excluded) && v.Count == 1 && r.decidedAhead(c, millis(v.Firing)):
 		why = election.Decision{Code: CodeAlreadyClaimed, Reason: "the clock was set back, and this firing was decided before"}
 		if last := e.decided.newest(); last == nil || last.Code != why.Code {
 			d.log.Warn("skipping firings that were decided before the clock was set back", "job", e.name, "firing", v.Firing.Format(time.RFC3339))
