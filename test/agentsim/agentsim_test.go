@@ -44,18 +44,21 @@ func TestAgents(t *testing.T) {
 			if testing.Short() && (s.size > 1 || s.mixed) {
 				continue
 			}
-			t.Run(fmt.Sprint(s.name, "-", seed), func(t *testing.T) {
-				// Libraries pool timers, which must not pass from one bubble to the next. This empties the pools.
-				runtime.GC()
-				runtime.GC()
-				synctest.Test(t, func(t *testing.T) {
-					if w := simulate(t, s, seed); t.Failed() {
-						file := filepath.Join(t.ArtifactDir(), "log")
-						testutil.Must(t, os.WriteFile(file, []byte(w.log.String()), 0o600))
-						t.Logf("with -artifacts, the log is kept in %s", file)
-					}
-				})
-			})
+			t.Run(fmt.Sprint(s.name, "-", seed), func(t *testing.T) { play(t, s, seed, (*world).planAll) })
 		}
 	}
+}
+
+// play makes one run in a bubble of its own.
+func play(t *testing.T, s setup, seed uint64, plan func(*world)) {
+	// Libraries pool timers, which must not pass from one bubble to the next. This empties the pools.
+	runtime.GC()
+	runtime.GC()
+	synctest.Test(t, func(t *testing.T) {
+		if w := simulate(t, s, seed, plan); t.Failed() {
+			file := filepath.Join(t.ArtifactDir(), "log")
+			testutil.Must(t, os.WriteFile(file, []byte(w.log.String()), 0o600))
+			t.Logf("with -artifacts, the log is kept in %s", file)
+		}
+	})
 }

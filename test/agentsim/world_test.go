@@ -93,8 +93,8 @@ type pause struct {
 	from, to time.Time
 }
 
-// simulate makes one run. It must be called in a bubble.
-func simulate(t *testing.T, s setup, seed uint64) *world {
+// simulate starts the nodes, and does what plan puts on the agenda. It must be called in a bubble.
+func simulate(t *testing.T, s setup, seed uint64, plan func(*world)) *world {
 	sleep(time.Until(time.Now().Truncate(time.Hour).Add(time.Hour)))
 	w := &world{setup: s, t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 2)), began: time.Now(), editions: []edition{firstEdition()},
 		net: network{listeners: make(map[string]*listener), cuts: make(map[[2]*node]int), changed: make(chan struct{})}}
@@ -137,7 +137,19 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 		}
 		n.start()
 	}
-	if s.maintained {
+	plan(w)
+	for len(w.agenda) > 0 {
+		next := w.agenda[0]
+		w.agenda = w.agenda[1:]
+		sleep(time.Until(next.at))
+		next.do()
+	}
+	return w
+}
+
+// planAll plans the faults, changes and requests of the setup, and the checks.
+func (w *world) planAll() {
+	if w.maintained {
 		w.planMaintenance()
 	} else {
 		w.repeat(faultsTo, 12*time.Second, w.fault)
@@ -149,17 +161,17 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 	for at := calmFrom; at < end; at += time.Second { // steps that wait for a limit reach the gate late
 		w.after(at, w.approve)
 	}
-	for at := time.Second; s.joins && at < end; at += time.Second {
+	for at := time.Second; w.joins && at < end; at += time.Second {
 		w.after(at, w.admit)
 	}
-	if s.joins && !s.wipes && !s.maintained {
+	if w.joins && !w.wipes && !w.maintained {
 		w.repeat(faultsTo, 40*time.Second, w.expel)
 	}
-	if s.applies {
+	if w.applies {
 		w.after(3*time.Second, w.apply)
 		w.repeat(calmFrom-30*time.Second, 5*time.Second, w.apply)
 	}
-	if s.resizes {
+	if w.resizes {
 		w.repeat(faultsTo-20*time.Second, time.Minute, func() { w.resize(8 - len(w.members)) })
 		w.after(faultsTo, func() { w.resize(5) })
 	}
@@ -168,13 +180,6 @@ func simulate(t *testing.T, s setup, seed uint64) *world {
 	}
 	w.after(faultsTo+40*time.Second, w.giveUp)
 	w.after(end, w.check)
-	for len(w.agenda) > 0 {
-		next := w.agenda[0]
-		w.agenda = w.agenda[1:]
-		sleep(time.Until(next.at))
-		next.do()
-	}
-	return w
 }
 
 func (w *world) after(d time.Duration, do func()) {
