@@ -21,10 +21,12 @@ type job struct {
 
 // The jobs that the checker acts on.
 const (
-	tickJob   = "tick"
-	brokenJob = "broken"
-	firstStep = "dump"
-	gateStep  = "gate"
+	tickJob    = "tick"
+	brokenJob  = "broken"
+	firstStep  = "dump"
+	gateStep   = "gate"
+	replaceJob = "replace"
+	carefulJob = "careful"
 )
 
 var (
@@ -47,6 +49,8 @@ func workload(s setup) []job {
 		{Job: spec{Name: "every", Period: 5 * second, Policy: judge.EveryNode}},
 		{Job: spec{Name: "flaky", Period: 6 * second, Retries: 2}, fails: "a <= s / 6 % 4"},
 		{Job: spec{Name: "forbid", Period: 3 * second, Forbid: true, Retries: 1, Lasts: 3 * second / 2}, fails: "s % 4 == 1 && a == 1"},
+		{Job: spec{Name: replaceJob, Period: 3 * second, Replace: true}},
+		{Job: spec{Name: carefulJob, Period: 3 * second, OnlyIfLastSucceeded: true}, fails: "s % 12 == 6"},
 		{Job: spec{Name: pausedJobs[0], Period: 2 * second, OnMissed: judge.RunAll}},
 		{Job: spec{Name: pausedJobs[1], Period: 5 * second, OnMissed: judge.RunAll, Policy: judge.EveryNode}},
 		{Job: spec{Name: brokenJob, Period: 4 * second, Broken: true, MaxSinceSuccess: 15 * second}},
@@ -104,7 +108,14 @@ code=$((` + cmp.Or(j.fails, "0") + `))
 	if j.Lasts > 0 {
 		script += fmt.Sprintf("sleep %g\n", j.Lasts.Seconds())
 	}
-	return script + `echo "end $YACRON2_RUN_ID $(date +%s%N) $code" >>` + journalFile + "\nexit $code"
+	end := `echo "end $YACRON2_RUN_ID $(date +%s%N) $code" >>` + journalFile + "; exit $code"
+	if j.Replace { // Manual runs and every fourth firing hang. They end slowly, so that a run that does not wait overlaps them.
+		script += fmt.Sprintf(`trap 'trap "" TERM; sleep 0.3; code=%d; %s' TERM
+[ $((s %% 12)) != 0 ] || { sleep %g & wait; }
+trap "" TERM
+`, judge.Terminated, end, judge.Hang.Seconds())
+	}
+	return script + end
 }
 
 type object = map[string]any
@@ -126,6 +137,8 @@ func (j job) keys(hook object) object {
 	set(j.Period > 0, "startingDeadline", j.Deadline.Seconds())
 	set(j.OnMissed != "", "onMissed", j.OnMissed)
 	set(j.Forbid, "concurrencyPolicy", "Forbid")
+	set(j.Replace, "concurrencyPolicy", "Replace")
+	set(j.OnlyIfLastSucceeded, "onlyIfLastSucceeded", true)
 	set(j.Uses != "", "uses", []string{j.Uses})
 	set(j.Nodes != nil, "nodes", []string{tag})
 	set(j.After != nil, "after", j.After)

@@ -39,7 +39,8 @@ type planner struct {
 // plan returns the steps of a run, in order. They depend only on the arguments.
 func plan(s setup, seed uint64, duration time.Duration) []step {
 	p := planner{rand.New(rand.NewPCG(seed, 0)), s}
-	steps := slices.Concat(p.faults(duration), p.pauses(duration), p.starts(duration), p.drains(duration), p.leaves(duration), p.edits(duration))
+	steps := slices.Concat(p.faults(duration), p.pauses(duration), p.starts(duration), p.drains(duration), p.leaves(duration), p.edits(duration),
+		p.startsOf(replaceJob, 25, duration), p.startsOf(carefulJob, 15, duration))
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	return steps
 }
@@ -153,6 +154,15 @@ func (p planner) starts(duration time.Duration) []step {
 		if last := steps[len(steps)-1]; last.job != "flaky" {
 			steps = append(steps, step{at: at, request: judge.CancelRetries, job: "flaky", nodes: last.nodes})
 		}
+	}
+	return steps
+}
+
+// startsOf returns manual starts of one job, at most some seconds apart.
+func (p planner) startsOf(job string, seconds float64, duration time.Duration) []step {
+	var steps []step
+	for at := p.between(1, seconds); at < duration; at += p.between(1, seconds) {
+		steps = append(steps, step{at: at, request: judge.Start, job: job, nodes: p.shuffled()})
 	}
 	return steps
 }

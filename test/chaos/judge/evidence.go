@@ -65,9 +65,12 @@ type Job struct {
 	Deadline time.Duration // startingDeadline
 	OnMissed string
 	Forbid   bool
+	Replace  bool     // some of its runs last for Hang
 	Retries  int      // each after RetryDelay
 	Uses     string   // a limit
 	Nodes    []string // that match its key nodes; nil for all
+
+	OnlyIfLastSucceeded bool
 
 	After    []string
 	AllDone  bool // triggerRule
@@ -81,6 +84,12 @@ type Job struct {
 
 // RetryDelay is the delay before each retry.
 const RetryDelay = time.Second
+
+// Hang is how long a run lasts that is to be replaced. It exceeds the period of its job by more than slack.
+const Hang = 5500 * time.Millisecond
+
+// Terminated is the exit code of such a run after SIGTERM.
+const Terminated = 143
 
 // Run is a process of a job, as it described itself.
 type Run struct {

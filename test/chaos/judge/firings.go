@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// absent calls found for each firing that did not run, unless a pause, Forbid or a chain may have skipped it. Skips
+// absent calls found for each firing that did not run, unless a pause, another run or a chain may have skipped it. Skips
 // are not among the records that nodes show. For an EveryNode job it is called for each node, and otherwise with anyNode.
 func (e *Evidence) absent(found func(j Job, firing time.Time, node string)) {
 	for _, j := range e.Jobs {
@@ -22,7 +22,8 @@ func (e *Evidence) absent(found func(j Job, firing time.Time, node string)) {
 				continue
 			}
 			for _, node := range nodes {
-				if len(e.attempts(j, firing, node)) == 0 && !e.mayBePaused(j, firing) && !e.mayBeForbidden(j, firing) {
+				if len(e.attempts(j, firing, node)) == 0 && !e.mayBePaused(j, firing) && !e.mayBeForbidden(j, firing) &&
+					!e.mayBeReplaced(j, firing) && !e.mayFollowFailure(j, firing) {
 					found(j, firing, node)
 				}
 			}
@@ -30,12 +31,17 @@ func (e *Evidence) absent(found func(j Job, firing time.Time, node string)) {
 	}
 }
 
+// decided returns the latest time at which a firing can have been started or skipped.
+func (e *Evidence) decided(j Job, firing time.Time) time.Time {
+	if soon := firing.Add(slack); e.steady(firing, soon) {
+		return soon
+	}
+	return e.noticed(anyNode, firing.Add(j.Deadline), Freeze, Stall)
+}
+
 // mayBeForbidden reports whether an agent may have taken a Forbid job for running when it decided on a firing.
 func (e *Evidence) mayBeForbidden(j Job, firing time.Time) bool {
-	decided := firing.Add(slack)
-	if !e.steady(firing, decided) {
-		decided = e.noticed(anyNode, firing.Add(j.Deadline), Freeze, Stall)
-	}
+	decided := e.decided(j, firing)
 	return j.Forbid && slices.ContainsFunc(e.runsOf(j.Name), func(r Run) bool {
 		known := e.noticed(r.Node, e.aliveUntil(r), outages...)
 		if !e.steady(r.Start, known) {

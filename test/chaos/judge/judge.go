@@ -51,6 +51,9 @@ var rules = []rule{
 	{"wrong-start", false, wrongStart},
 	{"ran-in-pause", false, ranInPause},
 	{"forbid-overlap", false, forbidOverlap},
+	{"replace-overlap", false, replaceOverlap},
+	{"wrong-replace", false, wrongReplace},
+	{"ran-after-failure", true, ranAfterFailure},
 	{"limit-exceeded", false, limitExceeded},
 	{"wrong-retry", true, wrongRetry},
 

@@ -25,7 +25,7 @@ func healthy() *world {
 	for _, j := range []Job{
 		{Name: "tick", MaxSinceSuccess: time.Minute}, {Name: "prefer", Policy: PreferLeader}, {Name: "all", OnMissed: RunAll},
 		{Name: "forbid", Forbid: true}, {Name: "slot", Uses: "db"}, {Name: "pinned", Nodes: []string{"a"}},
-		{Name: "flaky", Retries: 1}, {Name: "first"},
+		{Name: "flaky", Retries: 1}, {Name: "first"}, {Name: "replace", Replace: true}, {Name: "careful", OnlyIfLastSucceeded: true},
 	} {
 		j.Period, j.Deadline = time.Minute, 5*time.Second
 		w.Jobs = append(w.Jobs, j)
@@ -58,6 +58,21 @@ func (w *world) run(job, node string, firing float64, attempt int, start float64
 	w.Shown[job] = Records{Missed: w.Shown[job].Missed, Runs: append(w.Shown[job].Runs, api.Run{
 		ID: r.ID, Node: node, Attempt: attempt, Outcome: outcome,
 		Firing: api.Instant{Time: r.Firing}, StartedAt: api.Instant{Time: r.Start}, FinishedAt: api.Instant{Time: r.End}})}
+}
+
+// hang adds a manual run of the job replace from second 57 on, without a record.
+func (w *world) hang(node string, end float64, exit int) *world {
+	w.Requests = append(w.Requests, Request{Action: Start, Job: "replace"})
+	w.Runs = append(w.Runs, Run{Job: "replace", Node: node, ID: "hang", Attempt: 1, Start: at(57), End: at(end), Exit: exit})
+	return w
+}
+
+// careful adds manual runs of that job on node b, ten seconds apart.
+func (w *world) careful(exits ...int) *world {
+	for i, exit := range exits {
+		w.run("careful", "b", 0, 1, float64(10+10*i), exit)
+	}
+	return w
 }
 
 // erase removes all traces of a job's runs.
@@ -135,6 +150,21 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"ran-in-pause", func(w *world) { w.pause("tick") }},
 		{"ran-in-pause", func(w *world) { w.erase("all").pause("all").fault(Stop, 45, 90, "a").run("all", "a", 60, 1, 90, 0) }},
 		{"forbid-overlap", func(w *world) { w.run("forbid", "a", 0, 1, 60.5, 0) }},
+		{"replace-overlap", func(w *world) { w.hang("a", 60.3, Terminated).fault(Kill, 58, 59, "a") }},
+		{"replace-overlap", func(w *world) { w.hang("b", 62, 0) }},
+		{"replace-overlap", func(w *world) { w.run("replace", "a", 0, 1, 60.5, 0) }},
+		{"wrong-replace", func(w *world) { w.erase("replace").hang("a", 62.5, 0).run("replace", "a", 60, 1, 63, 0) }},
+		{"wrong-replace", func(w *world) { w.erase("replace").hang("a", 61, Terminated); w.Runs[len(w.Runs)-1].Firing = at(57) }},
+		{"wrong-replace", func(w *world) { w.run("replace", "a", 0, 1, 59, Terminated); w.Reports = nil }},
+		{"wrong-replace", func(w *world) { w.run("replace", "a", 0, 1, 59, Terminated); delete(w.Shown, "replace") }},
+		{"ran-after-failure", func(w *world) { w.careful(0, 1) }},
+		{"ran-after-failure", func(w *world) { w.careful(1).fault(Kill, 30, 40, "a", "b", "c") }},
+		{"ran-after-failure", func(w *world) { w.fault(Cut, 5, 40, "a").run("careful", "a", 0, 1, 10, 1) }},
+		{"ran-after-failure", func(w *world) {
+			w.erase("careful").careful(0).lose("careful")
+			w.Reports[len(w.Reports)-1].Hook = onFailure
+			w.run("careful", "a", 60, 1, 60, 0)
+		}},
 		{"limit-exceeded", func(w *world) { w.fault(Cut, 50, 70, "b").run("slot", "b", 0, 1, 60.5, 0) }},
 		{"wrong-retry", func(w *world) { w.run("flaky", "a", 60, 2, 63, 0) }},
 		{"wrong-retry", func(w *world) { w.erase("tick").run("tick", "a", 60, 1, 60, 1); w.run("tick", "a", 60, 2, 63, 0) }},
@@ -149,6 +179,12 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"unrecorded-firing", func(w *world) { w.erase("tick").fault(Kill, 59, 70, "a") }},
 		{"not-run", func(w *world) { w.erase("tick").miss("tick", "it may have run").fault(Kill, 10, 90, "c") }},
 		{"not-run", func(w *world) { w.erase("prefer").miss("prefer", "").fault(Kill, 10, 90, "a", "b") }},
+		{"not-run", func(w *world) { w.erase("careful").careful(1, 0) }},
+		{"not-run", func(w *world) { w.erase("replace") }},
+		{"not-run", func(w *world) { // as under Forbid
+			w.erase("replace").hang("a", 62, 0).run("replace", "a", 30, 1, 30, 0)
+			w.run("replace", "a", 120, 1, 120, 0)
+		}},
 		{"no-catch-up", func(w *world) { w.erase("all").miss("all", "").fault(Stop, 50, 70, "a", "b", "c") }},
 		{"no-retry", func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1) }},
 		{"false-miss", func(w *world) { w.miss("tick", "no quorum") }},
@@ -159,6 +195,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"false-record", func(w *world) { w.lose("tick").fault(Wipe, 63.5, 70, "a") }},
 		{"false-record", func(w *world) { w.lose("tick").fault(Cut, 61.5, 62, "a").fault(Wipe, 65, 70, "a") }},
 		{"unrecorded-run", func(w *world) { delete(w.Shown, "tick") }},
+		{"unrecorded-run", func(w *world) { delete(w.Shown, "replace") }},
 		{"nodes-disagree", func(w *world) { w.Final = map[string]map[string]Records{"a": w.Shown, "b": w.Shown, "c": {}} }},
 		{"audit", func(w *world) {
 			w.audited(api.JobAudit{Due: 1, Findings: []api.AuditFinding{{Kind: api.AuditUnaccounted}}})
@@ -209,6 +246,12 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"a pause skips":                func(w *world) { w.erase("all").pause("all") },
 		"a pause does not cross a cut": func(w *world) { w.pause("prefer").fault(Cut, 45, 70, "b") },
 		"Forbid skips":                 func(w *world) { w.erase("forbid").run("forbid", "b", 0, 1, 59.5, 0) },
+		"Replace terminates":           func(w *world) { w.hang("a", 60, Terminated) },
+		"Replace skips":                func(w *world) { w.erase("replace").hang("b", 62, 0) },
+		"a manual start runs beside":   func(w *world) { w.run("replace", "b", 0, 1, 60.5, 0) },
+		"a failure skips":              func(w *world) { w.erase("careful").careful(0, 1) },
+		"a success ends the skips":     func(w *world) { w.careful(1, 0) },
+		"a failure behind a cut":       func(w *world) { w.careful(1).fault(Cut, 10, 70, "b") },
 		"a retry":                      func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1); w.run("flaky", "a", 60, 2, 62, 0) },
 		"an alarm and its recovery":    func(w *world) { w.late(30, false).late(62, true) },
 		"a queued report and its disk are lost": func(w *world) {

@@ -57,8 +57,8 @@ func falseRecord(e *Evidence) []Finding {
 				}
 			case s.Outcome == api.OutcomeLost:
 				end := s.FinishedAt.Time // that of a lost run may be its start
-				if i >= 0 && e.aliveUntil(runs[i]).After(end) {
-					end = e.aliveUntil(runs[i])
+				if i >= 0 && e.mayLiveUntil(runs[i]).After(end) {
+					end = e.mayLiveUntil(runs[i])
 				}
 				unshared := e.hit(s.Node, end, e.noticed(s.Node, end, Cut, StoreDown, Freeze, Stall), Wipe) // only that disk had the end
 				if !unshared && !e.hit(s.Node, s.StartedAt.Add(-slack), end.Add(slack), crashes...) {
@@ -82,7 +82,8 @@ func falseRecord(e *Evidence) []Finding {
 		}
 	}
 	for _, q := range e.Requests {
-		if q.RunID != "" && !e.hit(anyNode, q.Sent, q.Done.Add(slack), PowerOff, Wipe) &&
+		// Replace can end a process before it has described itself.
+		if q.RunID != "" && !e.job(q.Job).Replace && !e.hit(anyNode, q.Sent, q.Done.Add(slack), PowerOff, Wipe) &&
 			!slices.ContainsFunc(e.Runs, func(r Run) bool { return r.ID == q.RunID }) {
 			fs.add(q.Job, time.Time{}, q.Node, q.Sent, "(run %s) was answered with \"started\" at %s, but there was no such process", q.RunID, q.Done)
 		}
@@ -99,12 +100,14 @@ func written(r api.Run) time.Time {
 	return time.UnixMilli(ms)
 }
 
-// unrecordedRun checks that each run appears in the history, unless its node lost its dataDir.
+// unrecordedRun checks that each run appears in the history, unless its node lost its dataDir or it was replaced.
+// That can happen until the agent has seen its end.
 func unrecordedRun(e *Evidence) []Finding {
 	var fs findings
 	for _, r := range e.Runs {
 		j := e.job(r.Job)
 		if j.Name != "" && within(r.Start, e.From, e.To) && !e.wipedAfter(r.Node, r.Start) &&
+			!e.replaceable(r, e.noticed(r.Node, e.mayLiveUntil(r), halts...)) &&
 			!slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool { return s.ID == r.ID }) {
 			fs.run(r, "is in no node's history")
 		}

@@ -87,19 +87,24 @@ func wrongStart(e *Evidence) []Finding {
 	return fs
 }
 
-// forbidOverlap checks concurrencyPolicy Forbid. It does not count runs on a node that cannot be reached.
+// overlaps calls found for each run that started during an older one. It does not count runs on a node that cannot be reached.
+func (e *Evidence) overlaps(j Job, found func(old, r Run)) {
+	runs := e.runsOf(j.Name)
+	for i, r := range runs {
+		for _, old := range filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }) {
+			apart := e.unsettled(old.Node, old.Start, r.Start, silences...) || e.unsettled(r.Node, old.Start, r.Start, outages...)
+			if old.Node == r.Node || !apart {
+				found(old, r)
+			}
+		}
+	}
+}
+
+// forbidOverlap checks concurrencyPolicy Forbid.
 func forbidOverlap(e *Evidence) []Finding {
 	var fs findings
 	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Forbid }) {
-		runs := e.runsOf(j.Name)
-		for i, r := range runs {
-			for _, old := range filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }) {
-				apart := e.unsettled(old.Node, old.Start, r.Start, silences...) || e.unsettled(r.Node, old.Start, r.Start, outages...)
-				if old.Node == r.Node || !apart {
-					fs.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start)
-				}
-			}
-		}
+		e.overlaps(j, func(old, r Run) { fs.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start) })
 	}
 	return fs
 }

@@ -1,0 +1,92 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// mayLiveUntil is like aliveUntil, but assumes that a killed run of a Replace job was a long one.
+func (e *Evidence) mayLiveUntil(r Run) time.Time {
+	if r.End.IsZero() && e.job(r.Job).Replace {
+		return r.Start.Add(Hang)
+	}
+	return e.aliveUntil(r)
+}
+
+// startAsked reports whether a manual start of a job may have taken effect in a period.
+func (e *Evidence) startAsked(j Job, from, to time.Time) bool {
+	return slices.ContainsFunc(e.requests(Start, j.Name), func(q Request) bool {
+		done := q.Done
+		if q.RunID == "" { // it may still wait
+			done = done.Add(time.Minute)
+		}
+		return !q.Sent.After(to) && !done.Before(from)
+	})
+}
+
+// replaceable reports whether Replace had a reason to end a run by some time: a newer firing or another manual start.
+func (e *Evidence) replaceable(r Run, by time.Time) bool {
+	j := e.job(r.Job)
+	// A manual run can also be replaced by a firing that is late.
+	return j.Replace && (r.Firing.IsZero() || !r.Firing.Add(j.Period).After(by) || e.startAsked(j, r.Firing, by))
+}
+
+// mayBeReplaced reports whether Replace may have skipped a firing, or ended its process before that wrote anything.
+func (e *Evidence) mayBeReplaced(j Job, firing time.Time) bool {
+	if !j.Replace {
+		return false
+	}
+	decided, runs := firing.Add(slack), e.runsOf(j.Name)
+	if !e.steady(firing.Add(-Hang), decided) || e.startAsked(j, firing, decided) {
+		return true
+	}
+	// The owner is the node of the scheduled run before the firing, or of the one after it.
+	scheduled := filter(runs, func(r Run) bool { return !e.manual(r) })
+	next := slices.IndexFunc(scheduled, func(r Run) bool { return r.Firing.After(firing) })
+	return slices.ContainsFunc(runs, func(old Run) bool {
+		elsewhere := next < 1 || old.Node != scheduled[next-1].Node || old.Node != scheduled[next].Node ||
+			len(e.inService([]string{old.Node}, firing, decided)) == 0
+		return elsewhere && old.Start.Before(decided) && e.mayLiveUntil(old).Add(slack).After(firing)
+	})
+}
+
+// replaceOverlap checks that a run starts only after the one that it replaces has ended, and that a firing is skipped
+// while the job runs on another node.
+func replaceOverlap(e *Evidence) []Finding {
+	var fs findings
+	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Replace }) {
+		e.overlaps(j, func(old, r Run) {
+			// Processes on two nodes need not start in the order of their grants.
+			beside := e.manual(r) || e.manual(old) && old.Start.Add(slack).After(r.Start)
+			if old.Node == r.Node || !beside {
+				fs.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start)
+			}
+		})
+	}
+	return fs
+}
+
+// wrongReplace checks that Replace terminates a run when a newer one is due on its node, and not before. That leaves
+// no record or report, unless the agent crashes meanwhile.
+func wrongReplace(e *Evidence) []Finding {
+	var fs findings
+	for _, r := range filter(e.Runs, func(r Run) bool { return e.job(r.Job).Replace }) {
+		switch {
+		case r.Exit != Terminated:
+			for _, next := range filter(e.runsOf(r.Job), func(next Run) bool { return next.Node == r.Node }) {
+				if within(next.Firing, r.Start, r.End.Add(-slack)) && e.steady(r.Start, r.End) {
+					fs.run(r, "was not terminated for the firing of %s", next.Firing)
+				}
+			}
+		case !e.replaceable(r, r.End):
+			fs.run(r, "was terminated at %s, before a newer run was due", r.End)
+		case e.hit(r.Node, r.Start, e.noticed(r.Node, r.End, partitions...), crashes...):
+		case slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool { return s.ID == r.ID }),
+			slices.ContainsFunc(e.Reports, func(m Report) bool { return m.RunID == r.ID }):
+			fs.run(r, "was replaced, but has a record or report")
+		}
+	}
+	return fs
+}
