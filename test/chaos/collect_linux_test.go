@@ -107,6 +107,9 @@ func (r *run) collectDisplaced(n *testcluster.Node) {
 		}
 		if record, err := n.Client.RunRecord(ctx, p.Job, p.ID); err == nil && record.Run != nil {
 			r.t.Logf("run %s of %s is only in the archive", p.ID, p.Job)
+			if r.setup.single() { // it has the name of the host
+				record.Run.Node = n.NodeName
+			}
 			r.note(func(e *judge.Evidence) {
 				e.Shown[p.Job] = judge.Records{Runs: append(e.Shown[p.Job].Runs, *record.Run), Missed: e.Shown[p.Job].Missed}
 			})
