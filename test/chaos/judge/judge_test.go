@@ -147,6 +147,8 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"wrong-start", func(w *world) { w.erase("pinned").run("pinned", "b", 60, 1, 60, 0) }},
 		{"wrong-start", func(w *world) { w.run("tick", "a", 61, 1, 61, 0) }},
 		{"wrong-start", func(w *world) { w.erase("tick").run("tick", "a", 60, 1, 80, 0) }},
+		{"wrong-start", func(w *world) { w.erase("replace").fault(Kill, 60, 80, "a").run("replace", "a", 60, 1, 80, 0) }},
+		{"wrong-start", func(w *world) { w.erase("replace").hang("a", 60.3, Terminated).run("replace", "a", 60, 1, 80, 0) }},
 		{"ran-in-pause", func(w *world) { w.pause("tick") }},
 		{"ran-in-pause", func(w *world) { w.erase("all").pause("all").fault(Stop, 45, 90, "a").run("all", "a", 60, 1, 90, 0) }},
 		{"forbid-overlap", func(w *world) { w.run("forbid", "a", 0, 1, 60.5, 0) }},
@@ -254,6 +256,9 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"a failure behind a cut":       func(w *world) { w.careful(1).fault(Cut, 10, 70, "b") },
 		"a retry":                      func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1); w.run("flaky", "a", 60, 2, 62, 0) },
 		"an alarm and its recovery":    func(w *world) { w.late(30, false).late(62, true) },
+		"Replace continues after a crash": func(w *world) {
+			w.erase("replace").hang("a", 60.3, Terminated).fault(Kill, 60.1, 80, "a").run("replace", "a", 60, 1, 80, 0)
+		},
 		"a queued report and its disk are lost": func(w *world) {
 			w.fault(Wipe, 61.02, 70, "a").Reports = w.Reports[1:]
 			w.Shown["tick"].Runs[0].FinishedAt.Time = at(66)

@@ -33,6 +33,15 @@ func (e *Evidence) replaceable(r Run, by time.Time) bool {
 	return j.Replace && (r.Firing.IsZero() || !r.Firing.Add(j.Period).After(by) || e.startAsked(j, r.Firing, by))
 }
 
+// replacesAfterFault reports whether a fault may have come between the decision to replace an older run and the start
+// of r. The new run then starts regardless of its deadline.
+func (e *Evidence) replacesAfterFault(r Run) bool {
+	j := e.job(r.Job)
+	return j.Replace && e.unsettled(anyNode, r.Start, r.Start, outages...) && slices.ContainsFunc(e.runsOf(j.Name), func(old Run) bool {
+		return old.Start.Before(r.Start) && e.noticed(old.Node, e.mayLiveUntil(old), halts...).After(r.Firing)
+	})
+}
+
 // mayBeReplaced reports whether Replace may have skipped a firing, or ended its process before that wrote anything.
 func (e *Evidence) mayBeReplaced(j Job, firing time.Time) bool {
 	if !j.Replace {

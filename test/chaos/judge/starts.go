@@ -78,6 +78,7 @@ func wrongStart(e *Evidence) []Finding {
 				fs.run(r, "is a manual start, but has YACRON2_FIRING")
 			case r.Start.Before(r.Firing) || !r.Firing.Truncate(j.Period).Equal(r.Firing):
 				fs.run(r, "was not due")
+			case e.replacesAfterFault(r):
 			case j.Period > 0 && j.OnMissed == "" && j.Uses == "" && r.Attempt == 1 &&
 				r.Start.After(e.noticed(r.Node, deadline, Freeze, Stall)) && r.Firing.After(e.From):
 				fs.run(r, "is past its deadline of %v", j.Deadline)
