@@ -57,6 +57,9 @@ func (s *supervisor) granted(g core.Start) {
 	v := s.reasonFor(e, g)
 	if g.Manual {
 		s.answered(inst)
+		// Replace goes by the order of the grants.
+		own := &inst.entry.instances
+		*own = append(slices.DeleteFunc(*own, func(other *instance) bool { return other == inst }), inst)
 	} else {
 		inst = s.add(e, job, history.Run{ID: newRunID(d.now()), Trigger: string(v.Trigger)})
 	}

@@ -182,7 +182,13 @@ func spansOf(periods []history.Span) (spans []core.Span) {
 func (r *roles) Busy(key, job string) bool {
 	e := r.d.plan.entries[job]
 	return e != nil && slices.ContainsFunc(e.instances, func(i *instance) bool { return i.request == nil }) ||
-		(laneOf(key) != local || e != nil && r.d.plan.shares(e.lastJob)) && r.runsUnseenOn(job, laneOf(key)) != "" || e != nil && e.chain != nil && r.busyAcross(e, key)
+		r.BusyElsewhere(key, job) || e != nil && e.chain != nil && r.busyAcross(e, key)
+}
+
+// BusyElsewhere implements core.Cluster.
+func (r *roles) BusyElsewhere(key, job string) bool {
+	e := r.d.plan.entries[job]
+	return (laneOf(key) != local || e != nil && r.d.plan.shares(e.lastJob)) && r.runsUnseenOn(job, laneOf(key)) != ""
 }
 
 // busyAcross is Busy for the other states of a job that a reload has moved. A step that is ready in a former one

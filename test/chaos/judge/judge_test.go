@@ -153,7 +153,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"ran-in-pause", func(w *world) { w.erase("all").pause("all").fault(Stop, 45, 90, "a").run("all", "a", 60, 1, 90, 0) }},
 		{"forbid-overlap", func(w *world) { w.run("forbid", "a", 0, 1, 60.5, 0) }},
 		{"replace-overlap", func(w *world) { w.hang("a", 60.3, Terminated).fault(Kill, 58, 59, "a") }},
-		{"replace-overlap", func(w *world) { w.run("replace", "b", 57, 1, 59.5, 0) }},
+		{"replace-overlap", func(w *world) { w.hang("b", 62, 0) }},
 		{"replace-overlap", func(w *world) { w.run("replace", "a", 0, 1, 60.5, 0) }},
 		{"wrong-replace", func(w *world) { w.erase("replace").hang("a", 62.5, 0).run("replace", "a", 60, 1, 63, 0) }},
 		{"wrong-replace", func(w *world) { w.erase("replace").hang("a", 61, Terminated); w.Runs[len(w.Runs)-1].Firing = at(57) }},

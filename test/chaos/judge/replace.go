@@ -62,13 +62,14 @@ func (e *Evidence) mayBeReplaced(j Job, firing time.Time) bool {
 }
 
 // replaceOverlap checks that a run starts only after the one that it replaces has ended, and that a firing is skipped
-// during a scheduled run on another node.
+// while the job runs on another node.
 func replaceOverlap(e *Evidence) []Finding {
 	var fs findings
 	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Replace }) {
 		e.overlaps(j, func(old, r Run) {
-			// A manual start does not wait for a slow store, so the owner may not know of it.
-			if old.Node == r.Node || !e.manual(r) && !e.manual(old) {
+			// Processes on two nodes need not start in the order of their grants.
+			beside := e.manual(r) || e.manual(old) && old.Start.Add(slack).After(r.Start)
+			if old.Node == r.Node || !beside {
 				fs.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start)
 			}
 		})

@@ -1,0 +1,37 @@
+package scheduler
+
+import (
+	"testing"
+	"time"
+)
+
+// A manual start does not wait for a slow store, so no state shows it.
+func TestReplaceSkipsAFiringBesideAnUnseenRunOfAnotherNode(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.b.lasts("j", time.Minute)
+		c.begin(testJob(t, "j", "* * * * *", leader, concurrency(Replace)))
+		wait(30 * time.Second)
+		c.b.co.stall(true)
+		must(t, c.b.StartJob(t.Context(), "j"))
+		c.b.co.stall(false)
+		wait(100 * time.Second)
+		equal(t, "the leader", c.a.verdicts("j"), []string{"skipped running-elsewhere x1", "run granted x1"})
+	})
+}
+
+// The second manual start waits for the first to end, in the alone lane. Meanwhile the cluster grants a firing.
+func TestReplaceAcrossLanesLeavesOneRun(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: 20 * time.Second} }
+		co := newFakeCoordinator(cutOff())
+		h.begin(true, co, testJob(t, "j", "1 0 * * *", leader, concurrency(Replace)))
+		wait(50 * time.Second)
+		must(t, h.StartJob(t.Context(), "j"))
+		time.AfterFunc(time.Second, func() { co.set(leading()) })
+		must(t, h.StartJob(t.Context(), "j"))
+		wait(time.Minute)
+		if s, _ := h.Job("j"); len(s.PIDs) != 1 {
+			t.Errorf("processes: %v", s.PIDs)
+		}
+	})
+}
