@@ -78,7 +78,7 @@ func chainStalled(e *Evidence) []Finding {
 			if slices.ContainsFunc(j.After, func(name string) bool { return !ended[name] }) {
 				continue
 			}
-			blocked := !j.AllDone && slices.ContainsFunc(j.After, func(name string) bool { return !succeeded[name] })
+			blocked := !j.AllDone && slices.ContainsFunc(j.After, func(name string) bool { return !succeeded[name] || e.lostByRemoval(name, round) })
 			succeeded[j.Name] = e.recorded(j, round, anyNode, api.OutcomeSuccess)
 			if ended[j.Name] = blocked || succeeded[j.Name] || e.givenUp(j, round); ended[j.Name] {
 				continue
@@ -91,6 +91,19 @@ func chainStalled(e *Evidence) []Finding {
 		}
 	}
 	return fs
+}
+
+// lostByRemoval reports whether the success of a job was reported as a failure, because its node was removed before it
+// could share that end. The round stays stopped when the record arrives.
+func (e *Evidence) lostByRemoval(job string, round time.Time) bool {
+	attempts := e.attempts(e.job(job), round, anyNode)
+	if len(attempts) <= e.job(job).Retries || e.Setup.Store == "" {
+		return false
+	}
+	last := attempts[len(attempts)-1]
+	return e.hit(last.Node, last.Start, e.noticed(last.Node, last.End, silences...), PowerOff) && slices.ContainsFunc(e.Reports, func(r Report) bool {
+		return r.Hook == onFailure && r.Job == job && r.Firing.Equal(round) && r.At.After(last.End) && r.Sender != last.Node
+	})
 }
 
 // lastProgress returns the end of the last run that a step had to wait for in a round, or of its own.
