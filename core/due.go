@@ -17,6 +17,7 @@ func (p *planner) due() {
 	if p.Timetable == 0 && t.Sum == Never.Sum {
 		return // there is nothing to remember
 	}
+	p.resume()
 	if p.regroup(); p.Timetable != t.Sum {
 		p.changeTimetable()
 	}
@@ -25,26 +26,33 @@ func (p *planner) due() {
 	} else if t.Sum != Never.Sum {
 		p.wakeAt(p.rewind(t, p.Now))
 	}
+	if r := &p.Rewound; len(r.Peaks) > 0 {
+		p.wakeAt(r.At + trustAfter)
+	}
 	p.advance(t, p.Now)
 	p.wakeAt(p.Next)
 	p.trim(t)
 }
 
 // advance adds the firings up to an instant to the backlog.
-func (p *planner) advance(t Schedule, upTo Time) {
-	if p.Next == 0 || p.Next > upTo {
-		return
+func (s *State) advance(t Schedule, upTo Time) {
+	for _, x := range s.take(t, upTo) {
+		s.Backlog.add(t, s.Since, x)
 	}
-	p.Decided = max(p.Next, t.Prev(upTo))
-	due := Spans{{p.Next, p.Decided}}
-	for _, x := range p.Ahead {
+}
+
+// take moves Decided over the firings up to an instant, and returns them.
+func (s *State) take(t Schedule, upTo Time) Spans {
+	if s.Next == 0 || s.Next > upTo {
+		return nil
+	}
+	s.Decided = max(s.Next, t.Prev(upTo))
+	due := Spans{{s.Next, s.Decided}}
+	for _, x := range s.Ahead {
 		due.cut(t, x.First, x.Last)
 	}
-	p.resume(t, &due, upTo)
-	for _, x := range due {
-		p.Backlog.add(t, p.Since, x)
-	}
-	p.Next = p.next(t, p.Decided)
+	s.Next = s.next(t, s.Decided)
+	return due
 }
 
 // remove drops the state of a removed chain once nothing is left to do and no node can need it.

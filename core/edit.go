@@ -111,6 +111,9 @@ func (p *planner) changeTimetable() {
 			}
 		}
 	}
+	for i := range p.Rewound.Peaks {
+		p.Rewound.Peaks[i].Next = 0
+	}
 	p.Decided = max(p.Decided, since)
 	p.Timetable, p.Source, p.Since, p.Next = c.Timetable.Sum, "", p.Decided, p.next(c.Timetable, p.Decided)
 }

@@ -327,6 +327,7 @@ func (q Request) add(p *planner) *Round {
 // round returns the round of a request, which it opens if necessary.
 func (q Request) round(p *planner) *Round {
 	if t := p.chain.Timetable; q.Again && p.Timetable == t.Sum && q.Firing <= p.Now {
+		p.resume()
 		p.advance(t, q.Firing) // the owner may be behind, and the other jobs still owe this firing
 	}
 	if p.owes(q.Firing) {

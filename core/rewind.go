@@ -9,32 +9,40 @@ const SetBack Time = 10_000
 // rewindsKept bounds Rewound.Peaks, and the past periods in State.Ahead.
 const rewindsKept = 16
 
+// trustAfter is for how long a clock that was set back must keep its time to count as right.
+const trustAfter Time = 15 * 60_000
+
 // Rewound is what a state keeps of the times that it has gone back from. The clocks may have been right then.
 type Rewound struct {
-	At     Time   // when it last went back
-	Peaks  []Time // what State.Decided was, highest first
-	Since  Time   // the highest State.Since
-	Missed Span   // firings that were recorded as missed. The history withdraws that record when one of them runs
+	At      Time   // when it last went back
+	Trusted bool   // see trustAfter
+	Peaks   []Peak // highest first
+	Since   Time   // the highest State.Since
+	Missed  Span   // firings that were recorded as missed. The history withdraws that record when one of them runs
 }
 
-// notePeak updates Rewound before the state goes back.
-func (s *State) notePeak(now Time) {
-	r := &s.Rewound
-	r.Peaks = slices.DeleteFunc(r.Peaks, func(peak Time) bool { return peak <= s.Decided })
-	r.At, r.Since, r.Peaks = now, max(r.Since, s.Since), append(r.Peaks[:min(len(r.Peaks), rewindsKept-1)], s.Decided)
+// Peak is where a state was. Next is 0 once the timetable has changed.
+type Peak struct{ Decided, Next Time }
+
+// leavePeak updates Rewound before the state goes back, and returns the firings that are no longer due.
+func (s *State) leavePeak(t Schedule, now Time) (undue Spans) {
+	r, peak := &s.Rewound, Peak{s.Decided, s.Next}
+	if undue = s.Backlog.cut(t, max(now, s.Since)+1, s.Decided); len(undue) > 0 { // those of another timetable would not return
+		peak = Peak{undue[0].First - 1, undue[0].First}
+	}
+	r.At, r.Trusted, r.Since, r.Peaks = now, false, max(r.Since, s.Since), append(r.Peaks[:min(len(r.Peaks), rewindsKept-1)], peak)
 	if !s.Dormant && s.Gap.Last >= now {
 		r.Missed = Span{s.Gap.First, max(s.Gap.Last, r.Missed.Last)}
 	}
+	return undue
 }
 
 // repeat continues from the present time after the clock was set back, unless that is a small step. See Chain.Repeats.
 func (s *State) repeat(t Schedule, now Time) {
 	const smallStep = 60_000
 	if step := s.Decided - now; step > 0 && (step >= smallStep || step >= s.Next-s.Decided) {
-		s.notePeak(now)
-		if owed := s.Backlog.cut(t, now, s.Decided); len(owed) > 0 { // they have no record yet
-			s.Rewound.Peaks[len(s.Rewound.Peaks)-1] = owed[0].First - 1
-		}
+		s.leavePeak(t, now)
+		s.Backlog.cut(t, now+1, s.Decided)
 		s.Since, s.Decided, s.Next, s.Gap, s.Unrun, s.Ahead = min(s.Since, now), now, t.Next(now), Span{}, nil, nil
 	}
 }
@@ -49,13 +57,12 @@ func (s *State) rewind(t Schedule, now Time) (again Time) {
 	if since := now - r.At; -SetBack < since && since < SetBack { // two nodes whose clocks differ must not keep writing
 		return r.At + SetBack
 	}
-	s.notePeak(now)
-	from := now
+	from, undue := now, s.leavePeak(t, now)
 	if !s.Dormant && s.Gap.Has(now) { // the firings whose true time has passed meanwhile
 		from = s.Gap.First - 1
 	}
 	doubtful := Spans{{from + 1, s.Decided}}
-	for _, free := range slices.Concat(s.Unrun, Spans{s.Gap, {1, s.Fence}}) { // fenced ones get a record
+	for _, free := range slices.Concat(s.Unrun, undue, Spans{s.Gap, {1, s.Fence}}) { // fenced ones get a record
 		doubtful.cut(instants{}, free.First, free.Last)
 	}
 	if len(s.Ahead) > rewindsKept {
@@ -76,23 +83,35 @@ func (s *State) rewind(t Schedule, now Time) (again Time) {
 	return 0
 }
 
-// resume is for a clock that passes a peak. It takes out the firings up to that which are overdue, because they keep
-// what was first decided. After a boot in 1970, a job would otherwise catch up on the time before it existed.
-func (p *planner) resume(t Schedule, due *Spans, upTo Time) {
-	r, lead := &p.Rewound, p.chain.lead()
-	i := slices.IndexFunc(r.Peaks, func(peak Time) bool { return peak <= upTo })
+// resume is for a clock that leaps over a peak, and so was behind. The overdue firings up to there keep what was first
+// decided. After a boot in 1970, a job would otherwise catch up on the time before it existed.
+func (p *planner) resume() {
+	r, t := &p.Rewound, p.chain.Timetable
+	i := slices.IndexFunc(r.Peaks, func(peak Peak) bool { return peak.Decided <= p.Now })
 	if i < 0 {
+		r.Trusted = r.Trusted || len(r.Peaks) > 0 && p.Now >= r.At+trustAfter
 		return
 	}
-	kept := due.cut(t, 0, min(r.Peaks[i], p.Now-lead.Deadline-1))
-	if r.Since <= upTo && len(kept) > 0 {
+	peak, withdrawn := r.Peaks[i], r.Missed.Has(p.Decided)
+	downtime := r.Trusted && !p.Jumped.Has(peak.Decided) && peak.Decided-p.Next <= Retention
+	if r.Peaks = r.Peaks[:i]; p.Next == 0 || p.Next > peak.Decided || downtime {
+		return
+	}
+	if p.Timetable != t.Sum {
+		if peak.Next != 0 && !withdrawn {
+			p.Decided, p.Next = peak.Decided, peak.Next
+		}
+		return
+	}
+	kept := p.take(t, min(peak.Decided, p.Now-p.chain.lead().Deadline-1))
+	if r.Since <= p.Now && len(kept) > 0 {
 		p.Since = max(p.Since, r.Since)
 	}
-	r.Peaks = r.Peaks[:i]
 	kept.cut(t, 0, p.Fence)
 	for _, s := range kept.cut(t, r.Missed.First, r.Missed.Last) {
-		p.record(s, s.count(t), Missed, Late)
-		p.neverStarted(t, s, Missed)
+		if p.neverStarted(t, s, Missed); withdrawn {
+			p.record(s, s.count(t), Missed, Late)
+		}
 	}
 	for _, s := range kept {
 		if !p.chain.Repeats { // or they may have run

@@ -88,3 +88,43 @@ func TestCutOffNodeWithAFastClockDoesNotStopTheOthers(t *testing.T) {
 		equal(t, "the leader", c.a.firings("j"), []string{"01:00/1", "02:00/1", "03:00/1", "05:00/1"})
 	})
 }
+
+// The hardware clock is in local time at the first start. Later the agent is down until after that wrong time.
+func TestDowntimeIsCaughtUpAfterTheClockWasAhead(t *testing.T) {
+	jobs := []*Job{testJob(t, "wildcard", "0 */3 * * *", onMissed(MissedRunAll)), testJob(t, "fixed", "0 3,6 * * *", onMissed(MissedRunAll))}
+	agents(t, 7*time.Hour, func(h *harness) {
+		h.boot(8*time.Hour, nil, jobs...)
+		h.setClock(0)
+		wait(time.Hour)
+	}, func(h *harness) {
+		h.boot(0, nil, jobs...)
+		for _, j := range jobs {
+			equal(t, j.Name, h.firings(j.Name), []string{"03:00/1", "06:00/1"})
+		}
+	})
+}
+
+func TestBacklogOfAFastClockWaitsForItsTime(t *testing.T) {
+	job := testJob(t, "j", "0 2 * * *", onMissed(MissedRunAll))
+	agents(t, 0, func(h *harness) { h.boot(0, nil, job) }, func(h *harness) {
+		h.lasts("j", time.Hour)
+		h.boot(60*oneDay, nil, job)
+		h.setClock(0)
+		wait(3 * oneDay)
+		equal(t, "starts", h.runner.of("j"), []string{"00:01:00", "02:00:00", "02:00:00"})
+	})
+}
+
+// The job has missed a firing, and is edited before or just after a start with a clock that is behind.
+func TestSlowClockAndAnEditInventNoMisses(t *testing.T) {
+	before, edited := testJob(t, "j", "0 2 * * *"), testJob(t, "j", "0 3 * * *")
+	for _, job := range []*Job{before, edited} {
+		agents(t, 0, func(h *harness) { h.boot(0, nil, before); h.stop(); wait(3 * oneDay) },
+			func(h *harness) { h.boot(0, nil, before); h.Apply(Plan{Jobs: []*Job{job}}); wait(oneDay) },
+			func(h *harness) { h.boot(-1000*oneDay, nil, job) },
+			func(h *harness) {
+				h.boot(0, nil, edited)
+				equal(t, "missed", h.history.missedOf("j"), []string{"02:00:00 down x3"})
+			})
+	}
+}
