@@ -237,7 +237,7 @@ func (h *DB) sweep() {
 		return
 	}
 	now := h.now()
-	if !h.swept.IsZero() && now.Sub(h.swept) < sweepEvery {
+	if !h.swept.IsZero() && now.Sub(h.swept).Abs() < sweepEvery {
 		return
 	}
 	h.swept = now

@@ -155,6 +155,7 @@ func (g *gaps) after(at time.Time) []history.Gap {
 // loadGaps reads the gaps. It adds the time in which a version without an archive has used the data directory.
 func (a *Archive) loadGaps(t *txn) error {
 	t.getJSON(bucketMeta, keyGaps, &a.gaps.list)
+	a.keeper.checked = t.time(keyAlive)
 	a.gaps.began, a.puller.synced = t.time(keyBegan), timing.Later(t.time(keyBegan), t.time(keyAlive))
 	if old, alive := a.cfg.Recent.Values.Legacy(), t.time(keyAlive); old != nil && !alive.IsZero() && (old.Until.IsZero() || old.Until.After(alive)) {
 		a.SetGap(history.Gap{ID: "downgrade " + alive.String(), From: alive, To: a.created})

@@ -30,6 +30,9 @@ const (
 	retryAfter   = time.Minute
 )
 
+// A clock that has leapt further than maxLeap may be wrong, so that time does not age the records for a while.
+const maxLeap, leapDoubt = 7 * 24 * time.Hour, 6 * time.Hour
+
 // keeper applies the limits.
 type keeper struct {
 	*Archive
@@ -39,9 +42,12 @@ type keeper struct {
 
 	diskFull, outputFull atomic.Bool
 	usage                atomic.Pointer[Usage]
+	believed             atomic.Pointer[time.Time] // the time before a leap that is in doubt; nil: none is
 
 	// The rest belongs to run.
 	applied Limits
+	checked time.Time // by the wall clock; at first, the last write of the previous agent
+	leapt   time.Time // when the newest leap was seen
 	expired time.Time // when the age was last checked
 	floor   int64     // the bytes that stayed when everything possible was pruned; 0: that was not necessary
 }
@@ -63,9 +69,20 @@ func (k *keeper) run() {
 // ageLimit returns the time up to which records are too old; zero without limits.
 func (k *keeper) ageLimit() time.Time {
 	if l := k.limits.Load(); l != nil {
-		return k.cfg.Now().Add(-l.MaxAge)
+		return cmp.Or(k.believed.Load(), new(k.cfg.Now())).Add(-l.MaxAge)
 	}
 	return time.Time{}
+}
+
+// watchClock updates believed.
+func (k *keeper) watchClock(now time.Time) {
+	if !k.checked.IsZero() && now.Sub(k.checked) > maxLeap {
+		k.leapt = now
+		k.believed.CompareAndSwap(nil, new(k.checked))
+	} else if now.Sub(k.leapt).Abs() >= leapDoubt {
+		k.believed.Store(nil)
+	}
+	k.checked = now.Round(0) // a monotonic reading would hide the leap
 }
 
 // check removes what is too old or too much.
@@ -74,6 +91,7 @@ func (k *keeper) check() error {
 	if l == nil {
 		return nil
 	}
+	k.watchClock(now)
 	if *l != k.applied {
 		k.applied, k.expired, k.floor = *l, time.Time{}, 0
 	}

@@ -148,3 +148,17 @@ func TestOutputGoesFirstAndInOrder(t *testing.T) {
 		t.Error("there is room although a running job has filled it")
 	}
 }
+
+func TestClockThatLeapsAheadRemovesNothingAtOnce(t *testing.T) {
+	now := today
+	a := open(t, Config{Now: func() time.Time { return now }})
+	fill(t, a, runs("j", 0, 100, history.Success)...)
+	a.SetLimits(Limits{MaxAge: 90 * 24 * time.Hour})
+	wrong := today.AddDate(1, 0, 0)
+	for _, now = range []time.Time{today, wrong, wrong.Add(2 * time.Hour), today, wrong, wrong.Add(leapDoubt)} {
+		check(t, a.keeper.check())
+		if n, kept := len(all(t, a, Query{})), now.Before(wrong.Add(leapDoubt)); kept && n != 100 || !kept && n != 0 {
+			t.Errorf("%d records at %s", n, now)
+		}
+	}
+}
