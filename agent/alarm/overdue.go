@@ -49,7 +49,7 @@ var checks = []check{
 	{"maxChainRuntime", func(j *scheduler.Job) time.Duration { return j.SLA.MaxChainRuntime }, (*state).unfinished, "the chain has finished"},
 }
 
-// sinceSuccess measures the time since the last success, excluding pauses. After a failure, the record
+// sinceSuccess measures the time since the last success, excluding pauses. After a failure or a month, the record
 // stores the time of that success, because the history drops old runs.
 func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
 	start := timing.Later(r.Since, s.success)
@@ -57,7 +57,7 @@ func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time
 	case start.IsZero(), r.Since.After(now.Add(maxSkew)):
 		r.Since = now // nothing is known of the job yet, or the clock was ahead
 		return r, nil
-	case r.Since.IsZero(), s.failed && s.success.After(r.Since):
+	case r.Since.IsZero(), s.success.After(r.Since) && (s.failed || now.Sub(s.success) >= checkRefresh):
 		r.Since = start
 	}
 	if !s.held.IsZero() {

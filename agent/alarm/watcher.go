@@ -295,6 +295,9 @@ func (j *watched) believed(at, now time.Time) time.Time {
 	return j.noticed
 }
 
+// checkRefresh is how often the record of a check is renewed, because the history drops old ones.
+const checkRefresh = 30 * 24 * time.Hour
+
 // check evaluates one limit of a job. It returns the functions that report a new or resolved problem. mu is held.
 func (w *Watcher) check(j *watched, c *check, node string, reports bool, now time.Time) []func() {
 	limit, before := c.limit(j.job), w.cfg.Store.Alarms.Get(j.job.Name, c.name, node)
@@ -310,7 +313,7 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 	// A node in a minority may lack the latest runs.
 	alone := j.shared && !w.role.Majority
 	if !notify {
-		if after != before && !alone {
+		if stale := !before.At.IsZero() && now.Sub(before.At) >= checkRefresh; (after != before || stale) && !alone {
 			w.cfg.Store.Alarms.Set(after)
 		}
 		return nil
