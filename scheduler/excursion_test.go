@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 const oneDay = 24 * time.Hour
@@ -127,4 +129,30 @@ func TestSlowClockAndAnEditInventNoMisses(t *testing.T) {
 				equal(t, "missed", h.history.missedOf("j"), []string{"02:00:00 down x3"})
 			})
 	}
+}
+
+func TestPauseOutlastsAClockThatIsSetBack(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		h.boot(0, nil, testJob(t, "j", everyHour))
+		must(t, h.PauseJob(history.Pause{Job: "j", Since: h.now()}))
+		h.setClock(-oneDay)
+		wait(time.Hour)
+		must(t, h.ResumeJob("j"))
+		wait(time.Hour)
+		equal(t, "starts", h.firings("j"), []string{"02:00/1"})
+	})
+}
+
+func TestSuccessOfAFastClockHidesNoFailure(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.b.runner.behave = fails
+		c.begin(testJob(t, "j", "* * * * *", leader, func(j *Job) { j.OnlyIfLastSucceeded = true }))
+		wait(70 * time.Second)
+		at := time.Now().Add(oneDay)
+		must(t, c.a.history.AddRun(history.Run{ID: "x", Job: "j", Node: "a", Attempt: 1, Firing: at, StartedAt: at, FinishedAt: at, Outcome: history.Success}))
+		wait(time.Minute)
+		c.cut(c.a)
+		wait(4 * time.Minute)
+		equal(t, "starts", c.b.firings("j"), []string{"00:03/1"})
+	})
 }

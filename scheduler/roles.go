@@ -165,7 +165,13 @@ func (r *roles) connected(node string) bool {
 // Pauses implements core.Cluster.
 func (r *roles) Pauses(job string) []core.Span {
 	periods := r.d.history.Pauses.Periods(job)
-	if p, ok := r.d.history.Pause(job); ok && !p.Everywhere {
+	p, ok := r.d.history.Pause(job)
+	if !ok {
+		return spansOf(periods)
+	}
+	if now := millis(r.d.now()); millis(p.Since) > now+core.SetBack { // the clock was set back, and the job shows as paused
+		periods = append(periods, history.Span{First: timeOf(now - core.SetBack), Last: p.Period().Last})
+	} else if !p.Everywhere {
 		periods = append(periods, p.Period())
 	}
 	return spansOf(periods)
@@ -315,7 +321,8 @@ func (r *roles) LastFailed(job string, halted core.Time) bool {
 			return withdrawn(r) || r.Outcome == history.Lost && overtaken
 		})
 	}
-	if len(runs) == 0 {
+	// A run from a clock that was ahead need not be the newest.
+	if len(runs) == 0 || millis(runs[len(runs)-1].FinishedAt) > millis(r.d.now())+core.SetBack {
 		return halted != 0
 	}
 	last := runs[len(runs)-1]
