@@ -64,6 +64,9 @@ func (p *planner) changeTimetable() {
 		}
 		since = max(since, p.Now-Retention)
 		for _, s := range handled {
+			if c.Sole && !c.Repeats && s.First > p.Now+SetBack { // the clock was set back; in a cluster, trim sees to that
+				p.Ahead.include(s)
+			}
 			if s.First < s.Last || c.Timetable.Prev(s.Last) == s.Last { // a manual round says nothing about earlier firings
 				since = max(since, min(s.Last, p.Now))
 			}

@@ -20,7 +20,7 @@ func (l *load) running() bool { return len(l.mine) > 0 || l.elsewhere }
 // newLoad returns the load that a job has outside of the state. Replace ends such runs of its own node when it starts.
 func (p *planner) newLoad(job string) *load {
 	j := p.chain.job(job)
-	return &load{elsewhere: j != nil && (j.Concurrency == Forbid && p.Busy(p.chain.Key, job) || j.Concurrency == Replace && p.BusyElsewhere(p.chain.Key, job))}
+	return &load{elsewhere: j != nil && (j.Concurrency == Forbid && p.Busy(p.chain.Key, job) || j.Concurrency == Replace && p.ManualElsewhere(p.chain.Key, job))}
 }
 
 // loads returns the load of each job that has work.

@@ -40,8 +40,9 @@ type Cluster interface {
 	// Busy reports whether this node knows of a run of a job, or of one that comes first, which the state of a chain
 	// need not have.
 	Busy(chain, job string) bool
-	// BusyElsewhere is Busy for only the runs of other nodes.
-	BusyElsewhere(chain, job string) bool
+	// ManualElsewhere is Busy for only the manual runs of other nodes. A run that is left from a partition must not stop
+	// a job that runs until it is replaced.
+	ManualElsewhere(chain, job string) bool
 	// Handled returns periods, from an instant on, in which firings of some jobs were decided outside of a chain's
 	// state: without a majority, by an older version, in another chain, or in a state that was lost.
 	Handled(chain string, from Time, jobs ...string) []Span

@@ -24,7 +24,7 @@ type sole struct{}
 
 func (sole) Role(_, _ string) Role                  { return Here }
 func (sole) Busy(_, _ string) bool                  { return false }
-func (sole) BusyElsewhere(_, _ string) bool         { return false }
+func (sole) ManualElsewhere(_, _ string) bool       { return false }
 func (sole) Handled(string, Time, ...string) []Span { return nil }
 func (sole) Presence(Holder) Presence               { return Alive }
 func (sole) Holders(Time) []Holder                  { return nil }

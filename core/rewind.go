@@ -74,8 +74,7 @@ func (s *State) rewind(t Schedule, now Time) (again Time) {
 			x = Span{t.Next(x.First - 1), t.Prev(x.Last)}
 		}
 		if x.Has(x.First) {
-			s.Ahead.cut(instants{}, x.First, x.Last)
-			s.Ahead.add(instants{}, 0, x)
+			s.Ahead.include(x)
 		}
 	}
 	s.Unrun.cut(instants{}, from+1, s.Decided)

@@ -50,6 +50,12 @@ func (l *Spans) add(t Schedule, since Time, s Span) {
 	*l = slices.Insert(*l, i, s)
 }
 
+// include adds a period to a set of instants, which may have some of it.
+func (l *Spans) include(s Span) {
+	l.cut(instants{}, s.First, s.Last)
+	l.add(instants{}, 0, s)
+}
+
 // cut removes the firings from one instant to another, and returns them.
 func (l *Spans) cut(t Schedule, from, to Time) (removed Spans) {
 	var kept Spans

@@ -18,7 +18,7 @@ type clock struct {
 	asleep    time.Duration // the highest value of suspended, which is too low if it is interrupted
 	origin    time.Time     // began, by the wall clock when asleep was read
 	began     time.Time     // monotonic
-	jumped    core.Time     // what it was last set forward to, unless it was set back since
+	jumped    core.Time     // what it was last set far forward to, unless it was set back since
 	setBack   bool          // that has happened since
 }
 
@@ -71,7 +71,7 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 	case d.clock.slept >= step/2:
 		direction = "forward, because the machine slept"
 		d.roles.woke()
-	default:
+	case step > time.Minute:
 		d.clock.jumped = millis(now)
 	}
 	d.log.Warn("the wall clock was set "+direction, "by", step.Abs().Round(time.Millisecond))

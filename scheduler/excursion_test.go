@@ -156,3 +156,15 @@ func TestSuccessOfAFastClockHidesNoFailure(t *testing.T) {
 		equal(t, "starts", c.b.firings("j"), []string{"00:03/1"})
 	})
 }
+
+func TestStepThatRanEarlyDoesNotRepeatOnItsOwn(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		first := testJob(t, "first", "2 2 * * *")
+		h.boot(0, nil, first, testJob(t, "step", "2 2 * * *", after("first")))
+		h.setClock(2 * time.Hour)
+		h.setClock(0)
+		h.Apply(Plan{Jobs: []*Job{first, testJob(t, "step", "2 2 * * *")}})
+		wait(3 * time.Hour)
+		equal(t, "starts", h.runner.of("step"), []string{"00:02:00"})
+	})
+}

@@ -35,3 +35,17 @@ func TestReplaceAcrossLanesLeavesOneRun(t *testing.T) {
 		}
 	})
 }
+
+func TestRunThatIsLeftFromAPartitionDoesNotStopReplace(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.c.lasts("j", time.Hour)
+		c.begin(testJob(t, "j", "* * * * *", prefer, concurrency(Replace)))
+		wait(30 * time.Second)
+		c.cut(c.c)
+		wait(time.Minute)
+		c.cut()
+		wait(2 * time.Minute)
+		equal(t, "the node", c.c.firings("j"), []string{"00:01/1"})
+		equal(t, "the leader", c.a.firings("j"), []string{"00:01/1", "00:02/1", "00:03/1"})
+	})
+}

@@ -188,13 +188,18 @@ func spansOf(periods []history.Span) (spans []core.Span) {
 func (r *roles) Busy(key, job string) bool {
 	e := r.d.plan.entries[job]
 	return e != nil && slices.ContainsFunc(e.instances, func(i *instance) bool { return i.request == nil }) ||
-		r.BusyElsewhere(key, job) || e != nil && e.chain != nil && r.busyAcross(e, key)
+		(laneOf(key) != local || e != nil && r.d.plan.shares(e.lastJob)) && r.runsUnseenOn(job, laneOf(key)) != "" || e != nil && e.chain != nil && r.busyAcross(e, key)
 }
 
-// BusyElsewhere implements core.Cluster.
-func (r *roles) BusyElsewhere(key, job string) bool {
-	e := r.d.plan.entries[job]
-	return (laneOf(key) != local || e != nil && r.d.plan.shares(e.lastJob)) && r.runsUnseenOn(job, laneOf(key)) != ""
+// ManualElsewhere implements core.Cluster.
+func (r *roles) ManualElsewhere(key, job string) bool {
+	if laneOf(key) != shared {
+		return false
+	}
+	node := r.runsUnseenOn(job, shared)
+	return node != "" && slices.ContainsFunc(r.d.history.Running(job), func(run history.Run) bool {
+		return run.Node == node && run.Trigger == string(TriggerManual)
+	})
 }
 
 // busyAcross is Busy for the other states of a job that a reload has moved. A step that is ready in a former one
@@ -321,12 +326,12 @@ func (r *roles) LastFailed(job string, halted core.Time) bool {
 			return withdrawn(r) || r.Outcome == history.Lost && overtaken
 		})
 	}
-	// A run from a clock that was ahead need not be the newest.
-	if len(runs) == 0 || millis(runs[len(runs)-1].FinishedAt) > millis(r.d.now())+core.SetBack {
+	if len(runs) == 0 {
 		return halted != 0
 	}
 	last := runs[len(runs)-1]
-	return last.Outcome != history.Success || halted != 0 && (last.Inferred || millis(last.FinishedAt) <= halted)
+	ahead := millis(last.FinishedAt) > millis(r.d.now())+core.SetBack // by a wrong clock, so it need not be the newest
+	return last.Outcome != history.Success || halted != 0 && (last.Inferred || ahead || millis(last.FinishedAt) <= halted)
 }
 
 // Mended implements core.Cluster.

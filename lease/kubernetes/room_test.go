@@ -42,7 +42,7 @@ func (*fleet) Role(_, _ string) core.Role                       { return core.He
 func (*fleet) Presence(core.Holder) core.Presence               { return core.Alive }
 func (*fleet) Pauses(string) []core.Span                        { return nil }
 func (*fleet) Busy(_, _ string) bool                            { return false }
-func (*fleet) BusyElsewhere(_, _ string) bool                   { return false }
+func (*fleet) ManualElsewhere(_, _ string) bool                 { return false }
 func (*fleet) RecordDelay(string) core.Time                     { return 0 }
 func (*fleet) Outvoted(string) core.Time                        { return 0 }
 func (*fleet) Mended(core.Run) core.Time                        { return 0 }

@@ -72,7 +72,7 @@ func (a *agent) clock() core.Clock { return core.Clock{Wall: a.now(), Uptime: a.
 
 func (a *agent) Role(_, job string) core.Role                { return a.roles[job] }
 func (a *agent) Busy(_, _ string) bool                       { return false }
-func (a *agent) BusyElsewhere(_, _ string) bool              { return false }
+func (a *agent) ManualElsewhere(_, _ string) bool            { return false }
 func (a *agent) Handled(string, Time, ...string) []core.Span { return nil }
 
 func (a *agent) Presence(h core.Holder) core.Presence {
