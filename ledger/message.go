@@ -29,6 +29,8 @@ type message struct {
 	// Former has the origins that the writer of this page had before it lost its data, newest first. Their pages are
 	// gone, but a state may still name them.
 	Former []string `json:"former,omitempty"`
+	// FormerUpto is the last change on the page of the first of them, so that a node can tell that it has missed some.
+	FormerUpto uint64 `json:"formerUpto,omitempty"`
 }
 
 // outputOf names a run.

@@ -62,15 +62,19 @@ func (l *Ledger) Received(page []byte) error {
 
 // noteFormer takes in the former origins of a page. That of a predecessor passes them on to this node's.
 func (l *Ledger) noteFormer(page *message) {
-	former, node := page.Former, page.Changes.Node
+	former, upto, node := page.Former, page.FormerUpto, page.Changes.Node
 	if own, _ := l.cfg.Store.Origin(); node == l.cfg.Node() && page.Changes.Origin != own {
-		former = slices.Insert(former, 0, page.Changes.Origin)
+		former, upto = slices.Insert(former, 0, page.Changes.Origin), page.Changes.Upto
 	}
 	former = former[:min(len(former), formerKept)]
-	for _, origin := range former {
-		_, _ = l.merge(&history.Batch{Origin: origin, Node: node, Upto: 1}) // one that is malformed is left out
+	for i, origin := range former {
+		b := history.Batch{Origin: origin, Node: node, Upto: 1}
+		if i == 0 && upto > 0 { // what a reader of its pages has missed is a gap for good
+			b.Upto, b.Floor, b.Paged = upto, upto, l.cfg.Store.Replica.NodeOf(origin) != ""
+		}
+		_, _ = l.merge(&b) // one that is malformed is left out
 	}
 	if node == l.cfg.Node() {
-		l.page.setFormer(former)
+		l.page.setFormer(former, upto)
 	}
 }

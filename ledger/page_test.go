@@ -222,3 +222,30 @@ func TestPageNamesTheFormerOriginsOfItsNode(t *testing.T) {
 		}
 	})
 }
+
+// A node loses its data, and replaces its page before one of two readers has seen the last version.
+func TestReaderKnowsThatItMissedThePageOfAFormerOrigin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, old, next := board{make(chan []byte, 1)}, newNetwork(t, "a").nodes[0], newNetwork(t, "a").nodes[0]
+		away, present := newNetwork(t, "away").nodes[0], newNetwork(t, "present").nodes[0]
+		read := func(readers ...*node) {
+			wait(time.Second)
+			page := <-b.pages
+			for _, n := range readers {
+				n.receive(t, page)
+			}
+		}
+		old.post(b)
+		old.run("1")
+		read(away, present)
+		old.run("2")
+		read(next, present)
+		old.Post(nil)
+		next.post(b)
+		read(away, present)
+		origin, _ := old.store.Origin()
+		if a, p := away.store.Replica.Lacks(origin), present.store.Replica.Lacks(origin); len(a) != 1 || len(p) != 0 {
+			t.Errorf("the readers lack %v and %v", a, p)
+		}
+	})
+}

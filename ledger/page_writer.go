@@ -36,11 +36,12 @@ type pageWriter struct {
 	changed chan struct{} // asks for a page
 	urgent  chan struct{} // see hurry
 
-	mu          sync.Mutex      // guards what follows
-	board       Board           // nil: there is none
-	upto        uint64          // the number of the last change that was published
-	news, whole time.Time       // when the last page of each kind was published
-	former      []string        // see message
+	mu          sync.Mutex // guards what follows
+	board       Board      // nil: there is none
+	upto        uint64     // the number of the last change that was published
+	news, whole time.Time  // when the last page of each kind was published
+	former      []string   // see message
+	formerUpto  uint64
 	read        bool            // the pages of the other nodes were read
 	debts       map[string]debt // by the origin of the other node
 }
@@ -75,10 +76,10 @@ func (w *pageWriter) begin() {
 	}
 }
 
-func (w *pageWriter) setFormer(origins []string) {
+func (w *pageWriter) setFormer(origins []string, upto uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.former = origins
+	w.former, w.formerUpto = origins, upto
 }
 
 // hurry asks for a page without the delay of a busy node.
@@ -111,7 +112,7 @@ func (w *pageWriter) wholeDue() bool {
 // publish writes this node's page. It returns the delay before the next one, or 0 if it has written none.
 func (w *pageWriter) publish(whole bool) time.Duration {
 	w.mu.Lock()
-	b, upto, former := w.board, w.upto, w.former
+	b, upto, former, formerUpto := w.board, w.upto, w.former, w.formerUpto
 	if !w.read { // the page of a predecessor has yet to pass on its origins
 		w.mu.Unlock()
 		return 0
@@ -140,7 +141,7 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 		if whole { // version 0.2.0 waits for a page that begins with 0
 			changes.After, changes.Floor, gap = 0, max(changes.After, changes.Floor), postGap
 		}
-		m := message{Changes: &changes, Pauses: pauses, Seen: seen, Lacks: lacks, Former: former}
+		m := message{Changes: &changes, Pauses: pauses, Seen: seen, Lacks: lacks, Former: former, FormerUpto: formerUpto}
 		if len(asked) > 0 {
 			m.Older, gap = w.older(asked, limit-size(m), b), olderGap
 		} else if len(lacks) > 0 {
