@@ -98,6 +98,7 @@ func (p *planner) resume() {
 	}
 	if p.Timetable != t.Sum {
 		if peak.Next != 0 && !withdrawn {
+			p.widenGap(Span{max(p.Decided, p.Fence) + 1, peak.Decided}, true)
 			p.Decided, p.Next = peak.Decided, peak.Next
 		}
 		return

@@ -56,6 +56,7 @@ func TestEarlierFindings(t *testing.T) {
 		{"an approval was refused after its receipt had expired while the clocks were ahead", "store, all clocks ahead and back", 10445},
 		{"a repeated approval took the place of a future firing", "gossip, disks lost, a clock wrong", 60946},
 		{"a copy with another holder hid that the holder of a run was alive", "gossip of 5, two die", 10456},
+		{"a node with another schedule and a fast clock closed the gap", "store, mixed jobs, all clocks ahead and back", 200116},
 	} {
 		s := scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == c.scenario })]
 		if w := simulate(s, c.seed); len(w.violations) > 0 {
