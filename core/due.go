@@ -47,10 +47,7 @@ func (s *State) take(t Schedule, upTo Time) Spans {
 		return nil
 	}
 	s.Decided = max(s.Next, t.Prev(upTo))
-	due := Spans{{s.Next, s.Decided}}
-	for _, x := range s.Ahead {
-		due.cut(t, x.First, x.Last)
-	}
+	due := s.undecided(t, s.Decided)
 	s.Next = s.next(t, s.Decided)
 	return due
 }

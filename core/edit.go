@@ -32,7 +32,7 @@ func (s *State) pending(upTo Time) Spans {
 	if s.Next == 0 || s.Next > upTo {
 		return s.Backlog
 	}
-	return append(slices.Clip(s.Backlog), Span{s.Next, upTo})
+	return slices.Concat(s.Backlog, s.undecided(instants{}, upTo))
 }
 
 // changeTimetable finishes the old timetable up to the change. Nothing is recorded about the time before a

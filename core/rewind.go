@@ -77,6 +77,9 @@ func (s *State) rewind(t Schedule, now Time) (again Time) {
 			s.Ahead.include(x)
 		}
 	}
+	for i := range s.Left {
+		s.Left[i].At = min(s.Left[i].At, from)
+	}
 	s.Unrun.cut(instants{}, from+1, s.Decided)
 	s.Since, s.Decided, s.Next, s.Gap, s.Dormant = min(s.Since, from), from, s.next(t, from), Span{}, false
 	return 0
@@ -118,6 +121,15 @@ func (p *planner) resume() {
 			p.neverStarted(t, s, Skipped)
 		}
 	}
+}
+
+// undecided returns the firings from Next to a later one, without those that were decided ahead of their time.
+func (s *State) undecided(t Schedule, last Time) Spans {
+	due := Spans{{s.Next, last}}
+	for _, x := range s.Ahead {
+		due.cut(t, x.First, x.Last)
+	}
+	return due
 }
 
 // next returns the first firing after an instant that has not been decided ahead of its time; 0: none.

@@ -57,6 +57,8 @@ func TestEarlierFindings(t *testing.T) {
 		{"a repeated approval took the place of a future firing", "gossip, disks lost, a clock wrong", 60946},
 		{"a copy with another holder hid that the holder of a run was alive", "gossip of 5, two die", 10456},
 		{"a node with another schedule and a fast clock closed the gap", "store, mixed jobs, all clocks ahead and back", 200116},
+		{"a job that left while the clock was ahead ran what it had missed", "single, mixed jobs, reloads, clock ahead and back", 300142},
+		{"a job that left was recorded as missed for a firing that ran early", "single, clock a little ahead and back", 300052},
 	} {
 		s := scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == c.scenario })]
 		if w := simulate(s, c.seed); len(w.violations) > 0 {
