@@ -213,7 +213,7 @@ func TestClocksOfOddPeers(t *testing.T) {
 				<-asked
 			}
 			// A further question comes to the same, and leaves the session alone.
-			link := a.registry.links()[1]
+			link := a.links()[1]
 			s := a.registry.route(a.row("c").InstanceID)
 			notify.Send(link.compare)
 			if test.clock != nil && name != "no answer" {

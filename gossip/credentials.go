@@ -225,7 +225,7 @@ func (m *Manager) ReloadCertificates() error {
 	}
 	if changed {
 		m.log.Info("the cluster certificates have changed; renewing all sessions")
-		for _, l := range m.registry.links() {
+		for _, l := range m.links() {
 			notify.Send(l.renew)
 		}
 	}

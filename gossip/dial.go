@@ -117,7 +117,7 @@ func (l *link) admit(instance string, leaf *x509.Certificate, resolved bool) err
 	// Another node may now have a fallback address. Accept the same instance as before, or a certificate that
 	// matches no other peer.
 	if !resolved && l.instance() != instance {
-		for _, other := range l.m.registry.links() {
+		for _, other := range l.m.links() {
 			if other != l && other.certified(leaf) {
 				return &trustError{"its certificate also matches peer " + other.host}
 			}

@@ -146,7 +146,7 @@ func TestNewsOfOddPeers(t *testing.T) {
 			c.startAll("a")
 			a.sees("c", election.StatusAgreed)
 			a.awaitFirstRound()
-			l := a.registry.links()[0]
+			l := a.links()[0]
 			for _, whole := range []bool{true, false, false, false} {
 				before := sink.count("spared")
 				r := &roundCall{done: make(chan struct{}), whole: whole}

@@ -131,7 +131,7 @@ func (l *link) pause(ctx context.Context, self bool) {
 	var kick <-chan struct{}
 	if !self {
 		kick = l.kick
-		expired = time.After(backoff(l.failed, paceInterval(len(l.m.registry.links()), longestPause), rand.Float64())) //nolint:gosec // jitter
+		expired = time.After(backoff(l.failed, paceInterval(len(l.m.links()), longestPause), rand.Float64())) //nolint:gosec // jitter
 	}
 	select {
 	case <-ctx.Done():
@@ -185,8 +185,8 @@ func (l *link) serve(ctx context.Context) error {
 		case <-l.want:
 			if due == nil {
 				// Tokens that ended sessions have reserved must not add up to a longer wait.
-				token := min(l.pace.Reserve().Delay(), paceInterval(len(l.m.registry.links()), paceEvery))
-				wait := max(token, paceGap(len(l.m.registry.links()))-time.Since(exchanged))
+				token := min(l.pace.Reserve().Delay(), paceInterval(len(l.m.links()), paceEvery))
+				wait := max(token, paceGap(len(l.m.links()))-time.Since(exchanged))
 				due = time.After(wait + rand.N(jitterMax)) //nolint:gosec // jitter
 			}
 			continue

@@ -38,7 +38,7 @@ type listener struct {
 }
 
 func newListener(m *Manager, ln net.Listener) *listener {
-	return &listener{Listener: ln, m: m, gate: gate{max: max(maxHandshakes, 2*len(m.registry.links()))}, https: make(chan net.Conn)}
+	return &listener{Listener: ln, m: m, gate: gate{max: max(maxHandshakes, 2*len(m.links()))}, https: make(chan net.Conn)}
 }
 
 // Accept returns the next authenticated connection that is not a session.
@@ -133,7 +133,7 @@ func (l *listener) serveSession(conn *tls.Conn, authenticated func()) {
 	m.count("session", "accepted")
 	m.registry.add(s)
 	// An incoming session proves that the peer is up, so dial it now.
-	for _, l := range m.registry.links() {
+	for _, l := range m.links() {
 		if l.certified(s.chain[0]) {
 			notify.Send(l.kick)
 		}
@@ -158,7 +158,7 @@ func (m *Manager) reverifyInbound() {
 // checkNames applies VerifyPeerNames to a client's certificate, which chains to the CA
 // already.
 func (m *Manager) checkNames(leaf *x509.Certificate) error {
-	if !m.cfg.VerifyPeerNames || slices.ContainsFunc(m.registry.links(), func(l *link) bool { return l.certified(leaf) }) {
+	if !m.cfg.VerifyPeerNames || slices.ContainsFunc(m.links(), func(l *link) bool { return l.certified(leaf) }) {
 		return nil
 	}
 	return &trustError{"its certificate names none of the configured peers"}

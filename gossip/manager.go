@@ -89,7 +89,7 @@ func New(cfg Config) (*Manager, error) {
 	m.SetPeers(cfg.Peers, cfg.Pinned)
 	m.announcer = &announcer{self: cfg.InstanceID, table: m.table, registry: m.registry, activity: &m.activity,
 		timeout:    cfg.timeouts.sync,
-		broadcasts: memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(m.registry.links()) + 1 }}}
+		broadcasts: memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(m.links()) + 1 }}}
 	m.publisher = &publisher{table: m.table, source: cfg.Summaries, activity: &m.activity, log: m.log}
 	m.publisher.summaries.Store(&snapshot{})
 	m.ballots = &ballots{voter: voter, table: m.table, registry: m.registry, timeout: min(cfg.ConnectTimeout, cfg.timeouts.request), wg: &m.wg}
@@ -132,7 +132,7 @@ func (m *Manager) Start(ctx context.Context) error {
 	}
 	m.setRunning(true)
 	m.wg.Go(func() { newListener(m, ln).run(ctx) })
-	for _, l := range m.registry.links() {
+	for _, l := range m.links() {
 		l.start()
 	}
 	m.wg.Go(func() { m.rounds.run(ctx) })
@@ -140,7 +140,7 @@ func (m *Manager) Start(ctx context.Context) error {
 	m.wg.Go(func() { m.watch(ctx) })
 	m.warnOfEvenSize()
 	m.log.Info("gossip started", "node", m.cfg.NodeName, "instance", m.cfg.InstanceID,
-		"listen", ln.Addr().String(), "peers", len(m.registry.links()))
+		"listen", ln.Addr().String(), "peers", len(m.links()))
 	return nil
 }
 
@@ -152,7 +152,7 @@ func (m *Manager) newSession(ctx context.Context, conn *tls.Conn, instance, host
 	}
 	return startSession(ctx, sessionConfig{
 		conn: conn, instance: instance, outgoing: host != "", host: host, chain: conn.ConnectionState().PeerCertificates,
-		keepAlive: func() time.Duration { return pingInterval(len(m.registry.links()), keepAlive) }, timeouts: m.cfg.timeouts,
+		keepAlive: func() time.Duration { return pingInterval(len(m.links()), keepAlive) }, timeouts: m.cfg.timeouts,
 		log: m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
 	})
 }
@@ -225,7 +225,7 @@ func (m *Manager) Updates() <-chan struct{} { return m.updates }
 func (m *Manager) SetJobSet(id string) {
 	m.ballots.voter.change(func(o *election.OneShots) { o.SetJobSet(id) })
 	m.table.update(func(s *ownState) { s.JobSetID = id })
-	for _, l := range m.registry.links() {
+	for _, l := range m.links() {
 		notify.Send(l.want)
 	}
 }

@@ -25,7 +25,7 @@ func (m *Manager) startMembers() (err error) {
 	c.Transport = m.transport
 	c.BindPort, c.AdvertisePort = labelPort, labelPort
 	c.TCPTimeout = m.cfg.ConnectTimeout
-	c.ProbeInterval = pingInterval(len(m.registry.links()), time.Second)
+	c.ProbeInterval = pingInterval(len(m.links()), time.Second)
 	c.ProbeTimeout = c.ProbeInterval / 2
 	c.SuspicionMult = 2
 	c.RetransmitMult = 2

@@ -1,12 +1,14 @@
 package gossip
 
+func (m *Manager) links() []*link { return m.registry.links() }
+
 // SetPeers replaces Config.Peers and Config.Pinned, which must be valid. Sessions with the peers that stay are kept.
 // pinned may differ only in its Names, Voters and Store, and must not change whether this node has a vote.
 func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 	m.life.Lock()
 	defer m.life.Unlock()
 	m.creds.pinned.Store(pinned)
-	before, links, rows := m.registry.links(), make([]*link, len(hosts)), make([]*row, len(hosts))
+	before, links, rows := m.links(), make([]*link, len(hosts)), make([]*row, len(hosts))
 	for i, host := range hosts {
 		l, name := m.registry.linkAt(host), pinned.nameAt(host)
 		if l == nil || l.name != name {
@@ -47,7 +49,7 @@ func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 }
 
 func (m *Manager) warnOfEvenSize() {
-	if n := len(m.registry.links()) + 1; m.cfg.ElectLeader && n > 2 && n%2 == 0 {
+	if n := len(m.links()) + 1; m.cfg.ElectLeader && n > 2 && n%2 == 0 {
 		m.log.Warn("an even number of nodes tolerates no more failures than one node less", "size", n)
 	}
 }

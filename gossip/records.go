@@ -42,7 +42,7 @@ func (m *Manager) Reachable() []Member {
 	v := m.View()
 	seen := map[string]bool{v.InstanceID(): true}
 	var members []Member
-	for _, l := range m.registry.links() {
+	for _, l := range m.links() {
 		instance := l.instance()
 		if seen[instance] || m.registry.route(instance) == nil {
 			continue

@@ -271,7 +271,7 @@ func sameSet(list, sorted []string) bool {
 }
 
 func (r *Replica) beatWithin(d time.Duration) {
-	r.beatAt = min(r.beatAt, r.now.Uptime+millis(d+perExtraPeers(len(r.m.registry.links()), max(d, beatLater/4))))
+	r.beatAt = min(r.beatAt, r.now.Uptime+millis(d+perExtraPeers(len(r.m.links()), max(d, beatLater/4))))
 }
 
 // survey publishes whether a majority would answer a request now, and returns whether one is connected.

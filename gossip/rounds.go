@@ -62,7 +62,7 @@ func (r *rounds) run(ctx context.Context) {
 
 // check reloads certificates and measures peer clocks.
 func (r *rounds) check() {
-	m, links := r.m, r.m.registry.links()
+	m, links := r.m, r.m.links()
 	for range min(len(links), pingPeers) {
 		r.clockTurn = (r.clockTurn + 1) % len(links)
 		notify.Send(links[r.clockTurn].compare)
@@ -80,7 +80,7 @@ func (r *rounds) check() {
 // round runs one exchange on every link. The links take turns to fetch the whole state.
 func (r *rounds) round(ctx context.Context) {
 	m := r.m
-	began, turn, links := time.Now(), m.View().State().Rounds, m.registry.links()
+	began, turn, links := time.Now(), m.View().State().Rounds, m.links()
 	calls := make([]*roundCall, len(links))
 	for i, l := range links {
 		calls[i] = &roundCall{done: make(chan struct{}), whole: i == turn%len(links)}

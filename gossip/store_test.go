@@ -129,7 +129,7 @@ func (n *testNode) inside(f func(*Replica)) {
 
 // idle reports whether no beat is due soon.
 func (r *Replica) idle() bool {
-	return r.beatAt-r.now.Uptime > millis(paceInterval(len(r.m.registry.links()), beatLater))
+	return r.beatAt-r.now.Uptime > millis(paceInterval(len(r.m.links()), beatLater))
 }
 
 func (n *storeNode) list() (list register.Members) {
