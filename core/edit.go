@@ -56,15 +56,13 @@ func (p *planner) changeTimetable() {
 		handled := p.Handled(c.Key, 0, names...) // they may have had another state
 		if len(handled) == 0 {
 			p.Unrun = Spans{{1, since}}
-			if old := (Span{c.Timetable.Next(since), c.Timetable.Prev(p.Now - Retention)}); old.Has(old.First) && !p.Jumped.Has(old.Last) {
-				p.record(old, old.count(c.Timetable), Unknown, Fenced) // a state that had them may have been removed since
-			}
+			p.recordExpired(since)
 		} else if since <= p.Fence { // another owner's state was lost, with its backlog
 			since = min(since, c.Since)
 		}
 		since = max(since, p.Now-Retention)
 		for _, s := range handled {
-			if c.Sole && !c.Repeats && s.First > p.Now+SetBack { // the clock was set back; in a cluster, trim sees to that
+			if c.Sole && !c.Repeats && s.First > p.Now+SetBack { // it ran early, and trim removes handled firings only in a cluster
 				p.Ahead.include(s)
 			}
 			if s.First < s.Last || c.Timetable.Prev(s.Last) == s.Last { // a manual round says nothing about earlier firings
@@ -119,6 +117,18 @@ func (p *planner) changeTimetable() {
 	}
 	p.Decided = max(p.Decided, since)
 	p.Timetable, p.Source, p.Since, p.Next = c.Timetable.Sum, "", p.Decided, p.next(c.Timetable, p.Decided)
+}
+
+// recordExpired records the firings after an instant that are older than Retention. They do not start, because a state
+// that had them may have been removed since.
+func (p *planner) recordExpired(after Time) {
+	t, upTo := p.chain.Timetable, p.Now-Retention
+	if after >= upTo {
+		return
+	}
+	if s := (Span{t.Next(after), t.Prev(upTo)}); s.Has(s.First) && !p.Jumped.Has(s.Last) {
+		p.record(s, s.count(t), Unknown, Fenced)
+	}
 }
 
 // recordLacked records the firings of a job since a node that lacked it has removed it. They do not start, because the
