@@ -48,7 +48,7 @@ func (h *jobRoutes) archivedRound(ctx context.Context, c scheduler.Chain) (recor
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return nil, err
 		}
-		if r.Run != nil && r.Run.Firing.Equal(c.At) || r.Missed != nil && r.Missed.Covers(c.At) {
+		if ofFiring(r, c.At) {
 			records = append(records, r)
 		}
 	}

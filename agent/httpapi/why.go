@@ -88,13 +88,18 @@ func (h *jobRoutes) archived(q archive.Query, match func(history.Record) bool) (
 	return found, nil
 }
 
+// ofFiring reports whether a record is a run or a miss of the firing at an instant.
+func ofFiring(r history.Record, at time.Time) bool {
+	return r.Run != nil && r.Run.Firing.Equal(at) || r.Missed != nil && r.Missed.Covers(at)
+}
+
 // skipNotes returns the recent notes of a job's skips. For an older firing, it adds those that cover it.
 func (h *jobRoutes) skipNotes(job string, at time.Time) []history.Note {
 	notes := h.history.Notes(scheduler.SkipKind, job)
 	if at.IsZero() || len(notes) > 0 && at.After(notes[0].At) { // several nodes can have one for the oldest firing
 		return notes
 	}
-	older, _ := h.archived(archive.Query{Job: job, Kind: scheduler.SkipKind, From: at}, func(r history.Record) bool { // the recent ones will do
+	older, _ := h.archived(archive.Query{Job: job, Kind: scheduler.SkipKind, From: at}, func(r history.Record) bool { // after an error, only recent notes are shown
 		var skip scheduler.Skip
 		return json.Unmarshal(r.Note.Data, &skip) == nil && !cmp.Or(skip.First, r.Note.At).After(at)
 	})
@@ -112,9 +117,7 @@ func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error 
 	if !cluster {
 		q.Node, missed = why.Node, apiMissed
 	}
-	records, err := h.archived(q, func(r history.Record) bool {
-		return r.Run != nil && r.Run.Firing.Equal(at) || r.Missed != nil && r.Missed.Covers(at)
-	})
+	records, err := h.archived(q, func(r history.Record) bool { return ofFiring(r, at) })
 	for _, r := range records {
 		if r.Run != nil {
 			why.Runs = append(why.Runs, apiRun(*r.Run))
