@@ -61,15 +61,15 @@ func (s *State) rewind(t Schedule, now Time) (again Time) {
 	if !s.Dormant && s.Gap.Has(now) { // the firings whose true time has passed meanwhile
 		from = s.Gap.First - 1
 	}
-	doubtful := Spans{{from + 1, s.Decided}}
+	mayHaveRun := Spans{{from + 1, s.Decided}}
 	for _, free := range slices.Concat(s.Unrun, undue, Spans{s.Gap, {1, s.Fence}}) { // fenced ones get a record
-		doubtful.cut(instants{}, free.First, free.Last)
+		mayHaveRun.cut(instants{}, free.First, free.Last)
 	}
 	if len(s.Ahead) > rewindsKept {
 		s.Ahead.cut(instants{}, 0, from)
 		s.Unrun = nil // under another timetable, it may reach over those
 	}
-	for _, x := range doubtful {
+	for _, x := range mayHaveRun {
 		if x.First > r.Since { // only firings of t have started, and another timetable may use the time around them
 			x = Span{t.Next(x.First - 1), t.Prev(x.Last)}
 		}

@@ -37,7 +37,7 @@ type pageWriter struct {
 	urgent  chan struct{} // see hurry
 
 	mu          sync.Mutex // guards what follows
-	board       Board      // nil: there is none
+	board       Board      // nil without a lease store
 	upto        uint64     // the number of the last change that was published
 	news, whole time.Time  // when the last page of each kind was published
 	former      []string   // see message

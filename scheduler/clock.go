@@ -18,8 +18,8 @@ type clock struct {
 	asleep    time.Duration // the highest value of suspended, which is too low if it is interrupted
 	origin    time.Time     // began, by the wall clock when asleep was read
 	began     time.Time     // monotonic
-	jumped    core.Time     // what it was last set far forward to, unless it was set back since
-	setBack   bool          // that has happened since
+	jumped    core.Time     // the wall time after the last large step forward; 0 after a step back
+	setBack   bool          // the wall clock was set back since the start
 }
 
 // stepLimit is how far the clocks may diverge between two readings before it counts as a step. Slewing

@@ -30,8 +30,8 @@ const (
 	retryAfter   = time.Minute
 )
 
-// A clock that has leapt further than maxLeap may be wrong, so that time does not age the records for a while.
-const maxLeap, leapDoubt = 7 * 24 * time.Hour, 6 * time.Hour
+// A clock that has leapt further than maxLeap may be wrong, so the records do not age for leapGrace.
+const maxLeap, leapGrace = 7 * 24 * time.Hour, 6 * time.Hour
 
 // keeper applies the limits.
 type keeper struct {
@@ -42,7 +42,7 @@ type keeper struct {
 
 	diskFull, outputFull atomic.Bool
 	usage                atomic.Pointer[Usage]
-	believed             atomic.Pointer[time.Time] // the time before a leap that is in doubt; nil: none is
+	beforeLeap           atomic.Pointer[time.Time] // replaces the present time for leapGrace after a leap; otherwise nil
 
 	// The rest belongs to run.
 	applied Limits
@@ -69,18 +69,18 @@ func (k *keeper) run() {
 // ageLimit returns the time up to which records are too old; zero without limits.
 func (k *keeper) ageLimit() time.Time {
 	if l := k.limits.Load(); l != nil {
-		return cmp.Or(k.believed.Load(), new(k.cfg.Now())).Add(-l.MaxAge)
+		return cmp.Or(k.beforeLeap.Load(), new(k.cfg.Now())).Add(-l.MaxAge)
 	}
 	return time.Time{}
 }
 
-// watchClock updates believed.
+// watchClock updates beforeLeap.
 func (k *keeper) watchClock(now time.Time) {
 	if !k.checked.IsZero() && now.Sub(k.checked) > maxLeap {
 		k.leapt = now
-		k.believed.CompareAndSwap(nil, new(k.checked))
-	} else if now.Sub(k.leapt).Abs() >= leapDoubt {
-		k.believed.Store(nil)
+		k.beforeLeap.CompareAndSwap(nil, new(k.checked))
+	} else if now.Sub(k.leapt).Abs() >= leapGrace {
+		k.beforeLeap.Store(nil)
 	}
 	k.checked = now.Round(0) // a monotonic reading would hide the leap
 }

@@ -155,9 +155,9 @@ func TestClockThatLeapsAheadRemovesNothingAtOnce(t *testing.T) {
 	fill(t, a, runs("j", 0, 100, history.Success)...)
 	a.SetLimits(Limits{MaxAge: 90 * 24 * time.Hour})
 	wrong := today.AddDate(1, 0, 0)
-	for _, now = range []time.Time{today, wrong, wrong.Add(2 * time.Hour), today, wrong, wrong.Add(leapDoubt)} {
+	for _, now = range []time.Time{today, wrong, wrong.Add(2 * time.Hour), today, wrong, wrong.Add(leapGrace)} {
 		check(t, a.keeper.check())
-		if n, kept := len(all(t, a, Query{})), now.Before(wrong.Add(leapDoubt)); kept && n != 100 || !kept && n != 0 {
+		if n, kept := len(all(t, a, Query{})), now.Before(wrong.Add(leapGrace)); kept && n != 100 || !kept && n != 0 {
 			t.Errorf("%d records at %s", n, now)
 		}
 	}
