@@ -37,11 +37,53 @@ var fastestWay = sync.OnceValue(func() *atomic.Int32 {
 	return way
 })
 
-// copiesPart reports whether a child can copy only the beginning of the descriptor table. Before Linux 6.11, it might then
-// be unable to open more than 64 files (CVE-2024-45025).
+// copiesPart reports whether a child can copy only the beginning of the descriptor table.
 var copiesPart = sync.OnceValue(func() bool {
-	return linuxIsAtLeast(6, 11) && unix.CloseRange(math.MaxUint32, math.MaxUint32, 0) == nil
+	return linuxIsAtLeast(5, 9) && unix.CloseRange(math.MaxUint32, math.MaxUint32, 0) == nil && (linuxIsAtLeast(6, 11) || partialCopyIsSound())
 })
+
+// partialCopyIsSound tests for the fix of CVE-2024-45025, which distributions have added to kernels before 6.11. Without it, each
+// block of 64 numbers that is full in the parent counts as full in the copy, and the child may be unable to open files.
+func partialCopyIsSound() bool {
+	const block, affected = 64, 64 * 64
+	var held []int
+	defer func() {
+		for _, fd := range held {
+			syscall.Close(fd)
+		}
+	}()
+	first := block
+	for next := first; next < first+block; next++ {
+		fd, err := unix.FcntlInt(null.Fd(), unix.F_DUPFD_CLOEXEC, next)
+		if err != nil {
+			return false
+		}
+		if held = append(held, fd); fd != next { // the owner of that number may close it during the test
+			first = fd - fd%block + block
+			next = first - 1
+		}
+	}
+	s := new(script)
+	defer s.release()
+	s.add(unix.SYS_CLOSE_RANGE, block, math.MaxUint32, unix.CLOSE_RANGE_UNSHARE)
+	s.add(unix.SYS_FCNTL, null.Fd(), unix.F_DUPFD, uintptr(first))
+	s.add(unix.SYS_CLOSE, uintptr(first)) // it fails if the copy got another number
+	defer s.resetSignals()()
+	s.add(unix.SYS_EXIT)
+	clone := &vfork.Call{Number: unix.SYS_CLONE, A1: unix.CLONE_VM | unix.CLONE_VFORK | unix.CLONE_FILES | uintptr(unix.SIGCHLD)}
+	pid := vfork.Run(clone, &s.calls[0], &s.failure)
+	return pid > 0 && exitsWithZero(pid) && first < affected
+}
+
+// exitsWithZero reaps a child that has not become a command.
+func exitsWithZero(pid int) bool {
+	for {
+		var status syscall.WaitStatus
+		if _, err := syscall.Wait4(pid, &status, 0, nil); !errors.Is(err, syscall.EINTR) {
+			return err == nil && status == 0
+		}
+	}
+}
 
 func linuxIsAtLeast(major, minor int) bool {
 	var system unix.Utsname
@@ -156,9 +198,7 @@ func (s *script) run(way int32, path string, argv []string, attr *syscall.ProcAt
 		return pid, int(s.pidfd), false, nil
 	}
 	syscall.Close(int(s.pidfd))
-	for err = syscall.EINTR; errors.Is(err, syscall.EINTR); {
-		_, err = syscall.Wait4(pid, nil, 0, nil)
-	}
+	exitsWithZero(pid)
 	return 0, -1, false, syscall.Errno(-s.failure)
 }
 

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -94,6 +95,27 @@ func TestSpawnWithForkExec(t *testing.T) {
 	if inSubprocess(t, withLowLimit...) {
 		fastestWay().Store(withForkExec)
 		checkSpawn(t, withForkExec)
+	}
+}
+
+// On a kernel with CVE-2024-45025, the job fails if it gets a partial copy of the descriptor table.
+func TestJobCanOpenFilesWhileTheAgentHasMany(t *testing.T) {
+	if !inSubprocess(t, withLowLimit...) {
+		return
+	}
+	for range 400 {
+		if _, err := unix.FcntlInt(null.Fd(), unix.F_DUPFD_CLOEXEC, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	spec := Spec{Argv: append([]string{"paste"}, slices.Repeat([]string{os.DevNull}, 190)...), CaptureStderr: true, SaveLimit: 1}
+	if r := finish(t, Start(spec)); r.ExitCode != 0 {
+		t.Errorf("%+v", r)
+	}
+	if vfork.Supported && linuxIsAtLeast(5, 9) {
+		if sound := partialCopyIsSound(); sound != copiesPart() || testutil.Zombies(t, os.Getpid()) > 0 {
+			t.Errorf("a partial copy is sound: %t, and used: %t", sound, copiesPart())
+		}
 	}
 }
 

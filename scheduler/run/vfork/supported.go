@@ -6,7 +6,7 @@ package vfork
 const Supported = true
 
 // Run makes a call that clones this thread with CLONE_VM and CLONE_VFORK, and returns the child's PID or a negative
-// errno. The child makes the calls from the first one on, of which the last must be execve. After a failure it stores
+// errno. The child makes the calls from the first one on, of which the last must be execve or exit. After a failure it stores
 // the negative errno and exits.
 //
 // The memory that the calls refer to must be pinned, and the child must not run the signal handlers of this process.
