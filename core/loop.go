@@ -283,7 +283,7 @@ func (l *Loop) Change(name string, value []byte, fence Time, token uint64, now C
 	} else {
 		next, err = l.change(l.units[name], value, fence, token)
 	}
-	k.proposal, k.planned, k.observed = next, now.Uptime, nil
+	k.proposal, k.planned, k.observed, k.rewrite = next, now.Uptime, nil, false
 	return next, err
 }
 
@@ -304,7 +304,7 @@ func (l *Loop) Stored(name string, now Clock) {
 	l.read(now)
 	k := l.key(name)
 	// A copy that arrived meanwhile may be newer, and the store does not send it again.
-	k.rewrite = k.observed != nil && !bytes.Equal(k.observed, k.proposal)
+	k.rewrite = k.rewrite || k.observed != nil && !bytes.Equal(k.observed, k.proposal)
 	k.value, k.busy, k.stored, k.pause = k.proposal, false, true, 0
 	k.changed, k.observed = k.changed || k.rewrite || name == SlotsKey, nil
 	if name == SlotsKey {

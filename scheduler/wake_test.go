@@ -84,3 +84,20 @@ func TestNewStoreIsUsedAfterOneThatStalled(t *testing.T) {
 		}
 	})
 }
+
+func TestRewriteThatIsAskedForDuringAWrite(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		co := newFakeCoordinator(leading())
+		co.wait = 100 * time.Millisecond
+		h.begin(true, co, testJob(t, "j", everyHour, leader))
+		wait(time.Minute)
+		before := co.writes
+		for _, pause := range []time.Duration{co.wait / 2, time.Minute} {
+			co.watcher.Rewrite("j")
+			wait(pause)
+		}
+		if n := co.writes - before; n != 2 {
+			t.Errorf("%d writes", n)
+		}
+	})
+}
