@@ -154,15 +154,19 @@ func (s *scribe) infer(e *entry, o core.Outcome) {
 	if r.Node = s.d.roles.nodeOf(o.Holder); o.Firing == 0 {
 		return // the ledger declares it lost, because only its record identifies it
 	}
+	var cost string
 	if known := s.recordOf(o); known != nil {
 		// Each node marks the runs of a lost journal as lost by itself, and does not report them.
-		if known.Inferred || known.Outcome != "" && (known.Outcome != history.Lost || o.Holder == s.d.me) {
+		ended := known.Outcome != "" && (known.Outcome != history.Lost || o.Holder == s.d.me)
+		if cost = s.costOfLoss(e, o, known); known.Inferred || ended && cost == "" {
 			return
 		}
 		r = known
 	}
 	r.Inferred, r.Uses, r.Outcome, r.FailReason = true, nil, history.Lost, "the agent ended while the job was running"
 	switch {
+	case cost != "": // the history keeps the record that it has
+		r.FailReason, r.ExitCode, r.RetryAt = "its result arrived after it counted as lost, so "+cost, nil, time.Time{}
 	case o.Result == core.Succeeded:
 		r.Outcome, r.FailReason = history.Success, ""
 	case o.Result == core.Failed:
@@ -186,6 +190,27 @@ func (s *scribe) infer(e *entry, o core.Outcome) {
 	}
 	r.ID, r.Job, r.FinishedAt = cmp.Or(r.ID, newRunID(s.d.now())), e.name, cmp.Or(timeOf(o.Ended), s.earliestEnd(e.name, r))
 	s.logHistoryError(e.lastJob, s.d.history.AddRun(*r))
+}
+
+// costOfLoss names the work that was dropped because a run counted as lost before its record arrived; "": none. The
+// node of the run has not reported that.
+func (s *scribe) costOfLoss(e *entry, o core.Outcome, known *history.Run) string {
+	if o.Cause != core.Unheard || !o.Final || e.chain == nil {
+		return ""
+	}
+	r := s.d.plan.rounds(e.chain)
+	if r.step(e.name, known.Firing).repeat.After(known.Repeat) {
+		return ""
+	}
+	if known.Outcome == history.Failure && !known.RetryAt.IsZero() {
+		return "it is not retried"
+	}
+	for _, next := range r.members {
+		if known.Outcome == history.Success && slices.Contains(next.job.After, e.name) && r.step(next.name, known.Firing).State == StepBlocked {
+			return next.name + " is blocked"
+		}
+	}
+	return ""
 }
 
 // earliestEnd dates a run whose end has no known time, after the scheduled runs before it. The present time could hide

@@ -54,3 +54,28 @@ func TestBlockedStepHasAReasonBeforeTheRecordsArrive(t *testing.T) {
 		}
 	})
 }
+
+// Node a is removed before it has shared the ends of its runs. People get the same reports whenever its records arrive.
+func TestWorkThatALossEndsIsReported(t *testing.T) {
+	for _, away := range []time.Duration{time.Second, time.Minute} {
+		inCluster(t, func(t *testing.T, c *cluster) {
+			c.a.runner.behave = func(job string, _ int) behaviour {
+				return behaviour{lasts: 10 * time.Minute, code: map[string]int{"fails": 1}[job]}
+			}
+			c.begin(testJob(t, "first", everyHour, leader), testJob(t, "step", everyHour, leader, after("first")),
+				testJob(t, "fails", everyHour, leader, retries(1, time.Minute, time.Minute)))
+			wait(65 * time.Minute)
+			c.cut(c.a)
+			wait(10 * time.Minute)
+			c.b.co.set(election.NewView(election.State{Backend: "etcd", NodeName: me, ElectLeader: true,
+				Lease: &election.Lease{Fresh: true, Holder: me, HolderID: me, Leading: true, Own: true, Removed: []string{"a"}}}))
+			wait(away)
+			c.cut()
+			wait(time.Minute)
+			c.ran("step")
+			c.ran("fails", "a 01:00/1")
+			equal(t, "ends and losses", []int{c.reported(RunFinished, "first"), c.reported(RunFinished, "fails")}, []int{2, 2})
+			equal(t, "records", c.c.history.of("first"), []string{"success 1"})
+		})
+	}
+}
