@@ -172,6 +172,7 @@ func (l *Ledger) run() {
 			if l.page.wholeDue() {
 				l.page.rest(l.ctx, l.page.publish(true))
 			}
+			l.page.repeatRequests()
 			l.expire()
 			l.mu.Lock()
 			for _, p := range l.peers {

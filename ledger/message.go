@@ -32,7 +32,7 @@ type message struct {
 	// FormerUpto is the last change on the page of the first of them, so that a node can tell that it has missed some.
 	FormerUpto uint64 `json:"formerUpto,omitempty"`
 	// Orphans is Lacks for the former origins of other nodes. Any node may answer in Older.
-	Orphans map[string]history.Range `json:"orphans,omitempty"`
+	Orphans map[string][]history.Range `json:"orphaned,omitempty"`
 }
 
 // outputOf names a run.

@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"bytes"
-	"fmt"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -128,79 +127,6 @@ func TestPagesOfABusyNode(t *testing.T) {
 	})
 }
 
-// polledBoard has the newest version of a page, which is as small as on Kubernetes.
-type polledBoard struct {
-	page   atomic.Pointer[[]byte]
-	writes atomic.Int64
-}
-
-func (*polledBoard) PageLimit() int { return 12 << 10 }
-func (b *polledBoard) Publish(page []byte) {
-	b.page.Store(&page)
-	b.writes.Add(1)
-}
-
-// All nodes get more records than a page has room for, although they read only some versions. Then the writes stop.
-func TestReadersCatchUpOnSmallPages(t *testing.T) {
-	for _, poll := range []time.Duration{100 * time.Millisecond, 2 * time.Second} {
-		synctest.Test(t, func(t *testing.T) {
-			const jobs, seconds = 300, 240
-			var nodes [3]*node
-			var boards [3]polledBoard
-			var read [3][3]*[]byte
-			for i := range nodes {
-				nodes[i] = newNetwork(t, fmt.Sprint("n", i)).nodes[0]
-				nodes[i].post(&boards[i])
-			}
-			runs := 0
-			run := func(n *node) {
-				runs++
-				r := history.Run{ID: fmt.Sprint(runs), Job: fmt.Sprint("j", runs%jobs), Node: n.name, StartedAt: time.Now()}
-				n.store.AddStarted(r)
-				r.FinishedAt, r.Outcome = r.StartedAt, history.Success
-				n.store.AddRun(r)
-			}
-			pass := func(d time.Duration, each func(at time.Duration)) (writes int64) {
-				for at := time.Duration(0); at < d; at += 100 * time.Millisecond {
-					each(at)
-					wait(100 * time.Millisecond)
-					synctest.Wait()
-					for i, n := range nodes {
-						for k := range boards {
-							away := i == 2 && at > 20*time.Second && at < time.Minute
-							if page := boards[k].page.Load(); at%poll == 0 && k != i && !away && page != read[i][k] {
-								n.receive(t, *page)
-								read[i][k] = page
-							}
-						}
-					}
-				}
-				for i := range boards {
-					writes += boards[i].writes.Swap(0)
-				}
-				return writes
-			}
-			pass(seconds*time.Second, func(at time.Duration) {
-				for i := 0; i < jobs && at == 10*time.Second; i++ {
-					run(nodes[0])
-				}
-				if at%(500*time.Millisecond) == 0 {
-					run(nodes[runs%2])
-				}
-			})
-			pass(time.Minute, func(time.Duration) {})
-			for _, n := range nodes {
-				if known := len(n.store.Records()); known != runs {
-					t.Errorf("reading every %v, %s has %d of %d records", poll, n.name, known, runs)
-				}
-			}
-			if writes := pass(time.Minute, func(time.Duration) {}); writes > 0 {
-				t.Errorf("reading every %v, idle nodes wrote %d pages", poll, writes)
-			}
-		})
-	}
-}
-
 // A node loses its data twice. Runs of its first journal count as lost only if that can be told from a silent node.
 func TestPageNamesTheFormerOriginsOfItsNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -248,61 +174,4 @@ func TestReaderKnowsThatItMissedThePageOfAFormerOrigin(t *testing.T) {
 			t.Errorf("the readers lack %v and %v", a, p)
 		}
 	})
-}
-
-// Node a loses its data while one node is away. Another one may have read its last pages.
-func TestLastRecordsOfALostDiskAreRelayed(t *testing.T) {
-	for witness, want := range map[bool]history.Outcome{true: history.Success, false: history.Lost} {
-		synctest.Test(t, func(t *testing.T) {
-			nodes := []*node{newNetwork(t, "a").nodes[0], newNetwork(t, "other").nodes[0], newNetwork(t, "away").nodes[0]}
-			var boards [3]polledBoard
-			var read [3][3]*[]byte
-			for i, n := range nodes {
-				n.post(&boards[i])
-			}
-			pass := func(readers int) (writes int64) {
-				for range 600 {
-					wait(100 * time.Millisecond)
-					synctest.Wait()
-					for k := range boards {
-						for i, n := range nodes[:readers] {
-							if page := boards[k].page.Load(); k != i && page != read[i][k] {
-								n.receive(t, *page)
-								read[i][k] = page
-							}
-						}
-						writes += boards[k].writes.Swap(0)
-					}
-					if runs := nodes[2].store.ClusterRuns("long", 1); len(runs) > 0 && runs[0].Outcome != want {
-						t.Fatalf("the run is shown as %s", runs[0].Outcome)
-					}
-				}
-				return writes
-			}
-			long, all := history.Run{ID: "long", Job: "long", Node: "a", StartedAt: time.Now()}, names("", 40)
-			nodes[0].store.AddStarted(long)
-			pass(3)
-			long.FinishedAt, long.Outcome = time.Now(), history.Success
-			nodes[0].store.AddRun(long)
-			for _, id := range all { // more than one page has room for
-				nodes[0].run(id)
-			}
-			pass(map[bool]int{true: 2}[witness])
-			nodes[0].Post(nil)
-			nodes[0] = newNetwork(t, "a").nodes[0]
-			nodes[0].receive(t, *boards[0].page.Load())
-			nodes[0].post(&boards[0])
-			wait(time.Second)
-			nodes[2].receive(t, *boards[0].page.Load())
-			pass(0) // the store is down
-			pass(3)
-			pass(3)
-			if pass(3); witness {
-				nodes[2].knows(t, all...)
-			}
-			if runs, writes := nodes[2].store.ClusterRuns("long", 1), pass(3); len(runs) != 1 || writes > 0 {
-				t.Errorf("with a witness %t: runs %+v, and then %d more pages", witness, runs, writes)
-			}
-		})
-	}
 }

@@ -49,9 +49,15 @@ type pageWriter struct {
 
 // debt is what two nodes lacked of each other when the newest page of the other one was read.
 type debt struct {
-	here, there []history.Range
-	relayed     *history.Batch // for its message.Orphans; nil: nothing
-	at          time.Time
+	here  []history.Range
+	there []wanted
+	at    time.Time
+}
+
+// wanted is a range of changes that this node has, and another one lacks.
+type wanted struct {
+	origin string // "": this node's
+	history.Range
 }
 
 // use sets the Board, which gets a whole page first.
@@ -125,65 +131,70 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 		w.news = time.Now()
 	}
 	lacks, asked := w.open()
-	orphans, relayed := w.openOrphans()
+	orphans := w.openOrphans(whole)
 	w.mu.Unlock()
 	if b == nil || b.PageLimit() == 0 {
 		return 0
 	}
-	pauses, seen, news := w.pauses.within(b.PageLimit()), w.cfg.Seen(), history.Range{After: upto, Upto: math.MaxUint64}
+	news, m := history.Range{After: upto, Upto: math.MaxUint64}, message{Pauses: w.pauses.within(b.PageLimit()), Former: former, FormerUpto: formerUpto}
 	if whole {
 		news.After = 0
 	}
-	for limit := min(wholePage, b.PageLimit()); limit > 0; limit = limit * 3 / 4 { // batch sizes are estimates
-		seen = shortened(seen, limit/4)
-		changes := w.part(news, limit, b)
-		if size(changes.Running) > (b.PageLimit()-size(pauses))*3/4 {
+	space := min(wholePage, b.PageLimit()-size(m))
+	m.Lacks, m.Orphans, m.Seen = newestRanges(lacks, space/8), newestRanges(orphans, space/4), shortened(w.cfg.Seen(), space/4)
+	free := b.PageLimit() - size(m) - len(`"changes":,"older":[],`)
+	space, listLimit := min(wholePage, free), free*3/4
+	if len(asked) > 0 && !whole {
+		listLimit = free / 3
+	}
+	changes, used := fitted(space, free, func(limit int) history.Batch {
+		changes := w.part(wanted{Range: news}, limit, b.PageLimit()/4)
+		if size(changes.Running) > listLimit {
 			changes.Whole, changes.Running = false, nil // the list would leave no room for records
 		}
-		gap := min(max(time.Duration(len(changes.Entries))*entryGap, postGap), maxPostGap)
 		if whole { // version 0.2.0 waits for a page that begins with 0
-			changes.After, changes.Floor, gap = 0, max(changes.After, changes.Floor), postGap
+			changes.After, changes.Floor = 0, max(changes.After, changes.Floor)
 		}
-		m := message{Changes: &changes, Pauses: pauses, Seen: seen, Lacks: lacks, Former: former, FormerUpto: formerUpto, Orphans: orphans}
-		if len(asked) > 0 {
-			m.Older, gap = w.older(asked, limit-size(m), b), olderGap
-		} else if len(lacks) > 0 {
-			gap = max(gap, olderGap)
-		}
-		for _, part := range relayed {
-			if gap = olderGap; size(m)+size(part) < b.PageLimit() { // or a page with fewer news has room
-				m.Older = append(m.Older, part)
-			}
-		}
-		if page, err := json.Marshal(m); err == nil && len(page) <= b.PageLimit() {
-			b.Publish(page)
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			w.upto = changes.Upto
-			return gap
-		}
+		return changes
+	})
+	// Each answer needs room for a large entry. A page without news has that.
+	for room := min(space, free-used); len(m.Older) < len(asked) && room > space/2; room -= used + len(",") {
+		var part history.Batch
+		part, used = fitted(room, room, func(limit int) history.Batch { return w.part(asked[len(m.Older)], limit, min(limit, b.PageLimit()/4)) })
+		m.Older = append(m.Older, part)
 	}
-	return 0
+	m.Changes = &changes
+	page, err := json.Marshal(m)
+	if err != nil || len(page) > b.PageLimit() {
+		return 0
+	}
+	b.Publish(page)
+	w.mu.Lock()
+	w.upto = changes.Upto
+	w.mu.Unlock()
+
+	gap := postGap
+	if !whole && len(asked) == 0 {
+		gap = min(max(time.Duration(len(changes.Entries))*entryGap, postGap), maxPostGap)
+	}
+	if len(asked)+len(lacks) > 0 {
+		gap = max(gap, olderGap)
+	}
+	return gap
 }
 
-// part returns the newest changes in a range that fit into about limit bytes of a page.
-func (w *pageWriter) part(of history.Range, limit int, b Board) history.Batch {
-	changes := w.cfg.Store.Replica.Page(of, limit, b.PageLimit()/4)
+// part returns the newest changes in a range. See history.Replica.Page for the limits.
+func (w *pageWriter) part(of wanted, limit, entryLimit int) history.Batch {
+	if of.origin != "" {
+		return w.cfg.Store.Replica.Relay(of.origin, of.Range, limit, entryLimit)
+	}
+	changes := w.cfg.Store.Replica.Page(of.Range, limit, entryLimit)
 	changes.Node, changes.Entries = w.cfg.Node(), slices.DeleteFunc(changes.Entries, malformedEntry)
 	return changes
 }
 
-// older returns the changes that were asked for, as long as the room is enough for the largest entry.
-func (w *pageWriter) older(asked []history.Range, room int, b Board) (parts []history.Batch) {
-	for i := 0; i < len(asked) && room > b.PageLimit()/3; i++ {
-		parts = append(parts, w.part(asked[i], room, b))
-		room -= size(parts[i])
-	}
-	return parts
-}
-
-// open returns message.Lacks, and what other nodes lack of this one, newest first; mu is held.
-func (w *pageWriter) open() (lacks map[string][]history.Range, asked []history.Range) {
+// open returns message.Lacks, and what other nodes want, newest first; mu is held.
+func (w *pageWriter) open() (lacks map[string][]history.Range, asked []wanted) {
 	lacks = make(map[string][]history.Range)
 	for origin, d := range w.debts {
 		if time.Since(d.at) > debtKept {
@@ -192,20 +203,23 @@ func (w *pageWriter) open() (lacks map[string][]history.Range, asked []history.R
 			lacks[origin] = d.here
 		}
 	}
-	slices.SortFunc(asked, func(a, b history.Range) int {
-		return cmp.Or(cmp.Compare(b.Upto, a.Upto), cmp.Compare(a.After, b.After))
+	slices.SortFunc(asked, func(a, b wanted) int {
+		return cmp.Or(cmp.Compare(b.origin, a.origin), cmp.Compare(b.Upto, a.Upto), cmp.Compare(a.After, b.After))
 	})
-	return lacks, slices.CompactFunc(asked, func(a, b history.Range) bool { return a.Upto == b.Upto })
+	return lacks, slices.CompactFunc(asked, func(a, b wanted) bool { return a.origin == b.origin && a.Upto == b.Upto })
 }
 
 // noteDebt takes in what this node and the writer of a page lack of each other. They write in turn until that is nothing.
 func (w *pageWriter) noteDebt(page *message) {
 	own, _ := w.cfg.Store.Origin()
 	origin := page.Changes.Origin
-	d := debt{w.cfg.Store.Replica.Lacks(origin), page.Lacks[own], w.relayFor(page), time.Now()}
+	d := debt{w.cfg.Store.Replica.Lacks(origin), w.relayable(page), time.Now()}
+	for _, of := range page.Lacks[own] {
+		d.there = append(d.there, wanted{Range: of})
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if len(d.here)+len(d.there)+len(w.debts[origin].here) > 0 || d.relayed != nil {
+	if len(d.here)+len(d.there)+len(w.debts[origin].here) > 0 {
 		notify.Send(w.changed)
 	}
 	w.debts[origin] = d

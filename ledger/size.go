@@ -39,6 +39,25 @@ func truncate[T any](list []T, limit int) (kept []T) {
 	return kept
 }
 
+// fitted lowers the limit of a batch, which is an estimate, until it takes at most room bytes. It also returns that size.
+func fitted(limit, room int, batch func(limit int) history.Batch) (history.Batch, int) {
+	for ; ; limit = limit * 3 / 4 {
+		b := batch(limit)
+		if n := size(b); n <= room || limit <= 0 {
+			return b, n
+		}
+	}
+}
+
+// newestRanges shortens the lists in a map to about limit bytes in all. Each keeps its first range.
+func newestRanges(lacks map[string][]history.Range, limit int) map[string][]history.Range {
+	const rangeSize = 36
+	for origin, all := range lacks {
+		lacks[origin] = all[:min(len(all), max(1, limit/rangeSize/len(lacks)))]
+	}
+	return lacks
+}
+
 // state returns what nodes compare besides their records, within maxState.
 func (l *Ledger) state() ([]history.ClusterPause, *history.Seen) {
 	pauses := l.pauses.within(maxState)

@@ -30,6 +30,9 @@ type hole struct {
 	Range // what their writer may still have
 }
 
+// open reports whether the changes may still arrive.
+func (h hole) open() bool { return h.After < h.Upto }
+
 // holesKept is how many holes of one origin a watermark has. Older ones remain gaps.
 const holesKept = 16
 
@@ -38,52 +41,11 @@ func (r *Replica) Lacks(origin string) (lacks []Range) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	for _, h := range slices.Backward(r.marks[origin].Holes) {
-		if h.After < h.Upto {
+		if h.open() {
 			lacks = append(lacks, h.Range)
 		}
 	}
 	return lacks
-}
-
-// Relay is Page for the changes of another origin, without long texts and outputs. It reports false unless this store
-// has the end of the range, and that is among the origin's newest few thousand changes.
-func (r *Replica) Relay(origin string, of Range, limit int) (Batch, bool) {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	known, whole := r.marks[origin], limit
-	b := Batch{Origin: origin, Node: known.Node, After: max(of.After, known.Upto-min(known.Upto, recentKept)), Upto: of.Upto, Received: known.Received}
-	for _, h := range known.Holes {
-		if h.After < of.Upto || h.After == h.Upto {
-			b.After = max(b.After, h.Upto)
-		}
-	}
-	if b.After >= b.Upto || known.Upto < b.Upto {
-		return b, false
-	}
-	entries := r.search(origin, b.After, b.Upto)
-	if len(entries) == 0 { // it may only have heard of that origin
-		return b, false
-	}
-	for _, e := range slices.Backward(entries) {
-		e = r.outgoing(e, min(MaxText, whole/8))
-		if e.Output = nil; e.size() > whole {
-			continue
-		}
-		if limit -= e.size(); limit < 0 {
-			b.After = e.Number
-			break
-		}
-		b.Entries = append(b.Entries, e)
-	}
-	slices.Reverse(b.Entries)
-	if b.After != of.After || len(known.Holes) > 0 {
-		return b, true
-	}
-	// The last part also ends the runs that leave no record, if the list takes at most a quarter of the room.
-	if running := r.running(origin, known.Upto); len(running) <= whole/128 {
-		b.Upto, b.Whole, b.Running = known.Upto, true, running
-	}
-	return b, true
 }
 
 // holesAfter returns the holes of an origin once a page is merged, and tells the sink. A page leaves a hole
@@ -98,9 +60,15 @@ func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 	}
 	for _, h := range known.Holes {
 		switch {
-		case h.After == h.Upto || h.Upto > page.Upto:
-		case !page.Received.IsZero(): // the gap stays, because the node that relays them may have dropped some
-			h.Upto = max(h.After, min(h.Upto, absent))
+		case !h.open() || h.After >= page.Upto:
+		case page.relayed() && absent < h.Upto: // the gap stays, because the node that relays them may have dropped some
+			if h.After < absent {
+				if holes = append(holes, hole{h.Gap, Range{h.After, absent}}); h.Upto <= page.Upto {
+					continue
+				}
+			}
+			h.After = min(h.Upto, page.Upto)
+		case h.Upto > page.Upto:
 		case absent <= h.After:
 			h.To = time.Time{}
 		case absent < h.Upto:

@@ -33,7 +33,11 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 				next.At = timing.Earlier(timing.Later(next.At, e.recorded()), r.now())
 			}
 		}
-		if b.Whole && b.Upto >= known.Upto {
+		current := b.Upto >= known.Upto
+		if b.relayed() {
+			current = !slices.ContainsFunc(next.Holes, hole.open) // or the record of an end may yet arrive
+		}
+		if b.Whole && current {
 			for _, k := range r.book.activeRuns(b.Origin) {
 				if _, on := slices.BinarySearch(b.Running, k.value.ID); !on && k.number <= b.Upto {
 					r.book.endRemote(k.value.ID)

@@ -45,6 +45,9 @@ type Batch struct {
 	Paged bool `json:"-"`
 }
 
+// relayed reports whether the batch comes from Replica.Relay.
+func (b *Batch) relayed() bool { return b.Paged && !b.Received.IsZero() }
+
 // Replica exchanges the runs, missed firings, notes and alarms of a DB with those of other nodes.
 type Replica struct {
 	*changes
@@ -195,80 +198,6 @@ func withoutEnded(entries []Entry) []Entry {
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Run != nil && e.Run.Outcome == "" && ended[e.Run.ID] })
-}
-
-// Page returns as many of this store's newest changes in a range as fit into about limit bytes of JSON. Active runs
-// have priority for three quarters of that. An entry above entryLimit bytes loses the end of long texts and
-// its first output lines. One that is still larger than the page is left out, as is all before the newest few
-// thousand changes. Page waits like Batch.
-func (r *Replica) Page(of Range, limit, entryLimit int) Batch {
-	defer r.AwaitStored()
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	b := Batch{Origin: r.origin, After: of.After, Upto: min(of.Upto, r.number), Whole: of.Upto > r.number}
-	entries, floor := r.newest(of.After)
-	if floor > of.After {
-		b.Floor = floor
-	}
-	active, whole, reserved, text := r.book.activeRuns(""), limit, limit/4, min(MaxText, entryLimit/4)
-	for i := 0; i < len(active) && b.Whole; i++ {
-		b.Running = append(b.Running, active[i].value.ID)
-	}
-	active = slices.DeleteFunc(active, func(k *record[Run]) bool { return !of.has(k.number) })
-	slices.SortFunc(active, func(a, b *record[Run]) int { return cmp.Compare(b.number, a.number) })
-	for _, k := range active {
-		e := r.outgoing(Entry{Number: k.number, Run: &k.value}, text)
-		if e.size() > whole-reserved {
-			b.After = max(b.After, k.number)
-			continue
-		}
-		if limit-e.size() < reserved {
-			b.After = max(b.After, k.number)
-			break
-		}
-		limit -= e.size()
-		b.Entries = append(b.Entries, e)
-	}
-	for _, e := range slices.Backward(entries) {
-		if !of.has(e.Number) || e.Run != nil && e.Run.Outcome == "" && !e.Dropped { // an active run is included already
-			continue
-		}
-		e = r.outgoing(e, text)
-		size := e.size()
-		for ; len(e.Output) > 0 && size > entryLimit; e.Output = e.Output[1:] {
-			size -= lineSize(e.Output[0])
-		}
-		if e.Note != nil && size > entryLimit {
-			continue // it would displace the records of runs
-		}
-		if size <= limit {
-			limit -= size
-			b.Entries = append(b.Entries, e)
-			continue
-		}
-		if b.After, b.Floor = max(b.After, e.Number), max(b.Floor, e.Number); size <= whole {
-			break
-		}
-	}
-	slices.SortFunc(b.Entries, byNumber)
-	return b
-}
-
-// newest returns this store's newest changes, back to a number if it has them. Those up to floor may be absent; mu is held.
-func (r *Replica) newest(after uint64) (entries []Entry, floor uint64) {
-	if after >= r.before || len(r.recent) >= recentKept/2 {
-		return r.recent, r.before
-	}
-	entries = r.search("", after, r.number)
-	eachOldest(r.book, r.notes, func(origin string, number uint64, _ Record) {
-		if origin == "" {
-			floor = max(floor, number-1)
-		}
-	})
-	if extra := len(entries) - recentKept; extra > 0 {
-		return entries[extra:], max(floor, entries[extra-1].Number)
-	}
-	return entries, floor
 }
 
 // search returns the retained changes in (after, upto] for a value of record.origin. Above its watermark,

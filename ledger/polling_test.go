@@ -1,0 +1,245 @@
+package ledger
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// poller is a node on a store like Kubernetes: pages are small, and readers see only some of their versions.
+type poller struct {
+	*node
+	page   atomic.Pointer[[]byte]
+	writes atomic.Int64
+	read   map[*poller]*[]byte
+	away   bool // it reads nothing
+}
+
+func (*poller) PageLimit() int { return 12 << 10 }
+func (p *poller) Publish(page []byte) {
+	p.page.Store(&page)
+	p.writes.Add(1)
+}
+
+func newPoller(t *testing.T, name string) *poller {
+	return &poller{node: newNetwork(t, name).nodes[0], read: make(map[*poller]*[]byte)}
+}
+
+// pollers are the nodes of a cluster.
+type pollers []*poller
+
+func newPollers(t *testing.T, n int) (all pollers) {
+	for i, name := range names("n", n) {
+		all = append(all, newPoller(t, name))
+		all[i].post(all[i])
+	}
+	return all
+}
+
+// poll lets the nodes read each other's pages at intervals for a while. It returns how many they have written.
+func (all pollers) poll(t *testing.T, every, total time.Duration) (writes int64) {
+	for range total / every {
+		wait(every)
+		for _, writer := range all {
+			for _, p := range all {
+				synctest.Wait()
+				if page := writer.page.Load(); p != writer && !p.away && page != p.read[writer] {
+					p.receive(t, *page)
+					p.read[writer] = page
+				}
+			}
+			writes += writer.writes.Swap(0)
+		}
+	}
+	return writes
+}
+
+// wipe replaces a node by one that has lost its data.
+func (all pollers) wipe(t *testing.T, i int) {
+	old, next := all[i], newPoller(t, all[i].name)
+	synctest.Wait()
+	old.Post(nil)
+	next.receive(t, *old.page.Load())
+	next.post(next)
+	all[i] = next
+}
+
+// outcomes returns the runs of a node by ID, including those in progress.
+func (p *poller) outcomes() map[string]history.Outcome {
+	all := make(map[string]history.Outcome)
+	for _, r := range p.store.Records() {
+		all[r.Run.ID] = r.Run.Outcome
+	}
+	for _, r := range p.store.ClusterStarted() {
+		all[r.ID] = "running"
+	}
+	return all
+}
+
+// Pauses and runs in progress fill the pages, nodes miss some pages, and two lose their data. In the end, the nodes that
+// were there all the time have each result that any node has, no run has vanished, and the writes stop.
+func TestRandomPages(t *testing.T) {
+	seeds := testutil.Seeds(18)
+	if testing.Short() {
+		seeds = testutil.Seeds(2)
+	}
+	for _, seed := range seeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) { playPages(t, seed) })
+		})
+	}
+}
+
+func playPages(t *testing.T, seed uint64) {
+	all, random, started := newPollers(t, 4), rand.New(rand.NewPCG(seed, 1)), 0
+	every := time.Second / 2 << random.IntN(3)
+	start := func(p *poller) history.Run {
+		started++
+		r := history.Run{ID: fmt.Sprintf("%028d", started), Job: fmt.Sprint("j", started), Node: p.name, StartedAt: time.Now()}
+		p.store.AddStarted(r)
+		return r
+	}
+	for _, job := range names("paused", []int{0, 50, 90}[seed%3]) {
+		all[0].store.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now()}, false)
+	}
+	for _, p := range all {
+		start(p)
+	}
+	all.poll(t, every, 10*time.Second)
+	for range []int{0, 60, 280}[seed/3%3] {
+		start(all[1+seed/9%2])
+	}
+	running, wipes := make(map[*poller][]history.Run), random.Perm(40)[:2]
+	for step := range 40 {
+		p := all[random.IntN(len(all))]
+		for range random.IntN(12) {
+			running[p] = append(running[p], start(p))
+		}
+		for ; len(running[p]) > random.IntN(4); running[p] = running[p][1:] {
+			r := running[p][0]
+			if r.FinishedAt, r.Outcome = time.Now(), history.Success; random.IntN(8) == 0 {
+				r.Outcome, r.FailReason = history.Failure, strings.Repeat("<", random.IntN(300))
+				r.Output = slices.Repeat([]history.Line{{Stream: "stderr", Text: "failed"}}, random.IntN(100))
+			}
+			p.store.AddRun(r)
+		}
+		all[random.IntN(len(all))].away = random.IntN(2) == 0
+		all.poll(t, every, 2*time.Second)
+		if i := slices.Index(wipes, step); i >= 0 {
+			all.wipe(t, i)
+		}
+	}
+	var before []map[string]history.Outcome
+	for _, p := range all {
+		p.away, before = false, append(before, p.outcomes())
+	}
+	for minutes := 0; all.poll(t, every, time.Minute) > 0 || minutes < 3; minutes++ {
+		if minutes == 20 {
+			t.Fatal("the writes do not stop")
+		}
+	}
+	for _, p := range all[len(wipes):] {
+		got := p.outcomes()
+		for i, known := range before {
+			for id, was := range known {
+				if ended := was == history.Success || was == history.Failure; ended && got[id] != was || got[id] == "" && i >= len(wipes) {
+					t.Fatalf("run %s is %q on %s, and was %q on %s", id, got[id], p.name, was, all[i].name)
+				}
+			}
+		}
+		for _, r := range p.store.ClusterStarted() {
+			if !slices.ContainsFunc(all, func(q *poller) bool { return q.name == r.Node && len(q.store.Running(r.Job)) > 0 }) {
+				t.Fatalf("run %s stays in progress on %s", r.ID, p.name)
+			}
+		}
+	}
+}
+
+// All nodes get more records than a page has room for, although they read only some versions. Then the writes stop.
+func TestReadersCatchUpOnSmallPages(t *testing.T) {
+	for _, every := range []time.Duration{100 * time.Millisecond, 2 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			const jobs, load = 300, 4 * time.Minute
+			all, runs := newPollers(t, 3), 0
+			run := func(p *poller) {
+				runs++
+				r := history.Run{ID: fmt.Sprint(runs), Job: fmt.Sprint("j", runs%jobs), Node: p.name, StartedAt: time.Now()}
+				p.store.AddStarted(r)
+				r.FinishedAt, r.Outcome = r.StartedAt, history.Success
+				p.store.AddRun(r)
+			}
+			go func() {
+				for at := time.Duration(0); at < load; at += time.Second / 2 {
+					for i := 0; i < jobs && at == 10*time.Second; i++ {
+						run(all[0])
+					}
+					run(all[runs%2])
+					wait(time.Second / 2)
+				}
+			}()
+			for i, d := range []time.Duration{20 * time.Second, 40 * time.Second, load - 40*time.Second} {
+				all[2].away = i == 1
+				all.poll(t, every, d)
+			}
+			for _, p := range all {
+				if known := len(p.store.Records()); known != runs {
+					t.Errorf("reading every %v, %s has %d of %d records", every, p.name, known, runs)
+				}
+			}
+			if all.poll(t, every, 40*time.Second); all.poll(t, every, time.Minute) > 0 {
+				t.Errorf("reading every %v, idle nodes wrote pages", every)
+			}
+		})
+	}
+}
+
+// A node loses its data while one node is away. Another one may have read its last pages.
+func TestLastRecordsOfALostDiskAreRelayed(t *testing.T) {
+	for witness, want := range map[bool]history.Outcome{true: history.Success, false: history.Lost} {
+		synctest.Test(t, func(t *testing.T) {
+			all := newPollers(t, 3)
+			pass := func(readers int) (writes int64) {
+				for i, p := range all {
+					p.away = i >= readers
+				}
+				for range 600 {
+					writes += all.poll(t, time.Second/10, time.Second/10)
+					if runs := all[2].store.ClusterRuns("long", 1); len(runs) > 0 && runs[0].Outcome != want {
+						t.Fatalf("the run is shown as %s", runs[0].Outcome)
+					}
+				}
+				return writes
+			}
+			long, ids := history.Run{ID: "long", Job: "long", Node: all[0].name, StartedAt: time.Now()}, names("", 40)
+			all[0].store.AddStarted(long)
+			pass(3)
+			long.FinishedAt, long.Outcome = time.Now(), history.Success
+			all[0].store.AddRun(long)
+			for _, id := range ids { // more than one page has room for
+				all[0].run(id)
+			}
+			pass(map[bool]int{true: 2}[witness])
+			all.wipe(t, 0)
+			wait(time.Second)
+			all[2].receive(t, *all[0].page.Load())
+			pass(0) // the store is down
+			pass(3)
+			pass(3)
+			if pass(3); witness {
+				all[2].knows(t, ids...)
+			}
+			if runs, writes := all[2].store.ClusterRuns("long", 1), pass(3); len(runs) != 1 || writes > 0 {
+				t.Errorf("with a witness %t: runs %+v, and then %d more pages", witness, runs, writes)
+			}
+		})
+	}
+}
