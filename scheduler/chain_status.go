@@ -306,7 +306,7 @@ func (r *rounds) step(name string, at time.Time) *Step {
 		step.Run, step.repeat = last, last.Repeat
 	}
 	result, missed := r.resultOf(name, key.at, w), r.missed(name, at)
-	paused := !step.Job.step() && spansHave(r.d.roles.Pauses(name), key.at)
+	paused := !step.Job.step() && r.paused(step.Job, at)
 	step.passed = obstacle != nil && (obstacle.Run != nil || obstacle.passed) || paused || missed != nil && missed.Code != CodeFenced
 	switch {
 	case w != nil && w.Held() && (step.Run == nil || step.Run.Outcome == "" || step.Run.Attempt < w.Attempt || r.d.roles.Presence(w.Holder) != core.Alive):

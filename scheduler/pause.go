@@ -31,7 +31,6 @@ func (d *Dispatcher) PauseJob(pause history.Pause) error {
 	if _, ok := d.Job(pause.Job); !ok {
 		return ErrUnknownJob
 	}
-	d.pass() // what is due falls under the earlier pause
 	err := d.history.Pauses.Set(pause)
 	if held, _ := d.history.Pause(pause.Job); err != nil && held != pause {
 		return err
@@ -53,8 +52,7 @@ func (d *Dispatcher) ResumeJob(name string) error {
 	if _, known := d.Job(name); !known && !ok {
 		return ErrUnknownJob
 	}
-	d.pass() // what is due falls under the pause
-	found, err := d.history.Pauses.Clear(name)
+	found, err := d.history.Pauses.Clear(name, d.now())
 	switch left, held := d.history.Pause(name); {
 	case held && left.Everywhere && left.Active(d.now()):
 		return ErrPausedEverywhere

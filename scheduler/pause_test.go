@@ -207,3 +207,25 @@ func TestResumeJustAfterAStartDoesNotCatchUpOnThePause(t *testing.T) {
 		equal(t, "starts", h.firings("j"), []string{"04:00/1"})
 	})
 }
+
+// The firings are decided after the pauses have ended, by an agent that has not seen them.
+func TestEndedPausesAreNotCaughtUp(t *testing.T) {
+	s, job := newSharedStore(), testJob(t, "j", everyHour, leader, onMissed(MissedRunAll))
+	agents(t, time.Hour, func(h *harness) {
+		co := s.connect(leading())
+		h.begin(true, co, job)
+		wait(time.Minute)
+		co.set(cutOff())
+		for range 2 {
+			must(t, h.PauseJob(history.Pause{Job: "j", Since: time.Now(), Until: time.Now().Add(time.Hour)}))
+			wait(2 * time.Hour)
+		}
+		must(t, h.PauseJob(history.Pause{Job: "j", Since: time.Now()}))
+		wait(time.Hour)
+		must(t, h.ResumeJob("j"))
+	}, func(h *harness) {
+		h.begin(true, s.connect(leading()), job)
+		wait(time.Minute)
+		equal(t, "starts", h.firings("j"), []string{"02:00/1", "04:00/1", "06:00/1"})
+	})
+}

@@ -23,6 +23,11 @@ func (r *roles) Reported(run core.Run, asked core.Time) core.Result {
 // Pauses implements core.Cluster.
 func (r *roles) Pauses(job string) []core.Span {
 	periods := r.d.history.Pauses.Periods(job)
+	for _, s := range r.d.history.Pauses.Ended(job) {
+		if millis(s.Last) <= millis(r.d.now()) { // or a clock was ahead
+			periods = append(periods, s)
+		}
+	}
 	p, ok := r.d.history.Pause(job)
 	if !ok {
 		return spansOf(periods)

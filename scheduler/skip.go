@@ -114,3 +114,11 @@ func (r *rounds) whySkipped(job *Job, at time.Time) string {
 	}
 	return ""
 }
+
+// paused reports whether a pause has applied to a firing. Another node may have run it during a pause of only this one.
+func (r *rounds) paused(job *Job, at time.Time) bool {
+	if !r.d.plan.shares(job) {
+		return spansHave(r.d.roles.Pauses(job.Name), millis(at))
+	}
+	return spansHave(spansOf(r.d.history.Pauses.Periods(job.Name)), millis(at)) || r.whySkipped(job, at) == pausedText
+}

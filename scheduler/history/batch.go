@@ -51,6 +51,7 @@ func (h *DB) snapshot() map[key]any {
 		all[key{bucketOutput, id}] = h.book.outputs.get(id)
 	}
 	addAll(all, key{bucketPauses, ""}, h.Pauses.own)
+	addAll(all, key{bucketEndedPauses, ""}, h.Pauses.ended)
 	addAll(all, key{bucketValues, ""}, h.Values.byName)
 	addAll(all, key{bucketUnreported, ""}, h.unreported)
 	addAll(all, clusterKey(kindPause, ""), h.Pauses.cluster)
@@ -97,7 +98,7 @@ func compareNames(x, y key) int { return strings.Compare(x.name, y.name) }
 // empty removes what a snapshot replaces. The output of retained runs stays, because only the newest is
 // in memory.
 func (b *batch) empty(tx *bolt.Tx) error {
-	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketCluster, bucketValues, bucketNotes, bucketUnreported} {
+	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketEndedPauses, bucketCluster, bucketValues, bucketNotes, bucketUnreported} {
 		if err := tx.DeleteBucket([]byte(name)); err != nil {
 			return err
 		}

@@ -66,7 +66,7 @@ func NewMemoryWith(limits Limits, now func() time.Time) *DB {
 	c := &changes{now: now, origin: hex.EncodeToString(origin[:])}
 	h := &DB{
 		Alarms:  &Alarms{changes: c, limit: limits.Runs, byKey: make(map[string]*storedAlarm)},
-		Pauses:  &Pauses{changes: c, own: make(map[string]Pause), cluster: make(map[string]ClusterPause)},
+		Pauses:  &Pauses{changes: c, own: make(map[string]Pause), ended: make(map[string][]Span), cluster: make(map[string]ClusterPause)},
 		Values:  &Values{changes: c, byName: make(map[string][]byte)},
 		changes: c, limits: limits, book: newBook(c, limits), notes: newNotes(c),
 		starting: make(map[string]*Run), unreported: make(map[string]any),

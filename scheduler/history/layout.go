@@ -25,6 +25,8 @@ const (
 	bucketCluster    = "cluster"    // by kind and name
 	bucketValues     = "values"     // see Values.Set
 	bucketNotes      = "notes"      // by origin and number
+
+	bucketEndedPauses = "ended pauses" // by job
 )
 
 // The first byte of a key in bucketCluster.
@@ -89,7 +91,7 @@ func bucket(tx *bolt.Tx, name string) *bolt.Bucket { return tx.Bucket([]byte(nam
 
 // prepare creates missing buckets and checks the format.
 func prepare(tx *bolt.Tx) error {
-	for _, name := range []string{bucketMeta, bucketRuns, bucketMissed, bucketStarted, bucketOutput, bucketPauses, bucketUnreported, bucketCluster, bucketValues, bucketNotes} {
+	for _, name := range []string{bucketMeta, bucketRuns, bucketMissed, bucketStarted, bucketOutput, bucketPauses, bucketUnreported, bucketCluster, bucketValues, bucketNotes, bucketEndedPauses} {
 		if _, err := tx.CreateBucketIfNotExists([]byte(name)); err != nil {
 			return err
 		}

@@ -38,7 +38,7 @@ func (h *DB) decoders(started map[string]Run) map[string]decoder {
 	}
 	return map[string]decoder{
 		bucketRuns: h.book.loadRun, bucketMissed: h.book.loadMissed, bucketNotes: h.notes.load, bucketPauses: into(h.Pauses.own),
-		bucketValues: into(h.Values.byName), bucketStarted: into(started),
+		bucketValues: into(h.Values.byName), bucketStarted: into(started), bucketEndedPauses: into(h.Pauses.ended),
 		bucketUnreported: func(name string, data []byte) error {
 			h.unreported[name] = json.RawMessage(bytes.Clone(data))
 			return nil

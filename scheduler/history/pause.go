@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // ErrTooManyPauses means that no further pause of a single job can be shared with all nodes.
@@ -77,6 +80,7 @@ func (p Pause) Period() Span {
 type Pauses struct {
 	*changes
 	own      map[string]Pause
+	ended    map[string][]Span       // see Ended
 	cluster  map[string]ClusterPause // by Pause.key
 	patterns []ClusterPause          // those of cluster that are about many jobs
 }
@@ -85,6 +89,7 @@ type Pauses struct {
 // is in effect, but may not survive a restart.
 func (s *Pauses) Set(pause Pause) error {
 	err := s.change(func() {
+		s.end(pause.Job, pause.Since)
 		s.own[pause.Job] = pause
 		s.writer.put(key{bucketPauses, pause.Job}, pause)
 	})
@@ -93,17 +98,35 @@ func (s *Pauses) Set(pause Pause) error {
 
 // Clear ends the pause of a job, reports whether there was one, and waits for the disk. After a write
 // error the pause has ended, but may return after a restart.
-func (s *Pauses) Clear(job string) (found bool, err error) {
-	err = s.change(func() {
-		if _, found = s.own[job]; found {
-			delete(s.own, job)
-			s.writer.delete(key{bucketPauses, job})
-		}
-	})
+func (s *Pauses) Clear(job string, now time.Time) (found bool, err error) {
+	err = s.change(func() { found = s.end(job, now) })
 	if found {
 		err = s.flush(context.Background())
 	}
 	return found, err
+}
+
+// end ends this node's pause of a job, and reports whether there was one; mu is held.
+func (s *Pauses) end(job string, at time.Time) bool {
+	p, found := s.own[job]
+	if !found {
+		return false
+	}
+	delete(s.own, job)
+	s.writer.delete(key{bucketPauses, job})
+	if at.After(p.Since) {
+		s.ended[job] = tail(append(slices.Clip(s.ended[job]), Span{p.Since, timing.Earlier(p.Period().Last, at)}), earlierKept)
+		s.writer.put(key{bucketEndedPauses, job}, s.ended[job])
+	}
+	return true
+}
+
+// Ended returns the periods of this node's last 16 pauses of a job that were resumed or replaced. The firings in them
+// may be decided much later. The result must not be changed.
+func (s *Pauses) Ended(job string) []Span {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.ended[job]
 }
 
 // of is DB.Pause.

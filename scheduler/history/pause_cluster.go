@@ -154,8 +154,7 @@ func (s *Pauses) apply(p ClusterPause) {
 	s.index(p)
 	s.writer.put(clusterKey(kindPause, p.key()), &p)
 	if own, here := s.own[p.Job]; here && p.Over && !p.Pattern && !own.Since.After(p.Since) {
-		delete(s.own, p.Job)
-		s.writer.delete(key{bucketPauses, p.Job})
+		s.end(p.Job, p.Since)
 	}
 }
 

@@ -332,16 +332,19 @@ func TestPauses(t *testing.T) {
 		} {
 			must(t, s.Pauses.Set(p))
 		}
-		if found, err := s.Pauses.Clear("d"); !found || err != nil {
+		if found, err := s.Pauses.Clear("d", epoch.Add(time.Hour)); !found || err != nil {
 			t.Errorf("found %v, %v", found, err)
 		}
-		if found, err := s.Pauses.Clear("d"); found || err != nil {
+		if found, err := s.Pauses.Clear("d", epoch.Add(time.Hour)); found || err != nil {
 			t.Errorf("found %v, %v", found, err)
 		}
 		for range 2 {
 			all := s.Pauses.own
 			if len(all) != 3 || all["a"].Job != "a" || all["b"].Job != "b" || all["c"].Note != "second" {
 				t.Errorf("pauses %+v", all)
+			}
+			if c, d := s.Pauses.Ended("c"), s.Pauses.Ended("d"); len(c) != 1 || len(d) != 1 || !c[0].Last.Equal(epoch.Add(time.Minute)) {
+				t.Errorf("ended pauses %v, %v", c, d)
 			}
 			p, ok := s.Pause("b")
 			if !ok || p.Note != "upgrade" || p.By != "ops" || !p.Since.Equal(epoch) || !p.Until.Equal(epoch.Add(time.Hour)) {
@@ -385,7 +388,7 @@ func TestClosedStore(t *testing.T) {
 		must(t, s.AddRun(finished("j", 0)))
 		must(t, s.Close())
 		must(t, s.Close())
-		_, clearErr := s.Pauses.Clear("j")
+		_, clearErr := s.Pauses.Clear("j", time.Now())
 		for _, err := range []error{
 			s.AddRun(finished("j", 1)), s.AddStarted(finished("j", 2)),
 			s.DropStarted("x"), s.Pauses.Set(Pause{Job: "j"}), clearErr,
