@@ -46,11 +46,11 @@ func (l *Ledger) Received(page []byte) error {
 	if json.Unmarshal(page, &m) != nil || m.Changes == nil {
 		return errors.New("malformed page")
 	}
-	for _, b := range append(m.Older, *m.Changes) {
+	for i, b := range append(m.Older, *m.Changes) {
 		if b.Origin != m.Changes.Origin && len(l.cfg.Store.Replica.Lacks(b.Origin)) == 0 { // it is relayed for another node
 			continue
 		}
-		b.Paged = true
+		b.Paged, b.Asked = true, i < len(m.Older)
 		if _, err := l.merge(&b); err != nil {
 			return err
 		}

@@ -85,7 +85,7 @@ func (p *poller) outcomes() map[string]history.Outcome {
 }
 
 // Pauses and runs in progress fill the pages, nodes miss some pages, and two lose their data. In the end, the nodes that
-// were there all the time have each result that any node has, no run has vanished, and the writes stop.
+// were there all the time have each result that any node has, each known run that never ended, and the writes stop.
 func TestRandomPages(t *testing.T) {
 	seeds := testutil.Seeds(18)
 	if testing.Short() {
@@ -118,7 +118,7 @@ func playPages(t *testing.T, seed uint64) {
 	for range []int{0, 60, 280}[seed/3%3] {
 		start(all[1+seed/9%2])
 	}
-	running, wipes := make(map[*poller][]history.Run), random.Perm(40)[:2]
+	running, over, wipes := make(map[*poller][]history.Run), make(map[string]bool), random.Perm(40)[:2]
 	for step := range 40 {
 		p := all[random.IntN(len(all))]
 		for range random.IntN(12) {
@@ -131,6 +131,7 @@ func playPages(t *testing.T, seed uint64) {
 				r.Output = slices.Repeat([]history.Line{{Stream: "stderr", Text: "failed"}}, random.IntN(100))
 			}
 			p.store.AddRun(r)
+			over[r.ID] = true
 		}
 		all[random.IntN(len(all))].away = random.IntN(2) == 0
 		all.poll(t, every, 2*time.Second)
@@ -151,7 +152,7 @@ func playPages(t *testing.T, seed uint64) {
 		got := p.outcomes()
 		for i, known := range before {
 			for id, was := range known {
-				if ended := was == history.Success || was == history.Failure; ended && got[id] != was || got[id] == "" && i >= len(wipes) {
+				if ended := was == history.Success || was == history.Failure; ended && got[id] != was || got[id] == "" && !over[id] {
 					t.Fatalf("run %s is %q on %s, and was %q on %s", id, got[id], p.name, was, all[i].name)
 				}
 			}
@@ -242,4 +243,26 @@ func TestLastRecordsOfALostDiskAreRelayed(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The successor has only the last page, and relays each of its runs in progress. That divides what the reader lacks
+// into many ranges before the node with all records returns.
+func TestRelayFromTwoNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all, ids := newPollers(t, 3), names("", 50)
+		for i, id := range ids {
+			if all[0].run(id); i >= 10 && i < 35 {
+				all[0].store.AddStarted(history.Run{ID: "long" + id, Job: "long", Node: all[0].name, StartedAt: time.Now()})
+			}
+			all.poll(t, time.Second/2, time.Second)
+			all[2].away = true
+		}
+		all.poll(t, time.Second, time.Minute)
+		all.wipe(t, 0)
+		all[2].away = false
+		for _, all[1].away = range []bool{true, false} {
+			all.poll(t, time.Second, 3*time.Minute)
+		}
+		all[2].knows(t, ids...)
+	})
 }

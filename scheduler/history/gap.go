@@ -33,7 +33,7 @@ type hole struct {
 // open reports whether the changes may still arrive.
 func (h hole) open() bool { return h.After < h.Upto }
 
-// holesKept is how many holes of one origin a watermark has. Older ones remain gaps.
+// holesKept is how many holes of one origin a watermark has, until relayed records divide them. Older ones remain gaps.
 const holesKept = 16
 
 // Lacks returns the changes of an origin that were not in the pages that this store has merged, newest first.
@@ -75,7 +75,7 @@ func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 			if h.Upto = absent; next.After(h.From) && next.Before(h.To) {
 				h.To = next
 			}
-		case h.Upto == page.Upto && page.Floor >= h.Upto: // the writer no longer has the rest
+		case page.Asked && h.Upto == page.Upto && page.Floor >= h.Upto: // the writer no longer has the rest
 			h.After = h.Upto
 		}
 		if r.setGap(h.Gap); !h.To.IsZero() {
@@ -91,9 +91,9 @@ func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 			h.From = timing.Earlier(h.From, k.value.StartedAt)
 		}
 		r.setGap(h.Gap)
-		holes = append(holes, h)
+		return tail(append(holes, h), holesKept)
 	}
-	return tail(holes, holesKept)
+	return holes
 }
 
 func (r *Replica) setGap(gap Gap) {

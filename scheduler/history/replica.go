@@ -43,6 +43,8 @@ type Batch struct {
 	Received time.Time `json:"received,omitzero"`
 	// Paged is set by the reader of a page, which may never get the changes before it. See Replica.Lacks.
 	Paged bool `json:"-"`
+	// Asked is set with Paged if the batch answers a request, and so had room for any record.
+	Asked bool `json:"-"`
 }
 
 // relayed reports whether the batch comes from Replica.Relay.

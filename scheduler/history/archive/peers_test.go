@@ -154,7 +154,7 @@ func TestGapsBetweenPages(t *testing.T) {
 	// The writer keeps 50 runs of the job, so it has none of those to give.
 	origin, _ := writer.Origin()
 	older := writer.Replica.Page(a.cfg.Recent.Replica.Lacks(origin)[0], 1<<20, 1<<20)
-	older.Paged = true
+	older.Paged, older.Asked = true, true
 	if a.cfg.Recent.Replica.Merge(older); len(a.cfg.Recent.Replica.Lacks(origin)) > 0 {
 		t.Error("it still asks for records that are gone")
 	}
