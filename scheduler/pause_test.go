@@ -229,3 +229,24 @@ func TestEndedPausesAreNotCaughtUp(t *testing.T) {
 		equal(t, "starts", h.firings("j"), []string{"02:00/1", "04:00/1", "06:00/1"})
 	})
 }
+
+// That would allow a backfill without -again while the record of a run is on its way.
+func TestPauseOfAFollowerDoesNotShowThatAFiringWasPassedOver(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.begin(testJob(t, "on a", everyHour, leader), testJob(t, "on b", everyHour, leader, onMissed(MissedRunAll)))
+		must(t, c.a.PauseJob(history.Pause{Job: "on a", Since: time.Now()}))
+		must(t, c.b.PauseJob(history.Pause{Job: "on b", Since: time.Now()}))
+		wait(time.Minute)
+		c.cut(c.nodes()...)
+		wait(3 * time.Hour) // these firings share one record
+		c.cut()
+		wait(time.Minute)
+		c.b.Dispatcher.mu.Lock()
+		defer c.b.Dispatcher.mu.Unlock()
+		for job, want := range map[string]bool{"on a": true, "on b": false} {
+			if step := c.b.plan.rounds(c.b.plan.configured(job).chain).step(job, oneOClock); step.passed != want {
+				t.Errorf("paused %s: %+v", job, step)
+			}
+		}
+	})
+}

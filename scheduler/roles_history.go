@@ -24,7 +24,7 @@ func (r *roles) Reported(run core.Run, asked core.Time) core.Result {
 func (r *roles) Pauses(job string) []core.Span {
 	periods := r.d.history.Pauses.Periods(job)
 	for _, s := range r.d.history.Pauses.Ended(job) {
-		if millis(s.Last) <= millis(r.d.now()) { // or a clock was ahead
+		if millis(s.Last) <= millis(r.d.now())+core.SetBack { // or a clock was ahead
 			periods = append(periods, s)
 		}
 	}

@@ -108,7 +108,8 @@ func (r *rounds) whySkipped(job *Job, at time.Time) string {
 	node := r.d.plan.scope(job)
 	for _, n := range r.d.history.Notes(SkipKind, job.Name) {
 		var skip Skip
-		if n.At.Equal(at) && (node == "" || n.Node == node) && json.Unmarshal(n.Data, &skip) == nil && skip.Code != CodeReplaced {
+		if !n.At.Before(at) && (node == "" || n.Node == node) && json.Unmarshal(n.Data, &skip) == nil && skip.Code != CodeReplaced &&
+			!cmp.Or(skip.First, n.At).After(at) {
 			return skipTexts[skip.Code]
 		}
 	}
