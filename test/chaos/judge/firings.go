@@ -41,8 +41,16 @@ func (e *Evidence) decided(j Job, firing time.Time) time.Time {
 
 // mayBeForbidden reports whether an agent may have taken a Forbid job for running when it decided on a firing.
 func (e *Evidence) mayBeForbidden(j Job, firing time.Time) bool {
-	decided := e.decided(j, firing)
-	return j.Forbid && slices.ContainsFunc(e.runsOf(j.Name), func(r Run) bool {
+	if !j.Forbid {
+		return false
+	}
+	decided, runs := e.decided(j, firing), slices.Clip(e.runsOf(j.Name))
+	for _, s := range e.Shown[j.Name].Runs { // other nodes can't tell that a grant never got its process
+		if s.Outcome == api.OutcomeLost && s.Firing.Before(firing) && len(e.attempts(j, s.Firing.Time, s.Node)) == 0 {
+			runs = append(runs, Run{Job: j.Name, Node: s.Node, Start: s.Firing.Time, End: e.decided(j, s.Firing.Time)})
+		}
+	}
+	return slices.ContainsFunc(runs, func(r Run) bool {
 		known := e.noticed(r.Node, e.aliveUntil(r), outages...)
 		if !e.steady(r.Start, known) {
 			known = known.Add(e.Setup.Failover)
