@@ -36,6 +36,8 @@ var (
 
 const limit = "db"
 
+const burstJobs, burstPeriod = 120, 12 * time.Second
+
 // workload returns jobs with all features. Periods divide a minute.
 func workload(s setup) []job {
 	const second = time.Second
@@ -76,6 +78,9 @@ func workload(s setup) []job {
 	}
 	if s.edit {
 		jobs = append(jobs, job{Job: spec{Name: movingJob, Joins: firstStep, Period: 5 * second, OnMissed: judge.RunAll, Lasts: second / 5}})
+	}
+	for i := 0; s.burst && i < burstJobs; i++ {
+		jobs = append(jobs, job{Job: spec{Name: fmt.Sprint("burst-", i), Period: burstPeriod, Forbid: i%2 == 0}, fails: fmt.Sprint("s == ", i)})
 	}
 	for i := range jobs {
 		j := &jobs[i]

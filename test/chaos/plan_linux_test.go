@@ -13,7 +13,7 @@ import (
 
 // step is a fault or a request of a plan.
 type step struct {
-	at, length time.Duration // at counts from an even second, when jobs are due
+	at, length time.Duration // at counts from a beat of the setup
 
 	fault judge.Kind
 	// nodes have the fault, or the first of them that is up gets the request.
@@ -71,7 +71,8 @@ func (p planner) faults(duration time.Duration) []step {
 		}
 		// Most races are around the start of a firing.
 		if s.at = at; p.IntN(2) == 0 {
-			s.at = at.Truncate(2*time.Second) + 2*time.Second + p.between(-0.01, 0.04)
+			beat, starting := p.setup.beat()
+			s.at = at.Truncate(beat) + beat + p.between(-0.01, starting)
 		}
 		s.length = min(s.length, max(duration-s.at, time.Second))
 		steps = append(steps, s)

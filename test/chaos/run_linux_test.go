@@ -155,7 +155,8 @@ func (r *run) awaitStart() {
 
 // play executes a plan, ends all faults, and returns the findings once nothing is outstanding.
 func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
-	start := now().Truncate(2 * time.Second).Add(2 * time.Second)
+	beat, _ := r.setup.beat()
+	start := now().Truncate(beat).Add(beat)
 	for _, s := range steps {
 		r.schedule(start.Add(s.at), func() { r.perform(s) })
 	}

@@ -17,6 +17,7 @@ type setup struct {
 	spread, wipe bool
 	apply        bool // its jobs come from yacron2 apply, which replaces the reloads
 	edit         bool // further reloads change the chain
+	burst        bool // so many jobs are due at once that their records are deferred
 }
 
 // parseSetup reads a name such as gossip5+spread+wipe.
@@ -48,8 +49,10 @@ func parseSetup(name string) (setup, error) {
 			s.apply = true
 		case option == "edit":
 			s.edit = true
+		case option == "burst":
+			s.burst = true
 		default:
-			return s, fmt.Errorf("setup %q: the options are +edit, +spread and +join for gossip, +wipe for any cluster, and +apply without a store", name)
+			return s, fmt.Errorf("setup %q: the options are +edit, +burst, +spread and +join for gossip, +wipe for any cluster, and +apply without a store", name)
 		}
 	}
 	if s.apply && s.wipe {
@@ -63,6 +66,14 @@ func parseSetup(name string) (setup, error) {
 
 func (s setup) single() bool { return len(s.Nodes) == 1 }
 func (s setup) gossip() bool { return !s.single() && s.Store == "" }
+
+// beat returns the interval of the instants at which many jobs are due, and for how many seconds they are being started.
+func (s setup) beat() (every time.Duration, starting float64) {
+	if s.burst {
+		return burstPeriod, 0.4
+	}
+	return 2 * time.Second, 0.04
+}
 
 // tag is given to the nodes in tagged.
 const tag = "db"
