@@ -266,3 +266,24 @@ func TestRelayFromTwoNodes(t *testing.T) {
 		all[2].knows(t, ids...)
 	})
 }
+
+// The news take more than half of each page.
+func TestBusyWriterAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := newPollers(t, 2)
+		for i, id := range names("", 120+3*200) {
+			r := history.Run{ID: fmt.Sprintf("%028d", i), Job: id, Node: all[0].name, StartedAt: time.Now()}
+			if all[0].store.AddStarted(r); i < 120 {
+				continue
+			}
+			r.FinishedAt, r.Outcome = time.Now(), history.Success
+			if all[0].store.AddRun(r); i%3 == 0 {
+				all[1].away = i < 180
+				all.poll(t, time.Second/4, time.Second/4)
+			}
+		}
+		if n := len(all[1].store.ClusterStarted()); n != 120 {
+			t.Errorf("the reader knows %d of the first runs", n)
+		}
+	})
+}
