@@ -101,24 +101,41 @@ func (s *scribe) postpone(p published) {
 	s.pending = append(s.pending, p)
 }
 
-// deliver releases the outcomes whose time has come. If the record of a run has not arrived by then and its node
-// is not heard, it writes one.
+// deliver releases the outcomes whose time has come.
 func (s *scribe) deliver() {
-	d := s.d
 	for len(s.pending) > 0 && time.Until(s.pending[0].due) < deliverAfter/4 { // many share one pass
 		p := s.pending[0]
 		s.pending = s.pending[1:]
-		ran := p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected
-		own := p.Holder == d.me && p.Firing > millis(d.started) // a power failure may have taken the records of an earlier agent
-		if e := d.plan.entries[p.Job]; ran && p.Firing != 0 && !own && e != nil && !s.recorded(p.Outcome) {
-			if time.Since(p.since) < recordWait && p.Holder != d.me && (p.Holder == 0 || d.roles.heard[p.Holder] != "") {
-				s.postpone(p)
-				continue
-			}
+		if s.complete(p) {
+			s.d.loop.Delivered([]core.Outcome{p.Outcome})
+		} else {
+			s.postpone(p)
+		}
+	}
+}
+
+// complete writes the record of a run if that has not arrived and its node is not heard. It reports false while
+// the record is still awaited.
+func (s *scribe) complete(p published) bool {
+	d, e := s.d, s.d.plan.entries[p.Job]
+	ran := p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected
+	own := p.Holder == d.me && p.Firing > millis(d.started) // a power failure may have taken the records of an earlier agent
+	switch {
+	case p.Firing == 0 || own || e == nil:
+	case p.Result == core.Cancelled && p.Holder != 0:
+		// A replaced run leaves no record. So only one whose node is gone gets one here, in place of a loss.
+		r := s.recordOf(p.Outcome)
+		if r != nil && r.Outcome == history.Lost {
 			s.infer(e, p.Outcome)
 		}
-		d.loop.Delivered([]core.Outcome{p.Outcome})
+		return r == nil || r.Outcome != ""
+	case !ran || s.recorded(p.Outcome):
+	case time.Since(p.since) < recordWait && p.Holder != d.me && (p.Holder == 0 || d.roles.heard[p.Holder] != ""):
+		return false
+	default:
+		s.infer(e, p.Outcome)
 	}
+	return true
 }
 
 // sleep returns the time until deliver has to be called.
@@ -171,6 +188,8 @@ func (s *scribe) infer(e *entry, o core.Outcome) {
 		r.Outcome, r.FailReason = history.Success, ""
 	case o.Result == core.Failed:
 		r.Outcome, r.FailReason = history.Failure, "it failed, and its node has not shared the reason"
+	case o.Result == core.Cancelled:
+		r.Outcome, r.FailReason = history.Cancelled, cancelledText
 	case o.Result == core.Skipped:
 		r.Outcome, r.FailReason, r.Trigger = history.Cancelled, "rejected", string(TriggerManual)
 	case o.Result == core.Unknown:
@@ -445,6 +464,7 @@ func (s *scribe) whySkipped(e *entry, o core.Outcome) election.Decision {
 }
 
 const (
-	pausedText  = "the job was paused when it was due"
-	blockedText = "a job before it did not succeed"
+	pausedText    = "the job was paused when it was due"
+	cancelledText = "it was cancelled or replaced, and its node has not shared which"
+	blockedText   = "a job before it did not succeed"
 )

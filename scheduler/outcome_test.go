@@ -79,3 +79,26 @@ func TestWorkThatALossEndsIsReported(t *testing.T) {
 		})
 	}
 }
+
+// Node a stores that it has replaced a run, and is cut off before it has shared that. It returns with or without its disk.
+func TestReplacedRunOfALostDiskIsNotLost(t *testing.T) {
+	for _, away := range []time.Duration{0, time.Minute, 2 * time.Minute} {
+		inCluster(t, func(t *testing.T, c *cluster) {
+			c.a.runner.behave = func(_ string, n int) behaviour { return map[int]behaviour{1: {lasts: 2 * time.Hour}}[n] }
+			c.begin(testJob(t, "j", everyHour, leader, concurrency(Replace), func(j *Job) { j.OnlyIfLastSucceeded = true }))
+			wait(90 * time.Minute)
+			c.locked(func() { c.apart = []*harness{c.a} }) // only for records
+			wait(30*time.Minute + time.Second)
+			c.cut(c.a)
+			want := []string{"cancelled 1 " + cancelledText, "success 1", "success 1"}
+			if wait(away); away <= time.Minute {
+				c.wipe()
+			} else {
+				c.cut()
+				want = want[1:]
+			}
+			wait(time.Hour)
+			equal(t, "records", c.c.history.of("j"), want)
+		})
+	}
+}

@@ -168,12 +168,13 @@ func (r *roles) Handled(key string, from core.Time, jobs ...string) (spans []cor
 
 // LastFailed implements core.Cluster.
 func (r *roles) LastFailed(job string, halted core.Time) bool {
-	newest := r.d.history.RecentRuns
-	if e := r.d.plan.configured(job); e != nil && r.d.plan.shares(e.job) {
+	newest, e := r.d.history.RecentRuns, r.d.plan.configured(job)
+	if e != nil && r.d.plan.shares(e.job) {
 		newest = r.d.history.ClusterRuns
 	}
 	withdrawn := func(r history.Run) bool {
-		return r.Trigger == string(TriggerManual) && r.Outcome == history.Cancelled && r.StartedAt.IsZero()
+		replaced := r.Inferred && e != nil && e.job.ConcurrencyPolicy == Replace
+		return r.Outcome == history.Cancelled && (replaced || r.Trigger == string(TriggerManual) && r.StartedAt.IsZero())
 	}
 	runs := newest(job, 1)
 	if len(runs) > 0 && (withdrawn(runs[0]) || runs[0].Outcome == history.Lost) {
