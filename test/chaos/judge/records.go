@@ -60,7 +60,7 @@ func falseRecord(e *Evidence) []Finding {
 				if i >= 0 && e.mayLiveUntil(runs[i]).After(end) {
 					end = e.mayLiveUntil(runs[i])
 				}
-				unshared := e.hit(s.Node, end, e.noticed(s.Node, end, Cut, StoreDown, Freeze, Stall), Wipe) // only that disk had the end
+				unshared := e.hit(s.Node, end, e.noticed(s.Node, e.sharedBy(end), Cut, StoreDown, Freeze, Stall), Wipe) // only that disk had the end
 				if !unshared && !e.hit(s.Node, s.StartedAt.Add(-slack), end.Add(slack), crashes...) {
 					wrong("but its agent did not crash")
 				}
@@ -89,6 +89,14 @@ func falseRecord(e *Evidence) []Finding {
 		}
 	}
 	return fs
+}
+
+// sharedBy returns when a record leaves its node at the latest. On a store, a busy node writes its page every four seconds.
+func (e *Evidence) sharedBy(made time.Time) time.Time {
+	if e.Setup.Store != "" {
+		return made.Add(4 * time.Second)
+	}
+	return made
 }
 
 // written returns when a record was written in place of its node. Its ID begins with that time.

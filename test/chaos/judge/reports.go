@@ -83,6 +83,10 @@ func missingReport(e *Evidence) []Finding {
 			if i := slices.IndexFunc(e.Runs, func(r Run) bool { return r.ID == s.ID }); i >= 0 && s.ExitCode == nil && e.wipedAfter(s.Node, s.StartedAt.Time) {
 				ended = e.Runs[i].End // another node has written the record later, from the agreed state
 			}
+			cancelled := slices.ContainsFunc(e.Shown[j.Name].Runs, func(r api.Run) bool { return r.ID == s.ID && r.Outcome == api.OutcomeCancelled })
+			if s.Outcome == api.OutcomeLost && cancelled { // the state has corrected the record
+				continue
+			}
 			if hook != "" && within(s.StartedAt.Time, e.From, e.To) && (s.Outcome == api.OutcomeLost || !crashed(s.Node, ended)) &&
 				!slices.ContainsFunc(reports, func(m Report) bool { return m.RunID == s.ID }) {
 				fs.add(j.Name, s.Firing.Time, s.Node, s.StartedAt.Time, "(run %s) is recorded as %s, but there was no %s", s.ID, s.Outcome, hook)
