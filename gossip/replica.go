@@ -59,6 +59,7 @@ type Replica struct {
 	events      chan func()
 	viewChanged chan struct{}
 	reachable   atomic.Bool
+	copying     atomic.Bool               // see Manager.Copying
 	stuck       atomic.Pointer[time.Time] // since when it is not reachable although the election has a majority
 	failure     atomicError               // of the newest write
 
@@ -104,6 +105,7 @@ func newReplica(cfg ReplicaConfig, file *states.File, c states.Content) *Replica
 		cfg: cfg, log: cmp.Or(cfg.Logger, hclog.NewNullLogger()).Named("gossip"), started: time.Now(),
 		events: make(chan func(), maxEvents), viewChanged: make(chan struct{}, 1), file: file, aged: c.Age, stored: c.Age, logged: c.Members.Version,
 	}
+	r.copying.Store(c.Age < margin)
 	r.names, r.calls = c.Names, make(map[string]*keyUpdate)
 	r.node = register.New(register.Config{
 		Name: cfg.NodeName, Process: rand.Uint64() | 1, Nodes: []string{cfg.NodeName}, Owns: r.owns, Reaches: r.reaches, //nolint:gosec // not a secret
@@ -114,6 +116,9 @@ func newReplica(cfg ReplicaConfig, file *states.File, c states.Content) *Replica
 
 // margin is both how far clocks may differ and how long an empty node is silent.
 const margin = core.Time(election.ClockSkew / time.Millisecond)
+
+// copyLimit is the age from which a node no longer counts as copying.
+const copyLimit = 5 * margin
 
 func millis(d time.Duration) core.Time { return core.Time(d.Milliseconds()) }
 
@@ -248,6 +253,8 @@ func (r *Replica) beat() {
 	r.beatAt = r.now.Uptime + millis(beatIdle)
 	if young := margin - r.age(); young > 0 {
 		r.beatAt = r.now.Uptime + young
+	} else if r.copying.Load() {
+		r.beatWithin(beatLater)
 	}
 	if list := r.node.Members(); !r.reachable.Load() || r.failure.load() != nil || r.complete && (list.Version == 0 || !sameSet(list.Nodes, r.configured)) {
 		r.beatWithin(beatLater)
@@ -283,6 +290,10 @@ func (r *Replica) survey() (connected bool) {
 	}
 	reachable := list.Majority(func(node string) bool { return r.reaches(node) && !r.routes[node].skewed })
 	if r.reachable.Swap(reachable) != reachable {
+		notify.Send(r.m.updates)
+	}
+	if r.copying.Load() && (r.node.KnowsAllKeys() || r.age() >= copyLimit) {
+		r.copying.Store(false)
 		notify.Send(r.m.updates)
 	}
 	if reachable || !r.m.table.viewNow.Load().Quorate() {
@@ -363,6 +374,10 @@ func (m *Manager) Watch(w store.Watcher) {
 func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
 	return *m.holders.Load(), m.replica != nil && m.replica.reachable.Load()
 }
+
+// Copying reports whether this node has started without data, and has yet to get the values of the others. It
+// can write before that.
+func (m *Manager) Copying() bool { return m.replica != nil && m.replica.copying.Load() }
 
 var errStoreOutage = errors.New("most nodes agree, but most of those that store the states of the jobs do not answer, so Leader jobs do not run: " +
 	"check disks and clocks, and after a change of the members, start the earlier ones or see yacron2 cluster recover")

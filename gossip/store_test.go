@@ -312,6 +312,16 @@ func TestRollingRestartWithoutDisksStaysExact(t *testing.T) {
 	c.exact("1", "2")
 }
 
+func TestWipedNodeIsCopyingUntilItHasAllValues(t *testing.T) {
+	t.Parallel()
+	_, _, b, _ := written(t)
+	b.wipe().boot("a", "b", "c")
+	testutil.Await(t, "b has stopped copying", func() bool { return !b.Copying() })
+	if value, _ := b.copies.Load("k"); value != "1" {
+		t.Errorf("b has observed %v", value)
+	}
+}
+
 func TestWipedNodeWhileAnotherIsDown(t *testing.T) {
 	t.Parallel()
 	cluster, a, b, c := written(t)

@@ -60,3 +60,28 @@ func TestAllRoundsOfAFormerStateAreInherited(t *testing.T) {
 		equal(t, "missed", c.b.history.missedOf("ask"), nil)
 	})
 }
+
+// Node a can write the new state before it has a copy of the former one, in which b runs the step.
+func TestStepWaitsUntilAnEmptyNodeHasAllStates(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		jobs := []*Job{testJob(t, "dump", everyHour, leader), testJob(t, "send", everyHour, leader, after("dump"))}
+		c.b.lasts("send", 90*time.Minute)
+		c.cut(c.a)
+		c.begin(jobs...)
+		wait(70 * time.Minute)
+		c.reload(append(jobs, testJob(t, "assets", everyHour, leader), testJob(t, "tidy", everyHour, leader, after("assets", "dump")))...)
+		wait(50*time.Minute - time.Second)
+		c.locked(func() { c.a.co.copying = true })
+		c.cut()
+		c.a.begin(true, c.a.co, c.jobs...)
+		wait(3 * time.Second)
+		c.ran("dump", "a 02:00/1", "b 01:00/1")
+		c.locked(func() { c.a.co.copying = false })
+		c.cut()
+		wait(time.Second)
+		c.ran("tidy", "a 02:00/1")
+		c.ran("send", "b 01:00/1")
+		wait(31 * time.Minute)
+		c.ran("send", "a 02:00/1", "b 01:00/1")
+	})
+}

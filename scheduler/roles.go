@@ -33,6 +33,7 @@ type roles struct {
 	heard     map[core.Holder]string // with this node
 	reachable bool                   // the shared store answers
 	lost      time.Time              // when it last stopped answering
+	copying   bool                   // see Coordinator
 	leads     bool
 	outvoted  core.Time // see core.Cluster
 	dispute   core.Span // the newest period in which jobs differed from the lease holder's; Last is 0 while it lasts
@@ -255,6 +256,18 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 		r.assign()
 	}
 	return sleep
+}
+
+// setCopying lets the steps go on that have waited for the states.
+func (r *roles) setCopying(copying bool) {
+	if r.copying && !copying {
+		for _, c := range r.d.plan.chains {
+			if len(c.members) > 1 {
+				r.d.plan.touch(c)
+			}
+		}
+	}
+	r.copying = copying
 }
 
 // countSilence passes the time since its last call to the roster. What exceeds a sleep of the loop is this node's own silence.

@@ -35,6 +35,11 @@ func (n *Node) answers(node string) bool {
 	return p != nil && n.now.Uptime-p.heard <= 3*n.cfg.BeatEvery
 }
 
+// KnowsAllKeys reports whether this node has some copy of each key that a majority has shown it.
+func (n *Node) KnowsAllKeys() bool {
+	return n.members.Majority(func(node string) bool { return n.answers(node) && n.peers[node].synced })
+}
+
 // beat tells each node the ballots of the copies that it may not know of. It writes nothing.
 func (n *Node) beat() {
 	if n.age() < n.cfg.Margin {

@@ -119,9 +119,9 @@ func (c *membership) review() {
 }
 
 // sweep rewrites the keys whose last write is not known to have used the present list, and reports whether
-// there are none. This node knows all keys once it has the copies of a majority.
+// there are none.
 func (n *Node) sweep() (done bool) {
-	done = n.members.Majority(func(node string) bool { return n.answers(node) && n.peers[node].synced })
+	done = n.KnowsAllKeys()
 	for _, k := range n.ordered {
 		if key := k.cell.Key; key != MembersKey && k.newest.exists() && k.list != n.members.Version {
 			n.client.Rewrite(key)
