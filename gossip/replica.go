@@ -72,6 +72,7 @@ type Replica struct {
 
 	now    core.Clock
 	beatAt core.Time          // uptime
+	joined core.Time          // the uptime at which it last became reachable
 	logged uint64             // the version of the members that was logged last
 	own    []register.Message // to itself
 
@@ -105,7 +106,7 @@ func newReplica(cfg ReplicaConfig, file *states.File, c states.Content) *Replica
 		cfg: cfg, log: cmp.Or(cfg.Logger, hclog.NewNullLogger()).Named("gossip"), started: time.Now(),
 		events: make(chan func(), maxEvents), viewChanged: make(chan struct{}, 1), file: file, aged: c.Age, stored: c.Age, logged: c.Members.Version,
 	}
-	r.copying.Store(c.Age < margin)
+	r.copying.Store(len(c.Cells) == 0)
 	r.names, r.calls = c.Names, make(map[string]*keyUpdate)
 	r.node = register.New(register.Config{
 		Name: cfg.NodeName, Process: rand.Uint64() | 1, Nodes: []string{cfg.NodeName}, Owns: r.owns, Reaches: r.reaches, //nolint:gosec // not a secret
@@ -117,7 +118,7 @@ func newReplica(cfg ReplicaConfig, file *states.File, c states.Content) *Replica
 // margin is both how far clocks may differ and how long an empty node is silent.
 const margin = core.Time(election.ClockSkew / time.Millisecond)
 
-// copyLimit is the age from which a node no longer counts as copying.
+// copyLimit is for how long a node that reaches a majority counts as copying at most.
 const copyLimit = 5 * margin
 
 func millis(d time.Duration) core.Time { return core.Time(d.Milliseconds()) }
@@ -290,9 +291,12 @@ func (r *Replica) survey() (connected bool) {
 	}
 	reachable := list.Majority(func(node string) bool { return r.reaches(node) && !r.routes[node].skewed })
 	if r.reachable.Swap(reachable) != reachable {
+		if reachable {
+			r.joined = r.now.Uptime
+		}
 		notify.Send(r.m.updates)
 	}
-	if r.copying.Load() && (r.node.KnowsAllKeys() || r.age() >= copyLimit) {
+	if r.copying.Load() && (r.node.KnowsAllKeys() || reachable && r.now.Uptime-r.joined >= copyLimit) {
 		r.copying.Store(false)
 		notify.Send(r.m.updates)
 	}

@@ -69,7 +69,7 @@ func TestStepWaitsUntilAnEmptyNodeHasAllStates(t *testing.T) {
 		c.cut(c.a)
 		c.begin(jobs...)
 		wait(70 * time.Minute)
-		c.reload(append(jobs, testJob(t, "assets", everyHour, leader), testJob(t, "tidy", everyHour, leader, after("assets", "dump")))...)
+		c.reload(append(jobs, testJob(t, "assets", everyHour, leader), testJob(t, "tidy", everyHour, leader, after("assets", "dump"), concurrency(Forbid)))...)
 		wait(50*time.Minute - time.Second)
 		c.locked(func() { c.a.co.copying = true })
 		c.cut()
@@ -83,5 +83,10 @@ func TestStepWaitsUntilAnEmptyNodeHasAllStates(t *testing.T) {
 		c.ran("send", "b 01:00/1")
 		wait(31 * time.Minute)
 		c.ran("send", "a 02:00/1", "b 01:00/1")
+
+		c.locked(func() { c.a.co.copying = true })
+		c.cut()
+		wait(time.Second)
+		must(t, c.a.StartJob(t.Context(), "tidy"))
 	})
 }

@@ -79,8 +79,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	if step := d.clock.read(now); step != 0 {
 		d.clockStepped(step, now)
 	}
-	d.roles.setCopying(copying)
-	sleep = min(d.stores.watchStall(), d.roles.update(view, heard, reachable, synced))
+	sleep = min(d.stores.watchStall(), d.roles.update(view, heard, reachable, copying, synced))
 	sleep = min(sleep, d.upgrade.review())
 	d.reboots.review(ran)
 	d.runs.reroute()

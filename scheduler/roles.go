@@ -104,6 +104,8 @@ func (r *roles) Role(key, job string) core.Role {
 		return core.Elsewhere
 	case l != shared:
 		return core.Here
+	case r.copying && e != nil && e.job.step(): // it may be running in a former state; see busyAcross
+		return core.Elsewhere
 	case e != nil && e.chain != nil && e.chain.lane == shared:
 		return e.role
 	case r.leads && e != nil: // it finishes what is left, or records what it can't run
@@ -224,7 +226,7 @@ func (r *roles) Holders(before core.Time) (holders []core.Holder) {
 }
 
 // update takes in what the coordinator knows, and returns how long the loop may sleep.
-func (r *roles) update(view *election.View, heard map[core.Holder]string, reachable, synced bool) (sleep time.Duration) {
+func (r *roles) update(view *election.View, heard map[core.Holder]string, reachable, copying, synced bool) (sleep time.Duration) {
 	d, sleep := r.d, forever
 	if view != r.view && view != nil && (r.view == nil || view.Quorate() && !r.view.Quorate()) {
 		r.awaitOthers()
@@ -239,8 +241,11 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 		r.counted = time.Now()
 		d.loop.ClusterChanged()
 	}
+	if copying != r.copying {
+		d.loop.ClusterChanged()
+	}
 	r.stale = r.stale || view != r.view || reachable != r.reachable
-	r.view, r.reachable = view, reachable
+	r.view, r.reachable, r.copying = view, reachable, copying
 	if !r.returned.IsZero() {
 		waited := time.Since(r.returned)
 		if view == nil || view.Settled() && synced && time.Since(r.woken) >= pausesWait/4 || waited >= pausesWait || time.Until(r.waitEnds) <= 0 {
@@ -256,18 +261,6 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 		r.assign()
 	}
 	return sleep
-}
-
-// setCopying lets the steps go on that have waited for the states.
-func (r *roles) setCopying(copying bool) {
-	if r.copying && !copying {
-		for _, c := range r.d.plan.chains {
-			if len(c.members) > 1 {
-				r.d.plan.touch(c)
-			}
-		}
-	}
-	r.copying = copying
 }
 
 // countSilence passes the time since its last call to the roster. What exceeds a sleep of the loop is this node's own silence.

@@ -68,9 +68,6 @@ func (r *roles) ManualElsewhere(key, job string) bool {
 // busyAcross is Busy for the other states of a job that a reload has moved. A step that is ready in a former one
 // comes first.
 func (r *roles) busyAcross(e *entry, key string) bool {
-	if r.copying && laneOf(key) == shared && e.job.step() { // it can wait until this node knows of such states
-		return true
-	}
 	if len(e.chain.formers) == 0 {
 		return false
 	}
