@@ -34,6 +34,7 @@ type scribe struct {
 type published struct {
 	core.Outcome
 	since, due time.Time
+	inferred   bool // this node has written the record of its run
 }
 
 // note adds a decision to the recent ones of a job.
@@ -106,7 +107,7 @@ func (s *scribe) deliver() {
 	for len(s.pending) > 0 && time.Until(s.pending[0].due) < deliverAfter/4 { // many share one pass
 		p := s.pending[0]
 		s.pending = s.pending[1:]
-		if s.complete(p) {
+		if s.complete(&p) {
 			s.d.loop.Delivered([]core.Outcome{p.Outcome})
 		} else {
 			s.postpone(p)
@@ -115,27 +116,27 @@ func (s *scribe) deliver() {
 }
 
 // complete writes the record of a run if that has not arrived and its node is not heard. It reports false while
-// the record is still awaited.
-func (s *scribe) complete(p published) bool {
+// the record is awaited, or has yet to reach the other nodes.
+func (s *scribe) complete(p *published) bool {
 	d, e := s.d, s.d.plan.entries[p.Job]
 	ran := p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected
 	own := p.Holder == d.me && p.Firing > millis(d.started) // a power failure may have taken the records of an earlier agent
 	switch {
-	case p.Firing == 0 || own || e == nil:
+	case p.inferred || p.Firing == 0 || own || e == nil:
+		return true
 	case p.Result == core.Cancelled && p.Holder != 0:
 		// A replaced run leaves no record. So only one whose node is gone gets one here, in place of a loss.
-		r := s.recordOf(p.Outcome)
-		if r != nil && r.Outcome == history.Lost {
-			s.infer(e, p.Outcome)
+		if r := s.recordOf(p.Outcome); r == nil || r.Outcome != history.Lost {
+			return r == nil || r.Outcome != ""
 		}
-		return r == nil || r.Outcome != ""
 	case !ran || s.recorded(p.Outcome):
+		return true
 	case time.Since(p.since) < recordWait && p.Holder != d.me && (p.Holder == 0 || d.roles.heard[p.Holder] != ""):
 		return false
-	default:
-		s.infer(e, p.Outcome)
 	}
-	return true
+	s.infer(e, p.Outcome)
+	p.inferred = true
+	return false
 }
 
 // sleep returns the time until deliver has to be called.

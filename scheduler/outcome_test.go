@@ -102,3 +102,25 @@ func TestReplacedRunOfALostDiskIsNotLost(t *testing.T) {
 		})
 	}
 }
+
+// Node a stores the end of a run, and is cut off before it has shared the record. So is b, which writes one in its place.
+func TestOutcomeStaysUntilItsInferredRecordIsShared(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.begin(testJob(t, "j", everyHour, leader))
+		wait(time.Minute)
+		c.locked(func() { c.apart = []*harness{c.a} }) // only for records
+		wait(59*time.Minute + time.Second)
+		c.cut(c.a)
+		wait(time.Second)
+		c.locked(func() { c.apart = []*harness{c.a, c.b} })
+		wait(deliverAfter)
+		equal(t, "records of b", c.b.history.of("j"), []string{"success 1"})
+		c.b.co.watcher.Rewrite("j")
+		wait(time.Millisecond)
+		c.b.co.set(cutOff())
+		c.c.co.set(election.NewView(election.State{Backend: "etcd", NodeName: "c", ElectLeader: true,
+			Lease: &election.Lease{Fresh: true, Holder: "c", HolderID: "c", Leading: true, Own: true}}))
+		wait(time.Minute)
+		equal(t, "records of c", c.c.history.of("j"), []string{"success 1"})
+	})
+}
