@@ -27,6 +27,7 @@ const (
 type scribe struct {
 	d         *Dispatcher
 	pending   []published          // oldest first
+	cutOff    bool                 // this node has no majority or store, so its records may reach nobody
 	decisions map[uint64]*decision // by request
 }
 
@@ -102,9 +103,17 @@ func (s *scribe) postpone(p published) {
 	s.pending = append(s.pending, p)
 }
 
-// deliver releases the outcomes whose time has come.
+// deliver releases the outcomes whose time has come. That begins anew after this node was cut off.
 func (s *scribe) deliver() {
-	for len(s.pending) > 0 && time.Until(s.pending[0].due) < deliverAfter/4 { // many share one pass
+	view, was := s.d.roles.view, s.cutOff
+	if s.cutOff = view != nil && !view.Quorate() && !s.d.roles.reachable; was && !s.cutOff {
+		waiting := s.pending
+		s.pending = nil
+		for _, p := range waiting {
+			s.postpone(p)
+		}
+	}
+	for !s.cutOff && len(s.pending) > 0 && time.Until(s.pending[0].due) < deliverAfter/4 { // many share one pass
 		p := s.pending[0]
 		s.pending = s.pending[1:]
 		if s.complete(&p) {
@@ -143,6 +152,8 @@ func (s *scribe) complete(p *published) bool {
 func (s *scribe) sleep() time.Duration {
 	if len(s.pending) == 0 {
 		s.pending = nil
+	}
+	if s.pending == nil || s.cutOff {
 		return forever
 	}
 	return time.Until(s.pending[0].due)

@@ -124,3 +124,22 @@ func TestOutcomeStaysUntilItsInferredRecordIsShared(t *testing.T) {
 		equal(t, "records of c", c.c.history.of("j"), []string{"success 1"})
 	})
 }
+
+// The record can't leave the node while that is cut off, so that time does not count.
+func TestOutcomeOutlastsAnOutage(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		co := newFakeCoordinator(leading())
+		h.begin(true, co, testJob(t, "j", everyHour, leader))
+		wait(time.Hour + time.Second)
+		co.set(cutOff())
+		wait(time.Minute)
+		co.set(leading())
+		for _, want := range []int{1, 0} {
+			co.watcher.Rewrite("j")
+			wait(2 * deliverAfter)
+			if s, err := core.Decode("j", co.values["j"]); err != nil || len(s.Outbox) != want {
+				t.Errorf("outbox %+v, want %d outcomes; %v", s.Outbox, want, err)
+			}
+		}
+	})
+}
