@@ -8,7 +8,7 @@
 //	stores.go   connects it to the stores
 //	launch.go   writes granted runs to the journal, and starts their processes
 //	finish.go   waits for the processes, and reports their ends to the loop
-//	outcome.go  writes the loop's outcomes to the history
+//	outcome*.go write the loop's outcomes to the history
 //
 // Requests of people enter through manual.go and approval.go, and @reboot jobs through reboot.go. status.go and
 // chain_status.go show the states. upgrade.go takes over the work of versions before 0.3.
