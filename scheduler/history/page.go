@@ -78,7 +78,7 @@ func (r *Replica) newest(after uint64) (entries []Entry, floor uint64) {
 }
 
 // Relayable returns the newest part of a range that this store has of another origin, among its newest few thousand
-// changes. It reports false if there is none with a record.
+// changes. It reports false if this store has no record in that range.
 func (r *Replica) Relayable(origin string, of Range) (Range, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
