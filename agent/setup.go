@@ -117,6 +117,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 
 		ClockSet: a.watchClock(log.Named("scheduler")),
 		Synced:   func() bool { return a.ledger.Synced() },
+		Shared:   func(peers int) uint64 { return a.ledger.Shared(peers) },
 		Legacy:   func() *history.Legacy { return a.ledger.Legacy() },
 		Late:     a.alarms.Late,
 		Durable:  a.dataInUse != "",

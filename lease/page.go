@@ -39,23 +39,29 @@ type Page struct {
 // pages exchanges the nodes' pages through the store.
 type pages struct {
 	cfg     *Config
-	own     atomic.Pointer[[]byte] // as of the last Publish; nil: none
+	own     atomic.Pointer[draft]  // as of the last Publish; nil: none
 	stored  atomic.Pointer[[]byte] // the last one that the store has accepted
 	dirty   chan struct{}          // has an element while the store lacks that
 	leaving atomic.Bool            // a successor with this node's name may be running
 }
 
+// draft is a page with the argument of Publish.
+type draft struct {
+	data   []byte
+	stored func() // may be nil
+}
+
 // PageLimit returns how many bytes a page may have.
 func (p *pages) PageLimit() int { return p.cfg.Store.PageLimit() }
 
-// Publish stores this node's page for the other nodes as soon as the store accepts it. A
-// newer page replaces one that still waits. The slice must not be changed afterwards.
-func (p *pages) Publish(page []byte) {
+// Publish stores this node's page for the other nodes as soon as the store accepts it, and then calls stored, which may
+// be nil. A newer page replaces one that still waits. The slice must not be changed afterwards.
+func (p *pages) Publish(page []byte, stored func()) {
 	if limit := p.cfg.Store.PageLimit(); len(page) > limit {
 		p.cfg.Logger.Error("history page is too large and was not stored", "bytes", len(page), "limit", limit)
 		return
 	}
-	p.own.Store(&page)
+	p.own.Store(&draft{page, stored})
 	notify.Send(p.dirty)
 }
 
@@ -104,7 +110,7 @@ func (p *pages) run(ctx context.Context) {
 // page when it starts, after it has read that of its predecessor. So any later one is of a duplicate.
 func (p *pages) sawOwn(page Page, first bool, duplicates *warnings) {
 	if first {
-		p.own.CompareAndSwap(nil, &page.Data) // until Publish is called
+		p.own.CompareAndSwap(nil, &draft{data: page.Data}) // until Publish is called
 	} else if !p.leaving.Load() {
 		duplicates.warn(p.cfg.Logger, p.cfg.Clock(), "another running process has this node's name: set a unique nodeName on each node",
 			errors.New("duplicate node name "+page.NodeName), "instance", page.InstanceID)
@@ -134,10 +140,12 @@ func (p *pages) send(ctx context.Context) {
 
 // put writes this node's page.
 func (p *pages) put(ctx context.Context) error {
-	page := *cmp.Or(p.own.Load(), new([]byte))
-	err := p.cfg.call(ctx, "page", func(ctx context.Context) error { return p.cfg.Store.PutPage(ctx, compress(page)) })
+	page := cmp.Or(p.own.Load(), new(draft))
+	err := p.cfg.call(ctx, "page", func(ctx context.Context) error { return p.cfg.Store.PutPage(ctx, compress(page.data)) })
 	if err == nil {
-		p.stored.Store(&page)
+		if p.stored.Store(&page.data); page.stored != nil {
+			page.stored()
+		}
 	}
 	return err
 }

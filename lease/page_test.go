@@ -39,8 +39,8 @@ func TestPages(t *testing.T) {
 		var atA, atB, atNext inbox
 		a, b := joinBy(t, world.open(0), atA.receive), joinBy(t, world.open(1), atB.receive)
 		one, two := a.store.who.InstanceID, b.store.who.InstanceID
-		a.Publish([]byte("a1"))
-		b.Publish([]byte("b1"))
+		a.Publish([]byte("a1"), nil)
+		b.Publish([]byte("b1"), nil)
 		pass(time.Second)
 		atA.want(t, map[string]string{two: "b1"})
 		atB.want(t, map[string]string{one: "a1"})
@@ -50,20 +50,26 @@ func TestPages(t *testing.T) {
 		before := len(world.pages)
 		world.mu.Unlock()
 		a.store.setCut(true)
-		a.Publish([]byte("a2"))
+		stored := make(chan string, 2)
+		a.Publish([]byte("a2"), func() { stored <- "a2" })
 		pass(2 * time.Second)
-		a.Publish([]byte("a3"))
-		pass(2 * time.Second)
+		a.Publish([]byte("a3"), func() { stored <- "a3" })
+		if pass(2 * time.Second); len(stored) > 0 {
+			t.Errorf("%s counts as stored during the outage", <-stored)
+		}
 		a.store.setCut(false)
 		pass(2 * time.Second)
 		atB.want(t, map[string]string{one: "a3"})
+		if len(stored) != 1 || <-stored != "a3" {
+			t.Error("only a3 must count as stored")
+		}
 		world.mu.Lock()
 		if n := len(world.pages) - before; n != 1 {
 			t.Errorf("%d pages were written after the outage, want 1", n)
 		}
 		world.mu.Unlock()
 
-		a.Publish(bytes.Repeat([]byte("x"), a.PageLimit()+1))
+		a.Publish(bytes.Repeat([]byte("x"), a.PageLimit()+1), nil)
 		pass(time.Second)
 		if a.log.Count("too large") != 1 {
 			t.Error("a page above the limit was not reported")
@@ -71,7 +77,7 @@ func TestPages(t *testing.T) {
 
 		// The last page is stored before the process ends. The next process of the same node
 		// receives it before it writes its own.
-		a.Publish([]byte("a4"))
+		a.Publish([]byte("a4"), nil)
 		a.stop(t)
 		again := world.open(0)
 		again.who.InstanceID = "next"
@@ -83,7 +89,7 @@ func TestPages(t *testing.T) {
 				t.Error("the former page was replaced before it was read")
 			}
 		})
-		next.Publish([]byte("n1"))
+		next.Publish([]byte("n1"), nil)
 		pass(time.Second)
 		atNext.want(t, map[string]string{one: "a4", two: "b1"})
 		atB.want(t, map[string]string{one: "a4", "next": "n1"})
@@ -107,7 +113,7 @@ func TestDuplicateNamesAreReported(t *testing.T) {
 		if a.log.Count("node's name") != 1 {
 			t.Errorf("reported %d times", a.log.Count("node's name"))
 		}
-		a.Publish([]byte("a"))
+		a.Publish([]byte("a"), nil)
 		pass(time.Second)
 		if b.log.Count("node's name") != 1 {
 			t.Errorf("the other one has reported it %d times", b.log.Count("node's name"))

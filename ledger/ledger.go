@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -245,6 +246,24 @@ func (l *Ledger) Synced() bool {
 	})
 	board, read := l.page.target()
 	return !behind && (board == nil || read)
+}
+
+// Shared returns the number of this node's newest change that the store has, or without one, that so many peers have
+// confirmed. See history.DB.Origin for the numbers.
+func (l *Ledger) Shared(peers int) uint64 {
+	if upto, posted := l.page.stored(); posted {
+		return upto
+	}
+	confirmed := []uint64{math.MaxUint64} // by this node
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, p := range l.peers {
+		confirmed = append(confirmed, p.acked.Load())
+	}
+	if slices.Sort(confirmed); peers >= len(confirmed) {
+		return 0
+	}
+	return confirmed[len(confirmed)-1-peers]
 }
 
 // Legacy returns the newest progress of a version before 0.3 that this node or another one knows of, or nil.

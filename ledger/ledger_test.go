@@ -87,6 +87,26 @@ func TestSynced(t *testing.T) {
 	})
 }
 
+// Only what peers have confirmed counts as shared, however long ago it was sent.
+func TestShared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		net := newNetwork(t, "a", "b", "slow")
+		a, slow := net.nodes[0], net.nodes[2]
+		a.run("first")
+		wait(time.Second)
+		_, first := a.store.Origin()
+		net.mu.Lock()
+		slow.answers = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
+		net.mu.Unlock()
+		a.run("second")
+		wait(time.Minute)
+		_, second := a.store.Origin()
+		if got := []uint64{a.Shared(1), a.Shared(2), a.Shared(3)}; !slices.Equal(got, []uint64{second, first, 0}) || a.Shared(0) < second {
+			t.Errorf("one to three peers have %v, and this node %d; want %d, %d, 0", got, a.Shared(0), second, first)
+		}
+	})
+}
+
 func TestSyncedAfterThePages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reader := newNetwork(t, "reader").nodes[0]

@@ -11,7 +11,8 @@ import (
 
 // Board is a store in which each node keeps a page that the others read.
 type Board interface {
-	Publish(page []byte)
+	// Publish replaces the page, and calls stored once the store has it. A newer page may overtake it.
+	Publish(page []byte, stored func())
 	PageLimit() int // bytes
 }
 

@@ -14,7 +14,8 @@ import (
 type board struct{ pages chan []byte }
 
 func (b board) PageLimit() int { return 256 << 10 }
-func (b board) Publish(page []byte) {
+func (b board) Publish(page []byte, stored func()) {
+	defer stored()
 	select {
 	case <-b.pages: // replaced
 	default:
@@ -100,8 +101,8 @@ func TestPages(t *testing.T) {
 // boardFunc passes on each version of a page.
 type boardFunc func(page []byte)
 
-func (boardFunc) PageLimit() int        { return 256 << 10 }
-func (f boardFunc) Publish(page []byte) { f(page) }
+func (boardFunc) PageLimit() int                       { return 256 << 10 }
+func (f boardFunc) Publish(page []byte, stored func()) { f(page); stored() }
 
 // A busy node publishes each record once. A reader that has missed a page asks for its records.
 func TestPagesOfABusyNode(t *testing.T) {

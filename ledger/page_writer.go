@@ -38,7 +38,7 @@ type pageWriter struct {
 
 	mu          sync.Mutex // guards what follows
 	board       Board      // nil without a lease store
-	upto        uint64     // the number of the last change that was published
+	upto        uint64     // the number of the last change that the store has
 	news, whole time.Time  // when the last page of each kind was published
 	former      []string   // see message
 	formerUpto  uint64
@@ -72,6 +72,13 @@ func (w *pageWriter) target() (b Board, read bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.board, w.read
+}
+
+// stored returns upto, and whether there is a Board.
+func (w *pageWriter) stored() (upto uint64, posted bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.upto, w.board != nil
 }
 
 // begin allows the first page.
@@ -168,10 +175,11 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	if err != nil || len(page) > b.PageLimit() {
 		return 0
 	}
-	b.Publish(page)
-	w.mu.Lock()
-	w.upto = changes.Upto
-	w.mu.Unlock()
+	b.Publish(page, func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.upto = max(w.upto, m.Changes.Upto)
+	})
 
 	gap := postGap
 	if !whole && len(asked) == 0 {

@@ -24,7 +24,8 @@ type poller struct {
 }
 
 func (*poller) PageLimit() int { return 12 << 10 }
-func (p *poller) Publish(page []byte) {
+func (p *poller) Publish(page []byte, stored func()) {
+	defer stored()
 	p.page.Store(&page)
 	p.writes.Add(1)
 }

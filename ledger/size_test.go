@@ -135,8 +135,8 @@ type directBoard struct {
 	reader *node
 }
 
-func (b directBoard) PageLimit() int      { return b.limit }
-func (b directBoard) Publish(page []byte) { b.reader.Received(page) }
+func (b directBoard) PageLimit() int                     { return b.limit }
+func (b directBoard) Publish(page []byte, stored func()) { b.reader.Received(page); stored() }
 
 func TestReturningNodeLearnsOfOldResumes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

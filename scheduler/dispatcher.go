@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"os"
 	"strconv"
 	"sync"
@@ -46,6 +47,9 @@ type DispatcherConfig struct {
 	// newest progress of a version before 0.3 on any node. Neither may block, and both may be nil without a cluster.
 	Synced func() bool
 	Legacy func() *history.Legacy
+	// Shared returns the number of this node's newest record that so many peers have, or the lease store; see
+	// history.DB.Origin. It must not block. nil: they have all.
+	Shared func(peers int) uint64
 	// Late returns the names of the SLA limits that a job has exceeded. It must not call the Dispatcher.
 	// It is nil if SLAs are not monitored.
 	Late func(job string) []string
@@ -143,6 +147,9 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	}
 	if cfg.Synced == nil {
 		cfg.Synced = func() bool { return true }
+	}
+	if cfg.Shared == nil {
+		cfg.Shared = func(int) uint64 { return math.MaxUint64 }
 	}
 	if cfg.Legacy == nil {
 		cfg.Legacy = cfg.History.Values.Legacy

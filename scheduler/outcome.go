@@ -73,7 +73,8 @@ func (s *scribe) publish(o core.Outcome) {
 		s.miss(e, v.because(DecidedMissed, why))
 	}
 	if laneOf(o.Chain) == shared {
-		s.postpone(published{Outcome: o, since: time.Now()})
+		_, newest := d.history.Origin()
+		s.postpone(published{Outcome: o, since: time.Now(), record: newest})
 	} else {
 		d.loop.Delivered([]core.Outcome{o}) // the state and the record share a file
 	}

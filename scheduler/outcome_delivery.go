@@ -10,29 +10,33 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// An outcome stays in a shared state until its record can be expected on the other nodes. The owner writes that
-// record if the node of the run does not.
+// An outcome stays in a shared state until other nodes have its record. If this node is lost before that, the next
+// owner records it again. The owner also writes the record of a run if the node of that run does not.
 
 const (
-	// deliverAfter is how long an outcome stays in a shared state after it was recorded here. If this node is lost
-	// before the record has reached the others, the next owner records it again.
+	// deliverAfter is how long a record usually needs at most to reach all other nodes. An outcome stays at least that long.
 	deliverAfter = 2 * time.Second
 	// pageWait takes its place on a lease store, where a record waits for the next write of its node's page.
 	pageWait = 6 * time.Second
 	// recordWait is how long the record of a run is awaited from a node that is alive.
 	recordWait = 30 * time.Second
+	// unsharedLimit is how long an outcome stays while states can be written but records can't. Without a limit, the states
+	// would outgrow their store, and the history would stop the jobs.
+	unsharedLimit = 2 * time.Minute
 )
 
 // published is an outcome that the loop still keeps in its state. Its times are monotonic.
 type published struct {
 	core.Outcome
 	since, due time.Time
-	inferred   bool // this node has written the record of its run
+	inferred   bool          // this node has written the record of its run
+	record     uint64        // the number of this node's newest record then, or when it was published
+	unshared   time.Duration // how long other nodes have lacked that, without the outages of this one
 }
 
 // postpone queues an outcome for deliver. All wait equally long, so the queue stays in order.
 func (s *scribe) postpone(p published) {
-	p.due = time.Now().Add(time.Duration(s.d.roles.RecordDelay(p.Chain)) * time.Millisecond)
+	p.due = time.Now().Add(s.d.roles.recordDelay())
 	s.pending = append(s.pending, p)
 }
 
@@ -49,7 +53,7 @@ func (s *scribe) deliver() {
 	for !s.cutOff && len(s.pending) > 0 && time.Until(s.pending[0].due) < deliverAfter/4 { // many share one pass
 		p := s.pending[0]
 		s.pending = s.pending[1:]
-		if s.complete(&p) {
+		if s.complete(&p) && s.shared(&p) {
 			s.d.loop.Delivered([]core.Outcome{p.Outcome})
 		} else {
 			s.postpone(p)
@@ -57,8 +61,15 @@ func (s *scribe) deliver() {
 	}
 }
 
+// shared reports whether a majority of the nodes, or the lease store, has the record that this node wrote for an outcome.
+func (s *scribe) shared(p *published) bool {
+	r := &s.d.roles
+	p.unshared += r.recordDelay()
+	return r.view == nil || s.d.cfg.Shared(r.view.Size()/2) >= p.record || p.unshared > unsharedLimit
+}
+
 // complete writes the record of a run if that has not arrived and its node is not heard. It reports false while
-// the record is awaited, or has yet to reach the other nodes.
+// the record is awaited, or is new.
 func (s *scribe) complete(p *published) bool {
 	d, e := s.d, s.d.plan.entries[p.Job]
 	ran := p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected
@@ -77,6 +88,7 @@ func (s *scribe) complete(p *published) bool {
 		return false
 	}
 	s.infer(e, p.Outcome)
+	_, p.record = d.history.Origin()
 	p.inferred = true
 	return false
 }

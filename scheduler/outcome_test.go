@@ -1,7 +1,9 @@
 package scheduler
 
 import (
+	"math"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -142,4 +144,30 @@ func TestOutcomeOutlastsAnOutage(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The states can be written, but no other node confirms the records, for a while or for good.
+func TestOutcomeStaysUntilItsRecordIsConfirmed(t *testing.T) {
+	for _, confirmed := range []uint64{math.MaxUint64, 0} {
+		bubble(t, func(t *testing.T, h *harness) {
+			var shared atomic.Uint64
+			h.cfg.Shared = func(peers int) uint64 {
+				equal(t, "peers of three nodes", []int{peers}, []int{1})
+				return shared.Load()
+			}
+			co := newFakeCoordinator(leading())
+			outcomesAfter := func(d time.Duration) int {
+				wait(d)
+				co.watcher.Rewrite("j")
+				wait(time.Millisecond)
+				s, _ := core.Decode("j", co.values["j"])
+				return len(s.Outbox)
+			}
+			h.begin(true, co, testJob(t, "j", everyHour, leader))
+			got := []int{outcomesAfter(time.Hour + time.Minute)}
+			shared.Store(confirmed)
+			got = append(got, outcomesAfter(deliverAfter), outcomesAfter(unsharedLimit))
+			equal(t, "outcomes", got, map[bool][]int{true: {1, 0, 0}, false: {1, 1, 0}}[confirmed > 0])
+		})
+	}
 }

@@ -220,11 +220,15 @@ func (r *roles) Mended(retry core.Run) core.Time {
 
 // RecordDelay implements core.Cluster.
 func (r *roles) RecordDelay(key string) core.Time {
-	switch {
-	case laneOf(key) != shared:
+	if laneOf(key) != shared {
 		return 0
-	case r.view != nil && r.view.Lease() != nil:
-		return core.Time(pageWait.Milliseconds())
 	}
-	return core.Time(deliverAfter.Milliseconds())
+	return core.Time(r.recordDelay().Milliseconds())
+}
+
+func (r *roles) recordDelay() time.Duration {
+	if r.view != nil && r.view.Lease() != nil {
+		return pageWait
+	}
+	return deliverAfter
 }

@@ -21,15 +21,12 @@ func TestHolderLacksAJob(t *testing.T) {
 				n.load()
 			}
 		}
-		holder := func() *node {
-			return w.nodes[slices.IndexFunc(w.nodes, func(n *node) bool { return get[api.Cluster](n, "/cluster").IsLeader })]
-		}
 		load(with, w.nodes...)
-		w.after(15*time.Second, func() { load(without, holder()) })
+		w.after(15*time.Second, func() { load(without, w.leader()) })
 		w.after(45*time.Second, func() { load(with, w.nodes...) }) // the holder resumes the job
-		w.after(55*time.Second, func() { load(without, holder()) })
+		w.after(55*time.Second, func() { load(without, w.leader()) })
 		w.after(82*time.Second, func() { // the other node does
-			n := holder()
+			n := w.leader()
 			n.crash(false)
 			load(with, n)
 			w.after(13*time.Second, n.start)

@@ -46,6 +46,7 @@ type machine struct {
 	stopping atomic.Bool
 	stopped  atomic.Bool
 	joining  atomic.Bool
+	pageless atomic.Bool // the store refuses its page, but takes its other writes
 }
 
 // Serve implements agent.Machine.

@@ -3,6 +3,7 @@ package agentsim
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -198,6 +199,9 @@ func (c *session) Await(ctx context.Context, key string, done func(uint64) bool)
 }
 
 func (c *session) PutPage(ctx context.Context, page []byte) error {
+	if c.on.pageless.Load() {
+		return errors.New("too many conflicts")
+	}
 	_, err := c.Commit(ctx, nil, []lease.KeyWrite{{Key: "page/" + c.Identity.NodeName, Value: append([]byte(c.Identity.InstanceID), page...)}})
 	return err
 }

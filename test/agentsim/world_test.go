@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -209,6 +210,10 @@ func (w *world) note(format string, args ...any) {
 }
 
 func (w *world) nodeAt(address netip.AddrPort) *node { return w.nodes[address.Addr().As4()[3]-1] }
+
+func (w *world) leader() *node {
+	return w.nodes[slices.IndexFunc(w.nodes, func(n *node) bool { return get[api.Cluster](n, "/cluster").IsLeader })]
+}
 
 func (w *world) others(than ...*node) []*node {
 	return slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return slices.Contains(than, n) })
