@@ -51,13 +51,14 @@ func (b *book) recordsOf(origin string) *records {
 
 // keepRun stores an ended run of any node.
 func (b *book) keepRun(k *record[Run], output []Line) {
+	b.setOrder(k, true)
 	b.keep(runKey(k), Record{Run: &k.value})
 	if len(output) > 0 {
 		k.hasOutput = true
 		b.outputs.add(k.value.ID, output)
 		b.writer.put(key{bucketOutput, k.value.ID}, output)
 	}
-	b.indexRun(k, true) // last, because it can be too old to be kept
+	b.recordsOf(k.origin).runs.add(k.value.Job, k) // last, because it can be too old to be kept
 }
 
 func (b *book) evictRun(k *record[Run]) {
@@ -209,12 +210,12 @@ func (b *book) loadRun(name string, data []byte) error {
 		return err
 	case k.origin == "":
 		b.number = max(b.number, k.number)
-		b.indexRun(k, false)
 	case k.value.Outcome == "":
 		b.others.started.add(k)
-	default:
-		b.indexRun(k, false)
+		return nil
 	}
+	b.setOrder(k, false)
+	b.recordsOf(k.origin).runs.add(k.value.Job, k)
 	return nil
 }
 

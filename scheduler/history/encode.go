@@ -63,6 +63,7 @@ func (e *encoder) run(r *Run) {
 	e.flag(`,"owed":true`, r.Owed)
 	e.time(`,"alone_since":"`, r.AloneSince)
 	e.flag(`,"inferred":true`, r.Inferred)
+	e.number(`,"order":`, r.Order, false)
 	e.time(`,"repeat":"`, r.Repeat)
 	e.flag(`,"backfill":true`, r.Backfill)
 	if r.Process != nil {

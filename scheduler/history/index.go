@@ -11,8 +11,7 @@ type record[T any] struct {
 	number uint64
 	value  T
 
-	hasOutput bool  // output was queued for the file since it was opened
-	backdated int64 // Unix milliseconds, or 0; see indexRun
+	hasOutput bool // output was queued for the file since it was opened
 }
 
 func byValue[T any](compare func(a, b *T) int) func(a, b *record[T]) int {

@@ -2,40 +2,61 @@ package history
 
 import (
 	"cmp"
-	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
-// aheadLimit is how far in the future a record must be to count as dated by another clock than the present one.
-const aheadLimit = time.Minute
+const (
+	// aheadLimit is how far in the future a record must be to count as dated by another clock than the present one.
+	aheadLimit = time.Minute
+	// ownAheadLimit replaces it when this node records a run. The clocks of a cluster may differ by so much.
+	ownAheadLimit = 2 * time.Second
+)
 
-// compareEnds is compareRuns for runs that may have been backdated.
+// compareEnds is compareRuns with regard to Run.Order.
 func compareEnds(a, b *record[Run]) int {
+	if a.value.Order == b.value.Order {
+		return compareRuns(&a.value, &b.value)
+	}
 	return cmp.Or(endOf(a).Compare(endOf(b)), compareRuns(&a.value, &b.value))
 }
 
 func endOf(k *record[Run]) time.Time {
-	if k.backdated != 0 {
-		return time.UnixMilli(k.backdated)
-	}
-	return k.value.FinishedAt
+	return timing.Later(k.value.FinishedAt, time.UnixMilli(k.value.Order))
 }
 
-// indexRun adds an ended run to the recent ones. Those that are dated in the future, and have really ended before it,
-// come before it from now on. Otherwise they would hide and push out all new runs until their date. live is false for
-// a run from the file.
-func (b *book) indexRun(k *record[Run], live bool) {
-	now, run := b.now(), &k.value
-	limit, recent := now.Add(aheadLimit), live && now.Sub(run.FinishedAt) < aheadLimit
-	own, others := b.own.runs.of(run.Job), b.others.runs.of(run.Job)
-	ahead := func(other *record[Run]) bool { return endOf(other).After(limit) }
-	if !ahead(k) && !run.Inferred && run.Outcome != Lost && (slices.ContainsFunc(own, ahead) || slices.ContainsFunc(others, ahead)) {
-		for _, other := range slices.Concat(own, others) {
-			if compareEnds(other, k) > 0 && (recent || other.origin == k.origin && other.number < k.number) {
-				other.backdated = run.FinishedAt.UnixMilli() - 1
+// newestRun returns the newest ended run of a job on any node, or nil.
+func (b *book) newestRun(job string) (newest *record[Run]) {
+	for _, runs := range [...][]*record[Run]{b.own.runs.of(job), tail(b.others.runs.of(job), 1)} {
+		for _, k := range runs {
+			if newest == nil || compareEnds(k, newest) > 0 {
+				newest = k
 			}
 		}
-		slices.SortFunc(others, compareEnds)
 	}
-	b.recordsOf(k.origin).runs.add(run.Job, k)
+	return newest
+}
+
+// setOrder sets Run.Order of a new record, if a wrong clock has put an earlier run after it. That run would otherwise hide
+// and push out the later ones. The run's node does this first. The others repeat it, because that node may lack the earlier
+// run or be older than version 0.3. live is false for a run from the file.
+func (b *book) setOrder(k *record[Run], live bool) {
+	run, newest := &k.value, b.newestRun(k.value.Job)
+	if newest == nil || compareEnds(k, newest) >= 0 {
+		return
+	}
+	now, own := b.now(), live && k.origin == ""
+	limit := now.Add(aheadLimit)
+	if own {
+		limit = now.Add(ownAheadLimit)
+	}
+	later := own || k.origin == newest.origin && k.number > newest.number || live && now.Sub(run.FinishedAt) < aheadLimit
+	switch {
+	case run.FinishedAt.After(limit): // it is misdated itself, or this clock is behind
+	case later && newest.value.FinishedAt.After(limit):
+		run.Order = endOf(newest).UnixMilli() + 1
+	case (later || live && run.Outcome == Lost) && newest.value.Order > now.UnixMilli(): // a loss may be recorded late
+		run.Order = newest.value.Order // runs with the same Order are sorted by their ends
+	}
 }

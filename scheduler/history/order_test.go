@@ -51,3 +51,74 @@ func TestRunOfASlowClockIsFiledUnderItsFiring(t *testing.T) {
 		}
 	}
 }
+
+// The last of some runs is the newest on its node, on one that merges them later in any order, and after restarts.
+func TestNewestRunAfterWrongClocks(t *testing.T) {
+	type step struct {
+		node    int
+		clock   time.Duration // its error
+		outcome Outcome
+	}
+	const year = 365 * 24 * time.Hour
+	for name, steps := range map[string][]step{
+		"fast":                 {{0, 2 * time.Hour, Success}, {0, 0, Failure}},
+		"a little fast":        {{0, 50 * time.Second, Success}, {0, 0, Failure}},
+		"fast on another node": {{0, year, Success}, {1, 0, Failure}},
+		"fast twice":           {{0, year, Success}, {1, 0, Success}, {1, time.Hour, Success}, {0, 0, Success}, {1, 0, Failure}},
+		"fast, then lost":      {{0, year, Success}, {0, 0, Lost}},
+		"slow":                 {{0, 0, Success}, {1, -time.Hour, Success}, {1, -time.Hour, Failure}},
+		"slow, then right":     {{0, 0, Success}, {1, -time.Hour, Success}, {0, 0, Failure}},
+	} {
+		for _, later := range []time.Duration{5 * time.Minute, 3 * time.Hour} {
+			now := epoch
+			o := opener{limits: DefaultLimits(), now: func() time.Time { return now }}
+			openers, nodes := []opener{o, o}, make([]*DB, 2)
+			for i := range nodes {
+				openers[i].path = filepath.Join(t.TempDir(), "history.db")
+				nodes[i] = openers[i].open(t)
+			}
+			for i, s := range steps {
+				now = epoch.Add(time.Duration(i)*10*time.Second + s.clock)
+				catchUp(t, nodes[s.node], nodes[1-s.node])
+				must(t, nodes[s.node].AddRun(Run{ID: strconv.Itoa(i), Job: "j", Outcome: s.outcome, FinishedAt: now}))
+			}
+			now = epoch.Add(later)
+			check := func(where string, h *DB) {
+				if got := ids(h.ClusterRuns("j", 50)); got[len(got)-1] != strconv.Itoa(len(steps)-1) {
+					t.Errorf("%s, %v later, %s: the order is %v", name, later, where, got)
+				}
+			}
+			for i, h := range nodes {
+				catchUp(t, h, nodes[1-i])
+				check("on a writer", h)
+				reader := o.open(t)
+				for _, from := range []*DB{h, nodes[1-i]} {
+					reader.Replica.Merge(from.Replica.Batch(from.origin, 0, 1<<20))
+				}
+				check("on a new node", reader)
+			}
+			for i, h := range nodes {
+				must(t, h.Close())
+				h = openers[i].open(t)
+				check("after a restart", h)
+				must(t, h.Close())
+			}
+		}
+	}
+}
+
+// A node that has none of the misdated runs, or an old version, cannot tell others where its runs belong.
+func TestRunsOfAnUninformedNodeAreNotHidden(t *testing.T) {
+	now := epoch.AddDate(100, 0, 0)
+	o := opener{limits: DefaultLimits(), now: func() time.Time { return now }}
+	h, uninformed := o.open(t), o.open(t)
+	for i, writer := range []*DB{h, uninformed, h, uninformed, uninformed} {
+		must(t, writer.AddRun(Run{ID: strconv.Itoa(i), Job: "j", Outcome: Success, FinishedAt: now}))
+		now = minute(i)
+		catchUp(t, h, uninformed)
+		if got := ids(h.ClusterRuns("j", 50)); got[i] != strconv.Itoa(i) {
+			t.Errorf("the order is %v", got)
+		}
+		now = now.Add(30 * time.Second)
+	}
+}

@@ -58,6 +58,10 @@ type Run struct {
 	// of that node replaces it.
 	Inferred bool `json:"inferred,omitempty"`
 
+	// Order is set by the DB after a wrong clock, in Unix milliseconds. Among the runs of its job, the run is sorted as if it
+	// had ended no earlier than that.
+	Order int64 `json:"order,omitempty"`
+
 	// Repeat is when a user asked to repeat the round of a chain, from this job or one before it on;
 	// zero otherwise. Runs of the round with an earlier Repeat no longer count.
 	Repeat time.Time `json:"repeat,omitzero"`
