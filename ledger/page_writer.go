@@ -167,7 +167,7 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	// Each answer needs room for a large entry. A page without news has that.
 	for room := min(space, free-used); len(m.Older) < len(asked) && room > min(space/2, b.PageLimit()/3); room -= used + len(",") {
 		var part history.Batch
-		part, used = fitted(room, room, func(limit int) history.Batch { return w.part(asked[len(m.Older)], limit, min(limit, b.PageLimit()/4)) })
+		part, used = fitted(room, room, func(limit int) history.Batch { return w.part(asked[len(m.Older)], limit, b.PageLimit()/4) })
 		m.Older = append(m.Older, part)
 	}
 	m.Changes = &changes

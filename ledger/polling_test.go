@@ -288,3 +288,44 @@ func TestBusyWriterAnswers(t *testing.T) {
 		}
 	})
 }
+
+// gapSink keeps the gaps of a store by their IDs.
+type gapSink map[string]history.Gap
+
+func (gapSink) Keep(history.Record)    {}
+func (gapSink) Evicted(history.Record) {}
+func (s gapSink) SetGap(gap history.Gap) {
+	if s[gap.ID] = gap; !gap.To.After(gap.From) {
+		delete(s, gap.ID)
+	}
+}
+
+// A note for which the pauses leave no room leaves a gap. The records before it still arrive, and the writes stop.
+func TestNoteArrivesOrLeavesAGap(t *testing.T) {
+	for pauses, sizes := range map[int][]int{0: {2800}, 50: {2800}, 100: {500, 2000, 2800}} {
+		for _, bytes := range sizes {
+			synctest.Test(t, func(t *testing.T) {
+				all, gaps, ids := newPollers(t, 2), gapSink{}, names("", 30)
+				writer, reader := all[0], all[1]
+				reader.store.Feed(gaps)
+				for _, job := range names("paused", pauses) {
+					writer.store.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now()}, false)
+				}
+				all.poll(t, time.Second, 20*time.Second)
+				for _, id := range ids {
+					writer.run(id)
+				}
+				writer.store.AddNote(history.Note{Kind: "action", At: time.Now(), Data: fmt.Appendf(nil, `"%0*d"`, bytes, 0)})
+				all.poll(t, time.Second, 2*time.Minute)
+				reader.knows(t, ids...)
+				arrived := len(reader.store.Notes("action", "")) == 1
+				if arrived == (len(gaps) > 0) || !arrived && (pauses < 100 || bytes < 2000) {
+					t.Errorf("%d bytes beside %d pauses: arrived %t, gaps %v", bytes, pauses, arrived, gaps)
+				}
+				if all.poll(t, time.Second, time.Minute) > 0 {
+					t.Error("the writes do not stop")
+				}
+			})
+		}
+	}
+}

@@ -28,6 +28,8 @@ func (r Range) has(number uint64) bool { return r.After < number && number <= r.
 type hole struct {
 	Gap
 	Range // what their writer may still have
+	// Lossy: the writer has left out some changes for good, so the gap stays.
+	Lossy bool `json:"lossy,omitempty"`
 }
 
 // open reports whether the changes may still arrive.
@@ -63,27 +65,32 @@ func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 		case !h.open() || h.After >= page.Upto:
 		case page.relayed() && absent < h.Upto: // the gap stays, because the node that relays them may have dropped some
 			if h.After < absent {
-				if holes = append(holes, hole{h.Gap, Range{h.After, absent}}); h.Upto <= page.Upto {
+				if holes = append(holes, hole{Gap: h.Gap, Range: Range{h.After, absent}}); h.Upto <= page.Upto {
 					continue
 				}
 			}
 			h.After = min(h.Upto, page.Upto)
 		case h.Upto > page.Upto:
+		case page.Asked && h.Upto == page.Upto && page.Floor >= h.Upto:
+			h.Lossy, h.Upto = true, max(h.After, page.After)
+		case h.Lossy:
+			h.Upto = min(h.Upto, max(h.After, absent))
 		case absent <= h.After:
 			h.To = time.Time{}
 		case absent < h.Upto:
 			if h.Upto = absent; next.After(h.From) && next.Before(h.To) {
 				h.To = next
 			}
-		case page.Asked && h.Upto == page.Upto && page.Floor >= h.Upto: // the writer no longer has the rest
-			h.After = h.Upto
 		}
 		if r.setGap(h.Gap); !h.To.IsZero() {
 			holes = append(holes, h)
 		}
 	}
 	if known.Upto < min(absent, page.Upto) {
-		h := hole{Gap{ID: fmt.Sprint(page.Origin, " ", known.Upto), Node: page.Node, From: known.At, To: next}, Range{known.Upto, min(absent, page.Upto)}}
+		h := hole{
+			Gap:   Gap{ID: fmt.Sprint(page.Origin, " ", known.Upto), Node: page.Node, From: known.At, To: next},
+			Range: Range{known.Upto, min(absent, page.Upto)},
+		}
 		if !next.After(h.From) {
 			h.To = r.now()
 		}

@@ -3,9 +3,10 @@ package history
 import "slices"
 
 // Page returns as many of this store's newest changes in a range as fit into about limit bytes of JSON. If the range is
-// open, active runs have priority for three quarters of that. An entry above entryLimit bytes loses the end of long texts and
-// its first output lines. One that is still larger than the page is left out, as is all before the newest few
-// thousand changes. Page waits like Batch.
+// open, active runs have priority for three quarters of that. Otherwise the batch covers at least the last number, so
+// that a reader can go on. An entry above entryLimit bytes loses the end of long texts and its first output lines, and such a
+// note is never shared. Batch.Floor covers all else that is left out: what is still larger than the page, and all before
+// the newest few thousand changes. Page waits like Batch.
 func (r *Replica) Page(of Range, limit, entryLimit int) Batch {
 	defer r.AwaitStored()
 	r.mu.RLock()
@@ -34,17 +35,24 @@ func (r *Replica) Page(of Range, limit, entryLimit int) Batch {
 	if b.After = max(b.After, absent); max(floor, absent) > of.After {
 		b.Floor = max(floor, absent)
 	}
+	if !b.Whole && b.After == b.Upto && of.After < b.Upto {
+		b.After--
+	}
 	return b
 }
 
 // fill adds the newest entries that fit to a page. It returns their size, and the number of the newest one that
 // is left out or 0; mu is held.
 func (r *Replica) fill(b *Batch, entries []Entry, limit, entryLimit int) (used int, absent uint64) {
+	cutTo := entryLimit
+	if !b.Whole { // the reader does not ask again
+		cutTo = min(entryLimit, limit)
+	}
 	slices.SortFunc(entries, byNumber)
 	for _, e := range slices.Backward(entries) {
-		e = r.outgoing(e, min(MaxText, entryLimit/4))
+		e = r.outgoing(e, min(MaxText, cutTo/4))
 		size := e.size()
-		for ; len(e.Output) > 0 && size > entryLimit; e.Output = e.Output[1:] {
+		for ; len(e.Output) > 0 && size > cutTo; e.Output = e.Output[1:] {
 			size -= lineSize(e.Output[0])
 		}
 		if e.Note != nil && size > entryLimit {
