@@ -227,7 +227,7 @@ func (l *Ledger) expire() {
 	}
 	orphans := l.page.orphansByNode()
 	l.markLost(func(node, origin string) bool {
-		if o := orphans[node]; o.origin == origin {
+		if o := orphans[node]; o.Origin == origin {
 			return !o.awaits(origin)
 		}
 		last := l.began

@@ -31,8 +31,8 @@ type message struct {
 	Former []string `json:"former,omitempty"`
 	// FormerUpto is the last change on the page of the first of them, so that a node can tell that it has missed some.
 	FormerUpto uint64 `json:"formerUpto,omitempty"`
-	// Orphans is Lacks for the former origins of other nodes. Any node may answer in Older.
-	Orphans map[string][]history.Range `json:"orphaned,omitempty"`
+	// Orphans asks for the changes of former origins of other nodes. All nodes answer in Older.
+	Orphans []history.Request `json:"orphans,omitempty"`
 }
 
 // outputOf names a run.

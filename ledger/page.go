@@ -48,10 +48,9 @@ func (l *Ledger) Received(page []byte) error {
 		return errors.New("malformed page")
 	}
 	for i, b := range append(m.Older, *m.Changes) {
-		if b.Origin != m.Changes.Origin && len(l.cfg.Store.Replica.Lacks(b.Origin)) == 0 { // it is relayed for another node
-			continue
+		if b.Paged, b.Asked = true, i < len(m.Older); b.Origin != m.Changes.Origin {
+			b.Relay = m.Changes.Origin
 		}
-		b.Paged, b.Asked = true, i < len(m.Older)
 		if _, err := l.merge(&b); err != nil {
 			return err
 		}

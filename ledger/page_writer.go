@@ -138,7 +138,6 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 		w.news = time.Now()
 	}
 	lacks, asked := w.open()
-	orphans := w.openOrphans(whole)
 	w.mu.Unlock()
 	if b == nil || b.PageLimit() == 0 {
 		return 0
@@ -148,7 +147,7 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 		news.After = 0
 	}
 	space := min(wholePage, b.PageLimit()-size(m))
-	m.Lacks, m.Orphans, m.Seen = newestRanges(lacks, space/8), newestRanges(orphans, space/4), shortened(w.cfg.Seen(), space/4)
+	m.Lacks, m.Orphans, m.Seen = newestRanges(lacks, space/8), w.openOrphans(whole, space/3), shortened(w.cfg.Seen(), space/4)
 	free := b.PageLimit() - size(m) - len(`"changes":,"older":[],`)
 	space, listLimit := min(wholePage, free), free*3/4
 	if len(asked) > 0 && !whole {
@@ -193,11 +192,9 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 
 // part returns the newest changes in a range. See history.Replica.Page for the limits.
 func (w *pageWriter) part(of wanted, limit, entryLimit int) history.Batch {
-	if of.origin != "" {
-		return w.cfg.Store.Replica.Relay(of.origin, of.Range, limit, entryLimit)
-	}
-	changes := w.cfg.Store.Replica.Page(of.Range, limit, entryLimit)
-	changes.Node, changes.Entries = w.cfg.Node(), slices.DeleteFunc(changes.Entries, malformedEntry)
+	own, _ := w.cfg.Store.Origin()
+	changes := w.cfg.Store.Replica.Page(cmp.Or(of.origin, own), of.Range, limit, entryLimit)
+	changes.Node, changes.Entries = cmp.Or(changes.Node, w.cfg.Node()), slices.DeleteFunc(changes.Entries, malformedEntry)
 	return changes
 }
 

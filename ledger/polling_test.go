@@ -289,6 +289,39 @@ func TestBusyWriterAnswers(t *testing.T) {
 	})
 }
 
+// The node that has taken over a job still has its runs on the lost node. On the others, the new runs have displaced them.
+func TestRelayThatLacksRecordsHidesNone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all, ids := newPollers(t, 4), names("old", 40)
+		heir, reader := all[1], all[3]
+		all[0].run("first")
+		all.poll(t, time.Second, 10*time.Second)
+		reader.away = true
+		for _, id := range ids {
+			all[0].run(id)
+		}
+		all[0].store.AddRun(history.Run{ID: "other", Job: "other", Node: all[0].name, FinishedAt: time.Now(), Outcome: history.Success})
+		all.poll(t, time.Second, time.Minute)
+		all.wipe(t, 0)
+		for _, id := range names("new", 50) {
+			heir.run(id)
+		}
+		all.poll(t, time.Second, time.Minute)
+		reader.away = false
+		for _, heir.away = range []bool{true, false} {
+			all.poll(t, time.Second, 3*time.Minute)
+		}
+		reader.net.mu.Lock()
+		defer reader.net.mu.Unlock()
+		for _, e := range reader.learnt {
+			ids = slices.DeleteFunc(ids, func(id string) bool { return e.Run.ID == id })
+		}
+		if len(ids) > 0 {
+			t.Errorf("the runs %v have not arrived", ids)
+		}
+	})
+}
+
 // gapSink keeps the gaps of a store by their IDs.
 type gapSink map[string]history.Gap
 

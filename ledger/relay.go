@@ -9,43 +9,43 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// A node that has lost its data can't repeat its last pages. A reader that has missed them asks all other nodes. None
-// may have them, so such a request causes only a few writes, and only a node that has some of the changes answers it.
+// A node that has lost its data can't repeat its last pages. A reader that has missed them asks all other nodes. Some
+// may be away for long, so such a request causes only a few writes after the last answer.
 
 // orphanWait is how long a reader repeats that request. If it has missed the last page, it marks runs as lost only then.
 const orphanWait = 2 * time.Minute
 
 // orphan is what this node lacks of a former origin.
 type orphan struct {
-	origin     string
-	lacks      []history.Range
-	missedLast bool      // at first, that included the last page
-	since      time.Time // of the newest change to lacks
+	history.Request
+	missedLast bool      // that includes the last page
+	since      time.Time // of the newest change to the request
 }
 
 // asks reports whether the request is still repeated.
-func (o orphan) asks() bool { return len(o.lacks) > 0 && time.Since(o.since) < orphanWait }
+func (o orphan) asks() bool { return len(o.Lacks) > 0 && time.Since(o.since) < orphanWait }
 
 // awaits reports whether the ends of the runs of an origin may still arrive.
-func (o orphan) awaits(origin string) bool { return o.origin == origin && o.missedLast && o.asks() }
+func (o orphan) awaits(origin string) bool {
+	return o.Origin == origin && o.missedLast && !o.Settled && o.asks()
+}
 
-// updateOrphans takes in a page that was merged. It asks for a write if this node lacks other changes than before.
+// updateOrphans takes in a page that was merged. It asks for a write if a request has changed.
 func (w *pageWriter) updateOrphans(page *message) {
 	node, own, replica := page.Changes.Node, w.cfg.Node(), w.cfg.Store.Replica
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(page.Former) == 0 || node == own {
 		delete(w.orphans, node)
-	} else if origin := page.Former[0]; w.orphans[node].origin != origin {
+	} else if origin := page.Former[0]; w.orphans[node].Origin != origin {
 		last := func(r history.Range) bool { return r.Upto == page.FormerUpto }
-		w.orphans[node] = orphan{origin: origin, missedLast: slices.ContainsFunc(replica.Lacks(origin), last), since: time.Now()}
+		w.orphans[node] = orphan{history.Request{Origin: origin}, slices.ContainsFunc(replica.Lacks(origin), last), time.Now()}
 	}
 	for node, o := range w.orphans {
-		if lacks := replica.Lacks(o.origin); time.Since(o.since) > goneAfter {
+		if q := replica.Request(o.Origin); time.Since(o.since) > goneAfter {
 			delete(w.orphans, node)
-		} else if !slices.Equal(lacks, o.lacks) {
-			o.lacks, o.since = lacks, time.Now()
-			w.orphans[node] = o
+		} else if !slices.Equal(q.Lacks, o.Lacks) || !maps.Equal(q.Relayed, o.Relayed) {
+			w.orphans[node] = orphan{q, o.missedLast, time.Now()}
 			w.hurry()
 		}
 	}
@@ -66,26 +66,26 @@ func (w *pageWriter) repeatRequests() {
 	}
 }
 
-// relayable returns, for each origin, the newest part that this node has of the changes that a page asks all nodes for.
+// relayable returns the next answer of this node to each request that a page has for all nodes.
 func (w *pageWriter) relayable(page *message) (parts []wanted) {
-	for origin, lacks := range page.Orphans {
-		for _, of := range lacks {
-			if part, ok := w.cfg.Store.Replica.Relayable(origin, of); ok {
-				parts = append(parts, wanted{origin, part})
-				break
-			}
+	for _, q := range page.Orphans {
+		if part, ok := w.cfg.Store.Replica.Relayable(q); ok {
+			parts = append(parts, wanted{q.Origin, part})
 		}
 	}
 	return parts
 }
 
-// openOrphans returns message.Orphans. Whole pages keep old requests, for a node that returns; mu is held.
-func (w *pageWriter) openOrphans(whole bool) map[string][]history.Range {
-	lacks := make(map[string][]history.Range)
-	for _, o := range w.orphans {
-		if (o.asks() || whole && len(o.lacks) > 0) && len(lacks) < formerKept {
-			lacks[o.origin] = o.lacks
+// openOrphans returns message.Orphans in at most limit bytes, the newest first. Whole pages keep old requests, for a node
+// that returns.
+func (w *pageWriter) openOrphans(whole bool, limit int) (requests []history.Request) {
+	all := slices.DeleteFunc(slices.Collect(maps.Values(w.orphansByNode())), func(o orphan) bool { return len(o.Lacks) == 0 || !whole && !o.asks() })
+	slices.SortFunc(all, func(a, b orphan) int { return b.since.Compare(a.since) })
+	for _, o := range all {
+		if n := max(1, limit/2/rangeSize/len(all)); n < len(o.Lacks) { // the ranges never close, so the last one stands for the rest
+			o.Lacks = append(o.Lacks[:n-1:n-1], history.Range{After: o.Lacks[len(o.Lacks)-1].After, Upto: o.Lacks[n-1].Upto})
 		}
+		requests = append(requests, o.Request)
 	}
-	return lacks
+	return truncate(requests, limit)
 }

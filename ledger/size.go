@@ -49,9 +49,10 @@ func fitted(limit, room int, batch func(limit int) history.Batch) (history.Batch
 	}
 }
 
+const rangeSize = 36 // bytes of a history.Range
+
 // newestRanges shortens the lists in a map to about limit bytes in all. Each keeps its first range.
 func newestRanges(lacks map[string][]history.Range, limit int) map[string][]history.Range {
-	const rangeSize = 36
 	for origin, all := range lacks {
 		lacks[origin] = all[:min(len(all), max(1, limit/rangeSize/len(lacks)))]
 	}

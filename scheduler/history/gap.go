@@ -2,7 +2,6 @@ package history
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/timing"
@@ -35,20 +34,11 @@ type hole struct {
 // open reports whether the changes may still arrive.
 func (h hole) open() bool { return h.After < h.Upto }
 
-// holesKept is how many holes of one origin a watermark has, until relayed records divide them. Older ones remain gaps.
+// holesKept is how many open holes of one origin a watermark has. Older ones remain gaps.
 const holesKept = 16
 
 // Lacks returns the changes of an origin that were not in the pages that this store has merged, newest first.
-func (r *Replica) Lacks(origin string) (lacks []Range) {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	for _, h := range slices.Backward(r.marks[origin].Holes) {
-		if h.open() {
-			lacks = append(lacks, h.Range)
-		}
-	}
-	return lacks
-}
+func (r *Replica) Lacks(origin string) []Range { return r.Request(origin).Lacks }
 
 // holesAfter returns the holes of an origin once a page is merged, and tells the sink. A page leaves a hole
 // if it begins after what is known, and it shortens those that end within it; mu is held.
@@ -62,15 +52,7 @@ func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 	}
 	for _, h := range known.Holes {
 		switch {
-		case !h.open() || h.After >= page.Upto:
-		case page.relayed() && absent < h.Upto: // the gap stays, because the node that relays them may have dropped some
-			if h.After < absent {
-				if holes = append(holes, hole{Gap: h.Gap, Range: Range{h.After, absent}}); h.Upto <= page.Upto {
-					continue
-				}
-			}
-			h.After = min(h.Upto, page.Upto)
-		case h.Upto > page.Upto:
+		case !h.open() || h.Upto > page.Upto:
 		case page.Asked && h.Upto == page.Upto && page.Floor >= h.Upto:
 			h.Lossy, h.Upto = true, max(h.After, page.After)
 		case h.Lossy:
@@ -98,7 +80,10 @@ func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 			h.From = timing.Earlier(h.From, k.value.StartedAt)
 		}
 		r.setGap(h.Gap)
-		return tail(append(holes, h), holesKept)
+		if holes = append(holes, h); len(holes) > holesKept {
+			holes = tail(holes, holesKept+1)
+			holes[0].Upto = holes[0].After // closed for good, which keeps Page from claiming to have read all changes
+		}
 	}
 	return holes
 }

@@ -13,18 +13,23 @@ import (
 // order, gives the same records.
 func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 	_ = r.change(func() { // a closed store takes nothing
-		if b.Origin == r.origin || b.Origin == "" {
+		known := r.marks[b.Origin]
+		if b.Origin == r.origin || b.Origin == "" || b.Relay != "" && b.Upto > known.Upto {
 			return
 		}
-		known := r.marks[b.Origin]
-		next := watermark{Node: b.Node, Upto: b.Upto, At: r.now(), Received: cmp.Or(b.Received, r.now())}
-		if b.Upto <= known.Upto {
-			next = known
+		next, current := known, b.Upto >= known.Upto
+		if b.Upto > known.Upto {
+			next = watermark{Node: b.Node, Upto: b.Upto, At: r.now(), Received: cmp.Or(b.Received, r.now()), Paged: b.Paged}
 		}
-		if b.Paged {
+		if b.Relay != "" {
+			next, current = known.afterRelay(&b)
+		} else if b.Paged {
 			next.At, next.Holes = known.At, r.holesAfter(&b, known)
 		}
 		for _, e := range b.Entries {
+			if known.Settled && e.Number <= known.Upto && e.Run != nil && e.Run.endUnknown() {
+				continue // this relay has missed that the run was dropped
+			}
 			lacking := e.Number > known.Upto || slices.ContainsFunc(known.Holes, func(h hole) bool { return h.has(e.Number) })
 			if lacking && r.mergeEntry(b.Origin, e) {
 				news = append(news, e)
@@ -32,10 +37,6 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 			if b.Paged && e.Number > known.Upto {
 				next.At = timing.Earlier(timing.Later(next.At, e.recorded()), r.now())
 			}
-		}
-		current := b.Upto >= known.Upto
-		if b.relayed() {
-			current = !slices.ContainsFunc(next.Holes, hole.open) // or the record of an end may yet arrive
 		}
 		if b.Whole && current {
 			for _, k := range r.book.activeRuns(b.Origin) {

@@ -2,19 +2,24 @@ package history
 
 import "slices"
 
-// Page returns as many of this store's newest changes in a range as fit into about limit bytes of JSON. If the range is
+// Page returns as many of an origin's newest changes in a range as fit into about limit bytes of JSON. If the range is
 // open, active runs have priority for three quarters of that. Otherwise the batch covers at least the last number, so
 // that a reader can go on. An entry above entryLimit bytes loses the end of long texts and its first output lines, and such a
-// note is never shared. Batch.Floor covers all else that is left out: what is still larger than the page, and all before
-// the newest few thousand changes. Page waits like Batch.
-func (r *Replica) Page(of Range, limit, entryLimit int) Batch {
-	defer r.AwaitStored()
+// note is never shared. Batch.Floor covers this store's other changes that are left out: those that are still larger than
+// the page, and all before the newest few thousand. Page waits like Batch.
+//
+// For another origin, the range must come from Relayable.
+func (r *Replica) Page(origin string, of Range, limit, entryLimit int) Batch {
+	if origin == r.origin {
+		defer r.AwaitStored()
+	}
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	b := Batch{Origin: r.origin, After: of.After, Upto: min(of.Upto, r.number), Whole: of.Upto > r.number}
-	all, floor := r.newest(of.After)
+	b, from := r.newBatch(origin, of.After)
+	b.Upto, b.Whole = min(of.Upto, b.Upto), of.Upto > b.Upto
+	all, floor := r.newest(from, of.After)
 	var entries []Entry
-	for _, k := range r.book.activeRuns("") {
+	for _, k := range r.book.activeRuns(from) {
 		if b.Whole {
 			b.Running = append(b.Running, k.value.ID)
 		}
@@ -37,6 +42,12 @@ func (r *Replica) Page(of Range, limit, entryLimit int) Batch {
 	}
 	if !b.Whole && b.After == b.Upto && of.After < b.Upto {
 		b.After--
+	}
+	// The last part of a relay also ends the runs that leave no record, if the list takes at most a quarter of the room.
+	if known := r.marks[from]; from != "" && absent == 0 && len(known.Holes) == 0 {
+		if running := r.running(from, known.Upto); len(running) <= limit/128 {
+			b.Whole, b.Running = true, running
+		}
 	}
 	return b
 }
@@ -68,8 +79,12 @@ func (r *Replica) fill(b *Batch, entries []Entry, limit, entryLimit int) (used i
 	return used, absent
 }
 
-// newest returns this store's newest changes, back to a number if it has them. Those up to floor may be absent; mu is held.
-func (r *Replica) newest(after uint64) (entries []Entry, floor uint64) {
+// newest returns the newest changes for a value of record.origin, back to a number if this store has them. Those of its
+// own up to floor may be absent; mu is held.
+func (r *Replica) newest(origin string, after uint64) (entries []Entry, floor uint64) {
+	if origin != "" {
+		return tail(r.search(origin, after, r.marks[origin].Upto), recentKept), 0
+	}
 	if after >= r.before || len(r.recent) >= recentKept/2 {
 		return r.recent, r.before
 	}
@@ -83,47 +98,4 @@ func (r *Replica) newest(after uint64) (entries []Entry, floor uint64) {
 		return entries[extra:], max(floor, entries[extra-1].Number)
 	}
 	return entries, floor
-}
-
-// Relayable returns the newest part of a range that this store has of another origin, among its newest few thousand
-// changes. It reports false if this store has no record in that range.
-func (r *Replica) Relayable(origin string, of Range) (Range, bool) {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	known := r.marks[origin]
-	of = Range{max(of.After, known.Upto-min(known.Upto, recentKept)), min(of.Upto, known.Upto)}
-	entries := r.search(origin, of.After, of.Upto)
-	if len(entries) == 0 {
-		return of, false
-	}
-	newest := entries[len(entries)-1].Number
-	for _, h := range known.Holes {
-		switch {
-		case h.has(newest):
-			return Range{newest - 1, newest}, true
-		case !h.open():
-		case h.Upto < newest:
-			of.After = max(of.After, h.Upto)
-		default:
-			of.Upto = min(of.Upto, h.After)
-		}
-	}
-	return of, true
-}
-
-// Relay is Page for a result of Relayable. The batch always covers the end of that range.
-func (r *Replica) Relay(origin string, of Range, limit, entryLimit int) Batch {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	known := r.marks[origin]
-	b := Batch{Origin: origin, Node: known.Node, Upto: of.Upto, Received: known.Received}
-	_, absent := r.fill(&b, r.search(origin, of.After, of.Upto), limit, entryLimit)
-	if b.After = min(max(of.After, absent), of.Upto-1); absent != 0 || len(known.Holes) > 0 {
-		return b
-	}
-	// The last part also ends the runs that leave no record, if the list takes at most a quarter of the room.
-	if running := r.running(origin, known.Upto); len(running) <= limit/128 {
-		b.Whole, b.Running = true, running
-	}
-	return b
 }

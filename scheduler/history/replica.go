@@ -45,10 +45,9 @@ type Batch struct {
 	Paged bool `json:"-"`
 	// Asked is set with Paged if the batch answers a request, and so had room for any record.
 	Asked bool `json:"-"`
+	// Relay is set with Paged if the page is of another store: the origin of that one.
+	Relay string `json:"-"`
 }
-
-// relayed reports whether the batch comes from Replica.Relay.
-func (b *Batch) relayed() bool { return b.Paged && !b.Received.IsZero() }
 
 // Replica exchanges the runs, missed firings, notes and alarms of a DB with those of other nodes.
 type Replica struct {
@@ -68,6 +67,10 @@ type watermark struct {
 	Holes []hole    `json:"gaps,omitempty"` // below Upto, oldest first
 
 	Received time.Time `json:"received,omitzero"` // see Batch
+
+	Paged   bool              `json:"paged,omitempty"`   // Upto is from a page
+	Relayed map[string]uint64 `json:"relayed,omitempty"` // see Request
+	Settled bool              `json:"settled,omitempty"`
 }
 
 // OnChange makes the store call changed after every change to the shared records. It must not block or
@@ -141,13 +144,7 @@ func (r *Replica) Batch(origin string, after uint64, limit int) Batch {
 	}
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	b := Batch{Origin: origin, After: after}
-	if own {
-		b.Upto, origin = r.number, ""
-	} else {
-		known := r.marks[origin]
-		b.Node, b.Upto, b.Received = known.Node, known.Upto, known.Received
-	}
+	b, origin := r.newBatch(origin, after)
 	var entries []Entry
 	if own && after >= r.before {
 		i, _ := slices.BinarySearchFunc(r.recent, Entry{Number: after + 1}, byNumber)
@@ -170,13 +167,22 @@ func (r *Replica) Batch(origin string, after uint64, limit int) Batch {
 	return b
 }
 
+// newBatch returns an empty batch up to the newest change of an origin, and its value of record.origin; mu is held.
+func (r *Replica) newBatch(origin string, after uint64) (Batch, string) {
+	if origin == r.origin {
+		return Batch{Origin: origin, After: after, Upto: r.number}, ""
+	}
+	known := r.marks[origin]
+	return Batch{Origin: origin, Node: known.Node, After: after, Upto: known.Upto, Received: known.Received}, origin
+}
+
 // running returns Batch.Running for a value of record.origin, and a receiver that has its changes up to a number; mu is held.
 func (r *Replica) running(origin string, upto uint64) (ids []string) {
 	for _, k := range r.book.activeRuns(origin) {
 		ids = append(ids, k.value.ID)
 	}
 	for k := range r.book.others.runs.all { // Lose is no change of the origin, so the receiver has to repeat it
-		if k.origin == origin && k.number <= upto && k.value.Outcome == Lost && k.value.FinishedAt.Equal(k.value.StartedAt) {
+		if k.origin == origin && k.number <= upto && k.value.endUnknown() {
 			ids = append(ids, k.value.ID)
 		}
 	}

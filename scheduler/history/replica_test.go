@@ -1,6 +1,8 @@
 package history
 
 import (
+	"math"
+	"strconv"
 	"testing"
 	"time"
 )
@@ -19,5 +21,41 @@ func TestRelayedBatchDropsNoRunThatIsYetToBeLost(t *testing.T) {
 	fetch(b, c)
 	if lost := b.Replica.Lose(all); len(lost) != 1 {
 		t.Errorf("b has lost %+v, and has the records %+v", lost, b.ClusterRuns("j", 1))
+	}
+}
+
+// The partial node has missed that a run was dropped. Its answer neither ends the request nor revives that run.
+func TestEachRelayAnswersOnce(t *testing.T) {
+	lost, complete, partial, reader := NewMemory(), NewMemory(), NewMemory(), NewMemory()
+	read := func(after uint64, readers ...*DB) {
+		page := lost.Replica.Page(lost.origin, Range{after, math.MaxUint64}, 1<<20, 1<<20)
+		page.Paged = true
+		for _, h := range readers {
+			h.Replica.Merge(page)
+		}
+	}
+	must(t, lost.AddStarted(Run{ID: "dropped", Job: "k"}))
+	read(0, partial)
+	must(t, lost.DropStarted("dropped"))
+	for i := range 5 {
+		must(t, lost.AddRun(Run{ID: strconv.Itoa(i), Job: "j", Outcome: Success, FinishedAt: time.Now()}))
+	}
+	read(0, complete)
+	last := Batch{Origin: lost.origin, After: lost.number, Upto: lost.number, Paged: true}
+	for _, h := range []*DB{partial, reader} {
+		h.Replica.Merge(last)
+	}
+	for _, relay := range []*DB{complete, partial} {
+		answers := 0
+		for of, ok := relay.Replica.Relayable(reader.Replica.Request(lost.origin)); ok && answers < 10; answers++ {
+			b := relay.Replica.Page(lost.origin, of, 1000, 1000)
+			b.Paged, b.Asked, b.Relay = true, true, relay.origin
+			reader.Replica.Merge(b)
+			of, ok = relay.Replica.Relayable(reader.Replica.Request(lost.origin))
+		}
+		runs, running := reader.ClusterRuns("j", 9), reader.ClusterStarted()
+		if answers == 0 || answers == 10 || len(runs) != 5 || len(running) > 0 || !reader.Replica.Request(lost.origin).Settled {
+			t.Errorf("after %d answers: runs %v, running %v", answers, ids(runs), ids(running))
+		}
 	}
 }

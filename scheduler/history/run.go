@@ -147,6 +147,11 @@ func (r *Run) markLost() {
 	r.FailReason = "the agent ended while the job was running"
 }
 
+// endUnknown reports whether a run is in progress, or has only passed markLost.
+func (r *Run) endUnknown() bool {
+	return r.Outcome == "" || r.Outcome == Lost && r.FinishedAt.Equal(r.StartedAt)
+}
+
 // Missed is a firing that this node owned but did not run, or that no node could run, with the reason.
 type Missed struct {
 	Job    string    `json:"job"`

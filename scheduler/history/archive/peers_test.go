@@ -112,6 +112,7 @@ func TestGapsBetweenPages(t *testing.T) {
 	now := epoch
 	clock := func() time.Time { return now }
 	writer, a := history.NewMemoryWith(history.DefaultLimits(), clock), open(t, Config{Now: clock})
+	origin, _ := writer.Origin()
 	unwritten := t.TempDir()
 	check(t, open(t, Config{Dir: unwritten, Now: clock}).Close())
 	write := func(from, to int) {
@@ -123,7 +124,7 @@ func TestGapsBetweenPages(t *testing.T) {
 	// read merges a page with the last n changes, or a whole one. The page is a minute old.
 	read := func(n int) (gaps []string) {
 		now = now.Add(time.Minute)
-		page := writer.Replica.Page(history.Range{Upto: math.MaxUint64}, 1<<20, 1<<20)
+		page := writer.Replica.Page(origin, history.Range{Upto: math.MaxUint64}, 1<<20, 1<<20)
 		page.Node, page.Paged, page.After = "node-a", true, 0
 		if n > 0 {
 			page.Entries = page.Entries[len(page.Entries)-n:]
@@ -152,8 +153,7 @@ func TestGapsBetweenPages(t *testing.T) {
 		}
 	}
 	// The writer keeps 50 runs of the job, so it has none of those to give.
-	origin, _ := writer.Origin()
-	older := writer.Replica.Page(a.cfg.Recent.Replica.Lacks(origin)[0], 1<<20, 1<<20)
+	older := writer.Replica.Page(origin, a.cfg.Recent.Replica.Lacks(origin)[0], 1<<20, 1<<20)
 	older.Paged, older.Asked = true, true
 	if a.cfg.Recent.Replica.Merge(older); len(a.cfg.Recent.Replica.Lacks(origin)) > 0 {
 		t.Error("it still asks for records that are gone")
