@@ -1,9 +1,11 @@
 package ledger
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"math"
 	"slices"
 	"sync"
@@ -148,12 +150,16 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	}
 	space := min(wholePage, b.PageLimit()-size(m))
 	m.Lacks, m.Orphans, m.Seen = newestRanges(lacks, space/8), w.openOrphans(whole, space/3), shortened(w.cfg.Seen(), space/4)
-	free := b.PageLimit() - size(m) - len(`"changes":,"older":[],`)
+	rest, err := json.Marshal(m)
+	if err != nil {
+		return 0
+	}
+	free := b.PageLimit() - len(rest) - len(`"changes":,"older":[],`)
 	space, listLimit := min(wholePage, free), free*3/4
 	if len(asked) > 0 && !whole {
 		listLimit = free / 3
 	}
-	changes, used := fitted(space, free, func(limit int) history.Batch {
+	changes, encoded, err := fitted(space, free, func(limit int) (history.Batch, bool) {
 		changes := w.part(wanted{Range: news}, limit, b.PageLimit()/4)
 		if size(changes.Running) > listLimit {
 			changes.Whole, changes.Running = false, nil // the list would leave no room for records
@@ -161,16 +167,18 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 		if whole { // version 0.2.0 waits for a page that begins with 0
 			changes.After, changes.Floor = 0, max(changes.After, changes.Floor)
 		}
-		return changes
+		return changes, limit <= 0
 	})
 	// Each answer needs room for a large entry. A page without news has that.
-	for room := min(space, free-used); len(m.Older) < len(asked) && room > min(space/2, b.PageLimit()/3); room -= used + len(",") {
-		var part history.Batch
-		part, used = fitted(room, room, func(limit int) history.Batch { return w.part(asked[len(m.Older)], limit, b.PageLimit()/4) })
-		m.Older = append(m.Older, part)
+	var older [][]byte
+	for room := min(space, free-len(encoded)); err == nil && len(older) < len(asked) && room > min(space/2, b.PageLimit()/3); {
+		var part []byte
+		_, part, err = fitted(room, room, func(limit int) (history.Batch, bool) {
+			return w.part(asked[len(older)], limit, b.PageLimit()/4), limit <= 0
+		})
+		older, room = append(older, part), room-len(part)-len(",")
 	}
-	m.Changes = &changes
-	page, err := json.Marshal(m)
+	page := fmt.Appendf(nil, `{"changes":%s,"older":[%s],%s`, encoded, bytes.Join(older, []byte(",")), rest[1:]) // rest always has Seen
 	if err != nil || len(page) > b.PageLimit() {
 		return 0
 	}
@@ -193,9 +201,7 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 // part returns the newest changes in a range. See history.Replica.Page for the limits.
 func (w *pageWriter) part(of wanted, limit, entryLimit int) history.Batch {
 	own, _ := w.cfg.Store.Origin()
-	changes := w.cfg.Store.Replica.Page(cmp.Or(of.origin, own), of.Range, limit, entryLimit)
-	changes.Node, changes.Entries = cmp.Or(changes.Node, w.cfg.Node()), slices.DeleteFunc(changes.Entries, malformedEntry)
-	return changes
+	return shareable(w.cfg.Store.Replica.Page(cmp.Or(of.origin, own), of.Range, limit, entryLimit), w.cfg.Node())
 }
 
 // open returns message.Lacks, and what other nodes want, newest first; mu is held.

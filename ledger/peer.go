@@ -169,11 +169,13 @@ func (l *Ledger) changes(after uint64) (body json.RawMessage, upto uint64, err e
 	c.Lock()
 	defer c.Unlock()
 	if c.body == nil || c.after != after {
-		var b history.Batch
-		b, c.body, err = l.batch(origin, after, maxBody)
-		c.after, c.upto = after, b.Upto
+		b, data, err := l.batch(origin, after, maxBody)
+		if err != nil {
+			return nil, 0, err
+		}
+		c.after, c.upto, c.body = after, b.Upto, slices.Concat([]byte(`{"changes":`), data, []byte("}"))
 	}
-	return c.body, c.upto, err
+	return c.body, c.upto, nil
 }
 
 // flush waits until the reachable nodes have all changes of this node, or for ctx.

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -39,12 +40,12 @@ func truncate[T any](list []T, limit int) (kept []T) {
 	return kept
 }
 
-// fitted lowers the limit of a batch, which is an estimate, until it takes at most room bytes. It also returns that size.
-func fitted(limit, room int, batch func(limit int) history.Batch) (history.Batch, int) {
+// fitted encodes a batch. It lowers its limit, which is an estimate, until it takes at most room bytes or is minimal.
+func fitted(limit, room int, batch func(limit int) (b history.Batch, minimal bool)) (history.Batch, []byte, error) {
 	for ; ; limit = limit * 3 / 4 {
-		b := batch(limit)
-		if n := size(b); n <= room || limit <= 0 {
-			return b, n
+		b, minimal := batch(limit)
+		if data, err := history.AppendJSON(nil, &b); len(data) <= room || minimal || err != nil {
+			return b, data, err
 		}
 	}
 }
@@ -74,23 +75,23 @@ func shortened(seen *history.Seen, limit int) *history.Seen {
 	return &short
 }
 
-// batch returns changes of any origin, also encoded as a message of at most limit bytes or one entry. It
-// leaves out entries that other nodes would reject, because they would block all later ones.
-func (l *Ledger) batch(origin string, after uint64, limit int) (history.Batch, json.RawMessage, error) {
-	for estimate := limit; ; estimate /= 2 { // escaped output can be larger than the store estimates
-		b := l.cfg.Store.Replica.Batch(origin, after, estimate)
-		if b.Node == "" {
-			b.Node = l.cfg.Node()
-		}
-		b.Entries = slices.DeleteFunc(b.Entries, malformedEntry)
-		body, err := json.Marshal(message{Changes: &b})
-		if len(b.Entries) == 1 && len(body) > limit && size(b.Entries) > maxEntry {
-			l.log.Warn("a record is too large to be shared with other nodes", "number", b.Entries[0].Number, "bytes", len(body))
-			b.Entries = nil
-			body, err = json.Marshal(message{Changes: &b})
-		}
-		if len(body) <= limit || len(b.Entries) <= 1 {
-			return b, body, err
-		}
+// batch returns changes of any origin, also encoded in at most room bytes or with one entry.
+func (l *Ledger) batch(origin string, after uint64, room int) (history.Batch, []byte, error) {
+	b, data, err := fitted(room, room, func(limit int) (history.Batch, bool) {
+		b := shareable(l.cfg.Store.Replica.Batch(origin, after, limit), l.cfg.Node())
+		return b, len(b.Entries) <= 1
+	})
+	if len(b.Entries) == 1 && len(data) > room && size(b.Entries) > maxEntry {
+		l.log.Warn("a record is too large to be shared with other nodes", "number", b.Entries[0].Number, "bytes", len(data))
+		b.Entries = nil
+		data, err = json.Marshal(b)
 	}
+	return b, data, err
+}
+
+// shareable names the node of a batch if it has none. It leaves out entries that other nodes would reject, because they
+// would block all later ones.
+func shareable(b history.Batch, node string) history.Batch {
+	b.Node, b.Entries = cmp.Or(b.Node, node), slices.DeleteFunc(b.Entries, malformedEntry)
+	return b
 }
