@@ -64,6 +64,9 @@ type Config struct {
 	Removed func(node string) bool
 	// Paused is called with new decisions on the pauses of all nodes. May be nil.
 	Paused func(news []history.ClusterPause)
+	// Jobs returns the names of this node's jobs, or nil until they are loaded. The old pauses of other jobs are dropped.
+	// May be nil.
+	Jobs func() []string
 }
 
 // Ledger exchanges records with the other nodes. Its methods are safe for concurrent use.
@@ -175,6 +178,7 @@ func (l *Ledger) run() {
 			}
 			l.page.repeatRequests()
 			l.expire()
+			l.pauses.prune(l.cfg.Jobs)
 			l.mu.Lock()
 			for _, p := range l.peers {
 				p.notify() // the exchange with a process that is gone ends

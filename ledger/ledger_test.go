@@ -307,3 +307,22 @@ func TestOldOriginsAreForgotten(t *testing.T) {
 		}
 	})
 }
+
+// A node forgets the old pauses of a job that it no longer has, although another node keeps sending them.
+func TestPausesOfRemovedJobsAreDropped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		other, store := newNetwork(t, "other").nodes[0], history.NewMemory()
+		l := New(Config{Node: func() string { return "a" }, Store: store, Jobs: func() []string { return []string{"kept"} }})
+		defer l.Stop(t.Context())
+		for _, job := range []string{"kept", "removed"} {
+			p, _ := other.store.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now().AddDate(0, -2, 0)}, true)
+			store.Pauses.Merge([]history.ClusterPause{p})
+		}
+		wait(2 * compareEvery)
+		other.post(boardFunc(func(page []byte) { l.Received(page) }))
+		wait(time.Second)
+		if left := store.Pauses.Cluster(); len(left) != 1 || left[0].Job != "kept" {
+			t.Errorf("the node has %+v", left)
+		}
+	})
+}

@@ -15,10 +15,23 @@ type pauses struct {
 	onNews   func([]history.ClusterPause)
 	changed  chan struct{} // asks for a message
 	outdated sync.Map      // job or pattern → when another node last sent a pause that has ended
+	pruned   time.Time     // belongs to Ledger.run
+}
+
+// prune drops the old pauses of removed jobs, once an hour.
+func (s *pauses) prune(jobs func() []string) {
+	if jobs == nil || time.Since(s.pruned) < time.Hour {
+		return
+	}
+	if names := jobs(); names != nil {
+		s.pruned = time.Now()
+		s.store.Prune(names)
+		s.outdated.Clear()
+	}
 }
 
 // within returns the cluster pauses that fit into three quarters of limit bytes: first the active ones, then
-// recent resumes, each the newest first. The store never deletes ended pauses, so those decided over an
+// recent resumes, each the newest first. The store keeps the ended pauses of its jobs, so those decided over an
 // hour ago come last and fill only the first quarter.
 func (s *pauses) within(limit int) []history.ClusterPause {
 	all, now := slices.DeleteFunc(s.store.Cluster(), malformedPause), time.Now()

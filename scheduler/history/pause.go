@@ -83,6 +83,57 @@ type Pauses struct {
 	ended    map[string][]Span       // see Ended
 	cluster  map[string]ClusterPause // by Pause.key
 	patterns []ClusterPause          // those of cluster that are about many jobs
+	jobs     []string                // sorted, from the last Prune
+	prunedTo time.Time               // zero before the first Prune
+}
+
+// pauseKept is how long the ended pauses of a removed job are kept. It is the length of the longest pause, so a resume
+// outlasts the pauses that it has ended.
+const pauseKept = 30 * 24 * time.Hour
+
+// Prune drops the pauses that have ended long ago and concern none of the jobs. Those of the other jobs stay, because a
+// backlog can be of any age. Merge ignores such pauses from now on, since other nodes may still send them.
+func (s *Pauses) Prune(jobs []string) {
+	jobs = slices.Sorted(slices.Values(jobs))
+	_ = s.change(func() {
+		s.jobs, s.prunedTo = jobs, s.now().Add(-pauseKept)
+		for job, p := range s.own {
+			if s.obsolete(ClusterPause{Pause: p}) {
+				delete(s.own, job)
+				s.writer.delete(key{bucketPauses, job})
+			}
+		}
+		for job, spans := range s.ended {
+			if !slices.ContainsFunc(spans, func(span Span) bool { return span.Last.After(s.prunedTo) }) && !s.concernsJobs(Pause{Job: job}) {
+				delete(s.ended, job)
+				s.writer.delete(key{bucketEndedPauses, job})
+			}
+		}
+		for name, p := range s.cluster {
+			if s.obsolete(p) {
+				delete(s.cluster, name)
+				s.writer.delete(clusterKey(kindPause, name))
+			}
+		}
+		s.patterns = slices.DeleteFunc(s.patterns, s.obsolete)
+	})
+}
+
+// obsolete reports whether the last Prune applies to a pause; mu is held.
+func (s *Pauses) obsolete(p ClusterPause) bool {
+	end := p.Period().Last
+	if p.Over {
+		end = p.Since
+	}
+	return end.Before(s.prunedTo) && !s.concernsJobs(p.Pause)
+}
+
+func (s *Pauses) concernsJobs(p Pause) bool {
+	if p.Pattern {
+		return slices.ContainsFunc(s.jobs, func(job string) bool { return Match(p.Job, job) })
+	}
+	_, found := slices.BinarySearch(s.jobs, p.Job)
+	return found
 }
 
 // Set pauses a job, replacing an earlier pause, and waits for the disk. After a write error the pause

@@ -134,6 +134,8 @@ func (s *Pauses) Merge(pauses []ClusterPause) (news []ClusterPause) {
 		for _, p := range pauses {
 			p.Earlier = tail(p.Earlier, earlierKept)
 			switch known, ok := s.cluster[p.key()]; {
+			case !ok && s.obsolete(p):
+				continue
 			case !ok:
 			case p.compare(known) > 0:
 				p = p.replacing(known)
@@ -158,7 +160,7 @@ func (s *Pauses) apply(p ClusterPause) {
 	}
 }
 
-// Cluster returns the newest decision on each job that was ever paused on all nodes.
+// Cluster returns the newest decision on each job that was paused on all nodes, apart from those that Prune has dropped.
 func (s *Pauses) Cluster() []ClusterPause {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -1,6 +1,9 @@
 package history
 
 import (
+	"fmt"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 )
@@ -75,4 +78,34 @@ func TestPauseOfManyJobs(t *testing.T) {
 	expect("all are resumed", "backup-db", "backup-*")
 	now = now.Add(2 * time.Hour)
 	expect("it is over", "backup-db", "")
+}
+
+func TestPrunePauses(t *testing.T) {
+	eachStore(t, DefaultLimits(), func(t *testing.T, h *DB, reopen func() *DB) {
+		old := epoch.Add(-pauseKept - time.Hour)
+		for _, p := range []Pause{
+			{Job: "configured", Since: old, Until: old.Add(time.Hour)},
+			{Job: "removed", Since: old, Until: old.Add(time.Hour)},
+			{Job: "lately", Since: old, Until: epoch},
+			{Job: "endless", Since: old},
+		} {
+			must(t, h.Pauses.Set(Pause{Job: p.Job, Since: old.Add(-time.Hour)})) // it ends with the next one
+			must(t, h.Pauses.Set(p))
+			h.Pauses.Merge([]ClusterPause{{Pause: p}})
+			p.Job, p.Pattern = p.Job[:3]+"*", true
+			h.Pauses.Merge([]ClusterPause{{Pause: p}})
+		}
+		h.Pauses.Prune([]string{"other", "configured"})
+		for range 2 {
+			var cluster []string
+			for _, p := range h.Pauses.Cluster() {
+				cluster = append(cluster, p.Job)
+			}
+			got := fmt.Sprint(cluster, len(h.Pauses.patterns), slices.Sorted(maps.Keys(h.Pauses.own)), slices.Collect(maps.Keys(h.Pauses.ended)))
+			if want := "[con* end* lat* configured endless lately] 3 [configured endless lately] [configured]"; got != want {
+				t.Errorf("got  %s\nwant %s", got, want)
+			}
+			h = reopen()
+		}
+	})
 }
