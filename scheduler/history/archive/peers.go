@@ -39,7 +39,7 @@ type Reply struct {
 	Began  time.Time `json:"began,omitzero"`  // see Coverage
 	More   bool      `json:"more,omitempty"`  // the answer was too long
 
-	Offers  []offer              `json:"offers,omitempty"`
+	Offers  []offerList          `json:"offered,omitempty"`
 	Records []history.Record     `json:"records,omitempty"`
 	Pruned  map[string]time.Time `json:"pruned,omitempty"`
 	Gaps    []history.Gap        `json:"gaps,omitempty"`
@@ -48,15 +48,27 @@ type Reply struct {
 // offer has what a node needs to tell whether it wants a record.
 type offer struct {
 	series
-	Number   uint64 `json:"n"`
-	Position []byte `json:"at"`
-	Standing bool   `json:"standing,omitempty"`
+	number   uint64
+	position position
+	standing bool
 }
 
 func offerOf(number uint64, r history.Record) offer {
-	p := positionOf(r)
-	return offer{seriesOf(r), number, p[:], r.Note != nil && r.Note.Standing}
+	return offer{seriesOf(r), number, positionOf(r), r.Note != nil && r.Note.Standing}
 }
+
+// offerList has the offers of one series. Each node receives an offer of each record from each peer, so they are packed.
+type offerList struct {
+	series
+	Standing bool   `json:"standing,omitempty"`
+	Packed   []byte `json:"packed"` // for each record, its position and its number
+}
+
+const (
+	packedSize = len(position{}) + 8
+	// offerCost is the share of an offer in maxReply. It exceeds its size, to keep Request.Want and transactions short.
+	offerCost = 100
+)
 
 // offersKept is how many offers stay in memory, in about a megabyte. A peer asks again before a busy cluster has
 // added as many records.
@@ -84,7 +96,7 @@ func (c *offers) get(number uint64) (o offer, ok bool) {
 		c.ring = make([]offer, offersKept)
 	}
 	o = c.ring[number%offersKept]
-	return o, o.Number == number
+	return o, o.number == number
 }
 
 // Answer serves the request of another node. Without a file, it returns the zero Reply.
@@ -95,8 +107,7 @@ func (a *Archive) Answer(q Request) (r Reply, err error) {
 	room := maxReply
 	fits := func(value any) bool {
 		if r.More = room <= 0; !r.More {
-			data, _ := json.Marshal(value) // it was JSON before
-			room -= len(data)
+			room -= sizeOf(value)
 		}
 		return !r.More
 	}
@@ -127,6 +138,7 @@ func (a *Archive) Answer(q Request) (r Reply, err error) {
 			if q.Cursor.Archive == r.Cursor.Archive {
 				r.Cursor.After = q.Cursor.After
 			}
+			lists := make(map[offer]int) // indexes of r.Offers, by series and standing
 			for number := range t.from(bucketLog, nil, encodeNumber(r.Cursor.After+1)) {
 				o, known := a.offers.get(decodeNumber(number))
 				if !known {
@@ -136,15 +148,27 @@ func (a *Archive) Answer(q Request) (r Reply, err error) {
 					}
 					o = offerOf(decodeNumber(number), s.Record)
 				}
-				if !fits(o) {
+				if r.More = room <= 0; r.More {
 					break
 				}
-				r.Offers, r.Cursor.After = append(r.Offers, o), o.Number
+				kind := offer{series: o.series, standing: o.standing}
+				i, listed := lists[kind]
+				if !listed {
+					i, lists[kind], room = len(r.Offers), len(r.Offers), room-sizeOf(o.series)
+					r.Offers = append(r.Offers, offerList{series: o.series, Standing: o.standing})
+				}
+				r.Offers[i].Packed = append(append(r.Offers[i].Packed, o.position[:]...), number...)
+				r.Cursor.After, room = o.number, room-offerCost
 			}
 		}
 		return nil
 	})
 	return r, err
+}
+
+func sizeOf(value any) int {
+	data, _ := json.Marshal(value) // it was JSON before
+	return len(data)
 }
 
 // puller copies the records that this node lacks, from one node at a time.
@@ -241,18 +265,21 @@ func (p *puller) pull(node string) error {
 }
 
 // fetch requests and stores the offered records that this node lacks and has not pruned.
-func (p *puller) fetch(node string, offers []offer) error {
+func (p *puller) fetch(node string, offers []offerList) error {
 	var want []uint64
 	err := p.read(func(t *txn) error {
 		oldest := p.oldest(t)
 		for _, o := range offers {
-			if len(o.Position) != len(position{}) {
+			if len(o.Packed)%packedSize != 0 {
 				return errMalformed
 			}
-			if at := position(o.Position); !t.has(o.series, at) && (o.Standing || !t.pruned(o.series, at, oldest)) {
-				want = append(want, o.Number)
+			for packed := range slices.Chunk(o.Packed, packedSize) {
+				if at := position(packed); !t.has(o.series, at) && (o.Standing || !t.pruned(o.series, at, oldest)) {
+					want = append(want, decodeNumber(packed[len(at):]))
+				}
 			}
 		}
+		slices.Sort(want) // the pages of the indexes fill best in this order
 		return nil
 	})
 	for err == nil && len(want) > 0 {
