@@ -14,6 +14,9 @@ import (
 func (w *world) fault() {
 	n := pick(w, w.nodes[0], pick(w, w.nodes...)) // the first one leads
 	f := fault{nodes: []*node{n}, from: time.Now(), kind: pick(w, "crash", "power", "outage", "stop", "cut", "split", "link", "section")}
+	if w.slow {
+		f.kind = pick(w, f.kind, "crash", "slow", "slow", map[bool]string{true: "pages", false: "slow"}[w.leases])
+	}
 	length, undo := w.upTo(pick(w, time.Second, 6*time.Second, 25*time.Second)), n.start
 	switch f.kind {
 	case "crash":
@@ -57,6 +60,15 @@ func (w *world) fault() {
 	case "link":
 		f.nodes = append(f.nodes, pick(w, w.nodes...))
 		undo = w.net.cut(f.nodes[:1], f.nodes[1:])
+	case "slow":
+		by := w.upTo(pick(w, 300*time.Millisecond, time.Second, 4*time.Second))
+		w.note("the delay is %v", by)
+		undo = w.net.slow(pick(w, []*delay{{from: n, by: by}}, []*delay{{to: n, by: by}}, []*delay{{from: n, by: by}, {to: n, by: by}})...)
+	case "pages":
+		if m := n.running; m != nil {
+			m.pageless.Store(true)
+			undo = func() { m.pageless.Store(false) }
+		}
 	case "section": // its backend restarts
 		n.timeout, length = 1-n.timeout, 0
 		n.load()

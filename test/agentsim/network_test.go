@@ -5,6 +5,7 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -20,6 +21,38 @@ type network struct {
 	listeners map[string]*listener
 	cuts      map[[2]*node]int // faults in effect
 	changed   chan struct{}    // closed when a cut ends
+	delays    []*delay
+}
+
+// delay is added to the latency of all wires from a node, or to it.
+type delay struct {
+	from, to *node // one is nil
+	by       time.Duration
+}
+
+// slow adds delays.
+func (n *network) slow(delays ...*delay) (heal func()) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.delays = append(n.delays, delays...)
+	return func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.delays = slices.DeleteFunc(n.delays, func(d *delay) bool { return slices.Contains(delays, d) })
+	}
+}
+
+// takes returns how long data that is sent now needs.
+func (n *network) takes(from, to *node) time.Duration {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	sum := n.latency
+	for _, d := range n.delays {
+		if d.from == from || d.to == to {
+			sum += d.by
+		}
+	}
+	return sum
 }
 
 // cut cuts the wires between two groups of nodes.
@@ -93,8 +126,8 @@ func (m *machine) Dial(ctx context.Context, _, address string) (net.Conn, error)
 	if address == webhook {
 		return m.receive(), nil
 	}
-	sleep(2 * m.net.latency)
-	if !m.net.pass(m.node, m.nodeAt(netip.MustParseAddrPort(address)), ctx.Done()) {
+	target := m.nodeAt(netip.MustParseAddrPort(address))
+	if sleep(m.net.takes(m.node, target) + m.net.takes(target, m.node)); !m.net.pass(m.node, target, ctx.Done()) {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: ctx.Err()}
 	}
 	m.net.mu.Lock()
@@ -128,7 +161,7 @@ func (m *machine) relay(from, to net.Conn, target *node) {
 			if err != nil || m.alive.Err() != nil { // a crashed agent may write before from is closed
 				return
 			}
-			wire <- packet{bytes.Clone(buffer[:n]), time.Now().Add(m.net.latency)}
+			wire <- packet{bytes.Clone(buffer[:n]), time.Now().Add(m.net.takes(m.node, target))}
 		}
 	}()
 	go func() {

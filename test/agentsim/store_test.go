@@ -58,8 +58,8 @@ func (m *machine) Connect(cfg *lease.Config) {
 }
 
 // travel is the way to the store or back.
-func (c *session) travel(ctx context.Context) error {
-	if sleep(c.on.net.latency); c.on.alive.Err() != nil || !c.on.net.pass(c.on.node, c.s.node, ctx.Done()) {
+func (c *session) travel(ctx context.Context, from, to *node) error {
+	if sleep(c.on.net.takes(from, to)); c.on.alive.Err() != nil || !c.on.net.pass(c.on.node, c.s.node, ctx.Done()) {
 		<-ctx.Done()
 	}
 	return ctx.Err()
@@ -67,13 +67,13 @@ func (c *session) travel(ctx context.Context) error {
 
 // call does something at the store.
 func (c *session) call(ctx context.Context, do func() error) error {
-	if err := c.travel(ctx); err != nil {
+	if err := c.travel(ctx, c.on.node, c.s.node); err != nil {
 		return err
 	}
 	c.s.mu.Lock()
 	result := do()
 	c.s.mu.Unlock()
-	if err := c.travel(ctx); err != nil {
+	if err := c.travel(ctx, c.s.node, c.on.node); err != nil {
 		return err
 	}
 	return result
