@@ -30,7 +30,7 @@ func (n *Node) answer(r Request) (reply Reply, ok bool) {
 	}
 	k := n.register(r.Key)
 	c := &k.cell
-	reply = Reply{Copy: c.Copy, To: r.Ballot, Promised: c.Promised, Now: now, Horizon: horizon}
+	reply = Reply{Copy: c.Copy, To: r.Ballot, Asked: r.Now, Promised: c.Promised, Now: now, Horizon: horizon}
 	if !c.Ballot.above(r.Has) {
 		reply.Value = nil
 	}

@@ -134,6 +134,7 @@ func (c *coder) message(m *Message) {
 		c.copy(&r.Copy)
 		c.ballot(&r.To)
 		c.ballot(&r.Promised)
+		number(c, &r.Asked, reply.Asked)
 		number(c, &r.Now, reply.Now)
 		number(c, &r.Horizon, reply.Horizon)
 		if ok := c.flag(r.OK); c.reading {

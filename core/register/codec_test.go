@@ -18,7 +18,7 @@ func sample() Message {
 			{Key: "\x00removed", Ballot: b, Value: []byte{}},
 			{Key: "", Ballot: old, Value: []byte("value"), Now: 3},
 		},
-		Replies: []Reply{{Copy: Copy{"k", old, []byte{}}, To: b, OK: true, Promised: old, Now: 9, Horizon: 8}, {Copy: Copy{Key: "none"}, To: b}},
+		Replies: []Reply{{Copy: Copy{"k", old, []byte{}}, To: b, OK: true, Promised: old, Asked: 7, Now: 9, Horizon: 8}, {Copy: Copy{Key: "none"}, To: b}},
 		Beat: &Beat{Process: 1, Configured: []string{"a"}, Copies: []Copy{{"x", old, nil}, {"y", b, []byte{0}}},
 			Upto: 2, SeenProcess: 3, SeenUpto: 4, Fetch: []string{"z"}},
 	}

@@ -40,7 +40,8 @@ type Request struct {
 // Reply answers a Request.
 type Reply struct {
 	Copy
-	To       Ballot // of the request
+	To       Ballot    // of the request
+	Asked    core.Time // its Now
 	OK       bool
 	Promised Ballot
 	Now      core.Time // the acceptor's time

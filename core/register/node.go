@@ -29,7 +29,7 @@ type Config struct {
 
 	Skew         core.Time // a majority of the clocks are at most this far apart; the others may show anything
 	Margin       core.Time // how far an earlier process can have accepted ahead of this one's start; at least Skew
-	Timeout      core.Time // of one round trip; it is longer for thousands of keys
+	Timeout      core.Time // of one round trip; it is longer for thousands of keys, and while replies are slow
 	BeatEvery    core.Time
 	RecoverAfter core.Time // how long a majority must be silent before an edited configuration replaces it
 }
@@ -58,6 +58,7 @@ type Node struct {
 	ordered   []*register // by key
 	valued    int         // how many of them have a value
 	asking    []*attempt  // by deadline; some are over
+	slowUntil core.Time   // uptime; see slowFactor
 
 	members    Members
 	configured []string

@@ -10,6 +10,10 @@ import (
 // keysPerTimeout is how many requests may be under way for each Config.Timeout that they are given.
 const keysPerTimeout = 4000
 
+// After a slow reply, requests get slowFactor times Config.Timeout, for slowKept times as long. Otherwise a slow
+// link or disk would fail each of them. A longer timeout at all times would delay the repetition of lost ones.
+const slowFactor, slowKept = 3, 30
+
 // register is this process's side of one key.
 type register struct {
 	number int    // counts the registers
@@ -130,6 +134,9 @@ func (n *Node) fail(k *register) {
 
 // replied counts a reply, and concludes the attempt if the other replies can't change its result.
 func (n *Node) replied(from string, r Reply) {
+	if n.now.Wall-r.Asked > n.cfg.Timeout/2 {
+		n.slowUntil = n.now.Uptime + slowKept*n.cfg.Timeout
+	}
 	k := n.registers[r.Key]
 	if k == nil || k.asking == nil || k.asking.Ballot != r.To {
 		// A majority has answered that request. If a node without the value is always the slowest, only its late
@@ -230,8 +237,12 @@ func (n *Node) expire() (next core.Time) {
 		if k.asking == a && a.List < n.members.Version {
 			n.fail(k) // the acceptors that have the new list will not answer
 		}
-		if k.asking == a && a.deadline > n.now.Uptime {
-			return a.deadline
+		deadline := a.deadline
+		if n.now.Uptime < n.slowUntil {
+			deadline += (slowFactor - 1) * n.cfg.Timeout
+		}
+		if k.asking == a && deadline > n.now.Uptime {
+			return deadline
 		}
 		n.asking[0] = nil
 		if n.asking = n.asking[1:]; k.asking == a {

@@ -70,3 +70,37 @@ func TestSlowestMemberIsRefilled(t *testing.T) {
 		t.Errorf("c has %+v", cells)
 	}
 }
+
+// repeater is a writer that repeats its update until that is stored.
+type repeater struct {
+	writer
+	stored bool
+}
+
+func (r *repeater) Stored(string, core.Clock) { r.stored = true }
+
+func TestUpdateSucceedsAlthoughRepliesAreLate(t *testing.T) {
+	for _, oneWay := range []core.Time{100, 600, 1400} {
+		names, nodes, client := []string{"a", "b", "c"}, map[string]*Node{}, new(repeater)
+		for _, name := range names {
+			nodes[name] = New(Config{Name: name, Process: uint64(name[0]), Nodes: names, Owns: func(string) bool { return false },
+				Skew: 2000, Timeout: 1000, BeatEvery: 1000, RecoverAfter: 15_000}, Disk{Members: Members{Version: 1, Nodes: names}}, client)
+		}
+		arriving := make(map[core.Time][]Message)
+		client.keys = []string{"job"}
+		for at := core.Time(0); !client.stored; at += 100 {
+			if at > 15_000 {
+				t.Fatalf("nothing is stored if a message takes %d ms", oneWay)
+			}
+			now := core.Clock{Wall: 1_000_000 + at, Uptime: at}
+			for _, m := range arriving[at] {
+				nodes[m.To].Receive(m, now)
+			}
+			nodes["a"].Update(client.keys, now)
+			client.keys = nil
+			for _, name := range names {
+				arriving[at+oneWay] = append(arriving[at+oneWay], nodes[name].Ready(now).Send...)
+			}
+		}
+	}
+}
