@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/store"
 )
 
 // findings returns the current cluster problems, as seen by this node.
@@ -20,6 +22,7 @@ func (a *Agent) findings() alarm.Findings {
 	if b, ok := a.coordination.running().(*gossipBackend); ok && view != nil {
 		err = b.StoreOutage(0)
 	}
+	err = cmp.Or(err, a.dispatcher.FailingWrites(time.Second))
 	f := alarm.FindingsOf(a.node(), view, err)
 	f.Troubles = append(f.Troubles, certificateTroubles(a.node(), a.certificates(), time.Now())...)
 	if reason := a.dataDirTrouble(); reason != "" {
@@ -78,6 +81,9 @@ type clusterState struct {
 func (c clusterState) Troubles() (list []string) {
 	if b, ok := c.running().(interface{ Troubles() []string }); ok {
 		list = b.Troubles()
+	}
+	if err := c.agent.dispatcher.FailingWrites(store.OutageGrace); err != nil {
+		list = append(list, err.Error())
 	}
 	for _, trouble := range []string{c.agent.applied.Trouble(), c.agent.dataDirTrouble(), alarm.OtherJobs(c.View())} {
 		if trouble != "" {

@@ -55,6 +55,8 @@ type Machine interface {
 	// Bind and Dial are those of gossip.Config. Reports and the roster use Dial too.
 	Bind(address string) (net.Listener, error)
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
+	// AwaitDisk is that of gossip.ReplicaConfig.
+	AwaitDisk()
 	// Connect replaces the store and the clock of a lease backend.
 	Connect(*lease.Config)
 	// Serve receives the handler of the HTTP API.

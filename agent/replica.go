@@ -71,7 +71,11 @@ func (a *Agent) prepareVoting(cfg *config.Config, node string) error {
 		seating{a}.configure(cfg, node)
 		a.voting.seat.Store(new(a.members.Seat()))
 	}
-	return a.voting.prepare(cfg, gossip.ReplicaConfig{
+	replica := gossip.ReplicaConfig{
 		NodeName: node, DataDir: a.dataInUse, Logger: a.logs.Root, Now: a.opts.now, First: advertised(cfg) && a.voting.seat.Load().Founds,
-	})
+	}
+	if a.opts.Machine != nil {
+		replica.AwaitDisk = a.opts.Machine.AwaitDisk
+	}
+	return a.voting.prepare(cfg, replica)
 }

@@ -97,9 +97,11 @@ type Peer struct {
 	MismatchStreak int        `json:"mismatch_streak"` // rounds with another job-set id
 
 	// The rest is absent where it is not known.
-	InstanceID string   `json:"instance_id,omitempty"`
-	Stopping   bool     `json:"stopping,omitempty"`
-	Tags       []string `json:"tags,omitempty"`
+	InstanceID string `json:"instance_id,omitempty"`
+	Stopping   bool   `json:"stopping,omitempty"`
+	// Impaired is set while the peer's disk fails or hangs. It then stores no states, and leads only if no other node can.
+	Impaired bool     `json:"impaired,omitempty"`
+	Tags     []string `json:"tags,omitempty"`
 	// OlderVersion is set if the peer runs a version before 0.3. It counts as drifted until it is upgraded.
 	OlderVersion bool `json:"older_version,omitempty"`
 	// Clock is the peer's offset from this node's clock; absent if its version does not report it.

@@ -143,6 +143,9 @@ func adviceOnPeer(c *api.Cluster, p *api.Peer) string {
 		if len(p.Members) > 0 && c.InstanceID != "" && (i < 0 || !p.Members[i].Agreed) {
 			return name + " has the same jobs, but does not count this node. Run `yacron2 members` there to see why."
 		}
+		if p.Impaired {
+			return "The disk of " + name + " fails or hangs, so it does not count for a majority, and leads only if no other node can. Run `yacron2 status` there."
+		}
 		if p.Clock != nil && p.Clock.Excessive {
 			return fmt.Sprintf("The clock of %s differs from this node's by %s: claims are rejected at 2 s or more. Synchronize both clocks with NTP.", name, clockText(p.Clock))
 		}

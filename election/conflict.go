@@ -148,7 +148,7 @@ func (s *State) twins() (twins []twin) {
 // lowerTwin returns the twin that is the available owner of job according to its report, "" if none is.
 func (v *View) lowerTwin(job string) string {
 	for _, t := range v.twins {
-		if v.state.choose(job, t.electorate) == v.state.NodeName {
+		if v.choose(job, t.electorate) == v.state.NodeName {
 			return t.instanceID
 		}
 	}

@@ -192,6 +192,8 @@ func (v *View) decideByOwner(owner string) Decision {
 		d.Reason += ", although it is drained: no other node is available"
 	} else if v.Drained(v.NodeName()) {
 		d.Reason = "this node is drained; " + d.Reason
+	} else if v.state.Impaired && d.Action != Run {
+		d.Reason = "the disk of this node fails; " + d.Reason
 	}
 	return d
 }

@@ -2,6 +2,7 @@ package election
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -34,6 +35,46 @@ func TestDrainedNodeIsTheLastResort(t *testing.T) {
 				t.Errorf("%+v: a drained node has lost its vote", c)
 			}
 		}
+	}
+}
+
+func TestImpairedNodeComesBeforeDrainedOnes(t *testing.T) {
+	for _, c := range []struct {
+		impaired, drained []string
+		nodes             Selector
+		owner             string
+	}{
+		{abc[:1], nil, nil, "yacron-b"},
+		{abc, nil, nil, "yacron-a"},
+		{abc[:2], abc[2:], nil, "yacron-a"},
+		{abc[1:], nil, Selector{"db"}, "yacron-b"},
+	} {
+		for _, me := range abc {
+			v := converged(me, abc, func(s *State) {
+				drained(c.drained...)(s)
+				s.Impaired = slices.Contains(c.impaired, me)
+				for i := range s.Peers {
+					s.Peers[i].Impaired = slices.Contains(c.impaired, s.Peers[i].NodeName)
+				}
+			})
+			for _, policy := range []Policy{Leader, PreferLeader} {
+				if d := Decide(policy, true, v.Among(c.nodes), "j"); d.Owner != c.owner || (d.Action == Run) != (me == c.owner) {
+					t.Errorf("%+v: %s on %s: %+v", c, policy, me, d)
+				}
+			}
+		}
+	}
+}
+
+// Node b reaches a only through c. If it did not learn that a is impaired, each would wait for the other.
+func TestBridgeReportsAnImpairedNode(t *testing.T) {
+	bridge := converged("yacron-c", abc, func(s *State) { s.Peers[0].Impaired = true })
+	v := converged("yacron-b", abc, func(s *State) {
+		s.Peers[0] = Observe(s.Peers[0], Self{}, Observation{Failure: new(Failure)})
+		s.Peers[1].Members = bridge.Report(nil).Members
+	})
+	if !v.IsLeader() || !slices.Equal(v.Impaired(), abc[:1]) {
+		t.Errorf("%s leads, and %v are impaired", v.Leader(), v.Impaired())
 	}
 }
 

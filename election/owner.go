@@ -3,22 +3,51 @@ package election
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"maps"
 	"slices"
 	"strings"
 )
 
-// choose returns the owner of job among sorted nodes, "" if there are none. A drained node gets it only if all are
-// drained. The job "" stands for the leadership, which goes to the lowest name.
-func (s *State) choose(job string, nodes []string) string {
-	if len(s.Drained) > 0 {
-		if others := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return slices.Contains(s.Drained, node) }); len(others) > 0 {
-			nodes = others
-		}
-	}
-	if job == "" && len(nodes) > 0 {
+// choose returns the owner of job among sorted nodes, "" if there are none. Drained nodes come last, and impaired
+// ones before them. The job "" stands for the leadership, which goes to the lowest name.
+func (v *View) choose(job string, nodes []string) string {
+	if nodes = avoiding(avoiding(nodes, v.state.Drained), v.impaired); job == "" && len(nodes) > 0 {
 		return nodes[0]
 	}
 	return rendezvous(job, nodes)
+}
+
+// avoiding returns the nodes without some of them, unless none would be left.
+func avoiding(nodes, some []string) []string {
+	if len(some) > 0 {
+		if others := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return slices.Contains(some, node) }); len(others) > 0 {
+			return others
+		}
+	}
+	return nodes
+}
+
+// Impaired lists the nodes that are known to be so, sorted; see State.Impaired.
+func (v *View) Impaired() []string { return v.impaired }
+
+// impairedNames collects View.Impaired. A node's own report overrides those of others.
+func (s *State) impairedNames() []string {
+	impaired := names{s.NodeName: s.Impaired}
+	for i := range s.Peers {
+		if p := &s.Peers[i]; p.Status.Fresh() && p.NodeName != s.NodeName {
+			impaired[p.NodeName] = p.Impaired
+			for _, m := range p.members() {
+				if !m.Impaired {
+					continue
+				}
+				if _, known := impaired[m.NodeName]; !known {
+					impaired[m.NodeName] = true
+				}
+			}
+		}
+	}
+	maps.DeleteFunc(impaired, func(_ string, is bool) bool { return !is })
+	return impaired.sorted()
 }
 
 // rendezvous returns the node with the highest score for job, "" for no nodes. When a

@@ -42,6 +42,7 @@ type Member struct {
 	InstanceID string
 	Agreed     bool // the reporter lists this node as agreed
 	Stopping   bool // this node announced to the reporter that it is stopping
+	Impaired   bool // see State.Impaired
 	Tags       []string
 	Holder     uint64 // see State.Holder
 }
@@ -73,6 +74,7 @@ type Peer struct {
 	DeclaredPolicy      Distribution // "": not reported
 	DeclaredElectLeader *bool        // nil: not reported
 	Stopping            bool
+	Impaired            bool
 
 	// Skew compares the peer's clock with this node's; nil: not measured since the peer
 	// was reached, or this is another process than the one that was. A failure drops it.
@@ -180,6 +182,7 @@ func Observe(row Peer, self Self, o Observation) Peer {
 		DeclaredPolicy:      r.Policy,
 		DeclaredElectLeader: r.ElectLeader,
 		Stopping:            r.Stopping,
+		Impaired:            r.own().Impaired,
 	}
 	if next.InstanceID == "" {
 		// Keep a known instance ID if the peer stops reporting it; otherwise N would grow.
@@ -212,7 +215,7 @@ func fail(row Peer, f Failure) Peer {
 	row.Members = nil
 	row.MutualAgreeing = nil
 	row.QuorateVouched = nil
-	row.Skew = nil
+	row.Skew, row.Impaired = nil, false
 	switch {
 	case row.Status == StatusSelf:
 		// The host still refers to this process, even if it is unreachable.

@@ -288,14 +288,15 @@ func (v *View) Report(ranReboot []string) Report {
 	// Without a quorum a drained node starts nothing, and its peers may not know that it is drained.
 	stopping := s.Stopping || v.Drained(s.NodeName) && !v.Quorate()
 	members := make([]Member, 1, len(s.Peers)+1)
-	members[0] = Member{NodeName: s.NodeName, InstanceID: s.InstanceID, Agreed: true, Stopping: stopping, Tags: s.Tags, Holder: s.Holder}
+	members[0] = Member{NodeName: s.NodeName, InstanceID: s.InstanceID, Agreed: true, Stopping: stopping, Impaired: s.Impaired, Tags: s.Tags, Holder: s.Holder}
 	for i := range s.Peers {
 		p := &s.Peers[i]
 		if p.Status == StatusSelf || !p.Status.Fresh() || p.NodeName == "" {
 			continue
 		}
 		members = append(members, Member{
-			NodeName: p.NodeName, InstanceID: p.InstanceID, Agreed: p.Status == StatusAgreed, Stopping: p.Stopping, Tags: p.Tags, Holder: p.Holder,
+			NodeName: p.NodeName, InstanceID: p.InstanceID, Agreed: p.Status == StatusAgreed, Stopping: p.Stopping, Impaired: p.Impaired,
+			Tags: p.Tags, Holder: p.Holder,
 		})
 	}
 	return Report{

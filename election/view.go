@@ -17,6 +17,7 @@ type State struct {
 	ElectLeader    bool
 	Distribution   Distribution
 	Stopping       bool // this node hands over
+	Impaired       bool // its disk fails or hangs, so it gets only the jobs that no other node in service can run
 	ConfiguredSize int  // configured peers after clean-up + 1; 0 on lease backends
 	Rounds         int  // scheduled rounds completed with the present peers
 	Peers          []Peer
@@ -72,6 +73,7 @@ type View struct {
 	state State
 
 	tags     map[string][]string // by node name
+	impaired []string            // sorted; see State.Impaired
 	selector Selector            // to which Among has narrowed the electorates
 
 	size, claimSize, quorum int
@@ -104,7 +106,7 @@ func NewView(s State) *View {
 	v.astray = !s.Stopping && s.skewedPeers() >= v.quorum
 	v.state.Stopping = s.Stopping || v.astray || s.Barred != ""
 	v.conflicts, v.twins, v.tags = findConflicts(&s, v.size), s.twins(), s.tagsByNode()
-	v.settled = s.converged()
+	v.settled, v.impaired = s.converged(), s.impairedNames()
 	v.computeSets(s.mutualPeers(v.size))
 	return v
 }
@@ -192,7 +194,7 @@ func (v *View) Leader() string { return v.JobOwner("") }
 func (v *View) JobOwner(job string) string {
 	switch l := v.state.Lease; {
 	case l == nil && v.Quorate():
-		return v.state.choose(job, v.electorate)
+		return v.choose(job, v.electorate)
 	case l != nil && l.Leading:
 		return v.state.NodeName
 	case l != nil && l.Fresh:
@@ -219,7 +221,7 @@ func (v *View) AvailableLeader() string { return v.AvailableOwner("") }
 func (v *View) AvailableOwner(job string) string {
 	switch {
 	case v.state.Lease == nil:
-		return v.state.choose(job, v.availableElectorate)
+		return v.choose(job, v.availableElectorate)
 	case v.heldElsewhere():
 		return v.state.Lease.Holder
 	case v.state.Stopping:

@@ -105,7 +105,7 @@ func (r *Replica) reroute() {
 // reaches implements register.Config.Reaches.
 func (r *Replica) reaches(node string) bool {
 	if node == r.cfg.NodeName {
-		return r.age() >= margin && r.failure.load() == nil
+		return r.age() >= margin && !r.disk.failed()
 	}
 	return r.outletTo(node) != nil && r.inlets[r.routes[node].instance].answers()
 }

@@ -53,6 +53,7 @@ type wireMember struct {
 	InstanceID string `json:"instance_id"`
 	Agreed     bool   `json:"agreed"`
 	Stopping   bool   `json:"stopping,omitempty"`
+	Impaired   bool   `json:"impaired,omitempty"`
 	// Tags are separated by spaces, so that members are comparable, see changesOf. Earlier versions
 	// do not send them.
 	Tags   string `json:"tags,omitempty"`
@@ -70,7 +71,8 @@ func wireReport(r election.Report) wireState {
 		Members:       make([]wireMember, len(r.Members)),
 	}
 	for i, m := range r.Members {
-		w.Members[i] = wireMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping, Tags: strings.Join(m.Tags, " "), Holder: m.Holder}
+		w.Members[i] = wireMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping, Impaired: m.Impaired,
+			Tags: strings.Join(m.Tags, " "), Holder: m.Holder}
 	}
 	w.RebootHolders = holdersOf(w.RanRebootJobs, r.RebootHolders)
 	return w
@@ -198,7 +200,7 @@ func validMembers(list []wireMember) []election.Member {
 		if !election.Printable(w.NodeName, maxNameLen) || !election.Printable(w.InstanceID, maxNameLen) {
 			continue
 		}
-		m := election.Member{NodeName: intern(w.NodeName), InstanceID: intern(w.InstanceID), Agreed: w.Agreed, Stopping: w.Stopping, Holder: w.Holder}
+		m := election.Member{NodeName: intern(w.NodeName), InstanceID: intern(w.InstanceID), Agreed: w.Agreed, Stopping: w.Stopping, Impaired: w.Impaired, Holder: w.Holder}
 		if election.Printable(w.Tags, maxNameLen) {
 			m.Tags = strings.Fields(w.Tags)
 		}

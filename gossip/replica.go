@@ -28,7 +28,6 @@ const (
 	recoverAfter   = 15 * time.Second
 	lockWait       = 5 * time.Second
 	firstAge       = 24 * time.Hour // of the disk with ReplicaConfig.First: longer than any firing can be late
-	storeLogEvery  = time.Minute    // between two log lines about a disk that fails
 
 	// Beats follow a change of the connections soon, and other events a little later; both later in a large
 	// cluster. While nothing happens, a beat only looks for keys to refill and is not sent.
@@ -45,6 +44,8 @@ type ReplicaConfig struct {
 	Now      func() time.Time // the wall clock; nil is time.Now
 	// First is set for the only node of a new cluster. It has forgotten nothing, so it starts without a fence.
 	First bool
+	// AwaitDisk is called before each write, so that a simulation can delay it. It may be nil.
+	AwaitDisk func()
 
 	recoverAfter time.Duration // overridden by tests
 }
@@ -61,7 +62,6 @@ type Replica struct {
 	reachable   atomic.Bool
 	copying     atomic.Bool               // see Manager.Copying
 	stuck       atomic.Pointer[time.Time] // since when it is not reachable although the election has a majority
-	failure     atomicError               // of the newest write
 
 	// turn is held while the goroutine of the Manager runs. It alone uses the fields below then.
 	turn sync.Mutex
@@ -69,17 +69,14 @@ type Replica struct {
 	node *register.Node
 	updates
 	neighbours
+	disk disk
 
 	now    core.Clock
 	beatAt core.Time          // uptime
 	joined core.Time          // the uptime at which it last became reachable
 	logged uint64             // the version of the members that was logged last
 	own    []register.Message // to itself
-
-	file         *states.File // nil: none
-	aged, stored core.Time    // Disk.Age at the start, and in the file
-	retryAt      core.Time    // the uptime before which a disk that has failed is left alone
-	failureLog   limiter
+	aged   core.Time          // Disk.Age at the start
 }
 
 // OpenReplica returns the replica of a process that has just started, with what earlier ones left in the data
@@ -104,8 +101,9 @@ func newReplica(cfg ReplicaConfig, file *states.File, c states.Content) *Replica
 	}
 	r := &Replica{
 		cfg: cfg, log: cmp.Or(cfg.Logger, hclog.NewNullLogger()).Named("gossip"), started: time.Now(),
-		events: make(chan func(), maxEvents), viewChanged: make(chan struct{}, 1), file: file, aged: c.Age, stored: c.Age, logged: c.Members.Version,
+		events: make(chan func(), maxEvents), viewChanged: make(chan struct{}, 1), aged: c.Age, logged: c.Members.Version,
 	}
+	r.disk = disk{r: r, file: file, age: c.Age, done: make(chan error, 1)}
 	r.copying.Store(len(c.Cells) == 0)
 	r.names, r.calls = c.Names, make(map[string]*keyUpdate)
 	r.node = register.New(register.Config{
@@ -127,13 +125,8 @@ func millis(d time.Duration) core.Time { return core.Time(d.Milliseconds()) }
 func (r *Replica) Close() error {
 	r.turn.Lock()
 	defer r.turn.Unlock()
-	if r.file == nil {
-		return nil
-	}
 	r.readClock()
-	err := errors.Join(r.write(nil), r.file.Close())
-	r.file = nil
-	return err
+	return r.disk.close()
 }
 
 // readClock reads the clocks. Where the uptime stands still during a suspend, that looks like a step of the wall
@@ -156,6 +149,7 @@ func (r *Replica) attach(m *Manager) {
 	r.node.Abandon()
 	r.reroute()
 	m.noteStoreMembers(r.node.Members())
+	r.disk.advertise()
 	if m.watcher != nil {
 		r.watcher = m.watcher
 		r.node.Replay()
@@ -186,6 +180,8 @@ func (r *Replica) run(ctx context.Context) {
 		case <-timer.C:
 		case <-r.viewChanged:
 			event = r.reroute
+		case err := <-r.disk.done:
+			event = func() { r.disk.written(err) }
 		case event = <-r.events:
 		}
 		r.readClock()
@@ -224,29 +220,11 @@ func (r *Replica) step() core.Time {
 		r.beatWithin(beatLater)
 	}
 	e := r.node.Ready(r.now)
-	for i, m := range e.Send {
-		if e.Sync != nil && len(m.Requests) > 0 { // requests do not depend on this node's disk
-			r.send(register.Message{From: m.From, To: m.To, Members: m.Members, Requests: m.Requests})
-			e.Send[i].Requests = nil
-		}
-	}
-	// The age is stored when the margin is over, and then each time it has doubled.
-	if e.Sync != nil || beats && (r.renamed || r.failure.load() != nil || r.age() >= max(margin, 2*r.stored)) {
-		r.sync(e.Sync)
-	}
-	for _, m := range e.Send {
-		if r.failure.load() != nil {
-			m.Replies = nil
-			if m.Beat != nil {
-				m.Beat = &register.Beat{} // see inlet
-			}
-		}
-		r.send(m)
-	}
+	check := r.disk.take(e, beats)
 	if r.survey() && parked > 0 || len(r.own) > 0 || len(r.again) > 0 {
 		return 0
 	}
-	return min(e.Sleep, r.beatAt-r.now.Uptime, cmp.Or(parked, e.Sleep))
+	return min(e.Sleep, r.beatAt-r.now.Uptime, cmp.Or(parked, e.Sleep), cmp.Or(check, e.Sleep))
 }
 
 // beat makes the node send beats. Those that repeat the one before are left out, so it repeats those of the peers.
@@ -257,7 +235,7 @@ func (r *Replica) beat() {
 	} else if r.copying.Load() {
 		r.beatWithin(beatLater)
 	}
-	if list := r.node.Members(); !r.reachable.Load() || r.failure.load() != nil || r.complete && (list.Version == 0 || !sameSet(list.Nodes, r.configured)) {
+	if list := r.node.Members(); !r.reachable.Load() || r.disk.failed() || r.complete && (list.Version == 0 || !sameSet(list.Nodes, r.configured)) {
 		r.beatWithin(beatLater)
 	}
 	for name, p := range r.routes {
@@ -315,40 +293,6 @@ func (r *Replica) owns(key string) bool {
 		return r.complete && v.IsLeader() && !v.Conflict()
 	}
 	return r.watcher != nil && r.watcher.Owns(key)
-}
-
-// sync makes d durable, which may be nil, with the age and the names. It sets r.failure.
-func (r *Replica) sync(d *register.Disk) {
-	failed := r.failure.load() != nil
-	if r.file == nil || failed && r.now.Uptime < r.retryAt {
-		return
-	}
-	err := r.write(d)
-	if r.failure.store(err); err != nil {
-		r.retryAt = r.now.Uptime + millis(beatLater)
-		if more, ok := r.failureLog.allow(time.Now(), storeLogEvery); ok {
-			r.log.Error("cannot store the states of the jobs: this node does not count for a majority until storage recovers", "error", err, "more", more)
-		}
-	} else if failed {
-		r.failureLog.reset()
-		r.log.Info("the storage of the states has recovered")
-	}
-	if failed != (err != nil) {
-		r.beatWithin(beatSoon)
-	}
-}
-
-func (r *Replica) write(d *register.Disk) error {
-	changes := states.Content{Disk: *cmp.Or(d, &register.Disk{Members: r.node.Members()})}
-	if changes.Age = r.age(); r.renamed {
-		changes.Node, changes.Names = r.cfg.NodeName, r.names
-	}
-	r.renamed, r.stored = false, changes.Age
-	return r.file.Write(changes, func() states.Content {
-		all := states.Content{Disk: r.node.Snapshot(), Node: r.cfg.NodeName, Names: r.names}
-		all.Age = changes.Age
-		return all
-	})
 }
 
 // Watch implements store.Store.

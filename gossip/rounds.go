@@ -110,7 +110,7 @@ func (r *rounds) round(ctx context.Context) {
 func (m *Manager) Troubles() []string {
 	var list []string
 	if m.replica != nil {
-		if err := m.replica.failure.load(); err != nil {
+		if err := m.replica.disk.failure.load(); err != nil {
 			list = append(list, fmt.Sprintf("cannot store the states of the jobs, so this node does not count for a majority: %v", err))
 		}
 	}

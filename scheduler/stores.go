@@ -3,6 +3,7 @@ package scheduler
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -68,6 +69,18 @@ var (
 
 // trouble says why the shared store is of no use.
 func (s *stores) trouble() string { return cmp.Or(s.failure, errNoAnswer).Error() }
+
+// FailingWrites returns an error if no write of a shared state has succeeded for at least some time, although the
+// backend reports a majority.
+func (d *Dispatcher) FailingWrites(least time.Duration) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if s, v := &d.stores, d.roles.view; s.waiting.IsZero() || time.Since(s.waiting) < least || !d.roles.reachable || v == nil || !v.Quorate() {
+		return nil
+	}
+	return fmt.Errorf("node %s cannot write the states of the jobs, so its Leader jobs do not run: %s; check for a slow network, disk or store",
+		d.node(), d.stores.trouble())
+}
 
 // watchStall notices that the shared store has stopped or resumed answering. It returns when to call it again.
 func (s *stores) watchStall() time.Duration {

@@ -187,7 +187,7 @@ function peerRow(peer, cluster, owned, skews, certs) {
   const differs = id !== '' && id !== cluster.job_set_id;
   return h('tr', { 'data-host': peer.host, 'data-status': peer.status },
     h('td', { class: 'tight' }, isolated(peer.host, 'mono')),
-    h('td', { class: 'tight' }, peer.node_name === null ? '–' : isolated(peer.node_name), ...tags(peer), peer.node_name !== null && peer.node_name === cluster.leader && !cluster.conflict ? h('span', { class: 'chip' }, 'leader') : null, peer.stopping ? h('span', { class: 'chip is-warning' }, 'stopping') : null),
+    h('td', { class: 'tight' }, peer.node_name === null ? '–' : isolated(peer.node_name), ...tags(peer), peer.node_name !== null && peer.node_name === cluster.leader && !cluster.conflict ? h('span', { class: 'chip' }, 'leader') : null, peer.stopping ? h('span', { class: 'chip is-warning' }, 'stopping') : null, peer.impaired ? h('span', { class: 'chip is-warning' }, 'disk fails') : null),
     owned ? h('td', { class: 'tight' }, String(owned.get(peer.node_name ?? '') ?? '–')) : null,
     h('td', { class: `${kind} roomy`, title: words },
       h('span', { 'aria-hidden': 'true' }, `${glyph} `), peer.status,

@@ -170,6 +170,7 @@
  * @property {boolean} [stopping]
  * @property {PeerMember[]} [members] its view of the other nodes
  * @property {{ahead: number, within: number, excessive: boolean}} [clock]
+ * @property {boolean} [impaired]
  * @property {boolean} [older_version]
  * @property {string} [certificate_expires]
  */

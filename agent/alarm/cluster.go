@@ -30,6 +30,7 @@ var ends = map[string]string{
 	MemberMissing: "node %s is back, or is no longer a member",
 	JobsDiffer:    "all nodes have the same jobs again",
 	NoDataDir:     "enough nodes have a dataDir, as far as this node knows",
+	Disk:          "the disk of node %s works again",
 	Certificate:   "the certificates of node %s no longer expire soon",
 }
 

@@ -99,6 +99,7 @@ func apiCluster(v *election.View, failure error) api.Cluster {
 			MismatchStreak: p.MismatchStreak,
 			InstanceID:     p.InstanceID,
 			Stopping:       p.Stopping,
+			Impaired:       p.Impaired,
 			OlderVersion:   p.Older,
 			Tags:           p.Tags,
 			Clock:          apiClock(p.Skew),

@@ -2256,6 +2256,7 @@ components:
         stopping: {type: boolean}
         tags: {type: array, minItems: 1, items: {type: string}}
         clock: {$ref: "#/components/schemas/Clock"}
+        impaired: {type: boolean, description: "The peer's disk fails or hangs. It stores no states, and leads only if no other node can."}
         older_version: {type: boolean, description: "The peer runs a version before 0.3, and counts as drifted."}
         certificate_expires: {$ref: "#/components/schemas/Instant"}
         members:

@@ -247,17 +247,17 @@ func seal(b []byte, names int) []byte {
 	return b
 }
 
-// Write returns when changes are durable. They have the cells that have changed, and Node and Names only if the
-// names have. all returns the whole content, with the changes.
-//
-// After a failed write or sync, the kernel may mark unwritten pages as clean, so a later sync proves nothing. The
-// next call therefore writes all to a new file.
-func (f *File) Write(changes Content, all func() Content) error {
-	var err error
-	if f.log == nil || f.size > f.limit {
-		err = f.replace(all())
+// NeedsAll reports whether the next Write must have the whole content. After a failed write or sync, the kernel may mark
+// unwritten pages as clean, so a later sync proves nothing.
+func (f *File) NeedsAll() bool { return f.log == nil || f.size > f.limit }
+
+// Write returns when c is durable. If all is set, it replaces the file. Otherwise c has the cells that have changed,
+// and Node and Names only if the names have.
+func (f *File) Write(c Content, all bool) (err error) {
+	if all {
+		err = f.replace(c)
 	} else {
-		err = f.append(encode(changes))
+		err = f.append(encode(c))
 	}
 	if err != nil {
 		return fmt.Errorf("states file %s: %w", f.path, errors.Join(err, f.closeLog()))

@@ -46,7 +46,10 @@ func (w *writer) put(key string, value []byte) error {
 		w.want.Cells = append(w.want.Cells, cell)
 	}
 	changes := Content{Disk: register.Disk{Members: w.want.Members, Age: w.want.Age, Cells: []register.Cell{cell}}}
-	return w.Write(changes, func() Content { return w.want })
+	if w.NeedsAll() {
+		return w.Write(w.want, true)
+	}
+	return w.Write(changes, false)
 }
 
 // bytes returns what a crash would leave.
@@ -67,7 +70,7 @@ func TestContentOutlastsTheProcess(t *testing.T) {
 	w := open(t, filepath.Join(t.TempDir(), "new"))
 	for _, names := range []map[string]string{{"b:1": "b", "c:1": "c"}, {"c:1": "d"}} {
 		w.want.Members, w.want.Names = register.Members{Version: 1, Nodes: []string{"a", "b"}}, names
-		must(t, w.Write(w.want, nil))
+		must(t, w.Write(w.want, false))
 		must(t, errors.Join(w.put("k", []byte("1")), w.put("removed", []byte{}), w.put("k", []byte("2"))))
 		w.check()
 	}
