@@ -15,7 +15,7 @@ func (w *world) fault() {
 	n := pick(w, w.nodes[0], pick(w, w.nodes...)) // the first one leads
 	f := fault{nodes: []*node{n}, from: time.Now(), kind: pick(w, "crash", "power", "outage", "stop", "cut", "split", "link", "section")}
 	if w.slow {
-		f.kind = pick(w, f.kind, "crash", "slow", "slow", map[bool]string{true: "pages", false: "slow"}[w.leases])
+		f.kind = pick(w, f.kind, "crash", "slow", map[bool]string{true: "pages", false: "disk"}[w.leases])
 	}
 	length, undo := w.upTo(pick(w, time.Second, 6*time.Second, 25*time.Second)), n.start
 	switch f.kind {
@@ -64,6 +64,12 @@ func (w *world) fault() {
 		by := w.upTo(pick(w, 300*time.Millisecond, time.Second, 4*time.Second))
 		w.note("the delay is %v", by)
 		undo = w.net.slow(pick(w, []*delay{{from: n, by: by}}, []*delay{{to: n, by: by}}, []*delay{{from: n, by: by}, {to: n, by: by}})...)
+	case "disk":
+		if m := n.running; m != nil {
+			m.disk.Store(int64(w.upTo(pick(w, 200*time.Millisecond, 3*time.Second, time.Hour))))
+			w.note("a write takes %v", time.Duration(m.disk.Load()))
+			undo = func() { m.disk.Store(0) }
+		}
 	case "pages":
 		if m := n.running; m != nil {
 			m.pageless.Store(true)

@@ -95,7 +95,7 @@ func (e edition) file() object {
 		if j["sla"] != nil {
 			j["onLate"] = hook()
 		}
-		if j["schedule"] != nil && j["clusterPolicy"] != prefer {
+		if j["schedule"] != nil && j["clusterPolicy"] != prefer && j["startingDeadline"] == nil {
 			j["startingDeadline"] = deadline
 		}
 		maps.DeleteFunc(j, func(key string, value any) bool {

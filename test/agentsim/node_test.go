@@ -46,7 +46,16 @@ type machine struct {
 	stopping atomic.Bool
 	stopped  atomic.Bool
 	joining  atomic.Bool
-	pageless atomic.Bool // the store refuses its page, but takes its other writes
+	disk     atomic.Int64 // how long a write of the states takes
+	pageless atomic.Bool  // the store refuses its page, but takes its other writes
+}
+
+// AwaitDisk implements agent.Machine.
+func (m *machine) AwaitDisk() {
+	const tick = 10 * time.Millisecond
+	for waited := time.Duration(0); waited < time.Duration(m.disk.Load()) && m.alive.Err() == nil; waited += tick {
+		sleep(tick)
+	}
 }
 
 // Serve implements agent.Machine.
@@ -110,7 +119,7 @@ func (m *machine) Write(line []byte) (int, error) {
 			m.locked(func() { m.loaded = time.Now() })
 		}
 		expected := (m.resizes || m.joins) && bytes.Contains(text, []byte("conflict")) || m.joins && bytes.Contains(text, []byte("cluster join")) ||
-			bytes.Contains(text, []byte("no reachable node has sent it"))
+			bytes.Contains(text, []byte("no reachable node has sent it")) || m.disk.Load() > 0 && bytes.Contains(text, []byte(" write in 3s"))
 		// Unlike a server, call does not end its requests when the agent stops.
 		if bytes.HasPrefix(text, []byte("[ERROR]")) && !m.stopping.Load() && !expected {
 			m.broken("error in the log", m.name, string(text))

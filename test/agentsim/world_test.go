@@ -35,7 +35,7 @@ type setup struct {
 	page     int  // bytes of a page in that store; 0: as in etcd
 	spread   bool
 	wipes    bool // crashes lose the disk
-	slow     bool // wires also become slow, and a store refuses pages
+	slow     bool // wires and disks also become slow, and a store refuses pages
 	volatile bool // no node has a dataDir
 	resizes  bool // the last two nodes leave and join
 	migrates bool // the backend changes while all nodes are down

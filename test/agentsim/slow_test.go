@@ -1,0 +1,92 @@
+package agentsim
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// For two minutes, something is slow or hangs, and no connection ends. Either each firing starts, or people are told.
+func TestSlowParts(t *testing.T) {
+	disks := func(takes time.Duration, nodes ...int) func(*world) func() {
+		return func(w *world) func() {
+			set := func(d time.Duration) {
+				for _, i := range nodes {
+					w.nodes[i].running.disk.Store(int64(d))
+				}
+			}
+			set(takes)
+			return func() { set(0) }
+		}
+	}
+	wires := func(from, to time.Duration) func(*world) func() {
+		return func(w *world) func() {
+			return w.net.slow(&delay{from: w.nodes[0], by: from}, &delay{to: w.nodes[0], by: to})
+		}
+	}
+	for name, c := range map[string]struct {
+		fault    func(*world) (heal func())
+		runner   string        // of the last firing; "": none runs
+		late     time.Duration // at most
+		troubles []string      // that are reported
+		shownBy  int           // the node whose status has this text:
+		text     string
+	}{
+		"leader's disk is slow":    {fault: disks(1200*time.Millisecond, 0), runner: "a", late: 100 * time.Millisecond},
+		"leader's disk hangs":      {disks(time.Hour, 0), "b", 100 * time.Millisecond, []string{"disk"}, 0, "has not completed a write"},
+		"follower's disk hangs":    {disks(time.Hour, 2), "a", 100 * time.Millisecond, []string{"disk"}, 2, "has not completed a write"},
+		"all disks are slow":       {fault: disks(1200*time.Millisecond, 0, 1, 2), runner: "a", late: 8 * time.Second},
+		"followers' disks hang":    {disks(time.Hour, 1, 2), "", 0, []string{"disk", "disk", "no-quorum"}, 0, "do not answer"},
+		"leader's link is slow":    {fault: wires(time.Second, time.Second), runner: "a", late: 8 * time.Second},
+		"leader's requests expire": {wires(2300*time.Millisecond, 0), "", 0, []string{"no-quorum"}, 0, "cannot write the states"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			play(t, setup{size: 3}, 1, func(w *world) {
+				w.net.latency = time.Millisecond
+				w.editions = append(w.editions, edition{"tick": {"schedule": every(10), "clusterPolicy": leader, "startingDeadline": 30}})
+				for _, n := range w.nodes {
+					n.load()
+				}
+				var heal func()
+				w.after(35*time.Second, func() { heal = c.fault(w) })
+				w.after(159*time.Second, func() {
+					starts := w.startsSince(40 * time.Second)
+					if c.runner == "" && len(starts) > 0 || c.runner != "" && (len(starts) != 12 || starts[11].on.name != c.runner) ||
+						slices.ContainsFunc(starts, func(p *process) bool { return p.result.StartedAt.Sub(p.firing) > c.late }) {
+						w.broken("starts", starts)
+					}
+					shown := strings.Join(get[api.Cluster](w.nodes[c.shownBy], "/cluster").Troubles, "\n")
+					if !strings.Contains(shown, c.text) || c.text == "" && shown != "" {
+						w.broken("status", shown)
+					}
+					heal()
+				})
+				w.after(205*time.Second, func() {
+					if starts := w.startsSince(200 * time.Second); len(starts) != 1 || starts[0].on.name != "a" {
+						w.broken("starts afterwards", starts)
+					}
+					for _, recovered := range []bool{false, true} {
+						var troubles []string
+						for _, r := range w.received("onTrouble") {
+							if r.Recovered == recovered {
+								troubles = append(troubles, r.Trouble)
+							}
+						}
+						if slices.Sort(troubles); !slices.Equal(troubles, c.troubles) {
+							w.broken("reports", recovered, troubles)
+						}
+					}
+				})
+			})
+		})
+	}
+}
+
+// startsSince returns the processes of the firings from some time after the beginning.
+func (w *world) startsSince(d time.Duration) (starts []*process) {
+	w.locked(func() { starts = slices.Clone(w.processes) })
+	return slices.DeleteFunc(starts, func(p *process) bool { return p.firing.Before(w.began.Add(d)) })
+}
