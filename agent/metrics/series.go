@@ -109,6 +109,7 @@ func (m *Metrics) addCluster(p exposition.Page) {
 	if leader := v.Leader(); single && leader != "" {
 		p.Gauge("yacron2_cluster_leader_info", "The leader as this node sees it.", 1, "leader", leader)
 	}
+	p.Gauge("yacron2_cluster_impaired", "Whether this node cannot store the states of the jobs on its disk.", boolValue(v.State().Impaired))
 	p.Gauge("yacron2_cluster_drained", "Whether this node is drained.", boolValue(v.Drained(v.NodeName())))
 	const conflict = "Whether nodes have conflicting settings."
 	p.Gauge("yacron2_cluster_conflict", conflict, boolValue(len(v.Conflicts().Names) > 0), "kind", "nodename")

@@ -65,6 +65,9 @@ func TestLeaderWithAHungDisk(t *testing.T) {
 			return nil
 		})
 	}
+	if !strings.Contains(leader.MustGet("/metrics"), "yacron2_cluster_impaired 1") {
+		t.Error("its metrics do not show it")
+	}
 	thaw()
 	mustLeadAgain(t, c)
 	to := testcluster.NextSecond()
