@@ -69,6 +69,7 @@ var scenarios = withVariants([]scenario{
 	{name: "store, mixed jobs, all clocks ahead and back", store: shared, size: 2, mixed: true, ahead: true},
 	{name: "single, clock a little ahead and back", store: local, size: 1, ahead: true, near: true},
 	{name: "gossip, all clocks a little ahead and back", store: gossip, size: 3, ahead: true, near: true},
+	{name: "gossip, slow links", store: gossip, size: 3, only: (*world).slowDown},
 })
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.
@@ -314,6 +315,17 @@ func (w *world) stutter() {
 		w.at(at, func() { w.nodes[0].agent.frozen = thaw })
 		at = thaw + 1 + w.upTo(30)
 	}
+}
+
+// slowDown makes each round trip outlast the usual timeout of a request. Jobs must keep starting.
+func (w *world) slowDown() {
+	var before int
+	w.at(faultsFrom, func() { w.lag = 100 + w.upTo(100) })
+	for at := faultsFrom + 5000; at < faultsTo; at += 10_000 {
+		w.at(at, func() { before = len(w.processes) })
+		w.at(at+5000, func() { w.check(len(w.processes) > before, "nothing starts", w.lag) })
+	}
+	w.at(faultsTo, func() { w.lag = 0 })
 }
 
 // changeMembers configures any list in which the nodes that have heard of no list are a minority.

@@ -98,6 +98,7 @@ func Plan(c *Chain, s State, in Input) Decision {
 	off("a replaced list is fenced", "register/proposer.go", "newest.Ballot.Epoch < a.members.Fence", "gossip, a majority dies"),
 	off("empty members are refilled", "register/beat.go", "k.asking == nil && p.lacks(k)", "quiet, rolling restart without disks"),
 	off("keys are written before the list changes", "register/members.go", "!n.sweep()", "gossip, the members shrink to a stale node"),
+	off("slow replies are awaited", "register/proposer.go", "n.now.Uptime < n.slowUntil", "gossip, slow links"),
 	off("nothing wedges", "register/members.go", "c.recover()", "gossip, a majority dies"),
 }
 

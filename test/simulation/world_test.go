@@ -56,9 +56,10 @@ type world struct {
 	nodes  []*node
 	shared map[string]stored // the values of the shared store
 	cut    [machines + 1][machines + 1]bool
-	loss   int // percent of the messages
-	rival  int // a node that takes itself for the owner of everything; -1: none
-	trap   int // so many effects from now, the agent that causes one crashes; 0: none
+	loss   int  // percent of the messages
+	lag    Time // of each message between two nodes
+	rival  int  // a node that takes itself for the owner of everything; -1: none
+	trap   int  // so many effects from now, the agent that causes one crashes; 0: none
 	faulty bool
 	faults int
 
@@ -135,5 +136,9 @@ func (w *world) send(from, to int, on *agent, doubled bool, do func()) {
 			return
 		}
 	}
-	w.after(1+w.upTo(8), on, do)
+	takes := 1 + w.upTo(8)
+	if from != to {
+		takes += w.lag
+	}
+	w.after(takes, on, do)
 }
