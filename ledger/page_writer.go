@@ -182,10 +182,11 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	if err != nil || len(page) > b.PageLimit() {
 		return 0
 	}
+	upto = changes.Upto
 	b.Publish(page, func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.upto = max(w.upto, m.Changes.Upto)
+		w.upto = max(w.upto, upto)
 	})
 
 	gap := postGap
