@@ -64,7 +64,7 @@ func (c checker) name(f *field) string {
 func (c checker) check(n *node, f *field) bool {
 	form := f.compound()
 	switch {
-	case n.bad || f.kind == anyKind:
+	case n.bad || n.repeated || f.kind == anyKind:
 		return !n.bad
 	case f.several != nil && n.kind == list:
 		form = f.several

@@ -3,6 +3,7 @@ package config
 import (
 	"bytes"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -50,7 +51,11 @@ type crontabReader struct {
 type crontabScope struct {
 	variables   *node // a mapping
 	environment *node // the same as a list of pairs
+	settings    *node // the crontabSettings among them, so that no entry searches all variables
 }
+
+// crontabSettings are the variables that change how an entry is read.
+var crontabSettings = []string{"SHELL", "PATH", "ENV", "BASH_ENV", "CRON_TZ", "TZ"}
 
 // crontabEntry is a line with a schedule. Whether it has a user column is known only after all lines
 // have been read.
@@ -72,7 +77,12 @@ type crontabEntry struct {
 func (jr *jobReader) parseCrontab(src *source) (*node, Diagnostics) {
 	jobs, problems := jr.readCrontab(src, configCrontab)
 	items := &node{kind: list, pos: pos{src, 1, 1}}
-	for _, j := range jobs {
+	for i, j := range jobs {
+		if i > 0 && j.environment == jobs[i-1].environment {
+			repeated := *j.environment
+			repeated.repeated = true
+			j.node.find("environment").value = &repeated
+		}
 		items.items = append(items.items, j.node)
 	}
 	return mappingOf(items.pos, entry{"jobs", items.pos, items}), problems
@@ -90,7 +100,7 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 	} else if !bytes.Contains(src.text, []byte("\n")) {
 		src.text = unixLines(src.text)
 	}
-	r := crontabReader{collector: jr.collector, host: jr.host, schedules: jr.schedules, src: src, kind: kind, crontabScope: crontabScope{&node{kind: mapping}, &node{kind: list}}}
+	r := crontabReader{collector: jr.collector, host: jr.host, schedules: jr.schedules, src: src, kind: kind, crontabScope: crontabScope{variables: &node{kind: mapping}, environment: &node{kind: list}}}
 	number, inherited := int32(0), 0
 	for line := range strings.Lines(strings.TrimPrefix(string(src.text), "\ufeff")) {
 		number++
@@ -115,7 +125,8 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 		if len(r.assigned) > 0 {
 			r.variables = mappingOf(pos{}, lastEntries(r.variables.entries, r.assigned)...)
 			r.environment = merged(r.environment, pairsOf(mappingOf(pos{}, r.assigned...)), jobKeys.key("environment"))
-			r.assigned = nil
+			r.assigned = slices.DeleteFunc(r.assigned, func(e entry) bool { return !slices.Contains(crontabSettings, e.key) })
+			r.settings, r.assigned = mappingOf(pos{}, lastEntries(r.settings.members(), r.assigned)...), nil
 		}
 		if inherited += len(r.variables.entries); inherited > crontabMaxInherited && kind != configCrontab {
 			return nil, problems(at, "this crontab is not used: its entries inherit more than "+strconv.Itoa(crontabMaxInherited)+" variables in total", "set the variables in the scripts that need them")
@@ -235,11 +246,11 @@ func (r *crontabReader) job(e *crontabEntry, command string) *node {
 	if e.user != nil {
 		n.set(entry{"user", e.at, e.user})
 	}
-	if e.variables.str("SHELL") != "" {
-		n.set(entry{"shell", e.at, e.variables.get("SHELL")})
+	if e.settings.str("SHELL") != "" {
+		n.set(entry{"shell", e.at, e.settings.get("SHELL")})
 	}
-	if e.variables.str("CRON_TZ") != "" && r.zoned() {
-		n.set(entry{"timezone", e.at, e.variables.get("CRON_TZ")})
+	if e.settings.str("CRON_TZ") != "" && r.zoned() {
+		n.set(entry{"timezone", e.at, e.settings.get("CRON_TZ")})
 	}
 	return n
 }

@@ -59,7 +59,7 @@ func (r *crontabReader) noteDays(e *crontabEntry, or *schedule.Schedule) {
 
 // noteZone notes, once per file, that times are UTC whereas cron used the local zone.
 func (r *crontabReader) noteZone(e *crontabEntry) {
-	if r.zoneNoted || e.variables.get("CRON_TZ") != nil || e.variables.get("TZ") != nil || !zoned(e.schedule) {
+	if r.zoneNoted || e.settings.get("CRON_TZ") != nil || e.settings.get("TZ") != nil || !zoned(e.schedule) {
 		return
 	}
 	loc, err := r.host.localZone()
@@ -84,8 +84,8 @@ func zoned(schedule string) bool {
 
 // adviseTZ warns that TZ, unlike CRON_TZ, does not move the times of the entries below it.
 func (r *crontabReader) adviseTZ(e *crontabEntry) {
-	tz := e.variables.get("TZ")
-	if tz == nil || e.variables.get("CRON_TZ") != nil || !zoned(e.schedule) {
+	tz := e.settings.get("TZ")
+	if tz == nil || e.settings.get("CRON_TZ") != nil || !zoned(e.schedule) {
 		return
 	}
 	zone, name := "UTC", strings.TrimPrefix(tz.text, ":")

@@ -78,9 +78,9 @@ func (r *crontabReader) firstWord(e *crontabEntry) firstWord {
 	if onlyUser().MatchString(word) {
 		return aUser
 	}
-	shell := e.variables.get("SHELL")
+	shell := e.settings.get("SHELL")
 	if !userName().MatchString(word) || shellWord().MatchString(word) || rest == "" || strings.ContainsRune(`-<>|&;"'$=`, rune(rest[0])) ||
-		shell != nil && shell.text != "" && !isPOSIXShell(shell.text) || e.variables.get("BASH_ENV") != nil || e.variables.get("ENV") != nil {
+		shell != nil && shell.text != "" && !isPOSIXShell(shell.text) || e.settings.get("BASH_ENV") != nil || e.settings.get("ENV") != nil {
 		return aProgram
 	}
 	if r.isProgram(e, word) || wrapperProgram().MatchString(word) {
@@ -105,7 +105,7 @@ var programPath = lazyregexp.New(`^/(?:.*/)?(?:s?bin|libexec)/[^/]+$|^/.*\.(?:sh
 
 // isProgram reports whether a word names a program in the PATH of an entry or of the agent.
 func (r *crontabReader) isProgram(e *crontabEntry, word string) bool {
-	for _, dir := range filepath.SplitList(e.variables.str("PATH")) {
+	for _, dir := range filepath.SplitList(e.settings.str("PATH")) {
 		if filepath.IsAbs(dir) && !strings.Contains(word, "/") && r.host.Executable(filepath.Join(dir, word)) {
 			return true
 		}

@@ -25,7 +25,7 @@ type envFile struct {
 // sharedEnv is the environment of a job, with its inputs.
 type sharedEnv struct {
 	file []scheduler.EnvVar
-	list *node
+	list []*node
 	vars []scheduler.EnvVar
 }
 
@@ -36,20 +36,20 @@ func (b *jobBuilder) environment() {
 	if n := b.all.get("env_file"); n.is(scalar) {
 		file = b.envFile(n)
 	}
-	n, problems := b.all.get("environment"), b.added
-	if n == b.lastEnv.list && slices.Equal(file, b.lastEnv.file) {
+	items, problems := b.all.get("environment").elements(), b.added
+	if identical(items, b.lastEnv.list) && identical(file, b.lastEnv.file) {
 		b.job.Environment = b.lastEnv.vars
 		return
 	}
-	vars := slices.Grow(slices.Clone(file), len(n.elements()))
-	for _, item := range n.elements() {
+	vars := slices.Grow(slices.Clone(file), len(items))
+	for _, item := range items {
 		if v, ok := b.variable(item); ok {
 			vars = append(vars, v)
 		}
 	}
 	b.job.Environment = lastByKey(vars, func(v scheduler.EnvVar) string { return v.Key })
 	if b.added == problems { // problems are counted for each job
-		b.lastEnv = sharedEnv{file, n, b.job.Environment}
+		b.lastEnv = sharedEnv{file, items, b.job.Environment}
 	}
 }
 

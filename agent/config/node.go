@@ -32,8 +32,9 @@ func (p pos) moved(n int) pos {
 // node is one value of a file, whatever the file's language. Nodes are never changed
 // once a parser has returned them, and may be shared (a YAML alias, defaults).
 type node struct {
-	kind kind
-	bad  bool // already reported as invalid; suppresses further errors
+	kind     kind
+	bad      bool // already reported as invalid; suppresses further errors
+	repeated bool // a copy of a value of the job before, so checks and searches skip it
 	pos
 	text    string  // of scalars, as written: nothing is typed before the schema does
 	entries []entry // of mappings, in order, keys unique
@@ -228,6 +229,9 @@ func mergedDefaults(layers []*node) *node {
 	}
 	return merged(mergedDefaults(layers[:half]), mergedDefaults(layers[half:]), jobKeys)
 }
+
+// identical reports in constant time whether two slices are the same memory, or both empty.
+func identical[T any](a, b []T) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
 // lastEntries concatenates lists of entries and applies lastByKey.
 func lastEntries(lists ...[]entry) []entry {

@@ -5,7 +5,7 @@ import "strings"
 // listed returns n with a list of one in place of each scalar that stands for a list. It copies the nodes that
 // it changes, because YAML anchors may share them.
 func listed(n *node, f *field) *node {
-	if f == nil || n.bad {
+	if f == nil || n.bad || n.repeated {
 		return n
 	}
 	if n.kind == scalar {

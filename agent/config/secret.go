@@ -34,7 +34,7 @@ func secretVariables(jobs []rawJob, top *node) (all, sources []string) {
 		if name := n.str("fromEnvVar"); name != "" && (n.get("key") == nil || isSecretName(name)) {
 			names[name] = names[name] || n.get("key") == nil
 		}
-		return true
+		return !n.repeated
 	}
 	visited := map[*node]bool{} // defaults are shared by many jobs
 	for _, j := range jobs {
