@@ -25,29 +25,77 @@ const jobSetScheme = "v1"
 // and where it came from do not matter. Secrets and the values of environment
 // variables are not part of it; their sources and names are.
 func JobSetID(jobs []*scheduler.Job) string {
-	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *scheduler.Job) bool { return j.Crontab != nil }) // local to this machine
-	sums := make([][sha256.Size]byte, len(jobs))
-	const batch = 500 // jobs per goroutine
-	var wg sync.WaitGroup
-	for first := 0; first < len(jobs); first += batch {
-		wg.Go(func() {
-			hash := sha256.New()
-			encoder := json.NewEncoder(hash)
-			encoder.SetEscapeHTML(false)
-			var c canonical
-			var names []string
-			for i := first; i < min(first+batch, len(jobs)); i++ {
-				hash.Reset()
-				if i == first || !slices.Equal(jobs[i].Environment, jobs[i-1].Environment) {
-					names = variableNames(jobs[i])
-				}
-				c = canonicalJob(jobs[i], names)
-				_ = encoder.Encode(&c) // strings, numbers and lists of them cannot fail to encode
-				hash.Sum(sums[i][:0])
-			}
-		})
+	var h jobHasher
+	h.add(sharedJobs(jobs))
+	return h.jobSetID()
+}
+
+// sharedJobs returns the jobs that are not from the crontabs of this machine.
+func sharedJobs(jobs []*scheduler.Job) []*scheduler.Job {
+	return slices.DeleteFunc(slices.Clone(jobs), func(j *scheduler.Job) bool { return j.Crontab != nil })
+}
+
+// jobHasher hashes the canonical form of jobs in the background, on all processors.
+type jobHasher struct {
+	marshal bool // hash what json.Marshal returns, as JobSums do; the job-set ID has no HTML escapes, and a newline
+	batches [][][sha256.Size]byte
+	running sync.WaitGroup
+}
+
+// hashBatch is the number of jobs per goroutine.
+const hashBatch = 250
+
+// add begins to hash jobs, which must not change afterwards.
+func (h *jobHasher) add(jobs []*scheduler.Job) {
+	for batch := range slices.Chunk(jobs, hashBatch) {
+		sums := make([][sha256.Size]byte, len(batch))
+		h.batches = append(h.batches, sums)
+		h.running.Go(func() { hashJobs(batch, sums, h.marshal) })
 	}
-	wg.Wait()
+}
+
+// sums waits for the hashes, and returns them in the order of the jobs.
+func (h *jobHasher) sums() [][sha256.Size]byte {
+	h.running.Wait()
+	return slices.Concat(h.batches...)
+}
+
+// hashJobs stores the hash of each job in sums. The names of variables are encoded only once for consecutive
+// jobs that share them, and inserted into the JSON of each.
+func hashJobs(jobs []*scheduler.Job, sums [][sha256.Size]byte, marshal bool) {
+	var text, names bytes.Buffer
+	encode := func(to *bytes.Buffer, value any) {
+		to.Reset()
+		encoder := json.NewEncoder(to)
+		encoder.SetEscapeHTML(marshal)
+		_ = encoder.Encode(value) // strings, numbers and lists of them cannot fail to encode
+		to.Truncate(to.Len() - len("\n"))
+	}
+	var c canonical // escapes to the heap
+	hash := sha256.New()
+	for i, j := range jobs {
+		if i == 0 || !identical(j.Environment, jobs[i-1].Environment) {
+			encode(&names, variableNames(j))
+		}
+		c = canonicalJob(j, []string{})
+		if encode(&text, &c); !marshal {
+			text.WriteByte('\n')
+		}
+		hash.Reset()
+		if c.Environment != nil {
+			const key = `"environment":` // not in an earlier string, whose quotes are escaped
+			hash.Write(text.Next(bytes.Index(text.Bytes(), []byte(key)) + len(key)))
+			hash.Write(names.Bytes())
+			text.Next(len("[]"))
+		}
+		hash.Write(text.Bytes())
+		hash.Sum(sums[i][:0])
+	}
+}
+
+// jobSetID returns the JobSetID of the jobs that were added.
+func (h *jobHasher) jobSetID() string {
+	sums := h.sums()
 	slices.SortFunc(sums, func(a, b [sha256.Size]byte) int { return bytes.Compare(a[:], b[:]) })
 	text := slices.Grow([]byte(jobSetScheme+"\n"), len(sums)*(2*sha256.Size+1))
 	for i := range sums {
@@ -312,17 +360,15 @@ func secretSource(s Secret) string {
 type JobSums map[string]string
 
 // Sums returns the fingerprints of the jobs that all nodes share.
-func Sums(jobs []*scheduler.Job) JobSums {
-	return AllSums(slices.DeleteFunc(slices.Clone(jobs), func(j *scheduler.Job) bool { return j.Crontab != nil }))
-}
+func Sums(jobs []*scheduler.Job) JobSums { return AllSums(sharedJobs(jobs)) }
 
 // AllSums is Sums, with the jobs of this machine's crontabs.
 func AllSums(jobs []*scheduler.Job) JobSums {
 	sums := make(JobSums, len(jobs))
-	var c canonical // escapes to the heap
-	for _, j := range jobs {
-		c = canonicalJob(j, variableNames(j))
-		sums[j.Name] = fingerprint(&c)
+	h := jobHasher{marshal: true}
+	h.add(jobs)
+	for i, sum := range h.sums() {
+		sums[jobs[i].Name] = hex.EncodeToString(sum[:8])
 	}
 	return sums
 }

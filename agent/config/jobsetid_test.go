@@ -1,6 +1,9 @@
 package config
 
 import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
 	"strings"
 	"testing"
 )
@@ -126,6 +129,33 @@ func TestJobSetIDIsPinned(t *testing.T) {
 	const want = "v1:24b42fbfe2818a99340868e1439fe655319b4ee3d6e52a051166bbbe839a96b0"
 	if got := idOf(t, oneJob(plainJob)); got != want {
 		t.Errorf("got %s", got)
+	}
+}
+
+// The hashes are those of plain JSON, although the names of variables are encoded separately.
+func TestHashesAreThoseOfJSON(t *testing.T) {
+	cfg := mustLoad(t, testHost{}, yamlFile(`
+defaults: {environment: [{key: B, value: b}, {key: '<"A', value: a}], onFailure: {report: {sentry: {dsn: {fromEnvVar: D}, environment: x}}}}
+jobs:
+  - {name: '"environment":[]', command: ['"environment":[] <&>', '"environment'], schedule: '@daily'}
+  - {name: own, command: x, schedule: '@daily', environment: [{key: C, value: c}]}
+  - {name: step, command: x, after: [own]}
+  - {name: applied, command: x, schedule: '@daily', nodes: ['!x']}
+`+numbered(hashBatch, "  - {name: j#, command: x, schedule: '@daily'}\n")))
+	if id := JobSetID(cfg.Jobs); id != cfg.JobSetID {
+		t.Errorf("Load has the ID %s, want %s", cfg.JobSetID, id)
+	}
+	cfg.Jobs[3].Version, cfg.Jobs[5].Environment = 1, nil
+	var h jobHasher
+	h.add(cfg.Jobs)
+	sums, short := h.sums(), AllSums(cfg.Jobs)
+	for i, j := range cfg.Jobs {
+		var text bytes.Buffer
+		c, encoder := canonicalJob(j, variableNames(j)), json.NewEncoder(&text)
+		encoder.SetEscapeHTML(false)
+		if err := encoder.Encode(&c); err != nil || sums[i] != sha256.Sum256(text.Bytes()) || short[j.Name] != fingerprint(&c) {
+			t.Errorf("wrong hash of %s: %v", &text, err)
+		}
 	}
 }
 
