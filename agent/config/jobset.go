@@ -32,13 +32,20 @@ type jobReader struct {
 	checkedSecrets map[*node]bool // see checkSecretFile
 }
 
-// read builds the jobs of all files and checks the rules that involve several of them.
-func (jr *jobReader) read(raw []rawJob) {
+// read builds the jobs of all files and checks the rules that involve several of them. It passes each job to
+// finished once it no longer changes, in batches, and only as long as there are no errors.
+func (jr *jobReader) read(raw []rawJob, finished func([]*scheduler.Job)) {
+	var batch, steps []*scheduler.Job
 	jr.cfg.Jobs = make([]*scheduler.Job, len(raw))
 	byName := make(map[string]*rawJob, len(raw))
 	for i := range raw {
 		r := &raw[i]
-		jr.cfg.Jobs[i] = jr.build(r)
+		if jr.cfg.Jobs[i] = jr.build(r); len(r.job.After) > 0 {
+			steps = append(steps, r.job) // link changes them
+		} else if batch = append(batch, r.job); len(batch) == hashBatch && jr.errors == 0 {
+			finished(batch)
+			batch = nil
+		}
 		if first := byName[r.job.Name]; first == nil {
 			byName[r.job.Name] = r
 		} else if r.job.Name != "" {
@@ -56,6 +63,9 @@ func (jr *jobReader) read(raw []rawJob) {
 	c := chains{collector: jr.collector, byName: byName, done: map[*rawJob]bool{}}
 	for i := range raw {
 		c.link(&raw[i])
+	}
+	if jr.errors == 0 {
+		finished(append(batch, steps...))
 	}
 	warnSimultaneous(jr.collector, raw)
 	jr.warnNoDataDir(raw)
