@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"os/user"
+	"reflect"
 	"runtime"
 	"slices"
 	"strconv"
@@ -28,10 +29,10 @@ func (b *jobBuilder) account() {
 		return
 	}
 	if un != nil {
-		b.job.User = identityOf(un.text)
+		b.job.User = shared(b.decoder, un, func() *scheduler.Identity { return identityOf(un.text) })
 	}
 	if gn != nil {
-		b.job.Group = identityOf(gn.text)
+		b.job.Group = shared(b.decoder, gn, func() *scheduler.Identity { return identityOf(gn.text) })
 	}
 	if b.job.Excluded || b.disk.portable {
 		return // only the nodes that run the job need its account
@@ -76,7 +77,10 @@ func (b *jobBuilder) account() {
 		b.fail(at.pos, key, key+" needs an agent that runs as root", "")
 		return
 	}
-	b.job.RunAs = &as
+	if !reflect.DeepEqual(&as, b.lastRunAs) {
+		b.lastRunAs = &as
+	}
+	b.job.RunAs = b.lastRunAs
 }
 
 // disable disables a job that cannot run on this machine as it is now. The agent reads

@@ -102,9 +102,9 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 	}
 	r := crontabReader{collector: jr.collector, host: jr.host, schedules: jr.schedules, src: src, kind: kind, crontabScope: crontabScope{variables: &node{kind: mapping}, environment: &node{kind: list}}}
 	number, inherited := int32(0), 0
-	for line := range strings.Lines(strings.TrimPrefix(string(src.text), "\ufeff")) {
+	for raw := range bytes.Lines(bytes.TrimPrefix(src.text, []byte("\ufeff"))) {
 		number++
-		line = strings.TrimRight(line, " \t\r\n\x00")
+		line := string(bytes.TrimRight(raw, " \t\r\n\x00")) // a copy, so that no job keeps the whole file in memory
 		if isComment(line) {
 			continue
 		}
@@ -287,6 +287,7 @@ func blankComments(text []byte) []byte {
 // also turns \\ into one backslash, cronie does not.
 func cutInput(s string, debian bool) (command, input string, found bool) {
 	var b strings.Builder
+	b.Grow(len(s))
 	for i := 0; i < len(s); i++ {
 		switch {
 		case s[i] == '%':

@@ -20,6 +20,19 @@ type decoder struct {
 	checkTemplate func(text string) error // see Sources
 	checkTLS      CheckTLS
 	templates     memo[string, *string]
+	values        map[*node]any // see shared
+}
+
+// shared returns what read makes of a node, and the same value for all jobs that inherit the node.
+// A value with problems is read again, because they are counted for each job.
+func shared[T any](d *decoder, n *node, read func() *T) *T {
+	v, known := d.values[n].(*T)
+	if problems := d.added; !known {
+		if v = read(); d.added == problems {
+			d.values[n] = v
+		}
+	}
+	return v
 }
 
 // decode stores each key of a mapping, or its default, in the field of the same name of the struct

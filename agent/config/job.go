@@ -143,7 +143,7 @@ func (b *jobBuilder) key(key string, n *node) {
 	case "healthchecks":
 		j.Healthchecks = receiver[report.Healthchecks](b.decoder, b.all, jobKeys, key, nil)
 	case "statsd":
-		j.Statsd = decoded[report.Statsd](b.decoder, n, jobKeys.key(key), "statsd.")
+		j.Statsd = shared(b.decoder, n, func() *report.Statsd { return decoded[report.Statsd](b.decoder, n, jobKeys.key(key), "statsd.") })
 		if h := n.get("host"); h != nil && j.Statsd.Host == "" {
 			b.fail(h.pos, "statsd.host", "host is blank", "")
 		}

@@ -28,6 +28,7 @@ type jobReader struct {
 	excepted       exceptions
 	envFiles       memo[string, envFile]
 	lastEnv        sharedEnv
+	lastRunAs      *Account       // consecutive jobs with the same account share it
 	checkedLimits  []string       // see checkLimit
 	checkedSecrets map[*node]bool // see checkSecretFile
 }

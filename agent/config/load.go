@@ -97,7 +97,7 @@ type loader struct {
 func newLoader(sources Sources) *loader {
 	out, host, cfg := newCollector(), newHostCache(cmp.Or[Host](sources.Host, System{})), &Config{}
 	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, reading: sources.Reading, safePaths: map[string]bool{}}
-	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS}
+	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS, values: map[*node]any{}}
 	jobs := &jobReader{
 		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, trial: sources.Trial,
 		limits: sharedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{},

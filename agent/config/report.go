@@ -19,7 +19,11 @@ func (d *decoder) hooks(key string, n *node) *report.Hooks {
 	if r == nil {
 		return nil
 	}
-	key += ".report."
+	return shared(d, r, func() *report.Hooks { return d.receivers(key+".report.", r) })
+}
+
+// receivers reads the value of report. key is its path, with a trailing dot.
+func (d *decoder) receivers(key string, r *node) *report.Hooks {
 	h := report.Hooks{
 		Mail:      d.mail(r, key+"mail"),
 		Sentry:    receiver(d, r, reportKeys, key+"sentry", d.sentry),

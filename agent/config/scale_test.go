@@ -135,6 +135,23 @@ jobs:
 	}
 }
 
+func TestJobsShareInheritedValues(t *testing.T) {
+	cfg := mustLoad(t, testHost{root: true}, yamlFile(`
+defaults: {user: 1234, group: 1234, statsd: {host: h, port: 1, prefix: p}, onFailure: {report: {shell: {command: x}}}}
+jobs:
+  - {name: a, command: x, schedule: '@daily'}
+  - {name: b, command: x, schedule: '@daily', onFailure: {retry: {maximumRetries: 1}}}
+  - {name: c, command: x, schedule: '@daily', group: 5, onFailure: {report: {shell: {command: own}}}}
+`))
+	a, b, c := cfg.Jobs[0], cfg.Jobs[1], cfg.Jobs[2]
+	if a.OnFailure != b.OnFailure || a.Statsd != b.Statsd || a.User != b.User || a.Group != b.Group || a.RunAs != b.RunAs {
+		t.Errorf("not shared:\n%+v\n%+v", a, b)
+	}
+	if a.OnFailure.Shell.Line != "x" || c.OnFailure.Shell.Line != "own" || *a.RunAs.GID != 1234 || *c.RunAs.GID != 5 {
+		t.Errorf("wrong own values:\n%+v\n%+v", a, c)
+	}
+}
+
 func TestUsedVariables(t *testing.T) {
 	got := usedVariables("echo ${CD} B $A $A $E $", []string{"A", "AB", "B", "CD", "EF"})
 	if !slices.Equal(got, []string{"A", "CD"}) {

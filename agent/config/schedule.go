@@ -83,9 +83,12 @@ func (b *jobBuilder) oneSchedule(n *node) (*schedule.Schedule, string) {
 		b.warn(n.pos, "schedule", w, "")
 	}
 	b.warnNeverFires(n, s)
-	fields := strings.Fields(text)
+	fields := slices.AppendSeq(make([]string, 0, 7), strings.FieldsSeq(text))
 	b.scheduleNotes(n, fields)
-	return s, strings.Join(fields, " ")
+	if text = strings.Join(fields, " "); text == s.String() {
+		text = s.String() // one copy for all jobs with this schedule
+	}
+	return s, text
 }
 
 // warnNeverFires warns of a schedule whose firings are all in the past, or at times that do not exist in
