@@ -33,6 +33,14 @@ var crontabNicknames = []string{"@reboot", "@yearly", "@annually", "@monthly", "
 // word can be a name, and quotes around it are not part of it.
 var crontabAssignment = lazyregexp.New(`^("[^"=]+"|'[^'=]+'|[^\s"'=][^\s=]*|""|''|)\s*=[ \t]*(.*)$`)
 
+// matchAssignment returns the groups of crontabAssignment, or nil. Most lines need no slow match.
+func matchAssignment(line string) []int {
+	if !strings.Contains(line, "=") {
+		return nil
+	}
+	return crontabAssignment().FindStringSubmatchIndex(line)
+}
+
 // crontabReader converts the lines of a crontab to jobs. As in cron, they inherit no defaults.
 type crontabReader struct {
 	*collector
@@ -113,7 +121,7 @@ func (jr *jobReader) readCrontab(src *source, kind crontabKind) ([]crontabEntry,
 		if !utf8.ValidString(text) {
 			r.warn(at, "", "this line is not UTF-8: commands get its bytes unchanged, but they are shown as \ufffd", "save the file as UTF-8, unless a command needs these bytes")
 		}
-		if m := crontabAssignment().FindStringSubmatchIndex(text); m != nil {
+		if m := matchAssignment(text); m != nil {
 			value := text[m[4]:m[5]]
 			r.assign(strings.Trim(text[m[2]:m[3]], `"'`), value, at, at.moved(utf8.RuneCountInString(text[:m[4]])))
 			continue

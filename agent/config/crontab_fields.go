@@ -105,7 +105,8 @@ func (r *crontabReader) readField(i int, text, command string) (v cronValues, ok
 	f := &cronFields[i]
 	v.different = len(text) > 512 // five such lists exceed the length of a schedule
 	for rest, more := text, true; more; rest, more = strings.CutPrefix(rest, ",") {
-		m := cronItem().FindStringSubmatch(rest)
+		first, _, _ := strings.Cut(rest, ",") // the time of a match depends on the length of the text
+		m := cronItem().FindStringSubmatch(first)
 		if m == nil {
 			return v, false
 		}

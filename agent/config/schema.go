@@ -231,15 +231,15 @@ func (f *field) listElem() *field {
 // freeValue is the schema that accepts any value.
 var freeValue = anything("")
 
-// visit calls what for each key below f, with its path as files of the given language spell it.
+// visit calls what for each key below f, with the path of its parent as files of the given language spell it.
 func (f *field) visit(d dialect, path string, what func(path string, k *field)) {
 	if f == nil || f.kind == secretKind {
 		return
 	}
 	for _, k := range f.keys {
-		below := path + k.spelled(d)
-		what(below, k)
-		k.visit(d, below+".", what)
+		if what(path, k); k.compound().nodeKind() != scalar {
+			k.visit(d, path+k.spelled(d)+".", what)
+		}
 	}
 	f.elem.visit(d, path, what)
 	f.other.visit(d, path, what)

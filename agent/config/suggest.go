@@ -65,7 +65,7 @@ func keyPaths(name string, d dialect) []string {
 	var found []string
 	fileKeys.visit(d, "", func(path string, k *field) {
 		if k.spelled(d) == name {
-			found = append(found, path)
+			found = append(found, path+name)
 		}
 	})
 	return found

@@ -166,7 +166,7 @@ func looksLikeCrontab(text []byte, assignments bool) bool {
 	for line := range strings.Lines(string(unixLines(text))) {
 		switch line = strings.Trim(line, " \t\r\n\f\v\ufeff"); {
 		case line == "" || line[0] == '#':
-		case !crontabAssignment().MatchString(line):
+		case matchAssignment(line) == nil:
 			return looksLikeEntry(line)
 		case assignments:
 			return true
