@@ -34,7 +34,7 @@ func defaultShell() string {
 
 // build sets and returns the typed form of a job.
 func (jr *jobReader) build(r *rawJob) *scheduler.Job {
-	b := &jobBuilder{jr, r, merged(r.defaults, r.own, jobKeys)}
+	b := &jobBuilder{jr, r, mergedIn(jr.entries[:0], r.defaults, r.own, jobKeys)}
 	b.job, b.inJob = new(b.defaultJob), b.own.str("name")
 	defer func() { b.inJob = "" }()
 	b.job.DAG, b.job.RetainRounds = r.dag, r.retain

@@ -27,6 +27,7 @@ type jobReader struct {
 	schedules      *scheduleCache
 	excepted       exceptions
 	envFiles       memo[string, envFile]
+	entries        [32]entry // of jobBuilder.all, reused for each job
 	lastEnv        sharedEnv
 	lastRunAs      *Account       // consecutive jobs with the same account share it
 	checkedLimits  []string       // see checkLimit

@@ -195,7 +195,10 @@ func spell(n *node, key string) string {
 
 // merged overlays own on inherited. Mappings other than secrets are merged by key and variables by
 // name; all other values are replaced. It modifies neither and shares unchanged nodes.
-func merged(inherited, own *node, f *field) *node {
+func merged(inherited, own *node, f *field) *node { return mergedIn(nil, inherited, own, f) }
+
+// mergedIn is merged. It stores the entries of a merged mapping in the empty buffer, if they fit.
+func mergedIn(buffer []entry, inherited, own *node, f *field) *node {
 	switch {
 	case inherited == nil || own == nil || f == nil || f.kind == secretKind || inherited.kind != own.kind:
 		return cmp.Or(own, inherited)
@@ -209,7 +212,7 @@ func merged(inherited, own *node, f *field) *node {
 	case f.kind == freeMapKind:
 		return mappingOf(own.pos, lastEntries(inherited.entries, own.entries)...)
 	}
-	entries := append(make([]entry, 0, len(inherited.entries)+len(own.entries)), inherited.entries...)
+	entries := append(slices.Grow(buffer, len(inherited.entries)+len(own.entries)), inherited.entries...)
 	for _, e := range own.entries {
 		if i := slices.IndexFunc(inherited.entries, func(old entry) bool { return old.key == e.key }); i >= 0 {
 			entries[i] = entry{e.key, e.pos, merged(entries[i].value, e.value, f.key(e.key))}
