@@ -152,6 +152,18 @@ jobs:
 	}
 }
 
+func TestCrontabEntriesShareVariables(t *testing.T) {
+	jobs := mustLoad(t, testHost{}, goldenFile{"a.crontab", "SHELL=/bin/a\nA=1\n@daily x\n@daily x\nA=2\n@daily x\nSHELL=/bin/b\n@daily x\n"}).Jobs
+	for i, want := range []string{"/bin/a 1", "/bin/a 1", "/bin/a 2", "/bin/b 2"} {
+		if got := jobs[i].Shell + " " + jobs[i].Environment[1].Value; got != want {
+			t.Errorf("entry %d: got %s, want %s", i, got, want)
+		}
+	}
+	if !identical(jobs[0].Environment, jobs[1].Environment) {
+		t.Error("the first two entries have separate copies")
+	}
+}
+
 func TestUsedVariables(t *testing.T) {
 	got := usedVariables("echo ${CD} B $A $A $E $", []string{"A", "AB", "B", "CD", "EF"})
 	if !slices.Equal(got, []string{"A", "CD"}) {
