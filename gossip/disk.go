@@ -95,6 +95,9 @@ func (d *disk) send(m register.Message) {
 func (d *disk) begin() {
 	c, all := d.content(d.next.cells)
 	d.writing, d.next, d.wakeAt = d.next, nil, d.r.now.Uptime+millis(diskCheckEvery)
+	if all {
+		d.checks = -diskChecks // a new file needs two syncs
+	}
 	go func() { // written or close receives its result
 		if await := d.r.cfg.AwaitDisk; await != nil {
 			await()
