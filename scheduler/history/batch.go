@@ -18,6 +18,8 @@ type batch struct {
 	rewrite bool
 	failed  bool // the write before this one failed
 
+	since time.Time // of the first change that asked for a commit; zero: none
+
 	number      uint64    // of the newest change
 	now         time.Time // for keyAlive
 	walPosition int

@@ -47,7 +47,7 @@ func (c *changes) change(do func()) error {
 	return nil
 }
 
-// flush waits until all earlier changes are on disk. It returns the write error, that of ctx, or
+// flush waits until all earlier changes are on disk. It returns the write error, that of ctx, ErrStalled or
 // ErrClosed. Without a file it does nothing.
 func (c *changes) flush(ctx context.Context) error {
 	w := c.writer
@@ -55,7 +55,14 @@ func (c *changes) flush(ctx context.Context) error {
 		return nil
 	}
 	result := make(chan error, 1)
-	if err := c.change(func() { w.pending.waiting = append(w.pending.waiting, result) }); err != nil {
+	err := c.change(func() {
+		if w.overdue {
+			result <- ErrStalled
+		} else {
+			w.pending.waiting = append(w.pending.waiting, result)
+		}
+	})
+	if err != nil {
 		return err
 	}
 	notify.Send(w.flushNow)

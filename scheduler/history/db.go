@@ -91,11 +91,11 @@ type Starting struct {
 
 // AddStarting notes runs for the next agent, which sees them as if they had been passed to AddStarted. AddStarted,
 // AddRun or DropStarted replaces the note. It waits until the notes would survive a crash of this process, and
-// with sync also one of the machine. After a failed write it does not wait for that, because the
-// writer retries by itself.
+// with sync also one of the machine. It does not wait for that after a failed write, which the
+// writer retries by itself, or during one that is overdue.
 func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error {
 	err := h.change(func() {
-		sync = sync && h.writer != nil && !h.writer.pending.failed
+		sync = sync && h.writer != nil && !h.writer.pending.failed && !h.writer.overdue
 		for i := range runs {
 			s := &runs[i]
 			if s.Name != "" {

@@ -6,7 +6,7 @@
 //
 // A [DB] answers queries from memory. With [OpenFile] it also writes its changes to a bbolt file in the
 // background, survives a restart and detects interrupted runs. If a write fails, it logs the error,
-// continues in memory and retries.
+// continues in memory and retries. If a write hangs, nothing waits for it for more than a few seconds.
 //
 // These are the recent records. Package archive keeps all of them for longer; see [DB.Feed].
 //

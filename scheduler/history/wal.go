@@ -28,6 +28,7 @@ type wal struct {
 	written int        // how many of them work has taken
 	clear   bool       // the file has older lines, which these replace
 	closed  bool
+	stalled bool // an await has timed out, and work has finished no write since
 	// waiting are closed when the lines before them are in the file or the database.
 	waiting []chan struct{}
 }
@@ -71,10 +72,14 @@ func (l *wal) add(line walLine) {
 }
 
 // await waits until all lines are written, but at most a second, so that a disk that hangs does not
-// stop replication.
+// stop jobs. After that, no call waits until a write has returned.
 func (l *wal) await() {
 	written := make(chan struct{})
 	l.mu.Lock()
+	if l.stalled {
+		l.mu.Unlock()
+		return
+	}
 	l.waiting = append(l.waiting, written)
 	l.mu.Unlock()
 	notify.Send(l.wake)
@@ -82,6 +87,10 @@ func (l *wal) await() {
 	case <-written:
 	case <-l.done:
 	case <-time.After(time.Second):
+		l.mu.Lock()
+		l.stalled = true
+		l.mu.Unlock()
+		notify.Send(l.wake) // work may have finished just now
 	}
 }
 
@@ -133,6 +142,9 @@ func (l *wal) work() {
 		if anew || err != nil {
 			_ = l.file.Truncate(int64(size))
 		}
+		l.mu.Lock()
+		l.stalled = false
+		l.mu.Unlock()
 		for _, written := range waiting {
 			close(written)
 		}

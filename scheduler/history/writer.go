@@ -30,14 +30,21 @@ type writer struct {
 	quit     chan struct{}
 	done     chan struct{}
 
-	pending *batch // guarded by memory.mu
-	err     error  // of the last write; owned by loop
+	err error // of the last write; owned by loop
+
+	// Guarded by memory.mu.
+	pending *batch
+	writing *batch // nil between commits
+	overdue bool   // nobody waits for writing any more; see watch
+	slow    bool   // the newest commit, finished or not, was overdue
 }
 
 // put queues a value, which must not change afterwards; memory.mu is held.
 func (w *writer) put(k key, value any) {
 	if w != nil {
-		w.putLater(k, value)
+		if w.putLater(k, value); w.pending.since.IsZero() {
+			w.pending.since = time.Now()
+		}
 		notify.Send(w.wake)
 	}
 }
@@ -122,7 +129,9 @@ func (w *writer) pause(d time.Duration) bool {
 // commit writes the pending batch and notifies its waiters.
 func (w *writer) commit() {
 	b := w.take()
+	finish := w.watch(b)
 	err := boltfile.Guard(func() error { return w.db.Update(b.write) })
+	finish()
 	if err == nil {
 		w.wal.committed(b.walPosition)
 	} else {

@@ -63,17 +63,19 @@ type Archive struct {
 	created time.Time
 	keeper  keeper
 	puller  puller
+	stalled func() bool // see history.DB.Stalled
 
 	ctx    context.Context
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
 	flushing sync.Mutex            // held while the pending records are written
-	outdated bool                  // the history has records that are not pending; guarded by flushing
+	outdated atomic.Bool           // the history has records that are not pending
 	failure  atomic.Pointer[error] // of the last write, or of Open; nil: none
 
 	mu      sync.Mutex // guards what follows
 	pending []history.Record
+	writing []history.Record        // what flush has taken from pending
 	fresh   map[history.Record]bool // those for which no write has begun
 	urgent  chan struct{}           // the history has evicted one of them
 }
@@ -92,11 +94,12 @@ func Open(cfg Config) *Archive {
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
 	}
-	a := &Archive{cfg: cfg, created: cfg.Now(), outdated: true, urgent: make(chan struct{}, 1)}
+	a := &Archive{cfg: cfg, created: cfg.Now(), stalled: cfg.Recent.Stalled, urgent: make(chan struct{}, 1)}
 	a.keeper.Archive, a.keeper.wake = a, make(chan struct{}, 1)
 	a.puller.Archive, a.puller.wake = a, make(chan struct{}, 1)
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	a.gaps.began = a.created
+	a.outdated.Store(true)
 	if cfg.Dir != "" {
 		if err := a.open(filepath.Join(cfg.Dir, "archive.db")); err != nil {
 			cfg.Logger.Error("cannot open the archive: only recent records are kept until the next start", "error", err)
@@ -169,6 +172,19 @@ func (a *Archive) Keep(r history.Record) {
 		a.fresh = make(map[history.Record]bool)
 	}
 	a.pending, a.fresh[r] = append(a.pending, r), true
+	if len(a.pending) > 2*maxPending && len(a.writing) > 0 { // the write hangs
+		a.pending, a.fresh = slices.Clone(a.limit(a.pending)), nil
+	}
+}
+
+// limit returns the newest maxPending records, and notes a gap for the others.
+func (a *Archive) limit(records []history.Record) []history.Record {
+	extra := max(0, len(records)-maxPending)
+	if extra > 0 {
+		a.SetGap(history.Gap{ID: "unwritten " + a.created.String(), From: slices.MinFunc(records[:extra], byTime).Time(), To: a.cfg.Now()})
+		a.outdated.Store(true)
+	}
+	return records[extra:]
 }
 
 // Evicted writes the pending records soon if a crash would lose this one.
@@ -186,10 +202,10 @@ func (a *Archive) flush() error {
 	defer a.flushing.Unlock()
 	a.mu.Lock()
 	records := a.pending
-	a.pending, a.fresh = nil, nil
+	a.writing, a.pending, a.fresh = records, nil, nil
 	a.mu.Unlock()
-	if a.outdated {
-		records, a.outdated = append(a.lacking(a.cfg.Recent.Records()), records...), false
+	if a.outdated.Swap(false) {
+		records = append(a.lacking(a.cfg.Recent.Records()), records...)
 	}
 	err := a.saveGaps()
 	for err == nil && len(records) > 0 {
@@ -198,12 +214,8 @@ func (a *Archive) flush() error {
 			records = records[n:]
 		}
 	}
-	if extra := len(records) - maxPending; extra > 0 {
-		a.SetGap(history.Gap{ID: "unwritten " + a.created.String(), From: slices.MinFunc(records[:extra], byTime).Time(), To: a.cfg.Now()})
-		records, a.outdated = records[extra:], true
-	}
 	a.mu.Lock()
-	a.pending = slices.Concat(records, a.pending)
+	a.writing, a.pending = nil, slices.Concat(a.limit(records), a.pending)
 	a.mu.Unlock()
 	var failure *error
 	if err != nil {
@@ -263,10 +275,21 @@ func (a *Archive) store(records []history.Record) (added int, err error) {
 
 // read runs a read transaction that sees all records that could be written.
 func (a *Archive) read(do func(*txn) error) error {
-	if a.failure.Load() == nil {
+	if a.trouble() == nil {
 		_ = a.flush() // Coverage reports the records that are left
 	}
 	return a.file.view(do)
+}
+
+// trouble returns why records cannot be written now, or nil. The history is on the same disk, and notices first if that hangs.
+func (a *Archive) trouble() error {
+	if a.stalled() {
+		return history.ErrStalled
+	}
+	if err := a.failure.Load(); err != nil {
+		return *err
+	}
+	return nil
 }
 
 // SetLimits replaces the limits, and applies them in the background. Nothing is pruned before the first call.
@@ -290,7 +313,7 @@ type Usage struct {
 	Used, Limit int64 // by records and output
 	Free        int64 // on the file system
 	DiskFull    bool  // see HasRoom
-	Err         error // why the archive cannot be written; nil if it can
+	Err         error // why records cannot be written; nil if they can
 }
 
 // Usage returns the state of the data directory as it was a few seconds ago.
@@ -298,8 +321,6 @@ func (a *Archive) Usage() (u Usage) {
 	if last := a.keeper.usage.Load(); last != nil {
 		u = *last
 	}
-	if err := a.failure.Load(); err != nil {
-		u.Err = *err
-	}
+	u.Err = a.trouble()
 	return u
 }

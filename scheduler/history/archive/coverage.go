@@ -73,6 +73,7 @@ func (a *Archive) oldest(t *txn) time.Time {
 
 // Coverage returns for which times the records are complete.
 func (a *Archive) Coverage() (c Coverage, err error) {
+	flushed := a.trouble() == nil
 	if a.file == nil {
 		c.Pruned = a.cfg.Recent.Trimmed()
 		c.Began = timing.Later(a.created, c.Pruned[""])
@@ -83,10 +84,13 @@ func (a *Archive) Coverage() (c Coverage, err error) {
 		})
 	}
 	c.Gaps, c.CatchingUp = a.gaps.after(c.Began), a.puller.behind.Load()
+	if flushed && a.trouble() == nil {
+		return c, err
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.failure.Load() != nil && len(a.pending) > 0 {
-		c.Gaps = append(c.Gaps, history.Gap{From: slices.MinFunc(a.pending, byTime).Time(), To: a.cfg.Now()})
+	if left := slices.Concat(a.writing, a.pending); len(left) > 0 {
+		c.Gaps = append(c.Gaps, history.Gap{From: slices.MinFunc(left, byTime).Time(), To: a.cfg.Now()})
 	}
 	return c, err
 }
