@@ -70,11 +70,12 @@ var mayImport = map[string][]string{
 	"scheduler/history/archive": {"scheduler/history", "internal/boltfile", "internal/notify", "internal/timing"},
 
 	"scheduler/run/cgroup": {},
-	"scheduler/run":        {"scheduler/run/cgroup", "scheduler/run/vfork"},
+	"scheduler/run/stall":  {},
+	"scheduler/run":        {"scheduler/run/cgroup", "scheduler/run/stall", "scheduler/run/vfork"},
 	"scheduler/run/vfork":  {}, // see its package comment
 	"scheduler/schedule":   {"internal/timetext", "internal/lazyregexp"},
 	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/notify", "internal/timing"},
-	"scheduler/output":     {"scheduler/run", "scheduler/history", "internal/notify"},
+	"scheduler/output":     {"scheduler/run", "scheduler/run/stall", "scheduler/history", "internal/notify"},
 	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile", "internal/lazyregexp"},
 
 	"ui":                  {},

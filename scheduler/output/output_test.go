@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 	"unicode/utf8"
 
 	"github.com/hashicorp/go-hclog"
@@ -20,6 +22,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/run/stall"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -281,6 +284,33 @@ func TestFullDiskTakesNoMemory(t *testing.T) {
 	if w.Finish(false); len(w.parts) > 2+tailParts {
 		t.Errorf("%d parts", len(w.parts))
 	}
+}
+
+func TestDiskThatHangsHoldsUpNoRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, back := open(t, t.TempDir(), 64<<10), time.Now().Add(time.Minute)
+		s.Close() // the bubble's clock would stop while the flusher waits for a mutex
+		s.stop = make(chan struct{})
+		s.cfg.HasRoom = func() bool {
+			time.Sleep(time.Until(back))
+			return true
+		}
+		begin, long := time.Now(), s.Create("job", runID(0))
+		record(long, 0, 9, 10)
+		for n, lines := range []int{1, 100_000} {
+			w := s.Create("job", runID(1+n))
+			record(w, 0, lines, 1000)
+			w.Finish(true)
+		}
+		if took := time.Since(begin); took != stall.Limit || s.log.Count("not stored") != 1 {
+			t.Errorf("waited %s, and logged %q", took, s.log.String())
+		}
+		time.Sleep(time.Minute)
+		record(long, 10, 19, 10)
+		if long.Finish(true); s.text(t, runID(0)) != numbered(0, 19) {
+			t.Errorf("afterwards: %q", s.text(t, runID(0)))
+		}
+	})
 }
 
 func TestListAndRemove(t *testing.T) {

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/scheduler/run/stall"
 )
 
 // flushDelay is how long lines wait in memory for more to be compressed with them.
@@ -46,6 +47,7 @@ type Store struct {
 	size    atomic.Int64
 	scanned sync.Once
 	warning rate.Sometimes
+	disk    stall.Gate // for all that a Writer does, so that a disk that hangs holds up no run
 
 	wake, stop chan struct{}
 	flusher    sync.WaitGroup
@@ -165,19 +167,21 @@ func (p place) day(suffix string) string {
 
 var errNoRoom = errors.New("the disk is nearly full, or history.maxSize is used up")
 
-// append adds a block to a file and reports whether that worked. A failure is logged.
-func (s *Store) append(path string, member func() []byte) bool {
-	err := errNoRoom
-	if s.cfg.HasRoom() {
-		err = s.appendData(path, member())
-	}
+// write changes files, and logs a failure. After stall.ErrStalled, change may still be running, so it must not
+// use the fields of a Writer.
+func (s *Store) write(change func() error) error {
+	err := s.disk.Do(change)
 	if err != nil {
 		s.warning.Do(func() { s.cfg.Logger.Warn("output of jobs is not stored", "error", err) })
 	}
-	return err == nil
+	return err
 }
 
-func (s *Store) appendData(path string, data []byte) error {
+// append adds a block to a file.
+func (s *Store) append(path string, data []byte) error {
+	if !s.cfg.HasRoom() {
+		return errNoRoom
+	}
 	const flags = os.O_WRONLY | os.O_CREATE | os.O_APPEND
 	f, err := os.OpenFile(path, flags, 0o600)
 	for tries := 0; errors.Is(err, fs.ErrNotExist) && tries < 2; tries++ { // Remove deletes empty folders

@@ -1,12 +1,14 @@
 package output
 
 import (
+	"errors"
 	"os"
 	"slices"
 	"sync"
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/scheduler/run/stall"
 )
 
 const (
@@ -25,13 +27,14 @@ type Writer struct {
 	job, id string
 	limit   int64
 
-	mu     sync.Mutex // guards what follows
-	parts  []part     // the beginning, then the newest; empty until the run prints
-	text   int64      // bytes in all parts
-	block  block      // belongs to the last part, and is not written yet
-	end    Position
-	queued bool // in Store.dirty
-	closed bool
+	mu      sync.Mutex // guards what follows
+	parts   []part     // the beginning, then the newest; empty until the run prints
+	text    int64      // bytes in all parts
+	block   block      // belongs to the last part, and is not written yet
+	end     Position
+	queued  bool // in Store.dirty
+	stalled bool // a write was abandoned, so the file may have a block that parts does not count
+	closed  bool
 }
 
 var _ run.Recorder = (*Writer)(nil)
@@ -140,7 +143,8 @@ func (w *Writer) add(number uint64, piece Piece) {
 	w.last().text += size
 	w.text, w.end = w.text+size, at.After(piece)
 	for w.text > w.limit && len(w.parts) > 2 {
-		_ = w.store.remove(w.place().part(w.parts[1].number)) // at the latest, it goes with the run
+		oldest := w.place().part(w.parts[1].number)
+		_ = w.store.write(func() error { return w.store.remove(oldest) }) // at the latest, it goes with the run
 		w.text -= w.parts[1].text
 		w.parts = slices.Delete(w.parts, 1, 2)
 	}
@@ -151,7 +155,7 @@ func (w *Writer) flush() {
 	if len(w.block.spans) == 0 {
 		return
 	}
-	if p := w.last(); w.store.append(w.place().part(p.number), w.encode) {
+	if p := w.last(); w.appendBlock(w.place().part(p.number)) {
 		p.blocks++
 	} else {
 		p.text -= int64(len(w.block.text))
@@ -160,7 +164,13 @@ func (w *Writer) flush() {
 	w.block.reset()
 }
 
-func (w *Writer) encode() []byte { return w.block.encode(w.id) }
+// appendBlock adds the block to a file, and reports whether that worked.
+func (w *Writer) appendBlock(path string) bool {
+	s, member := w.store, w.block.encode(w.id)
+	err := s.write(func() error { return s.append(path, member) })
+	w.stalled = w.stalled || errors.Is(err, stall.ErrStalled)
+	return err == nil
+}
 
 // flushIdle is flush for other goroutines than the run's. It frees the buffers, since the run may stay silent.
 func (w *Writer) flushIdle() {
@@ -174,67 +184,88 @@ func (w *Writer) flushIdle() {
 // than the line. Such blocks are merged.
 func (w *Writer) finishPart() {
 	w.flush()
-	p, path, temp := w.last(), w.place().part(w.last().number), w.place().file(suffixTemp)
-	if p.blocks <= 1+p.text/smallBlock || w.store.remove(temp) != nil {
-		return
-	}
-	before, _ := usage(path)
-	if blocks, ok := w.merge(path, temp); ok && os.Rename(temp, path) == nil {
-		p.blocks = blocks
-		w.store.size.Add(-before)
-	} else {
-		_ = w.store.remove(temp)
+	if p := w.last(); p.blocks > 1+p.text/smallBlock {
+		s, at, number, blocks := w.store, w.place(), p.number, int64(0)
+		if s.write(func() (err error) { blocks, err = s.compact(at, number); return err }) == nil {
+			p.blocks = blocks
+		}
 	}
 }
 
-// merge copies the pieces of a file into as few blocks as possible, and returns their number.
-func (w *Writer) merge(from, to string) (blocks int64, ok bool) {
+// compact replaces a part by one with as few blocks as possible, and returns their number.
+func (s *Store) compact(p place, number int) (blocks int64, err error) {
+	path, temp := p.part(number), p.file(suffixTemp)
+	if err := s.remove(temp); err != nil {
+		return 0, err
+	}
+	before, _ := usage(path)
+	if blocks, err = s.merge(p.id, path, temp); err == nil {
+		err = os.Rename(temp, path)
+	}
+	if err != nil {
+		return 0, errors.Join(err, s.remove(temp))
+	}
+	s.size.Add(-before)
+	return blocks, nil
+}
+
+// merge copies the pieces of a file into full blocks, and returns their number.
+func (s *Store) merge(id, from, to string) (blocks int64, err error) {
 	f, err := os.Open(from)
 	if err != nil {
-		return 0, false
+		return 0, err
 	}
 	defer f.Close()
-	defer w.block.reset()
+	var merged block
 	var end Position
-	for b := range new(decoder).blocks(f, w.id, Cursor{}) {
+	for b := range new(decoder).blocks(f, id, Cursor{}) {
 		for at, piece := range b.pieces {
-			if !w.block.takes(end, at, piece) {
-				if blocks++; !w.store.append(to, w.encode) {
-					return 0, false
+			if !merged.takes(end, at, piece) {
+				if err := s.append(to, merged.encode(id)); err != nil {
+					return 0, err
 				}
-				w.block.reset()
+				blocks++
+				merged.reset()
 			}
-			w.block.add(at, piece)
+			merged.add(at, piece)
 			end = at.After(piece)
 		}
 	}
-	return blocks + 1, len(w.block.spans) > 0 && w.store.append(to, w.encode)
+	if len(merged.spans) == 0 {
+		return 0, errors.New(from + " is damaged")
+	}
+	return blocks + 1, s.append(to, merged.encode(id))
 }
 
 // Finish stores the rest of the output of a run that has ended.
 func (w *Writer) Finish(success bool) {
 	w.close(func() {
-		p, suffix := w.place(), suffixOther
+		s, p, suffix := w.store, w.place(), suffixOther
 		if success {
 			suffix = suffixSuccess
 		}
-		short := len(w.parts) == 1 && w.text <= shortOutput
+		short := len(w.parts) == 1 && w.text <= shortOutput && !w.stalled
 		if short && w.last().blocks == 0 {
 			if len(w.block.spans) > 0 {
-				w.store.append(p.day(suffix), w.encode)
+				w.appendBlock(p.day(suffix))
 			}
 			return
 		}
-		// Readers look for the files in the order in which they are replaced here.
-		if w.finishPart(); short && w.last().blocks == 1 {
-			member, err := os.ReadFile(p.part(0))
-			if err == nil && w.store.append(p.day(suffix), func() []byte { return member }) && w.store.remove(p.part(0)) == nil {
-				return
+		w.finishPart()
+		single := short && w.last().blocks == 1
+		_ = s.write(func() error {
+			// Readers look for the files in the order in which they are replaced here.
+			if single {
+				member, err := os.ReadFile(p.part(0))
+				if err == nil && s.append(p.day(suffix), member) == nil && s.remove(p.part(0)) == nil {
+					return nil
+				}
 			}
-		}
-		if success {
-			_ = os.Rename(p.part(0), p.file(suffix)) // otherwise it is only pruned later
-		}
+			if success {
+				_ = os.Rename(p.part(0), p.file(suffix)) // otherwise it is only pruned later
+			}
+			return nil
+		})
 	})
 }
 
