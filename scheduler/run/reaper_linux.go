@@ -112,7 +112,9 @@ func (r *Reaper) sweep() bool {
 
 // reap reaps the zombie unless it belongs to a run or to other code of this process.
 func (r *Reaper) reap(pid int) bool {
-	unreaped.forking.Lock()
+	if !unreaped.forking.TryLock() { // waiting for a fork that hangs would block all others
+		return false
+	}
 	defer unreaped.forking.Unlock()
 	if _, isRun := unreaped.runs.Load(pid); isRun {
 		return false

@@ -164,7 +164,7 @@ func (s *script) run(way int32, path string, argv []string, attr *syscall.ProcAt
 		return 0, -1, false, syscall.EINVAL
 	}
 	defer s.release()
-	s.calls = make([]vfork.Call, 0, 12)
+	s.calls = make([]vfork.Call, 0, 13)
 	s.setFiles(slices.Clone(attr.Files))
 	s.add(unix.SYS_SETSID)
 	if c := attr.Sys.Credential; c != nil {
@@ -225,6 +225,9 @@ func (s *script) setFiles(files []uintptr) {
 		} else {
 			s.add(unix.SYS_DUP3, fd, uintptr(i))
 		}
+	}
+	if copiesPart() { // a child that hangs before its exec must not hold the pipes of other runs, or the agent's locks
+		s.add(unix.SYS_CLOSE_RANGE, uintptr(len(files)), math.MaxUint32)
 	}
 }
 

@@ -2,6 +2,8 @@
 
 package vfork
 
+import _ "unsafe" // for go:linkname
+
 // Supported says whether Run works on this system.
 const Supported = true
 
@@ -10,6 +12,25 @@ const Supported = true
 // the negative errno and exits.
 //
 // The memory that the calls refer to must be pinned, and the child must not run the signal handlers of this process.
-func Run(clone, first *Call, failure *int) (pid int)
+//
+// The runtime is told that this thread is in a system call. Otherwise a child that hangs before its exec, as on a dead
+// network mount, would keep the garbage collector from stopping this goroutine, and that would freeze all others.
+//
+//go:nosplit
+//go:norace
+func Run(clone, first *Call, failure *int) (pid int) {
+	entersyscall()
+	pid = run(clone, first, failure)
+	exitsyscall()
+	return pid
+}
+
+func run(clone, first *Call, failure *int) (pid int)
+
+//go:linkname entersyscall runtime.entersyscall
+func entersyscall()
+
+//go:linkname exitsyscall runtime.exitsyscall
+func exitsyscall()
 
 func fileLimit() (limit Limit)

@@ -3,7 +3,7 @@
 // Such a child must not run Go code, because it has the stack of a goroutine that is waiting. So the loop over the
 // list is in assembly, for Linux on amd64 and arm64.
 //
-// The package has no imports. It is therefore initialised before package syscall; see FileLimit.
+// The package imports nothing but unsafe. It is therefore initialised before package syscall; see FileLimit.
 package vfork
 
 // Call is a system call.

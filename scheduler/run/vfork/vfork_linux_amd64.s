@@ -14,8 +14,8 @@
 	MOVQ Call_A4(BX), R10    \
 	SYSCALL
 
-// func Run(clone, first *Call, failure *int) (pid int)
-TEXT ·Run(SB), NOSPLIT|NOFRAME, $0-32
+// func run(clone, first *Call, failure *int) (pid int)
+TEXT ·run(SB), NOSPLIT|NOFRAME, $0-32
 	MOVQ  clone+0(FP), BX
 	INVOKE
 	TESTQ AX, AX

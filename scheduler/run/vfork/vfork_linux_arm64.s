@@ -14,8 +14,8 @@
 	MOVD Call_A4(R9), R3     \
 	SVC
 
-// func Run(clone, first *Call, failure *int) (pid int)
-TEXT ·Run(SB), NOSPLIT|NOFRAME, $0-32
+// func run(clone, first *Call, failure *int) (pid int)
+TEXT ·run(SB), NOSPLIT|NOFRAME, $0-32
 	MOVD clone+0(FP), R9
 	INVOKE
 	CBZ  R0, child
