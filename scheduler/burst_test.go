@@ -25,7 +25,7 @@ func TestRecordsWaitForABurst(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, h *harness) {
-				h.runs.width = 1
+				h.runs.width, h.runs.patience = 1, forever
 				release := make(chan struct{})
 				h.runner.behave = func(job string, _ int) behaviour {
 					if job == "j1" {
@@ -75,7 +75,7 @@ func TestCrashInABurstKeepsResults(t *testing.T) {
 	}
 	for _, crashAfter := range []time.Duration{0, time.Second} { // before and after a commit
 		crashing(t, func(h *harness) {
-			h.runs.width = 1
+			h.runs.width, h.runs.patience = 1, forever
 			release := make(chan struct{})
 			h.runner.behave = func(job string, _ int) behaviour {
 				return map[string]behaviour{"j1": {code: 1}, "j2": {hang: release}}[job]

@@ -58,6 +58,9 @@ func variable(env []string, name string) string {
 }
 
 func (r *fakeRunner) Start(spec run.Spec) Process {
+	if spec.Refusal == startHangsText {
+		return run.Start(spec)
+	}
 	r.mu.Lock()
 	r.counts[spec.JobName]++
 	n := r.counts[spec.JobName]

@@ -152,9 +152,9 @@ func (s *supervisor) launchQueued() {
 				replaced = append(replaced, old)
 			}
 		}
-		if len(replaced) == 0 {
-			d.mu.unlocked(func() { s.start(inst) })
-		}
+		since, hangs := s.hung[inst.job.Name]
+		inst.blocked = hangs && time.Since(since) >= hungStart
+		relieved := len(replaced) == 0 && s.startWatched(inst)
 		d.workers.Go(func() {
 			for _, old := range replaced {
 				<-old.done
@@ -164,9 +164,39 @@ func (s *supervisor) launchQueued() {
 			}
 			s.finish(inst)
 		})
+		if relieved {
+			return
+		}
 	}
 	s.burst.update(0, d.now(), d.roles.nextTick)
 	s.queue, s.workers = nil, s.workers-1
+}
+
+// A start hangs if the program or the directory is on a file system that does not respond. After slowStart, another launcher
+// takes over the queue. After hungStart, further starts of that job fail, because each would occupy a thread.
+const slowStart, hungStart = 250 * time.Millisecond, 10 * time.Second
+
+// startWatched is start, and reports whether another launcher has replaced the caller. It unlocks mu meanwhile.
+func (s *supervisor) startWatched(inst *instance) (relieved bool) {
+	d, job, returned, first := s.d, inst.job.Name, false, false
+	timer := time.AfterFunc(s.patience, func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		if relieved = !returned; relieved {
+			if first = s.hung[job].IsZero(); first {
+				s.hung[job] = time.Now()
+			}
+			d.spawn(s.launchQueued)
+		}
+	})
+	d.mu.unlocked(func() {
+		s.start(inst)
+		timer.Stop()
+	})
+	if returned = true; first {
+		delete(s.hung, job)
+	}
+	return relieved
 }
 
 // refuse records a granted firing as missed if it must no longer start, and reports whether it did.

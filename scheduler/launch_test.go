@@ -3,6 +3,7 @@ package scheduler
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -217,10 +218,28 @@ func TestCancelWhileStarting(t *testing.T) {
 	})
 }
 
+// A job whose starts hang takes no launcher from the others, and only a few threads.
+func TestStartThatHangs(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		release := make(chan struct{})
+		h.runs.width = 1
+		h.runner.behave = func(job string, _ int) behaviour { return map[string]behaviour{"nfs": {hang: release}}[job] }
+		h.begin(false, nil, testJob(t, "nfs", "*/6 * * * * * *"), testJob(t, "fine", "*/6 * * * * * *"))
+		wait(25 * time.Second)
+		equal(t, "fine", h.runner.of("fine"), []string{"00:00:06", "00:00:12", "00:00:18", "00:00:24"})
+		close(release)
+		wait(6 * time.Second)
+		equal(t, "nfs", h.runner.of("nfs"), []string{"00:00:06", "00:00:12", "00:00:30"})
+		if got := strings.Join(h.history.of("nfs"), ","); strings.Count(got, "failure") != 2 || strings.Count(got, "success") != 3 {
+			t.Errorf("runs: %s", got)
+		}
+	})
+}
+
 // What waits for a launcher when its job is disabled or its deadline passes is not started.
 func TestQueuedTooLong(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		h.runs.width = 1
+		h.runs.width, h.runs.patience = 1, forever
 		release := make(chan struct{})
 		h.runner.behave = func(job string, _ int) behaviour {
 			if job == "slow" {

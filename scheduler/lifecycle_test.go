@@ -27,7 +27,7 @@ func TestNothingStartsAfterCancelAll(t *testing.T) {
 		equal(t, "missed", h.history.missedOf("claimed"), []string{"01:00:00 stopping"})
 	})
 	bubble(t, func(t *testing.T, h *harness) {
-		h.runs.width = 1
+		h.runs.width, h.runs.patience = 1, forever
 		release := make(chan struct{})
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, hang: release} }
 		h.begin(false, nil, testJob(t, "slow", "0 * * * *"), testJob(t, "queued", "0 * * * *"))

@@ -37,6 +37,8 @@ func (ProcessRunner) Start(spec run.Spec) Process { return run.Start(spec) }
 // mailedBytes bounds the output that is kept of a crontab job. Its mail has all of it, unlike other reports.
 const mailedBytes = 32 << 20
 
+const startHangsText = "an earlier start of this job still hangs: is its program or directory on a mount that does not respond?"
+
 // spec describes the run of an instance.
 func (inst *instance) spec(d *Dispatcher) run.Spec {
 	job := inst.job
@@ -44,7 +46,6 @@ func (inst *instance) spec(d *Dispatcher) run.Spec {
 		JobName: job.Name,
 		Argv:    argv(job),
 		Env:     inst.environment(d),
-		Dir:     startDirectory(job),
 		Cred:    credential(job.RunAs),
 		Nice:    job.Nice,
 		Limits:  cgroup.Limits{Memory: job.MemoryLimit, CPU: job.CPULimit},
@@ -63,6 +64,11 @@ func (inst *instance) spec(d *Dispatcher) run.Spec {
 		Stderr: d.cfg.Stderr,
 		Logger: d.log,
 	}
+	if inst.blocked {
+		spec.Refusal = startHangsText
+		return spec
+	}
+	spec.Dir = startDirectory(job)
 	if inst.output != nil {
 		spec.Recorder = inst.output
 	}
