@@ -115,7 +115,8 @@ func New(opts Options) (*Agent, error) {
 	a := &Agent{opts: opts, logs: logs, log: logs.Root.Named("agent"), instanceID: instance, seen: seen, previous: previous, change: make(turn, 1)}
 	a.name.Store(&node)
 	if err := a.wire(logs.Root, cfg); err != nil {
-		return nil, errors.Join(err, a.down.unwind(context.Background()), logs.Close())
+		defer logs.Close()
+		return nil, errors.Join(err, a.down.unwind(context.Background()))
 	}
 	now := time.Now()
 	status := httpapi.LoadStatus{Trigger: string(TriggerStart), At: now, LoadedAt: now, Problems: diags}
@@ -222,7 +223,8 @@ func (a *Agent) shutdown(ctx context.Context) error {
 	}
 	err := a.down.unwind(context.WithoutCancel(ctx))
 	a.log.Info("stopped")
-	return errors.Join(err, a.logs.Close())
+	a.logs.Close()
+	return err
 }
 
 // ready returns the reason why the agent is not ready, or nil.

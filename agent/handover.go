@@ -74,7 +74,8 @@ func Check(opts Options) error {
 		return err
 	}
 	logs.Use(target)
-	return logs.Close()
+	logs.Close()
+	return nil
 }
 
 // CheckCluster reloads the configuration if it has changed, and returns why its backend could not start, or nil. Check
@@ -171,7 +172,7 @@ func (a *Agent) suspend(ctx context.Context, wait time.Duration) (h *handover, e
 		h.Written = time.Now()
 		h.History, err = a.history.Dump()
 		a.log.Info("stopped", "runs_handed_over", len(h.Scheduler.Runs))
-		_ = a.logs.Close()
+		a.logs.Close()
 	})
 	return h, err
 }

@@ -38,6 +38,7 @@ func (a *Agent) Reload(ctx context.Context) error { return a.reloadFor(ctx, Trig
 
 // reloadFor is Reload with an explicit trigger.
 func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
+	defer a.logs.Flush() // the caller may read the log next, or compress its previous file
 	a.change.Lock()
 	defer a.change.Unlock()
 	if a.stopped {

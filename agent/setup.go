@@ -105,13 +105,14 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 			return status.Awaiting
 		},
 	})
+	stdout, stderr := &run.Shared{Writer: a.opts.Stdout}, &run.Shared{Writer: a.opts.Stderr}
 	dispatcher, err := scheduler.NewDispatcher(scheduler.DispatcherConfig{
 		Node:    a.node(),
 		Runner:  a.newRunner(log),
 		History: hist,
 		Logger:  log.Named("scheduler"),
-		Stdout:  a.opts.Stdout,
-		Stderr:  a.opts.Stderr,
+		Stdout:  stdout,
+		Stderr:  stderr,
 		TempDir: a.dataInUse,
 		Output:  a.stored,
 
@@ -207,6 +208,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Certificates: a.certificates,
 		Events:       a.events,
 		Log:          a.logs,
+		LogBlocked:   func() bool { return a.logs.Blocked() || stdout.Stalled() || stderr.Stalled() },
 		Metrics:      a.metrics.Scrape,
 		Undelivered:  reporter.Undelivered,
 		TestReports:  a.reports.Sample,

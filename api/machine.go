@@ -7,6 +7,8 @@ type Node struct {
 	Name         string        `json:"name"`
 	Certificates []Certificate `json:"certificates,omitempty"` // in use
 	Disk         *Disk         `json:"disk,omitempty"`         // absent without a dataDir
+	// LogBlocked says that the agent's log, or the output that it forwards for jobs, cannot be written at present.
+	LogBlocked bool `json:"log_blocked,omitempty"`
 	// Undelivered has the newest lost report of each receiver that has taken none since, for a day or until a restart.
 	Undelivered []Undelivered `json:"undelivered,omitempty"`
 }

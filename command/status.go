@@ -115,6 +115,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		trouble(d.Full, "The disk of dataDir is nearly full, so no more output is stored. Free some space, or lower history.maxSize.")
 		trouble(d.Error != "", "Records cannot be written: "+d.Error+".")
 	}
+	trouble(node.LogBlocked, "The agent's log or standard output is blocked, so lines are dropped, and jobs that write there directly hang. Check the program that reads it.")
 	for _, cert := range s.certificates() {
 		trouble(cert.Expires.Sub(e.Now()) < tlscheck.RenewBefore && (cert.Use != "cluster" || len(cluster.Troubles) == 0), // or it is among them
 			"A certificate needs to be renewed: "+expiryText(cert, e.Now())+".")

@@ -67,6 +67,7 @@ func TestStatus(t *testing.T) {
 		{"/node", api.Node{Certificates: []api.Certificate{{Use: "web", Expires: inDays(15)}}}, exitOK, "expires in 15 days"},
 		{"/node", api.Node{Disk: &api.Disk{Free: 1 << 20, Full: true}}, exitTrouble, "nearly full"},
 		{"/node", api.Node{Disk: &api.Disk{Error: "read-only file system"}}, exitTrouble, "read-only file system"},
+		{"/node", api.Node{LogBlocked: true}, exitTrouble, "output is blocked"},
 		{"/ready", api.Health{Reason: "the agent is stopping"}, exitTrouble, "stopping"},
 	} {
 		answers := map[string]any{"/cluster": threeNodes(), "/jobs": job(api.Job{}), "/ready": api.Health{OK: true}, "/config/status": api.ConfigStatus{}}

@@ -47,6 +47,7 @@ type Config struct {
 	Certificates func() []api.Certificate // in use
 	Events       *Events
 	Log          *logging.Log
+	LogBlocked   func() bool
 	Metrics      func(exposition.Format) ([]byte, error)
 	Undelivered  func() []report.Undelivered
 	TestReports  func(context.Context, *scheduler.Job) []api.ReportAnswer

@@ -48,6 +48,7 @@ type nodeRoutes struct {
 	local        localNode
 	durable      bool
 	ready        func() error
+	logBlocked   func() bool
 	certificates func() []api.Certificate
 	undelivered  func() []report.Undelivered
 	scrape       func(exposition.Format) ([]byte, error)
@@ -100,7 +101,7 @@ func respondHealth(w response, r *http.Request, err error) error {
 
 // node serves what the agent needs from its machine.
 func (h *nodeRoutes) node(w response, r *http.Request) error {
-	out := api.Node{Name: h.local.name(), Certificates: h.certificates()}
+	out := api.Node{Name: h.local.name(), Certificates: h.certificates(), LogBlocked: h.logBlocked()}
 	if u := h.archive.Usage(); h.durable {
 		out.Disk = &api.Disk{Used: u.Used, Limit: u.Limit, Free: u.Free, Full: u.DiskFull, Error: errorText(u.Err)}
 	}

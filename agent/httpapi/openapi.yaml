@@ -1458,6 +1458,7 @@ components:
         name: {type: string}
         certificates: {type: array, items: {$ref: "#/components/schemas/Certificate"}}
         disk: {$ref: "#/components/schemas/Disk"}
+        log_blocked: {type: boolean, description: The log or the forwarded output of jobs cannot be written at present.}
         undelivered: {type: array, items: {$ref: "#/components/schemas/Undelivered"}}
     Undelivered:
       type: object

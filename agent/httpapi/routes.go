@@ -22,7 +22,7 @@ func routes(c Config) router {
 	applied := &applyRoutes{local: local, versions: c.Apply, actions: actions, log: c.Logger}
 	node := &nodeRoutes{
 		dispatcher: d, archive: c.Archive, answers: answers, local: local, durable: c.Durable, ready: c.Ready,
-		certificates: c.Certificates, undelivered: c.Undelivered, scrape: c.Metrics, log: c.Logger,
+		certificates: c.Certificates, undelivered: c.Undelivered, logBlocked: c.LogBlocked, scrape: c.Metrics, log: c.Logger,
 	}
 	loading := &configRoutes{local: local, records: c.Records, actions: actions, loaded: c.Loaded, reload: c.Reload}
 	feeds := &feedRoutes{local: local, streams: streams, events: c.Events, agentLog: c.Log}

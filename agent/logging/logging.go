@@ -4,6 +4,7 @@ package logging
 import (
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -21,8 +22,9 @@ type Log struct {
 	Root hclog.InterceptLogger
 
 	stdout, stderr io.Writer
+	queue          queue
 
-	mu      sync.Mutex // held while a line is written
+	mu      sync.Mutex // held while a line is formatted
 	current *Target
 	recent  *recent
 }
@@ -47,6 +49,7 @@ func New(stdout, stderr io.Writer, epoch string) *Log {
 		}),
 	}
 	l.Root.RegisterSink(l)
+	l.queue.lost = func(lines int) { l.Root.Error("dropped log lines, because the log was blocked", "lines", lines) }
 	return l
 }
 
@@ -107,7 +110,11 @@ func (l *Log) Open(s config.Logging) (*Target, error) {
 	case s.Stream == "stdout":
 		out = l.stdout
 	}
-	if isJournal(out) {
+	journal := isJournal(out)
+	if _, isFile := out.(*os.File); isFile || t.file != nil { // other writers are in memory
+		out = queued{&l.queue, out}
+	}
+	if journal {
 		out = journalWriter{out}
 	}
 	t.sink = hclog.NewSinkAdapter(&hclog.LoggerOptions{
@@ -126,22 +133,22 @@ func (l *Log) Use(t *Target) {
 	l.current, l.recent.own = t, t.level
 	l.setRootLevel()
 	l.mu.Unlock()
-	_ = old.close() // all its lines are written
+	l.queue.close(old)
 }
 
-// Close closes the file. Later lines go to the standard error.
-func (l *Log) Close() error {
+// Close writes the queued lines unless the log is blocked, and closes the file. Later lines go to the standard error.
+func (l *Log) Close() {
 	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.current.close()
+	l.queue.close(l.current)
+	l.mu.Unlock()
+	l.Flush()
 }
 
-func (t *Target) close() error {
-	if t == nil || t.file == nil {
-		return nil
-	}
-	return t.file.Close()
-}
+// Flush waits until the lines so far are written, but only briefly if the log is blocked.
+func (l *Log) Flush() { l.queue.drain() }
+
+// Blocked reports whether the target has stopped taking lines, or takes them so slowly that some are dropped.
+func (l *Log) Blocked() bool { return l.queue.blocked() }
 
 // ParseLevel accepts the level names of this agent and those of the Python daemon, in any
 // case. "" is info.

@@ -42,7 +42,7 @@ func (p *Process) prepare(l *launch) error {
 			p.streams[tag] = s
 			continue
 		}
-		if f, ok := l.spec.output(uint8(tag)).(*os.File); ok && f != nil && int(f.Fd()) >= 0 { // not closed
+		if f, ok := unshared(l.spec.output(uint8(tag))).(*os.File); ok && f != nil && int(f.Fd()) >= 0 { // not closed
 			l.files[1+tag] = f
 		}
 	}

@@ -82,11 +82,11 @@ func (s *stream) endLong(terminated bool) {
 	}
 	line := (*buffer)[:size]
 	line[size-1] = '\n'
-	err := s.spool.read(line[copy(line, s.prefix):size-1], 0)
-	if err == nil {
-		_, err = s.out.Write(line)
+	if err := s.spool.read(line[copy(line, s.prefix):size-1], 0); err != nil {
+		s.stopForwarding(err)
+	} else if !s.forward(line) {
+		forwarding.buffer = weak.Pointer[[]byte]{}
 	}
-	s.stopForwarding(err)
 	runtime.KeepAlive(buffer)
 }
 

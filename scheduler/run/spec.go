@@ -49,7 +49,7 @@ type Spec struct {
 	// inherited by streams that are not captured when they are an *os.File; otherwise
 	// such a stream goes to /dev/null. Each Write carries whole lines. Runs share these
 	// writers, so Write must be safe for concurrent use. nil re-emits nothing. A Write that blocks holds up this run's output, but
-	// never its end.
+	// never its end; see also Shared.
 	Stdout, Stderr io.Writer
 
 	// Logger gets warnings about dropped lines and pipes left open; it may be nil.

@@ -68,10 +68,11 @@ type stream struct {
 	spoolFailed bool   // a warning was logged
 
 	// Guarded by log.mu, since a run may end while a Write is stuck.
-	retained retention
-	tooLong  int   // lines dropped for their length
-	outErr   error // why re-emission stopped
-	detached bool  // the run is over: later lines are not retained
+	retained    retention
+	tooLong     int   // lines dropped for their length
+	outErr      error // why re-emission stopped
+	unforwarded bool  // some lines were not re-emitted; see Shared
+	detached    bool  // the run is over: later lines are not retained
 }
 
 func newStream(spec *Spec, tag uint8, p *Process) *stream {
@@ -267,11 +268,7 @@ func (s *stream) cut() {
 // emit writes whole lines to the shared output and gives the buffer back. It may
 // block and holds no lock.
 func (s *stream) emit(out *[]byte) {
-	if len(*out) > 0 {
-		_, err := s.out.Write(*out)
-		s.stopForwarding(err)
-	}
-	if cap(*out) <= keepEmission {
+	if (len(*out) == 0 || s.forward(*out)) && cap(*out) <= keepEmission {
 		emission.Put(out)
 	}
 }
@@ -300,6 +297,9 @@ func (s *stream) result() (Stream, []string) {
 	}
 	if s.outErr != nil {
 		notes = append(notes, fmt.Sprintf("%s: forwarding stopped: %v", s.name, withoutPath(s.outErr)))
+	}
+	if s.unforwarded {
+		notes = append(notes, s.name+": not all lines were forwarded, because the agent's output was blocked")
 	}
 	text := s.retained.text()
 	discarded := s.retained.discarded

@@ -1,0 +1,42 @@
+package logging
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+func TestPipeThatNobodyReadsBlocksNoCaller(t *testing.T) {
+	r, w, err := os.Pipe()
+	testutil.Must(t, err)
+	defer r.Close()
+	defer w.Close()
+	l := New(io.Discard, w, "e")
+	target, err := l.Open(config.Logging{})
+	testutil.Must(t, err)
+	l.Use(target)
+	const lines = 100
+	for n := range lines {
+		l.Root.Info(fmt.Sprintf("line %d ", n) + strings.Repeat("x", 2*queueLimit/lines))
+	}
+	if !l.Blocked() {
+		t.Error("the log does not count as blocked")
+	}
+
+	var read testutil.Buffer
+	go io.Copy(&read, r)
+	testutil.Await(t, "the number of dropped lines", func() bool { return read.Count("lines=") > 0 })
+	kept := read.Count(" line ")
+	if kept > lines*2/3 || read.Count(fmt.Sprintf("line %d ", kept-1)) != 1 || read.Count(fmt.Sprintf("lines=%d\n", lines-kept)) != 1 || l.Blocked() {
+		t.Errorf("kept %d lines; blocked: %t", kept, l.Blocked())
+	}
+	l.Root.Info("the last one")
+	l.Close()
+	w.Close()
+	testutil.Await(t, "the last line", func() bool { return read.Count("the last one") == 1 })
+}

@@ -1,0 +1,46 @@
+package run
+
+import (
+	"errors"
+	"io"
+
+	"github.com/yacron2/yacron2/scheduler/run/stall"
+)
+
+// Shared is a value for Spec.Stdout or Spec.Stderr whose reader may stop reading. Captured lines are not forwarded
+// meanwhile, so that the jobs continue.
+type Shared struct {
+	io.Writer
+	stall.Gate
+}
+
+// unshared returns the writer within a Shared, or else w.
+func unshared(w io.Writer) io.Writer {
+	if shared, ok := w.(*Shared); ok {
+		return shared.Writer
+	}
+	return w
+}
+
+// forward writes whole lines to the output of the stream. It returns false if their buffer may still be in use.
+func (s *stream) forward(lines []byte) (free bool) {
+	out := s.out
+	write := func() error {
+		_, err := out.Write(lines)
+		return err
+	}
+	shared, ok := out.(*Shared)
+	if !ok {
+		s.stopForwarding(write())
+		return true
+	}
+	err := shared.Do(write)
+	if !errors.Is(err, stall.ErrStalled) {
+		s.stopForwarding(err)
+		return true
+	}
+	s.log.mu.Lock()
+	defer s.log.mu.Unlock()
+	s.unforwarded = true
+	return false
+}
