@@ -199,7 +199,10 @@ func (a *Agent) Stop(ctx context.Context) error {
 	a.stopping.Do(func() {
 		// Wait for a reload, and prevent others. Do not hold the lock any longer:
 		// components that are stopped below may wait for it.
+		// A reload can hang on a file, and this node grants no more work.
+		resign := time.AfterFunc(time.Second, func() { _ = a.coordination.Resign(ctx) }) // shutdown logs an error
 		a.change.Lock()
+		resign.Stop()
 		a.stopped = true
 		a.change.Unlock()
 		a.stopErr = a.shutdown(ctx)

@@ -48,7 +48,8 @@ func (v *voting) prepare(cfg *config.Config, replica gossip.ReplicaConfig) (err 
 
 // settle notes that cfg is in effect, and removes the replica unless cfg needs it. No manager may use it then.
 func (v *voting) settle(cfg *config.Config, dataDir string) error {
-	if v.idle, v.dataDir = !v.votesOn(cfg), dataDir; v.idle {
+	gone := v.idle && v.replica == nil // then a reload need not touch the disk, which may hang
+	if v.idle, v.dataDir = !v.votesOn(cfg), dataDir; v.idle && !gone {
 		return v.close()
 	}
 	return nil
