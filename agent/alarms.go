@@ -16,15 +16,23 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
+// diskGrace allows for a snapshot or a failover of the storage.
+const diskGrace = time.Minute
+
 // findings returns the current cluster problems, as seen by this node.
 func (a *Agent) findings() alarm.Findings {
+	var disk error
 	view, err := a.coordination.State()
 	if b, ok := a.coordination.running().(*gossipBackend); ok && view != nil {
-		err = b.StoreOutage(0)
+		err, disk = b.StoreOutage(0), b.DiskFailure()
 	}
 	err = cmp.Or(err, a.dispatcher.FailingWrites(time.Second))
 	f := alarm.FindingsOf(a.node(), view, err)
 	f.Troubles = append(f.Troubles, certificateTroubles(a.node(), a.certificates(), time.Now())...)
+	if err := cmp.Or(disk, a.archive.Usage().Err); err != nil {
+		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.Disk, Node: a.node(), Grace: diskGrace,
+			Reason: "node " + a.node() + " cannot write to its dataDir: " + err.Error()})
+	}
 	if reason := a.dataDirTrouble(); reason != "" {
 		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.NoDataDir, Reason: reason})
 	}

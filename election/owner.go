@@ -27,10 +27,7 @@ func avoiding(nodes, some []string) []string {
 	return nodes
 }
 
-// Impaired lists the nodes that are known to be so, sorted; see State.Impaired.
-func (v *View) Impaired() []string { return v.impaired }
-
-// impairedNames collects View.Impaired. A node's own report overrides those of others.
+// impairedNames lists the nodes that are known to be impaired. A node's own report overrides those of others.
 func (s *State) impairedNames() []string {
 	impaired := names{s.NodeName: s.Impaired}
 	for i := range s.Peers {

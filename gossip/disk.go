@@ -42,6 +42,14 @@ type diskBatch struct {
 
 func (d *disk) failed() bool { return d.failure.load() != nil }
 
+// DiskFailure returns why this node cannot store the states of the jobs at present, or nil.
+func (m *Manager) DiskFailure() error {
+	if m.replica == nil {
+		return nil
+	}
+	return m.replica.disk.failure.load()
+}
+
 // take carries out the effects of a step. It returns when to call it again; 0: only after an event.
 func (d *disk) take(e register.Effects, beats bool) (sleep core.Time) {
 	r, now := d.r, d.r.now.Uptime

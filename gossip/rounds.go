@@ -109,10 +109,8 @@ func (r *rounds) round(ctx context.Context) {
 // prevent, this running node from taking part in the cluster.
 func (m *Manager) Troubles() []string {
 	var list []string
-	if m.replica != nil {
-		if err := m.replica.disk.failure.load(); err != nil {
-			list = append(list, fmt.Sprintf("cannot store the states of the jobs, so this node does not count for a majority: %v", err))
-		}
+	if err := m.DiskFailure(); err != nil {
+		list = append(list, fmt.Sprintf("cannot store the states of the jobs, so this node does not count for a majority: %v", err))
 	}
 	if err := m.StoreOutage(store.OutageGrace); err != nil {
 		list = append(list, err.Error())

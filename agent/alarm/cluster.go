@@ -112,7 +112,7 @@ func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (noti
 func (w *Watcher) due(r history.Alarm, f finding, reports bool, now time.Time) bool {
 	lasted, rank := now.Sub(f.since), w.role.wait()
 	switch {
-	case r.Check == Certificate && r.Node != "": // the other nodes do not know this node's certificates
+	case r.Check == Certificate && r.Node != "", r.Check == Disk: // only that node knows
 		return r.Node == w.cfg.Node() && now.Sub(w.began) >= startGrace && (f.trouble == nil || lasted >= f.trouble.Grace)
 	case f.trouble == nil && reports && !w.role.Outvoted:
 		return lasted >= recoveryDelay+rank

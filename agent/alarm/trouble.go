@@ -18,15 +18,14 @@ const (
 	MemberMissing = "member-missing"
 	JobsDiffer    = "jobs-differ"
 	NoDataDir     = "no-data-dir"
-	Disk          = "disk"
 	Certificate   = "certificate"
+	Disk          = "disk"
 )
 
 // How long a problem must last before it is reported.
 const (
 	memberGrace   = 5 * time.Minute // allows for a restart
 	holderGrace   = time.Minute     // allows for the handover of a lease
-	diskGrace     = time.Minute     // allows for a snapshot or a failover of the storage
 	includedGrace = time.Minute     // allows for the report of the whole cluster, and for a fix on all nodes
 	upgradeGrace  = time.Hour       // allows for an upgrade of all nodes from a version before 0.3
 	conflictGrace = 4 * time.Second // allows for a reload of all nodes at once
@@ -55,7 +54,7 @@ type Findings struct {
 // FindingsOf examines a node's view. If that is nil, err says why the cluster is not running. Otherwise it says
 // why the states of the jobs cannot be stored although there is a majority, or is nil.
 func FindingsOf(node string, view *election.View, err error) Findings {
-	f := Findings{Undecided: []string{NoQuorum, Conflict, NoDataDir, MemberMissing, JobsDiffer, Disk}}
+	f := Findings{Undecided: []string{NoQuorum, Conflict, NoDataDir, MemberMissing, JobsDiffer}}
 	if view == nil {
 		reason := "node " + node + " cannot join the cluster"
 		if err != nil {
@@ -81,10 +80,6 @@ func FindingsOf(node string, view *election.View, err error) Findings {
 	} else if err != nil {
 		f.Troubles = append(f.Troubles, Trouble{Check: NoQuorum, Grace: store.OutageGrace, Reason: err.Error()})
 	}
-	for _, name := range view.Impaired() {
-		f.Troubles = append(f.Troubles, Trouble{Check: Disk, Node: name, Grace: diskGrace,
-			Reason: "the disk of node " + name + " fails or hangs, so that node does not count for a majority"})
-	}
 	var others, older []string
 	for _, p := range view.Peers() {
 		switch {
@@ -92,7 +87,6 @@ func FindingsOf(node string, view *election.View, err error) Findings {
 		case !p.Status.Fresh():
 			f.Troubles = append(f.Troubles, Trouble{Check: MemberMissing, Node: p.Host, Grace: memberGrace,
 				Reason: "node " + p.Host + " has been unreachable for 5 minutes"})
-			f.Undecided = append(f.Undecided, Disk)
 		case p.Status == election.StatusDrifted && p.Older:
 			older = append(older, cmp.Or(p.NodeName, p.Host))
 		case p.Status == election.StatusDrifted:

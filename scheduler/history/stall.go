@@ -20,16 +20,6 @@ func (h *DB) Stalled() bool {
 	return h.writer != nil && h.writer.slow
 }
 
-// Lag returns how long the oldest change of the commit in progress has waited for the disk; 0 if there is none.
-func (h *DB) Lag() time.Duration {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	if h.writer == nil || h.writer.writing == nil {
-		return 0
-	}
-	return time.Since(h.writer.writing.since)
-}
-
 // watch ends all waits for the disk if the commit of b becomes overdue. Call finish after the commit.
 func (w *writer) watch(b *batch) (finish func()) {
 	mu := &w.memory.mu

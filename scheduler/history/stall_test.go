@@ -51,13 +51,13 @@ func TestNothingKeepsWaitingForADiskThatHangs(t *testing.T) {
 			}
 			must(t, h.AddStarting(context.Background(), []Starting{{Run: Run{ID: "r", Job: "j"}}}, true))
 		}
-		if took := time.Since(begin); took != stallLimit || h.Lag() != took || !h.Stalled() {
-			t.Errorf("waited %s; lag %s, stalled %t", took, h.Lag(), h.Stalled())
+		if took := time.Since(begin); took != stallLimit || !h.Stalled() {
+			t.Errorf("waited %s, stalled %t", took, h.Stalled())
 		}
 
 		time.Sleep(time.Minute)
-		if h.Stalled() || h.Lag() != 0 || log.Count("the disk hangs") != 1 || log.Count("in time again") != 1 {
-			t.Errorf("afterwards: lag %s, stalled %t, log:\n%s", h.Lag(), h.Stalled(), log.String())
+		if h.Stalled() || log.Count("the disk hangs") != 1 || log.Count("in time again") != 1 {
+			t.Errorf("afterwards: stalled %t, log:\n%s", h.Stalled(), log.String())
 		}
 		again := openPath(t, crashed(t, cfg.Path))
 		defer again.Close()
