@@ -171,8 +171,8 @@ func (d *disk) close() error {
 	if d.file == nil {
 		return nil
 	}
-	if d.writing != nil {
-		<-d.done // after an error, the file needs all
+	if d.writing != nil && <-d.done != nil {
+		d.incomplete = true
 	}
 	var changed []register.Cell
 	if d.next != nil {

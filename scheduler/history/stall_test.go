@@ -17,7 +17,7 @@ import (
 type slowValue time.Duration
 
 func (v slowValue) MarshalJSON() ([]byte, error) {
-	time.Sleep(time.Duration(v))
+	<-time.After(time.Duration(v))
 	return []byte(`"AA=="`), nil
 }
 
@@ -55,7 +55,7 @@ func TestNothingKeepsWaitingForADiskThatHangs(t *testing.T) {
 			t.Errorf("waited %s, stalled %t", took, h.Stalled())
 		}
 
-		time.Sleep(time.Minute)
+		<-time.After(time.Minute)
 		if h.Stalled() || log.Count("the disk hangs") != 1 || log.Count("in time again") != 1 {
 			t.Errorf("afterwards: stalled %t, log:\n%s", h.Stalled(), log.String())
 		}
@@ -78,7 +78,7 @@ func TestOnlyOneStartWaitsForALogThatHangs(t *testing.T) {
 		if took := time.Since(begin); took != time.Second {
 			t.Errorf("waited %s", took)
 		}
-		time.Sleep(time.Minute)
+		<-time.After(time.Minute)
 		h.writer.wal.add(walLine{run: slowValue(time.Millisecond)})
 		begin = time.Now()
 		if must(t, h.AddStarting(t.Context(), nil, false)); time.Since(begin) != time.Millisecond {
