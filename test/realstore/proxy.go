@@ -3,10 +3,13 @@ package realstore
 import (
 	"net"
 	"net/url"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -17,6 +20,7 @@ type Proxy struct {
 	wg             sync.WaitGroup
 
 	bytesUp, bytesDown, messages, connections atomic.Uint64
+	delay, perByte                            atomic.Int64 // durations, for each direction
 
 	mu     sync.Mutex // guards what follows
 	closed bool
@@ -139,6 +143,14 @@ func (p *Proxy) BlockAnswers() {
 	p.down = shut(p.down)
 }
 
+// Slow adds a round trip time, and limits each direction of each connection to a rate. 0 ends either.
+func (p *Proxy) Slow(roundTrip time.Duration, bytesPerSecond int64) {
+	p.delay.Store(int64(roundTrip / 2))
+	if p.perByte.Store(0); bytesPerSecond > 0 {
+		p.perByte.Store(int64(time.Second) / bytesPerSecond)
+	}
+}
+
 // Heal ends Cut, Block and BlockAnswers.
 func (p *Proxy) Heal() {
 	p.mu.Lock()
@@ -218,23 +230,51 @@ func (p *Proxy) remove(l *link) {
 // half-closed connections.
 func (p *Proxy) pass(l *link, from, to net.Conn, count *atomic.Uint64, observe func([]byte)) {
 	defer l.end(false)
-	buf := make([]byte, 64<<10)
-	for {
-		n, err := from.Read(buf)
-		if n > 0 {
-			if !p.await(l, to == l.store) {
-				return
-			}
-			count.Add(uint64(n))
-			observe(buf[:n])
-			if _, err := to.Write(buf[:n]); err != nil {
-				return
-			}
+	for c := range p.receive(l, from) {
+		select {
+		case <-time.After(time.Until(c.due)):
+		case <-l.ended:
+			return
 		}
-		if err != nil {
+		if !p.await(l, to == l.store) {
+			return
+		}
+		count.Add(uint64(len(c.data)))
+		observe(c.data)
+		if _, err := to.Write(c.data); err != nil {
 			return
 		}
 	}
+}
+
+// chunk is data with the time at which it may be forwarded.
+type chunk struct {
+	data []byte
+	due  time.Time
+}
+
+// receive reads ahead of the forwarding, so that the delays of chunks do not add up.
+func (p *Proxy) receive(l *link, from net.Conn) <-chan chunk {
+	chunks := make(chan chunk, 256)
+	p.wg.Go(func() {
+		defer close(chunks)
+		var sent time.Time
+		for buf := make([]byte, 64<<10); ; {
+			n, err := from.Read(buf)
+			if n > 0 {
+				sent = timing.Later(sent, time.Now()).Add(time.Duration(int64(n) * p.perByte.Load()))
+				select {
+				case chunks <- chunk{slices.Clone(buf[:n]), sent.Add(time.Duration(p.delay.Load()))}:
+				case <-l.ended:
+					return
+				}
+			}
+			if err != nil {
+				return
+			}
+		}
+	})
+	return chunks
 }
 
 // await waits until data may be forwarded. It returns false if the link was closed.
