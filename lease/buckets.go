@@ -203,7 +203,7 @@ func (b *Buckets) Changes(ctx context.Context) (keys []string, err error) {
 		}
 		if err == nil {
 			err = b.inTurn(ctx, func() error {
-				ctx, cancel := context.WithTimeout(ctx, updateLimit)
+				ctx, cancel := WithRequests(ctx, MaxRequests, updateLimit)
 				defer cancel()
 				err := b.refresh(ctx)
 				if err == nil {

@@ -5,7 +5,31 @@ import (
 	"encoding/json"
 	"errors"
 	"strings"
+	"time"
 )
+
+// MaxRequests is the length of the longest usual sequence of requests to etcd or Consul: that of an acquisition, or of
+// the first write after it.
+const MaxRequests = 5
+
+type requestLimitKey struct{}
+
+// WithRequests returns the context of a call that may take as long as n requests with the timeout.
+func WithRequests(ctx context.Context, n int, limit time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithValue(ctx, requestLimitKey{}, limit), time.Duration(max(n, 1))*limit)
+}
+
+// Request returns the context for one request of a call. Each request has its own timeout, so a dead connection is
+// noticed early, and a call to a slow store still completes.
+func Request(ctx context.Context) context.Context {
+	limit, ok := ctx.Value(requestLimitKey{}).(time.Duration)
+	if !ok {
+		return ctx
+	}
+	request, cancel := context.WithTimeout(ctx, limit)
+	_ = cancel // the end of the call releases it
+	return request
+}
 
 // OneLine shortens a server's message for the log: it collapses white space, truncates the text to
 // limit bytes, and appends "..." if it was longer.
@@ -33,7 +57,7 @@ func (c *Config) call(ctx context.Context, name string, do func(context.Context)
 	case "claim", "mark":
 		limit = max(limit, updateLimit)
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := WithRequests(ctx, c.Timing.Requests, limit)
 	defer cancel()
 	start := c.Clock()
 	err := do(ctx)

@@ -62,6 +62,9 @@ type Timing struct {
 	Retry time.Duration
 	// RenewCall is the timeout of a renewal, and Call that of any other call.
 	Call, RenewCall time.Duration
+	// Requests is set for a Store that uses Request. The timeouts then apply to each request, and a call may take as
+	// long as this many.
+	Requests int
 }
 
 // Validate returns an error for each value that is not positive or leaves no time to lead.

@@ -70,7 +70,7 @@ type configTransport struct {
 }
 
 func (e *configTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	r = r.Clone(r.Context())
+	r = r.Clone(lease.Request(r.Context()))
 	r.Header.Del("X-Consul-Token")
 	if e.token != "" {
 		r.Header.Set("X-Consul-Token", e.token)

@@ -55,7 +55,7 @@ func (c *Config) credentials() lease.Credentials {
 // Timing returns the Manager's timing for a TTL. The session is renewed after half of it, as Consul
 // recommends.
 func Timing(ttl time.Duration) lease.Timing {
-	call := min(ttl/6, 10*time.Second)
+	call := min(ttl/5, 10*time.Second)
 	return lease.Timing{
 		Duration:  ttl,
 		Floor:     2 * lease.ClockMargin,
@@ -64,6 +64,7 @@ func Timing(ttl time.Duration) lease.Timing {
 		Retry:     min(max(ttl/15, 250*time.Millisecond), 5*time.Second),
 		Call:      call,
 		RenewCall: call,
+		Requests:  lease.MaxRequests,
 	}
 }
 
