@@ -16,6 +16,8 @@ import (
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
+
+	"github.com/yacron2/yacron2/lease"
 )
 
 const (
@@ -38,14 +40,18 @@ type client struct {
 
 // connect returns the connection without sending anything. It makes a new one at first use, after the
 // credentials have changed, and after a third of the TTL without a response, which is early enough to renew
-// the lease.
+// the lease. With several endpoints, it tries the next one as soon as a call has had no response.
 func (s *Store) connect() (*client, error) {
 	s.connMu.Lock()
 	defer s.connMu.Unlock()
 	if s.closed {
 		return nil, errors.New("closed")
 	}
-	if s.conn == nil || s.conn.ActiveConnection().GetState() == connectivity.Ready && s.health.silent(s.cfg.TTL/3) {
+	patience := s.cfg.TTL / 3
+	if len(s.cfg.Endpoints) > 1 {
+		patience = 0
+	}
+	if s.conn == nil || s.conn.ActiveConnection().GetState() == connectivity.Ready && s.health.silent(patience) {
 		if err := s.dial(); err != nil && s.conn == nil { // a silent connection may answer again
 			return nil, err
 		}
@@ -59,8 +65,11 @@ func (s *Store) dial() error {
 	if err != nil {
 		return err
 	}
+	if s.conn != nil {
+		s.preferred = (s.preferred + 1) % len(s.cfg.Endpoints)
+	}
 	cfg := clientv3.Config{
-		Endpoints:            s.cfg.Endpoints,
+		Endpoints:            slices.Concat(s.cfg.Endpoints[s.preferred:], s.cfg.Endpoints[:s.preferred]),
 		DialTimeout:          s.cfg.ConnectTimeout,
 		DialKeepAliveTime:    probe,
 		DialKeepAliveTimeout: probeTimeout,
@@ -73,6 +82,11 @@ func (s *Store) dial() error {
 		Backoff:           backoff.Config{BaseDelay: connectPause / 4, Multiplier: 1.6, Jitter: 0.2, MaxDelay: connectPause},
 		MinConnectTimeout: connectLimit,
 	})}
+	if len(cfg.Endpoints) > 1 {
+		// The library's round robin would keep sending a share of the requests to a member that is connected, but
+		// hangs or has no majority.
+		cfg.DialOptions = append(cfg.DialOptions, grpc.WithDisableServiceConfig(), grpc.WithDefaultServiceConfig(`{"loadBalancingPolicy": "pick_first"}`))
+	}
 	c := new(client)
 	if s.cfg.Username != "" {
 		c.login = newLogin(&s.cfg)
@@ -138,13 +152,13 @@ func call[T any](s *Store, request func(*client) (T, error)) (response T, err er
 }
 
 func (s *Store) get(ctx context.Context, key string, options ...clientv3.OpOption) (*clientv3.GetResponse, error) {
-	return call(s, func(c *client) (*clientv3.GetResponse, error) { return c.Get(ctx, key, options...) })
+	return call(s, func(c *client) (*clientv3.GetResponse, error) { return c.Get(lease.Request(ctx), key, options...) })
 }
 
 // txn applies the operations if all conditions hold. Otherwise it reads the record.
 func (s *Store) txn(ctx context.Context, conditions []clientv3.Cmp, ops ...clientv3.Op) (*clientv3.TxnResponse, error) {
 	return call(s, func(c *client) (*clientv3.TxnResponse, error) {
-		return c.Txn(ctx).If(conditions...).Then(ops...).Else(clientv3.OpGet(s.key)).Commit()
+		return c.Txn(lease.Request(ctx)).If(conditions...).Then(ops...).Else(clientv3.OpGet(s.key)).Commit()
 	})
 }
 

@@ -2,11 +2,13 @@ package etcd
 
 import (
 	"context"
+	"errors"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -15,7 +17,7 @@ import (
 // health tracks the state of the connection from the results of calls.
 type health struct {
 	mu sync.Mutex
-	// unanswered is when the first call that timed out since the last response was sent, or zero.
+	// unanswered is when the first call since the last response was sent that timed out or found no leader, or zero.
 	unanswered time.Time
 	// broken is why the newest attempt to connect failed, "" if a call was answered since.
 	broken string
@@ -39,7 +41,7 @@ func (h *health) note(start time.Time, err error) {
 	case cause != "":
 		h.broken, h.unanswered = cause, time.Time{}
 	case code == codes.Canceled:
-	case code == codes.DeadlineExceeded:
+	case code == codes.DeadlineExceeded, errors.Is(rpctypes.Error(err), rpctypes.ErrNoLeader):
 		if h.unanswered.IsZero() {
 			h.unanswered = start
 		}

@@ -1,12 +1,17 @@
 package etcd
 
 import (
+	"context"
+	"net"
 	"testing"
 	"time"
+
+	"google.golang.org/grpc"
 
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/leasetest"
 	"github.com/yacron2/yacron2/test/realstore"
+	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -47,4 +52,46 @@ func TestSilentConnection(t *testing.T) {
 	before := link.Traffic().Connections
 	testutil.Await(t, "another connection", func() bool { return link.Traffic().Connections > before })
 	unchanged()
+}
+
+// A member that keeps its connections but serves no request fails one call, not a share of all calls.
+func TestUselessMemberIsLeft(t *testing.T) {
+	t.Parallel()
+	for name, start := range map[string]func(*testing.T) string{
+		"hung": func(t *testing.T) string {
+			l, err := net.Listen("tcp", "127.0.0.1:0")
+			testutil.Must(t, err)
+			server := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, s grpc.ServerStream) error {
+				<-s.Context().Done()
+				return s.Context().Err()
+			}))
+			go server.Serve(l) //nolint:errcheck // it ends with Stop
+			t.Cleanup(server.Stop)
+			return "http://" + l.Addr().String()
+		},
+		"without a majority": func(t *testing.T) string {
+			testutil.Long(t, "it starts three more members")
+			e := realstore.StartEtcd(t, realstore.EtcdOptions{Members: 3})
+			e.Kill(1, 2)
+			return e.Endpoints()[0]
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			cfg := newEtcd(t, realstore.EtcdOptions{}).config(t, leasetest.First(t), testKey, patient)
+			cfg.Endpoints = append([]string{start(t)}, cfg.Endpoints...)
+			s := leasetest.Open(t, New, cfg)
+			inRow := 0
+			testcluster.Eventually(t, "ten reads in a row", func() error {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+				defer cancel()
+				if _, err := s.Read(ctx); err != nil {
+					inRow = 0
+					return err
+				}
+				inRow++
+				return testcluster.Expect("reads", inRow, 10)
+			})
+		})
+	}
 }

@@ -31,15 +31,15 @@ func (s *Store) PutPage(ctx context.Context, page []byte) error {
 	id := int64(name.Sum64() & math.MaxInt64)
 	_, err := call(s, func(c *client) (any, error) {
 		value, bind := s.cfg.Identity.InstanceID+"\n"+string(page), clientv3.WithLease(clientv3.LeaseID(id))
-		if _, err := c.Put(ctx, key, value, bind); !errors.Is(err, rpctypes.ErrLeaseNotFound) {
+		if _, err := c.Put(lease.Request(ctx), key, value, bind); !errors.Is(err, rpctypes.ErrLeaseNotFound) {
 			return nil, err
 		}
-		_, err := etcdserverpb.NewLeaseClient(c.ActiveConnection()).LeaseGrant(ctx,
+		_, err := etcdserverpb.NewLeaseClient(c.ActiveConnection()).LeaseGrant(lease.Request(ctx),
 			&etcdserverpb.LeaseGrantRequest{ID: id, TTL: int64(lease.PageAge / time.Second)})
 		if err != nil && !errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseExist) {
 			return nil, err
 		}
-		return c.Put(ctx, key, value, bind)
+		return c.Put(lease.Request(ctx), key, value, bind)
 	})
 	return err
 }

@@ -55,7 +55,7 @@ func (c *Config) credentials() lease.Credentials {
 // Timing returns the Manager's timing for a TTL: three renewals per TTL, with timeouts that allow
 // several attempts before leadership ends.
 func Timing(ttl time.Duration) lease.Timing {
-	call := max(ttl/9, 600*time.Millisecond)
+	call := max(ttl/5, 600*time.Millisecond)
 	return lease.Timing{
 		Duration:  ttl,
 		Floor:     MinTTL,
@@ -64,6 +64,7 @@ func Timing(ttl time.Duration) lease.Timing {
 		Retry:     max(ttl/15, 250*time.Millisecond),
 		Call:      call,
 		RenewCall: call,
+		Requests:  lease.MaxRequests,
 	}
 }
 
@@ -75,10 +76,11 @@ type Store struct {
 	key    string
 	health health
 
-	connMu sync.Mutex     // guards the next three fields
-	conn   *client        // nil until it is needed
-	used   lease.Material // the credentials of conn
-	closed bool
+	connMu    sync.Mutex     // guards the next four fields
+	conn      *client        // nil until it is needed
+	used      lease.Material // the credentials of conn
+	closed    bool
+	preferred int // the index of the endpoint that conn tries first
 
 	warnedNoLease atomic.Bool // the record has no lease, and that was logged
 	full          atomic.Bool // etcd rejects writes for lack of space
@@ -137,7 +139,7 @@ func (s *Store) outOfSpace(ctx context.Context) bool {
 		return false
 	}
 	r, err := call(s, func(c *client) (*etcdserverpb.StatusResponse, error) {
-		return etcdserverpb.NewMaintenanceClient(c.ActiveConnection()).Status(ctx, &etcdserverpb.StatusRequest{})
+		return etcdserverpb.NewMaintenanceClient(c.ActiveConnection()).Status(lease.Request(ctx), &etcdserverpb.StatusRequest{})
 	})
 	if err == nil {
 		s.full.Store(strings.Contains(strings.Join(r.Errors, " "), etcdserverpb.AlarmType_NOSPACE.String()))
@@ -196,7 +198,7 @@ func (s *Store) grant(ctx context.Context) (time.Duration, error) {
 		return granted, err
 	}
 	r, err := call(s, func(c *client) (*clientv3.LeaseGrantResponse, error) {
-		return c.Grant(ctx, int64(s.cfg.TTL/time.Second))
+		return c.Grant(lease.Request(ctx), int64(s.cfg.TTL/time.Second))
 	})
 	if err != nil {
 		return 0, err
@@ -211,7 +213,7 @@ func (s *Store) keepAlive(ctx context.Context) (time.Duration, error) {
 	if id == 0 {
 		return 0, lease.ErrLost
 	}
-	ttl, err := call(s, func(c *client) (int64, error) { return c.keepAlive(ctx, id, &s.health) })
+	ttl, err := call(s, func(c *client) (int64, error) { return c.keepAlive(lease.Request(ctx), id, &s.health) })
 	if err == nil && ttl <= 0 {
 		s.leaseID.Store(0)
 		err = fmt.Errorf("%w: it expired or was revoked in etcd", lease.ErrLost)
@@ -254,7 +256,7 @@ func (s *Store) Release(ctx context.Context, hold lease.Hold) error {
 	}
 	if id := clientv3.LeaseID(s.leaseID.Swap(0)); id != clientv3.NoLease {
 		// No key is bound to it any more. If this fails, it expires.
-		if _, err := call(s, func(c *client) (any, error) { return c.Revoke(ctx, id) }); err != nil {
+		if _, err := call(s, func(c *client) (any, error) { return c.Revoke(lease.Request(ctx), id) }); err != nil {
 			s.Log.Debug("failed to revoke the lease", "error", err)
 		}
 	}
