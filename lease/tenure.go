@@ -15,6 +15,8 @@ func (x *tenure) begin(c *Config, hold Hold, sent time.Duration) {
 	t := c.Timing
 	x.hold, x.renewed = &hold, sent
 	x.next = sent + min(t.Renew, time.Duration(float64(t.Renew)*hold.Duration.Seconds()/t.Duration.Seconds()))
+	// On Kubernetes, slow renewals without a break would hold up all other writes.
+	x.next = max(x.next, sent+min(2*(c.Clock()-sent), hold.Duration/3))
 	low := hold.Duration < t.Floor
 	if low && !x.lowGrant {
 		c.Logger.Warn("granted lease duration is too short: Leader jobs stay idle", "granted", hold.Duration, "needed", t.Floor)

@@ -106,7 +106,7 @@ func Timing(duration, renewDeadline, retryPeriod time.Duration) lease.Timing {
 		Renew:     retryPeriod,
 		Observe:   retryPeriod,
 		Retry:     retryPeriod,
-		Call:      renewDeadline / 2,
+		Call:      duration, // a write may wait for several others; each request has a shorter timeout
 		RenewCall: renewDeadline,
 	}
 }

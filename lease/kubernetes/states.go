@@ -24,6 +24,10 @@ import (
 // second, which the API server keeps for minutes, and leaves the other nodes time for their writes.
 const pausePerByte = 2 * time.Microsecond
 
+// maxPlanAge is how long a write of the states may wait for other requests before it is computed again. The scheduler
+// starts no job whose grant is several seconds old, as all would be with a slow API server.
+const maxPlanAge = time.Second / 2
+
 // errReplaced means that the states or claims from which a write was computed are no longer those of the Lease.
 var errReplaced = errors.New("other nodes keep changing the states in the Lease")
 
@@ -35,7 +39,7 @@ type states struct {
 }
 
 // Update implements lease.States. It calls change and packs the results without the write lock, so neither
-// delays a renewal, and neither is repeated after a conflict with one.
+// delays a renewal, and neither is repeated after a conflict with one, unless maxPlanAge has passed.
 func (s *Store) Update(ctx context.Context, hold *lease.Hold, keys []string, change store.Change) []error {
 	err := timing.Sleep(ctx, time.Until(s.nextUpdate))
 	if hold != nil && hold.Token == 0 {
@@ -46,7 +50,6 @@ func (s *Store) Update(ctx context.Context, hold *lease.Hold, keys []string, cha
 	}
 	errs := make([]error, len(keys))
 	for {
-		clear(errs)
 		again, err := s.tryUpdate(ctx, hold, keys, change, errs)
 		if again && ctx.Err() == nil {
 			continue
@@ -60,15 +63,57 @@ func (s *Store) Update(ctx context.Context, hold *lease.Hold, keys []string, cha
 	}
 }
 
-// tryUpdate computes one write from the newest copy of the Lease. It puts the errors of single keys into errs.
-// again means that the write has lost against another, and will never be stored.
+// tryUpdate makes one write. It puts the errors of single keys into errs. again means that the write has lost against
+// another, and will never be stored.
 func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, update store.Change, errs []error) (again bool, err error) {
-	base, old, err := s.newest(ctx)
-	if err != nil {
+	p, err := s.plan(ctx, hold, keys, update, errs)
+	if p == nil {
 		return false, err
 	}
+	unknown := false
+	_, err = s.write(ctx, change{hold: hold, unanswered: &unknown, edit: func(l *coordination.Lease) (_ bool, err error) {
+		if !unknown && time.Since(p.made) > maxPlanAge {
+			if p, err = s.plan(ctx, hold, keys, update, errs); p == nil {
+				return false, err
+			}
+		}
+		switch text := l.Annotations[statesKey]; {
+		case text == p.next.text: // stored by an attempt whose response was lost
+			return false, nil
+		case text != p.old.text || l.UID != p.base.UID || l.Annotations[claimsKey] != p.base.Annotations[claimsKey]:
+			return false, errReplaced
+		}
+		if annotate(l, statesKey, p.next.text); hold != nil {
+			annotate(l, claimsKey, p.claims)
+		}
+		return true, nil
+	}})
+	if err == nil && p != nil {
+		s.nextUpdate = time.Now().Add(time.Duration(len(p.next.text)) * pausePerByte)
+		if p.old.err != nil {
+			s.cfg.Logger.Warn("the states in the Lease were corrupt and were reset: earlier firings may have run", "error", p.old.err)
+		}
+	}
+	return !unknown && errors.Is(err, errReplaced), err
+}
+
+// plan is a write of the states.
+type plan struct {
+	base      *coordination.Lease
+	old, next *states
+	claims    string
+	made      time.Time
+}
+
+// plan computes a write from the newest copy of the Lease. It returns nil if there is nothing to write.
+func (s *Store) plan(ctx context.Context, hold *lease.Hold, keys []string, update store.Change, errs []error) (*plan, error) {
+	clear(errs)
+	base, old, err := s.newest(ctx)
+	if err != nil {
+		return nil, err
+	}
 	if errors.Is(old.err, packed.ErrFormat) {
-		return false, s.annotationError(statesKey, old.err)
+		return nil, s.annotationError(statesKey, old.err)
 	}
 	table := old.Table
 	table.Nonce = rand.Uint64() //nolint:gosec // not used for security
@@ -77,7 +122,7 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 	}
 	floor, err := s.fence(base, &table.Header)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	values := make([][]byte, len(keys))
 	for i, key := range keys {
@@ -94,7 +139,7 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 		}
 	}
 	if len(writes) == 0 {
-		return false, nil
+		return nil, nil
 	}
 	claims := base.Annotations[claimsKey]
 	if hold != nil {
@@ -108,32 +153,12 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 		s.refuse(keys, refused, room, errs)
 	}
 	if next.text == "" {
-		return false, nil
+		return nil, nil
 	}
 	s.mu.Lock()
 	s.proposed = next
 	s.mu.Unlock()
-
-	unknown := false
-	_, err = s.write(ctx, change{hold: hold, unanswered: &unknown, edit: func(l *coordination.Lease) (bool, error) {
-		switch text := l.Annotations[statesKey]; {
-		case text == next.text: // stored by an attempt whose response was lost
-			return false, nil
-		case text != old.text || l.UID != base.UID || l.Annotations[claimsKey] != base.Annotations[claimsKey]:
-			return false, errReplaced
-		}
-		if annotate(l, statesKey, next.text); hold != nil {
-			annotate(l, claimsKey, claims)
-		}
-		return true, nil
-	}})
-	if err == nil {
-		s.nextUpdate = time.Now().Add(time.Duration(len(next.text)) * pausePerByte)
-	}
-	if err == nil && old.err != nil {
-		s.cfg.Logger.Warn("the states in the Lease were corrupt and were reset: earlier firings may have run", "error", old.err)
-	}
-	return !unknown && errors.Is(err, errReplaced), err
+	return &plan{base, old, next, claims, time.Now()}, nil
 }
 
 // decided returns the instant up to which a value has decided firings; 0 if it is no state.

@@ -71,6 +71,8 @@ func New(cfg Config) (*Store, error) {
 
 // Read gets the Lease from the API server, never from a cache.
 func (s *Store) Read(ctx context.Context) (lease.Snapshot, error) {
+	ctx, cancel := context.WithTimeout(ctx, max(s.cfg.RenewDeadline/2, time.Second))
+	defer cancel()
 	l, err := s.read(ctx)
 	if err != nil {
 		return lease.Snapshot{}, err

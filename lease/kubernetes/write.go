@@ -155,14 +155,14 @@ func (s *Store) try(ctx context.Context, c change) (*coordination.Lease, error) 
 	if c.urgent {
 		limit = s.cfg.RenewDeadline / 2
 	}
-	ctx, cancel := context.WithTimeout(ctx, max(limit, time.Second))
+	ctx, cancel := lease.WithRequests(ctx, 2, max(limit, time.Second))
 	defer cancel()
 
 	s.mu.Lock()
 	before, stale := s.latest, s.stale
 	s.mu.Unlock()
 	if before == nil || stale || holderOf(before) != s.id { // only the holder's copy is likely to be current
-		if before, err = s.read(ctx); err != nil {
+		if before, err = s.read(lease.Request(ctx)); err != nil {
 			return nil, err
 		}
 	}
@@ -171,7 +171,7 @@ func (s *Store) try(ctx context.Context, c change) (*coordination.Lease, error) 
 		return before, nil
 	}
 	if err == nil {
-		next, err = s.request(ctx, verbFor(before), next)
+		next, err = s.request(lease.Request(ctx), verbFor(before), next)
 	}
 
 	s.mu.Lock()
