@@ -109,6 +109,8 @@ func (m *Manager) maintain(ctx context.Context) {
 	if hold == nil {
 		return
 	}
+	ctx, cancel := context.WithTimeout(ctx, m.cfg.Timing.Renew) // the next renewal waits for this
+	defer cancel()
 	m.dropBeats(ctx)
 	err := m.call(ctx, "tidy", func(ctx context.Context) error { return m.store.Tidy(ctx, *hold, m.cfg.Now()) })
 	if err != nil {
@@ -172,6 +174,7 @@ func (m *Manager) renew(ctx context.Context) time.Duration {
 		m.lose(hold.Token, err)
 		return 0
 	}
+	m.health.tried = m.clock()
 	wait := m.failed(ctx, "renewing the lease", err, now)
 	if m.clock() >= m.renewed+hold.Duration {
 		// The next successful read shows who holds the record.
@@ -205,9 +208,10 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 		}
 		if err := m.readRecord(ctx); err != nil {
 			defer m.publish()
+			m.health.tried = m.clock()
 			return m.failed(ctx, "reading the lease", err, now)
 		}
-		if now = m.clock(); !m.observation.free(now) || m.hold != nil || !m.candidate() {
+		if now = m.clock(); !m.observation.free(now) || m.hold != nil || !m.candidate() || now < m.deferredUntil(now) {
 			return 0
 		}
 		switch err := m.acquire(ctx); {
@@ -216,6 +220,7 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 		case errors.Is(err, ErrLockDelay):
 			return m.cfg.Timing.Retry
 		case !errors.Is(err, ErrHeld):
+			m.wrote(err, false, now)
 			return m.failed(ctx, "acquiring the lease", err, now)
 		}
 	}
@@ -226,6 +231,9 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 // when it may take over an unchanged record.
 func (m *Manager) nextRead() time.Duration {
 	at := m.read + m.cfg.Timing.Observe
+	if deferred := m.deferredUntil(m.read); deferred > m.read {
+		return min(at, deferred)
+	}
 	if r := m.snapshot.Record; m.candidate() && r.TTL > 0 && r.Holder != "" {
 		return min(at, m.recordSince+r.TTL)
 	}
@@ -269,6 +277,7 @@ func (m *Manager) acquire(ctx context.Context) error {
 		return err
 	}
 	m.cfg.count("acquired")
+	m.health.tried = m.clock()
 	m.tenure.begin(&m.cfg, hold, sent)
 	m.responded(sent)
 	m.snapshot.Record.Holder, m.snapshot.Record.Own = m.cfg.Identity.NodeName, true

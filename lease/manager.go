@@ -16,6 +16,9 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
+// maxStartWait limits how long Start waits for a slow store, because jobs that need none wait too.
+const maxStartWait = 5 * time.Second
+
 // phase is a stage in the life cycle of a Manager.
 type phase int
 
@@ -54,8 +57,9 @@ type Manager struct {
 	expires      time.Duration // when view must be recomputed; 0: never
 	expiry       *time.Timer   // fires then
 
-	releasing bool // a request to free hold was sent, and may have succeeded
+	releasing bool // hold is being given up; a request to free it may have succeeded
 	tenure
+	health writeHealth
 
 	observation
 	read    time.Duration // when the newest successful read was sent
@@ -120,22 +124,41 @@ func (m *Manager) Start(ctx context.Context) error {
 	run, cancel := context.WithCancel(context.Background())
 	m.cancel = cancel
 	m.maintainedAt, m.reloads.at = m.clock(), m.clock()
+	joined := make(chan struct{})
+	m.workers.Go(func() {
+		defer close(joined)
+		m.join(run)
+	})
+	select {
+	case <-joined:
+	case <-ctx.Done():
+	case <-time.After(min(m.cfg.Timing.Call, maxStartWait) + time.Second): // one request can fail first, with its cause
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.view == nil {
+		m.publish()
+	}
+	return nil
+}
+
+// join makes the first requests, and starts the other goroutines.
+func (m *Manager) join(ctx context.Context) {
 	pause := m.pass(ctx)
-	m.workers.Go(func() { m.keep(run, pause) })
-	m.workers.Go(func() { m.follow(run) })
+	m.workers.Go(func() { m.keep(ctx, pause) })
+	m.workers.Go(func() { m.follow(ctx) })
 	if m.View().Quorate() {
 		m.beat(ctx, false)
 	}
-	m.workers.Go(func() { m.keepBeating(run) })
+	m.workers.Go(func() { m.keepBeating(ctx) })
 	m.workers.Go(func() {
-		watchRecord(run, &m.cfg, func() {
+		watchRecord(ctx, &m.cfg, func() {
 			m.mu.Lock()
 			defer m.mu.Unlock()
 			m.reread()
 		})
 	})
-	m.workers.Go(func() { m.pages.run(run) })
-	return nil
+	m.workers.Go(func() { m.pages.run(ctx) })
 }
 
 // Resign gives up leadership immediately and permanently. It returns when the store has freed the lease.

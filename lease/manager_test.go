@@ -30,10 +30,15 @@ func join(t *testing.T, world *memory, n int) *member {
 // joinBy starts a process on the store. It receives pages unless received is nil.
 func joinBy(t *testing.T, store *memoryStore, received func([]Page)) *member {
 	t.Helper()
+	return joinWith(t, store, received, simTiming())
+}
+
+func joinWith(t *testing.T, store *memoryStore, received func([]Page), timing Timing) *member {
+	t.Helper()
 	start := time.Now()
 	x := &member{store: store, log: &testutil.Buffer{}}
 	m, err := New(Config{
-		Backend: "memory", Identity: x.store.who, Holder: holderOf(store), JobSet: JobSet{ID: "v1:a"}, Timing: simTiming(), Store: x.store,
+		Backend: "memory", Identity: x.store.who, Holder: holderOf(store), JobSet: JobSet{ID: "v1:a"}, Timing: timing, Store: x.store,
 		Received: received,
 		Clock:    func() time.Duration { return time.Since(start) },
 		Logger:   hclog.New(&hclog.LoggerOptions{Output: x.log, Level: hclog.Debug}),

@@ -87,6 +87,7 @@ type memoryStore struct {
 	slow                time.Duration
 	cut                 bool
 	chance              func() float64
+	writeFault          writeFault // may be nil
 }
 
 // buckets keeps the fields of Buckets from hiding those of memory.
@@ -109,12 +110,13 @@ func (s *memoryStore) delayed(ctx context.Context, do func()) error {
 		defer s.mu.Unlock()
 		do()
 	})
-	<-ctx.Done()
+	<-Request(ctx).Done()
 	return errUnreachable
 }
 
 // do is one call: do runs at the store, unless the call is lost on the way.
 func (s *memoryStore) do(ctx context.Context, do func()) error {
+	ctx = Request(ctx)
 	s.faultsMu.Lock()
 	slow, cut := s.slow, s.cut
 	lost, unanswered := s.chance() < s.before, s.chance() < s.after
@@ -288,6 +290,14 @@ func (s *memoryStore) Keys(ctx context.Context, prefix string) (keys []string, e
 }
 
 func (s *memoryStore) Commit(ctx context.Context, hold *Hold, writes []KeyWrite) (uint64, error) {
+	s.faultsMu.Lock()
+	fault := s.writeFault
+	s.faultsMu.Unlock()
+	if fault != nil {
+		if err := fault(ctx, writes); err != nil {
+			return 0, err
+		}
+	}
 	revisions := map[string]uint64{} // a copy, because the call may be applied after it has returned
 	for _, w := range writes {
 		if w.If != nil {

@@ -44,12 +44,13 @@ func (m *Manager) claim(ctx context.Context, jobs []string) (verdicts []election
 	for _, job := range jobs {
 		m.claimed[job] = true
 	}
+	sent := m.clock()
 	err := m.call(ctx, "claim", func(ctx context.Context) (err error) {
 		verdicts, err = m.store.ClaimReboot(ctx, hold, jobSetID, jobs)
 		return err
 	})
 	if err != nil {
-		if m.writeFailed(err, hold.Token); errors.Is(err, ErrLost) {
+		if m.writeFailed(err, hold.Token, sent); errors.Is(err, ErrLost) {
 			return pending(len(jobs), CodeNotHolder, "the lease was lost before the claim")
 		}
 		return unconfirmed(len(jobs), err)

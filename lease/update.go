@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,7 +15,8 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// updateLimit is the shortest timeout of the requests for one batch of updates.
+// updateLimit is the shortest timeout of the requests for a batch of updates. It is also how long a write may take for
+// the scheduler to use its grants.
 const updateLimit = 3 * time.Second
 
 // states is the Manager's implementation of store.Store, apart from Heard.
@@ -90,11 +92,13 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 		changes[index[u.key]] = u.change
 	}
 	var errs []error
+	sent := m.clock()
+	planned := sent
 	failure := m.call(ctx, metric, func(ctx context.Context) error {
 		errs = m.store.Update(ctx, hold, keys, func(key string, read store.Read) (value []byte, err error) {
 			read.Token = token
 			value, err = changes[index[key]](key, read)
-			refusals[index[key]] = err
+			refusals[index[key]], planned = err, m.clock()
 			return value, err
 		})
 		for i, err := range errs {
@@ -116,16 +120,22 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 	switch {
 	case ctx.Err() != nil: // the caller has given up
 	case failure != nil:
-		s.writeFailed(failure, token)
-	case s.unwritten && slices.Contains(errs, nil):
-		s.unwritten = false
-		m.publish()
+		s.writeFailed(failure, token, sent)
+	case slices.Contains(errs, nil):
+		if took := m.clock() - planned; took > updateLimit {
+			failure = fmt.Errorf("a write took %s, and a job starts only within %s: check the store's load and the network", took.Round(100*time.Millisecond), updateLimit)
+			s.unstored.warn(m.log, m.clock(), "the lease store is too slow", failure)
+		}
+		if m.wrote(failure, metric == "claim", sent); s.unwritten {
+			s.unwritten = false
+			m.publish()
+		}
 	}
 	return results
 }
 
-// writeFailed handles the error of a write under the hold with the token. mu is held.
-func (s *states) writeFailed(err error, token uint64) {
+// writeFailed handles the error of a write that was sent at the instant, under the hold with the token. mu is held.
+func (s *states) writeFailed(err error, token uint64, sent time.Duration) {
 	m := s.m
 	if errors.Is(err, ErrLost) {
 		m.lose(token, err)
@@ -137,6 +147,7 @@ func (s *states) writeFailed(err error, token uint64) {
 	}
 	s.unstored.warn(m.log, m.clock(), "failed to write to the lease store", err)
 	s.unwritten = true
+	m.wrote(err, false, sent)
 	m.publish()
 }
 

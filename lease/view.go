@@ -7,6 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/store"
 )
 
 // leads reports whether this process may act as the leader. mu is held.
@@ -116,6 +117,7 @@ func (m *Manager) report(was, l *election.Lease) {
 			m.log.Info("this node no longer leads: shutting down")
 		case m.presence.yields:
 			m.log.Info("this node no longer leads: it is drained")
+		case m.releasing: // wrote has logged the reason
 		default:
 			m.log.Warn("this node no longer leads", "holder", l.Holder)
 		}
@@ -131,12 +133,18 @@ func (m *Manager) report(was, l *election.Lease) {
 	}
 }
 
-// Troubles returns why the store rejects writes, if it does.
+// Troubles returns why this node cannot use the store.
 func (m *Manager) Troubles() []string {
+	if err := m.StoreOutage(store.OutageGrace); err != nil {
+		return []string{err.Error()}
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.snapshot.Full == nil {
-		return nil
+	switch {
+	case m.failure != "" && m.view != nil && !m.view.Lease().Fresh:
+		return []string{"the store cannot be used: " + m.failure}
+	case m.snapshot.Full != nil:
+		return []string{"the store answers, but rejects writes: " + m.snapshot.Full.Error()}
 	}
-	return []string{"the store answers, but rejects writes: " + m.snapshot.Full.Error()}
+	return nil
 }

@@ -1,0 +1,82 @@
+package lease
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/notify"
+)
+
+// A holder may be able to renew the lease, but not to write states: it lacks a permission, its writes are rate limited,
+// or they are too slow to start a job. It cannot know whether other nodes are better off, so it lets them try.
+
+// maxBackoff limits how often the wait before a handover is multiplied by four.
+const maxBackoff = 3
+
+// writeHealth tracks the writes that have failed or were too slow. The Manager's mu guards it.
+type writeHealth struct {
+	err error // of the newest write
+
+	// The streak of bad writes. A heartbeat does not end it, because it may pass where states do not.
+	streak      bool
+	first, last time.Duration
+
+	tried      time.Duration // when this process acquired the lease, or last failed to read or renew it
+	handovers  int           // since it last wrote a state
+	handedOver time.Duration
+}
+
+// failing reports whether the newest write was bad. That is forgotten if no other follows: a slow node that kept
+// writing to find out would make the writes of the leader conflict. mu is held.
+func (m *Manager) failing(now time.Duration) bool {
+	return m.health.err != nil && now-m.health.last < 2*max(m.cfg.Timing.Duration, MaxRequests*updateLimit)
+}
+
+// wrote notes the result of a write that was sent at the instant, and hands over if that is due. mu is held.
+func (m *Manager) wrote(err error, states bool, sent time.Duration) {
+	h, now, t := &m.health, m.clock(), m.cfg.Timing
+	if err == nil {
+		if h.err = nil; states {
+			h.streak, h.handovers = false, 0
+		}
+		return
+	}
+	if !h.streak || sent-h.last > t.Duration && !m.failing(sent) {
+		h.streak, h.first = true, now
+	}
+	h.err, h.last = err, now
+	wait := t.Duration / 3 << (2 * min(h.handovers, maxBackoff)) // the fault may be the same on all nodes
+	holds := m.hold != nil || m.snapshot.Record.Own              // an acquisition that times out can still extend the record
+	if !holds || m.releasing || m.failure != "" || errors.Is(err, ErrFull) || now-max(h.first, h.tried) < wait {
+		return
+	}
+	m.log.Warn("handing over the lease, because this node cannot write the states of the jobs", "error", err)
+	h.handovers, h.handedOver, m.releasing = h.handovers+1, now, true
+	m.publish()
+	notify.Send(m.kick)
+}
+
+// deferredUntil returns when this process may request the record. After a handover, and until its writes succeed again,
+// that is when the other nodes have had time to read that it is free. mu is held.
+func (m *Manager) deferredUntil(now time.Duration) time.Duration {
+	h, r, t := &m.health, m.snapshot.Record, m.cfg.Timing
+	switch {
+	case h.handovers == 0, !m.failing(now) && now-h.handedOver > t.Duration:
+		return 0
+	case r.Holder != "" && r.TTL == 0: // if the release has failed, the record must expire
+		return math.MaxInt64
+	}
+	return m.recordSince + r.TTL + t.Observe + t.Retry
+}
+
+// StoreOutage returns an error if the store answers, but this node's writes have failed or been too slow for at least d.
+func (m *Manager) StoreOutage(d time.Duration) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.catchUp(); !m.failing(m.clock()) || m.clock()-m.health.first < d || !m.view.Quorate() {
+		return nil
+	}
+	return fmt.Errorf("node %s cannot write the states of the jobs, so Leader jobs do not run on it: %w", m.cfg.Identity.NodeName, m.health.err)
+}
