@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -81,6 +82,24 @@ func TestStoreOutage(t *testing.T) {
 			}
 			outage.end()
 			f.awaitActiveLeader(t, f.Nodes...)
+		}
+		f.check(t)
+	})
+}
+
+// With a store that takes a second for each request, a new leader takes over and jobs run late.
+func TestSlowStore(t *testing.T) {
+	t.Parallel()
+	testutil.Long(t, "each request takes a second")
+	onEach(t, false, func(t *testing.T, build builder) {
+		f := build(t, byDefault, ticks).durable(2)
+		f.Start()
+		leader := f.awaitActiveLeader(t, f.Nodes...)
+		next := f.Others(leader)[0]
+		f.links[next.NodeName].Slow(time.Second, 0)
+		leader.Stop()
+		for range 3 {
+			f.awaitRuns(t, leaderJob, next)
 		}
 		f.check(t)
 	})
