@@ -23,8 +23,11 @@ const diskGrace = time.Minute
 func (a *Agent) findings() alarm.Findings {
 	var disk error
 	view, err := a.coordination.State()
-	if b, ok := a.coordination.running().(*gossipBackend); ok && view != nil {
-		err, disk = b.StoreOutage(0), b.DiskFailure()
+	switch b := a.coordination.running().(type) {
+	case *gossipBackend:
+		err, disk = cmp.Or(err, b.StoreOutage(0)), b.DiskFailure()
+	case *leaseBackend:
+		err = cmp.Or(err, b.StoreOutage(0))
 	}
 	err = cmp.Or(err, a.dispatcher.FailingWrites(time.Second))
 	f := alarm.FindingsOf(a.node(), view, err)

@@ -277,7 +277,7 @@ func (m *Manager) acquire(ctx context.Context) error {
 		return err
 	}
 	m.cfg.count("acquired")
-	m.health.tried = m.clock()
+	m.health.tried, m.health.err = m.clock(), nil
 	m.tenure.begin(&m.cfg, hold, sent)
 	m.responded(sent)
 	m.snapshot.Record.Holder, m.snapshot.Record.Own = m.cfg.Identity.NodeName, true

@@ -26,7 +26,7 @@ type Store interface {
 	// each key: nil if that result is stored and durable. After an error it may or may not be, also later; the
 	// next successful Update of the key settles that.
 	//
-	// Update returns within a few seconds, or when ctx ends, and never calls change afterwards. The keys are
+	// Update returns within a few seconds (15 on a slow lease store), or when ctx ends, and never calls change afterwards. The keys are
 	// distinct, and no other call of this process is updating one of them.
 	Update(ctx context.Context, keys []string, change Change) []error
 

@@ -35,10 +35,9 @@ var setups = []setup{
 	{name: "apply-wipes", size: 3, applies: true, spread: true, wipes: true},
 	{name: "single-mixed", size: 1, mixed: true},
 	{name: "mixed", size: 3, mixed: true},
-	{name: "slow", size: 3, slow: true, spread: true, wipes: true},
+	{name: "slow", size: 3, slow: true},
+	{name: "slow-wipes", size: 3, slow: true, spread: true, wipes: true},
 	{name: "store-slow", size: 3, slow: true, leases: true, wipes: true},
-	{name: "slow-keep", size: 3, slow: true},
-	{name: "store-slow-keep", size: 3, slow: true, leases: true},
 }
 
 // TestAgents runs each setup with YACRON2_SIM_RUNS seeds, from YACRON2_SIM_SEED on.

@@ -85,6 +85,36 @@ func TestSlowParts(t *testing.T) {
 	}
 }
 
+// The store is too slow for all nodes, or only for the holder of the lease.
+func TestSlowStore(t *testing.T) {
+	for _, all := range []bool{false, true} {
+		play(t, setup{size: 2, leases: true}, 1, func(w *world) {
+			w.editions = append(w.editions, edition{"tick": {"schedule": every(10), "clusterPolicy": leader}})
+			for _, n := range w.nodes {
+				n.load()
+			}
+			w.after(35*time.Second, func() {
+				slow := &delay{from: w.leader(), by: 4 * time.Second}
+				if all {
+					slow.from, slow.to = nil, w.store.node
+				}
+				w.after(2*time.Minute, w.net.slow(slow))
+			})
+			w.after(154*time.Second, func() {
+				starts, troubles := w.startsSince(time.Minute), w.received("onTrouble")
+				if all && (len(starts) > 0 || len(troubles) == 0) || !all && len(starts) != 10 {
+					w.broken("starts and reports", all, starts, troubles)
+				}
+			})
+			w.after(205*time.Second, func() {
+				if starts := w.startsSince(190 * time.Second); len(starts) != 2 {
+					w.broken("starts afterwards", all, starts)
+				}
+			})
+		})
+	}
+}
+
 // startsSince returns the processes of the firings from some time after the beginning.
 func (w *world) startsSince(d time.Duration) (starts []*process) {
 	w.locked(func() { starts = slices.Clone(w.processes) })

@@ -67,6 +67,7 @@ func (c *session) travel(ctx context.Context, from, to *node) error {
 
 // call does something at the store.
 func (c *session) call(ctx context.Context, do func() error) error {
+	ctx = lease.Request(ctx)
 	if err := c.travel(ctx, c.on.node, c.s.node); err != nil {
 		return err
 	}

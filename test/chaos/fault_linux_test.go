@@ -69,9 +69,12 @@ func (r *run) cut(s step) func() func() {
 	})
 	return func() func() {
 		for _, l := range links {
-			if l.cuts++; s.reset {
+			switch l.cuts++; {
+			case s.delay > 0:
+				l.Slow(s.delay, 0)
+			case s.reset:
 				l.Cut()
-			} else {
+			default:
 				l.Block()
 			}
 		}
@@ -79,6 +82,7 @@ func (r *run) cut(s step) func() func() {
 			for _, l := range links {
 				if l.cuts--; l.cuts == 0 {
 					l.Heal()
+					l.Slow(0, 0)
 				}
 			}
 		}

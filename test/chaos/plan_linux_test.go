@@ -24,6 +24,7 @@ type step struct {
 	// connections if reset is set, and otherwise holds their data back.
 	// With +join, reset makes a wipe remove its node while that still runs.
 	oneLink, reset bool
+	delay          time.Duration // of each round trip, in place of a cut
 
 	edit string // that a reload makes or undoes
 
@@ -99,6 +100,11 @@ func (p planner) deck() []step {
 			step{fault: judge.Cut, nodes: p.shuffled()[:2], oneLink: true, reset: p.IntN(2) == 0})
 	case p.setup.Store != "":
 		deck = append(deck, one(judge.Cut), one(judge.Cut), step{fault: judge.StoreDown, nodes: all})
+	}
+	for i := 0; p.setup.slow && i < 4; i++ {
+		slow := one(judge.Cut)
+		slow.delay = p.between(0.3, 3.5)
+		deck = append(deck, slow)
 	}
 	if p.setup.wipe {
 		deck = append(deck, one(judge.Wipe), one(judge.Wipe), one(judge.Wipe))
