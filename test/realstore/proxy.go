@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -262,7 +261,7 @@ func (p *Proxy) receive(l *link, from net.Conn) <-chan chunk {
 		for buf := make([]byte, 64<<10); ; {
 			n, err := from.Read(buf)
 			if n > 0 {
-				sent = timing.Later(sent, time.Now()).Add(time.Duration(int64(n) * p.perByte.Load()))
+				sent = time.Now().Add(max(0, time.Until(sent)) + time.Duration(int64(n)*p.perByte.Load()))
 				select {
 				case chunks <- chunk{slices.Clone(buf[:n]), sent.Add(time.Duration(p.delay.Load()))}:
 				case <-l.ended:
