@@ -26,8 +26,8 @@ func Request(ctx context.Context) context.Context {
 	if !ok {
 		return ctx
 	}
-	request, cancel := context.WithTimeout(ctx, limit)
-	_ = cancel // the end of the call releases it
+	request, cancel := context.WithTimeout(ctx, limit) //nolint:gosec // the end of the call releases it
+	_ = cancel
 	return request
 }
 

@@ -65,7 +65,7 @@ func TestUselessMemberIsLeft(t *testing.T) {
 				<-s.Context().Done()
 				return s.Context().Err()
 			}))
-			go server.Serve(l) //nolint:errcheck // it ends with Stop
+			go server.Serve(l) // it ends with Stop
 			t.Cleanup(server.Stop)
 			return "http://" + l.Addr().String()
 		},

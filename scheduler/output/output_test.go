@@ -292,7 +292,7 @@ func TestDiskThatHangsHoldsUpNoRun(t *testing.T) {
 		s.Close() // the bubble's clock would stop while the flusher waits for a mutex
 		s.stop = make(chan struct{})
 		s.cfg.HasRoom = func() bool {
-			time.Sleep(time.Until(back))
+			<-time.After(time.Until(back))
 			return true
 		}
 		begin, long := time.Now(), s.Create("job", runID(0))
@@ -305,7 +305,7 @@ func TestDiskThatHangsHoldsUpNoRun(t *testing.T) {
 		if took := time.Since(begin); took != stall.Limit || s.log.Count("not stored") != 1 {
 			t.Errorf("waited %s, and logged %q", took, s.log.String())
 		}
-		time.Sleep(time.Minute)
+		<-time.After(time.Minute)
 		record(long, 10, 19, 10)
 		if long.Finish(true); s.text(t, runID(0)) != numbered(0, 19) {
 			t.Errorf("afterwards: %q", s.text(t, runID(0)))

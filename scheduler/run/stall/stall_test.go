@@ -32,7 +32,7 @@ func TestCallsWaitInLineForASlowDevice(t *testing.T) {
 		var calls sync.WaitGroup
 		for i := range time.Duration(10) {
 			calls.Go(func() {
-				if err := g.Do(func() error { time.Sleep(i * Limit / 2); return nil }); err != nil {
+				if err := g.Do(func() error { <-time.After(i * Limit / 2); return nil }); err != nil {
 					t.Error(err)
 				}
 			})
