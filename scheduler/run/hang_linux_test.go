@@ -17,7 +17,7 @@ import (
 // A lease on a program blocks its exec, as a dead network mount does. The kernel breaks the lease after 45 seconds.
 func TestExecThatHangsBlocksNothingElse(t *testing.T) {
 	if fastestWay().Load() >= withForkExec {
-		t.Skip("syscall.ForkExec blocks the garbage collector")
+		testutil.Missing(t, "Linux 5.5 on amd64 or arm64, because syscall.ForkExec blocks the garbage collector")
 	}
 	path := filepath.Join(t.TempDir(), "program")
 	writeFile(t, path, "#!/bin/sh\n", 0o700)
@@ -26,7 +26,7 @@ func TestExecThatHangsBlocksNothingElse(t *testing.T) {
 	defer program.Close()
 	lease := func(command, kind int) (int, error) { return unix.FcntlInt(program.Fd(), command, kind) }
 	if _, err := lease(unix.F_SETLEASE, unix.F_WRLCK); err != nil {
-		t.Skip("no file leases: ", err)
+		testutil.Missing(t, "file leases: "+err.Error())
 	}
 	r, w, err := os.Pipe()
 	testutil.Must(t, err)
