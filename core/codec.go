@@ -165,7 +165,7 @@ func (s *State) code(c *coder) {
 			number(c, &w.Result)
 			number(c, &w.Cause)
 			step := w.Follows != 0
-			if c.flags(&w.Owed, &w.Manual, &w.Last, &w.Settled, &w.Moved, &step, &w.Forced, &w.Replaces); step {
+			if c.flags(&w.Owed, &w.Manual, &w.Last, &w.Settled, &w.Once, &step, &w.Forced, &w.Replaces); step {
 				number(c, &w.Follows)
 			}
 		})
@@ -188,7 +188,12 @@ func (s *State) code(c *coder) {
 	})
 	r := &s.Rewound
 	rewound := len(s.Ahead) + len(r.Peaks)
-	if r.At != 0 || r.Trusted || r.Since != 0 || r.Owed != 0 || r.Missed != (Span{}) {
+	usual := []Assignment{{Span{1, s.Decided}, c.key}}
+	if s.Decided == 0 {
+		usual = nil
+	}
+	moved := !c.reading && !slices.Equal(s.Assigned, usual)
+	if moved || r.At != 0 || r.Trusted || r.Since != 0 || r.Owed != 0 || r.Missed != (Span{}) {
 		rewound++
 	}
 	edited := len(s.Left) + rewound
@@ -201,9 +206,9 @@ func (s *State) code(c *coder) {
 		list(c, &s.Firsts, c.name)
 	}
 	if follows(len(s.Members) + rare) {
-		list(c, &s.Members, func(m *Member) {
-			c.name(&m.Job)
-			c.times(&m.Had)
+		list(c, &s.Members, func(job *string) {
+			c.name(job)
+			c.times(new(Time)) // unused
 		})
 	}
 	if follows(rare) {
@@ -219,10 +224,18 @@ func (s *State) code(c *coder) {
 		list(c, &s.Ahead, c.span)
 		list(c, &r.Peaks, func(peak *Peak) { c.times(&peak.Decided, &peak.Next) })
 		owed := r.Owed != 0
-		c.flags(&r.Trusted, &owed)
+		c.flags(&r.Trusted, &owed, &moved)
 		if c.times(&r.At, &r.Since, &r.Missed.First, &r.Missed.Last); owed {
 			c.times(&r.Owed)
 		}
+	}
+	if moved {
+		list(c, &s.Assigned, func(a *Assignment) {
+			c.span(&a.Span)
+			c.text(&a.Chain, c.key)
+		})
+	} else if c.reading {
+		s.Assigned = slices.Clone(usual)
 	}
 }
 
@@ -256,7 +269,7 @@ func decode(key string, data []byte, code func(*coder)) error {
 
 // Encode returns the value to store for the chain with a key. That of a state without content is empty.
 func (s State) Encode(key string) []byte {
-	if s.Timetable == 0 && len(s.Rounds)+len(s.Outbox)+len(s.Answered) == 0 && s.Fence == 0 {
+	if s.Timetable == 0 && len(s.Rounds)+len(s.Outbox)+len(s.Answered)+len(s.Assigned) == 0 && s.Fence == 0 {
 		return []byte{}
 	}
 	return encode(key, s.code)

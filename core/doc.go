@@ -18,6 +18,7 @@
 //	edit.go     the backlog outlasts an edit of the schedule
 //	rewind.go   a chain continues after the clocks were set back
 //	regroup.go  jobs join and leave a chain
+//	assign.go   each firing of a job belongs to one chain
 //	open.go     a firing leaves the backlog as a round, with work for each job of the chain
 //	order.go    a step waits for the work before it
 //	grant.go    waiting work is skipped, missed or granted

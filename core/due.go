@@ -29,7 +29,9 @@ func (p *planner) due() {
 	if r := &p.Rewound; len(r.Peaks) > 0 {
 		p.wakeAt(r.At + trustAfter)
 	}
-	p.advance(t, p.Now)
+	if p.advance(t, p.Now); t.Sum != Never.Sum {
+		p.assign(p.chain.Key, p.Decided) // also the firings that are skipped here
+	}
 	p.wakeAt(p.Next)
 	p.trim(t)
 }
@@ -54,11 +56,18 @@ func (s *State) take(t Schedule, upTo Time) Spans {
 
 // remove drops the state of a removed chain once nothing is left to do and no node can need it.
 func (p *planner) remove() {
+	if u, a := p.Unrun, p.Assigned; len(u) > 0 && len(a) > 0 && u[0].First == 1 && a[0].Chain == p.chain.Key {
+		a[0].First = min(u[0].Last+1, a[0].Last) // the time before it was loaded
+	}
 	p.Unrun = nil // its jobs may get those firings in another state
-	if len(p.Rounds)+len(p.Outbox) > 0 || p.Timetable == 0 && p.Fence == 0 {
+	if len(p.Rounds)+len(p.Outbox) > 0 || p.Timetable == 0 && p.Fence == 0 && len(p.Assigned) == 0 {
 		return
 	}
-	if until := max(p.Since, p.Fence, p.Ahead.last()) + Retention; p.Now <= until {
+	until := max(p.Since, p.Fence, p.Ahead.last()) + Retention
+	for _, a := range p.Assigned {
+		until = max(until, a.Last+Retention)
+	}
+	if p.Now <= until {
 		p.wakeAfter(until)
 	} else {
 		p.State = State{}
@@ -81,7 +90,7 @@ func (p *planner) trim(t Schedule) {
 	}
 	if !p.chain.Sole {
 		for _, s := range p.Handled(p.chain.Key, p.Backlog[0].First, p.firsts()...) {
-			if s.First < s.Last || len(p.Firsts) < 2 { // or the others have to run; see moved
+			if s.First < s.Last || len(p.Firsts) < 2 { // or the others have to run; see ranOutside
 				p.Backlog.cut(t, s.First, s.Last)
 			}
 		}

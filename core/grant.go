@@ -14,7 +14,7 @@ type load struct {
 	owing     bool // see catchingUp
 	waiting   int  // first attempts that the pass has yet to reach
 	fits      bool // see overflows
-	queued    bool // the pass has left an older attempt waiting for its slots
+	queued    bool // the pass has left an older attempt waiting for its slots or its assignment
 	behind    bool // or an older one that is owed, for any reason
 }
 
@@ -74,19 +74,23 @@ func (p *planner) grant() (ended bool) {
 			}
 			continue
 		}
+		moved, known := false, false
 		if p.decides(j) {
 			p.wakeAfter(w.Until)
+			moved, known = p.moved(r, w, j) // long before a step is ready, so that it need not wait for the answer
 		}
 		if !p.ready(r, w, j, l) {
 			l.behind = l.behind || w.Owed
 			continue
 		}
-		if p.moved(r, w) {
+		if moved || p.ranOutside(r, w) {
 			w.Result, w.Cause, ended = Skipped, Changed, true
 			continue
 		}
-		if j.limited() && !p.Slots.cover(p.run(r, w), j.Uses) {
-			p.queued, l.queued = append(p.queued, p.ticket(r, w, j)), true
+		if !known || j.limited() && !p.Slots.cover(p.run(r, w), j.Uses) {
+			if l.queued = true; j.limited() {
+				p.queued = append(p.queued, p.ticket(r, w, j))
+			}
 			continue
 		}
 		ended = p.hold(r, w, j) || ended

@@ -69,6 +69,8 @@ type unit struct {
 	rewound   bool             // the newest plan had a State.Ahead
 	wants     []Ticket         // of the newest plan
 	reported  []Run            // the ended runs that it had
+	asks      []Run            // see Input
+	ours      map[Mark]bool    // see Input
 }
 
 // claim is a run with its holder. Copies that were never stored may give a run another one.
@@ -97,6 +99,7 @@ type Loop struct {
 	touchedAll  bool
 	wake, retry Time // the earliest key.wake and key.retry; 0: none
 
+	asks  []Run // that have yet to reach their homes
 	shown shownRounds
 	out   Effects
 }
@@ -165,7 +168,7 @@ func (u *unit) spent(now Time) bool {
 	if u.chain.Before.Sum != 0 && !u.stored && now <= u.chain.Since+Retention {
 		return false
 	}
-	return len(u.chain.Jobs)+len(u.value)+len(u.journal)+len(u.requests)+len(u.wants) == 0 && !u.busy && !u.rewrite
+	return len(u.chain.Jobs)+len(u.value)+len(u.journal)+len(u.requests)+len(u.wants)+len(u.asks) == 0 && !u.busy && !u.rewrite
 }
 
 // Set replaces or adds one chain.
@@ -259,7 +262,7 @@ func (l *Loop) Reset(match func(name string) bool) {
 			for _, a := range u.awaited { // no node will read that state again
 				l.out.Publish = append(l.out.Publish, a.Outcome)
 			}
-			u.awaited = nil
+			u.awaited, u.ours = nil, nil
 		}
 	}
 	if match(SlotsKey) {
@@ -318,6 +321,7 @@ func (l *Loop) Stored(name string, now Clock) {
 func (l *Loop) act(u *unit) {
 	d := u.decision
 	l.publish(u)
+	l.answerAsks(u)
 	u.decision, u.inherited, u.offered = nil, nil, nil
 	for _, s := range d.Starts {
 		late := l.clock.Uptime-u.planned > grantLimit || s.Until != 0 && l.clock.Wall > s.Until
@@ -398,6 +402,7 @@ func (l *Loop) plan(u *unit, s State, token uint64) Decision {
 	d := Plan(u.chain, s, Input{
 		Cluster: l.cluster, Me: l.me, Now: l.clock.Wall, Started: l.started, Loaded: l.loaded, Resumed: l.resumed, Jumped: l.jumped,
 		Token: token, Journal: u.journal, Offered: u.offered, Slots: l.slots.held, Delivered: u.published, Requests: u.requests,
+		Asks: u.asks, Ours: u.ours,
 	})
 	u.reported, u.rewound = nil, len(d.State.Ahead) > 0
 	for run, e := range u.journal {
@@ -418,8 +423,8 @@ func (l *Loop) plan(u *unit, s State, token uint64) Decision {
 
 // needsUpdate plans a chain from its newest copy, and reports whether that has to be written.
 func (l *Loop) needsUpdate(u *unit) bool {
-	if !u.changed && (u.next != 0 && u.next <= l.clock.Wall || u.unreported()) {
-		return true // a firing is due, or a run has ended
+	if !u.changed && (u.next != 0 && u.next <= l.clock.Wall || u.unreported()) || len(u.asks) > 0 {
+		return true // a firing is due, a run has ended, or another chain asks
 	}
 	before, err := Decode(u.name, u.value)
 	if err != nil {
@@ -433,7 +438,11 @@ func (l *Loop) needsUpdate(u *unit) bool {
 	}
 	l.out.Cancel = append(l.out.Cancel, d.Cancels...)
 	before.forget(u.published, l.clock.Wall) // that alone is not worth a write
-	return !bytes.Equal(d.State.Encode(u.name), before.Encode(u.name))
+	if !bytes.Equal(d.State.Encode(u.name), before.Encode(u.name)) {
+		return true
+	}
+	l.asks = append(l.asks, d.Asks...)
+	return false
 }
 
 // read notes the time, and whether the wall clock was set.
@@ -469,6 +478,7 @@ func (l *Loop) Ready(now Clock) Effects {
 		l.review(&u.key, func() bool { return l.needsUpdate(u) })
 	}
 	l.touched = nil
+	l.passAsks()
 	l.review(&l.slots.key, l.slotsNeedUpdate)
 	out := l.out
 	if l.out = (Effects{}); l.wake != 0 {

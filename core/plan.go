@@ -90,6 +90,9 @@ type Input struct {
 	Slots     Slots            // of this node
 	Delivered map[Outcome]bool // what has reached the history
 	Requests  []Request
+
+	Asks []Run         // of other chains, for firings of the job in the key
+	Ours map[Mark]bool // the stored answers to the Asks of this chain, by job and firing
 }
 
 // Start is a grant to this node.
@@ -106,6 +109,8 @@ type Decision struct {
 	Cancels []Run    // of this node, for Replace
 	Answers []Answer // requests without one still wait
 	Wants   []Ticket // for the work that lacks only its slots, and for Starts
+	Asks    []Run    // to be passed to the homes of their jobs; see assign.go
+	Given   []bool   // for each of Input.Asks, whether its chain has the firing
 	Records bool     // this node passes the outbox on to the history
 	Wake    Time     // when to plan again if nothing changes; 0: never
 }
@@ -127,6 +132,9 @@ func Plan(c *Chain, s State, in Input) Decision {
 	p := &planner{Input: in, State: s.clone(), chain: c, apart: c.apart()}
 	p.report()
 	p.out.Records = c.ownedBy(in.Cluster)
+	if p.out.Records || len(in.Asks) > 0 {
+		p.answer()
+	}
 	begins := p.out.Records || p.decides(c.firsts()...)
 	if begins {
 		p.due()
@@ -141,7 +149,8 @@ func Plan(c *Chain, s State, in Input) Decision {
 	for _, q := range in.Requests {
 		q.plan(p)
 	}
-	for again := plans; again; {
+	for again, asked := plans, len(p.out.Asks); again; {
+		p.out.Asks = p.out.Asks[:asked] // each pass asks anew
 		p.settle()
 		again = p.grant() || p.open()
 	}

@@ -37,7 +37,9 @@ func (sole) Reported(Run, Time) Result              { return 0 }
 func (sole) Heard(Holder)                           {}
 func (sole) Pauses(string) []Span                   { return nil }
 
-func owner(now Time) Input { return Input{Cluster: sole{}, Me: 0x9e3779b97f4a7c15, Now: now} }
+func owner(now Time) Input {
+	return Input{Cluster: sole{}, Me: 0x9e3779b97f4a7c15, Now: now, Ours: make(map[Mark]bool)}
+}
 
 func hourly(name string, sum uint64) *Chain {
 	return &Chain{Key: name, Jobs: []*Job{{Name: name, Deadline: 30_000}}, Timetable: Timetable{hours(1), sum}, Since: hour / 2, MaxWaiting: 1000}
@@ -48,7 +50,10 @@ func hourly(name string, sum uint64) *Chain {
 func drain(c *Chain, s *State, in Input) (ran []Time, others []string) {
 	for again := true; again; {
 		d := Plan(c, *s, in)
-		in.Journal, in.Requests, again = make(map[Run]*Entry), nil, len(d.Starts) > 0
+		in.Journal, in.Requests, again = make(map[Run]*Entry), nil, len(d.Starts)+len(d.Asks) > 0
+		for _, ask := range d.Asks { // no other chain has the jobs
+			in.Ours[Mark{ask.Job, ask.Firing}] = true
+		}
 		for _, start := range d.Starts {
 			start.Result = Succeeded
 			ran, in.Journal[start.Run] = append(ran, start.Firing/hour), &start.Entry
@@ -233,7 +238,7 @@ func TestRecordStandsInForALostJournal(t *testing.T) {
 			{Job: "first", Attempt: 1, Holder: 7}, {Job: "step", Attempt: 1},
 		}}}}
 		in := owner(hour + 1000)
-		in.Cluster = bereft{record: record}
+		in.Cluster, in.Ours[Mark{"step", hour}] = bereft{record: record}, true
 		if starts := Plan(chain, s, in).Starts; len(starts) != 1 || starts[0].Run != want {
 			t.Errorf("with the record %v, %+v start, want %+v", record, starts, want)
 		}

@@ -163,8 +163,22 @@ func (q Request) apply(p *planner) (*Work, Reply) {
 		return nil, HasRun
 	case !q.unrun(p):
 		return nil, MayHaveRun
-	case !q.reached(p):
-		return nil, NotReached
+	default:
+		ours, known := true, true
+		if q.Action == Backfill {
+			ours, known = p.assigned(q.Job, q.Firing)
+		}
+		switch {
+		case !known && p.Now > q.At+RequestLimit:
+			return nil, Unconfirmed
+		case !known:
+			p.wakeAfter(q.At + RequestLimit)
+			return nil, 0
+		case !ours:
+			return nil, MayHaveRun
+		case !q.reached(p):
+			return nil, NotReached
+		}
 	}
 	if reply := q.admit(p, j); reply != Accepted {
 		if j.Concurrency == Replace {
@@ -192,7 +206,7 @@ func (s *State) granted(job string, firing Time) bool {
 
 // unrun reports whether a job has certainly not run for the firing of a request, for which it shows no grant.
 func (q Request) unrun(p *planner) bool {
-	if q.Action == Backfill && (q.Firing <= p.had()[q.Job] || p.Ahead.has(q.Firing)) {
+	if q.Action == Backfill && p.Ahead.has(q.Firing) {
 		return false
 	}
 	if r := p.Round(q.Firing); r.Of(q.Job) != nil {
@@ -299,13 +313,13 @@ func (q Request) add(p *planner) *Round {
 			asked = max(asked, w.Asked+1)
 		}
 	}
-	r, had := q.round(p), p.had()
+	r := q.round(p)
 	for _, j := range p.chain.Jobs {
 		if !names[j.Name] {
 			continue
 		}
 		next := Work{Job: j.Name, Request: q.ID, Asked: asked, Attempt: 1, Forced: forced[j.Name], Follows: j.follows()}
-		next.Moved = q.Action == Backfill && !q.Again && q.Firing <= had[j.Name]
+		next.Once = q.Action == Backfill && !q.Again
 		w := r.Of(j.Name)
 		switch {
 		case w == nil:

@@ -15,7 +15,9 @@ type State struct {
 	Decided   Time     // each firing up to here is in Backlog or Rounds, or has an outcome
 	Next      Time     // the firing after Decided that is not in Ahead, for a node that does not know the timetable
 	Firsts    []string // the enabled first jobs, whose firings these are; none: only the job in the key
-	Members   []Member // all jobs besides the one in the key
+	Members   []string // all jobs besides the one in the key
+
+	Assigned []Assignment // the firings of the job in the key, in order; see assign.go
 
 	Backlog Spans     // firings that are due and have no round yet
 	Source  string    // Portable.Text of their timetable, while a span has several
@@ -40,12 +42,6 @@ type State struct {
 	Places Marks
 	// Left has up to when the backlog was recorded as missed for jobs that left the chain. That stands if they return.
 	Left Marks
-}
-
-// Member is a job of a chain.
-type Member struct {
-	Job string
-	Had Time // its newest firing from before it joined the chain; it does not run here for any up to that. 0: none
 }
 
 // Marks has an instant for some jobs.
@@ -91,7 +87,7 @@ type Work struct {
 	Forced      bool   // the same, but its owner starts it; see Request.With
 	Last        bool   // no retry follows
 	Replaces    bool   // runs were cancelled for it, so it waits for their end on any node
-	Moved       bool   // see Member.Had
+	Once        bool   // a Backfill without Again has added it, so it starts only if the firing is assigned to its chain
 	Follows     uint32 // a checksum of Job.After when it was added; 0: none, or no longer needed
 
 	Holder  Holder // 0 while it waits; 1 once it is settled, if it had one
@@ -185,6 +181,7 @@ func (s State) clone() State {
 	s.Backlog, s.Unrun, s.Outbox = slices.Clone(s.Backlog), slices.Clone(s.Unrun), slices.Clone(s.Outbox)
 	s.Answered, s.Halts, s.Places, s.Rounds = slices.Clone(s.Answered), slices.Clone(s.Halts), slices.Clone(s.Places), slices.Clone(s.Rounds)
 	s.Left, s.Ahead, s.Rewound.Peaks = slices.Clone(s.Left), slices.Clone(s.Ahead), slices.Clone(s.Rewound.Peaks)
+	s.Assigned = slices.Clone(s.Assigned)
 	for i := range s.Rounds {
 		s.Rounds[i].Work = slices.Clone(s.Rounds[i].Work)
 	}

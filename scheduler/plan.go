@@ -225,7 +225,7 @@ func (p *planned) inherit(key string) (added bool) {
 func (p *planned) lacks(key string) bool {
 	if _, known := p.lacking[key]; p.incomplete && !known {
 		p.lacking[key] = p.configured(core.Name(key)) == nil ||
-			slices.ContainsFunc(p.d.loop.State(key).Members, func(m core.Member) bool { return p.configured(m.Job) == nil })
+			slices.ContainsFunc(p.d.loop.State(key).Members, func(job string) bool { return p.configured(job) == nil })
 	}
 	return p.lacking[key]
 }

@@ -196,6 +196,10 @@ func (s *stores) updateShared(keys, more []string) {
 
 // change is the store.Change of all stores.
 func (s *stores) change(key string, read store.Read) ([]byte, error) {
+	if p := &s.d.plan; laneOf(key) == shared && p.configured(key) != nil && p.named(key) == nil {
+		s.d.loop.Observe(key, read.Value) // the home of a job may be a former state, of which no copy has arrived yet
+		p.observed(key)
+	}
 	read, err := s.d.upgrade.prepare(key, read)
 	if err != nil {
 		return nil, err

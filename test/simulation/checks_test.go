@@ -33,6 +33,7 @@ type checker struct {
 	awaiting   []Time
 	latest     int // edition
 	lastReload Time
+	reloads    []core.Span // while nodes had different editions, by any clock
 	configured int
 	edit       core.Span // while the newest list of members was on its way to the nodes
 
@@ -195,6 +196,10 @@ func (w *world) started(p *process) {
 		// The caller of StartRound checks that the instant has no round that is over.
 		w.check(!w.once[once] || q != nil && (run.Firing <= w.cold[run.Chain] || q.Action == core.StartRound), "twice", run)
 		w.once[once] = true
+	}
+	if step := attempt(once, run.Job, 1); run.Attempt == 1 && j.step() && q == nil {
+		w.check(!w.once[step], "twice", run)
+		w.once[step] = true
 	}
 	w.check(q == nil || q.reply <= core.Accepted || q.reply == core.Unconfirmed, "a refused request ran", run)
 	w.check(run.Firing <= w.time+2*skew || w.ahead && w.time >= w.excursion.First && run.Firing <= w.excursion.Last+w.shift()+skew ||

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -20,7 +19,6 @@ var conditions = []scenario{
 	{name: "disks are lost when a retry delay is raised", store: gossip, size: 3, ignore: (*world).wipeAndRaiseDelay},
 	{name: "new nodes form a majority out of reach", store: gossip, size: 3, ignore: split("3", "4", "5")},
 	{name: "a node recovers while the others run", store: gossip, size: 3, recovers: true, ignore: split("2")},
-	{name: "jobs are regrouped while a node is frozen", store: shared, size: 3, ignore: (*world).regroupWithoutLeader},
 	{name: "the rules of a time zone differ", store: shared, size: 2, ignore: (*world).failOverToOtherZoneData},
 	{name: "two nodes out of each other's reach have one name", store: gossip, size: 3, ignore: (*world).cloneName},
 }
@@ -38,8 +36,13 @@ func TestConditionsAreNeeded(t *testing.T) {
 	}
 }
 
-// excused reports whether a broken rule is of no interest, because a condition is ignored.
-func (s scenario) excused(rule string) bool { return s.ignore != nil && rule != "twice" }
+// excused reports whether a broken rule is of no interest, because a condition is ignored, or because the rule is
+// about one state and the jobs have several.
+func (s scenario) excused(rule string) bool {
+	return s.ignore != nil && rule != "twice" || s.regroups && slices.Contains(perState, rule)
+}
+
+var perState = []string{"overlap", "an edit dropped the backlog", "started after a failure"}
 
 // restore puts back a backup of the store, or of all disks.
 func (w *world) restore() {
@@ -114,17 +117,6 @@ func split(members ...string) func(*world) {
 			w.partition(side)
 		})
 	}
-}
-
-// regroupWithoutLeader gives all chains other states, except on the leader, which is frozen meanwhile.
-func (w *world) regroupWithoutLeader() {
-	w.at(faultsFrom, func() {
-		w.nodes[0].agent.frozen = w.time + 2500
-		for _, n := range w.nodes[1:w.size] {
-			n.regrouped = n.now() + skew // later than all that has run
-			n.tell(func(l *core.Loop) { l.Configure(n.configuration(), sizes[n.edition], n.agent.clock()) })
-		}
-	})
 }
 
 // failOverToOtherZoneData passes the lead to a node for which each local time comes later.

@@ -10,20 +10,21 @@ import (
 // scenario says what goes wrong. Unless it is quiet, agents crash and freeze, the power fails, links are cut,
 // messages are lost, late and doubled, the election is wrong, jobs are paused, started manually and reloaded.
 type scenario struct {
-	name    string
-	store   storeKind
-	size    int
-	deaths  int      // so many nodes die for good, and the configuration then names only the others
-	wipes   bool     // any number of disks are lost
-	clocks  bool     // a minority of the clocks is set, a little or far, ahead or back
-	ahead   bool     // all clocks are far ahead for some seconds
-	near    bool     // so little that the run reaches that time again
-	changes bool     // the configured members change again and again
-	become  []string // the configured members change once
-	drains  bool     // one node after the other is drained
-	rolling bool     // one node after the other restarts without its disk
-	mixed   bool     // the settings of the jobs are random
-	quiet   bool     // nothing else goes wrong, and all must run on time throughout
+	name     string
+	store    storeKind
+	size     int
+	deaths   int      // so many nodes die for good, and the configuration then names only the others
+	wipes    bool     // any number of disks are lost
+	clocks   bool     // a minority of the clocks is set, a little or far, ahead or back
+	ahead    bool     // all clocks are far ahead for some seconds
+	near     bool     // so little that the run reaches that time again
+	changes  bool     // the configured members change again and again
+	become   []string // the configured members change once
+	drains   bool     // one node after the other is drained
+	rolling  bool     // one node after the other restarts without its disk
+	regroups bool     // each reload gives all jobs other states, also while nodes are frozen or cut off
+	mixed    bool     // the settings of the jobs are random
+	quiet    bool     // nothing else goes wrong, and all must run on time throughout
 
 	elected     election.Distribution // of the real election; "": a model takes its place
 	recordDelay Time                  // see core.Cluster
@@ -70,6 +71,10 @@ var scenarios = withVariants([]scenario{
 	{name: "single, clock a little ahead and back", store: local, size: 1, ahead: true, near: true},
 	{name: "gossip, all clocks a little ahead and back", store: gossip, size: 3, ahead: true, near: true},
 	{name: "gossip, slow links", store: gossip, size: 3, only: (*world).slowDown},
+	{name: "single, regrouped", store: local, size: 1, regroups: true},
+	{name: "store, regrouped", store: shared, size: 3, regroups: true},
+	{name: "gossip, regrouped", store: gossip, size: 3, regroups: true},
+	{name: "store, mixed jobs, regrouped", store: shared, size: 3, mixed: true, regroups: true},
 })
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.

@@ -102,8 +102,12 @@ func (w *world) finish() {
 			w.checkSequence(j)
 		}
 		for at := begin + 1000; at < calmTo; at += 1000 {
-			if at%c.periods[0] == 0 && at%c.periods[1] == 0 && at > w.cold[c.key()] {
-				w.checkRound(c, core.Run{Chain: c.key(), Firing: at})
+			switch round := (core.Run{Chain: w.nodes[0].keyOf(c), Firing: at}); {
+			case at%c.periods[0] != 0 || at%c.periods[1] != 0 || at <= w.cold[c.key()]:
+			case w.regroups && at < calmFrom:
+				w.checkRegrouped(c, at)
+			default:
+				w.checkRound(c, round)
 			}
 		}
 	}
@@ -127,6 +131,14 @@ func (w *world) vanished(key string) bool {
 	return w.store == gossip && (w.wiped != 0 || w.deaths > w.size/2) && !slices.ContainsFunc(w.nodes, func(n *node) bool {
 		return !n.dead && n.disk != nil && n.disk.cells[key].Value != nil
 	})
+}
+
+// checkRegrouped checks that each first job has a final outcome for a firing, in either of its states.
+func (w *world) checkRegrouped(c *chain, firing Time) {
+	for _, j := range c.jobs {
+		in := func(key string) bool { return w.delivered[core.Run{Chain: key, Job: j.Name, Firing: firing}] }
+		w.check(j.step() || j.second || in(c.key()) || in(renamed+c.key()) || within(w.reloads, firing, firing), "no outcome", []any{j.Name, firing})
+	}
 }
 
 // checkRound checks that each job of a round has a final outcome, and in the calm phase that it ran on time.

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/yacron2/yacron2/core"
@@ -113,7 +114,9 @@ func newJobSet(list []chain) jobSet {
 	s := jobSet{list, make(map[string]*job), make(map[string]*chain)}
 	for i := range list {
 		for _, j := range list[i].jobs {
-			j.Deadline = deadline
+			if j.Deadline == 0 { // parallel runs share the others
+				j.Deadline = deadline
+			}
 			s.jobs[j.Name], s.chainOf[j.Name] = j, &list[i]
 		}
 	}
@@ -123,22 +126,38 @@ func newJobSet(list []chain) jobSet {
 func (c *chain) key() string { return c.jobs[0].Name }
 func (j *job) step() bool    { return len(j.After) > 0 }
 
+const renamed = "new "
+
+// regrouped adds a first job to each chain in the second edition, after which the chain is named then.
+func (s jobSet) regrouped() jobSet {
+	list := slices.Clone(s.chains)
+	for i, c := range list {
+		list[i].jobs = slices.Insert(slices.Clone(c.jobs), 1, &job{Job: core.Job{Name: renamed + c.key()}, lasts: 50, second: true})
+	}
+	return newJobSet(list)
+}
+
+// keyOf returns the key under which a node has a chain.
+func (n *node) keyOf(c *chain) string {
+	if n.regroups && n.edition == 1 {
+		return renamed + c.key()
+	}
+	return c.key()
+}
+
 // configuration returns the chains of a node.
 func (n *node) configuration() (list []*core.Chain) {
 	for i := range n.chains {
 		c := &n.chains[i]
-		out := &core.Chain{Key: c.key(), Timetable: timetable(c.periods[n.edition]), Since: n.loaded,
+		out := &core.Chain{Key: n.keyOf(c), Timetable: timetable(c.periods[n.edition]), Since: n.loaded,
 			Sole: n.store == local, MaxWaiting: maxWaiting}
-		if c.jobs[0].second {
+		if c.jobs[0].second || n.regroups {
 			out.Since = max(n.loaded, n.reloaded)
 		}
 		if c.periods[0] != c.periods[1] && n.reloaded != 0 {
 			if out.Since = n.reloaded; n.reloaded%2 == 0 { // or it forgets, as if it was restarted with the new jobs
 				out.Before = timetable(c.periods[1-n.edition])
 			}
-		}
-		if n.regrouped != 0 {
-			out.Key, out.Since = "new "+out.Key, n.regrouped
 		}
 		if n.zone != 0 {
 			out.Timetable.Schedule = later{every(c.periods[n.edition]), n.zone}

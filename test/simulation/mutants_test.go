@@ -62,6 +62,8 @@ var mutants = []mutant{
 	{"the gap outlasts a removal", "due.go", "	p.Unrun = nil //", "if MUTANT {\np.Gap = Span{}\n}\n	p.Unrun = nil //", reloading},
 	off("a job that returns does not run what it missed", "open.go", "at <= p.Left.Of(j.Name)", reloading),
 	on("a full queue does not starve the steps after it", "grant.go", "settled && p.overflows(j, l)", mixed),
+	{"a firing is assigned to one chain", "assign.go", "return l[i].Chain == chain", "return MUTANT || l[i].Chain == chain", "store, regrouped"},
+	{"a job waits for its assignment", "grant.go", "if !known ||", "if !known && !MUTANT ||", "store, regrouped"},
 	off("fenced rounds are not granted", "state.go", "r.earliest(w) <= s.Fence", wiped),
 	{"steps wait for the jobs before them", "order.go", "case !w.Settled:\n", "case MUTANT && w.Held():\ncontinue\ncase !w.Settled:\n", "single"},
 	{"a chain starts when it was loaded", "edit.go", "	p.Decided = max(p.Decided, since)\n", "if MUTANT && p.Timetable == 0 {\nsince -= 5000\n}\n	p.Decided = max(p.Decided, since)\n", "single"},

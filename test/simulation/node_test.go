@@ -24,7 +24,6 @@ type node struct {
 	drained          *node    // as far as it knows; nil: none
 	edition          int
 	loaded, reloaded Time
-	regrouped        Time               // since when its chains have other keys; 0: they have not
 	zone             Time               // how much later a local time is with its zone data
 	pauses           map[string][]pause // as far as they have reached it
 }

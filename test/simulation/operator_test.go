@@ -17,7 +17,7 @@ func (w *world) operate() {
 	switch action := w.rand.IntN(16); {
 	case action < 2:
 		w.pause(j.Name)
-	case action == 2 && (w.mixed || w.oneIn(3)):
+	case action == 2 && (w.mixed || w.oneIn(3)), action >= 12 && w.regroups && w.oneIn(2):
 		w.reload()
 	case j.Approval:
 		n.submit(core.Request{Action: core.Approve, Job: j.Name, Firing: past, Again: true})
@@ -69,7 +69,7 @@ func (w *world) approve() {
 
 // open reports whether the newest state that any node has proposed shows an approval as undecided.
 func (w *world) open(at Time) bool {
-	return slices.ContainsFunc(w.newest["prepare"].Rounds, func(r core.Round) bool {
+	return slices.ContainsFunc(slices.Concat(w.newest["prepare"].Rounds, w.newest[renamed+"prepare"].Rounds), func(r core.Round) bool {
 		return r.Firing == at && slices.ContainsFunc(r.Work, func(w core.Work) bool { return w.Job == "checked" && w.Result == 0 })
 	})
 }
@@ -79,7 +79,7 @@ func (n *node) submit(q core.Request) {
 		return
 	}
 	a := n.agent
-	q.ID, q.Chain, q.At = uint64(n.next()), n.chainOf[q.Job].key(), n.now()
+	q.ID, q.Chain, q.At = uint64(n.next()), n.keyOf(n.chainOf[q.Job]), n.now()
 	if c := n.chainOf[q.Job]; len(c.jobs) > 1 && q.Firing != 0 && q.Action != core.StartRound {
 		q.Ended = make(map[string]core.Result)
 		for _, j := range c.jobs {
@@ -120,6 +120,7 @@ func (w *world) pause(job string) {
 func (w *world) reload() {
 	w.latest = 1 - w.latest
 	w.note("reload", w.latest)
+	w.reloads = append(w.reloads, core.Span{First: w.time, Last: w.time + 2000 + skew})
 	for _, n := range w.nodes {
 		w.after(w.upTo(2000), nil, func() {
 			if n.edition != w.latest {

@@ -75,6 +75,9 @@ func simulate(s scenario, seed uint64) *world {
 	if w.jobSet = standard; s.mixed {
 		w.jobSet = w.drawJobs()
 	}
+	if s.regroups {
+		w.jobSet = w.regrouped()
+	}
 	var members []string
 	for i := range machines {
 		n := &node{world: w, index: i, name: strconv.Itoa(i), offset: w.upTo(skew - 20), pauses: make(map[string][]pause)}
