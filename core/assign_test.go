@@ -1,0 +1,25 @@
+package core
+
+import (
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+// In whichever order chains ask, no two get the same firing, and a firing after all others is never refused.
+func TestEachFiringIsAssignedOnce(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var s State
+		given, newest := make(map[Time]string), Time(0)
+		for range 60 {
+			chain, firing := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "chain"), rapid.Int64Range(1, 40).Draw(t, "firing")
+			at := Time(firing)
+			switch ours := s.assign(chain, at); {
+			case ours && given[at] != "" && given[at] != chain, !ours && at > newest, len(s.Assigned) > assignmentsKept:
+				t.Fatalf("%s asks for %d, which %q had: %t, %+v", chain, at, given[at], ours, s.Assigned)
+			case ours:
+				given[at], newest = chain, max(newest, at)
+			}
+		}
+	})
+}
