@@ -75,15 +75,19 @@ func (r *peers) output(job, id string) ([]history.Line, error) {
 func (a *Agent) reportLost(news []history.Entry) {
 	var runs []*history.Run
 	for _, e := range news {
-		if e.Number == 0 && e.Run != nil && e.Run.Outcome == history.Lost {
+		if e.Number != 0 || e.Run == nil || e.Run.Outcome != history.Lost {
+			continue
+		}
+		cluster := a.config.Load().Cluster
+		status, ok := a.dispatcher.Job(e.Run.Job)
+		if ok && cluster != nil && (e.Run.Firing.IsZero() || !cluster.ElectLeader || status.Job.ClusterPolicy == election.EveryNode) {
 			runs = append(runs, e.Run)
 		}
 	}
-	for _, run := range a.lost.Take(a.coordination.View, runs...) {
-		cluster := a.config.Load().Cluster
-		status, ok := a.dispatcher.Job(run.Job)
-		if ok && cluster != nil && (run.Firing.IsZero() || !cluster.ElectLeader || status.Job.ClusterPolicy == election.EveryNode) {
+	for _, run := range a.lost.Take(a.history, a.coordination.View, runs...) {
+		if status, ok := a.dispatcher.Job(run.Job); ok {
 			a.reports.Lost(status.Job, run)
+			a.ledger.Hurry()
 		}
 	}
 }

@@ -1,8 +1,10 @@
 package reporting
 
 import (
+	"cmp"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
@@ -66,25 +68,53 @@ func (r Sender) storedResult(job *scheduler.Job, of *history.Run) *run.Result {
 // Lost reports a run whose node can no longer do so.
 func (r Sender) Lost(job *scheduler.Job, lost *history.Run) { r.finished(r.storedEvent(job, lost)) }
 
-// LostRuns keeps the lost runs of other nodes until a view shows whose task their report is. The zero value is
-// ready, and safe for concurrent use.
+const (
+	// lossKind is the history.Note.Kind which says that a node has reported a lost run.
+	lossKind = "loss"
+	// lossWait is how long a node stands by for the one that is to report a loss. Versions before 0.3 leave no note.
+	lossWait = 10 * time.Minute
+)
+
+// LostRuns keeps the lost runs of other nodes until some node has reported them. The zero value is ready, and safe for
+// concurrent use.
 type LostRuns struct {
 	mu      sync.Mutex
-	waiting []*history.Run
+	waiting []loss
 }
 
-// Take adds runs, and removes and returns those that this node must report now. current returns the newest view, or
-// nil. Take must be called again after that has changed.
-func (l *LostRuns) Take(current func() *election.View, runs ...*history.Run) []*history.Run {
+type loss struct {
+	*history.Run
+	left time.Time // to another node; zero: not yet
+}
+
+// Take adds runs, and removes and returns those that this node must report now. It notes that in the history. current
+// returns the newest view, or nil. Take must be called again after that has changed.
+func (l *LostRuns) Take(h *history.DB, current func() *election.View, runs ...*history.Run) (due []*history.Run) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.waiting = append(l.waiting, runs...)
-	view := current()
+	for _, r := range runs {
+		l.waiting = append(l.waiting, loss{Run: r})
+	}
+	view, now := current(), time.Now()
 	if view == nil || view.Lease() == nil && view.State().Barred == "" && !(view.Quorate() && view.Settled()) {
 		return nil
 	}
-	runs, l.waiting = l.waiting, nil
-	return slices.DeleteFunc(runs, func(r *history.Run) bool { return !reportsFor(view, view.NodeName(), r.Node) })
+	var waiting []loss
+	for _, r := range l.waiting {
+		note := history.Note{ID: lossKind + r.ID, Kind: lossKind, Job: r.Job, At: now}
+		switch r.left = cmp.Or(r.left, now); {
+		case now.Sub(r.left) > lossWait,
+			slices.ContainsFunc(h.Notes(lossKind, r.Job), func(n history.Note) bool { return n.ID == note.ID }),
+			slices.ContainsFunc(h.ClusterRuns(r.Job, history.DefaultLimits().RunsPerJob), func(x history.Run) bool { return x.ID == r.ID && x.Outcome != history.Lost }):
+		case reportsFor(view, view.NodeName(), r.Node):
+			_ = h.AddNote(note) // without it, another node may repeat the report
+			due = append(due, r.Run)
+		default:
+			waiting = append(waiting, r)
+		}
+	}
+	l.waiting = waiting
+	return due
 }
 
 // reportsFor reports whether this node sends for the lost node. That is the task of the lease holder. If no other

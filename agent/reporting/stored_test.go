@@ -20,11 +20,31 @@ func TestLostRunWaitsForAMajority(t *testing.T) {
 	}
 	for first, want := range map[election.Status]int{election.StatusUnreachable: 1, election.StatusAgreed: 0} {
 		var lost LostRuns
-		early := slices.Concat(lost.Take(func() *election.View { return nil }, &history.Run{Node: "c"}),
-			lost.Take(view(election.StatusUnreachable, election.StatusUnreachable)), lost.Take(view(election.StatusUnknown, election.StatusAgreed)))
+		h := history.NewMemory()
+		early := slices.Concat(lost.Take(h, func() *election.View { return nil }, &history.Run{ID: "1", Job: "j", Node: "c"}),
+			lost.Take(h, view(election.StatusUnreachable, election.StatusUnreachable)), lost.Take(h, view(election.StatusUnknown, election.StatusAgreed)))
 		settled := view(first, election.StatusAgreed)
-		if due, again := lost.Take(settled), lost.Take(settled); len(due) != want || len(early)+len(again) > 0 {
+		if due, again := lost.Take(h, settled), lost.Take(h, settled); len(due) != want || len(early)+len(again) > 0 {
 			t.Errorf("a is %s: %d reports too early, %d in time, %d again", first, len(early), len(due), len(again))
+		}
+	}
+}
+
+// Node b leaves the report to the holder of the lease, and then gets the lease itself.
+func TestNextHolderReportsALossUnlessItWasReported(t *testing.T) {
+	view := func(me, holder string) func() *election.View {
+		lease := election.Lease{Fresh: true, Leading: me == holder, Holder: holder, Candidates: []election.Candidate{{NodeName: holder, Leads: true}, {NodeName: "c"}}}
+		return func() *election.View { return election.NewView(election.State{NodeName: me, Lease: &lease}) }
+	}
+	for _, reported := range []bool{false, true} {
+		var a, b LostRuns
+		h, run := history.NewMemory(), &history.Run{ID: "1", Job: "j", Node: "c"}
+		reports := b.Take(h, view("b", "a"), run)
+		if reported {
+			reports = append(reports, a.Take(h, view("a", "a"), run)...)
+		}
+		if reports = slices.Concat(reports, b.Take(h, view("b", "b")), b.Take(h, view("b", "b"))); len(reports) != 1 {
+			t.Errorf("a has reported it: %t; %d reports", reported, len(reports))
 		}
 	}
 }
