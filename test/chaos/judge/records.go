@@ -61,7 +61,7 @@ func falseRecord(e *Evidence) []Finding {
 					end = e.mayLiveUntil(runs[i])
 				}
 				unshared := e.hit(s.Node, end, e.noticed(s.Node, e.sharedBy(end), Cut, StoreDown, Freeze, Stall), Wipe) // only that disk had the end
-				if !unshared && !e.hit(s.Node, s.StartedAt.Add(-slack), end.Add(slack), crashes...) {
+				if !unshared && !e.hit(s.Node, s.StartedAt.Add(-slack), e.noticed(s.Node, end, Freeze, Stall), crashes...) {
 					wrong("but its agent did not crash")
 				}
 			case s.Outcome == api.OutcomeFailure && e.hit(s.Node, s.StartedAt.Time, s.FinishedAt.Time, PowerOff, Wipe):
