@@ -3,7 +3,8 @@
 // # Rules
 //
 //  1. Each [Chain] has one small [State] that the nodes agree on. It changes only by compare-and-swap. A job
-//     without steps is a chain of one. All shared limits have one state together.
+//     without steps is a chain of one. All shared limits have one state together. The state with a job's name
+//     assigns each of its firings to one chain.
 //  2. One function decides: [Plan]. A node grants work only to itself, and only of jobs that it owns. Safety
 //     does not depend on the election: two owners only compete for the same write.
 //  3. Write, then act. A process starts only after the state that grants it is stored, and only in the agent that

@@ -126,16 +126,19 @@ func (l *loader) leaderJobs() {
 	}
 }
 
-// leaseRoom checks that a Kubernetes Lease has room for the states. That of a chain names all its jobs.
+// leaseRoom checks that a Kubernetes Lease has room for the states.
 func (l *loader) leaseRoom() {
 	var names []string
-	schedules := map[[2]string]bool{}
+	schedules, before := map[[2]string]bool{}, map[string]string{}
 	for _, j := range l.cfg.Jobs {
 		if j.Enabled && j.ClusterPolicy != election.EveryNode && j.Schedule != nil && !j.Schedule.Reboot() {
 			names, schedules[[2]string{j.Schedule.Canonical(), j.Timezone}] = append(names, j.Name), true
+			if len(j.After) > 0 {
+				before[j.Name] = j.After[0]
+			}
 		}
 	}
-	if size := packed.Estimate(names, len(schedules)); size > packed.Limit {
+	if size := packed.Estimate(names, before, len(schedules)); size > packed.Limit {
 		l.fail(l.clusterAt, "cluster.backend", fmt.Sprintf("%d Leader and PreferLeader jobs need about %d KiB, and a Kubernetes Lease holds %d KiB", len(names), (size+1023)>>10, packed.Limit>>10),
 			"shorten their names, divide them among clusters with different leaseNames, or use another backend")
 	}

@@ -129,7 +129,7 @@ func TestTenThousandJobsRunAtOnce(t *testing.T) {
 		return size
 	}
 	idle := step("loaded", -day, 0)
-	if estimate := packed.Estimate(keys, 1000); estimate < idle || estimate > packed.Limit {
+	if estimate := packed.Estimate(keys, nil, 1000); estimate < idle || estimate > packed.Limit {
 		t.Errorf("the estimate is %d bytes", estimate)
 	}
 	step("all run", 5, len(keys))

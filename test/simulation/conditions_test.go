@@ -19,6 +19,7 @@ var conditions = []scenario{
 	{name: "disks are lost when a retry delay is raised", store: gossip, size: 3, ignore: (*world).wipeAndRaiseDelay},
 	{name: "new nodes form a majority out of reach", store: gossip, size: 3, ignore: split("3", "4", "5")},
 	{name: "a node recovers while the others run", store: gossip, size: 3, recovers: true, ignore: split("2")},
+	{name: "clocks are set back while jobs are regrouped", store: shared, size: 2, regroups: true, ignore: (*world).regroupInThePast},
 	{name: "the rules of a time zone differ", store: shared, size: 2, ignore: (*world).failOverToOtherZoneData},
 	{name: "two nodes out of each other's reach have one name", store: gossip, size: 3, ignore: (*world).cloneName},
 }
@@ -117,6 +118,16 @@ func split(members ...string) func(*world) {
 			w.partition(side)
 		})
 	}
+}
+
+// regroupInThePast gives all jobs other states while the clocks are behind.
+func (w *world) regroupInThePast() {
+	w.at(faultsFrom+20_000, func() {
+		for _, n := range w.nodes {
+			n.offset -= 15_000
+		}
+		w.reload()
+	})
 }
 
 // failOverToOtherZoneData passes the lead to a node for which each local time comes later.

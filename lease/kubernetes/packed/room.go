@@ -26,11 +26,14 @@ const (
 const fewRuns = 64
 
 // Estimate returns the room that jobs need while few of them run, from their keys and the number of different
-// schedules. It includes the reserves, and is to be compared with Limit.
-func Estimate(keys []string, schedules int) int {
+// schedules. before has a job of the same chain for each step. The result includes the reserves, and is to be compared
+// with Limit.
+func Estimate(keys []string, before map[string]string, schedules int) int {
 	t := Table{Values: make(map[string][]byte, len(keys))}
 	for _, key := range keys {
-		t.Values[key] = []byte{0}
+		if t.Values[key] = []byte{0}; before[key] != "" { // the states of a step and of its chain name each other
+			t.Values[key] = []byte(before[key] + key)
+		}
 	}
 	text, ok := t.Pack()
 	if !ok {
