@@ -89,6 +89,6 @@ func BenchmarkJobSetID10000(b *testing.B) {
 		b.Fatal(ds)
 	}
 	for b.Loop() {
-		JobSetID(cfg.Jobs)
+		jobSetID(cfg.Jobs)
 	}
 }

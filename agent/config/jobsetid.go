@@ -20,16 +20,6 @@ import (
 // cannot compare ids; it changes whenever the id of an unchanged job would.
 const jobSetScheme = "v1"
 
-// JobSetID is the fingerprint of a set of jobs: equal on two nodes if and only if
-// their jobs behave alike. The order of jobs, the way in which a value was written
-// and where it came from do not matter. Secrets and the values of environment
-// variables are not part of it; their sources and names are.
-func JobSetID(jobs []*scheduler.Job) string {
-	var h jobHasher
-	h.add(sharedJobs(jobs))
-	return h.jobSetID()
-}
-
 // sharedJobs returns the jobs that are not from the crontabs of this machine.
 func sharedJobs(jobs []*scheduler.Job) []*scheduler.Job {
 	return slices.DeleteFunc(slices.Clone(jobs), func(j *scheduler.Job) bool { return j.Crontab != nil })
@@ -93,7 +83,10 @@ func hashJobs(jobs []*scheduler.Job, sums [][sha256.Size]byte, marshal bool) {
 	}
 }
 
-// jobSetID returns the JobSetID of the jobs that were added.
+// jobSetID returns the fingerprint of the jobs that were added: equal on two nodes if and only if
+// their jobs behave alike. The order of jobs, the way in which a value was written
+// and where it came from do not matter. Secrets and the values of environment
+// variables are not part of it; their sources and names are.
 func (h *jobHasher) jobSetID() string {
 	sums := h.sums()
 	slices.SortFunc(sums, func(a, b [sha256.Size]byte) int { return bytes.Compare(a[:], b[:]) })
@@ -376,7 +369,7 @@ func AllSums(jobs []*scheduler.Job) JobSums {
 // keySums returns the fingerprint of each key of a job.
 func keySums(j *scheduler.Job) map[string]string {
 	c := canonicalJob(j, variableNames(j))
-	data, _ := json.Marshal(&c) // as in JobSetID, it cannot fail
+	data, _ := json.Marshal(&c) // as in hashJobs, it cannot fail
 	keys := make(map[string]json.RawMessage)
 	_ = json.Unmarshal(data, &keys)
 	sums := make(map[string]string, len(keys))

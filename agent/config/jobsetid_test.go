@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 const plainJob = "name: a, command: echo hi, schedule: '5 4 * * *'"
@@ -119,7 +121,7 @@ func TestJobSetIDStays(t *testing.T) {
 		idOf(t, "defaults: {executionTimeout: 1.000}\njobs: [{name: b, command: x, schedule: '0 0 * * *'}]") {
 		t.Error("defaults or inline, macro or fields change the id")
 	}
-	if got := JobSetID(nil); got != "v1:2d27fbdf4e8ca207afbfa388ca9172fbcc6c70e534af2476b3b704f87debadcf" {
+	if got := jobSetID(nil); got != "v1:2d27fbdf4e8ca207afbfa388ca9172fbcc6c70e534af2476b3b704f87debadcf" {
 		t.Errorf("the empty set has the id %s", got)
 	}
 }
@@ -142,7 +144,7 @@ jobs:
   - {name: step, command: x, after: [own]}
   - {name: applied, command: x, schedule: '@daily', nodes: ['!x']}
 `+numbered(hashBatch, "  - {name: j#, command: x, schedule: '@daily'}\n")))
-	if id := JobSetID(cfg.Jobs); id != cfg.JobSetID {
+	if id := jobSetID(cfg.Jobs); id != cfg.JobSetID {
 		t.Errorf("Load has the ID %s, want %s", cfg.JobSetID, id)
 	}
 	cfg.Jobs[3].Version, cfg.Jobs[5].Environment = 1, nil
@@ -242,4 +244,11 @@ func TestJobSetIDOfReports(t *testing.T) {
 			t.Errorf("two ids for\n  %s\n  %s", same[0], same[1])
 		}
 	}
+}
+
+// jobSetID computes the ID in one step, which Load does in batches.
+func jobSetID(jobs []*scheduler.Job) string {
+	var h jobHasher
+	h.add(sharedJobs(jobs))
+	return h.jobSetID()
 }

@@ -190,7 +190,7 @@ cluster:
 	if cfg.Jobs[0].StartingDeadline != 45*time.Second || cfg.Jobs[0].OwnDeadline {
 		t.Errorf("the deadline of all jobs: %+v", cfg.Jobs[0])
 	}
-	if cfg.JobSetID != JobSetID(cfg.Jobs) {
+	if cfg.JobSetID != jobSetID(cfg.Jobs) {
 		t.Errorf("job-set id %s", cfg.JobSetID)
 	}
 }
@@ -348,7 +348,7 @@ func TestSecretBlocksReplaceEachOther(t *testing.T) {
 
 func TestEmptyDirectory(t *testing.T) {
 	cfg, ds := Load(Sources{Dirs: []string{t.TempDir()}})
-	if cfg == nil || len(ds) != 0 || len(cfg.Jobs) != 0 || cfg.JobSetID != JobSetID(nil) {
+	if cfg == nil || len(ds) != 0 || len(cfg.Jobs) != 0 || cfg.JobSetID != jobSetID(nil) {
 		t.Errorf("config %+v, diagnostics %v", cfg, ds)
 	}
 }

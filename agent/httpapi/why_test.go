@@ -13,7 +13,7 @@ import (
 // A step may wait for an approval, and one record stands for all firings of an outage.
 func TestWhyFindsRecordsThatAreDaysAfterTheirFiring(t *testing.T) {
 	db, later := history.NewMemory(), time.Now().UTC().Truncate(time.Second)
-	h, at := &jobRoutes{archive: archive.New(db)}, later.AddDate(0, 0, -3)
+	h, at := &jobRoutes{archive: archive.Open(archive.Config{Recent: db})}, later.AddDate(0, 0, -3)
 	testutil.Must(t, db.AddRun(history.Run{ID: "1", Job: "late", Firing: at, StartedAt: later, FinishedAt: later, Outcome: history.Success, Attempt: 1}))
 	db.AddMissed(history.Missed{Job: "missed", First: at, Firing: later, At: later, Count: 4, Code: "down"})
 	for _, job := range []string{"late", "missed"} {

@@ -116,7 +116,7 @@ func (n *Node) Invite(ctx context.Context, name string, ttl time.Duration, repla
 		return "", expires, nil, refuse("a node cannot invite its own replacement: run the command on another member")
 	}
 	t := Token{Name: name, Secret: rand.Text()}
-	if file, cluster, err := n.signers(); err != nil {
+	if file, cluster, err := n.cfg.Signers(); err != nil {
 		return "", expires, nil, refuse("cannot pass on apply.signers: %v", err)
 	} else if cluster != "" {
 		t.Signers, t.Cluster = hash(string(file)), cluster

@@ -49,6 +49,7 @@ func newFounder(t *testing.T) *founder {
 	f.Node = New(Config{
 		DataDir: dir, Logger: hclog.New(&hclog.LoggerOptions{Output: f.log, Level: hclog.Trace}), Now: f.now, Settings: settings,
 		Cluster: func() Cluster { return Cluster{Store: storeOf("a")} }, Moved: func() {}, Joined: func(string, string) {},
+		Signers: noSigners,
 	})
 	f.Configure(Options{Node: "a", Address: port.Addr().String(), JobSet: "jobs"})
 	var served sync.WaitGroup
@@ -289,3 +290,5 @@ func TestDamagedFile(t *testing.T) {
 		}
 	}
 }
+
+func noSigners() (file []byte, cluster string, err error) { return nil, "", nil }

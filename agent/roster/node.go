@@ -43,7 +43,7 @@ type Config struct {
 	// Answer serves Node.Ask.
 	Answer func(body json.RawMessage) (json.RawMessage, error)
 	// Signers returns the file of apply.signers and the cluster ID that they sign for, which is "" without an apply
-	// section. It may be nil.
+	// section.
 	Signers func() (file []byte, cluster string, err error)
 	// Joined is called on the node that has admitted a member.
 	Joined func(name, address string)

@@ -33,6 +33,7 @@ func newMember(t *testing.T, voters, others string) (*Node, *store.Local) {
 		DataDir: dir, Logger: hclog.NewNullLogger(), Now: time.Now, Settings: settings,
 		Dial:    func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("no route") },
 		Cluster: func() Cluster { return Cluster{Store: storeOf(voters)} }, Moved: func() {}, Reseat: func(context.Context) {},
+		Signers: noSigners,
 	})
 	n.Configure(Options{Node: "a", Address: "a:1"})
 	synctest.Wait()

@@ -100,7 +100,7 @@ func (n *Node) admit(ctx context.Context, key Key, a *application, answer *messa
 		}
 		_ = conn.Close()
 	}
-	answer.Signers, _, _ = n.signers() // the applicant notices that it is missing
+	answer.Signers, _, _ = n.cfg.Signers() // the applicant notices that it is missing
 	s = n.state.Load()
 	answer.Roster, answer.JobSet, answer.Distribution = s.Roster, s.JobSet, s.Distribution
 	return nil

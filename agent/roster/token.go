@@ -36,14 +36,6 @@ type contact struct {
 	Key     Key    `json:"k"`
 }
 
-// signers returns the result of Config.Signers.
-func (n *Node) signers() (file []byte, cluster string, err error) {
-	if n.cfg.Signers == nil {
-		return nil, "", nil
-	}
-	return n.cfg.Signers()
-}
-
 // encode returns the token as one word.
 func (t *Token) encode() string {
 	data, _ := json.Marshal(t) //nolint:gosec // only strings, and the secret is its purpose

@@ -82,9 +82,6 @@ type Archive struct {
 
 var _ history.Sink = (*Archive)(nil)
 
-// New returns an archive without a file, which answers from the recent records.
-func New(recent *history.DB) *Archive { return Open(Config{Recent: recent}) }
-
 // Open opens or creates the archive. It never fails, because jobs must run without it: a damaged file is renamed
 // and replaced, and after another error the archive works without a file. Both are logged.
 func Open(cfg Config) *Archive {

@@ -186,7 +186,7 @@ func TestPagesAgreeWithFilter(t *testing.T) {
 			recent.AddMissed(*r.Missed)
 		}
 	}
-	sorted := map[*Archive][]history.Record{file: newestFirst(records), New(recent): newestFirst(few)}
+	sorted := map[*Archive][]history.Record{file: newestFirst(records), Open(Config{Recent: recent}): newestFirst(few)}
 	rapid.Check(t, func(r *rapid.T) {
 		q := Query{
 			Job:     rapid.SampledFrom([]string{"", "*", "job-*", "job-1", "job-1*", "*-missed", "other", "job", "none*"}).Draw(r, "job"),
@@ -298,7 +298,7 @@ func TestKeepsMoreThanHistory(t *testing.T) {
 		check(t, a.cfg.Recent.AddRun(*r.Run))
 	}
 	wantRecords(t, all(t, a, Query{}), want...)
-	if c := must(New(a.cfg.Recent).Coverage()); !c.Pruned["a"].Equal(want[150].Run.FinishedAt) {
+	if c := must(Open(Config{Recent: a.cfg.Recent}).Coverage()); !c.Pruned["a"].Equal(want[150].Run.FinishedAt) {
 		t.Errorf("without a file, the records are complete since %v", c.Pruned)
 	}
 }

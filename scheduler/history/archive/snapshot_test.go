@@ -59,10 +59,10 @@ func TestSnapshotWithoutFile(t *testing.T) {
 	recent, r := history.NewMemoryWith(history.DefaultLimits(), func() time.Time { return today }), ran("a", 1, history.Success)
 	check(t, recent.AddRun(*r.Run))
 	check(t, recent.AddStarted(*ran("a", 2, "").Run))
-	snapshot, b := saved(t, New(recent)), open(t, Config{})
+	snapshot, b := saved(t, Open(Config{Recent: recent})), open(t, Config{})
 	must(b.Restore(t.Context(), bytes.NewReader(snapshot)))
 	wantRecords(t, all(t, b, Query{}), r)
-	if _, err := New(recent).Restore(t.Context(), bytes.NewReader(snapshot)); !errors.Is(err, ErrNoFile) {
+	if _, err := Open(Config{Recent: recent}).Restore(t.Context(), bytes.NewReader(snapshot)); !errors.Is(err, ErrNoFile) {
 		t.Errorf("got %v", err)
 	}
 }
