@@ -43,29 +43,28 @@ type Network interface {
 // ErrSilent is returned by Network.Ask if the node runs a version without shared records.
 var ErrSilent = errors.New("the node does not share its records")
 
-// Config is what a Ledger needs.
+// Config is what a Ledger needs. All fields are required.
 type Config struct {
 	Node   func() string // the name of this node; a reload can change it
 	Store  *history.DB   // has the records of this node and of all others
-	Logger hclog.Logger  // nil: none
+	Logger hclog.Logger
 	// Output returns the end of what a run of this node has printed, or of another one as far
-	// as this node keeps it. nil: Store.Output.
+	// as this node keeps it.
 	Output func(job, run string) ([]history.Line, error)
-	// OnRemoteRecords is called with what other nodes have recorded. It must not block. May be nil.
+	// OnRemoteRecords is called with what other nodes have recorded. It must not block.
 	OnRemoteRecords func(news []history.Entry)
-	// Seen returns what this node tells the others about itself. May be nil.
+	// Seen returns what this node tells the others about itself.
 	Seen func() *history.Seen
-	// Answer answers the questions of other nodes, see Ledger.Question. May be nil.
+	// Answer answers the questions of other nodes, see Ledger.Question.
 	Answer func(question json.RawMessage) (json.RawMessage, error)
 	// Compared is called when this node has the recent records of another one: after a connection was made, and
-	// then from time to time. It must not block. May be nil.
+	// then from time to time. It must not block.
 	Compared func(node string)
-	// Removed reports whether a node is no longer a member, so that its runs are lost. May be nil.
+	// Removed reports whether a node is no longer a member, so that its runs are lost.
 	Removed func(node string) bool
-	// Paused is called with new decisions on the pauses of all nodes. May be nil.
+	// Paused is called with new decisions on the pauses of all nodes.
 	Paused func(news []history.ClusterPause)
 	// Jobs returns the names of this node's jobs, or nil until they are loaded. The old pauses of other jobs are dropped.
-	// May be nil.
 	Jobs func() []string
 }
 
@@ -98,21 +97,6 @@ type Ledger struct {
 
 // New returns a Ledger that is not connected. Stop ends it.
 func New(cfg Config) *Ledger {
-	if cfg.Logger == nil {
-		cfg.Logger = hclog.NewNullLogger()
-	}
-	if cfg.Output == nil {
-		cfg.Output = cfg.Store.Output
-	}
-	if cfg.OnRemoteRecords == nil {
-		cfg.OnRemoteRecords = func([]history.Entry) {}
-	}
-	if cfg.Paused == nil {
-		cfg.Paused = func([]history.ClusterPause) {}
-	}
-	if cfg.Seen == nil {
-		cfg.Seen = func() *history.Seen { return new(history.Seen) }
-	}
 	l := &Ledger{
 		cfg: cfg, log: cfg.Logger.Named("ledger"), changed: make(chan struct{}, 1), began: time.Now(),
 		seen: map[string]history.Seen{}, peers: map[string]*peer{},
@@ -225,7 +209,7 @@ func (l *Ledger) markLost(over func(node, origin string) bool) {
 func (l *Ledger) expire() {
 	removed := make(map[string]bool) // asked outside of the store's lock
 	for _, run := range l.cfg.Store.ClusterStarted() {
-		if _, asked := removed[run.Node]; !asked && l.cfg.Removed != nil {
+		if _, asked := removed[run.Node]; !asked {
 			removed[run.Node] = l.cfg.Removed(run.Node)
 		}
 	}

@@ -312,7 +312,9 @@ func TestOldOriginsAreForgotten(t *testing.T) {
 func TestPausesOfRemovedJobsAreDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		other, store := newNetwork(t, "other").nodes[0], history.NewMemory()
-		l := New(Config{Node: func() string { return "a" }, Store: store, Jobs: func() []string { return []string{"kept"} }})
+		cfg := configOf("a", store)
+		cfg.Jobs = func() []string { return []string{"kept"} }
+		l := New(cfg)
 		defer l.Stop(t.Context())
 		for _, job := range []string{"kept", "removed"} {
 			p, _ := other.store.Pauses.SetEverywhere(history.Pause{Job: job, Since: time.Now().AddDate(0, -2, 0)}, true)

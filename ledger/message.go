@@ -86,7 +86,7 @@ func (l *Ledger) Serve(process string, body json.RawMessage) (answer json.RawMes
 			return nil, errors.New("the output cannot be read")
 		}
 	}
-	if m.Question != nil && l.cfg.Answer != nil {
+	if m.Question != nil {
 		if r.Answer, err = l.cfg.Answer(m.Question); err != nil {
 			return nil, errors.New("the request failed")
 		}

@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -46,16 +48,19 @@ func newNetwork(t *testing.T, names ...string) *network {
 // start adds a node and notifies all others.
 func (net *network) start(t *testing.T, name string) *node {
 	n := &node{name: name, store: history.NewMemory(), net: net}
-	n.Ledger = New(Config{Node: func() string { return name }, Store: n.store, OnRemoteRecords: func(news []history.Entry) {
+	cfg := configOf(name, n.store)
+	cfg.OnRemoteRecords = func(news []history.Entry) {
 		net.mu.Lock()
 		defer net.mu.Unlock()
 		n.learnt = append(n.learnt, news...)
-	}, Seen: func() *history.Seen {
+	}
+	cfg.Seen = func() *history.Seen {
 		net.mu.Lock()
 		defer net.mu.Unlock()
 		seen := n.seen
 		return &seen
-	}})
+	}
+	n.Ledger = New(cfg)
 	t.Cleanup(func() { n.Stop(t.Context()) })
 	net.mu.Lock()
 	net.nodes = append(net.nodes, n)
@@ -158,3 +163,17 @@ func names(prefix string, n int) []string {
 
 // wait lets time pass on the clock of the test's bubble.
 func wait(d time.Duration) { time.Sleep(d) } //nolint:forbidigo // nothing else moves that clock
+
+// configOf returns the configuration of a node whose callbacks do nothing.
+func configOf(name string, store *history.DB) Config {
+	return Config{
+		Node: func() string { return name }, Store: store, Logger: hclog.NewNullLogger(), Output: store.Output,
+		OnRemoteRecords: func([]history.Entry) {},
+		Seen:            func() *history.Seen { return new(history.Seen) },
+		Answer:          func(json.RawMessage) (json.RawMessage, error) { return nil, nil },
+		Compared:        func(string) {},
+		Removed:         func(string) bool { return false },
+		Paused:          func([]history.ClusterPause) {},
+		Jobs:            func() []string { return nil },
+	}
+}

@@ -20,7 +20,7 @@ type pauses struct {
 
 // prune drops the old pauses of removed jobs, once an hour.
 func (s *pauses) prune(jobs func() []string) {
-	if jobs == nil || time.Since(s.pruned) < time.Hour {
+	if time.Since(s.pruned) < time.Hour {
 		return
 	}
 	if names := jobs(); names != nil {

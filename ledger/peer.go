@@ -154,9 +154,7 @@ func (l *Ledger) fetch(ctx context.Context, p *peer) error {
 		if !r.More {
 			l.markSynced(r.Node, r.Origin)
 			p.known.Store(true)
-			if l.cfg.Compared != nil {
-				l.cfg.Compared(r.Node)
-			}
+			l.cfg.Compared(r.Node)
 			return nil
 		}
 	}
