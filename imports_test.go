@@ -57,7 +57,7 @@ var mayImport = map[string][]string{
 	"store":            {"core", "internal/notify"},
 	"store/storetest":  {"store"},
 	"gossip/states":    {"core/...", "internal/boltfile"},
-	"gossip":           {"core/...", "election", "gossip/states", "store", "internal/bind", "internal/version", "internal/readfile", "internal/notify", "internal/timing"},
+	"gossip":           {"api", "core/...", "election", "gossip/states", "store", "internal/bind", "internal/version", "internal/readfile", "internal/notify", "internal/timing"},
 	"lease":            {"core", "store", "election", "internal/readfile", "internal/notify", "internal/timing"},
 	"lease/etcd":       {"lease"},
 	"lease/kubernetes": {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp"},

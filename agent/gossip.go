@@ -144,7 +144,7 @@ type summarizer struct {
 	names []string // that are sent of its jobs
 }
 
-func (z *summarizer) summaries() map[string]gossip.JobSummary {
+func (z *summarizer) summaries() map[string]api.JobSummary {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	if cfg := z.config(); cfg != z.of {
@@ -155,18 +155,18 @@ func (z *summarizer) summaries() map[string]gossip.JobSummary {
 		z.of, z.names = cfg, gossip.Summarized(names)
 	}
 	now := time.Now()
-	out := make(map[string]gossip.JobSummary, len(z.names))
+	out := make(map[string]api.JobSummary, len(z.names))
 	for _, name := range z.names {
 		s, ok := z.status(name)
 		if !ok {
 			continue
 		}
-		j := gossip.JobSummary{Running: s.Running, Enabled: s.Job.Enabled}
+		j := api.JobSummary{Running: s.Running, Enabled: s.Job.Enabled}
 		if !s.Running && !s.NextAt.IsZero() {
 			j.ScheduledIn = new(max(s.NextAt.Sub(now), 0).Seconds())
 		}
 		if last := s.LastRun; last != nil {
-			j.Last = &gossip.LastRun{Outcome: string(last.Outcome), FinishedAt: gossip.Timestamp(api.At(last.FinishedAt).String()), ExitCode: last.ExitCode}
+			j.Last = &api.LastSummary{Outcome: api.NullString(last.Outcome), FinishedAt: api.NullString(api.At(last.FinishedAt).String()), ExitCode: last.ExitCode}
 			if took, ok := last.Duration(); ok {
 				j.Last.Duration = new(took.Seconds())
 			}

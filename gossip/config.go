@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/go-metrics"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/bind"
@@ -62,7 +63,7 @@ type Config struct {
 
 	// Summaries returns the state of this node's jobs for the fleet view. If nil, none are sent. Data over the
 	// limits is truncated. It is called from many goroutines and must return quickly.
-	Summaries func() map[string]JobSummary
+	Summaries func() map[string]api.JobSummary
 
 	// Serve answers what another node asked with Manager.Ask: instance is the ID of its
 	// process. It must return within a second or so; nil serves nothing.

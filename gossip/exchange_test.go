@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -80,8 +81,8 @@ func TestNews(t *testing.T) {
 	sink := &counters{n: map[string]int{}}
 	for _, h := range []string{"a", "b", "c"} {
 		c.node(h, often, func(c *Config) {
-			c.Summaries = func() map[string]JobSummary {
-				return map[string]JobSummary{"on-" + h: {Running: running.Load()}}
+			c.Summaries = func() map[string]api.JobSummary {
+				return map[string]api.JobSummary{"on-" + h: {Running: running.Load()}}
 			}
 		})
 	}

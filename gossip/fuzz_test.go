@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -49,7 +50,7 @@ func FuzzPayload(f *testing.F) {
 	})
 	in := 1.5
 	code := 3
-	full.Summaries = validSummaries(map[string]JobSummary{"job": {Enabled: true, ScheduledIn: &in, Last: &LastRun{Outcome: "failure", FinishedAt: "2026-01-01T00:00:00Z", Duration: &in, ExitCode: &code}}})
+	full.Summaries = validSummaries(map[string]api.JobSummary{"job": {Enabled: true, ScheduledIn: &in, Last: &api.LastSummary{Outcome: "failure", FinishedAt: "2026-01-01T00:00:00Z", Duration: &in, ExitCode: &code}}})
 	seed, err := full.encode()
 	if err != nil {
 		f.Fatal(err)

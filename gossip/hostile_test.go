@@ -21,6 +21,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -598,7 +599,7 @@ func TestNoCallbackAfterStop(t *testing.T) {
 		}
 		return false
 	}
-	a.config.Summaries = func() map[string]JobSummary { called(""); return nil }
+	a.config.Summaries = func() map[string]api.JobSummary { called(""); return nil }
 	c.node("b", rarely)
 	c.startAll()
 	c.settled(2, "a", "a", "b")

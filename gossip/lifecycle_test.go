@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -162,10 +163,10 @@ func TestFleet(t *testing.T) {
 	in := 3600.0
 	for _, h := range []string{"a", "b", "c"} {
 		c.node(h, often, func(c *Config) {
-			c.Summaries = func() map[string]JobSummary {
-				jobs := map[string]JobSummary{"on-" + h: {Running: true, Enabled: true, ScheduledIn: &in}}
+			c.Summaries = func() map[string]api.JobSummary {
+				jobs := map[string]api.JobSummary{"on-" + h: {Running: true, Enabled: true, ScheduledIn: &in}}
 				if h == "c" {
-					jobs["cannot be sent\n"] = JobSummary{}
+					jobs["cannot be sent\n"] = api.JobSummary{}
 				}
 				return jobs
 			}
@@ -192,7 +193,7 @@ func TestFleet(t *testing.T) {
 		n := node(1)
 		return n.Status == election.StatusUnreachable && n.AsOf.Equal(before.AsOf) && *n.Jobs["on-b"].ScheduledIn < *before.Jobs["on-b"].ScheduledIn
 	})
-	zero, past := aged(map[string]JobSummary{"x": {ScheduledIn: &in}}, 2*time.Hour), aged(nil, time.Hour)
+	zero, past := aged(map[string]api.JobSummary{"x": {ScheduledIn: &in}}, 2*time.Hour), aged(nil, time.Hour)
 	if *zero["x"].ScheduledIn != 0 || past != nil || in != 3600 {
 		t.Errorf("%v, %v, %v", *zero["x"].ScheduledIn, past, in)
 	}
@@ -204,9 +205,9 @@ func TestSlowSummaries(t *testing.T) {
 	c := newTestCluster(t)
 	for _, h := range []string{"a", "b", "c"} {
 		c.node(h, often, func(c *Config) {
-			c.Summaries = func() map[string]JobSummary {
+			c.Summaries = func() map[string]api.JobSummary {
 				<-release
-				return map[string]JobSummary{"job": {Enabled: true}}
+				return map[string]api.JobSummary{"job": {Enabled: true}}
 			}
 		})
 	}

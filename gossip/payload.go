@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unique"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -43,9 +44,9 @@ type wireState struct {
 	RebootHolders map[string]string `json:"reboot_holders,omitempty"`
 	Stopping      bool              `json:"stopping,omitempty"`
 
-	Version            uint64                `json:"version"`
-	Summaries          map[string]JobSummary `json:"job_summaries,omitempty"`
-	SummariesTruncated bool                  `json:"job_summaries_truncated"`
+	Version            uint64                    `json:"version"`
+	Summaries          map[string]api.JobSummary `json:"job_summaries,omitempty"`
+	SummariesTruncated bool                      `json:"job_summaries_truncated"`
 }
 
 type wireMember struct {

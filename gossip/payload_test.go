@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -24,9 +25,9 @@ func TestStateRoundTrip(t *testing.T) {
 		RebootHolders: map[string]string{"boot": NewInstanceID()}, Stopping: true,
 	}
 	in, took, code := 12.5, 0.25, -1
-	jobs := map[string]JobSummary{
+	jobs := map[string]api.JobSummary{
 		"never": {Enabled: true, ScheduledIn: &in},
-		"ran":   {Running: true, Last: &LastRun{Outcome: "cancelled", FinishedAt: "2026-03-01T00:00:00Z", Duration: &took, ExitCode: &code}},
+		"ran":   {Running: true, Last: &api.LastSummary{Outcome: "cancelled", FinishedAt: "2026-03-01T00:00:00Z", Duration: &took, ExitCode: &code}},
 	}
 	w := wireReport(r)
 	w.Version, w.Summaries, w.SummariesTruncated = 7, validSummaries(maps.Clone(jobs)), true
@@ -74,9 +75,9 @@ func TestStateDegrades(t *testing.T) {
 		{`"ran_reboot_jobs": ["` + strings.Repeat("j", maxJobLen+1) + `", "k"]`, func(s state) any { return s.report.RanRebootJobs }, []string{"k"}},
 		{`"stopping": "yes"`, func(s state) any { return s.report.Stopping }, false},
 		{`"version": -1`, func(s state) any { return s.version }, uint64(0)},
-		{`"job_summaries": []`, func(s state) any { return decodeSummaries(s.summaries) }, map[string]JobSummary(nil)},
-		{`"job_summaries": {"a": 1, "b": {"running": "no", "scheduled_in": "soon", "last": {"outcome": "odd"}}}`, func(s state) any { return decodeSummaries(s.summaries) }, map[string]JobSummary{"b": {}}},
-		{`"job_summaries": {"b": {"last": {"outcome": "lost"}}}`, func(s state) any { return decodeSummaries(s.summaries) }, map[string]JobSummary{"b": {Last: &LastRun{Outcome: "lost"}}}},
+		{`"job_summaries": []`, func(s state) any { return decodeSummaries(s.summaries) }, map[string]api.JobSummary(nil)},
+		{`"job_summaries": {"a": 1, "b": {"running": "no", "scheduled_in": "soon", "last": {"outcome": "odd"}}}`, func(s state) any { return decodeSummaries(s.summaries) }, map[string]api.JobSummary{"b": {}}},
+		{`"job_summaries": {"b": {"last": {"outcome": "lost"}}}`, func(s state) any { return decodeSummaries(s.summaries) }, map[string]api.JobSummary{"b": {Last: &api.LastSummary{Outcome: "lost"}}}},
 		{`"job_summaries": {"b": {"scheduled_in": 1e999, "last": {"outcome": "success", "finished_at": 3, "duration": NaN}}}`, nil, nil},
 	} {
 		s, err := decodeState([]byte(`{"node_name": "b", ` + test.field + `}`))
@@ -104,9 +105,9 @@ func TestStateDegrades(t *testing.T) {
 
 // A state that is too long goes without summaries, and says so.
 func TestStateTooLong(t *testing.T) {
-	jobs := make(map[string]JobSummary)
+	jobs := make(map[string]api.JobSummary)
 	for i := range maxSummaries {
-		jobs[fmt.Sprintf("%s-%03d", strings.Repeat("j", maxJobLen-4), i)] = JobSummary{Last: &LastRun{Outcome: "success", FinishedAt: Timestamp(strings.Repeat("9", maxFinishedLen))}}
+		jobs[fmt.Sprintf("%s-%03d", strings.Repeat("j", maxJobLen-4), i)] = api.JobSummary{Last: &api.LastSummary{Outcome: "success", FinishedAt: api.NullString(strings.Repeat("9", maxFinishedLen))}}
 	}
 	w := wireReport(election.Report{NodeName: "a"})
 	w.Summaries = validSummaries(jobs)
@@ -135,21 +136,21 @@ func TestStateTooLong(t *testing.T) {
 }
 
 func TestCapSummaries(t *testing.T) {
-	jobs := map[string]JobSummary{"": {}, "bad\n": {}, strings.Repeat("x", maxJobLen+1): {}, "good": {Enabled: true}}
+	jobs := map[string]api.JobSummary{"": {}, "bad\n": {}, strings.Repeat("x", maxJobLen+1): {}, "good": {Enabled: true}}
 	out, truncated := capSummaries(jobs)
 	if len(out) != 1 || !out["good"].Enabled || !truncated {
 		t.Errorf("%v, truncated %v", out, truncated)
 	}
-	many := make(map[string]JobSummary)
+	many := make(map[string]api.JobSummary)
 	for i := range maxSummaries + 1 {
-		many[fmt.Sprintf("%04d", i)] = JobSummary{}
+		many[fmt.Sprintf("%04d", i)] = api.JobSummary{}
 	}
 	out, truncated = capSummaries(many)
 	if _, last := out[fmt.Sprintf("%04d", maxSummaries)]; len(out) != maxSummaries || last || !truncated {
 		t.Errorf("%d summaries, the last by name among them: %v", len(out), last)
 	}
 	bad := math.Inf(1)
-	w := validSummaries(map[string]JobSummary{"x": {ScheduledIn: &bad, Last: &LastRun{Outcome: "success", FinishedAt: "\x00", Duration: &bad}}, "y": {Last: &LastRun{Outcome: "odd"}}})
+	w := validSummaries(map[string]api.JobSummary{"x": {ScheduledIn: &bad, Last: &api.LastSummary{Outcome: "success", FinishedAt: "\x00", Duration: &bad}}, "y": {Last: &api.LastSummary{Outcome: "odd"}}})
 	if data, err := json.Marshal(w); err != nil || strings.Contains(string(data), "Inf") || w["y"].Last != nil || w["x"].Last.FinishedAt != "" {
 		t.Errorf("%s, %v", data, err)
 	}
@@ -157,7 +158,7 @@ func TestCapSummaries(t *testing.T) {
 
 // Unknown values are sent as null, as released versions do.
 func TestUnknownSummaryFieldsAreNull(t *testing.T) {
-	data, err := json.Marshal(validSummaries(map[string]JobSummary{"job": {Last: &LastRun{Outcome: "success"}}}))
+	data, err := json.Marshal(validSummaries(map[string]api.JobSummary{"job": {Last: &api.LastSummary{Outcome: "success"}}}))
 	const want = `{"job":{"running":false,"enabled":false,"scheduled_in":null,"last":{"outcome":"success","finished_at":null,"duration":null,"exit_code":null}}}`
 	if err != nil || string(data) != want {
 		t.Errorf("got %s, %v", data, err)

@@ -7,12 +7,14 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sync/singleflight"
+
+	"github.com/yacron2/yacron2/api"
 )
 
 // publisher encodes this node's state for its peers, whole or as changes, with the summaries of its jobs.
 type publisher struct {
 	table    *table
-	source   func() map[string]JobSummary // Config.Summaries
+	source   func() map[string]api.JobSummary // Config.Summaries
 	activity *activity
 	log      hclog.Logger
 

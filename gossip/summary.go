@@ -7,35 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 )
-
-// JobSummary is one job in the fleet view. It is for display only.
-type JobSummary struct {
-	Running     bool     `json:"running"`
-	Enabled     bool     `json:"enabled"`
-	ScheduledIn *float64 `json:"scheduled_in"` // seconds to the next firing; nil if there is none
-	Last        *LastRun `json:"last"`         // nil: never ran
-}
-
-// LastRun is the newest finished run of a job.
-type LastRun struct {
-	Outcome    string    `json:"outcome"` // success, failure, cancelled or lost
-	FinishedAt Timestamp `json:"finished_at"`
-	Duration   *float64  `json:"duration"` // seconds
-	ExitCode   *int      `json:"exit_code"`
-}
-
-// Timestamp is a time in RFC 3339, of at most 64 characters; "" if not known.
-type Timestamp string
-
-// MarshalJSON encodes an unknown time as null.
-func (t Timestamp) MarshalJSON() ([]byte, error) {
-	if t == "" {
-		return []byte("null"), nil
-	}
-	return json.Marshal(string(t))
-}
 
 // The limits on summaries, sent and received.
 const (
@@ -53,7 +27,7 @@ const (
 // snapshot holds the job summaries of this node.
 type snapshot struct {
 	at        time.Time
-	jobs      map[string]JobSummary // nil: not reported
+	jobs      map[string]api.JobSummary // nil: not reported
 	truncated bool
 }
 
@@ -63,8 +37,8 @@ type FleetNode struct {
 	Host     string // as configured; "" for this node
 	Self     bool
 	Status   election.Status
-	AsOf     time.Time             // when Jobs was received; zero if never
-	Jobs     map[string]JobSummary // nil: not reported
+	AsOf     time.Time                 // when Jobs was received; zero if never
+	Jobs     map[string]api.JobSummary // nil: not reported
 	// Truncated: the node has more jobs than it reported.
 	Truncated bool
 }
@@ -91,7 +65,7 @@ func (m *Manager) Fleet() []FleetNode {
 }
 
 // aged lowers the countdowns of jobs by age, not below zero, and returns jobs.
-func aged(jobs map[string]JobSummary, age time.Duration) map[string]JobSummary {
+func aged(jobs map[string]api.JobSummary, age time.Duration) map[string]api.JobSummary {
 	for name, j := range jobs {
 		if j.ScheduledIn != nil {
 			j.ScheduledIn = new(max(*j.ScheduledIn-age.Seconds(), 0))
@@ -127,12 +101,15 @@ func capSummaries[T any](jobs map[string]T) (kept map[string]T, truncated bool) 
 	return kept, len(kept) < len(jobs)
 }
 
-// validSummaries clears the fields that JSON or the limits do not allow, and returns jobs.
-func validSummaries(jobs map[string]JobSummary) map[string]JobSummary {
+// validSummaries clears the fields that JSON or the limits do not allow, and returns jobs. It copies
+// field by field, so a new field of the API is not sent to peers by accident.
+func validSummaries(jobs map[string]api.JobSummary) map[string]api.JobSummary {
 	for name, j := range jobs {
-		valid := JobSummary{Running: j.Running, Enabled: j.Enabled, ScheduledIn: finite(j.ScheduledIn)}
-		if l := j.Last; l != nil && knownOutcome(l.Outcome) {
-			valid.Last = &LastRun{l.Outcome, Timestamp(text(string(l.FinishedAt), maxFinishedLen)), finite(l.Duration), l.ExitCode}
+		valid := api.JobSummary{Running: j.Running, Enabled: j.Enabled, ScheduledIn: finite(j.ScheduledIn)}
+		if l := j.Last; l != nil && knownOutcome(string(l.Outcome)) {
+			valid.Last = &api.LastSummary{
+				Outcome: l.Outcome, FinishedAt: api.NullString(text(string(l.FinishedAt), maxFinishedLen)), Duration: finite(l.Duration), ExitCode: l.ExitCode,
+			}
 		}
 		jobs[name] = valid
 	}
@@ -140,27 +117,29 @@ func validSummaries(jobs map[string]JobSummary) map[string]JobSummary {
 }
 
 // decodeSummaries reads a peer's summaries, dropping invalid entries and fields. nil means not reported.
-func decodeSummaries(raw json.RawMessage) map[string]JobSummary {
+func decodeSummaries(raw json.RawMessage) map[string]api.JobSummary {
 	var entries map[string]json.RawMessage
 	if !decodeObject(raw, &entries) {
 		return nil
 	}
 	entries, _ = capSummaries(entries)
-	jobs := make(map[string]JobSummary, len(entries))
+	jobs := make(map[string]api.JobSummary, len(entries))
 	for name, entry := range entries {
 		var w struct {
 			Running, Enabled bool
 			ScheduledIn      json.RawMessage `json:"scheduled_in"`
 			Last             struct {
 				Outcome    string
-				FinishedAt Timestamp `json:"finished_at"`
+				FinishedAt string `json:"finished_at"`
 				Duration   json.RawMessage
 				ExitCode   json.RawMessage `json:"exit_code"`
 			}
 		}
 		if decodeObject(entry, &w) {
-			last := LastRun{w.Last.Outcome, w.Last.FinishedAt, optional[float64](w.Last.Duration), optional[int](w.Last.ExitCode)}
-			jobs[name] = JobSummary{w.Running, w.Enabled, optional[float64](w.ScheduledIn), &last}
+			jobs[name] = api.JobSummary{Running: w.Running, Enabled: w.Enabled, ScheduledIn: optional[float64](w.ScheduledIn), Last: &api.LastSummary{
+				Outcome: api.NullString(w.Last.Outcome), FinishedAt: api.NullString(w.Last.FinishedAt),
+				Duration: optional[float64](w.Last.Duration), ExitCode: optional[int](w.Last.ExitCode),
+			}}
 		}
 	}
 	return validSummaries(jobs)

@@ -156,27 +156,12 @@ func (h *clusterRoutes) apiFleet(outside []gossip.FleetNode, t *token) api.Fleet
 }
 
 func apiFleetNode(n gossip.FleetNode, t *token) api.FleetNode {
-	out := api.FleetNode{
+	jobs := maps.Clone(n.Jobs) // concurrent requests share those of outsiders
+	maps.DeleteFunc(jobs, func(name string, _ api.JobSummary) bool { return !t.sees(name) })
+	return api.FleetNode{
 		NodeName: api.NullString(n.NodeName), Host: api.NullString(n.Host), Self: n.Self,
-		Status: string(n.Status), AsOf: api.At(n.AsOf), Truncated: n.Truncated,
+		Status: string(n.Status), AsOf: api.At(n.AsOf), Jobs: jobs, Truncated: n.Truncated,
 	}
-	if n.Jobs != nil {
-		out.Jobs = make(map[string]api.JobSummary, len(n.Jobs))
-	}
-	for name, j := range n.Jobs {
-		if !t.sees(name) {
-			continue
-		}
-		summary := api.JobSummary{Running: j.Running, Enabled: j.Enabled, ScheduledIn: j.ScheduledIn}
-		if last := j.Last; last != nil {
-			summary.Last = &api.LastSummary{
-				Outcome: api.NullString(last.Outcome), FinishedAt: api.NullString(last.FinishedAt),
-				Duration: last.Duration, ExitCode: last.ExitCode,
-			}
-		}
-		out.Jobs[name] = summary
-	}
-	return out
 }
 
 // maxCompared limits how many nodes are compared. Further nodes usually differ for the same reason.
