@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/store"
@@ -116,12 +117,7 @@ func portOf(address string) string { return address[strings.LastIndexByte(addres
 
 // Reachable and Ask connect the ledger to the other nodes.
 func (b *gossipBackend) Reachable() []ledger.Peer {
-	members := b.Manager.Reachable()
-	list := make([]ledger.Peer, len(members))
-	for i, m := range members {
-		list[i] = ledger.Peer{Process: m.InstanceID, Node: m.NodeName}
-	}
-	return list
+	return lists.Map(b.Manager.Reachable(), func(m gossip.Member) ledger.Peer { return ledger.Peer{Process: m.InstanceID, Node: m.NodeName} })
 }
 
 // Ask maps the error of peers without ledger support to the ledger's own.
@@ -148,11 +144,7 @@ func (z *summarizer) summaries() map[string]api.JobSummary {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	if cfg := z.config(); cfg != z.of {
-		names := make([]string, len(cfg.Jobs))
-		for i, job := range cfg.Jobs {
-			names[i] = job.Name
-		}
-		z.of, z.names = cfg, gossip.Summarized(names)
+		z.of, z.names = cfg, gossip.Summarized(jobNames(cfg))
 	}
 	now := time.Now()
 	out := make(map[string]api.JobSummary, len(z.names))
@@ -183,4 +175,12 @@ func (c *coordination) Fleet() ([]gossip.FleetNode, bool) {
 		return nil, false
 	}
 	return b.Fleet(), true
+}
+
+// jobNames returns nil only before a configuration is loaded.
+func jobNames(cfg *config.Config) []string {
+	if cfg == nil {
+		return nil
+	}
+	return lists.Map(cfg.Jobs, func(j *scheduler.Job) string { return j.Name })
 }

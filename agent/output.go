@@ -5,6 +5,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/output"
 )
@@ -28,11 +29,7 @@ type outputFiles struct{ *output.Store }
 
 func (o outputFiles) List() ([]archive.Output, error) {
 	files, err := o.Store.List()
-	all := make([]archive.Output, len(files))
-	for i, f := range files {
-		all[i] = archive.Output(f)
-	}
-	return all, err
+	return lists.Map(files, func(f output.File) archive.Output { return archive.Output(f) }), err
 }
 
 func (o outputFiles) Remove(f archive.Output) error { return o.Store.Remove(output.File(f)) }

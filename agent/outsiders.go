@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/ledger"
 )
 
@@ -64,22 +64,18 @@ func (r *peers) Outsiders(ctx context.Context) (nodes []gossip.FleetNode) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	var asked sync.WaitGroup
 	answering := r.members.Outsiders()
-	for i := range nodes {
-		n := &nodes[i]
-		asked.Go(func() {
-			var out reply
-			if slices.Contains(answering, n.NodeName) {
-				out, _ = r.ask(ctx, n.NodeName, peerRequest{Fleet: true})
-			}
-			if out.Fleet == nil {
-				n.Status = election.StatusUnreachable
-				return
-			}
+	lists.Parallel(nodes, func(i int, n gossip.FleetNode) {
+		var out reply
+		if slices.Contains(answering, n.NodeName) {
+			out, _ = r.ask(ctx, n.NodeName, peerRequest{Fleet: true})
+		}
+		if out.Fleet == nil {
+			n.Status = election.StatusUnreachable
+		} else {
 			n.AsOf, n.Jobs, n.Truncated = time.Now(), out.Fleet.Jobs, out.Fleet.Truncated
-		})
-	}
-	asked.Wait()
+		}
+		nodes[i] = n
+	})
 	return nodes
 }

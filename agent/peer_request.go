@@ -18,6 +18,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -205,11 +206,7 @@ func (r *peers) askAll(ctx context.Context, q peerRequest) ([]string, []reply) {
 		}
 	}
 	replies := make([]reply, len(nodes))
-	var asked sync.WaitGroup
-	for i, node := range nodes {
-		asked.Go(func() { replies[i], _ = r.ask(ctx, node, q) })
-	}
-	asked.Wait()
+	lists.Parallel(nodes, func(i int, node string) { replies[i], _ = r.ask(ctx, node, q) })
 	return nodes, replies
 }
 

@@ -156,17 +156,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Removed: func(node string) bool {
 			return scheduler.Removed(a.coordination.View(), node) && !a.members.Outside(node)
 		},
-		Jobs: func() []string {
-			cfg := a.config.Load()
-			if cfg == nil {
-				return nil
-			}
-			names := make([]string, len(cfg.Jobs))
-			for i, job := range cfg.Jobs {
-				names[i] = job.Name
-			}
-			return names
-		},
+		Jobs: func() []string { return jobNames(a.config.Load()) },
 		Seen: func() *history.Seen {
 			return &history.Seen{Volatile: a.dataInUse == "", Until: time.Now(), Current: true, Legacy: hist.Values.Legacy()}
 		},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
@@ -130,11 +131,7 @@ func (c *jobRun) runOnAll(ctx context.Context) error {
 			withHint("specify one node, or set the job's clusterPolicy to EveryNode")
 	}
 	starts, errs := make([]api.Start, len(nodes)), make([]error, len(nodes))
-	var asked sync.WaitGroup
-	for i, node := range nodes {
-		asked.Go(func() { starts[i], errs[i] = c.client.StartWith(ctx, job.Name, node, c.set) })
-	}
-	asked.Wait()
+	lists.Parallel(nodes, func(i int, node string) { starts[i], errs[i] = c.client.StartWith(ctx, job.Name, node, c.set) })
 	code := exitOK
 	var running []api.Start
 	for i, start := range starts {

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/timing"
 )
@@ -148,15 +149,11 @@ func (a *announcer) pushNow() error {
 	q := &request{Type: typeSync, Version: a.table.reportNow().Version}
 	voters := a.registry.voters()
 	errs := make([]error, len(voters))
-	var wg sync.WaitGroup
-	for i, s := range voters {
-		wg.Go(func() {
-			if _, err := s.ask(ctx, q); err != nil {
-				errs[i] = fmt.Errorf("cannot notify %s: %s", s.host, sanitize(err.Error()))
-			}
-		})
-	}
-	wg.Wait()
+	lists.Parallel(voters, func(i int, s *session) {
+		if _, err := s.ask(ctx, q); err != nil {
+			errs[i] = fmt.Errorf("cannot notify %s: %s", s.host, sanitize(err.Error()))
+		}
+	})
 	return errors.Join(errs...)
 }
 

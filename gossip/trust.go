@@ -9,10 +9,12 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // verifyChain verifies a peer's certificates, leaf first. An empty host skips the name check.
@@ -85,9 +87,6 @@ func names(c *x509.Certificate) string {
 	if c == nil {
 		return "nothing"
 	}
-	list := append([]string(nil), c.DNSNames...)
-	for _, ip := range c.IPAddresses {
-		list = append(list, ip.String())
-	}
+	list := slices.Concat(c.DNSNames, lists.Map(c.IPAddresses, net.IP.String))
 	return cmp.Or(strings.Join(list, ", "), "nothing")
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // Codes of claims that are pending on a lease backend.
@@ -19,10 +20,7 @@ const (
 // Claim claims @reboot one-shots, and returns one verdict for each, in order. It asks the store once; the caller may
 // retry Pending ones. Concurrent calls share requests.
 func (m *Manager) Claim(ctx context.Context, firings []election.Firing) []election.Verdict {
-	jobs := make([]string, len(firings))
-	for i, f := range firings {
-		jobs[i] = f.Job
-	}
+	jobs := lists.Map(firings, func(f election.Firing) string { return f.Job })
 	verdicts, err := m.claims.do(ctx, jobs)
 	if err != nil {
 		return unconfirmed(len(jobs), err)

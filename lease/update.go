@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/store"
 )
@@ -53,10 +54,7 @@ func (s *states) Update(ctx context.Context, keys []string, change store.Change)
 		}
 		return change(key, read)
 	}
-	updates := make([]update, len(keys))
-	for i, key := range keys {
-		updates[i] = update{key, guarded}
-	}
+	updates := lists.Map(keys, func(key string) update { return update{key, guarded} })
 	errs, err := s.batches.do(ctx, updates)
 	if err != nil {
 		changing.Lock()

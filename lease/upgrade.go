@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 const (
@@ -97,10 +98,7 @@ func (b *Buckets) Tidy(ctx context.Context, hold Hold, now time.Time) error {
 				return err
 			}
 			for some := range slices.Chunk(keys, maxDeletes) {
-				writes := make([]KeyWrite, len(some))
-				for i, key := range some {
-					writes[i].Key = key
-				}
+				writes := lists.Map(some, func(key string) KeyWrite { return KeyWrite{Key: key} })
 				if _, err := r.KV.Commit(ctx, &hold, writes); err != nil {
 					return err
 				}

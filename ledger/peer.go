@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -213,17 +214,13 @@ func (l *Ledger) Pause(ctx context.Context, pause history.Pause, over bool) (ack
 	l.cfg.Paused([]history.ClusterPause{p})
 	l.page.hurry() // writes it into the store of a lease backend
 	var mu sync.Mutex
-	var asked sync.WaitGroup
-	for _, r := range l.reachable() {
-		asked.Go(func() {
-			if _, err := l.ask(ctx, r.Process, message{Pauses: []history.ClusterPause{p}}); err == nil {
-				mu.Lock()
-				defer mu.Unlock()
-				acked = append(acked, r.Process)
-			}
-		})
-	}
-	asked.Wait()
+	lists.Parallel(l.reachable(), func(_ int, r Peer) {
+		if _, err := l.ask(ctx, r.Process, message{Pauses: []history.ClusterPause{p}}); err == nil {
+			mu.Lock()
+			defer mu.Unlock()
+			acked = append(acked, r.Process)
+		}
+	})
 	slices.Sort(acked)
 	return acked, nil
 }

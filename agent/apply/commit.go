@@ -8,12 +8,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/retry"
 )
 
@@ -102,33 +102,29 @@ func (n *Node) checkAll(ctx context.Context, b api.Bundle) []api.ApplyNode {
 	defer cancel()
 	peers := append([]Peer{{Name: n.cfg.Name(), Reachable: true}}, n.cfg.Cluster().Peers...)
 	nodes, sums := make([]api.ApplyNode, len(peers)), make([]config.JobSums, len(peers))
-	var asked sync.WaitGroup
-	for i, p := range peers {
-		asked.Go(func() {
-			var r Reply
-			var err error
-			retry.Until(ctx, func() bool {
-				if i == 0 {
-					r = n.awaitCheck(ctx, b, "")
-				} else if p.Reachable = slices.Contains(n.reachable(), p.Name); p.Reachable {
-					r, err = n.cfg.Ask(ctx, p.Name, Request{Check: &b, From: peers[0].Name})
-					p.Reachable = err == nil || !p.Assumed
-				}
-				return !p.Reachable || err == nil && !r.Pending
-			})
-			switch {
-			case !p.Reachable:
-				r = Reply{}
-			case err != nil:
-				r.Error = "it cannot be asked: " + err.Error()
-			case r.Pending:
-				r.Error = "its check has not ended within " + checkLimit.String()
+	lists.Parallel(peers, func(i int, p Peer) {
+		var r Reply
+		var err error
+		retry.Until(ctx, func() bool {
+			if i == 0 {
+				r = n.awaitCheck(ctx, b, "")
+			} else if p.Reachable = slices.Contains(n.reachable(), p.Name); p.Reachable {
+				r, err = n.cfg.Ask(ctx, p.Name, Request{Check: &b, From: peers[0].Name})
+				p.Reachable = err == nil || !p.Assumed
 			}
-			sums[i] = r.Sums
-			nodes[i] = api.ApplyNode{Node: p.Name, Unreachable: !p.Reachable, Error: r.Error, JobSetID: r.JobSetID, Errors: r.Errors, Warnings: r.Warnings}
+			return !p.Reachable || err == nil && !r.Pending
 		})
-	}
-	asked.Wait()
+		switch {
+		case !p.Reachable:
+			r = Reply{}
+		case err != nil:
+			r.Error = "it cannot be asked: " + err.Error()
+		case r.Pending:
+			r.Error = "its check has not ended within " + checkLimit.String()
+		}
+		sums[i] = r.Sums
+		nodes[i] = api.ApplyNode{Node: p.Name, Unreachable: !p.Reachable, Error: r.Error, JobSetID: r.JobSetID, Errors: r.Errors, Warnings: r.Warnings}
+	})
 	for i := range nodes {
 		if id := nodes[i].JobSetID; id != "" && nodes[0].JobSetID != "" && id != nodes[0].JobSetID {
 			nodes[i].Error = "it would have another job set than node " + nodes[0].Node + differing(sums[0], sums[i]) +

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"io"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 const (
@@ -132,17 +132,13 @@ func (n *Node) survey(ctx context.Context) (nodes []api.ApplyNode, newest head) 
 	peers := n.cfg.Cluster().Peers
 	nodes, replies := make([]api.ApplyNode, 1+len(peers)), make([]Reply, 1+len(peers))
 	nodes[0].Node, replies[0] = n.cfg.Name(), n.state()
-	var asked sync.WaitGroup
-	for i, p := range peers {
-		if nodes[i+1] = (api.ApplyNode{Node: p.Name, Unreachable: !p.Reachable}); p.Reachable {
-			asked.Go(func() {
-				var err error
-				replies[i+1], err = n.cfg.Ask(ctx, p.Name, Request{})
-				nodes[i+1].Unreachable = err != nil
-			})
+	lists.Parallel(peers, func(i int, p Peer) {
+		var err error
+		if p.Reachable {
+			replies[i+1], err = n.cfg.Ask(ctx, p.Name, Request{})
 		}
-	}
-	asked.Wait()
+		nodes[i+1] = api.ApplyNode{Node: p.Name, Unreachable: !p.Reachable || err != nil}
+	})
 	for _, r := range replies {
 		if r.Agreed.Version > newest.Version && (newest.Version == 0 || r.Agreed.Cluster == newest.Cluster) {
 			newest = r.Agreed

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // Severity is Error if the configuration is rejected, Warning, or Note if it is valid but may surprise, for
@@ -109,18 +111,10 @@ func (ds Diagnostics) only(s Severity) Diagnostics {
 }
 
 // Error returns all problems, one per line.
-func (ds Diagnostics) Error() string { return ds.join(Diagnostic.Error, "\n") }
+func (ds Diagnostics) Error() string { return strings.Join(lists.Map(ds, Diagnostic.Error), "\n") }
 
 // Reasons returns the problems in one line, without their positions.
-func (ds Diagnostics) Reasons() string { return ds.join(Diagnostic.Reason, "; ") }
-
-func (ds Diagnostics) join(format func(Diagnostic) string, separator string) string {
-	all := make([]string, len(ds))
-	for i, d := range ds {
-		all[i] = format(d)
-	}
-	return strings.Join(all, separator)
-}
+func (ds Diagnostics) Reasons() string { return strings.Join(lists.Map(ds, Diagnostic.Reason), "; ") }
 
 // Render writes each problem with its source line, a caret and the hint.
 func (ds Diagnostics) Render(w io.Writer) error {

@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
@@ -170,10 +171,7 @@ type canonicalRetry struct {
 
 // variableNames returns the sorted names in a job's environment. The result is never nil.
 func variableNames(j *scheduler.Job) []string {
-	names := make([]string, len(j.Environment))
-	for i, v := range j.Environment {
-		names[i] = v.Key
-	}
+	names := lists.Map(j.Environment, func(v scheduler.EnvVar) string { return v.Key })
 	slices.Sort(names)
 	return names
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // kind is the type of a node.
@@ -58,13 +60,7 @@ func mappingOf(at pos, entries ...entry) *node {
 }
 
 // texts returns the text of each node. The result is never nil.
-func texts(nodes []*node) []string {
-	out := make([]string, len(nodes))
-	for i, n := range nodes {
-		out[i] = n.text
-	}
-	return out
-}
+func texts(nodes []*node) []string { return lists.Map(nodes, func(n *node) string { return n.text }) }
 
 // find returns the entry of a key of a mapping, or nil. It is nil-safe, as get is.
 func (n *node) find(key string) *entry {
@@ -237,8 +233,8 @@ func mergedDefaults(layers []*node) *node {
 func identical[T any](a, b []T) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
 // lastEntries concatenates lists of entries and applies lastByKey.
-func lastEntries(lists ...[]entry) []entry {
-	return lastByKey(slices.Concat(lists...), func(e entry) string { return e.key })
+func lastEntries(all ...[]entry) []entry {
+	return lastByKey(slices.Concat(all...), func(e entry) string { return e.key })
 }
 
 // lastByKey removes duplicates in place. Each key keeps its first position and its last item.

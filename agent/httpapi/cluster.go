@@ -5,7 +5,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/singleflight"
@@ -15,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 )
 
@@ -182,11 +182,7 @@ func (h *clusterRoutes) differences(w response, r *http.Request) error {
 			answer = append(answer, api.Differences{Node: m.Name})
 		}
 	}
-	var asked sync.WaitGroup
-	for i := range answer {
-		asked.Go(func() { answer[i] = h.compare(r, answer[i].Node) })
-	}
-	asked.Wait()
+	lists.Parallel(answer, func(i int, d api.Differences) { answer[i] = h.compare(r, d.Node) })
 	return w.json(answer)
 }
 

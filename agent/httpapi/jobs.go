@@ -105,9 +105,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 
 		ConcurrencyPolicy: string(j.Job.ConcurrencyPolicy),
 	}
-	for _, l := range j.Job.Uses {
-		out.Uses = append(out.Uses, l.Name)
-	}
+	out.Uses = each(j.Job.Uses, func(l scheduler.Limit) string { return l.Name })
 	for _, p := range j.Job.Parameters {
 		if p.Secret() {
 			p.Default = "***"

@@ -13,6 +13,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 )
 
@@ -244,11 +245,7 @@ func (h *orderRoutes) startAll(w response, r *http.Request, orders ...Order) err
 		}
 	}
 	answers, errs := make([]api.Start, len(orders)), make([]error, len(orders))
-	var wg sync.WaitGroup
-	for i, o := range orders {
-		wg.Go(func() { answers[i], errs[i] = h.dispatch(r, o) })
-	}
-	wg.Wait()
+	lists.Parallel(orders, func(i int, o Order) { answers[i], errs[i] = h.dispatch(r, o) })
 	failed := slices.IndexFunc(answers, func(a api.Start) bool { return a.State == api.StartFailed })
 	return h.respondOrder(w, r, answers[max(0, failed)], cmp.Or(errs...))
 }

@@ -108,10 +108,7 @@ func scheduleWarnings(j *scheduler.Job, jobs []*scheduler.Job, from time.Time) (
 	for _, c := range changes[:min(len(changes), changesShown)] {
 		list = append(list, api.Problem{Key: "timezone", Message: "when the clock changes on " + c.At.Format(time.DateOnly) + ": " + c.First.Note})
 	}
-	var instants []time.Time
-	for _, o := range schedule.Upcoming(j.Schedule, j.Location, from, comparedFirings) {
-		instants = append(instants, o.At)
-	}
+	instants := each(schedule.Upcoming(j.Schedule, j.Location, from, comparedFirings), func(o schedule.Occurrence) time.Time { return o.At })
 	if at, together := scheduler.Busiest(jobs, instants); together >= minSimultaneous {
 		message := fmt.Sprintf("%d jobs start at %s as well", together, at.Format(time.RFC3339))
 		list = append(list, api.Problem{Key: "schedule", Message: message, Hint: "choose another minute to spread the load"})

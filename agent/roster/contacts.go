@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/retry"
 )
 
@@ -193,27 +194,19 @@ func (n *Node) survey(ctx context.Context, expected ...string) (jobSets map[stri
 		return jobSets
 	}
 	var mu sync.Mutex
-	var asked sync.WaitGroup
-	for _, m := range s.Roster.Members {
-		if m.Key == s.self {
-			continue
+	lists.Parallel(s.Roster.Members, func(_ int, m Member) {
+		patience := 5 * retryPause
+		if slices.Contains(expected, m.Name) {
+			patience = exchangeTimeout
 		}
-		asked.Go(func() {
-			patience := 5 * retryPause
-			if slices.Contains(expected, m.Name) {
-				patience = exchangeTimeout
-			}
-			waiting, cancel := context.WithTimeout(ctx, patience)
-			defer cancel()
-			if !retry.Until(waiting, func() bool { return n.exchange(ctx, m) }) {
-				return
-			}
+		waiting, cancel := context.WithTimeout(ctx, patience)
+		defer cancel()
+		if m.Key != s.self && retry.Until(waiting, func() bool { return n.exchange(ctx, m) }) {
 			mu.Lock()
 			defer mu.Unlock()
 			jobSets[m.Name] = n.contacts.get(m.Key).jobSet
-		})
-	}
-	asked.Wait()
+		}
+	})
 	return jobSets
 }
 

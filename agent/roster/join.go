@@ -15,6 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/retry"
 )
 
@@ -145,13 +146,9 @@ func askAny(ctx context.Context, members []contact, ask func(contact) (*message,
 func checkAll(ctx context.Context, r *Roster, check func(contact) (*message, error)) (passed []contact, unchecked []string, err error) {
 	voters := r.voters()
 	errs := make([]error, len(voters))
-	var checks sync.WaitGroup
-	for i, name := range voters {
-		checks.Go(func() {
-			_, _, errs[i] = askAny(ctx, []contact{r.byName(name).contact()}, check)
-		})
-	}
-	checks.Wait()
+	lists.Parallel(voters, func(i int, name string) {
+		_, _, errs[i] = askAny(ctx, []contact{r.byName(name).contact()}, check)
+	})
 	reached := make(map[string]bool)
 	for i, name := range voters {
 		switch {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/lease"
 )
 
@@ -26,16 +27,16 @@ func (s *Store) get(ctx context.Context, key string) (api.KVPair, error) {
 
 func (k keys) Get(ctx context.Context, key string) (lease.KeyValue, error) {
 	p, err := k.get(ctx, key)
-	return lease.KeyValue{Key: p.Key, Value: p.Value, Revision: p.ModifyIndex}, err
+	return keyValue(&p), err
+}
+
+func keyValue(p *api.KVPair) lease.KeyValue {
+	return lease.KeyValue{Key: p.Key, Value: p.Value, Revision: p.ModifyIndex}
 }
 
 func (k keys) List(ctx context.Context, prefix string) ([]lease.KeyValue, error) {
 	pairs, _, err := k.client.Load().KV().List(prefix, consistent(ctx))
-	out := make([]lease.KeyValue, len(pairs))
-	for i, p := range pairs {
-		out[i] = lease.KeyValue{Key: p.Key, Value: p.Value, Revision: p.ModifyIndex}
-	}
-	return out, k.failure(err)
+	return lists.Map(pairs, keyValue), k.failure(err)
 }
 
 func (k keys) Keys(ctx context.Context, prefix string) ([]string, error) {

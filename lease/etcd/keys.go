@@ -6,6 +6,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/lease"
 )
 
@@ -26,11 +27,7 @@ func (k keys) List(ctx context.Context, prefix string) ([]lease.KeyValue, error)
 
 func (k keys) Keys(ctx context.Context, prefix string) ([]string, error) {
 	found, err := k.find(ctx, prefix, clientv3.WithPrefix(), clientv3.WithKeysOnly())
-	names := make([]string, len(found))
-	for i, kv := range found {
-		names[i] = kv.Key
-	}
-	return names, err
+	return lists.Map(found, func(kv lease.KeyValue) string { return kv.Key }), err
 }
 
 func (k keys) find(ctx context.Context, key string, options ...clientv3.OpOption) ([]lease.KeyValue, error) {

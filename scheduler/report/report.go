@@ -6,6 +6,8 @@ import (
 	"encoding/hex"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // Hook is the event that triggers a report. Its value is the configuration key.
@@ -99,11 +101,7 @@ func (r *Report) ID() string {
 	about := cmp.Or(r.Grant, r.RunID)
 	switch {
 	case r.Group != nil:
-		ids := make([]string, len(r.Group))
-		for i, one := range r.Group {
-			ids[i] = one.ID()
-		}
-		about += strings.Join(ids, "")
+		about += strings.Join(lists.Map(r.Group, (*Report).ID), "")
 	case r.Alarm != nil:
 		about = strings.Join([]string{r.Alarm.Check, r.Alarm.Node, r.Alarm.Problem, flag(r.Alarm.Over)}, "\x00")
 	case about == "":

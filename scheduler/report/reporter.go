@@ -14,6 +14,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/time/rate"
+
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // limits holds the timeouts and retry delays that tests shorten.
@@ -201,22 +203,18 @@ type Answer struct {
 func (r *Reporter) Try(ctx context.Context, hooks *Hooks, report *Report) []Answer {
 	all := hooks.deliveries(report.Job)
 	answers := make([]Answer, len(all))
-	var sent sync.WaitGroup
-	for i, d := range all {
-		sent.Go(func() {
-			o := &outgoing{delivery: d, reporter: r, report: report, wantAnswer: true}
-			text, err := "nothing to send", o.render()
-			if err == nil && o.send != nil {
-				if text, err = o.send(ctx); err == nil {
-					r.undelivered.note(o, nil)
-				}
+	lists.Parallel(all, func(i int, d delivery) {
+		o := &outgoing{delivery: d, reporter: r, report: report, wantAnswer: true}
+		text, err := "nothing to send", o.render()
+		if err == nil && o.send != nil {
+			if text, err = o.send(ctx); err == nil {
+				r.undelivered.note(o, nil)
 			}
-			if text = newRedactor(o.secrets...).Replace(text); err != nil {
-				text = o.errorText(err)
-			}
-			answers[i] = Answer{Reporter: d.kind, Delivered: err == nil, Text: text}
-		})
-	}
-	sent.Wait()
+		}
+		if text = newRedactor(o.secrets...).Replace(text); err != nil {
+			text = o.errorText(err)
+		}
+		answers[i] = Answer{Reporter: d.kind, Delivered: err == nil, Text: text}
+	})
 	return answers
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -127,11 +128,7 @@ func (a *Archive) recent(q *Query, below position) []history.Record {
 		}
 	}
 	slices.SortFunc(found, func(a, b placed) int { return comparePositions(b.position, a.position) })
-	records := make([]history.Record, len(found))
-	for i, p := range found {
-		records[i] = p.Record
-	}
-	return records
+	return lists.Map(found, func(p placed) history.Record { return p.Record })
 }
 
 // repeated reports whether another node has recorded the same missed firing earlier. The history keeps both.
