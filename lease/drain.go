@@ -33,8 +33,8 @@ func (p *presence) others(me string) (nodes []election.Candidate) {
 
 // mustYield reports whether a node leaves the lease to others. Before its own first heartbeat, it may not have
 // read theirs.
-func (p *presence) mustYield(me string, others []election.Candidate, heard map[core.Holder]string) bool {
-	return slices.Contains(p.drained, me) && (p.sent.Count == 0 || slices.ContainsFunc(others, func(c election.Candidate) bool {
+func (p *presence) mustYield(me string, others []election.Candidate, heard map[core.Holder]string, sentBeat bool) bool {
+	return slices.Contains(p.drained, me) && (!sentBeat || slices.ContainsFunc(others, func(c election.Candidate) bool {
 		return heard[p.beats[c.NodeName].Holder] != "" && !slices.Contains(p.drained, c.NodeName)
 	}))
 }

@@ -29,9 +29,9 @@ type writeHealth struct {
 }
 
 // failing reports whether the newest write was bad. That is forgotten if no other follows: a slow node that kept
-// writing to find out would make the writes of the leader conflict. mu is held.
-func (m *Manager) failing(now time.Duration) bool {
-	return m.health.err != nil && now-m.health.last < 2*max(m.cfg.Timing.Duration, MaxRequests*updateLimit)
+// writing to find out would make the writes of the leader conflict.
+func (h *writeHealth) failing(now time.Duration, t Timing) bool {
+	return h.err != nil && now-h.last < 2*max(t.Duration, MaxRequests*updateLimit)
 }
 
 // wrote notes the result of a write that was sent at the instant, and hands over if that is due. mu is held.
@@ -43,7 +43,7 @@ func (m *Manager) wrote(err error, states bool, sent time.Duration) {
 		}
 		return
 	}
-	if !h.streak || sent-h.last > t.Duration && !m.failing(sent) {
+	if !h.streak || sent-h.last > t.Duration && !h.failing(sent, t) {
 		h.streak, h.first = true, now
 	}
 	h.err, h.last = err, now
@@ -63,7 +63,7 @@ func (m *Manager) wrote(err error, states bool, sent time.Duration) {
 func (m *Manager) deferredUntil(now time.Duration) time.Duration {
 	h, r, t := &m.health, m.snapshot.Record, m.cfg.Timing
 	switch {
-	case h.handovers == 0, !m.failing(now) && now-h.handedOver > t.Duration:
+	case h.handovers == 0, !h.failing(now, t) && now-h.handedOver > t.Duration:
 		return 0
 	case r.Holder != "" && r.TTL == 0: // if the release has failed, the record must expire
 		return math.MaxInt64
@@ -75,7 +75,7 @@ func (m *Manager) deferredUntil(now time.Duration) time.Duration {
 func (m *Manager) StoreOutage(d time.Duration) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.catchUp(); !m.failing(m.clock()) || m.clock()-m.health.first < d || !m.view.Quorate() {
+	if m.catchUp(); !m.health.failing(m.clock(), m.cfg.Timing) || m.clock()-m.health.first < d || !m.view.Quorate() {
 		return nil
 	}
 	return fmt.Errorf("node %s cannot write the states of the jobs, so Leader jobs do not run on it: %w", m.cfg.Identity.NodeName, m.health.err)

@@ -33,17 +33,17 @@ const (
 type Manager struct {
 	states
 	pages
+	oneShots
 	cfg   Config
 	store Store
 	log   hclog.Logger
 	clock func() time.Duration
 
-	updates chan struct{}
-	kick    chan struct{} // starts the next pass early
-	rebeat  chan struct{} // the heartbeat may be outdated
-	cancel  context.CancelFunc
-	workers sync.WaitGroup
-	claims  *coalescer[string, election.Verdict]
+	updates   chan struct{}
+	kick      chan struct{} // starts the next pass early
+	cancel    context.CancelFunc
+	workers   sync.WaitGroup
+	heartbeat heartbeat
 
 	// mu guards the fields below. call releases it while it waits for the store.
 	mu           sync.Mutex
@@ -52,7 +52,6 @@ type Manager struct {
 	releasedOnce sync.Once
 	jobs         JobSet
 	presence     presence
-	reboots      *coalescer[string, error] // records one-shots under jobSetID
 	view         *election.View
 	expires      time.Duration // when view must be recomputed; 0: never
 	expiry       *time.Timer   // fires then
@@ -66,9 +65,8 @@ type Manager struct {
 	wasRead bool
 	stale   bool // the snapshot may be outdated, so the next pass reads
 
-	claimed    map[string]bool // one-shots whose claim is not settled
-	failure    string          // the last failure of a read or a renewal
-	failures   warnings        // of reads and renewals
+	failure    string   // the last failure of a read or a renewal
+	failures   warnings // of reads and renewals
 	lastLeader string
 
 	maintainedAt time.Duration
@@ -102,10 +100,11 @@ func New(cfg Config) (*Manager, error) {
 	m := &Manager{
 		cfg: cfg, store: cfg.Store, log: cfg.Logger, clock: cfg.Clock,
 		updates: make(chan struct{}, 1), kick: make(chan struct{}, 1),
-		released: make(chan struct{}), rebeat: make(chan struct{}, 1),
-		jobs: cfg.JobSet, claimed: map[string]bool{},
+		released: make(chan struct{}), jobs: cfg.JobSet,
 	}
-	m.claims, m.reboots = newCoalescer(m.claim), m.newRebootRecorder(cfg.JobSet.ID)
+	m.oneShots = oneShots{m: m, claims: newCoalescer(m.claim), claimed: map[string]bool{}}
+	m.recorder = m.newRecorder(cfg.JobSet.ID)
+	m.heartbeat = heartbeat{m: m, outdated: make(chan struct{}, 1)}
 	m.states = states{m: m, batches: newCoalescer(m.write), keys: map[string]bool{}, refollow: func() {}}
 	m.presence = presence{window: cfg.Timing.Duration, beats: map[string]seenBeat{}, signs: map[core.Holder]sign{}}
 	m.pages = pages{cfg: &m.cfg, dirty: make(chan struct{}, 1)}
@@ -148,9 +147,9 @@ func (m *Manager) join(ctx context.Context) {
 	m.workers.Go(func() { m.keep(ctx, pause) })
 	m.workers.Go(func() { m.follow(ctx) })
 	if m.View().Quorate() {
-		m.beat(ctx, false)
+		m.heartbeat.send(ctx, false)
 	}
-	m.workers.Go(func() { m.keepBeating(ctx) })
+	m.workers.Go(func() { m.heartbeat.run(ctx) })
 	m.workers.Go(func() {
 		watchRecord(ctx, &m.cfg, func() {
 			m.mu.Lock()
@@ -196,7 +195,7 @@ func (m *Manager) Stop(ctx context.Context) error {
 	m.cancel()
 	m.workers.Wait()
 	if _, reachable := m.Heard(); reachable {
-		m.beat(ctx, true)
+		m.heartbeat.send(ctx, true)
 	}
 	m.mu.Lock()
 	m.phase = stopped
@@ -217,7 +216,7 @@ func (m *Manager) SetJobSet(jobs JobSet) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.jobs.ID != jobs.ID {
-		m.reboots = m.newRebootRecorder(jobs.ID)
+		m.recorder = m.newRecorder(jobs.ID)
 		m.reread()
 	}
 	m.jobs = jobs

@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -19,8 +18,6 @@ import (
 )
 
 const (
-	// maxBeatPause is the longest pause between the heartbeats of a node that has to be heard.
-	maxBeatPause = 5 * time.Second
 	// beatAge is how long a heartbeat stays in the store after its last change.
 	beatAge = 24 * time.Hour
 	// maxBeats is the number of heartbeats above which those of stopped nodes are removed at once. Each new pod has
@@ -69,9 +66,6 @@ type presence struct {
 	beats  map[string]seenBeat // by node name
 	signs  map[core.Holder]sign
 
-	sent   beat // the last one that this process has stored
-	sentAt time.Duration
-
 	heard     map[core.Holder]string // replaced, never changed
 	reachable bool
 	yields    bool          // this node leaves the lease to the others
@@ -102,16 +96,6 @@ func (p *presence) saw(key string, value []byte, now time.Duration) {
 	p.beats[node] = b
 }
 
-// ownBeat returns this process's heartbeat with the last count. mu is held.
-func (m *Manager) ownBeat() beat {
-	b := beat{Holder: m.cfg.Holder, Instance: m.cfg.Identity.InstanceID, Tags: m.jobs.Tags, JobSetID: m.jobs.ID,
-		Phase: m.phase, Count: m.presence.sent.Count}
-	if m.snapshot.Record.Own {
-		b.Hold = m.snapshot.Record.HoldID
-	}
-	return b
-}
-
 // listen works out who is heard, fills in the nodes of l, and reports whether the result of Heard has changed. mu is held.
 func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	p, me := &m.presence, m.cfg.Identity.NodeName
@@ -137,7 +121,7 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 		}
 	}
 	if leader != me {
-		beats[me] = m.ownBeat()
+		beats[me] = m.heartbeat.current()
 	}
 	if l.Leading {
 		leader = me
@@ -157,7 +141,7 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	slices.Sort(l.Differing)
 	slices.Sort(l.Removed)
 	l.Others = p.others(me)
-	if yields := p.mustYield(me, l.Others, heard); yields != p.yields {
+	if yields := p.mustYield(me, l.Others, heard, m.heartbeat.sent.Count > 0); yields != p.yields {
 		p.yields = yields
 		m.reread()
 	}
@@ -174,60 +158,6 @@ func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
 	defer m.mu.Unlock()
 	m.catchUp()
 	return m.presence.heard, m.presence.reachable
-}
-
-// keepBeating writes this process's heartbeats, and notices when those of others end.
-func (m *Manager) keepBeating(ctx context.Context) {
-	pause := min(m.cfg.Timing.Duration/3, maxBeatPause)
-	tick := time.NewTicker(min(pause/4, time.Second))
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		case <-m.rebeat:
-		}
-		m.mu.Lock()
-		p, w, now := &m.presence, m.watcher, m.clock()
-		if len(p.signs) > 0 {
-			m.publish()
-		}
-		own, stored := p.beats[m.cfg.Identity.NodeName]
-		// A heartbeat also finds out whether a failing store accepts writes again.
-		needed := m.unwritten || own.Removed || !stored && now-p.sentAt < beatAge/2 || !reflect.DeepEqual(m.ownBeat(), p.sent)
-		due, placed, fresh := now-p.sentAt >= pause, m.jobs.Placed || len(p.drained) > 0, m.view.Quorate()
-		differs := slices.Contains(m.view.Lease().Differing, m.cfg.Identity.NodeName) // the leader reports that
-		m.mu.Unlock()
-		if fresh && (needed || due && (placed || differs || w != nil && w.Busy())) {
-			m.beat(ctx, false)
-		}
-	}
-}
-
-// beat writes this process's heartbeat, which is the last one if final is set.
-func (m *Manager) beat(ctx context.Context, final bool) {
-	m.mu.Lock()
-	p, b, now := &m.presence, m.ownBeat(), m.clock()
-	if b.Count++; final {
-		b.Phase = stopped
-	}
-	m.mu.Unlock()
-	own, hashed := beatKey(m.cfg.Identity.NodeName)
-	stored := b
-	if hashed {
-		stored.Node = m.cfg.Identity.NodeName
-	}
-	value := JSON(stored)
-	if m.Update(ctx, []string{own}, func(string, store.Read) ([]byte, error) { return value, nil })[0] != nil {
-		return // write has logged it
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	p.sent, p.sentAt = b, now
-	if p.saw(own, value, now); p.yields {
-		m.publish()
-	}
 }
 
 // dropBeats removes the heartbeats of other nodes that have not changed for beatAge. mu is held.

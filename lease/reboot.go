@@ -17,11 +17,21 @@ const (
 	CodeNoToken   = "no-token"   // the store's indexes give no fencing token
 )
 
+// oneShots is the part of the Manager that claims and records @reboot jobs.
+type oneShots struct {
+	m      *Manager
+	claims *coalescer[string, election.Verdict]
+
+	// The Manager's mu guards these.
+	recorder *coalescer[string, error] // for the current job set
+	claimed  map[string]bool           // the jobs whose claim is not settled
+}
+
 // Claim claims @reboot one-shots, and returns one verdict for each, in order. It asks the store once; the caller may
 // retry Pending ones. Concurrent calls share requests.
-func (m *Manager) Claim(ctx context.Context, firings []election.Firing) []election.Verdict {
+func (o *oneShots) Claim(ctx context.Context, firings []election.Firing) []election.Verdict {
 	jobs := lists.Map(firings, func(f election.Firing) string { return f.Job })
-	verdicts, err := m.claims.do(ctx, jobs)
+	verdicts, err := o.claims.do(ctx, jobs)
 	if err != nil {
 		return unconfirmed(len(jobs), err)
 	}
@@ -29,7 +39,8 @@ func (m *Manager) Claim(ctx context.Context, firings []election.Firing) []electi
 }
 
 // claim sends one request if this process leads.
-func (m *Manager) claim(ctx context.Context, jobs []string) (verdicts []election.Verdict) {
+func (o *oneShots) claim(ctx context.Context, jobs []string) (verdicts []election.Verdict) {
+	m := o.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
@@ -40,7 +51,7 @@ func (m *Manager) claim(ctx context.Context, jobs []string) (verdicts []election
 	}
 	hold, jobSetID := *m.hold, m.jobs.ID
 	for _, job := range jobs {
-		m.claimed[job] = true
+		o.claimed[job] = true
 	}
 	sent := m.clock()
 	err := m.call(ctx, "claim", func(ctx context.Context) (err error) {
@@ -55,7 +66,7 @@ func (m *Manager) claim(ctx context.Context, jobs []string) (verdicts []election
 	}
 	var granted []string
 	for i, job := range jobs {
-		if delete(m.claimed, job); verdicts[i].Outcome == election.Granted {
+		if delete(o.claimed, job); verdicts[i].Outcome == election.Granted {
 			granted, verdicts[i].Token = append(granted, job), hold.Token
 		}
 	}
@@ -72,21 +83,22 @@ func pending(n int, code, reason string) []election.Verdict {
 }
 
 // RebootRan reports whether the one-shot is known to have run under the job-set id.
-func (m *Manager) RebootRan(job string) bool {
+func (o *oneShots) RebootRan(job string) bool {
+	m := o.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	instance, ran := m.snapshot.Ran.Jobs(m.jobs.ID)[job]
 	// If the response to this process's own claim was lost, the job has not run yet and is
 	// claimed again.
-	return ran && !(instance == m.cfg.Identity.InstanceID && m.claimed[job])
+	return ran && !(instance == m.cfg.Identity.InstanceID && o.claimed[job])
 }
 
 // MarkRebootRan records that the one-shot runs now.
-func (m *Manager) MarkRebootRan(ctx context.Context, job string) error {
-	m.mu.Lock()
-	reboots := m.reboots
-	m.mu.Unlock()
-	results, err := reboots.do(ctx, []string{job})
+func (o *oneShots) MarkRebootRan(ctx context.Context, job string) error {
+	o.m.mu.Lock()
+	recorder := o.recorder
+	o.m.mu.Unlock()
+	results, err := recorder.do(ctx, []string{job})
 	if err == nil {
 		err = results[0]
 	}
@@ -96,7 +108,8 @@ func (m *Manager) MarkRebootRan(ctx context.Context, job string) error {
 	return nil
 }
 
-func (m *Manager) newRebootRecorder(jobSetID string) *coalescer[string, error] {
+func (o *oneShots) newRecorder(jobSetID string) *coalescer[string, error] {
+	m := o.m
 	return newCoalescer(func(ctx context.Context, jobs []string) []error {
 		err := m.store.MarkRan(ctx, jobSetID, jobs...)
 		if err == nil {

@@ -17,7 +17,7 @@ import (
 )
 
 // updateLimit is the shortest timeout of the requests for a batch of updates. It is also how long a write may take for
-// the scheduler to use its grants.
+// the scheduler to use its grants, so it must equal core's grantLimit.
 const updateLimit = 3 * time.Second
 
 // states is the Manager's implementation of store.Store, apart from Heard.

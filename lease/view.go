@@ -67,7 +67,7 @@ func (m *Manager) publish() {
 	}
 	if before == nil || heard || differs(before, m.view) {
 		notify.Send(m.updates)
-		notify.Send(m.rebeat)
+		notify.Send(m.heartbeat.outdated)
 	}
 }
 

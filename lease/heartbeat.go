@@ -1,0 +1,90 @@
+package lease
+
+import (
+	"context"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/store"
+)
+
+// maxBeatPause is the longest pause between the heartbeats of a node that has to be heard.
+const maxBeatPause = 5 * time.Second
+
+// heartbeat writes this process's sign of life. presence reads those of all nodes.
+type heartbeat struct {
+	m        *Manager
+	outdated chan struct{} // signalled when the stored heartbeat may be outdated
+
+	// The Manager's mu guards these.
+	sent   beat // the last one that this process has stored
+	sentAt time.Duration
+}
+
+// current returns this process's heartbeat with the last count. mu is held.
+func (h *heartbeat) current() beat {
+	m := h.m
+	b := beat{Holder: m.cfg.Holder, Instance: m.cfg.Identity.InstanceID, Tags: m.jobs.Tags, JobSetID: m.jobs.ID,
+		Phase: m.phase, Count: h.sent.Count}
+	if m.snapshot.Record.Own {
+		b.Hold = m.snapshot.Record.HoldID
+	}
+	return b
+}
+
+// run writes this process's heartbeats, and notices when those of others end.
+func (h *heartbeat) run(ctx context.Context) {
+	m := h.m
+	pause := min(m.cfg.Timing.Duration/3, maxBeatPause)
+	tick := time.NewTicker(min(pause/4, time.Second))
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		case <-h.outdated:
+		}
+		m.mu.Lock()
+		p, w, now := &m.presence, m.watcher, m.clock()
+		if len(p.signs) > 0 {
+			m.publish()
+		}
+		own, stored := p.beats[m.cfg.Identity.NodeName]
+		// A heartbeat also finds out whether a failing store accepts writes again.
+		needed := m.unwritten || own.Removed || !stored && now-h.sentAt < beatAge/2 || !reflect.DeepEqual(h.current(), h.sent)
+		due, placed, fresh := now-h.sentAt >= pause, m.jobs.Placed || len(p.drained) > 0, m.view.Quorate()
+		differs := slices.Contains(m.view.Lease().Differing, m.cfg.Identity.NodeName) // the leader reports that
+		m.mu.Unlock()
+		if fresh && (needed || due && (placed || differs || w != nil && w.Busy())) {
+			h.send(ctx, false)
+		}
+	}
+}
+
+// send writes this process's heartbeat, which is the last one if final is set.
+func (h *heartbeat) send(ctx context.Context, final bool) {
+	m := h.m
+	m.mu.Lock()
+	p, b, now := &m.presence, h.current(), m.clock()
+	if b.Count++; final {
+		b.Phase = stopped
+	}
+	m.mu.Unlock()
+	own, hashed := beatKey(m.cfg.Identity.NodeName)
+	stored := b
+	if hashed {
+		stored.Node = m.cfg.Identity.NodeName
+	}
+	value := JSON(stored)
+	if m.Update(ctx, []string{own}, func(string, store.Read) ([]byte, error) { return value, nil })[0] != nil {
+		return // write has logged it
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	h.sent, h.sentAt = b, now
+	if p.saw(own, value, now); p.yields {
+		m.publish()
+	}
+}
