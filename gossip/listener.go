@@ -4,12 +4,10 @@ import (
 	"container/list"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"io"
 	"net"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
@@ -63,7 +61,7 @@ func (l *listener) run(ctx context.Context) {
 		l.gate.closeAll()
 		server.Close()
 	})
-	config := l.m.creds.serverConfig(func(cs tls.ConnectionState) error { return l.m.checkNames(cs.PeerCertificates[0]) })
+	config := l.m.creds.serverConfig(func(cs tls.ConnectionState) error { return l.m.registry.checkNames(cs.PeerCertificates[0]) })
 	var delay time.Duration
 	for {
 		conn, err := l.Listener.Accept()
@@ -139,29 +137,6 @@ func (l *listener) serveSession(conn *tls.Conn, authenticated func()) {
 		}
 	}
 	m.registry.remove(s)
-}
-
-// reverifyInbound closes inbound sessions whose client certificate is no longer accepted.
-func (m *Manager) reverifyInbound() {
-	for _, s := range m.registry.list(func(s *session) bool { return !s.outgoing }) {
-		err := m.creds.verify(s.chain, "")
-		if err == nil {
-			err = m.checkNames(s.chain[0])
-		}
-		if err != nil {
-			m.log.Warn("closing a peer's session", "from", s.remote, "reason", failureOf(err).Text)
-			s.close(err)
-		}
-	}
-}
-
-// checkNames applies VerifyPeerNames to a client's certificate, which chains to the CA
-// already.
-func (m *Manager) checkNames(leaf *x509.Certificate) error {
-	if !m.cfg.VerifyPeerNames || slices.ContainsFunc(m.links(), func(l *link) bool { return l.certified(leaf) }) {
-		return nil
-	}
-	return &trustError{"its certificate names none of the configured peers"}
 }
 
 // refuse logs why a client was rejected, with a rate limit.

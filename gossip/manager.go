@@ -13,7 +13,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/memberlist"
 
-	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip/states"
@@ -36,8 +35,9 @@ type Manager struct {
 	publisher *publisher
 	ballots   *ballots
 	rounds    *rounds
+	views     *watcher
 	replica   *Replica // nil without an election
-	holders   atomic.Pointer[map[core.Holder]string]
+
 	// storeMembers is used with Config.Pinned.
 	storeMembers atomic.Pointer[register.Members]
 	ranHere      sync.Map // set of the oneShot values passed to MarkRebootRan
@@ -85,7 +85,7 @@ func New(cfg Config) (*Manager, error) {
 	voter := cmp.Or(cfg.Voter, new(Voter))
 	voter.change(func(o *election.OneShots) { o.SetJobSet(cfg.JobSetID) })
 	m.table = newTable(&cfg, voter.ran.Load)
-	m.registry = &registry{meter: m.meter}
+	m.registry = &registry{meter: m.meter, creds: m.creds, verifyNames: cfg.VerifyPeerNames, log: m.log}
 	m.SetPeers(cfg.Peers, cfg.Pinned)
 	m.announcer = &announcer{self: cfg.InstanceID, table: m.table, registry: m.registry, activity: &m.activity,
 		timeout:    cfg.timeouts.sync,
@@ -93,7 +93,8 @@ func New(cfg Config) (*Manager, error) {
 	m.publisher = &publisher{table: m.table, source: cfg.Summaries, activity: &m.activity, log: m.log}
 	m.publisher.summaries.Store(&snapshot{})
 	m.ballots = &ballots{voter: voter, table: m.table, registry: m.registry, timeout: min(cfg.ConnectTimeout, cfg.timeouts.request), wg: &m.wg}
-	m.noteHolders(m.View())
+	m.views = &watcher{m: m, log: m.log}
+	m.views.noteHolders(m.View())
 	return m, nil
 }
 
@@ -137,7 +138,7 @@ func (m *Manager) Start(ctx context.Context) error {
 	}
 	m.wg.Go(func() { m.rounds.run(ctx) })
 	m.wg.Go(func() { m.announcer.run(ctx) })
-	m.wg.Go(func() { m.watch(ctx) })
+	m.wg.Go(func() { m.views.run(ctx) })
 	m.warnOfEvenSize()
 	m.log.Info("gossip started", "node", m.cfg.NodeName, "instance", m.cfg.InstanceID,
 		"listen", ln.Addr().String(), "peers", len(m.links()))

@@ -44,7 +44,7 @@ func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 		for _, s := range m.registry.list(func(s *session) bool { return s.outgoing && !m.creds.names(s.chain[0], s.host) }) {
 			s.close(errRemoved) // that member has a new key
 		}
-		m.reverifyInbound()
+		m.registry.reverifyInbound()
 	})
 }
 

@@ -1,9 +1,12 @@
 package gossip
 
 import (
+	"crypto/x509"
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 // The limits on inbound sessions.
@@ -16,6 +19,10 @@ const (
 type registry struct {
 	all   atomic.Pointer[[]*link]
 	meter meter
+	log   hclog.Logger
+
+	creds       *credentials
+	verifyNames bool // Config.VerifyPeerNames
 
 	mu         sync.Mutex
 	sessions   []*session // oldest first
@@ -147,4 +154,27 @@ func (r *registry) voters() []*session {
 		seen[s.instance] = true
 		return true
 	})
+}
+
+// reverifyInbound closes inbound sessions whose client certificate is no longer accepted.
+func (r *registry) reverifyInbound() {
+	for _, s := range r.list(func(s *session) bool { return !s.outgoing }) {
+		err := r.creds.verify(s.chain, "")
+		if err == nil {
+			err = r.checkNames(s.chain[0])
+		}
+		if err != nil {
+			r.log.Warn("closing a peer's session", "from", s.remote, "reason", failureOf(err).Text)
+			s.close(err)
+		}
+	}
+}
+
+// checkNames applies VerifyPeerNames to a client's certificate, which chains to the CA
+// already.
+func (r *registry) checkNames(leaf *x509.Certificate) error {
+	if !r.verifyNames || slices.ContainsFunc(r.links(), func(l *link) bool { return l.certified(leaf) }) {
+		return nil
+	}
+	return &trustError{"its certificate names none of the configured peers"}
 }

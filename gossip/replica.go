@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -320,7 +319,7 @@ func (m *Manager) Watch(w store.Watcher) {
 
 // Heard implements store.Store.
 func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
-	return *m.holders.Load(), m.replica != nil && m.replica.reachable.Load()
+	return *m.views.holders.Load(), m.replica != nil && m.replica.reachable.Load()
 }
 
 // Copying reports whether this node has started without data, and has yet to get the values of the others. It
@@ -338,16 +337,4 @@ func (m *Manager) StoreOutage(d time.Duration) error {
 		}
 	}
 	return nil
-}
-
-// noteHolders collects the holders of this node, and of the members that its peers report.
-func (m *Manager) noteHolders(v *election.View) {
-	holders := map[core.Holder]string{m.cfg.Holder: m.cfg.NodeName}
-	for _, p := range v.Peers() {
-		for _, member := range p.Members {
-			holders[core.Holder(member.Holder)] = member.NodeName
-		}
-	}
-	maps.DeleteFunc(holders, func(h core.Holder, _ string) bool { return h == 0 })
-	m.holders.Store(&holders)
 }

@@ -100,7 +100,7 @@ func (r *rounds) round(ctx context.Context) {
 		}
 	}
 	// After the links, so that new certificates have their new sessions first.
-	m.reverifyInbound()
+	m.registry.reverifyInbound()
 	m.table.update(func(s *ownState) { s.Rounds++ })
 	m.sample(began, "round")
 }

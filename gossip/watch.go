@@ -5,23 +5,41 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"maps"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
-// watch signals Updates and logs what changes from view to view.
-func (m *Manager) watch(ctx context.Context) {
-	w := &watcher{log: m.log}
+// watcher follows the views of a Manager.
+type watcher struct {
+	m       *Manager
+	log     hclog.Logger
+	holders atomic.Pointer[map[core.Holder]string] // see Manager.Heard
+
+	// What was logged last. Only run uses these.
+	quorate    bool
+	leading    bool
+	leader     string
+	conflict   string
+	peers      map[string]loggedPeer // by host
+	degenerate bool
+}
+
+// run signals Updates and logs what changes from view to view.
+func (w *watcher) run(ctx context.Context) {
+	m := w.m
 	for {
 		changed := m.table.changed()
 		v := m.View()
-		m.noteHolders(v)
+		w.noteHolders(v)
 		if m.replica != nil {
 			notify.Send(m.replica.viewChanged)
 		}
@@ -39,15 +57,16 @@ func (m *Manager) watch(ctx context.Context) {
 	}
 }
 
-// watcher remembers what was logged last.
-type watcher struct {
-	log        hclog.Logger
-	quorate    bool
-	leading    bool
-	leader     string
-	conflict   string
-	peers      map[string]loggedPeer // by host
-	degenerate bool
+// noteHolders collects the holders of this node, and of the members that its peers report.
+func (w *watcher) noteHolders(v *election.View) {
+	holders := map[core.Holder]string{w.m.cfg.Holder: w.m.cfg.NodeName}
+	for _, p := range v.Peers() {
+		for _, member := range p.Members {
+			holders[core.Holder(member.Holder)] = member.NodeName
+		}
+	}
+	maps.DeleteFunc(holders, func(h core.Holder, _ string) bool { return h == 0 })
+	w.holders.Store(&holders)
 }
 
 type loggedPeer struct {
