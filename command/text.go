@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // table prints aligned rows under a header. Empty cells show as a dash. An optional column is omitted
@@ -65,13 +66,7 @@ func pairs(w io.Writer, rows [][2]string) {
 }
 
 // each converts the elements of a list.
-func each[T, U any](list []T, convert func(T) U) []U {
-	out := make([]U, len(list))
-	for i, element := range list {
-		out[i] = convert(element)
-	}
-	return out
-}
+func each[T, U any](list []T, convert func(T) U) []U { return lists.Map(list, convert) }
 
 // prefixed returns text after a prefix, or "" if text is empty.
 func prefixed[T ~string](prefix string, text T) string {
