@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/alarm"
-	"github.com/yacron2/yacron2/agent/metrics"
 	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
@@ -102,17 +101,6 @@ func (c clusterState) Troubles() (list []string) {
 		}
 	}
 	return list
-}
-
-// limitsOf returns the monitored limits of each job, for the metrics.
-func limitsOf(alarms *alarm.Watcher) map[string][]metrics.Limit {
-	all := make(map[string][]metrics.Limit)
-	for job, checks := range alarms.Checks() {
-		for _, c := range checks {
-			all[job] = append(all[job], metrics.Limit{Check: c.Name, Late: c.Late, Problems: c.Problems})
-		}
-	}
-	return all
 }
 
 // certificates lists the expiry of the node certificate, the earliest CA and the web certificate. It

@@ -77,7 +77,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		View:         func() *election.View { return a.coordination.View() },
 		Reports:      reporter,
 		Certificates: a.certificates,
-		Limits:       func() map[string][]metrics.Limit { return limitsOf(a.alarms) },
+		Limits:       func() map[string][]alarm.Check { return a.alarms.Checks() },
 	})
 	if err == nil && a.opts.ProcessMetrics {
 		err = a.metrics.AddProcess()

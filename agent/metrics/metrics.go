@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
@@ -30,14 +31,7 @@ type Sources struct {
 	View         func() *election.View // of the cluster; nil: none
 	Reports      ReportCounts
 	Certificates func() []api.Certificate
-	Limits       func() map[string][]Limit // by job
-}
-
-// Limit is the status of one limit in a job's sla.
-type Limit struct {
-	Check    string
-	Late     bool   // the limit is exceeded
-	Problems uint64 // that this process has reported
+	Limits       func() map[string][]alarm.Check // by job
 }
 
 // ReportCounts provides the delivery counters of reports.

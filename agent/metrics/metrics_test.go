@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
@@ -22,7 +23,7 @@ var nothing = Sources{
 	View:         func() *election.View { return nil },
 	Reports:      noReports{},
 	Certificates: func() []api.Certificate { return nil },
-	Limits:       func() map[string][]Limit { return nil },
+	Limits:       func() map[string][]alarm.Check { return nil },
 }
 
 type noReports struct{}

@@ -11,6 +11,7 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/exposition"
 	"github.com/yacron2/yacron2/internal/version"
@@ -180,7 +181,7 @@ func addCounts(p exposition.Page, name string, c *jobCounts, bounds []float64) {
 }
 
 // addState adds the state of a configured job.
-func addState(p exposition.Page, j *scheduler.JobStatus, limits []Limit) {
+func addState(p exposition.Page, j *scheduler.JobStatus, limits []alarm.Check) {
 	name, label := j.Job.Name, []string{"job_name", j.Job.Name}
 	p.Gauge("yacron2_job_info", "The schedule and the cluster policy of a job.", 1,
 		"cluster_policy", string(j.Job.ClusterPolicy), "job_name", name, "schedule", j.Job.ScheduleText)
@@ -191,8 +192,8 @@ func addState(p exposition.Page, j *scheduler.JobStatus, limits []Limit) {
 		addTime(p, "yacron2_job_next_run_timestamp_seconds", "When a job is due next, in Unix time.", j.NextAt, label)
 	}
 	for _, l := range limits {
-		p.Gauge("yacron2_job_late", "Whether the job exceeds a limit of its sla.", boolValue(l.Late), "check", l.Check, "job_name", name)
-		p.Counter("yacron2_job_sla_breaches_total", "SLA breaches reported by this node.", float64(l.Problems), "check", l.Check, "job_name", name)
+		p.Gauge("yacron2_job_late", "Whether the job exceeds a limit of its sla.", boolValue(l.Late), "check", l.Name, "job_name", name)
+		p.Counter("yacron2_job_sla_breaches_total", "SLA breaches reported by this node.", float64(l.Problems), "check", l.Name, "job_name", name)
 	}
 	last := j.LastRun
 	if last == nil {
