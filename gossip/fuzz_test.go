@@ -126,7 +126,7 @@ func checkState(t *testing.T, s state) {
 	}
 	for name, j := range decodeSummaries(s.summaries) {
 		ok(name, maxJobLen)
-		if finite(j.ScheduledIn) != j.ScheduledIn || (j.Last != nil && (!knownOutcome(j.Last.Outcome) || finite(j.Last.Duration) != j.Last.Duration)) {
+		if finite(j.ScheduledIn) != j.ScheduledIn || (j.Last != nil && (!knownOutcome(string(j.Last.Outcome)) || finite(j.Last.Duration) != j.Last.Duration)) {
 			t.Errorf("summary %+v", j)
 		}
 	}
