@@ -33,7 +33,8 @@ type checker struct {
 	awaiting   []Time
 	latest     int // edition
 	lastReload Time
-	reloads    []core.Span // while nodes had different editions, by any clock
+	reloads    []core.Span            // while nodes had different editions, by any clock
+	scheduled  map[string][]core.Span // when each key was written with a schedule
 	configured int
 	edit       core.Span // while the newest list of members was on its way to the nodes
 
@@ -74,7 +75,7 @@ func newChecker() checker {
 	return checker{ran: map[core.Run]*process{}, once: map[core.Run]bool{}, requests: map[uint64]*request{}, decisions: map[Time]int{},
 		outcomes: map[core.Run]core.Outcome{}, delivered: map[core.Run]bool{}, newest: map[string]core.State{},
 		authors: map[core.Outcome][]author{}, changer: map[string]*agent{}, replacers: map[core.Run]bool{},
-		paused: map[string][]core.Span{}, holders: map[core.Holder]*node{}, lostDisk: map[core.Holder]bool{}, claimed: map[claim]Time{},
+		paused: map[string][]core.Span{}, scheduled: map[string][]core.Span{}, holders: map[core.Holder]*node{}, lostDisk: map[core.Holder]bool{}, claimed: map[claim]Time{},
 		gone: map[core.Holder]Time{}, interrupted: map[core.Run]bool{}, added: map[string]Time{}, fence: map[string]Time{}, cold: map[string]Time{}}
 }
 

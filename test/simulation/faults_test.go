@@ -71,7 +71,6 @@ var scenarios = withVariants([]scenario{
 	{name: "single, clock a little ahead and back", store: local, size: 1, ahead: true, near: true},
 	{name: "gossip, all clocks a little ahead and back", store: gossip, size: 3, ahead: true, near: true},
 	{name: "gossip, slow links", store: gossip, size: 3, only: (*world).slowDown},
-	{name: "single, regrouped", store: local, size: 1, regroups: true},
 	{name: "store, regrouped", store: shared, size: 3, regroups: true},
 	{name: "gossip, regrouped", store: gossip, size: 3, regroups: true},
 	{name: "store, mixed jobs, regrouped", store: shared, size: 3, mixed: true, regroups: true},

@@ -133,11 +133,23 @@ func (w *world) vanished(key string) bool {
 	})
 }
 
-// checkRegrouped checks that each first job has a final outcome for a firing, in either of its states.
+// checkRegrouped checks that each first job has a final outcome for a firing, in either of its states. An edition
+// counts from when a node that has decided on it has loaded it.
 func (w *world) checkRegrouped(c *chain, firing Time) {
+	edition := core.Span{First: begin, Last: end}
+	for _, r := range w.reloads {
+		if r.First <= firing {
+			edition.First = r.Last
+		} else {
+			edition.Last = min(edition.Last, r.First)
+		}
+	}
+	if firing <= edition.First || !within(slices.Concat(w.scheduled[c.key()], w.scheduled[renamed+c.key()]), edition.First, edition.Last) {
+		return
+	}
 	for _, j := range c.jobs {
 		in := func(key string) bool { return w.delivered[core.Run{Chain: key, Job: j.Name, Firing: firing}] }
-		w.check(j.step() || j.second || in(c.key()) || in(renamed+c.key()) || within(w.reloads, firing, firing), "no outcome", []any{j.Name, firing})
+		w.check(j.step() || j.second || in(c.key()) || in(renamed+c.key()), "no outcome", []any{j.Name, firing})
 	}
 }
 

@@ -124,7 +124,12 @@ func (a *agent) Pauses(job string) (spans []core.Span) {
 func (a *agent) Observe(key string, value []byte)  { a.loop.Observe(key, value) }
 func (a *agent) Rewrite(key string)                { a.loop.Rewrite(key) }
 func (a *agent) Failed(key string, now core.Clock) { a.loop.Failed(key, now) }
-func (a *agent) Stored(key string, now core.Clock) { a.loop.Stored(key, now) }
+
+func (a *agent) Stored(key string, now core.Clock) {
+	if a.loop.Stored(key, now); a.regroups && a.loop.State(key).Next != 0 {
+		a.scheduled[key] = append(a.scheduled[key], core.Span{First: a.planned[key].at, Last: a.planned[key].at})
+	}
+}
 
 func (a *agent) Change(key string, value []byte, fence Time, now core.Clock) ([]byte, error) {
 	next, err := a.loop.Change(key, value, fence, 0, now)
