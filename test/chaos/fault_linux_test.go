@@ -8,12 +8,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"sync"
 	"syscall"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // perform sends a request, or injects a fault and schedules its end.
@@ -30,6 +32,8 @@ func (r *run) perform(s step) {
 		r.during(s, r.cut(s))
 	case judge.StoreDown:
 		r.during(s, func() func() { r.store.Pause(); return r.store.Resume })
+	case judge.DiskHang, judge.DiskFull:
+		r.breakDisk(s)
 	case judge.Reload:
 		if !r.setup.apply {
 			r.reload(s)
@@ -58,6 +62,24 @@ func (r *run) during(s step, inject func() (undo func())) {
 			e.Faults = append(e.Faults, judge.Fault{Kind: s.fault, Nodes: s.nodes, From: from, To: now()})
 		})
 	})
+}
+
+// breakDisk injects the fault of a disk. That ends by a timer, because the start or the end of an agent may wait for it.
+func (r *run) breakDisk(s step) {
+	r.mendDisk()
+	inject, from := testutil.FreezeDisk, now()
+	if s.fault == judge.DiskFull {
+		inject = testutil.FillDisk
+	}
+	undo := inject(r.t, filepath.Dir(r.cluster.Node(s.nodes[0]).DataDir))
+	r.mendDisk = sync.OnceFunc(func() {
+		undo()
+		r.note(func(e *judge.Evidence) {
+			e.Faults = append(e.Faults, judge.Fault{Kind: s.fault, Nodes: s.nodes, From: from, To: now()})
+		})
+	})
+	time.AfterFunc(s.length, r.mendDisk)
+	r.schedule(now().Add(s.length), r.mendDisk)
 }
 
 func (r *run) cut(s step) func() func() {

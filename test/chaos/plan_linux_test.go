@@ -41,7 +41,7 @@ type planner struct {
 func plan(s setup, seed uint64, duration time.Duration) []step {
 	p := planner{rand.New(rand.NewPCG(seed, 0)), s}
 	steps := slices.Concat(p.faults(duration), p.pauses(duration), p.starts(duration), p.drains(duration), p.leaves(duration), p.edits(duration),
-		p.startsOf(replaceJob, 25, duration), p.startsOf(carefulJob, 15, duration))
+		p.startsOf(replaceJob, 25, duration), p.startsOf(carefulJob, 15, duration), p.disks(duration))
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	return steps
 }
@@ -150,6 +150,17 @@ func (p planner) leaves(duration time.Duration) []step {
 	var steps []step
 	for at := p.between(1, 5); p.setup.Joins && at < duration; at += p.between(5, 12) {
 		steps = append(steps, step{at: at, length: p.between(0.2, 3), fault: judge.Wipe, nodes: p.shuffled()[:1], atLeader: p.IntN(2) == 0, reset: p.IntN(2) == 0})
+	}
+	return steps
+}
+
+// disks returns faults of one disk at a time, independent of the other faults so that they overlap.
+func (p planner) disks(duration time.Duration) []step {
+	var steps []step
+	for at := p.between(1, 5); p.setup.disk && at < duration; at += p.between(3, 15) {
+		kind, length := []judge.Kind{judge.DiskHang, judge.DiskFull}[p.IntN(2)], min(p.between(1, 15), max(duration-at, time.Second))
+		steps = append(steps, step{at: at, length: length, fault: kind, nodes: p.shuffled()[:1], atLeader: p.IntN(2) == 0})
+		at += length
 	}
 	return steps
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/yacron2/yacron2/test/chaos/judge"
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const (
@@ -42,7 +43,9 @@ type run struct {
 	version version // the newest
 	out     bool    // a node is not a member
 	agenda  []task
-	pids    sync.Map // of the newest agents, by node
+	// mendDisk ends the newest fault of a disk, unless that is over.
+	mendDisk func()
+	pids     sync.Map // of the newest agents, by node
 
 	ctx        context.Context // of the background goroutines
 	background sync.WaitGroup
@@ -54,7 +57,7 @@ type run struct {
 
 // newRun starts a cluster of agents, and waits until it runs jobs.
 func newRun(t *testing.T, s setup, binary string) *run {
-	r := &run{t: t, setup: s, jobs: workload(s), halted: map[string]bool{}}
+	r := &run{t: t, setup: s, jobs: workload(s), halted: map[string]bool{}, mendDisk: func() {}}
 	r.evidence = judge.Evidence{Setup: s.Setup, Shown: map[string]judge.Records{}, Final: map[string]map[string]judge.Records{}, Audits: map[string]api.Audit{}}
 	for _, j := range r.jobs {
 		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)
@@ -105,6 +108,10 @@ func (r *run) configure(n *testcluster.Node) {
 		l := &link{Proxy: realstore.NewProxy(r.t, url), from: n.NodeName, to: to}
 		r.links = append(r.links, l)
 		return l.URL()
+	}
+	if r.setup.disk {
+		testutil.MountDisk(r.t, n.DataDir)
+		n.DataDir = filepath.Join(n.DataDir, "agent") // a wipe can't remove the mount point
 	}
 	n.Peers = nil
 	if r.setup.Store != "" {

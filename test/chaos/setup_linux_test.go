@@ -18,6 +18,7 @@ type setup struct {
 	apply        bool // its jobs come from yacron2 apply, which replaces the reloads
 	edit         bool // further reloads change the chain
 	slow         bool // links are also delayed
+	disk         bool // disks also hang or are full; it needs root
 	burst        bool // so many jobs are due at once that their records are deferred
 }
 
@@ -52,10 +53,12 @@ func parseSetup(name string) (setup, error) {
 			s.edit = true
 		case option == "slow" && !s.single():
 			s.slow = true
+		case option == "disk" && !s.single():
+			s.disk = true
 		case option == "burst":
 			s.burst = true
 		default:
-			return s, fmt.Errorf("setup %q: the options are +edit, +burst, +spread and +join for gossip, +wipe and +slow for any cluster, and +apply without a store", name)
+			return s, fmt.Errorf("setup %q: the options are +edit, +burst, +spread and +join for gossip, +wipe, +slow and +disk for any cluster, and +apply without a store", name)
 		}
 	}
 	if s.apply && s.wipe {

@@ -115,6 +115,8 @@ const (
 	Freeze    Kind = "freeze"     // SIGSTOP for the agent
 	Cut       Kind = "cut"        // the nodes lose some of their links to other nodes or the store
 	StoreDown Kind = "store-down" // SIGSTOP for the store
+	DiskHang  Kind = "disk-hang"  // all writes to the dataDir block
+	DiskFull  Kind = "disk-full"  // the dataDir has no free space
 	Reload    Kind = "reload"     // an unrelated job is added or removed, or chains are edited, node by node
 	Stall     Kind = "stall"      // not injected: the machine was too busy to run the checker on time
 )

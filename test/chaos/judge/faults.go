@@ -19,9 +19,9 @@ var (
 	// partitions keep a running agent from hearing the others. A frozen agent looks the same to them.
 	partitions = []Kind{Cut, StoreDown, Freeze, Stall}
 	// silences keep a node from telling the others what it does.
-	silences = []Kind{Kill, Crash, PowerOff, Wipe, Cut, StoreDown, Freeze, Stall}
+	silences = []Kind{Kill, Crash, PowerOff, Wipe, Cut, StoreDown, Freeze, Stall, DiskHang}
 	// outages are all faults but reloads.
-	outages = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Cut, StoreDown, Freeze, Stall}
+	outages = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Cut, StoreDown, Freeze, Stall, DiskHang, DiskFull}
 )
 
 // anyNode selects the faults of all nodes.

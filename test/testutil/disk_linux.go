@@ -1,0 +1,62 @@
+package testutil
+
+import (
+	"bufio"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"syscall"
+	"testing"
+)
+
+// MountDisk puts a new file system of 256 MiB on a directory, until the test ends. It needs root.
+func MountDisk(t *testing.T, dir string) {
+	t.Helper()
+	script := `mkdir -p "$2" && truncate -s 256M "$1" && mkfs.ext4 -q "$1" && mount -o loop "$1" "$2"`
+	if out, err := exec.Command("sh", "-c", script, "sh", filepath.Join(t.TempDir(), "disk"), dir).CombinedOutput(); err != nil {
+		Missing(t, fmt.Sprintf("a loop device with ext4 (%v: %s)", err, out))
+	}
+	t.Cleanup(func() { Must(t, exec.Command("umount", "--lazy", dir).Run()) })
+}
+
+// FreezeDisk makes all writes to a file system from MountDisk hang, until thaw is called or this process ends.
+func FreezeDisk(t *testing.T, dir string) (thaw func()) {
+	t.Helper()
+	cmd := exec.Command("sh", "-c", `trap "" INT TERM; mountpoint -q "$1" && fsfreeze -f "$1" || exit; echo; read -r _; fsfreeze -u "$1"`, "sh", dir)
+	cmd.Stderr = os.Stderr
+	in, err := cmd.StdinPipe()
+	Must(t, err)
+	out, err := cmd.StdoutPipe()
+	Must(t, err)
+	Must(t, cmd.Start())
+	thaw = sync.OnceFunc(func() {
+		_ = in.Close() // Wait reports the result
+		if err := cmd.Wait(); err != nil {
+			t.Errorf("cannot thaw %s: %v", dir, err)
+		}
+	})
+	t.Cleanup(thaw)
+	_, err = bufio.NewReader(out).ReadString('\n')
+	Must(t, err)
+	return thaw
+}
+
+// FillDisk takes all free space of a file system from MountDisk, until free is called.
+func FillDisk(t *testing.T, dir string) (free func()) {
+	t.Helper()
+	f, err := os.Create(filepath.Join(dir, "filler"))
+	Must(t, err)
+	Must(t, os.Remove(f.Name()))
+	for size, step := int64(0), int64(64<<20); step > 0 && size < 256<<20; {
+		if syscall.Fallocate(int(f.Fd()), 0, size, step) == nil { //nolint:gosec // descriptors are small
+			size += step
+		} else {
+			step /= 2
+		}
+	}
+	free = sync.OnceFunc(func() { _ = f.Close() }) // nothing was written
+	t.Cleanup(free)
+	return free
+}
