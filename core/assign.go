@@ -26,13 +26,11 @@ type Assignment struct {
 func home(key, job string) string { return key[:len(key)-len(Name(key))] + job }
 
 // assign gives a firing of the job in the key to a chain, unless another one has it. It reports whether the chain has it
-// now. The first chain also gets all earlier firings, and each gets those between two of its own.
+// now. A chain also gets the firings between two of its own.
 func (s *State) assign(chain string, firing Time) bool {
 	l := s.Assigned
 	i, _ := slices.BinarySearchFunc(l, firing, func(a Assignment, at Time) int { return cmp.Compare(a.Last, at) })
 	switch {
-	case len(l) == 0:
-		l = append(l, Assignment{Span{1, firing}, chain})
 	case i < len(l) && l[i].Has(firing):
 		return l[i].Chain == chain
 	case i > 0 && l[i-1].Chain == chain:
@@ -48,6 +46,21 @@ func (s *State) assign(chain string, firing Time) bool {
 	return true
 }
 
+// assignOwn is assign for the chain of the state. If it is the first, it also gets all earlier firings.
+func (p *planner) assignOwn(firing Time) bool {
+	if len(p.Assigned) == 0 {
+		p.Assigned = []Assignment{{Span{1, firing}, p.chain.Key}}
+	}
+	return p.assign(p.chain.Key, firing)
+}
+
+// releaseUnrun gives up those earlier firings that have certainly not started here.
+func (p *planner) releaseUnrun() {
+	if u, a := p.Unrun, p.Assigned; len(u) > 0 && len(a) > 0 && u[0].First == 1 && a[0].Chain == p.chain.Key {
+		a[0].First = min(u[0].Last+1, a[0].Last)
+	}
+}
+
 // answer assigns the firings that other chains ask for. It first takes back what was assigned while the clocks were
 // ahead, or a job that moves would be skipped until then.
 func (p *planner) answer() {
@@ -58,6 +71,7 @@ func (p *planner) answer() {
 		}
 	}
 	for _, ask := range p.Asks {
+		p.releaseUnrun()
 		p.out.Given = append(p.out.Given, p.assign(ask.Chain, ask.Firing))
 	}
 }
@@ -65,7 +79,7 @@ func (p *planner) answer() {
 // assigned reports whether a firing of a job belongs to this chain. While that is not known, it asks the job's home.
 func (p *planner) assigned(job string, firing Time) (ours, known bool) {
 	if job == Name(p.chain.Key) {
-		return p.assign(p.chain.Key, firing), true
+		return p.assignOwn(firing), true
 	}
 	if ours, known = p.Ours[Mark{job, firing}]; !known {
 		p.out.Asks = append(p.out.Asks, Run{Chain: p.chain.Key, Job: job, Firing: firing})

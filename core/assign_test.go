@@ -23,3 +23,15 @@ func TestEachFiringIsAssignedOnce(t *testing.T) {
 		}
 	})
 }
+
+// A monthly step must not need a new key each time, which a full Lease would refuse.
+func TestHomeLastsAsLongAsItsJob(t *testing.T) {
+	s := State{Assigned: []Assignment{{Span{hour, hour}, "first"}}}
+	for _, guest := range []bool{true, false} {
+		in := owner(2*hour + Retention)
+		in.Guest = guest
+		if kept := len(Plan(&Chain{Key: "step", Timetable: Never}, s, in).State.Encode("step")) > 0; kept != guest {
+			t.Errorf("the job exists: %t; its state is kept: %t", guest, kept)
+		}
+	}
+}

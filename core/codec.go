@@ -89,7 +89,7 @@ func (c *coder) token(t *uint64) {
 }
 
 func (c *coder) flags(flags ...*bool) {
-	var bits uint8
+	var bits uint32
 	for i, f := range flags {
 		if *f {
 			bits |= 1 << i
@@ -165,7 +165,7 @@ func (s *State) code(c *coder) {
 			number(c, &w.Result)
 			number(c, &w.Cause)
 			step := w.Follows != 0
-			if c.flags(&w.Owed, &w.Manual, &w.Last, &w.Settled, &w.Once, &step, &w.Forced, &w.Replaces); step {
+			if c.flags(&w.Owed, &w.Manual, &w.Last, &w.Settled, &w.Moved, &step, &w.Forced, &w.Replaces, &w.Once); step {
 				number(c, &w.Follows)
 			}
 		})
@@ -206,9 +206,9 @@ func (s *State) code(c *coder) {
 		list(c, &s.Firsts, c.name)
 	}
 	if follows(len(s.Members) + rare) {
-		list(c, &s.Members, func(job *string) {
-			c.name(job)
-			c.times(new(Time)) // unused
+		list(c, &s.Members, func(m *Member) {
+			c.name(&m.Job)
+			c.times(&m.Had)
 		})
 	}
 	if follows(rare) {

@@ -30,7 +30,7 @@ func (p *planner) due() {
 		p.wakeAt(r.At + trustAfter)
 	}
 	if p.advance(t, p.Now); t.Sum != Never.Sum {
-		p.assign(p.chain.Key, p.Decided) // also the firings that are skipped here
+		p.assignOwn(p.Decided) // also the firings that are skipped here
 	}
 	p.wakeAt(p.Next)
 	p.trim(t)
@@ -56,11 +56,9 @@ func (s *State) take(t Schedule, upTo Time) Spans {
 
 // remove drops the state of a removed chain once nothing is left to do and no node can need it.
 func (p *planner) remove() {
-	if u, a := p.Unrun, p.Assigned; len(u) > 0 && len(a) > 0 && u[0].First == 1 && a[0].Chain == p.chain.Key {
-		a[0].First = min(u[0].Last+1, a[0].Last) // the time before it was loaded
-	}
+	p.releaseUnrun()
 	p.Unrun = nil // its jobs may get those firings in another state
-	if len(p.Rounds)+len(p.Outbox) > 0 || p.Timetable == 0 && p.Fence == 0 && len(p.Assigned) == 0 {
+	if p.Guest || len(p.Rounds)+len(p.Outbox) > 0 || p.Timetable == 0 && p.Fence == 0 && len(p.Assigned) == 0 {
 		return
 	}
 	until := max(p.Since, p.Fence, p.Ahead.last()) + Retention
@@ -90,7 +88,7 @@ func (p *planner) trim(t Schedule) {
 	}
 	if !p.chain.Sole {
 		for _, s := range p.Handled(p.chain.Key, p.Backlog[0].First, p.firsts()...) {
-			if s.First < s.Last || len(p.Firsts) < 2 { // or the others have to run; see ranOutside
+			if s.First < s.Last || len(p.Firsts) < 2 { // or the others have to run; see moved
 				p.Backlog.cut(t, s.First, s.Last)
 			}
 		}

@@ -147,6 +147,11 @@ func (p *planner) recordUnplanned(after, upTo Time, cause Cause) {
 			}
 			due.cut(t, s.First, s.Last)
 		}
+		for _, a := range p.Assigned {
+			if job == Name(p.chain.Key) && a.Chain != p.chain.Key {
+				due.cut(t, a.First, a.Last)
+			}
+		}
 		for _, pause := range p.Pauses(job) {
 			for _, s := range due.cut(t, pause.First, pause.Last) {
 				p.recordFor(job, s, s.count(t), Skipped, Paused)

@@ -74,16 +74,18 @@ func (p *planner) grant() (ended bool) {
 			}
 			continue
 		}
-		moved, known := false, false
 		if p.decides(j) {
 			p.wakeAfter(w.Until)
-			moved, known = p.moved(r, w, j) // long before a step is ready, so that it need not wait for the answer
 		}
 		if !p.ready(r, w, j, l) {
 			l.behind = l.behind || w.Owed
 			continue
 		}
-		if moved || p.ranOutside(r, w) {
+		ours, known := !p.moved(r, w), true
+		if ours && w.Attempt == 1 && r.Firing != 0 && (w.Request == 0 || w.Once) {
+			ours, known = p.assigned(w.Job, r.Firing)
+		}
+		if known && !ours {
 			w.Result, w.Cause, ended = Skipped, Changed, true
 			continue
 		}

@@ -99,9 +99,10 @@ type Loop struct {
 	touchedAll  bool
 	wake, retry Time // the earliest key.wake and key.retry; 0: none
 
-	asks  []Run // that have yet to reach their homes
-	shown shownRounds
-	out   Effects
+	guests map[string]bool // see Input.Guest
+	asks   []Run           // that have yet to reach their homes
+	shown  shownRounds
+	out    Effects
 }
 
 // NewLoop returns the loop of an agent that has just started. journal has what the previous agents left in
@@ -149,9 +150,15 @@ var noChain = new(Chain)
 // is left out, but its open rounds go on with Chain.Kept.
 func (l *Loop) Configure(chains []*Chain, sizes map[string]int, now Clock) {
 	configured := make(map[string]*Chain, len(chains))
+	l.guests = make(map[string]bool)
 	for _, c := range slices.SortedFunc(slices.Values(chains), func(a, b *Chain) int { return cmp.Compare(a.Key, b.Key) }) {
 		l.unit(c.Key)
 		configured[c.Key] = c
+		for _, j := range c.Jobs {
+			if j.Name != Name(c.Key) {
+				l.guests[home(c.Key, j.Name)] = true
+			}
+		}
 	}
 	l.ordered = slices.DeleteFunc(l.ordered, func(u *unit) bool { return configured[u.name] == nil && u.spent(now.Wall) })
 	clear(l.units)
@@ -402,8 +409,9 @@ func (l *Loop) plan(u *unit, s State, token uint64) Decision {
 	d := Plan(u.chain, s, Input{
 		Cluster: l.cluster, Me: l.me, Now: l.clock.Wall, Started: l.started, Loaded: l.loaded, Resumed: l.resumed, Jumped: l.jumped,
 		Token: token, Journal: u.journal, Offered: u.offered, Slots: l.slots.held, Delivered: u.published, Requests: u.requests,
-		Asks: u.asks, Ours: u.ours,
+		Guest: l.guests[u.name], Asks: u.asks, Ours: u.ours,
 	})
+	l.asks = append(l.asks, d.Asks...) // the homes are written at the same time as the chain
 	u.reported, u.rewound = nil, len(d.State.Ahead) > 0
 	for run, e := range u.journal {
 		if e.Result != 0 {
@@ -423,7 +431,7 @@ func (l *Loop) plan(u *unit, s State, token uint64) Decision {
 
 // needsUpdate plans a chain from its newest copy, and reports whether that has to be written.
 func (l *Loop) needsUpdate(u *unit) bool {
-	if !u.changed && (u.next != 0 && u.next <= l.clock.Wall || u.unreported()) || len(u.asks) > 0 {
+	if !u.changed && len(u.chain.Jobs) < 2 && (u.next != 0 && u.next <= l.clock.Wall || u.unreported()) || len(u.asks) > 0 {
 		return true // a firing is due, a run has ended, or another chain asks
 	}
 	before, err := Decode(u.name, u.value)
@@ -438,11 +446,7 @@ func (l *Loop) needsUpdate(u *unit) bool {
 	}
 	l.out.Cancel = append(l.out.Cancel, d.Cancels...)
 	before.forget(u.published, l.clock.Wall) // that alone is not worth a write
-	if !bytes.Equal(d.State.Encode(u.name), before.Encode(u.name)) {
-		return true
-	}
-	l.asks = append(l.asks, d.Asks...)
-	return false
+	return !bytes.Equal(d.State.Encode(u.name), before.Encode(u.name))
 }
 
 // read notes the time, and whether the wall clock was set.

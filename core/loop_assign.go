@@ -15,11 +15,13 @@ func (l *Loop) passAsks() {
 	}
 	l.asks = nil
 	for _, u := range l.touched {
-		l.review(&u.key, func() bool { return l.needsUpdate(u) })
+		if len(u.asks) > 0 {
+			l.review(&u.key, func() bool { return true })
+		}
 	}
 }
 
-// answerAsks takes the answers and the new asks from a stored decision.
+// answerAsks takes the answers from a stored decision.
 func (l *Loop) answerAsks(u *unit) {
 	d := u.decision
 	for i, given := range d.Given {
@@ -29,7 +31,7 @@ func (l *Loop) answerAsks(u *unit) {
 		}
 		asker.ours[Mark{u.asks[i].Job, u.asks[i].Firing}] = given
 	}
-	u.asks, l.asks = slices.Delete(u.asks, 0, len(d.Given)), append(l.asks, d.Asks...)
+	u.asks = slices.Delete(u.asks, 0, len(d.Given))
 	if len(u.requests) == 0 { // a backfill has no round yet
 		maps.DeleteFunc(u.ours, func(m Mark, _ bool) bool { return d.State.Round(m.At) == nil })
 	}

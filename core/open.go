@@ -75,9 +75,9 @@ func (p *planner) begin(at Time, owed bool) {
 	if p.Backlog.cut(p.chain.Timetable, at, at); p.Round(at) != nil {
 		return
 	}
-	r := Round{Firing: at}
+	r, had := Round{Firing: at}, p.had()
 	for _, j := range p.chain.Jobs {
-		w := Work{Job: j.Name, Attempt: 1, Until: j.until(at), Follows: j.follows()}
+		w := Work{Job: j.Name, Attempt: 1, Until: j.until(at), Moved: at <= had[j.Name], Follows: j.follows()}
 		if at <= p.Left.Of(j.Name) {
 			w = Work{Job: j.Name, Attempt: 1, Result: Skipped, Cause: Changed, Settled: true} // see displaced
 		} else if owed && j.catchesUp() {

@@ -91,8 +91,9 @@ type Input struct {
 	Delivered map[Outcome]bool // what has reached the history
 	Requests  []Request
 
-	Asks []Run         // of other chains, for firings of the job in the key
-	Ours map[Mark]bool // the stored answers to the Asks of this chain, by job and firing
+	Guest bool          // the job in the key belongs to another chain, so its assignments are still needed
+	Asks  []Run         // of other chains, for firings of the job in the key
+	Ours  map[Mark]bool // the stored answers to the Asks of this chain, by job and firing
 }
 
 // Start is a grant to this node.

@@ -1,33 +1,52 @@
 package core
 
-import "slices"
+import (
+	"maps"
+	"slices"
+	"strings"
+)
 
-// enrol lists the jobs of the chain, and returns the members that have left.
+// enrol lists the jobs of the chain. For one that joins it, it notes the newest firing so far: the history may have
+// dropped the older ones by the time the backlog reaches them. It returns the members that have left.
 func (p *planner) enrol() (gone []string) {
-	gone = slices.DeleteFunc(slices.Clone(p.Members), func(job string) bool { return p.chain.job(job) != nil })
+	had := p.had()
 	p.Members = nil
 	for _, j := range p.chain.Jobs {
-		if j.Name != Name(p.chain.Key) {
-			p.Members = append(p.Members, j.Name)
+		if j.Name == Name(p.chain.Key) {
+			continue
 		}
+		newest, known := had[j.Name]
+		if !known && p.Timetable != 0 { // a new state begins after those firings
+			for _, s := range p.Handled(p.chain.Key, 0, j.Name) {
+				newest = max(newest, s.Last)
+			}
+		}
+		if newest > p.Now+SetBack { // the clocks were ahead
+			newest = p.Now
+		}
+		p.Members = append(p.Members, Member{j.Name, newest})
+		delete(had, j.Name)
 	}
-	slices.Sort(p.Members) // two nodes that list the jobs in different orders must not keep overwriting each other's state
-	return gone
+	// Two nodes that list the jobs in different orders must not keep overwriting each other's state.
+	slices.SortFunc(p.Members, func(a, b Member) int { return strings.Compare(a.Job, b.Job) })
+	return slices.Sorted(maps.Keys(had))
 }
 
-// moved reports whether the firing of some waiting work belongs to another chain.
-func (p *planner) moved(r *Round, w *Work, j *Job) (moved, known bool) {
-	if w.Attempt > 1 || w.Request != 0 && !w.Once || r.Firing == 0 || j.Approval {
-		return false, true
+// had returns Member.Had by job.
+func (s *State) had() map[string]Time {
+	had := make(map[string]Time, len(s.Members))
+	for _, m := range s.Members {
+		had[m.Job] = m.Had
 	}
-	ours, known := p.assigned(w.Job, r.Firing)
-	return known && !ours, known
+	return had
 }
 
-// ranOutside reports whether a scheduled job has had the firing of its round in a state that assigns nothing to this
-// one: in another store, or one that was lost. Firings that repeat after the clock was set back do not count.
-func (p *planner) ranOutside(r *Round, w *Work) bool {
-	return len(r.Work) > 1 && w.Attempt == 1 && w.Request == 0 && (!p.chain.Repeats || r.Firing <= p.Loaded) && p.hasRun(w.Job, r.Firing)
+// moved reports whether the history shows that a job may have had the firing of a round in the chain that it belonged to
+// before. Unlike an assignment, that covers other stores and lost states. Firings that repeat after the clock was set back
+// do not count.
+func (p *planner) moved(r *Round, w *Work) bool {
+	return len(r.Work) > 1 && w.Attempt == 1 && (!p.chain.Repeats || r.Firing <= p.Loaded) &&
+		(w.Moved || w.Request == 0 && p.hasRun(w.Job, r.Firing)) // its record may be newer than Member.Had
 }
 
 // hasRun reports whether this node knows of a run of a firing that the state need not have.

@@ -163,21 +163,18 @@ func (q Request) apply(p *planner) (*Work, Reply) {
 		return nil, HasRun
 	case !q.unrun(p):
 		return nil, MayHaveRun
-	default:
-		ours, known := true, true
-		if q.Action == Backfill {
-			ours, known = p.assigned(q.Job, q.Firing)
-		}
-		switch {
-		case !known && p.Now > q.At+RequestLimit:
+	case !q.reached(p):
+		return nil, NotReached
+	case q.Action == Backfill:
+		limit := max(q.At, p.Loaded) + RequestLimit // a new agent has to ask again
+		switch ours, known := p.assigned(q.Job, q.Firing); {
+		case !known && p.Now > limit:
 			return nil, Unconfirmed
 		case !known:
-			p.wakeAfter(q.At + RequestLimit)
+			p.wakeAfter(limit)
 			return nil, 0
 		case !ours:
 			return nil, MayHaveRun
-		case !q.reached(p):
-			return nil, NotReached
 		}
 	}
 	if reply := q.admit(p, j); reply != Accepted {
@@ -206,7 +203,7 @@ func (s *State) granted(job string, firing Time) bool {
 
 // unrun reports whether a job has certainly not run for the firing of a request, for which it shows no grant.
 func (q Request) unrun(p *planner) bool {
-	if q.Action == Backfill && p.Ahead.has(q.Firing) {
+	if q.Action == Backfill && (q.Firing <= p.had()[q.Job] || p.Ahead.has(q.Firing)) {
 		return false
 	}
 	if r := p.Round(q.Firing); r.Of(q.Job) != nil {
@@ -313,13 +310,14 @@ func (q Request) add(p *planner) *Round {
 			asked = max(asked, w.Asked+1)
 		}
 	}
-	r := q.round(p)
+	r, had := q.round(p), p.had()
 	for _, j := range p.chain.Jobs {
 		if !names[j.Name] {
 			continue
 		}
 		next := Work{Job: j.Name, Request: q.ID, Asked: asked, Attempt: 1, Forced: forced[j.Name], Follows: j.follows()}
 		next.Once = q.Action == Backfill && !q.Again
+		next.Moved = next.Once && q.Firing <= had[j.Name]
 		w := r.Of(j.Name)
 		switch {
 		case w == nil:

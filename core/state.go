@@ -15,7 +15,7 @@ type State struct {
 	Decided   Time     // each firing up to here is in Backlog or Rounds, or has an outcome
 	Next      Time     // the firing after Decided that is not in Ahead, for a node that does not know the timetable
 	Firsts    []string // the enabled first jobs, whose firings these are; none: only the job in the key
-	Members   []string // all jobs besides the one in the key
+	Members   []Member // all jobs besides the one in the key
 
 	Assigned []Assignment // the firings of the job in the key, in order; see assign.go
 
@@ -42,6 +42,12 @@ type State struct {
 	Places Marks
 	// Left has up to when the backlog was recorded as missed for jobs that left the chain. That stands if they return.
 	Left Marks
+}
+
+// Member is a job of a chain.
+type Member struct {
+	Job string
+	Had Time // its newest firing from before it joined the chain, in any store; it does not run here for any up to that. 0: none
 }
 
 // Marks has an instant for some jobs.
@@ -87,6 +93,7 @@ type Work struct {
 	Forced      bool   // the same, but its owner starts it; see Request.With
 	Last        bool   // no retry follows
 	Replaces    bool   // runs were cancelled for it, so it waits for their end on any node
+	Moved       bool   // see Member.Had
 	Once        bool   // a Backfill without Again has added it, so it starts only if the firing is assigned to its chain
 	Follows     uint32 // a checksum of Job.After when it was added; 0: none, or no longer needed
 

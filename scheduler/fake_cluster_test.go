@@ -116,8 +116,9 @@ func (c *fakeCoordinator) Update(ctx context.Context, keys []string, change stor
 	reads, next, errs := make([]store.Read, len(keys)), make([][]byte, len(keys)), make([]error, len(keys))
 	var down bool
 	var woken chan struct{}
+	var takes time.Duration
 	c.locked(func() {
-		c.writes, down, woken = c.writes+1, c.stalled || !c.view.Quorate(), c.woken
+		c.writes, down, woken, takes = c.writes+1, c.stalled || !c.view.Quorate(), c.woken, c.wait
 		for i, key := range keys {
 			lease := c.view.Lease()
 			if reads[i].Value = c.values[key]; len(reads[i].Value) == 0 || lease != nil || c.outdated {
@@ -140,7 +141,7 @@ func (c *fakeCoordinator) Update(ctx context.Context, keys []string, change stor
 	for i, key := range keys {
 		next[i], errs[i] = change(key, reads[i])
 	}
-	delay(ctx, c.wait)
+	delay(ctx, takes)
 	c.locked(func() {
 		for i, key := range keys {
 			if !bytes.Equal(c.values[key], reads[i].Value) {

@@ -90,3 +90,23 @@ func TestStepWaitsUntilAnEmptyNodeHasAllStates(t *testing.T) {
 		must(t, c.a.StartJob(t.Context(), "tidy"))
 	})
 }
+
+// Node a stops while it runs the step, which then fails. Node b has it in another chain, and after another job.
+func TestStartedStepKeepsItsRetriesInAFormerState(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		dump, again := testJob(t, "dump", atOne, leader), retries(1, time.Minute, time.Minute)
+		next := Plan{Elect: true, Jobs: []*Job{testJob(t, "assets", atOne, leader), dump, testJob(t, "lint", atOne, leader, after("assets", "dump")),
+			testJob(t, "send", atOne, leader, after("lint"), again)}}
+		c.a.runner.behave = func(job string, _ int) behaviour {
+			return map[string]behaviour{"send": {lasts: 10 * time.Minute, code: 1}}[job]
+		}
+		c.begin(dump, testJob(t, "send", atOne, leader, after("dump"), again))
+		wait(59 * time.Minute)
+		c.b.Apply(next)
+		wait(2 * time.Minute)
+		c.b.co.set(leading())
+		c.a.Quiesce()
+		wait(20 * time.Minute)
+		c.ran("send", "a 01:00/1", "b 01:00/2")
+	})
+}

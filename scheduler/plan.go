@@ -225,7 +225,7 @@ func (p *planned) inherit(key string) (added bool) {
 func (p *planned) lacks(key string) bool {
 	if _, known := p.lacking[key]; p.incomplete && !known {
 		p.lacking[key] = p.configured(core.Name(key)) == nil ||
-			slices.ContainsFunc(p.d.loop.State(key).Members, func(job string) bool { return p.configured(job) == nil })
+			slices.ContainsFunc(p.d.loop.State(key).Members, func(m core.Member) bool { return p.configured(m.Job) == nil })
 	}
 	return p.lacking[key]
 }
@@ -331,7 +331,8 @@ func (p *planned) openWork(key string) (open map[core.Run]*Job) {
 			if w.Owed && w.Waiting() && w.Attempt == 1 { // like the backlog, it follows a reload
 				continue
 			}
-			if w.Follows != 0 && w.Follows != core.Follows(job.After) { // the round began with another definition
+			// The round began with another definition. A former state has no other, and a run needs one for its retries.
+			if w.Follows != 0 && w.Follows != core.Follows(job.After) && (w.Waiting() || p.named(key) != nil) {
 				continue
 			}
 			if len(r.Work) > 1 {

@@ -277,7 +277,7 @@ func TestStepIsNotGrantedInTwoStatesAtOnce(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(job string, n int) behaviour {
 			if job == "dump" && n == 1 {
-				return behaviour{lasts: time.Hour + 6500*time.Millisecond}
+				return behaviour{lasts: time.Hour + 8500*time.Millisecond}
 			}
 			return behaviour{lasts: map[string]time.Duration{"dump": 5 * time.Second, "step": 10 * time.Minute}[job]}
 		}
@@ -287,8 +287,12 @@ func TestStepIsNotGrantedInTwoStatesAtOnce(t *testing.T) {
 		h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "assets", everyHour, leader), dump, step, testJob(t, "tidy", everyHour, leader, after("assets", "dump"))}})
 		wait(time.Minute)
 		co.locked(func() { co.wait = time.Second })
-		wait(80 * time.Minute)
-		if starts := h.runner.of("step"); len(starts) != 2 || starts[0] != "02:00:07" || starts[1] < "02:10:07" {
+		wait(time.Until(oneOClock.Add(time.Hour + 7500*time.Millisecond))) // the step is asking for its assignment
+		co.locked(func() { co.wait = 3 * time.Second })
+		wait(700 * time.Millisecond)
+		co.locked(func() { co.wait = 0 })
+		wait(30 * time.Minute)
+		if starts := h.runner.of("step"); len(starts) != 2 || starts[0] != "02:00:11" || starts[1] < "02:10:11" {
 			t.Errorf("the step starts at %v", starts)
 		}
 	})

@@ -138,6 +138,23 @@ func (r *roles) Handled(key string, from core.Time, jobs ...string) (spans []cor
 	if c == nil { // the state has only what its jobs have left behind
 		return spans
 	}
+	for _, former := range c.formers { // its newest records may still be on their way
+		s := r.d.loop.State(former)
+		for _, round := range s.Rounds {
+			for _, w := range round.Work {
+				run := core.Run{Chain: former, Job: w.Job, Firing: round.Firing, Request: w.Request}
+				if w.Waiting() && p.kept[former][run] != nil { // it will start there
+					w.Holder = r.d.me
+				}
+				s.Outbox = append(s.Outbox, core.Outcome{Run: run, Holder: w.Holder})
+			}
+		}
+		for _, o := range s.Outbox {
+			if o.Holder != 0 && o.Firing != 0 && slices.Contains(jobs, o.Job) {
+				spans = append(spans, core.Span{First: o.Firing, Last: o.Firing})
+			}
+		}
+	}
 	if laneOf(key) == local {
 		if s := r.d.loop.State(shared.key(c.name)); s.Decided != 0 { // other nodes ran it under another policy
 			spans = append(append(spans, core.Span{First: 1, Last: s.Decided}), s.Ahead...)

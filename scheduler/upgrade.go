@@ -361,7 +361,9 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 		s.Unrun = core.Spans{{First: 1, Last: s.Decided}}
 	}
 	open, runs := make(map[core.Time]bool), make(map[string][]history.Run)
+	s.Members = nil
 	for _, e := range c.members {
+		s.Members = append(s.Members, core.Member{Job: e.name}) // their runs so far were those of this chain
 		for _, at := range owed[e.name] {
 			if e.job.step() || len(c.firsts) > 1 { // the backlog can't say which of several first jobs owe a firing
 				open[at] = true

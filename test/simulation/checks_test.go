@@ -130,7 +130,8 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 		}
 		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || fence < w.added[key] ||
 			w.ahead && fence-w.shift() < w.added[key] || slices.ContainsFunc(w.nodes, restarted)
-		w.check(lost && (!w.quiet || w.time < faultsFrom), "fence without cause", key)
+		_, written := w.newest[key] // a step gets its state when it first runs
+		w.check(lost && (!w.quiet || w.time < faultsFrom || !written && key != core.SlotsKey), "fence without cause", key)
 		w.fence[key] = fence
 	}
 	if key == core.SlotsKey {
