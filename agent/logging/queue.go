@@ -14,6 +14,11 @@ const (
 	blockedAfter = 4 * time.Second
 	// drainWait is how long the queue may delay the end of a reload or of the agent.
 	drainWait = 2 * time.Second
+
+	// The first promptLines lines of a period are written at once. The others wait for its end and share their writes.
+	period, promptLines = 50 * time.Millisecond, 8
+	// batchLimit is the most bytes of lines that share a write. On Linux, a pipe does not mix such a write with the output of jobs.
+	batchLimit = 4096
 )
 
 // queue writes lines in the background and in order, because the scheduler logs while it holds its lock. A pipe that nobody
@@ -26,13 +31,16 @@ type queue struct {
 	size    int           // bytes that are not written yet
 	dropped int           // lines; once there is one, all are dropped until the queue is empty
 	began   time.Time     // of the write in progress
-	idle    chan struct{} // closed when work ends; nil: it is not running
+	idle    chan struct{} // closed when work ends; nil: it is neither running nor due
+	timer   *time.Timer   // starts work
+	until   time.Time     // the end of the period
+	lines   int           // in the period
 }
 
-// entry is a line for a writer.
+// entry has whole lines for a writer.
 type entry struct {
 	to   io.Writer
-	line []byte
+	text []byte
 }
 
 // queued is a writer behind a queue.
@@ -50,7 +58,7 @@ func (w queued) Write(line []byte) (int, error) {
 		q.dropped++
 		return len(line), nil
 	}
-	q.add(entry{w.to, bytes.Clone(line)})
+	q.add(w.to, line)
 	return len(line), nil
 }
 
@@ -66,14 +74,25 @@ func (q *queue) close(t *Target) {
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.add(entry{to: closer{t.file}})
+	q.add(closer{t.file}, nil)
 }
 
-// add appends an entry; mu is held.
-func (q *queue) add(e entry) {
-	if q.waiting, q.size = append(q.waiting, e), q.size+len(e.line); q.idle == nil {
-		q.idle, q.began = make(chan struct{}), time.Now()
-		go q.work()
+// add appends a line; mu is held.
+func (q *queue) add(to io.Writer, line []byte) {
+	now, delay := time.Now(), time.Duration(0)
+	if now.After(q.until) {
+		q.until, q.lines = now.Add(period), 0
+	}
+	if q.lines++; q.lines > promptLines {
+		delay = q.until.Sub(now)
+	}
+	if last := len(q.waiting) - 1; last >= 0 && q.waiting[last].to == to && len(q.waiting[last].text)+len(line) <= batchLimit {
+		q.waiting[last].text = append(q.waiting[last].text, line...)
+	} else {
+		q.waiting = append(q.waiting, entry{to, bytes.Clone(line)})
+	}
+	if q.size += len(line); q.idle == nil {
+		q.idle, q.began, q.timer = make(chan struct{}), now, time.AfterFunc(delay, q.work)
 	}
 }
 
@@ -85,9 +104,9 @@ func (q *queue) work() {
 		e := q.waiting[0]
 		q.waiting[0], q.waiting, q.began = entry{}, q.waiting[1:], time.Now()
 		q.mu.Unlock()
-		_, _ = e.to.Write(e.line) // there is no other place for an error
+		_, _ = e.to.Write(e.text) // there is no other place for an error
 		q.mu.Lock()
-		if q.size -= len(e.line); len(q.waiting) == 0 && q.dropped > 0 {
+		if q.size -= len(e.text); len(q.waiting) == 0 && q.dropped > 0 {
 			lines := q.dropped
 			q.dropped = 0
 			q.mu.Unlock()
@@ -110,6 +129,9 @@ func (q *queue) blocked() bool {
 func (q *queue) drain() {
 	q.mu.Lock()
 	idle := q.idle
+	if idle != nil && q.timer.Stop() {
+		q.timer.Reset(0)
+	}
 	q.mu.Unlock()
 	if idle != nil && !q.blocked() {
 		select {
