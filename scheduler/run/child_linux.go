@@ -29,6 +29,7 @@ type child struct {
 // startChild forks and executes. The error is the raw errno.
 func startChild(l *launch) (*child, error) {
 	closeInherited()
+	discardChildSignal()
 	path, err := l.spec.program()
 	if err != nil {
 		return nil, err

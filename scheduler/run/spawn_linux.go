@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -137,6 +138,7 @@ type script struct {
 	pinned  runtime.Pinner
 	slots   []uintptr // taken from lowSlots
 	pidfd   int32
+	sharing uint32 // the kernel clears it when the child has called exec or has ended
 	failure int
 }
 
@@ -177,13 +179,14 @@ func (s *script) run(way int32, path string, argv []string, attr *syscall.ProcAt
 	}
 	s.restoreFileLimit()
 
-	flags := uintptr(unix.CLONE_VM | unix.CLONE_VFORK | unix.CLONE_PIDFD)
+	s.sharing = 1
+	flags := uintptr(unix.CLONE_VM | unix.CLONE_CHILD_CLEARTID | unix.CLONE_PIDFD)
 	if copiesPart() {
 		flags |= unix.CLONE_FILES // until close_range
 	}
-	clone := &vfork.Call{Number: unix.SYS_CLONE, A1: flags | uintptr(unix.SIGCHLD), A3: address(s, &s.pidfd)}
+	clone := &vfork.Call{Number: unix.SYS_CLONE, A1: flags | uintptr(unix.SIGCHLD), A3: address(s, &s.pidfd), A4: address(s, &s.sharing)}
 	if way == withClone3 {
-		cloneArgs := &[8]uint64{0: uint64(flags) | unix.CLONE_CLEAR_SIGHAND, 1: uint64(clone.A3), 4: uint64(unix.SIGCHLD)}
+		cloneArgs := &[8]uint64{0: uint64(flags) | unix.CLONE_CLEAR_SIGHAND, 1: uint64(clone.A3), 2: uint64(clone.A4), 4: uint64(unix.SIGCHLD)}
 		*clone = vfork.Call{Number: unix.SYS_CLONE3, A1: address(s, cloneArgs), A2: unsafe.Sizeof(*cloneArgs)}
 	} else {
 		defer s.resetSignals()()
@@ -194,12 +197,26 @@ func (s *script) run(way int32, path string, argv []string, attr *syscall.ProcAt
 		errno := syscall.Errno(-pid)
 		return 0, -1, errno == syscall.ENOSYS || errno == syscall.EPERM || errno == syscall.EINVAL, errno
 	}
-	if s.failure == 0 {
+	if s.awaitExec(); s.failure == 0 {
 		return pid, int(s.pidfd), false, nil
 	}
 	syscall.Close(int(s.pidfd))
 	exitsWithZero(pid)
 	return 0, -1, false, syscall.Errno(-s.failure)
+}
+
+// briefWait is how long a start keeps its processor of the Go runtime while it waits for the exec.
+const briefWait = 10 * time.Millisecond
+
+// awaitExec does the work of CLONE_VFORK, whose wait cannot be interrupted: an exec that hangs would block the garbage
+// collector, and with it all goroutines. The first wait bypasses the runtime, which would wake other threads for each start.
+func (s *script) awaitExec() {
+	const futexWait = 0 // not FUTEX_WAIT_PRIVATE, which the kernel would not wake
+	limit := unix.NsecToTimespec(int64(briefWait))
+	_, _, _ = unix.RawSyscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&s.sharing)), futexWait, 1, uintptr(unsafe.Pointer(&limit)), 0, 0) //nolint:gosec // the kernel reads both
+	for atomic.LoadUint32(&s.sharing) != 0 {
+		_, _, _ = unix.Syscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&s.sharing)), futexWait, 1, 0, 0, 0) //nolint:gosec // the kernel reads it
+	}
 }
 
 // setFiles gives each file of the child the number of its index.
@@ -264,10 +281,13 @@ func (s *script) restoreFileLimit() {
 	}
 }
 
+// maskSize is the size of the kernel's set of signals, in bytes.
+const maskSize = 8
+
 // resetSignals does the work of CLONE_CLEAR_SIGHAND. It blocks all signals on this thread until unblock is called, so
 // that the child gets none before it has reset the handlers.
 func (s *script) resetSignals() (unblock func()) {
-	const signals, maskSize = 64, 8
+	const signals = 64
 	all, before := new(unix.Sigset_t), new(unix.Sigset_t)
 	all.Val[0]--
 	runtime.LockOSThread()

@@ -1,9 +1,9 @@
 // Package vfork starts a child that shares the memory of its parent, and makes a list of system calls.
 //
-// Such a child must not run Go code, because it has the stack of a goroutine that is waiting. So the loop over the
-// list is in assembly, for Linux on amd64 and arm64.
+// Such a child must not run Go code, because it has no stack of its own. So the loop over the list is in assembly,
+// for Linux on amd64 and arm64, and uses only registers.
 //
-// The package imports nothing but unsafe. It is therefore initialised before package syscall; see FileLimit.
+// The package imports nothing. It is therefore initialised before package syscall; see FileLimit.
 package vfork
 
 // Call is a system call.

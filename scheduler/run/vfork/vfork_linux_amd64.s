@@ -14,9 +14,11 @@
 	MOVQ Call_A4(BX), R10    \
 	SYSCALL
 
-// func run(clone, first *Call, failure *int) (pid int)
-TEXT ·run(SB), NOSPLIT|NOFRAME, $0-32
+// func Run(clone, first *Call, failure *int) (pid int)
+TEXT ·Run(SB), NOSPLIT|NOFRAME, $0-32
 	MOVQ  clone+0(FP), BX
+	MOVQ  first+8(FP), R12
+	MOVQ  failure+16(FP), R13
 	INVOKE
 	TESTQ AX, AX
 	JZ    child
@@ -24,7 +26,7 @@ TEXT ·run(SB), NOSPLIT|NOFRAME, $0-32
 	RET
 
 child:
-	MOVQ first+8(FP), BX
+	MOVQ R12, BX
 
 next:
 	INVOKE
@@ -34,8 +36,7 @@ next:
 	JGE   next
 	TESTB CX, CX
 	JNZ   next
-	MOVQ  failure+16(FP), BX
-	MOVQ  AX, (BX)
+	MOVQ  AX, (R13)
 
 exit:
 	MOVQ $127, DI

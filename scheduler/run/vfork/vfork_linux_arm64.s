@@ -14,16 +14,19 @@
 	MOVD Call_A4(R9), R3     \
 	SVC
 
-// func run(clone, first *Call, failure *int) (pid int)
-TEXT ·run(SB), NOSPLIT|NOFRAME, $0-32
+// func Run(clone, first *Call, failure *int) (pid int)
+TEXT ·Run(SB), NOSPLIT|NOFRAME, $0-32
 	MOVD clone+0(FP), R9
+	MOVD first+8(FP), R10
+	MOVD failure+16(FP), R11
+	MOVD Call_A4(R9), R4     // clone takes the TID address as its fifth argument
 	INVOKE
 	CBZ  R0, child
 	MOVD R0, pid+24(FP)
 	RET
 
 child:
-	MOVD first+8(FP), R9
+	MOVD R10, R9
 
 next:
 	INVOKE
@@ -31,8 +34,7 @@ next:
 	ADD   $Call__size, R9
 	TBZ   $63, R0, next
 	CBNZ  R1, next
-	MOVD  failure+16(FP), R9
-	MOVD  R0, (R9)
+	MOVD  R0, (R11)
 
 exit:
 	MOVD $127, R0
