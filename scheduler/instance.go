@@ -38,12 +38,13 @@ type supervisor struct {
 
 	left map[string]journaled // the runs in the journal that a previous agent started, by ID, until they are adopted
 
-	unsynced []*instance          // wait for the journal; see sync
-	queue    []*instance          // wait for a launcher
-	workers  int                  // launchers, started on demand
-	width    int                  // at most so many
-	patience time.Duration        // how long a launcher waits for one start
-	hung     map[string]time.Time // by job: since when the start of a process hangs
+	unsynced []*instance   // wait for the journal; see sync
+	queue    []*instance   // wait for a launcher
+	workers  int           // launchers, started on demand
+	width    int           // at most so many
+	patience time.Duration // how long a launcher waits for one start
+	pending  []*pendingStart
+	watching bool // checkStarts is due
 	logs     finishedLogs
 	burst    burst
 
@@ -55,8 +56,8 @@ func newSupervisor(d *Dispatcher) supervisor {
 	return supervisor{
 		d: d, byRun: make(map[core.Run]*instance), asked: make(map[uint64]*instance), unwanted: make(map[string]cancellation),
 		left: make(map[string]journaled), width: max(4, runtime.GOMAXPROCS(0)), detach: make(chan struct{}),
-		patience: slowStart, hung: make(map[string]time.Time),
-		logs: finishedLogs{limit: logBytes, of: make(map[*entry]*list.Element)},
+		patience: slowStart,
+		logs:     finishedLogs{limit: logBytes, of: make(map[*entry]*list.Element)},
 	}
 }
 
@@ -81,7 +82,6 @@ type instance struct {
 	run     core.Run      // zero unless it is in the journal
 	until   core.Time     // see core.Start
 	burst   burst         // in which it was started
-	blocked bool          // an earlier start of its job hangs
 	noted   *history.Run  // its start, if that was in a burst
 
 	process Process        // nil until it was started

@@ -152,51 +152,19 @@ func (s *supervisor) launchQueued() {
 				replaced = append(replaced, old)
 			}
 		}
-		since, hangs := s.hung[inst.job.Name]
-		inst.blocked = hangs && time.Since(since) >= hungStart
-		relieved := len(replaced) == 0 && s.startWatched(inst)
-		d.workers.Go(func() {
-			for _, old := range replaced {
-				<-old.done
-			}
-			if len(replaced) > 0 {
-				s.start(inst)
-			}
-			s.finish(inst)
-		})
-		if relieved {
+		if len(replaced) > 0 {
+			d.spawn(func() {
+				for _, old := range replaced {
+					d.mu.unlocked(func() { <-old.done })
+				}
+				s.start(inst, false)
+			})
+		} else if !s.start(inst, true) {
 			return
 		}
 	}
 	s.burst.update(0, d.now(), d.roles.nextTick)
 	s.queue, s.workers = nil, s.workers-1
-}
-
-// A start hangs if the program or the directory is on a file system that does not respond. After slowStart, another launcher
-// takes over the queue. After hungStart, further starts of that job fail, because each would occupy a thread.
-const slowStart, hungStart = 250 * time.Millisecond, 10 * time.Second
-
-// startWatched is start, and reports whether another launcher has replaced the caller. It unlocks mu meanwhile.
-func (s *supervisor) startWatched(inst *instance) (relieved bool) {
-	d, job, returned, first := s.d, inst.job.Name, false, false
-	timer := time.AfterFunc(s.patience, func() {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		if relieved = !returned; relieved {
-			if first = s.hung[job].IsZero(); first {
-				s.hung[job] = time.Now()
-			}
-			d.spawn(s.launchQueued)
-		}
-	})
-	d.mu.unlocked(func() {
-		s.start(inst)
-		timer.Stop()
-	})
-	if returned = true; first {
-		delete(s.hung, job)
-	}
-	return relieved
 }
 
 // refuse records a granted firing as missed if it must no longer start, and reports whether it did.
@@ -227,16 +195,40 @@ func tooLate(job *Job, at, now time.Time) string {
 	return fmt.Sprintf("%s late, the starting deadline is %s", now.Sub(at).Round(time.Millisecond), job.StartingDeadline)
 }
 
-// start starts the instance's process, unless the instance was cancelled before. mu is not held.
-func (s *supervisor) start(inst *instance) {
-	defer close(inst.begun)
+// start starts the instance's process, unless the instance was cancelled before. It reports whether the caller is still a
+// launcher. It unlocks mu meanwhile.
+func (s *supervisor) start(inst *instance, launcher bool) bool {
+	d := s.d
 	if inst.ctx.Err() != nil {
-		return
+		close(inst.begun)
+		d.workers.Go(func() { s.finish(inst) })
+		return launcher
 	}
+	p, blocked := &pendingStart{inst: inst, since: time.Now(), launcher: launcher}, s.hangs(inst.job.Name)
+	s.watch(p)
+	inst.output = d.cfg.Output.Create(inst.record.Job, inst.record.ID)
+	d.mu.unlocked(func() {
+		at, spec := d.now(), inst.spec(d)
+		if spec.Abort = &p.abort; blocked {
+			spec.Refusal = startHangsText
+		}
+		if process := d.cfg.Runner.Start(spec); !p.abort.Aborted() {
+			s.started(inst, process, at)
+		}
+	})
+	s.pending = slices.DeleteFunc(s.pending, func(other *pendingStart) bool { return other == p })
+	if !p.abort.Aborted() {
+		d.workers.Go(func() { s.finish(inst) })
+	}
+	return p.launcher
+}
+
+// started records the start of a process, which may have failed. mu is not held.
+func (s *supervisor) started(inst *instance, process Process, at time.Time) {
+	defer close(inst.begun)
 	d, r := s.d, inst.record
-	r.StartedAt, inst.output = d.now(), d.cfg.Output.Create(r.Job, r.ID)
-	process := d.cfg.Runner.Start(inst.spec(d))
-	e := inst.event(RunStarted, r.StartedAt)
+	r.StartedAt = at
+	e := inst.event(RunStarted, at)
 	e.PID = process.GivenPID() // it may be gone already
 	select {
 	case <-process.Done():

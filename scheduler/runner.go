@@ -37,8 +37,6 @@ func (ProcessRunner) Start(spec run.Spec) Process { return run.Start(spec) }
 // mailedBytes bounds the output that is kept of a crontab job. Its mail has all of it, unlike other reports.
 const mailedBytes = 32 << 20
 
-const startHangsText = "an earlier start of this job still hangs: is its program or directory on a mount that does not respond?"
-
 // spec describes the run of an instance.
 func (inst *instance) spec(d *Dispatcher) run.Spec {
 	job := inst.job
@@ -46,6 +44,7 @@ func (inst *instance) spec(d *Dispatcher) run.Spec {
 		JobName: job.Name,
 		Argv:    argv(job),
 		Env:     inst.environment(d),
+		Dir:     job.WorkingDirectory,
 		Cred:    credential(job.RunAs),
 		Nice:    job.Nice,
 		Limits:  cgroup.Limits{Memory: job.MemoryLimit, CPU: job.CPULimit},
@@ -64,11 +63,6 @@ func (inst *instance) spec(d *Dispatcher) run.Spec {
 		Stderr: d.cfg.Stderr,
 		Logger: d.log,
 	}
-	if inst.blocked {
-		spec.Refusal = startHangsText
-		return spec
-	}
-	spec.Dir = startDirectory(job)
 	if inst.output != nil {
 		spec.Recorder = inst.output
 	}
@@ -77,6 +71,7 @@ func (inst *instance) spec(d *Dispatcher) run.Spec {
 	}
 	if c := job.Crontab; c != nil {
 		spec.Input, spec.MergeStderr = c.Input, true
+		spec.DirOptional = true // as for cron: the home of the user "nobody" never exists
 		spec.SaveBytes = mailedBytes
 		spec.Session, spec.Refusal = c.Session, c.Refusal(d.now())
 	}
@@ -94,18 +89,6 @@ func argv(job *Job) []string {
 		return []string{cmp.Or(os.Getenv("ComSpec"), "cmd.exe"), "/c", job.Command.Line}
 	}
 	return []string{"/bin/sh", "-c", job.Command.Line}
-}
-
-// startDirectory returns where a job starts. Cron runs a command even if its directory is missing, as
-// the home of the user "nobody" always is.
-func startDirectory(job *Job) string {
-	if job.Crontab == nil {
-		return job.WorkingDirectory
-	}
-	if info, err := os.Stat(job.WorkingDirectory); err != nil || !info.IsDir() {
-		return "/"
-	}
-	return job.WorkingDirectory
 }
 
 // credential is the user that a run switches to; nil if it keeps the agent's.

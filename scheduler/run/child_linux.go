@@ -48,10 +48,13 @@ func startChild(l *launch) (*child, error) {
 	if path, argv, err = l.spec.wrapInSession(path, argv, attr); err != nil {
 		return nil, err
 	}
+	if err := l.spec.Abort.set(nil); err != nil {
+		return nil, err
+	}
 	unreaped.forking.RLock()
 	defer unreaped.forking.RUnlock()
 	c := &child{after: sinceBoot()}
-	pid, pidfd, err := spawn(path, argv, attr)
+	pid, pidfd, err := spawn(path, argv, attr, l.spec.Abort)
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,7 @@
 // Start launches the command in a session and process group of its own, with
 // /dev/null as standard input, and never fails: a command that cannot be started
 // gives a Process that is done already, with exit code 127 or 126 and the reason in
-// Result.StartError.
+// Result.StartError. It can hang on a dead mount; see Abort.
 //
 // A run is over when its process has ended and every captured stream has reached its
 // end. A process left in the background may keep a pipe open for ever, so the streams are

@@ -29,6 +29,9 @@ func startChild(l *launch) (*child, error) {
 	if attr.Env == nil {
 		attr.Env = []string{} // nil would inherit
 	}
+	if err := l.spec.Abort.set(nil); err != nil {
+		return nil, err
+	}
 	process, err := os.StartProcess(path, l.spec.Argv, attr)
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"os"
 	"sync"
 	"time"
 
@@ -63,6 +64,13 @@ type exit struct {
 func Start(spec Spec) *Process {
 	p := newProcess(&spec)
 	p.result.StartedAt = time.Now()
+	_ = spec.Abort.set(noChild)
+	defer spec.Abort.set(nil) //nolint:errcheck // the caller asks Aborted
+	if spec.DirOptional && spec.Refusal == "" {
+		if info, err := os.Stat(spec.Dir); err != nil || !info.IsDir() {
+			spec.Dir = "/"
+		}
+	}
 	l := launch{spec: &spec}
 	defer l.close()
 	if err := p.prepare(&l); err != nil {
@@ -72,6 +80,7 @@ func Start(spec Spec) *Process {
 	p.result.StartedAt = time.Now()
 	c, err := startChild(&l)
 	if err != nil {
+		_ = spec.Abort.set(noChild) // looking for the cause can hang, too
 		p.fail(&spec, err)
 		return p
 	}

@@ -96,11 +96,11 @@ func linuxIsAtLeast(major, minor int) bool {
 }
 
 // spawn is syscall.ForkExec for the attributes that a run can have. The pidfd is -1 if the system gives none.
-func spawn(path string, argv []string, attr *syscall.ProcAttr) (pid, pidfd int, err error) {
+func spawn(path string, argv []string, attr *syscall.ProcAttr, abort *Abort) (pid, pidfd int, err error) {
 	for way := fastestWay().Load(); ; way++ {
 		var refused bool
 		if pidfd = -1; way < withForkExec {
-			pid, pidfd, refused, err = new(script).run(way, path, argv, attr)
+			pid, pidfd, refused, err = (&script{abort: abort}).run(way, path, argv, attr)
 		} else {
 			if attr.Sys.PidFD = nil; way == withForkExec {
 				attr.Sys.PidFD = &pidfd
@@ -134,6 +134,7 @@ const lowEnough = 63
 
 // script is what a child does before it becomes the command.
 type script struct {
+	abort   *Abort // may be nil
 	calls   []vfork.Call
 	pinned  runtime.Pinner
 	slots   []uintptr // taken from lowSlots
@@ -197,7 +198,7 @@ func (s *script) run(way int32, path string, argv []string, attr *syscall.ProcAt
 		errno := syscall.Errno(-pid)
 		return 0, -1, errno == syscall.ENOSYS || errno == syscall.EPERM || errno == syscall.EINVAL, errno
 	}
-	if s.awaitExec(); s.failure == 0 {
+	if s.awaitExec(pid); s.failure == 0 {
 		return pid, int(s.pidfd), false, nil
 	}
 	syscall.Close(int(s.pidfd))
@@ -210,13 +211,24 @@ const briefWait = 10 * time.Millisecond
 
 // awaitExec does the work of CLONE_VFORK, whose wait cannot be interrupted: an exec that hangs would block the garbage
 // collector, and with it all goroutines. The first wait bypasses the runtime, which would wake other threads for each start.
-func (s *script) awaitExec() {
+func (s *script) awaitExec(pid int) {
 	const futexWait = 0 // not FUTEX_WAIT_PRIVATE, which the kernel would not wake
 	limit := unix.NsecToTimespec(int64(briefWait))
 	_, _, _ = unix.RawSyscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&s.sharing)), futexWait, 1, uintptr(unsafe.Pointer(&limit)), 0, 0) //nolint:gosec // the kernel reads both
 	for atomic.LoadUint32(&s.sharing) != 0 {
+		_ = s.abort.set(func() bool { return s.kill(pid) })
 		_, _, _ = unix.Syscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&s.sharing)), futexWait, 1, 0, 0, 0) //nolint:gosec // the kernel reads it
+		_ = s.abort.set(nil)
 	}
+}
+
+// kill ends a child that has not called exec, and reports whether it did. The child is not reaped yet, so its PID is not reused.
+func (s *script) kill(pid int) bool {
+	if atomic.LoadUint32(&s.sharing) == 0 || syscall.Kill(pid, syscall.SIGKILL) != nil {
+		return false
+	}
+	_ = syscall.Kill(-pid, syscall.SIGKILL) // the command may have begun just now
+	return true
 }
 
 // setFiles gives each file of the child the number of its index.

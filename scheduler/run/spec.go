@@ -20,6 +20,9 @@ type Spec struct {
 	Input   string // standard input; "" is /dev/null
 	Nice    int    // priority of its processes, -20 to 19; 0: the agent's. Not on Windows
 
+	DirOptional bool   // if Dir is no directory, the command starts in /
+	Abort       *Abort // may be nil
+
 	Session Session
 	Refusal string // if set, nothing is started, and this is the StartError
 

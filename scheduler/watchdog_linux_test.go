@@ -1,0 +1,54 @@
+//go:build amd64 || arm64
+
+package scheduler
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// A lease on a program blocks its exec, as a dead network mount does. The kernel breaks the lease after 45 seconds.
+func TestStartThatHangsCanBeEnded(t *testing.T) {
+	for outcome, timeout := range map[history.Outcome]time.Duration{history.Cancelled: 0, history.Failure: time.Millisecond} {
+		t.Run(string(outcome), func(t *testing.T) {
+			a := newAgent(t)
+			path := filepath.Join(a.dir, "program")
+			must(t, os.WriteFile(path, []byte("#!/bin/sh\necho >ran\n"), 0o700))
+			program, err := os.Open(path)
+			must(t, err)
+			defer program.Close()
+			if _, err := unix.FcntlInt(program.Fd(), unix.F_SETLEASE, unix.F_WRLCK); err != nil {
+				testutil.Missing(t, "file leases: "+err.Error())
+			}
+			a.Apply(Plan{Jobs: []*Job{a.shell(t, "j", never, "", func(j *Job) {
+				j.Command, j.ExecutionTimeout = Command{Argv: []string{path}}, timeout
+			})}})
+			go a.StartJob(t.Context(), "j")
+			if timeout == 0 {
+				testutil.Await(t, "the exec", func() bool {
+					kind, _ := unix.FcntlInt(program.Fd(), unix.F_GETLEASE, 0)
+					return kind != unix.F_WRLCK
+				})
+				must(t, a.CancelJob(t.Context(), "j"))
+			}
+			last := a.lastRun(t, "j")
+			if last.Outcome != outcome || (*last.ExitCode == run.ExitTimeout) != (timeout > 0) || !strings.Contains(last.Notes[0], "the start hung") {
+				t.Errorf("%+v", last)
+			}
+			program.Close()
+			must(t, a.Stop(t.Context()))
+			if _, err := os.Stat(filepath.Join(a.dir, "ran")); err == nil || len(a.history.Runs("j")) != 1 {
+				t.Errorf("the command: %v; runs: %+v", err, a.history.Runs("j"))
+			}
+		})
+	}
+}
