@@ -192,25 +192,33 @@ func (a *Agent) Start(ctx context.Context) error {
 }
 
 // Stop starts no more jobs, hands leadership over, waits for running jobs, and stops everything
-// else. If ctx ends first, it cancels the running jobs. Stop is idempotent.
+// else. If ctx ends first, it cancels the running jobs. See also ErrStopHangs. Stop is idempotent.
 func (a *Agent) Stop(ctx context.Context) error {
 	a.quiescing.Store(true)
 	a.dispatcher.Quiesce()
-	a.stopping.Do(func() {
-		// Wait for a reload, and prevent others. Do not hold the lock any longer:
-		// components that are stopped below may wait for it.
-		// A reload can hang on a file, and this node grants no more work.
-		resign := time.AfterFunc(time.Second, func() { _ = a.coordination.Resign(ctx) }) // shutdown logs an error
-		a.change.Lock()
-		resign.Stop()
-		a.stopped = true
-		a.change.Unlock()
-		a.stopErr = a.shutdown(ctx)
-	})
+	a.stopping.Do(func() { a.stopErr = a.shutdown(ctx) })
 	return a.stopErr
 }
 
+// stopLimit is how long the components may take to stop after the last job has ended.
+const stopLimit = reportStopLimit + 5*time.Second
+
+// ErrStopHangs means that Stop has given up. The process must exit, which is as safe as a crash.
+var ErrStopHangs = errors.New("not everything has stopped within " + stopLimit.String() + ": does a disk or a mount hang?")
+
 func (a *Agent) shutdown(ctx context.Context) error {
+	// Wait for a reload, and prevent others. Do not hold the lock any longer: components that are stopped below may wait for it.
+	settled := make(chan struct{})
+	go func() {
+		a.change.Lock()
+		a.stopped = true
+		a.change.Unlock()
+		close(settled)
+	}()
+	select {
+	case <-settled:
+	case <-time.After(time.Second): // a reload can hang on a file, and this node grants no more work
+	}
 	a.log.Info("stopping: no new firings")
 	if err := a.coordination.Resign(ctx); err != nil {
 		a.log.Warn("leadership was not handed over cleanly", "error", err)
@@ -224,10 +232,20 @@ func (a *Agent) shutdown(ctx context.Context) error {
 		a.log.Warn("shutdown wait ended: cancelling the remaining jobs", "reason", err)
 		a.dispatcher.CancelAll()
 	}
-	err := a.down.unwind(context.WithoutCancel(ctx))
-	a.log.Info("stopped")
-	a.logs.Close()
-	return err
+	defer a.logs.Close()
+	ctx, stopped := context.WithoutCancel(ctx), make(chan error, 1)
+	go func() {
+		<-settled
+		stopped <- a.down.unwind(ctx)
+	}()
+	_ = a.dispatcher.Drain(ctx) // cancelled jobs have their killTimeout
+	select {
+	case err := <-stopped:
+		a.log.Info("stopped")
+		return err
+	case <-time.After(stopLimit):
+		return ErrStopHangs
+	}
 }
 
 // ready returns the reason why the agent is not ready, or nil.

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -38,6 +39,22 @@ func TestLeaderResignsWhileAReloadHangs(t *testing.T) {
 	defer a.change.Unlock()
 	go a.Stop(context.Background()) // the cleanup waits for it
 	testutil.Await(t, "it resigns", func() bool { return a.coordination.View().Stopping() })
+}
+
+func TestStopGivesUpWhileAReloadHangs(t *testing.T) {
+	testutil.Long(t, "waits for stopLimit")
+	t.Parallel()
+	a := startNode(t, "node-a", `jobs: [{name: j, schedule: "@reboot", command: exec sleep 600}]`, "", nil)
+	testutil.Await(t, "the job", func() bool { return len(a.history.Started()) > 0 })
+	a.change.Lock()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := a.Stop(ctx); !errors.Is(err, ErrStopHangs) || a.dispatcher.IsRunning("j") {
+		t.Errorf("%v; the job runs: %t", err, a.dispatcher.IsRunning("j"))
+	}
+	a.stopErr = nil // for the cleanup
+	a.change.Unlock()
+	testutil.Await(t, "the last step", func() bool { return errors.Is(a.history.DropStarted(""), history.ErrClosed) })
 }
 
 // Even the removal of a missing file blocks on a disk that hangs.

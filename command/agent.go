@@ -206,7 +206,9 @@ func supervise(a lifecycle, signals <-chan os.Signal, restart os.Signal, stoppin
 	stopped := make(chan error, 1)
 	go func() {
 		err := stop(ctx)
-		reloading.Wait()
+		if !errors.Is(err, agent.ErrStopHangs) {
+			reloading.Wait()
+		}
 		stopped <- err
 	}()
 	for further := 0; ; {

@@ -523,6 +523,22 @@ func TestSuperviseCountsTogether(t *testing.T) {
 	})
 }
 
+func TestSuperviseLeavesAReloadThatHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, signals := newFakeAgent(), make(chan os.Signal)
+		ended := supervised(p, signals)
+		signals <- syscall.SIGHUP
+		<-p.reloading
+		signals <- syscall.SIGTERM
+		<-p.stopping
+		p.stop <- agent.ErrStopHangs
+		if err := <-ended; !errors.Is(err, agent.ErrStopHangs) {
+			t.Errorf("got %v", err)
+		}
+		p.reload <- struct{}{}
+	})
+}
+
 func TestSuperviseAbandons(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, signals := newFakeAgent(), make(chan os.Signal)
