@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -143,7 +144,7 @@ func (r *run) halt(n *testcluster.Node, kind judge.Kind) (undo func()) {
 		r.must(os.RemoveAll(n.DataDir))
 	}
 	return func() {
-		if n.Await(); kind == judge.Stop && n.ExitCode() != 0 {
+		if n.Await(); kind == judge.Stop && n.ExitCode() != 0 && !(r.setup.disk && strings.HasSuffix(strings.TrimSpace(n.Log()), syscall.ENOSPC.Error())) {
 			r.problem("%s exited with %d after SIGTERM", n.NodeName, n.ExitCode())
 		}
 		if kind == judge.PowerOff && r.setup.Store != "" {

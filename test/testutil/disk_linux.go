@@ -50,7 +50,7 @@ func FillDisk(t *testing.T, dir string) (free func()) {
 	Must(t, err)
 	Must(t, os.Remove(f.Name()))
 	for size, step := int64(0), int64(64<<20); step > 0 && size < 256<<20; {
-		if syscall.Fallocate(int(f.Fd()), 0, size, step) == nil { //nolint:gosec // descriptors are small
+		if syscall.Fallocate(int(f.Fd()), 0, size, step) == nil {
 			size += step
 		} else {
 			step /= 2

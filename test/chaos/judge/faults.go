@@ -68,6 +68,14 @@ func (e *Evidence) steady(from, to time.Time) bool {
 // wipedAfter reports whether a node lost its dataDir after t.
 func (e *Evidence) wipedAfter(node string, t time.Time) bool { return e.hit(node, t, e.To, Wipe) }
 
+// unstored reports whether a node's records of a period were only in memory when its agent ended, because its disk was
+// full or hung.
+func (e *Evidence) unstored(node string, from, to time.Time) bool {
+	return slices.ContainsFunc(e.faults(node, from.Add(-slack), to.Add(slack), DiskFull, DiskHang), func(f Fault) bool {
+		return e.hit(node, from, f.To.Add(slack), downs...)
+	})
+}
+
 // noticed returns when the agent of a node has certainly seen something that happened there at t.
 func (e *Evidence) noticed(node string, t time.Time, kinds ...Kind) time.Time {
 	for t = t.Add(slack); ; {

@@ -24,7 +24,7 @@ func falseMiss(e *Evidence) []Finding {
 		for _, m := range e.Shown[j.Name].Missed {
 			ran := filter(e.runsOf(j.Name), func(r Run) bool {
 				inReach := func(node string) bool { return !e.unsettled(node, r.Firing, m.At.Add(slack), outages...) }
-				return r.Attempt == 1 && covers(m, j, r.Firing, r.Node) &&
+				return r.Attempt == 1 && covers(m, j, r.Firing, r.Node) && (j.Policy != EveryNode || !e.unstored(r.Node, r.Start, r.Start)) &&
 					(!uncertain(m) || strings.Contains(m.Reason, "out of reach") && inReach(r.Node) && inReach(m.Node))
 			})
 			// A record can stand for fewer firings than its range has.
@@ -61,7 +61,7 @@ func falseRecord(e *Evidence) []Finding {
 					end = e.mayLiveUntil(runs[i])
 				}
 				unshared := e.hit(s.Node, end, e.noticed(s.Node, e.sharedBy(end), Cut, StoreDown, Freeze, Stall), Wipe) // only that disk had the end
-				if !unshared && !e.hit(s.Node, s.StartedAt.Add(-slack), e.noticed(s.Node, end, Freeze, Stall), crashes...) {
+				if !unshared && !e.unstored(s.Node, end, end) && !e.hit(s.Node, s.StartedAt.Add(-slack), e.noticed(s.Node, end, Freeze, Stall), crashes...) {
 					wrong("but its agent did not crash")
 				}
 			case s.Outcome == api.OutcomeFailure && e.hit(s.Node, s.StartedAt.Time, s.FinishedAt.Time, PowerOff, Wipe):
@@ -108,13 +108,13 @@ func written(r api.Run) time.Time {
 	return time.UnixMilli(ms)
 }
 
-// unrecordedRun checks that each run appears in the history, unless its node lost its dataDir or it was replaced.
+// unrecordedRun checks that each run appears in the history, unless its node lost its records or it was replaced.
 // That can happen until the agent has seen its end.
 func unrecordedRun(e *Evidence) []Finding {
 	var fs findings
 	for _, r := range e.Runs {
 		j := e.job(r.Job)
-		if j.Name != "" && within(r.Start, e.From, e.To) && !e.wipedAfter(r.Node, r.Start) &&
+		if j.Name != "" && within(r.Start, e.From, e.To) && !e.wipedAfter(r.Node, r.Start) && !e.unstored(r.Node, r.Start, r.Start) &&
 			!e.replaceable(r, e.noticed(r.Node, e.mayLiveUntil(r), halts...)) &&
 			!slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool { return s.ID == r.ID }) {
 			fs.run(r, "is in no node's history")
@@ -135,14 +135,14 @@ func nodesDisagree(e *Evidence) []Finding {
 			for _, other := range e.Setup.Nodes {
 				theirs := e.Final[other][j.Name]
 				for _, s := range theirs.Runs {
-					if !told[s.ID] && within(s.FinishedAt.Time, since, e.To) && s.StartedAt.After(since) &&
+					if !told[s.ID] && within(s.FinishedAt.Time, since, e.To) && s.StartedAt.After(since) && !e.unstored(s.Node, s.StartedAt.Time, s.FinishedAt.Time) &&
 						!slices.ContainsFunc(mine.Runs, func(r api.Run) bool { return r.ID == s.ID && r.Outcome == s.Outcome }) {
 						told[s.ID] = true
 						fs.add(j.Name, s.Firing.Time, n, s.StartedAt.Time, "lacks the %s of run %s on %s, which %s shows", s.Outcome, s.ID, s.Node, other)
 					}
 				}
 				for _, m := range theirs.Missed {
-					if key := m.Firing.String(); !told[key] && len(mine.Missed) < Retained && within(m.Firing.Time, since, e.To) &&
+					if key := m.Firing.String(); !told[key] && len(mine.Missed) < Retained && within(m.Firing.Time, since, e.To) && !e.unstored(m.Node, m.At.Time, m.At.Time) &&
 						!slices.ContainsFunc(mine.Missed, func(k api.Missed) bool { return covers(k, j, m.Firing.Time, m.Node) }) {
 						told[key] = true
 						fs.add(j.Name, m.Firing.Time, n, m.At.Time, "lacks the miss (%s) that %s recorded and %s shows", m.Code, m.Node, other)
