@@ -84,7 +84,15 @@ func (a *Agent) reportLost(news []history.Entry) {
 			runs = append(runs, e.Run)
 		}
 	}
-	for _, run := range a.lost.Take(a.history, a.coordination.View, runs...) {
+	due, again := a.lost.Take(a.history, a.coordination.View, runs...)
+	if again > 0 {
+		time.AfterFunc(again, func() {
+			if !a.quiescing.Load() {
+				a.reportLost(nil)
+			}
+		})
+	}
+	for _, run := range due {
 		if status, ok := a.dispatcher.Job(run.Job); ok {
 			a.reports.Lost(status.Job, run)
 			a.ledger.Hurry()

@@ -71,8 +71,8 @@ func (r Sender) Lost(job *scheduler.Job, lost *history.Run) { r.finished(r.store
 const (
 	// lossKind is the history.Note.Kind which says that a node has reported a lost run.
 	lossKind = "loss"
-	// lossWait is how long a node stands by for the one that is to report a loss. Versions before 0.3 leave no note.
-	lossWait = 10 * time.Minute
+	// lossTurn is how long each node has to report a loss before the next one does. It may lack the start of the run, or fail.
+	lossTurn = 10 * time.Second
 )
 
 // LostRuns keeps the lost runs of other nodes until some node has reported them. The zero value is ready, and safe for
@@ -84,55 +84,65 @@ type LostRuns struct {
 
 type loss struct {
 	*history.Run
-	left time.Time // to another node; zero: not yet
+	left time.Time // since when it is left to other nodes that this one hears; zero: it is not
 }
 
 // Take adds runs, and removes and returns those that this node must report now. It notes that in the history. current
-// returns the newest view, or nil. Take must be called again after that has changed.
-func (l *LostRuns) Take(h *history.DB, current func() *election.View, runs ...*history.Run) (due []*history.Run) {
+// returns the newest view, or nil. Take must be called again when that has changed, and after again unless that is 0.
+func (l *LostRuns) Take(h *history.DB, current func() *election.View, runs ...*history.Run) (due []*history.Run, again time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, r := range runs {
 		l.waiting = append(l.waiting, loss{Run: r})
 	}
 	view, now := current(), time.Now()
-	if view == nil || view.Lease() == nil && view.State().Barred == "" && !(view.Quorate() && view.Settled()) {
-		return nil
-	}
 	var waiting []loss
 	for _, r := range l.waiting {
 		note := history.Note{ID: lossKind + r.ID, Kind: lossKind, Job: r.Job, At: now}
-		switch r.left = cmp.Or(r.left, now); {
-		case now.Sub(r.left) > lossWait,
-			slices.ContainsFunc(h.Notes(lossKind, r.Job), func(n history.Note) bool { return n.ID == note.ID }),
-			slices.ContainsFunc(h.ClusterRuns(r.Job, history.DefaultLimits().RunsPerJob), func(x history.Run) bool { return x.ID == r.ID && x.Outcome != history.Lost }):
-		case reportsFor(view, view.NodeName(), r.Node):
-			_ = h.AddNote(note) // without it, another node may repeat the report
+		switch {
+		case slices.ContainsFunc(h.Notes(lossKind, r.Job), func(n history.Note) bool { return n.ID == note.ID }),
+			slices.ContainsFunc(h.ClusterRuns(r.Job, history.DefaultLimits().RunsPerJob), func(x history.Run) bool { return x.ID == r.ID && x.Outcome != history.Lost }),
+			view != nil && view.Lease() == nil && view.State().Barred != "":
+			continue
+		case view == nil, view.Lease() == nil && !(view.Quorate() && view.Settled()), view.Lease() != nil && !view.Lease().Fresh:
+			waiting = append(waiting, loss{Run: r.Run})
+			continue
+		}
+		r.left = cmp.Or(r.left, now)
+		if wait := time.Duration(reportersBefore(view, r.Node))*lossTurn - now.Sub(r.left); wait > 0 {
+			waiting, again = append(waiting, r), min(cmp.Or(again, wait), wait)
+		} else {
+			_ = h.AddNote(note) // without it, another node repeats the report
 			due = append(due, r.Run)
-		default:
-			waiting = append(waiting, r)
 		}
 	}
 	l.waiting = waiting
-	return due
+	return due, again
 }
 
-// reportsFor reports whether this node sends for the lost node. That is the task of the lease holder. If no other
-// node holds a lease, the remaining node with the first name sends.
-func reportsFor(view *election.View, me, lost string) bool {
-	precedes := func(node string) bool { return node != lost && node < me }
-	lease := view.Lease()
-	switch {
-	case lease == nil:
-		return view.State().Barred == "" && lost != me && !slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
-			return p.Status.Fresh() && p.Status != election.StatusSelf && precedes(p.NodeName)
-		})
-	case lease.Leading:
-		return lost != me || len(lease.Candidates) <= 1
+// reportersBefore counts the nodes whose turn it is to send for the lost node before this one. The lease holder is first,
+// then the others follow by name, and the lost node is last.
+func reportersBefore(view *election.View, lost string) (n int) {
+	me, lease := view.NodeName(), view.Lease()
+	count := func(node string, leads bool) {
+		if node != me && node != lost && (me == lost || (lease == nil || !lease.Leading) && (leads || node < me)) {
+			n++
+		}
+	}
+	if lease == nil {
+		for _, p := range view.Peers() {
+			if p.Status.Fresh() {
+				count(p.NodeName, false)
+			}
+		}
+		return n
 	}
 	nodes := lease.Candidates
 	if len(nodes) == 0 { // without a holder, it is not known which of them are alive
 		nodes = lease.Others
 	}
-	return lost != me && !slices.ContainsFunc(nodes, func(c election.Candidate) bool { return c.Leads && c.NodeName != lost || precedes(c.NodeName) })
+	for _, c := range nodes {
+		count(c.NodeName, c.Leads)
+	}
+	return n
 }

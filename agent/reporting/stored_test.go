@@ -3,10 +3,36 @@ package reporting
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
+
+func take(l *LostRuns, h *history.DB, view func() *election.View, runs ...*history.Run) []*history.Run {
+	due, _ := l.Take(h, view, runs...)
+	return due
+}
+
+// The holder of the lease never got the start of the run. Node b waits for its turn, and again after an outage.
+func TestLossIsReportedByTheNextNodeInTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		lease := election.Lease{Fresh: true, Holder: "a", Candidates: []election.Candidate{{NodeName: "a", Leads: true}, {NodeName: "b"}, {NodeName: "c"}}}
+		view := func() *election.View { return election.NewView(election.State{NodeName: "b", Lease: &lease}) }
+		var lost LostRuns
+		h := history.NewMemory()
+		early, again := lost.Take(h, view, &history.Run{ID: "1", Job: "j", Node: "c"})
+		lease.Fresh = false
+		<-time.After(again)
+		early, lease.Fresh = append(early, take(&lost, h, view)...), true
+		early = append(early, take(&lost, h, view)...)
+		<-time.After(again)
+		if due := take(&lost, h, view); again != lossTurn || len(early) > 0 || len(due) != 1 {
+			t.Errorf("it waits for %v; %d reports too early, %d in time", again, len(early), len(due))
+		}
+	})
+}
 
 // A node learns that another has lost its disk while all reconnect.
 func TestLostRunWaitsForAMajority(t *testing.T) {
@@ -21,10 +47,10 @@ func TestLostRunWaitsForAMajority(t *testing.T) {
 	for first, want := range map[election.Status]int{election.StatusUnreachable: 1, election.StatusAgreed: 0} {
 		var lost LostRuns
 		h := history.NewMemory()
-		early := slices.Concat(lost.Take(h, func() *election.View { return nil }, &history.Run{ID: "1", Job: "j", Node: "c"}),
-			lost.Take(h, view(election.StatusUnreachable, election.StatusUnreachable)), lost.Take(h, view(election.StatusUnknown, election.StatusAgreed)))
+		early := slices.Concat(take(&lost, h, func() *election.View { return nil }, &history.Run{ID: "1", Job: "j", Node: "c"}),
+			take(&lost, h, view(election.StatusUnreachable, election.StatusUnreachable)), take(&lost, h, view(election.StatusUnknown, election.StatusAgreed)))
 		settled := view(first, election.StatusAgreed)
-		if due, again := lost.Take(h, settled), lost.Take(h, settled); len(due) != want || len(early)+len(again) > 0 {
+		if due, again := take(&lost, h, settled), take(&lost, h, settled); len(due) != want || len(early)+len(again) > 0 {
 			t.Errorf("a is %s: %d reports too early, %d in time, %d again", first, len(early), len(due), len(again))
 		}
 	}
@@ -39,11 +65,11 @@ func TestNextHolderReportsALossUnlessItWasReported(t *testing.T) {
 	for _, reported := range []bool{false, true} {
 		var a, b LostRuns
 		h, run := history.NewMemory(), &history.Run{ID: "1", Job: "j", Node: "c"}
-		reports := b.Take(h, view("b", "a"), run)
+		reports := take(&b, h, view("b", "a"), run)
 		if reported {
-			reports = append(reports, a.Take(h, view("a", "a"), run)...)
+			reports = append(reports, take(&a, h, view("a", "a"), run)...)
 		}
-		if reports = slices.Concat(reports, b.Take(h, view("b", "b")), b.Take(h, view("b", "b"))); len(reports) != 1 {
+		if reports = slices.Concat(reports, take(&b, h, view("b", "b")), take(&b, h, view("b", "b"))); len(reports) != 1 {
 			t.Errorf("a has reported it: %t; %d reports", reported, len(reports))
 		}
 	}
@@ -63,7 +89,7 @@ func TestOneNodeReportsALostRunWhoeverHoldsTheLease(t *testing.T) {
 						lease.Others = append(lease.Others, election.Candidate{NodeName: node})
 					}
 				}
-				return !reportsFor(election.NewView(election.State{NodeName: me, Lease: &lease}), me, lost)
+				return reportersBefore(election.NewView(election.State{NodeName: me, Lease: &lease}), lost) > 0
 			})
 			if len(senders) != 1 || senders[0] == lost {
 				t.Errorf("%q holds the lease, and %s has lost a run: %v report it", holder, lost, senders)
@@ -79,7 +105,7 @@ func TestNobodyLeavesALostRunToACrashedNode(t *testing.T) {
 		"c": {Leading: true, Candidates: []election.Candidate{holder}, Others: []election.Candidate{crashed}},
 		"b": {Candidates: []election.Candidate{{NodeName: "b"}, holder}, Others: []election.Candidate{crashed, {NodeName: "c"}}},
 	} {
-		if !reportsFor(election.NewView(election.State{NodeName: me, Lease: &lease}), me, "c") {
+		if reportersBefore(election.NewView(election.State{NodeName: me, Lease: &lease}), "c") > 0 {
 			t.Errorf("%s does not report it", me)
 		}
 	}

@@ -98,12 +98,12 @@ func (n *node) mayLack(from time.Time) bool {
 	return len(wiped) > n.size/2
 }
 
-// repeated reports whether a backfill may repeat a firing: the job follows the one that was asked for, a
-// majority has lost its data, or the nodes may have had different states for it.
+// repeated reports whether a backfill may repeat a firing: the job follows the one that was asked for, or a
+// majority has lost its data.
 func (w *world) repeated(step string, firing time.Time) bool {
 	kept := slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return w.hit(n, firing, firing.Add(time.Minute), wipe) })
 	asked := attempt{job: step, firing: firing}
-	if slices.Contains(w.repeats, asked) || (!w.leases && len(kept) <= w.size/2 || w.regroups && w.size > 1) && slices.Contains(w.backfills, asked) {
+	if slices.Contains(w.repeats, asked) || !w.leases && len(kept) <= w.size/2 && slices.Contains(w.backfills, asked) {
 		return true
 	}
 	var before []string

@@ -18,6 +18,9 @@ func auditFails(e *Evidence) []Finding {
 		}
 		for _, a := range audit.Jobs {
 			for _, f := range a.Findings {
+				if f.Kind == api.AuditUnaccounted && slices.ContainsFunc(e.Setup.Nodes, func(n string) bool { return e.unstored(n, f.First.Time, f.Last.Time) }) {
+					continue
+				}
 				fs.add(a.Name, f.First.Time, node, f.First.Time, "the audit finds %d %s, up to %s %s %v", f.Count, f.Kind, f.Last.Time, f.Node, f.Runs)
 			}
 			j := e.job(a.Name)

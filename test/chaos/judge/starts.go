@@ -35,7 +35,7 @@ func ranTwice(e *Evidence) []Finding {
 			wiped := e.hit(first.Node, first.Start, second.Start, Wipe)
 			switch {
 			case j.Policy == PreferLeader && len(e.Setup.Nodes) > 1:
-			case j.Policy == EveryNode && wiped:
+			case j.Policy == EveryNode && (wiped || e.unstored(first.Node, first.Start, first.Start)):
 			default:
 				fs.run(second, "had already started on %s at %s", first.Node, first.Start)
 			}
