@@ -5,6 +5,19 @@ import "slices"
 // Drained reports whether an operator has taken a node out of service; see State.Drained.
 func (v *View) Drained(node string) bool { return slices.Contains(v.state.Drained, node) }
 
+// drainedNames returns the drained nodes that other nodes avoid too. The lists in a minority can differ, so there each
+// node speaks for itself: one that knows of its drain reports that it is stopping.
+func (v *View) drainedNames() []string {
+	if len(v.state.Drained) == 0 || v.Quorate() {
+		return v.state.Drained
+	}
+	return slices.DeleteFunc(slices.Clone(v.state.Drained), func(node string) bool {
+		return slices.ContainsFunc(v.state.Peers, func(p Peer) bool {
+			return p.NodeName == node && node != v.state.NodeName && p.Status.Fresh() && 1+len(p.MutualAgreeing) < v.quorum
+		})
+	})
+}
+
 // Knows reports whether a node is this one, or one that it has had contact with.
 func (v *View) Knows(node string) bool {
 	if l := v.state.Lease; l != nil && slices.ContainsFunc(l.Others, func(c Candidate) bool { return c.NodeName == node }) {

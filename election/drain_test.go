@@ -105,6 +105,19 @@ func TestDrainedNodeStartsNothingAlone(t *testing.T) {
 	}
 }
 
+// Node a was down when it was drained. It meets only b, which knows of that.
+func TestMinorityAgreesOnAnOwnerDespiteAnOldList(t *testing.T) {
+	for me, list := range map[string][]string{"yacron-a": nil, "yacron-b": abc[:1]} {
+		v := converged(me, abc[:2], func(s *State) {
+			s.Drained, s.ConfiguredSize, s.Peers[0].DeclaredSize, s.Peers[0].QuorateVouched = list, 5, 5, nil
+			s.Peers = append(s.Peers, slices.Repeat([]Peer{{Status: StatusUnreachable}}, 3)...)
+		})
+		if d := Decide(PreferLeader, true, v, "j"); v.Quorate() || d.Owner != "yacron-a" || (d.Action == Run) != (me == d.Owner) {
+			t.Errorf("%s: %+v", me, d)
+		}
+	}
+}
+
 func TestNeedsNode(t *testing.T) {
 	store := NewView(State{NodeName: "yacron-a", Drained: abc[2:], Lease: &Lease{
 		Others: []Candidate{{NodeName: "yacron-b", Tags: []string{"db"}}, {NodeName: "yacron-c", Tags: []string{"db"}}},

@@ -11,7 +11,7 @@ import (
 // choose returns the owner of job among sorted nodes, "" if there are none. Drained nodes come last, and impaired
 // ones before them. The job "" stands for the leadership, which goes to the lowest name.
 func (v *View) choose(job string, nodes []string) string {
-	if nodes = avoiding(avoiding(nodes, v.state.Drained), v.impaired); job == "" && len(nodes) > 0 {
+	if nodes = avoiding(avoiding(nodes, v.drainedNames()), v.impaired); job == "" && len(nodes) > 0 {
 		return nodes[0]
 	}
 	return rendezvous(job, nodes)
