@@ -69,7 +69,7 @@ func BuildMutants(t *testing.T, root string, mutants []Mutant) (binary string) {
 		t.Fatal(err)
 	}
 	binary = filepath.Join(dir, "mutants.test")
-	if out, err := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s", "-overlay", list, "-o", binary, ".").CombinedOutput(); err != nil { //nolint:gosec // paths of the test
+	if out, err := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s", "-overlay", list, "-o", binary, ".").CombinedOutput(); err != nil {
 		t.Fatalf("build the mutants: %v\n%s", err, out)
 	}
 	return binary

@@ -63,7 +63,7 @@ func (p *portPool) take() (int, error) {
 func (p *portPool) takeBlock() error {
 	blocks := (lastPort - firstPort) / blockSize
 	var errs []error
-	for _, i := range rand.Perm(blocks) { //nolint:gosec // ports are not secret
+	for _, i := range rand.Perm(blocks) {
 		first := firstPort + i*blockSize
 		l, err := net.Listen("tcp", loopback(first))
 		if err != nil {

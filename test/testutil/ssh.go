@@ -13,7 +13,7 @@ import (
 func OpenSSH(tb testing.TB, program string, args ...string) *exec.Cmd {
 	tb.Helper()
 	path := Program(tb, program, "openssh-client")
-	return exec.CommandContext(tb.Context(), path, args...) //nolint:gosec // the test names the program
+	return exec.CommandContext(tb.Context(), path, args...)
 }
 
 // SSHKey has ssh-keygen make a key with a comment, and returns the file of the private key. That of the public
