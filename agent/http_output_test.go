@@ -82,7 +82,7 @@ jobs:
 `
 
 func TestWholeOutputOnAnyNode(t *testing.T) {
-	t.Parallel()
+	// Not parallel: under the race detector, other floods of output keep the agent from reading within run.DrainWait.
 	gate := filepath.Join(t.TempDir(), "go")
 	jobs := outputJobs + `  - {name: live, schedule: "@yearly", command: "seq 3000; until [ -e ` + gate + ` ]; do sleep 0.01; done; seq 3001 20000"}`
 	nodes := startCluster(t, 3, jobs, "", func(_ int, o *Options) { o.DataDir, o.Stdout = t.TempDir(), &testutil.Buffer{} })

@@ -50,7 +50,7 @@ func TestUnexpectedResponses(t *testing.T) {
 				_, _ = io.WriteString(w, row.body) // the client may have gone
 			}))
 			defer server.Close()
-			n := openBare(t, server.URL, io.Discard)
+			n := openBare(t, server.URL, io.Discard, longTimes)
 			_, err := n.Read(n.ctx())
 			if err == nil || !strings.Contains(err.Error(), row.want) || strings.Contains(err.Error(), "\n") {
 				t.Errorf("%v; want it to say %q in one line", err, row.want)

@@ -116,15 +116,19 @@ func puts(r *http.Request) bool { return r.Method == http.MethodPut }
 func gets(r *http.Request) bool { return r.Method == http.MethodGet }
 
 // openBare connects a process to a server that asks for no credentials.
-func openBare(t *testing.T, url string, logged io.Writer) *node {
+func openBare(t *testing.T, url string, logged io.Writer, changes ...func(*Config)) *node {
 	t.Helper()
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
 	text := fmt.Sprintf(`{"apiVersion":"v1","kind":"Config","current-context":"x","clusters":[{"name":"x","cluster":{"server":%q}}],`+
 		`"contexts":[{"name":"x","context":{"cluster":"x","namespace":"jobs"}}]}`, url)
 	testutil.Must(t, os.WriteFile(kubeconfig, []byte(text), 0o600))
-	store := leasetest.Open(t, New, Config{Identity: lease.Identity{NodeName: "node-a", InstanceID: "a"}, LeaseName: leaseName, Kubeconfig: kubeconfig,
+	cfg := Config{Identity: lease.Identity{NodeName: "node-a", InstanceID: "a"}, LeaseName: leaseName, Kubeconfig: kubeconfig,
 		Duration: shortDuration, RenewDeadline: shortDeadline, RetryPeriod: shortRetry,
-		Logger: hclog.New(&hclog.LoggerOptions{Level: hclog.Debug, Output: io.MultiWriter(logged, t.Output())})})
+		Logger: hclog.New(&hclog.LoggerOptions{Level: hclog.Debug, Output: io.MultiWriter(logged, t.Output())})}
+	for _, change := range changes {
+		change(&cfg)
+	}
+	store := leasetest.Open(t, New, cfg)
 	return &node{Store: store, t: t}
 }
 
