@@ -35,17 +35,23 @@ func TestRegroupingBehindAnOutdatedLeader(t *testing.T) {
 	for name, parents := range map[string][2][]string{"into a chain": {nil, {"q"}}, "out of one": {{"p"}, nil}, "between two": {{"p"}, {"q"}}} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(t *testing.T, c *cluster) {
-				jobs := func(before []string) []*Job {
-					return []*Job{testJob(t, "p", everyMinute, leader), testJob(t, "q", everyMinute, leader), testJob(t, "j", everyMinute, leader, after(before...))}
+				jobs := func(before []string) (list []*Job) {
+					for _, name := range before {
+						list = append(list, testJob(t, name, everyMinute, leader))
+					}
+					return append(list, testJob(t, "j", everyMinute, leader, after(before...)))
 				}
 				c.begin(jobs(parents[0])...)
 				wait(90 * time.Second)
 				c.locked(func() { c.apart = []*harness{c.a} })
 				c.b.co.set(leading())
 				c.b.Apply(Plan{Elect: true, Jobs: jobs(parents[1])})
-				wait(20 * time.Minute)
+				wait(20 * time.Minute) // each may end the other's state before it grants, and record a miss
+				c.reload(jobs(parents[1])...)
+				c.cut()
+				wait(2 * time.Minute)
 				starts := slices.Sorted(slices.Values(append(c.a.firings("j"), c.b.firings("j")...)))
-				if len(starts) < 2 || len(slices.Compact(slices.Clone(starts))) != len(starts) {
+				if !slices.Contains(starts, "00:23/1") || len(slices.Compact(slices.Clone(starts))) != len(starts) {
 					t.Errorf("j started for %v", starts)
 				}
 			})
