@@ -29,7 +29,7 @@ PARALLEL    ?= 6
 SLOW        := ./test/e2e ./lease/etcd ./test/storetest ./agent ./gossip \
 	./scheduler/run ./test/doctest ./test/uitest ./agent/config ./test/monitoring
 # Packages whose goroutines share data: their long tests run under the race detector.
-RACED       ?= ./test/e2e ./lease/consul ./lease/etcd ./lease/kubernetes/... ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/roster ./agent/watch ./api ./command ./gossip/... ./ledger
+RACED       ?= ./test/e2e ./lease/consul ./lease/etcd ./lease/kubernetes/... ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/roster ./agent/watch ./api ./command ./gossip/... ./scheduler/history/replication
 # Packages that run only their short tests under the race detector, since the long ones take minutes there.
 RACEDSHORT  ?= ./lease ./scheduler/...
 # Packages with long tests that only compute: they pass however little CPU time they get.
@@ -180,7 +180,7 @@ fuzz: ## Run each fuzz target for FUZZTIME
 .PHONY: sim
 sim: ## Simulate each scenario with SIM_RUNS seeds and print the speed; check the election with SIM_CHECKS random histories
 	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -v -timeout 0 -run '^TestScenarios$$' ./test/simulation
-	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -timeout 0 -run '^Test(RandomRegrouping|Calendar|RandomPages)$$' ./scheduler ./ledger
+	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -timeout 0 -run '^Test(RandomRegrouping|Calendar|RandomPages)$$' ./scheduler ./scheduler/history/replication
 	$(GO) test -count=1 -timeout 0 ./election/... -rapid.checks=$(SIM_CHECKS)
 
 .PHONY: agentsim
@@ -274,7 +274,7 @@ vet: fmtcheck ## Check formatting, go vet, and that go.mod is tidy
 	$(GO) mod tidy -diff
 
 # The packages of the program. The test harnesses do not compile for Windows.
-PROGRAM := . ./agent/... ./api/... ./command/... ./election/... ./gossip/... ./lease/... ./ledger ./scheduler/... \
+PROGRAM := . ./agent/... ./api/... ./command/... ./election/... ./gossip/... ./lease/... ./scheduler/... \
 	./ui/... ./internal/exposition ./internal/pki ./internal/version
 
 .PHONY: cross

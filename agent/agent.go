@@ -13,24 +13,24 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/agent/account"
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/apply"
+	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/boot"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/agent/metrics"
-	"github.com/yacron2/yacron2/agent/reporting"
+	"github.com/yacron2/yacron2/agent/notifier"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/version"
-	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
 	"github.com/yacron2/yacron2/scheduler/output"
 	"github.com/yacron2/yacron2/store"
 )
@@ -53,15 +53,15 @@ type Agent struct {
 	settings     *store.Settings
 	applied      *apply.Node
 	drains       *drain.List
-	actions      account.Actions
-	schedules    *account.Schedules
+	actions      trail.Actions
+	schedules    *trail.Schedules
 	dispatcher   *scheduler.Dispatcher
-	ledger       *ledger.Ledger // the records of all nodes
+	ledger       *replication.Ledger // the records of all nodes
 	coordination *coordination
 	peers        peers // components get its methods before it is filled, but call them only later
 	events       *httpapi.Events
-	reports      reporting.Sender
-	lost         reporting.LostRuns
+	reports      notifier.Sender
+	lost         notifier.LostRuns
 	alarms       *alarm.Watcher
 	metrics      *metrics.Metrics
 	web          *httpapi.Server

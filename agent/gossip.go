@@ -15,8 +15,8 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -116,15 +116,17 @@ func (a *Agent) checkGossip(before, cluster *config.Cluster, pinned *gossip.Pinn
 func portOf(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
 
 // Reachable and Ask connect the ledger to the other nodes.
-func (b *gossipBackend) Reachable() []ledger.Peer {
-	return lists.Map(b.Manager.Reachable(), func(m gossip.Member) ledger.Peer { return ledger.Peer{Process: m.InstanceID, Node: m.NodeName} })
+func (b *gossipBackend) Reachable() []replication.Peer {
+	return lists.Map(b.Manager.Reachable(), func(m gossip.Member) replication.Peer {
+		return replication.Peer{Process: m.InstanceID, Node: m.NodeName}
+	})
 }
 
 // Ask maps the error of peers without ledger support to the ledger's own.
 func (b *gossipBackend) Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error) {
 	answer, err := b.Manager.Ask(ctx, process, body)
 	if errors.Is(err, gossip.ErrUnsupported) {
-		return nil, ledger.ErrSilent
+		return nil, replication.ErrSilent
 	}
 	return answer, err
 }

@@ -11,13 +11,13 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/ledger"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
 )
 
 // withOutsiders adds to gossip the members that it does not connect with this node, because one of the two has no
 // vote. The ledger reaches them through the roster.
 type withOutsiders struct {
-	ledger.Network
+	replication.Network
 	members *roster.Node
 	node    func() string
 }
@@ -31,10 +31,10 @@ type outsideMessage struct {
 	Body    json.RawMessage `json:"body"`
 }
 
-func (n withOutsiders) Reachable() []ledger.Peer {
+func (n withOutsiders) Reachable() []replication.Peer {
 	peers := n.Network.Reachable()
 	for _, name := range n.members.Outsiders() {
-		peers = append(peers, ledger.Peer{Process: outsider + name, Node: name})
+		peers = append(peers, replication.Peer{Process: outsider + name, Node: name})
 	}
 	return peers
 }

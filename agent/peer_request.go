@@ -19,10 +19,10 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/lists"
-	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
 	"github.com/yacron2/yacron2/scheduler/output"
 )
 
@@ -35,7 +35,7 @@ type peers struct {
 	loaded     func() *httpapi.LoadStatus
 	view       func() *election.View
 	fleet      func() ([]gossip.FleetNode, bool)
-	ledger     *ledger.Ledger
+	ledger     *replication.Ledger
 	members    *roster.Node // for nodes without a session
 	dispatcher *scheduler.Dispatcher
 	history    *history.DB
@@ -74,7 +74,7 @@ type reply struct {
 	Apply       *apply.Reply           `json:"apply,omitempty"`
 }
 
-// answer handles a request from another node; see ledger.Config.
+// answer handles a request from another node; see replication.Config.
 func (r *peers) answer(asked json.RawMessage) (json.RawMessage, error) {
 	var q peerRequest
 	if err := json.Unmarshal(asked, &q); err != nil {

@@ -13,20 +13,20 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/agent/account"
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/apply"
+	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/metrics"
-	"github.com/yacron2/yacron2/agent/reporting"
+	"github.com/yacron2/yacron2/agent/notifier"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/version"
-	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/store"
@@ -50,8 +50,8 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 	a.archive = openArchive(a, log)
 	a.down.push("archive", func(context.Context) error { return a.archive.Close() })
 	a.stored = openOutput(a, log)
-	notes := account.Records{Node: a.node, History: hist, Archive: a.archive, Logger: log.Named("history")}
-	a.actions, a.schedules = account.Actions{Records: notes}, &account.Schedules{Records: notes}
+	notes := trail.Records{Node: a.node, History: hist, Archive: a.archive, Logger: log.Named("history")}
+	a.actions, a.schedules = trail.Actions{Records: notes}, &trail.Schedules{Records: notes}
 	// The replica may be opened later, and must be closed after the cluster has stopped.
 	a.down.push("replica", func(context.Context) error { return a.voting.close() })
 	a.settings = store.NewSettings()
@@ -90,9 +90,9 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		a.metrics.ViewChanged(view)
 		return view, err
 	})
-	a.reports = reporting.Sender{
+	a.reports = notifier.Sender{
 		Reporter: reporter, History: hist, Output: a.stored, Config: a.config.Load, Node: a.node, Durable: a.dataInUse != "",
-		Backlog:     &reporting.Backlog{Logger: a.log},
+		Backlog:     &notifier.Backlog{Logger: a.log},
 		NextAttempt: func(r *history.Run) time.Time { return a.dispatcher.Chains.NextAttempt(r) },
 	}
 	a.alarms = alarm.New(alarm.Config{
@@ -151,7 +151,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Settings: a.settings, Saved: hist.Values.Get(drainedValue), Save: func(list []byte) { hist.Values.Set(drainedValue, list) },
 		Node: a.node, View: a.coordination.View, AwaitRuns: dispatcher.AwaitRuns, Logger: log.Named("cluster"),
 	})
-	a.ledger = ledger.New(ledger.Config{
+	a.ledger = replication.New(replication.Config{
 		Node: a.node, Store: hist, Logger: log, Output: a.peers.output, Answer: a.peers.answer, Compared: a.archive.CatchUp,
 		Removed: func(node string) bool {
 			return scheduler.Removed(a.coordination.View(), node) && !a.members.Outside(node)
@@ -187,7 +187,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Archive:    a.archive,
 		Durable:    a.dataInUse != "",
 		Actions:    a.actions,
-		Auditor: &account.Auditor{
+		Auditor: &trail.Auditor{
 			Schedules: a.schedules, Progress: dispatcher.Progress, View: a.coordination.View, Synced: a.ledger.Synced,
 			Volatile: a.ledger.Volatile, Durable: a.dataInUse != "",
 		},

@@ -9,15 +9,15 @@ import (
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease"
-	"github.com/yacron2/yacron2/ledger"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
 )
 
 // share replicates this node's records through the current backend.
-func share(records *ledger.Ledger, c scheduler.Coordinator, members *roster.Node, node func() string) {
-	var network ledger.Network
-	var board ledger.Board
+func share(records *replication.Ledger, c scheduler.Coordinator, members *roster.Node, node func() string) {
+	var network replication.Network
+	var board replication.Board
 	switch b := c.(type) {
 	case *gossipBackend:
 		network = withOutsiders{b, members, node}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/agent/account"
+	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 )
@@ -21,7 +21,7 @@ import (
 // actionLog logs and stores the requests that change something.
 type actionLog struct {
 	log   hclog.Logger
-	store account.Actions
+	store trail.Actions
 }
 
 // record is keep, and also logs a request that was carried out.

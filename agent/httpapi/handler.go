@@ -9,8 +9,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/agent/account"
 	"github.com/yacron2/yacron2/agent/apply"
+	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/logging"
@@ -38,8 +38,8 @@ type Config struct {
 	History      History
 	Archive      *archive.Archive
 	Durable      bool // the agent has a dataDir
-	Actions      account.Actions
-	Auditor      *account.Auditor
+	Actions      trail.Actions
+	Auditor      *trail.Auditor
 	Records      Records
 	Cluster      Cluster
 	Drains       *drain.List

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/agent/account"
+	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
@@ -28,7 +28,7 @@ func cursorError(err error) error {
 // archiveRoutes query, save and restore the records of all jobs.
 type archiveRoutes struct {
 	archive *archive.Archive
-	auditor *account.Auditor
+	auditor *trail.Auditor
 	actions actionLog
 	log     hclog.Logger
 }

@@ -1,4 +1,4 @@
-package reporting
+package notifier
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-// Package ledger gives all nodes of a cluster the same record of runs, missed firings and
+// Package replication gives all nodes of a cluster the same record of runs, missed firings and
 // pauses.
 //
 // Every node writes only its own records, into its own store, and numbers the changes. A change is sent
@@ -11,4 +11,4 @@
 //
 // Nodes whose backend is a store have no connections to each other. They write their newest
 // changes into a page of that store, and ask in it for those that they have missed; see [Ledger.Post].
-package ledger
+package replication

@@ -1,4 +1,4 @@
-package account
+package trail
 
 import (
 	"encoding/json"

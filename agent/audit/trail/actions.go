@@ -1,6 +1,6 @@
-// Package account keeps what an agent needs to account for the past: the actions of operators, and the schedules
+// Package trail keeps what an agent needs to account for the past: the actions of operators, and the schedules
 // that were in force. Both are notes in the history, which stores and shares them.
-package account
+package trail
 
 import (
 	"cmp"

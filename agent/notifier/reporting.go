@@ -1,5 +1,5 @@
-// Package reporting turns the events of the dispatcher, and alarms, into reports for the configured receivers.
-package reporting
+// Package notifier turns the events of the dispatcher, and alarms, into reports for the configured receivers.
+package notifier
 
 import (
 	"fmt"
