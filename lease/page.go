@@ -19,7 +19,7 @@ import (
 const (
 	// pagePause is the shortest time between two writes of this node's page, so that a node
 	// that runs many jobs does not fill the store with versions of it. It is below the delay between
-	// two pages of package ledger, which have different records.
+	// two pages of package replication, which have different records.
 	pagePause = 300 * time.Millisecond
 	// pageRefresh is how often an unchanged page is written again, because stores remove
 	// pages that were not replaced for PageAge.
