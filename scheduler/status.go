@@ -41,6 +41,9 @@ type JobStatus struct {
 	Late      []string       // limits of the SLA that are passed
 	Blocked   bool           // by Job.OnlyIfLastSucceeded
 
+	// StateError says why the stored state of its chain cannot be read or written, which stops that chain.
+	StateError string
+
 	Chain      string // the name of its chain's first job, or its own
 	Retries    int    // that wait, whichever node owns them
 	OpenRounds int    // rounds with several jobs in which it has yet to start
