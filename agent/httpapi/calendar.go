@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -37,7 +36,7 @@ func (h *jobRoutes) calendar(w response, r *http.Request) error {
 	if wantsJSON(r) {
 		kind = contentTypeJSON
 	}
-	return h.answers.share(w, kind, sharingKey(r, r.URL.Path, strconv.Itoa(days), match, kind), func() ([]byte, error) {
+	return h.answers.send(w, r, kind, func() ([]byte, error) {
 		now := time.Now()
 		c := calendarOf(h.local.visibleJobs(r), match, now, now.AddDate(0, 0, days))
 		if kind == contentTypeJSON {

@@ -24,7 +24,7 @@ type clusterRoutes struct {
 	drains       *drain.List
 	history      History
 	records      Records
-	answers      *largeResponses
+	answers      throttle
 	outsiders    singleflight.Group
 	actions      actionLog
 	certificates func() []api.Certificate

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"crypto/rand"
 	"net/http"
-	"strconv"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
@@ -17,7 +16,7 @@ const shownFirings = 3
 // or approve get none.
 func (h *jobRoutes) definitions(w response, r *http.Request) error {
 	secrets := tokenOf(r).scope >= scopeOperate
-	return h.answers.share(w, contentTypeJSON, "definitions "+strconv.FormatBool(secrets), func() ([]byte, error) {
+	return h.answers.send(w, r, contentTypeJSON, func() ([]byte, error) {
 		cfg := h.local.config()
 		list, diags := cfg.Definitions()
 		if diags.HasErrors() {

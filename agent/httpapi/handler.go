@@ -65,7 +65,6 @@ type History interface {
 
 	// The cluster-wide equivalents, and the active runs.
 	ClusterRuns(job string, n int) []history.Run
-	RunsVersion(job string) [4]uint64
 	ClusterMissed(job string, n int) []history.Missed
 	Running(job string) []history.Run
 }

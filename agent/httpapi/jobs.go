@@ -26,8 +26,7 @@ type jobRoutes struct {
 	dispatcher *scheduler.Dispatcher
 	history    History
 	archive    *archive.Archive
-	answers    *largeResponses
-	list, all  jobList // of GET /jobs, without and with scope=cluster
+	answers    throttle
 }
 
 func (h *jobRoutes) status(w response, r *http.Request) error {
@@ -67,6 +66,20 @@ func scheduledIn(j *scheduler.JobStatus, now time.Time) *float64 {
 		return nil
 	}
 	return new(max(j.NextAt.Sub(now), 0).Seconds())
+}
+
+// jobs serves all jobs that the token may see.
+func (h *jobRoutes) jobs(w response, r *http.Request) error {
+	return h.answers.json(w, r, func() any {
+		jobs := h.visibleStatus(r)
+		now, elect, view := time.Now(), h.local.elects(), h.local.view()
+		runs := scopedRuns(h.local, h.history, clusterScope(r))
+		list := make([]api.Job, len(jobs))
+		for i, j := range jobs {
+			list[i] = apiJob(j, now, elect, view, runs)
+		}
+		return list
+	})
 }
 
 // job serves one entry of GET /jobs.

@@ -11,7 +11,7 @@ import (
 )
 
 // JobPatterns are job name patterns, one per line. The empty value matches all jobs. It is a string so that
-// tokens can be compared, and so that it can be part of a cache key.
+// tokens can be compared.
 type JobPatterns string
 
 // Match reports whether a pattern matches a job name. Given another pattern, it reports whether one of them

@@ -44,7 +44,7 @@ func access(w response, r *http.Request) error {
 type nodeRoutes struct {
 	dispatcher   *scheduler.Dispatcher
 	archive      *archive.Archive
-	answers      *largeResponses
+	answers      throttle
 	local        localNode
 	durable      bool
 	ready        func() error

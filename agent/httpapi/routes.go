@@ -9,7 +9,7 @@ import (
 
 // routes lists every route of the API. Each group of routes gets only the components that it needs.
 func routes(c Config) router {
-	d, local, answers := c.Dispatcher, localNode{c.Node, c.Current, c.Cluster, c.Members}, newLargeResponses()
+	d, local, answers := c.Dispatcher, localNode{c.Node, c.Current, c.Cluster, c.Members}, newThrottle()
 	actions := actionLog{c.Logger, c.Actions}
 	streams := streams{make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2)), c.Logger}
 	jobs := &jobRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, answers: answers}
