@@ -17,7 +17,6 @@ import (
 // finish waits for the end of an instance, records it, and tells the loop. mu is not held.
 func (s *supervisor) finish(inst *instance) {
 	d := s.d
-	inBurst := inst.endsInBurst(d)
 	if s.handedOver(inst) {
 		return
 	}
@@ -27,9 +26,6 @@ func (s *supervisor) finish(inst *instance) {
 		result = inst.process.Result()
 	}
 	record := inst.outcome(result, d.now())
-	if inBurst {
-		inst.deferSuccess(d.history, record) // after the outcome, which a cancellation must no longer change
-	}
 	inst.output.Finish(record == nil || record.Outcome == history.Success)
 	var environ []string
 	if inst.job.reported() && len(inst.job.Environment) > 0 {

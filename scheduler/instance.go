@@ -46,7 +46,6 @@ type supervisor struct {
 	pending  []*pendingStart
 	watching bool // checkStarts is due
 	logs     finishedLogs
-	burst    burst
 
 	detach             chan struct{} // closed by HandOver
 	incoming, outgoing *Handover     // from the previous agent and for the next; nil: none
@@ -81,8 +80,6 @@ type instance struct {
 	awaited bool          // its caller waits for the answer, and has not been told the ID yet
 	run     core.Run      // zero unless it is in the journal
 	until   core.Time     // see core.Start
-	burst   burst         // in which it was started
-	noted   *history.Run  // its start, if that was in a burst
 
 	process Process        // nil until it was started
 	output  *output.Writer // set before process; nil: the output is not stored

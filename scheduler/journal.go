@@ -18,11 +18,9 @@ import (
 // Only the local lane waits for a sync, which also covers its state. A power failure ends all processes, and
 // the loop takes a shared grant that is not in the journal for lost.
 
-// journalWait is how long a start waits for the disk at most. Jobs run even if it hangs or is full.
+// journalWait is how long a start waits for the disk at most. Jobs run even if it hangs or is full. A starting
+// deadline does not shorten the wait: a firing that is recorded as missed is better than one that a crash repeats.
 const journalWait = 5 * time.Second
-
-// firstBatch is how many runs start before the others are written, unless they need a sync.
-const firstBatch = 8
 
 // journalPrefix begins the names of the journal's values in the history.
 const journalPrefix = "run "
@@ -74,7 +72,8 @@ func (s *supervisor) rewrite(inst *instance, result core.Result, at core.Time) {
 // promise stores a manual start whose caller stops waiting for the grant, so that it gets a record even after a crash.
 // It unlocks mu meanwhile.
 func (s *supervisor) promise(inst *instance) {
-	if inst.awaited = false; inst.request != nil {
+	inst.awaited = false
+	if inst.request != nil {
 		s.keepAsked(inst)
 		ctx, cancel := context.WithTimeout(context.Background(), manualSlotWait)
 		defer cancel()
@@ -142,7 +141,8 @@ var results = map[history.Outcome]core.Result{
 // enqueue queues a granted instance for the journal, and then for the launchers.
 func (s *supervisor) enqueue(inst *instance) {
 	s.byRun[inst.run] = inst
-	if s.unsynced = append(s.unsynced, inst); len(s.unsynced) == 1 {
+	s.unsynced = append(s.unsynced, inst)
+	if len(s.unsynced) == 1 {
 		s.d.spawn(s.sync)
 	}
 }
@@ -150,14 +150,11 @@ func (s *supervisor) enqueue(inst *instance) {
 // sync passes the queued instances to the launchers, after one write for each batch. It unlocks mu meanwhile.
 func (s *supervisor) sync() {
 	d := s.d
-	for n := firstBatch; len(s.unsynced) > 0; n *= 2 {
-		sync := slices.ContainsFunc(s.unsynced, func(inst *instance) bool { return laneOf(inst.run.Chain) == local })
-		if n = min(n, len(s.unsynced)); sync {
-			n = len(s.unsynced)
-		}
-		batch := s.unsynced[:n:n] // it stays queued, so that enqueue starts no second goroutine
-		d.mu.unlocked(func() { s.note(batch, sync) })
-		s.queue, s.unsynced = append(s.queue, batch...), s.unsynced[n:]
+	for len(s.unsynced) > 0 {
+		batch := slices.Clip(s.unsynced) // it stays queued, so that enqueue starts no second goroutine
+		d.mu.unlocked(func() { s.note(batch) })
+		s.queue = append(s.queue, batch...)
+		s.unsynced = s.unsynced[len(batch):]
 		for ; s.workers < min(s.width, len(s.queue)); s.workers++ {
 			d.spawn(s.launchQueued)
 		}
@@ -166,18 +163,16 @@ func (s *supervisor) sync() {
 }
 
 // note writes granted runs to the journal. mu is not held.
-func (s *supervisor) note(batch []*instance, sync bool) {
+func (s *supervisor) note(batch []*instance) {
 	d, now := s.d, s.d.now()
-	runs, limit := make([]history.Starting, len(batch)), time.Duration(0)
+	sync := slices.ContainsFunc(batch, func(inst *instance) bool { return laneOf(inst.run.Chain) == local })
+	runs := make([]history.Starting, len(batch))
 	for i, inst := range batch {
 		runs[i].Run = inst.record
 		runs[i].StartedAt = now
 		runs[i].Name, runs[i].Value = inst.journalValue(0, 0)
-		if limit = max(limit, min(journalWait, timeOf(inst.until).Sub(now)/2)); inst.until == 0 {
-			limit = journalWait
-		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	ctx, cancel := context.WithTimeout(context.Background(), journalWait)
 	defer cancel()
 	if err := d.history.AddStarting(ctx, runs, sync); err != nil {
 		d.log.Warn("starting jobs that are not on disk yet: a crash now could repeat them", "jobs", len(runs), "error", err)

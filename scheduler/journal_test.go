@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -55,6 +56,41 @@ func TestRunIsOnDiskBeforeItStarts(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestShortDeadlineWaitsForASlowDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var slow, synced atomic.Bool
+		started := make(chan struct{})
+		cfg := history.DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
+		cfg.Now = func() time.Time { // each commit reads the clock
+			if slow.Swap(false) {
+				select {
+				case <-time.After(1500 * time.Millisecond):
+					synced.Store(true)
+				case <-started:
+				}
+			}
+			return time.Now()
+		}
+		db, err := history.OpenFile(cfg)
+		must(t, err)
+		t.Cleanup(func() { must(t, db.Close()) })
+
+		h := newHarness(t, me, db)
+		h.runner.behave = func(string, int) behaviour {
+			if !synced.Load() {
+				t.Error("the job has started before its run was on disk")
+			}
+			close(started)
+			return behaviour{}
+		}
+		h.begin(false, nil, testJob(t, "j", "1 0 * * *", func(j *Job) { j.StartingDeadline = 2 * time.Second }))
+		wait(time.Minute - time.Millisecond)
+		slow.Store(true)
+		wait(time.Minute)
+		equal(t, "runs", h.history.of("j"), []string{"success 1"})
+	})
 }
 
 // An agent stops while it is cut off. The next one tells the cluster how its run has ended.

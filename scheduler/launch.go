@@ -138,10 +138,6 @@ func (s *supervisor) launchQueued() {
 	for len(s.queue) > 0 {
 		inst := s.queue[0]
 		s.queue[0], s.queue = nil, s.queue[1:]
-		s.burst.update(len(s.queue)+1, d.now(), d.roles.nextTick)
-		if !inst.entry.chained() && inst.run.Request == 0 { // or a step or a person waits for its record
-			inst.burst = s.burst
-		}
 		if s.refuse(inst) {
 			continue
 		}
@@ -163,7 +159,6 @@ func (s *supervisor) launchQueued() {
 			return
 		}
 	}
-	s.burst.update(0, d.now(), d.roles.nextTick)
 	s.queue, s.workers = nil, s.workers-1
 }
 
@@ -239,12 +234,7 @@ func (s *supervisor) started(inst *instance, process Process, at time.Time) {
 	}
 	if e.Kind == RunStarted {
 		r.Process, r.Notes = processIdentity(process), inst.parameterNotes() // a crash loses the parameters
-		if inst.burst.over == nil {
-			d.outcomes.logHistoryError(inst.job, d.history.AddStarted(r))
-		} else {
-			inst.noted = new(r)
-			d.history.NoteProgress(inst.noted)
-		}
+		d.outcomes.logHistoryError(inst.job, d.history.AddStarted(r))
 		d.log.Info("job started", "job", r.Job, "run", r.ID, "trigger", r.Trigger, "attempt", r.Attempt, "pid", e.PID)
 	}
 	s.attach(inst, process, r.StartedAt)

@@ -17,10 +17,6 @@ import (
 // without it.
 const stallLimit = time.Second
 
-// firstKeys is how many keys of a large batch are written first on gossip, where a write is cheap. Their jobs
-// start while the others are being written.
-const firstKeys = 64
-
 // lane selects the store of a chain's state; see the package comment.
 type lane string
 
@@ -131,24 +127,19 @@ func (s *stores) update(keys []string) (done bool) {
 			remote = append(remote, key)
 		}
 	}
-	if v := d.roles.view; len(remote) > 2*firstKeys && v != nil && v.Lease() == nil {
-		s.updateShared(remote[:firstKeys], remote[firstKeys:])
-	} else {
-		s.updateShared(remote, nil)
-	}
+	s.updateShared(remote)
 	s.concluded(stored, s.local.Update(d.ctx, stored, s.change))
 	s.concluded(volatile, s.memory.Update(d.ctx, volatile, s.change))
 	return len(stored)+len(volatile) > 0
 }
 
-// updateShared updates keys and then some more, in the background, so that a slow peer delays nothing else.
-func (s *stores) updateShared(keys, more []string) {
+// updateShared updates keys in the background, so that a slow peer delays nothing else.
+func (s *stores) updateShared(keys []string) {
 	d, to, granting := s.d, s.coordinator, 0
 	if len(keys) == 0 {
 		return
 	}
 	if to == nil {
-		keys = slices.Concat(keys, more)
 		s.concluded(keys, slices.Repeat([]error{errNoStore}, len(keys)))
 		d.wakeLoop()
 		return
@@ -185,7 +176,6 @@ func (s *stores) updateShared(keys, more []string) {
 			}
 			s.failure = errs[0]
 		}
-		s.updateShared(more, nil)
 		s.watchStall()
 		s.carryOut() // here, so that no grant waits for another goroutine
 		s.updates, s.granting = s.updates-1, s.granting-granting

@@ -117,18 +117,6 @@ func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error 
 	return h.flush(ctx)
 }
 
-// NoteProgress replaces the note of AddStarting by a run with its process or its outcome, which must not change afterwards. It
-// is much cheaper than AddStarted and AddRun, one of which must follow. Only the next agent sees the note.
-func (h *DB) NoteProgress(run *Run) {
-	_ = h.change(func() {
-		if h.writer != nil {
-			h.starting[run.ID] = run
-			h.writer.putLater(key{bucketStarted, run.ID}, run)
-			h.writer.writeAhead(run, h.number+1)
-		}
-	})
-}
-
 // AddStarted records a run in progress. If the agent dies, the next one finds it in Started while its
 // process exists, otherwise it is recorded as Lost. AddRun or DropStarted ends it.
 func (h *DB) AddStarted(run Run) error {
@@ -137,7 +125,7 @@ func (h *DB) AddStarted(run Run) error {
 		k := &record[Run]{number: h.nextNumber(), value: run}
 		h.book.own.started.add(k)
 		h.writer.put(key{bucketStarted, run.ID}, &k.value)
-		if noted := h.starting[run.ID]; run.Process != nil && (noted == nil || noted.Process == nil) {
+		if run.Process != nil {
 			h.writer.writeAhead(&k.value, k.number)
 		}
 		delete(h.starting, run.ID)
@@ -163,14 +151,11 @@ func (h *DB) AddRun(run Run) error {
 	output := LastOutput(run.Output)
 	run.Output = nil
 	return h.change(func() {
-		noted := h.starting[run.ID]
 		k := h.endRun(run, output)
 		if k == nil {
 			return
 		}
-		if noted == nil || noted.Outcome == "" {
-			h.writer.writeAhead(&k.value, k.number)
-		}
+		h.writer.writeAhead(&k.value, k.number)
 		h.publish(Entry{Number: k.number, Run: &k.value})
 		h.sweep()
 	})

@@ -123,7 +123,7 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 	log, lost, processes := h.writer.cfg.Logger, 0, sync.OnceValue(run.Find)
 	for _, id := range slices.Sorted(maps.Keys(started)) {
 		run := started[id]
-		if run.Outcome != "" { // see NoteProgress
+		if run.Outcome != "" { // version 0.3 stored results here while it started many jobs
 			h.endRun(run, nil)
 			continue
 		}

@@ -30,11 +30,6 @@ func crashed(t *testing.T, path string) string {
 }
 
 func TestStartedProcessIsKnownAtOnce(t *testing.T) {
-	t.Run("AddStarted", func(t *testing.T) { checkProcessIsKnown(t, func(h *DB, r Run) { must(t, h.AddStarted(r)) }) })
-	t.Run("NoteProgress", func(t *testing.T) { checkProcessIsKnown(t, func(h *DB, r Run) { h.NoteProgress(&r) }) })
-}
-
-func checkProcessIsKnown(t *testing.T, note func(*DB, Run)) {
 	sleep := run.Start(run.Spec{JobName: "long", Argv: []string{"sleep", "600"}})
 	end := func() { sleep.Cancel(); sleep.Result() }
 	defer end()
@@ -42,7 +37,7 @@ func checkProcessIsKnown(t *testing.T, note func(*DB, Run)) {
 
 	f, path := openUncommitted(t)
 	started := Run{ID: "1", Job: "long", Trigger: "schedule", Attempt: 2, StartedAt: epoch, Process: &id, Token: 7}
-	note(f, started)
+	must(t, f.AddStarted(started))
 	size := func() int64 {
 		info, err := os.Stat(walPath(path))
 		must(t, err)

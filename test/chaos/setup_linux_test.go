@@ -19,7 +19,7 @@ type setup struct {
 	edit         bool // further reloads change the chain
 	slow         bool // links are also delayed
 	disk         bool // disks also hang or are full; it needs root
-	burst        bool // so many jobs are due at once that their records are deferred
+	burst        bool // many jobs are due at once
 }
 
 // parseSetup reads a name such as gossip5+spread+wipe.
