@@ -31,7 +31,7 @@ var mayImport = map[string][]string{
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "scheduler/...", "store",
 		"internal/notify", "internal/pki", "internal/readfile", "internal/version", "internal/lists"},
-	"agent/httpapi": {"agent/audit/trail", "agent/apply", "agent/bundle", "agent/config", "agent/drain", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
+	"agent/httpapi": {"agent/audit/trail", "agent/apply", "agent/bundle", "agent/config", "agent/drain", "agent/peer", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
 		"internal/bind", "internal/exposition", "internal/timetext", "internal/readfile", "internal/version", "internal/timing", "internal/lists"},
 	"agent/metrics":     {"agent/alarm", "agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/version"},
 	"agent/audit/trail": {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "internal/timing"},
@@ -42,6 +42,7 @@ var mayImport = map[string][]string{
 	"agent/roster":      {"core/...", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/readfile", "internal/version", "internal/lists"},
 	"agent/apply":       {"agent/bundle", "agent/config", "api", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/lists"},
 	"agent/bundle":      {"agent/config", "api"},
+	"agent/peer":        {"agent/apply", "agent/config", "agent/roster", "api", "election", "gossip", "scheduler/...", "internal/lists"},
 	"agent/boot":        {"internal/pki"},
 	"agent/notifier":    {"agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/output", "scheduler/report", "scheduler/run"},
 	"agent/tlscheck":    {"agent/config", "internal/pki", "internal/readfile"},

@@ -23,6 +23,7 @@ import (
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/agent/metrics"
 	"github.com/yacron2/yacron2/agent/notifier"
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/gossip"
@@ -58,7 +59,8 @@ type Agent struct {
 	dispatcher   *scheduler.Dispatcher
 	ledger       *replication.Ledger // the records of all nodes
 	coordination *coordination
-	peers        peers // components get its methods before it is filled, but call them only later
+	peers        *peer.Client
+	peerServer   *peer.Server
 	events       *httpapi.Events
 	reports      notifier.Sender
 	lost         notifier.LostRuns

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 
 	"github.com/yacron2/yacron2/agent/apply"
@@ -128,16 +127,7 @@ func (a applyLink) signers() (file []byte, cluster string, err error) {
 }
 
 func (a applyLink) askPeer(ctx context.Context, node string, q apply.Request) (apply.Reply, error) {
-	out, err := a.peers.ask(ctx, node, peerRequest{Apply: &q})
-	switch {
-	case err != nil:
-		return apply.Reply{}, err
-	case out.Apply != nil:
-		return *out.Apply, nil
-	case q.Update:
-		return apply.Reply{}, fmt.Errorf("node %s runs a version that cannot apply", node)
-	}
-	return apply.Reply{Error: "it runs a version of yacron2 that cannot apply"}, nil
+	return a.peers.Apply(ctx, node, q)
 }
 
 // catchUp puts the agreed version into effect during Start. It releases change meanwhile, for the reload.

@@ -13,8 +13,7 @@ func openArchive(a *Agent, log hclog.Logger) *archive.Archive {
 	return archive.Open(archive.Config{
 		Dir: a.dataInUse, Recent: a.history, Logger: log.Named("history"),
 		Ask: func(ctx context.Context, node string, r archive.Request) (archive.Reply, error) {
-			out, err := a.peers.ask(ctx, node, peerRequest{Archive: &r})
-			return out.Archive, err
+			return a.peers.Archive(ctx, node, r)
 		},
 	})
 }

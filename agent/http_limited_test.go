@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -192,8 +192,8 @@ func TestLimitedTokenEvents(t *testing.T) {
 func TestOrderOfALimitedTokenStartsNoOtherStep(t *testing.T) {
 	t.Parallel()
 	a := startAgent(t, limitedJobs, "")
-	for only, want := range map[httpapi.JobPatterns]string{"mine-*": api.StartFailed, "mine-*\nhidden-step": api.StartStarted} {
-		order := httpapi.Order{Job: "mine-first", Firing: time.Now().Truncate(time.Second), NewRound: true, Only: only}
+	for only, want := range map[peer.JobPatterns]string{"mine-*": api.StartFailed, "mine-*\nhidden-step": api.StartStarted} {
+		order := peer.RunRequest{Job: "mine-first", Firing: time.Now().Truncate(time.Second), NewRound: true, Only: only}
 		if got := order.Execute(t.Context(), a.dispatcher); got.State != want {
 			t.Errorf("%q: %+v", only, got)
 		}

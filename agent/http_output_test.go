@@ -10,11 +10,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
+
 
 // sequence returns what seq prints.
 func sequence(first, last int) string {
@@ -138,7 +139,7 @@ func TestWholeOutputOnAnyNode(t *testing.T) {
 func TestTailReadsStoredLines(t *testing.T) {
 	t.Parallel()
 	a := startNode(t, "node-a", outputJobs, "", nil, func(o *Options) { o.DataDir, o.Stdout = t.TempDir(), &testutil.Buffer{} })
-	got := httpapi.Tail{Job: "many", Run: a.finishedRun("many"), After: 5}.Read(a.dispatcher, a.history, a.stored)
+	got, _ := a.peers.Tail(t.Context(), a.node(), peer.Tail{Job: "many", Run: a.finishedRun("many"), After: 5})
 	if got.After != 5 || got.Ended || got.Lines[0].Text != "6" {
 		t.Errorf("got %q after line %d", got.Lines[0].Text, got.After)
 	}

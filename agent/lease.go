@@ -158,7 +158,7 @@ func (a *Agent) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
 		JobSet:   leaseJobs(cluster, set),
 		Timing:   timing,
 		Store:    store,
-		Received: a.peers.received,
+		Received: a.received,
 		Metrics:  a.metrics.Sink,
 		Logger:   a.logs.Root,
 	}

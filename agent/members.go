@@ -2,13 +2,13 @@ package agent
 
 import (
 	"context"
-	"encoding/json"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/gossip"
@@ -35,7 +35,7 @@ func (s seating) newRoster() *roster.Node {
 	s.voting.seat.Store(new(roster.Seat))
 	return roster.New(roster.Config{
 		DataDir: s.dataInUse, Logger: s.logs.Root.Named("members"), Now: now, Dial: dial, Settings: s.settings,
-		Cluster: s.cluster, Reseat: s.reseat, Answer: s.peers.answer, Signers: applyLink(s).signers,
+		Cluster: s.cluster, Reseat: s.reseat, Answer: s.answerPeer, Signers: applyLink(s).signers,
 		Moved: func() {
 			if b := s.gossip(); b != nil {
 				b.CheckBarred()
@@ -106,18 +106,11 @@ func (s seating) seated(section config.Cluster, seat roster.Seat) (*config.Clust
 
 // CompareJobs returns how the jobs of the member that has just admitted a node differ from those of cfg.
 func CompareJobs(ctx context.Context, admitted *roster.Admission, cfg *config.Config) (d api.Differences) {
-	var out reply
-	body, err := json.Marshal(peerRequest{Jobs: config.Sums(cfg.Jobs)})
-	if err == nil {
-		body, err = admitted.Ask(ctx, body)
-	}
-	if err == nil {
-		err = json.Unmarshal(body, &out)
-	}
+	found, err := peer.DifferencesAtJoin(ctx, admitted, cfg.Jobs)
 	if err != nil {
 		d.Error = err.Error()
-	} else if out.Differences != nil {
-		d = httpapi.Differences(cfg.Jobs, *out.Differences)
+	} else if found != nil {
+		d = httpapi.Differences(cfg.Jobs, *found)
 	}
 	d.Node = admitted.Member.Name
 	return d

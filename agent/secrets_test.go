@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/peer"
 )
 
 func TestSecretsAreMasked(t *testing.T) {
@@ -47,7 +47,7 @@ jobs:
 		"masked": {"*** *** *** *** *** ***" + public, "***"},
 		"plain":  {"inherited-value configured-value parameter-value " + hook.URL + "/of-another-job " + hook.URL + "/own header-value" + public, "parameter-value"},
 	} {
-		httpapi.Order{Job: job, Parameters: map[string]string{"API_TOKEN": "parameter-value"}}.Execute(t.Context(), a.dispatcher)
+		peer.RunRequest{Job: job, Parameters: map[string]string{"API_TOKEN": "parameter-value"}}.Execute(t.Context(), a.dispatcher)
 		if report := <-bodies; report != want[0] || a.output(job) != want[0] {
 			t.Errorf("%s: reported %q and kept %q, want %q", job, report, a.output(job), want[0])
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/metrics"
 	"github.com/yacron2/yacron2/agent/notifier"
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/version"
@@ -152,7 +153,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 		Node: a.node, View: a.coordination.View, AwaitRuns: dispatcher.AwaitRuns, Logger: log.Named("cluster"),
 	})
 	a.ledger = replication.New(replication.Config{
-		Node: a.node, Store: hist, Logger: log, Output: a.peers.output, Answer: a.peers.answer, Compared: a.archive.CatchUp,
+		Node: a.node, Store: hist, Logger: log, Output: a.output, Answer: a.answerPeer, Compared: a.archive.CatchUp,
 		Removed: func(node string) bool {
 			return scheduler.Removed(a.coordination.View(), node) && !a.members.Outside(node)
 		},
@@ -170,10 +171,10 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 			a.reportLost(news)
 		},
 	})
-	a.peers = peers{
-		log: log, node: a.node, config: a.config.Load, view: a.coordination.View, backend: a.coordination.running, ledger: a.ledger, members: a.members,
-		dispatcher: dispatcher, history: hist, archive: a.archive, stored: a.stored, applied: a.applied, fleet: a.coordination.Fleet, loaded: a.loaded.Load,
-	}
+	node := peer.Node{Name: a.node, Config: a.config.Load, Cluster: a.coordination, Replicator: a.ledger, Dispatcher: dispatcher, History: hist, Stored: a.stored}
+	a.peers = &peer.Client{Node: node, Members: a.members}
+	a.peerServer = &peer.Server{Node: node, Logger: log.Named("http"), Archive: a.archive, Apply: a.applied,
+		ReloadFailed: func() bool { return a.loaded.Load().Failure != nil }}
 	handler := httpapi.NewHandler(httpapi.Config{
 		Logger:     log.Named("http"),
 		Node:       a.node,
@@ -191,7 +192,7 @@ func (a *Agent) wire(log hclog.Logger, cfg *config.Config) error {
 			Schedules: a.schedules, Progress: dispatcher.Progress, View: a.coordination.View, Synced: a.ledger.Synced,
 			Volatile: a.ledger.Volatile, Durable: a.dataInUse != "",
 		},
-		Records:      &a.peers,
+		Peers:        a.peers,
 		Cluster:      clusterState{a.coordination, a},
 		Drains:       a.drains,
 		Members:      a.members,

@@ -1,11 +1,11 @@
 package agent
 
 import (
-	"cmp"
 	"context"
-	"slices"
+	"encoding/json"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease"
@@ -20,7 +20,7 @@ func share(records *replication.Ledger, c scheduler.Coordinator, members *roster
 	var board replication.Board
 	switch b := c.(type) {
 	case *gossipBackend:
-		network = withOutsiders{b, members, node}
+		network = peer.WithNonVoters(b, members, node)
 	case *leaseBackend:
 		board = b.Manager
 	}
@@ -28,46 +28,12 @@ func share(records *replication.Ledger, c scheduler.Coordinator, members *roster
 	records.Post(board)
 }
 
-func (r *peers) Output(ctx context.Context, run history.Run) ([]history.Line, error) {
-	lines, err := r.ledger.Output(ctx, run)
-	return lines, r.explain(run.Node, err)
-}
-
-// Pause pauses or resumes jobs on all nodes. With a lease backend, nodes read the pause from the
-// store, so unreached is empty once that has it.
-func (r *peers) Pause(ctx context.Context, pause history.Pause, over bool) (unreached []string, err error) {
-	reached, err := r.ledger.Pause(ctx, pause, over)
-	if err != nil {
-		return nil, err
-	}
-	if view := r.view(); view != nil {
-		for _, p := range view.Peers() {
-			if p.Status != election.StatusSelf && !slices.Contains(reached, p.InstanceID) {
-				unreached = append(unreached, cmp.Or(p.NodeName, p.Host))
-			}
-		}
-		if l := view.Lease(); l != nil && (!l.Fresh || l.Full || len(l.Others) > 0 && !r.posted(ctx, pause)) {
-			for _, other := range l.Others {
-				unreached = append(unreached, other.NodeName)
-			}
-		}
-	} else if c := r.config().Cluster; c != nil && c.Gossip != nil {
-		unreached = slices.Clone(c.Gossip.Peers)
-	}
-	for _, m := range r.members.Status().Members {
-		if r.members.Outside(m.Name) && !slices.Contains(reached, outsider+m.Name) && !slices.Contains(unreached, m.Name) {
-			unreached = append(unreached, m.Name)
-		}
-	}
-	return unreached, nil
-}
-
 // output returns the tail of a run's output. The run may still be in progress on this node.
-func (r *peers) output(job, id string) ([]history.Line, error) {
-	if log, of, ok := r.dispatcher.Logs(job); ok && of == id {
+func (a *Agent) output(job, id string) ([]history.Line, error) {
+	if log, of, ok := a.dispatcher.Logs(job); ok && of == id {
 		return history.LastLines(log), nil
 	}
-	return r.history.Output(job, id)
+	return a.history.Output(job, id)
 }
 
 // reportLost reports the runs that the ledger has declared lost, unless the cluster's states have them. Their
@@ -101,19 +67,21 @@ func (a *Agent) reportLost(news []history.Entry) {
 }
 
 // received imports the pages that other nodes wrote to the lease store.
-func (r *peers) received(pages []lease.Page) {
+func (a *Agent) received(pages []lease.Page) {
 	for _, p := range pages {
-		if err := r.ledger.Received(p.Data); err != nil {
-			r.log.Named("agent").Warn("the records of another node cannot be read", "node", p.NodeName, "error", err)
+		if err := a.ledger.Received(p.Data); err != nil {
+			a.log.Warn("the records of another node cannot be read", "node", p.NodeName, "error", err)
 		}
 	}
-	r.ledger.PagesRead()
+	a.ledger.PagesRead()
 }
 
-// posted reports whether the lease store accepts a pause or its end within two seconds.
-func (r *peers) posted(ctx context.Context, pause history.Pause) bool {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-	defer cancel()
-	b, ok := r.backend().(*leaseBackend)
-	return ok && b.AwaitPage(ctx, func(page []byte) bool { return r.ledger.Shows(page, pause) })
+func (a *Agent) answerPeer(body json.RawMessage) (json.RawMessage, error) {
+	return a.peerServer.Answer(body)
+}
+
+// AwaitPage is that of peer.Cluster.
+func (c *coordination) AwaitPage(ctx context.Context, matches func(page []byte) bool) bool {
+	b, ok := c.running().(*leaseBackend)
+	return ok && b.AwaitPage(ctx, matches)
 }

@@ -14,7 +14,15 @@ var ErrNotAgent = errors.New("the response is not from a yacron2 agent")
 // ErrorBody is the JSON form of an error answer.
 type ErrorBody struct {
 	Error string `json:"error"`
+	// Code identifies some errors for programs. Agents before version 0.4 send none.
+	Code string `json:"code,omitempty"`
 }
+
+// The values of ErrorBody.Code.
+const (
+	CodeRan        = "ran"          // the firing has run, or is running
+	CodeMayHaveRun = "may_have_run" // it is not known whether the firing has run
+)
 
 // Error is an unsuccessful response from an agent.
 type Error struct {
@@ -41,6 +49,17 @@ func (e *Error) Message() string {
 		text = http.StatusText(e.StatusCode)
 	}
 	return strings.Join(strings.Fields(text), " ")
+}
+
+// CodeOf returns the ErrorBody.Code of the answer that err reports, "" if there is none.
+func CodeOf(err error) string {
+	e, ok := errors.AsType[*Error](err)
+	if !ok {
+		return ""
+	}
+	var body ErrorBody
+	_ = json.Unmarshal([]byte(e.Body), &body) // plain text has no code
+	return body.Code
 }
 
 // StatusOf returns the status code of the answer that err reports, 0 if err is not an

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -265,8 +263,8 @@ func (c *jobRun) runOne(ctx context.Context, at time.Time) (outcome string, ok b
 			start, err = c.start(ctx, at)
 		}
 	}
-	switch refusal, ok := errors.AsType[*api.Error](err); {
-	case ok && refusal.StatusCode == http.StatusConflict && strings.HasSuffix(refusal.Message(), "has run, or another node is running it"):
+	switch {
+	case api.CodeOf(err) == api.CodeRan, legacyHasRun(err):
 		return "has run", true
 	case err != nil:
 		c.report(err)

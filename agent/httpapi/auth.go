@@ -14,6 +14,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/time/rate"
+
+	"github.com/yacron2/yacron2/agent/peer"
 )
 
 // scope is the permission level of a token.
@@ -37,7 +39,7 @@ type token struct {
 	name   string
 	digest [sha256.Size]byte
 	scope  scope
-	jobs   JobPatterns // to which it is limited
+	jobs   peer.JobPatterns // to which it is limited
 }
 
 // anonymous is added to the tokens if requests without a token may read. No secret has its

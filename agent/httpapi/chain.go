@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -74,10 +75,12 @@ func apiAwaiting(rounds []scheduler.Awaited) []api.Instant {
 func (h *orderRoutes) startChain(w response, r *http.Request) error {
 	at, firsts, err := h.dispatcher.Chains.NewRound(jobName(r))
 	if err != nil {
-		answer, err := startOf("", err)
+		answer, err := peer.StartResult("", err)
 		return h.respondOrder(w, r, answer, err)
 	}
-	orders := each(firsts, func(job *scheduler.Job) Order { return Order{Job: job.Name, Firing: at, NewRound: true} })
+	orders := each(firsts, func(job *scheduler.Job) peer.RunRequest {
+		return peer.RunRequest{Job: job.Name, Firing: at, NewRound: true}
+	})
 	return h.startAll(w, r, orders...)
 }
 

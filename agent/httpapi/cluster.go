@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
@@ -23,7 +24,7 @@ type clusterRoutes struct {
 	local        localNode
 	drains       *drain.List
 	history      History
-	records      Records
+	peers        *peer.Client
 	answers      throttle
 	outsiders    singleflight.Group
 	actions      actionLog
@@ -129,7 +130,7 @@ func apiClock(s *election.Skew) *api.Clock {
 
 // fleet serves the jobs of all nodes as last reported. Members without a session are asked, once for all who wait.
 func (h *clusterRoutes) fleet(w response, r *http.Request) error {
-	outside, _, _ := h.outsiders.Do("", func() (any, error) { return h.records.Outsiders(context.WithoutCancel(r.Context())), nil })
+	outside, _, _ := h.outsiders.Do("", func() (any, error) { return h.peers.NonVoters(context.WithoutCancel(r.Context())), nil })
 	return h.answers.json(w, r, func() any { return h.apiFleet(outside.([]gossip.FleetNode), tokenOf(r)) })
 }
 
@@ -188,7 +189,7 @@ func (h *clusterRoutes) differences(w response, r *http.Request) error {
 
 // compare asks a node how its jobs differ from those of this one.
 func (h *clusterRoutes) compare(r *http.Request, node string) api.Differences {
-	d, err := h.records.Differences(r.Context(), node)
+	d, err := h.peers.Differences(r.Context(), node)
 	d.Missing, d.Extra = visibleNames(r, d.Missing), visibleNames(r, d.Extra)
 	out := Differences(h.local.visibleJobs(r), d)
 	out.Node, out.Error = node, errorText(err)

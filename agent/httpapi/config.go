@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 )
@@ -30,7 +31,7 @@ type LoadStatus struct {
 type configRoutes struct {
 	local   localNode
 	actions actionLog
-	records Records
+	peers   *peer.Client
 	loaded  func() LoadStatus
 	reload  func(context.Context) error
 }
@@ -41,7 +42,7 @@ func (h *configRoutes) configStatus(w response, r *http.Request) error {
 		status.Errors, status.Warnings = nil, nil
 	}
 	if clusterScope(r) {
-		status.FailedOn = h.records.FailedReloads(r.Context())
+		status.FailedOn = h.peers.FailedReloads(r.Context())
 	}
 	return w.json(status)
 }

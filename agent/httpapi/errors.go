@@ -14,6 +14,7 @@ import (
 type statusError struct {
 	status int
 	text   string
+	code   string // see api.ErrorBody
 	// bare selects the form of routing and authentication errors: the configured headers are
 	// omitted, and plain text starts with the status code.
 	bare bool
@@ -25,11 +26,17 @@ func badRequest(text string) error { return &statusError{status: http.StatusBadR
 
 func conflict(text string) error { return &statusError{status: http.StatusConflict, text: text} }
 
+func codedConflict(code, text string) error {
+	return &statusError{status: http.StatusConflict, text: text, code: code}
+}
+
 func unavailable(text string) error {
 	return &statusError{status: http.StatusServiceUnavailable, text: text}
 }
 
-func bareError(status int, text string) error { return &statusError{status, text, true} }
+func bareError(status int, text string) error {
+	return &statusError{status: status, text: text, bare: true}
+}
 
 // bareStatus returns a status with its standard text, such as "404: Not Found".
 func bareStatus(status int) error { return bareError(status, http.StatusText(status)) }
@@ -46,7 +53,7 @@ func (w response) fail(r *http.Request, err error) {
 	}
 	if wantsJSON(r) {
 		contentType = contentTypeJSON
-		body, _ = api.Marshal(api.ErrorBody{Error: e.text}) // a string always encodes
+		body, _ = api.Marshal(api.ErrorBody{Error: e.text, Code: e.code}) // a string always encodes
 	}
 	_ = w.send(e.status, contentType, body)
 }
@@ -87,9 +94,9 @@ func jobError(name string, err error) error {
 	case errors.Is(err, scheduler.ErrNoChain):
 		return conflict("no chain begins with job " + name)
 	case errors.Is(err, scheduler.ErrMayHaveRun):
-		return conflict("it is not known whether that firing of job " + name + " ran; again=true or -again starts it anyway")
+		return codedConflict(api.CodeMayHaveRun, "it is not known whether that firing of job "+name+" ran; again=true or -again starts it anyway")
 	case errors.Is(err, scheduler.ErrRan):
-		return conflict("that firing of job " + name + " has run, or another node is running it")
+		return codedConflict(api.CodeRan, "that firing of job "+name+" has run, or another node is running it")
 	case errors.Is(err, scheduler.ErrNotRunning):
 		return conflict("job " + name + " is not running")
 	case errors.Is(err, scheduler.ErrNoRetry):

@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/logging"
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
@@ -40,7 +41,7 @@ type Config struct {
 	Durable      bool // the agent has a dataDir
 	Actions      trail.Actions
 	Auditor      *trail.Auditor
-	Records      Records
+	Peers        *peer.Client
 	Cluster      Cluster
 	Drains       *drain.List
 	Members      *roster.Node
@@ -82,29 +83,6 @@ type Cluster interface {
 	Unwatched(history.Run) bool
 	// Remove is roster.Node.Remove, and also works with a lease backend.
 	Remove(ctx context.Context, node string, force bool) (behind []string, err error)
-}
-
-// Records gives access to the runs and jobs of other nodes.
-type Records interface {
-	// Output returns the tail of the output of a run on any node.
-	Output(ctx context.Context, run history.Run) ([]history.Line, error)
-	// Pause pauses a job on all nodes, or resumes it there if over is true. unreached names
-	// the nodes that do not know of it yet.
-	Pause(ctx context.Context, pause history.Pause, over bool) (unreached []string, err error)
-	// Outsiders returns the members that Cluster.Fleet lacks, because they or this node have no vote.
-	Outsiders(ctx context.Context) []gossip.FleetNode
-	// Differences returns how the jobs of another node differ from those of this one.
-	Differences(ctx context.Context, node string) (config.JobDifferences, error)
-	// FailedReloads names the other nodes that say that their last reload has failed.
-	FailedReloads(ctx context.Context) []string
-	// Order lets another node start or cancel a job.
-	Order(ctx context.Context, node string, o Order) (api.Start, error)
-	// Tail returns the next lines of a run on a node, which may be this one.
-	Tail(ctx context.Context, node string, t Tail) (TailLines, error)
-	// OutputPage returns the next page of the whole output of a run, from its node.
-	OutputPage(ctx context.Context, run history.Run, q OutputQuery) (OutputPage, error)
-	// Search returns runs of all nodes whose output has a text, with the first such line.
-	Search(ctx context.Context, text string, jobs JobPatterns) []Found
 }
 
 // NewHandler returns a handler of all routes. It does not check tokens; Server does.

@@ -6,24 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
-
-// JobPatterns are job name patterns, one per line. The empty value matches all jobs. It is a string so that
-// tokens can be compared.
-type JobPatterns string
-
-// Match reports whether a pattern matches a job name. Given another pattern, it reports whether one of them
-// matches all names that this does.
-func (p JobPatterns) Match(name string) bool {
-	for pattern := range strings.SplitSeq(string(p), "\n") {
-		if history.Match(pattern, name) {
-			return true
-		}
-	}
-	return p == ""
-}
 
 // limitedUse says how a route treats a token that is limited to some jobs.
 type limitedUse int
@@ -39,7 +24,7 @@ const (
 
 var (
 	errLimited     = bareError(http.StatusForbidden, "this token is limited to some jobs")
-	errPartOfChain = bareError(http.StatusForbidden, "this token may not start all jobs of the chain")
+	errPartOfChain = bareError(http.StatusForbidden, peer.ErrPartOfChain.Error())
 )
 
 // admitLimited checks a request against the job patterns of its token. Other jobs appear not to exist.

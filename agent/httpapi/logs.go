@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/feed"
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/output"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -165,100 +165,8 @@ func (h *runRoutes) remoteRun(r *http.Request, job string) (newest history.Run, 
 	return newest, ok && newest.Node != h.local.name()
 }
 
-const (
-	tailEvery = 100 * time.Millisecond // between polls that return no lines
-	// tailBytes bounds the text of one answer. JSON can make it six times as long, and it must fit
-	// into one message between nodes.
-	tailBytes = 100 << 10
-)
-
-// Tail asks a node for the next lines of one of its runs.
-type Tail struct {
-	Job   string `json:"job"`
-	Run   string `json:"run"`
-	After uint64 `json:"after"` // number of the last line that was read; they count from 1
-}
-
-// TailLines is the answer to a Tail.
-type TailLines struct {
-	Lines []history.Line `json:"lines,omitempty"`
-	After uint64         `json:"after"` // number of the line before Lines; more than was asked if lines were dropped
-	Ended bool           `json:"ended,omitempty"`
-}
-
-// Read returns the available lines of a local run without blocking.
-func (t Tail) Read(d *scheduler.Dispatcher, records History, stored *output.Store) TailLines {
-	log, pending := d.RunLog(t.Job, t.Run)
-	if log != nil {
-		return t.fillGap(tailOf(log, t.After), stored)
-	}
-	if pending {
-		return TailLines{After: t.After}
-	}
-	return t.fillGap(t.rest(records, stored), stored)
-}
-
-// rest returns the last lines of a run that is no longer in memory, without those that were read.
-func (t Tail) rest(records History, stored *output.Store) TailLines {
-	var last []history.Line
-	var total uint64 // 0 also if it is not known
-	runs := records.ClusterRuns(t.Job, 2*shownRuns)
-	// The history keeps output by ID alone, so the run must be one of this job.
-	if i := slices.IndexFunc(runs, func(r history.Run) bool { return r.ID == t.Run }); i >= 0 {
-		total, _ = runs[i].Printed()
-		last, _ = records.Output(t.Job, t.Run) // what can't be read is left out
-	}
-	if total == 0 && t.After > 0 { // the lines have no numbers
-		return TailLines{After: t.After, Ended: true}
-	}
-	if len(last) == 0 {
-		last = stored.Last(t.Job, t.Run)
-	}
-	count := uint64(len(last))
-	first := total - min(total, count) // how many lines precede them
-	after := max(t.After, first)
-	return TailLines{Lines: last[min(count, after-first):], After: after, Ended: true}
-}
-
-// fillGap replaces an answer by stored lines if a follower has fallen behind the lines in memory.
-func (t Tail) fillGap(recent TailLines, stored *output.Store) TailLines {
-	if t.After == 0 || recent.After <= t.After {
-		return recent
-	}
-	page, _ := stored.Read(t.Job, t.Run, output.Cursor{Position: output.Position{Line: t.After}}) // else the gap stays
-	out := TailLines{After: page.From.Line}
-	for _, piece := range page.Pieces {
-		if piece.Partial || page.From.Offset > 0 {
-			break
-		}
-		out.Lines = append(out.Lines, piece.Line)
-	}
-	if len(out.Lines) == 0 {
-		return recent
-	}
-	return out
-}
-
-// tailOf returns the next lines in memory after a number of lines.
-func tailOf(log *run.Log, after uint64) (out TailLines) {
-	subscription := log.SubscribeAfter(after)
-	defer subscription.Close()
-	expired, cancel := context.WithCancel(context.Background())
-	cancel()
-	lines, _, err := subscription.Next(expired)
-	out.After, out.Ended = subscription.Position()-uint64(len(lines)), errors.Is(err, io.EOF)
-	size := 0
-	for i, line := range lines {
-		if size += len(line.Text); size > tailBytes && i > 0 {
-			break
-		}
-		if len(line.Text) > tailBytes {
-			line.Text = strings.ToValidUTF8(line.Text[:tailBytes], "") + " …"
-		}
-		out.Lines = append(out.Lines, history.Line(line))
-	}
-	return out
-}
+// tailEvery is the time between polls that return no lines.
+const tailEvery = 100 * time.Millisecond
 
 // runLogs streams the output of one run of any node until it ends: its last lines, or with all=true all of them.
 func (h *runRoutes) runLogs(w response, r *http.Request) error {
@@ -271,9 +179,9 @@ func (h *runRoutes) runLogs(w response, r *http.Request) error {
 	if all {
 		return h.wholeLogs(w, r, run)
 	}
-	tail, node := Tail{Job: run.Job, Run: run.ID}, run.Node
+	tail, node := peer.Tail{Job: run.Job, Run: run.ID}, run.Node
 	tail.After = newCursor(r, tail.Run+liveLine).position
-	first, err := h.records.Tail(r.Context(), node, tail)
+	first, err := h.peers.Tail(r.Context(), node, tail)
 	if err != nil {
 		return unavailable(err.Error())
 	}
@@ -281,11 +189,11 @@ func (h *runRoutes) runLogs(w response, r *http.Request) error {
 }
 
 // relay sends the lines of an answer and asks for more, until the run ends or its node does not answer.
-func (h *runRoutes) relay(s *eventStream, node string, tail Tail, answer TailLines) (err error) {
+func (h *runRoutes) relay(s *eventStream, node string, tail peer.Tail, answer peer.TailLines) (err error) {
 	c := &cursor{prefix: tail.Run + liveLine, position: tail.After, resumed: true}
 	ping := time.NewTicker(pingInterval)
 	defer ping.Stop()
-	for ; err == nil; answer, err = h.records.Tail(s.ctx, node, tail) {
+	for ; err == nil; answer, err = h.peers.Tail(s.ctx, node, tail) {
 		if log, _ := h.dispatcher.RunLog(tail.Job, tail.Run); log != nil {
 			return c.follow(s, log, false)
 		}

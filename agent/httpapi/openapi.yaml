@@ -1436,6 +1436,7 @@ components:
       additionalProperties: false
       properties:
         error: {type: string, minLength: 1}
+        code: {type: string, enum: [ran, may_have_run], description: "Of some errors: the firing has run, or it is not known whether it has."}
     Health:
       type: object
       required: [ok]

@@ -11,65 +11,15 @@ import (
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// Order is a request to a node to start a job manually or cancel its runs.
-type Order struct {
-	Job        string            `json:"job"`
-	By         string            `json:"by"` // who asks, as in the history
-	Cancel     bool              `json:"cancel,omitempty"`
-	Parameters map[string]string `json:"parameters,omitempty"`
-	// Firing is a past firing, or with NewRound the instant of a manual round; zero: neither.
-	Firing   time.Time   `json:"firing,omitzero"`
-	NewRound bool        `json:"new_round,omitempty"`
-	Again    bool        `json:"again,omitempty"` // run the firing although it has run
-	With     []string    `json:"with,omitempty"`  // other jobs of its chain that are repeated too
-	Only     JobPatterns `json:"only,omitempty"`  // of the token
-}
-
-// start starts the job on this node.
-func (o Order) start(ctx context.Context, d *scheduler.Dispatcher, watch time.Duration) (api.Start, error) {
-	ctx = scheduler.WithParameters(scheduler.WithOrigin(ctx, o.By), o.Parameters)
-	switch {
-	case o.NewRound:
-		return startOf(d.Chains.StartRound(ctx, o.Job, o.Firing, watch))
-	case !o.Firing.IsZero():
-		answer, err := startOf(d.StartFiring(ctx, o.Job, o.Firing, o.Again, watch, o.With...))
-		answer.Together = len(o.With) > 0 && (answer.RunID != "" || answer.State == api.StartWaiting)
-		return answer, err
-	}
-	return startOf(d.StartJob(ctx, o.Job, watch))
-}
-
-// Execute executes another node's order on this node. Errors are returned as a failed start.
-func (o Order) Execute(ctx context.Context, d *scheduler.Dispatcher) api.Start {
-	if o.Cancel {
-		switch err := d.CancelJob(ctx, o.Job, o.By); {
-		case errors.Is(err, context.DeadlineExceeded):
-			return api.Start{State: api.StartWaiting, Reason: "termination requested; the job has until its killTimeout to exit"}
-		case err != nil:
-			return api.Start{State: api.StartFailed, Reason: err.Error()}
-		}
-		return api.Start{State: api.StartStarted}
-	}
-	if o.Only != "" && !o.Firing.IsZero() { // the chain may have more jobs here
-		if c, _ := d.Chains.Round(o.Job, time.Time{}); slices.ContainsFunc(c.Steps, func(s scheduler.Step) bool { return !o.Only.Match(s.Job.Name) }) {
-			return api.Start{State: api.StartFailed, Reason: errPartOfChain.Error()}
-		}
-	}
-	answer, err := o.start(ctx, d, startWatch)
-	if err != nil {
-		return api.Start{State: api.StartFailed, Reason: err.Error()}
-	}
-	return answer
-}
-
-// action describes an order and its result.
-func (o Order) action(at time.Time, answer api.Start) api.Action {
+// runAction describes an order and its result.
+func runAction(o peer.RunRequest, at time.Time, answer api.Start) api.Action {
 	a := api.Action{At: api.At(at), Action: "start", Job: o.Job, Target: answer.Node, RunID: answer.RunID, Firing: answer.Firing}
 	var details []string
 	switch {
@@ -94,35 +44,17 @@ func (o Order) action(at time.Time, answer api.Start) api.Action {
 	return a
 }
 
-// startOf converts the result of a start. It returns an error if the start could not be attempted.
-func startOf(id string, err error) (api.Start, error) {
-	answer := api.Start{RunID: id, State: api.StartStarted}
-	notStarted, failed := errors.AsType[*scheduler.NotStartedError](err)
-	waiting, waits := errors.AsType[*scheduler.WaitingError](err)
-	switch {
-	case waits:
-		answer.State, answer.Reason = api.StartWaiting, waiting.Reason
-	case failed:
-		answer.State, answer.Reason, answer.Code = api.StartFailed, notStarted.Reason, notStarted.Code
-	case errors.Is(err, context.DeadlineExceeded):
-		answer.State, answer.Reason = api.StartWaiting, "it starts when the instances that it replaces have ended"
-	case err != nil:
-		return answer, err
-	}
-	return answer, nil
-}
-
 // orderRoutes start and cancel jobs, and decide on approvals.
 type orderRoutes struct {
 	local      localNode
 	dispatcher *scheduler.Dispatcher
-	records    Records
+	peers      *peer.Client
 	actions    actionLog
 	sendTests  func(context.Context, *scheduler.Job) []api.ReportAnswer
 }
 
 // dispatch carries out an order on the node that the parameter node names, or else on its default node.
-func (h *orderRoutes) dispatch(r *http.Request, o Order) (answer api.Start, err error) {
+func (h *orderRoutes) dispatch(r *http.Request, o peer.RunRequest) (answer api.Start, err error) {
 	job, ok := h.dispatcher.Job(o.Job)
 	if !ok {
 		return answer, scheduler.ErrUnknownJob
@@ -139,30 +71,27 @@ func (h *orderRoutes) dispatch(r *http.Request, o Order) (answer api.Start, err 
 	case node == "":
 		err = unavailable("no node owns job " + quoteName(o.Job) + " now")
 	case node != h.local.name():
-		if answer, err = h.records.Order(ctx, node, o); err != nil {
+		answer, err = h.peers.Run(ctx, node, o)
+		if err != nil && !errors.Is(err, scheduler.ErrRan) {
 			err = unavailable(err.Error())
-		} else if answer.Reason == scheduler.ErrRan.Error() {
-			err = scheduler.ErrRan
-		} else if answer.Reason == scheduler.ErrMayHaveRun.Error() {
-			err = scheduler.ErrMayHaveRun
 		}
 	case o.Cancel:
 		answer = o.Execute(ctx, h.dispatcher)
 	case wantsJSON(r):
-		answer, err = o.start(ctx, h.dispatcher, startWatch)
+		answer, err = o.Start(ctx, h.dispatcher, peer.StartWatch)
 	default:
-		answer, err = o.start(ctx, h.dispatcher, 0)
+		answer, err = o.Start(ctx, h.dispatcher, 0)
 	}
 	answer.Node, answer.Firing = node, api.At(o.Firing)
 	if node != "" {
-		h.actions.keep(r, o.action(asked, answer), jobError(o.Job, err))
+		h.actions.keep(r, runAction(o, asked, answer), jobError(o.Job, err))
 	}
 	return answer, err
 }
 
 // defaultNode returns the owner of the job for a round of a chain, and for a firing that can't run on this
 // node. Otherwise, and if the owner can't be asked, it returns "".
-func (h *orderRoutes) defaultNode(job scheduler.JobStatus, o Order) string {
+func (h *orderRoutes) defaultNode(job scheduler.JobStatus, o peer.RunRequest) string {
 	if view := h.local.view(); o.Firing.IsZero() || !job.Chained && !job.Job.Excluded || view == nil || view.Lease() != nil {
 		return ""
 	}
@@ -181,16 +110,13 @@ func (h *orderRoutes) ownerOf(job *scheduler.Job) string {
 	return h.local.name()
 }
 
-// How long a start may keep its caller waiting.
-const (
-	startWatch = 300 * time.Millisecond // to see whether the command exists
-	startLimit = 5 * time.Second        // until the instances that it replaces have ended
-)
+// startLimit is how long a start may wait for the end of the instances that it replaces.
+const startLimit = 5 * time.Second
 
 // start starts a job. Clients that ask for JSON get the result, others only learn that the
 // request was valid.
 func (h *orderRoutes) start(w response, r *http.Request) error {
-	return h.startAll(w, r, Order{Job: jobName(r)})
+	return h.startAll(w, r, peer.RunRequest{Job: jobName(r)})
 }
 
 // startFiring runs a past firing.
@@ -213,12 +139,12 @@ func (h *orderRoutes) startFiring(w response, r *http.Request) error {
 			}
 		}
 	}
-	return h.startAll(w, r, Order{Job: jobName(r), Firing: at, Again: again, With: with})
+	return h.startAll(w, r, peer.RunRequest{Job: jobName(r), Firing: at, Again: again, With: with})
 }
 
 // startAll carries out orders to start jobs. It answers with the result of the first one that failed, or
 // else of the first one. Each job with parameters gets those of the request.
-func (h *orderRoutes) startAll(w response, r *http.Request, orders ...Order) error {
+func (h *orderRoutes) startAll(w response, r *http.Request, orders ...peer.RunRequest) error {
 	body := sync.OnceValues(func() (api.StartRequest, error) {
 		return readBody[api.StartRequest](r.Body, "parameters, or empty")
 	})
@@ -245,14 +171,14 @@ func (h *orderRoutes) startAll(w response, r *http.Request, orders ...Order) err
 		}
 	}
 	answers, errs := make([]api.Start, len(orders)), make([]error, len(orders))
-	lists.Parallel(orders, func(i int, o Order) { answers[i], errs[i] = h.dispatch(r, o) })
+	lists.Parallel(orders, func(i int, o peer.RunRequest) { answers[i], errs[i] = h.dispatch(r, o) })
 	failed := slices.IndexFunc(answers, func(a api.Start) bool { return a.State == api.StartFailed })
 	return h.respondOrder(w, r, answers[max(0, failed)], cmp.Or(errs...))
 }
 
 // divideParameters leaves each order with the values for its own job. It checks them before any job starts, because
 // the refusal of one job would not stop the others.
-func (h *orderRoutes) divideParameters(orders []Order) error {
+func (h *orderRoutes) divideParameters(orders []peer.RunRequest) error {
 	unknown := make(map[string]string)
 	for _, o := range orders {
 		maps.Copy(unknown, o.Parameters)
@@ -291,7 +217,7 @@ func (h *orderRoutes) respondOrder(w response, r *http.Request, answer api.Start
 func (h *orderRoutes) cancel(w response, r *http.Request) error {
 	name := jobName(r)
 	if r.URL.Query().Get("node") != "" {
-		answer, err := h.dispatch(r, Order{Job: name, Cancel: true})
+		answer, err := h.dispatch(r, peer.RunRequest{Job: name, Cancel: true})
 		return h.respondOrder(w, r, answer, err)
 	}
 	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Target: h.local.name()}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/feed"
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
@@ -21,52 +22,13 @@ import (
 	"github.com/yacron2/yacron2/scheduler/output"
 )
 
-// OutputQuery asks a node for the next page of the whole output of one of its runs.
-type OutputQuery struct {
-	Job    string        `json:"job"`
-	Run    string        `json:"run"`
-	Cursor output.Cursor `json:"cursor"`
-}
-
-// OutputPage is the answer to an OutputQuery.
-type OutputPage struct {
-	output.Page
-	Printed uint64 `json:"printed,omitempty"` // lines so far; 0 if the run is no longer in memory
-	Ended   bool   `json:"ended,omitempty"`   // the run has ended, and its node has no more of it
-}
-
-// Read returns the available output of a local run without waiting. The lines in memory stand in for those that
-// are not stored: the node may have no data directory, or a full disk.
-func (q OutputQuery) Read(d *scheduler.Dispatcher, stored *output.Store) (out OutputPage, err error) {
-	log, pending := d.RunLog(q.Job, q.Run)
-	recent := TailLines{Ended: !pending}
-	if log != nil {
-		recent, out.Printed = tailOf(log, q.Cursor.Begun()), log.Lines()
-	}
-	out.Next = q.Cursor
-	if log == nil || q.Cursor.Line < out.Printed { // a follower of a silent run costs no disk access
-		if out.Page, err = stored.Read(q.Job, q.Run, q.Cursor); err != nil || len(out.Pieces) > 0 {
-			return out, err
-		}
-	}
-	at := output.Position{Line: recent.After}
-	for _, line := range recent.Lines {
-		if !out.Add(at, output.Piece{Line: line}) {
-			break
-		}
-		at.Line++
-	}
-	out.Ended = recent.Ended
-	return out, nil
-}
-
 // runRoutes show single runs and their output.
 type runRoutes struct {
 	local      localNode
 	dispatcher *scheduler.Dispatcher
 	history    History
 	archive    *archive.Archive
-	records    Records
+	peers      *peer.Client
 	streams    streams
 }
 
@@ -153,7 +115,7 @@ type outputCopy struct {
 func (c *outputCopy) copy(follow bool) (api.LogEnd, error) {
 	ctx, sent := c.to.ctx, time.Now()
 	for until := uint64(0); ctx.Err() == nil; {
-		page, err := c.from.records.OutputPage(ctx, c.run, OutputQuery{c.run.Job, c.run.ID, c.cursor})
+		page, err := c.from.peers.OutputPage(ctx, c.run, peer.OutputQuery{Job: c.run.Job, Run: c.run.ID, Cursor: c.cursor})
 		if err != nil || page.Ended {
 			return c.finish(err), ctx.Err()
 		}
@@ -224,7 +186,7 @@ func (c *outputCopy) finish(failed error) (end api.LogEnd) {
 	total, known := run.Printed()
 	var last []history.Line
 	if found && (c.cursor.Line < total || !known && c.cursor.Begun() == 0) {
-		last, _ = c.from.records.Output(c.to.ctx, run) // the notes say what is missing
+		last, _ = c.from.peers.Output(c.to.ctx, run) // the notes say what is missing
 	}
 	count := uint64(len(last))
 	first := total - min(total, count) // how many lines precede them
@@ -249,9 +211,9 @@ func (c *outputCopy) finish(failed error) (end api.LogEnd) {
 
 // lastLines returns the last lines of a run on any node. If the history has none, the run's node may have stored them.
 func (h *runRoutes) lastLines(ctx context.Context, run history.Run) ([]history.Line, error) {
-	lines, err := h.records.Output(ctx, run)
+	lines, err := h.peers.Output(ctx, run)
 	if printed, _ := run.Printed(); len(lines) == 0 && (printed > 0 || run.Outcome == history.Lost) {
-		if stored, _ := h.records.Tail(ctx, run.Node, Tail{Job: run.Job, Run: run.ID}); len(stored.Lines) > 0 {
+		if stored, _ := h.peers.Tail(ctx, run.Node, peer.Tail{Job: run.Job, Run: run.ID}); len(stored.Lines) > 0 {
 			return stored.Lines, nil
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -30,7 +31,7 @@ type pauseRoutes struct {
 	local      localNode
 	dispatcher *scheduler.Dispatcher
 	history    History
-	records    Records
+	peers      *peer.Client
 	actions    actionLog
 	events     *Events
 }
@@ -113,7 +114,7 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 		return errNotFound
 	}
 	// Replicate the pause even if the client disconnects.
-	unreached, err := h.records.Pause(context.WithoutCancel(r.Context()), p, over)
+	unreached, err := h.peers.Pause(context.WithoutCancel(r.Context()), p, over)
 	if errors.Is(err, history.ErrTooManyPauses) {
 		return conflict(err.Error() + ": resume some, or pause a pattern with yacron2 job pause -match")
 	}
@@ -138,7 +139,7 @@ func (h *pauseRoutes) resume(w response, r *http.Request) error {
 	}
 	err := h.dispatcher.ResumeJob(name)
 	if errors.Is(err, scheduler.ErrPausedEverywhere) && h.local.config().Cluster == nil { // there are no other nodes
-		_, err = h.records.Pause(r.Context(), end, true)
+		_, err = h.peers.Pause(r.Context(), end, true)
 	}
 	if unstored, ok := errors.AsType[*scheduler.NotStoredError](err); ok {
 		err = fmt.Errorf("the job is resumed only until the agent restarts, because the change cannot be stored: %w", unstored.Err)

@@ -13,18 +13,18 @@ func routes(c Config) router {
 	actions := actionLog{c.Logger, c.Actions}
 	streams := streams{make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2)), c.Logger}
 	jobs := &jobRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, answers: answers}
-	orders := &orderRoutes{local: local, dispatcher: d, records: c.Records, actions: actions, sendTests: c.TestReports}
-	pauses := &pauseRoutes{local: local, dispatcher: d, history: c.History, records: c.Records, actions: actions, events: c.Events}
-	runs := &runRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, records: c.Records, streams: streams}
+	orders := &orderRoutes{local: local, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
+	pauses := &pauseRoutes{local: local, dispatcher: d, history: c.History, peers: c.Peers, actions: actions, events: c.Events}
+	runs := &runRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}
 	records := &archiveRoutes{archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger}
-	cluster := &clusterRoutes{local: local, drains: c.Drains, history: c.History, records: c.Records, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
+	cluster := &clusterRoutes{local: local, drains: c.Drains, history: c.History, peers: c.Peers, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
 	members := &memberRoutes{local: local, actions: actions, ready: c.Ready, reload: c.Reload}
 	applied := &applyRoutes{local: local, versions: c.Apply, actions: actions, log: c.Logger}
 	node := &nodeRoutes{
 		dispatcher: d, archive: c.Archive, answers: answers, local: local, durable: c.Durable, ready: c.Ready,
 		certificates: c.Certificates, undelivered: c.Undelivered, logBlocked: c.LogBlocked, scrape: c.Metrics, log: c.Logger,
 	}
-	loading := &configRoutes{local: local, records: c.Records, actions: actions, loaded: c.Loaded, reload: c.Reload}
+	loading := &configRoutes{local: local, peers: c.Peers, actions: actions, loaded: c.Loaded, reload: c.Reload}
 	feeds := &feedRoutes{local: local, streams: streams, events: c.Events, agentLog: c.Log}
 	metricsOn := func() bool { return webOf(c.Current()).Metrics.Enabled }
 	dashboardOn := func() bool { return webOf(c.Current()).UI }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/ui"
 )
@@ -41,7 +42,7 @@ func NewSettings(web *config.Web, node string) (Settings, error) {
 			continue
 		}
 		resolved := newToken(t.Name, secret, scopes[t.Scope])
-		resolved.jobs = JobPatterns(strings.Join(t.Jobs, "\n"))
+		resolved.jobs = peer.JobPatterns(strings.Join(t.Jobs, "\n"))
 		out.tokens = append(out.tokens, resolved)
 	}
 	if web.Anonymous && len(out.tokens) > 0 {

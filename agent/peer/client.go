@@ -1,0 +1,125 @@
+package peer
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/apply"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+)
+
+// Client sends requests to other nodes. It answers those for output from this node too, so that callers need not
+// know where a job ran.
+type Client struct {
+	Node
+	Members *roster.Node
+}
+
+// ask sends a request to another node and decodes the reply.
+func (c *Client) ask(ctx context.Context, node string, q request) (reply, error) {
+	data, err := c.send(ctx, node, q)
+	if err != nil {
+		return reply{}, err
+	}
+	if data == nil {
+		return reply{}, unsupported(node, "this request")
+	}
+	var out reply
+	err = json.Unmarshal(data, &out)
+	return out, err
+}
+
+// send uses the roster for a node that has no gossip session with this one.
+func (c *Client) send(ctx context.Context, node string, q request) (json.RawMessage, error) {
+	if !c.Members.Outside(node) {
+		return c.Replicator.Question(ctx, node, q)
+	}
+	body, err := json.Marshal(q)
+	if err != nil {
+		return nil, err
+	}
+	return c.Members.Ask(ctx, node, body)
+}
+
+// unsupported is the error for a node that has ignored a request.
+func unsupported(node, what string) error {
+	return fmt.Errorf("node %s runs a version that does not support %s", node, what)
+}
+
+// askAll sends a request to all reachable peers concurrently. The reply of one that fails is empty.
+func (c *Client) askAll(ctx context.Context, q request) ([]string, []reply) {
+	nodes := c.Members.Outsiders()
+	if view := c.Cluster.View(); view != nil {
+		for _, p := range view.Peers() {
+			if p.Status.Fresh() && !slices.Contains(nodes, p.NodeName) {
+				nodes = append(nodes, p.NodeName)
+			}
+		}
+	}
+	replies := make([]reply, len(nodes))
+	lists.Parallel(nodes, func(i int, node string) { replies[i], _ = c.ask(ctx, node, q) })
+	return nodes, replies
+}
+
+// Differences compares another node's jobs with the local ones.
+func (c *Client) Differences(ctx context.Context, node string) (d config.JobDifferences, err error) {
+	out, err := c.ask(ctx, node, request{Jobs: config.Sums(c.Config().Jobs)})
+	if out.Differences != nil {
+		d = *out.Differences
+	}
+	return d, err
+}
+
+// FailedReloads names the reachable peers whose last reload has failed. It waits for a second at most.
+func (c *Client) FailedReloads(ctx context.Context) (failed []string) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	nodes, replies := c.askAll(ctx, request{Loaded: true})
+	for i, out := range replies {
+		if out.LoadFailed {
+			failed = append(failed, nodes[i])
+		}
+	}
+	return failed
+}
+
+// Archive asks another node for older records.
+func (c *Client) Archive(ctx context.Context, node string, q archive.Request) (archive.Reply, error) {
+	out, err := c.ask(ctx, node, request{Archive: &q})
+	return out.Archive, err
+}
+
+// Apply sends a request of package apply to another node.
+func (c *Client) Apply(ctx context.Context, node string, q apply.Request) (apply.Reply, error) {
+	out, err := c.ask(ctx, node, request{Apply: &q})
+	if err != nil {
+		return apply.Reply{}, err
+	}
+	if out.Apply == nil {
+		return legacyApplyReply(node, q)
+	}
+	return *out.Apply, nil
+}
+
+// DifferencesAtJoin is Client.Differences for a node that has no agent yet. It asks the member that has just admitted
+// it, and returns nil if that does not tell.
+func DifferencesAtJoin(ctx context.Context, admitted *roster.Admission, jobs []*scheduler.Job) (*config.JobDifferences, error) {
+	body, err := json.Marshal(request{Jobs: config.Sums(jobs)})
+	if err != nil {
+		return nil, err
+	}
+	data, err := admitted.Ask(ctx, body)
+	if err != nil {
+		return nil, err
+	}
+	var out reply
+	err = json.Unmarshal(data, &out)
+	return out.Differences, err
+}

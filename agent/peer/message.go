@@ -1,0 +1,37 @@
+package peer
+
+import (
+	"github.com/yacron2/yacron2/agent/apply"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+)
+
+// request is a message to another node. It asks for one thing.
+type request struct {
+	Jobs    config.JobSums   `json:"jobs,omitzero"`     // in which jobs does the node differ?
+	Search  string           `json:"search,omitempty"`  // which lines of output have this text?
+	Among   JobPatterns      `json:"among,omitempty"`   // the jobs for Search
+	Tail    *Tail            `json:"tail,omitempty"`    // what has a run printed since?
+	Output  *OutputQuery     `json:"output,omitempty"`  // as Tail, for the whole output
+	Run     *RunRequest      `json:"order,omitempty"`   // start or cancel a job
+	Records *relayedMessage  `json:"records,omitempty"` // its response is that of package replication, not a reply
+	Fleet   bool             `json:"fleet,omitempty"`   // what is the state of its jobs?
+	Loaded  bool             `json:"loaded,omitempty"`  // has its last reload failed?
+	Apply   *apply.Request   `json:"apply,omitempty"`   // a step of yacron2 apply
+	Archive *archive.Request `json:"archive,omitempty"` // which older records does the node have?
+}
+
+// reply is the response to a request.
+type reply struct {
+	Differences *config.JobDifferences `json:"differences,omitempty"`
+	Found       []Found                `json:"found,omitempty"`
+	Tail        TailLines              `json:"tail,omitzero"`
+	Output      *OutputPage            `json:"output,omitempty"`
+	Start       *api.Start             `json:"start,omitempty"` // the result of request.Run
+	Fleet       *gossip.FleetNode      `json:"fleet,omitempty"`
+	LoadFailed  bool                   `json:"load_failed,omitempty"`
+	Apply       *apply.Reply           `json:"apply,omitempty"`
+	Archive     archive.Reply          `json:"archive,omitzero"`
+}

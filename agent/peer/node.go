@@ -1,0 +1,34 @@
+package peer
+
+import (
+	"context"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
+	"github.com/yacron2/yacron2/scheduler/output"
+)
+
+// Node has the parts of this agent that both Client and Server use.
+type Node struct {
+	Name       func() string
+	Config     func() *config.Config // the configuration in effect
+	Cluster    Cluster
+	Replicator *replication.Ledger
+	Dispatcher *scheduler.Dispatcher
+	History    *history.DB
+	Stored     *output.Store // nil without a data directory
+}
+
+// Cluster is the coordination backend. Its methods return zero values while none runs.
+type Cluster interface {
+	// View returns the newest view.
+	View() *election.View
+	// Fleet returns the job summaries of all nodes, this one first; false if the backend does not share them.
+	Fleet() ([]gossip.FleetNode, bool)
+	// AwaitPage reports whether a lease store accepts a matching page of this node's records before ctx ends.
+	AwaitPage(ctx context.Context, matches func(page []byte) bool) bool
+}

@@ -1,0 +1,66 @@
+package peer
+
+import (
+	"encoding/json"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/agent/apply"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+)
+
+// Server answers the requests of other nodes.
+type Server struct {
+	Node
+	Logger       hclog.Logger
+	Archive      *archive.Archive
+	Apply        *apply.Node
+	ReloadFailed func() bool // reports whether the last reload has failed
+}
+
+// Answer decodes a request, carries it out and encodes the reply.
+func (s *Server) Answer(body json.RawMessage) (json.RawMessage, error) {
+	var q request
+	if err := json.Unmarshal(body, &q); err != nil {
+		return nil, err
+	}
+	if q.Records != nil {
+		return s.Replicator.Serve(q.Records.Process, q.Records.Body)
+	}
+	out, err := s.dispatch(q)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(out)
+}
+
+// dispatch carries out a request. The reply to an unknown one is empty.
+func (s *Server) dispatch(q request) (reply, error) {
+	switch {
+	case q.Jobs != nil:
+		return reply{Differences: new(config.Differ(s.Config().Jobs, q.Jobs))}, nil
+	case q.Search != "":
+		return reply{Found: s.search(q.Search, q.Among)}, nil
+	case q.Tail != nil:
+		return reply{Tail: s.tail(*q.Tail)}, nil
+	case q.Output != nil:
+		page, err := s.outputPage(*q.Output)
+		return reply{Output: &page}, err
+	case q.Run != nil:
+		return reply{Start: new(s.run(*q.Run))}, nil
+	case q.Fleet:
+		if nodes, ok := s.Cluster.Fleet(); ok {
+			return reply{Fleet: &nodes[0]}, nil
+		}
+	case q.Loaded:
+		return reply{LoadFailed: s.ReloadFailed()}, nil
+	case q.Apply != nil:
+		applied, err := s.Apply.Answer(*q.Apply)
+		return reply{Apply: &applied}, err
+	case q.Archive != nil:
+		records, err := s.Archive.Answer(*q.Archive)
+		return reply{Archive: records}, err
+	}
+	return reply{}, nil
+}
