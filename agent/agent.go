@@ -1,78 +1,48 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
-	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/apply"
-	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/boot"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/httpapi"
-	"github.com/yacron2/yacron2/agent/logging"
-	"github.com/yacron2/yacron2/agent/metrics"
-	"github.com/yacron2/yacron2/agent/notifier"
 	"github.com/yacron2/yacron2/agent/peer"
-	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/agent/watch"
-	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
-	"github.com/yacron2/yacron2/scheduler/output"
-	"github.com/yacron2/yacron2/store"
 )
 
-// Agent is one yacron2 process.
+// Agent is one yacron2 process. It owns the life cycle of its parts, which are listed in the order in which wire
+// builds them.
 type Agent struct {
-	opts Options
-	logs *logging.Log
-	log  hclog.Logger
-	name atomic.Pointer[string] // of this node
-
-	dataInUse  string // the data directory, which a reload cannot change; "": none
-	instanceID string // of this process
-
-	history      *history.DB
-	archive      *archive.Archive
-	stored       *output.Store // nil without a data directory
-	voting       voting
-	members      *roster.Node
-	settings     *store.Settings
-	applied      *apply.Node
-	drains       *drain.List
-	actions      trail.Actions
-	schedules    *trail.Schedules
-	dispatcher   *scheduler.Dispatcher
-	ledger       *replication.Ledger // the records of all nodes
+	*base
+	storage
 	coordination *coordination
-	peers        *peer.Client
-	peerServer   *peer.Server
-	events       *httpapi.Events
-	reports      notifier.Sender
-	lost         notifier.LostRuns
-	alarms       *alarm.Watcher
-	metrics      *metrics.Metrics
-	web          *httpapi.Server
+	membership   *membership
+	scheduling
+	monitoring
+	drains     *drain.List
+	replicator *replication.Ledger
+	peers      *peer.Client
+	applied    *apply.Node
+	peerServer *peer.Server
+	backends   *backends
+	health     *health
+	web        *httpapi.Server
 
 	// change serialises Start, Reload and Stop.
-	change   turn
+	change   chanMutex
 	started  bool
 	stopped  bool      // no Start and no Reload any more
-	leaving  bool      // it stops for a handover
 	previous *handover // from New until Start; nil: none
 	down     cleanupStack
 	watch    *watch.Watcher
@@ -81,16 +51,12 @@ type Agent struct {
 	quiescing atomic.Bool // for probes
 	stopping  sync.Once
 	stopErr   error
-
-	config atomic.Pointer[config.Config]      // in effect
-	loaded atomic.Pointer[httpapi.LoadStatus] // of the newest attempt
 }
 
 // New reads the configuration, builds the components and binds the addresses of the HTTP API.
 // If the configuration is invalid, the error is config.Diagnostics. An address that cannot be
 // bound is only logged.
 func New(opts Options) (*Agent, error) {
-	opts.Stdout, opts.Stderr = cmp.Or[io.Writer](opts.Stdout, os.Stdout), cmp.Or[io.Writer](opts.Stderr, os.Stderr)
 	previous, err := inherit(opts.Handover)
 	if err != nil {
 		return nil, err
@@ -100,26 +66,37 @@ func New(opts Options) (*Agent, error) {
 	if cfg == nil {
 		return nil, diags.Errors()
 	}
-	node, err := configuredName(opts, cfg)
+	dataDir := opts.dataDir(cfg)
+	if previous != nil {
+		dataDir = previous.DataDir // only a restart changes it
+	}
+	b, err := newBase(opts, cfg, dataDir)
 	if err != nil {
 		return nil, err
 	}
-	instance := gossip.NewInstanceID()
-	logs := logging.New(opts.Stdout, opts.Stderr, instance[8:16])
-	target, err := logs.Open(logSettings(opts, cfg))
-	if err != nil {
-		return nil, err
+	if previous == nil {
+		previous = leftBehind(b.log, dataDir)
 	}
-	logs.Use(target)
-	if opts.Stdout, opts.Stderr, err = logging.JobOutput(opts.Stdout, opts.Stderr); err != nil {
-		logs.Root.Warn("the output of jobs shares the log's connection to the journal", "error", err)
-	}
-	a := &Agent{opts: opts, logs: logs, log: logs.Root.Named("agent"), instanceID: instance, seen: seen, previous: previous, change: make(turn, 1)}
-	a.name.Store(&node)
-	if err := a.wire(logs.Root, cfg); err != nil {
-		defer logs.Close()
+	a := &Agent{base: b, seen: seen, previous: previous, change: newChanMutex()}
+	if err := a.wire(cfg); err != nil {
+		defer a.logs.Close()
 		return nil, errors.Join(err, a.down.unwind(context.Background()))
 	}
+	a.installFirst(cfg, diags)
+	return a, nil
+}
+
+// installFirst puts the first configuration into effect. Errors among diags are those of the applied jobs.
+func (a *Agent) installFirst(cfg *config.Config, diags config.Diagnostics) {
+	node := a.node()
+	web, err := httpapi.NewSettings(cfg.Web, node)
+	if err != nil {
+		// Without its token the API would be unauthenticated.
+		a.log.Error("cannot start the HTTP API", "error", err)
+		web = httpapi.Settings{}
+	}
+	a.install(context.Background(), cfg, a.backends.plan(cfg), web)
+
 	now := time.Now()
 	status := httpapi.LoadStatus{Trigger: string(TriggerStart), At: now, LoadedAt: now, Problems: diags}
 	if diags.HasErrors() {
@@ -132,25 +109,6 @@ func New(opts Options) (*Agent, error) {
 	a.metrics.Restore(func(job string, outcome history.Outcome) *history.Run { return a.archive.Newest(job, node, outcome) })
 	logWarnings(a.log, diags)
 	a.log.Info("yacron2", "version", version.Version, "node", node, "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID)
-	return a, nil
-}
-
-// node returns the name of this node. A reload that adds or removes the cluster section can
-// change it.
-func (a *Agent) node() string { return *a.name.Load() }
-
-func configuredName(opts Options, cfg *config.Config) (string, error) {
-	if opts.NodeName != "" {
-		return opts.NodeName, nil
-	}
-	if cfg.Cluster != nil && cfg.Cluster.NodeName != "" {
-		return cfg.Cluster.NodeName, nil
-	}
-	host, err := os.Hostname()
-	if err != nil {
-		return "", fmt.Errorf("no node name is configured and the host name cannot be read: %w", err)
-	}
-	return host, nil
 }
 
 // Start starts the cluster first, so that it has a view when the first job is due, and then the
@@ -170,8 +128,8 @@ func (a *Agent) Start(ctx context.Context) error {
 	}
 	a.recordLoad(ctx, TriggerStart, nil, nil)
 	a.coordination.Start()
-	a.members.Start()
-	if err := (applyLink{a}).catchUp(ctx); err != nil {
+	a.membership.roster.Start()
+	if err := a.catchUp(ctx); err != nil {
 		return err
 	}
 	a.schedules.Start() // after that, so that a new node does not note that it has no jobs
@@ -190,6 +148,20 @@ func (a *Agent) Start(ctx context.Context) error {
 	}
 	a.log.Info("started", "node", a.node())
 	a.web.Start() // last: clients wait at the bound addresses until every route works
+	return nil
+}
+
+// catchUp puts the agreed version into effect during Start. It releases change meanwhile, for the reload.
+func (a *Agent) catchUp(ctx context.Context) error {
+	if a.opts.Handover == nil { // an upgrade in place has missed nothing, and has running jobs to attend to
+		a.change.Unlock()
+		a.applied.CatchUp(ctx)
+		a.change.Lock()
+	}
+	if a.stopped {
+		return scheduler.ErrStopping
+	}
+	a.applied.Start()
 	return nil
 }
 

@@ -8,34 +8,48 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/alarm"
+	"github.com/yacron2/yacron2/agent/apply"
+	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
 	"github.com/yacron2/yacron2/store"
 )
 
 // diskGrace allows for a snapshot or a failover of the storage.
 const diskGrace = time.Minute
 
+// health collects the problems of this node and of its cluster, for alarms and the HTTP API.
+type health struct {
+	*base
+	coordination *coordination
+	dispatcher   *scheduler.Dispatcher
+	archive      *archive.Archive
+	replicator   *replication.Ledger
+	applied      *apply.Node
+	web          func() *httpapi.Server // is built later
+}
+
 // findings returns the current cluster problems, as seen by this node.
-func (a *Agent) findings() alarm.Findings {
+func (h *health) findings() alarm.Findings {
 	var disk error
-	view, err := a.coordination.State()
-	switch b := a.coordination.running().(type) {
-	case *gossipBackend:
-		err, disk = cmp.Or(err, b.StoreOutage(0)), b.DiskFailure()
-	case *leaseBackend:
+	view, err := h.coordination.State()
+	if b := h.coordination.running(); b != nil {
 		err = cmp.Or(err, b.StoreOutage(0))
+		disk = b.DiskFailure()
 	}
-	err = cmp.Or(err, a.dispatcher.FailingWrites(time.Second))
-	f := alarm.FindingsOf(a.node(), view, err)
-	f.Troubles = append(f.Troubles, certificateTroubles(a.node(), a.certificates(), time.Now())...)
-	if err := cmp.Or(disk, a.archive.Usage().Err); err != nil {
-		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.Disk, Node: a.node(), Grace: diskGrace,
-			Reason: "node " + a.node() + " cannot write to its dataDir: " + err.Error()})
+	err = cmp.Or(err, h.dispatcher.FailingWrites(time.Second))
+	f := alarm.FindingsOf(h.node(), view, err)
+	f.Troubles = append(f.Troubles, certificateTroubles(h.node(), h.certificates(), time.Now())...)
+	if err := cmp.Or(disk, h.archive.Usage().Err); err != nil {
+		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.Disk, Node: h.node(), Grace: diskGrace,
+			Reason: "node " + h.node() + " cannot write to its dataDir: " + err.Error()})
 	}
-	if reason := a.dataDirTrouble(); reason != "" {
+	if reason := h.dataDirTrouble(); reason != "" {
 		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.NoDataDir, Reason: reason})
 	}
 	return f
@@ -65,13 +79,13 @@ func certificateTroubles(node string, all []api.Certificate, now time.Time) (tro
 
 // dataDirTrouble says that too few nodes have a data directory for the chains of the cluster; "" if that is
 // not known to be so.
-func (a *Agent) dataDirTrouble() string {
-	cfg, view := a.config.Load(), a.coordination.View()
+func (h *health) dataDirTrouble() string {
+	cfg, view := h.config.Load(), h.coordination.View()
 	if view == nil || view.Lease() != nil || cfg.Cluster == nil || !cfg.Cluster.ElectLeader {
 		return ""
 	}
-	volatile := a.ledger.Volatile()
-	if a.dataInUse == "" {
+	volatile := h.replicator.Volatile()
+	if !h.durable() {
 		volatile++
 	}
 	shared := func(j *scheduler.Job) bool { return len(j.After) > 0 && j.ClusterPolicy != election.EveryNode }
@@ -81,21 +95,15 @@ func (a *Agent) dataDirTrouble() string {
 	return fmt.Sprintf("%d of %d nodes have no dataDir, so restarts can stop chains: set dataDir on at least %d nodes", volatile, view.Size(), view.Quorum())
 }
 
-// clusterState gives the HTTP API the state of the cluster.
-type clusterState struct {
-	*coordination
-	agent *Agent
-}
-
 // Troubles lists the problems of the running backend and of the data directories.
-func (c clusterState) Troubles() (list []string) {
-	if b, ok := c.running().(interface{ Troubles() []string }); ok {
+func (h *health) Troubles() (list []string) {
+	if b := h.coordination.running(); b != nil {
 		list = b.Troubles()
 	}
-	if err := c.agent.dispatcher.FailingWrites(store.OutageGrace); err != nil {
+	if err := h.dispatcher.FailingWrites(store.OutageGrace); err != nil {
 		list = append(list, err.Error())
 	}
-	for _, trouble := range []string{c.agent.applied.Trouble(), c.agent.dataDirTrouble(), alarm.OtherJobs(c.View())} {
+	for _, trouble := range []string{h.applied.Trouble(), h.dataDirTrouble(), alarm.OtherJobs(h.coordination.View())} {
 		if trouble != "" {
 			list = append(list, trouble)
 		}
@@ -105,22 +113,39 @@ func (c clusterState) Troubles() (list []string) {
 
 // certificates lists the expiry of the node certificate, the earliest CA and the web certificate. It
 // reports the certificates in use, and reads the files only while the cluster is not running.
-func (a *Agent) certificates() []api.Certificate {
+func (h *health) certificates() []api.Certificate {
 	var own, authority time.Time
-	if b, ok := a.coordination.running().(*gossipBackend); ok {
+	if b := h.coordination.running(); b != nil {
 		own, authority = b.CertificateExpiry()
 	}
-	if c := a.config.Load().Cluster; own.IsZero() && c != nil && c.Gossip != nil && c.Gossip.Advertise == "" {
+	if c := h.config.Load().Cluster; own.IsZero() && c != nil && c.Gossip != nil && c.Gossip.Advertise == "" {
 		own, authority = tlscheck.Expiry(c.Gossip.CertFile, c.Gossip.CAFile)
 	}
 	var list []api.Certificate
 	for _, e := range []struct {
 		use string
 		at  time.Time
-	}{{"cluster", own}, {"cluster_ca", authority}, {"web", a.web.CertificateExpiry()}} {
+	}{{"cluster", own}, {"cluster_ca", authority}, {"web", h.web().CertificateExpiry()}} {
 		if !e.at.IsZero() {
 			list = append(list, api.Certificate{Use: e.use, Expires: api.At(e.at)})
 		}
 	}
 	return list
+}
+
+// firstBeat is how long after the start of a run its node's first heartbeat may arrive.
+const firstBeat = 5 * time.Second
+
+// HeartbeatLost reports whether a run's heartbeat in the lease store has stopped. It is false if the run never sends
+// one, because no shared state has it.
+func (h *health) HeartbeatLost(r history.Run) bool {
+	view := h.coordination.View()
+	if view == nil || view.Lease() == nil {
+		return false
+	}
+	shared := !r.Local && r.AloneSince.IsZero()
+	if !shared || time.Since(r.StartedAt) < firstBeat || h.dispatcher.Reaches(r.Node) {
+		return false
+	}
+	return !mayRunLegacy(r.Node, view, h.replicator)
 }

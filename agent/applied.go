@@ -8,10 +8,13 @@ import (
 
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/peer"
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/store"
 )
 
 // errApplyNeedsDataDir rejects an apply section. Versions in memory would be lost when all nodes restart.
@@ -55,20 +58,27 @@ func loadAtStart(opts Options, previous *handover, seen watch.Stamps) (*config.C
 	return cfg, diags
 }
 
-// applyLink connects package apply to the other parts of the agent.
-type applyLink struct{ *Agent }
+// applyAdapter describes the host and its cluster to package apply.
+type applyAdapter struct {
+	*base
+	members  *roster.Node
+	settings *store.Settings
+	peers    *peer.Client
+	view     func() *election.View
+	reload   func(context.Context, Trigger) error
+}
 
-func (a applyLink) dependencies() apply.Config {
+func (a applyAdapter) dependencies() apply.Config {
 	return apply.Config{
-		DataDir: a.dataInUse, Logger: a.logs.Root.Named("apply"), Settings: a.settings, Name: a.node, Current: a.config.Load,
-		ClusterID: a.clusterID, Cluster: a.cluster, Ask: a.askPeer,
+		DataDir: a.dataInUse, Logger: a.logger("apply"), Settings: a.settings, Name: a.node, Current: a.config.Load,
+		ClusterID: a.clusterID, Cluster: a.cluster, Ask: a.peers.Apply,
 		Try:    a.try,
-		Reload: func(ctx context.Context) error { return a.reloadFor(ctx, TriggerApply) },
+		Reload: func(ctx context.Context) error { return a.reload(ctx, TriggerApply) },
 	}
 }
 
 // try also fails while reloads are refused for a reason other than errors in the files.
-func (a applyLink) try(files *config.Bundle) (*config.Config, config.Diagnostics) {
+func (a applyAdapter) try(files *config.Bundle) (*config.Config, config.Diagnostics) {
 	if err := a.loaded.Load().Failure; err != nil && !errors.As(err, new(config.Diagnostics)) {
 		return nil, config.Diagnostics{{Severity: config.Error, Message: "its last reload has failed: " + err.Error()}}
 	}
@@ -77,7 +87,7 @@ func (a applyLink) try(files *config.Bundle) (*config.Config, config.Diagnostics
 	return config.Load(s)
 }
 
-func (a applyLink) clusterID() string {
+func (a applyAdapter) clusterID() string {
 	if c := a.config.Load().Cluster; c != nil && c.Gossip != nil && c.Gossip.Advertise == "" {
 		return tlscheck.AuthorityID(c.Gossip.CAFile)
 	}
@@ -85,13 +95,13 @@ func (a applyLink) clusterID() string {
 }
 
 // cluster lists the peers of gossip, and the members that this node has no session with because one has no vote.
-func (a applyLink) cluster() (c apply.Cluster) {
+func (a applyAdapter) cluster() (c apply.Cluster) {
 	if a.config.Load().Cluster == nil {
 		return c
 	}
-	roster, voters := a.members.Status(), 0
-	c.Needed, c.NoVote = 1, roster.NoVote != ""
-	if view := a.coordination.View(); view != nil && !c.NoVote {
+	status, voters := a.members.Status(), 0
+	c.Needed, c.NoVote = 1, status.NoVote != ""
+	if view := a.view(); view != nil && !c.NoVote {
 		c.Needed = view.Quorum() - 1
 		for _, p := range view.Peers() {
 			if p.Status != election.StatusSelf && p.Status != election.StatusConflict {
@@ -99,7 +109,7 @@ func (a applyLink) cluster() (c apply.Cluster) {
 			}
 		}
 	}
-	for _, m := range roster.Members {
+	for _, m := range status.Members {
 		if m.Vote {
 			voters++
 		}
@@ -111,37 +121,6 @@ func (a applyLink) cluster() (c apply.Cluster) {
 		c.Needed = election.Quorum(voters)
 	}
 	return c
-}
-
-// signers returns what a node that joins needs for its apply section: the file of signers, and the cluster's ID.
-func (a applyLink) signers() (file []byte, cluster string, err error) {
-	switch section := a.config.Load().Apply; {
-	case section == nil:
-		return nil, "", nil
-	case section.Unusable != "":
-		return nil, "", errors.New(section.Unusable)
-	default:
-		cluster, err = a.applied.ClusterID()
-		return section.Text, cluster, err
-	}
-}
-
-func (a applyLink) askPeer(ctx context.Context, node string, q apply.Request) (apply.Reply, error) {
-	return a.peers.Apply(ctx, node, q)
-}
-
-// catchUp puts the agreed version into effect during Start. It releases change meanwhile, for the reload.
-func (a applyLink) catchUp(ctx context.Context) error {
-	if a.opts.Handover == nil { // an upgrade in place has missed nothing, and has running jobs to attend to
-		a.change.Unlock()
-		a.applied.CatchUp(ctx)
-		a.change.Lock()
-	}
-	if a.stopped {
-		return scheduler.ErrStopping
-	}
-	a.applied.Start()
-	return nil
 }
 
 // switching is a coordinator whose view does not change while the nodes switch to a new version.

@@ -2,20 +2,15 @@ package agent
 
 import (
 	"context"
-	"reflect"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/notify"
-	"github.com/yacron2/yacron2/scheduler"
 )
 
 // Backoff limits for restarting a coordination backend.
@@ -23,56 +18,6 @@ const (
 	firstRestart = 250 * time.Millisecond
 	lastRestart  = 5 * time.Second
 )
-
-// backend is the agent's interface to a coordination backend.
-type backend interface {
-	scheduler.Coordinator
-	// Adopt applies a job set, and a plan for which canAdopt holds, without a restart.
-	Adopt(next *backendPlan, set jobSet)
-}
-
-// canAdopt reports whether a backend can keep running when its section changes. The node name cannot change
-// at run time. Gossip can change its peers, and what is not part of a session.
-func canAdopt(before, next *config.Cluster) bool {
-	fixed := func(c config.Cluster) config.Cluster {
-		c.NodeName, c.Tags = "", nil
-		if c.Gossip != nil {
-			g := *c.Gossip
-			g.Interval, g.DriftAfter, g.Peers = 0, 0, nil
-			c.Gossip = &g
-		}
-		return c
-	}
-	return reflect.DeepEqual(fixed(*before), fixed(*next))
-}
-
-func samePeers(before, next *config.Cluster) bool {
-	return before.Gossip == nil || slices.Equal(before.Gossip.Peers, next.Gossip.Peers)
-}
-
-// jobSet holds the jobs and their fingerprint, for the backend.
-type jobSet struct {
-	id   string
-	jobs []*scheduler.Job
-}
-
-// backendPlan describes a backend to run.
-type backendPlan struct {
-	cluster *config.Cluster
-	seat    roster.Seat    // if the section has advertise
-	pinned  *gossip.Pinned // follows from seat
-	build   func(set jobSet) (backend, error)
-	// check tests, without side effects, that the new backend could replace one configured by before (nil if
-	// there was no cluster section).
-	check func(before *config.Cluster) error
-}
-
-// turn is a mutex that may be held while time passes: waiting for a sync.Mutex halts the clock of a simulation. It
-// must have room for one value.
-type turn chan struct{}
-
-func (t turn) Lock()   { t <- struct{}{} }
-func (t turn) Unlock() { <-t }
 
 // claimsLimit bounds how long in-flight claims delay the shutdown of coordination.
 const claimsLimit = 2 * time.Second
@@ -82,15 +27,15 @@ const claimsLimit = 2 * time.Second
 // dispatcher has no coordinator, so that Leader jobs stay idle and the others run.
 type coordination struct {
 	log     hclog.Logger
-	install func(scheduler.Coordinator) // nil: none
-	settle  func(context.Context)       // waits until no claim is in progress
+	install func(backend)         // nil: none
+	settle  func(context.Context) // waits until no claim is in progress
 
 	kick     chan struct{}
 	cancel   context.CancelFunc
 	done     sync.WaitGroup
 	resigned atomic.Bool
 
-	change    turn         // held while a backend is started or stopped; guards the next three fields
+	change    chanMutex    // held while a backend is started or stopped; guards the next three fields
 	plan      *backendPlan // nil: no cluster section
 	set       jobSet
 	installed bool // the dispatcher has a backend, which may have stopped
@@ -100,8 +45,8 @@ type coordination struct {
 	failure error
 }
 
-func newCoordination(log hclog.Logger, install func(scheduler.Coordinator), settle func(context.Context)) *coordination {
-	return &coordination{log: log, install: install, settle: settle, kick: make(chan struct{}, 1), change: make(turn, 1)}
+func newCoordination(log hclog.Logger, install func(backend), settle func(context.Context)) *coordination {
+	return &coordination{log: log, install: install, settle: settle, kick: make(chan struct{}, 1), change: newChanMutex()}
 }
 
 // Start makes a first attempt and retries in the background.
@@ -279,4 +224,20 @@ func (c *coordination) running() backend {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.current
+}
+
+// Fleet returns the job summaries of all nodes, this one first; false unless a backend runs that shares them.
+func (c *coordination) Fleet() ([]gossip.FleetNode, bool) {
+	b := c.running()
+	if b == nil {
+		return nil, false
+	}
+	nodes := b.Fleet()
+	return nodes, len(nodes) > 0
+}
+
+// AwaitPage is that of the running backend; false without one.
+func (c *coordination) AwaitPage(ctx context.Context, matches func(page []byte) bool) bool {
+	b := c.running()
+	return b != nil && b.AwaitPage(ctx, matches)
 }

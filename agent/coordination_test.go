@@ -13,19 +13,18 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/scheduler"
 )
 
 // scriptedBackend is a backend whose start succeeds or fails as a test says. It stands
 // in for gossip where the test is about when a backend is started, not what it does.
 type scriptedBackend struct {
-	scheduler.Coordinator // what the test does not expect to be called
-	err                   error
-	mu                    sync.Mutex
-	set                   jobSet
-	cluster               *config.Cluster
-	started, stopped      bool
-	resigned              bool
+	backend          // what the test does not expect to be called
+	err              error
+	mu               sync.Mutex
+	set              jobSet
+	cluster          *config.Cluster
+	started, stopped bool
+	resigned         bool
 }
 
 func (b *scriptedBackend) Start(context.Context) error {
@@ -50,12 +49,12 @@ func pass(d time.Duration) { <-time.After(d) }
 type bench struct {
 	*coordination
 	mu        sync.Mutex
-	installed []scheduler.Coordinator
+	installed []backend
 }
 
 func newBench() *bench {
 	b := &bench{}
-	b.coordination = newCoordination(hclog.NewNullLogger(), func(c scheduler.Coordinator) {
+	b.coordination = newCoordination(hclog.NewNullLogger(), func(c backend) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.installed = append(b.installed, c)
@@ -63,7 +62,7 @@ func newBench() *bench {
 	return b
 }
 
-func (b *bench) newest() (scheduler.Coordinator, int) {
+func (b *bench) newest() (backend, int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if n := len(b.installed); n > 0 {
@@ -97,7 +96,7 @@ func TestCoordinationTriesUntilTheBackendStarts(t *testing.T) {
 		}
 		pass(time.Minute)
 		synctest.Wait()
-		if got, n := c.newest(); n != 1 || got != scheduler.Coordinator(good) {
+		if got, n := c.newest(); n != 1 || got != backend(good) {
 			t.Fatalf("installed %d times, newest %v", n, got)
 		}
 		if v, err := c.State(); v == nil || v.JobSetID() != "v1:x" || err != nil {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -16,16 +18,23 @@ func entryOf(j *scheduler.Job) string {
 	return fmt.Sprintf("%q %q", []string{j.Crontab.Root, file, j.ScheduleText, j.Command.Line, j.Crontab.Input}, j.Environment)
 }
 
-// movePauses pauses the unchanged crontab entries that a reload renames, if they were paused. forget ends the pauses
+// pauseMover keeps pauses with their crontab entries.
+type pauseMover struct {
+	log        hclog.Logger
+	history    *history.DB
+	dispatcher *scheduler.Dispatcher
+}
+
+// move pauses the unchanged crontab entries that a reload renames, if they were paused. forget ends the pauses
 // of their old names, and must be called once the new ones are in effect.
-func (a *Agent) movePauses(before, after []*scheduler.Job) (forget func()) {
-	if !slices.ContainsFunc(before, func(j *scheduler.Job) bool { _, paused := a.history.Pause(j.Name); return paused && j.Crontab != nil }) {
+func (m pauseMover) move(before, after []*scheduler.Job) (forget func()) {
+	if !slices.ContainsFunc(before, func(j *scheduler.Job) bool { _, paused := m.history.Pause(j.Name); return paused && j.Crontab != nil }) {
 		return func() {}
 	}
 	pauses, left := make(map[string][]history.Pause), make(map[string]bool) // one for each entry, also if it is not paused
 	for _, j := range before {
 		if j.Crontab != nil {
-			p, _ := a.history.Pause(j.Name)
+			p, _ := m.history.Pause(j.Name)
 			pauses[entryOf(j)] = append(pauses[entryOf(j)], p)
 		}
 	}
@@ -39,15 +48,15 @@ func (a *Agent) movePauses(before, after []*scheduler.Job) (forget func()) {
 		if pauses[entry] = pauses[entry][1:]; !p.Active(time.Now()) || p.Pattern || p.Job == j.Name {
 			continue
 		}
-		a.log.Info("a paused crontab entry has a new name, and stays paused on this node", "before", p.Job, "job", j.Name)
+		m.log.Info("a paused crontab entry has a new name, and stays paused on this node", "before", p.Job, "job", j.Name)
 		left[p.Job], moved = true, append(moved, j.Name)
 		p.Job, p.Everywhere = j.Name, false
-		_ = a.history.Pauses.Set(p) // it is in effect even if the disk fails, which the history logs
+		_ = m.history.Pauses.Set(p) // it is in effect even if the disk fails, which the history logs
 	}
 	return func() {
 		for name := range left {
 			if !slices.Contains(moved, name) {
-				_ = a.dispatcher.ResumeJob(name) // a pause of all nodes stays
+				_ = m.dispatcher.ResumeJob(name) // a pause of all nodes stays
 			}
 		}
 	}

@@ -7,11 +7,14 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/peer"
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/lists"
@@ -23,8 +26,11 @@ import (
 // gossipBackend adapts a gossip manager to the backend interface.
 type gossipBackend struct {
 	*gossip.Manager
-	log      hclog.Logger
-	settings *store.Settings
+	log         hclog.Logger
+	settings    *store.Settings
+	members     *roster.Node
+	node        func() string // returns the name of this node
+	handingOver atomic.Bool
 }
 
 // Watch keeps the settings in the same store.
@@ -46,13 +52,42 @@ func (b *gossipBackend) Adopt(plan *backendPlan, set jobSet) {
 	b.SetJobSet(set.id)
 }
 
+func (b *gossipBackend) PrepareHandover() { b.handingOver.Store(true) }
+
+// Stop broadcasts that this node leaves. Before a handover it does not wait for the next round to do so, because the
+// peers know from Resign.
+func (b *gossipBackend) Stop(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if b.handingOver.Load() {
+		cancel()
+	}
+	return b.Manager.Stop(ctx)
+}
+
+func (b *gossipBackend) RosterState() roster.Cluster {
+	v := b.View()
+	return roster.Cluster{Leads: v.IsLeader(), Agreed: v.MutualAgreeing(), Store: b.StoreMembers()}
+}
+
+func (b *gossipBackend) RemoveNode(ctx context.Context, node string, force bool) (behind []string, err error) {
+	return b.members.Remove(ctx, node, force)
+}
+
+func (b *gossipBackend) Replication() (replication.Network, replication.Board) {
+	return peer.WithNonVoters(b, b.members, b.node), nil
+}
+
+// AwaitPage returns false, because gossip has no Board.
+func (*gossipBackend) AwaitPage(context.Context, func([]byte) bool) bool { return false }
+
 // gossipConfig converts the cluster section to a manager's config, without state that outlives the
 // manager.
-func (a *Agent) gossipConfig(cluster *config.Cluster) gossip.Config {
+func (b *backends) gossipConfig(cluster *config.Cluster) gossip.Config {
 	g := cluster.Gossip
 	cfg := gossip.Config{
-		NodeName:        a.node(),
-		InstanceID:      a.instanceID,
+		NodeName:        b.node(),
+		InstanceID:      b.instanceID,
 		Tags:            cluster.Tags,
 		Listen:          g.Listen,
 		Peers:           g.Peers,
@@ -65,36 +100,36 @@ func (a *Agent) gossipConfig(cluster *config.Cluster) gossip.Config {
 		ConnectTimeout:  cluster.ConnectTimeout,
 		ElectLeader:     cluster.ElectLeader,
 		Distribution:    cluster.Distribution,
-		Summaries:       (&summarizer{config: a.config.Load, status: a.dispatcher.Job}).summaries,
-		Serve:           a.ledger.Serve,
-		Met:             a.ledger.Met,
-		Metrics:         a.metrics.Sink,
-		Logger:          a.logs.Root,
-		Now:             a.opts.now,
+		Summaries:       (&summarizer{config: b.config.Load, status: b.jobStatus}).summaries,
+		Serve:           b.replicator.Serve,
+		Met:             b.replicator.Met,
+		Metrics:         b.metrics.Sink,
+		Logger:          b.logs.Root,
+		Now:             b.opts.now,
 	}
-	if m := a.opts.Machine; m != nil {
+	if m := b.opts.Machine; m != nil {
 		cfg.Bind, cfg.Dial = m.Bind, m.Dial
 	}
 	return cfg
 }
 
-func (a *Agent) newGossip(cluster *config.Cluster, pinned *gossip.Pinned, set jobSet, replica *gossip.Replica) (backend, error) {
-	g := a.gossipConfig(cluster)
-	g.JobSetID, g.Voter, g.Replica, g.Pinned = set.id, &a.voting.voter, replica, pinned
-	origin, _ := a.history.Origin()
+func (b *backends) newGossip(cluster *config.Cluster, pinned *gossip.Pinned, set jobSet, replica *gossip.Replica) (backend, error) {
+	g := b.gossipConfig(cluster)
+	g.JobSetID, g.Voter, g.Replica, g.Pinned = set.id, &b.membership.voting.voter, replica, pinned
+	origin, _ := b.history.Origin()
 	g.Holder = scheduler.HolderOf(origin)
 	m, err := gossip.New(g)
 	if err != nil {
 		return nil, err
 	}
-	a.drains.Attach(m.SetDrained)
-	return &gossipBackend{Manager: m, log: a.log, settings: a.settings}, nil
+	b.drains.Attach(m.SetDrained)
+	return &gossipBackend{Manager: m, log: b.log, settings: b.membership.settings, members: b.membership.roster, node: b.node}, nil
 }
 
 // checkGossip checks that a manager for the section could start now. The port cannot be tested while the
 // manager of the previous section (nil if none) is bound to it.
-func (a *Agent) checkGossip(before, cluster *config.Cluster, pinned *gossip.Pinned) error {
-	g := a.gossipConfig(cluster)
+func (b *backends) checkGossip(before, cluster *config.Cluster, pinned *gossip.Pinned) error {
+	g := b.gossipConfig(cluster)
 	g.Pinned = pinned
 	if err := g.Validate(); err != nil {
 		return err
@@ -115,14 +150,14 @@ func (a *Agent) checkGossip(before, cluster *config.Cluster, pinned *gossip.Pinn
 
 func portOf(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
 
-// Reachable and Ask connect the ledger to the other nodes.
+// Reachable and Ask implement replication.Network.
 func (b *gossipBackend) Reachable() []replication.Peer {
 	return lists.Map(b.Manager.Reachable(), func(m gossip.Member) replication.Peer {
 		return replication.Peer{Process: m.InstanceID, Node: m.NodeName}
 	})
 }
 
-// Ask maps the error of peers without ledger support to the ledger's own.
+// Ask maps the error of peers that do not replicate their history to that of package replication.
 func (b *gossipBackend) Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error) {
 	answer, err := b.Manager.Ask(ctx, process, body)
 	if errors.Is(err, gossip.ErrUnsupported) {
@@ -168,15 +203,6 @@ func (z *summarizer) summaries() map[string]api.JobSummary {
 		out[s.Job.Name] = j
 	}
 	return out
-}
-
-// Fleet returns the job summaries of all nodes, this one first; false unless gossip is running.
-func (c *coordination) Fleet() ([]gossip.FleetNode, bool) {
-	b, ok := c.running().(*gossipBackend)
-	if !ok {
-		return nil, false
-	}
-	return b.Fleet(), true
 }
 
 // jobNames returns nil only before a configuration is loaded.

@@ -157,7 +157,9 @@ func (a *Agent) suspend(ctx context.Context, wait time.Duration) (h *handover, e
 		a.stopped = true
 		a.change.Unlock()
 		a.quiescing.Store(true)
-		a.leaving = true
+		if b := a.coordination.running(); b != nil {
+			b.PrepareHandover()
+		}
 		a.dispatcher.Suspend(ctx)
 		a.log.Info("handing over to the next agent")
 		failed := limited(stepLimit, a.coordination.Resign)(ctx)
@@ -175,17 +177,6 @@ func (a *Agent) suspend(ctx context.Context, wait time.Duration) (h *handover, e
 		a.logs.Close()
 	})
 	return h, err
-}
-
-// stopCluster stops the backend. Before a handover, gossip does not wait for its next round to broadcast that
-// this node leaves: the peers know from Resign.
-func (a *Agent) stopCluster(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	if _, gossips := a.coordination.running().(*gossipBackend); gossips && a.leaving {
-		cancel()
-	}
-	return a.coordination.Stop(ctx)
 }
 
 func decodeHandover(r io.Reader) (*handover, error) {
@@ -253,9 +244,6 @@ func (a *Agent) takeOver() error {
 		// If it were read twice, firings would run twice.
 		if err := os.Remove(handoverPath(a.dataInUse)); err != nil && h != nil {
 			return fmt.Errorf("state of the previous agent: %w", err)
-		}
-		if old := a.history.Values.Legacy(); h != nil && old != nil && old.Until.After(h.Written) {
-			h = nil // a version that does not know the file has run since
 		}
 	}
 	if h == nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -12,12 +11,13 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/consul"
 	"github.com/yacron2/yacron2/lease/etcd"
 	"github.com/yacron2/yacron2/lease/kubernetes"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -42,32 +42,25 @@ func (b *leaseBackend) Adopt(plan *backendPlan, set jobSet) {
 	b.SetJobSet(leaseJobs(cluster, set))
 }
 
-// Remove removes a node from the members, or with a lease backend declares it gone.
-func (c clusterState) Remove(ctx context.Context, node string, force bool) (behind []string, err error) {
-	b, ok := c.running().(*leaseBackend)
-	if !ok {
-		return c.agent.members.Remove(ctx, node, force)
-	}
-	if err = b.Remove(ctx, node); errors.Is(err, lease.ErrUnknownNode) || errors.Is(err, lease.ErrNodeAnswers) {
-		err = roster.Refusal(err.Error())
+// RemoveNode declares a node gone.
+func (b *leaseBackend) RemoveNode(ctx context.Context, node string, _ bool) (behind []string, err error) {
+	err = b.Remove(ctx, node)
+	if errors.Is(err, lease.ErrUnknownNode) || errors.Is(err, lease.ErrNodeAnswers) {
+		return nil, roster.Refusal(err.Error())
 	}
 	return nil, err
 }
 
-// firstBeat is how long after the start of a run its node's first heartbeat may arrive.
-const firstBeat = 5 * time.Second
+func (b *leaseBackend) Replication() (replication.Network, replication.Board) { return nil, b.Manager }
 
-// Unwatched is false for runs without heartbeats: those that no shared state has, and those of versions before 0.3.
-func (c clusterState) Unwatched(r history.Run) bool {
-	recent := func(at time.Time) bool { return time.Since(at) < firstBeat }
-	v := c.View()
-	if v == nil || v.Lease() == nil || r.Local || !r.AloneSince.IsZero() || recent(r.StartedAt) || c.agent.dispatcher.Reaches(r.Node) {
-		return false
-	}
-	old := c.agent.ledger.Legacy()
-	mixed := old != nil && slices.ContainsFunc(old.Ends, recent)
-	return !mixed || slices.ContainsFunc(v.Lease().Others, func(n election.Candidate) bool { return n.NodeName == r.Node })
-}
+// A lease backend has no roster, no files and no connections between nodes.
+
+func (*leaseBackend) RosterState() roster.Cluster                   { return roster.Cluster{} }
+func (*leaseBackend) CheckBarred()                                  {}
+func (*leaseBackend) DiskFailure() error                            { return nil }
+func (*leaseBackend) CertificateExpiry() (own, authority time.Time) { return own, authority }
+func (*leaseBackend) Fleet() []gossip.FleetNode                     { return nil }
+func (*leaseBackend) PrepareHandover()                              {}
 
 // leaseJobs returns what a lease backend needs to know about the jobs.
 func leaseJobs(cluster *config.Cluster, set jobSet) lease.JobSet {
@@ -144,13 +137,13 @@ func resolver(s config.Secret) func() (string, error) {
 	return s.Resolve
 }
 
-func (a *Agent) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
-	id := lease.Identity{NodeName: a.node(), InstanceID: a.instanceID}
-	store, timing, err := openStore(cluster, id, a.logs.Root)
+func (b *backends) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
+	id := lease.Identity{NodeName: b.node(), InstanceID: b.instanceID}
+	store, timing, err := openStore(cluster, id, b.logs.Root)
 	if err != nil {
 		return nil, err
 	}
-	origin, _ := a.history.Origin()
+	origin, _ := b.history.Origin()
 	cfg := lease.Config{
 		Backend:  cluster.Backend,
 		Identity: id,
@@ -158,27 +151,37 @@ func (a *Agent) newLease(cluster *config.Cluster, set jobSet) (backend, error) {
 		JobSet:   leaseJobs(cluster, set),
 		Timing:   timing,
 		Store:    store,
-		Received: a.received,
-		Metrics:  a.metrics.Sink,
-		Logger:   a.logs.Root,
+		Received: b.importPages,
+		Metrics:  b.metrics.Sink,
+		Logger:   b.logs.Root,
 	}
-	if a.opts.Machine != nil {
-		a.opts.Machine.Connect(&cfg)
+	if b.opts.Machine != nil {
+		b.opts.Machine.Connect(&cfg)
 	}
 	m, err := lease.New(cfg)
 	if err != nil {
 		_ = store.Close() // it holds nothing yet
 		return nil, err
 	}
-	a.drains.Attach(m.SetDrained)
-	return &leaseBackend{Manager: m, log: a.log, settings: a.settings}, nil
+	b.drains.Attach(m.SetDrained)
+	return &leaseBackend{Manager: m, log: b.log, settings: b.membership.settings}, nil
 }
 
 // checkLease checks that the section's backend could start now. An unreachable store is not an error.
-func (a *Agent) checkLease(cluster *config.Cluster) error {
-	store, _, err := openStore(cluster, lease.Identity{NodeName: a.node(), InstanceID: a.instanceID}, a.logs.Root)
+func (b *backends) checkLease(cluster *config.Cluster) error {
+	store, _, err := openStore(cluster, lease.Identity{NodeName: b.node(), InstanceID: b.instanceID}, b.logs.Root)
 	if err != nil {
 		return err
 	}
 	return store.Close()
+}
+
+// importPages imports the records that other nodes wrote to the lease store.
+func (b *backends) importPages(pages []lease.Page) {
+	for _, p := range pages {
+		if err := b.replicator.Received(p.Data); err != nil {
+			b.log.Warn("the records of another node cannot be read", "node", p.NodeName, "error", err)
+		}
+	}
+	b.replicator.PagesRead()
 }

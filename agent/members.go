@@ -2,105 +2,123 @@ package agent
 
 import (
 	"context"
+	"encoding/json"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/store"
 )
 
-// seating connects the roster of a cluster that was made by "cluster init" with the rest of the agent. The roster
-// gives the node a seat, which replaces the peers and the certificate files of the cluster section.
-type seating struct{ *Agent }
+// membership is this node's place in its cluster: the roster, if "cluster init" has made one, and its part of the
+// store. The roster supplies the node's peers and certificate, as a roster.Seat. Guarded by Agent.change.
+type membership struct {
+	*base
+	roster    *roster.Node
+	settings  *store.Settings // the values that all nodes share, such as the roster
+	voting    voting
+	schedules *trail.Schedules
+}
+
+// membershipConfig holds the dependencies of membership.
+type membershipConfig struct {
+	storage storage
+	backend func() backend // that runs, or nil
+
+	// These are Reseat, Answer and Signers of roster.Config.
+	changed func(context.Context)
+	answer  func(request json.RawMessage) (json.RawMessage, error)
+	signers func() (file []byte, cluster string, err error)
+}
 
 // advertised reports whether the members come from a roster. cfg may be nil.
 func advertised(cfg *config.Config) bool {
 	return cfg != nil && cfg.Cluster != nil && cfg.Cluster.Gossip != nil && cfg.Cluster.Gossip.Advertise != ""
 }
 
-func (s seating) newRoster() *roster.Node {
-	now := s.opts.now
+// openMembership reads the roster and opens the replica, as far as cfg needs them.
+func openMembership(b *base, cfg *config.Config, c membershipConfig, down *cleanupStack) (*membership, error) {
+	m := &membership{base: b, settings: store.NewSettings(), schedules: c.storage.schedules}
+	// The replica may be opened later, and must be closed after the cluster has stopped.
+	down.push("replica", func(context.Context) error { return m.voting.close() })
+	down.pushFunc(m.settings.Close)
+	m.settings.SetAlone(cfg.Cluster == nil)
+	m.voting.seat.Store(new(roster.Seat))
+	m.roster = newRoster(b, c, m.settings)
+	return m, m.prepareVoting(cfg, b.node())
+}
+
+func newRoster(b *base, c membershipConfig, settings *store.Settings) *roster.Node {
+	now := b.opts.now
 	if now == nil {
 		now = time.Now
 	}
 	var dial roster.Dialer
-	if m := s.opts.Machine; m != nil {
-		dial = m.Dial
+	if b.opts.Machine != nil {
+		dial = b.opts.Machine.Dial
 	}
-	s.voting.seat.Store(new(roster.Seat))
 	return roster.New(roster.Config{
-		DataDir: s.dataInUse, Logger: s.logs.Root.Named("members"), Now: now, Dial: dial, Settings: s.settings,
-		Cluster: s.cluster, Reseat: s.reseat, Answer: s.answerPeer, Signers: applyLink(s).signers,
+		DataDir:  b.dataInUse,
+		Logger:   b.logger("members"),
+		Now:      now,
+		Dial:     dial,
+		Settings: settings,
+		Reseat:   c.changed,
+		Answer:   c.answer,
+		Signers:  c.signers,
+		Cluster: func() roster.Cluster {
+			if running := c.backend(); running != nil {
+				return running.RosterState()
+			}
+			return roster.Cluster{}
+		},
 		Moved: func() {
-			if b := s.gossip(); b != nil {
-				b.CheckBarred()
+			if running := c.backend(); running != nil {
+				running.CheckBarred()
 			}
 		},
 		Joined: func(name, address string) {
-			s.actions.Add(api.Action{Action: "join", Target: name, Detail: "at " + address})
+			c.storage.actions.Add(api.Action{Action: "join", Target: name, Detail: "at " + address})
 		},
 	})
 }
 
-// gossip returns the running gossip backend, or nil.
-func (s seating) gossip() (b *gossipBackend) {
-	if s.coordination != nil {
-		b, _ = s.coordination.running().(*gossipBackend)
-	}
-	return b
-}
+// outdated reports whether the roster has another seat than the one in effect. It needs no lock.
+func (m *membership) outdated() bool { return !m.roster.Seat().Equal(*m.voting.seat.Load()) }
 
-func (s seating) cluster() roster.Cluster {
-	b := s.gossip()
-	if b == nil {
-		return roster.Cluster{}
+// update takes the roster's seat, and opens the replica if that has a vote. After an error the old seat stays.
+func (m *membership) update(cfg *config.Config) error {
+	before := m.voting.seat.Swap(new(m.roster.Seat()))
+	err := m.prepareVoting(cfg, m.node())
+	if err != nil {
+		m.voting.seat.Store(before)
 	}
-	v := b.View()
-	return roster.Cluster{Leads: v.IsLeader(), Agreed: v.MutualAgreeing(), Store: b.StoreMembers()}
+	return err
 }
 
 // configure passes a configuration to the roster.
-func (s seating) configure(cfg *config.Config, node string) {
+func (m *membership) configure(cfg *config.Config, node string) {
 	var o roster.Options
 	if advertised(cfg) {
 		o = roster.Options{Node: node, Address: cfg.Cluster.Gossip.Advertise, JobSet: cfg.JobSetID, Distribution: string(cfg.Cluster.Distribution)}
 	}
-	s.members.Configure(o)
-	s.schedules.SetVote(!advertised(cfg) || s.members.Seat().Barred == "")
+	m.roster.Configure(o)
+	m.schedules.SetVote(!advertised(cfg) || m.roster.Seat().Barred == "")
 }
 
-// reseat passes a changed seat on to gossip. It reads no configuration, which may have errors by now.
-func (s seating) reseat(ctx context.Context) {
-	if s.members.Seat().Equal(*s.voting.seat.Load()) {
-		return
-	}
-	s.change.Lock()
-	defer s.change.Unlock()
-	cfg := s.config.Load()
-	if s.stopped || !advertised(cfg) {
-		return
-	}
-	before := s.voting.seat.Swap(new(s.members.Seat()))
-	if err := s.prepareVoting(cfg, s.node()); err != nil {
-		s.voting.seat.Store(before)
-		s.log.Error("cannot take the vote that this node has got; trying again", "error", err)
-		return
-	}
-	s.coordination.Apply(ctx, s.backendPlan(cfg), jobSet{cfg.JobSetID, cfg.Jobs})
-	s.endVoting(cfg)
-}
-
-// seated returns a cluster section with the peers of a seat, and the rest of that.
-func (s seating) seated(section config.Cluster, seat roster.Seat) (*config.Cluster, *gossip.Pinned) {
+// withSeat returns a cluster section with the peers of a seat, and the keys that gossip must accept.
+func (m *membership) withSeat(section config.Cluster, seat roster.Seat) (*config.Cluster, *gossip.Pinned) {
 	section.Gossip = new(*section.Gossip)
 	section.Gossip.Peers = slices.Sorted(maps.Keys(seat.Peers))
 	return &section, &gossip.Pinned{
-		Roster: s.members, Certificate: seat.Certificate, Names: seat.Peers, Voters: seat.Voters, Store: seat.Store,
+		Roster: m.roster, Certificate: seat.Certificate, Names: seat.Peers, Voters: seat.Voters, Store: seat.Store,
 	}
 }
 

@@ -76,7 +76,7 @@ func TestAllNodesIncludesThoseWithoutAVote(t *testing.T) {
 		agents = append(agents, a)
 	}
 	for _, a := range agents {
-		testutil.Await(t, "the nodes have met", func() bool { return len(a.members.Outsiders()) == 1 })
+		testutil.Await(t, "the nodes have met", func() bool { return len(a.membership.roster.Outsiders()) == 1 })
 		if _, body := a.request("GET", "/output?text=hello", nil); strings.Count(body, "hello from a") != 1 || strings.Count(body, "hello from b") != 1 {
 			t.Errorf("search on %s: %s", a.node(), body)
 		}

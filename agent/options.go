@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net"
@@ -47,6 +48,9 @@ type Options struct {
 	wrapAPI    func(http.Handler) http.Handler // nil: none
 	maxStreams int                             // event streams that may be open; 0: the default
 }
+
+// dataDir returns the data directory, "" without one.
+func (o Options) dataDir(cfg *config.Config) string { return cmp.Or(o.DataDir, cfg.DataDir) }
 
 // Machine has the processes and the network of an agent that runs in simulated time. Such an agent watches neither
 // its files nor the clock.

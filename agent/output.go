@@ -3,24 +3,22 @@ package agent
 import (
 	"path/filepath"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/output"
 )
 
 // openOutput opens the store for the output of runs, within the limits of the archive; nil without a data directory.
-func openOutput(a *Agent, log hclog.Logger) *output.Store {
-	if a.dataInUse == "" {
+func openOutput(b *base, records *archive.Archive, down *cleanupStack) *output.Store {
+	if !b.durable() {
 		return nil
 	}
 	store := output.Open(output.Config{
-		Dir: filepath.Join(a.dataInUse, "output"), HasRoom: a.archive.HasRoom, Logger: log.Named("history"),
-		Limit: func() int64 { return a.config.Load().History.MaxOutput },
+		Dir: filepath.Join(b.dataInUse, "output"), HasRoom: records.HasRoom, Logger: b.logger("history"),
+		Limit: func() int64 { return b.config.Load().History.MaxOutput },
 	})
-	a.archive.SetOutputs(outputFiles{store})
-	a.down.pushFunc(store.Close)
+	records.SetOutputs(outputFiles{store})
+	down.pushFunc(store.Close)
 	return store
 }
 

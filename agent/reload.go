@@ -56,7 +56,7 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 		a.watch.Watch(a.config.Load()) // before the reload is visible, so that a change after it is noticed
 	}
 	if status.Failure != nil {
-		a.endVoting(a.config.Load()) // what was prepared for the rejected configuration
+		a.membership.endVoting(a.config.Load()) // what was prepared for the rejected configuration
 		status.Failures++
 		if trigger != TriggerCheck || before.Failure == nil || before.Failure.Error() != status.Failure.Error() {
 			logProblems(a.log, status.Failure)
@@ -149,10 +149,10 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 		diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir", Ignored: true,
 			Message: "the data directory cannot change while the agent runs: a restart is required"})
 	}
-	if err := a.prepareVoting(cfg, node); err != nil {
+	if err := a.membership.prepareVoting(cfg, node); err != nil {
 		return diags, err
 	}
-	plan := a.backendPlan(cfg)
+	plan := a.backends.plan(cfg)
 	if err := a.coordination.Check(plan); err != nil {
 		return diags, fmt.Errorf("%w: %w", errCluster, err)
 	}
@@ -169,7 +169,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	if old.Cluster != nil && cfg.Cluster == nil {
 		a.log.Warn("the cluster section was removed: this agent runs all jobs, also those that other nodes run")
 	}
-	forget := a.movePauses(old.Jobs, cfg.Jobs)
+	forget := pauseMover{a.log, a.history, a.dispatcher}.move(old.Jobs, cfg.Jobs)
 	a.install(ctx, cfg, plan, web)
 	forget()
 	logWarnings(a.log, diags)
@@ -181,7 +181,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 // install puts a configuration into effect. Everything that can fail was done before.
 func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPlan, web httpapi.Settings) {
 	a.config.Store(cfg)
-	a.settings.SetAlone(cfg.Cluster == nil)
+	a.membership.settings.SetAlone(cfg.Cluster == nil)
 	a.archive.SetLimits(archive.Limits{MaxAge: cfg.History.MaxAge, MaxSize: cfg.History.MaxSize})
 	a.metrics.Apply(cfg, a.dispatcher.IsRunning)
 	a.alarms.Apply(alarm.Settings{
@@ -195,17 +195,28 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.reports.Reloaded()
 	a.schedules.Apply(jobs.Jobs, jobs.Backend)
 	a.coordination.Apply(ctx, plan, jobSet{cfg.JobSetID, cfg.Jobs})
-	a.endVoting(cfg)
+	a.membership.endVoting(cfg)
 	a.applied.Configured()
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
 }
 
-// endVoting removes the replica if cfg, which is in effect, needs none.
-func (a *Agent) endVoting(cfg *config.Config) {
-	seating{a}.configure(cfg, a.node())
-	if err := a.voting.settle(cfg, a.dataInUse); err != nil {
-		a.log.Warn("states from an earlier election cannot be removed", "error", err)
+// applyMembership passes a change of the roster on to gossip. It reads no files, which may have errors by now.
+func (a *Agent) applyMembership(ctx context.Context) {
+	if !a.membership.outdated() {
+		return
 	}
+	a.change.Lock()
+	defer a.change.Unlock()
+	cfg := a.config.Load()
+	if a.stopped || !advertised(cfg) {
+		return
+	}
+	if err := a.membership.update(cfg); err != nil {
+		a.log.Error("cannot take the vote that this node has got; trying again", "error", err)
+		return
+	}
+	a.coordination.Apply(ctx, a.backends.plan(cfg), jobSet{cfg.JobSetID, cfg.Jobs})
+	a.membership.endVoting(cfg)
 }
 
 // logSettings returns the logging section, overridden by the options.

@@ -67,16 +67,24 @@ func (v *voting) close() (err error) {
 }
 
 // prepareVoting opens the replica of the node, if cfg needs one.
-func (a *Agent) prepareVoting(cfg *config.Config, node string) error {
-	if advertised(cfg) && !advertised(a.config.Load()) { // later, only seating.reseat changes the seat
-		seating{a}.configure(cfg, node)
-		a.voting.seat.Store(new(a.members.Seat()))
+func (m *membership) prepareVoting(cfg *config.Config, node string) error {
+	if advertised(cfg) && !advertised(m.config.Load()) { // later, only update changes the seat
+		m.configure(cfg, node)
+		m.voting.seat.Store(new(m.roster.Seat()))
 	}
 	replica := gossip.ReplicaConfig{
-		NodeName: node, DataDir: a.dataInUse, Logger: a.logs.Root, Now: a.opts.now, First: advertised(cfg) && a.voting.seat.Load().Founds,
+		NodeName: node, DataDir: m.dataInUse, Logger: m.logs.Root, Now: m.opts.now, First: advertised(cfg) && m.voting.seat.Load().Founds,
 	}
-	if a.opts.Machine != nil {
-		replica.AwaitDisk = a.opts.Machine.AwaitDisk
+	if m.opts.Machine != nil {
+		replica.AwaitDisk = m.opts.Machine.AwaitDisk
 	}
-	return a.voting.prepare(cfg, replica)
+	return m.voting.prepare(cfg, replica)
+}
+
+// endVoting removes the replica if cfg, which is in effect, needs none.
+func (m *membership) endVoting(cfg *config.Config) {
+	m.configure(cfg, m.node())
+	if err := m.voting.settle(cfg, m.dataInUse); err != nil {
+		m.log.Warn("states from an earlier election cannot be removed", "error", err)
+	}
 }

@@ -139,6 +139,20 @@ func (n *Node) ClusterID() (string, error) {
 	return n.shelf.id()
 }
 
+// Signers returns what a node that joins needs for its apply section: the file of signers, and the cluster's ID. Both
+// are empty if this node has no such section.
+func (n *Node) Signers() (file []byte, cluster string, err error) {
+	section := n.cfg.Current().Apply
+	if section == nil {
+		return nil, "", nil
+	}
+	if section.Unusable != "" {
+		return nil, "", errors.New(section.Unusable)
+	}
+	cluster, err = n.ClusterID()
+	return section.Text, cluster, err
+}
+
 // The kinds of errors of Node.Apply and Node.Bundle.
 var (
 	ErrDisabled  = errors.New("this node has no apply section")

@@ -79,8 +79,8 @@ type Cluster interface {
 	// Fleet returns what is known of the jobs of all nodes, this one first; false if the
 	// backend does not share that.
 	Fleet() ([]gossip.FleetNode, bool)
-	// Unwatched reports whether a lease backend lacks the heartbeats that the node of a run must write during it.
-	Unwatched(history.Run) bool
+	// HeartbeatLost reports whether a run's heartbeat has stopped. It is false if the run never sends one.
+	HeartbeatLost(history.Run) bool
 	// Remove is roster.Node.Remove, and also works with a lease backend.
 	Remove(ctx context.Context, node string, force bool) (behind []string, err error)
 }

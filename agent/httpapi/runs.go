@@ -39,7 +39,7 @@ func scopedRuns(local localNode, records History, cluster bool) jobRuns {
 		reached[node] = true
 	}
 	unknown := view != nil && view.Lease() != nil // the nodes of a lease do not ask each other
-	return jobRuns{History: records, cluster: true, unwatched: local.cluster.Unwatched, reachable: func(node string) bool { return unknown || reached[node] }}
+	return jobRuns{History: records, cluster: true, unwatched: local.cluster.HeartbeatLost, reachable: func(node string) bool { return unknown || reached[node] }}
 }
 
 // recent returns the last n finished runs of a job, oldest first.

@@ -1,0 +1,142 @@
+package agent
+
+import (
+	"context"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/drain"
+	"github.com/yacron2/yacron2/agent/metrics"
+	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
+)
+
+// backend is the agent's interface to a coordination backend. Where a backend lacks what a method is about, that
+// does nothing and returns zero values.
+type backend interface {
+	scheduler.Coordinator
+	backendHealth
+	backendMembers
+	backendRecords
+
+	// Adopt applies a job set, and a plan for which canAdopt holds, without a restart.
+	Adopt(next *backendPlan, set jobSet)
+	// PrepareHandover makes Stop omit what is not needed if another agent takes over at once.
+	PrepareHandover()
+}
+
+// backendHealth is what a backend contributes to status and alarms.
+type backendHealth interface {
+	// Troubles lists the problems that need an operator.
+	Troubles() []string
+	// StoreOutage returns why the store has been unavailable for at least d, or nil.
+	StoreOutage(d time.Duration) error
+	// DiskFailure returns why this node's part of the store cannot be written, or nil.
+	DiskFailure() error
+	// CertificateExpiry returns when the certificates between nodes expire.
+	CertificateExpiry() (own, authority time.Time)
+}
+
+// backendMembers is a backend's part in changes of the members.
+type backendMembers interface {
+	// RosterState returns what the roster needs to know of the election.
+	RosterState() roster.Cluster
+	// CheckBarred makes the backend ask the roster again whether this node may lead.
+	CheckBarred()
+	// RemoveNode takes a node out of the cluster; see roster.Node.Remove.
+	RemoveNode(ctx context.Context, node string, force bool) (behind []string, err error)
+}
+
+// backendRecords is how a backend shares records between nodes.
+type backendRecords interface {
+	// Replication returns the way to the other nodes. One of the results is nil.
+	Replication() (replication.Network, replication.Board)
+	// AwaitPage reports whether the Board accepts a matching page before ctx ends.
+	AwaitPage(ctx context.Context, matches func(page []byte) bool) bool
+	// Fleet returns the job summaries of all nodes, this one first.
+	Fleet() []gossip.FleetNode
+}
+
+// canAdopt reports whether a backend can keep running when its section changes. The node name cannot change
+// at run time. Gossip can change its peers, and what is not part of a session.
+func canAdopt(before, next *config.Cluster) bool {
+	fixed := func(c config.Cluster) config.Cluster {
+		c.NodeName, c.Tags = "", nil
+		if c.Gossip != nil {
+			g := *c.Gossip
+			g.Interval, g.DriftAfter, g.Peers = 0, 0, nil
+			c.Gossip = &g
+		}
+		return c
+	}
+	return reflect.DeepEqual(fixed(*before), fixed(*next))
+}
+
+func samePeers(before, next *config.Cluster) bool {
+	return before.Gossip == nil || slices.Equal(before.Gossip.Peers, next.Gossip.Peers)
+}
+
+// jobSet holds the jobs and their fingerprint, for the backend.
+type jobSet struct {
+	id   string
+	jobs []*scheduler.Job
+}
+
+// backendPlan describes a backend to run.
+type backendPlan struct {
+	cluster *config.Cluster
+	seat    roster.Seat    // if the section has advertise
+	pinned  *gossip.Pinned // follows from seat
+	build   func(set jobSet) (backend, error)
+	// check tests, without side effects, that the new backend could replace one configured by before (nil if
+	// there was no cluster section).
+	check func(before *config.Cluster) error
+}
+
+// backends builds the backend that a cluster section asks for.
+type backends struct {
+	*base
+	history    *history.DB
+	membership *membership
+	replicator *replication.Ledger
+	drains     *drain.List
+	metrics    *metrics.Metrics
+	jobStatus  func(job string) (scheduler.JobStatus, bool)
+}
+
+// plan describes the backend configured by cfg; nil without a cluster section.
+func (b *backends) plan(cfg *config.Config) *backendPlan {
+	cluster := cfg.Cluster
+	if cluster == nil {
+		return nil
+	}
+	if cluster.Gossip != nil {
+		replica, seat := b.membership.voting.replica, *b.membership.voting.seat.Load()
+		var pinned *gossip.Pinned
+		if advertised(cfg) {
+			cluster, pinned = b.membership.withSeat(*cluster, seat)
+		}
+		return &backendPlan{
+			cluster: cluster,
+			seat:    seat,
+			pinned:  pinned,
+			build: func(set jobSet) (backend, error) {
+				if pinned != nil && seat.Key == "" {
+					b.logger("members").Error("this node runs no Leader or PreferLeader job", "reason", seat.Barred)
+				}
+				return b.newGossip(cluster, pinned, set, replica)
+			},
+			check: func(before *config.Cluster) error { return b.checkGossip(before, cluster, pinned) },
+		}
+	}
+	return &backendPlan{
+		cluster: cluster,
+		build:   func(set jobSet) (backend, error) { return b.newLease(cluster, set) },
+		check:   func(*config.Cluster) error { return b.checkLease(cluster) },
+	}
+}

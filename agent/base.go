@@ -1,0 +1,79 @@
+package agent
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"sync/atomic"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/logging"
+	"github.com/yacron2/yacron2/gossip"
+)
+
+// base has what most parts of the agent read: the options, the log, the identity of the node and its configuration.
+// It refers to no other part, and only Agent changes it.
+type base struct {
+	opts Options
+	logs *logging.Log
+	log  hclog.Logger
+
+	instanceID string // of this process
+	dataInUse  string // the data directory, which a reload cannot change; "": none
+
+	name   atomic.Pointer[string]             // of this node
+	config atomic.Pointer[config.Config]      // in effect
+	loaded atomic.Pointer[httpapi.LoadStatus] // of the newest attempt
+}
+
+// newBase opens the log. It does not put cfg into effect.
+func newBase(opts Options, cfg *config.Config, dataDir string) (*base, error) {
+	node, err := configuredName(opts, cfg)
+	if err != nil {
+		return nil, err
+	}
+	stdout := cmp.Or[io.Writer](opts.Stdout, os.Stdout)
+	stderr := cmp.Or[io.Writer](opts.Stderr, os.Stderr)
+	instance := gossip.NewInstanceID()
+	logs := logging.New(stdout, stderr, instance[8:16])
+	target, err := logs.Open(logSettings(opts, cfg))
+	if err != nil {
+		return nil, err
+	}
+	logs.Use(target)
+	opts.Stdout, opts.Stderr, err = logging.JobOutput(stdout, stderr)
+	if err != nil {
+		logs.Root.Warn("the output of jobs shares the log's connection to the journal", "error", err)
+	}
+	b := &base{opts: opts, logs: logs, log: logs.Root.Named("agent"), instanceID: instance, dataInUse: dataDir}
+	b.name.Store(&node)
+	return b, nil
+}
+
+// logger returns the log of a component.
+func (b *base) logger(name string) hclog.Logger { return b.logs.Root.Named(name) }
+
+// durable reports whether the agent has a data directory.
+func (b *base) durable() bool { return b.dataInUse != "" }
+
+// node returns the name of this node. A reload that adds or removes the cluster section can
+// change it.
+func (b *base) node() string { return *b.name.Load() }
+
+func configuredName(opts Options, cfg *config.Config) (string, error) {
+	if opts.NodeName != "" {
+		return opts.NodeName, nil
+	}
+	if cfg.Cluster != nil && cfg.Cluster.NodeName != "" {
+		return cfg.Cluster.NodeName, nil
+	}
+	host, err := os.Hostname()
+	if err != nil {
+		return "", fmt.Errorf("no node name is configured and the host name cannot be read: %w", err)
+	}
+	return host, nil
+}

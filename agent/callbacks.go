@@ -1,0 +1,63 @@
+package agent
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/yacron2/yacron2/agent/alarm"
+	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
+)
+
+// Some parts need each other: the dispatcher asks the replicator whether the records are complete, and the replicator
+// passes new records to the dispatcher. This file has the functions through which a part reaches one that wire builds
+// after it. No part may call them while it is being built.
+
+func (a *Agent) laterReplicator() *replication.Ledger { return a.replicator }
+func (a *Agent) laterAlarms() *alarm.Watcher          { return a.alarms }
+func (a *Agent) laterHealth() *health                 { return a.health }
+func (a *Agent) laterWeb() *httpapi.Server            { return a.web }
+
+func (a *Agent) askArchive(ctx context.Context, node string, q archive.Request) (archive.Reply, error) {
+	return a.peers.Archive(ctx, node, q)
+}
+
+func (a *Agent) answerPeer(request json.RawMessage) (json.RawMessage, error) {
+	return a.peerServer.Answer(request)
+}
+
+func (a *Agent) signers() (file []byte, cluster string, err error) { return a.applied.Signers() }
+
+func (a *Agent) awaitClaims(ctx context.Context) { a.dispatcher.AwaitClaims(ctx) }
+
+// useBackend connects the parts to a backend that has started, or disconnects them if b is nil.
+func (a *Agent) useBackend(b backend) {
+	var (
+		network     replication.Network
+		board       replication.Board
+		coordinator scheduler.Coordinator
+	)
+	if b != nil {
+		network, board = b.Replication()
+		coordinator = switching{b, a.applied}
+	}
+	a.replicator.Connect(network)
+	a.replicator.Post(board)
+	a.dispatcher.SetCoordinator(coordinator)
+	a.events.ViewChanged()
+}
+
+// observe distributes an event of the dispatcher.
+func (a *Agent) observe(e scheduler.Event) {
+	if e.Chained {
+		a.replicator.Hurry()
+	}
+	if e.Kind == scheduler.ViewChanged {
+		a.losses.ViewChanged()
+	}
+	a.reports.Observe(e)
+	a.metrics.Observe(e)
+	a.events.Observe(e)
+}

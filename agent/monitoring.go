@@ -1,0 +1,115 @@
+package agent
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/alarm"
+	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/metrics"
+	"github.com/yacron2/yacron2/agent/notifier"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/version"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
+
+// reportStopLimit is how long shutdown waits for reports to be delivered.
+const reportStopLimit = 20 * time.Second
+
+// monitoring tells people and other systems what happens.
+type monitoring struct {
+	reports notifier.Sender
+	losses  *notifier.LossReporter
+	alarms  *alarm.Watcher
+	metrics *metrics.Metrics
+	events  *httpapi.Events
+}
+
+// monitoringConfig holds the dependencies of monitoring.
+type monitoringConfig struct {
+	storage      storage
+	dispatcher   *scheduler.Dispatcher
+	coordination *coordination
+
+	// These return parts that are built later.
+	replicator func() *replication.Ledger
+	health     func() *health
+}
+
+func newMonitoring(b *base, c monitoringConfig, down *cleanupStack) (monitoring, error) {
+	reports := newSender(b, c.storage, c.dispatcher)
+	down.push("reporters", limited(reportStopLimit, reports.Reporter.Stop))
+	losses := notifier.NewLossReporter(notifier.LossConfig{
+		Sender:   reports,
+		Job:      c.dispatcher.Job,
+		View:     c.coordination.View,
+		Reported: func() { c.replicator().Hurry() },
+	})
+	alarms := newAlarms(b, c, reports)
+	counters, err := metrics.New(time.Now(), metrics.Sources{
+		Config:       b.config.Load,
+		Jobs:         c.dispatcher.Jobs,
+		View:         c.coordination.View,
+		Reports:      reports.Reporter,
+		Certificates: func() []api.Certificate { return c.health().certificates() },
+		Limits:       alarms.Checks,
+	})
+	if err == nil && b.opts.ProcessMetrics {
+		err = counters.AddProcess()
+	}
+	if err != nil {
+		return monitoring{}, fmt.Errorf("metrics: %w", err)
+	}
+	events := httpapi.NewEvents(b.instanceID[:8], b.node, func() (*election.View, error) {
+		view, err := c.coordination.State()
+		counters.ViewChanged(view)
+		return view, err
+	})
+	return monitoring{reports: reports, losses: losses, alarms: alarms, metrics: counters, events: events}, nil
+}
+
+func newSender(b *base, s storage, dispatcher *scheduler.Dispatcher) notifier.Sender {
+	delivery := report.Config{Logger: b.logs.Root, Version: version.Version, Stdout: fileOf(b.opts.Stdout), Stderr: fileOf(b.opts.Stderr)}
+	if b.opts.Machine != nil {
+		delivery.Dial = b.opts.Machine.Dial
+	}
+	return notifier.Sender{
+		Reporter:    report.New(delivery),
+		History:     s.history,
+		Output:      s.stored,
+		Config:      b.config.Load,
+		Node:        b.node,
+		Durable:     b.durable(),
+		Backlog:     &notifier.Backlog{Logger: b.log},
+		NextAttempt: dispatcher.Chains.NextAttempt,
+	}
+}
+
+func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watcher {
+	return alarm.New(alarm.Config{
+		Process:    b.instanceID,
+		Node:       b.node,
+		Store:      c.storage.history,
+		Findings:   func() alarm.Findings { return c.health().findings() },
+		Report:     reports.Alarm,
+		Beat:       reports.Heartbeat,
+		Role:       func() alarm.Role { return alarm.RoleOf(b.config.Load().Cluster != nil, c.coordination.View()) },
+		Unfinished: c.dispatcher.Chains.Unfinished,
+		Reaches:    c.dispatcher.Reaches,
+		Awaiting: func(job string) []scheduler.Awaited {
+			status, _ := c.dispatcher.Job(job) // a reload may have removed it
+			return status.Awaiting
+		},
+	})
+}
+
+// fileOf returns the file behind w, nil if there is none.
+func fileOf(w io.Writer) *os.File {
+	f, _ := w.(*os.File)
+	return f
+}

@@ -1,0 +1,58 @@
+package agent
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/notifier"
+	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
+)
+
+// replicatorConfig holds the dependencies of the replication of the history.
+type replicatorConfig struct {
+	storage    storage
+	dispatcher *scheduler.Dispatcher
+	members    *roster.Node
+	events     *httpapi.Events
+	losses     *notifier.LossReporter
+	view       func() *election.View
+	answer     func(request json.RawMessage) (json.RawMessage, error) // of package peer
+}
+
+func newReplicator(b *base, c replicatorConfig) *replication.Ledger {
+	records := c.storage.history
+	return replication.New(replication.Config{
+		Node:     b.node,
+		Store:    records,
+		Logger:   b.logs.Root,
+		Answer:   c.answer,
+		Compared: c.storage.archive.CatchUp,
+		Jobs:     func() []string { return jobNames(b.config.Load()) },
+		Output: func(job, id string) ([]history.Line, error) {
+			if log, newest, ok := c.dispatcher.Logs(job); ok && newest == id { // the run may still be in progress
+				return history.LastLines(log), nil
+			}
+			return records.Output(job, id)
+		},
+		Removed: func(node string) bool {
+			return scheduler.Removed(c.view(), node) && !c.members.Outside(node)
+		},
+		Seen: func() *history.Seen {
+			return &history.Seen{Volatile: !b.durable(), Until: time.Now(), Current: true, Legacy: records.Values.Legacy()}
+		},
+		Paused: func(news []history.ClusterPause) {
+			c.dispatcher.PausesChanged()
+			c.events.Paused(news)
+		},
+		OnRemoteRecords: func(news []history.Entry) {
+			c.dispatcher.OnRemoteRecords(news)
+			c.events.OnRemoteRecords(news)
+			c.losses.OnRemoteRecords(news)
+		},
+	})
+}

@@ -1,0 +1,65 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/yacron2/yacron2/agent/audit/trail"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/output"
+)
+
+// storage is what the agent keeps about its runs, in the data directory or in memory.
+type storage struct {
+	history   *history.DB
+	archive   *archive.Archive
+	stored    *output.Store // nil without a data directory
+	actions   trail.Actions
+	schedules *trail.Schedules
+}
+
+// archiveSource asks another node for older records.
+type archiveSource func(ctx context.Context, node string, q archive.Request) (archive.Reply, error)
+
+// openStorage opens the history, and what builds on it. previous may be nil.
+func openStorage(b *base, previous *handover, ask archiveSource, down *cleanupStack) (storage, error) {
+	log := b.logger("history")
+	recent, err := openHistory(b, previous)
+	if err != nil {
+		return storage{}, err
+	}
+	down.push("history", func(context.Context) error { return recent.Close() })
+
+	older := archive.Open(archive.Config{Dir: b.dataInUse, Recent: recent, Logger: log, Ask: ask})
+	down.push("archive", func(context.Context) error { return older.Close() })
+
+	notes := trail.Records{Node: b.node, History: recent, Archive: older, Logger: log}
+	return storage{
+		history:   recent,
+		archive:   older,
+		stored:    openOutput(b, older, down),
+		actions:   trail.Actions{Records: notes},
+		schedules: &trail.Schedules{Records: notes},
+	}, nil
+}
+
+// openHistory opens the history in the data directory, or one in memory without it.
+func openHistory(b *base, previous *handover) (*history.DB, error) {
+	if previous != nil && previous.History != nil {
+		return history.Restore(previous.History)
+	}
+	if !b.durable() {
+		return history.NewMemory(), nil
+	}
+	if err := os.MkdirAll(b.dataInUse, 0o700); err != nil {
+		return nil, fmt.Errorf("data directory: %w", err)
+	}
+	file := history.DefaultFileConfig(filepath.Join(b.dataInUse, "history.db"))
+	file.Logger = b.logger("history")
+	file.Node = b.node()
+	file.HandedOver = previous.runIDs()
+	return history.OpenFile(file)
+}
