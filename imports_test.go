@@ -72,8 +72,7 @@ var mayImport = map[string][]string{
 
 	"scheduler/run/cgroup": {},
 	"scheduler/run/stall":  {},
-	"scheduler/run":        {"scheduler/run/cgroup", "scheduler/run/stall", "scheduler/run/vfork"},
-	"scheduler/run/vfork":  {}, // see its package comment
+	"scheduler/run":        {"scheduler/run/cgroup", "scheduler/run/stall"},
 	"scheduler/schedule":   {"internal/timetext", "internal/lazyregexp"},
 	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/notify", "internal/timing"},
 	"scheduler/output":     {"scheduler/run", "scheduler/run/stall", "scheduler/history", "internal/notify"},

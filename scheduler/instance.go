@@ -38,13 +38,12 @@ type supervisor struct {
 
 	left map[string]journaled // the runs in the journal that a previous agent started, by ID, until they are adopted
 
-	unsynced []*instance   // wait for the journal; see sync
-	queue    []*instance   // wait for a launcher
-	workers  int           // launchers, started on demand
-	width    int           // at most so many
-	patience time.Duration // how long a launcher waits for one start
-	pending  []*pendingStart
-	watching bool // checkStarts is due
+	unsynced []*instance     // wait for the journal; see sync
+	queue    []*instance     // wait for a launcher
+	workers  int             // launchers, started on demand
+	width    int             // at most so many
+	patience time.Duration   // how long a launcher waits for one start
+	pending  []*pendingStart // the slow ones
 	logs     finishedLogs
 
 	detach             chan struct{} // closed by HandOver

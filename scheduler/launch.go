@@ -199,23 +199,10 @@ func (s *supervisor) start(inst *instance, launcher bool) bool {
 		d.workers.Go(func() { s.finish(inst) })
 		return launcher
 	}
-	p, blocked := &pendingStart{inst: inst, since: time.Now(), launcher: launcher}, s.hangs(inst.job.Name)
-	s.watch(p)
 	inst.output = d.cfg.Output.Create(inst.record.Job, inst.record.ID)
-	d.mu.unlocked(func() {
-		at, spec := d.now(), inst.spec(d)
-		if spec.Abort = &p.abort; blocked {
-			spec.Refusal = startHangsText
-		}
-		if process := d.cfg.Runner.Start(spec); !p.abort.Aborted() {
-			s.started(inst, process, at)
-		}
-	})
-	s.pending = slices.DeleteFunc(s.pending, func(other *pendingStart) bool { return other == p })
-	if !p.abort.Aborted() {
-		d.workers.Go(func() { s.finish(inst) })
-	}
-	return p.launcher
+	launcher = s.startWatched(inst, launcher)
+	d.workers.Go(func() { s.finish(inst) })
+	return launcher
 }
 
 // started records the start of a process, which may have failed. mu is not held.

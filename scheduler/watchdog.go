@@ -1,66 +1,113 @@
 package scheduler
 
 import (
+	"context"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// A start hangs if the program or the directory is on a file system that does not respond. After slowStart, another launcher
-// takes over the queue. After hungStart, further starts of that job fail, because each would occupy a thread.
-const slowStart, hungStart = 250 * time.Millisecond, 10 * time.Second
+// A start hangs if the program or the directory is on a file system that does not respond.
+const (
+	// slowStart is the time after which another launcher takes over the queue, and the start can be aborted.
+	slowStart = 250 * time.Millisecond
+	// handoverStart is the time after which a start is aborted if a handover waits for it.
+	handoverStart = 3 * time.Second
+	// hungStart is the time after which further starts of that job fail, because each would occupy a thread.
+	hungStart = 10 * time.Second
+)
 
 const startHangsText = "an earlier start of this job still hangs: is its program or directory on a mount that does not respond?"
 
-// pendingStart is a call of Runner.Start that has not returned.
+// pendingStart is a call of Runner.Start.
 type pendingStart struct {
 	inst     *instance
 	since    time.Time
-	launcher bool // the caller counts as a launcher
-	abort    run.Abort
+	abort    chan error    // see run.Spec
+	returned chan struct{} // closed when the call has returned
+
+	// mu guards these.
+	launcher bool    // the caller counts as a launcher
+	process  Process // the result; nil until the caller has mu again
+}
+
+// over reports whether a start no longer occupies a thread.
+func (p *pendingStart) over() bool {
+	if process, ok := p.process.(*run.Process); ok {
+		return !process.Blocked()
+	}
+	return p.process != nil
 }
 
 // hangs reports whether further starts of a job must fail.
 func (s *supervisor) hangs(job string) bool {
-	return slices.ContainsFunc(s.pending, func(p *pendingStart) bool { return p.inst.job.Name == job && time.Since(p.since) >= hungStart })
+	s.pending = slices.DeleteFunc(s.pending, (*pendingStart).over)
+	return slices.ContainsFunc(s.pending, func(p *pendingStart) bool {
+		return p.inst.job.Name == job && time.Since(p.since) >= hungStart
+	})
 }
 
-// watch adds a pending start. All of them share one timer, because few are slow.
-func (s *supervisor) watch(p *pendingStart) {
-	if s.pending = append(s.pending, p); !s.watching {
-		s.watching = true
-		time.AfterFunc(s.patience, s.checkStarts)
+// startWatched starts the process of an instance and records that. It reports whether the caller is still a
+// launcher. It unlocks mu meanwhile.
+func (s *supervisor) startWatched(inst *instance, launcher bool) bool {
+	d := s.d
+	p := &pendingStart{inst: inst, since: time.Now(), abort: make(chan error, 1), returned: make(chan struct{}), launcher: launcher}
+	blocked := s.hangs(inst.job.Name)
+	watchdog := time.AfterFunc(s.patience, func() {
+		s.markSlow(p)
+		p.abort <- p.awaitAbort(s.detach)
+	})
+	defer watchdog.Stop()
+
+	var process Process
+	d.mu.unlocked(func() {
+		at, spec := d.now(), inst.spec(d)
+		spec.Abort = p.abort
+		if blocked {
+			spec.Refusal = startHangsText
+		}
+		process = d.cfg.Runner.Start(spec)
+		close(p.returned)
+		s.started(inst, process, at)
+	})
+	p.process = process
+	return p.launcher
+}
+
+// markSlow lists a start for hangs, and replaces its launcher. mu is not held.
+func (s *supervisor) markSlow(p *pendingStart) {
+	s.d.mu.Lock()
+	defer s.d.mu.Unlock()
+	if p.process != nil {
+		return
+	}
+	s.pending = append(s.pending, p)
+	if p.launcher {
+		p.launcher = false
+		s.d.spawn(s.launchQueued)
 	}
 }
 
-// checkStarts replaces the launchers of slow starts, and ends those that were cancelled or have timed out. mu is not held.
-func (s *supervisor) checkStarts() {
-	d, next := s.d, s.patience
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for _, p := range s.pending {
-		inst, age := p.inst, time.Since(p.since)
-		if age < s.patience {
-			next = min(next, s.patience-age)
-			continue
-		}
-		if p.launcher {
-			p.launcher = false
-			d.spawn(s.launchQueued)
-		}
-		timedOut := inst.job.ExecutionTimeout > 0 && age >= inst.job.ExecutionTimeout
-		if !timedOut && inst.ctx.Err() == nil {
-			continue
-		}
-		if process := p.abort.Try(p.since, timedOut); process != nil {
-			d.workers.Go(func() {
-				s.started(inst, process, d.now().Add(-age))
-				s.finish(inst)
-			})
-		}
+// awaitAbort waits for a reason to abort a slow start. It returns nil if the start returns first. mu is not held.
+func (p *pendingStart) awaitAbort(handover <-chan struct{}) error {
+	var timeout, handoverLimit <-chan time.Time
+	if limit := p.inst.job.ExecutionTimeout; limit > 0 {
+		timeout = time.After(limit - time.Since(p.since))
 	}
-	if s.watching = len(s.pending) > 0; s.watching {
-		time.AfterFunc(next, s.checkStarts)
+	for {
+		select {
+		case <-p.returned:
+			return nil
+		case <-timeout:
+			return context.DeadlineExceeded
+		case <-p.inst.ctx.Done():
+			return context.Canceled
+		case <-handoverLimit:
+			return context.Canceled
+		case <-handover:
+			handover = nil
+			handoverLimit = time.After(handoverStart - time.Since(p.since))
+		}
 	}
 }

@@ -1,5 +1,3 @@
-//go:build amd64 || arm64
-
 package scheduler
 
 import (
@@ -16,7 +14,7 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// A lease on a program blocks its exec, as a dead network mount does. The kernel breaks the lease after 45 seconds.
+// A lease on a program blocks its start, as a dead network mount does. The kernel breaks the lease after 45 seconds.
 func TestStartThatHangsCanBeEnded(t *testing.T) {
 	for outcome, timeout := range map[history.Outcome]time.Duration{history.Cancelled: 0, history.Failure: time.Millisecond} {
 		t.Run(string(outcome), func(t *testing.T) {
@@ -34,7 +32,7 @@ func TestStartThatHangsCanBeEnded(t *testing.T) {
 			})}})
 			go a.StartJob(t.Context(), "j")
 			if timeout == 0 {
-				testutil.Await(t, "the exec", func() bool {
+				testutil.Await(t, "the start", func() bool {
 					kind, _ := unix.FcntlInt(program.Fd(), unix.F_GETLEASE, 0)
 					return kind != unix.F_WRLCK
 				})
@@ -44,8 +42,8 @@ func TestStartThatHangsCanBeEnded(t *testing.T) {
 			if last.Outcome != outcome || (*last.ExitCode == run.ExitTimeout) != (timeout > 0) || !strings.Contains(last.Notes[0], "the start hung") {
 				t.Errorf("%+v", last)
 			}
-			program.Close()
 			must(t, a.Stop(t.Context()))
+			program.Close()
 			if _, err := os.Stat(filepath.Join(a.dir, "ran")); err == nil || len(a.history.Runs("j")) != 1 {
 				t.Errorf("the command: %v; runs: %+v", err, a.history.Runs("j"))
 			}

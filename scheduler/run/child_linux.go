@@ -29,32 +29,25 @@ type child struct {
 // startChild forks and executes. The error is the raw errno.
 func startChild(l *launch) (*child, error) {
 	closeInherited()
-	discardChildSignal()
-	path, err := l.spec.program()
-	if err != nil {
-		return nil, err
-	}
 	attr := &syscall.ProcAttr{
 		Dir:   l.spec.Dir,
 		Env:   l.spec.Env,
 		Files: []uintptr{l.files[0].Fd(), l.files[1].Fd(), l.files[2].Fd()},
 		Sys:   l.spec.attributes(),
 	}
-	argv := l.spec.Argv
+	path, argv := l.program, l.spec.Argv
 	if l.gate != nil {
 		path, argv = gateShell, append([]string{gateShell, "-c", gateScript, "yacron2", path}, argv[1:]...)
 		attr.Files = append(attr.Files, l.gate.Fd())
 	}
-	if path, argv, err = l.spec.wrapInSession(path, argv, attr); err != nil {
-		return nil, err
-	}
-	if err := l.spec.Abort.set(nil); err != nil {
+	path, argv, err := l.spec.wrapInSession(path, argv, attr)
+	if err != nil {
 		return nil, err
 	}
 	unreaped.forking.RLock()
 	defer unreaped.forking.RUnlock()
 	c := &child{after: sinceBoot()}
-	pid, pidfd, err := spawn(path, argv, attr, l.spec.Abort)
+	pid, pidfd, err := forkExec(path, argv, attr)
 	if err != nil {
 		return nil, err
 	}
@@ -66,6 +59,22 @@ func startChild(l *launch) (*child, error) {
 	c.pidfd = pollable(pidfd)
 	c.floor = ownPeak()
 	return c, nil
+}
+
+// forkExec starts a process. The pidfd is -1 if the system gives none. os.StartProcess is of no use here, because
+// waiting for its process takes a thread, and the next agent could not take that process over.
+//
+//nolint:gosec // the command comes from the configuration
+func forkExec(path string, argv []string, attr *syscall.ProcAttr) (pid, pidfd int, err error) {
+	pidfd = -1
+	attr.Sys.PidFD = &pidfd
+	pid, err = syscall.ForkExec(path, argv, attr)
+	if errors.Is(err, syscall.EINVAL) { // gVisor and the user mode of QEMU refuse CLONE_PIDFD
+		attr.Sys.PidFD = nil
+		pid, err = syscall.ForkExec(path, argv, attr)
+		return pid, -1, err
+	}
+	return pid, pidfd, err
 }
 
 // openPidfd returns a pidfd of a process that exists; -1: the kernel has none.

@@ -5,7 +5,7 @@
 // Start launches the command in a session and process group of its own, with
 // /dev/null as standard input, and never fails: a command that cannot be started
 // gives a Process that is done already, with exit code 127 or 126 and the reason in
-// Result.StartError. It can hang on a dead mount; see Abort.
+// Result.StartError. It can hang on a dead mount; see Spec.Abort.
 //
 // A run is over when its process has ended and every captured stream has reached its
 // end. A process left in the background may keep a pipe open for ever, so the streams are
@@ -21,11 +21,10 @@
 //
 // Each run has one goroutine that waits for the process, and one for each captured stream.
 // They wait in the network poller, so that they block no thread. Start may be called from a few goroutines at once: a fork waits
-// until its child has called exec, and on a busy machine those waits pass together. On Linux, a fork does not
-// copy the descriptors of many other runs; see spawn.
+// until its child has called exec, and on a busy machine those waits pass together.
 //
-// Nothing is left when Done is closed, with one exception: a goroutine that is stuck in a
-// Write to Spec.Stdout or Spec.Stderr stays until that Write returns.
+// Nothing is left when Done is closed, except a goroutine that is stuck in a Write to Spec.Stdout or
+// Spec.Stderr, or on a dead mount. It stays until that call returns.
 //
 // # Output
 //

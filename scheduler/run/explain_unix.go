@@ -171,10 +171,7 @@ func permits(info os.FileInfo, cred *Credential) bool {
 // interpreter returns the program named in the first line of a script, or "". It is quoted if it has control
 // characters, such as the carriage return of a file from Windows.
 func interpreter(path string) string {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // opening a named pipe would block
-		return ""
-	}
-	f, err := os.Open(path)
+	f, err := openRegular(path)
 	if err != nil {
 		return ""
 	}

@@ -7,9 +7,10 @@ import (
 
 // launch holds the files for starting a child.
 type launch struct {
-	spec  *Spec
-	files [3]*os.File // standard input, output and error
-	own   []*os.File  // closed once the child has them
+	spec    *Spec
+	program string      // set by preflight
+	files   [3]*os.File // standard input, output and error
+	own     []*os.File  // closed once the child has them
 
 	gate, openGate *os.File // ends of the pipe of gateScript; nil without limits
 }

@@ -21,18 +21,11 @@ type child struct {
 // startChild forks and executes. The error wraps the errno.
 func startChild(l *launch) (*child, error) {
 	closeInherited()
-	path, err := l.spec.program()
-	if err != nil {
-		return nil, err
-	}
 	attr := &os.ProcAttr{Dir: l.spec.Dir, Env: l.spec.Env, Files: l.files[:], Sys: l.spec.attributes()}
 	if attr.Env == nil {
 		attr.Env = []string{} // nil would inherit
 	}
-	if err := l.spec.Abort.set(nil); err != nil {
-		return nil, err
-	}
-	process, err := os.StartProcess(path, l.spec.Argv, attr)
+	process, err := os.StartProcess(l.program, l.spec.Argv, attr)
 	if err != nil {
 		return nil, err
 	}

@@ -1,8 +1,8 @@
 package run
 
 import (
-	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -33,6 +33,7 @@ type Process struct {
 	streams  [2]*stream // by tag; nil: not captured
 	child    *child     // nil: not started
 	cgroup   cgroup.Group
+	blocked  atomic.Bool // see Blocked
 
 	ending chan struct{} // closed when the group is signalled to end
 	killed chan struct{} // closed when the group was sent SIGKILL
@@ -64,13 +65,6 @@ type exit struct {
 func Start(spec Spec) *Process {
 	p := newProcess(&spec)
 	p.result.StartedAt = time.Now()
-	_ = spec.Abort.set(noChild)
-	defer spec.Abort.set(nil) //nolint:errcheck // the caller asks Aborted
-	if spec.DirOptional && spec.Refusal == "" {
-		if info, err := os.Stat(spec.Dir); err != nil || !info.IsDir() {
-			spec.Dir = "/"
-		}
-	}
 	l := launch{spec: &spec}
 	defer l.close()
 	if err := p.prepare(&l); err != nil {
@@ -78,9 +72,12 @@ func Start(spec Spec) *Process {
 		return p
 	}
 	p.result.StartedAt = time.Now()
+	if err := p.preflight(&l); err != nil {
+		p.fail(&spec, err)
+		return p
+	}
 	c, err := startChild(&l)
 	if err != nil {
-		_ = spec.Abort.set(noChild) // looking for the cause can hang, too
 		p.fail(&spec, err)
 		return p
 	}
@@ -123,6 +120,9 @@ func (p *Process) fail(spec *Spec, err error) {
 	}
 	p.result.FinishedAt = time.Now()
 	p.result.ExitCode, p.result.StartError = explain(spec, err)
+	if p.result.TimedOut {
+		p.result.ExitCode = ExitTimeout
+	}
 	p.result.Stdout.Captured = spec.CaptureStdout
 	p.result.Stderr.Captured = spec.CaptureStderr
 	p.exited, p.over = true, true

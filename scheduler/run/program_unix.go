@@ -16,9 +16,6 @@ const defaultPath = "/usr/local/bin:/usr/bin:/bin"
 // program returns the file to execute: Argv[0], or what a shell would find under
 // that name with the run's own PATH and directory.
 func (s *Spec) program() (string, error) {
-	if err := s.check(); err != nil {
-		return "", err
-	}
 	name := s.Argv[0]
 	if strings.Contains(name, "/") {
 		return name, nil
@@ -58,4 +55,22 @@ func (s *Spec) abs(path string) string {
 		return path
 	}
 	return filepath.Join(s.Dir, path)
+}
+
+// tryFiles opens what the child will need: the directory, the program unless that is "", and the interpreter of a
+// script. It ignores errors, because the child may have other permissions.
+func (s *Spec) tryFiles(program string) {
+	if s.Dir != "" {
+		if dir, err := os.OpenFile(s.Dir, os.O_RDONLY|unix.O_DIRECTORY, 0); err == nil {
+			dir.Close()
+		}
+	}
+	if program == "" {
+		return
+	}
+	if by := interpreter(s.abs(program)); by != "" {
+		if f, err := openRegular(s.abs(by)); err == nil {
+			f.Close()
+		}
+	}
 }

@@ -33,15 +33,6 @@ func IsReaper() bool {
 	return err == nil && set != 0
 }
 
-// discardChildSignal gives SIGCHLD its default action, with which the kernel discards it. The handler of the Go runtime would
-// wake a thread for each run that ends. Only a Reaper needs the signal. signal.Ignore would also discard the exit statuses.
-var discardChildSignal = sync.OnceFunc(func() {
-	if !IsReaper() {
-		var byDefault [4]uint64
-		_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(unix.SIGCHLD), uintptr(unsafe.Pointer(&byDefault)), 0, maskSize, 0, 0) //nolint:gosec // the kernel reads it
-	}
-})
-
 // unreaped lists the runs of this process, so that a Reaper leaves their exit status to them.
 var unreaped struct {
 	forking sync.RWMutex // held for reading while a run forks, and for writing while a zombie is checked

@@ -38,9 +38,6 @@ func SignalName(int) string { return "unknown" }
 
 // program returns the file to execute.
 func (s *Spec) program() (string, error) {
-	if err := s.check(); err != nil {
-		return "", err
-	}
 	path, err := exec.LookPath(s.Argv[0])
 	if err != nil {
 		return "", &notInPath{name: s.Argv[0]}
@@ -60,3 +57,6 @@ func explain(s *Spec, err error) (code int, text string) {
 }
 
 func setNice(int, int) error { return errors.New("nice levels are not supported on Windows") }
+
+// tryFiles does nothing: on Windows, a start that hangs blocks only its own thread.
+func (s *Spec) tryFiles(string) {}

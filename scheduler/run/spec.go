@@ -20,8 +20,11 @@ type Spec struct {
 	Input   string // standard input; "" is /dev/null
 	Nice    int    // priority of its processes, -20 to 19; 0: the agent's. Not on Windows
 
-	DirOptional bool   // if Dir is no directory, the command starts in /
-	Abort       *Abort // may be nil
+	DirOptional bool // if Dir is no directory, the command starts in /
+
+	// Abort makes Start give up while it waits for the program or the directory. The command then never runs. After
+	// context.DeadlineExceeded, the run has timed out. It may be nil.
+	Abort <-chan error
 
 	Session Session
 	Refusal string // if set, nothing is started, and this is the StartError

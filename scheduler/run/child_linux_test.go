@@ -5,15 +5,12 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	"github.com/yacron2/yacron2/scheduler/run/vfork"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -52,28 +49,8 @@ func forbid(t *testing.T, call uint32, errno unix.Errno) {
 // withLowLimit starts a subprocess whose limit of open files Go raises.
 var withLowLimit = []string{"/bin/sh", "-c", `ulimit -Sn 200 && exec "$@"`, "sh"}
 
-func TestSpawnWithClone3(t *testing.T) {
-	if inSubprocess(t, withLowLimit...) {
-		checkSpawn(t, withClone3)
-	}
-}
-
-func TestSpawnWithClone(t *testing.T) {
-	if inSubprocess(t, withLowLimit...) {
-		forbid(t, unix.SYS_CLONE3, unix.ENOSYS)
-		checkSpawn(t, withClone)
-	}
-}
-
-func TestSpawnWithoutCloseRange(t *testing.T) {
-	if inSubprocess(t, withLowLimit...) {
-		forbid(t, unix.SYS_CLOSE_RANGE, unix.EPERM)
-		checkSpawn(t, withClone3)
-	}
-}
-
 // The filter lets the agent read its limit, so that only the child's attempt to restore it fails.
-func TestSpawnIfTheLimitCannotBeSet(t *testing.T) {
+func TestStartIfTheLimitCannotBeSet(t *testing.T) {
 	if !inSubprocess(t, withLowLimit...) {
 		return
 	}
@@ -91,55 +68,20 @@ func TestSpawnIfTheLimitCannotBeSet(t *testing.T) {
 	}
 }
 
-func TestSpawnWithForkExec(t *testing.T) {
-	if inSubprocess(t, withLowLimit...) {
-		fastestWay().Store(withForkExec)
-		checkSpawn(t, withForkExec)
-	}
-}
-
-// On a kernel with CVE-2024-45025, the job fails if it gets a partial copy of the descriptor table.
-func TestJobCanOpenFilesWhileTheAgentHasMany(t *testing.T) {
+// The test runs as in a container that forbids clone3, and beside other runs.
+func TestWhatAChildInherits(t *testing.T) {
 	if !inSubprocess(t, withLowLimit...) {
 		return
 	}
-	for range 400 {
-		if _, err := unix.FcntlInt(null.Fd(), unix.F_DUPFD_CLOEXEC, 0); err != nil {
-			t.Fatal(err)
-		}
-	}
-	spec := Spec{Argv: append([]string{"paste"}, slices.Repeat([]string{os.DevNull}, 190)...), CaptureStderr: true, SaveLimit: 1}
-	if r := finish(t, Start(spec)); r.ExitCode != 0 {
-		t.Errorf("%+v", r)
-	}
-	if vfork.Supported && linuxIsAtLeast(5, 9) {
-		if sound := partialCopyIsSound(); sound != copiesPart() || testutil.Zombies(t, os.Getpid()) > 0 {
-			t.Errorf("a partial copy is sound: %t, and used: %t", sound, copiesPart())
-		}
-	}
-}
-
-// checkSpawn checks that a child gets the same from each way of starting it, beside many other runs.
-func checkSpawn(t *testing.T, way int32) {
-	const others = 128
+	forbid(t, unix.SYS_CLONE3, unix.ENOSYS)
 	signal.Ignore(unix.SIGHUP)
-	keepRunning(t, others)
+	keepRunning(t, 8)
 	output := func(spec Spec) string {
 		r := finish(t, Start(spec))
 		return r.Stdout.Text + r.Stderr.Text + r.StartError
 	}
 	status := func(field string) string {
 		return strings.TrimSpace(output(Spec{Argv: []string{"sed", "-n", "s/^" + field + "://p", "/proc/self/status"}, CaptureStdout: true, SaveLimit: 1}))
-	}
-	if !vfork.Supported || !linuxIsAtLeast(5, 5) {
-		way = withForkExec
-	} else if _, _, errno := unix.RawSyscall(unix.SYS_CLONE3, 0, 0, 0); errno != unix.EINVAL { // the test runs in a container
-		way = max(way, withClone)
-	}
-	if got := fastestWay().Load(); got != way {
-		t.Errorf("started in way %d", got)
-	} else if size, _ := strconv.Atoi(status("FDSize")); size == 0 || size < others != (got < withForkExec && copiesPart()) {
-		t.Errorf("in way %d, the job was started with a table of %d descriptors", got, size)
 	}
 	if blocked, ignored := status("SigBlk"), status("SigIgn"); strings.Trim(blocked, "0") != "" || !strings.HasSuffix(ignored, "1") {
 		t.Errorf("blocked signals %s, ignored %s", blocked, ignored)
@@ -177,7 +119,7 @@ func checkSpawn(t *testing.T, way int32) {
 	w.Close()
 	os.Stdin.Close()
 	r.SetReadDeadline(time.Now().Add(waitLimit))
-	if text, err := io.ReadAll(r); string(text) != "out\nerr\n" || err != nil { // it ends only if no slot keeps w open
+	if text, err := io.ReadAll(r); string(text) != "out\nerr\n" || err != nil {
 		t.Errorf("read %q, %v", text, err)
 	}
 }
