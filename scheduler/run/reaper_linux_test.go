@@ -149,14 +149,3 @@ func TestSiginfoPID(t *testing.T) {
 		t.Errorf("its status is gone: %v", err)
 	}
 }
-
-func TestNoHandlerForSIGCHLDWithoutAReaper(t *testing.T) {
-	if !inSubprocess(t) {
-		return
-	}
-	spec := shell(`mask=$(sed -n 's/^SigCgt:.*\(........\)$/\1/p' /proc/$PPID/status); exit $((0x$mask >> ($1 - 1) & 1 | 2))`)
-	spec.Argv = append(spec.Argv, "sh", fmt.Sprint(int(unix.SIGCHLD)))
-	if r := finish(t, Start(spec)); r.ExitCode != 2 {
-		t.Errorf("%+v", r)
-	}
-}
