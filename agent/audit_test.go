@@ -152,7 +152,7 @@ func TestAuditFindsRemovedRecord(t *testing.T) {
 	if err := a.archive.Save(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := next.archive.Restore(t.Context(), withoutRun(t, &snapshot, removed.ID)); err != nil {
+	if _, err := next.archive.Restore(t.Context(), withoutRun(t, &snapshot, removed.ID), func(int) {}); err != nil {
 		t.Fatal(err)
 	}
 	if got := next.audit()["tick"]; got.Unaccounted != 1 || got.Twice != 0 || !got.Findings[0].First.Equal(removed.Firing) {

@@ -18,6 +18,7 @@ import (
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/gossip/states"
+	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -135,7 +136,7 @@ func (a *Agent) Leave(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(path, text, 0o600) // the next agent ignores a partial file
+	return pki.WriteFile(path, text, 0o600)
 }
 
 // handoverPath returns where Leave stores the state; "" if there is no place.

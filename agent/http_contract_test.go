@@ -477,7 +477,7 @@ func (x *contractRun) byAnotherName() {
 // withTooManyPauses pauses a job when other pauses already fill a message between nodes.
 func (x *contractRun) withTooManyPauses() {
 	a := startCluster(x.t, 1, contractJobs, "")[0]
-	for i := range 100 {
+	for i := range 120 {
 		large := history.Pause{Job: strings.Repeat("j", 1+i), Since: time.Now(), Until: time.Now().Add(time.Hour), Note: strings.Repeat("x", 4000)}
 		if _, err := a.history.Pauses.SetEverywhere(large, false); err != nil {
 			x.t.Fatal(err)
@@ -485,6 +485,14 @@ func (x *contractRun) withTooManyPauses() {
 	}
 	if got := x.exchange(a.transport(), "POST", "/jobs/long/pause?scope=cluster", asJSON, ""); got.status != 409 || !strings.Contains(got.body, "resume some") {
 		x.t.Errorf("one pause too many: %d %s", got.status, got.body)
+	}
+	if got := x.exchange(a.transport(), "POST", "/pause?match=l*", asJSON, ""); got.status != 409 {
+		x.t.Errorf("one pattern too many: %d %s", got.status, got.body)
+	}
+	a.write("web.yaml", "web:\n  listen: [unix://"+a.socket+"]\n  tokens: [{name: team, scope: operate, value: limited, jobs: [j*]}]\n")
+	testutil.Must(x.t, a.Reload(x.t.Context()))
+	if got := x.exchange(a.transport(), "POST", "/resume?match=j*", http.Header{"Authorization": {"Bearer limited"}}, ""); got.status != 409 {
+		x.t.Errorf("one pattern too many for a limited token: %d %s", got.status, got.body)
 	}
 }
 

@@ -76,9 +76,6 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 	if status, err := a.client.Reload(ctx); err != nil || status.State != api.ConfigFailed {
 		t.Fatalf("%+v, %v", status, err)
 	}
-	if _, err := a.client.Jobs(ctx); err != nil { // fills the cache
-		t.Fatal(err)
-	}
 
 	queries := map[string]string{
 		"/output": "text=output", "/schedule/next": "schedule=@daily", "/events": "last=100", "/pause": "match=*", "/resume": "match=hidden-*",

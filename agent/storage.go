@@ -3,10 +3,10 @@ package agent
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/yacron2/yacron2/agent/audit/trail"
+	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/output"
@@ -54,7 +54,7 @@ func openHistory(b *base, previous *handover) (*history.DB, error) {
 	if !b.durable() {
 		return history.NewMemory(), nil
 	}
-	if err := os.MkdirAll(b.dataInUse, 0o700); err != nil {
+	if err := safefile.PrivateDir(b.dataInUse); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
 	file := history.DefaultFileConfig(filepath.Join(b.dataInUse, "history.db"))

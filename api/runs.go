@@ -103,7 +103,15 @@ func (c *Client) RunRecord(ctx context.Context, job, id string) (RunRecord, erro
 type Restored struct {
 	Records int `json:"records"` // in the snapshot
 	Added   int `json:"added"`
-	TooOld  int `json:"too_old"` // for history.maxAge; the agent had the rest already
+
+	// These count the records that were left out. The agent had the rest already.
+	TooOld      int `json:"too_old"`               // for history.maxAge
+	NoRoom      int `json:"no_room,omitempty"`     // within history.maxSize
+	Conflicting int `json:"conflicting,omitempty"` // the agent has another record of the same event
+	Future      int `json:"future,omitempty"`      // by the agent's clock
+
+	// Shortened counts the added records whose texts were too long.
+	Shortened int `json:"shortened,omitempty"`
 }
 
 // Snapshot returns a backup of the agent's history, which the caller must close. It is a gzip stream that

@@ -17,6 +17,7 @@ import (
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/safefile"
 )
 
 func printVersions(e Env, s api.ApplyStatus) {
@@ -97,7 +98,7 @@ func (a *applying) export(ctx context.Context) error {
 
 // writeFiles writes files below a directory. Only the owner can read them, because they may contain secrets.
 func writeFiles(dir string, files map[string][]byte) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := safefile.PrivateDir(dir); err != nil {
 		return err
 	}
 	root, err := os.OpenRoot(dir)

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -9,10 +8,10 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"path/filepath"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/internal/safefile"
 )
 
 func snapshotSaveCommand(c *command) action {
@@ -39,8 +38,11 @@ included. FILE is replaced only by a complete snapshot. Needs the scope operate.
 		if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 			return failf("%s is not a regular file", path).withHint("write - for standard output")
 		}
-		target, _ := filepath.EvalSymlinks(path) // "" for a new file
-		if err := pki.ReplaceFile(cmp.Or(target, path), 0o600, func(w io.Writer) error { return copyWhole(w, snapshot) }); err != nil {
+		target, err := safefile.Resolve(path)
+		if err != nil {
+			return err
+		}
+		if err := pki.ReplaceFile(target, 0o600, func(w io.Writer) error { return copyWhole(w, snapshot) }); err != nil {
 			return err
 		}
 		c.printf("Saved the history of %s to %s\n", c.client.Address(), plain(path))
@@ -78,10 +80,27 @@ nothing. Needs the scope operate, and an agent with a dataDir.`)
 			return ifNotFound(err, tooOld("for snapshots"))
 		}
 		c.printf("Added %d of %s\n", n.Added, count(n.Records, "record"))
-		if n.TooOld > 0 {
-			c.warnf("left out %s older than history.maxAge", count(n.TooOld, "record"))
-		}
+		warnOfUnrestored(c, n)
 		return nil
+	}
+}
+
+// warnOfUnrestored says what a restore did not keep.
+func warnOfUnrestored(c *command, n api.Restored) {
+	if n.TooOld > 0 {
+		c.warnf("left out %s older than history.maxAge", count(n.TooOld, "record"))
+	}
+	if n.NoRoom > 0 {
+		c.warnf("left out the last %s for lack of room: raise history.maxSize, and restore again", count(n.NoRoom, "record"))
+	}
+	if n.Conflicting > 0 {
+		c.warnf("left out %s that the agent has in another version", count(n.Conflicting, "record"))
+	}
+	if n.Future > 0 {
+		c.warnf("left out %s dated in the future: check the agent's clock", count(n.Future, "record"))
+	}
+	if n.Shortened > 0 {
+		c.warnf("shortened the texts of %s", count(n.Shortened, "record"))
 	}
 }
 

@@ -35,6 +35,16 @@ func TestSnapshotSaveKeepsFileUnlessComplete(t *testing.T) {
 	run(t, agent(whole.Bytes()), "snapshot", "save", dir).expect(t, exitFailed, nil, []string{"not a regular file"})
 }
 
+func TestSnapshotRestoreSaysWhatItLeftOut(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.Write([]byte(`{"records": 20, "added": 6, "too_old": 2, "no_room": 3, "conflicting": 4, "future": 5, "shortened": 1}`))
+	}))
+	defer server.Close()
+	run(t, map[string]string{envAddress: server.URL}, "snapshot", "restore", os.DevNull).expect(t, exitOK, []string{"Added 6 of 20"},
+		[]string{"2 records older", "3 records for lack of room", "4 records that the agent has", "5 records dated", "texts of 1 record"})
+}
+
 func TestSnapshotErrors(t *testing.T) {
 	env := map[string]string{envAddress: serve(t, nil), "TERM": "xterm"}
 	path := filepath.Join(t.TempDir(), "none")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/internal/lazyregexp"
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/internal/safefile"
 )
 
 // certFlags are the options that both kinds of certificate have.
@@ -53,7 +54,7 @@ func (c *certFlags) paths(base string) (certFile, keyFile string) {
 
 // write puts pair into the files of paths, and returns these.
 func (c *certFlags) write(pair *pki.Pair, base string) (certFile, keyFile string, err error) {
-	if err := os.MkdirAll(c.dir, 0o755); err != nil { //nolint:gosec // certificates are for all to read, keys are files for their owner alone
+	if err := safefile.MkdirAll(c.dir, 0o755); err != nil { // certificates are for all to read, keys are files for their owner alone
 		return "", "", err
 	}
 	certFile, keyFile = c.paths(base)

@@ -16,6 +16,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/internal/safefile"
 )
 
 // newToken is the JSON output of token create.
@@ -74,7 +75,7 @@ func isName(text string) bool {
 
 // writeToken creates a file that only its owner can read, and returns its absolute path.
 func writeToken(name, token string) (string, error) {
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	f, err := safefile.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return "", failf("%s already exists", name).withHint("choose another -file, or remove it to replace its token")
 	}

@@ -125,11 +125,7 @@ func (h *archiveRoutes) listActions(w response, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
-	var sees func(string) bool
-	if t := tokenOf(r); t.jobs != "" {
-		sees = t.sees
-	}
-	page, err := h.actions.store.Page(q, sees)
+	page, err := h.actions.store.Page(q, tokenOf(r).filter())
 	return w.result(page, cursorError(err))
 }
 

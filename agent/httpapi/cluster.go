@@ -42,6 +42,7 @@ func (h *clusterRoutes) cluster(w response, r *http.Request) error {
 			c.Troubles = append(c.Troubles, "the last reload failed, and the previous configuration stays in effect: run yacron2 reload to see the errors")
 		}
 	}
+	c.Troubles = visibleTroubles(r, c.Troubles)
 	return w.json(c)
 }
 

@@ -45,6 +45,23 @@ func (rt route) namesJob() bool { return strings.HasPrefix(rt.pattern, "/jobs/{n
 // sees reports whether the token may be used for a job.
 func (t *token) sees(job string) bool { return t.jobs.Match(job) }
 
+// filter returns sees for a token that is limited to some jobs, and nil for others.
+func (t *token) filter() func(job string) bool {
+	if t.jobs == "" {
+		return nil
+	}
+	return t.sees
+}
+
+// visibleTroubles returns the problems of a node for the token of a request. Their texts can name any job and quote
+// any file, so a limited token learns only that there are some.
+func visibleTroubles(r *http.Request, troubles []string) []string {
+	if tokenOf(r).jobs == "" || len(troubles) == 0 {
+		return troubles
+	}
+	return []string{"this node has a problem: run yacron2 status with a token for all jobs to see it"}
+}
+
 // visible returns the elements of a list whose job the token of a request may see. It does not change the list.
 func visible[T any](r *http.Request, list []T, job func(T) string) []T {
 	t := tokenOf(r)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/internal/bind"
+	"github.com/yacron2/yacron2/internal/safefile"
 )
 
 // defaultSocketMode gives the agent's user and group access to a unix socket.
@@ -51,6 +52,9 @@ func listenUnix(path string, mode os.FileMode) (net.Listener, error) {
 		return nil, err
 	}
 	dir := filepath.Dir(path)
+	if err := safefile.Check(dir); err != nil {
+		return nil, err
+	}
 	// /run is empty after a boot. If Mkdir fails, MkdirTemp reports the error.
 	_ = os.Mkdir(dir, 0o755) //nolint:gosec // the mode of the socket says who can use it
 	private, err := os.MkdirTemp(dir, ".yacron2-")
@@ -69,6 +73,14 @@ func listenUnix(path string, mode os.FileMode) (net.Listener, error) {
 		return nil, errors.Join(err, l.Close())
 	}
 	return &unixListener{Listener: l, path: path, info: info}, nil
+}
+
+// setSocketMode changes the mode of a bound socket; 0 means the default.
+func setSocketMode(path string, mode os.FileMode) error {
+	if err := safefile.Check(path); err != nil {
+		return err
+	}
+	return os.Chmod(path, cmp.Or(mode, defaultSocketMode))
 }
 
 // replaceable returns an error if path is a socket that answers, or another file. The socket of

@@ -1108,6 +1108,9 @@ paths:
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
+        "409":
+          description: There are too many pauses on all nodes, or too many for a limited token.
+          content: {text/plain: {schema: {type: string}}, application/json: {schema: {$ref: "#/components/schemas/Error"}}}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
@@ -1125,6 +1128,9 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
+        "409":
+          description: There are too many pauses on all nodes, or too many for a limited token.
+          content: {text/plain: {schema: {type: string}}, application/json: {schema: {$ref: "#/components/schemas/Error"}}}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
@@ -1787,6 +1793,10 @@ components:
         records: {type: integer}
         added: {type: integer}
         too_old: {type: integer, description: Left out because of history.maxAge.}
+        no_room: {type: integer, description: Left out because of history.maxSize.}
+        conflicting: {type: integer, description: Left out because the agent has another record of the same event.}
+        future: {type: integer, description: Left out because their time has not come.}
+        shortened: {type: integer, description: Added with shortened texts.}
     Missed:
       type: object
       required: [firing, at, code, reason]

@@ -114,9 +114,9 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 		return errNotFound
 	}
 	// Replicate the pause even if the client disconnects.
-	unreached, err := h.peers.Pause(context.WithoutCancel(r.Context()), p, over)
+	unreached, err := h.peers.Pause(context.WithoutCancel(r.Context()), p, over, tokenOf(r).filter())
 	if errors.Is(err, history.ErrTooManyPauses) {
-		return conflict(err.Error() + ": resume some, or pause a pattern with yacron2 job pause -match")
+		return conflict(err.Error() + ": resume some, or pause many with one pattern and a short note: yacron2 job pause -match")
 	}
 	if err != nil {
 		return jobError(p.Job, err)
@@ -139,7 +139,7 @@ func (h *pauseRoutes) resume(w response, r *http.Request) error {
 	}
 	err := h.dispatcher.ResumeJob(name)
 	if errors.Is(err, scheduler.ErrPausedEverywhere) && h.local.config().Cluster == nil { // there are no other nodes
-		_, err = h.peers.Pause(r.Context(), end, true)
+		_, err = h.peers.Pause(r.Context(), end, true, tokenOf(r).filter())
 	}
 	if unstored, ok := errors.AsType[*scheduler.NotStoredError](err); ok {
 		err = fmt.Errorf("the job is resumed only until the agent restarts, because the change cannot be stored: %w", unstored.Err)

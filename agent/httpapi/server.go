@@ -1,14 +1,12 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -88,7 +86,7 @@ func (s *Server) Apply(cfg Settings) error {
 		if !slices.Contains(cfg.listen, address) {
 			s.unbind(context.Background(), address)
 		} else if address.Scheme == "unix" && cfg.socketMode != old.socketMode {
-			if err := os.Chmod(address.Address, cmp.Or(cfg.socketMode, defaultSocketMode)); err != nil {
+			if err := setSocketMode(address.Address, cfg.socketMode); err != nil {
 				s.log.Error("cannot change the socket mode", "address", address, "error", err)
 			}
 		}

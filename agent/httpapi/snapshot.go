@@ -24,26 +24,31 @@ func (h *archiveRoutes) saveSnapshot(w response, r *http.Request) error {
 	if r.Method == http.MethodHead {
 		return nil
 	}
-	if err := h.archive.Save(transfer{w: w}); err != nil {
+	err := h.archive.Save(transfer{w: w})
+	h.actions.record(r, api.Action{Action: "snapshot"}, err)
+	if err != nil {
 		h.log.Warn("the snapshot is incomplete", "error", err)
 		panic(http.ErrAbortHandler) // the only way to tell the client after the status was sent
 	}
-	h.actions.record(r, api.Action{Action: "snapshot"}, nil)
 	return nil
 }
 
-// restoreSnapshot adds the records of a backup to the archive.
+// restoreSnapshot adds the records of a backup to the archive. Its beginning is an action of its own, so that
+// even a crash leaves no restored records without their author.
 func (h *archiveRoutes) restoreSnapshot(w response, r *http.Request) error {
-	n, err := h.archive.Restore(r.Context(), transfer{w, r.Body})
+	n, err := h.archive.Restore(r.Context(), transfer{w, r.Body}, func(records int) {
+		h.actions.record(r, api.Action{Action: "restore", Detail: fmt.Sprintf("began with %d records", records)}, nil)
+	})
 	switch {
 	case errors.Is(err, archive.ErrSnapshot):
 		return badRequest(err.Error())
 	case errors.Is(err, archive.ErrNoFile), errors.Is(err, archive.ErrDiskFull):
 		return conflict(err.Error())
-	case err != nil:
+	}
+	h.actions.keep(r, api.Action{Action: "restore", Detail: fmt.Sprintf("%d of %d records added", n.Added, n.Records)}, err)
+	if err != nil {
 		return unavailable("only a part of the snapshot was restored: " + err.Error())
 	}
-	h.actions.record(r, api.Action{Action: "restore", Detail: fmt.Sprintf("%d of %d records added", n.Added, n.Records)}, nil)
 	return w.json(api.Restored(n))
 }
 

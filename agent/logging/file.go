@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"sync"
 	"syscall"
+
+	"github.com/yacron2/yacron2/internal/safefile"
 )
 
 // logFileMode lets log collectors in the agent's group read the log.
@@ -42,7 +44,7 @@ func openLogFile(path string, maxSize int64, maxFiles int, fallback io.Writer) (
 // open reopens the path. The previous file is closed only on success.
 func (f *logFile) open() error {
 	// Without O_NONBLOCK, a named pipe that nothing reads would block the agent.
-	file, err := os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_APPEND|syscall.O_NONBLOCK, logFileMode)
+	file, err := safefile.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_APPEND|syscall.O_NONBLOCK, logFileMode)
 	if errors.Is(err, syscall.ENXIO) {
 		return fmt.Errorf("log file: %s is a pipe that nothing reads, or a device that does not exist", f.path)
 	}

@@ -11,9 +11,9 @@ import (
 )
 
 // Pause pauses or resumes jobs on all nodes. With a lease backend, nodes read the pause from the
-// store, so unreached is empty once that has it.
-func (c *Client) Pause(ctx context.Context, pause history.Pause, over bool) (unreached []string, err error) {
-	reached, err := c.Replicator.Pause(ctx, pause, over)
+// store, so unreached is empty once that has it. owns matches the jobs of a limited token, and is nil for others.
+func (c *Client) Pause(ctx context.Context, pause history.Pause, over bool, owns func(job string) bool) (unreached []string, err error) {
+	reached, err := c.Replicator.Pause(ctx, pause, over, owns)
 	if err != nil {
 		return nil, err
 	}

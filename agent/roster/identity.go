@@ -10,12 +10,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/safefile"
 )
 
 // FileName is the name of the file with the Identity in a data directory.
@@ -97,7 +97,7 @@ func (id *Identity) Save(dataDir string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(dataDir, 0o700); err != nil {
+	if err := safefile.MkdirAll(dataDir, 0o700); err != nil {
 		return err
 	}
 	return pki.WriteFile(filepath.Join(dataDir, FileName), append(data, '\n'), 0o600)

@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
-// ErrTooManyPauses means that no further pause of a single job can be shared with all nodes.
+// ErrTooManyPauses means that no further pause can be shared with all nodes.
 var ErrTooManyPauses = errors.New("too many jobs are paused on all nodes")
 
 // Span is a period. Both of its ends are part of it.

@@ -103,11 +103,8 @@ func (k *keeper) check() error {
 	if full := d.spare() < 0; k.diskFull.Swap(full) != full && full {
 		k.cfg.Logger.Warn("the disk is nearly full: no more output is stored, and new records replace old ones", "dir", k.cfg.Dir, "free_bytes", d.free)
 	}
-	limit := cmp.Or(l.MaxSize, min(1<<30, d.size/10))
-	var recent, size, output int64
-	if info, err := os.Stat(filepath.Join(k.cfg.Dir, "history.db")); err == nil {
-		recent = info.Size()
-	}
+	limit, recent := l.sizeOn(d), k.recentSize()
+	var size, output int64
 	if k.file != nil {
 		_, size = k.file.usage()
 	}
@@ -115,7 +112,7 @@ func (k *keeper) check() error {
 		output = k.outputs.Size()
 	}
 	k.usage.Store(&Usage{Used: recent + size + output, Limit: limit, Free: d.free, DiskFull: k.diskFull.Load()})
-	room := max(limit-recent, limit/10)
+	room := roomWithin(limit, recent)
 	// Output goes first, which also makes room for the copy that shrinks the file.
 	err := k.limitOutput(output, max(room-size, room*(100-shrinkAbove)/100), expire)
 	if k.file != nil {
@@ -154,6 +151,21 @@ func (k *keeper) limitRecords(room int64, expire bool) error {
 	}
 	return nil
 }
+
+// sizeOn returns MaxSize, or its default for a file system.
+func (l *Limits) sizeOn(d disk) int64 { return cmp.Or(l.MaxSize, min(1<<30, d.size/10)) }
+
+// recentSize returns the size of the history's file, or 0 if there is none.
+func (k *keeper) recentSize() int64 {
+	info, err := os.Stat(filepath.Join(k.cfg.Dir, "history.db"))
+	if err != nil {
+		return 0
+	}
+	return info.Size()
+}
+
+// roomWithin returns how many bytes of a limit the history's file leaves for records and output.
+func roomWithin(limit, recent int64) int64 { return max(limit-recent, limit/10) }
 
 // disk is the space of a file system, in bytes.
 type disk struct{ size, free int64 }

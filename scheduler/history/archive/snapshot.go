@@ -5,13 +5,10 @@ import (
 	"bytes"
 	"cmp"
 	"compress/gzip"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/timing"
@@ -83,56 +80,6 @@ func (a *Archive) Save(w io.Writer) error {
 	}
 	_, err = lines.WriteTo(zip)
 	return cmp.Or(err, zip.Close())
-}
-
-// Restored counts the records of a snapshot.
-type Restored struct {
-	Records int // all of them
-	Added   int
-	TooOld  int // for Limits.MaxAge; the rest was known
-}
-
-// Restore adds the records of a snapshot. It checks all of it first: after ErrSnapshot, ErrNoFile and ErrDiskFull,
-// nothing has changed. After another error it can be repeated.
-func (a *Archive) Restore(ctx context.Context, snapshot io.Reader) (n Restored, err error) {
-	if a.file == nil {
-		return n, ErrNoFile
-	}
-	spool, err := os.CreateTemp(a.cfg.Dir, "snapshot-*")
-	if err != nil {
-		return n, err
-	}
-	if os.Remove(spool.Name()) != nil { // at once, so that a crash leaves nothing; Windows refuses that
-		defer os.Remove(spool.Name())
-	}
-	defer spool.Close()
-	upload := &io.LimitedReader{R: snapshot, N: max(0, diskOf(a.cfg.Dir).spare())}
-	end, err := readSnapshot(io.TeeReader(upload, spool), func([]history.Record) error { return ctx.Err() })
-	if upload.N == 0 {
-		return n, ErrDiskFull
-	}
-	if _, failed := spool.Seek(0, io.SeekStart); err != nil || failed != nil {
-		return n, cmp.Or(err, failed)
-	}
-	n.Records = end.Records
-	oldest := a.keeper.ageLimit()
-	_, err = readSnapshot(spool, func(records []history.Record) error {
-		if a.keeper.diskFull.Load() {
-			return errors.New("the disk has filled up")
-		}
-		n.TooOld += len(records)
-		records = slices.DeleteFunc(records, func(r history.Record) bool {
-			return r.Time().Before(oldest) && (r.Note == nil || !r.Note.Standing)
-		})
-		n.TooOld -= len(records)
-		added, err := a.store(records)
-		n.Added += added
-		return cmp.Or(err, ctx.Err())
-	})
-	if err != nil {
-		return n, err
-	}
-	return n, a.inherit(Coverage{Began: end.Began, Pruned: end.Pruned, Gaps: end.Gaps}, end.At)
 }
 
 // readSnapshot passes the records of a snapshot to use, in chunks.

@@ -40,14 +40,14 @@ func TestSnapshotIsMerged(t *testing.T) {
 	b := open(t, Config{Now: func() time.Time { return tomorrow }})
 	b.SetLimits(Limits{MaxAge: tomorrow.Sub(minute(10))})
 	fill(t, b, want[4000], ran("c", 20, history.Failure))
-	if n := must(b.Restore(t.Context(), bytes.NewReader(snapshot))); n != (Restored{Records: 5002, Added: 4991, TooOld: 10}) {
+	if n := must(b.Restore(t.Context(), bytes.NewReader(snapshot), func(int) {})); n != (Restored{Records: 5002, Added: 4991, TooOld: 10}) {
 		t.Errorf("got %+v", n)
 	}
 	wantRecords(t, all(t, b, Query{}), append(want[10:], ran("c", 20, history.Failure))...)
 	if c := must(b.Coverage()); !c.Began.Equal(minute(10)) || len(c.Gaps) != 1 || !c.Gaps[0].From.Equal(today) || !c.Gaps[0].To.Equal(tomorrow) {
 		t.Errorf("coverage: %+v", c)
 	}
-	if n := must(b.Restore(t.Context(), bytes.NewReader(snapshot))); n.Added != 0 {
+	if n := must(b.Restore(t.Context(), bytes.NewReader(snapshot), func(int) {})); n.Added != 0 {
 		t.Errorf("the second time: %+v", n)
 	}
 	if recent := b.cfg.Recent.Records(); len(recent) != 0 {
@@ -60,9 +60,9 @@ func TestSnapshotWithoutFile(t *testing.T) {
 	check(t, recent.AddRun(*r.Run))
 	check(t, recent.AddStarted(*ran("a", 2, "").Run))
 	snapshot, b := saved(t, Open(Config{Recent: recent})), open(t, Config{})
-	must(b.Restore(t.Context(), bytes.NewReader(snapshot)))
+	must(b.Restore(t.Context(), bytes.NewReader(snapshot), func(int) {}))
 	wantRecords(t, all(t, b, Query{}), r)
-	if _, err := Open(Config{Recent: recent}).Restore(t.Context(), bytes.NewReader(snapshot)); !errors.Is(err, ErrNoFile) {
+	if _, err := Open(Config{Recent: recent}).Restore(t.Context(), bytes.NewReader(snapshot), func(int) {}); !errors.Is(err, ErrNoFile) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -84,7 +84,7 @@ func TestBadSnapshotChangesNothing(t *testing.T) {
 		"long note":  zipped(strings.Replace(text, lines[1], `{"note":{"id":"n","kind":"k","data":"`+strings.Repeat("<", history.MaxNoteData/2)+`"}}`+"\n", 1)),
 		"running":    zipped(strings.Replace(text, `"outcome":"success",`, "", 1)),
 	} {
-		if _, err := b.Restore(t.Context(), bytes.NewReader(data)); !errors.Is(err, ErrSnapshot) {
+		if _, err := b.Restore(t.Context(), bytes.NewReader(data), func(int) {}); !errors.Is(err, ErrSnapshot) {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}
@@ -96,7 +96,7 @@ func FuzzRestore(f *testing.F) {
 	fill(f, a, ran("a", 1, history.Success), missed("a", 2), note("action", "", 3, true))
 	f.Add(unzipped(saved(f, a)))
 	f.Fuzz(func(t *testing.T, text string) {
-		if _, err := a.Restore(t.Context(), bytes.NewReader(zipped(text))); err != nil && !errors.Is(err, ErrSnapshot) {
+		if _, err := a.Restore(t.Context(), bytes.NewReader(zipped(text)), func(int) {}); err != nil && !errors.Is(err, ErrSnapshot) {
 			t.Fatal(err)
 		}
 		_, _, err := a.Page(Query{}, "", 20)

@@ -49,7 +49,7 @@ func TestPauseWhileAway(t *testing.T) {
 		a, b, c := net.nodes[0], net.nodes[1], net.nodes[2]
 		synctest.Wait()
 		net.set(c, true)
-		if told, err := a.Pause(t.Context(), history.Pause{Job: "j"}, false); err != nil || !slices.Equal(told, []string{"b"}) {
+		if told, err := a.Pause(t.Context(), history.Pause{Job: "j"}, false, nil); err != nil || !slices.Equal(told, []string{"b"}) {
 			t.Errorf("told %v, %v", told, err)
 		}
 		net.set(a, true)

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -15,6 +16,7 @@ type pauses struct {
 	onNews   func([]history.ClusterPause)
 	changed  chan struct{} // asks for a message
 	outdated sync.Map      // job or pattern → when another node last sent a pause that has ended
+	deciding sync.Mutex    // keeps concurrent decisions from taking the same room
 	pruned   time.Time     // belongs to Ledger.run
 }
 
@@ -81,15 +83,57 @@ func (s *pauses) outdatedElsewhere(job string) bool {
 	return ok && time.Since(at.(time.Time)) < time.Minute
 }
 
-// hasRoomFor reports whether all active pauses and a new one fit into half of limit bytes. Otherwise a new node
-// might not receive the oldest. The rest of their room is for patterns and resumes, which are never refused.
-func (s *pauses) hasRoomFor(pause history.Pause, limit int) bool {
-	now := time.Now()
-	active := slices.DeleteFunc(s.store.Cluster(), func(p history.ClusterPause) bool {
-		return p.Over || !p.Active(now) || p.Job == pause.Job
-	})
-	for i := range active {
-		active[i].Pause = active[i].Shortened()
+// decide stores a pause or a resume, if messages of limit bytes have room for it.
+func (s *pauses) decide(p history.ClusterPause, owns func(job string) bool, limit int) (history.ClusterPause, error) {
+	s.deciding.Lock()
+	defer s.deciding.Unlock()
+	if !s.hasRoomFor(p, limit) {
+		return p, history.ErrTooManyPauses
 	}
-	return size(active)+size(pause) <= limit/2
+	if owns != nil && !s.withinShare(p, owns, limit/8) {
+		return p, fmt.Errorf("%w for a token that is limited to some jobs", history.ErrTooManyPauses)
+	}
+	return s.store.SetEverywhere(p.Pause, p.Over)
 }
+
+// hasRoomFor reports whether all active pauses and a new one fit into half of limit bytes. Otherwise a new node
+// might not receive the oldest. Patterns may take a further eighth. Resumes and the pause of all jobs always fit.
+func (s *pauses) hasRoomFor(p history.ClusterPause, limit int) bool {
+	switch {
+	case p.Over, p.Pattern && p.Job == "*":
+		return true
+	case p.Pattern:
+		return s.sizeWith(p, inForce) <= limit*5/8
+	}
+	return s.sizeWith(p, inForce) <= limit/2
+}
+
+// withinShare reports whether the decisions on a client's jobs fit into share bytes, with a new one. Recent
+// decisions on patterns count although they have ended, because a client can invent any number of patterns.
+func (s *pauses) withinShare(p history.ClusterPause, owns func(job string) bool, share int) bool {
+	endsPause := slices.ContainsFunc(s.store.Cluster(), func(q history.ClusterPause) bool { return sameSubject(p, q) && inForce(q) })
+	if p.Over && (endsPause || !p.Pattern) {
+		return true
+	}
+	counts := func(q history.ClusterPause) bool {
+		recentPattern := q.Pattern && time.Since(q.Since) < time.Hour
+		return owns(q.Job) && (inForce(q) || recentPattern)
+	}
+	return s.sizeWith(p, counts) <= share
+}
+
+// sizeWith returns the bytes of a new decision, and of the stored ones that count and that it does not replace.
+func (s *pauses) sizeWith(p history.ClusterPause, counts func(history.ClusterPause) bool) int {
+	list := []history.ClusterPause{p}
+	for _, q := range s.store.Cluster() {
+		if counts(q) && !sameSubject(p, q) {
+			q.Pause = q.Shortened()
+			list = append(list, q)
+		}
+	}
+	return size(list)
+}
+
+func inForce(p history.ClusterPause) bool { return !p.Over && p.Active(time.Now()) }
+
+func sameSubject(p, q history.ClusterPause) bool { return p.Job == q.Job && p.Pattern == q.Pattern }

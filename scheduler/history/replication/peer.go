@@ -197,17 +197,15 @@ func (l *Ledger) flush(ctx context.Context) {
 
 // Pause pauses a job on all nodes, or resumes it on all of them if over is true. It returns the
 // processes that know of it now. The other nodes follow when they can be reached. The error is
-// history.ErrTooManyPauses or that of the store.
-func (l *Ledger) Pause(ctx context.Context, pause history.Pause, over bool) (acked []string, err error) {
+// history.ErrTooManyPauses or that of the store. owns matches the jobs and patterns of a client that is limited
+// to some jobs, and is nil for others.
+func (l *Ledger) Pause(ctx context.Context, pause history.Pause, over bool, owns func(job string) bool) (acked []string, err error) {
 	pause = pause.Shortened()
 	limit := maxState
 	if board, _ := l.page.target(); board != nil {
 		limit = cmp.Or(board.PageLimit(), limit)
 	}
-	if !over && !pause.Pattern && !l.pauses.hasRoomFor(pause, limit) {
-		return nil, history.ErrTooManyPauses
-	}
-	p, err := l.cfg.Store.Pauses.SetEverywhere(pause, over)
+	p, err := l.pauses.decide(history.ClusterPause{Pause: pause, Over: over}, owns, limit)
 	if err != nil {
 		return nil, err
 	}

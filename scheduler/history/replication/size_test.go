@@ -103,7 +103,7 @@ func TestPausesBeyondAPageAreRefused(t *testing.T) {
 		writer.post(b)
 		var accepted []string
 		for _, job := range names("job-", 200) {
-			switch _, err := writer.Pause(t.Context(), history.Pause{Job: job, Since: time.Now(), Until: time.Now().Add(time.Hour)}, false); {
+			switch _, err := writer.Pause(t.Context(), history.Pause{Job: job, Since: time.Now(), Until: time.Now().Add(time.Hour)}, false, nil); {
 			case err == nil:
 				accepted = append(accepted, job)
 			case !errors.Is(err, history.ErrTooManyPauses):
@@ -113,7 +113,7 @@ func TestPausesBeyondAPageAreRefused(t *testing.T) {
 		if t.Log(len(accepted), "accepted"); len(accepted) < 30 || len(accepted) == 200 {
 			t.Fail()
 		}
-		if _, err := writer.Pause(t.Context(), history.Pause{Job: "other-*", Pattern: true, Since: time.Now()}, false); err != nil {
+		if _, err := writer.Pause(t.Context(), history.Pause{Job: "other-*", Pattern: true, Since: time.Now()}, false, nil); err != nil {
 			t.Fatal(err)
 		}
 		wait(time.Minute)

@@ -1,0 +1,108 @@
+// Package safefile keeps root from writing through symbolic links that other accounts have made. Such a link could
+// direct the write to any file. For other accounts than root, the file permissions are the only check.
+package safefile
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+)
+
+// ErrForeignLink means that a path leads through a link that root does not own.
+var ErrForeignLink = errors.New("a symbolic link of another account, which root does not follow")
+
+// maxLinks is how many links Linux follows in one path.
+const maxLinks = 40
+
+// Check returns ErrForeignLink if root would follow a link of another account in any part of a path. The path
+// need not exist.
+func Check(path string) error {
+	_, err := Resolve(path)
+	return err
+}
+
+// Resolve is Check, and returns the path without its links.
+func Resolve(path string) (string, error) {
+	if os.Geteuid() == 0 {
+		return resolve(path, 0)
+	}
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		return target, nil
+	}
+	return path, nil
+}
+
+// resolve replaces the links in a path, which must all belong to the account with the ID trusted.
+func resolve(path string, trusted int) (string, error) {
+	resolved, rest := ".", path
+	for links := 0; rest != ""; {
+		if filepath.IsAbs(rest) {
+			resolved = "/"
+		}
+		name, after, _ := strings.Cut(rest, "/")
+		rest = strings.TrimLeft(after, "/")
+		next := filepath.Join(resolved, name)
+		info, err := os.Lstat(next) // The write reports an error, unless it creates the file.
+		if err != nil || info.Mode().Type() != fs.ModeSymlink {
+			resolved = next
+			continue
+		}
+		// /dev/stderr leads through /proc/self, which seems to have another owner in a user namespace.
+		if !ownedBy(info, trusted) && next != "/proc/self" {
+			return "", fmt.Errorf("%q is %w: remove it, or name its target", next, ErrForeignLink)
+		}
+		links++
+		if links > maxLinks {
+			return "", &fs.PathError{Op: "resolve", Path: path, Err: syscall.ELOOP}
+		}
+		target, err := os.Readlink(next)
+		if err != nil {
+			return "", err
+		}
+		rest = target + "/" + rest
+	}
+	return resolved, nil
+}
+
+// OpenFile is os.OpenFile after Check. It also refuses a link that takes the place of the file after the check.
+func OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
+	if err := Check(path); err != nil {
+		return nil, err
+	}
+	info, err := os.Lstat(path)
+	linkOfRoot := err == nil && info.Mode().Type() == fs.ModeSymlink && ownedBy(info, 0)
+	if os.Geteuid() == 0 && !linkOfRoot {
+		flag |= noFollow
+	}
+	return os.OpenFile(path, flag, mode)
+}
+
+// MkdirAll is os.MkdirAll after Check.
+func MkdirAll(dir string, mode fs.FileMode) error {
+	if err := Check(dir); err != nil {
+		return err
+	}
+	return os.MkdirAll(dir, mode)
+}
+
+// PrivateDir creates a directory for this account alone. If it exists, each of its entries must pass Check.
+func PrivateDir(dir string) error {
+	if err := MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		err = errors.Join(err, Check(filepath.Join(dir, entry.Name())))
+	}
+	return err
+}
+
+// IsPrivate reports whether a path is a regular file of this account that no other one may use.
+func IsPrivate(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && info.Mode().IsRegular() && info.Mode().Perm()&0o077 == 0 && ownedBy(info, os.Geteuid())
+}

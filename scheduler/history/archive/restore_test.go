@@ -1,0 +1,74 @@
+package archive
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// restore adds a snapshot of records to an archive.
+func restore(t *testing.T, to *Archive, records ...history.Record) Restored {
+	from := openOld(t)
+	fill(t, from, records...)
+	before, announced := len(all(t, to, Query{})), 0
+	n := must(to.Restore(t.Context(), bytes.NewReader(saved(t, from)), func(records int) {
+		announced = records
+		if len(all(t, to, Query{})) != before {
+			t.Error("records were added before the restore was announced")
+		}
+	}))
+	if announced != len(records) {
+		t.Errorf("%d of %d records were announced", announced, len(records))
+	}
+	return n
+}
+
+func TestRestoreReplacesNothing(t *testing.T) {
+	a := openOld(t)
+	failed, action := ran("a", 1, history.Failure), note("action", "", 5, false)
+	fill(t, a, failed, missed("a", 2), action)
+	check(t, a.cfg.Recent.AddStarted(*ran("a", 3, "").Run))
+
+	edited := *action.Note
+	edited.At = edited.At.Add(-time.Second)
+	n := restore(t, a, history.Record{Note: &edited}, ran("a", 2, history.Success), ran("a", 3, history.Success),
+		with(failed, func(r *history.Run) { r.Outcome, r.FinishedAt = history.Success, r.FinishedAt.Add(time.Second) }),
+		with(ran("a", 4, history.Success), func(r *history.Run) { r.Firing = today.Add(24 * time.Hour) }))
+	if n != (Restored{Records: 5, Conflicting: 4, Future: 1}) {
+		t.Errorf("got %+v", n)
+	}
+	wantRecords(t, all(t, a, Query{}), failed, missed("a", 2))
+	wantRecords(t, all(t, a, Query{Kind: "action"}), action)
+}
+
+func TestRestoreShortensRecords(t *testing.T) {
+	a, long := openOld(t), strings.Repeat("x", 1<<20)
+	n := restore(t, a, with(ran("a", 1, history.Failure), func(r *history.Run) {
+		r.FailReason, r.By, r.Notes, r.Uses = long, long, []string{long}, []history.Limit{{Name: long}}
+	}))
+	size := sizeOf(all(t, a, Query{}))
+	if n != (Restored{Records: 1, Added: 1, Shortened: 1}) || size > 4*history.MaxText {
+		t.Errorf("got %+v in %d bytes", n, size)
+	}
+}
+
+func TestRestoreStopsBeforeItCausesPruning(t *testing.T) {
+	const limit = 512 << 10
+	a := open(t, Config{})
+	a.SetLimits(Limits{MaxAge: 2 * today.Sub(epoch), MaxSize: limit})
+	began := must(a.Coverage()).Began
+	n := restore(t, a, runs("a", 0, 5000, history.Success)...)
+	kept := len(all(t, a, Query{}))
+	if kept == 0 || n.NoRoom == 0 || n != (Restored{Records: 5000, Added: kept, NoRoom: 5000 - kept}) {
+		t.Errorf("got %+v, and %d are kept", n, kept)
+	}
+	if used, _ := a.file.usage(); used > limit/100*pruneAbove {
+		t.Errorf("%d of %d bytes are used", used, limit)
+	}
+	if c := must(a.Coverage()); !c.Began.Equal(began) {
+		t.Errorf("the records count as complete since %v", c.Began)
+	}
+}
