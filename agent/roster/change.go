@@ -20,12 +20,12 @@ import (
 // MaxTTL is the longest life of an invitation.
 const MaxTTL = 30 * 24 * time.Hour
 
-// member returns the state of a node that is a member, or a Refusal.
+// member returns the state of a node that is a member and no duplicate, or a Refusal.
 func (n *Node) member() (*state, error) {
 	switch s := n.state.Load(); {
 	case s.Address == "":
 		return nil, Refusal("this agent is not in a cluster that was made by yacron2 cluster init")
-	case !s.IsMember():
+	case !s.IsMember() || s.twin != "":
 		return nil, Refusal(s.seat().Barred)
 	default:
 		return s, nil

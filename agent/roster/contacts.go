@@ -31,6 +31,9 @@ type result struct {
 	next  time.Time
 	pause time.Duration // after a failure
 	busy  bool
+
+	duplicate   string // message.Duplicate of the newest request that had one
+	duplicateAt time.Time
 }
 
 // contacts keeps the results by key. The zero value is empty.
@@ -85,7 +88,8 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 	for _, m := range s.Roster.Members {
 		n.contacts.update(m.Key, func(r *result) {
 			switch wait := time.Until(r.next); {
-			case m.Key == s.self, r.busy, r.told && slices.Contains(agreed, m.Name):
+			case m.Key == s.self && s.twin == "": // a duplicate also tells its twin
+			case r.busy, r.told && slices.Contains(agreed, m.Name):
 			case wait > 0:
 				pause = min(pause, wait)
 			default:
@@ -134,11 +138,16 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 	defer cancel()
 	var changes uint64
 	n.contacts.update(m.Key, func(*result) { changes = n.contacts.changes })
-	request := new(message)
-	n.describe(request, &m)
-	answer, err := n.cfg.Dial.call(ctx, n.state.Load().cert, m.contact(), request, n.cfg.Now)
-	if err == nil {
-		n.take(ctx, answer)
+	s, address := n.state.Load(), m.Address
+	if !m.located() {
+		address = s.former // the two may have swapped their addresses
+	}
+	answer, err := n.exchangeAt(ctx, m, address)
+	// Another member may have that address now, and this may be the only way to reach it.
+	if wrong, ok := errors.AsType[wrongKeyError](err); ok && s.IsMember() && wrong.found != s.self {
+		if other := s.Roster.byKey(wrong.found); other != nil {
+			_, _ = n.exchangeAt(ctx, *other, address) // the next round tries again
+		}
 	}
 	n.contacts.update(m.Key, func(r *result) {
 		if r.err, r.roster, r.told = err, nil, false; err == nil {
@@ -153,6 +162,21 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 	return err == nil
 }
 
+// exchangeAt makes the request of exchange at an address, which is "" if none is known.
+func (n *Node) exchangeAt(ctx context.Context, m Member, address string) (*message, error) {
+	if address == "" {
+		return nil, errors.New("another member has taken its address")
+	}
+	m.Address = address
+	request := new(message)
+	n.describe(request, &m)
+	answer, err := n.cfg.Dial.call(ctx, n.state.Load().cert, m.contact(), request, n.cfg.Now)
+	if err == nil {
+		n.take(ctx, answer)
+	}
+	return answer, err
+}
+
 // describe fills in what this node tells a member.
 func (n *Node) describe(m *message, to *Member) {
 	s := n.state.Load()
@@ -160,6 +184,10 @@ func (n *Node) describe(m *message, to *Member) {
 		return
 	}
 	m.Roster, m.JobSet = s.Roster, s.JobSet
+	if s.twin != "" {
+		m.Duplicate = s.Address
+		return
+	}
 	if own := s.Roster.byKey(s.self); own != nil && own.Vote && !to.Vote {
 		m.Settings = n.cfg.Settings.Values()
 	}
@@ -178,7 +206,9 @@ func (n *Node) take(ctx context.Context, m *message) {
 func (n *Node) heard(ctx context.Context, from *Member, m *message) {
 	n.take(ctx, m)
 	n.contacts.update(from.Key, func(r *result) {
-		if r.err != nil || r.jobSet != m.JobSet {
+		if checkAddress(m.Duplicate) == nil {
+			r.duplicate, r.duplicateAt = m.Duplicate, time.Now()
+		} else if r.err != nil || r.jobSet != m.JobSet {
 			r.told, r.next = false, time.Now().Add(min(time.Until(r.next), retryPause))
 			n.Changed()
 		}
@@ -214,7 +244,7 @@ func (n *Node) survey(ctx context.Context, expected ...string) (jobSets map[stri
 // has no vote.
 func (n *Node) Outside(name string) bool {
 	s := n.state.Load()
-	if !s.IsMember() || name == s.Name {
+	if !s.IsMember() || s.twin != "" || name == s.Name {
 		return false
 	}
 	m := s.Roster.byName(name)

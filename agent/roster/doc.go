@@ -15,6 +15,11 @@
 // each other their rosters, which reaches the nodes that have no store or have missed a change. A removed key gets
 // only the answer "removed". An unknown key may only join, and only while an invitation is open.
 //
+// # Addresses
+//
+// A member is known by its key, and sets its own address. It may take that of another member which no longer answers
+// there. If another process answers with its own key, it is a duplicate: it has no seat, and so drops its states.
+//
 // # Votes
 //
 // A node joins without a vote, and takes no part in gossip. The leader gives it a vote once it has the same jobs,

@@ -137,7 +137,7 @@ func askAny(ctx context.Context, members []contact, ask func(contact) (*message,
 			}
 		}
 		err = cmp.Or(refusal, failures)
-		return refusal != nil || errors.Is(failures, errWrongKey)
+		return refusal != nil || errors.As(failures, new(wrongKeyError))
 	})
 	return by, answer, err
 }

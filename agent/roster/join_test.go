@@ -134,7 +134,7 @@ func TestJoinIsRefused(t *testing.T) {
 			f.t.Cleanup(answerProbes(other, newIdentity("").certificate()))
 			a.Address = other.Addr().String()
 		}, "cannot connect back", false},
-		"a member's address": {func(_ *founder, a *Applicant) { a.Address = a.Token.Contacts[0].Address }, "address of the member a", false},
+		"a member's address": {func(_ *founder, a *Applicant) { a.Address = a.Token.Contacts[0].Address }, "another key", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFounder(t)

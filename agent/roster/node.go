@@ -71,7 +71,8 @@ type Node struct {
 	log     hclog.Logger
 	setting *store.Setting
 	guests  *rate.Limiter
-	wake    chan struct{}
+	wake    chan struct{} // for run
+	recheck chan struct{} // for keepAddress
 	cancel  context.CancelFunc
 	done    sync.WaitGroup
 
@@ -88,11 +89,15 @@ type state struct {
 	cert      tls.Certificate
 	problem   string // why there is no identity
 	unsaved   error  // the file is older
+	addressClaim
 }
 
 // New returns a node without options. Stop must be called.
 func New(cfg Config) *Node {
-	n := &Node{cfg: cfg, log: cfg.Logger, guests: rate.NewLimiter(guestsPerSecond, guestsAtOnce), wake: make(chan struct{}, 1)}
+	n := &Node{
+		cfg: cfg, log: cfg.Logger, guests: rate.NewLimiter(guestsPerSecond, guestsAtOnce),
+		wake: make(chan struct{}, 1), recheck: make(chan struct{}, 1),
+	}
 	n.state.Store(new(state))
 	return n
 }
@@ -102,6 +107,7 @@ func (n *Node) Start() {
 	ctx, cancel := context.WithCancel(context.Background())
 	n.cancel = cancel
 	n.done.Go(func() { n.run(ctx) })
+	n.done.Go(func() { n.keepAddress(ctx) })
 }
 
 // Stop waits for all that Start has started.
@@ -148,11 +154,7 @@ func (n *Node) configure(o Options) {
 		n.contacts.reset()
 		n.Changed()
 	}
-	if s.IsMember() {
-		moved := s.Roster.clone()
-		moved.move(s.self, o.Address)
-		_ = n.replace(moved, false) // Status reports it
-	}
+	notify.Send(n.recheck)
 }
 
 // load reads the data directory.
@@ -175,7 +177,11 @@ func (n *Node) load(o Options) state {
 	if s := n.state.Load(); s.Identity != nil && s.self == id.key() {
 		return state{Options: o, Identity: s.Identity, self: s.self, cert: s.cert, unsaved: s.unsaved} // the file may not have its removal
 	}
-	return state{Options: o, Identity: id, self: id.key(), cert: id.certificate()}
+	s := state{Options: o, Identity: id, self: id.key(), cert: id.certificate()}
+	if s.IsMember() {
+		s.claimed = s.own().Address
+	}
+	return s
 }
 
 // adopt merges a roster into the node's own, and stores the result. r may be nil. removed means that a member
@@ -187,16 +193,7 @@ func (n *Node) adopt(r *Roster, removed bool) error {
 	if !s.IsMember() {
 		return nil
 	}
-	r = s.Roster.merge(r)
-	if s.rival() != nil { // it may have moved or left
-		r.move(s.self, s.Address)
-	}
-	return n.replace(r, removed)
-}
-
-// rival returns the other member that has this node's configured address, or nil.
-func (s *state) rival() *Member {
-	return s.Roster.find(func(m Member) bool { return m.Address == s.Address && m.Key != s.self })
+	return n.replace(s.Roster.merge(r), removed)
 }
 
 // replace puts a roster into effect, also if it cannot be stored. mu is held.
@@ -221,6 +218,7 @@ func (n *Node) replace(r *Roster, removed bool) error {
 	if changed {
 		n.contacts.reset(slices.DeleteFunc(slices.Clone(before.Roster.Members), func(m Member) bool { return r.byKey(m.Key) != nil || m.Key == s.self })...)
 		n.Changed()
+		notify.Send(n.recheck)
 	}
 	return s.unsaved
 }
@@ -254,7 +252,7 @@ func (k keeper) Agreed(value []byte) error {
 
 // Seat is a node's place in gossip.
 type Seat struct {
-	Key         Key               // "": the node is not a member, and does not listen
+	Key         Key               // "": the node is a duplicate or not a member, and does not listen
 	Certificate tls.Certificate   // of Key
 	Peers       map[string]string // the names of the other nodes with a vote, by address; none if this one has none
 	Voters      []string          // that the store is to have; nil if this node has no vote
@@ -290,8 +288,13 @@ func (s *state) seat() Seat {
 		return Seat{Barred: s.problem}
 	case s.Removed:
 		return Seat{Barred: errRemoved.Error()}
+	case s.twin != "":
+		return Seat{Barred: s.duplicateText()}
 	}
 	seat, own := Seat{Key: s.self, Certificate: s.cert, Founds: s.Roster.Version == 1}, s.Roster.byKey(s.self)
+	if !s.checked && own.Address != s.Address {
+		seat.Barred = "this node has a new address, and checks that it no longer runs at the old one"
+	}
 	if !own.Vote || own.Leaving {
 		seat.Barred = "this node has no vote in its cluster: `yacron2 members` shows why"
 	}

@@ -59,31 +59,13 @@ func TestRemovedNodeChangesNothing(t *testing.T) {
 	}
 }
 
-func TestAddressTakesEffectOnceItIsFree(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n, _ := newMember(t, "a", "b")
-		n.Start()
-		defer n.Stop(t.Context())
-		n.Configure(Options{Node: "a", Address: "b:1"})
-		if troubles := n.Status().Troubles; len(troubles) != 1 {
-			t.Errorf("while it is taken: %q", troubles)
-		}
-		if _, err := n.Remove(t.Context(), "b", false); err != nil {
-			t.Fatal(err)
-		}
-		synctest.Wait()
-		if s := n.Status(); len(s.Troubles) > 0 || s.Members[0].Address != "b:1" {
-			t.Errorf("after the removal: %+v", s)
-		}
-	})
-}
-
 // Neither this node nor another could read a roster with such an address.
 func TestInvalidAddressIsNotStored(t *testing.T) {
 	for name, address := range map[string]string{"newline": "a\n:1", "length": strings.Repeat("a", maxName) + ":1", "port": "a:65536"} {
 		inBubble(t, name, func(t *testing.T) {
 			n, _ := newMember(t, "a", "")
 			n.Configure(Options{Node: "a", Address: address})
+			n.claimAddress(t.Context())
 			id, err := Load(n.cfg.DataDir)
 			if troubles := n.Status().Troubles; err != nil || id.Roster.String() != "a at a:1" || len(troubles) != 1 {
 				t.Errorf("%v, with the troubles %q", err, troubles)

@@ -153,13 +153,6 @@ func (r *Roster) withAddresses(other *Roster) *Roster {
 	return c
 }
 
-// move gives a member an address, unless that is in use or not valid.
-func (r *Roster) move(key Key, address string) {
-	if m := r.byKey(key); m != nil && r.byAddress(address) == nil && checkAddress(address) == nil {
-		m.Address, m.Moves = address, m.Moves+1
-	}
-}
-
 // find returns the first member that matches, or nil.
 func (r *Roster) find(match func(Member) bool) *Member {
 	if i := slices.IndexFunc(r.Members, match); i >= 0 {
@@ -172,10 +165,6 @@ func (r *Roster) byKey(key Key) *Member { return r.find(func(m Member) bool { re
 
 func (r *Roster) byName(name string) *Member {
 	return r.find(func(m Member) bool { return m.Name == name })
-}
-
-func (r *Roster) byAddress(address string) *Member {
-	return r.find(func(m Member) bool { return m.Address == address })
 }
 
 // voters returns the sorted names of the members that have a vote and keep it.
@@ -225,15 +214,14 @@ func (r *Roster) admit(m Member, secret string, now time.Time) error {
 		return nil
 	}
 	invitation, found := r.revoke(m.Name, now)
-	switch other := r.byAddress(m.Address); {
+	switch {
 	case !found || invitation.Hash != hash(secret) || r.byKey(m.Key) != nil || slices.Contains(r.Removed, m.Key):
 		return errToken
-	case other != nil:
-		return refuse("%s is the address of the member %s", m.Address, other.Name)
 	case len(r.Members) >= maxMembers:
 		return refuse("the cluster has %d members, which is the limit", len(r.Members))
 	}
 	m.Replaces = invitation.Replaces
+	r.release(m.Address)
 	r.Members = append(r.Members, m)
 	return checkAddress(m.Address)
 }

@@ -3,6 +3,7 @@ package roster
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/yacron2/yacron2/election"
 )
@@ -29,6 +30,10 @@ func (n *Node) Status() (out Status) {
 		return Status{NoVote: s.seat().Barred}
 	}
 	out.ID = s.Roster.ID
+	if s.twin != "" {
+		out.NoVote = s.duplicateText()
+		return out
+	}
 	if s.unsaved != nil {
 		out.Troubles = append(out.Troubles, "cannot store the member list: "+s.unsaved.Error())
 	}
@@ -40,6 +45,10 @@ func (n *Node) Status() (out Status) {
 	results, jobSet := make(map[Key]result), ""
 	for _, m := range s.Roster.Members {
 		r := n.contacts.get(m.Key)
+		if time.Since(r.duplicateAt) < duplicateKept {
+			out.Troubles = append(out.Troubles, fmt.Sprintf(
+				"a duplicate of %s runs with a copy of its dataDir, and advertises %s: stop one of the two agents", m.Name, r.duplicate))
+		}
 		if m.Key == s.self {
 			r = result{roster: s.Roster, jobSet: s.JobSet}
 		}
@@ -70,6 +79,8 @@ func (s *state) note(m Member, r result, jobSet string) string {
 	switch {
 	case m.Leaving:
 		return "is giving up its vote, because two voters survive no more failures than one"
+	case !m.located():
+		return "has no known address, because another member has taken it: start it with a new one, or remove it"
 	case r.err != nil && (!m.Vote || !s.Roster.byKey(s.self).Vote): // gossip reports on the others
 		return "is unreachable: " + r.err.Error()
 	case r.roster != nil && r.roster.compare(s.Roster) < 0:

@@ -39,6 +39,9 @@ type message struct {
 	Settings map[string][]byte `json:"settings,omitempty"` // from a node with a vote to one without
 	Body     json.RawMessage   `json:"body,omitempty"`     // see Node.Ask
 
+	// Duplicate is the configured address of a sender that takes no part, because another process has its key.
+	Duplicate string `json:"duplicate,omitempty"`
+
 	Join         *application `json:"join,omitempty"`
 	Distribution string       `json:"distribution,omitempty"`
 	Signers      []byte       `json:"signers,omitempty"` // see Token.Signers
@@ -82,16 +85,18 @@ func readMessage(conn io.Reader, limit int64) (*message, error) {
 	return &m, nil
 }
 
-var (
-	errWrongKey = errors.New("the node at that address has another key than expected")
-	errUnknown  = errors.New("it does not know this node's key")
-)
+var errUnknown = errors.New("it does not know this node's key")
+
+// wrongKeyError means that another node than the expected one has answered at an address.
+type wrongKeyError struct{ found Key }
+
+func (wrongKeyError) Error() string { return "the node at that address has another key than expected" }
 
 // Dialer opens connections, like net.Dialer.DialContext. That is also what nil does.
 type Dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
 // dial connects to the node with a key. Nothing is sent to another.
-func (open Dialer) dial(ctx context.Context, own tls.Certificate, to contact) (net.Conn, error) {
+func (open Dialer) dial(ctx context.Context, own tls.Certificate, to contact) (*tls.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
 	host, _, _ := net.SplitHostPort(to.Address) // open reports errors
@@ -99,8 +104,8 @@ func (open Dialer) dial(ctx context.Context, own tls.Certificate, to contact) (n
 		ServerName: host, MinVersion: tls.VersionTLS13, NextProtos: []string{Protocol}, Certificates: []tls.Certificate{own},
 		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection compares the key
 		VerifyConnection: func(s tls.ConnectionState) error {
-			if keyOf(s.PeerCertificates[0]) != to.Key {
-				return errWrongKey
+			if key := keyOf(s.PeerCertificates[0]); key != to.Key {
+				return wrongKeyError{found: key}
 			}
 			return nil
 		},

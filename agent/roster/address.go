@@ -1,0 +1,173 @@
+package roster
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
+)
+
+const (
+	// claimEvery is the shortest time between two attempts of a node to put its address into the roster.
+	claimEvery = time.Second
+	// duplicateKept is how long a member reports a duplicate after its last request.
+	duplicateKept = 3 * exchangeEvery
+	// unknownPrefix begins the placeholder of a member whose address another one has taken. It sorts after real
+	// addresses, so a merge prefers it until the member itself moves.
+	unknownPrefix = "~unknown-"
+)
+
+// addressClaim is what a process knows about its own entry in the roster.
+type addressClaim struct {
+	checked bool   // it has looked for another process with its key since it loaded that
+	claimed string // the address that it has loaded with the key, or has set since
+	former  string // the one before its last move; "" if it has not moved
+
+	twin   string // the address of another process that has its key and its place; "" if there is none
+	copied bool   // that process was there first, so this one stays out
+}
+
+// release takes an address away from the member that has it. That member keeps its vote, and gets a placeholder,
+// because gossip counts the nodes by their addresses.
+func (r *Roster) release(address string) {
+	for i, m := range r.Members {
+		if m.Address == address {
+			r.Members[i].Address = fmt.Sprintf("%s%.8s.invalid:1", unknownPrefix, m.Key)
+		}
+	}
+}
+
+// move gives a member an address, also if another member had it.
+func (r *Roster) move(key Key, address string) {
+	r.release(address)
+	m := r.byKey(key)
+	m.Address = address
+	m.Moves++
+}
+
+// located reports whether the member has a real address.
+func (m Member) located() bool { return !strings.HasPrefix(m.Address, unknownPrefix) }
+
+// own returns the entry of this node, which must be a member.
+func (s *state) own() Member { return *s.Roster.byKey(s.self) }
+
+// rival returns the other member that has this node's configured address, or nil.
+func (s *state) rival() *Member {
+	return s.Roster.find(func(m Member) bool { return m.Address == s.Address && m.Key != s.self })
+}
+
+// displaced reports whether another process with this node's key has put its address into the roster.
+func (s *state) displaced() bool {
+	own := s.own()
+	return own.located() && own.Address != s.claimed && own.Address != s.Address
+}
+
+// mustMove reports whether the configured address is valid, and is not yet that of this node alone.
+func (s *state) mustMove() bool {
+	return checkAddress(s.Address) == nil && (s.own().Address != s.Address || s.rival() != nil)
+}
+
+// claimDue reports whether claimAddress has work to do.
+func (s *state) claimDue() bool {
+	if !s.IsMember() || s.copied {
+		return false
+	}
+	return !s.checked || s.twin != "" || s.mustMove()
+}
+
+// keepAddress keeps the configured address in the roster until ctx ends.
+func (n *Node) keepAddress(ctx context.Context) {
+	for ctx.Err() == nil {
+		if !n.state.Load().claimDue() {
+			select {
+			case <-ctx.Done():
+			case <-n.recheck:
+			}
+			continue
+		}
+		n.claimAddress(ctx)
+		pause := claimEvery
+		if n.state.Load().twin != "" {
+			pause = exchangeEvery
+		}
+		_ = timing.Sleep(ctx, pause) // the loop checks ctx
+	}
+}
+
+// claimAddress puts the configured address into the roster, unless that would cut off a running process: one with
+// this node's key at the recorded address, or another member at the configured one.
+func (n *Node) claimAddress(ctx context.Context) {
+	before := n.state.Load()
+	if !before.IsMember() {
+		return
+	}
+	recorded, rival := before.own(), before.rival()
+	twinAnswers := n.answers(ctx, recorded)
+	rivalAnswers := rival != nil && n.answers(ctx, *rival)
+
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	s := *n.state.Load()
+	unchanged := s.IsMember() && s.own() == recorded && s.Address == before.Address
+	if !unchanged || ctx.Err() != nil {
+		return
+	}
+	// A displaced node steps back even if the other process is gone. That discards its states, which are outdated.
+	newlyDisplaced := s.displaced() && s.claimed != ""
+	s.twin = ""
+	r := s.Roster.clone()
+	switch {
+	case twinAnswers || newlyDisplaced:
+		s.copied = !s.checked && !newlyDisplaced
+		s.twin, s.claimed = recorded.Address, ""
+	case s.mustMove() && !rivalAnswers:
+		r.move(s.self, s.Address)
+		s.claimed = s.Address
+		if recorded.located() {
+			s.former = recorded.Address
+		}
+	}
+	s.checked = true
+	n.state.Store(&s)
+	_ = n.replace(r, false) // Status reports it
+
+	if s.twin != "" && before.twin == "" {
+		n.log.Error(s.duplicateText())
+	}
+	if !s.seat().Equal(before.seat()) {
+		n.contacts.reset()
+		n.cfg.Moved()
+		n.Changed()
+	}
+}
+
+// answers reports whether a process other than this one has a member's key at its address. Each process signs its
+// own certificate, which tells them apart.
+func (n *Node) answers(ctx context.Context, m Member) bool {
+	if !m.located() {
+		return false
+	}
+	own := n.state.Load().cert
+	if own.Certificate == nil { // the node has just left its cluster
+		return false
+	}
+	conn, err := n.cfg.Dial.dial(ctx, own, m.contact())
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+	return !bytes.Equal(conn.ConnectionState().PeerCertificates[0].Raw, own.Certificate[0])
+}
+
+// duplicateText says why a node with a twin takes no part, and what to do.
+func (s *state) duplicateText() string {
+	text := fmt.Sprintf("this node is a duplicate of %s at %s, which has the same key", s.Name, s.twin)
+	if s.copied {
+		return text + ": stop this agent, empty its dataDir, and run `yacron2 cluster join` with a token for another name" +
+			"; if the other agent is gone for good, only restart this one"
+	}
+	return text + ": stop one of the two agents"
+}
