@@ -69,6 +69,33 @@ func TestRotateLeaf(t *testing.T) {
 	testutil.Await(t, "a sees b's new certificate", func() bool { return len(inbound()) == 1 })
 }
 
+// The open sessions outlast a bad renewal, so it must be shown before they end.
+func TestRefusedRenewalIsShown(t *testing.T) {
+	c := newTestCluster(t)
+	a, b := c.node("a", often), c.node("b", often)
+	c.startAll()
+	c.settled(2, "a", "a", "b")
+	shows := func(n *testNode, peer, text string) bool {
+		return strings.Contains(n.row(peer).LastError, text) && strings.Contains(strings.Join(n.Troubles(), "\n"), text)
+	}
+	repair := func() {
+		c.issueNames("b", "b")
+		testutil.Await(t, "the problem ends", func() bool {
+			return a.row("b").LastError == "" && b.row("a").LastError == ""
+		})
+	}
+
+	c.issue(newTestCA(t, "another CA"), "b", pki.CertOptions{CommonName: "b", DNSNames: []string{"b"}})
+	testutil.Await(t, "both ends show the wrong CA", func() bool {
+		return shows(a, "b", "not signed by a CA") && shows(b, "a", "refused this node's certificate")
+	})
+	repair()
+
+	c.issue(c.ca, "b", pki.CertOptions{CommonName: "b", DNSNames: []string{"elsewhere"}})
+	testutil.Await(t, "the peer shows the wrong name", func() bool { return shows(a, "b", "not valid for the host") })
+	repair()
+}
+
 // usable is for how long a certificate is good that expires within a test. Until then the
 // nodes have to agree, on a busy machine too.
 const usable = 12 * time.Second

@@ -32,6 +32,8 @@ type link struct {
 	host   string
 	name   string       // that Pinned gives the host; "" without that
 	bound  atomic.Value // see instance
+	// suspect is set if the peer may have a new certificate that this node does not accept. The next round checks that.
+	suspect atomic.Bool
 
 	ctx    context.Context // ends it with its sessions; see start
 	cancel context.CancelCauseFunc
@@ -52,7 +54,7 @@ type link struct {
 
 	// Reset with each session.
 	session     *session
-	stale       bool            // the credentials have changed since it was opened
+	stale       bool            // the credentials of either end may have changed since it was opened
 	known       state           // the newest that it delivered
 	unsupported map[string]bool // request types that the peer's version lacks
 }
@@ -212,6 +214,9 @@ func (l *link) serve(ctx context.Context) error {
 // or about to expire, or this node's own have changed, it opens a new session before closing the old
 // one, so rotation leaves no gap. After an error there is no usable session.
 func (l *link) reverify(ctx context.Context) error {
+	if l.suspect.Swap(false) {
+		l.stale = true
+	}
 	chain := l.session.chain
 	bad := l.m.creds.verify(chain, l.host)
 	if bad == nil && !l.stale && time.Until(chain[0].NotAfter) >= renewBefore {
@@ -223,6 +228,9 @@ func (l *link) reverify(ctx context.Context) error {
 	}
 	if bad == nil {
 		l.m.log.Debug("cannot renew session; keeping the old one", "peer", l.host, "error", sanitize(err.Error()))
+		if failure := failureOf(err); failure.Untrusted {
+			l.m.table.refuseRenewal(l.row, failure.Text)
+		}
 	}
 	return bad
 }

@@ -91,6 +91,7 @@ func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, 
 	defer cancel()
 	if err := conn.HandshakeContext(ctx); err != nil {
 		l.refuse(raw, err)
+		l.suspectSender(err)
 		linger(raw)
 		return
 	}
@@ -134,6 +135,8 @@ func (l *listener) serveSession(conn *tls.Conn, authenticated func()) {
 	for _, l := range m.links() {
 		if l.certified(s.chain[0]) {
 			notify.Send(l.kick)
+		} else if l.instance() == instance {
+			l.suspect.Store(true)
 		}
 	}
 	m.registry.remove(s)
@@ -146,6 +149,20 @@ func (l *listener) refuse(conn net.Conn, err error) {
 	}
 	if n, ok := l.refused.allow(time.Now(), refusalEvery); ok {
 		l.m.log.Warn("refused a connection", "from", conn.RemoteAddr().String(), "reason", failureOf(err).Text, "more", n)
+	}
+}
+
+// suspectSender marks the peers that a refused certificate names. Anyone can send such a certificate, so only this
+// node's own connection to a peer decides what is shown.
+func (l *listener) suspectSender(refusal error) {
+	failed, ok := errors.AsType[*tls.CertificateVerificationError](refusal)
+	if !ok {
+		return
+	}
+	for _, link := range l.m.links() {
+		if link.certified(failed.UnverifiedCertificates[0]) {
+			link.suspect.Store(true)
+		}
 	}
 }
 

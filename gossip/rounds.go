@@ -118,6 +118,12 @@ func (m *Manager) Troubles() []string {
 	if err := m.creds.problem.load(); err != nil {
 		list = append(list, fmt.Sprintf("the certificate files are invalid; still using the previous ones: %v", err))
 	}
+	for _, l := range m.links() {
+		if refusal := m.table.read(l.row).refusal; refusal != "" {
+			list = append(list, fmt.Sprintf(
+				"new connections to %s fail (%s): check the files with `yacron2 tls inspect` before either node restarts", l.host, refusal))
+		}
+	}
 	switch ends, _ := m.CertificateExpiry(); {
 	case ends.IsZero() || time.Until(ends) >= expiryWarning:
 	case time.Until(ends) <= 0:

@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"reflect"
@@ -43,6 +44,7 @@ const reportsKept = 32
 type row struct {
 	peer       election.Peer
 	certExpiry time.Time      // of the certificate in the newest handshake
+	refusal    string         // why a certificate keeps the open session from being renewed; "" if none does
 	shownSkew  *election.Skew // in the newest view
 	synced     string         // the newest job-set ID under which both ends agreed
 	version    uint64         // of the newest state
@@ -179,6 +181,14 @@ func (t *table) bind(r *row, certExpiry time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r.certExpiry, r.version, r.announced = certExpiry, 0, 0
+	r.refusal = ""
+}
+
+// refuseRenewal records that a new session has failed because of a certificate, while the old one still works.
+func (t *table) refuseRenewal(r *row, reason string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	r.refusal = reason
 }
 
 // read returns a copy of a row.
@@ -204,7 +214,7 @@ func (t *table) succeed(r *row, instance string, s state, scheduled bool) {
 	now := time.Now()
 	before, version := r.peer.Status, r.version
 	r.peer = election.Observe(r.peer, t.self(), election.Observation{At: now, Scheduled: scheduled, Report: s.report})
-	r.peer.LastError = mismatchText(&r.peer, t.self())
+	r.peer.LastError = cmp.Or(mismatchText(&r.peer, t.self()), r.refusal)
 	if s.report.JobSetID == t.own.JobSetID {
 		r.synced = t.own.JobSetID
 	}
@@ -256,6 +266,7 @@ func (t *table) fail(r *row, f election.Failure, scheduled bool) {
 		return
 	}
 	before := r.peer
+	r.refusal = ""
 	r.peer = election.Observe(r.peer, t.self(), election.Observation{At: time.Now(), Scheduled: scheduled, Failure: &f})
 	if r.peer.Status != before.Status || r.peer.LastError != before.LastError {
 		t.invalidate()
