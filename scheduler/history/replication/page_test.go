@@ -91,7 +91,7 @@ func TestPages(t *testing.T) {
 		reader.receive(t, news)
 		reader.receive(t, whole) // an old page
 		reader.receive(t, news)
-		wait(2 * compareEvery)
+		wait(wholeEvery)
 		synctest.Wait()
 		reader.receive(t, <-b.pages)
 		reader.knows(t, all...)
@@ -125,6 +125,25 @@ func TestPagesOfABusyNode(t *testing.T) {
 			wait(time.Second)
 		}
 		reader.knows(t, all...)
+	})
+}
+
+// A node with many records does not repeat them all after each run.
+func TestPagesOfAQuietNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		writer := newNetwork(t, "writer").nodes[0]
+		for _, id := range names("old", 1000) {
+			writer.store.AddRun(history.Run{ID: id, Job: id, Node: "writer", FinishedAt: time.Now(), Outcome: history.Success})
+		}
+		var written atomic.Int64
+		writer.post(boardFunc(func(page []byte) { written.Add(int64(len(page))) }))
+		for _, id := range names("new", 20) {
+			writer.run(id)
+			wait(wholeEvery / 20)
+		}
+		if written.Load() > 3*wholePage {
+			t.Errorf("20 runs wrote %d bytes", written.Load())
+		}
 	})
 }
 

@@ -16,7 +16,7 @@ import (
 )
 
 // A store may keep every version of a page for a while. So a page has only the changes since the one before it. A whole
-// page, with all that a node that was away may lack, follows when the changes stop. A node that has
+// page, with all that a node that was away may lack, follows when the changes stop; see wholeDue. A node that has
 // missed some says so in its own page, and gets them in the room that the next pages have left.
 const (
 	wholePage = 128 << 10 // bytes before compression
@@ -42,6 +42,7 @@ type pageWriter struct {
 	board       Board      // nil without a lease store
 	upto        uint64     // the number of the last change that the store has
 	news, whole time.Time  // when the last page of each kind was published
+	wholeSize   int        // of the last whole page, in bytes
 	former      []string   // see message
 	formerUpto  uint64
 	read        bool              // the pages of the other nodes were read
@@ -118,12 +119,18 @@ func (w *pageWriter) rest(ctx context.Context, gap time.Duration) {
 	}
 }
 
-// wholeDue reports whether it is time for a whole page.
+// wholeDue reports whether it is time for a whole page. The larger the last one was, the longer the next one waits, so
+// that a node with many quiet moments writes no more of them, in bytes, than a busy one.
 func (w *pageWriter) wholeDue() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	age := time.Since(w.whole)
-	return w.news.After(w.whole) && (time.Since(w.news) >= compareEvery/2 || age >= wholeEvery) || age >= goneAfter/4
+	if !w.news.After(w.whole) {
+		return age >= goneAfter/4 // it shows that this node still exists
+	}
+	quiet := time.Since(w.news) >= compareEvery/2
+	pause := wholeEvery * time.Duration(w.wholeSize) / wholePage
+	return age >= wholeEvery || quiet && age >= pause
 }
 
 // publish writes this node's page. It returns the delay before the next one, or 0 if it has written none.
@@ -181,6 +188,11 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	page := fmt.Appendf(nil, `{"changes":%s,"older":[%s],%s`, encoded, bytes.Join(older, []byte(",")), rest[1:]) // rest always has Seen
 	if err != nil || len(page) > b.PageLimit() {
 		return 0
+	}
+	if whole {
+		w.mu.Lock()
+		w.wholeSize = len(page)
+		w.mu.Unlock()
 	}
 	upto = changes.Upto
 	b.Publish(page, func() {
