@@ -36,12 +36,19 @@ type Page struct {
 	Data       []byte
 }
 
+// PagePacer is a Store in which the write of a page costs much more than its size.
+type PagePacer interface {
+	// PagePause returns how long this node should wait after it has written its page. It does not block.
+	PagePause() time.Duration
+}
+
 // pages exchanges the nodes' pages through the store.
 type pages struct {
 	cfg     *Config
 	own     atomic.Pointer[draft]  // as of the last Publish; nil: none
 	stored  atomic.Pointer[[]byte] // the last one that the store has accepted
 	dirty   chan struct{}          // has an element while the store lacks that
+	awaited atomic.Int32           // the calls of AwaitPage in progress
 	leaving atomic.Bool            // a successor with this node's name may be running
 }
 
@@ -67,6 +74,8 @@ func (p *pages) Publish(page []byte, stored func()) {
 
 // AwaitPage reports whether the store has accepted a page of this process for which wanted holds, before ctx ends.
 func (p *pages) AwaitPage(ctx context.Context, wanted func(page []byte) bool) bool {
+	p.awaited.Add(1)
+	defer p.awaited.Add(-1)
 	for !wanted(*cmp.Or(p.stored.Load(), new([]byte))) {
 		if timing.Sleep(ctx, pagePause/10) != nil {
 			return false
@@ -120,20 +129,34 @@ func (p *pages) sawOwn(page Page, first bool, duplicates *warnings) {
 // send writes this node's page after each Publish.
 func (p *pages) send(ctx context.Context) {
 	var failures warnings
-	// The first page may be that of a predecessor, so the second one does not wait.
-	for pause, next := time.Duration(0), time.Duration(0); timing.Sleep(ctx, pause) == nil; {
+	for first := true; ctx.Err() == nil; first = false {
 		select {
 		case <-ctx.Done():
 			return
 		case <-p.dirty:
 		case <-time.After(pageRefresh):
 		}
-		pause, next = next, pagePause
 		if err := p.put(ctx); err != nil {
 			notify.Send(p.dirty)
-			if pause = max(pause, p.cfg.Timing.Retry); ctx.Err() == nil {
+			if ctx.Err() == nil {
 				failures.warn(p.cfg.Logger, p.cfg.Clock(), "failed to store history page; retrying", err)
 			}
+			_ = timing.Sleep(ctx, max(pagePause, p.cfg.Timing.Retry)) // the loop checks ctx
+		} else if !first { // the first page may be that of a predecessor, so the second one does not wait
+			p.rest(ctx)
+		}
+	}
+}
+
+// rest waits after a write: for pagePause, and then for as long as the store asks, unless a caller awaits a page.
+func (p *pages) rest(ctx context.Context) {
+	end := time.Now()
+	if pacer, ok := p.cfg.Store.(PagePacer); ok {
+		end = end.Add(pacer.PagePause())
+	}
+	for timing.Sleep(ctx, pagePause) == nil {
+		if p.awaited.Load() > 0 || !time.Now().Before(end) {
+			return
 		}
 	}
 }

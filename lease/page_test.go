@@ -2,9 +2,11 @@ package lease
 
 import (
 	"bytes"
+	"context"
 	"maps"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -123,5 +125,30 @@ func TestDuplicateNamesAreReported(t *testing.T) {
 		}
 		a.stop(t)
 		b.stop(t)
+	})
+}
+
+// pacedStore asks for a minute between two pages.
+type pacedStore struct{ Store }
+
+func (pacedStore) PagePause() time.Duration { return time.Minute }
+
+func TestPagesKeepThePauseOfTheStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &pages{cfg: &Config{Store: pacedStore{}}}
+		rest := func() time.Duration {
+			start := time.Now()
+			p.rest(t.Context())
+			return time.Since(start)
+		}
+		if got := rest(); got != time.Minute {
+			t.Errorf("the pause is %v", got)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go p.AwaitPage(ctx, func([]byte) bool { return false })
+		if got := rest(); got != pagePause {
+			t.Errorf("while a page is awaited, the pause is %v", got)
+		}
 	})
 }

@@ -16,6 +16,16 @@ import (
 // a new name with each start. The ledger writes a page again every six hours.
 const pageAge = 24 * time.Hour
 
+const (
+	// pageRate is how many bytes a second all nodes together may store with their pages. Each page writes the whole
+	// Lease, and the API server keeps each version for minutes.
+	pageRate = 200_000
+	// writerAge is how long after its last page a node still has a share of pageRate.
+	writerAge = time.Minute
+)
+
+var _ lease.PagePacer = (*Store)(nil)
+
 type storedPage struct {
 	Node     string `json:"node"`
 	Instance string `json:"instance"`
@@ -38,6 +48,24 @@ func (s *Store) PutPage(ctx context.Context, page []byte) error {
 		annotate(next, pageKey(s.cfg.Identity.NodeName), string(text))
 		return true, nil
 	})
+}
+
+// PagePause implements lease.PagePacer.
+func (s *Store) PagePause() time.Duration {
+	s.mu.Lock()
+	l := s.latest
+	s.mu.Unlock()
+	if l == nil {
+		return 0
+	}
+	since := s.cfg.WallClock().Add(-writerAge).Unix()
+	writers := 0
+	for _, key := range keysOf(l, pageKeys) {
+		if writtenAt(l.Annotations[key]) >= since {
+			writers++
+		}
+	}
+	return time.Duration(max(writers, 1)*annotationSize(l, "")) * time.Second / pageRate
 }
 
 // Pages implements lease.Store. Only the first call sends a request; later calls use the results of
