@@ -126,7 +126,7 @@ func (l *loader) leaderJobs() {
 	}
 }
 
-// leaseRoom checks that a Kubernetes Lease has room for the states.
+// leaseRoom warns if a Kubernetes Lease may lack room for the states. Their size is only an estimate.
 func (l *loader) leaseRoom() {
 	var names []string
 	schedules, before := map[[2]string]bool{}, map[string]string{}
@@ -139,7 +139,9 @@ func (l *loader) leaseRoom() {
 		}
 	}
 	if size := packed.Estimate(names, before, len(schedules)); size > packed.Limit {
-		l.fail(l.clusterAt, "cluster.backend", fmt.Sprintf("%d Leader and PreferLeader jobs need about %d KiB, and a Kubernetes Lease holds %d KiB", len(names), (size+1023)>>10, packed.Limit>>10),
+		message := fmt.Sprintf("%d Leader and PreferLeader jobs need about %d KiB, and a Kubernetes Lease holds %d KiB: jobs without room do not run",
+			len(names), (size+1023)>>10, packed.Limit>>10)
+		l.warn(l.clusterAt, "cluster.backend", message,
 			"shorten their names, divide them among clusters with different leaseNames, or use another backend")
 	}
 }

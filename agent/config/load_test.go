@@ -195,7 +195,7 @@ cluster:
 	}
 }
 
-// The jobs must fit into a Kubernetes Lease, with their compressed names.
+// Jobs that may not fit into a Kubernetes Lease, with their compressed names, cause a warning.
 func TestLeaseRoom(t *testing.T) {
 	jobs := func(n, digits int, policy string) string {
 		var b strings.Builder
@@ -206,10 +206,13 @@ func TestLeaseRoom(t *testing.T) {
 		}
 		return b.String()
 	}
-	mustLoad(t, testHost{}, yamlFile(jobs(10_000, 8, "Leader")))
-	mustLoad(t, testHost{}, yamlFile(jobs(6000, 62, "EveryNode")))
-	_, problems := loadFiles(t, testHost{}, yamlFile(jobs(6000, 62, "PreferLeader")))
-	if len(problems) == 0 || problems[0].Key != "cluster.backend" || !strings.Contains(problems[0].Message, "6000 Leader and PreferLeader jobs need about") {
+	for _, text := range []string{jobs(10_000, 8, "Leader"), jobs(6000, 62, "EveryNode")} {
+		if cfg, problems := loadFiles(t, testHost{}, yamlFile(text)); cfg == nil || strings.Contains(fmt.Sprint(problems), "Lease holds") {
+			t.Errorf("jobs that fit: %v", problems)
+		}
+	}
+	cfg, problems := loadFiles(t, testHost{}, yamlFile(jobs(6000, 62, "PreferLeader")))
+	if cfg == nil || len(problems) == 0 || problems[0].Key != "cluster.backend" || !strings.Contains(problems[0].Message, "6000 Leader and PreferLeader jobs need about") {
 		t.Errorf("long random names: %v", problems)
 	}
 }
