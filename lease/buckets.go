@@ -152,7 +152,7 @@ func (b *Buckets) write(ctx context.Context, hold *Hold, keys []string, errs []e
 		e := entry{key: keys[n]}
 		e.value, errs[n] = change(e.key, store.Read{Value: b.table.places[e.key].value, Fence: next.fence})
 		if errs[n] == nil && (len(e.value) > maxValue || len(e.key) > store.MaxKey) {
-			errs[n] = fmt.Errorf("%w: it has %d bytes, and the limit is %d", ErrTooLarge, len(e.value), maxValue)
+			errs[n] = fmt.Errorf("%w: it has %d bytes, and the limit is %d", store.ErrTooLarge, len(e.value), maxValue)
 		}
 		if errs[n] != nil {
 			continue
@@ -169,7 +169,7 @@ func (b *Buckets) write(ctx context.Context, hold *Hold, keys []string, errs []e
 	}
 	index, entries, ok := b.table.pack(batch)
 	if !ok {
-		return 0, fmt.Errorf("%w: all %d keys below %s are full", ErrTooLarge, len(b.table.buckets), b.prefix)
+		return 0, fmt.Errorf("%w: all %d keys below %s are full", store.ErrTooLarge, len(b.table.buckets), b.prefix)
 	}
 	written := &bucket{number: next.number, entries: entries}
 	writes := []KeyWrite{{Key: b.bucketKey(index), Value: written.encode()}}

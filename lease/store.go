@@ -22,8 +22,6 @@ var (
 	ErrLost = errors.New("lease lost")
 	// ErrFull: the store rejects writes for lack of space.
 	ErrFull = errors.New("the store has no space left")
-	// ErrTooLarge: there is no room for the value of one key. Other keys can still be written.
-	ErrTooLarge = errors.New("the state is too large for the store")
 )
 
 // BeatPrefix begins the key of each node's heartbeat. The node's name follows, or its hash.
@@ -38,7 +36,7 @@ type States interface {
 	//
 	// If hold is not nil, each write succeeds only while the hold lasts, and atomically keeps versions before 0.3
 	// from claiming firings up to the time at which change returned. The error of a key is that of change, ErrLost,
-	// ErrFull, ErrTooLarge or a failure.
+	// ErrFull, store.ErrTooLarge or a failure.
 	Update(ctx context.Context, hold *Hold, keys []string, change store.Change) []error
 	// Changes waits until other processes have written or removed values since the last successful call, and
 	// returns their keys, also if it was Update that noticed them. The first call reads the store, and returns all

@@ -100,7 +100,7 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 			return value, err
 		})
 		for i, err := range errs {
-			if err != nil && !errors.Is(err, refusals[i]) && !errors.Is(err, ErrTooLarge) {
+			if err != nil && !errors.Is(err, refusals[i]) && !errors.Is(err, store.ErrTooLarge) {
 				return err
 			}
 		}
@@ -111,7 +111,7 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 		switch results[i] = errs[index[u.key]]; {
 		case results[i] == nil:
 			s.note(u.key)
-		case errors.Is(results[i], ErrTooLarge):
+		case errors.Is(results[i], store.ErrTooLarge):
 			s.unstored.warn(m.log, m.clock(), "failed to store a state", results[i], "key", u.key)
 		}
 	}

@@ -183,7 +183,7 @@ func TestTooLargeValueFailsAlone(t *testing.T) {
 		errs := a.Update(t.Context(), []string{"small", "too large", "largest"}, func(key string, _ store.Read) ([]byte, error) {
 			return noise(sizes[key]), nil
 		})
-		if _, reachable := a.Heard(); errs[0] != nil || !errors.Is(errs[1], ErrTooLarge) || errs[2] != nil || !reachable {
+		if _, reachable := a.Heard(); errs[0] != nil || !errors.Is(errs[1], store.ErrTooLarge) || errs[2] != nil || !reachable {
 			t.Errorf("the errors are %v; reachable %t", errs, reachable)
 		}
 	})

@@ -7,6 +7,7 @@ package store
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -17,6 +18,9 @@ const OutageGrace = 10 * time.Second
 
 // MaxKey is the length limit of a key, in bytes. A key may contain any bytes.
 const MaxKey = 600
+
+// ErrTooLarge means that there is no room for the value of one key. Other keys can still be written.
+var ErrTooLarge = errors.New("the state is too large for the store")
 
 // Store keeps the values. Its methods are safe for concurrent use, and it holds no lock of its own while it
 // calls a Change or a Watcher.

@@ -15,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
 	"github.com/yacron2/yacron2/lease/leasetest"
+	"github.com/yacron2/yacron2/store"
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -89,7 +90,7 @@ func TestForeignAnnotations(t *testing.T) {
 		annotate(l, foreign, strings.Repeat("x", packed.Limit-annotationSize(l, "")-len(foreign)-5))
 	})
 	hold = renewed(t, n, hold)
-	if _, err := n.putErr(n.ctx(), &hold, "new", "1"); !errors.Is(err, lease.ErrTooLarge) || !strings.Contains(err.Error(), "other annotations take 256 KiB") {
+	if _, err := n.putErr(n.ctx(), &hold, "new", "1"); !errors.Is(err, store.ErrTooLarge) || !strings.Contains(err.Error(), "other annotations take 256 KiB") {
 		t.Errorf("a new key without room: %v", err)
 	}
 	n.put(&hold, "before", "1")

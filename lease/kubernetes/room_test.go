@@ -85,7 +85,7 @@ func (f *fleet) plan(keys []string, after core.Time) (started, refused []string)
 		return decisions[key].State.Encode(key), err
 	})
 	for i, key := range keys {
-		if errors.Is(errs[i], lease.ErrTooLarge) {
+		if errors.Is(errs[i], store.ErrTooLarge) {
 			refused = append(refused, key)
 			continue
 		} else if errs[i] != nil {
@@ -154,7 +154,7 @@ func TestFullLeaseDoesNotWedge(t *testing.T) {
 	if len(refused) == 0 || len(started) == 0 || len(waiting) == 0 {
 		t.Fatalf("%d jobs have no state, %d run and %d wait", len(refused), len(started), len(waiting))
 	}
-	if _, err := f.n.putErr(f.n.ctx(), nil, "new", "1"); !errors.Is(err, lease.ErrTooLarge) || !strings.Contains(err.Error(), "remove jobs") {
+	if _, err := f.n.putErr(f.n.ctx(), nil, "new", "1"); !errors.Is(err, store.ErrTooLarge) || !strings.Contains(err.Error(), "remove jobs") {
 		t.Errorf("a new key: %v", err)
 	}
 	f.n.put(nil, lease.BeatPrefix+"node-b", "heartbeat")
@@ -186,7 +186,7 @@ func TestOnlyTheKeyWithoutRoomFails(t *testing.T) {
 		_, err := rand.NewChaCha8([32]byte{}).Read(value)
 		return value, err
 	})
-	if !errors.Is(errs[0], lease.ErrTooLarge) || errs[1] != nil || errs[2] != nil || n.Peek("too large") != nil {
+	if !errors.Is(errs[0], store.ErrTooLarge) || errs[1] != nil || errs[2] != nil || n.Peek("too large") != nil {
 		t.Errorf("the errors are %v", errs)
 	}
 	testutil.Must(t, n.MarkRan(n.ctx(), "v1:a", strings.Repeat("x", 5000)))

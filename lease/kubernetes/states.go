@@ -172,7 +172,7 @@ func decided(key string, value []byte) core.Time {
 // refuse sets the error of the keys that have no room.
 func (s *Store) refuse(keys []string, refused []packed.Write, room int, errs []error) {
 	err := fmt.Errorf("%w: the Lease %s/%s is full, and its other annotations take %d KiB; remove jobs, shorten their names, divide them among "+
-		"clusters with different leaseNames, or use another backend", lease.ErrTooLarge, s.cfg.LeaseNamespace, s.cfg.LeaseName, (packed.Limit-room-1)>>10)
+		"clusters with different leaseNames, or use another backend", store.ErrTooLarge, s.cfg.LeaseNamespace, s.cfg.LeaseName, (packed.Limit-room-1)>>10)
 	full := make(map[string]bool, len(refused))
 	for _, w := range refused {
 		full[w.Key] = true
