@@ -107,7 +107,7 @@ var mayImport = map[string][]string{
 	"tools/peers":         {},
 
 	"test/realstore":   {"internal/pki", "test/testcluster", "test/testutil"},
-	"test/testcluster": {"api", "internal/pki", "test/testutil"},
+	"test/testcluster": {"api", "internal/pki", "test/chaos/judge", "test/testutil"},
 	"test/netcluster":  {"api", "test/testcluster", "test/testutil"},
 	"test/agentsim":    {},
 	"test/chaos":       {},
@@ -143,7 +143,7 @@ var testsMayImport = map[string][]string{
 	"lease/consul":     {"store", "lease/leasetest", "test/realstore", "test/testcluster"},
 	"test/e2e":         {"test/testcluster", "test/netcluster", "test/smtptest", "api", "election"},
 	"test/chaos":       {"api", "test/chaos/judge", "test/testcluster", "test/realstore"},
-	"test/agentsim":    {"agent", "agent/bundle", "agent/roster", "api", "lease", "scheduler", "scheduler/run"},
+	"test/agentsim":    {"agent", "agent/bundle", "agent/roster", "api", "lease", "scheduler", "scheduler/run", "test/chaos/judge"},
 	"test/storetest":   {"test/testcluster", "test/realstore", "api"},
 	"test/nettest":     {"test/testcluster", "test/netcluster", "api", "election"},
 	"test/simulation":  {"core/...", "election"},

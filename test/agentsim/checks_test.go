@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/chaos/judge"
 )
 
 // check compares what really happened with the promises, and with what each node shows.
@@ -148,12 +149,16 @@ func (w *world) removedDuring(p *process, before time.Time) bool {
 }
 
 func (w *world) checkStarts(processes []*process) {
+	attemptOf := func(p *process) judge.Attempt { return judge.Attempt{Job: p.job, Firing: p.firing, Number: p.number} }
+	for first, second := range judge.Repeats(processes, attemptOf) {
+		if !w.mayRunTwice(first, second) {
+			w.broken("twice", first, second)
+		}
+	}
 	for i, p := range processes {
 		for _, old := range processes[:i] {
 			began, ended := p.result.StartedAt, old.result.FinishedAt
 			switch {
-			case old.attempt == p.attempt && !p.firing.IsZero() && !w.mayRunTwice(old, p):
-				w.broken("twice", old, p)
 			case !ended.After(began):
 			case old.on.node != p.on.node && w.removedDuring(old, began):
 			case old.limited && p.limited && !w.limitChanged(old) && !w.limitChanged(p):

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/yacron2/yacron2/api"
@@ -16,10 +15,11 @@ import (
 func TestCrashDuringABatchOfStarts(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
+	journal := testcluster.Journal(filepath.Join(dir, "starts"))
 	var jobs []testcluster.Job
 	for i := range 30 {
 		jobs = append(jobs, testcluster.Job{Name: fmt.Sprint("j", i), Schedule: "*/2 * * * * * *", More: catchUp,
-			Command: "cd " + dir + "; mkdir once 2>/dev/null && kill -9 $PPID; echo $YACRON2_JOB_NAME $YACRON2_FIRING >> starts"})
+			Command: "cd " + dir + "; mkdir once 2>/dev/null && kill -9 $PPID; " + journal.Write()})
 	}
 	a := newAlone(t, testcluster.Options{Durable: true}, jobs...)
 	a.cluster.Start()
@@ -28,16 +28,12 @@ func TestCrashDuringABatchOfStarts(t *testing.T) {
 	for _, job := range jobs {
 		a.awaitRuns(job.Name, 3)
 	}
-	starts, err := os.ReadFile(filepath.Join(dir, "starts"))
+	starts, err := journal.Read()
 	if err != nil {
 		t.Fatal(err)
 	}
-	seen := make(map[string]bool)
-	for start := range strings.Lines(string(starts)) {
-		if seen[start] {
-			t.Errorf("started twice: %s", start)
-		}
-		seen[start] = true
+	if twice := starts.Duplicates(); len(twice) > 0 {
+		t.Errorf("started twice: %v", twice)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/yacron2/yacron2/test/chaos/judge"
 )
 
 // Journal is a file to which jobs append a line when they run. A short echo is a single write, so
@@ -104,23 +106,18 @@ func (es Entries) filter(keep func(Entry) bool) Entries {
 	return kept
 }
 
-// firing identifies what may run only once for a Leader job.
-type firing struct {
-	job     string
-	at      time.Time
-	attempt int
+func (e Entry) attempt() judge.Attempt {
+	return judge.Attempt{Job: e.Job, Firing: e.Firing, Number: e.Attempt}
 }
 
 // Duplicates returns the entries of firings that ran more than once.
 func (es Entries) Duplicates() Entries {
-	count := map[firing]int{}
-	key := func(e Entry) firing { return firing{e.Job, e.Firing.UTC(), e.Attempt} }
-	for _, e := range es {
-		if !e.Firing.IsZero() {
-			count[key(e)]++
-		}
+	repeated := map[Entry]bool{}
+	for first, second := range judge.Repeats(es, Entry.attempt) {
+		repeated[first] = true
+		repeated[second] = true
 	}
-	return es.filter(func(e Entry) bool { return count[key(e)] > 1 })
+	return es.filter(func(e Entry) bool { return repeated[e] })
 }
 
 // Times counts the entries of each firing in an inclusive time range, for a job that fires every

@@ -18,7 +18,7 @@ func auditFails(e *Evidence) []Finding {
 		}
 		for _, a := range audit.Jobs {
 			for _, f := range a.Findings {
-				if f.Kind == api.AuditUnaccounted && slices.ContainsFunc(e.Setup.Nodes, func(n string) bool { return e.unstored(n, f.First.Time, f.Last.Time) }) {
+				if f.Kind == api.AuditUnaccounted && e.mayBeUnstored(a.Name, f.First.Time, f.Last.Time) {
 					continue
 				}
 				fs.add(a.Name, f.First.Time, node, f.First.Time, "the audit finds %d %s, up to %s %s %v", f.Count, f.Kind, f.Last.Time, f.Node, f.Runs)
@@ -31,4 +31,23 @@ func auditFails(e *Evidence) []Finding {
 		}
 	}
 	return fs
+}
+
+// mayBeUnstored reports whether an agent with a failing disk may have lost the records of a range of firings. A step,
+// a catch-up run and a miss get their records long after the firing.
+func (e *Evidence) mayBeUnstored(job string, first, last time.Time) bool {
+	unstored := func(from, to time.Time) bool {
+		return slices.ContainsFunc(e.Setup.Nodes, func(node string) bool { return e.unstored(node, from, to) })
+	}
+	for _, r := range e.runsOf(job) {
+		if within(r.Firing, first, last) && unstored(r.Start, e.aliveUntil(r)) {
+			return true
+		}
+	}
+	for _, m := range e.Shown[job].Missed {
+		if covers(m, e.job(job), first, m.Node) && unstored(m.At.Time, m.At.Time) {
+			return true
+		}
+	}
+	return unstored(first, last)
 }

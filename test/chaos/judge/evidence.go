@@ -13,7 +13,7 @@ type Evidence struct {
 	Jobs   []Job
 	Limits map[string]int // slots by name
 
-	// Firings from From to To are judged. All faults have ended at Healed, which lies between them.
+	// Firings from From to To are judged. All nodes have connected at From, and all faults have ended at Healed.
 	From, Healed, To time.Time
 
 	Runs     []Run // by start time
@@ -40,6 +40,10 @@ type Setup struct {
 	Store string // etcd, consul or kubernetes; "" for gossip and for a single agent
 	// Joins: a node that is wiped leaves and joins with commands. All nodes reconnect each time.
 	Joins bool
+	// Volatile: the nodes have no dataDir.
+	Volatile bool
+	// Rules names the rules that apply; nil for all.
+	Rules []string
 	// Failover bounds the time that the cluster needs to adapt when a fault begins or ends.
 	Failover time.Duration
 }

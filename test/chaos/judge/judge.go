@@ -6,6 +6,7 @@ package judge
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -42,10 +43,17 @@ type rule struct {
 	check    func(*Evidence) []Finding
 }
 
-var rules = []rule{
-	{"agent-failed", true, agentFailed},
+// The rules that some setups are limited to.
+const (
+	AgentFailed      = "agent-failed"
+	RanTwice         = "ran-twice"
+	UnrecordedFiring = "unrecorded-firing"
+)
 
-	{"ran-twice", false, ranTwice},
+var rules = []rule{
+	{AgentFailed, true, agentFailed},
+
+	{RanTwice, false, ranTwice},
 	{"prefer-leader-twice", false, preferLeaderTwice},
 	{"drained-start", false, drainedStart},
 	{"wrong-start", false, wrongStart},
@@ -57,7 +65,7 @@ var rules = []rule{
 	{"limit-exceeded", false, limitExceeded},
 	{"wrong-retry", true, wrongRetry},
 
-	{"unrecorded-firing", true, unrecordedFiring},
+	{UnrecordedFiring, true, unrecordedFiring},
 	{"not-run", true, notRun},
 	{"no-catch-up", true, noCatchUp},
 	{"no-retry", true, noRetry},
@@ -84,6 +92,9 @@ var rules = []rule{
 func Judge(e *Evidence) []Finding {
 	var all []Finding
 	for _, r := range rules {
+		if e.Setup.Rules != nil && !slices.Contains(e.Setup.Rules, r.name) {
+			continue
+		}
 		for _, f := range r.check(e) {
 			f.Rule, f.Eventual = r.name, r.eventual
 			all = append(all, f)

@@ -118,6 +118,14 @@ func (w *world) audited(j api.JobAudit) {
 	w.Audits = map[string]api.Audit{"a": {Jobs: []api.JobAudit{j}}}
 }
 
+// unaccounted lets the job all catch up at second 80, and adds an audit that finds no record of that.
+func (w *world) unaccounted() *world {
+	w.erase("all").run("all", "a", 60, 1, 80, 0)
+	finding := api.AuditFinding{Kind: api.AuditUnaccounted, First: api.At(at(60)), Last: api.At(at(60))}
+	w.Audits = map[string]api.Audit{"a": {Jobs: []api.JobAudit{{Name: "all", Due: 1, Findings: []api.AuditFinding{finding}}}}}
+	return w
+}
+
 // broken returns the rules with findings. Nodes show all records by default.
 func (w *world) broken() []string {
 	if w.Final == nil {
@@ -139,6 +147,12 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 	}{
 		{"agent-failed", func(w *world) { w.Problems = []string{"a had exited"} }},
 		{"ran-twice", func(w *world) { w.fault(Kill, 60, 61, "a").fault(Cut, 50, 70, "b").run("tick", "b", 60, 1, 62, 0) }},
+		{"ran-twice", func(w *world) { // also while the nodes connect, and without a dataDir
+			w.From = at(61)
+			w.Setup.Volatile = true
+			w.Setup.Rules = []string{RanTwice}
+			w.fault(Kill, 60, 61, "a").run("tick", "a", 60, 1, 62, 0)
+		}},
 		{"prefer-leader-twice", func(w *world) { w.fault(Reload, 50, 70, "b").run("prefer", "b", 60, 1, 60, 0) }},
 		{"prefer-leader-twice", func(w *world) { w.fault(Wipe, 50, 70, "c").run("prefer", "b", 60, 1, 60, 0) }},
 		{"drained-start", func(w *world) {
@@ -205,6 +219,8 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"audit", func(w *world) { w.audited(api.JobAudit{Due: 1, Findings: []api.AuditFinding{{Kind: api.AuditTwice}}}) }},
 		{"audit", func(w *world) { w.audited(api.JobAudit{}) }},
 		{"audit", func(w *world) { w.audited(api.JobAudit{Due: 2, Ran: 2}) }},
+		{"audit", func(w *world) { w.unaccounted().fault(DiskHang, 79, 85, "a") }},
+		{"audit", func(w *world) { w.unaccounted().fault(DiskHang, 68, 72, "a").fault(Kill, 70, 74, "a") }},
 		{"chain-order", func(w *world) { w.erase("first").run("first", "a", 60, 1, 60, 1) }},
 		{"chain-order", func(w *world) { w.erase("tidy").run("tidy", "a", 60, 1, 62.5, 0) }},
 		{"chain-order", func(w *world) { w.Requests[0].Action = api.Reject }},
@@ -256,6 +272,13 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"a failure behind a cut":       func(w *world) { w.careful(1).fault(Cut, 10, 70, "b") },
 		"a retry":                      func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1); w.run("flaky", "a", 60, 2, 62, 0) },
 		"an alarm and its recovery":    func(w *world) { w.late(30, false).late(62, true) },
+		"PreferLeader before the nodes have connected": func(w *world) {
+			w.From = at(61)
+			w.run("prefer", "b", 60, 1, 60, 0)
+		},
+		"the record of a late run ends with a hung disk": func(w *world) {
+			w.unaccounted().fault(DiskHang, 79, 85, "a").fault(Kill, 84, 90, "a")
+		},
 		"Replace continues after a crash": func(w *world) {
 			w.erase("replace").hang("a", 60.3, Terminated).fault(Kill, 60.1, 80, "a").run("replace", "a", 60, 1, 80, 0)
 		},

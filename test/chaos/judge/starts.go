@@ -1,45 +1,42 @@
 package judge
 
 import (
+	"iter"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
 )
 
-// repeats calls found for each run of an attempt that had started before.
-func (e *Evidence) repeats(j Job, found func(first, second Run)) {
-	type attempt struct {
-		firing int64
-		number int
-		node   string
-	}
-	started := map[attempt]Run{}
-	for _, r := range filter(e.runsOf(j.Name), func(r Run) bool { return !e.manual(r) }) {
-		key := attempt{firing: r.Firing.Unix(), number: r.Attempt}
+// repeats yields the pairs of runs of a job that started the same attempt.
+func (e *Evidence) repeats(j Job) iter.Seq2[Run, Run] {
+	scheduled := filter(e.runsOf(j.Name), func(r Run) bool { return !e.manual(r) })
+	return Repeats(scheduled, func(r Run) Attempt {
+		attempt := Attempt{Job: r.Job, Firing: r.Firing, Number: r.Attempt}
 		if j.Policy == EveryNode {
-			key.node = r.Node
+			attempt.Node = r.Node
 		}
-		if first, ok := started[key]; ok {
-			found(first, r)
-		}
-		started[key] = r
-	}
+		return attempt
+	})
 }
 
 // ranTwice checks that no attempt of a Leader job runs twice, and none of an EveryNode job twice on a node.
 func ranTwice(e *Evidence) []Finding {
 	var fs findings
+	dataLosses := []Kind{Wipe}
+	if e.Setup.Volatile {
+		dataLosses = downs
+	}
 	for _, j := range e.Jobs {
-		e.repeats(j, func(first, second Run) {
-			wiped := e.hit(first.Node, first.Start, second.Start, Wipe)
+		for first, second := range e.repeats(j) {
+			wiped := e.hit(first.Node, first.Start, second.Start, dataLosses...)
 			switch {
 			case j.Policy == PreferLeader && len(e.Setup.Nodes) > 1:
 			case j.Policy == EveryNode && (wiped || e.unstored(first.Node, first.Start, first.Start)):
 			default:
 				fs.run(second, "had already started on %s at %s", first.Node, first.Start)
 			}
-		})
+		}
 	}
 	return fs
 }
@@ -49,13 +46,16 @@ func ranTwice(e *Evidence) []Finding {
 func preferLeaderTwice(e *Evidence) []Finding {
 	var fs findings
 	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Policy == PreferLeader && len(e.Setup.Nodes) > 1 }) {
-		e.repeats(j, func(first, second Run) {
-			if !e.unsettled(anyNode, first.Firing, second.Start, partitions...) &&
-				(!e.Setup.Joins && e.quorate(first.Firing, second.Start) || !e.unsettled(anyNode, first.Firing, second.Start, Wipe)) &&
-				!e.hit(first.Node, first.Firing, first.Start.Add(slack), crashes...) {
+		for first, second := range e.repeats(j) {
+			from, to := first.Firing, second.Start
+			connecting := from.Before(e.From)
+			partitioned := e.unsettled(anyNode, from, to, partitions...)
+			withoutData := e.unsettled(anyNode, from, to, Wipe) && (e.Setup.Joins || !e.quorate(from, to))
+			unannounced := e.hit(first.Node, from, first.Start.Add(slack), crashes...)
+			if !connecting && !partitioned && !withoutData && !unannounced {
 				fs.run(second, "had already started on %s at %s, without a partition or a crash", first.Node, first.Start)
 			}
-		})
+		}
 	}
 	return fs
 }
