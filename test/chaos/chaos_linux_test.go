@@ -45,6 +45,10 @@ func TestChaos(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			seed := cmp.Or(first, 1+rand.Uint64N(1e9))
+			if s.soak {
+				check(t, s, seed, duration)
+				return
+			}
 			for left := duration; left > 0; left, seed = left-longestRun, seed+1 {
 				t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { check(t, s, seed, min(left, longestRun)) })
 			}
@@ -66,7 +70,7 @@ func TestRelease020Fails(t *testing.T) {
 	job := pausedJobs[1] // it runs on every node, so also on the one that accepts the pause
 	pause := judge.Request{Action: judge.Pause, Job: job, Length: time.Hour}
 
-	heal := r.cut(step{nodes: []string{a.NodeName}, reset: true})()
+	heal := r.cut(step{nodes: []string{a.NodeName}, reset: true})
 	r.must(r.send(b, pause))
 	r.must(r.send(b, judge.Request{Action: judge.Resume, Job: job}))
 	r.must(r.send(a, pause))
@@ -83,7 +87,11 @@ func TestRelease020Fails(t *testing.T) {
 
 // check makes one run, and keeps its evidence if it fails.
 func check(t *testing.T, s setup, seed uint64, duration time.Duration) {
-	r := newRun(t, s, testcluster.Binary(t))
+	binary := testcluster.Binary(t)
+	if s.upgrade {
+		binary = testcluster.PreviousBinary(t)
+	}
+	r := newRun(t, s, binary)
 	var e *judge.Evidence
 	var findings []judge.Finding
 	defer func() {
@@ -95,7 +103,11 @@ func check(t *testing.T, s setup, seed uint64, duration time.Duration) {
 				r.keep(e, findings), s.Name, seed, duration)
 		}
 	}()
-	e, findings = r.play(plan(s, seed, duration))
+	if s.soak {
+		e, findings = r.soak(seed, duration)
+	} else {
+		e, findings = r.play(plan(s, seed, duration))
+	}
 	report(t, e, findings)
 }
 

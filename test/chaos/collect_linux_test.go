@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path"
 	"path/filepath"
@@ -28,6 +29,18 @@ func hook() object {
 	}
 	return object{"report": object{"webhook": object{
 		"url": object{"fromEnvVar": hookVariable}, "body": "{" + strings.Join(fields, ", ") + "}"}}}
+}
+
+// serveWebhook starts the webhook where a node can always reach it, and returns its URL.
+func (r *run) serveWebhook(n *testcluster.Node) string {
+	server := httptest.NewUnstartedServer(r)
+	if r.setup.packets {
+		r.must(server.Listener.Close())
+		server.Listener = r.net.Listen(n.NodeName)
+	}
+	server.Start()
+	r.t.Cleanup(server.Close)
+	return server.URL + "/" + n.NodeName
 }
 
 // ServeHTTP is the webhook. It mends the broken job when that is reported as late.
@@ -106,7 +119,7 @@ func (r *run) collectDisplaced(n *testcluster.Node) {
 	defer cancel()
 	for _, p := range seen.Runs {
 		shown, watched := seen.Shown[p.Job]
-		if !watched || p.Node != n.NodeName || p.Start.After(seen.Healed) || slices.ContainsFunc(shown.Runs, func(s api.Run) bool { return s.ID == p.ID }) {
+		if !watched || p.Node != n.NodeName || p.Start.Before(seen.From) || p.Start.After(seen.Healed) || slices.ContainsFunc(shown.Runs, func(s api.Run) bool { return s.ID == p.ID }) {
 			continue
 		}
 		if record, err := n.Client.RunRecord(ctx, p.Job, p.ID); err == nil && record.Run != nil {

@@ -86,10 +86,13 @@ func (p planner) edits(duration time.Duration) []step {
 
 // collectBlocked notes the steps that a node shows as blocked. Their records are not among those of runs.
 func (r *run) collectBlocked(n *testcluster.Node) {
+	if !r.setup.edit {
+		return
+	}
 	var from, to time.Time
 	r.note(func(e *judge.Evidence) { from, to = e.From, e.To })
 	period := named(r.jobs, firstStep).Period
-	for round := from.Truncate(period); r.setup.edit && !round.After(to); round = round.Add(period) {
+	for round := from.Truncate(period); !round.After(to); round = round.Add(period) {
 		chain, _ := n.Client.Chain(r.ctx, firstStep, round) // after an error it has no steps
 		r.note(func(e *judge.Evidence) {
 			for _, s := range chain.Steps {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -25,12 +24,16 @@ func (r *run) perform(s step) {
 		r.request(s)
 		return
 	}
+	if s.upgrade {
+		r.upgrade(s)
+		return
+	}
 	if s.atLeader {
-		s.nodes = []string{r.leader()}
+		s.nodes = []string{r.lastTick().Node}
 	}
 	switch s.fault {
 	case judge.Cut:
-		r.during(s, r.cut(s))
+		r.during(s, func() func() { return r.cut(s) })
 	case judge.StoreDown:
 		r.during(s, func() func() { r.store.Pause(); return r.store.Resume })
 	case judge.DiskHang, judge.DiskFull:
@@ -83,38 +86,10 @@ func (r *run) breakDisk(s step) {
 	r.schedule(now().Add(s.length), r.mendDisk)
 }
 
-func (r *run) cut(s step) func() func() {
-	links := slices.DeleteFunc(slices.Clone(r.links), func(l *link) bool {
-		if s.oneLink {
-			return !slices.Contains(s.nodes, l.from) || !slices.Contains(s.nodes, l.to)
-		}
-		return !l.crosses(s.nodes)
-	})
-	return func() func() {
-		for _, l := range links {
-			switch l.cuts++; {
-			case s.delay > 0:
-				l.Slow(s.delay, 0)
-			case s.reset:
-				l.Cut()
-			default:
-				l.Block()
-			}
-		}
-		return func() {
-			for _, l := range links {
-				if l.cuts--; l.cuts == 0 {
-					l.Heal()
-					l.Slow(0, 0)
-				}
-			}
-		}
-	}
-}
-
 // reload makes or undoes an edit on one node after the other. Agents notice changed files themselves.
 func (r *run) reload(s step) {
 	r.version = r.version.toggled(s.edit)
+	r.reloads++
 	for i, name := range s.nodes {
 		r.schedule(now().Add(time.Duration(i)*s.length), func() { r.writeJobs(r.cluster.Node(name)) })
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -16,7 +17,9 @@ import (
 type job struct {
 	judge.Job
 	// fails is a shell expression that is not 0 if a run fails. s is the second of the firing, and a the attempt.
-	fails string
+	fails  string
+	script string // further commands
+	more   object // further keys
 }
 
 // The jobs that the checker acts on.
@@ -40,6 +43,9 @@ const burstJobs, burstPeriod = 120, 12 * time.Second
 
 // workload returns jobs with all features. Periods divide a minute.
 func workload(s setup) []job {
+	if s.soak {
+		return soakJobs()
+	}
 	const second = time.Second
 	type spec = judge.Job
 	jobs := []job{
@@ -107,6 +113,9 @@ echo "start $YACRON2_RUN_ID $(date +%s%N) $YACRON2_JOB_NAME $f $a $` + nodeVaria
 [ "$f" = - ] || { s=${f##*:}; s=$((1${s%Z} - 100)); }
 code=$((` + cmp.Or(j.fails, "0") + `))
 `
+	if j.script != "" {
+		script += j.script + "\n"
+	}
 	if j.Broken {
 		script += "[ -e " + mendedFile + " ] || code=1\n"
 	}
@@ -155,6 +164,7 @@ func (j job) keys(hook object) object {
 	set(!j.Approval, "onMiss", hook)
 	set(j.MaxSinceSuccess > 0, "sla", object{"maxTimeSinceSuccessSeconds": j.MaxSinceSuccess.Seconds()})
 	set(j.MaxSinceSuccess > 0, "onLate", hook)
+	maps.Copy(keys, j.more)
 	return keys
 }
 

@@ -26,6 +26,13 @@ type step struct {
 	oneLink, reset bool
 	delay          time.Duration // of each round trip, in place of a cut
 
+	// These change a cut with +packets.
+	oneWay   bool // it drops only the packets to its first node
+	loss     int  // it drops only this percentage
+	kilobits int  // it only limits what its node sends in a second
+
+	upgrade bool // the node returns from its stop with the current version
+
 	edit string // that a reload makes or undoes
 
 	request, job string
@@ -40,8 +47,11 @@ type planner struct {
 // plan returns the steps of a run, in order. They depend only on the arguments.
 func plan(s setup, seed uint64, duration time.Duration) []step {
 	p := planner{rand.New(rand.NewPCG(seed, 0)), s}
+	if s.soak {
+		return p.soakFaults(duration)
+	}
 	steps := slices.Concat(p.faults(duration), p.pauses(duration), p.starts(duration), p.drains(duration), p.leaves(duration), p.edits(duration),
-		p.startsOf(replaceJob, 25, duration), p.startsOf(carefulJob, 15, duration), p.disks(duration))
+		p.startsOf(replaceJob, 25, duration), p.startsOf(carefulJob, 15, duration), p.disks(duration), p.upgrades(duration))
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	return steps
 }
@@ -105,6 +115,9 @@ func (p planner) deck() []step {
 		slow := one(judge.Cut)
 		slow.delay = p.between(0.3, 3.5)
 		deck = append(deck, slow)
+	}
+	if p.setup.packets {
+		deck = append(deck, p.packetFaults()...)
 	}
 	if p.setup.wipe {
 		deck = append(deck, one(judge.Wipe), one(judge.Wipe), one(judge.Wipe))

@@ -5,18 +5,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/chaos/judge"
+	"github.com/yacron2/yacron2/test/netcluster"
 	"github.com/yacron2/yacron2/test/realstore"
 	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -32,17 +31,19 @@ const (
 
 // run is one cluster under test. Only the test's goroutine injects faults.
 type run struct {
-	t       *testing.T
-	setup   setup
-	jobs    []job
-	cluster *testcluster.Cluster
-	store   realstore.Store
-	lease   string // the settings for the store
-	links   []*link
-	webhook string  // URL
-	version version // the newest
-	out     bool    // a node is not a member
-	agenda  []task
+	t         *testing.T
+	setup     setup
+	jobs      []job
+	cluster   *testcluster.Cluster
+	store     realstore.Store
+	lease     string // the settings for the store
+	links     []*link
+	net       *netcluster.Net // only with +packets
+	throttles map[string]int  // faults in effect, by node
+	reloads   int
+	version   version // the newest
+	out       bool    // a node is not a member
+	agenda    []task
 	// mendDisk ends the newest fault of a disk, unless that is over.
 	mendDisk func()
 	pids     sync.Map // of the newest agents, by node
@@ -57,7 +58,7 @@ type run struct {
 
 // newRun starts a cluster of agents, and waits until it runs jobs.
 func newRun(t *testing.T, s setup, binary string) *run {
-	r := &run{t: t, setup: s, jobs: workload(s), halted: map[string]bool{}, mendDisk: func() {}}
+	r := &run{t: t, setup: s, jobs: workload(s), halted: map[string]bool{}, throttles: map[string]int{}, mendDisk: func() {}}
 	r.evidence = judge.Evidence{Setup: s.Setup, Shown: map[string]judge.Records{}, Final: map[string]map[string]judge.Records{}, Audits: map[string]api.Audit{}}
 	for _, j := range r.jobs {
 		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)
@@ -66,11 +67,13 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	if s.Store != "" {
 		r.store, r.lease = startStore(t, s.Store)
 	}
-	webhook := httptest.NewServer(r)
-	t.Cleanup(webhook.Close)
-	r.webhook = webhook.URL
-
-	r.cluster = testcluster.New(t, testcluster.Options{Names: s.Nodes, Durable: true, Joined: s.Joins, Admin: s.Store != "", Binary: binary, OmitLogs: true})
+	options := testcluster.Options{Names: s.Nodes, Durable: !s.Volatile, Joined: s.Joins, Admin: s.Store != "", Binary: binary, OmitLogs: true}
+	if s.packets {
+		c := netcluster.NewCluster(t, options)
+		r.cluster, r.net = c.Cluster, c.Net
+	} else {
+		r.cluster = testcluster.New(t, options)
+	}
 	r.must(os.WriteFile(r.file(journalFile), nil, 0o600))
 	for _, n := range r.cluster.Nodes {
 		r.configure(n)
@@ -96,32 +99,22 @@ func newRun(t *testing.T, s setup, binary string) *run {
 		r.cluster.Start()
 	}
 	r.background.Go(r.watchStalls)
-	r.awaitStart()
-	r.background.Go(r.approve)
+	r.awaitHealthy(time.Time{})
+	r.note(func(e *judge.Evidence) { e.From = now() })
+	if !s.soak {
+		r.background.Go(r.approve)
+	}
 	r.background.Go(r.watchHistory)
 	return r
 }
 
-// configure writes the files of a node. It reaches each peer, or the store, through a proxy of its own.
+// configure writes the files of a node.
 func (r *run) configure(n *testcluster.Node) {
-	connect := func(to, url string) string {
-		l := &link{Proxy: realstore.NewProxy(r.t, url), from: n.NodeName, to: to}
-		r.links = append(r.links, l)
-		return l.URL()
-	}
 	if r.setup.disk {
 		testutil.MountDisk(r.t, n.DataDir)
 		n.DataDir = filepath.Join(n.DataDir, "agent") // a wipe can't remove the mount point
 	}
-	n.Peers = nil
-	if r.setup.Store != "" {
-		n.Store = r.store.Section(connect("", r.store.URL), r.lease)
-	}
-	for _, peer := range r.cluster.Nodes {
-		if peer != n && r.setup.gossip() {
-			n.Peers = append(n.Peers, strings.TrimPrefix(connect(peer.NodeName, "tcp://"+peer.Listen), "tcp://"))
-		}
-	}
+	r.connect(n)
 	if slices.Contains(tagged, n.NodeName) {
 		n.Tags = []string{tag}
 	}
@@ -129,35 +122,45 @@ func (r *run) configure(n *testcluster.Node) {
 		n.Distribution = "spread"
 	}
 	n.OnTrouble = toJSON(hook())
+	webhook := r.serveWebhook(n)
 	n.Prepare = func(cmd *exec.Cmd) {
 		cmd.Dir = r.cluster.Dir
-		cmd.Env = append(cmd.Environ(), dirVariable+"="+r.cluster.Dir, nodeVariable+"="+n.NodeName, hookVariable+"="+r.webhook+"/"+n.NodeName)
+		cmd.Env = append(cmd.Environ(), dirVariable+"="+r.cluster.Dir, nodeVariable+"="+n.NodeName, hookVariable+"="+webhook)
 	}
 	n.WriteConfig()
 	r.writeJobs(n)
 }
 
 func (r *run) writeJobs(n *testcluster.Node) {
-	n.WriteFile("jobs.yaml", jobsFile(r.version.of(r.jobs), r.evidence.Limits, hook(), r.version[extraJob]))
+	jobs := r.version.of(r.jobs)
+	if r.setup.soak {
+		jobs = append(jobs, changingJobs(r.reloads)...)
+	}
+	n.WriteFile("jobs.yaml", jobsFile(jobs, r.evidence.Limits, hook(), r.version[extraJob]))
 }
 
-// awaitStart waits until all agents answer and a Leader job has run. Firings are judged from then on.
-func (r *run) awaitStart() {
+// awaitHealthy waits until all agents are connected, and a Leader job has started after an instant.
+func (r *run) awaitHealthy(since time.Time) {
 	testcluster.EventuallyWithin(r.t, 2*testcluster.Patience, "the cluster runs jobs", func() error {
 		for _, n := range r.cluster.Nodes {
 			if !n.Running() {
 				r.t.Fatalf("%s has exited:\n%s", n.NodeName, n.Log())
 			}
-			if v, err := n.Cluster(); err != nil || v.Enabled && !v.Quorate {
-				return errors.Join(err, fmt.Errorf("%s has no quorum", n.NodeName))
+			view, err := n.Cluster()
+			switch {
+			case err != nil:
+				return err
+			case view.Enabled && !view.Quorate:
+				return fmt.Errorf("%s has no quorum", n.NodeName)
+			case r.setup.gossip() && view.Agreeing < len(r.setup.Nodes):
+				return fmt.Errorf("%s agrees with only %d nodes", n.NodeName, view.Agreeing)
 			}
 		}
-		if r.leader() == "" {
+		if !r.lastTick().Start.After(since) {
 			return errors.New("no Leader job has run")
 		}
 		return nil
 	})
-	r.note(func(e *judge.Evidence) { e.From = now() })
 }
 
 // play executes a plan, ends all faults, and returns the findings once nothing is outstanding.
@@ -179,6 +182,9 @@ func (r *run) play(steps []step) (*judge.Evidence, []judge.Finding) {
 	testcluster.SleepUntil(to)
 	if r.setup.apply {
 		r.expectOneVersion()
+	}
+	if r.setup.Rules != nil { // these would also pass if no job ran any more
+		r.awaitHealthy(healed)
 	}
 	return r.settle()
 }
@@ -232,16 +238,16 @@ func (r *run) schedule(at time.Time, do func()) {
 	slices.SortStableFunc(r.agenda, func(a, b task) int { return a.at.Compare(b.at) })
 }
 
-// leader returns the node of the newest run of a Leader job, or "".
-func (r *run) leader() string {
+// lastTick returns the newest run of the most frequent Leader job, if there is one.
+func (r *run) lastTick() judge.Run {
 	runs, err := readJournal(r.file(journalFile))
 	r.must(err)
 	for _, run := range slices.Backward(runs) {
 		if run.Job == tickJob {
-			return run.Node
+			return run
 		}
 	}
-	return ""
+	return judge.Run{}
 }
 
 // note reads or changes the evidence.

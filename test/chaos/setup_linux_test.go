@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,7 +10,7 @@ import (
 	"github.com/yacron2/yacron2/test/realstore"
 )
 
-// setup is a kind of cluster. All its nodes have a dataDir.
+// setup is a kind of cluster.
 type setup struct {
 	judge.Setup
 	spread, wipe bool
@@ -20,6 +19,9 @@ type setup struct {
 	slow         bool // links are also delayed
 	disk         bool // disks also hang or are full; it needs root
 	burst        bool // many jobs are due at once
+	upgrade      bool // its nodes begin on the previous version
+	packets      bool // its nodes are in network namespaces, where packets are dropped; it needs root
+	soak         bool // one cluster runs many jobs for the whole time, and its resource usage must not grow
 }
 
 // parseSetup reads a name such as gossip5+spread+wipe.
@@ -57,8 +59,21 @@ func parseSetup(name string) (setup, error) {
 			s.disk = true
 		case option == "burst":
 			s.burst = true
+		case option == "upgrade":
+			s.upgrade = true
+		case option == "packets" && s.gossip():
+			s.packets = true
+			s.Failover = 12 * time.Second // TCP retransmits later and later
+		case option == "volatile" && s.gossip():
+			s.Volatile = true
+			// A majority without its data does not know what is unrecorded.
+			s.Rules = []string{judge.AgentFailed, judge.RanTwice}
+		case options == "soak" && s.gossip():
+			s.soak = true
+			// The other rules are written for the usual workload.
+			s.Rules = []string{judge.AgentFailed, judge.RanTwice, judge.UnrecordedFiring}
 		default:
-			return s, fmt.Errorf("setup %q: the options are +edit, +burst, +spread and +join for gossip, +wipe, +slow and +disk for any cluster, and +apply without a store", name)
+			return s, fmt.Errorf("setup %q: +%s is unknown or does not fit; CONTRIBUTING.md lists the options", name, option)
 		}
 	}
 	if s.apply && s.wipe {
@@ -66,6 +81,12 @@ func parseSetup(name string) (setup, error) {
 	}
 	if s.apply && s.edit {
 		return s, fmt.Errorf("setup %q: +edit changes the files, and +apply has no jobs in them", name)
+	}
+	if s.packets && (s.Joins || s.slow) {
+		return s, fmt.Errorf("setup %q: +join and +slow need the proxies that +packets replaces", name)
+	}
+	if s.Volatile && (s.wipe || s.disk || s.apply) {
+		return s, fmt.Errorf("setup %q: +wipe, +join, +disk and +apply need a dataDir", name)
 	}
 	return s, nil
 }
@@ -85,18 +106,6 @@ func (s setup) beat() (every time.Duration, starting float64) {
 const tag = "db"
 
 var tagged = []string{"b", "c"}
-
-// link is a proxy through which a node reaches another node or the store.
-type link struct {
-	*realstore.Proxy
-	from, to string // to is "" for the store
-	cuts     int    // faults in effect
-}
-
-// crosses reports whether a link leads into or out of a group of nodes.
-func (l *link) crosses(group []string) bool {
-	return slices.Contains(group, l.from) != slices.Contains(group, l.to)
-}
 
 // startStore returns a running etcd, Consul or Kubernetes API server, and the agents' settings for it.
 func startStore(t *testing.T, name string) (store realstore.Store, settings string) {

@@ -58,7 +58,7 @@ func testUpgrade(t *testing.T, old string, order []int) {
 		to := time.Now().Truncate(everyThree)
 		var report netcluster.Report
 		testcluster.Eventually(t, "a run or a record of each firing", func() error {
-			audit, err := w.Audit(from, to, everyThree, 0)
+			audit, err := w.Audit(from, to, everyThree)
 			if err != nil {
 				return err
 			}

@@ -17,14 +17,8 @@ type Audit struct {
 	From, To time.Time // both included
 	Period   time.Duration
 
-	Ran     testcluster.Entries // from the journal
-	Missed  []Record            // firings recorded as missed or lost
-	Skipped []Record            // firings skipped because the job was still running
-	Crashes []Crash
-	// Deadline is the job's startingDeadline.
-	Deadline time.Duration
-	// RunTime is the duration of a run if the job forbids overlapping runs, and otherwise 0.
-	RunTime time.Duration
+	Ran    testcluster.Entries // from the journal
+	Missed []Record            // firings recorded as missed or lost
 }
 
 // Report is the result of an Audit.
@@ -55,10 +49,8 @@ func (l Loss) Kind() string {
 
 var durations = regexp.MustCompile(`\b[0-9.]+m?s\b`)
 
-// Report compares the runs with the records. A firing that did not run is explained if:
-//
-//   - a node recorded it as missed or lost, or as skipped because the job was still running; or
-//   - the job was still running and a process was killed, because skips are kept only in memory.
+// Report compares the runs with the records. A firing that did not run is explained if a node recorded it as
+// missed or lost.
 func (a *Audit) Report() Report {
 	b := Report{Duplicates: a.Ran.Duplicates()}
 	times := a.Ran.Times(a.From, a.To, a.Period)
@@ -79,27 +71,12 @@ func (a *Audit) Report() Report {
 
 // cause returns why a firing did not run, or "" if that is unknown.
 func (a *Audit) cause(at time.Time) string {
-	for _, r := range slices.Concat(a.Missed, a.Skipped) {
+	for _, r := range a.Missed {
 		if r.covers(at) {
 			return fmt.Sprintf("%s: %s", r.Node, r.Reason)
 		}
 	}
-	if crashes := a.crashesDuring(at); len(crashes) > 0 && a.overlapsRun(at) {
-		return "the previous run was in progress, and the record of the skip was lost with " + crashes[0].Node
-	}
 	return ""
-}
-
-// overlapsRun reports whether an earlier run may have been in progress when the firing was due.
-func (a *Audit) overlapsRun(at time.Time) bool {
-	return a.RunTime > 0 && len(a.Ran.Between(at.Add(-a.RunTime-a.Deadline), at.Add(-1))) > 0
-}
-
-// crashesDuring returns the crashes between a firing's due time and its deadline.
-func (a *Audit) crashesDuring(at time.Time) []Crash {
-	return slices.DeleteFunc(slices.Clone(a.Crashes), func(d Crash) bool {
-		return d.At.Before(at) || d.At.After(at.Add(a.Deadline))
-	})
 }
 
 // Unexplained returns the lost firings without a known cause.

@@ -15,7 +15,7 @@ func noon(seconds float64) time.Time {
 
 func TestReport(t *testing.T) {
 	a := Audit{
-		From: noon(0), To: noon(9), Period: time.Second, Deadline: 10 * time.Second,
+		From: noon(0), To: noon(9), Period: time.Second,
 		Missed: []Record{{Node: "b", First: noon(2), Last: noon(2), Code: "no-quorum", Reason: "no quorum"}, {Node: "a", First: noon(3), Last: noon(5), Reason: "lost"}},
 	}
 	ran := func(seconds float64, node string) {
@@ -47,30 +47,5 @@ func TestReport(t *testing.T) {
 	}
 	if text := b.String(); !strings.Contains(text, "10 firings: 3 ran") || !strings.Contains(text, "3  unexplained") {
 		t.Errorf("summary %q", text)
-	}
-}
-
-// An overlapping run explains a lost firing only if a crash may have lost the record of the skip.
-func TestReportOfForbidJob(t *testing.T) {
-	a := Audit{
-		From: noon(0), To: noon(2), Period: time.Second, Deadline: 10 * time.Second,
-		Ran: testcluster.Entries{{Job: "x", Firing: noon(0), Node: "a", Attempt: 1}},
-	}
-	for _, c := range []struct {
-		runTime     time.Duration
-		crashes     []Crash
-		unexplained int
-	}{
-		{0, []Crash{{Node: "a", At: noon(2.5)}}, 2},
-		{5 * time.Second, nil, 2},
-		{5 * time.Second, []Crash{{Node: "a", At: noon(0.5)}}, 2},
-		{5 * time.Second, []Crash{{Node: "a", At: noon(1.5)}}, 1},
-		{5 * time.Second, []Crash{{Node: "a", At: noon(2.5)}}, 0},
-	} {
-		a.RunTime, a.Crashes = c.runTime, c.crashes
-		b := a.Report()
-		if got := b.Unexplained(); len(got) != c.unexplained {
-			t.Errorf("%v, %v: unexplained %v, want %d", c.runTime, c.crashes, got, c.unexplained)
-		}
 	}
 }

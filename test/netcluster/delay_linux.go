@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -37,14 +36,6 @@ func (n *Net) Delay(name string, d time.Duration) {
 func (n *Net) tap(link string) (socket *os.File) {
 	n.tb.Helper()
 	open := func() error {
-		namespace, err := os.Open("/run/netns/" + n.bridgeNamespace())
-		if err != nil {
-			return err
-		}
-		defer namespace.Close()
-		if err := unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET); err != nil {
-			return err
-		}
 		device, err := net.InterfaceByName(link)
 		if err != nil {
 			return err
@@ -60,14 +51,7 @@ func (n *Net) tap(link string) (socket *os.File) {
 			unix.SetsockoptInt(fd, unix.SOL_PACKET, unix.PACKET_IGNORE_OUTGOING, 1),
 			unix.Bind(fd, &unix.SockaddrLinklayer{Ifindex: device.Index, Protocol: allProtocols}))
 	}
-	result := make(chan error)
-	go func() {
-		runtime.LockOSThread() // for good: the thread ends with the goroutine
-		result <- open()
-	}()
-	if err := <-result; err != nil {
-		n.tb.Fatal(err)
-	}
+	testutil.Must(n.tb, inNamespace(n.bridgeNamespace(), open))
 	return socket
 }
 

@@ -59,6 +59,12 @@ func (n *Net) DropPackets(name string, percent int) {
 	})
 }
 
+// DropOneWay drops a percentage of the packets from one host to another. 0 removes the fault of that direction.
+func (n *Net) DropOneWay(from, to string, percent int) {
+	n.tb.Helper()
+	n.change(func(set func(from, to string, f fault)) { set(from, to, fault{cut: percent == 100, loss: percent}) })
+}
+
 // HealLink removes the faults between two hosts.
 func (n *Net) HealLink(a, b string) {
 	n.tb.Helper()

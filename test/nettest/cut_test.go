@@ -206,7 +206,7 @@ func TestLeaderKilledBeforeAFiring(t *testing.T) {
 	for range 5 {
 		testcluster.SleepUntil(testcluster.NextSecond().Add(900 * time.Millisecond))
 		killed := time.Now()
-		w.Kill(leader)
+		leader.Kill()
 		testcluster.Measure(t, "the next leader", testcluster.Leads(next, true))
 		t.Logf("a new leader after %v", time.Since(killed))
 		testcluster.Eventually(t, "its runs", c.Journal.RanOn(leaderJob, next.NodeName, testcluster.NextSecond()))
@@ -236,7 +236,7 @@ func TestLongCutAndCrashLoop(t *testing.T) {
 	mustLeadAgain(t, c)
 
 	for range 20 {
-		w.Kill(last)
+		last.Kill()
 		last.Restore()
 		testcluster.Eventually(t, "its return", c.Nodes[0].SeesPeer(last, "agreed"))
 	}

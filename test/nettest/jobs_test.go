@@ -71,7 +71,7 @@ func audit(t testing.TB, w *netcluster.Watch, from time.Time) netcluster.Report 
 	to := time.Now().Truncate(time.Second)
 	settled := to.Add(startingDeadline + recordDelay)
 	testcluster.SleepUntil(settled)
-	a, err := w.Audit(from, to, time.Second, startingDeadline)
+	a, err := w.Audit(from, to, time.Second)
 	if err != nil {
 		t.Fatal(err)
 	}

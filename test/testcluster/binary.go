@@ -27,6 +27,7 @@ var (
 
 	released   = &program{pkg: "github.com/yacron2/yacron2", commit: "18c2ff9", static: true}
 	version020 = &program{pkg: "github.com/yacron2/yacron2", commit: "e72164a1", static: true}
+	previous   = &program{pkg: "github.com/yacron2/yacron2", commit: "61eac013", static: true}
 	static     = &program{pkg: "github.com/yacron2/yacron2", static: true}
 )
 
@@ -54,19 +55,28 @@ func clientBinary(tb testing.TB) string {
 // DemoBinary returns the path of the program behind "make demo".
 func DemoBinary(tb testing.TB) string { return demo.get(tb) }
 
-// ReleasedBinary returns the path of the agent of the released version, from which clusters are
+// ReleasedBinary returns the path of the agent of version 0.1.0, from which clusters are
 // upgraded node by node. It is built from the repository's history.
 func ReleasedBinary(tb testing.TB) string { return released.get(tb) }
 
 // BinaryOf020 is ReleasedBinary for version 0.2.0.
 func BinaryOf020(tb testing.TB) string { return version020.get(tb) }
 
+// PreviousBinary returns the path of version 0.3.0, the only one to which a downgrade is supported. It is built from
+// the repository's history unless YACRON2_PREVIOUS_BINARY names it.
+func PreviousBinary(tb testing.TB) string {
+	if given := os.Getenv("YACRON2_PREVIOUS_BINARY"); given != "" {
+		return given
+	}
+	return previous.get(tb)
+}
+
 // StaticBinary returns the path of this source tree's agent, built with the options of ReleasedBinary.
 func StaticBinary(tb testing.TB) string { return static.get(tb) }
 
 // removeBinaries deletes all programs that were built.
 func removeBinaries() error {
-	for _, p := range []*program{agent, demo, released, version020, static} {
+	for _, p := range []*program{agent, demo, released, version020, previous, static} {
 		if p.dir == "" {
 			continue
 		}

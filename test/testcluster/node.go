@@ -65,6 +65,13 @@ func (n *Node) Start() {
 	n.stopping.Store(false)
 }
 
+// UseBinary selects the program of the following starts; "" selects the function Binary.
+func (n *Node) UseBinary(path string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.binary = path
+}
+
 // current returns the newest process, nil if there never was one.
 func (n *Node) current() *Run {
 	n.mu.Lock()
@@ -209,6 +216,20 @@ func (n *Node) Resume() {
 	n.tb.Helper()
 	n.do((*Run).Thaw)
 	n.paused.Store(false)
+}
+
+// Restore resumes or restarts an agent that is down. It does not wait for its API.
+func (n *Node) Restore() {
+	n.tb.Helper()
+	switch {
+	case n.stopping.Load():
+		n.AwaitExit()
+		n.Start()
+	case !n.Running():
+		n.Start()
+	case n.paused.Load():
+		n.Resume()
+	}
 }
 
 // Reload makes the agent read its configuration again.

@@ -1,6 +1,4 @@
-//go:build linux
-
-package soak
+package chaos
 
 import (
 	"fmt"
@@ -17,7 +15,7 @@ const (
 	// sampleEvery is the sampling interval.
 	sampleEvery = time.Second
 	// minSamples is the number of samples that each round needs per agent.
-	minSamples = int(cycle/sampleEvery) / 2
+	minSamples = int(soakCycle/sampleEvery) / 2
 )
 
 // samples holds the resource usage by node. It is sampled between rounds, with all agents up and the

@@ -1,0 +1,35 @@
+package chaos
+
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/test/chaos/judge"
+)
+
+// upgrades returns a restart of each node with the current version. They divide the time evenly, so that each mix of
+// versions gets its share of the other faults.
+func (p planner) upgrades(duration time.Duration) []step {
+	if !p.setup.upgrade {
+		return nil
+	}
+	var steps []step
+	share := duration / time.Duration(len(p.setup.Nodes)+1)
+	for i, node := range p.shuffled() {
+		at := share * time.Duration(i+1)
+		steps = append(steps, step{at: at, length: p.between(0.2, 1), fault: judge.Stop, nodes: []string{node}, upgrade: true})
+	}
+	return steps
+}
+
+// upgrade restarts a node with the current version, as soon as it is up. A node that has crashed already returns
+// with that version.
+func (r *run) upgrade(s step) {
+	r.cluster.Node(s.nodes[0]).UseBinary("")
+	if len(r.up(s.nodes)) == 0 {
+		r.schedule(now().Add(time.Second), func() { r.upgrade(s) })
+		return
+	}
+	r.t.Logf("%s: %s is upgraded", now().Format(time.TimeOnly), s.nodes[0])
+	s.upgrade = false
+	r.perform(s)
+}
