@@ -93,7 +93,7 @@ func TestArchiveReachesNewNodesAndReturnsFromSnapshot(t *testing.T) {
 	}
 }
 
-func TestArchiveTakesOverFromReleasesAndLetsThemReturn(t *testing.T) {
+func TestArchiveTakesOverFromReleasesAndOutlastsADowngrade(t *testing.T) {
 	testutil.Long(t, "it builds the released versions")
 	t.Parallel()
 	for name, binary := range map[string]func(testing.TB) string{"0.1.0": testcluster.ReleasedBinary, "0.2.0": testcluster.BinaryOf020} {
@@ -124,15 +124,15 @@ func TestArchiveTakesOverFromReleasesAndLetsThemReturn(t *testing.T) {
 			awaitListed(t, n, 60)
 			n.Stop()
 
-			start(testcluster.BinaryOf020(t))
+			start(testcluster.PreviousBinary(t))
 			runOften(t, c, n, 5)
 			if runs, err := n.Client.Runs(t.Context(), "often"); err != nil || len(runs.Runs) != 50 {
-				t.Fatalf("version 0.2.0 has %d runs: %v", len(runs.Runs), err)
+				t.Fatalf("the previous version has %d runs: %v", len(runs.Runs), err)
 			}
 			n.Stop()
 			start("")
-			if _, notes := awaitListed(t, n, 65); !strings.Contains(notes, "may be missing") {
-				t.Errorf("the time of the downgrade is not named: %q", notes)
+			if _, notes := awaitListed(t, n, 65); strings.Contains(notes, "may be missing") {
+				t.Errorf("the downgrade has left a gap: %q", notes)
 			}
 		})
 	}

@@ -315,7 +315,7 @@ func (h *inheritance) drain() {
 	h.first.AwaitExit()
 }
 
-// A single agent takes over from 0.2.0. Then rounds and a backlog pass to that version and back.
+// A single agent takes over from 0.2.0. Then rounds and a backlog pass to the previous version and back.
 func TestStoredWorkOfASingleAgent(t *testing.T) {
 	testutil.Long(t, "builds the released version")
 	t.Parallel()
@@ -333,7 +333,7 @@ func TestStoredWorkOfASingleAgent(t *testing.T) {
 			h.mustBeKept()
 			h.mustContinue()
 
-			for _, binary := range []string{testcluster.BinaryOf020(t), ""} {
+			for _, binary := range []string{testcluster.PreviousBinary(t), ""} {
 				write(t, h.broken, "", 0o600)
 				waiting, failing := h.round("prepare"), h.round("dump")
 				h.awaitAttempt("check", failing, 1)
@@ -424,7 +424,7 @@ func TestStoredDataOf010(t *testing.T) {
 				remove(t, hold)
 			}
 
-			for _, binary := range []string{"", old, ""} {
+			for _, binary := range []string{"", testcluster.PreviousBinary(t), ""} {
 				end(a.Node)
 				useVersion(binary, a.Node)
 				a.restart()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -16,64 +15,86 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// A cluster of each released version is upgraded node by node, and downgraded again. No Leader firing runs twice,
-// and each has a run or a record. After the upgrade, all nodes know all runs, including the old ones.
+// upgradeOrders are the orders in which the nodes of a cluster get another version.
+var upgradeOrders = map[string][]int{"leader first": {0, 1, 2}, "leader last": {2, 1, 0}}
+
+// A cluster of 0.1.0 or 0.2.0 is upgraded node by node. The versions do not agree, so the majority changes sides.
 func TestUpgrade(t *testing.T) {
 	testutil.Long(t, "builds the released versions")
 	t.Parallel()
 	for version, binary := range map[string]func(testing.TB) string{"0.1.0": testcluster.ReleasedBinary, "0.2.0": testcluster.BinaryOf020} {
-		for name, order := range map[string][]int{"leader first": {0, 1, 2}, "leader last": {2, 1, 0}} {
+		for name, order := range upgradeOrders {
 			t.Run(version+" "+name, func(t *testing.T) {
 				t.Parallel()
-				testUpgrade(t, binary(t), order)
+				c := startVersion(t, binary(t))
+				changeVersion(t, c, "", order, func() string { return awaitSides(t, c) })
 			})
 		}
 	}
 }
 
-func testUpgrade(t *testing.T, old string, order []int) {
-	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: reported})
-	released := func(cmd *exec.Cmd) { cmd.Path = old }
-	for _, n := range c.Nodes {
-		n.Prepare = released
+// A cluster of the previous version is upgraded node by node, and downgraded again. All nodes agree after each step.
+func TestUpgradeAndDowngrade(t *testing.T) {
+	testutil.Long(t, "builds the previous version")
+	t.Parallel()
+	for name, order := range upgradeOrders {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			previous := testcluster.PreviousBinary(t)
+			c := startVersion(t, previous)
+			awaitLeader := func() string {
+				c.AwaitAgreement("yacron-a")
+				return "yacron-a"
+			}
+			changeVersion(t, c, "", order, awaitLeader)
+			changeVersion(t, c, previous, order, awaitLeader)
+		})
 	}
+}
+
+func startVersion(t *testing.T, binary string) *testcluster.Cluster {
+	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: reported})
+	useVersion(binary, c.Nodes...)
 	c.Start()
 	c.AwaitAgreement("yacron-a")
 	awaitLeaderRun(t, c)
+	return c
+}
+
+// changeVersion restarts one node after the other with a binary. No Leader firing may run twice, and each needs a run
+// or a record. Afterwards, all nodes must know all runs, including the old ones.
+func changeVersion(t *testing.T, c *testcluster.Cluster, binary string, order []int, awaitLeader func() string) {
 	from := time.Now().Truncate(everyThree).Add(everyThree)
 	w := netcluster.NewWatch(c, time.Second/2, leaderJob)
 	defer w.Stop()
 
-	for _, version := range []func(*exec.Cmd){nil, released} {
-		var settled time.Time // from then on, this version has a majority that works
-		for _, i := range order {
-			settled = time.Now()
-			awaitPhase(t, 3*time.Second/2, 5*time.Second/2) // a released leader can lose a firing as it stops
-			c.Nodes[i].Stop()
-			c.Nodes[i].Prepare = version
-			c.Nodes[i].Start()
-			leader := awaitSides(t, c)
-			testcluster.Eventually(t, "a firing on the side with the majority", c.Journal.RanOn(leaderJob, leader, time.Now()))
+	var settled time.Time // from then on, this version has a majority that works
+	for _, i := range order {
+		settled = time.Now()
+		awaitPhase(t, 3*time.Second/2, 5*time.Second/2) // a released leader can lose a firing as it stops
+		c.Nodes[i].Stop()
+		useVersion(binary, c.Nodes[i])
+		c.Nodes[i].Start()
+		leader := awaitLeader()
+		testcluster.Eventually(t, "a firing on the side with the majority", c.Journal.RanOn(leaderJob, leader, time.Now()))
+	}
+	to := time.Now().Truncate(everyThree)
+	var report netcluster.Report
+	testcluster.Eventually(t, "a run or a record of each firing", func() error {
+		audit, err := w.Audit(from, to, everyThree)
+		if err != nil {
+			return err
 		}
-		to := time.Now().Truncate(everyThree)
-		var report netcluster.Report
-		testcluster.Eventually(t, "a run or a record of each firing", func() error {
-			audit, err := w.Audit(from, to, everyThree)
-			if err != nil {
-				return err
-			}
-			if report = audit.Report(); len(report.Unexplained()) > 0 {
-				return fmt.Errorf("none of %v", report.Unexplained())
-			}
-			return nil
-		})
-		t.Logf("%s", &report)
-		if version == nil {
-			mustKnowAllRuns(t, c)
-			if slices.ContainsFunc(report.Lost, func(l netcluster.Loss) bool { return l.Firing.After(settled) }) {
-				t.Errorf("the upgrade of the last node, from %v on, has cost a firing: %v", settled, report.Lost)
-			}
+		report = audit.Report()
+		if len(report.Unexplained()) > 0 {
+			return fmt.Errorf("none of %v", report.Unexplained())
 		}
+		return nil
+	})
+	t.Logf("%s", &report)
+	mustKnowAllRuns(t, c)
+	if slices.ContainsFunc(report.Lost, func(l netcluster.Loss) bool { return l.Firing.After(settled) }) {
+		t.Errorf("the restart of the last node, from %v on, has cost a firing: %v", settled, report.Lost)
 	}
 	mustNotRunTwice(t, c, leaderJob)
 }

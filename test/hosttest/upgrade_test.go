@@ -84,36 +84,59 @@ printf '%s\n' 'Package: yacron2' 'Version: 0.2.0' "Architecture: $(dpkg --print-
 dpkg-deb --build -Znone deb released.deb
 `
 
-// releasedPackage builds the package of version 0.2.0 from the repository's history.
-func releasedPackage(t *testing.T) string {
+// packPrevious is like packRelease for version 0.3.0, which has its own target for that.
+const packPrevious = `
+git archive 61eac013 | tar -xC "$0"
+cd "$0"
+make release SOURCE_DATE_EPOCH="$(date +%s)" TARGET="linux/$(go env GOARCH)" SKIP=archive,sbom
+mv dist/*.deb released.deb
+`
+
+// bootReleased returns a machine that runs heldJob with an older package, which a script builds from the repository's
+// history.
+func bootReleased(t *testing.T, script string) *machine {
 	t.Helper()
+	m := boot(t)
 	tree := t.TempDir()
-	pack := exec.Command("bash", "-eo", "pipefail", "-c", packRelease, tree)
+	pack := exec.Command("bash", "-eo", "pipefail", "-c", script, tree)
 	pack.Dir = sourceTree
 	if text, err := pack.CombinedOutput(); err != nil {
-		t.Fatalf("build 0.2.0, for which the repository's history is needed: %v\n%s", err, text)
+		t.Fatalf("build an older version, for which the repository's history is needed: %v\n%s", err, text)
 	}
-	return filepath.Join(tree, "released.deb")
-}
-
-// Version 0.2.0 cannot hand jobs over. It waits for them and exits cleanly, also under the new unit. A
-// downgrade to it waits too.
-func TestUpgradeFromTheReleaseAndBack(t *testing.T) {
-	t.Parallel()
-	m := boot(t)
-	m.copy(releasedPackage(t), "/root/released.deb")
+	m.copy(filepath.Join(tree, "released.deb"), "/root/released.deb")
 	m.run("dpkg --install /root/released.deb")
 	m.write("/etc/yacron2.d/jobs.yaml", heldJob)
 	m.run("systemctl start yacron2")
-	for i, deb := range []string{"/root/yacron2.deb", "/root/released.deb"} {
-		job := m.await("grep . /run/starts")
+	return m
+}
+
+// Version 0.2.0 cannot hand jobs over. It waits for them and exits cleanly, also under the new unit.
+func TestUpgradeFrom020(t *testing.T) {
+	t.Parallel()
+	m := bootReleased(t, packRelease)
+	job := m.await("grep . /run/starts")
+	m.run("dpkg --install /root/yacron2.deb")
+	m.await("systemctl is-active yacron2 | grep deactivating")
+	m.run("kill -0 " + job + "; touch /run/release")
+	m.await(runsInstalled)
+	m.awaitTicks()
+	m.expect("journalctl -u yacron2 | grep -c 'job failed: job=held .*exit_code=7'", "1")
+	m.expect("journalctl -u yacron2 | grep -c 'Failed with result'", "0")
+}
+
+// A job continues through an upgrade from the previous version, and through the downgrade to it.
+func TestUpgradeAndDowngrade(t *testing.T) {
+	t.Parallel()
+	m := bootReleased(t, packPrevious)
+	job := m.await("grep . /run/starts")
+	for _, deb := range []string{"/root/yacron2.deb", "/root/released.deb"} {
 		m.run("dpkg --install " + deb)
-		m.await("systemctl is-active yacron2 | grep deactivating")
-		m.run("kill -0 " + job + "; touch /run/release")
 		m.await(runsInstalled)
 		m.awaitTicks()
-		m.expect("journalctl -u yacron2 | grep -c 'job failed: job=held .*exit_code=7'", fmt.Sprint(i+1))
-		m.expect("journalctl -u yacron2 | grep -c 'Failed with result'", "0")
-		m.run(": >/run/starts; rm /run/release")
+		m.expect("cat /run/starts", job)
+		m.run("kill -0 " + job)
 	}
+	m.run("touch /run/release")
+	m.await("yacron2 job history held | grep -E 'failure +7 '")
+	m.expect("journalctl -u yacron2 | grep -c 'Failed with result'", "0")
 }

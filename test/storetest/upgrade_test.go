@@ -1,7 +1,7 @@
 package storetest
 
 import (
-	"os/exec"
+	"slices"
 	"testing"
 	"time"
 
@@ -9,66 +9,90 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// A cluster is upgraded from 0.2.0 node by node, downgraded, and upgraded again. In between, both versions run and
-// take turns in leading. No firing runs twice, and each has a run or a record.
-func TestUpgradeAndDowngrade(t *testing.T) {
+// restart ends one of two nodes, and starts it again when the other one leads.
+type restart struct {
+	node       int
+	crash, old bool // how it ends, and which version starts
+	what       string
+}
+
+// During the upgrade, both versions run and take turns in leading.
+var upgradeSteps = []restart{
+	{node: 1, what: "the old version leads a new follower"},
+	{node: 0, old: true, what: "old to new"},
+	{node: 1, what: "new to old"},
+	{node: 0, crash: true, old: true, what: "old to new after a crash"},
+	{node: 1, crash: true, what: "new to old after a crash"},
+	{node: 0, what: "all are upgraded"},
+}
+
+var downgradeSteps = []restart{
+	{node: 1, old: true, what: "new to new"},
+	{node: 0, old: true, what: "all are downgraded"},
+	{node: 1, what: "old to old"},
+	{node: 0, what: "all are upgraded again"},
+}
+
+func TestUpgradeFrom020(t *testing.T) {
 	t.Parallel()
 	testutil.Long(t, "it builds version 0.2.0")
-	old := testcluster.BinaryOf020(t)
-	onEach(t, false, func(t *testing.T, build builder) {
-		f := build(t, steady, hasty).durable(2)
-		isOld := map[*testcluster.Node]bool{}
-		for _, n := range f.Nodes {
-			isOld[n] = true
-			n.Prepare = func(cmd *exec.Cmd) {
-				if isOld[n] {
-					cmd.Path = old
-				}
-			}
+	old := release{binary: testcluster.BinaryOf020(t), forgetsMisses: true}
+	onEach(t, false, func(t *testing.T, build builder) { old.follow(t, build, upgradeSteps) })
+}
+
+func TestUpgradeAndDowngrade(t *testing.T) {
+	t.Parallel()
+	testutil.Long(t, "it builds the previous version")
+	old := release{binary: testcluster.PreviousBinary(t)}
+	onEach(t, false, func(t *testing.T, build builder) { old.follow(t, build, slices.Concat(upgradeSteps, downgradeSteps)) })
+}
+
+// release is an older version.
+type release struct {
+	binary        string
+	forgetsMisses bool // it does not record all that it misses after a crash of any leader
+}
+
+// follow starts two nodes of the release and restarts them. No firing may run twice, and each needs a run or a record.
+func (r release) follow(t *testing.T, build builder, steps []restart) {
+	f := build(t, steady, hasty).durable(2)
+	isOld := map[*testcluster.Node]bool{}
+	start := func(n *testcluster.Node, old bool) {
+		isOld[n] = old
+		if old {
+			n.UseBinary(r.binary)
+		} else {
+			n.UseBinary("")
 		}
-		a, b := f.Nodes[0], f.Nodes[1]
-		a.Start()
-		f.awaitRuns(t, leaderJob, f.AwaitLeader(a))
-		b.Start()
-		from := testcluster.NextSecond()
-		for _, step := range []struct {
-			node       *testcluster.Node
-			crash, old bool // how it ends, and which version starts
-			what       string
-		}{
-			{b, false, false, "the old version leads a new follower"},
-			{a, false, true, "old to new"},
-			{b, false, false, "new to old"},
-			{a, true, true, "old to new after a crash"},
-			{b, true, false, "new to old after a crash"},
-			{a, false, false, "all are upgraded"},
-			{b, false, true, "new to new"},
-			{a, false, true, "all are downgraded"},
-			{b, false, false, "old to old"},
-			{a, false, false, "all are upgraded again"},
-		} {
-			f.AwaitLeader()
-			t.Logf("%s: %s", time.Now().Format(time.TimeOnly), step.what)
-			if step.crash {
-				step.node.Kill()
-			} else {
-				step.node.Stop()
-			}
-			leader := f.AwaitLeader(f.Others(step.node)...)
-			isOld[step.node] = step.old
-			step.node.Start()
-			f.awaitRuns(t, leaderJob, leader)
-			f.awaitRuns(t, catchUpJob, leader)
-			// The history keeps 50 records, so they are checked after each step.
-			to := time.Now().Truncate(time.Second)
-			if !step.crash || !isOld[leader] { // 0.2.0 does not record all that it misses after a crash of any leader
-				f.awaitAccounted(t, leaderJob, from, to)
-			}
-			f.awaitAccounted(t, catchUpJob, from, to)
-			from = to
+		n.Start()
+	}
+	start(f.Nodes[0], true)
+	f.awaitRuns(t, leaderJob, f.AwaitLeader(f.Nodes[0]))
+	start(f.Nodes[1], true)
+	from := testcluster.NextSecond()
+	for _, step := range steps {
+		f.AwaitLeader()
+		t.Logf("%s: %s", time.Now().Format(time.TimeOnly), step.what)
+		n := f.Nodes[step.node]
+		if step.crash {
+			n.Kill()
+		} else {
+			n.Stop()
 		}
-		if doubled := f.Entries().Duplicates(); len(doubled) > 0 {
-			t.Errorf("doubled firings: %v", doubled)
+		leader := f.AwaitLeader(f.Others(n)...)
+		start(n, step.old)
+		f.awaitRuns(t, leaderJob, leader)
+		f.awaitRuns(t, catchUpJob, leader)
+		// The history keeps 50 records, so they are checked after each step.
+		to := time.Now().Truncate(time.Second)
+		mayForget := r.forgetsMisses && step.crash && isOld[leader]
+		if !mayForget {
+			f.awaitAccounted(t, leaderJob, from, to)
 		}
-	})
+		f.awaitAccounted(t, catchUpJob, from, to)
+		from = to
+	}
+	if doubled := f.Entries().Duplicates(); len(doubled) > 0 {
+		t.Errorf("doubled firings: %v", doubled)
+	}
 }
