@@ -94,7 +94,6 @@ var mayImport = map[string][]string{
 	"internal/pki":        {"internal/safefile"},
 	"internal/safefile":   {},
 	"test/onethread":      {},
-	"test/simfault":       {},
 	"test/smtptest":       {},
 	"test/testutil":       {},
 	"test/browser":        {"test/testutil"},
@@ -129,7 +128,6 @@ var testsMayImport = map[string][]string{
 	"*": {"test/testutil", "test/onethread", "internal/pki", "store/storetest"},
 
 	".":                {"api"},
-	"election":         {"test/simfault"},
 	"agent":            {"ui", "test/realstore", "internal/exposition", "test/openapi"},
 	"agent/alarm":      {"scheduler/schedule"},
 	"agent/httpapi":    {"test/openapi"},

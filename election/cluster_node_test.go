@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/yacron2/yacron2/test/simfault"
 )
 
 // The jobs of the simulated cluster: the first ones fire every second.
@@ -183,10 +181,8 @@ func (p *process) tick() {
 	p.later(tickEvery, p.tick)
 	w, now, reached := p.world, p.now(), 0
 	for _, n := range w.nodes {
-		cut := func(f simfault.Fault) bool {
-			return f.ActiveAt(w.now) && (f.Cuts(p.index, n.index) || f.Cuts(n.index, p.index))
-		}
-		if n == p.node || n.proc != nil && !slices.ContainsFunc(w.sc.Faults, cut) {
+		cut := w.isCut(p.index, n.index) || w.isCut(n.index, p.index)
+		if n == p.node || n.proc != nil && !cut {
 			reached++
 		}
 	}

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/yacron2/yacron2/test/simfault"
 )
 
 // The transcripts in testdata/transcripts are stories of small clusters: commands, a
@@ -158,16 +156,14 @@ func (s *stage) cut(args []string) error {
 	if err != nil {
 		return err
 	}
-	f := simfault.Fault{Kind: simfault.Partition, A: a.index, Mask: 1 << a.index, At: s.w.now, Last: 1000 * time.Hour}
+	f := isolation(a.index)
 	if len(args) > 1 {
 		b, err := s.node(args[len(args)-1])
 		if err != nil {
 			return err
 		}
-		f.Kind, f.B = simfault.Cut, b.index
-		if args[1] == ">" {
-			f.Kind = simfault.OneWay
-		}
+		f.To = 1 << b.index
+		f.OneWay = args[1] == ">"
 	}
 	s.w.sc.Faults = append(s.w.sc.Faults, f)
 	return nil

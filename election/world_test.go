@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/yacron2/yacron2/test/simfault"
 )
 
 // This file is the world of the simulation: true time, the network, and the events in
@@ -88,15 +86,32 @@ func (w *world) runUntil(end time.Duration) {
 	w.now = end
 }
 
+// linkCut drops the messages between two sets of nodes for a while. Bit i of a set stands for node i.
+type linkCut struct {
+	From, To uint
+	OneWay   bool
+	At, Last time.Duration
+}
+
+// isolation cuts a node off from all others, for longer than any run.
+func isolation(node int) linkCut {
+	return linkCut{From: 1 << node, To: ^(1 << node), Last: 1000 * time.Hour}
+}
+
+func (c linkCut) separates(from, to int) bool { return c.From>>from&1 == 1 && c.To>>to&1 == 1 }
+
+// isCut reports whether the messages from one node to another are dropped now.
+func (w *world) isCut(from, to int) bool {
+	return slices.ContainsFunc(w.sc.Faults, func(c linkCut) bool {
+		active := c.At <= w.now && w.now < c.At+c.Last
+		return active && (c.separates(from, to) || !c.OneWay && c.separates(to, from))
+	})
+}
+
 // send delivers a message from one node to another, or loses it.
 func (w *world) send(from, to int, deliver func()) {
 	loss, delay := w.sc.Loss, w.sc.Delay
-	for _, f := range w.sc.Faults {
-		if f.ActiveAt(w.now) && f.Cuts(from, to) {
-			return
-		}
-	}
-	if w.rng.percent(loss) {
+	if w.isCut(from, to) || w.rng.percent(loss) {
 		return
 	}
 	w.after(time.Millisecond+w.rng.upTo(delay), deliver)
@@ -112,9 +127,9 @@ type scenario struct {
 	Loss         int  // percent of the messages
 	Delay        time.Duration
 	Offsets      []time.Duration // of the clocks, within 1 s of the truth
-	Faults       []simfault.Fault
+	Faults       []linkCut
+	Down         []int // nodes that do not start
 	Length       time.Duration
-	Calm         time.Duration // time without faults at the end
 }
 
 // simulate runs a scenario.
@@ -128,22 +143,11 @@ func simulate(sc scenario) *world {
 		w.nodes = append(w.nodes, &node{world: w, index: i, offset: sc.Offsets[i]})
 	}
 	for _, n := range w.nodes {
-		w.after(w.rng.upTo(300*time.Millisecond), n.start)
-	}
-	for _, f := range sc.Faults {
-		n := w.nodes[f.A]
-		switch f.Kind {
-		case simfault.Crash:
-			w.after(f.At, n.crash)
-			w.after(f.At+f.Last, n.start)
-		case simfault.Stop:
-			w.after(f.At, n.stop)
-			w.after(f.At+f.Last/2, n.crash)
-			w.after(f.At+f.Last, n.start)
+		if !slices.Contains(sc.Down, n.index) {
+			w.after(w.rng.upTo(300*time.Millisecond), n.start)
 		}
 	}
 	w.runUntil(sc.Length)
-	w.runUntil(w.now + sc.Calm)
 	return w
 }
 

@@ -2,16 +2,15 @@ package election
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
-
-	"github.com/yacron2/yacron2/test/simfault"
 )
 
-// drawScenario draws a run with faults.
+// These tests cover what test/simulation lacks: @reboot jobs, PreferLeader, and all cluster sizes up to seven.
+
+// drawScenario draws a cluster and its network.
 func drawScenario(t *rapid.T) scenario {
 	sc := scenario{
 		N:            rapid.IntRange(2, 7).Draw(t, "nodes"),
@@ -28,31 +27,32 @@ func drawScenario(t *rapid.T) scenario {
 			rapid.Map(rapid.IntRange(-1000, 1000), func(ms int) time.Duration { return time.Duration(ms) * time.Millisecond }),
 		).Draw(t, fmt.Sprintf("clock %d", i)))
 	}
-	kinds := []simfault.Kind{simfault.Crash, simfault.Crash, simfault.Crash, simfault.Cut, simfault.OneWay, simfault.Partition, simfault.Stop}
-	for range rapid.IntRange(0, 16).Draw(t, "faults") {
-		f := simfault.Fault{
-			Kind: rapid.SampledFrom(kinds).Draw(t, "kind"),
-			A:    rapid.IntRange(0, sc.N-1).Draw(t, "a"),
-			B:    rapid.IntRange(0, sc.N-1).Draw(t, "b"),
-			Mask: rapid.UintRange(1, 1<<sc.N-1).Draw(t, "side"),
-			At:   drawMillis(t, "at", 0, 9000),
-			Last: rapid.SampledFrom([]time.Duration{50, 200, 1000, 5000}).Draw(t, "last") * time.Millisecond,
-		}
-		sc.Faults = append(sc.Faults, f)
-	}
 	return sc
 }
 
-func drawMillis(t *rapid.T, label string, low, high int) time.Duration {
-	return time.Duration(rapid.IntRange(low, high).Draw(t, label)) * time.Millisecond
+// drawCuts draws cut links, one-way links and partitions of n nodes.
+func drawCuts(t *rapid.T, n int) []linkCut {
+	var cuts []linkCut
+	node := rapid.IntRange(0, n-1)
+	for range rapid.IntRange(0, 8).Draw(t, "cuts") {
+		c := linkCut{From: 1 << node.Draw(t, "from"), To: 1 << node.Draw(t, "to"), OneWay: rapid.Bool().Draw(t, "one way")}
+		if rapid.Bool().Draw(t, "partition") {
+			c.From = rapid.UintRange(1, 1<<n-1).Draw(t, "side")
+			c.To = ^c.From
+		}
+		c.At = time.Duration(rapid.IntRange(0, 9000).Draw(t, "at")) * time.Millisecond
+		c.Last = rapid.SampledFrom([]time.Duration{50, 200, 1000, 5000}).Draw(t, "last") * time.Millisecond
+		cuts = append(cuts, c)
+	}
+	return cuts
 }
 
 // Votes do not outlive a process, so the promise holds only without crashes.
-func TestSimulationNoOneShotRunsTwice(t *testing.T) {
+func TestNoOneShotRunsTwice(t *testing.T) {
 	launched := 0
 	rapid.Check(t, func(t *rapid.T) {
 		sc := drawScenario(t)
-		sc.Faults = slices.DeleteFunc(sc.Faults, func(f simfault.Fault) bool { return f.Kind == simfault.Crash || f.Kind == simfault.Stop })
+		sc.Faults = drawCuts(t, sc.N)
 		w := simulate(sc)
 		if launched += len(w.launches[Firing{Job: jobOneShot}]); len(w.doubled()) > 0 {
 			t.Fatalf("doubled: %v\nfaults: %v", w.doubled(), sc.Faults)
@@ -96,20 +96,20 @@ func calmly(sc scenario) scenario {
 	return sc
 }
 
-func TestSimulationConnectedMajorityRunsEveryFiring(t *testing.T) {
+func TestConnectedMajorityRunsEveryFiring(t *testing.T) {
 	checks, split := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		sc := calmly(drawScenario(t))
-		sc.Length, sc.Faults = 16*time.Second, nil
+		sc.Length = 16 * time.Second
 		gone := rapid.IntRange(0, sc.N-Quorum(sc.N)).Draw(t, "nodes out of reach")
 		dead := rapid.Bool().Draw(t, "dead")
 		for i := range gone {
 			a := (i*2 + int(sc.Seed%7)) % sc.N // the lowest names too
 			switch {
 			case dead:
-				sc.Faults = append(sc.Faults, simfault.Fault{Kind: simfault.Crash, A: a, Last: time.Hour})
+				sc.Down = append(sc.Down, a)
 			default:
-				sc.Faults = append(sc.Faults, simfault.Fault{Kind: simfault.Partition, Mask: 1 << a, Last: time.Hour})
+				sc.Faults = append(sc.Faults, isolation(a))
 			}
 		}
 		w := simulate(sc)
@@ -138,37 +138,4 @@ func TestSimulationConnectedMajorityRunsEveryFiring(t *testing.T) {
 	if split > checks/10 {
 		t.Errorf("%d of %d one-shots were lost to split votes", split, checks)
 	}
-}
-
-func TestSimulationHealedClusterGoesOn(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		sc := calmly(drawScenario(t))
-		sc.Calm = 14 * time.Second // faults end up to 4 s after Length
-		w := simulate(sc)
-		end := sc.Length + sc.Calm
-		if m := w.missed(end-5*time.Second, end-2*time.Second); len(m) > 0 {
-			t.Fatalf("missed %v\n%s", m, w.explain())
-		}
-	})
-}
-
-func TestSimulationFailoverRunsTheGapLate(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		sc := calmly(drawScenario(t))
-		sc.N = rapid.SampledFrom([]int{3, 5}).Draw(t, "odd nodes")
-		sc.Offsets = make([]time.Duration, sc.N)
-		sc.Length = 18 * time.Second
-		down := simfault.Fault{
-			Kind: rapid.SampledFrom([]simfault.Kind{simfault.Crash, simfault.Stop}).Draw(t, "end"),
-			A:    0, // leads, or owns a share of the jobs
-			At:   drawMillis(t, "at", 6000, 8000),
-			Last: time.Hour,
-		}
-		sc.Faults = []simfault.Fault{down}
-		w := simulate(sc)
-		missed := w.missed(4*time.Second, 16*time.Second)
-		if len(missed) > 0 {
-			t.Fatalf("missed %v\n%s", missed, w.explain())
-		}
-	})
 }
