@@ -22,24 +22,15 @@ SKIP        ?=
 DIST        ?= dist
 
 # How long the tests of one package may take.
-TIMEOUT     ?= 15m
-# How many packages are tested at a time: more than there are cores, since most tests wait.
-PARALLEL    ?= 6
-# Packages whose tests wait longest. They start first, and the others run meanwhile.
-SLOW        := ./test/e2e ./lease/etcd ./test/storetest ./agent ./gossip \
-	./scheduler/run ./test/doctest ./test/uitest ./agent/config ./test/monitoring
-# Packages whose goroutines share data: their long tests run under the race detector.
-RACED       ?= ./test/e2e ./lease/consul ./lease/etcd ./lease/kubernetes/... ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/roster ./agent/watch ./api ./command ./gossip/... ./scheduler/history/replication
-# Packages that run only their short tests under the race detector, since the long ones take minutes there.
-RACEDSHORT  ?= ./lease ./scheduler/...
-# Packages with long tests that only compute: they pass however little CPU time they get.
-COMPUTING   := ./core ./test/simulation ./test/agentsim ./election ./agent/alarm ./scheduler/schedule ./tools/release
-# Tests that measure the memory of agents, or build programs themselves: the race detector would falsify the
-# former and slow down the latter. It also makes the largest writes and versions outlast their time limits.
-UNRACED     := ^Test(MutantsAreCaught|ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|LargestStates|ApplyReachesNodesThatWereAway)$$
-# Packages with tests that have a long version: they ask testing.Short, some of them through
-# testutil, rapid, leasetest or realstore.
-LONG        ?= $(shell grep -rlE --include='*_test.go' 'testing\.Short\(\)|rapid\.(Make)?Check|leasetest\.Run|testutil\.Long|StartAPIServer|realstore\.' . | xargs -n 1 dirname | sort -u)
+TIMEOUT     ?= 30m
+# How many packages run their short tests at a time.
+PARALLEL    ?= 4
+# Packages whose goroutines share data.
+RACED       ?= ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/roster ./agent/watch \
+	./api ./command ./gossip/... ./lease/... ./scheduler/...
+# Tests that measure the memory of agents, which the race detector would falsify. It also makes the largest writes and
+# versions outlast their time limits.
+UNRACED     := ^Test(ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|LargestStates|ApplyReachesNodesThatWereAway)$$
 # How long each fuzz target searches, and the folders of packages that have any.
 FUZZTIME    ?= 10s
 FUZZPKGS    ?= $(shell grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n 1 dirname | sort -u)
@@ -54,8 +45,7 @@ TABLE       ?= markdown
 # Benchmarks that mostly wait: for leases, or while they count bytes or idle time. make figures runs them side by side.
 WAITING     := KilledLeader/etcd KilledLeader/consul KilledLeader/kubernetes StoppedLeader/kubernetes \
 	RestartedStore LoadOnStore Growth/together Growth/spread Versions/idle
-# How many random histories each property of the election is checked with, and how long
-# whole clusters are simulated.
+# How many random histories each property of the election is checked with.
 SIM_CHECKS  ?= 20000
 # How many seeds each scenario of the core is run with, and each setup of whole agents.
 SIM_RUNS    ?= 200
@@ -69,9 +59,6 @@ CHAOS_SEED  ?= 0
 MINUTES     ?= 4
 # How many nodes the clusters have that make scale runs in one process.
 SCALE       ?= 3,9,25,51,101
-# Packages that need network namespaces, and the duration of random network faults.
-NETPKGS     := ./test/netcluster ./test/nettest ./test/deploy
-NETCHAOS_TIME ?= 10m
 # The container engine, its options and the image name. If BASE names a Debian suite, the base
 # image is built from Debian's packages instead of being pulled from a registry.
 ENGINE      ?= $(notdir $(firstword $(foreach e,docker podman,$(shell command -v $(e) 2>/dev/null))))
@@ -88,7 +75,7 @@ help: ## List the targets and what they do
 	@echo 'usage: make TARGET [NAME=value]'
 	@echo
 	@sed -n 's/^\([a-z-]*\):.*## /\1|/p' $(firstword $(MAKEFILE_LIST)) | \
-		while IFS='|' read -r target text; do printf '  %-11s %s\n' "$$target" "$$text"; done
+		while IFS='|' read -r target text; do printf '  %-12s %s\n' "$$target" "$$text"; done
 
 .PHONY: build
 build: ## Build the static binary bin/yacron2
@@ -108,36 +95,58 @@ demo: build ## Run a cluster of three agents on loopback until Ctrl-C
 # Property tests draw the same cases in every run, so that a failure comes from the change.
 RAPID_SEED ?= 1
 GOTEST = RAPID_SEED=$(RAPID_SEED) $(GO) test -vet=off -toolexec nice -timeout $(TIMEOUT)
+RACETEST = CGO_ENABLED=1 $(GOTEST) -race -skip '$(UNRACED)'
 
 # Fewer garbage collections save a fifth of the CPU time. Only long tests measure the memory of agents.
 .PHONY: test
 test: build ## Run the short tests of every package; needs nothing but Go and make
-	YACRON2_E2E_BINARY=$(or $(YACRON2_E2E_BINARY),$(abspath $(BIN))) GOGC=400 $(GOTEST) -short -p $(PARALLEL) $(if $(filter ./...,$(PKGS)),$(SLOW)) $(PKGS)
+	YACRON2_E2E_BINARY=$(or $(YACRON2_E2E_BINARY),$(abspath $(BIN))) GOGC=400 $(GOTEST) -short -p $(PARALLEL) $(PKGS)
 
-.PHONY: test-full
-test-full: test test-cpu test-long race netns ## Run make test, and then all long tests
+# The following targets are the other tests of .ci/run. Long tests run few packages at a time, because a node that gets
+# no CPU time for seconds really fails over.
 
-.PHONY: test-cpu
-test-cpu: ## Run the long tests that only compute: simulations, mutants, reproducible builds
-	$(GOTEST) $(COMPUTING)
+.PHONY: test-sim
+test-sim: ## Run the simulation and the property tests of the core with fixed seeds
+	GOGC=400 $(GOTEST) -skip '^TestMutants' ./core/... ./election ./test/simulation
 
-.PHONY: test-long
-test-long: ## Run the long tests that test-cpu, race and netns leave out
-	$(GOTEST) -run '$(UNRACED)' ./test/e2e ./lease/etcd ./lease/consul
-	$(GOTEST) -p 3 $(filter-out $(shell $(GO) list $(RACED) $(COMPUTING) $(NETPKGS)),$(shell $(GO) list $(LONG)))
+.PHONY: test-gossip
+test-gossip: ## Run the long tests of gossip and the agent, with clusters in one process
+	$(GOTEST) -p 1 ./gossip ./agent
 
-# test/e2e runs alone: beside its agents, a request to a store takes seconds.
+.PHONY: test-stores
+test-stores: stores ## Test against the real etcd, Consul and Kubernetes, without older versions of the agent
+	$(GOTEST) -p 2 -skip '^TestUpgrade' ./test/storetest ./lease/...
+
+.PHONY: test-browser
+test-browser: uitools ## Test the dashboard and the website in Chromium
+	$(GOTEST) -p 1 ./test/uitest ./tools/site
+
+.PHONY: test-chaos
+test-chaos: stores ## Run the outside checker for 30 seconds on each backend, with a fixed seed
+	$(MAKE) chaos CHAOS_SETUP='single gossip3 etcd consul kubernetes' CHAOS_TIME=30s CHAOS_SEED=1
+
 .PHONY: race
-race: ## Run tests under the race detector, agents included; needs a C compiler
-	CGO_ENABLED=1 $(GO) run -exec true -race . # or several test packages would build the agent at the same time
-	$(if $(filter ./test/e2e,$(RACED)),CGO_ENABLED=1 $(GOTEST) -race -skip '$(UNRACED)' ./test/e2e)
-	CGO_ENABLED=1 $(GOTEST) -race -p 3 -skip '$(UNRACED)' $(filter-out ./test/e2e,$(RACED))
-	CGO_ENABLED=1 $(GOTEST) -race -short -skip '$(UNRACED)' $(RACEDSHORT)
+race: ## Run the short tests of concurrent packages under the race detector; needs a C compiler
+	$(RACETEST) -short -p 2 $(RACED)
 
 .PHONY: precompile
-precompile: ## Compile what make race and make fuzz need, without running it
-	CGO_ENABLED=1 $(GO) list -race -export -deps -test . $(RACED) $(RACEDSHORT) >/dev/null
-	@GO='$(GO)' sh scripts/fuzz 0 $(FUZZPKGS)
+precompile: ## Compile what make race needs, without running it
+	CGO_ENABLED=1 $(GO) list -race -export -deps -test $(RACED) >/dev/null
+
+.PHONY: test-full
+test-full: stores uitools ## Run all tests, for a release; needs Linux, root and the programs in CONTRIBUTING.md
+	$(MAKE) -j 1 test test-long race race-long netns systemd test-chaos
+	$(MAKE) -j 1 upgrades netchaos soak fuzz CHAOS_TIME=2m SOAK=2m FUZZTIME=1s
+	$(if $(shell command -v podman),$(MAKE) -j 1 image containers ENGINE=podman,@echo 'there is no podman: the image is not tested here')
+
+.PHONY: test-long
+test-long: ## Run the long tests of PKGS: real clusters, older versions, mutants, reproducible builds
+	$(GOTEST) -p 1 $(PKGS)
+
+# The long tests of lease and of the rest of scheduler only compute, and would take minutes here.
+.PHONY: race-long
+race-long: ## Run the long tests under the race detector, real agents included
+	$(RACETEST) -p 1 ./test/e2e ./lease/*/ ./scheduler/history/replication $(filter-out ./lease/... ./scheduler/...,$(RACED))
 
 GOBENCH = $(GO) test -run '^$$' -benchtime $(BENCHTIME) -count $(BENCHCOUNT) -benchmem -timeout 0
 
@@ -190,7 +199,7 @@ agentsim: ## Run whole agents in simulated time, with AGENT_RUNS seeds for each 
 
 .PHONY: chaos
 chaos: ## Check real agents from outside, with all features and faults (CHAOS_SETUP, CHAOS_TIME, CHAOS_SEED)
-	YACRON2_CHAOS_SETUP='$(CHAOS_SETUP)' YACRON2_CHAOS_TIME=$(CHAOS_TIME) YACRON2_CHAOS_SEED=$(CHAOS_SEED) \
+	YACRON2_NETNS=1 YACRON2_CHAOS_SETUP='$(CHAOS_SETUP)' YACRON2_CHAOS_TIME=$(CHAOS_TIME) YACRON2_CHAOS_SEED=$(CHAOS_SEED) \
 		$(GO) test -count=1 -v -timeout 0 -parallel 16 -run '^TestChaos$$' ./test/chaos
 
 .PHONY: stores
@@ -201,17 +210,19 @@ bin/etcd: tools/etcd/go.mod tools/etcd/go.sum
 
 .PHONY: soak
 soak: ## Run 3 agents with 200 jobs and faults for SOAK; resource usage must not grow
-	YACRON2_SOAK=$(SOAK) YACRON2_SOAK_SEED=$(CHAOS_SEED) \
-		$(GO) test -count=1 -v -timeout 0 -run '^TestSoak$$' ./test/soak
+	$(MAKE) chaos CHAOS_SETUP=gossip3+soak CHAOS_TIME=$(SOAK)
+
+.PHONY: upgrades
+upgrades: ## Upgrade a cluster on each backend from the previous version, with faults for CHAOS_TIME
+	$(MAKE) chaos CHAOS_SETUP='gossip3+upgrade etcd+upgrade consul+upgrade kubernetes+upgrade'
 
 .PHONY: netns
 netns: ## Test real agents in networks that fail; needs Linux, root, ip and nft
-	YACRON2_NETNS=1 YACRON2_NETCHAOS_SEED=$(CHAOS_SEED) $(GO) test -count=1 -p 1 -timeout 30m $(NETPKGS)
+	YACRON2_NETNS=1 $(GO) test -count=1 -p 1 -timeout 30m ./test/netcluster ./test/nettest ./test/deploy
 
 .PHONY: netchaos
-netchaos: ## Inject random network and process faults for NETCHAOS_TIME (and CHAOS_SEED)
-	YACRON2_NETNS=1 YACRON2_NETCHAOS_TIME=$(NETCHAOS_TIME) YACRON2_NETCHAOS_SEED=$(CHAOS_SEED) \
-		$(GO) test -count=1 -v -timeout 0 -run '^TestChaos' ./test/nettest
+netchaos: ## Run the outside checker with lost packets for CHAOS_TIME; needs what make netns needs
+	$(MAKE) chaos CHAOS_SETUP='gossip3+packets gossip3+packets+volatile'
 
 .PHONY: site
 site: ## Build the documentation as a static website into site/
