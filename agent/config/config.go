@@ -23,7 +23,7 @@ import (
 // resolved. It is never changed after Load.
 type Config struct {
 	Jobs     []*scheduler.Job // in order of the files, includes first, then those of this machine's crontabs; never nil elements
-	JobSetID string           // the fingerprint of Jobs; see jobHasher.jobSetID
+	JobSetID string           // the fingerprint of Jobs; see jobSetID
 	Version  int64            // of the applied Bundle; 0: none
 	// Incomplete is set by an agent that starts without the current version of its applied jobs, because that cannot be loaded.
 	Incomplete bool

@@ -82,7 +82,8 @@ func (l *loader) define(roots []*file) ([]Definition, Diagnostics) {
 		return nil, l.result(pos{})
 	}
 	jobs, _, _ := l.gather(roots)
-	if l.jobs.read(jobs, func([]*scheduler.Job) {}); l.errors > 0 {
+	l.jobs.read(jobs)
+	if l.errors > 0 {
 		return nil, l.result(pos{})
 	}
 	list := make([]Definition, len(jobs))

@@ -34,20 +34,13 @@ type jobReader struct {
 	checkedSecrets map[*node]bool // see checkSecretFile
 }
 
-// read builds the jobs of all files and checks the rules that involve several of them. It passes each job to
-// finished once it no longer changes, in batches, and only as long as there are no errors.
-func (jr *jobReader) read(raw []rawJob, finished func([]*scheduler.Job)) {
-	var batch, steps []*scheduler.Job
+// read builds the jobs of all files and checks the rules that involve several of them.
+func (jr *jobReader) read(raw []rawJob) {
 	jr.cfg.Jobs = make([]*scheduler.Job, len(raw))
 	byName := make(map[string]*rawJob, len(raw))
 	for i := range raw {
 		r := &raw[i]
-		if jr.cfg.Jobs[i] = jr.build(r); len(r.job.After) > 0 {
-			steps = append(steps, r.job) // link changes them
-		} else if batch = append(batch, r.job); len(batch) == hashBatch && jr.errors == 0 {
-			finished(batch)
-			batch = nil
-		}
+		jr.cfg.Jobs[i] = jr.build(r)
 		if first := byName[r.job.Name]; first == nil {
 			byName[r.job.Name] = r
 		} else if r.job.Name != "" {
@@ -65,9 +58,6 @@ func (jr *jobReader) read(raw []rawJob, finished func([]*scheduler.Job)) {
 	c := chains{collector: jr.collector, byName: byName, done: map[*rawJob]bool{}}
 	for i := range raw {
 		c.link(&raw[i])
-	}
-	if jr.errors == 0 {
-		finished(append(batch, steps...))
 	}
 	warnSimultaneous(jr.collector, raw)
 	jr.warnNoDataDir(raw)

@@ -1,14 +1,14 @@
 package config
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"iter"
 	"maps"
 	"slices"
 	"strconv"
-	"sync"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -26,80 +26,37 @@ func sharedJobs(jobs []*scheduler.Job) []*scheduler.Job {
 	return slices.DeleteFunc(slices.Clone(jobs), func(j *scheduler.Job) bool { return j.Crontab != nil })
 }
 
-// jobHasher hashes the canonical form of jobs in the background, on all processors.
-type jobHasher struct {
-	marshal bool // hash what json.Marshal returns, as JobSums do; the job-set ID has no HTML escapes, and a newline
-	batches [][][sha256.Size]byte
-	running sync.WaitGroup
-}
-
-// hashBatch is the number of jobs per goroutine.
-const hashBatch = 250
-
-// add begins to hash jobs, which must not change afterwards.
-func (h *jobHasher) add(jobs []*scheduler.Job) {
-	for batch := range slices.Chunk(jobs, hashBatch) {
-		sums := make([][sha256.Size]byte, len(batch))
-		h.batches = append(h.batches, sums)
-		h.running.Go(func() { hashJobs(batch, sums, h.marshal) })
-	}
-}
-
-// sums waits for the hashes, and returns them in the order of the jobs.
-func (h *jobHasher) sums() [][sha256.Size]byte {
-	h.running.Wait()
-	return slices.Concat(h.batches...)
-}
-
-// hashJobs stores the hash of each job in sums. The names of variables are encoded only once for consecutive
-// jobs that share them, and inserted into the JSON of each.
-func hashJobs(jobs []*scheduler.Job, sums [][sha256.Size]byte, marshal bool) {
-	var text, names bytes.Buffer
-	encode := func(to *bytes.Buffer, value any) {
-		to.Reset()
-		encoder := json.NewEncoder(to)
-		encoder.SetEscapeHTML(marshal)
-		_ = encoder.Encode(value) // strings, numbers and lists of them cannot fail to encode
-		to.Truncate(to.Len() - len("\n"))
-	}
-	var c canonical // escapes to the heap
-	hash := sha256.New()
-	for i, j := range jobs {
-		if i == 0 || !identical(j.Environment, jobs[i-1].Environment) {
-			encode(&names, variableNames(j))
-		}
-		c = canonicalJob(j, []string{})
-		if encode(&text, &c); !marshal {
-			text.WriteByte('\n')
-		}
-		hash.Reset()
-		if c.Environment != nil {
-			const key = `"environment":` // not in an earlier string, whose quotes are escaped
-			hash.Write(text.Next(bytes.Index(text.Bytes(), []byte(key)) + len(key)))
-			hash.Write(names.Bytes())
-			text.Next(len("[]"))
-		}
-		hash.Write(text.Bytes())
-		hash.Sum(sums[i][:0])
-	}
-}
-
-// jobSetID returns the fingerprint of the jobs that were added: equal on two nodes if and only if
+// jobSetID returns the fingerprint of the jobs that all nodes share: equal on two nodes if and only if
 // their jobs behave alike. The order of jobs, the way in which a value was written
 // and where it came from do not matter. Secrets and the values of environment
 // variables are not part of it; their sources and names are.
-func (h *jobHasher) jobSetID() string {
-	sums := h.sums()
-	slices.SortFunc(sums, func(a, b [sha256.Size]byte) int { return bytes.Compare(a[:], b[:]) })
-	text := slices.Grow([]byte(jobSetScheme+"\n"), len(sums)*(2*sha256.Size+1))
-	for i := range sums {
-		if i > 0 {
-			text = append(text, '\n')
-		}
-		text = hex.AppendEncode(text, sums[i][:])
+func jobSetID(jobs []*scheduler.Job) string {
+	var sums []string
+	for job := range canonicalJobs(sharedJobs(jobs)) {
+		hash := sha256.New()
+		encoder := json.NewEncoder(hash)
+		encoder.SetEscapeHTML(false)
+		_ = encoder.Encode(job) // strings, numbers and lists of them cannot fail to encode
+		sums = append(sums, hex.EncodeToString(hash.Sum(nil)))
 	}
-	sum := sha256.Sum256(text)
+	slices.Sort(sums)
+	sum := sha256.Sum256([]byte(jobSetScheme + "\n" + strings.Join(sums, "\n")))
 	return jobSetScheme + ":" + hex.EncodeToString(sum[:])
+}
+
+// canonicalJobs converts jobs. Those that inherit the same variables share the list of their names.
+func canonicalJobs(jobs []*scheduler.Job) iter.Seq[canonical] {
+	return func(yield func(canonical) bool) {
+		var names []string
+		for i, j := range jobs {
+			if i == 0 || !identical(j.Environment, jobs[i-1].Environment) {
+				names = variableNames(j)
+			}
+			if !yield(canonicalJob(j, names)) {
+				return
+			}
+		}
+	}
 }
 
 // canonical is the part of a job that the job-set ID covers. Changing its fields, their names or their
@@ -356,10 +313,8 @@ func Sums(jobs []*scheduler.Job) JobSums { return AllSums(sharedJobs(jobs)) }
 // AllSums is Sums, with the jobs of this machine's crontabs.
 func AllSums(jobs []*scheduler.Job) JobSums {
 	sums := make(JobSums, len(jobs))
-	h := jobHasher{marshal: true}
-	h.add(jobs)
-	for i, sum := range h.sums() {
-		sums[jobs[i].Name] = hex.EncodeToString(sum[:8])
+	for job := range canonicalJobs(jobs) {
+		sums[job.Name] = fingerprint(job)
 	}
 	return sums
 }
@@ -367,7 +322,7 @@ func AllSums(jobs []*scheduler.Job) JobSums {
 // keySums returns the fingerprint of each key of a job.
 func keySums(j *scheduler.Job) map[string]string {
 	c := canonicalJob(j, variableNames(j))
-	data, _ := json.Marshal(&c) // as in hashJobs, it cannot fail
+	data, _ := json.Marshal(&c) // as in jobSetID, it cannot fail
 	keys := make(map[string]json.RawMessage)
 	_ = json.Unmarshal(data, &keys)
 	sums := make(map[string]string, len(keys))

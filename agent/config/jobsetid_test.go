@@ -1,13 +1,8 @@
 package config
 
 import (
-	"bytes"
-	"crypto/sha256"
-	"encoding/json"
 	"strings"
 	"testing"
-
-	"github.com/yacron2/yacron2/scheduler"
 )
 
 const plainJob = "name: a, command: echo hi, schedule: '5 4 * * *'"
@@ -134,30 +129,19 @@ func TestJobSetIDIsPinned(t *testing.T) {
 	}
 }
 
-// The hashes are those of plain JSON, although the names of variables are encoded separately.
-func TestHashesAreThoseOfJSON(t *testing.T) {
-	cfg := mustLoad(t, testHost{}, yamlFile(`
+// The ID is the one that 0.3.0 prints, also for characters that JSON can escape.
+func TestJobSetIDOfSeveralJobsIsPinned(t *testing.T) {
+	const want = "v1:498ec82a16a7183bbed33a914f235a47deeafbf4c3c84e0cd23a808177e573a0"
+	got := idOf(t, `
 defaults: {environment: [{key: B, value: b}, {key: '<"A', value: a}], onFailure: {report: {sentry: {dsn: {fromEnvVar: D}, environment: x}}}}
 jobs:
   - {name: '"environment":[]', command: ['"environment":[] <&>', '"environment'], schedule: '@daily'}
   - {name: own, command: x, schedule: '@daily', environment: [{key: C, value: c}]}
   - {name: step, command: x, after: [own]}
   - {name: applied, command: x, schedule: '@daily', nodes: ['!x']}
-`+numbered(hashBatch, "  - {name: j#, command: x, schedule: '@daily'}\n")))
-	if id := jobSetID(cfg.Jobs); id != cfg.JobSetID {
-		t.Errorf("Load has the ID %s, want %s", cfg.JobSetID, id)
-	}
-	cfg.Jobs[3].Version, cfg.Jobs[5].Environment = 1, nil
-	var h jobHasher
-	h.add(cfg.Jobs)
-	sums, short := h.sums(), AllSums(cfg.Jobs)
-	for i, j := range cfg.Jobs {
-		var text bytes.Buffer
-		c, encoder := canonicalJob(j, variableNames(j)), json.NewEncoder(&text)
-		encoder.SetEscapeHTML(false)
-		if err := encoder.Encode(&c); err != nil || sums[i] != sha256.Sum256(text.Bytes()) || short[j.Name] != fingerprint(&c) {
-			t.Errorf("wrong hash of %s: %v", &text, err)
-		}
+`)
+	if got != want {
+		t.Errorf("got %s", got)
 	}
 }
 
@@ -244,11 +228,4 @@ func TestJobSetIDOfReports(t *testing.T) {
 			t.Errorf("two ids for\n  %s\n  %s", same[0], same[1])
 		}
 	}
-}
-
-// jobSetID computes the ID in one step, which Load does in batches.
-func jobSetID(jobs []*scheduler.Job) string {
-	var h jobHasher
-	h.add(sharedJobs(jobs))
-	return h.jobSetID()
 }

@@ -173,9 +173,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.Heartbeat = receiver[report.Healthchecks](l.decoder, all, fileKeys, "heartbeat", nil)
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)
-	var hashes jobHasher // works on the other processors while this one builds jobs
-	defer hashes.running.Wait()
-	l.jobs.read(jobs, hashes.add)
+	l.jobs.read(jobs)
 	cfg.Web = readWeb(l.decoder, all.get("web"), l.host.Root() && len(l.sources.Inline) == 0) // the inline sample is harmless
 	l.leaderJobs()
 	if e := all.find("crontabs"); e != nil && e.value.kind == mapping {
@@ -185,7 +183,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	if l.errors > 0 {
 		return nil
 	}
-	cfg.JobSetID = hashes.jobSetID()
+	cfg.JobSetID = jobSetID(cfg.Jobs)
 	if l.sources.Retain {
 		cfg.origin = l.origin
 	}

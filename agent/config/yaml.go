@@ -22,9 +22,6 @@ func parseYAML(src *source) (*node, Diagnostics) {
 	if ps := checkText(src); ps != nil {
 		return nil, ps
 	}
-	if root := parseYAMLParts(src, yamlPartSize); root != nil {
-		return root, nil
-	}
 	c := newYAMLConverter(src)
 	root, err := c.document(bytes.NewReader(src.text))
 	if err != nil {
@@ -136,10 +133,6 @@ type yamlConverter struct {
 	values   int  // keys and values so far, with every alias written out
 	expanded int  // those that come from aliases
 	broken   bool // the tree is incomplete and must not be validated
-
-	// Of a part of a file; see parseYAMLParts.
-	headLines, skipped int  // lines of the head, and those between it and the part
-	anchorBelow        bool // an anchor is defined below the head
 }
 
 func newYAMLConverter(src *source) *yamlConverter {
@@ -153,9 +146,6 @@ type anchor struct {
 }
 
 func (c *yamlConverter) pos(n *yaml.Node) pos {
-	if n.Line > c.headLines {
-		return pos{c.src, int32(n.Line + c.skipped), int32(n.Column)}
-	}
 	return pos{c.src, int32(n.Line), int32(n.Column)}
 }
 
@@ -173,7 +163,7 @@ func (c *yamlConverter) convert(n *yaml.Node, depth int) *node {
 	a, before := c.anchors[n], c.values
 	if a == nil {
 		a = &anchor{}
-		c.anchors[n], c.anchorBelow = a, c.anchorBelow || n.Line > c.headLines
+		c.anchors[n] = a
 		a.node = c.value(n, depth)
 		a.values = c.values - before
 	}
@@ -231,7 +221,6 @@ func (c *yamlConverter) mapping(n *yaml.Node, out *node, depth int) {
 	var merges []*yaml.Node
 	for pair := range slices.Chunk(n.Content, 2) {
 		k, at := cmp.Or(pair[0].Alias, pair[0]), c.pos(pair[0])
-		c.anchorBelow = c.anchorBelow || pair[0].Anchor != "" && pair[0].Line > c.headLines
 		switch first := c.find(out, k.Value); {
 		case k.Kind != yaml.ScalarNode:
 			c.fail(at, "a key must be a string", "put a value that begins with [ or { in quotes")
