@@ -28,8 +28,8 @@ const (
 // calendar is a schedule without a clock: the set of civil (wall clock) times that
 // match. Civil times are seconds since 1970 as if the wall clock were UTC.
 type calendar struct {
-	// The plain values of each field, as robfig/cron stores them: bit n stands for value n.
-	// Its parser and its Next lack the forms and the rules for clock changes of this package.
+	// The plain values of each field, as robfig/cron expands them: bit n stands for value n.
+	// Its Next lacks the forms and the rules for clock changes of this package.
 	values cron.SpecSchedule
 	years  yearSet
 
@@ -47,6 +47,13 @@ type calendar struct {
 
 // yearSet holds years; bit 0 of the first word is firstYear.
 type yearSet [3]uint64
+
+// add adds every step-th year of a range.
+func (y *yearSet) add(from, to, step int) {
+	for i := from - firstYear; i <= to-firstYear; i += step {
+		y[i/64] |= 1 << (i % 64)
+	}
+}
 
 func (y *yearSet) has(year int) bool {
 	i := year - firstYear

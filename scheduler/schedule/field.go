@@ -42,18 +42,8 @@ type fieldValues struct {
 	all  bool // every value, whatever else is listed
 	star bool // "*" or "?" occurs, maybe with a step: cron's mark of an open day field
 	open bool // "*" or an open step occurs
-	set  [3]uint64
-}
 
-// add selects a value of f.
-func (v *fieldValues) add(f *field, n int) {
-	switch f.index {
-	case fieldYear:
-		n -= firstYear
-	case fieldDayOfWeek:
-		n %= 7
-	}
-	v.set[n/64] |= 1 << (n % 64)
+	classic []string // the values, ranges and steps, which robfig/cron expands
 }
 
 func (p *parser) field(f *field, w word) error {
@@ -87,7 +77,7 @@ func (p *parser) item(f *field, w word) error {
 	}
 }
 
-// rangeItem parses the forms that all fields share.
+// rangeItem checks the forms that all fields share. The errors of robfig/cron have no position and no hint.
 func (p *parser) rangeItem(f *field, w word, text string) error {
 	base, step, stepped := strings.Cut(text, "/")
 	from, to, ranged := strings.Cut(base, "-")
@@ -116,7 +106,7 @@ func (p *parser) rangeItem(f *field, w word, text string) error {
 	}
 	if ranged {
 		if f.index == fieldDayOfWeek && hi == 0 {
-			hi = 7 // Sunday also ends the week
+			hi = lastSunday
 			if lo == 0 {
 				p.warn("day of week: %q is the whole week, Sunday to Sunday; write %q for Sunday alone", w.text, from)
 			}
@@ -132,8 +122,13 @@ func (p *parser) rangeItem(f *field, w word, text string) error {
 		}
 		v.star, v.open = v.star || base == "*", v.open || !ranged
 	}
-	for ; lo <= hi; lo += n {
-		v.add(f, lo)
+	switch {
+	case f.index == fieldYear:
+		p.calendar.years.add(lo, hi, n)
+	case f.index == fieldDayOfWeek && hi == lastSunday:
+		v.classic = append(v.classic, untilSunday(lo, n)...)
+	default:
+		v.classic = append(v.classic, text)
 	}
 	return nil
 }

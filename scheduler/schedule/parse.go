@@ -54,7 +54,7 @@ func Parse(text string, dayMatch DayMatch) (*Schedule, error) {
 type parser struct {
 	text     string // as written, for errors
 	s        *Schedule
-	calendar calendar // gets L, W and # while parsing, and the plain values in build
+	calendar calendar // gets L, W, # and years item by item, and the classic values at the end
 	parsed   [len(fields)]fieldValues
 }
 
@@ -172,7 +172,7 @@ func (p *parser) fields(words []word, dayMatch DayMatch) error {
 	first := fieldSecond
 	if len(words) < 7 {
 		first = fieldMinute
-		p.parsed[fieldSecond].add(&fields[fieldSecond], 0)
+		p.parsed[fieldSecond].classic = []string{"0"}
 	}
 	p.parsed[fieldYear].all = len(words) == 5
 	for i, w := range words {
@@ -186,6 +186,11 @@ func (p *parser) fields(words []word, dayMatch DayMatch) error {
 	if len(words) == 6 && p.parsed[fieldYear].all {
 		p.warn("the sixth field is the year; for seconds write seven fields, seconds first: %q", strings.Join(strings.Fields(p.text), " ")+" *")
 	}
+	values, err := p.expandClassic()
+	if err != nil {
+		return p.fail(nil, word{text: p.text}, err.Error(), "")
+	}
+	p.calendar.values = values
 	p.build(dayMatch)
 	return nil
 }
@@ -209,19 +214,6 @@ func (p *parser) wrongCount(words []word) error {
 // build turns the parsed fields into the calendar.
 func (p *parser) build(dayMatch DayMatch) {
 	s, c := p.s, &p.calendar
-	set := func(i int, all uint64) uint64 {
-		if p.parsed[i].all {
-			return all
-		}
-		return p.parsed[i].set[0]
-	}
-	c.values.Second = set(fieldSecond, allSixty)
-	c.values.Minute = set(fieldMinute, allSixty)
-	c.values.Hour = set(fieldHour, allHours)
-	c.values.Dom = set(fieldDayOfMonth, allDays)
-	c.values.Month = set(fieldMonth, allMonths)
-	c.values.Dow = set(fieldDayOfWeek, allWeekday)
-	c.years = p.parsed[fieldYear].set
 	if p.parsed[fieldYear].all {
 		c.years = yearSet{1<<64 - 1, 1<<64 - 1, 1<<64 - 1}
 	}

@@ -22,7 +22,8 @@ func Upcoming(s *Schedule, loc *time.Location, from time.Time, n int) []Occurren
 		loc = time.UTC
 	}
 	var list []Occurrence
-	for at := s.Next(from, loc); !at.IsZero() && len(list) < n; at = s.Next(at, loc) {
+	inZone := s.In(loc)
+	for at := inZone.Next(from); !at.IsZero() && len(list) < n; at = inZone.Next(at) {
 		note := s.firings.note(at.Unix(), loc)
 		if e, ok := s.firings.(*exception); ok {
 			note = strings.Trim(e.skipped(from, at, loc)+"; "+note, "; ")
