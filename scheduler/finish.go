@@ -128,6 +128,8 @@ func failReason(fails FailsWhen, result run.Result) string {
 	switch {
 	case fails.Always:
 		return "failsWhen=always"
+	case fails.excepts(result):
+		return ""
 	case fails.NonzeroReturn && result.ExitCode != 0 && result.ExitCode != run.ExitUnknown:
 		return fmt.Sprintf("failsWhen=nonzeroReturn and retcode=%d", result.ExitCode)
 	case fails.ProducesStdout && result.Stdout.Captured && !result.Stdout.Empty():

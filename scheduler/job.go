@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"hash/fnv"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/election"
@@ -62,6 +63,13 @@ type FailsWhen struct {
 	ProducesStderr bool
 	NonzeroReturn  bool
 	Always         bool
+	ExceptCodes    []int // exit codes that are a success, whatever the output; sorted
+}
+
+// excepts reports whether the command itself has exited with one of ExceptCodes. The codes of a failed start
+// and of a lack of memory are not the command's choice.
+func (f FailsWhen) excepts(result run.Result) bool {
+	return result.StartError == "" && !result.OutOfMemory && slices.Contains(f.ExceptCodes, result.ExitCode)
 }
 
 // Retry says whether and how a failed run is repeated.
@@ -71,6 +79,7 @@ type Retry struct {
 	MaximumDelay time.Duration
 	Multiplier   float64
 	Jitter       float64 // 0 to 1: share of a delay that is random
+	ExceptCodes  []int   // exit codes after which a failure is not retried; sorted
 }
 
 // Identity is a user or group as configured.
@@ -172,9 +181,9 @@ type Job struct {
 	OnMissed            OnMissed
 	MissedWithin        time.Duration
 	CatchupJitter       time.Duration
-	OnlyIfLastSucceeded bool          // a firing is skipped unless the newest run succeeded
-	OwnDeadline         bool          // StartingDeadline was set for this job, not for all
-	FailsWhen           FailsWhen     // beside other booleans, so that a Job takes 768 bytes instead of 896
+	OnlyIfLastSucceeded bool // a firing is skipped unless the newest run succeeded
+	OwnDeadline         bool // StartingDeadline was set for this job, not for all
+	FailsWhen           FailsWhen
 	ExecutionTimeout    time.Duration // 0: none
 	KillTimeout         time.Duration // from SIGTERM to SIGKILL
 	Retry               Retry
@@ -199,6 +208,9 @@ type SLA struct {
 	MaxRuntime          time.Duration // of a run; exceeding it does not stop the run
 	MaxChainRuntime     time.Duration `json:",omitempty"` // from the start of a round of the job's chain until all its jobs have succeeded
 }
+
+// IsFinalExit reports whether a run that failed with this exit code must not be retried.
+func (j *Job) IsFinalExit(code int) bool { return slices.Contains(j.Retry.ExceptCodes, code) }
 
 // ScheduleSum identifies the job's name, schedule and time zone in the history.
 func (j *Job) ScheduleSum() uint64 {

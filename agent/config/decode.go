@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -105,6 +106,8 @@ func (d *decoder) store(n *node, k *field, path string, v reflect.Value) {
 		*to = d.template(key, n)
 	case *Secret:
 		*to = secretOf(n)
+	case *[]int:
+		*to = d.numberSet(n, k, key)
 	case *[]string:
 		if n.kind == list {
 			*to = texts(n.items)
@@ -117,6 +120,19 @@ func (d *decoder) store(n *node, k *field, path string, v reflect.Value) {
 			v.SetString(n.text)
 		}
 	}
+}
+
+// numberSet reads a list of whole numbers and checks their range. The result is sorted and has no duplicates.
+func (d *decoder) numberSet(n *node, k *field, key string) (set []int) {
+	for _, item := range n.items {
+		x, ok := intOf(item)
+		if ok && !k.elem.bounds.allow(float64(x)) {
+			d.must(item, key, k.elem.bounds.numbers("above ", "at least "))
+		}
+		set = append(set, x)
+	}
+	slices.Sort(set)
+	return slices.Compact(set)
 }
 
 // lastKey returns the last part of a path of keys.

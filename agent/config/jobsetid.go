@@ -111,6 +111,7 @@ type canonical struct {
 	SLA                 *scheduler.SLA        `json:"sla,omitempty"`
 	OnLate              *canonicalHooks       `json:"onLate,omitempty"`
 	OnApproval          *canonicalHooks       `json:"onApproval,omitempty"`
+	SuccessCodes        []int                 `json:"failsWhen.exceptCodes,omitempty"`
 }
 
 type canonicalParameter struct {
@@ -124,6 +125,7 @@ type canonicalRetry struct {
 	MaximumDelay time.Duration `json:"maximumDelay,string"`
 	Multiplier   string        `json:"backoffMultiplier"`
 	Jitter       string        `json:"jitter"`
+	ExceptCodes  []int         `json:"exceptCodes,omitempty"`
 }
 
 // variableNames returns the sorted names in a job's environment. The result is never nil.
@@ -156,12 +158,14 @@ func canonicalJob(j *scheduler.Job, variables []string) canonical {
 		ExecutionTimeout: j.ExecutionTimeout,
 		KillTimeout:      j.KillTimeout,
 		FailsWhen:        [4]bool{j.FailsWhen.ProducesStdout, j.FailsWhen.ProducesStderr, j.FailsWhen.NonzeroReturn, j.FailsWhen.Always},
+		SuccessCodes:     j.FailsWhen.ExceptCodes,
 		Retry: canonicalRetry{
 			Maximum:      j.Retry.Maximum,
 			InitialDelay: j.Retry.InitialDelay,
 			MaximumDelay: j.Retry.MaximumDelay,
 			Multiplier:   number(j.Retry.Multiplier),
 			Jitter:       number(j.Retry.Jitter),
+			ExceptCodes:  j.Retry.ExceptCodes,
 		},
 	}
 	if j.Version != 0 && len(j.Nodes) > 0 {

@@ -102,6 +102,7 @@ var jobKeys = object("job",
 		boolean("producesStderr").or("true").doc("any line on the standard error, if it is captured"),
 		boolean("nonzeroReturn").or("true").doc("an exit code other than 0"),
 		boolean("always").or("false").doc("every run"),
+		exceptCodes().doc("[exit codes](jobs.md#exit-codes) that are a success"),
 	).always().doc("conditions under which a run fails"),
 	object("onFailure",
 		object("retry",
@@ -110,6 +111,7 @@ var jobKeys = object("job",
 			duration("maximumDelay").or("300").positive().doc("upper limit of the delay"),
 			float("backoffMultiplier").to("Multiplier").or("2").positive().doc("factor by which the delay grows after each retry"),
 			float("jitter").or("0").between(0, 1).doc("fraction of the delay that is random"),
+			exceptCodes().doc("[exit codes](jobs.md#exit-codes) after which a failure is final"),
 		).always().doc("retries a failed run"),
 		reportKeys,
 	).always().doc("actions after a failure"),
@@ -133,6 +135,11 @@ var jobKeys = object("job",
 		secret("url").limits("http or https").doc("ping URL of the check"),
 	).doc("[pinged](reporting.md#healthchecks) at the start and end of each run"),
 )
+
+// exceptCodes returns the key for a list of exit codes.
+func exceptCodes() *field {
+	return listOf("exceptCodes", integer("").between(1, 255)).limits("1 to 255").absent("none")
+}
 
 // reportKeys is what every hook may hold.
 var reportKeys = object("report",

@@ -121,10 +121,10 @@ jobs:
 		plain.StreamPrefix != "[{job_name} {stream_name}] " || plain.ClusterPolicy != election.Leader || plain.ConcurrencyPolicy != scheduler.Allow {
 		t.Errorf("defaults: %+v", plain)
 	}
-	if want := (scheduler.FailsWhen{ProducesStdout: true, ProducesStderr: true}); plain.FailsWhen != want {
+	if want := (scheduler.FailsWhen{ProducesStdout: true, ProducesStderr: true}); !reflect.DeepEqual(plain.FailsWhen, want) {
 		t.Errorf("failsWhen from defaults: %+v", plain.FailsWhen)
 	}
-	if want := (scheduler.Retry{Maximum: 3, InitialDelay: 2 * time.Second, MaximumDelay: 4 * time.Second, Multiplier: 1.5}); plain.Retry != want {
+	if want := (scheduler.Retry{Maximum: 3, InitialDelay: 2 * time.Second, MaximumDelay: 4 * time.Second, Multiplier: 1.5}); !reflect.DeepEqual(plain.Retry, want) {
 		t.Errorf("retry from defaults: %+v", plain.Retry)
 	}
 	if local := cfg.Jobs[2]; local.Timezone != "Europe/Berlin" || local.Location.String() != "Europe/Berlin" || local.UTC {

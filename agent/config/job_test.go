@@ -1,0 +1,43 @@
+package config
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+)
+
+// loadInBothLanguages loads a job with further keys from YAML and from HCL, and checks that the two are equal. It
+// returns the configuration, and the values that a plan shows.
+func loadInBothLanguages(t *testing.T, yamlKeys, hclKeys string) (*Config, map[string]string) {
+	t.Helper()
+	yamlText := oneJob("name: a, command: x, schedule: '@daily', " + yamlKeys)
+	cfg := mustLoad(t, testHost{}, yamlFile(yamlText))
+	other := mustLoad(t, testHost{}, goldenFile{"a.hcl", hclJob(hclKeys)})
+	if !reflect.DeepEqual(cfg.Jobs, other.Jobs) {
+		t.Errorf("YAML: %+v\nHCL: %+v", cfg.Jobs[0], other.Jobs[0])
+	}
+	definitions, _ := Define(Sources{Inline: []Inline{{"a.yaml", yamlText}}})
+	planned := map[string]string{}
+	for _, s := range definitions[0].Settings {
+		planned[s.Key] = s.Text
+	}
+	return cfg, planned
+}
+
+func TestExceptCodes(t *testing.T) {
+	cfg, planned := loadInBothLanguages(t,
+		"failsWhen: {exceptCodes: [23, 24]}, onFailure: {retry: {exceptCodes: 2}}",
+		"fails_when { except_codes = [24, 23, 24] }\non_failure = { retry = { except_codes = [2] } }")
+	job := cfg.Jobs[0]
+	if !slices.Equal(job.FailsWhen.ExceptCodes, []int{23, 24}) || !job.IsFinalExit(2) || job.IsFinalExit(24) {
+		t.Errorf("%+v, %+v", job.FailsWhen, job.Retry)
+	}
+	if planned["failsWhen.exceptCodes"] != "[23, 24]" || planned["onFailure.retry.exceptCodes"] != "[2]" {
+		t.Error(planned)
+	}
+	for _, key := range []string{"failsWhen: {exceptCodes: [2]}", "onFailure: {retry: {exceptCodes: [2]}}"} {
+		if idOf(t, oneJob(plainJob+", "+key)) == idOf(t, oneJob(plainJob)) {
+			t.Errorf("%s is not in the job-set ID", key)
+		}
+	}
+}
