@@ -6,6 +6,8 @@ import "strconv"
 type Job struct {
 	Name    string `json:"name"`
 	Enabled bool   `json:"enabled"`
+	// Description is the configured text for people, which may have several lines; absent if there is none.
+	Description string `json:"description,omitempty"`
 	// Schedule is the configured text unchanged; the map form as its fields.
 	Schedule string `json:"schedule"`
 	// Command is the command line; an argument list is joined by single spaces.

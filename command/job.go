@@ -69,6 +69,11 @@ func printJob(e Env, job *api.Job) {
 			rows = append(rows, [2]string{name, value})
 		}
 	}
+	label := "Description"
+	for line := range strings.Lines(job.Description) {
+		add(label, strings.TrimSpace(line))
+		label = ""
+	}
 	add("Overdue", strings.Join(job.Overdue, ", "))
 	if job.Paused != nil {
 		add("Paused", pauseText(job.Paused))

@@ -131,7 +131,8 @@ type Job struct {
 	// DisabledReason says why this machine cannot run a job that is configured as enabled,
 	// such as a missing account. Enabled is then false.
 	DisabledReason string
-	Version        int64 // of the applied files that define it; 0: it is the host's own
+	Version        int64  // of the applied files that define it; 0: it is the host's own
+	Description    string // for people: at most 2,000 characters, which may be several lines
 
 	Schedule     *schedule.Schedule // parsed; never nil
 	ScheduleText string             // as configured; the map form as its five or six fields

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"path/filepath"
 	"runtime"
 	"strconv"
@@ -77,6 +78,17 @@ func (b *jobBuilder) name(n *node) {
 	}
 }
 
+// maxDescriptionLength is in characters. Each list of jobs and each report carries the whole text.
+const maxDescriptionLength = 2000
+
+func (b *jobBuilder) description(n *node) {
+	b.job.Description = strings.TrimSpace(n.text)
+	if length := utf8.RuneCountInString(b.job.Description); length > maxDescriptionLength {
+		message := fmt.Sprintf("the description has %d characters, at most %d are allowed", length, maxDescriptionLength)
+		b.fail(n.pos, "description", message, "link to a longer text")
+	}
+}
+
 // key checks what the schema cannot express for one key, and reads those without a field of
 // the same name.
 func (b *jobBuilder) key(key string, n *node) {
@@ -84,6 +96,8 @@ func (b *jobBuilder) key(key string, n *node) {
 	switch key {
 	case "name":
 		b.name(n)
+	case "description":
+		b.description(n)
 	case "approval":
 		if j.Approval != (b.own.get("command") == nil) || j.Approval && b.own.get("after") == nil {
 			b.fail(n.pos, key, "an approval job needs after and no command; any other job needs a command", "write approval: true and after, or a command")

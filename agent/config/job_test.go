@@ -3,6 +3,7 @@ package config
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -40,4 +41,17 @@ func TestExceptCodes(t *testing.T) {
 			t.Errorf("%s is not in the job-set ID", key)
 		}
 	}
+}
+
+func TestDescription(t *testing.T) {
+	cfg, planned := loadInBothLanguages(t, `description: "Ask Ann.\nOr Bob."`, "description = <<EOT\nAsk Ann.\nOr Bob.\nEOT")
+	const want = "Ask Ann.\nOr Bob."
+	if cfg.Jobs[0].Description != want || planned["description"] != want {
+		t.Errorf("%q, planned %q", cfg.Jobs[0].Description, planned)
+	}
+	if idOf(t, oneJob(plainJob+", description: x")) != idOf(t, oneJob(plainJob)) {
+		t.Error("the description is in the job-set ID")
+	}
+	_, diags := loadFiles(t, testHost{}, yamlFile(oneJob(plainJob+", description: "+strings.Repeat("é", 2001))))
+	wantProblem(t, diags, "the description has 2001 characters")
 }

@@ -41,6 +41,7 @@ var fileKeys = object("",
 // jobKeys is one job.
 var jobKeys = object("job",
 	text("name").need().limits("unique, printable, at most 128 characters").doc("identifies the job"),
+	text("description").limits("at most 2,000 characters").absent("none").inID("no").doc("[text for people](jobs.md#the-description), such as the owner and the runbook"),
 	either("command", text(""), listOf("", text(""))).need().unless("approval").knownAs("cmd", "script", "run", "exec").doc("a string is run by the shell; a list is executed directly"),
 	either("schedule", text(""), object("",
 		text("second").limits("one field").absent("`0`").doc("seconds, 0 to 59"),

@@ -94,6 +94,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		Name:          j.Job.Name,
 		Enabled:       j.Job.Enabled,
 		Schedule:      j.Job.ScheduleText,
+		Description:   j.Job.Description,
 		Command:       commandText(j.Job.Command),
 		CaptureStdout: j.Job.CaptureStdout,
 		CaptureStderr: j.Job.CaptureStderr,

@@ -1884,6 +1884,7 @@ components:
         enabled: {type: boolean}
         schedule: {type: string}
         command: {type: string}
+        description: {type: string, description: The configured text for people. Absent if there is none.}
         captureStdout: {type: boolean}
         captureStderr: {type: boolean}
         utc: {type: boolean}

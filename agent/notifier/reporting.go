@@ -162,7 +162,7 @@ func (r Sender) missed(e scheduler.Event) {
 func (r Sender) about(hook report.Hook, j *scheduler.Job) *report.Report {
 	return &report.Report{
 		Hook: hook, Job: j.Name, Line: j.Command.Line, Argv: j.Command.Argv, Shell: j.Shell,
-		Schedule: j.ScheduleText, Node: r.Node(), URL: r.link("job", j.Name),
+		Schedule: j.ScheduleText, Description: j.Description, Node: r.Node(), URL: r.link("job", j.Name),
 	}
 }
 

@@ -19,7 +19,8 @@ const (
 {% elif lost %}It is not known whether the job succeeded: {{ cause }}
 {% elif not success %}The job failed: {{ cause }}
 {% endif %}{% if not grouped %}{{ details }}
-{% endif %}` + defaultOutput
+{% if description %}{{ description }}
+{% endif %}{% endif %}` + defaultOutput
 
 	defaultOutput = `{% if grouped or missed or sla_check or trouble or approval %}{% elif stdout and stderr %}
 Standard output:
@@ -37,6 +38,7 @@ Standard error:
 func (r *Report) variables() templateData {
 	v := templateData{
 		"name":        r.Job,
+		"description": r.Description,
 		"command":     r.Line,
 		"shell":       r.Shell,
 		"schedule":    r.Schedule,

@@ -38,6 +38,8 @@ type Report struct {
 	Schedule string   // as five to seven fields or a nickname
 	Environ  []string // the run's whole environment, KEY=value; nil if the job sets no variables
 
+	Description string // of the job; may be ""
+
 	Success    bool
 	Lost       bool   // how the run ended is not known; Success is false
 	FailReason string // "" on success; for a missed firing why it did not run

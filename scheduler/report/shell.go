@@ -74,6 +74,7 @@ func shellEnviron(base []string, report *Report) []string {
 		{"YACRON2_CAUSE", report.cause()},
 		{"YACRON2_FAILED", flag(!report.Success && report.Hook != OnApproval)},
 		{"YACRON2_JOB_NAME", report.Job},
+		{"YACRON2_JOB_DESCRIPTION", report.Description},
 		{"YACRON2_JOB_COMMAND", report.Command()},
 		{"YACRON2_JOB_SCHEDULE", report.Schedule},
 		{"YACRON2_RETCODE", code},
