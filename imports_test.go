@@ -49,7 +49,7 @@ var mayImport = map[string][]string{
 	"agent/watch":       {"agent/config", "internal/notify", "internal/readfile", "internal/retry"},
 	"agent/feed":        {"api"},
 	"agent/pam":         {"scheduler/run"},
-	"agent/config":      {"agent/pam", "scheduler", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists"},
+	"agent/config":      {"agent/pam", "scheduler", "scheduler/run/cgroup", "scheduler/report", "scheduler/run", "scheduler/schedule", "gossip", "lease", "lease/kubernetes/packed", "election", "internal/readfile", "internal/timetext", "internal/lazyregexp", "internal/lists", "internal/sensitive"},
 
 	// Siblings may import election, but not each other. The agent connects them.
 	"election":                      {},
@@ -64,7 +64,7 @@ var mayImport = map[string][]string{
 	"lease/kubernetes":              {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp"},
 	"lease/consul":                  {"lease", "internal/timing", "internal/lists"},
 	"lease/leasetest":               {"core", "store", "store/storetest", "election", "lease", "test/realstore", "test/testcluster", "test/testutil", "internal/timing"},
-	"scheduler":                     {"core", "election", "scheduler/...", "store", "internal/notify", "internal/timing"},
+	"scheduler":                     {"core", "election", "scheduler/...", "store", "internal/notify", "internal/timing", "internal/sensitive"},
 	"scheduler/history/replication": {"election", "scheduler/history", "internal/notify", "internal/lists"},
 
 	"lease/kubernetes/packed":   {"core", "store"},
@@ -76,13 +76,14 @@ var mayImport = map[string][]string{
 	"scheduler/schedule":   {"internal/timetext", "internal/lazyregexp"},
 	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/notify", "internal/timing"},
 	"scheduler/output":     {"scheduler/run", "scheduler/run/stall", "scheduler/history", "internal/notify"},
-	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile", "internal/lazyregexp", "internal/lists"},
+	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile", "internal/lazyregexp", "internal/lists", "internal/sensitive"},
 
 	"ui":                  {},
 	"internal/bind":       {},
 	"internal/lazyregexp": {},
 	"internal/lists":      {},
 	"internal/timetext":   {},
+	"internal/sensitive":  {"internal/lazyregexp"},
 	"internal/retry":      {"internal/timing"},
 	"internal/notify":     {},
 	"internal/timing":     {},

@@ -108,9 +108,9 @@ func accountVariables(as *RunAs) []EnvVar {
 	if as == nil || as.Login == "" {
 		return nil
 	}
-	vars := []EnvVar{{"HOME", as.Home}, {"USER", as.Login}, {"LOGNAME", as.Login}}
+	vars := []EnvVar{{Key: "HOME", Value: as.Home}, {Key: "USER", Value: as.Login}, {Key: "LOGNAME", Value: as.Login}}
 	if as.Shell != "" {
-		vars = append(vars, EnvVar{"SHELL", as.Shell})
+		vars = append(vars, EnvVar{Key: "SHELL", Value: as.Shell})
 	}
 	return vars
 }

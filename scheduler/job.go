@@ -55,6 +55,8 @@ type Command struct {
 // EnvVar is one environment variable set on top of the agent's environment.
 type EnvVar struct {
 	Key, Value string
+	FromFile   string  `json:",omitempty"` // if set, each start reads the value from this file
+	Secrecy    Secrecy `json:",omitempty"`
 }
 
 // FailsWhen lists what makes a finished run a failure.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -40,13 +40,13 @@ func (p *Parameter) Expression() string {
 
 // Secret reports whether the parameter has a default that must not be shown.
 func (p *Parameter) Secret() bool {
-	return report.SecretName(p.Name) && len(p.Values) == 0 && run.Mask(p.Default, []string{p.Default}) != p.Default
+	return len(p.Values) == 0 && run.Mask(p.Default, sensitive.Parts(p.Name, p.Default)) != p.Default
 }
 
 // Check returns an error unless the parameter can have a value.
 func (p *Parameter) Check(value string) error {
 	shown := strconv.Quote(value)
-	if report.SecretName(p.Name) {
+	if len(sensitive.Parts(p.Name, value)) > 0 {
 		shown = "this value"
 	}
 	switch {
@@ -111,7 +111,7 @@ func (j *Job) parameterValues(ctx context.Context) (set []EnvVar, err error) {
 		if err := p.Check(value); err != nil {
 			return nil, &ParameterError{err.Error()}
 		}
-		set = append(set, EnvVar{p.Name, value})
+		set = append(set, EnvVar{Key: p.Name, Value: value})
 	}
 	if len(values) > 0 && len(names) == 0 {
 		return nil, &ParameterError{"the job has no parameters"}

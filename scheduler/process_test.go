@@ -89,7 +89,7 @@ func TestProcessSeesItsFiring(t *testing.T) {
 	a := newAgent(t)
 	a.Apply(Plan{Jobs: []*Job{
 		a.shell(t, "tick", "* * * * * * *", `echo "$YACRON2_FIRING $YACRON2_JOB_NAME $YACRON2_ATTEMPT $YACRON2_NODE $YACRON2_RUN_ID $EXTRA" >> out`,
-			func(j *Job) { j.Environment = []EnvVar{{"EXTRA", "a b"}} }),
+			func(j *Job) { j.Environment = []EnvVar{{Key: "EXTRA", Value: "a b"}} }),
 		a.shell(t, "manual", never, `echo "[$YACRON2_FIRING] $(pwd) ${HOSTNAME:+host}" >> manual`),
 	}})
 	lines := a.wrote(t, "out", 3)

@@ -37,7 +37,7 @@ func (ProcessRunner) Start(spec run.Spec) Process { return run.Start(spec) }
 // mailedBytes bounds the output that is kept of a crontab job. Its mail has all of it, unlike other reports.
 const mailedBytes = 32 << 20
 
-// spec describes the run of an instance.
+// spec describes the run of an instance. It reads files, so mu is not held.
 func (inst *instance) spec(d *Dispatcher) run.Spec {
 	job := inst.job
 	spec := run.Spec{
@@ -75,6 +75,7 @@ func (inst *instance) spec(d *Dispatcher) run.Spec {
 		spec.SaveBytes = mailedBytes
 		spec.Session, spec.Refusal = c.Session, c.Refusal(d.now())
 	}
+	job.readFileVariables(&spec)
 	return spec
 }
 

@@ -6,11 +6,72 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// secrets returns the values to mask in the output of a run: the secrets of the job's reports, and the variables
-// whose names suggest one. Those that the agent sets, such as the fencing token, are not secret. It reads files.
+// Secrecy says whether the value of a variable is a secret.
+type Secrecy uint8
+
+// The values of Secrecy.
+const (
+	SecretByName Secrecy = iota // package sensitive decides
+	SecretAlways
+	SecretNever
+)
+
+// Secrets returns the parts of the variable's value that must not be shown.
+func (v EnvVar) Secrets() []string {
+	switch v.Secrecy {
+	case SecretNever:
+		return nil
+	case SecretAlways:
+		return append(sensitive.Passwords(v.Value), v.Value)
+	}
+	return sensitive.Parts(v.Key, v.Value)
+}
+
+// classify returns a NAME=value of the agent or of a process as a variable, with what the configuration says about it.
+func (j *Job) classify(pair string) EnvVar {
+	name, value, _ := strings.Cut(pair, "=")
+	v := EnvVar{Key: name, Value: value}
+	if slices.Contains(j.SecretEnv, name) {
+		v.Secrecy = SecretAlways
+		return v
+	}
+	if i := slices.IndexFunc(j.Environment, func(own EnvVar) bool { return own.Key == name }); i >= 0 {
+		v.Secrecy = j.Environment[i].Secrecy
+	}
+	return v
+}
+
+// readFileVariables gives the variables with FromFile their values in spec, and has these masked even if a file
+// changes during the run. If a file cannot be read, spec refuses the start.
+func (j *Job) readFileVariables(spec *run.Spec) {
+	var secrets []string
+	for _, v := range j.Environment {
+		if v.FromFile == "" {
+			continue
+		}
+		value, err := report.Secret{FromFile: v.FromFile}.Resolve()
+		if err != nil {
+			spec.Refusal = "variable " + v.Key + ": " + err.Error()
+			return
+		}
+		v.Value = value
+		secrets = append(secrets, v.Secrets()...)
+		if i := slices.Index(spec.Env, v.Key+"="); i >= 0 { // otherwise the agent sets this variable itself
+			spec.Env[i] += value
+		}
+	}
+	if others := spec.Secrets; others != nil {
+		spec.Secrets = func() []string { return append(others(), secrets...) }
+	}
+}
+
+// secrets returns the values to mask in the output of a run: the secrets of the job's reports and variables. The
+// variables that the agent sets, such as the fencing token, are not secret. It reads files.
 func (inst *instance) secrets(inherited []string) (values []string) {
 	job := inst.job
 	if !job.MaskSecrets {
@@ -18,15 +79,11 @@ func (inst *instance) secrets(inherited []string) (values []string) {
 	}
 	if job.Crontab == nil {
 		for _, pair := range slices.Concat(inherited, inst.startedWith) {
-			if name, value, _ := strings.Cut(pair, "="); report.SecretName(name) || slices.Contains(job.SecretEnv, name) {
-				values = append(values, value)
-			}
+			values = append(values, job.classify(pair).Secrets()...)
 		}
 	}
 	for _, v := range slices.Concat(job.Environment, inst.parameters) {
-		if report.SecretName(v.Key) {
-			values = append(values, v.Value)
-		}
+		values = append(values, v.Secrets()...)
 	}
 	for _, hooks := range []*report.Hooks{job.OnFailure, job.OnPermanentFailure, job.OnSuccess, job.OnMiss, job.OnLate, {Healthchecks: job.Healthchecks}} {
 		values = append(values, hooks.Secrets()...)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/internal/sensitive"
 )
 
 // checker validates a tree against the schema: keys, types and required keys. Ranges and rules that
@@ -182,7 +184,7 @@ func (c checker) freeMap(n *node, f *field) bool {
 			}
 			c.out.add(e.value.pos, d)
 			ok = false
-		} else if c.src.public && f.sensitive && isSecretName(e.key) {
+		} else if c.src.public && f.sensitive && sensitive.Header(e.key) {
 			c.src.secretAt = e.value.pos
 		}
 	}
@@ -219,7 +221,7 @@ func (c checker) mapping(n *node, f *field) bool {
 			ok = false
 		}
 	}
-	if v := n.get("value"); c.src.public && v != nil && !v.blank() && f.key("value") != nil && (f.key("key") == nil || isSecretName(n.str("key"))) {
+	if v := literalSecret(n, f); v != nil && c.src.public {
 		c.src.secretAt = v.pos
 	}
 	return ok

@@ -130,8 +130,7 @@ func (d *Definition) addValue(path string, f *field, n *node) (descend bool) {
 	case n == nil:
 	case n.kind == scalar:
 		if text := normalText(f, n.text); f.fallback == nil || f.explicit || text != normalText(f, *f.fallback) {
-			secretDefault := func(p scheduler.Parameter) bool { return p.Secret() && p.Default == n.text }
-			d.add(path, text, f.sensitive || f.name == "default" && slices.ContainsFunc(d.Job.Parameters, secretDefault))
+			d.add(path, text, f.sensitive)
 		}
 	case n.kind == list && !f.pairs && !slices.ContainsFunc(n.items, func(item *node) bool { return item.kind != scalar }):
 		d.add(path, listText(texts(n.items)), f.sensitive || f.listElem().sensitive)

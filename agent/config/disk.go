@@ -57,17 +57,29 @@ func (d *disk) warnIfPublic(at *node, key, path string, missing bool) {
 		return
 	}
 	d.watch(path)
-	switch info, err := d.stat(path); {
-	case err != nil && missing:
-		hint := ""
-		if errors.Is(err, fs.ErrNotExist) {
-			hint = "the path is relative to the working directory of the agent"
-		}
-		d.out.warn(at.pos, key, "the file "+quote(path)+" cannot be read now: "+reason(err), hint)
-	case err == nil && readableByAll(info):
+	if missing {
+		d.warnIfMissing(at, key, path)
+	}
+	if info, err := d.stat(path); err == nil && readableByAll(info) {
 		d.out.warn(at.pos, key, "all users on this machine can read "+quote(path), "chmod o-rwx "+path)
 	}
 	d.warnIfWritable(path)
+}
+
+// warnIfMissing warns if a file that is read later is inaccessible now. An empty path is ignored.
+func (d *disk) warnIfMissing(at *node, key, path string) {
+	if path == "" || d.portable {
+		return
+	}
+	_, err := d.stat(path)
+	if err == nil {
+		return
+	}
+	hint := ""
+	if errors.Is(err, fs.ErrNotExist) && !filepath.IsAbs(path) {
+		hint = "the path is relative to the working directory of the agent"
+	}
+	d.out.warn(at.pos, key, "the file "+quote(path)+" cannot be read now: "+reason(err), hint)
 }
 
 // warnIfWritable warns if another account can change one of these files. Empty paths are ignored.

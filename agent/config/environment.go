@@ -53,35 +53,57 @@ func (b *jobBuilder) environment() {
 	}
 }
 
-// variable reads one entry of environment: a name with a value, or with the variable of
-// the agent that holds the value.
+// variable reads one entry of environment: a name with a value, or with the source of its value.
 func (b *jobBuilder) variable(item *node) (v scheduler.EnvVar, ok bool) {
-	key, value, from := item.get("key"), item.get("value"), item.get("fromEnvVar")
-	if !key.is(scalar) || value != nil && value.kind != scalar || from != nil && from.kind != scalar {
-		return v, false
+	key := item.get("key")
+	sources := slices.DeleteFunc(slices.Clone(item.entries), func(e entry) bool { return !isSecretSource(e.key) })
+	if !key.is(scalar) || slices.ContainsFunc(sources, func(e entry) bool { return e.value.kind != scalar }) {
+		return v, false // reported by the checker
 	}
 	if strings.ContainsAny(key.text, "=\x00") {
 		b.failHidden(key.pos, "environment", "a variable name cannot contain = or NUL")
 		return v, false
 	}
-	v.Key = key.text
-	switch {
-	case value != nil && from != nil:
-		b.failHidden(item.pos, "environment", "a variable has either value or "+spell(item, "fromEnvVar")+", not both")
-	case value != nil:
-		if strings.Contains(value.text, "\x00") {
-			b.failHidden(value.pos, "environment", "the value of this variable contains a NUL character")
-		}
-		v.Value = value.text
-	case from == nil:
+	v = scheduler.EnvVar{Key: key.text, Secrecy: secrecyOf(item)}
+	switch len(sources) {
+	case 0:
 		b.failHidden(item.pos, "environment", "this variable is missing the key value")
+	case 1:
+		b.variableSource(&v, sources[0])
 	default:
-		var set bool
-		if v.Value, set = os.LookupEnv(from.text); !set && !b.disk.portable {
-			b.warn(from.pos, "environment", "the agent has no variable "+quote(from.text)+": "+quote(key.text)+" is empty in the job", "set it in the agent's environment")
-		}
+		either := spell(item, sources[0].key) + " or " + spell(item, sources[1].key)
+		b.failHidden(item.pos, "environment", "a variable has either "+either+", not both")
 	}
 	return v, true
+}
+
+// variableSource reads the key value, fromEnvVar or fromFile of a variable.
+func (b *jobBuilder) variableSource(v *scheduler.EnvVar, source entry) {
+	n := source.value
+	switch source.key {
+	case "value":
+		v.Value = n.text
+		if strings.Contains(n.text, "\x00") {
+			b.failHidden(n.pos, "environment", "the value of this variable contains a NUL character")
+		}
+	case "fromEnvVar":
+		var set bool
+		v.Value, set = os.LookupEnv(n.text)
+		if !set && !b.disk.portable {
+			b.warn(n.pos, "environment", "the agent has no variable "+quote(n.text)+": "+quote(v.Key)+" is empty in the job", "set it in the agent's environment")
+		}
+	case "fromFile":
+		v.FromFile = n.text
+		switch {
+		case n.blank() && !n.bad:
+			b.fail(n.pos, "environment", spell(n, "fromFile")+" is blank", "write the path of the file with the value")
+		case b.job.Excluded: // only the nodes that run the job need the file
+		case v.Secrecy == scheduler.SecretNever:
+			b.disk.warnIfMissing(n, "environment", n.text)
+		default:
+			b.disk.warnIfPublic(n, "environment", n.text, true)
+		}
+	}
 }
 
 // envFile returns the variables of an env_file. The path is relative to the configuration file or, as
@@ -127,7 +149,7 @@ func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
 		return envFile{}, err
 	}
 	b.disk.warnIfWritable(path)
-	if slices.ContainsFunc(f.vars, func(v scheduler.EnvVar) bool { return isSecretName(v.Key) }) {
+	if slices.ContainsFunc(f.vars, func(v scheduler.EnvVar) bool { return len(v.Secrets()) > 0 }) {
 		b.disk.warnIfPublic(n, "env_file", path, false)
 	}
 	if len(f.badNames) > 0 {

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/yacron2/yacron2/internal/sensitive"
 )
 
 // Origin is where a value was written. It is zero for built-in values.
@@ -95,6 +97,10 @@ func (x *explainer) value(path string, f *field, n *node) (descend bool) {
 	return false
 }
 
+// secretFlag is the key secret of a variable once it is known to be a boolean. The schema hides that key, because
+// an invalid value is probably the secret itself.
+var secretFlag = boolean("secret")
+
 // walk visits a value and, if visit returns true, the values below it. It visits the keys of the schema in their
 // order, with a nil node if they are absent. Variables have their name in the path.
 func walk(path string, f *field, n *node, visit func(path string, f *field, n *node) bool) {
@@ -105,6 +111,8 @@ func walk(path string, f *field, n *node, visit func(path string, f *field, n *n
 			name := path + "." + item.str("key")
 			visit(name, f.elem.key("value"), item.get("value"))
 			visit(name+".fromEnvVar", f.elem.key("fromEnvVar"), item.get("fromEnvVar"))
+			visit(name+".fromFile", f.elem.key("fromFile"), item.get("fromFile"))
+			visit(name+".secret", secretFlag, item.get("secret"))
 		}
 	case n.is(list):
 		for i, item := range n.items {
@@ -112,11 +120,15 @@ func walk(path string, f *field, n *node, visit func(path string, f *field, n *n
 		}
 	case form.keys != nil:
 		for _, k := range form.keys {
+			if k.name == "default" && hasSecretDefault(n) {
+				k = text(k.name).hide()
+			}
 			walk(strings.TrimPrefix(path+"."+k.name, "."), k, n.get(k.name), visit)
 		}
 	default:
 		for _, e := range n.entries {
-			walk(path+"."+e.key, &field{kind: anyKind, sensitive: f.sensitive || isSecretName(e.key)}, e.value, visit)
+			isURL := strings.Contains(strings.ToLower(e.key), "url") // as for a receiver, its path may be a token
+			walk(path+"."+e.key, &field{kind: anyKind, sensitive: f.sensitive || isURL || sensitive.Name(e.key)}, e.value, visit)
 		}
 	}
 }

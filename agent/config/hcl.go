@@ -224,6 +224,8 @@ func (c *hclConverter) attribute(name string, at pos, expr hclsyntax.Expression,
 	switch {
 	case isCall && f.pairs:
 		return name, c.source(call, at)
+	case f.pairs:
+		return name, c.value(expr, f.elem)
 	case isCall && k != nil && k.name == "value" && f.key("fromEnvVar") != nil:
 		source := c.source(call, at).entries[0]
 		return source.key, source.value
@@ -243,7 +245,7 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 	i := slices.IndexFunc(f.keys, func(k *field) bool { return k.block == b.Type })
 	switch {
 	case f.kind == anyKind || f.pairs: // free keys
-		inner := c.body(b.Body, freeValue, at)
+		inner := c.body(b.Body, f.listElem(), at)
 		for i, label := range slices.Backward(b.Labels) {
 			inner = mappingOf(at, entry{label, c.pos(b.LabelRanges[i]), inner})
 		}

@@ -14,7 +14,7 @@ import (
 // Messages quote lines of the configuration in logs and in the API. What may be a secret is
 // recognised by its key alone, because the file may be too broken to be parsed.
 var (
-	secretKey = lazyregexp.New(`(?i)(?:^|[\s{,"'])(` + secretNames + `|authorization|x-[a-z-]*(?:key|token)|api-?key)["']?\s*[:=]\s*`)
+	secretKey = lazyregexp.New(`(?i)(?:^|[\s{,"'])(` + secretNames + `|default|authorization|x-[a-z-]*(?:key|token)|api-?key)["']?\s*[:=]\s*`)
 	// setenv is a line of a crontab that other programs would take for a variable.
 	setenv = lazyregexp.New(`^\s*(?:export|setenv|set|declare)\s+[^\s=]+[\s=]+`)
 	// urlUserInfo matches up to the last @, because passwords are often not escaped. A slash ends it, unless it

@@ -173,16 +173,3 @@ web {
 		t.Logf("%s: %d loads", name, loads)
 	}
 }
-
-func TestIsSecretName(t *testing.T) {
-	for want, names := range map[bool]string{
-		true:  "DB_PASSWORD MYSQL_PWD pw PW_FILE DB_PW a_pw_b Secret X-Token credentials Authorization SENTRY_DSN db_url key API_KEY X-Api-Key",
-		false: "PATH INDEX upward pwm x-pw monkey KEY_ID keys",
-	} {
-		for name := range strings.FieldsSeq(names) {
-			if isSecretName(name) != want {
-				t.Errorf("%s: want %v", name, want)
-			}
-		}
-	}
-}

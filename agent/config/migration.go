@@ -18,7 +18,7 @@ var migrationHints = map[string]string{ //nolint:gosec // names of keys, not sec
 	"jobs.redactArchivedSecrets": "remove it: secrets are masked unless maskSecrets is false",
 	"jobs.expand":                "write a task for each element, or one task whose command loops over them",
 	"jobs.type":                  "write command, sensor or approval",
-	"jobs.secrets":               "put the variables into an env_file that only the agent's account can read",
+	"jobs.secrets":               "write each in environment: {key: NAME, fromFile: PATH}",
 	"jobs.stateAllowedScopes":    "remove it, and let the job keep its data in files",
 	"jobs.pool":                  "write uses: [NAME], and limits: {NAME: SLOTS} at the top level",
 	"jobs.poolSlots":             "remove it: a run takes one slot of each limit in uses",

@@ -162,15 +162,18 @@ func (n *node) each(visit func(*node) bool) {
 }
 
 // pairsOf turns a mapping into the list of {key, value} that the schema has for it. A call
-// of env becomes {key, fromEnvVar}.
+// of env or file, or an object with the source of a value, gives the keys beside key.
 func pairsOf(n *node) *node {
 	out := &node{kind: list, pos: n.pos}
 	for _, e := range n.entries {
-		value := entry{"value", e.value.pos, e.value}
-		if e.value.kind == mapping && len(e.value.entries) == 1 && isSecretSource(e.value.entries[0].key) {
-			value = e.value.entries[0]
+		item := mappingOf(e.pos, textEntry("key", e.pos, e.key))
+		hasSource := slices.ContainsFunc(e.value.entries, func(inner entry) bool { return isSecretSource(inner.key) })
+		if hasSource && e.value.get("key") == nil {
+			item.entries = append(item.entries, e.value.entries...)
+		} else {
+			item.set(entry{"value", e.value.pos, e.value})
 		}
-		out.items = append(out.items, mappingOf(e.pos, textEntry("key", e.pos, e.key), value))
+		out.items = append(out.items, item)
 	}
 	return out
 }

@@ -94,6 +94,12 @@ func (w *hclWriter) body(n *node, f *field, without string) {
 				if v := item.get("value"); v != nil {
 					value = hclString(v.text)
 				}
+				if v := item.get("fromFile"); v != nil {
+					value = "file(" + hclString(v.text) + ")"
+				}
+				if v := item.get("secret"); v != nil {
+					value = "{ value = " + value + ", secret = " + v.text + " }"
+				}
 				w.line("  " + item.get("key").text + " = " + value)
 			}
 			w.line("}")

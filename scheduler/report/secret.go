@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/sensitive"
 )
 
 // Secret is the source of a secret; at most one field is set. It is printed, logged and marshalled
@@ -119,15 +120,6 @@ func newRedactor(secrets ...string) *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 }
 
-// SecretName reports whether the name of a variable or a header suggests a secret.
-func SecretName(name string) bool { return containsAny(name, "PASS", "SECRET", "TOKEN", "KEY") }
-
-// containsAny reports whether a name contains one of some upper-case words, in any case.
-func containsAny(name string, words ...string) bool {
-	name = strings.ToUpper(name)
-	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
-}
-
 // Secrets returns the secrets of the receivers, as far as they can be read. Of a webhook's headers it has only
 // those that carry credentials: masking the others would hide texts such as application/json. h may be nil.
 func (h *Hooks) Secrets() (values []string) {
@@ -135,7 +127,7 @@ func (h *Hooks) Secrets() (values []string) {
 		if d.kind == "webhook" {
 			hook := *h.Webhook
 			hook.Headers = slices.DeleteFunc(slices.Clone(hook.Headers), func(h Header) bool {
-				return !SecretName(h.Name) && !containsAny(h.Name, "AUTH", "COOKIE", "SIGNATURE")
+				return !sensitive.Header(h.Name)
 			})
 			d.sources = hook.secrets()
 		}

@@ -74,7 +74,11 @@ func (w *writer) entry(k config.Key, value *yaml.Node, comment string) {
 	case k.Pairs && mappings:
 		w.line(k.HCL+" = {", comment)
 		for _, pair := range value.Content {
-			w.line(objectKey(child(pair, "key").Value)+" = "+secret(pair), pair.LineComment)
+			source := secret(pair)
+			if flag := child(pair, "secret"); flag.Value != "" {
+				source = "{ value = " + source + ", secret = " + expression(flag, nil) + " }"
+			}
+			w.line(objectKey(child(pair, "key").Value)+" = "+source, pair.LineComment)
 		}
 		w.line("}", "")
 	case k.Type == "secret":

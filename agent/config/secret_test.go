@@ -1,0 +1,73 @@
+package config
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+func TestVariablesFromFilesAndSecretFlag(t *testing.T) {
+	cfg, planned := loadInBothLanguages(t,
+		"environment: [{key: A, fromFile: /a}, {key: B, fromFile: /b, secret: false}, {key: C, value: c, secret: yes}]",
+		`environment = { A = file("/a"), B = { from_file = "/b", secret = false }, C = { value = "c", secret = true } }`)
+	want := []scheduler.EnvVar{
+		{Key: "A", FromFile: "/a", Secrecy: scheduler.SecretAlways},
+		{Key: "B", FromFile: "/b", Secrecy: scheduler.SecretNever},
+		{Key: "C", Value: "c", Secrecy: scheduler.SecretAlways},
+	}
+	if got := cfg.Jobs[0].Environment; !slices.Equal(got, want) {
+		t.Errorf("%+v", got)
+	}
+	if planned["environment.A.fromFile"] != "/a" || planned["environment.C.secret"] != "true" {
+		t.Error(planned)
+	}
+}
+
+func TestOtherAccountsInheritNoNamedVariable(t *testing.T) {
+	cfg := mustLoad(t, testHost{root: true}, yamlFile(`
+jobs:
+  - {name: guest, command: x, schedule: manual, user: alice}
+  - name: billing
+    command: x
+    schedule: manual
+    environment:
+      - {key: DB_PASSWORD, fromEnvVar: PROD_DB}
+      - {key: A, fromEnvVar: LICENCE}
+      - {key: B, fromEnvVar: REGION, secret: false}
+      - {key: C, fromEnvVar: PATH}
+`))
+	guest := cfg.Jobs[0]
+	if !slices.Equal(guest.WithheldEnv, []string{"LICENCE", "PROD_DB", "YACRON2_HTTP_TOKEN"}) {
+		t.Errorf("withheld: %v", guest.WithheldEnv)
+	}
+	if !slices.Equal(guest.SecretEnv, []string{"PROD_DB"}) {
+		t.Errorf("masked: %v", guest.SecretEnv)
+	}
+}
+
+// The loader warns of the same values that config show and plan hide.
+func TestOneDefinitionOfASecret(t *testing.T) {
+	for keys, want := range map[string]bool{
+		"parameters: [{name: MYSQL_PWD, default: hunter2hunter2}]":      true,
+		"parameters: [{name: DB, default: 'pg://a:hunter2hunter2@db'}]": true,
+		"parameters: [{name: KEYSPACE, default: hunter2hunter2}]":       false,
+		"environment: [{key: DB, value: 'pg://a:hunter2@db'}]":          true,
+		"environment: [{key: A, value: hunter2, secret: true}]":         true,
+		"environment: [{key: SORT_KEY, value: a, secret: false}]":       false,
+		"environment: [{key: KEYCLOAK_URL, value: 'https://sso'}]":      false,
+	} {
+		dir := directoryWith(t, map[string]string{"a.yaml": oneJob(plainJob + ", " + keys)})
+		_, jobs, diags := Pack(dir, Sources{})
+		if warned := strings.Contains(diags.Error(), "contains a secret"); warned != want {
+			t.Errorf("%s: %v", keys, diags)
+		}
+		cfg, _ := Load(Sources{Dirs: []string{dir}, Explain: true})
+		shown, err := json.Marshal([]any{diags, cfg.Explanation, jobs[0].Settings})
+		if err != nil || want && strings.Contains(string(shown), hunter) {
+			t.Errorf("%s: %s, %v", keys, shown, err)
+		}
+	}
+}

@@ -1,0 +1,38 @@
+package sensitive
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestName(t *testing.T) {
+	for want, names := range map[bool]string{
+		true: `MYSQL_PWD STRIPE_APIKEY API_KEYS PASSPHRASE SENTRY_DSN PGPASSWORD SSHPASS DB_PASS2 pw pwd a_pw_b key Secret
+			X-Token credentials Authorization SECRET_KEY_BASE VAULT_SECRET_ID tokenValue REDISCLI_AUTH SLACK_WEBHOOK_URL`,
+		false: `PWD OLDPWD KEYCLOAK_URL CASSANDRA_KEYSPACE PASSENGER_APP_ENV RESTIC_PASSWORD_FILE DATABASE_URL PATH upward
+			pwm monkey KEY_ID PGPASSFILE SSH_AUTH_SOCK SSH_ASKPASS VALKEY_HOST CREDENTIALS_DIRECTORY TOKENIZER GIT_AUTHOR`,
+	} {
+		for name := range strings.FieldsSeq(names) {
+			if Name(name) != want {
+				t.Errorf("%s: want %v", name, want)
+			}
+		}
+	}
+}
+
+func TestPasswords(t *testing.T) {
+	for text, want := range map[string]string{
+		"postgres://app:hunter2@db:5432/app":        "hunter2",
+		"redis://:a%40b@cache":                      "a%40b a@b",
+		"mysql://app:a@b/c@db":                      "a@b/c",
+		"amqp://a:one@x,amqp://b:two@y":             "one two",
+		"jdbc:mysql://db/app?password=one&ssl=true": "one",
+		"Server=db;Pwd=one;":                        "one",
+		"https://example.org:8443/@ann":             "",
+		"ssh://git@example.org:22/repo":             "",
+	} {
+		if got := strings.Join(Passwords(text), " "); got != want {
+			t.Errorf("%s: %q, want %q", text, got, want)
+		}
+	}
+}

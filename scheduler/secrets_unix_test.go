@@ -1,0 +1,58 @@
+//go:build unix
+
+package scheduler
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// runOnce starts a job by hand, and returns the event of its end.
+func (a *agent) runOnce(t *testing.T, job string) Event {
+	t.Helper()
+	must(t, a.StartJob(t.Context(), job))
+	for {
+		if e := <-a.events; e.Kind == RunFinished {
+			return e
+		}
+	}
+}
+
+func TestVariableFromFile(t *testing.T) {
+	a := newAgent(t)
+	file := filepath.Join(a.dir, "licence")
+	job := a.shell(t, "j", never, `rm licence; echo "$LICENCE ${#LICENCE}"`)
+	job.MaskSecrets = true
+	job.Environment = []EnvVar{{Key: "LICENCE", FromFile: file, Secrecy: SecretAlways}}
+	a.Apply(Plan{Jobs: []*Job{job}})
+
+	for content, want := range map[string]string{"first-value\n": "*** 11", "second-value": "*** 12"} {
+		must(t, os.WriteFile(file, []byte(content), 0o600))
+		if got := a.runOnce(t, "j").Run.Output; len(got) != 1 || got[0].Text != want {
+			t.Errorf("%v, want %q", got, want)
+		}
+	}
+	missing := a.runOnce(t, "j").Run
+	cause, _ := missing.Explain()
+	if missing.Outcome != history.Failure || !strings.Contains(cause, "LICENCE") || !strings.Contains(cause, file) {
+		t.Errorf("%s: %s", missing.Outcome, cause)
+	}
+}
+
+func TestSecretsOfVariables(t *testing.T) {
+	inst := instance{job: &Job{MaskSecrets: true, Environment: []EnvVar{
+		{Key: "SORT_KEY", Value: "shown", Secrecy: SecretNever},
+		{Key: "CASSANDRA_KEYSPACE", Value: "shown"},
+		{Key: "LICENCE", Value: "two", Secrecy: SecretAlways},
+		{Key: "DATABASE_URL", Value: "postgres://app:three@db"},
+	}}}
+	got := inst.secrets([]string{"PWD=/shown", "SORT_KEY=shown", "MYSQL_PWD=one"})
+	if !slices.Equal(got, []string{"one", "two", "three"}) {
+		t.Error(got)
+	}
+}
