@@ -70,6 +70,9 @@ func New(opts Options) (*Agent, error) {
 	if previous != nil {
 		dataDir = previous.DataDir // only a restart changes it
 	}
+	if err := checkLeaving(context.Background(), opts, cfg, storedIdentity(dataDir)); err != nil {
+		return nil, err
+	}
 	b, err := newBase(opts, cfg, dataDir)
 	if err != nil {
 		return nil, err

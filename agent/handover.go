@@ -69,6 +69,9 @@ func Check(opts Options) error {
 			return err
 		}
 	}
+	if err := checkLeaving(context.Background(), opts, cfg, storedIdentity(opts.DataDir)); err != nil {
+		return err
+	}
 	logs := logging.New(io.Discard, io.Discard, "")
 	target, err := logs.Open(logSettings(opts, cfg))
 	if err != nil {
@@ -79,11 +82,11 @@ func Check(opts Options) error {
 	return nil
 }
 
-// CheckCluster reloads the configuration if it has changed, and returns why its backend could not start, or nil. Check
-// can't tell, because this agent has the ports.
+// CheckCluster reloads the configuration if it has changed, and returns why its cluster section was refused, or nil.
+// Check can't always tell, because this agent has the ports and the newest member list.
 func (a *Agent) CheckCluster(ctx context.Context) error {
 	a.reloadIfChanged(ctx, true)
-	if err := a.loaded.Load().Failure; errors.Is(err, errCluster) {
+	if err := a.loaded.Load().Failure; errors.Is(err, errCluster) || errors.Is(err, errOthersRun) {
 		return err
 	}
 	return nil

@@ -60,15 +60,11 @@ func newRoster(b *base, c membershipConfig, settings *store.Settings) *roster.No
 	if now == nil {
 		now = time.Now
 	}
-	var dial roster.Dialer
-	if b.opts.Machine != nil {
-		dial = b.opts.Machine.Dial
-	}
 	return roster.New(roster.Config{
 		DataDir:  b.dataInUse,
 		Logger:   b.logger("members"),
 		Now:      now,
-		Dial:     dial,
+		Dial:     b.opts.rosterDialer(),
 		Settings: settings,
 		Reseat:   c.changed,
 		Answer:   c.answer,

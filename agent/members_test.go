@@ -59,21 +59,9 @@ func (x *contractRun) members() {
 func TestAllNodesIncludesThoseWithoutAVote(t *testing.T) {
 	t.Parallel()
 	const jobs = "jobs: [{name: greet, schedule: manual, clusterPolicy: EveryNode, captureStdout: true, command: 'echo hello from $YACRON2_NODE'}]\n"
-	addresses := freeAddresses(t, 2)
-	voter, err := roster.Found("a", addresses[0])
-	testutil.Must(t, err)
-	other, err := roster.Found("b", addresses[1])
-	testutil.Must(t, err)
-	other.Roster.Members[0].Vote = false
-	voter.Roster.Members = append(voter.Roster.Members, other.Roster.Members...)
-	other.Roster = voter.Roster
-	var agents []*testAgent
-	for i, id := range []*roster.Identity{voter, other} {
-		dataDir := t.TempDir()
-		testutil.Must(t, id.Save(dataDir))
-		a := startNode(t, id.Name, fmt.Sprintf("dataDir: %q\ncluster: {advertise: %q, listen: %[2]q}\n%s", dataDir, addresses[i], jobs), "", nil)
+	agents := startVoterAndWaiter(t, jobs)
+	for _, a := range agents {
 		a.finishedRun("greet")
-		agents = append(agents, a)
 	}
 	for _, a := range agents {
 		testutil.Await(t, "the nodes have met", func() bool { return len(a.membership.roster.Outsiders()) == 1 })
@@ -88,4 +76,25 @@ func TestAllNodesIncludesThoseWithoutAVote(t *testing.T) {
 	if _, body := agents[0].request("POST", "/jobs/greet/resume?scope=cluster", nil); !strings.Contains(body, `"unreached":["b"]`) {
 		t.Errorf("resume while b is down: %s", body)
 	}
+}
+
+// startVoterAndWaiter starts the members a, which has the only vote, and b.
+func startVoterAndWaiter(t *testing.T, jobs string) []*testAgent {
+	t.Helper()
+	addresses := freeAddresses(t, 2)
+	voter, err := roster.Found("a", addresses[0])
+	testutil.Must(t, err)
+	other, err := roster.Found("b", addresses[1])
+	testutil.Must(t, err)
+	other.Roster.Members[0].Vote = false
+	voter.Roster.Members = append(voter.Roster.Members, other.Roster.Members...)
+	other.Roster = voter.Roster
+	var agents []*testAgent
+	for i, id := range []*roster.Identity{voter, other} {
+		dataDir := t.TempDir()
+		testutil.Must(t, id.Save(dataDir))
+		a := startNode(t, id.Name, fmt.Sprintf("dataDir: %q\ncluster: {advertise: %q, listen: %[2]q}\n%s", dataDir, addresses[i], jobs), "", nil)
+		agents = append(agents, a)
+	}
+	return agents
 }

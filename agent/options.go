@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/scheduler"
@@ -51,6 +52,14 @@ type Options struct {
 
 // dataDir returns the data directory, "" without one.
 func (o Options) dataDir(cfg *config.Config) string { return cmp.Or(o.DataDir, cfg.DataDir) }
+
+// rosterDialer returns how other members are reached; nil is the host's network.
+func (o Options) rosterDialer() roster.Dialer {
+	if o.Machine == nil {
+		return nil
+	}
+	return o.Machine.Dial
+}
 
 // Machine has the processes and the network of an agent that runs in simulated time. Such an agent watches neither
 // its files nor the clock.

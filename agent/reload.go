@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -14,7 +13,6 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/watch"
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
@@ -108,17 +106,8 @@ func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	}
 }
 
-// errOthersRun keeps a node in its cluster if a deployment removes the cluster.yaml that init or join has written.
-var errOthersRun = errors.New("the cluster section is gone, so this node would repeat the jobs that the other members run: " +
-	"restore cluster.yaml, or first stop them or use yacron2 cluster remove")
-
 // errCluster begins the error of a cluster section with which the backend cannot start.
 var errCluster = errors.New("cluster")
-
-// reachesPeer reports whether another node answers in a view, which may be nil.
-func reachesPeer(v *election.View) bool {
-	return v != nil && slices.ContainsFunc(v.Peers(), func(p election.Peer) bool { return p.Status.Fresh() && p.Status != election.StatusSelf })
-}
 
 // reload performs every step that can fail before it applies any change.
 func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
@@ -136,10 +125,11 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 		return diags, err
 	case cfg.Apply != nil && a.dataInUse == "":
 		return diags, errApplyNeedsDataDir
-	case cfg.Cluster == nil && advertised(old) && reachesPeer(a.coordination.View()):
-		return diags, errOthersRun
 	case node != a.node() && old.Cluster != nil && cfg.Cluster != nil:
 		return diags, fmt.Errorf("cluster.nodeName: the name cannot change from %q to %q while the agent is in a cluster: a restart is required", a.node(), node)
+	}
+	if err := checkLeaving(ctx, a.opts, cfg, a.membership.roster.Identity()); err != nil {
+		return diags, err
 	}
 	web, err := httpapi.NewSettings(cfg.Web, node)
 	if err != nil {
