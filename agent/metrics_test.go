@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -426,5 +427,17 @@ func TestMetricsOfTheProcess(t *testing.T) {
 	}
 	if _, other := agents[1].request("GET", "/metrics", nil); strings.Contains(other, "\nmemberlist_") {
 		t.Error("another agent shows them too")
+	}
+}
+
+func TestReloadMetricShowsFailuresOutsideTheFiles(t *testing.T) {
+	t.Parallel()
+	a := startAgent(t, "jobs: []\n", "")
+	a.write("jobs.yaml", "apply: {signers: signers}\n")
+	if err := a.Reload(t.Context()); !errors.Is(err, errApplyNeedsDataDir) {
+		t.Fatalf("reload: %v", err)
+	}
+	if got := a.scrape().number(t, "yacron2_config_last_reload_successful"); got != 0 {
+		t.Errorf("the metric is %v after a failed reload", got)
 	}
 }

@@ -65,7 +65,7 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 		status.Reloads++
 	}
 	a.loaded.Store(&status)
-	a.metrics.Reloaded(status.At, !status.Problems.HasErrors(), status.Failure == nil)
+	a.metrics.Reloaded(status.At, status.Failure == nil)
 	a.events.Reloaded(status, a.config.Load())
 	return status.Failure
 }

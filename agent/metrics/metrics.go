@@ -51,7 +51,7 @@ type Metrics struct {
 	delay                    *prometheus.HistogramVec
 	claims, decided, reloads *prometheus.CounterVec
 	asked, scrapeErrors      prometheus.Counter
-	valid, validAt           prometheus.Gauge // of the configuration files
+	valid, validAt           prometheus.Gauge // of the last load
 
 	scrape sync.Mutex // held during a scrape
 
@@ -156,18 +156,17 @@ func (m *Metrics) observeDecision(d *scheduler.Decided) {
 	}
 }
 
-// Loaded records an attempt to read the configuration. valid means that its files have no
-// errors. It can fail for other reasons, such as a token that cannot be resolved.
-func (m *Metrics) Loaded(at time.Time, valid bool) {
-	m.valid.Set(boolValue(valid))
-	if valid {
+// Loaded records an attempt to load the configuration. ok means that all of it is in effect.
+func (m *Metrics) Loaded(at time.Time, ok bool) {
+	m.valid.Set(boolValue(ok))
+	if ok {
 		m.validAt.Set(unixSeconds(at))
 	}
 }
 
 // Reloaded records and counts an attempt to read the configuration again.
-func (m *Metrics) Reloaded(at time.Time, valid, ok bool) {
-	m.Loaded(at, valid)
+func (m *Metrics) Reloaded(at time.Time, ok bool) {
+	m.Loaded(at, ok)
 	if ok {
 		m.reloads.WithLabelValues("success").Inc()
 	} else {
