@@ -3,12 +3,18 @@ package agent
 import (
 	"crypto/ed25519"
 	"encoding/json"
-	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
 	"time"
 
 	"golang.org/x/crypto/ssh"
 
 	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // applies asks the routes of applied versions.
@@ -21,16 +27,7 @@ func (x *contractRun) applies() {
 	const section = "apply: {signers: signers, cluster: test}\n"
 	a := startNode(t, "node-a", section, "", map[string]string{"signers": string(ssh.MarshalAuthorizedKey(key.PublicKey()))},
 		func(o *Options) { o.DataDir = t.TempDir() })
-	signed := func(cluster, jobs string) string {
-		archive, err := bundle.Pack(map[string][]byte{"jobs.yaml": []byte(jobs)})
-		b, signErr := bundle.Sign(bundle.Statement{Cluster: cluster, Version: 1, Content: bundle.Hash(archive), Note: "note"}, key, time.Now())
-		b.Content = archive
-		body, jsonErr := json.Marshal(b)
-		if err := errors.Join(err, signErr, jsonErr); err != nil {
-			t.Fatal(err)
-		}
-		return string(body)
-	}
+	signed := func(cluster, jobs string) string { return signedVersion(t, key, cluster, jobs) }
 	transport := a.transport()
 	expect := func(method, path, body string, status int) {
 		if got := x.exchange(transport, method, path, nil, body); got.status != status {
@@ -51,4 +48,58 @@ func (x *contractRun) applies() {
 	a.write("jobs.yaml", section+"cluster: {nodeName: node-a, advertise: '"+freeAddresses(t, 1)[0]+"'}\n")
 	expect("POST", "/reload", "", 200)
 	expect("POST", "/apply", signed("test", someJobs), 503)
+}
+
+// signedVersion returns the body of a request that applies jobs as version 1.
+func signedVersion(t *testing.T, key ssh.Signer, cluster, jobs string) string {
+	t.Helper()
+	archive, err := bundle.Pack(map[string][]byte{"jobs.yaml": []byte(jobs)})
+	testutil.Must(t, err)
+	b, err := bundle.Sign(bundle.Statement{Cluster: cluster, Version: 1, Content: bundle.Hash(archive), Note: "note"}, key, time.Now())
+	testutil.Must(t, err)
+	b.Content = archive
+	body, err := json.Marshal(b)
+	testutil.Must(t, err)
+	return string(body)
+}
+
+func TestHostSettingsLoadWithoutTheAppliedJobs(t *testing.T) {
+	t.Parallel()
+	key, err := ssh.NewSignerFromKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
+	testutil.Must(t, err)
+	files := map[string]string{"signers": string(ssh.MarshalAuthorizedKey(key.PublicKey())), "app.env": "A=b\n"}
+	a := startNode(t, "node-a", "apply: {signers: signers, cluster: test}\n", "  authToken: {value: old-token}\n", files,
+		func(o *Options) { o.DataDir = t.TempDir() })
+	envFile := filepath.Join(a.dir, "app.env")
+	version := signedVersion(t, key, "test", fmt.Sprintf("jobs: [{name: app, schedule: manual, command: 'true', env_file: %q}]", envFile))
+	applyWith := func(token string, want int) {
+		t.Helper()
+		request, err := http.NewRequestWithContext(t.Context(), "POST", "http://agent/apply", strings.NewReader(version))
+		testutil.Must(t, err)
+		request.Header.Set("Authorization", "Bearer "+token)
+		response, err := a.transport().RoundTrip(request)
+		testutil.Must(t, err)
+		defer response.Body.Close()
+		if response.StatusCode != want {
+			t.Fatalf("apply with %s: status %d, want %d", token, response.StatusCode, want)
+		}
+	}
+	applyWith("old-token", http.StatusOK)
+	testutil.Await(t, "the version is in effect", func() bool { return a.config.Load().Version == 1 })
+	before := a.config.Load()
+
+	testutil.Must(t, os.Remove(envFile))
+	a.write("signers", "")
+	a.write("web.yaml", "web: {listen: 'unix://"+a.socket+"', authToken: {value: new-token}}\n")
+	if err := a.Reload(t.Context()); err == nil {
+		t.Fatal("the reload has not reported the missing env_file")
+	}
+	applyWith("old-token", http.StatusUnauthorized)
+	applyWith("new-token", http.StatusForbidden)
+	if after := a.config.Load(); after.Version != 1 || after.JobSetID != before.JobSetID || len(after.Jobs) != 1 {
+		t.Errorf("version %d with %d jobs is in effect, want the jobs from before", after.Version, len(after.Jobs))
+	}
+
+	a.write("app.env", "A=c\n")
+	testutil.Must(t, a.Reload(t.Context()))
 }

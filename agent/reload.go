@@ -30,8 +30,8 @@ const (
 	TriggerApply  Trigger = "apply" // a new version was applied
 )
 
-// Reload reads the configuration again. On an error the old one stays in effect; if the files
-// have errors, it is config.Diagnostics. Running jobs keep their old definition.
+// Reload reads the configuration again. On an error the old one stays in effect, except as in reloadHostSettings.
+// If the files have errors, it is config.Diagnostics. Running jobs keep their old definition.
 func (a *Agent) Reload(ctx context.Context) error { return a.reloadFor(ctx, TriggerSignal) }
 
 // reloadFor is Reload with an explicit trigger.
@@ -109,48 +109,82 @@ func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 // errCluster begins the error of a cluster section with which the backend cannot start.
 var errCluster = errors.New("cluster")
 
-// reload performs every step that can fail before it applies any change.
+// reload reads the files, and puts them into effect.
 func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	a.seen = watch.Stamps{}
 	s := sources(a.opts)
 	s.Applied, s.Reading = func(string) (*config.Bundle, error) { return a.applied.Files() }, a.seen.Add
 	cfg, diags := config.Load(s)
 	if diags.HasErrors() {
+		diags = append(diags, a.reloadHostSettings(ctx)...)
 		return diags, diags.Errors()
-	}
-	old := a.config.Load()
-	node, err := configuredName(a.opts, cfg)
-	switch {
-	case err != nil:
-		return diags, err
-	case cfg.Apply != nil && a.dataInUse == "":
-		return diags, errApplyNeedsDataDir
-	case node != a.node() && old.Cluster != nil && cfg.Cluster != nil:
-		return diags, fmt.Errorf("cluster.nodeName: the name cannot change from %q to %q while the agent is in a cluster: a restart is required", a.node(), node)
-	}
-	if err := checkLeaving(ctx, a.opts, cfg, a.membership.roster.Identity()); err != nil {
-		return diags, err
-	}
-	web, err := httpapi.NewSettings(cfg.Web, node)
-	if err != nil {
-		return diags, fmt.Errorf("web: %w", err)
 	}
 	if dir := a.opts.dataDir(cfg); dir != a.dataInUse {
 		diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir", Ignored: true,
 			Message: "the data directory cannot change while the agent runs: a restart is required"})
 	}
-	if err := a.membership.prepareVoting(cfg, node); err != nil {
+	old := a.config.Load()
+	if err := a.activate(ctx, cfg); err != nil {
 		return diags, err
+	}
+	logWarnings(a.log, diags)
+	a.log.Info("configuration loaded", "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID,
+		"job-set-changed", old.JobSetID != cfg.JobSetID)
+	return diags, nil
+}
+
+// reloadHostSettings follows a load with errors. If those are due to the applied files, it puts the host's settings
+// into effect with the jobs that already run: a mistake in the applied jobs must not keep a revoked token or signer
+// valid. It returns what the operator must know about that.
+func (a *Agent) reloadHostSettings(ctx context.Context) config.Diagnostics {
+	old := a.config.Load()
+	if old.Apply == nil {
+		return nil
+	}
+	s := sources(a.opts)
+	s.Applied = nil
+	host, _ := config.Load(s)
+	if host == nil { // the caller has these errors too
+		return nil
+	}
+	if err := a.activate(ctx, host.WithJobsOf(old)); err != nil {
+		return config.Diagnostics{{Severity: config.Error, Message: err.Error()}}
+	}
+	return config.Diagnostics{{Severity: config.Warning, Key: "apply",
+		Message: "the host's own settings were loaded, but all jobs stay as they were until the applied ones load"}}
+}
+
+// activate replaces the configuration in effect. It performs every step that can fail before it applies any change.
+func (a *Agent) activate(ctx context.Context, cfg *config.Config) error {
+	old := a.config.Load()
+	node, err := configuredName(a.opts, cfg)
+	switch {
+	case err != nil:
+		return err
+	case cfg.Apply != nil && a.dataInUse == "":
+		return errApplyNeedsDataDir
+	case node != a.node() && old.Cluster != nil && cfg.Cluster != nil:
+		return fmt.Errorf("cluster.nodeName: the name cannot change from %q to %q while the agent is in a cluster: a restart is required", a.node(), node)
+	}
+	if err := checkLeaving(ctx, a.opts, cfg, a.membership.roster.Identity()); err != nil {
+		return err
+	}
+	web, err := httpapi.NewSettings(cfg.Web, node)
+	if err != nil {
+		return fmt.Errorf("web: %w", err)
+	}
+	if err := a.membership.prepareVoting(cfg, node); err != nil {
+		return err
 	}
 	plan := a.backends.plan(cfg)
 	if err := a.coordination.Check(plan); err != nil {
-		return diags, fmt.Errorf("%w: %w", errCluster, err)
+		return fmt.Errorf("%w: %w", errCluster, err)
 	}
 	// This comes last because it opens a file. The log is reopened even if nothing has changed, to support
 	// log rotation.
 	target, err := a.logs.Open(logSettings(a.opts, cfg))
 	if err != nil {
-		return diags, err
+		return err
 	}
 	a.logs.Use(target)
 	if before := a.name.Swap(&node); *before != node {
@@ -162,10 +196,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	forget := pauseMover{a.log, a.history, a.dispatcher}.move(old.Jobs, cfg.Jobs)
 	a.install(ctx, cfg, plan, web)
 	forget()
-	logWarnings(a.log, diags)
-	a.log.Info("configuration loaded", "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID,
-		"job-set-changed", old.JobSetID != cfg.JobSetID)
-	return diags, nil
+	return nil
 }
 
 // install puts a configuration into effect. Everything that can fail was done before.

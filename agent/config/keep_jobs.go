@@ -1,0 +1,35 @@
+package config
+
+import "slices"
+
+// WithJobsOf returns a configuration with the settings of c and the jobs of old. Jobs are resolved for the name and
+// the tags of their node, so the cluster section of old stays too if those differ.
+func (c *Config) WithJobsOf(old *Config) *Config {
+	out := *c
+	out.Jobs = old.Jobs
+	out.JobSetID = old.JobSetID
+	out.Version = old.Version
+	out.Incomplete = old.Incomplete
+	out.Crontabs = old.Crontabs
+	out.AbsentAccounts = old.AbsentAccounts
+	out.StartingDeadline = old.StartingDeadline
+	out.origin = old.origin
+
+	files := slices.Concat(c.Files, old.Files)
+	slices.Sort(files)
+	out.Files = slices.Compact(files)
+
+	if !sameNode(c.Cluster, old.Cluster) {
+		out.Cluster = old.Cluster
+		out.OnTrouble = old.OnTrouble
+	}
+	return &out
+}
+
+// sameNode reports whether two cluster sections, which may be nil, give the node the same name and tags.
+func sameNode(a, b *Cluster) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return a.NodeName == b.NodeName && slices.Equal(a.Tags, b.Tags)
+}
