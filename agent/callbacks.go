@@ -59,5 +59,6 @@ func (a *Agent) observe(e scheduler.Event) {
 	}
 	a.reports.Observe(e)
 	a.metrics.Observe(e)
+	a.statsd.Observe(e)
 	a.events.Observe(e)
 }

@@ -27,6 +27,7 @@ type monitoring struct {
 	losses  *notifier.LossReporter
 	alarms  *alarm.Watcher
 	metrics *metrics.Metrics
+	statsd  *metrics.Statsd
 	events  *httpapi.Events
 }
 
@@ -65,12 +66,15 @@ func newMonitoring(b *base, c monitoringConfig, down *cleanupStack) (monitoring,
 	if err != nil {
 		return monitoring{}, fmt.Errorf("metrics: %w", err)
 	}
+	statsd := metrics.NewStatsd(b.logger("telemetry"), c.coordination.View)
+	down.push("telemetry", statsd.Stop)
 	events := httpapi.NewEvents(b.instanceID[:8], b.node, func() (*election.View, error) {
 		view, err := c.coordination.State()
 		counters.ViewChanged(view)
+		statsd.ViewChanged(view)
 		return view, err
 	})
-	return monitoring{reports: reports, losses: losses, alarms: alarms, metrics: counters, events: events}, nil
+	return monitoring{reports: reports, losses: losses, alarms: alarms, metrics: counters, statsd: statsd, events: events}, nil
 }
 
 func newSender(b *base, s storage, dispatcher *scheduler.Dispatcher) notifier.Sender {

@@ -205,6 +205,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.membership.settings.SetAlone(cfg.Cluster == nil)
 	a.archive.SetLimits(archive.Limits{MaxAge: cfg.History.MaxAge, MaxSize: cfg.History.MaxSize})
 	a.metrics.Apply(cfg, a.dispatcher.IsRunning)
+	a.statsd.Apply(cfg.Telemetry)
 	a.alarms.Apply(alarm.Settings{
 		Jobs: cfg.Jobs, Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,
 	})

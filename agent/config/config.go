@@ -38,6 +38,7 @@ type Config struct {
 	Logging Logging
 	History History
 
+	Telemetry *Telemetry           // nil: no metrics are sent
 	Heartbeat *report.Healthchecks // requested while there is a leader and a majority; nil: none
 	OnTrouble *report.Hooks        // of the cluster; nil: no reports
 

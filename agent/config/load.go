@@ -170,6 +170,7 @@ func (l *loader) assemble(roots []*file) *Config {
 		cfg.OnTrouble = l.hooks("cluster.onTrouble", e.value.get("onTrouble"))
 	}
 	cfg.Apply = l.apply(all.find("apply"))
+	cfg.Telemetry = readTelemetry(l.decoder, all.get("telemetry"))
 	cfg.Heartbeat = receiver[report.Healthchecks](l.decoder, all, fileKeys, "heartbeat", nil)
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)

@@ -174,10 +174,15 @@ func (m *Metrics) Reloaded(at time.Time, ok bool) {
 	}
 }
 
+// leads reports whether this node is the one leader in a view, which may be nil. With spread there is none.
+func leads(v *election.View) bool {
+	return v != nil && v.IsLeader() && v.Distribution() != election.Spread
+}
+
 // ViewChanged counts quorum and leadership transitions. v is nil without a cluster.
 func (m *Metrics) ViewChanged(v *election.View) {
 	quorate := v != nil && v.Quorate()
-	leading := v != nil && v.IsLeader() && v.Distribution() != election.Spread
+	leading := leads(v)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.transitions.quorum += boolValue(quorate != m.wasQuorate)
