@@ -55,10 +55,9 @@ type Peer struct {
 	NodeName   string   // "" until first contact
 	InstanceID string   // 32 hex digits; kept over failures
 	Holder     uint64   // kept over failures; see State.Holder
-	Tags       []string // kept over failures; nil if it has none or is of a version without tags
+	Tags       []string // kept over failures; nil if it has none
 	JobSetID   string
-	// Older: it runs a version before 0.3, which does not share the states of the jobs. It counts as drifted.
-	Older          bool
+	Legacy
 	MismatchStreak int       // consecutive scheduled rounds with another job-set id
 	LastSeen       time.Time // zero until first contact
 	LastError      string    // "" after a success
@@ -122,10 +121,10 @@ type Self struct {
 // Report is what one node sends to another in an exchange, already bounded and checked by the decoder.
 // Zero values mean "not reported".
 type Report struct {
-	NodeName       string
-	InstanceID     string
-	JobSetID       string
-	Older          bool // see Peer.Older
+	NodeName   string
+	InstanceID string
+	JobSetID   string
+	Legacy
 	Size           int
 	Policy         Distribution
 	ElectLeader    *bool
@@ -171,7 +170,7 @@ func Observe(row Peer, self Self, o Observation) Peer {
 		Tags:                r.own().Tags,
 		Holder:              r.own().Holder,
 		JobSetID:            r.JobSetID,
-		Older:               r.Older,
+		Legacy:              r.Legacy,
 		MismatchStreak:      streak,
 		LastSeen:            o.At,
 		Other:               row.Other || status != StatusSelf,
@@ -236,7 +235,7 @@ func classify(streak int, self Self, o Observation) (Status, int) {
 		}
 		return StatusConflict, streak
 	}
-	if r.Older || Scheme(r.JobSetID) != Scheme(self.JobSetID) {
+	if !r.Compatible() || Scheme(r.JobSetID) != Scheme(self.JobSetID) {
 		return StatusDrifted, streak
 	}
 	if r.JobSetID == self.JobSetID {

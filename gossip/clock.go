@@ -55,8 +55,7 @@ func (r *roundTrip) skew() (ahead, maxError time.Duration, ok bool) {
 	return there/2 + back/2, (r.took-held)/2 + 2, true
 }
 
-// compareClock measures and records the peer's clock offset. Failures are ignored, because older versions
-// do not support the request.
+// compareClock measures and records the peer's clock offset. After a failure, the last measurement stays.
 func (l *link) compareClock(s *session) {
 	if s.comparing.Swap(true) {
 		return // already in progress

@@ -40,8 +40,8 @@
 // of them. Signatures would add to this code too, because released peers send none.
 //
 // A full state has one entry per node. This node fetches one on every new session, and from each peer in
-// turn in scheduled rounds. Otherwise it requests the changes since the version it has. Released
-// versions that do not support that request send full states.
+// turn in scheduled rounds. Otherwise it requests the changes since the version it has. If that
+// fails, it fetches the full state.
 //
 // # Store
 //

@@ -58,7 +58,7 @@ func (l *link) exchange() error {
 	}
 	l.m.table.succeed(l.row, s.instance, l.known, l.round != nil)
 	if first {
-		if r := &l.known.report; l.m.replica != nil && !r.Older && r.ElectLeader != nil && *r.ElectLeader {
+		if r := &l.known.report; l.m.replica != nil && r.Compatible() && r.ElectLeader != nil && *r.ElectLeader {
 			s.wg.Go(func() { l.m.sendStates(s) })
 		}
 		l.m.cfg.Met(s.instance)

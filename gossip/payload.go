@@ -22,10 +22,6 @@ const (
 	maxRanJobs  = 512  // @reboot jobs reported as run
 )
 
-// generation precedes the job-set id between nodes. Versions before 0.3 take it for another scheme, and this one
-// does the same with an id without it. So the two see each other as drifted, and only one side can have a quorum.
-const generation = "0.3-"
-
 // wireState is the advertised state, sent through memberlist and served at /peer. Version counts changes
 // to the fields above it; the others are for display.
 type wireState struct {
@@ -55,16 +51,16 @@ type wireMember struct {
 	Agreed     bool   `json:"agreed"`
 	Stopping   bool   `json:"stopping,omitempty"`
 	Impaired   bool   `json:"impaired,omitempty"`
-	// Tags are separated by spaces, so that members are comparable, see changesOf. Earlier versions
-	// do not send them.
+	// Tags are separated by spaces, so that members are comparable, see changesOf.
 	Tags   string `json:"tags,omitempty"`
 	Holder uint64 `json:"holder,omitempty,string"`
 }
 
 // wireReport returns the part of the state that elections use.
 func wireReport(r election.Report) wireState {
+	jobSet := encodeJobSet(r.JobSetID)
 	w := wireState{
-		NodeName: r.NodeName, InstanceID: r.InstanceID, JobSetID: generation + r.JobSetID, SchemeVersion: election.Scheme(generation + r.JobSetID),
+		NodeName: r.NodeName, InstanceID: r.InstanceID, JobSetID: jobSet, SchemeVersion: election.Scheme(jobSet),
 		ClusterSize: r.Size, Distribution: string(r.Policy), ElectLeader: r.ElectLeader != nil && *r.ElectLeader,
 		MutualAgreeing: orEmpty(r.MutualAgreeing), QuorateVouched: orEmpty(r.QuorateVouched),
 		RanRebootJobs: orEmpty(r.RanRebootJobs[:min(len(r.RanRebootJobs), maxRanJobs)]),
@@ -147,12 +143,12 @@ func (w *receivedState) decode(data []byte) (state, error) {
 	if !decodeObject(data, w) {
 		return state{}, errors.New("the peer's state cannot be read")
 	}
-	id, current := strings.CutPrefix(w.JobSetID, generation)
+	id, legacy := decodeJobSet(w.JobSetID)
 	r := election.Report{
 		NodeName:       text(w.NodeName, maxNameLen),
 		InstanceID:     text(w.InstanceID, maxNameLen),
 		JobSetID:       text(id, maxNameLen),
-		Older:          !current,
+		Legacy:         legacy,
 		ElectLeader:    optional[bool](w.ElectLeader),
 		Members:        validMembers(w.Members),
 		MutualAgreeing: validNames(w.MutualAgreeing, maxSetLen, maxNameLen),

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
 )
 
 // publisher encodes this node's state for its peers, whole or as changes, with the summaries of its jobs.
@@ -50,13 +51,14 @@ func (p *publisher) cachedSummaries() *snapshot {
 	return p.summaries.Load()
 }
 
-// stateJSON returns the advertised state; nil if it is too large. For people, the job-set id has no generation.
+// stateJSON returns the advertised state; nil if it is too large. For people, the job-set id is decoded.
 func (p *publisher) stateJSON(forPeople bool) []byte {
 	own := p.cachedSummaries()
 	w, _ := p.table.reportSince(0)
 	w.Summaries, w.SummariesTruncated = own.jobs, own.truncated
 	if forPeople {
-		w.JobSetID, w.SchemeVersion = w.JobSetID[len(generation):], w.SchemeVersion[len(generation):]
+		w.JobSetID, _ = decodeJobSet(w.JobSetID)
+		w.SchemeVersion = election.Scheme(w.JobSetID)
 	}
 	data, err := w.encode()
 	if err != nil {

@@ -37,7 +37,7 @@ type response struct {
 	Records json.RawMessage   `json:"records,omitempty"`
 }
 
-// The types of requests. Versions before 0.3 ask for votes with the type "claim", and get none.
+// The types of requests.
 const (
 	typeReboot  = "reboot"  // vote on these one-shots
 	typeSync    = "sync"    // exchange with me until you have this version, then answer

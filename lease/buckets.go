@@ -29,7 +29,7 @@ type head struct {
 	number uint64    // of the newest write
 	sum    uint32    // table.sum
 	fence  core.Time // see store.Read
-	floor  core.Time // the newest floor that this version has written; see upgrade.go
+	floor  core.Time // see raiseLegacyFloor
 	recent []byte    // the buckets of the newest writes, the last one first
 }
 
@@ -70,7 +70,7 @@ type Buckets struct {
 	loaded   bool            // the buckets were read
 	lost     core.Time       // when this process last found that the store had lost writes
 	changed  map[string]bool // the keys that other processes have written since Changes returned
-	old      oldClaims
+	legacy   legacyClaims
 	streak   int       // writes without a break
 	rested   time.Time // when the break after the last write is over
 
@@ -143,10 +143,10 @@ func (b *Buckets) write(ctx context.Context, hold *Hold, keys []string, errs []e
 	} else if b.streak++; b.streak%maxStreak == 0 {
 		_ = timing.Sleep(ctx, min(wait, time.Second)) // the next request fails if ctx has ended
 	}
-	if err := b.readOldClaims(ctx, hold); err != nil {
+	if err := b.readLegacyClaims(ctx, hold); err != nil {
 		return 0, err
 	}
-	next := head{number: b.head.number + 1, fence: max(b.head.fence, b.lost, b.old.newest), floor: b.head.floor}
+	next := head{number: b.head.number + 1, fence: max(b.head.fence, b.lost, b.legacy.newest), floor: b.head.floor}
 	var batch []entry
 	for size := 0; n < len(keys); n++ {
 		e := entry{key: keys[n]}
@@ -174,7 +174,7 @@ func (b *Buckets) write(ctx context.Context, hold *Hold, keys []string, errs []e
 	written := &bucket{number: next.number, entries: entries}
 	writes := []KeyWrite{{Key: b.bucketKey(index), Value: written.encode()}}
 	if hold != nil {
-		writes = append(writes, b.raiseFloor(&next))
+		writes = append(writes, b.raiseLegacyFloor(&next))
 	}
 	next.sum = b.table.sum ^ b.table.buckets[index].sum ^ written.sum
 	next.recent = append([]byte{index}, b.head.recent[:min(len(b.head.recent), recentWrites-1)]...)

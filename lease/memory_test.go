@@ -426,7 +426,8 @@ func (m *memory) open(n int) *memoryStore {
 func (m *memory) openAs(n int, who Identity) *memoryStore {
 	r := rand.New(rand.NewPCG(uint64(n), 1))
 	s := &memoryStore{memory: m, chance: r.Float64, seen: -1, who: who}
-	s.Records = &Records{KV: s, Identity: s.who, Log: hclog.NewNullLogger(), Claims: "claims/", Running: "running/", Floor: "floor"}
+	s.Records = &Records{KV: s, Identity: s.who, Log: hclog.NewNullLogger(),
+		LegacyKeys: LegacyKeys{Claims: "claims/", Running: "running/", Floor: "floor"}}
 	s.buckets = buckets{NewBuckets(s.Records, "state/")}
 	return s
 }

@@ -46,8 +46,7 @@ type Records struct {
 	Log      hclog.Logger
 
 	Reboot string // the key of the RanRecord
-	// What versions before 0.3 write: the prefixes of claims and running marks, and the key of the floor.
-	Claims, Running, Floor string
+	LegacyKeys
 
 	holdID atomic.Value // Record.HoldID of the newest Read
 }

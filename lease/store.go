@@ -34,9 +34,8 @@ type States interface {
 	// compare-and-swap until ctx ends. It sets Read.Value and Read.Fence, and calls change on the caller's
 	// goroutine. A result that equals the value need not be written, but the value must be confirmed as current.
 	//
-	// If hold is not nil, each write succeeds only while the hold lasts, and atomically keeps versions before 0.3
-	// from claiming firings up to the time at which change returned. The error of a key is that of change, ErrLost,
-	// ErrFull, store.ErrTooLarge or a failure.
+	// If hold is not nil, each write succeeds only while the hold lasts. The error of a key is that of change,
+	// ErrLost, ErrFull, store.ErrTooLarge or a failure.
 	Update(ctx context.Context, hold *Hold, keys []string, change store.Change) []error
 	// Changes waits until other processes have written or removed values since the last successful call, and
 	// returns their keys, also if it was Update that noticed them. The first call reads the store, and returns all
@@ -91,7 +90,7 @@ type Store interface {
 	// PageLimit returns how many bytes a page may have.
 	PageLimit() int
 
-	// Tidy removes what versions before 0.3 have left, once that is safe. The holder calls it about once a minute,
+	// Tidy removes data that no node needs any more, once that is safe. The holder calls it about once a minute,
 	// never concurrently. now is wall time.
 	Tidy(ctx context.Context, hold Hold, now time.Time) error
 

@@ -57,8 +57,8 @@ type Change func(key string, read Read) ([]byte, error)
 // Read is the value of a key.
 type Read struct {
 	Value []byte // empty if there is none; it must not be changed
-	// Fence is not 0 if firings up to this instant may have been granted without a trace in Value: the store has
-	// lost writes, or a version before 0.3 has claimed them.
+	// Fence is not 0 if firings up to this instant may have been granted without a trace in Value, for example
+	// because the store has lost writes.
 	Fence core.Time
 	// Token is the fencing token of the lease if the write succeeds only while this process holds that lease.
 	// It is 0 otherwise, and always on gossip.

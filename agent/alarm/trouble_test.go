@@ -147,7 +147,7 @@ func TestUpgradeIsGivenTime(t *testing.T) {
 	} {
 		got := make(map[string]time.Duration)
 		for _, trouble := range FindingsOf("a", election.NewView(election.State{NodeName: "a", ElectLeader: true, Peers: []election.Peer{
-			{Host: "b:1", NodeName: "b", Status: election.StatusDrifted, Older: older}, {Host: "c:1", Status: election.StatusUnreachable},
+			{Host: "b:1", NodeName: "b", Status: election.StatusDrifted, Legacy: election.Legacy{Older: older}}, {Host: "c:1", Status: election.StatusUnreachable},
 		}}), nil).Troubles {
 			got[trouble.Check] = trouble.Grace
 		}

@@ -68,9 +68,6 @@ type File struct {
 
 // Open locks and reads the file of a node in dir, which it creates if necessary. It waits up to lockWait for
 // another process. Errors include the remedy, and leave the file unchanged.
-//
-// If dir has the votes of a version before 0.3, that version has run since, and the file is outdated. Open removes
-// it and renames the votes, so that a downgrade does not trust them either.
 func Open(dir, node string, lockWait time.Duration) (*File, Content, error) {
 	f := &File{path: filepath.Join(dir, Name)}
 	c, err := f.open(dir, node, lockWait)
@@ -117,7 +114,7 @@ func (f *File) open(dir, node string, lockWait time.Duration) (c Content, err er
 	if f.lock, err = boltfile.Open(lock, 0, lockWait); err != nil {
 		return c, fmt.Errorf("%s: %w", lockName, err)
 	}
-	if err := retire(dir, false); err != nil {
+	if err := retireLegacyVotes(dir); err != nil {
 		return c, err
 	}
 	if c, err = read(f.path, node); err != nil {
@@ -143,32 +140,16 @@ func read(path, node string) (Content, error) {
 	return c, err
 }
 
-// Remove removes the file in dir, if there is one, and renames the votes of earlier versions. It must not be open.
-func Remove(dir string) error { return retire(dir, true) }
-
-// retire renames the votes of earlier versions. It first removes the file if there are any, or if always is set.
-func retire(dir string, always bool) error {
-	var votes []string
-	for _, name := range []string{"grants.db", "votes.db"} {
-		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
-			votes = append(votes, filepath.Join(dir, name))
-		}
+// Remove removes the file in dir, if there is one. It must not be open.
+func Remove(dir string) error {
+	err := os.Remove(filepath.Join(dir, Name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
 	}
-	if always || len(votes) > 0 {
-		err := os.Remove(filepath.Join(dir, Name))
-		if err == nil {
-			err = syncDir(dir)
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
+	if err != nil {
+		return err
 	}
-	for _, path := range votes {
-		if err := errors.Join(os.Rename(path, path+".old"), syncDir(dir)); err != nil {
-			return err
-		}
-	}
-	return nil
+	return syncDir(dir)
 }
 
 // Parse returns the content of a file, with the newest cell of each key. The error is ErrDamaged.

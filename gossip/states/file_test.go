@@ -151,22 +151,6 @@ func TestRefusedFileStaysUnchanged(t *testing.T) {
 	refused("a", ErrDamaged, "move the file away")
 }
 
-func TestVotesOfAnOlderVersionOutdateTheFile(t *testing.T) {
-	for _, name := range []string{"grants.db", "votes.db"} {
-		w := open(t, t.TempDir())
-		votes := filepath.Join(w.dir, name)
-		for range 2 { // the second time, the first votes are in the way
-			must(t, errors.Join(w.put("k", []byte("1")), w.Close(), os.WriteFile(votes, nil, 0o600)))
-			if w = open(t, w.dir); w.want.Age != 0 || len(w.want.Cells) > 0 {
-				t.Errorf("%s: it still has %+v", name, w.want)
-			}
-			if _, err := os.Stat(votes); err == nil {
-				t.Errorf("a downgrade would trust %s", name)
-			}
-		}
-	}
-}
-
 func FuzzParse(f *testing.F) {
 	w := open(f, f.TempDir())
 	must(f, w.put("k", []byte("1")))

@@ -12,12 +12,9 @@
 // prefix and to sessions:
 //
 //	KEY/reboot           which @reboot jobs have run, by job-set ID
-//	KEY/floor            versions before 0.3 cannot claim firings up to this instant
 //	KEY-state/...        the head and the buckets of [lease.Buckets]
 //	KEY-pages/data/NODE  the page that the node publishes for the others
 //	KEY-pages/info/NODE  which process wrote the page, and when
-//
-// Those versions also write KEY-claims/ and KEY/running/, and read all of KEY/ at each poll.
 //
 // Each write of the leader is a transaction that also checks that the session holds the key.
 package consul

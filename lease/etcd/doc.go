@@ -11,9 +11,6 @@
 //	NAME/reboot       which @reboot jobs have run, by job-set ID
 //	NAME/state/...    the head and the buckets of [lease.Buckets]
 //	NAME/pages/NODE   the page that the node publishes for the others
-//	NAME/floor        versions before 0.3 cannot claim firings up to this instant
-//
-// Those versions also write NAME/claims/ and NAME/running/.
 //
 // Each write of the leader is a transaction that also checks the record's create revision.
 package etcd

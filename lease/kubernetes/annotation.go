@@ -21,9 +21,8 @@ import (
 
 // The annotations that this package writes.
 const (
-	// statesKey looks like a running mark to versions before 0.3. They skip it, and after a rollback they drop it
-	// if their claims need the room.
-	statesKey = runningKeys + "states"
+	statesKey = "yacron2/running.states"
+	claimsKey = "yacron2/claims"
 	ranKey    = "yacron2/ran"
 	pageKeys  = "yacron2/page." // prefix, followed by the node name
 )
@@ -82,7 +81,7 @@ func roomIn(l *coordination.Lease, claims string) int {
 	if ran, err := ranOf(l); err == nil && len(ran) > 1 {
 		others -= len(l.Annotations[ranKey]) - len(ran[len(ran)-1:].Encode())
 	}
-	const slack = 1 << 10 // for the names of new annotations, and for what an older version adds when it acquires
+	const slack = 1 << 10 // for the names of new annotations, and for what a new holder adds
 	return packed.Limit - others - len(claims) - slack
 }
 
@@ -99,7 +98,7 @@ func annotationSize(l *coordination.Lease, prefix string) (size int) {
 	return size
 }
 
-// writtenAt returns when a running mark or a page was written, in seconds since 1970; 0 if
+// writtenAt returns when an annotation such as a page was written, in seconds since 1970; 0 if
 // it cannot be decoded.
 func writtenAt(text string) int64 {
 	var a struct {

@@ -16,7 +16,7 @@
 // different holders. All other shared state is in annotations:
 //
 //	yacron2/running.states  the states of all jobs and the heartbeats; see package packed
-//	yacron2/claims          the floor, which keeps versions before 0.3 from starting earlier firings
+//	yacron2/claims          the floor, up to which firings may have been granted
 //	yacron2/ran             which @reboot one-shots ran, by job-set id
 //	yacron2/page.<node>     the page that the node publishes for the others
 //

@@ -40,9 +40,6 @@ type Network interface {
 	Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error)
 }
 
-// ErrSilent is returned by Network.Ask if the node runs a version without shared records.
-var ErrSilent = errors.New("the node does not share its records")
-
 // Config is what a Ledger needs. All fields are required.
 type Config struct {
 	Node   func() string // the name of this node; a reload can change it
@@ -254,28 +251,6 @@ func (l *Ledger) Shared(peers int) uint64 {
 	return confirmed[len(confirmed)-1-peers]
 }
 
-// Legacy returns the newest progress of a version before 0.3 that this node or another one knows of, or nil.
-func (l *Ledger) Legacy() *history.Legacy {
-	var newest *history.Legacy
-	var ends []time.Time
-	add := func(old *history.Legacy) {
-		if old == nil {
-			return
-		}
-		if ends = append(ends, old.End); newest == nil || old.Until.After(newest.Until) {
-			newest = new(*old)
-		}
-		newest.Ends = ends
-	}
-	add(l.cfg.Seen().Legacy)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, seen := range l.seen {
-		add(seen.Old())
-	}
-	return newest
-}
-
 // Volatile returns how many of the reachable nodes have no data directory.
 func (l *Ledger) Volatile() (n int) {
 	peers := l.reachable()
@@ -300,7 +275,7 @@ func (l *Ledger) Hurry() {
 	}
 }
 
-// storeSeen stores what another node knows of firings that were due.
+// storeSeen stores what another node tells about itself.
 func (l *Ledger) storeSeen(from string, seen *history.Seen) {
 	if seen == nil {
 		return

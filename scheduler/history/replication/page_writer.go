@@ -171,8 +171,8 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 		if size(changes.Running) > listLimit {
 			changes.Whole, changes.Running = false, nil // the list would leave no room for records
 		}
-		if whole { // version 0.2.0 waits for a page that begins with 0
-			changes.After, changes.Floor = 0, max(changes.After, changes.Floor)
+		if whole {
+			changes = forLegacyReaders(changes)
 		}
 		return changes, limit <= 0
 	})

@@ -12,7 +12,7 @@ import (
 // retry too.
 const (
 	maxBody    = 800_000
-	maxState   = 700_000 // of the pauses and owed firings in a message
+	maxState   = 700_000 // of the pauses and history.Seen in a message
 	minChanges = 20_000  // room for changes beside them
 	maxEntry   = 150_000 // fits beside them too, and is more than a run with the longest texts and output
 )
@@ -64,15 +64,6 @@ func newestRanges(lacks map[string][]history.Range, limit int) map[string][]hist
 func (l *Ledger) state() ([]history.ClusterPause, *history.Seen) {
 	pauses := l.pauses.within(maxState)
 	return pauses, shortened(l.cfg.Seen(), maxState-size(pauses))
-}
-
-// shortened returns a copy of seen whose lists take at most limit bytes.
-func shortened(seen *history.Seen, limit int) *history.Seen {
-	short := *seen
-	if old := seen.Legacy; old != nil {
-		short.Legacy = &history.Legacy{Until: old.Until, Owed: truncate(old.Owed, limit)}
-	}
-	return &short
 }
 
 // batch returns changes of any origin, also encoded in at most room bytes or with one entry.

@@ -1,54 +1,33 @@
 package kubernetes
 
-// Versions before 0.3 keep claims instead of states: a floor, and one watermark for each job. They claim only
-// firings after both. This file keeps either version from starting what the other has granted.
-
 import (
-	"context"
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"maps"
-	"strings"
 	"time"
 
 	coordination "k8s.io/api/coordination/v1"
 
-	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
 )
 
+// The annotation claimsKey has the floor, an instant up to which firings may have been granted. It outlasts a loss of
+// the states. Its text is base64 of the format and that instant.
 const (
-	claimsKey   = "yacron2/claims"
-	runningKeys = "yacron2/running." // prefix of the marks that list a process's running jobs
-
-	// Claims are base64 of the format, the floor and the watermarks. A watermark is the hash of a job's name, an
-	// instant, and the number of its owner.
 	claimsFormat = 1
 	claimsHeader = 1 + instantSize
 	instantSize  = 5 // Unix seconds, big-endian
-	markSize     = 8 + instantSize + 2
 )
 
 var (
-	errNoClaims = errors.New("the Lease has no claim record")
+	errNoClaims        = errors.New("the Lease has no claim record")
+	errClaimsTruncated = errors.New("corrupt claim record: truncated")
 	// A record in an unknown format must not be replaced.
 	errClaimsFormat = errors.New("the claim record was written by another version")
 )
 
-// Tidy removes the running marks that older versions have not written for an hour.
-func (s *Store) Tidy(ctx context.Context, _ lease.Hold, now time.Time) error {
-	return s.annotateOnly(ctx, func(l *coordination.Lease) (bool, error) {
-		n := len(l.Annotations)
-		maps.DeleteFunc(l.Annotations, func(key, text string) bool {
-			return strings.HasPrefix(key, runningKeys) && key != statesKey && writtenAt(text) < now.Add(-time.Hour).Unix()
-		})
-		return len(l.Annotations) < n, nil
-	})
-}
-
-// encodeFloor returns claims without watermarks.
+// encodeFloor returns the claims with a floor.
 func encodeFloor(floor int64) string {
 	b := binary.BigEndian.AppendUint64(nil, uint64(floor))[8-claimsHeader:] //nolint:gosec // after 1970
 	b[0] = claimsFormat
@@ -65,22 +44,24 @@ func newestClaim(text string) (int64, error) {
 		return 0, fmt.Errorf("corrupt claim record: %w", err)
 	case len(b) >= claimsHeader && b[0] != claimsFormat:
 		return 0, fmt.Errorf("%w: format %d, expected %d", errClaimsFormat, b[0], claimsFormat)
-	case len(b) < claimsHeader || (len(b)-claimsHeader)%markSize != 0:
-		return 0, errors.New("corrupt claim record: truncated")
+	case len(b) < claimsHeader:
+		return 0, errClaimsTruncated
 	}
-	instant := func(b []byte) int64 { return int64(b[0])<<32 | int64(binary.BigEndian.Uint32(b[1:])) }
-	newest := instant(b[1:])
-	for b = b[claimsHeader:]; len(b) > 0; b = b[markSize:] {
-		newest = max(newest, instant(b[8:]))
+	legacy, err := newestLegacyClaim(b[claimsHeader:])
+	if err != nil {
+		return 0, err
 	}
-	return newest, nil
+	return max(decodeInstant(b[1:]), legacy), nil
 }
+
+// decodeInstant reads the first instantSize bytes.
+func decodeInstant(b []byte) int64 { return int64(b[0])<<32 | int64(binary.BigEndian.Uint32(b[1:])) }
 
 // fence raises the fence of the states over all that was claimed or granted without a trace in them, and returns
 // the lowest floor that may replace the claims.
 //
-// The states remember the floor that was written with them. Any other floor is that of an older version, of a
-// new Lease, or of states that were lost since.
+// The states remember the floor that was written with them. Any other floor was written without them, as in a
+// new Lease, or with states that were lost since.
 func (s *Store) fence(l *coordination.Lease, h *packed.Header) (floor int64, err error) {
 	floor, err = newestClaim(l.Annotations[claimsKey])
 	if errors.Is(err, errClaimsFormat) {

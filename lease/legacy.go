@@ -2,7 +2,7 @@ package lease
 
 // Versions before 0.3 claim each firing in a key whose name has its instant, and only while they hold the lease.
 // They claim nothing up to the instant in the floor key. This file keeps them and this version from granting the same
-// firing, in whatever order they lead.
+// firing, in whatever order they lead: during a rolling upgrade, an old node can get the lease back.
 
 import (
 	"context"
@@ -23,8 +23,15 @@ const (
 	maxDeletes = 60
 )
 
-// oldClaims is what old versions had claimed after a change of the holder.
-type oldClaims struct {
+// LegacyKeys are the keys of versions before 0.3.
+type LegacyKeys struct {
+	Claims  string // the prefix of their claims
+	Running string // the prefix of the marks that list a process's running jobs
+	Floor   string // they claim no firing up to the instant in this key
+}
+
+// legacyClaims is what old versions had claimed after a change of the holder.
+type legacyClaims struct {
 	token  uint64    // of this process's hold, or 0
 	holdID any       // Records.holdID
 	newest core.Time // 0: none
@@ -43,15 +50,15 @@ func parseOld(text string) core.Time {
 	return core.Time(at.UnixMilli())
 }
 
-// readOldClaims is called before each write. It reads the claims once for each hold of this process. Without a hold, it
+// readLegacyClaims is called before each write. It reads the claims once for each hold of this process. Without a hold, it
 // reads them after each change of the holder, because PreferLeader jobs are granted while there is none.
-func (b *Buckets) readOldClaims(ctx context.Context, hold *Hold) error {
+func (b *Buckets) readLegacyClaims(ctx context.Context, hold *Hold) error {
 	r := b.records
-	old := oldClaims{holdID: r.holdID.Load(), read: time.Now()}
+	old := legacyClaims{holdID: r.holdID.Load(), read: time.Now()}
 	if hold != nil {
 		old.token = hold.Token
 	}
-	if hold != nil && old.token == b.old.token || hold == nil && old.holdID == b.old.holdID {
+	if hold != nil && old.token == b.legacy.token || hold == nil && old.holdID == b.legacy.holdID {
 		return nil
 	}
 	keys, err := r.KV.Keys(ctx, r.Claims)
@@ -72,13 +79,13 @@ func (b *Buckets) readOldClaims(ctx context.Context, hold *Hold) error {
 	for _, key := range keys {
 		old.newest = max(old.newest, parseOld(strings.TrimPrefix(key, r.Claims)))
 	}
-	b.old = old
+	b.legacy = old
 	return nil
 }
 
-// raiseFloor returns the write that moves the floor to the present, and notes that in the head.
-func (b *Buckets) raiseFloor(h *head) KeyWrite {
-	h.floor = max(h.floor, b.old.floor, b.old.newest, core.Time(time.Now().UnixMilli()))
+// raiseLegacyFloor returns the write that moves the floor to the present, and notes that in the head.
+func (b *Buckets) raiseLegacyFloor(h *head) KeyWrite {
+	h.floor = max(h.floor, b.legacy.floor, b.legacy.newest, core.Time(time.Now().UnixMilli()))
 	// Retries and steps are claimed a few nanoseconds after their firing.
 	at := time.UnixMilli(int64(h.floor)).Add(time.Millisecond - 1)
 	return KeyWrite{Key: b.records.Floor, Value: []byte(at.UTC().Format(oldInstant))}
@@ -88,7 +95,7 @@ func (b *Buckets) raiseFloor(h *head) KeyWrite {
 // fence and the floor in the store cover them.
 func (b *Buckets) Tidy(ctx context.Context, hold Hold, now time.Time) error {
 	return b.inTurn(ctx, func() error {
-		r, old := b.records, &b.old
+		r, old := b.records, &b.legacy
 		if old.token != hold.Token || old.tidied || now.Sub(old.read) < oldAge || min(b.head.fence, b.head.floor) < old.newest {
 			return nil
 		}

@@ -1,0 +1,26 @@
+package gossip
+
+// Versions before 0.3 vote on each firing, and have no part in the store. Their requests of the type "claim" are
+// answered like all unknown ones.
+
+import (
+	"strings"
+
+	"github.com/yacron2/yacron2/election"
+)
+
+// generation precedes the job-set id between nodes. Versions before 0.3 take it for another scheme, and this one
+// does the same with an id without it. So the two see each other as drifted, and only one side can have a quorum.
+const generation = "0.3-"
+
+// legacyPeerText is the error of a peer whose job-set id has no generation.
+const legacyPeerText = "it runs a version before 0.3: the cluster is being upgraded"
+
+// encodeJobSet returns a job-set id as it is sent to peers.
+func encodeJobSet(id string) string { return generation + id }
+
+// decodeJobSet is the inverse of encodeJobSet. It also tells whether the sender is of a version before 0.3.
+func decodeJobSet(sent string) (string, election.Legacy) {
+	id, current := strings.CutPrefix(sent, generation)
+	return id, election.Legacy{Older: !current}
+}

@@ -1,0 +1,35 @@
+package gossip
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/election"
+)
+
+// A version before 0.3 is drifted although it has the same jobs, and gets no vote. Its @reboot records count.
+func TestOlderPeer(t *testing.T) {
+	c := rogueCluster(t)
+	older := NewInstanceID()
+	serveManners(t, c, "c", manners{
+		hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: older},
+		answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"v1:same","elect_leader":true,"ran_reboot_jobs":["boot"]}`)), nil),
+	})
+	c.startAll("a")
+	a := c.nodes["a"]
+	if p := a.sees("c", election.StatusDrifted); !p.Older || p.JobSetID != "v1:same" || !strings.Contains(p.LastError, "being upgraded") {
+		t.Errorf("%+v", p)
+	}
+	if !a.RebootRan("boot") {
+		t.Error("its @reboot job would run again")
+	}
+	claim := `{"type":"claim","claim":{"node_name":"c","size":3,"job_set_id":"v1:same","policy":"single-leader","firings":[{"at":"","jobs":["job"]}]}}`
+	if answer := closed(t, dialRogue(t, c, a, "c", older).stream(kindRequest, frame([]byte(claim)))); !strings.Contains(string(answer), unknownType) {
+		t.Errorf("answered its claim with %q", answer)
+	}
+	for forPeople, want := range map[bool]string{true: `"v1:same","scheme_version":"v1"`, false: `"0.3-v1:same","scheme_version":"0.3-v1"`} {
+		if state := string(a.publisher.stateJSON(forPeople)); !strings.Contains(state, want) {
+			t.Errorf("no %s in %s", want, state)
+		}
+	}
+}

@@ -1,0 +1,50 @@
+package replication
+
+import (
+	"errors"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// ErrSilent is returned by Network.Ask if the node runs version 0.1, which shares no records.
+var ErrSilent = errors.New("the node does not share its records")
+
+// Legacy returns the newest progress of a version before 0.3 that this node or another one knows of, or nil.
+func (l *Ledger) Legacy() *history.Legacy {
+	var newest *history.Legacy
+	var ends []time.Time
+	add := func(old *history.Legacy) {
+		if old == nil {
+			return
+		}
+		if ends = append(ends, old.End); newest == nil || old.Until.After(newest.Until) {
+			newest = new(*old)
+		}
+		newest.Ends = ends
+	}
+	add(l.cfg.Seen().Legacy)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, seen := range l.seen {
+		add(seen.Old())
+	}
+	return newest
+}
+
+// shortened returns a copy of seen whose lists take at most limit bytes. Only Seen.Legacy has lists.
+func shortened(seen *history.Seen, limit int) *history.Seen {
+	short := *seen
+	if old := seen.Legacy; old != nil {
+		short.Legacy = &history.Legacy{Until: old.Until, Owed: truncate(old.Owed, limit)}
+	}
+	return &short
+}
+
+// forLegacyReaders returns the changes of a whole page in the form that version 0.2 waits for: they begin with 0. Floor
+// tells later versions where they really begin.
+func forLegacyReaders(whole history.Batch) history.Batch {
+	whole.Floor = max(whole.After, whole.Floor)
+	whole.After = 0
+	return whole
+}
