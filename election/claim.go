@@ -120,7 +120,8 @@ func (t *Tally) Verdict(name func(instanceID string) string) Verdict {
 		v.Code, v.Reason = string(r), v.Reason+"; a node "+refusalTexts[r]
 	}
 	if t.Size-t.final < quorum {
-		if v.Outcome = Denied; t.refusal.Holder != "" {
+		v.Outcome = Denied
+		if t.refusal.Holder != "" {
 			v.Holder = name(t.refusal.Holder)
 		}
 	}

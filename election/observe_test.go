@@ -115,11 +115,13 @@ func TestObserveFailureWithoutTextIsStillAFailure(t *testing.T) {
 func TestObserveSelfIsLatchedUntilAnAnswerSaysOtherwise(t *testing.T) {
 	row := Observe(Peer{}, testSelf, seen(Report{NodeName: "a", InstanceID: "ia", JobSetID: "v1:same"}))
 	for range 3 {
-		if row = Observe(row, testSelf, Observation{Scheduled: true, Failure: &Failure{}}); row.Status != StatusSelf {
+		row = Observe(row, testSelf, Observation{Scheduled: true, Failure: &Failure{}})
+		if row.Status != StatusSelf {
 			t.Fatalf("a failure made self %s", row.Status)
 		}
 	}
-	if row = Observe(row, testSelf, seen(Report{NodeName: "a", InstanceID: "ix", JobSetID: "v1:same"})); row.Status != StatusConflict {
+	row = Observe(row, testSelf, seen(Report{NodeName: "a", InstanceID: "ix", JobSetID: "v1:same"}))
+	if row.Status != StatusConflict {
 		t.Fatalf("another instance made self %s", row.Status)
 	}
 }

@@ -70,7 +70,8 @@ func (o *OneShots) Vote(v *View, exchanged int, instanceID string, b Ballot) []A
 			// This node may have voted before its restart; the peers would have that record.
 			answers[i].Refusal = RefusedNotSynced
 		default:
-			if answers[i].Granted = true; !b.Probe {
+			answers[i].Granted = true
+			if !b.Probe {
 				set[job] = oneShot{holder: instanceID, granted: true}
 			}
 		}

@@ -121,7 +121,8 @@ func TestOneShotMemoryIsBounded(t *testing.T) {
 	if n := len(v.sets); n != maxJobSets || len(v.ids) != n {
 		t.Errorf("%d job sets kept, want %d", n, maxJobSets)
 	}
-	if v.SetJobSet("v1:99"); !slices.Equal(slices.Sorted(maps.Keys(v.sets)), slices.Sorted(slices.Values(v.ids))) {
+	v.SetJobSet("v1:99")
+	if !slices.Equal(slices.Sorted(maps.Keys(v.sets)), slices.Sorted(slices.Values(v.ids))) {
 		t.Error("ids and sets differ")
 	}
 }
@@ -171,10 +172,12 @@ func TestTally(t *testing.T) {
 			tally.Add(a, false)
 		}
 		got := tally.Verdict(strings.ToUpper)
-		if c.want.Reason = got.Reason; got != c.want || (got.Reason == "") != (got.Outcome == Granted) || tally.OwnVoteDue() != c.due {
+		c.want.Reason = got.Reason
+		if got != c.want || (got.Reason == "") != (got.Outcome == Granted) || tally.OwnVoteDue() != c.due {
 			t.Errorf("%+v of %d: %+v, own vote due: %v", c.answers, c.size, got, tally.OwnVoteDue())
 		}
-		if tally.Add(yes, true); tally.OwnVoteDue() {
+		tally.Add(yes, true)
+		if tally.OwnVoteDue() {
 			t.Error("the own vote is due twice")
 		}
 	}

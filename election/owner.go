@@ -11,7 +11,8 @@ import (
 // choose returns the owner of job among sorted nodes, "" if there are none. Drained nodes come last, and impaired
 // ones before them. The job "" stands for the leadership, which goes to the lowest name.
 func (v *View) choose(job string, nodes []string) string {
-	if nodes = avoiding(avoiding(nodes, v.drainedNames()), v.impaired); job == "" && len(nodes) > 0 {
+	nodes = avoiding(avoiding(nodes, v.drainedNames()), v.impaired)
+	if job == "" && len(nodes) > 0 {
 		return nodes[0]
 	}
 	return rendezvous(job, nodes)
@@ -122,7 +123,8 @@ func (v *View) Among(s Selector) *View {
 				among.electorate, unchanged = append(among.electorate, c.NodeName), unchanged || c.Leads
 			}
 		}
-		if among.availableElectorate = among.electorate; unchanged {
+		among.availableElectorate = among.electorate
+		if unchanged {
 			return v
 		}
 		return &among

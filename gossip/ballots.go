@@ -67,7 +67,8 @@ func (x *ballots) castOwn(b election.Ballot, tallies []election.Tally) {
 			jobs, due = append(jobs, b.Jobs[i]), append(due, &tallies[i])
 		}
 	}
-	if b.Jobs = jobs; len(due) > 0 {
+	b.Jobs = jobs
+	if len(due) > 0 {
 		for i, a := range x.vote(x.table.view().InstanceID(), b) {
 			due[i].Add(a, true)
 		}

@@ -383,7 +383,8 @@ func (n *testNode) prepare() *testNode {
 			return wrap(conn), nil
 		}
 	}
-	if config.Logger = n.logger; config.Logger == nil {
+	config.Logger = n.logger
+	if config.Logger == nil {
 		config.Logger = testLogger(t).Named(n.host)
 	}
 	m, err := New(config)

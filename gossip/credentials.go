@@ -77,17 +77,20 @@ func (c *credentials) load() error {
 
 // parse reads the files and uses them if they are valid. mu is held.
 func (c *credentials) parse() (err error) {
-	if c.newest, err = c.read(); err != nil {
+	c.newest, err = c.read()
+	if err != nil {
 		return err
 	}
 	if m := c.get(); m != nil && m.files == c.newest {
 		return nil
 	}
 	m := &material{files: c.newest}
-	if m.cert, err = tls.X509KeyPair([]byte(m.files[1]), []byte(m.files[2])); err != nil {
+	m.cert, err = tls.X509KeyPair([]byte(m.files[1]), []byte(m.files[2]))
+	if err != nil {
 		return fmt.Errorf("%s with %s: %w", c.certFile, c.keyFile, err)
 	}
-	if m.pool, m.poolExpiry, err = parsePool([]byte(m.files[0])); err != nil {
+	m.pool, m.poolExpiry, err = parsePool([]byte(m.files[0]))
+	if err != nil {
 		return fmt.Errorf("%s: %w", c.caFile, err)
 	}
 	c.current.Store(m)

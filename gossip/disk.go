@@ -54,7 +54,9 @@ func (m *Manager) DiskFailure() error {
 func (d *disk) take(e register.Effects, beats bool) (sleep core.Time) {
 	r, now := d.r, d.r.now.Uptime
 	if d.writing != nil && d.checks < diskChecks && now >= d.wakeAt {
-		if d.checks, d.wakeAt = d.checks+1, now+millis(diskCheckEvery); d.checks == diskChecks {
+		d.checks++
+		d.wakeAt = now + millis(diskCheckEvery)
+		if d.checks == diskChecks {
 			d.fail(errDiskHangs)
 		}
 	}
@@ -86,13 +88,15 @@ func (d *disk) send(m register.Message) {
 	}
 	switch {
 	case d.failed():
-		if m.Replies = nil; m.Beat != nil {
+		m.Replies = nil
+		if m.Beat != nil {
 			m.Beat = &register.Beat{} // see inlet
 		}
 	case after != nil:
 		rest := m
 		rest.Requests, m.Replies, m.Beat = nil, nil, nil // requests do not depend on this node's disk
-		if after.held = append(after.held, rest); len(m.Requests) == 0 {
+		after.held = append(after.held, rest)
+		if len(m.Requests) == 0 {
 			return
 		}
 	}
@@ -121,7 +125,8 @@ func (d *disk) content(changed []register.Cell) (c states.Content, all bool) {
 	if all {
 		c.Disk = r.node.Snapshot()
 	}
-	if c.Age = r.age(); all || r.renamed {
+	c.Age = r.age()
+	if all || r.renamed {
 		c.Node, c.Names = r.cfg.NodeName, r.names
 	}
 	r.renamed, d.incomplete, d.age = false, false, c.Age
@@ -155,7 +160,8 @@ func (d *disk) fail(err error) {
 	}
 	known := d.failed()
 	d.writing.held, d.next, d.incomplete = nil, new(diskBatch), true
-	if d.failure.store(err); !known {
+	d.failure.store(err)
+	if !known {
 		d.advertise()
 	}
 }

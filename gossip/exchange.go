@@ -40,7 +40,8 @@ func (l *link) exchange() error {
 	}
 	if updated := l.round == nil && l.askChanges() || l.round != nil && !l.round.whole && l.askNews(); !updated {
 		var err error
-		if l.known, err = l.fetch(); err != nil {
+		l.known, err = l.fetch()
+		if err != nil {
 			l.m.count("exchange", "failed")
 			return err
 		}

@@ -84,7 +84,8 @@ func (g *frameGuard) Write(b []byte) (int, error) {
 	}
 	_, err := g.Conn.Write(g.out.Bytes())
 	frameBuffers.Put(g.out)
-	if g.out = nil; err != nil {
+	g.out = nil
+	if err != nil {
 		g.broken(err)
 		return 0, err
 	}

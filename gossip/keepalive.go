@@ -37,7 +37,8 @@ func (s *session) keepAlives() {
 		if _, err := s.mux.Ping(); err != nil {
 			s.fail(yamux.ErrKeepAliveTimeout)
 		}
-		if answered.Store(true); late.Stop() {
+		answered.Store(true)
+		if late.Stop() {
 			s.wg.Done()
 		}
 	}

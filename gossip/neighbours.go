@@ -87,7 +87,8 @@ func (r *Replica) reroute() {
 	if pinned != nil {
 		configured = slices.Clone(pinned.Voters) // a peer that gives up its vote must answer until it has left
 	}
-	if slices.Sort(configured); !slices.Equal(configured, r.configured) {
+	slices.Sort(configured)
+	if !slices.Equal(configured, r.configured) {
 		r.configured = configured
 		r.node.Configure(configured)
 	}
@@ -154,7 +155,8 @@ func (r *Replica) receive(instance string, in *inlet, m register.Message) {
 		if other := r.inlets[instance]; other == nil || other.opened.Before(in.opened) {
 			r.inlets[instance] = in
 		}
-		if in.process, in.seen, in.quiet = b.Process, b.SeenProcess, nil; quiet(b) {
+		in.process, in.seen, in.quiet = b.Process, b.SeenProcess, nil
+		if quiet(b) {
 			in.quiet = b
 		}
 		if !in.answers() {
@@ -162,7 +164,8 @@ func (r *Replica) receive(instance string, in *inlet, m register.Message) {
 		}
 	}
 	in.members = m.Members
-	if m.From = r.senders[instance]; m.From != "" {
+	m.From = r.senders[instance]
+	if m.From != "" {
 		r.node.Receive(m, r.now)
 	}
 }

@@ -232,7 +232,8 @@ func sanitize(s string) string {
 	var b strings.Builder
 	n := 0
 	for _, r := range s {
-		if n++; n > maxErrorLen {
+		n++
+		if n > maxErrorLen {
 			b.WriteString("…")
 			break
 		}

@@ -121,7 +121,8 @@ func TestStateTooLong(t *testing.T) {
 	for i := range 400 {
 		w.Members = append(w.Members, wireMember{NodeName: strings.Repeat("m", 256), InstanceID: fmt.Sprint(i)})
 	}
-	if data, err = w.encode(); err != nil {
+	data, err = w.encode()
+	if err != nil {
 		t.Fatal(err)
 	}
 	if s, err := decodeState(data); err != nil || decodeSummaries(s.summaries) != nil || !s.truncated || len(s.report.Members) != 400 {

@@ -22,7 +22,8 @@ func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 		if len(added) > 0 {
 			s.Rounds = 0 // they get time to notice this node
 		}
-		if s.ConfiguredSize, s.Barred = len(hosts)+1, m.barred(); !pinned.votes() {
+		s.ConfiguredSize, s.Barred = len(hosts)+1, m.barred()
+		if !pinned.votes() {
 			s.ConfiguredSize = 2 // so it has no quorum
 		}
 	})

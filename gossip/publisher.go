@@ -72,7 +72,8 @@ func (p *publisher) answerNews(version uint64) *response {
 	own := p.cachedSummaries()
 	r := &response{News: &wireNews{}}
 	if now, _ := p.table.reportSince(0); version != now.Version {
-		if r.Changes = p.answerChanges(version).Changes; r.Changes == nil {
+		r.Changes = p.answerChanges(version).Changes
+		if r.Changes == nil {
 			return r
 		}
 	}

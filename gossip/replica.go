@@ -262,7 +262,8 @@ func (r *Replica) beatWithin(d time.Duration) {
 // survey publishes whether a majority would answer a request now, and returns whether one is connected.
 func (r *Replica) survey() (connected bool) {
 	list := r.node.Members()
-	if r.m.noteStoreMembers(list); list.Version != r.logged {
+	r.m.noteStoreMembers(list)
+	if list.Version != r.logged {
 		r.logged = list.Version
 		r.log.Info("the members of the store have changed", "nodes", sanitize(strings.Join(slices.Sorted(slices.Values(list.Nodes)), ",")), "version", list.Version)
 	}

@@ -37,10 +37,12 @@ func dialWith(t testing.TB, c *testCluster, to *testNode, host string, says any)
 	t.Helper()
 	conn := dialTLS(t, c, to, host, protoGossip)
 	r := &rogue{t: t, conn: conn}
-	if _, r.err = readHello(conn); r.err != nil {
+	_, r.err = readHello(conn)
+	if r.err != nil {
 		return r
 	}
-	if r.err = writeAny(conn, says); r.err != nil {
+	r.err = writeAny(conn, says)
+	if r.err != nil {
 		return r
 	}
 	config := yamux.DefaultConfig()

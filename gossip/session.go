@@ -101,7 +101,8 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 		newMux = yamux.Client
 	}
 	var err error
-	if s.mux, err = newMux(guard, config); err != nil {
+	s.mux, err = newMux(guard, config)
+	if err != nil {
 		s.close(err)
 		return nil, errors.Join(err, c.conn.Close())
 	}

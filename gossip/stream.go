@@ -45,8 +45,10 @@ func (o *outlet) send(m register.Message) bool {
 	default:
 		return false
 	}
-	if o.version = m.Members.Version; m.Beat != nil {
-		if o.beat = m.Beat; !quiet(m.Beat) {
+	o.version = m.Members.Version
+	if m.Beat != nil {
+		o.beat = m.Beat
+		if !quiet(m.Beat) {
 			o.beat = nil
 		}
 	}
@@ -140,7 +142,8 @@ func (m *Manager) receiveStates(stream *muxStream) {
 		if message.Members.Version == members.Version {
 			message.Members.Nodes = members.Nodes
 		}
-		if members = message.Members; err == nil && members.Version > 0 && len(members.Nodes) == 0 {
+		members = message.Members
+		if err == nil && members.Version > 0 && len(members.Nodes) == 0 {
 			err = register.ErrEncoding
 		}
 		if err != nil {
@@ -152,7 +155,8 @@ func (m *Manager) receiveStates(stream *muxStream) {
 			stream.Shrink()
 		}
 		if room.Acquire(s.ctx, size) != nil || !r.do(s.ctx, func() {
-			if room.Release(size); r.m == m {
+			room.Release(size)
+			if r.m == m {
 				r.receive(s.instance, in, message)
 			}
 		}) {

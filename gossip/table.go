@@ -118,7 +118,8 @@ func (t *table) compute() {
 	r := v.Report(ran.jobs)
 	r.RebootHolders = ran.holders
 	w := wireReport(r)
-	if w.Version = t.version; t.version == 0 || !reflect.DeepEqual(w, *t.report()) {
+	w.Version = t.version
+	if t.version == 0 || !reflect.DeepEqual(w, *t.report()) {
 		t.version++
 		w.Version = t.version
 		*t.report() = w

@@ -49,7 +49,8 @@ func (c *call) conclude(i int, err error) {
 	if c.errs != nil {
 		c.errs[i] = err
 	}
-	if c.open--; c.open == 0 {
+	c.open--
+	if c.open == 0 {
 		close(c.done)
 	}
 }
@@ -154,7 +155,8 @@ func (u *updates) Change(key string, value []byte, fence core.Time, _ core.Clock
 	k := u.calls[key]
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.changed, k.err = true, context.Canceled; k.errs != nil {
+	k.changed, k.err = true, context.Canceled
+	if k.errs != nil {
 		next, k.err = k.change(key, store.Read{Value: value, Fence: fence})
 	}
 	if len(next) > register.MaxValue {
@@ -184,7 +186,8 @@ func (u *updates) Failed(key string, now core.Clock) {
 // Stored implements register.Client.
 func (u *updates) Stored(key string, _ core.Clock) {
 	k := u.calls[key]
-	if delete(u.calls, key); k.next != nil {
+	delete(u.calls, key)
+	if k.next != nil {
 		u.calls[key], u.again = k.next, append(u.again, key)
 	} else if len(u.calls) == 0 {
 		u.calls = make(map[string]*keyUpdate) // a map keeps the memory of its largest size

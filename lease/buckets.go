@@ -121,7 +121,10 @@ func (b *Buckets) Update(ctx context.Context, hold *Hold, keys []string, change 
 			if err != nil {
 				return err
 			}
-			if done, current, refused = done+n, n > 0, refused+1; current {
+			done += n
+			refused++
+			current = n > 0
+			if current {
 				refused = 0
 			} else if refused > 1 { // several processes compete
 				_ = timing.Sleep(ctx, jitter(time.Since(start))) // the next request fails if ctx has ended
@@ -138,9 +141,10 @@ func (b *Buckets) Update(ctx context.Context, hold *Hold, keys []string, change 
 // write updates as many of the keys as fit into one transaction, and returns how many those are. It returns 0 if the
 // copy may be outdated. fresh says that it was read just now.
 func (b *Buckets) write(ctx context.Context, hold *Hold, keys []string, errs []error, change store.Change, fresh bool) (n int, err error) {
+	b.streak++
 	if wait := time.Until(b.rested); wait <= 0 {
 		b.streak = 0
-	} else if b.streak++; b.streak%maxStreak == 0 {
+	} else if b.streak%maxStreak == 0 {
 		_ = timing.Sleep(ctx, min(wait, time.Second)) // the next request fails if ctx has ended
 	}
 	if err := b.readLegacyClaims(ctx, hold); err != nil {
@@ -157,7 +161,8 @@ func (b *Buckets) write(ctx context.Context, hold *Hold, keys []string, errs []e
 		if errs[n] != nil {
 			continue
 		}
-		if size += e.size(); size > maxBatch {
+		size += e.size()
+		if size > maxBatch {
 			break
 		}
 		batch = append(batch, e)
@@ -231,7 +236,8 @@ func (b *Buckets) refresh(ctx context.Context) error {
 		if behind := h.number - b.head.number; behind > 0 && behind <= uint64(len(h.recent)) {
 			found := map[string]KeyValue{b.headKey(): kv}
 			for _, index := range slices.Compact(slices.Sorted(slices.Values(h.recent[:behind]))) {
-				if found[b.bucketKey(index)], err = b.records.KV.Get(ctx, b.bucketKey(index)); err != nil {
+				found[b.bucketKey(index)], err = b.records.KV.Get(ctx, b.bucketKey(index))
+				if err != nil {
 					return err
 				}
 			}
@@ -265,16 +271,19 @@ func (b *Buckets) apply(found map[string]KeyValue, all bool) (ok bool, err error
 		key := b.bucketKey(byte(i))
 		kv, read := found[key]
 		if (read || all) && checksum(kv.Value) != old.sum {
-			if next[i], err = decodeBucket(kv.Value); err != nil {
+			next[i], err = decodeBucket(kv.Value)
+			if err != nil {
 				return false, fmt.Errorf("key %s: %w", key, err)
 			}
 			sum, lost = sum^old.sum^next[i].sum, lost || next[i].number <= b.head.number
 		}
-		if h.number = max(h.number, next[i].number); next[i] != old {
+		h.number = max(h.number, next[i].number)
+		if next[i] != old {
 			indexes = append(indexes, byte(i))
 		}
 	}
-	if lost = lost || sum != h.sum; lost && !all {
+	lost = lost || sum != h.sum
+	if lost && !all {
 		return false, nil
 	}
 	b.mu.Lock()

@@ -36,12 +36,14 @@ func (c Credentials) Load() (m Material, err error) {
 		if f.path == "" {
 			continue
 		}
-		if *f.to, err = readfile.Regular(f.path, readfile.MaxCredential); err != nil {
+		*f.to, err = readfile.Regular(f.path, readfile.MaxCredential)
+		if err != nil {
 			return Material{}, err
 		}
 	}
 	if c.Secret != nil {
-		if m.Secret, err = c.Secret(); err != nil {
+		m.Secret, err = c.Secret()
+		if err != nil {
 			return Material{}, fmt.Errorf("%s: %w", c.SecretName, err)
 		}
 	}

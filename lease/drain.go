@@ -12,7 +12,8 @@ import (
 func (m *Manager) SetDrained(nodes []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.presence.drained = nodes; m.view != nil {
+	m.presence.drained = nodes
+	if m.view != nil {
 		m.publish()
 	}
 }

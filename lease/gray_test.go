@@ -122,7 +122,8 @@ func TestHolderThatCannotWriteHandsOver(t *testing.T) {
 					t.Fatalf("the node that can write does not run the job:\n%s", c.nodes[0].log)
 				}
 				before := c.count("this node leads now")
-				if pass(4 * simTTL); c.count("this node leads now") != before {
+				pass(4 * simTTL)
+				if c.count("this node leads now") != before {
 					t.Error("the leader has changed again")
 				}
 			})
@@ -216,7 +217,8 @@ func TestUnusableStoreIsTrouble(t *testing.T) {
 			t.Errorf("the troubles are %s", troubles)
 		}
 		a.store.setCut(false)
-		if pass(simTTL); len(a.Troubles()) > 0 {
+		pass(simTTL)
+		if len(a.Troubles()) > 0 {
 			t.Errorf("afterwards, the troubles are %q", a.Troubles())
 		}
 	})
@@ -237,7 +239,8 @@ func TestFailingAcquisitionIsTrouble(t *testing.T) {
 			t.Errorf("the troubles are %q", troubles)
 		}
 		allowed.Store(true)
-		if pass(time.Second); len(m.Troubles()) > 0 || !m.View().IsLeader() {
+		pass(time.Second)
+		if len(m.Troubles()) > 0 || !m.View().IsLeader() {
 			t.Errorf("with the permission, the troubles are %q", m.Troubles())
 		}
 		testutil.Must(t, m.Stop(t.Context()))

@@ -38,7 +38,8 @@ func (h *writeHealth) failing(now time.Duration, t Timing) bool {
 func (m *Manager) wrote(err error, states bool, sent time.Duration) {
 	h, now, t := &m.health, m.clock(), m.cfg.Timing
 	if err == nil {
-		if h.err = nil; states {
+		h.err = nil
+		if states {
 			h.streak, h.handovers = false, 0
 		}
 		return
@@ -75,7 +76,8 @@ func (m *Manager) deferredUntil(now time.Duration) time.Duration {
 func (m *Manager) StoreOutage(d time.Duration) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.catchUp(); !m.health.failing(m.clock(), m.cfg.Timing) || m.clock()-m.health.first < d || !m.view.Quorate() {
+	m.catchUp()
+	if !m.health.failing(m.clock(), m.cfg.Timing) || m.clock()-m.health.first < d || !m.view.Quorate() {
 		return nil
 	}
 	return fmt.Errorf("node %s cannot write the states of the jobs, so Leader jobs do not run on it: %w", m.cfg.Identity.NodeName, m.health.err)

@@ -68,7 +68,8 @@ func (h *heartbeat) send(ctx context.Context, final bool) {
 	m := h.m
 	m.mu.Lock()
 	p, b, now := &m.presence, h.current(), m.clock()
-	if b.Count++; final {
+	b.Count++
+	if final {
 		b.Phase = stopped
 	}
 	m.mu.Unlock()
@@ -84,7 +85,8 @@ func (h *heartbeat) send(ctx context.Context, final bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	h.sent, h.sentAt = b, now
-	if p.saw(own, value, now); p.yields {
+	p.saw(own, value, now)
+	if p.yields {
 		m.publish()
 	}
 }

@@ -211,7 +211,8 @@ func (m *Manager) observe(ctx context.Context) time.Duration {
 			m.health.tried = m.clock()
 			return m.failed(ctx, "reading the lease", err, now)
 		}
-		if now = m.clock(); !m.observation.free(now) || m.hold != nil || !m.candidate() || now < m.deferredUntil(now) {
+		now = m.clock()
+		if !m.observation.free(now) || m.hold != nil || !m.candidate() || now < m.deferredUntil(now) {
 			return 0
 		}
 		switch err := m.acquire(ctx); {
@@ -302,7 +303,8 @@ func (m *Manager) release(ctx context.Context) time.Duration {
 		m.hold, m.stale = nil, true
 		m.publish()
 	}
-	if m.releasing = false; m.phase != running {
+	m.releasing = false
+	if m.phase != running {
 		m.releasedOnce.Do(func() { close(m.released) })
 	}
 	return 0

@@ -73,7 +73,8 @@ func (b *Buckets) readLegacyClaims(ctx context.Context, hold *Hold) error {
 	if err := b.refresh(ctx); err != nil {
 		return err
 	}
-	if old.floor = parseOld(string(floor.Value)); old.floor > b.head.floor {
+	old.floor = parseOld(string(floor.Value))
+	if old.floor > b.head.floor {
 		old.newest = old.floor // an old version has removed its claims up to there
 	}
 	for _, key := range keys {

@@ -190,7 +190,8 @@ func (s *memoryStore) Acquire(ctx context.Context, seen Record) (Hold, error) {
 }
 
 func (s *memoryStore) next() uint64 {
-	if s.index++; s.mutant == "indexes restart" && s.index > 4 {
+	s.index++
+	if s.mutant == "indexes restart" && s.index > 4 {
 		s.index = 1
 	}
 	return s.index
@@ -205,7 +206,8 @@ func (s *memoryStore) holds(hold Hold) bool {
 func (s *memoryStore) Renew(ctx context.Context, hold Hold) (Hold, error) {
 	lost := false
 	err := s.do(ctx, func() {
-		if lost = !s.holds(hold); !lost {
+		lost = !s.holds(hold)
+		if !lost {
 			s.holder.until, s.holder.version = time.Now().Add(s.ttl), s.next()
 		}
 		hold.Duration = s.ttl
@@ -219,7 +221,8 @@ func (s *memoryStore) Renew(ctx context.Context, hold Hold) (Hold, error) {
 func (s *memoryStore) Release(ctx context.Context, hold Hold) error {
 	lost := false
 	err := s.do(ctx, func() {
-		if lost = !s.holds(hold); !lost {
+		lost = !s.holds(hold)
+		if !lost {
 			s.holder, s.release = nil, true
 			s.notify()
 		}
@@ -306,7 +309,8 @@ func (s *memoryStore) Commit(ctx context.Context, hold *Hold, writes []KeyWrite)
 	}
 	lost, revision := false, uint64(0)
 	err := s.delayed(ctx, func() {
-		if lost = hold != nil && !s.holds(*hold); lost {
+		lost = hold != nil && !s.holds(*hold)
+		if lost {
 			return
 		}
 		if slices.ContainsFunc(writes, func(w KeyWrite) bool { return w.If != nil && s.records[w.Key].version != revisions[w.Key] }) {
@@ -352,7 +356,8 @@ func (s *memoryStore) Await(ctx context.Context, key string, done func(uint64) b
 		var written chan struct{}
 		limited, cancel := context.WithTimeout(ctx, simTTL)
 		err := s.do(limited, func() { revision, written = s.records[key].version, s.written })
-		if cancel(); err != nil || done(revision) {
+		cancel()
+		if err != nil || done(revision) {
 			return err
 		}
 		select {
@@ -366,7 +371,8 @@ func (s *memoryStore) Await(ctx context.Context, key string, done func(uint64) b
 func (s *memoryStore) ClaimReboot(ctx context.Context, hold Hold, jobSetID string, jobs []string) (v []election.Verdict, err error) {
 	lost := false
 	err = s.do(ctx, func() {
-		if lost = !s.holds(hold); !lost {
+		lost = !s.holds(hold)
+		if !lost {
 			v, s.memory.ran = Reboots(s.memory.ran, s.who.InstanceID, jobSetID, jobs)
 		}
 	})

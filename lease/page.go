@@ -97,14 +97,16 @@ func (p *pages) run(ctx context.Context) {
 			continue
 		}
 		for i, page := range pages {
-			if pages[i].Data, err = decompress(page.Data); err != nil {
+			pages[i].Data, err = decompress(page.Data)
+			if err != nil {
 				p.cfg.Logger.Warn("failed to decompress history page", "node", page.NodeName, "error", err)
 			}
 		}
 		if own := slices.IndexFunc(pages, func(page Page) bool { return page.NodeName == p.cfg.Identity.NodeName }); own >= 0 {
 			p.sawOwn(pages[own], first, &duplicates)
 		}
-		if pages = slices.DeleteFunc(pages, func(p Page) bool { return len(p.Data) == 0 }); len(pages) > 0 || first {
+		pages = slices.DeleteFunc(pages, func(p Page) bool { return len(p.Data) == 0 })
+		if len(pages) > 0 || first {
 			p.cfg.Received(pages)
 		}
 		if first {
@@ -166,7 +168,8 @@ func (p *pages) put(ctx context.Context) error {
 	page := cmp.Or(p.own.Load(), new(draft))
 	err := p.cfg.call(ctx, "page", func(ctx context.Context) error { return p.cfg.Store.PutPage(ctx, compress(page.data)) })
 	if err == nil {
-		if p.stored.Store(&page.data); page.stored != nil {
+		p.stored.Store(&page.data)
+		if page.stored != nil {
 			page.stored()
 		}
 	}

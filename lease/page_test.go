@@ -56,7 +56,8 @@ func TestPages(t *testing.T) {
 		a.Publish([]byte("a2"), func() { stored <- "a2" })
 		pass(2 * time.Second)
 		a.Publish([]byte("a3"), func() { stored <- "a3" })
-		if pass(2 * time.Second); len(stored) > 0 {
+		pass(2 * time.Second)
+		if len(stored) > 0 {
 			t.Errorf("%s counts as stored during the outage", <-stored)
 		}
 		a.store.setCut(false)

@@ -40,7 +40,8 @@ type beat struct {
 
 // beatKey returns the key of a node's heartbeat, and whether that has a hash instead of a name that is too long.
 func beatKey(node string) (key string, hashed bool) {
-	if key = BeatPrefix + node; len(key) <= store.MaxKey {
+	key = BeatPrefix + node
+	if len(key) <= store.MaxKey {
 		return key, false
 	}
 	return fmt.Sprintf("%s%x", BeatPrefix, sha256.Sum256([]byte(node))), true
@@ -116,7 +117,8 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	}
 	beats, leader := map[string]beat{}, ""
 	for node, b := range p.beats {
-		if beats[node] = b.beat; b.Hold != "" && b.Hold == l.HolderID && b.Phase != stopped && !l.Own {
+		beats[node] = b.beat
+		if b.Hold != "" && b.Hold == l.HolderID && b.Phase != stopped && !l.Own {
 			heard[b.Holder], leader = node, node
 		}
 	}

@@ -135,7 +135,8 @@ func TestNodeIsBackWithAnotherJournal(t *testing.T) {
 			b.store.setCut(true)
 			defer b.stop(t)
 			again := joinBy(t, world.openAs(2, Identity{NodeName: "node-b", InstanceID: "again"}), nil)
-			if pass(time.Second); stops {
+			pass(time.Second)
+			if stops {
 				again.stop(t)
 				pass(time.Millisecond)
 				a.hears(t, "after the second process has stopped")

@@ -39,7 +39,8 @@ func (r RanRecord) Add(jobSetID, instance string, names ...string) RanRecord {
 	for _, name := range names {
 		jobs[name] = instance
 	}
-	if maps.Copy(jobs, known); len(jobs) == len(known) {
+	maps.Copy(jobs, known)
+	if len(jobs) == len(known) {
 		return r
 	}
 	r = slices.DeleteFunc(slices.Clone(r), func(s ranSet) bool { return s.JobSetID == jobSetID })

@@ -59,14 +59,16 @@ func (o *oneShots) claim(ctx context.Context, jobs []string) (verdicts []electio
 		return err
 	})
 	if err != nil {
-		if m.writeFailed(err, hold.Token, sent); errors.Is(err, ErrLost) {
+		m.writeFailed(err, hold.Token, sent)
+		if errors.Is(err, ErrLost) {
 			return pending(len(jobs), CodeNotHolder, "the lease was lost before the claim")
 		}
 		return unconfirmed(len(jobs), err)
 	}
 	var granted []string
 	for i, job := range jobs {
-		if delete(o.claimed, job); verdicts[i].Outcome == election.Granted {
+		delete(o.claimed, job)
+		if verdicts[i].Outcome == election.Granted {
 			granted, verdicts[i].Token = append(granted, job), hold.Token
 		}
 	}

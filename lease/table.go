@@ -90,7 +90,8 @@ func (r *reader) number() uint64 {
 
 func (r *reader) bytes() (b []byte) {
 	n := r.number()
-	if r.failed = r.failed || n > uint64(len(r.data)); !r.failed {
+	r.failed = r.failed || n > uint64(len(r.data))
+	if !r.failed {
 		b, r.data = r.data[:n:n], r.data[n:]
 	}
 	return b
@@ -134,9 +135,13 @@ func (t *table) put(index byte, b *bucket, changed func(key string)) {
 	old := t.buckets[index]
 	for _, e := range old.entries {
 		p := t.places[e.key]
-		if p.copies--; p.copies > 0 {
+		p.copies--
+		if p.copies > 0 {
 			t.places[e.key] = p
-		} else if delete(t.places, e.key); len(p.value) > 0 {
+			continue
+		}
+		delete(t.places, e.key)
+		if len(p.value) > 0 {
 			changed(e.key)
 		}
 	}

@@ -108,7 +108,8 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 	})
 	results := make([]error, len(updates))
 	for i, u := range updates {
-		switch results[i] = errs[index[u.key]]; {
+		results[i] = errs[index[u.key]]
+		switch {
 		case results[i] == nil:
 			s.note(u.key)
 		case errors.Is(results[i], store.ErrTooLarge):
@@ -124,7 +125,8 @@ func (s *states) write(ctx context.Context, updates []update) []error {
 			failure = fmt.Errorf("a write took %s, and a job starts only within %s: check the store's load and the network", took.Round(100*time.Millisecond), updateLimit)
 			s.unstored.warn(m.log, m.clock(), "the lease store is too slow", failure)
 		}
-		if m.wrote(failure, metric == "claim", sent); s.unwritten {
+		m.wrote(failure, metric == "claim", sent)
+		if s.unwritten {
 			s.unwritten = false
 			m.publish()
 		}
@@ -205,7 +207,8 @@ func (s *states) receive(ctx context.Context) {
 	m.mu.Lock()
 	beats := false
 	for _, key := range keys {
-		if s.note(key); strings.HasPrefix(key, BeatPrefix) {
+		s.note(key)
+		if strings.HasPrefix(key, BeatPrefix) {
 			m.presence.saw(key, m.store.Peek(key), m.clock())
 			beats = true
 		}

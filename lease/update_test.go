@@ -83,7 +83,8 @@ func TestBucketsAreAMap(t *testing.T) {
 			remove, read := rapid.Bool().Draw(t, "remove"), map[string]string{}
 			value := map[bool]string{false: fmt.Sprint(step)}[remove]
 			errs := stores[rapid.IntRange(0, 1).Draw(t, "writer")].Update(t.Context(), nil, batch, func(key string, r store.Read) ([]byte, error) {
-				if read[key] = string(r.Value); r.Fence != 0 {
+				read[key] = string(r.Value)
+				if r.Fence != 0 {
 					t.Fatalf("a fence at %d", r.Fence)
 				}
 				return []byte(value), nil

@@ -123,7 +123,8 @@ func (m *Manager) report(was, l *election.Lease) {
 		}
 	}
 	if l.Fresh && !l.Own && l.HolderID != m.lastLeader {
-		if m.lastLeader = l.HolderID; l.Holder != "" {
+		m.lastLeader = l.HolderID
+		if l.Holder != "" {
 			m.log.Info("another node leads", "leader", l.Holder)
 		} else {
 			m.log.Info("the lease has no holder")

@@ -30,7 +30,8 @@ func (l *Local) Update(_ context.Context, keys []string, change Change) []error 
 		l.mu.Lock()
 		value := l.values[key]
 		l.mu.Unlock()
-		if value, errs[i] = change(key, Read{Value: value}); errs[i] == nil {
+		value, errs[i] = change(key, Read{Value: value})
+		if errs[i] == nil {
 			l.put(key, value)
 		}
 	}
@@ -40,7 +41,8 @@ func (l *Local) Update(_ context.Context, keys []string, change Change) []error 
 func (l *Local) put(key string, value []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.values[key] = value; len(value) == 0 {
+	l.values[key] = value
+	if len(value) == 0 {
 		delete(l.values, key)
 	}
 	if l.save != nil {

@@ -143,7 +143,8 @@ func (s *Settings) Take(ctx context.Context, values map[string][]byte) (err erro
 func (s *Settings) setting(name string) *Setting {
 	if s.byName[name] == nil {
 		v := &Setting{of: s, key: settingPrefix + name, keeper: noKeeper{}, stale: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
-		if s.byName[name] = v; s.ctx.Err() == nil {
+		s.byName[name] = v
+		if s.ctx.Err() == nil {
 			s.readers.Go(func() { v.follow(s.ctx) })
 		}
 	}
@@ -156,7 +157,8 @@ func (s *Settings) setting(name string) *Setting {
 func (v *Setting) Update(ctx context.Context, change func(value []byte) ([]byte, error)) ([]byte, error) {
 	return v.exchange(ctx, func(k Keeper) (value []byte, err error) {
 		next := func(_ string, read Read) (_ []byte, err error) {
-			if value = k.Newest(read.Value); change != nil {
+			value = k.Newest(read.Value)
+			if change != nil {
 				value, err = change(value)
 			}
 			return value, err
@@ -278,7 +280,8 @@ func (w settingsWatcher) handle(key string, outdated func(*Setting) bool) bool {
 		w.s.mu.Lock()
 		defer w.s.mu.Unlock()
 		v := w.s.setting(name)
-		if v.seen = true; outdated(v) {
+		v.seen = true
+		if outdated(v) {
 			notify.Send(v.stale)
 		}
 	}

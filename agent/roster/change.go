@@ -65,7 +65,8 @@ func (n *Node) try(ctx context.Context, edit func(*Roster) error) error {
 		if r == nil {
 			return nil, errors.New("the stored member list cannot be read")
 		}
-		if removed = r.byKey(s.self) == nil; removed {
+		removed = r.byKey(s.self) == nil
+		if removed {
 			return value, nil // without an error, so that this node learns it
 		}
 		if err := edit(r); err != nil {
@@ -96,7 +97,8 @@ func (n *Node) advance(ctx context.Context) error {
 		return nil
 	}
 	next := s.Roster.clone()
-	if _ = step(next); bytes.Equal(next.encode(), s.Roster.encode()) {
+	_ = step(next)
+	if bytes.Equal(next.encode(), s.Roster.encode()) {
 		return nil
 	}
 	return n.try(ctx, step)
@@ -107,7 +109,8 @@ func (n *Node) advance(ctx context.Context) error {
 // or mean that the result is unknown.
 func (n *Node) Invite(ctx context.Context, name string, ttl time.Duration, replace bool) (token string, expires time.Time, behind []string, err error) {
 	s, err := n.voter()
-	switch err = cmp.Or(err, CheckName(name)); {
+	err = cmp.Or(err, CheckName(name))
+	switch {
 	case err != nil:
 		return "", expires, nil, err
 	case ttl < time.Second || ttl > MaxTTL:

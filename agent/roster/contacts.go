@@ -150,7 +150,8 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 		}
 	}
 	n.contacts.update(m.Key, func(r *result) {
-		if r.err, r.roster, r.told = err, nil, false; err == nil {
+		r.err, r.roster, r.told = err, nil, false
+		if err == nil {
 			r.roster, r.jobSet, r.ahead, r.pause = answer.Roster, answer.JobSet, answer.ahead, 0
 		} else {
 			r.pause = min(max(2*r.pause, retryPause), exchangeEvery)

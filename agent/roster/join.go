@@ -125,7 +125,8 @@ func askAny(ctx context.Context, members []contact, ask func(contact) (*message,
 	retry.Until(ctx, func() bool {
 		var refusal, failures error
 		for _, by = range members {
-			switch answer, err = ask(by); {
+			answer, err = ask(by)
+			switch {
 			case errors.Is(err, errToken): // this member may be behind
 				refusal = err
 			case err == nil, errors.As(err, new(Refusal)):

@@ -141,7 +141,8 @@ func (n *Node) Configure(o Options) {
 func (n *Node) configure(o Options) {
 	before := n.state.Load()
 	s := *before
-	switch s.Options = o; {
+	s.Options = o
+	switch {
 	case o.Address == "":
 		s = state{}
 	case !s.IsMember():
@@ -150,7 +151,8 @@ func (n *Node) configure(o Options) {
 	if s.IsMember() && n.setting == nil {
 		n.setting = n.cfg.Settings.Keep("roster", keeper{n})
 	}
-	if n.state.Store(&s); o != before.Options || s.self != before.self {
+	n.state.Store(&s)
+	if o != before.Options || s.self != before.self {
 		n.contacts.reset()
 		n.Changed()
 	}
@@ -205,7 +207,8 @@ func (n *Node) replace(r *Roster, removed bool) error {
 	if !changed && s.unsaved == nil {
 		return nil
 	}
-	if s.unsaved = id.Save(n.cfg.DataDir); s.unsaved != nil && before.unsaved == nil {
+	s.unsaved = id.Save(n.cfg.DataDir)
+	if s.unsaved != nil && before.unsaved == nil {
 		n.log.Error("cannot store the member list; trying again", "error", s.unsaved)
 	}
 	n.state.Store(&s)
@@ -227,7 +230,8 @@ func (n *Node) replace(r *Roster, removed bool) error {
 func (r *Roster) String() string {
 	var list []string
 	for _, m := range r.Members {
-		if list = append(list, m.Name+" at "+m.Address); !m.Vote {
+		list = append(list, m.Name+" at "+m.Address)
+		if !m.Vote {
 			list[len(list)-1] += " (no vote)"
 		}
 	}

@@ -62,10 +62,12 @@ func TestAdvance(t *testing.T) {
 
 	r := rosterOf("ab", "")
 	r.Invitations = []Invitation{{Name: "c", Expires: noon.Add(time.Hour), Replaces: true}}
-	if r.advance("a", storeOf("ab"), nil, noon); votes(r) != "AB" {
+	r.advance("a", storeOf("ab"), nil, noon)
+	if votes(r) != "AB" {
 		t.Errorf("during a replacement: %s", votes(r))
 	}
-	if r.advance("a", storeOf("ab"), nil, noon.Add(time.Hour)); votes(r) != "A[b]" {
+	r.advance("a", storeOf("ab"), nil, noon.Add(time.Hour))
+	if votes(r) != "A[b]" {
 		t.Errorf("after its invitation has expired: %s", votes(r))
 	}
 }
@@ -129,7 +131,8 @@ func TestMerge(t *testing.T) {
 
 func TestRecoverWithoutAVoter(t *testing.T) {
 	r := rosterOf("a", "bc")
-	if r.recover("c", []string{"b", "c"}, noon); votes(r) != "bC" || !slices.Equal(r.Store.Nodes, []string{"c"}) {
+	r.recover("c", []string{"b", "c"}, noon)
+	if votes(r) != "bC" || !slices.Equal(r.Store.Nodes, []string{"c"}) {
 		t.Errorf("%s, with the store %v", votes(r), r.Store)
 	}
 }

@@ -52,7 +52,8 @@ func (n *Node) Status() (out Status) {
 		if m.Key == s.self {
 			r = result{roster: s.Roster, jobSet: s.JobSet}
 		}
-		if results[m.Key] = r; m.Vote && r.roster != nil && (jobSet == "" || m.Key == s.self) {
+		results[m.Key] = r
+		if m.Vote && r.roster != nil && (jobSet == "" || m.Key == s.self) {
 			jobSet = r.jobSet
 		}
 	}

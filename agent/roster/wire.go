@@ -65,7 +65,8 @@ type application struct {
 }
 
 func (m *message) write(conn io.Writer) error {
-	if m.Protocol = protocolVersion; !m.Removed {
+	m.Protocol = protocolVersion
+	if !m.Removed {
 		m.Program = version.Version
 	}
 	return json.NewEncoder(conn).Encode(m)

@@ -111,13 +111,15 @@ func (f *File) open(dir, node string, lockWait time.Duration) (c Content, err er
 			return c, err
 		}
 	}
-	if f.lock, err = boltfile.Open(lock, 0, lockWait); err != nil {
+	f.lock, err = boltfile.Open(lock, 0, lockWait)
+	if err != nil {
 		return c, fmt.Errorf("%s: %w", lockName, err)
 	}
 	if err := retireLegacyVotes(dir); err != nil {
 		return c, err
 	}
-	if c, err = read(f.path, node); err != nil {
+	c, err = read(f.path, node)
+	if err != nil {
 		return c, err
 	}
 	// What was read may not be durable yet. If this fails, so does the first Write, and the node can still propose.

@@ -85,7 +85,8 @@ func TestLogIsCompacted(t *testing.T) {
 	must(t, w.put("small", []byte("1")))
 	for i := range 30 {
 		must(t, w.put("large", bytes.Repeat([]byte{byte(i)}, minGarbage/8)))
-		if w.check(); len(w.bytes()) > 2*minGarbage {
+		w.check()
+		if len(w.bytes()) > 2*minGarbage {
 			t.Fatalf("%d bytes after %d writes", len(w.bytes()), i)
 		}
 	}

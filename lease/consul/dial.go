@@ -77,7 +77,8 @@ func (e *configTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	query := r.URL.Query()
 	for name, value := range map[string]string{"ns": e.cfg.Namespace, "partition": e.cfg.Partition} {
-		if query.Del(name); value != "" {
+		query.Del(name)
+		if value != "" {
 			query.Set(name, value)
 		}
 	}

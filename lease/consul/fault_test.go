@@ -224,7 +224,8 @@ func TestAnswerToTheLockIsLost(t *testing.T) {
 		t.Fatal("nobody has locked the key")
 	}
 	<-half
-	if seen, err = s.Read(leasetest.Context(t)); err != nil || !seen.Record.Own {
+	seen, err = s.Read(leasetest.Context(t))
+	if err != nil || !seen.Record.Own {
 		t.Fatalf("the record reads %+v, %v", seen.Record, err)
 	}
 	sent := time.Now()

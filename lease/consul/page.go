@@ -85,7 +85,8 @@ func (s *Store) readPages(ctx context.Context, infos api.KVPairs) (pages []lease
 			}
 			continue
 		}
-		if read[node] = p.ModifyIndex; s.pagesRead[node] == p.ModifyIndex {
+		read[node] = p.ModifyIndex
+		if s.pagesRead[node] == p.ModifyIndex {
 			continue
 		}
 		data, err := s.KV.Get(ctx, s.pageDataKey(node))

@@ -94,7 +94,8 @@ func (s *Store) dial() error {
 	}
 	// After the login, so that calls that wait for one do not count as unanswered.
 	cfg.DialOptions = append(cfg.DialOptions, grpc.WithChainUnaryInterceptor(s.health.unary))
-	if c.Client, err = clientv3.New(cfg); err != nil {
+	c.Client, err = clientv3.New(cfg)
+	if err != nil {
 		return err
 	}
 	s.disconnect()
@@ -175,7 +176,8 @@ func (c *client) keepAlive(ctx context.Context, id int64, h *health) (ttl int64,
 		}
 		_ = stream.Send(&etcdserverpb.LeaseKeepAliveRequest{ID: id}) // Recv reports why it has failed
 		r, err := stream.Recv()
-		if ttl = r.GetTTL(); err == nil {
+		ttl = r.GetTTL()
+		if err == nil {
 			// Close the stream only now, or etcd's gRPC proxy drops the response. Wait for its end, because
 			// etcd counts a cancelled stream as a failed request.
 			_ = stream.CloseSend()

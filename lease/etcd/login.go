@@ -84,7 +84,8 @@ func (l *login) do(ctx context.Context, cc *grpc.ClientConn, call func(context.C
 		if a.err != nil {
 			return a.err
 		}
-		if err = call(withToken(ctx, a.token)); !needsLogin(err) {
+		err = call(withToken(ctx, a.token))
+		if !needsLogin(err) {
 			break
 		}
 	}
@@ -93,7 +94,8 @@ func (l *login) do(ctx context.Context, cc *grpc.ClientConn, call func(context.C
 
 func withToken(ctx context.Context, token string) context.Context {
 	md, _ := metadata.FromOutgoingContext(ctx) // a copy
-	if md = metadata.Join(md); token != "" {
+	md = metadata.Join(md)
+	if token != "" {
 		md.Set(rpctypes.TokenFieldNameGRPC, token)
 	} else {
 		md.Delete(rpctypes.TokenFieldNameGRPC) // a watch that reconnects may have an earlier one
@@ -126,7 +128,8 @@ func (l *login) run(cc *grpc.ClientConn, a *attempt) {
 	a.token, a.err = l.ask(cc)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.failed = a.err != nil; !l.failed {
+	l.failed = a.err != nil
+	if !l.failed {
 		l.pause = 0
 	} else if errors.Is(a.err, rpctypes.ErrAuthFailed) || errors.Is(a.err, rpctypes.ErrPermissionDenied) {
 		l.pause = min(max(2*l.pause, minLoginPause), maxLoginPause)
@@ -137,14 +140,16 @@ func (l *login) run(cc *grpc.ClientConn, a *attempt) {
 func (l *login) ask(cc *grpc.ClientConn) (token string, err error) {
 	request := &etcdserverpb.AuthenticateRequest{Name: l.cfg.Username}
 	if l.cfg.Password != nil {
-		if request.Password, err = l.cfg.Password(); err != nil {
+		request.Password, err = l.cfg.Password()
+		if err != nil {
 			return "", fmt.Errorf("password: %w", err)
 		}
 	}
 	ctx, cancel := context.WithTimeout(l.ctx, l.cfg.ConnectTimeout)
 	defer cancel()
 	r, err := etcdserverpb.NewAuthClient(cc).Authenticate(ctx, request, grpc.WaitForReady(true))
-	if err = rpctypes.Error(err); errors.Is(err, rpctypes.ErrAuthNotEnabled) {
+	err = rpctypes.Error(err)
+	if errors.Is(err, rpctypes.ErrAuthNotEnabled) {
 		return "", nil
 	}
 	return r.GetToken(), err

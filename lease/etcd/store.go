@@ -135,7 +135,8 @@ var errFull = fmt.Errorf("%w: etcd has reached its quota. Compact and defragment
 // while etcd is full. If the request fails, the previous result applies.
 func (s *Store) outOfSpace(ctx context.Context) bool {
 	ask := s.full.Load()
-	if s.spaceCheck.Do(func() { ask = true }); !ask {
+	s.spaceCheck.Do(func() { ask = true })
+	if !ask {
 		return false
 	}
 	r, err := call(s, func(c *client) (*etcdserverpb.StatusResponse, error) {

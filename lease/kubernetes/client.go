@@ -98,7 +98,8 @@ func (c *client) do(ctx context.Context, v verb, l *coordination.Lease) (respons
 	})
 	sent := time.Now()
 	r, err := c.send(ctx, v, l)
-	if r.sent = sent; err != nil {
+	r.sent = sent
+	if err != nil {
 		return response{}, c.transportError(ctx, v, err, time.Since(sent), stage(at.Load()))
 	}
 	if r.code != http.StatusOK && r.code != http.StatusCreated {

@@ -59,7 +59,8 @@ func (c *Config) load() (*credentials, error) {
 	// one.
 	loaded.config.NextProtos = []string{"http/1.1"}
 	loaded.config.Dial = (&net.Dialer{Timeout: c.ConnectTimeout, KeepAlive: 15 * time.Second}).DialContext
-	if loaded.base, err = baseURL(loaded.config.Host); err != nil {
+	loaded.base, err = baseURL(loaded.config.Host)
+	if err != nil {
 		return nil, err
 	}
 	if loaded.base.Scheme == "http" && loaded.secret {

@@ -54,7 +54,8 @@ func (n *node) works(what string) {
 	seen, err := n.Read(n.ctx())
 	if err == nil {
 		var hold lease.Hold
-		if hold, err = n.Acquire(n.ctx(), seen.Record); err == nil {
+		hold, err = n.Acquire(n.ctx(), seen.Record)
+		if err == nil {
 			err = n.Release(n.ctx(), hold)
 		}
 	}
@@ -288,7 +289,8 @@ func TestMissingRights(t *testing.T) {
 		t.Errorf("without the right to update: %v", err)
 	}
 	r.remove(t)
-	if seen, err = n.Read(n.ctx()); err != nil {
+	seen, err = n.Read(n.ctx())
+	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := n.Acquire(n.ctx(), seen.Record); err == nil || !strings.Contains(err.Error(), rule("create")+"verbs [create] and no resourceNames") {

@@ -81,7 +81,8 @@ func TestVersionIgnoresAnnotations(t *testing.T) {
 		"uid":         func(l *coordination.Lease) { l.UID = "else" },
 	} {
 		l := parse(t, foreign)
-		if change(l); versionOf(l) == before {
+		change(l)
+		if versionOf(l) == before {
 			t.Errorf("the version does not tell another %s", name)
 		}
 	}

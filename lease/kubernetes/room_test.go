@@ -171,7 +171,8 @@ func TestFullLeaseDoesNotWedge(t *testing.T) {
 			t.Fatalf("%d retries wait, %d have started, and %d ends have no room", len(retries), len(started), len(refused))
 		}
 	}
-	if started, _ = f.plan(waiting, 5); len(started) == 0 {
+	started, _ = f.plan(waiting, 5)
+	if len(started) == 0 {
 		t.Error("no other job starts afterwards")
 	}
 }

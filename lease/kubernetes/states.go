@@ -73,7 +73,8 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 	unknown := false
 	_, err = s.write(ctx, change{hold: hold, unanswered: &unknown, edit: func(l *coordination.Lease) (_ bool, err error) {
 		if !unknown && time.Since(p.made) > maxPlanAge {
-			if p, err = s.plan(ctx, hold, keys, update, errs); p == nil {
+			p, err = s.plan(ctx, hold, keys, update, errs)
+			if p == nil {
 				return false, err
 			}
 		}
@@ -83,7 +84,8 @@ func (s *Store) tryUpdate(ctx context.Context, hold *lease.Hold, keys []string, 
 		case text != p.old.text || l.UID != p.base.UID || l.Annotations[claimsKey] != p.base.Annotations[claimsKey]:
 			return false, errReplaced
 		}
-		if annotate(l, statesKey, p.next.text); hold != nil {
+		annotate(l, statesKey, p.next.text)
+		if hold != nil {
 			annotate(l, claimsKey, p.claims)
 		}
 		return true, nil
@@ -149,7 +151,8 @@ func (s *Store) plan(ctx context.Context, hold *lease.Hold, keys []string, updat
 	next := new(states)
 	var refused []packed.Write
 	room := roomIn(base, claims)
-	if next.Table, next.text, refused = table.Apply(writes, room); len(refused) > 0 {
+	next.Table, next.text, refused = table.Apply(writes, room)
+	if len(refused) > 0 {
 		s.refuse(keys, refused, room, errs)
 	}
 	if next.text == "" {
@@ -237,7 +240,8 @@ func (s *Store) Changes(ctx context.Context) ([]string, error) {
 	for {
 		s.mu.Lock()
 		keys := slices.Collect(maps.Keys(s.changed))
-		if clear(s.changed); first {
+		clear(s.changed)
+		if first {
 			keys = slices.Collect(maps.Keys(s.states.Values))
 		}
 		s.mu.Unlock()

@@ -85,7 +85,8 @@ func TestChangesAreThoseOfOthers(t *testing.T) {
 	changes := func(want ...string) {
 		t.Helper()
 		got, err := a.Changes(a.ctx())
-		if slices.Sort(got); err != nil || !slices.Equal(got, want) {
+		slices.Sort(got)
+		if err != nil || !slices.Equal(got, want) {
 			t.Fatalf("got %q, %v; want %q", got, err, want)
 		}
 	}

@@ -53,7 +53,8 @@ func New(cfg Config) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("kubernetes: %w", err)
 	}
-	if cfg.LeaseNamespace = cmp.Or(cfg.LeaseNamespace, cr.namespace); cfg.LeaseNamespace == "" {
+	cfg.LeaseNamespace = cmp.Or(cfg.LeaseNamespace, cr.namespace)
+	if cfg.LeaseNamespace == "" {
 		return nil, errors.New("kubernetes: cannot determine the pod's namespace: set cluster.kubernetes.leaseNamespace")
 	}
 	c, err := cfg.dial(cr)

@@ -162,7 +162,8 @@ func (s *Store) try(ctx context.Context, c change) (*coordination.Lease, error) 
 	before, stale := s.latest, s.stale
 	s.mu.Unlock()
 	if before == nil || stale || holderOf(before) != s.id { // only the holder's copy is likely to be current
-		if before, err = s.read(lease.Request(ctx)); err != nil {
+		before, err = s.read(lease.Request(ctx))
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -176,7 +177,8 @@ func (s *Store) try(ctx context.Context, c change) (*coordination.Lease, error) 
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.stale = err != nil; err == nil {
+	s.stale = err != nil
+	if err == nil {
 		s.setLatest(next, false)
 	} else if ambiguous(err) && c.unanswered != nil {
 		*c.unanswered = true

@@ -72,7 +72,8 @@ func TestWriteLockIsExclusive(t *testing.T) {
 				}
 				unlock, err := writes.lock(ctx, i%2 == 0)
 				if err == nil {
-					if inner++; inner != 1 {
+					inner++
+					if inner != 1 {
 						t.Errorf("%d have the turn", inner)
 					}
 					inner--

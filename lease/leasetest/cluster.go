@@ -126,7 +126,8 @@ func (c *Cluster) node(i int, adjust func(int, *lease.Config)) *Node {
 		Client: c.setup.Open(c.t, Process{Identity: cfg.Identity, Logger: cfg.Logger, Now: cfg.Now})}
 	cfg.Store = node.Store
 	var err error
-	if node.Manager, err = lease.New(cfg); err != nil {
+	node.Manager, err = lease.New(cfg)
+	if err != nil {
 		c.t.Fatal(err)
 	}
 	return node
@@ -182,7 +183,8 @@ func (c *Cluster) work(ctx context.Context, n *Node) {
 		errs := n.Manager.Update(ctx, jobs, func(job string, read store.Read) ([]byte, error) {
 			next := at.Format(time.RFC3339)
 			fenced[job] = at.UnixMilli() <= int64(read.Fence)
-			if tokens[job] = read.Token; read.Token == 0 || next <= string(read.Value) {
+			tokens[job] = read.Token
+			if read.Token == 0 || next <= string(read.Value) {
 				return nil, errors.New("there is nothing to grant")
 			}
 			return []byte(next), nil

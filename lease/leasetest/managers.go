@@ -159,7 +159,8 @@ func testManagerReboot(t *testing.T, s *Setup) {
 	}
 	var v election.Verdict
 	c.eventually("the next leader's claim is settled", func() error {
-		if v = next.Manager.Claim(t.Context(), []election.Firing{f})[0]; v.Outcome == election.Pending {
+		v = next.Manager.Claim(t.Context(), []election.Firing{f})[0]
+		if v.Outcome == election.Pending {
 			return errors.New(v.Reason)
 		}
 		return nil

@@ -58,7 +58,8 @@ func testPages(t *testing.T, s *Setup) {
 	busy, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	for i := range 30 {
-		if put(a, fmt.Append(nil, i)); busy.Err() != nil {
+		put(a, fmt.Append(nil, i))
+		if busy.Err() != nil {
 			t.Fatalf("only %d changes were read within a minute", i)
 		}
 		expect(b, map[string]string{a.InstanceID: fmt.Sprint(a.NodeName, " ", i)})

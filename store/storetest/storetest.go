@@ -158,7 +158,8 @@ func replace(t *testing.T, s store.Store, old, next values) {
 			got, called := read[key]
 			switch {
 			case errs[i] != nil:
-				if failed = append(failed, key); len(failed) == 1 {
+				failed = append(failed, key)
+				if len(failed) == 1 {
 					t.Logf("key %.40q: %v", key, errs[i])
 				}
 			case !called:

@@ -97,7 +97,8 @@ func Unpack(text string) (t Table, err error) {
 	keys, last := make([]string, in.number(min(maxKeys, len(plain)))), ""
 	for i := range keys {
 		last = last[:in.number(len(last))] + string(in.field(store.MaxKey))
-		if keys[i] = last; len(last) > store.MaxKey {
+		keys[i] = last
+		if len(last) > store.MaxKey {
 			in.failed = true
 		}
 	}
@@ -119,7 +120,8 @@ type reader struct {
 
 func (r *reader) number(most int) int {
 	x, n := binary.Uvarint(r.data)
-	if r.failed = r.failed || n <= 0 || x > uint64(most); r.failed { //nolint:gosec // most is not negative
+	r.failed = r.failed || n <= 0 || x > uint64(most) //nolint:gosec // most is not negative
+	if r.failed {
 		return 0
 	}
 	r.data = r.data[n:]
@@ -128,7 +130,8 @@ func (r *reader) number(most int) int {
 
 func (r *reader) field(most int) (field []byte) {
 	n := r.number(most)
-	if r.failed = r.failed || n > len(r.data); !r.failed {
+	r.failed = r.failed || n > len(r.data)
+	if !r.failed {
 		field, r.data = r.data[:n:n], r.data[n:]
 	}
 	return field

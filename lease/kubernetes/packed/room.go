@@ -31,7 +31,8 @@ const fewRuns = 64
 func Estimate(keys []string, before map[string]string, schedules int) int {
 	t := Table{Values: make(map[string][]byte, len(keys))}
 	for _, key := range keys {
-		if t.Values[key] = []byte{0}; before[key] != "" { // the states of a step and of its chain name each other
+		t.Values[key] = []byte{0}
+		if before[key] != "" { // the states of a step and of its chain name each other
 			t.Values[key] = []byte(before[key] + key)
 		}
 	}
@@ -146,12 +147,15 @@ func (d *draft) try(base Table, runs int, writes []Write, fits rule) bool {
 	t := Table{base.Header, make(map[string][]byte, len(base.Values))}
 	maps.Copy(t.Values, base.Values)
 	for _, w := range writes {
-		if t.Values[w.Key], runs = w.Value, runs+w.runs; len(w.Value) == 0 {
+		t.Values[w.Key] = w.Value
+		runs += w.runs
+		if len(w.Value) == 0 {
 			delete(t.Values, w.Key)
 		}
 	}
 	text, ok := t.Pack()
-	if ok = ok && fits(len(text), runs); ok {
+	ok = ok && fits(len(text), runs)
+	if ok {
 		d.table, d.text, d.runs = t, text, runs
 	}
 	return ok

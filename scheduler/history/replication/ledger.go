@@ -245,7 +245,8 @@ func (l *Ledger) Shared(peers int) uint64 {
 	for _, p := range l.peers {
 		confirmed = append(confirmed, p.acked.Load())
 	}
-	if slices.Sort(confirmed); peers >= len(confirmed) {
+	slices.Sort(confirmed)
+	if peers >= len(confirmed) {
 		return 0
 	}
 	return confirmed[len(confirmed)-1-peers]

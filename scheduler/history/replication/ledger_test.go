@@ -75,13 +75,15 @@ func TestSynced(t *testing.T) {
 		old.answers = func(context.Context) error { return ErrSilent }
 		net.mu.Unlock()
 		d := net.start(t, "d")
-		if wait(time.Second); d.Synced() {
+		wait(time.Second)
+		if d.Synced() {
 			t.Error("synced before a reachable node has answered")
 		}
 		net.mu.Lock()
 		slow.answers = nil
 		net.mu.Unlock()
-		if wait(time.Minute); !d.Synced() {
+		wait(time.Minute)
+		if !d.Synced() {
 			t.Error("not synced after all answers")
 		}
 	})
@@ -110,10 +112,12 @@ func TestShared(t *testing.T) {
 func TestSyncedAfterThePages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reader := newNetwork(t, "reader").nodes[0]
-		if reader.Post(board{make(chan []byte, 1)}); reader.Synced() {
+		reader.Post(board{make(chan []byte, 1)})
+		if reader.Synced() {
 			t.Error("synced before the pages were read")
 		}
-		if reader.PagesRead(); !reader.Synced() {
+		reader.PagesRead()
+		if !reader.Synced() {
 			t.Error("not synced in a store without pages")
 		}
 	})
@@ -169,7 +173,8 @@ func TestStop(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		began := time.Now()
-		if c.Stop(ctx); time.Since(began) != time.Second {
+		c.Stop(ctx)
+		if time.Since(began) != time.Second {
 			t.Errorf("stopped after %v", time.Since(began))
 		}
 	})

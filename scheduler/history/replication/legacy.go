@@ -18,7 +18,8 @@ func (l *Ledger) Legacy() *history.Legacy {
 		if old == nil {
 			return
 		}
-		if ends = append(ends, old.End); newest == nil || old.Until.After(newest.Until) {
+		ends = append(ends, old.End)
+		if newest == nil || old.Until.After(newest.Until) {
 			newest = new(*old)
 		}
 		newest.Ends = ends

@@ -82,12 +82,14 @@ func (l *Ledger) Serve(process string, body json.RawMessage) (answer json.RawMes
 		r.Changes, r.More = l.missingChanges(m.Marks, max(maxBody-size(r), minChanges))
 	}
 	if m.Output != nil {
-		if r.Output, err = l.cfg.Output(m.Output.Job, m.Output.Run); err != nil {
+		r.Output, err = l.cfg.Output(m.Output.Job, m.Output.Run)
+		if err != nil {
 			return nil, errors.New("the output cannot be read")
 		}
 	}
 	if m.Question != nil {
-		if r.Answer, err = l.cfg.Answer(m.Question); err != nil {
+		r.Answer, err = l.cfg.Answer(m.Question)
+		if err != nil {
 			return nil, errors.New("the request failed")
 		}
 	}

@@ -48,7 +48,8 @@ func (l *Ledger) Received(page []byte) error {
 		return errors.New("malformed page")
 	}
 	for i, b := range append(m.Older, *m.Changes) {
-		if b.Paged, b.Asked = true, i < len(m.Older); b.Origin != m.Changes.Origin {
+		b.Paged, b.Asked = true, i < len(m.Older)
+		if b.Origin != m.Changes.Origin {
 			b.Relay = m.Changes.Origin
 		}
 		if _, err := l.merge(&b); err != nil {
@@ -74,7 +75,8 @@ func (l *Ledger) noteFormer(page *message) {
 	for i, origin := range former {
 		b := history.Batch{Origin: origin, Node: node, Upto: 1}
 		if i == 0 && upto > 0 { // what a reader of its pages has missed is a gap
-			if b.Upto, b.Paged = upto, l.cfg.Store.Replica.NodeOf(origin) != ""; b.Paged {
+			b.Upto, b.Paged = upto, l.cfg.Store.Replica.NodeOf(origin) != ""
+			if b.Paged {
 				b.After = upto
 			}
 		}

@@ -111,14 +111,16 @@ func TestPagesOfABusyNode(t *testing.T) {
 		var sent atomic.Int64
 		var deaf atomic.Bool
 		writer.post(boardFunc(func(page []byte) {
-			if sent.Add(int64(bytes.Count(page, []byte(`"outcome"`)))); !deaf.Load() {
+			sent.Add(int64(bytes.Count(page, []byte(`"outcome"`))))
+			if !deaf.Load() {
 				reader.receive(t, page)
 			}
 		}))
 		reader.post(boardFunc(func(page []byte) { writer.receive(t, page) }))
 		all := names("", 34)
 		for i, id := range all {
-			if deaf.Store(i == 30); i == 30 && sent.Load() != 30 {
+			deaf.Store(i == 30)
+			if i == 30 && sent.Load() != 30 {
 				t.Errorf("30 records were sent %d times", sent.Load())
 			}
 			writer.run(id)
@@ -153,7 +155,8 @@ func TestPageNamesTheFormerOriginsOfItsNode(t *testing.T) {
 		b, first := board{make(chan []byte, 1)}, ""
 		for life := range 3 {
 			n := newNetwork(t, "a").nodes[0]
-			if n.Connect(nil); life == 0 {
+			n.Connect(nil)
+			if life == 0 {
 				first, _ = n.store.Origin()
 			} else {
 				n.receive(t, <-b.pages)

@@ -141,7 +141,8 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 		w.mu.Unlock()
 		return 0
 	}
-	if whole = whole || w.whole.IsZero(); whole {
+	whole = whole || w.whole.IsZero()
+	if whole {
 		w.whole = time.Now()
 	} else {
 		w.news = time.Now()
@@ -223,7 +224,10 @@ func (w *pageWriter) open() (lacks map[string][]history.Range, asked []wanted) {
 	for origin, d := range w.debts {
 		if time.Since(d.at) > debtKept {
 			delete(w.debts, origin)
-		} else if asked = append(asked, d.there...); len(d.here) > 0 {
+			continue
+		}
+		asked = append(asked, d.there...)
+		if len(d.here) > 0 {
 			lacks[origin] = d.here
 		}
 	}

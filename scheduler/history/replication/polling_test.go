@@ -127,7 +127,8 @@ func playPages(t *testing.T, seed uint64) {
 		}
 		for ; len(running[p]) > random.IntN(4); running[p] = running[p][1:] {
 			r := running[p][0]
-			if r.FinishedAt, r.Outcome = time.Now(), history.Success; random.IntN(8) == 0 {
+			r.FinishedAt, r.Outcome = time.Now(), history.Success
+			if random.IntN(8) == 0 {
 				r.Outcome, r.FailReason = history.Failure, strings.Repeat("<", random.IntN(300))
 				r.Output = slices.Repeat([]history.Line{{Stream: "stderr", Text: "failed"}}, random.IntN(100))
 			}
@@ -197,7 +198,8 @@ func TestReadersCatchUpOnSmallPages(t *testing.T) {
 					t.Errorf("reading every %v, %s has %d of %d records", every, p.name, known, runs)
 				}
 			}
-			if all.poll(t, every, 40*time.Second); all.poll(t, every, time.Minute) > 0 {
+			all.poll(t, every, 40*time.Second)
+			if all.poll(t, every, time.Minute) > 0 {
 				t.Errorf("reading every %v, idle nodes wrote pages", every)
 			}
 		})
@@ -236,7 +238,8 @@ func TestLastRecordsOfALostDiskAreRelayed(t *testing.T) {
 			pass(0) // the store is down
 			pass(3)
 			pass(3)
-			if pass(3); witness {
+			pass(3)
+			if witness {
 				all[2].knows(t, ids...)
 			}
 			if runs, writes := all[2].store.ClusterRuns("long", 1), pass(3); len(runs) != 1 || writes > 0 {
@@ -252,7 +255,8 @@ func TestRelayFromTwoNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, ids := newPollers(t, 3), names("", 50)
 		for i, id := range ids {
-			if all[0].run(id); i >= 10 && i < 35 {
+			all[0].run(id)
+			if i >= 10 && i < 35 {
 				all[0].store.AddStarted(history.Run{ID: "long" + id, Job: "long", Node: all[0].name, StartedAt: time.Now()})
 			}
 			all.poll(t, time.Second/2, time.Second)
@@ -274,11 +278,13 @@ func TestBusyWriterAnswers(t *testing.T) {
 		all := newPollers(t, 2)
 		for i, id := range names("", 120+3*200) {
 			r := history.Run{ID: fmt.Sprintf("%028d", i), Job: id, Node: all[0].name, StartedAt: time.Now()}
-			if all[0].store.AddStarted(r); i < 120 {
+			all[0].store.AddStarted(r)
+			if i < 120 {
 				continue
 			}
 			r.FinishedAt, r.Outcome = time.Now(), history.Success
-			if all[0].store.AddRun(r); i%3 == 0 {
+			all[0].store.AddRun(r)
+			if i%3 == 0 {
 				all[1].away = i < 180
 				all.poll(t, time.Second/4, time.Second/4)
 			}
@@ -328,7 +334,8 @@ type gapSink map[string]history.Gap
 func (gapSink) Keep(history.Record)    {}
 func (gapSink) Evicted(history.Record) {}
 func (s gapSink) SetGap(gap history.Gap) {
-	if s[gap.ID] = gap; !gap.To.After(gap.From) {
+	s[gap.ID] = gap
+	if !gap.To.After(gap.From) {
 		delete(s, gap.ID)
 	}
 }

@@ -32,7 +32,8 @@ func truncate[T any](list []T, limit int) (kept []T) {
 		if n > limit {
 			continue
 		}
-		if room -= n; room < 0 {
+		room -= n
+		if room < 0 {
 			break
 		}
 		kept = append(kept, list[i])

@@ -110,7 +110,8 @@ func TestPausesBeyondAPageAreRefused(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if t.Log(len(accepted), "accepted"); len(accepted) < 30 || len(accepted) == 200 {
+		t.Log(len(accepted), "accepted")
+		if len(accepted) < 30 || len(accepted) == 200 {
 			t.Fail()
 		}
 		if _, err := writer.Pause(t.Context(), history.Pause{Job: "other-*", Pattern: true, Since: time.Now()}, false, nil); err != nil {
