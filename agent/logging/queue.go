@@ -14,11 +14,6 @@ const (
 	blockedAfter = 4 * time.Second
 	// drainWait is how long the queue may delay the end of a reload or of the agent.
 	drainWait = 2 * time.Second
-
-	// The first promptLines lines of a period are written at once. The others wait for its end and share their writes.
-	period, promptLines = 50 * time.Millisecond, 8
-	// batchLimit is the most bytes of lines that share a write. On Linux, a pipe does not mix such a write with the output of jobs.
-	batchLimit = 4096
 )
 
 // queue writes lines in the background and in order, because the scheduler logs while it holds its lock. A pipe that nobody
@@ -31,13 +26,10 @@ type queue struct {
 	size    int           // bytes that are not written yet
 	dropped int           // lines; once there is one, all are dropped until the queue is empty
 	began   time.Time     // of the write in progress
-	idle    chan struct{} // closed when work ends; nil: it is neither running nor due
-	timer   *time.Timer   // starts work
-	until   time.Time     // the end of the period
-	lines   int           // in the period
+	idle    chan struct{} // closed when work ends; nil: it is not running
 }
 
-// entry has whole lines for a writer.
+// entry is a line for a writer.
 type entry struct {
 	to   io.Writer
 	text []byte
@@ -79,20 +71,11 @@ func (q *queue) close(t *Target) {
 
 // add appends a line; mu is held.
 func (q *queue) add(to io.Writer, line []byte) {
-	now, delay := time.Now(), time.Duration(0)
-	if now.After(q.until) {
-		q.until, q.lines = now.Add(period), 0
-	}
-	if q.lines++; q.lines > promptLines {
-		delay = q.until.Sub(now)
-	}
-	if last := len(q.waiting) - 1; last >= 0 && q.waiting[last].to == to && len(q.waiting[last].text)+len(line) <= batchLimit {
-		q.waiting[last].text = append(q.waiting[last].text, line...)
-	} else {
-		q.waiting = append(q.waiting, entry{to, bytes.Clone(line)})
-	}
-	if q.size += len(line); q.idle == nil {
-		q.idle, q.began, q.timer = make(chan struct{}), now, time.AfterFunc(delay, q.work)
+	q.waiting = append(q.waiting, entry{to, bytes.Clone(line)})
+	q.size += len(line)
+	if q.idle == nil {
+		q.idle, q.began = make(chan struct{}), time.Now()
+		go q.work() // drain waits for it
 	}
 }
 
@@ -129,9 +112,6 @@ func (q *queue) blocked() bool {
 func (q *queue) drain() {
 	q.mu.Lock()
 	idle := q.idle
-	if idle != nil && q.timer.Stop() {
-		q.timer.Reset(0)
-	}
 	q.mu.Unlock()
 	if idle != nil && !q.blocked() {
 		select {

@@ -6,8 +6,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -41,43 +39,4 @@ func TestPipeThatNobodyReadsBlocksNoCaller(t *testing.T) {
 	l.Close()
 	w.Close()
 	testutil.Await(t, "the last line", func() bool { return read.Count("the last one") == 1 })
-}
-
-// writes keeps each write.
-type writes []string
-
-func (w *writes) Write(text []byte) (int, error) {
-	*w = append(*w, string(text))
-	return len(text), nil
-}
-
-func TestManyLinesShareWrites(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		q, got, want := new(queue), new(writes), ""
-		log := func(lines int) {
-			for n := range lines {
-				line := fmt.Sprintf("%099d\n", n)
-				want += line
-				io.WriteString(queued{q, got}, line)
-				synctest.Wait()
-			}
-		}
-		check := func(n int) {
-			t.Helper()
-			if synctest.Wait(); len(*got) != n || strings.Join(*got, "") != want {
-				t.Fatalf("%d writes, want %d: %q", len(*got), n, *got)
-			}
-		}
-		log(promptLines)
-		check(promptLines)
-		log(100)
-		<-time.After(period + 1)
-		check(promptLines + 3) // because of batchLimit
-		log(promptLines + 2)
-		began := time.Now()
-		if q.drain(); time.Since(began) > 0 {
-			t.Error("drain waits for the end of the period")
-		}
-		check(2*promptLines + 4)
-	})
 }

@@ -1,8 +1,8 @@
 package history
 
 import (
-	"bytes"
 	"cmp"
+	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -77,22 +77,25 @@ func (b *batch) write(tx *bolt.Tx) error {
 	}
 	bucket(tx, bucketRuns).FillPercent, bucket(tx, bucketMissed).FillPercent = 0.9, 0.9 // keys only grow
 	// bbolt splits pages only at the commit, so inserts in random order would take quadratic time.
-	var data []byte
 	for _, k := range slices.SortedFunc(maps.Keys(b.changes), compareNames) {
-		var err error
-		if value := b.changes[k]; value == nil {
-			err = bucket(tx, k.bucket).Delete([]byte(k.name))
-		} else if at, ok := value.(time.Time); ok { // see readTime
-			err = bucket(tx, k.bucket).Put([]byte(k.name), at.UTC().AppendFormat(nil, time.RFC3339Nano))
-		} else if data, err = AppendJSON(data[:0], value); err == nil {
-			err = bucket(tx, k.bucket).Put([]byte(k.name), bytes.Clone(data))
-		}
-		if err != nil {
+		if err := writeValue(tx, k, b.changes[k]); err != nil {
 			return err
 		}
 	}
 	meta, now := bucket(tx, bucketMeta), []byte(b.now.UTC().Format(time.RFC3339Nano))
 	return cmp.Or(meta.Put(keyNumber, encodeNumber(b.number)), meta.Put(keyAlive, now), meta.Put(keyStamp, now))
+}
+
+// writeValue stores a value as JSON, or deletes the key if the value is nil.
+func writeValue(tx *bolt.Tx, k key, value any) error {
+	if value == nil {
+		return bucket(tx, k.bucket).Delete([]byte(k.name))
+	}
+	data, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return bucket(tx, k.bucket).Put([]byte(k.name), data)
 }
 
 func compareNames(x, y key) int { return strings.Compare(x.name, y.name) }

@@ -106,7 +106,7 @@ func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error 
 			}
 			h.starting[s.ID] = &s.Run
 			if h.writer.put(key{bucketStarted, s.ID}, &s.Run); !sync {
-				h.writer.writeAhead(s, h.number+1)
+				h.writer.writeAhead(*s, h.number+1)
 			}
 		}
 	})
@@ -126,7 +126,7 @@ func (h *DB) AddStarted(run Run) error {
 		h.book.own.started.add(k)
 		h.writer.put(key{bucketStarted, run.ID}, &k.value)
 		if run.Process != nil {
-			h.writer.writeAhead(&k.value, k.number)
+			h.writer.writeAhead(Starting{Run: k.value}, k.number)
 		}
 		delete(h.starting, run.ID)
 		h.book.dropMissed(&k.value)
@@ -142,7 +142,7 @@ func (h *DB) DropStarted(id string) error {
 		}
 		delete(h.starting, id)
 		h.writer.delete(key{bucketStarted, id})
-		h.writer.writeAhead(&Run{ID: id}, h.number+1)
+		h.writer.writeAhead(Starting{Run: Run{ID: id}}, h.number+1)
 	})
 }
 
@@ -155,7 +155,7 @@ func (h *DB) AddRun(run Run) error {
 		if k == nil {
 			return
 		}
-		h.writer.writeAhead(&k.value, k.number)
+		h.writer.writeAhead(Starting{Run: k.value}, k.number)
 		h.publish(Entry{Number: k.number, Run: &k.value})
 		h.sweep()
 	})

@@ -91,10 +91,7 @@ func (h *DB) replayWAL(started map[string]Run, committed uint64) error {
 		return err
 	}
 	for line := range bytes.Lines(text) {
-		var note struct {
-			Starting
-			Change uint64 `json:"change"` // 0 before version 0.3
-		}
+		var note walLine
 		if json.Unmarshal(line, &note) != nil || note.Change != 0 && note.Change <= committed {
 			continue
 		}

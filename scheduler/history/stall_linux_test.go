@@ -67,10 +67,26 @@ func TestNothingKeepsWaitingForADiskThatHangs(t *testing.T) {
 	})
 }
 
+// slowFile delays one write for each duration that it gets.
+type slowFile struct {
+	walFile
+	delays chan time.Duration
+}
+
+func (f slowFile) WriteAt(data []byte, at int64) (int, error) {
+	if len(f.delays) > 0 {
+		<-time.After(<-f.delays)
+	}
+	return f.walFile.WriteAt(data, at)
+}
+
 func TestOnlyOneStartWaitsForALogThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, _ := openUncommitted(t)
-		h.writer.wal.add(walLine{run: slowValue(time.Minute)})
+		synctest.Wait()
+		delays := make(chan time.Duration, 1)
+		h.writer.wal.file = slowFile{h.writer.wal.file, delays}
+		delays <- time.Minute
 		begin := time.Now()
 		for range 3 {
 			must(t, h.AddStarting(t.Context(), nil, false))
@@ -79,7 +95,7 @@ func TestOnlyOneStartWaitsForALogThatHangs(t *testing.T) {
 			t.Errorf("waited %s", took)
 		}
 		<-time.After(time.Minute)
-		h.writer.wal.add(walLine{run: slowValue(time.Millisecond)})
+		delays <- time.Millisecond
 		begin = time.Now()
 		if must(t, h.AddStarting(t.Context(), nil, false)); time.Since(begin) != time.Millisecond {
 			t.Errorf("afterwards, waited %s", time.Since(begin))

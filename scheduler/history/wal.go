@@ -2,8 +2,9 @@ package history
 
 import (
 	"bytes"
+	"encoding/json"
+	"io"
 	"os"
-	"strconv"
 	"sync"
 	"time"
 
@@ -19,7 +20,7 @@ const walLimit, walLines = 4 << 20, 1 << 15
 // recorded at once; without fsync that is cheap, and a crash of the machine ends the processes anyway.
 // Only its goroutine writes.
 type wal struct {
-	file *os.File
+	file walFile
 	wake chan struct{}
 	done chan struct{}
 
@@ -33,19 +34,18 @@ type wal struct {
 	waiting []chan struct{}
 }
 
-// walLine is a *Run or a *Starting. The database has it once it has the change with that number.
+// walLine is the start or the end of a run.
 type walLine struct {
-	run    any
-	number uint64
+	Starting
+	// Change is the number of the change with which the database has the run; 0: not known.
+	Change uint64 `json:"change"`
 }
 
-// appendTo appends the JSON object of the run, with one more field for the number.
-func (l walLine) appendTo(text []byte) ([]byte, error) {
-	text, err := AppendJSON(text, l.run)
-	if err != nil {
-		return nil, err
-	}
-	return append(strconv.AppendUint(append(text[:len(text)-1], `,"change":`...), l.number, 10), '}'), nil
+// walFile is what a wal needs of an *os.File.
+type walFile interface {
+	io.ReadCloser
+	io.WriterAt
+	Truncate(size int64) error
 }
 
 // walPath returns the path of the write-ahead log of a history file.
@@ -114,19 +114,20 @@ func (l *wal) committed(position int) {
 // work writes until stop.
 func (l *wal) work() {
 	defer close(l.done)
-	size, text := 0, []byte(nil)
+	size := 0
 	for range l.wake {
 		l.mu.Lock()
 		lines, waiting, anew, closed := l.lines[l.written:], l.waiting, l.clear, l.closed
 		l.written, l.waiting, l.clear = len(l.lines), nil, false
 		l.mu.Unlock()
 		at := size
-		if text = text[:0]; anew {
-			at, text = 0, nil // an idle agent keeps no buffer
+		if anew {
+			at = 0
 		}
+		var text []byte
 		for _, line := range lines {
-			if longer, err := line.appendTo(text); err == nil && at+len(longer) < walLimit {
-				text = append(longer, '\n')
+			if data, err := json.Marshal(line); err == nil && at+len(text)+len(data) < walLimit {
+				text = append(append(text, data...), '\n')
 			}
 		}
 		// The file is cut only afterwards, so that it always has the lines that the database lacks. Until then, no

@@ -113,7 +113,7 @@ func TestLogKeepsOnlyUncommittedLines(t *testing.T) {
 	log := f.writer.wal
 	for _, id := range []string{"a long first ID", "second", "third"} {
 		position := log.position()
-		log.add(walLine{&Run{ID: id}, 7})
+		log.add(walLine{Starting{Run: Run{ID: id}}, 7})
 		log.await()
 		log.committed(position)
 		testutil.Await(t, "a log with the line of "+id+" alone", func() bool {

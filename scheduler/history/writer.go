@@ -41,27 +41,24 @@ type writer struct {
 
 // put queues a value, which must not change afterwards; memory.mu is held.
 func (w *writer) put(k key, value any) {
-	if w != nil {
-		if w.putLater(k, value); w.pending.since.IsZero() {
-			w.pending.since = time.Now()
-		}
-		notify.Send(w.wake)
+	if w == nil {
+		return
 	}
-}
-
-// putLater is put without asking for a commit. w must not be nil.
-func (w *writer) putLater(k key, value any) {
+	if w.pending.since.IsZero() {
+		w.pending.since = time.Now()
+	}
 	switch b := w.pending; {
 	case len(b.changes) >= w.cfg.QueueLimit:
 		b.changes, b.rewrite = nil, true
 	case !b.rewrite:
 		b.changes[k] = value
 	}
+	notify.Send(w.wake)
 }
 
 func (w *writer) delete(k key) { w.put(k, nil) }
 
-func (w *writer) writeAhead(run any, number uint64) {
+func (w *writer) writeAhead(run Starting, number uint64) {
 	if w != nil {
 		w.wal.add(walLine{run, number})
 	}

@@ -59,7 +59,6 @@ type Archive struct {
 	cfg     Config
 	file    *file // nil: none
 	gaps    gaps
-	offers  offers
 	created time.Time
 	keeper  keeper
 	puller  puller
@@ -260,8 +259,7 @@ func (a *Archive) store(records []history.Record) (added int, err error) {
 			if !r.Valid() {
 				continue
 			}
-			if number := t.add(r); number > 0 {
-				a.offers.put(number, r)
+			if t.add(r) > 0 {
 				added++
 			}
 		}

@@ -181,8 +181,7 @@ func marshal(r history.Record) ([]byte, error) {
 	if r.Run != nil {
 		run := *r.Run
 		run.Process, run.Token, run.Holder, run.Uses, run.Unreported, run.Order = nil, 0, 0, nil, false, 0
-		data, err := history.AppendJSON(append(make([]byte, 0, 384), `{"run":`...), &run)
-		return append(data, '}'), err
+		r.Run = &run
 	}
 	if r.Missed != nil {
 		r.Missed = new(*r.Missed)

@@ -70,35 +70,6 @@ const (
 	offerCost = 100
 )
 
-// offersKept is how many offers stay in memory, in about a megabyte. A peer asks again before a busy cluster has
-// added as many records.
-const offersKept = 8192
-
-// offers has those of the newest records, so that these need not be decoded for each peer. The log says which
-// records exist. A number that was rolled back is put again before the log has it.
-type offers struct {
-	mu   sync.Mutex
-	ring []offer // by number; nil until a peer asks
-}
-
-func (c *offers) put(number uint64, r history.Record) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.ring != nil {
-		c.ring[number%offersKept] = offerOf(number, r)
-	}
-}
-
-func (c *offers) get(number uint64) (o offer, ok bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.ring == nil {
-		c.ring = make([]offer, offersKept)
-	}
-	o = c.ring[number%offersKept]
-	return o, o.number == number
-}
-
 // Answer serves the request of another node. Without a file, it returns the zero Reply.
 func (a *Archive) Answer(q Request) (r Reply, err error) {
 	if a.file == nil {
@@ -140,14 +111,11 @@ func (a *Archive) Answer(q Request) (r Reply, err error) {
 			}
 			lists := make(map[offer]int) // indexes of r.Offers, by series and standing
 			for number := range t.from(bucketLog, nil, encodeNumber(r.Cursor.After+1)) {
-				o, known := a.offers.get(decodeNumber(number))
-				if !known {
-					s, ok := t.load(number)
-					if !ok {
-						break
-					}
-					o = offerOf(decodeNumber(number), s.Record)
+				s, ok := t.load(number)
+				if !ok {
+					break
 				}
+				o := offerOf(decodeNumber(number), s.Record)
 				if r.More = room <= 0; r.More {
 					break
 				}

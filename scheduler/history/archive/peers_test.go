@@ -57,24 +57,6 @@ func TestNewNodeCatchesUp(t *testing.T) {
 	}
 }
 
-// The offers in memory are those that the file gives, also after a failed write and a replaced record.
-func TestOffersAgreeWithFile(t *testing.T) {
-	a := openOld(t)
-	list := func() string { return string(must(json.Marshal(must(a.Answer(Request{}))))) }
-	fill(t, a, ran("a", 1, history.Success))
-	list()
-	a.file.db.MaxSize = 1 // no growth
-	if _, err := a.store(runs("unwritten", 0, 1000, history.Success)); err == nil {
-		t.Fatal("the write did not fail")
-	}
-	a.file.db.MaxSize = 0
-	fill(t, a, missed("a", 2), missed("a", 3), note("plan", "a", 1, true), ran("a", 2, history.Failure))
-	got := list()
-	if a.offers.ring = nil; got != list() {
-		t.Errorf("got %s, want %s", got, list())
-	}
-}
-
 func TestPrunedRecordsAreNotFetched(t *testing.T) {
 	large, small, away := openOld(t), openOld(t), openOld(t)
 	pull(t, large, small)

@@ -120,11 +120,9 @@ func (r *restorer) addWithin(t *txn, free int64, records []history.Record, runni
 		case taken+cost > free:
 			return records[i:]
 		default:
-			number := t.add(record)
-			if number == 0 {
+			if t.add(record) == 0 {
 				continue
 			}
-			r.archive.offers.put(number, record)
 			taken += cost
 			r.count.Added++
 			if textsDiffer(whole, record) {

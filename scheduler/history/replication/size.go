@@ -45,7 +45,7 @@ func truncate[T any](list []T, limit int) (kept []T) {
 func fitted(limit, room int, batch func(limit int) (b history.Batch, minimal bool)) (history.Batch, []byte, error) {
 	for ; ; limit = limit * 3 / 4 {
 		b, minimal := batch(limit)
-		if data, err := history.AppendJSON(nil, &b); len(data) <= room || minimal || err != nil {
+		if data, err := json.Marshal(b); len(data) <= room || minimal || err != nil {
 			return b, data, err
 		}
 	}
