@@ -27,7 +27,7 @@ type Alarm struct {
 	Over    bool   `json:"over,omitempty"`
 	By      string `json:"by,omitempty"`   // the process that reports the problem or the recovery
 	Told    bool   `json:"told,omitempty"` // it has done so
-	// Ended is when Over was set. Version 0.2.0 does not keep it.
+	// Ended is when Over was set. It is zero if that is not known.
 	Ended time.Time `json:"ended,omitzero"`
 	// Unsent has a line for each message that is on its way, oldest first, and at most MaxText bytes.
 	Unsent string `json:"unsent,omitempty"`

@@ -45,7 +45,6 @@ var (
 	keyAlive  = []byte("alive")  // time of the last write, RFC 3339
 	keyOrigin = []byte("origin") // DB.Origin, a space and the node name
 	keyNumber = []byte("number") // of the newest change
-	keyStamp  = []byte("stamp")  // the same as keyAlive, unless a version before 0.3 has written since
 )
 
 // key locates a value in the file.

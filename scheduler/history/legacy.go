@@ -56,13 +56,15 @@ func (s Seen) Old() *Legacy {
 // legacyName is the name of the Legacy among the values.
 const legacyName = "legacy"
 
+// keyStamp in bucketMeta has the same value as keyAlive, unless an old version has written since.
+var keyStamp = []byte("stamp")
+
 // keyWatched is the key of Legacy.Until in bucketMeta.
 const keyWatched = "watched"
 
-// upgrade moves the progress of an old version into the values if that has written the file last. The other
-// values are outdated then. After a downgrade, the old version finds only what Leave has
-// stored, so it repeats nothing.
-func upgrade(tx *bolt.Tx) error {
+// importLegacy moves the progress of an old version into the values if that has written the file last. The other
+// values are outdated then.
+func importLegacy(tx *bolt.Tx) error {
 	meta, cluster := bucket(tx, bucketMeta), bucket(tx, bucketCluster)
 	old := Legacy{Until: readTime(tx, []byte(keyWatched)), End: readTime(tx, keyAlive)}
 	var obsolete []string
@@ -84,7 +86,7 @@ func upgrade(tx *bolt.Tx) error {
 		err = cmp.Or(err, cluster.Delete([]byte(name)))
 	}
 	if bytes.Equal(meta.Get(keyStamp), meta.Get(keyAlive)) {
-		return err // there was no downgrade
+		return err // no old version has written since
 	}
 	text, _ := json.Marshal(old) // it was JSON before
 	text, _ = json.Marshal(text) // as each value
@@ -110,7 +112,7 @@ func (v *Values) Legacy() *Legacy {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if text := v.byName[legacyName]; v.legacy == nil && text != nil {
-		_ = json.Unmarshal(text, &v.legacy) // upgrade has written it
+		_ = json.Unmarshal(text, &v.legacy) // importLegacy has written it
 	}
 	return v.legacy
 }
@@ -122,3 +124,6 @@ func (v *Values) DropLegacy() {
 		v.set(legacyName, nil)
 	})
 }
+
+// once is Once, also for a record of version 0.1, which did not have it.
+func (x *Missed) once() bool { return x.Once || x.Code == "unclaimed" }

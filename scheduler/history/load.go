@@ -58,7 +58,7 @@ func (h *DB) load(tx *bolt.Tx) error {
 		return err
 	}
 	started := make(map[string]Run)
-	decoders, err := h.decoders(started), upgrade(tx)
+	decoders, err := h.decoders(started), importLegacy(tx)
 	for name, decode := range decoders {
 		err = cmp.Or(err, read(tx, name, decode))
 	}

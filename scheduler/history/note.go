@@ -42,7 +42,6 @@ func (n notes) all(yield func(*record[Note]) bool) {
 }
 
 // Note is a record that the history stores and shares without knowing its meaning, such as an operator's action.
-// Versions before 0.3 ignore it.
 type Note struct {
 	ID   string    `json:"id"`   // notes with equal IDs are one note
 	Kind string    `json:"kind"` // says what Data is

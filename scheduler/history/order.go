@@ -40,7 +40,7 @@ func (b *book) newestRun(job string) (newest *record[Run]) {
 
 // setOrder sets Run.Order of a new record, if a wrong clock has put an earlier run after it. That run would otherwise hide
 // and push out the later ones. The run's node does this first. The others repeat it, because that node may lack the earlier
-// run or be older than version 0.3. live is false for a run from the file.
+// run. live is false for a run from the file.
 func (b *book) setOrder(k *record[Run], live bool) {
 	run, newest := &k.value, b.newestRun(k.value.Job)
 	if newest == nil || compareEnds(k, newest) >= 0 {

@@ -112,7 +112,7 @@ func (r *Run) Duration() (time.Duration, bool) {
 }
 
 // Printed is how many lines of output were captured. That is not known of runs in progress, of lost runs and of
-// those of versions before 0.3.
+// other records without Lines.
 func (r *Run) Printed() (lines uint64, known bool) {
 	if r.Lines == nil {
 		return 0, r.Outcome != "" && r.StartedAt.IsZero() && !r.Inferred
@@ -190,9 +190,6 @@ func (x *Missed) Disproved(run *Run) bool { return x.Count == 0 && x.has(run) }
 func (x *Missed) has(run *Run) bool {
 	return x.Covers(run.Firing) && !run.Firing.IsZero() && (x.once() || x.Node == run.Node)
 }
-
-// once is Once, also for a record of version 0.1, which did not have it.
-func (x *Missed) once() bool { return x.Once || x.Code == "unclaimed" }
 
 // Same reports whether two records of a job are about one missed firing.
 func (x *Missed) Same(y *Missed) bool {

@@ -37,7 +37,7 @@ func (v *Values) Get(name string) []byte {
 	return v.byName[name]
 }
 
-// All returns what Set has stored. It is empty after a version before 0.3 has used the file.
+// All returns what Set has stored.
 func (v *Values) All() map[string][]byte {
 	v.mu.RLock()
 	defer v.mu.RUnlock()

@@ -1,8 +1,8 @@
 // Package archive keeps the records of all nodes for months, in archive.db beside the history.
 //
-// Package history holds the recent records in memory, and its file stays readable for older versions. The archive
+// Package history holds the recent records in memory. The archive
 // receives each of its records, writes them in batches, and holds none in memory. At each start it adds what the
-// history has and it lacks. That repairs a crash and migrates the file of an older version in the same way.
+// history has and it lacks. That repairs a crash.
 //
 // Nothing is decided by the archive, and nothing flows back from it. So neither a restored snapshot nor a failure
 // of this file can start or delay a job.

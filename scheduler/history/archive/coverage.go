@@ -161,10 +161,7 @@ func (a *Archive) loadGaps(t *txn) error {
 	t.getJSON(bucketMeta, keyGaps, &a.gaps.list)
 	a.keeper.checked = t.time(keyAlive)
 	a.gaps.began, a.puller.synced = t.time(keyBegan), timing.Later(t.time(keyBegan), t.time(keyAlive))
-	if old, alive := a.cfg.Recent.Values.Legacy(), t.time(keyAlive); old != nil && !alive.IsZero() && (old.Until.IsZero() || old.Until.After(alive)) {
-		a.SetGap(history.Gap{ID: "downgrade " + alive.String(), From: alive, To: a.created})
-		t.putJSON(bucketMeta, keyGaps, a.gaps.list)
-	}
+	a.addLegacyGap(t)
 	return nil
 }
 

@@ -185,7 +185,7 @@ func (f *file) copyChanged(old, next *txn) {
 	}
 }
 
-// close notes the time for a later downgrade, and closes the file.
+// close notes the time for the next agent, and closes the file.
 func (f *file) close() error {
 	_ = f.update(func(*txn) error { return nil })
 	f.swap.Lock()

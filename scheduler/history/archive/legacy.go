@@ -1,0 +1,20 @@
+package archive
+
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// addLegacyGap notes the time since the last write if a version before 0.3, which has no archive, has used the data
+// directory meanwhile.
+func (a *Archive) addLegacyGap(t *txn) {
+	old, alive := a.cfg.Recent.Values.Legacy(), t.time(keyAlive)
+	if old == nil || alive.IsZero() {
+		return
+	}
+	if old.Until.IsZero() || old.Until.After(alive) {
+		a.SetGap(history.Gap{ID: "downgrade " + alive.String(), From: alive, To: a.created})
+		t.putJSON(bucketMeta, keyGaps, a.gaps.after(time.Time{}))
+	}
+}
