@@ -173,13 +173,13 @@ scale: ## Measure what a node costs in clusters of SCALE nodes, all in one proce
 bin/supercronic: tools/supercronic/go.mod tools/supercronic/go.sum
 	cd tools/supercronic && $(GO) build -o ../../bin/supercronic github.com/aptible/supercronic
 
-bin/yacron2-0.2.0:
-	mkdir -p $@.src && git archive e72164a1 | tar -xC $@.src
+bin/yacron2-0.3.0:
+	mkdir -p $@.src && git archive 61eac013 | tar -xC $@.src
 	cd $@.src && CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false -o ../$(@F) .
 	rm -r $@.src
 
 .PHONY: peers
-peers: build bin/yacron2-0.2.0 bin/supercronic ## Compare starts and memory with 0.2.0, supercronic, Debian's cron and a bare loop
+peers: build bin/yacron2-0.3.0 bin/supercronic ## Compare starts and memory with 0.3.0, supercronic, Debian's cron and a bare loop
 	@$(GO) run ./tools/peers -minutes $(MINUTES)
 
 .PHONY: fuzz
