@@ -120,6 +120,8 @@ func (b *book) dropOthers(run *Run) {
 func replaces(k, other *record[Run]) bool {
 	ended, lost := k.value.Outcome != "", k.value.Outcome == Lost
 	switch {
+	case other.value.definite() && k.origin != other.origin:
+		return false // k is at best a copy
 	case ended && other.value.Outcome == "":
 		return true
 	case ended && lost != (other.value.Outcome == Lost):

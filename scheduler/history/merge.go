@@ -34,6 +34,9 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 			if lacking && r.mergeEntry(b.Origin, e) {
 				news = append(news, e)
 			}
+			if lacking && b.Paged && e.Run != nil && e.Run.Inferred {
+				r.book.correct(e.Run)
+			}
 			if b.Paged && e.Number > known.Upto {
 				next.At = timing.Earlier(timing.Later(next.At, e.recorded()), r.now())
 			}

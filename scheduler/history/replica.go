@@ -223,6 +223,9 @@ func (r *Replica) search(origin string, after, upto uint64) (entries []Entry) {
 	for k := range of.runs.all {
 		add(k.origin, Entry{Number: k.number, Run: &k.value})
 	}
+	for _, e := range r.book.corrections() {
+		add("", e)
+	}
 	for k := range of.missed.all {
 		add(k.origin, Entry{Number: k.number, Missed: &k.value})
 	}
