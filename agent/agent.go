@@ -136,7 +136,9 @@ func (a *Agent) Start(ctx context.Context) error {
 		return err
 	}
 	a.schedules.Start() // after that, so that a new node does not note that it has no jobs
-	a.dispatcher.SkipReboots(boot.Ran(a.log, a.dataInUse, a.config.Load().Crontabs))
+	ran, stopRecording := boot.Ran(a.log, a.dataInUse, a.config.Load().Crontabs)
+	a.down.pushFunc(stopRecording)
+	a.dispatcher.SkipReboots(ran)
 	if err := a.dispatcher.Start(context.WithoutCancel(ctx)); err != nil {
 		return fmt.Errorf("scheduler: %w", err)
 	}

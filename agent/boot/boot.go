@@ -5,12 +5,15 @@ package boot
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -27,7 +30,8 @@ type record struct {
 // crash runs after the next boot.
 //
 // The record is in the data directory or, without one, in the runtime directory, which is cleared at boot.
-func Ran(log hclog.Logger, dataDir string, roots []string) map[string]bool {
+// If it cannot be written, that is tried again until stop is called.
+func Ran(log hclog.Logger, dataDir string, roots []string) (done map[string]bool, stop func()) {
 	r := record{boot: bootID()}
 	switch runtimeDir := os.Getenv("XDG_RUNTIME_DIR"); {
 	case dataDir != "":
@@ -80,10 +84,10 @@ var (
 	cronRan   = []string{"/run/crond.reboot", "/run/cron.reboot"}
 )
 
-func (r record) ran(log hclog.Logger, roots []string) map[string]bool {
-	done := map[string]bool{}
+func (r record) ran(log hclog.Logger, roots []string) (done map[string]bool, stop func()) {
+	done = map[string]bool{}
 	if r.boot == "" || len(roots) == 0 {
-		return done
+		return done, func() {}
 	}
 	if slices.ContainsFunc(cronRan, exists) {
 		for _, path := range cronPaths {
@@ -92,7 +96,7 @@ func (r record) ran(log hclog.Logger, roots []string) map[string]bool {
 	}
 	if r.path == "" {
 		log.Warn("without a data directory, @reboot jobs of crontabs run again when the agent restarts")
-		return done
+		return done, func() {}
 	}
 	text, err := os.ReadFile(r.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -110,8 +114,37 @@ func (r record) ran(log hclog.Logger, roots []string) map[string]bool {
 			lines = append(lines, root)
 		}
 	}
-	if err := cmp.Or(os.MkdirAll(filepath.Dir(r.path), 0o700), pki.WriteFile(r.path, []byte(strings.Join(lines, "\n")+"\n"), 0o600)); err != nil {
-		log.Warn("@reboot jobs of crontabs run again when the agent restarts: cannot record that they have run", "error", err)
+	if err := r.write(lines); err != nil {
+		log.Warn("@reboot jobs of crontabs run again when the agent restarts: cannot record that they have run; trying again", "error", err)
+		return done, r.retry(lines)
 	}
-	return done
+	return done, func() {}
+}
+
+func (r record) write(lines []string) error {
+	return cmp.Or(os.MkdirAll(filepath.Dir(r.path), 0o700), pki.WriteFile(r.path, []byte(strings.Join(lines, "\n")+"\n"), 0o600))
+}
+
+// retryEvery is the time between two attempts to write the record.
+const retryEvery = 5 * time.Second
+
+// retry calls write in the background until that succeeds, and for the last time in stop.
+func (r record) retry(lines []string) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var writer sync.WaitGroup
+	writer.Go(func() {
+		for {
+			select {
+			case <-time.After(retryEvery):
+			case <-ctx.Done():
+			}
+			if r.write(lines) == nil || ctx.Err() != nil {
+				return
+			}
+		}
+	})
+	return func() {
+		cancel()
+		writer.Wait()
+	}
 }

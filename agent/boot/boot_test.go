@@ -12,7 +12,9 @@ func TestRebootJobsRunOncePerBoot(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "data", "reboot")
 	log := hclog.NewNullLogger()
 	start := func(boot string, roots ...string) map[string]bool {
-		return record{path, boot}.ran(log, roots)
+		ran, stop := record{path, boot}.ran(log, roots)
+		stop()
+		return ran
 	}
 	if ran := start("one", "/a"); ran["/a"] {
 		t.Error("the first start of a boot runs nothing")
@@ -47,8 +49,20 @@ func TestCronHasRunRebootJobs(t *testing.T) {
 	}
 	defer func(old []string) { cronRan = old }(cronRan)
 	cronRan = []string{mark}
-	ran := record{filepath.Join(t.TempDir(), "reboot"), "one"}.ran(hclog.NewNullLogger(), []string{"/etc/cron.d", "/srv/cron.d"})
+	ran, _ := record{filepath.Join(t.TempDir(), "reboot"), "one"}.ran(hclog.NewNullLogger(), []string{"/etc/cron.d", "/srv/cron.d"})
 	if !ran["/etc/cron.d"] || ran["/srv/cron.d"] {
 		t.Errorf("taken for done: %v", ran)
+	}
+}
+
+func TestRecordIsWrittenLater(t *testing.T) {
+	r, log, roots := record{t.TempDir(), "one"}, hclog.NewNullLogger(), []string{"/a"} // a folder is in the way
+	_, stop := r.ran(log, roots)
+	if err := os.Remove(r.path); err != nil {
+		t.Fatal(err)
+	}
+	stop()
+	if ran, _ := r.ran(log, roots); !ran["/a"] {
+		t.Error("the jobs would run again")
 	}
 }

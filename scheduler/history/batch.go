@@ -20,6 +20,7 @@ type batch struct {
 
 	since time.Time // of the first change that asked for a commit; zero: none
 
+	origin      string    // for keyOrigin
 	number      uint64    // of the newest change
 	now         time.Time // for keyAlive
 	walPosition int
@@ -83,7 +84,7 @@ func (b *batch) write(tx *bolt.Tx) error {
 		}
 	}
 	meta, now := bucket(tx, bucketMeta), []byte(b.now.UTC().Format(time.RFC3339Nano))
-	return cmp.Or(meta.Put(keyNumber, encodeNumber(b.number)), meta.Put(keyAlive, now), meta.Put(keyStamp, now))
+	return cmp.Or(meta.Put(keyOrigin, []byte(b.origin)), meta.Put(keyNumber, encodeNumber(b.number)), meta.Put(keyAlive, now), meta.Put(keyStamp, now))
 }
 
 // writeValue stores a value as JSON, or deletes the key if the value is nil.
@@ -106,6 +107,9 @@ func compareNames(x, y key) int { return strings.Compare(x.name, y.name) }
 // empty removes what a snapshot replaces. The output of retained runs stays, because only the newest is
 // in memory.
 func (b *batch) empty(tx *bolt.Tx) error {
+	if err := prepare(tx); err != nil { // the first commit may have failed
+		return err
+	}
 	for _, name := range []string{bucketRuns, bucketMissed, bucketStarted, bucketPauses, bucketEndedPauses, bucketCluster, bucketValues, bucketNotes, bucketUnreported} {
 		if err := tx.DeleteBucket([]byte(name)); err != nil {
 			return err

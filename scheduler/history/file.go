@@ -105,7 +105,7 @@ func openFile(cfg FileConfig) (*DB, error) {
 		cfg: cfg, db: file.DB, memory: h, wal: log, pending: newBatch(),
 		wake: make(chan struct{}, 1), flushNow: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
 	}
-	if err := boltfile.Guard(func() error { return file.Update(h.load) }); err != nil {
+	if err := h.writer.open(); err != nil {
 		log.file.Close()
 		file.Close()
 		return nil, err

@@ -80,7 +80,7 @@ func (h *DB) load(tx *bolt.Tx) error {
 	h.recoverRuns(started, readTime(tx, keyAlive))
 	h.sweep()
 	// The recovered runs are those of an earlier agent too, so their pending reports are read back.
-	return cmp.Or(meta.Put(keyOrigin, []byte(h.origin+" "+w.cfg.Node)), w.take().write(tx), read(tx, bucketUnreported, decoders[bucketUnreported]))
+	return cmp.Or(w.take().write(tx), read(tx, bucketUnreported, decoders[bucketUnreported]))
 }
 
 // replayWAL applies the starts and ends in the write-ahead log. It ignores damaged lines, those up to the
@@ -90,6 +90,7 @@ func (h *DB) replayWAL(started map[string]Run, committed uint64) error {
 	if err != nil {
 		return err
 	}
+	h.writer.wal.size = len(text)
 	for line := range bytes.Lines(text) {
 		var note walLine
 		if json.Unmarshal(line, &note) != nil || note.Change != 0 && note.Change <= committed {

@@ -21,6 +21,7 @@ const walLimit, walLines = 4 << 20, 1 << 15
 // Only its goroutine writes.
 type wal struct {
 	file walFile
+	size int // of the file before work
 	wake chan struct{}
 	done chan struct{}
 
@@ -56,9 +57,13 @@ func openWAL(path string) (*wal, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &wal{file: file, wake: make(chan struct{}, 1), done: make(chan struct{}), clear: true}
-	notify.Send(l.wake) // work begins once the database has what replayWAL found
-	return l, nil
+	return &wal{file: file, wake: make(chan struct{}, 1), done: make(chan struct{})}, nil
+}
+
+// discardOld removes the lines of the previous agent, which the database has now. It is called before work.
+func (l *wal) discardOld() {
+	l.clear = true
+	notify.Send(l.wake)
 }
 
 // add queues the start or the end of a run, which must not change any more.
@@ -114,7 +119,7 @@ func (l *wal) committed(position int) {
 // work writes until stop.
 func (l *wal) work() {
 	defer close(l.done)
-	size := 0
+	size := l.size
 	for range l.wake {
 		l.mu.Lock()
 		lines, waiting, anew, closed := l.lines[l.written:], l.waiting, l.clear, l.closed

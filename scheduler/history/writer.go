@@ -79,6 +79,28 @@ func (w *writer) view(read func(*bolt.Tx) error) error {
 	return err
 }
 
+// open loads the file. If only the commit of that fails, as on a full disk, loop tries again.
+func (w *writer) open() error {
+	loaded := false
+	err := boltfile.Guard(func() error {
+		return w.db.Update(func(tx *bolt.Tx) error {
+			err := w.memory.load(tx)
+			loaded = err == nil
+			return err
+		})
+	})
+	switch {
+	case err == nil:
+		w.wal.discardOld()
+	case loaded && !errors.Is(err, ErrDamaged):
+		w.pending = &batch{rewrite: true, failed: true}
+		notify.Send(w.wake)
+	default:
+		return err
+	}
+	return nil
+}
+
 // loop commits batches until Close, and then a last one.
 func (w *writer) loop() {
 	defer close(w.done)
@@ -159,6 +181,7 @@ func (w *writer) take() *batch {
 	if b.rewrite {
 		b.changes = h.snapshot()
 	}
+	b.origin = h.origin + " " + w.cfg.Node
 	b.number, b.now, b.walPosition = h.number, h.now(), w.wal.position()
 	return b
 }

@@ -57,7 +57,8 @@ type Config struct {
 // Archive stores and finds records. Its methods are safe for concurrent use.
 type Archive struct {
 	cfg     Config
-	file    *file // nil: none
+	file    *file // valid once opened is set
+	opened  atomic.Bool
 	gaps    gaps
 	created time.Time
 	keeper  keeper
@@ -82,7 +83,7 @@ type Archive struct {
 var _ history.Sink = (*Archive)(nil)
 
 // Open opens or creates the archive. It never fails, because jobs must run without it: a damaged file is renamed
-// and replaced, and after another error the archive works without a file. Both are logged.
+// and replaced, and after another error the archive works without a file until it can open one. Both are logged.
 func Open(cfg Config) *Archive {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -97,50 +98,57 @@ func Open(cfg Config) *Archive {
 	a.gaps.began = a.created
 	a.outdated.Store(true)
 	if cfg.Dir != "" {
-		if err := a.open(filepath.Join(cfg.Dir, "archive.db")); err != nil {
-			cfg.Logger.Error("cannot open the archive: only recent records are kept until the next start", "error", err)
-			a.failure.Store(&err)
+		if err := a.open(); err != nil {
+			cfg.Logger.Error("cannot open the archive: keeping new records in memory, and trying again", "error", err)
 		}
 	}
 	cfg.Recent.Feed(a)
 	return a
 }
 
-func (a *Archive) open(path string) error {
-	f, err := openFile(path, a.cfg.Now, a.loadGaps)
-	if errors.Is(err, boltfile.ErrDamaged) {
+// open opens the file. After Start, only the keeper calls it.
+func (a *Archive) open() error {
+	path := filepath.Join(a.cfg.Dir, "archive.db")
+	f, err := openFile(path, a.created, a.cfg.Now, a.load)
+	if errors.Is(err, boltfile.ErrDamaged) && os.Rename(path, path+".damaged") == nil {
 		a.cfg.Logger.Error("the archive is damaged and begins anew", "error", err, "moved_to", path+".damaged")
-		if err = os.Rename(path, path+".damaged"); err == nil {
-			f, err = openFile(path, a.cfg.Now, a.loadGaps)
-		}
+		f, err = openFile(path, a.created, a.cfg.Now, a.load)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", path, err)
+		err = fmt.Errorf("%s: %w", path, err)
+		a.failure.Store(&err)
+		return err
 	}
 	a.file = f
+	a.failure.Store(nil)
+	a.opened.Store(true)
 	return nil
 }
 
+// hasFile reports whether the file was opened. Until then, the archive answers from the history.
+func (a *Archive) hasFile() bool { return a.opened.Load() }
+
 // Start begins to write, prune and catch up in the background.
 func (a *Archive) Start() {
-	if a.cfg.Dir != "" {
-		a.done.Go(a.keeper.run)
+	if a.cfg.Dir == "" {
+		return
 	}
-	if a.file != nil {
-		a.done.Go(a.puller.run)
-		a.done.Go(func() {
-			for a.pause(writeGap, nil) && a.pause(writeEvery, a.urgent) {
+	a.done.Go(a.keeper.run)
+	a.done.Go(a.puller.run)
+	a.done.Go(func() {
+		for a.pause(writeGap, nil) && a.pause(writeEvery, a.urgent) {
+			if a.hasFile() {
 				_ = a.flush() // it logs errors
 			}
-		})
-	}
+		}
+	})
 }
 
 // Close writes the pending records and closes the file.
 func (a *Archive) Close() error {
 	a.cancel()
 	a.done.Wait()
-	if a.file == nil {
+	if !a.hasFile() {
 		return nil
 	}
 	_ = a.flush() // the next agent finds the records in the history
@@ -159,7 +167,7 @@ func (a *Archive) pause(d time.Duration, signal <-chan struct{}) bool {
 
 // Keep queues a record for the file.
 func (a *Archive) Keep(r history.Record) {
-	if a.file == nil {
+	if a.cfg.Dir == "" {
 		return
 	}
 	a.mu.Lock()
@@ -168,7 +176,8 @@ func (a *Archive) Keep(r history.Record) {
 		a.fresh = make(map[history.Record]bool)
 	}
 	a.pending, a.fresh[r] = append(a.pending, r), true
-	if len(a.pending) > 2*maxPending && len(a.writing) > 0 { // the write hangs
+	stuck := len(a.writing) > 0 || !a.hasFile() // otherwise flush applies the limit
+	if stuck && len(a.pending) > 2*maxPending {
 		a.pending, a.fresh = slices.Clone(a.limit(a.pending)), nil
 	}
 }

@@ -77,7 +77,7 @@ func open(t testing.TB, cfg Config) *Archive {
 		cfg.Recent = history.NewMemoryWith(history.DefaultLimits(), cfg.Now)
 	}
 	a := Open(cfg)
-	if a.file == nil {
+	if !a.hasFile() {
 		t.Fatal("the archive has no file")
 	}
 	a.file.db.NoSync, a.file.db.NoGrowSync = true, true

@@ -74,7 +74,7 @@ func (a *Archive) oldest(t *txn) time.Time {
 // Coverage returns for which times the records are complete.
 func (a *Archive) Coverage() (c Coverage, err error) {
 	flushed := a.trouble() == nil
-	if a.file == nil {
+	if !a.hasFile() {
 		c.Pruned = a.cfg.Recent.Trimmed()
 		c.Began = timing.Later(a.created, c.Pruned[""])
 	} else {
@@ -84,7 +84,7 @@ func (a *Archive) Coverage() (c Coverage, err error) {
 		})
 	}
 	c.Gaps, c.CatchingUp = a.gaps.after(c.Began), a.puller.behind.Load()
-	if flushed && a.trouble() == nil {
+	if !a.hasFile() || flushed && a.trouble() == nil {
 		return c, err
 	}
 	a.mu.Lock()
@@ -128,7 +128,12 @@ type gaps struct {
 }
 
 // SetGap implements history.Sink.
-func (a *Archive) SetGap(gap history.Gap) { a.gaps.set(gap, a.gaps.began) }
+func (a *Archive) SetGap(gap history.Gap) {
+	a.gaps.mu.Lock()
+	began := a.gaps.began
+	a.gaps.mu.Unlock()
+	a.gaps.set(gap, began)
+}
 
 // set replaces the gap with the same ID. It keeps the earlier beginning, and ignores the time before since.
 func (g *gaps) set(gap history.Gap, since time.Time) {
@@ -156,11 +161,19 @@ func (g *gaps) after(at time.Time) []history.Gap {
 	return slices.DeleteFunc(slices.Clone(g.list), func(gap history.Gap) bool { return !gap.To.After(at) })
 }
 
-// loadGaps reads the gaps. It adds the time in which a version without an archive has used the data directory.
-func (a *Archive) loadGaps(t *txn) error {
-	t.getJSON(bucketMeta, keyGaps, &a.gaps.list)
-	a.keeper.checked = t.time(keyAlive)
-	a.gaps.began, a.puller.synced = t.time(keyBegan), timing.Later(t.time(keyBegan), t.time(keyAlive))
+// load reads what the previous agent has left. The gaps in memory stay, because the file may open late.
+func (a *Archive) load(t *txn) error {
+	var stored []history.Gap
+	t.getJSON(bucketMeta, keyGaps, &stored)
+	began, alive := t.time(keyBegan), t.time(keyAlive)
+	a.keeper.checked = alive
+	a.puller.synced = timing.Later(began, alive)
+	a.gaps.mu.Lock()
+	a.gaps.began = began
+	a.gaps.mu.Unlock()
+	for _, gap := range stored {
+		a.gaps.set(gap, time.Time{})
+	}
 	a.addLegacyGap(t)
 	return nil
 }

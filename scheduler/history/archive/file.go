@@ -37,8 +37,8 @@ type place struct {
 	key    string
 }
 
-// openFile opens or creates the file, and calls load in its first transaction.
-func openFile(path string, now func() time.Time, load func(*txn) error) (*file, error) {
+// openFile opens or creates the file, and calls load in its first transaction. A new file gets all records since began.
+func openFile(path string, began time.Time, now func() time.Time, load func(*txn) error) (*file, error) {
 	_ = os.Remove(path + ".shrunk") // from a crash
 	db, err := boltfile.OpenOrCreate(path, time.Second)
 	if err != nil {
@@ -50,7 +50,7 @@ func openFile(path string, now func() time.Time, load func(*txn) error) (*file, 
 		case found == nil:
 			t.put(bucketMeta, keyFormat, []byte(format))
 			t.put(bucketMeta, keyID, []byte(rand.Text()))
-			t.setTime(keyBegan, now())
+			t.setTime(keyBegan, began)
 		case string(found) != format:
 			return fmt.Errorf("format %q is not supported by this version, which writes %q", found, format)
 		}

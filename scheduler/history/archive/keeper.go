@@ -55,11 +55,14 @@ type keeper struct {
 func (k *keeper) run() {
 	for released, wait := time.Now(), time.Duration(0); k.pause(wait, k.wake); {
 		wait = checkEvery
+		if !k.hasFile() && k.open() == nil {
+			k.cfg.Logger.Info("the archive is open now")
+		}
 		if err := k.check(); err != nil && k.ctx.Err() == nil {
 			k.cfg.Logger.Error("failed to apply the limits of the history", "error", err)
 			wait = retryAfter
 		}
-		if k.file != nil && time.Since(released) >= releaseEvery {
+		if k.hasFile() && time.Since(released) >= releaseEvery {
 			k.file.release()
 			released = time.Now()
 		}
@@ -105,7 +108,7 @@ func (k *keeper) check() error {
 	}
 	limit, recent := l.sizeOn(d), k.recentSize()
 	var size, output int64
-	if k.file != nil {
+	if k.hasFile() {
 		_, size = k.file.usage()
 	}
 	if k.outputs != nil {
@@ -115,7 +118,7 @@ func (k *keeper) check() error {
 	room := roomWithin(limit, recent)
 	// Output goes first, which also makes room for the copy that shrinks the file.
 	err := k.limitOutput(output, max(room-size, room*(100-shrinkAbove)/100), expire)
-	if k.file != nil {
+	if k.hasFile() {
 		err = errors.Join(err, k.limitRecords(room, expire))
 	}
 	return err

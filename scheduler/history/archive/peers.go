@@ -72,7 +72,7 @@ const (
 
 // Answer serves the request of another node. Without a file, it returns the zero Reply.
 func (a *Archive) Answer(q Request) (r Reply, err error) {
-	if a.file == nil {
+	if !a.hasFile() {
 		return r, nil
 	}
 	room := maxReply
@@ -160,7 +160,7 @@ func (a *Archive) CatchUp(node string) {
 	p := &a.puller
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if a.file == nil || slices.Contains(p.queue, node) {
+	if !a.hasFile() || slices.Contains(p.queue, node) {
 		return
 	}
 	if !p.asked {

@@ -60,7 +60,7 @@ func (a *Archive) Page(q Query, cursor string, limit int) (records []history.Rec
 		}
 		below = slices.MinFunc([]position{below, position(data)}, comparePositions)
 	}
-	if a.file == nil {
+	if !a.hasFile() {
 		records = a.recent(&q, below)
 	} else {
 		err = a.read(func(t *txn) error {
@@ -92,7 +92,7 @@ func CursorAfter(r history.Record) string {
 func (a *Archive) All(q Query) iter.Seq2[history.Record, error] {
 	return func(yield func(history.Record, error) bool) {
 		limit := 5 * chunk
-		if a.file == nil {
+		if !a.hasFile() {
 			limit = math.MaxInt
 		}
 		for cursor := ""; ; {
@@ -144,7 +144,7 @@ func (a *Archive) Newest(job, node string, outcome history.Outcome) *history.Run
 			return &runs[i]
 		}
 	}
-	if a.file == nil || a.cfg.Recent.RunsSince(job).IsZero() {
+	if !a.hasFile() || a.cfg.Recent.RunsSince(job).IsZero() {
 		return nil
 	}
 	q := Query{Job: job, Allow: func(name string) bool { return name == job }, Node: node, Status: []string{string(outcome)}}
@@ -156,7 +156,7 @@ func (a *Archive) Newest(job, node string, outcome history.Outcome) *history.Run
 
 // Run returns the record of an ended run, if the file has it.
 func (a *Archive) Run(job, id string) (run history.Run, found bool) {
-	if a.file == nil {
+	if !a.hasFile() {
 		return run, false
 	}
 	_ = a.read(func(t *txn) error {
@@ -198,7 +198,7 @@ func (a *Archive) Summary(q Query, width time.Duration, n int) ([]Sum, error) {
 			s.Min, s.Max, s.Total = min(s.Min, took), max(s.Max, took), s.Total+took
 		}
 	}
-	if a.file == nil {
+	if !a.hasFile() {
 		for _, r := range a.recent(&q, q.end()) {
 			add(r.Time(), r.Status(), amountOf(r))
 		}

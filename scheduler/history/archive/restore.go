@@ -36,7 +36,7 @@ type Restored struct {
 // and then calls begin with the number of its records. Until then nothing changes, as after ErrSnapshot, ErrNoFile
 // and ErrDiskFull. After another error it can be repeated.
 func (a *Archive) Restore(ctx context.Context, snapshot io.Reader, begin func(records int)) (Restored, error) {
-	if a.file == nil {
+	if !a.hasFile() {
 		return Restored{}, ErrNoFile
 	}
 	spool, err := os.CreateTemp(a.cfg.Dir, "snapshot-*")

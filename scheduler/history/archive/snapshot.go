@@ -44,7 +44,7 @@ func (a *Archive) Save(w io.Writer) error {
 	running := a.cfg.Recent.ClusterStarted()
 	var end trailer
 	var err error
-	if a.file == nil {
+	if !a.hasFile() {
 		end.At = a.cfg.Now()
 		for _, r := range a.cfg.Recent.Records() {
 			if data, err := marshal(r); err == nil {
@@ -54,7 +54,7 @@ func (a *Archive) Save(w io.Writer) error {
 		}
 	}
 	// A record that replaces another one gets a new number, so the log has it when it is read to its end.
-	for after, more := uint64(0), a.file != nil; more && err == nil; {
+	for after, more := uint64(0), a.hasFile(); more && err == nil; {
 		more, end.At = false, a.cfg.Now()
 		err = a.read(func(t *txn) error {
 			for number, data := range t.from(bucketLog, nil, encodeNumber(after+1)) {
