@@ -168,13 +168,20 @@ var errDamaged = errors.New("the block is damaged")
 
 // readHeader reads the header at an offset; false if no block of the run begins there.
 func readHeader(file io.ReaderAt, at int64, id string) (header, bool) {
+	h, owner, ok := readAnyHeader(file, at)
+	return h, ok && owner == id
+}
+
+// readAnyHeader reads the header at an offset, and the ID of its run; false if no block begins there.
+func readAnyHeader(file io.ReaderAt, at int64) (h header, id string, ok bool) {
 	var b [headerSize]byte
-	if _, err := file.ReadAt(b[:], at); err != nil || string(b[:2]) != "\x1f\x8b" || string(b[idAt:sizeAt]) != id {
-		return header{}, false
+	if _, err := file.ReadAt(b[:], at); err != nil || string(b[:2]) != "\x1f\x8b" {
+		return header{}, "", false
 	}
 	le := binary.LittleEndian
-	h := header{at, int64(le.Uint32(b[sizeAt:])), int64(le.Uint32(b[textSizeAt:])), Position{le.Uint64(b[fromAt:]), le.Uint64(b[fromAt+8:])}}
-	return h, h.size > headerSize && h.size <= maxMember && h.text <= blockSize
+	h = header{at, int64(le.Uint32(b[sizeAt:])), int64(le.Uint32(b[textSizeAt:])), Position{le.Uint64(b[fromAt:]), le.Uint64(b[fromAt+8:])}}
+	id = string(b[idAt:sizeAt])
+	return h, id, validID(id) && h.size > headerSize && h.size <= maxMember && h.text <= blockSize
 }
 
 // decoder reads blocks. The zero value is ready to use.

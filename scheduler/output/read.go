@@ -8,6 +8,7 @@ import (
 	"iter"
 	"math"
 	"os"
+	"slices"
 
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -201,11 +202,14 @@ func (s *Store) Last(job, id string) (lines []run.Line) {
 	}
 }
 
-// Has reports whether the beginning of the output of a run is stored.
+// Has reports whether any output of a run is stored.
 func (s *Store) Has(job, id string) bool {
 	if s == nil || !validID(id) {
 		return false
 	}
-	f, err := s.place(job, id).open(0)
-	return err == nil && f.Close() == nil
+	p := s.place(job, id)
+	return slices.ContainsFunc(p.parts(), func(n int) bool {
+		f, err := p.open(n)
+		return err == nil && f.Close() == nil
+	})
 }

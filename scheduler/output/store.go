@@ -49,6 +49,8 @@ type Store struct {
 	warning rate.Sometimes
 	disk    stall.Gate // for all that a Writer does, so that a disk that hangs holds up no run
 
+	replacing sync.RWMutex // locked while the file of a day is replaced, and for reading by each append
+
 	wake, stop chan struct{}
 	flusher    sync.WaitGroup
 
@@ -121,6 +123,12 @@ func validID(id string) bool {
 	return len(id) == idLength && strings.Trim(id, "0123456789abcdef") == ""
 }
 
+// startOf returns the time in a valid run ID.
+func startOf(id string) time.Time {
+	started, _ := strconv.ParseInt(id[:12], 16, 64)
+	return time.UnixMilli(started)
+}
+
 // place names the files of one run.
 type place struct{ folder, id string }
 
@@ -161,8 +169,7 @@ func (p place) parts() []int {
 
 // day returns the file that has the output if it is short.
 func (p place) day(suffix string) string {
-	started, _ := strconv.ParseInt(p.id[:12], 16, 64) // see validID
-	return filepath.Join(p.folder, time.UnixMilli(started).UTC().Format(time.DateOnly)+suffix)
+	return filepath.Join(p.folder, startOf(p.id).UTC().Format(time.DateOnly)+suffix)
 }
 
 var errNoRoom = errors.New("the disk is nearly full, or history.maxSize is used up")
@@ -182,6 +189,8 @@ func (s *Store) append(path string, data []byte) error {
 	if !s.cfg.HasRoom() {
 		return errNoRoom
 	}
+	s.replacing.RLock()
+	defer s.replacing.RUnlock()
 	const flags = os.O_WRONLY | os.O_CREATE | os.O_APPEND
 	f, err := os.OpenFile(path, flags, 0o600)
 	for tries := 0; errors.Is(err, fs.ErrNotExist) && tries < 2; tries++ { // Remove deletes empty folders

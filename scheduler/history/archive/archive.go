@@ -306,8 +306,8 @@ func (a *Archive) SetLimits(l Limits) {
 // SetOutputs makes the stored output part of the limits. It must be called before Start.
 func (a *Archive) SetOutputs(o Outputs) { a.keeper.outputs = o }
 
-// HasRoom reports whether more output may be stored. It is false while the disk is nearly full, or the output of
-// runs in progress exceeds the limit. It measures the disk each time, because a job can fill it between two checks.
+// HasRoom reports whether more output may be stored. It is false while the disk is nearly full, or the output
+// still exceeds the limit after pruning. It measures the disk each time, because a job can fill it between two checks.
 func (a *Archive) HasRoom() bool {
 	return !a.keeper.outputFull.Load() && diskOf(a.keeper.cfg.Dir).spare() >= 0
 }

@@ -20,6 +20,10 @@ type Outputs interface {
 	Size() int64
 	List() ([]Output, error)
 	Remove(Output) error
+	// Expire removes what was printed before a time from the files that also have newer output.
+	Expire(before time.Time) error
+	// Shrink removes about so many bytes of the output of runs in progress.
+	Shrink(excess int64) error
 }
 
 // limitOutput reduces the output from size to room bytes. With expire, it also removes what is too old.
@@ -35,9 +39,10 @@ func (k *keeper) limitOutput(size, room int64, expire bool) error {
 	if err != nil {
 		return err
 	}
-	oldest, left := k.ageLimit(), size
+	oldest, left, goal := k.ageLimit(), size, room/10*9
 	for _, o := range removalOrder(all, oldest) {
-		if k.ctx.Err() != nil || !o.At.Before(oldest) && (size <= room || left <= room/10*9) {
+		fits := size <= room || left <= goal
+		if k.ctx.Err() != nil || fits && !o.At.Before(oldest) {
 			break
 		}
 		if failed := k.outputs.Remove(o); failed != nil {
@@ -46,7 +51,16 @@ func (k *keeper) limitOutput(size, room int64, expire bool) error {
 			left -= o.Size
 		}
 	}
-	k.outputFull.Store(left > room)
+	if k.ctx.Err() != nil {
+		return err
+	}
+	if left > room {
+		err = cmp.Or(err, k.outputs.Shrink(k.outputs.Size()-goal))
+	}
+	if expire {
+		err = cmp.Or(err, k.outputs.Expire(oldest))
+	}
+	k.outputFull.Store(left > room && k.outputs.Size() > room)
 	return err
 }
 

@@ -114,6 +114,14 @@ func (f *files) Remove(o Output) error {
 	return nil
 }
 
+func (f *files) Expire(time.Time) error { return nil }
+
+// Shrink frees a megabyte at most, as if the runs kept printing.
+func (f *files) Shrink(excess int64) error {
+	f.running -= min(excess, 1<<20)
+	return nil
+}
+
 func TestOutputGoesFirstAndInOrder(t *testing.T) {
 	a, f := openOld(t), new(files)
 	a.SetOutputs(f)
@@ -146,6 +154,11 @@ func TestOutputGoesFirstAndInOrder(t *testing.T) {
 	f.running = 6 << 20
 	if check(t, a.keeper.check()); a.HasRoom() {
 		t.Error("there is room although a running job has filled it")
+	}
+	check(t, a.keeper.check())
+	check(t, a.keeper.check())
+	if !a.HasRoom() {
+		t.Errorf("the running job keeps %d bytes", f.running)
 	}
 }
 
