@@ -38,6 +38,8 @@ type LogLine struct {
 	At Instant `json:"at,omitzero"`
 	// Partial is set by WholeLogs if a long line continues in the next LogLine.
 	Partial bool `json:"partial,omitempty"`
+	// Shortened is set if a part of a long line is left out. WholeLogs has all of it that was stored.
+	Shortened bool `json:"shortened,omitempty"`
 }
 
 // LogEnd marks the end of a run's output.

@@ -101,6 +101,7 @@ type runOutput struct {
 	run, prefix string
 	printed     int  // the number of the last line that was begun, from 1
 	open        bool // more pieces of that line follow
+	warned      int  // the number of the last line that was incomplete
 }
 
 // number returns the number of the line that a piece belongs to.
@@ -113,23 +114,41 @@ func (o *runOutput) number(line api.LogLine) int {
 	return n
 }
 
-// take prints a line of the live stream. If that has skipped lines, it first gets them from the stored output.
+// take prints a line of the live stream. What that has skipped or shortened comes from the stored output.
 func (o *runOutput) take(ctx context.Context, line api.LogLine) error {
-	if next := o.number(line); next > o.printed+1 {
-		_, _ = o.client.WholeLogsAfter(ctx, o.job, o.run, o.printed, func(stored api.LogLine) error { // print warns of what is missing
-			if o.number(stored) >= next {
-				return io.EOF
-			}
-			return o.print(stored)
-		})
+	n := o.number(line)
+	lastStored := n - 1
+	if line.Shortened {
+		lastStored = n
 	}
-	return o.print(line)
+	if lastStored <= o.printed {
+		return o.print(line)
+	}
+	_, err := o.client.WholeLogsAfter(ctx, o.job, o.run, o.printed, func(stored api.LogLine) error {
+		if o.number(stored) > lastStored {
+			return io.EOF
+		}
+		return o.print(stored)
+	})
+	switch {
+	case o.open && err != nil:
+		return fmt.Errorf("the output ends within line %d: %w", o.printed, err)
+	case o.printed < n:
+		return o.print(line) // it warns of what is missing
+	}
+	return nil
 }
 
 func (o *runOutput) print(line api.LogLine) error {
 	o.output.Lock()
 	defer o.output.Unlock()
 	n := o.number(line)
+	// Only a piece that the next one continues has an ID within a line, unless something is missing there.
+	incomplete := line.Shortened || !line.Partial && strings.Contains(line.ID, ".")
+	if incomplete && n > o.warned {
+		o.warned = n
+		defer o.warnf("%sline %d is incomplete: it is very long, and its node has not stored all of it", o.prefix, n)
+	}
 	if line.Stream == api.StreamAgent {
 		return nil
 	}

@@ -145,7 +145,7 @@ func (c *cursor) follow(s *eventStream, log *run.Log, once bool) error {
 }
 
 func apiLine(line history.Line) api.LogLine {
-	out := api.LogLine{Stream: line.Stream, Line: line.Text}
+	out := api.LogLine{Stream: line.Stream, Line: line.Text, Shortened: line.Shortened}
 	if line.At != 0 {
 		out.At = api.At(time.UnixMilli(line.At))
 	}

@@ -2071,6 +2071,7 @@ components:
         stream: {type: string, enum: [stdout, stderr, agent], description: "agent: a note on missing output; only with all=true."}
         line: {type: string}
         partial: {type: boolean, description: The line continues in the next event; only with all=true.}
+        shortened: {type: boolean, description: A part of this long line is left out; all=true has all of it that was stored.}
         at: {$ref: "#/components/schemas/Instant"} # when it was printed
     LogEnd:
       type: object

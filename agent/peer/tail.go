@@ -115,6 +115,7 @@ func tailOf(log *run.Log, after uint64) (out TailLines) {
 		}
 		if len(line.Text) > tailBytes {
 			line.Text = strings.ToValidUTF8(line.Text[:tailBytes], "") + " …"
+			line.Shortened = true
 		}
 		out.Lines = append(out.Lines, history.Line(line))
 	}

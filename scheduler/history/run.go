@@ -224,6 +224,7 @@ func LastOutput(lines []Line) []Line {
 		last := lines[from-1]
 		end := last.Text[min(size-OutputBytes, len(last.Text)):]
 		last.Text = strings.Clone(strings.ToValidUTF8(end, "")) // without a cut character, and the memory of the rest
+		last.Shortened = true
 		return []Line{last}
 	}
 	return append([]Line(nil), lines[from:]...)

@@ -450,7 +450,7 @@ func TestConcurrentUse(t *testing.T) {
 
 func TestLongLastLineKeepsItsEnd(t *testing.T) {
 	got := LastOutput([]Line{{Stream: "stdout", Text: "first"}, {Stream: "stderr", Text: strings.Repeat("ü", OutputBytes) + "end"}})
-	if want := []Line{{Stream: "stderr", Text: strings.Repeat("ü", (OutputBytes-len("stderr")-len("end"))/2) + "end"}}; !slices.Equal(got, want) {
+	if want := []Line{{Stream: "stderr", Text: strings.Repeat("ü", (OutputBytes-len("stderr")-len("end"))/2) + "end", Shortened: true}}; !slices.Equal(got, want) {
 		t.Errorf("%d lines: %.20v", len(got), got)
 	}
 }

@@ -193,10 +193,13 @@ func (s *Store) Last(job, id string) (lines []run.Line) {
 		if page.From != c.Position {
 			lines = nil
 		}
+		at := page.From
 		for _, piece := range page.Pieces {
 			if !piece.Partial { // of a long line, only the end
+				piece.Shortened = at.Offset > 0
 				lines = append(lines, piece.Line)
 			}
+			at = at.After(piece)
 		}
 		lines, c = history.LastOutput(lines), page.Next
 	}

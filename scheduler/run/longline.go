@@ -63,7 +63,7 @@ func (s *stream) endLong(terminated bool) {
 	if !s.detached {
 		s.retained.add(retainedLine{text: retained, omitted: s.spool.size() - len(retained)}, terminated)
 		s.recordLong()
-		s.log.push(Line{Stream: s.name, Text: logged, At: s.readAt})
+		s.log.push(Line{Stream: s.name, Text: logged, At: s.readAt, Shortened: true})
 		s.log.signal()
 	}
 	forward := s.forwards()

@@ -117,6 +117,9 @@ type Line struct {
 	Stream string `json:"s"`           // StdoutName or StderrName
 	Text   string `json:"t"`           // without newline; valid UTF-8
 	At     int64  `json:"a,omitempty"` // when it was read, in milliseconds since 1970; 0: not known
+
+	// Shortened is set if Text is only a part of a long line.
+	Shortened bool `json:"c,omitempty"`
 }
 
 func (l Line) length() int { return len(l.Text) }
