@@ -96,7 +96,8 @@ func (f *logFile) prepare(line int64) error {
 		return nil
 	}
 	// Others may write to the same file.
-	if f.size = now.Size(); f.size+line <= f.maxSize {
+	f.size = now.Size()
+	if f.size+line <= f.maxSize {
 		return nil
 	}
 	_ = f.file.Close() // Windows renames no open file

@@ -36,7 +36,8 @@ func openJobStream() (*os.File, error) {
 		return nil, fmt.Errorf("connect to %s: %w", journalSocket, err)
 	}
 	f := os.NewFile(uintptr(fd), journalSocket)
-	if err = syscall.Connect(fd, &syscall.SockaddrUnix{Name: journalSocket}); err == nil {
+	err = syscall.Connect(fd, &syscall.SockaddrUnix{Name: journalSocket})
+	if err == nil {
 		_, err = f.WriteString(jobStreamHeader)
 	}
 	if err != nil {

@@ -103,7 +103,8 @@ func (l *Log) Open(s config.Logging) (*Target, error) {
 	out := l.stderr
 	switch {
 	case s.File != "":
-		if t.file, err = openLogFile(s.File, s.MaxSize, s.MaxFiles, l.stderr); err != nil {
+		t.file, err = openLogFile(s.File, s.MaxSize, s.MaxFiles, l.stderr)
+		if err != nil {
 			return nil, err
 		}
 		out = t.file

@@ -89,7 +89,8 @@ func (q *queue) work() {
 		q.mu.Unlock()
 		_, _ = e.to.Write(e.text) // there is no other place for an error
 		q.mu.Lock()
-		if q.size -= len(e.text); len(q.waiting) == 0 && q.dropped > 0 {
+		q.size -= len(e.text)
+		if len(q.waiting) == 0 && q.dropped > 0 {
 			lines := q.dropped
 			q.dropped = 0
 			q.mu.Unlock()

@@ -71,7 +71,8 @@ func (s *Alarms) Set(a Alarm) {
 	_ = s.change(func() {
 		a.Revision, a.At = 1, s.now()
 		if known := s.byKey[a.key()]; known != nil {
-			if a.Revision, a.Ended = known.Revision+1, known.Ended; a.Over && !known.Over {
+			a.Revision, a.Ended = known.Revision+1, known.Ended
+			if a.Over && !known.Over {
 				a.Ended = a.At
 			}
 		}
@@ -98,7 +99,8 @@ func (s *Alarms) merge(k *storedAlarm) bool {
 		return false
 	}
 	if known != nil {
-		if k.own = known.own; known.Origin == "" && known.Open() {
+		k.own = known.own
+		if known.Origin == "" && known.Open() {
 			k.own = &known.Alarm
 		}
 	}

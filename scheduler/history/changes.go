@@ -92,7 +92,8 @@ func (c *changes) AwaitStored() {
 
 // nextNumber returns the number of the next record; mu is held.
 func (c *changes) nextNumber() uint64 {
-	if c.number++; c.number%(numberGap/2) == 0 && c.writer != nil {
+	c.number++
+	if c.number%(numberGap/2) == 0 && c.writer != nil {
 		notify.Send(c.writer.wake) // it stores the number, even without other changes
 	}
 	return c.number

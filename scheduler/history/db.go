@@ -105,7 +105,8 @@ func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error 
 				continue
 			}
 			h.starting[s.ID] = &s.Run
-			if h.writer.put(key{bucketStarted, s.ID}, &s.Run); !sync {
+			h.writer.put(key{bucketStarted, s.ID}, &s.Run)
+			if !sync {
 				h.writer.writeAhead(*s, h.number+1)
 			}
 		}

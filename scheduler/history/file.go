@@ -91,7 +91,8 @@ func openFile(cfg FileConfig) (*DB, error) {
 		return nil, err
 	}
 	if used, size := file.Usage(); size-used > max(used, 1<<20) {
-		if file, err = file.Shrunk(); err != nil {
+		file, err = file.Shrunk()
+		if err != nil {
 			return nil, err
 		}
 	}

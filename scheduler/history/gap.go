@@ -60,11 +60,13 @@ func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 		case absent <= h.After:
 			h.To = time.Time{}
 		case absent < h.Upto:
-			if h.Upto = absent; next.After(h.From) && next.Before(h.To) {
+			h.Upto = absent
+			if next.After(h.From) && next.Before(h.To) {
 				h.To = next
 			}
 		}
-		if r.setGap(h.Gap); !h.To.IsZero() {
+		r.setGap(h.Gap)
+		if !h.To.IsZero() {
 			holes = append(holes, h)
 		}
 	}
@@ -80,7 +82,8 @@ func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 			h.From = timing.Earlier(h.From, k.value.StartedAt)
 		}
 		r.setGap(h.Gap)
-		if holes = append(holes, h); len(holes) > holesKept {
+		holes = append(holes, h)
+		if len(holes) > holesKept {
 			holes = tail(holes, holesKept+1)
 			holes[0].Upto = holes[0].After // closed for good, which keeps Page from claiming to have read all changes
 		}

@@ -87,7 +87,8 @@ func (s *jobIndex[T]) reindex(r *jobRecords[T]) {
 		s.bySize[r.size].Remove(r.at)
 		r.at = nil
 	}
-	if r.size = len(r.items); r.size > 0 {
+	r.size = len(r.items)
+	if r.size > 0 {
 		for len(s.bySize) <= r.size {
 			s.bySize = append(s.bySize, list.New())
 		}
@@ -206,7 +207,8 @@ func (s *startedRuns) end(id string) *record[Run] {
 	}
 	delete(s.byID, id)
 	job := k.value.Job
-	if s.byJob[job] = slices.DeleteFunc(s.byJob[job], func(other *record[Run]) bool { return other == k }); len(s.byJob[job]) == 0 {
+	s.byJob[job] = slices.DeleteFunc(s.byJob[job], func(other *record[Run]) bool { return other == k })
+	if len(s.byJob[job]) == 0 {
 		delete(s.byJob, job)
 	}
 	return k

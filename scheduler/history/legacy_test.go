@@ -59,7 +59,8 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 			}
 			must(t, f.Close())
 		}
-		if f = openNode(t, path, "a"); round == 0 {
+		f = openNode(t, path, "a")
+		if round == 0 {
 			continue // the downgrade comes before the import has ended
 		}
 		f.Values.DropLegacy()

@@ -139,7 +139,8 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 		}
 		h.endRun(run, nil)
 		h.setUnreported(id, run)
-		if lost++; lost <= maxLostLogged {
+		lost++
+		if lost <= maxLostLogged {
 			log.Warn("run lost: it was in progress when the previous agent stopped", "job", run.Job, "run", id, "started", run.StartedAt)
 		}
 	}

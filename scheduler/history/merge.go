@@ -49,7 +49,8 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 				}
 			}
 		}
-		if missing = !b.Paged && known.Upto < b.After; !missing && (b.Upto > known.Upto || b.Paged && len(known.Holes) > 0) {
+		missing = !b.Paged && known.Upto < b.After
+		if !missing && (b.Upto > known.Upto || b.Paged && len(known.Holes) > 0) {
 			r.marks[b.Origin] = next
 			r.writer.put(clusterKey(kindWatermark, b.Origin), next)
 		}

@@ -35,7 +35,8 @@ func TestInferredRecords(t *testing.T) {
 				ID: rapid.SampledFrom([]string{"real", fmt.Sprint("new", i)}).Draw(t, "ID"), Node: rapid.SampledFrom([]string{"a", ""}).Draw(t, "node"),
 				Job: "j", Firing: epoch, Attempt: 1, Inferred: true, Outcome: rapid.SampledFrom(ends).Draw(t, "inferred"), FinishedAt: time.Now(),
 			}
-			if h.AddRun(r); r.Outcome != Lost {
+			h.AddRun(r)
+			if r.Outcome != Lost {
 				want = r.Outcome
 			}
 			send(h)
@@ -49,7 +50,8 @@ func TestInferredRecords(t *testing.T) {
 			if len(got) != 1 || got[0].Outcome != want || got[0].Inferred != (ended.Outcome == Lost) || len(h.Running("j")) > 0 {
 				t.Fatalf("node %d has %+v, running %+v; want one %s", i, got, h.Running("j"), want)
 			}
-			if ids[got[0].ID] = true; len(ids) > 1 {
+			ids[got[0].ID] = true
+			if len(ids) > 1 {
 				t.Fatalf("the nodes keep different records: %v", ids)
 			}
 		}
@@ -76,7 +78,8 @@ func TestInferredRecordLeavesOtherRuns(t *testing.T) {
 		r.ID, r.Outcome, r.Inferred = "2", Success, false
 		change(&r)
 		must(t, there.AddRun(r))
-		if catchUp(t, here, there); len(here.ClusterRuns("j", 10)) != 2 {
+		catchUp(t, here, there)
+		if len(here.ClusterRuns("j", 10)) != 2 {
 			t.Errorf("another %s: %+v", name, here.ClusterRuns("j", 10))
 		}
 	}
@@ -134,7 +137,8 @@ func TestRunAmongMissedFirings(t *testing.T) {
 				must(t, h.AddRun(run))
 			}
 			h.AddMissed(Missed{Job: "j", First: run.Firing, Firing: run.Firing.Add(time.Hour), Count: 61, At: run.Firing.Add(time.Hour), Once: true})
-			if must(t, h.AddRun(run)); len(h.Missed("j", 9)) != want {
+			must(t, h.AddRun(run))
+			if len(h.Missed("j", 9)) != want {
 				t.Errorf("after %v, run first %t: %+v", now, runFirst, h.Missed("j", 9))
 			}
 		}

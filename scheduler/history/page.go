@@ -37,7 +37,8 @@ func (r *Replica) Page(origin string, of Range, limit, entryLimit int) Batch {
 		}
 	}
 	_, absent := r.fill(&b, entries, limit, entryLimit)
-	if b.After = max(b.After, absent); max(floor, absent) > of.After {
+	b.After = max(b.After, absent)
+	if max(floor, absent) > of.After {
 		b.Floor = max(floor, absent)
 	}
 	if !b.Whole && b.After == b.Upto && of.After < b.Upto {
@@ -71,7 +72,10 @@ func (r *Replica) fill(b *Batch, entries []Entry, limit, entryLimit int) (used i
 		}
 		if used+size <= limit {
 			used, b.Entries = used+size, append(b.Entries, e)
-		} else if absent = max(absent, e.Number); size <= limit {
+			continue
+		}
+		absent = max(absent, e.Number)
+		if size <= limit {
 			break
 		}
 	}

@@ -55,7 +55,8 @@ func Match(pattern, name string) bool {
 	}
 	rest, ok := strings.CutPrefix(name, part)
 	for ok {
-		if part, pattern, more = strings.Cut(pattern, "*"); !more {
+		part, pattern, more = strings.Cut(pattern, "*")
+		if !more {
 			return strings.HasSuffix(rest, part)
 		}
 		_, rest, ok = strings.Cut(rest, part)

@@ -140,7 +140,8 @@ func (s *Pauses) Merge(pauses []ClusterPause) (news []ClusterPause) {
 			case p.compare(known) > 0:
 				p = p.replacing(known)
 			default:
-				if p = known.replacing(p); !slices.Equal(p.Earlier, known.Earlier) {
+				p = known.replacing(p)
+				if !slices.Equal(p.Earlier, known.Earlier) {
 					s.apply(p)
 				}
 				continue

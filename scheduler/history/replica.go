@@ -78,7 +78,8 @@ type watermark struct {
 func (r *Replica) OnChange(changed func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.changed = changed; changed == nil {
+	r.changed = changed
+	if changed == nil {
 		r.recent, r.before = nil, r.number
 	}
 }
@@ -155,7 +156,8 @@ func (r *Replica) Batch(origin string, after uint64, limit int) Batch {
 	}
 	for i, e := range entries {
 		e = r.outgoing(e, MaxText)
-		if limit -= e.size(); limit < 0 && i > 0 {
+		limit -= e.size()
+		if limit < 0 && i > 0 {
 			b.Upto, b.Whole = entries[i-1].Number, false
 			break
 		}

@@ -82,7 +82,8 @@ func TestMergeInAnyOrder(t *testing.T) {
 				}
 				run := running[i][0]
 				running[i] = running[i][1:]
-				if run.FinishedAt, run.Outcome = at, Success; run.Firing.IsZero() {
+				run.FinishedAt, run.Outcome = at, Success
+				if run.Firing.IsZero() {
 					node.DropStarted(run.ID)
 				} else {
 					node.AddRun(run)
@@ -151,7 +152,8 @@ func TestProblemOutlastsTheRecordsOfAnEarlierEnd(t *testing.T) {
 	}
 	a.Over, now = true, epoch // their clocks are behind
 	others.Alarms.Set(a)
-	if catchUp(t, away, others); away.Alarms.Get("", "c", "").Open() {
+	catchUp(t, away, others)
+	if away.Alarms.Get("", "c", "").Open() {
 		t.Error("the problem is open after its end")
 	}
 }
@@ -175,7 +177,8 @@ func TestProblemOutlastsReplayedAndLaterRecords(t *testing.T) {
 		theirs.Since = now
 		others.Alarms.Set(theirs)
 		away.Replica.Merge(replayed)
-		if catchUp(t, away, others); !away.Alarms.Get("", "c", "").Open() {
+		catchUp(t, away, others)
+		if !away.Alarms.Get("", "c", "").Open() {
 			t.Errorf("after problem %q: no recovery will be sent", problem)
 		}
 	}

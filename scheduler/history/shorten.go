@@ -72,7 +72,8 @@ func shorten(text string, limit int) string {
 		if size+len(ellipsis) <= limit {
 			end = i
 		}
-		if size += runeSize(r); size > limit {
+		size += runeSize(r)
+		if size > limit {
 			return text[:end] + ellipsis
 		}
 	}

@@ -25,7 +25,8 @@ func (w *writer) watch(b *batch) (finish func()) {
 	mu := &w.memory.mu
 	mu.Lock()
 	defer mu.Unlock()
-	if w.writing = b; b.since.IsZero() || b.failed { // the pause before a retry is not the disk's
+	w.writing = b
+	if b.since.IsZero() || b.failed { // the pause before a retry is not the disk's
 		b.since = time.Now()
 	}
 	// A second timer measures the grace, so that it also applies after this process was frozen.
@@ -36,7 +37,8 @@ func (w *writer) watch(b *batch) (finish func()) {
 		timer.Stop()
 		mu.Lock()
 		recovered := w.slow && !w.overdue
-		if w.slow, w.overdue, w.writing = w.overdue, false, nil; w.slow {
+		w.slow, w.overdue, w.writing = w.overdue, false, nil
+		if w.slow {
 			notify.Send(w.wake) // only another commit shows that the disk has recovered
 		}
 		mu.Unlock()

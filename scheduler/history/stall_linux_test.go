@@ -39,7 +39,8 @@ func TestNothingKeepsWaitingForADiskThatHangs(t *testing.T) {
 
 		begin := time.Now()
 		delayCommit(h, stallLimit-time.Millisecond)
-		if must(t, h.flush(t.Context())); h.Stalled() {
+		must(t, h.flush(t.Context()))
+		if h.Stalled() {
 			t.Errorf("stalled after a commit of %s", time.Since(begin))
 		}
 
@@ -97,7 +98,8 @@ func TestOnlyOneStartWaitsForALogThatHangs(t *testing.T) {
 		<-time.After(time.Minute)
 		delays <- time.Millisecond
 		begin = time.Now()
-		if must(t, h.AddStarting(t.Context(), nil, false)); time.Since(begin) != time.Millisecond {
+		must(t, h.AddStarting(t.Context(), nil, false))
+		if time.Since(begin) != time.Millisecond {
 			t.Errorf("afterwards, waited %s", time.Since(begin))
 		}
 	})

@@ -56,7 +56,8 @@ type Backend struct {
 func (v *Values) UseBackend(name string, now time.Time) (b Backend) {
 	_ = v.change(func() {
 		if before := v.backend.Name; before != name {
-			if v.backend.Name = name; before != "" || !v.backend.Since.IsZero() {
+			v.backend.Name = name
+			if before != "" || !v.backend.Since.IsZero() {
 				v.backend.Since = now
 			}
 			v.writer.put(clusterKey(kindBackend, ""), v.backend)

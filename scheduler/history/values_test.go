@@ -41,7 +41,8 @@ func TestValues(t *testing.T) {
 		clear(s.Values.All())
 		want := map[string]string{"\x00\xff": "\x00\xff\"", "replaced": "second"}
 		wantValues(t, s, want)
-		if s = reopen(); s.writer == nil {
+		s = reopen()
+		if s.writer == nil {
 			s = handOver(t, s)
 		}
 		wantValues(t, s, want)

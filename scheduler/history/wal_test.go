@@ -158,7 +158,8 @@ func TestSharedRecordsSurviveAPowerFailure(t *testing.T) {
 			func() { f.AddMissed(Missed{Job: "job", Firing: time.Now(), At: time.Now()}) },
 			func() { must(t, f.AddRun(Run{ID: "1", Job: "job", Outcome: Success, FinishedAt: time.Now()})) },
 		} {
-			if add(); i == 0 {
+			add()
+			if i == 0 {
 				f.Replica.Page(f.origin, Range{Upto: math.MaxUint64}, 1000, 1000)
 			} else {
 				f.Replica.Batch(f.origin, 0, 1000)

@@ -105,7 +105,8 @@ func (w *writer) open() error {
 func (w *writer) loop() {
 	defer close(w.done)
 	for retry := retryFirst; w.await() && w.pause(w.cfg.WriteDelay); {
-		if w.commit(); w.err == nil {
+		w.commit()
+		if w.err == nil {
 			retry = retryFirst
 			continue
 		}

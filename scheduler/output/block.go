@@ -77,7 +77,8 @@ func (b *block) add(at Position, piece Piece) int {
 	}
 	b.spans[len(b.spans)-1].pieces++
 	before := len(b.text)
-	if b.text = append(b.text, piece.Text...); !piece.Partial {
+	b.text = append(b.text, piece.Text...)
+	if !piece.Partial {
 		b.text = append(b.text, '\n')
 	}
 	return len(b.text) - before
@@ -93,7 +94,8 @@ func (b *block) pieces(yield func(Position, Piece) bool) {
 		for i := uint64(0); i < s.pieces && rest != ""; i++ {
 			piece, ended := Piece{Line: run.Line{Stream: run.StdoutName, At: s.at}}, false
 			piece.Text, rest, ended = strings.Cut(rest, "\n")
-			if piece.Partial = !ended; s.stderr {
+			piece.Partial = !ended
+			if s.stderr {
 				piece.Stream = run.StderrName
 			}
 			if !yield(at, piece) {

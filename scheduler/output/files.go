@@ -40,7 +40,8 @@ func (s *Store) List() (files []File, err error) {
 		}
 		total += onDisk(1)
 		for _, f := range s.listJob(folder.Name()) {
-			if total += f.Size; s.writer(f.Run) == nil {
+			total += f.Size
+			if s.writer(f.Run) == nil {
 				files = append(files, f)
 			}
 		}
@@ -61,7 +62,8 @@ func (s *Store) listJob(folder string) (files []File) {
 		}
 		f := &files[len(files)-1]
 		size, at := usage(filepath.Join(s.cfg.Dir, folder, e.Name()))
-		if f.Size += size; at.After(f.At) {
+		f.Size += size
+		if at.After(f.At) {
 			f.At = at
 		}
 		f.Failed = f.Failed && !strings.HasSuffix(e.Name(), suffixSuccess)
@@ -76,7 +78,8 @@ func usage(path string) (size int64, at time.Time) {
 			return nil // it is gone
 		}
 		if info, err := e.Info(); err == nil {
-			if size += onDisk(info.Size()); info.ModTime().After(at) {
+			size += onDisk(info.Size())
+			if info.ModTime().After(at) {
 				at = info.ModTime()
 			}
 		}

@@ -50,7 +50,8 @@ func runID(n int) string { return fmt.Sprintf("019b78000000%020x", n) }
 // record adds the lines with the numbers from first to last, in blocks of every lines.
 func record(w *Writer, first, last, every int) {
 	for n := first; n <= last; n++ {
-		if w.Record(uint64(n), run.Line{Stream: run.StdoutName, Text: fmt.Sprint("line ", n), At: int64(n)}, false); (n+1)%every == 0 {
+		w.Record(uint64(n), run.Line{Stream: run.StdoutName, Text: fmt.Sprint("line ", n), At: int64(n)}, false)
+		if (n+1)%every == 0 {
 			w.flushIdle()
 		}
 	}
@@ -94,7 +95,8 @@ func (s *Store) text(t rapid.TB, id string) string {
 		if at != end {
 			b.WriteString("gap\n")
 		}
-		if b.WriteString(piece.Text); !piece.Partial {
+		b.WriteString(piece.Text)
+		if !piece.Partial {
 			b.WriteByte('\n')
 		}
 		end = at.After(piece)
@@ -169,7 +171,8 @@ func TestKeepsBothEnds(t *testing.T) {
 			if at != end {
 				gaps, head = gaps+1, kept
 			}
-			if end, kept = at.After(piece), kept+int64(len(piece.Text)); !piece.Partial {
+			end, kept = at.After(piece), kept+int64(len(piece.Text))
+			if !piece.Partial {
 				kept++
 			}
 		})
@@ -281,7 +284,8 @@ func TestFullDiskTakesNoMemory(t *testing.T) {
 	s.full.Store(true)
 	w := s.Create("job", runID(1))
 	record(w, 0, 9999, 10000)
-	if w.Finish(false); len(w.parts) > 2+tailParts {
+	w.Finish(false)
+	if len(w.parts) > 2+tailParts {
 		t.Errorf("%d parts", len(w.parts))
 	}
 }
@@ -307,7 +311,8 @@ func TestDiskThatHangsHoldsUpNoRun(t *testing.T) {
 		}
 		<-time.After(time.Minute)
 		record(long, 10, 19, 10)
-		if long.Finish(true); s.text(t, runID(0)) != numbered(0, 19) {
+		long.Finish(true)
+		if s.text(t, runID(0)) != numbered(0, 19) {
 			t.Errorf("afterwards: %q", s.text(t, runID(0)))
 		}
 	})
@@ -319,7 +324,8 @@ func TestListAndRemove(t *testing.T) {
 	s.Size()
 	for n, lines := range []int{1, 1, 5000, 50_000, 50_000} {
 		w := s.Create("a/../b", runID(n))
-		if record(w, 0, lines, 1000); n < 4 {
+		record(w, 0, lines, 1000)
+		if n < 4 {
 			w.Finish(n%2 == 1)
 		} else {
 			w.flushIdle()
@@ -339,7 +345,8 @@ func TestListAndRemove(t *testing.T) {
 	}
 	size := s.Size()
 	for _, f := range list {
-		if size -= f.Size; s.Remove(f) != nil || s.Size() != size {
+		size -= f.Size
+		if s.Remove(f) != nil || s.Size() != size {
 			t.Errorf("%d bytes are left without %v, want %d", s.Size(), f, size)
 		}
 	}

@@ -68,7 +68,8 @@ func (s *Store) Read(job, id string, c Cursor) (Page, error) {
 			return page, err
 		}
 		more := page.fill(d.blocks(f, id, c), n, c.Position)
-		if f.Close(); !more {
+		f.Close()
+		if !more {
 			break
 		}
 	}
@@ -107,7 +108,8 @@ func (p place) open(n int) (partFile, error) {
 		return partFile{f, f}, err
 	}
 	for _, suffix := range []string{suffixOther, suffixSuccess} {
-		if f, err = os.Open(p.day(suffix)); errors.Is(err, fs.ErrNotExist) {
+		f, err = os.Open(p.day(suffix))
+		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		} else if err != nil {
 			return partFile{}, err

@@ -194,7 +194,8 @@ func (s *Store) append(path string, data []byte) error {
 	const flags = os.O_WRONLY | os.O_CREATE | os.O_APPEND
 	f, err := os.OpenFile(path, flags, 0o600)
 	for tries := 0; errors.Is(err, fs.ErrNotExist) && tries < 2; tries++ { // Remove deletes empty folders
-		if err = os.MkdirAll(filepath.Dir(path), 0o700); err == nil {
+		err = os.MkdirAll(filepath.Dir(path), 0o700)
+		if err == nil {
 			f, err = os.OpenFile(path, flags, 0o600)
 		}
 	}

@@ -133,7 +133,8 @@ func (w *Writer) add(number uint64, piece Piece) {
 		room /= tailParts
 	}
 	if w.last().text+int64(len(piece.Text)) >= room {
-		if w.finishPart(); w.last().text > 0 { // otherwise none of it could be written, and the part is used again
+		w.finishPart()
+		if w.last().text > 0 { // otherwise none of it could be written, and the part is used again
 			w.parts = append(w.parts, part{number: w.last().number + 1})
 		}
 	} else if !w.block.takes(w.end, at, piece) {
@@ -186,7 +187,11 @@ func (w *Writer) finishPart() {
 	w.flush()
 	if p := w.last(); p.blocks > 1+p.text/smallBlock {
 		s, at, number, blocks := w.store, w.place(), p.number, int64(0)
-		if s.write(func() (err error) { blocks, err = s.compact(at, number); return err }) == nil {
+		err := s.write(func() (err error) {
+			blocks, err = s.compact(at, number)
+			return err
+		})
+		if err == nil {
 			p.blocks = blocks
 		}
 	}
@@ -199,7 +204,8 @@ func (s *Store) compact(p place, number int) (blocks int64, err error) {
 		return 0, err
 	}
 	before, _ := usage(path)
-	if blocks, err = s.merge(p.id, path, temp); err == nil {
+	blocks, err = s.merge(p.id, path, temp)
+	if err == nil {
 		err = os.Rename(temp, path)
 	}
 	if err != nil {

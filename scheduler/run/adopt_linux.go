@@ -48,7 +48,8 @@ func (p *Process) reopen(id Identity, tag int) *os.File {
 // replaced its standard files since, while others of its session still write to the pipe.
 // Without an error, -1 means that nobody has it open any more.
 func openPipe(session int, inode uint64) (fd int, err error) {
-	if fd, err = openPipeOf(session, inode); fd >= 0 {
+	fd, err = openPipeOf(session, inode)
+	if fd >= 0 {
 		return fd, nil
 	}
 	all, _ := procfs.AllProcs()

@@ -22,7 +22,8 @@ func orphan(t *testing.T, script string) (Spec, Identity) {
 	t.Helper()
 	const variable = "YACRON2_TEST_ORPHAN"
 	spec := shell(script)
-	if spec.Dir = os.Getenv(variable); spec.Dir != "" { // this is the agent to be killed
+	spec.Dir = os.Getenv(variable)
+	if spec.Dir != "" { // this is the agent to be killed
 		if err := json.NewEncoder(os.Stdout).Encode(Start(spec).Identity()); err != nil {
 			t.Fatal(err)
 		}

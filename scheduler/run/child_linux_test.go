@@ -27,7 +27,8 @@ func keepRunning(tb testing.TB, n int) {
 	})
 	for range n {
 		p := Start(Spec{Argv: []string{"sleep", "3600"}, CaptureStderr: true})
-		if running = append(running, p); p.GivenPID() == 0 {
+		running = append(running, p)
+		if p.GivenPID() == 0 {
 			tb.Fatal(p.Result().StartError)
 		}
 	}
@@ -96,7 +97,8 @@ func TestWhatAChildInherits(t *testing.T) {
 	}
 	if spec = shell("id -u; id -g; id -G"); os.Geteuid() == 0 {
 		for want, groups := range map[string][]uint32{"": nil, " 70001 70002": {70001, 70002}} {
-			if spec.Cred = (&Credential{UID: 70005, GID: 70000, Groups: groups}); output(spec) != "70005\n70000\n70000"+want+"\n" {
+			spec.Cred = (&Credential{UID: 70005, GID: 70000, Groups: groups})
+			if output(spec) != "70005\n70000\n70000"+want+"\n" {
 				t.Errorf("with groups %v: %q", groups, output(spec))
 			}
 		}
@@ -109,7 +111,8 @@ func TestWhatAChildInherits(t *testing.T) {
 
 	// The child's output goes to descriptor 0 of this process, which the child needs for its input.
 	r, w, err := os.Pipe()
-	if err = cmp.Or(err, unix.Dup3(int(w.Fd()), 0, unix.O_CLOEXEC)); err != nil {
+	err = cmp.Or(err, unix.Dup3(int(w.Fd()), 0, unix.O_CLOEXEC))
+	if err != nil {
 		t.Fatal(err)
 	}
 	defer r.Close()

@@ -222,7 +222,8 @@ func Resume(spec Spec, h *Handover) *Process {
 		p.finish(e, nil)
 		return p
 	}
-	if p.exited = h.Exit != nil; h.TimedOut || h.Cancelled {
+	p.exited = h.Exit != nil
+	if h.TimedOut || h.Cancelled {
 		close(p.ending)
 		p.mu.Lock()
 		p.killAfter(h.KillIn)

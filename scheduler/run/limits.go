@@ -35,7 +35,8 @@ func (p *Process) prepareLimits(l *launch) (err error) {
 		if one == (cgroup.Limits{}) {
 			continue
 		}
-		if err = CheckLimits(one); err == nil {
+		err = CheckLimits(one)
+		if err == nil {
 			return l.createGate()
 		}
 	}

@@ -101,7 +101,8 @@ func (s *stream) recordLong() {
 		if s.spool.read(piece, at) != nil {
 			piece = []byte("[... the rest of the line cannot be read ...]")
 		}
-		if partial = len(piece) == len(buffer); partial {
+		partial = len(piece) == len(buffer)
+		if partial {
 			end := RecordedPiece
 			for !utf8.RuneStart(piece[end]) {
 				end--

@@ -44,7 +44,8 @@ func TestMaskLeavesNoSecret(t *testing.T) {
 		_, _, out := feedAll(Spec{Secrets: func() []string { return secrets }}, []byte(input), cuts)
 		present := false
 		for _, secret := range secrets {
-			if present = present || strings.Contains(input, secret); strings.Contains(out, secret) {
+			present = present || strings.Contains(input, secret)
+			if strings.Contains(out, secret) {
 				t.Fatalf("%q is in %q", secret, out)
 			}
 		}

@@ -25,7 +25,8 @@ type spool struct {
 func newSpool(dir string) *spool {
 	s := new(spool)
 	for _, dir := range []string{dir, ""} {
-		if s.file, s.err = os.CreateTemp(dir, "yacron2-line-"); s.err == nil {
+		s.file, s.err = os.CreateTemp(dir, "yacron2-line-")
+		if s.err == nil {
 			_ = os.Remove(s.file.Name()) // fails on Windows, where close removes it
 			break
 		}

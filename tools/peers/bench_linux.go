@@ -64,7 +64,8 @@ func (b *bench) round(ctx context.Context, list []*scheduler, begin time.Time) e
 				continue
 			}
 			var err error
-			if measured[s], err = b.turn(ctx, s, at); err != nil {
+			measured[s], err = b.turn(ctx, s, at)
+			if err != nil {
 				return fmt.Errorf("%s: %w", s.name, err)
 			}
 		}
@@ -94,7 +95,8 @@ func (b *bench) turn(ctx context.Context, s *scheduler, at time.Time) (f figures
 		return f, err
 	}
 	if len(s.samples) == 0 {
-		if s.used, s.idle, err = usage(s.cmd.Process.Pid); err != nil {
+		s.used, s.idle, err = usage(s.cmd.Process.Pid)
+		if err != nil {
 			return f, err
 		}
 	}

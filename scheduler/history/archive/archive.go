@@ -215,7 +215,8 @@ func (a *Archive) flush() error {
 	err := a.saveGaps()
 	for err == nil && len(records) > 0 {
 		n := min(chunk, len(records))
-		if _, err = a.store(records[:n]); err == nil {
+		_, err = a.store(records[:n])
+		if err == nil {
 			records = records[n:]
 		}
 	}

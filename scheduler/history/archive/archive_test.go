@@ -382,7 +382,8 @@ func TestShrinkKeepsConcurrentChanges(t *testing.T) {
 func TestEvictionRequestsWrite(t *testing.T) {
 	a := open(t, Config{})
 	for n, r := range runs("a", 0, 51, history.Success) {
-		if check(t, a.cfg.Recent.AddRun(*r.Run)); (len(a.urgent) > 0) != (n == 50) {
+		check(t, a.cfg.Recent.AddRun(*r.Run))
+		if (len(a.urgent) > 0) != (n == 50) {
 			t.Fatalf("after %d runs, %d writes are requested", n+1, len(a.urgent))
 		}
 	}

@@ -49,7 +49,8 @@ func residentMB() float64 {
 func BenchmarkMillion(b *testing.B) {
 	full := open(b, Config{})
 	for n := range benchJobs * benchMinutes {
-		if full.Keep(benchRun(n)); n%(10*chunk) == 0 {
+		full.Keep(benchRun(n))
+		if n%(10*chunk) == 0 {
 			fill(b, full)
 		}
 	}
@@ -71,7 +72,8 @@ func BenchmarkMillion(b *testing.B) {
 			for b.Loop() {
 				full.file.release()
 				records, _, err := full.Page(c.Query, "", 100)
-				if must(full.Coverage()); err != nil || len(records) == 0 {
+				must(full.Coverage())
+				if err != nil || len(records) == 0 {
 					b.Fatal(len(records), err)
 				}
 			}

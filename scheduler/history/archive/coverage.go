@@ -100,7 +100,8 @@ func (a *Archive) Coverage() (c Coverage, err error) {
 func (a *Archive) inherit(c Coverage, until time.Time) error {
 	return a.file.update(func(t *txn) error {
 		began := t.time(keyBegan)
-		if c.Began = timing.Later(c.Began, a.keeper.ageLimit()); !c.Began.Before(began) {
+		c.Began = timing.Later(c.Began, a.keeper.ageLimit())
+		if !c.Began.Before(began) {
 			return nil
 		}
 		for job, at := range c.Pruned {
@@ -143,7 +144,8 @@ func (g *gaps) set(gap history.Gap, since time.Time) {
 		gap.From = timing.Earlier(gap.From, g.list[i].From)
 		g.list, g.unsaved = slices.Delete(g.list, i, i+1), true
 	}
-	if gap.From = timing.Later(gap.From, since); !gap.To.After(gap.From) {
+	gap.From = timing.Later(gap.From, since)
+	if !gap.To.After(gap.From) {
 		return
 	}
 	g.list, g.unsaved = append(g.list, gap), true

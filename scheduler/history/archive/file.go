@@ -164,7 +164,8 @@ func (f *file) copy(to *bolt.DB, do func(old, next *txn)) error {
 func copyStep(old, next *txn, b bucket, from []byte) []byte {
 	n := 0
 	for key, value := range old.from(b, nil, from) {
-		if n++; n > 10*chunk {
+		n++
+		if n > 10*chunk {
 			return bytes.Clone(key)
 		}
 		next.put(b, key, value)
@@ -191,7 +192,8 @@ func (f *file) close() error {
 	f.swap.Lock()
 	defer f.swap.Unlock()
 	db := f.db
-	if f.db = nil; db == nil {
+	f.db = nil
+	if db == nil {
 		return nil
 	}
 	return db.Close()

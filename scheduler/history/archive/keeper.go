@@ -144,7 +144,8 @@ func (k *keeper) limitRecords(room int64, expire bool) error {
 		if !enough && k.floor == 0 {
 			k.cfg.Logger.Warn("history.maxSize is too small for the newest records of each job, which are kept regardless")
 		}
-		if k.floor = 0; !enough {
+		k.floor = 0
+		if !enough {
 			k.floor = used
 		}
 	}

@@ -77,7 +77,8 @@ func (a *Archive) Answer(q Request) (r Reply, err error) {
 	}
 	room := maxReply
 	fits := func(value any) bool {
-		if r.More = room <= 0; !r.More {
+		r.More = room <= 0
+		if !r.More {
 			room -= sizeOf(value)
 		}
 		return !r.More
@@ -116,7 +117,8 @@ func (a *Archive) Answer(q Request) (r Reply, err error) {
 					break
 				}
 				o := offerOf(decodeNumber(number), s.Record)
-				if r.More = room <= 0; r.More {
+				r.More = room <= 0
+				if r.More {
 					break
 				}
 				kind := offer{series: o.series, standing: o.standing}
@@ -201,13 +203,15 @@ func (p *puller) pull(node string) error {
 	for err == nil {
 		start := time.Now()
 		var r Reply
-		if r, err = p.cfg.Ask(p.ctx, node, Request{Cursor: at}); err != nil || r.Cursor.Archive == "" {
+		r, err = p.cfg.Ask(p.ctx, node, Request{Cursor: at})
+		if err != nil || r.Cursor.Archive == "" {
 			return err
 		}
 		if r.More {
 			p.behind.Store(true)
 		}
-		if err = p.fetch(node, r.Offers); err == nil && len(r.Offers) > 0 {
+		err = p.fetch(node, r.Offers)
+		if err == nil && len(r.Offers) > 0 {
 			at = r.Cursor
 			err = p.file.update(func(t *txn) error {
 				t.putJSON(bucketMeta, key, at)
@@ -255,7 +259,8 @@ func (p *puller) fetch(node string, offers []offerList) error {
 			return ErrDiskFull
 		}
 		var r Reply
-		if r, err = p.cfg.Ask(p.ctx, node, Request{Want: want}); err != nil {
+		r, err = p.cfg.Ask(p.ctx, node, Request{Want: want})
+		if err != nil {
 			return err
 		}
 		done := slices.Index(want, r.Cursor.After)
@@ -277,7 +282,8 @@ func (p *puller) pullCoverage(node string) error {
 			return err
 		}
 		maps.Copy(c.Pruned, r.Pruned)
-		if c.Began, c.Gaps = r.Began, r.Gaps; !r.More || len(r.Pruned) == 0 {
+		c.Began, c.Gaps = r.Began, r.Gaps
+		if !r.More || len(r.Pruned) == 0 {
 			return errors.Join(p.inherit(c, p.cfg.Now()), p.missedMarks(c.Pruned))
 		}
 		after = slices.Max(slices.Collect(maps.Keys(r.Pruned)))

@@ -72,10 +72,12 @@ func TestPrunedRecordsAreNotFetched(t *testing.T) {
 		t.Errorf("%d records were sent to a node that has kept %d", sent, len(kept))
 	}
 	wantRecords(t, all(t, small, Query{}), append(kept, failure)...)
-	if pull(t, large, small); !must(large.Coverage()).Since("noisy").Before(epoch) {
+	pull(t, large, small)
+	if !must(large.Coverage()).Since("noisy").Before(epoch) {
 		t.Error("the node with all records has adopted the mark")
 	}
-	if pull(t, away, small); !must(away.Coverage()).Since("noisy").Equal(must(small.Coverage()).Since("noisy")) {
+	pull(t, away, small)
+	if !must(away.Coverage()).Since("noisy").Equal(must(small.Coverage()).Since("noisy")) {
 		t.Error("the node that was away claims to have the pruned records")
 	}
 }
@@ -130,14 +132,16 @@ func TestGapsBetweenPages(t *testing.T) {
 		{"more were missed than a whole page has", 21, 100, 0, []string{"node-a 20-50"}},
 		{"later pages", 100, 101, 1, []string{"node-a 20-50"}},
 	} {
-		if write(step.from, step.to); !slices.Equal(read(step.last), step.want) {
+		write(step.from, step.to)
+		if !slices.Equal(read(step.last), step.want) {
 			t.Fatalf("%s: got %v, want %v", step.name, read(step.last), step.want)
 		}
 	}
 	// The writer keeps 50 runs of the job, so it has none of those to give.
 	older := writer.Replica.Page(origin, a.cfg.Recent.Replica.Lacks(origin)[0], 1<<20, 1<<20)
 	older.Paged, older.Asked = true, true
-	if a.cfg.Recent.Replica.Merge(older); len(a.cfg.Recent.Replica.Lacks(origin)) > 0 {
+	a.cfg.Recent.Replica.Merge(older)
+	if len(a.cfg.Recent.Replica.Lacks(origin)) > 0 {
 		t.Error("it still asks for records that are gone")
 	}
 	wantRecords(t, all(t, a, Query{}), slices.Concat(runs("a", 0, 21, history.Success), runs("a", 50, 101, history.Success))...)

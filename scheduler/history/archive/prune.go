@@ -197,7 +197,8 @@ func level(counts map[group]int, excess int) int {
 
 func nth(times iter.Seq[time.Time], n int) (at time.Time) {
 	for at = range times {
-		if n--; n < 0 {
+		n--
+		if n < 0 {
 			break
 		}
 	}

@@ -152,7 +152,8 @@ func TestOutputGoesFirstAndInOrder(t *testing.T) {
 		t.Errorf("%d records are left", n)
 	}
 	f.running = 6 << 20
-	if check(t, a.keeper.check()); a.HasRoom() {
+	check(t, a.keeper.check())
+	if a.HasRoom() {
 		t.Error("there is room although a running job has filled it")
 	}
 	check(t, a.keeper.check())

@@ -66,7 +66,8 @@ func (a *Archive) Page(q Query, cursor string, limit int) (records []history.Rec
 		err = a.read(func(t *txn) error {
 			for h := range t.scan(&q, below) {
 				r, ok := t.load(h.number())
-				if records = append(records, r.Record); !ok || len(records) > limit {
+				records = append(records, r.Record)
+				if !ok || len(records) > limit {
 					break
 				}
 			}
@@ -105,7 +106,8 @@ func (a *Archive) All(q Query) iter.Seq2[history.Record, error] {
 					return
 				}
 			}
-			if cursor = next; next == "" {
+			cursor = next
+			if next == "" {
 				return
 			}
 		}
@@ -192,7 +194,8 @@ func (a *Archive) Summary(q Query, width time.Duration, n int) ([]Sum, error) {
 		}
 		s.Count[status]++
 		if took := time.Duration(amount) * time.Microsecond; amount >= 0 {
-			if s.Timed++; s.Timed == 1 {
+			s.Timed++
+			if s.Timed == 1 {
 				s.Min = took
 			}
 			s.Min, s.Max, s.Total = min(s.Min, took), max(s.Max, took), s.Total+took

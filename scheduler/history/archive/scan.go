@@ -22,7 +22,8 @@ func (t *txn) selected(q *Query, scope string) selection {
 	prefix, found := scope, make(selection)
 	if scope == ofJob {
 		literal, _, pattern := strings.Cut(q.Job, "*")
-		if prefix += literal; !pattern && literal != "" {
+		prefix += literal
+		if !pattern && literal != "" {
 			prefix += "\x00"
 		}
 	}
@@ -77,7 +78,10 @@ func (t *txn) scan(q *Query, below position) iter.Seq[hit] {
 				if !yield(h) {
 					return
 				}
-			} else if budget--; budget == 0 {
+				continue
+			}
+			budget--
+			if budget == 0 {
 				t.merged(wanted, from, h.position)(yield)
 				return
 			}

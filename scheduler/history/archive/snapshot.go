@@ -58,7 +58,8 @@ func (a *Archive) Save(w io.Writer) error {
 		more, end.At = false, a.cfg.Now()
 		err = a.read(func(t *txn) error {
 			for number, data := range t.from(bucketLog, nil, encodeNumber(after+1)) {
-				if more = lines.Len() > 1<<20; more {
+				more = lines.Len() > 1<<20
+				if more {
 					break
 				}
 				lines.Write(append(unpack(data), '\n'))
@@ -113,7 +114,8 @@ func readSnapshot(r io.Reader, use func([]history.Record) error) (*trailer, erro
 		default:
 			return line.End, use(records)
 		}
-		if records, size = append(records, line.Record), size+len(lines.Bytes()); len(records) == chunk || size > 1<<20 {
+		records, size = append(records, line.Record), size+len(lines.Bytes())
+		if len(records) == chunk || size > 1<<20 {
 			if err := use(records); err != nil {
 				return nil, err
 			}

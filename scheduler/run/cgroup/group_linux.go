@@ -40,7 +40,8 @@ func Create(id ID, limits Limits) (g Group, failed error) {
 	if limits.Nice != 0 && UsesScopes() {
 		weight := limits.weight(normalWeight)
 		scope := parent{dir: scopeDir(strconv.Itoa(weight)), v2: true}
-		if failed = holdScope(scope.dir, weight); failed == nil {
+		failed = holdScope(scope.dir, weight)
+		if failed == nil {
 			for i := range parents {
 				parents[i].dir, parents[i].v2 = scope.dir, true
 			}

@@ -111,7 +111,8 @@ func holdScope(dir string, weight int) (err error) {
 	if scopes.holders[dir] != nil && read(filepath.Join(dir, agentLeaf), "cgroup.procs") != "" {
 		return nil
 	}
-	if err = startHolder(dir, weight); os.IsNotExist(err) { // systemd has just removed the scope of an earlier agent
+	err = startHolder(dir, weight)
+	if os.IsNotExist(err) { // systemd has just removed the scope of an earlier agent
 		err = startHolder(dir, weight)
 	}
 	if err != nil {

@@ -33,7 +33,8 @@ func (g *Gate) Do(call func() error) error {
 	result := make(chan error, 1)
 	go func() {
 		result <- call()
-		if g.returned.Add(1); decided.Swap(true) {
+		g.returned.Add(1)
+		if decided.Swap(true) {
 			g.abandoned.Add(-1)
 		}
 	}()
@@ -46,11 +47,13 @@ func (g *Gate) Do(call func() error) error {
 			return err
 		case <-tick.C:
 		}
-		if idle += time.Second; g.returned.Load() != seen { // the device is only slow
+		idle += time.Second
+		if g.returned.Load() != seen { // the device is only slow
 			idle, seen = 0, g.returned.Load()
 		}
 	}
-	if g.abandoned.Add(1); decided.Swap(true) {
+	g.abandoned.Add(1)
+	if decided.Swap(true) {
 		g.abandoned.Add(-1)
 		return <-result
 	}
