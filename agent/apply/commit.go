@@ -82,7 +82,7 @@ func conflict(h head) error { return fmt.Errorf("%w: the current one is %d", Err
 // receive stores a version that a client has sent. Its archive may be that of a kept version instead.
 func (n *Node) receive(v version, archive []byte) (err error) {
 	if len(archive) == 0 {
-		archive, _ = n.shelf.archive(v.Signed) // the hash shows that it is missing
+		archive, _ = n.versions.archive(v.Signed) // the hash shows that it is missing
 	}
 	if len(archive) > bundle.MaxArchive {
 		return fmt.Errorf("%w: %w", ErrInvalid, config.ErrBundleSize)
@@ -90,7 +90,7 @@ func (n *Node) receive(v version, archive []byte) (err error) {
 	if _, err := v.Unpack(archive); err != nil {
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
-	if err := n.shelf.put(v, archive); err != nil {
+	if err := n.versions.put(v, archive); err != nil {
 		return fmt.Errorf("nothing has changed: %w", err)
 	}
 	return nil
@@ -160,7 +160,7 @@ func (n *Node) commit(s *bundle.Signed) error {
 		h, err = n.updateHead(ctx, s)
 		return err == nil
 	})
-	later, _ := n.shelf.get(h.Hash) // may follow an attempt whose result was lost
+	later, _ := n.versions.get(h.Hash) // may follow an attempt whose result was lost
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w whether version %d was applied; all nodes will have it, or none: %w", ErrUnconfirmed, s.Version, err)

@@ -43,7 +43,7 @@ func (n *Node) CatchUp(ctx context.Context) {
 
 // Start follows the agreed version in the background.
 func (n *Node) Start() {
-	if current, _, _ := n.shelf.newest(); n.enabled() && current.Signed != nil && current.Version != n.cfg.Current().Version {
+	if current, _, _ := n.versions.newest(); n.enabled() && current.Signed != nil && current.Version != n.cfg.Current().Version {
 		n.mu.Lock()
 		n.changed = true // the agent has started without it, and the reload will tell why
 		n.mu.Unlock()
@@ -82,7 +82,7 @@ func (n *Node) sync(ctx context.Context) error {
 		n.failure = err
 	}
 	h = n.agreed // a later version may have become the current one meanwhile
-	changed, loadsAgreed := n.changed, n.shelf.isCurrent(h.Hash)
+	changed, loadsAgreed := n.changed, n.versions.isCurrent(h.Hash)
 	n.changed = false
 	n.mu.Unlock()
 	if !changed {
@@ -102,7 +102,7 @@ func (n *Node) sync(ctx context.Context) error {
 
 // adopt makes the version that a head names the current one.
 func (n *Node) adopt(ctx context.Context, h head) error {
-	if h.Version == 0 || n.shelf.isCurrent(h.Hash) {
+	if h.Version == 0 || n.versions.isCurrent(h.Hash) {
 		return nil
 	}
 	s, from, err := n.find(ctx, h.Hash)
@@ -126,15 +126,15 @@ func (n *Node) adopt(ctx context.Context, h head) error {
 func (n *Node) advance(v version) error {
 	n.moving.Lock()
 	defer n.moving.Unlock()
-	if n.shelf.isCurrent(v.Hash) {
+	if n.versions.isCurrent(v.Hash) {
 		return nil
 	}
 	if err := n.follows(v.Signed); err != nil {
 		return err
 	}
-	files, err := n.shelf.unpack(v.Signed)
+	files, err := n.versions.unpack(v.Signed)
 	if err == nil {
-		err = n.shelf.advance(v, files)
+		err = n.versions.advance(v, files)
 	}
 	if err != nil {
 		return err
@@ -148,10 +148,10 @@ func (n *Node) advance(v version) error {
 
 var errNotFetched = errors.New("no reachable node has sent it")
 
-// find returns the statement of a version from the shelf or from another node, and the nodes to ask for its archive.
+// find returns the statement of a version from the versionStore or from another node, and the nodes to ask for its archive.
 func (n *Node) find(ctx context.Context, hash string) (s *bundle.Signed, from []string, err error) {
 	from = n.reachable()
-	if v, ok := n.shelf.get(hash); ok {
+	if v, ok := n.versions.get(hash); ok {
 		return v.Signed, from, nil
 	}
 	for i, node := range from {
@@ -164,10 +164,10 @@ func (n *Node) find(ctx context.Context, hash string) (s *bundle.Signed, from []
 	return nil, nil, errNotFetched
 }
 
-// store puts a version on the shelf, and returns its archive. Unless that is here, it tries some nodes for it.
+// store puts a version in the versionStore, and returns its archive. Unless that is here, it tries some nodes for it.
 func (n *Node) store(ctx context.Context, v version, from []string) ([]byte, error) {
-	archive, err := n.shelf.archive(v.Signed)
-	if _, stored := n.shelf.get(v.Hash); err == nil && stored {
+	archive, err := n.versions.archive(v.Signed)
+	if _, stored := n.versions.get(v.Hash); err == nil && stored {
 		return archive, nil
 	} else if err != nil {
 		err = errNotFetched
@@ -180,7 +180,7 @@ func (n *Node) store(ctx context.Context, v version, from []string) ([]byte, err
 	if err != nil {
 		return nil, err
 	}
-	return archive, n.shelf.put(v, archive)
+	return archive, n.versions.put(v, archive)
 }
 
 // download fetches the archive of a version from a node.
@@ -204,7 +204,7 @@ func (n *Node) download(ctx context.Context, node string, s *bundle.Signed) (arc
 // and reports whether it has all. The hash in the next version identifies each, so its signer may have been removed.
 func (n *Node) fetchHistory(ctx context.Context) bool {
 	for len(n.wake) == 0 {
-		list := n.shelf.history()
+		list := n.versions.history()
 		if len(list) == 0 || len(list) == keptVersions || list[len(list)-1].Version == 1 {
 			return true
 		}

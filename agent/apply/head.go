@@ -40,7 +40,7 @@ type keeper struct{ *Node }
 // Newest implements store.Keeper. A node that comes from another cluster does not impose its version.
 func (k keeper) Newest(stored []byte) []byte {
 	h := decodeHead(stored)
-	if own, _, _ := k.shelf.newest(); own.Signed != nil && (h.Version == 0 || h.Cluster == own.Cluster && h.Version < own.Version) {
+	if own, _, _ := k.versions.newest(); own.Signed != nil && (h.Version == 0 || h.Cluster == own.Cluster && h.Version < own.Version) {
 		return headOf(own.Signed).encode()
 	}
 	return stored
@@ -50,7 +50,7 @@ func (k keeper) Newest(stored []byte) []byte {
 // that is the commit of a single agent.
 func (k keeper) Agreed(value []byte) error {
 	h := decodeHead(value)
-	if v, ok := k.shelf.get(h.Hash); ok && k.awaitsCommit(v) {
+	if v, ok := k.versions.get(h.Hash); ok && k.awaitsCommit(v) {
 		if err := k.advance(v); err != nil && k.cfg.Current().Cluster == nil {
 			return err
 		}
@@ -63,7 +63,7 @@ func (k keeper) Agreed(value []byte) error {
 // during the commit does not split the nodes.
 func (n *Node) awaitsCommit(v version) bool {
 	id, err := n.ClusterID()
-	if current, _, _ := n.shelf.newest(); current.Signed != nil && current.Hash == v.Hash {
+	if current, _, _ := n.versions.newest(); current.Signed != nil && current.Hash == v.Hash {
 		return false
 	}
 	return err == nil && v.Cluster == id && time.Now().Before(v.Deadline) && n.follows(v.Signed) == nil

@@ -55,11 +55,11 @@ type Peer struct {
 // Node is one agent's part in applying versions. It is idle without an apply section. Its methods are safe for
 // concurrent use.
 type Node struct {
-	cfg     Config
-	shelf   *shelf
-	setting func() *store.Setting
-	checks  checks
-	window  window
+	cfg      Config
+	versions *versionStore
+	setting  func() *store.Setting
+	checks   checks
+	window   window
 
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -75,11 +75,11 @@ type Node struct {
 
 // New reads the stored versions. Stop must be called.
 func New(cfg Config) *Node {
-	n := &Node{cfg: cfg, shelf: openShelf(cfg.DataDir), wake: make(chan struct{}, 1)}
+	n := &Node{cfg: cfg, versions: openVersionStore(cfg.DataDir), wake: make(chan struct{}, 1)}
 	n.checks.running = map[string]*check{}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.setting = sync.OnceValue(func() *store.Setting { return cfg.Settings.Keep(settingName, keeper{n}) })
-	if current, _, _ := n.shelf.newest(); current.Signed != nil {
+	if current, _, _ := n.versions.newest(); current.Signed != nil {
 		n.agreed = headOf(current.Signed)
 	}
 	return n
@@ -107,7 +107,7 @@ func (n *Node) spawn(f func()) {
 func (n *Node) Configured() {
 	if n.enabled() {
 		if cfg := n.cfg.Current(); !cfg.Incomplete {
-			if err := n.shelf.markLoaded(cfg.Version); err != nil {
+			if err := n.versions.markLoaded(cfg.Version); err != nil {
 				n.cfg.Logger.Warn("cannot record which version is in effect", "error", err)
 			}
 		}
@@ -120,7 +120,7 @@ func (n *Node) enabled() bool { return n.cfg.Current().Apply != nil }
 
 // Files returns the files of the current version, or nil before the first.
 func (n *Node) Files() (*config.Bundle, error) {
-	_, files, err := n.shelf.newest()
+	_, files, err := n.versions.newest()
 	return files, err
 }
 
@@ -130,13 +130,13 @@ func (n *Node) ClusterID() (string, error) {
 	if section := n.cfg.Current().Apply; section != nil {
 		configured = section.Cluster
 	}
-	if current, _, _ := n.shelf.newest(); current.Signed != nil {
+	if current, _, _ := n.versions.newest(); current.Signed != nil {
 		stored = current.Cluster // so the ID outlives a CA, and goes with a single agent into its cluster
 	}
 	if id := cmp.Or(configured, stored, n.cfg.ClusterID()); id != "" {
 		return id, nil
 	}
-	return n.shelf.id()
+	return n.versions.id()
 }
 
 // Signers returns what a node that joins needs for its apply section: the file of signers, and the cluster's ID. Both
@@ -187,12 +187,12 @@ func (n *Node) trust(s *bundle.Signed) (version, error) {
 // follows checks that a trusted version may come after the current one.
 func (n *Node) follows(s *bundle.Signed) error {
 	const fix = "if this node has a version that the cluster has lost, stop it and remove "
-	switch current, _, _ := n.shelf.newest(); {
+	switch current, _, _ := n.versions.newest(); {
 	case current.Signed == nil || current.Hash == s.Hash || current.Cluster != s.Cluster:
 	case s.Version <= current.Version:
-		return fmt.Errorf("this node has version %d, and never goes back; %s%s", current.Version, fix, n.shelf.dir)
+		return fmt.Errorf("this node has version %d, and never goes back; %s%s", current.Version, fix, n.versions.dir)
 	case s.Version == current.Version+1 && s.Previous != current.Hash:
-		return fmt.Errorf("version %d follows another version %d than this node has; %s%s", s.Version, current.Version, fix, n.shelf.dir)
+		return fmt.Errorf("version %d follows another version %d than this node has; %s%s", s.Version, current.Version, fix, n.versions.dir)
 	}
 	return nil
 }
@@ -211,7 +211,7 @@ func (n *Node) Status(ctx context.Context) (api.ApplyStatus, error) {
 	for _, signer := range section.Keys {
 		out.Signers = append(out.Signers, ssh.FingerprintSHA256(signer.Key))
 	}
-	for _, v := range n.shelf.history() {
+	for _, v := range n.versions.history() {
 		out.Versions = append(out.Versions, api.AppliedVersion{
 			Version: v.Version, Time: api.At(v.Time), Key: v.Fingerprint(), Signer: v.signer, Note: v.Note, Bundle: v.Wire,
 		})
@@ -221,10 +221,10 @@ func (n *Node) Status(ctx context.Context) (api.ApplyStatus, error) {
 
 // Bundle returns a kept version with its archive, or ErrUnknown.
 func (n *Node) Bundle(number int64) (b api.Bundle, err error) {
-	for _, v := range n.shelf.history() {
+	for _, v := range n.versions.history() {
 		if v.Version == number && n.enabled() {
 			b = v.Wire
-			b.Content, err = n.shelf.archive(v.Signed)
+			b.Content, err = n.versions.archive(v.Signed)
 			return b, err
 		}
 	}

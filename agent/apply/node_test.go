@@ -75,7 +75,7 @@ func newTestNode(t *testing.T, dataDir string, key ssh.Signer) *testNode {
 // next returns the version after the current one, as signed at some time after an edit.
 func (n *testNode) next(key ssh.Signer, at time.Time, edit func(*bundle.Statement)) api.Bundle {
 	s := bundle.Statement{Cluster: "prod", Version: 1}
-	if current, _, _ := n.shelf.newest(); current.Signed != nil {
+	if current, _, _ := n.versions.newest(); current.Signed != nil {
 		s.Version, s.Previous = current.Version+1, current.Hash
 	}
 	archive := must(bundle.Pack(map[string][]byte{"a.yaml": fmt.Append(nil, "# ", s.Version)}))
@@ -205,14 +205,14 @@ func TestShelfKeepsTwentyVersions(t *testing.T) {
 		}
 	}
 	restarted := newTestNode(t, dir, newKey()) // its signer was removed
-	list, files := must(restarted.Status(t.Context())).Versions, must(os.ReadDir(n.shelf.dir))
+	list, files := must(restarted.Status(t.Context())).Versions, must(os.ReadDir(n.versions.dir))
 	if len(list) != keptVersions || list[0].Version != 22 || must(restarted.Files()).Version != 22 || len(files) != 2*keptVersions+1 {
 		t.Errorf("%d versions in %d files", len(list), len(files))
 	}
 
 	// A damaged archive is an error, and a peer replaces it.
 	current := must(n.Bundle(22))
-	if err := os.WriteFile(n.shelf.path(bundle.Hash(current.Content)+archiveSuffix), []byte("x"), 0o600); err != nil {
+	if err := os.WriteFile(n.versions.path(bundle.Hash(current.Content)+archiveSuffix), []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	damaged := newTestNode(t, dir, n.key)

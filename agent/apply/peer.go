@@ -61,7 +61,7 @@ func (n *Node) Answer(q Request) (r Reply, err error) {
 	case q.Fetch != "":
 		return n.send(q.Fetch, q.Offset)
 	case q.Update:
-		v, ok := n.shelf.get(q.Commit)
+		v, ok := n.versions.get(q.Commit)
 		if !ok && q.Commit != "" {
 			return r, ErrUnknown
 		}
@@ -78,7 +78,7 @@ func (n *Node) state() Reply {
 	defer n.mu.Unlock()
 	r.Agreed = n.agreed
 	// A reload that failed may have succeeded since.
-	if inEffect := n.shelf.isCurrent(n.agreed.Hash) && n.agreed.Version == r.Version; !inEffect && n.failure != nil {
+	if inEffect := n.versions.isCurrent(n.agreed.Hash) && n.agreed.Version == r.Version; !inEffect && n.failure != nil {
 		r.Error = n.failure.Error()
 	}
 	return r
@@ -86,14 +86,14 @@ func (n *Node) state() Reply {
 
 // send returns a version's statement, or a chunk of its archive.
 func (n *Node) send(hash string, offset int64) (Reply, error) {
-	v, ok := n.shelf.get(hash)
+	v, ok := n.versions.get(hash)
 	switch {
 	case !ok:
 		return Reply{}, ErrUnknown
 	case offset < 0:
 		return Reply{Bundle: &v.Wire}, nil
 	}
-	f, err := os.Open(n.shelf.path(v.Content + archiveSuffix))
+	f, err := os.Open(n.versions.path(v.Content + archiveSuffix))
 	if err != nil {
 		return Reply{}, err
 	}

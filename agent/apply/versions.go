@@ -25,7 +25,7 @@ const (
 	keptCandidates = 24 * time.Hour
 )
 
-// The files in the directory of a shelf.
+// The files in the directory of a versionStore.
 const (
 	currentFile     = "current" // the hash of the current version
 	loadedFile      = "loaded"  // the hash of the last version that was in effect
@@ -34,7 +34,7 @@ const (
 	archiveSuffix   = ".tar.gz" // after the hash of an archive
 )
 
-// version is a version on a shelf.
+// version is a version in a versionStore.
 type version struct {
 	*bundle.Signed
 	signer string // the comment of its key when it was stored
@@ -46,22 +46,22 @@ type storedVersion struct {
 	Signer string `json:"signer,omitempty"`
 }
 
-// shelf keeps verified versions in a directory, which it creates when it first writes. Its methods are safe for
+// versionStore keeps verified versions in a directory, which it creates when it first writes. Its methods are safe for
 // concurrent use.
-type shelf struct {
+type versionStore struct {
 	dir string
 
-	mu       sync.Mutex
-	versions map[string]version // by hash
-	current  version            // the newest agreed one that is here; zero: none
-	files    *config.Bundle     // of current
-	damage   error              // why current could not be read
-	loaded   string             // the content of loadedFile
+	mu      sync.Mutex
+	byHash  map[string]version
+	current version        // the newest agreed one that is here; zero: none
+	files   *config.Bundle // of current
+	damage  error          // why current could not be read
+	loaded  string         // the content of loadedFile
 }
 
-// openShelf reads the versions in a data directory. It skips damaged ones, which other nodes can replace.
-func openShelf(dataDir string) *shelf {
-	s := &shelf{dir: filepath.Join(dataDir, "apply"), versions: map[string]version{}}
+// openVersionStore reads the versions in a data directory. It skips damaged ones, which other nodes can replace.
+func openVersionStore(dataDir string) *versionStore {
+	s := &versionStore{dir: filepath.Join(dataDir, "apply"), byHash: map[string]version{}}
 	if dataDir == "" {
 		return s
 	}
@@ -75,7 +75,7 @@ func openShelf(dataDir string) *shelf {
 			continue
 		}
 		if signed, err := bundle.Parse(stored.Bundle); err == nil {
-			s.versions[signed.Hash] = version{signed, stored.Signer}
+			s.byHash[signed.Hash] = version{signed, stored.Signer}
 		}
 	}
 	loaded, _ := os.ReadFile(s.path(loadedFile)) // without it there is no fallback
@@ -84,7 +84,7 @@ func openShelf(dataDir string) *shelf {
 	if errors.Is(err, fs.ErrNotExist) {
 		return s
 	}
-	if s.current = s.versions[strings.TrimSpace(string(hash))]; err == nil && s.current.Signed == nil {
+	if s.current = s.byHash[strings.TrimSpace(string(hash))]; err == nil && s.current.Signed == nil {
 		err = errors.New("its statement is missing or damaged")
 	}
 	if err == nil {
@@ -99,13 +99,13 @@ func openShelf(dataDir string) *shelf {
 // Stored returns the files of the current version in a data directory, or nil if there is none. It is for commands
 // that run beside the agent.
 func Stored(dataDir string) (*config.Bundle, error) {
-	_, files, err := openShelf(dataDir).newest()
+	_, files, err := openVersionStore(dataDir).newest()
 	return files, err
 }
 
 // LastLoaded is Stored for the last version that was in effect, which may be older than the current one.
 func LastLoaded(dataDir string) (*config.Bundle, error) {
-	s := openShelf(dataDir)
+	s := openVersionStore(dataDir)
 	if v, ok := s.get(s.loaded); ok {
 		return s.unpack(v.Signed)
 	}
@@ -113,7 +113,7 @@ func LastLoaded(dataDir string) (*config.Bundle, error) {
 }
 
 // markLoaded durably notes that the version with a number is in effect.
-func (s *shelf) markLoaded(number int64) error {
+func (s *versionStore) markLoaded(number int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, v := range s.chain() {
@@ -128,9 +128,9 @@ func (s *shelf) markLoaded(number int64) error {
 	return nil
 }
 
-func (s *shelf) path(name string) string { return filepath.Join(s.dir, name) }
+func (s *versionStore) path(name string) string { return filepath.Join(s.dir, name) }
 
-func (s *shelf) write(name string, data []byte) error {
+func (s *versionStore) write(name string, data []byte) error {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return err
 	}
@@ -138,28 +138,28 @@ func (s *shelf) write(name string, data []byte) error {
 }
 
 // newest returns the current version with its files, or why they cannot be read. All are zero before the first.
-func (s *shelf) newest() (version, *config.Bundle, error) {
+func (s *versionStore) newest() (version, *config.Bundle, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.current, s.files, s.damage
 }
 
 // isCurrent reports whether the version with a hash is the current one, and its files can be read.
-func (s *shelf) isCurrent(hash string) bool {
+func (s *versionStore) isCurrent(hash string) bool {
 	current, _, damage := s.newest()
 	return damage == nil && current.Signed != nil && current.Hash == hash
 }
 
 // get returns a version by its hash.
-func (s *shelf) get(hash string) (version, bool) {
+func (s *versionStore) get(hash string) (version, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	v, ok := s.versions[hash]
+	v, ok := s.byHash[hash]
 	return v, ok
 }
 
 // archive returns the archive of a version, if this or another version has brought it.
-func (s *shelf) archive(v *bundle.Signed) ([]byte, error) {
+func (s *versionStore) archive(v *bundle.Signed) ([]byte, error) {
 	data, err := os.ReadFile(s.path(v.Content + archiveSuffix))
 	if err == nil && bundle.Hash(data) != v.Content {
 		return nil, bundle.ErrContent
@@ -167,7 +167,7 @@ func (s *shelf) archive(v *bundle.Signed) ([]byte, error) {
 	return data, err
 }
 
-func (s *shelf) unpack(v *bundle.Signed) (*config.Bundle, error) {
+func (s *versionStore) unpack(v *bundle.Signed) (*config.Bundle, error) {
 	archive, err := s.archive(v)
 	if err != nil {
 		return nil, err
@@ -176,7 +176,7 @@ func (s *shelf) unpack(v *bundle.Signed) (*config.Bundle, error) {
 }
 
 // put stores a version durably.
-func (s *shelf) put(v version, archive []byte) error {
+func (s *versionStore) put(v version, archive []byte) error {
 	data, err := json.Marshal(storedVersion{v.Wire, v.signer})
 	if err != nil {
 		return err
@@ -190,12 +190,12 @@ func (s *shelf) put(v version, archive []byte) error {
 	if err := s.write(v.Hash+statementSuffix, data); err != nil {
 		return err
 	}
-	s.versions[v.Hash] = v
+	s.byHash[v.Hash] = v
 	return nil
 }
 
 // advance durably makes a stored version the current one.
-func (s *shelf) advance(v version, files *config.Bundle) error {
+func (s *versionStore) advance(v version, files *config.Bundle) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.write(currentFile, []byte(v.Hash+"\n")); err != nil {
@@ -207,31 +207,31 @@ func (s *shelf) advance(v version, files *config.Bundle) error {
 }
 
 // history returns the current version and those before it, up to the first that is missing.
-func (s *shelf) history() []version {
+func (s *versionStore) history() []version {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.chain()
 }
 
-func (s *shelf) chain() (list []version) {
-	for v := s.current; v.Signed != nil && len(list) < keptVersions; v = s.versions[v.Previous] {
+func (s *versionStore) chain() (list []version) {
+	for v := s.current; v.Signed != nil && len(list) < keptVersions; v = s.byHash[v.Previous] {
 		list = append(list, v)
 	}
 	return list
 }
 
 // prune removes the versions that are too old or can no longer be committed, and what a crash has left.
-func (s *shelf) prune() {
+func (s *versionStore) prune() {
 	keep := map[string]bool{currentFile: true, idFile: true, loadedFile: true, s.loaded + statementSuffix: true}
 	for _, v := range s.chain() {
 		keep[v.Hash+statementSuffix] = true
 	}
-	for hash, v := range s.versions {
+	for hash, v := range s.byHash {
 		passed := s.current.Signed != nil && v.Cluster == s.current.Cluster && v.Version <= s.current.Version
 		if keep[hash+statementSuffix] || s.damage != nil || !passed && time.Since(v.Deadline) < keptCandidates {
 			keep[hash+statementSuffix], keep[v.Content+archiveSuffix] = true, true
 		} else {
-			delete(s.versions, hash)
+			delete(s.byHash, hash)
 		}
 	}
 	entries, _ := os.ReadDir(s.dir) // what is not removed now is removed the next time
@@ -243,7 +243,7 @@ func (s *shelf) prune() {
 }
 
 // id returns a random ID that lasts as long as the directory.
-func (s *shelf) id() (string, error) {
+func (s *versionStore) id() (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if text, err := os.ReadFile(s.path(idFile)); !errors.Is(err, fs.ErrNotExist) {
