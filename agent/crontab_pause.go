@@ -28,7 +28,11 @@ type pauseMover struct {
 // move pauses the unchanged crontab entries that a reload renames, if they were paused. forget ends the pauses
 // of their old names, and must be called once the new ones are in effect.
 func (m pauseMover) move(before, after []*scheduler.Job) (forget func()) {
-	if !slices.ContainsFunc(before, func(j *scheduler.Job) bool { _, paused := m.history.Pause(j.Name); return paused && j.Crontab != nil }) {
+	pausedEntry := func(j *scheduler.Job) bool {
+		_, paused := m.history.Pause(j.Name)
+		return paused && j.Crontab != nil
+	}
+	if !slices.ContainsFunc(before, pausedEntry) {
 		return func() {}
 	}
 	pauses, left := make(map[string][]history.Pause), make(map[string]bool) // one for each entry, also if it is not paused
@@ -45,11 +49,13 @@ func (m pauseMover) move(before, after []*scheduler.Job) (forget func()) {
 		}
 		entry := entryOf(j)
 		p := pauses[entry][0]
-		if pauses[entry] = pauses[entry][1:]; !p.Active(time.Now()) || p.Pattern || p.Job == j.Name {
+		pauses[entry] = pauses[entry][1:]
+		if !p.Active(time.Now()) || p.Pattern || p.Job == j.Name {
 			continue
 		}
 		m.log.Info("a paused crontab entry has a new name, and stays paused on this node", "before", p.Job, "job", j.Name)
-		left[p.Job], moved = true, append(moved, j.Name)
+		left[p.Job] = true
+		moved = append(moved, j.Name)
 		p.Job, p.Everywhere = j.Name, false
 		_ = m.history.Pauses.Set(p) // it is in effect even if the disk fails, which the history logs
 	}

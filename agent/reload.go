@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
@@ -56,9 +54,14 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 	if status.Failure != nil {
 		a.membership.endVoting(a.config.Load()) // what was prepared for the rejected configuration
 		status.Failures++
-		if trigger != TriggerCheck || before.Failure == nil || before.Failure.Error() != status.Failure.Error() {
+		repeated := trigger == TriggerCheck && before.Failure != nil && before.Failure.Error() == status.Failure.Error()
+		if !repeated {
 			logProblems(a.log, status.Failure)
-			a.log.Error("reload failed: the old configuration stays in effect", "trigger", trigger)
+			if a.config.Load() == old {
+				a.log.Error("reload failed: the old configuration stays in effect", "trigger", trigger)
+			} else {
+				a.log.Error("reload failed: the old jobs stay in effect, with the host's present settings", "trigger", trigger)
+			}
 		}
 	} else {
 		status.LoadedAt = status.At
@@ -77,8 +80,13 @@ func (a *Agent) recordLoad(ctx context.Context, trigger Trigger, old *config.Con
 	action.Action, action.Via = "reload", cmp.Or(action.Via, string(trigger))
 	if failure != nil {
 		action.Detail = "failed: the previous configuration stays in effect"
+		if a.config.Load() != old { // see reloadHostSettings
+			action.Detail = "failed: the previous jobs stay in effect, with the host's present settings"
+		}
 	}
-	if failure == nil && a.actions.Compare(&action, old, a.config.Load()) || trigger == TriggerAPI || trigger == TriggerSignal {
+	jobsChanged := failure == nil && a.actions.Compare(&action, old, a.config.Load())
+	requested := trigger == TriggerAPI || trigger == TriggerSignal
+	if jobsChanged || requested {
 		a.actions.Add(action)
 	}
 }
@@ -239,61 +247,4 @@ func (a *Agent) applyMembership(ctx context.Context) {
 	}
 	a.coordination.Apply(ctx, a.backends.plan(cfg), jobSet{cfg.JobSetID, cfg.Jobs})
 	a.membership.endVoting(cfg)
-}
-
-// logSettings returns the logging section, overridden by the options.
-func logSettings(opts Options, cfg *config.Config) config.Logging {
-	out := cfg.Logging
-	out.Level, out.Format = cmp.Or(opts.LogLevel, out.Level), cmp.Or(opts.LogFormat, out.Format)
-	return out
-}
-
-// logProblems logs every problem of a configuration in a line of its own.
-func logProblems(log hclog.Logger, err error) {
-	var diags config.Diagnostics
-	if !errors.As(err, &diags) {
-		log.Error("configuration", "error", err)
-		return
-	}
-	for _, d := range diags {
-		log.Error("configuration", problemPairs("error", d)...)
-	}
-}
-
-// logWarnings logs the warnings and notes of a configuration. A note often applies to many jobs and
-// recurs on each reload, so it is logged for the first job only.
-func logWarnings(log hclog.Logger, diags config.Diagnostics) {
-	alike := make(map[string]int)
-	for _, d := range diags {
-		if d.Severity == config.Note {
-			alike[d.Message]++
-		}
-	}
-	for _, d := range diags {
-		switch d.Severity {
-		case config.Warning:
-			log.Warn("configuration", problemPairs("warning", d)...)
-		case config.Note:
-			n := alike[d.Message]
-			if delete(alike, d.Message); n == 0 {
-				continue
-			}
-			pairs := problemPairs("note", d)
-			if n > 1 {
-				pairs = append(pairs, "more", n-1)
-			}
-			log.Info("configuration", pairs...)
-		}
-	}
-}
-
-// problemPairs converts a diagnostic to key-value pairs for logging.
-func problemPairs(what string, d config.Diagnostic) []any {
-	pairs := []any{"at", d.Position()}
-	for _, p := range []struct{ key, value string }{{"job", d.Job}, {"key", d.Key}, {what, d.Message}, {"hint", d.Hint}} {
-		if p.value != "" {
-			pairs = append(pairs, p.key, p.value)
-		}
-	}
-	return pairs
 }

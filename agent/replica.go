@@ -49,7 +49,9 @@ func (v *voting) prepare(cfg *config.Config, replica gossip.ReplicaConfig) (err 
 // settle notes that cfg is in effect, and removes the replica unless cfg needs it. No manager may use it then.
 func (v *voting) settle(cfg *config.Config, dataDir string) error {
 	gone := v.idle && v.replica == nil // then a reload need not touch the disk, which may hang
-	if v.idle, v.dataDir = !v.votesOn(cfg), dataDir; v.idle && !gone {
+	v.idle = !v.votesOn(cfg)
+	v.dataDir = dataDir
+	if v.idle && !gone {
 		return v.close()
 	}
 	return nil
@@ -58,7 +60,8 @@ func (v *voting) settle(cfg *config.Config, dataDir string) error {
 // close closes the replica, and removes its file if that is outdated. No manager may use it any more.
 func (v *voting) close() (err error) {
 	if v.replica != nil {
-		err, v.replica = v.replica.Close(), nil
+		err = v.replica.Close()
+		v.replica = nil
 	}
 	if v.idle && v.dataDir != "" {
 		err = errors.Join(err, states.Remove(v.dataDir))

@@ -118,7 +118,8 @@ func (n *Node) check(v version, from string) Reply {
 		r.Error = "the configuration would not be valid"
 		return r
 	}
-	if r.JobSetID = cfg.JobSetID; len(cfg.Jobs) <= maxSums {
+	r.JobSetID = cfg.JobSetID
+	if len(cfg.Jobs) <= maxSums {
 		r.Sums = config.Sums(cfg.Jobs)
 	}
 	n.window.open(time.Now(), n.cfg.Current().JobSetID, cfg.JobSetID)

@@ -108,7 +108,10 @@ func (n *Node) checkAll(ctx context.Context, b api.Bundle) []api.ApplyNode {
 		retry.Until(ctx, func() bool {
 			if i == 0 {
 				r = n.awaitCheck(ctx, b, "")
-			} else if p.Reachable = slices.Contains(n.reachable(), p.Name); p.Reachable {
+				return !r.Pending
+			}
+			p.Reachable = slices.Contains(n.reachable(), p.Name)
+			if p.Reachable {
 				r, err = n.cfg.Ask(ctx, p.Name, Request{Check: &b, From: peers[0].Name})
 				p.Reachable = err == nil || !p.Assumed
 			}

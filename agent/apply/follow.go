@@ -58,9 +58,16 @@ func (n *Node) Start() {
 				pause = retryMin
 			case <-again:
 			}
+			again = nil
+			if !n.enabled() {
+				continue
+			}
+			failed := n.sync(n.ctx) != nil
+			lacksHistory := !failed && !n.fetchHistory(n.ctx)
 			// No node may have an earlier version any more, so those are asked for a few times only.
-			if again = nil; n.enabled() && (n.sync(n.ctx) != nil || !n.fetchHistory(n.ctx) && pause < retryMax) {
-				again, pause = time.After(pause), min(2*pause, retryMax)
+			if failed || lacksHistory && pause < retryMax {
+				again = time.After(pause)
+				pause = min(2*pause, retryMax)
 			}
 		}
 	})
@@ -173,7 +180,8 @@ func (n *Node) store(ctx context.Context, v version, from []string) ([]byte, err
 		err = errNotFetched
 	}
 	for i := 0; err != nil && i < len(from); i++ {
-		if archive, err = n.download(ctx, from[i], v.Signed); err != nil {
+		archive, err = n.download(ctx, from[i], v.Signed)
+		if err != nil {
 			err = fmt.Errorf("%w: node %s: %w", errNotFetched, from[i], err)
 		}
 	}
@@ -190,7 +198,8 @@ func (n *Node) download(ctx context.Context, node string, s *bundle.Signed) (arc
 		if err != nil {
 			return nil, err
 		}
-		if archive = append(archive, r.Chunk...); len(r.Chunk) < chunkSize {
+		archive = append(archive, r.Chunk...)
+		if len(r.Chunk) < chunkSize {
 			break
 		}
 	}

@@ -84,7 +84,8 @@ func openVersionStore(dataDir string) *versionStore {
 	if errors.Is(err, fs.ErrNotExist) {
 		return s
 	}
-	if s.current = s.byHash[strings.TrimSpace(string(hash))]; err == nil && s.current.Signed == nil {
+	s.current = s.byHash[strings.TrimSpace(string(hash))]
+	if err == nil && s.current.Signed == nil {
 		err = errors.New("its statement is missing or damaged")
 	}
 	if err == nil {

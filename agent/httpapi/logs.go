@@ -173,7 +173,8 @@ func (h *runRoutes) runLogs(w response, r *http.Request) error {
 	run, err := h.requestedRun(r)
 	p := paramsOf(r)
 	all := p.bool("all", false)
-	if err = cmp.Or(err, p.err); err != nil {
+	err = cmp.Or(err, p.err)
+	if err != nil {
 		return err
 	}
 	if all {

@@ -58,7 +58,8 @@ func (h *runRoutes) download(w response, r *http.Request) error {
 		head.Set("X-Content-Type-Options", "nosniff")
 		head.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": run.Job + "-" + run.ID + ".txt"}))
 		c := outputCopy{from: h, run: run, to: s, write: func(piece output.Piece, _ output.Position) {
-			if s.buf.WriteString(piece.Text); !piece.Partial {
+			s.buf.WriteString(piece.Text)
+			if !piece.Partial {
 				s.buf.WriteByte('\n')
 			}
 		}}
@@ -124,7 +125,8 @@ func (c *outputCopy) copy(follow bool) (api.LogEnd, error) {
 		} else if !follow {
 			return api.LogEnd{Reason: api.LogEndRunning}, nil
 		}
-		if until = cmp.Or(until, page.Printed); !follow && until > 0 && c.cursor.Line > until {
+		until = cmp.Or(until, page.Printed)
+		if !follow && until > 0 && c.cursor.Line > until {
 			return api.LogEnd{Reason: api.LogEndRunning}, nil
 		}
 		if time.Since(sent) > pingInterval && c.to.buf.Len() == 0 {

@@ -213,7 +213,8 @@ func (m *Metrics) Apply(cfg *config.Config, running func(job string) bool) {
 	defer m.mu.Unlock()
 	for name := range jobs {
 		c := m.jobs[name]
-		if jobs[name] = c; c != nil && !slices.Equal(bounds, m.bounds) {
+		jobs[name] = c
+		if c != nil && !slices.Equal(bounds, m.bounds) {
 			c.buckets, c.timed, c.duration = make([]uint64, len(bounds)), 0, 0
 		}
 	}

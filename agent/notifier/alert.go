@@ -61,7 +61,8 @@ func (a alert) state() history.Alarm { return a.History.Alarms.Get(a.job.Name, a
 func (a alert) setState(open bool, outcome time.Time) {
 	before := a.state()
 	after := before
-	if after.Over = !open; !outcome.IsZero() && !newer(before.Since, outcome) {
+	after.Over = !open
+	if !outcome.IsZero() && !newer(before.Since, outcome) {
 		after.Since = outcome
 	}
 	if after != before || before.Revision == 0 {
@@ -156,7 +157,8 @@ func (a alert) failsElsewhere(success time.Time) bool {
 		if seen[r.Node] || r.Outcome == history.Cancelled {
 			continue
 		}
-		if seen[r.Node] = true; r.Outcome != history.Success && (a.perNode() || newer(r.FinishedAt, success)) {
+		seen[r.Node] = true
+		if r.Outcome != history.Success && (a.perNode() || newer(r.FinishedAt, success)) {
 			return true
 		}
 	}

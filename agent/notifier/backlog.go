@@ -44,7 +44,8 @@ func (r Sender) flush(added ...pending) {
 		case i >= 0:
 			p.send(cfg.Jobs[i])
 		case time.Since(p.at) < backlogAge || cfg.Incomplete:
-			if b.waiting = append(b.waiting, p); n >= earlier {
+			b.waiting = append(b.waiting, p)
+			if n >= earlier {
 				b.Logger.Warn("a report is not sent unless its job is configured again", "job", p.job, "record", p.key)
 			}
 		default:
@@ -55,7 +56,8 @@ func (r Sender) flush(added ...pending) {
 
 func (r Sender) drop(p pending) {
 	r.Backlog.Logger.Warn("dropping an undelivered report: its job or its receivers are no longer configured", "job", p.job, "record", p.key)
-	if r.History.Reported(p.key); !p.success { // most jobs report no successes
+	r.History.Reported(p.key)
+	if !p.success { // most jobs report no successes
 		r.Reporter.CountFailed()
 	}
 }

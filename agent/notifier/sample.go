@@ -32,7 +32,8 @@ func (r Sender) Sample(ctx context.Context, job *scheduler.Job) []api.ReportAnsw
 		out := r.about(h.hook, job)
 		out.Sample, out.Trigger, out.Firing, out.FinishedAt = true, string(scheduler.TriggerManual), now, now
 		const text = "this is a test report: the job did not run"
-		if out.Success = h.hook == report.OnSuccess; !out.Success {
+		out.Success = h.hook == report.OnSuccess
+		if !out.Success {
 			out.FailReason = text
 		}
 		switch h.hook {

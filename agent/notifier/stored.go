@@ -20,7 +20,8 @@ func (r Sender) Resume() {
 		last.Unreported = true
 		all = append(all, pending{last.Job, last.ID, last.FinishedAt, last.Outcome == history.Success, func(job *scheduler.Job) {
 			e := r.storedEvent(job, &last)
-			if e.Result = r.storedResult(job, &last); last.Outcome == history.Cancelled {
+			e.Result = r.storedResult(job, &last)
+			if last.Outcome == history.Cancelled {
 				r.abandoned(e)
 			} else {
 				r.finished(e)

@@ -62,8 +62,10 @@ func stateOf(name string) (state fileState) {
 		state.sum = sha256.Sum256(text)
 	}
 	info, err := os.Stat(name)
-	if state.exists = !errors.Is(err, fs.ErrNotExist); err == nil {
-		if state.mode = info.Mode(); info.IsDir() || state.mode.IsRegular() { // a pipe changes by being used
+	state.exists = !errors.Is(err, fs.ErrNotExist)
+	if err == nil {
+		state.mode = info.Mode()
+		if info.IsDir() || state.mode.IsRegular() { // a pipe changes by being used
 			state.modified, state.size = info.ModTime(), info.Size()
 		}
 		state.target, _ = filepath.EvalSymlinks(name) // after an error, the other fields detect changes

@@ -16,7 +16,8 @@ func hasWriter(path string) bool {
 		return false
 	}
 	defer f.Close()
-	if _, err = unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_RDLCK); err == nil {
+	_, err = unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_RDLCK)
+	if err == nil {
 		_, _ = unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_UNLCK) // a job that is being forked shares the lease
 	}
 	var system unix.Statfs_t
