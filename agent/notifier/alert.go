@@ -16,8 +16,7 @@ import (
 // of the newest outcome that was sent.
 const alertCheck = "pagerduty"
 
-// alert is the PagerDuty alert of a job on one node, or on all nodes if node is "". Version 0.2.0 uses the
-// latter for all jobs, and keeps no state.
+// alert is the PagerDuty alert of a job on one node, or on all nodes if node is "".
 type alert struct {
 	Sender
 	job  *scheduler.Job
@@ -95,9 +94,7 @@ func (a alert) initState(current string) {
 	unknown := len(runs) == 0
 	failed := a.missedSince(time.Time{}) || slices.ContainsFunc(runs, func(r history.Run) bool { return r.Outcome != history.Success })
 	a.setState(unknown || failed && a.node == "", time.Time{})
-	if a.node != "" && (failed || unknown && !a.Durable) { // version 0.2.0 may have opened the alert of all nodes
-		alert{a.Sender, a.job, ""}.setState(true, time.Time{})
-	}
+	a.adoptLegacyAlert(failed, unknown)
 }
 
 // trigger opens the alert.
@@ -121,7 +118,7 @@ func (a alert) trigger(to *report.PagerDuty, failure *report.Report) {
 // resolve resolves the alert if it may be open. It also resolves those that the job had under an earlier node
 // name, policy or version.
 func (a alert) resolve(success *report.Report) {
-	// Another node may have opened the alert without a record: it runs version 0.2.0, or it died.
+	// Another node may have opened the alert, and died before it recorded that.
 	state := a.state()
 	elsewhere := func(r history.Run) bool { return r.Node != a.Node() && r.FinishedAt.After(state.Since) }
 	if !state.Over || a.node == "" && (a.missedSince(state.Since) || slices.ContainsFunc(a.runs(), elsewhere)) {
