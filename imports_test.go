@@ -26,17 +26,18 @@ const module = "github.com/yacron2/yacron2"
 var mayImport = map[string][]string{
 	".":       {"command"},
 	"api":     {}, // other programs import it: nothing internal
-	"command": {"api", "election", "agent", "agent/bundle", "agent/config", "agent/httpapi", "agent/roster", "agent/tlscheck", "internal/bind", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp", "internal/lists", "internal/safefile"},
+	"command": {"agent/health", "internal/shell", "api", "election", "agent", "agent/bundle", "agent/config", "agent/httpapi", "agent/roster", "agent/tlscheck", "internal/bind", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp", "internal/lists", "internal/safefile"},
 
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "scheduler/...", "store",
 		"internal/notify", "internal/pki", "internal/readfile", "internal/version", "internal/lists", "internal/safefile"},
-	"agent/httpapi": {"agent/audit/trail", "agent/apply", "agent/bundle", "agent/config", "agent/drain", "agent/peer", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
+	"agent/httpapi": {"agent/health", "internal/pki", "agent/audit/trail", "agent/apply", "agent/bundle", "agent/config", "agent/drain", "agent/peer", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
 		"internal/bind", "internal/exposition", "internal/timetext", "internal/readfile", "internal/version", "internal/timing", "internal/lists", "internal/safefile"},
 	"agent/metrics":     {"agent/alarm", "agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/timing", "internal/version"},
 	"agent/audit/trail": {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "internal/timing"},
 	"agent/audit":       {"api", "election", "scheduler", "scheduler/history", "scheduler/schedule"},
 	"agent/alarm":       {"election", "scheduler", "scheduler/history", "scheduler/report", "store", "internal/notify", "internal/timing"},
+	"agent/health":      {"api", "election", "internal/lists", "internal/shell"},
 	"agent/logging":     {"agent/config", "agent/feed", "api", "internal/safefile"},
 	"agent/drain":       {"election", "store", "internal/notify", "internal/retry"},
 	"agent/roster":      {"core/...", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/readfile", "internal/version", "internal/lists", "internal/safefile"},
@@ -58,7 +59,7 @@ var mayImport = map[string][]string{
 	"store":                         {"core", "internal/notify"},
 	"store/storetest":               {"store"},
 	"gossip/states":                 {"core/...", "internal/boltfile"},
-	"gossip":                        {"api", "core/...", "election", "gossip/states", "store", "internal/bind", "internal/version", "internal/readfile", "internal/notify", "internal/timing", "internal/lists"},
+	"gossip":                        {"internal/pki", "api", "core/...", "election", "gossip/states", "store", "internal/bind", "internal/version", "internal/readfile", "internal/notify", "internal/timing", "internal/lists"},
 	"lease":                         {"core", "store", "election", "internal/readfile", "internal/notify", "internal/timing", "internal/lists"},
 	"lease/etcd":                    {"lease", "internal/lists"},
 	"lease/kubernetes":              {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp"},
@@ -81,6 +82,7 @@ var mayImport = map[string][]string{
 	"ui":                  {},
 	"internal/bind":       {},
 	"internal/lazyregexp": {},
+	"internal/shell":      {},
 	"internal/lists":      {},
 	"internal/timetext":   {},
 	"internal/sensitive":  {"internal/lazyregexp"},

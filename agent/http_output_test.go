@@ -16,7 +16,6 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-
 // sequence returns what seq prints.
 func sequence(first, last int) string {
 	var b strings.Builder

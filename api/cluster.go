@@ -102,6 +102,8 @@ type Peer struct {
 	// Impaired is set while the peer's disk fails or hangs. It then stores no states, and leads only if no other node can.
 	Impaired bool     `json:"impaired,omitempty"`
 	Tags     []string `json:"tags,omitempty"`
+	// DiffersFor is for about how many seconds the peer has had other jobs than this node.
+	DiffersFor int `json:"differs_for,omitempty"`
 	// OlderVersion is set if the peer runs a version before 0.3. It counts as drifted until it is upgraded.
 	OlderVersion bool `json:"older_version,omitempty"`
 	// Clock is the peer's offset from this node's clock; absent if its version does not report it.

@@ -77,6 +77,10 @@ type Job struct {
 	FailingOn []string `json:"failing_on,omitempty"`
 	// LastError is the last line that the newest run printed, if it failed.
 	LastError string `json:"last_error,omitempty"`
+	// PausedOn has the pauses of single nodes of a cluster, sorted by node.
+	PausedOn []Pause `json:"paused_on,omitempty"`
+	// Health is the judgement of all of the above. Agents before 0.4 do not send it.
+	Health *JobHealth `json:"health,omitempty"`
 }
 
 // Parameter is a variable that can be set when a job is started manually.
@@ -187,7 +191,7 @@ type Stats struct {
 	Lost      int `json:"lost,omitempty"`
 	// Missed counts firings that were due while no agent was running, since the first of the runs.
 	Missed int64 `json:"missed,omitempty"`
-	// SuccessRate is success / (success + failure + missed), null if there was none of them.
+	// SuccessRate is success / (success + failure + lost + missed), null if there was none of them.
 	SuccessRate *float64 `json:"success_rate"`
 	// These range over the runs with a duration, cancelled ones included, and are
 	// null if there is none.
@@ -250,7 +254,7 @@ func (r *Runs) Sum() Stats {
 }
 
 func (s *Stats) rate() {
-	if decided := float64(s.Success+s.Failure) + float64(s.Missed); decided > 0 {
+	if decided := float64(s.Success+s.Failure+s.Lost) + float64(s.Missed); decided > 0 {
 		s.SuccessRate = new(float64(s.Success) / decided)
 	}
 }

@@ -14,6 +14,8 @@ type Pause struct {
 	Everywhere bool `json:"everywhere,omitempty"`
 	// Match is set if the pause holds for all jobs whose names match this pattern.
 	Match string `json:"match,omitempty"`
+	// Node has the pause. It is set only in Job.PausedOn.
+	Node string `json:"node,omitempty"`
 }
 
 // ClusterPause is the response to a cluster-wide pause or resume.

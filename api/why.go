@@ -13,6 +13,8 @@ type Why struct {
 	Node string `json:"node"`
 	// Now is the verdict on a firing due now; absent if the request names an instant.
 	Now *WhyNow `json:"now,omitempty"`
+	// Health is that of Job; absent if the request names an instant.
+	Health *JobHealth `json:"health,omitempty"`
 	// Owed and Retry are those of Job.
 	Owed  *Owed         `json:"owed,omitempty"`
 	Retry *PendingRetry `json:"retry,omitempty"`

@@ -24,6 +24,7 @@ changed and removed.`)
 		"List only before this `TIME`.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
+		c.noteEmptyPeriod(q.From, q.To)
 		if *most < 0 {
 			return usagef("-n=%d: must not be negative", *most)
 		}

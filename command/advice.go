@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -100,13 +101,15 @@ func adviceOnSettings(c *api.Cluster, p *api.Peer) []string {
 // node is the one to update.
 func adviceOnJobs(c *api.Cluster) string {
 	var names, ids []string
+	var longest time.Duration
 	for _, p := range c.Peers {
 		if (p.Status == api.PeerSyncing || p.Status == api.PeerDrifted) && !p.OlderVersion {
 			names, ids = append(names, peerName(&p)), append(ids, string(p.JobSetID))
+			longest = max(longest, time.Duration(p.DiffersFor)*time.Second)
 		}
 	}
 	const compare = "Compare `yacron2 validate -job-set-id` on both nodes, and check `yacron2 reload` for errors."
-	const rollout = " different jobs than this node. This is normal during a rollout. " + compare
+	rollout := " different jobs than this node. " + driftText(c, longest) + " " + compare
 	switch {
 	case len(names) == 0:
 		return ""
@@ -115,8 +118,22 @@ func adviceOnJobs(c *api.Cluster) string {
 	case len(slices.Compact(ids)) > 1, slices.ContainsFunc(c.Peers, func(p api.Peer) bool { return p.Status == api.PeerAgreed }):
 		return strings.Join(names, ", ") + " have" + rollout
 	}
-	return fmt.Sprintf("This node's jobs (%s) differ from those of its %d reachable peers (%s): update its configuration. %s",
-		shortID(c.JobSetID), len(names), shortID(ids[0]), compare)
+	return fmt.Sprintf("This node's jobs (%s) differ from those of its %d reachable peers (%s)%s: update its configuration, or theirs. %s",
+		shortID(c.JobSetID), len(names), shortID(ids[0]), textIf(c.ElectLeader, ", so its new and changed Leader jobs will not run"), compare)
+}
+
+// rolloutTime is for how long different jobs pass as a rollout.
+const rolloutTime = 10 * time.Minute
+
+// driftText says how serious it is that peers have had other jobs for some time.
+func driftText(c *api.Cluster, lasted time.Duration) string {
+	switch {
+	case c.ElectLeader && !c.Quorate:
+		return "Only nodes with the same jobs count, so this node has no quorum."
+	case lasted >= rolloutTime:
+		return "This has lasted for over ten minutes: give all nodes the same jobs."
+	}
+	return "This is normal during a rollout."
 }
 
 // adviceOnPeer returns why a peer does not count towards the quorum, or "".

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -15,7 +16,8 @@ import (
 func auditCommand(c *command) action {
 	c.describe("Check that every due firing has exactly one record", "[options]", `
 Recomputes the firings that were due from the schedules that were in force, and
-compares them with the records of all nodes. It prints for each job:
+compares them with the records of all nodes. After its verdict, it lists the
+jobs of which not every firing simply ran:
 
   RAN          it was started, whatever the result
   SKIPPED      it was not to run, as in a pause, or a newer run replaced it
@@ -32,26 +34,30 @@ failed, 2 invalid usage.`)
 	var from, to time.Time
 	c.flags.period(&from, &to, c.Now, "Audit from this `TIME` on: a duration ago such as 7d, a date or RFC 3339. The default is 30 days before -to.",
 		"Audit the firings before this `TIME`; now by default.")
+	all := c.flags.Bool("all", false, "List all jobs, also those of which every firing ran once.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
+		c.noteEmptyPeriod(from, to)
 		result, err := c.client.Audit(ctx, *job, from, to)
 		if err == nil && *job != "" && len(result.Jobs) == 0 {
 			return failf("no job with a schedule matches %q", *job).withHint("yacron2 job list shows all jobs")
 		}
-		if err := c.show(&result, queryError(err, tooOld("to audit")), func() { printAudit(c.Env, &result) }); err != nil {
+		if err := c.show(&result, queryError(err, tooOld("to audit")), func() { printAudit(c.Env, &result, *all || *job != "") }); err != nil {
 			return err
 		}
 		return failedIf(slices.ContainsFunc(result.Jobs, func(j api.JobAudit) bool { return j.Unaccounted+j.Twice > 0 }))
 	}
 }
 
-func printAudit(e Env, a *api.Audit) {
+func printAudit(e Env, a *api.Audit, all bool) {
+	e.printf("%s\n", verdictText(a))
 	e.printf("Firings from %s to %s, by the records on %s.\n", instantText(a.From), instantText(a.To), plain(a.Node))
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }
-	var sum api.JobAudit
 	var rows, findings [][]string
 	for _, j := range a.Jobs {
-		sum.Due, sum.Unaccounted, sum.Twice = sum.Due+j.Due, sum.Unaccounted+j.Unaccounted, sum.Twice+j.Twice
+		if !all && j.Ran == j.Due && j.Twice == 0 {
+			continue
+		}
 		rows = append(rows, []string{j.Name, number(j.Due), number(j.Ran), causesText(j.Skipped), causesText(j.Missed), number(j.Unknown), number(j.Unaccounted), number(j.Twice)})
 		for _, f := range j.Findings {
 			findings = append(findings, []string{f.Kind, j.Name + prefixed(" on ", f.Node), firingsText(f.First, f.Last, f.Count), strings.Join(f.Runs, ", ")})
@@ -60,14 +66,33 @@ func printAudit(e Env, a *api.Audit) {
 	e.printSection([]string{"JOB", "DUE", "RAN", "SKIPPED", "MISSED", "UNKNOWN", "UNACCOUNTED", "RAN TWICE"}, rows)
 	e.printSection([]string{"NOT JUDGED", "JOB", "REASON"}, notJudgedRows(a))
 	e.printSection([]string{"FINDING", "JOB", "FIRINGS", "RUNS"}, findings)
-	switch {
-	case sum.Unaccounted+sum.Twice > 0:
-		e.printf("\nOf %s, %d unaccounted and %d ran twice.\n", count(int(sum.Due), "due firing"), sum.Unaccounted, sum.Twice)
-	case sum.Due == 0:
-		e.printf("\nThere is no firing to judge.\n")
-	default:
-		e.printf("\n%s: none is unaccounted, and none ran twice.\n", count(int(sum.Due), "due firing"))
+	if omitted := len(a.Jobs) - len(rows); omitted > 0 {
+		e.printf("\n-all also lists the numbers of %s.\n", count(omitted, "more job"))
 	}
+}
+
+// verdictText sums up an audit. It does not pass over the firings that were not judged.
+func verdictText(a *api.Audit) string {
+	var due, unaccounted, twice, unjudged int64
+	for _, j := range a.Jobs {
+		due += j.Due
+		unaccounted += j.Unaccounted
+		twice += j.Twice
+		for _, p := range j.NotJudged {
+			unjudged += p.Count
+		}
+	}
+	firings := count(int(due), "due firing")
+	doubt := textIf(unjudged > 0, count(int(unjudged), "firing")+" without a record cannot be judged, and may not have run.")
+	switch {
+	case unaccounted+twice > 0:
+		return join(" ", fmt.Sprintf("Of %s, %d unaccounted and %d ran twice.", firings, unaccounted, twice), doubt)
+	case due == 0:
+		return cmp.Or(doubt, "There is no firing to judge.")
+	case unjudged > 0:
+		return firings + " with a record, and none ran twice. " + doubt
+	}
+	return firings + ": none is unaccounted, and none ran twice."
 }
 
 // causesText lists numbers by cause, such as "2 down, 1 late".

@@ -20,7 +20,8 @@ func TestAudit(t *testing.T) {
 	audit := func(args ...string) result {
 		return run(t, map[string]string{envAddress: serve(t, map[string]any{"/audit": answer})}, append([]string{"audit"}, args...)...)
 	}
-	audit("-from=1d").expect(t, exitOK, []string{"40 due firings: none is unaccounted"}, nil)
+	audit("-from=1d").expect(t, exitOK, []string{"40 due firings with a record, and none ran twice. 2 firings without a record", "1 more job"}, nil)
+	audit("-all").expect(t, exitOK, []string{"sync    20"}, nil)
 	sync := &answer.Jobs[1]
 	sync.Twice, sync.Findings = 1, []api.AuditFinding{{Kind: api.AuditTwice, First: hour(5), Last: hour(5), Count: 1, Runs: []string{"r1", "r2"}}}
 	audit("-format=json").expect(t, exitFailed, []string{`"ran_twice": 1`}, nil)

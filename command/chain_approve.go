@@ -2,7 +2,6 @@ package command
 
 import (
 	"context"
-	"io"
 	"slices"
 	"strconv"
 	"time"
@@ -43,7 +42,7 @@ oldest. yacron2 chain show lists them.`)
 
 // chooseRound returns one of the waiting rounds: the one that the user picks on a terminal, or else the oldest.
 func (c *command) chooseRound(decision string, waiting []api.Instant) (api.Instant, error) {
-	if input, ok := c.Stdin.(io.Writer); len(waiting) == 1 || !ok || !c.Terminal(input) || !c.Terminal(c.Stderr) {
+	if len(waiting) == 1 || !c.interactive() {
 		return waiting[0], nil
 	}
 	c.notef("%d rounds wait for %s:", len(waiting), c.job)

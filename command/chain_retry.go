@@ -13,7 +13,8 @@ import (
 func chainRetryCommand(c *command) action {
 	c.describe("Repeat part of a round of a chain", "[options] JOB", `
 Repeats the jobs that are failed, lost, missed or unknown in the newest round of a
-chain, and all jobs after them. An unknown job may still be running on its node.
+chain, and all jobs after them. An unknown job may still be running on its node,
+so the command warns of it, and a terminal asks first.
 
 Exit codes: 0 started or nothing to do, 1 a job did not start or the round is not
 known, 2 invalid usage.`)
@@ -32,6 +33,9 @@ known, 2 invalid usage.`)
 		case len(steps) == 0:
 			return c.explainNoRetry(&chain)
 		}
+		if err := c.confirmSecondCopy(&chain, steps); err != nil {
+			return err
+		}
 		code := exitOK
 		var names []string
 		for _, s := range steps {
@@ -44,6 +48,30 @@ known, 2 invalid usage.`)
 		}
 		return exitCode(max(code, c.repeatJobs(ctx, chain.Firing.Time, names)))
 	}
+}
+
+// confirmSecondCopy warns of the jobs that may still run, among the first jobs to repeat and those after them. On a
+// terminal, it returns an error unless the user agrees.
+func (c *command) confirmSecondCopy(chain *api.Chain, firsts []api.Step) error {
+	repeated, risky := make(map[string]bool), false
+	for _, s := range firsts {
+		repeated[s.Name] = true
+	}
+	for _, s := range chain.Steps {
+		repeated[s.Name] = repeated[s.Name] || slices.ContainsFunc(s.After, func(name string) bool { return repeated[name] })
+		if repeated[s.Name] && s.State == api.StepUnknown {
+			c.warnf("%s may still be running%s: its node does not answer, and a repeat starts a second copy", s.Name, prefixed(" on ", s.Node))
+			risky = true
+		}
+	}
+	if !risky || !c.interactive() {
+		return nil
+	}
+	answer, _ := c.ask("Repeat it anyway? [y/N] ")
+	if !strings.EqualFold(answer, "y") && !strings.EqualFold(answer, "yes") {
+		return failf("nothing was repeated").withHint("check on that node that the process has ended")
+	}
+	return nil
 }
 
 // repeatJobs repeats jobs of a round, and returns the exit code. That takes one request, unless a job is refused or the

@@ -21,9 +21,9 @@ import (
 
 // The headings of the list of commands, in order.
 const (
-	sectionRun     = "Run"
-	sectionCluster = "With a running agent" // these commands have a client
-	sectionFiles   = "Without an agent"
+	sectionRun     = "Everyday use"
+	sectionCluster = "More, with a running agent" // these commands have a client
+	sectionFiles   = "More, without an agent"
 )
 
 // commands returns all commands, in the order in which they are listed.
@@ -151,14 +151,24 @@ func Run(args []string, env Env) int {
 // helpFlags request help in any position.
 var helpFlags = []string{"-h", "-help", "--help"}
 
-// overview lists the commands under their headings.
+// everyday has the commands that the overview lists first.
+var everyday = []string{
+	"agent", "status", "why", "job list", "job logs", "job run", "job pause", "job resume", "chain retry", "runs", "validate", "reload",
+}
+
+// overview lists the commands of everyday use, and then the others under their headings.
 func overview(all []*command) string {
 	text := "Usage: yacron2 COMMAND [options] [arguments]\n\nA cron agent, alone or as a cluster that runs each job once.\n"
-	for _, section := range []string{sectionRun, sectionCluster, sectionFiles} {
+	line := func(c *command) string { return fmt.Sprintf("  %-16s  %s\n", c.name, c.synopsis) }
+	text += "\n" + sectionRun + ":\n"
+	for _, name := range everyday {
+		text += line(all[slices.IndexFunc(all, func(c *command) bool { return c.name == name })])
+	}
+	for _, section := range []string{sectionCluster, sectionFiles} {
 		text += "\n" + section + ":\n"
 		for _, c := range all {
-			if c.section == section {
-				text += fmt.Sprintf("  %-16s  %s\n", c.name, c.synopsis)
+			if c.section == section && !slices.Contains(everyday, c.name) {
+				text += line(c)
 			}
 		}
 	}

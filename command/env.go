@@ -71,6 +71,12 @@ func (e *Env) json(v any, indent string) error {
 	return err
 }
 
+// interactive reports whether a person can read and answer a question.
+func (e *Env) interactive() bool {
+	input, ok := e.Stdin.(io.Writer)
+	return ok && e.Terminal(input) && e.Terminal(e.Stderr)
+}
+
 // ask prints a question to standard error, and returns the answer without surrounding space. answered is false if
 // there is no input.
 func (e *Env) ask(format string, args ...any) (answer string, answered bool) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -37,10 +38,10 @@ func printJobs(e Env, jobs []api.Job) {
 		if !j.Enabled {
 			disabled++
 		}
-		rows[i] = []string{j.Name, j.Schedule, zoneText(&j), stateText(&j, e.Now()), runText(j.LastRun, e.Now()), j.ClusterPolicy, ownerText(&j, "-")}
+		rows[i] = []string{j.Name, j.Schedule, zoneText(&j), stateText(&j, e.Now()), runText(j.LastRun, e.Now()), problemsText(j.Health), j.ClusterPolicy, ownerText(&j, "-")}
 	}
 	e.printf("%s, %d running, %d disabled\n\n", count(len(jobs), "job"), running, disabled)
-	table(e.Stdout, []string{"JOB", "SCHEDULE", "ZONE", "STATE", "LAST RUN", "POLICY", "OWNER"}, rows, "POLICY", "OWNER")
+	table(e.Stdout, []string{"JOB", "SCHEDULE", "ZONE", "STATE", "LAST RUN", "PROBLEM", "POLICY", "OWNER"}, rows, "PROBLEM", "POLICY", "OWNER")
 }
 
 func jobShowCommand(c *command) action {
@@ -74,16 +75,22 @@ func printJob(e Env, job *api.Job) {
 		add(label, strings.TrimSpace(line))
 		label = ""
 	}
-	add("Overdue", strings.Join(job.Overdue, ", "))
-	if job.Paused != nil {
-		add("Paused", pauseText(job.Paused))
+	if job.Health != nil {
+		rows = append(rows, conditionRows(job.Health, e.Now())...)
+	} else {
+		add("Overdue", strings.Join(job.Overdue, ", "))
+		if job.Paused != nil {
+			add("Paused", health.PauseText(job.Paused))
+		}
 	}
 	for _, p := range job.Parameters {
 		add("Parameter", p.Name+"="+p.Default+prefixed(": ", p.Description))
 	}
-	if len(job.After) > 0 {
+	switch {
+	case job.Health.Condition(api.ConditionApproval) != nil: // that has the rounds
+	case len(job.After) > 0:
 		add("Rounds", owedText(job.Owed))
-	} else {
+	default:
 		add("Owed", owedText(job.Owed))
 	}
 	add("Policy", job.ClusterPolicy)

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -97,25 +99,56 @@ Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`)
 				if pause.Warning != "" {
 					c.warnf("%s", pause.Warning)
 				}
-				c.explainPausedStep(ctx)
+				c.explainPause(ctx)
 			})
 		}
 		return c.show(result, err, func() {
-			c.printf("Paused %s on all nodes until %s.\n", jobs, instantText(result.Pause.Until))
-			c.explainPausedStep(ctx)
+			c.printf("Paused %s %s until %s.\n", jobs, reachText(result.Unreached), instantText(result.Pause.Until))
+			if target.match == "" {
+				c.explainPause(ctx)
+			} else {
+				c.explainPausedSteps(ctx, target.match)
+			}
 			warnUnreached(c.Env, result.Unreached)
 		})
 	}
 }
 
-// explainPausedStep says what a pause does to a step of a chain, which has no firings to skip.
-func (c *command) explainPausedStep(ctx context.Context) {
-	if c.job == "" {
-		return
-	}
-	if job, err := c.client.Job(ctx, c.job); err == nil && len(job.After) > 0 {
+// explainPause says if a job still runs despite its pause, and what a pause does to a step of a chain.
+func (c *command) explainPause(ctx context.Context) {
+	job, err := c.client.AllNodes().Job(ctx, c.job)
+	switch {
+	case err != nil: // the job is paused in any case
+	case job.Health != nil && len(job.Health.RunsOn) > 0:
+		c.printf("It still runs on %s.\n", plain(strings.Join(job.Health.RunsOn, ", ")))
+		if len(job.After) > 0 {
+			c.printf("It is a step of a chain: its rounds wait where it is paused.\n")
+		}
+	case len(job.After) > 0:
 		c.printf("It is a step of a chain: its rounds wait, and run after the pause.\n")
 	}
+}
+
+// explainPausedSteps names the steps of chains that a pattern covers. They have no firings to skip.
+func (c *command) explainPausedSteps(ctx context.Context, pattern string) {
+	jobs, _ := c.client.Jobs(ctx) // they are paused in any case
+	var steps []string
+	for _, j := range jobs {
+		if len(j.After) > 0 && history.Match(pattern, j.Name) {
+			steps = append(steps, j.Name)
+		}
+	}
+	if len(steps) > 0 {
+		c.printf("That includes steps of chains (%s): their rounds wait, and run after the pause.\n", plain(namesText(steps, 3)))
+	}
+}
+
+// reachText says where a change for all nodes is in effect.
+func reachText(unreached []string) string {
+	if len(unreached) > 0 {
+		return "on the nodes that were reached"
+	}
+	return "on all nodes"
 }
 
 func jobResumeCommand(c *command) action {
@@ -139,51 +172,67 @@ not paused, 2 invalid usage.`)
 		case target.everywhere:
 			result, err = c.client.ResumeAll(ctx, c.job)
 		default:
-			return c.confirm("Resumed", c.client.Resume(ctx, c.job))
+			return c.resumeHere(ctx)
 		}
 		switch {
 		case err != nil:
 			return err
 		case target.match != "":
-			err = printRemainingPauses(ctx, c.Env, c.client, target.match, jobs)
+			err = c.printRemainingPauses(ctx, target.match, jobs, reachText(result.Unreached))
 		default:
-			c.printf("Resumed %s on all nodes.\n", jobs)
+			c.printf("Resumed %s %s.\n", jobs, reachText(result.Unreached))
 		}
 		warnUnreached(c.Env, result.Unreached)
 		return err
 	}
 }
 
+// resumeHere ends the pause of a job on the connected node, and says where else it is paused.
+func (c *command) resumeHere(ctx context.Context) error {
+	err := c.confirm("Resumed", c.client.Resume(ctx, c.job))
+	if err != nil && api.StatusOf(err) != http.StatusConflict {
+		return err
+	}
+	job, _ := c.client.AllNodes().Job(ctx, c.job) // only for the hint
+	if len(job.PausedOn) == 0 || job.Paused != nil {
+		return err
+	}
+	resume := health.Resume(c.job, &job.PausedOn[0])
+	if err != nil {
+		return failf("%s is not paused on this node, but on %s", c.job, pausedNodes(&job)).withHint("%s ends its pauses on all nodes", resume)
+	}
+	c.warnf("it is still paused on %s: %s ends its pauses on all nodes", pausedNodes(&job), resume)
+	return nil
+}
+
 // printRemainingPauses confirms that the pause of a pattern has ended, and lists the other pauses of its jobs.
-func printRemainingPauses(ctx context.Context, e Env, client *api.Client, pattern, selected string) error {
-	jobs, err := client.Jobs(ctx)
+func (c *command) printRemainingPauses(ctx context.Context, pattern, selected, where string) error {
+	jobs, err := c.client.AllNodes().Jobs(ctx)
 	if err != nil {
 		return fmt.Errorf("the pause of %s has ended, but other pauses could not be listed: %w", selected, err)
 	}
 	var rows [][]string
 	paused, listed := 0, map[string]bool{}
 	for _, j := range jobs {
-		if j.Paused == nil || !history.Match(pattern, j.Name) {
+		pause := j.Paused
+		if len(j.PausedOn) > 0 {
+			pause = &j.PausedOn[0]
+		}
+		if pause == nil || !history.Match(pattern, j.Name) {
 			continue
 		}
 		paused++
-		end := shellJoin("yacron2", "job", "resume", "-cluster", j.Name)
-		if j.Paused.Match != "" {
-			end = shellJoin("yacron2", "job", "resume", "-match", j.Paused.Match)
-		}
-		if !listed[end] {
-			listed[end], rows = true, append(rows, []string{cmp.Or(j.Paused.Match, j.Name), instantText(j.Paused.Until), string(j.Paused.By), end})
+		if end := health.Resume(j.Name, pause); !listed[end] {
+			listed[end] = true
+			rows = append(rows, []string{cmp.Or(pause.Match, j.Name) + prefixed(" on ", pausedNodes(&j)), instantText(pause.Until), string(pause.By), end})
 		}
 	}
 	if paused == 0 {
-		e.printf("Resumed %s on all nodes.\n", selected)
-	} else {
-		e.printf("Resumed %s, except %s that other pauses cover:\n", selected, count(paused, "job"))
-		e.printSection([]string{"PAUSED", "UNTIL", "BY", "TO RESUME"}, rows)
+		c.printf("Resumed %s %s.\n", selected, where)
+		return nil
 	}
-	if cluster, _ := client.Cluster(ctx); cluster.Enabled { // only for the hint
-		e.hintf("a pause that was made on another node without -cluster remains: yacron2 job resume -cluster JOB ends it")
-	}
+	c.printf("Resumed %s, except %s that other pauses cover:\n", selected, count(paused, "job"))
+	c.printSection([]string{"PAUSED", "UNTIL", "BY", "TO RESUME"}, rows)
 	return nil
 }
 

@@ -18,6 +18,14 @@ const blockedText = "skipped until a manual run succeeds"
 
 // stateText describes a job's current state or its next firing.
 func stateText(j *api.Job, now time.Time) string {
+	if j.Health.Condition(api.ConditionNodePause) != nil {
+		return activityText(j, now) + ", paused only on " + pausedNodes(j)
+	}
+	return activityText(j, now)
+}
+
+func activityText(j *api.Job, now time.Time) string {
+	pause := pauseOf(j)
 	switch retry := pendingRetry(j.Retry, j.LastRun, now); {
 	case j.Waiting != "" && len(j.PIDs)+len(j.RunningOn) == 0:
 		return "waiting for a slot of " + strings.Join(j.Uses, ", ")
@@ -25,14 +33,16 @@ func stateText(j *api.Job, now time.Time) string {
 		return runningText(j)
 	case !j.Enabled:
 		return "disabled"
+	case j.Health.Condition(api.ConditionStopped) != nil:
+		return "will not run"
 	case len(j.Awaiting) > 0:
 		return "waiting for approval in " + count(len(j.Awaiting), "round")
 	case j.Owed != nil && len(j.After) > 0:
-		return "waiting in " + count(int(j.Owed.Count), "round") + textIf(j.Paused != nil, ", paused")
+		return "waiting in " + count(int(j.Owed.Count), "round") + textIf(pause != nil, ", paused")
 	case j.Owed != nil:
-		return "owes " + count(int(j.Owed.Count), "firing") + textIf(j.Paused != nil, ", paused")
-	case j.Paused != nil:
-		return "paused" + textIf(j.Paused.Everywhere, " on all nodes") + prefixed(" until ", instantText(j.Paused.Until))
+		return "owes " + count(int(j.Owed.Count), "firing") + textIf(pause != nil, ", paused")
+	case pause != nil:
+		return "paused" + textIf(pause.Everywhere, " on all nodes") + textIf(pause.Node != "", " on "+pausedNodes(j)) + prefixed(" until ", instantText(pause.Until))
 	case retry != nil && retry.At.After(now):
 		return "retry " + dueText(retry.At.Sub(now).Seconds())
 	case retry != nil:
@@ -172,10 +182,4 @@ func statsText(s *api.Stats) string {
 		text += fmt.Sprintf(", success rate %.0f%%", 100**s.SuccessRate)
 	}
 	return text + textIf(s.AvgDuration != nil, ", "+secondsText(s.AvgDuration)+" on average")
-}
-
-// pauseText says until when a job is paused, by whom, and why.
-func pauseText(p *api.Pause) string {
-	text := textIf(p.Match != "", "with all jobs matching "+p.Match+", ") + textIf(p.Everywhere, "on all nodes ")
-	return text + "until " + cmp.Or(instantText(p.Until), "it is resumed") + prefixed(" by ", p.By) + prefixed(": ", p.Note)
 }

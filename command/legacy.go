@@ -6,6 +6,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/yacron2/yacron2/internal/shell"
 )
 
 // legacyOptions lists the options of the releases without subcommands, and whether each takes a value.
@@ -113,15 +115,4 @@ func translate(args []string, env Env) ([]string, error) {
 }
 
 // shellJoin writes a command line so that it can be pasted.
-func shellJoin(args ...string) string {
-	quoted := make([]string, len(args))
-	for i, arg := range args {
-		quoted[i] = arg
-		if arg == "" || strings.ContainsFunc(arg, func(r rune) bool { return !strings.ContainsRune(shellSafe, r) }) {
-			quoted[i] = "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(quoted, " ")
-}
-
-const shellSafe = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=./:,@%"
+func shellJoin(args ...string) string { return shell.Join(args...) }

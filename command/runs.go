@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/lazyregexp"
@@ -36,7 +35,7 @@ RFC 3339. Without an offset it is in UTC. For example:
 	c.flags.list(&q.Status, "status", "Only this comma-separated `LIST` of success, failure, cancelled, lost and missed.")
 	c.flags.list(&q.Trigger, "trigger", "Only runs with this comma-separated `LIST` of schedule, late, retry, reboot, manual and after.")
 	c.flags.period(&q.From, &q.To, c.Now, "Only from this `TIME` on.",
-		"Only before this `TIME`.")
+		"Only before this `TIME`. A date excludes that day.")
 	n := c.flags.Int("n", 0, "Stop after `COUNT` records. By default all are listed.")
 	c.flags.StringVar(&c.format, "format", formatTable, "`FORMAT` of the output: table, json or csv.")
 	c.csv = true
@@ -44,6 +43,7 @@ RFC 3339. Without an offset it is in UTC. For example:
 		if *n < 0 {
 			return usagef("-n=%d: must be a number above 0", *n)
 		}
+		c.noteEmptyPeriod(q.From, q.To)
 		out := &runPrinter{Writer: bufio.NewWriter(c.Stdout), format: c.format}
 		for {
 			if q.Limit = runsPerPage; *n > 0 {
@@ -62,6 +62,14 @@ RFC 3339. Without an offset it is in UTC. For example:
 				return nil
 			}
 		}
+	}
+}
+
+// noteEmptyPeriod explains why nothing is found if -from and -to name the same day.
+func (e *Env) noteEmptyPeriod(from, to time.Time) {
+	const day = 24 * time.Hour
+	if !to.IsZero() && from.Truncate(day).Equal(to) {
+		e.hintf("-to excludes that day: to include %s, use -to=%s", to.Format(time.DateOnly), to.Add(day).Format(time.DateOnly))
 	}
 }
 
@@ -87,8 +95,8 @@ func noteCoverage(e Env, page api.RunPage, from, to time.Time) {
 type runPrinter struct {
 	*bufio.Writer
 	format string
-	count  int   // of the records so far
-	widths []int // of the table's columns
+	count  int // of the records so far
+	widths columnWidths
 }
 
 func (p *runPrinter) print(records []api.RunRecord, last bool) (err error) {
@@ -123,21 +131,15 @@ func (p *runPrinter) table(records []api.RunRecord) {
 		rows = [][]string{{"no runs"}}
 	} else if p.count == 0 {
 		rows = append([][]string{{"TIME", "JOB", "STATUS", "TOOK", "TRIGGER", "NODE", "RUN", "REASON"}}, rows...)
-		p.widths = []int{0, 0, 11, 6, 8, 0, 0} // so that later pages seldom need more
+		p.widths = columnWidths{0, 0, 11, 6, 8, 0, 0} // so that later pages seldom need more
 	}
 	for _, row := range rows {
 		for i := range row {
-			if row[i] = cmp.Or(plain(row[i]), "-"); i < len(p.widths) {
-				p.widths[i] = max(p.widths[i], utf8.RuneCountInString(row[i]))
-			}
+			row[i] = cmp.Or(plain(row[i]), "-")
 		}
 	}
-	for _, row := range rows {
-		for i, width := range p.widths {
-			_, _ = fmt.Fprintf(p, "%-*s  ", width, row[i])
-		}
-		_, _ = fmt.Fprintln(p, row[len(row)-1])
-	}
+	p.widths.fit(rows)
+	p.widths.print(p, rows)
 }
 
 func runCells(r api.RunRecord) []string {

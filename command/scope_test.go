@@ -81,9 +81,9 @@ func TestOldAgents(t *testing.T) {
 func TestPauseOnAllNodes(t *testing.T) {
 	env, asked := requests(t, api.ScopeCluster, `{"pause": {"since": "2026-03-01T12:00:00+00:00", "until": "2026-03-01T13:00:00+00:00"}, "unreached": ["yacron-c"]}`)
 	unreached := []string{"warning: not in effect yet on yacron-c: nodes apply the change"}
-	run(t, env, "job", "pause", "a", "-cluster").expect(t, exitOK, []string{"Paused a on all nodes until 2026-03-01 13:00:00Z.\n"}, unreached)
+	run(t, env, "job", "pause", "a", "-cluster").expect(t, exitOK, []string{"Paused a on the nodes that were reached until 2026-03-01 13:00:00Z.\n"}, unreached)
 	run(t, env, "job", "pause", "a", "-cluster", "-format=json").expect(t, exitOK, []string{`"unreached": [`}, nil)
-	run(t, env, "job", "resume", "a", "-cluster").expect(t, exitOK, []string{"Resumed a on all nodes.\n"}, unreached)
+	run(t, env, "job", "resume", "a", "-cluster").expect(t, exitOK, []string{"Resumed a on the nodes that were reached.\n"}, unreached)
 	want := "GET /jobs/a?scope=cluster, POST /jobs/a/pause?scope=cluster, GET /jobs/a, GET /jobs/a?scope=cluster, POST /jobs/a/pause?scope=cluster, " +
 		"GET /jobs/a?scope=cluster, POST /jobs/a/resume?scope=cluster"
 	if got := strings.Join(*asked, ", "); got != want {

@@ -22,9 +22,10 @@ const statusTimeout = 20 * time.Second
 
 func statusCommand(c *command) action {
 	c.describe("Show whether everything is all right", "[options]", `
-Shows the quorum, the nodes, the jobs that are failing, missed or overdue on any
-node, pauses, waiting approvals and certificates. For the connected node, it also
-shows the disk, lost reports, and crontabs or settings that are not in effect.
+Shows the quorum, the nodes, the jobs that are stopped, failing, missed or
+overdue on any node, pauses, waiting approvals and certificates, and the command
+that repairs each problem. For the connected node, it also shows the disk, lost
+reports, and crontabs or settings that are not in effect.
 Pauses, approvals and drained nodes are not problems. For an EveryNode job,
 other nodes count only with failures among its last 50 runs. With a lease
 backend, a failed reload is shown only by its own node.
@@ -59,27 +60,28 @@ type overall struct {
 	State    string   `json:"state"`
 	Troubles []string `json:"troubles,omitempty"` // of the cluster and the agent, with what to do
 
-	Jobs      int       `json:"jobs"`
-	Running   int       `json:"running"`
-	Failing   []jobNote `json:"failing,omitempty"`
-	Missed    []jobNote `json:"missed,omitempty"`
-	Overdue   []jobNote `json:"overdue,omitempty"`
-	Paused    []jobNote `json:"paused,omitempty"`
-	Approvals []jobNote `json:"approvals,omitempty"`
+	Jobs       int       `json:"jobs"`
+	Running    int       `json:"running"`
+	Stopped    []jobNote `json:"stopped,omitempty"`
+	Failing    []jobNote `json:"failing,omitempty"`
+	Missed     []jobNote `json:"missed,omitempty"`
+	Overdue    []jobNote `json:"overdue,omitempty"`
+	Paused     []jobNote `json:"paused,omitempty"`
+	NodePauses []jobNote `json:"node_pauses,omitempty"` // of jobs that run on another node
+	Approvals  []jobNote `json:"approvals,omitempty"`
 
 	Node    *api.Node    `json:"node,omitempty"` // absent for an agent before 0.3
 	Cluster *api.Cluster `json:"cluster,omitempty"`
-
-	stranded string // an unreachable node that holds up a job
 }
 
 // jobNote says why status lists a job.
 type jobNote struct {
-	Job    string `json:"job"`
-	Detail string `json:"detail"`
-	Chain  bool   `json:"in_chain,omitempty"`
+	Job     string `json:"job"`
+	Detail  string `json:"detail"`
+	Chain   bool   `json:"in_chain,omitempty"`
+	Command string `json:"command"` // that ends the condition
 
-	repair string // the command that continues its round, if it has failed in a chain
+	repair string // Command with the words before it
 }
 
 func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, error) {
@@ -125,7 +127,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	switch s.State = stateOK; {
 	case len(s.Troubles) > 0:
 		s.State = stateTrouble
-	case len(s.Failing)+len(s.Missed)+len(s.Overdue) > 0:
+	case len(s.problems()) > 0:
 		s.State = stateJobs
 	}
 	return s, nil
@@ -185,65 +187,39 @@ func expiryText(cert api.Certificate, now time.Time) string {
 	return "that of " + name + " expires in " + leftText(cert.Expires.Sub(now))
 }
 
+// noteList is the jobs with one kind of condition.
+type noteList struct {
+	kind  string
+	notes *[]jobNote
+}
+
+// lists returns the lists in the order in which they are printed.
+func (s *overall) lists() []noteList {
+	return []noteList{
+		{api.ConditionStopped, &s.Stopped}, {api.ConditionFailing, &s.Failing}, {api.ConditionMissed, &s.Missed}, {api.ConditionOverdue, &s.Overdue},
+		{api.ConditionApproval, &s.Approvals}, {api.ConditionPaused, &s.Paused}, {api.ConditionNodePause, &s.NodePauses},
+	}
+}
+
+func (s *overall) problems() []jobNote {
+	return slices.Concat(s.Stopped, s.Failing, s.Missed, s.Overdue)
+}
+
 func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 	s.Jobs = len(jobs)
-	hasSteps := make(map[string]bool)
+	chained := chainedJobs(jobs)
 	for _, j := range jobs {
-		for _, before := range j.After {
-			hasSteps[before] = true
-		}
-	}
-	for _, j := range jobs {
-		chained := hasSteps[j.Name] || len(j.After) > 0
-		add := func(list *[]jobNote, detail string) {
-			n := jobNote{Job: j.Name, Detail: detail, Chain: chained}
-			if n.Chain {
-				n.repair = repairOf(&j)
-			}
-			*list = append(*list, n)
-		}
 		if j.Running {
 			s.Running++
 		}
-		if !j.Enabled && j.Missed == nil { // with that, it is disabled because this machine can't run it
-			continue
-		}
-		switch last := j.LastRun; {
-		case last != nil && (last.Outcome == api.OutcomeFailure || last.Outcome == api.OutcomeLost || droppedRetry(last) || chained && cancelledInRound(&j)):
-			nodes := cmp.Or(strings.Join(j.FailingOn, ", "), last.Node)
-			add(&s.Failing, ago(last.FinishedAt.Time, now)+prefixed(" on ", nodes)+prefixed(": ", causeText(last))+prefixed("; retry at ", instantText(last.RetryAt)))
-		case len(j.FailingOn) > 0:
-			add(&s.Failing, "on "+strings.Join(j.FailingOn, ", ")+prefixed(": ", j.LastError))
-		case j.Blocked:
-			add(&s.Failing, blockedText+" (onlyIfLastSucceeded)")
-		}
-		if m := j.Missed; m != nil && (j.Enabled || m.Code == "disabled") {
-			add(&s.Missed, firingsText(m.First, m.Firing, m.Count)+": "+m.Reason)
-		}
-		if len(j.Overdue) > 0 {
-			add(&s.Overdue, "beyond its "+strings.Join(j.Overdue, ", "))
-		}
-		if s.stranded = cmp.Or(s.stranded, cmp.Or(j.WaitsFor...)); len(j.Overdue) == 0 && len(j.WaitsFor) > 0 {
-			add(&s.Overdue, cmp.Or(j.Waiting, "its chain waits for a run on "+strings.Join(j.WaitsFor, ", ")+" (unreachable)"))
-		}
-		if j.Paused != nil {
-			add(&s.Paused, pauseText(j.Paused))
-		}
-		if len(j.Awaiting) > 0 {
-			add(&s.Approvals, count(len(j.Awaiting), "round")+", the oldest of "+instantText(j.Awaiting[0]))
+		health := healthOf(&j, chained[j.Name])
+		for _, list := range s.lists() {
+			if c := health.Condition(list.kind); c != nil {
+				note := jobNote{Job: j.Name, Detail: conditionText(*c, now), Chain: chained[j.Name], Command: c.Command, repair: repairText(*c)}
+				*list.notes = append(*list.notes, note)
+			}
 		}
 	}
-}
-
-// droppedRetry reports whether a record stands for a retry that never started, so that the failure before it is final.
-func droppedRetry(r *api.Run) bool {
-	return r.Outcome == api.OutcomeCancelled && r.Attempt > 1 && r.StartedAt.IsZero()
-}
-
-// cancelledInRound reports whether a cancel of a job's last run has made its round fail. An approval with that
-// outcome was only skipped.
-func cancelledInRound(j *api.Job) bool {
-	return j.LastRun.Outcome == api.OutcomeCancelled && !j.LastRun.Firing.IsZero() && j.Command != ""
 }
 
 // listedNotes is how many rows of each kind status prints, so that it fits a screen.
@@ -252,12 +228,11 @@ const listedNotes = 8
 func (c *command) printStatus(s *overall) {
 	counts := []string{count(s.Jobs, "job"), fmt.Sprint(s.Running, " running")}
 	var rows [][]string
-	for _, kind := range []struct {
-		name  string
-		notes []jobNote
-	}{{"failing", s.Failing}, {"missed", s.Missed}, {"overdue", s.Overdue}, {"to approve", s.Approvals}, {"paused", s.Paused}} {
-		if len(kind.notes) > 0 {
-			counts, rows = append(counts, fmt.Sprint(len(kind.notes), " ", kind.name)), append(rows, noteRows(kind.name, kind.notes)...)
+	for _, list := range s.lists() {
+		if notes := *list.notes; len(notes) > 0 {
+			label := strings.ToLower(conditionLabels[list.kind])
+			counts = append(counts, fmt.Sprint(len(notes), " ", label))
+			rows = append(rows, noteRows(label, notes)...)
 		}
 	}
 	c.printf("%s\n\n", map[string]string{
@@ -277,26 +252,25 @@ func (c *command) printStatus(s *overall) {
 	pairs(c.Stdout, head)
 	c.printSection([]string{"STATE", "JOB", "DETAIL"}, rows)
 	advise(c.Env, s.Troubles)
-	if broken := slices.Concat(s.Failing, s.Missed, s.Overdue); len(broken) > 0 {
-		c.printf("\nAsk next: %s\n", plain(shellJoin("yacron2", "why", broken[0].Job)))
-	}
-	if s.stranded != "" && s.Cluster.Lease != nil { // on gossip, the advice covers it
-		c.printf("If the node is gone for good: %s\n", plain(shellJoin("yacron2", "cluster", "remove", s.stranded)))
-	}
-	if i := slices.IndexFunc(s.Failing, func(n jobNote) bool { return n.Chain }); i >= 0 {
-		c.printf("Once the cause is fixed: %s\n", plain(s.Failing[i].repair))
-	}
+	c.printRepairs(s)
 }
 
-// repairOf returns the command that continues the round in which a job has failed.
-func repairOf(j *api.Job) string {
-	switch last := j.LastRun; {
-	case last == nil || last.Firing.IsZero() || last.Outcome == api.OutcomeSuccess:
-		return inRound(api.Instant{}, "retry", j.Name)
-	case j.Command == "":
-		return inRound(last.Firing, "approve", j.Name, "-again")
-	default: // not -from, which would repeat the job if a retry has succeeded meanwhile
-		return inRound(last.Firing, "retry", j.Name)
+// printRepairs prints the commands for the first jobs of each list, each command once.
+func (c *command) printRepairs(s *overall) {
+	var lines []string
+	if problems := s.problems(); len(problems) > 0 {
+		lines = append(lines, "Ask next: "+shellJoin("yacron2", "why", problems[0].Job))
+	}
+	for _, list := range s.lists() {
+		limit := len(lines) + listedNotes
+		for _, note := range *list.notes {
+			if len(lines) < limit && !slices.Contains(lines, note.repair) {
+				lines = append(lines, note.repair)
+			}
+		}
+	}
+	if len(lines) > 0 {
+		c.printf("\n%s\n", strings.Join(each(lines, plain), "\n"))
 	}
 }
 

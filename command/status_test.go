@@ -43,7 +43,7 @@ func TestStatus(t *testing.T) {
 		{"/jobs", job(api.Job{LastRun: failed}), exitFailed, "failing  backup  5m ago on b: exited with code 3\n\nAsk next: yacron2 why backup"},
 		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeSuccess}, FailingOn: []string{"c"}}), exitFailed, "failing  backup  on c"},
 		{"/jobs", job(api.Job{Missed: &api.Missed{Firing: inDays(0), Reason: "no quorum"}}), exitFailed, "Z: no quorum"},
-		{"/jobs", job(api.Job{LastRun: failed, After: []string{"dump"}}), exitFailed, "fixed: yacron2 chain retry backup"},
+		{"/jobs", job(api.Job{LastRun: failed, After: []string{"dump"}}), exitFailed, "fixed: yacron2 job run backup"},
 		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeFailure, Firing: inDays(0)}, After: []string{"dump"}}), exitFailed, "chain approve backup -again -at 20"},
 		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeCancelled}}), exitOK, "All is well."},
 		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeCancelled}, Blocked: true}), exitFailed, "until a manual run succeeds"},

@@ -24,8 +24,7 @@ func table(w io.Writer, header []string, rows [][]string, optional ...string) {
 	for i, name := range header {
 		hidden[i] = slices.Contains(optional, name) && !slices.ContainsFunc(rows, func(row []string) bool { return row[i] != "" })
 	}
-	buffered := bufio.NewWriter(w) // tabwriter writes each cell separately
-	tw := tabwriter.NewWriter(buffered, 0, 0, 2, ' ', 0)
+	var lines [][]string
 	for _, row := range append([][]string{header}, rows...) {
 		var cells []string
 		for i, cell := range row {
@@ -33,9 +32,12 @@ func table(w io.Writer, header []string, rows [][]string, optional ...string) {
 				cells = append(cells, cmp.Or(plain(cell), "-"))
 			}
 		}
-		_, _ = fmt.Fprintln(tw, strings.Join(cells, "\t"))
+		lines = append(lines, cells)
 	}
-	_ = tw.Flush()
+	buffered := bufio.NewWriter(w)
+	columns := make(columnWidths, len(lines[0]))
+	columns.fit(lines)
+	columns.print(buffered, lines)
 	_ = buffered.Flush()
 }
 

@@ -5,9 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 func whyCommand(c *command) action {
@@ -61,6 +64,12 @@ func factsOf(why *api.Why, now time.Time) (facts []fact) {
 	for _, r := range why.Runs {
 		facts = append(facts, fact{r.FinishedAt.Time, start(r.Firing, r.StartedAt, r.Trigger), r.Outcome + attempt(r.Attempt), r.Node, reasonText(&r)})
 	}
+	ahead := func(f fact) bool { return f.at.Sub(now) > time.Minute }
+	for i := len(facts) - 2; i >= 0; i-- { // a run stays before its repair, even if its end was noticed later
+		if !ahead(facts[i]) && facts[i].at.After(facts[i+1].at) {
+			facts[i].at = facts[i+1].at
+		}
+	}
 	for _, m := range why.Missed {
 		recorded[m.Firing.Unix()] = true
 		facts = append(facts, fact{m.At.Time, firingsText(m.First, m.Firing, m.Count), "missed (" + m.Code + ")", "", m.Reason})
@@ -76,6 +85,9 @@ func factsOf(why *api.Why, now time.Time) (facts []fact) {
 		}
 	}
 	decided := func(d api.Decision) fact {
+		if d.Code == election.CodeNotLeader || d.Code == election.CodeNotOwner {
+			return fact{d.At.Time, firingsText(d.First, d.Firing, int64(d.Count)), "left to " + string(d.Owner), "", "its record has not arrived here"}
+		}
 		return fact{d.At.Time, firingsText(d.First, d.Firing, int64(d.Count)), d.Outcome + " (" + d.Code + ")", cmp.Or(d.Node, why.Node), d.Reason}
 	}
 	for _, d := range why.Decisions { // the skips of other nodes count as records
@@ -94,7 +106,6 @@ func factsOf(why *api.Why, now time.Time) (facts []fact) {
 		}
 	}
 	slices.SortStableFunc(facts, func(a, b fact) int { return a.at.Compare(b.at) })
-	ahead := func(f fact) bool { return f.at.Sub(now) > time.Minute }
 	if i := slices.IndexFunc(facts, ahead); i >= 0 && !slices.IsSortedFunc(why.Runs, func(a, b api.Run) int { return a.FinishedAt.Compare(b.FinishedAt.Time) }) {
 		facts = slices.Concat(facts[i:], facts[:i]) // the job has run again since the clock was set back
 	}
@@ -116,17 +127,38 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 	}
 	rows, hint := [][2]string{{label, answer}}, ""
 	if now := why.Now; now != nil {
-		owner := textIf(now.Owner != "" && string(now.Owner) != why.Node, ", "+string(now.Owner)+" owns it")
-		rows = append(rows, [2]string{"If due now", fmt.Sprintf("%s%s (%s): %s", now.Action, owner, now.Code, now.Reason)})
+		rows = append(rows, [2]string{"If due now", dueNowText(why)})
 		hint = textIf(now.Action != "run" && slices.Contains(clusterCodes, now.Code), "yacron2 members lists the cluster's problems and suggested fixes")
 	}
+	rows = append(rows, conditionRows(why.Health, e.Now())...)
+	owed := textIf(why.Health.Condition(api.ConditionApproval) == nil, owedText(why.Owed))
 	retry := why.Retry
 	if len(why.Runs) > 0 {
 		retry = pendingRetry(retry, &why.Runs[len(why.Runs)-1], e.Now())
 	}
-	rows = append(rows, [2]string{"Retry", retryText(retry)}, [2]string{"Owed", owedText(why.Owed)},
+	rows = append(rows, [2]string{"Retry", retryText(retry)}, [2]string{"Yet to run", owed},
 		[2]string{"Ask next", hint}, [2]string{"Job", why.Name + ", as node " + why.Node + " sees it"})
 	pairs(e.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
+}
+
+// dueNowText says what the cluster would do with a firing that was due now. why.Now is only this node's part in that.
+func dueNowText(why *api.Why) string {
+	now, health := why.Now, why.Health
+	leftToOwner := now.Code == election.CodeNotLeader || now.Code == election.CodeNotOwner
+	onlyHere := leftToOwner || now.Code == election.CodeExcluded || now.Code == scheduler.CodePaused
+	switch {
+	case health.Condition(api.ConditionStopped) != nil:
+		return "does not run (stopped)"
+	case health.Condition(api.ConditionPaused) != nil:
+		return "does not run (paused)"
+	case health != nil && len(health.RunsOn) > 0 && onlyHere:
+		return "runs on " + strings.Join(health.RunsOn, ", ")
+	case health == nil && leftToOwner && string(now.Owner) != why.Node:
+		return "runs on " + string(now.Owner)
+	case health != nil && len(health.RunsOn) > 0 && now.Action == "run":
+		return "runs on " + strings.Join(health.RunsOn, ", ") + ": " + now.Reason
+	}
+	return fmt.Sprintf("%s (%s): %s", now.Action, now.Code, now.Reason)
 }
 
 // shownFacts keeps the output within a screen of 24 lines, also if some of them wrap.

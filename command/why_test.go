@@ -78,7 +78,7 @@ func TestWhy(t *testing.T) {
 	env := map[string]string{envAddress: server.URL}
 
 	r := run(t, env, "why", "backup")
-	r.expect(t, exitOK, []string{"If due now  skip, yacron-b owns it (not-leader): yacron-b leads\n"}, nil)
+	r.expect(t, exitOK, []string{"If due now  runs on yacron-b\n"}, nil)
 	golden(t, "job/why.txt", r.out)
 	golden(t, "job/why-verbose.txt", run(t, env, "why", "backup", "-verbose").out)
 	if asked != "/jobs/backup/why?scope=cluster" {

@@ -48,6 +48,8 @@ type Step struct {
 	Run    *history.Run // the newest attempt, without an Outcome while it runs; nil: none
 	// Awaiting has all rounds that wait for its approval, not only this one.
 	Awaiting []Awaited
+	// Presumed is set if State follows only from the absence of a record. It is wrong if this node lacks records.
+	Presumed bool
 
 	repeat time.Time // the newest history.Run.Repeat of this job and those before it
 	ready  time.Time // when the last job before it ended
@@ -321,10 +323,12 @@ func (r *rounds) step(name string, at time.Time) *Step {
 		step.State, step.Reason = stateOfRun(step, w != nil && !w.Settled || round == nil && r.d.now().Sub(step.Run.FinishedAt) < deliverAfter)
 	case obstacle != nil && obstacle.State != StepSkipped:
 		step.State, step.Reason = StepBlocked, obstacle.Job.Name+" did not succeed"
+		step.Presumed = obstacle.Presumed
 	case r.blocked(step, at):
 		step.State, step.Reason = StepBlocked, blockedText
 	case obstacle != nil:
 		step.State, step.Reason = StepSkipped, obstacle.Job.Name+" was skipped"
+		step.Presumed = obstacle.Presumed
 	case result != 0 && result != core.Skipped:
 		step.State = resultStates[result]
 	case step.Job.switchedOff():
@@ -343,10 +347,12 @@ func (r *rounds) step(name string, at time.Time) *Step {
 		step.State, step.Reason = StepWaiting, r.waitsFor(step, awaited, at) // the history is ahead of the copy of the state
 	case step.Job.step() || result == core.Skipped || r.wentOnWithout(name, at):
 		step.State, step.Reason = StepSkipped, "it is not part of this round"
+		step.Presumed = round == nil && result == 0
 	case len(r.d.history.Notes(SkipKind, name)) >= history.NotesPerJob && !r.d.history.Notes(SkipKind, name)[0].At.Before(at):
 		step.Reason = "its recent records do not reach back to this round"
 	default:
 		step.State, step.Reason = StepMissed, "there is no record of a run"
+		step.Presumed = round == nil
 	}
 	return step
 }

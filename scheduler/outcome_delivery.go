@@ -153,6 +153,8 @@ func (s *scribe) infer(e *entry, o core.Outcome) {
 		r.FailReason = fencedText
 	case r.StartedAt.IsZero():
 		r.FailReason = "it was granted to node " + cmp.Or(r.Node, "unknown") + ", and there is no record of a start"
+	case r.Node != s.d.node() && !s.d.roles.hears(r.Node):
+		r.FailReason = "its node does not answer, so the job may still be running there"
 	}
 	if !o.Final {
 		r.RetryAt = s.d.now().Add(e.lastJob.Retry.InitialDelay)

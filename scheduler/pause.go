@@ -36,6 +36,7 @@ func (d *Dispatcher) PauseJob(pause history.Pause) error {
 		return err
 	}
 	d.log.Info("job paused", "job", pause.Job, "until", pause.Until, "by", pause.By, "note", pause.Note)
+	d.ShowPauses(pause.Job)
 	d.PausesChanged()
 	if err != nil {
 		return &NotStoredError{err}
@@ -53,6 +54,7 @@ func (d *Dispatcher) ResumeJob(name string) error {
 		return ErrUnknownJob
 	}
 	found, err := d.history.Pauses.Clear(name, d.now())
+	d.ShowPauses(name)
 	switch left, held := d.history.Pause(name); {
 	case held && left.Everywhere && left.Active(d.now()):
 		return ErrPausedEverywhere
@@ -68,6 +70,22 @@ func (d *Dispatcher) ResumeJob(name string) error {
 		return &NotStoredError{err}
 	}
 	return nil
+}
+
+// ShowPauses lets the other nodes show whether this one has paused some jobs.
+func (d *Dispatcher) ShowPauses(jobs ...string) {
+	if err := d.history.ShowPauses(d.node(), jobs...); err != nil {
+		d.log.Warn("cannot show pauses to other nodes", "error", err)
+	}
+}
+
+// WithdrawLostPauses corrects what other nodes show of the pauses that this one has lost with its data.
+func (d *Dispatcher) WithdrawLostPauses(news []history.Entry) {
+	for _, e := range news {
+		if n := e.Note; n != nil && n.Kind == history.NodePauseKind && n.Node == d.node() {
+			d.ShowPauses(n.Job)
+		}
+	}
 }
 
 // PausesChanged signals that jobs were paused or resumed.

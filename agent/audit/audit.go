@@ -33,13 +33,14 @@ type Evidence struct {
 
 // The reasons for which firings are not judged, besides those of Evidence.Doubts.
 const (
-	reasonPending = "they are not decided yet"
-	reasonFenced  = "the job's state was lost or upgraded after them"
-	reasonChange  = "an agent started or changed its jobs around that time"
-	reasonWaiting = "they may have waited for their turn, or still do"
-	reasonAlone   = "a node decided them without a majority"
-	reasonFresh   = "the node ran an older version"
-	reasonZone    = "this node cannot compute their schedule"
+	reasonPending  = "they are not decided yet"
+	reasonFenced   = "the job's state was lost or upgraded after them"
+	reasonChange   = "an agent started or changed its jobs around that time"
+	reasonOutvoted = "no majority of the nodes had this job, so it may not have run"
+	reasonWaiting  = "they may have waited for their turn, or still do"
+	reasonAlone    = "a node decided them without a majority"
+	reasonFresh    = "the node ran an older version"
+	reasonZone     = "this node cannot compute their schedule"
 )
 
 // slack, in seconds, covers the way of a record to another node and the difference between two clocks.
@@ -63,6 +64,9 @@ func (t *Timeline) Audit(job string, e Evidence) api.JobAudit {
 		a := account{out: &out, book: newBook(records(job), s.node != "")}
 		if len(t.nodes) > 1 {
 			a.node = s.node
+		}
+		for _, outvoted := range t.outvoted(job, s) {
+			a.doubts = append(a.doubts, doubt{outvoted, reasonOutvoted})
 		}
 		a.weigh(e, s, eras[len(eras)-1], changes)
 		for i, era := range eras {

@@ -213,6 +213,24 @@ func (t *Timeline) eras(job string, s *scope) (eras []era, changes []span) {
 	return eras, changes
 }
 
+// outvoted returns the times in which some of the running agents had a job, and at least half of them lacked it.
+func (t *Timeline) outvoted(job string, s *scope) (spans []span) {
+	for _, seg := range s.segments {
+		have, lack := 0, 0
+		for _, of := range seg.sets {
+			if _, ok := t.sets[of.set][job]; ok {
+				have += of.agents
+			} else if t.sets[of.set] != nil {
+				lack += of.agents
+			}
+		}
+		if have > 0 && lack >= have {
+			spans = append(spans, seg.span)
+		}
+	}
+	return spans
+}
+
 // vote returns the definition that most agents have, or else the newest. It is zero if all lack the job: nodes without
 // it may have no vote yet.
 func (t *Timeline) vote(job string, s *scope, sets []share) (winner era, disputed bool) {

@@ -23,12 +23,14 @@ func (h *jobRoutes) chain(w response, r *http.Request) error {
 		return p.err
 	}
 	c, _ := h.dispatcher.Chains.Round(jobName(r), at)
+	h.dropPresumed(c)
 	if archived && !c.At.IsZero() && slices.ContainsFunc(c.Steps, func(s scheduler.Step) bool { return s.State == "" }) {
 		records, err := h.archivedRound(r.Context(), c)
 		if err != nil {
 			return err
 		}
 		c, _ = h.dispatcher.Chains.Round(jobName(r), c.At, records...)
+		h.dropPresumed(c)
 	}
 	if c.Steps = visibleSteps(r, c); len(c.Steps) == 0 {
 		return errNotFound
@@ -39,6 +41,24 @@ func (h *jobRoutes) chain(w response, r *http.Request) error {
 	}
 	answer.Rounds = append([]api.Instant{}, each(c.Rounds, api.At)...)
 	return w.json(answer)
+}
+
+// dropPresumed removes the states that follow only from absent records, if this node lacks records of that time.
+func (h *jobRoutes) dropPresumed(c scheduler.Chain) {
+	if !slices.ContainsFunc(c.Steps, func(s scheduler.Step) bool { return s.Presumed }) {
+		return
+	}
+	coverage, err := h.archive.Coverage()
+	incomplete := err != nil || coverage.CatchingUp
+	for _, gap := range coverage.Gaps {
+		incomplete = incomplete || gap.To.After(c.At)
+	}
+	for i := range c.Steps {
+		step := &c.Steps[i]
+		if step.Presumed && (incomplete || coverage.Since(step.Job.Name).After(c.At)) {
+			step.State, step.Reason = "", "this node lacks records of this round: ask another node"
+		}
+	}
 }
 
 // archivedRound returns the records of a round. It reads all later ones, because a repeat can come at any time.

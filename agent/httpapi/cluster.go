@@ -36,6 +36,7 @@ func (h *clusterRoutes) cluster(w response, r *http.Request) error {
 	c := apiCluster(h.local.cluster.State())
 	if c.Enabled {
 		c.Certificates, c.Troubles = h.certificates(), h.local.cluster.Troubles()
+		h.addDriftAge(c.Peers)
 		c.Drained = h.apiDrains(r)
 		addRoster(&c, h.local.members.Status())
 		if h.loaded().Failure != nil {
@@ -44,6 +45,17 @@ func (h *clusterRoutes) cluster(w response, r *http.Request) error {
 	}
 	c.Troubles = visibleTroubles(r, c.Troubles)
 	return w.json(c)
+}
+
+// addDriftAge converts the number of exchanges in which each peer had other jobs to a time.
+func (h *clusterRoutes) addDriftAge(peers []api.Peer) {
+	cluster := h.local.config().Cluster
+	if cluster == nil || cluster.Gossip == nil {
+		return
+	}
+	for i := range peers {
+		peers[i].DiffersFor = int(float64(peers[i].MismatchStreak) * cluster.Gossip.Interval.Seconds())
+	}
 }
 
 // apiCluster converts the result of Cluster.State.

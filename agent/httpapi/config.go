@@ -59,7 +59,11 @@ func (h *configRoutes) reloadConfig(w response, r *http.Request) error {
 	if err != nil {
 		status = http.StatusUnprocessableEntity
 	}
-	return w.jsonStatus(status, h.apiConfigStatus())
+	answer := h.apiConfigStatus()
+	if dispute := h.local.dispute(); dispute != nil && err == nil {
+		answer.Warnings = append(answer.Warnings, api.Problem{Message: dispute.String(), Hint: "give the other nodes the same jobs, and reload them too"})
+	}
+	return w.jsonStatus(status, answer)
 }
 
 func (h *configRoutes) apiConfigStatus() api.ConfigStatus {

@@ -68,6 +68,8 @@ type History interface {
 	ClusterRuns(job string, n int) []history.Run
 	ClusterMissed(job string, n int) []history.Missed
 	Running(job string) []history.Run
+	PauseEverywhere(job string) *history.Pause
+	NodePauses(job, self string) map[string]history.Pause
 }
 
 // Cluster is the part of the coordination that the API reads.

@@ -27,6 +27,7 @@ type jobRoutes struct {
 	history    History
 	archive    *archive.Archive
 	answers    throttle
+	disputes   *disputes
 }
 
 func (h *jobRoutes) status(w response, r *http.Request) error {
@@ -73,7 +74,7 @@ func (h *jobRoutes) jobs(w response, r *http.Request) error {
 	return h.answers.json(w, r, func() any {
 		jobs := h.visibleStatus(r)
 		now, elect, view := time.Now(), h.local.elects(), h.local.view()
-		runs := scopedRuns(h.local, h.history, clusterScope(r))
+		runs := h.judgedRuns(r)
 		list := make([]api.Job, len(jobs))
 		for i, j := range jobs {
 			list[i] = apiJob(j, now, elect, view, runs)
@@ -84,7 +85,7 @@ func (h *jobRoutes) jobs(w response, r *http.Request) error {
 
 // job serves one entry of GET /jobs.
 func (h *jobRoutes) job(w response, r *http.Request, job scheduler.JobStatus) error {
-	return w.json(apiJob(job, time.Now(), h.local.elects(), h.local.view(), scopedRuns(h.local, h.history, clusterScope(r))))
+	return w.json(apiJob(job, time.Now(), h.local.elects(), h.local.view(), h.judgedRuns(r)))
 }
 
 func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.View, runs jobRuns) api.Job {
@@ -134,6 +135,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 	}
 	if runs.cluster {
 		runs.addProblems(&out, !elect || j.Job.ClusterPolicy == election.EveryNode, view)
+		runs.addHealth(&out, &j, elect, view)
 	}
 	if elect {
 		out.ClusterPolicy = string(j.Job.ClusterPolicy)

@@ -1659,6 +1659,27 @@ components:
         warning: {type: string, description: The pause is in effect but was not stored. Only in the answer to a new pause.}
         everywhere: {type: boolean, description: It applies to all nodes of the cluster.}
         match: {type: string, description: It applies to all jobs whose names match this pattern.}
+        node: {type: string, description: The node that has the pause. Only in paused_on.}
+    JobHealth:
+      type: object
+      description: The agent's judgement of a job in the whole cluster; with scope=cluster.
+      additionalProperties: false
+      properties:
+        runs_on: {type: array, minItems: 1, description: The nodes that would run a firing that was due now., items: {type: string}}
+        conditions:
+          type: array
+          minItems: 1
+          description: What an operator should know, the worst first.
+          items:
+            type: object
+            required: [kind, detail, advice, command]
+            additionalProperties: false
+            properties:
+              kind: {type: string, enum: [stopped, failing, missed, overdue, approval, paused, node-pause]}
+              detail: {type: string}
+              at: {$ref: "#/components/schemas/Instant"}
+              advice: {type: string, description: The words that introduce the command.}
+              command: {type: string, description: The command line that ends the condition.}
     ClusterPause:
       type: object
       required: [unreached]
@@ -1937,6 +1958,8 @@ components:
         concurrencyPolicy: {type: string, enum: [Allow, Forbid, Replace], description: How to handle a start while the job runs.}
         missed: {$ref: "#/components/schemas/Missed"} # the newest, unless the job has run since; with scope=cluster
         failing_on: {type: array, description: "The nodes on which the newest run failed, of a job that runs on each node; with scope=cluster.", items: {type: string}}
+        health: {$ref: "#/components/schemas/JobHealth"}
+        paused_on: {type: array, minItems: 1, description: The pauses of single nodes; with scope=cluster., items: {$ref: "#/components/schemas/Pause"}}
         last_error: {type: string, description: "The last line that the newest run printed, if it failed; with scope=cluster."}
     Runs:
       type: object
@@ -2033,6 +2056,7 @@ components:
         node: {type: string}
         owed: {$ref: "#/components/schemas/Owed"}
         retry: {$ref: "#/components/schemas/PendingRetry"}
+        health: {$ref: "#/components/schemas/JobHealth"}
         now:
           type: object
           description: The verdict on a firing due now. Absent if an instant was named.
@@ -2265,6 +2289,7 @@ components:
         node_name: {$ref: "#/components/schemas/StringOrNull"}
         last_seen: {$ref: "#/components/schemas/InstantOrNull"}
         last_error: {$ref: "#/components/schemas/StringOrNull"}
+        differs_for: {type: integer, minimum: 1, description: For about how many seconds the peer has had other jobs.}
         mismatch_streak: {type: integer, minimum: 0}
         instance_id: {type: string}
         stopping: {type: boolean}

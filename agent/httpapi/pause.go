@@ -113,6 +113,9 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 	if _, paused := h.history.Pause(p.Job); !p.Pattern && !known && !(over && paused) {
 		return errNotFound
 	}
+	if reason := h.local.cutOff(); reason != "" {
+		return conflict("no other node can be reached: " + reason)
+	}
 	// Replicate the pause even if the client disconnects.
 	unreached, err := h.peers.Pause(context.WithoutCancel(r.Context()), p, over, tokenOf(r).filter())
 	if errors.Is(err, history.ErrTooManyPauses) {
@@ -128,6 +131,19 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 		answer.Pause = apiPause(&p)
 	}
 	return w.json(answer)
+}
+
+// cutOff says why this node does not even know the other nodes of its cluster; "" if it does, or has none.
+func (n localNode) cutOff() string {
+	cluster, view := n.config().Cluster, n.view()
+	switch {
+	case cluster == nil:
+	case view == nil && cluster.Gossip == nil:
+		return "the cluster backend is not running"
+	case view != nil && view.State().Barred != "" && n.members.Status().ID == "":
+		return view.State().Barred
+	}
+	return ""
 }
 
 // resume ends the pause of a job, on this node or on all.

@@ -12,7 +12,7 @@ func routes(c Config) router {
 	d, local, answers := c.Dispatcher, localNode{c.Node, c.Current, c.Cluster, c.Members}, newThrottle()
 	actions := actionLog{c.Logger, c.Actions}
 	streams := streams{make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2)), c.Logger}
-	jobs := &jobRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, answers: answers}
+	jobs := &jobRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, answers: answers, disputes: &disputes{local: local, peers: c.Peers}}
 	orders := &orderRoutes{local: local, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
 	pauses := &pauseRoutes{local: local, dispatcher: d, history: c.History, peers: c.Peers, actions: actions, events: c.Events}
 	runs := &runRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
@@ -17,9 +18,15 @@ import (
 // jobRuns reads the history of this node or, with cluster scope, of all nodes.
 type jobRuns struct {
 	History
-	cluster   bool
-	reachable func(node string) bool // nil with node scope
-	unwatched func(history.Run) bool // see Cluster; nil with node scope
+	cluster bool
+
+	// The rest is set only with cluster scope.
+	node      string   // the name of this one
+	alone     bool     // no cluster is configured
+	outsiders []string // see roster.Node.Outsiders
+	reachable func(node string) bool
+	unwatched func(history.Run) bool // see Cluster
+	dispute   *health.Dispute        // see judgedRuns
 }
 
 // scopedRuns returns the runs of this node or of the cluster.
@@ -35,25 +42,29 @@ func scopedRuns(local localNode, records History, cluster bool) jobRuns {
 			}
 		}
 	}
-	for _, node := range local.members.Outsiders() {
+	outsiders := local.members.Outsiders()
+	for _, node := range outsiders {
 		reached[node] = true
 	}
 	unknown := view != nil && view.Lease() != nil // the nodes of a lease do not ask each other
-	return jobRuns{History: records, cluster: true, unwatched: local.cluster.HeartbeatLost, reachable: func(node string) bool { return unknown || reached[node] }}
+	return jobRuns{
+		History: records, cluster: true, node: local.name(), alone: local.config().Cluster == nil, outsiders: outsiders,
+		unwatched: local.cluster.HeartbeatLost, reachable: func(node string) bool { return unknown || reached[node] },
+	}
 }
 
 // recent returns the last n finished runs of a job, oldest first.
 func (c jobRuns) recent(job string, n int) []history.Run {
 	if c.cluster {
-		return c.ClusterRuns(job, n)
+		return history.LatestLast(c.ClusterRuns(job, n))
 	}
-	return c.RecentRuns(job, n)
+	return history.LatestLast(c.RecentRuns(job, n))
 }
 
 // recorded returns the finished runs and the missed firings of a job.
 func (c jobRuns) recorded(job string) ([]api.Run, []api.Missed) {
 	if c.cluster {
-		return each(c.ClusterRuns(job, shownRuns), apiRun), each(c.ClusterMissed(job, shownMissed), apiClusterMissed)
+		return each(c.recent(job, shownRuns), apiRun), each(c.ClusterMissed(job, shownMissed), apiClusterMissed)
 	}
 	return each(c.Runs(job), apiRun), each(c.Missed(job, shownMissed), apiMissed)
 }
@@ -75,24 +86,19 @@ func (c jobRuns) runningOn(job string) []api.RunningRun {
 // the job runs on every node.
 func (c jobRuns) addProblems(out *api.Job, everywhere bool, view *election.View) {
 	out.Missed = c.lastMissed(out)
-	var failed history.Run
-	for _, r := range c.ClusterRuns(out.Name, 1) {
-		failed = r
+	var failed string // the ID of a run
+	if out.LastRun != nil && out.LastRun.Outcome == api.OutcomeFailure {
+		failed = out.LastRun.ID
 	}
 	if everywhere {
-		newest := make(map[string]history.Run)
-		for _, r := range c.ClusterRuns(out.Name, shownRuns) {
-			newest[r.Node] = r
-		}
-		for _, node := range slices.Sorted(maps.Keys(newest)) {
-			if r := newest[node]; r.Outcome == history.Failure && !c.leftOut(view, node, out.Nodes) {
-				out.FailingOn = append(out.FailingOn, node)
-				failed = r
-			}
+		failing := c.failingNodes(out, view)
+		out.FailingOn = slices.Sorted(maps.Keys(failing))
+		for _, node := range out.FailingOn {
+			failed = failing[node].ID
 		}
 	}
-	if failed.Outcome == history.Failure {
-		lines, _ := c.Output(out.Name, failed.ID) // what cannot be read is left out
+	if failed != "" {
+		lines, _ := c.Output(out.Name, failed) // what cannot be read is left out
 		out.LastError = lastError(lines)
 	}
 }

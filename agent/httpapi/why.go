@@ -22,7 +22,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	if p.err != nil {
 		return p.err
 	}
-	j, runs := job.Job, scopedRuns(h.local, h.history, clusterScope(r))
+	j, runs := job.Job, h.judgedRuns(r)
 	why := api.Why{Name: j.Name, Node: h.local.name(), Owed: apiOwed(job.Owed), Retry: apiRetry(job.Retry), Running: runs.runningOn(j.Name)}
 	why.Runs, why.Missed = runs.recorded(j.Name)
 	for _, v := range withSkips(h.dispatcher.Decisions(j.Name), h.dispatcher.Skips(j.Name, h.skipNotes(j.Name, at)), at) {
@@ -34,6 +34,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	}
 	if at.IsZero() {
 		why.Now = h.whyNow(job)
+		why.Health = apiJob(job, time.Now(), h.local.elects(), h.local.view(), runs).Health
 		return w.json(why)
 	}
 
@@ -179,7 +180,8 @@ func (h *jobRoutes) whyNow(job scheduler.JobStatus) *api.WhyNow {
 	if d.Code == election.CodeNoNode {
 		d.Reason += "; a node whose jobs differ from the leader's does not count"
 	}
-	if d.Action == election.Run && job.Blocked {
+	leftToOwner := d.Code == election.CodeNotLeader || d.Code == election.CodeNotOwner
+	if (d.Action == election.Run || leftToOwner) && job.Blocked {
 		return skip(scheduler.CodeLastFailed, scheduler.LastFailedText)
 	}
 	if d.Action == election.Run && job.Running {

@@ -189,6 +189,14 @@ func (s *Pauses) of(job string) (Pause, bool) {
 	if len(s.cluster) == 0 || ok && p.Active(s.now()) {
 		return p, ok
 	}
+	if shared, found := s.everywhere(job); found {
+		return shared, true
+	}
+	return p, ok
+}
+
+// everywhere returns the pause of a job on all nodes, active or over; mu is held.
+func (s *Pauses) everywhere(job string) (p Pause, ok bool) {
 	everywhere, decided := s.cluster[job]
 	if decided && !everywhere.Over {
 		p, ok = everywhere.Pause, true

@@ -1,0 +1,60 @@
+package health
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/yacron2/yacron2/election"
+)
+
+// Dispute says that a node's jobs are outvoted: too few nodes share them, so they do not run as it has them.
+type Dispute struct {
+	// Winners are the nodes whose jobs run instead, and JobSet is the ID of these if it is known. There are no
+	// winners if no job set has a majority.
+	Winners []string
+	JobSet  string
+	// Lacked and Changed hold the jobs that the winners lack or define differently. Both are nil if that is not known.
+	Lacked, Changed map[string]bool
+}
+
+// DisputeAmong returns the dispute about the job set own, or nil. jobSets has the job set of each voter that answers,
+// and voters counts also those that do not.
+func DisputeAmong(own string, jobSets map[string]string, voters int) *Dispute {
+	camps := make(map[string][]string)
+	for _, node := range slices.Sorted(maps.Keys(jobSets)) {
+		camps[jobSets[node]] = append(camps[jobSets[node]], node)
+	}
+	quorum := election.Quorum(voters)
+	if len(camps[own]) >= quorum || len(jobSets) < quorum { // in the second case, equal jobs would not help
+		return nil
+	}
+	for id, nodes := range camps {
+		if len(nodes) >= quorum {
+			return &Dispute{Winners: nodes, JobSet: id}
+		}
+	}
+	return &Dispute{}
+}
+
+// String says what the dispute means for the jobs of the node.
+func (d *Dispute) String() string {
+	if len(d.Winners) == 0 {
+		return "no majority of the nodes has the same jobs, so Leader jobs will not run"
+	}
+	return "this node is outvoted by " + list(d.Winners) + ": Leader jobs that are new or changed here will not run"
+}
+
+// About says why the node's version of a Leader job does not run; "" if the winners run the same job. d may be nil.
+func (d *Dispute) About(job string) string {
+	switch {
+	case d == nil:
+		return ""
+	case d.Lacked == nil:
+		return d.String()
+	case d.Lacked[job]:
+		return "it will not run: the majority (" + list(d.Winners) + ") does not have this job"
+	case d.Changed[job]:
+		return "this version will not run: the majority (" + list(d.Winners) + ") has another one"
+	}
+	return ""
+}

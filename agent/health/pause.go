@@ -1,0 +1,90 @@
+package health
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/shell"
+)
+
+const toResume = "To resume"
+
+// paused finds a pause that applies wherever the job runs.
+func (s subject) paused() *api.Condition {
+	if s.Pause == nil {
+		return nil
+	}
+	return &api.Condition{Kind: api.ConditionPaused, Detail: PauseText(s.Pause) + s.pauseEffect(), Advice: toResume, Command: Resume(s.Name, s.Pause)}
+}
+
+// pausedOnNodes finds the pauses of single nodes. Other nodes do not take over, so these stop the job if all nodes
+// that would run it have one.
+func (s subject) pausedOnNodes() *api.Condition {
+	if len(s.PausedOn) == 0 || s.Pause != nil {
+		return nil
+	}
+	pauses := strings.Join(lists.Map(s.PausedOn, func(p api.Pause) string { return PauseText(&p) }), "; ")
+	c := &api.Condition{Kind: api.ConditionNodePause, Advice: toResume, Command: Resume(s.Name, &s.PausedOn[0])}
+	switch others := s.unpausedRunners(); {
+	case len(others) > 0:
+		c.Detail = pauses + "; it still runs on " + list(others)
+	case len(s.Runners) == 0:
+		c.Detail = pauses + "; it is not known which node runs it"
+	default:
+		c.Kind = api.ConditionPaused
+		c.Detail = pauses + "; no other node takes over" + s.pauseEffect()
+	}
+	return c
+}
+
+func (s subject) unpausedRunners() []string {
+	return slices.DeleteFunc(slices.Clone(s.Runners), func(node string) bool {
+		return slices.ContainsFunc(s.PausedOn, func(p api.Pause) bool { return p.Node == node })
+	})
+}
+
+// pauseEffect says what a pause does to a step, which has no firings to skip.
+func (s subject) pauseEffect() string {
+	if len(s.After) == 0 {
+		return ""
+	}
+	return "; its rounds wait"
+}
+
+// PauseText says where and until when a job is paused, by whom, and why.
+func PauseText(p *api.Pause) string {
+	var text string
+	if p.Match != "" {
+		text = "with all jobs matching " + p.Match + ", "
+	}
+	if p.Everywhere {
+		text += "on all nodes "
+	} else if p.Node != "" {
+		text += "on " + p.Node + " "
+	}
+	if p.Until.IsZero() {
+		text += "until it is resumed"
+	} else {
+		text += "until " + instantText(p.Until)
+	}
+	if p.By != "" {
+		text += " by " + string(p.By)
+	}
+	if p.Note != "" {
+		text += ": " + string(p.Note)
+	}
+	return text
+}
+
+// Resume returns the command that ends a pause of a job.
+func Resume(job string, p *api.Pause) string {
+	switch {
+	case p.Match != "":
+		return "yacron2 job resume -match " + shell.Join(p.Match)
+	case p.Everywhere || p.Node != "":
+		return commandLine("job resume -cluster", job)
+	}
+	return commandLine("job resume", job)
+}

@@ -1,0 +1,95 @@
+package httpapi
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/agent/peer"
+	"github.com/yacron2/yacron2/election"
+)
+
+// dispute returns nil unless the jobs of this node are outvoted. It asks no other node.
+func (n localNode) dispute() *health.Dispute {
+	view := n.view()
+	if view == nil || !n.elects() {
+		return nil
+	}
+	if lease := view.Lease(); lease != nil {
+		if !slices.Contains(lease.Differing, view.NodeName()) {
+			return nil
+		}
+		return &health.Dispute{Winners: []string{view.Leader()}}
+	}
+	own := n.config().JobSetID
+	if view.State().Barred != "" {
+		return n.disputeWithoutVote(own)
+	}
+	jobSets := map[string]string{view.NodeName(): own}
+	for _, p := range view.Peers() {
+		if p.Status.Fresh() && p.Status != election.StatusSelf && !p.Older {
+			jobSets[p.NodeName] = p.JobSetID
+		}
+	}
+	return health.DisputeAmong(own, jobSets, view.Size())
+}
+
+// disputeWithoutVote is dispute for a member that knows the voters only from the roster.
+func (n localNode) disputeWithoutVote(own string) *health.Dispute {
+	jobSets, voters := make(map[string]string), 0
+	for _, m := range n.members.Status().Members {
+		if !m.Vote {
+			continue
+		}
+		voters++
+		if m.JobSet != "" {
+			jobSets[m.Name] = m.JobSet
+		}
+	}
+	return health.DisputeAmong(own, jobSets, voters)
+}
+
+// compareWait bounds how long a list of jobs waits for another node.
+const compareWait = time.Second
+
+// disputes finds out which jobs a dispute is about. It keeps the newest comparison, because dashboards poll.
+type disputes struct {
+	local  localNode
+	peers  *peer.Client
+	newest atomic.Pointer[comparison]
+}
+
+// comparison is how one job set differs from another.
+type comparison struct {
+	own, other      string
+	lacked, changed map[string]bool
+}
+
+// current is localNode.dispute with the names of the jobs, if a winner tells them.
+func (s *disputes) current(ctx context.Context) *health.Dispute {
+	own, dispute := s.local.config().JobSetID, s.local.dispute()
+	if dispute == nil || dispute.JobSet == "" {
+		return dispute
+	}
+	known := s.newest.Load()
+	if known == nil || known.own != own || known.other != dispute.JobSet {
+		ctx, cancel := context.WithTimeout(ctx, compareWait)
+		defer cancel()
+		differences, err := s.peers.Differences(ctx, dispute.Winners[0])
+		if err != nil {
+			return dispute
+		}
+		known = &comparison{own: own, other: dispute.JobSet, lacked: map[string]bool{}, changed: map[string]bool{}}
+		for _, job := range differences.Missing {
+			known.lacked[job] = true
+		}
+		for job := range differences.Changed {
+			known.changed[job] = true
+		}
+		s.newest.Store(known)
+	}
+	dispute.Lacked, dispute.Changed = known.lacked, known.changed
+	return dispute
+}

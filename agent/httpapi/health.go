@@ -1,0 +1,113 @@
+package httpapi
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// judgedRuns is scopedRuns with all that the judgement of jobs needs.
+func (h *jobRoutes) judgedRuns(r *http.Request) jobRuns {
+	runs := scopedRuns(h.local, h.history, clusterScope(r))
+	if runs.cluster {
+		runs.dispute = h.disputes.current(r.Context())
+	}
+	return runs
+}
+
+// addHealth collects the facts about a job, and adds the judgement to its entry.
+func (c jobRuns) addHealth(out *api.Job, j *scheduler.JobStatus, elect bool, view *election.View) {
+	facts := health.Facts{Chained: j.Chained, StateError: j.StateError, Pause: out.Paused}
+	decision := j.Job.Decide(elect, view)
+	switch {
+	case j.Job.Crontab != nil:
+		facts.Runners = []string{c.node}
+	case !elect || j.Job.ClusterPolicy == election.EveryNode:
+		facts.Runners = c.nodesFor(j.Job, view)
+	case decision.Action == election.Run:
+		facts.Runners = []string{c.node}
+	default:
+		facts.Outvoted = c.dispute.About(j.Job.Name)
+		if decision.Owner != "" && decision.Code != election.CodeConflict {
+			facts.Runners = []string{decision.Owner}
+		}
+	}
+	if !c.alone && j.Job.Crontab == nil {
+		facts.Pause = apiPause(c.PauseEverywhere(j.Job.Name))
+		out.PausedOn = c.pausedOn(j.Job.Name, view)
+	}
+	out.Health = health.Judge(out, facts)
+}
+
+// nodesFor returns the running nodes that a job of every node selects, sorted. view may be nil.
+func (c jobRuns) nodesFor(job *scheduler.Job, view *election.View) (nodes []string) {
+	if !job.Excluded {
+		nodes = append(nodes, c.node)
+	}
+	if view == nil {
+		return nodes
+	}
+	for _, p := range view.Peers() {
+		if p.Status.Fresh() && job.Nodes.Matches(p.NodeName, p.Tags) {
+			nodes = append(nodes, p.NodeName)
+		}
+	}
+	if lease := view.Lease(); lease != nil {
+		for _, other := range lease.Others {
+			if job.Nodes.Matches(other.NodeName, other.Tags) {
+				nodes = append(nodes, other.NodeName)
+			}
+		}
+	}
+	for _, node := range c.outsiders {
+		if job.Nodes.Matches(node, nil) { // its tags are not known
+			nodes = append(nodes, node)
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// pausedOn returns the pauses of a job that single members have, sorted by node.
+func (c jobRuns) pausedOn(job string, view *election.View) (pauses []api.Pause) {
+	byNode := c.NodePauses(job, c.node)
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		if !c.leftOut(view, node, nil) {
+			pause := apiPause(new(byNode[node]))
+			pause.Node = node
+			pauses = append(pauses, *pause)
+		}
+	}
+	return pauses
+}
+
+// failingNodes returns the latest run of each node on which a job of every node is failing.
+func (c jobRuns) failingNodes(job *api.Job, view *election.View) map[string]history.Run {
+	failing := make(map[string]history.Run)
+	for _, r := range c.recent(job.Name, shownRuns) {
+		// A later run ends the failures under names that no node has any more.
+		maps.DeleteFunc(failing, func(node string, _ history.Run) bool { return node == r.Node || c.unused(view, node) })
+		if r.Outcome == history.Failure && !c.leftOut(view, r.Node, job.Nodes) {
+			failing[r.Node] = r
+		}
+	}
+	return failing
+}
+
+// unused reports whether no agent runs under a name, as after a new host name. With gossip, leftOut decides that.
+func (c jobRuns) unused(view *election.View, node string) bool {
+	if node == c.node {
+		return false
+	}
+	if view == nil || view.Lease() == nil {
+		return c.alone
+	}
+	lease := view.Lease()
+	return lease.Fresh && !slices.ContainsFunc(lease.Others, func(other election.Candidate) bool { return other.NodeName == node })
+}

@@ -1,0 +1,76 @@
+package command
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
+)
+
+// conditionLabels name the kinds of conditions in why and job show.
+var conditionLabels = map[string]string{
+	api.ConditionStopped: "Stopped", api.ConditionFailing: "Failing", api.ConditionMissed: "Missed", api.ConditionOverdue: "Overdue",
+	api.ConditionApproval: "To approve", api.ConditionPaused: "Paused", api.ConditionNodePause: "Node pause",
+}
+
+// chainedJobs returns the names of the jobs that are part of a chain.
+func chainedJobs(jobs []api.Job) map[string]bool {
+	chained := make(map[string]bool)
+	for _, j := range jobs {
+		for _, before := range j.After {
+			chained[before], chained[j.Name] = true, true
+		}
+	}
+	return chained
+}
+
+// healthOf returns the agent's judgement of a job. An agent before 0.4 sends none, so its entry is judged here.
+func healthOf(j *api.Job, chained bool) *api.JobHealth {
+	if j.Health != nil {
+		return j.Health
+	}
+	return health.Judge(j, health.Facts{Chained: chained, Pause: j.Paused})
+}
+
+func conditionText(c api.Condition, now time.Time) string {
+	return join(" ", ago(c.At.Time, now), c.Detail)
+}
+
+func repairText(c api.Condition) string { return c.Advice + ": " + c.Command }
+
+// conditionRows returns each condition of a job, with its repair below it. h may be nil.
+func conditionRows(h *api.JobHealth, now time.Time) (rows [][2]string) {
+	if h == nil {
+		return nil
+	}
+	for _, c := range h.Conditions {
+		rows = append(rows, [2]string{conditionLabels[c.Kind], conditionText(c, now)}, [2]string{"", repairText(c)})
+	}
+	return rows
+}
+
+// problemsText names the problems of a job. h may be nil.
+func problemsText(h *api.JobHealth) string {
+	kinds := []string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue}
+	return strings.Join(slices.DeleteFunc(kinds, func(kind string) bool { return h.Condition(kind) == nil }), ", ")
+}
+
+// pauseOf returns the pause that keeps a job from running, or nil.
+func pauseOf(j *api.Job) *api.Pause {
+	switch {
+	case j.Health == nil:
+		return j.Paused
+	case j.Health.Condition(api.ConditionPaused) == nil:
+		return nil
+	case len(j.PausedOn) == 0, j.Paused != nil && j.Paused.Everywhere:
+		return j.Paused
+	}
+	return &j.PausedOn[0]
+}
+
+// pausedNodes lists the nodes that have their own pause of a job.
+func pausedNodes(j *api.Job) string {
+	return strings.Join(each(j.PausedOn, func(p api.Pause) string { return p.Node }), ", ")
+}

@@ -1,0 +1,61 @@
+package command
+
+import (
+	"bytes"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func TestDriftIsNormalOnlyBrieflyAndWithAQuorum(t *testing.T) {
+	for _, c := range []struct {
+		seconds         int
+		quorate, normal bool
+	}{{599, true, true}, {600, true, false}, {0, false, false}} {
+		cluster := threeNodes()
+		cluster.Quorate = c.quorate
+		cluster.Peers[0].Status, cluster.Peers[0].DiffersFor = api.PeerDrifted, c.seconds
+		if got := adviceOnJobs(&cluster); strings.Contains(got, "normal") != c.normal {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+func TestRetryOfAStepThatMayStillRun(t *testing.T) {
+	chain := api.Chain{Steps: []api.Step{{Name: "dump", State: api.StepSucceeded}, {Name: "upload", After: []string{"dump"}, State: api.StepUnknown, Node: "b"}}}
+	for _, test := range []struct {
+		from, answer      string
+		terminal, repeats bool
+	}{{"", "", false, true}, {"", "y\n", true, true}, {"", "\n", true, false}, {"dump", "n\n", true, false}} {
+		var notes bytes.Buffer
+		c := &command{Env: Env{Stdin: bytes.NewBufferString(test.answer), Stderr: &notes, Terminal: func(io.Writer) bool { return test.terminal }}}
+		err := c.confirmSecondCopy(&chain, startingPoints(&chain, test.from))
+		if (err == nil) != test.repeats || !strings.Contains(notes.String(), "upload may still be running on b") {
+			t.Errorf("%+v: %v after %q", test, err, &notes)
+		}
+	}
+}
+
+func TestLongCellWidensOnlyItsRow(t *testing.T) {
+	var out strings.Builder
+	long := strings.Repeat("x", 60)
+	table(&out, []string{"JOB", "STATE"}, [][]string{{long, "due"}, {"backup", "due"}})
+	if want := "JOB     STATE\n" + long + "  due\nbackup  due\n"; out.String() != want {
+		t.Errorf("got\n%s", &out)
+	}
+}
+
+func TestRunsOfAnEmptyDay(t *testing.T) {
+	env := map[string]string{envAddress: serve(t, map[string]any{"/runs": api.RunPage{}})}
+	run(t, env, "runs", "-from=2026-02-28", "-to=2026-02-28").expect(t, exitOK, []string{"no runs"}, []string{"-to excludes that day", "-to=2026-03-01"})
+}
+
+func TestEveryPauseOfAStepSaysThatItsRoundsWait(t *testing.T) {
+	t.Parallel()
+	env := runningAgent(t, `jobs: [{name: dump, command: exit 0, schedule: manual}, {name: upload, command: exit 0, after: dump}]`)
+	for _, args := range []string{"upload", "upload -cluster", "-match=up*", "-all"} {
+		run(t, env, strings.Fields("job pause "+args)...).expect(t, exitOK, []string{"rounds wait"}, nil)
+	}
+}

@@ -1,0 +1,80 @@
+package history
+
+import (
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
+)
+
+// NodePauseKind is the Note.Kind with which a node shows its own pause of a job to the others. The data is a Pause,
+// or absent once that was resumed. No decision depends on these notes.
+const NodePauseKind = "node-pause"
+
+// PauseEverywhere returns the pause of a job that is in force on all nodes, or nil.
+func (h *DB) PauseEverywhere(job string) *Pause {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	if p, _ := h.Pauses.everywhere(job); p.Active(h.now()) {
+		return new(p)
+	}
+	return nil
+}
+
+// NodePauses returns the pauses of a job that are in force on single nodes, by node. self is the name of this one.
+func (h *DB) NodePauses(job, self string) map[string]Pause {
+	notes := h.Notes(NodePauseKind, job)
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	own, paused := h.Pauses.own[job]
+	if !paused && len(notes) == 0 {
+		return nil
+	}
+	pauses := make(map[string]Pause)
+	for _, n := range notes {
+		p := notedPause(n)
+		if n.Node != self && p.Active(h.now()) && !h.Pauses.cluster[job].resumedAfter(p.Since) {
+			pauses[n.Node] = p
+		} else {
+			delete(pauses, n.Node)
+		}
+	}
+	if own.Active(h.now()) {
+		pauses[self] = own
+	}
+	return pauses
+}
+
+// ShowPauses writes a note for each of the jobs whose pause on this node is not what the newest note says.
+func (h *DB) ShowPauses(self string, jobs ...string) error {
+	var errs []error
+	for _, job := range jobs {
+		var newest Note
+		for _, n := range h.Notes(NodePauseKind, job) {
+			if n.Node == self {
+				newest = n
+			}
+		}
+		shown := notedPause(newest)
+		own, paused := h.NodePauses(job, self)[self]
+		note := Note{Kind: NodePauseKind, Job: job, Node: self, At: timing.Later(h.now(), newest.At.Add(time.Millisecond))}
+		switch {
+		case paused && !own.Since.Equal(shown.Since):
+			note.Data, _ = json.Marshal(own) // it has only times and text
+			errs = append(errs, h.AddNote(note))
+		case !paused && shown.Active(h.now()):
+			errs = append(errs, h.AddNote(note))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// notedPause returns the pause in a note; zero if it has none.
+func notedPause(n Note) Pause {
+	var p Pause
+	if len(n.Data) == 0 || json.Unmarshal(n.Data, &p) != nil {
+		return Pause{}
+	}
+	return p
+}
