@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
@@ -58,7 +59,7 @@ func (h *health) findings() alarm.Findings {
 // certificateTroubles reports the certificates that expire soon. The CA is one problem for all nodes, and includes
 // the node certificates that do not expire before it.
 func certificateTroubles(node string, all []api.Certificate, now time.Time) (troubles []alarm.Trouble) {
-	all = slices.DeleteFunc(all, func(c api.Certificate) bool { return c.Expires.Sub(now) >= tlscheck.RenewBefore })
+	all = slices.DeleteFunc(all, func(c api.Certificate) bool { return !now.After(c.RenewAt.Time) })
 	if len(all) == 0 {
 		return nil
 	}
@@ -114,20 +115,20 @@ func (h *health) Troubles() (list []string) {
 // certificates lists the expiry of the node certificate, the earliest CA and the web certificate. It
 // reports the certificates in use, and reads the files only while the cluster is not running.
 func (h *health) certificates() []api.Certificate {
-	var own, authority time.Time
+	var own, authority pki.Expiry
 	if b := h.coordination.running(); b != nil {
 		own, authority = b.CertificateExpiry()
 	}
-	if c := h.config.Load().Cluster; own.IsZero() && c != nil && c.Gossip != nil && c.Gossip.Advertise == "" {
+	if c := h.config.Load().Cluster; own.At.IsZero() && c != nil && c.Gossip != nil && c.Gossip.Advertise == "" {
 		own, authority = tlscheck.Expiry(c.Gossip.CertFile, c.Gossip.CAFile)
 	}
 	var list []api.Certificate
 	for _, e := range []struct {
 		use string
-		at  time.Time
+		pki.Expiry
 	}{{"cluster", own}, {"cluster_ca", authority}, {"web", h.web().CertificateExpiry()}} {
-		if !e.at.IsZero() {
-			list = append(list, api.Certificate{Use: e.use, Expires: api.At(e.at)})
+		if !e.At.IsZero() {
+			list = append(list, api.Certificate{Use: e.use, Expires: api.At(e.At), RenewAt: api.At(e.RenewAt)})
 		}
 	}
 	return list

@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/agent/metrics"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
@@ -39,7 +40,7 @@ type backendHealth interface {
 	// DiskFailure returns why this node's part of the store cannot be written, or nil.
 	DiskFailure() error
 	// CertificateExpiry returns when the certificates between nodes expire.
-	CertificateExpiry() (own, authority time.Time)
+	CertificateExpiry() (own, authority pki.Expiry)
 }
 
 // backendMembers is a backend's part in changes of the members.

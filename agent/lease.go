@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/lease/consul"
 	"github.com/yacron2/yacron2/lease/etcd"
@@ -55,12 +55,12 @@ func (b *leaseBackend) Replication() (replication.Network, replication.Board) { 
 
 // A lease backend has no roster, no files and no connections between nodes.
 
-func (*leaseBackend) RosterState() roster.Cluster                   { return roster.Cluster{} }
-func (*leaseBackend) CheckBarred()                                  {}
-func (*leaseBackend) DiskFailure() error                            { return nil }
-func (*leaseBackend) CertificateExpiry() (own, authority time.Time) { return own, authority }
-func (*leaseBackend) Fleet() []gossip.FleetNode                     { return nil }
-func (*leaseBackend) PrepareHandover()                              {}
+func (*leaseBackend) RosterState() roster.Cluster                    { return roster.Cluster{} }
+func (*leaseBackend) CheckBarred()                                   {}
+func (*leaseBackend) DiskFailure() error                             { return nil }
+func (*leaseBackend) CertificateExpiry() (own, authority pki.Expiry) { return own, authority }
+func (*leaseBackend) Fleet() []gossip.FleetNode                      { return nil }
+func (*leaseBackend) PrepareHandover()                               {}
 
 // leaseJobs returns what a lease backend needs to know about the jobs.
 func leaseJobs(cluster *config.Cluster, set jobSet) lease.JobSet {

@@ -65,6 +65,8 @@ type Cluster struct {
 type Certificate struct {
 	Use     string  `json:"use"` // cluster, cluster_ca or web
 	Expires Instant `json:"expires"`
+	// RenewAt is from when the expiry is a problem. Agents before 0.4 do not send it.
+	RenewAt Instant `json:"renew_at,omitzero"`
 }
 
 // The statuses of a peer.
@@ -110,6 +112,8 @@ type Peer struct {
 	Clock *Clock `json:"clock,omitempty"`
 	// CertificateExpires is the expiry time of the certificate that the peer last presented.
 	CertificateExpires Instant `json:"certificate_expires,omitzero"`
+	// CertificateRenewAt is Certificate.RenewAt of that certificate.
+	CertificateRenewAt Instant `json:"certificate_renew_at,omitzero"`
 	// Members is the peer's view of the cluster, including itself.
 	Members []ToldMember `json:"members,omitempty"`
 	// ClusterSize, Distribution and ElectLeader are those of the peer's configuration.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/pki"
 )
 
 // exitTrouble is the exit code of status if the cluster or the agent is in trouble.
@@ -119,7 +119,8 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	}
 	trouble(node.LogBlocked, "The agent's log or standard output is blocked, so lines are dropped, and jobs that write there directly hang. Check the program that reads it.")
 	for _, cert := range s.certificates() {
-		trouble(cert.Expires.Sub(e.Now()) < tlscheck.RenewBefore && (cert.Use != "cluster" || len(cluster.Troubles) == 0), // or it is among them
+		renewAt := cmp.Or(cert.RenewAt.Time, cert.Expires.Add(-pki.RenewBefore))
+		trouble(e.Now().After(renewAt) && (cert.Use != "cluster" || len(cluster.Troubles) == 0), // or it is among them
 			"A certificate needs to be renewed: "+expiryText(cert, e.Now())+".")
 	}
 	s.Troubles = slices.Concat(s.Troubles, ignoredTexts(loaded.Warnings), each(node.Undelivered, undeliveredText))
@@ -173,7 +174,7 @@ func (s *overall) certificates() []api.Certificate {
 	}
 	for _, p := range s.Cluster.Peers {
 		if p.Status != api.PeerSelf && !p.CertificateExpires.IsZero() {
-			list = append(list, api.Certificate{Use: "node " + cmp.Or(string(p.NodeName), p.Host), Expires: p.CertificateExpires})
+			list = append(list, api.Certificate{Use: "node " + cmp.Or(string(p.NodeName), p.Host), Expires: p.CertificateExpires, RenewAt: p.CertificateRenewAt})
 		}
 	}
 	return list

@@ -67,6 +67,10 @@ func TestStatus(t *testing.T) {
 		{"/node", api.Node{Certificates: []api.Certificate{{Use: "web", Expires: inDays(15)}}}, exitOK, "expires in 15 days"},
 		{"/node", api.Node{Disk: &api.Disk{Free: 1 << 20, Full: true}}, exitTrouble, "nearly full"},
 		{"/node", api.Node{Disk: &api.Disk{Error: "read-only file system"}}, exitTrouble, "read-only file system"},
+		{"/node", api.Node{Certificates: []api.Certificate{{Use: "web", Expires: inDays(7), RenewAt: inDays(4)}}}, exitOK, "expires in 7 days"},
+		{"/cluster", cluster(func(c *api.Cluster) {
+			c.Peers[0].CertificateExpires, c.Peers[0].CertificateRenewAt = inDays(7), inDays(4)
+		}), exitOK, "All is well."},
 		{"/node", api.Node{LogBlocked: true}, exitTrouble, "output is blocked"},
 		{"/ready", api.Health{Reason: "the agent is stopping"}, exitTrouble, "stopping"},
 	} {

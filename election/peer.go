@@ -80,6 +80,8 @@ type Peer struct {
 	Skew *Skew
 	// CertificateExpires is the expiry of the peer's latest certificate, for display; zero if unknown.
 	CertificateExpires time.Time
+	// CertificateRenewAt is from when that expiry is worth a warning.
+	CertificateRenewAt time.Time
 }
 
 // skewRecovered is the offset at which a warning ends. It is below ClockSkew for hysteresis.

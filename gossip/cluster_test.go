@@ -248,7 +248,7 @@ func writeFile(t testing.TB, name string, data []byte) {
 func (c *testCluster) issue(ca *pki.CA, name string, o pki.CertOptions) (certFile, keyFile string) {
 	c.t.Helper()
 	if o.NotBefore.IsZero() {
-		o.NotBefore, o.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
+		o.NotBefore, o.NotAfter = time.Now().Add(-3*time.Hour), time.Now().Add(time.Hour)
 	}
 	pair, err := ca.Issue(o)
 	if err != nil {

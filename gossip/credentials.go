@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/internal/notify"
+	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
@@ -35,7 +36,7 @@ type material struct {
 	files      pemFiles
 	cert       tls.Certificate
 	pool       *x509.CertPool
-	poolExpiry time.Time // the earliest expiry of the CAs
+	poolExpiry pki.Expiry // the earliest expiry of the CAs
 }
 
 // credentials holds the last valid content of the three TLS files. Partly written or mismatched files
@@ -120,7 +121,7 @@ func (c *credentials) read() (pemFiles, error) {
 
 // parsePool returns the CAs and their earliest expiry. Unlike x509.CertPool.AppendCertsFromPEM, it rejects
 // a file that ends in a truncated block.
-func parsePool(data []byte) (pool *x509.CertPool, ends time.Time, err error) {
+func parsePool(data []byte) (pool *x509.CertPool, ends pki.Expiry, err error) {
 	pool = x509.NewCertPool()
 	for {
 		block, rest := pem.Decode(data)
@@ -133,20 +134,20 @@ func parsePool(data []byte) (pool *x509.CertPool, ends time.Time, err error) {
 		}
 		cert, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
-			return nil, time.Time{}, err
+			return nil, pki.Expiry{}, err
 		}
 		pool.AddCert(cert)
-		if ends.IsZero() || cert.NotAfter.Before(ends) {
-			ends = cert.NotAfter
+		if ends.At.IsZero() || cert.NotAfter.Before(ends.At) {
+			ends = pki.ExpiryOf(cert)
 		}
 	}
 	for line := range bytes.Lines(data) {
 		if uncommented, _, _ := bytes.Cut(line, []byte("#")); bytes.Contains(uncommented, []byte("-----BEGIN")) {
-			return nil, time.Time{}, errors.New("truncated PEM block")
+			return nil, pki.Expiry{}, errors.New("truncated PEM block")
 		}
 	}
-	if ends.IsZero() {
-		return nil, time.Time{}, errors.New("no certificate in PEM format")
+	if ends.At.IsZero() {
+		return nil, pki.Expiry{}, errors.New("no certificate in PEM format")
 	}
 	return pool, ends, nil
 }
@@ -237,9 +238,9 @@ func (m *Manager) ReloadCertificates() error {
 
 // CertificateExpiry returns the expiry of this node's current certificate and the earliest expiry of its
 // trusted CAs. Both are zero before Start, and with Config.Pinned.
-func (m *Manager) CertificateExpiry() (own, authority time.Time) {
+func (m *Manager) CertificateExpiry() (own, authority pki.Expiry) {
 	if c := m.creds.get(); c != nil && c.cert.Leaf != nil {
-		return c.cert.Leaf.NotAfter, c.poolExpiry
+		return pki.ExpiryOf(c.cert.Leaf), c.poolExpiry
 	}
-	return time.Time{}, time.Time{}
+	return pki.Expiry{}, pki.Expiry{}
 }

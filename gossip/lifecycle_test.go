@@ -118,7 +118,7 @@ func TestLog(t *testing.T) {
 	line("[WARN]", "even number of nodes")
 	line("[WARN]", "certificate expires soon")
 	own, authority := a.CertificateExpiry()
-	if end := time.Until(own); end <= 0 || end > time.Hour || time.Until(authority) <= 0 {
+	if end := time.Until(own.At); end <= 0 || end > time.Hour || time.Until(authority.At) <= 0 {
 		t.Errorf("the certificate of the test ends in %v, its authority at %v", end, authority)
 	}
 	line("[INFO]", "this node itself", "peer=a:8443")

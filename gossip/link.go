@@ -11,6 +11,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
@@ -85,9 +86,9 @@ func (l *link) instance() string {
 // certified reports whether a verified certificate is that of the configured host.
 func (l *link) certified(leaf *x509.Certificate) bool { return l.m.creds.names(leaf, l.host) }
 
-func (l *link) bind(instance string, certExpiry time.Time) {
+func (l *link) bind(instance string, certExpiry pki.Expiry) {
 	if l.m.cfg.Pinned != nil {
-		certExpiry = time.Time{} // it does not count
+		certExpiry = pki.Expiry{} // it does not count
 	}
 	l.m.table.bind(l.row, certExpiry)
 	l.m.registry.bind(l, instance)
@@ -113,7 +114,7 @@ func (l *link) run(ctx context.Context) {
 		self := errors.Is(err, errSelf)
 		if self {
 			v := l.m.View()
-			l.bind(v.InstanceID(), time.Time{})
+			l.bind(v.InstanceID(), pki.Expiry{})
 			l.m.table.succeed(l.row, v.InstanceID(), state{report: election.Report{NodeName: v.NodeName(), JobSetID: v.JobSetID()}}, l.round != nil)
 			l.failed = 0
 		} else {
@@ -157,7 +158,7 @@ func (l *link) replaceSession(next *session, reason error) {
 	old := l.session
 	l.session, l.stale, l.known, l.unsupported = next, false, state{}, map[string]bool{}
 	if next != nil {
-		l.bind(next.instance, next.chain[0].NotAfter)
+		l.bind(next.instance, pki.ExpiryOf(next.chain[0]))
 		l.m.registry.add(next)
 		l.m.count("session", "opened")
 	}

@@ -13,11 +13,8 @@ import (
 // checkEvery is the maximum interval between checks of certificates and clocks.
 const checkEvery = time.Minute
 
-// A warning is logged once per expiryEvery when this node's certificate expires within expiryWarning.
-const (
-	expiryWarning = 14 * 24 * time.Hour
-	expiryEvery   = 24 * time.Hour
-)
+// A warning is logged once per expiryEvery when this node's certificate is due for renewal.
+const expiryEvery = 24 * time.Hour
 
 // rounds is the periodic work of a Manager: exchanges with the peers, and checks of certificates and clocks.
 type rounds struct {
@@ -70,9 +67,9 @@ func (r *rounds) check() {
 	if err := m.ReloadCertificates(); err != nil {
 		m.log.Warn("cannot reload certificates; keeping the previous ones", "error", err)
 	}
-	if ends, _ := m.CertificateExpiry(); !ends.IsZero() && time.Until(ends) < expiryWarning {
+	if ends, _ := m.CertificateExpiry(); ends.Due(time.Now()) {
 		if _, ok := r.expiryLog.allow(time.Now(), expiryEvery); ok {
-			m.log.Warn("this node's certificate expires soon", "at", ends.UTC().Format(time.RFC3339))
+			m.log.Warn("this node's certificate expires soon", "at", ends.At.UTC().Format(time.RFC3339))
 		}
 	}
 }
@@ -125,11 +122,11 @@ func (m *Manager) Troubles() []string {
 		}
 	}
 	switch ends, _ := m.CertificateExpiry(); {
-	case ends.IsZero() || time.Until(ends) >= expiryWarning:
-	case time.Until(ends) <= 0:
-		list = append(list, "this node's certificate expired at "+ends.UTC().Format(time.RFC3339)+": no peer accepts it")
+	case !ends.Due(time.Now()):
+	case time.Until(ends.At) <= 0:
+		list = append(list, "this node's certificate expired at "+ends.At.UTC().Format(time.RFC3339)+": no peer accepts it")
 	default:
-		list = append(list, "this node's certificate expires at "+ends.UTC().Format(time.RFC3339))
+		list = append(list, "this node's certificate expires at "+ends.At.UTC().Format(time.RFC3339))
 	}
 	return list
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/pki"
 )
 
 // table holds one row per configured peer and publishes the view that follows. It is
@@ -43,7 +44,7 @@ const reportsKept = 32
 // row is what is known of one configured peer.
 type row struct {
 	peer       election.Peer
-	certExpiry time.Time      // of the certificate in the newest handshake
+	certExpiry pki.Expiry     // of the certificate in the newest handshake
 	refusal    string         // why a certificate keeps the open session from being renewed; "" if none does
 	shownSkew  *election.Skew // in the newest view
 	synced     string         // the newest job-set ID under which both ends agreed
@@ -108,7 +109,7 @@ func (t *table) compute() {
 	s.Peers = make([]election.Peer, len(t.rows))
 	for i, r := range t.rows {
 		s.Peers[i], r.shownSkew = r.peer, r.peer.Skew
-		s.Peers[i].CertificateExpires = r.certExpiry
+		s.Peers[i].CertificateExpires, s.Peers[i].CertificateRenewAt = r.certExpiry.At, r.certExpiry.RenewAt
 	}
 	v := election.NewView(s)
 	t.viewNow.Store(v)
@@ -178,7 +179,7 @@ func (t *table) reportNow() wireState {
 }
 
 // bind resets a row for a new session, because a new Manager in the same process restarts the version counter.
-func (t *table) bind(r *row, certExpiry time.Time) {
+func (t *table) bind(r *row, certExpiry pki.Expiry) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r.certExpiry, r.version, r.announced = certExpiry, 0, 0

@@ -119,6 +119,7 @@ func apiCluster(v *election.View, failure error) api.Cluster {
 			Clock:          apiClock(p.Skew),
 
 			CertificateExpires: api.At(p.CertificateExpires),
+			CertificateRenewAt: api.At(p.CertificateRenewAt),
 			Members:            each(p.Members, apiMember),
 			ClusterSize:        p.DeclaredSize,
 			Distribution:       string(p.DeclaredPolicy),

@@ -1484,6 +1484,7 @@ components:
       additionalProperties: false
       properties:
         use: {type: string, enum: [cluster, cluster_ca, web]}
+        renew_at: {$ref: "#/components/schemas/Instant"}
         expires: {$ref: "#/components/schemas/Instant"}
     Disk:
       type: object
@@ -2297,6 +2298,7 @@ components:
         clock: {$ref: "#/components/schemas/Clock"}
         impaired: {type: boolean, description: "The peer's disk fails or hangs. It stores no states, and leads only if no other node can."}
         older_version: {type: boolean, description: "The peer runs a version before 0.3, and counts as drifted."}
+        certificate_renew_at: {$ref: "#/components/schemas/Instant"}
         certificate_expires: {$ref: "#/components/schemas/Instant"}
         members:
           type: array

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/internal/pki"
 )
 
 // Limits of the HTTP server. There is no limit on how long an answer may take: a
@@ -159,12 +160,12 @@ func (s *Server) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, erro
 }
 
 // CertificateExpiry returns the expiry time of the certificate currently served; zero if there is none.
-func (s *Server) CertificateExpiry() time.Time {
+func (s *Server) CertificateExpiry() pki.Expiry {
 	pair, err := s.certificate(nil)
 	if err != nil || pair.Leaf == nil {
-		return time.Time{}
+		return pki.Expiry{}
 	}
-	return pair.Leaf.NotAfter
+	return pki.ExpiryOf(pair.Leaf)
 }
 
 // Start begins to answer requests.

@@ -18,10 +18,6 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// RenewBefore is how long before expiry a certificate is reported. A short-lived certificate is reported
-// in the last third of its lifetime.
-const RenewBefore = 14 * 24 * time.Hour
-
 // checker collects the problems of one section's TLS files.
 type checker struct {
 	now      time.Time
@@ -48,7 +44,7 @@ func Check(use config.TLSUse, files config.TLSFiles, now time.Time) []config.TLS
 	for _, problem := range pki.Check(cert, pkiUse(use), now) {
 		c.add("cert", "%s: %s", files.Cert, problem)
 	}
-	if left := cert.NotAfter.Sub(now); left > 0 && left < min(RenewBefore, cert.NotAfter.Sub(cert.NotBefore)/3) {
+	if now.Before(cert.NotAfter) && pki.ExpiryOf(cert).Due(now) {
 		c.add("cert", "%s expires soon, on %s", files.Cert, cert.NotAfter.UTC().Format(time.RFC3339))
 	}
 	if use == config.TLSNode && authorities != nil {
@@ -97,14 +93,14 @@ func (c *checker) read(key, path string) *pki.Bundle {
 	return nil
 }
 
-// Expiry returns when the first certificate of certFile and the earliest one of caFile expire. A time is zero
+// Expiry returns when the first certificate of certFile and the earliest one of caFile expire. Each is zero
 // if its file is unusable.
-func Expiry(certFile, caFile string) (own, authority time.Time) {
+func Expiry(certFile, caFile string) (own, authority pki.Expiry) {
 	if b, err := readBundle(certFile); err == nil && len(b.Certificates) > 0 {
-		own = b.Certificates[0].NotAfter
+		own = pki.ExpiryOf(b.Certificates[0])
 	}
 	if b, err := readBundle(caFile); err == nil && len(b.Certificates) > 0 {
-		authority = slices.MinFunc(b.Certificates, byExpiry).NotAfter
+		authority = pki.ExpiryOf(slices.MinFunc(b.Certificates, byExpiry))
 	}
 	return own, authority
 }
