@@ -53,7 +53,7 @@ type Job struct {
 	// Paused is absent unless a pause keeps the job from firing on this node.
 	Paused *Pause `json:"paused,omitempty"`
 	// Overdue lists the exceeded limits of the job's sla: maxTimeSinceSuccess, lateAfter, maxRuntime,
-	// maxChainRuntime.
+	// maxChainRuntime, maxConsecutiveFailures.
 	Overdue []string `json:"overdue,omitempty"`
 	// RunningOn lists the active runs on all nodes, oldest first; absent if empty or without cluster scope.
 	RunningOn []RunningRun `json:"running_on,omitempty"`

@@ -204,12 +204,14 @@ type Job struct {
 	Healthchecks       *report.Healthchecks // start and end of each run; nil: nowhere
 }
 
-// SLA holds time limits that trigger a report when exceeded. Zero disables a limit.
+// SLA holds limits that trigger a report when exceeded. Zero disables a limit.
 type SLA struct {
 	MaxTimeSinceSuccess time.Duration // since the end of the newest run that succeeded, pauses left out
 	LateAfter           time.Duration // from when a firing is due to its start
 	MaxRuntime          time.Duration // of a run; exceeding it does not stop the run
 	MaxChainRuntime     time.Duration `json:",omitempty"` // from the start of a round of the job's chain until all its jobs have succeeded
+
+	MaxConsecutiveFailures int `json:",omitempty"` // runs in a row, each after its retries
 }
 
 // IsFinalExit reports whether a run that failed with this exit code must not be retried.

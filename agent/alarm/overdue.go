@@ -25,6 +25,7 @@ type state struct {
 	away    time.Time    // since when no node with an active run answers; zero: one does, or none is active
 	round   time.Time    // the oldest unfinished round of its chain; zero: none, or that is not watched
 	cause   string       // what holds that round up
+	results []result     // of the recent runs, oldest first; nil unless failures are counted
 }
 
 // problem is a condition that must be reported.
@@ -47,6 +48,15 @@ var checks = []check{
 	{"lateAfter", func(j *scheduler.Job) time.Duration { return j.SLA.LateAfter }, (*state).late, "a run has started"},
 	{"maxRuntime", func(j *scheduler.Job) time.Duration { return j.SLA.MaxRuntime }, (*state).overlong, "the run has ended"},
 	{"maxChainRuntime", func(j *scheduler.Job) time.Duration { return j.SLA.MaxChainRuntime }, (*state).unfinished, "the chain has finished"},
+	{failuresCheck, func(*scheduler.Job) time.Duration { return 0 }, (*state).keepsFailing, "a run has succeeded"},
+}
+
+// appliesTo reports whether a job sets the limit of the check.
+func (c *check) appliesTo(job *scheduler.Job) bool {
+	if c.name == failuresCheck {
+		return job.SLA.MaxConsecutiveFailures > 0
+	}
+	return c.limit(job) > 0
 }
 
 // sinceSuccess measures the time since the last success, excluding pauses. After a failure or a month, the record

@@ -138,7 +138,7 @@ func (w *Watcher) Apply(s Settings) {
 			continue
 		}
 		for i := range checks {
-			if checks[i].limit(job) > 0 {
+			if checks[i].appliesTo(job) {
 				j.checks = append(j.checks, &checks[i])
 			}
 		}
@@ -249,6 +249,9 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 		if node == "" {
 			runs = w.cfg.Store.ClusterRuns(j.job.Name, history.DefaultLimits().RunsPerJob)
 		}
+		if j.job.SLA.MaxConsecutiveFailures > 0 {
+			j.results = resultsOf(runs)
+		}
 		for _, r := range runs {
 			if node != "" && r.Node != node {
 				continue
@@ -342,7 +345,7 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 
 // Check is the status of one limit of a job.
 type Check struct {
-	Name     string // maxTimeSinceSuccess, lateAfter, maxRuntime or maxChainRuntime
+	Name     string // maxTimeSinceSuccess, lateAfter, maxRuntime, maxChainRuntime or maxConsecutiveFailures
 	Late     bool   // the limit is passed, as far as this node knows
 	Problems uint64 // that this process has reported
 }

@@ -1928,7 +1928,7 @@ components:
             properties:
               outcome: {$ref: "#/components/schemas/Outcome"}
               duration: {$ref: "#/components/schemas/NumberOrNull"}
-        overdue: {type: array, minItems: 1, description: Limits of the job's sla that are exceeded., items: {type: string, enum: [maxTimeSinceSuccess, lateAfter, maxRuntime, maxChainRuntime]}}
+        overdue: {type: array, minItems: 1, description: Limits of the job's sla that are exceeded., items: {type: string, enum: [maxTimeSinceSuccess, lateAfter, maxRuntime, maxChainRuntime, maxConsecutiveFailures]}}
         dag: {type: string, description: The DAG of which the job is a task.}
         uses: {type: array, minItems: 1, description: Its shared limits., items: {type: string}}
         waiting: {type: string, description: The shared limit that a start is waiting for.}

@@ -22,6 +22,8 @@ type Alarm struct {
 	Since    time.Time `json:"since,omitzero"`
 	Held     time.Time `json:"held,omitzero"`
 	Schedule uint64    `json:"schedule,omitempty"`
+	// Failures is how many runs in a row had failed at Since, for the check that counts them.
+	Failures int `json:"failures,omitempty"`
 
 	Problem string `json:"problem,omitempty"` // identifies the newest one; "": there was none
 	Over    bool   `json:"over,omitempty"`

@@ -12,7 +12,7 @@ import (
 
 // The default templates.
 const (
-	defaultSubject = `{% if sample %}Test: {% endif %}{% if grouped %}{{ grouped }} more reports{% elif trouble %}Cluster: {{ fail_reason }}{% else %}Job {{ name }} {% if approval %}waits for approval{% elif recovered %}is no longer overdue{% elif sla_check %}is overdue{% elif success %}completed{% elif missed %}did not run{% elif lost %}ended with an unknown result{% else %}failed{% endif %}{% endif %}`
+	defaultSubject = `{% if sample %}Test: {% endif %}{% if grouped %}{{ grouped }} more reports{% elif trouble %}Cluster: {{ fail_reason }}{% else %}Job {{ name }} {% if approval %}waits for approval{% elif sla_check == "maxConsecutiveFailures" %}{% if recovered %}no longer fails{% else %}keeps failing{% endif %}{% elif recovered %}is no longer overdue{% elif sla_check %}is overdue{% elif success %}completed{% elif missed %}did not run{% elif lost %}ended with an unknown result{% else %}failed{% endif %}{% endif %}`
 
 	defaultBody = `{% if grouped or sla_check or approval %}{{ cause }}
 {% elif trouble %}{% elif missed %}The firing of {{ firing }} did not run: {{ cause }}

@@ -1,0 +1,64 @@
+package alarm
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// failuresCheck is the name of the only check whose limit is not a time.
+const failuresCheck = "maxConsecutiveFailures"
+
+// result is how a run has ended after its retries.
+type result struct {
+	at     time.Time
+	failed bool
+}
+
+// resultsOf returns the results of runs. Cancelled runs and attempts that are retried have none.
+func resultsOf(runs []history.Run) (results []result) {
+	for _, r := range history.LatestLast(runs) {
+		droppedRetry := r.Attempt > 1 && r.StartedAt.IsZero() // so the failure before it is final
+		if r.RetryAt.IsZero() && (r.Outcome != history.Cancelled || droppedRetry) {
+			results = append(results, result{r.FinishedAt, r.Outcome != history.Success})
+		}
+	}
+	return results
+}
+
+// keepsFailing checks for too many failed runs in a row. A pause is no recovery, so it changes nothing.
+func (s *state) keepsFailing(_ time.Duration, r history.Alarm, _ time.Time) (history.Alarm, *problem) {
+	r.Failures, r.Since = streak(s.results, r.Failures, r.Since)
+	limit := s.job.SLA.MaxConsecutiveFailures
+	switchedOff := !s.job.Enabled && s.job.DisabledReason == ""
+	if r.Failures <= limit || switchedOff {
+		return r, nil
+	}
+	return r, &problem{id: r.Since.UTC().Format(time.RFC3339Nano),
+		reason: fmt.Sprintf("%d runs in a row have failed; %s allows %d", r.Failures, failuresCheck, limit)}
+}
+
+// streak returns the number of failures since the last success, and the end of the newest. The history drops old
+// runs, so it continues an earlier answer: stored failures, up to storedUntil.
+func streak(results []result, stored int, storedUntil time.Time) (failures int, until time.Time) {
+	passed := false // the results have reached storedUntil
+	for _, r := range results {
+		passed = passed || !r.at.Before(storedUntil)
+		switch {
+		case r.failed:
+			failures++
+			until = r.at
+			if r.at.After(storedUntil) {
+				stored++
+			}
+		case passed:
+			failures, until = 0, time.Time{}
+			stored, storedUntil = 0, time.Time{}
+		default: // the stored failures came after this success
+			failures = 0
+		}
+	}
+	return max(failures, stored), timing.Later(until, storedUntil)
+}
