@@ -127,7 +127,7 @@ func TestCertificateTroubles(t *testing.T) {
 		{2, 2, 3, `"" false;"a" false;`},
 	} {
 		in := func(use string, days int) api.Certificate {
-			return api.Certificate{Use: use, Expires: api.At(now.AddDate(0, 0, days))}
+			return api.Certificate{Use: use, Expires: api.At(now.AddDate(0, 0, days)), RenewAt: api.At(now.AddDate(0, 0, days-14))}
 		}
 		got := ""
 		for _, trouble := range certificateTroubles("a", []api.Certificate{in("cluster", test.cluster), in("cluster_ca", test.ca), in("web", test.web)}, now) {

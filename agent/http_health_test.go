@@ -1,106 +1,87 @@
 package agent
 
 import (
-	"context"
-	"errors"
-	"io"
-	"net"
-	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-func TestProbesNeedNoToken(t *testing.T) {
-	a := startAgent(t, someJobs, "  authToken:\n    value: secret\n")
-	for _, path := range []string{"/health", "/ready"} {
-		if resp, body := a.request("GET", path, nil); resp.StatusCode != 200 || body != "ok" || resp.Header.Get("Cache-Control") != "no-store" {
-			t.Errorf("%s: %d %q %v", path, resp.StatusCode, body, resp.Header)
+// awaitConditions waits until an agent finds these kinds of conditions for a job.
+func (a *testAgent) awaitConditions(job, want string) {
+	a.t.Helper()
+	testutil.Await(a.t, job+" is judged as '"+want+"'", func() bool {
+		got, err := a.client.AllNodes().Job(a.t.Context(), job)
+		testutil.Must(a.t, err)
+		var kinds []string
+		for _, c := range got.Health.Conditions {
+			kinds = append(kinds, c.Kind)
 		}
-		if resp, body := a.request("HEAD", path, nil); resp.StatusCode != 200 || body != "" {
-			t.Errorf("HEAD %s: %d %q", path, resp.StatusCode, body)
-		}
-		if _, body := a.request("GET", path, http.Header{"Accept": {"application/json"}}); body != `{"ok":true}` {
-			t.Errorf("%s as JSON: %s", path, body)
-		}
-		if resp, _ := a.request("POST", path, nil); resp.StatusCode != 405 || resp.Header.Get("Allow") != "GET,HEAD" {
-			t.Errorf("POST %s: %d", path, resp.StatusCode)
-		}
-		if resp, _ := a.request("GET", path+"/", nil); resp.StatusCode != 401 {
-			t.Errorf("%s/: %d", path, resp.StatusCode)
-		}
-	}
+		return strings.Join(kinds, " ") == want
+	})
 }
 
-func TestReadyWhileStoppingAndWithoutQuorum(t *testing.T) {
+func TestPauseOfOneNodeShowsOnAll(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	pipe := filepath.Join(dir, "pipe")
-	makeFIFO(t, pipe)
-	a := startCluster(t, 3, "jobs:\n  - name: slow\n    command: read x < "+pipe+"\n    schedule: '@yearly'\n", "")
-	one := a[0]
-	awaitLeader(t, a)
-	for _, other := range a[1:] {
-		if err := other.Stop(t.Context()); err != nil {
-			t.Fatal(err)
+	agents := startCluster(t, 3, scopeJobs, "")
+	awaitLeader(t, agents)
+	leader, follower := agents[0].client, agents[2].client
+	then := func(err error, want string) {
+		t.Helper()
+		testutil.Must(t, err)
+		for _, a := range agents {
+			a.awaitConditions("fail", want)
 		}
 	}
-	testutil.Await(t, "quorum is lost", func() bool {
-		c, err := one.client.Cluster(t.Context())
-		return err == nil && !c.Quorate
+	_, err := follower.Pause(t.Context(), "fail", api.PauseRequest{})
+	then(err, api.ConditionNodePause)
+	_, err = leader.Pause(t.Context(), "fail", api.PauseRequest{})
+	then(err, api.ConditionPaused)
+	then(leader.Resume(t.Context(), "fail"), api.ConditionNodePause)
+	_, err = leader.ResumeAll(t.Context(), "fail")
+	then(err, "")
+}
+
+func TestOutvotedNodeSaysWhichJobsWillNotRun(t *testing.T) {
+	t.Parallel()
+	agents := startCluster(t, 3, scopeJobs, "")
+	awaitLeader(t, agents)
+	a := agents[0]
+	a.write("jobs.yaml", strings.Replace(scopeJobs, "name: fail", "name: new", 1))
+	testutil.Await(t, "a reload warns", func() bool {
+		status, err := a.client.Reload(t.Context())
+		testutil.Must(t, err)
+		return len(status.Warnings) > 0 && strings.Contains(status.Warnings[len(status.Warnings)-1].Message, "outvoted by node-b, node-c")
 	})
-	if health, err := one.client.Ready(t.Context()); err != nil || !health.OK {
-		t.Errorf("without quorum: %+v, %v", health, err)
-	}
-	if err := one.client.Start(t.Context(), "slow"); err != nil {
-		t.Fatal(err)
-	}
-	stopped := make(chan error, 1)
-	go func() { stopped <- one.Stop(context.Background()) }()
-	testutil.Await(t, "the agent tells that it stops", func() bool {
-		health, err := one.client.Ready(t.Context())
-		return err == nil && health == api.Health{Reason: "the agent is stopping"}
-	})
-	if resp, body := one.request("GET", "/ready", nil); resp.StatusCode != 503 || body != "the agent is stopping" {
-		t.Errorf("as text: %d %q", resp.StatusCode, body)
-	}
-	if resp, _ := one.request("GET", "/health", nil); resp.StatusCode != 200 {
-		t.Errorf("an agent that stops in peace is to be killed: %d", resp.StatusCode)
-	}
-	if err := os.WriteFile(pipe, []byte("go\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := <-stopped; err != nil {
-		t.Error(err)
+	a.awaitConditions("new", api.ConditionStopped)
+	a.awaitConditions("long", "")
+}
+
+func TestSuccessUnderANewHostNameEndsAFailure(t *testing.T) {
+	t.Parallel()
+	data := map[string]string{"data.yaml": "dataDir: " + t.TempDir()}
+	for _, life := range []struct{ name, command, want string }{{"old", "exit 1", api.ConditionFailing}, {"new", "exit 0", ""}} {
+		a := startNode(t, life.name, "jobs: [{name: j, schedule: manual, command: "+life.command+"}]", "", data)
+		_, err := a.client.StartRun(t.Context(), "j")
+		testutil.Must(t, err)
+		a.awaitConditions("j", life.want)
+		testutil.Must(t, a.Stop(t.Context()))
 	}
 }
 
-// A request that arrives before the start waits for it.
-func TestReadyBeforeTheStart(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "a.yaml")
-	if err := os.WriteFile(file, []byte("web: {listen: ['http://127.0.0.1:0']}\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	log := &testutil.Buffer{}
-	a, err := New(Options{ConfigFiles: []string{file}, Stdout: log, Stderr: log})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer a.Stop(context.Background())
-	conn, err := net.Dial("tcp", a.Addresses()[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
-	_, err = io.WriteString(conn, "GET /ready HTTP/1.0\r\n\r\n")
-	if err := errors.Join(err, a.Start(t.Context())); err != nil {
-		t.Fatal(err)
-	}
-	if answer, err := io.ReadAll(conn); !strings.HasPrefix(string(answer), "HTTP/1.0 200 ") {
-		t.Errorf("got %q, %v", answer, err)
+func TestChainSaysThatItLacksRecords(t *testing.T) {
+	t.Parallel()
+	a := startAgent(t, "jobs: [{name: dump, schedule: manual, command: x}, {name: check, after: dump, command: x}, {name: send, after: check, command: x}]", "")
+	round := time.Now().Add(-time.Hour).Truncate(time.Second) // before its records began
+	testutil.Must(t, a.history.AddRun(history.Run{ID: "r", Job: "send", Node: "node-a", Attempt: 1, Outcome: history.Success, Firing: round, StartedAt: round, FinishedAt: round}))
+	chain, err := a.client.ChainWithArchive(t.Context(), "dump", round)
+	testutil.Must(t, err)
+	for _, step := range chain.Steps[:2] {
+		if step.State != "" || !strings.Contains(step.Reason, "lacks records") {
+			t.Errorf("%+v", step)
+		}
 	}
 }

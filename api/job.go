@@ -73,6 +73,8 @@ type Job struct {
 
 	// Missed is the newest missed firing, unless the job has run since.
 	Missed *Missed `json:"missed,omitempty"`
+	// RanOn names the nodes of the last 50 runs, of a job that runs on each node.
+	RanOn []string `json:"ran_on,omitempty"`
 	// FailingOn names the nodes on which the newest run failed, of a job that runs on each node.
 	FailingOn []string `json:"failing_on,omitempty"`
 	// LastError is the last line that the newest run printed, if it failed.

@@ -149,7 +149,7 @@ startKeys({
   Enter: onSubject((name) => go(jobAddress(name))),
   r: operate((name) => void actions.run(name)),
   x: operate((name) => (page.job === name ? page.stop() : void actions.cancel(name))),
-  p: operate((name) => (store.entries.get(name)?.job.paused ? void actions.resume({ job: name }) : go(`#pause/${encodeURIComponent(name)}`))),
+  p: operate((name) => (store.entries.get(name)?.paused ? void actions.resume({ job: name }) : go(`#pause/${encodeURIComponent(name)}`))),
   c: onSubject((name) => void actions.copy(store.entries.get(name)?.job.command ?? '', 'the command')),
   g: () => store.refresh(),
   t: () => {

@@ -196,7 +196,7 @@ function peerRow(peer, cluster, owned, skews, certs) {
     h('td', { class: 'tight' }, id === '' ? '–' : button(format.shortID(id), () => void actions.copy(id, 'the job-set id'), { class: `plain small mono${differs ? ' is-warning' : ''}`, title: `${id}${differs ? '\ndiffers from this node' : ''}` })),
     h('td', { class: 'tight dim', 'data-seen': peer.host }),
     skews ? h('td', { class: 'tight', 'data-skew': peer.host, title: 'Clock offset from this node' }) : null,
-    certs ? h('td', { class: 'tight' }, peer.certificate_expires ? expiryText(peer.certificate_expires) : '–') : null);
+    certs ? h('td', { class: 'tight' }, peer.certificate_expires ? expiryText(peer.certificate_expires, peer.certificate_renew_at) : '–') : null);
 }
 
 /**
@@ -211,9 +211,9 @@ function aheadText({ ahead, within }) {
   return `${format.duration(apart)} ${ahead > 0 ? 'ahead' : 'behind'}`;
 }
 
-/** @param {string} end */
-function expiryText(end) {
-  const { days, kind } = remaining(end, store.now());
+/** @param {string} end @param {string} [renewAt] */
+function expiryText(end, renewAt) {
+  const { days, kind } = remaining(end, store.now(), renewAt);
   return h('span', { class: kind, title: format.utc(end) }, days < 0 ? 'expired' : `${format.coarse(days * 86_400)} left`);
 }
 
@@ -223,8 +223,8 @@ const uses = { cluster: 'Certificate of this node', cluster_ca: 'Cluster CA', we
 /** @param {Cluster} cluster */
 function certificates(cluster) {
   const list = cluster.certificates ?? [];
-  return list.length === 0 ? null : h('p', { class: 'certificates dim', 'data-testid': 'certificates' }, ...list.flatMap(({ use, expires: end }, i) => [
-    i > 0 ? ' · ' : null, `${uses[use] ?? use}: `, expiryText(end),
+  return list.length === 0 ? null : h('p', { class: 'certificates dim', 'data-testid': 'certificates' }, ...list.flatMap(({ use, expires: end, renew_at: renewAt }, i) => [
+    i > 0 ? ' · ' : null, `${uses[use] ?? use}: `, expiryText(end, renewAt),
   ]));
 }
 

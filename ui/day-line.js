@@ -3,7 +3,7 @@
 /** @import {Entry} from './store.js' */
 import { h, redraw } from './dom.js';
 import { time } from './format.js';
-import { lookOf } from './health.js';
+import { lookOf, pauseOf } from './health.js';
 import { mark } from './marks.js';
 import { needsAttention } from './verdict.js';
 
@@ -23,7 +23,7 @@ export function drawDayLine(line, entries, now) {
     const since = failing || health === 'lost' ? job.last_run?.finished_at : job.missed?.firing ?? job.running_on?.[0]?.started_at ?? job.owed?.first;
     return [Math.max(0, percent(since ? Date.parse(since) : now)), { name: job.name, look: lookOf({ health, failing }) }];
   }))];
-  const due = [...new Set(entries.flatMap(({ job, nextAt }) => (nextAt && !job.paused && nextAt < now + reach ? percent(nextAt) : [])))];
+  const due = [...new Set(entries.flatMap(({ job, nextAt }) => (nextAt && !pauseOf(job) && nextAt < now + reach ? percent(nextAt) : [])))];
   const fullHour = new Date(now + hour / 2).setMinutes(0, 0, 0);
   const place = (/** @type {HTMLElement} */ element, /** @type {number} */ left) => {
     element.style.left = `${left}%`;

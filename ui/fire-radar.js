@@ -4,7 +4,7 @@
 /** @import {Entry} from './store.js' */
 import { h, isolated, replace, setAttribute, setText, svg, tableHead } from './dom.js';
 import * as format from './format.js';
-import { healths } from './health.js';
+import { healths, pauseOf } from './health.js';
 import { mark } from './marks.js';
 import { store } from './store.js';
 
@@ -77,7 +77,7 @@ class FireRadar extends HTMLElement {
       return;
     }
     const all = store.list().flatMap((entry) => (entry.nextAt !== null && entry.job.enabled ? [{ entry, at: entry.nextAt }] : [])).sort((a, b) => a.at - b.at);
-    const due = all.filter(({ entry }) => !entry.job.paused);
+    const due = all.filter(({ entry }) => !pauseOf(entry.job));
     // Dots of the same minute are offset alternately to the right and left.
     /** @type {Map<number, number>} */
     const seen = new Map();
@@ -89,7 +89,7 @@ class FireRadar extends HTMLElement {
     this.#placed = dots;
     replace(this.#dots, ...dots.map(({ entry, at }) => svg('circle', {
       class: `is-${entry.failing ? 'failed' : entry.health}`, r: 4.5, 'data-job': entry.job.name, 'data-open': entry.job.name,
-    }, svg('title', {}, `${entry.job.name}, ${format.utc(at)}${entry.job.paused ? ', but paused' : ''}`))));
+    }, svg('title', {}, `${entry.job.name}, ${format.utc(at)}${pauseOf(entry.job) ? ', but paused' : ''}`))));
     setAttribute(this.#drawing, 'aria-label', `${format.count(due.length, 'job')} will fire; the table lists the next ones.`);
     const shown = JSON.stringify(due.slice(0, maxRows).map(({ entry: { job, health, failing }, at }) => [job.name, health, failing, at]));
     if (shown !== this.#shown) {

@@ -1,6 +1,6 @@
-// Derives the health of a job from its state.
+// Chooses the look of a job by the agent's judgement and by its current run.
 
-/** @import {HistoryEntry, Job} from './types.js' */
+/** @import {Condition, HistoryEntry, Job, JobHealth} from './types.js' */
 
 /** @typedef {'failed'|'missed'|'late'|'lost'|'running'|'paused'|'cancelled'|'pending'|'ok'|'disabled'} Health */
 
@@ -67,11 +67,25 @@ export function runningFor(job, now) {
 }
 
 /**
- * Whether the newest run failed, also while the next one is running, or keeps the job from running.
+ * What the agent has found of one kind, if anything.
+ * @param {{health?: JobHealth}} job
+ * @param {Condition['kind']} kind
+ */
+export const condition = ({ health }, kind) => health?.conditions?.find((found) => found.kind === kind);
+
+/** A pause of a job on any node. @param {Job} job */
+export const anyPause = (job) => job.paused ?? job.paused_on?.[0];
+
+/** The pause that keeps a job from running, if any. @param {Job} job */
+export const pauseOf = (job) => condition(job, 'paused') && anyPause(job);
+
+/**
+ * Whether the newest run failed, also while the next one is running. A lost run has its own look.
  * @param {Job} job
  */
 export function failing(job) {
-  return job.enabled && (job.last_run?.outcome === 'failure' || job.blocked === true || droppedRetry(job) || (job.failing_on ?? []).length > 0);
+  const onlyLost = job.last_run?.outcome === 'lost' && !job.blocked && !job.failing_on;
+  return condition(job, 'failing') !== undefined && !onlyLost;
 }
 
 /** Whether the newest record is of a retry that never started, so that the failure before it is final. @param {Job} job */
@@ -91,24 +105,30 @@ export const isApproval = (reason) => reason === 'it waits for an approval';
  */
 export function healthOf(job, now) {
   if (!job.enabled) {
-    return job.missed?.code === 'disabled' ? 'missed' : 'disabled'; // the former: this machine can't run it
+    return condition(job, 'missed') ? 'missed' : 'disabled'; // the former: this machine can't run it
+  }
+  if (condition(job, 'stopped')) {
+    return 'failed';
   }
   if (job.waits_for && !failing(job)) {
     return 'late';
   }
   if (job.running) {
-    return job.overdue || (job.waiting && activeRuns(job).length === 0) || (unusual(runningFor(job, now), usual(job.history)) ?? 0) > 1 ? 'late' : 'running';
+    return condition(job, 'overdue') || (job.waiting && activeRuns(job).length === 0) || (unusual(runningFor(job, now), usual(job.history)) ?? 0) > 1 ? 'late' : 'running';
   }
   if (failing(job)) {
     return 'failed';
   }
-  if (job.missed) {
+  if (condition(job, 'missed')) {
     return 'missed';
   }
-  if (job.paused) {
+  if (condition(job, 'failing')) {
+    return 'lost';
+  }
+  if (pauseOf(job)) {
     return 'paused';
   }
-  return (job.owed && !job.after) || isApproval(job.owed?.waits) || job.waiting || job.overdue ? 'late' : job.last_run ? healthOfOutcome(job.last_run.outcome) : 'pending';
+  return (job.owed && !job.after) || isApproval(job.owed?.waits) || job.waiting || condition(job, 'overdue') ? 'late' : job.last_run ? healthOfOutcome(job.last_run.outcome) : 'pending';
 }
 
 /**

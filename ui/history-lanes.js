@@ -2,7 +2,7 @@
 
 /** @import {AgentEvent, PeerStatus, Run} from './types.js' */
 /** @import {Entry} from './store.js' */
-import { healthOfOutcome } from './health.js';
+import { healthOfOutcome, pauseOf } from './health.js';
 import { cause } from './job-words.js';
 import { statuses } from './members.js';
 
@@ -122,7 +122,7 @@ export function jobLanes(entries, events, from, to) {
       lane.intervals.push({ from: began ? Date.parse(began) : from, to: null, kind: 'is-running', words: 'running' });
     }
     if (nextAt !== null && nextAt <= to && job.enabled) {
-      lane.marks.push({ at: nextAt, kind: job.paused ? 'held' : 'next', words: job.paused ? 'due, but paused' : 'next firing' });
+      lane.marks.push({ at: nextAt, kind: pauseOf(job) ? 'held' : 'next', words: pauseOf(job) ? 'due, but paused' : 'next firing' });
     }
   }
   return [...lanes.values()]

@@ -10,7 +10,7 @@ import { drawDayLine } from './day-line.js';
 import { button, h, isolated, redraw, replace, setAttribute, setText } from './dom.js';
 import { coarse, count, when } from './format.js';
 import { FoundLines } from './found-lines.js';
-import { healths, lookOf, runningFor, unusual, usual } from './health.js';
+import { anyPause, healths, lookOf, pauseOf, runningFor, unusual, usual } from './health.js';
 import { detail, sentence } from './job-words.js';
 import { labelled, mark } from './marks.js';
 import { statuses } from './members.js';
@@ -32,7 +32,7 @@ const shows = {
   missed: ['Missed', (entry) => entry.job.missed !== undefined],
   late: ['Late', (entry) => entry.health === 'late' || entry.job.overdue !== undefined],
   running: ['Running', (entry) => entry.job.running],
-  paused: ['Paused', (entry) => entry.job.paused !== undefined],
+  paused: ['Paused', (entry) => anyPause(entry.job) !== undefined],
 };
 
 const groups = ['', 'Acknowledged', 'Other jobs', 'Disabled'];
@@ -58,8 +58,9 @@ function next({ job, nextAt }, now) {
   if (!job.enabled || job.running) {
     return ['', ''];
   }
-  if (job.paused) {
-    return [job.paused.until ? when(job.paused.until, now) : '', 'after pause'];
+  const pause = pauseOf(job);
+  if (pause) {
+    return [pause.until ? when(pause.until, now) : '', 'after pause'];
   }
   if (nextAt === null) {
     return ['', job.schedule === '@reboot' ? 'at boot' : job.after ? job.schedule : job.schedule === 'manual' ? 'on request' : 'never'];
@@ -125,7 +126,8 @@ class JobRow {
     const message = plain(detail(job));
     setText(/** @type {Element} */ (this.#detail.firstElementChild), message);
     this.#detail.hidden = message === '' || !needsAttention(entry);
-    this.#nodes.draw(store.everywhere(job) ? store.nodes.filter((node) => store.allows(job, node)) : entry.nodes, store.everywhere(job) && !job.nodes);
+    const ranOn = store.everywhere(job) ? store.nodes.filter((node) => entry.nodes.includes(node) || job.ran_on?.includes(node)) : entry.nodes;
+    this.#nodes.draw(ranOn, store.everywhere(job) && ranOn.length === store.nodes.length);
     drawTrend(this.#trend, job.history);
     this.tick(store.now());
   }
@@ -348,7 +350,7 @@ export class JobList extends HTMLElement {
     const wanted = shows[show]?.[1] ?? (() => true);
     const ranks = ['failed', 'missed', 'late', 'lost'];
     const list = store.list()
-      .filter((entry) => wanted(entry) && (!node || (store.everywhere(entry.job) && store.allows(entry.job, node)) || entry.nodes.includes(node)) && words.every((word) => entry.text.includes(word)))
+      .filter((entry) => wanted(entry) && (!node || (store.everywhere(entry.job) && store.allows(entry.job, node)) || entry.nodes.includes(node) || entry.job.clusterOwner === node) && words.every((word) => entry.text.includes(word)))
       .map((entry) => ({ entry, group: this.#group(entry) }))
       .sort((a, b) => a.group - b.group
         || (a.group < 2 ? ranks.indexOf(lookOf(a.entry)) - ranks.indexOf(lookOf(b.entry)) : 0)

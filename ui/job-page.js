@@ -47,6 +47,7 @@ export class JobPage extends HTMLElement {
   #error = h('code', { class: 'last' }, isolated(''));
   #retry = button('Retry from here', () => this.#round && askRetry(this.#round, this.job), { class: 'primary operates', hidden: true, 'data-testid': 'retry-button' });
   #repair = h('p', { class: 'dim repair operates', hidden: true }, 'The chain has stopped here. "Run now" starts only this job: the chain will not continue.');
+  #commands = h('div', { class: 'dim repair', 'data-testid': 'repair-commands' });
   // Buttons keep their position in every state, so that none moves under the pointer.
   #start = actionButton('Run now', () => void actions.run(this.job), { class: 'primary operates', 'data-testid': 'run-button' });
   #pause = actionButton('Pause', () => this.pauseOrResume(), { class: 'operates', 'data-testid': 'pause-button' });
@@ -70,7 +71,7 @@ export class JobPage extends HTMLElement {
       h('div', { class: 'acts' }, this.#retry, this.#start, this.#form, this.#pause,
         button('Copy link', () => this.#copyLink()),
         button('Copy command', () => void actions.copy(store.entries.get(this.job)?.job.command ?? '', 'the command')), this.#stop),
-      this.#repair, this.#attempts,
+      this.#repair, this.#commands, this.#attempts,
       this.#split);
     store.on('jobs', (changed) => {
       if (this.job && (changed === null || changed.has(this.job))) {
@@ -116,7 +117,7 @@ export class JobPage extends HTMLElement {
   }
 
   pauseOrResume() {
-    if (store.entries.get(this.job)?.job.paused) {
+    if (store.entries.get(this.job)?.paused) {
       void actions.resume({ job: this.job });
     } else {
       location.hash = `#pause/${encodeURIComponent(this.job)}`;
@@ -201,14 +202,16 @@ export class JobPage extends HTMLElement {
     this.#error.classList.toggle('is-failed', look === 'failed');
     this.#chain.href = chainAddress(this.job, this.run ? run?.firing : isApproval(job.owed?.waits) ? job.owed?.first : '');
     this.#retry.hidden = this.#repair.hidden = !this.#round;
+    const repairs = (job.health?.conditions ?? []).map(({ advice, command }) => ({ advice, command }));
+    redraw(this.#commands, repairs, () => repairs.map(({ advice, command }) => h('p', {}, `${advice}: `, h('code', {}, isolated(command)))));
     this.#start.classList.toggle('primary', !this.#round);
     this.#start.disabled = !job.enabled || !job.command;
     // Not hidden: the cluster may become known later, and the other buttons would move.
     this.#form.disabled = this.#start.disabled || store.cluster?.backend !== 'gossip';
     setText(this.#start, job.parameters ? 'Run …' : 'Run now');
     this.#stop.disabled = !job.running && !job.retry;
-    setText(this.#pause, job.paused ? 'Resume' : 'Pause');
-    this.#pause.disabled = !job.enabled && !job.paused;
+    setText(this.#pause, entry.paused ? 'Resume' : 'Pause');
+    this.#pause.disabled = !job.enabled && !entry.paused;
     const facts = [...runFacts(run, usual(job.history)), ...jobFacts(entry)];
     redraw(this.#facts, facts, () => pairs(facts));
     // Redraw only if the data has changed, and not during a click.

@@ -5,6 +5,7 @@ import * as api from './api.js';
 import { h, isolated, tableHead } from './dom.js';
 import * as format from './format.js';
 import { JobPart } from './job-part.js';
+import { condition } from './health.js';
 import { store } from './store.js';
 
 /** @type {Record<string, string>} */
@@ -13,13 +14,32 @@ const kinds = { run: 'is-ok', missed: 'is-failed', abandoned: 'is-failed', denie
 /** @param {string|null} [at] */
 const when = (at) => (at ? format.when(at, store.now(), true) : '–');
 
+/** The verdicts of this node that say nothing about the others. */
+const onlyHere = ['not-leader', 'not-owner', 'excluded', 'paused'];
+
+/** What the cluster would do with a firing that was due now. @param {Why} why */
+function verdict(why) {
+  const { node, now, health } = why;
+  if (!now) {
+    return null;
+  }
+  const obstacle = condition(why, 'stopped') ?? condition(why, 'paused');
+  if (obstacle) {
+    return h('p', { class: 'verdict would-skip' }, h('strong', {}, 'A firing now would not run'), ': ', isolated(`${obstacle.kind}, ${obstacle.detail}.`));
+  }
+  const elsewhere = onlyHere.includes(now.code) && health?.runs_on;
+  const action = elsewhere ? 'run' : now.action;
+  return h('p', { class: `verdict would-${action}` },
+    h('strong', {}, `A firing now would ${action === 'run' ? 'run' : 'not run'} on `, isolated(elsewhere ? format.listed(elsewhere) : node)), ': ', isolated(now.reason), '.');
+}
+
 /** @param {Why} why */
-function draw({ node, now, owed, decisions, missed }) {
+function draw(why) {
+  const { node, owed, decisions, missed } = why;
+  const waiting = condition(why, 'approval') ? 'To approve' : 'Yet to run';
   return [
-    now ? h('p', { class: `verdict would-${now.action}` },
-      h('strong', {}, `A firing now would ${now.action === 'run' ? 'run' : 'not run'} on `, isolated(node)), ': ', isolated(now.reason), '.',
-      now.owner && now.owner !== node ? h('span', {}, ' Its owner is ', isolated(now.owner), '.') : null) : null,
-    owed ? h('p', { class: 'remark' }, `Owed: ${format.count(owed.count, 'firing')} since ${when(owed.first)}. `, isolated(owed.waits ?? '')) : null,
+    verdict(why),
+    owed ? h('p', { class: 'remark' }, `${waiting}: ${format.count(owed.count, 'firing')} since ${when(owed.first)}. `, isolated(owed.waits ?? '')) : null,
     h('h2', {}, 'Recent firings'),
     decisions.length === 0
       ? h('p', { class: 'dim' }, 'No firing was due on this node since the agent started.')

@@ -1,8 +1,8 @@
 // Describes the state of a job in a sentence.
 
 /** @import {Job, Run} from './types.js' */
-import { count, coarse, duration, span, when } from './format.js';
-import { droppedRetry, failing, activeRuns, healthOf, isApproval, runningFor, unusual, usual } from './health.js';
+import { count, coarse, duration, listed, span, when } from './format.js';
+import { activeRuns, condition, droppedRetry, failing, healthOf, isApproval, pauseOf, runningFor, unusual, usual } from './health.js';
 
 /** @param {string|null|undefined} text */
 const trimPeriod = (text) => (text ?? '').replace(/\.$/, '');
@@ -47,17 +47,18 @@ function follows(job, last, now) {
   if (!due) {
     return job.blocked ? blocked : '';
   }
-  if (job.retry?.waits && !job.paused) {
+  if (job.retry?.waits && !pauseOf(job)) {
     return `Tries again later: ${job.retry.waits}.`;
   }
   const wait = Date.parse(due) - now;
-  return job.paused ? 'Tries again after the pause.' : wait < 1000 ? 'Tries again now.' : `Tries again in ${coarse(wait / 1000)}${last.retry_at && last.node ? ` on ${last.node}` : ''}.`;
+  return pauseOf(job) ? 'Tries again after the pause.' : wait < 1000 ? 'Tries again now.' : `Tries again in ${coarse(wait / 1000)}${last.retry_at && last.node ? ` on ${last.node}` : ''}.`;
 }
 
 /** The checks of a job's sla, in words. @type {Record<string, string>} */
 const limits = {
   maxTimeSinceSuccess: 'Overdue: no recent run has succeeded.', lateAfter: 'Overdue: a run has not started in time.',
   maxRuntime: 'Overdue: running longer than its limit.', maxChainRuntime: 'Overdue: its chain has not finished in time.',
+  maxConsecutiveFailures: 'Too many runs in a row have failed.',
 };
 
 /**
@@ -67,6 +68,18 @@ const limits = {
  * @returns {string}
  */
 export function sentence(job, now) {
+  if (condition(job, 'stopped')) {
+    return 'Will not run.';
+  }
+  const runsOn = job.health?.runs_on ? `, still runs on ${listed(job.health.runs_on)}` : '';
+  return `${state(job, now)}${condition(job, 'node-pause') ? ` Paused${pausedOn(job)}${runsOn}.` : ''}`;
+}
+
+/** Names the nodes that have their own pause of a job. @param {Job} job */
+export const pausedOn = (job) => (job.paused_on && !job.paused?.everywhere ? ` on ${listed(job.paused_on.map((pause) => pause.node ?? ''))}` : '');
+
+/** @param {Job} job @param {number} now */
+function state(job, now) {
   const last = job.last_run;
   if (last && failing(job)) {
     return [failure(job, last, now), follows(job, last, now), job.overdue && 'Overdue.', isApproval(job.owed?.waits) && 'Needs approval.'].filter(Boolean).join(' ');
@@ -96,8 +109,10 @@ export function sentence(job, now) {
         : `Running for ${span(took)}, ${ratio(unusual(took, usual(job.history)) ?? 1)} times as long as usual.`;
     case 'running':
       return took === null ? 'Starting.' : `Running since ${when(now - 1000 * took, now)}.`;
-    case 'paused':
-      return `Paused${job.paused?.until ? ` until ${when(job.paused.until, now)}` : ''}${job.paused?.note ? `: ${trimPeriod(job.paused.note)}` : ''}.`;
+    case 'paused': {
+      const pause = pauseOf(job);
+      return `Paused${pausedOn(job)}${pause?.until ? ` until ${when(pause.until, now)}` : ''}${pause?.note ? `: ${trimPeriod(pause.note)}` : ''}.`;
+    }
     case 'disabled':
       return 'Disabled in the configuration.';
     case 'pending':
@@ -140,11 +155,15 @@ export function explanation(run, job) {
  * @param {Job} job
  */
 export function detail(job) {
+  const stopped = condition(job, 'stopped');
+  if (stopped) {
+    return stopped.detail;
+  }
   const last = job.last_run;
   if (last && failing(job)) {
     return last.outcome === 'failure' ? explanation(last, job) : job.last_error ?? ''; // it failed on another node
   }
-  return job.waiting ?? job.missed?.reason ?? (job.paused || isApproval(job.owed?.waits) ? '' : job.owed?.waits ?? '');
+  return job.waiting ?? job.missed?.reason ?? (pauseOf(job) || isApproval(job.owed?.waits) ? '' : job.owed?.waits ?? '');
 }
 
 /** @type {Record<string, string>} */

@@ -26,7 +26,7 @@ import { listed, when } from './format.js';
 export const statuses = {
   self: { kind: 'is-running', glyph: '◉', words: 'serves this page' },
   agreed: { kind: 'is-ok', glyph: '●', words: 'runs the same jobs' },
-  syncing: { kind: 'is-warning', glyph: '◐', words: 'has different jobs, as during a rollout' },
+  syncing: { kind: 'is-warning', glyph: '◐', words: 'has different jobs' },
   drifted: { kind: 'is-failed', glyph: '◧', words: 'has had different jobs for several checks' },
   untrusted: { kind: 'is-failed', glyph: '✗', words: 'fails the certificate check' },
   conflict: { kind: 'is-failed', glyph: '⚠', words: 'has the same name as another node' },
@@ -151,9 +151,13 @@ export function role(cluster) {
  * The days until a certificate expires, and the CSS class for that.
  * @param {string} end
  * @param {number} now
+ * @param {string} [renewAt] from when the agent warns of it
  * @returns {{days: number, kind: string}}
  */
-export function remaining(end, now) {
+export function remaining(end, now, renewAt = end) {
   const days = (Date.parse(end) - now) / 86_400_000;
-  return { days, kind: days < 3 ? 'is-failed' : days < 14 ? 'is-warning' : '' };
+  if (now < Date.parse(renewAt)) {
+    return { days, kind: '' };
+  }
+  return { days, kind: days < 3 ? 'is-failed' : 'is-warning' };
 }

@@ -3,7 +3,7 @@
 import * as actions from './actions.js';
 import { jobAddress } from './addresses.js';
 import { h, isolated, replace, setAttribute } from './dom.js';
-import { healths } from './health.js';
+import { anyPause, healths } from './health.js';
 import { openHelp } from './help-sheet.js';
 import { openMitigation } from './mitigation.js';
 import { openTail } from './multi-tail.js';
@@ -92,7 +92,7 @@ function jobCommands() {
     if (job.running) {
       list.push({ label: 'Stop', hint: '', job: name, operates: true, act: () => void actions.cancel(name) });
     }
-    if (job.paused) {
+    if (anyPause(job)) {
       list.push({ label: 'Resume', hint: '', job: name, operates: true, act: () => void actions.resume({ job: name }) });
     } else if (job.enabled) {
       list.push({ label: 'Pause', hint: '', job: name, operates: true, act: () => {

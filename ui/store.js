@@ -3,7 +3,7 @@
 /** @import {Access, AgentEvent, Cluster, ConfigStatus, Job, Machine} from './types.js' */
 /** @import {Health} from './health.js' */
 import * as api from './api.js';
-import { failing, activeRuns, healthOf } from './health.js';
+import { activeRuns, anyPause, condition, failing, healthOf } from './health.js';
 import { allows } from './patterns.js';
 import { onPref, pref } from './prefs.js';
 
@@ -12,6 +12,7 @@ import { onPref, pref } from './prefs.js';
  * @typedef {object} Entry
  * @property {Job} job
  * @property {Health} health
+ * @property {boolean} paused on any node
  * @property {boolean} failing
  * @property {string[]} nodes on which it runs, or ran last
  * @property {number|null} nextAt milliseconds of the agent's clock
@@ -567,7 +568,7 @@ class Store {
       before.order = order; // the rest of this response is outdated
       return;
     }
-    let nextAt = job.scheduled_in === null || job.blocked ? null : this.now() + 1000 * job.scheduled_in;
+    let nextAt = job.scheduled_in === null || job.blocked || condition(job, 'stopped') ? null : this.now() + 1000 * job.scheduled_in;
     // Ignore small differences, so that countdowns do not jump.
     if (nextAt !== null && before?.nextAt && Math.abs(before.nextAt - nextAt) < 1500) {
       nextAt = before.nextAt;
@@ -576,7 +577,8 @@ class Store {
       job,
       health: healthOf(job, this.now()),
       failing: failing(job),
-      nodes: [...new Set(job.running ? activeRuns(job).map((run) => run.node) : [job.last_run?.node ?? job.clusterOwner ?? ''])].filter(Boolean),
+      paused: anyPause(job) !== undefined,
+      nodes: [...new Set(job.running ? activeRuns(job).map((run) => run.node) : [job.last_run?.node ?? ''])].filter(Boolean),
       nextAt,
       text: `${job.name}\n${job.command}\n${job.last_error ?? ''}`.toLowerCase(),
       order,

@@ -26,7 +26,9 @@
  * @property {number} [output_lines] how many lines it printed
  */
 
-/** @typedef {{since: string, until: string|null, note: string|null, by: string|null, warning?: string, everywhere?: boolean, match?: string}} Pause */
+/** @typedef {{since: string, until: string|null, note: string|null, by: string|null, warning?: string, everywhere?: boolean, match?: string, node?: string}} Pause */
+/** @typedef {{kind: 'stopped'|'failing'|'missed'|'overdue'|'approval'|'paused'|'node-pause', detail: string, advice: string, command: string}} Condition */
+/** @typedef {{runs_on?: string[], conditions?: Condition[]}} JobHealth */
 /** @typedef {{pause?: Pause, unreached: string[]}} ClusterPause */
 /** @typedef {{run_id: string, node: string, started_at: string, trigger: string, attempt: number, by?: string, firing?: string, unreachable?: boolean}} RunningRun */
 /** @typedef {{count: number, first: string, last: string, waits?: string}} Owed */
@@ -57,6 +59,9 @@
  * @property {string} [concurrencyPolicy]
  * @property {Missed} [missed]
  * @property {boolean} [blocked]
+ * @property {JobHealth} [health]
+ * @property {Pause[]} [paused_on] the pauses of single nodes
+ * @property {string[]} [ran_on]
  * @property {string[]} [failing_on]
  * @property {string} [last_error]
  * @property {string[]} [overdue] exceeded limits
@@ -144,6 +149,7 @@
 
 /**
  * @typedef {object} Why
+ * @property {JobHealth} [health]
  * @property {string} name
  * @property {string} node
  * @property {{action: string, code: string, reason: string, owner: string|null}} [now]
@@ -154,7 +160,7 @@
  */
 
 /** @typedef {{node_name: string, instance_id?: string, agreed: boolean, stopping?: boolean}} PeerMember */
-/** @typedef {{use: string, expires: string}} Certificate */
+/** @typedef {{use: string, expires: string, renew_at?: string}} Certificate */
 
 /**
  * @typedef {object} Peer
@@ -173,6 +179,7 @@
  * @property {boolean} [impaired]
  * @property {boolean} [older_version]
  * @property {string} [certificate_expires]
+ * @property {string} [certificate_renew_at]
  */
 
 /**

@@ -3,10 +3,12 @@
 /** @import {Entry} from './store.js' */
 /** @import {Pause, Peer} from './types.js' */
 import { count, time, when } from './format.js';
+import { anyPause } from './health.js';
+import { pausedOn } from './job-words.js';
 import { store } from './store.js';
 
 /** Whether a job needs attention. @param {Entry} entry */
-export const needsAttention = ({ health, failing }) => failing || health === 'missed' || health === 'late' || health === 'lost';
+export const needsAttention = ({ health, failing }) => failing || ['failed', 'missed', 'late', 'lost'].includes(health);
 
 /** The peers with a problem, those that do not answer first. @returns {Peer[]} */
 export const unhealthyPeers = () => (store.cluster?.enabled ? store.cluster.peers.filter((peer) => !['self', 'agreed', 'unknown'].includes(peer.status)) : [])
@@ -52,29 +54,29 @@ export function allHealthy() {
 }
 
 /**
- * What is paused on all nodes: patterns first, then single jobs.
- * @returns {{match?: string, job?: string, pause: Pause, jobs: number}[]}
+ * What is paused on any node: patterns first, then single jobs.
+ * @returns {{match?: string, job?: string, where?: string, pause: Pause, jobs: number}[]}
  */
 export function pauses() {
-  /** @type {Map<string, {match?: string, job?: string, pause: Pause, jobs: number}>} */
+  /** @type {Map<string, {match?: string, job?: string, where?: string, pause: Pause, jobs: number}>} */
   const found = new Map();
   for (const { job } of store.entries.values()) {
-    const pause = job.paused;
+    const pause = anyPause(job);
     if (pause) {
       const key = pause.match === undefined ? `job ${job.name}` : `match ${pause.match}`;
       const known = found.get(key);
       if (known) {
         known.jobs++;
       } else {
-        found.set(key, pause.match === undefined ? { job: job.name, pause, jobs: 1 } : { match: pause.match, pause, jobs: 1 });
+        found.set(key, pause.match === undefined ? { job: job.name, where: pausedOn(job), pause, jobs: 1 } : { match: pause.match, pause, jobs: 1 });
       }
     }
   }
   return [...found.values()].sort((a, b) => Number(a.match === undefined) - Number(b.match === undefined) || b.jobs - a.jobs);
 }
 
-/** Names the jobs of a pause. @param {{match?: string, job?: string, jobs: number}} pause */
-export const pausedWords = ({ match, job, jobs }) => (job ?? (match === '*' ? `All ${count(jobs, 'job')}` : `${match}: ${count(jobs, 'job')}`));
+/** Names the jobs of a pause. @param {{match?: string, job?: string, where?: string, jobs: number}} pause */
+export const pausedWords = ({ match, job, where = '', jobs }) => (job ? job + where : (match === '*' ? `All ${count(jobs, 'job')}` : `${match}: ${count(jobs, 'job')}`));
 
 /**
  * The overall status in a few words.

@@ -4,7 +4,7 @@
 /** @import {Entry} from './store.js' */
 import { h, isolated, replace, setText } from './dom.js';
 import * as format from './format.js';
-import { healths, lookOf } from './health.js';
+import { healths, lookOf, pauseOf } from './health.js';
 import { sentence } from './job-words.js';
 import { mark } from './marks.js';
 import { pref } from './prefs.js';
@@ -72,7 +72,7 @@ export function openWallboard(closed) {
     dialog.classList.toggle('old', wrong !== '');
     wellSince = allHealthy() && !wrong ? wellSince || Date.now() : 0;
     const list = store.list();
-    setText(counts, `${store.node || 'yacron2'} · ${format.count(list.length, 'job')} · ${list.filter((entry) => entry.job.running).length} running · ${list.filter((entry) => entry.failing).length} failing · ${list.filter((entry) => entry.job.paused).length} paused`);
+    setText(counts, `${store.node || 'yacron2'} · ${format.count(list.length, 'job')} · ${list.filter((entry) => entry.job.running).length} running · ${list.filter((entry) => entry.failing).length} failing · ${list.filter((entry) => pauseOf(entry.job)).length} paused`);
     if (wellSince && Date.now() - wellSince >= 1000 * pref('calm')) {
       const next = list.reduce((/** @type {Entry|null} */ a, b) => (b.nextAt !== null && b.job.enabled && (a?.nextAt ?? Infinity) > b.nextAt ? b : a), null);
       replace(tiles, h('div', { class: 'all-clear' }, h('p', { class: 'is-ok big' }, '● All clear'),

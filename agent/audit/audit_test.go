@@ -344,3 +344,16 @@ func TestRefusedManualStartIsNoFiring(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestFiringsOfAnOutvotedJobAreNotPending(t *testing.T) {
+	w := newWorld()
+	w.loads, w.records = w.loads[:1], nil
+	w.progress.Pending[0].First = at(0.5)
+	w.sets["none"] = Set{}
+	for _, node := range []string{"b", "c"} {
+		w.loads = append(w.loads, Load{Node: node, Origin: node, At: at(0.5), Set: "none", Event: Fresh})
+	}
+	if got := w.audit("tick").NotJudged; len(got) != 1 || got[0].Count != 20 || got[0].Reason != reasonOutvoted {
+		t.Errorf("not judged: %+v", got)
+	}
+}

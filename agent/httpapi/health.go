@@ -88,12 +88,12 @@ func (c jobRuns) pausedOn(job string, view *election.View) (pauses []api.Pause) 
 }
 
 // failingNodes returns the latest run of each node on which a job of every node is failing.
-func (c jobRuns) failingNodes(job *api.Job, view *election.View) map[string]history.Run {
+func (c jobRuns) failingNodes(recent []history.Run, nodes election.Selector, view *election.View) map[string]history.Run {
 	failing := make(map[string]history.Run)
-	for _, r := range c.recent(job.Name, shownRuns) {
+	for _, r := range recent {
 		// A later run ends the failures under names that no node has any more.
 		maps.DeleteFunc(failing, func(node string, _ history.Run) bool { return node == r.Node || c.unused(view, node) })
-		if r.Outcome == history.Failure && !c.leftOut(view, r.Node, job.Nodes) {
+		if r.Outcome == history.Failure && !c.leftOut(view, r.Node, nodes) {
 			failing[r.Node] = r
 		}
 	}

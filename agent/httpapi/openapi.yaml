@@ -1960,6 +1960,7 @@ components:
         missed: {$ref: "#/components/schemas/Missed"} # the newest, unless the job has run since; with scope=cluster
         failing_on: {type: array, description: "The nodes on which the newest run failed, of a job that runs on each node; with scope=cluster.", items: {type: string}}
         health: {$ref: "#/components/schemas/JobHealth"}
+        ran_on: {type: array, minItems: 1, description: "The nodes of the last 50 runs, of a job that runs on each node; with scope=cluster.", items: {type: string}}
         paused_on: {type: array, minItems: 1, description: The pauses of single nodes; with scope=cluster., items: {$ref: "#/components/schemas/Pause"}}
         last_error: {type: string, description: "The last line that the newest run printed, if it failed; with scope=cluster."}
     Runs:

@@ -91,7 +91,11 @@ func (c jobRuns) addProblems(out *api.Job, everywhere bool, view *election.View)
 		failed = out.LastRun.ID
 	}
 	if everywhere {
-		failing := c.failingNodes(out, view)
+		recent := c.recent(out.Name, shownRuns)
+		nodes := each(recent, func(r history.Run) string { return r.Node })
+		slices.Sort(nodes)
+		out.RanOn = slices.Compact(nodes)
+		failing := c.failingNodes(recent, out.Nodes, view)
 		out.FailingOn = slices.Sorted(maps.Keys(failing))
 		for _, node := range out.FailingOn {
 			failed = failing[node].ID
