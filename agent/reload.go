@@ -224,7 +224,9 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.dispatcher.Apply(jobs)
 	a.reports.Reloaded()
 	a.schedules.Apply(jobs.Jobs, jobs.Backend)
-	a.dispatcher.ShowPauses(jobNames(cfg)...) // some may be from an older version, or of renamed crontab entries
+	if cfg.Cluster != nil {
+		a.dispatcher.ShowPauses(jobNames(cfg)...) // they may be from an older version, renamed or lost
+	}
 	a.coordination.Apply(ctx, plan, jobSet{cfg.JobSetID, cfg.Jobs})
 	a.membership.endVoting(cfg)
 	a.applied.Configured()

@@ -51,7 +51,6 @@ func newReplicator(b *base, c replicatorConfig) *replication.Ledger {
 		},
 		OnRemoteRecords: func(news []history.Entry) {
 			c.dispatcher.OnRemoteRecords(news)
-			c.dispatcher.WithdrawLostPauses(news)
 			c.events.OnRemoteRecords(news)
 			c.losses.OnRemoteRecords(news)
 		},

@@ -62,3 +62,6 @@ type AuditPeriod struct {
 func (c *Client) Audit(ctx context.Context, job string, from, to time.Time) (Audit, error) {
 	return get[Audit](ctx, c, withQuery("/audit", "job", job, "from", timeParam(from), "to", timeParam(to)))
 }
+
+// AuditPending is the AuditPeriod.Reason of the newest firings, whose records are still to come.
+const AuditPending = "they are not decided yet"

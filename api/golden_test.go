@@ -211,7 +211,7 @@ func TestStatsOf(t *testing.T) {
 		"no rate":                {[]Run{run(OutcomeCancelled, 1)}, Stats{Total: 1, Cancelled: 1, AvgDuration: new(1.0), MinDuration: new(1.0), MaxDuration: new(1.0), LastDuration: new(1.0)}},
 		"the last did not start": {[]Run{run(OutcomeFailure, 1), {Outcome: OutcomeCancelled}}, Stats{Total: 2, Failure: 1, Cancelled: 1, SuccessRate: new(0.0), AvgDuration: new(1.0), MinDuration: new(1.0), MaxDuration: new(1.0)}},
 		"zero":                   {[]Run{run(OutcomeSuccess, 0)}, Stats{Total: 1, Success: 1, SuccessRate: new(1.0), AvgDuration: new(0.0), MinDuration: new(0.0), MaxDuration: new(0.0), LastDuration: new(0.0)}},
-		"lost":                   {[]Run{run(OutcomeSuccess, 1), run(OutcomeLost, 100)}, Stats{Total: 2, Success: 1, Lost: 1, SuccessRate: new(1.0), AvgDuration: new(1.0), MinDuration: new(1.0), MaxDuration: new(1.0)}},
+		"lost":                   {[]Run{run(OutcomeSuccess, 1), run(OutcomeLost, 100)}, Stats{Total: 2, Success: 1, Lost: 1, SuccessRate: new(0.5), AvgDuration: new(1.0), MinDuration: new(1.0), MaxDuration: new(1.0)}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := StatsOf(c.runs); !reflect.DeepEqual(got, c.want) {

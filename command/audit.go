@@ -79,7 +79,9 @@ func verdictText(a *api.Audit) string {
 		unaccounted += j.Unaccounted
 		twice += j.Twice
 		for _, p := range j.NotJudged {
-			unjudged += p.Count
+			if p.Reason != api.AuditPending {
+				unjudged += p.Count
+			}
 		}
 	}
 	firings := count(int(due), "due firing")

@@ -20,7 +20,7 @@ func TestAudit(t *testing.T) {
 	audit := func(args ...string) result {
 		return run(t, map[string]string{envAddress: serve(t, map[string]any{"/audit": answer})}, append([]string{"audit"}, args...)...)
 	}
-	audit("-from=1d").expect(t, exitOK, []string{"40 due firings with a record, and none ran twice. 2 firings without a record", "1 more job"}, nil)
+	audit("-from=1d").expect(t, exitOK, []string{"40 due firings: none is unaccounted", "1 more job"}, nil)
 	audit("-all").expect(t, exitOK, []string{"sync    20"}, nil)
 	sync := &answer.Jobs[1]
 	sync.Twice, sync.Findings = 1, []api.AuditFinding{{Kind: api.AuditTwice, First: hour(5), Last: hour(5), Count: 1, Runs: []string{"r1", "r2"}}}
@@ -31,6 +31,8 @@ func TestAudit(t *testing.T) {
 	r.expect(t, exitFailed, []string{"2 unaccounted"}, nil)
 	golden(t, "audit.txt", r.out)
 
+	answer.Jobs = []api.JobAudit{{Name: "new", Due: 1, Ran: 1, NotJudged: []api.AuditPeriod{{Count: 9, Reason: "outvoted"}}}}
+	audit().expect(t, exitOK, []string{"9 firings without a record cannot be judged"}, nil)
 	answer.Jobs = nil
 	audit("-job=typo").expect(t, exitFailed, nil, []string{`no job with a schedule matches "typo"`})
 	audit("-from=soon").expect(t, exitMisuse, nil, []string{"-from"})

@@ -25,7 +25,7 @@ func TestChainShowAndRetry(t *testing.T) {
 		"/jobs/check/firings/2026-03-01T12:00:00Z/start": api.Start{State: api.StartStarted, Node: "b"},
 	})}
 	run(t, env, "chain", "show", "dump").expect(t, exitOK, []string{"\ndump ", "\n├─ check ", "\n│  └─ tidy (also after dump) ", "\n└─ mail "}, nil)
-	run(t, env, "chain", "retry", "dump").expect(t, exitOK, []string{"Started check on b"}, nil) // tidy follows by itself
+	run(t, env, "chain", "retry", "dump").expect(t, exitOK, []string{"Started check on b"}, []string{"check may still be running"}) // tidy follows by itself
 	run(t, env, "chain", "retry", "dump", "-from", "x").expect(t, exitFailed, nil, []string{"x is not a job of this chain"})
 }
 

@@ -10,7 +10,7 @@ import (
 // columnWidths are the widths of the columns of a table, in characters.
 type columnWidths []int
 
-// maxExcess is by how many characters a cell may be longer than the median of its column, and still widen it.
+// maxExcess is by how many characters a cell may be longer than nine in ten of its column, and still widen it.
 const maxExcess = 30
 
 // fit widens the columns for some rows, of which the first may be a header. It ignores unusually long cells.
@@ -19,7 +19,8 @@ func (widths columnWidths) fit(rows [][]string) {
 		lengths := each(rows, func(row []string) int { return utf8.RuneCountInString(row[i]) })
 		slices.Sort(lengths)
 		for _, length := range lengths {
-			if length <= lengths[len(lengths)/2]+maxExcess {
+			usual := lengths[(len(lengths)-1)*9/10]
+			if length <= usual+maxExcess || len(rows) <= 2 { // a single row stays aligned with its header
 				widths[i] = max(widths[i], length)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -66,7 +67,7 @@ func eventText(e *api.Event) (subject, text string) {
 	case e.Pause != nil:
 		text = prefixed("by ", e.Pause.By)
 		if e.Kind == api.EventPaused {
-			text = pauseText(e.Pause)
+			text = health.PauseText(e.Pause)
 		}
 		subject = cmp.Or(e.Pause.Match, subject)
 	case e.Lost != nil:

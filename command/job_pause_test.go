@@ -15,6 +15,7 @@ import (
 func TestJobPause(t *testing.T) {
 	var asked, body string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(api.HeaderScope, r.URL.Query().Get("scope"))
 		data, err := io.ReadAll(r.Body)
 		if err != nil {
 			t.Error(err)

@@ -84,7 +84,7 @@ func TestPauseOnAllNodes(t *testing.T) {
 	run(t, env, "job", "pause", "a", "-cluster").expect(t, exitOK, []string{"Paused a on the nodes that were reached until 2026-03-01 13:00:00Z.\n"}, unreached)
 	run(t, env, "job", "pause", "a", "-cluster", "-format=json").expect(t, exitOK, []string{`"unreached": [`}, nil)
 	run(t, env, "job", "resume", "a", "-cluster").expect(t, exitOK, []string{"Resumed a on the nodes that were reached.\n"}, unreached)
-	want := "GET /jobs/a?scope=cluster, POST /jobs/a/pause?scope=cluster, GET /jobs/a, GET /jobs/a?scope=cluster, POST /jobs/a/pause?scope=cluster, " +
+	want := "GET /jobs/a?scope=cluster, POST /jobs/a/pause?scope=cluster, GET /jobs/a?scope=cluster, GET /jobs/a?scope=cluster, POST /jobs/a/pause?scope=cluster, " +
 		"GET /jobs/a?scope=cluster, POST /jobs/a/resume?scope=cluster"
 	if got := strings.Join(*asked, ", "); got != want {
 		t.Errorf("asked %s", got)

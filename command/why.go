@@ -153,7 +153,7 @@ func dueNowText(why *api.Why) string {
 		return "does not run (paused)"
 	case health != nil && len(health.RunsOn) > 0 && onlyHere:
 		return "runs on " + strings.Join(health.RunsOn, ", ")
-	case health == nil && leftToOwner && string(now.Owner) != why.Node:
+	case health == nil && leftToOwner && now.Owner != "" && string(now.Owner) != why.Node:
 		return "runs on " + string(now.Owner)
 	case health != nil && len(health.RunsOn) > 0 && now.Action == "run":
 		return "runs on " + strings.Join(health.RunsOn, ", ") + ": " + now.Reason

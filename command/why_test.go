@@ -124,7 +124,7 @@ func TestWhyOnAFollower(t *testing.T) {
 	ask := func() result {
 		return run(t, nil, "why", "backup", "-address", serve(t, map[string]any{"/jobs/backup/why": why}))
 	}
-	ask().expect(t, exitOK, []string{"Latest      2026-03-01 11:50:00Z: skipped (not-leader) on yacron-a"}, nil)
+	ask().expect(t, exitOK, []string{"Latest      2026-03-01 11:50:00Z: left to yacron-b"}, nil)
 	why.Decisions = append(why.Decisions, api.Decision{First: left.Firing, Firing: left.Firing, Count: 1, At: left.Firing, Outcome: "skipped", Code: "paused", Node: "yacron-b"})
 	ask().expect(t, exitOK, []string{"Latest      2026-03-01 11:50:00Z: skipped (paused) on yacron-b"}, nil)
 }

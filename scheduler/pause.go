@@ -79,15 +79,6 @@ func (d *Dispatcher) ShowPauses(jobs ...string) {
 	}
 }
 
-// WithdrawLostPauses corrects what other nodes show of the pauses that this one has lost with its data.
-func (d *Dispatcher) WithdrawLostPauses(news []history.Entry) {
-	for _, e := range news {
-		if n := e.Note; n != nil && n.Kind == history.NodePauseKind && n.Node == d.node() {
-			d.ShowPauses(n.Job)
-		}
-	}
-}
-
 // PausesChanged signals that jobs were paused or resumed.
 func (d *Dispatcher) PausesChanged() {
 	d.mu.Lock()

@@ -33,7 +33,7 @@ type Evidence struct {
 
 // The reasons for which firings are not judged, besides those of Evidence.Doubts.
 const (
-	reasonPending  = "they are not decided yet"
+	reasonPending  = api.AuditPending
 	reasonFenced   = "the job's state was lost or upgraded after them"
 	reasonChange   = "an agent started or changed its jobs around that time"
 	reasonOutvoted = "no majority of the nodes had this job, so it may not have run"

@@ -121,7 +121,7 @@ func (s subject) awaitingApproval() *api.Condition {
 	if len(s.Awaiting) > 1 {
 		detail = fmt.Sprintf("%d rounds, the oldest of %s", len(s.Awaiting), instantText(oldest))
 	}
-	return &api.Condition{Kind: api.ConditionApproval, Detail: detail, Advice: "To approve", Command: s.inRound("chain approve", oldest)}
+	return &api.Condition{Kind: api.ConditionApproval, Detail: detail, Advice: "To continue the round", Command: s.inRound("chain approve", oldest)}
 }
 
 func list(names []string) string { return strings.Join(names, ", ") }

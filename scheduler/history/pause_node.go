@@ -3,13 +3,15 @@ package history
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // NodePauseKind is the Note.Kind with which a node shows its own pause of a job to the others. The data is a Pause,
-// or absent once that was resumed. No decision depends on these notes.
+// or absent once that was resumed. A note without a job ends all earlier ones of its node, which may have lost its
+// pauses with its data. No decision depends on these notes.
 const NodePauseKind = "node-pause"
 
 // PauseEverywhere returns the pause of a job that is in force on all nodes, or nil.
@@ -24,7 +26,7 @@ func (h *DB) PauseEverywhere(job string) *Pause {
 
 // NodePauses returns the pauses of a job that are in force on single nodes, by node. self is the name of this one.
 func (h *DB) NodePauses(job, self string) map[string]Pause {
-	notes := h.Notes(NodePauseKind, job)
+	notes := h.pauseNotes(job)
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	own, paused := h.Pauses.own[job]
@@ -49,9 +51,12 @@ func (h *DB) NodePauses(job, self string) map[string]Pause {
 // ShowPauses writes a note for each of the jobs whose pause on this node is not what the newest note says.
 func (h *DB) ShowPauses(self string, jobs ...string) error {
 	var errs []error
+	if !slices.ContainsFunc(h.Notes(NodePauseKind, ""), func(n Note) bool { return n.Node == self }) {
+		errs = append(errs, h.AddNote(Note{Kind: NodePauseKind, Node: self, At: h.now()}))
+	}
 	for _, job := range jobs {
 		var newest Note
-		for _, n := range h.Notes(NodePauseKind, job) {
+		for _, n := range h.pauseNotes(job) {
 			if n.Node == self {
 				newest = n
 			}
@@ -68,6 +73,18 @@ func (h *DB) ShowPauses(self string, jobs ...string) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// pauseNotes returns the notes on the pauses of a job, oldest first, without those from lost data.
+func (h *DB) pauseNotes(job string) []Note {
+	notes := h.Notes(NodePauseKind, job)
+	if len(notes) == 0 {
+		return nil
+	}
+	for _, reset := range h.Notes(NodePauseKind, "") {
+		notes = slices.DeleteFunc(notes, func(n Note) bool { return n.Node == reset.Node && n.At.Before(reset.At) })
+	}
+	return notes
 }
 
 // notedPause returns the pause in a note; zero if it has none.

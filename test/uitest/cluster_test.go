@@ -105,7 +105,7 @@ func TestConflict(t *testing.T) {
 	p.SeeText(summary, "leader: yacron-a")
 }
 
-// Under spread each job shows its owner, as the API names it.
+// Under spread the page of a job shows its owner, and the list shows where it ran.
 func TestSpreadOwners(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -127,13 +127,20 @@ func TestSpreadOwners(t *testing.T) {
 		if j.ClusterOwner == nil {
 			t.Fatalf("%s has no owner", job.Name)
 		}
-		p.SeeText(row(job.Name), string(*j.ClusterOwner))
+		p.Click(row(job.Name))
+		p.SeeText(jobPage, string(*j.ClusterOwner))
+		p.Click(browser.TestID("view-jobs"))
 		owners[string(*j.ClusterOwner)] = true
 	}
 	if len(owners) < 2 {
 		t.Errorf("six jobs have the owners %v", owners)
 	}
-	p.SeeText(row("everywhere"), "every node")
+	for i, ranOn := range []string{"yacron-a", "yacron-a, yacron-b", "every node"} {
+		if _, err := c.Nodes[i].Client.StartRun(t.Context(), "everywhere"); err != nil {
+			t.Fatal(err)
+		}
+		p.SeeText(row("everywhere"), ranOn)
+	}
 	p.Press("2")
 	p.SeeText(panel, "spread", "owns")
 }
