@@ -31,7 +31,7 @@ type Agent struct {
 	scheduling
 	monitoring
 	drains     *drain.List
-	replicator *replication.Ledger
+	replicator *replication.Replicator
 	peers      *peer.Client
 	applied    *apply.Node
 	peerServer *peer.Server

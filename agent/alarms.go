@@ -30,7 +30,7 @@ type health struct {
 	coordination *coordination
 	dispatcher   *scheduler.Dispatcher
 	archive      *archive.Archive
-	replicator   *replication.Ledger
+	replicator   *replication.Replicator
 	applied      *apply.Node
 	web          func() *httpapi.Server // is built later
 }

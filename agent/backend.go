@@ -104,7 +104,7 @@ type backends struct {
 	*base
 	history    *history.DB
 	membership *membership
-	replicator *replication.Ledger
+	replicator *replication.Replicator
 	drains     *drain.List
 	metrics    *metrics.Metrics
 	jobStatus  func(job string) (scheduler.JobStatus, bool)

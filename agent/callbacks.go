@@ -15,10 +15,10 @@ import (
 // passes new records to the dispatcher. This file has the functions through which a part reaches one that wire builds
 // after it. No part may call them while it is being built.
 
-func (a *Agent) laterReplicator() *replication.Ledger { return a.replicator }
-func (a *Agent) laterAlarms() *alarm.Watcher          { return a.alarms }
-func (a *Agent) laterHealth() *health                 { return a.health }
-func (a *Agent) laterWeb() *httpapi.Server            { return a.web }
+func (a *Agent) laterReplicator() *replication.Replicator { return a.replicator }
+func (a *Agent) laterAlarms() *alarm.Watcher              { return a.alarms }
+func (a *Agent) laterHealth() *health                     { return a.health }
+func (a *Agent) laterWeb() *httpapi.Server                { return a.web }
 
 func (a *Agent) askArchive(ctx context.Context, node string, q archive.Request) (archive.Reply, error) {
 	return a.peers.Archive(ctx, node, q)

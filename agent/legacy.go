@@ -10,7 +10,7 @@ import (
 
 // mayRunLegacy reports whether a node with a lease backend may run a version before 0.3, which writes no heartbeats.
 // That is so if such a version was seen just now, and the view does not list the node.
-func mayRunLegacy(node string, view *election.View, records *replication.Ledger) bool {
+func mayRunLegacy(node string, view *election.View, records *replication.Replicator) bool {
 	legacy := records.Legacy()
 	if legacy == nil {
 		return false

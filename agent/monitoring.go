@@ -38,7 +38,7 @@ type monitoringConfig struct {
 	coordination *coordination
 
 	// These return parts that are built later.
-	replicator func() *replication.Ledger
+	replicator func() *replication.Replicator
 	health     func() *health
 }
 

@@ -24,7 +24,7 @@ type replicatorConfig struct {
 	answer     func(request json.RawMessage) (json.RawMessage, error) // of package peer
 }
 
-func newReplicator(b *base, c replicatorConfig) *replication.Ledger {
+func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 	records := c.storage.history
 	return replication.New(replication.Config{
 		Node:     b.node,

@@ -23,7 +23,7 @@ type schedulingConfig struct {
 	observe  func(scheduler.Event)
 
 	// These return parts that are built later.
-	replicator func() *replication.Ledger
+	replicator func() *replication.Replicator
 	alarms     func() *alarm.Watcher
 }
 

@@ -36,13 +36,13 @@ func openStorage(b *base, previous *handover, ask archiveSource, down *cleanupSt
 	older := archive.Open(archive.Config{Dir: b.dataInUse, Recent: recent, Logger: log, Ask: ask})
 	down.push("archive", func(context.Context) error { return older.Close() })
 
-	notes := trail.Records{Node: b.node, History: recent, Archive: older, Logger: log}
+	notes := trail.NoteStore{Node: b.node, History: recent, Archive: older, Logger: log}
 	return storage{
 		history:   recent,
 		archive:   older,
 		stored:    openOutput(b, older, down),
-		actions:   trail.Actions{Records: notes},
-		schedules: &trail.Schedules{Records: notes},
+		actions:   trail.Actions{NoteStore: notes},
+		schedules: &trail.Schedules{NoteStore: notes},
 	}, nil
 }
 

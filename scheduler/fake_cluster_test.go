@@ -275,7 +275,7 @@ func (c *cluster) node(name string, db *history.DB) *harness {
 
 func (c *cluster) nodes() []*harness { return []*harness{c.a, c.b, c.c} }
 
-// exchange does the work of the ledger and of the store's watch.
+// exchange does the work of the replicator and of the store's watch.
 func (c *cluster) exchange() {
 	var connected []*harness
 	c.locked(func() {

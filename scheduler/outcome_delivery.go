@@ -126,7 +126,7 @@ func (s *scribe) recorded(o core.Outcome) bool {
 func (s *scribe) infer(e *entry, o core.Outcome) {
 	r := &history.Run{Firing: timeOf(o.Firing), Repeat: timeOf(o.Asked), Attempt: o.Attempt, Trigger: string(decisionOn(o.Run).Trigger)}
 	if r.Node = s.d.roles.nodeOf(o.Holder); o.Firing == 0 {
-		return // the ledger declares it lost, because only its record identifies it
+		return // the replicator declares it lost, because only its record identifies it
 	}
 	var cost string
 	if known := s.recordOf(o); known != nil {

@@ -17,7 +17,7 @@ type Node struct {
 	Name       func() string
 	Config     func() *config.Config // the configuration in effect
 	Cluster    Cluster
-	Replicator *replication.Ledger
+	Replicator *replication.Replicator
 	Dispatcher *scheduler.Dispatcher
 	History    *history.DB
 	Stored     *output.Store // nil without a data directory

@@ -13,7 +13,7 @@ import (
 )
 
 // pageAge is how long a page is kept after it was last written: a Lease has little room, and pods get
-// a new name with each start. The ledger writes a page again every six hours.
+// a new name with each start. The replicator writes a page again every six hours.
 const pageAge = 24 * time.Hour
 
 const (

@@ -17,8 +17,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
-// Records is where an agent writes and reads notes.
-type Records struct {
+// NoteStore is where an agent writes and reads notes.
+type NoteStore struct {
 	Node    func() string
 	History *history.DB
 	Archive *archive.Archive
@@ -26,20 +26,20 @@ type Records struct {
 }
 
 // note stores a note of this node with a value as its data, and logs a failure.
-func (r Records) note(n history.Note, value any) {
+func (s NoteStore) note(n history.Note, value any) {
 	data, err := json.Marshal(value)
-	if n.Node, n.Data = r.Node(), data; err == nil {
-		err = r.History.AddNote(n)
+	if n.Node, n.Data = s.Node(), data; err == nil {
+		err = s.History.AddNote(n)
 	}
 	if err != nil {
-		r.Logger.Error("failed to write history", "kind", n.Kind, "error", err)
+		s.Logger.Error("failed to write history", "kind", n.Kind, "error", err)
 	}
 }
 
 const actionKind = "action"
 
 // Actions records and finds the actions of operators.
-type Actions struct{ Records }
+type Actions struct{ NoteStore }
 
 // maxDetail is the length of Action.Detail in bytes, and of the other texts that a client chooses.
 const maxDetail = 1000
@@ -64,7 +64,7 @@ func (s Actions) Add(a api.Action) {
 }
 
 func size(a *api.Action) int {
-	data, _ := json.Marshal(a) // Records.note reports an error
+	data, _ := json.Marshal(a) // NoteStore.note reports an error
 	return len(data)
 }
 

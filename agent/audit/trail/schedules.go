@@ -38,7 +38,7 @@ const (
 
 // Schedules notes which schedules this node has, as package audit describes.
 type Schedules struct {
-	Records
+	NoteStore
 
 	mu     sync.Mutex
 	id     string // of the set in force

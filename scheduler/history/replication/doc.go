@@ -10,5 +10,5 @@
 // Nothing is decided by these records. One that arrives late, or not at all, never causes a second run.
 //
 // Nodes whose backend is a store have no connections to each other. They write their newest
-// changes into a page of that store, and ask in it for those that they have missed; see [Ledger.Post].
+// changes into a page of that store, and ask in it for those that they have missed; see [Replicator.Post].
 package replication

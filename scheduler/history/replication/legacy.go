@@ -11,7 +11,7 @@ import (
 var ErrSilent = errors.New("the node does not share its records")
 
 // Legacy returns the newest progress of a version before 0.3 that this node or another one knows of, or nil.
-func (l *Ledger) Legacy() *history.Legacy {
+func (r *Replicator) Legacy() *history.Legacy {
 	var newest *history.Legacy
 	var ends []time.Time
 	add := func(old *history.Legacy) {
@@ -24,10 +24,10 @@ func (l *Ledger) Legacy() *history.Legacy {
 		}
 		newest.Ends = ends
 	}
-	add(l.cfg.Seen().Legacy)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, seen := range l.seen {
+	add(r.cfg.Seen().Legacy)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, seen := range r.seen {
 		add(seen.Old())
 	}
 	return newest

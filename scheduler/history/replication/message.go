@@ -57,55 +57,55 @@ type reply struct {
 
 // Serve answers a message of another node. Messages that are malformed are an error, and
 // change nothing.
-func (l *Ledger) Serve(process string, body json.RawMessage) (answer json.RawMessage, err error) {
+func (r *Replicator) Serve(process string, body json.RawMessage) (answer json.RawMessage, err error) {
 	var m message
 	if err := json.Unmarshal(body, &m); err != nil {
 		return nil, errors.New("malformed message")
 	}
-	store := l.cfg.Store
+	store := r.cfg.Store
 	origin, _ := store.Origin()
-	r := reply{Origin: origin, Node: l.cfg.Node()}
-	l.storeSeen(process, m.Seen)
+	out := reply{Origin: origin, Node: r.cfg.Node()}
+	r.storeSeen(process, m.Seen)
 	if m.Changes != nil {
-		missing, err := l.merge(m.Changes)
+		missing, err := r.merge(m.Changes)
 		if err != nil {
 			return nil, err
 		}
 		if missing && len(m.Changes.Entries) > 0 {
-			l.Met(process) // asks for what is missing
+			r.Met(process) // asks for what is missing
 		}
-		r.Has = store.Replica.Marks()[m.Changes.Origin]
+		out.Has = store.Replica.Marks()[m.Changes.Origin]
 	}
-	l.pauses.merge(m.Pauses)
+	r.pauses.merge(m.Pauses)
 	if m.Marks != nil {
-		r.Pauses, r.Seen = l.state()
-		r.Changes, r.More = l.missingChanges(m.Marks, max(maxBody-size(r), minChanges))
+		out.Pauses, out.Seen = r.state()
+		out.Changes, out.More = r.missingChanges(m.Marks, max(maxBody-size(out), minChanges))
 	}
 	if m.Output != nil {
-		r.Output, err = l.cfg.Output(m.Output.Job, m.Output.Run)
+		out.Output, err = r.cfg.Output(m.Output.Job, m.Output.Run)
 		if err != nil {
 			return nil, errors.New("the output cannot be read")
 		}
 	}
 	if m.Question != nil {
-		r.Answer, err = l.cfg.Answer(m.Question)
+		out.Answer, err = r.cfg.Answer(m.Question)
 		if err != nil {
 			return nil, errors.New("the request failed")
 		}
 	}
-	return json.Marshal(r)
+	return json.Marshal(out)
 }
 
 // missingChanges returns the changes that a node with the given marks is missing, in about room bytes.
-func (l *Ledger) missingChanges(marks map[string]uint64, room int) (batches []history.Batch, more bool) {
-	for origin, upto := range l.cfg.Store.Replica.Marks() {
+func (r *Replicator) missingChanges(marks map[string]uint64, room int) (batches []history.Batch, more bool) {
+	for origin, upto := range r.cfg.Store.Replica.Marks() {
 		if marks[origin] >= upto {
 			continue
 		}
 		if room <= 0 {
 			return batches, true
 		}
-		b, body, _ := l.batch(origin, marks[origin], room) // Serve reports encoding errors
+		b, body, _ := r.batch(origin, marks[origin], room) // Serve reports encoding errors
 		if len(body) > room && len(batches) > 0 {          // only the first batch may exceed the room
 			return batches, true
 		}
@@ -118,13 +118,13 @@ func (l *Ledger) missingChanges(marks map[string]uint64, room int) (batches []hi
 
 // merge merges changes and announces the new ones, unless they are malformed. It reports whether earlier
 // ones are missing.
-func (l *Ledger) merge(b *history.Batch) (missing bool, err error) {
+func (r *Replicator) merge(b *history.Batch) (missing bool, err error) {
 	if !wellFormed(b) {
 		return false, errMalformed
 	}
-	news, missing := l.cfg.Store.Replica.Merge(*b)
+	news, missing := r.cfg.Store.Replica.Merge(*b)
 	if len(news) > 0 {
-		l.cfg.OnRemoteRecords(news)
+		r.cfg.OnRemoteRecords(news)
 	}
 	return missing, nil
 }

@@ -25,7 +25,7 @@ type network struct {
 
 // node is one process with its records.
 type node struct {
-	*Ledger
+	*Replicator
 	name  string
 	store *history.DB
 	net   *network
@@ -60,7 +60,7 @@ func (net *network) start(t *testing.T, name string) *node {
 		seen := n.seen
 		return &seen
 	}
-	n.Ledger = New(cfg)
+	n.Replicator = New(cfg)
 	t.Cleanup(func() { n.Stop(t.Context()) })
 	net.mu.Lock()
 	net.nodes = append(net.nodes, n)

@@ -20,16 +20,16 @@ type Board interface {
 const formerKept = 8
 
 // Post sets the Board used to reach other nodes in place of a Network; nil removes it.
-func (l *Ledger) Post(b Board) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.page.use(b)
-	l.listen()
+func (r *Replicator) Post(b Board) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.page.use(b)
+	r.listen()
 }
 
 // Shows reports whether a page of this node has the newest decision on the job or pattern of a pause.
-func (l *Ledger) Shows(page []byte, pause history.Pause) bool {
-	return slices.ContainsFunc(l.cfg.Store.Pauses.Cluster(), func(p history.ClusterPause) bool {
+func (r *Replicator) Shows(page []byte, pause history.Pause) bool {
+	return slices.ContainsFunc(r.cfg.Store.Pauses.Cluster(), func(p history.ClusterPause) bool {
 		if p.Job != pause.Job || p.Pattern != pause.Pattern {
 			return false
 		}
@@ -39,10 +39,10 @@ func (l *Ledger) Shows(page []byte, pause history.Pause) bool {
 }
 
 // PagesRead says that Received was called with each page that the store has. Until then, this node writes none.
-func (l *Ledger) PagesRead() { l.page.begin() }
+func (r *Replicator) PagesRead() { r.page.begin() }
 
 // Received merges the page of another node.
-func (l *Ledger) Received(page []byte) error {
+func (r *Replicator) Received(page []byte) error {
 	var m message
 	if json.Unmarshal(page, &m) != nil || m.Changes == nil {
 		return errors.New("malformed page")
@@ -52,37 +52,37 @@ func (l *Ledger) Received(page []byte) error {
 		if b.Origin != m.Changes.Origin {
 			b.Relay = m.Changes.Origin
 		}
-		if _, err := l.merge(&b); err != nil {
+		if _, err := r.merge(&b); err != nil {
 			return err
 		}
 	}
-	l.noteFormer(&m)
-	l.page.updateOrphans(&m)
-	l.pauses.merge(m.Pauses)
-	l.storeSeen(m.Changes.Node, m.Seen)
-	l.markSynced(m.Changes.Node, m.Changes.Origin)
-	l.page.noteDebt(&m)
+	r.noteFormer(&m)
+	r.page.updateOrphans(&m)
+	r.pauses.merge(m.Pauses)
+	r.storeSeen(m.Changes.Node, m.Seen)
+	r.markSynced(m.Changes.Node, m.Changes.Origin)
+	r.page.noteDebt(&m)
 	return nil
 }
 
 // noteFormer takes in the former origins of a page. That of a predecessor passes them on to this node's.
-func (l *Ledger) noteFormer(page *message) {
+func (r *Replicator) noteFormer(page *message) {
 	former, upto, node := page.Former, page.FormerUpto, page.Changes.Node
-	if own, _ := l.cfg.Store.Origin(); node == l.cfg.Node() && page.Changes.Origin != own {
+	if own, _ := r.cfg.Store.Origin(); node == r.cfg.Node() && page.Changes.Origin != own {
 		former, upto = slices.Insert(former, 0, page.Changes.Origin), page.Changes.Upto
 	}
 	former = former[:min(len(former), formerKept)]
 	for i, origin := range former {
 		b := history.Batch{Origin: origin, Node: node, Upto: 1}
 		if i == 0 && upto > 0 { // what a reader of its pages has missed is a gap
-			b.Upto, b.Paged = upto, l.cfg.Store.Replica.NodeOf(origin) != ""
+			b.Upto, b.Paged = upto, r.cfg.Store.Replica.NodeOf(origin) != ""
 			if b.Paged {
 				b.After = upto
 			}
 		}
-		_, _ = l.merge(&b) // one that is malformed is left out
+		_, _ = r.merge(&b) // one that is malformed is left out
 	}
-	if node == l.cfg.Node() {
-		l.page.setFormer(former, upto)
+	if node == r.cfg.Node() {
+		r.page.setFormer(former, upto)
 	}
 }

@@ -17,7 +17,7 @@ type pauses struct {
 	changed  chan struct{} // asks for a message
 	outdated sync.Map      // job or pattern → when another node last sent a pause that has ended
 	deciding sync.Mutex    // keeps concurrent decisions from taking the same room
-	pruned   time.Time     // belongs to Ledger.run
+	pruned   time.Time     // belongs to Replicator.run
 }
 
 // prune drops the old pauses of removed jobs, once an hour.

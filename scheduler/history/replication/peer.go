@@ -36,41 +36,41 @@ func (p *peer) notify() {
 }
 
 // peer returns the exchange with a process, and begins it if there is none; nil after Stop.
-func (l *Ledger) peer(process string) *peer {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if p := l.peers[process]; p != nil || l.ctx.Err() != nil {
+func (r *Replicator) peer(process string) *peer {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if p := r.peers[process]; p != nil || r.ctx.Err() != nil {
 		return p
 	}
 	p := &peer{process: process, wake: make(chan struct{}, 1), hurry: make(chan struct{}, 1)}
 	p.needsFetch.Store(true)
-	l.peers[process] = p
-	l.done.Go(func() { l.exchange(p) })
+	r.peers[process] = p
+	r.done.Go(func() { r.exchange(p) })
 	notify.Send(p.wake)
 	return p
 }
 
 // exchange serves one peer until it cannot be reached any more.
-func (l *Ledger) exchange(p *peer) {
+func (r *Replicator) exchange(p *peer) {
 	defer func() {
-		l.mu.Lock()
-		delete(l.peers, p.process)
-		delete(l.seen, p.process)
-		l.mu.Unlock()
+		r.mu.Lock()
+		delete(r.peers, p.process)
+		delete(r.seen, p.process)
+		r.mu.Unlock()
 	}()
 	pause := pushGap
-	for l.ctx.Err() == nil {
+	for r.ctx.Err() == nil {
 		select {
-		case <-l.ctx.Done():
+		case <-r.ctx.Done():
 			return
 		case <-p.wake:
 		}
-		peers := l.reachable()
-		i := slices.IndexFunc(peers, func(r Peer) bool { return r.Process == p.process })
+		peers := r.reachable()
+		i := slices.IndexFunc(peers, func(other Peer) bool { return other.Process == p.process })
 		if i < 0 {
 			return
 		}
-		err := l.update(l.ctx, p)
+		err := r.update(r.ctx, p)
 		if errors.Is(err, ErrSilent) {
 			p.silent.Store(true)
 		}
@@ -78,50 +78,50 @@ func (l *Ledger) exchange(p *peer) {
 		if err == nil {
 			pause, hurry = pushGap, p.hurry
 		} else {
-			l.log.Debug("record exchange failed", "instance", p.process, "error", err)
+			r.log.Debug("record exchange failed", "instance", p.process, "error", err)
 			p.needsFetch.Store(true)
 			notify.Send(p.wake)
 			pause = min(2*pause, retryMax)
 		}
-		l.throttle(pause, hurry)
+		r.throttle(pause, hurry)
 	}
 }
 
 // throttle waits for pause, or until hurry is signalled. While many jobs are starting it waits up to
 // busyGap: the starts need the CPU, and a run that has ended meanwhile is sent once, not twice.
-func (l *Ledger) throttle(pause time.Duration, hurry <-chan struct{}) {
+func (r *Replicator) throttle(pause time.Duration, hurry <-chan struct{}) {
 	for began := time.Now(); ; {
-		_, before := l.cfg.Store.Origin()
+		_, before := r.cfg.Store.Origin()
 		select {
-		case <-l.ctx.Done():
+		case <-r.ctx.Done():
 			return
 		case <-hurry:
 			return
 		case <-time.After(pause):
 		}
-		if _, now := l.cfg.Store.Origin(); now-before < busyChanges || time.Since(began) >= busyGap {
+		if _, now := r.cfg.Store.Origin(); now-before < busyChanges || time.Since(began) >= busyGap {
 			return
 		}
 	}
 }
 
 // update brings this node and the peer up to date with each other.
-func (l *Ledger) update(ctx context.Context, p *peer) error {
+func (r *Replicator) update(ctx context.Context, p *peer) error {
 	if p.needsFetch.Swap(false) {
-		if err := l.fetch(ctx, p); err != nil {
+		if err := r.fetch(ctx, p); err != nil {
 			return err
 		}
 	}
-	_, newest := l.cfg.Store.Origin() // later changes wait for the next message
+	_, newest := r.cfg.Store.Origin() // later changes wait for the next message
 	for range pushBurst {
 		if p.acked.Load() >= newest {
 			return nil
 		}
-		body, upto, err := l.changes(p.acked.Load())
+		body, upto, err := r.changes(p.acked.Load())
 		if err != nil {
 			return err
 		}
-		if _, err := l.send(ctx, p.process, body); err != nil {
+		if _, err := r.send(ctx, p.process, body); err != nil {
 			return err
 		}
 		p.acked.Store(upto)
@@ -131,44 +131,44 @@ func (l *Ledger) update(ctx context.Context, p *peer) error {
 }
 
 // fetch asks the peer for everything that this node lacks, and learns what the peer has.
-func (l *Ledger) fetch(ctx context.Context, p *peer) error {
-	store := l.cfg.Store
+func (r *Replicator) fetch(ctx context.Context, p *peer) error {
+	store := r.cfg.Store
 	origin, number := store.Origin()
 	for {
-		pauses, seen := l.state()
-		r, err := l.ask(ctx, p.process, message{
-			Changes: &history.Batch{Origin: origin, Node: l.cfg.Node(), After: number, Upto: number}, // empty: asks for reply.Has
+		pauses, seen := r.state()
+		out, err := r.ask(ctx, p.process, message{
+			Changes: &history.Batch{Origin: origin, Node: r.cfg.Node(), After: number, Upto: number}, // empty: asks for reply.Has
 			Marks:   store.Replica.Marks(), Pauses: pauses, Seen: seen,
 		})
 		if err != nil {
 			return err
 		}
-		for i := range r.Changes {
-			if _, err := l.merge(&r.Changes[i]); err != nil {
+		for i := range out.Changes {
+			if _, err := r.merge(&out.Changes[i]); err != nil {
 				return err
 			}
 		}
-		l.pauses.merge(r.Pauses)
-		l.storeSeen(p.process, r.Seen)
-		p.acked.Store(r.Has)
-		store.Replica.Resume(r.Has)
-		if !r.More {
-			l.markSynced(r.Node, r.Origin)
+		r.pauses.merge(out.Pauses)
+		r.storeSeen(p.process, out.Seen)
+		p.acked.Store(out.Has)
+		store.Replica.Resume(out.Has)
+		if !out.More {
+			r.markSynced(out.Node, out.Origin)
 			p.known.Store(true)
-			l.cfg.Compared(r.Node)
+			r.cfg.Compared(out.Node)
 			return nil
 		}
 	}
 }
 
 // changes returns a message with this node's changes after a number, which must not be the newest.
-func (l *Ledger) changes(after uint64) (body json.RawMessage, upto uint64, err error) {
-	origin, _ := l.cfg.Store.Origin()
-	c := &l.cached
+func (r *Replicator) changes(after uint64) (body json.RawMessage, upto uint64, err error) {
+	origin, _ := r.cfg.Store.Origin()
+	c := &r.cached
 	c.Lock()
 	defer c.Unlock()
 	if c.body == nil || c.after != after {
-		b, data, err := l.batch(origin, after, maxBody)
+		b, data, err := r.batch(origin, after, maxBody)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -178,17 +178,17 @@ func (l *Ledger) changes(after uint64) (body json.RawMessage, upto uint64, err e
 }
 
 // flush waits until the reachable nodes have all changes of this node, or for ctx.
-func (l *Ledger) flush(ctx context.Context) {
-	_, newest := l.cfg.Store.Origin()
-	behind := func(r Peer) bool {
-		p := l.peer(r.Process)
+func (r *Replicator) flush(ctx context.Context) {
+	_, newest := r.cfg.Store.Origin()
+	behind := func(other Peer) bool {
+		p := r.peer(other.Process)
 		p.notify()
 		return p != nil && !p.silent.Load() && p.acked.Load() < newest
 	}
-	for slices.ContainsFunc(l.reachable(), behind) {
+	for slices.ContainsFunc(r.reachable(), behind) {
 		select {
 		case <-ctx.Done():
-			l.log.Info("timed out sending the newest records to other nodes")
+			r.log.Info("timed out sending the newest records to other nodes")
 			return
 		case <-time.After(pushGap / 10):
 		}
@@ -199,33 +199,33 @@ func (l *Ledger) flush(ctx context.Context) {
 // processes that know of it now. The other nodes follow when they can be reached. The error is
 // history.ErrTooManyPauses or that of the store. owns matches the jobs and patterns of a client that is limited
 // to some jobs, and is nil for others.
-func (l *Ledger) Pause(ctx context.Context, pause history.Pause, over bool, owns func(job string) bool) (acked []string, err error) {
+func (r *Replicator) Pause(ctx context.Context, pause history.Pause, over bool, owns func(job string) bool) (acked []string, err error) {
 	pause = pause.Shortened()
 	limit := maxState
-	if board, _ := l.page.target(); board != nil {
+	if board, _ := r.page.target(); board != nil {
 		limit = cmp.Or(board.PageLimit(), limit)
 	}
-	p, err := l.pauses.decide(history.ClusterPause{Pause: pause, Over: over}, owns, limit)
+	p, err := r.pauses.decide(history.ClusterPause{Pause: pause, Over: over}, owns, limit)
 	if err != nil {
 		return nil, err
 	}
-	l.cfg.Paused([]history.ClusterPause{p})
-	l.page.hurry() // writes it into the store of a lease backend
+	r.cfg.Paused([]history.ClusterPause{p})
+	r.page.hurry() // writes it into the store of a lease backend
 	var mu sync.Mutex
-	lists.Parallel(l.reachable(), func(_ int, r Peer) {
-		if _, err := l.ask(ctx, r.Process, message{Pauses: []history.ClusterPause{p}}); err == nil {
+	lists.Parallel(r.reachable(), func(_ int, other Peer) {
+		if _, err := r.ask(ctx, other.Process, message{Pauses: []history.ClusterPause{p}}); err == nil {
 			mu.Lock()
 			defer mu.Unlock()
-			acked = append(acked, r.Process)
+			acked = append(acked, other.Process)
 		}
 	})
 	slices.Sort(acked)
 	return acked, nil
 }
 
-// Question asks a node that Config.Answer of its ledger answers. The answer is nil if the node is too
+// Question asks a node that Config.Answer of its Replicator answers. The answer is nil if the node is too
 // old for that.
-func (l *Ledger) Question(ctx context.Context, node string, question any) (json.RawMessage, error) {
+func (r *Replicator) Question(ctx context.Context, node string, question any) (json.RawMessage, error) {
 	data, err := json.Marshal(question)
 	if err != nil {
 		return nil, err
@@ -234,10 +234,10 @@ func (l *Ledger) Question(ctx context.Context, node string, question any) (json.
 	if err != nil || len(body) > maxBody {
 		return nil, errors.New("the request is too large")
 	}
-	for _, p := range l.reachable() {
+	for _, p := range r.reachable() {
 		if p.Node == node {
-			r, err := l.send(ctx, p.Process, body)
-			return r.Answer, err
+			out, err := r.send(ctx, p.Process, body)
+			return out.Answer, err
 		}
 	}
 	return nil, fmt.Errorf("node %s is not reachable from this node", node)
@@ -246,20 +246,20 @@ func (l *Ledger) Question(ctx context.Context, node string, question any) (json.
 // Output returns the end of the output of a run of any node: what this node has of it, else
 // what another has. All nodes keep the output of runs that did not succeed. Other output is
 // only on the run's node, which the error names if it cannot be asked.
-func (l *Ledger) Output(ctx context.Context, run history.Run) ([]history.Line, error) {
-	lines, err := l.cfg.Output(run.Job, run.ID)
-	if len(lines) > 0 || err != nil || run.Node == l.cfg.Node() {
+func (r *Replicator) Output(ctx context.Context, run history.Run) ([]history.Line, error) {
+	lines, err := r.cfg.Output(run.Job, run.ID)
+	if len(lines) > 0 || err != nil || run.Node == r.cfg.Node() {
 		return lines, err
 	}
 	m := message{Output: &outputOf{Job: run.Job, Run: run.ID}}
 	shared := run.Outcome != "" && run.Outcome != history.Success
-	peers := l.reachable()
+	peers := r.reachable()
 	if i := slices.IndexFunc(peers, func(p Peer) bool { return p.Node == run.Node }); i >= 0 && !shared {
 		peers = peers[i : i+1] // otherwise that node may have another name by now
 	}
 	for _, p := range peers {
-		if r, err := l.ask(ctx, p.Process, m); err == nil && (len(r.Output) > 0 || !shared && p.Node == run.Node) {
-			return r.Output, nil
+		if out, err := r.ask(ctx, p.Process, m); err == nil && (len(out.Output) > 0 || !shared && p.Node == run.Node) {
+			return out.Output, nil
 		}
 	}
 	if !shared {

@@ -62,19 +62,19 @@ func newestRanges(lacks map[string][]history.Range, limit int) map[string][]hist
 }
 
 // state returns what nodes compare besides their records, within maxState.
-func (l *Ledger) state() ([]history.ClusterPause, *history.Seen) {
-	pauses := l.pauses.within(maxState)
-	return pauses, shortened(l.cfg.Seen(), maxState-size(pauses))
+func (r *Replicator) state() ([]history.ClusterPause, *history.Seen) {
+	pauses := r.pauses.within(maxState)
+	return pauses, shortened(r.cfg.Seen(), maxState-size(pauses))
 }
 
 // batch returns changes of any origin, also encoded in at most room bytes or with one entry.
-func (l *Ledger) batch(origin string, after uint64, room int) (history.Batch, []byte, error) {
+func (r *Replicator) batch(origin string, after uint64, room int) (history.Batch, []byte, error) {
 	b, data, err := fitted(room, room, func(limit int) (history.Batch, bool) {
-		b := shareable(l.cfg.Store.Replica.Batch(origin, after, limit), l.cfg.Node())
+		b := shareable(r.cfg.Store.Replica.Batch(origin, after, limit), r.cfg.Node())
 		return b, len(b.Entries) <= 1
 	})
 	if len(b.Entries) == 1 && len(data) > room && size(b.Entries) > maxEntry {
-		l.log.Warn("a record is too large to be shared with other nodes", "number", b.Entries[0].Number, "bytes", len(data))
+		r.log.Warn("a record is too large to be shared with other nodes", "number", b.Entries[0].Number, "bytes", len(data))
 		b.Entries = nil
 		data, err = json.Marshal(b)
 	}

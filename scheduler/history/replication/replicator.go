@@ -40,7 +40,7 @@ type Network interface {
 	Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error)
 }
 
-// Config is what a Ledger needs. All fields are required.
+// Config is what a Replicator needs. All fields are required.
 type Config struct {
 	Node   func() string // the name of this node; a reload can change it
 	Store  *history.DB   // has the records of this node and of all others
@@ -52,7 +52,7 @@ type Config struct {
 	OnRemoteRecords func(news []history.Entry)
 	// Seen returns what this node tells the others about itself.
 	Seen func() *history.Seen
-	// Answer answers the questions of other nodes, see Ledger.Question.
+	// Answer answers the questions of other nodes, see Replicator.Question.
 	Answer func(question json.RawMessage) (json.RawMessage, error)
 	// Compared is called when this node has the recent records of another one: after a connection was made, and
 	// then from time to time. It must not block.
@@ -65,8 +65,8 @@ type Config struct {
 	Jobs func() []string
 }
 
-// Ledger exchanges records with the other nodes. Its methods are safe for concurrent use.
-type Ledger struct {
+// Replicator exchanges records with the other nodes. Its methods are safe for concurrent use.
+type Replicator struct {
 	cfg    Config
 	log    hclog.Logger
 	ctx    context.Context
@@ -92,81 +92,81 @@ type Ledger struct {
 	}
 }
 
-// New returns a Ledger that is not connected. Stop ends it.
-func New(cfg Config) *Ledger {
-	l := &Ledger{
-		cfg: cfg, log: cfg.Logger.Named("ledger"), changed: make(chan struct{}, 1), began: time.Now(),
+// New returns a Replicator that is not connected. Stop ends it.
+func New(cfg Config) *Replicator {
+	r := &Replicator{
+		cfg: cfg, log: cfg.Logger.Named("replication"), changed: make(chan struct{}, 1), began: time.Now(),
 		seen: map[string]history.Seen{}, peers: map[string]*peer{},
 	}
-	l.ctx, l.cancel = context.WithCancel(context.Background())
-	l.pauses = &pauses{store: cfg.Store.Pauses, onNews: cfg.Paused, changed: l.changed}
-	l.page = &pageWriter{cfg: &l.cfg, pauses: l.pauses, changed: l.changed, urgent: make(chan struct{}, 1),
+	r.ctx, r.cancel = context.WithCancel(context.Background())
+	r.pauses = &pauses{store: cfg.Store.Pauses, onNews: cfg.Paused, changed: r.changed}
+	r.page = &pageWriter{cfg: &r.cfg, pauses: r.pauses, changed: r.changed, urgent: make(chan struct{}, 1),
 		debts: map[string]debt{}, orphans: map[string]orphan{}}
-	l.done.Go(l.run)
-	return l
+	r.done.Go(r.run)
+	return r
 }
 
 // Stop ends the exchange. Earlier records are first sent to the nodes that respond in time.
-func (l *Ledger) Stop(ctx context.Context) {
-	l.flush(ctx)
-	l.cancel()
-	l.done.Wait()
-	l.page.publish(true)
+func (r *Replicator) Stop(ctx context.Context) {
+	r.flush(ctx)
+	r.cancel()
+	r.done.Wait()
+	r.page.publish(true)
 }
 
 // Connect sets the network used to reach other nodes; nil disconnects.
-func (l *Ledger) Connect(n Network) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.network = n
-	l.listen()
+func (r *Replicator) Connect(n Network) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.network = n
+	r.listen()
 }
 
 // listen follows the changes of the store while there is a way to send them; mu is held.
-func (l *Ledger) listen() {
+func (r *Replicator) listen() {
 	var changed func()
-	if board, _ := l.page.target(); l.network != nil || board != nil {
-		changed = func() { notify.Send(l.changed) }
+	if board, _ := r.page.target(); r.network != nil || board != nil {
+		changed = func() { notify.Send(r.changed) }
 		changed()
 	}
-	l.cfg.Store.Replica.OnChange(changed)
+	r.cfg.Store.Replica.OnChange(changed)
 }
 
 // Met signals that a connection to a process was made.
-func (l *Ledger) Met(process string) {
-	if p := l.peer(process); p != nil {
+func (r *Replicator) Met(process string) {
+	if p := r.peer(process); p != nil {
 		p.needsFetch.Store(true)
 		notify.Send(p.wake)
 	}
 }
 
 // run sends changes to the peers and compares records with each peer in turn.
-func (l *Ledger) run() {
+func (r *Replicator) run() {
 	compare := time.NewTicker(compareEvery)
 	defer compare.Stop()
 	for turn := 0; ; {
 		select {
-		case <-l.ctx.Done():
+		case <-r.ctx.Done():
 			return
-		case <-l.changed:
-			for _, p := range l.reachable() {
-				l.peer(p.Process).notify()
+		case <-r.changed:
+			for _, p := range r.reachable() {
+				r.peer(p.Process).notify()
 			}
-			l.page.rest(l.ctx, max(l.page.publish(false), pushGap/10))
+			r.page.rest(r.ctx, max(r.page.publish(false), pushGap/10))
 		case <-compare.C:
-			if l.page.wholeDue() {
-				l.page.rest(l.ctx, l.page.publish(true))
+			if r.page.wholeDue() {
+				r.page.rest(r.ctx, r.page.publish(true))
 			}
-			l.page.repeatRequests()
-			l.expire()
-			l.pauses.prune(l.cfg.Jobs)
-			l.mu.Lock()
-			for _, p := range l.peers {
+			r.page.repeatRequests()
+			r.expire()
+			r.pauses.prune(r.cfg.Jobs)
+			r.mu.Lock()
+			for _, p := range r.peers {
 				p.notify() // the exchange with a process that is gone ends
 			}
-			l.mu.Unlock()
-			if peers := l.reachable(); len(peers) > 0 {
-				l.Met(peers[turn%len(peers)].Process)
+			r.mu.Unlock()
+			if peers := r.reachable(); len(peers) > 0 {
+				r.Met(peers[turn%len(peers)].Process)
 				turn++
 			}
 		}
@@ -179,44 +179,44 @@ const goneAfter = 24 * time.Hour
 
 // markSynced records that all of a node's changes have been merged. Active runs of its earlier stores are then
 // lost: a node without a data directory forgets its runs when it restarts.
-func (l *Ledger) markSynced(node, origin string) {
-	l.synced.Store(origin, time.Now())
-	for _, old := range l.cfg.Store.Replica.DropOldMarks() { // not earlier, or a fetch might never end
-		l.synced.Delete(old)
+func (r *Replicator) markSynced(node, origin string) {
+	r.synced.Store(origin, time.Now())
+	for _, old := range r.cfg.Store.Replica.DropOldMarks() { // not earlier, or a fetch might never end
+		r.synced.Delete(old)
 	}
-	own, _ := l.cfg.Store.Origin()
-	orphans := l.page.orphansByNode()
-	l.markLost(func(of, by string) bool {
-		return of == node && by != origin && !orphans[of].awaits(by) || of == l.cfg.Node() && by != own
+	own, _ := r.cfg.Store.Origin()
+	orphans := r.page.orphansByNode()
+	r.markLost(func(of, by string) bool {
+		return of == node && by != origin && !orphans[of].awaits(by) || of == r.cfg.Node() && by != own
 	})
 }
 
 // markLost records active runs as lost if over reports that their store is gone.
-func (l *Ledger) markLost(over func(node, origin string) bool) {
-	if lost := l.cfg.Store.Replica.Lose(over); len(lost) > 0 {
+func (r *Replicator) markLost(over func(node, origin string) bool) {
+	if lost := r.cfg.Store.Replica.Lose(over); len(lost) > 0 {
 		news := make([]history.Entry, len(lost))
 		for i := range lost {
 			news[i].Run = &lost[i]
 		}
-		l.cfg.OnRemoteRecords(news)
+		r.cfg.OnRemoteRecords(news)
 	}
 }
 
 // expire marks the active runs of permanently departed nodes as lost.
-func (l *Ledger) expire() {
+func (r *Replicator) expire() {
 	removed := make(map[string]bool) // asked outside of the store's lock
-	for _, run := range l.cfg.Store.ClusterStarted() {
+	for _, run := range r.cfg.Store.ClusterStarted() {
 		if _, asked := removed[run.Node]; !asked {
-			removed[run.Node] = l.cfg.Removed(run.Node)
+			removed[run.Node] = r.cfg.Removed(run.Node)
 		}
 	}
-	orphans := l.page.orphansByNode()
-	l.markLost(func(node, origin string) bool {
+	orphans := r.page.orphansByNode()
+	r.markLost(func(node, origin string) bool {
 		if o := orphans[node]; o.Origin == origin {
 			return !o.awaits(origin)
 		}
-		last := l.began
-		if at, ok := l.synced.Load(origin); ok {
+		last := r.began
+		if at, ok := r.synced.Load(origin); ok {
 			last = at.(time.Time)
 		}
 		return removed[node] || time.Since(last) > goneAfter
@@ -224,25 +224,25 @@ func (l *Ledger) expire() {
 }
 
 // Synced reports whether this node has the records of all reachable nodes. In a store, those are the pages.
-func (l *Ledger) Synced() bool {
-	behind := slices.ContainsFunc(l.reachable(), func(r Peer) bool {
-		p := l.peer(r.Process) // begins the exchange if Met was not called
+func (r *Replicator) Synced() bool {
+	behind := slices.ContainsFunc(r.reachable(), func(other Peer) bool {
+		p := r.peer(other.Process) // begins the exchange if Met was not called
 		return p == nil || !p.known.Load() && !p.silent.Load()
 	})
-	board, read := l.page.target()
+	board, read := r.page.target()
 	return !behind && (board == nil || read)
 }
 
 // Shared returns the number of this node's newest change that the store has, or without one, that so many peers have
 // confirmed. See history.DB.Origin for the numbers.
-func (l *Ledger) Shared(peers int) uint64 {
-	if upto, posted := l.page.stored(); posted {
+func (r *Replicator) Shared(peers int) uint64 {
+	if upto, posted := r.page.stored(); posted {
 		return upto
 	}
 	confirmed := []uint64{math.MaxUint64} // by this node
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, p := range l.peers {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, p := range r.peers {
 		confirmed = append(confirmed, p.acked.Load())
 	}
 	slices.Sort(confirmed)
@@ -253,12 +253,12 @@ func (l *Ledger) Shared(peers int) uint64 {
 }
 
 // Volatile returns how many of the reachable nodes have no data directory.
-func (l *Ledger) Volatile() (n int) {
-	peers := l.reachable()
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (r *Replicator) Volatile() (n int) {
+	peers := r.reachable()
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	for _, p := range peers {
-		if l.seen[p.Process].Volatile {
+		if r.seen[p.Process].Volatile {
 			n++
 		}
 	}
@@ -267,51 +267,51 @@ func (l *Ledger) Volatile() (n int) {
 
 // Hurry sends the newest records without the usual pause between messages, because another node may
 // be waiting for them.
-func (l *Ledger) Hurry() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, p := range l.peers {
+func (r *Replicator) Hurry() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, p := range r.peers {
 		notify.Send(p.hurry)
 		p.notify()
 	}
 }
 
 // storeSeen stores what another node tells about itself.
-func (l *Ledger) storeSeen(from string, seen *history.Seen) {
+func (r *Replicator) storeSeen(from string, seen *history.Seen) {
 	if seen == nil {
 		return
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.seen[from] = *seen
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.seen[from] = *seen
 }
 
 // connected returns the network, or nil.
-func (l *Ledger) connected() Network {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.network
+func (r *Replicator) connected() Network {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.network
 }
 
-func (l *Ledger) reachable() []Peer {
-	if n := l.connected(); n != nil {
+func (r *Replicator) reachable() []Peer {
+	if n := r.connected(); n != nil {
 		return n.Reachable()
 	}
 	return nil
 }
 
 // ask sends a message and decodes the answer.
-func (l *Ledger) ask(ctx context.Context, process string, m message) (reply, error) {
+func (r *Replicator) ask(ctx context.Context, process string, m message) (reply, error) {
 	body, err := json.Marshal(m)
 	if err != nil {
 		return reply{}, err
 	}
-	return l.send(ctx, process, body)
+	return r.send(ctx, process, body)
 }
 
 // send is ask for an encoded message.
-func (l *Ledger) send(ctx context.Context, process string, body json.RawMessage) (r reply, err error) {
-	n := l.connected()
+func (r *Replicator) send(ctx context.Context, process string, body json.RawMessage) (out reply, err error) {
+	n := r.connected()
 	if n == nil {
 		return reply{}, errors.New("this node is not connected to the others")
 	}
@@ -319,7 +319,7 @@ func (l *Ledger) send(ctx context.Context, process string, body json.RawMessage)
 	defer cancel()
 	answer, err := n.Ask(ctx, process, body)
 	if err == nil {
-		err = json.Unmarshal(answer, &r)
+		err = json.Unmarshal(answer, &out)
 	}
-	return r, err
+	return out, err
 }
