@@ -266,3 +266,16 @@ func TestOutdatedLogRevivesNothing(t *testing.T) {
 		t.Errorf("last run %s, lost %+v, values %q", last.ID, next.Runs("long"), next.Values.All())
 	}
 }
+
+// Version 0.3 leaves such results if it crashes while it starts many jobs.
+func TestResultAmongTheStartedRuns(t *testing.T) {
+	path, ended := filepath.Join(t.TempDir(), "history.db"), finished("j", 0)
+	f := openPath(t, path)
+	must(t, f.AddStarting(t.Context(), []Starting{{Run: ended}}, true))
+	must(t, f.Close())
+	f = openPath(t, path)
+	defer f.Close()
+	if got := f.Runs("j"); len(got) != 1 || got[0].Outcome != ended.Outcome {
+		t.Errorf("runs %+v", got)
+	}
+}
