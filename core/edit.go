@@ -51,8 +51,8 @@ func (p *planner) changeTimetable() {
 			p.Backlog = p.Backlog.singly(old)
 		}
 	}
-	if c.Earlier > max(p.Decided, p.Outvoted(c.Key)) { // from Next on, the records of the old timetable apply
-		p.recordUnplanned(c.Earlier, sooner(p.Next, since+1)-1, Down)
+	if c.Earlier > max(p.Decided, p.Outvoted(c.Key)) && p.Timetable != Never.Sum { // from Next on, the records of the old timetable apply
+		p.recordUnplanned(c.Earlier, sooner(p.Next, since+1)-1, Missed, Down)
 	}
 	switch {
 	case p.Timetable == 0:
@@ -72,8 +72,10 @@ func (p *planner) changeTimetable() {
 		}
 		p.recordExpired(since)
 		since = max(since, p.Now-Retention)
-	case p.Timetable == Never.Sum && p.Disputed(c.Key, p.Since):
-		p.recordUnplanned(p.Decided, since, Lacked)
+	case p.Timetable == Never.Sum && !c.Sole && c.Key == Name(c.Key):
+		loaded := max(p.Decided, min(sooner(c.Earlier, c.Since), since))
+		p.recordUnplanned(p.Decided, loaded, Skipped, Changed)
+		p.recordUnplanned(loaded, since, Missed, Lacked)
 	case p.Timetable == c.Before.Sum:
 		p.advance(c.Before, since)
 		keepBacklog(c.Before)
@@ -134,7 +136,7 @@ func (p *planner) recordExpired(after Time) {
 
 // recordUnplanned records the firings between two instants at which a node had the timetable, and the state did not.
 // They do not start, because a job may have had them under another name.
-func (p *planner) recordUnplanned(after, upTo Time, cause Cause) {
+func (p *planner) recordUnplanned(after, upTo Time, result Result, cause Cause) {
 	t := p.chain.Timetable
 	for _, job := range p.firsts() {
 		due := Spans{{t.Next(after), t.Prev(upTo)}}
@@ -158,7 +160,7 @@ func (p *planner) recordUnplanned(after, upTo Time, cause Cause) {
 			}
 		}
 		for _, s := range due {
-			p.recordFor(job, s, s.count(t), Missed, cause)
+			p.recordFor(job, s, s.count(t), result, cause)
 		}
 	}
 }

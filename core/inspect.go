@@ -52,12 +52,6 @@ func (l *Loop) Wants(name string) []Ticket {
 	return nil
 }
 
-// Offers reports whether a write of a chain that may have been stored grants a job to this node.
-func (l *Loop) Offers(name, job string) bool {
-	u := l.units[name]
-	return u != nil && slices.ContainsFunc(slices.Collect(maps.Keys(u.offered)), func(r Run) bool { return r.Job == job })
-}
-
 // Tickets returns the newest copy of the state of the shared limits, with this node's changes. Of each node it
 // has only the work that is next.
 func (l *Loop) Tickets() Queue { return l.slots.next }

@@ -146,8 +146,7 @@ func (l *Loop) unit(name string) *unit {
 
 var noChain = new(Chain)
 
-// Configure replaces the chains and the sizes of the shared limits. A chain without jobs is removed like one that
-// is left out, but its open rounds go on with Chain.Kept.
+// Configure replaces the chains and the sizes of the shared limits.
 func (l *Loop) Configure(chains []*Chain, sizes map[string]int, now Clock) {
 	configured := make(map[string]*Chain, len(chains))
 	l.guests = make(map[string]bool)
@@ -186,7 +185,7 @@ func (u *unit) configure(c *Chain, now Time) {
 	if u.chain, u.changed = c, true; len(c.Jobs) > 0 {
 		return
 	}
-	u.chain = &Chain{Key: u.name, Kept: c.Kept, Timetable: Never, Since: old.Since, Before: old.Before, MaxWaiting: MaxWork}
+	u.chain = &Chain{Key: u.name, Timetable: Never, Since: old.Since, Before: old.Before, MaxWaiting: MaxWork}
 	if len(old.Jobs) > 0 {
 		u.chain.Since, u.chain.Before = now, old.Timetable
 	}

@@ -55,9 +55,6 @@ type Cluster interface {
 	// Outvoted returns until when a node with other jobs may have planned a chain; 0: none has. A timetable that
 	// this node has loaded meanwhile applies from then on.
 	Outvoted(chain string) Time
-	// Disputed reports whether running nodes have had different jobs from about an instant until about now, while one
-	// of them decided without a majority for its own.
-	Disputed(chain string, since Time) bool
 	// RecordDelay returns how long a record about a chain usually needs at most to reach the other nodes.
 	RecordDelay(chain string) Time
 	// Holders returns the other nodes that may have taken slots before an instant, and may still have them.

@@ -30,7 +30,6 @@ func (sole) Presence(Holder) Presence               { return Alive }
 func (sole) Holders(Time) []Holder                  { return nil }
 func (sole) LastFailed(_ string, halted Time) bool  { return halted != 0 }
 func (sole) RecordDelay(string) Time                { return 0 }
-func (sole) Disputed(string, Time) bool             { return false }
 func (sole) Outvoted(string) Time                   { return 0 }
 func (sole) Mended(Run) Time                        { return 0 }
 func (sole) Reported(Run, Time) Result              { return 0 }

@@ -18,7 +18,7 @@ func (p *planner) enrol() (gone []string) {
 		newest, known := had[j.Name]
 		if !known && p.Timetable != 0 { // a new state begins after those firings
 			for _, s := range p.Handled(p.chain.Key, 0, j.Name) {
-				newest = max(newest, s.Last)
+				newest = max(newest, s.Last, min(p.Loaded, p.Now))
 			}
 		}
 		if newest > p.Now+SetBack { // the clocks were ahead
@@ -56,7 +56,7 @@ func (p *planner) hasRun(job string, firing Time) bool {
 
 // overtaken reports whether a first job gets its firings in another state now, and has had a newer one there.
 func (p *planner) overtaken(r *Round, j *Job) bool {
-	return !j.step() && r.Firing != 0 && (p.chain.job(j.Name) == nil || p.chain.Timetable.Sum == Never.Sum) &&
+	return !j.step() && r.Firing != 0 && p.chain.Timetable.Sum == Never.Sum &&
 		slices.ContainsFunc(p.Handled(p.chain.Key, r.Firing+1, j.Name), func(s Span) bool { return s.First > r.Firing })
 }
 

@@ -59,7 +59,7 @@ type Replica struct {
 	events      chan func()
 	viewChanged chan struct{}
 	reachable   atomic.Bool
-	copying     atomic.Bool               // see Manager.Copying
+	copying     atomic.Bool               // it started without data, and beats often until it has the values of the others
 	stuck       atomic.Pointer[time.Time] // since when it is not reachable although the election has a majority
 
 	// turn is held while the goroutine of the Manager runs. It alone uses the fields below then.
@@ -276,7 +276,6 @@ func (r *Replica) survey() (connected bool) {
 	}
 	if r.copying.Load() && (r.node.KnowsAllKeys() || reachable && r.now.Uptime-r.joined >= copyLimit) {
 		r.copying.Store(false)
-		notify.Send(r.m.updates)
 	}
 	if reachable || !r.m.table.viewNow.Load().Quorate() {
 		r.stuck.Store(nil)
@@ -322,10 +321,6 @@ func (m *Manager) Watch(w store.Watcher) {
 func (m *Manager) Heard() (holders map[core.Holder]string, reachable bool) {
 	return *m.views.holders.Load(), m.replica != nil && m.replica.reachable.Load()
 }
-
-// Copying reports whether this node has started without data, and has yet to get the values of the others. It
-// can write before that.
-func (m *Manager) Copying() bool { return m.replica != nil && m.replica.copying.Load() }
 
 var errStoreOutage = errors.New("most nodes agree, but most of those that store the states of the jobs do not answer, so Leader jobs do not run: " +
 	"check disks and clocks, and after a change of the members, start the earlier ones or see yacron2 cluster recover")

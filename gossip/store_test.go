@@ -312,14 +312,14 @@ func TestRollingRestartWithoutDisksStaysExact(t *testing.T) {
 	c.exact("1", "2")
 }
 
-func TestWipedNodeIsCopyingUntilItHasAllValues(t *testing.T) {
+func TestWipedNodeGetsAllValues(t *testing.T) {
 	t.Parallel()
 	_, _, b, _ := written(t)
 	b.wipe().boot("a", "b", "c")
-	testutil.Await(t, "b has stopped copying", func() bool { return !b.Copying() })
-	if value, _ := b.copies.Load("k"); value != "1" {
-		t.Errorf("b has observed %v", value)
-	}
+	testutil.Await(t, "b has observed the value", func() bool {
+		value, _ := b.copies.Load("k")
+		return value == "1"
+	})
 }
 
 func TestWipedNodeWhileAnotherIsDown(t *testing.T) {

@@ -186,6 +186,3 @@ func (m *Manager) dropBeats(ctx context.Context) {
 		m.presence.saw(key, m.store.Peek(key), m.clock())
 	}
 }
-
-// Copying is false, because the watch of a store begins with all of its values.
-func (m *Manager) Copying() bool { return false }

@@ -796,31 +796,19 @@ func TestNextHolderRecordsTheBacklogOfALostState(t *testing.T) {
 	})
 }
 
-func TestFiringsThatOnlyTheHolderLackedAreRecorded(t *testing.T) {
-	for others, want := range map[string][]string{"": nil, "a": {"03:00:00 removed"}} {
-		bubble(t, func(t *testing.T, h *harness) {
-			j, co := testJob(t, "j", everyHour, leader, onMissed(MissedRunAll)), newFakeCoordinator(heldBy(me))
-			differing := func(nodes string) {
-				s := heldBy(me).State()
-				s.Lease.Candidates, s.Lease.Differing = []election.Candidate{{NodeName: me, Leads: true}}, strings.Fields(nodes)
-				co.set(election.NewView(s))
-				wait(time.Minute)
-			}
-			h.begin(true, co, j)
-			wait(61 * time.Minute)
-			_, err := h.history.Pauses.SetEverywhere(history.Pause{Job: "j", Since: time.Now(), Until: time.Now().Add(time.Hour)}, false)
-			must(t, err)
-			h.Apply(Plan{Elect: true})
-			differing("a")
-			differing(others)
-			wait(2 * time.Hour)
-			differing("a")
-			h.Apply(Plan{Elect: true, Jobs: []*Job{j}})
-			wait(time.Hour)
-			equal(t, "firings", h.firings("j"), []string{"01:00/1", "04:00/1"})
-			equal(t, "missed", h.history.missedOf("j"), want)
-		})
-	}
+func TestFiringsThatTheHolderLackedAreRecorded(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		j := testJob(t, "j", everyHour, leader, onMissed(MissedRunAll))
+		h.begin(true, newFakeCoordinator(heldBy(me)), j)
+		wait(61 * time.Minute)
+		h.Apply(Plan{Elect: true})
+		wait(2 * time.Hour)
+		h.Apply(Plan{Elect: true, Jobs: []*Job{j}})
+		wait(time.Hour)
+		equal(t, "firings", h.firings("j"), []string{"01:00/1", "04:00/1"})
+		equal(t, "hours without a record", unaccounted(h, "j", 2, 3), nil)
+		equal(t, "missed", h.history.missedOf("j"), nil) // the removal may have been on purpose
+	})
 }
 
 // Node a shares the record of its failure, but the state learns of it only when that node counts as gone.

@@ -76,9 +76,7 @@ type Coordinator interface {
 	// View returns the newest snapshot, never nil after Start. After Stop it is the last
 	// one, in which this node is stopping.
 	View() *election.View
-	// Copying reports whether the Watcher may still lack some keys, although updates succeed. That ends within seconds of being reachable.
-	Copying() bool
-	// Updates is signalled (never blocking, coalesced) after the view or the result of Heard or Copying has changed.
+	// Updates is signalled (never blocking, coalesced) after the view or the result of Heard has changed.
 	Updates() <-chan struct{}
 	// Claim asks for @reboot one-shots, one verdict each in order. It returns when each is granted or denied,
 	// when no further answer is expected now, or when ctx ends (then the rest is Pending).

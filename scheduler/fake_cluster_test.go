@@ -43,7 +43,6 @@ type fakeCoordinator struct {
 	stalled bool              // writes fail although the view is fine
 	differs bool              // it reaches the store although its view has no majority
 	behind  bool              // the store is not connected yet although the view has a majority
-	copying bool              // its watcher gets nothing
 	woken   chan struct{}     // unless it is nil, a write that fails first waits for the next view
 	writes  int               // calls of Update
 
@@ -92,11 +91,6 @@ func (c *fakeCoordinator) set(v *election.View) {
 		}
 	})
 	notify.Send(c.updates)
-}
-
-func (c *fakeCoordinator) Copying() (copying bool) {
-	c.locked(func() { copying = c.copying })
-	return copying
 }
 
 func (c *fakeCoordinator) stall(on bool) { c.locked(func() { c.stalled = on }) }
@@ -165,7 +159,7 @@ func (c *fakeCoordinator) tell() {
 	var news map[string][]byte
 	var w store.Watcher
 	c.locked(func() {
-		if w = c.watcher; w != nil && !c.stalled && !c.copying && c.view.Quorate() {
+		if w = c.watcher; w != nil && !c.stalled && c.view.Quorate() {
 			news = maps.Clone(c.values)
 			maps.DeleteFunc(news, func(key string, value []byte) bool { return bytes.Equal(value, c.seen[key]) })
 		}

@@ -32,22 +32,8 @@ func TestRoundOfTheNewJobsGoesOnAfterALateReload(t *testing.T) {
 	}
 }
 
-// The chain gets another state, and one of its steps other nodes. This node matches both.
-func TestStepWithOtherNodesGoesOnInAFormerState(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
-		h.lasts("dump", 10*time.Minute)
-		dump := testJob(t, "dump", atOne, leader)
-		begin(dump, testJob(t, "send", atOne, leader, after("dump")))
-		wait(65 * time.Minute)
-		reload(testJob(t, "assets", atOne, leader), dump, testJob(t, "send", atOne, leader, after("dump"), onNodes(me)),
-			testJob(t, "tidy", atOne, leader, after("assets", "send")))
-		wait(time.Hour)
-		equal(t, "send", h.firings("send"), []string{"01:00/1"})
-	})
-}
-
 // Node b reloads early. The others begin two rounds in the old state before it takes over.
-func TestAllRoundsOfAFormerStateAreInherited(t *testing.T) {
+func TestRoundsOfAnOldStateAreRecordedAsRemoved(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		jobs := []*Job{testJob(t, "dump", everyHour, leader), testJob(t, "ask", everyHour, leader, after("dump"), asApproval), testJob(t, "send", everyHour, leader, after("ask"))}
 		c.begin(jobs...)
@@ -57,56 +43,24 @@ func TestAllRoundsOfAFormerStateAreInherited(t *testing.T) {
 		wait(62 * time.Minute)
 		c.cut(c.a)
 		wait(time.Minute)
-		equal(t, "missed", c.b.history.missedOf("ask"), nil)
+		equal(t, "missed", c.b.history.missedOf("ask"), []string{"01:00:00 removed", "02:00:00 removed"})
 	})
 }
 
-// Node a can write the new state before it has a copy of the former one, in which b runs the step.
-func TestStepWaitsUntilAnEmptyNodeHasAllStates(t *testing.T) {
-	inCluster(t, func(t *testing.T, c *cluster) {
-		jobs := []*Job{testJob(t, "dump", everyHour, leader), testJob(t, "send", everyHour, leader, after("dump"))}
-		c.b.lasts("send", 90*time.Minute)
-		c.cut(c.a)
-		c.begin(jobs...)
-		wait(70 * time.Minute)
-		c.reload(append(jobs, testJob(t, "assets", everyHour, leader), testJob(t, "tidy", everyHour, leader, after("assets", "dump"), concurrency(Forbid)))...)
-		wait(50*time.Minute - time.Second)
-		c.locked(func() { c.a.co.copying = true })
-		c.cut()
-		c.a.begin(true, c.a.co, c.jobs...)
-		wait(3 * time.Second)
-		c.ran("dump", "a 02:00/1", "b 01:00/1")
-		c.locked(func() { c.a.co.copying = false })
-		c.cut()
-		wait(time.Second)
-		c.ran("tidy", "a 02:00/1")
-		c.ran("send", "b 01:00/1")
-		wait(31 * time.Minute)
-		c.ran("send", "a 02:00/1", "b 01:00/1")
+// A job is put in front of the chain while a round waits for its approval.
+func TestClosedRoundStillNeedsItsApproval(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		ask, send := testJob(t, "ask", atOne, leader, after("dump"), asApproval), testJob(t, "send", atOne, leader, after("ask"))
+		begin(testJob(t, "dump", atOne, leader), ask, send)
+		wait(65 * time.Minute)
+		reload(testJob(t, "begin", atOne, leader), testJob(t, "dump", atOne, leader, after("begin")), ask, send)
+		wait(time.Minute)
+		equal(t, "missed", h.history.missedOf("send"), []string{"01:00:00 removed"})
+		equal(t, "send", h.firings("send"), nil)
 
-		c.locked(func() { c.a.co.copying = true })
-		c.cut()
-		wait(time.Second)
-		must(t, c.a.StartJob(t.Context(), "tidy"))
-	})
-}
-
-// Node a stops while it runs the step, which then fails. Node b has it in another chain, and after another job.
-func TestStartedStepKeepsItsRetriesInAFormerState(t *testing.T) {
-	inCluster(t, func(t *testing.T, c *cluster) {
-		dump, again := testJob(t, "dump", atOne, leader), retries(1, time.Minute, time.Minute)
-		next := Plan{Elect: true, Jobs: []*Job{testJob(t, "assets", atOne, leader), dump, testJob(t, "lint", atOne, leader, after("assets", "dump")),
-			testJob(t, "send", atOne, leader, after("lint"), again)}}
-		c.a.runner.behave = func(job string, _ int) behaviour {
-			return map[string]behaviour{"send": {lasts: 10 * time.Minute, code: 1}}[job]
-		}
-		c.begin(dump, testJob(t, "send", atOne, leader, after("dump"), again))
-		wait(59 * time.Minute)
-		c.b.Apply(next)
-		wait(2 * time.Minute)
-		c.b.co.set(leading())
-		c.a.Quiesce()
-		wait(20 * time.Minute)
-		c.ran("send", "a 01:00/1", "b 01:00/2")
+		_, err := h.Chains.Decide(t.Context(), Approval{Job: "ask", Granted: true, Again: true, At: oneOClock})
+		must(t, err)
+		wait(time.Minute)
+		equal(t, "send", h.firings("send"), []string{"01:00/1"})
 	})
 }

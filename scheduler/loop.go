@@ -56,14 +56,13 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 
 	var view *election.View
 	var heard map[core.Holder]string
-	var reachable, copying bool
+	var reachable bool
 	if coordinator != nil {
 		updates, view = coordinator.Updates(), coordinator.View()
 		for name := range ran {
 			ran[name] = coordinator.RebootRan(name)
 		}
 		heard, reachable = coordinator.Heard()
-		copying = coordinator.Copying()
 	}
 	synced := asks && d.cfg.Synced() // after the view, so that it covers the nodes in that view
 
@@ -79,7 +78,7 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	if step := d.clock.read(now); step != 0 {
 		d.clockStepped(step, now)
 	}
-	sleep = min(d.stores.watchStall(), d.roles.update(view, heard, reachable, copying, synced))
+	sleep = min(d.stores.watchStall(), d.roles.update(view, heard, reachable, synced))
 	sleep = min(sleep, d.upgrade.review())
 	d.reboots.review(ran)
 	d.runs.reroute()

@@ -218,13 +218,6 @@ func TestStepWithAPendingRetryBecomesAnApproval(t *testing.T) {
 // The state is named after the first job, and the edit comes before this agent starts.
 func TestApprovalSurvivesAnEditOfItsChainAndARestart(t *testing.T) {
 	for name, edit := range map[string]func(dump, ask, send *Job) []*Job{
-		"it gets another first job": func(dump, ask, send *Job) []*Job {
-			return []*Job{testJob(t, "assets", atOne, leader), dump, ask, send, testJob(t, "tidy", atOne, leader, after("assets", "send"))}
-		},
-		"a job is added before it": func(dump, ask, send *Job) []*Job {
-			after("begin")(dump)
-			return []*Job{testJob(t, "begin", atOne, leader), dump, ask, send}
-		},
 		"the chain becomes EveryNode": func(dump, ask, send *Job) []*Job {
 			dump.ClusterPolicy, ask.ClusterPolicy, send.ClusterPolicy = election.EveryNode, election.EveryNode, election.EveryNode
 			return []*Job{dump, ask, send}
@@ -286,24 +279,17 @@ func TestBacklogSurvivesARollingChangeOfItsSchedule(t *testing.T) {
 	})
 }
 
-// The round began without a, which does not run on this node. The step is not edited, or keeps its definition.
+// The round began without a, which did not run on this node then.
 func TestStepDoesNotNeedAFirstJobThatItsRoundLeftOut(t *testing.T) {
-	for name, edit := range map[string]func(a, b, step *Job) []*Job{
-		"it matches this node now": func(_, b, step *Job) []*Job { return []*Job{testJob(t, "a", atOne), b, step} },
-		"it is removed":            func(_, b, _ *Job) []*Job { return []*Job{b, testJob(t, "step", atOne, after("b"))} },
-	} {
-		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, h *harness) {
-				h.lasts("b", 10*time.Minute)
-				a, b, step := testJob(t, "a", atOne, elsewhere), testJob(t, "b", atOne), testJob(t, "step", atOne, after("a", "b"))
-				h.begin(true, newFakeCoordinator(following()), a, b, step)
-				wait(65 * time.Minute)
-				h.Apply(Plan{Elect: true, Jobs: edit(a, b, step)})
-				wait(time.Hour)
-				equal(t, "step", h.firings("step"), []string{"01:00/1"})
-			})
-		})
-	}
+	bubble(t, func(t *testing.T, h *harness) {
+		h.lasts("b", 10*time.Minute)
+		b, step := testJob(t, "b", atOne), testJob(t, "step", atOne, after("a", "b"))
+		h.begin(true, newFakeCoordinator(following()), testJob(t, "a", atOne, elsewhere), b, step)
+		wait(65 * time.Minute)
+		h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "a", atOne), b, step}})
+		wait(time.Hour)
+		equal(t, "step", h.firings("step"), []string{"01:00/1"})
+	})
 }
 
 // The repeat adds ask to the round behind send, which follows it.

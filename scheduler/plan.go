@@ -44,7 +44,6 @@ type planned struct {
 	jobs    []*entry // in configuration order, and then the retired ones
 	entries map[string]*entry
 	chains  []*jobChain
-	heirs   map[string][]*jobChain // the chains that have formers, by each of their keysOverTime
 	// kept has, by key, the definitions with which the rounds began that were open at a reload; see core.Chain.Kept.
 	kept map[string]map[core.Run]*Job
 }
@@ -56,6 +55,7 @@ type entry struct {
 	lastJob *Job      // the last known definition; never nil
 	chain   *jobChain // nil if job is nil
 	index   int       // in the configuration
+	moved   time.Time // when a reload last moved the job to another chain
 	retired bool      // a removed step that open rounds still need
 
 	owner  *election.Decision // by the newest view, and shared with other entries; never nil
@@ -78,8 +78,7 @@ type jobChain struct {
 	name    string   // the lowest among its first jobs
 	members []*entry // the first jobs, and then each step after the jobs that it follows
 	firsts  []*entry
-	formers []string // other keys that its jobs had before a reload, while those states have work
-	lane    lane     // in which it gets new firings, unless it is alone
+	lane    lane // in which it gets new firings, unless it is alone
 
 	table, before  core.Timetable // see core.Chain
 	since, earlier core.Time
@@ -89,9 +88,6 @@ type jobChain struct {
 
 func (c *jobChain) key() string { return c.lane.key(c.name) }
 
-// keysOverTime returns the former keys of the chain, and then its own.
-func (c *jobChain) keysOverTime() []string { return append(slices.Clip(c.formers), c.key()) }
-
 // keys returns the keys of all states that may have rounds of the chain, its own first.
 func (c *jobChain) keys() []string {
 	keys := []string{c.key()}
@@ -100,7 +96,7 @@ func (c *jobChain) keys() []string {
 			keys = append(keys, l.key(c.name))
 		}
 	}
-	return append(keys, c.formers...)
+	return keys
 }
 
 // isAlone reports whether the chain gets its firings in the alone lane.
@@ -141,29 +137,17 @@ func (d *Dispatcher) Apply(plan Plan) {
 	p.lacking = make(map[string]bool)
 	now := d.now()
 	p.backend = d.history.Values.UseBackend(plan.Backend, now)
-	previous, keys := make(map[string]*jobChain, len(p.chains)), make(map[*entry][]string)
+	previous := make(map[string]*jobChain, len(p.chains))
 	for _, c := range p.chains {
 		previous[c.key()] = c
-		for _, key := range c.keys() {
-			if s := d.loop.State(key); len(s.Rounds)+len(s.Outbox) > 0 {
-				for _, e := range c.members {
-					keys[e] = append(keys[e], key)
-				}
-			}
-		}
 	}
 	p.replaceJobs(plan.Jobs)
 	p.link()
-	p.heirs = make(map[string][]*jobChain)
+	p.releaseMovedJobs(previous, now)
 	for _, c := range p.chains {
 		c.lane, c.since = local, millis(now)
 		if p.shares(c.firsts[0].job) {
 			c.lane = shared
-		}
-		for _, e := range c.members {
-			for _, key := range keys[e] {
-				p.addFormer(c, key)
-			}
 		}
 		c.table = c.timetable()
 		if old := previous[c.key()]; old != nil && !moved {
@@ -176,23 +160,25 @@ func (d *Dispatcher) Apply(plan Plan) {
 		p.restoreUnstored()
 		p.applied = true
 	}
-	for _, key := range d.loop.Keys() {
-		p.inherit(key)
-	}
 	p.retire()
 	d.roles.reloaded()
 	p.configure()
 }
 
-// addFormer notes that a state has work of a job of a chain.
-func (p *planned) addFormer(c *jobChain, key string) {
-	if core.Name(key) == c.name || slices.Contains(c.formers, key) {
-		return
+// releaseMovedJobs drops the kept definitions of the jobs that are now in another chain. The core then records their
+// waiting work in the old state as removed.
+func (p *planned) releaseMovedJobs(previous map[string]*jobChain, now time.Time) {
+	movedFrom := func(chain string, e *entry) bool { return e.chain != nil && e.chain.name != chain }
+	for _, old := range previous {
+		for _, e := range old.members {
+			if movedFrom(old.name, e) {
+				e.moved = now
+			}
+		}
 	}
-	if len(c.formers) == 0 {
-		p.heirs[c.key()] = append(p.heirs[c.key()], c)
+	for key, kept := range p.kept {
+		maps.DeleteFunc(kept, func(run core.Run, _ *Job) bool { return movedFrom(core.Name(key), p.entries[run.Job]) })
 	}
-	c.formers, p.heirs[key] = append(c.formers, key), append(p.heirs[key], c)
 }
 
 // named returns the chain that has the name in a key, or nil.
@@ -201,24 +187,6 @@ func (p *planned) named(key string) *jobChain {
 		return e.chain
 	}
 	return nil
-}
-
-// inherit lets the rounds of a chain that has lost its name go on with the present definitions of their steps, where
-// no earlier ones are kept. It reports whether it has added any.
-func (p *planned) inherit(key string) (added bool) {
-	if p.named(key) != nil || p.d.roles.abandons(laneOf(key)) {
-		return false
-	}
-	for run, job := range p.openWork(key) {
-		if c := p.entries[run.Job].chain; c != nil && job.step() && p.kept[key][run] == nil {
-			if p.kept[key] == nil {
-				p.kept[key] = make(map[core.Run]*Job)
-			}
-			p.kept[key][run], added = job, true
-			p.addFormer(c, key)
-		}
-	}
-	return added
 }
 
 // lacks reports whether a state has a job that may only be missing because the plan is incomplete.
@@ -331,8 +299,10 @@ func (p *planned) openWork(key string) (open map[core.Run]*Job) {
 			if w.Owed && w.Waiting() && w.Attempt == 1 { // like the backlog, it follows a reload
 				continue
 			}
-			// The round began with another definition. A former state has no other, and a run needs one for its retries.
-			if w.Follows != 0 && w.Follows != core.Follows(job.After) && (w.Waiting() || p.named(key) != nil) {
+			if c := p.entries[w.Job].chain; c == nil || c.name != core.Name(key) { // the job has left this chain
+				continue
+			}
+			if w.Follows != 0 && w.Follows != core.Follows(job.After) { // the round began with another definition
 				continue
 			}
 			if len(r.Work) > 1 {
@@ -360,9 +330,6 @@ func (p *planned) jobFor(run core.Run) *Job {
 
 // sweep drops the definitions of a state's rounds that have ended, and the retired steps that no round needs.
 func (p *planned) sweep(key string) {
-	for _, c := range p.heirs[key] {
-		p.touch(c) // see roles.busyAcross
-	}
 	kept := p.kept[key]
 	if len(kept) == 0 {
 		return
@@ -422,11 +389,6 @@ func (p *planned) configure() {
 	for _, e := range slices.Backward(p.jobs) { // the retired ones first, because their sizes may be outdated
 		for _, limit := range e.job.Uses {
 			sizes[limit.Name] = limit.Slots
-		}
-	}
-	for key := range p.kept {
-		if p.named(key) == nil && !d.roles.abandons(laneOf(key)) {
-			chains = append(chains, &core.Chain{Key: key, Kept: p.keptRules(key)})
 		}
 	}
 	d.loop.Configure(chains, sizes, d.clock.reading())

@@ -59,14 +59,19 @@ func TestRegroupingBehindAnOutdatedLeader(t *testing.T) {
 	}
 }
 
-func TestRegroupingKeepsOpenRounds(t *testing.T) {
+func TestRegroupingClosesOpenRounds(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.lasts("dump", 10*time.Minute)
 		h.begin(false, nil, testJob(t, "dump", everyHour), testJob(t, "upload", everyHour, after("dump")))
 		wait(65 * time.Minute)
 		h.Apply(Plan{Jobs: []*Job{testJob(t, "dump", everyHour), testJob(t, "assets", everyHour), testJob(t, "upload", everyHour, after("dump", "assets"))}})
 		wait(20 * time.Minute)
-		equal(t, "upload", h.runner.of("upload"), []string{"01:10:00"})
+		equal(t, "hours of dump without a record", unaccounted(h, "dump", 1), nil)
+		equal(t, "missed", h.history.missedOf("upload"), []string{"01:00:00 removed"})
+
+		_, err := h.StartFiring(t.Context(), "upload", oneOClock, true, 0) // as chain retry does
+		must(t, err)
+		equal(t, "upload", h.firings("upload"), []string{"01:00/1"})
 	})
 }
 
@@ -141,7 +146,7 @@ func TestJoinedChainRecordsTheBacklogOfEachJob(t *testing.T) {
 
 // Chain b still owes 02:00 when it gets the step. In chain a, the step has run for that firing, or waits for it.
 func TestMovedStepRunsOncePerFiring(t *testing.T) {
-	for _, lasts := range []time.Duration{time.Minute, 45 * time.Minute} {
+	for lasts, want := range map[time.Duration][]string{time.Minute: {"01:00/1", "02:00/1", "03:00/1"}, 45 * time.Minute: {"01:00/1", "03:00/1"}} {
 		withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
 			hog, a, b := testJob(t, "hog", "30 0 * * *", leader, uses("db", 1)), testJob(t, "a", everyHour, leader), testJob(t, "b", everyHour, leader, uses("db", 1))
 			h.runner.behave = func(job string, _ int) behaviour {
@@ -152,7 +157,8 @@ func TestMovedStepRunsOncePerFiring(t *testing.T) {
 			reload(hog, a, b, testJob(t, "step", everyHour, leader, after("b")))
 			wait(time.Hour)
 			equal(t, "b", h.firings("b"), []string{"01:00/1", "02:00/1", "03:00/1"})
-			equal(t, "step", h.firings("step"), []string{"01:00/1", "02:00/1", "03:00/1"})
+			equal(t, "step", h.firings("step"), want)
+			equal(t, "hours without a record", unaccounted(h, "step", 1, 2, 3), nil)
 		})
 	}
 }

@@ -17,7 +17,8 @@ func TestStepRunsOneRoundAtATimeAcrossStates(t *testing.T) {
 		reload(testJob(t, "prepare", everyHour, leader), testJob(t, "dump", everyHour, leader, after("prepare")), testJob(t, "step", everyHour, leader, after("dump")))
 		wait(150 * time.Minute)
 		equal(t, "starts", h.runner.of("step"), []string{"01:00:00", "02:30:00", "04:00:00", "05:30:00"})
-		equal(t, "firings", h.firings("step"), []string{"01:00/1", "02:00/1", "03:00/1", "04:00/1"})
+		equal(t, "firings", h.firings("step"), []string{"01:00/1", "02:00/1", "04:00/1", "05:00/1"})
+		equal(t, "missed", h.history.missedOf("step"), []string{"03:00:00 removed"})
 	})
 }
 
@@ -54,25 +55,6 @@ func TestStepWaitsForAnotherNodeAcrossStates(t *testing.T) {
 		}
 		wait(55 * time.Minute)
 		equal(t, "step", c.a.runner.of("step"), []string{"01:20:00"})
-	})
-}
-
-func TestNewFiringEndsTheRetriesInAFormerState(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
-		h.runner.behave = func(job string, _ int) behaviour {
-			all := h.runner.all()
-			if job == "dump" && all[len(all)-1].firing == "2000-01-01T01:00:00Z" {
-				return behaviour{code: 1}
-			}
-			return behaviour{}
-		}
-		again := retries(-1, 25*time.Minute, 25*time.Minute)
-		dump := testJob(t, "dump", everyHour, leader, again)
-		begin(dump, testJob(t, "step", everyHour, leader, after("dump")))
-		wait(65 * time.Minute)
-		reload(testJob(t, "assets", everyHour, leader), dump, testJob(t, "step", everyHour, leader, after("assets", "dump")))
-		wait(170 * time.Minute)
-		equal(t, "dump", h.firings("dump"), []string{"01:00/1", "01:00/2", "01:00/3", "02:00/1", "03:00/1"})
 	})
 }
 
@@ -162,17 +144,6 @@ func TestSwappedStepsWithANewLimitEndTheirRound(t *testing.T) {
 	})
 }
 
-func TestMovedStepWithANewLimitRunsInItsRound(t *testing.T) {
-	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
-		h.lasts("dump", 10*time.Minute)
-		begin(testJob(t, "dump", everyHour, leader), testJob(t, "step", everyHour, leader, after("dump")))
-		wait(65 * time.Minute)
-		reload(testJob(t, "a", everyHour, leader), testJob(t, "dump", everyHour, leader, after("a")), testJob(t, "step", everyHour, leader, after("dump"), uses("db", 1)))
-		wait(30 * time.Minute)
-		equal(t, "step", h.firings("step"), []string{"01:00/1"})
-	})
-}
-
 func TestStepStartsWhenItsRunInAFormerStateEnds(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		const daily = "0 1 * * *"
@@ -188,54 +159,6 @@ func TestStepStartsWhenItsRunInAFormerStateEnds(t *testing.T) {
 		wait(23 * time.Hour)
 		equal(t, "step", c.a.runner.of("step"), []string{"01:20:00"})
 	})
-}
-
-// Node c still runs the job in its former state at 01:00.
-func TestForbidAcrossStatesAfterARestart(t *testing.T) {
-	inCluster(t, func(t *testing.T, c *cluster) {
-		c.c.lasts("j", time.Hour)
-		j := testJob(t, "j", everyHour, leader, concurrency(Forbid))
-		c.begin(j)
-		wait(30 * time.Minute)
-		_, err := c.c.Dispatcher.StartJob(t.Context(), "j", 0)
-		must(t, err)
-		wait(time.Minute)
-		c.reload(j, testJob(t, "a", everyHour, leader), testJob(t, "step", everyHour, leader, after("a", "j")))
-		wait(time.Minute)
-		c.restart()
-		wait(40 * time.Minute)
-		c.ran("j", "c none/1")
-	})
-}
-
-// Both chains have a round at the same instant.
-func TestApprovalsOfTwoStatesCanBeDecided(t *testing.T) {
-	for name, c := range map[string]struct {
-		last []string // what the step follows after the reload
-		at   time.Time
-	}{
-		"the chains are joined":                {[]string{"askA", "askB"}, oneOClock},
-		"a step moves, and a new round begins": {[]string{"askB"}, oneOClock.Add(time.Hour)},
-	} {
-		t.Run(name, func(t *testing.T) {
-			withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
-				jobs := func(last ...string) []*Job {
-					return []*Job{testJob(t, "a", everyHour, leader), testJob(t, "askA", everyHour, leader, after("a"), asApproval),
-						testJob(t, "b", everyHour, leader), testJob(t, "askB", everyHour, leader, after("b"), asApproval),
-						testJob(t, "step", everyHour, leader, after(last...))}
-				}
-				begin(jobs("askA")...)
-				wait(65 * time.Minute)
-				reload(jobs(c.last...)...)
-				wait(time.Hour)
-				for _, job := range []string{"askB", "askA"} {
-					if _, err := h.Chains.Decide(t.Context(), Approval{Job: job, At: c.at, Granted: true}); err != nil {
-						t.Errorf("%s: %v", job, err)
-					}
-				}
-			})
-		})
-	}
 }
 
 func TestRepeatedRoundEndsTheRetriesInAFormerState(t *testing.T) {
@@ -269,32 +192,6 @@ func TestRemovedJobsAreForgotten(t *testing.T) {
 		h.Dispatcher.mu.Lock()
 		defer h.Dispatcher.mu.Unlock()
 		equal(t, "keys", h.loop.Keys(), nil)
-	})
-}
-
-// The round in the former state reaches the step while the grant of the next round is being written.
-func TestStepIsNotGrantedInTwoStatesAtOnce(t *testing.T) {
-	bubble(t, func(t *testing.T, h *harness) {
-		h.runner.behave = func(job string, n int) behaviour {
-			if job == "dump" && n == 1 {
-				return behaviour{lasts: time.Hour + 8500*time.Millisecond}
-			}
-			return behaviour{lasts: map[string]time.Duration{"dump": 5 * time.Second, "step": 10 * time.Minute}[job]}
-		}
-		co, dump, step := newFakeCoordinator(leading()), testJob(t, "dump", everyHour, leader), testJob(t, "step", everyHour, leader, after("dump"))
-		h.begin(true, co, dump, step)
-		wait(75 * time.Minute)
-		h.Apply(Plan{Elect: true, Jobs: []*Job{testJob(t, "assets", everyHour, leader), dump, step, testJob(t, "tidy", everyHour, leader, after("assets", "dump"))}})
-		wait(time.Minute)
-		co.locked(func() { co.wait = time.Second })
-		wait(time.Until(oneOClock.Add(time.Hour + 7500*time.Millisecond))) // the step is asking for its assignment
-		co.locked(func() { co.wait = 3 * time.Second })
-		wait(700 * time.Millisecond)
-		co.locked(func() { co.wait = 0 })
-		wait(30 * time.Minute)
-		if starts := h.runner.of("step"); len(starts) != 2 || starts[0] != "02:00:11" || starts[1] < "02:10:11" {
-			t.Errorf("the step starts at %v", starts)
-		}
 	})
 }
 

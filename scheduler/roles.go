@@ -22,8 +22,6 @@ const (
 	// storeWait is how long PreferLeader jobs wait for the store while the election has a majority. On gossip, the
 	// store connects a moment after the election. It is within the shortest deadline.
 	storeWait = time.Second / 2
-	// disputeSlack is how long heartbeats may take to show that jobs differ, and a new holder to plan them.
-	disputeSlack core.Time = 15_000
 )
 
 // roles is the core.Cluster of a Dispatcher.
@@ -33,10 +31,8 @@ type roles struct {
 	heard     map[core.Holder]string // with this node
 	reachable bool                   // the shared store answers
 	lost      time.Time              // when it last stopped answering
-	copying   bool                   // see Coordinator
 	leads     bool
 	outvoted  core.Time // see core.Cluster
-	dispute   core.Span // the newest period in which jobs differed from the lease holder's; Last is 0 while it lasts
 	stale     bool      // the roles of the jobs must be computed again
 
 	storeDue   time.Time // the end of storeWait; zero: the store answers, or there is no majority
@@ -104,8 +100,6 @@ func (r *roles) Role(key, job string) core.Role {
 		return core.Elsewhere
 	case l != shared:
 		return core.Here
-	case r.copying && e != nil && e.job.step(): // it may be running in a former state; see busyAcross
-		return core.Elsewhere
 	case e != nil && e.chain != nil && e.chain.lane == shared:
 		return e.role
 	case r.leads && e != nil: // it finishes what is left, or records what it can't run
@@ -172,23 +166,6 @@ func (r *roles) Outvoted(key string) core.Time {
 	return r.outvoted
 }
 
-// Disputed implements core.Cluster.
-func (r *roles) Disputed(key string, since core.Time) bool {
-	return laneOf(key) == shared && r.dispute.First != 0 && r.dispute.First <= since+disputeSlack &&
-		(r.dispute.Last == 0 || millis(r.d.now()) <= r.dispute.Last+disputeSlack)
-}
-
-// noteDispute updates a period in which jobs differ, by a view that may be nil.
-func noteDispute(period *core.Span, v *election.View, now core.Time) {
-	switch {
-	case v == nil || v.Lease() == nil || len(v.Lease().Candidates) == 0: // the holder is not known
-	case len(v.Lease().Differing) == 0:
-		period.Last = cmp.Or(period.Last, now)
-	case period.First == 0 || period.Last != 0:
-		*period = core.Span{First: now}
-	}
-}
-
 // isOutvoted reports whether a node that may have other jobs speaks for the cluster in a view, which may be nil.
 func isOutvoted(v *election.View) bool {
 	if v == nil {
@@ -226,7 +203,7 @@ func (r *roles) Holders(before core.Time) (holders []core.Holder) {
 }
 
 // update takes in what the coordinator knows, and returns how long the loop may sleep.
-func (r *roles) update(view *election.View, heard map[core.Holder]string, reachable, copying, synced bool) (sleep time.Duration) {
+func (r *roles) update(view *election.View, heard map[core.Holder]string, reachable, synced bool) (sleep time.Duration) {
 	d, sleep := r.d, forever
 	if view != r.view && view != nil && (r.view == nil || view.Quorate() && !r.view.Quorate()) {
 		r.awaitOthers()
@@ -234,18 +211,14 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	if isOutvoted(r.view) {
 		r.outvoted = millis(d.now()) // not earlier: a job that was renamed would repeat a firing
 	}
-	noteDispute(&r.dispute, view, millis(d.now()))
 	if r.reachable && !reachable {
 		r.lost = time.Now()
 	} else if !r.reachable && reachable {
 		r.counted = time.Now()
 		d.loop.ClusterChanged()
 	}
-	if copying != r.copying {
-		d.loop.ClusterChanged()
-	}
 	r.stale = r.stale || view != r.view || reachable != r.reachable
-	r.view, r.reachable, r.copying = view, reachable, copying
+	r.view, r.reachable = view, reachable
 	if !r.returned.IsZero() {
 		waited := time.Since(r.returned)
 		if view == nil || view.Settled() && synced && time.Since(r.woken) >= pausesWait/4 || waited >= pausesWait || time.Until(r.waitEnds) <= 0 {

@@ -51,7 +51,7 @@ func spansOf(periods []history.Span) (spans []core.Span) {
 func (r *roles) Busy(key, job string) bool {
 	e := r.d.plan.entries[job]
 	return e != nil && slices.ContainsFunc(e.instances, func(i *instance) bool { return i.request == nil }) ||
-		(laneOf(key) != local || e != nil && r.d.plan.shares(e.lastJob)) && r.runsUnseenOn(job, laneOf(key)) != "" || e != nil && e.chain != nil && r.busyAcross(e, key)
+		(laneOf(key) != local || e != nil && r.d.plan.shares(e.lastJob)) && r.runsUnseenOn(job, laneOf(key)) != ""
 }
 
 // ManualElsewhere implements core.Cluster.
@@ -65,44 +65,13 @@ func (r *roles) ManualElsewhere(key, job string) bool {
 	})
 }
 
-// busyAcross is Busy for the other states of a job that a reload has moved. A step that is ready in a former one
-// comes first.
-func (r *roles) busyAcross(e *entry, key string) bool {
-	if len(e.chain.formers) == 0 {
-		return false
-	}
-	for _, other := range e.chain.keysOverTime() {
-		if other == key {
-			continue
-		}
-		if r.d.loop.Offers(other, e.name) {
-			return true
-		}
-		for _, round := range r.d.loop.Rounds(other) {
-			w := round.Of(e.name)
-			if w == nil {
-				continue
-			}
-			if w.Held() && w.Holder != r.d.me && r.Presence(w.Holder) == core.Alive {
-				return true
-			}
-			if w.Waiting() && key == e.chain.key() {
-				if kept := r.d.loop.Reached(other, round.Firing, e.name); kept != nil && len(kept.After) > 0 {
-					return true
-				}
-			}
-		}
-	}
-	return false
-}
-
 // runsUnseenOn returns another node that is heard and has a run of a job which the state in a lane does not show, or "".
 // Only the shared lane shows any. Only the records of a connected peer are current while there is no majority.
 func (r *roles) runsUnseenOn(job string, l lane) string {
 	e := r.d.plan.recorded(job)
 	for _, run := range r.d.history.Running(job) {
 		if run.Node != r.d.node() && r.hears(run.Node) &&
-			(l == shared && (!run.AloneSince.IsZero() || run.Local && r.d.plan.shares(e.lastJob)) || l == local || l == alone && r.connected(run.Node)) {
+			(l == shared && (!run.AloneSince.IsZero() || run.StartedAt.Before(e.moved) || run.Local && r.d.plan.shares(e.lastJob)) || l == local || l == alone && r.connected(run.Node)) {
 			e.awaitsRecord = true
 			return run.Node
 		}
@@ -137,23 +106,6 @@ func (r *roles) Handled(key string, from core.Time, jobs ...string) (spans []cor
 	c := p.named(key)
 	if c == nil { // the state has only what its jobs have left behind
 		return spans
-	}
-	for _, former := range c.formers { // its newest records may still be on their way
-		s := r.d.loop.State(former)
-		for _, round := range s.Rounds {
-			for _, w := range round.Work {
-				run := core.Run{Chain: former, Job: w.Job, Firing: round.Firing, Request: w.Request}
-				if w.Waiting() && p.kept[former][run] != nil { // it will start there
-					w.Holder = r.d.me
-				}
-				s.Outbox = append(s.Outbox, core.Outcome{Run: run, Holder: w.Holder})
-			}
-		}
-		for _, o := range s.Outbox {
-			if o.Holder != 0 && o.Firing != 0 && slices.Contains(jobs, o.Job) {
-				spans = append(spans, core.Span{First: o.Firing, Last: o.Firing})
-			}
-		}
 	}
 	if laneOf(key) == local {
 		if s := r.d.loop.State(shared.key(c.name)); s.Decided != 0 { // other nodes ran it under another policy

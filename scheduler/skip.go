@@ -47,7 +47,7 @@ var skipTexts = map[string]string{
 	CodePaused: pausedText, CodeRunning: RunningText, CodeLastFailed: LastFailedText,
 	CodeRunningElsewhere: "the job was still running on another node",
 	CodeUpstream:         "a job before it did not succeed, or was skipped", CodeReplaced: "a newer firing replaced it",
-	CodeRemoved: "it or a job before it had this firing, or a later one, before it was moved to this chain",
+	CodeRemoved: "when it was due, it or a job before it was removed, disabled or in another chain",
 }
 
 // Skips explains notes of SkipKind about a job, as far as they apply to this node. Unlike Decisions, these outlast a

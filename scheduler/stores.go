@@ -186,10 +186,6 @@ func (s *stores) updateShared(keys []string) {
 
 // change is the store.Change of all stores.
 func (s *stores) change(key string, read store.Read) ([]byte, error) {
-	if p := &s.d.plan; laneOf(key) == shared && p.configured(key) != nil && p.named(key) == nil {
-		s.d.loop.Observe(key, read.Value) // the home of a job may be a former state, of which no copy has arrived yet
-		p.observed(key)
-	}
 	read, err := s.d.upgrade.prepare(key, read)
 	if err != nil {
 		return nil, err
@@ -256,20 +252,12 @@ func (w watcher) Busy() bool {
 func (p *planned) observed(key string) {
 	s := p.d.loop.State(key)
 	delete(p.lacking, key)
-	// The reload that gave its jobs another state may have been before this agent started.
+	// The reload that gave its jobs another lane may have been before this agent started.
 	if c := p.named(key); c != nil && c.lane != shared && len(s.Rounds) > 0 && !p.d.roles.abandons(shared) {
 		p.d.loop.Set(p.chainIn(c, shared))
-	} else if p.inherit(key) {
-		p.d.loop.Set(&core.Chain{Key: key, Kept: p.keptRules(key)})
 	}
-	for _, round := range s.Rounds {
-		for _, w := range round.Work {
-			if e := p.configured(w.Job); e != nil && e.chain != nil && w.Held() {
-				p.addFormer(e.chain, key)
-			}
-		}
-	}
-	if p.sweep(key); s.Imported != 0 {
+	p.sweep(key)
+	if s.Imported != 0 {
 		p.d.upgrade.watch(key, &s)
 	}
 	// The role in a PreferLeader job depends on its state while this node does not speak for the cluster.

@@ -188,6 +188,7 @@ func (w *world) repeats(chain string, firing Time) (n int) {
 func (w *world) started(p *process) {
 	run, j, q, n := p.Run, w.jobs[p.Job], w.requests[p.Request], p.node
 	w.note("start", n.name, run, p.Token)
+	w.digest(n.name, run, p.Token)
 	w.check(w.ran[run] == nil, "twice", run)
 	once := core.Run{Job: run.Job, Firing: run.Firing}
 	if n.zone != 0 { // the same local time

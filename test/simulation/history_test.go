@@ -25,6 +25,7 @@ func (w *world) each(o core.Outcome, f func(core.Run)) {
 func (w *world) publish(by *node, outcomes []core.Outcome) {
 	for _, o := range outcomes {
 		w.note("outcome", by.name, o)
+		w.digest(by.name, o.Run, o.First, o.Count, int(o.Result), int(o.Cause), o.Final)
 		mayReport := func(a author) bool { return a.agent == by.agent || w.time >= a.at+w.recordDelay }
 		w.check(o.Result != core.Missed || slices.ContainsFunc(w.authors[o], mayReport), "reported before an earlier owner's record could arrive", o)
 		w.each(o, func(run core.Run) {

@@ -93,7 +93,6 @@ func (a *agent) Holders(Time) (holders []core.Holder) {
 }
 
 func (a *agent) RecordDelay(string) Time    { return a.recordDelay }
-func (a *agent) Disputed(string, Time) bool { return false }
 func (a *agent) Outvoted(string) Time       { return 0 }
 func (a *agent) Mended(core.Run) Time       { return 0 }
 

@@ -123,11 +123,13 @@ func (w *world) after(d Time, on *agent, do func()) {
 
 // note adds a line to the trace.
 func (w *world) note(what string, about ...any) {
-	line := fmt.Sprintf("%d %s %+v\n", w.time, what, about)
-	if w.trace.Write([]byte(line)); verbose {
-		fmt.Print(line)
+	if verbose {
+		fmt.Printf("%d %s %+v\n", w.time, what, about)
 	}
 }
+
+// digest adds a start or an outcome to the checksum of the run. A change that keeps the behaviour keeps that sum.
+func (w *world) digest(values ...any) { fmt.Fprintln(w.trace, w.time, values) }
 
 // send delivers a message late or never, and if it may be doubled, also twice.
 func (w *world) send(from, to int, on *agent, doubled bool, do func()) {
