@@ -5,16 +5,16 @@ import (
 	"slices"
 )
 
-// A reload can move a job to another chain, and nodes reload at different times. So several states can have a round
-// with the same job and firing. The job's home, which is the state with its name, assigns each firing to one of them.
-// An assignment stands unless the clocks are set back, so a node that has stored one can rely on it, however old
-// its jobs or its view are.
-
-// assignmentsKept bounds State.Assigned.
-const assignmentsKept = 6
-
-// nobody is the chain of firings whose assignments are too old to keep.
-const nobody = SlotsKey
+// Assignments keep two chains from starting the same job for the same firing.
+//
+// A reload can move a job to another chain, and nodes reload at different times. So two states can have a round with the
+// same job and firing, and a compare-and-swap on one says nothing about the other. Therefore the state that is named
+// after a job assigns each of its firings to one chain, and the first chain to ask gets it. For most jobs that is the
+// state of their own chain, so it costs nothing. A step, or a further first job, needs one more write before its grant.
+//
+// An assignment stands unless the clocks are set back. A node that has stored one can rely on it, however old its jobs
+// or its view are.
+type Assignments []Assignment
 
 // Assignment names the only chain in which a job may start for the firings in a span.
 type Assignment struct {
@@ -22,67 +22,125 @@ type Assignment struct {
 	Chain string
 }
 
-// home returns the key of a job's own state, in the same store as another key.
-func home(key, job string) string { return key[:len(key)-len(Name(key))] + job }
+// assignmentsKept bounds the length of Assignments.
+const assignmentsKept = 6
 
-// assign gives a firing of the job in the key to a chain, unless another one has it. It reports whether the chain has it
-// now. A chain also gets the firings between two of its own.
-func (s *State) assign(chain string, firing Time) bool {
-	l := s.Assigned
-	i, _ := slices.BinarySearchFunc(l, firing, func(a Assignment, at Time) int { return cmp.Compare(a.Last, at) })
+// noChain gets the firings whose assignments are too old to keep, so that no chain can start them. It is no valid name
+// of a job. The value is stored.
+const noChain = "\x00slots"
+
+// assignmentKey returns the key of the state that has the assignments of a job in a chain.
+func assignmentKey(chain, job string) string { return LaneOf(chain).Key(job) }
+
+// assign gives a firing to a chain, unless another one has it. It reports whether the chain has it now. A chain also
+// gets the firings between two of its own.
+func (as *Assignments) assign(chain string, firing Time) bool {
+	list := *as
+	i, _ := slices.BinarySearchFunc(list, firing, func(a Assignment, at Time) int { return cmp.Compare(a.Last, at) })
 	switch {
-	case i < len(l) && l[i].Has(firing):
-		return l[i].Chain == chain
-	case i > 0 && l[i-1].Chain == chain:
-		l[i-1].Last = firing
-	case i < len(l) && l[i].Chain == chain:
-		l[i].First = firing
+	case i < len(list) && list[i].Has(firing):
+		return list[i].Chain == chain
+	case i > 0 && list[i-1].Chain == chain:
+		list[i-1].Last = firing
+	case i < len(list) && list[i].Chain == chain:
+		list[i].First = firing
 	default:
-		if l = slices.Insert(l, i, Assignment{Span{firing, firing}, chain}); len(l) > assignmentsKept {
-			l[1].First, l[1].Chain, l = l[0].First, nobody, l[1:]
-		}
+		list = slices.Insert(list, i, Assignment{Span{firing, firing}, chain})
 	}
-	s.Assigned = l
+	if len(list) > assignmentsKept {
+		list[1] = Assignment{Span{list[0].First, list[1].Last}, noChain}
+		list = list[1:]
+	}
+	*as = list
 	return true
 }
 
-// assignOwn is assign for the chain of the state. If it is the first, it also gets all earlier firings.
-func (p *planner) assignOwn(firing Time) bool {
-	if len(p.Assigned) == 0 {
-		p.Assigned = []Assignment{{Span{1, firing}, p.chain.Key}}
+// newest returns the newest firing that is assigned, or 0.
+func (as Assignments) newest() Time {
+	if len(as) == 0 {
+		return 0
 	}
-	return p.assign(p.chain.Key, firing)
+	return as[len(as)-1].Last
 }
 
-// releaseUnrun gives up those earlier firings that have certainly not started here.
-func (p *planner) releaseUnrun() {
-	if u, a := p.Unrun, p.Assigned; len(u) > 0 && len(a) > 0 && u[0].First == 1 && a[0].Chain == p.chain.Key {
-		a[0].First = min(u[0].Last+1, a[0].Last)
+// dropFuture takes back what was assigned while the clocks were ahead. A job that moves would otherwise be skipped
+// until that time.
+func (as *Assignments) dropFuture(now Time) {
+	if as.newest() <= now+ClockTolerance {
+		return
 	}
-}
-
-// answer assigns the firings that other chains ask for. It first takes back what was assigned while the clocks were
-// ahead, or a job that moves would be skipped until then.
-func (p *planner) answer() {
-	if n := len(p.Assigned); n > 0 && p.Assigned[n-1].Last > p.Now+SetBack {
-		p.Assigned = slices.DeleteFunc(p.Assigned, func(a Assignment) bool { return a.First > p.Now })
-		for i := range p.Assigned {
-			p.Assigned[i].Last = min(p.Assigned[i].Last, p.Now)
-		}
-	}
-	for _, ask := range p.Asks {
-		p.releaseUnrun()
-		p.out.Given = append(p.out.Given, p.assign(ask.Chain, ask.Firing))
+	*as = slices.DeleteFunc(*as, func(a Assignment) bool { return a.First > now })
+	for i, a := range *as {
+		(*as)[i].Last = min(a.Last, now)
 	}
 }
 
-// assigned reports whether a firing of a job belongs to this chain. While that is not known, it asks the job's home.
-func (p *planner) assigned(job string, firing Time) (ours, known bool) {
-	if job == Name(p.chain.Key) {
-		return p.assignOwn(firing), true
+// assignToOwnChain assigns a firing to the chain of this state. If no chain has asked before, that also gets all
+// earlier firings.
+func (p *planner) assignToOwnChain(firing Time) bool {
+	if len(p.state.Assignments) == 0 {
+		p.state.Assignments = Assignments{{Span{1, firing}, p.chain.Key}}
 	}
-	if ours, known = p.Ours[Mark{job, firing}]; !known {
-		p.out.Asks = append(p.out.Asks, Run{Chain: p.chain.Key, Job: job, Firing: firing})
+	return p.state.Assignments.assign(p.chain.Key, firing)
+}
+
+// releaseUnusedPast gives up those earlier firings if they have certainly not started here. Another chain can then
+// backfill them.
+func (p *planner) releaseUnusedPast() {
+	if len(p.state.Assignments) == 0 || p.state.NeverStarted.first() != 1 {
+		return
 	}
-	return ours, known
+	if oldest := &p.state.Assignments[0]; oldest.Chain == p.chain.Key {
+		oldest.First = min(p.state.NeverStarted[0].Last+1, oldest.Last)
+	}
+}
+
+// answerAssignmentRequests assigns the firings that other chains ask for.
+func (p *planner) answerAssignmentRequests() {
+	p.state.Assignments.dropFuture(p.in.Now)
+	for _, request := range p.in.AssignmentRequests {
+		p.releaseUnusedPast()
+		assigned := p.state.Assignments.assign(request.Chain, request.Firing)
+		p.out.AssignmentAnswers = append(p.out.AssignmentAnswers, assigned)
+	}
+}
+
+// assignmentStatus says whether a chain may start a job for a firing.
+type assignmentStatus uint8
+
+const (
+	assignmentUnknown assignmentStatus = iota // the state of the job has to be asked
+	assignedHere
+	assignedElsewhere
+)
+
+// assignment returns whether this chain may start ready work. Retries and what a person has asked to repeat always may.
+func (c *candidate) assignment() assignmentStatus {
+	w := c.work
+	switch {
+	case c.ranInAnotherState():
+		return assignedElsewhere
+	case w.isScheduledFirstAttempt() || w.Origin == Backfilled:
+		return c.assignmentOf(w.Job, c.round.Firing)
+	}
+	return assignedHere
+}
+
+// assignmentOf returns whether a firing of a job belongs to this chain.
+func (p *planner) assignmentOf(job string, firing Time) assignmentStatus {
+	assigned, known := p.in.AssignedFirings[Mark{job, firing}]
+	if job == p.chain.name() {
+		assigned, known = p.assignToOwnChain(firing), true
+	}
+	switch {
+	case !known:
+		return assignmentUnknown
+	case assigned:
+		return assignedHere
+	}
+	return assignedElsewhere
+}
+
+func (p *planner) assignmentRequest(job string, firing Time) Run {
+	return Run{Chain: p.chain.Key, Job: job, Firing: firing}
 }

@@ -14,9 +14,9 @@ func TestEachFiringIsAssignedOnce(t *testing.T) {
 		for range 60 {
 			chain, firing := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "chain"), rapid.Int64Range(1, 40).Draw(t, "firing")
 			at := Time(firing)
-			switch ours := s.assign(chain, at); {
-			case ours && given[at] != "" && given[at] != chain, !ours && at > newest, len(s.Assigned) > assignmentsKept:
-				t.Fatalf("%s asks for %d, which %q had: %t, %+v", chain, at, given[at], ours, s.Assigned)
+			switch ours := s.Assignments.assign(chain, at); {
+			case ours && given[at] != "" && given[at] != chain, !ours && at > newest, len(s.Assignments) > assignmentsKept:
+				t.Fatalf("%s asks for %d, which %q had: %t, %+v", chain, at, given[at], ours, s.Assignments)
 			case ours:
 				given[at], newest = chain, max(newest, at)
 			}
@@ -25,13 +25,13 @@ func TestEachFiringIsAssignedOnce(t *testing.T) {
 }
 
 // A monthly step must not need a new key each time, which a full Lease would refuse.
-func TestHomeLastsAsLongAsItsJob(t *testing.T) {
-	s := State{Assigned: []Assignment{{Span{hour, hour}, "first"}}}
-	for _, guest := range []bool{true, false} {
+func TestAssignmentsLastAsLongAsTheirJob(t *testing.T) {
+	s := State{Assignments: []Assignment{{Span{hour, hour}, "first"}}}
+	for _, exists := range []bool{true, false} {
 		in := owner(2*hour + Retention)
-		in.Guest = guest
-		if kept := len(Plan(&Chain{Key: "step", Timetable: Never}, s, in).State.Encode("step")) > 0; kept != guest {
-			t.Errorf("the job exists: %t; its state is kept: %t", guest, kept)
+		in.JobIsInOtherChain = exists
+		if kept := len(Plan(&Chain{Key: "step", Timetable: Never}, s, in).State.Encode("step")) > 0; kept != exists {
+			t.Errorf("the job exists: %t; its state is kept: %t", exists, kept)
 		}
 	}
 }

@@ -21,7 +21,10 @@ func TestStatesSurviveEncoding(t *testing.T) {
 	}})
 	rapid.Check(t, func(t *rapid.T) {
 		s := states.Draw(t, "state")
-		s.Timetable |= 1 // or it may have no content
+		s.Progress.Timetable |= 1 // or it may have no content
+		for _, w := range s.Rounds.all() {
+			makeConsistent(w)
+		}
 		want, data := fmt.Sprintf("%+v", s), s.Encode("key")
 		if got, err := Decode("key", data); err != nil || fmt.Sprintf("%+v", got) != want {
 			t.Fatalf("decoded as %+v, %v", got, err)
@@ -32,12 +35,35 @@ func TestStatesSurviveEncoding(t *testing.T) {
 	})
 }
 
+// makeConsistent takes random work through the transitions that lead to its phase.
+func makeConsistent(w *Work) {
+	drawn := *w
+	w.Origin %= Requested + 1
+	w.Request |= 1
+	if w.isScheduled() {
+		w.Request = 0
+	}
+	w.returnGrant()
+	w.Result, w.EndedAt = 0, 0
+	phase := drawn.Phase % (Settled + 1)
+	if phase == Granted || phase > Granted && drawn.WasGranted {
+		w.GrantTo(drawn.Holder|1, drawn.Token)
+	}
+	if phase >= Ended && w.WasGranted {
+		w.Finish(drawn.Result|1, drawn.EndedAt)
+	} else if phase >= Ended {
+		w.end(drawn.Result|1, drawn.Cause)
+	}
+	if phase == Settled {
+		w.settle()
+	}
+}
+
 func FuzzDecode(f *testing.F) {
 	f.Add(Plan(hourly("j", 2), State{}, owner(hour)).State.Encode("j"))
 	f.Add([]byte{format, 1, 0, 0, 0xff, 0xff, 0xff, 0xff, 0x0f})
 	f.Fuzz(func(t *testing.T, data []byte) {
-		var q Queue
-		_ = decode(SlotsKey, data, q.code)
+		_, _ = decodeQueue(data)
 		if s, err := Decode("j", data); err == nil {
 			if _, err := Decode("j", s.Encode("j")); err != nil {
 				t.Errorf("%+v: %v", s, err)
@@ -54,6 +80,7 @@ func TestTenThousandHeldJobsFitIntoALease(t *testing.T) {
 	for i := range 10_000 {
 		c := hourly(fmt.Sprint("job-", i), uint64(random.Uint32()))
 		in := owner(hour)
+		in.Roles[c.Key] = Owner
 		first := Plan(c, State{}, in)
 		ended := first.Starts[0].Entry
 		ended.Result, in.Now = Succeeded, 2*hour

@@ -1,231 +1,148 @@
 package core
 
-import (
-	"cmp"
-	"slices"
-)
+import "cmp"
 
-// load is what a job has in all rounds.
-type load struct {
-	mine      []Run // held by this node
-	elsewhere bool  // held by another one that is alive
-	silent    bool  // held by one that is not
-	retrying  bool
-	owing     bool // see catchingUp
-	waiting   int  // first attempts that the pass has yet to reach
-	fits      bool // see overflows
-	queued    bool // the pass has left an older attempt waiting for its slots or its assignment
-	behind    bool // or an older one that is owed, for any reason
+// candidate is waiting work, with all that the rules need to know about it.
+type candidate struct {
+	*planner
+	round    *Round
+	work     *Work
+	job      *Job // nil if the job has left the chain
+	activity *activity
+	upstream upstream
 }
 
-func (l *load) running() bool { return len(l.mine) > 0 || l.elsewhere }
-
-// newLoad returns the load that a job has outside of the state. Replace ends such runs of its own node when it starts.
-func (p *planner) newLoad(job string) *load {
-	j := p.chain.job(job)
-	return &load{elsewhere: j != nil && (j.Concurrency == Forbid && p.Busy(p.chain.Key, job) || j.Concurrency == Replace && p.ManualElsewhere(p.chain.Key, job))}
+// pass is the result of going through the waiting work once.
+type pass struct {
+	endedWork bool
+	// These ask for what the work lacks that is otherwise ready.
+	tickets            []Ticket
+	assignmentRequests []Run
 }
 
-// loads returns the load of each job that has work.
-func (p *planner) loads() map[string]*load {
-	loads := make(map[string]*load, len(p.chain.Jobs))
-	for r, w := range p.all() {
-		if loads[w.Job] == nil {
-			loads[w.Job] = p.newLoad(w.Job)
-		}
-		l := loads[w.Job]
-		switch l.owing = l.owing || p.catchingUp(w); {
-		case w.Held() && w.Holder == p.Me:
-			l.mine = append(l.mine, p.run(r, w))
-		case w.Held() && p.Presence(w.Holder) == Alive:
-			l.elsewhere = true
-		case w.Held():
-			l.silent = true
-		case w.Waiting() && w.Attempt > 1:
-			l.retrying = true
-		case w.Waiting():
-			l.waiting++
-		}
-	}
-	return loads
-}
-
-// grant goes through the waiting work, oldest first. It ends what will never start, and grants what is ready.
-// It reports whether any work has ended, after which others may be ready.
-func (p *planner) grant() (ended bool) {
-	p.queued = nil
-	loads := p.loads()
-	for r, w := range p.all() {
-		if !w.Waiting() {
+// decideWaitingWork goes through the waiting work, oldest first. It ends what will never start, and grants what is ready.
+func (p *planner) decideWaitingWork() pass {
+	var result pass
+	activities := make(map[string]*activity)
+	c := &candidate{planner: p}
+	for r, w := range p.state.Rounds.all() {
+		if w.Phase != Waiting {
 			continue
 		}
-		j, l := p.chain.jobOf(r, w), loads[w.Job]
-		if w.Attempt == 1 {
-			l.waiting--
+		if activities[w.Job] == nil {
+			activities[w.Job] = p.activityOf(w.Job)
 		}
-		if j != nil && j.catchesUp() && w.Attempt == 1 && w.Request == 0 && !w.Owed && !w.Replaces && p.decides(j) &&
-			p.takesTurn(p.chain, j, r.Firing, l.owing || w.Last || p.afterBacklog(r, j), l.waiting > 0 || p.Backlog.last() > r.Firing) { // it may have waited in its round
-			p.owe(w, j, r.Firing)
-			l.owing = true
+		c.round, c.work, c.job = r, w, p.chain.jobOf(r, w)
+		c.activity = activities[w.Job]
+		c.upstream = p.chain.upstreamOf(r, w, c.job)
+		if !w.isRetry() {
+			c.activity.newerWaiting--
 		}
-		if w.Result, w.Cause = p.verdict(r, w, j, l); w.Result != 0 {
-			if ended = true; (w.Cause == Superseded || w.Cause == Overflow) && w.Attempt == 1 && j.limited() && p.Places.Of(w.Job) == 0 {
-				p.Places.set(p.chain, w.Job, r.Firing)
-			}
-			continue
-		}
-		if p.decides(j) {
-			p.wakeAfter(w.Until)
-		}
-		if !p.ready(r, w, j, l) {
-			l.behind = l.behind || w.Owed
-			continue
-		}
-		ours, known := !p.moved(r, w), true
-		if ours && w.Attempt == 1 && r.Firing != 0 && (w.Request == 0 || w.Once) {
-			ours, known = p.assigned(w.Job, r.Firing)
-		}
-		if known && !ours {
-			w.Result, w.Cause, ended = Skipped, Changed, true
-			continue
-		}
-		if !known || j.limited() && !p.Slots.cover(p.run(r, w), j.Uses) {
-			if l.queued = true; j.limited() {
-				p.queued = append(p.queued, p.ticket(r, w, j))
-			}
-			continue
-		}
-		ended = p.hold(r, w, j) || ended
-		l.mine = append(l.mine, p.run(r, w))
+		c.decide(&result)
 	}
-	return ended
+	return result
 }
 
-// verdict returns why waiting work will never start; 0 if it still may.
-func (p *planner) verdict(r *Round, w *Work, j *Job, l *load) (Result, Cause) {
-	switch {
-	case p.fenced(r, w):
-		return Unknown, Fenced
-	case w.Attempt > 1 && (j == nil || j.Disabled || j.Unable && p.role(j) == Here):
-		return Cancelled, Changed
-	case j == nil || j.Disabled:
-		return Missed, Changed
-	case w.Attempt > 1 && p.Mended(p.run(r, w)) > max(r.Firing, w.Asked):
-		return Cancelled, Resolved
-	case w.Attempt > 1 && w.Request == 0 && p.overtaken(r, j):
-		return Cancelled, Superseded
-	case w.Attempt > 1:
-		return 0, 0
+// decide ends the work, lets it wait, or grants it.
+func (c *candidate) decide(result *pass) {
+	w := c.work
+	c.catchUpIfDelayed()
+
+	if v := c.reasonToEnd(); v != undecided {
+		w.end(v.result, v.cause)
+		c.passOnQueuePosition()
+		result.endedWork = true
+		return
 	}
-	settled, obstacle := p.chain.upstream(r, w, j)
-	// The round of a newer firing may be over, if that was early or this one's grant came back unused.
-	passed := func() bool {
-		newest := p.chain.Timetable.Prev(min(p.Decided, p.Now))
-		return newest > max(r.Firing, p.Since) && !p.paused(j.Name, newest) && !p.Jumped.Has(newest)
+	if c.decides(w.Job) {
+		c.wakeAfter(w.NotAfter)
 	}
-	switch {
-	case !w.Forced && p.chain.displaced(r, j):
-		return Skipped, Changed
-	case obstacle != 0:
-		return obstacle, Upstream
-	case !p.decides(j): // only the owner knows its own pauses
-	case w.Request == 0 && !j.step() && p.paused(j.Name, r.Firing):
-		return Skipped, Paused
-	case j.Unable && settled && p.role(j) == Here:
-		return Missed, Changed
-	case w.Forced:
-	case p.apart && p.chain.Sole && !j.step() && !j.queues() && w.Request == 0 && !w.Replaces && r.Firing <= p.Started: // as in trim
-		return Missed, Down
-	case w.Until != 0 && p.Now > w.Until:
-		return Missed, p.lateCause(j)
-	case l.waiting >= p.chain.MaxWaiting && settled && p.overflows(j, l),
-		j.step() && l.waiting >= MaxWork/len(r.Work):
-		return Missed, Overflow
-	case j.step() && settled && j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halts.Of(j.Name)) && !l.running() && !l.retrying:
-		return Missed, LastFailed
-	case j.step():
-	case w.Owed && j.OnMissed == RunOnce && (l.waiting > 0 || p.Backlog.last() > r.Firing || (w.Last || p.apart) && passed()):
-		return Missed, Superseded
-	case w.Owed && (l.running() || l.retrying):
-	case j.OnlyIfLastSucceeded && p.LastFailed(j.Name, p.Halts.Of(j.Name)):
-		return Skipped, LastFailed
-	case w.Owed:
-	case j.Concurrency == Forbid && (l.running() || l.queued), j.Concurrency == Replace && l.elsewhere && !w.Replaces:
-		return Skipped, Running
-	case j.Concurrency == Replace && (l.waiting > 0 || w.Last && passed()):
-		return Skipped, Superseded
+	if c.mustWait() {
+		if w.Origin == CatchUp {
+			c.activity.olderCatchUpWaits = true
+		}
+		return
 	}
-	return 0, 0
+
+	// The work is ready. Two things may still be missing, each of which takes a write to another state.
+	assignment := c.assignment()
+	if assignment == assignedElsewhere {
+		w.end(Skipped, Changed)
+		result.endedWork = true
+		return
+	}
+	if assignment == assignmentUnknown {
+		result.assignmentRequests = append(result.assignmentRequests, c.assignmentRequest(w.Job, c.round.Firing))
+	}
+	run := c.chain.run(c.round, w)
+	if assignment == assignmentUnknown || c.lacksSlots(run, c.job) {
+		c.activity.olderIsQueued = true
+		if c.job.needsSlots() {
+			result.tickets = append(result.tickets, c.ticket(c.round, w, c.job))
+		}
+		return
+	}
+
+	c.grant(c.round, w, c.job)
+	c.activity.runsHere = append(c.activity.runsHere, run)
+	if c.supersedeOlderRetries() {
+		result.endedWork = true
+	}
 }
 
-// overflows reports whether too many rounds have reached a job. Their number does not rise during a pass.
-func (p *planner) overflows(j *Job, l *load) bool {
-	l.fits = l.fits || p.chain.reached(p.Rounds, j) <= p.chain.MaxWaiting
-	return !l.fits
+// grant gives work to this node. It is the only source of a Start. The process starts once the state is stored.
+func (p *planner) grant(r *Round, w *Work, j *Job) {
+	p.state.Token = p.nextToken(r, w)
+	w.GrantTo(p.in.Agent.Holder, p.state.Token)
+	p.out.Starts = append(p.out.Starts, Start{
+		Entry:  Entry{Run: p.chain.run(r, w), Asked: w.Asked, Token: w.Token, Uses: j.Uses},
+		Origin: w.Origin, NotAfter: w.NotAfter,
+	})
+	if j.needsSlots() {
+		p.out.Tickets = append(p.out.Tickets, p.ticket(r, w, j))
+	}
+	if !w.isRetry() && w.Origin != Manual {
+		p.state.QueuePosition.setWithin(p.chain, w.Job, 0)
+	}
 }
 
-// ready reports whether waiting work lacks at most its slots.
-func (p *planner) ready(r *Round, w *Work, j *Job, l *load) bool {
-	if settled, _ := p.chain.upstream(r, w, j); !settled || j.Approval || p.role(j) != Here {
+// supersedeOlderRetries implements "a newer firing ends the retries of the one before". It reports whether one was
+// waiting. The rounds of a step wait for each other instead.
+func (c *candidate) supersedeOlderRetries() bool {
+	byPerson := c.work.Origin == Manual || c.work.Origin == Repeated
+	if byPerson || c.work.isRetry() || c.job.isStep() {
 		return false
 	}
-	if w.From > p.Now+max(j.Retry.MaximumDelay, j.CatchUpDelay, RequestLimit)+SetBack { // the clocks were ahead, or the delay was longer
-		if w.From = p.Now; w.Attempt > 1 {
-			w.From += j.Retry.delay(Run{Job: w.Job, Firing: r.Firing, Attempt: w.Attempt - 1})
-		}
-	}
-	p.wakeAt(w.From)
-	switch inTurn := j.step() && !w.Forced || w.Owed; {
-	case w.From > p.Now, l.queued, w.Attempt == 1 && w.Request == 0 && (w.Owed || j.limited()) && p.afterBacklog(r, j),
-		!w.Forced && p.paused(j.Name, p.Now), inTurn && slices.Contains(p.yields, j.Name):
-		return false
-	case inTurn && (l.running() || (l.retrying || l.behind) && w.Attempt == 1 || j.step() && (l.silent || p.Busy(p.chain.Key, j.Name))):
-		return false
-	case j.Concurrency == Replace && len(l.mine) > 0 && w.Attempt == 1:
-		// It starts when they have ended, however long that takes.
-		p.out.Cancels, w.Until, w.Replaces = append(p.out.Cancels, l.mine...), 0, true
-		for _, old := range p.all() { // one that has timed out fails
-			old.Last = old.Last || old.Job == w.Job && old.Holder == p.Me && old.Held()
-		}
-		return false
-	}
-	return j.Concurrency == Allow || !l.running()
+	return c.state.Rounds.endOtherRetries(c.round, c.work, Superseded)
 }
 
+// nextToken implements "the fencing token never falls from one run of a job to the next".
+func (p *planner) nextToken(r *Round, w *Work) uint64 {
+	if p.in.LeaseToken != 0 {
+		return max(p.state.Token, p.in.LeaseToken)
+	}
+	return max(p.state.Token+1, lowestTokenAt(min(r.earliestGrant(w), p.in.Now)))
+}
+
+// lowestTokenAt ties tokens to the time, so that they also rise after a state was lost. That state had only work from
+// before the fence, and all new work is after it.
+func lowestTokenAt(at Time) uint64 { return uint64(max(at, 0)) * 1000 }
+
+func (p *planner) lacksSlots(run Run, j *Job) bool {
+	return j.needsSlots() && !p.in.Slots.cover(run, j.Uses)
+}
+
+// ticket asks for the slots of some work.
 func (p *planner) ticket(r *Round, w *Work, j *Job) Ticket {
-	return Ticket{Run: p.run(r, w), Holder: p.Me, Uses: j.Uses, Due: max(cmp.Or(p.Places.Of(w.Job), r.Firing), w.Asked, w.From)}
+	position := cmp.Or(p.state.QueuePosition.Of(w.Job), r.Firing)
+	return Ticket{Run: p.chain.run(r, w), Holder: p.in.Agent.Holder, Uses: j.Uses, Due: max(position, w.Asked, w.NotBefore)}
 }
 
-// hold grants work to this node. A new firing ends the retries of those before it; hold reports whether it
-// has ended one that was waiting.
-func (p *planner) hold(r *Round, w *Work, j *Job) (ended bool) {
-	token := max(p.State.Token, p.Input.Token)
-	if p.Input.Token == 0 { // a lost state had only tokens from before the fence, and this work is after it
-		token = max(token+1, uint64(max(min(r.earliest(w), p.Now), 0))*1000)
+// passOnQueuePosition keeps the position of a firing in the queue for a slot, if a newer firing has pushed it out.
+func (c *candidate) passOnQueuePosition() {
+	w := c.work
+	pushedOut := !w.isRetry() && (w.Cause == Superseded || w.Cause == Overflow)
+	if pushedOut && c.job.needsSlots() && c.state.QueuePosition.Of(w.Job) == 0 {
+		c.state.QueuePosition.setWithin(c.chain, w.Job, c.round.Firing)
 	}
-	w.Holder, w.Token, p.State.Token = p.Me, token, token
-	entry := Entry{Run: p.run(r, w), Asked: w.Asked, Token: token, Uses: j.Uses}
-	p.out.Starts = append(p.out.Starts, Start{entry, w.Until, w.Owed, w.Manual})
-	if j.limited() {
-		p.out.Wants = append(p.out.Wants, p.ticket(r, w, j))
-	}
-	if w.Attempt == 1 && !w.Manual {
-		p.Places.set(p.chain, w.Job, 0)
-	}
-	return w.Attempt == 1 && !w.Manual && !w.Forced && !j.step() && p.endRetries(r, w, Superseded)
-}
-
-// endRetries ends the retries of a job in all other rounds, and reports whether one was waiting. A firing supersedes
-// only those before it.
-func (s *State) endRetries(in *Round, by *Work, cause Cause) (ended bool) {
-	for r, w := range s.all() {
-		switch {
-		case w == by || w.Job != by.Job, cause == Superseded && in.Firing != 0 && r.Firing > in.Firing:
-		case w.Waiting() && w.Attempt > 1:
-			w.Result, w.Cause, ended = Cancelled, cause, true
-		case w.Holder != 0:
-			w.Last = true
-		}
-	}
-	return ended
 }

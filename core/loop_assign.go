@@ -5,34 +5,36 @@ import (
 	"slices"
 )
 
-// passAsks passes the asks of the chains to the homes of their jobs, and begins to update those.
-func (l *Loop) passAsks() {
-	for _, ask := range l.asks {
-		_, answered := l.unit(ask.Chain).ours[Mark{ask.Job, ask.Firing}]
-		if u := l.unit(home(ask.Chain, ask.Job)); !answered && !slices.Contains(u.asks, ask) {
-			u.asks, u.changed = append(u.asks, ask), true
+// forwardAssignmentRequests passes the requests of the chains to the states of their jobs, and begins to update those.
+func (l *Loop) forwardAssignmentRequests() {
+	for _, request := range l.assignmentRequests {
+		_, answered := l.touch(request.Chain).assignedFirings[Mark{request.Job, request.Firing}]
+		t := l.touch(assignmentKey(request.Chain, request.Job))
+		if !answered && !slices.Contains(t.assignmentRequests, request) {
+			t.assignmentRequests = append(t.assignmentRequests, request)
+			t.changed = true
 		}
 	}
-	l.asks = nil
-	for _, u := range l.touched {
-		if len(u.asks) > 0 {
-			l.review(&u.key, func() bool { return true })
+	l.assignmentRequests = nil
+	for _, t := range l.touched {
+		if len(t.assignmentRequests) > 0 {
+			l.review(&t.trackedKey, func() bool { return true })
 		}
 	}
 }
 
-// answerAsks takes the answers from a stored decision.
-func (l *Loop) answerAsks(u *unit) {
-	d := u.decision
-	for i, given := range d.Given {
-		asker := l.unit(u.asks[i].Chain)
-		if asker.changed = true; asker.ours == nil {
-			asker.ours = make(map[Mark]bool)
-		}
-		asker.ours[Mark{u.asks[i].Job, u.asks[i].Firing}] = given
+// returnAssignmentAnswers passes the answers in a stored decision to the chains that have asked. It also drops the
+// answers for the rounds that the decision has closed.
+func (l *Loop) returnAssignmentAnswers(t *trackedChain) {
+	d := t.decision
+	for i, assigned := range d.AssignmentAnswers {
+		request := t.assignmentRequests[i]
+		asker := l.touch(request.Chain)
+		put(&asker.assignedFirings, Mark{request.Job, request.Firing}, assigned)
+		asker.changed = true
 	}
-	u.asks = slices.Delete(u.asks, 0, len(d.Given))
-	if len(u.requests) == 0 { // a backfill has no round yet
-		maps.DeleteFunc(u.ours, func(m Mark, _ bool) bool { return d.State.Round(m.At) == nil })
+	t.assignmentRequests = slices.Delete(t.assignmentRequests, 0, len(d.AssignmentAnswers))
+	if len(t.requests) == 0 { // A backfill needs its answer before it has a round.
+		maps.DeleteFunc(t.assignedFirings, func(m Mark, _ bool) bool { return d.State.Rounds.At(m.At) == nil })
 	}
 }

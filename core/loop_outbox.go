@@ -2,85 +2,98 @@ package core
 
 import "slices"
 
-// awaited is an outcome that another node may have recorded. Its owner gives that record time to arrive, so that
-// people get one report, and publishes the outcome only if a later write shows that it is still in the outbox.
-type awaited struct {
+// withheldOutcome is an outcome that another node may have recorded. The owner gives that record time to arrive, so
+// that people get one report. It publishes the outcome only if a later write shows that it is still in the outbox.
+type withheldOutcome struct {
 	Outcome
-	until Time // uptime; 0 until the wait begins
+	until Time // an uptime; 0 until the wait begins
 }
 
-// awaitedUntil returns awaited.until of an outcome; 0: it is not awaited.
-func (u *unit) awaitedUntil(o Outcome) Time {
-	if i := slices.IndexFunc(u.awaited, func(a awaited) bool { return a.Outcome == o }); i >= 0 {
-		return u.awaited[i].until
+// withheldUntil returns until when an outcome is withheld, or 0.
+func (t *trackedChain) withheldUntil(o Outcome) Time {
+	if i := slices.IndexFunc(t.withheld, func(w withheldOutcome) bool { return w.Outcome == o }); i >= 0 {
+		return t.withheld[i].until
 	}
 	return 0
 }
 
-// publish passes on the new outcomes of a stored decision, if this node owns the chain.
-func (l *Loop) publish(u *unit) {
+// publish passes on the new outcomes of a stored decision, if this node owns the state.
+func (l *Loop) publish(t *trackedChain) {
 	var published map[Outcome]bool
-	var waiting []awaited
-	for _, o := range u.decision.State.Outbox {
-		delivered, known := u.published[o]
-		if !known && !u.decision.Records {
+	var withheld []withheldOutcome
+	for _, o := range t.decision.State.Outbox {
+		if delivered, known := t.published[o]; known {
+			put(&published, o, delivered)
 			continue
 		}
-		if !known {
-			until := u.awaitedUntil(o)
-			// An earlier owner may have reported it. Of a lost run, other nodes may have the record of the start.
-			if until == 0 && (o.reportable() && slices.Contains(u.inherited, o) || o.Cause == Unheard && o.Holder != l.me) {
-				until = l.clock.Uptime + l.cluster.RecordDelay(u.name)
-			}
-			if until > l.clock.Uptime {
-				waiting = append(waiting, awaited{o, until})
-				continue
-			}
-			l.out.Publish = append(l.out.Publish, o)
+		if !t.decision.OwnsState {
+			continue
 		}
-		if published == nil {
-			published = make(map[Outcome]bool, len(u.decision.State.Outbox))
+		until := t.withheldUntil(o)
+		if until == 0 && l.otherNodeMayHaveRecord(t, o) {
+			until = l.clock.Uptime + l.cluster.RecordDelay()
 		}
-		published[o] = delivered
+		if until > l.clock.Uptime {
+			withheld = append(withheld, withheldOutcome{o, until})
+			continue
+		}
+		l.out.Publish = append(l.out.Publish, o)
+		put(&published, o, false)
 	}
-	u.published, u.awaited = published, waiting
-	u.wakeForAwaited(l.clock)
+	t.published, t.withheld = published, withheld
+	t.wakeForWithheld(l.clock)
 }
 
-func (u *unit) wakeForAwaited(now Clock) {
-	for _, a := range u.awaited {
-		if left := a.until - now.Uptime; left > 0 {
-			u.wake = sooner(u.wake, now.Wall+left)
-		}
-	}
+// otherNodeMayHaveRecord reports whether an earlier owner may have reported an outcome, or other nodes may have the
+// record of the start of a lost run.
+func (l *Loop) otherNodeMayHaveRecord(t *trackedChain, o Outcome) bool {
+	inherited := o.isReportedByOwner() && slices.Contains(t.outboxBefore, o)
+	lostElsewhere := o.Cause == NoTrace && o.Holder != l.agent.Holder
+	return t.chain.lane() == Shared && (inherited || lostElsewhere)
 }
 
-// restartWaits is for a node that is not the owner. The next owner may record what this one awaited.
-func (u *unit) restartWaits(outbox []Outcome) {
-	u.awaited = slices.DeleteFunc(u.awaited, func(a awaited) bool { return !slices.Contains(outbox, a.Outcome) })
-	for i := range u.awaited {
-		u.awaited[i].until = 0
+func (t *trackedChain) wakeForWithheld(now Clock) {
+	for _, o := range t.withheld {
+		if left := o.until - now.Uptime; left > 0 {
+			t.wake = sooner(t.wake, now.Wall+left)
+		}
 	}
 }
 
-// unrecorded reports whether the owner of a chain needs a write to pass on an outcome in its copy.
-func (u *unit) unrecorded(outbox []Outcome, now Clock) bool {
+// restartWithholding is for a node that no longer owns the state. The next owner may record what this one has withheld,
+// so the wait begins anew if the state comes back.
+func (t *trackedChain) restartWithholding(outbox Outbox) {
+	t.withheld = slices.DeleteFunc(t.withheld, func(w withheldOutcome) bool { return !slices.Contains(outbox, w.Outcome) })
+	for i := range t.withheld {
+		t.withheld[i].until = 0
+	}
+}
+
+// hasOutcomeToPublish reports whether the owner needs a write to pass on an outcome in its copy. Only outcomes that
+// are known to be stored are published.
+func (t *trackedChain) hasOutcomeToPublish(outbox Outbox, now Clock) bool {
 	return slices.ContainsFunc(outbox, func(o Outcome) bool {
-		if delivered, known := u.published[o]; known {
-			return !delivered && !u.stored // it may have stored it before it became the owner
+		if delivered, known := t.published[o]; known {
+			return !delivered && !t.confirmed
 		}
-		return u.awaitedUntil(o) <= now.Uptime
+		return t.withheldUntil(o) <= now.Uptime
 	})
 }
 
-// Delivered says that outcomes would survive the loss of this node. They leave the state with its next write, or at
-// once if another node would report them again.
+// Delivered says that the records of outcomes would survive the loss of this node. The outcomes leave the state with
+// its next write, or at once if another node would report them again.
 func (l *Loop) Delivered(outcomes []Outcome) {
 	for _, o := range outcomes {
-		if u := l.unit(o.Chain); u.published != nil {
-			u.published[o] = true
-			u.rewrite = u.rewrite || o.reportable()
-			u.changed = u.changed || u.rewrite || len(u.chain.Jobs) == 0 // the state of a removed chain waits for an empty outbox
+		t := l.touch(o.Chain)
+		if t.published == nil {
+			continue
+		}
+		t.published[o] = true
+		if o.isReportedByOwner() {
+			t.mustWrite = true
+		}
+		if t.mustWrite || t.chain.isRemoved() { // The state of a removed chain can expire once its outbox is empty.
+			t.changed = true
 		}
 	}
 }

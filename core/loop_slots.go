@@ -7,21 +7,41 @@ import (
 	"slices"
 )
 
-// slotsKey is this node's side of the shared limits. It takes the slots first, and then the grant.
-type slotsKey struct {
-	key
+// trackedSlots is this node's side of the shared limits. It takes the slots of a run first, and then the grant.
+type trackedSlots struct {
+	trackedKey
 	sizes map[string]int
 	held  Slots          // stored as held, and not given back in any write since
-	seen  map[Run]Holder // the held tickets of the value that was planned last
-	next  Queue          // of the newest plan
+	seen  map[Run]Holder // the held tickets in the value that was planned last
+	next  Queue          // the result of that plan
 
-	running map[Run][]string    // the limits of this node's runs
-	waiting map[string][]Ticket // what its chains want, by limit, in their order
+	running Slots               // the limits of this node's runs
+	waiting map[string][]Ticket // what its chains ask for, by limit, in their order
 }
 
-// want replaces the tickets of one chain.
-func (s *slotsKey) want(before, now []Ticket) {
-	if slices.EqualFunc(before, now, func(a, b Ticket) bool { return compareTickets(a, b) == 0 && slices.Equal(a.Uses, b.Uses) }) {
+func newTrackedSlots() trackedSlots {
+	return trackedSlots{trackedKey: trackedKey{key: SlotsKey}, running: make(Slots), waiting: make(map[string][]Ticket)}
+}
+
+// keepWhileRunning keeps the slots of a run until releaseSlots.
+func (s *trackedSlots) keepWhileRunning(e Entry) {
+	s.running[e.Run] = e.Uses
+	s.changed = true
+}
+
+// releaseSlots gives back the slots of a run that has ended. The tickets of its chain may still have that run, so they
+// are dropped until the next plan.
+func (l *Loop) releaseSlots(t *trackedChain, run Run) {
+	delete(l.slots.running, run)
+	l.slots.replaceTickets(t.tickets, nil)
+	l.slots.changed = true
+	t.tickets = nil
+}
+
+// replaceTickets replaces the tickets of one chain.
+func (s *trackedSlots) replaceTickets(before, now []Ticket) {
+	same := func(a, b Ticket) bool { return compareTickets(a, b) == 0 && slices.Equal(a.Uses, b.Uses) }
+	if slices.EqualFunc(before, now, same) {
 		return
 	}
 	for _, t := range before {
@@ -41,9 +61,9 @@ func (s *slotsKey) want(before, now []Ticket) {
 	s.changed = true
 }
 
-// tickets returns what this node needs slots for: its runs, its grants, and the next work of its jobs. Of the
-// work that waits for a limit, only as much can be next as that has slots, so the state stays small.
-func (l *Loop) tickets() []Ticket {
+// ownTickets returns what this node needs slots for, in any order: its runs, its grants, and its next work. Of the work
+// that waits for a limit, only as much can be next as the limit has slots, so the state stays small.
+func (l *Loop) ownTickets() []Ticket {
 	s, wanted := &l.slots, make(map[Run]Ticket)
 	for limit, queue := range s.waiting {
 		room := cmp.Or(s.sizes[limit], len(queue))
@@ -51,77 +71,91 @@ func (l *Loop) tickets() []Ticket {
 			if room == 0 {
 				break
 			}
-			if wanted[t.Run] = t; s.running[t.Run] == nil {
+			wanted[t.Run] = t
+			if s.running[t.Run] == nil {
 				room--
 			}
 		}
 	}
-	for _, t := range s.next { // it is being granted, even if earlier work has arrived since
-		if t.Holder == l.me && slices.ContainsFunc(l.Wants(t.Chain), func(w Ticket) bool { return w.Run == t.Run && s.held.cover(w.Run, w.Uses) }) {
+	for _, t := range s.next {
+		if t.Holder == l.agent.Holder && l.isBeingGranted(t.Run) { // It keeps its slots if older work has arrived since.
 			t.Held = false
 			wanted[t.Run] = t
 		}
 	}
 	for run, uses := range s.running {
-		wanted[run] = Ticket{Run: run, Holder: l.me, Uses: uses, Held: true}
+		wanted[run] = Ticket{Run: run, Holder: l.agent.Holder, Uses: uses, Held: true}
 	}
-	return slices.Collect(maps.Values(wanted)) // PlanSlots sorts them
+	return slices.Collect(maps.Values(wanted))
+}
+
+// isBeingGranted reports whether a run has the slots that its chain asks for.
+func (l *Loop) isBeingGranted(run Run) bool {
+	return slices.ContainsFunc(l.Wants(run.Chain), func(t Ticket) bool { return t.Run == run && l.slots.held.cover(run, t.Uses) })
 }
 
 // planSlots plans the limits from a value, and returns the next one.
 func (l *Loop) planSlots(value []byte, fence Time) ([]byte, error) {
-	var q Queue
-	if err := decode(SlotsKey, value, q.code); err != nil {
+	q, err := decodeQueue(value)
+	if err != nil {
 		return nil, err
 	}
-	known := l.slots.seen
-	l.slots.seen = make(map[Run]Holder)
-	for _, t := range q {
-		if t.Held && len(t.Uses) > 0 {
-			if l.slots.seen[t.Run] = t.Holder; known[t.Run] != t.Holder {
-				l.cluster.Heard(t.Holder)
-			}
-		}
-	}
+	l.hearNewSlotHolders(q)
 	if fence != 0 {
-		for _, h := range l.cluster.Holders(fence) {
-			q = append(q, Ticket{Holder: h, Held: true})
+		q = append(q, l.ticketsOfLostState(fence)...)
+	}
+	presence := make(map[Holder]Presence)
+	for _, t := range q {
+		if t.Holder != l.agent.Holder {
+			presence[t.Holder] = l.cluster.Presence(t.Holder)
 		}
 	}
-	l.slots.next = PlanSlots(q, l.tickets(), l.slots.sizes, l.me, l.cluster)
-	if len(l.slots.next) == 0 {
-		return []byte{}, nil
-	}
-	return encode(SlotsKey, l.slots.next.code), nil
+	l.slots.next = PlanSlots(q, l.ownTickets(), l.slots.sizes, l.agent.Holder, presence)
+	return l.slots.next.encode(), nil
 }
 
-// mine returns the slots that the newest plan gives this node.
-func (s *slotsKey) mine(me Holder) Slots {
-	held := make(Slots)
-	for _, t := range s.next {
-		if t.Held && t.Holder == me {
-			held[t.Run] = t.Uses
+// hearNewSlotHolders takes each new slot of a node as a sign of life.
+func (l *Loop) hearNewSlotHolders(q Queue) {
+	known := l.slots.seen
+	l.slots.seen = nil
+	for _, t := range q {
+		if !t.Held || len(t.Uses) == 0 {
+			continue
+		}
+		put(&l.slots.seen, t.Run, t.Holder)
+		if known[t.Run] != t.Holder {
+			l.cluster.Heard(t.Holder)
 		}
 	}
-	return held
+}
+
+// ticketsOfLostState blocks all limits until each node that may have had a slot has written its tickets again.
+func (l *Loop) ticketsOfLostState(fence Time) (q Queue) {
+	for _, h := range l.cluster.Holders(fence) {
+		q = append(q, Ticket{Holder: h, Held: true})
+	}
+	return q
 }
 
 func (l *Loop) slotsNeedUpdate() bool {
 	s := &l.slots
-	next, _ := l.planSlots(s.value, 0) // Change reports the error
-	return s.rewrite || !maps.EqualFunc(s.mine(l.me), s.held, slices.Equal) || !bytes.Equal(next, s.value)
+	next, _ := l.planSlots(s.value, 0) // Change reports the error.
+	sameSlots := maps.EqualFunc(s.next.slotsOf(l.agent.Holder), s.held, slices.Equal)
+	return s.mustWrite || !sameSlots || !bytes.Equal(next, s.value)
 }
 
 func (l *Loop) changeSlots(value []byte, fence Time) ([]byte, error) {
 	next, err := l.planSlots(value, fence)
-	keeps := l.slots.mine(l.me)
-	maps.DeleteFunc(l.slots.held, func(run Run, uses []string) bool { return !keeps.cover(run, uses) }) // the write may succeed unnoticed
+	// The write may succeed unnoticed, so what it gives back no longer counts as held.
+	kept := l.slots.next.slotsOf(l.agent.Holder)
+	maps.DeleteFunc(l.slots.held, func(run Run, uses []string) bool { return !kept.cover(run, uses) })
 	return next, err
 }
 
 func (l *Loop) slotsStored() {
-	l.slots.held = l.slots.mine(l.me)
+	l.slots.changed = true
+	l.slots.held = l.slots.next.slotsOf(l.agent.Holder)
 	for run := range l.slots.held {
-		l.unit(run.Chain).changed = true
+		l.touch(run.Chain).changed = true
 	}
 }

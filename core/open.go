@@ -2,100 +2,99 @@ package core
 
 import "slices"
 
-// open turns one firing of the backlog into a round if it is its turn, and reports whether it did. Firings
-// that have to queue stay in the backlog, where any number of them takes the same room. If the first jobs are
-// apart, one must not hold up the new firings of the others, so those get rounds while the state has room.
-func (p *planner) open() bool {
-	c := p.chain
-	if len(p.Backlog) == 0 || !slices.ContainsFunc(c.firsts(), func(j *Job) bool { return p.role(j) == Here }) {
+// openNextRound gives one firing of the backlog its round, if it is that firing's turn. It reports whether it did.
+func (p *planner) openNextRound() bool {
+	ownsFirstJob := slices.ContainsFunc(p.chain.firstJobs(), func(j *Job) bool { return p.owns(j.Name) })
+	if p.state.Backlog.isEmpty() || !ownsFirstJob {
 		return false
 	}
-	lead, at, owed := c.lead(), p.Backlog[0].First, false
-	waiting, owing := false, false
-	for r, w := range p.all() {
-		if j := c.job(w.Job); j != nil && !j.step() && w.Request == 0 && !p.early(r) {
-			waiting = waiting || w.Waiting() && w.Attempt == 1
-			owing = owing || p.catchingUp(w)
-		}
-	}
-	switch fresh := p.Backlog.oldestFrom(c.Timetable, p.Now-lead.Deadline); {
-	case p.apart && !waiting && !owing:
-	case p.apart:
-		if at = fresh; fresh == 0 || len(p.Rounds)*len(c.Jobs) >= MaxWork/2 {
-			return false
-		}
-	case !lead.catchesUp():
-		if waiting && lead.limited() && lead.Concurrency == Allow {
-			return false
-		}
-	case fresh != 0 && !p.takesTurn(c, lead, fresh, owing || fresh != at, at != p.Backlog.last()):
-		at = fresh
-	case waiting || owing:
+	firing, origin := p.nextFiringToOpen()
+	if firing == 0 {
 		return false
-	default:
-		owed = true
 	}
-	p.begin(at, owed)
+	p.openRound(firing, origin)
 	return true
 }
 
-// early reports whether a round was opened ahead of the backlog, for the first jobs that do not wait for that.
-func (s *State) early(r *Round) bool { return len(s.Backlog) > 0 && s.Backlog[0].First < r.Firing }
+// nextFiringToOpen returns the firing of the backlog whose turn it is, or 0 if all have to wait.
+func (p *planner) nextFiringToOpen() (Time, Origin) {
+	backlog, policy := &p.state.Backlog, p.chain.backlogPolicy()
+	oldest := backlog.oldest()
+	onTime := backlog.Firings.oldestFrom(p.chain.Timetable, p.in.Now-policy.Deadline)
+	roundWaits, roundCatchesUp := p.roundsBeforeBacklog()
+	queueIsFree := !roundWaits && !roundCatchesUp
 
-// afterBacklog reports whether the backlog has a firing before a round that a job may still run.
-func (p *planner) afterBacklog(r *Round, j *Job) bool {
-	if early := j.keepsOld() && p.early(r); !early || j.MissedWithin == 0 {
-		return early
+	if p.chain.firstJobsQueueDifferently() {
+		// The queue of one job must not hold up the new firings of the others. So those get rounds ahead of the
+		// backlog, while the state has room.
+		if queueIsFree {
+			return oldest, Scheduled
+		}
+		if len(p.state.Rounds)*len(p.chain.Jobs) < MaxWork/2 {
+			return onTime, Scheduled
+		}
+		return 0, 0
 	}
-	at := p.Backlog.oldestFrom(p.chain.Timetable, p.Now-j.until(0))
-	p.wakeAfter(j.until(at))
-	return at != 0 && at < r.Firing
-}
 
-// catchingUp reports whether newer firings have to queue behind some work.
-func (in *Input) catchingUp(w *Work) bool {
-	return w.Owed && (w.Waiting() || w.Held() && in.Presence(w.Holder) == Alive)
-}
-
-// takesTurn reports whether a firing is to be caught up, given whether older ones are, and whether newer ones wait. Of
-// several that are all to run, one would otherwise skip or replace the other.
-func (in *Input) takesTurn(c *Chain, j *Job, at Time, older, newer bool) bool {
-	return j.limited() || at < in.Now-j.Deadline || c.Sole && at <= in.Started || j.Concurrency != Allow && (older || newer && j.OnMissed == RunAll)
-}
-
-// owe sets Work.Owed.
-func (in *Input) owe(w *Work, j *Job, at Time) {
-	if w.Owed = true; at <= in.Started && j.CatchUpDelay > 0 {
-		w.From = in.Started + j.CatchUpDelay
+	if !policy.catchesUp() {
+		queuesForSlot := roundWaits && policy.needsSlots() && policy.Concurrency == Allow
+		if queuesForSlot {
+			return 0, 0
+		}
+		return oldest, Scheduled
 	}
+
+	olderWaits := roundCatchesUp || onTime != oldest
+	newerWaits := oldest != backlog.newest()
+	if onTime != 0 && !p.mustCatchUp(policy, onTime, olderWaits, newerWaits) {
+		return onTime, Scheduled
+	}
+	if queueIsFree {
+		return oldest, CatchUp
+	}
+	return 0, 0
 }
 
-// begin moves a firing from the backlog into a round, unless a request has begun that round.
-func (p *planner) begin(at Time, owed bool) {
-	if p.Backlog.cut(p.chain.Timetable, at, at); p.Round(at) != nil {
+// roundsBeforeBacklog looks at the first jobs in the rounds that are older than the backlog. It reports whether one
+// has yet to start, and whether one is being caught up.
+func (p *planner) roundsBeforeBacklog() (waits, catchesUp bool) {
+	for r, w := range p.state.Rounds.all() {
+		j := p.chain.job(w.Job)
+		if j == nil || j.isStep() {
+			continue
+		}
+		if w.isScheduled() && !p.state.Backlog.hasOlderThan(r.Firing) {
+			waits = waits || w.IsWaitingFirstAttempt()
+			catchesUp = catchesUp || p.isCatchingUp(w)
+		}
+	}
+	return waits, catchesUp
+}
+
+// openRound moves a firing from the backlog into a round with work for each job, unless a request has opened that round.
+func (p *planner) openRound(firing Time, origin Origin) {
+	p.state.Backlog.Firings.cut(p.chain.Timetable, firing, firing)
+	if p.state.Rounds.At(firing) != nil {
 		return
 	}
-	r, had := Round{Firing: at}, p.had()
+	round := Round{Firing: firing}
+	joined := p.state.Membership.Joined.byJob()
 	for _, j := range p.chain.Jobs {
-		w := Work{Job: j.Name, Attempt: 1, Until: j.until(at), Moved: at <= had[j.Name], Follows: j.follows()}
-		if at <= p.Left.Of(j.Name) {
-			w = Work{Job: j.Name, Attempt: 1, Result: Skipped, Cause: Changed, Settled: true} // see displaced
-		} else if owed && j.catchesUp() {
-			p.owe(&w, j, at)
+		if j.Disabled {
+			continue
 		}
-		if !j.Disabled {
-			r.Work = append(r.Work, w)
+		if p.state.Membership.wasRecordedOnLeaving(j.Name, firing) {
+			round.Work = append(round.Work, Work{Job: j.Name, Attempt: 1, Phase: Settled, Result: Skipped, Cause: Changed})
+			continue
 		}
+		w := Work{
+			Job: j.Name, Attempt: 1, NotAfter: j.latestStart(firing),
+			AfterSum: AfterSum(j.After), BeforeJoining: firing <= joined[j.Name],
+		}
+		if origin == CatchUp && j.catchesUp() {
+			p.markAsCatchUp(&w, j, firing)
+		}
+		round.Work = append(round.Work, w)
 	}
-	p.insert(r)
-}
-
-// insert adds a round after those with the same or an earlier firing, and returns it.
-func (s *State) insert(r Round) *Round {
-	i := len(s.Rounds)
-	for i > 0 && s.Rounds[i-1].Firing > r.Firing {
-		i--
-	}
-	s.Rounds = slices.Insert(s.Rounds, i, r)
-	return &s.Rounds[i]
+	p.state.Rounds.Insert(round)
 }

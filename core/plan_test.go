@@ -19,29 +19,22 @@ func (h hours) Count(after, upTo Time) int64 {
 	return int64((h.Prev(upTo) - h.Prev(after)) / (Time(h) * hour))
 }
 
-// sole is a node that owns all jobs.
-type sole struct{}
-
-func (sole) Role(_, _ string) Role                  { return Here }
-func (sole) Busy(_, _ string) bool                  { return false }
-func (sole) ManualElsewhere(_, _ string) bool       { return false }
-func (sole) Handled(string, Time, ...string) []Span { return nil }
-func (sole) Presence(Holder) Presence               { return Alive }
-func (sole) Holders(Time) []Holder                  { return nil }
-func (sole) LastFailed(_ string, halted Time) bool  { return halted != 0 }
-func (sole) RecordDelay(string) Time                { return 0 }
-func (sole) Outvoted(string) Time                   { return 0 }
-func (sole) Mended(Run) Time                        { return 0 }
-func (sole) Reported(Run, Time) Result              { return 0 }
-func (sole) Heard(Holder)                           {}
-func (sole) Pauses(string) []Span                   { return nil }
-
+// owner returns the input of a node that owns the jobs of these tests.
 func owner(now Time) Input {
-	return Input{Cluster: sole{}, Me: 0x9e3779b97f4a7c15, Now: now, Ours: make(map[Mark]bool)}
+	roles := make(map[string]Role)
+	for _, job := range []string{"j", "k", "first", "step", "assets", "dump", "load", "tidy"} {
+		roles[job] = Owner
+	}
+	return Input{Roles: roles, Agent: Agent{Holder: 0x9e3779b97f4a7c15}, Now: now, AssignedFirings: make(map[Mark]bool)}
+}
+
+// recorded returns the facts of a node that knows of one run.
+func recorded(job string, firing Time, result Result) map[string]JobFacts {
+	return map[string]JobFacts{job: {Ended: []Record{{Firing: firing, Attempt: 1, Result: result}}}}
 }
 
 func hourly(name string, sum uint64) *Chain {
-	return &Chain{Key: name, Jobs: []*Job{{Name: name, Deadline: 30_000}}, Timetable: Timetable{hours(1), sum}, Since: hour / 2, MaxWaiting: 1000}
+	return &Chain{Key: name, Jobs: []*Job{{Name: name, Deadline: 30_000}}, Timetable: Timetable{hours(1), sum}, Loaded: hour / 2, MaxWaiting: 1000}
 }
 
 // drain plans until nothing starts any more; each run succeeds at once. It returns the hours of the firings
@@ -49,9 +42,9 @@ func hourly(name string, sum uint64) *Chain {
 func drain(c *Chain, s *State, in Input) (ran []Time, others []string) {
 	for again := true; again; {
 		d := Plan(c, *s, in)
-		in.Journal, in.Requests, again = make(map[Run]*Entry), nil, len(d.Starts)+len(d.Asks) > 0
-		for _, ask := range d.Asks { // no other chain has the jobs
-			in.Ours[Mark{ask.Job, ask.Firing}] = true
+		in.Journal, in.Requests, again = make(map[Run]*Entry), nil, len(d.Starts)+len(d.AssignmentRequests) > 0
+		for _, ask := range d.AssignmentRequests { // no other chain has the jobs
+			in.AssignedFirings[Mark{ask.Job, ask.Firing}] = true
 		}
 		for _, start := range d.Starts {
 			start.Result = Succeeded
@@ -83,10 +76,10 @@ func TestDowntime(t *testing.T) {
 		"not too old":  {func(_ *Chain, j *Job) { j.OnMissed, j.MissedWithin = RunAll, 3*hour }, []Time{5, 6, 7}, outcome(2, 4, 3, Late)},
 		"not too many": {func(c *Chain, j *Job) { j.OnMissed, c.MaxWaiting = RunAll, 2 }, []Time{6, 7}, outcome(2, 5, 4, Overflow)},
 		"a new schedule finishes the old one": {func(c *Chain, j *Job) {
-			j.OnMissed, c.Before, c.Timetable, c.Since = RunAll, c.Timetable, Timetable{hours(3), 3}, 4*hour+1
+			j.OnMissed, c.Previous, c.Timetable, c.Loaded = RunAll, c.Timetable, Timetable{hours(3), 3}, 4*hour+1
 		}, []Time{2, 3, 4, 6}, ""},
 		"or records what it drops": {func(c *Chain, j *Job) {
-			j.OnMissed, c.Timetable, c.Since = RunAll, Timetable{hours(3), 3}, 4*hour+1
+			j.OnMissed, c.Timetable, c.Loaded = RunAll, Timetable{hours(3), 3}, 4*hour+1
 		}, []Time{6}, outcome(2, 4, 0, Changed)},
 	} {
 		var s State
@@ -94,7 +87,7 @@ func TestDowntime(t *testing.T) {
 		drain(chain, &s, owner(hour))
 		c.change(chain, chain.Jobs[0])
 		in := owner(7*hour + hour/2)
-		in.Started = in.Now
+		in.Agent.Started = in.Now
 		ran, others := drain(chain, &s, in)
 		if !slices.Equal(ran, c.ran) || len(others) > 1 || append(others, "")[0] != c.other {
 			t.Errorf("%s: ran %v, and recorded %q", name, ran, others)
@@ -106,7 +99,7 @@ func TestDowntime(t *testing.T) {
 func TestBackfillRunsEachFiringOnce(t *testing.T) {
 	var s State
 	chain := hourly("j", 2)
-	chain.Since = 10*hour + hour/2
+	chain.Loaded = 10*hour + hour/2
 	drain(chain, &s, owner(11*hour))
 	for pass, want := range [][]Time{{8, 9, 10}, nil} {
 		var all []Time
@@ -129,7 +122,7 @@ func TestRaisedLimitWakesWaitersInOrder(t *testing.T) {
 	}
 	var q Queue
 	for size, want := range [][]Time{1: {3}, 2: {3, 2}, 3: {3, 2, 1}} {
-		q = PlanSlots(q, wanted, map[string]int{"db": size}, 1, sole{})
+		q = PlanSlots(q, wanted, map[string]int{"db": size}, 1, nil)
 		var held []Time
 		for _, ticket := range q {
 			if ticket.Held {
@@ -146,7 +139,7 @@ func TestRaisedLimitWakesWaitersInOrder(t *testing.T) {
 func TestLoadedWhileTheClockWasAhead(t *testing.T) {
 	var s State
 	chain := hourly("j", 2)
-	chain.Since = 100*hour + hour/2
+	chain.Loaded = 100*hour + hour/2
 	var all []Time
 	for _, now := range []Time{101 * hour, 5*hour + hour/2, 6 * hour, 7 * hour} {
 		ran, _ := drain(chain, &s, owner(now))
@@ -159,11 +152,11 @@ func TestLoadedWhileTheClockWasAhead(t *testing.T) {
 
 func TestFiringsOfAHandoverAllStart(t *testing.T) {
 	c := hourly("j", 2)
-	c.Sole, c.Jobs[0].Deadline = true, 3*hour
+	c.SingleNode, c.Jobs[0].Deadline = true, 3*hour
 	var s State
 	drain(c, &s, owner(hour))
 	in := owner(4*hour + 1)
-	in.Started, in.Resumed = hour+1, in.Now
+	in.Agent.Started, in.Agent.Resumed = hour+1, in.Now
 	if ran, others := drain(c, &s, in); !slices.Equal(ran, []Time{2, 3, 4}) || others != nil {
 		t.Errorf("ran %v, others %v", ran, others)
 	}
@@ -171,7 +164,7 @@ func TestFiringsOfAHandoverAllStart(t *testing.T) {
 
 func TestBootEndsTheRetryOfTheLastOne(t *testing.T) {
 	chain := &Chain{Key: "j", Jobs: []*Job{{Name: "j"}}, Timetable: Never, MaxWaiting: 1000}
-	s := State{Rounds: []Round{{Work: []Work{{Job: "j", Request: 1, Asked: 1, Attempt: 2, From: hour}}}}}
+	s := State{Rounds: []Round{{Work: []Work{{Job: "j", Origin: Requested, Request: 1, Asked: 1, Attempt: 2, NotBefore: hour}}}}}
 	in := owner(2 * hour)
 	in.Requests = []Request{{ID: 2, Action: Boot, Job: "j"}}
 	if starts := Plan(chain, s, in).Starts; len(starts) != 1 || starts[0].Request != 2 {
@@ -185,11 +178,11 @@ func TestManualStartOutlastsAFence(t *testing.T) {
 	in := owner(hour)
 	in.Requests = []Request{{ID: 2, Action: StartJob, Job: "j"}}
 	unconfirmed := Plan(chain, State{}, in)
-	in.Offered = map[Run]bool{unconfirmed.Starts[0].Run: true}
+	in.UnusedGrants = map[Run]bool{unconfirmed.Starts[0].Run: true}
 
 	const fence = hour + 2000
 	in.Now = hour + 1000
-	d := Plan(chain, unconfirmed.State.Fenced(fence), in)
+	d := Plan(chain, unconfirmed.State.fenced(fence), in)
 	if len(d.Starts)+len(d.Answers)+len(d.State.Outbox) > 0 || d.Wake != fence+1 {
 		t.Fatalf("before the fence: %+v", d)
 	}
@@ -212,78 +205,45 @@ func TestRoundDoesNotBeginAgainWithoutItsReceipt(t *testing.T) {
 		"the receipt has expired":  {0, hour + receiptsKept + 1, Unconfirmed},
 	} {
 		in := owner(c.now)
-		in.Requests = []Request{{ID: 2, Action: StartRound, Job: "j", Firing: hour - 1000, proposed: hour}}
-		if d := Plan(chain, State{Fence: c.fence}, in); d.Answers[0].Reply != c.want || len(d.Starts) > 0 != (c.want == Accepted) {
+		in.Requests = []Request{{ID: 2, Action: StartRound, Job: "j", Firing: hour - 1000, firstProposed: hour}}
+		if d := Plan(chain, State{Fence: Fence{UpTo: c.fence}}, in); d.Answers[0].Reply != c.want || len(d.Starts) > 0 != (c.want == Accepted) {
 			t.Errorf("%s: answers %v, starts %v", name, d.Answers, d.Starts)
 		}
 	}
 }
 
-// bereft is the owner after all other holders are gone.
-type bereft struct {
-	sole
-	record Result
-}
-
-func (bereft) Presence(Holder) Presence    { return Gone }
-func (b bereft) Reported(Run, Time) Result { return b.record }
-
 func TestRecordStandsInForALostJournal(t *testing.T) {
 	chain := hourly("first", 2)
 	chain.Jobs[0].Retry.Maximum = 1
 	chain.Jobs = append(chain.Jobs, &Job{Name: "step", After: []string{"first"}})
-	for record, want := range map[Result]Run{0: {"first", "first", hour, 0, 2}, Succeeded: {"first", "step", hour, 0, 1}} {
-		s := State{Timetable: 2, Decided: hour, Next: 2 * hour, Rounds: []Round{{Firing: hour, Work: []Work{
-			{Job: "first", Attempt: 1, Holder: 7}, {Job: "step", Attempt: 1},
+	for record, want := range map[Result]Run{Lost: {"first", "first", hour, 0, 2}, Succeeded: {"first", "step", hour, 0, 1}} {
+		s := State{Progress: Progress{Timetable: 2, Decided: hour, Next: 2 * hour}, Rounds: []Round{{Firing: hour, Work: []Work{
+			{Job: "first", Attempt: 1, Phase: Granted, WasGranted: true, Holder: 7}, {Job: "step", Attempt: 1},
 		}}}}
 		in := owner(hour + 1000)
-		in.Cluster, in.Ours[Mark{"step", hour}] = bereft{record: record}, true
+		in.Presence, in.Facts = map[Holder]Presence{7: Gone}, recorded("first", hour, record)
+		in.AssignedFirings[Mark{"step", hour}] = true
 		if starts := Plan(chain, s, in).Starts; len(starts) != 1 || starts[0].Run != want {
 			t.Errorf("with the record %v, %+v start, want %+v", record, starts, want)
 		}
 	}
 }
 
-// partial has a role in one job, and knows of a run in another state.
-type partial struct {
-	sole
-	job     string
-	handled []Span
-}
-
-func (c partial) Handled(string, Time, ...string) []Span { return c.handled }
-
-func (c partial) Role(_, job string) Role {
-	if job == c.job {
-		return Here
-	}
-	return Elsewhere
-}
-
 // The owner of the state may still have the old definition, and leave the step to this node.
 func TestOwnerOfAStepEndsItInAChainThatIsGone(t *testing.T) {
-	s := State{Timetable: Never.Sum, Rounds: []Round{{Firing: hour, Work: []Work{{Job: "step", Attempt: 2}}}}}
-	_, others := drain(&Chain{Key: "first", Timetable: Never, MaxWaiting: 1}, &s, Input{Cluster: partial{job: "step"}, Me: 1, Now: 2 * hour})
+	s := State{Progress: Progress{Timetable: Never.Sum}, Rounds: []Round{{Firing: hour, Work: []Work{{Job: "step", Attempt: 2}}}}}
+	_, others := drain(&Chain{Key: "first", Timetable: Never, MaxWaiting: 1}, &s, Input{Roles: map[string]Role{"step": Owner}, Now: 2 * hour})
 	if want := []string{outcome(1, 1, 1, Changed)}; !slices.Equal(others, want) {
 		t.Errorf("outcomes %q, want %q", others, want)
 	}
 }
 
 func TestNewStateKeepsTheFiringBeforeAManualRound(t *testing.T) {
-	node := partial{job: "j", handled: []Span{{hour + 1000, hour + 1000}}}
-	if ran, _ := drain(hourly("j", 2), new(State), Input{Cluster: node, Me: 1, Now: hour + 2000}); !slices.Equal(ran, []Time{1}) {
+	in := owner(hour + 2000)
+	in.Facts = recorded("j", hour+1000, Succeeded)
+	if ran, _ := drain(hourly("j", 2), new(State), in); !slices.Equal(ran, []Time{1}) {
 		t.Errorf("it has run %v", ran)
 	}
-}
-
-// elsewhere is a node that knows of a run of the job dump at one o'clock.
-type elsewhere struct{ sole }
-
-func (elsewhere) Handled(_ string, _ Time, jobs ...string) []Span {
-	if slices.Contains(jobs, "dump") {
-		return []Span{{hour, hour}}
-	}
-	return nil
 }
 
 // The step load may still be running in the chain that dump came from.
@@ -292,7 +252,7 @@ func TestNoStepFollowsAJobThatHadTheFiringElsewhere(t *testing.T) {
 	c.Jobs = append(c.Jobs, &Job{Name: "dump", Deadline: 30_000}, &Job{Name: "load", After: []string{"dump"}},
 		&Job{Name: "tidy", After: []string{"assets", "load"}, AllDone: true})
 	drain(c, &s, owner(hour/2))
-	in.Cluster = elsewhere{}
+	in.Facts = recorded("dump", hour, Succeeded)
 	if ran, others := drain(c, &s, in); len(ran) != 1 || len(others) != 3 {
 		t.Errorf("ran %v, others %v", ran, others)
 	}
@@ -302,14 +262,15 @@ func TestNoStepFollowsAJobThatHadTheFiringElsewhere(t *testing.T) {
 func TestNextOwnerStartsTheFiringThatReplacedARun(t *testing.T) {
 	c := hourly("j", 2)
 	c.Jobs[0].Concurrency = Replace
-	d := Plan(c, State{}, Input{Cluster: sole{}, Me: 1, Now: hour})
+	d := Plan(c, State{}, owner(hour))
 	old := &d.Starts[0].Entry
-	first := Input{Cluster: sole{}, Me: 1, Now: 2 * hour, Journal: map[Run]*Entry{old.Run: old}}
-	second := Input{Cluster: sole{}, Me: 2, Now: 2*hour + 60_000}
+	first, second := owner(2*hour), owner(2*hour+60_000)
+	first.Journal = map[Run]*Entry{old.Run: old}
+	second.Agent.Holder = 2
 	if d = Plan(c, Plan(c, d.State, first).State, second); len(d.Starts) > 0 {
 		t.Errorf("it overlaps: %+v", d.Starts)
 	}
-	old.Result, first.Cluster = Cancelled, partial{job: "none"}
+	old.Result, first.Roles = Cancelled, nil
 	if d = Plan(c, Plan(c, d.State, first).State, second); len(d.Starts) != 1 || d.Starts[0].Firing != 2*hour {
 		t.Errorf("%+v", d)
 	}
@@ -320,7 +281,7 @@ func TestEditWhileTheClockIsAhead(t *testing.T) {
 	var s State
 	c := hourly("j", 2)
 	drain(c, &s, owner(hour))
-	c.Timetable, c.Since = Timetable{hours(3), 3}, 101*hour
+	c.Timetable, c.Loaded = Timetable{hours(3), 3}, 101*hour
 	drain(c, &s, owner(101*hour))
 	if ran, _ := drain(c, &s, owner(3*hour)); !slices.Equal(ran, []Time{3}) {
 		t.Errorf("ran %v", ran)
@@ -351,38 +312,30 @@ func TestUnusedGrantEndsNoNewerRetry(t *testing.T) {
 	for policy, starts := range map[Concurrency]int{Allow: 1, Replace: 0} {
 		c, in := hourly("j", 2), owner(2*hour+1000)
 		c.Jobs[0].Concurrency, c.Jobs[0].Retry.MaximumDelay = policy, hour
-		in.Offered = map[Run]bool{{Chain: "j", Job: "j", Firing: hour, Attempt: 1}: true}
-		d := Plan(c, State{Timetable: 2, Decided: 2 * hour, Next: 3 * hour, Rounds: []Round{
-			{hour, []Work{{Job: "j", Attempt: 1, Holder: in.Me, Last: true}}},
-			{2 * hour, []Work{{Job: "j", Attempt: 2, From: in.Now + 1000}}},
+		in.UnusedGrants = map[Run]bool{{Chain: "j", Job: "j", Firing: hour, Attempt: 1}: true}
+		d := Plan(c, State{Progress: Progress{Timetable: 2, Decided: 2 * hour, Next: 3 * hour}, Rounds: []Round{
+			{hour, []Work{{Job: "j", Attempt: 1, Phase: Granted, WasGranted: true, Holder: in.Agent.Holder, NoRetry: true}}},
+			{2 * hour, []Work{{Job: "j", Attempt: 2, NotBefore: in.Now + 1000}}},
 		}}, in)
-		if len(d.Starts) != starts || d.State.Round(2*hour) == nil {
+		if len(d.Starts) != starts || d.State.Rounds.At(2*hour) == nil {
 			t.Errorf("policy %d: %+v", policy, d)
 		}
 	}
 }
-
-// ranElsewhere is a node that knows of a run in another state.
-type ranElsewhere struct {
-	sole
-	firing Time
-}
-
-func (e ranElsewhere) Handled(string, Time, ...string) []Span { return []Span{{e.firing, e.firing}} }
 
 // The job leaves at 01:30, and returns when the clock is ahead at 100:30. Then the clock is set to 05:30.
 func TestReturnedWhileTheClockWasAhead(t *testing.T) {
 	for moved, want := range map[Time][]Time{hour: {6, 7}, 6 * hour: {7}} {
 		var s State
 		c := hourly("j", 2)
-		c.Sole, c.Jobs[0].OnMissed = true, RunAll
+		c.SingleNode, c.Jobs[0].OnMissed = true, RunAll
 		drain(c, &s, owner(hour))
-		drain(&Chain{Key: "j", Timetable: Never, Since: hour + hour/2}, &s, owner(hour+hour/2))
-		c.Since = 100*hour + hour/2
+		drain(&Chain{Key: "j", Timetable: Never, Loaded: hour + hour/2}, &s, owner(hour+hour/2))
+		c.Loaded = 100*hour + hour/2
 		var all []Time
-		for _, now := range []Time{c.Since, 5*hour + hour/2, 6 * hour, 7 * hour} {
+		for _, now := range []Time{c.Loaded, 5*hour + hour/2, 6 * hour, 7 * hour} {
 			in := owner(now)
-			in.Cluster = ranElsewhere{firing: moved}
+			in.Facts = recorded("j", moved, Succeeded)
 			ran, _ := drain(c, &s, in)
 			s, _ = Decode("j", s.Encode("j"))
 			all = append(all, ran...)
@@ -399,7 +352,7 @@ func TestBackfillUnderAnotherScheduleRunsOnce(t *testing.T) {
 	var all []Time
 	for _, period := range []hours{2, 1} {
 		c, in := hourly("j", 2), owner(10*hour+1)
-		c.Timetable, c.Since = Timetable{period, uint64(period + 1)}, in.Now
+		c.Timetable, c.Loaded = Timetable{period, uint64(period + 1)}, in.Now
 		in.Requests = []Request{{ID: uint64(period), Action: Backfill, Job: "j", Firing: 5 * hour}}
 		ran, _ := drain(c, &s, in)
 		all = append(all, ran...)

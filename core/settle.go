@@ -2,90 +2,99 @@ package core
 
 import "slices"
 
-// settle turns ended work into outcomes and retries, and removes the rounds that are over.
+// settle turns ended work into outcomes and retries, and closes the rounds that are over.
 func (p *planner) settle() {
-	for r, w := range p.all() {
-		if w.Held() && w.Holder != p.Me && p.Presence(w.Holder) == Gone {
-			if w.Result, w.From = p.Reported(p.run(r, w), w.Asked), p.Now; w.Result == 0 {
-				w.Result, w.Cause = Lost, Unheard
-			}
+	for r, w := range p.state.Rounds.all() {
+		if w.Phase == Granted && p.isGone(w.Holder) {
+			p.endRunOfGoneHolder(r, w)
 		}
-		// In a chain, only runs of the same round count.
-		if !w.Settled && w.Holder != 0 && len(p.chain.Jobs) == 1 && (w.Manual && w.Result == Succeeded || w.Result == Cancelled) {
-			p.endRetries(r, w, Resolved)
+		if w.Phase == Ended {
+			p.resolveRetries(r, w)
 		}
 	}
-	for r, w := range p.all() {
-		if w.Result != 0 && !w.Settled {
+	for r, w := range p.state.Rounds.all() {
+		if w.Phase == Ended {
 			p.conclude(r, w)
 		}
 	}
-	p.Rounds = slices.DeleteFunc(p.Rounds, func(r Round) bool {
-		if p.void(&r) {
-			p.neverStarted(p.chain.Timetable, Span{r.Firing, r.Firing}, r.Work[0].Result)
-			return true
-		}
-		repeats := func(q Request) bool { return q.Action == Backfill && q.Firing == r.Firing && q.Ended != nil } // its Ended may be outdated
-		return !slices.ContainsFunc(r.Work, func(w Work) bool { return !w.Settled }) && !slices.ContainsFunc(p.Requests, repeats)
-	})
+	p.closeRounds()
 }
 
-// conclude records the end of an attempt, and plans the next one.
-func (p *planner) conclude(r *Round, w *Work) {
-	j, run := p.chain.jobOf(r, w), p.run(r, w)
-	if w.Holder == 0 && p.fenced(r, w) { // a lost state may have started it, or ended it in another way
-		w.Result, w.Cause = Unknown, Fenced
-	}
-	p.halt(p.chain, &p.Input, r, w)
-	retry := j.retries(w, w.Result, len(r.Work) > 1)
-	var ended Time
-	if w.Attempt > 1 && w.Holder != 0 {
-		ended = w.From
-	}
-	p.Outbox = append(p.Outbox, Outcome{Run: run, First: r.Firing, Count: 1, Asked: w.Asked, Ended: ended,
-		Result: w.Result, Cause: w.Cause, Holder: w.Holder, Final: !retry})
-	if w.Settled = true; retry {
-		delay := j.Retry.delay(run)
-		next := Work{Job: w.Job, Request: w.Request, Asked: w.Asked, Attempt: w.Attempt + 1, From: w.From + delay, Owed: w.Owed}
-		if j.step() { // no newer firing can have ended it in a lost state, so it may outlast a fence
-			next.Delays = w.Delays + delay
-			next.From = max(next.From, r.earliest(&next))
-		}
-		*w = next
+// endRunOfGoneHolder implements "if a node comes back without its data, is removed, or stays away for 24 hours, its run
+// is lost, unless its end was recorded".
+func (p *planner) endRunOfGoneHolder(r *Round, w *Work) {
+	if record := p.recordedEnd(r, w); record != nil {
+		w.Finish(record.Result, p.in.Now)
 	} else {
-		w.Holder, w.Token, w.From, w.Until, w.Delays, w.Follows = min(w.Holder, 1), 0, 0, 0, 0, 0 // these take most of its room
+		w.lose(p.in.Now)
 	}
 }
 
-// halt updates Halts after the end of some work. The state can't tell a replaced run from a cancelled one.
-func (s *State) halt(c *Chain, in *Input, r *Round, w *Work) {
-	j, at := c.job(w.Job), w.From
-	if j == nil || w.Holder == 0 || w.Result > Lost || w.Result == Cancelled && j.Concurrency == Replace || !j.OnlyIfLastSucceeded && len(s.Halts) == 0 {
-		return
-	}
-	if w.Result == Lost || w.Holder != in.Me && in.Presence(w.Holder) == Gone {
-		at = r.earliest(w)
-	}
-	if newer := s.Halts.Of(w.Job); newer > at+SetBack && newer <= in.Now { // its node has reported it late
-		return
-	}
-	if s.Halts.set(c, w.Job, 0); w.Result != Succeeded && j.OnlyIfLastSucceeded {
-		s.Halts.set(c, w.Job, at)
+// resolveRetries implements "a manual run that succeeds, or a cancellation, ends the pending retry". In a chain with
+// steps, only the runs of the same round count.
+func (p *planner) resolveRetries(r *Round, ended *Work) {
+	resolves := ended.Result == Cancelled || ended.Result == Succeeded && ended.Origin == Manual
+	if resolves && ended.WasGranted && len(p.chain.Jobs) == 1 {
+		p.state.Rounds.endOtherRetries(r, ended, Resolved)
 	}
 }
 
-// void reports whether a round never began: all of its first jobs were missed or skipped. Its steps then
-// have no outcome, as if the firing had been dropped from the backlog.
-func (p *planner) void(r *Round) bool {
-	passed := false
-	for _, w := range r.Work {
-		j := p.chain.jobOf(r, &w)
-		switch unstarted := w.Holder == 0 && w.Attempt == 1 && w.Request == 0; {
-		case unstarted && w.Settled && (w.Result == Missed || w.Result == Skipped):
-			passed = passed || j == nil || !j.step()
-		case !unstarted || w.Result != 0 || j == nil || !j.step():
+// conclude gives ended work its outcome, and then settles it or replaces it by its retry.
+func (p *planner) conclude(r *Round, w *Work) {
+	if !w.WasGranted && p.state.Fence.covers(r, w) {
+		w.end(Unknown, Fenced) // A lost state may have started it, or ended it in another way.
+	}
+	p.updateLastFailure(r, w)
+	j := p.chain.jobOf(r, w)
+	retried := isRetried(r, w, j, w.Result)
+	p.addOutcome(r, w, !retried)
+	if retried {
+		*w = nextAttempt(r, w, j)
+	} else {
+		w.settle()
+	}
+}
+
+// closeRounds removes the rounds that have nothing left to do.
+func (p *planner) closeRounds() {
+	open := p.state.Rounds[:0]
+	for _, r := range p.state.Rounds {
+		switch {
+		case p.neverBegan(&r):
+			p.state.noteNeverStarted(p.chain.Timetable, Span{r.Firing, r.Firing}, r.Work[0].Result)
+		case !r.IsOver() || p.backfillWaitsFor(r.Firing):
+			open = append(open, r)
+		}
+	}
+	p.state.Rounds = open
+}
+
+// neverBegan reports whether all first jobs of a scheduled round were missed or skipped. Its steps then get no outcome,
+// as if the firing had been dropped from the backlog.
+func (p *planner) neverBegan(r *Round) bool {
+	firstJobWasDropped := false
+	for i := range r.Work {
+		w := &r.Work[i]
+		if w.WasGranted || !w.isScheduledFirstAttempt() {
 			return false
 		}
+		j := p.chain.jobOf(r, w)
+		isStep := j != nil && j.isStep()
+		dropped := w.Phase == Settled && (w.Result == Missed || w.Result == Skipped)
+		waitingStep := isStep && w.Phase == Waiting
+		if !dropped && !waitingStep {
+			return false
+		}
+		if dropped && !isStep {
+			firstJobWasDropped = true
+		}
 	}
-	return passed
+	return firstJobWasDropped
+}
+
+// backfillWaitsFor reports whether a request needs the results in a round. Those that it carries may be outdated.
+func (p *planner) backfillWaitsFor(firing Time) bool {
+	return slices.ContainsFunc(p.in.Requests, func(q Request) bool {
+		return q.Action == Backfill && q.Firing == firing && q.Ended != nil
+	})
 }

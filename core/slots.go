@@ -32,45 +32,69 @@ func (s Slots) cover(run Run, uses []string) bool { return slices.Equal(s[run], 
 //
 // A node takes slots only for itself, or a dead node could get one. It writes only to join, to take slots and
 // to leave: waiters that polled by writing would outbid each other for ever.
-func PlanSlots(q Queue, wanted []Ticket, sizes map[string]int, me Holder, c Cluster) Queue {
-	held := make(Slots)
+func PlanSlots(q Queue, wanted []Ticket, sizes map[string]int, me Holder, presence map[Holder]Presence) Queue {
 	var next Queue
 	for _, t := range q {
-		if t.Holder == me {
-			if t.Held {
-				held[t.Run] = t.Uses
-			}
-		} else if presence := c.Presence(t.Holder); presence == Alive || presence == Silent && t.Held {
+		if t.Holder != me && t.staysInQueue(presence[t.Holder]) {
 			next = append(next, t)
 		}
 	}
+	held := q.slotsOf(me)
 	for _, t := range wanted {
 		t.Held = t.Held || held.cover(t.Run, t.Uses)
 		next = append(next, t)
 	}
 	slices.SortFunc(next, compareTickets)
 
-	taken := make(map[string]int)
-	take := func(t *Ticket) {
-		for _, limit := range t.Uses {
-			taken[limit]++
+	use := usage{sizes: sizes, taken: make(map[string]int)}
+	for _, t := range next {
+		if t.Held {
+			use.add(t)
 		}
 	}
-	unknown := false
-	for i := range next {
-		if next[i].Held {
-			take(&next[i])
-			unknown = unknown || len(next[i].Uses) == 0
-		}
-	}
-	full := func(limit string) bool { size, ok := sizes[limit]; return unknown || ok && taken[limit] >= size }
-	for i := range next {
-		if t := &next[i]; !t.Held {
-			t.Held = t.Holder == me && !slices.ContainsFunc(t.Uses, full)
-			take(t) // later tickets do not overtake it
+	for i, t := range next {
+		if !t.Held {
+			next[i].Held = t.Holder == me && !slices.ContainsFunc(t.Uses, use.isFull)
+			use.add(t) // Later tickets do not overtake it, even if it has to wait.
 		}
 	}
 	return next
+}
+
+// staysInQueue reports whether the ticket of another node still counts. A silent node keeps its slots, because its
+// processes may be running, but loses its place among those that wait.
+func (t Ticket) staysInQueue(holder Presence) bool {
+	return holder == Alive || holder == Silent && t.Held
+}
+
+// slotsOf returns the slots that a holder has.
+func (q Queue) slotsOf(h Holder) Slots {
+	held := make(Slots)
+	for _, t := range q {
+		if t.Held && t.Holder == h {
+			held[t.Run] = t.Uses
+		}
+	}
+	return held
+}
+
+// usage counts the slots that are taken.
+type usage struct {
+	sizes, taken map[string]int
+	unknown      bool // a node may have any slot
+}
+
+func (u *usage) add(t Ticket) {
+	u.unknown = u.unknown || len(t.Uses) == 0
+	for _, limit := range t.Uses {
+		u.taken[limit]++
+	}
+}
+
+// isFull implements "a shared limit is never exceeded".
+func (u *usage) isFull(limit string) bool {
+	size, bounded := u.sizes[limit]
+	return u.unknown || bounded && u.taken[limit] >= size
 }
 
 func compareTickets(a, b Ticket) int {

@@ -11,8 +11,13 @@ type Span struct{ First, Last Time }
 // Has reports whether an instant is in the span. The instant 0 is in none.
 func (s Span) Has(at Time) bool { return s.First <= at && at <= s.Last && at != 0 }
 
-// reach ranks spans by how long they are worth keeping: a long one for as long again.
-func (s Span) reach() Time { return s.Last + (s.Last - s.First) }
+func (s Span) isEmpty() bool { return !s.Has(s.First) }
+
+// isPeriod reports whether the span has more than one instant.
+func (s Span) isPeriod() bool { return s.First < s.Last }
+
+// firingsBetween returns the span from the first firing after one instant to the last one up to another.
+func firingsBetween(t Schedule, after, upTo Time) Span { return Span{t.Next(after), t.Prev(upTo)} }
 
 // count returns the firings of a span that begins and ends with one.
 func (s Span) count(t Schedule) int64 { return 1 + t.Count(s.First, s.Last) }
@@ -25,14 +30,15 @@ func (l Spans) has(at Time) bool {
 	return slices.ContainsFunc(l, func(s Span) bool { return s.Has(at) })
 }
 
-// instants is the schedule that has every instant.
-type instants struct{}
+// first returns the oldest instant, or 0.
+func (l Spans) first() Time {
+	if len(l) == 0 {
+		return 0
+	}
+	return l[0].First
+}
 
-func (instants) Next(after Time) Time         { return after + 1 }
-func (instants) Prev(upTo Time) Time          { return upTo }
-func (instants) Count(after, upTo Time) int64 { return int64(upTo - after) }
-
-// last returns the newest instant; 0: none.
+// last returns the newest instant, or 0.
 func (l Spans) last() Time {
 	if len(l) == 0 {
 		return 0
@@ -56,8 +62,11 @@ func (l *Spans) include(s Span) {
 	l.add(instants{}, 0, s)
 }
 
-// cut removes the firings from one instant to another, and returns them.
+// cut removes the firings from one instant to another, and returns them. It does not write to the old list.
 func (l *Spans) cut(t Schedule, from, to Time) (removed Spans) {
+	if to < l.first() || from > l.last() {
+		return nil
+	}
 	var kept Spans
 	for _, s := range *l {
 		part := s
@@ -81,16 +90,14 @@ func (l *Spans) cut(t Schedule, from, to Time) (removed Spans) {
 	return removed
 }
 
-// oldestFrom returns the first firing that is not before an instant; 0: none.
+// oldestFrom returns the first firing that is not before an instant, or 0.
 func (l Spans) oldestFrom(t Schedule, from Time) Time {
-	if l.cut(t, 0, from-1); len(l) == 0 {
-		return 0
-	}
-	return l[0].First
+	l.cut(t, 0, from-1)
+	return l.first()
 }
 
-// newest returns the oldest of the newest n firings; 0 if there are no more than n.
-func (l Spans) newest(t Schedule, n int) Time {
+// oldestOfNewest returns the oldest of the newest n firings, or 0 if there are no more than n.
+func (l Spans) oldestOfNewest(t Schedule, n int) Time {
 	total := int64(0)
 	for _, s := range l {
 		total += s.count(t)
@@ -100,7 +107,8 @@ func (l Spans) newest(t Schedule, n int) Time {
 	}
 	for _, s := range slices.Backward(l) {
 		for at := s.Last; ; at = max(s.First, t.Prev(at-1)) {
-			if n--; n == 0 {
+			n--
+			if n == 0 {
 				return at
 			}
 			if at == s.First {

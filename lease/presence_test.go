@@ -125,7 +125,7 @@ func TestOutageIsNoSilence(t *testing.T) {
 	})
 }
 
-// core.Roster takes a journal for gone when its node is heard with another one only.
+// core.PresenceTracker takes a journal for gone when its node is heard with another one only.
 func TestNodeIsBackWithAnotherJournal(t *testing.T) {
 	for _, stops := range []bool{false, true} {
 		inWorld(t, func(t *testing.T, world *memory) {

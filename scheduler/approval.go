@@ -70,12 +70,12 @@ func (r *rounds) awaiting(e *entry) (list []Awaited) {
 	}
 	for _, round := range r.state.Rounds {
 		w, at := round.Of(e.name), timeOf(round.Firing)
-		if w == nil || !w.Waiting() {
+		if w == nil || w.Phase != core.Waiting {
 			continue
 		}
 		key := r.keyOf(e.name, at)
 		if job := r.d.loop.Reached(key, round.Firing, e.name); job != nil && job.Approval {
-			list = append(list, Awaited{at, timeOf(w.Asked), laneOf(key) != shared})
+			list = append(list, Awaited{at, timeOf(w.Asked), core.LaneOf(key) != shared})
 		}
 	}
 	return list
@@ -90,7 +90,8 @@ func (r *rounds) stoppedAt(gate *Step, at time.Time) (stopped bool) {
 	}
 	for _, e := range r.members {
 		if e.job.TriggerRule != AllDone && slices.Contains(e.job.After, gate.Job.Name) {
-			if stopped = r.step(e.name, at).State == StepBlocked; !stopped {
+			stopped = r.step(e.name, at).State == StepBlocked
+			if !stopped {
 				break
 			}
 		}
@@ -106,13 +107,13 @@ type decision struct {
 }
 
 // await submits the request of a decision, and returns its reply. It unlocks mu meanwhile.
-func (s *scribe) await(ctx context.Context, q core.Request, v *decision) core.Reply {
+func (s *recorder) await(ctx context.Context, q core.Request, v *decision) core.Reply {
 	d := s.d
 	s.decisions[d.plan.submit(q).ID] = v
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(core.RequestLimit)*time.Millisecond)
 	defer cancel()
 	_ = d.mu.await(ctx, func() bool { return v.reply != 0 })
-	if v.reply == core.Accepted && laneOf(q.Chain) == local {
+	if v.reply == core.Accepted && core.LaneOf(q.Chain) == local {
 		d.mu.unlocked(func() { _ = d.history.AddStarting(ctx, nil, true) }) // syncs the state; the history logs a failure
 	}
 	return cmp.Or(v.reply, core.Unconfirmed)
@@ -137,7 +138,8 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 	if d.upgrade.holds(rounds, a.Job, a.At) {
 		return at, fmt.Errorf("%w on this node: %s", ErrNotWaiting, olderText)
 	}
-	if at = a.At.UTC(); at.IsZero() {
+	at = a.At.UTC()
+	if at.IsZero() {
 		at = rounds.oldestWaiting(a.Job)
 		if ready := rounds.awaiting(e); len(ready) > 0 { // an older round may not have come this far
 			at = ready[0].At
@@ -153,7 +155,7 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 		q.Replaces, q.Ended = millis(step.repeat), rounds.results(at)
 	}
 	v := &decision{entry: e, record: history.Run{Firing: at, Trigger: string(TriggerManual), Attempt: 1, StartedAt: d.now(), By: a.By}}
-	if w := rounds.state.Round(q.Firing).Of(a.Job); w != nil && w.Waiting() { // it may have been a command that failed
+	if w := rounds.state.Rounds.At(q.Firing).Of(a.Job); w != nil && w.Phase == core.Waiting { // it may have been a command that failed
 		v.record.Attempt = w.Attempt
 	}
 	switch r := &v.record; {
@@ -180,7 +182,7 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 }
 
 // awaitCopies waits while the history or the state is behind the other, up to deliverAfter. It unlocks mu meanwhile.
-func (s *scribe) awaitCopies(ctx context.Context, behind func() bool) {
+func (s *recorder) awaitCopies(ctx context.Context, behind func() bool) {
 	ctx, cancel := context.WithTimeout(ctx, deliverAfter)
 	defer cancel()
 	for ctx.Err() == nil && behind() {
@@ -201,13 +203,14 @@ func (p *planned) settling(a *Approval) bool {
 }
 
 // answer records a decision if it has won.
-func (s *scribe) answer(a core.Answer) {
+func (s *recorder) answer(a core.Answer) {
 	v := s.decisions[a.ID]
 	if v == nil {
 		return
 	}
 	delete(s.decisions, a.ID)
-	if v.reply, v.record.Repeat = a.Reply, timeOf(a.Asked); a.Reply == core.Accepted && v.entry != nil {
+	v.reply, v.record.Repeat = a.Reply, timeOf(a.Asked)
+	if a.Reply == core.Accepted && v.entry != nil {
 		s.addRun(v.entry, RunFinished, &v.record, nil)
 	}
 	s.d.mu.announce()

@@ -169,7 +169,7 @@ func (c *calendar) checkIdle() {
 			s := h.loop.State(key)
 			expired := millis(time.Now().Add(-calendarCalm/4)) > s.Furthest()+core.Retention && h.plan.named(key) == nil
 			old := func(r core.Round) bool { return time.Since(timeOf(r.Firing)).Abs() > 2*time.Minute }
-			c.expect(len(s.Backlog) == 0 && (s.Timetable != core.Never.Sum || !expired) && !slices.ContainsFunc(s.Rounds, old), "work is left", h.node(), key, fmt.Sprintf("%+v", s))
+			c.expect(len(s.Backlog.Firings) == 0 && (s.Progress.Timetable != core.Never.Sum || !expired) && !slices.ContainsFunc(s.Rounds, old), "work is left", h.node(), key, fmt.Sprintf("%+v", s))
 		}
 		h.Dispatcher.mu.Unlock()
 	}

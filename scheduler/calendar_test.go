@@ -411,7 +411,7 @@ func (c *calendar) excursion() {
 		}
 		from := time.Now()
 		if by == 0 {
-			c.pass(oneOf(c, time.Minute, 16*time.Minute)) // see core.Rewound
+			c.pass(oneOf(c, time.Minute, 16*time.Minute)) // see core.ClockRepair
 		} else {
 			c.pass(time.Duration(1+c.rand.IntN(10)) * time.Minute)
 			c.excursions = append(c.excursions, excursion{from, time.Now(), by})

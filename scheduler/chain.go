@@ -122,7 +122,7 @@ func (f firings) Count(after, upTo core.Time) int64 {
 }
 
 // rules returns what the decisions on a job depend on.
-func (j *Job) rules(l lane) *core.Job {
+func (j *Job) rules(l core.Lane) *core.Job {
 	ms := func(d time.Duration) core.Time { return core.Time((d + time.Millisecond - 1).Milliseconds()) }
 	out := &core.Job{
 		Name: j.Name, Disabled: j.switchedOff() || l == local && j.Excluded && !j.step(), Unable: !j.Enabled || j.Excluded && !j.Approval,

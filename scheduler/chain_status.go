@@ -85,7 +85,7 @@ func (cs Chains) Round(name string, at time.Time, archived ...history.Record) (c
 	}
 	if left := e.job.RetainRounds; left > 0 {
 		c.Rounds = slices.DeleteFunc(c.Rounds, func(round time.Time) bool {
-			if r.state.Round(millis(round)) != nil {
+			if r.state.Rounds.At(millis(round)) != nil {
 				return false
 			}
 			left--
@@ -185,18 +185,16 @@ func (r *rounds) merge(key string, other core.Round) {
 	if r.keys == nil {
 		r.keys = make(map[stepKey]string)
 	}
-	round := r.state.Round(other.Firing)
+	round := r.state.Rounds.At(other.Firing)
 	if round == nil {
-		i, _ := slices.BinarySearchFunc(r.state.Rounds, other.Firing, func(r core.Round, at core.Time) int { return cmp.Compare(r.Firing, at) })
-		r.state.Rounds = slices.Insert(r.state.Rounds, i, core.Round{Firing: other.Firing})
-		round = &r.state.Rounds[i]
+		round = r.state.Rounds.Insert(core.Round{Firing: other.Firing})
 	}
 	own := core.Round{Work: round.Work}
 	for _, w := range other.Work {
 		switch known := own.Of(w.Job); {
 		case known == nil:
 			round.Work = append(round.Work, w)
-		case known.Settled && !w.Settled:
+		case known.Phase == core.Settled && w.Phase != core.Settled:
 			*round.Of(w.Job) = w
 		default:
 			continue
@@ -244,11 +242,11 @@ func (r *rounds) ran(e *entry, at time.Time) bool {
 
 // queued reports whether a manual start of a job for a firing waits here, or for a slot on a node that is heard.
 func (r *rounds) queued(job string, at time.Time) bool {
-	w := r.state.Round(millis(at)).Of(job)
+	w := r.state.Rounds.At(millis(at)).Of(job)
 	return slices.ContainsFunc(r.d.plan.recorded(job).instances, func(i *instance) bool { return i.request != nil && i.record.Firing.Equal(at) }) ||
 		slices.ContainsFunc(r.d.loop.Tickets(), func(t core.Ticket) bool {
 			return t.Job == job && t.Firing == millis(at) && t.Request != 0 && (w == nil || w.Request != t.Request) && !t.Held &&
-				laneOf(t.Chain) == shared && t.Holder != r.d.me && r.d.roles.heard[t.Holder] != ""
+				core.LaneOf(t.Chain) == shared && t.Holder != r.d.me && r.d.roles.heard[t.Holder] != ""
 		})
 }
 
@@ -263,7 +261,7 @@ func (r *rounds) wentOnWithout(job string, at time.Time) bool {
 
 // began reports whether there is a round at an instant.
 func (r *rounds) began(at time.Time) bool {
-	return r.state.Round(millis(at)) != nil || slices.ContainsFunc(r.members, func(e *entry) bool { return r.ran(e, at) })
+	return r.state.Rounds.At(millis(at)) != nil || slices.ContainsFunc(r.members, func(e *entry) bool { return r.ran(e, at) })
 }
 
 // results returns how the jobs of a round have ended, as far as that is known. A job that has not run counts as missed.
@@ -280,7 +278,7 @@ func (r *rounds) results(at time.Time) map[string]core.Result {
 // oldestWaiting returns the oldest round in which a job has yet to start; zero if there is none.
 func (r *rounds) oldestWaiting(job string) time.Time {
 	for _, round := range r.state.Rounds {
-		if w := round.Of(job); w != nil && w.Waiting() {
+		if w := round.Of(job); w != nil && w.Phase == core.Waiting {
 			return timeOf(round.Firing)
 		}
 	}
@@ -293,7 +291,7 @@ func (r *rounds) step(name string, at time.Time) *Step {
 	if step := r.steps[key]; step != nil {
 		return step
 	}
-	round := r.state.Round(key.at)
+	round := r.state.Rounds.At(key.at)
 	w, step := round.Of(name), &Step{Job: &Job{Name: name}, ready: at}
 	run := core.Run{Chain: r.keyOf(name, at), Job: name, Firing: key.at}
 	if w != nil {
@@ -311,16 +309,16 @@ func (r *rounds) step(name string, at time.Time) *Step {
 	paused := !step.Job.step() && r.paused(step.Job, at)
 	step.passed = obstacle != nil && (obstacle.Run != nil || obstacle.passed) || paused || missed != nil && missed.Code != CodeFenced
 	switch {
-	case w != nil && w.Held() && (step.Run == nil || step.Run.Outcome == "" || step.Run.Attempt < w.Attempt || r.d.roles.Presence(w.Holder) != core.Alive):
+	case w != nil && w.Phase == core.Granted && (step.Run == nil || step.Run.Outcome == "" || step.Run.Attempt < w.Attempt || r.d.roles.Presence(w.Holder) != core.Alive):
 		if step.State = StepRunning; r.d.roles.Presence(w.Holder) != core.Alive {
 			step.State, step.Reason = StepUnknown, "node "+cmp.Or(r.d.roles.nodeOf(w.Holder), "unknown")+" does not answer"
 		}
-	case w != nil && w.Waiting() && w.Attempt > 1 && !step.Job.Approval:
-		step.State, step.Reason = StepRetrying, "the next attempt is due at "+timeOf(w.From).Format(time.RFC3339)
-	case w != nil && w.Waiting():
+	case w != nil && w.IsWaitingRetry() && !step.Job.Approval:
+		step.State, step.Reason = StepRetrying, "the next attempt is due at "+timeOf(w.NotBefore).Format(time.RFC3339)
+	case w != nil && w.Phase == core.Waiting:
 		step.State, step.Reason = StepWaiting, r.waitsFor(step, awaited, at)
 	case step.Run != nil && (step.Run.Outcome != "" || result == 0):
-		step.State, step.Reason = stateOfRun(step, w != nil && !w.Settled || round == nil && r.d.now().Sub(step.Run.FinishedAt) < deliverAfter)
+		step.State, step.Reason = stateOfRun(step, w != nil && w.Phase != core.Settled || round == nil && r.d.now().Sub(step.Run.FinishedAt) < deliverAfter)
 	case obstacle != nil && obstacle.State != StepSkipped:
 		step.State, step.Reason = StepBlocked, obstacle.Job.Name+" did not succeed"
 		step.Presumed = obstacle.Presumed
@@ -435,7 +433,7 @@ func (r *rounds) waitsFor(step, awaited *Step, at time.Time) string {
 	case e == nil || e.chain == nil:
 		return ""
 	}
-	return r.obstacle(e, r.state.Round(millis(at)).Of(e.name))
+	return r.obstacle(e, r.state.Rounds.At(millis(at)).Of(e.name))
 }
 
 // stateOfRun returns the state of a step by its newest record. open means that a retry may still follow.

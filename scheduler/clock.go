@@ -62,9 +62,7 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 	case step < 0:
 		direction, d.clock.setBack, d.clock.jumped = "back", true, 0
 		for _, c := range d.plan.chains {
-			if c.alone.Last > millis(now)+core.SetBack { // the shared state must not leave out that time
-				c.alone = core.Span{First: min(c.alone.First, millis(now)), Last: millis(now)}
-			}
+			c.fallback.ClockWasSetBack(millis(now))
 		}
 		d.roles.restartTicks(now)
 		d.loop.ClusterChanged()

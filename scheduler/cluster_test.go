@@ -333,7 +333,7 @@ func TestNewOwnerAwaitsTheRecordOfALostRun(t *testing.T) {
 		must(t, err)
 		wait(time.Second)
 		c.b.Dispatcher.mu.Lock()
-		c.b.roles.roster.GoneAfter = 10_000
+		c.b.roles.presence.GoneAfter = 10_000
 		c.b.Dispatcher.mu.Unlock()
 		c.cut(c.a, c.c)
 		c.b.co.set(viewOf("b", "a"))
@@ -415,7 +415,7 @@ func TestForbidCountsOwnRunThatOthersTookForLost(t *testing.T) {
 		c.a.lasts("forbid", 10*time.Minute)
 		c.begin(testJob(t, "forbid", "1,8,15 0 * * *", leader, concurrency(Forbid)))
 		c.b.Dispatcher.mu.Lock()
-		c.b.roles.roster.GoneAfter = 60_000
+		c.b.roles.presence.GoneAfter = 60_000
 		c.b.Dispatcher.mu.Unlock()
 		wait(2 * time.Minute)
 		c.cut(c.a)
@@ -438,7 +438,7 @@ func TestStepOnANodeThatIsGone(t *testing.T) {
 		"wiped, the round ends": {0, (*cluster).wipe, []string{"a 02:00/1"}, []string{"a 02:00/1"}, 1},
 		"away for too long": {0, func(c *cluster) {
 			c.b.Dispatcher.mu.Lock()
-			c.b.roles.roster.GoneAfter = 62 * 60_000 // a day takes too long to count
+			c.b.roles.presence.GoneAfter = 62 * 60_000 // a day takes too long to count
 			c.b.Dispatcher.mu.Unlock()
 		}, []string{"b 02:00/1"}, []string{"b 02:00/1"}, 1},
 		"a user repeats it": {0, func(c *cluster) {
@@ -711,7 +711,7 @@ func TestWipedOwnerAwaitsTheStartOfALostRun(t *testing.T) {
 		started := c.b.history.Running("j")[0].ID
 		c.cut(c.a)
 		wiped := c.node("a", history.NewMemory())
-		wiped.roles.roster.GoneAfter = 10_000
+		wiped.roles.presence.GoneAfter = 10_000
 		c.locked(func() { c.a, c.apart = wiped, []*harness{wiped} }) // it reaches the store, but gets no records
 		wiped.begin(true, wiped.co, c.jobs...)
 		wait(11500 * time.Millisecond)
@@ -817,7 +817,7 @@ func TestOldFailureOfAGoneNodeBlocksNothing(t *testing.T) {
 		c.a.runner.behave = func(string, int) behaviour { return behaviour{code: 1, lasts: 10 * time.Second} }
 		c.begin(testJob(t, "j", "* * * * *", leader, func(j *Job) { j.OnlyIfLastSucceeded = true }))
 		c.b.Dispatcher.mu.Lock()
-		c.b.roles.roster.GoneAfter = 120_000
+		c.b.roles.presence.GoneAfter = 120_000
 		c.b.Dispatcher.mu.Unlock()
 		wait(65 * time.Second)
 		c.a.co.stall(true)
@@ -935,7 +935,7 @@ func TestStateOfAJobThatWasRemovedInARunExpires(t *testing.T) {
 		h.boot(0, s, testJob(t, "j", "1 0 * * *", leader))
 		h.Apply(Plan{Elect: true})
 		wait(8 * oneDay)
-		s.locked(func() { equal(t, "state", s.values[shared.key("j")], nil) })
+		s.locked(func() { equal(t, "state", s.values[shared.Key("j")], nil) })
 	})
 }
 

@@ -118,7 +118,7 @@ type Dispatcher struct {
 	stores   stores
 	roles    roles
 	runs     supervisor
-	outcomes scribe
+	outcomes recorder
 	reboots  reboots
 	upgrade  upgrade
 }
@@ -167,7 +167,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 	d.plan = planned{d: d, entries: make(map[string]*entry)}
 	d.roles, d.Chains = newRoles(d), Chains{d}
 	d.runs = newSupervisor(d)
-	d.outcomes, d.upgrade = scribe{d: d, decisions: make(map[uint64]*decision)}, upgrade{d: d}
+	d.outcomes, d.upgrade = recorder{d: d, decisions: make(map[uint64]*decision)}, upgrade{d: d}
 	d.reboots = reboots{d: d, pending: make(map[string]*pendingReboot), fired: make(map[uint64]string)}
 
 	states, journal := d.runs.load()

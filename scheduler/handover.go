@@ -109,7 +109,8 @@ func (d *Dispatcher) Resume(h *Handover) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var runs []HandedRun
-	if d.runs.incoming = h; h != nil {
+	d.runs.incoming = h
+	if h != nil {
 		d.loop.Continue(millis(h.At))
 		runs = slices.DeleteFunc(slices.Clone(h.Runs), func(r HandedRun) bool { return r.Process == nil })
 	}
@@ -149,8 +150,9 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 	}
 	inst := s.add(e, e.lastJob, r.Record)
 	inst.parameters, inst.run, inst.bootSum = r.Parameters, s.left[r.Record.ID].Run, s.left[r.Record.ID].BootSum
-	if delete(s.left, r.Record.ID); inst.run.Chain == "" { // no state has it, but it may have slots
-		inst.run = core.Run{Chain: alone.key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
+	delete(s.left, r.Record.ID)
+	if inst.run.Chain == "" { // no state has it, but it may have slots
+		inst.run = core.Run{Chain: alone.Key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
 		d.loop.Adopt(core.Entry{Run: inst.run, Uses: limitNames(r.Record.Uses)})
 	}
 	s.byRun[inst.run] = inst
@@ -183,7 +185,8 @@ func (s *supervisor) begin() {
 	for _, j := range s.left {
 		d.loop.Ended(j.Run, j.ending(core.Lost), millis(d.now()))
 	}
-	if s.left = nil; s.incoming == nil {
+	s.left = nil
+	if s.incoming == nil {
 		return
 	}
 	slices.SortFunc(s.incoming.Runs, func(a, b HandedRun) int { return strings.Compare(a.Record.ID, b.Record.ID) })

@@ -129,7 +129,7 @@ func (s *supervisor) remove(inst *instance) {
 	}
 	if e.chain != nil {
 		for _, key := range e.chain.keys() {
-			if key != inst.run.Chain { // see roles.Busy
+			if key != inst.run.Chain { // work there may have waited for this run
 				d.loop.Touch(key)
 			}
 		}
@@ -219,7 +219,7 @@ func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 	}
 	c, err := d.plan.entries[name].chain, ErrNoRetry
 	for _, key := range slices.Backward(c.keys()) { // last the chain's own state, whose copy may be behind
-		waits := func(r core.Round) bool { w := r.Of(name); return w != nil && w.Waiting() && w.Attempt > 1 }
+		waits := func(r core.Round) bool { w := r.Of(name); return w != nil && w.IsWaitingRetry() }
 		if (key != c.key() || c.isAlone()) && !slices.ContainsFunc(d.loop.Rounds(key), waits) {
 			continue
 		}
@@ -236,7 +236,7 @@ func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 // cancelSuccessor cancels the firing that waits for the end of a replaced instance. That has no instance yet.
 func (s *supervisor) cancelSuccessor(replaced *instance, cause error) {
 	for _, r := range s.d.loop.State(replaced.run.Chain).Rounds {
-		if w := r.Of(replaced.entry.name); w != nil && w.Waiting() && w.Attempt == 1 && !w.Owed {
+		if w := r.Of(replaced.entry.name); w != nil && w.IsWaitingFirstAttempt() && w.Origin != core.CatchUp {
 			s.unwanted[w.Job] = cancellation{r.Firing, cause}
 		}
 	}

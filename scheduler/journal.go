@@ -51,7 +51,7 @@ func journalName(r core.Run) string {
 // journalValue returns the name and the value of a run in the journal. The alone lane has none, because its
 // states end with the agent.
 func (inst *instance) journalValue(result core.Result, at core.Time) (name string, value []byte) {
-	if laneOf(inst.run.Chain) == alone {
+	if core.LaneOf(inst.run.Chain) == alone {
 		return "", nil
 	}
 	entry := core.Entry{Run: inst.run, Uses: limitNames(inst.record.Uses), Result: result, EndedAt: at}
@@ -104,7 +104,7 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 		running[r.ID] = true
 	}
 	for name, text := range states {
-		if laneOf(name) == local {
+		if core.LaneOf(name) == local {
 			continue
 		}
 		delete(states, name)
@@ -165,7 +165,7 @@ func (s *supervisor) sync() {
 // note writes granted runs to the journal. mu is not held.
 func (s *supervisor) note(batch []*instance) {
 	d, now := s.d, s.d.now()
-	sync := slices.ContainsFunc(batch, func(inst *instance) bool { return laneOf(inst.run.Chain) == local })
+	sync := slices.ContainsFunc(batch, func(inst *instance) bool { return core.LaneOf(inst.run.Chain) == local })
 	runs := make([]history.Starting, len(batch))
 	for i, inst := range batch {
 		runs[i].Run = inst.record

@@ -45,7 +45,7 @@ func (s *supervisor) granted(g core.Start) {
 	e, job, inst := d.plan.entries[g.Job], d.plan.jobFor(g.Run), s.asked[g.Request]
 	if e == nil || e.chain == nil || !e.job.Enabled || e.job.Excluded { // by a reload during the write
 		d.loop.Ended(g.Run, core.Missed, millis(d.now()))
-		if !g.Manual {
+		if g.Origin != core.Manual {
 			d.outcomes.miss(d.plan.recorded(g.Job), decisionOn(g.Run).with(DecidedMissed, CodeRemoved, removedText))
 		}
 		return
@@ -55,7 +55,7 @@ func (s *supervisor) granted(g core.Start) {
 		return
 	}
 	v := s.reasonFor(e, g)
-	if g.Manual {
+	if g.Origin == core.Manual {
 		s.answered(inst)
 		// Replace goes by the order of the grants.
 		own := &inst.entry.instances
@@ -63,17 +63,17 @@ func (s *supervisor) granted(g core.Start) {
 	} else {
 		inst = s.add(e, job, history.Run{ID: newRunID(d.now()), Trigger: string(v.Trigger)})
 	}
-	if c := s.unwanted[g.Job]; c.cause != nil && c.firing == g.Firing && !g.Manual {
+	if c := s.unwanted[g.Job]; c.cause != nil && c.firing == g.Firing && g.Origin != core.Manual {
 		inst.cancel(c.cause)
 	}
 	delete(s.unwanted, g.Job)
 	r := &inst.record
-	r.Firing, r.Attempt, r.Uses, r.Owed = timeOf(g.Firing), g.Attempt, job.Uses, g.Owed
-	inst.run, inst.until = g.Run, g.Until
+	r.Firing, r.Attempt, r.Uses, r.Owed = timeOf(g.Firing), g.Attempt, job.Uses, g.Origin == core.CatchUp
+	inst.run, inst.until = g.Run, g.NotAfter
 	if g.Firing != 0 {
 		r.Repeat = timeOf(g.Asked)
 	}
-	switch laneOf(g.Chain) {
+	switch core.LaneOf(g.Chain) {
 	case shared:
 		r.Token, r.Holder = g.Token, uint64(d.me)
 	case local:
@@ -81,14 +81,14 @@ func (s *supervisor) granted(g core.Start) {
 	case alone:
 		r.AloneSince = cmp.Or(r.Firing, d.now()).Add(-time.Millisecond)
 		// The other nodes must not skip the firings that a wrong clock has passed over.
-		if since := max(d.plan.aloneSince(e.chain), d.clock.jumped); g.Request == 0 && !job.step() && g.Firing > since {
+		if since := max(e.chain.fallback.Since(d.loop, e.chain.name), d.clock.jumped); g.Request == 0 && !job.step() && g.Firing > since {
 			r.AloneSince = timeOf(since)
 		}
 	}
 	if len(e.instances) > 1 && job.ConcurrencyPolicy == Allow {
 		s.logOverlap(e)
 	}
-	if !g.Manual || g.Firing != 0 {
+	if g.Origin != core.Manual || g.Firing != 0 {
 		d.outcomes.note(e, v)
 	}
 	s.enqueue(inst)
@@ -97,30 +97,30 @@ func (s *supervisor) granted(g core.Start) {
 // ranInOtherLane reports whether a firing of a PreferLeader job has started while its grant was being written.
 func (s *supervisor) ranInOtherLane(e *entry, g core.Start) bool {
 	at := timeOf(g.Firing)
-	return e.chain.alone.First != 0 && g.Request == 0 && g.Attempt == 1 && !e.job.step() &&
+	return e.chain.fallback.Used() && g.Request == 0 && g.Attempt == 1 && !e.job.step() &&
 		(s.d.history.Ran(e.name, at, "") || slices.ContainsFunc(e.instances, func(i *instance) bool { return i.record.Firing.Equal(at) }))
 }
 
 // reasonFor returns the decision that a grant stands for.
 func (s *supervisor) reasonFor(e *entry, g core.Start) Decided {
 	v, at := decisionOn(g.Run).because(DecidedRun, *e.owner), timeOf(g.Firing)
-	if laneOf(g.Chain) == shared {
+	if core.LaneOf(g.Chain) == shared {
 		v = v.with(DecidedRun, CodeGranted, "the cluster granted this firing to this node")
 	}
 	missedIt := !at.After(s.d.started) || g.Firing <= e.passed
 	switch {
 	case g.Attempt > 1:
-	case g.Firing == 0 && !g.Manual:
+	case g.Firing == 0 && g.Origin != core.Manual:
 		v.Trigger = TriggerReboot
-	case g.Manual || g.Request != 0 && !e.job.step():
+	case g.Origin == core.Manual || g.Request != 0 && !e.job.step():
 		v = v.with(DecidedRun, CodeManual, "it was started manually")
 		v.Trigger = TriggerManual
 	case e.job.step():
 		v = v.with(DecidedRun, CodeAfter, "the jobs before it have ended")
 		v.Trigger = TriggerAfter
-	case e.job.limited() && (!g.Owed || at.After(s.d.started)):
+	case e.job.limited() && (g.Origin != core.CatchUp || at.After(s.d.started)):
 		v = v.with(DecidedRun, CodeSlot, "a slot is available for each of its limits")
-	case g.Owed:
+	case g.Origin == core.CatchUp:
 		v = v.with(DecidedRun, CodeOwed, "it could not run when it was due")
 		fallthrough
 	case missedIt:

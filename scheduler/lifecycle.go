@@ -124,7 +124,6 @@ func (d *Dispatcher) Stop(ctx context.Context) error {
 		d.stores.carryOut()
 		_ = d.mu.await(last, func() bool { return d.stores.updates == 0 && (!d.loop.Unreported() || !d.roles.reachable) })
 		d.reboots.giveUp()
-		d.upgrade.leave()
 	}
 	d.mu.Unlock()
 	d.cancel()

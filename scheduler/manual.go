@@ -134,7 +134,8 @@ func (s *supervisor) startManually(ctx context.Context, q core.Request, watch ti
 				s.promise(inst)
 			}
 			d.mu.Unlock()
-			if impatient = time.After(manualSlotWait); leaves {
+			impatient = time.After(manualSlotWait)
+			if leaves {
 				return runID, &WaitingError{reason}
 			}
 		}
@@ -178,7 +179,8 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 	if err != nil {
 		return nil, err
 	}
-	if q.Once = len(parameters) > 0; q.Once && len(q.With) > 0 {
+	q.NoRetry = len(parameters) > 0
+	if q.NoRetry && len(q.With) > 0 {
 		return nil, &NotStartedError{Reason: "parameters cannot be set when several jobs are repeated"}
 	}
 	if len(q.With) > 0 && (e.job.limited() || e.job.ConcurrencyPolicy == Replace) { // the others must not wait unseen
@@ -189,7 +191,7 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 		// The state knows only that the round has begun, once that is over. An absent record proves little: in a
 		// cluster it may be on its way, old ones are dropped, and a first job that was replaced has none.
 		complete := rounds.began(at) && d.history.RunsSince(e.name).Before(at) && (e.job.step() || e.job.ConcurrencyPolicy != Replace)
-		q.Passed, q.Ended = complete && (e.chain.lane != shared && e.job.step() || rounds.step(e.name, at).passed), rounds.results(at)
+		q.PassedOver, q.Ended = complete && (e.chain.lane != shared && e.job.step() || rounds.step(e.name, at).passed), rounds.results(at)
 	}
 	if err := s.route(&q, e); err != nil {
 		return nil, err
@@ -201,7 +203,8 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 // what only the cluster knows.
 func (s *supervisor) route(q *core.Request, e *entry) error {
 	d, c := s.d, e.chain
-	switch q.Chain = c.key(); {
+	q.Chain = c.key()
+	switch {
 	case c.lane == shared && q.Action == core.Backfill && !q.Again && d.roles.reachable && d.roles.view != nil && !d.roles.view.Quorate():
 		return &NotStartedError{Reason: "no majority has the jobs of this node, so another state may have run this firing; -again runs it anyway"}
 	case c.lane != shared, e.job.limited():
@@ -254,13 +257,13 @@ const connectWait = 5 * time.Second
 func (s *supervisor) reroute() {
 	for _, inst := range slices.Collect(maps.Values(s.asked)) {
 		q, e := *inst.request, inst.entry
-		contested := q.Passed && !q.Again || q.Action == core.StartRound && e.chain != nil && len(e.chain.firsts) > 1
+		contested := q.PassedOver && !q.Again || q.Action == core.StartRound && e.chain != nil && len(e.chain.firsts) > 1
 		cutOff := !s.d.roles.reachable && s.d.now().Sub(s.d.started).Abs() > connectWait
-		if contested && laneOf(q.Chain) == shared && cutOff { // another node may run it unseen
+		if contested && core.LaneOf(q.Chain) == shared && cutOff { // another node may run it unseen
 			s.d.loop.Withdraw(q)
 			s.answer(core.Answer{ID: q.ID, Reply: core.Unconfirmed})
 		}
-		if e.job != nil && q.Action == core.StartJob && s.route(&q, e) == nil && q.Chain != inst.request.Chain && laneOf(inst.request.Chain) != alone {
+		if e.job != nil && q.Action == core.StartJob && s.route(&q, e) == nil && q.Chain != inst.request.Chain && core.LaneOf(inst.request.Chain) != alone {
 			s.d.loop.Withdraw(*inst.request)
 			s.answered(inst)
 			s.submit(inst, q)
@@ -330,7 +333,7 @@ func (s *supervisor) stillRunning(e *entry) election.Decision {
 	node := cmp.Or(s.d.roles.runsUnseenOn(e.name, shared), s.d.roles.runsUnseenOn(e.name, alone))
 	if e.chain != nil {
 		for _, r := range s.d.loop.State(e.chain.key()).Rounds {
-			if w := r.Of(e.name); w != nil && w.Held() && w.Holder != s.d.me {
+			if w := r.Of(e.name); w != nil && w.Phase == core.Granted && w.Holder != s.d.me {
 				node = cmp.Or(s.d.roles.nodeOf(w.Holder), "another node")
 			}
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
-// scribe writes outcomes to the history, and reports them once.
-type scribe struct {
+// recorder writes outcomes to the history, and reports them once.
+type recorder struct {
 	d         *Dispatcher
 	pending   []published          // oldest first
 	cutOff    bool                 // this node has no majority or store, so its records may reach nobody
@@ -21,16 +21,16 @@ type scribe struct {
 }
 
 // note adds a decision to the recent ones of a job.
-func (s *scribe) note(e *entry, v Decided) {
+func (s *recorder) note(e *entry, v Decided) {
 	v.At = s.d.now()
 	e.decided.add(e.lastJob, v)
 	s.d.events.add(Event{Kind: FiringDecided, At: v.At, Job: e.lastJob, Trigger: v.Trigger, Firing: v.Firing, Decision: &v})
 }
 
 // unsettled notes that the state of a chain could not be written while a firing is due.
-func (s *scribe) unsettled(key string, err error) {
-	e, due := s.d.plan.configured(core.Name(key)), s.d.loop.State(key).Next
-	if e == nil || e.role != core.Here || due == 0 || due > millis(s.d.now()) || e.passed > due {
+func (s *recorder) unsettled(key string, err error) {
+	e, due := s.d.plan.configured(core.Name(key)), s.d.loop.State(key).Progress.Next
+	if e == nil || e.role != core.Owner || due == 0 || due > millis(s.d.now()) || e.passed > due {
 		return
 	}
 	v := Decided{Firing: timeOf(due), Trigger: TriggerSchedule}.with(DecidedPending, CodeUnsettled, err.Error())
@@ -40,7 +40,7 @@ func (s *scribe) unsettled(key string, err error) {
 }
 
 // publish records an outcome, unless the node that ran it does.
-func (s *scribe) publish(o core.Outcome) {
+func (s *recorder) publish(o core.Outcome) {
 	d := s.d
 	e, v := d.plan.recorded(o.Job), decisionOn(o.Run)
 	if e.lastJob.step() && o.Attempt == 1 {
@@ -50,12 +50,12 @@ func (s *scribe) publish(o core.Outcome) {
 		v.First, v.Count = timeOf(o.First), int(max(o.Count, 1))
 	}
 	switch {
-	case o.Cause == core.Unheard:
+	case o.Cause == core.NoTrace:
 		s.infer(e, o)
 	case o.Holder != 0 && o.Result == core.Cancelled:
 		s.keepReplaced(e, o)
 	case o.Holder != 0, o.Result == core.Succeeded, o.Cause == core.Rejected, o.Cause == core.Resolved:
-	case e.lastJob.Excluded && laneOf(o.Chain) == local && o.Attempt == 1 && (d.plan.elect || d.roles.view != nil): // the nodes that match run it
+	case e.lastJob.Excluded && core.LaneOf(o.Chain) == local && o.Attempt == 1 && (d.plan.elect || d.roles.view != nil): // the nodes that match run it
 	case o.Result == core.Skipped, o.Result == core.Blocked:
 		v = v.because(DecidedSkipped, s.whySkipped(e, o))
 		s.note(e, v)
@@ -72,7 +72,7 @@ func (s *scribe) publish(o core.Outcome) {
 		}
 		s.miss(e, v.because(DecidedMissed, why))
 	}
-	if laneOf(o.Chain) == shared {
+	if core.LaneOf(o.Chain) == shared {
 		_, newest := d.history.Origin()
 		s.postpone(published{Outcome: o, since: time.Now(), record: newest})
 	} else {
@@ -81,7 +81,7 @@ func (s *scribe) publish(o core.Outcome) {
 }
 
 // abandon records that an attempt or a step is not made.
-func (s *scribe) abandon(e *entry, o core.Outcome, v Decided) {
+func (s *recorder) abandon(e *entry, o core.Outcome, v Decided) {
 	r := &history.Run{Firing: timeOf(o.Firing), Attempt: o.Attempt, Trigger: string(v.Trigger), Outcome: history.Cancelled}
 	if o.Firing != 0 {
 		r.Repeat = timeOf(o.Asked)
@@ -93,7 +93,7 @@ func (s *scribe) abandon(e *entry, o core.Outcome, v Decided) {
 		r.FailReason = e.lastJob.DisabledReason
 	case o.Cause == core.Superseded:
 		r.FailReason = "retry abandoned: a newer firing of the job started"
-	case o.Cause == core.Unwanted:
+	case o.Cause == core.CancelledByUser:
 		r.FailReason = "retry abandoned: a user cancelled it"
 	case s.d.phase > phaseRunning:
 		r.FailReason = "retry abandoned: the agent is stopping"
@@ -115,7 +115,7 @@ func (s *scribe) abandon(e *entry, o core.Outcome, v Decided) {
 		failed = nil
 	case o.Cause == core.Superseded:
 		s.note(e, v.with(DecidedAbandoned, CodeCovered, r.FailReason))
-	case o.Cause == core.Unwanted:
+	case o.Cause == core.CancelledByUser:
 		s.note(e, v.with(DecidedAbandoned, CodeManual, r.FailReason))
 	default:
 		s.note(e, v.with(DecidedAbandoned, CodeRemoved, r.FailReason))
@@ -125,7 +125,7 @@ func (s *scribe) abandon(e *entry, o core.Outcome, v Decided) {
 }
 
 // addRun completes, stores and reports the record of a run that had no process here.
-func (s *scribe) addRun(e *entry, kind EventKind, r, failed *history.Run) {
+func (s *recorder) addRun(e *entry, kind EventKind, r, failed *history.Run) {
 	d, job, now := s.d, e.lastJob, s.d.now()
 	r.ID, r.Job, r.FinishedAt = cmp.Or(r.ID, newRunID(now)), e.name, now
 	if !r.Inferred {
@@ -141,7 +141,7 @@ func (s *scribe) addRun(e *entry, kind EventKind, r, failed *history.Run) {
 }
 
 // miss records and reports firings that did not run, unless the history knows better.
-func (s *scribe) miss(e *entry, v Decided) {
+func (s *recorder) miss(e *entry, v Decided) {
 	d, job := s.d, e.lastJob
 	quiet := v.Code == CodeCovered || v.Code == CodeRemoved && (e.job == nil || !job.Enabled || e.retired) // nothing is lost
 	m := &history.Missed{
@@ -168,25 +168,25 @@ func (s *scribe) miss(e *entry, v Decided) {
 
 // leave records the firings of a chain that are pending when a reload leaves its store, unless another owner is
 // known to have them.
-func (s *scribe) leave(c *jobChain) {
+func (s *recorder) leave(c *jobChain) {
 	d, now := s.d, millis(s.d.now())
 	if c.lane != shared || c.isAlone() {
 		return
 	}
 	state := d.loop.State(c.key())
 	for _, e := range c.firsts {
-		if e.job.switchedOff() || e.role != core.Here && d.roles.reachable {
+		if e.job.switchedOff() || e.role != core.Owner && d.roles.reachable {
 			continue
 		}
 		var pending []core.Span
 		for _, r := range state.Rounds { // the copy may show a grant that was never stored
 			w, run := r.Of(e.name), core.Run{Chain: c.key(), Job: e.name, Firing: r.Firing, Attempt: 1}
-			if w != nil && w.Request == 0 && w.Attempt == 1 && (w.Waiting() || w.Held() && w.Holder == d.me && d.runs.byRun[run] == nil) {
+			if w != nil && w.Request == 0 && w.Attempt == 1 && (w.Phase == core.Waiting || w.Phase == core.Granted && w.Holder == d.me && d.runs.byRun[run] == nil) {
 				pending = append(pending, core.Span{First: r.Firing, Last: r.Firing})
 			}
 		}
-		if state.Timetable == c.table.Sum && state.Next != 0 && state.Next <= now {
-			pending = append(pending, core.Span{First: state.Next, Last: c.table.Prev(now)})
+		if state.Progress.Follows(c.table) && state.Progress.Next != 0 && state.Progress.Next <= now {
+			pending = append(pending, core.Span{First: state.Progress.Next, Last: c.table.Prev(now)})
 		}
 		for _, span := range pending {
 			if !spansHave(d.roles.Pauses(e.name), span.Last) {
@@ -207,7 +207,7 @@ const (
 
 // ownCause returns why a job has missed firings by its own settings. The backlog of a chain gives all first jobs
 // the same cause.
-func (s *scribe) ownCause(e *entry, o core.Outcome) core.Cause {
+func (s *recorder) ownCause(e *entry, o core.Outcome) core.Cause {
 	if o.Cause == core.NoNode && len(e.lastJob.Nodes) == 0 {
 		o.Cause = core.Late
 	}
@@ -215,26 +215,26 @@ func (s *scribe) ownCause(e *entry, o core.Outcome) core.Cause {
 	case o.Cause != core.Late && o.Cause != core.Superseded, e.lastJob.queues(), o.Firing <= e.queued, e.chain == nil, len(e.chain.firsts) < 2:
 	case o.Firing <= millis(s.d.started):
 		return core.Down
-	case laneOf(o.Chain) == shared:
+	case core.LaneOf(o.Chain) == shared:
 		return core.Late
 	}
 	return o.Cause
 }
 
 // whyMissed explains an outcome that is Missed or Unknown.
-func (s *scribe) whyMissed(e *entry, o core.Outcome) election.Decision {
+func (s *recorder) whyMissed(e *entry, o core.Outcome) election.Decision {
 	d, job, at := s.d, e.lastJob, timeOf(o.Firing)
 	why := func(code, reason string) election.Decision { return election.Decision{Code: code, Reason: reason} }
 	switch {
 	case o.Cause == core.Fenced:
 		return why(CodeFenced, fencedText)
-	case o.Cause == core.Down && laneOf(o.Chain) == shared: // others may have been up, without a majority or the store
+	case o.Cause == core.Down && core.LaneOf(o.Chain) == shared: // others may have been up, without a majority or the store
 		return why(CodeDown, "no agent that could start it was running when it was due")
 	case o.Cause == core.Down:
 		return why(CodeDown, "no agent was running when it was due")
-	case o.Cause == core.NoNode, o.Cause == core.Changed && job.Excluded && job.Enabled && laneOf(o.Chain) == local:
+	case o.Cause == core.NoNode, o.Cause == core.Changed && job.Excluded && job.Enabled && core.LaneOf(o.Chain) == local:
 		return job.Nodes.Unavailable()
-	case o.Cause == core.Lacked:
+	case o.Cause == core.JobMissing:
 		return why(CodeRemoved, "the holder of the lease had other jobs, in which this one was missing, disabled or in another chain")
 	case o.Cause == core.Overflow:
 		return why(CodeOwed, fmt.Sprintf("more than %d firings to catch up on: only the newest are run", OwedLimit))
@@ -274,7 +274,7 @@ func (s *scribe) whyMissed(e *entry, o core.Outcome) election.Decision {
 }
 
 // whySkipped explains an outcome that is Skipped or Blocked.
-func (s *scribe) whySkipped(e *entry, o core.Outcome) election.Decision {
+func (s *recorder) whySkipped(e *entry, o core.Outcome) election.Decision {
 	switch pause := s.d.roles.pauseOf(e.name); {
 	case o.Cause == core.Paused && pause != nil:
 		return election.Decision{Code: CodePaused, Reason: PauseText(*pause)}

@@ -35,13 +35,13 @@ type published struct {
 }
 
 // postpone queues an outcome for deliver. All wait equally long, so the queue stays in order.
-func (s *scribe) postpone(p published) {
+func (s *recorder) postpone(p published) {
 	p.due = time.Now().Add(s.d.roles.recordDelay())
 	s.pending = append(s.pending, p)
 }
 
 // deliver releases the outcomes whose time has come. That begins anew after this node was cut off.
-func (s *scribe) deliver() {
+func (s *recorder) deliver() {
 	view, was := s.d.roles.view, s.cutOff
 	if s.cutOff = view != nil && !view.Quorate() && !s.d.roles.reachable; was && !s.cutOff {
 		waiting := s.pending
@@ -62,7 +62,7 @@ func (s *scribe) deliver() {
 }
 
 // shared reports whether a majority of the nodes, or the lease store, has the record that this node wrote for an outcome.
-func (s *scribe) shared(p *published) bool {
+func (s *recorder) shared(p *published) bool {
 	r := &s.d.roles
 	p.unshared += r.recordDelay()
 	return r.view == nil || s.d.cfg.Shared(r.view.Size()/2) >= p.record || p.unshared > unsharedLimit
@@ -70,7 +70,7 @@ func (s *scribe) shared(p *published) bool {
 
 // complete writes the record of a run if that has not arrived and its node is not heard. It reports false while
 // the record is awaited, or is new.
-func (s *scribe) complete(p *published) bool {
+func (s *recorder) complete(p *published) bool {
 	d, e := s.d, s.d.plan.entries[p.Job]
 	ran := p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected
 	own := p.Holder == d.me && p.Firing > millis(d.started) // a power failure may have taken the records of an earlier agent
@@ -94,7 +94,7 @@ func (s *scribe) complete(p *published) bool {
 }
 
 // sleep returns the time until deliver has to be called.
-func (s *scribe) sleep() time.Duration {
+func (s *recorder) sleep() time.Duration {
 	if len(s.pending) == 0 {
 		s.pending = nil
 	}
@@ -105,16 +105,16 @@ func (s *scribe) sleep() time.Duration {
 }
 
 // recordOf returns the record of the attempt that an outcome is about, or nil.
-func (s *scribe) recordOf(o core.Outcome) *history.Run {
+func (s *recorder) recordOf(o core.Outcome) *history.Run {
 	node := ""
-	if laneOf(o.Chain) != shared {
+	if core.LaneOf(o.Chain) != shared {
 		node = s.d.node()
 	}
 	return s.d.history.RecordOf(o.Job, timeOf(o.Firing), timeOf(o.Asked), o.Attempt, node)
 }
 
 // recorded reports whether the history shows the end of an attempt, or has dropped it already.
-func (s *scribe) recorded(o core.Outcome) bool {
+func (s *recorder) recorded(o core.Outcome) bool {
 	if r := s.recordOf(o); r != nil {
 		return r.Outcome != "" && (r.Outcome != history.Lost || o.Result == core.Lost)
 	}
@@ -123,7 +123,7 @@ func (s *scribe) recorded(o core.Outcome) bool {
 }
 
 // infer records the end of a run in place of its node. It also reports it, unless that node has seen the end.
-func (s *scribe) infer(e *entry, o core.Outcome) {
+func (s *recorder) infer(e *entry, o core.Outcome) {
 	r := &history.Run{Firing: timeOf(o.Firing), Repeat: timeOf(o.Asked), Attempt: o.Attempt, Trigger: string(decisionOn(o.Run).Trigger)}
 	if r.Node = s.d.roles.nodeOf(o.Holder); o.Firing == 0 {
 		return // the replicator declares it lost, because only its record identifies it
@@ -159,8 +159,8 @@ func (s *scribe) infer(e *entry, o core.Outcome) {
 	if !o.Final {
 		r.RetryAt = s.d.now().Add(e.lastJob.Retry.InitialDelay)
 	}
-	if o.Cause == core.Unheard || o.Result == core.Unknown {
-		if laneOf(o.Chain) == shared && o.Holder != legacyHolder {
+	if o.Cause == core.NoTrace || o.Result == core.Unknown {
+		if core.LaneOf(o.Chain) == shared && o.Holder != legacyHolder {
 			r.Holder = cmp.Or(r.Holder, uint64(o.Holder))
 		}
 		s.addRun(e, RunFinished, r, nil)
@@ -172,8 +172,8 @@ func (s *scribe) infer(e *entry, o core.Outcome) {
 
 // costOfLoss names the work that was dropped because a run counted as lost before its record arrived; "": none. The
 // node of the run has not reported that.
-func (s *scribe) costOfLoss(e *entry, o core.Outcome, known *history.Run) string {
-	if o.Cause != core.Unheard || !o.Final || e.chain == nil {
+func (s *recorder) costOfLoss(e *entry, o core.Outcome, known *history.Run) string {
+	if o.Cause != core.NoTrace || !o.Final || e.chain == nil {
 		return ""
 	}
 	r := s.d.plan.rounds(e.chain)
@@ -193,7 +193,7 @@ func (s *scribe) costOfLoss(e *entry, o core.Outcome, known *history.Run) string
 
 // earliestEnd dates a run whose end has no known time, after the scheduled runs before it. The present time could hide
 // a newer failure, or that the job is overdue.
-func (s *scribe) earliestEnd(job string, r *history.Run) time.Time {
+func (s *recorder) earliestEnd(job string, r *history.Run) time.Time {
 	end := timing.Later(r.Firing, timing.Later(r.Repeat, r.StartedAt))
 	for _, other := range s.d.history.ClusterRuns(job, history.DefaultLimits().RunsPerJob) {
 		if !other.Firing.IsZero() && other.Firing.Before(r.Firing) && other.Repeat.Equal(r.Repeat) && other.Outcome != history.Lost {

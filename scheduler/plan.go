@@ -78,38 +78,28 @@ type jobChain struct {
 	name    string   // the lowest among its first jobs
 	members []*entry // the first jobs, and then each step after the jobs that it follows
 	firsts  []*entry
-	lane    lane // in which it gets new firings, unless it is alone
+	lane    core.Lane // in which it gets new firings, unless it is alone
 
-	table, before  core.Timetable // see core.Chain
-	since, earlier core.Time
-	// alone is the period in which its firings were decided in the alone lane. Last is 0 while that lasts.
-	alone core.Span
+	table, previous             core.Timetable // see core.Chain
+	loaded, loadedBeforeRestart core.Time
+	fallback                    core.Fallback
 }
 
-func (c *jobChain) key() string { return c.lane.key(c.name) }
+func (c *jobChain) key() string { return c.lane.Key(c.name) }
 
 // keys returns the keys of all states that may have rounds of the chain, its own first.
 func (c *jobChain) keys() []string {
 	keys := []string{c.key()}
-	for _, l := range []lane{shared, local, alone} {
+	for _, l := range []core.Lane{shared, local, alone} {
 		if l != c.lane {
-			keys = append(keys, l.key(c.name))
+			keys = append(keys, l.Key(c.name))
 		}
 	}
 	return keys
 }
 
 // isAlone reports whether the chain gets its firings in the alone lane.
-func (c *jobChain) isAlone() bool { return c.alone.First != 0 && c.alone.Last == 0 }
-
-// aloneSince returns the instant after which the alone lane decides the firings of a chain. A new state leaves out
-// those before the newest that is known to be handled.
-func (p *planned) aloneSince(c *jobChain) core.Time {
-	if !c.isAlone() {
-		return c.alone.First
-	}
-	return max(c.alone.First, p.d.loop.State(alone.key(c.name)).Since)
-}
+func (c *jobChain) isAlone() bool { return c.fallback.Active() }
 
 // chained reports whether a job has rounds.
 func (e *entry) chained() bool {
@@ -131,7 +121,7 @@ func (d *Dispatcher) Apply(plan Plan) {
 		for _, c := range p.chains {
 			d.outcomes.leave(c)
 		}
-		d.loop.Reset(func(key string) bool { return laneOf(key) == shared })
+		d.loop.ResetShared()
 	}
 	p.elect, p.jobSet, p.incomplete, p.unstoredKept = plan.Elect, plan.JobSet, plan.Incomplete, false
 	p.lacking = make(map[string]bool)
@@ -145,14 +135,15 @@ func (d *Dispatcher) Apply(plan Plan) {
 	p.link()
 	p.releaseMovedJobs(previous, now)
 	for _, c := range p.chains {
-		c.lane, c.since = local, millis(now)
+		c.lane, c.loaded = local, millis(now)
 		if p.shares(c.firsts[0].job) {
 			c.lane = shared
 		}
 		c.table = c.timetable()
 		if old := previous[c.key()]; old != nil && !moved {
-			if c.before, c.alone = old.table, old.alone; old.table.Sum == c.table.Sum {
-				c.before, c.since, c.earlier = old.before, old.since, old.earlier
+			c.previous, c.fallback = old.table, old.fallback
+			if old.table.Sum == c.table.Sum {
+				c.previous, c.loaded, c.loadedBeforeRestart = old.previous, old.loaded, old.loadedBeforeRestart
 			}
 		}
 	}
@@ -193,7 +184,7 @@ func (p *planned) named(key string) *jobChain {
 func (p *planned) lacks(key string) bool {
 	if _, known := p.lacking[key]; p.incomplete && !known {
 		p.lacking[key] = p.configured(core.Name(key)) == nil ||
-			slices.ContainsFunc(p.d.loop.State(key).Members, func(m core.Member) bool { return p.configured(m.Job) == nil })
+			slices.ContainsFunc(p.d.loop.State(key).Membership.Joined, func(m core.Mark) bool { return p.configured(m.Job) == nil })
 	}
 	return p.lacking[key]
 }
@@ -280,7 +271,8 @@ func (p *planned) retire() {
 // remove forgets a job that is no longer configured, as soon as it has no instances.
 func (p *planned) remove(e *entry) {
 	e.job, e.chain, e.retired = nil, nil, false
-	if p.d.runs.logs.drop(e); len(e.instances) == 0 {
+	p.d.runs.logs.drop(e)
+	if len(e.instances) == 0 {
 		delete(p.entries, e.name)
 	}
 }
@@ -293,16 +285,16 @@ func (p *planned) openWork(key string) (open map[core.Run]*Job) {
 			run := core.Run{Chain: key, Job: w.Job, Firing: r.Firing, Request: w.Request, Attempt: w.Attempt}
 			// The definition of a job that can't run on this node is incomplete: it lacks RunAs.
 			job := p.jobFor(run)
-			if job == nil || !job.Enabled || r.Firing == 0 || w.Settled || !w.Held() && len(r.Work) == 1 {
+			if job == nil || !job.Enabled || r.Firing == 0 || w.Phase == core.Settled || w.Phase != core.Granted && len(r.Work) == 1 {
 				continue
 			}
-			if w.Owed && w.Waiting() && w.Attempt == 1 { // like the backlog, it follows a reload
+			if w.Origin == core.CatchUp && w.IsWaitingFirstAttempt() { // like the backlog, it follows a reload
 				continue
 			}
 			if c := p.entries[w.Job].chain; c == nil || c.name != core.Name(key) { // the job has left this chain
 				continue
 			}
-			if w.Follows != 0 && w.Follows != core.Follows(job.After) { // the round began with another definition
+			if w.AfterSum != 0 && w.AfterSum != core.AfterSum(job.After) { // the round began with another definition
 				continue
 			}
 			if len(r.Work) > 1 {
@@ -379,8 +371,8 @@ func (p *planned) configure() {
 	d := p.d
 	chains, sizes := make([]*core.Chain, 0, len(p.chains)), make(map[string]int)
 	for _, c := range p.chains {
-		for _, l := range []lane{shared, local, alone} {
-			needed := l == c.lane || l == alone && c.alone.First != 0 || len(d.loop.State(l.key(c.name)).Rounds) > 0
+		for _, l := range []core.Lane{shared, local, alone} {
+			needed := l == c.lane || l == alone && c.fallback.Used() || len(d.loop.State(l.Key(c.name)).Rounds) > 0
 			if needed && !d.roles.abandons(l) {
 				chains = append(chains, p.chainIn(c, l))
 			}
@@ -397,11 +389,11 @@ func (p *planned) configure() {
 
 // openAlone prepares the alone lane for a request, and returns the chain's key in it.
 func (p *planned) openAlone(c *jobChain) string {
-	if c.alone.First == 0 {
-		c.alone = core.Span{First: 1, Last: 1} // no firing
+	if !c.fallback.Used() {
+		c.fallback.Open()
 		p.d.loop.Set(p.chainIn(c, alone))
 	}
-	return alone.key(c.name)
+	return alone.Key(c.name)
 }
 
 // jobOrDAG returns the job with a name, else a task of the DAG with that name, else nil.
@@ -417,22 +409,22 @@ func (p *planned) jobOrDAG(name string) *entry {
 }
 
 // chainIn returns a chain as the loop needs it for one lane.
-func (p *planned) chainIn(c *jobChain, l lane) *core.Chain {
-	out := &core.Chain{Key: l.key(c.name), Timetable: c.table, Since: c.since, Before: c.before, MaxWaiting: OwedLimit, Sole: l == local}
-	switch {
-	case l == alone && c.isAlone():
-		out.Since = max(c.since, c.alone.First)
-	case l != c.lane:
-		out.Timetable, out.Before, out.Since = core.Never, c.table, max(c.since, c.alone.Last)
-	case l == local:
-		out.Repeats = !c.firsts[0].job.Schedule.FixedTime()
-	default:
-		out.Earlier = c.earlier
-	}
+func (p *planned) chainIn(c *jobChain, l core.Lane) *core.Chain {
+	out := &core.Chain{Key: l.Key(c.name), Timetable: c.table, Loaded: c.loaded, Previous: c.previous, MaxWaiting: OwedLimit, SingleNode: l == local}
 	for _, e := range c.members {
 		if !e.retired {
 			out.Jobs = append(out.Jobs, e.job.rules(l))
 		}
+	}
+	switch {
+	case l == alone:
+		out = c.fallback.Chain(out)
+	case l != c.lane: // Only its open rounds are left there.
+		out.Timetable, out.Previous = core.Never, c.table
+	case l == local:
+		out.FollowsClockBack = !c.firsts[0].job.Schedule.FixedTime()
+	default:
+		out.LoadedBeforeRestart = c.loadedBeforeRestart
 	}
 	out.Kept = p.keptRules(out.Key)
 	return out
@@ -444,7 +436,7 @@ func (p *planned) keptRules(key string) (rules map[core.Run]*core.Job) {
 		if rules == nil {
 			rules = make(map[core.Run]*core.Job, len(p.kept[key]))
 		}
-		rules[run] = job.rules(laneOf(key))
+		rules[run] = job.rules(core.LaneOf(key))
 	}
 	return rules
 }

@@ -27,21 +27,21 @@ func (d *Dispatcher) Progress(job string) *Progress {
 		return nil
 	}
 	c, own := e.chain, d.loop.State(e.chain.key())
-	p := &Progress{Shared: c.lane == shared, Fenced: timeOf(max(own.Fence, own.Imported))}
-	if own.Timetable == c.table.Sum {
-		p.Since = timeOf(own.Since)
+	p := &Progress{Shared: c.lane == shared, Fenced: timeOf(max(own.Fence.UpTo, own.Fence.Lifted))}
+	if own.Progress.Follows(c.table) {
+		p.Since = timeOf(own.Progress.Since)
 	}
 	add := func(first, last core.Time) {
 		p.Pending = append(p.Pending, history.Span{First: timeOf(first), Last: timeOf(last)})
 	}
-	add(own.Decided+1, millis(d.now().AddDate(100, 0, 0)))
+	add(own.Progress.Decided+1, millis(d.now().AddDate(100, 0, 0)))
 	for _, key := range c.keys() {
 		s := d.loop.State(key)
-		for _, span := range s.Backlog {
+		for _, span := range s.Backlog.Firings {
 			add(span.First, span.Last)
 		}
 		for _, r := range s.Rounds {
-			if w := r.Of(job); w != nil && !w.Settled {
+			if w := r.Of(job); w != nil && w.Phase != core.Settled {
 				add(r.Firing, r.Firing)
 			}
 		}

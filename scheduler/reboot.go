@@ -116,7 +116,7 @@ func (r *reboots) fire(e *entry) {
 	switch {
 	case !d.plan.elect && e.job.ClusterPolicy != election.EveryNode:
 		r.ranAlone = append(r.ranAlone, e.name)
-	case e.chain.lane == shared && e.role != core.Here && e.chain.mayBeAlone():
+	case e.chain.lane == shared && e.role != core.Owner && e.chain.mayBeAlone():
 		key = d.plan.openAlone(e.chain)
 	}
 	delete(r.pending, e.name)
@@ -198,7 +198,7 @@ func (r *reboots) decide(e *entry, p *pendingReboot, ran bool) bool {
 		r.waits(e, p, atBoot.with(DecidedPending, CodePaused, PauseText(*pause)))
 	case e.held:
 	case job.ClusterPolicy == election.Leader:
-		return e.role == core.Here // or the grant could not be used yet
+		return e.role == core.Owner // or the grant could not be used yet
 	default:
 		p.asking = true
 		r.inBackground(func() { r.markAndFire(p) })

@@ -47,7 +47,7 @@ const (
 	CodeBootRan          = "boot-ran"          // it has run since the machine booted
 )
 
-// Decided is the outcome of one firing, or of several in a row with the same outcome. scribe.note
+// Decided is the outcome of one firing, or of several in a row with the same outcome. recorder.note
 // fills in At, and First and Count for one firing.
 type Decided struct {
 	Firing  time.Time // scheduled instant (the newest of a row); zero for @reboot
@@ -136,7 +136,7 @@ const RunningText = "the job is still running and concurrencyPolicy is Forbid"
 // LastFailedText explains why onlyIfLastSucceeded does.
 const LastFailedText = "the newest run did not succeed, and onlyIfLastSucceeded is set: fix the cause and start the job manually"
 
-func (s *scribe) logHistoryError(job *Job, err error) {
+func (s *recorder) logHistoryError(job *Job, err error) {
 	if err != nil {
 		s.d.log.Error("failed to write history", "job", job.Name, "error", err)
 	}

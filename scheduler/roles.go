@@ -38,9 +38,9 @@ type roles struct {
 	storeDue   time.Time // the end of storeWait; zero: the store answers, or there is no majority
 	connecting bool      // that is still ahead
 
-	roster  core.Roster
-	counted time.Time // when silence was last counted
-	waits   bool      // the result of Roster.Waits then, with a majority
+	presence core.PresenceTracker
+	counted  time.Time // when silence was last counted
+	waits    bool      // the result of Roster.Waits then, with a majority
 	// returned is when this node started, woke or regained a majority, until it has the records of the others.
 	returned time.Time
 	waitEnds time.Time // however often that happens
@@ -50,7 +50,7 @@ type roles struct {
 }
 
 func newRoles(d *Dispatcher) roles {
-	return roles{d: d, roster: core.Roster{
+	return roles{d: d, presence: core.PresenceTracker{
 		SilentAfter: core.Time(silentAfter.Milliseconds()), GoneAfter: core.Time(goneAfter.Milliseconds()),
 		Node:    func(h core.Holder) string { return d.history.Replica.NodeOf(fmt.Sprintf("%016x", uint64(h))) },
 		Removed: func(node string) bool { return Removed(d.roles.view, node) },
@@ -92,26 +92,26 @@ func (j *Job) restrict(d election.Decision, instead election.Action) election.De
 
 // Role implements core.Cluster.
 func (r *roles) Role(key, job string) core.Role {
-	l, e := laneOf(key), r.d.plan.configured(job)
+	l, e := core.LaneOf(key), r.d.plan.configured(job)
 	switch {
 	case r.abandons(l):
-		return core.Nowhere
+		return core.Recorder
 	case r.d.phase != phaseRunning, e != nil && e.held, r.d.plan.lacks(key):
-		return core.Elsewhere
+		return core.Bystander
 	case l != shared:
-		return core.Here
+		return core.Owner
 	case e != nil && e.chain != nil && e.chain.lane == shared:
 		return e.role
 	case r.leads && e != nil: // it finishes what is left, or records what it can't run
-		return core.Here
+		return core.Owner
 	case r.leads:
-		return core.Nowhere
+		return core.Recorder
 	}
-	return core.Elsewhere
+	return core.Bystander
 }
 
 // abandons reports whether this agent is stopping, and no other will continue the work of a lane.
-func (r *roles) abandons(l lane) bool {
+func (r *roles) abandons(l core.Lane) bool {
 	durable := r.d.cfg.Durable || r.d.runs.outgoing != nil
 	switch {
 	case r.d.phase <= phaseRunning:
@@ -127,7 +127,7 @@ func (r *roles) Presence(h core.Holder) core.Presence {
 	if h == legacyHolder || r.heard[h] != "" {
 		return core.Alive
 	}
-	p := r.roster.Presence(h)
+	p := r.presence.Presence(h)
 	if p == core.Alive && r.reachable && !r.waits {
 		r.waits, r.counted = true, time.Now()
 	}
@@ -135,10 +135,10 @@ func (r *roles) Presence(h core.Holder) core.Presence {
 }
 
 // Heard implements core.Cluster.
-func (r *roles) Heard(h core.Holder) { r.roster.Heard(h) }
+func (r *roles) Heard(h core.Holder) { r.presence.Heard(h) }
 
 // nodeOf returns the name of the node of a holder.
-func (r *roles) nodeOf(h core.Holder) string { return cmp.Or(r.heard[h], r.roster.Node(h)) }
+func (r *roles) nodeOf(h core.Holder) string { return cmp.Or(r.heard[h], r.presence.Node(h)) }
 
 // hears reports whether a holder of a node is heard.
 func (r *roles) hears(node string) bool {
@@ -158,12 +158,15 @@ func (r *roles) connected(node string) bool {
 	return r.view != nil && slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() })
 }
 
-// Outvoted implements core.Cluster.
-func (r *roles) Outvoted(key string) core.Time {
-	if laneOf(key) != shared {
-		return 0
+// OutvotedUntil implements core.Cluster.
+func (r *roles) OutvotedUntil() core.Time { return r.outvoted }
+
+// Fallback implements core.Cluster.
+func (r *roles) Fallback(name string) core.Fallback {
+	if c := r.d.plan.named(name); c != nil {
+		return c.fallback
 	}
-	return r.outvoted
+	return core.Fallback{}
 }
 
 // isOutvoted reports whether a node that may have other jobs speaks for the cluster in a view, which may be nil.
@@ -236,9 +239,10 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	return sleep
 }
 
-// countSilence passes the time since its last call to the roster. What exceeds a sleep of the loop is this node's own silence.
+// countSilence passes the time since its last call to the presence. What exceeds a sleep of the loop is this node's own silence.
 func (r *roles) countSilence(heard map[core.Holder]string) {
-	if clear(r.heard); r.heard == nil {
+	clear(r.heard)
+	if r.heard == nil {
 		r.heard = make(map[core.Holder]string)
 	}
 	maps.Copy(r.heard, heard)
@@ -246,13 +250,13 @@ func (r *roles) countSilence(heard map[core.Holder]string) {
 	elapsed := min(time.Since(r.counted), forever)
 	if r.waits {
 		elapsed = min(elapsed, time.Second)
-	} else if r.roster.Waits(r.heard) { // a silence begins now
+	} else if r.presence.Waits(r.heard) { // a silence begins now
 		elapsed = 0
 	}
-	if r.roster.Tick(core.Time(elapsed.Milliseconds()), r.heard, r.reachable) {
+	if r.presence.Tick(core.Time(elapsed.Milliseconds()), r.heard, r.reachable) {
 		r.d.loop.ClusterChanged()
 	}
-	r.counted, r.waits = time.Now(), r.reachable && r.roster.Waits(r.heard)
+	r.counted, r.waits = time.Now(), r.reachable && r.presence.Waits(r.heard)
 }
 
 // awaitOthers begins the wait for the pauses and records of the other nodes.
@@ -279,7 +283,8 @@ func (r *roles) awaitStore() time.Duration {
 		r.storeDue = time.Now().Add(storeWait)
 	}
 	left := time.Until(r.storeDue)
-	if r.stale, r.connecting = r.stale || r.connecting != (left > 0), left > 0; !r.connecting {
+	r.stale, r.connecting = r.stale || r.connecting != (left > 0), left > 0
+	if !r.connecting {
 		return forever
 	}
 	return left
@@ -295,8 +300,10 @@ func (r *roles) reloaded() {
 func (r *roles) assign() {
 	d := r.d
 	leads := d.plan.elect && r.reachable && r.returned.IsZero() && election.Decide(election.Leader, true, r.view, "").Action == election.Run
-	if r.stale = false; leads != r.leads {
-		if r.leads = leads; leads && slices.ContainsFunc(d.plan.jobs, func(e *entry) bool { return e.job.limited() }) {
+	r.stale = false
+	if leads != r.leads {
+		r.leads = leads
+		if leads && slices.ContainsFunc(d.plan.jobs, func(e *entry) bool { return e.job.limited() }) {
 			d.loop.Rewrite(core.SlotsKey) // a state that exists can't be mistaken for one that was lost
 		}
 		d.loop.ClusterChanged()
@@ -315,17 +322,19 @@ func (r *roles) assign() {
 			e.owner, previous = owner, e.job
 			e.held = !r.returned.IsZero() && !(r.hurried && e.job.deadline() < 2*pausesWait)
 			var cutOff bool
-			if e.role, cutOff = r.sharedRole(e); e.name == c.name {
+			e.role, cutOff = r.sharedRole(e)
+			if e.name == c.name {
 				sole = cutOff && !e.held && (c.isAlone() || !r.connecting)
 			}
 			moved := e.role != role || e.held != held
 			changed = changed || moved || e.awaitsRecord // the node of that run may have left
 			if moved && e.name != c.name {
-				d.loop.Touch(shared.key(e.name)) // it may have had a state of its own
-				d.loop.Touch(local.key(e.name))
+				d.loop.Touch(shared.Key(e.name)) // it may have had a state of its own
+				d.loop.Touch(local.Key(e.name))
 			}
 		}
-		if sole = sole && c.mayBeAlone(); sole != c.isAlone() && d.phase <= phaseRunning {
+		sole = sole && c.mayBeAlone()
+		if sole != c.isAlone() && d.phase <= phaseRunning {
 			r.switchLane(c)
 		}
 		if changed {
@@ -341,24 +350,24 @@ func (r *roles) sharedRole(e *entry) (role core.Role, cutOff bool) {
 	converging := job.ClusterPolicy == election.PreferLeader && e.owner.Code == election.CodeHold && e.owner.Owner == r.d.node() && v.Quorate()
 	switch {
 	case e.chain.lane != shared:
-		return core.Elsewhere, false
+		return core.Bystander, false
 	case e.owner.Code == election.CodeNoNode && r.leads:
-		return core.Nowhere, false
+		return core.Recorder, false
 	case e.owner.Action != election.Run && !converging:
-		return core.Elsewhere, false
+		return core.Bystander, false
 	case !r.reachable, job.ClusterPolicy == election.PreferLeader && r.d.stores.stalled:
-		return core.Elsewhere, !converging
+		return core.Bystander, !converging
 	case v.Quorate() && e.owner.Code != election.CodeNoHolder:
-		return core.Here, false
+		return core.Owner, false
 	}
 	// This node does not speak for the cluster, so it must not change the schedule in the state.
-	if sum := r.d.loop.State(e.chain.key()).Timetable; sum != 0 && sum != e.chain.table.Sum {
-		return core.Elsewhere, true
+	if sum := r.d.loop.State(e.chain.key()).Progress.Timetable; sum != 0 && sum != e.chain.table.Sum {
+		return core.Bystander, true
 	}
 	if v.JobSetsAhead() > 0 { // those nodes have the job too
-		return core.Elsewhere, false
+		return core.Bystander, false
 	}
-	return core.Here, false
+	return core.Owner, false
 }
 
 // mayBeAlone reports whether no job of a chain needs a majority.
@@ -380,17 +389,9 @@ func (r *roles) peerMissing() bool {
 func (r *roles) switchLane(c *jobChain) {
 	d, now := r.d, millis(r.d.now())
 	if c.isAlone() {
-		c.alone.First = d.plan.aloneSince(c)
-		c.alone.Last = max(c.alone.First, d.loop.State(alone.key(c.name)).Decided)
+		c.fallback.End(d.loop, c.name)
 	} else {
-		s := d.loop.State(c.key())
-		since := s.Decided
-		for _, round := range s.Rounds { // the copy may show a grant that was never stored
-			if w := round.Of(c.name); w != nil && round.Firing != 0 && w.Attempt == 1 && (w.Waiting() || w.Held() && w.Holder == d.me) {
-				since = min(since, round.Firing-1)
-			}
-		}
-		c.alone = core.Span{First: max(since, c.since, c.alone.Last, now-core.Time(c.firsts[0].job.deadline().Milliseconds()))}
+		c.fallback.Begin(d.loop, d.plan.chainIn(c, shared), now)
 	}
 	d.loop.Set(d.plan.chainIn(c, alone))
 	d.plan.touch(c)

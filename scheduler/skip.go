@@ -26,7 +26,7 @@ type Skip struct {
 }
 
 // keepSkip stores a skip, so that an audit can tell it from a firing that has disappeared.
-func (s *scribe) keepSkip(e *entry, o core.Outcome, code string) {
+func (s *recorder) keepSkip(e *entry, o core.Outcome, code string) {
 	if o.Firing == 0 || o.Attempt != 1 {
 		return
 	}
@@ -93,7 +93,7 @@ func (r *rounds) replaced(jobs ...*entry) (all []time.Time) {
 }
 
 // keepReplaced stores a skip for a run that a newer one has replaced, since that leaves no record.
-func (s *scribe) keepReplaced(e *entry, o core.Outcome) {
+func (s *recorder) keepReplaced(e *entry, o core.Outcome) {
 	r := s.d.history.Attempt(o.Job, timeOf(o.Firing), s.d.plan.scope(e.lastJob))
 	if r == nil || r.Outcome == "" {
 		s.keepSkip(e, o, CodeReplaced)

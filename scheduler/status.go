@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -107,11 +108,11 @@ func (r *rounds) status(e *entry) JobStatus {
 		Job: e.job, Chained: e.chained(), Running: len(e.instances) > 0, Instances: len(e.instances), NextAt: e.next,
 		Retry: r.retry(e), Owed: r.owed(e), Awaiting: r.awaiting(e), Waiting: r.d.runs.slotWait(e), Pause: r.d.roles.pauseOf(e.name),
 	}
-	s.Chain, s.Blocked = r.name, e.job.OnlyIfLastSucceeded && r.d.roles.LastFailed(e.name, r.state.Halts.Of(e.name))
+	s.Chain, s.Blocked = r.name, r.d.roles.haltedByFailure(e, &r.state)
 	s.WaitsFor = r.stranded(e, s.Waiting != "")
 	for _, round := range r.state.Rounds {
 		switch w := round.Of(e.name); {
-		case w == nil || !w.Waiting():
+		case w == nil || w.Phase != core.Waiting:
 		case w.Attempt > 1:
 			s.Retries++
 		case len(round.Work) > 1:
@@ -125,8 +126,8 @@ func (r *rounds) status(e *entry) JobStatus {
 			}
 		}
 	}
-	if !s.NextAt.IsZero() && r.state.Timetable == r.table.Sum { // after the clock was set back, that may be later
-		s.NextAt = timing.Later(s.NextAt, timeOf(r.state.Next))
+	if !s.NextAt.IsZero() && r.state.Progress.Timetable == r.table.Sum { // after the clock was set back, that may be later
+		s.NextAt = timing.Later(s.NextAt, timeOf(r.state.Progress.Next))
 	}
 	return s
 }

@@ -17,23 +17,12 @@ import (
 // without it.
 const stallLimit = time.Second
 
-// lane selects the store of a chain's state; see the package comment.
-type lane string
-
+// The lanes select the store of a state.
 const (
-	shared lane = ""
-	local  lane = "\x01"
-	alone  lane = "\x02"
+	shared = core.Shared
+	local  = core.Local
+	alone  = core.Alone
 )
-
-func (l lane) key(name string) string { return string(l) + name }
-
-func laneOf(key string) lane {
-	if l := lane(key[:min(1, len(key))]); l == local || l == alone {
-		return l
-	}
-	return shared
-}
 
 // touch makes the loop plan a chain again, in all lanes. c may be nil.
 func (p *planned) touch(c *jobChain) {
@@ -118,7 +107,7 @@ func (s *stores) update(keys []string) (done bool) {
 	d := s.d
 	var remote, stored, volatile []string
 	for _, key := range keys {
-		switch l := laneOf(key); {
+		switch l := core.LaneOf(key); {
 		case l == local:
 			stored = append(stored, key)
 		case l == alone || !d.plan.elect:
@@ -158,7 +147,8 @@ func (s *stores) updateShared(keys []string) {
 				if l.Lease().Leading && read.Token == 0 && d.phase == phaseRunning {
 					return nil, errNoLease
 				}
-				if calls++; calls > len(keys) && !l.Lease().Leading { // another node has written first, so the store works
+				calls++
+				if calls > len(keys) && !l.Lease().Leading { // another node has written first, so the store works
 					s.waiting = time.Now()
 				}
 				read.Token = max(read.Token, 1) // the state has the token of the last leader
@@ -186,11 +176,32 @@ func (s *stores) updateShared(keys []string) {
 
 // change is the store.Change of all stores.
 func (s *stores) change(key string, read store.Read) ([]byte, error) {
-	read, err := s.d.upgrade.prepare(key, read)
+	read, err := s.prepare(key, read)
 	if err != nil {
 		return nil, err
 	}
 	return s.d.loop.Change(key, read.Value, read.Fence, read.Token, s.d.clock.reading())
+}
+
+// prepare returns what the loop is to see of a stored value. It differs only after a change of the backend or an upgrade.
+func (s *stores) prepare(key string, read store.Read) (store.Read, error) {
+	if key == core.SlotsKey {
+		return read, nil
+	}
+	state, err := core.Decode(key, read.Value)
+	if err != nil {
+		return read, err
+	}
+	c := s.d.plan.named(key)
+	if c != nil && c.key() != key {
+		c = nil // Only runs and rounds are left in this state.
+	}
+	continued := c != nil && s.d.plan.continueOnNewBackend(c, &state, &read.Fence)
+	imported, err := s.d.upgrade.importInto(key, c, &state, read.Fence)
+	if continued || imported {
+		read.Value = state.Encode(key)
+	}
+	return read, err
 }
 
 // concluded tells the loop how an update has ended.
@@ -216,7 +227,7 @@ type watcher struct {
 func (w watcher) tell(key string, call func()) {
 	w.d.mu.Lock()
 	defer w.d.mu.Unlock()
-	if w.of == w.d.stores.coordinator && w.d.plan.elect && laneOf(key) == shared {
+	if w.of == w.d.stores.coordinator && w.d.plan.elect && core.LaneOf(key) == shared {
 		call()
 		w.d.wakeLoop()
 	}
@@ -237,7 +248,7 @@ func (w watcher) Rewrite(key string) { w.tell(key, func() { w.d.loop.Rewrite(key
 func (w watcher) Owns(key string) bool {
 	w.d.mu.Lock()
 	defer w.d.mu.Unlock()
-	return w.d.roles.Role(key, core.Name(key)) != core.Elsewhere
+	return w.d.roles.Role(key, core.Name(key)) != core.Bystander
 }
 
 // Busy implements store.Watcher.
@@ -245,7 +256,7 @@ func (w watcher) Busy() bool {
 	w.d.mu.Lock()
 	defer w.d.mu.Unlock()
 	return slices.ContainsFunc(w.d.loop.Tickets(), func(t core.Ticket) bool { return t.Holder == w.d.me }) ||
-		slices.ContainsFunc(slices.Collect(maps.Keys(w.d.runs.byRun)), func(run core.Run) bool { return laneOf(run.Chain) == shared })
+		slices.ContainsFunc(slices.Collect(maps.Keys(w.d.runs.byRun)), func(run core.Run) bool { return core.LaneOf(run.Chain) == shared })
 }
 
 // observed is called when another node has written a state.
@@ -257,11 +268,11 @@ func (p *planned) observed(key string) {
 		p.d.loop.Set(p.chainIn(c, shared))
 	}
 	p.sweep(key)
-	if s.Imported != 0 {
+	if s.Fence.Lifted != 0 {
 		p.d.upgrade.watch(key, &s)
 	}
 	// The role in a PreferLeader job depends on its state while this node does not speak for the cluster.
-	if e := p.configured(key); e != nil && e.owner.Action == election.Run && e.role != core.Here {
+	if e := p.configured(key); e != nil && e.owner.Action == election.Run && e.role != core.Owner {
 		p.d.roles.stale = true
 	}
 }

@@ -12,7 +12,8 @@ import (
 func (r *roles) restartTicks(now time.Time) {
 	r.nextTick = time.Time{}
 	for _, e := range r.d.plan.jobs {
-		if e.next = (time.Time{}); !e.job.step() && !e.job.switchedOff() {
+		e.next = (time.Time{})
+		if !e.job.step() && !e.job.switchedOff() {
 			e.next = e.job.Schedule.Next(now, e.job.Location)
 		}
 		r.nextTick = earliest(r.nextTick, e.next)
@@ -28,7 +29,8 @@ func (r *roles) tick(now time.Time) {
 	for _, e := range r.d.plan.jobs {
 		if first := e.next; !first.IsZero() && !now.Before(first) {
 			v := Decided{First: first, Firing: first, Count: 1, Trigger: TriggerSchedule}
-			if e.next = e.job.Schedule.Next(first, e.job.Location); !e.next.IsZero() && !now.Before(e.next) {
+			e.next = e.job.Schedule.Next(first, e.job.Location)
+			if !e.next.IsZero() && !now.Before(e.next) {
 				v.Firing, e.next = e.job.Schedule.Prev(now, e.job.Location), e.job.Schedule.Next(now, e.job.Location)
 				v.Count += int(e.job.Schedule.Count(first, now, e.job.Location))
 			}
@@ -47,14 +49,14 @@ func (r *roles) pass(e *entry, v Decided) {
 			d.outcomes.miss(e, v.because(DecidedMissed, e.job.Nodes.Unavailable()))
 		}
 		return
-	case (e.role == core.Here || c.lane == local && !e.job.Excluded) && v.Count == 1 && r.decidedAhead(c, millis(v.Firing)):
+	case (e.role == core.Owner || c.lane == local && !e.job.Excluded) && v.Count == 1 && r.decidedAhead(c, millis(v.Firing)):
 		why = election.Decision{Code: CodeAlreadyClaimed, Reason: "the clock was set back, and this firing was decided before"}
 		if last := e.decided.newest(); last == nil || last.Code != why.Code {
 			d.log.Warn("skipping firings that were decided before the clock was set back", "job", e.name, "firing", v.Firing.Format(time.RFC3339))
 		}
 	case c.lane == local && !e.job.Excluded, c.isAlone(), why.Action == election.Run && e.held:
 		return
-	case e.role == core.Here && !d.stores.stalled:
+	case e.role == core.Owner && !d.stores.stalled:
 		return
 	case why.Action == election.Run && (!r.reachable || d.stores.stalled):
 		why = election.Decision{Code: CodeUnsettled, Reason: d.stores.trouble()}
@@ -68,7 +70,7 @@ func (r *roles) pass(e *entry, v Decided) {
 // decidedAhead reports whether a firing that is due was decided before the clock was set back.
 func (r *roles) decidedAhead(c *jobChain, firing core.Time) bool {
 	d := r.d
-	return !c.isAlone() && (d.loop.Ahead(c.key(), firing) || d.clock.setBack && d.loop.State(c.key()).Decided > millis(d.now()))
+	return !c.isAlone() && (d.loop.WasDecidedEarly(c.key(), firing) || d.clock.setBack && d.loop.State(c.key()).Progress.Decided > millis(d.now()))
 }
 
 // noNodeFor reports whether this node has to record that no node runs a job that each matching node should.

@@ -9,7 +9,7 @@ import (
 )
 
 // Without a majority, a new schedule can't reach its state. This node then keeps the time at which it loaded the
-// schedule, so that the next agent can record the firings since; see core.Chain.Earlier.
+// schedule, so that the next agent can record the firings since; see core.Chain.LoadedBeforeRestart.
 
 // unstoredValue names a value of the history, which has an unstored for each such chain.
 const unstoredValue = "unstored schedules"
@@ -23,7 +23,8 @@ type unstored struct {
 func (p *planned) keepUnstored(decided bool) {
 	d := p.d
 	if decided || !p.elect {
-		if p.unstoredKept = false; d.history.Values.Get(unstoredValue) != nil {
+		p.unstoredKept = false
+		if d.history.Values.Get(unstoredValue) != nil {
 			d.history.Values.Set(unstoredValue, nil)
 		}
 		return
@@ -33,8 +34,8 @@ func (p *planned) keepUnstored(decided bool) {
 	}
 	all := make(map[string]unstored)
 	for _, c := range p.chains {
-		if c.lane == shared && d.loop.State(c.key()).Timetable != c.table.Sum {
-			all[c.name] = unstored{c.table.Sum, max(cmp.Or(c.earlier, c.since), d.roles.outvoted)}
+		if c.lane == shared && d.loop.State(c.key()).Progress.Timetable != c.table.Sum {
+			all[c.name] = unstored{c.table.Sum, max(cmp.Or(c.loadedBeforeRestart, c.loaded), d.roles.outvoted)}
 		}
 	}
 	value, _ := json.Marshal(all) // it has only numbers and text
@@ -49,10 +50,10 @@ func (p *planned) restoreUnstored() {
 	oldest := max(millis(p.backend.Since), millis(p.d.now().Add(-history.DefaultLimits().Age)))
 	for _, c := range p.chains {
 		if u := all[c.name]; c.lane == shared && u.Sum == c.table.Sum && u.Since >= oldest {
-			c.earlier = u.Since
+			c.loadedBeforeRestart = u.Since
 			for _, ran := range spansOf(p.d.history.Handled(c.name, timeOf(u.Since), "")) { // the history may drop those runs before the majority returns
-				if ran.Has(c.table.Next(c.earlier)) {
-					c.earlier = ran.Last
+				if ran.Has(c.table.Next(c.loadedBeforeRestart)) {
+					c.loadedBeforeRestart = ran.Last
 				}
 			}
 		}

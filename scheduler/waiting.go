@@ -25,15 +25,15 @@ func (r *rounds) owed(e *entry) *OwedStatus {
 		o.First, o.Last, o.Count = earliest(o.First, timeOf(s.First)), timing.Later(o.Last, timeOf(s.Last)), o.Count+count
 	}
 	for _, round := range r.state.Rounds {
-		if w := round.Of(e.name); w != nil && w.Waiting() && w.Attempt == 1 && round.Firing != 0 {
+		if w := round.Of(e.name); w != nil && w.IsWaitingFirstAttempt() && round.Firing != 0 {
 			next = cmp.Or(next, w)
 			add(core.Span{First: round.Firing, Last: round.Firing}, 1)
 		}
 	}
-	if s, now := &r.state, r.d.now(); !e.job.step() && e.job.queues() && s.Timetable == r.table.Sum {
-		spans := s.Backlog
-		if s.Next != 0 && timeOf(s.Next).Before(now.Add(-deliverAfter)) && !r.isAlone() { // no node has planned them
-			spans = append(spans, core.Span{First: s.Next, Last: r.table.Prev(millis(now))})
+	if s, now := &r.state, r.d.now(); !e.job.step() && e.job.queues() && s.Progress.Follows(r.table) {
+		spans := s.Backlog.Firings
+		if s.Progress.Next != 0 && timeOf(s.Progress.Next).Before(now.Add(-deliverAfter)) && !r.isAlone() { // no node has planned them
+			spans = append(spans, core.Span{First: s.Progress.Next, Last: r.table.Prev(millis(now))})
 		}
 		for _, span := range spans {
 			add(span, 1+r.table.Count(span.First, span.Last))
@@ -44,7 +44,7 @@ func (r *rounds) owed(e *entry) *OwedStatus {
 		return nil
 	case e.job.step():
 		o.Waits = r.step(e.name, o.First).Reason
-	case next == nil || len(r.state.Backlog) > 0 && timeOf(r.state.Backlog[0].First).Equal(o.First):
+	case next == nil || len(r.state.Backlog.Firings) > 0 && timeOf(r.state.Backlog.Firings[0].First).Equal(o.First):
 		o.Waits = cmp.Or(r.obstacle(e, nil), r.holdsBacklog())
 	default:
 		o.Waits = r.obstacle(e, next)
@@ -56,7 +56,7 @@ func (r *rounds) owed(e *entry) *OwedStatus {
 func (r *rounds) holdsBacklog() string {
 	for _, round := range r.state.Rounds {
 		for _, e := range r.firsts {
-			if w := round.Of(e.name); w != nil && w.Request == 0 && !w.Settled && (w.Owed || w.Waiting() && w.Attempt == 1) {
+			if w := round.Of(e.name); w != nil && w.Request == 0 && w.Phase != core.Settled && (w.Origin == core.CatchUp || w.IsWaitingFirstAttempt()) {
 				return e.name + " has not ended in the round of " + timeOf(round.Firing).Format(time.RFC3339)
 			}
 		}
@@ -68,10 +68,10 @@ func (r *rounds) holdsBacklog() string {
 func (r *rounds) retry(e *entry) *RetryStatus {
 	for _, round := range r.state.Rounds {
 		w := round.Of(e.name)
-		if w == nil || !w.Waiting() || w.Attempt == 1 {
+		if w == nil || w.Phase != core.Waiting || w.Attempt == 1 {
 			continue
 		}
-		s := &RetryStatus{Attempt: w.Attempt, Firing: timeOf(round.Firing), At: timeOf(w.From)}
+		s := &RetryStatus{Attempt: w.Attempt, Firing: timeOf(round.Firing), At: timeOf(w.NotBefore)}
 		if s.At.Before(r.d.now()) {
 			if s.Deferred = r.obstacle(e, w); s.Deferred != "" && r.lane == shared && !r.isAlone() && !r.d.roles.reachable {
 				s.Deferred += "; a node that is out of reach may have run it"
@@ -92,20 +92,20 @@ func (r *rounds) obstacle(e *entry, w *core.Work) string {
 	for _, round := range r.state.Rounds {
 		switch other := round.Of(e.name); {
 		case other == nil || other == w:
-		case other.Held() && other.Holder == d.me:
+		case other.Phase == core.Granted && other.Holder == d.me:
 			return "the job is still running"
-		case other.Held() && e.job.step():
+		case other.Phase == core.Granted && e.job.step():
 			return fmt.Sprintf("its round of %s is %s on node %s", timeOf(round.Firing).Format(time.RFC3339),
 				r.step(e.name, timeOf(round.Firing)).State, d.roles.nodeOf(other.Holder))
-		case other.Held() && d.roles.Presence(other.Holder) == core.Alive:
+		case other.Phase == core.Granted && d.roles.Presence(other.Holder) == core.Alive:
 			return "the job is still running on " + d.roles.nodeOf(other.Holder)
-		case other.Waiting() && other.Attempt > 1 && (w == nil || w.Attempt == 1):
+		case other.IsWaitingRetry() && (w == nil || w.Attempt == 1):
 			return "a retry of the previous firing is pending"
 		}
 	}
 	switch pause := d.roles.pauseOf(e.name); {
-	case w != nil && timeOf(w.From).After(d.now()):
-		return "it will start at " + timeOf(w.From).Format(time.RFC3339)
+	case w != nil && timeOf(w.NotBefore).After(d.now()):
+		return "it will start at " + timeOf(w.NotBefore).Format(time.RFC3339)
 	case pause != nil:
 		return PauseText(*pause)
 	case e.held:
@@ -115,7 +115,7 @@ func (r *rounds) obstacle(e *entry, w *core.Work) string {
 		return "it will start on " + e.owner.Owner
 	case e.owner.Action != election.Run:
 		return e.owner.Reason
-	case e.role != core.Here || d.stores.stalled:
+	case e.role != core.Owner || d.stores.stalled:
 		return "no majority is available to grant it"
 	}
 	return ""
@@ -130,7 +130,7 @@ func (r *rounds) stranded(e *entry, waitsForSlot bool) (nodes []string) {
 		}
 	}
 	for _, round := range r.state.Rounds {
-		if w := round.Of(e.name); w != nil && w.Held() && len(round.Work) > 1 {
+		if w := round.Of(e.name); w != nil && w.Phase == core.Granted && len(round.Work) > 1 {
 			add(w.Holder)
 		}
 	}
@@ -160,7 +160,7 @@ func (s *supervisor) slotWait(e *entry) string {
 		return t.Held && t.Holder == d.me && t.Run == d.loop.Wants(e.chain.key())[mine].Run
 	}):
 		return "" // it is about to start
-	case mine < 0 && !slices.ContainsFunc(tickets, func(t core.Ticket) bool { return t.Job == e.name && !t.Held && laneOf(t.Chain) == shared }):
+	case mine < 0 && !slices.ContainsFunc(tickets, func(t core.Ticket) bool { return t.Job == e.name && !t.Held && core.LaneOf(t.Chain) == shared }):
 		return ""
 	}
 	if i := slices.IndexFunc(tickets, func(t core.Ticket) bool { return len(t.Uses) == 0 }); i >= 0 {

@@ -40,7 +40,8 @@ func number[T ~uint64 | ~int64 | ~int](c *coder, v *T, base T) {
 
 // count codes a number from 0 to limit. After a failure it is 0.
 func (c *coder) count(n, limit int) int {
-	if number(c, &n, 0); c.reading && (c.failed || n < 0 || n > limit) {
+	number(c, &n, 0)
+	if c.reading && (c.failed || n < 0 || n > limit) {
 		c.failed = true
 		return 0
 	}
@@ -69,7 +70,8 @@ func list[T any](c *coder, l *[]T, limit int, code func(*T)) {
 
 // take returns the next n bytes of the input.
 func (c *coder) take(n int) (b []byte) {
-	if c.failed = c.failed || n > len(c.data); !c.failed {
+	c.failed = c.failed || n > len(c.data)
+	if !c.failed {
 		b, c.data = c.data[:n], c.data[n:]
 	}
 	return b
@@ -112,7 +114,8 @@ func (c *coder) copy(x *Copy) {
 }
 
 func (c *coder) members(m *Members) {
-	if number(c, &m.Version, 0); m.Version > 0 {
+	number(c, &m.Version, 0)
+	if m.Version > 0 {
 		number(c, &m.Fence, 0)
 		list(c, &m.Nodes, maxNodes, c.text)
 	}
@@ -174,7 +177,8 @@ func encode[T any](b []byte, v T, code func(*coder, *T)) []byte {
 
 func decode[T any](data []byte, code func(*coder, *T)) (v T, err error) {
 	c := &coder{data: data, reading: true}
-	if code(c, &v); c.failed || len(c.data) > 0 {
+	code(c, &v)
+	if c.failed || len(c.data) > 0 {
 		return *new(T), ErrEncoding
 	}
 	return v, nil
@@ -202,7 +206,8 @@ func (m Message) Split(size int) (parts []Message) {
 	for _, r := range chunks(m.Replies, size, func(r *Reply) int { return overhead + len(r.Key) + len(r.Value) }) {
 		parts = append(parts, Message{From: m.From, To: m.To, Members: m.Members, Replies: r})
 	}
-	if m.Requests, m.Replies = nil, nil; m.Beat != nil || len(parts) == 0 {
+	m.Requests, m.Replies = nil, nil
+	if m.Beat != nil || len(parts) == 0 {
 		parts = append(parts, m)
 	}
 	return parts
@@ -212,7 +217,8 @@ func chunks[T any](items []T, limit int, size func(*T) int) (parts [][]T) {
 	for len(items) > 0 {
 		n := 1
 		for sum := size(&items[0]); n < len(items); n++ {
-			if sum += size(&items[n]); sum > limit {
+			sum += size(&items[n])
+			if sum > limit {
 				break
 			}
 		}

@@ -24,7 +24,8 @@ func (m Members) Majority(match func(node string) bool) bool {
 	n := 0
 	for _, node := range m.Nodes {
 		if match(node) {
-			if n++; n > len(m.Nodes)/2 {
+			n++
+			if n > len(m.Nodes)/2 {
 				return true
 			}
 		}

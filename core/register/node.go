@@ -75,7 +75,8 @@ func New(cfg Config, disk Disk, client Client) *Node {
 	n.Configure(cfg.Nodes)
 	for _, c := range disk.Cells {
 		k := n.register(c.Key)
-		if k.cell = c; c.exists() {
+		k.cell = c
+		if c.exists() {
 			n.changes++
 			k.change = n.changes
 			n.hear(c.Copy)
@@ -117,7 +118,8 @@ func (n *Node) clientOf(key string) Client {
 // Receive takes in a message.
 func (n *Node) Receive(m Message, now core.Clock) {
 	n.now, n.batch = now, len(m.Requests)+len(m.Replies)
-	if n.learn(m.Members); m.Members.Version < n.members.Version && len(m.Requests) > 0 {
+	n.learn(m.Members)
+	if m.Members.Version < n.members.Version && len(m.Requests) > 0 {
 		n.message(m.From) // its requests are ignored, so it needs the list at once
 	}
 	for _, r := range m.Requests {
@@ -145,7 +147,8 @@ func (n *Node) message(to string) *Message {
 
 // Ready returns the effects of all calls since the last one, and of the time that has passed.
 func (n *Node) Ready(now core.Clock) Effects {
-	if n.now = now; now.Uptime >= n.nextBeat {
+	n.now = now
+	if now.Uptime >= n.nextBeat {
 		n.nextBeat = now.Uptime + n.cfg.BeatEvery
 		n.beat()
 		n.membership.review()

@@ -245,7 +245,8 @@ func (n *Node) expire() (next core.Time) {
 			return deadline
 		}
 		n.asking[0] = nil
-		if n.asking = n.asking[1:]; k.asking == a {
+		n.asking = n.asking[1:]
+		if k.asking == a {
 			n.conclude(k)
 		}
 	}

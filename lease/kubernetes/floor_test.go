@@ -53,7 +53,7 @@ func TestLeaderWithAClockFarAhead(t *testing.T) {
 	start := time.Now() // the estimate of the server's clock is ahead by the time that a request took
 	hold := a.acquire()
 	decidedIn := func(d time.Duration) string {
-		return string(core.State{Timetable: 1, Decided: core.Time(time.Now().Add(d).UnixMilli())}.Encode("job"))
+		return string(core.State{Progress: core.Progress{Timetable: 1, Decided: core.Time(time.Now().Add(d).UnixMilli())}}.Encode("job"))
 	}
 	if _, err := a.putErr(a.ctx(), &hold, "job", decidedIn(time.Hour)); err == nil || !strings.Contains(err.Error(), "ahead of the API server's") {
 		t.Errorf("a write by a clock an hour ahead: %v", err)

@@ -29,7 +29,6 @@ func (d daily) Count(a, b core.Time) int64     { return int64((d.Prev(b) - d.Pre
 
 // fleet plans many jobs as their leader does.
 type fleet struct {
-	core.Cluster
 	random  *rand.Rand
 	chains  map[string]*core.Chain
 	journal map[core.Run]*core.Entry
@@ -37,17 +36,6 @@ type fleet struct {
 	n       *node
 	hold    lease.Hold
 }
-
-func (*fleet) Role(_, _ string) core.Role                       { return core.Here }
-func (*fleet) Presence(core.Holder) core.Presence               { return core.Alive }
-func (*fleet) Pauses(string) []core.Span                        { return nil }
-func (*fleet) Busy(_, _ string) bool                            { return false }
-func (*fleet) ManualElsewhere(_, _ string) bool                 { return false }
-func (*fleet) RecordDelay(string) core.Time                     { return 0 }
-func (*fleet) Outvoted(string) core.Time                        { return 0 }
-func (*fleet) Mended(core.Run) core.Time                        { return 0 }
-func (*fleet) LastFailed(string, core.Time) bool                { return false }
-func (*fleet) Handled(string, core.Time, ...string) []core.Span { return nil }
 
 const loaded core.Time = 1_790_000_000_123
 
@@ -64,7 +52,7 @@ func newFleet(n *node, jobs, schedules int) *fleet {
 	for len(f.chains) < jobs {
 		name := fmt.Sprintf("%s-%s-customer-%05d", teams[f.random.IntN(10)], tasks[f.random.IntN(10)], f.random.IntN(100_000))
 		job := &core.Job{Name: name, Deadline: 30_000, Retry: core.Retry{Maximum: 1, InitialDelay: 60_000, MaximumDelay: day, Jitter: 0.2}}
-		f.chains[name] = &core.Chain{Key: name, Jobs: []*core.Job{job}, Timetable: timetables[f.random.IntN(schedules)], Since: loaded, MaxWaiting: 1}
+		f.chains[name] = &core.Chain{Key: name, Jobs: []*core.Job{job}, Timetable: timetables[f.random.IntN(schedules)], Loaded: loaded, MaxWaiting: 1}
 	}
 	return f
 }
@@ -79,8 +67,8 @@ func (f *fleet) plan(keys []string, after core.Time) (started, refused []string)
 		s, err := core.Decode(key, r.Value)
 		c := f.chains[key]
 		now := max(loaded, c.Timetable.Next(loaded)+after)
-		s.Fence, s.Imported = loaded/1000*1000, loaded/1000*1000 // as in each Lease
-		decisions[key] = core.Plan(c, s, core.Input{Cluster: f, Me: 0x9e3779b97f4a7c15, Now: now, Token: f.hold.Token,
+		s.Fence.UpTo, s.Fence.Lifted = loaded/1000*1000, loaded/1000*1000 // as in each Lease
+		decisions[key] = core.Plan(c, s, core.Input{Roles: map[string]core.Role{key: core.Owner}, Agent: core.Agent{Holder: 0x9e3779b97f4a7c15}, Now: now, LeaseToken: f.hold.Token,
 			Journal: f.journal, Delivered: f.history})
 		return decisions[key].State.Encode(key), err
 	})

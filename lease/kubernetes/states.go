@@ -167,7 +167,7 @@ func (s *Store) plan(ctx context.Context, hold *lease.Hold, keys []string, updat
 // decided returns the instant up to which a value has decided firings; 0 if it is no state.
 func decided(key string, value []byte) core.Time {
 	if s, err := core.Decode(key, value); err == nil {
-		return s.Decided
+		return s.Progress.Decided
 	}
 	return 0
 }

@@ -139,8 +139,8 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 	}
 	old, _ := core.Decode(key, before)
 	s, _ := core.Decode(key, next)
-	if w.newest[key] = s; old.Timetable == 0 {
-		w.cold[key] = max(w.cold[key], s.Since)
+	if w.newest[key] = s; old.Progress.IsNew() {
+		w.cold[key] = max(w.cold[key], s.Progress.Since)
 	}
 	if verbose {
 		fmt.Printf("%d %s proposes %s fence %d: %+v\n", w.time, a.name, key, fence, s)
@@ -148,18 +148,18 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 	for _, o := range s.Outbox {
 		if (o.Result == core.Missed || o.Cause == core.Running) && !slices.Contains(old.Outbox, o) {
 			w.authors[o] = append(w.authors[o], author{a, w.time})
-			w.check(w.jobs[o.Job].second || o.Cause != core.Changed || !within(old.Backlog, o.First, o.Firing), "an edit dropped the backlog", o)
+			w.check(w.jobs[o.Job].second || o.Cause != core.Changed || !within(old.Backlog.Firings, o.First, o.Firing), "an edit dropped the backlog", o)
 		}
 	}
 	for _, r := range s.Rounds {
 		for _, x := range r.Work {
 			c := claim{core.Run{Chain: key, Job: x.Job, Firing: r.Firing, Request: x.Request, Attempt: x.Attempt}, x.Holder}
-			if x.Holder == a.disk.holder && x.Held() {
+			if x.Holder == a.disk.holder && x.Phase == core.Granted {
 				a.offered = append(a.offered, c.Run)
 			}
-			if _, known := w.claimed[c]; !known && x.Holder == a.disk.holder && !x.Settled {
+			if _, known := w.claimed[c]; !known && x.Holder == a.disk.holder {
 				w.claimed[c] = w.away[a.index]
-				w.check(a.roles[x.Job] == core.Here || x.Manual && x.Attempt == 1, "granted by another than the owner", c)
+				w.check(a.roles[x.Job] == core.Owner || x.Origin == core.Manual && x.Attempt == 1, "granted by another than the owner", c)
 			}
 		}
 	}

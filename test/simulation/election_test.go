@@ -87,9 +87,9 @@ func (a *agent) modelRoles(heard []*node) map[string]core.Role {
 		switch {
 		case !decides:
 		case j.pinned && a.name == last, !j.pinned && (owners[a.spread(name)%len(owners)] == a.node || a.rival == a.index):
-			roles[name] = core.Here
+			roles[name] = core.Owner
 		case j.pinned && a.leads && !slices.ContainsFunc(agreeing, func(o *node) bool { return o.name == last }):
-			roles[name] = core.Nowhere
+			roles[name] = core.Recorder
 		}
 	}
 	return roles
@@ -114,7 +114,7 @@ func (w *world) spread(job string) int {
 // owns reports whether the agent looks after a key of the register.
 func (a *agent) owns(key string) bool {
 	if a.jobs[key] != nil {
-		return a.roles[key] != core.Elsewhere
+		return a.roles[key] != core.Bystander
 	}
 	return a.leads
 }

@@ -149,14 +149,14 @@ func (n *node) keyOf(c *chain) string {
 func (n *node) configuration() (list []*core.Chain) {
 	for i := range n.chains {
 		c := &n.chains[i]
-		out := &core.Chain{Key: n.keyOf(c), Timetable: timetable(c.periods[n.edition]), Since: n.loaded,
-			Sole: n.store == local, MaxWaiting: maxWaiting}
+		out := &core.Chain{Key: n.keyOf(c), Timetable: timetable(c.periods[n.edition]), Loaded: n.loaded,
+			SingleNode: n.store == local, MaxWaiting: maxWaiting}
 		if c.jobs[0].second || n.regroups {
-			out.Since = max(n.loaded, n.reloaded)
+			out.Loaded = max(n.loaded, n.reloaded)
 		}
 		if c.periods[0] != c.periods[1] && n.reloaded != 0 {
-			if out.Since = n.reloaded; n.reloaded%2 == 0 { // or it forgets, as if it was restarted with the new jobs
-				out.Before = timetable(c.periods[1-n.edition])
+			if out.Loaded = n.reloaded; n.reloaded%2 == 0 { // or it forgets, as if it was restarted with the new jobs
+				out.Previous = timetable(c.periods[1-n.edition])
 			}
 		}
 		if n.zone != 0 {

@@ -65,7 +65,7 @@ func queues(j *core.Job) bool { return j.OnMissed != core.Skip || len(j.Uses) > 
 func (a *agent) replacing(p *process) {
 	a.check(a.jobs[p.Job].ever(func(j *core.Job) bool { return j.Concurrency == core.Replace }), "cancelled without Replace", p.Run)
 	for _, r := range a.loop.Rounds(p.Chain) {
-		if x := r.Of(p.Job); a.quiet && x != nil && x.Waiting() && x.Attempt == 1 {
+		if x := r.Of(p.Job); a.quiet && x != nil && x.Phase == core.Waiting && x.Attempt == 1 {
 			a.replacers[core.Run{Chain: p.Chain, Job: p.Job, Firing: r.Firing, Attempt: 1}] = true
 		}
 	}

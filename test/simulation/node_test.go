@@ -48,7 +48,7 @@ type agent struct {
 	*node
 	loop    *core.Loop
 	gossip  *register.Node
-	roster  core.Roster
+	roster  core.PresenceTracker
 	voter   voter // with the real election
 	roles   map[string]core.Role
 	leads   bool
@@ -69,10 +69,7 @@ func (a *agent) alive() bool { return a.node.agent == a }
 
 func (a *agent) clock() core.Clock { return core.Clock{Wall: a.now(), Uptime: a.time - a.booted} }
 
-func (a *agent) Role(_, job string) core.Role                { return a.roles[job] }
-func (a *agent) Busy(_, _ string) bool                       { return false }
-func (a *agent) ManualElsewhere(_, _ string) bool            { return false }
-func (a *agent) Handled(string, Time, ...string) []core.Span { return nil }
+func (a *agent) Role(_, job string) core.Role { return a.roles[job] }
 
 func (a *agent) Presence(h core.Holder) core.Presence {
 	p := a.roster.Presence(h)
@@ -92,30 +89,18 @@ func (a *agent) Holders(Time) (holders []core.Holder) {
 	return holders
 }
 
-func (a *agent) RecordDelay(string) Time    { return a.recordDelay }
-func (a *agent) Outvoted(string) Time       { return 0 }
-func (a *agent) Mended(core.Run) Time       { return 0 }
-
-// LastFailed does without the history, as a new node may have to.
-func (a *agent) LastFailed(job string, halted Time) bool {
-	return halted != 0
-}
-
-// Reported knows the ends of some runs: the other records were lost with their nodes.
-func (a *agent) Reported(run core.Run, _ Time) core.Result {
-	if p := a.ran[run]; p != nil && run.Firing/1000%4 == 0 && (p.result == core.Succeeded || p.result == core.Failed) {
-		return p.result
-	}
-	return 0
-}
+func (a *agent) RecordDelay() Time { return a.recordDelay }
 
 func (a *agent) Heard(h core.Holder) { a.roster.Heard(h) }
 
-func (a *agent) Pauses(job string) (spans []core.Span) {
+func (a *agent) OutvotedUntil() Time           { return 0 }
+func (a *agent) Fallback(string) core.Fallback { return core.Fallback{} }
+
+func (a *agent) Facts(_ core.Lane, job string) (facts core.JobFacts) {
 	for _, p := range a.pauses[job] {
-		spans = append(spans, p.Span)
+		facts.Pauses = append(facts.Pauses, p.Span)
 	}
-	return spans
+	return facts
 }
 
 // The agent stands between a store and the loop, so that the checks see each write.
@@ -125,7 +110,7 @@ func (a *agent) Rewrite(key string)                { a.loop.Rewrite(key) }
 func (a *agent) Failed(key string, now core.Clock) { a.loop.Failed(key, now) }
 
 func (a *agent) Stored(key string, now core.Clock) {
-	if a.loop.Stored(key, now); a.regroups && a.loop.State(key).Next != 0 {
+	if a.loop.Stored(key, now); a.regroups && a.loop.State(key).Progress.Next != 0 {
 		a.scheduled[key] = append(a.scheduled[key], core.Span{First: a.planned[key].at, Last: a.planned[key].at})
 	}
 }
@@ -148,7 +133,7 @@ func (n *node) boot() {
 		n.loaded, n.reloaded, n.emptied = n.now(), 0, n.time
 	}
 	a := &agent{node: n, booted: n.time, planned: make(map[string]plan), watched: make(map[string]int),
-		roster: core.Roster{SilentAfter: silentAfter, GoneAfter: goneAfter}}
+		roster: core.PresenceTracker{SilentAfter: silentAfter, GoneAfter: goneAfter}}
 	n.agent, a.loop = a, core.NewLoop(n.disk.holder, a, n.disk.journal, a.clock())
 	a.loop.Configure(n.configuration(), sizes[n.edition], a.clock())
 	for _, e := range n.disk.journal {

@@ -34,7 +34,6 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
-
 func TestEqualSeedsGiveEqualTraces(t *testing.T) {
 	for i, s := range scenarios {
 		if testing.Short() && i%13 != 2 {

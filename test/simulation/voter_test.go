@@ -58,9 +58,9 @@ func (a *agent) electedRoles() map[string]core.Role {
 			among = pinned
 		}
 		if d := election.Decide(election.Leader, true, among, name); d.Action == election.Run {
-			roles[name] = core.Here
+			roles[name] = core.Owner
 		} else if d.Code == election.CodeNoNode && a.leads {
-			roles[name] = core.Nowhere
+			roles[name] = core.Recorder
 		}
 	}
 	return roles

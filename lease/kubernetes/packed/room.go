@@ -94,7 +94,7 @@ func runsOf(key string, value []byte) (runs []core.Run) {
 	}
 	for _, r := range s.Rounds {
 		for _, w := range r.Work {
-			if w.Held() {
+			if w.Phase == core.Granted {
 				runs = append(runs, core.Run{Job: w.Job, Firing: r.Firing, Request: w.Request, Attempt: w.Attempt})
 			}
 		}

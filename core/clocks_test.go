@@ -14,9 +14,9 @@ func TestFiringsStartOnceAroundWrongClocks(t *testing.T) {
 		between := func(low, high Time) Time { return Time(rapid.Int64Range(int64(low), int64(high)).Draw(t, "number")) }
 		var s State
 		c, in, started := hourly("j", 2), owner(100*hour+1), make(map[Time]bool)
-		c.Jobs[0].OnMissed, c.MaxWaiting, c.Sole = OnMissed(between(0, 2)), 3, between(0, 1) == 1
+		c.Jobs[0].OnMissed, c.MaxWaiting, c.SingleNode = OnMissed(between(0, 2)), 3, between(0, 1) == 1
 		plan := func(now Time) {
-			in.Now, in.Started = now, min(in.Started, now)
+			in.Now, in.Agent.Started = now, min(in.Agent.Started, now)
 			ran, _ := drain(c, &s, in)
 			for _, at := range ran {
 				if started[at*hour] {
@@ -28,9 +28,9 @@ func TestFiringsStartOnceAroundWrongClocks(t *testing.T) {
 		}
 		edit := func() {
 			every := rapid.SampledFrom([]hours{1, 2, 3, 24}).Draw(t, "schedule")
-			c.Before, c.Timetable, c.Since = c.Timetable, Timetable{every, 1 + uint64(every)}, in.Now
+			c.Previous, c.Timetable, c.Loaded = c.Timetable, Timetable{every, 1 + uint64(every)}, in.Now
 			if between(0, 1) == 1 { // with a restart
-				c.Before, in.Started = Timetable{}, in.Now
+				c.Previous, in.Agent.Started = Timetable{}, in.Now
 			}
 			plan(in.Now)
 		}
@@ -48,7 +48,7 @@ func TestFiringsStartOnceAroundWrongClocks(t *testing.T) {
 			switch in.Now += hour / 4; between(0, 30) {
 			case 10:
 				edit()
-				for _, x := range s.Ahead {
+				for _, x := range s.Clocks.DecidedEarly {
 					if x.First < x.Last { // it has the time between its firings too
 						unsure = max(unsure, x.Last)
 					}
@@ -57,8 +57,8 @@ func TestFiringsStartOnceAroundWrongClocks(t *testing.T) {
 				backfill()
 			case 12, 13:
 				ahead := in.Now + between(1, 80)*hour
-				if in.Jumped = (Span{in.Now, ahead}); between(0, 1) == 1 { // or at a restart
-					in.Jumped, in.Started = Span{}, ahead
+				if in.Agent.ClockJump = (Span{in.Now, ahead}); between(0, 1) == 1 { // or at a restart
+					in.Agent.ClockJump, in.Agent.Started = Span{}, ahead
 				}
 				plan(ahead)
 				for range between(0, 2) {
@@ -71,7 +71,7 @@ func TestFiringsStartOnceAroundWrongClocks(t *testing.T) {
 					edit()
 					unsure = furthest
 				}
-				in.Jumped = Span{}
+				in.Agent.ClockJump = Span{}
 				plan(now + hour/2)
 			}
 		}
@@ -88,7 +88,7 @@ func TestFenceDoesNotStopAJobAfterTheClocksWereAhead(t *testing.T) {
 		var all []Time
 		for h := Time(2); h <= 6; h++ {
 			if h == lost {
-				s = s.Fenced(h*hour - 1)
+				s = s.fenced(h*hour - 1)
 			}
 			ran, _ := drain(c, &s, owner(h*hour))
 			all = append(all, ran...)
@@ -119,12 +119,12 @@ func TestNoClockRepeatsAFiring(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s State
 		c, in, started := hourly("j", 2), owner(10_000*hour+5), make(map[Time]bool)
-		c.Since, c.Jobs[0].OnMissed = in.Now, OnMissed(rapid.Uint8Max(2).Draw(t, "onMissed"))
+		c.Loaded, c.Jobs[0].OnMissed = in.Now, OnMissed(rapid.Uint8Max(2).Draw(t, "onMissed"))
 		t.Repeat(map[string]func(*rapid.T){
 			"clock": func(t *rapid.T) { in.Now += Time(rapid.IntRange(-8, 8).Draw(t, "hours")) * hour },
 			"edit": func(t *rapid.T) {
 				next := rapid.SampledFrom([]Timetable{Never, {hours(1), 2}, {hours(2), 3}, {hours(3), 4}}).Draw(t, "schedule")
-				c.Before, c.Timetable, c.Since = rapid.SampledFrom([]Timetable{c.Timetable, {}}).Draw(t, "known"), next, in.Now
+				c.Previous, c.Timetable, c.Loaded = rapid.SampledFrom([]Timetable{c.Timetable, {}}).Draw(t, "known"), next, in.Now
 			},
 			"backfill": func(t *rapid.T) {
 				if at := c.Timetable.Prev(in.Now - Time(rapid.IntRange(0, 4).Draw(t, "age"))*hour); at != 0 {

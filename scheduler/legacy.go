@@ -13,7 +13,6 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/store"
 )
 
 // This file takes over the work of versions before 0.3, which had no states: backlogs, pending retries and open
@@ -28,9 +27,6 @@ const (
 	importPatience = 10 * time.Second
 	// legacyKept is how long the progress of the old version is offered to the other nodes after states exist.
 	legacyKept = time.Minute
-	// migrationLimit is how long a change of the backend may take, with its restarts. A job that has records but no
-	// state after that was absent for some time.
-	migrationLimit core.Time = 24 * 3_600_000
 )
 
 const olderText = "the nodes with a version before 0.3 have this round: ask one of them, or finish the upgrade"
@@ -50,38 +46,39 @@ type upgrade struct {
 // review ends the import, and the runs of the old version. It returns how long the loop may sleep.
 func (u *upgrade) review() time.Duration {
 	d, now := u.d, time.Now()
-	if usable := !d.plan.elect || d.roles.reachable; usable == u.usable.IsZero() {
-		if u.usable = (time.Time{}); usable {
-			u.usable = now
-		}
-	}
-	if d.roles.leads == u.leading.IsZero() {
-		if u.leading = (time.Time{}); d.roles.leads {
-			u.leading = now
-		}
-	}
+	u.usable = trueSince(u.usable, !d.plan.elect || d.roles.reachable, now)
+	u.leading = trueSince(u.leading, d.roles.leads, now)
 	if !u.usable.IsZero() && now.Sub(u.usable) > legacyKept && d.history.Values.Legacy() != nil {
 		d.history.Values.DropLegacy()
 	}
 	for key := range u.watching {
 		s := d.loop.State(key)
-		if ended, running := u.endRuns(&s); ended && d.roles.Role(key, core.Name(key)) != core.Elsewhere {
+		if ended, running := u.endRuns(&s); ended && d.roles.Role(key, core.Name(key)) != core.Bystander {
 			d.loop.Rewrite(key)
 		} else if !ended && !running {
 			delete(u.watching, key)
 		}
 	}
 	u.oneShots = slices.DeleteFunc(u.oneShots, func(c *jobChain) bool {
-		pending := d.roles.Role(c.key(), c.name) != core.Elsewhere && u.legacy(c) != nil && unfinished(u.newest(c.name, time.Time{}))
+		pending := d.roles.Role(c.key(), c.name) != core.Bystander && u.legacy(c) != nil && unfinished(u.newest(c.name, time.Time{}))
 		if pending {
 			d.loop.Rewrite(c.key())
 		}
 		return pending || !u.usable.IsZero() && now.Sub(u.usable) > importPatience
 	})
-	if u.keepSlots(); len(u.watching)+len(u.slots) > 0 || len(u.oneShots) > 0 && !u.usable.IsZero() && d.cfg.Legacy() != nil {
+	u.keepSlots()
+	if len(u.watching)+len(u.slots) > 0 || len(u.oneShots) > 0 && !u.usable.IsZero() && d.cfg.Legacy() != nil {
 		return time.Second / 4
 	}
 	return forever
+}
+
+// trueSince updates the time since which a condition has held. That is zero while it does not.
+func trueSince(since time.Time, holds bool, now time.Time) time.Time {
+	if !holds {
+		return time.Time{}
+	}
+	return cmp.Or(since, now)
 }
 
 // keepSlots makes the leader hold the slots of the runs on old nodes, which can't write the state of the limits.
@@ -97,7 +94,7 @@ func (u *upgrade) keepSlots() {
 			u.slots[r.ID] = run
 			delete(before, r.ID)
 		} else if len(r.Uses) > 0 && d.roles.leads && r.Node != d.node() && !d.roles.hears(r.Node) {
-			u.slots[r.ID] = core.Run{Chain: alone.key(r.Job), Job: r.Job, Request: rand.Uint64() | 1, Attempt: 1} //nolint:gosec // no secret
+			u.slots[r.ID] = core.Run{Chain: alone.Key(r.Job), Job: r.Job, Request: rand.Uint64() | 1, Attempt: 1} //nolint:gosec // no secret
 			d.loop.Adopt(core.Entry{Run: u.slots[r.ID], Uses: limitNames(r.Uses)})
 		}
 	}
@@ -109,43 +106,12 @@ func (u *upgrade) keepSlots() {
 // begin finds the runs of the old version in the local states.
 func (u *upgrade) begin() {
 	for _, c := range u.d.plan.chains {
-		if s := u.d.loop.State(c.key()); s.Imported != 0 {
+		if s := u.d.loop.State(c.key()); s.Fence.Lifted != 0 {
 			u.watch(c.key(), &s)
-		} else if job := c.firsts[0].job; s.Timetable == 0 && job.Schedule.Reboot() && job.Retry.Maximum != 0 {
+		} else if job := c.firsts[0].job; s.Progress.IsNew() && job.Schedule.Reboot() && job.Retry.Maximum != 0 {
 			u.oneShots = append(u.oneShots, c)
 		}
 	}
-}
-
-// leave stores the backlogs and the open rounds of the local lane for a downgrade, and up to when a single agent has
-// decided its firings. Version 0.2 finds retries in the history.
-func (u *upgrade) leave() {
-	var progress history.Legacy
-	until, decided := millis(u.d.now()), core.Time(0)
-	for _, c := range u.d.plan.chains {
-		s := u.d.loop.State(local.key(c.name))
-		for _, e := range c.members {
-			if s.Timetable == c.table.Sum && s.Next != 0 {
-				progress.Jobs, until, decided = append(progress.Jobs, e.job.ScheduleSum()), min(until, s.Next-1), max(decided, s.Furthest())
-			}
-			var spans []history.Span
-			for _, r := range s.Rounds {
-				if w := r.Of(e.name); w != nil && w.Waiting() && w.Attempt == 1 && (e.job.step() || w.Request == 0) {
-					spans = append(spans, history.Span{First: timeOf(r.Firing), Last: timeOf(r.Firing)})
-				}
-			}
-			for i := 0; i < len(s.Backlog) && !e.job.step(); i++ {
-				spans = append(spans, history.Span{First: timeOf(s.Backlog[i].First), Last: timeOf(s.Backlog[i].Last)})
-			}
-			if slices.SortFunc(spans, func(a, b history.Span) int { return a.First.Compare(b.First) }); len(spans) > 0 {
-				progress.Owed = append(progress.Owed, history.Owed{Job: e.name, Schedule: e.job.ScheduleSum(), Spans: spans})
-			}
-		}
-	}
-	if !u.d.plan.elect && len(progress.Jobs) > 0 {
-		progress.Until = timeOf(max(until, decided))
-	}
-	u.d.history.Values.Leave(progress)
 }
 
 // watch notes whether a state has runs of the old version.
@@ -165,14 +131,16 @@ func (u *upgrade) endRuns(s *core.State) (ended, running bool) {
 	for _, round := range s.Rounds {
 		for i := range round.Work {
 			w := &round.Work[i]
-			if w.Holder != legacyHolder || !w.Held() {
+			if w.Holder != legacyHolder || w.Phase != core.Granted {
 				continue
 			}
 			switch r := u.newest(w.Job, timeOf(round.Firing)); {
 			case r == nil:
-				w.Result, w.From, ended = core.Lost, millis(u.d.now()), true
+				w.Finish(core.Lost, millis(u.d.now()))
+				ended = true
 			case r.Outcome != "":
-				w.Result, w.From, ended = results[r.Outcome], millis(r.FinishedAt), true
+				w.Finish(results[r.Outcome], millis(r.FinishedAt))
+				ended = true
 			default:
 				running = true
 			}
@@ -190,7 +158,7 @@ func (u *upgrade) newest(job string, at time.Time) *history.Run {
 	case !at.IsZero():
 		return u.d.history.Attempt(job, at, u.d.plan.scope(e.lastJob))
 	}
-	for _, r := range slices.Backward(u.runs(e.lastJob)) {
+	for _, r := range slices.Backward(u.d.plan.knownRuns(e.lastJob)) {
 		if r.Firing.IsZero() && r.Trigger != string(TriggerManual) {
 			return &r
 		}
@@ -201,66 +169,59 @@ func (u *upgrade) newest(job string, at time.Time) *history.Run {
 // unfinished reports whether a run goes on, or has a retry. r may be nil.
 func unfinished(r *history.Run) bool { return r != nil && (r.Outcome == "" || !r.RetryAt.IsZero()) }
 
-// prepare returns what the loop is to see of a stored value.
-func (u *upgrade) prepare(key string, read store.Read) (store.Read, error) {
+// importInto adds to a state what the old version has left, and reports whether that has changed it. c is nil if the
+// state gets no firings.
+func (u *upgrade) importInto(key string, c *jobChain, s *core.State, fence core.Time) (changed bool, err error) {
 	d := u.d
-	if key == core.SlotsKey {
-		return read, nil
+	changed = s.Fence.Lifted != 0 && u.watch(key, s)
+	if c == nil {
+		return changed, nil
 	}
-	s, err := core.Decode(key, read.Value)
-	if err != nil {
-		return read, err
+	onLease := c.lane == shared && d.roles.view != nil && d.roles.view.Lease() != nil
+	fence, behind := u.isBehind(c, s, fence, onLease)
+	if !behind || d.roles.Role(key, c.name) == core.Bystander {
+		return changed, nil
 	}
-	e := d.plan.configured(core.Name(key))
-	if e == nil || e.chain == nil || e.chain.key() != key { // only runs and rounds are left in it
-		if s.Imported != 0 && u.watch(key, &s) {
-			read.Value = s.Encode(key)
-		}
-		return read, nil
+	old := u.legacy(c)
+	if old == nil {
+		return changed, nil
 	}
-	changed := u.migrate(e, &s, &read.Fence)
-	changed = s.Imported != 0 && u.watch(key, &s) || changed
-	onLease := d.roles.view != nil && d.roles.view.Lease() != nil && e.chain.lane == shared
-	fence := read.Fence
-	if s.Timetable == 0 { // no owner has written it yet
-		fence = max(fence, s.Fence)
+	waited := importPatience
+	if c.lane == shared {
+		waited = time.Since(u.usable)
 	}
-	// After a downgrade, a write of another node raises the fence of the state, but leaves its firings undecided.
-	downgraded := onLease && fence > s.Imported && (fence > s.Fence || s.Next != 0 && s.Next <= fence)
-	if !onLease && e.chain.lane == shared && u.wasOutvoted(&s, max(fence, s.Fence)) {
-		downgraded, fence = true, max(fence, s.Fence)
+	if onLease {
+		waited = min(waited, time.Since(u.leading))
 	}
-	behind := (s.Timetable == 0 || downgraded) && (fence != 0 || e.chain.lane != shared)
-	if behind && d.roles.Role(key, e.name) != core.Elsewhere {
-		if old := u.legacy(e.chain); old != nil {
-			waited := importPatience
-			if e.chain.lane == shared {
-				waited = time.Since(u.usable)
-			}
-			if onLease {
-				waited = min(waited, time.Since(u.leading))
-			}
-			if waited < importWait {
-				return read, errImportWaits
-			}
-			certain := u.take(&s, e.chain, old, fence)
-			if !certain && len(s.Backlog)+len(s.Rounds) > 0 && waited < importPatience {
-				return read, errImportWaits
-			}
-			u.watch(key, &s)
-			changed = true
-		}
+	if waited < importWait {
+		return false, errImportWaits
 	}
-	if changed {
-		read.Value = s.Encode(key)
+	certain := u.take(s, c, old, fence)
+	if !certain && len(s.Backlog.Firings)+len(s.Rounds) > 0 && waited < importPatience {
+		return false, errImportWaits
 	}
-	return read, nil
+	u.watch(key, s)
+	return true, nil
+}
+
+// isBehind reports whether the old version may have decided firings that a state lacks, and returns up to when.
+func (u *upgrade) isBehind(c *jobChain, s *core.State, fence core.Time, onLease bool) (upTo core.Time, behind bool) {
+	highest := max(fence, s.Fence.UpTo)
+	switch {
+	case s.Progress.IsNew():
+		return highest, highest != 0 || c.lane != shared
+	case onLease:
+		// An old node has had the lease again. A write of another node raises the fence of the state, but leaves
+		// its firings undecided.
+		return fence, fence > s.Fence.Lifted && (fence > s.Fence.UpTo || s.Progress.IsDueBy(fence))
+	}
+	return highest, c.lane == shared && u.wasOutvoted(s, highest)
 }
 
 // wasOutvoted reports whether a fence on gossip is that of another upgrade: a majority has run the old version since
 // the state last changed. Any other fence means that data was lost, and then nothing may be rebuilt from the records.
 func (u *upgrade) wasOutvoted(s *core.State, fence core.Time) bool {
-	last := max(s.Imported, s.Furthest())
+	last := max(s.Fence.Lifted, s.Furthest())
 	if fence <= last || u.d.roles.view == nil {
 		return false
 	}
@@ -272,32 +233,13 @@ func (u *upgrade) wasOutvoted(s *core.State, fence core.Time) bool {
 // holds reports whether the old version has yet to run a step of a round, or of any if at is zero, and no state has
 // taken that over.
 func (u *upgrade) holds(r *rounds, job string, at time.Time) bool {
-	if r.lane != shared || r.state.Timetable != 0 {
+	if r.lane != shared || r.state.Progress.Timetable != 0 {
 		return false
 	}
 	old := u.legacy(r.jobChain)
 	return old != nil && slices.ContainsFunc(old.Owed, func(o history.Owed) bool {
 		return o.Job == job && (at.IsZero() && len(o.Spans) > 0 || spansHave(spansOf(o.Spans), millis(at)))
 	})
-}
-
-// migrate fences the firings that were due while the cluster used another backend, or changed to this one. A new
-// state continues after the newest record, so that they get one too. It reports whether s has changed.
-func (u *upgrade) migrate(e *entry, s *core.State, fence *core.Time) (changed bool) {
-	c, since := e.chain, millis(u.d.plan.backend.Since)
-	if c.lane != shared || since == 0 {
-		return false
-	}
-	if s.Timetable == 0 && c.since <= since+migrationLimit && u.d.roles.Role(c.key(), c.name) != core.Elsewhere {
-		if last := millis(u.newestFiring(e.job, c.since)); last != 0 && c.table.Prev(c.since) > last {
-			s.Timetable, s.Since, s.Decided, s.Next, changed = c.table.Sum, last, last, c.table.Next(last), true
-			since = max(since, c.since)
-		}
-	}
-	if s.Next != 0 && s.Next <= since {
-		*fence = max(*fence, since)
-	}
-	return changed
 }
 
 // legacy returns how far the old version had got in the lane of a chain, nil if that is not known.
@@ -312,68 +254,47 @@ func (u *upgrade) legacy(c *jobChain) *history.Legacy {
 	return old
 }
 
-// runs returns the known runs of a job that count for this node: the ended ones, oldest first, and then the others.
-func (u *upgrade) runs(job *Job) []history.Run {
-	h, node := u.d.history, u.d.plan.scope(job)
-	if node == "" {
-		return append(h.ClusterRuns(job.Name, history.DefaultLimits().RunsPerJob), h.Running(job.Name)...)
-	}
-	return append(h.Runs(job.Name), slices.DeleteFunc(h.Running(job.Name), func(r history.Run) bool { return r.Node != node })...)
-}
-
-// newestFiring returns the newest firing of a job up to an instant that has a record.
-func (u *upgrade) newestFiring(job *Job, upTo core.Time) (at time.Time) {
-	for _, r := range u.runs(job) {
-		if job.firesAt(r.Firing) && millis(r.Firing) <= upTo {
-			at = timing.Later(at, r.Firing)
-		}
-	}
-	for _, m := range u.d.history.ClusterMissed(job.Name, 1) {
-		if node := u.d.plan.scope(job); (node == "" || m.Node == node) && job.firesAt(m.Firing) && millis(m.Firing) <= upTo {
-			at = timing.Later(at, m.Firing)
-		}
-	}
-	return at
-}
-
 // take replaces what the schedule has added to a state by what the old version has left. It reports whether it had
 // the records of all nodes. Without them, any work that was ready may have started.
 func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence core.Time) (certain bool) {
 	d, first := u.d, c.firsts[0].job
 	certain = c.lane != shared || d.cfg.Synced() && !d.roles.peerMissing()
-	if s.Imported = max(fence, 1); !certain {
-		s.Fence = max(s.Fence, fence)
-	} else if s.Timetable == 0 || s.Fence == fence {
-		s.Fence = 0 // another node has set it, such as for a manual start
+	s.Fence.Lifted = max(fence, 1)
+	if !certain {
+		s.Fence.UpTo = max(s.Fence.UpTo, fence)
+	} else if s.Progress.IsNew() || s.Fence.UpTo == fence {
+		s.Fence.UpTo = 0 // another node has set it, such as for a manual start
 	}
-	until, newest, owed := millis(old.Until), millis(u.newestFiring(first, math.MaxInt64)), u.owed(c, old)
+	until, newest, owed := millis(old.Until), millis(u.d.plan.newestFiring(first, math.MaxInt64)), u.owed(c, old)
 	if c.lane == shared && d.roles.view.Lease() != nil {
 		until = min(until, fence) // a follower of that version did not record what no leader had claimed
 	}
-	if known := slices.Contains(old.Jobs, first.ScheduleSum()) || old.Jobs == nil && (newest != 0 || owed[first.Name] != nil); !known && s.Timetable == 0 {
-		until = max(until, c.since) // the job is new, or has another schedule
+	if known := slices.Contains(old.Jobs, first.ScheduleSum()) || old.Jobs == nil && (newest != 0 || owed[first.Name] != nil); !known && s.Progress.IsNew() {
+		until = max(until, c.loaded) // the job is new, or has another schedule
 	}
 	before := *s // from before a downgrade
-	s.Decided = max(s.Decided, until, newest)
-	s.Timetable, s.Since, s.Next, s.Backlog = c.table.Sum, s.Decided, c.table.Next(s.Decided), nil
+	decided := max(s.Progress.Decided, until, newest)
+	s.Progress = core.Progress{Timetable: c.table.Sum, Since: decided, Decided: decided, Next: c.table.Next(decided)}
+	s.Backlog.Firings = nil
 	s.Rounds = slices.DeleteFunc(slices.Clone(s.Rounds), func(r core.Round) bool { return r.Firing != 0 })
-	if s.Unrun = nil; len(u.runs(first)) < history.DefaultLimits().RunsPerJob { // the history shows all that ran
-		s.Unrun = core.Spans{{First: 1, Last: s.Decided}}
+	s.NeverStarted = nil
+	if len(u.d.plan.knownRuns(first)) < history.DefaultLimits().RunsPerJob { // the history shows all that ran
+		s.NeverStarted = core.Spans{{First: 1, Last: s.Progress.Decided}}
 	}
 	open, runs := make(map[core.Time]bool), make(map[string][]history.Run)
-	s.Members = nil
+	s.Membership.Joined = nil
 	for _, e := range c.members {
-		s.Members = append(s.Members, core.Member{Job: e.name}) // their runs so far were those of this chain
+		s.Membership.Joined = append(s.Membership.Joined, core.Mark{Job: e.name}) // their runs so far were those of this chain
 		for _, at := range owed[e.name] {
 			if e.job.step() || len(c.firsts) > 1 { // the backlog can't say which of several first jobs owe a firing
 				open[at] = true
-			} else if n := len(s.Backlog); n > 0 && c.table.Next(s.Backlog[n-1].Last) == at && at <= s.Decided {
-				s.Backlog[n-1].Last = at
-			} else if at <= s.Decided {
-				s.Backlog = append(s.Backlog, core.Span{First: at, Last: at})
+			} else if n := len(s.Backlog.Firings); n > 0 && c.table.Next(s.Backlog.Firings[n-1].Last) == at && at <= s.Progress.Decided {
+				s.Backlog.Firings[n-1].Last = at
+			} else if at <= s.Progress.Decided {
+				s.Backlog.Firings = append(s.Backlog.Firings, core.Span{First: at, Last: at})
 			}
 		}
-		runs[e.name] = u.runs(e.job)
+		runs[e.name] = u.d.plan.knownRuns(e.job)
 		for i, r := range runs[e.name] {
 			current := i == len(runs[e.name])-1 || r.Outcome == "" || len(c.members) > 1 // a newer run ends the retries of a single job
 			if current && (unfinished(&r) && unfinished(u.newest(e.name, r.Firing)) || r.FinishedAt.After(old.Until)) {
@@ -387,11 +308,11 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	for _, at := range slices.Sorted(maps.Keys(open)) {
 		round := u.round(c, at, owed, runs)
 		for i := range round.Work {
-			if w := &round.Work[i]; !certain && !w.Settled && !mayHaveStarted(u.d.plan.entries[w.Job].job, &round, w, fence) {
+			if w := &round.Work[i]; !certain && w.Phase != core.Settled && !mayHaveStarted(u.d.plan.entries[w.Job].job, &round, w, fence) {
 				w.Asked = max(w.Asked, fence+1) // it can't have started, so the fence does not apply
 			}
 		}
-		if slices.ContainsFunc(round.Work, func(w core.Work) bool { return !w.Settled }) {
+		if !round.IsOver() {
 			s.Rounds = append(s.Rounds, round)
 		}
 	}
@@ -401,9 +322,9 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 		}
 	}
 	slices.SortStableFunc(s.Rounds, func(a, b core.Round) int { return cmp.Compare(a.Firing, b.Firing) })
-	for _, span := range append(before.Backlog, u.changeover(c, &before, s)...) {
+	for _, span := range append(before.Backlog.Firings, u.changeover(c, &before, s)...) {
 		var count int64
-		if before.Timetable == c.table.Sum {
+		if before.Progress.Follows(c.table) {
 			count = 1 + c.table.Count(span.First, span.Last)
 		}
 		for _, e := range c.firsts {
@@ -417,22 +338,22 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 // changeover returns the firings from the end of a state before a downgrade until the old version's first record or
 // backlog. That version does not record them. There are none if the records do not reach back that far.
 func (u *upgrade) changeover(c *jobChain, before, after *core.State) core.Spans {
-	job, from, to := c.firsts[0].job, before.Next, after.Decided
+	job, from, to := c.firsts[0].job, before.Progress.Next, after.Progress.Decided
 	endBefore := func(first, last core.Time) {
 		if last >= from {
 			to = min(to, first-1)
 		}
 	}
-	for _, r := range u.runs(job) {
+	for _, r := range u.d.plan.knownRuns(job) {
 		endBefore(millis(r.Firing), millis(r.Firing))
 	}
 	for _, m := range u.d.history.ClusterMissed(job.Name, history.DefaultLimits().MissedPerJob) {
 		endBefore(millis(cmp.Or(m.First, m.Firing)), millis(m.Firing))
 	}
-	for _, s := range slices.Concat(after.Backlog, u.d.roles.Pauses(job.Name)) {
+	for _, s := range slices.Concat(after.Backlog.Firings, u.d.roles.Pauses(job.Name)) {
 		endBefore(s.First, s.Last)
 	}
-	if before.Timetable != c.table.Sum || from == 0 || to < from || millis(u.d.history.RunsSince(job.Name)) >= from {
+	if before.Progress.Timetable != c.table.Sum || from == 0 || to < from || millis(u.d.history.RunsSince(job.Name)) >= from {
 		return nil
 	}
 	return core.Spans{{First: from, Last: c.table.Prev(to)}}
@@ -444,16 +365,16 @@ func (u *upgrade) resume(round, recorded core.Round, fence core.Time, certain bo
 	for i := range round.Work {
 		w := &round.Work[i]
 		e, r := u.d.plan.configured(w.Job), u.newest(w.Job, timeOf(round.Firing))
-		if w.Settled || e == nil || max(round.Firing, w.Asked) > fence {
+		if w.Phase == core.Settled || e == nil || max(round.Firing, w.Asked) > fence {
 			continue
 		}
 		if known := recorded.Of(w.Job); known != nil && r != nil && cmp.Or(cmp.Compare(millis(r.Repeat), w.Asked), r.Attempt-w.Attempt) >= 0 {
 			*w = *known
 		}
 		switch {
-		case !w.Waiting():
+		case w.Phase != core.Waiting:
 		case mayHaveStarted(e.job, &round, w, fence), millis(u.d.history.RunsSince(w.Job)) >= round.Firing: // its record may be gone
-			w.Result, w.Cause = core.Unknown, core.Fenced
+			w.Phase, w.Result, w.Cause = core.Ended, core.Unknown, core.Fenced
 		case !certain:
 			w.Asked = fence + 1
 		}
@@ -473,8 +394,9 @@ func (u *upgrade) owed(c *jobChain, old *history.Legacy) map[string][]core.Time 
 		if e.job.step() { // a round can begin at any second
 			previous = func(at core.Time) core.Time { return at - at%1000 }
 		}
-		for _, r := range u.runs(e.job) { // the list may be older than the records
-			if ran[millis(r.Firing)] = !e.job.step(); r.Owed && !e.job.step() {
+		for _, r := range u.d.plan.knownRuns(e.job) { // the list may be older than the records
+			ran[millis(r.Firing)] = !e.job.step()
+			if r.Owed && !e.job.step() {
 				done = max(done, millis(r.Firing)) // owed firings run in order
 			}
 		}
@@ -496,7 +418,7 @@ func (u *upgrade) owed(c *jobChain, old *history.Legacy) map[string][]core.Time 
 func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, runs map[string][]history.Run) core.Round {
 	round, repeats := core.Round{Firing: at}, make(map[string]time.Time)
 	for _, e := range c.members {
-		w, job := core.Work{Job: e.name, Attempt: 1, Follows: core.Follows(e.job.After)}, e.job
+		w, job := core.Work{Job: e.name, Attempt: 1, AfterSum: core.AfterSum(e.job.After)}, e.job
 		for _, name := range job.After {
 			repeats[e.name] = timing.Later(repeats[e.name], repeats[name])
 		}
@@ -504,31 +426,38 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 		if r != nil && r.Repeat.Before(repeats[e.name]) {
 			r = nil
 		} else if r != nil {
-			repeats[e.name], w.Attempt, w.Owed = r.Repeat, r.Attempt, r.Owed && !job.step()
-			w.Last = r.Trigger == string(TriggerManual) && len(c.members) == 1
+			repeats[e.name], w.Attempt = r.Repeat, r.Attempt
+			if r.Owed && !job.step() {
+				w.Origin = core.CatchUp
+			}
+			w.NoRetry = r.Trigger == string(TriggerManual) && len(c.members) == 1
 		}
 		if at == 0 && r != nil { // a boot is a request
-			w.Request, repeats[e.name] = 1, timing.Later(r.StartedAt, r.FinishedAt)
+			w.Origin, w.Request = core.Requested, 1
+			repeats[e.name] = timing.Later(r.StartedAt, r.FinishedAt)
 		}
 		_, owes := slices.BinarySearch(owed[e.name], at)
-		switch w.Asked = millis(repeats[e.name]); {
+		w.Asked = millis(repeats[e.name])
+		switch {
 		case job.switchedOff():
 			continue
 		case r == nil && owes:
-			w.Owed = !job.step()
+			if !job.step() {
+				w.Origin = core.CatchUp
+			}
 		case r == nil && w.Asked == 0 && len(runs[e.name]) >= history.DefaultLimits().RunsPerJob && millis(runs[e.name][0].Firing) > at:
-			w.Result, w.Settled = core.Lost, true // it may have had a record
+			w.Result, w.Phase = core.Lost, core.Settled // it may have had a record
 		case r == nil && !job.step():
-			w.Result, w.Settled = core.Missed, true
+			w.Result, w.Phase = core.Missed, core.Settled
 		case r == nil:
 		case r.Outcome == "", r.Outcome == history.Lost && r.RetryAt.IsZero() && len(c.members) > 1: // the loop decides on its retry
-			w.Holder = legacyHolder
+			w.GrantTo(legacyHolder, 0)
 		case !r.RetryAt.IsZero():
-			w.Attempt, w.From, w.Last = r.Attempt+1, millis(r.RetryAt), false
+			w.Attempt, w.NotBefore, w.NoRetry = r.Attempt+1, millis(r.RetryAt), false
 		case r.Outcome == history.Cancelled && job.Approval:
-			w.Result, w.Settled = core.Skipped, true
+			w.Result, w.Phase = core.Skipped, core.Settled
 		default:
-			w.Result, w.Settled = results[r.Outcome], true
+			w.Result, w.Phase = results[r.Outcome], core.Settled
 		}
 		round.Work = append(round.Work, w)
 	}
@@ -537,8 +466,8 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 
 // mayHaveStarted reports whether some work was ready by an instant.
 func mayHaveStarted(job *Job, round *core.Round, w *core.Work, by core.Time) bool {
-	return w.Holder == 0 && w.From <= by && !job.Approval && !slices.ContainsFunc(job.After, func(name string) bool {
+	return w.Holder == 0 && w.NotBefore <= by && !job.Approval && !slices.ContainsFunc(job.After, func(name string) bool {
 		before := round.Of(name)
-		return before != nil && !before.Settled
+		return before != nil && before.Phase != core.Settled
 	})
 }

@@ -198,7 +198,7 @@ func TestRunOfTheOldVersionEndsInAFormerState(t *testing.T) {
 		wait(time.Hour)
 		equal(t, "running", h.firings("running"), []string{"04:00/1"})
 		equal(t, "next", h.firings("next"), []string{"04:00/1"})
-		equal(t, "missed", h.history.missedOf("next"), []string{"03:00:00 removed"})
+		equal(t, "hours without a record", unaccounted(h, "next", 3), nil)
 		h.co.locked(func() {
 			if h.co.writes > 100 {
 				t.Errorf("%d writes in an hour", h.co.writes)

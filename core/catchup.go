@@ -1,0 +1,76 @@
+package core
+
+// A job with "onMissed: run-once" or "run-all" catches up on firings that could not start in time. Their work has the
+// origin CatchUp. It runs one at a time and oldest first, and the concurrency policy neither skips nor replaces it.
+
+// mustCatchUp reports whether a firing of such a job waits for its turn, instead of starting like any other firing.
+func (p *planner) mustCatchUp(j *Job, firing Time, olderWaits, newerWaits bool) bool {
+	pastDeadline := firing < p.in.Now-j.Deadline
+	dueWhileDown := p.chain.SingleNode && firing <= p.in.Agent.Started
+	if pastDeadline || dueWhileDown || j.needsSlots() {
+		return true
+	}
+	// Of several firings that are all meant to run, one would otherwise skip or replace the other.
+	severalAreToRun := olderWaits || newerWaits && j.OnMissed == RunAll
+	return severalAreToRun && j.Concurrency != Allow
+}
+
+// markAsCatchUp lets a firing wait for its turn. If it was due while the agent was down, CatchUpDelay applies.
+func (p *planner) markAsCatchUp(w *Work, j *Job, firing Time) {
+	w.Origin = CatchUp
+	if firing <= p.in.Agent.Started && j.CatchUpDelay > 0 {
+		w.NotBefore = p.in.Agent.Started + j.CatchUpDelay
+	}
+}
+
+// catchUpIfDelayed turns a firing into catch-up work if it got its round in time, and then had to wait there.
+func (c *candidate) catchUpIfDelayed() {
+	w := c.work
+	if c.job == nil || !c.job.catchesUp() || !c.decides(w.Job) {
+		return
+	}
+	if w.Origin != Scheduled || w.isRetry() || w.Replacing {
+		return
+	}
+	olderWaits := c.activity.catchingUp || w.wasOvertaken() || c.olderFiringIsInBacklog()
+	if c.mustCatchUp(c.job, c.round.Firing, olderWaits, c.newerFiringWaits()) {
+		c.markAsCatchUp(w, c.job, c.round.Firing)
+		c.activity.catchingUp = true
+	}
+}
+
+// isCatchingUp reports whether newer firings have to queue behind some work.
+func (p *planner) isCatchingUp(w *Work) bool {
+	if w.Origin != CatchUp {
+		return false
+	}
+	return w.Phase == Waiting || w.Phase == Granted && p.isAlive(w.Holder)
+}
+
+// olderFiringIsInBacklog reports whether the round was opened ahead of a firing that the job may still run.
+func (c *candidate) olderFiringIsInBacklog() bool {
+	if !c.job.keepsOldFirings() || !c.state.Backlog.hasOlderThan(c.round.Firing) {
+		return false
+	}
+	if c.job.MissedWithin == 0 {
+		return true
+	}
+	oldest := c.state.Backlog.Firings.oldestFrom(c.chain.Timetable, c.in.Now-c.job.longestWait())
+	c.wakeAfter(c.job.latestStart(oldest))
+	return oldest != 0 && oldest < c.round.Firing
+}
+
+// newerFiringWaits reports whether the job has a newer firing in a round or in the backlog.
+func (c *candidate) newerFiringWaits() bool {
+	return c.activity.newerWaiting > 0 || c.state.Backlog.newest() > c.round.Firing
+}
+
+// newerFiringWasDue reports whether a newer firing was meant to start. Its round may be over already.
+func (c *candidate) newerFiringWasDue() bool {
+	progress := c.state.Progress
+	newest := c.chain.Timetable.Prev(min(progress.Decided, c.in.Now))
+	if newest <= max(c.round.Firing, progress.Since) {
+		return false
+	}
+	return !c.isPaused(c.job.Name, newest) && !c.in.Agent.ClockJump.Has(newest)
+}

@@ -1,0 +1,82 @@
+package core
+
+// Fallback is one chain's use of the lane Alone on one node. It implements "PreferLeader jobs need no majority".
+//
+// While a node that should run such a chain can't use the shared store, it plans the chain in a second state, in memory.
+// That state begins where the node's copy of the shared one ends. When the store is back, the shared state finds all
+// firings since then undecided, and dropDecidedElsewhere leaves out those that were decided alone. This node knows them
+// from its Fallback. Other nodes know them from Record.AloneSince, and repeat them if those records have not arrived.
+//
+// The zero value is that of a chain that has never used the lane.
+type Fallback struct {
+	used, active bool
+	// The lane has decided the firings after from. Once it is no longer active, it has done so up to until.
+	from, until Time
+}
+
+// Used reports whether the chain needs a state in the lane. Rounds go on there after the store is back.
+func (f Fallback) Used() bool { return f.used }
+
+// Active reports whether the chain gets its firings in the lane.
+func (f Fallback) Active() bool { return f.active }
+
+// Open prepares the lane for a request. Unlike Begin, it is also for Leader jobs, because it moves no firing.
+func (f *Fallback) Open() { f.used = true }
+
+// Begin moves the new firings of a shared chain to the lane, and those that are still within their deadline. The caller
+// then passes the result of Chain to the Loop, as after End.
+func (f *Fallback) Begin(l *Loop, shared *Chain, now Time) {
+	s := l.State(shared.Key)
+	decided := s.Progress.Decided
+	for _, r := range s.Rounds {
+		w := r.Of(shared.name())
+		if w == nil || r.Firing == 0 || w.isRetry() {
+			continue
+		}
+		// The copy may show a grant to this node that was never stored. If it has started, its record prevents a repeat.
+		if w.Phase == Waiting || w.isHeldBy(l.agent.Holder) {
+			decided = min(decided, r.Firing-1)
+		}
+	}
+	from := max(decided, shared.Loaded, f.until, now-shared.Jobs[0].Deadline)
+	*f = Fallback{used: true, active: true, from: from}
+}
+
+// End returns the new firings of the chain with a name to the shared lane.
+func (f *Fallback) End(l *Loop, name string) {
+	f.from = f.Since(l, name)
+	f.until = max(f.from, l.State(Alone.Key(name)).Progress.Decided)
+	f.active = false
+}
+
+// Since returns the instant after which the lane has decided all firings. A new state there may have begun later than it
+// was asked to, after the newest run in the history.
+func (f Fallback) Since(l *Loop, name string) Time {
+	if !f.active {
+		return f.from
+	}
+	return max(f.from, l.State(Alone.Key(name)).Progress.Since)
+}
+
+// decided returns the firings that the shared state has to leave out.
+func (f Fallback) decided() Span { return Span{f.from + 1, f.until} }
+
+// ClockWasSetBack keeps the shared state from leaving out a time that now lies in the future.
+func (f *Fallback) ClockWasSetBack(now Time) {
+	if f.until > now+ClockTolerance {
+		f.from, f.until = min(f.from, now), now
+	}
+}
+
+// Chain returns the counterpart of a shared chain in the lane.
+func (f Fallback) Chain(shared *Chain) *Chain {
+	c := &Chain{Key: Alone.Key(shared.name()), Jobs: shared.Jobs, MaxWaiting: shared.MaxWaiting}
+	if f.active {
+		c.Timetable, c.Previous = shared.Timetable, shared.Previous
+		c.Loaded = max(shared.Loaded, f.from)
+	} else {
+		c.Timetable, c.Previous = Never, shared.Timetable
+		c.Loaded = max(shared.Loaded, f.until)
+	}
+	return c
+}

@@ -1,0 +1,31 @@
+package core
+
+import "strings"
+
+// Lane selects the store of a state. It is the prefix of the state's key. A chain gets new firings in one lane at a
+// time, and its open rounds end in the lane in which they began.
+type Lane string
+
+const (
+	// Shared is the cluster's store, for Leader and PreferLeader jobs.
+	Shared Lane = ""
+	// Local is this node's own disk, for the jobs of a single agent and for those that each node runs.
+	Local Lane = "\x01"
+	// Alone is this agent's memory, for PreferLeader jobs and manual starts without a majority. See Fallback.
+	Alone Lane = "\x02"
+)
+
+// Key returns the key of the state that is named after a job.
+func (l Lane) Key(job string) string { return string(l) + job }
+
+// LaneOf returns the lane of a key.
+func LaneOf(key string) Lane {
+	prefix := Lane(key[:min(1, len(key))])
+	if prefix == Local || prefix == Alone {
+		return prefix
+	}
+	return Shared
+}
+
+// Name returns the job after which a key is named.
+func Name(key string) string { return strings.TrimLeftFunc(key, func(r rune) bool { return r < ' ' }) }

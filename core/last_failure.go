@@ -1,0 +1,83 @@
+package core
+
+// This file implements onlyIfLastSucceeded, which has two sources. The history has the runs of all lanes, but may be
+// late. State.LastFailure is always current, but has only the runs of its own state. A job is halted if either shows a
+// failure that no known success follows.
+
+// isHaltedByFailure reports whether onlyIfLastSucceeded keeps a job from starting.
+func (p *planner) isHaltedByFailure(j *Job) bool {
+	return p.in.Facts[j.Name].HaltedByFailure(j, p.state.LastFailure.Of(j.Name), p.in.Now)
+}
+
+// HaltedByFailure reports whether onlyIfLastSucceeded keeps a job from starting. lastFailure is the job's instant in
+// State.LastFailure.
+func (f JobFacts) HaltedByFailure(j *Job, lastFailure, now Time) bool {
+	if !j.OnlyIfLastSucceeded {
+		return false
+	}
+	last := f.lastTellingRun(j)
+	switch {
+	case last == nil:
+		return lastFailure != 0
+	case last.Result != Succeeded:
+		return true
+	case lastFailure == 0:
+		return false
+	}
+	endIsReliable := !last.Inferred && last.Ended <= now+ClockTolerance
+	return !endIsReliable || last.Ended <= lastFailure
+}
+
+// lastTellingRun returns the newest ended run that says whether the job works, or nil.
+func (f JobFacts) lastTellingRun(j *Job) (last *Record) {
+	var successStarted, successFiring Time // of the successes so far
+	for i := range f.Ended {
+		r := &f.Ended[i]
+		switch r.Result {
+		case Succeeded:
+			successStarted = max(successStarted, r.Started)
+			successFiring = max(successFiring, r.Firing)
+		case Cancelled:
+			replaced := r.Inferred && j.Concurrency == Replace
+			withdrawn := r.Manual && r.Started == 0
+			if replaced || withdrawn {
+				continue
+			}
+		case Lost:
+			// A loss may be recorded long after its run, when a later run has already succeeded.
+			outdated := r.Started < successStarted
+			if r.Started == 0 {
+				outdated = max(r.Firing, r.Asked) < successFiring
+			}
+			if outdated {
+				continue
+			}
+		default:
+		}
+		last = r
+	}
+	return last
+}
+
+// updateLastFailure updates State.LastFailure after some work has ended.
+func (p *planner) updateLastFailure(r *Round, w *Work) {
+	j := p.chain.job(w.Job)
+	if j == nil || !w.WasGranted || !w.Result.isOfProcess() {
+		return
+	}
+	if w.Result == Cancelled && j.Concurrency == Replace {
+		return // The state can't tell a replaced run from a cancelled one.
+	}
+	at := w.EndedAt
+	if w.Result == Lost || p.isGone(w.Holder) {
+		at = r.earliestGrant(w)
+	}
+	known := p.state.LastFailure.Of(w.Job)
+	if known > at+ClockTolerance && known <= p.in.Now {
+		return // This end was reported late, and a newer run has failed meanwhile.
+	}
+	if w.Result == Succeeded || !j.OnlyIfLastSucceeded {
+		at = 0
+	}
+	p.state.LastFailure.setWithin(p.chain, w.Job, at)
+}

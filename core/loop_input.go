@@ -1,0 +1,138 @@
+package core
+
+import "slices"
+
+// Cluster is where a Loop collects what its node knows besides the states. It does so before it calls Plan, which sees
+// only the resulting Input. None of the answers has to be current.
+type Cluster interface {
+	// Role is also asked about jobs and chains that were removed. One node should be the Recorder of those.
+	Role(chain, job string) Role
+	// Presence returns the presence of a holder.
+	Presence(Holder) Presence
+	// Heard says that a state shows a new grant or slot of a holder. Its earlier silence must not count against that.
+	Heard(Holder)
+	// OutvotedUntil returns Input.OutvotedUntil for the shared lane.
+	OutvotedUntil() Time
+	// Facts returns the pauses and records of a job, for a plan in a lane.
+	Facts(lane Lane, job string) JobFacts
+	// Fallback returns that of the chain with a name. It is zero for a chain that never needed one.
+	Fallback(name string) Fallback
+	// RecordDelay returns how long a record usually needs at most to reach the other nodes.
+	RecordDelay() Time
+	// Holders returns the other nodes that may have taken slots before an instant, and may still have them.
+	Holders(before Time) []Holder
+}
+
+// input collects all that a plan of a state depends on.
+func (l *Loop) input(t *trackedChain, s *State) Input {
+	in := Input{
+		Now: l.clock.Wall, Agent: l.agent,
+		Roles: l.roles(t.chain, s), Facts: l.facts(t, s), OtherLanes: l.otherLanes(t),
+		Journal: t.journal, UnusedGrants: t.unusedGrants, Slots: l.slots.held, Delivered: t.published, Requests: t.requests,
+		AssignedFirings: t.assignedFirings, AssignmentRequests: t.assignmentRequests, JobIsInOtherChain: l.inOtherChain[t.key],
+	}
+	if t.chain.lane() == Shared {
+		in.OutvotedUntil = l.cluster.OutvotedUntil()
+	}
+	for _, w := range s.Rounds.all() {
+		if w.Holder != 0 && w.Holder != l.agent.Holder {
+			put(&in.Presence, w.Holder, l.cluster.Presence(w.Holder))
+		}
+	}
+	return in
+}
+
+func (l *Loop) roles(c *Chain, s *State) map[string]Role {
+	roles := make(map[string]Role, len(c.Jobs))
+	for _, j := range c.Jobs {
+		roles[j.Name] = l.cluster.Role(c.Key, j.Name)
+	}
+	addIfRemoved := func(job string) {
+		if _, known := roles[job]; !known {
+			roles[job] = l.cluster.Role(c.Key, job)
+		}
+	}
+	addIfRemoved(c.name())
+	for _, w := range s.Rounds.all() {
+		addIfRemoved(w.Job)
+	}
+	return roles
+}
+
+// facts collects the facts of the jobs that a plan may start or end. Those of all jobs would make each step of a long
+// chain slow.
+func (l *Loop) facts(t *trackedChain, s *State) (facts map[string]JobFacts) {
+	add := func(job string) {
+		if _, known := facts[job]; !known {
+			put(&facts, job, l.cluster.Facts(t.chain.lane(), job))
+		}
+	}
+	anyJobMayStart := len(t.requests) > 0 || s.mayGetFirings(t.chain, l.clock.Wall)
+	if anyJobMayStart {
+		add(t.chain.name())
+		for _, j := range t.chain.Jobs {
+			add(j.Name)
+		}
+	}
+	for r, w := range s.Rounds.all() {
+		if w.Phase != Settled && (anyJobMayStart || !t.chain.isOutOfReach(r, w)) {
+			add(w.Job)
+		}
+	}
+	return facts
+}
+
+// mayGetFirings reports whether a plan may have more to do than to continue the open rounds.
+func (s *State) mayGetFirings(c *Chain, now Time) bool {
+	if s.Progress.IsNew() {
+		return !c.Timetable.isNever()
+	}
+	due := s.Progress.IsDueBy(now) || !s.Backlog.isEmpty()
+	clockIsBehind := now < s.Progress.Decided
+	edited := !s.Progress.Follows(c.Timetable) || !s.Membership.matches(c)
+	return due || clockIsBehind || edited
+}
+
+// foreignGrant is a run of another node. It includes the holder, because a copy that was never stored may name another.
+type foreignGrant struct {
+	Run
+	holder Holder
+}
+
+// hearNewHolders takes each new grant of another node as a sign of life.
+func (l *Loop) hearNewHolders(t *trackedChain, s *State) {
+	known := t.foreignGrants
+	t.foreignGrants = nil
+	for r, w := range s.Rounds.all() {
+		if w.Phase != Granted || w.Holder == l.agent.Holder {
+			continue
+		}
+		grant := foreignGrant{t.chain.run(r, w), w.Holder}
+		t.foreignGrants = append(t.foreignGrants, grant)
+		if !slices.Contains(known, grant) {
+			l.cluster.Heard(w.Holder)
+		}
+	}
+}
+
+// OtherLanes is what this node has seen of a chain outside of the lane that is being planned.
+type OtherLanes struct {
+	// Decided has the periods whose firings were decided there.
+	Decided []Span
+}
+
+func (l *Loop) otherLanes(t *trackedChain) (other OtherLanes) {
+	name := t.chain.name()
+	switch t.chain.lane() {
+	case Shared:
+		if period := l.cluster.Fallback(name).decided(); !period.isEmpty() {
+			other.Decided = []Span{period}
+		}
+	case Local: // The cluster may have run the job under another clusterPolicy.
+		if s := l.State(Shared.Key(name)); s.Progress.Decided != 0 {
+			other.Decided = append(s.Clocks.DecidedEarly, Span{1, s.Progress.Decided})
+		}
+	case Alone:
+	}
+	return other
+}

@@ -1,0 +1,94 @@
+package core
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+)
+
+// The methods in this file show what a Loop knows. They decide nothing.
+
+// State returns the newest copy of the state of a chain. It is zero if that can't be read.
+func (l *Loop) State(key string) (s State) {
+	if t := l.chains[key]; t != nil {
+		s, _ = Decode(key, t.value) // Change reports the error.
+	}
+	return s
+}
+
+// WasDecidedEarly reports whether a firing is in ClockRepair.DecidedEarly.
+func (l *Loop) WasDecidedEarly(key string, firing Time) bool {
+	t := l.chains[key]
+	return t != nil && t.decidedEarly && l.State(key).Clocks.DecidedEarly.has(firing)
+}
+
+// Keys returns the keys of all chains that are configured, were so recently, or have a state.
+func (l *Loop) Keys() []string { return slices.Sorted(maps.Keys(l.chains)) }
+
+// shownRounds is the last result of Loop.Rounds, and what it was decoded from.
+type shownRounds struct {
+	key    string
+	value  []byte
+	rounds Rounds
+}
+
+// Rounds returns the rounds of State, which the caller must not change. Repeated calls decode them only once.
+func (l *Loop) Rounds(key string) Rounds {
+	t := l.chains[key]
+	if t == nil {
+		return nil
+	}
+	if key != l.shown.key || !bytes.Equal(t.value, l.shown.value) {
+		l.shown = shownRounds{key, t.value, l.State(key).Rounds}
+	}
+	return l.shown.rounds
+}
+
+// Wants returns the tickets for the next work of a chain on this node.
+func (l *Loop) Wants(key string) []Ticket {
+	if t := l.chains[key]; t != nil {
+		return t.tickets
+	}
+	return nil
+}
+
+// Tickets returns the newest copy of the state of the shared limits, with this node's changes. Of each node it
+// has only the work that is next.
+func (l *Loop) Tickets() Queue { return l.slots.next }
+
+// Reached returns the definition of a job that waits in the round of a firing, if all work before it has ended and
+// lets it run. Otherwise it returns nil.
+func (l *Loop) Reached(key string, firing Time, job string) *Job {
+	r := l.Rounds(key).At(firing)
+	w := r.Of(job)
+	if w == nil || w.Phase != Waiting {
+		return nil
+	}
+	c := l.chains[key].chain
+	if j := c.jobOf(r, w); c.upstreamOf(r, w, j).allowsStart() {
+		return j
+	}
+	return nil
+}
+
+// NextAttempt returns when the retry of a run of this node is due if it ends with a result. It is 0 if none follows.
+func (l *Loop) NextAttempt(run Run, result Result, at Time) Time {
+	if result == Succeeded {
+		return 0
+	}
+	for r, w := range l.Rounds(run.Chain).all() {
+		c := l.chains[run.Chain].chain
+		if c.run(r, w) != run {
+			continue
+		}
+		if j := c.jobOf(r, w); isRetried(r, w, j, result) {
+			return at + j.Retry.delay(run.Job, run.Firing, run.Attempt)
+		}
+	}
+	return 0
+}
+
+// Unreported reports whether the journal has an ended run that its state still shows as granted.
+func (l *Loop) Unreported() bool {
+	return slices.ContainsFunc(l.ordered, (*trackedChain).hasUnreportedEnd)
+}

@@ -1,0 +1,153 @@
+package core
+
+import (
+	"bytes"
+	"slices"
+)
+
+// A chain is usually planned twice for each write. needsUpdate plans from this node's copy, to see whether a write is
+// needed. changeChain plans from the stored value, and act carries that decision out once it is stored.
+
+// needsUpdate reports whether the state of a chain has to be written.
+func (l *Loop) needsUpdate(t *trackedChain) bool {
+	if len(t.assignmentRequests) > 0 || l.isPlainlyDue(t) {
+		return true
+	}
+	before, err := Decode(t.key, t.value)
+	if err != nil {
+		return l.cluster.Role(t.key, Name(t.key)) != Bystander // Change reports the error.
+	}
+	d := l.plan(t, before, 0)
+	if t.mustWrite || len(d.Starts)+len(d.Answers)+len(t.endsReported) > 0 {
+		return true
+	}
+	// A copy that is not known to be stored may vanish, and with it the rounds that it shows.
+	roundsMayVanish := !t.confirmed && len(before.Rounds) > 0
+	if d.OwnsState && (roundsMayVanish || t.hasOutcomeToPublish(before.Outbox, l.clock)) {
+		return true
+	}
+	l.out.Cancel = append(l.out.Cancel, d.Cancels...)
+	before.prune(t.published, l.clock.Wall) // That alone is not worth a write.
+	return !bytes.Equal(d.State.Encode(t.key), before.Encode(t.key))
+}
+
+// isPlainlyDue reports whether a job without steps has a firing or an end to write, which needs no plan to find out.
+func (l *Loop) isPlainlyDue(t *trackedChain) bool {
+	if t.changed || len(t.chain.Jobs) > 1 {
+		return false
+	}
+	return hasCome(t.nextFiring, l.clock.Wall) || t.hasUnreportedEnd()
+}
+
+// changeChain plans a chain from its stored value, and returns the next one.
+func (l *Loop) changeChain(t *trackedChain, value []byte, fence Time, leaseToken uint64) ([]byte, error) {
+	s, err := Decode(t.key, value)
+	if err != nil {
+		return nil, err
+	}
+	if fence > s.Fence.Newest() {
+		s = s.fenced(fence)
+	}
+	d := l.plan(t, s, leaseToken)
+	t.decision, t.outboxBefore = &d, s.Outbox
+
+	// The write may succeed without this node learning of it. The next plan must recognise what it has added.
+	for _, start := range d.Starts {
+		put(&t.unusedGrants, start.Run, true)
+	}
+	for _, a := range d.Answers {
+		if a.Reply == Accepted {
+			q := t.request(a.ID)
+			q.firstProposed = sooner(q.firstProposed, l.clock.Wall)
+		}
+	}
+	return d.State.Encode(t.key), nil
+}
+
+// plan calls Plan, and keeps those parts of the decision that need not wait for a write.
+func (l *Loop) plan(t *trackedChain, s State, leaseToken uint64) Decision {
+	l.hearNewHolders(t, &s)
+	in := l.input(t, &s)
+	in.LeaseToken = leaseToken
+	d := Plan(t.chain, s, in)
+
+	l.assignmentRequests = append(l.assignmentRequests, d.AssignmentRequests...)
+	l.slots.replaceTickets(t.tickets, d.Tickets)
+	t.tickets = d.Tickets
+	t.endsReported = t.endedRuns()
+	t.decidedEarly = len(d.State.Clocks.DecidedEarly) > 0
+	t.wake = d.Wake
+	if d.OwnsState {
+		t.nextFiring = d.State.Progress.Next
+		t.wakeForWithheld(l.clock)
+	} else {
+		t.nextFiring = 0
+		t.restartWithholding(d.State.Outbox)
+	}
+	return d
+}
+
+// endedRuns returns the runs in the journal that have ended.
+func (t *trackedChain) endedRuns() (runs []Run) {
+	for run, e := range t.journal {
+		if e.Result != 0 {
+			runs = append(runs, run)
+		}
+	}
+	slices.SortFunc(runs, compareRuns)
+	return runs
+}
+
+func (t *trackedChain) hasUnreportedEnd() bool { return len(t.endedRuns()) > 0 }
+
+// act turns a stored decision into effects. It is the only place where a start leaves the core.
+func (l *Loop) act(t *trackedChain) {
+	d := t.decision
+	l.publish(t)
+	l.returnAssignmentAnswers(t)
+	t.decision, t.outboxBefore, t.unusedGrants = nil, nil, nil
+
+	for _, start := range d.Starts {
+		if l.mayUseGrant(t, start) {
+			l.Adopt(start.Entry)
+			l.out.Start = append(l.out.Start, start)
+			continue
+		}
+		// The next plan returns the grant, and decides again. A manual start gets its answer then.
+		put(&t.unusedGrants, start.Run, true)
+		t.changed = true
+		if start.Origin == Manual {
+			d.Answers = slices.DeleteFunc(d.Answers, func(a Answer) bool { return a.ID == start.Request })
+		}
+	}
+	for _, run := range t.endsReported {
+		delete(t.journal, run)
+		l.out.Forget = append(l.out.Forget, run)
+	}
+	if len(t.journal) == 0 {
+		t.journal = nil
+	}
+	for _, a := range d.Answers {
+		l.answer(t, a)
+	}
+	l.out.Cancel = append(l.out.Cancel, d.Cancels...)
+}
+
+// grantLimit is how long a write may take for its grants to be used. After that, other nodes may take this one for
+// silent, and Forbid would no longer see the run.
+const grantLimit Time = 3000
+
+// mayUseGrant reports whether a grant is still good when its write has finished.
+func (l *Loop) mayUseGrant(t *trackedChain, s Start) bool {
+	switch {
+	case l.clock.Uptime-t.proposedAt > grantLimit:
+		return false
+	case s.NotAfter != 0 && l.clock.Wall > s.NotAfter:
+		return false
+	case len(s.Uses) > 0 && !l.slots.held.cover(s.Run, s.Uses):
+		return false
+	case s.Origin == Manual && t.request(s.Request) == nil: // It was withdrawn.
+		return false
+	}
+	return true
+}

@@ -1,0 +1,119 @@
+package core
+
+import "bytes"
+
+// This file is the Loop's side of the compare-and-swap. For each key in Effects.Update, the caller reads the value from
+// its store, calls Change, and writes the result unless the value was replaced meanwhile. It then calls Stored, or Failed
+// if the write failed or its result is unknown. It passes the values that other nodes wrote to Observe.
+
+// A failed write is repeated after a pause that grows between these.
+const minBackoff, maxBackoff Time = 20, 1000
+
+// trackedKey is this node's side of one value in a store.
+type trackedKey struct {
+	key       string
+	value     []byte // the newest copy
+	confirmed bool   // that copy is known to be stored, because this node wrote it
+
+	changed   bool // something has changed since it was last planned
+	mustWrite bool // the next review begins an update, even if the value stays the same
+	wake      Time // when to plan again, by the wall clock
+
+	updating   bool
+	proposal   []byte // the result of the newest Change
+	proposedAt Time   // the uptime then
+	observed   []byte // the newest copy that has arrived since
+
+	// These are 0 or outdated unless the last update has failed. The instants are uptimes.
+	backoff, failingSince, retryAt Time
+}
+
+func (l *Loop) tracked(key string) *trackedKey {
+	if key == SlotsKey {
+		return &l.slots.trackedKey
+	}
+	return &l.touch(key).trackedKey
+}
+
+// Observe passes on a copy of a value. Copies may be old, may never have been stored, and may come in any order as long
+// as the newest comes last. They only tell the Loop when a write is worth trying.
+func (l *Loop) Observe(key string, value []byte) {
+	k := l.tracked(key)
+	if bytes.Equal(k.value, value) {
+		return
+	}
+	k.value, k.observed = value, value
+	k.confirmed = false
+	k.changed = true
+}
+
+// ResetShared drops the copies of the shared lane, because its store was replaced.
+func (l *Loop) ResetShared() {
+	for _, t := range l.ordered {
+		if LaneOf(t.key) != Shared {
+			continue
+		}
+		l.Observe(t.key, nil)
+		for _, o := range t.withheld { // No node will read that state again.
+			l.out.Publish = append(l.out.Publish, o.Outcome)
+		}
+		t.withheld, t.assignedFirings = nil, nil
+	}
+	l.Observe(SlotsKey, nil)
+}
+
+// Rewrite asks for an update of a key even if nothing changes.
+func (l *Loop) Rewrite(key string) {
+	k := l.tracked(key)
+	k.mustWrite, k.changed = true, true
+}
+
+// Change returns the value that is to replace the stored one. It has no effects: they follow in Stored. fence is not 0
+// if the store may have lost writes up to that instant. The error is ErrFormat, and the store must then write nothing.
+func (l *Loop) Change(key string, value []byte, fence Time, leaseToken uint64, now Clock) (next []byte, err error) {
+	l.setClock(now)
+	k := l.tracked(key)
+	if key == SlotsKey {
+		next, err = l.changeSlots(value, fence)
+	} else {
+		next, err = l.changeChain(l.chains[key], value, fence, leaseToken)
+	}
+	k.proposal, k.proposedAt = next, now.Uptime
+	k.observed = nil
+	k.mustWrite = false
+	return next, err
+}
+
+// Failed says that the update of a key has failed, or that its result is unknown. Nothing of its decision is carried out.
+// The next update reads what is really stored, and plans again.
+func (l *Loop) Failed(key string, now Clock) {
+	k := l.tracked(key)
+	if k.backoff == 0 {
+		k.failingSince = now.Uptime
+	}
+	k.backoff = min(max(2*k.backoff, minBackoff), maxBackoff)
+	// Competing nodes must pause for different times.
+	jitter := Time(uint64(l.agent.Holder) * uint64(now.Uptime+1) % uint64(k.backoff/2)) //nolint:gosec // any bits will do
+	k.retryAt = now.Uptime + k.backoff/2 + jitter
+	k.updating, k.confirmed = false, false
+	k.changed, k.mustWrite = true, true
+}
+
+// Stored says that the result of the newest Change of a key is stored. Only now does its decision take effect.
+func (l *Loop) Stored(key string, now Clock) {
+	l.setClock(now)
+	k := l.tracked(key)
+	if k.observed != nil && !bytes.Equal(k.observed, k.proposal) {
+		k.mustWrite = true // That copy may be newer, and the store does not send it again.
+	}
+	k.value, k.confirmed = k.proposal, true
+	k.observed = nil
+	k.updating = false
+	k.backoff = 0
+	k.changed = k.changed || k.mustWrite
+	if key == SlotsKey {
+		l.slotsStored()
+	} else {
+		l.act(l.chains[key])
+	}
+}

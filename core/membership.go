@@ -1,0 +1,197 @@
+package core
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Membership lists the jobs that the chain had when it was last planned, so that the next plan notices a reload.
+//
+// The rule for a job that moves is blunt. In its new chain, it runs only the firings after the deciding node has loaded
+// the change. What still waited in the old state is recorded as removed. Running processes finish and are recorded.
+// While nodes disagree about the move, Assignments keep the two states from starting one firing.
+type Membership struct {
+	// FirstJobs has the enabled first jobs, sorted. It is empty if the only one is the job in the key.
+	FirstJobs []string
+	// Joined has all jobs besides the one in the key, sorted. A job does not run here for the firings up to its instant.
+	// That is 0 for a job that had never run before it joined.
+	Joined Marks
+	// Left has the jobs that left or were disabled while the chain had a backlog. Their firings up to the instant are
+	// recorded as removed. That stands if they return while the other jobs are still working through that backlog.
+	Left Marks
+}
+
+// storedFirstJobs returns the jobs to which the firings in the state belong.
+func (p *planner) storedFirstJobs() []string {
+	if len(p.state.Membership.FirstJobs) == 0 {
+		return []string{p.chain.name()}
+	}
+	return p.state.Membership.FirstJobs
+}
+
+// matches reports whether no job has joined or left a chain.
+func (m *Membership) matches(c *Chain) bool {
+	if len(m.Joined) != max(len(c.Jobs)-1, 0) {
+		return false
+	}
+	name := c.name()
+	return !slices.ContainsFunc(m.Joined, func(j Mark) bool { return j.Job == name || c.job(j.Job) == nil })
+}
+
+// wasRecordedOnLeaving reports whether a firing already has its outcome for a job.
+func (m *Membership) wasRecordedOnLeaving(job string, firing Time) bool {
+	return firing <= m.Left.Of(job)
+}
+
+// updateMembership brings the lists up to date, and records the firings that jobs leave behind.
+func (p *planner) updateMembership() {
+	formerFirstJobs := p.storedFirstJobs()
+	departed := p.updateJoined()
+	p.updateFirstJobs()
+	if len(departed) == 0 && slices.Equal(formerFirstJobs, p.storedFirstJobs()) {
+		return
+	}
+	p.endFiringsOfNewSteps(formerFirstJobs)
+	p.recordFiringsLeftBehind(formerFirstJobs, departed)
+}
+
+// updateJoined updates Membership.Joined, and returns the jobs that are no longer in it.
+func (p *planner) updateJoined() (departed []string) {
+	m := &p.state.Membership
+	if !m.matches(p.chain) {
+		before := m.Joined.byJob()
+		m.Joined = nil
+		for _, j := range p.chain.Jobs {
+			if j.Name == p.chain.name() {
+				continue
+			}
+			at, known := before[j.Name]
+			if !known {
+				at = p.joiningTime(j.Name)
+			}
+			m.Joined = append(m.Joined, Mark{j.Name, at})
+			delete(before, j.Name)
+		}
+		// Two nodes that list the jobs in different orders must not keep overwriting each other's state.
+		slices.SortFunc(m.Joined, func(a, b Mark) int { return strings.Compare(a.Job, b.Job) })
+		departed = slices.Sorted(maps.Keys(before))
+	}
+	for i := range m.Joined {
+		if m.Joined[i].At > p.in.Now+ClockTolerance { // The clocks were ahead.
+			m.Joined[i].At = p.in.Now
+		}
+	}
+	return departed
+}
+
+// joiningTime returns the instant up to which a job that joins the chain now may have had its firings elsewhere.
+func (p *planner) joiningTime(job string) Time {
+	known := p.knownDecisions(job)
+	if len(known) == 0 || p.state.Progress.IsNew() { // A new state begins after those firings anyway.
+		return 0
+	}
+	at := min(p.in.Agent.Reloaded, p.in.Now)
+	for _, decided := range known {
+		at = max(at, decided.Last)
+	}
+	return at
+}
+
+func (p *planner) updateFirstJobs() {
+	var names []string
+	for _, j := range p.chain.enabledFirstJobs() {
+		names = append(names, j.Name)
+	}
+	slices.Sort(names)
+	if len(names) == 1 && names[0] == p.chain.name() {
+		names = nil
+	}
+	p.state.Membership.FirstJobs = names
+}
+
+// endFiringsOfNewSteps records the waiting firings of first jobs that have become steps. As steps, they would get no
+// outcome if their round never began.
+func (p *planner) endFiringsOfNewSteps(formerFirstJobs []string) {
+	for r, w := range p.state.Rounds.all() {
+		if w.Phase != Waiting || !w.isScheduledFirstAttempt() {
+			continue
+		}
+		if j := p.chain.jobOf(r, w); j != nil && j.isStep() && slices.Contains(formerFirstJobs, w.Job) {
+			w.end(Missed, Changed)
+		}
+	}
+}
+
+// recordFiringsLeftBehind records the firings up to the reload that have no round yet, for the jobs that will not be
+// part of those rounds. For work that has a round, jobWasRemoved does that.
+func (p *planner) recordFiringsLeftBehind(formerFirstJobs, departed []string) {
+	reloaded := min(max(p.in.Agent.Reloaded, p.in.OutvotedUntil), p.in.Now)
+	pending := slices.Concat(p.state.Backlog.Firings, p.state.overduePeriods(reloaded))
+	if len(pending) == 0 {
+		return
+	}
+	isFirstJob := func(job string) bool { return slices.Contains(p.storedFirstJobs(), job) }
+	jobs := formerFirstJobs
+	if !p.chain.isRemoved() && slices.ContainsFunc(formerFirstJobs, isFirstJob) {
+		// The rounds will begin, so the steps that have left need an outcome too.
+		jobs = slices.Concat(formerFirstJobs, departed)
+		slices.Sort(jobs)
+		jobs = slices.Compact(jobs)
+	}
+	for _, job := range jobs {
+		if isFirstJob(job) {
+			continue
+		}
+		for _, firings := range pending {
+			p.recordFiringsOf(job, firings, unknownCount, missed(Changed))
+		}
+		p.state.Membership.Left.set(job, min(pending.last(), p.in.Now))
+	}
+}
+
+// forgetJobsThatLeft drops the marks in Membership.Left that the backlog has passed, or that a wrong clock has set.
+func (p *planner) forgetJobsThatLeft() {
+	m := &p.state.Membership
+	m.Left = slices.DeleteFunc(m.Left, func(left Mark) bool {
+		return !p.state.Backlog.hasOlderThan(left.At+1) || left.At > p.in.Now+ClockTolerance
+	})
+}
+
+// ranInAnotherState reports whether the job may have had the firing before it came to this chain. Assignments exist
+// only within one store, so this covers other lanes and lost states. For a chain of one job, dropDecidedElsewhere
+// does that.
+func (c *candidate) ranInAnotherState() bool {
+	w, firing := c.work, c.round.Firing
+	repeatsOnPurpose := c.chain.FollowsClockBack && firing > c.in.Agent.Reloaded
+	if len(c.round.Work) == 1 || w.isRetry() || repeatsOnPurpose {
+		return false
+	}
+	return w.BeforeJoining || w.isScheduled() && c.hasRecordedRun(w.Job, firing)
+}
+
+// Retention is how long the state of a removed chain is kept, in case a node still has the chain.
+const Retention Time = 7 * 24 * 3_600_000
+
+// expireRemovedChain empties the state of a removed chain once nothing is left to do and no node can need it.
+func (p *planner) expireRemovedChain() {
+	s := &p.state
+	p.releaseUnusedPast()
+	s.NeverStarted = nil // Its jobs may get those firings in another state.
+
+	inUse := p.in.JobIsInOtherChain || len(s.Rounds) > 0 || len(s.Outbox) > 0
+	if inUse || s.guardsNoFiring() {
+		return
+	}
+	expires := max(s.Progress.Since, s.Fence.UpTo, s.Clocks.DecidedEarly.last(), s.Assignments.newest()) + Retention
+	if p.in.Now <= expires {
+		p.wakeAfter(expires)
+		return
+	}
+	p.state = State{}
+}
+
+// guardsNoFiring reports whether the state has nothing that keeps a past firing from starting.
+func (s *State) guardsNoFiring() bool {
+	return s.Progress.IsNew() && s.Fence.UpTo == 0 && len(s.Assignments) == 0
+}

@@ -1,0 +1,110 @@
+package core
+
+// Outbox has the outcomes that may not have reached the history yet. They are stored in the same write as the
+// decisions that caused them. So if a node dies before it writes a record, the next owner writes it.
+type Outbox []Outcome
+
+// Outcome says how an attempt ended, or why several firings of a job did not start. Each attempt has exactly one.
+// Only Lost and Unknown can be corrected later, by the record of the node that ran it.
+type Outcome struct {
+	Run
+	First  Time  // the oldest of the firings; Run.Firing is the newest
+	Count  int64 // how many they are; 0 if their timetable is not known
+	Asked  Time  // as in Work
+	Ended  Time  // of a retry that ran. First attempts are too many to spend the room on
+	Result Result
+	Cause  Cause
+	Holder Holder // 0 if it was never granted
+	Final  bool   // no retry follows
+}
+
+// Result is how an attempt ended, or that it never started. The numbers are stored.
+type Result uint8
+
+// The results. A process ends with one of the first four.
+const (
+	Succeeded Result = iota + 1
+	Failed
+	Cancelled
+	Lost    // it was granted, and its end is not known
+	Unknown // it may have been granted in a state that was lost
+	Missed  // it should have started, and did not
+	Skipped // it was not meant to start
+	Blocked // a job before it did not succeed
+)
+
+// isOfProcess reports whether a process can end with the result.
+func (r Result) isOfProcess() bool {
+	return r == Succeeded || r == Failed || r == Cancelled || r == Lost
+}
+
+// provesNoStart reports whether an attempt with the result has certainly not started.
+func (r Result) provesNoStart() bool { return r == Missed || r == Skipped || r == Blocked }
+
+// Cause says why an attempt never started, or why its holder will not report its end. The numbers are stored.
+type Cause uint8
+
+// The causes. The scheduler turns them into the codes and sentences that users see.
+const (
+	Late            Cause = iota + 1 // no node could start it before its deadline
+	Down                             // it was due before the deciding agent started
+	NoNode                           // no node that may run the job was available
+	ClockJump                        // the clock was set forward over it
+	Superseded                       // a newer firing takes its place; with run-once, users see "covered"
+	Overflow                         // more than Chain.MaxWaiting firings were waiting; users see "owed"
+	Changed                          // the job was changed, disabled, moved or removed; users see "removed"
+	Fenced                           // it lies behind the Fence
+	Paused                           // the job was paused when it was due
+	Running                          // the job was still running
+	LastFailed                       // the job has onlyIfLastSucceeded, and its newest run did not succeed
+	Upstream                         // a job before it did not succeed, or was skipped
+	Rejected                         // a person rejected the approval
+	Resolved                         // other work has taken its place, so it gets no record of its own
+	NoTrace                          // the holder is gone, or its journal does not have the run
+	CancelledByUser                  // a person has cancelled the retry
+	JobMissing                       // this node had the job, but the node that decided at the time did not
+)
+
+// isDelivered reports whether the outcome has reached the history, and so may leave the outbox.
+func (o Outcome) isDelivered(delivered map[Outcome]bool) bool { return delivered[o] }
+
+// isReportedByOwner reports whether the owner notifies people of the outcome, because no node that ran it will.
+func (o Outcome) isReportedByOwner() bool {
+	if o.Result == Cancelled && o.Holder == 0 {
+		return o.Cause != Resolved
+	}
+	return o.Result == Missed || o.Result == Unknown || o.Cause == NoTrace
+}
+
+// addOutcome puts the outcome of ended work into the outbox.
+func (p *planner) addOutcome(r *Round, w *Work, final bool) {
+	o := Outcome{
+		Run: p.chain.run(r, w), First: r.Firing, Count: 1, Asked: w.Asked,
+		Result: w.Result, Cause: w.Cause, Holder: w.Holder, Final: final,
+	}
+	if w.isRetry() {
+		o.Ended = w.EndedAt
+	}
+	p.state.Outbox = append(p.state.Outbox, o)
+}
+
+// unknownCount is the Outcome.Count of firings whose timetable is not known.
+const unknownCount = 0
+
+// recordFirings gives each first job one outcome for firings that never got a round.
+func (p *planner) recordFirings(firings Span, count int64, v verdict) {
+	for _, job := range p.storedFirstJobs() {
+		p.recordFiringsOf(job, firings, count, v)
+	}
+}
+
+// recordFiringsOf does the same for one job.
+func (p *planner) recordFiringsOf(job string, firings Span, count int64, v verdict) {
+	if firings.First <= p.state.Fence.UpTo {
+		v = mayHaveRun
+	}
+	p.state.Outbox = append(p.state.Outbox, Outcome{
+		Run:   Run{Chain: p.chain.Key, Job: job, Firing: firings.Last, Attempt: 1},
+		First: firings.First, Count: count, Result: v.result, Cause: v.cause, Final: true,
+	})
+}

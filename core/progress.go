@@ -1,0 +1,73 @@
+package core
+
+// Progress says how far the schedule of a chain is decided. A firing becomes due by moving Decided over it. That
+// happens once, because the state changes only by compare-and-swap.
+type Progress struct {
+	// Timetable is the Timetable.Sum of the firings in the state. It is 0 until a node has planned a schedule.
+	Timetable uint64
+	// Since is when that timetable came into force.
+	Since Time
+	// Each firing up to Decided is in the backlog, has a round, or has had its outcome.
+	Decided Time
+	// Next is the firing after Decided, or 0. It is stored for nodes that do not know the timetable.
+	Next Time
+}
+
+// IsNew reports whether no node has planned a schedule in the state.
+func (g Progress) IsNew() bool { return g.Timetable == 0 }
+
+// Follows reports whether the firings in the state are those of a timetable.
+func (g Progress) Follows(t Timetable) bool { return g.Timetable == t.Sum }
+
+// IsDueBy reports whether a firing up to an instant has yet to be decided.
+func (g Progress) IsDueBy(at Time) bool { return g.Next != 0 && g.Next <= at }
+
+// collectDueFirings moves the firings since the last plan into the backlog, and records those that will never start.
+func (p *planner) collectDueFirings() {
+	t := p.chain.Timetable
+	if p.state.Progress.IsNew() && t.isNever() {
+		return
+	}
+
+	// These do nothing unless the jobs were edited, or a clock was set.
+	p.undoRewind()
+	p.updateMembership()
+	if !p.state.Progress.Follows(t) {
+		p.changeTimetable()
+	}
+	p.rewindIfClockWasSetBack()
+
+	p.state.advance(t, p.in.Now)
+	if !t.isNever() {
+		p.assignToOwnChain(p.state.Progress.Decided) // This includes the firings that are dropped below.
+	}
+	p.wakeAt(p.state.Progress.Next)
+	p.trimBacklog(t)
+}
+
+// advance moves the firings up to an instant into the backlog.
+func (s *State) advance(t Schedule, upTo Time) {
+	for _, firings := range s.decideUpTo(t, upTo) {
+		s.Backlog.Firings.add(t, s.Progress.Since, firings)
+	}
+}
+
+// decideUpTo moves Decided over the firings up to an instant, and returns them.
+func (s *State) decideUpTo(t Schedule, upTo Time) Spans {
+	g := &s.Progress
+	if !g.IsDueBy(upTo) {
+		return nil
+	}
+	due := Span{g.Next, max(g.Next, t.Prev(upTo))}
+	g.Decided = due.Last
+	g.Next = s.Clocks.nextUndecided(t, g.Decided)
+	return s.Clocks.undecided(t, due)
+}
+
+// overduePeriods returns the periods up to an instant whose firings have yet to be decided. It needs no timetable.
+func (s *State) overduePeriods(upTo Time) Spans {
+	if !s.Progress.IsDueBy(upTo) {
+		return nil
+	}
+	return s.Clocks.undecided(instants{}, Span{s.Progress.Next, upTo})
+}

@@ -1,0 +1,47 @@
+package core
+
+// decideApproval ends an approval as a person has decided. The first decision that is stored wins.
+func (p *planner) decideApproval(q Request, j *Job) (*Work, Reply) {
+	w, reply := p.approvalToDecide(q, j)
+	if reply != Accepted {
+		return nil, reply
+	}
+	w.NoRetry = true
+	switch {
+	case q.Action == Approve:
+		w.end(Succeeded, 0)
+	case j.SkipOnReject:
+		w.end(Skipped, Rejected)
+	default:
+		w.end(Failed, Rejected)
+	}
+	return w, Accepted
+}
+
+// approvalToDecide returns the work that a decision is about. With Again, it reopens an approval that was not given.
+func (p *planner) approvalToDecide(q Request, j *Job) (*Work, Reply) {
+	r := p.state.Rounds.At(q.Firing)
+	if r == nil && q.Firing > max(p.in.Now, p.state.Progress.Decided) {
+		return nil, NotWaiting // A new round would take the place of that future firing.
+	}
+	if q.Again && p.waitsForFence() {
+		return nil, stillWaiting
+	}
+
+	w := r.Of(j.Name)
+	if w != nil && w.Phase == Waiting && !p.state.Fence.covers(r, w) {
+		if !p.chain.upstreamOf(r, w, j).allowsStart() {
+			return nil, NotWaiting
+		}
+		return w, Accepted
+	}
+
+	decisionStands := w != nil && (w.Result == Succeeded || w.Asked > q.Replaces)
+	if !q.Again || decisionStands {
+		return nil, NotWaiting
+	}
+	if reopened := p.addRequestedWork(q).Of(j.Name); reopened != nil {
+		return reopened, Accepted
+	}
+	return nil, StillRunning
+}

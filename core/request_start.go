@@ -1,0 +1,163 @@
+package core
+
+import "slices"
+
+// startManually applies StartJob, Backfill and StartRound.
+func (p *planner) startManually(q Request, j *Job) (*Work, Reply) {
+	leftToOwner := q.Again && slices.Contains(q.With, q.Job)
+	if q.Action != StartJob && !q.Again {
+		if reply := p.checkFirstRun(q); reply != Accepted {
+			return nil, reply
+		}
+	}
+	if !leftToOwner {
+		if reply := p.admit(q, j); reply != Accepted {
+			if j.Concurrency == Replace {
+				p.manualStartWaits = append(p.manualStartWaits, j.Name)
+			}
+			return nil, reply
+		}
+	}
+	r := p.addRequestedWork(q)
+	if r == nil {
+		return nil, StillRunning
+	}
+	w := r.Of(j.Name)
+	if !leftToOwner {
+		// The work is granted in the same write, so that Forbid sees it. It is retried only for the sake of steps.
+		w.Origin = Manual
+		w.NoRetry = q.NoRetry || q.Action == StartJob || len(p.chain.Jobs) == 1
+		p.grant(r, w, j)
+	}
+	return w, Accepted
+}
+
+// renewGrant grants a manual start again if an earlier write has applied its request, but that grant was not used.
+func (p *planner) renewGrant(q Request) Reply {
+	for r, w := range p.state.Rounds.all() {
+		if w.Request != q.ID || w.Origin != Manual || w.Phase != Waiting {
+			continue
+		}
+		j := p.chain.job(w.Job)
+		if j == nil || p.state.Fence.covers(r, w) || p.admit(q, j) != Accepted {
+			w.end(Cancelled, Resolved)
+			return Unconfirmed
+		}
+		p.grant(r, w, j)
+	}
+	return Accepted
+}
+
+// admit applies the concurrency policy and the shared limits to a manual start. If that has to wait, it cancels the
+// runs that it replaces, or asks for its slots.
+func (p *planner) admit(q Request, j *Job) Reply {
+	a := p.activityOf(j.Name)
+	run := Run{Chain: p.chain.Key, Job: j.Name, Firing: q.Firing, Request: q.ID, Attempt: 1}
+	switch {
+	case j.Concurrency == Forbid && a.isRunning():
+		return StillRunning
+	case j.Concurrency == Replace && len(a.runsHere) > 0:
+		p.out.Cancels = append(p.out.Cancels, a.runsHere...)
+		return stillWaiting
+	case p.lacksSlots(run, j):
+		p.out.Tickets = append(p.out.Tickets, Ticket{Run: run, Holder: p.in.Agent.Holder, Uses: j.Uses, Due: q.At})
+		return stillWaiting
+	}
+	return Accepted
+}
+
+// checkFirstRun implements "without -again, a backfill starts only a firing that has certainly not run".
+func (p *planner) checkFirstRun(q Request) Reply {
+	switch {
+	case p.state.showsGrant(q.Job, q.Firing):
+		return HasRun
+	case !p.hasCertainlyNotRun(q):
+		return MayHaveRun
+	case !p.roundHasReached(q):
+		return NotReached
+	case q.Action == StartRound: // Its instant is no firing, so no other chain can have it.
+		return Accepted
+	}
+
+	switch p.assignmentOf(q.Job, q.Firing) {
+	case assignedHere:
+		return Accepted
+	case assignedElsewhere:
+		return MayHaveRun
+	default:
+	}
+	p.out.AssignmentRequests = append(p.out.AssignmentRequests, p.assignmentRequest(q.Job, q.Firing))
+	giveUp := max(q.At, p.in.Agent.Reloaded) + RequestLimit // After an upgrade in place, the new agent has to ask again.
+	if p.in.Now > giveUp {
+		return Unconfirmed
+	}
+	p.wakeAfter(giveUp)
+	return stillWaiting
+}
+
+// showsGrant reports whether the state still shows that a job was granted for a firing.
+func (s *State) showsGrant(job string, firing Time) bool {
+	if w := s.Rounds.At(firing).Of(job); w != nil && (w.WasGranted || w.isRetry()) {
+		return true
+	}
+	return slices.ContainsFunc(s.Outbox, func(o Outcome) bool { return o.Job == job && o.Firing == firing && o.Holder != 0 })
+}
+
+// hasCertainlyNotRun looks for a proof that the job of a request has not run for its firing.
+func (p *planner) hasCertainlyNotRun(q Request) bool {
+	s := &p.state
+	mayHaveRunUnseen := q.Firing <= s.Membership.Joined.Of(q.Job) || s.Clocks.DecidedEarly.has(q.Firing)
+	if q.Action == Backfill && mayHaveRunUnseen {
+		return false
+	}
+	r := s.Rounds.At(q.Firing)
+	if w := r.Of(q.Job); w != nil {
+		// Work that another request has added may be the repeat of a run.
+		isOriginal := w.isScheduled() || q.Action == StartRound && w.Phase == Waiting
+		unstarted := w.Phase == Waiting || w.Result.provesNoStart()
+		return isOriginal && unstarted && !s.Fence.covers(r, w)
+	}
+	if s.NeverStarted.has(q.Firing) || p.inBacklog(q.Firing) {
+		return true
+	}
+	callerHasChecked := q.Action == StartRound || q.PassedOver && q.Firing > s.Fence.UpTo
+	return callerHasChecked && !p.hasRecordedRun(q.Job, q.Firing) // It may have run since that check.
+}
+
+// roundHasReached implements "a backfill of a step passes no approval, and no job that has yet to end".
+func (p *planner) roundHasReached(q Request) bool {
+	if p.chain.job(q.Job).isStep() && p.inBacklog(q.Firing) {
+		return false
+	}
+	r := p.state.Rounds.At(q.Firing)
+	for _, j := range p.chain.jobsBefore(q.Job) {
+		result := q.Ended[j.Name]
+		if w := r.Of(j.Name); w != nil {
+			if w.Phase != Settled {
+				return false
+			}
+			result = w.Result
+		}
+		if j.Approval && result != Succeeded {
+			return false
+		}
+	}
+	return true
+}
+
+// jobsBefore returns the jobs that a step follows, directly or through others.
+func (c *Chain) jobsBefore(step string) (jobs []*Job) {
+	needed := map[string]bool{step: true}
+	for _, j := range slices.Backward(c.Jobs) {
+		if !needed[j.Name] {
+			continue
+		}
+		if j.Name != step {
+			jobs = append(jobs, j)
+		}
+		for _, name := range j.After {
+			needed[name] = true
+		}
+	}
+	return jobs
+}

@@ -1,0 +1,78 @@
+package core
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+)
+
+// Round is the work of all jobs of a chain for one firing, or of one start that stands for no firing.
+type Round struct {
+	Firing Time   // 0 for such a start
+	Work   []Work // one for each job; a step comes after the jobs that it follows
+}
+
+// Of returns the work of a job, or nil if the job is not part of the round. r may be nil.
+func (r *Round) Of(job string) *Work {
+	if r == nil {
+		return nil
+	}
+	for i := range r.Work {
+		if r.Work[i].Job == job {
+			return &r.Work[i]
+		}
+	}
+	return nil
+}
+
+// IsOver reports whether all work of the round is settled.
+func (r *Round) IsOver() bool {
+	return !slices.ContainsFunc(r.Work, func(w Work) bool { return w.Phase != Settled })
+}
+
+// earliestGrant returns the instant before which no state can have granted some work.
+func (r *Round) earliestGrant(w *Work) Time { return max(r.Firing, w.Asked) + w.RetryDelays }
+
+// Rounds are the open rounds of a chain, in the order of their firings.
+type Rounds []Round
+
+// At returns the round of a firing, or nil if it is not open.
+func (rs Rounds) At(firing Time) *Round {
+	i, found := slices.BinarySearchFunc(rs, firing, func(r Round, at Time) int { return cmp.Compare(r.Firing, at) })
+	if !found || firing == 0 {
+		return nil
+	}
+	return &rs[i]
+}
+
+// Insert adds a round after those with the same or an earlier firing, and returns it.
+func (rs *Rounds) Insert(r Round) *Round {
+	i := len(*rs)
+	for i > 0 && (*rs)[i-1].Firing > r.Firing {
+		i--
+	}
+	*rs = slices.Insert(*rs, i, r)
+	return &(*rs)[i]
+}
+
+// all yields the work of all rounds, oldest first.
+func (rs Rounds) all() iter.Seq2[*Round, *Work] {
+	return func(yield func(*Round, *Work) bool) {
+		for i := range rs {
+			r := &rs[i]
+			for k := range r.Work {
+				if !yield(r, &r.Work[k]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (rs Rounds) clone() Rounds {
+	rs = slices.Clone(rs)
+	for i := range rs {
+		rs[i].Work = slices.Clone(rs[i].Work)
+	}
+	return rs
+}

@@ -1,0 +1,157 @@
+package core
+
+// backlogRules drop the firings from the backlog that will never start. All apply, in this order. They work on whole
+// spans, so the firings of a long outage cost one outcome for each cause. Each rule has a transcript with its name in
+// testdata/rules.
+var backlogRules = []struct {
+	name  string
+	apply func(trimmer)
+}{
+	{"backlog-decided-elsewhere", dropDecidedElsewhere},
+	{"backlog-fenced", dropFenced},
+	{"backlog-disabled", dropDisabled},
+	{"backlog-paused", dropPaused},
+	{"backlog-clock-jump", dropJumpedOver},
+	{"backlog-down", dropDueWhileDown},
+	{"backlog-single-node", dropAllButNewestOnSingleNode},
+	{"backlog-deadline", dropTooLate},
+	{"backlog-run-once", dropAllButNewestForRunOnce},
+	{"backlog-overflow", dropOverflow},
+}
+
+// trimmer is what the backlogRules work with.
+type trimmer struct {
+	*planner
+	schedule Schedule // of the firings in the backlog
+	policy   *Job     // see Chain.backlogPolicy
+}
+
+// trimBacklog applies the backlogRules.
+func (p *planner) trimBacklog(t Schedule) {
+	b := trimmer{planner: p, schedule: t, policy: p.chain.backlogPolicy()}
+	for _, rule := range backlogRules {
+		if p.state.Backlog.isEmpty() {
+			return
+		}
+		rule.apply(b)
+	}
+}
+
+// drop removes the firings in a period from the backlog, and records them.
+func (b trimmer) drop(period Span, v verdict) {
+	for _, firings := range b.state.Backlog.Firings.cut(b.schedule, period.First, period.Last) {
+		b.recordFirings(firings, firings.count(b.schedule), v)
+		if v.result.provesNoStart() {
+			b.state.noteNeverStarted(b.schedule, firings, v.result)
+		}
+	}
+}
+
+func (b trimmer) dropUpTo(last Time, v verdict) { b.drop(Span{0, last}, v) }
+
+// pastDeadline returns the newest instant whose startingDeadline has passed.
+func (b trimmer) pastDeadline() Time { return b.in.Now - b.policy.Deadline - 1 }
+
+// dropDecidedElsewhere implements "the cluster leaves out the firings that a node has run without a majority". It also
+// covers runs under a state that was lost. These firings get no outcome here, because they have their records.
+func dropDecidedElsewhere(b trimmer) {
+	if b.chain.SingleNode {
+		return
+	}
+	jobs := b.storedFirstJobs()
+	for _, period := range b.periodsDecidedInOtherLanes(jobs...) {
+		b.state.Backlog.Firings.cut(b.schedule, period.First, period.Last)
+	}
+	if len(jobs) > 1 {
+		return // The run of one says nothing about the others. See ranInAnotherState.
+	}
+	for _, firing := range b.firingsWithRuns(jobs...) {
+		b.state.Backlog.Firings.cut(b.schedule, firing, firing)
+	}
+}
+
+// dropFenced implements "the firings up to a fence are recorded as fenced and never start".
+func dropFenced(b trimmer) {
+	b.dropUpTo(b.state.Fence.UpTo, mayHaveRun)
+}
+
+// dropDisabled implements "the waiting work of a job that is removed or disabled is dropped and recorded".
+func dropDisabled(b trimmer) {
+	if len(b.chain.enabledFirstJobs()) == 0 {
+		b.dropUpTo(b.in.Now, missed(Changed))
+	}
+}
+
+// dropPaused implements "the firings in a pause are skipped, and not caught up". With several first jobs the others
+// may have to run, so wasPausedWhenDue decides for each.
+func dropPaused(b trimmer) {
+	if len(b.chain.firstJobs()) != 1 {
+		return
+	}
+	for _, pause := range b.pauses(b.policy.Name) {
+		b.drop(pause, skipped(Paused))
+	}
+}
+
+// dropJumpedOver implements "firings that the clock was set forward over are not caught up". Those that were already
+// waiting before the clock went wrong stay.
+func dropJumpedOver(b trimmer) {
+	jump := b.in.Agent.ClockJump
+	first := max(jump.First, b.state.Clocks.BacklogUpTo+1)
+	b.drop(Span{first, min(jump.Last, b.pastDeadline())}, missed(ClockJump))
+}
+
+// dropDueWhileDown implements "onMissed: skip" for the time before this agent started. In a cluster, a firing still
+// starts within its deadline.
+func dropDueWhileDown(b trimmer) {
+	switch {
+	case b.policy.queues():
+	case b.chain.SingleNode:
+		b.dropUpTo(b.in.Agent.Started, missed(Down))
+	default:
+		b.dropUpTo(min(b.in.Agent.Started, b.pastDeadline()), missed(Down))
+	}
+}
+
+// dropAllButNewestOnSingleNode implements "an agent that was frozen or suspended starts only the newest firing". The
+// firings of an upgrade in place all start.
+func dropAllButNewestOnSingleNode(b trimmer) {
+	newest := b.state.Backlog.newest()
+	if b.chain.SingleNode && !b.policy.queues() && newest > b.pastDeadline() {
+		resumed := min(b.in.Agent.Resumed, b.in.Now)
+		b.drop(Span{resumed + 1, newest - 1}, missed(Superseded))
+	}
+}
+
+// dropTooLate implements startingDeadline, and for firings that queue, startingDeadlineSeconds.
+func dropTooLate(b trimmer) {
+	if wait := b.policy.longestWait(); wait != 0 {
+		b.dropUpTo(b.in.Now-wait-1, b.tooLate(b.policy))
+	}
+}
+
+// dropAllButNewestForRunOnce implements "onMissed: run-once". Firings within their deadline are not missed yet, so
+// they stay unless they would queue for a slot. With run-all, no rule drops anything below the limits.
+func dropAllButNewestForRunOnce(b trimmer) {
+	if b.policy.OnMissed != RunOnce {
+		return
+	}
+	last := b.state.Backlog.newest() - 1
+	if !b.policy.needsSlots() {
+		last = min(last, b.pastDeadline())
+	}
+	b.dropUpTo(last, missed(Superseded))
+}
+
+// dropOverflow implements "at most 1,000 firings wait to catch up; only the newest are run".
+func dropOverflow(b trimmer) {
+	room := b.chain.MaxWaiting
+	if b.chain.firstJobsQueueDifferently() {
+		// Firings also wait in rounds then. If those did not count, they would push out the backlog one by one.
+		for _, j := range b.chain.enabledFirstJobs() {
+			room = min(room, max(1, b.chain.MaxWaiting-b.chain.queueLength(b.state.Rounds, j)))
+		}
+	}
+	oldestKept := b.state.Backlog.Firings.oldestOfNewest(b.schedule, room)
+	b.dropUpTo(oldestKept-1, missed(Overflow))
+}

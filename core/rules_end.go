@@ -1,0 +1,276 @@
+package core
+
+// endRules say why waiting work will never start. The first one that applies decides. Each rule has a transcript with
+// its name in testdata/rules.
+var endRules = []struct {
+	name  string
+	scope scope
+	check func(*candidate) verdict
+}{
+	{"end-fenced", allWork, mayHaveRunInLostState},
+	{"end-job-removed", allWork, jobWasRemoved},
+	{"end-retry-resolved", retries, retryWasResolved},
+	{"end-retry-superseded", retries, retryWasSuperseded},
+	{"end-upstream-moved", firstAttempts, upstreamRanInAnotherChain},
+	{"end-upstream-failed", firstAttempts, upstreamDidNotSucceed},
+	{"end-paused", ownFirings, wasPausedWhenDue},
+	{"end-unable", allWork, ownerCannotRunJob},
+	{"end-down", ownFirings, wasDueWhileDown},
+	{"end-deadline", ownFirings | ownSteps, deadlineHasPassed},
+	{"end-overflow", ownFirings | ownSteps, tooManyAreWaiting},
+	{"end-step-last-failed", ownSteps, stepFailedLastTime},
+	{"end-run-once", ownFirings, onlyNewestCatchesUp},
+	{"end-last-failed", ownFirings, jobFailedLastTime},
+	{"end-forbid", ownFirings, forbidOverlap},
+	{"end-replace", ownFirings, replaceIsNotPossible},
+}
+
+// scope is a set of the kinds of waiting work.
+type scope uint8
+
+const (
+	// ownFirings are the first attempts of the first jobs on which this node decides.
+	ownFirings scope = 1 << iota
+	// ownSteps are the first attempts of the steps on which this node decides.
+	ownSteps
+	// othersWork is the first attempts on which another node decides. Only that node knows its own pauses and records.
+	othersWork
+	// repeats are the first attempts with the origin Repeated. A person has asked for them, so few rules apply.
+	repeats
+	retries
+
+	firstAttempts = ownFirings | ownSteps | othersWork
+	allWork       = firstAttempts | repeats | retries
+)
+
+func (c *candidate) scope() scope {
+	switch {
+	case c.work.isRetry():
+		return retries
+	case c.work.Origin == Repeated:
+		return repeats
+	case c.job == nil || !c.decides(c.work.Job):
+		return othersWork
+	case c.job.isStep():
+		return ownSteps
+	}
+	return ownFirings
+}
+
+// verdict says how work ends without starting.
+type verdict struct {
+	result Result
+	cause  Cause
+}
+
+var (
+	undecided  = verdict{}
+	mayHaveRun = verdict{Unknown, Fenced}
+)
+
+func missed(cause Cause) verdict    { return verdict{Missed, cause} }
+func skipped(cause Cause) verdict   { return verdict{Skipped, cause} }
+func cancelled(cause Cause) verdict { return verdict{Cancelled, cause} }
+
+// reasonToEnd applies the endRules.
+func (c *candidate) reasonToEnd() verdict {
+	kind := c.scope()
+	for _, rule := range endRules {
+		if rule.scope&kind == 0 {
+			continue
+		}
+		if v := rule.check(c); v != undecided {
+			return v
+		}
+	}
+	return undecided
+}
+
+// mayHaveRunInLostState implements "if the cluster has lost the state of a step that was ready, the round stops there".
+// The same holds for firings and retries.
+func mayHaveRunInLostState(c *candidate) verdict {
+	if c.state.Fence.covers(c.round, c.work) {
+		return mayHaveRun
+	}
+	return undecided
+}
+
+// jobWasRemoved implements "the waiting work of a job that is removed, disabled or moved to another chain is dropped and
+// recorded". All later rules can rely on candidate.job.
+func jobWasRemoved(c *candidate) verdict {
+	if c.job == nil || c.job.Disabled {
+		return c.dropped()
+	}
+	return undecided
+}
+
+// ownerCannotRunJob implements "a job that its node can't run is recorded as disabled". A step waits until it is
+// reached, because it may have another owner by then.
+func ownerCannotRunJob(c *candidate) verdict {
+	if c.job.Unable && c.upstream.settled && c.owns(c.job.Name) {
+		return c.dropped()
+	}
+	return undecided
+}
+
+// dropped is the verdict on work whose job can't run any more. The firing of a retry has run, so it is not missed.
+func (c *candidate) dropped() verdict {
+	if c.work.isRetry() {
+		return cancelled(Changed)
+	}
+	return missed(Changed)
+}
+
+// retryWasResolved implements "a manual run that succeeds ends the pending retry" for runs in another lane. Within one
+// state, resolveRetries does that.
+func retryWasResolved(c *candidate) verdict {
+	if c.retryResolvedAt(c.work.Job, c.round.Firing) > max(c.round.Firing, c.work.Asked) {
+		return cancelled(Resolved)
+	}
+	return undecided
+}
+
+// retryWasSuperseded implements "a newer firing ends the retries of the one before" for firings in another lane. Within
+// one state, supersedeOlderRetries does that.
+func retryWasSuperseded(c *candidate) verdict {
+	if c.work.isScheduled() && !c.job.isStep() && c.newerFiringRanInOtherLane(c.work.Job, c.round.Firing) {
+		return cancelled(Superseded)
+	}
+	return undecided
+}
+
+// upstreamRanInAnotherChain implements "a job that joins a chain is skipped there for earlier firings, and so are the
+// steps after it, even with all_done". The job may still be running in its old chain.
+func upstreamRanInAnotherChain(c *candidate) verdict {
+	for _, name := range c.job.After {
+		before := c.chain.work(c.round, name)
+		if before != nil && before.Result == Skipped && before.Cause == Changed {
+			return skipped(Changed)
+		}
+	}
+	return undecided
+}
+
+// upstreamDidNotSucceed implements "a step runs when all jobs before it have succeeded".
+func upstreamDidNotSucceed(c *candidate) verdict {
+	if c.upstream.obstacle != 0 {
+		return verdict{c.upstream.obstacle, Upstream}
+	}
+	return undecided
+}
+
+// wasPausedWhenDue implements "the firings in a pause are skipped, and not caught up".
+func wasPausedWhenDue(c *candidate) verdict {
+	if c.work.isScheduled() && c.isPaused(c.job.Name, c.round.Firing) {
+		return skipped(Paused)
+	}
+	return undecided
+}
+
+// wasDueWhileDown does for one first job what dropDueWhileDown does for all, if the backlog has kept the firing for
+// another first job.
+func wasDueWhileDown(c *candidate) verdict {
+	if !c.chain.SingleNode || c.round.Firing > c.in.Agent.Started {
+		return undecided
+	}
+	mayWait := c.job.queues() || !c.work.isScheduled() || c.work.Replacing
+	if !mayWait && c.chain.firstJobsQueueDifferently() {
+		return missed(Down)
+	}
+	return undecided
+}
+
+// deadlineHasPassed implements startingDeadline, and for firings that queue, startingDeadlineSeconds.
+func deadlineHasPassed(c *candidate) verdict {
+	if c.work.NotAfter != 0 && c.in.Now > c.work.NotAfter {
+		return c.tooLate(c.job)
+	}
+	return undecided
+}
+
+// tooLate is the verdict on firings of a job whose deadline has passed.
+func (p *planner) tooLate(j *Job) verdict {
+	if p.in.Roles[j.Name] == Recorder {
+		return missed(NoNode)
+	}
+	return missed(Late)
+}
+
+// tooManyAreWaiting implements "at most 1,000 rounds wait for a job; the oldest are recorded as missed". Long chains
+// allow fewer, so that the state fits into its store.
+func tooManyAreWaiting(c *candidate) verdict {
+	newer := c.activity.newerWaiting
+	if newer >= c.chain.MaxWaiting && c.queueOverflows() {
+		return missed(Overflow)
+	}
+	if c.job.isStep() && newer >= MaxWork/len(c.round.Work) {
+		return missed(Overflow)
+	}
+	return undecided
+}
+
+// queueOverflows reports whether the work is one of too many that wait for nothing but their own job. Their number does
+// not rise during a pass, so a queue that fits is not counted again.
+func (c *candidate) queueOverflows() bool {
+	if !c.upstream.settled || c.activity.queueFits {
+		return false
+	}
+	c.activity.queueFits = c.chain.queueLength(c.state.Rounds, c.job) <= c.chain.MaxWaiting
+	return !c.activity.queueFits
+}
+
+// stepFailedLastTime implements onlyIfLastSucceeded for a step. It decides when it is the step's turn.
+func stepFailedLastTime(c *candidate) verdict {
+	if c.upstream.settled && !c.activity.isBusy() && c.isHaltedByFailure(c.job) {
+		return missed(LastFailed)
+	}
+	return undecided
+}
+
+// onlyNewestCatchesUp implements "onMissed: run-once". Of several firings that wait to be caught up, only the newest runs.
+func onlyNewestCatchesUp(c *candidate) verdict {
+	if c.work.Origin != CatchUp || c.job.OnMissed != RunOnce {
+		return undecided
+	}
+	newerRoundMayBeOver := c.work.wasOvertaken() || c.chain.firstJobsQueueDifferently()
+	if c.newerFiringWaits() || newerRoundMayBeOver && c.newerFiringWasDue() {
+		return missed(Superseded)
+	}
+	return undecided
+}
+
+// jobFailedLastTime implements onlyIfLastSucceeded for a first job. Catch-up work first waits for the run before it.
+func jobFailedLastTime(c *candidate) verdict {
+	awaitsResult := c.work.Origin == CatchUp && c.activity.isBusy()
+	if !awaitsResult && c.isHaltedByFailure(c.job) {
+		return skipped(LastFailed)
+	}
+	return undecided
+}
+
+// forbidOverlap implements "concurrencyPolicy: Forbid": a firing is skipped while the job runs on a node that is alive,
+// or waits for a slot.
+func forbidOverlap(c *candidate) verdict {
+	if c.job.Concurrency != Forbid || c.work.Origin == CatchUp {
+		return undecided
+	}
+	if c.activity.isRunning() || c.activity.olderIsQueued {
+		return skipped(Running)
+	}
+	return undecided
+}
+
+// replaceIsNotPossible implements the limits of "concurrencyPolicy: Replace". A node can't cancel the run of another
+// one, and a firing that has yet to start is itself replaced by a newer one.
+func replaceIsNotPossible(c *candidate) verdict {
+	if c.job.Concurrency != Replace || c.work.Origin == CatchUp {
+		return undecided
+	}
+	if c.activity.runsElsewhere && !c.work.Replacing {
+		return skipped(Running)
+	}
+	if c.activity.newerWaiting > 0 || c.work.wasOvertaken() && c.newerFiringWasDue() {
+		return skipped(Superseded)
+	}
+	return undecided
+}

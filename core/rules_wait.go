@@ -1,0 +1,123 @@
+package core
+
+import "slices"
+
+// waitRules say why work that may still start is not granted now. The first one that applies decides. Each rule has a
+// transcript with its name in testdata/rules.
+var waitRules = []struct {
+	name  string
+	check func(*candidate) bool
+}{
+	{"wait-upstream", waitsForUpstream},
+	{"wait-approval", waitsForApproval},
+	{"wait-owner", waitsForOwner},
+	{"wait-delay", waitsForDelay},
+	{"wait-older-firing", waitsForOlderFiring},
+	{"wait-paused", waitsForEndOfPause},
+	{"wait-manual-start", waitsForManualStart},
+	{"wait-turn", waitsForItsTurn},
+	{"wait-replace", cancelsRunsAndWaits},
+	{"wait-running", waitsForRunningJob},
+}
+
+// mustWait applies the waitRules.
+func (c *candidate) mustWait() bool {
+	for _, rule := range waitRules {
+		if rule.check(c) {
+			return true
+		}
+	}
+	return false
+}
+
+// waitsForUpstream implements "after": a step waits until the jobs before it have ended, with all their retries.
+func waitsForUpstream(c *candidate) bool { return !c.upstream.settled }
+
+// waitsForApproval implements "a step with approval waits until a person decides".
+func waitsForApproval(c *candidate) bool { return c.job.Approval }
+
+// waitsForOwner implements "only the owner of a job grants its work". This chooses the node. It is not what prevents a
+// second start, because two nodes can both take themselves for the owner.
+func waitsForOwner(c *candidate) bool { return !c.owns(c.job.Name) }
+
+// waitsForDelay implements the delay before a retry, and that before catching up.
+func waitsForDelay(c *candidate) bool {
+	c.shortenImpossibleDelay()
+	c.wakeAt(c.work.NotBefore)
+	return c.work.NotBefore > c.in.Now
+}
+
+// shortenImpossibleDelay begins a delay anew if it ends later than the job allows. Then the clocks were ahead, or the
+// job was edited.
+func (c *candidate) shortenImpossibleDelay() {
+	w := c.work
+	longest := max(c.job.Retry.MaximumDelay, c.job.CatchUpDelay, RequestLimit)
+	if w.NotBefore <= c.in.Now+longest+ClockTolerance {
+		return
+	}
+	w.NotBefore = c.in.Now
+	if w.isRetry() {
+		w.NotBefore += c.job.Retry.delay(w.Job, c.round.Firing, w.Attempt-1)
+	}
+}
+
+// waitsForOlderFiring implements "firings that wait start oldest first".
+func waitsForOlderFiring(c *candidate) bool {
+	if c.activity.olderIsQueued {
+		return true
+	}
+	queues := c.work.Origin == CatchUp || c.job.needsSlots()
+	return queues && c.work.isScheduledFirstAttempt() && c.olderFiringIsInBacklog()
+}
+
+// waitsForEndOfPause implements "the retries, steps and backlog of a paused job wait until it is resumed".
+func waitsForEndOfPause(c *candidate) bool {
+	return c.work.Origin != Repeated && c.isPaused(c.job.Name, c.in.Now)
+}
+
+// waitsForManualStart lets a manual start of a job with Replace go first. It would otherwise cancel each run of the
+// queue in turn.
+func waitsForManualStart(c *candidate) bool {
+	return c.takesTurns() && slices.Contains(c.manualStartWaits, c.job.Name)
+}
+
+// waitsForItsTurn implements "a step runs one round at a time", and the same for catching up. Unlike a first job, a
+// step also waits for a run on a silent node.
+func waitsForItsTurn(c *candidate) bool {
+	if !c.takesTurns() {
+		return false
+	}
+	a := c.activity
+	olderRoundGoesFirst := !c.work.isRetry() && (a.retryWaits || a.olderCatchUpWaits)
+	if a.isRunning() || olderRoundGoesFirst {
+		return true
+	}
+	return c.job.isStep() && (a.runsOnSilentNode || c.in.Facts[c.job.Name].isRunningOutside(c.chain.lane()))
+}
+
+// takesTurns reports whether the work runs after that of the earlier rounds, whatever the concurrency policy says.
+func (c *candidate) takesTurns() bool {
+	return c.work.Origin == CatchUp || c.job.isStep() && c.work.Origin != Repeated
+}
+
+// cancelsRunsAndWaits implements "concurrencyPolicy: Replace": the firing cancels the runs on this node, and starts
+// when they have ended, however long that takes.
+func cancelsRunsAndWaits(c *candidate) bool {
+	if c.job.Concurrency != Replace || len(c.activity.runsHere) == 0 || c.work.isRetry() {
+		return false
+	}
+	c.out.Cancels = append(c.out.Cancels, c.activity.runsHere...)
+	c.work.Replacing = true
+	c.work.NotAfter = 0
+	for _, old := range c.state.Rounds.all() {
+		if old.Job == c.work.Job && old.isHeldBy(c.in.Agent.Holder) {
+			old.NoRetry = true // It ends as a failure if it has timed out meanwhile.
+		}
+	}
+	return true
+}
+
+// waitsForRunningJob implements Forbid and Replace for work that they do not skip, such as a retry.
+func waitsForRunningJob(c *candidate) bool {
+	return c.job.Concurrency != Allow && c.activity.isRunning()
+}

@@ -1,0 +1,67 @@
+package core
+
+// Time is an instant in Unix milliseconds, or a duration in milliseconds. The instant 0 stands for none.
+type Time int64
+
+// sooner returns the lower of two times. The first may be 0 for none.
+func sooner(a, b Time) Time {
+	if a == 0 {
+		return b
+	}
+	return min(a, b)
+}
+
+// Schedule enumerates firings. Its methods are pure functions.
+type Schedule interface {
+	// Next returns the first firing after an instant, or 0.
+	Next(after Time) Time
+	// Prev returns the last firing up to an instant, or 0.
+	Prev(upTo Time) Time
+	// Count returns the number of firings between two instants.
+	Count(after, upTo Time) int64
+}
+
+// Portable is a Schedule that can be stored as text. A node that has never had the schedule can then take over its
+// backlog, as in a rolling update.
+type Portable interface {
+	Schedule
+	// Plain returns the same schedule without its excepted dates.
+	Plain() Schedule
+	// Text describes Plain, with its zone. It is "" if that is too long to store.
+	Text() string
+	// Parse is the inverse of Text, for any schedule. It returns nil if this node can't compute that schedule.
+	Parse(text string) Schedule
+}
+
+// Timetable is the schedule of a chain, with a checksum by which the nodes recognise it.
+type Timetable struct {
+	Schedule
+	// The low 32 bits of Sum stand for the schedule and the zone, and are not 0. The others stand for the
+	// excepted dates.
+	Sum uint64
+}
+
+// Never is the timetable of a chain that is disabled or removed, runs only on request, or gets its firings in
+// another lane.
+var Never = Timetable{never{}, 1}
+
+func (t Timetable) isNever() bool { return t.Sum == Never.Sum }
+
+// sameExceptForDates reports whether the timetable with another sum differs at most in its excepted dates.
+func (t Timetable) sameExceptForDates(sum uint64) bool {
+	const scheduleBits = 1<<32 - 1
+	return t.Sum&scheduleBits == sum&scheduleBits
+}
+
+type never struct{}
+
+func (never) Next(Time) Time        { return 0 }
+func (never) Prev(Time) Time        { return 0 }
+func (never) Count(_, _ Time) int64 { return 0 }
+
+// instants is the schedule that has every instant. With it, Spans are plain periods of time.
+type instants struct{}
+
+func (instants) Next(after Time) Time         { return after + 1 }
+func (instants) Prev(upTo Time) Time          { return upTo }
+func (instants) Count(after, upTo Time) int64 { return int64(upTo - after) }

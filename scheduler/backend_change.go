@@ -1,0 +1,59 @@
+package scheduler
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// backendChangeLimit is how long a change of the backend may take, with its restarts. A job that has records but no
+// state after that was absent for some time.
+const backendChangeLimit core.Time = 24 * 3_600_000
+
+// continueOnNewBackend fences the firings that were due while the cluster used another backend, or changed to this one.
+// A new state continues after the newest record, so that they get one too. It reports whether s has changed.
+func (p *planned) continueOnNewBackend(c *jobChain, s *core.State, fence *core.Time) (changed bool) {
+	since := millis(p.backend.Since)
+	if c.lane != shared || since == 0 {
+		return false
+	}
+	if s.Progress.IsNew() && c.loaded <= since+backendChangeLimit && p.d.roles.Role(c.key(), c.name) != core.Bystander {
+		last := millis(p.newestFiring(p.entries[c.name].job, c.loaded))
+		if last != 0 && c.table.Prev(c.loaded) > last {
+			s.Progress = core.Progress{Timetable: c.table.Sum, Since: last, Decided: last, Next: c.table.Next(last)}
+			since = max(since, c.loaded)
+			changed = true
+		}
+	}
+	if s.Progress.IsDueBy(since) {
+		*fence = max(*fence, since)
+	}
+	return changed
+}
+
+// knownRuns returns the known runs of a job that count for this node: the ended ones, oldest first, and then the others.
+func (p *planned) knownRuns(job *Job) []history.Run {
+	h, node := p.d.history, p.scope(job)
+	if node == "" {
+		return append(h.ClusterRuns(job.Name, history.DefaultLimits().RunsPerJob), h.Running(job.Name)...)
+	}
+	return append(h.Runs(job.Name), slices.DeleteFunc(h.Running(job.Name), func(r history.Run) bool { return r.Node != node })...)
+}
+
+// newestFiring returns the newest firing of a job up to an instant that has a record.
+func (p *planned) newestFiring(job *Job, upTo core.Time) (at time.Time) {
+	for _, r := range p.knownRuns(job) {
+		if job.firesAt(r.Firing) && millis(r.Firing) <= upTo {
+			at = timing.Later(at, r.Firing)
+		}
+	}
+	for _, m := range p.d.history.ClusterMissed(job.Name, 1) {
+		if node := p.scope(job); (node == "" || m.Node == node) && job.firesAt(m.Firing) && millis(m.Firing) <= upTo {
+			at = timing.Later(at, m.Firing)
+		}
+	}
+	return at
+}

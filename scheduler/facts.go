@@ -1,0 +1,123 @@
+package scheduler
+
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// This file copies records and pauses from the history for the core, which decides what they mean.
+
+// Facts implements core.Cluster.
+func (r *roles) Facts(l core.Lane, job string) core.JobFacts {
+	e := r.d.plan.entries[job]
+	if e == nil {
+		return core.JobFacts{Pauses: r.Pauses(job)}
+	}
+	facts := r.factsOf(e)
+	if facts.NodeWithUnseenRun(l) != "" {
+		e.awaitsRecord = true
+	}
+	return facts
+}
+
+func (r *roles) factsOf(e *entry) core.JobFacts {
+	facts := core.JobFacts{Pauses: r.Pauses(e.name)}
+	for _, inst := range e.instances {
+		facts.RunsHere = facts.RunsHere || inst.request == nil
+	}
+	r.d.history.VisitRuns(e.name, r.d.plan.scope(e.lastJob), func(run *history.Run) {
+		record := core.Record{
+			Firing: millis(run.Firing), Asked: millis(run.Repeat), Attempt: run.Attempt,
+			Started: millis(run.StartedAt), Ended: millis(run.FinishedAt), Result: results[run.Outcome],
+			Manual: run.Trigger == string(TriggerManual), Inferred: run.Inferred, AloneSince: millis(run.AloneSince),
+		}
+		if run.Outcome != "" {
+			facts.Ended = append(facts.Ended, record)
+			return
+		}
+		record.Node, record.Contact = run.Node, r.contactWith(run.Node)
+		record.FormerState = run.Local || run.StartedAt.Before(e.moved)
+		facts.Running = append(facts.Running, record)
+	})
+	return facts
+}
+
+func (r *roles) contactWith(node string) core.Contact {
+	switch {
+	case node == r.d.node() || !r.hears(node):
+		return core.NoContact
+	case r.connected(node):
+		return core.DirectContact
+	}
+	return core.Heard
+}
+
+// haltedByFailure reports whether onlyIfLastSucceeded keeps a configured job from starting.
+func (r *roles) haltedByFailure(e *entry, s *core.State) bool {
+	return e.job.OnlyIfLastSucceeded && r.factsOf(e).HaltedByFailure(e.job.rules(shared), s.LastFailure.Of(e.name), millis(r.d.now()))
+}
+
+// Pauses returns when a job was or is paused, in any order.
+func (r *roles) Pauses(job string) []core.Span {
+	periods := r.d.history.Pauses.Periods(job)
+	for _, s := range r.d.history.Pauses.Ended(job) {
+		if millis(s.Last) <= millis(r.d.now())+core.ClockTolerance { // or a clock was ahead
+			periods = append(periods, s)
+		}
+	}
+	p, ok := r.d.history.Pause(job)
+	if !ok {
+		return spansOf(periods)
+	}
+	if now := millis(r.d.now()); millis(p.Since) > now+core.ClockTolerance { // the clock was set back, and the job shows as paused
+		periods = append(periods, history.Span{First: timeOf(now - core.ClockTolerance), Last: p.Period().Last})
+	} else if !p.Everywhere {
+		periods = append(periods, p.Period())
+	}
+	return spansOf(periods)
+}
+
+func spansOf(periods []history.Span) (spans []core.Span) {
+	for _, s := range periods {
+		spans = append(spans, core.Span{First: millis(s.First), Last: millis(s.Last)})
+	}
+	return spans
+}
+
+// runsUnseenOn returns another node with a run of a job that the state in a lane does not show, or "".
+func (r *roles) runsUnseenOn(job string, l core.Lane) string {
+	return r.factsOf(r.d.plan.recorded(job)).NodeWithUnseenRun(l)
+}
+
+// OnRemoteRecords takes in the records of other nodes: work may wait for a run that no state has.
+func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, n := range news {
+		if n.Run == nil {
+			continue
+		}
+		e := d.plan.configured(n.Run.Job)
+		if e == nil || e.chain == nil {
+			continue
+		}
+		usesAloneLane := !n.Run.AloneSince.IsZero() || e.chain.fallback.Used()
+		if usesAloneLane || n.Dropped || e.awaitsRecord {
+			e.awaitsRecord = false
+			d.plan.touch(e.chain)
+			d.wakeLoop()
+		}
+	}
+}
+
+// RecordDelay implements core.Cluster.
+func (r *roles) RecordDelay() core.Time { return core.Time(r.recordDelay().Milliseconds()) }
+
+func (r *roles) recordDelay() time.Duration {
+	if r.view != nil && r.view.Lease() != nil {
+		return pageWait
+	}
+	return deliverAfter
+}
