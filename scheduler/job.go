@@ -178,6 +178,9 @@ type Job struct {
 	CPULimit         float64  // in cores, > 0; 0: none
 	Crontab          *Crontab // set for jobs of this machine's own crontabs
 
+	// Splay is the upper bound of the delay of scheduled first attempts; 0: none. See SplayOn.
+	Splay time.Duration
+
 	StartingDeadline time.Duration // how late a firing may start; 0: never late
 	// OnMissed is the policy for firings that could not run when they were due. They may start up to
 	// MissedWithin after their instant (0: at any time), up to CatchupJitter after the agent starts.

@@ -1,0 +1,18 @@
+package scheduler
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"time"
+)
+
+// SplayOn returns how long a node delays the job's scheduled starts. The delay is a whole number of seconds
+// below Splay. It depends only on Splay and the two names, so every node can compute it for every other.
+func (j *Job) SplayOn(node string) time.Duration {
+	seconds := j.Splay / time.Second
+	if seconds <= 0 {
+		return 0
+	}
+	sum := sha256.Sum256([]byte(j.Name + "\x00" + node))
+	return time.Duration(binary.BigEndian.Uint32(sum[:])) % seconds * time.Second
+}
