@@ -7,11 +7,22 @@ type RosterMember struct {
 	Name    string `json:"name"`
 	Address string `json:"address"`
 	Vote    bool   `json:"vote"`
+	// Role is RoleVoter or RoleWorker, as an operator has chosen. A voter may still wait for its vote. Agents before
+	// 0.4 do not send it.
+	Role string `json:"role,omitempty"`
+	// Version is that of the member's program. It is absent if the member has not answered since the agent started.
+	Version string `json:"version,omitempty"`
 	// JobSetID is absent if the member did not answer when it was last asked.
 	JobSetID string `json:"job_set_id,omitempty"`
 	// Note follows the name in a sentence, and says why the member has no vote, or that it is behind.
 	Note string `json:"note,omitempty"`
 }
+
+// The roles of a member.
+const (
+	RoleVoter  = "voter"
+	RoleWorker = "worker" // has no vote, and runs only the Leader and PreferLeader jobs whose nodes name it
+)
 
 // InviteRequest is the body of POST /cluster/invite.
 type InviteRequest struct {
