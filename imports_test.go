@@ -32,7 +32,7 @@ var mayImport = map[string][]string{
 	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "scheduler/...", "store",
 		"internal/notify", "internal/pki", "internal/readfile", "internal/version", "internal/lists", "internal/safefile"},
 	"agent/httpapi": {"agent/health", "internal/pki", "agent/audit/trail", "agent/apply", "agent/bundle", "agent/config", "agent/drain", "agent/peer", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
-		"internal/bind", "internal/exposition", "internal/timetext", "internal/readfile", "internal/version", "internal/timing", "internal/lists", "internal/safefile"},
+		"internal/bind", "internal/exposition", "internal/timetext", "internal/readfile", "internal/version", "internal/timing", "internal/lists", "internal/safefile", "internal/pki"},
 	"agent/metrics":     {"agent/alarm", "agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/timing", "internal/version"},
 	"agent/audit/trail": {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "internal/timing"},
 	"agent/audit":       {"api", "election", "scheduler", "scheduler/history", "scheduler/schedule"},

@@ -6,4 +6,6 @@ type Access struct {
 	Scope string `json:"scope"`          // read, approve, operate or admin
 	// Limited is true if the token is limited to some jobs. It then cannot reload, or act on the whole agent.
 	Limited bool `json:"limited,omitempty"`
+	// Proxy is true if a proxy has signed a user in. Name is then that of the user, and Scope the highest of the groups.
+	Proxy bool `json:"proxy,omitempty"`
 }

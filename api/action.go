@@ -15,8 +15,8 @@ type Action struct {
 	Match  string `json:"match,omitempty"`  // the job name pattern of a pause
 	Target string `json:"target,omitempty"` // the node that was acted on
 
-	// Who is the name of the token, or else the account at the other end of a unix socket; absent if there is
-	// neither. Auth says which: token or socket.
+	// Who is the name of the token or of the user whom a proxy has signed in, or else the account at the other end
+	// of a unix socket; absent if there is none. Auth says which: token, proxy or socket.
 	Who  string `json:"who,omitempty"`
 	Auth string `json:"auth,omitempty"`
 	// Address is the client's IP address, or its account if it has used a token on a unix socket.

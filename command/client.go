@@ -5,9 +5,11 @@ import (
 	"errors"
 	"io/fs"
 	"net"
+	"net/url"
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/version"
@@ -83,11 +85,24 @@ func (c *command) connect() (err error) {
 			c.token = strings.TrimSpace(string(text))
 		}
 	}
+	address, token := agentAddress(c.address, c.Socket), c.token
+	if token == "" && !c.hasToken {
+		token = ownerToken(address)
+	}
 	c.client, err = api.NewClient(api.ClientConfig{
-		Address: agentAddress(c.address, c.Socket), Token: c.token, CAFile: c.caFile,
+		Address: address, Token: token, CAFile: c.caFile,
 		UserAgent: api.CommandLine + version.Version,
 	})
 	return err
+}
+
+// ownerToken returns the token that an agent has left beside its socket, or "" if this account cannot read one.
+func ownerToken(address string) string {
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "unix" {
+		return ""
+	}
+	return httpapi.OwnerToken(u.Path)
 }
 
 // fetchJobs lists the agent's jobs, for commands that have no client.

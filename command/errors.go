@@ -100,7 +100,7 @@ func (c *command) explain(err error) *failure {
 	case response == nil:
 		return failf("%v", err)
 	case response.StatusCode == http.StatusUnauthorized && c.token == "":
-		return failf("the agent requires a token").withHint("set %s or -token", envToken)
+		return failf("the agent requires a token").withHint("set %s or -token; root needs none on a unix socket in web.listen", envToken)
 	case response.StatusCode == http.StatusUnauthorized:
 		return failf("the agent does not accept this token").withHint("check %s or -token", envToken)
 	case response.StatusCode == http.StatusNotFound && c.job != "":

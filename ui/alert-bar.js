@@ -72,6 +72,9 @@ function clusterAlerts(cluster) {
 
 /** @returns {Alert[]} */
 function connectionAlerts() {
+  if (store.link === 'locked' && store.user) {
+    return [{ id: 'locked-banner', kind: 'warning', title: 'Signed out', text: 'Your sign-in is no longer accepted.', acts: [['Sign in', () => location.reload()]] }];
+  }
   if (store.link === 'locked') {
     return [{ id: 'locked-banner', kind: 'warning', title: 'Token needed', text: 'This agent requires a token.', acts: [['Enter token', () => document.dispatchEvent(new CustomEvent('locked'))]] }];
   }

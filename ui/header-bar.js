@@ -27,13 +27,15 @@ class HeaderBar extends HTMLElement {
   #views = views.map(([id, label]) => h('a', { href: `#${id}`, 'data-testid': `view-${id}` }, label));
   #light = h('span', { class: 'light', 'data-testid': 'link-state' });
   #clock = h('time', { class: 'clock mono dim', title: "The agent's clock" });
+  #userName = isolated('');
+  #user = h('span', { class: 'user dim', hidden: true }, 'Signed in as ', this.#userName);
   #token = button('Token', () => askToken(), { hidden: true });
 
   connectedCallback() {
     this.append(
       h('a', { class: 'brand', href: '#jobs' }, this.#node, h('span', { class: 'product' }, 'yacron2')),
       h('nav', { class: 'views', 'aria-label': 'Views' }, ...this.#views),
-      h('div', { class: 'state' }, this.#light, this.#clock),
+      h('div', { class: 'state' }, this.#user, this.#light, this.#clock),
       h('div', { class: 'tools' },
         button('Commands', () => openPalette(), { title: 'Command palette  Ctrl-K' }),
         button('Try a schedule', () => { location.hash = 'sandbox'; }, { class: 'extra', title: 'Try a schedule  s', 'data-testid': 'sandbox-button' }),
@@ -58,10 +60,14 @@ class HeaderBar extends HTMLElement {
     setText(/** @type {Element} */ (this.#node.firstElementChild), store.node || 'yacron2');
     /** @type {HTMLElement} */ (this.querySelector('.product')).hidden = store.node === '';
     const limited = store.access !== null && !store.may('operate');
-    this.#token.hidden = token() === '' && store.link !== 'locked' && !limited;
+    const tokenMatters = token() !== '' || store.link === 'locked' || limited;
+    this.#token.hidden = store.user !== '' || !tokenMatters;
+    this.#user.hidden = store.user === '' || store.link === 'locked';
+    setText(this.#userName, store.user);
     setText(this.#token, limited ? `Token: ${store.access?.scope}` : 'Token');
     this.#light.className = `light ${store.stale ? 'is-failed off' : (lightKinds[store.link] ?? 'dim')}`;
-    setText(this.#light, store.stale ? 'no signal' : (lights[store.link] ?? store.link));
+    const light = store.user && store.link === 'locked' ? 'signed out' : (lights[store.link] ?? store.link);
+    setText(this.#light, store.stale ? 'no signal' : light);
     this.#title();
   }
 

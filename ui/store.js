@@ -161,6 +161,11 @@ class Store {
     return this.cluster?.node_name ?? this.events.at(-1)?.node ?? '';
   }
 
+  /** The user whom a proxy has signed in, '' without one. */
+  get user() {
+    return this.access?.proxy ? (this.access.name ?? '') : '';
+  }
+
   /** Whether the token allows a kind of action. The agent checks it again. @param {'approve'|'operate'|'reload'} needed */
   may(needed) {
     // If the scope cannot be read, for example through a restrictive proxy, actions are offered.

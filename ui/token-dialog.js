@@ -8,9 +8,9 @@ import { store } from './store.js';
 /** @type {HTMLDialogElement|null} */
 let shown = null;
 
-/** Opens the dialog, once. */
+/** Opens the dialog, once. A user of a proxy has no token. */
 export function askToken() {
-  if (shown?.open) {
+  if (shown?.open || store.user) {
     return;
   }
   const refused = store.link === 'locked' && token() !== '';

@@ -276,7 +276,7 @@
  * @property {number} [lost]
  */
 
-/** @typedef {{name?: string, scope: string, limited?: boolean}} Access what the token of a request allows */
+/** @typedef {{name?: string, scope: string, limited?: boolean, proxy?: boolean}} Access what the token of a request allows */
 
 /** @typedef {{stream: 'stdout'|'stderr', line: string, at?: string}} LogLine */
 /** @typedef {{run_id: string, node: string, lines: LogLine[]}} RunOutput */

@@ -76,7 +76,8 @@ type Web struct {
 	Listen     []Listener
 	Hosts      []string // accepted without tokens; *.NAME for subdomains, * for all
 	Headers    []Header // added to every response, in order
-	Tokens     []Token  // none: the API is open; authToken is one of scope operate
+	Tokens     []Token  // authToken is one of scope operate
+	Proxy      *Proxy   // nil: none
 	Anonymous  bool     // requests without a token may read, although there are tokens
 	CertFile   string   // for https listeners
 	KeyFile    string

@@ -35,12 +35,16 @@ func readWeb(d *decoder, n *node, root bool) *Web {
 		}
 	}
 	w.readTokens(d, n)
+	w.Proxy = readProxy(d, n.get("proxy"))
 	if a := n.get("anonymousScopes"); a != nil && len(a.items) > 0 {
 		w.Anonymous = true
 		if slices.ContainsFunc(w.Tokens, func(t Token) bool { return len(t.Jobs) > 0 }) {
 			d.warn(a.pos, "web.anonymousScopes", "a token is limited to some jobs, but requests without a token can read all", "remove "+spell(a, "anonymousScopes")+" to hide the other jobs")
 		}
-		if len(w.Tokens) == 0 {
+		if w.Proxy != nil && slices.ContainsFunc(w.Proxy.Groups, func(g ProxyGroup) bool { return len(g.Jobs) > 0 }) {
+			d.warn(a.pos, "web.anonymousScopes", "a group is limited to some jobs, but requests without a token can read all", "remove "+spell(a, "anonymousScopes")+" to hide the other jobs")
+		}
+		if !w.Closed() {
 			d.warn(a.pos, "web.anonymousScopes", spell(a, "anonymousScopes")+" has no effect: without a token, everything is allowed", "set "+spell(a, "authToken")+" or tokens")
 		}
 	}
@@ -101,7 +105,7 @@ func (w *Web) readListeners(d *decoder, n *node, root bool) {
 		}
 		w.Listen = append(w.Listen, parsed)
 		switch host, _, _ := net.SplitHostPort(parsed.Address); {
-		case len(w.Tokens) > 0:
+		case w.Closed():
 		case parsed.Scheme == "unix":
 			if root && w.SocketMode != nil && *w.SocketMode&0o002 != 0 {
 				d.warn(n.get("socketMode").pos, "web.socketMode", everyAccount, setToken+", or a mode such as 0660")

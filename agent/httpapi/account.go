@@ -25,16 +25,19 @@ func withAccount(ctx context.Context, conn net.Conn) context.Context {
 	return ctx
 }
 
-// peerAccount returns the user ID of a client on a unix socket. A proxy passes on the requests of others, so its
-// account does not count.
+// peerAccount returns the user ID of a client on a unix socket.
 func peerAccount(r *http.Request) (uid uint32, ok bool) {
 	uid, ok = r.Context().Value(accountContext{}).(uint32)
-	has := func(header string) bool { return r.Header.Get(header) != "" }
-	return uid, ok && !slices.ContainsFunc([]string{"Forwarded", "Via", "X-Forwarded-For", "X-Real-Ip"}, has)
+	return uid, ok
 }
 
-// fromOwner reports whether a request without a token comes from root or the agent's own account.
+// forwardingHeaders are those that proxies add to a request.
+var forwardingHeaders = []string{"Forwarded", "Via", "X-Forwarded-For", "X-Real-Ip"}
+
+// fromOwner reports whether a request comes from root or the agent's own account. A proxy passes on the requests
+// of others, so its account does not count.
 func fromOwner(r *http.Request) bool {
-	uid, ok := peerAccount(r)
-	return ok && (uid == 0 || int64(uid) == int64(os.Geteuid())) && r.Header.Get("Authorization") == ""
+	uid, known := peerAccount(r)
+	forwarded := slices.ContainsFunc(forwardingHeaders, func(header string) bool { return r.Header.Get(header) != "" })
+	return known && !forwarded && (uid == 0 || int64(uid) == int64(os.Geteuid()))
 }

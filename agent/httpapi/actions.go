@@ -88,9 +88,12 @@ func byActor(r *http.Request, a api.Action) api.Action {
 			account = u.Username
 		}
 	}
-	switch name := tokenOf(r).name; {
-	case name != "":
-		a.Who, a.Auth, a.Address = name, "token", cmp.Or(account, a.Address)
+	t := tokenOf(r)
+	switch {
+	case t.user != nil:
+		a.Who, a.Auth, a.Address = t.name, "proxy", cmp.Or(account, a.Address)
+	case t.name != "":
+		a.Who, a.Auth, a.Address = t.name, "token", cmp.Or(account, a.Address)
 	case account != "":
 		a.Who, a.Auth = account, "socket"
 	}

@@ -34,12 +34,30 @@ const mayOnlyRead = "this token may only read"
 // needsAdmin is the reason for which a request is refused by a route of scope admin.
 const needsAdmin = "this needs a token of the scope admin, or root or the agent's account on a unix socket without a token"
 
+var errCrossOrigin = bareError(http.StatusForbidden, "cross-origin request rejected")
+
 // token is a bearer token. Digests are compared, so that the time does not depend on the length.
 type token struct {
 	name   string
 	digest [sha256.Size]byte
 	scope  scope
 	jobs   peer.JobPatterns // to which it is limited
+	user   *proxyUser       // for whom it stands; nil unless the proxy has signed one in
+}
+
+// matches reports whether a secret is that of the token, in constant time.
+func (t *token) matches(secret string) bool {
+	digest := sha256.Sum256([]byte(secret))
+	return subtle.ConstantTimeCompare(digest[:], t.digest[:]) == 1
+}
+
+// author returns the name under which a pause or an approval is stored. People can share a token, so they may claim
+// a name with it.
+func (t *token) author(claimed string) string {
+	if t.user != nil {
+		return t.name
+	}
+	return cmp.Or(claimed, t.name)
 }
 
 // anonymous is added to the tokens if requests without a token may read. No secret has its
@@ -77,22 +95,25 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	g := s.guard.Load()
 	t, err := g.authenticate(w, r, s.failures)
-	if fromOwner(r) && s.routes.needsAdmin(r) {
+	if fromOwner(r) && g.withoutToken(r) && s.routes.needsAdmin(r) {
 		t, err = &token{scope: scopeAdmin}, nil
 	}
 	// Pages of other sites can make a browser send requests that change something (CSRF).
 	if err == nil && http.NewCrossOriginProtection().Check(r) != nil {
-		err = bareError(http.StatusForbidden, "cross-origin request rejected")
+		err = errCrossOrigin
 	}
 	if err != nil {
 		response{ResponseWriter: w}.fail(r, err)
 		return
 	}
-	ctx := context.WithValue(r.Context(), guardContext{}, g.streams)
-	if t != nil {
-		ctx = context.WithValue(ctx, tokenContext{}, t)
-	}
-	s.api.ServeHTTP(w, r.WithContext(ctx))
+	r = r.WithContext(context.WithValue(r.Context(), guardContext{}, g.streams))
+	s.api.ServeHTTP(w, withToken(r, t))
+}
+
+// withoutToken reports whether a request has no token, or only the owner token of an API that is open again.
+func (g *guard) withoutToken(r *http.Request) bool {
+	header := r.Header.Get("Authorization")
+	return header == "" || !g.closed() && strings.HasPrefix(header, "Bearer "+ownerTokenPrefix)
 }
 
 // authenticate returns the token of a request, or nil if the request needs none. Without tokens it
@@ -102,16 +123,21 @@ func (g *guard) authenticate(w http.ResponseWriter, r *http.Request, failures *f
 	bearer := strings.EqualFold(scheme, "Bearer")
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 	switch {
-	case slices.Contains(g.open, r.URL.EscapedPath()), len(g.tokens) == 0 && g.hosts.admits(r):
+	case slices.Contains(g.open, r.URL.EscapedPath()), !g.closed() && g.hosts.admits(r):
 		return nil, nil
-	case len(g.tokens) == 0:
+	case !g.closed():
 		return nil, hostError(r)
 	case !bearer && reads && slices.Contains(g.tokens, anonymous) && g.hosts.admits(r):
 		return &anonymous, nil
 	case !bearer:
 		return nil, bareStatus(http.StatusUnauthorized) // not counted as an invalid token
+	case g.proxy != nil && g.proxy.bearer.matches(secret):
+		return g.proxy.signIn(r)
 	}
-	t := g.find(secret)
+	t := findToken(g.tokens, secret)
+	if t == nil && fromOwner(r) {
+		t = findToken(g.owners, secret)
+	}
 	switch {
 	case t == nil && !failures.allow(clientOf(r)):
 		w.Header().Set("Retry-After", "1")
@@ -124,17 +150,21 @@ func (g *guard) authenticate(w http.ResponseWriter, r *http.Request, failures *f
 	return t, nil
 }
 
-// find compares with every token, so that the time does not depend on which one matches.
-func (g *guard) find(secret string) *token {
-	digest := sha256.Sum256([]byte(secret))
+// findToken compares with every token, so that the time does not depend on which one matches.
+func findToken(tokens []token, secret string) *token {
 	var found *token
-	for i := range g.tokens {
-		t := &g.tokens[i]
-		if subtle.ConstantTimeCompare(digest[:], t.digest[:]) == 1 && (found == nil || t.scope > found.scope) {
+	for i := range tokens {
+		t := &tokens[i]
+		if t.matches(secret) && (found == nil || t.scope > found.scope) {
 			found = t
 		}
 	}
 	return found
+}
+
+// withToken returns a request whose token is t, which may be nil.
+func withToken(r *http.Request, t *token) *http.Request {
+	return r.WithContext(context.WithValue(r.Context(), tokenContext{}, t))
 }
 
 // tokenOf returns the token of a request. Where none is needed, it has no name and the scope operate.

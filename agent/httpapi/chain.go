@@ -150,7 +150,7 @@ func (h *orderRoutes) decide(w response, r *http.Request, name string, at time.T
 		at = request.Firing.Time
 	}
 	at, err = h.dispatcher.Chains.Decide(r.Context(), scheduler.Approval{Job: name, At: at, Granted: request.Decision == api.Approve,
-		By: cmp.Or(request.By, tokenOf(r).name), Reason: request.Reason, Again: request.Again})
+		By: tokenOf(r).author(request.By), Reason: request.Reason, Again: request.Again})
 	h.actions.keep(r, api.Action{Action: request.Decision, Job: name, Firing: api.At(at), Claimed: request.By, Detail: request.Reason}, jobError(name, err))
 	return h.actions.respondEmpty(w, r, name, err)
 }

@@ -51,13 +51,10 @@ func listenUnix(path string, mode os.FileMode) (net.Listener, error) {
 	if err := replaceable(path); err != nil {
 		return nil, err
 	}
-	dir := filepath.Dir(path)
-	if err := safefile.Check(dir); err != nil {
+	if err := makeSocketDir(path); err != nil {
 		return nil, err
 	}
-	// /run is empty after a boot. If Mkdir fails, MkdirTemp reports the error.
-	_ = os.Mkdir(dir, 0o755) //nolint:gosec // the mode of the socket says who can use it
-	private, err := os.MkdirTemp(dir, ".yacron2-")
+	private, err := os.MkdirTemp(filepath.Dir(path), ".yacron2-")
 	if err != nil {
 		return nil, err
 	}
@@ -73,6 +70,17 @@ func listenUnix(path string, mode os.FileMode) (net.Listener, error) {
 		return nil, errors.Join(err, l.Close())
 	}
 	return &unixListener{Listener: l, path: path, info: info}, nil
+}
+
+// makeSocketDir creates the directory of a socket, because /run is empty after a boot.
+func makeSocketDir(socket string) error {
+	dir := filepath.Dir(socket)
+	if err := safefile.Check(dir); err != nil {
+		return err
+	}
+	// If Mkdir fails, the first use of the directory reports the error.
+	_ = os.Mkdir(dir, 0o755) //nolint:gosec // the mode of the socket says who can use it
+	return nil
 }
 
 // setSocketMode changes the mode of a bound socket; 0 means the default.

@@ -31,7 +31,10 @@ func programVersion(w response, _ *http.Request) error { return w.text(version.V
 // access tells a client what its token allows, so that it offers no action that would be refused.
 func access(w response, r *http.Request) error {
 	t := tokenOf(r)
-	answer := api.Access{Name: t.name, Scope: string(config.ScopeRead), Limited: t.jobs != ""}
+	if t.user != nil {
+		t = t.user.strongestToken()
+	}
+	answer := api.Access{Name: t.name, Scope: string(config.ScopeRead), Limited: t.jobs != "", Proxy: t.user != nil}
 	for name, level := range scopes {
 		if level == t.scope {
 			answer.Scope = string(name)

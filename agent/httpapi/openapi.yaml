@@ -16,6 +16,9 @@ info:
     and HEAD only. A token with jobs sees only the jobs that match: others are left out or answer 404.
     Clients that send too many invalid tokens get 429.
 
+    With web.proxy, a request whose bearer token is the proxy's secret has the rights of the groups in its headers.
+    Without a user or a listed group, it gets 403 on every route that needs a token.
+
     Routes of the scope admin need such a token even if no tokens are configured. On a unix socket, root and the
     agent's account need none for them.
 
@@ -123,6 +126,7 @@ paths:
                   name: {type: string}
                   scope: {enum: [read, approve, operate, admin]}
                   limited: {type: boolean, description: The token is limited to some jobs.}
+                  proxy: {type: boolean, description: "A proxy has signed in the user with this name, and scope is the highest of the groups."}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
@@ -1515,8 +1519,8 @@ components:
         job: {type: string}
         match: {type: string, description: The job name pattern of a pause.}
         target: {type: string, description: The node that was acted on.}
-        who: {type: string, description: "The name of the token, or else the account on a unix socket."}
-        auth: {type: string, enum: [token, socket]}
+        who: {type: string, description: "The name of the token or of the proxy's user, or else the account on a unix socket."}
+        auth: {type: string, enum: [token, proxy, socket]}
         address: {type: string, description: "The client's IP address, or its account if it has used a token on a unix socket."}
         via: {type: string, description: "The kind of client, or the trigger of a reload. Not verified."}
         claimed: {type: string, description: The name that the client has sent. Not verified.}

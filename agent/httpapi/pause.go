@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,7 +67,7 @@ func newPause(r *http.Request, job string) (history.Pause, error) {
 		length = time.Duration(*request.Seconds * float64(time.Second))
 	}
 	now := time.Now().UTC().Round(0)
-	return history.Pause{Job: job, Since: now, Until: now.Add(length), Note: request.Note, By: cmp.Or(request.By, tokenOf(r).name)}, nil
+	return history.Pause{Job: job, Since: now, Until: now.Add(length), Note: request.Note, By: tokenOf(r).author(request.By)}, nil
 }
 
 // pauseMatching pauses all jobs whose names match a pattern, on all nodes.

@@ -76,11 +76,14 @@ func clientKind(r *http.Request) string {
 	return "HTTP API"
 }
 
-// origin names the kind of client and the token of a request, for the log and the history.
+// origin names the kind of client and the token or user of a request, for the log and the history.
 func origin(r *http.Request) string {
-	text := clientKind(r)
-	if name := tokenOf(r).name; name != "" {
-		text += " with token " + quoteName(name)
+	t := tokenOf(r)
+	switch {
+	case t.user != nil:
+		return clientKind(r) + " as " + quoteName(t.name)
+	case t.name != "":
+		return clientKind(r) + " with token " + quoteName(t.name)
 	}
-	return text
+	return clientKind(r)
 }

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
@@ -44,33 +45,46 @@ func (rt router) serve(w response, r *http.Request) error {
 			allow = append(allow, strings.Replace(route.method, "GET", "GET,HEAD", 1))
 			continue
 		}
-		if route.method == http.MethodPost && route.scope == scopeRead {
-			route.scope = scopeOperate
-		}
-		if has := tokenOf(r).scope; route.scope > has {
-			reason := mayOnlyRead
-			if has == scopeOperate {
-				reason = needsAdmin
-			} else if has == scopeApprove {
-				reason += " and approve"
-			}
-			return bareError(http.StatusForbidden, reason)
-		}
 		for i, segment := range strings.Split(route.pattern, "/") {
 			if name, ok := strings.CutPrefix(segment, "{"); ok {
 				r.SetPathValue(strings.TrimSuffix(name, "}"), path[i])
 			}
 		}
-		if err := route.admitLimited(r); err != nil {
-			return err
-		}
-		return route.handler(w, r)
+		return route.serve(w, r)
 	}
 	if allow != nil {
 		w.Header().Set("Allow", strings.Join(allow, ","))
 		return bareStatus(http.StatusMethodNotAllowed)
 	}
 	return errNotFound
+}
+
+// serve calls the handler, if the token or the groups of the request allow that.
+func (rt route) serve(w response, r *http.Request) error {
+	if rt.method == http.MethodPost && rt.scope == scopeRead {
+		rt.scope = scopeOperate
+	}
+	r, err := rt.admitUser(r)
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(rt.admitScope(tokenOf(r).scope), rt.admitLimited(r)); err != nil {
+		return err
+	}
+	return rt.handler(w, r)
+}
+
+// admitScope refuses a scope below that of the route.
+func (rt route) admitScope(has scope) error {
+	switch {
+	case has >= rt.scope:
+		return nil
+	case has == scopeOperate:
+		return bareError(http.StatusForbidden, needsAdmin)
+	case has == scopeApprove:
+		return bareError(http.StatusForbidden, mayOnlyRead+" and approve")
+	}
+	return bareError(http.StatusForbidden, mayOnlyRead)
 }
 
 // needsAdmin reports whether a request is for a route of scope admin.
@@ -81,14 +95,14 @@ func (rt router) needsAdmin(r *http.Request) bool {
 }
 
 // takes reports whether the route is for a method.
-func (r route) takes(method string) bool {
-	return method == r.method || method == http.MethodHead && r.method == http.MethodGet
+func (rt route) takes(method string) bool {
+	return method == rt.method || method == http.MethodHead && rt.method == http.MethodGet
 }
 
 // matches compares the segments of a path with the pattern.
-func (r route) matches(path []string) bool {
+func (rt route) matches(path []string) bool {
 	n := 0
-	for want := range strings.SplitSeq(r.pattern, "/") {
+	for want := range strings.SplitSeq(rt.pattern, "/") {
 		if n == len(path) || path[n] != want && (path[n] == "" || !strings.HasPrefix(want, "{")) {
 			return false
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"reflect"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -73,8 +74,11 @@ func NewServer(log hclog.Logger, api http.Handler) *Server {
 func (s *Server) Apply(cfg Settings) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if cfg.closed() {
+		cfg.owners = s.ownerTokens(cfg.listen)
+	}
 	old := s.guard.Load()
-	if slices.Equal(old.tokens, cfg.tokens) {
+	if slices.Equal(old.tokens, cfg.tokens) && reflect.DeepEqual(old.proxy, cfg.proxy) {
 		s.guard.Store(&guard{cfg, old.streams, old.endStreams})
 	} else {
 		s.guard.Store(newGuard(cfg))

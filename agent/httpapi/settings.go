@@ -22,6 +22,8 @@ type Settings struct {
 	certFile, keyFile string // of https listeners
 	socketMode        os.FileMode
 	tokens            []token
+	proxy             *proxy     // nil: none
+	owners            []token    // Server.Apply sets them; see OwnerToken
 	hosts             *hostNames // accepted without tokens
 	open              []string   // paths that need neither token nor host, exactly as sent
 }
@@ -34,7 +36,9 @@ var scopes = map[config.Scope]scope{config.ScopeApprove: scopeApprove, config.Sc
 func NewSettings(web *config.Web, node string) (Settings, error) {
 	web = cmp.Or(web, &config.Web{})
 	out := Settings{listen: web.Listen, certFile: web.CertFile, keyFile: web.KeyFile, hosts: newHostNames(web, node), open: []string{pathHealth, pathReady}}
-	var errs []error
+	var err error
+	out.proxy, err = newProxy(web.Proxy)
+	errs := []error{err}
 	for _, t := range web.Tokens {
 		secret, err := t.Secret.Resolve()
 		if err != nil {
@@ -45,7 +49,7 @@ func NewSettings(web *config.Web, node string) (Settings, error) {
 		resolved.jobs = peer.JobPatterns(strings.Join(t.Jobs, "\n"))
 		out.tokens = append(out.tokens, resolved)
 	}
-	if web.Anonymous && len(out.tokens) > 0 {
+	if web.Anonymous && out.closed() {
 		out.tokens = append(out.tokens, anonymous)
 	}
 	if web.Metrics.Enabled && web.Metrics.Public {
@@ -62,6 +66,9 @@ func NewSettings(web *config.Web, node string) (Settings, error) {
 	}
 	return out, errors.Join(errs...)
 }
+
+// closed reports whether requests need a token, or a sign-in through the proxy.
+func (s *Settings) closed() bool { return len(s.tokens) > 0 || s.proxy != nil }
 
 // certificate reads the certificate of the https listeners. It is a tls.Config.GetCertificate.
 func (s *Settings) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {

@@ -14,7 +14,7 @@ func contents() []chapter {
 		{"Migrate", []string{"from-cron", "from-yacron2", "from-others"}},
 		{"Jobs", []string{"jobs", "schedules", "chains", "resources", "configuration", "reload", "apply"}},
 		{"Clusters", []string{"cluster", "certificates", "backends", "fleet", "sizing", "election", "guarantees"}},
-		{"Operate", []string{"reporting", "metrics", "audit", "dashboard", "upgrade", "shared-machines", "troubleshooting"}},
+		{"Operate", []string{"reporting", "metrics", "audit", "dashboard", "sign-in", "upgrade", "shared-machines", "troubleshooting"}},
 		{"Reference", []string{"reference", "hcl", "crontab", "date-files", "commands", "http-api", "go-api", "performance"}},
 		{"Project", []string{"architecture", "contributing", "changelog"}},
 	}

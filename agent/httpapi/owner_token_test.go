@@ -1,0 +1,75 @@
+//go:build linux || darwin || freebsd
+
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"testing"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/safefile"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// onSocket returns a request of an account on a unix socket.
+func onSocket(uid int, header http.Header) *http.Request {
+	r := httptest.NewRequestWithContext(context.WithValue(context.Background(), accountContext{}, uint32(uid)), "POST", "/reload", nil)
+	r.RemoteAddr, r.Header = "@", header
+	return r
+}
+
+func TestOwnerToken(t *testing.T) {
+	t.Chdir(t.TempDir())
+	testutil.Must(t, os.WriteFile("other", []byte("a password"), 0o600))
+	testutil.Must(t, os.Symlink("other", "s.token"))
+	if got := OwnerToken("s"); got != "" {
+		t.Errorf("a command would send %q", got)
+	}
+	testutil.Must(t, os.WriteFile("other", []byte("owner_planted"), 0o600))
+
+	s, settings := guarded(nil), Settings{tokens: someTokens, listen: []config.Listener{{Scheme: "unix", Address: "s"}}}
+	defer s.Stop(t.Context())
+	testutil.Must(t, s.Apply(settings))
+	bearer := "Bearer " + OwnerToken("s")
+	testutil.Must(t, s.Apply(settings))
+	if !safefile.IsPrivate("s.token") {
+		t.Error("other accounts can use the file")
+	}
+	own := os.Geteuid()
+	for name, tt := range map[string]struct {
+		uid    int
+		header http.Header
+		want   int
+	}{
+		"a command":         {own, http.Header{"Authorization": {bearer}}, 204},
+		"a proxy":           {own, http.Header{}, 401},
+		"a planted token":   {own, http.Header{"Authorization": {"Bearer owner_planted"}}, 401},
+		"a forwarded token": {own, http.Header{"Authorization": {bearer}, "Via": {"1.1 proxy"}}, 401},
+		"another account":   {own + 1, http.Header{"Authorization": {bearer}}, 401},
+	} {
+		w := httptest.NewRecorder()
+		s.ServeHTTP(w, onSocket(tt.uid, tt.header))
+		if w.Code != tt.want {
+			t.Errorf("%s: got %d, want %d", name, w.Code, tt.want)
+		}
+	}
+	if code := ask(s, "GET", "/jobs", map[string]string{"Authorization": bearer}).StatusCode; code != 401 {
+		t.Errorf("over TCP: %d", code)
+	}
+}
+
+func TestActionNamesAccountDespiteHeaders(t *testing.T) {
+	for _, header := range forwardingHeaders {
+		r := onSocket(0, http.Header{header: {"192.0.2.1"}})
+		if a := byActor(r, api.Action{}); a.Who != "root" || a.Auth != "socket" {
+			t.Errorf("with %s: %+v", header, a)
+		}
+		if a := byActor(withToken(r, &someTokens[1]), api.Action{}); a.Who != "operator" || a.Address != "root" {
+			t.Errorf("with %s and a token: %+v", header, a)
+		}
+	}
+}

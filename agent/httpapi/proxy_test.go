@@ -1,0 +1,39 @@
+package httpapi
+
+import (
+	"testing"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// The scope operate also shows the sums of secrets, on a route that needs only read.
+func TestScopeOfGroupStaysWithItsJobs(t *testing.T) {
+	u := proxyUser{groups: []config.ProxyGroup{{Scope: config.ScopeRead}, {Scope: config.ScopeOperate, Jobs: []string{"mine"}}}}
+	if got := u.tokenFor(scopeRead); got.scope != scopeRead || got.jobs != "" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestProxyAloneClosesAPIAndItsChangeEndsStreams(t *testing.T) {
+	s := guarded(nil)
+	allow := func(group string) {
+		settings, err := NewSettings(&config.Web{Proxy: &config.Proxy{Secret: config.Secret{Value: "s"}, Groups: []config.ProxyGroup{{Name: group}}}}, "")
+		testutil.Must(t, err)
+		testutil.Must(t, s.Apply(settings))
+	}
+	allow("ops")
+	if code := ask(s, "GET", "/jobs", nil).StatusCode; code != 401 {
+		t.Errorf("without the secret: %d", code)
+	}
+	streams := s.guard.Load().streams
+	allow("ops")
+	testutil.Must(t, streams.Err())
+	allow("billing")
+	if streams.Err() == nil {
+		t.Error("the streams of a removed group stay open")
+	}
+	if _, err := NewSettings(&config.Web{Proxy: &config.Proxy{}}, ""); err == nil {
+		t.Error("a proxy without a secret is accepted")
+	}
+}
