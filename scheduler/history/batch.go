@@ -92,9 +92,6 @@ func writeValue(tx *bolt.Tx, k key, value any) error {
 	if value == nil {
 		return bucket(tx, k.bucket).Delete([]byte(k.name))
 	}
-	if at, ok := value.(time.Time); ok { // see Values.Leave
-		return bucket(tx, k.bucket).Put([]byte(k.name), at.UTC().AppendFormat(nil, time.RFC3339Nano))
-	}
 	data, err := json.Marshal(value)
 	if err != nil {
 		return err

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"slices"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -94,18 +93,6 @@ func importLegacy(tx *bolt.Tx) error {
 		bucket(tx, bucketValues).Put([]byte(legacyName), text))
 }
 
-// Leave stores the progress for version 0.2, in case that opens the file next. This version deletes it.
-func (v *Values) Leave(progress Legacy) {
-	_ = v.change(func() {
-		for _, o := range progress.Owed {
-			v.writer.put(clusterKey('w', o.Job), &o)
-		}
-		if !progress.Until.IsZero() {
-			v.writer.put(clusterKey('j', ""), slices.Sorted(slices.Values(progress.Jobs)))
-			v.writer.put(key{bucketMeta, keyWatched}, progress.Until)
-		}
-	})
-}
 
 // Legacy returns the progress of an old version that used the file, or nil. It must not be changed.
 func (v *Values) Legacy() *Legacy {
