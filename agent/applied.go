@@ -35,7 +35,7 @@ func storedFiles(dataDir string) (*config.Bundle, error) {
 // can reach a running agent only. previous may be nil.
 func loadAtStart(opts Options, previous *handover, seen watch.Stamps) (*config.Config, config.Diagnostics) {
 	s, read, applied := sources(opts), apply.Stored, false
-	s.Reading = seen.Add
+	s.Reading, s.Starting = seen.Add, true
 	s.Applied = func(dataDir string) (*config.Bundle, error) {
 		if previous != nil {
 			dataDir = previous.DataDir

@@ -100,17 +100,27 @@ func openVersionStore(dataDir string) *versionStore {
 // Stored returns the files of the current version in a data directory, or nil if there is none. It is for commands
 // that run beside the agent.
 func Stored(dataDir string) (*config.Bundle, error) {
-	_, files, err := openVersionStore(dataDir).newest()
+	s := openVersionStore(dataDir)
+	_, files, err := s.newest()
+	if files != nil {
+		files.WasInEffect = s.current.Hash == s.loaded
+	}
 	return files, err
 }
 
 // LastLoaded is Stored for the last version that was in effect, which may be older than the current one.
 func LastLoaded(dataDir string) (*config.Bundle, error) {
 	s := openVersionStore(dataDir)
-	if v, ok := s.get(s.loaded); ok {
-		return s.unpack(v.Signed)
+	v, ok := s.get(s.loaded)
+	if !ok {
+		return nil, ErrUnknown
 	}
-	return nil, ErrUnknown
+	files, err := s.unpack(v.Signed)
+	if err != nil {
+		return nil, err
+	}
+	files.WasInEffect = true
+	return files, nil
 }
 
 // markLoaded durably notes that the version with a number is in effect.

@@ -102,7 +102,10 @@ func AccountsReturned(cfg *Config) bool {
 	found := func(_ any, err error) bool { return err == nil }
 	exists := func(name string) bool { return found(h.lookupUser(&scheduler.Identity{Name: name})) }
 	runnable := func(j *scheduler.Job) bool {
-		return j.DisabledReason != "" && (j.User == nil || found(h.lookupUser(j.User))) && (j.Group == nil || found(h.lookupGroup(j.Group)))
+		if j.DisabledReason == "" || slices.Contains(cfg.lackingFile, j) {
+			return false
+		}
+		return (j.User == nil || found(h.lookupUser(j.User))) && (j.Group == nil || found(h.lookupGroup(j.Group)))
 	}
 	return h.Root() && (slices.ContainsFunc(cfg.AbsentAccounts, exists) || slices.ContainsFunc(cfg.Jobs, runnable))
 }

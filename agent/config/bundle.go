@@ -32,6 +32,8 @@ type Bundle struct {
 	Name    string            // stands for the directory in messages
 	Files   map[string][]byte // by relative path, with slashes
 
+	WasInEffect bool // this node has loaded it before
+
 	disk *os.Root // while it is being packed: where missing files come from
 	size int64    // of the files that came from there
 }

@@ -53,7 +53,8 @@ type Config struct {
 	// Explanation holds the origin of each value; nil unless Sources.Explain.
 	Explanation *Explanation
 
-	origin origin
+	origin      origin
+	lackingFile []*scheduler.Job // disabled because of a file; see Sources.Starting
 }
 
 // Logging configures the agent's log.

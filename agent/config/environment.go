@@ -127,7 +127,8 @@ func (b *jobBuilder) envFile(n *node) []scheduler.EnvVar {
 	f, err := b.envFiles.get(path, func(path string) (envFile, error) { return b.loadEnvFile(n, path) })
 	switch {
 	case err != nil:
-		b.fail(n.pos, "env_file", "env_file "+n.text+": "+reason(err), "")
+		problem := fileProblem{at: n.pos, key: "env_file", message: "env_file " + n.text + ": " + reason(err)}
+		b.unusableFile(problem, !b.job.Approval && !b.job.Excluded)
 	case f.outside:
 		b.warn(n.pos, "env_file", "env_file "+n.text+" was found in the working directory of the agent, not next to this file",
 			"move it next to this file, or write its absolute path")

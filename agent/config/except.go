@@ -23,10 +23,22 @@ type exceptions struct {
 	*collector
 	disk    *disk
 	year    int // the current one
-	byNode  map[*node]*schedule.Dates
-	byText  map[string]*schedule.Dates
-	files   map[string]*schedule.DateSet
+	byNode  map[*node]exceptValue
+	byText  map[string]exceptValue
+	files   map[string]exceptFile
 	entries int
+}
+
+// exceptValue is what one value of `except` stands for.
+type exceptValue struct {
+	dates    *schedule.Dates
+	problems []fileProblem // of its files
+}
+
+// exceptFile is a file of dates.
+type exceptFile struct {
+	set     *schedule.DateSet
+	problem *fileProblem // nil: it can be used
 }
 
 // except removes the job's excepted dates from its schedule.
@@ -35,13 +47,16 @@ func (b *jobBuilder) except() {
 	if n == nil {
 		return
 	}
-	dates, known := b.excepted.byNode[n]
+	value, known := b.excepted.byNode[n]
 	if !known {
-		dates = b.excepted.dates(n)
-		b.excepted.byNode[n] = dates
+		value = b.excepted.dates(n)
+		b.excepted.byNode[n] = value
+	}
+	for _, problem := range value.problems {
+		b.unusableFile(problem, s != nil && s.Timed())
 	}
 	switch own := b.own.get("except") != nil; {
-	case dates == nil:
+	case value.dates == nil:
 	case own && len(b.job.After) > 0:
 		b.warn(n.pos, "except", "except has no effect on a job with after", "set it for the first job of the chain")
 	case s == nil:
@@ -50,7 +65,7 @@ func (b *jobBuilder) except() {
 	case own && s.Manual():
 		b.warn(n.pos, "except", "except has no effect on a job that runs only on request", "remove it")
 	default:
-		b.job.Schedule = s.Except(dates)
+		b.job.Schedule = s.Except(value.dates)
 		if b.job.Schedule.NeverFires(b.host.now, b.job.Location) && !s.NeverFires(b.host.now, b.job.Location) {
 			b.warn(n.pos, "except", "except excludes all future firings", "")
 		}
@@ -58,40 +73,47 @@ func (b *jobBuilder) except() {
 }
 
 // dates reads the dates and files of one value. An entry with a letter names a file.
-func (x *exceptions) dates(n *node) *schedule.Dates {
+func (x *exceptions) dates(n *node) exceptValue {
 	dir := filepath.Dir(n.src.name)
 	key := strings.Join(append(texts(n.oneOrMany()), dir), "\x00")
-	if dates, known := x.byText[key]; known || x.entries > maxExceptEntries {
-		return dates
+	if value, known := x.byText[key]; known || x.entries > maxExceptEntries {
+		return value
 	}
 	if x.entries += len(n.oneOrMany()); x.entries > maxExceptEntries {
 		x.fail(n.pos, "except", "all except lists together have more than "+strconv.Itoa(maxExceptEntries)+" entries", "use ranges, or move the dates to a file")
-		return nil
+		return exceptValue{}
 	}
 	var set schedule.DateSet
+	var problems []fileProblem
+	add := func(f exceptFile) {
+		set.Merge(f.set)
+		if f.problem != nil {
+			problems = append(problems, *f.problem)
+		}
+	}
 	for _, item := range n.oneOrMany() {
 		switch {
 		case item.bad || item.kind != scalar:
 		case n.src.bundle != nil && (filepath.IsAbs(item.text) || strings.ContainsFunc(item.text, unicode.IsLetter)):
 			if name := within(x.collector, item, "except"); name != "" {
-				set.Merge(x.file(item, name))
+				add(x.file(item, name))
 			}
 		case filepath.IsAbs(item.text):
-			set.Merge(x.file(item, filepath.Clean(item.text)))
+			add(x.file(item, filepath.Clean(item.text)))
 		case strings.ContainsFunc(item.text, unicode.IsLetter):
-			set.Merge(x.file(item, filepath.Join(dir, item.text)))
+			add(x.file(item, filepath.Join(dir, item.text)))
 		default:
 			if bad, ok := errors.AsType[*schedule.DateError](set.Add(item.text)); ok {
 				x.fail(item.pos, "except", "except: "+bad.Reason, bad.Hint)
 			}
 		}
 	}
-	x.byText[key] = set.Dates()
+	x.byText[key] = exceptValue{set.Dates(), problems}
 	return x.byText[key]
 }
 
 // file reads a file of dates once. n is the value that names it. In a Bundle, path is its name there.
-func (x *exceptions) file(n *node, path string) *schedule.DateSet {
+func (x *exceptions) file(n *node, path string) exceptFile {
 	read := func() ([]byte, error) {
 		x.disk.watch(path)
 		x.disk.warnIfWritable(path)
@@ -100,20 +122,24 @@ func (x *exceptions) file(n *node, path string) *schedule.DateSet {
 	if b, name := n.src.bundle, path; b != nil {
 		path, read = b.shown(name), func() ([]byte, error) { return b.read(name, schedule.MaxDateFile) }
 	}
-	if set, known := x.files[path]; known {
-		return set
+	if f, known := x.files[path]; known {
+		return f
 	}
 	set := &schedule.DateSet{}
 	if len(x.files) == maxExceptFiles {
 		x.fail(n.pos, "except", "the configuration uses more than "+strconv.Itoa(maxExceptFiles)+" except files", "share files between jobs")
-		return set
+		return exceptFile{set: set}
 	}
-	x.files[path] = set
+	x.files[path] = exceptFile{set, x.addFile(set, n, path, read)}
+	return x.files[path]
+}
+
+// addFile adds the dates of a file to a set. It returns nil if the file can be used.
+func (x *exceptions) addFile(set *schedule.DateSet, n *node, path string, read func() ([]byte, error)) *fileProblem {
 	text, err := read()
 	if err != nil {
-		x.fail(n.pos, "except", "cannot read the except file "+quote(withoutLogin(n.text))+": "+reason(err),
-			"write a date such as 2030-12-25, or the path of a local file, relative to this file's directory")
-		return set
+		return &fileProblem{n.pos, "except", "cannot read the except file " + quote(withoutLogin(n.text)) + ": " + reason(err),
+			"write a date such as 2030-12-25, or the path of a local file, relative to this file's directory"}
 	}
 	at := inFile(path) // without its text: the path may lead to a secret by mistake
 	warnings, err := set.AddFile(string(unixLines(readfile.UTF8(text))))
@@ -123,11 +149,12 @@ func (x *exceptions) file(n *node, path string) *schedule.DateSet {
 	}
 	if bad, ok := errors.AsType[*schedule.DateError](err); ok {
 		at.line = int32(bad.Line)
-		x.fail(at, "except", "except: "+bad.Reason, bad.Hint)
-	} else if last := set.Last(); last.IsZero() {
+		return &fileProblem{at, "except", "except: " + bad.Reason, bad.Hint}
+	}
+	if last := set.Last(); last.IsZero() {
 		x.warn(n.pos, "except", "the except file "+quote(n.text)+" has no dates", "")
 	} else if last.Year() < x.year {
 		x.warn(n.pos, "except", "the last date in the except file "+quote(n.text)+" is "+last.Format(time.DateOnly), "add the dates of this year")
 	}
-	return set
+	return nil
 }

@@ -19,6 +19,7 @@ type jobReader struct {
 	nodeName   string        // see Sources
 	dataDir    string        // see Sources
 	trial      bool          // see Sources
+	starting   bool          // see Sources
 	defaultJob scheduler.Job // with the built-in defaults
 	secretEnv  []string      // variables of the agent that hold secrets, sorted
 	sourceEnv  []string      // those of them that are sources of secret keys

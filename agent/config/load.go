@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/scheduler/report"
-	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // Sources lists the inputs of Load.
@@ -28,6 +27,10 @@ type Sources struct {
 	Applied func(dataDir string) (*Bundle, error)
 	// Trial makes it an error if a job of that Bundle lacks an account or a secret file on this node.
 	Trial bool
+
+	// Starting says that the agent has no earlier configuration to keep. A job whose env_file or except file cannot
+	// be used is then disabled, unless it is from a Bundle that has never been in effect.
+	Starting bool
 
 	// Reading is called once for each path of Config.Files, before it is read. It may be nil.
 	Reading func(path string)
@@ -99,10 +102,10 @@ func newLoader(sources Sources) *loader {
 	disk := &disk{out: out, texts: map[string][]byte{}, watched: map[string]bool{}, reading: sources.Reading, safePaths: map[string]bool{}}
 	d := &decoder{collector: out, disk: disk, host: host, checkTemplate: sources.CheckTemplate, checkTLS: sources.CheckTLS, values: map[*node]any{}}
 	jobs := &jobReader{
-		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, trial: sources.Trial,
+		decoder: d, cfg: cfg, nodeName: sources.NodeName, dataDir: sources.DataDir, trial: sources.Trial, starting: sources.Starting,
 		limits: sharedLimits{}, schedules: &scheduleCache{}, checkedSecrets: map[*node]bool{},
 		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),
-			byNode: map[*node]*schedule.Dates{}, byText: map[string]*schedule.Dates{}, files: map[string]*schedule.DateSet{}},
+			byNode: map[*node]exceptValue{}, byText: map[string]exceptValue{}, files: map[string]exceptFile{}},
 	}
 	d.decode(nil, jobKeys, "", &jobs.defaultJob)
 	d.decode(nil, retryKeys, "", &jobs.defaultJob.Retry)

@@ -315,7 +315,7 @@ func TestApplySurvivesKills(t *testing.T) {
 	mustNotRunTwice(t, c.Cluster, leaderJob)
 }
 
-// A version that no longer loads does not keep the agent from taking the one that repairs it.
+// A version whose env_file is gone loads with its jobs disabled, and the agent takes the one that repairs it.
 func TestApplyOnASingleAgentAfterARestart(t *testing.T) {
 	t.Parallel()
 	c := startApplyCluster(t, testcluster.Options{Names: []string{"alone"}})
@@ -340,8 +340,8 @@ func TestApplyOnASingleAgentAfterARestart(t *testing.T) {
 	}
 	n.Start()
 	n.AwaitAPI()
-	if status, err := n.Client.ConfigStatus(t.Context()); err != nil || status.State != "failed" || status.Jobs != 0 {
-		t.Errorf("%+v, %v", status, err)
+	if job, err := n.Job(leaderJob); err != nil || job.Enabled {
+		t.Errorf("the job without its env_file is not disabled: %+v, %v", job, err)
 	}
 	c.mustApply(n, 2, c.files(2, dag))
 	awaitLeaderRun(t, c.Cluster)

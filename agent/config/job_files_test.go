@@ -1,0 +1,45 @@
+package config
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestUnusableFileDisablesOnlyItsJobsAtTheStart(t *testing.T) {
+	for keys, cause := range map[string]string{
+		"env_file: absent.env": "env_file absent.env",
+		"env_file: broken.txt": "line 1 has no =",
+		"except: absent.txt":   "absent.txt",
+		"except: broken.txt":   "2030-13-45",
+	} {
+		jobs := "jobs: [{" + plainJob + "}, " + numbered(2, flowJob(keys)) + "]"
+		dir := directoryWith(t, map[string]string{"a.yaml": jobs, "broken.txt": "2030-13-45\n"})
+		if cfg, _ := Load(Sources{Dirs: []string{dir}}); cfg != nil {
+			t.Errorf("%s: a reload accepts it", keys)
+		}
+		cfg, diags := Load(Sources{Dirs: []string{dir}, Starting: true})
+		if cfg == nil || !cfg.Jobs[0].Enabled {
+			t.Fatalf("%s: %v", keys, diags)
+		}
+		for _, j := range cfg.Jobs[1:] {
+			if j.Enabled || !strings.Contains(j.DisabledReason, cause) {
+				t.Errorf("%s: enabled %v, because %q", keys, j.Enabled, j.DisabledReason)
+			}
+		}
+		if AccountsReturned(cfg) {
+			t.Errorf("%s: it counts as an account that has returned", keys)
+		}
+	}
+}
+
+func TestNewVersionNeedsItsFilesAtTheStart(t *testing.T) {
+	dir := directoryWith(t, map[string]string{"host.yaml": "dataDir: /data\napply: {signers: signers}\n", "signers": ""})
+	files := map[string][]byte{"a.yaml": []byte(oneJob(plainJob + ", env_file: /absent/a.env"))}
+	for _, wasInEffect := range []bool{true, false} {
+		applied := func(string) (*Bundle, error) { return &Bundle{Version: 1, Files: files, WasInEffect: wasInEffect}, nil }
+		cfg, diags := Load(Sources{Dirs: []string{dir}, Starting: true, Applied: applied})
+		if loaded := cfg != nil; loaded != wasInEffect {
+			t.Errorf("was in effect %v: %v", wasInEffect, diags)
+		}
+	}
+}
