@@ -10,7 +10,6 @@ import (
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -72,66 +71,6 @@ func findJob[T any](jobs []T, name string, nameOf func(T) string) (job T, err er
 		return jobs[i], nil
 	}
 	return job, failf("the configuration has no job %q%s", name, didYouMean(name, names))
-}
-
-// validation is the JSON output of validate.
-type validation struct {
-	Valid       bool               `json:"valid"`
-	Errors      int                `json:"errors"`
-	Warnings    int                `json:"warnings"`
-	Jobs        int                `json:"jobs"`       // 0 if not valid
-	JobSetID    api.NullString     `json:"job_set_id"` // null if not valid
-	Diagnostics config.Diagnostics `json:"diagnostics"`
-}
-
-func validateCommand(c *command) action {
-	c.describe("Check a configuration", "[options] [PATH...]", `
-Loads a configuration as the agent would, and prints every problem with its
-file, line and a fix. PATH is a file or a directory.
-
-Users, groups, time zones, secrets and certificates are looked up on this
-machine, so files that exist only on the agent's machine cause warnings. Peers
-are not contacted.
-
-Exit codes: 0 valid, 1 invalid, 2 invalid usage.`)
-	source := c.sourceFlags()
-	idOnly := c.flags.Bool("job-set-id", false, "Print only the job-set ID, for scripts that compare nodes.")
-	strict := c.flags.Bool("strict", false, "Treat warnings as errors.")
-	listen := c.flags.Bool("check-listen", false, "Also test the addresses and tokens of the web section. Fails if a running agent already uses an address.")
-	c.formatFlag()
-	return func(context.Context) error {
-		if err := source.resolve(c); err != nil {
-			return err
-		}
-		cfg, diags := agent.Load(source.Options)
-		if *listen && cfg != nil {
-			for _, err := range httpapi.CheckListen(cfg.Web) {
-				diags = append(diags, config.Diagnostic{Severity: config.Error, Key: "web", Message: err.Error()})
-			}
-		}
-		result := validation{Errors: len(diags.Errors()), Warnings: len(diags.Warnings()), Diagnostics: append(config.Diagnostics{}, diags...)}
-		result.Valid = result.Errors == 0 && (result.Warnings == 0 || !*strict)
-		if result.Errors == 0 {
-			result.Jobs, result.JobSetID = len(cfg.Jobs), api.NullString(cfg.JobSetID)
-		}
-		switch {
-		case c.format == formatJSON:
-			return cmp.Or(c.json(result, "  "), failedIf(!result.Valid))
-		case result.Valid && *idOnly:
-			c.printf("%s\n", cfg.JobSetID)
-			return nil
-		}
-		_ = diags.Render(c.Stderr)
-		warnings := count(result.Warnings, "warning")
-		if !result.Valid {
-			return failf("not valid: %s, %s", count(result.Errors, "error"), warnings)
-		}
-		c.printf("Valid%s: %s, job set %s\n", textIf(result.Warnings > 0, ", with "+warnings), count(result.Jobs, "job"), cfg.JobSetID)
-		if result.Jobs == 0 && len(source.ConfigDirs) > 0 {
-			c.hintf("no jobs found; files in a directory must end in .yaml, .yml, .hcl or .crontab")
-		}
-		return nil
-	}
 }
 
 func configShowCommand(c *command) action {

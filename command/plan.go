@@ -90,13 +90,7 @@ func (c *command) pack(current *api.Definitions) (*config.Bundle, []config.Defin
 		return nil, nil, usagef("exactly one directory is required, because the agent has an apply section")
 	}
 	bundle, jobs, diags := config.Pack(c.args[0], sourcesFor(current))
-	if err := diagnosed(c.Env, diags); err != nil {
-		return nil, nil, err
-	}
-	if len(bundle.Files) == 0 {
-		return nil, nil, failf("%s has no files that end in .yaml, .yml, .hcl or .crontab", c.args[0]).withHint("to remove all jobs, apply a file with jobs: []")
-	}
-	return bundle, jobs, nil
+	return bundle, jobs, diagnosed(c.Env, diags)
 }
 
 // diagnosed returns the errors of some files, or else prints their warnings.

@@ -161,3 +161,27 @@ func TestValidateListen(t *testing.T) {
 	run(t, nil, "validate", "-check-listen", fine).expect(t, exitOK, []string{"Valid: 1 job"}, nil)
 	run(t, nil, "validate", "-check-listen", configDir(t, map[string]string{"a.yaml": goodJobs})).expect(t, exitOK, []string{"Valid: 1 job"}, nil)
 }
+
+func TestValidateBundle(t *testing.T) {
+	const chain = goodJobs + "  - {name: check, after: backup, command: x, user: absent, env_file: /absent/a.env}\n"
+	for _, c := range []struct {
+		file, text string
+		code       int
+	}{
+		{"a.yaml", chain, exitOK},
+		{"a.yaml", "jobs: []", exitOK},
+		{"a.hcl", "jobs = []", exitOK},
+		{"a.yaml", goodJobs + "dataDir: /data", exitFailed},
+		{"a.yaml", "", exitFailed},
+		{"a.yaml", "jobs:", exitFailed},
+		{"a.yaml", "defaults: {shell: sh}", exitFailed},
+		{"a.hcl", "# nothing", exitFailed},
+		{"a.crontab", "MAILTO=root", exitFailed},
+	} {
+		r := run(t, nil, "validate", "-bundle", "-strict", configDir(t, map[string]string{c.file: c.text}))
+		if r.code != c.code {
+			t.Errorf("%+v: %+v", c, r)
+		}
+	}
+	run(t, nil, "validate", "-bundle").expect(t, exitUsage, nil, []string{"exactly one directory"})
+}

@@ -49,8 +49,18 @@ func Pack(dir string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 	}
 	defer root.Close()
 	b := &Bundle{Name: dir, Files: map[string][]byte{}, disk: root}
-	definitions, diags := l.define(l.files.directory(dir, b))
-	if b.disk = nil; diags.HasErrors() {
+	files := l.files.directory(dir, b)
+	if l.errors == 0 && l.files.count == 0 && !l.files.listsJobs {
+		// A step that should have written the files has probably failed.
+		problem := "this directory defines no job"
+		if len(files) == 0 {
+			problem = "this directory has no files that end in .yaml, .yml, .hcl or .crontab"
+		}
+		l.fail(inFile(dir), "jobs", problem, "to remove all jobs, apply a file with jobs: []")
+	}
+	definitions, diags := l.define(files)
+	b.disk = nil
+	if diags.HasErrors() {
 		return nil, nil, diags
 	}
 	return b, definitions, diags

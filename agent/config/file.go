@@ -31,6 +31,7 @@ type fileReader struct {
 	chain     []string                           // names of the files being read, outermost first
 	size      int64                              // of all files, in bytes
 	count     int                                // of the jobs in all files
+	listsJobs bool                               // a file has the key jobs, perhaps with an empty list
 	expansion int                                // bytes that variables have added
 }
 
@@ -237,6 +238,7 @@ func (r *fileReader) fill(f *file, root *node) {
 		case e.key == "jobs" && e.value.kind != list:
 			c.mismatch(e.value, k)
 		case e.key == "jobs":
+			r.listsJobs = r.listsJobs || f.src.dialect != crontabDialect
 			for i, item := range r.counted(f, e.value.items) {
 				f.addJob(c.at(step{entry: i + 1}), rawJob{own: item})
 			}

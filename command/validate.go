@@ -1,0 +1,112 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/yacron2/yacron2/agent"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/api"
+)
+
+// validation is the JSON output of validate.
+type validation struct {
+	Valid       bool               `json:"valid"`
+	Errors      int                `json:"errors"`
+	Warnings    int                `json:"warnings"`
+	Jobs        int                `json:"jobs"`       // 0 if not valid
+	JobSetID    api.NullString     `json:"job_set_id"` // null if not valid, and with -bundle
+	Diagnostics config.Diagnostics `json:"diagnostics"`
+}
+
+func validateCommand(c *command) action {
+	c.describe("Check a configuration", "[options] [PATH...]", `
+Loads a configuration as a reload would, and prints every problem with its
+file, line and a fix. PATH is a file or a directory.
+
+Accounts, time zones and files are looked up on this machine. Missing accounts,
+certificates and most secrets cause warnings. A missing env_file is an error.
+Peers are not contacted.
+
+Exit codes: 0 valid, 1 invalid, 2 invalid usage.`)
+	source := c.sourceFlags()
+	bundle := c.flags.Bool("bundle", false, "Check one directory as apply does, without the accounts, files and settings of the nodes.")
+	idOnly := c.flags.Bool("job-set-id", false, "Print only the job-set ID, for scripts that compare nodes.")
+	strict := c.flags.Bool("strict", false, "Treat warnings as errors.")
+	listen := c.flags.Bool("check-listen", false, "Also test the addresses and tokens of the web section. Fails if a running agent already uses an address.")
+	c.formatFlag()
+	return func(context.Context) error {
+		var result validation
+		var err error
+		switch {
+		case *bundle && (*idOnly || *listen):
+			err = usagef("-bundle cannot be combined with -job-set-id or -check-listen, which depend on the node")
+		case *bundle:
+			result, err = c.validateBundle(source)
+		default:
+			result, err = c.validateHost(source, *listen)
+		}
+		if err != nil {
+			return err
+		}
+		result.Valid = result.Errors == 0 && (result.Warnings == 0 || !*strict)
+		switch {
+		case c.format == formatJSON:
+			return cmp.Or(c.json(result, "  "), failedIf(!result.Valid))
+		case result.Valid && *idOnly:
+			c.printf("%s\n", result.JobSetID)
+			return nil
+		}
+		_ = result.Diagnostics.Render(c.Stderr)
+		warnings := count(result.Warnings, "warning")
+		if !result.Valid {
+			return failf("not valid: %s, %s", count(result.Errors, "error"), warnings)
+		}
+		jobs := count(result.Jobs, "job") + prefixed(", job set ", string(result.JobSetID))
+		c.printf("Valid%s: %s\n", textIf(result.Warnings > 0, ", with "+warnings), jobs)
+		if result.Jobs == 0 && len(source.ConfigDirs) > 0 && !*bundle {
+			c.hintf("no jobs found; files in a directory must end in .yaml, .yml, .hcl or .crontab")
+		}
+		return nil
+	}
+}
+
+// validateHost checks the configuration of an agent on this machine, and its addresses if listen is true.
+func (c *command) validateHost(s *source, listen bool) (validation, error) {
+	if err := s.resolve(c); err != nil {
+		return validation{}, err
+	}
+	cfg, diags := agent.Load(s.Options)
+	if listen && cfg != nil {
+		for _, err := range httpapi.CheckListen(cfg.Web) {
+			diags = append(diags, config.Diagnostic{Severity: config.Error, Key: "web", Message: err.Error()})
+		}
+	}
+	result := newValidation(diags)
+	if result.Errors == 0 {
+		result.Jobs, result.JobSetID = len(cfg.Jobs), api.NullString(cfg.JobSetID)
+	}
+	return result, nil
+}
+
+// validateBundle checks a directory for apply.
+func (c *command) validateBundle(s *source) (validation, error) {
+	dirs := slices.Concat(s.ConfigDirs, c.args)
+	if len(dirs) != 1 || len(s.ConfigFiles) > 0 {
+		return validation{}, usagef("-bundle requires exactly one directory")
+	}
+	_, jobs, diags := config.Pack(dirs[0], sourcesFor(&api.Definitions{}))
+	result := newValidation(diags)
+	result.Jobs = len(jobs)
+	return result, nil
+}
+
+func newValidation(diags config.Diagnostics) validation {
+	return validation{
+		Errors:      len(diags.Errors()),
+		Warnings:    len(diags.Warnings()),
+		Diagnostics: append(config.Diagnostics{}, diags...), // never null in JSON
+	}
+}
