@@ -162,8 +162,8 @@ func (c *Config) Validate() error {
 		}
 		seen[p] = true
 	}
-	if len(c.Peers) > maxPeers {
-		bad("%d peers: at most %d are supported", len(c.Peers), maxPeers)
+	if len(c.Peers) > MaxPeers {
+		bad("%d peers: at most %d are supported", len(c.Peers), MaxPeers)
 	}
 	for _, f := range []struct{ what, path string }{
 		{"CA", c.CAFile}, {"certificate", c.CertFile}, {"key", c.KeyFile},
@@ -187,8 +187,8 @@ func (c *Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// maxPeers limits the peer list, because the cluster is a full mesh.
-const maxPeers = 256
+// MaxPeers limits the peer list, because the cluster is a full mesh.
+const MaxPeers = 256
 
 // checkHostPort reports why addr is not host:port. A listen address may leave the
 // host empty and the port 0.

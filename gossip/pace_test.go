@@ -12,7 +12,7 @@ import (
 // In the long run a node makes a limited number of extra exchanges, however many peers it has. After a quiet
 // time a burst is free again.
 func TestPace(t *testing.T) {
-	for _, peers := range []int{1, 2, pacePeers, pacePeers + 1, 24, 100, maxPeers} {
+	for _, peers := range []int{1, 2, pacePeers, pacePeers + 1, 24, 100, MaxPeers} {
 		p := newPace(peers)
 		if peers <= pacePeers && (paceGap(peers) != 2*time.Millisecond || p.Limit() != rate.Every(paceEvery) || p.Burst() != paceBurst) {
 			t.Errorf("%d peers: gap %v, %v a second, burst %d", peers, paceGap(peers), p.Limit(), p.Burst())

@@ -23,7 +23,7 @@ func TestValidate(t *testing.T) {
 	if err := good.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	many := make([]string, maxPeers+1)
+	many := make([]string, MaxPeers+1)
 	for i := range many {
 		many[i] = strings.Repeat("x", i+1) + ":1"
 	}

@@ -20,6 +20,14 @@ func (h *History) readSizes(out *collector, s *node) {
 	h.MaxOutput = sizeOf(out, cmp.Or(s.get("maxOutput"), &node{text: *fileKeys.key("history").key("maxOutput").fallback}), "history.maxOutput", "1K")
 }
 
+// noteAgeWithoutUnit notes a maxAge that is a plain number, which many take for days. n may be nil.
+func noteAgeWithoutUnit(out *collector, n *node) {
+	if _, isNumber := parseInt(textOr(n, "")); isNumber {
+		message := spell(n, "maxAge") + " has no unit, so records and output are kept for " + n.text + " seconds"
+		out.note(n.pos, "history.maxAge", message, "write "+n.text+"d for days, or "+n.text+"s")
+	}
+}
+
 // sizeOf reads a number of bytes, and reports one below least. It returns 0 if n is absent or invalid.
 func sizeOf(out *collector, n *node, key, least string) int64 {
 	if !n.is(scalar) {

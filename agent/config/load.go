@@ -167,6 +167,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	}
 	cfg.Logging = readLogging(l.decoder, all)
 	cfg.History.readSizes(l.collector, all.get("history"))
+	noteAgeWithoutUnit(l.collector, all.get("history").get("maxAge"))
 	if e := all.find("cluster"); e != nil {
 		l.clusterAt = e.pos
 		cfg.Cluster = readCluster(l.decoder, e.value)
@@ -180,6 +181,8 @@ func (l *loader) assemble(roots []*file) *Config {
 	l.jobs.read(jobs)
 	cfg.Web = readWeb(l.decoder, all.get("web"), l.host.Root() && len(l.sources.Inline) == 0) // the inline sample is harmless
 	l.leaderJobs()
+	l.checkDataDir(all)
+	l.checkLogFile(all.get("logging"))
 	if e := all.find("crontabs"); e != nil && e.value.kind == mapping {
 		jobs = append(jobs, l.jobs.crontabs(e, crontabDefaults)...)
 	}

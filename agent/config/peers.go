@@ -2,12 +2,14 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"net/netip"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/gossip"
 )
 
 // peerList collects peers and detects entries that refer to this node.
@@ -108,6 +110,9 @@ func (r *clusterReader) peers() {
 	}
 	elect := spell(s, "electLeader")
 	switch {
+	case len(p.hosts) > gossip.MaxPeers:
+		message := fmt.Sprintf("%d peers are listed, and at most %d are supported", len(p.hosts), gossip.MaxPeers)
+		r.fail(peers.pos, "cluster.peers", message, "divide the nodes among several clusters, or use a lease backend")
 	case c.ElectLeader && size == 2:
 		r.fail(peers.pos, "cluster.peers", "a cluster of exactly 2 nodes cannot elect a leader: neither node is a majority alone", "add a third node, or set "+elect+": false")
 	case size > 2 && size%2 == 0:

@@ -31,11 +31,12 @@ func (r *clusterReader) kubernetes(b *node) {
 		r.fail(n.pos, "cluster.kubernetes.leaseNamespace", spell(n, "leaseNamespace")+" "+quote(n.text)+" is not a valid name for a namespace",
 			"lower-case letters, digits and - inside, at most 63 characters")
 	}
-	if u, err := url.Parse(k.APIServer); k.APIServer != "" && (err != nil || u.Scheme != "https" || u.Host == "") {
+	if u, err := url.Parse(k.APIServer); k.APIServer != "" && (err != nil || !strings.HasPrefix(k.APIServer, "https://") || u.Host == "") {
 		n := b.get("apiServer")
 		r.fail(n.pos, "cluster.kubernetes.apiServer", spell(n, "apiServer")+" "+quoteURL(n.text)+" must begin with https://", "")
 	}
 	r.leaseTimes(k, b)
+	r.disk.warnIfMissing(b.get("kubeconfig"), "cluster.kubernetes.kubeconfig", k.Kubeconfig)
 	r.disk.warnIfWritable(k.Kubeconfig)
 	if n := b.get("clientLibrary"); n != nil {
 		effect := " has no effect: there is one client"

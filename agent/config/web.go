@@ -103,6 +103,9 @@ func (w *Web) readListeners(d *decoder, n *node, root bool) {
 		if parsed.Scheme == "https" && n.get("tls") == nil {
 			d.fail(item.pos, key, "an https listener needs web.tls", "set tls.cert and tls.key below web")
 		}
+		if parsed.Scheme == "unix" {
+			d.checkSocket(item, key, parsed.Address)
+		}
 		w.Listen = append(w.Listen, parsed)
 		switch host, _, _ := net.SplitHostPort(parsed.Address); {
 		case w.Closed():

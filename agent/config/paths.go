@@ -1,0 +1,62 @@
+package config
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"syscall"
+
+	"github.com/yacron2/yacron2/internal/readfile"
+)
+
+// This file checks the paths that the agent writes to. Problems are warnings, because the configuration may be
+// meant for another machine.
+
+// checkDataDir warns if the agent needs a data directory and cannot have it. top has the top-level keys.
+func (l *loader) checkDataDir(top *node) {
+	if n := top.get("cluster").get("advertise"); n != nil && !l.jobs.hasDataDir() {
+		l.warn(n.pos, "cluster.advertise", "advertise needs the dataDir with this node's key: without it, the node is no member",
+			"set dataDir at the top level, or pass -data-dir")
+	}
+	if l.cfg.DataDir == "" || l.sources.DataDir != "" {
+		return
+	}
+	if _, err := readfile.Dir(l.cfg.DataDir); errors.Is(err, syscall.ENOTDIR) {
+		l.warn(top.get("dataDir").pos, "dataDir", quote(l.cfg.DataDir)+" is not a directory, so the agent does not start", "choose another path")
+	}
+}
+
+// checkLogFile warns if the agent cannot create its log file. section is the value of logging, or nil.
+func (l *loader) checkLogFile(section *node) {
+	path := l.cfg.Logging.File
+	if path == "" {
+		return
+	}
+	at := cmp.Or(section.get("file"), section).pos
+	if _, err := l.disk.stat(filepath.Dir(path)); errors.Is(err, fs.ErrNotExist) {
+		l.warn(at, "logging.file", "the directory of the log file does not exist, so the agent does not start", "mkdir -p "+filepath.Dir(path))
+	}
+	if info, err := l.disk.stat(path); err == nil && info.IsDir() {
+		l.warn(at, "logging.file", "the log file is a directory, so the agent does not start", "add the name of a file")
+	}
+}
+
+// Limits of the path of a unix socket, in bytes. The first is that of Linux. The API binds each socket under a
+// temporary name, which adds up to 22 bytes to its directory.
+const (
+	maxSocketPath = 107
+	maxSocketDir  = maxSocketPath - 22
+)
+
+// checkSocket warns if the API cannot listen on a path.
+func (d *decoder) checkSocket(n *node, key, path string) {
+	if len(path) > maxSocketPath || len(filepath.Dir(path)) > maxSocketDir {
+		hint := fmt.Sprintf("use at most %d bytes, of which %d for the directory", maxSocketPath, maxSocketDir)
+		d.warn(n.pos, key, "this path is too long for a socket", hint)
+	}
+	if info, err := d.disk.stat(path); err == nil && info.Mode().Type() != fs.ModeSocket {
+		d.warn(n.pos, key, quote(path)+" exists and is not a socket, so the API cannot listen there", "choose another path")
+	}
+}
