@@ -126,6 +126,9 @@ func (r *crontabReader) readField(i int, text, command string) (v cronValues, ok
 		case from == "*" && to != "":
 			item, to, step = from, "", ""
 		}
+		if i == cronWeekday && r.cronie() && endsOnSunday(from, to) {
+			to = "7"
+		}
 		if !v.addRange(f, from, to, step) {
 			return v, false
 		}
@@ -144,6 +147,15 @@ func (r *crontabReader) readField(i int, text, command string) (v cronValues, ok
 		v.set = v.set&^(1<<7) | 1 // 7 is Sunday too
 	}
 	return v, true
+}
+
+// endsOnSunday reports whether a range of weekdays leads from another day to the Sunday that is 0. cronie reads
+// that Sunday as 7. For Debian's cron, the range is empty.
+func endsOnSunday(from, to string) bool {
+	weekday := &cronFields[cronWeekday]
+	low, _ := weekday.value(from, -1)
+	high, ok := weekday.value(to, -1)
+	return ok && high == 0 && low > 0
 }
 
 func (v *cronValues) differs(why, hint string) { v.different, v.why, v.hint = true, why, hint }

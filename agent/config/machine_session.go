@@ -26,6 +26,7 @@ func (m *machineCrontabs) readPAM() *pam.Service {
 			m.disk.watch(path.Dir(pattern))
 			return m.host.Glob(pattern)
 		},
+		Exists: func(pattern string) bool { return len(m.host.Glob(pattern)) > 0 },
 		GroupID: func(name string) (uint32, bool) {
 			gid, err := m.host.lookupGroup(&scheduler.Identity{Name: name})
 			return gid, err == nil

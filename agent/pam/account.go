@@ -25,6 +25,17 @@ func (s *Service) field(file, account string, index int) string {
 	return ""
 }
 
+// passwordGraceDays returns for how many days pam_unix accepts a password that has reached its maximum age: one
+// before Linux-PAM 1.6, and none since. No file names the version, but 1.6 also added pam_canonicalize_user.
+func (m Machine) passwordGraceDays() int64 {
+	for _, dir := range []string{"/usr/lib*", "/usr/lib/*-linux-*", "/lib*", "/lib/*-linux-*"} {
+		if m.Exists(dir + "/security/pam_canonicalize_user.so") {
+			return 0
+		}
+	}
+	return 1
+}
+
 // Expiry returns from when the jobs of a local account may not start, and a sentence that says why. The
 // sentence is "" if they always may. As in cron, an expired password counts and a locked one does not.
 func (s *Service) Expiry(account string) (from time.Time, reason string) {
@@ -51,7 +62,7 @@ func (s *Service) Expiry(account string) (from time.Time, reason string) {
 	case changed == 0:
 		return time.Unix(0, 0).UTC(), "the password of the account " + account + " must be changed"
 	case changed > 0 && maxAge >= 0:
-		expire(changed+maxAge, "the password of the account "+account)
+		expire(changed+maxAge+s.graceDays, "the password of the account "+account)
 	}
 	return from, reason
 }

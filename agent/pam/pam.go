@@ -20,6 +20,8 @@ type Machine struct {
 	// ReadFile and Glob take absolute paths.
 	ReadFile func(path string) ([]byte, error)
 	Glob     func(pattern string) []string
+	// Exists reports whether a pattern matches any file.
+	Exists func(pattern string) bool
 	// GroupID returns the ID of a group, and whether it exists.
 	GroupID func(name string) (uint32, bool)
 	// Debian selects Debian's changes to the modules.
@@ -48,6 +50,7 @@ type Service struct {
 	steps     []func(Account, *run.Session) // of the session modules, in order
 	expiry    bool                          // accounts expire
 	passwords bool                          // so do their passwords
+	graceDays int64                         // see passwordGraceDays
 	databases map[string]map[string][]string
 }
 
@@ -181,6 +184,7 @@ func (s *Service) interpret(modules []module) {
 			s.steps = append(s.steps, s.umask(m))
 		case m.name == "pam_unix" && m.kind == "account":
 			s.expiry, s.passwords = true, !slices.Contains(m.args, "no_pass_expiry")
+			s.graceDays = s.machine.passwordGraceDays()
 		case m.name == "pam_env":
 			s.noteVariables(m)
 		case m.name == "pam_unix", m.name == "pam_permit": // they only log, or do nothing

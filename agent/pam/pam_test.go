@@ -22,6 +22,9 @@ var (
 )
 
 func read(debian bool, all files) *Service {
+	glob := func(pattern string) []string {
+		return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { ok, _ := path.Match(pattern, name); return !ok })
+	}
 	return Cron(Machine{
 		Debian: debian,
 		ReadFile: func(name string) ([]byte, error) {
@@ -30,9 +33,8 @@ func read(debian bool, all files) *Service {
 			}
 			return nil, fs.ErrNotExist
 		},
-		Glob: func(pattern string) []string {
-			return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { ok, _ := path.Match(pattern, name); return !ok })
-		},
+		Glob:   glob,
+		Exists: func(pattern string) bool { return len(glob(pattern)) > 0 },
 		GroupID: func(name string) (uint32, bool) {
 			gid, ok := map[string]uint32{"root": 0, "staff": 50, "users": 100, "alice": 1001}[name]
 			return gid, ok
@@ -138,7 +140,7 @@ func TestExpiry(t *testing.T) {
 	}{
 		{unix, "!:100:0::7:::", 0, ""},
 		{unix, "*:100:0:99999:7::31:", 31, "the account bob expired on 1970-02-01"},
-		{unix, "*:100:0:20:7::200:", 120, "the password of the account bob expired on 1970-05-01"},
+		{unix, "*:100:0:20:7::200:", 121, "the password of the account bob expired on 1970-05-02"},
 		{unix, "*:0:0:99999:7:::", 0, "the password of the account bob must be changed"},
 		{unix, "*::0:20:7:::", 0, ""},
 		{unix + " no_pass_expiry", "*:0:0:20:7:::", 0, ""},
@@ -151,6 +153,20 @@ func TestExpiry(t *testing.T) {
 		}
 		if from, reason := read(true, all).Expiry("bob"); reason != test.reason || reason != "" && !from.Equal(time.Unix(test.day*86400, 0)) {
 			t.Errorf("%+v: %v, %q", test, from, reason)
+		}
+	}
+}
+
+func TestPasswordExpiresADayEarlierSincePAM16(t *testing.T) {
+	for _, dir := range []string{"/usr/lib64", "/usr/lib/aarch64-linux-gnu"} {
+		s := read(true, files{
+			"/etc/pam.d/cron": "account required pam_unix.so",
+			"/etc/passwd":     "bob:x:1002:100::/:/bin/sh\n",
+			"/etc/shadow":     "bob:*:100:0:20:7:::\n",
+			dir + "/security/pam_canonicalize_user.so": "",
+		})
+		if from, _ := s.Expiry("bob"); !from.Equal(time.Unix(120*86400, 0)) {
+			t.Errorf("%s: %v", dir, from)
 		}
 	}
 }
