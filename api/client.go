@@ -11,8 +11,10 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // DefaultAddress is where a client looks for an agent by default.
@@ -109,6 +111,8 @@ func loadPool(file string) (*x509.CertPool, error) {
 	if err != nil {
 		return nil, fmt.Errorf("CA file: %w", err)
 	}
+	// PEM is ASCII. Without the other bytes, a file with a byte order mark or in UTF-16 is plain PEM too.
+	data = slices.DeleteFunc(data, func(c byte) bool { return c == 0 || c > unicode.MaxASCII })
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(data) {
 		return nil, fmt.Errorf("CA file %s contains no PEM certificate", file)

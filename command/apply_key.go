@@ -72,8 +72,8 @@ func (k *keyring) fromFile() (ssh.Signer, error) {
 	if public == nil && locked != nil {
 		public = locked.PublicKey
 	}
-	if beside, err := readfile.Regular(k.file+".pub", readfile.MaxCredential); public == nil && err == nil {
-		public, _, _, _, _ = ssh.ParseAuthorizedKey(readfile.UTF8(beside))
+	if beside, err := readfile.Credential(k.file + ".pub"); public == nil && err == nil {
+		public, _, _, _, _ = ssh.ParseAuthorizedKey(beside)
 	}
 	if public != nil {
 		if signer, err = k.fromAgent(ssh.FingerprintSHA256(public)); err == nil {

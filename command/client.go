@@ -82,7 +82,7 @@ func (c *command) connect() (err error) {
 			if err != nil {
 				return usagef("%s: %v", envTokenFile, err)
 			}
-			c.token = strings.TrimSpace(string(text))
+			c.token = readfile.Value(text)
 		}
 	}
 	address, token := agentAddress(c.address, c.Socket), c.token

@@ -239,7 +239,7 @@ func readBundle(file string) (*pki.Bundle, error) {
 	case len(data) > readfile.MaxCredential:
 		return nil, fmt.Errorf("file is larger than the limit of %d bytes", readfile.MaxCredential)
 	}
-	return pki.ParseBundle(data)
+	return pki.ParseBundle(readfile.UTF8(data))
 }
 
 // keyProblems reports a private key that other users can read.

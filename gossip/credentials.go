@@ -104,7 +104,7 @@ func (c *credentials) read() (pemFiles, error) {
 	var files, before pemFiles
 	for try := range 1 + settleTries {
 		for i, path := range []string{c.caFile, c.certFile, c.keyFile} {
-			data, err := readfile.Regular(path, readfile.MaxCredential)
+			data, err := readfile.Credential(path)
 			if err != nil {
 				return pemFiles{}, err
 			}

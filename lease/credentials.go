@@ -36,7 +36,7 @@ func (c Credentials) Load() (m Material, err error) {
 		if f.path == "" {
 			continue
 		}
-		*f.to, err = readfile.Regular(f.path, readfile.MaxCredential)
+		*f.to, err = readfile.Credential(f.path)
 		if err != nil {
 			return Material{}, err
 		}

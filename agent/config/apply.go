@@ -105,15 +105,16 @@ func signers(out *collector, name string, text []byte) (keys []Signer) {
 	}
 	for line := range bytes.Lines(text) {
 		at.line++
-		if line = bytes.TrimSpace(line); len(line) == 0 || line[0] == '#' {
+		line = bytes.TrimSpace(readfile.UTF8(line)) // concatenated files have several byte order marks
+		if len(line) == 0 || line[0] == '#' {
 			continue
 		}
 		key, comment, options, _, err := ssh.ParseAuthorizedKey(line)
 		switch {
 		case err != nil:
-			out.fail(at, "apply.signers", "this line is not an SSH public key", hint)
+			out.fail(at, "apply.signers", "this line is not an SSH public key", hintInvisible(string(line), hint))
 		case len(options) > 0:
-			out.fail(at, "apply.signers", "options and principals before the key are not supported", hint)
+			out.fail(at, "apply.signers", "options and principals before the key are not supported", hintInvisible(string(line), hint))
 		case !slices.Contains(signerTypes, key.Type()):
 			out.fail(at, "apply.signers", "keys of the type "+quote(key.Type())+" are not supported", "use an Ed25519, ECDSA or RSA key without a certificate")
 		default:

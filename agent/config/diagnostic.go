@@ -50,13 +50,14 @@ type Diagnostic struct {
 
 // Position returns file:line:column, as far as known.
 func (d Diagnostic) Position() string {
+	file := escapeControls(d.File)
 	switch {
 	case d.File == "" || d.Line == 0:
-		return d.File
+		return file
 	case d.Column == 0:
-		return fmt.Sprintf("%s:%d", d.File, d.Line)
+		return fmt.Sprintf("%s:%d", file, d.Line)
 	}
-	return fmt.Sprintf("%s:%d:%d", d.File, d.Line, d.Column)
+	return fmt.Sprintf("%s:%d:%d", file, d.Line, d.Column)
 }
 
 // Error returns the problem in one line: position, severity, job, message and hint.
@@ -65,9 +66,9 @@ func (d Diagnostic) Error() string { return d.prefix() + d.Reason() }
 // Reason returns the message and the hint, without position, severity and job.
 func (d Diagnostic) Reason() string {
 	if d.Hint == "" {
-		return d.Message
+		return escapeControls(d.Message)
 	}
-	return d.Message + " (" + d.Hint + ")"
+	return escapeControls(d.Message + " (" + d.Hint + ")")
 }
 
 // prefix returns the position, the severity and the job.
@@ -120,7 +121,7 @@ func (ds Diagnostics) Reasons() string { return strings.Join(lists.Map(ds, Diagn
 func (ds Diagnostics) Render(w io.Writer) error {
 	b := bufio.NewWriter(w)
 	for _, d := range ds {
-		fmt.Fprintln(b, d.prefix()+d.Message)
+		fmt.Fprintln(b, d.prefix()+escapeControls(d.Message))
 		if d.Source != "" {
 			gutter := strconv.Itoa(d.Line)
 			fmt.Fprintf(b, "  %s | %s\n", gutter, d.Source)
@@ -129,7 +130,7 @@ func (ds Diagnostics) Render(w io.Writer) error {
 			}
 		}
 		if d.Hint != "" {
-			fmt.Fprintf(b, "  hint: %s\n", d.Hint)
+			fmt.Fprintf(b, "  hint: %s\n", escapeControls(d.Hint))
 		}
 	}
 	return b.Flush()
@@ -275,6 +276,9 @@ func (c *collector) result(cluster pos) Diagnostics {
 		if line := (pos{src: d.at.src, line: d.at.line}); d.Line > 0 && !d.hidden && masked[line] < maxMasked {
 			d.Source, d.caret = line.src.excerpt(d.Line, d.Column, maskings[line])
 			masked[line] += len(line.src.line(d.Line))
+		}
+		if d.Line > 0 && (d.Severity == Error || d.Ignored) {
+			d.Hint = hintInvisible(d.at.src.line(d.Line), d.Hint)
 		}
 		d.at = pos{} // diagnostics outlive the load and must not keep the files in memory
 	}

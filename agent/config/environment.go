@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,8 +19,9 @@ type envFile struct {
 	vars    []scheduler.EnvVar
 	outside bool // found in the working directory only
 	// Lines with probable mistakes. Messages give only their numbers, because they may contain secrets.
-	badNames []string // the name is empty or contains spaces, as in: export A=b
-	quoted   []string // the value is in quotes, which are kept
+	badNames  []string // the name is empty or contains spaces, as in: export A=b
+	quoted    []string // the value is in quotes, which are kept
+	invisible string   // describes the first invisible character in a name or around a value; "": none
 }
 
 // sharedEnv is the environment of a job, with its inputs.
@@ -157,6 +159,9 @@ func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
 		b.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(f.badNames)+": not a valid shell variable name",
 			"write NAME=value, without export and without spaces in the name")
 	}
+	if f.invisible != "" {
+		b.warn(n.pos, "env_file", "env_file "+n.text+": "+f.invisible, "remove it: it is part of the name or the value")
+	}
 	if len(f.quoted) > 0 {
 		b.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(f.quoted)+": the quotes are part of the value",
 			"remove them: a value extends to the end of the line, including spaces")
@@ -186,12 +191,15 @@ func readEnvFile(path string) (f envFile, err error) {
 	}
 	for i, line := range strings.Split(string(unixLines(readfile.UTF8(text))), "\n") {
 		line = strings.Trim(strings.TrimSuffix(line, "\r"), " ")
-		if line == "" || strings.HasPrefix(line, "#") {
+		if readfile.Value([]byte(line)) == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 		key, value, ok := strings.Cut(line, "=")
 		if !ok {
-			return f, errors.New("line " + strconv.Itoa(i+1) + " has no =")
+			if name := firstInvisible(line); name != "" {
+				return f, fmt.Errorf("line %d has no =, and contains %s", i+1, name)
+			}
+			return f, fmt.Errorf("line %d has no =", i+1)
 		}
 		if strings.Contains(line, "\x00") {
 			return f, errors.New("line " + strconv.Itoa(i+1) + " contains a NUL character")
@@ -199,6 +207,10 @@ func readEnvFile(path string) (f envFile, err error) {
 		v := scheduler.EnvVar{Key: strings.Trim(key, " "), Value: strings.Trim(value, " ")}
 		if v.Key == "" || strings.ContainsAny(v.Key, " \t") {
 			f.badNames = append(f.badNames, strconv.Itoa(i+1))
+		}
+		aroundValue := strings.Replace(v.Value, readfile.Value([]byte(v.Value)), "", 1)
+		if name := firstInvisible(v.Key + aroundValue); name != "" && f.invisible == "" {
+			f.invisible = "line " + strconv.Itoa(i+1) + " contains " + name
 		}
 		if isQuoted(v.Value) {
 			f.quoted = append(f.quoted, strconv.Itoa(i+1))

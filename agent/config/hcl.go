@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 	"strconv"
@@ -21,7 +22,8 @@ const maxHCLSize = 8 << 20
 //
 // To bound the memory for tokens, the file is parsed in parts, up to the first with a syntax error.
 func parseHCL(src *source) (*node, Diagnostics) {
-	src.text = unixLines(src.text)
+	// As in YAML, lines end in LF: a shell would take the CR of a heredoc for a part of the command.
+	src.text = bytes.ReplaceAll(unixLines(src.text), []byte("\r\n"), []byte("\n"))
 	if len(src.text) > maxHCLSize {
 		return nil, problems(pos{src: src}, "the file is larger than "+strconv.Itoa(maxHCLSize>>20)+" MiB", "split it")
 	}
@@ -82,6 +84,9 @@ func (c *hclConverter) textOf(r hcl.Range) string {
 	return string(c.src.text[min(r.Start.Byte, len(c.src.text)):min(r.End.Byte, len(c.src.text))])
 }
 
+// spacedHeredoc matches the beginning of a heredoc that HCL does not recognise, because a space follows.
+var spacedHeredoc = lazyregexp.New(`^<<-?[\w-]+[\s\pZ\p{Cf}]`)
+
 // tokens rejects templates and operators.
 func (c *hclConverter) tokens(tokens hclsyntax.Tokens) {
 	for i := 0; i < len(tokens); i++ {
@@ -98,6 +103,10 @@ func (c *hclConverter) tokens(tokens hclsyntax.Tokens) {
 			hclsyntax.TokenQuestion, hclsyntax.TokenEllipsis, hclsyntax.TokenFatArrow, hclsyntax.TokenDoubleColon:
 			if t.Type == hclsyntax.TokenMinus && i+1 < len(tokens) && tokens[i+1].Type == hclsyntax.TokenNumberLit {
 				continue // a negative number
+			}
+			if t.Type == hclsyntax.TokenLessThan && spacedHeredoc().MatchString(c.pos(t.Range).rest()) {
+				c.fail(c.pos(t.Range), "the marker of this heredoc is followed by a space", "end the line right after the marker")
+				return // the lines of the heredoc would be further errors
 			}
 			c.fail(c.pos(t.Range), quote(string(t.Bytes))+" is not expected here: expressions are not supported", "put strings in double quotes")
 			i = endOfLine(tokens, i)

@@ -181,10 +181,8 @@ func (b *jobBuilder) partialRetry(n *node) {
 func (d *decoder) commandOf(n *node, key string) (line string, argv []string) {
 	for _, item := range n.oneOrMany() {
 		d.noNUL(item, key)
-		// Removing the carriage returns would change job-set IDs.
-		if runtime.GOOS != "windows" && strings.Contains(item.text, "\r\n") && item.src.dialect == hclDialect && strings.HasPrefix(item.rest(), "<<") {
-			d.warn(item.pos, key, "the heredoc of command has CRLF line endings: a Unix shell treats each carriage return as part of the last word",
-				"save the file with LF line endings")
+		if name := firstInvisible(item.text); name != "" {
+			d.note(item.pos, key, "the command contains "+name+", which does not separate words", invisibleHint)
 		}
 	}
 	if n.kind == scalar {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/agent/pam"
+	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -15,7 +16,8 @@ func (m *machineCrontabs) systemFile(name string) ([]byte, error) {
 	if !strings.HasPrefix(name, "/proc/") { // times of these files change without an edit
 		m.disk.watch(name)
 	}
-	return m.host.ReadFile(name)
+	text, err := m.host.ReadFile(name)
+	return readfile.UTF8(text), err
 }
 
 // readPAM reads cron's PAM configuration, and notes what the agent does not apply.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/yacron2/yacron2/election"
 )
 
 // source is one file that was read.
@@ -144,7 +146,7 @@ func (s *source) excerpt(line, column int, extra masking) (string, int) {
 	}
 	runes, caret := maskLine(runes, column-1, s.dialect, shown)
 	for i, r := range runes {
-		if r != '\t' && (r < ' ' || r == 0x7f) {
+		if r != '\t' && election.Misleads(r) {
 			runes[i] = '\ufffd'
 		}
 	}

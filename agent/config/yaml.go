@@ -9,11 +9,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
 	"go.yaml.in/yaml/v4/plugin/loaderlimits"
+
+	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 // parseYAML reads one YAML document. It returns nil without problems for a file that
@@ -93,7 +94,7 @@ func explainYAML(src *source, err error) Diagnostic {
 		return syntaxError(at, "a value cannot begin with "+rest[:1]+" in YAML", "put it in quotes")
 	}
 	if odd, name := unicodeSpace(src, at.line); name != "" {
-		return syntaxError(odd, "unexpected invisible "+name, "replace it with a plain space, or remove it")
+		return syntaxError(odd, "unexpected invisible "+name, invisibleHint)
 	}
 	switch {
 	case strings.HasPrefix(le.Message, "mapping values are not allowed"):
@@ -118,7 +119,7 @@ func explainYAML(src *source, err error) Diagnostic {
 func unicodeSpace(src *source, line int32) (at pos, name string) {
 	for _, n := range []int32{line - 1, line} {
 		for i, r := range []rune(src.line(int(n))) {
-			if r > '~' && (unicode.Is(unicode.Zs, r) || unicode.Is(unicode.Cf, r)) {
+			if readfile.Invisible(r) {
 				return pos{src, n, int32(i) + 1}, fmt.Sprintf("character %U", r)
 			}
 		}

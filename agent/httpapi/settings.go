@@ -75,8 +75,8 @@ func (s *Settings) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if s.certFile == "" || s.keyFile == "" {
 		return nil, errors.New("https needs web.tls.cert and web.tls.key")
 	}
-	cert, certErr := readfile.Regular(s.certFile, readfile.MaxCredential)
-	key, keyErr := readfile.Regular(s.keyFile, readfile.MaxCredential)
+	cert, certErr := readfile.Credential(s.certFile)
+	key, keyErr := readfile.Credential(s.keyFile)
 	pair, err := tls.X509KeyPair(cert, key)
 	if err := cmp.Or(certErr, keyErr, err); err != nil {
 		return nil, fmt.Errorf("web.tls: %w", err)

@@ -64,7 +64,7 @@ func Found(name, address string) (*Identity, error) {
 // Load reads the identity in a data directory. The error matches fs.ErrNotExist if there is none.
 func Load(dataDir string) (*Identity, error) {
 	path := filepath.Join(dataDir, FileName)
-	data, err := readfile.Regular(path, readfile.MaxCredential)
+	data, err := readfile.Credential(path)
 	if err != nil {
 		return nil, err
 	}

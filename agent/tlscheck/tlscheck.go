@@ -119,7 +119,7 @@ func AuthorityID(caFile string) string {
 }
 
 func readBundle(path string) (*pki.Bundle, error) {
-	data, err := readfile.Regular(path, readfile.MaxCredential)
+	data, err := readfile.Credential(path)
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,8 @@ import (
 	"net"
 	"os"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 // ErrNotCA means that a certificate may not sign others.
@@ -63,7 +65,7 @@ func LoadCA(certFile, keyFile string) (*CA, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the CA key: %w", err)
 	}
-	loaded, err := tls.X509KeyPair(certPEM, keyPEM)
+	loaded, err := tls.X509KeyPair(readfile.UTF8(certPEM), readfile.UTF8(keyPEM))
 	if err != nil {
 		return nil, fmt.Errorf("%s with %s: %w", certFile, keyFile, err)
 	}

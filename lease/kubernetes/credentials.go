@@ -74,7 +74,7 @@ func (c *Config) load() (*credentials, error) {
 type files struct{ digest string }
 
 func (f *files) read(path string) ([]byte, error) {
-	data, err := readfile.Regular(path, readfile.MaxCredential)
+	data, err := readfile.Credential(path)
 	f.digest += fmt.Sprintf("%x", sha256.Sum256(data))
 	return data, err
 }
@@ -95,7 +95,7 @@ func (c *Config) fromPod(read *files) (*credentials, error) {
 		host = "https://" + net.JoinHostPort(name, port)
 	}
 	token := filepath.Join(dir, "token")
-	if data, err := readfile.Regular(token, readfile.MaxCredential); err != nil {
+	if data, err := readfile.Credential(token); err != nil {
 		return nil, fmt.Errorf("the pod has no service account token (is automountServiceAccountToken off?): %w", err)
 	} else if len(strings.TrimSpace(string(data))) == 0 {
 		return nil, fmt.Errorf("the token of the pod's service account is empty: %s", token)

@@ -32,11 +32,11 @@ func (s Secret) Resolve() (string, error) {
 	case s.Value != "":
 		return s.Value, nil
 	case s.FromFile != "":
-		b, err := readfile.Regular(s.FromFile, readfile.MaxCredential)
+		b, err := readfile.Credential(s.FromFile)
 		if err != nil {
 			return "", err
 		}
-		if v := strings.TrimSpace(string(b)); v != "" {
+		if v := readfile.Value(b); v != "" {
 			return v, nil
 		}
 		return "", fmt.Errorf("file %s: %w", s.FromFile, errSecretEmpty)
