@@ -2,6 +2,7 @@ package command
 
 import (
 	"encoding/json"
+	"errors"
 	"net"
 	"os"
 	"path/filepath"
@@ -183,5 +184,31 @@ func TestValidateBundle(t *testing.T) {
 			t.Errorf("%+v: %+v", c, r)
 		}
 	}
-	run(t, nil, "validate", "-bundle").expect(t, exitUsage, nil, []string{"exactly one directory"})
+	run(t, nil, "validate", "-bundle").expect(t, exitMisuse, nil, []string{"exactly one directory"})
+}
+
+func TestCertificatesWithByteOrderMark(t *testing.T) {
+	t.Chdir(t.TempDir())
+	succeeds := func(args ...string) {
+		t.Helper()
+		if r := run(t, nil, args...); r.code != exitOK {
+			t.Fatalf("%v: %+v", args, r)
+		}
+	}
+	saveAsOnWindows := func(names ...string) {
+		for _, name := range names {
+			text, readErr := os.ReadFile(name)
+			saved := "\ufeff" + strings.ReplaceAll(string(text), "\n", "\r\n")
+			if err := errors.Join(readErr, os.WriteFile(name, []byte(saved), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	succeeds("tls", "ca", "create")
+	saveAsOnWindows("ca.pem", "ca-key.pem")
+	succeeds("tls", "cert", "create", "-name", "a")
+	saveAsOnWindows("a.pem", "a-key.pem")
+	const cluster = "cluster: {listen: 'a:1', peers: [], tls: {ca: ca.pem, cert: a.pem, key: a-key.pem}}"
+	succeeds("validate", "-strict", configDir(t, map[string]string{"a.yaml": cluster}))
+	succeeds("job", "list", "-ca-file", "ca.pem", "-address", serve(t, map[string]any{"/jobs": someJobs()}))
 }

@@ -15,9 +15,9 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"time"
-
-	"github.com/yacron2/yacron2/internal/readfile"
+	"unicode"
 )
 
 // ErrNotCA means that a certificate may not sign others.
@@ -54,6 +54,11 @@ func NewCA(o CAOptions) (*CA, error) {
 	return &CA{Pair: *pair}, nil
 }
 
+// plainPEM removes a byte order mark, and the zero bytes of UTF-16. PEM itself is ASCII.
+func plainPEM(data []byte) []byte {
+	return slices.DeleteFunc(data, func(c byte) bool { return c == 0 || c > unicode.MaxASCII })
+}
+
 // LoadCA reads a CA from PEM files, with any key type that crypto/x509 supports. An error names the
 // file, and wraps ErrNotCA if the certificate may not sign.
 func LoadCA(certFile, keyFile string) (*CA, error) {
@@ -65,7 +70,7 @@ func LoadCA(certFile, keyFile string) (*CA, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the CA key: %w", err)
 	}
-	loaded, err := tls.X509KeyPair(readfile.UTF8(certPEM), readfile.UTF8(keyPEM))
+	loaded, err := tls.X509KeyPair(plainPEM(certPEM), plainPEM(keyPEM))
 	if err != nil {
 		return nil, fmt.Errorf("%s with %s: %w", certFile, keyFile, err)
 	}
