@@ -36,7 +36,7 @@ type Agent struct {
 	applied    *apply.Node
 	peerServer *peer.Server
 	backends   *backends
-	health     *health
+	diagnosis  *diagnosis
 	web        *httpapi.Server
 
 	// change serialises Start, Reload and Stop.

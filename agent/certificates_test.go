@@ -16,7 +16,7 @@ import (
 // endOf returns when a certificate of the agent ends.
 func endOf(t *testing.T, a *Agent, use string) time.Time {
 	t.Helper()
-	list := a.health.certificates()
+	list := a.diagnosis.certificates()
 	i := slices.IndexFunc(list, func(c api.Certificate) bool { return c.Use == use })
 	if i < 0 {
 		t.Fatalf("no certificate %s in %+v", use, list)
@@ -50,7 +50,7 @@ func TestExpiriesAreOfWhatIsInUse(t *testing.T) {
 	}
 	copyFile(t, filepath.Join(fresh, "cert.pem"), filepath.Join(a.tls, "node.pem"))
 	unfit := func() bool {
-		return slices.ContainsFunc(a.health.Troubles(), func(text string) bool { return strings.Contains(text, "private key does not match") })
+		return slices.ContainsFunc(a.diagnosis.Troubles(), func(text string) bool { return strings.Contains(text, "private key does not match") })
 	}
 	testutil.Await(t, "the file is told to be of no use", unfit)
 	if got := endOf(t, a.Agent, "cluster"); !got.Equal(before) {
@@ -101,14 +101,14 @@ func copyFile(t *testing.T, from, to string) {
 func TestExpiriesWithoutACluster(t *testing.T) {
 	a := startCluster(t, 1, someJobs, "")[0]
 	testutil.Await(t, "the cluster runs", func() bool { return a.coordination.running() != nil })
-	before := a.health.certificates()
+	before := a.diagnosis.certificates()
 	if len(before) != 2 || before[0].Use != "cluster" || before[1].Use != "cluster_ca" || !before[0].Expires.After(time.Now()) {
 		t.Fatalf("got %+v", before)
 	}
 	if err := a.coordination.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if got := a.health.certificates(); !slices.Equal(got, before) {
+	if got := a.diagnosis.certificates(); !slices.Equal(got, before) {
 		t.Errorf("got %+v, want %+v", got, before)
 	}
 }

@@ -39,7 +39,7 @@ type monitoringConfig struct {
 
 	// These return parts that are built later.
 	replicator func() *replication.Replicator
-	health     func() *health
+	diagnosis  func() *diagnosis
 }
 
 func newMonitoring(b *base, c monitoringConfig, down *cleanupStack) (monitoring, error) {
@@ -57,7 +57,7 @@ func newMonitoring(b *base, c monitoringConfig, down *cleanupStack) (monitoring,
 		Jobs:         c.dispatcher.Jobs,
 		View:         c.coordination.View,
 		Reports:      reports.Reporter,
-		Certificates: func() []api.Certificate { return c.health().certificates() },
+		Certificates: func() []api.Certificate { return c.diagnosis().certificates() },
 		Limits:       alarms.Checks,
 	})
 	if err == nil && b.opts.ProcessMetrics {
@@ -99,7 +99,7 @@ func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watc
 		Process:    b.instanceID,
 		Node:       b.node,
 		Store:      c.storage.history,
-		Findings:   func() alarm.Findings { return c.health().findings() },
+		Findings:   func() alarm.Findings { return c.diagnosis().findings() },
 		Report:     reports.Alarm,
 		Beat:       reports.Heartbeat,
 		Role:       func() alarm.Role { return alarm.RoleOf(b.config.Load().Cluster != nil, c.coordination.View()) },

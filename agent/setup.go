@@ -53,7 +53,7 @@ func (a *Agent) wireNode(cfg *config.Config) (err error) {
 	}
 	a.monitoring, err = newMonitoring(a.base, monitoringConfig{
 		storage: a.storage, dispatcher: a.dispatcher, coordination: a.coordination,
-		replicator: a.laterReplicator, health: a.laterHealth,
+		replicator: a.laterReplicator, diagnosis: a.laterDiagnosis,
 	}, &a.down)
 	return err
 }
@@ -92,7 +92,7 @@ func (a *Agent) wireCluster() {
 		base: a.base, history: a.history, membership: a.membership, replicator: a.replicator,
 		drains: a.drains, metrics: a.metrics, jobStatus: a.dispatcher.Job,
 	}
-	a.health = &health{
+	a.diagnosis = &diagnosis{
 		base: a.base, coordination: a.coordination, dispatcher: a.dispatcher, archive: a.archive,
 		replicator: a.replicator, applied: a.applied, web: a.laterWeb,
 	}
@@ -118,10 +118,10 @@ func (a *Agent) apiConfig() httpapi.Config {
 			Synced: a.replicator.Synced, Volatile: a.replicator.Volatile, Durable: a.durable(),
 		},
 		Peers:        a.peers,
-		Cluster:      clusterState{a.coordination, a.health, a.membership.roster},
+		Cluster:      clusterState{a.coordination, a.diagnosis, a.membership.roster},
 		Drains:       a.drains,
 		Members:      a.membership.roster,
-		Certificates: a.health.certificates,
+		Certificates: a.diagnosis.certificates,
 		Events:       a.events,
 		Log:          a.logs,
 		LogBlocked:   func() bool { return a.logs.Blocked() || a.stdout.Stalled() || a.stderr.Stalled() },

@@ -23,7 +23,7 @@ func newWebServer(opts Options, c httpapi.Config) *httpapi.Server {
 // clusterState implements httpapi.Cluster.
 type clusterState struct {
 	*coordination
-	*health
+	*diagnosis
 	members *roster.Node
 }
 

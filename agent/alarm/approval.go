@@ -54,7 +54,8 @@ func (w *Watcher) announce(job *scheduler.Job, node string, rounds []scheduler.A
 	taken := make(map[string]bool)
 	for _, r := range slices.DeleteFunc(w.cfg.Store.Alarms.Of(job.Name), func(r history.Alarm) bool { return r.Node != node || !strings.HasPrefix(r.Check, approvalSlot) }) {
 		_, waits := records[r.Problem]
-		if taken[r.Check] = waits || w.sending[keyOf(r)].count > 0; waits {
+		taken[r.Check] = waits || w.sending[keyOf(r)].count > 0
+		if waits {
 			records[r.Problem] = r
 		}
 	}

@@ -62,7 +62,8 @@ func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (noti
 	for _, t := range f.Troubles {
 		key := troubleKey{t.Check, t.Node}
 		if t.Included {
-			if t.Grace = includedGrace; records[troubleKey{check: t.Check}].Open() && !records[key].Open() {
+			t.Grace = includedGrace
+			if records[troubleKey{check: t.Check}].Open() && !records[key].Open() {
 				continue
 			}
 		}

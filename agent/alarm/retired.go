@@ -48,7 +48,8 @@ func noProblem(_ *state, _ time.Duration, r history.Alarm, _ time.Time) (history
 // evaluateRetired returns the functions that report the recoveries of retired checks. mu is held.
 func (w *Watcher) evaluateRetired(now, wall time.Time, reports bool) (notify []func()) {
 	for key, j := range w.retired {
-		if j.loaded = cmp.Or(j.loaded, now); now.Sub(j.loaded) > retiredFor {
+		j.loaded = cmp.Or(j.loaded, now)
+		if now.Sub(j.loaded) > retiredFor {
 			delete(w.retired, key)
 			continue
 		}

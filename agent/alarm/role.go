@@ -47,7 +47,8 @@ func RoleOf(clustered bool, view *election.View) Role {
 		}
 	}
 	for _, p := range peers {
-		if r.Peers[p.InstanceID] = agrees(view, p); agrees(view, p) {
+		r.Peers[p.InstanceID] = agrees(view, p)
+		if agrees(view, p) {
 			continue
 		}
 		before := cmp.Or(cmp.Compare(p.NodeName, view.NodeName()), cmp.Compare(p.InstanceID, view.InstanceID())) < 0

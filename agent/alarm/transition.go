@@ -67,12 +67,13 @@ func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (
 	case !failing && alive && !agrees:
 		return r, false // that process sees the cluster differently, and reports the recovery itself
 	case !agrees && last.process == r.By && now.Sub(last.at) < disputeLimit:
-		return r, false // it has insisted, so it is running
+		return r, false // that process has repeated its report, so it is alive
 	default:
 		if !agrees && r.By != "" {
 			w.overruled[keyOf(r)] = overruled{r.By, failing, now}
 		}
-		if r.Over = !failing; failing {
+		r.Over = !failing
+		if failing {
 			r.Problem = current.id
 		}
 	}
@@ -135,7 +136,8 @@ func (w *Watcher) markSent(a history.Alarm, line string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	under, now := w.sending[keyOf(a)], w.cfg.Store.Alarms.Get(a.Job, a.Check, a.Node)
-	if under.count--; under.count > 0 {
+	under.count--
+	if under.count > 0 {
 		w.sending[keyOf(a)] = under
 		if now.Unsent = strings.Replace(now.Unsent, line, "", 1); now.By == w.cfg.Process {
 			w.cfg.Store.Alarms.Set(now)

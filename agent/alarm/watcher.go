@@ -21,7 +21,7 @@ const (
 	// startGrace suppresses reports while a new process catches up on due firings and syncs with its peers.
 	startGrace = 10 * time.Second
 
-	// maxSkew is how far ahead of this node's clock a recorded time is believed.
+	// maxSkew is how far ahead of this node's clock a recorded time may be.
 	maxSkew = time.Minute
 
 	// Delays between becoming the reporting node and sending the first message.
@@ -256,17 +256,19 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 			if node != "" && r.Node != node {
 				continue
 			}
-			if j.failed = r.Outcome != history.Success; !j.failed {
-				j.success = timing.Later(j.success, j.believed(r.FinishedAt, now))
+			j.failed = r.Outcome != history.Success
+			if !j.failed {
+				j.success = timing.Later(j.success, j.clampedTime(r.FinishedAt, now))
 			}
-			j.active = timing.Later(j.active, j.believed(timing.Later(r.Firing, timing.Later(r.StartedAt, r.FinishedAt)), now))
+			j.active = timing.Later(j.active, j.clampedTime(timing.Later(r.Firing, timing.Later(r.StartedAt, r.FinishedAt)), now))
 		}
 	}
 	if j.job.SLA.MaxChainRuntime > 0 {
 		j.round, j.cause = w.cfg.Unfinished(j.job.Name)
 	}
 	running = slices.DeleteFunc(running, func(r history.Run) bool { return node != "" && r.Node != node })
-	if j.running = nil; len(running) > 0 {
+	j.running = nil
+	if len(running) > 0 {
 		j.running = &running[0] // the oldest
 	}
 	if j.running == nil || slices.ContainsFunc(running, func(r history.Run) bool { return w.cfg.Reaches(r.Node) }) {
@@ -286,9 +288,9 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 	}
 }
 
-// believed returns the time of a run. One from a clock that was ahead counts from when it was noticed, or it would
-// turn off the checks until then.
-func (j *watched) believed(at, now time.Time) time.Time {
+// clampedTime replaces a future timestamp with the time when it was first seen. Otherwise a run on a node whose clock
+// was ahead would hide that the job is late.
+func (j *watched) clampedTime(at, now time.Time) time.Time {
 	if !at.After(now.Add(maxSkew)) {
 		return at
 	}

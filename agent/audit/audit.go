@@ -13,8 +13,8 @@ import (
 // Period is the instants from From to To, both included.
 type Period struct{ From, To time.Time }
 
-// Doubt is a period whose records may be absent for a harmless reason. These can be about earlier firings.
-type Doubt struct {
+// Gap is a period whose records may be absent for a harmless reason. These can be about earlier firings.
+type Gap struct {
 	Period
 	Reason string
 }
@@ -25,13 +25,13 @@ type Evidence struct {
 	Now      time.Time
 	Node     string              // that is asked
 	Progress *scheduler.Progress // read before the records; nil if Node does not have the job
-	// Doubts returns the doubts about the records of a node, or with "" about those of any node.
-	Doubts func(node string) []Doubt
+	// Gaps returns the gaps in the records of a node, or with "" about those of any node.
+	Gaps func(node string) []Gap
 	// Records returns the records of a job whose firings are not before From, and perhaps others.
 	Records func(job string) []Record
 }
 
-// The reasons for which firings are not judged, besides those of Evidence.Doubts.
+// The reasons for which firings are not judged, besides those of Evidence.Gaps.
 const (
 	reasonPending  = api.AuditPending
 	reasonFenced   = "the job's state was lost or upgraded after them"
@@ -46,7 +46,7 @@ const (
 // slack, in seconds, covers the way of a record to another node and the difference between two clocks.
 const slack = 10
 
-// Audit returns the account of a job. It lists at most maxListed findings and periods.
+// Audit returns the result for a job. It lists at most maxListed findings and periods.
 func (t *Timeline) Audit(job string, e Evidence) api.JobAudit {
 	out := api.JobAudit{Name: job}
 	loaded := make(map[string][]Record)
@@ -61,12 +61,12 @@ func (t *Timeline) Audit(job string, e Evidence) api.JobAudit {
 			}
 			return slices.DeleteFunc(slices.Clone(loaded[job]), func(r Record) bool { return s.node != "" && !s.names[r.Node] })
 		}
-		a := account{out: &out, book: newBook(records(job), s.node != "")}
+		a := auditRun{out: &out, book: newBook(records(job), s.node != "")}
 		if len(t.nodes) > 1 {
 			a.node = s.node
 		}
 		for _, outvoted := range t.outvoted(job, s) {
-			a.doubts = append(a.doubts, doubt{outvoted, reasonOutvoted})
+			a.excuses = append(a.excuses, excuse{outvoted, reasonOutvoted})
 		}
 		a.weigh(e, s, eras[len(eras)-1], changes)
 		for i, era := range eras {
@@ -107,26 +107,27 @@ func (t *Timeline) firingsOf(d Definition, own *book, records func(job string) [
 	return sorted(due)
 }
 
-// account adds up the firings of a job in one scope.
-type account struct {
+// auditRun adds up the firings of a job in one scope.
+type auditRun struct {
 	out  *api.JobAudit
 	node string // "" for the cluster, and for a single agent
 	*book
 
-	doubts  []doubt // about firings
-	gaps    []doubt // about the time at which records were written
+	excuses []excuse // about firings
+	gaps    []excuse // about the time at which records were written
 	changes []span
 	sure    int64 // changes excuse nothing after this
 }
 
-type doubt struct {
+// excuse is a reason for which the firings of a span are not judged.
+type excuse struct {
 	span
 	reason string
 }
 
 // weigh collects the reasons that can excuse an absent record. latest is the job's newest era.
-func (a *account) weigh(e Evidence, s *scope, latest era, changes []span) {
-	add := func(s span, reason string) { a.doubts = append(a.doubts, doubt{s, reason}) }
+func (a *auditRun) weigh(e Evidence, s *scope, latest era, changes []span) {
+	add := func(s span, reason string) { a.excuses = append(a.excuses, excuse{s, reason}) }
 	a.sure = forever
 	if p := e.Progress; p != nil && latest.last >= e.Now.Unix() && (p.Shared && s.node == "" || !p.Shared && s.node == e.Node) {
 		for _, pending := range p.Pending {
@@ -140,8 +141,8 @@ func (a *account) weigh(e Evidence, s *scope, latest era, changes []span) {
 	} else {
 		add(span{e.Now.Add(-latest.Deadline).Unix() - slack, forever}, reasonPending)
 	}
-	for _, d := range e.Doubts(s.node) {
-		a.gaps = append(a.gaps, doubt{span{d.From.Unix(), d.To.Unix() + slack}, d.Reason})
+	for _, d := range e.Gaps(s.node) {
+		a.gaps = append(a.gaps, excuse{span{d.From.Unix(), d.To.Unix() + slack}, d.Reason})
 	}
 	for _, fresh := range s.fresh {
 		add(fresh, reasonFresh)
@@ -156,7 +157,7 @@ func (a *account) weigh(e Evidence, s *scope, latest era, changes []span) {
 }
 
 // count adds the firings of an era that lie within a span.
-func (a *account) count(era era, due firings, within span) {
+func (a *auditRun) count(era era, due firings, within span) {
 	if due == nil {
 		a.unjudged(within, 0, reasonZone)
 		return
@@ -179,7 +180,7 @@ func (a *account) count(era era, due firings, within span) {
 	a.absent(era, due, rest)
 }
 
-func (a *account) tally(e entry, n int64) {
+func (a *auditRun) tally(e entry, n int64) {
 	add := func(to *map[string]int64) {
 		if *to == nil {
 			*to = make(map[string]int64)
@@ -200,46 +201,46 @@ func (a *account) tally(e entry, n int64) {
 }
 
 // absent judges a span without records.
-func (a *account) absent(era era, due firings, hole span) {
+func (a *auditRun) absent(era era, due firings, hole span) {
 	if hole.empty() || due.count(hole) == 0 {
 		return
 	}
-	doubts, reach := slices.Clip(a.doubts), a.reach(hole)
+	excuses, reach := slices.Clip(a.excuses), a.reach(hole)
 	for _, gap := range a.gaps {
 		// The absent records were written before the next one, which may be long after their firings.
 		if era.Deadline == 0 || gap.first <= max(reach.last, a.late[reach.last]) {
-			doubts = append(doubts, doubt{span{always, gap.last}, gap.reason})
+			excuses = append(excuses, excuse{span{always, gap.last}, gap.reason})
 		}
 	}
 	if slices.ContainsFunc(a.changes, func(c span) bool { return !c.and(reach).empty() }) {
-		doubts = append(doubts, doubt{span{always, a.sure}, reasonChange})
+		excuses = append(excuses, excuse{span{always, a.sure}, reasonChange})
 	} else if era.Deadline == 0 {
-		doubts = append(doubts, doubt{span{always, a.sure}, reasonWaiting})
+		excuses = append(excuses, excuse{span{always, a.sure}, reasonWaiting})
 	}
-	a.judge(due, hole, doubts)
+	a.judge(due, hole, excuses)
 }
 
-// judge lists the firings of a span as not judged where they meet a doubt, and otherwise as unaccounted.
-func (a *account) judge(due firings, s span, doubts []doubt) {
+// judge lists the firings of a span as not judged where they meet an excuse, and otherwise as unaccounted.
+func (a *auditRun) judge(due firings, s span, excuses []excuse) {
 	if s.empty() || due.count(s) == 0 {
 		return
 	}
-	i := slices.IndexFunc(doubts, func(d doubt) bool { return !d.and(s).empty() })
+	i := slices.IndexFunc(excuses, func(d excuse) bool { return !d.and(s).empty() })
 	if i < 0 {
 		n := due.count(s)
 		a.out.Due, a.out.Unaccounted = a.out.Due+n, a.out.Unaccounted+n
 		a.find(api.AuditUnaccounted, due.trim(s), n, nil)
 		return
 	}
-	before, after := s.around(doubts[i].span)
-	a.judge(due, before, doubts[i+1:])
-	if excused := s.and(doubts[i].span); due.count(excused) > 0 {
-		a.unjudged(due.trim(excused), due.count(excused), doubts[i].reason)
+	before, after := s.around(excuses[i].span)
+	a.judge(due, before, excuses[i+1:])
+	if excused := s.and(excuses[i].span); due.count(excused) > 0 {
+		a.unjudged(due.trim(excused), due.count(excused), excuses[i].reason)
 	}
-	a.judge(due, after, doubts[i+1:])
+	a.judge(due, after, excuses[i+1:])
 }
 
-func (a *account) findTwice(within span) {
+func (a *auditRun) findTwice(within span) {
 	for _, d := range a.doubles {
 		if within.has(d.at) {
 			a.out.Twice++
@@ -251,14 +252,14 @@ func (a *account) findTwice(within span) {
 // maxListed bounds the findings of a job, and its periods that are not judged.
 const maxListed = 100
 
-func (a *account) find(kind string, s span, n int64, runs []string) {
+func (a *auditRun) find(kind string, s span, n int64, runs []string) {
 	if len(a.out.Findings) < maxListed {
 		a.out.Findings = append(a.out.Findings, api.AuditFinding{Kind: kind, First: instant(s.first), Last: instant(s.last), Count: n, Node: a.node, Runs: runs})
 	}
 }
 
 // unjudged lists a span. It extends the last period instead if both are pending, or if the list is full.
-func (a *account) unjudged(s span, n int64, reason string) {
+func (a *auditRun) unjudged(s span, n int64, reason string) {
 	list, node := a.out.NotJudged, a.node
 	if len(list) > 0 {
 		last := list[len(list)-1]

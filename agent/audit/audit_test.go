@@ -31,7 +31,7 @@ type world struct {
 	sets     map[string]Set
 	records  map[string][]Record
 	progress *scheduler.Progress
-	doubts   []Doubt
+	gaps     []Gap
 	now      float64
 }
 
@@ -77,11 +77,11 @@ func (w *world) pass(kind Kind, cause string, first, last float64) {
 func (w *world) audit(job string) api.JobAudit {
 	return NewTimeline(w.loads, w.sets, at(w.now)).Audit(job, Evidence{
 		Period: Period{at(-100), at(w.now)}, Now: at(w.now), Node: "a", Progress: w.progress,
-		Doubts: func(string) []Doubt { return w.doubts }, Records: func(job string) []Record { return slices.Clone(w.records[job]) },
+		Gaps: func(string) []Gap { return w.gaps }, Records: func(job string) []Record { return slices.Clone(w.records[job]) },
 	})
 }
 
-// summary has the numbers of an account that are not 0.
+// summary has the numbers of a result that are not 0.
 func summary(a api.JobAudit) string {
 	numbers := map[string]int64{"ran": a.Ran, "unknown": a.Unknown, "UNACCOUNTED": a.Unaccounted, "TWICE": a.Twice}
 	maps.Copy(numbers, a.Missed)
@@ -187,12 +187,12 @@ func TestAudit(t *testing.T) {
 			w.remove(3, 3)
 			w.remove(7, 7)
 			w.remove(15, 15)
-			w.doubts = []Doubt{{Period{at(7.5), at(7.6)}, "gap"}}
+			w.gaps = []Gap{{Period{at(7.5), at(7.6)}, "gap"}}
 		}},
 		{"a gap after an outage, when the missed firings were recorded", "17 map[not judged:3 ran:17]", func(w *world) {
 			w.remove(7, 10)
 			w.run("tick", 10, "a").Written = at(10.9)
-			w.doubts = []Doubt{{Period{at(10.8), at(10.9)}, "gap"}}
+			w.gaps = []Gap{{Period{at(10.8), at(10.9)}, "gap"}}
 		}},
 		{"the cluster takes time to switch", "11 map[not judged:2 ran:11]", func(w *world) {
 			w.load(5.5, "", every(2), "a")

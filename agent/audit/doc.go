@@ -6,7 +6,7 @@
 // a miss or a skip. Without one it is unaccounted, unless it falls into one of these cases, and is then listed
 // as not judged:
 //
-//   - The caller has a [Doubt] about its time, such as records that have yet to arrive.
+//   - The caller knows of a [Gap] at its time, such as records that have yet to arrive.
 //   - It lies between a change and the nearest record. Notes do not say when exactly a cluster switched to a new
 //     schedule, or took up work after a start. The job's state says so for the present schedule: see [scheduler.Progress].
 package audit

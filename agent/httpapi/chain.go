@@ -92,16 +92,16 @@ func apiAwaiting(rounds []scheduler.Awaited) []api.Instant {
 }
 
 // startChain starts a round of a chain.
-func (h *orderRoutes) startChain(w response, r *http.Request) error {
+func (h *controlRoutes) startChain(w response, r *http.Request) error {
 	at, firsts, err := h.dispatcher.Chains.NewRound(jobName(r))
 	if err != nil {
 		answer, err := peer.StartResult("", err)
-		return h.respondOrder(w, r, answer, err)
+		return h.respondStart(w, r, answer, err)
 	}
-	orders := each(firsts, func(job *scheduler.Job) peer.RunRequest {
+	starts := each(firsts, func(job *scheduler.Job) peer.RunRequest {
 		return peer.RunRequest{Job: job.Name, Firing: at, NewRound: true}
 	})
-	return h.startAll(w, r, orders...)
+	return h.startAll(w, r, starts...)
 }
 
 // alwaysJSON answers in JSON, errors too, whatever the client has asked for.
@@ -113,12 +113,12 @@ func alwaysJSON(next handlerFunc) handlerFunc {
 }
 
 // decision approves or rejects a round of a job.
-func (h *orderRoutes) decision(w response, r *http.Request) error {
+func (h *controlRoutes) decision(w response, r *http.Request) error {
 	return h.decide(w, r, jobName(r), time.Time{})
 }
 
 // taskDecision is decision for a task of a DAG. The key of a run is the instant of its round.
-func (h *orderRoutes) taskDecision(w response, r *http.Request) error {
+func (h *controlRoutes) taskDecision(w response, r *http.Request) error {
 	at, err := time.Parse(time.RFC3339, r.PathValue("key"))
 	if err != nil || at.IsZero() {
 		return badRequest("the run key must be the timestamp of its round, such as 2026-01-31T06:00:00Z")
@@ -131,7 +131,7 @@ func (h *orderRoutes) taskDecision(w response, r *http.Request) error {
 }
 
 // decide decides on the round at an instant; if that is zero, on the round that the body names.
-func (h *orderRoutes) decide(w response, r *http.Request, name string, at time.Time) error {
+func (h *controlRoutes) decide(w response, r *http.Request, name string, at time.Time) error {
 	request, err := readBody[struct {
 		api.DecisionRequest
 		Firing *api.Instant `json:"firing"` // nil: absent or null

@@ -13,7 +13,7 @@ func routes(c Config) router {
 	actions := actionLog{c.Logger, c.Actions}
 	streams := streams{make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2)), c.Logger}
 	jobs := &jobRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, answers: answers, disputes: &disputes{local: local, peers: c.Peers}}
-	orders := &orderRoutes{local: local, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
+	control := &controlRoutes{local: local, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
 	pauses := &pauseRoutes{local: local, dispatcher: d, history: c.History, peers: c.Peers, actions: actions, events: c.Events}
 	runs := &runRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}
 	records := &archiveRoutes{archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger}
@@ -51,16 +51,16 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: "/schedule/next", handler: jobs.preview, limited: filters},
 		{method: http.MethodGet, pattern: "/calendar.ics", handler: jobs.calendar, limited: filters},
 		{method: http.MethodGet, pattern: "/output", handler: runs.search, limited: filters},
-		{method: http.MethodPost, pattern: "/jobs/{name}/start", handler: orders.start},
-		{method: http.MethodPost, pattern: "/jobs/{name}/firings/{at}/start", handler: wholeChain(d, orders.startFiring)},
+		{method: http.MethodPost, pattern: "/jobs/{name}/start", handler: control.start},
+		{method: http.MethodPost, pattern: "/jobs/{name}/firings/{at}/start", handler: wholeChain(d, control.startFiring)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/chain", handler: jobs.chain, limited: filters},
-		{method: http.MethodPost, pattern: "/jobs/{name}/chain/start", handler: wholeChain(d, orders.startChain), limited: filters},
-		{method: http.MethodPost, pattern: "/jobs/{name}/decision", handler: orders.decision, scope: scopeApprove},
-		{method: http.MethodPost, pattern: "/dags/{name}/trigger", handler: alwaysJSON(wholeChain(d, orders.startChain)), limited: filters},
-		{method: http.MethodPost, pattern: "/dags/{name}/runs/{key}/tasks/{id}/decision", handler: orders.taskDecision, scope: scopeApprove, limited: filters},
-		{method: http.MethodPost, pattern: "/jobs/{name}/test-reports", handler: withJob(d, orders.testReports)},
-		{method: http.MethodPost, pattern: "/jobs/{name}/cancel", handler: orders.cancel},
-		{method: http.MethodPost, pattern: "/jobs/{name}/retries/cancel", handler: orders.cancelRetries},
+		{method: http.MethodPost, pattern: "/jobs/{name}/chain/start", handler: wholeChain(d, control.startChain), limited: filters},
+		{method: http.MethodPost, pattern: "/jobs/{name}/decision", handler: control.decision, scope: scopeApprove},
+		{method: http.MethodPost, pattern: "/dags/{name}/trigger", handler: alwaysJSON(wholeChain(d, control.startChain)), limited: filters},
+		{method: http.MethodPost, pattern: "/dags/{name}/runs/{key}/tasks/{id}/decision", handler: control.taskDecision, scope: scopeApprove, limited: filters},
+		{method: http.MethodPost, pattern: "/jobs/{name}/test-reports", handler: withJob(d, control.testReports)},
+		{method: http.MethodPost, pattern: "/jobs/{name}/cancel", handler: control.cancel},
+		{method: http.MethodPost, pattern: "/jobs/{name}/retries/cancel", handler: control.cancelRetries},
 		{method: http.MethodPost, pattern: "/jobs/{name}/pause", handler: scoped(pauses.pause)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/resume", handler: scoped(pauses.resume)},
 		{method: http.MethodPost, pattern: "/pause", handler: pauses.pauseMatching, limited: filters},

@@ -21,12 +21,12 @@ type jobRuns struct {
 	cluster bool
 
 	// The rest is set only with cluster scope.
-	node      string   // the name of this one
-	alone     bool     // no cluster is configured
-	outsiders []string // see roster.Node.Outsiders
-	reachable func(node string) bool
-	unwatched func(history.Run) bool // see Cluster
-	dispute   *health.Dispute        // see judgedRuns
+	node          string   // the name of this one
+	alone         bool     // no cluster is configured
+	outsiders     []string // see roster.Node.Outsiders
+	reachable     func(node string) bool
+	heartbeatLost func(history.Run) bool // see Cluster
+	dispute       *health.Dispute        // see judgedRuns
 }
 
 // scopedRuns returns the runs of this node or of the cluster.
@@ -49,7 +49,7 @@ func scopedRuns(local localNode, records History, cluster bool) jobRuns {
 	unknown := view != nil && view.Lease() != nil // the nodes of a lease do not ask each other
 	return jobRuns{
 		History: records, cluster: true, node: local.name(), alone: local.config().Cluster == nil, outsiders: outsiders,
-		unwatched: local.cluster.HeartbeatLost, reachable: func(node string) bool { return unknown || reached[node] },
+		heartbeatLost: local.cluster.HeartbeatLost, reachable: func(node string) bool { return unknown || reached[node] },
 	}
 }
 
@@ -77,7 +77,7 @@ func (c jobRuns) runningOn(job string) []api.RunningRun {
 	return each(c.Running(job), func(r history.Run) api.RunningRun {
 		return api.RunningRun{
 			ID: r.ID, Node: r.Node, StartedAt: api.At(r.StartedAt), Trigger: r.Trigger, Attempt: r.Attempt, By: r.By, Firing: api.At(r.Firing),
-			Unreachable: !c.reachable(r.Node) || c.unwatched(r),
+			Unreachable: !c.reachable(r.Node) || c.heartbeatLost(r),
 		}
 	})
 }

@@ -28,7 +28,8 @@ type NoteStore struct {
 // note stores a note of this node with a value as its data, and logs a failure.
 func (s NoteStore) note(n history.Note, value any) {
 	data, err := json.Marshal(value)
-	if n.Node, n.Data = s.Node(), data; err == nil {
+	n.Node, n.Data = s.Node(), data
+	if err == nil {
 		err = s.History.AddNote(n)
 	}
 	if err != nil {
@@ -84,14 +85,16 @@ func (s Actions) Page(q api.ActionQuery, sees func(job string) bool) (api.Action
 				continue
 			}
 			if len(page.Actions) == q.Limit { // the next page begins with this one
-				if page.NextCursor = cursor; i > 0 {
+				page.NextCursor = cursor
+				if i > 0 {
 					page.NextCursor = archive.CursorAfter(records[i-1])
 				}
 				return page, nil
 			}
 			page.Actions = append(page.Actions, a)
 		}
-		if cursor = next; err != nil || next == "" {
+		cursor = next
+		if err != nil || next == "" {
 			return page, err
 		}
 	}

@@ -53,7 +53,8 @@ func (a *Auditor) Audit(ctx context.Context, from, to time.Time, selected func(j
 		in.prepare()
 		absent := false
 		for i, job := range jobs {
-			if in.err = cmp.Or(in.err, ctx.Err()); in.err == nil && (!again || accounts[i].Unaccounted > 0) {
+			in.err = cmp.Or(in.err, ctx.Err())
+			if in.err == nil && (!again || accounts[i].Unaccounted > 0) {
 				accounts[i] = in.audit(job, progress[job])
 				absent = absent || accounts[i].Unaccounted > 0
 			}
@@ -77,35 +78,36 @@ type inquiry struct {
 	err      error // the first one
 
 	coverage archive.Coverage
-	doubts   []nodeDoubt
+	gaps     []recordGap
 	trimmed  map[string]time.Time      // by job: what this node has missed before that time, its peers may not keep
 	inMemory map[string][]audit.Record // by job: the runs in progress, and without a file all records
 }
 
-// nodeDoubt is a doubt about the records of a node, or with "" of any node.
-type nodeDoubt struct {
-	audit.Doubt
+// recordGap is a period in which the records of a node, or with "" of any node, may be incomplete.
+type recordGap struct {
+	audit.Gap
 	node string
 }
 
 // prepare reads what applies to all jobs.
 func (in *inquiry) prepare() {
-	in.doubts, in.inMemory = nil, make(map[string][]audit.Record)
-	doubt := func(node string, from, to time.Time, reason string) {
-		in.doubts = append(in.doubts, nodeDoubt{audit.Doubt{Period: audit.Period{From: from, To: to}, Reason: reason}, node})
+	in.gaps, in.inMemory = nil, make(map[string][]audit.Record)
+	addGap := func(node string, from, to time.Time, reason string) {
+		in.gaps = append(in.gaps, recordGap{audit.Gap{Period: audit.Period{From: from, To: to}, Reason: reason}, node})
 	}
 	view := in.View()
 	coverage, err := in.Archive.Coverage()
-	if in.coverage, in.err = coverage, cmp.Or(in.err, err); view != nil && (coverage.CatchingUp || !in.Synced()) {
-		doubt(others, time.Time{}, in.now, "this node is still copying records")
+	in.coverage, in.err = coverage, cmp.Or(in.err, err)
+	if view != nil && (coverage.CatchingUp || !in.Synced()) {
+		addGap(others, time.Time{}, in.now, "this node is still copying records")
 	}
 	for _, gap := range coverage.Gaps {
-		doubt(gap.Node, gap.From, gap.To, "this node has a gap in its records")
+		addGap(gap.Node, gap.From, gap.To, "this node has a gap in its records")
 	}
 	if view != nil {
 		for _, p := range view.Peers() {
 			if !p.Status.Fresh() {
-				doubt(cmp.Or(p.NodeName, others), p.LastSeen.Add(-recordWait), in.now, cmp.Or(p.NodeName, p.Host)+" cannot be reached, and may have their records")
+				addGap(cmp.Or(p.NodeName, others), p.LastSeen.Add(-recordWait), in.now, cmp.Or(p.NodeName, p.Host)+" cannot be reached, and may have their records")
 			}
 		}
 	}
@@ -128,14 +130,14 @@ func (in *inquiry) audit(job string, progress *scheduler.Progress) api.JobAudit 
 	period.From, period.To = timing.Later(period.From, complete.Add(1)), period.To.Add(-1)
 	out := in.timeline.Audit(job, audit.Evidence{
 		Period: period, Now: in.now, Node: in.Node(), Progress: progress, Records: in.records,
-		Doubts: func(node string) (list []audit.Doubt) {
-			for _, d := range in.doubts {
+		Gaps: func(node string) (list []audit.Gap) {
+			for _, d := range in.gaps {
 				if node == "" || d.node == "" || d.node == node || d.node == others && node != in.Node() {
-					list = append(list, d.Doubt)
+					list = append(list, d.Gap)
 				}
 			}
 			if until, ok := in.trimmed[job]; ok && node != in.Node() {
-				list = append(list, audit.Doubt{Period: audit.Period{To: until}, Reason: "nodes without a dataDir keep only their newest records"})
+				list = append(list, audit.Gap{Period: audit.Period{To: until}, Reason: "nodes without a dataDir keep only their newest records"})
 			}
 			return list
 		},
@@ -143,7 +145,8 @@ func (in *inquiry) audit(job string, progress *scheduler.Progress) api.JobAudit 
 	if out.Unaccounted > 0 { // they may have been pruned meanwhile
 		coverage, err := in.Archive.Coverage()
 		pruned := func(f api.AuditFinding) bool { return !f.First.After(coverage.Since(job)) }
-		if in.err = cmp.Or(in.err, err); coverage.Since(job).After(complete) && slices.ContainsFunc(out.Findings, pruned) {
+		in.err = cmp.Or(in.err, err)
+		if coverage.Since(job).After(complete) && slices.ContainsFunc(out.Findings, pruned) {
 			in.coverage = coverage
 			return in.audit(job, progress)
 		}
@@ -171,7 +174,8 @@ func (in *inquiry) records(job string) []audit.Record {
 func (in *inquiry) scan(pattern string, visit func(job string, r audit.Record)) {
 	for _, kind := range []string{"", scheduler.SkipKind} {
 		for r, err := range in.Archive.All(archive.Query{Job: pattern, Kind: kind, From: in.period.From.Add(-time.Hour)}) {
-			if in.err = cmp.Or(in.err, err); err == nil {
+			in.err = cmp.Or(in.err, err)
+			if err == nil {
 				visit(r.Job(), recordOf(r))
 			}
 		}
@@ -194,7 +198,8 @@ func recordOf(r history.Record) audit.Record {
 func (in *inquiry) notJudged() (list []api.AuditPeriod) {
 	from := in.period.From
 	add := func(p audit.Period, reason string) {
-		if p.From, p.To = timing.Later(p.From, from), timing.Earlier(p.To, in.period.To); p.From.Before(p.To) {
+		p.From, p.To = timing.Later(p.From, from), timing.Earlier(p.To, in.period.To)
+		if p.From.Before(p.To) {
 			list, from = append(list, api.AuditPeriod{From: api.At(p.From), To: api.At(p.To), Reason: reason}), p.To
 		}
 	}

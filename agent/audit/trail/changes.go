@@ -29,7 +29,8 @@ func (s Actions) Compare(a *api.Action, old, cfg *config.Config) bool {
 	}
 	var before loadedJobs
 	known := json.Unmarshal(s.History.Values.Get(jobsValue), &before) == nil
-	if now.Sums = before.Sums; now.JobSetID == "" || now.JobSetID != before.JobSetID {
+	now.Sums = before.Sums
+	if now.JobSetID == "" || now.JobSetID != before.JobSetID {
 		now.Sums = config.AllSums(cfg.Jobs)
 		data, _ := json.Marshal(now) // it has only text
 		s.History.Values.Set(jobsValue, data)

@@ -70,7 +70,8 @@ func (s *Schedules) SetVote(votes bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.noVote == votes {
-		if s.noVote = !votes; s.timer != nil {
+		s.noVote = !votes
+		if s.timer != nil {
 			s.write("", time.Now())
 		}
 	}

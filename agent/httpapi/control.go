@@ -18,22 +18,22 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 )
 
-// runAction describes an order and its result.
-func runAction(o peer.RunRequest, at time.Time, answer api.Start) api.Action {
-	a := api.Action{At: api.At(at), Action: "start", Job: o.Job, Target: answer.Node, RunID: answer.RunID, Firing: answer.Firing}
+// runAction describes a RunRequest and its result.
+func runAction(q peer.RunRequest, at time.Time, answer api.Start) api.Action {
+	a := api.Action{At: api.At(at), Action: "start", Job: q.Job, Target: answer.Node, RunID: answer.RunID, Firing: answer.Firing}
 	var details []string
 	switch {
-	case o.Cancel:
+	case q.Cancel:
 		a.Action = "cancel"
-	case o.NewRound:
+	case q.NewRound:
 		details = append(details, "a new round")
 	case answer.Together:
-		details = append(details, "again, together with "+strings.Join(o.With, ", "))
-	case o.Again:
+		details = append(details, "again, together with "+strings.Join(q.With, ", "))
+	case q.Again:
 		details = append(details, "again")
 	}
-	if len(o.Parameters) > 0 { // the run's record has the values
-		details = append(details, "with "+strings.Join(slices.Sorted(maps.Keys(o.Parameters)), ", "))
+	if len(q.Parameters) > 0 { // the run's record has the values
+		details = append(details, "with "+strings.Join(slices.Sorted(maps.Keys(q.Parameters)), ", "))
 	}
 	if answer.State == api.StartWaiting && strings.HasPrefix(answer.Reason, answer.State) {
 		details = append(details, answer.Reason)
@@ -44,8 +44,8 @@ func runAction(o peer.RunRequest, at time.Time, answer api.Start) api.Action {
 	return a
 }
 
-// orderRoutes start and cancel jobs, and decide on approvals.
-type orderRoutes struct {
+// controlRoutes start and cancel jobs, and decide on approvals.
+type controlRoutes struct {
 	local      localNode
 	dispatcher *scheduler.Dispatcher
 	peers      *peer.Client
@@ -53,53 +53,53 @@ type orderRoutes struct {
 	sendTests  func(context.Context, *scheduler.Job) []api.ReportAnswer
 }
 
-// dispatch carries out an order on the node that the parameter node names, or else on its default node.
-func (h *orderRoutes) dispatch(r *http.Request, o peer.RunRequest) (answer api.Start, err error) {
-	job, ok := h.dispatcher.Job(o.Job)
+// dispatch carries out a RunRequest on the node that the parameter node names, or else on its default node.
+func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api.Start, err error) {
+	job, ok := h.dispatcher.Job(q.Job)
 	if !ok {
 		return answer, scheduler.ErrUnknownJob
 	}
-	node := cmp.Or(r.URL.Query().Get("node"), h.defaultNode(job, o), h.local.name())
+	node := cmp.Or(r.URL.Query().Get("node"), h.defaultNode(job, q), h.local.name())
 	if node == api.OwnerNode {
 		node = h.ownerOf(job.Job)
 	}
-	o.By, o.Only = origin(r), tokenOf(r).jobs
+	q.By, q.Only = origin(r), tokenOf(r).jobs
 	asked := time.Now()
 	ctx, cancel := context.WithTimeout(r.Context(), startLimit)
 	defer cancel()
 	switch {
 	case node == "":
-		err = unavailable("no node owns job " + quoteName(o.Job) + " now")
+		err = unavailable("no node owns job " + quoteName(q.Job) + " now")
 	case node != h.local.name():
-		answer, err = h.peers.Run(ctx, node, o)
+		answer, err = h.peers.Run(ctx, node, q)
 		if err != nil && !errors.Is(err, scheduler.ErrRan) {
 			err = unavailable(err.Error())
 		}
-	case o.Cancel:
-		answer = o.Execute(ctx, h.dispatcher)
+	case q.Cancel:
+		answer = q.Execute(ctx, h.dispatcher)
 	case wantsJSON(r):
-		answer, err = o.Start(ctx, h.dispatcher, peer.StartWatch)
+		answer, err = q.Start(ctx, h.dispatcher, peer.StartWatch)
 	default:
-		answer, err = o.Start(ctx, h.dispatcher, 0)
+		answer, err = q.Start(ctx, h.dispatcher, 0)
 	}
-	answer.Node, answer.Firing = node, api.At(o.Firing)
+	answer.Node, answer.Firing = node, api.At(q.Firing)
 	if node != "" {
-		h.actions.keep(r, runAction(o, asked, answer), jobError(o.Job, err))
+		h.actions.keep(r, runAction(q, asked, answer), jobError(q.Job, err))
 	}
 	return answer, err
 }
 
 // defaultNode returns the owner of the job for a round of a chain, and for a firing that can't run on this
 // node. Otherwise, and if the owner can't be asked, it returns "".
-func (h *orderRoutes) defaultNode(job scheduler.JobStatus, o peer.RunRequest) string {
-	if view := h.local.view(); o.Firing.IsZero() || !job.Chained && !job.Job.Excluded || view == nil || view.Lease() != nil {
+func (h *controlRoutes) defaultNode(job scheduler.JobStatus, q peer.RunRequest) string {
+	if view := h.local.view(); q.Firing.IsZero() || !job.Chained && !job.Job.Excluded || view == nil || view.Lease() != nil {
 		return ""
 	}
 	return h.ownerOf(job.Job)
 }
 
 // ownerOf returns the node that runs a job when it is due, "" if there is none.
-func (h *orderRoutes) ownerOf(job *scheduler.Job) string {
+func (h *controlRoutes) ownerOf(job *scheduler.Job) string {
 	view := h.local.view()
 	switch {
 	case view != nil && h.local.elects() && job.ClusterPolicy != election.EveryNode:
@@ -115,12 +115,12 @@ const startLimit = 5 * time.Second
 
 // start starts a job. Clients that ask for JSON get the result, others only learn that the
 // request was valid.
-func (h *orderRoutes) start(w response, r *http.Request) error {
+func (h *controlRoutes) start(w response, r *http.Request) error {
 	return h.startAll(w, r, peer.RunRequest{Job: jobName(r)})
 }
 
 // startFiring runs a past firing.
-func (h *orderRoutes) startFiring(w response, r *http.Request) error {
+func (h *controlRoutes) startFiring(w response, r *http.Request) error {
 	at, err := time.Parse(time.RFC3339, r.PathValue("at"))
 	if err != nil || at.IsZero() {
 		return badRequest("the firing must be a timestamp such as 2026-01-31T06:00:00Z")
@@ -142,14 +142,14 @@ func (h *orderRoutes) startFiring(w response, r *http.Request) error {
 	return h.startAll(w, r, peer.RunRequest{Job: jobName(r), Firing: at, Again: again, With: with})
 }
 
-// startAll carries out orders to start jobs. It answers with the result of the first one that failed, or
+// startAll carries out requests to start jobs. It answers with the result of the first one that failed, or
 // else of the first one. Each job with parameters gets those of the request.
-func (h *orderRoutes) startAll(w response, r *http.Request, orders ...peer.RunRequest) error {
+func (h *controlRoutes) startAll(w response, r *http.Request, starts ...peer.RunRequest) error {
 	body := sync.OnceValues(func() (api.StartRequest, error) {
 		return readBody[api.StartRequest](r.Body, "parameters, or empty")
 	})
-	for i := range orders {
-		job, ok := h.dispatcher.Job(orders[i].Job)
+	for i := range starts {
+		job, ok := h.dispatcher.Job(starts[i].Job)
 		if !ok || len(job.Job.Parameters) == 0 {
 			continue
 		}
@@ -163,38 +163,38 @@ func (h *orderRoutes) startAll(w response, r *http.Request, orders ...peer.RunRe
 		if err := job.Job.CheckParameterSize(request.Parameters); err != nil { // before they are sent to another node
 			return badRequest(err.Error())
 		}
-		orders[i].Parameters = request.Parameters
+		starts[i].Parameters = request.Parameters
 	}
-	if len(orders) > 1 {
-		if err := h.divideParameters(orders); err != nil {
+	if len(starts) > 1 {
+		if err := h.divideParameters(starts); err != nil {
 			return err
 		}
 	}
-	answers, errs := make([]api.Start, len(orders)), make([]error, len(orders))
-	lists.Parallel(orders, func(i int, o peer.RunRequest) { answers[i], errs[i] = h.dispatch(r, o) })
+	answers, errs := make([]api.Start, len(starts)), make([]error, len(starts))
+	lists.Parallel(starts, func(i int, q peer.RunRequest) { answers[i], errs[i] = h.dispatch(r, q) })
 	failed := slices.IndexFunc(answers, func(a api.Start) bool { return a.State == api.StartFailed })
-	return h.respondOrder(w, r, answers[max(0, failed)], cmp.Or(errs...))
+	return h.respondStart(w, r, answers[max(0, failed)], cmp.Or(errs...))
 }
 
-// divideParameters leaves each order with the values for its own job. It checks them before any job starts, because
+// divideParameters leaves each start with the values for its own job. It checks them before any job starts, because
 // the refusal of one job would not stop the others.
-func (h *orderRoutes) divideParameters(orders []peer.RunRequest) error {
+func (h *controlRoutes) divideParameters(starts []peer.RunRequest) error {
 	unknown := make(map[string]string)
-	for _, o := range orders {
-		maps.Copy(unknown, o.Parameters)
+	for _, q := range starts {
+		maps.Copy(unknown, q.Parameters)
 	}
-	for i, o := range orders {
-		job, ok := h.dispatcher.Job(o.Job)
+	for i, q := range starts {
+		job, ok := h.dispatcher.Job(q.Job)
 		if !ok {
 			return errNotFound
 		}
-		orders[i].Parameters = make(map[string]string)
+		starts[i].Parameters = make(map[string]string)
 		for _, p := range job.Job.Parameters {
-			if value, set := o.Parameters[p.Name]; set {
+			if value, set := q.Parameters[p.Name]; set {
 				if err := p.Check(value); err != nil {
 					return badRequest(err.Error())
 				}
-				orders[i].Parameters[p.Name] = value
+				starts[i].Parameters[p.Name] = value
 				delete(unknown, p.Name)
 			}
 		}
@@ -205,8 +205,8 @@ func (h *orderRoutes) divideParameters(orders []peer.RunRequest) error {
 	return nil
 }
 
-// respondOrder answers with the result of an order. A request that names no node gets a body only if it asks for JSON.
-func (h *orderRoutes) respondOrder(w response, r *http.Request, answer api.Start, err error) error {
+// respondStart answers with the result of a RunRequest. A request that names no node gets a body only if it asks for JSON.
+func (h *controlRoutes) respondStart(w response, r *http.Request, answer api.Start, err error) error {
 	if err != nil || !wantsJSON(r) && r.URL.Query().Get("node") == "" {
 		return h.actions.respondEmpty(w, r, jobName(r), err)
 	}
@@ -214,11 +214,11 @@ func (h *orderRoutes) respondOrder(w response, r *http.Request, answer api.Start
 	return w.json(answer)
 }
 
-func (h *orderRoutes) cancel(w response, r *http.Request) error {
+func (h *controlRoutes) cancel(w response, r *http.Request) error {
 	name := jobName(r)
 	if r.URL.Query().Get("node") != "" {
 		answer, err := h.dispatch(r, peer.RunRequest{Job: name, Cancel: true})
-		return h.respondOrder(w, r, answer, err)
+		return h.respondStart(w, r, answer, err)
 	}
 	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Target: h.local.name()}
 	err := h.dispatcher.CancelJob(r.Context(), name, origin(r))
@@ -226,7 +226,7 @@ func (h *orderRoutes) cancel(w response, r *http.Request) error {
 	return h.actions.respondEmpty(w, r, name, err)
 }
 
-func (h *orderRoutes) cancelRetries(w response, r *http.Request) error {
+func (h *controlRoutes) cancelRetries(w response, r *http.Request) error {
 	name := jobName(r)
 	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Detail: "pending retries"}
 	err := h.dispatcher.CancelRetries(r.Context(), name)
@@ -235,7 +235,7 @@ func (h *orderRoutes) cancelRetries(w response, r *http.Request) error {
 }
 
 // testReports sends a test to each receiver that a job has for its reports.
-func (h *orderRoutes) testReports(w response, r *http.Request, job scheduler.JobStatus) error {
+func (h *controlRoutes) testReports(w response, r *http.Request, job scheduler.JobStatus) error {
 	h.actions.record(r, api.Action{Action: "test-reports", Job: job.Job.Name}, nil)
 	return w.json(h.sendTests(r.Context(), job.Job))
 }

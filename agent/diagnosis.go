@@ -24,8 +24,8 @@ import (
 // diskGrace allows for a snapshot or a failover of the storage.
 const diskGrace = time.Minute
 
-// health collects the problems of this node and of its cluster, for alarms and the HTTP API.
-type health struct {
+// diagnosis collects the problems of this node and of its cluster, for alarms and the HTTP API.
+type diagnosis struct {
 	*base
 	coordination *coordination
 	dispatcher   *scheduler.Dispatcher
@@ -36,21 +36,21 @@ type health struct {
 }
 
 // findings returns the current cluster problems, as seen by this node.
-func (h *health) findings() alarm.Findings {
+func (d *diagnosis) findings() alarm.Findings {
 	var disk error
-	view, err := h.coordination.State()
-	if b := h.coordination.running(); b != nil {
+	view, err := d.coordination.State()
+	if b := d.coordination.running(); b != nil {
 		err = cmp.Or(err, b.StoreOutage(0))
 		disk = b.DiskFailure()
 	}
-	err = cmp.Or(err, h.dispatcher.FailingWrites(time.Second))
-	f := alarm.FindingsOf(h.node(), view, err)
-	f.Troubles = append(f.Troubles, certificateTroubles(h.node(), h.certificates(), time.Now())...)
-	if err := cmp.Or(disk, h.archive.Usage().Err); err != nil {
-		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.Disk, Node: h.node(), Grace: diskGrace,
-			Reason: "node " + h.node() + " cannot write to its dataDir: " + err.Error()})
+	err = cmp.Or(err, d.dispatcher.FailingWrites(time.Second))
+	f := alarm.FindingsOf(d.node(), view, err)
+	f.Troubles = append(f.Troubles, certificateTroubles(d.node(), d.certificates(), time.Now())...)
+	if err := cmp.Or(disk, d.archive.Usage().Err); err != nil {
+		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.Disk, Node: d.node(), Grace: diskGrace,
+			Reason: "node " + d.node() + " cannot write to its dataDir: " + err.Error()})
 	}
-	if reason := h.dataDirTrouble(); reason != "" {
+	if reason := d.dataDirTrouble(); reason != "" {
 		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.NoDataDir, Reason: reason})
 	}
 	return f
@@ -80,13 +80,13 @@ func certificateTroubles(node string, all []api.Certificate, now time.Time) (tro
 
 // dataDirTrouble says that too few nodes have a data directory for the chains of the cluster; "" if that is
 // not known to be so.
-func (h *health) dataDirTrouble() string {
-	cfg, view := h.config.Load(), h.coordination.View()
+func (d *diagnosis) dataDirTrouble() string {
+	cfg, view := d.config.Load(), d.coordination.View()
 	if view == nil || view.Lease() != nil || cfg.Cluster == nil || !cfg.Cluster.ElectLeader {
 		return ""
 	}
-	volatile := h.replicator.Volatile()
-	if !h.durable() {
+	volatile := d.replicator.Volatile()
+	if !d.durable() {
 		volatile++
 	}
 	shared := func(j *scheduler.Job) bool { return len(j.After) > 0 && j.ClusterPolicy != election.EveryNode }
@@ -97,14 +97,14 @@ func (h *health) dataDirTrouble() string {
 }
 
 // Troubles lists the problems of the running backend and of the data directories.
-func (h *health) Troubles() (list []string) {
-	if b := h.coordination.running(); b != nil {
+func (d *diagnosis) Troubles() (list []string) {
+	if b := d.coordination.running(); b != nil {
 		list = b.Troubles()
 	}
-	if err := h.dispatcher.FailingWrites(store.OutageGrace); err != nil {
+	if err := d.dispatcher.FailingWrites(store.OutageGrace); err != nil {
 		list = append(list, err.Error())
 	}
-	for _, trouble := range []string{h.applied.Trouble(), h.dataDirTrouble(), alarm.OtherJobs(h.coordination.View())} {
+	for _, trouble := range []string{d.applied.Trouble(), d.dataDirTrouble(), alarm.OtherJobs(d.coordination.View())} {
 		if trouble != "" {
 			list = append(list, trouble)
 		}
@@ -114,19 +114,19 @@ func (h *health) Troubles() (list []string) {
 
 // certificates lists the expiry of the node certificate, the earliest CA and the web certificate. It
 // reports the certificates in use, and reads the files only while the cluster is not running.
-func (h *health) certificates() []api.Certificate {
+func (d *diagnosis) certificates() []api.Certificate {
 	var own, authority pki.Expiry
-	if b := h.coordination.running(); b != nil {
+	if b := d.coordination.running(); b != nil {
 		own, authority = b.CertificateExpiry()
 	}
-	if c := h.config.Load().Cluster; own.At.IsZero() && c != nil && c.Gossip != nil && c.Gossip.Advertise == "" {
+	if c := d.config.Load().Cluster; own.At.IsZero() && c != nil && c.Gossip != nil && c.Gossip.Advertise == "" {
 		own, authority = tlscheck.Expiry(c.Gossip.CertFile, c.Gossip.CAFile)
 	}
 	var list []api.Certificate
 	for _, e := range []struct {
 		use string
 		pki.Expiry
-	}{{"cluster", own}, {"cluster_ca", authority}, {"web", h.web().CertificateExpiry()}} {
+	}{{"cluster", own}, {"cluster_ca", authority}, {"web", d.web().CertificateExpiry()}} {
 		if !e.At.IsZero() {
 			list = append(list, api.Certificate{Use: e.use, Expires: api.At(e.At), RenewAt: api.At(e.RenewAt)})
 		}
@@ -139,14 +139,14 @@ const firstBeat = 5 * time.Second
 
 // HeartbeatLost reports whether a run's heartbeat in the lease store has stopped. It is false if the run never sends
 // one, because no shared state has it.
-func (h *health) HeartbeatLost(r history.Run) bool {
-	view := h.coordination.View()
+func (d *diagnosis) HeartbeatLost(r history.Run) bool {
+	view := d.coordination.View()
 	if view == nil || view.Lease() == nil {
 		return false
 	}
 	shared := !r.Local && r.AloneSince.IsZero()
-	if !shared || time.Since(r.StartedAt) < firstBeat || h.dispatcher.Reaches(r.Node) {
+	if !shared || time.Since(r.StartedAt) < firstBeat || d.dispatcher.Reaches(r.Node) {
 		return false
 	}
-	return !mayRunLegacy(r.Node, view, h.replicator)
+	return !mayRunLegacy(r.Node, view, d.replicator)
 }
