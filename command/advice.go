@@ -147,7 +147,7 @@ func adviceOnPeer(c *api.Cluster, p *api.Peer) string {
 		return fmt.Sprintf("%s is unreachable: %s. %s", name, cmp.Or(string(p.LastError), "unknown error"), adviceOnError(string(p.LastError)))
 	case api.PeerDrifted:
 		if p.OlderVersion {
-			return name + " runs a version before 0.3, so the cluster is being upgraded. Upgrade that node too: until then, only the version that has a majority runs Leader jobs."
+			return adviceOnLegacyPeer(name)
 		}
 	case api.PeerUntrusted:
 		if c.ClusterID != "" {

@@ -244,18 +244,6 @@ the nodes of both versions together are a majority.`)
 	}
 }
 
-// awaitsUpgrade reports whether a node lacks a majority only because peers have yet to be upgraded. Upgrade
-// scripts wait for the leader command before they go on to those peers.
-func awaitsUpgrade(c *api.Cluster) bool {
-	older := 0
-	for _, p := range c.Peers {
-		if p.OlderVersion && (p.Status == api.PeerDrifted || p.Status == api.PeerSyncing) {
-			older++
-		}
-	}
-	return c.ElectLeader && !c.Quorate && older > 0 && c.Agreeing+older >= c.Quorum
-}
-
 // leadership is the JSON output of leader.
 type leadership struct {
 	Leader       api.NullString `json:"leader"`

@@ -247,7 +247,7 @@ func (c *jobRun) backfill(ctx context.Context) error {
 	return failedIf(failed)
 }
 
-// forbidWait lets a backfill outlast a scheduled run. Version 0.2.0 did not wait, so scripts expect an end even if
+// forbidWait lets a backfill outlast a scheduled run. It is limited, because scripts expect an end even if
 // that run is stuck.
 const forbidWait = 30 * time.Second
 

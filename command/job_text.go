@@ -70,7 +70,7 @@ func owedText(o *api.Owed) string {
 }
 
 // pendingRetry returns the retry that the agent shows, or else the one that a run announces; both may be nil. The agent
-// shows only the oldest, and not another node's of an EveryNode job. 0.2.0 shows none.
+// shows only the oldest, and not another node's of an EveryNode job.
 func pendingRetry(shown *api.PendingRetry, newest *api.Run, now time.Time) *api.PendingRetry {
 	if shown == nil && newest != nil && newest.RetryAt.After(now) {
 		return &api.PendingRetry{Attempt: newest.Attempt + 1, Firing: newest.Firing, At: newest.RetryAt}

@@ -16,3 +16,21 @@ func legacyHasRun(err error) bool {
 	}
 	return strings.HasSuffix(refusal.Message(), "has run, or another node is running it")
 }
+
+// awaitsUpgrade reports whether a node lacks a majority only because peers have yet to be upgraded. Upgrade
+// scripts wait for the leader command before they go on to those peers.
+func awaitsUpgrade(c *api.Cluster) bool {
+	older := 0
+	for _, p := range c.Peers {
+		if p.OlderVersion && (p.Status == api.PeerDrifted || p.Status == api.PeerSyncing) {
+			older++
+		}
+	}
+	return c.ElectLeader && !c.Quorate && older > 0 && c.Agreeing+older >= c.Quorum
+}
+
+// adviceOnLegacyPeer explains why a node of a version before 0.3 is shown as drifted.
+func adviceOnLegacyPeer(name string) string {
+	return name + " runs a version before 0.3, so the cluster is being upgraded. " +
+		"Upgrade that node too: until then, only the version that has a majority runs Leader jobs."
+}

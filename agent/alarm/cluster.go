@@ -19,8 +19,7 @@ const (
 	lateRecoveryDelay = 30 * time.Second
 )
 
-// clusterJob is Alarm.Job in the records of cluster problems; no job can have this name. Version 0.2.0 uses
-// "", and reports the end of any problem under that name that it does not see itself.
+// clusterJob is Alarm.Job in the records of cluster problems; no job can have this name.
 const clusterJob = "\ncluster"
 
 // ends holds the recovery message of each check.
@@ -45,7 +44,7 @@ type finding struct {
 // evaluateCluster returns the functions that report new and resolved cluster problems. mu is held.
 func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (notify []func()) {
 	records := make(map[troubleKey]history.Alarm)
-	for _, a := range slices.Concat(w.cfg.Store.Alarms.Of(""), w.cfg.Store.Alarms.Of(clusterJob)) {
+	for _, a := range slices.Concat(w.cfg.Store.Alarms.Of(legacyClusterJob), w.cfg.Store.Alarms.Of(clusterJob)) {
 		if ends[a.Check] != "" && (a.Open() || !a.Told) {
 			records[troubleKey{a.Check, a.Node}] = a
 		}
@@ -90,9 +89,9 @@ func (w *Watcher) evaluateCluster(now time.Time, f Findings, reports bool) (noti
 		}
 		var current *problem
 		if found.trouble != nil {
-			// The ID is equal on nodes with the same record, and differs from those of version 0.2.0.
+			// The ID is equal on nodes with the same record.
 			current, reason = &problem{id: fmt.Sprint("revision ", before.Revision+1)}, found.trouble.Reason
-			if !before.Open() && before.Job != clusterJob {
+			if !before.Open() && before.Job == legacyClusterJob {
 				before = w.cfg.Store.Alarms.Get(clusterJob, key.check, key.node)
 			}
 		}
@@ -122,6 +121,5 @@ func (w *Watcher) due(r history.Alarm, f finding, reports bool, now time.Time) b
 	case r.Check == NoQuorum && now.Sub(w.began) < quorumGrace:
 		return false
 	}
-	// An outvoted node reports a conflict, because the majority may run version 0.2.0, which does not.
-	return reports && (!w.role.Outvoted || r.Check == Conflict) && lasted >= f.trouble.Grace+rank
+	return reports && (!w.role.Outvoted || legacyMajorityIgnores(r.Check)) && lasted >= f.trouble.Grace+rank
 }

@@ -16,5 +16,5 @@
 //     groups report in the order of their names.
 //   - The end of a problem is reported by the group that reported its start, unless that process is gone.
 //   - A process reverses a record of the same disagreeing process only once while its own finding stays
-//     the same. This bounds the messages if the other one is out of sight, or runs version 0.2.0.
+//     the same. This bounds the messages if the other one is out of sight.
 package alarm

@@ -15,8 +15,8 @@ import (
 // other one may have died.
 const disputeLimit = 24 * time.Hour
 
-// sendWait is how long the next message of an alarm waits for the delivery of the one before. Version 0.2.0
-// sends only the newest message of a record again, but a slow receiver must not delay the others.
+// sendWait is how long the next message of an alarm waits for the delivery of the one before. They should
+// arrive in order, but a slow receiver must not delay the others.
 const sendWait = 5 * time.Second
 
 // sending describes the messages of an alarm that are on their way.

@@ -27,7 +27,6 @@ const (
 	memberGrace   = 5 * time.Minute // allows for a restart
 	holderGrace   = time.Minute     // allows for the handover of a lease
 	includedGrace = time.Minute     // allows for the report of the whole cluster, and for a fix on all nodes
-	upgradeGrace  = time.Hour       // allows for an upgrade of all nodes from a version before 0.3
 	conflictGrace = 4 * time.Second // allows for a reload of all nodes at once
 )
 
@@ -73,9 +72,7 @@ func FindingsOf(node string, view *election.View, err error) Findings {
 		f.Undecided = []string{NoQuorum, Conflict, NoDataDir}
 	}
 	if t := obstacle(node, view); t != nil {
-		if t.Check == NoQuorum && slices.ContainsFunc(view.Peers(), func(p election.Peer) bool { return p.Older }) {
-			t.Grace = holderGrace // neither version has a majority while the node that decides it restarts
-		}
+		allowForLegacyPeers(t, view)
 		f.Troubles = append(f.Troubles, *t)
 	} else if err != nil {
 		f.Troubles = append(f.Troubles, Trouble{Check: NoQuorum, Grace: store.OutageGrace, Reason: err.Error()})
@@ -104,8 +101,7 @@ func FindingsOf(node string, view *election.View, err error) Findings {
 	} else if len(others) > 0 {
 		f.Troubles = append(f.Troubles, Trouble{Check: JobsDiffer, Reason: "nodes whose jobs differ from node " + node + ": " + strings.Join(others, ", ")})
 	} else if len(older) > 0 {
-		f.Troubles = append(f.Troubles, Trouble{Check: JobsDiffer, Grace: upgradeGrace,
-			Reason: "nodes that still run a version before 0.3 and do not count for node " + node + ": " + strings.Join(older, ", ")})
+		f.Troubles = append(f.Troubles, legacyNodesTrouble(node, older))
 	}
 	return f
 }

@@ -168,8 +168,7 @@ func (b *book) firing(runs []Record, perNode bool) entry {
 // doubles reports whether two records of one attempt stand for two starts that should have been one.
 func (r *Record) doubles(other *Record) bool {
 	started := func(r *Record) bool {
-		requested := r.Manual && r.Repeat.IsZero() && !r.Backfill // older versions gave manual starts a firing
-		return (r.Kind == Ran || r.Kind == Lost && !r.Inferred) && r.AloneSince.IsZero() && !requested
+		return (r.Kind == Ran || r.Kind == Lost && !r.Inferred) && r.AloneSince.IsZero() && !r.legacyManual()
 	}
 	if (r.Inferred || other.Inferred) && r.Backfill == other.Backfill && (r.Node == other.Node || r.Node == "" || other.Node == "") {
 		return false // one stands in for the other
