@@ -1,5 +1,6 @@
 # An image with the agent, a shell and the usual programs for jobs. "make image" builds it;
-# example/docker/alone.yaml says how to start it.
+# example/docker/alone.yaml says how to start it. scripts/oci-image builds the image of a
+# release, with the same settings.
 #
 # PROGRAM says where the agent comes from: "bin" copies bin/yacron2, "source" compiles it, as
 # the compose files do.
@@ -24,7 +25,7 @@ FROM ${PROGRAM} AS program
 FROM debian:stable-slim
 
 RUN apt-get update \
-	&& apt-get install -y --no-install-recommends ca-certificates tzdata \
+	&& apt-get install -y --no-install-recommends ca-certificates curl tzdata \
 	&& rm -rf /var/lib/apt/lists/* \
 	&& mkdir -p /etc/yacron2.d /var/lib/yacron2 \
 	&& chown nobody: /var/lib/yacron2

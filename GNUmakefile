@@ -16,7 +16,7 @@ export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false
 VERSION     ?=
 STAMP       := $(if $(VERSION),-X github.com/yacron2/yacron2/internal/version.release=$(VERSION))
 SOURCE_VERSION = $(shell sed -n 's/^const Source = "\(.*\)"/\1/p' internal/version/version.go)
-# The only OS/ARCH of a release, the steps of GoReleaser that it omits (such as sbom), and its directory.
+# The only OS/ARCH of a release, the steps that it omits (image, or those of GoReleaser such as sbom), and its directory.
 TARGET      ?=
 SKIP        ?=
 DIST        ?= dist
@@ -117,6 +117,10 @@ test-gossip: ## Run the long tests of gossip and the agent, with clusters in one
 test-stores: stores ## Test against the real etcd, Consul and Kubernetes, without older versions of the agent
 	$(GOTEST) -p 2 -skip '^TestUpgrade' ./test/storetest ./lease/...
 
+.PHONY: test-examples
+test-examples: stores ## Install the Helm chart into a real API server, and run the recipes that need no container
+	$(GOTEST) -run '^Test(Helm|Recipe)' ./test/deploy
+
 .PHONY: test-browser
 test-browser: uitools ## Test the dashboard and the website in Chromium
 	$(GOTEST) -p 1 ./test/uitest ./tools/site
@@ -137,7 +141,7 @@ precompile: ## Compile what make race needs, without running it
 test-full: stores uitools ## Run all tests, for a release; needs Linux, root and the programs in CONTRIBUTING.md
 	$(MAKE) -j 1 test test-long race race-long netns systemd test-chaos
 	$(MAKE) -j 1 upgrades netchaos soak fuzz CHAOS_TIME=2m SOAK=2m FUZZTIME=1s
-	$(if $(shell command -v podman),$(MAKE) -j 1 image containers ENGINE=podman,@echo 'there is no podman: the image is not tested here')
+	$(if $(shell command -v podman),$(MAKE) -j 1 test-image image containers ENGINE=podman,@echo 'there is no podman: the image is not tested here')
 
 .PHONY: test-long
 test-long: ## Run the long tests of PKGS: real clusters, older versions, mutants, reproducible builds
@@ -233,12 +237,24 @@ site: ## Build the documentation as a static website into site/
 systemd: ## Test the packages under a real systemd; needs Linux, root, debootstrap and goreleaser
 	YACRON2_SYSTEMD=1 $(GO) test -count=1 -parallel 3 -timeout 30m ./test/hosttest
 
+comma := ,
+SKIPPED = $(subst $(comma), ,$(SKIP))
+RELEASE_VERSION = $(or $(VERSION),$(SOURCE_VERSION))
+RELEASE_EPOCH = $(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct),$(error without git, set SOURCE_DATE_EPOCH))
+IMAGE_ARCHS = $(if $(filter image,$(SKIPPED)),,$(notdir $(filter $(or $(TARGET),%),linux/amd64 linux/arm64)))
+
 .PHONY: release
-release: ## Build archives, packages, SBOMs and their sums into dist/ (VERSION, TARGET); needs goreleaser and syft
+release: ## Build archives, packages, images, SBOMs and their sums into dist/ (VERSION, TARGET); needs goreleaser and syft
+	@test -z "$(IMAGE_ARCHS)" || { test "$$(id -u)" = 0 && command -v mmdebstrap >/dev/null; } || \
+		{ echo 'the images need root and mmdebstrap; SKIP=image omits them' >&2; exit 1; }
 	rm -rf .cache/release
-	VERSION='$(or $(VERSION),$(SOURCE_VERSION))' TARGET='$(TARGET)' \
-		SOURCE_DATE_EPOCH=$(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct),$(error without git, set SOURCE_DATE_EPOCH)) \
-		goreleaser release --snapshot $(addprefix --skip=,$(SKIP) $(if $(filter-out linux/%,$(TARGET)),nfpm))
+	VERSION='$(RELEASE_VERSION)' TARGET='$(TARGET)' SOURCE_DATE_EPOCH=$(RELEASE_EPOCH) \
+		goreleaser release --snapshot $(addprefix --skip=,$(filter-out image,$(SKIPPED)) $(if $(filter-out linux/%,$(TARGET)),nfpm))
+	set -e; cd .cache/release/dist; for arch in $(IMAGE_ARCHS); do \
+		archive=yacron2_$(RELEASE_VERSION)_linux_$$arch.oci.tar; \
+		SOURCE_DATE_EPOCH=$(RELEASE_EPOCH) sh '$(CURDIR)/scripts/oci-image' linux/$${arch}_*/yacron2 $$arch '$(RELEASE_VERSION)' ../files/common $$archive; \
+		sha256sum $$archive >>SHA256SUMS; \
+	done
 	mkdir -p '$(DIST)' && rm -f '$(DIST)'/yacron2[-_]*
 	for file in SHA256SUMS $$(cut -c 67- .cache/release/dist/SHA256SUMS); do mv .cache/release/dist/$$file '$(DIST)' || exit; done
 	@cat '$(DIST)/SHA256SUMS'
@@ -252,6 +268,12 @@ image: build ## Build the container image IMAGE with ENGINE, docker or podman
 containers: ## Run podman's image IMAGE, alone and as clusters; needs Linux and root
 	YACRON2_IMAGE=$(IMAGE) sh scripts/containers $(GO) test -count=1 -v -parallel 1 -timeout 30m \
 		-run '^Test(Image|Compose(Cluster|Acme|Large)$$)' ./test/deploy
+
+.PHONY: test-image
+test-image: build ## Build the image of a release with this machine's agent, and run it; needs root, mmdebstrap and podman
+	SOURCE_DATE_EPOCH=$(RELEASE_EPOCH) sh scripts/oci-image $(BIN) $$($(GO) env GOARCH) test . $(BIN).oci.tar
+	YACRON2_IMAGE=yacron2:test YACRON2_E2E_BINARY=$(abspath $(BIN)) sh scripts/containers sh -ec \
+		'podman load -qi $(BIN).oci.tar; $(GO) test -count=1 -run "^TestImage(IsReadyForUse|InRecipe)$$" ./test/deploy'
 
 .PHONY: lines
 lines: ## Count the lines of Go that the binary links, without blanks and comments, by package

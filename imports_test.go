@@ -149,7 +149,7 @@ var testsMayImport = map[string][]string{
 	"test/simulation":  {"core/...", "election"},
 	"test/uitest":      {"test/testcluster", "test/browser", "api"},
 	"test/monitoring":  {"test/testcluster"},
-	"test/deploy":      {"test/testcluster", "test/netcluster"},
+	"test/deploy":      {"test/testcluster", "test/netcluster", "test/realstore", "internal/version"},
 	"test/testcluster": {"election"},
 	"test/doctest":     {"test/testcluster", "test/realstore", "internal/version", "api"},
 	"tools/site":       {"test/browser"},

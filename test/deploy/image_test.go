@@ -182,3 +182,24 @@ func TestImageStops(t *testing.T) {
 		})
 	}
 }
+
+const readyJobs = `
+web: {listen: ["http://127.0.0.1:8080"]}
+dataDir: /var/lib/yacron2
+jobs:
+  - name: call
+    schedule: "* * * * * * *"
+    command: echo "$(curl -fsS http://localhost:8080/health) for $(id -un) at $(TZ=Asia/Tokyo date +%z)"
+`
+
+// Jobs find curl, trusted certificates, accounts and time zones, also without root.
+func TestImageIsReadyForUse(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "agent.yaml")
+	if err := os.WriteFile(file, []byte(readyJobs), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	// Podman ignores the health check of an OCI image.
+	c := runAlone(t, file, "--user=nobody", "--network=none", "--health-cmd=yacron2 job list")
+	testcluster.Eventually(t, "a job that uses curl", c.says("ok for nobody at +0900"))
+	c.sh("openssl x509 -noout -in /etc/ssl/certs/ca-certificates.crt; awk 1 /etc/group; mktemp")
+}

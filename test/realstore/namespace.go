@@ -161,6 +161,12 @@ func (n *Namespace) LeasePath(name string) string {
 	return path
 }
 
+// AdminKubeconfig writes a kubeconfig file that allows everything.
+func (n *Namespace) AdminKubeconfig(tb testing.TB) (path string) {
+	tb.Helper()
+	return n.Kubeconfig(tb, n.Server.URL, adminToken)
+}
+
 // Kubeconfig writes a kubeconfig file with a token and a server URL, which can be that of a proxy.
 func (n *Namespace) Kubeconfig(tb testing.TB, url, token string) (path string) {
 	tb.Helper()

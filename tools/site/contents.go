@@ -12,7 +12,7 @@ func contents() []chapter {
 	return []chapter{
 		{"Get started", []string{"index", "install", "quickstart"}},
 		{"Migrate", []string{"from-cron", "from-yacron2", "from-others"}},
-		{"Jobs", []string{"jobs", "schedules", "chains", "resources", "configuration", "reload", "apply"}},
+		{"Jobs", []string{"jobs", "schedules", "chains", "recipes", "resources", "configuration", "reload", "apply"}},
 		{"Clusters", []string{"cluster", "certificates", "backends", "fleet", "sizing", "election", "guarantees"}},
 		{"Operate", []string{"reporting", "metrics", "audit", "dashboard", "sign-in", "upgrade", "shared-machines", "troubleshooting"}},
 		{"Reference", []string{"reference", "hcl", "crontab", "date-files", "commands", "http-api", "go-api", "performance"}},

@@ -1,0 +1,105 @@
+package deploy
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// startRecipe starts an agent with the job below a heading of recipes.md, after replacing pairs of texts in it.
+// The job runs only on request.
+func startRecipe(t *testing.T, heading string, replacements ...string) *testcluster.Node {
+	t.Helper()
+	page, err := os.ReadFile(filepath.Join(root, "website", "recipes.md"))
+	testutil.Must(t, err)
+	_, recipe, _ := strings.Cut(string(page), "## "+heading+"\n\n```yaml\n")
+	recipe, _, _ = strings.Cut(recipe, "```")
+	recipe = regexp.MustCompile(`schedule: .*`).ReplaceAllString(recipe, `schedule: "0 0 1 1 * 2099"`)
+	c := testcluster.New(t, testcluster.Options{Names: []string{"solo"}, Durable: true})
+	n := c.Nodes[0]
+	n.WriteFile("recipe.yaml", strings.NewReplacer(replacements...).Replace(recipe))
+	c.Start()
+	testcluster.Eventually(t, "the agent is ready", func() error {
+		_, err := n.Get("/ready")
+		return err
+	})
+	return n
+}
+
+// runRecipe runs a job to its end, and checks its result and a part of its output.
+func runRecipe(t *testing.T, n *testcluster.Node, job string, succeeds bool, prints string) {
+	t.Helper()
+	stdout, stderr, code := n.Command("job", "run", "-wait", job)
+	if (code == 0) != succeeds || !strings.Contains(stdout+stderr, prints) {
+		t.Fatalf("exit code %d, want success %v and %q:\n%s%s", code, succeeds, prints, stdout, stderr)
+	}
+}
+
+// mustRun returns the output of a program, which must succeed.
+func mustRun(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	out, err := exec.Command(program, args...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s %q: %v\n%s", program, args, err, out)
+	}
+	return string(out)
+}
+
+func TestRecipeURL(t *testing.T) {
+	testutil.Long(t, "needs curl")
+	testutil.Program(t, "curl", "curl")
+	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPost || r.Header.Get("Authorization") != "Bearer right" {
+			http.Error(w, "unknown token", http.StatusUnauthorized)
+		}
+	}))
+	defer app.Close()
+	headers := filepath.Join(t.TempDir(), "headers")
+	n := startRecipe(t, "Call a URL", "https://app.example.com", app.URL, "/etc/yacron2/app-headers", headers)
+	testutil.Must(t, os.WriteFile(headers, []byte("Authorization: Bearer right\n"), 0o600))
+	runRecipe(t, n, "refresh", true, "")
+	testutil.Must(t, os.WriteFile(headers, []byte("Authorization: Bearer wrong\n"), 0o600))
+	runRecipe(t, n, "refresh", false, "unknown token")
+}
+
+func TestRecipeBackup(t *testing.T) {
+	testutil.Long(t, "needs sqlite3")
+	sqlite := testutil.Program(t, "sqlite3", "sqlite3")
+	backups, database := t.TempDir(), filepath.Join(t.TempDir(), "app.db")
+	old := filepath.Join(backups, "app-old.db")
+	testutil.Must(t, os.WriteFile(old, nil, 0o600))
+	testutil.Must(t, os.Chtimes(old, time.Time{}, time.Now().AddDate(0, -1, 0)))
+	n := startRecipe(t, "Back up a database", "/var/backups/app", backups, "/var/lib/app/app.db", database)
+
+	runRecipe(t, n, "backup", false, "unable to open")
+	if kept, _ := filepath.Glob(backups + "/app-*"); len(kept) != 1 || kept[0] != old {
+		t.Fatalf("after a failure: %q", kept)
+	}
+	mustRun(t, sqlite, database, "CREATE TABLE orders AS SELECT 42")
+	runRecipe(t, n, "backup", true, "")
+	kept, _ := filepath.Glob(backups + "/*")
+	if len(kept) != 1 || mustRun(t, sqlite, kept[0], "SELECT * FROM orders") != "42\n" {
+		t.Errorf("after a success: %q", kept)
+	}
+}
+
+// As the first process of its container, sleep ignores SIGTERM.
+func TestImageInRecipe(t *testing.T) {
+	const heading, example = "Run a container with a time limit", "registry.example.com/import:1"
+	shell := "--pull=never --network=none --entrypoint=sh " + requireImage(t) + " -c "
+	runRecipe(t, startRecipe(t, heading, example, shell+"'echo done'"), "import", true, "done")
+	runRecipe(t, startRecipe(t, heading, example, shell+"'echo broken; exit 3'"), "import", false, "broken")
+	runRecipe(t, startRecipe(t, heading, example, shell+"'echo begun; exec sleep 3600'", "1h", "15s"), "import", false, "begun")
+	if left := mustPodman(t, "ps", "--quiet", "--filter=name=import-"); left != "" {
+		t.Errorf("the container %s outlives its time limit", left)
+	}
+}
