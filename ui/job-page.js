@@ -278,6 +278,9 @@ function jobFacts(entry) {
   const zone = zoneOf(entry);
   /** @type {Fact[]} */
   const list = [];
+  if (job.description) {
+    list.push(['Description', job.description, '']);
+  }
   list.push(['Schedule', job.after ? job.schedule : job.schedule === 'manual' ? 'Only on request.' : describe(job.schedule, zone) || `${job.schedule}, ${zone}`, job.schedule]);
   if (entry.nextAt !== null && job.enabled) {
     list.push(['Next run', format.when(entry.nextAt, store.now()), format.utc(entry.nextAt)]);

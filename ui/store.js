@@ -585,7 +585,7 @@ class Store {
       paused: anyPause(job) !== undefined,
       nodes: [...new Set(job.running ? activeRuns(job).map((run) => run.node) : [job.last_run?.node ?? ''])].filter(Boolean),
       nextAt,
-      text: `${job.name}\n${job.command}\n${job.last_error ?? ''}`.toLowerCase(),
+      text: `${job.name}\n${job.description ?? ''}\n${job.command}\n${job.last_error ?? ''}`.toLowerCase(),
       order,
       asked,
     });

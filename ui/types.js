@@ -41,6 +41,7 @@
  * @property {boolean} enabled
  * @property {string} schedule
  * @property {string} command
+ * @property {string} [description]
  * @property {boolean} captureStdout
  * @property {boolean} captureStderr
  * @property {boolean} utc

@@ -73,6 +73,26 @@ func TestRunAndCancel(t *testing.T) {
 	}
 }
 
+// The search finds a job by its description, which its page and job show present as text.
+func TestDescription(t *testing.T) {
+	long(t)
+	t.Parallel()
+	n := alone(t,
+		testcluster.Job{Name: "dump", Schedule: never, Command: "true", More: `description: "Ask <b>Storage</b>.\nSee the runbook."`},
+		testcluster.Job{Name: "other", Schedule: never, Command: "true"})
+	p := open(t, n, browser.Options{})
+	p.See(row("other"))
+	p.Type(filterBox, "storage")
+	p.Gone(row("other"))
+	p.Click(row("dump"))
+	p.SeeText(jobPage, "Ask <b>Storage</b>.", "See the runbook.")
+
+	shown, _, _ := n.Command("job", "show", "dump")
+	if !strings.Contains(shown, "Description  Ask <b>Storage</b>.\n             See the runbook.\n") {
+		t.Error(shown)
+	}
+}
+
 // Output appears live, also for the next run.
 func TestFollowLog(t *testing.T) {
 	t.Parallel()
