@@ -34,7 +34,9 @@ func storedFiles(dataDir string) (*config.Bundle, error) {
 // one beside the errors, with the last version that was in effect or else with none: the version that repairs them
 // can reach a running agent only. previous may be nil.
 func loadAtStart(opts Options, previous *handover, seen watch.Stamps) (*config.Config, config.Diagnostics) {
-	s, read, applied := sources(opts), apply.Stored, false
+	read := apply.Stored
+	applied := false
+	s := sources(opts)
 	s.Reading, s.Starting = seen.Add, true
 	s.Applied = func(dataDir string) (*config.Bundle, error) {
 		if previous != nil {
@@ -47,7 +49,8 @@ func loadAtStart(opts Options, previous *handover, seen watch.Stamps) (*config.C
 	cfg, diags := config.Load(s)
 	if cfg == nil && applied {
 		read = apply.LastLoaded
-		if cfg, _ = config.Load(s); cfg == nil {
+		cfg, _ = config.Load(s)
+		if cfg == nil {
 			s.Applied = nil
 			cfg, _ = config.Load(s)
 		}

@@ -25,7 +25,7 @@ type Evidence struct {
 	Now      time.Time
 	Node     string              // that is asked
 	Progress *scheduler.Progress // read before the records; nil if Node does not have the job
-	// Gaps returns the gaps in the records of a node, or with "" about those of any node.
+	// Gaps returns the gaps in the records of a node, or with "" in those of any node.
 	Gaps func(node string) []Gap
 	// Records returns the records of a job whose firings are not before From, and perhaps others.
 	Records func(job string) []Record

@@ -13,6 +13,7 @@ func (c *Config) WithJobsOf(old *Config) *Config {
 	out.Crontabs = old.Crontabs
 	out.AbsentAccounts = old.AbsentAccounts
 	out.StartingDeadline = old.StartingDeadline
+	out.lackingFile = old.lackingFile
 	out.origin = old.origin
 
 	files := slices.Concat(c.Files, old.Files)

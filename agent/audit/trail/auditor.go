@@ -48,15 +48,15 @@ func (a *Auditor) Audit(ctx context.Context, from, to time.Time, selected func(j
 	for _, job := range jobs {
 		progress[job] = a.Progress(job)
 	}
-	accounts := make([]api.JobAudit, len(jobs))
+	results := make([]api.JobAudit, len(jobs))
 	for again := false; ; again = true {
 		in.prepare()
 		absent := false
 		for i, job := range jobs {
 			in.err = cmp.Or(in.err, ctx.Err())
-			if in.err == nil && (!again || accounts[i].Unaccounted > 0) {
-				accounts[i] = in.audit(job, progress[job])
-				absent = absent || accounts[i].Unaccounted > 0
+			if in.err == nil && (!again || results[i].Unaccounted > 0) {
+				results[i] = in.audit(job, progress[job])
+				absent = absent || results[i].Unaccounted > 0
 			}
 		}
 		if again || !absent || a.View() == nil {
@@ -65,8 +65,8 @@ func (a *Auditor) Audit(ctx context.Context, from, to time.Time, selected func(j
 		_ = timing.Sleep(ctx, recordWait)
 	}
 	// A removed job is of interest only if it had firings.
-	accounts = slices.DeleteFunc(accounts, func(j api.JobAudit) bool { return progress[j.Name] == nil && j.Due+j.Twice == 0 && j.NotJudged == nil })
-	return api.Audit{Node: a.Node(), From: api.At(from), To: api.At(in.period.To), Jobs: accounts, NotJudged: in.notJudged()}, in.err
+	results = slices.DeleteFunc(results, func(j api.JobAudit) bool { return progress[j.Name] == nil && j.Due+j.Twice == 0 && j.NotJudged == nil })
+	return api.Audit{Node: a.Node(), From: api.At(from), To: api.At(in.period.To), Jobs: results, NotJudged: in.notJudged()}, in.err
 }
 
 // inquiry is one audit.
@@ -190,7 +190,7 @@ func recordOf(r history.Record) audit.Record {
 		return audit.MissedRecord(r.Missed)
 	}
 	var skip scheduler.Skip
-	_ = json.Unmarshal(r.Note.Data, &skip) // without its data, the note still accounts for one firing
+	_ = json.Unmarshal(r.Note.Data, &skip) // without its data, the note still results for one firing
 	return audit.Record{Kind: audit.Skipped, First: cmp.Or(skip.First, r.Note.At), Last: r.Note.At, Node: r.Note.Node, Cause: skip.Code, Repeat: skip.Repeat}
 }
 
