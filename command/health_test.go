@@ -59,3 +59,10 @@ func TestEveryPauseOfAStepSaysThatItsRoundsWait(t *testing.T) {
 		run(t, env, strings.Fields("job pause "+args)...).expect(t, exitOK, []string{"rounds wait"}, nil)
 	}
 }
+
+func TestRemovedNodeDoesNotActForAllNodes(t *testing.T) {
+	env := map[string]string{envAddress: serve(t, map[string]any{"/cluster": api.Cluster{Enabled: true, NoVote: "it was removed"}, "/jobs/j": api.Job{}})}
+	for _, verb := range []string{"run", "cancel"} {
+		run(t, env, "job", verb, "-node=all", "j").expect(t, exitFailed, nil, []string{"no other node can be reached: it was removed"})
+	}
+}

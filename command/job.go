@@ -135,6 +135,10 @@ Exit codes: 0 cancelled, 1 nothing to cancel or the request failed, 2 invalid us
 			}
 			return err
 		case *node == allNodes:
+			cluster, _ := c.client.Cluster(ctx) // the next request reports an error
+			if err := checkMember(&cluster); err != nil {
+				return err
+			}
 			nodes, err := c.runningNodes(ctx)
 			if err == nil && len(nodes) == 0 {
 				err = failf("%s is not running on any node", c.job)

@@ -110,6 +110,14 @@ func (c *command) printStart(start api.Start, where string) {
 // allNodes is the value of -node for every node.
 const allNodes = "all"
 
+// checkMember refuses a command for all nodes on one that was removed from its cluster, or has not joined it.
+func checkMember(cluster *api.Cluster) error {
+	if cluster.NoVote != "" && cluster.ClusterID == "" {
+		return failf("no other node can be reached: %s", cluster.NoVote)
+	}
+	return nil
+}
+
 // runOnAll starts the job at once on every node on which it may run.
 func (c *jobRun) runOnAll(ctx context.Context) error {
 	job, err := c.client.Job(ctx, c.job)
@@ -118,6 +126,9 @@ func (c *jobRun) runOnAll(ctx context.Context) error {
 	}
 	cluster, err := c.client.Cluster(ctx)
 	if err != nil {
+		return err
+	}
+	if err := checkMember(&cluster); err != nil {
 		return err
 	}
 	nodes, err := matchingNodes(&cluster, job.Nodes)

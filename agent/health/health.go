@@ -17,6 +17,7 @@ type Facts struct {
 	Runners    []string // the nodes to which a firing would go, whether or not they have paused the job
 	StateError string   // why the state of its chain cannot be read or written
 	Outvoted   string   // why this node's version of the job does not run; see Dispute
+	CutOff     string   // why this node is not part of the cluster that has to assign the job
 	// Pause applies wherever the job runs. The pauses of single nodes of a cluster are in api.Job.PausedOn.
 	Pause *api.Pause
 }
@@ -29,7 +30,7 @@ type subject struct {
 
 // rules find the conditions of a job, the worst first. Each returns nil if it has nothing to say.
 var rules = []func(subject) *api.Condition{
-	subject.withoutState, subject.outvoted, subject.failing, subject.missed, subject.stranded, subject.overdue,
+	subject.withoutState, subject.cutOff, subject.outvoted, subject.failing, subject.missed, subject.stranded, subject.overdue,
 	subject.awaitingApproval, subject.paused, subject.pausedOnNodes,
 }
 
@@ -58,6 +59,13 @@ func (s subject) withoutState() *api.Condition {
 		return nil
 	}
 	return &api.Condition{Kind: api.ConditionStopped, Detail: s.StateError, Advice: afterFix, Command: reload}
+}
+
+func (s subject) cutOff() *api.Condition {
+	if s.CutOff == "" {
+		return nil
+	}
+	return &api.Condition{Kind: api.ConditionStopped, Detail: "it does not run here: " + s.CutOff, Advice: "For the cause", Command: "yacron2 members"}
 }
 
 func (s subject) outvoted() *api.Condition {

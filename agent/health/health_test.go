@@ -26,6 +26,7 @@ func TestJudge(t *testing.T) {
 		"missed":                     {api.Job{Missed: &api.Missed{Firing: noon}}, onA, "a | missed | yacron2 job run j"},
 		"hangs":                      {api.Job{Overdue: []string{"maxRuntime"}}, onA, "a | overdue | yacron2 job cancel j -node all"},
 		"unreadable state":           {api.Job{}, Facts{Runners: onA.Runners, StateError: "too large"}, " | stopped | yacron2 reload"},
+		"on a removed node":          {api.Job{}, Facts{CutOff: "removed"}, " | stopped | yacron2 members"},
 		"outvoted":                   {api.Job{}, Facts{Runners: onA.Runners, Outvoted: "by b"}, " | stopped | yacron2 reload"},
 		"paused on its owner":        {api.Job{PausedOn: pausedOnA}, onA, " | paused | yacron2 job resume -cluster j"},
 		"paused on a follower":       {api.Job{PausedOn: []api.Pause{{Node: "c"}}}, onA, "a | node-pause | yacron2 job resume -cluster j"},

@@ -17,6 +17,7 @@ func (h *jobRoutes) judgedRuns(r *http.Request) jobRuns {
 	runs := scopedRuns(h.local, h.history, clusterScope(r))
 	if runs.cluster {
 		runs.dispute = h.disputes.current(r.Context())
+		runs.cutOff = h.local.cutOff()
 	}
 	return runs
 }
@@ -33,6 +34,7 @@ func (c jobRuns) addHealth(out *api.Job, j *scheduler.JobStatus, elect bool, vie
 	case decision.Action == election.Run:
 		facts.Runners = []string{c.node}
 	default:
+		facts.CutOff = c.cutOff
 		facts.Outvoted = c.dispute.About(j.Job.Name)
 		if decision.Owner != "" && decision.Code != election.CodeConflict {
 			facts.Runners = []string{decision.Owner}
@@ -91,8 +93,7 @@ func (c jobRuns) pausedOn(job string, view *election.View) (pauses []api.Pause) 
 func (c jobRuns) failingNodes(recent []history.Run, nodes election.Selector, view *election.View) map[string]history.Run {
 	failing := make(map[string]history.Run)
 	for _, r := range recent {
-		// A later run ends the failures under names that no node has any more.
-		maps.DeleteFunc(failing, func(node string, _ history.Run) bool { return node == r.Node || c.unused(view, node) })
+		maps.DeleteFunc(failing, func(node string, _ history.Run) bool { return c.endsFailureOn(node, &r, view) })
 		if r.Outcome == history.Failure && !c.leftOut(view, r.Node, nodes) {
 			failing[r.Node] = r
 		}
@@ -100,13 +101,16 @@ func (c jobRuns) failingNodes(recent []history.Run, nodes election.Selector, vie
 	return failing
 }
 
-// unused reports whether no agent runs under a name, as after a new host name. With gossip, leftOut decides that.
-func (c jobRuns) unused(view *election.View, node string) bool {
-	if node == c.node {
+// endsFailureOn reports whether a later run ends a failure on a node. It also does if no agent has that name any more,
+// as after a new host name. With gossip, leftOut decides that.
+func (c jobRuns) endsFailureOn(node string, later *history.Run, view *election.View) bool {
+	switch {
+	case node == later.Node:
+		return true
+	case c.alone:
+		return slices.ContainsFunc(c.Runs(later.Job), func(own history.Run) bool { return own.ID == later.ID })
+	case node == c.node || view == nil || view.Lease() == nil:
 		return false
-	}
-	if view == nil || view.Lease() == nil {
-		return c.alone
 	}
 	lease := view.Lease()
 	return lease.Fresh && !slices.ContainsFunc(lease.Others, func(other election.Candidate) bool { return other.NodeName == node })

@@ -27,6 +27,7 @@ type jobRuns struct {
 	reachable     func(node string) bool
 	heartbeatLost func(history.Run) bool // see Cluster
 	dispute       *health.Dispute        // see judgedRuns
+	cutOff        string                 // likewise
 }
 
 // scopedRuns returns the runs of this node or of the cluster.

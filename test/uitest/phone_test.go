@@ -4,8 +4,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/browser"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // On a small phone nothing is cut off, and everything works by touch.
@@ -54,4 +56,28 @@ func TestPhone(t *testing.T) {
 		p.SeeText(timeline, "talk")
 		fits(part)
 	}
+}
+
+func TestFirstProblemIsOnTheFirstScreenOfAPhone(t *testing.T) {
+	long(t)
+	t.Parallel()
+	c := three(t,
+		testcluster.Job{Name: "backup", Schedule: never, Command: "echo no space left >&2; exit 3", Policy: "Leader"},
+		testcluster.Job{Name: "export", Schedule: never, Command: "echo no space left >&2; exit 3", Policy: "Leader"},
+		testcluster.Job{Name: "invoices", Schedule: never, Command: "true", Policy: "Leader"})
+	for _, job := range []string{"backup", "export"} {
+		_, err := c.Nodes[0].Client.StartRun(t.Context(), job)
+		testutil.Must(t, err)
+	}
+	_, err := c.Nodes[2].Client.Pause(t.Context(), "invoices", api.PauseRequest{})
+	testutil.Must(t, err)
+	p := open(t, c.Nodes[1], browser.Options{})
+	p.SeeText(row("invoices"), "paused on yacron-c, still runs on yacron-a")
+	p.SeeText(row("backup"), "no space left")
+	examine(t, p, "node-pause", "light")
+	p.Resize(browser.Size{Width: 360, Height: 560}) // without the bars of the browser
+	examine(t, p, "phone-problem", "light")
+	p.Await("the first problem is in sight", "all('.row.trouble').some((row) => row.getBoundingClientRect().bottom <= innerHeight)")
+	p.Click(row("backup"))
+	p.SeeText(browser.TestID("repair-commands"), "yacron2 job run backup")
 }

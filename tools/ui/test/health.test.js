@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { judged } from "./judged.js";
 import { load } from "./load.js";
 
 process.env.TZ = "UTC";
@@ -10,7 +11,7 @@ const { jobLanes, memberIntervals, roleIntervals } = await load("history-lanes.j
 const at = (second) => new Date(Date.UTC(2026, 0, 1, 6, 0, second)).toISOString();
 const ms = (second) => Date.parse(at(second));
 const run = (outcome, second, more) => ({ outcome, exit_code: outcome === "failure" ? 3 : 0, started_at: at(second - 1), finished_at: at(second), duration: 1, fail_reason: outcome === "failure" ? "exit" : null, run_id: `r${second}`, ...more });
-const job = (name, last, more) => ({ name, enabled: true, running: false, last_run: last, history: [], ...more });
+const job = (name, last, more) => judged({ name, enabled: true, running: false, last_run: last, history: [], ...more });
 
 test("health", () => {
   const pause = { since: at(0), until: at(9), note: null, by: null };

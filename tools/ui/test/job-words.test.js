@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { judged } from "./judged.js";
 import { load } from "./load.js";
 
 process.env.TZ = "Europe/Berlin";
@@ -11,7 +12,7 @@ const { when } = await load("format.js");
 const now = Date.parse("2026-10-13T06:41:00Z");
 const at = (time) => `2026-10-13T${time}:00Z`;
 const run = (outcome, end, more) => ({ outcome, exit_code: 3, started_at: at(end), finished_at: at(end), duration: 12, fail_reason: null, node: "db2", ...more });
-const job = (last, more) => ({ name: "a", enabled: true, running: false, last_run: last, history: last ? [{ outcome: last.outcome, duration: 12 }] : [], ...more });
+const job = (last, more) => judged({ name: "a", enabled: true, running: false, last_run: last, history: last ? [{ outcome: last.outcome, duration: 12 }] : [], ...more });
 const failures = (n) => Array.from({ length: n }, () => ({ outcome: "failure", duration: 1 }));
 
 const cases = {
@@ -34,6 +35,9 @@ const cases = {
   "Paused until 10:00: new disks.": job(run("success", "02:09"), { paused: { until: at("08:00"), note: "new disks." } }),
   "Done at 04:09 in 12 s.": job(run("success", "02:09")),
   "Done at 04:09 in 12 s, usually 50 s.": job(run("success", "02:09"), { history: [1, 2, 3].map(() => ({ outcome: "success", duration: 50 })) }),
+  "Will not run.": job(null, { health: { conditions: [{ kind: "stopped" }] } }),
+  "Paused on a until 10:00.": job(null, { paused_on: [{ node: "a", until: at("08:00") }], health: { conditions: [{ kind: "paused" }] } }),
+  "Has not run yet. Paused on c, still runs on a.": job(null, { paused_on: [{ node: "c" }], health: { runs_on: ["a"], conditions: [{ kind: "node-pause" }] } }),
   "Has not run yet.": job(null),
   "Disabled in the configuration.": job(run("failure", "02:09"), { enabled: false }),
 };
