@@ -151,12 +151,10 @@ func dueNowText(why *api.Why) string {
 		return "does not run (stopped)"
 	case health.Condition(api.ConditionPaused) != nil:
 		return "does not run (paused)"
-	case health != nil && len(health.RunsOn) > 0 && onlyHere:
-		return "runs on " + strings.Join(health.RunsOn, ", ")
+	case health != nil && len(health.RunsOn) > 0 && (onlyHere || now.Action == "run"):
+		return "runs on " + strings.Join(health.RunsOn, ", ") + " (" + now.Reason + ")"
 	case health == nil && leftToOwner && now.Owner != "" && string(now.Owner) != why.Node:
 		return "runs on " + string(now.Owner)
-	case health != nil && len(health.RunsOn) > 0 && now.Action == "run":
-		return "runs on " + strings.Join(health.RunsOn, ", ") + ": " + now.Reason
 	}
 	return fmt.Sprintf("%s (%s): %s", now.Action, now.Code, now.Reason)
 }

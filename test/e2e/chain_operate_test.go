@@ -139,6 +139,6 @@ dags:
 	ran("etl.dump/1 etl.check/1 etl.check/2 etl.send/1 etl.dump/1 etl.check/1")
 	testcluster.Eventually(t, "one report of the lost run", func() error {
 		text, _ := os.ReadFile(failures)
-		return testcluster.Expect("reports", string(text), "the agent ended while the job was running\n")
+		return testcluster.Expect("reports", string(text), "its node does not answer, so the job may still be running there\n")
 	})
 }

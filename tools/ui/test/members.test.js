@@ -53,7 +53,8 @@ test("roles", () => {
 test("expiring certificates are highlighted", () => {
   const now = Date.parse("2026-01-01T00:00:00Z");
   assert.equal(remaining("2026-03-01T00:00:00+00:00", now).kind, "");
-  assert.equal(remaining("2026-01-10T00:00:00+00:00", now).kind, "is-warning");
-  assert.equal(remaining("2026-01-02T00:00:00+00:00", now).kind, "is-failed");
+  assert.equal(remaining("2026-01-10T00:00:00+00:00", now, "2025-12-27T00:00:00+00:00").kind, "is-warning");
+  assert.equal(remaining("2026-01-02T00:00:00+00:00", now, "2025-12-27T00:00:00+00:00").kind, "is-failed");
+  assert.equal(remaining("2026-01-02T00:00:00+00:00", now, "2026-01-01T16:00:00+00:00").kind, "");
   assert.ok(remaining("2025-12-31T00:00:00+00:00", now).days < 0);
 });
