@@ -12,6 +12,7 @@ type Fallback struct {
 	used, active bool
 	// The lane has decided the firings after from. Once it is no longer active, it has done so up to until.
 	from, until Time
+	endedAt     Time
 }
 
 // Used reports whether the chain needs a state in the lane. Rounds go on there after the store is back.
@@ -43,10 +44,10 @@ func (f *Fallback) Begin(l *Loop, shared *Chain, now Time) {
 }
 
 // End returns the new firings of the chain with a name to the shared lane.
-func (f *Fallback) End(l *Loop, name string) {
+func (f *Fallback) End(l *Loop, name string, now Time) {
 	f.from = f.Since(l, name)
 	f.until = max(f.from, l.State(Alone.Key(name)).Progress.Decided)
-	f.active = false
+	f.active, f.endedAt = false, now
 }
 
 // Since returns the instant after which the lane has decided all firings. A new state there may have begun later than it
@@ -60,6 +61,19 @@ func (f Fallback) Since(l *Loop, name string) Time {
 
 // decided returns the firings that the shared state has to leave out.
 func (f Fallback) decided() Span { return Span{f.from + 1, f.until} }
+
+// limitFence implements "PreferLeader firings are not dropped while an agent runs" for a store that comes back with a
+// fence, as when a cluster shrinks to its survivor. Without the store, this node would have run the firings after those
+// that it has decided alone. So the fence does not apply to them.
+func (f Fallback) limitFence(fence Time) Time {
+	switch {
+	case f.active:
+		return min(fence, f.from)
+	case f.endedAt != 0 && fence <= f.endedAt+ClockTolerance:
+		return min(fence, f.until)
+	}
+	return fence
+}
 
 // ClockWasSetBack keeps the shared state from leaving out a time that now lies in the future.
 func (f *Fallback) ClockWasSetBack(now Time) {

@@ -21,6 +21,7 @@ type Record struct {
 	Started, Ended Time   // Started is 0 if no start is known
 	Result         Result // 0 while it is running
 	Manual         bool   // a person has started it
+	NoRetry        bool   // as in Entry
 	Inferred       bool   // another node has written the record from an outcome, so its times are estimates
 
 	// AloneSince is 0 unless it ran in the lane Alone. Its node has then decided all firings after this instant, up to
@@ -137,8 +138,13 @@ func (p *planner) knownDecisions(jobs ...string) []Span {
 
 // newerFiringRanInOtherLane reports whether a job has had a firing after one, which this state can't know of.
 func (p *planner) newerFiringRanInOtherLane(job string, firing Time) bool {
-	return p.chain.Timetable.isNever() &&
-		slices.ContainsFunc(p.knownDecisions(job), func(s Span) bool { return s.First > firing })
+	for r := range p.in.Facts[job].all {
+		ranAlone := p.chain.lane() == Shared && r.AloneSince != 0 && !r.Manual
+		if r.Firing > firing && (ranAlone || p.chain.Timetable.isNever()) {
+			return true
+		}
+	}
+	return false
 }
 
 // recordedEnd returns the record that the holder of some work has shared of its success or failure, or nil.

@@ -58,6 +58,9 @@ type trackedChain struct {
 	assignmentRequests []Run
 	assignedFirings    map[Mark]bool
 
+	// borrowed is OtherLanes.Borrowed, for a chain in the lane Alone.
+	borrowed map[Mark]bool
+
 	// published has the outcomes in the outbox that went to Effects.Publish. The value is true once they are delivered.
 	published map[Outcome]bool
 	// withheld has the outcomes that are not published yet.

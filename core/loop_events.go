@@ -107,6 +107,9 @@ func (l *Loop) Ended(run Run, result Result, at Time) {
 	if len(e.Uses) > 0 {
 		l.releaseSlots(t, run)
 	}
+	if result != Succeeded {
+		l.Touch(Alone.Key(t.chain.name())) // It may have to borrow the retry.
+	}
 	if t.mayWaitForEnd(e) {
 		t.changed = true
 	} else {

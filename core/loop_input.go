@@ -67,7 +67,7 @@ func (l *Loop) facts(t *trackedChain, s *State) (facts map[string]JobFacts) {
 			put(&facts, job, l.cluster.Facts(t.chain.lane(), job))
 		}
 	}
-	anyJobMayStart := len(t.requests) > 0 || s.mayGetFirings(t.chain, l.clock.Wall)
+	anyJobMayStart := len(t.requests) > 0 || t.chain.lane() == Alone || s.mayGetFirings(t.chain, l.clock.Wall)
 	if anyJobMayStart {
 		add(t.chain.name())
 		for _, j := range t.chain.Jobs {
@@ -119,10 +119,15 @@ func (l *Loop) hearNewHolders(t *trackedChain, s *State) {
 type OtherLanes struct {
 	// Decided has the periods whose firings were decided there.
 	Decided []Span
+	// StrandedRetries has the retries of the shared state that the lane Alone may borrow.
+	StrandedRetries Rounds
+	// Borrowed has those that it has borrowed, by job and firing.
+	Borrowed map[Mark]bool
 }
 
 func (l *Loop) otherLanes(t *trackedChain) (other OtherLanes) {
 	name := t.chain.name()
+	other.Borrowed = l.borrowed(name)
 	switch t.chain.lane() {
 	case Shared:
 		if period := l.cluster.Fallback(name).decided(); !period.isEmpty() {
@@ -133,6 +138,10 @@ func (l *Loop) otherLanes(t *trackedChain) (other OtherLanes) {
 			other.Decided = append(s.Clocks.DecidedEarly, Span{1, s.Progress.Decided})
 		}
 	case Alone:
+		if shared := l.chains[Shared.Key(name)]; shared != nil && !t.chain.Timetable.isNever() {
+			s := l.State(shared.key)
+			other.StrandedRetries = strandedRetries(shared.chain, s, l.input(shared, &s))
+		}
 	}
 	return other
 }

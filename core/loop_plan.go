@@ -45,6 +45,9 @@ func (l *Loop) changeChain(t *trackedChain, value []byte, fence Time, leaseToken
 	if err != nil {
 		return nil, err
 	}
+	if t.chain.lane() == Shared {
+		fence = l.cluster.Fallback(t.key).limitFence(fence)
+	}
 	if fence > s.Fence.Newest() {
 		s = s.fenced(fence)
 	}
@@ -105,6 +108,7 @@ func (l *Loop) act(t *trackedChain) {
 	d := t.decision
 	l.publish(t)
 	l.returnAssignmentAnswers(t)
+	l.updateBorrowed(t)
 	t.decision, t.outboxBefore, t.unusedGrants = nil, nil, nil
 
 	for _, start := range d.Starts {
@@ -147,6 +151,8 @@ func (l *Loop) mayUseGrant(t *trackedChain, s Start) bool {
 	case len(s.Uses) > 0 && !l.slots.held.cover(s.Run, s.Uses):
 		return false
 	case s.Origin == Manual && t.request(s.Request) == nil: // It was withdrawn.
+		return false
+	case s.Attempt > 1 && t.chain.lane() == Shared && l.borrowed(t.chain.name())[Mark{s.Job, s.Firing}]:
 		return false
 	}
 	return true

@@ -18,6 +18,8 @@ type Decision struct {
 	AssignmentRequests []Run
 	// AssignmentAnswers says for each of Input.AssignmentRequests whether its chain has the firing.
 	AssignmentAnswers []bool
+	// Borrowed has the retries that State has taken from OtherLanes.StrandedRetries, by job and firing.
+	Borrowed []Mark
 	// OwnsState says that this node passes the outbox on to the history.
 	OwnsState bool
 	// Wake is when to plan again if nothing else changes. 0 means never.
@@ -46,6 +48,7 @@ func Plan(c *Chain, s State, in Input) Decision {
 	}
 	if decidesFirings {
 		p.collectDueFirings()
+		p.borrowRetries()
 	}
 	if decidesWork {
 		p.settle() // The requests must see which steps are ready.

@@ -8,6 +8,7 @@ var endRules = []struct {
 	check func(*candidate) verdict
 }{
 	{"end-fenced", allWork, mayHaveRunInLostState},
+	{"end-retry-returned", retries, borrowedRetryIsReturned},
 	{"end-job-removed", allWork, jobWasRemoved},
 	{"end-retry-resolved", retries, retryWasResolved},
 	{"end-retry-superseded", retries, retryWasSuperseded},

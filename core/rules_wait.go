@@ -11,6 +11,7 @@ var waitRules = []struct {
 	{"wait-upstream", waitsForUpstream},
 	{"wait-approval", waitsForApproval},
 	{"wait-owner", waitsForOwner},
+	{"wait-borrowed", waitsForBorrowedRetry},
 	{"wait-delay", waitsForDelay},
 	{"wait-older-firing", waitsForOlderFiring},
 	{"wait-paused", waitsForEndOfPause},

@@ -8,6 +8,9 @@ func (p *planner) settle() {
 		if w.Phase == Granted && p.isGone(w.Holder) {
 			p.endRunOfGoneHolder(r, w)
 		}
+		if w.IsWaitingRetry() && p.chain.lane() == Shared {
+			p.skipAttemptsMadeAlone(r, w)
+		}
 		if w.Phase == Ended {
 			p.resolveRetries(r, w)
 		}

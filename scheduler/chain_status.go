@@ -194,7 +194,7 @@ func (r *rounds) merge(key string, other core.Round) {
 		switch known := own.Of(w.Job); {
 		case known == nil:
 			round.Work = append(round.Work, w)
-		case known.Phase == core.Settled && w.Phase != core.Settled:
+		case known.Phase == core.Settled && w.Phase != core.Settled, known.IsWaitingRetry() && core.LaneOf(key) == alone:
 			*round.Of(w.Job) = w
 		default:
 			continue

@@ -389,7 +389,7 @@ func (r *roles) peerMissing() bool {
 func (r *roles) switchLane(c *jobChain) {
 	d, now := r.d, millis(r.d.now())
 	if c.isAlone() {
-		c.fallback.End(d.loop, c.name)
+		c.fallback.End(d.loop, c.name, now)
 	} else {
 		c.fallback.Begin(d.loop, d.plan.chainIn(c, shared), now)
 	}

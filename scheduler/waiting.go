@@ -71,6 +71,9 @@ func (r *rounds) retry(e *entry) *RetryStatus {
 		if w == nil || w.Phase != core.Waiting || w.Attempt == 1 {
 			continue
 		}
+		if r.ranAlone(round.Firing, w) {
+			continue
+		}
 		s := &RetryStatus{Attempt: w.Attempt, Firing: timeOf(round.Firing), At: timeOf(w.NotBefore)}
 		if s.At.Before(r.d.now()) {
 			if s.Deferred = r.obstacle(e, w); s.Deferred != "" && r.lane == shared && !r.isAlone() && !r.d.roles.reachable {
@@ -80,6 +83,15 @@ func (r *rounds) retry(e *entry) *RetryStatus {
 		return s
 	}
 	return nil
+}
+
+// ranAlone reports whether a retry that the copy of the shared state shows as waiting has run without a majority.
+func (r *rounds) ranAlone(firing core.Time, w *core.Work) bool {
+	if firing == 0 {
+		return false
+	}
+	last := r.d.history.Attempt(w.Job, timeOf(firing), r.d.node())
+	return last != nil && !last.AloneSince.IsZero() && last.Attempt >= w.Attempt && millis(last.Repeat) == w.Asked
 }
 
 // obstacle says why some work of a job does not start although the jobs before it have ended; "" if it is about

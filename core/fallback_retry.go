@@ -1,0 +1,116 @@
+package core
+
+import "maps"
+
+// A PreferLeader retry needs no majority either. If one is due in the shared state while the Fallback is active, the lane
+// Alone borrows it: it gets a round with only that work. When the store is back, the lane drops what it has not started,
+// and the shared state continues after the newest attempt that the history shows. The steps after the job wait until then.
+
+// strandedRetries returns the retries that wait in a copy of a shared state, each as a round of its own. They include
+// those after failures of this node that it could not store.
+func strandedRetries(shared *Chain, s State, in Input) (stranded Rounds) {
+	p := newPlanner(shared, s, in)
+	p.reportOwnRuns()
+	p.settle()
+	for r, w := range p.state.Rounds.all() {
+		if !w.IsWaitingRetry() || r.Firing == 0 { // Without a firing, no record could identify its attempts.
+			continue
+		}
+		c := &candidate{planner: p, round: r, work: w, job: shared.jobOf(r, w)}
+		if c.reasonToEnd() == undecided && !waitsForBorrowedRetry(c) {
+			stranded = append(stranded, Round{Firing: r.Firing, Work: []Work{*w}})
+		}
+	}
+	return stranded
+}
+
+// borrowRetries opens a round for each stranded retry that is due.
+func (p *planner) borrowRetries() {
+	for _, r := range p.in.OtherLanes.StrandedRetries.clone() {
+		retry := r.Work[0]
+		p.wakeAt(retry.NotBefore)
+		if retry.NotBefore > p.in.Now {
+			continue
+		}
+		switch open := p.state.Rounds.At(r.Firing); {
+		case open == nil:
+			p.state.Rounds.Insert(r)
+		case open.Of(retry.Job) == nil: // Another step of the round was borrowed before.
+			open.Work = append(open.Work, retry)
+		default:
+			continue
+		}
+		p.out.Borrowed = append(p.out.Borrowed, Mark{retry.Job, r.Firing})
+	}
+}
+
+func (c *candidate) isBorrowed() bool {
+	return c.in.OtherLanes.Borrowed[Mark{c.work.Job, c.round.Firing}]
+}
+
+// borrowedRetryIsReturned ends a borrowed retry in the lane Alone once the shared state can run it again.
+func borrowedRetryIsReturned(c *candidate) verdict {
+	if c.chain.lane() == Alone && c.chain.Timetable.isNever() && c.isBorrowed() {
+		return cancelled(Resolved)
+	}
+	return undecided
+}
+
+// waitsForBorrowedRetry lets a retry in the shared state wait while this node has borrowed it, or another one runs it.
+func waitsForBorrowedRetry(c *candidate) bool {
+	if c.chain.lane() != Shared || !c.work.isRetry() {
+		return false
+	}
+	running := newestAloneAttempt(c.in.Facts[c.work.Job].Running, c.round, c.work)
+	return c.isBorrowed() || running != nil && running.Contact != NoContact
+}
+
+// skipAttemptsMadeAlone moves a waiting retry of the shared state past the attempts that ran in the lane Alone. They get
+// no outcome here, because they have their records.
+func (p *planner) skipAttemptsMadeAlone(r *Round, w *Work) {
+	record := newestAloneAttempt(p.in.Facts[w.Job].Ended, r, w)
+	if record == nil {
+		return
+	}
+	w.Attempt = record.Attempt
+	w.NoRetry = record.NoRetry
+	w.Finish(record.Result, record.Ended)
+	if j := p.chain.jobOf(r, w); isRetried(r, w, j, w.Result) {
+		*w = nextAttempt(r, w, j)
+	} else {
+		w.settle()
+	}
+}
+
+// newestAloneAttempt returns the record of some work, or of a later attempt of it, in the lane Alone. It may be nil.
+func newestAloneAttempt(records []Record, round *Round, w *Work) (newest *Record) {
+	attempt := w.Attempt
+	for i, r := range records {
+		sameWork := r.Firing != 0 && r.Firing == round.Firing && r.Asked == w.Asked
+		if sameWork && r.AloneSince != 0 && r.Attempt >= attempt {
+			newest, attempt = &records[i], r.Attempt
+		}
+	}
+	return newest
+}
+
+// borrowed returns the retries that the lane Alone has borrowed from the chain with a name.
+func (l *Loop) borrowed(name string) map[Mark]bool {
+	if t := l.chains[Alone.Key(name)]; t != nil {
+		return t.borrowed
+	}
+	return nil
+}
+
+// updateBorrowed notes what a stored decision has borrowed. That is remembered while the Fallback is active, because the
+// copy of the shared state goes on showing those retries.
+func (l *Loop) updateBorrowed(t *trackedChain) {
+	d := t.decision
+	for _, retry := range d.Borrowed {
+		put(&t.borrowed, retry, true)
+	}
+	if len(t.borrowed) > 0 && t.chain.Timetable.isNever() {
+		maps.DeleteFunc(t.borrowed, func(retry Mark, _ bool) bool { return d.State.Rounds.At(retry.At) == nil })
+		l.Touch(Shared.Key(t.chain.name()))
+	}
+}
