@@ -86,12 +86,17 @@ func (l *Loop) Change(key string, value []byte, fence Time, leaseToken uint64, n
 
 // Failed says that the update of a key has failed, or that its result is unknown. Nothing of its decision is carried out.
 // The next update reads what is really stored, and plans again.
-func (l *Loop) Failed(key string, now Clock) {
+func (l *Loop) Failed(key string, now Clock) { l.backOff(key, maxBackoff, now) }
+
+// Refused is like Failed, for a value that is damaged or too large. That seldom changes soon, so the pauses get longer.
+func (l *Loop) Refused(key string, now Clock) { l.backOff(key, 10*maxBackoff, now) }
+
+func (l *Loop) backOff(key string, limit Time, now Clock) {
 	k := l.tracked(key)
 	if k.backoff == 0 {
 		k.failingSince = now.Uptime
 	}
-	k.backoff = min(max(2*k.backoff, minBackoff), maxBackoff)
+	k.backoff = min(max(2*k.backoff, minBackoff), limit)
 	// Competing nodes must pause for different times.
 	jitter := Time(uint64(l.agent.Holder) * uint64(now.Uptime+1) % uint64(k.backoff/2)) //nolint:gosec // any bits will do
 	k.retryAt = now.Uptime + k.backoff/2 + jitter

@@ -172,7 +172,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 
 	states, journal := d.runs.load()
 	d.loop = core.NewLoop(d.me, &d.roles, journal, d.clock.reading())
-	d.stores = stores{d: d, local: store.NewLocal(states, d.history.Values.Set), memory: store.NewLocal(nil, nil)}
+	d.stores = stores{d: d, local: store.NewLocal(states, d.history.Values.Set), memory: store.NewLocal(nil, nil), stateErrors: make(map[string]error)}
 	for key, value := range states {
 		d.loop.Observe(key, value)
 	}
@@ -184,6 +184,7 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 func (d *Dispatcher) SetCoordinator(c Coordinator) {
 	d.mu.Lock()
 	d.stores.coordinator = c
+	d.stores.leaseToken = 0 // Another store has other tokens.
 	d.mu.Unlock()
 	if c != nil {
 		c.Watch(watcher{d, c})

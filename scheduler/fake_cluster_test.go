@@ -35,16 +35,17 @@ type fakeCoordinator struct {
 	*sharedStore
 	updates chan struct{}
 
-	view    *election.View
-	heard   map[core.Holder]string
-	watcher store.Watcher
-	seen    map[string][]byte // by the watcher
-	wait    time.Duration     // that a write takes
-	stalled bool              // writes fail although the view is fine
-	differs bool              // it reaches the store although its view has no majority
-	behind  bool              // the store is not connected yet although the view has a majority
-	woken   chan struct{}     // unless it is nil, a write that fails first waits for the next view
-	writes  int               // calls of Update
+	view      *election.View
+	heard     map[core.Holder]string
+	watcher   store.Watcher
+	seen      map[string][]byte // by the watcher
+	wait      time.Duration     // that a write takes
+	stalled   bool              // writes fail although the view is fine
+	differs   bool              // it reaches the store although its view has no majority
+	behind    bool              // the store is not connected yet although the view has a majority
+	woken     chan struct{}     // unless it is nil, a write that fails first waits for the next view
+	noRoomFor string            // a key that it refuses
+	writes    int               // calls of Update
 
 	answer    func(election.Firing) election.Verdict // to the claim of a one-shot
 	claimWait time.Duration
@@ -140,6 +141,8 @@ func (c *fakeCoordinator) Update(ctx context.Context, keys []string, change stor
 		for i, key := range keys {
 			if !bytes.Equal(c.values[key], reads[i].Value) {
 				errs[i] = errors.New("another node has written first")
+			} else if key == c.noRoomFor {
+				errs[i] = store.ErrTooLarge
 			} else if errs[i] == nil {
 				c.values[key], c.seen[key] = next[i], next[i]
 			}

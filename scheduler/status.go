@@ -109,6 +109,7 @@ func (r *rounds) status(e *entry) JobStatus {
 		Retry: r.retry(e), Owed: r.owed(e), Awaiting: r.awaiting(e), Waiting: r.d.runs.slotWait(e), Pause: r.d.roles.pauseOf(e.name),
 	}
 	s.Chain, s.Blocked = r.name, r.d.roles.haltedByFailure(e, &r.state)
+	s.StateError = r.d.stores.stateError(e)
 	s.WaitsFor = r.stranded(e, s.Waiting != "")
 	for _, round := range r.state.Rounds {
 		switch w := round.Of(e.name); {

@@ -44,6 +44,10 @@ type stores struct {
 	waiting  time.Time // since when no write is known to have succeeded; zero: the last update has
 	stalled  bool      // for longer than stallLimit
 	failure  error     // of the last update that failed
+
+	stateErrors map[string]error // by key; see noteStateError
+	// leaseToken is the highest fencing token in the shared states. A node without the lease uses it for its grants.
+	leaseToken uint64
 }
 
 var (
@@ -151,20 +155,22 @@ func (s *stores) updateShared(keys []string) {
 				if calls > len(keys) && !l.Lease().Leading { // another node has written first, so the store works
 					s.waiting = time.Now()
 				}
-				read.Token = max(read.Token, 1) // the state has the token of the last leader
+				s.leaseToken = max(s.leaseToken, read.Token, 1)
+				read.Token = cmp.Or(read.Token, s.leaseToken)
 			}
 			return s.change(key, read)
 		})
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		s.concluded(keys, errs)
-		if i := slices.Index(errs, nil); i >= 0 {
+		outage := slices.IndexFunc(errs, func(err error) bool { return !concernsOneState(err) })
+		if outage < 0 || slices.Contains(errs, nil) {
 			s.waiting, s.failure = time.Time{}, nil
 		} else if d.ctx.Err() == nil {
 			if s.failure == nil {
-				d.log.Info("cannot write to the cluster's store; trying again", "error", errs[0])
+				d.log.Info("cannot write to the cluster's store; trying again", "error", errs[outage])
 			}
-			s.failure = errs[0]
+			s.failure = errs[outage]
 		}
 		s.watchStall()
 		s.carryOut() // here, so that no grant waits for another goroutine
@@ -208,11 +214,17 @@ func (s *stores) prepare(key string, read store.Read) (store.Read, error) {
 func (s *stores) concluded(keys []string, errs []error) {
 	now := s.d.clock.reading()
 	for i, key := range keys {
-		if errs[i] == nil {
+		switch {
+		case errs[i] == nil:
+			s.noteStateError(key, nil)
 			s.d.loop.Stored(key, now)
 			continue
+		case concernsOneState(errs[i]):
+			s.noteStateError(key, errs[i])
+			s.d.loop.Refused(key, now)
+		default:
+			s.d.loop.Failed(key, now)
 		}
-		s.d.loop.Failed(key, now)
 		s.d.outcomes.unsettled(key, errs[i])
 	}
 }
@@ -237,7 +249,13 @@ func (w watcher) tell(key string, call func()) {
 func (w watcher) Observe(key string, value []byte) {
 	w.tell(key, func() {
 		w.d.loop.Observe(key, value)
-		w.d.plan.observed(key)
+		if key == core.SlotsKey {
+			return
+		}
+		state, err := core.Decode(key, value)
+		w.d.stores.noteStateError(key, err)
+		w.d.stores.leaseToken = max(w.d.stores.leaseToken, state.Token)
+		w.d.plan.observed(key, &state)
 	})
 }
 
@@ -260,8 +278,7 @@ func (w watcher) Busy() bool {
 }
 
 // observed is called when another node has written a state.
-func (p *planned) observed(key string) {
-	s := p.d.loop.State(key)
+func (p *planned) observed(key string, s *core.State) {
 	delete(p.lacking, key)
 	// The reload that gave its jobs another lane may have been before this agent started.
 	if c := p.named(key); c != nil && c.lane != shared && len(s.Rounds) > 0 && !p.d.roles.abandons(shared) {
@@ -269,7 +286,7 @@ func (p *planned) observed(key string) {
 	}
 	p.sweep(key)
 	if s.Fence.Lifted != 0 {
-		p.d.upgrade.watch(key, &s)
+		p.d.upgrade.watch(key, s)
 	}
 	// The role in a PreferLeader job depends on its state while this node does not speak for the cluster.
 	if e := p.configured(key); e != nil && e.owner.Action == election.Run && e.role != core.Owner {

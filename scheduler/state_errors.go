@@ -1,0 +1,48 @@
+package scheduler
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/store"
+)
+
+// A state that is damaged or too large stops only the jobs that need it. The store itself works, so this is no outage.
+
+// concernsOneState reports whether the store has answered, and refused one key.
+func concernsOneState(err error) bool {
+	return errors.Is(err, core.ErrFormat) || errors.Is(err, store.ErrTooLarge)
+}
+
+// noteStateError remembers why a state can't be used. nil says that it can.
+func (s *stores) noteStateError(key string, err error) {
+	if err == nil {
+		delete(s.stateErrors, key)
+		return
+	}
+	if s.stateErrors[key] == nil {
+		s.d.log.Error("the jobs that need this state do not run", "state", core.Name(key), "error", err)
+	}
+	s.stateErrors[key] = err
+}
+
+// stateError says why a job can't run for lack of a usable state, or returns "".
+func (s *stores) stateError(e *entry) string {
+	if len(s.stateErrors) == 0 {
+		return ""
+	}
+	for _, key := range []string{e.chain.key(), e.chain.lane.Key(e.name)} {
+		err := s.stateErrors[key]
+		if errors.Is(err, core.ErrFormat) {
+			return fmt.Sprintf("the stored state of %s is damaged, or from a later version: upgrade this node, or rename that job", core.Name(key))
+		}
+		if err != nil {
+			return err.Error()
+		}
+	}
+	if err := s.stateErrors[core.SlotsKey]; err != nil && e.job.limited() {
+		return "shared limits: " + err.Error()
+	}
+	return ""
+}
