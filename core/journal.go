@@ -15,6 +15,8 @@ type Entry struct {
 	Uses    []string // the limits of which it has a slot
 	Result  Result   // 0 while its process may exist
 	EndedAt Time
+	// NoRetry says that it has failed in a way that makes a retry pointless.
+	NoRetry bool `json:",omitempty"`
 }
 
 // reportOwnRuns compares the work that the state grants to this node with its journal. Each node does this for itself,
@@ -30,6 +32,7 @@ func (p *planner) reportOwnRuns() {
 			// The process is still running.
 		case entry != nil:
 			w.Finish(entry.Result, entry.EndedAt)
+			w.NoRetry = w.NoRetry || entry.NoRetry
 		case p.mayReturnGrant(r, w):
 			p.returnGrant(w)
 		default:

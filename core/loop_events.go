@@ -96,6 +96,13 @@ func put[K comparable, V any](m *map[K]V, key K, value V) {
 // endsEvery is how often the ends of runs are written if nothing waits for them. Many ends then share one write.
 const endsEvery Time = 500
 
+// PreventRetry implements onFailure.retry.exceptCodes. It is called before Ended.
+func (l *Loop) PreventRetry(run Run) {
+	if e := l.touch(run.Chain).journal[run]; e != nil {
+		e.NoRetry = true
+	}
+}
+
 // Ended says that the process of a run has ended. The caller has added that to the journal and to the history.
 func (l *Loop) Ended(run Run, result Result, at Time) {
 	t := l.touch(run.Chain)

@@ -28,6 +28,7 @@ func (p *planner) settle() {
 func (p *planner) endRunOfGoneHolder(r *Round, w *Work) {
 	if record := p.recordedEnd(r, w); record != nil {
 		w.Finish(record.Result, p.in.Now)
+		w.NoRetry = w.NoRetry || record.NoRetry
 	} else {
 		w.lose(p.in.Now)
 	}

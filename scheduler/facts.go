@@ -34,6 +34,7 @@ func (r *roles) factsOf(e *entry) core.JobFacts {
 			Manual: run.Trigger == string(TriggerManual), Inferred: run.Inferred, AloneSince: millis(run.AloneSince),
 		}
 		if run.Outcome != "" {
+			record.NoRetry = e.lastJob.failedForGood(run)
 			facts.Ended = append(facts.Ended, record)
 			return
 		}

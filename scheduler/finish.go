@@ -39,7 +39,12 @@ func (s *supervisor) finish(inst *instance) {
 		d.outcomes.logHistoryError(inst.job, d.history.DropStarted(inst.record.ID))
 	} else {
 		event.Kind, ending = RunFinished, results[record.Outcome]
-		record.RetryAt = timeOf(d.loop.NextAttempt(inst.run, ending, millis(event.At)))
+		inst.noRetry = inst.job.failedForGood(record)
+		if inst.noRetry {
+			d.loop.PreventRetry(inst.run)
+		} else {
+			record.RetryAt = timeOf(d.loop.NextAttempt(inst.run, ending, millis(event.At)))
+		}
 		record.Unreported = inst.job.notifies(record)
 		event.RetryAt, event.Permanent = record.RetryAt, record.Outcome == history.Failure && record.RetryAt.IsZero()
 		d.outcomes.logHistoryError(inst.job, d.history.AddRun(*record))
@@ -52,6 +57,11 @@ func (s *supervisor) finish(inst *instance) {
 	d.events.add(event)
 	d.mu.Unlock()
 	inst.logEnd(d.log, record)
+}
+
+// failedForGood reports whether a run has failed with an exit code that is not retried.
+func (j *Job) failedForGood(r *history.Run) bool {
+	return r.Outcome == history.Failure && r.ExitCode != nil && j.IsFinalExit(*r.ExitCode)
 }
 
 // ended tells the journal and the loop how a run has ended.

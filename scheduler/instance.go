@@ -78,6 +78,7 @@ type instance struct {
 	refusal error         // why the request was not accepted
 	awaited bool          // its caller waits for the answer, and has not been told the ID yet
 	run     core.Run      // zero unless it is in the journal
+	noRetry bool          // see core.Entry
 	until   core.Time     // see core.Start
 
 	process Process        // nil until it was started

@@ -54,7 +54,7 @@ func (inst *instance) journalValue(result core.Result, at core.Time) (name strin
 	if core.LaneOf(inst.run.Chain) == alone {
 		return "", nil
 	}
-	entry := core.Entry{Run: inst.run, Uses: limitNames(inst.record.Uses), Result: result, EndedAt: at}
+	entry := core.Entry{Run: inst.run, Uses: limitNames(inst.record.Uses), Result: result, EndedAt: at, NoRetry: inst.noRetry}
 	value, _ = json.Marshal(journaled{entry, inst.record.ID, inst.cancelled(), inst.bootSum}) // it has only numbers and text
 	return journalName(inst.run), value
 }

@@ -304,3 +304,17 @@ func TestShorterRetryDelayStartsNoRetryAtOnce(t *testing.T) {
 		equal(t, "starts", h.runner.of("j"), []string{"01:00:00"})
 	})
 }
+
+func TestExceptedExitCodeIsNotRetried(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, _ func(...*Job)) {
+		h.runner.behave = func(_ string, n int) behaviour { return behaviour{code: n} }
+		j := testJob(t, "j", atOne, leader, retries(5, time.Minute, time.Minute))
+		j.Retry.ExceptCodes = []int{2}
+		begin(j)
+		wait(2 * time.Hour)
+		equal(t, "attempts", h.firings("j"), []string{"01:00/1", "01:00/2"})
+		if last, _ := h.history.LastRun("j"); !last.RetryAt.IsZero() {
+			t.Errorf("the record announces a retry at %v", last.RetryAt)
+		}
+	})
+}
