@@ -269,7 +269,8 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	if c.lane == shared && d.roles.view.Lease() != nil {
 		until = min(until, fence) // a follower of that version did not record what no leader had claimed
 	}
-	if known := slices.Contains(old.Jobs, first.ScheduleSum()) || old.Jobs == nil && (newest != 0 || owed[first.Name] != nil); !known && s.Progress.IsNew() {
+	known := slices.Contains(old.Jobs, first.ScheduleSum()) || old.Jobs == nil && (newest != 0 || owed[first.Name] != nil)
+	if !known && s.Progress.IsNew() {
 		until = max(until, c.loaded) // the job is new, or has another schedule
 	}
 	before := *s // from before a downgrade
@@ -322,9 +323,13 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 		}
 	}
 	slices.SortStableFunc(s.Rounds, func(a, b core.Round) int { return cmp.Compare(a.Firing, b.Firing) })
-	for _, span := range append(before.Backlog.Firings, u.changeover(c, &before, s)...) {
+	var unrecorded core.Spans
+	if c.lane == shared && known && before.Progress.IsNew() {
+		unrecorded = u.lastUnrecorded(c, s)
+	}
+	for _, span := range slices.Concat(before.Backlog.Firings, u.changeover(c, &before, s), unrecorded) {
 		var count int64
-		if before.Progress.Follows(c.table) {
+		if before.Progress.Follows(c.table) || before.Progress.IsNew() {
 			count = 1 + c.table.Count(span.First, span.Last)
 		}
 		for _, e := range c.firsts {
@@ -333,6 +338,32 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 		}
 	}
 	return certain
+}
+
+// lastUnrecorded returns the firings of the old version's last minute that have neither a record nor a place in the
+// state. Its nodes were still trying to agree on them when they lost their majority or stopped.
+func (u *upgrade) lastUnrecorded(c *jobChain, s *core.State) (firings core.Spans) {
+	const minute = 60_000
+	h, job := u.d.history, c.firsts[0].job
+	after := s.Progress.Decided - minute
+	if runs := u.d.plan.knownRuns(job); len(runs) > 0 {
+		after = max(after, millis(runs[0].Firing)) // The job may be new, and older records may be gone.
+	}
+	accounted := slices.Concat(s.Backlog.Firings, u.d.roles.Pauses(job.Name))
+	for _, m := range h.ClusterMissed(job.Name, history.DefaultLimits().MissedPerJob) {
+		accounted = append(accounted, core.Span{First: millis(cmp.Or(m.First, m.Firing)), Last: millis(m.Firing)})
+	}
+	for at := c.table.Next(after); at != 0 && at <= s.Progress.Decided; at = c.table.Next(at) {
+		if spansHave(accounted, at) || s.Rounds.At(at) != nil || h.Ran(job.Name, timeOf(at), "") {
+			continue
+		}
+		if n := len(firings); n > 0 && c.table.Next(firings[n-1].Last) == at {
+			firings[n-1].Last = at
+		} else {
+			firings = append(firings, core.Span{First: at, Last: at})
+		}
+	}
+	return firings
 }
 
 // changeover returns the firings from the end of a state before a downgrade until the old version's first record or

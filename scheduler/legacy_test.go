@@ -272,3 +272,19 @@ func TestRoundOfTheOldVersionIsShownAsWaiting(t *testing.T) {
 		}
 	})
 }
+
+// The old nodes lost their majority while they were agreeing on the firing at 01:00.
+func TestLastFiringOfTheOldVersionGetsARecord(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		wait(time.Hour + 5*time.Second)
+		h, j := c.b, testJob(t, "j", everyHour, leader)
+		old := &history.Legacy{Until: time.Now(), Jobs: []uint64{j.ScheduleSum()}}
+		c.fence = millis(time.Now())
+		h.create(h.cfg)
+		h.cfg.Legacy = func() *history.Legacy { return old }
+		h.co.set(leading())
+		h.begin(true, h.co, j)
+		wait(time.Minute)
+		equal(t, "missed", h.history.missedOf("j"), []string{"01:00:00 fenced"})
+	})
+}
