@@ -29,11 +29,14 @@ func (p *planner) decideWaitingWork() pass {
 		if w.Phase != Waiting {
 			continue
 		}
-		if activities[w.Job] == nil {
-			activities[w.Job] = p.activityOf(w.Job)
+		c.activity = activities[w.Job]
+		if c.activity == nil {
+			c.activity = p.activityOf(w.Job)
+		}
+		if len(p.state.Rounds) > 1 { // The job may come up again.
+			activities[w.Job] = c.activity
 		}
 		c.round, c.work, c.job = r, w, p.chain.jobOf(r, w)
-		c.activity = activities[w.Job]
 		c.upstream = p.chain.upstreamOf(r, w, c.job)
 		if !w.isRetry() {
 			c.activity.newerWaiting--

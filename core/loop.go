@@ -24,7 +24,6 @@ type Loop struct {
 
 	inOtherChain       map[string]bool // by key; see Input.JobIsInOtherChain
 	assignmentRequests []Run           // that have yet to reach the states of their jobs
-	shown              shownRounds
 	out                Effects
 }
 
@@ -49,7 +48,8 @@ type Effects struct {
 type trackedChain struct {
 	trackedKey
 	chain   *Chain // without jobs if it was removed
-	touched bool   // it is in Loop.touched
+	decoded *decodedState
+	touched bool // it is in Loop.touched
 
 	// These become the fields of Input with the same names. The maps are nil while they are empty.
 	journal            map[Run]*Entry

@@ -132,7 +132,7 @@ func (t *trackedChain) mayWaitForEnd(e *Entry) bool {
 	if !plainJob || !plainRun || !onlyRun {
 		return true
 	}
-	s, _ := Decode(t.key, t.value) // Change reports the error.
+	s, _ := t.decode(t.value) // Change reports the error.
 	return len(s.Backlog.Firings)+len(s.Rounds) != 1
 }
 

@@ -1,7 +1,6 @@
 package core
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 )
@@ -11,9 +10,19 @@ import (
 // State returns the newest copy of the state of a chain. It is zero if that can't be read.
 func (l *Loop) State(key string) (s State) {
 	if t := l.chains[key]; t != nil {
-		s, _ = Decode(key, t.value) // Change reports the error.
+		s, _ = l.Decode(key, t.value) // Change reports the error.
 	}
 	return s
+}
+
+// Decode is like the function of that name. It is faster for a large value that the Loop has seen.
+func (l *Loop) Decode(key string, value []byte) (State, error) {
+	t := l.chains[key]
+	if t == nil || len(value) < largeValue {
+		return Decode(key, value)
+	}
+	s, err := t.decode(value)
+	return s.clone(), err
 }
 
 // WasDecidedEarly reports whether a firing is in ClockRepair.DecidedEarly.
@@ -25,23 +34,14 @@ func (l *Loop) WasDecidedEarly(key string, firing Time) bool {
 // Keys returns the keys of all chains that are configured, were so recently, or have a state.
 func (l *Loop) Keys() []string { return slices.Sorted(maps.Keys(l.chains)) }
 
-// shownRounds is the last result of Loop.Rounds, and what it was decoded from.
-type shownRounds struct {
-	key    string
-	value  []byte
-	rounds Rounds
-}
-
-// Rounds returns the rounds of State, which the caller must not change. Repeated calls decode them only once.
+// Rounds returns the rounds of State, which the caller must not change.
 func (l *Loop) Rounds(key string) Rounds {
 	t := l.chains[key]
 	if t == nil {
 		return nil
 	}
-	if key != l.shown.key || !bytes.Equal(t.value, l.shown.value) {
-		l.shown = shownRounds{key, t.value, l.State(key).Rounds}
-	}
-	return l.shown.rounds
+	s, _ := t.decode(t.value) // Change reports the error.
+	return s.Rounds
 }
 
 // Wants returns the tickets for the next work of a chain on this node.

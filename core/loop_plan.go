@@ -13,7 +13,7 @@ func (l *Loop) needsUpdate(t *trackedChain) bool {
 	if len(t.assignmentRequests) > 0 || l.isPlainlyDue(t) {
 		return true
 	}
-	before, err := Decode(t.key, t.value)
+	before, err := t.decode(t.value)
 	if err != nil {
 		return l.cluster.Role(t.key, Name(t.key)) != Bystander // Change reports the error.
 	}
@@ -27,13 +27,19 @@ func (l *Loop) needsUpdate(t *trackedChain) bool {
 		return true
 	}
 	l.out.Cancel = append(l.out.Cancel, d.Cancels...)
-	before.prune(t.published, l.clock.Wall) // That alone is not worth a write.
-	return !bytes.Equal(d.State.Encode(t.key), before.Encode(t.key))
+	next := d.State.Encode(t.key)
+	if bytes.Equal(next, t.value) {
+		return false
+	}
+	pruned := before.clone()
+	pruned.prune(t.published, l.clock.Wall) // That alone is not worth a write.
+	return !bytes.Equal(next, pruned.Encode(t.key))
 }
 
-// isPlainlyDue reports whether a job without steps has a firing or an end to write, which needs no plan to find out.
+// isPlainlyDue reports whether a firing or an end has to be written, which needs no plan to find out. A shared chain with
+// steps is planned first all the same, so that the assignment of its next step is written at the same time.
 func (l *Loop) isPlainlyDue(t *trackedChain) bool {
-	if t.changed || len(t.chain.Jobs) > 1 {
+	if t.chain.lane() == Shared && (t.changed || len(t.chain.Jobs) > 1) {
 		return false
 	}
 	return hasCome(t.nextFiring, l.clock.Wall) || t.hasUnreportedEnd()
@@ -41,7 +47,7 @@ func (l *Loop) isPlainlyDue(t *trackedChain) bool {
 
 // changeChain plans a chain from its stored value, and returns the next one.
 func (l *Loop) changeChain(t *trackedChain, value []byte, fence Time, leaseToken uint64) ([]byte, error) {
-	s, err := Decode(t.key, value)
+	s, err := t.decode(value)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +70,9 @@ func (l *Loop) changeChain(t *trackedChain, value []byte, fence Time, leaseToken
 			q.firstProposed = sooner(q.firstProposed, l.clock.Wall)
 		}
 	}
-	return d.State.Encode(t.key), nil
+	next := d.State.Encode(t.key)
+	t.remember(next, d.State)
+	return next, nil
 }
 
 // plan calls Plan, and keeps those parts of the decision that need not wait for a write.

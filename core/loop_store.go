@@ -122,3 +122,32 @@ func (l *Loop) Stored(key string, now Clock) {
 		l.act(l.chains[key])
 	}
 }
+
+// largeValue is the size in bytes from which the decoded form of a value is kept. Decoding would otherwise take most of
+// the time of each step of a long chain.
+const largeValue = 512
+
+// decodedState is a large value and its state.
+type decodedState struct {
+	value []byte
+	state State
+}
+
+// decode returns the state in a value. The caller must not change it.
+func (t *trackedChain) decode(value []byte) (State, error) {
+	if t.decoded != nil && bytes.Equal(t.decoded.value, value) {
+		return t.decoded.state, nil
+	}
+	s, err := Decode(t.key, value)
+	if err == nil {
+		t.remember(value, s)
+	}
+	return s, err
+}
+
+func (t *trackedChain) remember(value []byte, s State) {
+	t.decoded = nil
+	if len(value) >= largeValue {
+		t.decoded = &decodedState{value, s}
+	}
+}

@@ -194,7 +194,7 @@ func (s *stores) prepare(key string, read store.Read) (store.Read, error) {
 	if key == core.SlotsKey {
 		return read, nil
 	}
-	state, err := core.Decode(key, read.Value)
+	state, err := s.d.loop.Decode(key, read.Value)
 	if err != nil {
 		return read, err
 	}
@@ -252,7 +252,7 @@ func (w watcher) Observe(key string, value []byte) {
 		if key == core.SlotsKey {
 			return
 		}
-		state, err := core.Decode(key, value)
+		state, err := w.d.loop.Decode(key, value)
 		w.d.stores.noteStateError(key, err)
 		w.d.stores.leaseToken = max(w.d.stores.leaseToken, state.Token)
 		w.d.plan.observed(key, &state)
