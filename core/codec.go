@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// This file defines the stored format of states. It is that of version 0.3.0, and testdata/format.txt pins it.
+// This file defines the stored format of states. It is that of version 0.3.0, and TestFormatIsThatOfTheRelease pins it.
 //
 // The format cannot grow. A reader refuses another first byte and any trailing bytes, and it would drop an unknown flag
 // with its next write. Nodes of two successive versions run in one cluster, so a later format takes two releases:

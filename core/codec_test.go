@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/flate"
 	"encoding/base64"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -12,6 +13,39 @@ import (
 
 	"pgregory.net/rapid"
 )
+
+// Version 0.3.0 has encoded this value, in which each field has another content.
+func TestFormatIsThatOfTheRelease(t *testing.T) {
+	released, _ := hex.DecodeString("0102084404011104140443010018010604010405000001000000000004040000810102620b01000d000e0600000000060263" +
+		"0b020f0d01a01f000a00040f0002640b010001000000000001004802650b01000000000000000000b002ffbd610100010412" +
+		"03060614081117030401190a0402010001010c08746578740101030103040102660601011004010404070404060403011704" +
+		"0c00736c6f7473")
+	s := State{
+		Progress: Progress{Timetable: 2, Since: 3, Decided: 4, Next: 5},
+		Backlog:  Backlog{Firings: Spans{{6, 7}}, Schedule: "text"},
+		Rounds: Rounds{{Firing: 8, Work: []Work{
+			{Job: "key", Attempt: 1, Origin: CatchUp, NotBefore: 9, NotAfter: 10, Replacing: true},
+			{Job: "b", Attempt: 1, Phase: Granted, Origin: Manual, Request: 11, Asked: 12, Holder: 13, Token: 14, WasGranted: true, NoRetry: true},
+			{Job: "c", Attempt: 2, Phase: Ended, Origin: Requested, Request: 11, RetryDelays: 15, Holder: 13, Token: 14000, WasGranted: true,
+				Result: Lost, Cause: NoTrace, EndedAt: 16},
+			{Job: "d", Attempt: 1, Phase: Settled, Origin: Repeated, Request: 11, WasGranted: true, Result: Succeeded},
+			{Job: "e", Attempt: 1, Origin: Backfilled, Request: 11, BeforeJoining: true, AfterSum: AfterSum([]string{"c", "d"})},
+		}}},
+		Outbox: Outbox{{Run: Run{"key", "b", 17, 18, 3}, First: 19, Count: 20, Asked: 21, Ended: 22, Result: Blocked, Cause: JobMissing, Holder: 23, Final: true}},
+		Token:  24, Receipts: []Receipt{{25, 26, 27}}, NeverStarted: Spans{{28, 29}}, LastFailure: Marks{{"b", 30}}, QueuePosition: Marks{{"c", 31}},
+		Membership:  Membership{FirstJobs: []string{"b", "key"}, Joined: Marks{{"b", 32}}, Left: Marks{{"f", 33}}},
+		Assignments: Assignments{{Span{34, 35}, noChain}},
+		Fence:       Fence{UpTo: 36, Lifted: 37},
+		Clocks: ClockRepair{Gap: Span{38, 39}, GapIsIdle: true, DecidedEarly: Spans{{40, 41}}, Rewinds: []Position{{42, 43}},
+			RewoundAt: 44, Trusted: true, HighestSince: 45, BacklogUpTo: 46, RecordedAsMissed: Span{47, 48}},
+	}
+	if got, err := Decode("key", released); err != nil || !reflect.DeepEqual(got, s) {
+		t.Errorf("decoded as %+v, %v", got, err)
+	}
+	if got := s.Encode("key"); !bytes.Equal(got, released) {
+		t.Errorf("encoded as %x", got)
+	}
+}
 
 func TestStatesSurviveEncoding(t *testing.T) {
 	instant := rapid.Map(rapid.Int64Range(0, 1<<45), func(ms int64) Time { return Time(ms) })

@@ -45,18 +45,31 @@ func (f *Fallback) Begin(l *Loop, shared *Chain, now Time) {
 
 // End returns the new firings of the chain with a name to the shared lane.
 func (f *Fallback) End(l *Loop, name string, now Time) {
-	f.from = f.Since(l, name)
+	f.from = f.since(l, name)
 	f.until = max(f.from, l.State(Alone.Key(name)).Progress.Decided)
 	f.active, f.endedAt = false, now
 }
 
-// Since returns the instant after which the lane has decided all firings. A new state there may have begun later than it
+// since returns the instant after which the lane has decided all firings. A new state there may have begun later than it
 // was asked to, after the newest run in the history.
-func (f Fallback) Since(l *Loop, name string) Time {
+func (f Fallback) since(l *Loop, name string) Time {
 	if !f.active {
 		return f.from
 	}
 	return max(f.from, l.State(Alone.Key(name)).Progress.Since)
+}
+
+// AloneSince returns the Record.AloneSince of a start in the lane. Only a scheduled first job stands for earlier
+// firings, and not for those that a wrong clock has passed over.
+func (f Fallback) AloneSince(l *Loop, s Start) Time {
+	if s.Firing == 0 {
+		return l.clock.Wall - 1
+	}
+	j := l.chains[s.Chain].chain.job(s.Job)
+	if s.Request != 0 || j == nil || j.isStep() {
+		return s.Firing - 1
+	}
+	return min(max(f.since(l, Name(s.Chain)), l.agent.ClockJump.Last), s.Firing-1)
 }
 
 // decided returns the firings that the shared state has to leave out.
@@ -93,4 +106,29 @@ func (f Fallback) Chain(shared *Chain) *Chain {
 		c.Loaded = max(shared.Loaded, f.until)
 	}
 	return c
+}
+
+// startedInOtherLane reports whether the firing of a stored grant has started meanwhile. A Fallback begins when a write
+// takes too long, and that write may still succeed. So both lanes can grant the same firing.
+func (l *Loop) startedInOtherLane(t *trackedChain, s Start) bool {
+	name := t.chain.name()
+	if s.Request != 0 || s.Attempt > 1 || !l.cluster.Fallback(name).Used() {
+		return false
+	}
+	if j := t.chain.job(s.Job); j == nil || j.isStep() {
+		return false
+	}
+	for _, lane := range []Lane{Shared, Alone} {
+		run := s.Run
+		run.Chain = lane.Key(name)
+		if other := l.chains[run.Chain]; other != nil && other.journal[run] != nil {
+			return true
+		}
+	}
+	for r := range l.cluster.Facts(t.chain.lane(), s.Job).all {
+		if r.Firing == s.Firing {
+			return true
+		}
+	}
+	return false
 }

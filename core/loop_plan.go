@@ -120,16 +120,20 @@ func (l *Loop) act(t *trackedChain) {
 	t.decision, t.outboxBefore, t.unusedGrants = nil, nil, nil
 
 	for _, start := range d.Starts {
-		if l.mayUseGrant(t, start) {
+		switch {
+		case !l.mayUseGrant(t, start):
+			// The next plan returns the grant, and decides again. A manual start gets its answer then.
+			put(&t.unusedGrants, start.Run, true)
+			t.changed = true
+			if start.Origin == Manual {
+				d.Answers = slices.DeleteFunc(d.Answers, func(a Answer) bool { return a.ID == start.Request })
+			}
+		case l.startedInOtherLane(t, start):
+			l.Adopt(start.Entry)
+			l.Ended(start.Run, Skipped, l.clock.Wall)
+		default:
 			l.Adopt(start.Entry)
 			l.out.Start = append(l.out.Start, start)
-			continue
-		}
-		// The next plan returns the grant, and decides again. A manual start gets its answer then.
-		put(&t.unusedGrants, start.Run, true)
-		t.changed = true
-		if start.Origin == Manual {
-			d.Answers = slices.DeleteFunc(d.Answers, func(a Answer) bool { return a.ID == start.Request })
 		}
 	}
 	for _, run := range t.endsReported {

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// The tests of test/simulation combine all features under faults. These pin down single rules.
+// The tests of test/simulation combine all features under faults. The transcripts specify single rules. These
+// tests call Plan with states that a transcript can hardly produce.
 
 const hour Time = 3_600_000
 
@@ -62,37 +63,6 @@ func drain(c *Chain, s *State, in Input) (ran []Time, others []string) {
 
 func outcome(first, last Time, count int64, cause Cause) string {
 	return fmt.Sprintf("%d-%d (%d) cause %d", first, last, count, cause)
-}
-
-// The agent runs the firing at 01:00, and is down until 07:30.
-func TestDowntime(t *testing.T) {
-	for name, c := range map[string]struct {
-		change func(c *Chain, j *Job)
-		ran    []Time
-		other  string
-	}{
-		"skip":         {func(*Chain, *Job) {}, nil, outcome(2, 7, 6, Down)},
-		"run-once":     {func(_ *Chain, j *Job) { j.OnMissed = RunOnce }, []Time{7}, outcome(2, 6, 5, Superseded)},
-		"not too old":  {func(_ *Chain, j *Job) { j.OnMissed, j.MissedWithin = RunAll, 3*hour }, []Time{5, 6, 7}, outcome(2, 4, 3, Late)},
-		"not too many": {func(c *Chain, j *Job) { j.OnMissed, c.MaxWaiting = RunAll, 2 }, []Time{6, 7}, outcome(2, 5, 4, Overflow)},
-		"a new schedule finishes the old one": {func(c *Chain, j *Job) {
-			j.OnMissed, c.Previous, c.Timetable, c.Loaded = RunAll, c.Timetable, Timetable{hours(3), 3}, 4*hour+1
-		}, []Time{2, 3, 4, 6}, ""},
-		"or records what it drops": {func(c *Chain, j *Job) {
-			j.OnMissed, c.Timetable, c.Loaded = RunAll, Timetable{hours(3), 3}, 4*hour+1
-		}, []Time{6}, outcome(2, 4, 0, Changed)},
-	} {
-		var s State
-		chain := hourly("j", 2)
-		drain(chain, &s, owner(hour))
-		c.change(chain, chain.Jobs[0])
-		in := owner(7*hour + hour/2)
-		in.Agent.Started = in.Now
-		ran, others := drain(chain, &s, in)
-		if !slices.Equal(ran, c.ran) || len(others) > 1 || append(others, "")[0] != c.other {
-			t.Errorf("%s: ran %v, and recorded %q", name, ran, others)
-		}
-	}
 }
 
 // The chain was loaded at 10:30 and runs the firing at 11:00.

@@ -18,8 +18,8 @@ type clock struct {
 	asleep    time.Duration // the highest value of suspended, which is too low if it is interrupted
 	origin    time.Time     // began, by the wall clock when asleep was read
 	began     time.Time     // monotonic
-	jumped    core.Time     // the wall time after the last large step forward; 0 after a step back
-	setBack   bool          // the wall clock was set back since the start
+
+	setBack bool // the wall clock was set back since the start
 }
 
 // stepLimit is how far the clocks may diverge between two readings before it counts as a step. Slewing
@@ -60,7 +60,7 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 	direction := "forward"
 	switch {
 	case step < 0:
-		direction, d.clock.setBack, d.clock.jumped = "back", true, 0
+		direction, d.clock.setBack = "back", true
 		for _, c := range d.plan.chains {
 			c.fallback.ClockWasSetBack(millis(now))
 		}
@@ -69,8 +69,6 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 	case d.clock.slept >= step/2:
 		direction = "forward, because the machine slept"
 		d.roles.woke()
-	case step > time.Minute:
-		d.clock.jumped = millis(now)
 	}
 	d.log.Warn("the wall clock was set "+direction, "by", step.Abs().Round(time.Millisecond))
 	d.events.add(Event{Kind: ClockStepped, At: now})

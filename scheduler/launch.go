@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -50,10 +49,6 @@ func (s *supervisor) granted(g core.Start) {
 		}
 		return
 	}
-	if s.ranInOtherLane(e, g) {
-		d.loop.Ended(g.Run, core.Skipped, millis(d.now()))
-		return
-	}
 	v := s.reasonFor(e, g)
 	if g.Origin == core.Manual {
 		s.answered(inst)
@@ -79,11 +74,7 @@ func (s *supervisor) granted(g core.Start) {
 	case local:
 		r.Local = true
 	case alone:
-		r.AloneSince = cmp.Or(r.Firing, d.now()).Add(-time.Millisecond)
-		// The other nodes must not skip the firings that a wrong clock has passed over.
-		if since := max(e.chain.fallback.Since(d.loop, e.chain.name), d.clock.jumped); g.Request == 0 && !job.step() && g.Firing > since {
-			r.AloneSince = timeOf(since)
-		}
+		r.AloneSince = timeOf(e.chain.fallback.AloneSince(d.loop, g))
 	}
 	if len(e.instances) > 1 && job.ConcurrencyPolicy == Allow {
 		s.logOverlap(e)
@@ -92,13 +83,6 @@ func (s *supervisor) granted(g core.Start) {
 		d.outcomes.note(e, v)
 	}
 	s.enqueue(inst)
-}
-
-// ranInOtherLane reports whether a firing of a PreferLeader job has started while its grant was being written.
-func (s *supervisor) ranInOtherLane(e *entry, g core.Start) bool {
-	at := timeOf(g.Firing)
-	return e.chain.fallback.Used() && g.Request == 0 && g.Attempt == 1 && !e.job.step() &&
-		(s.d.history.Ran(e.name, at, "") || slices.ContainsFunc(e.instances, func(i *instance) bool { return i.record.Firing.Equal(at) }))
 }
 
 // reasonFor returns the decision that a grant stands for.

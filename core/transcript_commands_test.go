@@ -1,0 +1,218 @@
+package core
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// run carries out the commands of a transcript, and returns what has happened.
+func (w *world) run(script string) string {
+	w.output.Reset()
+	for line := range strings.Lines(script) {
+		if words := strings.Fields(line); len(words) > 0 {
+			w.command(words[0], words[1:])
+			w.settle()
+		}
+	}
+	return w.output.String()
+}
+
+func (w *world) command(name string, args []string) {
+	switch name {
+	case "single":
+		w.lane, w.nodes = Local, w.nodes[:1]
+	case "job":
+		w.define(w.parseJob(args[0], args[1:]))
+	case "remove":
+		w.jobs = slices.DeleteFunc(w.jobs, func(j *testJob) bool { return j.Name == args[0] })
+	case "load":
+		for _, n := range w.named(args) {
+			n.load()
+		}
+	case "until":
+		w.passTime(w.parseTime(args[0]))
+	case "set-clocks":
+		w.now = w.parseTime(args[0])
+	case "owner":
+		w.owners = args
+		w.clusterChanged()
+	case "pause":
+		w.pauses[args[0]] = append(w.pauses[args[0]], Span{w.now, w.parseTime(args[2]) - 1})
+		w.clusterChanged()
+	case "backup":
+		w.backUp()
+	case "lose-writes":
+		w.loseWrites()
+	case "ask":
+		w.named(args[:1])[0].ask(w.parseRequest(args[1:]))
+	default:
+		fault := faults[name]
+		if fault == nil {
+			w.t.Fatalf("unknown command %q", name)
+		}
+		for _, n := range w.named(args) {
+			fault(n)
+		}
+		w.clusterChanged()
+	}
+}
+
+// faults are the commands that take a list of nodes.
+var faults = map[string]func(*node){
+	"crash":        (*node).crash,
+	"wipe":         (*node).wipe,
+	"boot":         (*node).boot,
+	"freeze":       func(n *node) { n.frozen = true },
+	"thaw":         func(n *node) { n.frozen = false },
+	"cut":          func(n *node) { n.setCutOff(true) },
+	"reconnect":    func(n *node) { n.setCutOff(false) },
+	"delay-writes": func(n *node) { n.delaysWrites = true },
+	"finish-writes": func(n *node) {
+		n.delaysWrites = false
+		n.finishWrites(true)
+	},
+	"lose-replies": func(n *node) {
+		n.delaysWrites = false
+		n.finishWrites(false)
+	},
+	"write-and-crash": func(n *node) {
+		n.finishWrites(false)
+		n.crash()
+	},
+}
+
+// named returns the nodes with some names, or all.
+func (w *world) named(names []string) []*node {
+	return slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return len(names) > 0 && !slices.Contains(names, n.name) })
+}
+
+func (w *world) parseJob(name string, settings []string) *testJob {
+	j := &testJob{Job: Job{Name: name, Deadline: 30_000}, every: 1, maxWaiting: 1000}
+	for _, setting := range settings {
+		key, value, _ := strings.Cut(setting, "=")
+		switch key {
+		case "every":
+			j.every = hours(w.parseDuration(value) / hour)
+		case "after":
+			j.After = strings.Split(value, ",")
+		case "allDone":
+			j.AllDone = true
+		case "approval":
+			j.Approval = true
+		case "disabled":
+			j.Disabled = true
+		case "unable":
+			j.Unable = true
+		case "onlyIfLastSucceeded":
+			j.OnlyIfLastSucceeded = true
+		case "preferLeader":
+			j.preferLeader = true
+		case "forbid":
+			j.Concurrency = Forbid
+		case "replace":
+			j.Concurrency = Replace
+		case "run-once":
+			j.OnMissed = RunOnce
+		case "run-all":
+			j.OnMissed = RunAll
+		case "deadline":
+			j.Deadline = w.parseDuration(value)
+		case "missedWithin":
+			j.MissedWithin = w.parseDuration(value)
+		case "retryAfter":
+			delay := w.parseDuration(value)
+			j.Retry = Retry{Maximum: 3, InitialDelay: delay, MaximumDelay: delay, Multiplier: 1}
+		case "uses":
+			j.Uses = []string{value}
+		case "maxWaiting":
+			j.maxWaiting = w.parseNumber(value)
+		case "takes":
+			j.takes = w.parseDuration(value)
+		case "fails":
+			j.fails = w.parseNumber(value)
+		default:
+			w.t.Fatalf("unknown setting %q", setting)
+		}
+	}
+	return j
+}
+
+// parseRequest reads ACTION JOB [FIRING [again]].
+func (w *world) parseRequest(args []string) Request {
+	actions := map[string]Action{"start": StartJob, "backfill": Backfill, "approve": Approve, "reject": Reject, "cancel-retries": CancelRetries}
+	q := Request{Action: actions[args[0]], Job: args[1], At: w.now, Again: slices.Contains(args, "again")}
+	if len(args) > 2 {
+		q.Firing = w.parseTime(args[2])
+	}
+	return q
+}
+
+func (w *world) parseNumber(text string) int {
+	n, err := strconv.Atoi(text)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return n
+}
+
+func (w *world) parseDuration(text string) Time {
+	d, err := time.ParseDuration(text)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return Time(d.Milliseconds())
+}
+
+// parseTime reads HH:MM or HH:MM:SS. The hours go on after 23.
+func (w *world) parseTime(text string) Time {
+	at, unit := midnight, hour
+	for part := range strings.SplitSeq(text, ":") {
+		at += Time(w.parseNumber(part)) * unit
+		unit /= 60
+	}
+	return at
+}
+
+func formatTime(at Time) string {
+	seconds := (at - midnight) / 1000
+	return strings.TrimSuffix(fmt.Sprintf("%02d:%02d:%02d", seconds/3600, seconds/60%60, seconds%60), ":00")
+}
+
+func formatRun(r Run, first Time) string {
+	firings := formatTime(r.Firing)
+	if r.Firing == 0 {
+		firings = "manually"
+	} else if first != r.Firing {
+		firings = formatTime(first) + ".." + firings
+	}
+	if r.Attempt > 1 {
+		return fmt.Sprintf("%s %s attempt %d", r.Job, firings, r.Attempt)
+	}
+	return r.Job + " " + firings
+}
+
+func formatOutcome(o Outcome) string {
+	text := formatRun(o.Run, o.First) + " " + resultNames[o.Result]
+	if o.Cause != 0 {
+		text += " (" + causeNames[o.Cause] + ")"
+	}
+	return text
+}
+
+var (
+	resultNames = map[Result]string{
+		Failed: "failed", Cancelled: "cancelled", Lost: "lost", Unknown: "may have run", Missed: "missed", Skipped: "skipped", Blocked: "blocked",
+	}
+	causeNames = map[Cause]string{
+		Late: "late", Down: "down", NoNode: "no node", ClockJump: "clock jump", Superseded: "superseded", Overflow: "overflow",
+		Changed: "changed", Fenced: "fenced", Paused: "paused", Running: "running", LastFailed: "last failed", Upstream: "upstream",
+		Rejected: "rejected", Resolved: "resolved", NoTrace: "no trace", CancelledByUser: "by user", JobMissing: "job missing",
+	}
+	replyNames = map[Reply]string{
+		Accepted: "accepted", NoSuchJob: "no such job", StillRunning: "still running", HasRun: "has run", MayHaveRun: "may have run",
+		NotWaiting: "not waiting", NotReached: "not reached", Unconfirmed: "unconfirmed",
+	}
+)

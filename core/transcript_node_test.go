@@ -1,0 +1,275 @@
+package core
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+)
+
+// node stands in for package scheduler in a transcript.
+type node struct {
+	*world
+	name           string
+	frozen, cutOff bool
+	holder         Holder
+	journal        map[Run]Entry
+	testAgent
+}
+
+// testAgent is what a crash loses.
+type testAgent struct {
+	PresenceTracker
+	loop      *Loop
+	sleep     Time
+	loaded    map[string]*testJob
+	chains    map[string]*Chain
+	fallbacks map[string]Fallback
+	memory    map[string][]byte
+	outvoted  Time
+
+	delaysWrites bool
+	writes       []write
+}
+
+// write is a compare-and-swap that has yet to reach its store.
+type write struct {
+	key        string
+	read, next []byte
+}
+
+func (n *node) awake() bool     { return n.loop != nil && !n.frozen }
+func (n *node) reachable() bool { return n.awake() && !n.cutOff }
+func (n *node) crash()          { n.testAgent = testAgent{} }
+
+func (n *node) wipe() {
+	n.holder, n.journal = Holder(n.newID()), make(map[Run]Entry)
+	n.runs = slices.DeleteFunc(n.runs, func(r *testRun) bool { return r.node == n && r.Result == 0 })
+}
+
+func (n *node) boot() {
+	n.testAgent = testAgent{
+		PresenceTracker: PresenceTracker{SilentAfter: 3000, GoneAfter: 24 * hour},
+		loop:            NewLoop(n.holder, n, slices.Collect(maps.Values(n.journal)), n.clock()),
+		fallbacks:       make(map[string]Fallback), memory: make(map[string][]byte),
+	}
+	n.load()
+}
+
+func (n *node) load() {
+	before := n.chains
+	n.loaded, n.chains = make(map[string]*testJob), make(map[string]*Chain)
+	for _, jobs := range n.linkJobs() {
+		first := jobs[0]
+		c := &Chain{
+			Key: n.lane.Key(first.Name), Timetable: Timetable{first.every, 1 + uint64(first.every)}, Loaded: n.now,
+			SingleNode: n.lane == Local, MaxWaiting: first.maxWaiting,
+		}
+		if old := before[first.Name]; old != nil && old.Timetable == c.Timetable {
+			c.Loaded, c.Previous = old.Loaded, old.Previous
+		} else if old != nil {
+			c.Previous = old.Timetable
+		}
+		for _, j := range jobs {
+			c.Jobs = append(c.Jobs, &j.Job)
+			n.loaded[j.Name] = j
+		}
+		n.chains[first.Name] = c
+	}
+	n.loop.Configure(slices.Collect(maps.Values(n.chains)), map[string]int{"db": 1}, n.clock())
+}
+
+func (n *node) setCutOff(cutOff bool) {
+	n.cutOff = cutOff
+	for name, c := range n.chains {
+		f := n.fallbacks[name]
+		switch {
+		case !n.loaded[name].preferLeader:
+			f.Open()
+		case cutOff:
+			f.Begin(n.loop, c, n.now)
+		default:
+			f.End(n.loop, name, n.now)
+		}
+		n.fallbacks[name] = f
+		n.loop.Set(f.Chain(c))
+	}
+}
+
+func (n *node) ask(q Request) {
+	for name, c := range n.chains {
+		if c.job(q.Job) == nil {
+			continue
+		}
+		q.ID, q.Chain = n.newID(), c.Key
+		if n.cutOff {
+			q.Chain = Alone.Key(name)
+		}
+		n.loop.Submit(q)
+	}
+}
+
+func (n *node) OutvotedUntil() Time           { return n.outvoted }
+func (n *node) Fallback(name string) Fallback { return n.fallbacks[name] }
+func (n *node) RecordDelay() Time             { return 0 }
+func (n *node) Holders(Time) []Holder         { return nil }
+
+func (n *node) Role(chain, _ string) Role {
+	switch {
+	case LaneOf(chain) != Shared:
+		return Owner
+	case n.cutOff:
+		return Bystander
+	case slices.Contains(n.owners, n.name):
+		return Owner
+	case slices.Contains(n.owners, "no-node") && n.name == "a":
+		return Recorder
+	}
+	return Bystander
+}
+
+// Facts has the records of other nodes only for runs in the lane Alone, and only while both are connected. So the
+// transcripts show that nothing else depends on records arriving.
+func (n *node) Facts(_ Lane, job string) JobFacts {
+	facts := JobFacts{Pauses: n.pauses[job]}
+	for _, r := range n.runs {
+		arrived := r.node == n || r.AloneSince != 0 && !r.node.cutOff && !n.cutOff
+		record := r.Record
+		switch {
+		case r.run.Job != job || !arrived:
+		case r.Result != 0:
+			facts.Ended = append(facts.Ended, record)
+		case r.node == n:
+			facts.RunsHere = true
+			facts.Running = append(facts.Running, record)
+		default:
+			record.Contact = DirectContact
+			facts.Running = append(facts.Running, record)
+		}
+	}
+	return facts
+}
+
+// step passes the events to the loop, carries out its effects, and reports whether there were any.
+func (n *node) step() (busy bool) {
+	if !n.awake() {
+		return false
+	}
+	if len(n.owners) > 0 && !slices.Contains(n.owners, n.name) {
+		n.outvoted = n.now // as with a lease
+	}
+	if !n.cutOff {
+		for key, value := range n.store {
+			n.loop.Observe(key, value)
+		}
+	}
+	ended := n.endRuns()
+	e := n.loop.Ready(n.clock())
+	n.sleep = e.Sleep
+	for _, a := range e.Answers {
+		n.print(n, "answer", replyNames[a.Reply])
+	}
+	for _, o := range e.Publish {
+		if o.Result != Succeeded {
+			n.print(n, "record", formatOutcome(o))
+		}
+	}
+	n.loop.Delivered(e.Publish)
+	for _, start := range e.Start {
+		n.start(start)
+	}
+	for _, r := range n.runs {
+		if slices.Contains(e.Cancel, r.run) {
+			r.endsAt, r.result = n.uptime, Cancelled
+		}
+	}
+	for _, run := range e.Forget {
+		delete(n.journal, run)
+	}
+	for _, key := range e.Update {
+		n.update(key)
+	}
+	if len(e.Publish) > 0 && !n.delaysWrites { // or the next owner would print them again
+		for _, o := range e.Publish {
+			n.loop.Rewrite(o.Chain)
+		}
+	}
+	return ended || len(e.Publish)+len(e.Start)+len(e.Cancel)+len(e.Update) > 0
+}
+
+func (n *node) start(s Start) {
+	n.print(n, "start", formatRun(s.Run, s.Firing))
+	j := n.loaded[s.Job]
+	r := &testRun{
+		Record: Record{Firing: s.Firing, Asked: s.Asked, Attempt: s.Attempt, Started: n.now, Manual: s.Origin == Manual, Node: n.name},
+		run:    s.Run, node: n, endsAt: n.uptime + j.takes, result: Succeeded,
+	}
+	if j.fails > 0 {
+		j.fails--
+		r.result = Failed
+	}
+	if LaneOf(s.Chain) == Alone {
+		r.AloneSince = n.fallbacks[Name(s.Chain)].AloneSince(n.loop, s)
+	} else {
+		n.journal[s.Run] = s.Entry
+	}
+	n.runs = append(n.runs, r)
+}
+
+func (n *node) endRuns() (ended bool) {
+	for _, r := range n.runs {
+		if r.node != n || r.Result != 0 || r.endsAt > n.uptime {
+			continue
+		}
+		r.Result, r.Ended = r.result, n.now
+		if e, ok := n.journal[r.run]; ok {
+			e.Result, e.EndedAt = r.result, n.now
+			n.journal[r.run] = e
+		}
+		n.loop.Ended(r.run, r.result, n.now)
+		n.clusterChanged()
+		ended = true
+	}
+	return ended
+}
+
+func (n *node) update(key string) {
+	if LaneOf(key) == Alone {
+		n.memory[key] = n.change(key, n.memory[key], 0)
+		n.loop.Stored(key, n.clock())
+		return
+	}
+	if n.cutOff {
+		n.loop.Failed(key, n.clock())
+		return
+	}
+	n.writes = append(n.writes, write{key, n.store[key], n.change(key, n.store[key], n.fence)})
+	if !n.delaysWrites {
+		n.finishWrites(true)
+	}
+}
+
+func (n *node) change(key string, value []byte, fence Time) []byte {
+	next, err := n.loop.Change(key, value, fence, 0, n.clock())
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	return next
+}
+
+// finishWrites is the compare-and-swap.
+func (n *node) finishWrites(replyArrives bool) {
+	for _, w := range n.writes {
+		swapped := bytes.Equal(n.store[w.key], w.read)
+		if swapped {
+			n.store[w.key] = w.next
+		} else {
+			n.print(n, "conflict", "on "+Name(w.key))
+		}
+		if swapped && replyArrives {
+			n.loop.Stored(w.key, n.clock())
+		} else {
+			n.loop.Failed(w.key, n.clock())
+		}
+	}
+	n.writes = nil
+}
