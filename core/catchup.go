@@ -6,7 +6,7 @@ package core
 // mustCatchUp reports whether a firing of such a job waits for its turn, instead of starting like any other firing.
 func (p *planner) mustCatchUp(j *Job, firing Time, olderWaits, newerWaits bool) bool {
 	pastDeadline := firing < p.in.Now-j.Deadline
-	dueWhileDown := p.chain.SingleNode && firing <= p.in.Agent.Started
+	dueWhileDown := p.chain.SingleNode && firing <= p.downUntil()
 	if pastDeadline || dueWhileDown || j.needsSlots() {
 		return true
 	}
@@ -18,7 +18,7 @@ func (p *planner) mustCatchUp(j *Job, firing Time, olderWaits, newerWaits bool) 
 // markAsCatchUp lets a firing wait for its turn. If it was due while the agent was down, CatchUpDelay applies.
 func (p *planner) markAsCatchUp(w *Work, j *Job, firing Time) {
 	w.Origin = CatchUp
-	if firing <= p.in.Agent.Started && j.CatchUpDelay > 0 {
+	if firing <= p.downUntil() && j.CatchUpDelay > 0 {
 		w.NotBefore = p.in.Agent.Started + j.CatchUpDelay
 	}
 }

@@ -30,6 +30,8 @@ type Chain struct {
 	// FollowsClockBack says that firings continue from the new time after the clock was set back, although they
 	// may have run. Cron does that for jobs without a fixed hour and minute.
 	FollowsClockBack bool
+	// Splay is how long after their time the firings of a SingleNode chain become due. The deadlines of its jobs include it.
+	Splay Time
 	// MaxWaiting is how many firings of a job wait at most. It is positive.
 	MaxWaiting int
 

@@ -89,7 +89,7 @@ func (l *Loop) plan(t *trackedChain, s State, leaseToken uint64) Decision {
 	t.decidedEarly = len(d.State.Clocks.DecidedEarly) > 0
 	t.wake = d.Wake
 	if d.OwnsState {
-		t.nextFiring = d.State.Progress.Next
+		t.nextFiring = t.chain.dueAt(d.State.Progress.Next)
 		t.wakeForWithheld(l.clock)
 	} else {
 		t.nextFiring = 0

@@ -37,13 +37,24 @@ func (p *planner) collectDueFirings() {
 	}
 	p.rewindIfClockWasSetBack()
 
-	p.state.advance(t, p.in.Now)
+	p.state.advance(t, p.in.Now-p.chain.Splay)
 	if !t.isNever() {
 		p.assignToOwnChain(p.state.Progress.Decided) // This includes the firings that are dropped below.
 	}
-	p.wakeAt(p.state.Progress.Next)
+	p.wakeAt(p.chain.dueAt(p.state.Progress.Next))
 	p.trimBacklog(t)
 }
+
+// dueAt returns when a firing becomes due. It is 0 for none.
+func (c *Chain) dueAt(firing Time) Time {
+	if firing == 0 {
+		return 0
+	}
+	return firing + c.Splay
+}
+
+// downUntil returns the instant up to which firings became due before this agent started.
+func (p *planner) downUntil() Time { return p.in.Agent.Started - p.chain.Splay }
 
 // advance moves the firings up to an instant into the backlog.
 func (s *State) advance(t Schedule, upTo Time) {

@@ -107,9 +107,9 @@ func dropDueWhileDown(b trimmer) {
 	switch {
 	case b.policy.queues():
 	case b.chain.SingleNode:
-		b.dropUpTo(b.in.Agent.Started, missed(Down))
+		b.dropUpTo(b.downUntil(), missed(Down))
 	default:
-		b.dropUpTo(min(b.in.Agent.Started, b.pastDeadline()), missed(Down))
+		b.dropUpTo(min(b.downUntil(), b.pastDeadline()), missed(Down))
 	}
 }
 

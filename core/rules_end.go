@@ -171,7 +171,7 @@ func wasPausedWhenDue(c *candidate) verdict {
 // wasDueWhileDown does for one first job what dropDueWhileDown does for all, if the backlog has kept the firing for
 // another first job.
 func wasDueWhileDown(c *candidate) verdict {
-	if !c.chain.SingleNode || c.round.Firing > c.in.Agent.Started {
+	if !c.chain.SingleNode || c.round.Firing > c.downUntil() {
 		return undecided
 	}
 	mayWait := c.job.queues() || !c.work.isScheduled() || c.work.Replacing

@@ -120,6 +120,9 @@ func (w *world) parseJob(name string, settings []string) *testJob {
 			j.OnMissed = RunAll
 		case "deadline":
 			j.Deadline = w.parseDuration(value)
+		case "splay":
+			j.splay = w.parseDuration(value)
+			j.Deadline += j.splay
 		case "missedWithin":
 			j.MissedWithin = w.parseDuration(value)
 		case "retryAfter":

@@ -62,7 +62,7 @@ func (n *node) load() {
 		first := jobs[0]
 		c := &Chain{
 			Key: n.lane.Key(first.Name), Timetable: Timetable{first.every, 1 + uint64(first.every)}, Loaded: n.now,
-			SingleNode: n.lane == Local, MaxWaiting: first.maxWaiting,
+			SingleNode: n.lane == Local, MaxWaiting: first.maxWaiting, Splay: first.splay,
 		}
 		if old := before[first.Name]; old != nil && old.Timetable == c.Timetable {
 			c.Loaded, c.Previous = old.Loaded, old.Previous

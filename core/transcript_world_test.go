@@ -35,6 +35,7 @@ type testJob struct {
 	every        hours
 	maxWaiting   int
 	preferLeader bool
+	splay        Time
 	takes        Time
 	fails        int // so many of its first runs
 }

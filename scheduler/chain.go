@@ -79,6 +79,25 @@ func (c *jobChain) timetable() core.Timetable {
 	return core.Timetable{Schedule: firings{job.Schedule, job.Location}, Sum: uint64(crc32.ChecksumIEEE([]byte(except)))<<32 | uint64(sum)}
 }
 
+// splayOn returns how long a node delays the firings of a chain: the longest delay of its first jobs.
+func (c *jobChain) splayOn(node string) (delay core.Time) {
+	for _, e := range c.firsts {
+		delay = max(delay, core.Time(e.job.SplayOn(node).Milliseconds()))
+	}
+	return delay
+}
+
+// applySplay delays the firings of a chain. Their deadlines count from the delayed time.
+func applySplay(c *core.Chain, delay core.Time) {
+	c.Splay = delay
+	for _, j := range c.Jobs {
+		j.Deadline += delay
+		if j.MissedWithin != 0 {
+			j.MissedWithin += delay
+		}
+	}
+}
+
 // firings is the schedule of a job as a core.Portable.
 type firings struct {
 	Schedule *schedule.Schedule

@@ -187,3 +187,20 @@ func TestLaunchOrder(t *testing.T) {
 		equal(t, "order", got, want)
 	})
 }
+
+func TestSplayOutlastsARestartAndDelaysNoRetry(t *testing.T) {
+	j := testJob(t, "j", everyHour, retries(1, time.Minute, time.Minute))
+	j.Splay = 50 * time.Minute
+	start := oneOClock.Add(j.SplayOn(me))
+	agents(t, time.Second, func(h *harness) {
+		h.begin(false, nil, j)
+		wait(time.Until(start) - 5*time.Second)
+		equal(t, "before the restart", h.firings("j"), nil)
+	}, func(h *harness) {
+		h.failsOnce()
+		h.begin(false, nil, j)
+		wait(5 * time.Minute)
+		equal(t, "firings", h.firings("j"), []string{"01:00/1", "01:00/2"})
+		equal(t, "starts", h.runner.of("j"), []string{start.Format(time.TimeOnly), start.Add(time.Minute).Format(time.TimeOnly)})
+	})
+}

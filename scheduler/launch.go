@@ -91,7 +91,7 @@ func (s *supervisor) reasonFor(e *entry, g core.Start) Decided {
 	if core.LaneOf(g.Chain) == shared {
 		v = v.with(DecidedRun, CodeGranted, "the cluster granted this firing to this node")
 	}
-	missedIt := !at.After(s.d.started) || g.Firing <= e.passed
+	missedIt := g.Firing+e.chain.splayOn(s.d.node()) <= millis(s.d.started) || g.Firing <= e.passed
 	switch {
 	case g.Attempt > 1:
 	case g.Firing == 0 && g.Origin != core.Manual:

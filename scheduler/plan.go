@@ -423,6 +423,7 @@ func (p *planned) chainIn(c *jobChain, l core.Lane) *core.Chain {
 		out.Timetable, out.Previous = core.Never, c.table
 	case l == local:
 		out.FollowsClockBack = !c.firsts[0].job.Schedule.FixedTime()
+		applySplay(out, c.splayOn(p.d.node()))
 	default:
 		out.LoadedBeforeRestart = c.loadedBeforeRestart
 	}
