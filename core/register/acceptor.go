@@ -25,7 +25,7 @@ func (n *Node) age() core.Time { return n.aged + n.now.Uptime }
 func (n *Node) answer(r Request) (reply Reply, ok bool) {
 	now := n.now.Wall
 	horizon := now - n.age() + n.cfg.Margin
-	if now < horizon || r.List < n.members.Version || r.Now > now+n.cfg.Skew || r.Now < now-n.cfg.Skew {
+	if now < horizon || n.hasOlderList(r) || n.clockDiffers(r) {
 		return reply, false
 	}
 	k := n.register(r.Key)
@@ -35,9 +35,9 @@ func (n *Node) answer(r Request) (reply Reply, ok bool) {
 		reply.Value = nil
 	}
 	switch {
-	case !c.exists() && r.Ballot.Epoch < horizon:
+	case c.mayHaveForgotten(r.Ballot, horizon):
 		reply.Promised = Ballot{Epoch: now}
-	case !c.Promised.above(r.Ballot):
+	case !c.breaksPromise(r.Ballot):
 		reply.OK, c.Promised = true, r.Ballot
 		if r.Value != nil {
 			n.changes++
@@ -48,6 +48,22 @@ func (n *Node) answer(r Request) (reply Reply, ok bool) {
 	}
 	return reply, true
 }
+
+// hasOlderList reports whether a request counts on a majority of an outdated list of members.
+func (n *Node) hasOlderList(r Request) bool { return r.List < n.members.Version }
+
+// clockDiffers reports whether the sender's clock is too far from this node's for fences to hold.
+func (n *Node) clockDiffers(r Request) bool {
+	return r.Now > n.now.Wall+n.cfg.Skew || r.Now < n.now.Wall-n.cfg.Skew
+}
+
+// mayHaveForgotten reports whether the acceptor may have promised a higher ballot on a disk that it has lost.
+func (c *Cell) mayHaveForgotten(b Ballot, horizon core.Time) bool {
+	return !c.exists() && b.Epoch < horizon
+}
+
+// breaksPromise reports whether the acceptor has promised to refuse a ballot.
+func (c *Cell) breaksPromise(b Ballot) bool { return c.Promised.above(b) }
 
 // Snapshot returns all that the disk must have.
 func (n *Node) Snapshot() Disk {

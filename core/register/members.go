@@ -19,6 +19,14 @@ type Members struct {
 	Fence core.Time
 }
 
+// fenceFor returns Fence for a value that was written before it, and otherwise 0.
+func (m Members) fenceFor(written Ballot) core.Time {
+	if written.Epoch < m.Fence {
+		return m.Fence
+	}
+	return 0
+}
+
 // Majority reports whether more than half of the nodes match.
 func (m Members) Majority(match func(node string) bool) bool {
 	n := 0

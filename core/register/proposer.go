@@ -189,12 +189,9 @@ func (n *Node) conclude(k *register) {
 		n.clientOf(a.Key).Stored(a.Key, n.now)
 	default:
 		newest, horizon := a.read()
-		var fence core.Time
+		fence := a.members.fenceFor(newest.Ballot)
 		if !exact {
-			fence = horizon
-		}
-		if newest.Ballot.Epoch < a.members.Fence {
-			fence = max(fence, a.members.Fence)
+			fence = max(fence, horizon)
 		}
 		n.write(k, a.members, newest.Value, fence)
 	}
@@ -238,7 +235,7 @@ func (n *Node) expire() (next core.Time) {
 			n.fail(k) // the acceptors that have the new list will not answer
 		}
 		deadline := a.deadline
-		if n.now.Uptime < n.slowUntil {
+		if n.repliesAreSlow() {
 			deadline += (slowFactor - 1) * n.cfg.Timeout
 		}
 		if k.asking == a && deadline > n.now.Uptime {
@@ -253,3 +250,6 @@ func (n *Node) expire() (next core.Time) {
 	n.asking = nil
 	return 0
 }
+
+// repliesAreSlow reports whether a reply has recently arrived late, so that attempts get more time.
+func (n *Node) repliesAreSlow() bool { return n.now.Uptime < n.slowUntil }

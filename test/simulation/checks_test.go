@@ -13,12 +13,13 @@ import (
 type checker struct {
 	violations []string
 
-	processes []*process
-	ran       map[core.Run]*process
-	once      map[core.Run]bool // the firings that were started by their schedule, or by a backfill without Again
-	replacers map[core.Run]bool // those for which a run was cancelled
-	requests  map[uint64]*request
-	decisions map[Time]int // accepted for the approval of a firing
+	processes     []*process
+	preferredRuns map[core.Run][]*process // without the key of their chain
+	ran           map[core.Run]*process
+	once          map[core.Run]bool // the firings that were started by their schedule, or by a backfill without Again
+	replacers     map[core.Run]bool // those for which a run was cancelled
+	requests      map[uint64]*request
+	decisions     map[Time]int // accepted for the approval of a firing
 
 	outcomes  map[core.Run]core.Outcome // the history, in which Unknown and Lost never replace anything else
 	delivered map[core.Run]bool         // with Attempt 0: a final outcome of the job in that round
@@ -74,7 +75,8 @@ type request struct {
 func newChecker() checker {
 	return checker{ran: map[core.Run]*process{}, once: map[core.Run]bool{}, requests: map[uint64]*request{}, decisions: map[Time]int{},
 		outcomes: map[core.Run]core.Outcome{}, delivered: map[core.Run]bool{}, newest: map[string]core.State{},
-		authors: map[core.Outcome][]author{}, changer: map[string]*agent{}, replacers: map[core.Run]bool{},
+		preferredRuns: map[core.Run][]*process{},
+		authors:       map[core.Outcome][]author{}, changer: map[string]*agent{}, replacers: map[core.Run]bool{},
 		paused: map[string][]core.Span{}, scheduled: map[string][]core.Span{}, holders: map[core.Holder]*node{}, lostDisk: map[core.Holder]bool{}, claimed: map[claim]Time{},
 		gone: map[core.Holder]Time{}, interrupted: map[core.Run]bool{}, added: map[string]Time{}, fence: map[string]Time{}, cold: map[string]Time{}}
 }
@@ -189,6 +191,12 @@ func (w *world) started(p *process) {
 	run, j, q, n := p.Run, w.jobs[p.Job], w.requests[p.Request], p.node
 	w.note("start", n.name, run, p.Token)
 	w.digest(n.name, run, p.Token)
+	if j.preferLeader {
+		w.startedPreferred(p)
+		return
+	}
+	edited := w.chainOf[j.Name].periods[0] != w.chainOf[j.Name].periods[1] // That ends the delay, and so does a repeat.
+	w.check(w.splay == 0 || n.now() >= run.Firing+w.splay || edited || w.repeats(run.Chain, run.Firing) > 0, "before its splay", run)
 	w.check(w.ran[run] == nil, "twice", run)
 	once := core.Run{Job: run.Job, Firing: run.Firing}
 	if n.zone != 0 { // the same local time
@@ -232,7 +240,7 @@ func (w *world) checkOrder(p *process, j *job, q *request) {
 		previous := attempt(run, run.Job, run.Attempt-1)
 		lost := w.outcomes[previous].Result == core.Lost || w.mayBeLost(previous)
 		allowed := j.ever(func(j *core.Job) bool { return run.Attempt <= 1+j.Retry.Maximum })
-		w.check(allowed && (w.ran[previous] != nil && w.ran[previous].result == core.Failed || lost && len(w.chainOf[j.Name].jobs) > 1),
+		w.check(allowed && (w.ran[previous] != nil && w.ran[previous].result == core.Failed && !w.ran[previous].noRetry || lost && len(w.chainOf[j.Name].jobs) > 1),
 			"retry without a failure", run)
 	}
 	if q != nil && (q.Job == j.Name || slices.Contains(q.With, j.Name)) {

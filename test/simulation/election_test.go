@@ -63,6 +63,13 @@ func (a *agent) elect(heard []*node) {
 	} else {
 		roles = a.modelRoles(heard)
 	}
+	if a.records && len(heard) > 0 && a.oneIn(4) {
+		a.pullRecords(heard[a.rand.IntN(len(heard))])
+	}
+	if a.records {
+		a.noteOutvoted(heard)
+		a.fallBack(!a.quorate(heard) && slices.Contains(a.members, a.name))
+	}
 	if changed || !maps.Equal(roles, a.roles) {
 		a.roles = roles
 		a.loop.ClusterChanged()

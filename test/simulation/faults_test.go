@@ -28,6 +28,8 @@ type scenario struct {
 
 	elected     election.Distribution // of the real election; "": a model takes its place
 	recordDelay Time                  // see core.Cluster
+	records     bool                  // the core gets the records of runs, late; otherwise none ever arrives
+	splay       Time                  // of all jobs
 
 	only     func(*world) // injects all faults of the run; nil: they are random
 	recovers bool         // a minority with an edited configuration soon replaces the members
@@ -74,6 +76,7 @@ var scenarios = withVariants([]scenario{
 	{name: "store, regrouped", store: shared, size: 3, regroups: true},
 	{name: "gossip, regrouped", store: gossip, size: 3, regroups: true},
 	{name: "store, mixed jobs, regrouped", store: shared, size: 3, mixed: true, regroups: true},
+	{name: "single, records, splay", store: local, size: 1, records: true, splay: 700},
 })
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.
@@ -82,7 +85,8 @@ func withVariants(list []scenario) []scenario {
 		if s.store == local || s.only != nil {
 			continue
 		}
-		if s.recordDelay = 2000; s.store == gossip {
+		s.records, s.recordDelay = true, 2000
+		if s.store == gossip {
 			s.name, s.elected = s.name+", elected", []election.Distribution{election.Spread, election.SingleLeader}[i%2]
 		} else {
 			s.name += ", slow records"

@@ -43,10 +43,11 @@ func timetable(period Time) core.Timetable {
 // job is a core.Job with what its processes do.
 type job struct {
 	core.Job
-	lasts  Time
-	fails  int  // one run in so many fails; 0: none
-	pinned bool // only one node may run it
-	second bool // only the second edition has it
+	lasts        Time
+	fails        int  // one run in so many fails; 0: none
+	pinned       bool // only one node may run it
+	preferLeader bool
+	second       bool // only the second edition has it
 
 	edited *core.Job // its settings in the second edition; nil: the same
 }
@@ -105,13 +106,14 @@ var standard = newJobSet([]chain{
 
 // jobSet is the configuration of a run.
 type jobSet struct {
-	chains  []chain
-	jobs    map[string]*job
-	chainOf map[string]*chain // by job
+	chains    []chain
+	jobs      map[string]*job
+	chainOf   map[string]*chain // by job
+	preferred []chain           // of PreferLeader jobs
 }
 
 func newJobSet(list []chain) jobSet {
-	s := jobSet{list, make(map[string]*job), make(map[string]*chain)}
+	s := jobSet{chains: list, jobs: make(map[string]*job), chainOf: make(map[string]*chain)}
 	for i := range list {
 		for _, j := range list[i].jobs {
 			if j.Deadline == 0 { // parallel runs share the others
@@ -150,7 +152,7 @@ func (n *node) configuration() (list []*core.Chain) {
 	for i := range n.chains {
 		c := &n.chains[i]
 		out := &core.Chain{Key: n.keyOf(c), Timetable: timetable(c.periods[n.edition]), Loaded: n.loaded,
-			SingleNode: n.store == local, MaxWaiting: maxWaiting}
+			SingleNode: n.store == local, MaxWaiting: maxWaiting, Splay: n.splay}
 		if c.jobs[0].second || n.regroups {
 			out.Loaded = max(n.loaded, n.reloaded)
 		}
@@ -178,5 +180,5 @@ func (n *node) configuration() (list []*core.Chain) {
 			list = append(list, out)
 		}
 	}
-	return list
+	return append(list, n.agent.preferredChains()...)
 }

@@ -58,6 +58,10 @@ type agent struct {
 	planned map[string]plan // by key
 	offered []core.Run      // the grants that it has proposed
 	watched map[string]int  // the revisions of the shared store that it has seen
+
+	outvoted, aloneSince Time
+	fallbacks            map[string]core.Fallback
+	memory               map[string][]byte // the states of the lane Alone
 }
 
 // plan says when a key was last planned.
@@ -69,7 +73,15 @@ func (a *agent) alive() bool { return a.node.agent == a }
 
 func (a *agent) clock() core.Clock { return core.Clock{Wall: a.now(), Uptime: a.time - a.booted} }
 
-func (a *agent) Role(_, job string) core.Role { return a.roles[job] }
+func (a *agent) Role(key, job string) core.Role {
+	switch {
+	case core.LaneOf(key) == core.Alone:
+		return core.Owner
+	case a.fallbacks[key].Active():
+		return core.Bystander
+	}
+	return a.roles[job]
+}
 
 func (a *agent) Presence(h core.Holder) core.Presence {
 	p := a.roster.Presence(h)
@@ -92,16 +104,6 @@ func (a *agent) Holders(Time) (holders []core.Holder) {
 func (a *agent) RecordDelay() Time { return a.recordDelay }
 
 func (a *agent) Heard(h core.Holder) { a.roster.Heard(h) }
-
-func (a *agent) OutvotedUntil() Time           { return 0 }
-func (a *agent) Fallback(string) core.Fallback { return core.Fallback{} }
-
-func (a *agent) Facts(_ core.Lane, job string) (facts core.JobFacts) {
-	for _, p := range a.pauses[job] {
-		facts.Pauses = append(facts.Pauses, p.Span)
-	}
-	return facts
-}
 
 // The agent stands between a store and the loop, so that the checks see each write.
 
@@ -133,6 +135,7 @@ func (n *node) boot() {
 		n.loaded, n.reloaded, n.emptied = n.now(), 0, n.time
 	}
 	a := &agent{node: n, booted: n.time, planned: make(map[string]plan), watched: make(map[string]int),
+		fallbacks: make(map[string]core.Fallback), memory: make(map[string][]byte),
 		roster: core.PresenceTracker{SilentAfter: silentAfter, GoneAfter: goneAfter}}
 	n.agent, a.loop = a, core.NewLoop(n.disk.holder, a, n.disk.journal, a.clock())
 	a.loop.Configure(n.configuration(), sizes[n.edition], a.clock())
@@ -141,9 +144,9 @@ func (n *node) boot() {
 		switch {
 		case e.Result != 0:
 		case i < 0:
-			a.end(e.Run, core.Lost)
+			a.end(e.Run, core.Lost, false)
 		case n.running[i].result != 0:
-			a.end(e.Run, n.running[i].result)
+			a.reap(n.running[i])
 		}
 	}
 	n.running = slices.DeleteFunc(n.running, func(p *process) bool { return p.result != 0 })
@@ -199,6 +202,7 @@ func (n *node) crash(down Time, d damage) {
 	if d >= diskOnly {
 		n.wiped, n.lostDisk[n.disk.holder] = n.time, true
 		n.disk = nil
+		n.loseRecords()
 	}
 	n.after(down, nil, n.boot)
 }
@@ -247,14 +251,16 @@ func (a *agent) carryOut(e core.Effects) (alive bool) {
 	}
 	if len(e.Start) > 0 && a.survives() {
 		for _, start := range e.Start {
-			a.disk.journal = append(a.disk.journal, start.Entry)
+			if core.LaneOf(start.Chain) != core.Alone {
+				a.disk.journal = append(a.disk.journal, start.Entry)
+			}
 		}
 		if a.store == local || a.oneIn(2) { // else the sync comes later
 			a.disk.synced = slices.Clone(a.disk.journal)
 		}
 		for _, entry := range e.Start {
 			if a.survives() {
-				a.start(entry.Entry)
+				a.start(entry)
 			} else {
 				a.interrupted[entry.Run] = true
 			}
@@ -288,18 +294,27 @@ type process struct {
 	ended     Time // 0: not yet, or by a power failure
 	seen      Time // the plan.order at which an agent learned of that
 	cancelled bool
+	noRetry   bool // its exit code is in retry.exceptCodes
+	agent     *agent
+	record    core.Record
+	arrived   [machines]arrival
 }
 
-func (a *agent) start(e core.Entry) {
-	p := &process{Entry: e, node: a.node, holder: a.disk.holder, plan: a.planned[e.Chain], away: a.away[a.index]}
+func (a *agent) start(e core.Start) {
+	p := &process{Entry: e.Entry, agent: a, node: a.node, holder: a.disk.holder, plan: a.planned[e.Chain], away: a.away[a.index]}
+	p.record = core.Record{Firing: e.Firing, Asked: e.Asked, Attempt: e.Attempt, Started: a.now(), Manual: e.Origin == core.Manual, Node: a.name}
+	if core.LaneOf(e.Chain) == core.Alone {
+		p.record.AloneSince = a.fallbacks[e.Job].AloneSince(a.loop, e)
+	}
 	a.started(p)
+	a.addRecord(p)
 	a.running = append(a.running, p)
 	j, result := a.jobs[e.Job], core.Succeeded
 	lasts := j.lasts
 	if a.mixed && a.time > relief {
 		lasts = 10
 	} else if j.fails > 0 && a.oneIn(j.fails) {
-		result = core.Failed
+		result, p.noRetry = core.Failed, a.records && a.oneIn(5)
 	}
 	a.after(lasts, nil, func() { p.end(result) })
 }
@@ -314,17 +329,30 @@ func (p *process) end(result core.Result) {
 		n.after(0, a, func() {
 			n.running = slices.DeleteFunc(n.running, func(other *process) bool { return other == p })
 			if p.holder == n.disk.holder {
-				a.end(p.Run, result)
+				a.reap(p)
 			}
 		})
 	}
 }
 
+// reap records the end of a process, and tells the loop.
+func (a *agent) reap(p *process) {
+	p.record.Result, p.record.Ended, p.record.NoRetry = p.result, a.now(), p.noRetry
+	p.arrived[a.index].end = a.time
+	if p.noRetry {
+		a.loop.PreventRetry(p.Run)
+	}
+	a.end(p.Run, p.result, p.noRetry)
+	if a.records && (a.regroups || a.wipes || a.jobs[p.Job].preferLeader) { // Work in another state may have waited for it.
+		a.touchStatesOf(p.Job)
+	}
+}
+
 // end adds the end of a run to the journal, without a sync.
-func (a *agent) end(run core.Run, result core.Result) {
+func (a *agent) end(run core.Run, result core.Result, noRetry bool) {
 	for i := range a.disk.journal {
 		if e := &a.disk.journal[i]; e.Run == run {
-			e.Result, e.EndedAt = result, a.now()
+			e.Result, e.EndedAt, e.NoRetry = result, a.now(), noRetry
 		}
 	}
 	if p := a.ran[run]; p != nil {

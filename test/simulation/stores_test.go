@@ -3,6 +3,8 @@ package simulation
 import (
 	"maps"
 	"slices"
+
+	"github.com/yacron2/yacron2/core"
 )
 
 // storeKind is where the nodes keep the states.
@@ -20,7 +22,15 @@ type stored struct {
 	revision int
 }
 
-func (a *agent) update(keys []string) {
+func (a *agent) update(all []string) {
+	var keys []string
+	for _, key := range all {
+		if core.LaneOf(key) == core.Alone {
+			a.updateAlone(key)
+		} else {
+			keys = append(keys, key)
+		}
+	}
 	if a.store == gossip {
 		a.gossip.Update(keys, a.clock())
 		return

@@ -54,7 +54,8 @@ type world struct {
 	trace  hash.Hash64
 
 	nodes  []*node
-	shared map[string]stored // the values of the shared store
+	shared map[string]stored     // the values of the shared store
+	recent map[string][]*process // the runs in the history, by job
 	cut    [machines + 1][machines + 1]bool
 	loss   int  // percent of the messages
 	lag    Time // of each message between two nodes
@@ -71,12 +72,15 @@ var verbose = os.Getenv("YACRON2_SIM_TRACE") != ""
 
 func simulate(s scenario, seed uint64) *world {
 	w := &world{scenario: s, checker: newChecker(), rand: rand.New(rand.NewPCG(seed, 1)), time: begin, rival: -1,
-		trace: fnv.New64a(), shared: make(map[string]stored)}
+		trace: fnv.New64a(), shared: make(map[string]stored), recent: make(map[string][]*process)}
 	if w.jobSet = standard; s.mixed {
 		w.jobSet = w.drawJobs()
 	}
 	if s.regroups {
 		w.jobSet = w.regrouped()
+	}
+	if s.records && s.store != local && !s.regroups && !s.ahead && !s.clocks {
+		w.jobSet = w.withPreferred()
 	}
 	var members []string
 	for i := range machines {

@@ -26,6 +26,9 @@ func (w *world) publish(by *node, outcomes []core.Outcome) {
 	for _, o := range outcomes {
 		w.note("outcome", by.name, o)
 		w.digest(by.name, o.Run, o.First, o.Count, int(o.Result), int(o.Cause), o.Final)
+		if w.jobs[o.Job].preferLeader {
+			continue
+		}
 		mayReport := func(a author) bool { return a.agent == by.agent || w.time >= a.at+w.recordDelay }
 		w.check(o.Result != core.Missed || slices.ContainsFunc(w.authors[o], mayReport), "reported before an earlier owner's record could arrive", o)
 		w.each(o, func(run core.Run) {
@@ -84,6 +87,7 @@ func (w *world) checkOutcome(run core.Run, o core.Outcome) {
 
 // finish runs the checks that need the whole run.
 func (w *world) finish() {
+	w.finishPreferred()
 	slices.SortFunc(w.processes, func(a, b *process) int {
 		return cmp.Or(cmp.Compare(a.plan.order, b.plan.order), cmp.Compare(a.Token, b.Token))
 	})
@@ -164,7 +168,9 @@ func (w *world) checkRound(c *chain, round core.Run) {
 		if j.second && (w.latest == 0 || round.Firing < calmFrom || w.fenced(round, 0)) || j.step() && (!began || w.fenced(round, 0)) {
 			continue
 		}
-		w.check(w.delivered[attempt(round, j.Name, 0)], "no outcome", first)
+		// After a lost state, a firing gets no outcome if the history has its run.
+		hasRecord := w.records && w.fenced(round, 0) && w.hasRun(j.Name, round.Firing)
+		w.check(w.delivered[attempt(round, j.Name, 0)] || hasRecord, "no outcome", first)
 		if !strict {
 			continue
 		}
@@ -180,4 +186,8 @@ func (w *world) checkRound(c *chain, round core.Run) {
 			w.check(o.Cause == core.LastFailed || o.Cause == core.Running && j.Concurrency != core.Allow, "not run", []any{first, o})
 		}
 	}
+}
+
+func (w *world) hasRun(job string, firing Time) bool {
+	return slices.ContainsFunc(w.processes, func(p *process) bool { return p.Job == job && p.Firing == firing })
 }

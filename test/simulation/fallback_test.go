@@ -1,0 +1,110 @@
+package simulation
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// This file adds PreferLeader jobs. They may run twice, so they have checks of their own.
+
+var preferred = []chain{
+	periodic(4000, &job{Job: core.Job{Name: "poll", Deadline: deadline}, lasts: 100, preferLeader: true}),
+	periodic(12_000, &job{
+		Job:   core.Job{Name: "insist", Deadline: deadline, Concurrency: core.Forbid, Retry: core.Retry{Maximum: 2, InitialDelay: 2500, MaximumDelay: 2500, Multiplier: 1}},
+		lasts: 800, fails: 2, preferLeader: true,
+	}),
+}
+
+// withPreferred adds those jobs. They stay out of jobSet.chains, which has the jobs that people operate.
+func (s jobSet) withPreferred() jobSet {
+	all := newJobSet(slices.Concat(s.chains, preferred))
+	all.chains, all.preferred = all.chains[:len(s.chains)], all.chains[len(s.chains):]
+	return all
+}
+
+func (n *node) sharedChain(c chain) *core.Chain {
+	return &core.Chain{Key: c.key(), Jobs: []*core.Job{&c.jobs[0].Job}, Timetable: timetable(c.periods[0]), Loaded: n.loaded, MaxWaiting: maxWaiting}
+}
+
+// preferredChains returns the chains of those jobs in both lanes.
+func (a *agent) preferredChains() (list []*core.Chain) {
+	for _, c := range a.preferred {
+		list = append(list, a.sharedChain(c))
+		if f := a.fallbacks[c.key()]; f.Used() {
+			list = append(list, f.Chain(a.sharedChain(c)))
+		}
+	}
+	return list
+}
+
+func (a *agent) Fallback(name string) core.Fallback { return a.fallbacks[name] }
+
+// fallBack begins or ends the use of the lane Alone.
+func (a *agent) fallBack(alone bool) {
+	for _, c := range a.preferred {
+		f := a.fallbacks[c.key()]
+		if f.Active() == alone {
+			continue
+		}
+		if alone {
+			f.Begin(a.loop, a.sharedChain(c), a.now())
+			a.aloneSince = a.time
+		} else {
+			f.End(a.loop, c.key(), a.now())
+		}
+		a.fallbacks[c.key()] = f
+		a.loop.Set(f.Chain(a.sharedChain(c)))
+		a.loop.Touch(c.key())
+	}
+	if alone && len(a.preferred) > 0 {
+		a.checkRunsAlone()
+	}
+}
+
+// updateAlone updates a state in memory.
+func (a *agent) updateAlone(key string) {
+	a.memory[key], _ = a.loop.Change(key, a.memory[key], 0, 0, a.clock())
+	a.planned[key] = plan{a.time, a.next()}
+	a.loop.Stored(key, a.clock())
+	a.after(0, a, func() {})
+}
+
+// checkRunsAlone checks that a firing has run if this agent has been awake and without a majority around its time.
+func (a *agent) checkRunsAlone() {
+	firing := every(a.chainOf["poll"].periods[0]).Prev(a.now() - electEvery)
+	// The shared state may still have been decided by a node that this one has heard in one direction.
+	decidedElsewhere := a.newest["poll"].Progress.Decided >= firing
+	if firing > max(a.aloneSince, a.frozen)+2*skew && !decidedElsewhere {
+		a.check(len(a.preferredRuns[core.Run{Job: "poll", Firing: firing, Attempt: 1}]) > 0, "not run without a majority", firing)
+	}
+}
+
+// startedPreferred checks that a node repeats an attempt only if it can't know of the earlier run.
+func (w *world) startedPreferred(p *process) {
+	key := core.Run{Job: p.Job, Firing: p.Firing, Attempt: p.Attempt}
+	for _, earlier := range w.preferredRuns[key] {
+		w.check(core.LaneOf(p.Chain) == core.Alone || core.LaneOf(earlier.Chain) == core.Alone || w.wiped != 0 || w.deaths > w.size/2, "twice", p.Run)
+		known := earlier.arrived[p.node.index].start
+		if p.Attempt > 1 { // Two nodes that have both run a firing both retry it.
+			known = 0
+			w.check(earlier.agent != p.agent || len(w.preferredRuns[attempt(key, p.Job, 1)]) > 1, "retried twice by one agent", p.Run)
+		}
+		w.check(known == 0 || !slices.Contains(w.recent[p.Job], earlier), "repeated although its record had arrived", p.Run)
+	}
+	if p.Attempt > 1 {
+		failed := func(before *process) bool { return before.result == core.Failed }
+		w.check(slices.ContainsFunc(w.preferredRuns[attempt(key, p.Job, p.Attempt-1)], failed), "retry without a failure", p.Run)
+	}
+	w.preferredRuns[key] = append(w.preferredRuns[key], p)
+}
+
+// finishPreferred checks that each firing of the calm phase has run once.
+func (w *world) finishPreferred() {
+	for _, c := range w.preferred {
+		for at := every(c.periods[0]).Next(calmFrom); at < calmTo; at += c.periods[0] {
+			run := core.Run{Job: c.key(), Firing: at, Attempt: 1}
+			w.check(len(w.preferredRuns[run]) == 1, "not run once", run)
+		}
+	}
+}
