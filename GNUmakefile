@@ -191,7 +191,7 @@ fuzz: ## Run each fuzz target for FUZZTIME
 	@GO='$(GO)' sh scripts/fuzz $(FUZZTIME) $(FUZZPKGS)
 
 .PHONY: sim
-sim: ## Simulate each scenario with SIM_RUNS seeds and print the speed; check the election with SIM_CHECKS random histories
+sim: ## Simulate each scenario with SIM_RUNS seeds and print its digest; check the election with SIM_CHECKS random histories
 	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -v -timeout 0 -run '^TestScenarios$$' ./test/simulation
 	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -timeout 0 -run '^Test(RandomRegrouping|Calendar|RandomPages)$$' ./scheduler ./scheduler/history/replication
 	$(GO) test -count=1 -timeout 0 ./election/... -rapid.checks=$(SIM_CHECKS)
