@@ -40,7 +40,7 @@ var mayImport = map[string][]string{
 	"agent/health":      {"api", "election", "internal/lists", "internal/shell"},
 	"agent/logging":     {"agent/config", "agent/feed", "api", "internal/safefile"},
 	"agent/drain":       {"election", "store", "internal/notify", "internal/retry"},
-	"agent/roster":      {"core/...", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/readfile", "internal/version", "internal/lists", "internal/safefile"},
+	"agent/roster":      {"core/...", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/readfile", "internal/timing", "internal/version", "internal/lists", "internal/safefile"},
 	"agent/apply":       {"agent/bundle", "agent/config", "api", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/lists"},
 	"agent/bundle":      {"agent/config", "api"},
 	"agent/peer":        {"agent/apply", "agent/config", "agent/roster", "api", "election", "gossip", "scheduler/...", "internal/lists"},

@@ -134,7 +134,9 @@ func valueText(text string) string {
 func reloadCommand(c *command) action {
 	c.describe("Reload the configuration", "[options]", `
 Reloads the agent's configuration and waits for the result. If there are errors,
-they are printed and nothing changes. Current runs keep their old definition.
+they are printed and nothing changes. Errors in applied jobs keep the jobs
+unchanged, but let the host's settings load. Current runs keep their old
+definition.
 
 Exit codes: 0 reloaded, 1 invalid configuration or the request failed, 2 invalid
 usage.`)
