@@ -138,7 +138,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 func ignoredTexts(warnings []api.Problem) (texts []string) {
 	for _, w := range warnings {
 		if w.Ignored && len(texts) < listedNotes {
-			texts = append(texts, "Not in effect: "+cmp.Or(w.File, w.Key)+textIf(w.Line > 0, fmt.Sprint(":", w.Line))+": "+w.Message+prefixed("; ", w.Hint)+".")
+			texts = append(texts, "Not in effect: "+cmp.Or(w.File, w.Key)+textIf(w.Line > 0, fmt.Sprint(":", w.Line))+prefixed(", job ", w.Job)+": "+w.Message+prefixed("; ", w.Hint)+".")
 		}
 	}
 	return texts

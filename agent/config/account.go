@@ -84,15 +84,16 @@ func (b *jobBuilder) account() {
 }
 
 // disable disables a job that cannot run on this machine as it is now. The agent reads
-// the configuration again when an account appears.
+// the configuration again when the account or the file appears.
 func (b *jobBuilder) disable(n *node, key, reason string, cause error) {
 	if cause != nil && !errors.Is(cause, errNoEntry) {
 		reason = "the " + key + " " + quote(n.text) + " cannot be looked up: " + cause.Error()
 	}
+	warning := Diagnostic{Severity: Warning, Key: key, Message: reason + ": the job is disabled", Ignored: b.job.Enabled}
 	if b.job.Enabled {
 		b.job.Enabled, b.job.DisabledReason = false, reason
 	}
-	b.warn(n.pos, key, reason+": the job is disabled", "")
+	b.add(n.pos, warning)
 }
 
 // AccountsReturned reports whether a missing user or group that disabled a job or a crontab now

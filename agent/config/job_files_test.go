@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -25,6 +26,9 @@ func TestUnusableFileDisablesOnlyItsJobsAtTheStart(t *testing.T) {
 			if j.Enabled || !strings.Contains(j.DisabledReason, cause) {
 				t.Errorf("%s: enabled %v, because %q", keys, j.Enabled, j.DisabledReason)
 			}
+		}
+		if !slices.ContainsFunc(diags, func(d Diagnostic) bool { return d.Ignored }) {
+			t.Errorf("%s: status would not show it: %v", keys, diags)
 		}
 		if AccountsReturned(cfg) {
 			t.Errorf("%s: it counts as an account that has returned", keys)
