@@ -190,6 +190,12 @@ func (s *State) returnRoundsToBacklog(t Schedule, period Span) {
 }
 
 // undoRewind returns to an earlier position if the clock leaps over it, because then the step back was the mistake.
+//
+// Take a state that was rewound from 12:00 to 09:00, and a clock that now shows 12:30. There are three ways to get there:
+//
+//   - The clock has run normally, and the firings up to 12:00 were decided on the way. The position is just dropped.
+//   - The clock was corrected. Those firings are overdue, but were decided before the rewind, so returnTo passes over them.
+//   - The clock was right for long enough to be trusted, and then the agent was down. Those firings were really missed.
 func (p *planner) undoRewind() {
 	s, repair, now := &p.state, &p.state.Clocks, p.in.Now
 	settled := repair.Trusted || len(repair.Rewinds) == 0
@@ -215,7 +221,9 @@ func (p *planner) undoRewind() {
 	}
 }
 
-// returnTo passes over the overdue firings up to a position. They keep what was first decided about them.
+// returnTo passes over the overdue firings up to a position. They keep what was first decided about them,
+// and get no second outcome. The exception is a record of missed firings that the history has withdrawn because one of them
+// ran after the rewind: it is written again for the rest. If the schedule was edited meanwhile, only Progress moves.
 func (p *planner) returnTo(position Position) {
 	s, repair, t := &p.state, &p.state.Clocks, p.chain.Timetable
 	recordWasWithdrawn := repair.RecordedAsMissed.Has(s.Progress.Decided)

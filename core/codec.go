@@ -13,6 +13,8 @@ import (
 //  1. One release reads both formats. It writes each state in the format in which it has read it, and new ones in the old.
 //  2. The next release writes the new format, with the next number in its first byte. It still reads the old one.
 //
+// A new Cause needs no new format. The previous version keeps its number, but explains it with a wrong sentence.
+//
 // A field that is no longer needed stays in the encoding, with a value that is harmless for the previous version.
 
 // format is the first byte of an encoded state.

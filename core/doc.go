@@ -44,6 +44,8 @@
 //   - Pauses. If one is late, a firing runs that was meant to be skipped.
 //   - Firings that were decided in another lane, or in a state that was lost. If those are late, a PreferLeader firing or
 //     retry runs again. After a loss, the [Fence] keeps a Leader firing from that, and only its record is coarser.
+//   - Firings that have run while this state lacked their job, and so need no outcome here. If those are late, they get
+//     one besides their run.
 //   - Runs in progress that the state does not show. If those are late, Forbid allows one overlap.
 //   - The end of a run whose holder is gone. Without it, the run counts as lost.
 //   - The newest result, for onlyIfLastSucceeded. The state has its own failures, so a late record matters only for runs
@@ -56,6 +58,7 @@
 //   - Chain: a job with a schedule and all steps after it. A job without steps is a chain of one.
 //   - First job: a job of a chain that has the schedule. Step: a job with "after".
 //   - Timetable: a schedule with its checksum.
+//   - Splay: a fixed delay between the time of a firing and when it becomes due.
 //   - State: what the nodes agree on about a chain. Copy: a state as one node last saw it.
 //   - Lane: the store that has a state: the cluster's, this node's disk, or memory.
 //   - Fallback: the time in which a node plans a chain in memory, because it has no majority.

@@ -125,10 +125,5 @@ func (l *Loop) startedInOtherLane(t *trackedChain, s Start) bool {
 			return true
 		}
 	}
-	for r := range l.cluster.Facts(t.chain.lane(), s.Job).all {
-		if r.Firing == s.Firing {
-			return true
-		}
-	}
-	return false
+	return l.cluster.Facts(t.chain.lane(), s.Job).hasRun(s.Firing)
 }

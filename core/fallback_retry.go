@@ -56,13 +56,15 @@ func borrowedRetryIsReturned(c *candidate) verdict {
 	return undecided
 }
 
-// waitsForBorrowedRetry lets a retry in the shared state wait while this node has borrowed it, or another one runs it.
+// waitsForBorrowedRetry lets a retry in the shared state wait while this node has borrowed it, or any node runs it.
 func waitsForBorrowedRetry(c *candidate) bool {
 	if c.chain.lane() != Shared || !c.work.isRetry() {
 		return false
 	}
-	running := newestAloneAttempt(c.in.Facts[c.work.Job].Running, c.round, c.work)
-	return c.isBorrowed() || running != nil && running.Contact != NoContact
+	facts := c.in.Facts[c.work.Job]
+	running := newestAloneAttempt(facts.Running, c.round, c.work)
+	runsOnLiveNode := running != nil && (running.Contact != NoContact || facts.RunsHere)
+	return c.isBorrowed() || runsOnLiveNode
 }
 
 // skipAttemptsMadeAlone moves a waiting retry of the shared state past the attempts that ran in the lane Alone. They get

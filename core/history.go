@@ -96,7 +96,8 @@ func (f JobFacts) hasUnsharedManualRun() bool {
 	return slices.ContainsFunc(f.Running, func(r Record) bool { return r.Manual && r.isUnseenIn(Shared) })
 }
 
-// firingsWithRuns returns the single firings for which one of some jobs has run, under whichever state.
+// firingsWithRuns returns the firings for which one of some jobs has run. It leaves out the runs that stand for a whole
+// period, which periodsDecidedInOtherLanes returns.
 func (p *planner) firingsWithRuns(jobs ...string) (firings []Time) {
 	for _, job := range jobs {
 		for r := range p.in.Facts[job].all {
@@ -108,9 +109,14 @@ func (p *planner) firingsWithRuns(jobs ...string) (firings []Time) {
 	return firings
 }
 
-// hasRecordedRun reports whether the history shows a run of a job for a firing.
-func (p *planner) hasRecordedRun(job string, firing Time) bool {
-	return slices.Contains(p.firingsWithRuns(job), firing)
+// hasRun reports whether the history shows a run for a firing, under whichever state.
+func (f JobFacts) hasRun(firing Time) bool {
+	for r := range f.all {
+		if r.Firing == firing {
+			return true
+		}
+	}
+	return false
 }
 
 // periodsDecidedInOtherLanes returns the periods in which all firings of some jobs were decided in another lane, by
@@ -166,9 +172,11 @@ func (p *planner) recordedEnd(round *Round, w *Work) *Record {
 // firing does that, and for a job without steps any manual run that succeeds.
 func (p *planner) retryResolvedAt(job string, firing Time) (at Time) {
 	facts := p.in.Facts[job]
-	requestsGoElsewhere := p.chain.lane() == Alone || p.chain.Timetable.isNever()
+	// A state without firings may be in a lane that its chain has left. If the chain merely has no schedule, its own state
+	// has seen the same requests, and comes to the same result.
+	requestsMayGoElsewhere := p.chain.lane() == Alone || p.chain.Timetable.isNever()
 	for r := range facts.all {
-		if requestsGoElsewhere && r.Firing == firing {
+		if requestsMayGoElsewhere && r.Firing == firing {
 			at = max(at, r.Asked)
 		}
 	}
@@ -176,7 +184,7 @@ func (p *planner) retryResolvedAt(job string, firing Time) (at Time) {
 		return at
 	}
 	last := facts.Ended[len(facts.Ended)-1]
-	inOtherLane := requestsGoElsewhere || last.AloneSince != 0
+	inOtherLane := requestsMayGoElsewhere || last.AloneSince != 0
 	if inOtherLane && last.Manual && last.Result == Succeeded {
 		at = max(at, last.Ended)
 	}

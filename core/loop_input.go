@@ -13,7 +13,8 @@ type Cluster interface {
 	Heard(Holder)
 	// OutvotedUntil returns Input.OutvotedUntil for the shared lane.
 	OutvotedUntil() Time
-	// Facts returns the pauses and records of a job, for a plan in a lane.
+	// Facts returns the pauses and records of a job, for a plan in a lane. If they have a run that is unseen in that
+	// lane, the implementation must call Loop.Touch when the run ends.
 	Facts(lane Lane, job string) JobFacts
 	// Fallback returns that of the chain with a name. It is zero for a chain that never needed one.
 	Fallback(name string) Fallback

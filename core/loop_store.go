@@ -68,8 +68,9 @@ func (l *Loop) Rewrite(key string) {
 	k.mustWrite, k.changed = true, true
 }
 
-// Change returns the value that is to replace the stored one. It has no effects: they follow in Stored. fence is not 0
-// if the store may have lost writes up to that instant. The error is ErrFormat, and the store must then write nothing.
+// Change returns the value that is to replace the stored one. It starts and records nothing: Stored does that.
+// fence is not 0 if the store may have lost writes up to that instant. The error is ErrFormat,
+// and the store must then write nothing.
 func (l *Loop) Change(key string, value []byte, fence Time, leaseToken uint64, now Clock) (next []byte, err error) {
 	l.setClock(now)
 	k := l.tracked(key)

@@ -167,7 +167,7 @@ func (c *candidate) ranInAnotherState() bool {
 	if len(c.round.Work) == 1 || w.isRetry() || repeatsOnPurpose {
 		return false
 	}
-	return w.BeforeJoining || w.isScheduled() && c.hasRecordedRun(w.Job, firing)
+	return w.BeforeJoining || w.isScheduled() && c.in.Facts[w.Job].hasRun(firing)
 }
 
 // Retention is how long the state of a removed chain is kept, in case a node still has the chain.

@@ -121,7 +121,7 @@ func (p *planner) hasCertainlyNotRun(q Request) bool {
 		return true
 	}
 	callerHasChecked := q.Action == StartRound || q.PassedOver && q.Firing > s.Fence.UpTo
-	return callerHasChecked && !p.hasRecordedRun(q.Job, q.Firing) // It may have run since that check.
+	return callerHasChecked && !p.in.Facts[q.Job].hasRun(q.Firing) // It may have run since that check.
 }
 
 // roundHasReached implements "a backfill of a step passes no approval, and no job that has yet to end".

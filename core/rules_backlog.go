@@ -89,7 +89,7 @@ func dropPaused(b trimmer) {
 		return
 	}
 	for _, pause := range b.pauses(b.policy.Name) {
-		b.drop(pause, skipped(Paused))
+		b.drop(Span{pause.First - b.chain.Splay, pause.Last - b.chain.Splay}, skipped(Paused))
 	}
 }
 

@@ -162,7 +162,7 @@ func upstreamDidNotSucceed(c *candidate) verdict {
 
 // wasPausedWhenDue implements "the firings in a pause are skipped, and not caught up".
 func wasPausedWhenDue(c *candidate) verdict {
-	if c.work.isScheduled() && c.isPaused(c.job.Name, c.round.Firing) {
+	if c.work.isScheduled() && c.isPaused(c.job.Name, c.chain.dueAt(c.round.Firing)) {
 		return skipped(Paused)
 	}
 	return undecided

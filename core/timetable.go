@@ -45,6 +45,7 @@ type Timetable struct {
 // another lane.
 var Never = Timetable{never{}, 1}
 
+// isNever reports whether a state with this timetable gets no new firings, for any of those reasons.
 func (t Timetable) isNever() bool { return t.Sum == Never.Sum }
 
 // sameExceptForDates reports whether the timetable with another sum differs at most in its excepted dates.

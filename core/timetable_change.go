@@ -126,7 +126,7 @@ func (p *planner) recordTimeWithoutJob(upTo Time) {
 	removed := p.state.Progress.Decided
 	loaded := sooner(p.chain.LoadedBeforeRestart, p.chain.Loaded)
 	loaded = max(removed, min(loaded, upTo))
-	p.recordUnplanned(removed, loaded, skipped(Changed))
+	p.recordUnplanned(max(removed, p.state.Fence.UpTo), loaded, skipped(Changed)) // Behind a fence, it would raise an alarm.
 	p.recordUnplanned(loaded, upTo, missed(JobMissing))
 }
 
@@ -156,8 +156,12 @@ func (p *planner) recordUnplanned(after, upTo Time, v verdict) {
 		for _, period := range p.periodsDecidedInOtherLanes(job) {
 			due.cut(t, period.First, period.Last)
 		}
-		for _, firing := range p.firingsWithRuns(job) {
-			due.cut(t, 0, firing) // The state that granted it has also decided the earlier ones.
+		for r := range p.in.Facts[job].all {
+			from := r.Firing
+			if r.Asked == 0 && r.AloneSince == 0 {
+				from = 0 // The state that scheduled this run has also decided the earlier firings.
+			}
+			due.cut(t, from, r.Firing)
 		}
 		for _, a := range p.state.Assignments {
 			if job == p.chain.name() && a.Chain != p.chain.Key {

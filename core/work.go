@@ -24,7 +24,7 @@ type Work struct {
 	RetryDelays Time
 	// AfterSum is a checksum of Job.After from when the work was added. It reveals an edit of that list.
 	AfterSum uint32
-	// NoRetry says that no attempt follows this one, whatever the job allows.
+	// NoRetry says that no attempt follows this one, whatever the job allows. One cause is that a newer firing has started.
 	NoRetry bool
 	// Replacing says that runs were cancelled for this work. It then waits for their end, also under another owner.
 	Replacing bool

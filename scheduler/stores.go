@@ -39,11 +39,12 @@ type stores struct {
 	coordinator   Coordinator
 	local, memory *store.Local
 
-	updates  int       // of the shared store, under way
-	granting int       // those that began while this node could grant work
-	waiting  time.Time // since when no write is known to have succeeded; zero: the last update has
-	stalled  bool      // for longer than stallLimit
-	failure  error     // of the last update that failed
+	updates   int       // of the shared store, under way
+	granting  int       // those that began while this node could grant work
+	waiting   time.Time // since when no write is known to have succeeded; zero: the last update has
+	stalled   bool      // for longer than stallLimit
+	failure   error     // of the last update that failed
+	failedKey string    // its key
 
 	stateErrors map[string]error // by key; see noteStateError
 	// leaseToken is the highest fencing token in the shared states. A node without the lease uses it for its grants.
@@ -163,21 +164,29 @@ func (s *stores) updateShared(keys []string) {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		s.concluded(keys, errs)
-		outage := slices.IndexFunc(errs, func(err error) bool { return !concernsOneState(err) })
-		if outage < 0 || slices.Contains(errs, nil) {
-			s.waiting, s.failure = time.Time{}, nil
-		} else if d.ctx.Err() == nil {
-			if s.failure == nil {
-				d.log.Info("cannot write to the cluster's store; trying again", "error", errs[outage])
-			}
-			s.failure = errs[outage]
-		}
+		s.noteOutage(keys, errs)
 		s.watchStall()
 		s.carryOut() // here, so that no grant waits for another goroutine
 		s.updates, s.granting = s.updates-1, s.granting-granting
 		d.mu.announce()
 		d.wakeLoop()
 	})
+}
+
+// noteOutage notes whether the shared store works, after an update.
+func (s *stores) noteOutage(keys []string, errs []error) {
+	failed := slices.IndexFunc(errs, func(err error) bool { return !concernsOneState(err) })
+	// A refused key is no outage. It is also no proof that another key can be written again.
+	onlyRefusals := failed < 0 && (s.failure == nil || slices.Contains(keys, s.failedKey))
+	switch {
+	case slices.Contains(errs, nil) || onlyRefusals:
+		s.waiting, s.failure = time.Time{}, nil
+	case failed >= 0 && s.d.ctx.Err() == nil:
+		if s.failure == nil {
+			s.d.log.Info("cannot write to the cluster's store; trying again", "error", errs[failed])
+		}
+		s.failure, s.failedKey = errs[failed], keys[failed]
+	}
 }
 
 // change is the store.Change of all stores.

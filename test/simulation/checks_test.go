@@ -219,7 +219,7 @@ func (w *world) started(p *process) {
 		mayWait := func(j *core.Job) bool { return queues(j) || j.Concurrency == core.Replace }
 		w.check(j.step() || j.ever(mayWait) || n.now() <= run.Firing+deadline, "after the deadline", run)
 		w.check(j.step() || !slices.ContainsFunc(n.pauses[j.Name], func(x pause) bool {
-			return x.heard != 0 && x.heard < p.plan.at && x.First <= run.Firing && run.Firing <= min(x.Last, w.pauseEnd(j.Name, x.First))
+			return x.heard != 0 && x.heard < p.plan.at && x.First <= run.Firing+w.splay && run.Firing+w.splay <= min(x.Last, w.pauseEnd(j.Name, x.First))
 		}), "ran in a pause", run)
 	}
 	w.checkOrder(p, j, q)

@@ -79,7 +79,7 @@ func (w *world) checkOutcome(run core.Run, o core.Outcome) {
 		w.check(w.time+2*skew > run.Firing+deadline || w.store == local && o.Cause == core.Down, "missed before the deadline", o)
 		w.check(j.ever(func(j *core.Job) bool { return j.OnMissed == core.Skip || j.MissedWithin > 0 }), "missed although it catches up", o)
 	case o.Cause == core.Paused:
-		w.check(within(w.paused[run.Job], run.Firing-skew, run.Firing) || w.ahead, "paused without a pause", o)
+		w.check(within(w.paused[run.Job], run.Firing+w.splay-skew, run.Firing+w.splay) || w.ahead, "paused without a pause", o)
 	case j.edited == nil:
 		w.checkCause(run, o, j)
 	}
