@@ -94,7 +94,7 @@ var mayImport = map[string][]string{
 	"test/openapi":        {},
 	"internal/readfile":   {},
 	"internal/version":    {},
-	"internal/pki":        {"internal/safefile"},
+	"internal/pki":        {},
 	"internal/safefile":   {},
 	"test/onethread":      {},
 	"test/smtptest":       {},

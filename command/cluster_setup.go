@@ -23,6 +23,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/bind"
 	"github.com/yacron2/yacron2/internal/pki"
+	"github.com/yacron2/yacron2/internal/safefile"
 )
 
 const (
@@ -149,7 +150,11 @@ func (s *nodeSetup) file(base, extension string) string {
 // bind checks that the configuration file can be written, and opens the node's port.
 func (s *nodeSetup) bind() (net.Listener, error) {
 	if s.cfg.Cluster == nil {
-		probe, err := os.CreateTemp(s.ConfigDirs[len(s.ConfigDirs)-1], ".yacron2-")
+		dir := s.ConfigDirs[len(s.ConfigDirs)-1]
+		if err := safefile.Check(dir); err != nil {
+			return nil, err
+		}
+		probe, err := os.CreateTemp(dir, ".yacron2-")
 		if err != nil {
 			return nil, failf("cannot write to the configuration directory: %v", errors.Unwrap(err))
 		}
@@ -237,6 +242,9 @@ func (s *nodeSetup) writeApply(c *command) error {
 	text := fmt.Sprintf("# The SSH keys in this file may define the jobs with `yacron2 apply`.\napply:\n  signers: %q\n", filepath.Base(signers))
 	if s.applyID != "" {
 		text += fmt.Sprintf("  cluster: %q\n", s.applyID)
+	}
+	if err := safefile.Check(signers); err != nil {
+		return err
 	}
 	if err := pki.WriteFile(signers, s.signers, 0o644); err != nil {
 		return err

@@ -7,8 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-
-	"github.com/yacron2/yacron2/internal/safefile"
 )
 
 const (
@@ -48,11 +46,8 @@ func WriteFile(name string, data []byte, mode fs.FileMode) error {
 
 // ReplaceFile replaces name by a complete new file, which write fills. After an error, an existing file is unchanged.
 // The content is synced before the rename: otherwise a crash could leave an empty file under the final name.
+// A link at name is replaced. The caller checks those in its directory, with package safefile.
 func ReplaceFile(name string, mode fs.FileMode, write func(io.Writer) error) (err error) {
-	parent, _ := filepath.Split(name) // The rename replaces a link at the name itself.
-	if err := safefile.Check(parent); err != nil {
-		return err
-	}
 	f, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*")
 	if err != nil {
 		return &fs.PathError{Op: "write", Path: name, Err: errors.Unwrap(err)} // without the temporary name

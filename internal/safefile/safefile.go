@@ -3,6 +3,7 @@
 package safefile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -83,7 +84,8 @@ func OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
 
 // MkdirAll is os.MkdirAll after Check.
 func MkdirAll(dir string, mode fs.FileMode) error {
-	if err := Check(dir); err != nil {
+	// filepath.Join cleans the paths of the files in it, which changes the meaning of ".." after a link.
+	if err := cmp.Or(Check(dir), Check(filepath.Clean(dir))); err != nil {
 		return err
 	}
 	return os.MkdirAll(dir, mode)

@@ -1,0 +1,29 @@
+//go:build unix
+
+package command
+
+import (
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+func TestOwnerTokenIsTheDefault(t *testing.T) {
+	socket := filepath.Join(t.TempDir(), "s")
+	listener, err := net.Listen("unix", socket)
+	testutil.Must(t, err)
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		http.Error(w, "got "+r.Header.Get("Authorization"), http.StatusInternalServerError)
+	})}
+	go server.Serve(listener)
+	defer server.Close()
+	testutil.Must(t, os.WriteFile(socket+".token", []byte("owner_secret\n"), 0o600))
+	env := map[string]string{envAddress: "unix://" + socket}
+	run(t, env, "reload").expect(t, exitFailed, nil, []string{"got Bearer owner_secret"})
+	env[envToken] = "other"
+	run(t, env, "reload").expect(t, exitFailed, nil, []string{"got Bearer other"})
+}
