@@ -84,13 +84,16 @@ func (a *agent) checkRunsAlone() {
 func (w *world) startedPreferred(p *process) {
 	key := core.Run{Job: p.Job, Firing: p.Firing, Attempt: p.Attempt}
 	for _, earlier := range w.preferredRuns[key] {
-		w.check(core.LaneOf(p.Chain) == core.Alone || core.LaneOf(earlier.Chain) == core.Alone || w.wiped != 0 || w.deaths > w.size/2, "twice", p.Run)
-		known := earlier.arrived[p.node.index].start
-		if p.Attempt > 1 { // Two nodes that have both run a firing both retry it.
-			known = 0
-			w.check(earlier.agent != p.agent || len(w.preferredRuns[attempt(key, p.Job, 1)]) > 1, "retried twice by one agent", p.Run)
+		alone := core.LaneOf(p.Chain) == core.Alone
+		stateMayBeLost := w.wiped != 0 || w.deaths > w.size/2
+		w.check(alone || earlier.record.AloneSince != 0 || stateMayBeLost, "twice", p.Run)
+
+		arrived := earlier.arrived[p.node.index]
+		known := arrived.start != 0
+		if p.Attempt > 1 { // A node that has run the firing alone retries it, whatever others have done.
+			known = !alone && earlier.record.AloneSince != 0 && arrived.end != 0 && arrived.end < p.plan.at
 		}
-		w.check(known == 0 || !slices.Contains(w.recent[p.Job], earlier), "repeated although its record had arrived", p.Run)
+		w.check(!known || !slices.Contains(w.recent[p.Job], earlier), "repeated although its record had arrived", p.Run)
 	}
 	if p.Attempt > 1 {
 		failed := func(before *process) bool { return before.result == core.Failed }
@@ -106,5 +109,14 @@ func (w *world) finishPreferred() {
 			run := core.Run{Job: c.key(), Firing: at, Attempt: 1}
 			w.check(len(w.preferredRuns[run]) == 1, "not run once", run)
 		}
+	}
+}
+
+// interruptRetries takes the store away for the time in which the first retry of a firing may be due.
+func (w *world) interruptRetries() {
+	period := w.chainOf["insist"].periods[0]
+	for at := every(period).Next(faultsFrom); at < faultsTo; at += period {
+		w.at(at+w.upTo(2500), func() { w.partition(1 << storeAt) })
+		w.at(at+3000+w.upTo(5000), w.heal)
 	}
 }

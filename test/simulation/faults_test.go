@@ -77,6 +77,7 @@ var scenarios = withVariants([]scenario{
 	{name: "gossip, regrouped", store: gossip, size: 3, regroups: true},
 	{name: "store, mixed jobs, regrouped", store: shared, size: 3, mixed: true, regroups: true},
 	{name: "single, records, splay", store: local, size: 1, records: true, splay: 700},
+	{name: "store, records, down during retries", store: shared, size: 2, records: true, only: (*world).interruptRetries},
 })
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.

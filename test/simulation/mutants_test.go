@@ -67,7 +67,7 @@ var mutants = []mutant{
 	{"scheduleCountsFrom", "return p.chain.Loaded - 5000", "single"},
 	{"addOutcome", "if !final { return }", "single"},
 	{"pauses", "return nil", "store"},
-	{"skipAttemptsMadeAlone", "return", recorded},
+	{"skipAttemptsMadeAlone", "return", "store, records, down during retries"},
 
 	// The loop.
 	{"backOff", "if t := l.chains[key]; t != nil && t.decision != nil { l.act(t) }", "store"},

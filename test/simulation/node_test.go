@@ -295,13 +295,12 @@ type process struct {
 	seen      Time // the plan.order at which an agent learned of that
 	cancelled bool
 	noRetry   bool // its exit code is in retry.exceptCodes
-	agent     *agent
 	record    core.Record
 	arrived   [machines]arrival
 }
 
 func (a *agent) start(e core.Start) {
-	p := &process{Entry: e.Entry, agent: a, node: a.node, holder: a.disk.holder, plan: a.planned[e.Chain], away: a.away[a.index]}
+	p := &process{Entry: e.Entry, node: a.node, holder: a.disk.holder, plan: a.planned[e.Chain], away: a.away[a.index]}
 	p.record = core.Record{Firing: e.Firing, Asked: e.Asked, Attempt: e.Attempt, Started: a.now(), Manual: e.Origin == core.Manual, Node: a.name}
 	if core.LaneOf(e.Chain) == core.Alone {
 		p.record.AloneSince = a.fallbacks[e.Job].AloneSince(a.loop, e)
