@@ -87,6 +87,7 @@ func (a applyAdapter) try(files *config.Bundle) (*config.Config, config.Diagnost
 	}
 	s := sources(a.opts)
 	s.Applied, s.Trial = func(string) (*config.Bundle, error) { return files, nil }, true
+	s.Worker = workerIn(a.members)
 	return config.Load(s)
 }
 
@@ -97,31 +98,27 @@ func (a applyAdapter) clusterID() string {
 	return a.members.ID()
 }
 
-// cluster lists the peers of gossip, and the members that this node has no session with because one has no vote.
+// cluster lists the peers of gossip, and the members on version 0.3 that this node has no session with.
 func (a applyAdapter) cluster() (c apply.Cluster) {
 	if a.config.Load().Cluster == nil {
 		return c
 	}
-	status, voters := a.members.Status(), 0
+	status := a.members.Status()
 	c.Needed, c.NoVote = 1, status.NoVote != ""
-	if view := a.view(); view != nil && !c.NoVote {
-		c.Needed = view.Quorum() - 1
+	if view := a.view(); view != nil {
+		c.Needed, c.NoVote = view.VotersNeeded(), c.NoVote || view.Worker()
 		for _, p := range view.Peers() {
 			if p.Status != election.StatusSelf && p.Status != election.StatusConflict {
-				c.Peers = append(c.Peers, apply.Peer{Name: cmp.Or(p.NodeName, p.Host), Vote: true, Reachable: p.Status.Fresh()})
+				c.Peers = append(c.Peers, apply.Peer{
+					Name: cmp.Or(p.NodeName, p.Host), Vote: !p.Worker, Worker: a.members.IsWorker(p.NodeName), Reachable: p.Status.Fresh(),
+				})
 			}
 		}
 	}
 	for _, m := range status.Members {
-		if m.Vote {
-			voters++
-		}
-		if m.Name != a.node() && (c.NoVote || !m.Vote) {
+		if a.members.Outside(m.Name) {
 			c.Peers = append(c.Peers, apply.Peer{Name: m.Name, Vote: m.Vote, Reachable: true, Assumed: true})
 		}
-	}
-	if c.NoVote {
-		c.Needed = election.Quorum(voters)
 	}
 	return c
 }

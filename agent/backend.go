@@ -86,6 +86,17 @@ func samePeers(before, next *config.Cluster) bool {
 type jobSet struct {
 	id   string
 	jobs []*scheduler.Job
+
+	appliedID string // see config.Config
+	empty     bool   // no job is shared
+}
+
+func jobSetOf(cfg *config.Config) jobSet {
+	return jobSet{id: cfg.JobSetID, jobs: cfg.Jobs, appliedID: cfg.AppliedID, empty: !cfg.HasSharedJobs()}
+}
+
+func (s jobSet) forGossip() gossip.JobSet {
+	return gossip.JobSet{ID: s.id, AppliedID: s.appliedID, Empty: s.empty}
 }
 
 // backendPlan describes a backend to run.

@@ -24,8 +24,8 @@ func (a *Agent) askArchive(ctx context.Context, node string, q archive.Request) 
 	return a.peers.Archive(ctx, node, q)
 }
 
-func (a *Agent) answerPeer(request json.RawMessage) (json.RawMessage, error) {
-	return a.peerServer.Answer(request)
+func (a *Agent) answerPeer(from string, request json.RawMessage) (json.RawMessage, error) {
+	return a.peerServer.Answer(from, request)
 }
 
 func (a *Agent) signers() (file []byte, cluster string, err error) { return a.applied.Signers() }

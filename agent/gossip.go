@@ -49,7 +49,7 @@ func (b *gossipBackend) Adopt(plan *backendPlan, set jobSet) {
 	}
 	b.SetPeers(next.Gossip.Peers, plan.pinned)
 	b.SetTags(next.Tags)
-	b.SetJobSet(set.id)
+	b.SetJobSet(set.forGossip())
 }
 
 func (b *gossipBackend) PrepareHandover() { b.handingOver.Store(true) }
@@ -67,7 +67,13 @@ func (b *gossipBackend) Stop(ctx context.Context) error {
 
 func (b *gossipBackend) RosterState() roster.Cluster {
 	v := b.View()
-	return roster.Cluster{Leads: v.IsLeader(), Agreed: v.MutualAgreeing(), Store: b.StoreMembers()}
+	c := roster.Cluster{Leads: v.IsLeader(), Agreed: v.MutualAgreeing(), Store: b.StoreMembers()}
+	for _, p := range v.Peers() {
+		if p.Status.Fresh() {
+			c.Connected = append(c.Connected, p.NodeName)
+		}
+	}
+	return c
 }
 
 func (b *gossipBackend) RemoveNode(ctx context.Context, node string, force bool) (behind []string, err error) {
@@ -122,6 +128,7 @@ func (b *backends) newGossip(cluster *config.Cluster, pinned *gossip.Pinned, set
 	if err != nil {
 		return nil, err
 	}
+	m.SetJobSet(set.forGossip())
 	b.drains.Attach(m.SetDrained)
 	return &gossipBackend{Manager: m, log: b.log, settings: b.membership.settings, members: b.membership.roster, node: b.node}, nil
 }

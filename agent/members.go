@@ -34,7 +34,7 @@ type membershipConfig struct {
 
 	// These are Reseat, Answer and Signers of roster.Config.
 	changed func(context.Context)
-	answer  func(request json.RawMessage) (json.RawMessage, error)
+	answer  func(from string, request json.RawMessage) (json.RawMessage, error)
 	signers func() (file []byte, cluster string, err error)
 }
 
@@ -89,7 +89,7 @@ func newRoster(b *base, c membershipConfig, settings *store.Settings) *roster.No
 // outdated reports whether the roster has another seat than the one in effect. It needs no lock.
 func (m *membership) outdated() bool { return !m.roster.Seat().Equal(*m.voting.seat.Load()) }
 
-// update takes the roster's seat, and opens the replica if that has a vote. After an error the old seat stays.
+// update takes the roster's seat, and opens the replica if that is of a member. After an error the old seat stays.
 func (m *membership) update(cfg *config.Config) error {
 	before := m.voting.seat.Swap(new(m.roster.Seat()))
 	err := m.prepareVoting(cfg, m.node())
@@ -104,9 +104,11 @@ func (m *membership) configure(cfg *config.Config, node string) {
 	var o roster.Options
 	if advertised(cfg) {
 		o = roster.Options{Node: node, Address: cfg.Cluster.Gossip.Advertise, JobSet: cfg.JobSetID, Distribution: string(cfg.Cluster.Distribution)}
+		o.AsWorker = cfg.Worker
 	}
 	m.roster.Configure(o)
-	m.schedules.SetVote(!advertised(cfg) || m.roster.Seat().Barred == "")
+	seat := m.roster.Seat()
+	m.schedules.SetVote(!advertised(cfg) || seat.Barred == "" && !seat.Workers[node])
 }
 
 // withSeat returns a cluster section with the peers of a seat, and the keys that gossip must accept.
@@ -114,7 +116,7 @@ func (m *membership) withSeat(section config.Cluster, seat roster.Seat) (*config
 	section.Gossip = new(*section.Gossip)
 	section.Gossip.Peers = slices.Sorted(maps.Keys(seat.Peers))
 	return &section, &gossip.Pinned{
-		Roster: m.roster, Certificate: seat.Certificate, Names: seat.Peers, Voters: seat.Voters, Store: seat.Store,
+		Roster: m.roster, Certificate: seat.Certificate, Names: seat.Peers, Voters: seat.Voters, Workers: seat.Workers, Store: seat.Store,
 	}
 }
 

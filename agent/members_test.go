@@ -34,7 +34,7 @@ func (x *contractRun) members() {
 		}
 	}
 	alone, a, survivor := startAgent(x.t, contractJobs, ""), start("b"), start("b", "c")
-	for _, change := range []string{"invite", "revoke", "remove", "recover"} {
+	for _, change := range []string{"invite", "revoke", "remove", "demote", "promote", "recover"} {
 		ask(alone, "POST /cluster/"+change, "", 409, "cluster init")
 		ask(a, "POST /cluster/"+change, `{"node": "b"}`, 400, "unknown field")
 	}
@@ -47,6 +47,13 @@ func (x *contractRun) members() {
 	ask(a, "GET /cluster/invitations", "", 200, `[{"name":"c"`)
 	ask(a, "POST /cluster/revoke", `{"name": "c"}`, 200, "{}")
 	ask(a, "POST /cluster/revoke", `{"name": "c"}`, 409, "no invitation")
+	ask(a, "POST /cluster/invite", `{"name": "c", "worker": true}`, 409, "b does not answer")
+	pair := startVoterAndWaiter(x.t, contractJobs)
+	ask(pair[0], "POST /cluster/demote", `{"name": "a"}`, 409, "only node with a vote")
+	ask(pair[0], "POST /cluster/demote", `{"name": "b"}`, 200, `"role":"worker"`)
+	ask(pair[0], "GET /cluster", "", 200, `"worker":true`)
+	ask(pair[1], "POST /cluster/promote", `{"name": "b"}`, 409, "no vote")
+	ask(pair[0], "POST /cluster/promote", `{"name": "a"}`, 200, `"role":"voter"`)
 	ask(a, "POST /cluster/remove", `{"name": "b"}`, 200, "{}")
 	ask(a, "POST /cluster/remove", `{"name": "b"}`, 409, "no member")
 	ask(survivor, "POST /cluster/recover", "", 200, `{"survivors":["a"],"lost":["b","c"]}`)
@@ -55,7 +62,7 @@ func (x *contractRun) members() {
 	ask(survivor, "POST /cluster/invite", `{"name": "b"}`, 200, `"token"`)
 }
 
-// Searches and pauses cover all nodes, also those that gossip does not connect because one has no vote.
+// Searches and pauses cover all nodes, also those without a vote.
 func TestAllNodesIncludesThoseWithoutAVote(t *testing.T) {
 	t.Parallel()
 	const jobs = "jobs: [{name: greet, schedule: manual, clusterPolicy: EveryNode, captureStdout: true, command: 'echo hello from $YACRON2_NODE'}]\n"
@@ -64,7 +71,6 @@ func TestAllNodesIncludesThoseWithoutAVote(t *testing.T) {
 		a.finishedRun("greet")
 	}
 	for _, a := range agents {
-		testutil.Await(t, "the nodes have met", func() bool { return len(a.membership.roster.Outsiders()) == 1 })
 		if _, body := a.request("GET", "/output?text=hello", nil); strings.Count(body, "hello from a") != 1 || strings.Count(body, "hello from b") != 1 {
 			t.Errorf("search on %s: %s", a.node(), body)
 		}
@@ -96,5 +102,9 @@ func startVoterAndWaiter(t *testing.T, jobs string) []*testAgent {
 		a := startNode(t, id.Name, fmt.Sprintf("dataDir: %q\ncluster: {advertise: %q, listen: %[2]q}\n%s", dataDir, addresses[i], jobs), "", nil)
 		agents = append(agents, a)
 	}
+	testutil.Await(t, "the nodes have met", func() bool {
+		view := agents[1].coordination.View()
+		return view != nil && view.Quorate()
+	})
 	return agents
 }

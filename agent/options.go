@@ -89,7 +89,7 @@ func Explain(opts Options) (*config.Config, config.Diagnostics) {
 // sources returns the sources that the options name.
 func sources(opts Options) config.Sources {
 	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName, DataDir: opts.DataDir, Retain: true, Applied: storedFiles,
-		CheckTemplate: report.CheckTemplate, CheckTLS: tlscheck.Check}
+		CheckTemplate: report.CheckTemplate, CheckTLS: tlscheck.Check, Worker: storedAsWorker}
 	if opts.Dev {
 		s.Inline = append(s.Inline, config.Inline{Name: "dev.yaml", Text: devConfig})
 	}

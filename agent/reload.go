@@ -122,6 +122,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	a.seen = watch.Stamps{}
 	s := sources(a.opts)
 	s.Applied, s.Reading = func(string) (*config.Bundle, error) { return a.applied.Files() }, a.seen.Add
+	s.Worker = workerIn(a.membership.roster)
 	cfg, diags := config.Load(s)
 	if diags.HasErrors() {
 		diags = append(diags, a.reloadHostSettings(ctx)...)
@@ -227,7 +228,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	if cfg.Cluster != nil {
 		a.dispatcher.ShowPauses(jobNames(cfg)...) // they may be from an older version, renamed or lost
 	}
-	a.coordination.Apply(ctx, plan, jobSet{cfg.JobSetID, cfg.Jobs})
+	a.coordination.Apply(ctx, plan, jobSetOf(cfg))
 	a.membership.endVoting(cfg)
 	a.applied.Configured()
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
@@ -235,9 +236,6 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 
 // applyMembership passes a change of the roster on to gossip. It reads no files, which may have errors by now.
 func (a *Agent) applyMembership(ctx context.Context) {
-	if !a.membership.outdated() {
-		return
-	}
 	a.change.Lock()
 	defer a.change.Unlock()
 	cfg := a.config.Load()
@@ -245,9 +243,9 @@ func (a *Agent) applyMembership(ctx context.Context) {
 		return
 	}
 	if err := a.membership.update(cfg); err != nil {
-		a.log.Error("cannot take the vote that this node has got; trying again", "error", err)
+		a.log.Error("cannot follow the member list; trying again", "error", err)
 		return
 	}
-	a.coordination.Apply(ctx, a.backends.plan(cfg), jobSet{cfg.JobSetID, cfg.Jobs})
+	a.coordination.Apply(ctx, a.backends.plan(cfg), jobSetOf(cfg))
 	a.membership.endVoting(cfg)
 }

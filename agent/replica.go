@@ -24,7 +24,7 @@ type voting struct {
 	idle    bool // the configuration in effect has no election by gossip
 }
 
-// votesOn reports whether cfg has an election by gossip, and this node a vote in it.
+// votesOn reports whether cfg has an election by gossip, and this node takes part in it, also as a worker.
 func (v *voting) votesOn(cfg *config.Config) bool {
 	if advertised(cfg) {
 		return len(v.seat.Load().Voters) > 0

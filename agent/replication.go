@@ -21,7 +21,7 @@ type replicatorConfig struct {
 	events     *httpapi.Events
 	losses     *notifier.LossReporter
 	view       func() *election.View
-	answer     func(request json.RawMessage) (json.RawMessage, error) // of package peer
+	answer     func(from string, request json.RawMessage) (json.RawMessage, error) // of package peer
 }
 
 func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
@@ -30,7 +30,6 @@ func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 		Node:     b.node,
 		Store:    records,
 		Logger:   b.logs.Root,
-		Answer:   c.answer,
 		Compared: c.storage.archive.CatchUp,
 		Jobs:     func() []string { return jobNames(b.config.Load()) },
 		Output: func(job, id string) ([]history.Line, error) {
@@ -38,6 +37,17 @@ func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 				return history.LastLines(log), nil
 			}
 			return records.Output(job, id)
+		},
+		Answer: func(process string, request json.RawMessage) (json.RawMessage, error) {
+			from := ""
+			if p := peerOf(c.view(), process); p != nil {
+				from = p.NodeName
+			}
+			return c.answer(from, request)
+		},
+		Votes: func(process string) bool {
+			p := peerOf(c.view(), process)
+			return p != nil && !p.Worker
 		},
 		Removed: func(node string) bool {
 			return scheduler.Removed(c.view(), node) && !c.members.Outside(node)

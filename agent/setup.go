@@ -39,7 +39,7 @@ func (a *Agent) wireNode(cfg *config.Config) (err error) {
 	a.coordination = newCoordination(a.logger("cluster"), a.useBackend, a.awaitClaims)
 	a.membership, err = openMembership(a.base, cfg, membershipConfig{
 		storage: a.storage, backend: a.coordination.running,
-		changed: a.applyMembership, answer: a.answerPeer, signers: a.signers,
+		changed: a.followRoster, answer: a.answerPeer, signers: a.signers,
 	}, &a.down)
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func (a *Agent) wireCluster() {
 		view: a.coordination.View, reload: a.reloadFor,
 	}.dependencies())
 	a.peerServer = &peer.Server{
-		Node: local, Logger: a.logger("http"), Archive: a.archive, Apply: a.applied,
+		Node: local, Logger: a.logger("http"), Archive: a.archive, Apply: a.applied, IsWorker: members.IsWorker,
 		ReloadFailed: func() bool { return a.loaded.Load().Failure != nil },
 	}
 

@@ -54,11 +54,13 @@ type Cluster struct {
 	Troubles []string `json:"troubles,omitempty"`
 
 	// ClusterID and Roster are those of a cluster that was made by "yacron2 cluster init". Roster has all members,
-	// with this node. Peers and the counts above have only those with a vote.
+	// with this node. The counts above have only those with a vote.
 	ClusterID string         `json:"cluster_id,omitempty"`
 	Roster    []RosterMember `json:"roster,omitempty"`
-	// NoVote says why this node has no vote there, and so runs no Leader or PreferLeader job.
+	// NoVote says why this node has no vote there, unless its role is RoleWorker.
 	NoVote string `json:"no_vote,omitempty"`
+	// Worker is set if this node is a worker, or works like one until it gets its vote.
+	Worker bool `json:"worker,omitempty"`
 }
 
 // Certificate holds the expiry time of a certificate in use.
@@ -104,6 +106,9 @@ type Peer struct {
 	// Impaired is set while the peer's disk fails or hangs. It then stores no states, and leads only if no other node can.
 	Impaired bool     `json:"impaired,omitempty"`
 	Tags     []string `json:"tags,omitempty"`
+	// Worker is as in Cluster. NoSharedJobs is set if such a peer has only jobs of its own. It counts as agreed then.
+	Worker       bool `json:"worker,omitempty"`
+	NoSharedJobs bool `json:"no_shared_jobs,omitempty"`
 	// DiffersFor is for about how many seconds the peer has had other jobs than this node.
 	DiffersFor int `json:"differs_for,omitempty"`
 	// OlderVersion is set if the peer runs a version before 0.3. It counts as drifted until it is upgraded.

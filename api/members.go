@@ -30,6 +30,8 @@ type InviteRequest struct {
 	TTL  float64 `json:"ttl,omitempty"` // seconds, from 1 to 30 days; 0 is an hour
 	// Replace removes the member of that name first, and revokes its key.
 	Replace bool `json:"replace,omitempty"`
+	// Worker gives the node the role RoleWorker.
+	Worker bool `json:"worker,omitempty"`
 }
 
 // Invitation allows one node to join, once.
@@ -58,6 +60,18 @@ type RemoveRequest struct {
 type Removal struct {
 	// Behind names the members that still accept the removed key, because they did not answer.
 	Behind []string `json:"behind,omitempty"`
+}
+
+// DemoteRequest is the body of POST /cluster/demote.
+type DemoteRequest struct {
+	Name string `json:"name"`
+	// Force allows demoting one of three voters, which leaves one.
+	Force bool `json:"force,omitempty"`
+}
+
+// PromoteRequest is the body of POST /cluster/promote.
+type PromoteRequest struct {
+	Name string `json:"name"`
 }
 
 // RecoverRequest is the body of POST /cluster/recover.
@@ -92,6 +106,16 @@ func (c *Client) Revoke(ctx context.Context, name string) error {
 // Remove takes a member out of the cluster, and revokes its key.
 func (c *Client) Remove(ctx context.Context, r RemoveRequest) (Removal, error) {
 	return post[Removal](ctx, c, "/cluster/remove", r)
+}
+
+// Demote makes a member a worker. The Note of the result says if that is not complete yet.
+func (c *Client) Demote(ctx context.Context, r DemoteRequest) (RosterMember, error) {
+	return post[RosterMember](ctx, c, "/cluster/demote", r)
+}
+
+// Promote makes a worker a voter. The Note of the result says if it still waits for its vote.
+func (c *Client) Promote(ctx context.Context, r PromoteRequest) (RosterMember, error) {
+	return post[RosterMember](ctx, c, "/cluster/promote", r)
 }
 
 // Recover removes all members that do not answer, although they are a majority. If they still run, jobs can run

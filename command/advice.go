@@ -17,7 +17,9 @@ func advice(c *api.Cluster) []string {
 		return nil
 	}
 	list := each(c.Troubles, func(text string) string { return "On this node: " + text + "." })
-	if c.NoVote != "" {
+	if c.NoVote != "" && c.Worker && c.Quorate && !c.Stopping {
+		list = append(list, "Leader and PreferLeader jobs run here only if their nodes name this one: "+c.NoVote+".")
+	} else if c.NoVote != "" {
 		list = append(list, "No Leader or PreferLeader job runs here: "+c.NoVote+".")
 	}
 	for _, m := range c.Roster {
@@ -37,6 +39,8 @@ func advice(c *api.Cluster) []string {
 	case c.Lease != nil && !c.Quorate:
 		list = append(list, "The store is not responding or is full: check the store, the network and this agent's log. Until then, Leader jobs do not run here.")
 	case c.NoVote != "":
+	case c.Worker && !c.Quorate:
+		list = append(list, "Leader jobs do not run on this worker until it agrees with "+count(c.Quorum, "voter")+".")
 	case c.Lease == nil && c.ElectLeader && !c.Quorate:
 		list = append(list, fmt.Sprintf("Leader jobs do not run on this node until it agrees with %s. PreferLeader and EveryNode jobs still run.",
 			count(max(c.Quorum-1, 1), "other node")))
@@ -94,7 +98,8 @@ func adviceOnSettings(c *api.Cluster, p *api.Peer) []string {
 	if p.ElectLeader != nil && *p.ElectLeader != c.ElectLeader {
 		differs = append(differs, fmt.Sprintf("has electLeader: %v, and this node %v: it must be the same on all nodes", *p.ElectLeader, c.ElectLeader))
 	}
-	return each(differs, func(text string) string { return peerName(p) + " " + text + ". No Leader job runs until then." })
+	effect := ". No Leader job runs" + textIf(p.Worker || c.Worker, " on the worker") + " until then."
+	return each(differs, func(text string) string { return peerName(p) + " " + text + effect })
 }
 
 // adviceOnJobs lists the peers whose jobs differ, or returns "". If they all have the same jobs, this
@@ -115,7 +120,7 @@ func adviceOnJobs(c *api.Cluster) string {
 		return ""
 	case len(names) == 1:
 		return names[0] + " has" + rollout
-	case len(slices.Compact(ids)) > 1, slices.ContainsFunc(c.Peers, func(p api.Peer) bool { return p.Status == api.PeerAgreed }):
+	case len(slices.Compact(ids)) > 1, c.Quorate && c.ClusterID != "", slices.ContainsFunc(c.Peers, func(p api.Peer) bool { return p.Status == api.PeerAgreed }):
 		return strings.Join(names, ", ") + " have" + rollout
 	}
 	return fmt.Sprintf("This node's jobs (%s) differ from those of its %d reachable peers (%s)%s: update its configuration, or theirs. %s",

@@ -26,7 +26,10 @@ they differ, any problems, and how to fix them.
   untrusted    one side rejected the other's certificate
   conflict     has the same name as the connected agent
   no vote      has joined, and waits for the cluster's jobs or for a third node
-  voter        has a vote, while the connected agent has none
+  voter        has a vote and version 0.3, while the connected agent has no vote
+
+In a cluster that was made by "cluster init", ROLE is voter or worker. Workers do
+not count for the quorum.
 
 CLOCK shows how far a node's clock is ahead. Leader jobs need clocks within 2
 seconds of each other. A quorum needs agreement in both directions, so read the
@@ -56,7 +59,8 @@ configured cluster is not running, 2 invalid usage.`)
 		return cmp.Or(c.show(result, err, func() {
 			if !clusterOff(c.Env, &cluster) {
 				printHeadline(c.Env, &cluster)
-				table(c.Stdout, []string{"HOST", "NODE", "STATUS", "JOB SET", "LAST SEEN", "CLOCK", "TAGS", "LAST ERROR"}, each(result.Members, func(m member) []string { return memberRow(m, c.Now()) }), "TAGS")
+				header := []string{"HOST", "NODE", "STATUS", "ROLE", "VERSION", "JOB SET", "LAST SEEN", "CLOCK", "TAGS", "LAST ERROR"}
+				table(c.Stdout, header, each(result.Members, func(m member) []string { return memberRow(m, c.Now()) }), "ROLE", "VERSION", "TAGS")
 				printDifferences(c.Env, result.Differences)
 				advise(c.Env, result.Advice)
 			}
@@ -77,8 +81,12 @@ type member struct {
 	Stopping  bool           `json:"stopping"`
 	Drained   bool           `json:"drained,omitempty"`
 	NoVote    bool           `json:"no_vote,omitempty"`
+	Role      string         `json:"role,omitempty"`
+	Version   string         `json:"version,omitempty"` // of its program
 	Tags      []string       `json:"tags,omitempty"`
 	Clock     *api.Clock     `json:"clock"` // null while it is not known
+
+	NoSharedJobs bool `json:"no_shared_jobs,omitempty"`
 }
 
 // membership is the JSON output of members.
@@ -116,16 +124,19 @@ func members(cluster *api.Cluster) []member {
 	for _, p := range cluster.Peers {
 		list = append(list, member{
 			Host: api.NullString(p.Host), Node: p.NodeName, Status: p.Status, JobSetID: p.JobSetID,
-			LastSeen: p.LastSeen, LastError: p.LastError, Stopping: p.Stopping, Clock: p.Clock, Tags: p.Tags,
+			LastSeen: p.LastSeen, LastError: p.LastError, Stopping: p.Stopping, Clock: p.Clock, Tags: p.Tags, NoSharedJobs: p.NoSharedJobs,
 		})
 	}
 	for _, m := range cluster.Roster {
 		row := member{Host: api.NullString(m.Address), Node: api.NullString(m.Name), Status: cmp.Or(textIf(m.Vote, "voter"), statusNoVote), JobSetID: api.NullString(m.JobSetID), NoVote: !m.Vote}
-		if i := slices.IndexFunc(list, func(listed member) bool { return listed.Node == row.Node }); i < 0 {
+		i := slices.IndexFunc(list, func(listed member) bool { return listed.Node == row.Node })
+		if i < 0 {
+			i = len(list)
 			list = append(list, row)
 		} else if m.Note != "" && (list[i].Stopping || !m.Vote) { // peers report such a node as stopping
 			list[i].Stopping, list[i].NoVote = false, true
 		}
+		list[i].Role, list[i].Version = m.Role, m.Version
 	}
 	for i, m := range list {
 		list[i].Drained = drainOf(cluster, string(m.Node)) != nil
@@ -141,11 +152,12 @@ func memberRow(m member, now time.Time) []string {
 		m.Status += ", stopping"
 	}
 	m.Status += textIf(m.NoVote && m.Status != statusNoVote, ", "+statusNoVote) + textIf(m.Drained, ", drained")
+	jobSet := cmp.Or(textIf(m.NoSharedJobs, "own jobs"), shortID(string(m.JobSetID)))
 	host, seen := string(m.Host), ago(m.LastSeen.Time, now)
 	if m.Host == "" {
 		host, seen = "(asked)", "now"
 	}
-	return []string{host, string(m.Node), m.Status, shortID(string(m.JobSetID)), seen, clockText(m.Clock), strings.Join(m.Tags, ","), string(m.LastError)}
+	return []string{host, string(m.Node), m.Status, m.Role, m.Version, jobSet, seen, clockText(m.Clock), strings.Join(m.Tags, ","), string(m.LastError)}
 }
 
 // printDifferences lists the jobs in which nodes differ from the connected one.
@@ -275,10 +287,14 @@ func quorumText(c *api.Cluster) string {
 	if c.Quorate {
 		state = "yes"
 	}
-	if c.Agreeing == 0 {
-		return fmt.Sprintf("%s, %d of %s needed", state, c.Quorum, count(c.ClusterSize, "node"))
+	size := count(c.ClusterSize, "node")
+	if c.Worker || slices.ContainsFunc(c.Peers, func(p api.Peer) bool { return p.Worker }) {
+		size = count(c.ClusterSize, "voter")
 	}
-	return fmt.Sprintf("%s, %d of %s in agreement, %d needed", state, c.Agreeing, count(c.ClusterSize, "node"), c.Quorum)
+	if c.Agreeing == 0 {
+		return fmt.Sprintf("%s, %d of %s needed", state, c.Quorum, size)
+	}
+	return fmt.Sprintf("%s, %d of %s in agreement, %d needed", state, c.Agreeing, size, c.Quorum)
 }
 
 // leaderText names the leader, or says why there is none.

@@ -47,6 +47,7 @@ token for a name replaces the earlier one.`+adminHelp)
 	ttl := time.Hour
 	c.flags.lifetime(&ttl, roster.MaxTTL, "ttl", "`DURATION` after which the token expires, such as 10m or 2d. The default is 1h.")
 	replace := c.flags.Bool("replace", false, "Replace the member NAME, after its machine or dataDir was lost or its key was stolen. Its old key is refused from now on.")
+	worker := c.flags.Bool("worker", false, "Add the node without a vote. Of the Leader and PreferLeader jobs, it gets only those whose nodes name it.")
 	list := c.flags.Bool("list", false, "List the open invitations instead.")
 	revoke := c.flags.Bool("revoke", false, "Withdraw the invitation for NAME instead.")
 	c.formatFlag()
@@ -54,6 +55,8 @@ token for a name replaces the earlier one.`+adminHelp)
 		switch {
 		case *list && (*revoke || *replace || len(c.args) > 0):
 			return usagef("-list takes no name, -replace or -revoke")
+		case *worker && (*list || *revoke):
+			return usagef("-worker cannot be combined with -list or -revoke")
 		case *list:
 			open, err := c.client.Invitations(ctx)
 			return c.show(open, changeError(err), func() {
@@ -68,7 +71,7 @@ token for a name replaces the earlier one.`+adminHelp)
 				c.printf("The invitation for %s is revoked.\n", plain(c.args[0]))
 			})
 		}
-		i, err := c.client.Invite(ctx, api.InviteRequest{Name: c.args[0], TTL: ttl.Seconds(), Replace: *replace})
+		i, err := c.client.Invite(ctx, api.InviteRequest{Name: c.args[0], TTL: ttl.Seconds(), Replace: *replace, Worker: *worker})
 		return c.show(i, changeError(err), func() {
 			c.printf("%s\n", plain(i.Token))
 			warnBehind(c.Env, i.Behind, i.Name)
@@ -87,7 +90,7 @@ The change is refused if no majority of the remaining nodes is reachable.
 
 With a lease backend, it gives up the runs of a dead node, which frees their
 slots and chains. A node that still runs takes part again.`+adminHelp)
-	force := c.flags.Bool("force", false, "Remove one of three nodes. One of the other two then gives up its vote until a third joins. Its running jobs also count as lost.")
+	force := c.flags.Bool("force", false, "Remove one of three nodes. One of the other two then gives up its vote until a third joins.")
 	return func(ctx context.Context) error {
 		if len(c.args) == 0 {
 			return usagef("the name of a node is required")

@@ -313,7 +313,7 @@ fit. Then it creates a key in dataDir, and writes a cluster section into the
 configuration directory. If it is interrupted, run it again.
 
 The node gets its vote once its agent runs with the jobs of the cluster. The
-second node of a cluster also waits for a third.`)
+second node of a cluster also waits for a third. A worker gets no vote.`)
 	s := c.nodeSetupFlags()
 	return func(ctx context.Context) error {
 		token, err := c.readToken()
@@ -350,13 +350,20 @@ second node of a cluster also waits for a third.`)
 		if err := s.finish(c, admitted.Distribution); err != nil {
 			return err
 		}
-		if admitted.JobSet != s.cfg.JobSetID && s.applies {
+		differs := admitted.JobSet != s.cfg.JobSetID
+		switch {
+		case admitted.IsWorker() && (!differs || s.applies || !s.cfg.HasSharedJobs()):
+			c.printf("This node is a worker. Of the Leader and PreferLeader jobs, it gets only those whose nodes name it.\n")
+		case admitted.IsWorker():
+			c.printf("This worker runs no Leader or PreferLeader job until it has the jobs of the cluster.\n")
+			printDifferences(c.Env, []api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
+		case differs && s.applies:
 			c.printf("The agent fetches the applied jobs, and gets its vote once it has all jobs of the cluster.\n")
-		} else if admitted.JobSet != s.cfg.JobSetID {
+		case differs:
 			c.printf("This node gets no vote, and runs no Leader or PreferLeader job, until it has the jobs of the cluster.\n")
 			printDifferences(c.Env, []api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
-		} else if len(admitted.Roster.Members) == 2 {
-			c.printf("This node waits without a vote until a third has joined.\n")
+		case len(admitted.Roster.Members) == 2:
+			c.printf("This node waits without a vote until a third has joined. Meanwhile it works like a worker.\n")
 		}
 		c.printf("\nCheck the result with yacron2 members.\n")
 		return nil

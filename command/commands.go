@@ -83,6 +83,8 @@ func commands(env Env) (list []*command) {
 	add("cluster invite", sectionCluster, argNode, clusterInviteCommand)
 	add("cluster join", sectionFiles, argToken, clusterJoinCommand)
 	add("cluster remove", sectionCluster, argNode, clusterRemoveCommand)
+	add("cluster demote", sectionCluster, argNode, clusterDemoteCommand)
+	add("cluster promote", sectionCluster, argNode, clusterPromoteCommand)
 	add("cluster recover", sectionCluster, argNone, clusterRecoverCommand)
 	add("snapshot", "", argSubcommand, group("Back up and restore the history"))
 	add("snapshot save", sectionCluster, argPaths, snapshotSaveCommand)

@@ -173,12 +173,13 @@ func matchingNodes(cluster *api.Cluster, selector election.Selector) (nodes []st
 		nodes = append(nodes, cluster.NodeName)
 	}
 	for _, p := range cluster.Peers {
-		if name := string(p.NodeName); p.Status != string(election.StatusSelf) && (name == "" || selector.Matches(name, p.Tags)) {
+		if name := string(p.NodeName); p.Status != string(election.StatusSelf) && !p.NoSharedJobs && (name == "" || selector.Matches(name, p.Tags)) {
 			nodes = append(nodes, cmp.Or(name, p.Host))
 		}
 	}
-	for _, m := range cluster.Roster { // there is no session without a vote, so their tags are not known
-		if (!m.Vote || cluster.NoVote != "") && m.Name != cluster.NodeName && selector.Matches(m.Name, nil) {
+	for _, m := range cluster.Roster { // version 0.3 has no session without a vote, so their tags are not known
+		connected := slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == m.Name })
+		if !connected && m.Name != cluster.NodeName && selector.Matches(m.Name, nil) {
 			nodes = append(nodes, m.Name)
 		}
 	}

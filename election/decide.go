@@ -128,16 +128,19 @@ const holdReason = "the cluster view is still converging after the start"
 
 func (v *View) decideLeader(job string) Decision {
 	owner := v.JobOwner(job)
+	refusal, refused := v.refuseAsWorker(owner)
 	switch {
 	case v.Stopping():
 		return v.stopping(owner)
+	case refused:
+		return refusal
 	case v.Conflict():
 		return Decision{Code: CodeConflict, Reason: "Leader jobs are paused: " + v.Conflicts().String(), Owner: owner}
 	case v.Lease() != nil && !v.Lease().Fresh:
 		return Decision{Code: CodeNoQuorum, Reason: "the lease store does not answer"}
 	case v.Lease() == nil && !v.Quorate():
 		return Decision{Code: CodeNoQuorum, Reason: fmt.Sprintf("no quorum: %d of %d nodes agree with each other, %d are needed",
-			1+len(v.mutual), v.size, v.quorum)}
+			v.Agreeing(), v.size, v.quorum)}
 	case v.Lease() != nil && !v.IsLeader() && owner == v.NodeName():
 		// Another process with this name holds it, or the local deadline has passed.
 		return Decision{Code: CodeNotLeader, Reason: "this process does not hold the lease", Owner: owner}
@@ -151,9 +154,12 @@ func (v *View) decideLeader(job string) Decision {
 
 func (v *View) decidePreferLeader(job string) Decision {
 	owner, twin := v.AvailableOwner(job), v.lowerTwin(job)
+	refusal, refused := v.refuseAsWorker(owner)
 	switch l := v.Lease(); {
 	case v.Stopping():
 		return v.stopping(owner)
+	case refused:
+		return refusal
 	case v.Drained(v.NodeName()) && v.isMe(owner) && (!v.Quorate() || l != nil && !l.Leading):
 		return Decision{Code: CodeDrained, Reason: "this node is drained, and another one may be running"}
 	case v.heldElsewhere() && owner == v.NodeName():

@@ -32,11 +32,11 @@ func (v *View) NeedsNode(node string, s Selector) bool {
 	if l := v.state.Lease; l != nil {
 		nodes = append(nodes, l.Others...)
 	}
-	for _, name := range v.availableElectorate {
+	for _, name := range slices.Concat(v.availableElectorate, v.availableWorkers) {
 		nodes = append(nodes, Candidate{NodeName: name, Tags: v.tags[name]})
 	}
 	nodes = slices.DeleteFunc(nodes, func(c Candidate) bool {
-		return !s.Matches(c.NodeName, c.Tags) || c.NodeName != node && v.Drained(c.NodeName)
+		return !v.Selects(s, c.NodeName, c.Tags) || c.NodeName != node && v.Drained(c.NodeName)
 	})
 	return len(nodes) > 0 && !slices.ContainsFunc(nodes, func(c Candidate) bool { return c.NodeName != node })
 }

@@ -48,6 +48,8 @@ type Ballot struct {
 	Size     int      `json:"size"`            // the claimant's N for claims
 	Probe    bool     `json:"probe,omitempty"` // it asks what the voter would answer; nothing is recorded
 	Jobs     []string `json:"jobs"`
+	// AppliedID is sent by a worker. A voter with the same one takes JobSetID for its own.
+	AppliedID string `json:"applied_id,omitempty"`
 }
 
 // Vote answers the ballot of an instance, and records the grants. v is the voter's view, and exchanged the number of
@@ -56,7 +58,7 @@ func (o *OneShots) Vote(v *View, exchanged int, instanceID string, b Ballot) []A
 	answers, set := make([]Answer, len(b.Jobs)), o.current()
 	for i, job := range b.Jobs {
 		switch record, known := set[job]; {
-		case !v.ElectLeader() || v.Conflicts().With(instanceID) || b.Size != v.ClaimSize():
+		case !v.ElectLeader() || v.Worker() || v.Conflicts().With(instanceID) || b.Size != v.ClaimSize():
 			answers[i].Refusal = RefusedConflict
 		case b.JobSetID != o.ids[0]:
 			answers[i].Refusal = RefusedJobSet

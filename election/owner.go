@@ -73,8 +73,8 @@ func score(jobAndNode []byte) uint64 {
 	return binary.BigEndian.Uint64(sum[:8])
 }
 
-// Selector says on which nodes a job may run. Each term is the name or a tag of a node; "!" before
-// a term excludes the nodes that have it. The empty Selector matches all nodes.
+// Selector says on which nodes a job may run. Each term is the name or a tag of a node, or several of these joined
+// by "+". A "!" before a term excludes the nodes that have it. The empty Selector matches all nodes.
 type Selector []string
 
 // Matches reports whether a node has none of the excluding terms, and one of the other terms if
@@ -83,7 +83,7 @@ func (s Selector) Matches(name string, tags []string) bool {
 	restricted, listed := false, false
 	for _, term := range s {
 		term, excludes := strings.CutPrefix(term, "!")
-		has := term == name || slices.Contains(tags, term)
+		has := hasTerm(name, tags, term)
 		if excludes && has {
 			return false
 		}
@@ -92,11 +92,34 @@ func (s Selector) Matches(name string, tags []string) bool {
 	return listed || !restricted
 }
 
+// Names reports whether a node matches because of a term that it has. Only such jobs go to a worker.
+func (s Selector) Names(name string, tags []string) bool {
+	includes := func(term string) bool { return !strings.HasPrefix(term, "!") }
+	return slices.ContainsFunc(s, includes) && s.Matches(name, tags)
+}
+
+// hasTerm reports whether a node has a term, or else each of its parts. Names and tags can contain "+" too.
+func hasTerm(name string, tags []string, term string) bool {
+	has := func(word string) bool { return word == name || slices.Contains(tags, word) }
+	if has(term) {
+		return true
+	}
+	for part := range strings.SplitSeq(term, "+") {
+		if !has(part) {
+			return false
+		}
+	}
+	return true
+}
+
 // String returns the Selector as it is configured: nodes: [db, !gpu].
 func (s Selector) String() string { return "nodes: [" + strings.Join(s, ", ") + "]" }
 
 // Excluded returns the decision of a node that does not match.
 func (s Selector) Excluded() Decision {
+	if len(s) == 0 {
+		return Decision{Code: CodeNoVote, Reason: workerReason}
+	}
 	return Decision{Code: CodeExcluded, Reason: "this node does not match " + s.String()}
 }
 
@@ -105,8 +128,8 @@ func (s Selector) Unavailable() Decision {
 	return Decision{Code: CodeNoNode, Reason: "no node that matches " + s.String() + " is available"}
 }
 
-// Among returns the view in which only the nodes that match s can lead or own a job. All nodes
-// still count for the quorum. A nil view is returned unchanged.
+// Among returns the view in which only the nodes that match s can lead or own a job, and the workers that it names.
+// All voters still count for the quorum. A nil view is returned unchanged.
 //
 // On a lease backend, the view is unchanged if the leader matches or is unknown. Otherwise the first matching
 // candidate owns the job without the lease, so the result has no Lease.
@@ -129,17 +152,30 @@ func (v *View) Among(s Selector) *View {
 		}
 		return &among
 	}
-	matching := func(nodes []string) []string {
-		return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool { return !s.Matches(name, v.tags[name]) })
+	matching := func(lists ...[]string) []string {
+		nodes := slices.DeleteFunc(slices.Concat(lists...), func(name string) bool { return !v.Selects(s, name, v.tags[name]) })
+		return sortedSet(nodes)
 	}
 	among := *v
 	among.selector = s
-	among.electorate, among.availableElectorate = matching(v.electorate), matching(v.availableElectorate)
+	among.electorate = matching(v.electorate, v.eligibleWorkers)
+	among.availableElectorate = matching(v.availableElectorate, v.availableWorkers)
+	if !v.Quorate() && len(v.workers) > 0 {
+		among.settled = v.state.converged() // No store keeps a worker that is not known yet from running the job too.
+	}
 	among.twins = nil
 	for _, t := range v.twins {
 		among.twins = append(among.twins, twin{t.instanceID, matching(t.electorate)})
 	}
 	return &among
+}
+
+// Selects reports whether a node may run a Leader or PreferLeader job with a Selector.
+func (v *View) Selects(s Selector, node string, tags []string) bool {
+	if v.workers[node] {
+		return s.Names(node, tags)
+	}
+	return s.Matches(node, tags)
 }
 
 // tagsByNode collects the tags of the nodes. A node's own report overrides those of others.

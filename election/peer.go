@@ -45,6 +45,8 @@ type Member struct {
 	Impaired   bool // see State.Impaired
 	Tags       []string
 	Holder     uint64 // see State.Holder
+
+	NoSharedJobs bool // it is a worker with State.NoSharedJobs
 }
 
 // Peer is one configured peer as this node sees it. The zero values of the reported fields mean "not
@@ -64,6 +66,8 @@ type Peer struct {
 	// Other: another process has answered at this host before. If this process answers there now,
 	// the name leads to the wrong node for a while, and the host still counts for claims.
 	Other bool
+	// Worker is the peer's State.Worker. It comes from this node's list of members, and never from the peer.
+	Worker bool
 
 	// What the peer reported in the newest exchange. A failure drops it.
 	Members             []Member     // nil: the peer does not report members
@@ -74,6 +78,7 @@ type Peer struct {
 	DeclaredElectLeader *bool        // nil: not reported
 	Stopping            bool
 	Impaired            bool
+	NoSharedJobs        bool // see Member
 
 	// Skew compares the peer's clock with this node's; nil: not measured since the peer
 	// was reached, or this is another process than the one that was. A failure drops it.
@@ -184,6 +189,8 @@ func Observe(row Peer, self Self, o Observation) Peer {
 		DeclaredElectLeader: r.ElectLeader,
 		Stopping:            r.Stopping,
 		Impaired:            r.own().Impaired,
+		NoSharedJobs:        r.NoSharedJobs(),
+		Worker:              row.Worker,
 	}
 	if next.InstanceID == "" {
 		// Keep a known instance ID if the peer stops reporting it; otherwise N would grow.
@@ -194,6 +201,9 @@ func Observe(row Peer, self Self, o Observation) Peer {
 	}
 	return next
 }
+
+// NoSharedJobs returns Member.NoSharedJobs of the node that made the report.
+func (r *Report) NoSharedJobs() bool { return r.own().NoSharedJobs }
 
 // own returns the entry of the node that made the report among its members.
 func (r *Report) own() Member {

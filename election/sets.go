@@ -181,8 +181,9 @@ func (s *State) resumed(lost *Peer) bool {
 }
 
 // computeSets finds the nodes that can be elected. The package comment defines the terms.
-func (v *View) computeSets(mutual []*Peer) {
-	me, stopping := v.state.NodeName, v.state.stoppingNames()
+func (v *View) computeSets(mutual []*Peer, stopping names) {
+	me := v.state.NodeName
+	maps.Copy(stopping, v.workers) // A peer may not know yet that a node has lost its vote.
 	for _, p := range mutual {
 		v.mutual = append(v.mutual, p.NodeName)
 	}
@@ -236,7 +237,7 @@ func (v *View) computeSets(mutual []*Peer) {
 	slices.Sort(v.eligible)
 	v.unconfirmed = unconfirmed.sorted()
 
-	if !v.state.Stopping {
+	if !v.state.Stopping && !v.state.Worker {
 		confirmed[me] = true
 		available[me] = true
 	}
@@ -288,7 +289,10 @@ func (v *View) Report(ranReboot []string) Report {
 	// Without a quorum a drained node starts nothing, and its peers may not know that it is drained.
 	stopping := s.Stopping || v.Drained(s.NodeName) && !v.Quorate()
 	members := make([]Member, 1, len(s.Peers)+1)
-	members[0] = Member{NodeName: s.NodeName, InstanceID: s.InstanceID, Agreed: true, Stopping: stopping, Impaired: s.Impaired, Tags: s.Tags, Holder: s.Holder}
+	members[0] = Member{
+		NodeName: s.NodeName, InstanceID: s.InstanceID, Agreed: true, Stopping: stopping, Impaired: s.Impaired,
+		Tags: s.Tags, Holder: s.Holder, NoSharedJobs: s.Worker && s.NoSharedJobs,
+	}
 	for i := range s.Peers {
 		p := &s.Peers[i]
 		if p.Status == StatusSelf || !p.Status.Fresh() || p.NodeName == "" {
@@ -296,7 +300,7 @@ func (v *View) Report(ranReboot []string) Report {
 		}
 		members = append(members, Member{
 			NodeName: p.NodeName, InstanceID: p.InstanceID, Agreed: p.Status == StatusAgreed, Stopping: p.Stopping, Impaired: p.Impaired,
-			Tags: p.Tags, Holder: p.Holder,
+			Tags: p.Tags, Holder: p.Holder, NoSharedJobs: p.NoSharedJobs,
 		})
 	}
 	return Report{

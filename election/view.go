@@ -18,15 +18,19 @@ type State struct {
 	Distribution   Distribution
 	Stopping       bool // this node hands over
 	Impaired       bool // its disk fails or hangs, so it gets only the jobs that no other node in service can run
-	ConfiguredSize int  // configured peers after clean-up + 1; 0 on lease backends
+	ConfiguredSize int  // configured peers after clean-up + 1, without workers; 0 on lease backends
 	Rounds         int  // scheduled rounds completed with the present peers
 	Peers          []Peer
 	Lease          *Lease // nil on gossip
 
 	// Drained names the nodes that get only the jobs that no other node can run. They keep their votes.
 	Drained []string
-	// Barred says why this node has no vote, and is "" if it has one. It runs no Leader or PreferLeader job then.
+	// Barred says why this node runs no Leader or PreferLeader job at all, such as its removal. It is usually "".
 	Barred string
+	// Worker says that this node counts in no majority and never leads. It owns only jobs whose Selector names it.
+	Worker bool
+	// NoSharedJobs says that this node has only jobs of its own. Such a worker agrees with all nodes, and owns no job.
+	NoSharedJobs bool
 }
 
 // Lease is what a lease backend knows of its store at one instant.
@@ -78,6 +82,11 @@ type View struct {
 
 	size, claimSize, quorum int
 
+	voters           []Peer
+	workers          names
+	availableWorkers []string // sorted; they have this node's jobs, and do not hand over
+	eligibleWorkers  []string // those of them that have a quorum
+
 	mutual              []string // sorted; a name twice if two instances use it
 	bridges             []string
 	eligible            []string
@@ -101,13 +110,18 @@ func NewView(s State) *View {
 		v.settled = true
 		return v
 	}
+	v.tags, v.impaired = s.tagsByNode(), s.impairedNames()
+	s, v.workers = s.withoutWorkers()
+	v.voters = s.Peers
 	v.size, v.claimSize = s.sizes()
 	v.quorum = Quorum(v.size)
 	v.astray = !s.Stopping && s.skewedPeers() >= v.quorum
 	v.state.Stopping = s.Stopping || v.astray || s.Barred != ""
-	v.conflicts, v.twins, v.tags = findConflicts(&s, v.size), s.twins(), s.tagsByNode()
-	v.settled, v.impaired = s.converged(), s.impairedNames()
-	v.computeSets(s.mutualPeers(v.size))
+	v.conflicts, v.twins = findConflicts(&s, v.size), s.twins()
+	v.settled = s.converged()
+	mutual := s.mutualPeers(v.size)
+	v.computeSets(mutual, s.stoppingNames())
+	v.findWorkers(mutual)
 	return v
 }
 
@@ -152,10 +166,10 @@ func (s *State) distribution() Distribution {
 	return s.Distribution
 }
 
-// Stopping reports whether this node hands over: it is stopping, has no vote, or its clock is wrong.
+// Stopping reports whether this node hands over: it is stopping or barred, or its clock is wrong.
 func (v *View) Stopping() bool { return v.state.Stopping }
 
-// Peers returns the peer rows in configured order; none on a lease backend.
+// Peers returns the peer rows in configured order, with the workers; none on a lease backend.
 func (v *View) Peers() []Peer { return v.state.Peers }
 
 // Lease returns the lease, nil on gossip.
@@ -179,10 +193,10 @@ func (v *View) Quorate() bool {
 	if l := v.state.Lease; l != nil {
 		return l.Fresh && !l.Full
 	}
-	return 1+len(v.mutual) >= v.quorum
+	return v.Agreeing() >= v.quorum
 }
 
-// MutualAgreeing lists the names of the peers that agree with this node and say so of
+// MutualAgreeing lists the names of the voters that agree with this node and say so of
 // this node too; sorted, one entry per instance.
 func (v *View) MutualAgreeing() []string { return v.mutual }
 
@@ -243,8 +257,8 @@ func (v *View) JobSetsAhead() int {
 		return 0
 	}
 	ahead := make(names)
-	for i := range v.state.Peers {
-		p := &v.state.Peers[i]
+	for i := range v.voters {
+		p := &v.voters[i]
 		if (p.Status == StatusSyncing || p.Status == StatusDrifted) && !p.Stopping &&
 			(1+len(p.MutualAgreeing) >= v.quorum || p.JobSetID < v.state.JobSetID) {
 			ahead[p.JobSetID] = true

@@ -73,7 +73,10 @@ func (a *announcer) run(ctx context.Context) {
 		if now := a.table.reportNow(); now.Version != last.Version {
 			delayed = nil
 			delay := perExtraPeers(len(a.registry.links()), joinDelay)
-			if joined, only := joinedSince(last, now); only && delay > 0 {
+			joined, only := joinedSince(last, now)
+			// A worker has no vote of its own, so joinedSince cannot tell when it gains a quorum.
+			workerMetVoter := a.table.viewNow.Load().Worker() && len(now.MutualAgreeing) > len(last.MutualAgreeing)
+			if only && delay > 0 && !workerMetVoter {
 				for _, member := range joined {
 					a.to(member.InstanceID, now.Version)
 				}
@@ -147,9 +150,9 @@ func (a *announcer) pushNow() error {
 	ctx, cancel := context.WithTimeout(context.Background(), a.timeout)
 	defer cancel()
 	q := &request{Type: typeSync, Version: a.table.reportNow().Version}
-	voters := a.registry.voters()
-	errs := make([]error, len(voters))
-	lists.Parallel(voters, func(i int, s *session) {
+	sessions := a.registry.outgoing()
+	errs := make([]error, len(sessions))
+	lists.Parallel(sessions, func(i int, s *session) {
 		if _, err := s.ask(ctx, q); err != nil {
 			errs[i] = fmt.Errorf("cannot notify %s: %s", s.host, sanitize(err.Error()))
 		}

@@ -75,7 +75,7 @@ func TestWrongAnnouncementIsForgotten(t *testing.T) {
 	delegate{a.Manager}.NotifyMsg(appendAnnouncement(nil, b.InstanceID(), math.MaxUint64))
 	testutil.Await(t, "an exchange", func() bool { return a.row("b").LastSeen.After(before) })
 	for _, id := range []string{"v1:second", "v1:third"} { // a pending exchange may fetch the first
-		b.SetJobSet(id)
+		b.SetJobSet(JobSet{ID: id})
 		testutil.Await(t, "the new job set", func() bool { return a.row("b").JobSetID == id })
 	}
 }

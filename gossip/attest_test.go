@@ -170,7 +170,7 @@ func TestDrift(t *testing.T) {
 	c.settled(3, "a", "a", "b", "c")
 	c.nodes["c"].awaitFirstRound()
 
-	a.SetJobSet("v1:other")
+	a.SetJobSet(JobSet{ID: "v1:other"})
 	c.nodes["c"].sees("a", election.StatusSyncing)
 	b.sees("a", election.StatusDrifted)
 	a.sees("b", election.StatusDrifted)
@@ -180,7 +180,7 @@ func TestDrift(t *testing.T) {
 	// However much the peer has to say between the rounds of c, it only syncs there.
 	for i := range 2 * b.config.DriftAfter {
 		id := fmt.Sprint("v1:other-", i)
-		a.SetJobSet(id)
+		a.SetJobSet(JobSet{ID: id})
 		testutil.Await(t, "c has heard", func() bool { return c.nodes["c"].row("a").JobSetID == id })
 	}
 	if p := c.nodes["c"].row("a"); p.Status != election.StatusSyncing || p.MismatchStreak != 0 {
@@ -189,14 +189,14 @@ func TestDrift(t *testing.T) {
 	c.settled(2, "b", "b", "c")
 
 	began := time.Now()
-	a.SetJobSet("v1:same")
+	a.SetJobSet(JobSet{ID: "v1:same"})
 	c.settled(3, "a", "a", "b", "c")
 	t.Logf("agreed again after %v", time.Since(began))
 	if p := b.row("a"); p.MismatchStreak != 0 {
 		t.Errorf("the streak outlived the agreement: %+v", p)
 	}
 
-	a.SetJobSet("v2:same")
+	a.SetJobSet(JobSet{ID: "v2:same"})
 	for _, h := range []string{"b", "c"} {
 		if p := c.nodes[h].sees("a", election.StatusDrifted); p.LastError == "" {
 			t.Errorf("%s does not say why another scheme can't be compared", h)
@@ -290,11 +290,11 @@ func TestTwoAddressesOfOneProcess(t *testing.T) {
 	if n := a.View().ClaimSize(); n != 3 {
 		t.Errorf("claims count %d nodes, want the configured 3", n)
 	}
-	if n := len(a.registry.voters()); n != 1 {
+	if n := len(a.registry.outgoing()); n != 1 {
 		t.Errorf("%d voters behind two addresses of one process", n)
 	}
 	// Both rows follow when it has news.
-	b.SetJobSet("v1:other")
+	b.SetJobSet(JobSet{ID: "v1:other"})
 	for _, host := range []string{"b", alias} {
 		testutil.Await(t, host+" follows", func() bool { return a.row(host).JobSetID == "v1:other" })
 	}

@@ -14,19 +14,24 @@ type ballots struct {
 	voter    *Voter
 	table    *table
 	registry *registry
+	workerAt func(host string) bool
 	timeout  time.Duration   // of one poll
 	wg       *sync.WaitGroup // takes the requests that outlast their poll
 }
 
-// poll asks all peers at once. This node's own vote is cast last, when it would make the majority.
+// poll asks all voters at once. This node's own vote is cast last, when it would make the majority.
 func (x *ballots) poll(ctx context.Context, jobs []string, probe bool) []election.Verdict {
 	if len(jobs) == 0 {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, x.timeout)
 	defer cancel()
-	v, voters := x.table.view(), x.registry.voters()
+	v := x.table.view()
+	voters := slices.DeleteFunc(x.registry.outgoing(), func(s *session) bool { return x.workerAt(s.host) })
 	b := election.Ballot{JobSetID: v.JobSetID(), Size: v.ClaimSize(), Probe: probe, Jobs: jobs}
+	if v.Worker() {
+		b.AppliedID = x.table.appliedID()
+	}
 	results := make(chan []election.Answer, len(voters))
 	for _, s := range voters {
 		x.wg.Go(func() { results <- s.askVotes(ctx, &b) })
@@ -34,7 +39,9 @@ func (x *ballots) poll(ctx context.Context, jobs []string, probe bool) []electio
 	tallies := slices.Repeat([]election.Tally{{Size: b.Size}}, len(jobs))
 	verdicts := make([]election.Verdict, len(jobs))
 	for outstanding := len(voters); ; outstanding-- {
-		x.castOwn(b, tallies)
+		if !v.Worker() {
+			x.castOwn(b, tallies)
+		}
 		for i := range tallies {
 			verdicts[i] = tallies[i].Verdict(func(instance string) string { return sanitize(nodeName(v, instance)) })
 		}
@@ -80,6 +87,7 @@ func (x *ballots) answer(instance string, b *election.Ballot) *response {
 	if b == nil || len(b.Jobs) > maxBallot || slices.ContainsFunc(b.Jobs, func(job string) bool { return !election.Printable(job, maxJobLen) }) {
 		return &response{Error: "malformed request for votes"}
 	}
+	b.JobSetID = x.table.translate(b.JobSetID, b.AppliedID)
 	return &response{Votes: x.vote(instance, *b)}
 }
 

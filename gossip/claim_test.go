@@ -72,7 +72,7 @@ func TestReboot(t *testing.T) {
 	}
 	// Another job set has other one-shots.
 	for _, n := range c.nodes {
-		n.SetJobSet("v1:next")
+		n.SetJobSet(JobSet{ID: "v1:next"})
 	}
 	c.settled(3, "a", "a", "b", "c")
 	for h, n := range c.nodes {
@@ -141,7 +141,7 @@ func TestCompetingClaims(t *testing.T) {
 func TestClaimRefusals(t *testing.T) {
 	c := agreed(t)
 	a, firings := c.nodes["a"], oneShotsOf("job-", 1)
-	a.SetJobSet("v1:other")
+	a.SetJobSet(JobSet{ID: "v1:other"})
 	if v := a.Claim(t.Context(), firings)[0]; v.Outcome != election.Pending || v.Code != string(election.RefusedJobSet) {
 		t.Errorf("under another job set: %+v", v)
 	}

@@ -17,7 +17,7 @@ var errSelf = errors.New("this node's own address")
 // connect resolves and dials the peer, authenticates it and replaces the link's session. If DNS fails, it
 // tries the peer's known addresses.
 func (l *link) connect(ctx context.Context) error {
-	slot := l.m.dials.acquire(ctx.Done(), slotConnect)
+	slot := l.slots().dials.acquire(ctx.Done(), slotConnect)
 	if slot == nil {
 		return ctx.Err()
 	}

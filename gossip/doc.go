@@ -57,6 +57,11 @@
 // A node answers from its first beat on a stream. Streams are reliable, so a beat is sent only if it differs from
 // the one before, and an idle store sends nothing.
 //
+// # Workers
+//
+// With [Pinned], members can be workers. They have the same sessions as voters, so a change of roles closes none. Each
+// node takes the roles from its own list. Packages election and register leave workers out of all majorities.
+//
 // # One-shots
 //
 // Manager.Claim asks the peers for their votes on @reboot jobs, by the rules of package election. The process's

@@ -35,7 +35,7 @@ type wireChanges struct {
 // exchange updates the known state and writes the row. After an error the session must be closed.
 func (l *link) exchange() error {
 	s, first := l.session, l.known.report.NodeName == ""
-	if slot := l.m.exchanges.acquire(s.ctx.Done(), slotExchange); slot != nil {
+	if slot := l.slots().exchanges.acquire(s.ctx.Done(), slotExchange); slot != nil {
 		defer slot.release()
 	}
 	if updated := l.round == nil && l.askChanges() || l.round != nil && !l.round.whole && l.askNews(); !updated {
@@ -54,10 +54,14 @@ func (l *link) exchange() error {
 	}
 	l.m.count("exchange", "done")
 	l.failed = 0
-	if r := &l.known.report; len(r.RanRebootJobs) > 0 {
+	known := l.known
+	if l.m.isWorker(l.name) || l.m.isWorker(l.m.cfg.NodeName) {
+		known.report.JobSetID = l.m.table.translate(known.report.JobSetID, known.appliedID)
+	}
+	if r := &known.report; len(r.RanRebootJobs) > 0 {
 		l.m.ballots.record(func(o *election.OneShots) { o.LearnRan(r.JobSetID, r.RanRebootJobs, r.RebootHolders) })
 	}
-	l.m.table.succeed(l.row, s.instance, l.known, l.round != nil)
+	l.m.table.succeed(l.row, s.instance, known, l.round != nil)
 	if first {
 		if r := &l.known.report; l.m.replica != nil && r.Compatible() && r.ElectLeader != nil && *r.ElectLeader {
 			s.wg.Go(func() { l.m.sendStates(s) })

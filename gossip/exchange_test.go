@@ -105,14 +105,14 @@ func TestNews(t *testing.T) {
 	}
 
 	// Mismatches count as in whole exchanges.
-	c.nodes["b"].SetJobSet("v1:other")
+	c.nodes["b"].SetJobSet(JobSet{ID: "v1:other"})
 	a.sees("b", election.StatusDrifted)
 	spared = sink.count("spared")
 	testutil.Await(t, "news of a drifted peer", func() bool { return sink.count("spared") > spared+5 })
 	if p := a.row("b"); p.Status != election.StatusDrifted || p.JobSetID != "v1:other" {
 		t.Errorf("%+v", p)
 	}
-	c.nodes["b"].SetJobSet("v1:same")
+	c.nodes["b"].SetJobSet(JobSet{ID: "v1:same"})
 	a.sees("b", election.StatusAgreed)
 }
 

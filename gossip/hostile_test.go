@@ -614,7 +614,7 @@ func TestNoCallbackAfterStop(t *testing.T) {
 	a.publisher.stateJSON(false)
 	a.Fleet()
 	a.Claim(context.Background(), []election.Firing{{Job: "job"}})
-	a.SetJobSet("v1:late")
+	a.SetJobSet(JobSet{ID: "v1:late"})
 }
 
 // A closed HTTP connection releases its slot.

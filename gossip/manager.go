@@ -42,7 +42,7 @@ type Manager struct {
 	storeMembers atomic.Pointer[register.Members]
 	ranHere      sync.Map // set of the oneShot values passed to MarkRebootRan
 
-	dials, exchanges slots
+	voterSlots, workerSlots linkSlots
 
 	updates chan struct{}
 
@@ -74,12 +74,12 @@ func New(cfg Config) (*Manager, error) {
 	cfg.setDefaults()
 	m := &Manager{
 		cfg: cfg, log: cfg.Logger.Named("gossip"), creds: cfg.credentials(), meter: meter{cfg.Metrics},
-		dials: make(slots, maxDials), exchanges: make(slots, maxExchanges),
+		voterSlots: newLinkSlots(), workerSlots: newLinkSlots(),
 		updates: make(chan struct{}, 1),
 	}
 	m.rounds = &rounds{m: m, retuned: make(chan struct{}, 1)}
 	m.rounds.interval.Store(int64(cfg.Interval))
-	if cfg.ElectLeader && cfg.Pinned.votes() {
+	if cfg.ElectLeader && cfg.Pinned.usesStore() {
 		m.replica = cmp.Or(cfg.Replica, newReplica(ReplicaConfig{NodeName: cfg.NodeName, Logger: cfg.Logger, Now: cfg.Now}, nil, states.Content{}))
 	}
 	voter := cmp.Or(cfg.Voter, new(Voter))
@@ -92,7 +92,8 @@ func New(cfg Config) (*Manager, error) {
 		broadcasts: memberlist.TransmitLimitedQueue{RetransmitMult: 2, NumNodes: func() int { return len(m.links()) + 1 }}}
 	m.publisher = &publisher{table: m.table, source: cfg.Summaries, activity: &m.activity, log: m.log}
 	m.publisher.summaries.Store(&snapshot{})
-	m.ballots = &ballots{voter: voter, table: m.table, registry: m.registry, timeout: min(cfg.ConnectTimeout, cfg.timeouts.request), wg: &m.wg}
+	m.ballots = &ballots{voter: voter, table: m.table, registry: m.registry, workerAt: m.workerAt,
+		timeout: min(cfg.ConnectTimeout, cfg.timeouts.request), wg: &m.wg}
 	m.views = &watcher{m: m, log: m.log}
 	m.views.noteHolders(m.View())
 	return m, nil
@@ -153,7 +154,7 @@ func (m *Manager) newSession(ctx context.Context, conn *tls.Conn, instance, host
 	}
 	return startSession(ctx, sessionConfig{
 		conn: conn, instance: instance, outgoing: host != "", host: host, chain: conn.ConnectionState().PeerCertificates,
-		keepAlive: func() time.Duration { return pingInterval(len(m.links()), keepAlive) }, timeouts: m.cfg.timeouts,
+		keepAlive: func() time.Duration { return pingInterval(m.pingedPeers(host), keepAlive) }, timeouts: m.cfg.timeouts,
 		log: m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
 	})
 }
@@ -222,10 +223,10 @@ func (m *Manager) View() *election.View { return m.table.view() }
 // Updates is signalled, never blocking and coalesced, after the view or the result of Heard has changed.
 func (m *Manager) Updates() <-chan struct{} { return m.updates }
 
-// SetJobSet replaces the job-set id, as a reload does, and notifies the peers.
-func (m *Manager) SetJobSet(id string) {
-	m.ballots.voter.change(func(o *election.OneShots) { o.SetJobSet(id) })
-	m.table.update(func(s *ownState) { s.JobSetID = id })
+// SetJobSet replaces the job set, as a reload does, and notifies the peers.
+func (m *Manager) SetJobSet(set JobSet) {
+	m.ballots.voter.change(func(o *election.OneShots) { o.SetJobSet(set.ID) })
+	m.table.update(func(s *ownState) { s.JobSetID, s.appliedID, s.NoSharedJobs = set.ID, set.AppliedID, set.Empty })
 	for _, l := range m.links() {
 		notify.Send(l.want)
 	}

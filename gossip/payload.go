@@ -39,6 +39,7 @@ type wireState struct {
 	// RebootHolders maps a one-shot to the instance that holds it.
 	RebootHolders map[string]string `json:"reboot_holders,omitempty"`
 	Stopping      bool              `json:"stopping,omitempty"`
+	AppliedID     string            `json:"applied_id,omitempty"` // see JobSet
 
 	Version            uint64                    `json:"version"`
 	Summaries          map[string]api.JobSummary `json:"job_summaries,omitempty"`
@@ -54,6 +55,8 @@ type wireMember struct {
 	// Tags are separated by spaces, so that members are comparable, see changesOf.
 	Tags   string `json:"tags,omitempty"`
 	Holder uint64 `json:"holder,omitempty,string"`
+
+	NoSharedJobs bool `json:"no_shared_jobs,omitempty"`
 }
 
 // wireReport returns the part of the state that elections use.
@@ -69,7 +72,7 @@ func wireReport(r election.Report) wireState {
 	}
 	for i, m := range r.Members {
 		w.Members[i] = wireMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping, Impaired: m.Impaired,
-			Tags: strings.Join(m.Tags, " "), Holder: m.Holder}
+			Tags: strings.Join(m.Tags, " "), Holder: m.Holder, NoSharedJobs: m.NoSharedJobs}
 	}
 	w.RebootHolders = holdersOf(w.RanRebootJobs, r.RebootHolders)
 	return w
@@ -114,6 +117,7 @@ func (w wireState) encode() ([]byte, error) {
 // state is the delegate state of a peer, bounded and checked.
 type state struct {
 	report    election.Report
+	appliedID string
 	version   uint64
 	summaries json.RawMessage // for decodeSummaries; they are rarely displayed
 	truncated bool
@@ -166,7 +170,7 @@ func (w *receivedState) decode(data []byte) (state, error) {
 		r.Policy = d
 	}
 	r.RebootHolders = holdersOf(r.RanRebootJobs, w.RebootHolders)
-	return state{report: r, version: w.Version, summaries: w.Summaries, truncated: w.SummariesTruncated}, nil
+	return state{report: r, appliedID: text(w.AppliedID, maxNameLen), version: w.Version, summaries: w.Summaries, truncated: w.SummariesTruncated}, nil
 }
 
 // decodeObject decodes a JSON object into v, skipping values of the wrong type. It returns false if data
@@ -197,7 +201,8 @@ func validMembers(list []wireMember) []election.Member {
 		if !election.Printable(w.NodeName, maxNameLen) || !election.Printable(w.InstanceID, maxNameLen) {
 			continue
 		}
-		m := election.Member{NodeName: intern(w.NodeName), InstanceID: intern(w.InstanceID), Agreed: w.Agreed, Stopping: w.Stopping, Impaired: w.Impaired, Holder: w.Holder}
+		m := election.Member{NodeName: intern(w.NodeName), InstanceID: intern(w.InstanceID), Agreed: w.Agreed, Stopping: w.Stopping, Impaired: w.Impaired,
+			Holder: w.Holder, NoSharedJobs: w.NoSharedJobs}
 		if election.Printable(w.Tags, maxNameLen) {
 			m.Tags = strings.Fields(w.Tags)
 		}

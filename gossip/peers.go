@@ -1,9 +1,11 @@
 package gossip
 
+import "github.com/yacron2/yacron2/internal/notify"
+
 func (m *Manager) links() []*link { return m.registry.links() }
 
 // SetPeers replaces Config.Peers and Config.Pinned, which must be valid. Sessions with the peers that stay are kept.
-// pinned may differ only in its Names, Voters and Store, and must not change whether this node has a vote.
+// pinned may differ only in its Names, Voters, Workers and Store, and must not change whether this node uses the store.
 func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 	m.life.Lock()
 	defer m.life.Unlock()
@@ -22,10 +24,14 @@ func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 		if len(added) > 0 {
 			s.Rounds = 0 // they get time to notice this node
 		}
-		s.ConfiguredSize, s.Barred = len(hosts)+1, m.barred()
-		if !pinned.votes() {
-			s.ConfiguredSize = 2 // so it has no quorum
+		worker := pinned.isWorker(m.cfg.NodeName)
+		for _, l := range links {
+			if worker != s.Worker || pinned.isWorker(l.name) != l.row.peer.Worker {
+				l.row.peer.Worker = pinned.isWorker(l.name)
+				notify.Send(l.want) // The jobs of workers are compared in another way.
+			}
 		}
+		s.Worker, s.ConfiguredSize, s.Barred = worker, m.size(), m.barred()
 	})
 	if !m.running {
 		return
@@ -49,8 +55,26 @@ func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 	})
 }
 
+// size returns election.State.ConfiguredSize.
+func (m *Manager) size() int {
+	pinned := m.creds.pinned.Load()
+	switch {
+	case !pinned.usesStore():
+		return 2 // so it has no quorum
+	case pinned.isWorker(m.cfg.NodeName):
+		return len(pinned.Voters)
+	}
+	size := 1
+	for _, l := range m.links() {
+		if !pinned.isWorker(l.name) {
+			size++
+		}
+	}
+	return size
+}
+
 func (m *Manager) warnOfEvenSize() {
-	if n := len(m.links()) + 1; m.cfg.ElectLeader && n > 2 && n%2 == 0 {
+	if n := m.size(); m.cfg.ElectLeader && n > 2 && n%2 == 0 {
 		m.log.Warn("an even number of nodes tolerates no more failures than one node less", "size", n)
 	}
 }

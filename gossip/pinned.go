@@ -18,6 +18,8 @@ type Pinned struct {
 	// Voters are the sorted names that the store's members move toward. Without any, this node has no part in the
 	// store, and never a quorum.
 	Voters []string
+	// Workers has the members without a vote, which may include this node.
+	Workers map[string]bool
 	// Store is a list that the store's members have agreed on; zero if there is none yet.
 	Store register.Members
 }
@@ -36,8 +38,8 @@ type Roster interface {
 	Changed()
 }
 
-// votes reports whether the node has a part in the store. p may be nil.
-func (p *Pinned) votes() bool { return p == nil || len(p.Voters) > 0 }
+// usesStore reports whether the node has a part in the store. p may be nil.
+func (p *Pinned) usesStore() bool { return p == nil || len(p.Voters) > 0 }
 
 // nameAt returns the name of the peer at a host; "" if p is nil.
 func (p *Pinned) nameAt(host string) string {
@@ -81,7 +83,7 @@ func (m *Manager) barred() string {
 	switch p := m.cfg.Pinned; {
 	case p == nil:
 		return ""
-	case slices.Contains(m.StoreMembers().Nodes, m.cfg.NodeName):
+	case m.isWorker(m.cfg.NodeName), slices.Contains(m.StoreMembers().Nodes, m.cfg.NodeName):
 		return p.Roster.Barred()
 	default:
 		return cmp.Or(p.Roster.Barred(), "this node is getting its vote")

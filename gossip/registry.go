@@ -144,8 +144,8 @@ func (r *registry) route(instance string) (best *session) {
 	return best
 }
 
-// voters returns one open outgoing session per instance.
-func (r *registry) voters() []*session {
+// outgoing returns one open outgoing session per instance.
+func (r *registry) outgoing() []*session {
 	seen := make(map[string]bool)
 	return r.list(func(s *session) bool {
 		if !s.outgoing || seen[s.instance] {

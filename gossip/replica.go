@@ -107,6 +107,7 @@ func newReplica(cfg ReplicaConfig, file *states.File, c states.Content) *Replica
 	r.names, r.calls = c.Names, make(map[string]*keyUpdate)
 	r.node = register.New(register.Config{
 		Name: cfg.NodeName, Process: rand.Uint64() | 1, Nodes: []string{cfg.NodeName}, Owns: r.owns, Reaches: r.reaches, //nolint:gosec // not a secret
+		Worker: func(node string) bool { return r.m.isWorker(node) }, Reserved: reservedKeys,
 		Skew: margin, Margin: margin, Timeout: millis(roundTripLimit), BeatEvery: millis(time.Hour), RecoverAfter: millis(cmp.Or(cfg.recoverAfter, recoverAfter)),
 	}, c.Disk, &r.updates)
 	return r
@@ -267,7 +268,8 @@ func (r *Replica) survey() (connected bool) {
 		r.logged = list.Version
 		r.log.Info("the members of the store have changed", "nodes", sanitize(strings.Join(slices.Sorted(slices.Values(list.Nodes)), ",")), "version", list.Version)
 	}
-	reachable := list.Majority(func(node string) bool { return r.reaches(node) && !r.routes[node].skewed })
+	accepts := func(node string) bool { return r.reaches(node) && !r.m.isWorker(node) }
+	reachable := list.Majority(func(node string) bool { return accepts(node) && !r.routes[node].skewed })
 	if r.reachable.Swap(reachable) != reachable {
 		if reachable {
 			r.joined = r.now.Uptime
@@ -282,7 +284,7 @@ func (r *Replica) survey() (connected bool) {
 	} else if r.stuck.Load() == nil {
 		r.stuck.Store(new(time.Now()))
 	}
-	return reachable || list.Majority(r.reaches)
+	return reachable || list.Majority(accepts)
 }
 
 // owns implements register.Config.Owns. A list of members is agreed only if it has no placeholders.

@@ -25,7 +25,7 @@ func TestRetune(t *testing.T) {
 	a.awaitFirstRound()
 	session := a.registry.route(b.InstanceID())
 
-	b.SetJobSet("v1:other")
+	b.SetJobSet(JobSet{ID: "v1:other"})
 	a.sees("b", election.StatusSyncing)
 	if err := a.Retune(10*time.Millisecond, 1000); err != nil {
 		t.Fatal(err)

@@ -583,7 +583,7 @@ func TestHeard(t *testing.T) {
 		}
 	}
 	hears(a, b, c)
-	b.SetJobSet("v1:other")
+	b.SetJobSet(JobSet{ID: "v1:other"})
 	cluster.sever(cutRefuse, "a", "c")
 	a.sees("c", election.StatusUnreachable)
 	a.sees("b", election.StatusSyncing)

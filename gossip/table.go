@@ -35,6 +35,7 @@ type table struct {
 type ownState struct {
 	election.State
 	driftAfter int
+	appliedID  string // see JobSet
 }
 
 // reportsKept is how many versions a peer may miss and still fetch changes only, plus one for
@@ -119,7 +120,7 @@ func (t *table) compute() {
 	r := v.Report(ran.jobs)
 	r.RebootHolders = ran.holders
 	w := wireReport(r)
-	w.Version = t.version
+	w.Version, w.AppliedID = t.version, t.own.appliedID
 	if t.version == 0 || !reflect.DeepEqual(w, *t.report()) {
 		t.version++
 		w.Version = t.version
@@ -213,6 +214,9 @@ func (t *table) succeed(r *row, instance string, s state, scheduled bool) {
 	if t.closed {
 		return
 	}
+	if t.lacksSharedJobs(r, &s) {
+		s.report.JobSetID = t.own.JobSetID
+	}
 	now := time.Now()
 	before, version := r.peer.Status, r.version
 	r.peer = election.Observe(r.peer, t.self(), election.Observation{At: now, Scheduled: scheduled, Report: s.report})
@@ -284,13 +288,13 @@ func (t *table) announced(r *row, version uint64) bool {
 	return news
 }
 
-// exchangedWith returns the number of other nodes whose state was merged under this node's job-set ID.
+// exchangedWith returns the number of other voters whose state was merged under this node's job-set ID.
 func (t *table) exchangedWith() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	seen := map[string]bool{t.own.InstanceID: true}
 	for _, r := range t.rows {
-		if r.synced == t.own.JobSetID && r.peer.Status != election.StatusSelf {
+		if r.synced == t.own.JobSetID && r.peer.Status != election.StatusSelf && !r.peer.Worker {
 			seen[r.peer.InstanceID] = true
 		}
 	}

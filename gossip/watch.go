@@ -88,9 +88,9 @@ func (w *watcher) logElection(v *election.View) {
 	if q := v.Quorate(); q != w.quorate {
 		w.quorate = q
 		if q {
-			w.log.Info("quorum reached", "agreeing", 1+len(v.MutualAgreeing()), "quorum", v.Quorum(), "size", v.Size())
+			w.log.Info("quorum reached", "agreeing", v.Agreeing(), "quorum", v.Quorum(), "size", v.Size())
 		} else {
-			w.log.Warn("quorum lost: Leader jobs stand down", "agreeing", 1+len(v.MutualAgreeing()), "quorum", v.Quorum(), "size", v.Size())
+			w.log.Warn("quorum lost: Leader jobs stand down", "agreeing", v.Agreeing(), "quorum", v.Quorum(), "size", v.Size())
 		}
 	}
 	if v.Distribution() != election.SingleLeader {

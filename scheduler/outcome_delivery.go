@@ -65,7 +65,7 @@ func (s *recorder) deliver() {
 func (s *recorder) shared(p *published) bool {
 	r := &s.d.roles
 	p.unshared += r.recordDelay()
-	return r.view == nil || s.d.cfg.Shared(r.view.Size()/2) >= p.record || p.unshared > unsharedLimit
+	return r.view == nil || s.d.cfg.Shared(r.view.VotersNeeded()) >= p.record || p.unshared > unsharedLimit
 }
 
 // complete writes the record of a run if that has not arrived and its node is not heard. It reports false while

@@ -117,7 +117,7 @@ func (r *roles) abandons(l core.Lane) bool {
 	case r.d.phase <= phaseRunning:
 		return false
 	case l == shared:
-		return !durable && r.view != nil && r.view.Lease() == nil && r.view.Size() == 1
+		return !durable && r.view != nil && r.view.Lease() == nil && r.view.VotersNeeded() == 0
 	}
 	return !durable || l == alone
 }
@@ -177,7 +177,7 @@ func isOutvoted(v *election.View) bool {
 	if l := v.Lease(); l != nil {
 		return l.Fresh && l.Holder != "" && !l.Own
 	}
-	return !v.Quorate() && slices.ContainsFunc(v.Peers(), func(p election.Peer) bool {
+	return !v.Quorate() && slices.ContainsFunc(v.Voters(), func(p election.Peer) bool {
 		return p.Status.Fresh() && !p.Older && p.JobSetID != v.JobSetID() && p.DeclaredSize > 0 &&
 			len(p.MutualAgreeing)+1 >= election.Quorum(p.DeclaredSize)
 	})
@@ -377,12 +377,23 @@ func (c *jobChain) mayBeAlone() bool {
 
 // mayRunUnseen reports whether a node whose records do not arrive may run a chain, which may be nil, alone.
 func (r *roles) mayRunUnseen(c *jobChain) bool {
-	return c != nil && c.lane == shared && c.mayBeAlone() && (r.view == nil || r.view.Lease() != nil || r.peerMissing())
+	return c != nil && c.lane == shared && c.mayBeAlone() && (r.view == nil || r.view.Lease() != nil || r.runnerMissing(c))
 }
 
-// peerMissing reports whether a peer in the view, which must exist, does not answer.
+// runnerMissing reports whether a voter does not answer, or a worker that a job of the chain may go to. The tags of a
+// worker are unknown until it has answered once.
+func (r *roles) runnerMissing(c *jobChain) bool {
+	return slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool {
+		named := func(e *entry) bool {
+			return e.job.Nodes.Names(p.NodeName, p.Tags) || len(e.job.Nodes) > 0 && p.LastSeen.IsZero()
+		}
+		return !p.Status.Fresh() && (!p.Worker || slices.ContainsFunc(c.members, named))
+	})
+}
+
+// peerMissing reports whether a voter in the view, which must exist, does not answer.
 func (r *roles) peerMissing() bool {
-	return slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool { return !p.Status.Fresh() })
+	return slices.ContainsFunc(r.view.Voters(), func(p election.Peer) bool { return !p.Status.Fresh() })
 }
 
 // switchLane moves the new firings of a chain to the alone lane, or back.

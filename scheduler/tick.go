@@ -81,7 +81,7 @@ func (r *roles) noNodeFor(job *Job) bool {
 	}
 	return v.Lease() == nil && v.Quorate() && v.IsAvailableLeader() && !job.catchesUp() && v.Among(job.Nodes).AvailableLeader() == "" &&
 		!slices.ContainsFunc(v.Peers(), func(p election.Peer) bool {
-			return p.Status.Fresh() && job.Nodes.Matches(p.NodeName, p.Tags) // with another job set
+			return p.Status.Fresh() && !p.NoSharedJobs && job.Nodes.Matches(p.NodeName, p.Tags) // with another job set
 		})
 }
 

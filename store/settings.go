@@ -16,6 +16,15 @@ import (
 // settingPrefix begins the key of a Setting. Names of jobs are printable, and the scheduler's lanes use 1 and 2.
 const settingPrefix = "\x03"
 
+// The names of the settings that only voters may change.
+const (
+	RosterSetting = "roster"
+	ApplySetting  = "apply"
+)
+
+// SettingKey returns the key under which a Setting is stored.
+func SettingKey(name string) string { return settingPrefix + name }
+
 // A Setting whose value could not be read is read again after a random pause, whose limit grows between these.
 const rereadMin, rereadMax = 50 * time.Millisecond, 2 * time.Second
 
@@ -142,7 +151,7 @@ func (s *Settings) Take(ctx context.Context, values map[string][]byte) (err erro
 // setting is called with mu held. A node also refills the settings that it has no Keeper for.
 func (s *Settings) setting(name string) *Setting {
 	if s.byName[name] == nil {
-		v := &Setting{of: s, key: settingPrefix + name, keeper: noKeeper{}, stale: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
+		v := &Setting{of: s, key: SettingKey(name), keeper: noKeeper{}, stale: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
 		s.byName[name] = v
 		if s.ctx.Err() == nil {
 			s.readers.Go(func() { v.follow(s.ctx) })

@@ -48,7 +48,7 @@ func RoleOf(clustered bool, view *election.View) Role {
 	}
 	for _, p := range peers {
 		r.Peers[p.InstanceID] = agrees(view, p)
-		if agrees(view, p) {
+		if agrees(view, p) || p.Worker {
 			continue
 		}
 		before := cmp.Or(cmp.Compare(p.NodeName, view.NodeName()), cmp.Compare(p.InstanceID, view.InstanceID())) < 0
@@ -80,5 +80,5 @@ func agrees(view *election.View, p *election.Peer) bool {
 
 // quorate reports whether a peer has a majority, according to its own report.
 func quorate(p *election.Peer) bool {
-	return p.DeclaredSize > 0 && len(p.MutualAgreeing)+1 >= election.Quorum(p.DeclaredSize)
+	return !p.Worker && p.DeclaredSize > 0 && len(p.MutualAgreeing)+1 >= election.Quorum(p.DeclaredSize)
 }

@@ -63,7 +63,7 @@ func FindingsOf(node string, view *election.View, err error) Findings {
 		return f
 	}
 	switch {
-	case view.State().Barred != "":
+	case view.State().Barred != "", view.Worker():
 		return f // the voters report
 	case !view.Settled() || view.Stopping():
 	case leaderJobsRun(view):
@@ -144,7 +144,7 @@ func obstacle(node string, view *election.View) *Trouble {
 	case !view.Quorate():
 		return &Trouble{Check: NoQuorum, Reason: fmt.Sprintf(
 			"there is no majority: %d of %d nodes agree with node %s, %d are needed; Leader jobs do not run on the nodes that it reaches",
-			len(view.MutualAgreeing())+1, view.Size(), node, view.Quorum())}
+			view.Agreeing(), view.Size(), node, view.Quorum())}
 	}
 	return nil
 }

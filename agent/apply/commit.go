@@ -28,9 +28,12 @@ const (
 var ErrUnconfirmed = errors.New("it is not known")
 
 // Apply checks a version on all reachable nodes, commits it, and waits until they have switched. A failed check is
-// no error. Errors include ErrDisabled, ErrInvalid, ErrUntrusted and ErrConflict. Only after ErrUnconfirmed may
-// something have changed.
+// no error. Errors include ErrDisabled, ErrWorker, ErrInvalid, ErrUntrusted and ErrConflict. Only after ErrUnconfirmed
+// may something have changed.
 func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error) {
+	if n.cfg.Current().Worker {
+		return api.ApplyResult{}, ErrWorker
+	}
 	v, err := n.admit(b)
 	if err == nil {
 		err = n.succeedsHead(ctx, v.Signed)
@@ -120,6 +123,8 @@ func (n *Node) checkAll(ctx context.Context, b api.Bundle) []api.ApplyNode {
 		switch {
 		case !p.Reachable:
 			r = Reply{}
+		case p.Worker && (err != nil || r.Pending || r.Error == ErrDisabled.Error()):
+			r, p.Reachable = Reply{}, false // Only a worker's finding about the version stops it.
 		case err != nil:
 			r.Error = "it cannot be asked: " + err.Error()
 		case r.Pending:
@@ -129,6 +134,9 @@ func (n *Node) checkAll(ctx context.Context, b api.Bundle) []api.ApplyNode {
 		nodes[i] = api.ApplyNode{Node: p.Name, Unreachable: !p.Reachable, Error: r.Error, JobSetID: r.JobSetID, Errors: r.Errors, Warnings: r.Warnings}
 	})
 	for i := range nodes {
+		if peers[i].Worker {
+			continue // One that differs runs no shared job, and must not keep the others from changing theirs.
+		}
 		if id := nodes[i].JobSetID; id != "" && nodes[0].JobSetID != "" && id != nodes[0].JobSetID {
 			nodes[i].Error = "it would have another job set than node " + nodes[0].Node + differing(sums[0], sums[i]) +
 				": compare the hosts' own jobs, the names in env_file, and the local time zones"

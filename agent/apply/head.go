@@ -8,9 +8,10 @@ import (
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/retry"
+	"github.com/yacron2/yacron2/store"
 )
 
-const settingName = "apply"
+const settingName = store.ApplySetting
 
 // head is the agreed value: it names the current version of the cluster. It is zero before the first.
 type head struct {
@@ -119,7 +120,7 @@ func (n *Node) updateHead(ctx context.Context, s *bundle.Signed) (head, error) {
 		q.Commit = s.Hash
 	}
 	for _, p := range c.Peers {
-		if p.Vote {
+		if p.Vote && p.Reachable {
 			if r, err := n.cfg.Ask(ctx, p.Name, q); err == nil {
 				return r.Agreed, n.cfg.Settings.Take(ctx, map[string][]byte{settingName: r.Agreed.encode()})
 			}

@@ -41,13 +41,14 @@ type Config struct {
 type Cluster struct {
 	Peers  []Peer
 	Needed int  // how many peers with a vote make a majority, with this node if it has one
-	NoVote bool // this node has none, and so no access to the store
+	NoVote bool // this node has none, and so cannot write the head
 }
 
 // Peer is another node.
 type Peer struct {
 	Name      string // its address while the name is unknown
 	Vote      bool
+	Worker    bool // it is not to get a vote
 	Reachable bool
 	Assumed   bool // there is no standing connection, so it counts as Reachable until a request fails
 }
@@ -159,6 +160,7 @@ var (
 	ErrInvalid   = errors.New("invalid version")
 	ErrUntrusted = errors.New("untrusted version")
 	ErrConflict  = errors.New("another version was applied meanwhile")
+	ErrWorker    = errors.New("a worker cannot change the applied version: use the address of a voter")
 	ErrUnknown   = errors.New("this node does not keep that version")
 )
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
@@ -146,6 +147,12 @@ func (n *Node) survey(ctx context.Context) (nodes []api.ApplyNode, newest head) 
 	}
 	for i, r := range replies {
 		nodes[i].Version, nodes[i].Error, nodes[i].Behind = r.Version, r.Error, r.Version != newest.Version || r.Error != ""
+	}
+	// A worker without an apply section has only jobs of its own, so it is not behind.
+	for i, p := range slices.Backward(peers) {
+		if p.Worker && replies[i+1].Error == ErrDisabled.Error() {
+			nodes = slices.Delete(nodes, i+1, i+2)
+		}
 	}
 	return nodes, newest
 }

@@ -84,7 +84,10 @@ func joined(v *election.View, sets []string) *election.View {
 		p.Members, p.MutualAgreeing = slices.Clone(p.Members), slices.Clone(p.MutualAgreeing)
 		for k := range p.Members {
 			if m := &p.Members[k]; alike[m.InstanceID] && m.InstanceID != p.InstanceID {
-				m.Agreed, p.MutualAgreeing = true, append(p.MutualAgreeing, m.NodeName)
+				m.Agreed = true
+				if !v.IsWorker(m.NodeName) {
+					p.MutualAgreeing = append(p.MutualAgreeing, m.NodeName)
+				}
 			}
 		}
 		slices.Sort(p.MutualAgreeing)

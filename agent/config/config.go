@@ -24,7 +24,14 @@ import (
 type Config struct {
 	Jobs     []*scheduler.Job // in order of the files, includes first, then those of this machine's crontabs; never nil elements
 	JobSetID string           // the fingerprint of Jobs; see jobSetID
-	Version  int64            // of the applied Bundle; 0: none
+
+	// AppliedID is a fingerprint in which the applied version stands for the variables of its jobs, or "" without one.
+	// Workers agree by it, because they read other env_files than the voters.
+	AppliedID string
+	// Worker says that the jobs were loaded for a worker; see Sources.
+	Worker bool
+
+	Version int64 // of the applied Bundle; 0: none
 	// Incomplete is set by an agent that starts without the current version of its applied jobs, because that cannot be loaded.
 	Incomplete bool
 

@@ -53,6 +53,7 @@ func (jr *jobReader) build(r *rawJob) *scheduler.Job {
 	b.schedule()
 	b.except()
 	b.nodes()
+	b.excludeFromWorker()
 	b.environment()
 	b.parameters()
 	b.uses()

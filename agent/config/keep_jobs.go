@@ -8,6 +8,8 @@ func (c *Config) WithJobsOf(old *Config) *Config {
 	out := *c
 	out.Jobs = old.Jobs
 	out.JobSetID = old.JobSetID
+	out.AppliedID = old.AppliedID
+	out.Worker = old.Worker
 	out.Version = old.Version
 	out.Incomplete = old.Incomplete
 	out.Crontabs = old.Crontabs

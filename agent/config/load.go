@@ -32,6 +32,9 @@ type Sources struct {
 	// be used is then disabled, unless it is from a Bundle that has never been in effect.
 	Starting bool
 
+	// Worker reports whether the node with a data directory is a worker. It may be nil.
+	Worker func(dataDir string) bool
+
 	// Reading is called once for each path of Config.Files, before it is read. It may be nil.
 	Reading func(path string)
 
@@ -178,6 +181,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.Heartbeat = receiver[report.Healthchecks](l.decoder, all, fileKeys, "heartbeat", nil)
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)
+	cfg.Worker = l.isWorker()
 	l.jobs.read(jobs)
 	cfg.Web = readWeb(l.decoder, all.get("web"), l.host.Root() && len(l.sources.Inline) == 0) // the inline sample is harmless
 	l.leaderJobs()
@@ -191,6 +195,7 @@ func (l *loader) assemble(roots []*file) *Config {
 		return nil
 	}
 	cfg.JobSetID = jobSetID(cfg.Jobs)
+	cfg.AppliedID = cfg.appliedID()
 	if l.sources.Retain {
 		cfg.origin = l.origin
 	}

@@ -101,7 +101,7 @@ func apiCluster(v *election.View, failure error) api.Cluster {
 		}
 		return c
 	}
-	c.Agreeing = 1 + len(v.MutualAgreeing())
+	c.Agreeing, c.Worker = v.Agreeing(), v.Worker()
 	for _, p := range v.Peers() {
 		c.Peers = append(c.Peers, api.Peer{
 			Host:           p.Host,
@@ -114,6 +114,8 @@ func apiCluster(v *election.View, failure error) api.Cluster {
 			InstanceID:     p.InstanceID,
 			Stopping:       p.Stopping,
 			Impaired:       p.Impaired,
+			Worker:         p.Worker,
+			NoSharedJobs:   p.NoSharedJobs,
 			OlderVersion:   p.Older,
 			Tags:           p.Tags,
 			Clock:          apiClock(p.Skew),
@@ -192,8 +194,12 @@ func (h *clusterRoutes) differences(w response, r *http.Request) error {
 			}
 		}
 	}
-	for _, m := range h.local.members.Status().Members {
-		if h.local.members.Outside(m.Name) && m.JobSet != "" && m.JobSet != h.local.config().JobSetID && len(answer) < maxCompared {
+	status := h.local.members.Status()
+	for _, m := range status.Members {
+		// A node that waits for its vote needs all jobs, although it agrees with the others if it has none.
+		waits := !m.Vote && !m.Worker || m.Vote && status.NoVote != ""
+		listed := slices.ContainsFunc(answer, func(d api.Differences) bool { return d.Node == m.Name })
+		if waits && !listed && m.JobSet != "" && m.JobSet != h.local.config().JobSetID && len(answer) < maxCompared {
 			answer = append(answer, api.Differences{Node: m.Name})
 		}
 	}

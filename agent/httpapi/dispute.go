@@ -27,8 +27,11 @@ func (n localNode) dispute() *health.Dispute {
 	if view.State().Barred != "" {
 		return n.disputeWithoutVote(own)
 	}
-	jobSets := map[string]string{view.NodeName(): own}
-	for _, p := range view.Peers() {
+	jobSets := make(map[string]string)
+	if !view.Worker() {
+		jobSets[view.NodeName()] = own
+	}
+	for _, p := range view.Voters() {
 		if p.Status.Fresh() && p.Status != election.StatusSelf && !p.Older {
 			jobSets[p.NodeName] = p.JobSetID
 		}

@@ -56,7 +56,7 @@ func (c jobRuns) nodesFor(job *scheduler.Job, view *election.View) (nodes []stri
 		return nodes
 	}
 	for _, p := range view.Peers() {
-		if p.Status.Fresh() && job.Nodes.Matches(p.NodeName, p.Tags) {
+		if p.Status.Fresh() && !p.NoSharedJobs && job.Nodes.Matches(p.NodeName, p.Tags) {
 			nodes = append(nodes, p.NodeName)
 		}
 	}

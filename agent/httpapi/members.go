@@ -18,7 +18,7 @@ func addRoster(c *api.Cluster, s roster.Status) {
 	c.ClusterID, c.NoVote, c.Troubles = s.ID, s.NoVote, append(c.Troubles, s.Troubles...)
 	voters := 0
 	for _, m := range s.Members {
-		c.Roster = append(c.Roster, api.RosterMember{Name: m.Name, Address: m.Address, Vote: m.Vote, JobSetID: m.JobSet, Note: m.Note})
+		c.Roster = append(c.Roster, apiRosterMember(m))
 		if m.Vote {
 			voters++
 		}
@@ -26,6 +26,14 @@ func addRoster(c *api.Cluster, s roster.Status) {
 	if s.NoVote != "" && len(c.Peers) == 0 { // such a node knows nothing of the election
 		c.ClusterSize, c.Quorum, c.Agreeing, c.Stopping = max(voters, 1), election.Quorum(voters), 0, false
 	}
+}
+
+func apiRosterMember(m roster.MemberStatus) api.RosterMember {
+	role := api.RoleVoter
+	if m.Worker {
+		role = api.RoleWorker
+	}
+	return api.RosterMember{Name: m.Name, Address: m.Address, Vote: m.Vote, Role: role, Version: m.Version, JobSetID: m.JobSet, Note: m.Note}
 }
 
 // memberRoutes change the members of a cluster.
@@ -64,10 +72,14 @@ func (h *memberRoutes) invite(r *http.Request, q api.InviteRequest) (any, api.Ac
 		_ = h.reload(r.Context()) // the file of "cluster init" may be a moment old; Invite reports a missing one
 	}
 	seconds := min(max(cmp.Or(q.TTL, time.Hour.Seconds()), 0), roster.MaxTTL.Seconds()+1)
-	token, expires, behind, err := h.local.members.Invite(r.Context(), q.Name, time.Duration(seconds*float64(time.Second)), q.Replace)
+	terms := roster.Terms{TTL: time.Duration(seconds * float64(time.Second)), Replace: q.Replace, Worker: q.Worker}
+	token, expires, behind, err := h.local.members.Invite(r.Context(), q.Name, terms)
 	action := api.Action{Action: "invite", Target: q.Name}
 	if q.Replace {
 		action.Action = "replace"
+	}
+	if q.Worker {
+		action.Detail = "as a worker"
 	}
 	return api.Invitation{Name: q.Name, Expires: api.At(expires), Token: token, Behind: behind}, action, err
 }
@@ -91,6 +103,25 @@ func (h *memberRoutes) revoke(r *http.Request, q api.RevokeRequest) (any, api.Ac
 func (h *memberRoutes) remove(r *http.Request, q api.RemoveRequest) (any, api.Action, error) {
 	behind, err := h.local.cluster.Remove(r.Context(), q.Name, q.Force)
 	return api.Removal{Behind: behind}, api.Action{Action: "remove", Target: q.Name}, err
+}
+
+func (h *memberRoutes) demote(r *http.Request, q api.DemoteRequest) (any, api.Action, error) {
+	err := h.local.members.Demote(r.Context(), q.Name, q.Force)
+	return h.member(q.Name), api.Action{Action: "demote", Target: q.Name}, err
+}
+
+func (h *memberRoutes) promote(r *http.Request, q api.PromoteRequest) (any, api.Action, error) {
+	err := h.local.members.Promote(r.Context(), q.Name)
+	return h.member(q.Name), api.Action{Action: "promote", Target: q.Name}, err
+}
+
+func (h *memberRoutes) member(name string) api.RosterMember {
+	for _, m := range h.local.members.Status().Members {
+		if m.Name == name {
+			return apiRosterMember(m)
+		}
+	}
+	return api.RosterMember{Name: name, Note: "is no longer a member"}
 }
 
 func (h *memberRoutes) recover(r *http.Request, q api.RecoverRequest) (_ any, action api.Action, _ error) {

@@ -1172,6 +1172,7 @@ paths:
                 name: {type: string}
                 ttl: {type: number, description: "Seconds, up to 30 days. The default is an hour."}
                 replace: {type: boolean, description: Remove the member of that name first.}
+                worker: {type: boolean, description: The node gets no vote.}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Invitation"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1237,6 +1238,55 @@ paths:
                 force: {type: boolean, description: Allows removing one of three voters.}
       responses:
         "200": {description: Done., content: {application/json: {schema: {type: object, additionalProperties: false, properties: {behind: {type: array, items: {type: string}}}}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Refused"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unconfirmed"}
+
+  /cluster/demote:
+    post:
+      operationId: demoteMember
+      tags: [cluster]
+      summary: Make a voter a worker.
+      description: Requires the scope admin. The note of the result says if the change is not complete yet.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                name: {type: string}
+                force: {type: boolean, description: Allows demoting one of three voters.}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/RosterMember"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Refused"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unconfirmed"}
+
+  /cluster/promote:
+    post:
+      operationId: promoteMember
+      tags: [cluster]
+      summary: Make a worker a voter.
+      description: Requires the scope admin. The note of the result says if the change is not complete yet.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                name: {type: string}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/RosterMember"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -2241,20 +2291,24 @@ components:
           items: {type: string}
         error: {type: string}
         cluster_id: {type: string, description: Of a cluster that was made by yacron2 cluster init.}
-        no_vote: {type: string, description: "Why this node has no vote there, and runs no Leader or PreferLeader job."}
+        no_vote: {type: string, description: "Why this node has no vote there, unless its role is worker."}
+        worker: {type: boolean, description: "This node is a worker, or works like one until it gets its vote."}
         roster:
           type: array
-          description: All members of such a cluster, with this node. peers and the counts have only those with a vote.
-          items:
-            type: object
-            required: [name, address, vote]
-            additionalProperties: false
-            properties:
-              name: {type: string}
-              address: {type: string}
-              vote: {type: boolean}
-              job_set_id: {type: string}
-              note: {type: string, description: "Why it has no vote, or that it is behind."}
+          description: All members of such a cluster, with this node. The counts have only those with a vote.
+          items: {$ref: "#/components/schemas/RosterMember"}
+    RosterMember:
+      type: object
+      required: [name, address, vote]
+      additionalProperties: false
+      properties:
+        name: {type: string}
+        address: {type: string}
+        vote: {type: boolean}
+        role: {type: string, enum: [voter, worker], description: A voter may still wait for its vote.}
+        version: {type: string, description: Of its program. Absent if it has not been heard since the agent started.}
+        job_set_id: {type: string}
+        note: {type: string, description: "Why it has no vote, or that it is behind."}
     Invitation:
       type: object
       required: [name, expires]
@@ -2301,6 +2355,8 @@ components:
         stopping: {type: boolean}
         tags: {type: array, minItems: 1, items: {type: string}}
         clock: {$ref: "#/components/schemas/Clock"}
+        worker: {type: boolean, description: "The peer is a worker, or works like one until it gets its vote."}
+        no_shared_jobs: {type: boolean, description: "Such a peer has only jobs of its own, and counts as agreed."}
         impaired: {type: boolean, description: "The peer's disk fails or hangs. It stores no states, and leads only if no other node can."}
         older_version: {type: boolean, description: "The peer runs a version before 0.3, and counts as drifted."}
         certificate_renew_at: {$ref: "#/components/schemas/Instant"}

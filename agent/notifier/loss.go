@@ -135,7 +135,7 @@ func (l *LostRuns) Take(h *history.DB, current func() *election.View, runs ...*h
 		switch {
 		case slices.ContainsFunc(h.Notes(lossKind, r.Job), func(n history.Note) bool { return n.ID == note.ID }),
 			slices.ContainsFunc(h.ClusterRuns(r.Job, history.DefaultLimits().RunsPerJob), func(x history.Run) bool { return x.ID == r.ID && x.Outcome != history.Lost }),
-			view != nil && view.Lease() == nil && view.State().Barred != "":
+			view != nil && view.Lease() == nil && (view.State().Barred != "" || view.Worker()):
 			continue
 		case view == nil, view.Lease() == nil && !(view.Quorate() && view.Settled()), view.Lease() != nil && !view.Lease().Fresh:
 			waiting = append(waiting, loss{Run: r.Run})
@@ -163,7 +163,7 @@ func reportersBefore(view *election.View, lost string) (n int) {
 		}
 	}
 	if lease == nil {
-		for _, p := range view.Peers() {
+		for _, p := range view.Voters() {
 			if p.Status.Fresh() {
 				count(p.NodeName, false)
 			}

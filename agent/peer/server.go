@@ -16,17 +16,23 @@ type Server struct {
 	Logger       hclog.Logger
 	Archive      *archive.Archive
 	Apply        *apply.Node
+	IsWorker     func(node string) bool
 	ReloadFailed func() bool // reports whether the last reload has failed
 }
 
-// Answer decodes a request, carries it out and encodes the reply.
-func (s *Server) Answer(body json.RawMessage) (json.RawMessage, error) {
+// Answer decodes a request, carries it out and encodes the reply. from is the node that has sent it, or "" if that is
+// not known.
+func (s *Server) Answer(from string, body json.RawMessage) (json.RawMessage, error) {
 	var q request
 	if err := json.Unmarshal(body, &q); err != nil {
 		return nil, err
 	}
 	if q.Records != nil {
-		return s.Replicator.Serve(q.Records.Process, q.Records.Body)
+		return s.Replicator.Serve(memberPrefix+from, q.Records.Body)
+	}
+	commits := q.Apply != nil && q.Apply.Commit != ""
+	if commits && (from == "" || s.IsWorker(from)) {
+		return nil, apply.ErrWorker
 	}
 	out, err := s.dispatch(q)
 	if err != nil {

@@ -92,7 +92,7 @@ func (n *Node) advance(ctx context.Context) error {
 	step := func(r *Roster) error {
 		r.advance(s.Name, cluster.Store, func(m Member) bool {
 			c := n.contacts.get(m.Key)
-			return c.told && c.jobSet == s.JobSet && c.ahead.Abs() <= election.ClockSkew
+			return c.told && !c.asWorker && c.jobSet == s.JobSet && c.ahead.Abs() <= election.ClockSkew
 		}, n.cfg.Now())
 		return nil
 	}
@@ -104,10 +104,18 @@ func (n *Node) advance(ctx context.Context) error {
 	return n.try(ctx, step)
 }
 
-// Invite returns a token with which a node of that name can join once, until it expires. With replace, the present
+// Terms are the options of an invitation.
+type Terms struct {
+	TTL     time.Duration
+	Replace bool
+	Worker  bool // The replacement of a worker is one in any case.
+}
+
+// Invite returns a token with which a node of that name can join once, until it expires. With Replace, the present
 // member of that name is removed, and the result names the members that do not have that yet. Errors are a Refusal,
 // or mean that the result is unknown.
-func (n *Node) Invite(ctx context.Context, name string, ttl time.Duration, replace bool) (token string, expires time.Time, behind []string, err error) {
+func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token string, expires time.Time, behind []string, err error) {
+	ttl, replace := terms.TTL, terms.Replace
 	s, err := n.voter()
 	err = cmp.Or(err, CheckName(name))
 	switch {
@@ -125,18 +133,25 @@ func (n *Node) Invite(ctx context.Context, name string, ttl time.Duration, repla
 		t.Signers, t.Cluster = hash(string(file)), cluster
 	}
 	invitation := Invitation{Name: name, Hash: hash(t.Secret), Expires: n.cfg.Now().Add(ttl).UTC().Truncate(time.Millisecond)}
+	invitation.Worker = terms.Worker
 	var reached map[string]string
-	if replace {
+	if replace || terms.Worker {
 		reached = n.survey(ctx)
 	}
 	err = n.change(ctx, func(r *Roster) error {
 		if m := r.byName(name); replace && m != nil {
 			invitation.Replaces = m.Vote || m.Replaces
-			if err := r.remove(name, true, n.cfg.Cluster().Store, reached); err != nil {
+			invitation.Worker = terms.Worker || m.Worker
+			if err := r.remove(name, !terms.Worker, n.cfg.Cluster().Store, reached); err != nil {
 				return err
 			}
 		} else if replace && !slices.ContainsFunc(r.Invitations, func(i Invitation) bool { return i.Name == name }) {
 			return refuse("the cluster has no member %q: invite it without -replace", name)
+		}
+		if terms.Worker {
+			if err := n.checkWorkersKnown(r); err != nil {
+				return err
+			}
 		}
 		t.Contacts = []contact{r.byKey(s.self).contact()}
 		for _, voter := range r.voters() {
@@ -242,9 +257,12 @@ func (n *Node) Recover(ctx context.Context, keep []string) (survivors, lost []st
 	}
 	slices.Sort(survivors)
 	slices.Sort(lost)
+	heir := s.Roster.find(func(m Member) bool { return !m.isWorker() && answers(m.Name) })
 	switch store := n.cfg.Cluster().Store; {
 	case (register.Members{Nodes: s.Roster.voters()}).Majority(answers) && (store.Version == 0 || store.Majority(answers)):
 		return nil, nil, Refusal("a majority of the nodes with a vote is reachable, so there is nothing to recover: take out lost nodes with yacron2 cluster remove")
+	case s.IsWorker() && heir != nil:
+		return nil, nil, refuse("this node is a worker: run the command on %s", heir.Name)
 	case len(keep) == 0:
 		return survivors, lost, nil
 	case !slices.Equal(slices.Sorted(slices.Values(keep)), survivors):

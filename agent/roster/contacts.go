@@ -3,18 +3,18 @@ package roster
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/retry"
 )
 
-// The timing of exchanges. Voters that agree in gossip make them only after a change.
+// The timing of exchanges. Voters that agree in gossip, and workers that it connects, make them only after a change.
 const (
 	exchangeEvery = 5 * time.Second
 	roundWait     = 500 * time.Millisecond // for the exchanges of a round; slower ones continue
@@ -22,10 +22,11 @@ const (
 
 // result is what the newest exchange that this node began with a member has shown.
 type result struct {
-	err    error
-	roster *Roster // nil after an error, and before the first exchange
-	jobSet string
-	ahead  time.Duration // see message
+	err      error
+	roster   *Roster // nil after an error, and before the first exchange
+	jobSet   string
+	ahead    time.Duration // see message
+	asWorker bool          // see message
 
 	told  bool // since the last change here
 	next  time.Time
@@ -79,17 +80,21 @@ func (c *contacts) get(key Key) result {
 
 // round begins the exchanges that are due, and returns the time until the next one.
 func (n *Node) round(ctx context.Context) (pause time.Duration) {
-	s, agreed := n.state.Load(), n.cfg.Cluster().Agreed
+	s, cluster := n.state.Load(), n.cfg.Cluster()
 	if !s.IsMember() {
 		return 0
 	}
 	var tasks []func()
 	pause = exchangeEvery
 	for _, m := range s.Roster.Members {
+		watched := m.Vote && s.own().Vote && slices.Contains(cluster.Agreed, m.Name)
+		if m.Worker || s.own().Worker {
+			watched = slices.Contains(cluster.Connected, m.Name)
+		}
 		n.contacts.update(m.Key, func(r *result) {
 			switch wait := time.Until(r.next); {
 			case m.Key == s.self && s.twin == "": // a duplicate also tells its twin
-			case r.busy, r.told && slices.Contains(agreed, m.Name):
+			case r.busy, r.told && watched:
 			case wait > 0:
 				pause = min(pause, wait)
 			default:
@@ -153,6 +158,7 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 		r.err, r.roster, r.told = err, nil, false
 		if err == nil {
 			r.roster, r.jobSet, r.ahead, r.pause = answer.Roster, answer.JobSet, answer.ahead, 0
+			r.asWorker = answer.AsWorker
 		} else {
 			r.pause = min(max(2*r.pause, retryPause), exchangeEvery)
 		}
@@ -173,7 +179,7 @@ func (n *Node) exchangeAt(ctx context.Context, m Member, address string) (*messa
 	n.describe(request, &m)
 	answer, err := n.cfg.Dial.call(ctx, n.state.Load().cert, m.contact(), request, n.cfg.Now)
 	if err == nil {
-		n.take(ctx, answer)
+		n.take(ctx, m.Key, answer)
 	}
 	return answer, err
 }
@@ -184,7 +190,7 @@ func (n *Node) describe(m *message, to *Member) {
 	if s.Identity == nil {
 		return
 	}
-	m.Roster, m.JobSet = s.Roster, s.JobSet
+	m.Roster, m.JobSet, m.AsWorker = s.Roster, s.JobSet, s.AsWorker
 	if s.twin != "" {
 		m.Duplicate = s.Address
 		return
@@ -195,21 +201,48 @@ func (n *Node) describe(m *message, to *Member) {
 }
 
 // take applies what a member has told.
-func (n *Node) take(ctx context.Context, m *message) {
+func (n *Node) take(ctx context.Context, from Key, m *message) {
+	n.noteProgram(from, m)
+	if s := n.state.Load(); s.distrusts(from) {
+		_ = n.adopt(s.Roster.withAddressOf(from, m.Roster), false) // Status reports it
+		return
+	}
 	_ = n.adopt(m.Roster, m.Removed) // Status reports it
 	if n.state.Load().IsMember() && m.Settings != nil {
 		_ = n.cfg.Settings.Take(ctx, m.Settings) // the next exchange has them again
 	}
 }
 
+// program is what a member runs.
+type program struct {
+	version string
+	legacy  bool // it does not know workers
+}
+
+// noteProgram keeps what the sender of a message runs.
+func (n *Node) noteProgram(from Key, m *message) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	s, p := *n.state.Load(), program{version: m.Program, legacy: !m.KnowsWorkers}
+	if s.programs[from] == p || !election.Printable(p.version, maxName) {
+		return
+	}
+	programs := make(map[Key]program)
+	maps.Copy(programs, s.programs)
+	programs[from] = p
+	s.programs = programs
+	n.state.Store(&s)
+	n.Changed()
+}
+
 // heard takes in a member's request. If it has news of that member, this node asks back at once: only that shows
 // that the member can be reached.
 func (n *Node) heard(ctx context.Context, from *Member, m *message) {
-	n.take(ctx, m)
+	n.take(ctx, from.Key, m)
 	n.contacts.update(from.Key, func(r *result) {
 		if checkAddress(m.Duplicate) == nil {
 			r.duplicate, r.duplicateAt = m.Duplicate, time.Now()
-		} else if r.err != nil || r.jobSet != m.JobSet {
+		} else if r.err != nil || r.jobSet != m.JobSet || r.asWorker != m.AsWorker {
 			r.told, r.next = false, time.Now().Add(min(time.Until(r.next), retryPause))
 			n.Changed()
 		}
@@ -217,7 +250,7 @@ func (n *Node) heard(ctx context.Context, from *Member, m *message) {
 }
 
 // survey makes exchanges with all members now, and returns the job-set IDs of those that answer, and this node's.
-// A member restarts its listener when it gets or loses its vote, so it asks those in expected again for a while.
+// Version 0.3 restarts its listener when it gets or loses its vote, so it asks those in expected again for a while.
 func (n *Node) survey(ctx context.Context, expected ...string) (jobSets map[string]string) {
 	s := n.state.Load()
 	jobSets = map[string]string{s.Node: s.JobSet}
@@ -239,45 +272,4 @@ func (n *Node) survey(ctx context.Context, expected ...string) (jobSets map[stri
 		}
 	})
 	return jobSets
-}
-
-// Outside reports whether a node is a member that gossip does not connect with this one, because one of the two
-// has no vote.
-func (n *Node) Outside(name string) bool {
-	s := n.state.Load()
-	if !s.IsMember() || s.twin != "" || name == s.Name {
-		return false
-	}
-	m := s.Roster.byName(name)
-	return m != nil && (!m.Vote || !s.Roster.byKey(s.self).Vote)
-}
-
-// Outsiders returns the members for which Outside holds, and that have answered the newest exchange.
-func (n *Node) Outsiders() (names []string) {
-	if s := n.state.Load(); s.IsMember() {
-		for _, m := range s.Roster.Members {
-			if n.Outside(m.Name) && n.contacts.get(m.Key).roster != nil {
-				names = append(names, m.Name)
-			}
-		}
-	}
-	return names
-}
-
-// Ask sends body to a member, and returns what its Config.Answer makes of it. Each may have up to 4 MiB.
-func (n *Node) Ask(ctx context.Context, name string, body json.RawMessage) (json.RawMessage, error) {
-	s := n.state.Load()
-	if !s.IsMember() || s.Roster.byName(name) == nil {
-		return nil, errors.New("the cluster has no member " + name)
-	}
-	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
-	defer cancel()
-	answer, err := n.cfg.Dial.call(ctx, s.cert, s.Roster.byName(name).contact(), &message{Body: body}, n.cfg.Now)
-	if err == nil && answer.Removed {
-		err = errors.New("this node was removed")
-	}
-	if err != nil {
-		return nil, fmt.Errorf("node %s: %w", name, err)
-	}
-	return answer.Body, nil
 }

@@ -22,7 +22,7 @@
 //
 // # Votes
 //
-// A node joins without a vote, and takes no part in gossip. The leader gives it a vote once it has the same jobs,
+// A node joins without a vote, and works like a worker. The leader gives it a vote once it has the same jobs,
 // unless that would make two voters. The store follows the voters one node at a time (see package register), and
 // the next step waits for that. So one voter becomes three at once, and three become one in these steps:
 //
@@ -30,4 +30,10 @@
 //	a, b                    a b c → a b
 //	a, b (leaving)          a b → a       b must still answer
 //	a, b (without a vote)   a
+//
+// # Workers
+//
+// A worker is a member that the leader does not give a vote. Promotion only removes that mark, and demotion takes the
+// steps of b above. So roles reach the store in no other way than joins and removals do, and its majorities always meet.
+// Other members accept no roster from a worker, only its address.
 package roster

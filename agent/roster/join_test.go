@@ -81,7 +81,7 @@ func newFounder(t *testing.T) *founder {
 
 func (f *founder) invite(name string) *Token {
 	f.t.Helper()
-	text, _, _, err := f.Invite(f.t.Context(), name, time.Hour, false)
+	text, _, _, err := f.Invite(f.t.Context(), name, Terms{TTL: time.Hour})
 	token, malformed := ParseToken(text)
 	if err != nil || malformed != nil {
 		f.t.Fatal(err, malformed)

@@ -40,8 +40,8 @@ type Config struct {
 	// Reseat may block.
 	Moved  func()
 	Reseat func(context.Context)
-	// Answer serves Node.Ask.
-	Answer func(body json.RawMessage) (json.RawMessage, error)
+	// Answer serves Node.Ask of the member from.
+	Answer func(from string, body json.RawMessage) (json.RawMessage, error)
 	// Signers returns the file of apply.signers and the cluster ID that they sign for, which is "" without an apply
 	// section.
 	Signers func() (file []byte, cluster string, err error)
@@ -51,9 +51,10 @@ type Config struct {
 
 // Cluster is what gossip knows.
 type Cluster struct {
-	Leads  bool
-	Agreed []string // the names of the peers that agree with this node, and say so too
-	Store  register.Members
+	Leads     bool
+	Agreed    []string // the names of the voters that agree with this node, and say so too
+	Connected []string // the names of the peers that answer
+	Store     register.Members
 }
 
 // Options are the parts of the agent's configuration that a Node follows.
@@ -62,6 +63,8 @@ type Options struct {
 	Address      string // cluster.advertise; "" if the agent has none
 	JobSet       string
 	Distribution string
+	// AsWorker says that the jobs were loaded for a worker, so the node cannot run all that a voter may get.
+	AsWorker bool
 }
 
 // Node is one agent's part in a cluster with a roster. Without Options.Address it does nothing. Its methods are
@@ -87,8 +90,9 @@ type state struct {
 	*Identity // nil: none
 	self      Key
 	cert      tls.Certificate
-	problem   string // why there is no identity
-	unsaved   error  // the file is older
+	problem   string          // why there is no identity
+	unsaved   error           // the file is older
+	programs  map[Key]program // of the members that were heard since the start
 	addressClaim
 }
 
@@ -149,7 +153,7 @@ func (n *Node) configure(o Options) {
 		s = n.load(o)
 	}
 	if s.IsMember() && n.setting == nil {
-		n.setting = n.cfg.Settings.Keep("roster", keeper{n})
+		n.setting = n.cfg.Settings.Keep(store.RosterSetting, keeper{n})
 	}
 	n.state.Store(&s)
 	if o != before.Options || s.self != before.self {
@@ -231,7 +235,9 @@ func (r *Roster) String() string {
 	var list []string
 	for _, m := range r.Members {
 		list = append(list, m.Name+" at "+m.Address)
-		if !m.Vote {
+		if m.isWorker() {
+			list[len(list)-1] += " (worker)"
+		} else if !m.Vote {
 			list[len(list)-1] += " (no vote)"
 		}
 	}
@@ -258,8 +264,10 @@ func (k keeper) Agreed(value []byte) error {
 type Seat struct {
 	Key         Key               // "": the node is a duplicate or not a member, and does not listen
 	Certificate tls.Certificate   // of Key
-	Peers       map[string]string // the names of the other nodes with a vote, by address; none if this one has none
-	Voters      []string          // that the store is to have; nil if this node has no vote
+	Peers       map[string]string // the names of the other members, by address
+	Voters      []string          // that the store is to have; nil without a Key
+	Workers     map[string]bool   // the names of the members without a vote, which may include this node
+	AsWorker    bool              // this node is not to get a vote; see Options
 	Barred      string            // why it runs no Leader or PreferLeader job; "" if it does
 	Store       register.Members  // see Roster.Store
 	// Founds is set until the store has agreed on its first list. No earlier disk can have had a part of it.
@@ -270,7 +278,7 @@ type Seat struct {
 
 // Continues reports whether gossip can take the next seat without a restart.
 func (s Seat) Continues(next Seat) bool {
-	return s.Key == next.Key && (s.Voters == nil) == (next.Voters == nil) && (s.Key != "" || s.Barred == next.Barred)
+	return s.Key == next.Key && (s.Key != "" || s.Barred == next.Barred)
 }
 
 // Equal reports whether two seats are the same for gossip.
@@ -299,15 +307,21 @@ func (s *state) seat() Seat {
 	if !s.checked && own.Address != s.Address {
 		seat.Barred = "this node has a new address, and checks that it no longer runs at the old one"
 	}
-	if !own.Vote || own.Leaving {
-		seat.Barred = "this node has no vote in its cluster: `yacron2 members` shows why"
+	if own.Leaving {
+		seat.Barred = "this node is giving up its vote"
 	}
-	if own.Vote {
-		seat.Peers, seat.Voters, seat.Store = make(map[string]string), s.Roster.voters(), s.Roster.Store
-		for _, m := range s.Roster.Members {
-			if m.Vote && m.Key != s.self {
-				seat.Peers[m.Address], seat.keys = m.Name, append(seat.keys, m.Key)
-			}
+	seat.Voters, seat.Store, seat.AsWorker = s.Roster.voters(), s.Roster.Store, own.isWorker()
+	seat.Peers, seat.Workers = make(map[string]string), make(map[string]bool)
+	for _, m := range s.Roster.Members {
+		if !m.Vote {
+			seat.Workers[m.Name] = true
+		}
+		switch {
+		case m.Key == s.self:
+		case !s.outside(&m):
+			seat.Peers[m.Address], seat.keys = m.Name, append(seat.keys, m.Key)
+		case m.Vote:
+			seat.Barred = "this node has no vote, and " + m.Name + " runs a version without workers"
 		}
 	}
 	return seat

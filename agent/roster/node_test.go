@@ -44,7 +44,10 @@ func newMember(t *testing.T, voters, others string) (*Node, *store.Local) {
 func TestRemovedNodeChangesNothing(t *testing.T) {
 	for name, change := range map[string]func(*Node) error{
 		"remove": func(n *Node) error { _, err := n.Remove(context.Background(), "d", false); return err },
-		"invite": func(n *Node) error { _, _, _, err := n.Invite(context.Background(), "e", time.Hour, false); return err },
+		"invite": func(n *Node) error {
+			_, _, _, err := n.Invite(context.Background(), "e", Terms{TTL: time.Hour})
+			return err
+		},
 	} {
 		inBubble(t, name, func(t *testing.T) {
 			n, stored := newMember(t, "abc", "d")

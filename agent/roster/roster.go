@@ -49,6 +49,8 @@ type Member struct {
 	Vote     bool `json:"vote,omitempty"`
 	Leaving  bool `json:"leaving,omitempty"`  // it loses its vote once the store does without it
 	Replaces bool `json:"replaces,omitempty"` // it took the name of a voter, and has no vote yet
+	// Worker says that an operator wants it to have no vote. Other members work like workers until they get theirs.
+	Worker bool `json:"worker,omitempty"`
 }
 
 // Invitation allows one node to join.
@@ -57,6 +59,7 @@ type Invitation struct {
 	Hash     string    `json:"hash"` // of the token's secret
 	Expires  time.Time `json:"expires"`
 	Replaces bool      `json:"replaces,omitempty"` // see Member
+	Worker   bool      `json:"worker,omitempty"`   // see Member
 }
 
 // Refusal is the error of a request that must not be repeated as it is.
@@ -203,7 +206,7 @@ func (r *Roster) invite(i Invitation, now time.Time) error {
 	if len(r.Invitations) >= maxInvitations {
 		return refuse("%d invitations are open: revoke some", len(r.Invitations))
 	}
-	i.Replaces = i.Replaces || earlier.Replaces
+	i.Replaces = (i.Replaces || earlier.Replaces) && !i.Worker
 	r.Invitations = append(r.Invitations, i)
 	return nil
 }
@@ -220,7 +223,7 @@ func (r *Roster) admit(m Member, secret string, now time.Time) error {
 	case len(r.Members) >= maxMembers:
 		return refuse("the cluster has %d members, which is the limit", len(r.Members))
 	}
-	m.Replaces = invitation.Replaces
+	m.Replaces, m.Worker = invitation.Replaces, invitation.Worker
 	r.release(m.Address)
 	r.Members = append(r.Members, m)
 	return checkAddress(m.Address)
@@ -247,25 +250,33 @@ func (r *Roster) remove(name string, force bool, store register.Members, jobSets
 		return refuse("the cluster has no member %q", name)
 	}
 	if m.Vote {
-		rest := register.Members{Nodes: slices.DeleteFunc(r.voters(), func(n string) bool { return n == name })}
-		agree := func(with string) bool {
-			return jobSets[with] != "" && rest.Majority(func(n string) bool { return jobSets[n] == jobSets[with] })
-		}
-		switch {
-		case len(rest.Nodes) == 0:
-			return refuse("%s is the only node with a vote", name)
-		case !slices.ContainsFunc(rest.Nodes, agree):
-			return refuse("without %s, no majority of the nodes with a vote would be reachable and have the same jobs: see yacron2 members", name)
-		case len(rest.Nodes) == 2 && !force:
-			return refuse("without %s only one node keeps its vote, and the cluster survives no failure: add a node first, or use -force", name)
-		case !store.Majority(func(n string) bool { return n != name && jobSets[n] != "" }):
-			if slices.Equal(slices.Sorted(slices.Values(store.Nodes)), r.voters()) {
-				return refuse("without %s, too few nodes are reachable to agree on the change: first start or remove those that are down", name)
-			}
-			return errBusy
+		if err := r.checkWithout(name, force, store, jobSets); err != nil {
+			return err
 		}
 	}
 	r.drop(func(m Member) bool { return m.Name == name })
+	return nil
+}
+
+// checkWithout returns why the other voters could not continue without one. The arguments are those of remove.
+func (r *Roster) checkWithout(name string, force bool, store register.Members, jobSets map[string]string) error {
+	rest := register.Members{Nodes: slices.DeleteFunc(r.voters(), func(n string) bool { return n == name })}
+	agree := func(with string) bool {
+		return jobSets[with] != "" && rest.Majority(func(n string) bool { return jobSets[n] == jobSets[with] })
+	}
+	switch {
+	case len(rest.Nodes) == 0:
+		return refuse("%s is the only node with a vote", name)
+	case !slices.ContainsFunc(rest.Nodes, agree):
+		return refuse("without %s, no majority of the nodes with a vote would be reachable and have the same jobs: see yacron2 members", name)
+	case len(rest.Nodes) == 2 && !force:
+		return refuse("without %s only one node keeps its vote, and the cluster survives no failure: add a node first, or use -force", name)
+	case !store.Majority(func(n string) bool { return n != name && jobSets[n] != "" }):
+		if slices.Equal(slices.Sorted(slices.Values(store.Nodes)), r.voters()) {
+			return refuse("without %s, too few nodes are reachable to agree on the change: first start or remove those that are down", name)
+		}
+		return errBusy
+	}
 	return nil
 }
 
@@ -287,7 +298,7 @@ func (r *Roster) advance(self string, store register.Members, ready func(Member)
 	for i := range r.Members {
 		if m := &r.Members[i]; m.Leaving {
 			m.Vote, m.Leaving = false, false
-		} else if !m.Vote && ready(*m) {
+		} else if !m.Vote && !m.Worker && ready(*m) {
 			candidates = append(candidates, m)
 		}
 	}
@@ -306,10 +317,13 @@ func (r *Roster) advance(self string, store register.Members, ready func(Member)
 func (r *Roster) recover(self string, survivors []string, now time.Time) {
 	r.drop(func(m Member) bool { return !slices.Contains(survivors, m.Name) })
 	for i := range r.Members {
-		r.Members[i].Leaving, r.Members[i].Replaces = false, false
+		m := &r.Members[i]
+		m.Leaving, m.Replaces = false, false
+		m.Worker = m.Worker && !m.Vote
 	}
 	if len(r.voters()) == 0 {
-		r.byName(self).Vote = true
+		own := r.byName(self)
+		own.Vote, own.Worker = true, false
 	}
 	r.Epoch, r.Version, r.Invitations = r.Epoch+1, r.Version+1, nil
 	// The version is above all that the lost nodes can have reached.

@@ -59,11 +59,11 @@ func (n *Node) Serve(ctx context.Context, conn *tls.Conn) {
 		err = errors.New("too many requests to join")
 	case err != nil:
 	case request.Join != nil:
-		err = n.admit(ctx, key, request.Join, answer)
+		err = n.admit(ctx, key, request, answer)
 	case from == nil:
 		err = errUnknown
 	case request.Body != nil:
-		answer.Body, err = n.cfg.Answer(request.Body)
+		answer.Body, err = n.cfg.Answer(from.Name, request.Body)
 	default:
 		n.heard(ctx, from, request)
 		n.describe(answer, from)
@@ -79,9 +79,17 @@ func (n *Node) Serve(ctx context.Context, conn *tls.Conn) {
 }
 
 // admit checks an application, and adds the member if it asks for that.
-func (n *Node) admit(ctx context.Context, key Key, a *application, answer *message) error {
+func (n *Node) admit(ctx context.Context, key Key, request, answer *message) error {
+	a := request.Join
 	s, m := n.state.Load(), Member{Name: a.Name, Key: key, Address: a.Address}
-	add := func(r *Roster) error { return r.admit(m, a.Secret, n.cfg.Now()) }
+	add := func(r *Roster) error {
+		err := r.admit(m, a.Secret, n.cfg.Now())
+		expectsWorker := slices.ContainsFunc(r.Invitations, func(i Invitation) bool { return i.Worker })
+		if err == nil && !request.KnowsWorkers && (r.hasWorkers() || expectsWorker) {
+			return errLegacyJoin
+		}
+		return err
+	}
 	if err := add(s.Roster.clone()); err != nil { // first, so that only an invited node can make this one connect
 		n.log.Warn("refused a node that wants to join", "error", err)
 		return err
@@ -90,6 +98,7 @@ func (n *Node) admit(ctx context.Context, key Key, a *application, answer *messa
 		if err := n.change(ctx, add); err != nil {
 			return err
 		}
+		n.noteProgram(key, request)
 		if s.Roster.byKey(key) == nil {
 			n.cfg.Joined(m.Name, m.Address)
 		}

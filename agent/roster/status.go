@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/version"
 )
 
 // Status is the roster as one node sees it. It is the zero value without Options.Address.
 type Status struct {
 	ID       string // "" if the node is not a member
-	NoVote   string // why the node has none; "" if it has
+	NoVote   string // why the node has none; "" if it has, or is a worker
 	Members  []MemberStatus
 	Troubles []string // of this node, for an operator
 }
@@ -19,8 +20,9 @@ type Status struct {
 // MemberStatus is one member.
 type MemberStatus struct {
 	Member
-	JobSet string // "" if it has not answered
-	Note   string // why it has no vote, or that it is behind; "" if there is nothing to say
+	JobSet  string // "" if it has not answered
+	Version string // of its program; "" if it has not been heard
+	Note    string // why it has no vote, or that it is behind; "" if there is nothing to say
 }
 
 // Status returns what the newest exchanges have shown.
@@ -50,7 +52,7 @@ func (n *Node) Status() (out Status) {
 				"a duplicate of %s runs with a copy of its dataDir, and advertises %s: stop one of the two agents", m.Name, r.duplicate))
 		}
 		if m.Key == s.self {
-			r = result{roster: s.Roster, jobSet: s.JobSet}
+			r = result{roster: s.Roster, jobSet: s.JobSet, asWorker: s.AsWorker}
 		}
 		results[m.Key] = r
 		if m.Vote && r.roster != nil && (jobSet == "" || m.Key == s.self) {
@@ -60,14 +62,17 @@ func (n *Node) Status() (out Status) {
 	store := n.cfg.Cluster().Store
 	for _, m := range s.Roster.Members {
 		r := results[m.Key]
-		status := MemberStatus{Member: m, Note: s.note(m, r, jobSet)}
+		status := MemberStatus{Member: m, Note: s.note(m, r, jobSet), Version: s.programs[m.Key].version}
+		if m.Key == s.self {
+			status.Version = version.Version
+		}
 		if r.roster != nil {
 			status.JobSet = r.jobSet
 		}
 		if m.Vote && status.Note == "" && store.Version > 0 && !slices.Contains(store.Nodes, m.Name) {
 			status.Note = "is getting its vote"
 		}
-		if m.Key == s.self && (!m.Vote || m.Leaving) {
+		if m.Key == s.self && (!m.Vote && !m.Worker || m.Leaving) {
 			out.NoVote = "this node " + status.Note
 		}
 		out.Members = append(out.Members, status)
@@ -78,20 +83,24 @@ func (n *Node) Status() (out Status) {
 // note describes a member. jobSet is that of the voters; "" if none answers.
 func (s *state) note(m Member, r result, jobSet string) string {
 	switch {
+	case m.Leaving && m.Worker:
+		return "is giving up its vote, to become a worker"
 	case m.Leaving:
 		return "is giving up its vote, because two voters survive no more failures than one"
 	case !m.located():
 		return "has no known address, because another member has taken it: start it with a new one, or remove it"
-	case r.err != nil && (!m.Vote || !s.Roster.byKey(s.self).Vote): // gossip reports on the others
+	case r.err != nil && s.outside(&m): // gossip reports on the others
 		return "is unreachable: " + r.err.Error()
 	case r.roster != nil && r.roster.compare(s.Roster) < 0:
 		return "is behind: it has an older member list"
-	case m.Vote:
+	case m.Vote, m.Worker, r.err != nil:
 		return ""
 	case r.roster == nil:
 		return "has not answered yet"
 	case jobSet == "":
 		return "reaches no node with a vote"
+	case r.asWorker:
+		return "gets no vote until it has loaded the jobs as a voter: run yacron2 reload there to see what it lacks"
 	case r.jobSet != jobSet:
 		return "gets no vote until it has the jobs of the cluster"
 	case r.ahead.Abs() > election.ClockSkew:

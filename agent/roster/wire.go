@@ -31,13 +31,16 @@ const (
 // message is a request or its answer.
 type message struct {
 	Protocol int    `json:"protocol"`
-	Program  string `json:"program,omitempty"` // its version, for errors
+	Program  string `json:"program,omitempty"` // its version
 	Removed  bool   `json:"removed,omitempty"` // the receiver is no longer a member
 
 	Roster   *Roster           `json:"roster,omitempty"`
 	JobSet   string            `json:"job_set,omitempty"`
 	Settings map[string][]byte `json:"settings,omitempty"` // from a node with a vote to one without
 	Body     json.RawMessage   `json:"body,omitempty"`     // see Node.Ask
+
+	KnowsWorkers bool `json:"knows_workers,omitempty"` // set from version 0.4 on
+	AsWorker     bool `json:"as_worker,omitempty"`     // see Options
 
 	// Duplicate is the configured address of a sender that takes no part, because another process has its key.
 	Duplicate string `json:"duplicate,omitempty"`
@@ -67,7 +70,7 @@ type application struct {
 func (m *message) write(conn io.Writer) error {
 	m.Protocol = protocolVersion
 	if !m.Removed {
-		m.Program = version.Version
+		m.Program, m.KnowsWorkers = version.Version, true
 	}
 	return json.NewEncoder(conn).Encode(m)
 }

@@ -26,8 +26,11 @@ type peer struct {
 
 func (p *peer) lacks(k *register) bool { return k.number >= len(p.has) || !p.has[k.number] }
 
-// answers reports whether a node's beats arrive.
-func (n *Node) answers(node string) bool {
+// answers reports whether a node can count for a majority now.
+func (n *Node) answers(node string) bool { return n.hears(node) && !n.isWorker(node) }
+
+// hears reports whether a node's beats arrive.
+func (n *Node) hears(node string) bool {
 	p := n.peers[node]
 	if n.cfg.Reaches != nil {
 		return p != nil && n.cfg.Reaches(node)
@@ -47,17 +50,22 @@ func (n *Node) beat() {
 	}
 	to := slices.Concat(n.members.Nodes, n.configured)
 	for node := range n.peers {
-		if n.answers(node) {
+		if n.hears(node) {
 			to = append(to, node)
 		}
 	}
 	slices.Sort(to)
 	for _, node := range slices.Compact(to) {
 		p := n.peers[node]
-		if !n.answers(node) {
+		if !n.hears(node) {
 			p = &peer{confirmed: n.changes} // it gets no copies, and is not told that it has all
 		}
 		b := &Beat{Process: n.cfg.Process, Configured: n.configured, Upto: n.changes, SeenProcess: p.process, SeenUpto: p.upto, Fetch: p.fetch}
+		n.message(node).Beat = b
+		if n.isWorker(n.cfg.Name) {
+			b.Upto = 0 // It offers no copies, although it may have some from its time as a member.
+			continue
+		}
 		b.Copies = slices.Grow(b.Copies, int(min(n.changes-min(p.confirmed, n.changes), uint64(n.valued)))) //nolint:gosec // at most n.valued
 		for i, size := 0, 0; p.confirmed < n.changes && i < len(n.ordered); i++ {
 			if k := n.ordered[i]; k.change > p.confirmed {
@@ -69,7 +77,6 @@ func (n *Node) beat() {
 				b.Copies = append(b.Copies, c)
 			}
 		}
-		n.message(node).Beat = b
 	}
 }
 
@@ -85,7 +92,7 @@ func (n *Node) beaten(from string, b *Beat) {
 		p.confirmed = b.SeenUpto
 	}
 	// A beat that was meant for an earlier process of this node leaves out what that had confirmed.
-	p.synced = b.SeenProcess == n.cfg.Process
+	p.synced = b.SeenProcess == n.cfg.Process && !n.isWorker(from)
 	for _, c := range b.Copies {
 		k := n.register(c.Key)
 		if p.lacks(k) {
@@ -105,7 +112,7 @@ func (n *Node) beaten(from string, b *Beat) {
 	if len(p.fetch) == 0 {
 		p.upto = b.Upto
 	}
-	if slices.Contains(n.members.Nodes, from) && p.values < n.valued {
+	if slices.Contains(n.members.Nodes, from) && !n.isWorker(from) && p.values < n.valued {
 		n.refill(p)
 	}
 }

@@ -17,6 +17,9 @@
 //   - Members. The list of members has a version and a register of its own. It moves towards the configured
 //     list by one node at a time, after each key was written under the present list.
 //
+// A worker proposes and follows the values like any node, but never accepts. Majorities are counted only in the list
+// of members, so nodes that disagree on who is a worker lose messages, and nothing else.
+//
 // Two things can still make two nodes act on different values: losing a disk during a change of members or
 // while clocks are set back, and a majority of the configured list that consists of new nodes, or of the
 // survivors of Config.RecoverAfter, while the other members are running out of its reach.

@@ -27,6 +27,11 @@ type Config struct {
 	// If it is nil, requests wait for all nodes, and a node answers as long as its beats arrive.
 	Reaches func(node string) bool
 
+	// Worker reports whether a node, also this one, only proposes. If it is nil, there are no workers.
+	Worker func(node string) bool
+	// Reserved has the keys that workers cannot write, besides MembersKey.
+	Reserved []string
+
 	Skew         core.Time // a majority of the clocks are at most this far apart; the others may show anything
 	Margin       core.Time // how far an earlier process can have accepted ahead of this one's start; at least Skew
 	Timeout      core.Time // of one round trip; it is longer for thousands of keys, and while replies are slow
@@ -118,7 +123,14 @@ func (n *Node) clientOf(key string) Client {
 // Receive takes in a message.
 func (n *Node) Receive(m Message, now core.Clock) {
 	n.now, n.batch = now, len(m.Requests)+len(m.Replies)
-	n.learn(m.Members)
+	if n.isWorker(m.From) {
+		m = n.fromWorker(m)
+	} else {
+		n.learn(m.Members)
+	}
+	if n.isWorker(n.cfg.Name) {
+		m.Requests = nil
+	}
 	if m.Members.Version < n.members.Version && len(m.Requests) > 0 {
 		n.message(m.From) // its requests are ignored, so it needs the list at once
 	}

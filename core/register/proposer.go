@@ -87,6 +87,10 @@ func (n *Node) Update(keys []string, now core.Clock) {
 	n.now, n.batch = now, len(keys)
 	for _, key := range keys {
 		k := n.register(key)
+		if n.isReserved(key) && n.isWorker(n.cfg.Name) {
+			n.fail(k) // No acceptor would answer.
+			continue
+		}
 		if k.chosen != nil && !k.seen.above(k.ballot) && k.list == n.members.Version {
 			n.write(k, n.members, k.chosen, 0)
 			continue

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -44,24 +45,25 @@ var (
 	fileName   = regexp.MustCompile(`^# (/etc/\S+)\n`)
 )
 
-// machines are the workstation and the three nodes that the pages describe.
+// machines are the workstation and the nodes that the pages describe.
 type machines struct {
 	t         *testing.T
 	root      string
+	nodes     []string
 	addresses map[string]string // from the address on a page to the one in the test
 	agents    map[string]*testcluster.Run
 }
 
-// newMachines returns machines on which binary is installed as install.md describes.
-func newMachines(t *testing.T, binary string) *machines {
+// newMachines returns machines on which binary is installed as install.md describes: the usual nodes, and any others.
+func newMachines(t *testing.T, binary string, others ...string) *machines {
 	root, err := os.MkdirTemp("", "doc") // t.TempDir can be too long for a socket path
 	testutil.Must(t, err)
-	m := &machines{t: t, root: root, addresses: map[string]string{}, agents: map[string]*testcluster.Run{}}
+	m := &machines{t: t, root: root, nodes: slices.Concat(nodes, others), addresses: map[string]string{}, agents: map[string]*testcluster.Run{}}
 	t.Cleanup(m.close)
 	testutil.Must(t, os.Symlink(binary, m.path(workstation, "/usr/bin/yacron2")))
-	for i, port := range testcluster.FreePorts(t, len(nodes)) {
-		m.addresses[nodes[i]+".example.org:9443"] = fmt.Sprintf("localhost:%d", port)
-		testutil.Must(t, os.Symlink(binary, m.path(nodes[i], "/usr/bin/yacron2")))
+	for i, port := range testcluster.FreePorts(t, len(m.nodes)) {
+		m.addresses[m.nodes[i]+".example.org:9443"] = fmt.Sprintf("localhost:%d", port)
+		testutil.Must(t, os.Symlink(binary, m.path(m.nodes[i], "/usr/bin/yacron2")))
 	}
 	for _, b := range readBlocks(t, "install.md") {
 		if b.language == "yaml" {
@@ -92,7 +94,7 @@ func (m *machines) path(machine, name string) string {
 
 // distribute writes the same file to all nodes.
 func (m *machines) distribute(name, content string) {
-	for _, node := range nodes {
+	for _, node := range m.nodes {
 		testutil.Must(m.t, os.WriteFile(m.path(node, name), []byte(content), 0o600))
 	}
 }
@@ -103,7 +105,7 @@ func (m *machines) configure(b block) {
 	if name == nil {
 		m.t.Fatalf("%s: the YAML block does not name its file", b.heading)
 	}
-	for _, node := range nodes {
+	for _, node := range m.nodes {
 		text := strings.NewReplacer(nodes[0], node, node, nodes[0], "0.0.0.0", node+".example.org").Replace(b.text)
 		for from, to := range m.addresses {
 			text = strings.ReplaceAll(text, from, to)

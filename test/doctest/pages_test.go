@@ -38,6 +38,18 @@ func TestCluster(t *testing.T) {
 	buildCluster(t, testcluster.Binary(t), readBlocks(t, "cluster.md"))
 }
 
+func TestManyHosts(t *testing.T) {
+	testutil.Long(t, "it starts five agents")
+	t.Parallel()
+	m := newMachines(t, testcluster.Binary(t), "web1", "web2")
+	c := cluster{m, testcluster.Journal(m.path(workstation, "journal"))}
+	c.distribute("/etc/yacron2.d/tick.yaml", fmt.Sprintf(`jobs: [{name: tick, schedule: "* * * * * * *", nodes: [web], command: %q}]`, c.journal.Write()))
+	c.follow(workstation, readBlocks(t, "many-hosts.md")...)
+	c.awaitAgreement("gossip")
+	c.awaitVotes()
+	c.awaitFiring()
+}
+
 func TestClusterOfReadme(t *testing.T) {
 	t.Parallel()
 	blocks := slices.DeleteFunc(readBlocks(t, "../README.md"), func(b block) bool { return !strings.Contains(b.text, "cluster init") })

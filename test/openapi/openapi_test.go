@@ -79,7 +79,8 @@ func TestOpenAPIHasEveryField(t *testing.T) {
 		"JobHealth": api.JobHealth{}, "JobHealth conditions": api.Condition{},
 		"Next": api.Next{}, "Firing": api.Firing{}, "SchedulePreview": api.SchedulePreview{}, "ScheduleError": api.ScheduleError{}, "Why": api.Why{}, "Why now": api.WhyNow{}, "Why decisions": api.Decision{},
 		"LogLine": api.LogLine{}, "LogEnd": api.LogEnd{}, "Event": api.Event{}, "AgentLine": api.AgentLine{}, "Role": api.Role{}, "Event member": api.Member{}, "Event reload": api.Reload{},
-		"Cluster": api.Cluster{}, "Peer": api.Peer{}, "Fleet": api.Fleet{}, "Fleet nodes": api.FleetNode{}, "JobSummary": api.JobSummary{}, "JobSummary last": api.LastSummary{},
+		"Cluster": api.Cluster{}, "Peer": api.Peer{}, "RosterMember": api.RosterMember{},
+		"Fleet": api.Fleet{}, "Fleet nodes": api.FleetNode{}, "JobSummary": api.JobSummary{}, "JobSummary last": api.LastSummary{},
 	} {
 		name, inner, nested := strings.Cut(path, " ")
 		schema := c.doc.Components.Schemas[name].Value

@@ -13,7 +13,7 @@ func contents() []chapter {
 		{"Get started", []string{"index", "install", "quickstart"}},
 		{"Migrate", []string{"from-cron", "from-yacron2", "from-others"}},
 		{"Jobs", []string{"jobs", "schedules", "chains", "recipes", "resources", "configuration", "reload", "apply"}},
-		{"Clusters", []string{"cluster", "certificates", "backends", "fleet", "sizing", "election", "guarantees"}},
+		{"Clusters", []string{"cluster", "many-hosts", "certificates", "backends", "fleet", "sizing", "election", "guarantees"}},
 		{"Operate", []string{"reporting", "metrics", "audit", "dashboard", "sign-in", "upgrade", "shared-machines", "troubleshooting"}},
 		{"Reference", []string{"reference", "hcl", "crontab", "date-files", "commands", "http-api", "go-api", "performance"}},
 		{"Project", []string{"architecture", "contributing", "changelog"}},

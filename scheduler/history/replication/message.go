@@ -88,7 +88,7 @@ func (r *Replicator) Serve(process string, body json.RawMessage) (answer json.Ra
 		}
 	}
 	if m.Question != nil {
-		out.Answer, err = r.cfg.Answer(m.Question)
+		out.Answer, err = r.cfg.Answer(process, m.Question)
 		if err != nil {
 			return nil, errors.New("the request failed")
 		}

@@ -53,7 +53,9 @@ type Config struct {
 	// Seen returns what this node tells the others about itself.
 	Seen func() *history.Seen
 	// Answer answers the questions of other nodes, see Replicator.Question.
-	Answer func(question json.RawMessage) (json.RawMessage, error)
+	Answer func(process string, question json.RawMessage) (json.RawMessage, error)
+	// Votes reports whether a process is that of a voter. Only their copies count for Replicator.Shared.
+	Votes func(process string) bool
 	// Compared is called when this node has the recent records of another one: after a connection was made, and
 	// then from time to time. It must not block.
 	Compared func(node string)
@@ -233,7 +235,7 @@ func (r *Replicator) Synced() bool {
 	return !behind && (board == nil || read)
 }
 
-// Shared returns the number of this node's newest change that the store has, or without one, that so many peers have
+// Shared returns the number of this node's newest change that the store has, or without one, that so many voters have
 // confirmed. See history.DB.Origin for the numbers.
 func (r *Replicator) Shared(peers int) uint64 {
 	if upto, posted := r.page.stored(); posted {
@@ -243,7 +245,9 @@ func (r *Replicator) Shared(peers int) uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, p := range r.peers {
-		confirmed = append(confirmed, p.acked.Load())
+		if r.cfg.Votes(p.process) {
+			confirmed = append(confirmed, p.acked.Load())
+		}
 	}
 	slices.Sort(confirmed)
 	if peers >= len(confirmed) {

@@ -14,8 +14,8 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history/replication"
 )
 
-// WithNonVoters adds to gossip the members that it does not connect with this node, because one of the two has no
-// vote. Their records are replicated through the roster. node returns the name of this node.
+// WithNonVoters adds to gossip the members on version 0.3 that it does not connect with this node, because one of the
+// two has no vote. Their records are replicated through the roster. node returns the name of this node.
 func WithNonVoters(voters replication.Network, members *roster.Node, node func() string) replication.Network {
 	return withNonVoters{voters, members, node}
 }
@@ -55,7 +55,7 @@ func (n withNonVoters) Ask(ctx context.Context, process string, body json.RawMes
 	return n.members.Ask(ctx, name, message)
 }
 
-// NonVoters returns the members that Cluster.Fleet lacks, because they or this node have no vote. It waits a second
+// NonVoters returns the members on version 0.3 that Cluster.Fleet lacks. It waits a second
 // at most for the state of their jobs.
 func (c *Client) NonVoters(ctx context.Context) (nodes []gossip.FleetNode) {
 	for _, m := range c.Members.Status().Members {

@@ -1,0 +1,109 @@
+package roster
+
+import (
+	"context"
+	"slices"
+
+	"github.com/yacron2/yacron2/core/register"
+	"github.com/yacron2/yacron2/internal/retry"
+)
+
+// isWorker reports whether a member, which may be nil, has no vote and is not to get one.
+func (m *Member) isWorker() bool { return m != nil && m.Worker && !m.Vote }
+
+// IsWorker reports whether the node has no vote and is not to get one. id may be nil.
+func (id *Identity) IsWorker() bool { return id.IsMember() && id.Roster.byName(id.Name).isWorker() }
+
+// IsWorker reports whether a member has no vote and is not to get one.
+func (n *Node) IsWorker(name string) bool {
+	s := n.state.Load()
+	return s.IsMember() && s.Roster.byName(name).isWorker()
+}
+
+func (r *Roster) hasWorkers() bool {
+	return slices.ContainsFunc(r.Members, func(m Member) bool { return m.Worker })
+}
+
+// demote makes a member a worker, under the rules of remove. A voter keeps answering until the store does without it.
+func (r *Roster) demote(name string, force bool, store register.Members, jobSets map[string]string) error {
+	m := r.byName(name)
+	if m == nil {
+		return refuse("the cluster has no member %q", name)
+	}
+	if m.Vote && !m.Leaving {
+		if err := r.checkWithout(name, force, store, jobSets); err != nil {
+			return err
+		}
+		m.Leaving = true
+	}
+	m.Worker, m.Replaces = true, false
+	return nil
+}
+
+// promote lets a worker get a vote like a node that has just joined. jobSets has the members that answer.
+func (r *Roster) promote(name string, jobSets map[string]string) error {
+	m := r.byName(name)
+	switch {
+	case m == nil:
+		return refuse("the cluster has no member %q", name)
+	case m.Worker && jobSets[name] == "":
+		return refuse("%s is unreachable: start its agent first", name)
+	}
+	m.Worker = false
+	return nil
+}
+
+// Demote makes a member a worker, and waits a few seconds until it has lost its vote. force allows that only one voter
+// remains. See Invite for the errors.
+func (n *Node) Demote(ctx context.Context, name string, force bool) error {
+	if _, err := n.voter(); err != nil {
+		return err
+	}
+	reached := n.survey(ctx)
+	err := n.change(ctx, func(r *Roster) error {
+		if err := n.checkWorkersKnown(r); err != nil {
+			return err
+		}
+		return r.demote(name, force, n.cfg.Cluster().Store, reached)
+	})
+	// A node that demotes itself may learn from a member that an unconfirmed attempt has succeeded.
+	if err != nil && !n.IsWorker(name) {
+		return err
+	}
+	awaitRole(ctx, func() bool { return n.IsWorker(name) })
+	return nil
+}
+
+// Promote makes a worker a voter, and waits a few seconds until it has its vote. See Invite for the errors.
+func (n *Node) Promote(ctx context.Context, name string) error {
+	if _, err := n.voter(); err != nil {
+		return err
+	}
+	reached := n.survey(ctx)
+	if err := n.change(ctx, func(r *Roster) error { return r.promote(name, reached) }); err != nil {
+		return err
+	}
+	awaitRole(ctx, func() bool { return slices.Contains(n.cfg.Cluster().Store.Nodes, name) })
+	return nil
+}
+
+// awaitRole gives the leader time to complete a change. Status tells what a slower one waits for.
+func awaitRole(ctx context.Context, complete func() bool) {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout/2)
+	defer cancel()
+	retry.Until(ctx, complete)
+}
+
+// distrusts reports whether this node takes nothing from a member but its address. Workers take all from each other,
+// because one of them may have recovered the cluster.
+func (s *state) distrusts(key Key) bool {
+	return s.IsMember() && s.Roster.byKey(key).isWorker() && !s.IsWorker()
+}
+
+// withAddressOf returns a copy of the roster with the address that one member has in another, which may be nil.
+func (r *Roster) withAddressOf(key Key, other *Roster) *Roster {
+	if other == nil || other.byKey(key) == nil {
+		return r.clone()
+	}
+	return r.withAddresses(&Roster{Members: []Member{*other.byKey(key)}})
+}

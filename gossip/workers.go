@@ -1,0 +1,69 @@
+package gossip
+
+import "github.com/yacron2/yacron2/store"
+
+// reservedKeys are the keys of the store that workers cannot write.
+var reservedKeys = []string{store.SettingKey(store.RosterSetting), store.SettingKey(store.ApplySetting)}
+
+// JobSet describes the jobs that a node shares with the others.
+type JobSet struct {
+	ID string
+	// AppliedID is what a worker and its peers may have in common instead of the ID. It is "" without applied jobs.
+	AppliedID string
+	// Empty says that there are no such jobs.
+	Empty bool
+}
+
+// isWorker reports whether a node, which may be this one, has no vote. p may be nil.
+func (p *Pinned) isWorker(node string) bool { return p != nil && p.Workers[node] }
+
+func (m *Manager) isWorker(node string) bool { return m.creds.pinned.Load().isWorker(node) }
+
+// workerAt reports whether the peer at a host is a worker.
+func (m *Manager) workerAt(host string) bool { return m.isWorker(m.creds.pinned.Load().nameAt(host)) }
+
+// linkSlots limits the dials and exchanges of a group of links.
+type linkSlots struct{ dials, exchanges slots }
+
+func newLinkSlots() linkSlots { return linkSlots{make(slots, maxDials), make(slots, maxExchanges)} }
+
+// slots keeps the links to voters from waiting behind those to workers that do not answer.
+func (l *link) slots() linkSlots {
+	if l.m.isWorker(l.name) {
+		return l.m.workerSlots
+	}
+	return l.m.voterSlots
+}
+
+// pingedPeers returns the number of peers by which the pings to a host are paced. Voters notice each other's failure
+// equally fast with any number of workers.
+func (m *Manager) pingedPeers(host string) int {
+	v := m.table.viewNow.Load()
+	if host == "" || v.Worker() || m.workerAt(host) {
+		return len(m.links())
+	}
+	return len(v.Voters())
+}
+
+// appliedID returns JobSet.AppliedID of this node.
+func (t *table) appliedID() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.own.appliedID
+}
+
+// translate returns this node's job-set ID in place of another one, if the two have the same JobSet.AppliedID.
+func (t *table) translate(id, appliedID string) string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if appliedID != "" && appliedID == t.own.appliedID {
+		return t.own.JobSetID
+	}
+	return id
+}
+
+// lacksSharedJobs reports whether this node or a peer is a worker without shared jobs, so that they cannot differ.
+// t.mu is held.
+func (t *table) lacksSharedJobs(r *row, s *state) bool {
+	return t.own.Worker && t.own.NoSharedJobs || r.peer.Worker && s.report.NoSharedJobs()
+}
