@@ -52,7 +52,7 @@ SIM_RUNS    ?= 200
 AGENT_RUNS  ?= 10
 # The clusters that the outside checker runs at once, and the duration and seed of their faults.
 # Seed 0 draws a new one and prints it.
-CHAOS_SETUP ?= single gossip3 gossip5+spread gossip3+wipe gossip5+join gossip3+apply gossip3+edit etcd consul kubernetes
+CHAOS_SETUP ?= single gossip3 gossip5+spread gossip3+wipe gossip5+join gossip3+workers gossip3+apply gossip3+edit etcd consul kubernetes
 CHAOS_TIME  ?= 3m
 CHAOS_SEED  ?= 0
 # How long make peers measures. A minute has five rounds; with cron, that takes one of them.

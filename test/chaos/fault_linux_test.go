@@ -28,6 +28,10 @@ func (r *run) perform(s step) {
 		r.upgrade(s)
 		return
 	}
+	if s.changesRole {
+		r.changeRole(s)
+		return
+	}
 	if s.atLeader {
 		s.nodes = []string{r.lastTick().Node}
 	}

@@ -82,6 +82,9 @@ func workload(s setup) []job {
 		jobs = append(jobs, job{Job: spec{Name: "pinned", Period: 3 * second, Nodes: tagged}},
 			job{Job: spec{Name: "pinned-every", Period: 6 * second, Nodes: tagged, Policy: judge.EveryNode}})
 	}
+	if s.Workers != nil {
+		jobs = pinToWorkers(jobs)
+	}
 	if s.edit {
 		jobs = append(jobs, job{Job: spec{Name: movingJob, Joins: firstStep, Period: 5 * second, OnMissed: judge.RunAll, Lasts: second / 5}})
 	}

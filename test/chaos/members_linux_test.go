@@ -32,11 +32,17 @@ func (r *run) form() {
 		n.WriteConfig()
 	}
 	r.start(first)
+	voters := []*testcluster.Node{first}
 	for _, n := range r.cluster.Nodes[1:] {
-		n.Join(first.Invite(n))
+		if slices.Contains(r.setup.Workers, n.NodeName) {
+			n.Join(first.Invite(n, "-worker"))
+		} else {
+			n.Join(first.Invite(n))
+			voters = append(voters, n)
+		}
 		r.start(n)
 	}
-	testcluster.EventuallyWithin(r.t, 2*testcluster.Patience, "all nodes have a vote", testcluster.Vote(r.cluster.Nodes...))
+	testcluster.EventuallyWithin(r.t, 2*testcluster.Patience, "all voters have a vote", testcluster.Vote(voters...))
 }
 
 // advertise gives a node an address at which each connection goes into the link of the agent that made it. The

@@ -33,6 +33,8 @@ type step struct {
 
 	upgrade bool // the node returns from its stop with the current version
 
+	changesRole bool // of the first of the nodes that has the other role
+
 	edit string // that a reload makes or undoes
 
 	request, job string
@@ -51,7 +53,7 @@ func plan(s setup, seed uint64, duration time.Duration) []step {
 		return p.soakFaults(duration)
 	}
 	steps := slices.Concat(p.faults(duration), p.pauses(duration), p.starts(duration), p.drains(duration), p.leaves(duration), p.edits(duration),
-		p.startsOf(replaceJob, 25, duration), p.startsOf(carefulJob, 15, duration), p.disks(duration), p.upgrades(duration))
+		p.startsOf(replaceJob, 25, duration), p.startsOf(carefulJob, 15, duration), p.disks(duration), p.upgrades(duration), p.roleChanges(duration))
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
 	return steps
 }
@@ -161,7 +163,7 @@ func (p planner) pauses(duration time.Duration) []step {
 // leaves returns losses of members, independent of the other faults so that they overlap.
 func (p planner) leaves(duration time.Duration) []step {
 	var steps []step
-	for at := p.between(1, 5); p.setup.Joins && at < duration; at += p.between(5, 12) {
+	for at := p.between(1, 5); p.setup.Joins && p.setup.wipe && at < duration; at += p.between(5, 12) {
 		steps = append(steps, step{at: at, length: p.between(0.2, 3), fault: judge.Wipe, nodes: p.shuffled()[:1], atLeader: p.IntN(2) == 0, reset: p.IntN(2) == 0})
 	}
 	return steps

@@ -43,6 +43,7 @@ type run struct {
 	reloads   int
 	version   version // the newest
 	out       bool    // a node is not a member
+	roles     roles
 	agenda    []task
 	// mendDisk ends the newest fault of a disk, unless that is over.
 	mendDisk func()
@@ -60,6 +61,7 @@ type run struct {
 func newRun(t *testing.T, s setup, binary string) *run {
 	r := &run{t: t, setup: s, jobs: workload(s), halted: map[string]bool{}, throttles: map[string]int{}, mendDisk: func() {}}
 	r.evidence = judge.Evidence{Setup: s.Setup, Shown: map[string]judge.Records{}, Final: map[string]map[string]judge.Records{}, Audits: map[string]api.Audit{}}
+	r.roles.workers = slices.Clone(s.Workers)
 	for _, j := range r.jobs {
 		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)
 	}
@@ -152,7 +154,7 @@ func (r *run) awaitHealthy(since time.Time) {
 				return err
 			case view.Enabled && !view.Quorate:
 				return fmt.Errorf("%s has no quorum", n.NodeName)
-			case r.setup.gossip() && view.Agreeing < len(r.setup.Nodes):
+			case r.setup.gossip() && view.Agreeing < len(r.setup.Nodes)-len(r.roles.workers):
 				return fmt.Errorf("%s agrees with only %d nodes", n.NodeName, view.Agreeing)
 			}
 		}

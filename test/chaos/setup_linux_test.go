@@ -49,6 +49,8 @@ func parseSetup(name string) (setup, error) {
 			s.wipe = true
 		case option == "join" && s.gossip():
 			s.Joins, s.wipe = true, true
+		case option == "workers" && s.gossip():
+			s.addWorkers()
 		case option == "apply" && s.Store == "":
 			s.apply = true
 		case option == "edit":
@@ -75,6 +77,9 @@ func parseSetup(name string) (setup, error) {
 		default:
 			return s, fmt.Errorf("setup %q: +%s is unknown or does not fit; CONTRIBUTING.md lists the options", name, option)
 		}
+	}
+	if s.Workers != nil && (s.wipe || s.apply || s.upgrade || s.packets || s.Volatile) {
+		return s, fmt.Errorf("setup %q: +workers does not fit +wipe, +join, +apply, +upgrade, +packets or +volatile", name)
 	}
 	if s.apply && s.wipe {
 		return s, fmt.Errorf("setup %q: the rules expect a wiped node to keep its jobs, which it does not with +apply", name)

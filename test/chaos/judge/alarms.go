@@ -57,7 +57,8 @@ func (e *Evidence) withoutQuorum(node string, from, to time.Time) bool {
 	if e.Setup.Store != "" {
 		return throughout(node, StoreDown)
 	}
-	return len(filter(e.Setup.Nodes, func(n string) bool { return !throughout(n, downs...) })) <= len(e.Setup.Nodes)/2
+	mayVote := func(n string) bool { return !throughout(n, downs...) && !slices.Contains(e.workers(from, to), n) }
+	return len(filter(e.Setup.Nodes, mayVote)) <= len(e.voters(from, to))/2
 }
 
 // repeatedAlarm checks that the cluster sends one message when a problem begins and one when it ends. Each
@@ -91,7 +92,7 @@ func missingAlarm(e *Evidence) []Finding {
 	}
 	for _, f := range filter(e.Faults, func(f Fault) bool { return f.To.Sub(f.From) >= QuorumAlarm }) {
 		end := f.From.Add(QuorumAlarm)
-		if slices.ContainsFunc(e.Setup.Nodes, func(n string) bool {
+		if slices.ContainsFunc(e.voters(f.From, end), func(n string) bool {
 			return e.withoutQuorum(n, f.From, end) && !e.hit(n, f.From.Add(-alarmDelay), end, halts...)
 		}) && !slices.ContainsFunc(alarms, func(m Report) bool { return m.Trouble == "no-quorum" && !m.Recovered && m.At.Before(f.To.Add(slack)) }) {
 			fs.add("", time.Time{}, "", f.From, "there was no quorum from %s to %s, but no onTrouble", f.From, f.To)

@@ -18,6 +18,7 @@ type Evidence struct {
 
 	Runs     []Run // by start time
 	Faults   []Fault
+	Roles    []RoleChange // oldest first
 	Requests []Request
 	Reports  []Report // in the order of arrival
 	// Problems lists agents that exited by themselves, did not stop, or did not answer at the end.
@@ -40,6 +41,8 @@ type Setup struct {
 	Store string // etcd, consul or kubernetes; "" for gossip and for a single agent
 	// Joins: a node that is wiped leaves and joins with commands. All nodes reconnect each time.
 	Joins bool
+	// Workers are those of the Nodes that begin without a vote.
+	Workers []string
 	// Volatile: the nodes have no dataDir.
 	Volatile bool
 	// Rules names the rules that apply; nil for all.
@@ -121,7 +124,7 @@ const (
 	StoreDown Kind = "store-down" // SIGSTOP for the store
 	DiskHang  Kind = "disk-hang"  // all writes to the dataDir block
 	DiskFull  Kind = "disk-full"  // the dataDir has no free space
-	Reload    Kind = "reload"     // an unrelated job is added or removed, or chains are edited, node by node
+	Reload    Kind = "reload"     // an unrelated job is added or removed, chains are edited, or a role changes, node by node
 	Stall     Kind = "stall"      // not injected: the machine was too busy to run the checker on time
 )
 

@@ -53,8 +53,9 @@ func (e *Evidence) healthy(nodes []string, from, to time.Time) []string {
 
 // quorate reports whether enough nodes for Leader jobs were healthy during a period.
 func (e *Evidence) quorate(from, to time.Time) bool {
-	n := len(e.healthy(e.Setup.Nodes, from, to))
-	return n > len(e.Setup.Nodes)/2 || n > 0 && e.Setup.Store != ""
+	n := len(e.healthy(e.voters(from, to), from, to))
+	size := len(e.Setup.Nodes) - len(e.workers(from, to))
+	return n > size/2 || n > 0 && e.Setup.Store != ""
 }
 
 // steady reports whether there was a quorum during a period, and no fault began or ended. Faults of a

@@ -102,13 +102,13 @@ func notRun(e *Evidence) []Finding {
 		case EveryNode:
 			possible = !e.hit(node, firing.Add(-slack), deadline, halts...) && !e.unsettled(node, firing, firing, downs...)
 		case PreferLeader:
-			possible = len(e.inService(e.healthy(e.nodesOf(j), firing, deadline), firing, deadline)) > 0 && !e.recorded(j, firing, node, api.OutcomeLost) &&
+			possible = len(e.inService(e.healthy(e.runners(j, firing, deadline), firing, deadline), firing, deadline)) > 0 && !e.recorded(j, firing, node, api.OutcomeLost) &&
 				!e.hit(anyNode, firing, firing.Add(slack), PowerOff, Wipe) &&
 				!slices.ContainsFunc(e.missed(j, firing, node), func(m api.Missed) bool { // its owner woke up before a failover
 					return m.Code == "superseded" && e.hit(m.Node, firing, m.At.Time, Freeze)
 				})
 		default:
-			possible = e.steady(firing, firing.Add(slack)) && len(e.healthy(e.nodesOf(j), firing, deadline)) > 0 &&
+			possible = e.steady(firing, firing.Add(slack)) && len(e.healthy(e.runners(j, firing, deadline), firing, deadline)) > 0 &&
 				(j.OnMissed != RunOnce && j.Uses == "" || e.steady(firing.Add(-catchUpTime), deadline))
 		}
 		if possible {

@@ -158,6 +158,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"drained-start", func(w *world) {
 			w.Requests = append(w.Requests, Request{Action: Drain, Target: "a", Sent: at(50), Done: at(50)})
 		}},
+		{"wrong-start", func(w *world) { w.Setup.Workers = []string{"a"} }},
 		{"wrong-start", func(w *world) { w.erase("pinned").run("pinned", "b", 60, 1, 60, 0) }},
 		{"wrong-start", func(w *world) { w.run("tick", "a", 61, 1, 61, 0) }},
 		{"wrong-start", func(w *world) { w.erase("tick").run("tick", "a", 60, 1, 80, 0) }},

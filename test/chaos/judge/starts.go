@@ -70,6 +70,8 @@ func wrongStart(e *Evidence) []Finding {
 			switch {
 			case !slices.Contains(e.nodesOf(j), r.Node):
 				fs.run(r, "may run only on %v", j.Nodes)
+			case e.strayedToWorker(j, r):
+				fs.run(r, "ran on a worker that it does not name")
 			case r.Firing.IsZero():
 				if asked--; asked < 0 {
 					fs.run(r, "is one manual start more than were requested")
