@@ -17,11 +17,11 @@ import (
 // demoCommand prepares the demo on ports and in a folder of its own.
 func demoCommand(t *testing.T) (cmd *exec.Cmd, out *testutil.Buffer, dir string, ports []int) {
 	t.Helper()
-	ports = testcluster.FreePorts(t, 6)
+	ports = testcluster.FreePorts(t, 8)
 	out, dir = new(testutil.Buffer), t.TempDir()
 	cmd = exec.Command(testcluster.DemoBinary(t), "-binary", testcluster.Binary(t), "-dir", dir,
-		"-api-ports", fmt.Sprintf("%d,%d,%d", ports[0], ports[1], ports[2]),
-		"-cluster-ports", fmt.Sprintf("%d,%d,%d", ports[3], ports[4], ports[5]))
+		"-api-ports", fmt.Sprintf("%d,%d,%d,%d", ports[0], ports[1], ports[2], ports[3]),
+		"-cluster-ports", fmt.Sprintf("%d,%d,%d,%d", ports[4], ports[5], ports[6], ports[7]))
 	cmd.Stdout, cmd.Stderr = out, out
 	return cmd, out, dir, ports
 }
@@ -48,13 +48,15 @@ func TestDemo(t *testing.T) {
 	})
 
 	for _, pattern := range []string{
-		`A cluster of three runs, and yacron-a leads it`,
+		`Three voters and a worker run, and yacron-a leads them`,
 		`members -address http://127\.0\.0\.1:` + fmt.Sprint(ports[0]),
 		`(?m)^yacron-a \| tick-leader-only, the firing of 20\d\d-`,
 		`(?m)^yacron-a \| tick-prefer-leader, `,
 		`(?m)^yacron-a \| tick-every-node, `,
 		`(?m)^yacron-b \| tick-every-node, `,
 		`(?m)^yacron-c \| tick-every-node, `,
+		`(?m)^yacron-w \| tick-every-node, `,
+		`(?m)^yacron-w \| tick-on-worker, `,
 	} {
 		testcluster.Eventually(t, "the demo's output", func() error {
 			if regexp.MustCompile(pattern).MatchString(out.String()) {
@@ -63,7 +65,7 @@ func TestDemo(t *testing.T) {
 			return fmt.Errorf("no line like %q", pattern)
 		})
 	}
-	for _, port := range ports[:3] {
+	for _, port := range ports[:4] {
 		stdout, stderr, code := testcluster.Command(t, "leader", "-address", fmt.Sprintf("127.0.0.1:%d", port))
 		if code != 0 || !strings.Contains(stdout, "yacron-a") {
 			t.Errorf("leader at port %d: exit code %d, %q, %q", port, code, stdout, stderr)

@@ -18,8 +18,10 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// names are those of the three nodes.
-var names = []string{"yacron-a", "yacron-b", "yacron-c"}
+// names are those of the voters, followed by that of the worker.
+var names = []string{"yacron-a", "yacron-b", "yacron-c", "yacron-w"}
+
+const voters = 3
 
 const (
 	electionLimit = 30 * time.Second // for the first leader
@@ -72,7 +74,7 @@ func (d *demo) run(ctx context.Context) error {
 			out.printf("-- %s has ended: %v (its log: %s)", name, a.state(), d.relative(a.logFile))
 		})
 		out.printf("-- %s started as process %d, API on %s", name, a.pid(), d.address(i))
-		if i > 0 && i < len(names)-1 {
+		if i > 0 && i < voters-1 {
 			continue // the second node gets its vote with the third
 		}
 		if leader, err = d.awaitLeader(ctx, agents); ctx.Err() != nil {
@@ -92,7 +94,7 @@ func checkFree(port int) error {
 	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 	if err != nil {
 		return fmt.Errorf("port %d of 127.0.0.1 can't be used: %w\nStop what listens there, or choose other ports:\n"+
-			"  bin/demo -api-ports 18080,18081,18082 -cluster-ports 19440,19441,19442", port, errors.Unwrap(err))
+			"  bin/demo -api-ports 18080,18081,18082,18083 -cluster-ports 19440,19441,19442,19443", port, errors.Unwrap(err))
 	}
 	return l.Close()
 }
@@ -137,7 +139,7 @@ func (d *demo) awaitLeader(ctx context.Context, agents []*agent) (string, error)
 	}
 }
 
-// leader returns the leader that the first n nodes agree on once all of them have a vote, or "".
+// leader returns the leader that the first n nodes agree on once the voters among them have their votes, or "".
 func (d *demo) leader(ctx context.Context, n int) string {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
@@ -149,7 +151,7 @@ func (d *demo) leader(ctx context.Context, n int) string {
 		}
 		c, err := client.Cluster(ctx)
 		client.Close()
-		if err != nil || c.Leader == "" || c.Agreeing != n || c.Stopping || leader != "" && leader != string(c.Leader) {
+		if err != nil || c.Leader == "" || c.Agreeing != min(n, voters) || c.Stopping || leader != "" && leader != string(c.Leader) {
 			return ""
 		}
 		leader = string(c.Leader)

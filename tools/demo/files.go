@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 )
 
-// jobs are the same on all nodes: one job of each cluster policy.
+// jobs are the same on all nodes: one job of each cluster policy, and one for the worker.
 const jobs = `defaults:
   captureStdout: true
   streamPrefix: ""
@@ -25,9 +26,13 @@ jobs: # seven fields in a schedule: the first one is the second
     schedule: "*/5 * * * * * *"
     clusterPolicy: EveryNode
     command: echo "$YACRON2_JOB_NAME, ${YACRON2_FIRING:+the firing of }${YACRON2_FIRING:-started by hand}"
+  - name: tick-on-worker
+    schedule: "*/5 * * * * * *"
+    nodes: [yacron-w]
+    command: echo "$YACRON2_JOB_NAME, ${YACRON2_FIRING:+the firing of }${YACRON2_FIRING:-started by hand}"
 `
 
-// writeFiles makes the three configuration directories, without a cluster.
+// writeFiles makes the configuration directories, without a cluster.
 func (d *demo) writeFiles() error {
 	for i, name := range names {
 		dir := filepath.Join(d.dir, name)
@@ -58,8 +63,12 @@ func (d *demo) enrol(ctx context.Context, node int, out *lineWriter) (err error)
 		_, err = d.command(ctx, "", append([]string{"cluster", "init"}, options...)...)
 		return err
 	}
-	out.printf("-- %s: yacron2 cluster invite %s; %[2]s: yacron2 cluster join TOKEN", names[0], names[node])
-	token, err := d.command(ctx, "", "cluster", "invite", "-address", d.address(0), names[node])
+	invite := []string{"cluster", "invite", names[node]}
+	if node >= voters {
+		invite = []string{"cluster", "invite", "-worker", names[node]}
+	}
+	out.printf("-- %s: yacron2 %s; %s: yacron2 cluster join TOKEN", names[0], strings.Join(invite, " "), names[node])
+	token, err := d.command(ctx, "", append(invite, "-address", d.address(0))...)
 	if err == nil {
 		_, err = d.command(ctx, token, append([]string{"cluster", "join", "-"}, options...)...)
 	}
@@ -71,12 +80,14 @@ func (d *demo) guide(leader string, agents []*agent) string {
 	a, b, dir := d.address(0), d.address(1), d.relative(d.dir)
 	token := "\n  export YACRON2_HTTP_TOKEN=" + d.token + "   # needed to start jobs, also in the browser"
 	return fmt.Sprintf(`
-A cluster of three runs, and %[1]s leads it. Every five seconds a job of each policy
-fires: tick-leader-only and tick-prefer-leader run on the leader, tick-every-node on all
-three. Their output appears here; the agents' logs are %[5]s/yacron-?/log.
+Three voters and a worker run, and %[1]s leads them. Four jobs fire every five seconds:
+tick-leader-only and tick-prefer-leader on the leader, tick-on-worker on yacron-w, and
+tick-every-node on all nodes.
+Their output appears here; the agents' logs are %[5]s/yacron-?/log.
 
 Open the dashboard at %[2]s
-The other nodes are at %[3]s and %[7]s
+The other voters are at %[3]s and %[7]s
+The worker is at %[9]s
 
 Try these in another terminal:%[8]s
   %[4]s members -address %[2]s
@@ -94,9 +105,9 @@ Kill the leader, query another node, and restart the leader:
 The new leader takes over both jobs, and no firing runs twice.
 
 Change a job in %[5]s/yacron-c/config/jobs.yaml. That agent reloads it and then
-differs from the other two, which keep the majority:
+differs from the other two voters, which keep the majority:
   %[4]s members -address %[7]s
 
 Ctrl-C stops everything.
-`, leader, a, b, d.binary, dir, agents[0].pid(), d.address(2), token)
+`, leader, a, b, d.binary, dir, agents[0].pid(), d.address(2), token, d.address(voters))
 }

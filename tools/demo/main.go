@@ -1,5 +1,5 @@
-// Command demo runs a cluster of three agents on loopback. It builds it with "cluster init", "invite" and "join",
-// prints commands to try, and stops everything on Ctrl-C.
+// Command demo runs a cluster of three voters and a worker on loopback. It builds it with "cluster init", "invite" and
+// "join", prints commands to try, and stops everything on Ctrl-C.
 package main
 
 import (
@@ -27,8 +27,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	d := demo{out: stdout}
 	flags.StringVar(&d.binary, "binary", "bin/yacron2", "the agent's binary")
 	flags.StringVar(&d.dir, "dir", "demo", "folder of the demo's files; what an earlier demo left there is replaced")
-	api := flags.String("api-ports", "8080,8081,8082", "ports of the three HTTP interfaces")
-	cluster := flags.String("cluster-ports", "9440,9441,9442", "ports of the three cluster listeners")
+	api := flags.String("api-ports", "8080,8081,8082,8083", "ports of the four HTTP interfaces")
+	cluster := flags.String("cluster-ports", "9440,9441,9442,9444", "ports of the four cluster listeners")
 	if err := flags.Parse(args); errors.Is(err, flag.ErrHelp) {
 		return 0
 	} else if err != nil {
