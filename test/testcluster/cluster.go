@@ -220,8 +220,11 @@ func (n *Node) Sees(size, agreeing int, leader string) func() error {
 			return err
 		}
 		agreed := 1
+		if v.Worker {
+			agreed = 0
+		}
 		for _, p := range v.Peers {
-			if p.Status == api.PeerAgreed {
+			if p.Status == api.PeerAgreed && !p.Worker {
 				agreed++
 			}
 		}
