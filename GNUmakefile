@@ -26,8 +26,8 @@ TIMEOUT     ?= 30m
 # How many packages run their short tests at a time.
 PARALLEL    ?= 4
 # Packages whose goroutines share data.
-RACED       ?= ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/roster ./agent/watch \
-	./api ./command ./gossip/... ./lease/... ./scheduler/...
+RACED       ?= ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/peer \
+	./agent/roster ./agent/watch ./api ./command ./gossip/... ./lease/... ./scheduler/...
 # Tests that measure the memory of agents, which the race detector would falsify. It also makes the largest writes and
 # versions outlast their time limits.
 UNRACED     := ^Test(ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|LargestStates|ApplyReachesNodesThatWereAway)$$

@@ -19,6 +19,9 @@ import (
 // the number of.
 func startCluster(t *testing.T, nodes int, jobs, more string, change ...func(i int, o *Options)) []*testAgent {
 	t.Helper()
+	if nodes > 1 {
+		testutil.LongCluster(t)
+	}
 	now := time.Now()
 	ca, err := pki.NewCA(pki.CAOptions{CommonName: "test CA", NotBefore: now.Add(-time.Hour), NotAfter: now.AddDate(1, 0, 0)})
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 )
 
 func TestWhyTellsWhatBecameOfAFiring(t *testing.T) {
+	testutil.Long(t, "it needs three firings in a row to start in time")
 	t.Parallel()
 	a := startAgent(t, `
 jobs:

@@ -34,6 +34,9 @@ type member struct {
 // startMembers runs a cluster of agents, named a, b and so on, that have the jobs.
 func startMembers(t *testing.T, n int, jobs string) []*member {
 	t.Helper()
+	if n > 1 {
+		testutil.LongCluster(t)
+	}
 	from := time.Now().Add(-time.Hour)
 	ca, err := pki.NewCA(pki.CAOptions{CommonName: "test CA", NotBefore: from, NotAfter: from.Add(24 * time.Hour)})
 	if err != nil {

@@ -64,6 +64,7 @@ func (x *contractRun) members() {
 
 // Searches and pauses cover all nodes, also those without a vote.
 func TestAllNodesIncludesThoseWithoutAVote(t *testing.T) {
+	testutil.LongCluster(t)
 	t.Parallel()
 	const jobs = "jobs: [{name: greet, schedule: manual, clusterPolicy: EveryNode, captureStdout: true, command: 'echo hello from $YACRON2_NODE'}]\n"
 	agents := startVoterAndWaiter(t, jobs)

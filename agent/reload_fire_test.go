@@ -95,11 +95,8 @@ func openDescriptors(t *testing.T) int {
 // while jobs fire every second and one runs all the time. Every second file is
 // broken.
 func TestReloadUnderFire(t *testing.T) {
-	const ticks = 8
-	reloads := 200
-	if testing.Short() {
-		reloads = 40
-	}
+	testutil.Long(t, "a slow machine would miss firings")
+	const ticks, reloads = 8, 200
 	j := journal(filepath.Join(t.TempDir(), "journal"))
 	a := startAgent(t, fireJobs(j, ticks, 0), "")
 	a.write("long.yaml", "jobs: [{name: long, schedule: '@yearly', command: exec sleep 600}]\n")
@@ -204,10 +201,7 @@ func TestReloadUnderFire(t *testing.T) {
 func TestReloadUnderFireInACluster(t *testing.T) {
 	t.Parallel()
 	const ticks = 2
-	rounds := 60
-	if testing.Short() {
-		rounds = 20
-	}
+	const rounds = 60
 	j := journal(filepath.Join(t.TempDir(), "journal"))
 	members := startMembers(t, 3, fireJobs(j, ticks, 0))
 	awaitAgreement(t, members)

@@ -212,6 +212,7 @@ const testPort = ":8443"
 
 func newTestCluster(t testing.TB, change ...func(*Config)) *testCluster {
 	t.Helper()
+	testutil.LongCluster(t)
 	c := &testCluster{t: t, dir: t.TempDir(), ca: newTestCA(t, "test CA"), wires: newWires(), nodes: map[string]*testNode{}, change: change}
 	writeFile(t, filepath.Join(c.dir, "ca.pem"), c.ca.CertPEM())
 	t.Cleanup(c.killAll)

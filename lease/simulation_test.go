@@ -16,6 +16,7 @@ import (
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 const (
@@ -334,6 +335,7 @@ func TestSimulation(t *testing.T) {
 
 // The simulation detects each broken rule within a few runs.
 func TestSimulationFindsMutants(t *testing.T) {
+	testutil.Long(t, "it searches for a run for each mutant")
 	for _, mutant := range []string{"writes forgotten", "takes over early", "slow clock", "indexes restart"} {
 		t.Run(mutant, func(t *testing.T) {
 			scenarios := rapid.Custom(drawSimulation)

@@ -151,17 +151,9 @@ func (c *Cluster) close() {
 	wg.Wait()
 }
 
-// pace returns the interval of a polling loop, which is three times as long with -short.
-func pace(interval time.Duration) time.Duration {
-	if testing.Short() {
-		return 3 * interval
-	}
-	return interval
-}
-
 // work grants due firings while the node leads, as a scheduler does. The state of a job is its newest firing.
 func (c *Cluster) work(ctx context.Context, n *Node) {
-	tick := time.NewTicker(pace(100 * time.Millisecond))
+	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for {
 		select {
@@ -199,7 +191,7 @@ func (c *Cluster) work(ctx context.Context, n *Node) {
 
 // watch checks continuously that no two nodes lead. A node that leads in two samples also leads between them.
 func (c *Cluster) watch(ctx context.Context) {
-	tick := time.NewTicker(pace(5 * time.Millisecond))
+	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for {
 		select {

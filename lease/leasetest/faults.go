@@ -41,11 +41,7 @@ func testPaused(t *testing.T, s *Setup) {
 }
 
 // repeated returns the outage twice, to show that nodes recover completely from the first.
-// With -short it returns the outage once.
 func repeated(o Outage) []Outage {
-	if testing.Short() {
-		return []Outage{o}
-	}
 	return []Outage{o, o}
 }
 
@@ -67,11 +63,7 @@ func testOutages(t *testing.T, s *Setup, outages []Outage) {
 func testRemovals(t *testing.T, s *Setup, remove func(testing.TB)) {
 	c := Start(t, s, 5, nil)
 	c.tampered.Store(true)
-	times := 5
-	if testing.Short() {
-		times = 2
-	}
-	for range times {
+	for range 5 {
 		c.AwaitLeader()
 		c.AwaitFirings()
 		start := time.Now()

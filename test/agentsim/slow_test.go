@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // For two minutes, something is slow or hangs, and no connection ends. Either each firing starts, or people are told.
 func TestSlowParts(t *testing.T) {
+	testutil.Long(t, "it simulates several whole clusters")
 	disks := func(takes time.Duration, nodes ...int) func(*world) func() {
 		return func(w *world) func() {
 			set := func(d time.Duration) {

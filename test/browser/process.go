@@ -25,9 +25,10 @@ type process struct {
 }
 
 // Require skips a test where there is no Chromium, and fails it on a CI machine, where
-// there must be one.
+// there must be one. It makes the test a long one.
 func Require(tb testing.TB) {
 	tb.Helper()
+	testutil.Long(tb, "a page has timers, and Chromium needs much CPU time")
 	if _, err := executable(); err != nil {
 		testutil.Missing(tb, "Debian's package chromium-headless-shell")
 	}

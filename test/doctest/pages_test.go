@@ -51,6 +51,7 @@ func TestManyHosts(t *testing.T) {
 }
 
 func TestClusterOfReadme(t *testing.T) {
+	testutil.LongCluster(t)
 	t.Parallel()
 	blocks := slices.DeleteFunc(readBlocks(t, "../README.md"), func(b block) bool { return !strings.Contains(b.text, "cluster init") })
 	m := newMachines(t, testcluster.Binary(t))
@@ -77,14 +78,10 @@ func TestCertificates(t *testing.T) {
 	}
 }
 
-// The long version starts from the released binary, which has to be built first.
 func TestUpgrade(t *testing.T) {
+	testutil.Long(t, "it builds the first release")
 	t.Parallel()
-	old := testcluster.Binary(t)
-	if !testing.Short() {
-		old = testcluster.ReleasedBinary(t)
-	}
-	c := buildByHand(t, old)
+	c := buildByHand(t, testcluster.ReleasedBinary(t))
 	testutil.Must(t, os.Symlink(testcluster.Binary(t), c.path(workstation, "yacron2_"+version.Version+"_linux_amd64/yacron2")))
 	c.follow(workstation, readBlocks(t, "upgrade.md")...)
 	c.awaitAgreement("gossip")
@@ -146,6 +143,7 @@ func buildByHand(t *testing.T, binary string) cluster {
 }
 
 func buildCluster(t *testing.T, binary string, blocks []block) cluster {
+	testutil.LongCluster(t)
 	m := newMachines(t, binary)
 	c := cluster{m, testcluster.Journal(m.path(workstation, "journal"))}
 	c.distribute("/etc/yacron2.d/tick.yaml", fmt.Sprintf(`jobs: [{name: tick, schedule: "* * * * * * *", command: %q}]`, c.journal.Write()))

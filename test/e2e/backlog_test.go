@@ -16,6 +16,7 @@ var oneNode = []string{"yacron-a"}
 
 // A backfill is not repeated without -again, even if it has more firings than the history keeps.
 func TestLongBackfillRunsOnce(t *testing.T) {
+	testutil.Long(t, "its work could outlast the time limit on a slow machine")
 	t.Parallel()
 	const firings = 60
 	c := newTicking(t, oneNode, testcluster.Job{Name: "hourly", Schedule: "0 * * * *", More: "timezone: UTC\n"})
@@ -45,6 +46,7 @@ func TestNewClusterBackfills(t *testing.T) {
 
 // The firings of a downtime are caught up although an unrelated date was excepted meanwhile.
 func TestNewHolidayKeepsTheBacklog(t *testing.T) {
+	testutil.Long(t, "it counts the firings of real seconds")
 	t.Parallel()
 	c := newTicking(t, oneNode, testcluster.Job{Name: "job", More: "onMissed: run-all\nexcept: holidays.txt\n"})
 	n := c.Nodes[0]

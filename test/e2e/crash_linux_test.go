@@ -9,10 +9,12 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // The first job to start kills its agent, which has yet to record any process. The next agent catches up.
 func TestCrashDuringABatchOfStarts(t *testing.T) {
+	testutil.Long(t, "a slow machine cannot keep up with its jobs")
 	t.Parallel()
 	dir := t.TempDir()
 	journal := testcluster.Journal(filepath.Join(dir, "starts"))

@@ -114,6 +114,7 @@ func withAndWithoutDataDir(t *testing.T, test func(*testing.T, testcluster.Optio
 
 // Jobs write and end at any moment of an upgrade. Each line, exit code and firing is there once.
 func TestUpgradeInPlaceKeepsRuns(t *testing.T) {
+	testutil.Long(t, "it counts the firings of real seconds")
 	withAndWithoutDataDir(t, func(t *testing.T, o testcluster.Options) {
 		s := newStage(t)
 		o.Jobs = func(j testcluster.Journal) []testcluster.Job {
@@ -387,6 +388,7 @@ func TestUpgradeInPlaceOfACluster(t *testing.T) {
 
 // On the unit's restart signal the agent exits while jobs run, and the next one continues them.
 func TestRestartLeavesJobsToTheNextAgent(t *testing.T) {
+	testutil.Long(t, "it counts the firings of real seconds")
 	withAndWithoutDataDir(t, func(t *testing.T, o testcluster.Options) {
 		s := newStage(t)
 		o.Jobs = func(j testcluster.Journal) []testcluster.Job {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // The hooks of one job with all reporters except mail: each failure, the permanent failure, no
@@ -103,6 +104,7 @@ onSuccess:
 // After a freeze, the agent runs the firings that are within their deadline, and the others share one record and
 // one report.
 func TestFrozenAgent(t *testing.T) {
+	testutil.Long(t, "it counts the firings of real seconds")
 	t.Parallel()
 	missed := newSink(t)
 	a := newAlone(t, testcluster.Options{Jobs: func(j testcluster.Journal) []testcluster.Job {

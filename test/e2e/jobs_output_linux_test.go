@@ -17,6 +17,7 @@ import (
 // What a job has printed survives a kill of its agent, whether the job survives it too or is lost. The next
 // agent masks the same secrets.
 func TestOutputSurvivesACrash(t *testing.T) {
+	testutil.Long(t, "its work could outlast the time limit on a slow machine")
 	t.Parallel()
 	dir := t.TempDir()
 	script := "cd " + dir + "; echo $$ >$YACRON2_JOB_NAME; seq 2000; until [ -e go ]; do sleep 0.05; done; echo $API_TOKEN; exit 1"
@@ -65,6 +66,7 @@ func TestOutputSurvivesACrash(t *testing.T) {
 
 // A job that prints more than the disk holds leaves room for the journal and the history.
 func TestOutputDoesNotFillTheDisk(t *testing.T) {
+	testutil.Long(t, "its work could outlast the time limit on a slow machine")
 	t.Parallel()
 	testutil.Namespaces(t)
 	// $4 is the agent's configuration directory.

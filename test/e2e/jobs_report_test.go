@@ -40,6 +40,7 @@ func (a *alone) awaitReport(job, reporter string, says ...string) {
 // Mails that cannot be delivered safely are not sent, the log says why, and no job waits for
 // a mail server.
 func TestMailsOfJobs(t *testing.T) {
+	testutil.Long(t, "it counts the firings of real seconds")
 	t.Parallel()
 	selfSigned := httptest.NewTLSServer(nil)
 	defer selfSigned.Close()

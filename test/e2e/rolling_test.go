@@ -102,10 +102,7 @@ func mustNotReport(t *testing.T, c *testcluster.Cluster, from time.Time) {
 // A rolling restart that does not wait for the nodes loses no firing and repeats none.
 func TestRollingRestarts(t *testing.T) {
 	t.Parallel()
-	rounds := 4
-	if testing.Short() {
-		rounds = 1
-	}
+	const rounds = 4
 	c := testcluster.New(t, testcluster.Options{Durable: true, Jobs: reported})
 	c.Start()
 	c.AwaitAgreement("yacron-a")

@@ -80,6 +80,7 @@ func TestRestartedLeader(t *testing.T) {
 
 // A single node stores its states too, and resumes from them after a kill.
 func TestRestartedSingleNode(t *testing.T) {
+	testutil.Long(t, "it counts the firings of real seconds")
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{Names: []string{"yacron-a"}, Jobs: ticks, Durable: true})
 	a := c.Nodes[0]

@@ -71,9 +71,7 @@ const (
 // logs are shown if the test failed.
 func StartEtcd(tb testing.TB, o EtcdOptions) *Etcd {
 	tb.Helper()
-	if o.Flavour == Debian {
-		testutil.Long(tb, "a second version of etcd")
-	}
+	testutil.Long(tb, "leases expire if the machine is slow")
 	if o.Flavour == "" {
 		o.Flavour = Current
 	}

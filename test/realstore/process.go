@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 	"syscall"
-	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -37,12 +36,7 @@ func (p *process) start() error {
 		return fmt.Errorf("%s runs already", p.name)
 	}
 	cmd := exec.Command(p.argv[0], p.argv[1:]...)
-	// Garbage collection and idle threads take much of a store's CPU time. Long tests keep all
-	// threads, because they wait for API servers to restart.
-	cmd.Env = append(cmd.Environ(), "GOGC=300")
-	if testing.Short() {
-		cmd.Env = append(cmd.Env, "GOMAXPROCS=1")
-	}
+	cmd.Env = append(cmd.Environ(), "GOGC=300") // garbage collection takes much of a store's CPU time
 	cmd.SysProcAttr = testcluster.ProcessAttributes()
 	latest, err := testcluster.Launch(cmd, p.log, nil)
 	if err != nil {

@@ -15,10 +15,7 @@ import (
 // nothing runs twice, even after the frozen node resumes.
 func TestLeaderFailover(t *testing.T) {
 	t.Parallel()
-	rounds := 2
-	if testing.Short() {
-		rounds = 1
-	}
+	const rounds = 2
 	for name, change := range map[string]struct{ inject, restore func(*testcluster.Node) }{
 		"stopped": {(*testcluster.Node).Stop, (*testcluster.Node).Start},
 		"killed":  {(*testcluster.Node).Kill, (*testcluster.Node).Start},

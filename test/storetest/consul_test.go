@@ -36,11 +36,6 @@ func TestLeaderOnConsul(t *testing.T) {
 	leader.Start()
 	f.AwaitLeader()
 
-	if testing.Short() { // the rest waits for sessions to expire
-		f.check(t)
-		return
-	}
-
 	second := d.Holder(consulKey)
 	outage(t, proxy)
 	if now := f.AwaitLeader(); now != next || d.Holder(consulKey) != second {

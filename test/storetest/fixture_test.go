@@ -64,19 +64,13 @@ func onEach(t *testing.T, exclusive bool, test func(t *testing.T, build builder)
 	t.Helper()
 	for name, build := range builders(exclusive) {
 		t.Run(name, func(t *testing.T) {
-			switch name {
-			case "kubernetes":
-				testutil.Long(t, "lease/kubernetes already starts an API server")
-			case "consul":
-				testutil.Long(t, "sessions take 20 s to expire")
-			}
 			t.Parallel()
 			test(t, build)
 		})
 	}
 }
 
-// onKeyValueStores runs a test on etcd and on Consul, also with -short.
+// onKeyValueStores runs a test on etcd and on Consul.
 func onKeyValueStores(t *testing.T, test func(t *testing.T, build builder)) {
 	t.Helper()
 	for name, build := range map[string]builder{"etcd": onEtcd, "consul": onConsul} {

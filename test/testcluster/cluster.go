@@ -44,6 +44,8 @@ type Options struct {
 	Binary string
 	// OmitLogs is for tests that keep the agents' logs themselves: a failure does not print them.
 	OmitLogs bool
+	// Smoke runs a test with several nodes also with -short. It must pass however often they fail over.
+	Smoke bool
 }
 
 // Place is the location of a node that is not on the loopback interface.
@@ -71,6 +73,9 @@ func New(tb testing.TB, o Options) *Cluster {
 	tb.Helper()
 	if o.Names == nil {
 		o.Names = []string{"yacron-a", "yacron-b", "yacron-c"}
+	}
+	if len(o.Names) > 1 && !o.Smoke {
+		testutil.LongCluster(tb)
 	}
 	c := &Cluster{CA: NewCA(tb), Dir: tb.TempDir(), tb: tb, omitLogs: o.OmitLogs}
 	c.Journal = Journal(filepath.Join(c.Dir, "journal"))

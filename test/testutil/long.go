@@ -2,10 +2,17 @@ package testutil
 
 import "testing"
 
-// Long skips a test with -short, for the given reason. "make test-full" runs it.
+// Long skips a test with -short, for the given reason. "make test-long" runs it. A test is long if it takes
+// many seconds, or if its result depends on the speed of the machine.
 func Long(tb testing.TB, reason string) {
 	tb.Helper()
 	if testing.Short() {
-		tb.Skip("only in make test-full: " + reason)
+		tb.Skip("not with -short: " + reason)
 	}
+}
+
+// LongCluster is Long for a test that runs a cluster in real time.
+func LongCluster(tb testing.TB) {
+	tb.Helper()
+	Long(tb, "the nodes of a real cluster fail over if the machine is slow")
 }

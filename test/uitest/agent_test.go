@@ -11,7 +11,6 @@ import (
 
 // A configuration error is shown with its file, line and reason until it is fixed.
 func TestReloadError(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
 	p := open(t, n, browser.Options{})
@@ -31,7 +30,6 @@ func TestReloadError(t *testing.T) {
 
 // A hidden page shows no false alarm in its title, and updates as soon as it is visible.
 func TestBackground(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "exit 1"})
 	p := browser.Open(t, browser.Options{})
@@ -63,7 +61,6 @@ func TestBackground(t *testing.T) {
 
 // A page that is opened in a background tab holds no stream until it is visible.
 func TestOpenedInBackground(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
 	p := browser.Open(t, browser.Options{})
@@ -81,7 +78,6 @@ func TestOpenedInBackground(t *testing.T) {
 
 // With updates turned off, the page still loads the state of the cluster once.
 func TestUpdatesOff(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
 	p := browser.Open(t, browser.Options{})
@@ -93,7 +89,6 @@ func TestUpdatesOff(t *testing.T) {
 
 // A stopping agent shows that it waits for its last run, and rejects new starts.
 func TestStopping(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	n := alone(t,

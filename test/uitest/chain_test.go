@@ -15,7 +15,6 @@ func step(job, state string) string {
 
 // A chain that is spread over three nodes is started, rejected, retried and approved.
 func TestChain(t *testing.T) {
-	long(t)
 	t.Parallel()
 	browser.Require(t)
 	broken, fixed := newGate(t), newGate(t)

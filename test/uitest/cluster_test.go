@@ -42,7 +42,6 @@ func TestLeaderKilled(t *testing.T) {
 
 // Problems of the viewed node are shown until they are fixed.
 func TestOwnProblems(t *testing.T) {
-	long(t)
 	t.Parallel()
 	c := three(t, testcluster.Job{Name: "job", Schedule: never, Command: "true", Policy: "Leader"})
 	n := c.Nodes[1]
@@ -64,7 +63,6 @@ func TestOwnProblems(t *testing.T) {
 
 // When its own agent is killed, the page marks its data as stale, and it recovers automatically.
 func TestOwnAgentKilled(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
 	p := open(t, n, browser.Options{})
@@ -81,7 +79,6 @@ func TestOwnAgentKilled(t *testing.T) {
 
 // A duplicate node name is shown prominently.
 func TestConflict(t *testing.T) {
-	long(t)
 	t.Parallel()
 	c := three(t, testcluster.Job{Name: "job", Schedule: never, Command: "true", Policy: "Leader"})
 	b, third := c.Nodes[1], c.Nodes[2]
@@ -107,7 +104,6 @@ func TestConflict(t *testing.T) {
 
 // Under spread the page of a job shows its owner, and the list shows where it ran.
 func TestSpreadOwners(t *testing.T) {
-	long(t)
 	t.Parallel()
 	var jobs []testcluster.Job
 	for _, name := range []string{"alpha", "beta", "gamma", "delta", "epsilon", "zeta"} {
@@ -147,7 +143,6 @@ func TestSpreadOwners(t *testing.T) {
 
 // Each job is listed once, with its newest run on any node.
 func TestOneList(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	c := three(t,
@@ -206,7 +201,6 @@ func TestOneList(t *testing.T) {
 
 // A node with a different job set is shown with its differences.
 func TestDifferences(t *testing.T) {
-	long(t)
 	t.Parallel()
 	c := three(t, testcluster.Job{Name: "backup", Schedule: never, Command: "true", Policy: "Leader"})
 	p := open(t, c.Nodes[0], browser.Options{})
@@ -220,7 +214,6 @@ func TestDifferences(t *testing.T) {
 
 // An unreachable store stops Leader jobs, and the page shows the reason.
 func TestStoreUnreachable(t *testing.T) {
-	long(t)
 	t.Parallel()
 	browser.Require(t)
 	c := testcluster.New(t, testcluster.Options{
@@ -241,7 +234,6 @@ func TestStoreUnreachable(t *testing.T) {
 
 // The Why tab of a follower names the node that has skipped a firing.
 func TestWhyOnFollower(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	c := three(t, testcluster.Job{Name: "slow", Command: g.wait(), Policy: "Leader", More: "concurrencyPolicy: Forbid"})

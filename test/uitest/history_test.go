@@ -45,7 +45,6 @@ func pastRuns(t *testing.T) string {
 
 // The history of a job is plotted, paged and filtered, and the URL of an old run outlives the job.
 func TestHistory(t *testing.T) {
-	long(t)
 	t.Parallel()
 	c := start(t, testcluster.Options{Interval: 1, Durable: true}, testcluster.Job{Name: "export", Schedule: never, Command: "true"})
 	c.AwaitAgreement("yacron-a")
@@ -104,7 +103,6 @@ func TestHistory(t *testing.T) {
 
 // The search and the download of a run's page cover the whole output, also from another node.
 func TestWholeOutput(t *testing.T) {
-	long(t)
 	t.Parallel()
 	c := start(t, testcluster.Options{Interval: 1, Durable: true},
 		testcluster.Job{Name: "talk", Schedule: never, More: "captureStdout: true", Command: "seq 6; echo 'the <b>cause</b>'; seq 8 20000"})
@@ -141,7 +139,6 @@ func TestWholeOutput(t *testing.T) {
 
 // The list of actions names the token, and links to the run.
 func TestActions(t *testing.T) {
-	long(t)
 	t.Parallel()
 	hello := testcluster.Job{Name: "hello", Schedule: never, Command: "echo hi there", More: "captureStdout: true"}
 	n := start(t, testcluster.Options{
@@ -166,7 +163,6 @@ func TestActions(t *testing.T) {
 
 // A * in the name of a job is not a pattern for its history.
 func TestHistoryOfNameWithStar(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "ex*", Schedule: never, Command: "true"}, testcluster.Job{Name: "export", Schedule: never, Command: "true"})
 	command(t, n, "job", "run", "-wait", "ex*")

@@ -14,9 +14,6 @@ func TestHostileText(t *testing.T) {
 	t.Parallel()
 	const attack = `<script>document.title='owned'</script><img src=x onerror="document.title='owned'">`
 	names := []string{attack, `"quotes" & 'more' <b>bold</b>`, `]]>--></textarea></title>`, `שלום עולם`, `${7*7} {{7*7}} %s %n`, `javascript:document.title='owned'`}
-	if testing.Short() {
-		names = names[:1]
-	}
 	var jobs []testcluster.Job
 	for _, name := range names {
 		jobs = append(jobs, testcluster.Job{Name: name, Schedule: never, Command: "# " + attack + "\nexit 1"})

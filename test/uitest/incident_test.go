@@ -12,7 +12,6 @@ import (
 
 // Jobs that fail for the same reason are grouped, and can be followed and restarted together.
 func TestIncident(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	job := func(name string) testcluster.Job {
@@ -58,7 +57,6 @@ func TestIncident(t *testing.T) {
 
 // Acknowledged failures stay quiet until there is a new one.
 func TestAcknowledge(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "first", Schedule: never, Command: "exit 1"},
@@ -77,7 +75,6 @@ func TestAcknowledge(t *testing.T) {
 
 // A bulk cancellation continues while some jobs do not end, and can be aborted without affecting the rest.
 func TestMitigationAborted(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	marks := t.TempDir()
@@ -126,7 +123,6 @@ func TestMitigationAborted(t *testing.T) {
 // The number of followed jobs respects the browser's connection limit. Each tail continues with the next
 // run, however short.
 func TestTail(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	var jobs []testcluster.Job
@@ -178,7 +174,6 @@ func TestTail(t *testing.T) {
 // A reload inserts rows. A click at that moment was aimed at the previous row, and must not open the
 // job that took its place.
 func TestClickOnMovedRow(t *testing.T) {
-	long(t)
 	t.Parallel()
 	jobs := []testcluster.Job{{Name: "other", Schedule: never, Command: "true"}}
 	n := alone(t, jobs...)
@@ -205,7 +200,6 @@ func TestClickOnMovedRow(t *testing.T) {
 
 // The tail lays out the page for each batch of lines, not for each line, and keeps the newest 2000.
 func TestTailOfManyLines(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	n := alone(t, testcluster.Job{Name: "talk", Schedule: never, More: "captureStdout: true", Command: "seq 900; " + g.wait() + "; seq 901 2500"})

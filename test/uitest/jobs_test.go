@@ -75,7 +75,6 @@ func TestRunAndCancel(t *testing.T) {
 
 // The search finds a job by its description, which its page and job show present as text.
 func TestDescription(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "dump", Schedule: never, Command: "true", More: `description: "Ask <b>Storage</b>.\nSee the runbook."`},
@@ -129,7 +128,6 @@ func TestFollowLog(t *testing.T) {
 
 // A search steps through its matches, and no expression blocks the page.
 func TestSearchLog(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{
 		Name: "talk", Schedule: never, More: "captureStdout: true",
@@ -187,7 +185,6 @@ func TestSearchLog(t *testing.T) {
 
 // If no stream is captured, the log view says so and names the setting.
 func TestNothingCaptured(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "quiet", Schedule: never, Command: "echo nothing", More: "captureStderr: false"})
 	p := openAt(t, n, "/#job/quiet", browser.Options{})
@@ -196,7 +193,6 @@ func TestNothingCaptured(t *testing.T) {
 
 // A pause of one or many jobs applies to all nodes, and every page shows it.
 func TestPauseAndResume(t *testing.T) {
-	long(t)
 	t.Parallel()
 	c := three(t,
 		testcluster.Job{Name: "pausing", Schedule: never, Command: "true"},
@@ -262,7 +258,6 @@ func TestPauseAndResume(t *testing.T) {
 
 // A run that passes a limit of its job is late, like one that takes much longer than usual.
 func TestOverdue(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "long", Schedule: never, Command: "exec sleep 600", More: "sla:\n  maxRuntimeSeconds: 1"})
 	p := open(t, n, browser.Options{})
@@ -282,7 +277,6 @@ func TestOverdue(t *testing.T) {
 
 // The filter matches names and commands, and is part of the URL.
 func TestFilter(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "backup-disk", Schedule: never, Command: "echo tape"},
@@ -315,7 +309,6 @@ func TestFilter(t *testing.T) {
 
 // A URL opens a job, Back closes it, and the URL of an unknown job causes no error.
 func TestOpenByAddress(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "a/b ü #1", Schedule: never, Command: "true"},
@@ -357,7 +350,6 @@ func TestOpenByAddress(t *testing.T) {
 
 // A job may have the name of a heading's key, or one that looks like an option.
 func TestAmbiguousNames(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "group 2", Schedule: never, Command: "true"}, testcluster.Job{Name: "-all", Schedule: never, Command: "true"})
 	p := open(t, n, browser.Options{})

@@ -11,7 +11,6 @@ import (
 
 // All main actions work without a mouse, and the focus is never lost.
 func TestKeyboard(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "one", Schedule: never, Command: "true"},

@@ -9,7 +9,6 @@ import (
 
 	"github.com/yacron2/yacron2/test/browser"
 	"github.com/yacron2/yacron2/test/testcluster"
-	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestMain(m *testing.M) {
@@ -142,11 +141,4 @@ func (g gate) open(t testing.TB) {
 	if err := os.WriteFile(string(g), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-}
-
-// long skips a test with -short. Each browser test costs one to three seconds of CPU, so -short covers
-// only the main workflows.
-func long(t *testing.T) {
-	t.Helper()
-	testutil.Long(t, "it needs seconds of CPU in a browser")
 }

@@ -13,7 +13,6 @@ import (
 // With 60 jobs, a dead node, a pause and a failed chain, the page shows the worst first, on a desktop and
 // on a phone.
 func TestBadNight(t *testing.T) {
-	long(t)
 	t.Parallel()
 	const longName = "customer-warehouse-export-incremental-eu-central-invoices"
 	fixed := newGate(t)
@@ -80,7 +79,6 @@ func TestBadNight(t *testing.T) {
 
 // Each token is offered only the actions that its scope allows.
 func TestScopes(t *testing.T) {
-	long(t)
 	t.Parallel()
 	browser.Require(t)
 	c := testcluster.New(t, testcluster.Options{

@@ -12,7 +12,6 @@ import (
 
 // The heat map shows outcomes over time, prefers the worst one, and does not fetch a job's runs twice.
 func TestHeatMap(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	n := alone(t,
@@ -62,7 +61,6 @@ func TestHeatMap(t *testing.T) {
 
 // The radar lists the next firings in order, with sooner ones nearer to the centre.
 func TestRadar(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "far", Schedule: "0 0 1 1 * 2099", Command: "true"},
@@ -90,7 +88,6 @@ func TestRadar(t *testing.T) {
 // The wall display is healthy only with current data: not when a job fails, the agent is down, or polling is
 // off.
 func TestWallboard(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	n := alone(t,

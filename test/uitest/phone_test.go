@@ -12,7 +12,6 @@ import (
 
 // On a small phone nothing is cut off, and everything works by touch.
 func TestPhone(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	c := three(t,
@@ -59,7 +58,6 @@ func TestPhone(t *testing.T) {
 }
 
 func TestFirstProblemIsOnTheFirstScreenOfAPhone(t *testing.T) {
-	long(t)
 	t.Parallel()
 	c := three(t,
 		testcluster.Job{Name: "backup", Schedule: never, Command: "echo no space left >&2; exit 3", Policy: "Leader"},

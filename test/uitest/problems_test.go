@@ -12,7 +12,6 @@ import (
 
 // The list shows pending retries, and missed and owed firings. The Why tab follows the cluster.
 func TestRetriesMissedAndOwed(t *testing.T) {
-	long(t)
 	t.Parallel()
 	c := start(t, testcluster.Options{Interval: 1, Durable: true},
 		testcluster.Job{Name: "backup", After: "idle", Command: "echo 'disk full' >&2; exit 1",
@@ -48,7 +47,6 @@ func TestRetriesMissedAndOwed(t *testing.T) {
 
 // The output of a run on another node is live, and says where it is cut.
 func TestLongOutput(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	c := three(t, testcluster.Job{Name: "talk", Schedule: never, Command: "seq 6000; " + g.wait() + "; echo finished", More: "captureStdout: true"})
@@ -61,7 +59,6 @@ func TestLongOutput(t *testing.T) {
 
 // Each schedule of a job is put into words, and dates that are left out are noted.
 func TestSeveralSchedules(t *testing.T) {
-	long(t)
 	t.Parallel()
 	browser.Require(t)
 	c := testcluster.New(t, testcluster.Options{Names: []string{"solo"}})
@@ -80,7 +77,6 @@ func TestSeveralSchedules(t *testing.T) {
 
 // None of these problems has a failure as the newest run of a job.
 func TestProblemsWithoutAFailedRun(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	n := alone(t,
@@ -113,7 +109,6 @@ func TestProblemsWithoutAFailedRun(t *testing.T) {
 }
 
 func TestStopActsOnTheNodeOfTheShownRun(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	c := three(t, testcluster.Job{Name: "each", Schedule: never, Policy: "EveryNode", Command: g.wait()})

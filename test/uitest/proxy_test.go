@@ -148,7 +148,6 @@ const noTimeouts = "AbortSignal.timeout = () => new AbortController().signal"
 
 // A late response does not overwrite newer data.
 func TestLateAnswer(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: g.wait()})
@@ -177,7 +176,6 @@ func TestLateAnswer(t *testing.T) {
 
 // The rejection of a request sent before a token was entered does not invalidate that token.
 func TestLateRefusal(t *testing.T) {
-	long(t)
 	t.Parallel()
 	c := start(t, testcluster.Options{Names: []string{"solo"}, Token: "to-work", Web: "authToken: {value: to-work}"}, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
 	x := behind(t, c.Nodes[0])
@@ -203,7 +201,6 @@ func TestLateRefusal(t *testing.T) {
 
 // If only the cluster request fails, the cluster is not shown as healthy.
 func TestClusterRequestFails(t *testing.T) {
-	long(t)
 	t.Parallel()
 	c := three(t, testcluster.Job{Name: "job", Schedule: never, Command: "true", Policy: "Leader"})
 	x := behind(t, c.Nodes[0])

@@ -32,7 +32,6 @@ const firings = "all('[data-testid=sandbox-result] tbody tr').filter(visible).le
 // A schedule is evaluated while it is typed. The page shows its meaning, firings, pitfalls and jobs, or an
 // error with a fix.
 func TestSandbox(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "nightly", Schedule: "30 2 * * *", Command: "true", More: "timezone: Europe/Berlin"},
@@ -114,7 +113,6 @@ func TestSandbox(t *testing.T) {
 
 // The last ten schedules survive a reload and can be selected with the keyboard.
 func TestSandboxByKeyboard(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t, testcluster.Job{Name: "job", Schedule: never, Command: "true"})
 	p := open(t, n, browser.Options{})

@@ -31,7 +31,6 @@ func isBounded(t *testing.T, p *browser.Page, when string) {
 
 // With ten thousand jobs the number of elements stays bounded, and every job is reachable.
 func TestTenThousandJobs(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t, manyJobs(10_000)...)
 	p := open(t, n, browser.Options{})
@@ -65,7 +64,6 @@ func TestTenThousandJobs(t *testing.T) {
 
 // The summary stays readable with fifty failing jobs and a hundred mostly unreachable nodes.
 func TestHundredNodes(t *testing.T) {
-	long(t)
 	t.Parallel()
 	var jobs []testcluster.Job
 	for i := range 50 {

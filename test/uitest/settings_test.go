@@ -27,7 +27,6 @@ func check(id string) func(p *browser.Page) {
 
 // Each setting applies at once and survives a reload. It is stored under its own key in the browser only.
 func TestSettings(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	n := alone(t,
@@ -100,7 +99,6 @@ window.Notification = class extends Notification {
 
 // With desktop notifications enabled, each permanent failure is shown once.
 func TestNotices(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := alone(t,
 		testcluster.Job{Name: "broken", Schedule: never, Command: "exit 9"},

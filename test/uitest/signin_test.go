@@ -73,7 +73,6 @@ func startNginx(t *testing.T, agent, service string) string {
 }
 
 func TestSignInThroughNginx(t *testing.T) {
-	long(t)
 	t.Parallel()
 	n := start(t, testcluster.Options{Names: []string{"solo"}, Token: "to-work", Web: signInSettings},
 		testcluster.Job{Name: "guarded", Schedule: never, Command: "true"}).Nodes[0]

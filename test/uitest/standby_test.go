@@ -9,7 +9,6 @@ import (
 
 // A drained node is shown on every node, first with the runs that it waits for. It is not a problem.
 func TestDrained(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	c := start(t, testcluster.Options{Interval: 1, Durable: true},
@@ -37,7 +36,6 @@ func TestDrained(t *testing.T) {
 
 // The second node of a cluster waits without a vote. Both nodes say so, and neither raises an alarm.
 func TestNoVote(t *testing.T) {
-	long(t)
 	t.Parallel()
 	browser.Require(t)
 	c := testcluster.New(t, testcluster.Options{Names: []string{"first", "second"}, Joined: true, Jobs: func(testcluster.Journal) []testcluster.Job {

@@ -9,7 +9,6 @@ import (
 
 // The form starts a job with its parameters on the chosen nodes.
 func TestStartForm(t *testing.T) {
-	long(t)
 	t.Parallel()
 	c := three(t,
 		testcluster.Job{Name: "resize-images", Schedule: never, Command: `echo "resizing $SIZE images of the last $SINCE"`, More: `captureStdout: true
@@ -57,7 +56,6 @@ parameters:
 
 // A run that waits for a shared limit names the job that has the slot.
 func TestSharedLimit(t *testing.T) {
-	long(t)
 	t.Parallel()
 	browser.Require(t)
 	g := newGate(t)

@@ -9,7 +9,6 @@ import (
 
 // The page loads without a token, asks for one, keeps it per tab, and shows its scope.
 func TestToken(t *testing.T) {
-	long(t)
 	t.Parallel()
 	c := start(t, testcluster.Options{
 		Names: []string{"solo"}, Token: "to-work",

@@ -167,11 +167,9 @@ func examineEverywhere(t *testing.T, p *browser.Page, name string) {
 	examine(t, p, name, "light")
 	p.Resize(browser.Phone)
 	p.Await(name+" fits a phone", "document.documentElement.scrollWidth <= innerWidth")
-	if !testing.Short() {
-		browser.Eval[string](p, "document.documentElement.dataset.theme = 'dark'")
-		examine(t, p, "phone-"+name, "dark")
-		browser.Eval[string](p, "document.documentElement.dataset.theme = 'system'")
-	}
+	browser.Eval[string](p, "document.documentElement.dataset.theme = 'dark'")
+	examine(t, p, "phone-"+name, "dark")
+	browser.Eval[string](p, "document.documentElement.dataset.theme = 'system'")
 	p.Resize(browser.Desktop)
 }
 
@@ -180,7 +178,6 @@ var viewThemes = []string{"light", "dark"}
 
 // Every view passes the accessibility checks in both themes.
 func TestScreenshots(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	c := busy(t, g)
@@ -253,7 +250,6 @@ func alarms(t *testing.T, c *testcluster.Cluster) {
 
 // A chosen theme overrides the system preference and survives a reload. Each theme is readable.
 func TestThemes(t *testing.T) {
-	long(t)
 	t.Parallel()
 	g := newGate(t)
 	g.open(t) // a job that waits for it may be due
