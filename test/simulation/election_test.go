@@ -104,6 +104,9 @@ func (a *agent) modelRoles(heard []*node) map[string]core.Role {
 
 // pinnedTo returns the only node that may run the pinned jobs.
 func (n *node) pinnedTo() string {
+	if n.workers > 0 {
+		return n.nodes[n.size+n.workers-1].name
+	}
 	if n.quiet {
 		return n.members[0] // a node that joins may not be up yet
 	}

@@ -13,6 +13,8 @@ type scenario struct {
 	name     string
 	store    storeKind
 	size     int
+	workers  int      // so many further nodes begin without a vote
+	promotes bool     // nodes are promoted and demoted again and again
 	deaths   int      // so many nodes die for good, and the configuration then names only the others
 	wipes    bool     // any number of disks are lost
 	clocks   bool     // a minority of the clocks is set, a little or far, ahead or back
@@ -36,7 +38,7 @@ type scenario struct {
 	ignore   func(*world) // breaks a condition of the promise; nil: none is broken
 }
 
-var scenarios = withVariants([]scenario{
+var scenarios = append(withVariants([]scenario{
 	{name: "single", store: local, size: 1},
 	{name: "single, clock ahead and back", store: local, size: 1, ahead: true},
 	{name: "store", store: shared, size: 3},
@@ -78,7 +80,7 @@ var scenarios = withVariants([]scenario{
 	{name: "store, mixed jobs, regrouped", store: shared, size: 3, mixed: true, regroups: true},
 	{name: "single, records, splay", store: local, size: 1, records: true, splay: 700},
 	{name: "store, records, down during retries", store: shared, size: 2, records: true, only: (*world).interruptRetries},
-})
+}), workerScenarios...)
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.
 func withVariants(list []scenario) []scenario {
@@ -126,6 +128,9 @@ func (w *world) script() {
 	}
 	if w.deaths > 0 {
 		w.at(faultsFrom+w.upTo(faultsTo-faultsFrom), w.die)
+	}
+	if w.promotes {
+		w.changeRoles(w.nodes[0].members, w.nodes[0].members)
 	}
 	if w.become != nil {
 		w.at(begin+25_000+w.upTo(10_000), func() { w.configure(w.become) })

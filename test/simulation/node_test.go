@@ -21,6 +21,7 @@ type node struct {
 	running []*process // also those that have ended without an agent, until one adopts them
 
 	members          []string // in its configuration
+	voting           []string // those with a vote in its roster; see changeRoles
 	drained          *node    // as far as it knows; nil: none
 	edition          int
 	loaded, reloaded Time
@@ -163,7 +164,7 @@ func (n *node) boot() {
 		for _, key := range slices.Sorted(maps.Keys(n.disk.cells)) {
 			saved.Cells = append(saved.Cells, n.disk.cells[key])
 		}
-		a.gossip = register.New(register.Config{Name: n.name, Process: uint64(n.next()), Nodes: n.members, Owns: a.owns,
+		a.gossip = register.New(register.Config{Name: n.name, Process: uint64(n.next()), Nodes: n.members, Owns: a.owns, Worker: n.isWorker,
 			Skew: skew, Margin: skew, Timeout: 200, BeatEvery: 500, RecoverAfter: n.recoverAfter()}, saved, a)
 	}
 	n.after(1, a, func() {})

@@ -25,11 +25,11 @@ func (a *agent) self() election.Self {
 
 // electedRoles computes the agent's view, sends its report to its peers, and returns the roles that follow.
 func (a *agent) electedRoles() map[string]core.Role {
-	if a.leads = false; !slices.Contains(a.members, a.name) {
+	if a.leads = false; !a.lists(a.node) {
 		return nil
 	}
 	v, self := &a.voter, a.self()
-	peers := slices.DeleteFunc(slices.Clone(a.nodes), func(o *node) bool { return o == a.node || !slices.Contains(a.members, o.name) })
+	peers := slices.DeleteFunc(slices.Clone(a.nodes), func(o *node) bool { return o == a.node || !a.lists(o) })
 	state := election.State{NodeName: a.name, InstanceID: self.InstanceID, JobSetID: self.JobSetID, ElectLeader: true,
 		Distribution: a.elected, ConfiguredSize: len(a.members), Rounds: v.rounds}
 	for _, o := range peers {
@@ -41,6 +41,9 @@ func (a *agent) electedRoles() map[string]core.Role {
 	}
 	if v.rounds++; a.drained != nil {
 		state.Drained = []string{a.drained.name}
+	}
+	if a.workers > 0 {
+		a.addRoles(&state)
 	}
 	view := election.NewView(state)
 	report, made := view.Report(nil), a.time
@@ -58,6 +61,7 @@ func (a *agent) electedRoles() map[string]core.Role {
 			among = pinned
 		}
 		if d := election.Decide(election.Leader, true, among, name); d.Action == election.Run {
+			a.check(j.pinned || !state.Worker, "a worker owns a job that does not name it", name)
 			roles[name] = core.Owner
 		} else if d.Code == election.CodeNoNode && a.leads {
 			roles[name] = core.Recorder

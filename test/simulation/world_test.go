@@ -90,7 +90,8 @@ func simulate(s scenario, seed uint64) *world {
 		}
 	}
 	for _, n := range w.nodes {
-		if n.members = members; n.index < s.size {
+		n.members, n.voting = members, members
+		if n.index < s.size+s.workers {
 			n.boot()
 		}
 	}
