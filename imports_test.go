@@ -65,7 +65,7 @@ var mayImport = map[string][]string{
 	"lease/kubernetes":              {"core", "store", "election", "lease", "lease/kubernetes/packed", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp"},
 	"lease/consul":                  {"lease", "internal/timing", "internal/lists"},
 	"lease/leasetest":               {"core", "store", "store/storetest", "election", "lease", "test/realstore", "test/testcluster", "test/testutil", "internal/timing"},
-	"scheduler":                     {"core", "election", "scheduler/...", "store", "internal/notify", "internal/timing", "internal/sensitive"},
+	"scheduler":                     {"core", "election", "scheduler/...", "store", "internal/notify", "internal/timing", "internal/sensitive", "internal/readfile", "internal/safefile"},
 	"scheduler/history/replication": {"election", "scheduler/history", "internal/notify", "internal/lists"},
 
 	"lease/kubernetes/packed":   {"core", "store"},

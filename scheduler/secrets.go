@@ -1,11 +1,14 @@
 package scheduler
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -54,7 +57,7 @@ func (j *Job) readFileVariables(spec *run.Spec) {
 		if v.FromFile == "" {
 			continue
 		}
-		value, err := report.Secret{FromFile: v.FromFile}.Resolve()
+		value, err := j.readVariable(v.FromFile)
 		if err != nil {
 			spec.Refusal = "variable " + v.Key + ": " + err.Error()
 			return
@@ -68,6 +71,25 @@ func (j *Job) readFileVariables(spec *run.Spec) {
 	if others := spec.Secrets; others != nil {
 		spec.Secrets = func() []string { return append(others(), secrets...) }
 	}
+}
+
+// readVariable returns the value in a file. A job of another account must not get one of root's files by
+// replacing its own with a link.
+func (j *Job) readVariable(path string) (string, error) {
+	open := os.Open
+	unprivileged := j.RunAs != nil && j.RunAs.UID != nil && *j.RunAs.UID != 0
+	if unprivileged {
+		open = safefile.Open
+	}
+	text, err := readfile.RegularWith(open, path, readfile.MaxCredential)
+	if err != nil {
+		return "", err
+	}
+	value := readfile.Value(text)
+	if value == "" {
+		return "", fmt.Errorf("file %s is empty", path)
+	}
+	return value, nil
 }
 
 // secrets returns the values to mask in the output of a run: the secrets of the job's reports and variables. The

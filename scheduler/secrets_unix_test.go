@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // runOnce starts a job by hand, and returns the event of its end.
@@ -41,6 +43,23 @@ func TestVariableFromFile(t *testing.T) {
 	cause, _ := missing.Explain()
 	if missing.Outcome != history.Failure || !strings.Contains(cause, "LICENCE") || !strings.Contains(cause, file) {
 		t.Errorf("%s: %s", missing.Outcome, cause)
+	}
+}
+
+func TestVariableFollowsNoLinkOfAnotherAccount(t *testing.T) {
+	testutil.Root(t)
+	dir := t.TempDir()
+	link := filepath.Join(dir, "link")
+	must(t, os.WriteFile(filepath.Join(dir, "private"), []byte("value"), 0o600))
+	must(t, os.Symlink("private", link))
+	job := Job{RunAs: &RunAs{UID: new(uint32(1))}, Environment: []EnvVar{{Key: "A", FromFile: link}}}
+	for owner, want := range map[int]string{0: "A=value", 1: "A="} { // Kubernetes provides secrets through links of root.
+		must(t, os.Lchown(link, owner, owner))
+		spec := run.Spec{Env: []string{"A="}}
+		job.readFileVariables(&spec)
+		if spec.Env[0] != want || (spec.Refusal == "") != (owner == 0) {
+			t.Errorf("a link of account %d: %q, refusal %q", owner, spec.Env, spec.Refusal)
+		}
 	}
 }
 

@@ -18,9 +18,10 @@ const (
 )
 
 // OwnerToken returns the owner token for a socket, or "" if this account cannot read one. It never returns the text
-// of another kind of file, which the owner of the socket could have linked there.
+// of another kind of file, which the owner of the socket could have linked there, and root follows no such link
+// to the token of another agent.
 func OwnerToken(socket string) string {
-	data, err := readfile.Regular(socket+ownerTokenSuffix, readfile.MaxCredential)
+	data, err := readfile.RegularWith(safefile.Open, socket+ownerTokenSuffix, readfile.MaxCredential)
 	secret := strings.TrimSpace(string(data))
 	if err != nil || !strings.HasPrefix(secret, ownerTokenPrefix) {
 		return ""

@@ -62,6 +62,18 @@ func TestOwnerToken(t *testing.T) {
 	}
 }
 
+func TestRootSendsNoTokenOfAnotherAgent(t *testing.T) {
+	testutil.Root(t)
+	t.Chdir(t.TempDir())
+	_, err := provideOwnerToken("own")
+	testutil.Must(t, err)
+	testutil.Must(t, os.Symlink("own.token", "foreign.token"))
+	testutil.Must(t, os.Lchown("foreign.token", 1, 1))
+	if OwnerToken("foreign") != "" {
+		t.Error("a command would send root's token to the socket of another account")
+	}
+}
+
 func TestActionNamesAccountDespiteHeaders(t *testing.T) {
 	for _, header := range forwardingHeaders {
 		r := onSocket(0, http.Header{header: {"192.0.2.1"}})

@@ -26,7 +26,13 @@ var ErrTimeout = fmt.Errorf("it could not be read within %v: is it on a network 
 
 // Regular returns the content of a regular file, or of one that a link leads to. It fails
 // for all other kinds of files and for more than limit bytes.
-func Regular(path string, limit int64) ([]byte, error) {
+func Regular(path string, limit int64) ([]byte, error) { return RegularWith(os.Open, path, limit) }
+
+// Opener opens a file for reading, like os.Open.
+type Opener func(path string) (*os.File, error)
+
+// RegularWith is Regular with another way to open the file.
+func RegularWith(open Opener, path string, limit int64) ([]byte, error) {
 	return within(Timeout, path, func() ([]byte, error) {
 		info, err := os.Stat(path)
 		switch {
@@ -35,13 +41,13 @@ func Regular(path string, limit int64) ([]byte, error) {
 		case !info.IsDir() && !info.Mode().IsRegular():
 			return nil, &fs.PathError{Op: "read", Path: path, Err: errors.New("it is a pipe, a socket or a device, not a regular file")}
 		}
-		return read(path, limit)
+		return read(open, path, limit)
 	})
 }
 
 // Any is Regular for files of every kind but directories. It reads pipes up to their end.
 func Any(path string, limit int64) ([]byte, error) {
-	return within(Timeout, path, func() ([]byte, error) { return read(path, limit) })
+	return within(Timeout, path, func() ([]byte, error) { return read(os.Open, path, limit) })
 }
 
 // Dir lists a directory by name.
@@ -49,8 +55,8 @@ func Dir(path string) ([]os.DirEntry, error) {
 	return within(Timeout, path, func() ([]os.DirEntry, error) { return os.ReadDir(path) })
 }
 
-func read(path string, limit int64) ([]byte, error) {
-	f, err := os.Open(path)
+func read(open Opener, path string, limit int64) ([]byte, error) {
+	f, err := open(path)
 	if err != nil {
 		return nil, err
 	}

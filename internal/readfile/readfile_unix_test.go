@@ -66,7 +66,7 @@ func TestTimeout(t *testing.T) {
 		t.Fatal(err)
 	}
 	calls := 0
-	open := func() ([]byte, error) { calls++; return read(pipe, 8) }
+	open := func() ([]byte, error) { calls++; return read(os.Open, pipe, 8) }
 	for range 3 {
 		if _, err := within(time.Millisecond, pipe, open); !errors.Is(err, ErrTimeout) {
 			t.Fatal(err)

@@ -1,5 +1,5 @@
-// Package safefile keeps root from writing through symbolic links that other accounts have made. Such a link could
-// direct the write to any file. For other accounts than root, the file permissions are the only check.
+// Package safefile keeps root from following symbolic links that other accounts have made. Such a link could
+// lead to any file. For other accounts than root, the file permissions are the only check.
 package safefile
 
 import (
@@ -80,6 +80,19 @@ func OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
 		flag |= noFollow
 	}
 	return os.OpenFile(path, flag, mode)
+}
+
+// Open is os.Open after Check, for a file whose content another account may get. It also refuses a link that takes
+// the place of any part of the path after the check.
+func Open(path string) (*os.File, error) {
+	if os.Geteuid() != 0 {
+		return os.Open(path)
+	}
+	resolved, err := Resolve(path)
+	if err != nil {
+		return nil, err
+	}
+	return openWithoutLinks(resolved)
 }
 
 // MkdirAll is os.MkdirAll after Check.

@@ -58,3 +58,15 @@ func TestRootFollowsOnlyItsOwnLinks(t *testing.T) {
 		}
 	}
 }
+
+func TestOpenWithoutLinks(t *testing.T) {
+	makeLinks(t)
+	testutil.Must(t, os.WriteFile("real/new", nil, 0o600))
+	for path, opens := range map[string]bool{"real/new": true, "file": false, "dir/../new": false} {
+		file, err := openWithoutLinks(path)
+		file.Close()
+		if (err == nil) != opens {
+			t.Errorf("%s: %v", path, err)
+		}
+	}
+}
