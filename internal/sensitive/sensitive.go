@@ -2,6 +2,7 @@
 package sensitive
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -13,8 +14,8 @@ import (
 // The parts of a name that suggest a secret. They are matched against each of its words, in upper case.
 var (
 	secretWords    = []string{"PW", "DSN", "AUTHORIZATION", "WEBHOOK"}
-	secretEndings  = []string{"PASS", "PWD", "KEY", "KEYS", "TOKEN", "TOKENS", "SECRET", "SECRETS"}
-	secretAnywhere = []string{"PASSWORD", "PASSWD", "PASSPHRASE", "PASSCODE", "CREDENTIAL"}
+	secretEndings  = []string{"PASS", "PWD", "KEY", "KEYS", "TOKEN", "TOKENS"}
+	secretAnywhere = []string{"SECRET", "PASSW", "PASSPHRASE", "PASSCODE", "CREDENTIAL"}
 )
 
 // The exceptions.
@@ -55,8 +56,8 @@ var (
 	urlPassword = lazyregexp.New(`^[^\s:/\[]*:(\S+)@`)
 	// portAndPath matches what urlPassword finds in a URL such as http://host:80/@name.
 	portAndPath = lazyregexp.New(`^\d+[/?]`)
-	// passwordOption matches the password in a query or in the connection string of a database.
-	passwordOption = lazyregexp.New(`(?i)[?&; ](?:password|pwd)=([^\s&;]+)`)
+	// passwordOption matches the password in a query, the connection string of a database, or a list of options.
+	passwordOption = lazyregexp.New(`(?i)(?:password|\bpwd)=(?:'([^']+)'|"([^"]+)"|([^\s&;]+))`)
 )
 
 // Passwords returns the passwords of the URLs and connection strings in a text, as written and decoded.
@@ -74,7 +75,7 @@ func Passwords(text string) (passwords []string) {
 	}
 	if strings.Contains(text, "=") {
 		for _, m := range passwordOption().FindAllStringSubmatch(text, -1) {
-			add(m[1])
+			add(cmp.Or(m[1:]...))
 		}
 	}
 	return passwords

@@ -8,7 +8,8 @@ import (
 func TestName(t *testing.T) {
 	for want, names := range map[bool]string{
 		true: `MYSQL_PWD STRIPE_APIKEY API_KEYS PASSPHRASE SENTRY_DSN PGPASSWORD SSHPASS DB_PASS2 pw pwd a_pw_b key Secret
-			X-Token credentials Authorization SECRET_KEY_BASE VAULT_SECRET_ID tokenValue REDISCLI_AUTH SLACK_WEBHOOK_URL`,
+			X-Token credentials Authorization SECRET_KEY_BASE VAULT_SECRET_ID tokenValue REDISCLI_AUTH SLACK_WEBHOOK_URL
+			VAULT_SECRETID SECRETKEYBASE DB_PASSWORT`,
 		false: `PWD OLDPWD KEYCLOAK_URL CASSANDRA_KEYSPACE PASSENGER_APP_ENV RESTIC_PASSWORD_FILE DATABASE_URL PATH upward
 			pwm monkey KEY_ID PGPASSFILE SSH_AUTH_SOCK SSH_ASKPASS VALKEY_HOST CREDENTIALS_DIRECTORY TOKENIZER GIT_AUTHOR`,
 	} {
@@ -27,6 +28,9 @@ func TestPasswords(t *testing.T) {
 		"mysql://app:a@b/c@db":                      "a@b/c",
 		"amqp://a:one@x,amqp://b:two@y":             "one two",
 		"jdbc:mysql://db/app?password=one&ssl=true": "one",
+		"Password=one;Server=db":                    "one",
+		"host=db password='one two'":                "one two",
+		"-Ddb.password=one --password=two":          "one two",
 		"Server=db;Pwd=one;":                        "one",
 		"https://example.org:8443/@ann":             "",
 		"ssh://git@example.org:22/repo":             "",
