@@ -357,6 +357,9 @@ type JobDifferences struct {
 // maxDifferences bounds each part of JobDifferences.
 const maxDifferences = 50
 
+// Partial reports whether Missing or Changed may leave out some jobs.
+func (d JobDifferences) Partial() bool { return max(len(d.Missing), len(d.Changed)) >= maxDifferences }
+
 // Differ compares the jobs of this node with the fingerprints of another one.
 func Differ(jobs []*scheduler.Job, theirs JobSums) JobDifferences {
 	var d JobDifferences

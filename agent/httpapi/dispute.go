@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/election"
@@ -70,6 +71,22 @@ type comparison struct {
 	lacked, changed map[string]bool
 }
 
+// newComparison names no jobs if it cannot name all, because the others would appear to run.
+func newComparison(own, other string, differences config.JobDifferences) *comparison {
+	c := &comparison{own: own, other: other}
+	if differences.Partial() {
+		return c
+	}
+	c.lacked, c.changed = map[string]bool{}, map[string]bool{}
+	for _, job := range differences.Missing {
+		c.lacked[job] = true
+	}
+	for job := range differences.Changed {
+		c.changed[job] = true
+	}
+	return c
+}
+
 // current is localNode.dispute with the names of the jobs, if a winner tells them.
 func (s *disputes) current(ctx context.Context) *health.Dispute {
 	own, dispute := s.local.config().JobSetID, s.local.dispute()
@@ -84,13 +101,7 @@ func (s *disputes) current(ctx context.Context) *health.Dispute {
 		if err != nil {
 			return dispute
 		}
-		known = &comparison{own: own, other: dispute.JobSet, lacked: map[string]bool{}, changed: map[string]bool{}}
-		for _, job := range differences.Missing {
-			known.lacked[job] = true
-		}
-		for job := range differences.Changed {
-			known.changed[job] = true
-		}
+		known = newComparison(own, dispute.JobSet, differences)
 		s.newest.Store(known)
 	}
 	dispute.Lacked, dispute.Changed = known.lacked, known.changed
