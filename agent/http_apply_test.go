@@ -94,6 +94,9 @@ func TestHostSettingsLoadWithoutTheAppliedJobs(t *testing.T) {
 	if err := a.Reload(t.Context()); err == nil {
 		t.Fatal("the reload has not reported the missing env_file")
 	}
+	if !a.loaded.Load().SettingsLoaded {
+		t.Error("the status says that the old settings stay")
+	}
 	applyWith("old-token", http.StatusUnauthorized)
 	applyWith("new-token", http.StatusForbidden)
 	if after := a.config.Load(); after.Version != 1 || after.JobSetID != before.JobSetID || len(after.Jobs) != 1 {

@@ -54,14 +54,11 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 	if status.Failure != nil {
 		a.membership.endVoting(a.config.Load()) // what was prepared for the rejected configuration
 		status.Failures++
+		status.SettingsLoaded = a.config.Load() != old
 		repeated := trigger == TriggerCheck && before.Failure != nil && before.Failure.Error() == status.Failure.Error()
 		if !repeated {
 			logProblems(a.log, status.Failure)
-			if a.config.Load() == old {
-				a.log.Error("reload failed: the old configuration stays in effect", "trigger", trigger)
-			} else {
-				a.log.Error("reload failed: the old jobs stay in effect, with the host's present settings", "trigger", trigger)
-			}
+			a.log.Error("reload failed: "+httpapi.AfterFailedReload(status.SettingsLoaded), "trigger", trigger)
 		}
 	} else {
 		status.LoadedAt = status.At

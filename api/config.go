@@ -27,6 +27,8 @@ type ConfigStatus struct {
 	Failures int       `json:"failures"` // failed ones since the start
 	Errors   []Problem `json:"errors"`
 	Warnings []Problem `json:"warnings"`
+	// SettingsLoaded says that only the applied jobs have failed: the host's other settings took effect.
+	SettingsLoaded bool `json:"settings_loaded,omitempty"`
 	// FailedOn names the other nodes whose latest attempt has failed. It needs Client.AllNodes and gossip.
 	FailedOn []string `json:"failed_on,omitempty"`
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -148,7 +149,7 @@ usage.`)
 			writeProblems(c.Env, config.Warning, status.Warnings)
 			if failed {
 				writeProblems(c.Env, config.Error, status.Errors)
-				c.errorf("reload failed, the old configuration stays in effect: %s", count(len(status.Errors), "error"))
+				c.errorf("reload failed, %s: %s", httpapi.AfterFailedReload(status.SettingsLoaded), count(len(status.Errors), "error"))
 			} else {
 				c.printf("Reloaded: %s, job set %s\n", count(status.Jobs, "job"), plain(status.JobSetID))
 			}

@@ -58,4 +58,8 @@ error: reload failed, the old configuration stays in effect: 3 errors
 		t.Errorf("got\n%s\nwant\n%s", r.err, want)
 	}
 	run(t, env, "reload", "-format=json").expect(t, exitFailed, []string{`"state": "failed"`}, nil)
+
+	bad.SettingsLoaded = true
+	run(t, serveReload(t, http.StatusUnprocessableEntity, bad), "reload").
+		expect(t, exitFailed, nil, []string{"the old jobs stay in effect, with the host's present settings"})
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/pki"
 )
@@ -111,7 +112,7 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	}
 	trouble(!ready.OK, "The agent is not ready: "+ready.Reason+".")
 	trouble(loaded.State == api.ConfigFailed && !cluster.Enabled, // a cluster has it among its troubles
-		"The last reload failed, and the previous configuration stays in effect. Run `yacron2 reload` to see the errors.")
+		"The last reload failed, and "+httpapi.AfterFailedReload(loaded.SettingsLoaded)+". Run `yacron2 reload` to see the errors.")
 	trouble(len(loaded.FailedOn) > 0, "The last reload failed on "+strings.Join(loaded.FailedOn, ", ")+". Run `yacron2 reload` there to see the errors.")
 	if d := node.Disk; d != nil {
 		trouble(d.Full, "The disk of dataDir is nearly full, so no more output is stored. Free some space, or lower history.maxSize.")

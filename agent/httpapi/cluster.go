@@ -39,8 +39,8 @@ func (h *clusterRoutes) cluster(w response, r *http.Request) error {
 		h.addDriftAge(c.Peers)
 		c.Drained = h.apiDrains(r)
 		addRoster(&c, h.local.members.Status())
-		if h.loaded().Failure != nil {
-			c.Troubles = append(c.Troubles, "the last reload failed, and the previous configuration stays in effect: run yacron2 reload to see the errors")
+		if loaded := h.loaded(); loaded.Failure != nil {
+			c.Troubles = append(c.Troubles, "the last reload failed, and "+AfterFailedReload(loaded.SettingsLoaded)+": run yacron2 reload to see the errors")
 		}
 	}
 	c.Troubles = visibleTroubles(r, c.Troubles)

@@ -24,7 +24,16 @@ type LoadStatus struct {
 	LoadedAt          time.Time // of the configuration in effect
 	Problems          config.Diagnostics
 	Failure           error // nil: what was read is in effect
+	SettingsLoaded    bool  // despite Failure, everything but the jobs is in effect
 	Reloads, Failures int
+}
+
+// AfterFailedReload says what is in effect after a failed reload. See LoadStatus.SettingsLoaded.
+func AfterFailedReload(settingsLoaded bool) string {
+	if settingsLoaded {
+		return "the old jobs stay in effect, with the host's present settings"
+	}
+	return "the old configuration stays in effect"
 }
 
 // configRoutes show and reload the configuration.
@@ -84,6 +93,7 @@ func (h *configRoutes) apiConfigStatus() api.ConfigStatus {
 		return out
 	}
 	out.State = api.ConfigFailed
+	out.SettingsLoaded = loaded.SettingsLoaded
 	if out.Errors = apiProblems(loaded.Problems.Errors()); len(out.Errors) == 0 {
 		out.Errors = []api.Problem{{Message: loaded.Failure.Error()}}
 	}

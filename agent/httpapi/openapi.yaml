@@ -304,7 +304,7 @@ paths:
         "200": {description: It is in effect., content: {application/json: {schema: {$ref: "#/components/schemas/ConfigStatus"}}}}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
-        "422": {description: It has errors; the old one stays in effect., content: {application/json: {schema: {$ref: "#/components/schemas/ConfigStatus"}}}}
+        "422": {description: It has errors; the old one stays in effect except as settings_loaded says., content: {application/json: {schema: {$ref: "#/components/schemas/ConfigStatus"}}}}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -1679,6 +1679,7 @@ components:
       additionalProperties: false
       properties:
         state: {type: string, enum: [loaded, failed]}
+        settings_loaded: {type: boolean, description: "Only the applied jobs have failed: the host's other settings took effect."}
         failed_on: {type: array, items: {type: string}, description: "With scope=cluster on gossip: the other nodes whose last load has failed."}
         trigger: {type: string, enum: [start, signal, api, file, check, apply]}
         by: {type: string, description: "Who requested it through the API."}
