@@ -111,19 +111,23 @@ func (f Fallback) Chain(shared *Chain) *Chain {
 // startedInOtherLane reports whether the firing of a stored grant has started meanwhile. A Fallback begins when a write
 // takes too long, and that write may still succeed. So both lanes can grant the same firing.
 func (l *Loop) startedInOtherLane(t *trackedChain, s Start) bool {
-	name := t.chain.name()
-	if s.Request != 0 || s.Attempt > 1 || !l.cluster.Fallback(name).Used() {
+	lane, j := t.chain.lane(), t.chain.job(s.Job)
+	isFiring := s.Request == 0 && s.Attempt == 1 && j != nil && !j.isStep()
+	if !isFiring || lane == Local {
 		return false
 	}
-	if j := t.chain.job(s.Job); j == nil || j.isStep() {
-		return false
+	twin := s.Run
+	twin.Chain = Alone.Key(t.chain.name())
+	if lane == Alone {
+		twin.Chain = Shared.Key(t.chain.name())
 	}
-	for _, lane := range []Lane{Shared, Alone} {
-		run := s.Run
-		run.Chain = lane.Key(name)
-		if other := l.chains[run.Chain]; other != nil && other.journal[run] != nil {
+	if other := l.chains[twin.Chain]; other != nil && other.journal[twin] != nil {
+		return true
+	}
+	for r := range l.cluster.Facts(lane, s.Job).all {
+		if r.Firing == s.Firing && (lane == Alone || r.AloneSince != 0) {
 			return true
 		}
 	}
-	return l.cluster.Facts(t.chain.lane(), s.Job).hasRun(s.Firing)
+	return false
 }

@@ -79,7 +79,9 @@ func (w *world) checkCause(run core.Run, o core.Outcome, j *job) {
 	switch calm := w.quiet && !w.rolling; o.Cause {
 	case core.Running:
 		overlaps := ran(func(p *process) bool { return p.ended == 0 || p.ended >= run.Firing-2*skew })
-		w.check(j.Concurrency != core.Allow && (!calm || overlaps || len(j.Uses) > 0), "skipped although nothing ran", o)
+		// The same write may have granted a retry, which starts after this outcome is published.
+		starting := calm && w.claims(func(c claim) bool { return c.Job == j.Name && c.Attempt > 1 && w.ran[c.Run] == nil }) > 0
+		w.check(j.Concurrency != core.Allow && (!calm || overlaps || starting || len(j.Uses) > 0), "skipped although nothing ran", o)
 		w.check(j.OnMissed == core.Skip || len(j.Uses) == 0 || run.Request != 0, "skipped although it queues", o)
 		w.check(j.OnMissed == core.Skip || run.Request != 0 || slices.ContainsFunc(w.authors[o], func(a author) bool {
 			return a.at <= run.Firing+deadline || w.clocks

@@ -339,6 +339,9 @@ func (p *process) end(result core.Result) {
 func (a *agent) reap(p *process) {
 	p.record.Result, p.record.Ended, p.record.NoRetry = p.result, a.now(), p.noRetry
 	p.arrived[a.index].end = a.time
+	if p.result == core.Cancelled { // A replaced run leaves no record.
+		p.arrived = [machines]arrival{}
+	}
 	if p.noRetry {
 		a.loop.PreventRetry(p.Run)
 	}
