@@ -9,8 +9,8 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// TestHolderLacksAJob checks that the firings of a job are recorded as removed while only the holder of the lease
-// lacks it, and have no record while all nodes do.
+// TestHolderLacksAJob checks that the firings of a job are missed if the node that resumes it had it while the holder of
+// the lease did not. Otherwise they count as skipped.
 func TestHolderLacksAJob(t *testing.T) {
 	play(t, setup{size: 2, leases: true}, 1, func(w *world) {
 		tick := job{"schedule": every(10), "clusterPolicy": leader}
@@ -58,7 +58,7 @@ func TestHolderLacksAJob(t *testing.T) {
 					}
 				}
 				expect("runs on "+n.name, ran, 10, 50, 90, 100, 140)
-				expect("misses on "+n.name, missed, 20, 30, 40, 60, 70, 80)
+				expect("misses on "+n.name, missed, 60, 70, 80)
 			}
 		})
 	})
