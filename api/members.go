@@ -12,7 +12,7 @@ type RosterMember struct {
 	Role string `json:"role,omitempty"`
 	// Version is that of the member's program. It is absent if the member has not answered since the agent started.
 	Version string `json:"version,omitempty"`
-	// JobSetID is absent if the member did not answer when it was last asked.
+	// JobSetID is absent if the member did not answer when it was last asked. Workers do not ask each other.
 	JobSetID string `json:"job_set_id,omitempty"`
 	// Note follows the name in a sentence, and says why the member has no vote, or that it is behind.
 	Note string `json:"note,omitempty"`

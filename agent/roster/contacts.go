@@ -87,6 +87,9 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 	var tasks []func()
 	pause = exchangeEvery
 	for _, m := range s.Roster.Members {
+		if s.leavesToVoters(m, cluster.Connected) {
+			continue
+		}
 		watched := m.Vote && s.own().Vote && slices.Contains(cluster.Agreed, m.Name)
 		if m.Worker || s.own().Worker {
 			watched = slices.Contains(cluster.Connected, m.Name)

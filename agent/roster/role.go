@@ -100,6 +100,17 @@ func (s *state) distrusts(key Key) bool {
 	return s.IsMember() && s.Roster.byKey(key).isWorker() && !s.IsWorker()
 }
 
+// leavesToVoters reports whether this node is a worker that needs no exchange with another one, because voters tell both
+// of each change. Otherwise a change would cost a handshake for each pair of workers. They ask once for the version.
+func (s *state) leavesToVoters(m Member, connected []string) bool {
+	if !m.isWorker() || !s.IsWorker() || m.Key == s.self {
+		return false
+	}
+	isConnected := func(name string) bool { return slices.Contains(connected, name) }
+	_, known := s.programs[m.Key]
+	return slices.ContainsFunc(s.Roster.voters(), isConnected) && (known || !isConnected(m.Name))
+}
+
 // withAddressOf returns a copy of the roster with the address that one member has in another, which may be nil.
 func (r *Roster) withAddressOf(key Key, other *Roster) *Roster {
 	if other == nil || other.byKey(key) == nil {

@@ -53,6 +53,8 @@ func (n *Node) Status() (out Status) {
 		}
 		if m.Key == s.self {
 			r = result{roster: s.Roster, jobSet: s.JobSet, asWorker: s.AsWorker}
+		} else if m.isWorker() && s.IsWorker() {
+			r = result{} // It is outdated; see leavesToVoters.
 		}
 		results[m.Key] = r
 		if m.Vote && r.roster != nil && (jobSet == "" || m.Key == s.self) {

@@ -161,8 +161,9 @@ func TestNodeWithoutVoteSharesRuns(t *testing.T) {
 		if err != nil || len(job.RunningOn) != 1 || job.RunningOn[0].Unreachable {
 			return fmt.Errorf("%+v, %w", job.RunningOn, err)
 		}
+		differing := []string{api.PeerSyncing, api.PeerDrifted}
 		fleet, err := a.Client.Fleet(t.Context())
-		if err != nil || len(fleet.Nodes) != 2 || !fleet.Nodes[1].Jobs["own"].Running || fleet.Nodes[1].Status != "drifted" {
+		if err != nil || len(fleet.Nodes) != 2 || !fleet.Nodes[1].Jobs["own"].Running || !slices.Contains(differing, fleet.Nodes[1].Status) {
 			return fmt.Errorf("%+v, %w", fleet, err)
 		}
 		return nil
