@@ -6,7 +6,8 @@
 //
 //	<!-- prints: REGEXP -->
 //
-// is a check: it is repeated until it succeeds with matching output.
+// is a check: it is repeated until it succeeds with matching output. A fenced block with the
+// language "text" is only shown to the reader. The pages about clusters need ssh-keygen.
 //
 // Each machine is a directory. System paths, host names and ports are mapped to it and to
 // loopback, and ssh, scp and systemctl are shell functions that act on these directories.

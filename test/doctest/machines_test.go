@@ -123,6 +123,7 @@ func (m *machines) follow(machine string, blocks ...block) {
 	for _, b := range blocks {
 		switch {
 		case b.language == "hcl": // tools/confdoc compares it with the YAML
+		case b.language == "text": // sample output
 		case b.language == "yaml":
 			m.configure(b)
 		case b.prints != nil:

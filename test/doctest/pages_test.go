@@ -3,6 +3,8 @@ package doctest
 import (
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"slices"
@@ -21,8 +23,7 @@ func TestMain(m *testing.M) { os.Exit(testcluster.Main(m, 6)) }
 func TestQuickStartAndGoProgram(t *testing.T) {
 	t.Parallel()
 	m := newMachines(t, testcluster.Binary(t))
-	// agent -dev needs a fixed port and runs until it is interrupted.
-	m.follow(nodes[0], slices.DeleteFunc(readBlocks(t, "quickstart.md"), func(b block) bool { return b.text == "yacron2 agent -dev\n" })...)
+	m.follow(nodes[0], readBlocks(t, "quickstart.md")...)
 
 	program := m.path(workstation, "status.go")
 	testutil.Must(t, os.WriteFile(program, []byte(readBlocks(t, "go-api.md")[0].text), 0o600))
@@ -44,22 +45,54 @@ func TestManyHosts(t *testing.T) {
 	m := newMachines(t, testcluster.Binary(t), "web1", "web2")
 	c := cluster{m, testcluster.Journal(m.path(workstation, "journal"))}
 	c.distribute("/etc/yacron2.d/tick.yaml", fmt.Sprintf(`jobs: [{name: tick, schedule: "* * * * * * *", nodes: [web], command: %q}]`, c.journal.Write()))
-	c.follow(workstation, readBlocks(t, "many-hosts.md")...)
+	for _, page := range []string{"cluster.md", "many-hosts.md", "membership.md"} {
+		c.follow(workstation, readBlocks(t, page)...)
+	}
 	c.awaitAgreement("gossip")
 	c.awaitVotes()
 	c.awaitFiring()
 }
 
-func TestClusterOfReadme(t *testing.T) {
+func TestReadme(t *testing.T) {
 	testutil.LongCluster(t)
 	t.Parallel()
-	blocks := slices.DeleteFunc(readBlocks(t, "../README.md"), func(b block) bool { return !strings.Contains(b.text, "cluster init") })
+	// The test has built its binary already, and agent -dev needs a fixed port.
+	blocks := slices.DeleteFunc(readBlocks(t, "../README.md"), func(b block) bool { return strings.Contains(b.text, "agent -dev") })
+	for _, node := range nodes {
+		short := strings.TrimPrefix(node, "yacron-")
+		replaceText(blocks, " "+short+" ", " "+node+" ")
+		replaceText(blocks, " "+short+":9443", " "+node+".example.org:9443")
+	}
 	m := newMachines(t, testcluster.Binary(t))
-	// The README has shorter names, and one address for two nodes.
-	blocks[0].text = strings.NewReplacer("ssh a ", "ssh yacron-a ", " a:9443", " yacron-a.example.org:9443", "in b c;", "in yacron-b yacron-c;",
-		"-advertise $n:9443", "$([ $n = yacron-b ] && echo -advertise yacron-b.example.org:9443 || echo -advertise yacron-c.example.org:9443)").Replace(blocks[0].text)
-	m.follow(workstation, blocks[0])
-	cluster{machines: m}.awaitVotes()
+	m.follow(workstation, blocks...)
+	for _, node := range nodes {
+		jobs, err := m.client(node).Jobs(t.Context())
+		testutil.Must(t, errors.Join(err, testcluster.Expect("the number of jobs on "+node, len(jobs), 1)))
+	}
+}
+
+func TestGuidesForOneMachine(t *testing.T) {
+	testutil.Long(t, "it follows four guides with a real agent")
+	t.Parallel()
+	slack := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	t.Cleanup(slack.Close)
+	m := newMachines(t, testcluster.Binary(t))
+	dashboard := fmt.Sprintf("localhost:%d", testcluster.FreePorts(t, 1)[0])
+	m.start(nodes[0])
+	for _, page := range []string{"chains.md", "notifications.md", "secrets.md", "expose.md"} {
+		blocks := readBlocks(t, page)
+		replaceText(blocks, "https://hooks.slack.com", slack.URL)
+		replaceText(blocks, "0.0.0.0:8443", dashboard)
+		replaceText(blocks, "cron.example.org:8443", dashboard)
+		m.follow(nodes[0], blocks...)
+	}
+}
+
+// replaceText adapts a name or an address in the blocks to the test.
+func replaceText(blocks []block, from, to string) {
+	for i := range blocks {
+		blocks[i].text = strings.ReplaceAll(blocks[i].text, from, to)
+	}
 }
 
 func TestCertificates(t *testing.T) {

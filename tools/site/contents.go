@@ -10,12 +10,14 @@ type chapter struct {
 // build.
 func contents() []chapter {
 	return []chapter{
-		{"Get started", []string{"index", "install", "quickstart"}},
-		{"Migrate", []string{"from-cron", "from-yacron2", "from-others"}},
-		{"Jobs", []string{"jobs", "schedules", "chains", "recipes", "resources", "configuration", "reload", "apply"}},
-		{"Clusters", []string{"cluster", "many-hosts", "certificates", "backends", "fleet", "sizing", "election", "guarantees"}},
-		{"Operate", []string{"reporting", "metrics", "audit", "dashboard", "sign-in", "upgrade", "shared-machines", "troubleshooting"}},
-		{"Reference", []string{"reference", "hcl", "crontab", "date-files", "commands", "http-api", "go-api", "performance"}},
-		{"Project", []string{"architecture", "contributing", "changelog"}},
+		{"Guides", []string{"index", "install", "quickstart", "from-cron", "cluster", "many-hosts", "chains", "notifications", "secrets", "expose", "troubleshooting", "upgrade"}},
+		{"Explanations", []string{"guarantees", "election", "architecture"}},
+		{"Reference", []string{"reference", "commands", "http-api", "go-api", "metrics", "glossary", "edge-cases"}},
+		{"Reference: jobs", []string{"jobs", "schedules", "chain-rules", "fleet", "resources", "reporting", "recipes"}},
+		{"Reference: files", []string{"configuration", "reload", "apply", "hcl", "crontab", "system-crontabs", "date-files"}},
+		{"Reference: clusters", []string{"membership", "certificates", "backends", "sizing"}},
+		{"Reference: operation", []string{"service", "dashboard", "sign-in", "audit", "shared-machines", "performance"}},
+		{"Reference: migration", []string{"from-yacron2", "from-others"}},
+		{"Project", []string{"contributing", "changelog"}},
 	}
 }
