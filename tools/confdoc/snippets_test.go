@@ -83,6 +83,14 @@ func (s snippet) name() string {
 // machineFiles moves the crontabs that a page names away from those of this machine.
 var machineFiles = strings.NewReplacer("/etc/cron", "/nonexistent/cron", "/var/spool/cron", "/nonexistent/cron")
 
+// installed adds the dataDir that a file in /etc/yacron2.d gets from the installation.
+func (s snippet) installed() snippet {
+	if strings.HasPrefix(s.text, "# /etc/yacron2.d/") && !strings.Contains(s.text, "dataDir:") {
+		s.text += "dataDir: /var/lib/yacron2\n"
+	}
+	return s
+}
+
 // asHCL returns the generated form of a YAML block.
 func (s snippet) asHCL(t *testing.T) snippet {
 	t.Helper()
@@ -117,6 +125,7 @@ func TestSnippets(t *testing.T) {
 				case s.language == "crontab":
 					checkGroup(t, all[i:min(i+2, len(all))])
 				case s.language == "yaml":
+					s = s.installed()
 					checkGroup(t, []snippet{s, s.asHCL(t)})
 				case filepath.Base(page) == "hcl.md" && i > 0:
 					checkGroup(t, all[i-1:i+1])
