@@ -44,10 +44,10 @@ func TestManyHosts(t *testing.T) {
 	t.Parallel()
 	m := newMachines(t, testcluster.Binary(t), "web1", "web2")
 	c := cluster{m, testcluster.Journal(m.path(workstation, "journal"))}
+	c.follow(workstation, readBlocks(t, "cluster.md")...)
 	c.distribute("/etc/yacron2.d/tick.yaml", fmt.Sprintf(`jobs: [{name: tick, schedule: "* * * * * * *", nodes: [web], command: %q}]`, c.journal.Write()))
-	for _, page := range []string{"cluster.md", "many-hosts.md", "membership.md"} {
-		c.follow(workstation, readBlocks(t, page)...)
-	}
+	c.follow(workstation, readBlocks(t, "many-hosts.md")...)
+	c.follow(workstation, readBlocks(t, "membership.md")...)
 	c.awaitAgreement("gossip")
 	c.awaitVotes()
 	c.awaitFiring()
