@@ -360,7 +360,7 @@ func (r *rounds) attempt(job *Job, at time.Time) *history.Run {
 	node := r.d.plan.scope(job)
 	last := r.d.history.Attempt(job.Name, at, node)
 	for _, record := range r.archived {
-		if run := record.Run; run != nil && run.Job == job.Name && (node == "" || run.Node == node) &&
+		if run := record.Run; run != nil && run.Job == job.Name && (node == "" && !run.HostJob || run.Node == node) &&
 			(last == nil || cmp.Or(run.Repeat.Compare(last.Repeat), run.Attempt-last.Attempt, run.StartedAt.Compare(last.StartedAt)) > 0) {
 			last = run
 		}
@@ -413,7 +413,7 @@ func (r *rounds) missed(job string, at time.Time) *history.Missed {
 		}
 	}
 	for _, record := range r.archived {
-		if record.Missed != nil && record.Missed.Job == job && (node == "" || record.Missed.Node == node) {
+		if record.Missed != nil && record.Missed.Job == job && (node == "" && !record.Missed.HostJob || record.Missed.Node == node) {
 			return record.Missed
 		}
 	}

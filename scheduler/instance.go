@@ -114,6 +114,7 @@ func (inst *instance) event(kind EventKind, at time.Time) Event {
 // add returns a new instance, which counts as running until remove.
 func (s *supervisor) add(e *entry, job *Job, record history.Run) *instance {
 	record.Job, record.Node, record.Version = e.name, s.d.node(), job.Version
+	record.HostJob = job.Local
 	inst := &instance{entry: e, job: job, record: record, bootSum: job.bootSum(), begun: make(chan struct{}), done: make(chan struct{})}
 	inst.ctx, inst.cancel = context.WithCancelCause(context.Background())
 	e.instances = append(e.instances, inst)

@@ -155,6 +155,7 @@ type Job struct {
 
 	ConcurrencyPolicy ConcurrencyPolicy
 	ClusterPolicy     election.Policy
+	Local             bool              // the host's own, by clusterPolicy Local or from its crontabs; ClusterPolicy is then EveryNode
 	Uses              []Limit           // a run takes one slot of each; sorted by name, at most 8
 	Nodes             election.Selector // where it may run
 	Excluded          bool              // this node does not match Nodes; RunAs is then not resolved
@@ -215,6 +216,17 @@ type SLA struct {
 	MaxChainRuntime     time.Duration `json:",omitempty"` // from the start of a round of the job's chain until all its jobs have succeeded
 
 	MaxConsecutiveFailures int `json:",omitempty"` // runs in a row, each after its retries
+}
+
+// PolicyLocal is the clusterPolicy of a job that belongs to one host.
+const PolicyLocal = "Local"
+
+// PolicyName returns the clusterPolicy as users know it.
+func (j *Job) PolicyName() string {
+	if j.Local && j.Crontab == nil {
+		return PolicyLocal
+	}
+	return string(j.ClusterPolicy)
 }
 
 // IsFinalExit reports whether a run that failed with this exit code must not be retried.

@@ -128,6 +128,7 @@ func (s *recorder) abandon(e *entry, o core.Outcome, v Decided) {
 func (s *recorder) addRun(e *entry, kind EventKind, r, failed *history.Run) {
 	d, job, now := s.d, e.lastJob, s.d.now()
 	r.ID, r.Job, r.FinishedAt = cmp.Or(r.ID, newRunID(now)), e.name, now
+	r.HostJob = job.Local
 	if !r.Inferred {
 		r.Node = d.node()
 	}
@@ -145,7 +146,7 @@ func (s *recorder) miss(e *entry, v Decided) {
 	d, job := s.d, e.lastJob
 	quiet := v.Code == CodeCovered || v.Code == CodeRemoved && (e.job == nil || !job.Enabled || e.retired) // nothing is lost
 	m := &history.Missed{
-		Job: e.name, Firing: v.Firing, At: d.now(), Code: v.Code, Reason: v.Reason, Node: d.node(),
+		Job: e.name, Firing: v.Firing, At: d.now(), Code: v.Code, Reason: v.Reason, Node: d.node(), HostJob: job.Local,
 		Once: d.plan.shares(job), First: v.First, Count: int64(v.Count), Unreported: job.OnMiss != nil && !quiet,
 	}
 	if m.First.Equal(m.Firing) {

@@ -167,6 +167,7 @@ func (s *recorder) infer(e *entry, o core.Outcome) {
 		return
 	}
 	r.ID, r.Job, r.FinishedAt = cmp.Or(r.ID, newRunID(s.d.now())), e.name, cmp.Or(timeOf(o.Ended), s.earliestEnd(e.name, r))
+	r.HostJob = e.lastJob.Local
 	s.logHistoryError(e.lastJob, s.d.history.AddRun(*r))
 }
 

@@ -39,6 +39,7 @@ func (s *recorder) keepSkip(e *entry, o core.Outcome, code string) {
 	sum := sha256.Sum256(fmt.Appendf(data[:len(data):len(data)], "%q%q", e.name, s.d.plan.scope(e.lastJob)))
 	s.logHistoryError(e.lastJob, s.d.history.AddNote(history.Note{
 		ID: fmt.Sprintf("%012x%x", o.Firing, sum[:8]), Kind: SkipKind, Job: e.name, Node: s.d.node(), At: timeOf(o.Firing), Data: data,
+		HostJob: e.lastJob.Local,
 	}))
 }
 

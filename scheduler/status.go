@@ -45,6 +45,11 @@ type JobStatus struct {
 	// StateError says why the stored state of its chain cannot be read or written, which stops that chain.
 	StateError string
 
+	// Delay is how long after NextAt the job starts, because of the splay of its chain.
+	Delay time.Duration
+	// Host is set if this describes a Local job of another node, and names that node.
+	Host string
+
 	Chain      string // the name of its chain's first job, or its own
 	Retries    int    // that wait, whichever node owns them
 	OpenRounds int    // rounds with several jobs in which it has yet to start
@@ -110,6 +115,10 @@ func (r *rounds) status(e *entry) JobStatus {
 	}
 	s.Chain, s.Blocked = r.name, r.d.roles.haltedByFailure(e, &r.state)
 	s.StateError = r.d.stores.stateError(e)
+	s.Delay = r.delayOn(r.d.node())
+	if s.Delay > 0 && !s.NextAt.IsZero() { // the newest firing may be in its delay
+		s.NextAt = e.job.Schedule.Next(r.d.now().Add(-s.Delay), e.job.Location)
+	}
 	s.WaitsFor = r.stranded(e, s.Waiting != "")
 	for _, round := range r.state.Rounds {
 		switch w := round.Of(e.name); {

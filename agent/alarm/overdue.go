@@ -13,19 +13,20 @@ import (
 // state summarises a job's runs for the checks.
 type state struct {
 	job     *scheduler.Job
-	sum     uint64       // job.TimesSum
-	loaded  time.Time    // when a reload added the job; zero: it was there from the start
-	success time.Time    // when the newest run that succeeded ended; zero: none is known
-	active  time.Time    // the newest firing that ran, or the start or the end of a run
-	started time.Time    // of the last run that was seen active under Replace, which may leave no record
-	failed  bool         // the newest run did not succeed
-	running *history.Run // the oldest active run; nil: none
-	held    time.Time    // since when the job is paused or disabled; zero: it is not
-	resumed time.Time    // when that last ended; zero: not known
-	away    time.Time    // since when no node with an active run answers; zero: one does, or none is active
-	round   time.Time    // the oldest unfinished round of its chain; zero: none, or that is not watched
-	cause   string       // what holds that round up
-	results []result     // of the recent runs, oldest first; nil unless failures are counted
+	sum     uint64        // job.TimesSum
+	delay   time.Duration // of its scheduled rounds on this node, by splay
+	loaded  time.Time     // when a reload added the job; zero: it was there from the start
+	success time.Time     // when the newest run that succeeded ended; zero: none is known
+	active  time.Time     // the newest firing that ran, or the start or the end of a run
+	started time.Time     // of the last run that was seen active under Replace, which may leave no record
+	failed  bool          // the newest run did not succeed
+	running *history.Run  // the oldest active run; nil: none
+	held    time.Time     // since when the job is paused or disabled; zero: it is not
+	resumed time.Time     // when that last ended; zero: not known
+	away    time.Time     // since when no node with an active run answers; zero: one does, or none is active
+	round   time.Time     // the oldest unfinished round of its chain; zero: none, or that is not watched
+	cause   string        // what holds that round up
+	results []result      // of the recent runs, oldest first; nil unless failures are counted
 }
 
 // problem is a condition that must be reported.
@@ -79,6 +80,9 @@ func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time
 		r.Since, r.Held = start, time.Time{}
 	}
 	took := now.Sub(start)
+	if s.success.IsZero() {
+		took -= s.delay // later successes are delayed alike
+	}
 	if took < limit {
 		return r, nil
 	}
@@ -121,10 +125,11 @@ func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (histo
 		from = timing.Later(from, timing.Later(s.loaded, s.away))
 	}
 	due := s.job.Schedule.Next(from, s.job.Location)
-	if due.IsZero() || now.Sub(due) < limit {
+	waited := now.Sub(due.Add(s.delay))
+	if due.IsZero() || waited < limit {
 		return r, nil
 	}
-	return r, &problem{id: instant(due), observed: now.Sub(due),
+	return r, &problem{id: instant(due), observed: waited,
 		reason: fmt.Sprintf("the firing of %s has not started; lateAfterSeconds allows %s", instant(due), limit)}
 }
 
@@ -140,11 +145,15 @@ func (s *state) overlong(limit time.Duration, r history.Alarm, now time.Time) (h
 
 // unfinished looks for a round of the job's chain that has not finished in time.
 func (s *state) unfinished(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
-	if s.round.IsZero() || !s.held.IsZero() || now.Sub(s.round) < limit {
+	began := s.round
+	if s.delay > 0 && s.job.Schedule.Prev(s.round, s.job.Location).Equal(s.round) { // manual rounds have no delay
+		began = began.Add(s.delay)
+	}
+	if s.round.IsZero() || !s.held.IsZero() || now.Sub(began) < limit {
 		return r, nil
 	}
-	return r, &problem{id: instant(s.round), observed: now.Sub(s.round),
-		reason: fmt.Sprintf("the chain started at %s has not finished by %s (%s)", instant(s.round), instant(s.round.Add(limit)), s.cause)}
+	return r, &problem{id: instant(s.round), observed: now.Sub(began),
+		reason: fmt.Sprintf("the chain started at %s has not finished by %s (%s)", instant(s.round), instant(began.Add(limit)), s.cause)}
 }
 
 func instant(t time.Time) string { return t.UTC().Format(time.RFC3339) }

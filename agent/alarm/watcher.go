@@ -126,6 +126,7 @@ func (w *Watcher) Apply(s Settings) {
 	w.settings = s
 	before := w.byName
 	w.jobs, w.byName, w.approvals = nil, make(map[string]*watched), nil
+	delays := scheduler.Delays(s.Jobs, w.cfg.Node())
 	for _, job := range s.Jobs {
 		if job.OnApproval != nil {
 			w.approvals = append(w.approvals, job)
@@ -134,6 +135,7 @@ func (w *Watcher) Apply(s Settings) {
 			continue
 		}
 		j := &watched{state: state{job: job, sum: job.TimesSum()}, elect: s.Elect, shared: s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil}
+		j.delay = delays[job.Name]
 		if job.Excluded && !j.shared {
 			continue
 		}

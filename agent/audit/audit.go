@@ -59,7 +59,7 @@ func (t *Timeline) Audit(job string, e Evidence) api.JobAudit {
 			if _, ok := loaded[job]; !ok {
 				loaded[job] = e.Records(job)
 			}
-			return slices.DeleteFunc(slices.Clone(loaded[job]), func(r Record) bool { return s.node != "" && !s.names[r.Node] })
+			return slices.DeleteFunc(slices.Clone(loaded[job]), s.excludes)
 		}
 		a := auditRun{out: &out, book: newBook(records(job), s.node != "")}
 		if len(t.nodes) > 1 {
@@ -139,7 +139,7 @@ func (a *auditRun) weigh(e Evidence, s *scope, latest era, changes []span) {
 			changes = append(changes, span{p.Since.Unix(), p.Since.Unix()})
 		}
 	} else {
-		add(span{e.Now.Add(-latest.Deadline).Unix() - slack, forever}, reasonPending)
+		add(span{e.Now.Add(-latest.Deadline-latest.Splay).Unix() - slack, forever}, reasonPending)
 	}
 	for _, d := range e.Gaps(s.node) {
 		a.gaps = append(a.gaps, excuse{span{d.From.Unix(), d.To.Unix() + slack}, d.Reason})

@@ -28,6 +28,7 @@ type Record struct {
 	First, Last time.Time // the oldest and the newest firing
 	Written     time.Time // when the run started, or the firings were missed; zero: on time
 	Node        string
+	HostJob     bool      // as in history.Run
 	Cause       string    // of Skipped and Missed
 	Repeat      time.Time // as in history.Run
 
@@ -44,7 +45,7 @@ type Record struct {
 func RunRecord(r *history.Run) Record {
 	out := Record{
 		First: r.Firing, Last: r.Firing, Written: r.StartedAt, Node: r.Node, ID: r.ID, Attempt: r.Attempt, Repeat: r.Repeat, AloneSince: r.AloneSince,
-		Inferred: r.Inferred, Backfill: r.Backfill, Manual: r.Trigger == string(scheduler.TriggerManual),
+		HostJob: r.HostJob, Inferred: r.Inferred, Backfill: r.Backfill, Manual: r.Trigger == string(scheduler.TriggerManual),
 	}
 	switch {
 	case r.Outcome == history.Lost:
@@ -60,7 +61,7 @@ func MissedRecord(m *history.Missed) Record {
 	if strings.HasPrefix(m.Reason, "manual start: ") {
 		return Record{Kind: Missed, Manual: true}
 	}
-	out := Record{Kind: Missed, First: cmp.Or(m.First, m.Firing), Last: m.Firing, Written: m.At, Node: m.Node, Cause: m.Code}
+	out := Record{Kind: Missed, First: cmp.Or(m.First, m.Firing), Last: m.Firing, Written: m.At, Node: m.Node, HostJob: m.HostJob, Cause: m.Code}
 	if m.Code == scheduler.CodeFenced {
 		out.Kind = Fenced
 	}

@@ -20,6 +20,8 @@ type Definition struct {
 	Leader   bool           `json:"leader,omitempty"`  // no firing may run twice
 	// Deadline is how long a firing can stay undecided while later ones are decided; 0: no limit.
 	Deadline time.Duration `json:"deadline,omitempty"`
+	// Splay is the longest time by which any node delays the firings. Deadline counts from the end of the delay.
+	Splay time.Duration `json:"splay,omitempty"`
 }
 
 // Group is some jobs with one definition.
@@ -35,8 +37,9 @@ type Set []Group
 func SetOf(jobs []*scheduler.Job, backend string) Set {
 	set, index := Set{}, make(map[Definition]int)
 	saved := make(map[[2]string]schedule.Saved) // many jobs share one
+	splays := scheduler.Splays(jobs)
 	for _, j := range slices.SortedFunc(slices.Values(jobs), func(a, b *scheduler.Job) int { return strings.Compare(a.Name, b.Name) }) {
-		d := Definition{After: strings.Join(j.After, "\n"), Leader: j.ClusterPolicy == election.Leader}
+		d := Definition{After: strings.Join(j.After, "\n"), Leader: j.ClusterPolicy == election.Leader, Splay: splays[j.Name]}
 		if j.ClusterPolicy != election.EveryNode {
 			d.Backend = backend
 		}

@@ -44,6 +44,14 @@ type scope struct {
 	fresh    []span  // in which an older version may have used the data directory
 }
 
+// excludes reports whether a record is about another scope.
+func (s *scope) excludes(r Record) bool {
+	if s.node == "" {
+		return r.HostJob
+	}
+	return !s.names[r.Node]
+}
+
 // tenure is a time in which one agent had one set.
 type tenure struct {
 	span

@@ -113,6 +113,10 @@ func (d *Definition) addKey(k *field, n *node) {
 		d.Settings = append(d.Settings, Setting{Key: k.name, Text: d.Job.ScheduleText, meaning: times})
 	case "except":
 		d.Settings = append(d.Settings, Setting{Key: k.name, Text: listText(texts(n.oneOrMany())), meaning: dates})
+	case "splay":
+		if d.Job.Splay > 0 { // one from defaults does not apply to all jobs
+			walk(k.name, k, n, d.addValue)
+		}
 	case "after", "nodes":
 		d.add(k.name, listText(slices.Sorted(slices.Values(texts(n.items)))), false)
 	case "uses":

@@ -52,6 +52,8 @@ func (jr *jobReader) build(r *rawJob) *scheduler.Job {
 	b.zone()
 	b.schedule()
 	b.except()
+	b.local()
+	b.splay()
 	b.nodes()
 	b.excludeFromWorker()
 	b.environment()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/lease/kubernetes/packed"
@@ -26,6 +27,7 @@ type jobReader struct {
 	limits     sharedLimits
 
 	schedules      *scheduleCache
+	intervals      map[string]time.Duration // by canonical schedule, see shortestInterval
 	excepted       exceptions
 	envFiles       memo[string, envFile]
 	entries        [32]entry // of jobBuilder.all, reused for each job
@@ -71,7 +73,7 @@ func warnSimultaneous(out *collector, raw []rawJob) {
 	for _, r := range raw {
 		if j := r.job; j.Schedule != nil && len(j.After) == 0 && j.Enabled && j.Schedule.Timed() {
 			total++
-			if key := j.Schedule.Key(j.Timezone); j.Schedule.FixedTime() {
+			if key := j.Schedule.Key(j.Timezone); j.Schedule.FixedTime() && j.Splay == 0 {
 				groups[key] = append(groups[key], r.own)
 			}
 		}
@@ -184,6 +186,8 @@ func (c *chains) link(r *rawJob) bool {
 			return refuse(quote(name)+" is disabled, so this job would never run", "disable this one too, or remove "+quote(name)+" from after")
 		case before.Schedule.Reboot():
 			return refuse(quote(name)+" runs @reboot and cannot start a chain", "give it a time-based schedule, or schedule: manual")
+		case before.Local != job.Local:
+			return refuse("only one of this job and "+quote(name)+" is Local, and a chain cannot mix Local with other policies", "give them the same clusterPolicy")
 		case (before.ClusterPolicy == election.EveryNode) != (job.ClusterPolicy == election.EveryNode):
 			return refuse("this job and "+quote(name)+" must either both run on every node or both on a single node", "give them the same clusterPolicy")
 		case dag != "" && before.DAG != "" && dag != before.DAG:

@@ -21,9 +21,9 @@ import (
 // cannot compare ids; it changes whenever the id of an unchanged job would.
 const jobSetScheme = "v1"
 
-// sharedJobs returns the jobs that are not from the crontabs of this machine.
+// sharedJobs returns the jobs that are not this host's own.
 func sharedJobs(jobs []*scheduler.Job) []*scheduler.Job {
-	return slices.DeleteFunc(slices.Clone(jobs), func(j *scheduler.Job) bool { return j.Crontab != nil })
+	return slices.DeleteFunc(slices.Clone(jobs), func(j *scheduler.Job) bool { return j.Local })
 }
 
 // jobSetID returns the fingerprint of the jobs that all nodes share: equal on two nodes if and only if
@@ -112,6 +112,7 @@ type canonical struct {
 	OnLate              *canonicalHooks       `json:"onLate,omitempty"`
 	OnApproval          *canonicalHooks       `json:"onApproval,omitempty"`
 	SuccessCodes        []int                 `json:"failsWhen.exceptCodes,omitempty"`
+	Splay               time.Duration         `json:"splay,omitempty,string"`
 }
 
 type canonicalParameter struct {
@@ -144,7 +145,8 @@ func canonicalJob(j *scheduler.Job, variables []string) canonical {
 		Enabled:          j.Enabled || j.DisabledReason != "",
 		Timezone:         j.Timezone,
 		Concurrency:      string(j.ConcurrencyPolicy),
-		Cluster:          string(j.ClusterPolicy),
+		Cluster:          j.PolicyName(),
+		Splay:            j.Splay,
 		Statsd:           j.Statsd,
 		CaptureStdout:    j.CaptureStdout,
 		CaptureStderr:    j.CaptureStderr,
@@ -314,7 +316,7 @@ type JobSums map[string]string
 // Sums returns the fingerprints of the jobs that all nodes share.
 func Sums(jobs []*scheduler.Job) JobSums { return AllSums(sharedJobs(jobs)) }
 
-// AllSums is Sums, with the jobs of this machine's crontabs.
+// AllSums is Sums, with this host's own jobs.
 func AllSums(jobs []*scheduler.Job) JobSums {
 	sums := make(JobSums, len(jobs))
 	for job := range canonicalJobs(jobs) {

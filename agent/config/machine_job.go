@@ -34,7 +34,7 @@ func (m *machineCrontabs) entryJob(e crontabEntry, owner, root string) rawJob {
 	set := func(key, text string) { e.node.set(textEntry(key, e.at, text)) }
 	e.node.set(entry{"user", e.at, user})
 	e.node.set(entry{"environment", e.at, pairsOf(vars)})
-	set("clusterPolicy", "EveryNode")
+	set("clusterPolicy", scheduler.PolicyLocal)
 	set("utc", strconv.FormatBool(unnamedZone)) // local time; an unnamed zone is set below, without a warning
 	set("captureStdout", "true")
 	set("captureStderr", "false") // it is part of standard output

@@ -184,7 +184,7 @@ func addCounts(p exposition.Page, name string, c *jobCounts, bounds []float64) {
 func addState(p exposition.Page, j *scheduler.JobStatus, limits []alarm.Check) {
 	name, label := j.Job.Name, []string{"job_name", j.Job.Name}
 	p.Gauge("yacron2_job_info", "The schedule and the cluster policy of a job.", 1,
-		"cluster_policy", string(j.Job.ClusterPolicy), "job_name", name, "schedule", j.Job.ScheduleText)
+		"cluster_policy", j.Job.PolicyName(), "job_name", name, "schedule", j.Job.ScheduleText)
 	p.Gauge("yacron2_job_enabled", "Whether a job is enabled.", boolValue(j.Job.Enabled), label...)
 	p.Gauge("yacron2_job_paused", "Whether a job is paused on this node.", boolValue(j.Pause != nil), label...)
 	p.Gauge("yacron2_job_running", "Running instances of a job.", float64(j.Instances), label...)

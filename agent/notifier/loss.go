@@ -69,6 +69,9 @@ func (l *LossReporter) needsReport(r *history.Run) bool {
 	if !configured || cluster == nil {
 		return false
 	}
+	if r.HostJob || status.Job.Local && status.Job.Crontab == nil { // the job of that name here has other receivers
+		return false
+	}
 	return r.Firing.IsZero() || !cluster.ElectLeader || status.Job.ClusterPolicy == election.EveryNode
 }
 

@@ -58,7 +58,7 @@ func (b *book) keepRun(k *record[Run], output []Line) {
 		b.outputs.add(k.value.ID, output)
 		b.writer.put(key{bucketOutput, k.value.ID}, output)
 	}
-	b.recordsOf(k.origin).runs.add(k.value.Job, k) // last, because it can be too old to be kept
+	b.recordsOf(k.origin).runs.add(runList(k), k) // last, because it can be too old to be kept
 }
 
 func (b *book) evictRun(k *record[Run]) {
@@ -70,7 +70,7 @@ func (b *book) evictRun(k *record[Run]) {
 // keepMissed stores a missed firing of any node.
 func (b *book) keepMissed(k *record[Missed]) {
 	b.keep(missedKey(k), Record{Missed: &k.value})
-	b.recordsOf(k.origin).missed.add(k.value.Job, k)
+	b.recordsOf(k.origin).missed.add(missedList(k), k)
 }
 
 // hasMissed reports whether match holds for a missed firing of a job, on any node.
@@ -97,7 +97,7 @@ func (b *book) mergeRun(k *record[Run], output []Line) bool {
 
 // outdated reports whether a record of the same run is known that k does not supersede.
 func (b *book) outdated(k *record[Run]) bool {
-	for other := range b.allRuns(k.value.Job) {
+	for other := range b.allRuns(k.value.Job, k.value.Node) {
 		// A store that began as a copy of this one has its runs too.
 		if k.value.Same(&other.value) && (other.origin == "" && !other.value.Inferred || !replaces(k, other)) {
 			return true
@@ -113,6 +113,7 @@ func (b *book) dropOthers(run *Run) {
 		b.endRemote(b.others.started.byJob[run.Job][i].value.ID)
 	}
 	b.others.runs.remove(run.Job, same)
+	b.others.runs.remove(hostList(run.Job, run.Node), same)
 	b.own.runs.remove(run.Job, func(other *record[Run]) bool { return other.value.Inferred && same(other) })
 }
 
@@ -141,10 +142,10 @@ func replaces(k, other *record[Run]) bool {
 func (b *book) mergeMissed(k *record[Missed]) bool {
 	x := &k.value
 	earlier := func(other *record[Missed]) bool { return other.value.Same(x) && compareMissed(&other.value, x) <= 0 }
-	if b.ran(x) || slices.ContainsFunc(b.others.missed.of(x.Job), earlier) {
+	if b.ran(x) || slices.ContainsFunc(b.others.missed.of(missedList(k)), earlier) {
 		return false
 	}
-	b.others.missed.remove(x.Job, func(other *record[Missed]) bool { return other.value.Same(x) })
+	b.others.missed.remove(missedList(k), func(other *record[Missed]) bool { return other.value.Same(x) })
 	b.keepMissed(k)
 	return true
 }
@@ -164,6 +165,7 @@ func (b *book) dropMissed(run *Run) {
 	wrong := func(k *record[Missed]) bool { return b.refutes(run, &k.value) }
 	b.own.missed.remove(run.Job, wrong)
 	b.others.missed.remove(run.Job, wrong)
+	b.others.missed.remove(hostList(run.Job, run.Node), wrong)
 }
 
 // refutes is Missed.Disproved, and also holds for firings that were recorded while the clocks were ahead, and now run.
@@ -173,7 +175,7 @@ func (b *book) refutes(run *Run, x *Missed) bool {
 
 // ran reports whether a run is known that shows that a firing was not missed.
 func (b *book) ran(x *Missed) bool {
-	for k := range b.allRuns(x.Job) {
+	for k := range b.allRuns(x.Job, x.Node) {
 		if b.refutes(&k.value, x) {
 			return true
 		}
@@ -181,12 +183,18 @@ func (b *book) ran(x *Missed) bool {
 	return false
 }
 
-// allRuns yields the ended and the running runs of a job on all nodes.
-func (b *book) allRuns(job string) iter.Seq[*record[Run]] {
+// allRuns yields the ended and the running runs of a job on all nodes. Among the jobs of single hosts, it covers
+// only that of host, which may be "".
+func (b *book) allRuns(job, host string) iter.Seq[*record[Run]] {
 	return func(yield func(*record[Run]) bool) {
-		for _, runs := range [][]*record[Run]{b.own.runs.of(job), b.others.runs.of(job), b.own.started.byJob[job], b.others.started.byJob[job]} {
+		lists := [][]*record[Run]{
+			b.own.runs.of(job), b.others.runs.of(job), b.others.runs.of(hostList(job, host)),
+			b.own.started.byJob[job], b.others.started.byJob[job],
+		}
+		for _, runs := range lists {
 			for _, k := range runs {
-				if !yield(k) {
+				otherJob := k.value.HostJob && k.value.Node != host
+				if !otherJob && !yield(k) {
 					return
 				}
 			}
@@ -217,7 +225,7 @@ func (b *book) loadRun(name string, data []byte) error {
 		return nil
 	}
 	b.setOrder(k, false)
-	b.recordsOf(k.origin).runs.add(k.value.Job, k)
+	b.recordsOf(k.origin).runs.add(runList(k), k)
 	return nil
 }
 
@@ -229,6 +237,6 @@ func (b *book) loadMissed(name string, data []byte) error {
 	if k.origin == "" {
 		b.number = max(b.number, k.number)
 	}
-	b.recordsOf(k.origin).missed.add(k.value.Job, k)
+	b.recordsOf(k.origin).missed.add(missedList(k), k)
 	return nil
 }

@@ -48,6 +48,8 @@ type Note struct {
 	Job  string    `json:"job,omitempty"`
 	Node string    `json:"node,omitempty"`
 	At   time.Time `json:"at"`
+	// HostJob is as in Run.
+	HostJob bool `json:"host_job,omitempty"`
 	// Standing: the note applies until the next one with the same Kind, Job and Node. The archive keeps it until
 	// that one is pruned too.
 	Standing bool            `json:"standing,omitempty"`
@@ -94,7 +96,7 @@ func (h *DB) Notes(kind, job string) []Note {
 
 // add stores a note of any node, and reports whether it was new; mu is held.
 func (n notes) add(k *record[Note]) bool {
-	index, list := n.indexOf(&k.value), k.value.list()
+	index, list := n.indexOf(&k.value), noteList(k)
 	if slices.ContainsFunc(index.of(list), func(other *record[Note]) bool { return other.value.ID == k.value.ID }) {
 		return false
 	}
@@ -107,7 +109,7 @@ func (n notes) load(name string, data []byte) error {
 	k := new(record[Note])
 	err := k.decode(name, data)
 	if err == nil {
-		n.indexOf(&k.value).add(k.value.list(), k)
+		n.indexOf(&k.value).add(noteList(k), k)
 	}
 	return err
 }

@@ -60,7 +60,7 @@ func (h *DB) Missed(job string, n int) []Missed {
 func (h *DB) Handled(job string, from time.Time, node string) (periods []Span) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	for k := range h.book.allRuns(job) {
+	for k := range h.book.allRuns(job, node) {
 		switch r := &k.value; {
 		case r.Firing.Before(from), node != "" && r.Node != node:
 		case r.AloneSince.IsZero():
@@ -78,7 +78,7 @@ func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	var newest *Run
-	for k := range h.book.allRuns(job) {
+	for k := range h.book.allRuns(job, node) {
 		if r := &k.value; r.Firing.Equal(firing) && (node == "" || r.Node == node) && (newest == nil || compareAttempts(newest, r) < 0) {
 			newest = r
 		}
@@ -94,7 +94,7 @@ func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
 func (h *DB) RecordOf(job string, firing, repeat time.Time, attempt int, node string) (found *Run) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	for k := range h.book.allRuns(job) {
+	for k := range h.book.allRuns(job, node) {
 		r := &k.value
 		if r.Firing.Equal(firing) && r.Repeat.Equal(repeat) && r.Attempt == attempt && (r.Node == node || node == "" && r.AloneSince.IsZero()) {
 			found = new(*r)
@@ -113,7 +113,8 @@ func compareAttempts(a, b *Run) int {
 func (h *DB) Running(job string) []Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return byStart(slices.Concat(h.book.own.started.byJob[job], h.book.others.started.byJob[job]))
+	all := slices.Concat(h.book.own.started.byJob[job], h.book.others.started.byJob[job])
+	return byStart(slices.DeleteFunc(all, ofOtherHost))
 }
 
 // Ran reports whether a run of a firing is known: on any node, or only on the one named.

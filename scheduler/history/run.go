@@ -49,6 +49,9 @@ type Run struct {
 	// Lines is how many lines of output were captured; see Printed.
 	Lines *uint64 `json:"lines,omitempty"`
 
+	// HostJob: the job belongs to Node alone. Jobs of that name on other nodes are other jobs.
+	HostJob bool `json:"host_job,omitempty"`
+
 	// Owed: the firing could not run when it was due.
 	Owed bool `json:"owed,omitempty"`
 	// AloneSince is set if the run started without a majority: its node has decided all firings after that
@@ -127,6 +130,9 @@ func compareRuns(a, b *Run) int {
 
 // Same reports whether two records of a job are about one run.
 func (r *Run) Same(other *Run) bool {
+	if r.HostJob != other.HostJob && r.Node != other.Node {
+		return r.ID == other.ID
+	}
 	return r.ID == other.ID || (r.Inferred || other.Inferred) && r.Firing.Equal(other.Firing) && r.Repeat.Equal(other.Repeat) &&
 		r.Attempt == other.Attempt && (r.Node == other.Node || r.Node == "" || other.Node == "")
 }
@@ -163,6 +169,8 @@ type Missed struct {
 	// Once: one node of the cluster was to run the firing, so it was not missed if any node
 	// has run it. Otherwise the record is about Node alone.
 	Once bool `json:"once,omitempty"`
+	// HostJob is as in Run.
+	HostJob bool `json:"host_job,omitempty"`
 
 	// First and Count describe several firings that were missed for one reason: Firing is the newest of
 	// them then, and they have one record. Otherwise both are zero.
@@ -188,7 +196,7 @@ func (x *Missed) Disproved(run *Run) bool { return x.Count == 0 && x.has(run) }
 
 // has reports whether a run is for one of the firings.
 func (x *Missed) has(run *Run) bool {
-	return x.Covers(run.Firing) && !run.Firing.IsZero() && (x.once() || x.Node == run.Node)
+	return x.Covers(run.Firing) && !run.Firing.IsZero() && (x.once() && !run.HostJob || x.Node == run.Node)
 }
 
 // Same reports whether two records of a job are about one missed firing.

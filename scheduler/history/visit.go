@@ -13,7 +13,7 @@ func (h *DB) VisitRuns(job, node string, visit func(*Run)) {
 	inScope := func(own, others []*record[Run]) []*record[Run] {
 		all := slices.Clip(own)
 		for _, k := range others {
-			if node == "" || k.value.Node == node {
+			if node == "" && !k.value.HostJob || k.value.Node == node {
 				all = append(all, k)
 			}
 		}
@@ -22,8 +22,14 @@ func (h *DB) VisitRuns(job, node string, visit func(*Run)) {
 		}
 		return all
 	}
-	for _, k := range inScope(h.book.own.runs.of(job), h.book.others.runs.of(job)) {
-		visit(&k.value)
+	others := h.book.others.runs.of(job)
+	if former := h.book.others.runs.of(hostList(job, node)); len(former) > 0 { // from an earlier data directory
+		others = slices.Concat(others, former)
+	}
+	for _, k := range inScope(h.book.own.runs.of(job), others) {
+		if node != "" || !k.value.HostJob {
+			visit(&k.value)
+		}
 	}
 	for _, k := range inScope(h.book.own.started.byJob[job], h.book.others.started.byJob[job]) {
 		visit(&k.value)

@@ -190,8 +190,8 @@ func recordOf(r history.Record) audit.Record {
 		return audit.MissedRecord(r.Missed)
 	}
 	var skip scheduler.Skip
-	_ = json.Unmarshal(r.Note.Data, &skip) // without its data, the note still results for one firing
-	return audit.Record{Kind: audit.Skipped, First: cmp.Or(skip.First, r.Note.At), Last: r.Note.At, Node: r.Note.Node, Cause: skip.Code, Repeat: skip.Repeat}
+	_ = json.Unmarshal(r.Note.Data, &skip) // without its data, the note still accounts for one firing
+	return audit.Record{Kind: audit.Skipped, First: cmp.Or(skip.First, r.Note.At), Last: r.Note.At, Node: r.Note.Node, HostJob: r.Note.HostJob, Cause: skip.Code, Repeat: skip.Repeat}
 }
 
 // notJudged returns the periods that cannot be judged for any job.

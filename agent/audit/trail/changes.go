@@ -24,7 +24,7 @@ type loadedJobs struct {
 // that cfg replaces, nil at a start.
 func (s Actions) Compare(a *api.Action, old, cfg *config.Config) bool {
 	now := loadedJobs{JobSetID: cfg.JobSetID}
-	if slices.ContainsFunc(cfg.Jobs, func(j *scheduler.Job) bool { return j.Crontab != nil }) {
+	if slices.ContainsFunc(cfg.Jobs, func(j *scheduler.Job) bool { return j.Local }) {
 		now.JobSetID = ""
 	}
 	var before loadedJobs

@@ -1,0 +1,30 @@
+package config
+
+import (
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// local reads clusterPolicy: Local. Such a job runs like an EveryNode job that no other node has.
+func (b *jobBuilder) local() {
+	if b.job.ClusterPolicy != scheduler.PolicyLocal {
+		return
+	}
+	b.job.Local = true
+	b.job.ClusterPolicy = election.EveryNode
+	if b.bundled() {
+		b.fail(b.all.get("clusterPolicy").pos, "clusterPolicy", "a Local job belongs to one host, and cannot be applied to the cluster",
+			"move it to that host's own configuration, or use EveryNode with nodes")
+	}
+	for _, key := range []string{"nodes", "uses"} {
+		n := b.all.get(key)
+		if len(n.elements()) == 0 {
+			continue
+		}
+		hint := "remove it, or choose another clusterPolicy"
+		if b.own.get(key) == nil {
+			hint = "set it to [] for this job, or choose another clusterPolicy"
+		}
+		b.fail(n.pos, key, "a Local job cannot have "+key+": it runs on its own host, without the cluster", hint)
+	}
+}

@@ -1,0 +1,66 @@
+package config
+
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timetext"
+	"github.com/yacron2/yacron2/scheduler/schedule"
+)
+
+// splay checks the key splay. A value in defaults is ignored by the jobs that cannot have one.
+func (b *jobBuilder) splay() {
+	j := b.job
+	if j.Splay <= 0 {
+		return
+	}
+	refuse := func(message, hint string) {
+		j.Splay = 0
+		if n := b.own.get("splay"); n != nil {
+			b.fail(n.pos, "splay", message, hint)
+		}
+	}
+	switch {
+	case b.own.get("after") != nil:
+		refuse("a job with after cannot have splay", "set it for the first job of the chain")
+	case j.ClusterPolicy != election.EveryNode:
+		refuse("splay needs the clusterPolicy EveryNode or Local", "set one of them, or remove splay")
+	case j.Schedule == nil: // that was reported
+	case !j.Schedule.Timed():
+		refuse("splay delays scheduled starts, and "+quote(j.ScheduleText)+" has none", "remove splay")
+	case j.Splay >= b.shortestInterval(j.Schedule):
+		interval := timetext.FormatDuration(b.shortestInterval(j.Schedule))
+		b.fail(b.all.get("splay").pos, "splay", "splay must be shorter than the shortest interval of the schedule, which is "+interval,
+			"set a shorter splay for this job")
+	}
+}
+
+// These limits keep the search for the shortest interval fast. Four years include a leap day.
+const (
+	intervalYears   = 4
+	intervalFirings = 20_000
+)
+
+// shortestInterval returns the least time between two firings. It ignores excepted dates, changes of the clock and
+// the present date, so that a valid file stays valid.
+func (jr *jobReader) shortestInterval(s *schedule.Schedule) time.Duration {
+	s = s.Plain()
+	if known, ok := jr.intervals[s.Canonical()]; ok {
+		return known
+	}
+	shortest := forever
+	at := s.Next(time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC), time.UTC)
+	end := at.AddDate(intervalYears, 0, 0)
+	for i := 0; i < intervalFirings && !at.IsZero() && at.Before(end); i++ {
+		next := s.Next(at, time.UTC)
+		if !next.IsZero() {
+			shortest = min(shortest, next.Sub(at))
+		}
+		at = next
+	}
+	if jr.intervals == nil {
+		jr.intervals = make(map[string]time.Duration)
+	}
+	jr.intervals[s.Canonical()] = shortest
+	return shortest
+}

@@ -1,0 +1,63 @@
+package scheduler
+
+import (
+	"slices"
+	"time"
+)
+
+// ChainNames returns, for each job of a configuration, the name under which the state of its chain is stored.
+func ChainNames(jobs []*Job) map[string]string {
+	names := make(map[string]string, len(jobs))
+	for _, c := range chainsOf(jobs) {
+		for _, e := range c.members {
+			names[e.name] = c.name
+		}
+	}
+	return names
+}
+
+// Delays returns by how much splay delays the scheduled rounds of each job on a node. It is nil without splay.
+func Delays(jobs []*Job, node string) map[string]time.Duration {
+	return splayByJob(jobs, func(c *jobChain) time.Duration { return c.delayOn(node) })
+}
+
+// Splays returns the upper bounds of Delays on all nodes.
+func Splays(jobs []*Job) map[string]time.Duration {
+	return splayByJob(jobs, func(c *jobChain) (bound time.Duration) {
+		for _, e := range c.firsts {
+			bound = max(bound, e.job.Splay)
+		}
+		return bound
+	})
+}
+
+func splayByJob(jobs []*Job, of func(*jobChain) time.Duration) map[string]time.Duration {
+	if !slices.ContainsFunc(jobs, func(j *Job) bool { return j.Splay > 0 }) {
+		return nil
+	}
+	delays := make(map[string]time.Duration)
+	for _, c := range chainsOf(jobs) {
+		delay := of(c)
+		for _, e := range c.members {
+			delays[e.name] = delay
+		}
+	}
+	return delays
+}
+
+// delayOn is splayOn as a duration.
+func (c *jobChain) delayOn(node string) time.Duration {
+	return time.Duration(c.splayOn(node)) * time.Millisecond
+}
+
+// chainsOf divides jobs into chains as a dispatcher would.
+func chainsOf(jobs []*Job) []*jobChain {
+	p := &planned{entries: make(map[string]*entry, len(jobs))}
+	for _, job := range jobs {
+		e := &entry{name: job.Name, job: job}
+		p.entries[job.Name] = e
+		p.jobs = append(p.jobs, e)
+	}
+	p.link()
+	return p.chains
+}

@@ -1,0 +1,111 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Several hosts can each have their own job under one name, and the cluster a shared one. So the records that other
+// nodes mark with HostJob are in lists of their own, with their own limits. Queries by the name of a job do not find
+// them; those of Host do.
+
+// hostList names the part of a list that belongs to a host.
+func hostList(list, node string) string { return list + "\x00" + node }
+
+func ofOtherHost(k *record[Run]) bool { return k.origin != "" && k.value.HostJob }
+
+func runList(k *record[Run]) string {
+	if ofOtherHost(k) {
+		return hostList(k.value.Job, k.value.Node)
+	}
+	return k.value.Job
+}
+
+func missedList(k *record[Missed]) string {
+	if k.origin != "" && k.value.HostJob {
+		return hostList(k.value.Job, k.value.Node)
+	}
+	return k.value.Job
+}
+
+func noteList(k *record[Note]) string {
+	if k.origin != "" && k.value.HostJob {
+		return hostList(k.value.list(), k.value.Node)
+	}
+	return k.value.list()
+}
+
+// Host is a DB whose queries about the cluster return the records of one node, including those of its own jobs.
+type Host struct {
+	*DB
+	node string
+}
+
+// Host returns the records of a node, which may be this one.
+func (h *DB) Host(node string) Host { return Host{h, node} }
+
+// ClusterRuns returns the node's last n ended runs of a job, oldest first.
+func (h Host) ClusterRuns(job string, n int) []Run {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	others := h.book.others.runs
+	all := slices.Concat(h.book.own.runs.of(job), others.of(job), others.of(hostList(job, h.node)))
+	all = slices.DeleteFunc(all, h.elsewhere)
+	slices.SortFunc(all, compareEnds)
+	return values(tail(all, n))
+}
+
+// Running returns the node's runs of a job that have not ended, sorted by start time.
+func (h Host) Running(job string) []Run {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	all := slices.Concat(h.book.own.started.byJob[job], h.book.others.started.byJob[job])
+	return byStart(slices.DeleteFunc(all, h.elsewhere))
+}
+
+func (h Host) elsewhere(k *record[Run]) bool { return k.value.Node != h.node }
+
+// ClusterMissed returns the node's last n missed firings of a job, oldest first.
+func (h Host) ClusterMissed(job string, n int) []Missed {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	others := h.book.others.missed
+	all := slices.Concat(h.book.own.missed.of(job), others.of(job), others.of(hostList(job, h.node)))
+	all = slices.DeleteFunc(all, func(k *record[Missed]) bool { return k.value.Node != h.node })
+	slices.SortFunc(all, byValue(compareMissed))
+	return values(tail(all, n))
+}
+
+// Notes returns the node's recent notes of a kind about a job, oldest first.
+func (h Host) Notes(kind, job string) []Note {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	n := &Note{Kind: kind, Job: job}
+	index := h.notes.indexOf(n)
+	all := slices.Concat(index.of(n.list()), index.of(hostList(n.list(), h.node)))
+	all = slices.DeleteFunc(all, func(k *record[Note]) bool { return k.value.Node != h.node })
+	slices.SortFunc(all, byValue(compareNotes))
+	return values(all)
+}
+
+// HostJob identifies a job that belongs to one node.
+type HostJob struct{ Node, Job string }
+
+// HostJobs returns the jobs of single hosts that have a recent note, or a recent run on another node. They are sorted
+// by node and name.
+func (h *DB) HostJobs() (jobs []HostJob) {
+	h.mu.RLock()
+	for _, list := range h.book.others.runs.byJob {
+		if r := &list.items[0].value; r.HostJob {
+			jobs = append(jobs, HostJob{r.Node, r.Job})
+		}
+	}
+	for _, list := range h.notes.indexes[1].byJob {
+		if n := &list.items[len(list.items)-1].value; n.HostJob {
+			jobs = append(jobs, HostJob{n.Node, n.Job})
+		}
+	}
+	h.mu.RUnlock()
+	slices.SortFunc(jobs, func(a, b HostJob) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Job, b.Job)) })
+	return slices.Compact(jobs)
+}
