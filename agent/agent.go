@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/agent/boot"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
+	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/watch"
@@ -31,6 +32,7 @@ type Agent struct {
 	scheduling
 	monitoring
 	drains     *drain.List
+	hostJobs   *hostjobs.Publisher
 	replicator *replication.Replicator
 	peers      *peer.Client
 	applied    *apply.Node

@@ -224,6 +224,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.schedules.Apply(jobs.Jobs, jobs.Backend)
 	if cfg.Cluster != nil {
 		a.dispatcher.ShowPauses(jobNames(cfg)...) // they may be from an older version, renamed or lost
+		a.hostJobs.Apply(cfg.Jobs)
 	}
 	a.coordination.Apply(ctx, plan, jobSetOf(cfg))
 	a.membership.endVoting(cfg)

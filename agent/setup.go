@@ -8,6 +8,7 @@ import (
 	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
+	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/peer"
 )
@@ -69,6 +70,7 @@ func (a *Agent) wireCluster() {
 		AwaitRuns: a.dispatcher.AwaitRuns, Logger: a.logger("cluster"),
 		Saved: values.Get(drainedValue), Save: func(list []byte) { values.Set(drainedValue, list) },
 	})
+	a.hostJobs = &hostjobs.Publisher{Node: a.node, History: a.history, Status: a.dispatcher.Job, Logger: a.logger("history")}
 	a.replicator = newReplicator(a.base, replicatorConfig{
 		storage: a.storage, dispatcher: a.dispatcher, members: members, events: a.events, losses: a.losses,
 		view: a.coordination.View, answer: a.answerPeer,
@@ -85,6 +87,7 @@ func (a *Agent) wireCluster() {
 	}.dependencies())
 	a.peerServer = &peer.Server{
 		Node: local, Logger: a.logger("http"), Archive: a.archive, Apply: a.applied, IsWorker: members.IsWorker,
+		PauseChanged: a.events.PauseChanged,
 		ReloadFailed: func() bool { return a.loaded.Load().Failure != nil },
 	}
 
@@ -147,5 +150,6 @@ func (a *Agent) registerStops() {
 	a.down.pushFunc(a.losses.Stop)
 	a.down.push("apply", a.applied.Stop)
 	a.down.push("alarms", a.alarms.Stop)
+	a.down.push("host jobs", a.hostJobs.Stop)
 	a.down.push("drains", a.drains.Stop)
 }

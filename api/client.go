@@ -51,7 +51,8 @@ type Client struct {
 	program string // for the header User-Agent
 	http    *http.Client
 
-	allNodes bool // see AllNodes
+	allNodes bool   // see AllNodes
+	node     string // see OnNode
 }
 
 // NewClient returns a client for the agent of cfg, without contacting it.
@@ -196,6 +197,23 @@ func (c *Client) AllNodes() *Client {
 	all := *c
 	all.allNodes = true
 	return &all
+}
+
+// OnNode returns a client whose requests about one job are for a node, unless they name another one. That selects
+// the node's own job of that name, if it has one. Agents before 0.4 ignore the node, except in a start or a cancellation.
+func (c *Client) OnNode(node string) *Client {
+	on := *c
+	on.node = node
+	return &on
+}
+
+// addNode adds the parameter of OnNode to the URL of a request for a path.
+func (c *Client) addNode(u *url.URL, path string) {
+	query := u.Query()
+	if c.node != "" && strings.HasPrefix(path, "/jobs/") && !query.Has("node") {
+		query.Set("node", c.node)
+		u.RawQuery = query.Encode()
+	}
 }
 
 // scoped adds the parameter scope to a path if the client asks about all nodes.

@@ -34,6 +34,16 @@ type Job struct {
 	// History holds the last 20 finished runs at most, oldest first. It must not be
 	// nil when written.
 	History []HistoryEntry `json:"history"`
+	// Host names the node of a cluster to which a Local job or a crontab entry belongs. With cluster scope, a list has
+	// those of all nodes, so only Name and Host together identify a job.
+	Host string `json:"host,omitempty"`
+	// Remote is set if Host is not the answering node. Command is then empty, and Parameters are absent.
+	Remote bool `json:"remote,omitempty"`
+	// Crontab is set if the job is an entry of the crontabs of Host.
+	Crontab bool `json:"crontab,omitempty"`
+	// Delay is by how many seconds splay delays the scheduled starts on Host, or else on the answering node.
+	// ScheduledIn includes it.
+	Delay float64 `json:"delay,omitempty"`
 	// ClusterPolicy is absent unless leader election is configured.
 	ClusterPolicy string `json:"clusterPolicy,omitempty"`
 	// ClusterOwner is absent (nil) unless a running backend chooses a node for this job, because

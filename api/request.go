@@ -125,6 +125,7 @@ func (c *Client) open(ctx context.Context, method, path string, headers map[stri
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", method, path, err)
 	}
+	c.addNode(req.URL, path)
 	headers["User-Agent"] = c.program
 	if c.token != "" {
 		headers["Authorization"] = "Bearer " + c.token

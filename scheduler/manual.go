@@ -324,7 +324,7 @@ func (s *supervisor) forbidden(e *entry) error {
 		return &NotStartedError{Reason: "the job or a step after it is still running for this firing"}
 	}
 	d.log.Warn("manual start refused", "job", e.name, "reason", reason)
-	d.history.AddMissed(history.Missed{Job: e.name, Firing: now, At: now, Code: CodeRunning, Reason: "manual start: " + reason, HostJob: e.lastJob.Local})
+	d.history.AddMissed(history.Missed{Job: e.name, Firing: now, At: now, Code: CodeRunning, Reason: "manual start: " + reason, Node: d.node(), HostJob: e.lastJob.Local})
 	return &NotStartedError{Reason: reason, Code: CodeRunning}
 }
 

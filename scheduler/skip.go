@@ -53,13 +53,18 @@ var skipTexts = map[string]string{
 
 // Skips explains notes of SkipKind about a job, as far as they apply to this node. Unlike Decisions, these outlast a
 // restart, and include those of the job's owner.
-func (d *Dispatcher) Skips(name string, notes []history.Note) (skips []Decided) {
+func (d *Dispatcher) Skips(name string, notes []history.Note) []Decided {
 	d.mu.Lock()
 	node := d.plan.scope(d.plan.recorded(name).lastJob)
 	d.mu.Unlock()
+	return SkipsOn(node, notes)
+}
+
+// SkipsOn explains the notes of SkipKind that a node has written, or with "" those about a shared job.
+func SkipsOn(node string, notes []history.Note) (skips []Decided) {
 	for _, n := range notes {
 		var skip Skip
-		if json.Unmarshal(n.Data, &skip) == nil && (node == "" || n.Node == node) {
+		if json.Unmarshal(n.Data, &skip) == nil && (node == "" && !n.HostJob || n.Node == node) {
 			v := Decided{First: cmp.Or(skip.First, n.At), Firing: n.At, Count: int(max(skip.Count, 1)), At: n.At, Trigger: TriggerSchedule, Node: n.Node}
 			skips = append(skips, v.with(DecidedSkipped, skip.Code, skipTexts[skip.Code]))
 		}

@@ -41,8 +41,20 @@ func (s subject) start() string {
 
 // runOnce returns the command that runs only this job, on a node that it allows.
 func (s subject) runOnce() string {
+	if s.Host != "" {
+		return commandLine("job run", s.Name, "-node", s.Host)
+	}
 	if len(s.Nodes) > 0 && len(s.Runners) > 0 {
 		return commandLine("job run", s.Name, "-node", s.Runners[0])
 	}
 	return commandLine("job run", s.Name)
+}
+
+// onHost says where to type the command of a condition, if this node cannot pass it on to the job's host.
+func (s subject) onHost(c api.Condition) api.Condition {
+	passedOn := strings.HasPrefix(c.Command, "yacron2 job ") && !s.Unconnected
+	if s.Remote && !passedOn {
+		c.Advice += ", on " + s.Host
+	}
+	return c
 }

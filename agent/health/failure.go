@@ -42,7 +42,7 @@ func (s subject) lastRunFailed() bool {
 	return droppedRetry || stoppedRound
 }
 
-func (s subject) isApproval() bool { return s.Command == "" }
+func (s subject) isApproval() bool { return s.Approval || s.Command == "" && !s.Remote }
 
 // repeat returns the command that repeats what has failed.
 func (s subject) repeat() string {

@@ -13,11 +13,13 @@ import (
 
 // Facts are what a judgement needs besides the job's entry in the API.
 type Facts struct {
-	Chained    bool     // the job is part of a chain
-	Runners    []string // the nodes to which a firing would go, whether or not they have paused the job
-	StateError string   // why the state of its chain cannot be read or written
-	Outvoted   string   // why this node's version of the job does not run; see Dispute
-	CutOff     string   // why this node is not part of the cluster that has to assign the job
+	Chained     bool     // the job is part of a chain
+	Runners     []string // the nodes to which a firing would go, whether or not they have paused the job
+	StateError  string   // why the state of its chain cannot be read or written
+	Outvoted    string   // why this node's version of the job does not run; see Dispute
+	CutOff      string   // why this node is not part of the cluster that has to assign the job
+	Approval    bool     // needed only for another host's job, whose command is not known
+	Unconnected bool     // the nodes cannot pass commands on to each other
 	// Pause applies wherever the job runs. The pauses of single nodes of a cluster are in api.Job.PausedOn.
 	Pause *api.Pause
 }
@@ -42,7 +44,7 @@ func Judge(job *api.Job, facts Facts) *api.JobHealth {
 	}
 	for _, rule := range rules {
 		if c := rule(s); c != nil {
-			health.Conditions = append(health.Conditions, *c)
+			health.Conditions = append(health.Conditions, s.onHost(*c))
 		}
 	}
 	if job.Enabled && !job.Blocked && facts.Pause == nil && health.Condition(api.ConditionStopped) == nil {
@@ -111,7 +113,7 @@ func (s subject) overdue() *api.Condition {
 	c := &api.Condition{Kind: api.ConditionOverdue, Detail: "beyond its " + list(s.Overdue)}
 	switch {
 	case slices.Contains(s.Overdue, "maxRuntime"):
-		c.Advice, c.Command = "If the run hangs", commandLine("job cancel", s.Name, "-node", "all")
+		c.Advice, c.Command = "If the run hangs", commandLine("job cancel", s.Name, "-node", cmp.Or(s.Host, "all"))
 	case len(s.After) > 0 || slices.Contains(s.Overdue, "maxChainRuntime"):
 		c.Advice, c.Command = "To see what holds the round up", commandLine("chain show", s.Name)
 	default:

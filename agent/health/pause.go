@@ -16,7 +16,7 @@ func (s subject) paused() *api.Condition {
 	if s.Pause == nil {
 		return nil
 	}
-	return &api.Condition{Kind: api.ConditionPaused, Detail: PauseText(s.Pause) + s.pauseEffect(), Advice: toResume, Command: Resume(s.Name, s.Pause)}
+	return &api.Condition{Kind: api.ConditionPaused, Detail: PauseText(s.Pause) + s.pauseEffect(), Advice: toResume, Command: ResumeJob(s.Job, s.Pause)}
 }
 
 // pausedOnNodes finds the pauses of single nodes. Other nodes do not take over, so these stop the job if all nodes
@@ -76,6 +76,14 @@ func PauseText(p *api.Pause) string {
 		text += ": " + string(p.Note)
 	}
 	return text
+}
+
+// ResumeJob is Resume for a job that may belong to one host.
+func ResumeJob(job *api.Job, p *api.Pause) string {
+	if job.Host != "" && !p.Everywhere {
+		return commandLine("job resume", job.Name, "-node", job.Host)
+	}
+	return Resume(job.Name, p)
 }
 
 // Resume returns the command that ends a pause of a job.

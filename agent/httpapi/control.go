@@ -47,6 +47,7 @@ func runAction(q peer.RunRequest, at time.Time, answer api.Start) api.Action {
 // controlRoutes start and cancel jobs, and decide on approvals.
 type controlRoutes struct {
 	local      localNode
+	catalog    catalog
 	dispatcher *scheduler.Dispatcher
 	peers      *peer.Client
 	actions    actionLog
@@ -55,7 +56,7 @@ type controlRoutes struct {
 
 // dispatch carries out a RunRequest on the node that the parameter node names, or else on its default node.
 func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api.Start, err error) {
-	job, ok := h.dispatcher.Job(q.Job)
+	job, ok := h.catalog.find(r, q.Job)
 	if !ok {
 		return answer, scheduler.ErrUnknownJob
 	}
@@ -73,7 +74,7 @@ func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api
 	case node != h.local.name():
 		answer, err = h.peers.Run(ctx, node, q)
 		if err != nil && !errors.Is(err, scheduler.ErrRan) {
-			err = unavailable(err.Error())
+			err = cmp.Or(h.local.checkConnected(node), unavailable(err.Error()))
 		}
 	case q.Cancel:
 		answer = q.Execute(ctx, h.dispatcher)
@@ -149,8 +150,8 @@ func (h *controlRoutes) startAll(w response, r *http.Request, starts ...peer.Run
 		return readBody[api.StartRequest](r.Body, "parameters, or empty")
 	})
 	for i := range starts {
-		job, ok := h.dispatcher.Job(starts[i].Job)
-		if !ok || len(job.Job.Parameters) == 0 {
+		job, ok := h.catalog.find(r, starts[i].Job)
+		if !ok || len(job.Job.Parameters) == 0 && job.Host == "" { // only its host knows the parameters of a job
 			continue
 		}
 		request, err := body()

@@ -68,6 +68,9 @@ type History interface {
 	ClusterRuns(job string, n int) []history.Run
 	ClusterMissed(job string, n int) []history.Missed
 	Running(job string) []history.Run
+	ClusterStarted() []history.Run
+	Host(node string) history.Host
+	HostJobs() []history.HostJob
 	PauseEverywhere(job string) *history.Pause
 	NodePauses(job, self string) map[string]history.Pause
 }

@@ -4,8 +4,10 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
@@ -14,7 +16,7 @@ import (
 
 // judgedRuns is scopedRuns with all that the judgement of jobs needs.
 func (h *jobRoutes) judgedRuns(r *http.Request) jobRuns {
-	runs := scopedRuns(h.local, h.history, clusterScope(r))
+	runs := scopedRuns(h.local, h.history, clusterScope(r) || h.local.otherNode(r) != "")
 	if runs.cluster {
 		runs.dispute = h.disputes.current(r.Context())
 		runs.cutOff = h.local.cutOff()
@@ -24,10 +26,15 @@ func (h *jobRoutes) judgedRuns(r *http.Request) jobRuns {
 
 // addHealth collects the facts about a job, and adds the judgement to its entry.
 func (c jobRuns) addHealth(out *api.Job, j *scheduler.JobStatus, elect bool, view *election.View) {
-	facts := health.Facts{Chained: j.Chained, StateError: j.StateError, Pause: out.Paused}
+	facts := health.Facts{Chained: j.Chained, Approval: j.Job.Approval, StateError: j.StateError, Pause: out.Paused}
+	facts.Unconnected = view != nil && view.Lease() != nil
 	decision := j.Job.Decide(elect, view)
 	switch {
-	case j.Job.Crontab != nil:
+	case j.Host != "":
+		if c.reachable(j.Host) {
+			facts.Runners = []string{j.Host}
+		}
+	case j.Job.Local:
 		facts.Runners = []string{c.node}
 	case !elect || j.Job.ClusterPolicy == election.EveryNode:
 		facts.Runners = c.nodesFor(j.Job, view)
@@ -40,7 +47,7 @@ func (c jobRuns) addHealth(out *api.Job, j *scheduler.JobStatus, elect bool, vie
 			facts.Runners = []string{decision.Owner}
 		}
 	}
-	if !c.alone && j.Job.Crontab == nil {
+	if !c.alone && !j.Job.Local {
 		facts.Pause = apiPause(c.PauseEverywhere(j.Job.Name))
 		out.PausedOn = c.pausedOn(j.Job.Name, view)
 	}
@@ -80,7 +87,8 @@ func (c jobRuns) nodesFor(job *scheduler.Job, view *election.View) (nodes []stri
 func (c jobRuns) pausedOn(job string, view *election.View) (pauses []api.Pause) {
 	byNode := c.NodePauses(job, c.node)
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
-		if !c.leftOut(view, node, nil) {
+		_, ownJob := hostjobs.Find(c.Host(node), job, time.Now())
+		if !ownJob && !c.leftOut(view, node, nil) {
 			pause := apiPause(new(byNode[node]))
 			pause.Node = node
 			pauses = append(pauses, *pause)

@@ -23,6 +23,7 @@ const (
 // jobRoutes show the jobs and their schedules.
 type jobRoutes struct {
 	local      localNode
+	catalog    catalog
 	dispatcher *scheduler.Dispatcher
 	history    History
 	archive    *archive.Archive
@@ -52,7 +53,7 @@ func jobStatus(j scheduler.JobStatus, now time.Time) api.JobStatus {
 	case j.Job.Schedule.Reboot():
 		s.Reboot = true
 	case len(j.Job.After) > 0: // its next round
-		j.NextAt = j.Job.Schedule.Next(now, j.Job.Location)
+		j.NextAt = j.Job.Schedule.Next(now.Add(-j.Delay), j.Job.Location)
 		fallthrough
 	default:
 		s.ScheduledIn = scheduledIn(&j, now)
@@ -66,13 +67,16 @@ func scheduledIn(j *scheduler.JobStatus, now time.Time) *float64 {
 	if j.Running || !j.Job.Enabled || j.NextAt.IsZero() {
 		return nil
 	}
-	return new(max(j.NextAt.Sub(now), 0).Seconds())
+	return new(max(j.NextAt.Add(j.Delay).Sub(now), 0).Seconds())
 }
 
 // jobs serves all jobs that the token may see.
 func (h *jobRoutes) jobs(w response, r *http.Request) error {
 	return h.answers.json(w, r, func() any {
 		jobs := h.visibleStatus(r)
+		if clusterScope(r) {
+			jobs = append(jobs, visible(r, h.catalog.ofOtherHosts(), func(j scheduler.JobStatus) string { return j.Job.Name })...)
+		}
 		now, elect, view := time.Now(), h.local.elects(), h.local.view()
 		runs := h.judgedRuns(r)
 		list := make([]api.Job, len(jobs))
@@ -89,6 +93,7 @@ func (h *jobRoutes) job(w response, r *http.Request, job scheduler.JobStatus) er
 }
 
 func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.View, runs jobRuns) api.Job {
+	runs = runs.of(j)
 	on := runs.runningOn(j.Job.Name)
 	j.Running = j.Running || slices.ContainsFunc(on, func(r api.RunningRun) bool { return !r.Unreachable })
 	out := api.Job{
@@ -100,6 +105,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		CaptureStdout: j.Job.CaptureStdout,
 		CaptureStderr: j.Job.CaptureStderr,
 		UTC:           j.Job.UTC,
+		Delay:         j.Delay.Seconds(),
 		Overdue:       j.Late,
 		Timezone:      api.NullString(j.Job.Timezone),
 		Nodes:         j.Job.Nodes,
@@ -120,6 +126,8 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 
 		ConcurrencyPolicy: string(j.Job.ConcurrencyPolicy),
 	}
+	out.Host, out.Remote = runs.hostOf(j), j.Host != ""
+	out.Crontab = out.Host != "" && j.Job.Crontab != nil
 	out.Uses = each(j.Job.Uses, func(l scheduler.Limit) string { return l.Name })
 	for _, p := range j.Job.Parameters {
 		if p.Secret() {
@@ -138,7 +146,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		runs.addHealth(&out, &j, elect, view)
 	}
 	if elect {
-		out.ClusterPolicy = string(j.Job.ClusterPolicy)
+		out.ClusterPolicy = j.Job.PolicyName()
 		out.ClusterOwner = clusterOwner(j.Job, view)
 	}
 	return out

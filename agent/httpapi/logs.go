@@ -30,10 +30,10 @@ func (h *runRoutes) logs(w response, r *http.Request, job scheduler.JobStatus) e
 	if p.err != nil {
 		return p.err
 	}
-	if newest, ok := h.remoteRun(r, name); ok {
+	if newest, ok := h.remoteRun(r, job); ok {
 		lines, err := h.lastLines(r.Context(), newest)
 		if err != nil {
-			return unavailable(err.Error())
+			return unavailable(err.Error() + ": ask the agent on " + newest.Node)
 		}
 		end := api.LogEnd{Node: newest.Node}
 		if newest.Outcome == "" {
@@ -42,11 +42,12 @@ func (h *runRoutes) logs(w response, r *http.Request, job scheduler.JobStatus) e
 		return h.streams.events(w, r, func(s *eventStream) error { return newCursor(r, newest.ID+storedLine).replay(s, lines, end) })
 	}
 	return h.streams.events(w, r, func(s *eventStream) error {
-		if log, id, ok := h.dispatcher.Logs(name); ok {
+		elsewhere := h.local.otherNode(r) != ""
+		if log, id, ok := h.dispatcher.Logs(name); ok && !elsewhere {
 			return newCursor(r, id+liveLine).follow(s, log, !follow)
 		}
 		runs := h.history.RecentRuns(name, 1)
-		if len(runs) == 0 {
+		if len(runs) == 0 || elsewhere {
 			s.add("", api.EventEnd, feed.JSON(api.LogEnd{Reason: api.LogEndNoOutput}))
 			return s.flush()
 		}
@@ -152,12 +153,16 @@ func apiLine(line history.Line) api.LogLine {
 	return out
 }
 
-// remoteRun returns the newest run of a job, if it is on another node and the request has cluster scope.
-func (h *runRoutes) remoteRun(r *http.Request, job string) (newest history.Run, ok bool) {
-	if !clusterScope(r) {
+// remoteRun returns the newest run of a job, if it is on another node and the request has cluster scope or
+// names that node.
+func (h *runRoutes) remoteRun(r *http.Request, status scheduler.JobStatus) (newest history.Run, ok bool) {
+	job, records := status.Job.Name, h.history
+	if node := r.URL.Query().Get("node"); node != "" {
+		records = records.Host(node)
+	} else if !clusterScope(r) || status.Job.Local {
 		return newest, false
 	}
-	for _, run := range slices.Concat(h.history.ClusterRuns(job, shownRuns), h.history.Running(job)) {
+	for _, run := range slices.Concat(records.ClusterRuns(job, shownRuns), records.Running(job)) {
 		if !run.StartedAt.Before(newest.StartedAt) {
 			newest, ok = run, true
 		}

@@ -25,6 +25,7 @@ import (
 // runRoutes show single runs and their output.
 type runRoutes struct {
 	local      localNode
+	catalog    catalog
 	dispatcher *scheduler.Dispatcher
 	history    History
 	archive    *archive.Archive
@@ -37,7 +38,7 @@ type runRoutes struct {
 func (h *runRoutes) requestedRun(r *http.Request) (history.Run, error) {
 	job, id, node := jobName(r), r.PathValue("id"), r.URL.Query().Get("node")
 	run, found := h.findRun(job, id)
-	if _, configured := h.dispatcher.Job(job); !found && !configured {
+	if _, configured := h.catalog.find(r, job); !found && !configured {
 		return run, errNotFound
 	}
 	if !found && node == "" || strings.ContainsAny(id, "\r\n") {
@@ -230,6 +231,9 @@ func (h *runRoutes) findRun(job, id string) (history.Run, bool) {
 			return run, true
 		}
 	}
+	if run, ok := findOnHosts(h.history, job, id); ok {
+		return run, true
+	}
 	return h.archive.Run(job, id)
 }
 
@@ -240,14 +244,13 @@ func unknownRun(id string) error {
 // runRecord serves one run by its ID. The job need not exist any more, so that links stay valid.
 func (h *runRoutes) runRecord(w response, r *http.Request) error {
 	job, id := jobName(r), r.PathValue("id")
-	for _, run := range scopedRuns(h.local, h.history, true).runningOn(job) { // first, so that a run that ends now is found
-		if run.ID == id {
-			return w.json(api.RunRecord{Job: job, Status: api.RecordRunning, Time: run.StartedAt, Running: &run})
-		}
-	}
 	run, ok := h.findRun(job, id)
-	if !ok || run.Outcome == "" {
+	if !ok {
 		return unknownRun(id)
+	}
+	if run.Outcome == "" {
+		running := scopedRuns(h.local, h.history, true).apiRunning(run)
+		return w.json(api.RunRecord{Job: job, Status: api.RecordRunning, Time: running.StartedAt, Running: &running})
 	}
 	return w.json(apiRecord(history.Record{Run: &run}))
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -28,6 +27,7 @@ const (
 // pauseRoutes pause and resume jobs.
 type pauseRoutes struct {
 	local      localNode
+	catalog    catalog
 	dispatcher *scheduler.Dispatcher
 	history    History
 	peers      *peer.Client
@@ -43,6 +43,8 @@ func (h *pauseRoutes) pause(w response, r *http.Request) error {
 		return err
 	case clusterScope(r):
 		return h.replicatePause(w, r, p, false)
+	case h.local.otherNode(r) != "":
+		return w.result(apiPause(&p), h.forward(r, p, false))
 	}
 	answer := apiPause(&p)
 	err = h.dispatcher.PauseJob(p)
@@ -54,6 +56,25 @@ func (h *pauseRoutes) pause(w response, r *http.Request) error {
 	h.actions.record(r, pauseAction(p, false, h.local.name()), nil)
 	h.events.PauseChanged(p, false)
 	return w.json(answer)
+}
+
+// forward pauses a job on the other node that a request names, or resumes it there if over is true.
+func (h *pauseRoutes) forward(r *http.Request, p history.Pause, over bool) error {
+	node := h.local.otherNode(r)
+	if _, ok := h.catalog.find(r, p.Job); !ok {
+		return errNotFound
+	}
+	if err := h.local.checkConnected(node); err != nil {
+		return err
+	}
+	refusal, err := h.peers.PauseOn(r.Context(), node, p, over)
+	if err != nil {
+		err = unavailable(err.Error())
+	} else if refusal != "" {
+		err = conflict("node " + node + ": " + refusal)
+	}
+	h.actions.record(r, pauseAction(p, over, node), err)
+	return err
 }
 
 // newPause returns the pause that a request asks for.
@@ -76,7 +97,7 @@ func (h *pauseRoutes) pauseMatching(w response, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(h.local.config().Jobs, func(j *scheduler.Job) bool { return history.Match(pattern, j.Name) }) {
+	if !h.catalog.anyName(func(name string) bool { return history.Match(pattern, name) }) {
 		return bareError(http.StatusNotFound, "no job matches "+quoteName(pattern))
 	}
 	p, err := newPause(r, pattern)
@@ -108,7 +129,7 @@ func pausePattern(r *http.Request) (string, error) {
 
 // replicatePause pauses jobs on all nodes, or resumes them there if over is true.
 func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Pause, over bool) error {
-	_, known := h.dispatcher.Job(p.Job)
+	known := h.catalog.anyName(func(name string) bool { return name == p.Job })
 	if _, paused := h.history.Pause(p.Job); !p.Pattern && !known && !(over && paused) {
 		return errNotFound
 	}
@@ -151,6 +172,9 @@ func (h *pauseRoutes) resume(w response, r *http.Request) error {
 	end := history.Pause{Job: name, Since: time.Now().UTC().Round(0), By: tokenOf(r).name}
 	if clusterScope(r) {
 		return h.replicatePause(w, r, end, true)
+	}
+	if h.local.otherNode(r) != "" {
+		return w.result(struct{}{}, h.forward(r, end, true))
 	}
 	err := h.dispatcher.ResumeJob(name)
 	if errors.Is(err, scheduler.ErrPausedEverywhere) && h.local.config().Cluster == nil { // there are no other nodes

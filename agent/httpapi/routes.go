@@ -10,12 +10,13 @@ import (
 // routes lists every route of the API. Each group of routes gets only the components that it needs.
 func routes(c Config) router {
 	d, local, answers := c.Dispatcher, localNode{c.Node, c.Current, c.Cluster, c.Members}, newThrottle()
+	known := catalog{local, d, c.History}
 	actions := actionLog{c.Logger, c.Actions}
 	streams := streams{make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2)), c.Logger}
-	jobs := &jobRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, answers: answers, disputes: &disputes{local: local, peers: c.Peers}}
-	control := &controlRoutes{local: local, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
-	pauses := &pauseRoutes{local: local, dispatcher: d, history: c.History, peers: c.Peers, actions: actions, events: c.Events}
-	runs := &runRoutes{local: local, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}
+	jobs := &jobRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, answers: answers, disputes: &disputes{local: local, peers: c.Peers}}
+	control := &controlRoutes{local: local, catalog: known, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
+	pauses := &pauseRoutes{local: local, catalog: known, dispatcher: d, history: c.History, peers: c.Peers, actions: actions, events: c.Events}
+	runs := &runRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}
 	records := &archiveRoutes{archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger}
 	cluster := &clusterRoutes{local: local, drains: c.Drains, history: c.History, peers: c.Peers, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
 	members := &memberRoutes{local: local, actions: actions, ready: c.Ready, reload: c.Reload}
@@ -35,32 +36,32 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: pathReady, handler: node.readiness, limited: noJobs},
 		{method: http.MethodGet, pattern: "/status", handler: jobs.status, limited: filters},
 		{method: http.MethodGet, pattern: "/jobs", handler: scoped(jobs.jobs), limited: filters},
-		{method: http.MethodGet, pattern: "/jobs/{name}", handler: withScopedJob(d, jobs.job)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/next", handler: withJob(d, jobs.next)},
+		{method: http.MethodGet, pattern: "/jobs/{name}", handler: withScopedJob(known, jobs.job)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/next", handler: withJob(known, jobs.next)},
 		{method: http.MethodGet, pattern: "/runs", handler: records.allRuns, limited: filters},
 		{method: http.MethodGet, pattern: "/runs/summary", handler: records.runSummary, limited: filters},
 		{method: http.MethodGet, pattern: "/snapshot", handler: records.saveSnapshot, scope: scopeOperate, limited: refused},
 		{method: http.MethodPost, pattern: pathRestore, handler: records.restoreSnapshot, limited: refused},
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}", handler: runs.runRecord},
-		{method: http.MethodGet, pattern: "/jobs/{name}/runs", handler: withScopedJob(d, jobs.runs)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/output", handler: withJob(d, runs.output)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/runs", handler: withScopedJob(known, jobs.runs)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/output", handler: withJob(known, runs.output)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/logs", handler: runs.runLogs},
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}/output.txt", handler: runs.download},
-		{method: http.MethodGet, pattern: "/jobs/{name}/logs", handler: withScopedJob(d, runs.logs)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/why", handler: withScopedJob(d, jobs.why)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/logs", handler: withScopedJob(known, runs.logs)},
+		{method: http.MethodGet, pattern: "/jobs/{name}/why", handler: withScopedJob(known, jobs.why)},
 		{method: http.MethodGet, pattern: "/schedule/next", handler: jobs.preview, limited: filters},
 		{method: http.MethodGet, pattern: "/calendar.ics", handler: jobs.calendar, limited: filters},
 		{method: http.MethodGet, pattern: "/output", handler: runs.search, limited: filters},
 		{method: http.MethodPost, pattern: "/jobs/{name}/start", handler: control.start},
 		{method: http.MethodPost, pattern: "/jobs/{name}/firings/{at}/start", handler: wholeChain(d, control.startFiring)},
-		{method: http.MethodGet, pattern: "/jobs/{name}/chain", handler: jobs.chain, limited: filters},
-		{method: http.MethodPost, pattern: "/jobs/{name}/chain/start", handler: wholeChain(d, control.startChain), limited: filters},
-		{method: http.MethodPost, pattern: "/jobs/{name}/decision", handler: control.decision, scope: scopeApprove},
+		{method: http.MethodGet, pattern: "/jobs/{name}/chain", handler: known.notRemote(jobs.chain), limited: filters},
+		{method: http.MethodPost, pattern: "/jobs/{name}/chain/start", handler: known.notRemote(wholeChain(d, control.startChain)), limited: filters},
+		{method: http.MethodPost, pattern: "/jobs/{name}/decision", handler: known.notRemote(control.decision), scope: scopeApprove},
 		{method: http.MethodPost, pattern: "/dags/{name}/trigger", handler: alwaysJSON(wholeChain(d, control.startChain)), limited: filters},
 		{method: http.MethodPost, pattern: "/dags/{name}/runs/{key}/tasks/{id}/decision", handler: control.taskDecision, scope: scopeApprove, limited: filters},
-		{method: http.MethodPost, pattern: "/jobs/{name}/test-reports", handler: withJob(d, control.testReports)},
+		{method: http.MethodPost, pattern: "/jobs/{name}/test-reports", handler: known.notRemote(withJob(known, control.testReports))},
 		{method: http.MethodPost, pattern: "/jobs/{name}/cancel", handler: control.cancel},
-		{method: http.MethodPost, pattern: "/jobs/{name}/retries/cancel", handler: control.cancelRetries},
+		{method: http.MethodPost, pattern: "/jobs/{name}/retries/cancel", handler: known.notRemote(control.cancelRetries)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/pause", handler: scoped(pauses.pause)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/resume", handler: scoped(pauses.resume)},
 		{method: http.MethodPost, pattern: "/pause", handler: pauses.pauseMatching, limited: filters},
@@ -100,9 +101,9 @@ func routes(c Config) router {
 type jobHandler func(response, *http.Request, scheduler.JobStatus) error
 
 // withJob looks up the job that a request names, and answers 404 for an unknown name.
-func withJob(d *scheduler.Dispatcher, next jobHandler) handlerFunc {
+func withJob(known catalog, next jobHandler) handlerFunc {
 	return func(w response, r *http.Request) error {
-		job, ok := d.Job(jobName(r))
+		job, ok := known.find(r, jobName(r))
 		if !ok {
 			return errNotFound
 		}
@@ -111,8 +112,8 @@ func withJob(d *scheduler.Dispatcher, next jobHandler) handlerFunc {
 }
 
 // withScopedJob is withJob followed by scoped, so an unknown job is a 404 even with an invalid scope.
-func withScopedJob(d *scheduler.Dispatcher, next jobHandler) handlerFunc {
-	return withJob(d, func(w response, r *http.Request, job scheduler.JobStatus) error {
+func withScopedJob(known catalog, next jobHandler) handlerFunc {
+	return withJob(known, func(w response, r *http.Request, job scheduler.JobStatus) error {
 		return scoped(func(w response, r *http.Request) error { return next(w, r, job) })(w, r)
 	})
 }

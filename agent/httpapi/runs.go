@@ -19,10 +19,10 @@ import (
 type jobRuns struct {
 	History
 	cluster bool
+	node    string // the name of this one
+	alone   bool   // no cluster is configured
 
 	// The rest is set only with cluster scope.
-	node          string   // the name of this one
-	alone         bool     // no cluster is configured
 	outsiders     []string // see roster.Node.Outsiders
 	reachable     func(node string) bool
 	heartbeatLost func(history.Run) bool // see Cluster
@@ -33,7 +33,7 @@ type jobRuns struct {
 // scopedRuns returns the runs of this node or of the cluster.
 func scopedRuns(local localNode, records History, cluster bool) jobRuns {
 	if !cluster {
-		return jobRuns{History: records}
+		return jobRuns{History: records, node: local.name(), alone: local.config().Cluster == nil}
 	}
 	view, reached := local.view(), map[string]bool{local.name(): true}
 	if view != nil {
@@ -75,12 +75,14 @@ func (c jobRuns) runningOn(job string) []api.RunningRun {
 	if !c.cluster {
 		return nil
 	}
-	return each(c.Running(job), func(r history.Run) api.RunningRun {
-		return api.RunningRun{
-			ID: r.ID, Node: r.Node, StartedAt: api.At(r.StartedAt), Trigger: r.Trigger, Attempt: r.Attempt, By: r.By, Firing: api.At(r.Firing),
-			Unreachable: !c.reachable(r.Node) || c.heartbeatLost(r),
-		}
-	})
+	return each(c.Running(job), c.apiRunning)
+}
+
+func (c jobRuns) apiRunning(r history.Run) api.RunningRun {
+	return api.RunningRun{
+		ID: r.ID, Node: r.Node, StartedAt: api.At(r.StartedAt), Trigger: r.Trigger, Attempt: r.Attempt, By: r.By, Firing: api.At(r.Firing),
+		Unreachable: !c.reachable(r.Node) || c.heartbeatLost(r),
+	}
 }
 
 // addProblems adds missed firings and failures on any node to a job's entry. everywhere is true if
@@ -206,7 +208,7 @@ func apiClusterMissed(m history.Missed) api.Missed {
 
 func (h *jobRoutes) runs(w response, r *http.Request, job scheduler.JobStatus) error {
 	answer := api.Runs{Name: job.Job.Name}
-	answer.Runs, answer.Missed = scopedRuns(h.local, h.history, clusterScope(r)).recorded(answer.Name)
+	answer.Runs, answer.Missed = scopedRuns(h.local, h.history, clusterScope(r) || job.Host != "").of(job).recorded(answer.Name)
 	answer.Stats = answer.Sum()
 	return w.json(answer)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
@@ -22,10 +23,11 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	if p.err != nil {
 		return p.err
 	}
-	j, runs := job.Job, h.judgedRuns(r)
+	j, runs := job.Job, h.judgedRuns(r).of(job)
 	why := api.Why{Name: j.Name, Node: h.local.name(), Owed: apiOwed(job.Owed), Retry: apiRetry(job.Retry), Running: runs.runningOn(j.Name)}
+	why.Host, why.Delay = runs.hostOf(job), job.Delay.Seconds()
 	why.Runs, why.Missed = runs.recorded(j.Name)
-	for _, v := range withSkips(h.dispatcher.Decisions(j.Name), h.dispatcher.Skips(j.Name, h.skipNotes(j.Name, at)), at) {
+	for _, v := range h.decisions(job, at) {
 		d := apiDecision(v)
 		if runs.cluster {
 			d.Node = cmp.Or(v.Node, why.Node)
@@ -33,7 +35,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 		why.Decisions = append(why.Decisions, d)
 	}
 	if at.IsZero() {
-		why.Now = h.whyNow(job)
+		why.Now = h.whyNow(job, runs)
 		why.Health = apiJob(job, time.Now(), h.local.elects(), h.local.view(), runs).Health
 		return w.json(why)
 	}
@@ -62,6 +64,15 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 			Trigger: scheduler.TriggerSchedule, Outcome: scheduler.DecidedSkipped, Code: codeExcept, Reason: exceptReason(j, at)})}
 	}
 	return w.json(why)
+}
+
+// decisions returns this node's decisions on a job, with the stored skips. Of another host's job, only those are known.
+func (h *jobRoutes) decisions(job scheduler.JobStatus, at time.Time) []scheduler.Decided {
+	name, notes := job.Job.Name, h.skipNotes(job, at)
+	if job.Host != "" {
+		return withSkips(nil, scheduler.SkipsOn(job.Host, notes), at)
+	}
+	return withSkips(h.dispatcher.Decisions(name), h.dispatcher.Skips(name, notes), at)
 }
 
 // searchLimit is after how many records of other firings a search ends. It is well above how many firings can wait.
@@ -95,12 +106,16 @@ func ofFiring(r history.Record, at time.Time) bool {
 }
 
 // skipNotes returns the recent notes of a job's skips. For an older firing, it adds those that cover it.
-func (h *jobRoutes) skipNotes(job string, at time.Time) []history.Note {
-	notes := h.history.Notes(scheduler.SkipKind, job)
+func (h *jobRoutes) skipNotes(status scheduler.JobStatus, at time.Time) []history.Note {
+	job, records := status.Job.Name, h.history
+	if status.Host != "" {
+		records = records.Host(status.Host)
+	}
+	notes := records.Notes(scheduler.SkipKind, job)
 	if at.IsZero() || len(notes) > 0 && at.After(notes[0].At) { // several nodes can have one for the oldest firing
 		return notes
 	}
-	older, _ := h.archived(archive.Query{Job: job, Kind: scheduler.SkipKind, From: at}, func(r history.Record) bool { // after an error, only recent notes are shown
+	older, _ := h.archived(archive.Query{Job: job, Node: status.Host, Kind: scheduler.SkipKind, From: at}, func(r history.Record) bool { // after an error, only recent notes are shown
 		var skip scheduler.Skip
 		return json.Unmarshal(r.Note.Data, &skip) == nil && !cmp.Or(skip.First, r.Note.At).After(at)
 	})
@@ -114,11 +129,14 @@ func (h *jobRoutes) skipNotes(job string, at time.Time) []history.Note {
 
 // addArchived adds the records of a firing that are no longer among the recent ones.
 func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error {
-	q, missed := archive.Query{Job: why.Name, From: at}, apiClusterMissed
+	q, missed := archive.Query{Job: why.Name, Node: why.Host, From: at}, apiClusterMissed
 	if !cluster {
 		q.Node, missed = why.Node, apiMissed
 	}
-	records, err := h.archived(q, func(r history.Record) bool { return ofFiring(r, at) })
+	records, err := h.archived(q, func(r history.Record) bool {
+		ofOtherHost := r.Run != nil && r.Run.HostJob && r.Run.Node != why.Node || r.Missed != nil && r.Missed.HostJob && r.Missed.Node != why.Node
+		return ofFiring(r, at) && (why.Host != "" || !ofOtherHost)
+	})
 	for _, r := range records {
 		if r.Run != nil {
 			why.Runs = append(why.Runs, apiRun(*r.Run))
@@ -159,24 +177,30 @@ func withSkips(decisions, skips []scheduler.Decided, at time.Time) []scheduler.D
 
 // whyNow is the verdict on a firing that is due now. Other nodes can still deny the claim of
 // a Leader job.
-func (h *jobRoutes) whyNow(job scheduler.JobStatus) *api.WhyNow {
+func (h *jobRoutes) whyNow(job scheduler.JobStatus, runs jobRuns) *api.WhyNow {
 	skip := func(code, reason string) *api.WhyNow {
 		return &api.WhyNow{Action: election.Skip.String(), Code: code, Reason: reason}
 	}
 	j, now := job.Job, time.Now()
-	switch pause, paused := h.history.Pause(j.Name); {
+	switch {
 	case j.DisabledReason != "":
 		return skip(scheduler.CodeDisabled, j.DisabledReason+": the job is disabled")
 	case !j.Enabled:
 		return skip("disabled", "the job is disabled")
-	case len(j.After) == 0 && j.Schedule.Manual():
+	case len(j.After) == 0 && j.Schedule.Manual() && j.ScheduleText != hostjobs.UnknownSchedule:
 		return skip("on-request", "the job is never due: its schedule is manual, so it runs only on request")
 	case len(j.After) == 0 && j.Schedule.Excludes(now, j.Location):
 		return skip(codeExcept, exceptReason(j, now))
-	case paused && pause.Active(now):
-		return skip(scheduler.CodePaused, scheduler.PauseText(pause))
+	case job.Pause != nil:
+		return skip(scheduler.CodePaused, scheduler.PauseText(*job.Pause))
+	case job.Host != "" && !runs.reachable(job.Host):
+		return skip(election.CodeNoNode, "its host "+job.Host+" does not answer, and no other node runs it")
 	}
 	d := j.Decide(h.local.elects(), h.local.view())
+	if runs.hostOf(job) != "" {
+		d.Reason = "the job belongs to that host"
+		job.Running = job.Running || len(runs.runningOn(j.Name)) > 0
+	}
 	if d.Code == election.CodeNoNode {
 		d.Reason += "; a node whose jobs differ from the leader's does not count"
 	}

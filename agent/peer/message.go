@@ -16,6 +16,7 @@ type request struct {
 	Tail    *Tail            `json:"tail,omitempty"`    // what has a run printed since?
 	Output  *OutputQuery     `json:"output,omitempty"`  // as Tail, for the whole output
 	Run     *RunRequest      `json:"order,omitempty"`   // start or cancel a job
+	Pause   *nodePause       `json:"pause,omitempty"`   // pause or resume a job on that node alone
 	Records *relayedMessage  `json:"records,omitempty"` // its response is that of package replication, not a reply
 	Fleet   bool             `json:"fleet,omitempty"`   // what is the state of its jobs?
 	Loaded  bool             `json:"loaded,omitempty"`  // has its last reload failed?
@@ -30,6 +31,7 @@ type reply struct {
 	Tail        TailLines              `json:"tail,omitzero"`
 	Output      *OutputPage            `json:"output,omitempty"`
 	Start       *api.Start             `json:"start,omitempty"` // the result of request.Run
+	Pause       *pauseResult           `json:"pause,omitempty"`
 	Fleet       *gossip.FleetNode      `json:"fleet,omitempty"`
 	LoadFailed  bool                   `json:"load_failed,omitempty"`
 	Apply       *apply.Reply           `json:"apply,omitempty"`

@@ -7,6 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
@@ -17,7 +18,8 @@ type Server struct {
 	Archive      *archive.Archive
 	Apply        *apply.Node
 	IsWorker     func(node string) bool
-	ReloadFailed func() bool // reports whether the last reload has failed
+	ReloadFailed func() bool                      // reports whether the last reload has failed
+	PauseChanged func(p history.Pause, over bool) // is called after a request of another node
 }
 
 // Answer decodes a request, carries it out and encodes the reply. from is the node that has sent it, or "" if that is
@@ -55,6 +57,8 @@ func (s *Server) dispatch(q request) (reply, error) {
 		return reply{Output: &page}, err
 	case q.Run != nil:
 		return reply{Start: new(s.run(*q.Run))}, nil
+	case q.Pause != nil:
+		return reply{Pause: s.pause(*q.Pause)}, nil
 	case q.Fleet:
 		if nodes, ok := s.Cluster.Fleet(); ok {
 			return reply{Fleet: &nodes[0]}, nil

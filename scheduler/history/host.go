@@ -44,6 +44,9 @@ type Host struct {
 // Host returns the records of a node, which may be this one.
 func (h *DB) Host(node string) Host { return Host{h, node} }
 
+// Node returns the name of the node.
+func (h Host) Node() string { return h.node }
+
 // ClusterRuns returns the node's last n ended runs of a job, oldest first.
 func (h Host) ClusterRuns(job string, n int) []Run {
 	h.mu.RLock()

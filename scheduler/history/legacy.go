@@ -93,7 +93,6 @@ func importLegacy(tx *bolt.Tx) error {
 		bucket(tx, bucketValues).Put([]byte(legacyName), text))
 }
 
-
 // Legacy returns the progress of an old version that used the file, or nil. It must not be changed.
 func (v *Values) Legacy() *Legacy {
 	v.mu.Lock()

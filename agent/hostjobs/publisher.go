@@ -1,0 +1,98 @@
+package hostjobs
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+const (
+	// checkEvery is how often the notes are compared with the jobs.
+	checkEvery = 10 * time.Second
+	// renewAfter is when an unchanged note is repeated, because the history drops old ones.
+	renewAfter = 24 * time.Hour
+)
+
+// Publisher keeps the notes on this host's own jobs up to date. Its methods are safe for concurrent use.
+type Publisher struct {
+	Node    func() string
+	History *history.DB
+	Status  func(job string) (scheduler.JobStatus, bool)
+	Logger  hclog.Logger
+
+	mu      sync.Mutex
+	own     map[string]bool // the names of the jobs
+	timer   *time.Timer     // nil before Apply
+	stopped bool
+}
+
+// Apply publishes the host's own jobs among those that have just been put into effect, until Stop.
+func (p *Publisher) Apply(jobs []*scheduler.Job) {
+	p.mu.Lock()
+	p.own = make(map[string]bool)
+	for _, j := range jobs {
+		if j.Local {
+			p.own[j.Name] = true
+		}
+	}
+	if p.timer == nil {
+		p.timer = time.AfterFunc(checkEvery, p.publish)
+	}
+	p.mu.Unlock()
+	p.publish()
+}
+
+// Stop ends the updates. The notes stay, so that other nodes still show the jobs.
+func (p *Publisher) Stop(context.Context) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stopped = true
+	if p.timer != nil {
+		p.timer.Stop()
+	}
+	return nil
+}
+
+func (p *Publisher) publish() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.stopped {
+		return
+	}
+	now := time.Now()
+	for name := range p.own {
+		if status, ok := p.Status(name); ok {
+			data, _ := json.Marshal(summaryOf(status, now)) // it has only text, numbers and times
+			p.write(name, data, now)
+		}
+	}
+	// This includes the jobs of a lost data directory, once other nodes have sent their notes back.
+	for _, known := range p.History.HostJobs() {
+		if known.Node == p.Node() && !p.own[known.Job] {
+			p.write(known.Job, nil, now)
+		}
+	}
+	p.timer.Reset(checkEvery)
+}
+
+// write adds a note, unless the newest one says the same. data is nil for a job that is gone.
+func (p *Publisher) write(job string, data []byte, now time.Time) {
+	newest, noted := newestNote(p.History.Host(p.Node()), job)
+	fresh := data == nil || now.Sub(newest.At) < renewAfter
+	if noted && fresh && bytes.Equal(newest.Data, data) {
+		return
+	}
+	at := timing.Later(now, newest.At.Add(time.Millisecond))
+	err := p.History.AddNote(history.Note{Kind: noteKind, Job: job, Node: p.Node(), HostJob: true, At: at, Data: data})
+	if err != nil {
+		p.Logger.Warn("cannot show a job to other nodes", "job", job, "error", err)
+	}
+}

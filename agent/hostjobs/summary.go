@@ -1,0 +1,126 @@
+// Package hostjobs shows the jobs that belong to one host, its Local jobs and crontab entries, to the other nodes.
+//
+// The host's [Publisher] writes a note for each job into the history, which all backends share. Other nodes read the
+// notes with [Find], so they need no connection to the host, and it may be down. A note has no command and no
+// variable. No decision to start a job depends on it.
+package hostjobs
+
+import (
+	"encoding/json"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/schedule"
+)
+
+// noteKind is the history.Note.Kind of a summary. A note without data says that the host no longer has the job.
+const noteKind = "host-job"
+
+// UnknownSchedule is the ScheduleText of a job of which only runs are known.
+const UnknownSchedule = "unknown"
+
+// maxDescription is in bytes. A lease store does not share large notes.
+const maxDescription = 300
+
+// summary is what other nodes learn about a job. Its JSON form is stored.
+type summary struct {
+	Text     string         `json:"text"`     // the schedule as configured
+	Schedule schedule.Saved `json:"schedule"` // without the excepted dates, which are too large
+	// Resumes is the next firing, if excepted dates come before it.
+	Resumes time.Time     `json:"resumes,omitzero"`
+	Zone    string        `json:"zone,omitempty"`
+	Delay   time.Duration `json:"delay,omitempty"`
+
+	Description   string                      `json:"description,omitempty"`
+	After         []string                    `json:"after,omitempty"`
+	Concurrency   scheduler.ConcurrencyPolicy `json:"concurrency"`
+	Disabled      bool                        `json:"disabled,omitempty"`
+	Chained       bool                        `json:"chained,omitempty"`
+	Approval      bool                        `json:"approval,omitempty"`
+	Crontab       bool                        `json:"crontab,omitempty"`
+	CaptureStdout bool                        `json:"stdout,omitempty"`
+	CaptureStderr bool                        `json:"stderr,omitempty"`
+
+	// These are as in scheduler.JobStatus. The other records do not show them.
+	Late     []string            `json:"late,omitempty"`
+	Blocked  bool                `json:"blocked,omitempty"`
+	Awaiting []scheduler.Awaited `json:"awaiting,omitempty"` // only the oldest
+}
+
+func summaryOf(status scheduler.JobStatus, now time.Time) summary {
+	j := status.Job
+	plain := j.Schedule.Plain()
+	s := summary{
+		Text: j.ScheduleText, Schedule: plain.Save(), Zone: j.Timezone, Delay: status.Delay,
+		Description: j.Description, After: j.After, Concurrency: j.ConcurrencyPolicy, Disabled: !j.Enabled,
+		Chained: status.Chained, Approval: j.Approval, Crontab: j.Crontab != nil,
+		CaptureStdout: j.CaptureStdout, CaptureStderr: j.CaptureStderr,
+		Late: status.Late, Blocked: status.Blocked, Awaiting: status.Awaiting[:min(1, len(status.Awaiting))],
+	}
+	if len(s.Description) > maxDescription {
+		s.Description = strings.ToValidUTF8(s.Description[:maxDescription], "") + " …"
+	}
+	from := now.Add(-s.Delay)
+	if next := j.Schedule.Next(from, j.Location); !next.Equal(plain.Next(from, j.Location)) {
+		s.Resumes = next
+	}
+	return s
+}
+
+// Find describes the job of a host, as far as the history knows it. It reports whether the host has the job.
+func Find(host history.Host, name string, now time.Time) (scheduler.JobStatus, bool) {
+	s := summary{Text: UnknownSchedule, CaptureStdout: true, CaptureStderr: true}
+	note, noted := newestNote(host, name)
+	if noted && json.Unmarshal(note.Data, &s) != nil {
+		return scheduler.JobStatus{}, false
+	}
+	if !noted { // a lease store may have dropped the note before this node has read it
+		last := host.ClusterRuns(name, 1)
+		if len(last) == 0 || !last[0].HostJob {
+			return scheduler.JobStatus{}, false
+		}
+	}
+	job := s.job(name)
+	status := scheduler.JobStatus{
+		Job: job, Host: host.Node(), Delay: s.Delay, Chained: s.Chained, Late: s.Late, Blocked: s.Blocked, Awaiting: s.Awaiting,
+	}
+	if len(s.After) == 0 {
+		status.NextAt = timing.Later(job.Schedule.Next(now.Add(-s.Delay), job.Location), s.Resumes)
+	}
+	return status, true
+}
+
+// job returns a job that can be shown, but not run. It has no firings if this node cannot compute them.
+func (s summary) job(name string) *scheduler.Job {
+	j := &scheduler.Job{
+		Name: name, Local: true, ClusterPolicy: election.EveryNode, Enabled: !s.Disabled, Description: s.Description,
+		ScheduleText: s.Text, Timezone: s.Zone, UTC: s.Zone == "UTC", After: s.After, Approval: s.Approval,
+		ConcurrencyPolicy: s.Concurrency, CaptureStdout: s.CaptureStdout, CaptureStderr: s.CaptureStderr,
+	}
+	if s.Crontab {
+		j.Crontab = &scheduler.Crontab{}
+	}
+	var badZone, badSchedule error
+	j.Location = time.Local // the best guess for a zone without a name
+	if s.Zone != "" {
+		j.Location, badZone = time.LoadLocation(s.Zone)
+	}
+	j.Schedule, badSchedule = s.Schedule.Restore()
+	if badZone != nil || badSchedule != nil {
+		j.Location = time.UTC
+		j.Schedule, _ = schedule.Parse("manual", schedule.DayMatchAnd) // a valid constant
+	}
+	return j
+}
+
+func newestNote(host history.Host, job string) (history.Note, bool) {
+	notes := host.Notes(noteKind, job)
+	if len(notes) == 0 {
+		return history.Note{}, false
+	}
+	return notes[len(notes)-1], true
+}
