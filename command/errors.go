@@ -104,8 +104,7 @@ func (c *command) explain(err error) *failure {
 	case response.StatusCode == http.StatusUnauthorized:
 		return failf("the agent does not accept this token").withHint("check %s or -token", envToken)
 	case response.StatusCode == http.StatusNotFound && c.job != "":
-		jobs, _ := c.client.Jobs(context.Background()) // only for the suggestion
-		return failf("the agent has no job %q%s", c.job, didYouMean(c.job, jobNames(jobs))).withHint("yacron2 job list shows all jobs")
+		return c.unknownJob(context.Background())
 	}
 	return failf("request failed: %s", response.Message())
 }

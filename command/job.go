@@ -38,10 +38,10 @@ func printJobs(e Env, jobs []api.Job) {
 		if !j.Enabled {
 			disabled++
 		}
-		rows[i] = []string{j.Name, j.Schedule, zoneText(&j), stateText(&j, e.Now()), runText(j.LastRun, e.Now()), problemsText(j.Health), j.ClusterPolicy, ownerText(&j, "-")}
+		rows[i] = []string{j.Name, j.Host, j.Schedule, zoneText(&j), stateText(&j, e.Now()), runText(j.LastRun, e.Now()), problemsText(j.Health), policyText(&j), ownerText(&j, "-")}
 	}
 	e.printf("%s, %d running, %d disabled\n\n", count(len(jobs), "job"), running, disabled)
-	table(e.Stdout, []string{"JOB", "SCHEDULE", "ZONE", "STATE", "LAST RUN", "PROBLEM", "POLICY", "OWNER"}, rows, "PROBLEM", "POLICY", "OWNER")
+	table(e.Stdout, []string{"JOB", "HOST", "SCHEDULE", "ZONE", "STATE", "LAST RUN", "PROBLEM", "POLICY", "OWNER"}, rows, "HOST", "PROBLEM", "POLICY", "OWNER")
 }
 
 func jobShowCommand(c *command) action {
@@ -51,17 +51,17 @@ Shows a job with its current runs and latest result on all nodes. With
 only with -cluster.`)
 	c.clusterFlag()
 	c.formatFlag()
-	return func(ctx context.Context) error {
+	return c.withHostFlag(func(ctx context.Context) error {
 		job, err := queryScoped(c, func(a *api.Client) (api.Job, error) { return a.Job(ctx, c.job) })
 		return c.show(&job, err, func() { printJob(c.Env, &job) })
-	}
+	})
 }
 
 func printJob(e Env, job *api.Job) {
 	rows := append([][2]string{
 		{"Job", job.Name},
 		{"Schedule", job.Schedule + textIf(len(job.After) == 0, " in zone "+zoneText(job))},
-		{"Command", job.Command},
+		{"Command", cmp.Or(job.Command, textIf(job.Remote, "(only its host shows it)"))},
 		{"Captures", cmp.Or(join(", ", textIf(job.CaptureStdout, "standard output"), textIf(job.CaptureStderr, "standard error")), "nothing")},
 		{"State", stateText(job, e.Now())},
 	}, each(job.RunningOn, runningRow)...)
@@ -93,7 +93,9 @@ func printJob(e Env, job *api.Job) {
 	default:
 		add("Owed", owedText(job.Owed))
 	}
-	add("Policy", job.ClusterPolicy)
+	add("Policy", policyText(job))
+	add("Host", job.Host)
+	add("Splay", delayText(job.Delay, job.Host))
 	add("Waiting", textIf(job.Owed == nil, job.Waiting))
 	add("Uses", strings.Join(job.Uses, ", "))
 	add("Nodes", strings.Join(job.Nodes, ", "))
@@ -118,9 +120,17 @@ Exit codes: 0 cancelled, 1 nothing to cancel or the request failed, 2 invalid us
 	node := c.flags.String("node", "", "Cancel the runs on this `NODE`, or on all.")
 	retries := c.flags.Bool("retries", false, "Only drop the retries that are pending. The job need not be running.")
 	return func(ctx context.Context) error {
-		switch {
-		case *retries && *node != "":
+		if *retries && *node != "" {
 			return usagef("-retries cannot be combined with -node")
+		}
+		if !*retries && *node != allNodes {
+			chosen, err := c.chooseNode(ctx, *node)
+			if err != nil {
+				return err
+			}
+			*node = chosen
+		}
+		switch {
 		case *retries:
 			return c.confirm("Cancelled the pending retries of", c.orTooOld(ctx, c.client.CancelRetries(ctx, c.job), "cancel retries"))
 		case *node == "":
@@ -139,7 +149,7 @@ Exit codes: 0 cancelled, 1 nothing to cancel or the request failed, 2 invalid us
 			if err := checkMember(&cluster); err != nil {
 				return err
 			}
-			nodes, err := c.runningNodes(ctx)
+			nodes, err := c.runningAnywhere(ctx)
 			if err == nil && len(nodes) == 0 {
 				err = failf("%s is not running on any node", c.job)
 			}
@@ -159,6 +169,15 @@ func (c *command) runningNodes(ctx context.Context) ([]string, error) {
 	nodes := each(job.RunningOn, func(r api.RunningRun) string { return r.Node })
 	slices.Sort(nodes)
 	return slices.Compact(nodes), err
+}
+
+// runningAnywhere is runningNodes, and covers all hosts that have their own job of that name.
+func (c *command) runningAnywhere(ctx context.Context) ([]string, error) {
+	jobs := c.namesakes(ctx, "")
+	if len(hostsOf(jobs)) == 0 {
+		return c.runningNodes(ctx)
+	}
+	return hostsOf(slices.DeleteFunc(jobs, func(j api.Job) bool { return !j.Running })), nil
 }
 
 func (c *command) cancelOn(ctx context.Context, node string) error {

@@ -18,7 +18,7 @@ with their reasons. With -format=json, prints the response of GET
 	n := c.flags.Int("n", 10, "List the latest `COUNT` runs and missed firings, 10 by default, and 50 in JSON.")
 	c.clusterFlag()
 	c.formatFlag()
-	return func(ctx context.Context) error {
+	return c.withHostFlag(func(ctx context.Context) error {
 		if *n < 1 {
 			return usagef("-n=%d: must be a number above 0", *n)
 		}
@@ -39,7 +39,7 @@ with their reasons. With -format=json, prints the response of GET
 			printRuns(c.Env, runs.Runs)
 			printMissed(c.Env, runs.Missed)
 		})
-	}
+	})
 }
 
 // recentRecords is how many runs, and how many missed firings, GET /jobs/JOB/runs has at most.
@@ -48,7 +48,9 @@ const recentRecords = 50
 // addOlder replaces the recent runs and missed firings of the job with up to n of each from the whole history.
 func (c *command) addOlder(ctx context.Context, recent *api.Runs, n int) error {
 	all, q := api.Runs{Name: recent.Name}, api.RunQuery{Job: c.job, Limit: runsPerPage}
-	if c.nodeOnly() {
+	job, _ := c.client.Job(ctx, c.job) // the next request reports the error
+	q.Node = job.Host
+	if c.nodeOnly() && job.Host == "" {
 		why, err := c.client.Why(ctx, c.job, time.Time{})
 		if q.Node = why.Node; err != nil {
 			return err

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -13,7 +14,7 @@ import (
 // jobLogs holds the options of `job logs`.
 type jobLogs struct {
 	*command
-	run                 string
+	run, node           string
 	failed, follow, raw bool
 }
 
@@ -33,6 +34,7 @@ the output cannot be asked, 2 invalid usage.`)
 	c.flags.BoolVar(&c.failed, "failed", false, "Print the whole output of the newest run that failed.")
 	c.flags.BoolVar(&c.follow, "f", false, "Follow the output until the run ends.")
 	c.flags.BoolVar(&c.raw, "raw", false, "Pass control sequences, such as colours, to the terminal.")
+	c.flags.StringVar(&c.node, "node", "", "Look only at the runs on this `NODE`. Needed if several hosts have their own job of that name.")
 	c.clusterFlag()
 	return func(ctx context.Context) (err error) {
 		switch hasRun := c.flags.given("run"); {
@@ -40,7 +42,13 @@ the output cannot be asked, 2 invalid usage.`)
 			return usagef("-run and -failed exclude each other")
 		case hasRun && c.run == "":
 			return usagef("-run needs the ID of a run")
-		case c.failed:
+		case !hasRun: // an ID identifies the run on any host
+			c.node, err = c.chooseNodeStrictly(ctx, c.node)
+			if err != nil {
+				return err
+			}
+		}
+		if c.failed {
 			if c.run, err = c.newestFailure(ctx); err != nil {
 				return err
 			}
@@ -62,7 +70,8 @@ func (c *jobLogs) newestFailure(ctx context.Context) (string, error) {
 	if c.cluster != nil && !*c.cluster {
 		return "", usagef("-failed covers all nodes: leave out -cluster=false")
 	}
-	failures, err := recordsOf(ctx, c.client, api.RunQuery{Job: c.job, Status: []string{api.OutcomeFailure}}, 1)
+	job, _ := c.client.Job(ctx, c.job) // it may have been removed
+	failures, err := recordsOf(ctx, c.client, api.RunQuery{Job: c.job, Node: cmp.Or(c.node, job.Host), Status: []string{api.OutcomeFailure}}, 1)
 	if err != nil {
 		return "", ifNotFound(err, failf("the agent at %s is too old for -failed", c.client.Address()))
 	}
@@ -109,7 +118,7 @@ func (c *jobLogs) printLatest(ctx context.Context) error {
 	case err != nil:
 		return err
 	case end.Reason == api.LogEndNoOutput:
-		c.hintf("%s has not run at %s yet", c.job, c.client.Address())
+		c.hintf("%s has not run %s yet", c.job, c.placeText(c.node))
 	case end.Node != "" && end.Reason == api.LogEndRunning:
 		c.hintf("%s is running on node %s", c.job, end.Node)
 	case end.Node != "":
@@ -124,7 +133,7 @@ func (c *jobLogs) followRunning(ctx context.Context) (followed bool, err error) 
 		return false, nil
 	}
 	job, _ := c.client.AllNodes().Job(ctx, c.job) // the next request reports the error
-	running := slices.DeleteFunc(job.RunningOn, func(r api.RunningRun) bool { return r.Unreachable })
+	running := slices.DeleteFunc(job.RunningOn, func(r api.RunningRun) bool { return r.Unreachable || c.node != "" && r.Node != c.node })
 	if len(running) == 0 {
 		return false, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,6 +21,7 @@ const maxPause = 30 * 24 * time.Hour
 type pauseTarget struct {
 	match      string // pattern of job names; "": the job in the arguments
 	everywhere bool
+	node       string // "": the connected one
 }
 
 func pauseFlags(flags flagSet) *pauseTarget {
@@ -31,7 +33,33 @@ func pauseFlags(flags flagSet) *pauseTarget {
 	})
 	flags.StringVar(&t.match, "match", "", "All jobs whose names match the `PATTERN`, on all nodes; * stands for any text.")
 	flags.toggle("cluster", "Apply to all nodes, including those that are down and return later.", func(on bool) { t.everywhere = on })
+	flags.StringVar(&t.node, "node", "", "Apply to this `NODE` only. Needed if several hosts have their own job of that name.")
 	return t
+}
+
+// locate points the client to the node that has the selected job.
+func (t *pauseTarget) locate(ctx context.Context, c *command) (err error) {
+	switch {
+	case t.node != "" && (t.everywhere || t.match != ""):
+		return usagef("-node cannot be combined with -cluster, -all or -match")
+	case t.match != "":
+	case !t.everywhere:
+		t.node, err = c.chooseNodeStrictly(ctx, t.node)
+	default: // the pause covers all jobs of that name, so any host that has one will do
+		if jobs := c.namesakes(ctx, ""); len(jobs) > 0 {
+			c.client = c.client.OnNode(jobs[0].Host)
+		}
+	}
+	return err
+}
+
+// warnOtherNodes warns if a job that the nodes share was paused on only one of them.
+func (t *pauseTarget) warnOtherNodes(ctx context.Context, c *command) {
+	cluster, _ := c.client.Cluster(ctx) // the job is paused in any case
+	job, _ := c.client.Job(ctx, c.job)
+	if cluster.Enabled && job.Host == "" {
+		c.warnf("the other nodes are not paused, only %s: add -cluster to pause the job on all nodes", cmp.Or(t.node, cluster.NodeName))
+	}
 }
 
 // describe names the selected jobs. Either the options or the arguments must select them.
@@ -82,6 +110,9 @@ Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`)
 				return usagef("-until=%s: must be within the next 30 days", until.Format(time.RFC3339))
 			}
 		}
+		if err := target.locate(ctx, c); err != nil {
+			return err
+		}
 		request := api.PauseRequest{Seconds: new(length.Seconds()), Note: *note, By: cmp.Or(*by, c.Getenv("USER"))}
 		var result api.ClusterPause
 		switch {
@@ -91,21 +122,21 @@ Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`)
 			result, err = c.client.PauseAll(ctx, c.job, request)
 		default:
 			pause, err := c.client.Pause(ctx, c.job, request)
-			if cluster, _ := c.client.Cluster(ctx); err == nil && cluster.Enabled { // only for the warning
-				defer c.warnf("the other nodes are not paused, only %s: add -cluster to pause the job on all nodes", cluster.NodeName)
+			if err == nil {
+				defer target.warnOtherNodes(ctx, c)
 			}
 			return c.show(pause, err, func() {
-				c.printf("Paused %s at %s until %s.\n", plain(c.job), c.client.Address(), instantText(pause.Until))
+				c.printf("Paused %s %s until %s.\n", plain(c.job), c.placeText(target.node), instantText(pause.Until))
 				if pause.Warning != "" {
 					c.warnf("%s", pause.Warning)
 				}
-				c.explainPause(ctx)
+				c.explainPause(ctx, target.node)
 			})
 		}
 		return c.show(result, err, func() {
 			c.printf("Paused %s %s until %s.\n", jobs, reachText(result.Unreached), instantText(result.Pause.Until))
 			if target.match == "" {
-				c.explainPause(ctx)
+				c.explainPause(ctx, "")
 			} else {
 				c.explainPausedSteps(ctx, target.match)
 			}
@@ -115,8 +146,11 @@ Exit codes: 0 paused, 1 the request failed, 2 invalid usage.`)
 }
 
 // explainPause says if a job still runs despite its pause, and what a pause does to a step of a chain.
-func (c *command) explainPause(ctx context.Context) {
+func (c *command) explainPause(ctx context.Context, node string) {
 	job, err := c.client.AllNodes().Job(ctx, c.job)
+	if job.Health != nil { // the agent may not have heard of that node's pause yet
+		job.Health.RunsOn = slices.DeleteFunc(job.Health.RunsOn, func(runner string) bool { return runner == node })
+	}
 	switch {
 	case err != nil: // the job is paused in any case
 	case job.Health != nil && len(job.Health.RunsOn) > 0:
@@ -164,6 +198,9 @@ not paused, 2 invalid usage.`)
 	target := pauseFlags(c.flags)
 	return func(ctx context.Context) error {
 		jobs, err := target.describe(c)
+		if err == nil {
+			err = target.locate(ctx, c)
+		}
 		var result api.ClusterPause
 		switch {
 		case err != nil:
@@ -171,6 +208,8 @@ not paused, 2 invalid usage.`)
 			result, err = c.client.ResumeMatching(ctx, target.match)
 		case target.everywhere:
 			result, err = c.client.ResumeAll(ctx, c.job)
+		case target.node != "":
+			return c.show(nil, c.client.Resume(ctx, c.job), func() { c.printf("Resumed %s %s.\n", jobs, c.placeText(target.node)) })
 		default:
 			return c.resumeHere(ctx)
 		}
@@ -222,7 +261,7 @@ func (c *command) printRemainingPauses(ctx context.Context, pattern, selected, w
 			continue
 		}
 		paused++
-		if end := health.Resume(j.Name, pause); !listed[end] {
+		if end := health.ResumeJob(&j, pause); !listed[end] {
 			listed[end] = true
 			rows = append(rows, []string{cmp.Or(pause.Match, j.Name) + prefixed(" on ", pausedNodes(&j)), instantText(pause.Until), string(pause.By), end})
 		}

@@ -66,10 +66,17 @@ func (c *jobRun) execute(ctx context.Context) error {
 		return usagef("-to needs -from")
 	case c.again && !at && !from:
 		return usagef("-again needs -at or -from")
-	case c.node != "" && (at || from):
+	case c.node != "" && (at || from) && !slices.Contains(hostsOf(c.namesakes(ctx, c.node)), c.node):
 		return usagef("-node cannot be combined with -at or -from")
 	case c.wait && from:
 		return usagef("-from already waits for each run: omit -wait")
+	}
+	if c.node != allNodes {
+		node, err := c.chooseNode(ctx, c.node)
+		if err != nil {
+			return err
+		}
+		c.node = node
 	}
 	switch err := c.checkParameters(ctx, c.set, at || from); {
 	case err != nil:
@@ -120,27 +127,12 @@ func checkMember(cluster *api.Cluster) error {
 
 // runOnAll starts the job at once on every node on which it may run.
 func (c *jobRun) runOnAll(ctx context.Context) error {
-	job, err := c.client.Job(ctx, c.job)
+	nodes, err := c.allowedNodes(ctx)
 	if err != nil {
 		return err
-	}
-	cluster, err := c.client.Cluster(ctx)
-	if err != nil {
-		return err
-	}
-	if err := checkMember(&cluster); err != nil {
-		return err
-	}
-	nodes, err := matchingNodes(&cluster, job.Nodes)
-	if err != nil {
-		return err
-	}
-	if len(nodes) > 1 && job.ConcurrencyPolicy == "Forbid" && job.ClusterPolicy != "" && job.ClusterPolicy != string(election.EveryNode) {
-		return failf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", job.Name).
-			withHint("specify one node, or set the job's clusterPolicy to EveryNode")
 	}
 	starts, errs := make([]api.Start, len(nodes)), make([]error, len(nodes))
-	lists.Parallel(nodes, func(i int, node string) { starts[i], errs[i] = c.client.StartWith(ctx, job.Name, node, c.set) })
+	lists.Parallel(nodes, func(i int, node string) { starts[i], errs[i] = c.client.StartWith(ctx, c.job, node, c.set) })
 	code := exitOK
 	var running []api.Start
 	for i, start := range starts {
@@ -160,6 +152,33 @@ func (c *jobRun) runOnAll(ctx context.Context) error {
 		code = max(code, c.await(ctx, running...))
 	}
 	return exitCode(code)
+}
+
+// allowedNodes returns the nodes on which -node all starts the job.
+func (c *jobRun) allowedNodes(ctx context.Context) ([]string, error) {
+	if hosts := hostsOf(c.namesakes(ctx, "")); len(hosts) > 0 {
+		return hosts, nil
+	}
+	job, err := c.client.Job(ctx, c.job)
+	if err != nil {
+		return nil, err
+	}
+	cluster, err := c.client.Cluster(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkMember(&cluster); err != nil {
+		return nil, err
+	}
+	nodes, err := matchingNodes(&cluster, job.Nodes)
+	if err != nil {
+		return nil, err
+	}
+	if len(nodes) > 1 && job.ConcurrencyPolicy == "Forbid" && job.ClusterPolicy != "" && job.ClusterPolicy != string(election.EveryNode) {
+		return nil, failf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", job.Name).
+			withHint("specify one node, or set the job's clusterPolicy to EveryNode")
+	}
+	return nodes, nil
 }
 
 // matchingNodes returns the nodes that a job may run on. One that has never answered is named by its address.

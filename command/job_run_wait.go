@@ -173,7 +173,7 @@ func (c *jobRun) waitForRun(ctx context.Context, start api.Start, take func(api.
 		return nil, fmt.Errorf("node %s is not responding: the result of run %s is unknown", start.Node, start.RunID)
 	}
 	for since := time.Now(); time.Since(since) < recordTimeout; {
-		runs, err := c.client.AllNodes().Runs(ctx, c.job)
+		runs, err := c.client.AllNodes().OnNode(start.Node).Runs(ctx, c.job)
 		if err != nil {
 			return nil, err
 		}

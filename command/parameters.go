@@ -28,7 +28,7 @@ func (c *command) checkParameters(ctx context.Context, set map[string]string, in
 	started = slices.DeleteFunc(started, func(name string) bool { return name == chain.DAG })
 	if !slices.ContainsFunc(started, func(name string) bool {
 		job, err := c.client.Job(ctx, name)
-		return err != nil || len(job.Parameters) > 0
+		return err != nil || job.Remote || len(job.Parameters) > 0
 	}) {
 		return failf("%s has no parameters", c.job)
 	}

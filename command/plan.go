@@ -109,6 +109,7 @@ type plan struct {
 	Changed int         `json:"changed"`
 	Removed int         `json:"removed"`
 	Jobs    []jobChange `json:"jobs"` // by name
+	Moved   []jobMove   `json:"moved,omitempty"`
 	// Uncompared counts the secrets that both sides have, and that the token may not compare.
 	Uncompared int `json:"uncompared,omitempty"`
 }
@@ -165,11 +166,13 @@ func compareJobs(current *api.Definitions, jobs []config.Definition) plan {
 	for _, d := range current.Jobs {
 		gone[d.Name] = d
 	}
+	chains := chainNames(jobs)
+	p.Moved = movesOf(current, chains)
 	staying := map[string]bool{} // chains
 	for _, d := range jobs {
 		before, known := gone[d.Job.Name]
 		delete(gone, d.Job.Name)
-		staying[before.Chain] = true
+		staying[chains[d.Job.Name]] = true
 		after := httpapi.Describe(d, current.Now.Time, current.Salt, true)
 		change := jobChange{Name: after.Name, Action: actionChange, Keys: p.compareKeys(before.Values, after.Values)}
 		if !slices.EqualFunc(before.Next, after.Next, func(a, b api.Instant) bool { return a.Equal(b.Time) }) {
@@ -261,12 +264,10 @@ func printPlan(e Env, p plan) {
 		default:
 			e.printf("    next firings: %s\n               -> %s\n", before, after)
 		}
-		if w := j.Dropped; w != (api.Work{}) {
-			e.printf("    DROPS %s\n", join(", ", textIf(w.Backlog > 0, "a backlog of "+count(int(w.Backlog), "firing")),
-				textIf(w.Retries > 0, count(w.Retries, "pending retry attempt")), textIf(w.Rounds > 0, "its work in "+count(w.Rounds, "open round"))))
-		}
+		printDropped(e, j.Dropped)
 		e.printf("\n")
 	}
+	printMoves(e, p.Moved)
 	e.printf("Plan: %d to add, %d to change, %d to remove.\n", p.Added, p.Changed, p.Removed)
 }
 

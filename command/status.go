@@ -78,6 +78,7 @@ type overall struct {
 // jobNote says why status lists a job.
 type jobNote struct {
 	Job     string `json:"job"`
+	Host    string `json:"host,omitempty"` // as in api.Job
 	Detail  string `json:"detail"`
 	Chain   bool   `json:"in_chain,omitempty"`
 	Command string `json:"command"` // that ends the condition
@@ -96,6 +97,12 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		jobs, jobsErr = client.Jobs(ctx)
 	}
 	s := &overall{Cluster: &cluster, Troubles: clusterTroubles(&cluster)}
+	if len(s.Troubles) > 0 {
+		differences, _ := client.Differences(ctx) // the other advice is of use without it
+		if text := lackedJobsAdvice(differences); text != "" {
+			s.Troubles = append(s.Troubles, text)
+		}
+	}
 	node, nodeErr := client.Node(ctx)
 	if s.Node = &node; api.StatusOf(nodeErr) == http.StatusNotFound {
 		s.Node, nodeErr = nil, nil
@@ -217,7 +224,7 @@ func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 		health := healthOf(&j, chained[j.Name])
 		for _, list := range s.lists() {
 			if c := health.Condition(list.kind); c != nil {
-				note := jobNote{Job: j.Name, Detail: conditionText(*c, now), Chain: chained[j.Name], Command: c.Command, repair: repairText(*c)}
+				note := jobNote{Job: j.Name, Host: j.Host, Detail: conditionText(*c, now), Chain: chained[j.Name], Command: c.Command, repair: repairText(*c)}
 				*list.notes = append(*list.notes, note)
 			}
 		}
@@ -261,7 +268,7 @@ func (c *command) printStatus(s *overall) {
 func (c *command) printRepairs(s *overall) {
 	var lines []string
 	if problems := s.problems(); len(problems) > 0 {
-		lines = append(lines, "Ask next: "+shellJoin("yacron2", "why", problems[0].Job))
+		lines = append(lines, "Ask next: "+shellJoin("yacron2", "why", problems[0].Job)+textIf(problems[0].Host != "", " -node "+shellJoin(problems[0].Host)))
 	}
 	for _, list := range s.lists() {
 		limit := len(lines) + listedNotes
@@ -300,7 +307,7 @@ func noteRows(state string, notes []jobNote) (rows [][]string) {
 		if jobs[n.Detail] == nil {
 			details = append(details, n.Detail)
 		}
-		jobs[n.Detail] = append(jobs[n.Detail], n.Job)
+		jobs[n.Detail] = append(jobs[n.Detail], n.Job+prefixed(" on ", n.Host))
 	}
 	left := len(notes)
 	for _, detail := range details[:min(len(details), listedNotes)] {

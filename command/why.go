@@ -28,7 +28,7 @@ Exit codes: 0 success, 1 unknown job or the request failed, 2 invalid usage.`)
 	verbose := c.flags.Bool("verbose", false, "List all known runs and missed firings, and each decision of the connected node.")
 	c.clusterFlag()
 	c.formatFlag()
-	return func(ctx context.Context) error {
+	return c.withHostFlag(func(ctx context.Context) error {
 		why, err := queryScoped(c, func(a *api.Client) (api.Why, error) { return a.Why(ctx, c.job, *at) })
 		return c.show(&why, err, func() {
 			facts := factsOf(&why, c.Now())
@@ -39,7 +39,7 @@ Exit codes: 0 success, 1 unknown job or the request failed, 2 invalid usage.`)
 				printFacts(c.Env, facts)
 			}
 		})
-	}
+	})
 }
 
 // fact is what became of a firing, of consecutive firings, or of a manual start.
@@ -121,6 +121,9 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 	if !at.IsZero() {
 		label, answer = "Firing", instantText(api.At(at))+": this node has no record of it: the job was not due, or the record has expired"
 	}
+	if start := at.Add(time.Duration(why.Delay) * time.Second); !at.After(e.Now()) && start.After(e.Now()) {
+		answer = instantText(api.At(at)) + ": splay delays a firing of that time until " + instantText(api.At(start))
+	}
 	if len(facts) > 0 {
 		f := facts[len(facts)-1]
 		answer = f.firings + ": " + f.result + prefixed(" on ", f.node) + prefixed(": ", f.reason)
@@ -130,6 +133,7 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 		rows = append(rows, [2]string{"If due now", dueNowText(why)})
 		hint = textIf(now.Action != "run" && slices.Contains(clusterCodes, now.Code), "yacron2 members lists the cluster's problems and suggested fixes")
 	}
+	rows = append(rows, [2]string{"Splay", delayText(why.Delay, cmp.Or(why.Host, why.Node))})
 	rows = append(rows, conditionRows(why.Health, e.Now())...)
 	owed := textIf(why.Health.Condition(api.ConditionApproval) == nil, owedText(why.Owed))
 	retry := why.Retry
@@ -137,7 +141,7 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 		retry = pendingRetry(retry, &why.Runs[len(why.Runs)-1], e.Now())
 	}
 	rows = append(rows, [2]string{"Retry", retryText(retry)}, [2]string{"Yet to run", owed},
-		[2]string{"Ask next", hint}, [2]string{"Job", why.Name + ", as node " + why.Node + " sees it"})
+		[2]string{"Ask next", hint}, [2]string{"Job", why.Name + prefixed(" of host ", why.Host) + ", as node " + why.Node + " sees it"})
 	pairs(e.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
 }
 

@@ -1,0 +1,146 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// listedHosts is how many names of hosts or jobs a message has.
+const listedHosts = 10
+
+// namesakes returns the jobs that have the name in the arguments: first that of the connected node, if any, and then
+// those of other hosts. Without a node in the options, a shared job hides these. Errors are left to the next request.
+func (c *command) namesakes(ctx context.Context, node string) []api.Job {
+	own, err := c.client.Job(ctx, c.job)
+	if err != nil && api.StatusOf(err) != http.StatusNotFound {
+		return nil
+	}
+	if err == nil && own.Host == "" && node == "" {
+		return []api.Job{own}
+	}
+	jobs, _ := c.client.AllNodes().Jobs(ctx)
+	return slices.DeleteFunc(jobs, func(j api.Job) bool { return j.Name != c.job })
+}
+
+// hostsOf returns the hosts of some jobs, sorted.
+func hostsOf(jobs []api.Job) (hosts []string) {
+	for _, j := range jobs {
+		if j.Host != "" {
+			hosts = append(hosts, j.Host)
+		}
+	}
+	slices.Sort(hosts)
+	return hosts
+}
+
+// chooseNode points the client to the node that a command is about, and returns its name. That is the value of -node,
+// or else the other host to which the job belongs, or "".
+func (c *command) chooseNode(ctx context.Context, node string) (string, error) {
+	jobs := c.namesakes(ctx, node)
+	hosts := hostsOf(jobs)
+	named := node != "" && node != api.OwnerNode
+	switch {
+	case len(jobs) == 0 || jobs[0].Host == "" || slices.Contains(hosts, node):
+	case jobs[0].Crontab && !jobs[0].Remote && named: // nodes before 0.4 do not show their entries
+	case named:
+		return "", failf("node %s has no job %q of its own", node, c.job).withHint("it exists on %s", namesText(hosts, listedHosts))
+	case len(hosts) == 1:
+		node = textIf(jobs[0].Remote, hosts[0])
+	case jobs[0].Crontab && !jobs[0].Remote: // scripts for 0.3 rely on this default
+		c.hintf("this is the entry on %s; -node selects one of %s", jobs[0].Host, namesText(hosts, listedHosts))
+	default:
+		return "", usagef("several hosts have their own job %q: %s", c.job, namesText(hosts, listedHosts)).withHint("choose one with -node")
+	}
+	if node != api.OwnerNode {
+		c.client = c.client.OnNode(node)
+	}
+	return node, nil
+}
+
+// chooseNodeStrictly is chooseNode for the requests in which an agent before 0.4 would ignore the node.
+func (c *command) chooseNodeStrictly(ctx context.Context, node string) (string, error) {
+	if node == allNodes || node == api.OwnerNode {
+		return "", usagef("-node=%s: must be the name of a node", node)
+	}
+	node, err := c.chooseNode(ctx, node)
+	if node == "" {
+		return "", err
+	}
+	job, err := c.client.AllNodes().Job(ctx, c.job)
+	if err == nil && job.Health == nil {
+		return "", tooOld("for -node")
+	}
+	return node, err
+}
+
+// withHostFlag adds -node to a command that shows one job.
+func (c *command) withHostFlag(run action) action {
+	node := c.flags.String("node", "", "Select the Local job or crontab entry of this `NODE`, if several hosts have the name.")
+	return func(ctx context.Context) error {
+		if _, err := c.chooseNodeStrictly(ctx, *node); err != nil {
+			return err
+		}
+		return run(ctx)
+	}
+}
+
+// unknownJob explains that the connected agent does not have the job in the arguments.
+func (c *command) unknownJob(ctx context.Context) *failure {
+	jobs, err := c.client.AllNodes().Jobs(ctx) // only for the suggestion
+	if err != nil {
+		jobs, _ = c.client.Jobs(ctx)
+	}
+	names := jobNames(jobs)
+	hosts := hostsOf(slices.DeleteFunc(jobs, func(j api.Job) bool { return j.Name != c.job || !j.Remote }))
+	if len(hosts) > 0 {
+		return failf("the job %q belongs to %s", c.job, namesText(hosts, listedHosts)).withHint("run this command there, or ask that agent with -address")
+	}
+	return failf("the agent has no job %q%s", c.job, didYouMean(c.job, names)).withHint("yacron2 job list shows all jobs")
+}
+
+// placeText says where a request was carried out. node is "" for the connected one.
+func (c *command) placeText(node string) string {
+	return cmp.Or(prefixed("on ", plain(node)), "at "+c.client.Address())
+}
+
+// policyText names the clusterPolicy of a job. The API has EveryNode for crontab entries, as before 0.4.
+func policyText(j *api.Job) string {
+	return cmp.Or(textIf(j.Crontab, "crontab"), j.ClusterPolicy)
+}
+
+// delayText describes the splay of a job on a node, which may be "".
+func delayText(seconds float64, node string) string {
+	return textIf(seconds > 0, "starts "+secondsText(&seconds)+" after each firing on "+cmp.Or(node, "this node"))
+}
+
+// lackedJobsAdvice names the jobs that only some nodes have, if the nodes differ in nothing else; otherwise "".
+func lackedJobsAdvice(differences []api.Differences) string {
+	const only, not = " (only on ", " (not on "
+	nodes := make(map[string][]string) // by the text before them
+	var order []string
+	add := func(text, node string) {
+		if nodes[text] == nil {
+			order = append(order, text)
+		}
+		nodes[text] = append(nodes[text], node)
+	}
+	for _, d := range differences {
+		if len(d.Changed) > 0 {
+			return ""
+		}
+		for _, job := range d.Extra {
+			add(job+only, d.Node)
+		}
+		for _, job := range d.Missing {
+			add(job+not, d.Node)
+		}
+	}
+	jobs := each(order, func(text string) string { return text + strings.Join(nodes[text], ", ") + ")" })
+	return textIf(len(jobs) > 0, "The nodes differ only by jobs that some of them lack: "+namesText(jobs, listedHosts)+
+		". Copy these jobs to the other nodes, or give them clusterPolicy: Local if they belong to one host. Then reload.")
+}

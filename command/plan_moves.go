@@ -1,0 +1,55 @@
+package command
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// jobMove says that a job gets the state of another chain. Its waiting work stays behind, and is recorded as removed.
+type jobMove struct {
+	Name    string   `json:"name"`
+	From    string   `json:"from"` // a chain has the lowest name among its first jobs
+	To      string   `json:"to"`
+	Dropped api.Work `json:"dropped,omitzero"`
+}
+
+// chainNames returns the chain of each job.
+func chainNames(jobs []config.Definition) map[string]string {
+	return scheduler.ChainNames(each(jobs, func(d config.Definition) *scheduler.Job { return d.Job }))
+}
+
+// movesOf returns the current jobs that chains puts into another chain, by name.
+func movesOf(current *api.Definitions, chains map[string]string) (moves []jobMove) {
+	for _, d := range current.Jobs {
+		next, stays := chains[d.Name]
+		if stays && next != d.Chain && !slices.Contains(current.HostJobs, d.Chain) { // the files lack the host's jobs
+			moves = append(moves, jobMove{Name: d.Name, From: d.Chain, To: next, Dropped: d.Work})
+		}
+	}
+	slices.SortFunc(moves, func(a, b jobMove) int { return strings.Compare(a.Name, b.Name) })
+	return moves
+}
+
+func printMoves(e Env, moves []jobMove) {
+	if len(moves) == 0 {
+		return
+	}
+	for _, m := range moves {
+		e.printf("> %s moves from the chain %s to %s\n", plain(m.Name), plain(m.From), plain(m.To))
+		printDropped(e, m.Dropped)
+	}
+	e.printf("\nThe waiting work of a job that moves is recorded as removed, which closes its open rounds.\n")
+	e.printf("Let them end first, or continue each afterwards with yacron2 chain retry JOB -at TIME.\n\n")
+}
+
+// printDropped says what work a job loses, if any.
+func printDropped(e Env, w api.Work) {
+	if w != (api.Work{}) {
+		e.printf("    DROPS %s\n", join(", ", textIf(w.Backlog > 0, "a backlog of "+count(int(w.Backlog), "firing")),
+			textIf(w.Retries > 0, count(w.Retries, "pending retry attempt")), textIf(w.Rounds > 0, "its work in "+count(w.Rounds, "open round"))))
+	}
+}
