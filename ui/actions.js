@@ -37,7 +37,7 @@ async function attempt(failed, act) {
  * @param {Job} job
  * @param {string} node
  */
-export const overlaps = (job, node) => job.concurrencyPolicy !== 'Allow' && !store.everywhere(job) && activeRuns(job).some((one) => one.node !== node);
+export const overlaps = (job, node) => job.concurrencyPolicy !== 'Allow' && !job.host && !store.everywhere(job) && activeRuns(job).some((one) => one.node !== node);
 
 /**
  * Warns if a start would overlap a run on another node, or leave a round stopped. The user can confirm
@@ -127,23 +127,27 @@ const named = ({ job, match }) => job ?? (match === '*' ? 'All jobs' : `Jobs tha
 const pending = (nodes) => (nodes.length > 0 ? `; not yet on ${nodes.join(', ')}` : '');
 
 /**
- * Pauses jobs on all nodes.
+ * Pauses jobs on all nodes, or the job of one host there.
  * @param {{job?: string, match?: string}} which
  * @param {number} seconds
  * @param {string} note
  */
 export async function pause(which, seconds, note) {
   const done = await attempt(`${named(which)}: not paused`, async () => {
-    const { pause: made, unreached } = await api.pause(which, note ? { seconds, note } : { seconds });
+    const job = store.entries.get(which.job ?? '')?.job;
+    const body = note ? { seconds, note } : { seconds };
+    const { pause: made, unreached } = await (job?.host ? api.pauseOnHost(job.name, body) : api.pause(which, body));
     return `${named(which)}: paused${made?.until ? ` until ${when(made.until, store.now())}` : ''}${pending(unreached)}`;
   });
   store.refresh();
   return done;
 }
 
-/** Ends a pause on all nodes. @param {{job?: string, match?: string}} which */
+/** Ends a pause. @param {{job?: string, match?: string}} which */
 export async function resume(which) {
-  const done = await attempt(`${named(which)}: not resumed`, async () => `${named(which)}: resumed${pending((await api.resume(which)).unreached)}`);
+  const job = store.entries.get(which.job ?? '')?.job;
+  const send = () => (job?.host && !job.paused?.everywhere ? api.resumeOnHost(job.name) : api.resume(which));
+  const done = await attempt(`${named(which)}: not resumed`, async () => `${named(which)}: resumed${pending((await send()).unreached)}`);
   store.refresh();
   return done;
 }

@@ -2,6 +2,7 @@
 // fetch, since EventSource can't send a token.
 
 /** @import {Access, ActionPage, AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Differences, FoundLine, Job, LogLine, Machine, Next, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, SchedulePreview, Start, Why} from './types.js' */
+import { allQualified, nameOn, qualified, split } from './hosts.js';
 
 const tokenKey = 'yacron2.token';
 // In milliseconds. It does not apply to streams.
@@ -37,17 +38,35 @@ export function setToken(value) {
   }
 }
 
+/** @param {string} node '' for this one */
+const onNode = (node) => node && `node=${encodeURIComponent(node)}`;
+
+/** Translates the job in a query for records. @param {URLSearchParams} query */
+function recordQuery(query) {
+  const { name, host } = split(query.get('name') ?? '');
+  const translated = new URLSearchParams(query);
+  if (host) {
+    translated.set('name', name);
+    translated.set('node', host);
+  }
+  return translated;
+}
+
+/** Qualifies the job of an event or a line. @template {{job?: string, node?: string}} T @param {T} item @returns {T} */
+const withJobOnNode = (item) => (item.job === undefined ? item : { ...item, job: nameOn(item.job, item.node) });
+
 /**
  * The path of a job, or of one of its resources. Browsers shorten paths that have the
  * segments . and .., so jobs of these names are named in the query.
- * @param {string} name
+ * @param {string} long the name, as in hosts.js
  * @param {string} [resource]
  * @param {string} [query]
  */
-function jobPath(name, resource = '', query = '') {
+function jobPath(long, resource = '', query = '') {
+  const { name, host } = split(long);
   const dots = name === '.' || name === '..';
   const path = `jobs/${dots ? '-' : encodeURIComponent(name)}${resource && `/${resource}`}`;
-  const parameters = [dots && `name=${name}`, query].filter(Boolean).join('&');
+  const parameters = [dots && `name=${name}`, !query.startsWith('node=') && onNode(host), query].filter(Boolean).join('&');
   return parameters ? `${path}?${parameters}` : path;
 }
 
@@ -161,9 +180,9 @@ export async function version() {
 const everywhere = 'scope=cluster';
 
 /** @returns {Promise<Job[]>} */
-export const jobs = () => get(`jobs?${everywhere}`);
+export const jobs = () => get(`jobs?${everywhere}`).then(allQualified);
 /** @param {string} name @returns {Promise<Job>} */
-export const job = (name) => get(jobPath(name, '', everywhere));
+export const job = (name) => get(jobPath(name, '', everywhere)).then(qualified);
 /** @param {string} name @returns {Promise<Runs>} */
 export const runs = (name) => get(jobPath(name, 'runs', everywhere));
 /** @param {string} name @param {string} run @param {AbortSignal} signal @returns {Promise<RunOutput>} */
@@ -171,15 +190,15 @@ export const output = (name, run, signal) => get(jobPath(name, `runs/${encodeURI
 /** @param {string} name @param {string} run @returns {Promise<RunRecord>} */
 export const record = (name, run) => get(jobPath(name, `runs/${encodeURIComponent(run)}`));
 /** @param {URLSearchParams} query @returns {Promise<RunPage>} */
-export const history = (query) => get(`runs?${query}`);
+export const history = (query) => get(`runs?${recordQuery(query)}`);
 /** @param {URLSearchParams} query @returns {Promise<RunSummary>} */
-export const summary = (query) => get(`runs/summary?${query}`);
+export const summary = (query) => get(`runs/summary?${recordQuery(query)}`);
 /** @param {URLSearchParams} query @returns {Promise<ActionPage>} */
 export const actions = (query) => get(`actions?${query}`);
 /** @param {string} name @param {number} n @returns {Promise<Next>} */
 export const next = (name, n) => get(jobPath(name, 'next', `n=${n}`));
 /** @param {string} text @param {AbortSignal} signal @returns {Promise<FoundLine[]>} */
-export const search = (text, signal) => get(`output?text=${encodeURIComponent(text)}`, signal);
+export const search = (text, signal) => get(`output?text=${encodeURIComponent(text)}`, signal).then((lines) => lines.map(withJobOnNode));
 /** @returns {Promise<Calendar>} */
 export const calendar = () => get('calendar.ics');
 /** @param {string} query @returns {Promise<SchedulePreview>} */
@@ -236,9 +255,6 @@ async function postAction(path, body) {
   return answer;
 }
 
-/** @param {string} node '' for this one */
-const onNode = (node) => node && `node=${encodeURIComponent(node)}`;
-
 /** @param {string} name @param {string} node @param {Record<string, string>} [parameters] */
 export const start = (name, node, parameters) => postAction(jobPath(name, 'start', onNode(node)), parameters && { parameters });
 /** @param {string} name */
@@ -270,6 +286,16 @@ export const resume = async (which) => readBody((await post(pausePath(which, 're
  * @returns {Promise<ClusterPause>}
  */
 export const pause = async (which, body) => readBody((await post(pausePath(which, 'pause'), body)).json());
+
+/**
+ * Pauses a job on its host alone.
+ * @param {string} name
+ * @param {{seconds: number, note?: string}} body
+ * @returns {Promise<ClusterPause>}
+ */
+export const pauseOnHost = async (name, body) => ({ pause: await readBody((await post(jobPath(name, 'pause'), body)).json()), unreached: [] });
+/** @param {string} name @returns {Promise<{unreached: string[]}>} */
+export const resumeOnHost = (name) => post(jobPath(name, 'resume')).then(() => ({ unreached: [] }));
 
 /** @param {{job?: string, match?: string}} which @param {string} action */
 const pausePath = ({ job: name, match = '' }, action) => (name === undefined ? `${action}?match=${encodeURIComponent(match)}` : jobPath(name, action, everywhere));
@@ -354,7 +380,7 @@ const initialEvents = 1000;
 export function events({ signal, after, open, take }) {
   return stream(`events?${everywhere}${after ? '' : `&last=${initialEvents}`}`, {
     signal, after, open,
-    take: (messages) => take(messages.map((m) => JSON.parse(m.data)), messages.findLast((m) => m.id)?.id ?? ''),
+    take: (messages) => take(messages.map((m) => withJobOnNode(JSON.parse(m.data))), messages.findLast((m) => m.id)?.id ?? ''),
   });
 }
 

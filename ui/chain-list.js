@@ -43,7 +43,7 @@ class ChainList extends HTMLElement {
     if (this.hidden || !store.loaded) {
       return;
     }
-    const rows = chains(store.list().map((entry) => entry.job)).map((names) => {
+    const rows = chains(store.list().map((entry) => entry.job).filter((job) => !job.remote)).map((names) => {
       const entries = names.flatMap((name) => store.entries.get(name) ?? []);
       const entry = entries.find(needsAttention) ?? entries.find(({ job }) => job.running) ?? entries[entries.length - 1];
       const stop = needsAttention(entry) ? undefined : this.#stop(entries);

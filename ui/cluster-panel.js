@@ -6,7 +6,7 @@ import { conflictWords } from './alert-bar.js';
 import { button, h, isolated, redraw, replace, setText, tableHead } from './dom.js';
 import * as format from './format.js';
 import { leaseGraph, membersGraph } from './members-graph.js';
-import { remaining, role, standbys, statuses } from './members.js';
+import { remaining, role, roleOf, standbys, statuses } from './members.js';
 import './node-differences.js';
 import { store } from './store.js';
 import { agreement, unhealthyPeers } from './verdict.js';
@@ -56,9 +56,10 @@ class ClusterPanel extends HTMLElement {
       this.#drawn = key;
       setText(this.#head, cluster.no_vote ? 'This node has no vote' : agreement() || 'There is no leader');
       replace(this.#summary, ...summary(cluster, owned));
+      const voters = { ...cluster, peers: cluster.peers.filter((peer) => roleOf(cluster, peer.node_name) !== 'worker') };
       replace(this.#body,
-        cluster.peers.length > maxDrawn ? null
-          : h('div', { class: 'drawing' }, cluster.lease ? leaseGraph(cluster) : membersGraph(cluster), cluster.lease ? null : legend()),
+        voters.peers.length > maxDrawn ? null
+          : h('div', { class: 'drawing' }, cluster.lease ? leaseGraph(cluster) : membersGraph(voters), cluster.lease ? null : legend()),
         h('div', { class: 'details' },
           ...notes(cluster).map(([text, kind]) => h('p', { class: `remark ${kind}`, text })),
           cluster.lease ? leaseTable(cluster) : peerTable(cluster, owned),
@@ -89,9 +90,13 @@ class ClusterPanel extends HTMLElement {
 
 /** @param {{node_name?: string|null, tags?: string[]}} node */
 const tags = (node) => [
+  ...[roleOf(store.cluster, node.node_name)].filter(Boolean).map((text) => h('span', { class: 'chip', title: 'Role' }, text)),
   ...(node.tags ?? []).map((tag) => h('bdi', { class: 'chip dim', title: 'Tag' }, tag)),
   ...standbys(store.cluster, store.now()).filter(({ name }) => name === node.node_name).map(({ label }) => h('span', { class: 'chip is-warning' }, label)),
 ];
+
+/** The name of a node, as a link to its jobs. @param {string} name */
+const jobsLink = (name) => h('a', { href: `?node=${encodeURIComponent(name)}#jobs`, title: 'Show its jobs' }, isolated(name));
 
 /** How many jobs each node owns. */
 function owners() {
@@ -164,11 +169,12 @@ function peerTable(cluster, owned) {
   const skews = cluster.peers.some((peer) => peer.clock);
   const certs = cluster.peers.some((peer) => peer.certificate_expires);
   const heads = ['Peer', 'Node', owned ? 'Owns' : '', 'Status', 'Job set', 'Seen', skews ? 'Clock' : '', certs ? 'Certificate' : ''].filter(Boolean);
+  const voters = cluster.peers.filter((peer) => roleOf(cluster, peer.node_name) === 'voter');
   // A node without a vote and the others are not peers of each other.
   const others = (cluster.roster ?? []).filter(({ name, vote }) => name !== cluster.node_name && (!vote || cluster.no_vote) && !cluster.peers.some((peer) => peer.node_name === name));
   return h('div', { class: 'scrolled', tabindex: '0', role: 'group', 'aria-label': 'Peers' }, h('table', { class: 'list', 'data-testid': 'peer-table' },
     tableHead(heads),
-    h('tbody', {}, ...[...new Set([...unhealthyPeers(), ...cluster.peers])].map((peer) => peerRow(peer, cluster, owned, skews, certs)),
+    h('tbody', {}, ...[...new Set([...unhealthyPeers(), ...voters, ...cluster.peers])].map((peer) => peerRow(peer, cluster, owned, skews, certs)),
       ...others.map(({ name, address, vote, note }) => h('tr', {},
         h('td', { class: 'tight' }, isolated(address, 'mono')), h('td', { class: 'tight' }, isolated(name), ...tags({ node_name: name })),
         h('td', { colspan: heads.length - 2 }, isolated(note ?? (vote ? 'has a vote' : ''))))))));
@@ -184,10 +190,10 @@ function peerTable(cluster, owned) {
 function peerRow(peer, cluster, owned, skews, certs) {
   const { kind, glyph, words } = statuses[peer.status];
   const id = peer.job_set_id ?? '';
-  const differs = id !== '' && id !== cluster.job_set_id;
+  const differs = id !== '' && id !== cluster.job_set_id && peer.status !== 'agreed';
   return h('tr', { 'data-host': peer.host, 'data-status': peer.status },
     h('td', { class: 'tight' }, isolated(peer.host, 'mono')),
-    h('td', { class: 'tight' }, peer.node_name === null ? '–' : isolated(peer.node_name), ...tags(peer), peer.node_name !== null && peer.node_name === cluster.leader && !cluster.conflict ? h('span', { class: 'chip' }, 'leader') : null, peer.stopping ? h('span', { class: 'chip is-warning' }, 'stopping') : null, peer.impaired ? h('span', { class: 'chip is-warning' }, 'disk fails') : null),
+    h('td', { class: 'tight' }, peer.node_name === null ? '–' : jobsLink(peer.node_name), ...tags(peer), peer.node_name !== null && peer.node_name === cluster.leader && !cluster.conflict ? h('span', { class: 'chip' }, 'leader') : null, peer.stopping ? h('span', { class: 'chip is-warning' }, 'stopping') : null, peer.impaired ? h('span', { class: 'chip is-warning' }, 'disk fails') : null),
     owned ? h('td', { class: 'tight' }, String(owned.get(peer.node_name ?? '') ?? '–')) : null,
     h('td', { class: `${kind} roomy`, title: words },
       h('span', { 'aria-hidden': 'true' }, `${glyph} `), peer.status,

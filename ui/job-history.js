@@ -45,6 +45,10 @@ class JobHistory extends HTMLElement {
     const span = query.get('span') ?? '';
     query.delete('span');
     query.set('name', this.#job);
+    const host = store.entries.get(this.#job)?.job.host;
+    if (host) {
+      query.set('node', host);
+    }
     void this.#drawPlot(new URLSearchParams(query), Object.hasOwn(spans, span) ? span : '24h');
     const page = await api.history(query);
     return { rows: page.runs.map(row), next: page.next_cursor, note: coverage(page) };

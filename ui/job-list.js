@@ -13,7 +13,7 @@ import { FoundLines } from './found-lines.js';
 import { anyPause, healths, lookOf, pauseOf, runningFor, unusual, usual } from './health.js';
 import { detail, sentence } from './job-words.js';
 import { labelled, mark } from './marks.js';
-import { statuses } from './members.js';
+import { roleOf, statuses } from './members.js';
 import { openMitigation } from './mitigation.js';
 import { openTail } from './multi-tail.js';
 import { RowMoves } from './places.js';
@@ -412,9 +412,10 @@ export class JobList extends HTMLElement {
       setAttribute(b, 'aria-pressed', show === this.query.show);
     });
     const names = store.nodes;
-    if (this.#node.dataset['names'] !== names.join()) {
-      this.#node.dataset['names'] = names.join();
-      replace(this.#node, h('option', { value: '' }, 'Any node'), ...names.map((name) => h('option', { value: name }, name)));
+    const drawn = names.map((name) => `${name} ${roleOf(store.cluster, name)}`).join();
+    if (this.#node.dataset['names'] !== drawn) {
+      this.#node.dataset['names'] = drawn;
+      replace(this.#node, h('option', { value: '' }, 'Any node'), ...names.map((name) => h('option', { value: name }, roleOf(store.cluster, name) === 'worker' ? `${name} (worker)` : name)));
     }
     this.#node.hidden = names.length < 2;
     this.#node.value = this.query.node;

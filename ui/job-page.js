@@ -205,7 +205,7 @@ export class JobPage extends HTMLElement {
     const repairs = (job.health?.conditions ?? []).map(({ advice, command }) => ({ advice, command }));
     redraw(this.#commands, repairs, () => repairs.map(({ advice, command }) => h('p', {}, `${advice}: `, h('code', {}, isolated(command)))));
     this.#start.classList.toggle('primary', !this.#round);
-    this.#start.disabled = !job.enabled || !job.command;
+    this.#start.disabled = !job.enabled || (!job.command && !job.remote);
     // Not hidden: the cluster may become known later, and the other buttons would move.
     this.#form.disabled = this.#start.disabled || store.cluster?.backend !== 'gossip';
     setText(this.#start, job.parameters ? 'Run …' : 'Run now');
@@ -285,14 +285,16 @@ function jobFacts(entry) {
   if (entry.nextAt !== null && job.enabled) {
     list.push(['Next run', format.when(entry.nextAt, store.now()), format.utc(entry.nextAt)]);
   }
-  list.push(['Command', job.command.length > longest ? `${job.command.slice(0, longest)} …` : job.command, job.command]);
+  const command = job.remote ? 'Only its host shows it.' : job.command;
+  list.push(['Command', command.length > longest ? `${command.slice(0, longest)} …` : command, command]);
+  const splay = job.delay ? `${format.duration(job.delay)} after each firing on ${job.host ?? 'this node'}` : '';
   const owed = job.owed && [`${format.count(job.owed.count, 'run')} since ${format.when(job.owed.first, store.now())}`, job.owed.waits].filter(Boolean).join('; ');
-  for (const [name, value] of Object.entries({ Owed: owed, Nodes: job.nodes?.join(', '), Limits: job.uses?.join(', ') })) {
+  for (const [name, value] of Object.entries({ Host: job.host, Splay: splay, Owed: owed, Nodes: job.nodes?.join(', '), Limits: job.uses?.join(', ') })) {
     if (value) {
       list.push([name, value, '']);
     }
   }
-  if (job.clusterPolicy) {
+  if (job.clusterPolicy && !job.host) {
     list.push(['Cluster', `${job.clusterPolicy}${job.clusterOwner === undefined ? '' : `, ${job.clusterOwner ?? 'no owner'}`}`, '']);
   }
   return list;

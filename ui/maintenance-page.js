@@ -50,7 +50,7 @@ class MaintenancePage extends HTMLElement {
         }
       });
     });
-    this.append(this.#head, h('p', { class: 'lead' }, 'A pause applies to all nodes and ends automatically. Skipped runs are not caught up.'), this.#list,
+    this.append(this.#head, h('p', { class: 'lead' }, 'A pause applies wherever the job runs, and ends automatically. Skipped runs are not caught up.'), this.#list,
       h('p', { class: 'remark cannot-operate' }, 'Pausing and resuming need a token with the scope "operate".'),
       h('div', { class: 'halves operates' }, form, this.#preview));
     document.addEventListener('route', () => this.#read());

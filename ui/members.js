@@ -107,7 +107,7 @@ export function links(list) {
 }
 
 /**
- * The nodes that take no new Leader jobs by design: those that are drained, or have no vote.
+ * The nodes that take no new Leader jobs by design: those that are drained, or wait for a vote.
  * @param {Cluster|null} cluster
  * @param {number} now
  * @returns {{name: string, label: string, words: string}[]}
@@ -118,10 +118,20 @@ export function standbys(cluster, now) {
       name: node, label: done ? 'drained' : 'draining',
       words: `${node} is ${done ? 'drained' : 'draining'} since ${when(since, now)}${by ? ` (${by})` : ''}${running ? `, and waits for ${listed(running)}` : ''}.`,
     })),
-    ...(cluster?.roster ?? []).filter((member) => !member.vote).map(({ name, note = '' }) => ({
+    ...(cluster?.roster ?? []).filter((member) => !member.vote && member.role !== 'worker').map(({ name, note = '' }) => ({
       name, label: 'no vote', words: `${name} ${note.includes('vote') ? note : `has no vote${note && `, and ${note}`}`}.`,
     })),
   ];
+}
+
+/**
+ * The role of a member, voter or worker; '' in a cluster without workers.
+ * @param {Cluster|null} cluster
+ * @param {string|null|undefined} name
+ */
+export function roleOf(cluster, name) {
+  const roster = cluster?.roster ?? [];
+  return roster.some((member) => member.role === 'worker') ? roster.find((member) => member.name === name)?.role ?? '' : '';
 }
 
 /**

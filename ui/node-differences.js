@@ -36,7 +36,7 @@ class NodeDifferences extends HTMLElement {
   /** Fetches the differences whenever a job-set ID changes. */
   async #load() {
     const { cluster } = store;
-    const sets = (cluster?.enabled ? cluster.peers : []).filter((peer) => peer.job_set_id && peer.job_set_id !== cluster?.job_set_id && peer.status !== 'unreachable');
+    const sets = (cluster?.enabled ? cluster.peers : []).filter((peer) => peer.job_set_id && peer.job_set_id !== cluster?.job_set_id && !['unreachable', 'agreed'].includes(peer.status));
     const key = JSON.stringify([cluster?.job_set_id, sets.map((peer) => [peer.host, peer.job_set_id])]);
     if (key === this.#known) {
       return;

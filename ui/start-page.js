@@ -25,6 +25,9 @@ function nodeTargets(job) {
 
 /** @param {Job} job @returns {Target[]} */
 function targets(job) {
+  if (job.host) {
+    return [{ value: job.host, label: job.host, note: 'the job belongs to this host' }];
+  }
   const nodes = nodeTargets(job);
   return nodes.length === 0 ? [] : [store.everywhere(job) ? { value: 'all', label: 'All available nodes', note: '' }
     : { value: 'owner', label: 'Its owner', note: `currently ${(job.clusterOwner === undefined ? store.cluster?.leader : job.clusterOwner) ?? 'none'}` }, ...nodes];

@@ -175,7 +175,7 @@ class Store {
 
   /** Whether each node runs a job. @param {Job} job */
   everywhere(job) {
-    return this.cluster?.enabled === true && (job.clusterPolicy ?? 'EveryNode') === 'EveryNode';
+    return this.cluster?.enabled === true && !job.host && (job.clusterPolicy ?? 'EveryNode') === 'EveryNode';
   }
 
   /** @param {string} node */
@@ -583,7 +583,7 @@ class Store {
       health: healthOf(job, this.now()),
       failing: failing(job),
       paused: anyPause(job) !== undefined,
-      nodes: [...new Set(job.running ? activeRuns(job).map((run) => run.node) : [job.last_run?.node ?? ''])].filter(Boolean),
+      nodes: [...new Set(job.running ? activeRuns(job).map((run) => run.node) : [job.host ?? job.last_run?.node ?? ''])].filter(Boolean),
       nextAt,
       text: `${job.name}\n${job.description ?? ''}\n${job.command}\n${job.last_error ?? ''}`.toLowerCase(),
       order,

@@ -51,6 +51,9 @@
  * @property {number|null} scheduled_in
  * @property {Run|null} last_run
  * @property {HistoryEntry[]} history
+ * @property {string} [host] to which it belongs
+ * @property {boolean} [remote] that is another node
+ * @property {number} [delay] by splay, in seconds
  * @property {string} [clusterPolicy]
  * @property {string|null} [clusterOwner]
  * @property {Pause} [paused]
@@ -213,7 +216,7 @@
  * @property {string[]} [troubles]
  * @property {{node: string, since: string, by?: string, done?: boolean, running?: string[]}[]} [drained] done: its runs have ended
  * @property {string} [no_vote] why this node has no vote
- * @property {{name: string, address: string, vote: boolean, note?: string}[]} [roster] all members; peers has only those with a vote
+ * @property {{name: string, address: string, vote: boolean, role?: string, version?: string, note?: string}[]} [roster] all members
  */
 
 /**

@@ -5,6 +5,7 @@
 import { count, time, when } from './format.js';
 import { anyPause } from './health.js';
 import { pausedOn } from './job-words.js';
+import { roleOf } from './members.js';
 import { store } from './store.js';
 
 /** Whether a job needs attention. @param {Entry} entry */
@@ -33,7 +34,8 @@ export function staleness() {
 /** Describes agreement and leader; '' if unknown. */
 export function agreement() {
   const { cluster } = store;
-  const agree = cluster?.enabled && !cluster.lease && !cluster.no_vote ? `${cluster.agreeing ?? 1 + cluster.peers.filter((peer) => peer.status === 'agreed').length} of ${cluster.cluster_size} nodes agree` : '';
+  const counted = roleOf(cluster, store.node) ? 'voters' : 'nodes';
+  const agree = cluster?.enabled && !cluster.lease && !cluster.no_vote ? `${cluster.agreeing ?? 1 + cluster.peers.filter((peer) => peer.status === 'agreed').length} of ${cluster.cluster_size} ${counted} agree` : '';
   return [agree, cluster?.leader && !cluster.conflict ? `${cluster.leader} leads` : ''].filter(Boolean).join(', ');
 }
 
