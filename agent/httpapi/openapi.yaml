@@ -454,7 +454,7 @@ paths:
         "429": {$ref: "#/components/responses/TooMany"}
 
   /jobs/{name}:
-    parameters: [{$ref: "#/components/parameters/JobName"}]
+    parameters: [{$ref: "#/components/parameters/JobName"}, {$ref: "#/components/parameters/Host"}]
     get:
       operationId: getJob
       tags: [jobs]
@@ -470,7 +470,7 @@ paths:
         "429": {$ref: "#/components/responses/TooMany"}
 
   /jobs/{name}/next:
-    parameters: [{$ref: "#/components/parameters/JobName"}]
+    parameters: [{$ref: "#/components/parameters/JobName"}, {$ref: "#/components/parameters/Host"}]
     get:
       operationId: getNext
       tags: [jobs]
@@ -576,7 +576,7 @@ paths:
         "429": {$ref: "#/components/responses/TooMany"}
 
   /jobs/{name}/runs:
-    parameters: [{$ref: "#/components/parameters/JobName"}]
+    parameters: [{$ref: "#/components/parameters/JobName"}, {$ref: "#/components/parameters/Host"}]
     get:
       operationId: getRuns
       tags: [jobs]
@@ -615,7 +615,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /jobs/{name}/why:
-    parameters: [{$ref: "#/components/parameters/JobName"}]
+    parameters: [{$ref: "#/components/parameters/JobName"}, {$ref: "#/components/parameters/Host"}]
     get:
       operationId: getWhy
       tags: [jobs]
@@ -799,7 +799,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /jobs/{name}/logs:
-    parameters: [{$ref: "#/components/parameters/JobName"}]
+    parameters: [{$ref: "#/components/parameters/JobName"}, {$ref: "#/components/parameters/Host"}]
     get:
       operationId: followLogs
       tags: [jobs]
@@ -1044,7 +1044,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /jobs/{name}/pause:
-    parameters: [{$ref: "#/components/parameters/JobName"}]
+    parameters: [{$ref: "#/components/parameters/JobName"}, {$ref: "#/components/parameters/Host"}]
     post:
       operationId: pauseJob
       tags: [jobs]
@@ -1073,7 +1073,7 @@ paths:
         "429": {$ref: "#/components/responses/TooMany"}
 
   /jobs/{name}/resume:
-    parameters: [{$ref: "#/components/parameters/JobName"}]
+    parameters: [{$ref: "#/components/parameters/JobName"}, {$ref: "#/components/parameters/Host"}]
     post:
       operationId: resumeJob
       tags: [jobs]
@@ -1422,6 +1422,13 @@ components:
         with the segments . and ..; for jobs of these names write "-" here and add the
         parameter name, as in /jobs/-/runs?name=..
       schema: {type: string, minLength: 1}
+    Host:
+      name: node
+      in: query
+      description: >
+        Selects the Local job or crontab entry of that node, if it has one of this name. For other
+        jobs, it names the node whose output is read, or on which the job is paused or resumed.
+      schema: {type: string}
     Scope:
       name: scope
       in: query
@@ -1990,7 +1997,11 @@ components:
         waits_for: {type: array, minItems: 1, description: The unreachable nodes whose runs hold it up., items: {type: string}}
         blocked: {type: boolean, description: Its firings are skipped by onlyIfLastSucceeded.}
         nodes: {type: array, minItems: 1, description: 'Names and tags of the nodes on which it may run; ! excludes.', items: {type: string}}
-        clusterPolicy: {type: string, enum: [Leader, PreferLeader, EveryNode]}
+        host: {type: string, description: "The node of a cluster to which a Local job or crontab entry belongs. With scope=cluster, several jobs can have one name."}
+        remote: {type: boolean, description: "The host is not the answering node, so command is empty and parameters are absent."}
+        crontab: {type: boolean, description: The job is an entry of the host's crontabs.}
+        delay: {type: number, description: "Seconds by which splay delays scheduled starts on the host, or else on the answering node. scheduled_in includes it."}
+        clusterPolicy: {type: string, enum: [Leader, PreferLeader, EveryNode, Local]}
         clusterOwner: {$ref: "#/components/schemas/StringOrNull"}
         paused: {$ref: "#/components/schemas/Pause"}
         owed: {$ref: "#/components/schemas/Owed"}
@@ -2111,6 +2122,8 @@ components:
       properties:
         name: {type: string}
         node: {type: string}
+        host: {type: string, description: As in Job.}
+        delay: {type: number, description: As in Job.}
         owed: {$ref: "#/components/schemas/Owed"}
         retry: {$ref: "#/components/schemas/PendingRetry"}
         health: {$ref: "#/components/schemas/JobHealth"}

@@ -174,7 +174,10 @@ func (h *pauseRoutes) resume(w response, r *http.Request) error {
 		return h.replicatePause(w, r, end, true)
 	}
 	if h.local.otherNode(r) != "" {
-		return w.result(struct{}{}, h.forward(r, end, true))
+		if err := h.forward(r, end, true); err != nil {
+			return err
+		}
+		return w.send(http.StatusOK, "application/octet-stream", nil)
 	}
 	err := h.dispatcher.ResumeJob(name)
 	if errors.Is(err, scheduler.ErrPausedEverywhere) && h.local.config().Cluster == nil { // there are no other nodes
