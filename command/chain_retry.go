@@ -63,6 +63,12 @@ func (c *command) confirmSecondCopy(chain *api.Chain, firsts []api.Step) error {
 			c.warnf("%s may still be running%s: its node does not answer, and a repeat starts a second copy", s.Name, prefixed(" on ", s.Node))
 			risky = true
 		}
+		continuesAfter := func(first api.Step) bool {
+			return first.State == api.StepMissed && !first.Approval && slices.Contains(first.After, s.Name)
+		}
+		if s.State == api.StepSkipped && slices.ContainsFunc(firsts, continuesAfter) {
+			c.warnf("the round continues without %s: if that job was renamed, yacron2 runs shows its result under the old name", s.Name)
+		}
 	}
 	if !risky || !c.interactive() {
 		return nil

@@ -43,7 +43,8 @@ func printMoves(e Env, moves []jobMove) {
 		printDropped(e, m.Dropped)
 	}
 	e.printf("\nThe waiting work of a job that moves is recorded as removed, which closes its open rounds.\n")
-	e.printf("Let them end first, or continue each afterwards with yacron2 chain retry JOB -at TIME.\n\n")
+	e.printf("Let them end first, or continue each afterwards with yacron2 chain retry JOB -at TIME,\n")
+	e.printf("or at an approval with yacron2 chain approve JOB -again -at TIME.\n\n")
 }
 
 // printDropped says what work a job loses, if any.

@@ -223,6 +223,7 @@ func (r *rounds) known(more ...time.Time) []time.Time {
 		all = append(all, timeOf(round.Firing))
 	}
 	for _, e := range r.members {
+		all = append(all, r.closedByMove(e.job)...)
 		node := r.d.plan.scope(e.job)
 		for _, run := range append(r.d.history.ClusterRuns(e.name, history.DefaultLimits().RunsPerJob), r.d.history.Running(e.name)...) {
 			if node == "" || run.Node == node {
@@ -250,18 +251,18 @@ func (r *rounds) queued(job string, at time.Time) bool {
 		})
 }
 
-// wentOnWithout reports whether a step after a job has a run in a round, and the job was not replaced there.
+// wentOnWithout reports whether a step after a job has run or waited in a round, and the job was not replaced there.
 func (r *rounds) wentOnWithout(job string, at time.Time) bool {
 	later := map[string]bool{job: true}
 	return !slices.ContainsFunc(r.replaced(r.d.plan.recorded(job)), at.Equal) && slices.ContainsFunc(r.members, func(e *entry) bool {
 		later[e.name] = later[e.name] || slices.ContainsFunc(e.job.After, func(name string) bool { return later[name] })
-		return later[e.name] && r.d.history.Ran(e.name, at, r.d.plan.scope(e.job))
+		return later[e.name] && (r.d.history.Ran(e.name, at, r.d.plan.scope(e.job)) || r.movedDuring(e.job, at))
 	})
 }
 
 // began reports whether there is a round at an instant.
 func (r *rounds) began(at time.Time) bool {
-	return r.state.Rounds.At(millis(at)) != nil || slices.ContainsFunc(r.members, func(e *entry) bool { return r.ran(e, at) })
+	return r.state.Rounds.At(millis(at)) != nil || slices.ContainsFunc(r.members, func(e *entry) bool { return r.ran(e, at) || r.movedDuring(e.job, at) })
 }
 
 // results returns how the jobs of a round have ended, as far as that is known. A job that has not run counts as missed.
@@ -384,6 +385,7 @@ func (r *rounds) readBefore(step *Step, at time.Time, closed bool) (awaited, obs
 		case stepResults[before.State] == 0:
 			awaited = cmp.Or(awaited, before)
 		case before.State == StepSucceeded, step.Job.TriggerRule == AllDone:
+		case before.State == StepSkipped && !before.Job.step() && r.movedDuring(step.Job, at): // that job came later
 		case obstacle == nil || obstacle.State == StepSkipped:
 			obstacle = before
 		}

@@ -232,3 +232,8 @@ func TestPauseEndsWhileNoAgentRuns(t *testing.T) {
 		t.Errorf("messages %+v", w.sent)
 	}
 }
+
+func TestLateCountsFromTheEndOfTheSplay(t *testing.T) {
+	began, _, _ := evaluate(t, "lateAfter", state{active: at(7), delay: 7 * time.Minute}, history.Alarm{}, 8, 60, nil)
+	expect(t, "began", began, 22)
+}

@@ -69,8 +69,8 @@ func (l *LossReporter) needsReport(r *history.Run) bool {
 	if !configured || cluster == nil {
 		return false
 	}
-	if r.HostJob || status.Job.Local && status.Job.Crontab == nil { // the job of that name here has other receivers
-		return false
+	if r.HostJob || status.Job.PolicyName() == scheduler.PolicyLocal {
+		return r.Node == l.cfg.Sender.Node() // otherwise the job of that name here has other receivers
 	}
 	return r.Firing.IsZero() || !cluster.ElectLeader || status.Job.ClusterPolicy == election.EveryNode
 }

@@ -1,0 +1,47 @@
+package hostjobs
+
+import (
+	"bytes"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/schedule"
+)
+
+func TestNotesFollowTheJobs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hourly, err := schedule.Parse("@hourly", schedule.DayMatchAnd)
+		if err != nil {
+			t.Fatal(err)
+		}
+		job := &scheduler.Job{
+			Name: "j", Local: true, Enabled: true, Schedule: hourly, Timezone: "UTC", Location: time.UTC,
+			Command: scheduler.Command{Line: "private"}, Environment: []scheduler.EnvVar{{Key: "private", Value: "private"}},
+		}
+		p := &Publisher{
+			Node: func() string { return "a" }, History: history.NewMemory(), Logger: hclog.NewNullLogger(),
+			Status: func(string) (scheduler.JobStatus, bool) {
+				return scheduler.JobStatus{Job: job, Delay: time.Minute}, true
+			},
+		}
+		defer func() { _ = p.Stop(t.Context()) }()
+		host, firing := p.History.Host("a"), time.Now()
+		p.Apply([]*scheduler.Job{job})
+		time.Sleep(3 * checkEvery)
+		if notes := host.Notes(noteKind, "j"); len(notes) != 1 || bytes.Contains(notes[0].Data, []byte("private")) {
+			t.Errorf("notes: %+v", notes)
+		}
+		if shown, ok := Find(host, "j", time.Now()); !ok || !shown.NextAt.Equal(firing) {
+			t.Errorf("during the delay: %+v", shown)
+		}
+		p.Apply(nil)
+		if _, ok := Find(host, "j", time.Now()); ok {
+			t.Error("a removed job is shown")
+		}
+	})
+}
