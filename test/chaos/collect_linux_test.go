@@ -74,7 +74,14 @@ func (r *run) collect(n *testcluster.Node, final bool) {
 	answers := map[string]api.Runs{}
 	for _, j := range r.jobs {
 		ctx, cancel := context.WithTimeout(r.ctx, 5*time.Second)
-		answer, err := n.Client.AllNodes().Runs(ctx, j.Name)
+		client := n.Client.AllNodes()
+		if j.Local {
+			client = client.OnNode(localHost)
+		}
+		if j.Splay > 0 {
+			r.collectDelay(ctx, n)
+		}
+		answer, err := client.Runs(ctx, j.Name)
 		cancel()
 		if err != nil {
 			return
@@ -109,6 +116,13 @@ func (r *run) collect(n *testcluster.Node, final bool) {
 			}
 		}
 	})
+}
+
+// collectDelay adds the delay of the job with splay on a node, if that answers.
+func (r *run) collectDelay(ctx context.Context, n *testcluster.Node) {
+	if shown, err := n.Client.Job(ctx, splayedJob); err == nil {
+		r.note(func(e *judge.Evidence) { e.Delays[n.NodeName] = time.Duration(shown.Delay) * time.Second })
+	}
 }
 
 // collectDisplaced asks a node for those of its runs that were never seen among the newest. While it was down, others

@@ -30,7 +30,11 @@ const (
 	gateStep   = "gate"
 	replaceJob = "replace"
 	carefulJob = "careful"
+	splayedJob = "splayed"
 )
+
+// localHost is the node that has the Local job.
+const localHost = "b"
 
 var (
 	pausedJobs = []string{"paused", "paused-every"}
@@ -84,6 +88,13 @@ func workload(s setup) []job {
 	}
 	if s.Workers != nil {
 		jobs = pinToWorkers(jobs)
+	}
+	if !s.upgrade { // the previous version has neither key
+		jobs = append(jobs, job{Job: spec{Name: splayedJob, Period: 6 * second, Policy: judge.EveryNode, Splay: 4 * second, Deadline: 9 * second}})
+	}
+	// Only its host reports the lost runs of a Local job, so that needs its disk.
+	if !s.upgrade && !s.single() && !s.wipe && !s.Volatile {
+		jobs = append(jobs, job{Job: spec{Name: "local", Period: 4 * second, Policy: judge.EveryNode, Local: true, Nodes: []string{localHost}}})
 	}
 	if s.edit {
 		jobs = append(jobs, job{Job: spec{Name: movingJob, Joins: firstStep, Period: 5 * second, OnMissed: judge.RunAll, Lasts: second / 5}})
@@ -151,13 +162,15 @@ func (j job) keys(hook object) object {
 		onFailure["retry"] = object{"maximumRetries": j.Retries, "initialDelay": delay, "maximumDelay": delay, "backoffMultiplier": 1}
 	}
 	set(j.Period > 0, "schedule", fmt.Sprintf("*/%g * * * * * *", j.Period.Seconds()))
-	set(j.Period > 0, "startingDeadline", j.Deadline.Seconds())
+	set(j.Period > 0, "startingDeadline", (j.Deadline - j.Splay).Seconds())
+	set(j.Splay > 0, "splay", j.Splay.Seconds())
+	set(j.Local, "clusterPolicy", "Local")
 	set(j.OnMissed != "", "onMissed", j.OnMissed)
 	set(j.Forbid, "concurrencyPolicy", "Forbid")
 	set(j.Replace, "concurrencyPolicy", "Replace")
 	set(j.OnlyIfLastSucceeded, "onlyIfLastSucceeded", true)
 	set(j.Uses != "", "uses", []string{j.Uses})
-	set(j.Nodes != nil, "nodes", []string{tag})
+	set(!j.Local && j.Nodes != nil, "nodes", []string{tag})
 	set(j.After != nil, "after", j.After)
 	set(j.AllDone, "triggerRule", "all_done")
 	set(j.Approval, "approval", true)
@@ -171,11 +184,13 @@ func (j job) keys(hook object) object {
 	return keys
 }
 
-// jobsFile returns a configuration file with the jobs. extra adds one that changes only the job-set ID.
+// jobsFile returns a configuration file with the shared jobs. extra adds one that changes only the job-set ID.
 func jobsFile(jobs []job, limits map[string]int, hook object, extra bool) string {
 	var list []object
 	for _, j := range jobs {
-		list = append(list, j.keys(hook))
+		if !j.Local {
+			list = append(list, j.keys(hook))
+		}
 	}
 	if extra {
 		list = append(list, object{"name": extraJob, "schedule": "0 0 1 1 *", "command": "true"})

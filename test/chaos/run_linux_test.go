@@ -62,6 +62,7 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	r := &run{t: t, setup: s, jobs: workload(s), halted: map[string]bool{}, throttles: map[string]int{}, mendDisk: func() {}}
 	r.evidence = judge.Evidence{Setup: s.Setup, Shown: map[string]judge.Records{}, Final: map[string]map[string]judge.Records{}, Audits: map[string]api.Audit{}}
 	r.roles.workers = slices.Clone(s.Workers)
+	r.evidence.Delays = map[string]time.Duration{}
 	for _, j := range r.jobs {
 		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)
 	}
@@ -131,6 +132,11 @@ func (r *run) configure(n *testcluster.Node) {
 	}
 	n.WriteConfig()
 	r.writeJobs(n)
+	for _, j := range r.jobs {
+		if j.Local && n.NodeName == localHost {
+			n.WriteFile(j.Name+".yaml", toJSON(object{"jobs": []object{j.keys(hook())}}))
+		}
+	}
 }
 
 func (r *run) writeJobs(n *testcluster.Node) {

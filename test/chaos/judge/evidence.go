@@ -30,6 +30,8 @@ type Evidence struct {
 	Final map[string]map[string]Records
 	// Blocked has the rounds in which a node has shown a step as blocked, by job. It is empty without edits.
 	Blocked map[string][]time.Time
+	// Delays has the delay that each node shows for the job with splay.
+	Delays map[string]time.Duration
 	// Audits has what yacron2 audit says on each node after To. It is empty for a version without that command.
 	Audits map[string]api.Audit
 }
@@ -76,6 +78,9 @@ type Job struct {
 	Retries  int      // each after RetryDelay
 	Uses     string   // a limit
 	Nodes    []string // that match its key nodes; nil for all
+
+	Local bool          // only the one node in Nodes has it; it is judged like an EveryNode job
+	Splay time.Duration // Deadline includes it
 
 	OnlyIfLastSucceeded bool
 

@@ -80,6 +80,8 @@ func wrongStart(e *Evidence) []Finding {
 				fs.run(r, "is a manual start, but has YACRON2_FIRING")
 			case r.Start.Before(r.Firing) || !r.Firing.Truncate(j.Period).Equal(r.Firing):
 				fs.run(r, "was not due")
+			case j.Splay > 0 && r.Firing.After(e.From) && r.Start.Before(r.Firing.Add(e.Delays[r.Node])):
+				fs.run(r, "did not wait for its delay of %v", e.Delays[r.Node])
 			case e.replacesAfterFault(r):
 			case j.Period > 0 && j.OnMissed == "" && j.Uses == "" && r.Attempt == 1 &&
 				r.Start.After(e.noticed(r.Node, deadline, Freeze, Stall)) && r.Firing.After(e.From):
