@@ -20,9 +20,12 @@ export function matches(pattern, name) {
 
 /**
  * Whether the key nodes of a job allows a node.
- * @param {string[]} nodes names and tags; "!" excludes
+ * @param {string[]} nodes names and tags; "+" combines, "!" excludes
  * @param {string[]} labels the name and the tags of the node
  */
 export function allows(nodes, labels) {
-  return !labels.some((label) => nodes.includes(`!${label}`)) && (nodes.every((item) => item.startsWith('!')) || labels.some((label) => nodes.includes(label)));
+  const has = (/** @type {string} */ term) => labels.includes(term) || term.split('+').every((part) => labels.includes(part));
+  const wanted = nodes.filter((term) => !term.startsWith('!'));
+  const excluded = nodes.some((term) => term.startsWith('!') && has(term.slice(1)));
+  return !excluded && (wanted.length === 0 || wanted.some(has));
 }

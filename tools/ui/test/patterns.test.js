@@ -24,3 +24,7 @@ for (const [pattern, yes, no] of [
 for (const [nodes, want] of [["db", true], ["web db1", true], ["web", false], ["!gpu", true], ["db !db1", false], ["web !gpu", false]]) {
   test(`nodes ${nodes} on db1 with the tag db`, () => assert.equal(allows(nodes.split(" "), ["db1", "db"]), want));
 }
+
+test("combined tags", () => {
+  assert.deepEqual(["web+eu", "web+us", "!web+eu"].map((term) => allows([term], ["a", "web", "eu"])), [true, false, false]);
+});
