@@ -46,6 +46,9 @@ func requests(t *testing.T, scope, body string) (env map[string]string, asked *[
 	return map[string]string{envAddress: server.URL}, asked
 }
 
+// findHost is the request with which a command learns whether the job belongs to a host.
+const findHost = "GET /jobs/a, "
+
 func TestScopeOfQuestions(t *testing.T) {
 	for options, want := range map[string]string{
 		"":                             "GET /jobs/a/runs?scope=cluster",
@@ -57,6 +60,7 @@ func TestScopeOfQuestions(t *testing.T) {
 	} {
 		env, asked := requests(t, api.ScopeCluster, `{"name": "a"}`)
 		run(t, env, append([]string{"job", "history", "a"}, strings.Fields(options)...)...).expect(t, exitOK, []string{"a"}, nil)
+		want = findHost + want
 		if got := strings.Join(*asked, ", "); got != want {
 			t.Errorf("%q asks %s, want %s", options, got, want)
 		}
@@ -84,8 +88,9 @@ func TestPauseOnAllNodes(t *testing.T) {
 	run(t, env, "job", "pause", "a", "-cluster").expect(t, exitOK, []string{"Paused a on the nodes that were reached until 2026-03-01 13:00:00Z.\n"}, unreached)
 	run(t, env, "job", "pause", "a", "-cluster", "-format=json").expect(t, exitOK, []string{`"unreached": [`}, nil)
 	run(t, env, "job", "resume", "a", "-cluster").expect(t, exitOK, []string{"Resumed a on the nodes that were reached.\n"}, unreached)
-	want := "GET /jobs/a?scope=cluster, POST /jobs/a/pause?scope=cluster, GET /jobs/a?scope=cluster, GET /jobs/a?scope=cluster, POST /jobs/a/pause?scope=cluster, " +
-		"GET /jobs/a?scope=cluster, POST /jobs/a/resume?scope=cluster"
+	want := findHost + "GET /jobs/a?scope=cluster, POST /jobs/a/pause?scope=cluster, GET /jobs/a?scope=cluster, " +
+		findHost + "GET /jobs/a?scope=cluster, POST /jobs/a/pause?scope=cluster, " +
+		findHost + "GET /jobs/a?scope=cluster, POST /jobs/a/resume?scope=cluster"
 	if got := strings.Join(*asked, ", "); got != want {
 		t.Errorf("asked %s", got)
 	}
