@@ -61,7 +61,8 @@ func TestJSONSchemaAcceptsExamples(t *testing.T) {
 				return err
 			}
 			text, err := os.ReadFile(path)
-			if ext != ".md" && ours.Match(text) && filepath.Base(path) != "workflow.yml" { // GitHub has jobs too
+			foreign := filepath.Base(path) == "workflow.yml" || filepath.Base(path) == "values.yaml" // GitHub and the Helm chart have jobs too
+			if ext != ".md" && ours.Match(text) && !foreign {
 				accept(path, string(text))
 			}
 			for _, m := range block.FindAllStringSubmatch(string(text), -1) {
