@@ -49,13 +49,14 @@ func (h *jobRoutes) dropPresumed(c scheduler.Chain) {
 		return
 	}
 	coverage, err := h.archive.Coverage()
+	began := c.At.Add(time.Second) // at the latest, because a manual round is named after its whole second
 	incomplete := err != nil || coverage.CatchingUp
 	for _, gap := range coverage.Gaps {
-		incomplete = incomplete || gap.To.After(c.At)
+		incomplete = incomplete || gap.To.After(began)
 	}
 	for i := range c.Steps {
 		step := &c.Steps[i]
-		if step.Presumed && (incomplete || coverage.Since(step.Job.Name).After(c.At)) {
+		if step.Presumed && (incomplete || coverage.Since(step.Job.Name).After(began)) {
 			step.State, step.Reason = "", "this node lacks records of this round: ask another node"
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"strings"
 	"sync"
 	"testing"
@@ -142,7 +143,7 @@ func TestLogShrinksWithoutFollowers(t *testing.T) {
 	}
 	l.end()
 	other.Close()
-	if len(l.queue.lines()) != LogLines || l.Size() > LogLines*(40+16) {
+	if len(l.queue.lines()) != LogLines || l.Size() > LogLines*(int(reflect.TypeFor[Line]().Size())+16) {
 		t.Errorf("%d lines in %d bytes", len(l.queue.lines()), l.Size())
 	}
 	if lines := l.Last(LogLines); lines[0].Text != "line 4000" {
