@@ -135,7 +135,7 @@ func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token stri
 	invitation := Invitation{Name: name, Hash: hash(t.Secret), Expires: n.cfg.Now().Add(ttl).UTC().Truncate(time.Millisecond)}
 	invitation.Worker = terms.Worker
 	var reached map[string]string
-	if replace || terms.Worker {
+	if replace || terms.Worker && !s.Roster.hasWorkers() { // The first worker needs the versions of all members.
 		reached = n.survey(ctx)
 	}
 	err = n.change(ctx, func(r *Roster) error {

@@ -21,7 +21,11 @@ func TestTwentyWorkers(t *testing.T) {
 	voters, workers := c.Nodes[:3], c.Nodes[3:]
 	testcluster.Form(voters...)
 	for _, w := range workers {
-		addWorker(voters[0], w)
+		w.Join(voters[0].Invite(w, "-worker"))
+	}
+	for _, w := range workers {
+		w.Start() // One at a time, because all handshakes share the CPU of one machine.
+		testcluster.Eventually(t, w.NodeName+" is connected", w.Sees(3, 3, "a"))
 	}
 	for _, n := range c.Nodes {
 		testcluster.Eventually(t, n.NodeName+" is healthy", says(n, "status", "All is well"))
