@@ -169,20 +169,6 @@ func (r *roles) Fallback(name string) core.Fallback {
 	return core.Fallback{}
 }
 
-// isOutvoted reports whether a node that may have other jobs speaks for the cluster in a view, which may be nil.
-func isOutvoted(v *election.View) bool {
-	if v == nil {
-		return false
-	}
-	if l := v.Lease(); l != nil {
-		return l.Fresh && l.Holder != "" && !l.Own
-	}
-	return !v.Quorate() && slices.ContainsFunc(v.Voters(), func(p election.Peer) bool {
-		return p.Status.Fresh() && !p.Older && p.JobSetID != v.JobSetID() && p.DeclaredSize > 0 &&
-			len(p.MutualAgreeing)+1 >= election.Quorum(p.DeclaredSize)
-	})
-}
-
 // Holders implements core.Cluster. Only gossip can lose the state of the limits while their runs go on.
 func (r *roles) Holders(before core.Time) (holders []core.Holder) {
 	if r.view == nil || r.view.Lease() != nil || r.d.now().Sub(timeOf(before)) > goneAfter {
@@ -211,7 +197,7 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	if view != r.view && view != nil && (r.view == nil || view.Quorate() && !r.view.Quorate()) {
 		r.awaitOthers()
 	}
-	if isOutvoted(r.view) {
+	if r.view.Outvoted() {
 		r.outvoted = millis(d.now()) // not earlier: a job that was renamed would repeat a firing
 	}
 	if r.reachable && !reachable {
@@ -308,7 +294,7 @@ func (r *roles) assign() {
 		}
 		d.loop.ClusterChanged()
 	}
-	d.plan.keepUnstored(r.reachable && r.view != nil && r.view.Quorate() || isOutvoted(r.view))
+	d.plan.keepUnstored(r.reachable && r.view != nil && r.view.Quorate() || r.view.Outvoted())
 	owner, previous := undecided, (*Job)(nil)
 	for _, c := range d.plan.chains {
 		sole, changed := false, false

@@ -52,8 +52,8 @@ func RoleOf(clustered bool, view *election.View) Role {
 			continue
 		}
 		before := cmp.Or(cmp.Compare(p.NodeName, view.NodeName()), cmp.Compare(p.InstanceID, view.InstanceID())) < 0
-		if quorate(p) != r.Majority {
-			before = quorate(p)
+		if view.PeerIsQuorate(p) != r.Majority {
+			before = view.PeerIsQuorate(p)
 			r.Outvoted = r.Outvoted || before
 		}
 		if before {
@@ -76,9 +76,4 @@ func answering(view *election.View) (peers []*election.Peer) {
 // agrees reports whether a peer has the same jobs and settings as this node, and a name of its own.
 func agrees(view *election.View, p *election.Peer) bool {
 	return p.Status == election.StatusAgreed && !view.Conflicts().With(p.InstanceID)
-}
-
-// quorate reports whether a peer has a majority, according to its own report.
-func quorate(p *election.Peer) bool {
-	return !p.Worker && p.DeclaredSize > 0 && len(p.MutualAgreeing)+1 >= election.Quorum(p.DeclaredSize)
 }

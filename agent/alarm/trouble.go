@@ -120,7 +120,7 @@ func leaderJobsRun(view *election.View) bool {
 	if l := view.Lease(); l != nil {
 		return view.Quorate() && (l.Leading || l.Holder != "" && !l.Own)
 	}
-	return !view.Conflict() && (view.Leader() != "" || !view.Quorate() && slices.ContainsFunc(answering(view), quorate))
+	return !view.Conflict() && (view.Leader() != "" || !view.Quorate() && slices.ContainsFunc(answering(view), view.PeerIsQuorate))
 }
 
 // obstacle returns the problem that stops Leader jobs, or nil.

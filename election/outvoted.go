@@ -1,0 +1,26 @@
+package election
+
+import (
+	"cmp"
+	"slices"
+)
+
+// PeerIsQuorate reports whether a peer has a majority, according to its own report. Peers that follow one list of
+// members declare no size of their own.
+func (v *View) PeerIsQuorate(p *Peer) bool {
+	return !p.Worker && len(p.MutualAgreeing)+1 >= Quorum(cmp.Or(p.DeclaredSize, v.Size()))
+}
+
+// Outvoted reports whether a node that may have other jobs decides for the cluster. v may be nil.
+func (v *View) Outvoted() bool {
+	if v == nil {
+		return false
+	}
+	if l := v.Lease(); l != nil {
+		return l.Fresh && l.Holder != "" && !l.Own
+	}
+	return !v.Quorate() && slices.ContainsFunc(v.Voters(), func(p Peer) bool {
+		hasOtherJobs := p.Status.Fresh() && !p.Older && p.JobSetID != v.JobSetID()
+		return hasOtherJobs && v.PeerIsQuorate(&p)
+	})
+}
