@@ -133,6 +133,9 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 		rows = append(rows, [2]string{"If due now", dueNowText(why)})
 		hint = textIf(now.Action != "run" && slices.Contains(clusterCodes, now.Code), "yacron2 members lists the cluster's problems and suggested fixes")
 	}
+	if hint == "" && why.Health.Condition(api.ConditionFailing) != nil {
+		hint = "yacron2 job logs " + shellJoin(why.Name) + prefixed(" -node ", why.Host)
+	}
 	rows = append(rows, [2]string{"Splay", delayText(why.Delay, cmp.Or(why.Host, why.Node))})
 	rows = append(rows, conditionRows(why.Health, e.Now())...)
 	owed := textIf(why.Health.Condition(api.ConditionApproval) == nil, owedText(why.Owed))
