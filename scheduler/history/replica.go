@@ -183,9 +183,11 @@ func (r *Replica) running(origin string, upto uint64) (ids []string) {
 	for _, k := range r.book.activeRuns(origin) {
 		ids = append(ids, k.value.ID)
 	}
-	for k := range r.book.others.runs.all { // Lose is no change of the origin, so the receiver has to repeat it
-		if k.origin == origin && k.number <= upto && k.value.endUnknown() {
-			ids = append(ids, k.value.ID)
+	if origin != "" { // This store's own batches are frequent, and need not search the runs of all hosts.
+		for k := range r.book.others.runs.all { // Lose is no change of the origin, so the receiver has to repeat it
+			if k.origin == origin && k.number <= upto && k.value.endUnknown() {
+				ids = append(ids, k.value.ID)
+			}
 		}
 	}
 	slices.Sort(ids)
