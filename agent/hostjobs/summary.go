@@ -18,7 +18,7 @@ import (
 )
 
 // noteKind is the history.Note.Kind of a summary. A note without data says that the host no longer has the job.
-const noteKind = "host-job"
+const noteKind = history.HostJobKind
 
 // UnknownSchedule is the ScheduleText of a job of which only runs are known.
 const UnknownSchedule = "unknown"

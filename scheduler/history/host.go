@@ -9,6 +9,12 @@ import (
 // nodes mark with HostJob are in lists of their own, with their own limits. Queries by the name of a job do not find
 // them; those of Host do.
 
+// HostJobKind is the Note.Kind with which a host describes one of its own jobs.
+const HostJobKind = "host-job"
+
+// aboutHostJob also goes by the kind, because version 0.3 drops HostJob from the notes that it stores or relays.
+func (n *Note) aboutHostJob() bool { return n.HostJob || n.Kind == HostJobKind }
+
 // hostList names the part of a list that belongs to a host.
 func hostList(list, node string) string { return list + "\x00" + node }
 
@@ -29,7 +35,7 @@ func missedList(k *record[Missed]) string {
 }
 
 func noteList(k *record[Note]) string {
-	if k.origin != "" && k.value.HostJob {
+	if k.origin != "" && k.value.aboutHostJob() {
 		return hostList(k.value.list(), k.value.Node)
 	}
 	return k.value.list()
@@ -104,7 +110,7 @@ func (h *DB) HostJobs() (jobs []HostJob) {
 		}
 	}
 	for _, list := range h.notes.indexes[1].byJob {
-		if n := &list.items[len(list.items)-1].value; n.HostJob {
+		if n := &list.items[len(list.items)-1].value; n.aboutHostJob() {
 			jobs = append(jobs, HostJob{n.Node, n.Job})
 		}
 	}

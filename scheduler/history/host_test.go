@@ -34,3 +34,16 @@ func TestJobOfAHostAffectsNoOtherOfItsName(t *testing.T) {
 		t.Errorf("jobs: %v", got)
 	}
 }
+
+// Version 0.3 has stored these notes without HostJob, before its node was upgraded.
+func TestJobsOfHostsAreKnownAfterAnUpgrade(t *testing.T) {
+	reader := NewMemory()
+	for _, node := range []string{"a", "b"} {
+		host := NewMemory()
+		must(t, host.AddNote(Note{Kind: HostJobKind, Job: "j", Node: node, At: time.Now()}))
+		reader.Replica.Merge(host.Replica.Batch(host.origin, 0, 1<<20))
+	}
+	if got := reader.HostJobs(); !slices.Equal(got, []HostJob{{"a", "j"}, {"b", "j"}}) {
+		t.Errorf("jobs: %v", got)
+	}
+}
