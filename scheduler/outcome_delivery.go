@@ -119,6 +119,9 @@ func (s *recorder) recorded(o core.Outcome) bool {
 		return r.Outcome != "" && (r.Outcome != history.Lost || o.Result == core.Lost)
 	}
 	kept := s.d.history.ClusterRuns(o.Job, history.DefaultLimits().RunsPerJob)
+	if core.LaneOf(o.Chain) != shared {
+		kept = s.d.history.Runs(o.Job) // The runs of other nodes do not displace these.
+	}
 	return o.Holder == legacyHolder || len(kept) == history.DefaultLimits().RunsPerJob && o.Asked == 0 && kept[0].Firing.After(timeOf(o.Firing))
 }
 

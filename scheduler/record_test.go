@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -98,4 +99,26 @@ func TestOutcomeOnALeaseOutlastsTheDelayOfAPage(t *testing.T) {
 			t.Errorf("the state has the outcomes of %d seconds", len(s.Outbox))
 		}
 	})
+}
+
+// A power failure has taken the record of a run, and another node has since run a job of that name many times.
+func TestRunsOfOtherNodesHideNoMissingRecord(t *testing.T) {
+	own, other, now := history.NewMemory(), history.NewMemory(), time.Now()
+	for i := range history.DefaultLimits().RunsPerJob {
+		err := other.AddRun(history.Run{ID: strconv.Itoa(i), Job: "j", Node: "b", Firing: now, FinishedAt: now, Outcome: history.Success})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	origin, _ := other.Origin()
+	own.Replica.Merge(other.Replica.Batch(origin, 0, 1<<20))
+	s := recorder{d: &Dispatcher{history: own}}
+	s.d.name.Store(new("a"))
+	for lane, want := range map[core.Lane]bool{core.Shared: true, core.Local: false} {
+		var o core.Outcome
+		o.Chain, o.Job, o.Firing = lane.Key("j"), "j", millis(now.Add(-time.Hour))
+		if got := s.recorded(o); got != want {
+			t.Errorf("lane %q: recorded is %t, want %t", lane, got, want)
+		}
+	}
 }
