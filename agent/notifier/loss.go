@@ -137,8 +137,12 @@ func (l *LostRuns) Take(h *history.DB, current func() *election.View, runs ...*h
 		note := history.Note{ID: lossKind + r.ID, Kind: lossKind, Job: r.Job, At: now}
 		switch {
 		case slices.ContainsFunc(h.Notes(lossKind, r.Job), func(n history.Note) bool { return n.ID == note.ID }),
-			slices.ContainsFunc(h.ClusterRuns(r.Job, history.DefaultLimits().RunsPerJob), func(x history.Run) bool { return x.ID == r.ID && x.Outcome != history.Lost }),
-			view != nil && view.Lease() == nil && (view.State().Barred != "" || view.Worker()):
+			slices.ContainsFunc(h.ClusterRuns(r.Job, history.DefaultLimits().RunsPerJob), func(x history.Run) bool { return x.ID == r.ID && x.Outcome != history.Lost }):
+			continue
+		case r.HostJob: // Only its host has the job's receivers, so that needs no vote, quorum or turn.
+			due = append(due, r.Run)
+			continue
+		case view != nil && view.Lease() == nil && (view.State().Barred != "" || view.Worker()):
 			continue
 		case view == nil, view.Lease() == nil && !(view.Quorate() && view.Settled()), view.Lease() != nil && !view.Lease().Fresh:
 			waiting = append(waiting, loss{Run: r.Run})

@@ -110,3 +110,16 @@ func TestNobodyLeavesALostRunToACrashedNode(t *testing.T) {
 		}
 	}
 }
+
+// A worker has lost its disk. The voters report its runs of shared jobs, but do not know its own jobs.
+func TestWorkerReportsLostRunsOfItsOwnJobs(t *testing.T) {
+	view := func() *election.View {
+		return election.NewView(election.State{NodeName: "w", ConfiguredSize: 3, Worker: true})
+	}
+	own := &history.Run{ID: "1", Job: "own", Node: "w", HostJob: true}
+	shared := &history.Run{ID: "2", Job: "shared", Node: "w"}
+	due := take(new(LostRuns), history.NewMemory(), view, own, shared)
+	if !slices.Equal(due, []*history.Run{own}) {
+		t.Errorf("it reports %v, want only its own job", due)
+	}
+}
