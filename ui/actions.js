@@ -157,7 +157,8 @@ export async function reload() {
   await attempt('The configuration was not loaded', async () => {
     const status = await api.reload();
     if (status.state === 'failed') {
-      toast(`The configuration has ${count(status.errors.length, 'error')}: the old one stays in effect`, 'bad');
+      const inEffect = status.settings_loaded ? "the old jobs stay in effect, with the host's present settings" : 'the old one stays in effect';
+      toast(`The configuration has ${count(status.errors.length, 'error')}: ${inEffect}`, 'bad');
       return '';
     }
     return `Configuration loaded: ${count(status.jobs, 'job')}`;

@@ -112,9 +112,12 @@ function agentAlerts() {
     });
   }
   if (config?.state === 'failed') {
+    const inEffect = config.settings_loaded
+      ? "The old jobs stay in effect, with the host's present settings."
+      : `The one loaded at ${format.when(config.loaded_at, store.now())} stays in effect.`;
     list.push({
       id: 'reload-banner', kind: 'bad', title: 'RELOAD FAILED',
-      text: `The configuration of ${format.when(config.at, store.now())} has ${format.count(config.errors.length, 'error')}. The one loaded at ${format.when(config.loaded_at, store.now())} stays in effect.`,
+      text: `The configuration of ${format.when(config.at, store.now())} has ${format.count(config.errors.length, 'error')}. ${inEffect}`,
       problems: config.errors,
       acts: store.may('reload') ? [['Reload', () => void actions.reload()]] : [],
     });

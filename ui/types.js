@@ -240,6 +240,7 @@
  * @property {string} trigger
  * @property {string} at
  * @property {string} loaded_at
+ * @property {boolean} [settings_loaded] only the applied jobs have failed
  * @property {string} job_set_id
  * @property {number} jobs
  * @property {number} reloads
