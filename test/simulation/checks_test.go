@@ -48,7 +48,8 @@ type checker struct {
 	away        [machines]Time       // in total: down, frozen, or cut off from a majority in either direction
 	claimed     map[claim]Time       // how long a node had been away when it first asked for a grant or a slot
 	interrupted map[core.Run]bool    // the power failed under it, or its agent crashed between journal and start
-	added       map[string]Time      // when a key was first proposed
+	added       map[string]Time      // when a key was first proposed with a fence
+	firstWrite  map[string]Time      // when it was first proposed at all
 	fence       map[string]Time
 	cold        map[string]Time // since when a chain is planned that had no state
 	excursion   core.Span       // when all clocks were ahead
@@ -75,8 +76,8 @@ type request struct {
 func newChecker() checker {
 	return checker{ran: map[core.Run]*process{}, once: map[core.Run]bool{}, requests: map[uint64]*request{}, decisions: map[Time]int{},
 		outcomes: map[core.Run]core.Outcome{}, delivered: map[core.Run]bool{}, newest: map[string]core.State{},
-		preferredRuns: map[core.Run][]*process{},
-		authors:       map[core.Outcome][]author{}, changer: map[string]*agent{}, replacers: map[core.Run]bool{},
+		firstWrite: map[string]Time{}, preferredRuns: map[core.Run][]*process{},
+		authors: map[core.Outcome][]author{}, changer: map[string]*agent{}, replacers: map[core.Run]bool{},
 		paused: map[string][]core.Span{}, scheduled: map[string][]core.Span{}, holders: map[core.Holder]*node{}, lostDisk: map[core.Holder]bool{}, claimed: map[claim]Time{},
 		gone: map[core.Holder]Time{}, interrupted: map[core.Run]bool{}, added: map[string]Time{}, fence: map[string]Time{}, cold: map[string]Time{}}
 }
@@ -122,6 +123,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 			w.note("idle write", a.name, key)
 		}
 	}
+	w.firstWrite[key] = cmp.Or(w.firstWrite[key], w.time)
 	if fence > w.fence[key] {
 		// A member that has never had a key can't tell that from a loss. Its horizon is older than the key, unless
 		// it was restarted since: its age leaves out the downtime, and the time after its last sync.
@@ -132,7 +134,8 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 		}
 		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || fence < w.added[key] ||
 			w.ahead && fence-w.shift() < w.added[key] || slices.ContainsFunc(w.nodes, restarted)
-		_, written := w.newest[key] // a step gets its state when it first runs
+		// A step gets its state when it first runs. During a change of its owner, two nodes may compete for that write.
+		written := w.time > w.firstWrite[key]+electEvery
 		w.check(lost && (!w.quiet || w.time < faultsFrom || !written && key != core.SlotsKey), "fence without cause", key)
 		w.fence[key] = fence
 	}
