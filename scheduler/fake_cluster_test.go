@@ -362,13 +362,3 @@ func (c *cluster) reload(jobs ...*Job) {
 		h.Apply(Plan{Elect: true, Jobs: jobs})
 	}
 }
-
-// restart replaces the agent of node a by one with the same history.
-func (c *cluster) restart() {
-	c.a.stop()
-	next := c.node("a", c.a.history.DB)
-	next.runner.starts = c.a.runner.all()
-	c.locked(func() { c.a = next })
-	c.cut()
-	next.begin(true, next.co, c.jobs...)
-}

@@ -9,10 +9,10 @@ import (
 // SplayOn returns how long a node delays the job's scheduled starts. The delay is a whole number of seconds
 // below Splay. It depends only on Splay and the two names, so every node can compute it for every other.
 func (j *Job) SplayOn(node string) time.Duration {
-	seconds := j.Splay / time.Second
+	seconds := int64(j.Splay / time.Second)
 	if seconds <= 0 {
 		return 0
 	}
 	sum := sha256.Sum256([]byte(j.Name + "\x00" + node))
-	return time.Duration(binary.BigEndian.Uint32(sum[:])) % seconds * time.Second
+	return time.Duration(int64(binary.BigEndian.Uint32(sum[:]))%seconds) * time.Second
 }

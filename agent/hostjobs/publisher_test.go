@@ -32,7 +32,7 @@ func TestNotesFollowTheJobs(t *testing.T) {
 		defer func() { _ = p.Stop(t.Context()) }()
 		host, firing := p.History.Host("a"), time.Now()
 		p.Apply([]*scheduler.Job{job})
-		time.Sleep(3 * checkEvery)
+		time.Sleep(3 * checkEvery) //nolint:forbidigo // nothing else moves the clock of a bubble
 		if notes := host.Notes(noteKind, "j"); len(notes) != 1 || bytes.Contains(notes[0].Data, []byte("private")) {
 			t.Errorf("notes: %+v", notes)
 		}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"slices"
 	"strconv"
 	"testing"
@@ -37,15 +36,6 @@ type inheritance struct {
 
 // frozenJobs are paused on all nodes, which keeps their work pending for as long as the upgrade takes.
 var frozenJobs = []string{"backlog", "right", "retry", "boot"}
-
-// useVersion selects the binary of the next start; "" is the current one.
-func useVersion(binary string, nodes ...*testcluster.Node) {
-	for _, n := range nodes {
-		if n.Prepare = nil; binary != "" {
-			n.Prepare = func(cmd *exec.Cmd) { cmd.Path = binary }
-		}
-	}
-}
 
 func newInheritance(t *testing.T, names ...string) *inheritance {
 	c := testcluster.New(t, testcluster.Options{Durable: true, Names: names})

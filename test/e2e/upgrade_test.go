@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -151,5 +152,14 @@ func mustKnowAllRuns(t *testing.T, c *testcluster.Cluster) {
 			}
 			return err
 		})
+	}
+}
+
+// useVersion selects the binary of the next start; "" is the current one.
+func useVersion(binary string, nodes ...*testcluster.Node) {
+	for _, n := range nodes {
+		if n.Prepare = nil; binary != "" {
+			n.Prepare = func(cmd *exec.Cmd) { cmd.Path = binary }
+		}
 	}
 }

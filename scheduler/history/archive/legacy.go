@@ -13,7 +13,7 @@ func (a *Archive) addLegacyGap(t *txn) {
 	if old == nil || alive.IsZero() {
 		return
 	}
-	if old.Until.IsZero() || old.Until.After(alive) {
+	if old.End.After(alive) || old.Until.After(alive) {
 		a.SetGap(history.Gap{ID: "downgrade " + alive.String(), From: alive, To: a.created})
 		t.putJSON(bucketMeta, keyGaps, a.gaps.after(time.Time{}))
 	}
