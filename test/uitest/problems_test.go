@@ -97,7 +97,7 @@ func TestProblemsWithoutAFailedRun(t *testing.T) {
 		p.SeeText(jobPage, want)
 	}
 	p.Visit(n.API() + "/#jobs")
-	p.SeeText(headline, "2 jobs need a look")
+	p.SeeText(headline, "3 jobs need a look") // as in status: the cancellation of dump has stopped its round
 	p.Visit(n.API() + "/#chains")
 	p.SeeText("chain-list", "1 chain needs a look", "Stopped at dump")
 
