@@ -99,6 +99,9 @@ func TestProblemsWithoutAFailedRun(t *testing.T) {
 	p.Visit(n.API() + "/#jobs")
 	p.SeeText(headline, "3 jobs need a look") // as in status: the cancellation of dump has stopped its round
 	p.Visit(n.API() + "/#chains")
+	p.SeeText("chain-list", "1 chain needs a look", "dump: Cancelled")
+	g.open(t)
+	command(t, n, "job", "run", "dump") // That repairs the job, but not its round.
 	p.SeeText("chain-list", "1 chain needs a look", "Stopped at dump")
 
 	crontab := filepath.Join(t.TempDir(), "crontab")
