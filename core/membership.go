@@ -139,6 +139,10 @@ func (p *planner) recordFiringsLeftBehind(formerFirstJobs, departed []string) {
 		slices.Sort(jobs)
 		jobs = slices.Compact(jobs)
 	}
+	recordedUpTo := pending.last()
+	if recordedUpTo > p.in.Now+ClockTolerance { // The clocks were ahead, so those firings will be due again.
+		recordedUpTo = p.in.Now
+	}
 	for _, job := range jobs {
 		if isFirstJob(job) {
 			continue
@@ -146,7 +150,7 @@ func (p *planner) recordFiringsLeftBehind(formerFirstJobs, departed []string) {
 		for _, firings := range pending {
 			p.recordFiringsOf(job, firings, unknownCount, missed(Changed))
 		}
-		p.state.Membership.Left.set(job, min(pending.last(), p.in.Now))
+		p.state.Membership.Left.set(job, recordedUpTo)
 	}
 }
 

@@ -24,7 +24,7 @@ func TestScenarios(t *testing.T) {
 			for _, seed := range seeds {
 				w := simulate(s, seed)
 				if len(w.violations) > 0 {
-					t.Fatalf("seed %d of %s: %s", seed, s.name, strings.Join(w.violations[:min(3, len(w.violations))], "\n"))
+					t.Errorf("seed %d of %s: %s", seed, s.name, strings.Join(w.violations[:min(3, len(w.violations))], "\n"))
 				}
 				faults, starts = faults+w.faults, starts+len(w.processes)
 				digest ^= w.trace.Sum64()
