@@ -117,22 +117,17 @@ func (b *book) dropOthers(run *Run) {
 	b.own.runs.remove(run.Job, func(other *record[Run]) bool { return other.value.Inferred && same(other) })
 }
 
-// replaces reports whether k supersedes another record of the same run. A known outcome supersedes Lost.
+// replaces reports whether k supersedes another record of the same run.
 func replaces(k, other *record[Run]) bool {
-	ended, lost := k.value.Outcome != "", k.value.Outcome == Lost
 	switch {
 	case other.value.definite() && k.origin != other.origin:
 		return false // k is at best a copy
-	case ended && other.value.Outcome == "":
-		return true
-	case ended && lost != (other.value.Outcome == Lost):
-		return !lost
-	case k.value.Inferred && other.value.Inferred:
-		return compareRuns(&k.value, &other.value) > 0 // all nodes keep the same one, as their archives do
-	case other.value.Inferred:
-		return ended && !lost
+	case k.value.Outcome == "":
+		return !other.value.Inferred && k.number > other.number
+	case k.value.Certainty() != other.value.Certainty():
+		return k.value.Certainty() > other.value.Certainty()
 	case k.value.Inferred:
-		return lost // it shows that the loss was reported
+		return compareRuns(&k.value, &other.value) > 0 // all nodes keep the same one, as their archives do
 	}
 	return k.number > other.number
 }

@@ -25,6 +25,3 @@ func (b *book) corrections() (entries []Entry) {
 	}
 	return entries
 }
-
-// definite reports whether the node of a run has recorded its outcome. No other record of the run is better.
-func (r *Run) definite() bool { return !r.Inferred && r.Outcome != "" && r.Outcome != Lost }

@@ -26,7 +26,7 @@ func TestInferredRecords(t *testing.T) {
 		ended.Outcome, ended.FinishedAt = rapid.SampledFrom(ends).Draw(t, "end"), time.Now()
 		runner.AddRun(ended)
 		send(runner)
-		want := ended.Outcome
+		want, inferredSaysMore := ended.Outcome, false
 		for i, h := range others {
 			for _, b := range sent[:rapid.IntRange(0, len(sent)).Draw(t, "known before")] {
 				h.Replica.Merge(b)
@@ -35,9 +35,16 @@ func TestInferredRecords(t *testing.T) {
 				ID: rapid.SampledFrom([]string{"real", fmt.Sprint("new", i)}).Draw(t, "ID"), Node: rapid.SampledFrom([]string{"a", ""}).Draw(t, "node"),
 				Job: "j", Firing: epoch, Attempt: 1, Inferred: true, Outcome: rapid.SampledFrom(ends).Draw(t, "inferred"), FinishedAt: time.Now(),
 			}
+			knowsStart := r.ID == started.ID
+			if knowsStart {
+				r.StartedAt = started.StartedAt
+			}
 			h.AddRun(r)
 			if r.Outcome != Lost {
 				want = r.Outcome
+			}
+			if ended.Outcome == Lost && (knowsStart || r.Outcome != Lost) {
+				inferredSaysMore = true
 			}
 			send(h)
 		}
@@ -47,7 +54,7 @@ func TestInferredRecords(t *testing.T) {
 				h.Replica.Merge(b)
 			}
 			got := h.ClusterRuns("j", 10)
-			if len(got) != 1 || got[0].Outcome != want || got[0].Inferred != (ended.Outcome == Lost) || len(h.Running("j")) > 0 {
+			if len(got) != 1 || got[0].Outcome != want || got[0].Inferred != inferredSaysMore || len(h.Running("j")) > 0 {
 				t.Fatalf("node %d has %+v, running %+v; want one %s", i, got, h.Running("j"), want)
 			}
 			ids[got[0].ID] = true

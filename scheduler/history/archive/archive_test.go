@@ -232,6 +232,7 @@ func TestBetterRecordWinsInAnyOrder(t *testing.T) {
 		with(own, func(r *history.Run) { r.Outcome, r.FinishedAt = history.Lost, r.StartedAt }),
 		with(own, func(r *history.Run) { r.ID, r.Inferred, r.StartedAt = "inferred", true, time.Time{} }),
 		with(lost, func(r *history.Run) { r.FinishedAt = r.StartedAt }),
+		with(lost, func(r *history.Run) { r.ID, r.Inferred, r.StartedAt = "granted", true, time.Time{} }),
 	}
 	a, round := open(t, Config{}), 0
 	rapid.Check(t, func(r *rapid.T) {

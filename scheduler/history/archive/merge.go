@@ -84,7 +84,7 @@ func replaces(a, b history.Record) bool {
 	case a.Run != nil && b.Missed != nil:
 		return b.Missed.Disproved(a.Run)
 	case a.Run != nil && b.Run != nil && a.Run.Same(b.Run):
-		if order := cmp.Or(cmp.Compare(certainty(a.Run), certainty(b.Run)), a.Run.FinishedAt.Compare(b.Run.FinishedAt)); order != 0 {
+		if order := cmp.Or(cmp.Compare(a.Run.Certainty(), b.Run.Certainty()), a.Run.FinishedAt.Compare(b.Run.FinishedAt)); order != 0 {
 			return order > 0
 		}
 	case a.Missed != nil && b.Missed != nil && a.Missed.Same(b.Missed):
@@ -95,20 +95,6 @@ func replaces(a, b history.Record) bool {
 		return false
 	}
 	return comparePositions(positionOf(a), positionOf(b)) < 0 // all nodes keep the same one
-}
-
-// certainty ranks the records of one run: a known outcome first, then the record of the run's own node. Of a lost
-// run, the inferred record says more.
-func certainty(r *history.Run) int {
-	switch lost := r.Outcome == history.Lost; {
-	case lost && !r.Inferred:
-		return 0
-	case lost:
-		return 1
-	case r.Inferred:
-		return 2
-	}
-	return 3
 }
 
 // related returns the records that r may replace, or be replaced by.
