@@ -5,14 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"math/rand/v2"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -113,32 +109,8 @@ func (s *supervisor) startManually(ctx context.Context, q core.Request, watch ti
 	if err != nil {
 		return "", err
 	}
-	var impatient <-chan time.Time
-	if inst.job.limited() {
-		impatient = time.After(manualSlotWait)
-	}
-	for begun := false; !begun; {
-		select {
-		case <-inst.begun:
-			begun = true
-		case <-ctx.Done():
-			d.mu.Lock()
-			defer d.mu.Unlock()
-			s.promise(inst)
-			return runID, ctx.Err()
-		case <-impatient:
-			d.mu.Lock()
-			reason := s.slotWait(inst.entry)
-			leaves := reason != "" && inst.refusal == nil
-			if leaves {
-				s.promise(inst)
-			}
-			d.mu.Unlock()
-			impatient = time.After(manualSlotWait)
-			if leaves {
-				return runID, &WaitingError{reason}
-			}
-		}
+	if err := s.awaitBegin(ctx, inst); err != nil {
+		return runID, err
 	}
 	if _, waits := errors.AsType[*WaitingError](inst.refusal); waits && !errors.Is(inst.refusal, errLeftToOwner) {
 		return runID, inst.refusal
@@ -155,194 +127,40 @@ func (s *supervisor) startManually(ctx context.Context, q core.Request, watch ti
 	return runID, inst.notStarted()
 }
 
-// admit checks a manual start, and submits it.
-func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, error) {
-	d := s.d
-	if err := s.startable(q.Job); err != nil {
-		return nil, err
-	}
-	e, at := d.plan.entries[q.Job], timeOf(q.Firing)
-	rounds := d.plan.rounds(e.chain)
-	switch {
-	case q.Action == core.Backfill && (at.After(d.now()) || !e.job.firesAt(at) && !rounds.began(at)):
-		return nil, ErrNoFiring
-	case e.job.Approval:
-		return nil, &NotStartedError{Reason: "it is an approval step and has no command"}
-	case q.Firing != 0 && !q.Again && rounds.ran(e, at):
-		return nil, ErrRan
-	case q.Again && rounds.queued(e.name, at):
-		return nil, &NotStartedError{Reason: "a start for this firing is waiting already"}
-	case e.job.ConcurrencyPolicy == Forbid && (len(e.instances) > 0 || d.roles.runsUnseenOn(e.name, shared) != ""):
-		return nil, s.forbidden(e)
-	}
-	parameters, err := e.job.parameterValues(ctx)
-	if err != nil {
-		return nil, err
-	}
-	q.NoRetry = len(parameters) > 0
-	if q.NoRetry && len(q.With) > 0 {
-		return nil, &NotStartedError{Reason: "parameters cannot be set when several jobs are repeated"}
-	}
-	if len(q.With) > 0 && (e.job.limited() || e.job.ConcurrencyPolicy == Replace) { // the others must not wait unseen
-		q.With = append(slices.Clip(q.With), q.Job)
-	}
-	record := history.Run{ID: newRunID(d.now()), By: Origin(ctx), Backfill: q.Action == core.Backfill && !q.Again}
-	if q.Action == core.Backfill && e.chained() {
-		// The state knows only that the round has begun, once that is over. An absent record proves little: in a
-		// cluster it may be on its way, old ones are dropped, and a first job that was replaced has none.
-		complete := rounds.began(at) && d.history.RunsSince(e.name).Before(at) && (e.job.step() || e.job.ConcurrencyPolicy != Replace)
-		q.PassedOver, q.Ended = complete && (e.chain.lane != shared && e.job.step() || rounds.step(e.name, at).passed), rounds.results(at)
-	}
-	if err := s.route(&q, e); err != nil {
-		return nil, err
-	}
-	return s.ask(e, q, record, parameters), nil
-}
-
-// route chooses the lane of a manual start. Without a majority it is the alone lane, unless the start depends on
-// what only the cluster knows.
-func (s *supervisor) route(q *core.Request, e *entry) error {
-	d, c := s.d, e.chain
-	q.Chain = c.key()
-	switch {
-	case c.lane == shared && q.Action == core.Backfill && !q.Again && d.roles.reachable && d.roles.view != nil && !d.roles.view.Quorate():
-		return &NotStartedError{Reason: "no majority has the jobs of this node, so another state may have run this firing; -again runs it anyway"}
-	case c.lane != shared, e.job.limited():
-	case d.roles.reachable && (!d.stores.stalled || e.job.ConcurrencyPolicy == Forbid): // a slow store still knows what runs
-	case q.Action == core.StartJob && e.job.ConcurrencyPolicy == Forbid && time.Since(d.roles.lost) < silentAfter: // and so does one that is back soon
-	case q.Action == core.Backfill && !q.Again:
-		return &NotStartedError{Reason: "it is not known whether another node has run this firing: " + d.stores.trouble() + "; -again runs it anyway"}
-	case q.Firing != 0 && len(c.members) > 1 && !c.mayBeAlone():
-		return &NotStartedError{Reason: "the steps of its chain need the cluster: " + d.stores.trouble()}
-	default:
-		q.Chain = d.plan.openAlone(c)
-	}
-	return nil
-}
-
-// ask returns the instance of a manual start, and submits its request.
-func (s *supervisor) ask(e *entry, q core.Request, record history.Run, parameters []EnvVar) *instance {
-	record.Trigger, record.Attempt, record.Firing = string(TriggerManual), 1, timeOf(q.Firing)
-	inst := s.add(e, e.job, record)
-	inst.parameters = parameters
-	s.submit(inst, q)
-	return inst
-}
-
-func (s *supervisor) submit(inst *instance, q core.Request) {
-	q = s.d.plan.submit(q)
-	inst.request, s.asked[q.ID] = &q, inst
-}
-
-// submit completes a request and passes it to the loop.
-func (p *planned) submit(q core.Request) core.Request {
-	d := p.d
-	q.ID, q.At = rand.Uint64()|1, cmp.Or(q.At, millis(d.now())) //nolint:gosec // it only has to be unique
-	d.loop.Submit(q)
-	d.wakeLoop()
-	return q
-}
-
-// answered notes that an instance no longer waits for its request.
-func (s *supervisor) answered(inst *instance) {
-	delete(s.asked, inst.request.ID)
-	inst.request = nil
-}
-
-// connectWait is how long an agent that has taken over manual starts may need to reach the shared store.
-const connectWait = 5 * time.Second
-
-// reroute moves the manual starts that wait for the shared store to the alone lane if that does not answer. It
-// ends those that rely on the history.
-func (s *supervisor) reroute() {
-	for _, inst := range slices.Collect(maps.Values(s.asked)) {
-		q, e := *inst.request, inst.entry
-		contested := q.PassedOver && !q.Again || q.Action == core.StartRound && e.chain != nil && len(e.chain.firsts) > 1
-		cutOff := !s.d.roles.reachable && s.d.now().Sub(s.d.started).Abs() > connectWait
-		if contested && core.LaneOf(q.Chain) == shared && cutOff { // another node may run it unseen
-			s.d.loop.Withdraw(q)
-			s.answer(core.Answer{ID: q.ID, Reply: core.Unconfirmed})
+// awaitBegin waits until a manual start has its process or a refusal. After an error, the start goes on without its
+// caller. mu is not held.
+func (s *supervisor) awaitBegin(ctx context.Context, inst *instance) error {
+	for {
+		var impatient <-chan time.Time
+		if inst.job.limited() {
+			impatient = time.After(manualSlotWait)
 		}
-		if e.job != nil && q.Action == core.StartJob && s.route(&q, e) == nil && q.Chain != inst.request.Chain && core.LaneOf(inst.request.Chain) != alone {
-			s.d.loop.Withdraw(*inst.request)
-			s.answered(inst)
-			s.submit(inst, q)
-		}
-	}
-}
-
-// answer passes on the answer to a request, unless that has become a grant.
-func (s *supervisor) answer(a core.Answer) {
-	d := s.d
-	d.outcomes.answer(a)
-	delete(d.reboots.fired, a.ID)
-	inst := s.asked[a.ID]
-	if inst == nil {
-		return
-	}
-	if a.Reply == core.Accepted && slices.Contains(inst.request.With, inst.entry.name) {
-		s.dismiss(inst, errLeftToOwner)
-		return
-	}
-	switch a.Reply {
-	case core.HasRun:
-		inst.refusal = ErrRan
-	case core.MayHaveRun:
-		inst.refusal = ErrMayHaveRun
-	case core.NotReached:
-		inst.refusal = &NotStartedError{Reason: "a job before it has not ended, or an approval before it was not given; -again runs it anyway"}
-	case core.StillRunning:
-		inst.refusal = s.forbidden(inst.entry)
-	case core.Unconfirmed:
-		inst.refusal = &NotStartedError{Reason: "the cluster did not grant it: " + d.stores.trouble(), Code: CodeUnsettled}
-	default:
-		inst.refusal = &NotStartedError{Reason: removedText}
-	}
-	d.log.Info("manual start refused", "job", inst.entry.name, "run", inst.record.ID, "reason", inst.refusal)
-	if !inst.awaited { // only a record can tell the caller
-		s.stop(inst, inst.refusal)
-		return
-	}
-	s.dismiss(inst, inst.refusal)
-}
-
-var errLeftToOwner = &WaitingError{"its owner starts it as soon as it may run"}
-
-// dismiss ends a manual start that has no grant, without a record.
-func (s *supervisor) dismiss(inst *instance, why error) {
-	inst.refusal = why
-	s.answered(inst)
-	close(inst.begun)
-	s.remove(inst)
-}
-
-// forbidden returns the error for a manual start of a job that is still running, and stores that refusal. It
-// emits no event, so that metrics and alerts do not count it as a missed firing.
-func (s *supervisor) forbidden(e *entry) error {
-	d, now, reason := s.d, s.d.now(), s.stillRunning(e).Reason
-	if e.lastJob.ConcurrencyPolicy != Forbid {
-		return &NotStartedError{Reason: "the job or a step after it is still running for this firing"}
-	}
-	d.log.Warn("manual start refused", "job", e.name, "reason", reason)
-	d.history.AddMissed(history.Missed{Job: e.name, Firing: now, At: now, Code: CodeRunning, Reason: "manual start: " + reason, Node: d.node(), HostJob: e.lastJob.Local})
-	return &NotStartedError{Reason: reason, Code: CodeRunning}
-}
-
-// stillRunning says where a job is running whose concurrency policy prevents a start.
-func (s *supervisor) stillRunning(e *entry) election.Decision {
-	node := cmp.Or(s.d.roles.runsUnseenOn(e.name, shared), s.d.roles.runsUnseenOn(e.name, alone))
-	if e.chain != nil {
-		for _, r := range s.d.loop.State(e.chain.key()).Rounds {
-			if w := r.Of(e.name); w != nil && w.Phase == core.Granted && w.Holder != s.d.me {
-				node = cmp.Or(s.d.roles.nodeOf(w.Holder), "another node")
+		select {
+		case <-inst.begun:
+			return nil
+		case <-ctx.Done():
+			s.d.mu.Lock()
+			s.promise(inst)
+			s.d.mu.Unlock()
+			return ctx.Err()
+		case <-impatient:
+			if err := s.leaveIfQueued(inst); err != nil {
+				return err
 			}
 		}
 	}
-	if node != "" {
-		return election.Decision{Code: CodeRunningElsewhere, Owner: node,
-			Reason: fmt.Sprintf("the job is still running on %s, and concurrencyPolicy is %s", node, e.lastJob.ConcurrencyPolicy)}
+}
+
+// leaveIfQueued returns a *WaitingError if a manual start waits for a slot. mu is not held.
+func (s *supervisor) leaveIfQueued(inst *instance) error {
+	s.d.mu.Lock()
+	defer s.d.mu.Unlock()
+	reason := s.slotWait(inst.entry)
+	if reason == "" || inst.refusal != nil {
+		return nil
 	}
-	return election.Decision{Code: CodeRunning, Reason: RunningText}
+	s.promise(inst)
+	return &WaitingError{reason}
 }
 
 // notStarted returns a *NotStartedError if the instance's command is known not to have started.
@@ -367,23 +185,6 @@ func (inst *instance) notStarted() error {
 			reason += ": " + lines[len(lines)-1].Text
 		}
 		return &NotStartedError{Reason: reason}
-	}
-	return nil
-}
-
-// startable returns the error that prevents any manual start of the job.
-func (s *supervisor) startable(name string) error {
-	d := s.d
-	e := d.plan.configured(name)
-	switch {
-	case e == nil || e.chain == nil:
-		return ErrUnknownJob
-	case d.phase != phaseRunning:
-		return ErrStopping
-	case !e.job.Enabled:
-		return ErrDisabled
-	case e.job.Excluded && !e.job.Approval:
-		return &NotStartedError{Reason: fmt.Sprintf("node %s does not match %s: start it on a node that does, for example with -node owner", d.node(), e.job.Nodes)}
 	}
 	return nil
 }

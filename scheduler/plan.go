@@ -218,7 +218,11 @@ func (p *planned) replaceJobs(jobs []*Job) {
 	for _, open := range kept {
 		maps.DeleteFunc(open, func(run core.Run, old *Job) bool {
 			job := p.entries[run.Job].job
-			return job == nil && !old.step() || job != nil && (!job.Enabled || job.Excluded != old.Excluded || job.Nodes.String() != old.Nodes.String())
+			if job == nil {
+				return !old.step()
+			}
+			nodesChanged := job.Excluded != old.Excluded || job.Nodes.String() != old.Nodes.String()
+			return !job.Enabled || nodesChanged
 		})
 		for run, old := range open {
 			if job := p.entries[run.Job].job; job != nil && run.Attempt == 0 {
@@ -285,7 +289,11 @@ func (p *planned) openWork(key string) (open map[core.Run]*Job) {
 			run := core.Run{Chain: key, Job: w.Job, Firing: r.Firing, Request: w.Request, Attempt: w.Attempt}
 			// The definition of a job that can't run on this node is incomplete: it lacks RunAs.
 			job := p.jobFor(run)
-			if job == nil || !job.Enabled || r.Firing == 0 || w.Phase == core.Settled || w.Phase != core.Granted && len(r.Work) == 1 {
+			if job == nil || !job.Enabled {
+				continue
+			}
+			inProgress := w.Phase == core.Granted || w.Phase != core.Settled && len(r.Work) > 1
+			if r.Firing == 0 || !inProgress {
 				continue
 			}
 			if w.Origin == core.CatchUp && w.IsWaitingFirstAttempt() { // like the backlog, it follows a reload
@@ -320,6 +328,18 @@ func (p *planned) jobFor(run core.Run) *Job {
 	return cmp.Or(exact, kept[run], e.lastJob)
 }
 
+// keepsDefinitionOf reports whether a round in any lane still uses a former definition of a job.
+func (p *planned) keepsDefinitionOf(e *entry) bool {
+	for _, key := range e.chain.keys() {
+		for run := range p.kept[key] {
+			if run.Job == e.name {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // sweep drops the definitions of a state's rounds that have ended, and the retired steps that no round needs.
 func (p *planned) sweep(key string) {
 	kept := p.kept[key]
@@ -339,9 +359,8 @@ func (p *planned) sweep(key string) {
 		if e != nil {
 			p.touch(e.chain)
 		}
-		if !over || e == nil || !e.retired || slices.ContainsFunc(e.chain.keys(), func(key string) bool {
-			return slices.ContainsFunc(slices.Collect(maps.Keys(p.kept[key])), func(run core.Run) bool { return run.Job == name })
-		}) {
+		retired := e != nil && e.retired
+		if !over || !retired || p.keepsDefinitionOf(e) {
 			continue
 		}
 		e.chain.members = slices.DeleteFunc(slices.Clone(e.chain.members), func(m *entry) bool { return m == e })

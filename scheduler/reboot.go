@@ -72,10 +72,13 @@ func (j *Job) bootSum() uint32 {
 func (r *reboots) adopted() map[*entry]*instance {
 	left, found := slices.Collect(maps.Values(r.d.runs.byRun)), make(map[*entry]*instance)
 	jobs := slices.DeleteFunc(slices.Clone(r.d.plan.jobs), func(e *entry) bool { return !e.job.Enabled || !e.job.Schedule.Reboot() })
-	for _, same := range []struct{ name, sum bool }{{true, true}, {false, true}, {true, false}} {
+	sameName := func(e *entry, inst *instance) bool { return e == inst.entry }
+	sameEntry := func(e *entry, inst *instance) bool { return inst.bootSum != 0 && inst.bootSum == e.job.bootSum() }
+	sameBoth := func(e *entry, inst *instance) bool { return sameName(e, inst) && sameEntry(e, inst) }
+	for _, matches := range []func(*entry, *instance) bool{sameBoth, sameEntry, sameName} {
 		left = slices.DeleteFunc(left, func(inst *instance) bool {
 			for _, e := range jobs {
-				if (!same.name || e == inst.entry) && (!same.sum || inst.bootSum != 0 && inst.bootSum == e.job.bootSum()) && found[e] == nil {
+				if found[e] == nil && matches(e, inst) {
 					found[e] = inst
 					return true
 				}

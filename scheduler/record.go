@@ -78,9 +78,7 @@ func (r *decisionRing) add(job *Job, v Decided) {
 	})
 	if n := len(r.rows); n > 0 {
 		last := &r.rows[n-1]
-		if last.Outcome == v.Outcome && last.Code == v.Code && last.Reason == v.Reason &&
-			last.Owner == v.Owner && last.Trigger == v.Trigger && v.Outcome != DecidedPending &&
-			!v.Firing.Before(last.Firing) && !v.leavesGap(job, last.Firing) {
+		if v.Outcome != DecidedPending && v.repeats(last) && v.follows(job, last.Firing) {
 			last.Firing, last.At = v.Firing, v.At
 			last.Count += v.Count
 			return
@@ -92,9 +90,20 @@ func (r *decisionRing) add(job *Job, v Decided) {
 	r.rows = append(r.rows, v)
 }
 
-// leavesGap reports whether other firings lie between an earlier one and a decision that may be out of their order.
-func (v Decided) leavesGap(job *Job, after time.Time) bool {
-	return (v.Trigger == TriggerRetry || v.Outcome == DecidedMissed) && job.Schedule != nil && job.Schedule.Next(after, job.Location).Before(v.First)
+// repeats reports whether two decisions differ only in their firings.
+func (v Decided) repeats(other *Decided) bool {
+	sameReason := v.Code == other.Code && v.Reason == other.Reason && v.Owner == other.Owner
+	return sameReason && v.Outcome == other.Outcome && v.Trigger == other.Trigger
+}
+
+// follows reports whether a decision continues after a firing, with no other firing in between.
+func (v Decided) follows(job *Job, firing time.Time) bool {
+	if v.Firing.Before(firing) {
+		return false
+	}
+	mayBeOutOfOrder := v.Trigger == TriggerRetry || v.Outcome == DecidedMissed
+	leavesGap := mayBeOutOfOrder && job.Schedule != nil && job.Schedule.Next(firing, job.Location).Before(v.First)
+	return !leavesGap
 }
 
 // newest returns the newest decision, or nil.

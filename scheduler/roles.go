@@ -1,27 +1,12 @@
 package scheduler
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
-)
-
-const (
-	// silentAfter is how long the runs of a node that is not heard count as running. It covers a restart of its agent.
-	silentAfter = 3 * time.Second
-	// goneAfter is how long they keep their slots and hold up their chains.
-	goneAfter = 24 * time.Hour
-	// pausesWait is how long a node that was away waits for the pauses of the others at most, or a second longer
-	// if its majority keeps returning. Jobs with a short deadline wait for a quarter of it.
-	pausesWait = 2 * time.Second
-	// storeWait is how long PreferLeader jobs wait for the store while the election has a majority. On gossip, the
-	// store connects a moment after the election. It is within the shortest deadline.
-	storeWait = time.Second / 2
 )
 
 // roles is the core.Cluster of a Dispatcher.
@@ -40,7 +25,7 @@ type roles struct {
 
 	presence core.PresenceTracker
 	counted  time.Time // when silence was last counted
-	waits    bool      // the result of Roster.Waits then, with a majority
+	waits    bool      // the result of PresenceTracker.Waits then, with a majority
 	// returned is when this node started, woke or regained a majority, until it has the records of the others.
 	returned time.Time
 	waitEnds time.Time // however often that happens
@@ -57,17 +42,6 @@ func newRoles(d *Dispatcher) roles {
 	}}
 }
 
-// Removed reports whether a node is certainly no longer among the peers of a view, which may be nil.
-func Removed(view *election.View, node string) bool {
-	if view != nil && view.Lease() != nil {
-		return slices.Contains(view.Lease().Removed, node)
-	}
-	return view != nil && view.Quorate() && !view.Conflict() && node != view.NodeName() &&
-		!slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
-			return p.Status != election.StatusSelf && (p.NodeName == "" || p.NodeName == node)
-		})
-}
-
 // Decide says whether this node runs a firing of the job that is due now. It is election.Decide
 // among the nodes that the job may run on.
 func (j *Job) Decide(elect bool, v *election.View) election.Decision {
@@ -76,8 +50,12 @@ func (j *Job) Decide(elect bool, v *election.View) election.Decision {
 
 // ownedWith reports whether Decide is certainly the same for another job, which may be nil.
 func (j *Job) ownedWith(other *Job, v *election.View) bool {
-	return other != nil && j.ClusterPolicy == other.ClusterPolicy && len(j.Nodes)+len(other.Nodes) == 0 && j.Excluded == other.Excluded &&
-		(v == nil || v.Distribution() != election.Spread)
+	spread := v != nil && v.Distribution() == election.Spread
+	if other == nil || spread {
+		return false
+	}
+	anyNode := len(j.Nodes) == 0 && len(other.Nodes) == 0
+	return anyNode && j.ClusterPolicy == other.ClusterPolicy && j.Excluded == other.Excluded
 }
 
 // restrict replaces the decision to run a job on a node that it excludes. The election makes such a
@@ -117,45 +95,10 @@ func (r *roles) abandons(l core.Lane) bool {
 	case r.d.phase <= phaseRunning:
 		return false
 	case l == shared:
-		return !durable && r.view != nil && r.view.Lease() == nil && r.view.VotersNeeded() == 0
+		onlyVoter := r.view != nil && r.view.Lease() == nil && r.view.VotersNeeded() == 0
+		return !durable && onlyVoter
 	}
 	return !durable || l == alone
-}
-
-// Presence implements core.Cluster.
-func (r *roles) Presence(h core.Holder) core.Presence {
-	if h == legacyHolder || r.heard[h] != "" {
-		return core.Alive
-	}
-	p := r.presence.Presence(h)
-	if p == core.Alive && r.reachable && !r.waits {
-		r.waits, r.counted = true, time.Now()
-	}
-	return p
-}
-
-// Heard implements core.Cluster.
-func (r *roles) Heard(h core.Holder) { r.presence.Heard(h) }
-
-// nodeOf returns the name of the node of a holder.
-func (r *roles) nodeOf(h core.Holder) string { return cmp.Or(r.heard[h], r.presence.Node(h)) }
-
-// hears reports whether a holder of a node is heard.
-func (r *roles) hears(node string) bool {
-	return slices.Contains(slices.Collect(maps.Values(r.heard)), node)
-}
-
-// Reaches reports whether the runs of a node are known to be watched by its agent.
-func (d *Dispatcher) Reaches(node string) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	v := d.roles.view // the store does not hear versions before 0.3
-	return node == d.node() || d.roles.hears(node) || d.roles.connected(node) || v != nil && v.Lease() != nil && v.Lease().Holder == node
-}
-
-// connected reports whether a node is a peer that answers.
-func (r *roles) connected(node string) bool {
-	return r.view != nil && slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() })
 }
 
 // OutvotedUntil implements core.Cluster.
@@ -169,32 +112,12 @@ func (r *roles) Fallback(name string) core.Fallback {
 	return core.Fallback{}
 }
 
-// Holders implements core.Cluster. Only gossip can lose the state of the limits while their runs go on.
-func (r *roles) Holders(before core.Time) (holders []core.Holder) {
-	if r.view == nil || r.view.Lease() != nil || r.d.now().Sub(timeOf(before)) > goneAfter {
-		return nil
-	}
-	nodes, wiped := make(map[string]bool), false
-	for origin := range r.d.history.Replica.Marks() {
-		h := HolderOf(origin)
-		node := r.nodeOf(h)
-		wiped, nodes[node] = wiped || nodes[node], true
-		if !r.connected(node) {
-			holders = append(holders, h)
-		}
-	}
-	if !wiped {
-		return nil // the cluster is new
-	}
-	holders = slices.AppendSeq(holders, maps.Keys(r.heard))
-	slices.Sort(holders)
-	return slices.Compact(holders)
-}
-
 // update takes in what the coordinator knows, and returns how long the loop may sleep.
 func (r *roles) update(view *election.View, heard map[core.Holder]string, reachable, synced bool) (sleep time.Duration) {
-	d, sleep := r.d, forever
-	if view != r.view && view != nil && (r.view == nil || view.Quorate() && !r.view.Quorate()) {
+	d := r.d
+	joined := view != nil && r.view == nil
+	regainedMajority := view != nil && r.view != nil && view.Quorate() && !r.view.Quorate()
+	if joined || regainedMajority {
 		r.awaitOthers()
 	}
 	if r.view.Outvoted() {
@@ -208,72 +131,13 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	}
 	r.stale = r.stale || view != r.view || reachable != r.reachable
 	r.view, r.reachable = view, reachable
-	if !r.returned.IsZero() {
-		waited := time.Since(r.returned)
-		if view == nil || view.Settled() && synced && time.Since(r.woken) >= pausesWait/4 || waited >= pausesWait || time.Until(r.waitEnds) <= 0 {
-			r.returned, r.stale = time.Time{}, true
-		} else if sleep = pausesWait / 100; waited >= pausesWait/4 && !r.hurried {
-			r.hurried, r.stale = true, true
-		}
-	}
 
-	sleep = min(sleep, r.awaitStore())
+	sleep = min(r.continueAwaitingOthers(synced), r.awaitStore())
 	r.countSilence(heard)
 	if r.stale {
 		r.assign()
 	}
 	return sleep
-}
-
-// countSilence passes the time since its last call to the presence. What exceeds a sleep of the loop is this node's own silence.
-func (r *roles) countSilence(heard map[core.Holder]string) {
-	clear(r.heard)
-	if r.heard == nil {
-		r.heard = make(map[core.Holder]string)
-	}
-	maps.Copy(r.heard, heard)
-	r.heard[r.d.me] = r.d.node()
-	elapsed := min(time.Since(r.counted), forever)
-	if r.waits {
-		elapsed = min(elapsed, time.Second)
-	} else if r.presence.Waits(r.heard) { // a silence begins now
-		elapsed = 0
-	}
-	if r.presence.Tick(core.Time(elapsed.Milliseconds()), r.heard, r.reachable) {
-		r.d.loop.ClusterChanged()
-	}
-	r.counted, r.waits = time.Now(), r.reachable && r.presence.Waits(r.heard)
-}
-
-// awaitOthers begins the wait for the pauses and records of the other nodes.
-func (r *roles) awaitOthers() {
-	if r.returned.IsZero() {
-		r.waitEnds = time.Now().Add(pausesWait * 3 / 2) // within the deadlines that are not short
-	}
-	r.returned, r.hurried, r.stale = time.Now(), false, true
-}
-
-// woke is called when the agent has not run for a while. The other nodes may have gone on without it.
-func (r *roles) woke() {
-	if r.view != nil {
-		r.woken = time.Now()
-		r.awaitOthers()
-	}
-}
-
-// awaitStore sets connecting, and returns how long that lasts.
-func (r *roles) awaitStore() time.Duration {
-	if r.reachable || r.view == nil || !r.view.Quorate() {
-		r.storeDue = time.Time{}
-	} else if r.storeDue.IsZero() {
-		r.storeDue = time.Now().Add(storeWait)
-	}
-	left := time.Until(r.storeDue)
-	r.stale, r.connecting = r.stale || r.connecting != (left > 0), left > 0
-	if !r.connecting {
-		return forever
-	}
-	return left
 }
 
 // reloaded is called after the jobs have changed.
@@ -294,38 +158,55 @@ func (r *roles) assign() {
 		}
 		d.loop.ClusterChanged()
 	}
-	d.plan.keepUnstored(r.reachable && r.view != nil && r.view.Quorate() || r.view.Outvoted())
-	owner, previous := undecided, (*Job)(nil)
+	canStore := r.reachable && r.view != nil && r.view.Quorate()
+	d.plan.keepUnstored(canStore || r.view.Outvoted())
+	r.electOwners()
 	for _, c := range d.plan.chains {
-		sole, changed := false, false
+		r.assignChain(c)
+	}
+}
+
+// electOwners sets entry.owner. Most jobs have the same owner, so neighbours share one decision.
+func (r *roles) electOwners() {
+	owner := undecided
+	var previous *Job
+	for _, c := range r.d.plan.chains {
 		for _, e := range c.members {
-			role, held := e.role, e.held
 			if !e.job.ownedWith(previous, r.view) {
-				if decision := e.job.Decide(d.plan.elect, r.view); decision != *owner {
+				if decision := e.job.Decide(r.d.plan.elect, r.view); decision != *owner {
 					owner = new(decision)
 				}
 			}
 			e.owner, previous = owner, e.job
-			e.held = !r.returned.IsZero() && !(r.hurried && e.job.deadline() < 2*pausesWait)
-			var cutOff bool
-			e.role, cutOff = r.sharedRole(e)
-			if e.name == c.name {
-				sole = cutOff && !e.held && (c.isAlone() || !r.connecting)
-			}
-			moved := e.role != role || e.held != held
-			changed = changed || moved || e.awaitsRecord // the node of that run may have left
-			if moved && e.name != c.name {
-				d.loop.Touch(shared.Key(e.name)) // it may have had a state of its own
-				d.loop.Touch(local.Key(e.name))
-			}
 		}
-		sole = sole && c.mayBeAlone()
-		if sole != c.isAlone() && d.phase <= phaseRunning {
-			r.switchLane(c)
+	}
+}
+
+// assignChain computes the roles in the jobs of a chain, and the lane of its new firings.
+func (r *roles) assignChain(c *jobChain) {
+	d := r.d
+	runsAlone, needsPlan := false, false
+	for _, e := range c.members {
+		role, cutOff := r.sharedRole(e)
+		held := r.holds(e.job)
+		changed := e.role != role || e.held != held
+		e.role, e.held = role, held
+		if changed || e.awaitsRecord { // the node of that run may have left
+			needsPlan = true
 		}
-		if changed {
-			d.plan.touch(c)
+		if e.name == c.name {
+			awaitsStore := r.connecting && !c.isAlone()
+			runsAlone = cutOff && !held && !awaitsStore && c.mayBeAlone()
+		} else if changed { // it may have had a state of its own
+			d.loop.Touch(shared.Key(e.name))
+			d.loop.Touch(local.Key(e.name))
 		}
+	}
+	if runsAlone != c.isAlone() && d.phase <= phaseRunning {
+		r.switchLane(c)
+	}
+	if needsPlan {
+		d.plan.touch(c)
 	}
 }
 
@@ -333,7 +214,8 @@ func (r *roles) assign() {
 // can't use that state.
 func (r *roles) sharedRole(e *entry) (role core.Role, cutOff bool) {
 	v, job := r.view, e.job
-	converging := job.ClusterPolicy == election.PreferLeader && e.owner.Code == election.CodeHold && e.owner.Owner == r.d.node() && v.Quorate()
+	aboutToOwn := e.owner.Code == election.CodeHold && e.owner.Owner == r.d.node()
+	converging := job.ClusterPolicy == election.PreferLeader && aboutToOwn && v.Quorate()
 	switch {
 	case e.chain.lane != shared:
 		return core.Bystander, false
@@ -359,27 +241,6 @@ func (r *roles) sharedRole(e *entry) (role core.Role, cutOff bool) {
 // mayBeAlone reports whether no job of a chain needs a majority.
 func (c *jobChain) mayBeAlone() bool {
 	return !slices.ContainsFunc(c.members, func(e *entry) bool { return e.job.ClusterPolicy != election.PreferLeader || e.job.limited() })
-}
-
-// mayRunUnseen reports whether a node whose records do not arrive may run a chain, which may be nil, alone.
-func (r *roles) mayRunUnseen(c *jobChain) bool {
-	return c != nil && c.lane == shared && c.mayBeAlone() && (r.view == nil || r.view.Lease() != nil || r.runnerMissing(c))
-}
-
-// runnerMissing reports whether a voter does not answer, or a worker that a job of the chain may go to. The tags of a
-// worker are unknown until it has answered once.
-func (r *roles) runnerMissing(c *jobChain) bool {
-	return slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool {
-		named := func(e *entry) bool {
-			return e.job.Nodes.Names(p.NodeName, p.Tags) || len(e.job.Nodes) > 0 && p.LastSeen.IsZero()
-		}
-		return !p.Status.Fresh() && (!p.Worker || slices.ContainsFunc(c.members, named))
-	})
-}
-
-// peerMissing reports whether a voter in the view, which must exist, does not answer.
-func (r *roles) peerMissing() bool {
-	return slices.ContainsFunc(r.view.Voters(), func(p election.Peer) bool { return !p.Status.Fresh() })
 }
 
 // switchLane moves the new firings of a chain to the alone lane, or back.

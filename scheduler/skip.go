@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"slices"
+	"iter"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -64,7 +64,7 @@ func (d *Dispatcher) Skips(name string, notes []history.Note) []Decided {
 func SkipsOn(node string, notes []history.Note) (skips []Decided) {
 	for _, n := range notes {
 		var skip Skip
-		if json.Unmarshal(n.Data, &skip) == nil && (node == "" && !n.HostJob || n.Node == node) {
+		if json.Unmarshal(n.Data, &skip) == nil && inScope(node, n.Node, n.HostJob) {
 			v := Decided{First: cmp.Or(skip.First, n.At), Firing: n.At, Count: int(max(skip.Count, 1)), At: n.At, Trigger: TriggerSchedule, Node: n.Node}
 			skips = append(skips, v.with(DecidedSkipped, skip.Code, skipTexts[skip.Code]))
 		}
@@ -72,13 +72,30 @@ func SkipsOn(node string, notes []history.Note) (skips []Decided) {
 	return skips
 }
 
+// storedSkips yields the recent skips of a job that do not end before an instant, each with its newest firing.
+func (r *rounds) storedSkips(job *Job, from time.Time) iter.Seq2[time.Time, Skip] {
+	return func(yield func(time.Time, Skip) bool) {
+		node := r.d.plan.scope(job)
+		for _, n := range r.d.history.Notes(SkipKind, job.Name) {
+			if n.At.Before(from) || !inScope(node, n.Node, n.HostJob) {
+				continue
+			}
+			var skip Skip
+			if json.Unmarshal(n.Data, &skip) == nil && !yield(n.At, skip) {
+				return
+			}
+		}
+	}
+}
+
 // blocked reports whether a stored skip shows that a step was blocked in a round, as last repeated.
 func (r *rounds) blocked(step *Step, at time.Time) bool {
-	node := r.d.plan.scope(step.Job)
-	return slices.ContainsFunc(r.d.history.Notes(SkipKind, step.Job.Name), func(n history.Note) bool {
-		var skip Skip
-		return n.At.Equal(at) && (node == "" || n.Node == node) && json.Unmarshal(n.Data, &skip) == nil && skip.Blocked && !skip.Repeat.Before(step.repeat)
-	})
+	for firing, skip := range r.storedSkips(step.Job, at) {
+		if firing.Equal(at) && skip.Blocked && !skip.Repeat.Before(step.repeat) {
+			return true
+		}
+	}
+	return false
 }
 
 // replaced returns the rounds in which one of some jobs was replaced. They may have no record of a run.
@@ -87,11 +104,9 @@ func (r *rounds) replaced(jobs ...*entry) (all []time.Time) {
 		if e.lastJob.ConcurrencyPolicy != Replace {
 			continue
 		}
-		node := r.d.plan.scope(e.lastJob)
-		for _, n := range r.d.history.Notes(SkipKind, e.name) {
-			var skip Skip
-			if (node == "" || n.Node == node) && json.Unmarshal(n.Data, &skip) == nil && skip.Code == CodeReplaced {
-				all = append(all, n.At)
+		for firing, skip := range r.storedSkips(e.lastJob, time.Time{}) {
+			if skip.Code == CodeReplaced {
+				all = append(all, firing)
 			}
 		}
 	}
@@ -111,11 +126,8 @@ func (r *rounds) whySkipped(job *Job, at time.Time) string {
 	if job.step() {
 		return ""
 	}
-	node := r.d.plan.scope(job)
-	for _, n := range r.d.history.Notes(SkipKind, job.Name) {
-		var skip Skip
-		if !n.At.Before(at) && (node == "" || n.Node == node) && json.Unmarshal(n.Data, &skip) == nil && skip.Code != CodeReplaced &&
-			!cmp.Or(skip.First, n.At).After(at) {
+	for newest, skip := range r.storedSkips(job, at) {
+		if skip.Code != CodeReplaced && !cmp.Or(skip.First, newest).After(at) {
 			return skipTexts[skip.Code]
 		}
 	}

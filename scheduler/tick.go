@@ -12,7 +12,7 @@ import (
 func (r *roles) restartTicks(now time.Time) {
 	r.nextTick = time.Time{}
 	for _, e := range r.d.plan.jobs {
-		e.next = (time.Time{})
+		e.next = time.Time{}
 		if !e.job.step() && !e.job.switchedOff() {
 			e.next = e.job.Schedule.Next(now, e.job.Location)
 		}
@@ -42,19 +42,21 @@ func (r *roles) tick(now time.Time) {
 
 // pass notes firings of a job that are due.
 func (r *roles) pass(e *entry, v Decided) {
-	d, why := r.d, *e.owner
-	switch c := e.chain; {
+	d, c, why := r.d, e.chain, *e.owner
+	runsLocally := c.lane == local && !e.job.Excluded
+	runsHere := runsLocally || e.role == core.Owner
+	switch {
 	case c.lane == local && e.job.Excluded && r.noNodeFor(e.job):
 		if !spansHave(r.Pauses(e.name), millis(v.Firing)) {
 			d.outcomes.miss(e, v.because(DecidedMissed, e.job.Nodes.Unavailable()))
 		}
 		return
-	case (e.role == core.Owner || c.lane == local && !e.job.Excluded) && v.Count == 1 && r.decidedAhead(c, millis(v.Firing)):
+	case runsHere && v.Count == 1 && r.decidedAhead(c, millis(v.Firing)):
 		why = election.Decision{Code: CodeAlreadyClaimed, Reason: "the clock was set back, and this firing was decided before"}
 		if last := e.decided.newest(); last == nil || last.Code != why.Code {
 			d.log.Warn("skipping firings that were decided before the clock was set back", "job", e.name, "firing", v.Firing.Format(time.RFC3339))
 		}
-	case c.lane == local && !e.job.Excluded, c.isAlone(), why.Action == election.Run && e.held:
+	case runsLocally, c.isAlone(), why.Action == election.Run && e.held:
 		return
 	case e.role == core.Owner && !d.stores.stalled:
 		return
@@ -70,7 +72,11 @@ func (r *roles) pass(e *entry, v Decided) {
 // decidedAhead reports whether a firing that is due was decided before the clock was set back.
 func (r *roles) decidedAhead(c *jobChain, firing core.Time) bool {
 	d := r.d
-	return !c.isAlone() && (d.loop.WasDecidedEarly(c.key(), firing) || d.clock.setBack && d.loop.State(c.key()).Progress.Decided > millis(d.now()))
+	if c.isAlone() {
+		return false
+	}
+	stateIsAhead := d.clock.setBack && d.loop.State(c.key()).Progress.Decided > millis(d.now())
+	return stateIsAhead || d.loop.WasDecidedEarly(c.key(), firing)
 }
 
 // noNodeFor reports whether this node has to record that no node runs a job that each matching node should.
@@ -79,10 +85,14 @@ func (r *roles) noNodeFor(job *Job) bool {
 	if v == nil {
 		return !r.d.plan.elect
 	}
-	return v.Lease() == nil && v.Quorate() && v.IsAvailableLeader() && !job.catchesUp() && v.Among(job.Nodes).AvailableLeader() == "" &&
-		!slices.ContainsFunc(v.Peers(), func(p election.Peer) bool {
-			return p.Status.Fresh() && !p.NoSharedJobs && job.Nodes.Matches(p.NodeName, p.Tags) // with another job set
-		})
+	leadsGossip := v.Lease() == nil && v.Quorate() && v.IsAvailableLeader()
+	if !leadsGossip || job.catchesUp() {
+		return false
+	}
+	matchesWithAnyJobSet := func(p election.Peer) bool {
+		return p.Status.Fresh() && !p.NoSharedJobs && job.Nodes.Matches(p.NodeName, p.Tags)
+	}
+	return v.Among(job.Nodes).AvailableLeader() == "" && !slices.ContainsFunc(v.Peers(), matchesWithAnyJobSet)
 }
 
 func spansHave(spans []core.Span, at core.Time) bool {

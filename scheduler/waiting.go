@@ -56,7 +56,11 @@ func (r *rounds) owed(e *entry) *OwedStatus {
 func (r *rounds) holdsBacklog() string {
 	for _, round := range r.state.Rounds {
 		for _, e := range r.firsts {
-			if w := round.Of(e.name); w != nil && w.Request == 0 && w.Phase != core.Settled && (w.Origin == core.CatchUp || w.IsWaitingFirstAttempt()) {
+			w := round.Of(e.name)
+			if w == nil || w.Request != 0 || w.Phase == core.Settled {
+				continue
+			}
+			if w.Origin == core.CatchUp || w.IsWaitingFirstAttempt() {
 				return e.name + " has not ended in the round of " + timeOf(round.Firing).Format(time.RFC3339)
 			}
 		}
@@ -76,7 +80,9 @@ func (r *rounds) retry(e *entry) *RetryStatus {
 		}
 		s := &RetryStatus{Attempt: w.Attempt, Firing: timeOf(round.Firing), At: timeOf(w.NotBefore)}
 		if s.At.Before(r.d.now()) {
-			if s.Deferred = r.obstacle(e, w); s.Deferred != "" && r.lane == shared && !r.isAlone() && !r.d.roles.reachable {
+			s.Deferred = r.obstacle(e, w)
+			copyMayBeOld := r.lane == shared && !r.isAlone() && !r.d.roles.reachable
+			if s.Deferred != "" && copyMayBeOld {
 				s.Deferred += "; a node that is out of reach may have run it"
 			}
 		}
@@ -164,15 +170,18 @@ func (s *supervisor) slotWait(e *entry) string {
 		return ""
 	}
 	tickets := d.loop.Tickets()
-	mine := slices.IndexFunc(d.loop.Wants(e.chain.key()), func(t core.Ticket) bool { return t.Job == e.name && s.byRun[t.Run] == nil })
+	wanted := d.loop.Wants(e.chain.key())
+	mine := slices.IndexFunc(wanted, func(t core.Ticket) bool { return t.Job == e.name && s.byRun[t.Run] == nil })
+	waitsHere := mine >= 0
+	cutOff := d.plan.elect && (!d.roles.reachable || d.stores.stalled)
+	isItsSlot := func(t core.Ticket) bool { return t.Held && t.Holder == d.me && t.Run == wanted[mine].Run }
+	waitsElsewhere := func(t core.Ticket) bool { return t.Job == e.name && !t.Held && core.LaneOf(t.Chain) == shared }
 	switch {
-	case mine >= 0 && d.plan.elect && (!d.roles.reachable || d.stores.stalled):
+	case waitsHere && cutOff:
 		return "waiting for a slot: no majority of the nodes has stored the request"
-	case mine >= 0 && slices.ContainsFunc(tickets, func(t core.Ticket) bool {
-		return t.Held && t.Holder == d.me && t.Run == d.loop.Wants(e.chain.key())[mine].Run
-	}):
+	case waitsHere && slices.ContainsFunc(tickets, isItsSlot):
 		return "" // it is about to start
-	case mine < 0 && !slices.ContainsFunc(tickets, func(t core.Ticket) bool { return t.Job == e.name && !t.Held && core.LaneOf(t.Chain) == shared }):
+	case !waitsHere && !slices.ContainsFunc(tickets, waitsElsewhere):
 		return ""
 	}
 	if i := slices.IndexFunc(tickets, func(t core.Ticket) bool { return len(t.Uses) == 0 }); i >= 0 {

@@ -1,0 +1,141 @@
+package scheduler
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+)
+
+// This file says which other nodes are alive, silent or gone.
+
+const (
+	// silentAfter is how long the runs of a node that is not heard count as running. It covers a restart of its agent.
+	silentAfter = 3 * time.Second
+	// goneAfter is how long they keep their slots and hold up their chains.
+	goneAfter = 24 * time.Hour
+)
+
+// Presence implements core.Cluster.
+func (r *roles) Presence(h core.Holder) core.Presence {
+	if h == legacyHolder || r.heard[h] != "" {
+		return core.Alive
+	}
+	p := r.presence.Presence(h)
+	if p == core.Alive && r.reachable && !r.waits {
+		r.waits, r.counted = true, time.Now()
+	}
+	return p
+}
+
+// Heard implements core.Cluster.
+func (r *roles) Heard(h core.Holder) { r.presence.Heard(h) }
+
+// countSilence passes the time since its last call to the presence. What exceeds a sleep of the loop is this node's own silence.
+func (r *roles) countSilence(heard map[core.Holder]string) {
+	clear(r.heard)
+	if r.heard == nil {
+		r.heard = make(map[core.Holder]string)
+	}
+	maps.Copy(r.heard, heard)
+	r.heard[r.d.me] = r.d.node()
+	elapsed := min(time.Since(r.counted), forever)
+	if r.waits {
+		elapsed = min(elapsed, time.Second)
+	} else if r.presence.Waits(r.heard) { // a silence begins now
+		elapsed = 0
+	}
+	if r.presence.Tick(core.Time(elapsed.Milliseconds()), r.heard, r.reachable) {
+		r.d.loop.ClusterChanged()
+	}
+	r.counted, r.waits = time.Now(), r.reachable && r.presence.Waits(r.heard)
+}
+
+// nodeOf returns the name of the node of a holder.
+func (r *roles) nodeOf(h core.Holder) string { return cmp.Or(r.heard[h], r.presence.Node(h)) }
+
+// hears reports whether a holder of a node is heard.
+func (r *roles) hears(node string) bool {
+	return slices.Contains(slices.Collect(maps.Values(r.heard)), node)
+}
+
+// connected reports whether a node is a peer that answers.
+func (r *roles) connected(node string) bool {
+	return r.view != nil && slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() })
+}
+
+// Reaches reports whether the runs of a node are known to be watched by its agent.
+func (d *Dispatcher) Reaches(node string) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	v := d.roles.view
+	holdsLease := v != nil && v.Lease() != nil && v.Lease().Holder == node // the store does not hear legacy nodes
+	return node == d.node() || d.roles.hears(node) || d.roles.connected(node) || holdsLease
+}
+
+// Removed reports whether a node is certainly no longer among the peers of a view, which may be nil.
+func Removed(view *election.View, node string) bool {
+	switch {
+	case view == nil:
+		return false
+	case view.Lease() != nil:
+		return slices.Contains(view.Lease().Removed, node)
+	case !view.Quorate(), view.Conflict(), node == view.NodeName():
+		return false
+	}
+	mayBeIt := func(p election.Peer) bool {
+		return p.Status != election.StatusSelf && (p.NodeName == "" || p.NodeName == node)
+	}
+	return !slices.ContainsFunc(view.Peers(), mayBeIt)
+}
+
+// Holders implements core.Cluster. Only gossip can lose the state of the limits while their runs go on.
+func (r *roles) Holders(before core.Time) (holders []core.Holder) {
+	if r.view == nil || r.view.Lease() != nil || r.d.now().Sub(timeOf(before)) > goneAfter {
+		return nil
+	}
+	nodes, wiped := make(map[string]bool), false
+	for origin := range r.d.history.Replica.Marks() {
+		h := HolderOf(origin)
+		node := r.nodeOf(h)
+		wiped = wiped || nodes[node] // it has had two data directories
+		nodes[node] = true
+		if !r.connected(node) {
+			holders = append(holders, h)
+		}
+	}
+	if !wiped {
+		return nil // the cluster is new
+	}
+	holders = slices.AppendSeq(holders, maps.Keys(r.heard))
+	slices.Sort(holders)
+	return slices.Compact(holders)
+}
+
+// mayRunUnseen reports whether a node whose records do not arrive may run a chain, which may be nil, alone.
+func (r *roles) mayRunUnseen(c *jobChain) bool {
+	if c == nil || c.lane != shared || !c.mayBeAlone() {
+		return false
+	}
+	peersAreUnknown := r.view == nil || r.view.Lease() != nil
+	return peersAreUnknown || r.runnerMissing(c)
+}
+
+// runnerMissing reports whether a voter does not answer, or a worker that a job of the chain may go to. The tags of a
+// worker are unknown until it has answered once.
+func (r *roles) runnerMissing(c *jobChain) bool {
+	return slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool {
+		named := func(e *entry) bool {
+			return e.job.Nodes.Names(p.NodeName, p.Tags) || len(e.job.Nodes) > 0 && p.LastSeen.IsZero()
+		}
+		return !p.Status.Fresh() && (!p.Worker || slices.ContainsFunc(c.members, named))
+	})
+}
+
+// peerMissing reports whether a voter in the view, which must exist, does not answer.
+func (r *roles) peerMissing() bool {
+	return slices.ContainsFunc(r.view.Voters(), func(p election.Peer) bool { return !p.Status.Fresh() })
+}
