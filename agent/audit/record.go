@@ -169,9 +169,12 @@ func (b *book) firing(runs []Record, perNode bool) entry {
 // doubles reports whether two records of one attempt stand for two starts that should have been one.
 func (r *Record) doubles(other *Record) bool {
 	started := func(r *Record) bool {
-		return (r.Kind == Ran || r.Kind == Lost && !r.Inferred) && r.AloneSince.IsZero() && !r.legacyManual()
+		hadProcess := r.Kind == Ran || r.Kind == Lost && !r.Inferred
+		return hadProcess && r.AloneSince.IsZero() && !r.legacyManual()
 	}
-	if (r.Inferred || other.Inferred) && r.Backfill == other.Backfill && (r.Node == other.Node || r.Node == "" || other.Node == "") {
+	mayBeOneNode := r.Node == other.Node || r.Node == "" || other.Node == ""
+	oneIsInferred := r.Inferred || other.Inferred
+	if oneIsInferred && mayBeOneNode && r.Backfill == other.Backfill {
 		return false // one stands in for the other
 	}
 	return started(r) && started(other)

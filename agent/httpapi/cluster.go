@@ -189,7 +189,7 @@ func (h *clusterRoutes) differences(w response, r *http.Request) error {
 	answer := []api.Differences{}
 	if view := h.local.view(); view != nil {
 		for _, p := range view.Peers() {
-			if p.Status.Fresh() && p.JobSetID != "" && p.JobSetID != view.JobSetID() && len(answer) < maxCompared {
+			if p.Status.Fresh() && p.JobSetID != "" && p.JobSetID != view.JobSetID() {
 				answer = append(answer, api.Differences{Node: p.NodeName})
 			}
 		}
@@ -197,12 +197,14 @@ func (h *clusterRoutes) differences(w response, r *http.Request) error {
 	status := h.local.members.Status()
 	for _, m := range status.Members {
 		// A node that waits for its vote needs all jobs, although it agrees with the others if it has none.
-		waits := !m.Vote && !m.Worker || m.Vote && status.NoVote != ""
+		itWaits, thisNodeWaits := !m.Vote && !m.Worker, m.Vote && status.NoVote != ""
+		differs := m.JobSet != "" && m.JobSet != h.local.config().JobSetID
 		listed := slices.ContainsFunc(answer, func(d api.Differences) bool { return d.Node == m.Name })
-		if waits && !listed && m.JobSet != "" && m.JobSet != h.local.config().JobSetID && len(answer) < maxCompared {
+		if (itWaits || thisNodeWaits) && differs && !listed {
 			answer = append(answer, api.Differences{Node: m.Name})
 		}
 	}
+	answer = answer[:min(len(answer), maxCompared)]
 	lists.Parallel(answer, func(i int, d api.Differences) { answer[i] = h.compare(r, d.Node) })
 	return w.json(answer)
 }

@@ -93,7 +93,10 @@ func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api
 // defaultNode returns the owner of the job for a round of a chain, and for a firing that can't run on this
 // node. Otherwise, and if the owner can't be asked, it returns "".
 func (h *controlRoutes) defaultNode(job scheduler.JobStatus, q peer.RunRequest) string {
-	if view := h.local.view(); q.Firing.IsZero() || !job.Chained && !job.Job.Excluded || view == nil || view.Lease() != nil {
+	view := h.local.view()
+	needsOwner := !q.Firing.IsZero() && (job.Chained || job.Job.Excluded)
+	canAskPeers := view != nil && view.Lease() == nil
+	if !needsOwner || !canAskPeers {
 		return ""
 	}
 	return h.ownerOf(job.Job)

@@ -55,7 +55,9 @@ func (h *clusterRoutes) drainTarget(r *http.Request, undo bool) (*election.View,
 		return nil, "", unavailable("this agent's cluster is not running")
 	}
 	node := cmp.Or(r.URL.Query().Get("node"), view.NodeName())
-	if view.State().Barred != "" && h.local.members.Status().NoVote != "" || !undo && !view.Knows(node) && slices.Contains(h.local.members.Outsiders(), node) {
+	thisNodeIsOutside := view.State().Barred != "" && h.local.members.Status().NoVote != ""
+	targetIsOutside := !view.Knows(node) && slices.Contains(h.local.members.Outsiders(), node)
+	if thisNodeIsOutside || targetIsOutside && !undo {
 		return nil, "", conflict("a node without a vote runs only EveryNode jobs, and can neither be drained nor drain others")
 	}
 	if !view.Knows(node) && !(undo && view.Drained(node)) {

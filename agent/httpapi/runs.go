@@ -27,7 +27,7 @@ type jobRuns struct {
 	reachable     func(node string) bool
 	heartbeatLost func(history.Run) bool // see Cluster
 	dispute       *health.Dispute        // see judgedRuns
-	cutOff        string                 // likewise
+	cutOff        string                 // see judgedRuns
 }
 
 // scopedRuns returns the runs of this node or of the cluster.
@@ -112,13 +112,17 @@ func (c jobRuns) addProblems(out *api.Job, everywhere bool, view *election.View)
 
 // leftOut reports whether a view, which may be nil, shows that a node no longer runs a job.
 func (c jobRuns) leftOut(view *election.View, node string, nodes election.Selector) bool {
-	if view != nil && node == view.NodeName() {
+	switch {
+	case view == nil:
+		return false
+	case node == view.NodeName():
 		return !nodes.Matches(node, view.State().Tags)
+	case scheduler.Removed(view, node) && !c.reachable(node):
+		return true
 	}
-	return view != nil && (scheduler.Removed(view, node) && !c.reachable(node) ||
-		slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
-			return p.NodeName == node && p.Status.Fresh() && !nodes.Matches(node, p.Tags)
-		}))
+	return slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
+		return p.NodeName == node && p.Status.Fresh() && !nodes.Matches(node, p.Tags)
+	})
 }
 
 // lastMissed returns the newest missed firing of a job, nil if the job has run since.

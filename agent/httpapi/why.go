@@ -105,6 +105,14 @@ func ofFiring(r history.Record, at time.Time) bool {
 	return r.Run != nil && r.Run.Firing.Equal(at) || r.Missed != nil && r.Missed.Covers(at)
 }
 
+// ofOtherHost reports whether a record is a run or a miss of a job that only another node has.
+func ofOtherHost(r history.Record, node string) bool {
+	if r.Run != nil {
+		return r.Run.HostJob && r.Run.Node != node
+	}
+	return r.Missed != nil && r.Missed.HostJob && r.Missed.Node != node
+}
+
 // skipNotes returns the recent notes of a job's skips. For an older firing, it adds those that cover it.
 func (h *jobRoutes) skipNotes(status scheduler.JobStatus, at time.Time) []history.Note {
 	job, records := status.Job.Name, h.history
@@ -134,8 +142,7 @@ func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error 
 		q.Node, missed = why.Node, apiMissed
 	}
 	records, err := h.archived(q, func(r history.Record) bool {
-		ofOtherHost := r.Run != nil && r.Run.HostJob && r.Run.Node != why.Node || r.Missed != nil && r.Missed.HostJob && r.Missed.Node != why.Node
-		return ofFiring(r, at) && (why.Host != "" || !ofOtherHost)
+		return ofFiring(r, at) && (why.Host != "" || !ofOtherHost(r, why.Node))
 	})
 	for _, r := range records {
 		if r.Run != nil {

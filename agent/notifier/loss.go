@@ -142,9 +142,9 @@ func (l *LostRuns) Take(h *history.DB, current func() *election.View, runs ...*h
 		case r.HostJob: // Only its host has the job's receivers, so that needs no vote, quorum or turn.
 			due = append(due, r.Run)
 			continue
-		case view != nil && view.Lease() == nil && (view.State().Barred != "" || view.Worker()):
+		case lacksVote(view):
 			continue
-		case view == nil, view.Lease() == nil && !(view.Quorate() && view.Settled()), view.Lease() != nil && !view.Lease().Fresh:
+		case !knowsCluster(view):
 			waiting = append(waiting, loss{Run: r.Run})
 			continue
 		}
@@ -160,12 +160,34 @@ func (l *LostRuns) Take(h *history.DB, current func() *election.View, runs ...*h
 	return due, again
 }
 
+// lacksVote reports whether this node is in a gossip cluster without being a voter. The view may be nil.
+func lacksVote(view *election.View) bool {
+	onGossip := view != nil && view.Lease() == nil
+	return onGossip && (view.State().Barred != "" || view.Worker())
+}
+
+// knowsCluster reports whether a view, which may be nil, is current enough to tell whose turn it is.
+func knowsCluster(view *election.View) bool {
+	switch {
+	case view == nil:
+		return false
+	case view.Lease() != nil:
+		return view.Lease().Fresh
+	}
+	return view.Quorate() && view.Settled()
+}
+
 // reportersBefore counts the nodes whose turn it is to send for the lost node before this one. The lease holder is first,
 // then the others follow by name, and the lost node is last.
 func reportersBefore(view *election.View, lost string) (n int) {
 	me, lease := view.NodeName(), view.Lease()
+	holdsLease := lease != nil && lease.Leading
 	count := func(node string, leads bool) {
-		if node != me && node != lost && (me == lost || (lease == nil || !lease.Leading) && (leads || node < me)) {
+		if node == me || node == lost {
+			return
+		}
+		ranksHigher := !holdsLease && (leads || node < me)
+		if ranksHigher || me == lost {
 			n++
 		}
 	}

@@ -23,9 +23,11 @@ func (c *Client) Pause(ctx context.Context, pause history.Pause, over bool, owns
 				unreached = append(unreached, cmp.Or(p.NodeName, p.Host))
 			}
 		}
-		if l := view.Lease(); l != nil && (!l.Fresh || l.Full || len(l.Others) > 0 && !c.posted(ctx, pause)) {
-			for _, other := range l.Others {
-				unreached = append(unreached, other.NodeName)
+		if l := view.Lease(); l != nil && len(l.Others) > 0 {
+			if stored := l.Fresh && !l.Full && c.posted(ctx, pause); !stored {
+				for _, other := range l.Others {
+					unreached = append(unreached, other.NodeName)
+				}
 			}
 		}
 	} else if cluster := c.Config().Cluster; cluster != nil && cluster.Gossip != nil {
