@@ -24,3 +24,13 @@ func (v *View) Outvoted() bool {
 		return hasOtherJobs && v.PeerIsQuorate(&p)
 	})
 }
+
+// Predates reports whether the view still counts the agreement on the jobs that this node had before a job set. That
+// lasts from a reload until each voter has been asked again. A lease does not depend on jobs. v may be nil.
+func (v *View) Predates(jobSetID string) bool {
+	if v == nil || v.Lease() != nil {
+		return false
+	}
+	agreedOnOtherJobs := func(p Peer) bool { return p.Status == StatusAgreed && p.JobSetID != jobSetID }
+	return v.JobSetID() != jobSetID || slices.ContainsFunc(v.Voters(), agreedOnOtherJobs)
+}

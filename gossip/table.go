@@ -218,7 +218,7 @@ func (t *table) succeed(r *row, instance string, s state, scheduled bool) {
 		s.report.JobSetID = t.own.JobSetID
 	}
 	now := time.Now()
-	before, version := r.peer.Status, r.version
+	before, version := r.peer, r.version
 	r.peer = election.Observe(r.peer, t.self(), election.Observation{At: now, Scheduled: scheduled, Report: s.report})
 	r.peer.LastError = cmp.Or(mismatchText(&r.peer, t.self()), r.refusal)
 	if s.report.JobSetID == t.own.JobSetID {
@@ -228,7 +228,9 @@ func (t *table) succeed(r *row, instance string, s state, scheduled bool) {
 	if !s.partial {
 		r.summaries, r.truncated, r.summariesAt = s.summaries, s.truncated, now
 	}
-	if version != 0 && version == r.version && before == election.StatusAgreed && r.peer.Status == before {
+	sameReport := version != 0 && version == r.version && before.JobSetID == r.peer.JobSetID
+	stillAgreed := before.Status == election.StatusAgreed && r.peer.Status == election.StatusAgreed
+	if sameReport && stillAgreed {
 		t.outdated.Store(true) // only LastSeen changed, so skip the notification
 		return
 	}

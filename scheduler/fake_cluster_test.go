@@ -233,6 +233,16 @@ func following() *election.View { return viewOf(me) }
 func leading() *election.View   { return viewOf(me, "a") }
 func cutOff() *election.View    { return viewOf(me, "a", "c") }
 
+// withJobSet returns a view in which all nodes have a job set.
+func withJobSet(id string, v *election.View) *election.View {
+	s := v.State()
+	s.JobSetID, s.Peers = id, slices.Clone(s.Peers)
+	for i := range s.Peers {
+		s.Peers[i].JobSetID = id
+	}
+	return election.NewView(s)
+}
+
 // cluster has three agents. Those that are connected get each other's states and records after a millisecond.
 type cluster struct {
 	*sharedStore

@@ -203,22 +203,17 @@ func TestRebootClaimThatChangesTheViewIsRepeatedAfterAPause(t *testing.T) {
 // under the old one, it would run on another node as well.
 func TestRebootWaitsForTheNewJobSet(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
-		of := func(set string, v *election.View) *election.View {
-			s := v.State()
-			s.JobSetID = set
-			return election.NewView(s)
-		}
 		job := testJob(t, "boot", "@reboot", prefer)
-		c := newFakeCoordinator(of("v1:old", following()))
+		c := newFakeCoordinator(withJobSet("v1:old", following()))
 		h.SetCoordinator(c)
 		h.Apply(Plan{Elect: true, Jobs: []*Job{job}, JobSet: "v1:old"})
 		must(t, h.Start(t.Context()))
 		wait(time.Second)
 		h.Apply(Plan{Elect: true, Jobs: []*Job{job}, JobSet: "v1:new"})
-		c.set(of("v1:old", leading()))
+		c.set(withJobSet("v1:old", leading()))
 		wait(time.Second)
 		equal(t, "recorded under the old set", c.marks, nil)
-		c.set(of("v1:new", leading()))
+		c.set(withJobSet("v1:new", leading()))
 		wait(time.Second)
 		equal(t, "recorded", c.marks, []string{"boot"})
 		equal(t, "starts", h.runner.of("boot"), []string{"00:00:02"})

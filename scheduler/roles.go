@@ -19,6 +19,8 @@ type roles struct {
 	leads     bool
 	outvoted  core.Time // see core.Cluster
 	stale     bool      // the roles of the jobs must be computed again
+	// unconfirmed says that the view is from before a reload, so its majority may not have the jobs of this node.
+	unconfirmed bool
 
 	storeDue   time.Time // the end of storeWait; zero: the store answers, or there is no majority
 	connecting bool      // that is still ahead
@@ -149,7 +151,9 @@ func (r *roles) reloaded() {
 // assign computes the role in each job, and tells the loop what has changed.
 func (r *roles) assign() {
 	d := r.d
-	leads := d.plan.elect && r.reachable && r.returned.IsZero() && election.Decide(election.Leader, true, r.view, "").Action == election.Run
+	r.unconfirmed = d.plan.jobSet != "" && r.view.Predates(d.plan.jobSet)
+	informed := r.reachable && r.returned.IsZero() && !r.unconfirmed
+	leads := d.plan.elect && informed && election.Decide(election.Leader, true, r.view, "").Action == election.Run
 	r.stale = false
 	if leads != r.leads {
 		r.leads = leads
@@ -225,6 +229,8 @@ func (r *roles) sharedRole(e *entry) (role core.Role, cutOff bool) {
 		return core.Bystander, false
 	case !r.reachable, job.ClusterPolicy == election.PreferLeader && r.d.stores.stalled:
 		return core.Bystander, !converging
+	case r.unconfirmed:
+		return core.Bystander, false
 	case v.Quorate() && e.owner.Code != election.CodeNoHolder:
 		return core.Owner, false
 	}

@@ -56,7 +56,7 @@ func (r *roles) pass(e *entry, v Decided) {
 		if last := e.decided.newest(); last == nil || last.Code != why.Code {
 			d.log.Warn("skipping firings that were decided before the clock was set back", "job", e.name, "firing", v.Firing.Format(time.RFC3339))
 		}
-	case runsLocally, c.isAlone(), why.Action == election.Run && e.held:
+	case runsLocally, c.isAlone(), why.Action == election.Run && (e.held || r.unconfirmed):
 		return
 	case e.role == core.Owner && !d.stores.stalled:
 		return
