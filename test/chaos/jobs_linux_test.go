@@ -89,7 +89,8 @@ func workload(s setup) []job {
 	if s.Workers != nil {
 		jobs = pinToWorkers(jobs)
 	}
-	if !s.upgrade { // the previous version has neither key
+	if !s.upgrade { // the previous version lacks these keys
+		jobs = append(jobs, job{Job: spec{Name: "hopeless", Period: 10 * second, Retries: 2, FinalCode: 2}, fails: "a"})
 		jobs = append(jobs, job{Job: spec{Name: splayedJob, Period: 6 * second, Policy: judge.EveryNode, Splay: 4 * second, Deadline: 9 * second}})
 	}
 	// Only its host reports the lost runs of a Local job, so that needs its disk.
@@ -159,7 +160,11 @@ func (j job) keys(hook object) object {
 	onFailure := object{"report": hook["report"]}
 	if j.Retries > 0 {
 		delay := judge.RetryDelay.Seconds()
-		onFailure["retry"] = object{"maximumRetries": j.Retries, "initialDelay": delay, "maximumDelay": delay, "backoffMultiplier": 1}
+		retry := object{"maximumRetries": j.Retries, "initialDelay": delay, "maximumDelay": delay, "backoffMultiplier": 1}
+		if j.FinalCode != 0 {
+			retry["exceptCodes"] = []int{j.FinalCode}
+		}
+		onFailure["retry"] = retry
 	}
 	set(j.Period > 0, "schedule", fmt.Sprintf("*/%g * * * * * *", j.Period.Seconds()))
 	set(j.Period > 0, "startingDeadline", (j.Deadline - j.Splay).Seconds())

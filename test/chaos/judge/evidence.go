@@ -83,6 +83,7 @@ type Job struct {
 	Splay time.Duration // Deadline includes it
 
 	OnlyIfLastSucceeded bool
+	FinalCode           int // the exit code in retry.exceptCodes; 0 for none
 
 	After    []string
 	AllDone  bool // triggerRule

@@ -149,7 +149,9 @@ func noRetry(e *Evidence) []Finding {
 	var fs findings
 	for _, r := range filter(e.Runs, func(r Run) bool { return r.Exit != 0 && within(r.Firing, e.From, e.To) && !e.manual(r) }) {
 		j, due := e.job(r.Job), r.End.Add(RetryDelay+slack)
-		if r.Attempt > j.Retries || e.inChain(j) || e.cancelled(r, r.Attempt+1) || e.unsettled(anyNode, r.Start, due, outages...) || !e.steady(r.Start, due) {
+		final := r.Attempt > j.Retries || r.Exit == j.FinalCode || e.cancelled(r, r.Attempt+1)
+		disturbed := e.unsettled(anyNode, r.Start, due, outages...) || !e.steady(r.Start, due)
+		if final || disturbed || e.inChain(j) {
 			continue
 		}
 		if !slices.ContainsFunc(e.runsOf(j.Name), func(next Run) bool {

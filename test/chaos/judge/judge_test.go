@@ -25,7 +25,7 @@ func healthy() *world {
 	for _, j := range []Job{
 		{Name: "tick", MaxSinceSuccess: time.Minute}, {Name: "prefer", Policy: PreferLeader}, {Name: "all", OnMissed: RunAll},
 		{Name: "forbid", Forbid: true}, {Name: "slot", Uses: "db"}, {Name: "pinned", Nodes: []string{"a"}},
-		{Name: "flaky", Retries: 1}, {Name: "first"}, {Name: "replace", Replace: true}, {Name: "careful", OnlyIfLastSucceeded: true},
+		{Name: "flaky", Retries: 1, FinalCode: 2}, {Name: "first"}, {Name: "replace", Replace: true}, {Name: "careful", OnlyIfLastSucceeded: true},
 	} {
 		j.Period, j.Deadline = time.Minute, 5*time.Second
 		w.Jobs = append(w.Jobs, j)
@@ -185,6 +185,7 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"limit-exceeded", func(w *world) { w.fault(Cut, 50, 70, "b").run("slot", "b", 0, 1, 60.5, 0) }},
 		{"wrong-retry", func(w *world) { w.run("flaky", "a", 60, 2, 63, 0) }},
 		{"wrong-retry", func(w *world) { w.erase("tick").run("tick", "a", 60, 1, 60, 1); w.run("tick", "a", 60, 2, 63, 0) }},
+		{"wrong-retry", func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 2); w.run("flaky", "a", 60, 2, 63, 0) }},
 		{"wrong-retry", func(w *world) {
 			w.erase("flaky").run("flaky", "a", 60, 1, 60, 1)
 			w.run("flaky", "a", 60, 2, 63, 0)
@@ -271,6 +272,7 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"a failure skips":              func(w *world) { w.erase("careful").careful(0, 1) },
 		"a success ends the skips":     func(w *world) { w.careful(1, 0) },
 		"a failure behind a cut":       func(w *world) { w.careful(1).fault(Cut, 10, 70, "b") },
+		"no retry after a final code":  func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 2) },
 		"a retry":                      func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1); w.run("flaky", "a", 60, 2, 62, 0) },
 		"an alarm and its recovery":    func(w *world) { w.late(30, false).late(62, true) },
 		"PreferLeader before the nodes have connected": func(w *world) {

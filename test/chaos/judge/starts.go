@@ -155,6 +155,8 @@ func wrongRetry(e *Evidence) []Finding {
 		case e.inChain(j) && (e.lost(before[0]) || e.lostWithDisk(before[0])):
 		case before[0].End.IsZero() || before[0].succeeded():
 			fs.run(r, "follows an attempt that did not fail")
+		case before[0].Exit == j.FinalCode:
+			fs.run(r, "follows exit code %d, which is final", j.FinalCode)
 		case r.Start.Before(before[0].End.Add(RetryDelay)):
 			fs.run(r, "does not wait after the failure at %s", before[0].End)
 		case !e.inChain(j) && j.OnMissed == "":
