@@ -25,12 +25,25 @@ func (v *View) Outvoted() bool {
 	})
 }
 
-// Predates reports whether the view still counts the agreement on the jobs that this node had before a job set. That
-// lasts from a reload until each voter has been asked again. A lease does not depend on jobs. v may be nil.
+// Predates reports whether the view still relies on the agreement about the jobs that this node had before a job set.
+// That lasts from a reload until a majority has agreed again, or each voter has been asked. A lease does not depend on
+// jobs. v may be nil.
 func (v *View) Predates(jobSetID string) bool {
 	if v == nil || v.Lease() != nil {
 		return false
 	}
-	agreedOnOtherJobs := func(p Peer) bool { return p.Status == StatusAgreed && p.JobSetID != jobSetID }
-	return v.JobSetID() != jobSetID || slices.ContainsFunc(v.Voters(), agreedOnOtherJobs)
+	if v.JobSetID() != jobSetID {
+		return true
+	}
+	current, outdated := 0, 0
+	for _, p := range v.Voters() {
+		switch {
+		case p.Status != StatusAgreed:
+		case p.JobSetID == jobSetID:
+			current++
+		default:
+			outdated++
+		}
+	}
+	return outdated > 0 && current < v.VotersNeeded()
 }

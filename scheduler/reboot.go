@@ -199,7 +199,7 @@ func (r *reboots) decide(e *entry, p *pendingReboot, ran bool) bool {
 		r.waits(e, p, atBoot.because(DecidedPending, v))
 	case pause != nil:
 		r.waits(e, p, atBoot.with(DecidedPending, CodePaused, PauseText(*pause)))
-	case e.held:
+	case e.held, d.roles.unconfirmed:
 	case job.ClusterPolicy == election.Leader:
 		return e.role == core.Owner // or the grant could not be used yet
 	default:

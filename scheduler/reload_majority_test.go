@@ -26,7 +26,9 @@ func TestNewJobWaitsUntilTheMajorityIsCountedAgain(t *testing.T) {
 		wait(time.Second)
 		equal(t, "starts with the old answers of the peers", h.runner.of("added"), nil)
 
-		c.set(withJobSet("v1:new", leading()))
+		onePeerAsked := withJobSet("v1:new", following()).State() // a has not answered, and b leads in its place
+		onePeerAsked.Peers[0].JobSetID, onePeerAsked.Peers[0].Stopping = "v1:old", true
+		c.set(election.NewView(onePeerAsked))
 		wait(time.Second)
 		equal(t, "starts with a majority", h.runner.of("added"), []string{"00:01:02"})
 	})

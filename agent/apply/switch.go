@@ -69,8 +69,9 @@ func joined(v *election.View, sets []string) *election.View {
 	alike := map[string]bool{s.InstanceID: true}
 	for i := range s.Peers {
 		p := &s.Peers[i]
-		if (p.Status == election.StatusSyncing || p.Status == election.StatusDrifted) && !p.Older && slices.Contains(sets, p.JobSetID) {
-			p.Status = election.StatusAgreed
+		differs := (p.Status == election.StatusSyncing || p.Status == election.StatusDrifted) && !p.Older
+		if (differs || p.Status == election.StatusAgreed) && slices.Contains(sets, p.JobSetID) {
+			p.Status, p.JobSetID = election.StatusAgreed, s.JobSetID
 		}
 		if p.Status == election.StatusAgreed {
 			alike[p.InstanceID] = true
