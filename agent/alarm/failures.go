@@ -2,6 +2,7 @@ package alarm
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/timing"
@@ -21,11 +22,22 @@ type result struct {
 func resultsOf(runs []history.Run) (results []result) {
 	for _, r := range history.LatestLast(runs) {
 		droppedRetry := r.Attempt > 1 && r.StartedAt.IsZero() // so the failure before it is final
-		if r.RetryAt.IsZero() && (r.Outcome != history.Cancelled || droppedRetry) {
+		if !isRetried(&r, runs) && (r.Outcome != history.Cancelled || droppedRetry) {
 			results = append(results, result{r.FinishedAt, r.Outcome != history.Success})
 		}
 	}
 	return results
+}
+
+// isRetried reports whether another attempt follows a run. A node that records its own run as lost does not know that.
+func isRetried(r *history.Run, runs []history.Run) bool {
+	if !r.RetryAt.IsZero() {
+		return true
+	}
+	isRetry := func(next history.Run) bool {
+		return next.Firing.Equal(r.Firing) && next.Repeat.Equal(r.Repeat) && next.Attempt > r.Attempt
+	}
+	return r.Outcome == history.Lost && !r.Firing.IsZero() && slices.ContainsFunc(runs, isRetry)
 }
 
 // keepsFailing checks for too many failed runs in a row. A pause is no recovery, so it changes nothing.
