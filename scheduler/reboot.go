@@ -73,9 +73,9 @@ func (r *reboots) adopted() map[*entry]*instance {
 	left, found := slices.Collect(maps.Values(r.d.runs.byRun)), make(map[*entry]*instance)
 	jobs := slices.DeleteFunc(slices.Clone(r.d.plan.jobs), func(e *entry) bool { return !e.job.Enabled || !e.job.Schedule.Reboot() })
 	sameName := func(e *entry, inst *instance) bool { return e == inst.entry }
-	sameEntry := func(e *entry, inst *instance) bool { return inst.bootSum != 0 && inst.bootSum == e.job.bootSum() }
-	sameBoth := func(e *entry, inst *instance) bool { return sameName(e, inst) && sameEntry(e, inst) }
-	for _, matches := range []func(*entry, *instance) bool{sameBoth, sameEntry, sameName} {
+	sameSum := func(e *entry, inst *instance) bool { return inst.bootSum != 0 && inst.bootSum == e.job.bootSum() }
+	sameBoth := func(e *entry, inst *instance) bool { return sameName(e, inst) && sameSum(e, inst) }
+	for _, matches := range []func(*entry, *instance) bool{sameBoth, sameSum, sameName} {
 		left = slices.DeleteFunc(left, func(inst *instance) bool {
 			for _, e := range jobs {
 				if found[e] == nil && matches(e, inst) {

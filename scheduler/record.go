@@ -96,7 +96,7 @@ func (v Decided) repeats(other *Decided) bool {
 	return sameReason && v.Outcome == other.Outcome && v.Trigger == other.Trigger
 }
 
-// follows reports whether a decision continues after a firing, with no other firing in between.
+// follows reports whether a decision continues after a firing. Only retries and misses can leave a gap.
 func (v Decided) follows(job *Job, firing time.Time) bool {
 	if v.Firing.Before(firing) {
 		return false

@@ -97,7 +97,7 @@ func (r *rounds) stateOfWork(step *Step, known stepEvidence) (state StepState, r
 	return "", ""
 }
 
-// explainWithoutRun sets the state of a step that has neither open work nor the record of a run. The cases go from
+// explainWithoutRun sets the state of a step that has neither open work nor the record of an end. The cases go from
 // the strongest evidence to none.
 func (r *rounds) explainWithoutRun(step *Step, known stepEvidence) {
 	name, at := step.Job.Name, known.at

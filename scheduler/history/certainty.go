@@ -10,7 +10,7 @@ const (
 	lostAfterGrant
 	// lostAfterStart has the ID and the start of the run.
 	lostAfterStart
-	// lostAndReported is inferred from the record of the start. It adds the reason and the next attempt.
+	// lostAndReported is inferred from the record of the start. It has what both of those have.
 	lostAndReported
 	// outcomeInferred has the outcome from the agreed state, without an exit code or output.
 	outcomeInferred
