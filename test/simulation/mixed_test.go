@@ -107,7 +107,7 @@ func (w *world) checkSequence(j *job) {
 		return
 	}
 	var runs []*process
-	var firing Time // of the last scheduled start
+	lastFiring := make(map[string]Time) // of the scheduled starts, by chain: one does not know what waits in another
 	for _, p := range w.processes {
 		if p.Job != j.Name {
 			continue
@@ -120,11 +120,12 @@ func (w *world) checkSequence(j *job) {
 			if n := len(runs) - 1; n >= 0 && j.OnlyIfLastSucceeded && !j.second && w.store == local && runs[n].seen < p.plan.order {
 				w.check(w.outcomes[runs[n].Run].Result != core.Failed, "started after a failure", p.Run)
 			}
+			firing := lastFiring[core.Name(p.Chain)]
 			if !j.step() && j.Concurrency != core.Allow && p.Firing < firing && w.repeats(p.Chain, firing) == 0 {
 				returned := w.claims(func(c claim) bool { return c.Run == p.Run && w.absent(c.Run, c.holder, silentAfter) }) > 0
 				w.check(returned && (j.OnMissed == core.RunAll || j.Concurrency == core.Forbid), "not the oldest first", p.Run)
 			}
-			firing = p.Firing
+			lastFiring[core.Name(p.Chain)] = p.Firing
 		}
 		runs = append(runs, p)
 	}
