@@ -186,8 +186,13 @@ func (n *node) checkMixed(processes []*process, records []api.RunRecord) {
 	}
 	misses := n.received("onMiss")
 	for _, r := range records {
-		if m := r.Missed; m != nil && m.Node == n.name && m.Code != "covered" && m.Code != "removed" &&
-			!slices.ContainsFunc(misses, func(sent report) bool { return sent.Job == r.Job && sent.Firing.Equal(m.Firing.Time) }) {
+		m := r.Missed
+		if m == nil || m.Node != n.name {
+			continue
+		}
+		refusedByForbid := m.Code == "running" && strings.HasPrefix(m.Reason, "manual start: ")
+		needsReport := m.Code != "covered" && m.Code != "removed" && !refusedByForbid
+		if needsReport && !slices.ContainsFunc(misses, func(sent report) bool { return sent.Job == r.Job && sent.Firing.Equal(m.Firing.Time) }) {
 			n.broken("miss not reported", n.name, r.Job, clock(m.Firing.Time), m.Code)
 		}
 	}
