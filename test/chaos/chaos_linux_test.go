@@ -61,7 +61,7 @@ func TestChaos(t *testing.T) {
 // the one before it, and the pause outlasts the test, so the result does not depend on timing.
 func TestRelease020Fails(t *testing.T) {
 	testutil.Long(t, "it builds version 0.2.0")
-	s, err := parseSetup("gossip3")
+	s, err := parseSetup("gossip3+upgrade") // for jobs without new keys
 	if err != nil {
 		t.Fatal(err)
 	}
