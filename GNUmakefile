@@ -30,7 +30,7 @@ RACED       ?= ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/loggin
 	./agent/roster ./agent/watch ./api ./command ./gossip/... ./lease/... ./scheduler/...
 # Tests that measure the memory of agents, which the race detector would falsify. It also makes the largest writes and
 # versions outlast their time limits.
-UNRACED     := ^Test(ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|LargestStates|ApplyReachesNodesThatWereAway)$$
+UNRACED     := ^Test(ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|TwentyWorkers|LargestStates|ApplyReachesNodesThatWereAway)$$
 # How long each fuzz target searches, and the folders of packages that have any.
 FUZZTIME    ?= 10s
 FUZZPKGS    ?= $(shell grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n 1 dirname | sort -u)
