@@ -50,11 +50,13 @@ SIM_CHECKS  ?= 20000
 # How many seeds each scenario of the core is run with, and each setup of whole agents.
 SIM_RUNS    ?= 200
 AGENT_RUNS  ?= 10
-# The clusters that the outside checker runs at once, and the duration and seed of their faults.
+# The clusters that the outside checker runs, and the duration and seed of their faults.
 # Seed 0 draws a new one and prints it.
 CHAOS_SETUP ?= single gossip3 gossip5+spread gossip3+wipe gossip5+join gossip3+workers gossip3+apply gossip3+edit etcd consul kubernetes
 CHAOS_TIME  ?= 3m
 CHAOS_SEED  ?= 0
+# How many of them run at once. The checker excuses what a node misses while it gets no CPU time, so more would prove less.
+CHAOS_PARALLEL ?= $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
 # How long make peers measures. A minute has five rounds; with cron, that takes one of them.
 MINUTES     ?= 4
 # How many nodes the clusters have that make scale runs in one process.
@@ -127,7 +129,7 @@ test-browser: uitools ## Test the dashboard and the website in Chromium
 
 .PHONY: test-chaos
 test-chaos: stores ## Run the outside checker for 30 seconds on each backend, with a fixed seed
-	$(MAKE) chaos CHAOS_SETUP='single gossip3 etcd consul kubernetes' CHAOS_TIME=30s CHAOS_SEED=1
+	$(MAKE) chaos CHAOS_SETUP='single gossip3 etcd consul kubernetes' CHAOS_TIME=30s CHAOS_SEED=1 CHAOS_PARALLEL=5
 
 .PHONY: race
 race: ## Run the short tests of concurrent packages under the race detector; needs a C compiler
@@ -204,7 +206,7 @@ agentsim: ## Run whole agents in simulated time, with AGENT_RUNS seeds for each 
 .PHONY: chaos
 chaos: ## Check real agents from outside, with all features and faults (CHAOS_SETUP, CHAOS_TIME, CHAOS_SEED)
 	YACRON2_NETNS=1 YACRON2_CHAOS_SETUP='$(CHAOS_SETUP)' YACRON2_CHAOS_TIME=$(CHAOS_TIME) YACRON2_CHAOS_SEED=$(CHAOS_SEED) \
-		$(GO) test -count=1 -v -timeout 0 -parallel 16 -run '^TestChaos$$' ./test/chaos
+		$(GO) test -count=1 -v -timeout 0 -parallel $(CHAOS_PARALLEL) -run '^TestChaos$$' ./test/chaos
 
 .PHONY: stores
 stores: bin/etcd ## Build the current etcd that tests run
