@@ -60,7 +60,10 @@ func granted(election.Firing) election.Verdict { return election.Verdict{Outcome
 func newFakeCoordinator(v *election.View) *fakeCoordinator { return newSharedStore().connect(v) }
 
 func (s *sharedStore) connect(v *election.View) *fakeCoordinator {
-	return &fakeCoordinator{sharedStore: s, updates: make(chan struct{}, 1), view: v, ran: map[string]bool{}, answer: granted}
+	return &fakeCoordinator{
+		sharedStore: s, updates: make(chan struct{}, 1), view: v,
+		seen: map[string][]byte{}, ran: map[string]bool{}, answer: granted,
+	}
 }
 
 func (s *sharedStore) locked(f func()) {
