@@ -331,3 +331,22 @@ func TestBackfillUnderAnotherScheduleRunsOnce(t *testing.T) {
 		t.Errorf("ran %v", all)
 	}
 }
+
+// The job was in another chain from 01:30 to 02:30. That chain got the firing at 02:00, but may never have stored it.
+func TestReturningJobRecordsAssignedFiringWithoutRun(t *testing.T) {
+	for _, hasRun := range []bool{false, true} {
+		s := State{
+			Progress:    Progress{Timetable: Never.Sum, Since: 3 * hour / 2, Decided: 3 * hour / 2},
+			Assignments: Assignments{{Span: Span{2 * hour, 2 * hour}, Chain: "other"}},
+		}
+		c, in := hourly("j", 7), owner(5*hour/2)
+		c.Loaded = in.Now
+		want := []string{outcome(2, 2, 1, Changed)}
+		if hasRun {
+			in.Facts, want = recorded("j", 2*hour, Succeeded), nil
+		}
+		if ran, others := drain(c, &s, in); len(ran) > 0 || !slices.Equal(others, want) {
+			t.Errorf("with a run: %v; ran %v and recorded %v, want only %v", hasRun, ran, others, want)
+		}
+	}
+}

@@ -143,8 +143,8 @@ func (p *planner) recordFiringsBeforeRestart(upTo Time) {
 	p.recordUnplanned(loaded, upTo, missed(Down))
 }
 
-// recordUnplanned records the firings of the new timetable between two instants, except those that another state has
-// decided. They do not start, because a job may have had them under another name.
+// recordUnplanned records the firings of the new timetable between two instants, except those that another state is
+// known to have decided. They do not start, because a job may have had them under another name.
 func (p *planner) recordUnplanned(after, upTo Time, v verdict) {
 	t := p.chain.Timetable
 	all := firingsBetween(t, after, upTo)
@@ -163,14 +163,17 @@ func (p *planner) recordUnplanned(after, upTo Time, v verdict) {
 			}
 			due.cut(t, from, r.Firing)
 		}
-		for _, a := range p.state.Assignments {
-			if job == p.chain.name() && a.Chain != p.chain.Key {
-				due.cut(t, a.First, a.Last)
-			}
-		}
 		for _, pause := range p.pauses(job) {
 			for _, firings := range due.cut(t, pause.First, pause.Last) {
 				p.recordFiringsOf(job, firings, firings.count(t), skipped(Paused))
+			}
+		}
+		// A chain that got a firing has usually recorded it, so that raises no alarm. But its write may have failed.
+		for _, a := range p.state.Assignments {
+			if job == p.chain.name() && a.Chain != p.chain.Key {
+				for _, firings := range due.cut(t, a.First, a.Last) {
+					p.recordFiringsOf(job, firings, firings.count(t), skipped(Changed))
+				}
 			}
 		}
 		for _, firings := range due {
