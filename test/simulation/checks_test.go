@@ -49,7 +49,7 @@ type checker struct {
 	claimed     map[claim]Time       // how long a node had been away when it first asked for a grant or a slot
 	interrupted map[core.Run]bool    // the power failed under it, or its agent crashed between journal and start
 	added       map[string]Time      // when a key was first proposed with a fence
-	firstWrite  map[string]Time      // when it was first proposed at all
+	firstWrite  map[string]Time      // when it was first stored
 	fence       map[string]Time
 	cold        map[string]Time // since when a chain is planned that had no state
 	excursion   core.Span       // when all clocks were ahead
@@ -123,7 +123,6 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 			w.note("idle write", a.name, key)
 		}
 	}
-	w.firstWrite[key] = cmp.Or(w.firstWrite[key], w.time)
 	if fence > w.fence[key] {
 		// A member that has never had a key can't tell that from a loss. Its horizon is older than the key, unless
 		// it was restarted since: its age leaves out the downtime, and the time after its last sync.
@@ -135,7 +134,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 		lost := w.wiped != 0 || w.deaths > w.size/2 || fence <= w.emptied+15_000 || fence < w.added[key] ||
 			w.ahead && fence-w.shift() < w.added[key] || slices.ContainsFunc(w.nodes, restarted)
 		// A step gets its state when it first runs. During a change of its owner, two nodes may compete for that write.
-		written := w.time > w.firstWrite[key]+electEvery
+		written := w.firstWrite[key] != 0 && w.time > w.firstWrite[key]+electEvery
 		w.check(lost && (!w.quiet || w.time < faultsFrom || !written && key != core.SlotsKey), "fence without cause", key)
 		w.fence[key] = fence
 	}

@@ -113,6 +113,9 @@ func (a *agent) Rewrite(key string)                { a.loop.Rewrite(key) }
 func (a *agent) Failed(key string, now core.Clock) { a.loop.Failed(key, now) }
 
 func (a *agent) Stored(key string, now core.Clock) {
+	if a.firstWrite[key] == 0 {
+		a.firstWrite[key] = a.time
+	}
 	if a.loop.Stored(key, now); a.regroups && a.loop.State(key).Progress.Next != 0 {
 		a.scheduled[key] = append(a.scheduled[key], core.Span{First: a.planned[key].at, Last: a.planned[key].at})
 	}
