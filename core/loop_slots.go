@@ -119,7 +119,7 @@ func (l *Loop) hearNewSlotHolders(q Queue) {
 	known := l.slots.seen
 	l.slots.seen = nil
 	for _, t := range q {
-		if !t.Held || len(t.Uses) == 0 {
+		if !t.Held || t.standsForLostTickets() {
 			continue
 		}
 		put(&l.slots.seen, t.Run, t.Holder)

@@ -17,6 +17,9 @@ type Ticket struct {
 	Held   bool     // it has its slots
 }
 
+// standsForLostTickets reports whether a ticket has no run, and takes the place of those that were lost with the state.
+func (t Ticket) standsForLostTickets() bool { return len(t.Uses) == 0 }
+
 // Queue is the state of all shared limits.
 type Queue []Ticket
 
@@ -67,13 +70,18 @@ func (t Ticket) staysInQueue(holder Presence) bool {
 	return holder == Alive || holder == Silent && t.Held
 }
 
-// slotsOf returns the slots that a holder has.
+// slotsOf returns the slots that a holder can rely on. After a loss it has none until it has written its tickets again,
+// because a lost write may have given them to another node.
 func (q Queue) slotsOf(h Holder) Slots {
 	held := make(Slots)
 	for _, t := range q {
-		if t.Held && t.Holder == h {
-			held[t.Run] = t.Uses
+		if !t.Held || t.Holder != h {
+			continue
 		}
+		if t.standsForLostTickets() {
+			return nil
+		}
+		held[t.Run] = t.Uses
 	}
 	return held
 }
@@ -85,7 +93,7 @@ type usage struct {
 }
 
 func (u *usage) add(t Ticket) {
-	u.unknown = u.unknown || len(t.Uses) == 0
+	u.unknown = u.unknown || t.standsForLostTickets()
 	for _, limit := range t.Uses {
 		u.taken[limit]++
 	}
