@@ -26,7 +26,22 @@ func (n *node) quorate(with []*node) bool {
 	if n.store == shared {
 		return len(with) > 0
 	}
-	return len(slices.DeleteFunc(slices.Clone(with), func(o *node) bool { return !slices.Contains(n.members, o.name) })) > len(n.members)/2
+	return isMajority(with, n.members)
+}
+
+func isMajority(nodes []*node, members []string) bool {
+	return len(slices.DeleteFunc(slices.Clone(nodes), func(o *node) bool { return !slices.Contains(members, o.name) })) > len(members)/2
+}
+
+// inContact reports whether some nodes are enough to keep a running node in its cluster. An edit of its own
+// configuration does not end a partition, because the agreed members still decide without it.
+func (n *node) inContact(with []*node) bool {
+	if n.store == gossip {
+		if agreed := n.agent.gossip.Members(); agreed.Version != 0 && !isMajority(with, agreed.Nodes) {
+			return false
+		}
+	}
+	return n.quorate(with)
 }
 
 // elect gives each agent its roles and its signs of life.
@@ -34,7 +49,7 @@ func (w *world) elect() {
 	for _, n := range w.nodes {
 		heard := slices.DeleteFunc(slices.Clone(w.nodes), func(o *node) bool { return !n.hears(o) })
 		hearing := slices.DeleteFunc(slices.Clone(w.nodes), func(o *node) bool { return !o.hears(n) || o.agent == nil })
-		if !n.awake() || !n.quorate(heard) || !n.quorate(hearing) {
+		if !n.awake() || !n.inContact(heard) || !n.inContact(hearing) {
 			w.away[n.index] += electEvery
 		}
 		if n.awake() {
