@@ -164,20 +164,21 @@ func (p *planner) recordUnplanned(after, upTo Time, v verdict) {
 			due.cut(t, from, r.Firing)
 		}
 		for _, pause := range p.pauses(job) {
-			for _, firings := range due.cut(t, pause.First, pause.Last) {
-				p.recordFiringsOf(job, firings, firings.count(t), skipped(Paused))
-			}
+			p.recordEachOf(job, due.cut(t, pause.First, pause.Last), skipped(Paused))
 		}
 		// A chain that got a firing has usually recorded it, so that raises no alarm. But its write may have failed.
 		for _, a := range p.state.Assignments {
 			if job == p.chain.name() && a.Chain != p.chain.Key {
-				for _, firings := range due.cut(t, a.First, a.Last) {
-					p.recordFiringsOf(job, firings, firings.count(t), skipped(Changed))
-				}
+				p.recordEachOf(job, due.cut(t, a.First, a.Last), skipped(Changed))
 			}
 		}
-		for _, firings := range due {
-			p.recordFiringsOf(job, firings, firings.count(t), v)
-		}
+		p.recordEachOf(job, due, v)
+	}
+}
+
+// recordEachOf gives a job one record for each span of firings of the new timetable.
+func (p *planner) recordEachOf(job string, spans Spans, v verdict) {
+	for _, firings := range spans {
+		p.recordFiringsOf(job, firings, firings.count(p.chain.Timetable), v)
 	}
 }
