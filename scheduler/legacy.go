@@ -230,7 +230,7 @@ func (u *upgrade) wasOutvoted(s *core.State, fence core.Time) bool {
 	return len(since) >= election.Quorum(u.d.roles.view.Size())
 }
 
-// holds reports whether the old version has yet to run a step of a round, or of any if at is zero, and no state has
+// holds reports whether the old version must still run a step of a round, or of any if at is zero, and no state has
 // taken that over.
 func (u *upgrade) holds(r *rounds, job string, at time.Time) bool {
 	if r.lane != shared || r.state.Progress.Timetable != 0 {

@@ -25,7 +25,8 @@ func (s *recorder) infer(e *entry, o core.Outcome) {
 	if known := s.recordOf(o); known != nil {
 		// Each node marks the runs of a lost journal as lost by itself, and does not report them.
 		ended := known.Outcome != "" && (known.Outcome != history.Lost || o.Holder == s.d.me)
-		if cost = s.costOfLoss(e, o, known); known.Inferred || ended && cost == "" {
+		cost = s.costOfLoss(e, o, known)
+		if known.Inferred || ended && cost == "" {
 			return
 		}
 		r = known

@@ -75,11 +75,6 @@ func (p *planned) scope(job *Job) string {
 	return p.d.node()
 }
 
-// inScope reports whether a record of a node counts in a scope. A host's own job may have the name of a shared one.
-func inScope(scope, node string, hostJob bool) bool {
-	return node == scope || scope == "" && !hostJob
-}
-
 // known returns the instants of the rounds together with some more, the newest first.
 func (r *rounds) known(more ...time.Time) []time.Time {
 	all := more
@@ -164,7 +159,7 @@ func (r *rounds) results(at time.Time) map[string]core.Result {
 	return ended
 }
 
-// oldestWaiting returns the oldest round in which a job has yet to start; zero if there is none.
+// oldestWaiting returns the oldest round in which a job is waiting; zero if there is none.
 func (r *rounds) oldestWaiting(job string) time.Time {
 	for _, round := range r.state.Rounds {
 		if w := round.Of(job); w != nil && w.Phase == core.Waiting {

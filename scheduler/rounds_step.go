@@ -40,7 +40,8 @@ func (r *rounds) step(name string, at time.Time) *Step {
 	r.steps[key] = step
 
 	known := r.gather(step, at)
-	if step.State, step.Reason = r.stateOfWork(step, known); step.State != "" {
+	step.State, step.Reason = r.stateOfWork(step, known)
+	if step.State != "" {
 		return step
 	}
 	if step.Run != nil && (step.Run.Outcome != "" || known.result == 0) {
@@ -159,7 +160,7 @@ func (r *rounds) attempt(job *Job, at time.Time) *history.Run {
 	last := r.d.history.Attempt(job.Name, at, node)
 	for _, record := range r.archived {
 		run := record.Run
-		if run == nil || run.Job != job.Name || !inScope(node, run.Node, run.HostJob) {
+		if run == nil || run.Job != job.Name || !history.InScope(node, run.Node, run.HostJob) {
 			continue
 		}
 		if last == nil || cmp.Or(run.Repeat.Compare(last.Repeat), run.Attempt-last.Attempt, run.StartedAt.Compare(last.StartedAt)) > 0 {
@@ -215,7 +216,7 @@ func (r *rounds) missed(job string, at time.Time) *history.Missed {
 		}
 	}
 	for _, record := range r.archived {
-		if m := record.Missed; m != nil && m.Job == job && inScope(node, m.Node, m.HostJob) {
+		if m := record.Missed; m != nil && m.Job == job && history.InScope(node, m.Node, m.HostJob) {
 			return m
 		}
 	}

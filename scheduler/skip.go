@@ -64,7 +64,7 @@ func (d *Dispatcher) Skips(name string, notes []history.Note) []Decided {
 func SkipsOn(node string, notes []history.Note) (skips []Decided) {
 	for _, n := range notes {
 		var skip Skip
-		if json.Unmarshal(n.Data, &skip) == nil && inScope(node, n.Node, n.HostJob) {
+		if json.Unmarshal(n.Data, &skip) == nil && history.InScope(node, n.Node, n.HostJob) {
 			v := Decided{First: cmp.Or(skip.First, n.At), Firing: n.At, Count: int(max(skip.Count, 1)), At: n.At, Trigger: TriggerSchedule, Node: n.Node}
 			skips = append(skips, v.with(DecidedSkipped, skip.Code, skipTexts[skip.Code]))
 		}
@@ -77,7 +77,7 @@ func (r *rounds) storedSkips(job *Job, from time.Time) iter.Seq2[time.Time, Skip
 	return func(yield func(time.Time, Skip) bool) {
 		node := r.d.plan.scope(job)
 		for _, n := range r.d.history.Notes(SkipKind, job.Name) {
-			if n.At.Before(from) || !inScope(node, n.Node, n.HostJob) {
+			if n.At.Before(from) || !history.InScope(node, n.Node, n.HostJob) {
 				continue
 			}
 			var skip Skip

@@ -52,7 +52,7 @@ type JobStatus struct {
 
 	Chain      string // the name of its chain's first job, or its own
 	Retries    int    // that wait, whichever node owns them
-	OpenRounds int    // rounds with several jobs in which it has yet to start
+	OpenRounds int    // rounds with several jobs in which it has not started
 }
 
 // statusChunk is the number of jobs read per lock acquisition, so that readers do not delay a tick.

@@ -17,7 +17,7 @@ import (
 // namedHolders is how many of the runs that use a limit are named.
 const namedHolders = 5
 
-// owed returns the firings that a job has yet to run, nil if there are none.
+// owed returns the firings that a job must still run, nil if there are none.
 func (r *rounds) owed(e *entry) *OwedStatus {
 	var o OwedStatus
 	var next *core.Work
