@@ -175,7 +175,9 @@ func (w *world) answered(a core.Answer) {
 	w.check(q.reply == 0, "two answers", q.Request)
 	if q.reply = a.Reply; a.Reply == core.Accepted && (q.Action == core.Approve || q.Action == core.Reject) {
 		w.decisions[q.Firing]++
-		w.check(w.decisions[q.Firing] <= 1+w.repeats(q.Chain, q.Firing) || w.fenced(core.Run{Chain: q.Chain, Firing: q.Firing}, 0), "two decisions", q.Request)
+		key := w.chainOf[q.Job].key() // The approval may have been in both of its chains.
+		repeats := w.repeats(key, q.Firing) + w.repeats(renamed+key, q.Firing)
+		w.check(w.decisions[q.Firing] <= 1+repeats || w.fenced(core.Run{Chain: q.Chain, Firing: q.Firing}, 0), "two decisions", q.Request)
 	}
 }
 
