@@ -20,7 +20,7 @@ type Cluster interface {
 	Fallback(name string) Fallback
 	// RecordDelay returns how long a record usually needs at most to reach the other nodes.
 	RecordDelay() Time
-	// Holders returns the other nodes that may have taken slots before an instant, and may still have them.
+	// Holders returns the nodes that may have taken slots before an instant and may still have them, including this one.
 	Holders(before Time) []Holder
 }
 

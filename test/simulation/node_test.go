@@ -92,7 +92,7 @@ func (a *agent) Presence(h core.Holder) core.Presence {
 	return p
 }
 
-// Holders returns the journals of the other nodes. The agent learns of them from the history.
+// Holders returns the journals of all nodes. The agent learns of them from the history.
 func (a *agent) Holders(Time) (holders []core.Holder) {
 	for _, n := range a.nodes {
 		if n.disk != nil && a.store == gossip {
