@@ -261,10 +261,11 @@ release: ## Build archives, packages, images, SBOMs and their sums into dist/ (V
 	for file in SHA256SUMS $$(cut -c 67- .cache/release/dist/SHA256SUMS); do mv .cache/release/dist/$$file '$(DIST)' || exit; done
 	@cat '$(DIST)/SHA256SUMS'
 
+# podman 4.3 ignores the default of PROGRAM when it decides which stages to build.
 .PHONY: image
 image: build ## Build the container image IMAGE with ENGINE, docker or podman
 	$(if $(BASE),sh scripts/base '$(ENGINE)' '$(BASE)')
-	$(ENGINE) build $(if $(findstring podman,$(ENGINE)),--format docker) $(IMAGEFLAGS) -t $(IMAGE) .
+	$(ENGINE) build $(if $(findstring podman,$(ENGINE)),--format docker) --build-arg PROGRAM=bin $(IMAGEFLAGS) -t $(IMAGE) .
 
 .PHONY: containers
 containers: ## Run podman's image IMAGE, alone and as clusters; needs Linux and root
