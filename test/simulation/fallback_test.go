@@ -89,7 +89,9 @@ func (w *world) startedPreferred(p *process) {
 		w.check(alone || earlier.record.AloneSince != 0 || stateMayBeLost, "twice", p.Run)
 
 		arrived := earlier.arrived[p.node.index]
-		known := arrived.start != 0 && (alone || earlier.record.AloneSince != 0)
+		// Within this millisecond, the record of another node may have come after the loop released the start.
+		inTime := arrived.start != 0 && (arrived.start < w.time || earlier.node == p.node)
+		known := inTime && (alone || earlier.record.AloneSince != 0)
 		if p.Attempt > 1 { // A node that has run the firing alone retries it, whatever others have done.
 			known = !alone && earlier.record.AloneSince != 0 && arrived.end != 0 && arrived.end < p.plan.at
 		}
