@@ -9,7 +9,7 @@ type activity struct {
 	catchingUp       bool // see planner.isCatchingUp
 
 	// A pass updates these as it goes from the oldest round to the newest.
-	newerWaiting      int  // first attempts that it has yet to reach
+	newerWaiting      int  // first attempts that it has not reached
 	olderIsQueued     bool // older work is ready, and lacks its slots or its assignment
 	olderCatchUpWaits bool
 	queueFits         bool // the queue was counted, and is not too long

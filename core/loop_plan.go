@@ -26,13 +26,22 @@ func (l *Loop) needsUpdate(t *trackedChain) bool {
 	if d.OwnsState && (roundsMayVanish || t.hasOutcomeToPublish(before.Outbox, l.clock)) {
 		return true
 	}
+	if t.isWorthWriting(before, d.State, l.clock.Wall) {
+		return true
+	}
+	// These need no change of the state. Others wait for their write, or a run could be cancelled and not replaced.
 	l.out.Cancel = append(l.out.Cancel, d.Cancels...)
-	next := d.State.Encode(t.key)
+	return false
+}
+
+// isWorthWriting reports whether a plan has done more to the copy of a state than to prune it.
+func (t *trackedChain) isWorthWriting(before, after State, now Time) bool {
+	next := after.Encode(t.key)
 	if bytes.Equal(next, t.value) {
 		return false
 	}
 	pruned := before.clone()
-	pruned.prune(t.published, l.clock.Wall) // That alone is not worth a write.
+	pruned.prune(t.published, now)
 	return !bytes.Equal(next, pruned.Encode(t.key))
 }
 

@@ -262,7 +262,7 @@ func forbidOverlap(c *candidate) verdict {
 }
 
 // replaceIsNotPossible implements the limits of "concurrencyPolicy: Replace". A node can't cancel the run of another
-// one, and a firing that has yet to start is itself replaced by a newer one.
+// one, and a firing that has not started is itself replaced by a newer one.
 func replaceIsNotPossible(c *candidate) verdict {
 	if c.job.Concurrency != Replace || c.work.Origin == CatchUp {
 		return undecided
