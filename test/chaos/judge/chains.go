@@ -2,6 +2,7 @@ package judge
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -120,13 +121,34 @@ func (e *Evidence) lastProgress(j Job, round time.Time) time.Time {
 }
 
 // givenUp reports whether a step was missed in a round, was blocked by an edit, has used its last attempt without
-// success, or has a retry that a lost state may have started.
+// success, has a retry that a lost state may have started, or is not retried because it has moved to another chain.
 func (e *Evidence) givenUp(j Job, round time.Time) bool {
 	blocked := slices.ContainsFunc(e.Blocked[j.Name], round.Equal) && e.hit(anyNode, round.Add(-catchUpTime), e.To, Reload)
 	return blocked || len(e.missed(j, round, anyNode)) > 0 || slices.ContainsFunc(e.Shown[j.Name].Runs, func(s api.Run) bool {
 		fenced := s.Outcome == api.OutcomeLost && s.Node == "" && e.hit(anyNode, round.Add(-slack), s.FinishedAt.Time, Wipe)
-		return s.Firing.Equal(round) && (s.Attempt > j.Retries || fenced)
+		return s.Firing.Equal(round) && (s.Attempt > j.Retries || fenced || s.Outcome != "" && e.closedByMove(j, round))
 	})
+}
+
+// closedByMove reports whether a reload has moved a step to another chain during a round. The record of its dropped retry
+// shows that, or that of a step that waited for it.
+func (e *Evidence) closedByMove(step Job, round time.Time) bool {
+	showsMove := func(firing, written time.Time, reason string) bool {
+		return firing.Equal(round) && strings.Contains(reason, "moved to another chain") && e.hit(anyNode, round.Add(-slack), written, Reload)
+	}
+	for _, s := range e.Shown[step.Name].Runs {
+		if showsMove(s.Firing.Time, s.FinishedAt.Time, string(s.FailReason)) {
+			return true
+		}
+	}
+	for _, next := range filter(e.Jobs, func(j Job) bool { return slices.Contains(j.After, step.Name) }) {
+		for _, m := range e.Shown[next.Name].Missed {
+			if showsMove(m.Firing.Time, m.At.Time, m.Reason) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // twoDecisions checks that a round accepts only the first decision.

@@ -97,6 +97,24 @@ func (w *world) lose(job string) *world {
 	return w
 }
 
+// moveDuringRetry adds a step that fails, and a record that its retry was dropped because the step has moved.
+func (w *world) moveDuringRetry() *world {
+	w.Jobs = append(w.Jobs, Job{Name: "load", After: []string{"first"}, Retries: 2})
+	w.run("load", "a", 60, 1, 62, 1)
+	w.Shown["load"] = Records{Runs: append(w.Shown["load"].Runs, api.Run{
+		Firing: api.At(at(60)), Attempt: 2, FinishedAt: api.At(at(64)),
+		Outcome: api.OutcomeCancelled, FailReason: "retry abandoned: the job was moved to another chain",
+	})}
+	return w
+}
+
+// moveDuringRun adds a step that fails and is not retried, and a record that the step after it has moved.
+func (w *world) moveDuringRun() *world {
+	w.Jobs = append(w.Jobs, Job{Name: "load", After: []string{"first"}, Retries: 2}, Job{Name: "mail", After: []string{"load"}})
+	w.run("load", "a", 60, 1, 62, 1)
+	return w.miss("mail", "it was pending when the job was moved to another chain, which may have run it")
+}
+
 func (w *world) fault(kind Kind, from, to float64, nodes ...string) *world {
 	w.Faults = append(w.Faults, Fault{kind, nodes, at(from), at(to)})
 	return w
@@ -227,6 +245,8 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"chain-order", func(w *world) { w.erase("tidy").run("tidy", "a", 60, 1, 62.5, 0) }},
 		{"chain-order", func(w *world) { w.Requests[0].Action = api.Reject }},
 		{"chain-stalled", func(w *world) { w.erase("ship") }},
+		{"chain-stalled", func(w *world) { w.moveDuringRetry() }}, // without a reload
+		{"chain-stalled", func(w *world) { w.moveDuringRun() }},
 		{"two-decisions", func(w *world) { w.Requests = append(w.Requests, w.Requests[0]) }},
 		{"false-report", func(w *world) { w.Reports[0].Hook = onFailure }},
 		{"false-report", func(w *world) { w.miss("tick", "no quorum") }},
@@ -272,6 +292,8 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"a failure skips":              func(w *world) { w.erase("careful").careful(0, 1) },
 		"a success ends the skips":     func(w *world) { w.careful(1, 0) },
 		"a failure behind a cut":       func(w *world) { w.careful(1).fault(Cut, 10, 70, "b") },
+		"a move drops a retry":         func(w *world) { w.moveDuringRetry().fault(Reload, 63, 64, "a", "b", "c") },
+		"no retry after a move":        func(w *world) { w.moveDuringRun().fault(Reload, 62, 63, "a", "b", "c") },
 		"no retry after a final code":  func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 2) },
 		"a retry":                      func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1); w.run("flaky", "a", 60, 2, 62, 0) },
 		"an alarm and its recovery":    func(w *world) { w.late(30, false).late(62, true) },
