@@ -159,7 +159,8 @@ func (r *rounds) results(at time.Time) map[string]core.Result {
 	return ended
 }
 
-// oldestWaiting returns the oldest round in which a job is waiting; zero if there is none.
+// oldestWaiting returns the oldest round in which a job is waiting.
+// It returns the zero time if the job is not waiting.
 func (r *rounds) oldestWaiting(job string) time.Time {
 	for _, round := range r.state.Rounds {
 		if w := round.Of(job); w != nil && w.Phase == core.Waiting {

@@ -125,8 +125,13 @@ func (e *Evidence) lastProgress(j Job, round time.Time) time.Time {
 func (e *Evidence) givenUp(j Job, round time.Time) bool {
 	blocked := slices.ContainsFunc(e.Blocked[j.Name], round.Equal) && e.hit(anyNode, round.Add(-catchUpTime), e.To, Reload)
 	return blocked || len(e.missed(j, round, anyNode)) > 0 || slices.ContainsFunc(e.Shown[j.Name].Runs, func(s api.Run) bool {
+		if !s.Firing.Equal(round) {
+			return false
+		}
+		lastAttempt := s.Attempt > j.Retries
 		fenced := s.Outcome == api.OutcomeLost && s.Node == "" && e.hit(anyNode, round.Add(-slack), s.FinishedAt.Time, Wipe)
-		return s.Firing.Equal(round) && (s.Attempt > j.Retries || fenced || s.Outcome != "" && e.closedByMove(j, round))
+		endedAndMoved := s.Outcome != "" && e.closedByMove(j, round)
+		return lastAttempt || fenced || endedAndMoved
 	})
 }
 
