@@ -39,6 +39,7 @@ type Agent struct {
 	peerServer *peer.Server
 	backends   *backends
 	diagnosis  *diagnosis
+	inspector  *httpapi.Inspector
 	web        *httpapi.Server
 
 	// change serialises Start, Reload and Stop.

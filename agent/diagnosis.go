@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/apply"
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/api"
@@ -54,6 +55,26 @@ func (d *diagnosis) findings() alarm.Findings {
 		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.NoDataDir, Reason: reason})
 	}
 	return f
+}
+
+// Problems returns the findings as the beginning of the list of all problems.
+func (d *diagnosis) Problems() health.List {
+	list := health.List{Undecided: make(map[string]bool)}
+	if d.config.Load().Cluster == nil {
+		return list
+	}
+	found := d.findings()
+	for _, t := range found.Troubles {
+		list.Problems = append(list.Problems, health.Problem{Grace: t.Grace, OpenProblem: api.OpenProblem{
+			Key: health.Key(api.KindTrouble, t.Check, t.Node), Kind: api.KindTrouble, Code: t.Check, Node: t.Node, Cause: t.Reason,
+		}})
+	}
+	for _, check := range found.Undecided {
+		list.Undecided[health.Key(api.KindTrouble, check)] = true
+	}
+	view := d.coordination.View()
+	list.Partial = view == nil || !view.Settled() || !d.replicator.Synced()
+	return list
 }
 
 // certificateTroubles reports the certificates that expire soon. The CA is one problem for all nodes, and includes

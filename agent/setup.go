@@ -26,7 +26,9 @@ func (a *Agent) wire(cfg *config.Config) error {
 		return err
 	}
 	a.wireCluster()
-	a.web = newWebServer(a.opts, a.apiConfig())
+	parts := a.apiConfig()
+	a.inspector = httpapi.NewInspector(parts)
+	a.web = newWebServer(a.opts, parts)
 	a.registerStops()
 	return nil
 }

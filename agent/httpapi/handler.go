@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/roster"
@@ -81,6 +82,8 @@ type Cluster interface {
 	State() (*election.View, error)
 	// Troubles lists the problems on this node that need an operator.
 	Troubles() []string
+	// Problems lists the problems of the cluster that onTrouble reports.
+	Problems() health.List
 	// Fleet returns what is known of the jobs of all nodes, this one first; false if the
 	// backend does not share that.
 	Fleet() ([]gossip.FleetNode, bool)

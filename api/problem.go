@@ -1,0 +1,29 @@
+package api
+
+// KindTrouble is the OpenProblem.Kind of a problem of a node or of the cluster.
+const KindTrouble = "trouble"
+
+// OpenProblem is something that is wrong with a job, a node or the cluster.
+type OpenProblem struct {
+	// Key identifies the problem on all nodes, for as long as it lasts.
+	Key string `json:"key"`
+	// Kind is ConditionStopped, ConditionFailing, ConditionMissed, ConditionOverdue or KindTrouble.
+	Kind string `json:"kind"`
+	// Code names the cause for programs. Later versions may add codes.
+	Code string `json:"code"`
+	Job  string `json:"job,omitempty"` // absent for a trouble
+	// Jobs are held up by the problem: the steps after Job, or the jobs of a missing host.
+	Jobs  []string `json:"jobs,omitempty"`
+	Node  string   `json:"node,omitempty"` // where the problem is; absent if that is no single node
+	Since Instant  `json:"since,omitzero"` // absent if no record shows it
+	Cause string   `json:"cause"`          // in words
+	// RunID names the run that caused the problem, and LastLines is the end of its error output.
+	RunID     string   `json:"run_id,omitempty"`
+	LastLines []string `json:"last_lines,omitempty"`
+	// Repair says what to do. It is absent if Cause says that too.
+	Repair string `json:"repair,omitempty"`
+
+	RetryAhead bool `json:"retry_ahead,omitempty"` // another attempt follows the failure
+	Tolerated  bool `json:"tolerated,omitempty"`   // the failures are within sla.maxConsecutiveFailures
+	Drained    bool `json:"drained,omitempty"`     // the firing was missed while its node was drained
+}
