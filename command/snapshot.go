@@ -91,7 +91,7 @@ func warnOfUnrestored(c *command, n api.Restored) {
 		c.warnf("left out %s older than history.maxAge", count(n.TooOld, "record"))
 	}
 	if n.NoRoom > 0 {
-		c.warnf("left out the last %s for lack of room: raise history.maxSize, and restore again", count(n.NoRoom, "record"))
+		c.warnf("left out the oldest %s for lack of room: raise history.maxSize, and restore again", count(n.NoRoom, "record"))
 	}
 	if n.Conflicting > 0 {
 		c.warnf("left out %s that the agent has in another version", count(n.Conflicting, "record"))

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"math"
-	"os"
 	"slices"
 	"time"
 
@@ -32,37 +31,26 @@ type Restored struct {
 	Shortened   int // added with texts that were cut to history.MaxText
 }
 
-// Restore adds the records of a snapshot, and neither replaces nor displaces others. It checks all of the snapshot,
-// and then calls begin with the number of its records. Until then nothing changes, as after ErrSnapshot, ErrNoFile
-// and ErrDiskFull. After another error it can be repeated.
+// Restore adds the records of a snapshot, and neither replaces nor displaces others. If they do not all have room, it
+// leaves out the oldest. It checks all of the snapshot, and then calls begin with the number of its records. Until then
+// nothing changes, as after ErrSnapshot, ErrNoFile and ErrDiskFull. After another error it can be repeated.
 func (a *Archive) Restore(ctx context.Context, snapshot io.Reader, begin func(records int)) (Restored, error) {
 	if !a.hasFile() {
 		return Restored{}, ErrNoFile
 	}
-	spool, err := os.CreateTemp(a.cfg.Dir, "snapshot-*")
+	spool, err := newSpool(a.cfg.Dir)
 	if err != nil {
 		return Restored{}, err
 	}
-	if os.Remove(spool.Name()) != nil { // at once, so that a crash leaves nothing; Windows refuses that
-		defer os.Remove(spool.Name())
-	}
-	defer spool.Close()
-	upload := &io.LimitedReader{R: snapshot, N: max(0, diskOf(a.cfg.Dir).spare())}
-	end, err := readSnapshot(io.TeeReader(upload, spool), func([]history.Record) error { return ctx.Err() })
-	if upload.N == 0 {
-		return Restored{}, ErrDiskFull
-	}
+	defer spool.close()
+	end, err := readSnapshot(snapshot, func(records []history.Record) error { return cmp.Or(spool.add(records), ctx.Err()) })
 	if err != nil {
-		return Restored{}, err
-	}
-	if _, err := spool.Seek(0, io.SeekStart); err != nil {
 		return Restored{}, err
 	}
 
 	begin(end.Records)
-	r := restorer{archive: a, count: Restored{Records: end.Records}}
-	_, err = readSnapshot(spool, func(records []history.Record) error { return cmp.Or(r.add(records), ctx.Err()) })
-	if err != nil {
+	r := restorer{archive: a, spool: spool, count: Restored{Records: end.Records}}
+	if err := r.addAll(ctx); err != nil {
 		return r.count, err
 	}
 	return r.count, r.extendCoverage(end)
@@ -71,13 +59,47 @@ func (a *Archive) Restore(ctx context.Context, snapshot io.Reader, begin func(re
 // restorer adds and counts the records of one snapshot.
 type restorer struct {
 	archive *Archive
+	spool   *spool
 	count   Restored
 }
 
+// addAll stores the records in portions, from the newest portion to the oldest.
+func (r *restorer) addAll(ctx context.Context) error {
+	for rest := r.spool.newestFirst(); len(rest) > 0; {
+		portion := nextPortion(rest, r.free())
+		rest = rest[len(portion):]
+		for entries := range slices.Chunk(portion, chunk) {
+			if err := cmp.Or(r.add(entries), ctx.Err()); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// nextPortion returns the first entries of a list, and puts them into the order in which to store them. Those that
+// certainly fit into the free bytes go oldest first, because that fills the pages of the indexes best.
+func nextPortion(newestFirst []spooled, free int64) []spooled {
+	fitting := 0
+	for _, e := range newestFirst {
+		free -= e.cost()
+		if free < 0 {
+			break
+		}
+		fitting++
+	}
+	if smallest := min(chunk, len(newestFirst)); fitting < smallest {
+		return newestFirst[:smallest] // The room may end at any of these.
+	}
+	portion := newestFirst[:fitting]
+	slices.Reverse(portion)
+	return portion
+}
+
 // add stores records, in as many transactions as it takes to stay within the free room.
-func (r *restorer) add(records []history.Record) error {
+func (r *restorer) add(entries []spooled) error {
 	a := r.archive
-	for len(records) > 0 {
+	for len(entries) > 0 {
 		if a.keeper.diskFull.Load() {
 			return errors.New("the disk has filled up")
 		}
@@ -88,7 +110,7 @@ func (r *restorer) add(records []history.Record) error {
 		}
 		before, free := r.count, r.free()
 		err := a.file.update(func(t *txn) error {
-			records = r.addWithin(t, free, records, running)
+			entries = r.addWithin(t, free, entries, running)
 			return nil
 		})
 		if err != nil {
@@ -100,13 +122,17 @@ func (r *restorer) add(records []history.Record) error {
 }
 
 // addWithin stores records until they may have taken the free bytes, and returns the rest.
-func (r *restorer) addWithin(t *txn, free int64, records []history.Record, running []history.Run) (rest []history.Record) {
+func (r *restorer) addWithin(t *txn, free int64, entries []spooled, running []history.Run) (rest []spooled) {
 	oldest, newest := r.archive.keeper.ageLimit(), r.archive.cfg.Now().Add(maxAhead)
 	var taken int64
-	for i, whole := range records {
-		record := withinLimits(whole)
+	for i, e := range entries {
+		record, err := r.spool.read(e)
+		if err != nil {
+			t.fail(err)
+			return nil
+		}
 		standing := record.Note != nil && record.Note.Standing
-		cost := costOf(record)
+		cost := e.cost()
 		switch {
 		case record.Time().Before(oldest) && !standing:
 			r.count.TooOld++
@@ -115,17 +141,17 @@ func (r *restorer) addWithin(t *txn, free int64, records []history.Record, runni
 			r.count.Conflicting++
 		case record.Time().After(newest):
 			r.count.Future++
-		case cost > free:
+		case cost > free, r.count.NoRoom > 0: // An older record does not get ahead by being smaller.
 			r.count.NoRoom++
 		case taken+cost > free:
-			return records[i:]
+			return entries[i:]
 		default:
 			if t.add(record) == 0 {
 				continue
 			}
 			taken += cost
 			r.count.Added++
-			if textsDiffer(whole, record) {
+			if e.shortened {
 				r.count.Shortened++
 			}
 		}
@@ -157,8 +183,11 @@ func (r *restorer) extendCoverage(end *trailer) error {
 	return r.archive.inherit(Coverage{Began: end.Began, Pruned: end.Pruned, Gaps: end.Gaps}, end.At)
 }
 
-// costOf generously estimates the bytes that a value takes in the file, with its indexes and on half-empty pages.
-func costOf(value any) int64 { return 6 * int64(sizeOf(value)) }
+// costPerByte generously estimates what a byte of JSON takes in the file, with its indexes and on half-empty pages.
+const costPerByte = 6
+
+// costOf estimates the bytes that a value takes in the file.
+func costOf(value any) int64 { return costPerByte * int64(sizeOf(value)) }
 
 // withinLimits returns a record with the texts that other nodes accept, and without what only a run in progress has.
 func withinLimits(r history.Record) history.Record {

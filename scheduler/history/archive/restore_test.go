@@ -2,6 +2,7 @@ package archive
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -70,5 +71,23 @@ func TestRestoreStopsBeforeItCausesPruning(t *testing.T) {
 	}
 	if c := must(a.Coverage()); !c.Began.Equal(began) {
 		t.Errorf("the records count as complete since %v", c.Began)
+	}
+}
+
+func TestRestoreWithoutRoomKeepsTheNewest(t *testing.T) {
+	records := runs("a", 0, 6000, history.Success)
+	for name, snapshot := range map[string][]history.Record{
+		"in the order of time":      records,
+		"old records arrived later": slices.Concat(records[3000:], records[:3000]),
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := open(t, Config{})
+			a.SetLimits(Limits{MaxAge: 2 * today.Sub(epoch), MaxSize: 2560 << 10})
+			n := restore(t, a, snapshot...)
+			if n.Added <= chunk || n.NoRoom == 0 {
+				t.Fatalf("got %+v", n)
+			}
+			wantRecords(t, all(t, a, Query{}), records[n.NoRoom:]...)
+		})
 	}
 }
