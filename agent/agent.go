@@ -15,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/peer"
+	"github.com/yacron2/yacron2/agent/readiness"
 	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler"
@@ -32,6 +33,7 @@ type Agent struct {
 	scheduling
 	monitoring
 	drains     *drain.List
+	readiness  *readiness.Monitor
 	hostJobs   *hostjobs.Publisher
 	replicator *replication.Replicator
 	peers      *peer.Client

@@ -9,6 +9,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/metrics"
+	"github.com/yacron2/yacron2/agent/readiness"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/pki"
@@ -117,6 +118,7 @@ type backends struct {
 	membership *membership
 	replicator *replication.Replicator
 	drains     *drain.List
+	readiness  *readiness.Monitor
 	metrics    *metrics.Metrics
 	jobStatus  func(job string) (scheduler.JobStatus, bool)
 }

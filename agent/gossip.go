@@ -87,6 +87,14 @@ func (b *gossipBackend) Replication() (replication.Network, replication.Board) {
 // AwaitPage returns false, because gossip has no Board.
 func (*gossipBackend) AwaitPage(context.Context, func([]byte) bool) bool { return false }
 
+// electedByGossip returns the jobs of a configuration if gossip elects their owners, and otherwise nil.
+func electedByGossip(cfg *config.Config) []*scheduler.Job {
+	if c := cfg.Cluster; c == nil || c.Gossip == nil || !c.ElectLeader {
+		return nil
+	}
+	return cfg.Jobs
+}
+
 // gossipConfig converts the cluster section to a manager's config, without state that outlives the
 // manager.
 func (b *backends) gossipConfig(cluster *config.Cluster) gossip.Config {
@@ -130,6 +138,7 @@ func (b *backends) newGossip(cluster *config.Cluster, pinned *gossip.Pinned, set
 	}
 	m.SetJobSet(set.forGossip())
 	b.drains.Attach(m.SetDrained)
+	b.readiness.Attach(m.SetLacks)
 	return &gossipBackend{Manager: m, log: b.log, settings: b.membership.settings, members: b.membership.roster, node: b.node}, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // Options are the options of the command line. They override the configuration; zero values do
@@ -61,10 +62,22 @@ func (o Options) rosterDialer() roster.Dialer {
 	return o.Machine.Dial
 }
 
-// Machine has the processes and the network of an agent that runs in simulated time. Such an agent watches neither
+// obstacle is run.Obstacle on the agent's host.
+func (o Options) obstacle(spec run.Spec) string {
+	if o.Machine == nil {
+		return run.Obstacle(spec)
+	}
+	return o.Machine.Obstacle(spec)
+}
+
+// Machine has the processes, accounts and network of an agent that runs in simulated time. Such an agent watches neither
 // its files nor the clock.
 type Machine interface {
 	scheduler.Runner
+	// Obstacle replaces run.Obstacle.
+	Obstacle(run.Spec) string
+	// Host is that of config.Sources.
+	Host() config.Host
 	// Bind and Dial are those of gossip.Config. Reports and the roster use Dial too.
 	Bind(address string) (net.Listener, error)
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
@@ -90,6 +103,9 @@ func Explain(opts Options) (*config.Config, config.Diagnostics) {
 func sources(opts Options) config.Sources {
 	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName, DataDir: opts.DataDir, Retain: true, Applied: storedFiles,
 		CheckTemplate: report.CheckTemplate, CheckTLS: tlscheck.Check, Worker: storedAsWorker}
+	if opts.Machine != nil {
+		s.Host = opts.Machine.Host()
+	}
 	if opts.Dev {
 		s.Inline = append(s.Inline, config.Inline{Name: "dev.yaml", Text: devConfig})
 	}

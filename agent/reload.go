@@ -220,6 +220,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 		jobs.Elect, jobs.Backend = true, c.Backend
 	}
 	a.dispatcher.Apply(jobs)
+	a.readiness.Apply(electedByGossip(cfg))
 	a.reports.Reloaded()
 	a.schedules.Apply(jobs.Jobs, jobs.Backend)
 	if cfg.Cluster != nil {

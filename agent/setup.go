@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/peer"
+	"github.com/yacron2/yacron2/agent/readiness"
 )
 
 // recordsLimit is how long shutdown waits for peers to receive the newest records.
@@ -72,6 +73,7 @@ func (a *Agent) wireCluster() {
 		AwaitRuns: a.dispatcher.AwaitRuns, Logger: a.logger("cluster"),
 		Saved: values.Get(drainedValue), Save: func(list []byte) { values.Set(drainedValue, list) },
 	})
+	a.readiness = &readiness.Monitor{Obstacle: a.opts.obstacle, Logger: a.logger("cluster")}
 	a.hostJobs = &hostjobs.Publisher{Node: a.node, History: a.history, Status: a.dispatcher.Job, Logger: a.logger("history")}
 	a.replicator = newReplicator(a.base, replicatorConfig{
 		storage: a.storage, dispatcher: a.dispatcher, members: members, events: a.events, losses: a.losses,
@@ -95,7 +97,7 @@ func (a *Agent) wireCluster() {
 
 	a.backends = &backends{
 		base: a.base, history: a.history, membership: a.membership, replicator: a.replicator,
-		drains: a.drains, metrics: a.metrics, jobStatus: a.dispatcher.Job,
+		drains: a.drains, readiness: a.readiness, metrics: a.metrics, jobStatus: a.dispatcher.Job,
 	}
 	a.diagnosis = &diagnosis{
 		base: a.base, coordination: a.coordination, dispatcher: a.dispatcher, archive: a.archive,
@@ -154,4 +156,5 @@ func (a *Agent) registerStops() {
 	a.down.push("alarms", a.alarms.Stop)
 	a.down.push("host jobs", a.hostJobs.Stop)
 	a.down.push("drains", a.drains.Stop)
+	a.down.pushFunc(a.readiness.Stop)
 }

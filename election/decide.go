@@ -201,6 +201,7 @@ func (v *View) decideByOwner(owner string) Decision {
 	} else if v.state.Impaired && d.Action != Run {
 		d.Reason = "the disk of this node fails; " + d.Reason
 	}
+	d.Reason += v.unreadyText()
 	return d
 }
 

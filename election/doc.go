@@ -22,6 +22,7 @@
 //	contender     a node out of reach that might take itself for the owner
 //	hold          the time in which a fresh manager's view still converges
 //	twin          another process with this node's name
+//	ready         a node that has what a job needs to start, such as its account
 //	worker        a node without a vote; none of the terms above includes it
 //
 // Views differ for moments, so a view alone can't keep a firing from running twice. The store of package core does.

@@ -26,8 +26,9 @@ func (v *View) Knows(node string) bool {
 	return node == v.state.NodeName || slices.ContainsFunc(v.state.Peers, func(p Peer) bool { return p.NodeName == node })
 }
 
-// NeedsNode reports whether a node matches s, and no other that is available and not drained does.
-func (v *View) NeedsNode(node string, s Selector) bool {
+// NeedsNode reports whether a node can run a job with a Selector, and no other that is available and not drained can.
+func (v *View) NeedsNode(node, job string, s Selector) bool {
+	unready := v.For(job, s).unready
 	nodes := []Candidate{{NodeName: v.state.NodeName, Tags: v.state.Tags}}
 	if l := v.state.Lease; l != nil {
 		nodes = append(nodes, l.Others...)
@@ -36,7 +37,8 @@ func (v *View) NeedsNode(node string, s Selector) bool {
 		nodes = append(nodes, Candidate{NodeName: name, Tags: v.tags[name]})
 	}
 	nodes = slices.DeleteFunc(nodes, func(c Candidate) bool {
-		return !v.Selects(s, c.NodeName, c.Tags) || c.NodeName != node && v.Drained(c.NodeName)
+		canRun := v.Selects(s, c.NodeName, c.Tags) && !slices.Contains(unready, c.NodeName)
+		return !canRun || c.NodeName != node && v.Drained(c.NodeName)
 	})
 	return len(nodes) > 0 && !slices.ContainsFunc(nodes, func(c Candidate) bool { return c.NodeName != node })
 }

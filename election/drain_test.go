@@ -123,8 +123,8 @@ func TestNeedsNode(t *testing.T) {
 		Others: []Candidate{{NodeName: "yacron-b", Tags: []string{"db"}}, {NodeName: "yacron-c", Tags: []string{"db"}}},
 	}})
 	for _, v := range []*View{converged("yacron-a", abc, drained("yacron-c")), store} {
-		got := fmt.Sprint(v.NeedsNode("yacron-b", nil), v.NeedsNode("yacron-b", Selector{"db"}), v.NeedsNode("yacron-a", Selector{"db"}),
-			v.NeedsNode("yacron-a", Selector{"!db"}), v.NeedsNode("yacron-a", Selector{"gpu"}), v.Knows("yacron-c"), v.Knows("x"))
+		got := fmt.Sprint(v.NeedsNode("yacron-b", "j", nil), v.NeedsNode("yacron-b", "j", Selector{"db"}), v.NeedsNode("yacron-a", "j", Selector{"db"}),
+			v.NeedsNode("yacron-a", "j", Selector{"!db"}), v.NeedsNode("yacron-a", "j", Selector{"gpu"}), v.Knows("yacron-c"), v.Knows("x"))
 		if want := "false true false true false true false"; got != want {
 			t.Errorf("lease %v: got %s, want %s", v.Lease() != nil, got, want)
 		}

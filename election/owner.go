@@ -8,10 +8,13 @@ import (
 	"strings"
 )
 
-// choose returns the owner of job among sorted nodes, "" if there are none. Drained nodes come last, and impaired
-// ones before them. The job "" stands for the leadership, which goes to the lowest name.
+// choose returns the owner of job among sorted nodes, "" if there are none. Nodes that are not ready come last,
+// drained ones before them, and impaired ones before those. The job "" stands for the leadership, which goes to the
+// lowest name.
 func (v *View) choose(job string, nodes []string) string {
-	nodes = avoiding(avoiding(nodes, v.drainedNames()), v.impaired)
+	nodes = v.readiest(nodes)
+	nodes = avoiding(nodes, v.drainedNames())
+	nodes = avoiding(nodes, v.impaired)
 	if job == "" && len(nodes) > 0 {
 		return nodes[0]
 	}

@@ -45,6 +45,7 @@ type Member struct {
 	Impaired   bool // see State.Impaired
 	Tags       []string
 	Holder     uint64 // see State.Holder
+	Readiness  Readiness
 
 	NoSharedJobs bool // it is a worker with State.NoSharedJobs
 }
@@ -79,6 +80,8 @@ type Peer struct {
 	Stopping            bool
 	Impaired            bool
 	NoSharedJobs        bool // see Member
+	Readiness           Readiness
+	Lacks               Lacks
 
 	// Skew compares the peer's clock with this node's; nil: not measured since the peer
 	// was reached, or this is another process than the one that was. A failure drops it.
@@ -141,6 +144,7 @@ type Report struct {
 	RanRebootJobs  []string
 	RebootHolders  map[string]string // see OneShots.RanHolders
 	Stopping       bool
+	Lacks          Lacks
 }
 
 // Failure says why an exchange failed.
@@ -190,6 +194,8 @@ func Observe(row Peer, self Self, o Observation) Peer {
 		Stopping:            r.Stopping,
 		Impaired:            r.own().Impaired,
 		NoSharedJobs:        r.NoSharedJobs(),
+		Readiness:           r.own().Readiness,
+		Lacks:               r.Lacks,
 		Worker:              row.Worker,
 	}
 	if next.InstanceID == "" {
@@ -226,6 +232,8 @@ func fail(row Peer, f Failure) Peer {
 	row.Members = nil
 	row.MutualAgreeing = nil
 	row.QuorateVouched = nil
+	row.Readiness = Readiness{}
+	row.Lacks = nil
 	row.Skew, row.Impaired = nil, false
 	switch {
 	case row.Status == StatusSelf:

@@ -139,16 +139,20 @@ func TestViewInvariants(t *testing.T) {
 }
 
 // settle lets a cluster with the given reach (reach[i][j]: i reads j's state) exchange
-// until nothing changes, and returns the views.
-func settle(t *rapid.T, reach [][]bool, d Distribution) []*View {
+// until nothing changes, and returns the views. adjust changes the state of each node.
+func settle(t *rapid.T, reach [][]bool, d Distribution, adjust ...func(node int, s *State)) []*View {
 	n := len(reach)
 	rows := make([][]Peer, n)
 	views := make([]*View, n)
 	compute := func(i int) *View {
-		return NewView(State{
+		s := State{
 			NodeName: fmt.Sprintf("n%d", i), InstanceID: fmt.Sprintf("i%d", i), JobSetID: "v1:same",
 			ElectLeader: true, Distribution: d, ConfiguredSize: n, Rounds: 9, Peers: slices.Clone(rows[i]),
-		})
+		}
+		for _, f := range adjust {
+			f(i, &s)
+		}
+		return NewView(s)
 	}
 	for i := range n {
 		for j := range n {
@@ -248,20 +252,26 @@ func TestViewsUnderACleanPartitionAgree(t *testing.T) {
 	})
 }
 
+// drawLinks draws a reach for settle in which any link may be cut, in either direction.
+func drawLinks(t *rapid.T) [][]bool {
+	n := rapid.IntRange(2, 8).Draw(t, "n")
+	reach := make([][]bool, n)
+	for i := range reach {
+		reach[i] = make([]bool, n)
+	}
+	for i := range n {
+		for j := range n {
+			reach[i][j] = i == j || rapid.IntRange(0, 3).Draw(t, fmt.Sprintf("%d reaches %d", i, j)) > 0
+		}
+	}
+	return reach
+}
+
 // TestOneNodeLeadsOverAnyLinks: in any topology, exactly one node leads and one owns each job if some
 // node has a majority. Otherwise none does.
 func TestOneNodeLeadsOverAnyLinks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		n := rapid.IntRange(2, 8).Draw(t, "n")
-		reach := make([][]bool, n)
-		for i := range reach {
-			reach[i] = make([]bool, n)
-		}
-		for i := range n {
-			for j := range n {
-				reach[i][j] = i == j || rapid.IntRange(0, 3).Draw(t, fmt.Sprintf("%d reaches %d", i, j)) > 0
-			}
-		}
+		reach := drawLinks(t)
 		want := 0
 		leaders, owners := 0, make(map[string]int)
 		jobs := []string{"a", "b", "c", "d"}

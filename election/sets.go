@@ -291,7 +291,7 @@ func (v *View) Report(ranReboot []string) Report {
 	members := make([]Member, 1, len(s.Peers)+1)
 	members[0] = Member{
 		NodeName: s.NodeName, InstanceID: s.InstanceID, Agreed: true, Stopping: stopping, Impaired: s.Impaired,
-		Tags: s.Tags, Holder: s.Holder, NoSharedJobs: s.Worker && s.NoSharedJobs,
+		Tags: s.Tags, Holder: s.Holder, NoSharedJobs: s.Worker && s.NoSharedJobs, Readiness: s.Readiness,
 	}
 	for i := range s.Peers {
 		p := &s.Peers[i]
@@ -300,7 +300,7 @@ func (v *View) Report(ranReboot []string) Report {
 		}
 		members = append(members, Member{
 			NodeName: p.NodeName, InstanceID: p.InstanceID, Agreed: p.Status == StatusAgreed, Stopping: p.Stopping, Impaired: p.Impaired,
-			Tags: p.Tags, Holder: p.Holder, NoSharedJobs: p.NoSharedJobs,
+			Tags: p.Tags, Holder: p.Holder, NoSharedJobs: p.NoSharedJobs, Readiness: p.Readiness,
 		})
 	}
 	return Report{
@@ -315,5 +315,6 @@ func (v *View) Report(ranReboot []string) Report {
 		QuorateVouched: v.eligible,
 		RanRebootJobs:  ranReboot,
 		Stopping:       stopping,
+		Lacks:          s.Lacks,
 	}
 }

@@ -31,6 +31,9 @@ type State struct {
 	Worker bool
 	// NoSharedJobs says that this node has only jobs of its own. Such a worker agrees with all nodes, and owns no job.
 	NoSharedJobs bool
+	// Lacks and Readiness say which jobs this node cannot start; see SetLacks.
+	Lacks     Lacks
+	Readiness Readiness
 }
 
 // Lease is what a lease backend knows of its store at one instant.
@@ -80,6 +83,11 @@ type View struct {
 	impaired []string            // sorted; see State.Impaired
 	selector Selector            // to which Among has narrowed the electorates
 
+	lacking      map[string]Readiness // see lackingNodes
+	job          string               // for which For has found the next two
+	unready      []string             // sorted; they cannot start it
+	maybeUnready []string             // sorted; their Readiness is truncated
+
 	size, claimSize, quorum int
 
 	voters           []Peer
@@ -111,6 +119,7 @@ func NewView(s State) *View {
 		return v
 	}
 	v.tags, v.impaired = s.tagsByNode(), s.impairedNames()
+	v.lacking = s.lackingNodes()
 	s, v.workers = s.withoutWorkers()
 	v.voters = s.Peers
 	v.size, v.claimSize = s.sizes()

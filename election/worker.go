@@ -104,7 +104,7 @@ func (v *View) refuseAsWorker(owner string) (d Decision, refused bool) {
 	case !v.selector.Names(v.state.NodeName, v.state.Tags):
 		d = Decision{Code: CodeNoVote, Owner: owner, Reason: workerReason}
 		if owner != "" {
-			d.Reason += "; " + owner + " runs this one"
+			d.Reason += "; " + owner + " runs this one" + v.unreadyText()
 		}
 		return d, true
 	case v.differsFromVoters():

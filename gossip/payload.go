@@ -40,6 +40,7 @@ type wireState struct {
 	RebootHolders map[string]string `json:"reboot_holders,omitempty"`
 	Stopping      bool              `json:"stopping,omitempty"`
 	AppliedID     string            `json:"applied_id,omitempty"` // see JobSet
+	Lacks         election.Lacks    `json:"lacks,omitempty"`
 
 	Version            uint64                    `json:"version"`
 	Summaries          map[string]api.JobSummary `json:"job_summaries,omitempty"`
@@ -57,6 +58,7 @@ type wireMember struct {
 	Holder uint64 `json:"holder,omitempty,string"`
 
 	NoSharedJobs bool `json:"no_shared_jobs,omitempty"`
+	wireReadiness
 }
 
 // wireReport returns the part of the state that elections use.
@@ -68,11 +70,12 @@ func wireReport(r election.Report) wireState {
 		MutualAgreeing: orEmpty(r.MutualAgreeing), QuorateVouched: orEmpty(r.QuorateVouched),
 		RanRebootJobs: orEmpty(r.RanRebootJobs[:min(len(r.RanRebootJobs), maxRanJobs)]),
 		Stopping:      r.Stopping,
+		Lacks:         r.Lacks,
 		Members:       make([]wireMember, len(r.Members)),
 	}
 	for i, m := range r.Members {
 		w.Members[i] = wireMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping, Impaired: m.Impaired,
-			Tags: strings.Join(m.Tags, " "), Holder: m.Holder, NoSharedJobs: m.NoSharedJobs}
+			Tags: strings.Join(m.Tags, " "), Holder: m.Holder, NoSharedJobs: m.NoSharedJobs, wireReadiness: wireReadiness(m.Readiness)}
 	}
 	w.RebootHolders = holdersOf(w.RanRebootJobs, r.RebootHolders)
 	return w
@@ -103,6 +106,7 @@ func (w wireState) encode() ([]byte, error) {
 	data, err := json.Marshal(w)
 	if len(data) > maxStateBytes {
 		w.Summaries, w.SummariesTruncated = nil, true
+		w.Lacks = nil // These are only for display too.
 		data, err = json.Marshal(w)
 	}
 	if err != nil {
@@ -159,6 +163,7 @@ func (w *receivedState) decode(data []byte) (state, error) {
 		QuorateVouched: validNames(w.QuorateVouched, maxSetLen, maxNameLen),
 		RanRebootJobs:  validNames(w.RanRebootJobs, maxRanJobs, maxJobLen),
 		Stopping:       w.Stopping,
+		Lacks:          validLacks(w.Lacks),
 	}
 	if r.NodeName == "" {
 		return state{}, errors.New("the peer's state has no valid node name")
@@ -202,7 +207,7 @@ func validMembers(list []wireMember) []election.Member {
 			continue
 		}
 		m := election.Member{NodeName: intern(w.NodeName), InstanceID: intern(w.InstanceID), Agreed: w.Agreed, Stopping: w.Stopping, Impaired: w.Impaired,
-			Holder: w.Holder, NoSharedJobs: w.NoSharedJobs}
+			Holder: w.Holder, NoSharedJobs: w.NoSharedJobs, Readiness: validReadiness(w.wireReadiness)}
 		if election.Printable(w.Tags, maxNameLen) {
 			m.Tags = strings.Fields(w.Tags)
 		}

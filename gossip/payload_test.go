@@ -69,6 +69,8 @@ func TestStateDegrades(t *testing.T) {
 		{`"members": [{"node_name":"a"}, 3, {"node_name":"b","instance_id":"i","agreed":"yes"}]`, func(s state) any { return s.report.Members }, []election.Member{{NodeName: "b", InstanceID: "i"}}},
 		{`"members": [{"node_name":"b","instance_id":"i","tags":["db"]}]`, func(s state) any { return s.report.Members }, []election.Member{{NodeName: "b", InstanceID: "i"}}},
 		{`"members": [{"node_name":"b","instance_id":"i","tags":"` + long + `"}]`, func(s state) any { return s.report.Members }, []election.Member{{NodeName: "b", InstanceID: "i"}}},
+		{`"members": [{"node_name":"b","instance_id":"i","unready":"` + long + long + `"}]`, func(s state) any { return s.report.Members }, []election.Member{{NodeName: "b", InstanceID: "i"}}},
+		{`"lacks": {"": "x", "j": "no\nuser"}`, func(s state) any { return s.report.Lacks }, election.Lacks{"j": "no?user"}},
 		{`"mutual_agreeing": "b"`, func(s state) any { return s.report.MutualAgreeing }, []string(nil)},
 		{`"mutual_agreeing": ["b", "b", 3, "\u001b"]`, func(s state) any { return s.report.MutualAgreeing }, []string{"b"}},
 		{`"quorate_vouched": ` + many, func(s state) any { return s.report.QuorateVouched }, []string(nil)},

@@ -183,7 +183,7 @@ func (r *reboots) review(ran map[string]bool) {
 // decide handles one pending one-shot, and reports whether it has to be claimed.
 func (r *reboots) decide(e *entry, p *pendingReboot, ran bool) bool {
 	d, job := r.d, e.job
-	v := job.restrict(election.DecideReboot(job.ClusterPolicy, d.plan.elect, d.roles.view.Among(job.Nodes), job.Name, ran), election.Defer)
+	v := job.restrict(election.DecideReboot(job.ClusterPolicy, d.plan.elect, d.roles.view.For(job.Name, job.Nodes), job.Name, ran), election.Defer)
 	switch pause := d.roles.pauseOf(e.name); {
 	case !job.Enabled:
 		r.retire(e, atBoot.with(DecidedRetired, CodeRemoved, "the job was disabled before it could run"))

@@ -188,7 +188,7 @@ func (l *List) confirm(ctx context.Context) {
 // handedOver reports whether a drained node has given up the lease, or no other node could take it. On gossip the
 // view is enough.
 func handedOver(v *election.View) bool {
-	return v != nil && (v.Lease() == nil || !v.Lease().Leading || v.NeedsNode(v.NodeName(), nil))
+	return v != nil && (v.Lease() == nil || !v.Lease().Leading || v.NeedsNode(v.NodeName(), "", nil))
 }
 
 // keeper is the store.Keeper of a List.

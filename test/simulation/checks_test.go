@@ -152,7 +152,8 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 	for _, o := range s.Outbox {
 		if (o.Result == core.Missed || o.Cause == core.Running) && !slices.Contains(old.Outbox, o) {
 			w.authors[o] = append(w.authors[o], author{a, w.time})
-			w.check(w.jobs[o.Job].second || o.Cause != core.Changed || !within(old.Backlog.Firings, o.First, o.Firing), "an edit dropped the backlog", o)
+			cannotRun := w.jobs[o.Job].second || a.lacks[o.Job] != ""
+			w.check(cannotRun || o.Cause != core.Changed || !within(old.Backlog.Firings, o.First, o.Firing), "an edit dropped the backlog", o)
 		}
 	}
 	for _, r := range s.Rounds {

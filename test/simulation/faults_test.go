@@ -23,6 +23,7 @@ type scenario struct {
 	changes  bool     // the configured members change again and again
 	become   []string // the configured members change once
 	drains   bool     // one node after the other is drained
+	unready  bool     // nodes lose and regain what the pinned jobs need
 	rolling  bool     // one node after the other restarts without its disk
 	regroups bool     // each reload gives all jobs other states, also while nodes are frozen or cut off
 	mixed    bool     // the settings of the jobs are random
@@ -80,7 +81,7 @@ var scenarios = append(withVariants([]scenario{
 	{name: "store, mixed jobs, regrouped", store: shared, size: 3, mixed: true, regroups: true},
 	{name: "single, records, splay", store: local, size: 1, records: true, splay: 700},
 	{name: "store, records, down during retries", store: shared, size: 2, records: true, only: (*world).interruptRetries},
-}), workerScenarios...)
+}), slices.Concat(workerScenarios, readinessScenarios)...)
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.
 func withVariants(list []scenario) []scenario {
@@ -128,6 +129,9 @@ func (w *world) script() {
 	}
 	if w.deaths > 0 {
 		w.at(faultsFrom+w.upTo(faultsTo-faultsFrom), w.die)
+	}
+	if w.unready {
+		w.planLacks()
 	}
 	if w.promotes {
 		w.changeRoles(w.nodes[0].members, w.nodes[0].members)

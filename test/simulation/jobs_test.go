@@ -169,6 +169,7 @@ func (n *node) configuration() (list []*core.Chain) {
 			if n.edition == 1 && j.edited != nil {
 				job = *j.edited
 			}
+			job.Unable = n.agent.lacks[j.Name] != ""
 			if n.retryDelay != 0 {
 				job.Retry.InitialDelay, job.Retry.MaximumDelay = n.retryDelay, n.retryDelay
 			}

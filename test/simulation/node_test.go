@@ -6,6 +6,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/core/register"
+	"github.com/yacron2/yacron2/election"
 )
 
 // node is a machine.
@@ -24,6 +25,7 @@ type node struct {
 	voting           []string // those with a vote in its roster; see changeRoles
 	drained          *node    // as far as it knows; nil: none
 	edition          int
+	missing          election.Lacks // the jobs that it can't start
 	loaded, reloaded Time
 	zone             Time               // how much later a local time is with its zone data
 	pauses           map[string][]pause // as far as they have reached it
@@ -53,6 +55,7 @@ type agent struct {
 	voter   voter // with the real election
 	roles   map[string]core.Role
 	leads   bool
+	lacks   election.Lacks // node.missing, as far as it has noticed
 	booted  Time
 	frozen  Time
 	wake    Time
@@ -138,7 +141,7 @@ func (n *node) boot() {
 		n.holders[n.disk.holder] = n
 		n.loaded, n.reloaded, n.emptied = n.now(), 0, n.time
 	}
-	a := &agent{node: n, booted: n.time, planned: make(map[string]plan), watched: make(map[string]int),
+	a := &agent{node: n, booted: n.time, lacks: n.missing, planned: make(map[string]plan), watched: make(map[string]int),
 		fallbacks: make(map[string]core.Fallback), memory: make(map[string][]byte),
 		roster: core.PresenceTracker{SilentAfter: silentAfter, GoneAfter: goneAfter}}
 	n.agent, a.loop = a, core.NewLoop(n.disk.holder, a, n.disk.journal, a.clock())

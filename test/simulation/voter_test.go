@@ -45,6 +45,7 @@ func (a *agent) electedRoles() map[string]core.Role {
 	if a.workers > 0 {
 		a.addRoles(&state)
 	}
+	state.SetLacks(a.lacks)
 	view := election.NewView(state)
 	report, made := view.Report(nil), a.time
 	for _, o := range peers {
@@ -54,11 +55,11 @@ func (a *agent) electedRoles() map[string]core.Role {
 	}
 
 	a.leads = election.Decide(election.Leader, true, view, "").Action == election.Run
-	roles, pinned := make(map[string]core.Role), view.Among(election.Selector{a.pinnedTo()})
+	roles := make(map[string]core.Role)
 	for name, j := range a.jobs {
 		among := view
 		if j.pinned {
-			among = pinned
+			among = view.For(name, a.pinnedNodes())
 		}
 		if d := election.Decide(election.Leader, true, among, name); d.Action == election.Run {
 			a.check(j.pinned || !state.Worker, "a worker owns a job that does not name it", name)

@@ -1,0 +1,106 @@
+//go:build unix
+
+package readiness
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/run"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+func newJob() *scheduler.Job {
+	return &scheduler.Job{
+		Name: "j", Enabled: true, ClusterPolicy: election.Leader, Nodes: election.Selector{"web"},
+		Command: scheduler.Command{Line: "true"},
+	}
+}
+
+// newMonitor returns a Monitor, and what its backend gets after Attach.
+func newMonitor(t *testing.T, obstacle func(run.Spec) string) (*Monitor, <-chan election.Lacks) {
+	m := &Monitor{Obstacle: obstacle, Logger: hclog.NewNullLogger()}
+	t.Cleanup(m.Stop)
+	results := make(chan election.Lacks, 10)
+	m.Attach(func(lacks election.Lacks) { results <- lacks })
+	<-results
+	return m, results
+}
+
+func TestNodeBecomesReadyWithoutAReload(t *testing.T) {
+	for name, need := range map[string]func(j *scheduler.Job, path string){
+		"secret":    func(j *scheduler.Job, path string) { j.Environment = []scheduler.EnvVar{{Key: "DB", FromFile: path}} },
+		"directory": func(j *scheduler.Job, path string) { j.WorkingDirectory = filepath.Dir(path) },
+		"shell":     func(j *scheduler.Job, path string) { j.Shell = path },
+		"script":    func(j *scheduler.Job, path string) { j.Command.Line = path + " --all | cat" },
+		"program": func(j *scheduler.Job, path string) {
+			j.Command = scheduler.Command{Argv: []string{filepath.Base(path)}}
+			j.Environment = []scheduler.EnvVar{{Key: "PATH", Value: filepath.Dir(path)}}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				path := filepath.Join(t.TempDir(), "needed", "needed")
+				job := newJob()
+				need(job, path)
+				m, results := newMonitor(t, run.Obstacle)
+				m.Apply([]*scheduler.Job{job})
+				if len(results) != 1 || !strings.Contains((<-results)["j"], "needed") {
+					t.Fatal("the backend does not know what is missing")
+				}
+
+				testutil.Must(t, os.Mkdir(filepath.Dir(path), 0o700))
+				testutil.Must(t, os.WriteFile(path, []byte("content"), 0o700))
+				<-time.After(checkEvery + time.Second)
+				if len(results) != 1 || len(<-results) > 0 {
+					t.Error("the backend does not know of the repair")
+				}
+			})
+		})
+	}
+}
+
+func TestWhatIsNoLack(t *testing.T) {
+	for name, change := range map[string]func(*scheduler.Job){
+		"a word for the shell": func(j *scheduler.Job) { j.Command.Line = "cd /missing" },
+		"a variable in a path": func(j *scheduler.Job) { j.Command.Line = "/missing/$APP" },
+		"an approval":          func(j *scheduler.Job) { j.Approval = true },
+		"a disabled job":       func(j *scheduler.Job) { j.Enabled = false },
+		"a job of other nodes": func(j *scheduler.Job) { j.Excluded = true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				job := newJob()
+				job.Command.Line = "/missing/program"
+				change(job)
+				m, results := newMonitor(t, run.Obstacle)
+				m.Apply([]*scheduler.Job{job})
+				if len(results) > 0 {
+					t.Error(<-results)
+				}
+			})
+		})
+	}
+}
+
+func TestCheckThatHangsBlocksNoReload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mount := make(chan string)
+		m, results := newMonitor(t, func(run.Spec) string { return <-mount })
+		m.Apply([]*scheduler.Job{newJob()})
+		m.Apply(nil)
+		mount <- "missing"
+		synctest.Wait()
+		if len(results) > 0 {
+			t.Errorf("the result for the previous jobs was published: %v", <-results)
+		}
+	})
+}

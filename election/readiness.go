@@ -1,0 +1,152 @@
+package election
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// MaxLacks is the number of jobs that a Readiness lists. Each node passes on those of all others, within one message.
+const MaxLacks = 50
+
+// maxUnreadyShown is the number of nodes that the reason of a Decision names as not ready.
+const maxUnreadyShown = 5
+
+// Lacks says for each job that a node cannot start what is missing there, such as an account.
+type Lacks map[string]string
+
+// Readiness is the short form of a node's Lacks, from which the owners follow. The zero value is that of a node
+// before version 0.5.
+type Readiness struct {
+	Reported  bool
+	Unready   string // digests of the names of jobs, separated by spaces
+	Truncated bool   // there are more such jobs
+}
+
+// SetLacks sets Lacks and Readiness, with the first MaxLacks jobs by name.
+func (s *State) SetLacks(all Lacks) {
+	jobs := slices.Sorted(maps.Keys(all))
+	var digests []string
+	s.Lacks = make(Lacks)
+	for _, job := range jobs[:min(len(jobs), MaxLacks)] {
+		s.Lacks[job] = all[job]
+		digests = append(digests, digestOf(job))
+	}
+	s.Readiness = Readiness{Reported: true, Unready: strings.Join(digests, " "), Truncated: len(jobs) > MaxLacks}
+}
+
+// digestOf returns up to six characters for the name of a job. A collision only makes all nodes prefer another owner.
+func digestOf(job string) string {
+	const bits = 31
+	return strconv.FormatUint(score([]byte(job))>>(64-bits), 36)
+}
+
+func (r Readiness) lists(digest string) bool {
+	for listed := range strings.FieldsSeq(r.Unready) {
+		if listed == digest {
+			return true
+		}
+	}
+	return false
+}
+
+// lackingNodes returns the Readiness of the nodes that cannot start some job. A node's own report overrides those of
+// others. There are none while any node reports no Readiness: it ignores that of the others, and all must agree.
+func (s *State) lackingNodes() map[string]Readiness {
+	if !s.Readiness.Reported {
+		return nil
+	}
+	nodes := make(map[string]Readiness)
+	for i := range s.Peers {
+		for _, m := range s.Peers[i].members() {
+			if !m.Readiness.Reported {
+				return nil
+			}
+			if m.Readiness.Unready != "" {
+				nodes[m.NodeName] = m.Readiness
+			}
+		}
+	}
+	for i := range s.Peers {
+		if p := &s.Peers[i]; p.Status.Fresh() {
+			nodes[p.NodeName] = p.Readiness
+		}
+	}
+	nodes[s.NodeName] = s.Readiness
+	maps.DeleteFunc(nodes, func(_ string, r Readiness) bool { return r.Unready == "" })
+	return nodes
+}
+
+// For returns the view from which the owner of a job follows. That is Among, in which the nodes that are not ready for
+// the job come last. A job without a Selector stays with its usual owner. A nil view is returned unchanged.
+func (v *View) For(job string, s Selector) *View {
+	among := v.Among(s)
+	if v == nil || len(s) == 0 || len(v.lacking) == 0 {
+		return among
+	}
+	narrowed := *among
+	narrowed.job = job
+	digest := digestOf(job)
+	for _, node := range sortedSet(slices.Concat(among.electorate, among.availableElectorate)) {
+		switch r := v.lacking[node]; {
+		case r.lists(digest):
+			narrowed.unready = append(narrowed.unready, node)
+		case r.Truncated:
+			narrowed.maybeUnready = append(narrowed.maybeUnready, node)
+		}
+	}
+	return &narrowed
+}
+
+// readiest returns those of some nodes that are most likely to start the job of a view from For.
+func (v *View) readiest(nodes []string) []string {
+	return avoiding(avoiding(nodes, v.unready), v.maybeUnready)
+}
+
+// Lack says why a node is not ready for a job.
+type Lack struct {
+	Node, Reason string
+}
+
+// Unready lists the available nodes that match the job of a view from For, and cannot start it. v may be nil.
+func (v *View) Unready() (list []Lack) {
+	if v == nil {
+		return nil
+	}
+	for _, node := range v.unready {
+		reason := cmp.Or(v.lacksOf(node)[v.job], "its log says what it lacks")
+		list = append(list, Lack{Node: node, Reason: reason})
+	}
+	return list
+}
+
+// lacksOf returns the Lacks of a node, or nil if only others reach it.
+func (v *View) lacksOf(node string) Lacks {
+	if node == v.state.NodeName {
+		return v.state.Lacks
+	}
+	for i := range v.state.Peers {
+		if p := &v.state.Peers[i]; p.NodeName == node && p.Status.Fresh() {
+			return p.Lacks
+		}
+	}
+	return nil
+}
+
+// unreadyText returns what the reason of a Decision adds about the nodes that are not ready. It is usually "".
+func (v *View) unreadyText() string {
+	var clauses []string
+	for _, lack := range v.Unready() {
+		clauses = append(clauses, "; "+lack.Node+" is not ready: "+lack.Reason)
+	}
+	for _, node := range v.maybeUnready {
+		clauses = append(clauses, fmt.Sprintf("; %s is not ready for more than %d jobs, which its log lists", node, MaxLacks))
+	}
+	if len(clauses) > maxUnreadyShown {
+		clauses = append(clauses[:maxUnreadyShown], fmt.Sprintf("; %d nodes in all are not ready", len(clauses)))
+	}
+	return strings.Join(clauses, "")
+}

@@ -1,0 +1,36 @@
+package agentsim
+
+import (
+	"errors"
+	"os"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// Obstacle implements agent.Machine. Working directories are below the directory of the node.
+func (m *machine) Obstacle(spec run.Spec) string {
+	if spec.Dir != "" {
+		spec.Dir = m.file(spec.Dir)
+	}
+	return run.Obstacle(spec)
+}
+
+// Host implements agent.Machine.
+func (m *machine) Host() config.Host { return host{node: m.node} }
+
+// host has an account for each file in the node's directory "accounts". They all have the IDs of the test.
+type host struct {
+	config.System
+	node *node
+}
+
+func (host) Root() bool     { return true }
+func (host) CronRuns() bool { return false }
+
+func (h host) LookupUser(name string) (config.Account, error) {
+	if _, err := os.Stat(h.node.file("accounts/" + name)); err != nil {
+		return config.Account{}, errors.New("no such account")
+	}
+	return config.Account{UID: new(uint32(os.Geteuid())), GID: new(uint32(os.Getegid())), Login: name, Home: "/"}, nil
+}
