@@ -156,7 +156,7 @@ func (q *httpRequest) refusal(resp *http.Response, answer string) error {
 		return fmt.Errorf("the server answered %s, a redirect that is not followed", resp.Status)
 	case code == http.StatusTooManyRequests, code == http.StatusServiceUnavailable, q.repeatable && code >= 500:
 		after := retryAfter(resp.Header.Get("Retry-After"), cmp.Or(q.retryUnit, time.Second), time.Now())
-		return &temporary{err: err, after: after}
+		return &temporary{err: err, after: after, rateLimited: code == http.StatusTooManyRequests}
 	}
 	return err // after others, such as 504, the report may have arrived
 }

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"context"
 	"errors"
 	"net/url"
 	"time"
@@ -13,7 +12,7 @@ const (
 	// alertAttempts replaces it for PagerDuty. They take half an hour.
 	alertAttempts = 20
 
-	// maxRetryAfter is the longest Retry-After delay that is honoured.
+	// maxRetryAfter is the longest Retry-After delay that is honoured, except with status 429.
 	maxRetryAfter = 10 * time.Minute
 
 	// longPause is the shortest pause that is spent in a separate queue, so that it does not block other
@@ -29,6 +28,8 @@ var (
 	errStopping = errors.New("not retried because the agent is stopping")
 	errTooLate  = errors.New("not retried because the report is too old")
 	errQueued   = errors.New("not sent because it waited an hour for earlier reports")
+
+	errRateLimited = errors.New("the server has asked for a pause with status 429")
 )
 
 // outgoing is one report on its way to one destination.
@@ -36,7 +37,8 @@ type outgoing struct {
 	delivery
 	reporter   *Reporter
 	report     *Report
-	wantAnswer bool      // read the body of successful HTTP responses too
+	wantAnswer bool // read the body of successful HTTP responses too
+	queued     time.Time
 	deadline   time.Time // of all attempts
 
 	secrets []string // the values of sources; "" for those that are not set
@@ -69,8 +71,11 @@ func (o *outgoing) errorText(err error) string {
 }
 
 // deliver sends one report, with a few attempts.
-func (r *Reporter) deliver(d delivery, report *Report) {
-	o := &outgoing{delivery: d, reporter: r, report: report, deadline: time.Now().Add(maxDelivery)}
+func (r *Reporter) deliver(d delivery, report *Report) { r.deliverQueued(d, report, time.Now()) }
+
+// deliverQueued is deliver for a report that has waited in its lane since an instant.
+func (r *Reporter) deliverQueued(d delivery, report *Report, since time.Time) {
+	o := &outgoing{delivery: d, reporter: r, report: report, queued: since, deadline: time.Now().Add(maxDelivery)}
 	if err := o.render(); err != nil {
 		r.fail(o, err)
 	} else if o.send != nil {
@@ -80,9 +85,7 @@ func (r *Reporter) deliver(d delivery, report *Report) {
 
 // attempt sends the report, and again after a pause if the failure is temporary.
 func (r *Reporter) attempt(o *outgoing) {
-	ctx, cancel := context.WithDeadline(r.ctx, o.deadline)
-	_, err := o.send(ctx)
-	cancel()
+	err := r.sendWithinRateLimit(o)
 	if err == nil {
 		r.undelivered.note(o, nil)
 		return
@@ -143,6 +146,8 @@ type temporary struct {
 	err     error
 	after   time.Duration // the pause that the server asked for; 0: none
 	minutes bool          // the server refuses for some minutes, as greylisting does
+
+	rateLimited bool // the status was 429
 }
 
 func (e *temporary) Error() string { return e.err.Error() }

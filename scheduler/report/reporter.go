@@ -79,6 +79,8 @@ type Reporter struct {
 	groupsMu  sync.Mutex
 	following following
 
+	rateLimits rateLimits
+
 	// Stop ends running at once, which ends all pauses. It ends ctx, which aborts deliveries, last.
 	running, ctx context.Context
 	stop, cancel context.CancelFunc
@@ -103,6 +105,7 @@ func New(cfg Config) *Reporter {
 		lanes:       newLanes(queueBytes),
 		groups:      make(map[string]group),
 		following:   following{byKey: make(map[string][]follower)},
+		rateLimits:  rateLimits{until: make(map[destination]time.Time)},
 		http:        newTransport(&cfg),
 		dialMail:    (&net.Dialer{Timeout: mailDialTimeout}).DialContext,
 		ctx:         ctx,
@@ -135,7 +138,7 @@ func (r *Reporter) queue(d delivery, report *Report) {
 			r.fail(&outgoing{delivery: d, report: report}, errQueued)
 			return
 		}
-		r.deliver(d, report)
+		r.deliverQueued(d, report, since)
 	})
 	if !queued && (r.running.Err() == nil || !report.Receipt.keep()) {
 		r.drop(d.kind, report.Job)

@@ -159,7 +159,8 @@ func TestWebhooksThatFail(t *testing.T) {
 		"504":           {status(504), 1, []string{"504"}},
 		"303":           {status(303), 1, []string{"303", "not followed"}},
 		"503, then 200": {func(w http.ResponseWriter, n int) { w.WriteHeader([]int{503, 503, 200}[n-1]) }, 3, nil},
-		"429":           {status(429), 3, []string{"429", "attempts=3"}},
+		"503":           {status(503), 3, []string{"503", "attempts=3"}},
+		"429, then 200": {func(w http.ResponseWriter, n int) { w.WriteHeader([]int{429, 503, 429, 503, 429, 200}[n-1]) }, 6, nil},
 		"429, for too long": {func(w http.ResponseWriter, _ int) {
 			w.Header().Set("Retry-After", "3600")
 			w.WriteHeader(429)
