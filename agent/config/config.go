@@ -48,6 +48,7 @@ type Config struct {
 	Telemetry *Telemetry           // nil: no metrics are sent
 	Heartbeat *report.Healthchecks // requested while there is a leader and a majority; nil: none
 	OnTrouble *report.Hooks        // of the cluster; nil: no reports
+	OnProblem *OnProblem           // nil: no reports
 
 	DataDir          string        // "" keeps everything in memory
 	StartingDeadline time.Duration // of jobs that set none: 0 (never late) to 5 min

@@ -179,6 +179,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.Apply = l.apply(all.find("apply"))
 	cfg.Telemetry = readTelemetry(l.decoder, all.get("telemetry"))
 	cfg.Heartbeat = receiver[report.Healthchecks](l.decoder, all, fileKeys, "heartbeat", nil)
+	cfg.OnProblem = readOnProblem(l.decoder, all.get("onProblem"))
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)
 	cfg.Worker = l.isWorker()
@@ -189,6 +190,9 @@ func (l *loader) assemble(roots []*file) *Config {
 	l.checkLogFile(all.get("logging"))
 	if e := all.find("crontabs"); e != nil && e.value.kind == mapping {
 		jobs = append(jobs, l.jobs.crontabs(e, crontabDefaults)...)
+		if cfg.OnProblem == nil {
+			noteUnreportedCrontabs(l.collector, crontabDefaults)
+		}
 	}
 	cfg.Files = slices.Sorted(maps.Keys(l.disk.watched))
 	if l.errors > 0 {
