@@ -18,6 +18,7 @@ import (
 func (a *Agent) laterReplicator() *replication.Replicator { return a.replicator }
 func (a *Agent) laterAlarms() *alarm.Watcher              { return a.alarms }
 func (a *Agent) laterDiagnosis() *diagnosis               { return a.diagnosis }
+func (a *Agent) laterInspector() *httpapi.Inspector       { return a.inspector }
 func (a *Agent) laterWeb() *httpapi.Server                { return a.web }
 
 func (a *Agent) askArchive(ctx context.Context, node string, q archive.Request) (archive.Reply, error) {

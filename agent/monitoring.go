@@ -1,12 +1,15 @@
 package agent
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/alarm"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/metrics"
 	"github.com/yacron2/yacron2/agent/notifier"
@@ -40,6 +43,7 @@ type monitoringConfig struct {
 	// These return parts that are built later.
 	replicator func() *replication.Replicator
 	diagnosis  func() *diagnosis
+	inspector  func() *httpapi.Inspector
 }
 
 func newMonitoring(b *base, c monitoringConfig, down *cleanupStack) (monitoring, error) {
@@ -109,7 +113,22 @@ func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watc
 			status, _ := c.dispatcher.Job(job) // a reload may have removed it
 			return status.Awaiting
 		},
+		Problems:       func(ctx context.Context) health.List { return c.inspector().Problems(ctx) },
+		ReportProblems: reports.Problems,
+		ProblemSenders: func() map[string]time.Time { return c.replicator().ProblemSenders() },
+		SenderChanged:  func() { c.replicator().SeenChanged() },
 	})
+}
+
+// alarmSettings selects what the alarms watch.
+func alarmSettings(cfg *config.Config) alarm.Settings {
+	s := alarm.Settings{
+		Jobs: cfg.Jobs, Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,
+	}
+	if p := cfg.OnProblem; p != nil {
+		s.Problems = &alarm.ProblemSettings{RemindAfter: p.RemindAfter, Except: p.Except, Group: p.Hooks.Group}
+	}
+	return s
 }
 
 // fileOf returns the file behind w, nil if there is none.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/watch"
@@ -212,9 +211,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.archive.SetLimits(archive.Limits{MaxAge: cfg.History.MaxAge, MaxSize: cfg.History.MaxSize})
 	a.metrics.Apply(cfg, a.dispatcher.IsRunning)
 	a.statsd.Apply(cfg.Telemetry)
-	a.alarms.Apply(alarm.Settings{
-		Jobs: cfg.Jobs, Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,
-	})
+	a.alarms.Apply(alarmSettings(cfg))
 	jobs := scheduler.Plan{Jobs: cfg.Jobs, JobSet: cfg.JobSetID, Node: a.node(), Incomplete: cfg.Incomplete}
 	if c := cfg.Cluster; c != nil && c.ElectLeader {
 		jobs.Elect, jobs.Backend = true, c.Backend

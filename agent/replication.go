@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/notifier"
 	"github.com/yacron2/yacron2/agent/roster"
@@ -20,6 +21,7 @@ type replicatorConfig struct {
 	members    *roster.Node
 	events     *httpapi.Events
 	losses     *notifier.LossReporter
+	alarms     *alarm.Watcher
 	view       func() *election.View
 	answer     func(from string, request json.RawMessage) (json.RawMessage, error) // of package peer
 }
@@ -53,7 +55,10 @@ func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 			return scheduler.Removed(c.view(), node) && !c.members.Outside(node)
 		},
 		Seen: func() *history.Seen {
-			return &history.Seen{Volatile: !b.durable(), Until: time.Now(), Current: true, Legacy: records.Values.Legacy()}
+			return &history.Seen{
+				Volatile: !b.durable(), SendsProblems: c.alarms.SendsProblemsSince(),
+				Until: time.Now(), Current: true, Legacy: records.Values.Legacy(),
+			}
 		},
 		Paused: func(news []history.ClusterPause) {
 			c.dispatcher.PausesChanged()

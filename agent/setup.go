@@ -57,7 +57,7 @@ func (a *Agent) wireNode(cfg *config.Config) (err error) {
 	}
 	a.monitoring, err = newMonitoring(a.base, monitoringConfig{
 		storage: a.storage, dispatcher: a.dispatcher, coordination: a.coordination,
-		replicator: a.laterReplicator, diagnosis: a.laterDiagnosis,
+		replicator: a.laterReplicator, diagnosis: a.laterDiagnosis, inspector: a.laterInspector,
 	}, &a.down)
 	return err
 }
@@ -77,7 +77,7 @@ func (a *Agent) wireCluster() {
 	a.hostJobs = &hostjobs.Publisher{Node: a.node, History: a.history, Status: a.dispatcher.Job, Logger: a.logger("history")}
 	a.replicator = newReplicator(a.base, replicatorConfig{
 		storage: a.storage, dispatcher: a.dispatcher, members: members, events: a.events, losses: a.losses,
-		view: a.coordination.View, answer: a.answerPeer,
+		alarms: a.alarms, view: a.coordination.View, answer: a.answerPeer,
 	})
 
 	local := peer.Node{

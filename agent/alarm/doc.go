@@ -17,4 +17,7 @@
 //   - The end of a problem is reported by the group that reported its start, unless that process is gone.
 //   - A process reverses a record of the same disagreeing process only once while its own finding stays
 //     the same. This bounds the messages if the other one is out of sight.
+//
+// onProblem uses the same records for the problems that package health lists. Only some nodes may have that setting,
+// so they choose their own sender; see [Watcher.ProblemSender].
 package alarm

@@ -23,6 +23,10 @@ type Role struct {
 	// Peers has the instance IDs of the other processes that are known to run. The value is true if the
 	// process has the same jobs and settings as this one.
 	Peers map[string]bool
+	// Members has the other nodes.
+	Members []Member
+	// Worker: this node has no vote.
+	Worker bool
 }
 
 // wait returns the time in which this node learns whether one of lower Rank has reported a problem.
@@ -40,6 +44,8 @@ func RoleOf(clustered bool, view *election.View) Role {
 	r := Role{Reports: view.IsAvailableLeader() && view.State().Barred == "", Majority: view.Quorate(), Peers: make(map[string]bool)}
 	r.Holder = view.Lease() != nil && view.IsLeader()
 	r.Leads = r.Reports && r.Majority && leaderJobsRun(view)
+	r.Members = membersOf(view)
+	r.Worker = view.Worker()
 	peers := answering(view)
 	for _, p := range peers { // records also come from the nodes that only a peer reaches
 		for _, m := range p.Members {

@@ -45,7 +45,7 @@ func (w *Watcher) observe(r history.Alarm, failing bool) {
 }
 
 // transition returns the updated record and whether this process must send a report now: for a new problem, a
-// resolved one, or one that another process did not finish reporting. If so, the caller must call send.
+// resolved one, or one that another process did not finish reporting. If so, the caller must call send or store.
 // mu is held.
 func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (after history.Alarm, notify bool) {
 	agrees, alive := w.role.Peers[r.By]
@@ -103,6 +103,21 @@ func (m message) line() string {
 // send stores the record from transition. It returns the functions that report the messages which another process
 // has left in it, and then the new one. mu is held.
 func (w *Watcher) send(job *scheduler.Job, r history.Alarm, what report.Alarm, reason string) (notify []func()) {
+	for _, m := range w.store(r, what, reason) {
+		notify = append(notify, func() { w.cfg.Report(job, m.what, m.reason, m.done) })
+	}
+	return notify
+}
+
+// outgoing is a message whose record is stored. done must be called once it was delivered or abandoned.
+type outgoing struct {
+	what   report.Alarm
+	reason string
+	done   func()
+}
+
+// store is send for a caller that reports the messages itself. mu is held.
+func (w *Watcher) store(r history.Alarm, what report.Alarm, reason string) (messages []outgoing) {
 	var left []message
 	under := w.sending[keyOf(r)]
 	if under.count == 0 {
@@ -119,16 +134,16 @@ func (w *Watcher) send(job *scheduler.Job, r history.Alarm, what report.Alarm, r
 	for _, m := range append(left, message{r.Problem, r.Over, reason, what.Observed, what.LastSuccess}) {
 		one, line := what, m.line()
 		one.Problem, one.Over, one.Observed, one.LastSuccess = m.Problem, m.Over, m.Observed, m.LastSuccess
-		notify = append(notify, func() { w.cfg.Report(job, one, m.Reason, func() { w.markSent(r, line) }) })
+		messages = append(messages, outgoing{one, m.Reason, func() { w.markSent(r, line) }})
 		r.Unsent += line
 	}
 	for len(r.Unsent) > history.MaxText {
 		_, r.Unsent, _ = strings.Cut(r.Unsent, "\n")
 	}
-	under.count += len(notify)
+	under.count += len(messages)
 	w.sending[keyOf(r)] = under
 	w.cfg.Store.Alarms.Set(r)
-	return notify
+	return messages
 }
 
 // markSent records that a message was delivered or abandoned.

@@ -4,8 +4,10 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/timing"
@@ -48,6 +50,15 @@ type Config struct {
 	Awaiting func(job string) []scheduler.Awaited
 	// Beat pings the heartbeat URL without blocking.
 	Beat func()
+
+	// Problems lists what status shows. It may call the Watcher.
+	Problems func(context.Context) health.List
+	// ReportProblems sends the messages of onProblem without blocking.
+	ReportProblems func([]Notice)
+	// ProblemSenders returns the result of SendsProblemsSince on the other nodes that have onProblem, by name.
+	ProblemSenders func() map[string]time.Time
+	// SenderChanged is called after that result has changed on this node.
+	SenderChanged func()
 }
 
 // Settings select what a Watcher monitors.
@@ -56,6 +67,8 @@ type Settings struct {
 	Elect   bool // one node of a cluster runs each firing, except for EveryNode jobs
 	Cluster bool // watch the cluster, too
 	Beats   bool // there is a heartbeat
+
+	Problems *ProblemSettings // nil: this node has no onProblem
 }
 
 // Watcher reports overdue jobs and cluster problems. It is safe for concurrent use.
@@ -65,6 +78,8 @@ type Watcher struct {
 	wake   chan struct{}
 	cancel context.CancelFunc
 	done   sync.WaitGroup
+
+	sendsSince atomic.Pointer[time.Time] // see SendsProblemsSince
 
 	mu        sync.Mutex // guards the fields below, and changes to Alarms
 	jobs      []*watched
@@ -76,6 +91,7 @@ type Watcher struct {
 	settings  Settings
 	beat      time.Time // the newest one
 
+	problems  problemWatch
 	findings  map[troubleKey]finding
 	overruled map[alarmKey]overruled
 	sending   map[alarmKey]sending
@@ -116,14 +132,19 @@ func (w *Watcher) Stop(context.Context) error {
 		w.cancel()
 		w.done.Wait()
 	}
+	w.offerToSend(false)
 	return nil
 }
 
 // Apply replaces the settings.
 func (w *Watcher) Apply(s Settings) {
+	w.offerToSend(s.Problems != nil)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.settings = s
+	if s.Problems == nil {
+		w.problems = problemWatch{}
+	}
 	before := w.byName
 	w.jobs, w.byName, w.approvals = nil, make(map[string]*watched), nil
 	delays := scheduler.Delays(s.Jobs, w.cfg.Node())
@@ -160,9 +181,11 @@ func (w *Watcher) Apply(s Settings) {
 
 // run checks periodically while there is anything to watch.
 func (w *Watcher) run(ctx context.Context) {
+	nextList := w.began.Add(startGrace)
 	for {
 		var tick <-chan time.Time
-		if s, jobs := w.watching(); jobs || s.Cluster || s.Beats {
+		s, jobs := w.watching()
+		if jobs || s.Cluster || s.Beats || s.Problems != nil {
 			tick = time.After(checkInterval)
 		}
 		select {
@@ -170,7 +193,12 @@ func (w *Watcher) run(ctx context.Context) {
 			return
 		case <-w.wake:
 		case <-tick:
-			w.evaluate(time.Now())
+			now := time.Now()
+			w.evaluate(now)
+			if s.Problems != nil && !now.Before(nextList) {
+				nextList = now.Add(listInterval)
+				w.evaluateProblems(w.cfg.Problems(ctx), now)
+			}
 		}
 	}
 }

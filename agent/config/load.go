@@ -190,9 +190,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	l.checkLogFile(all.get("logging"))
 	if e := all.find("crontabs"); e != nil && e.value.kind == mapping {
 		jobs = append(jobs, l.jobs.crontabs(e, crontabDefaults)...)
-		if cfg.OnProblem == nil {
-			noteUnreportedCrontabs(l.collector, crontabDefaults)
-		}
+		noteCrontabDefaults(l.collector, crontabDefaults, cfg.OnProblem != nil)
 	}
 	cfg.Files = slices.Sorted(maps.Keys(l.disk.watched))
 	if l.errors > 0 {

@@ -282,3 +282,27 @@ func mustCanonical(t *testing.T, text string) string {
 	}
 	return s.Canonical()
 }
+
+func TestDefaultsThatMissCrontabEntries(t *testing.T) {
+	const shell = "{report: {shell: {command: x}}}"
+	for name, c := range map[string]struct {
+		text  string
+		notes int
+	}{
+		"reports":         {"defaults: {onPermanentFailure: " + shell + ", onMiss: " + shell + "}", 1},
+		"with onProblem":  {"defaults: {onMiss: " + shell + "}\nonProblem: " + shell, 0},
+		"the mail server": {"defaults: {onFailure: {report: {mail: {from: a@b.example, to: c@b.example}}}}", 0},
+		"other keys":      {"defaults: {executionTimeout: 60}", 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := directoryWith(t, map[string]string{"crontab": "17 * * * * alice true\n", "cron.d/empty": "", "users/alice": ""})
+			cfg, diags := loadMachine(t, dir, berlinRoot, c.text)
+			if len(diags) != c.notes || len(diags.only(Note)) != c.notes {
+				t.Errorf("want %d notes: %v", c.notes, diags)
+			}
+			if plain, _ := loadMachine(t, dir, berlinRoot, ""); cfg.JobSetID != plain.JobSetID {
+				t.Error("the job-set ID has changed")
+			}
+		})
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -31,15 +32,24 @@ func readOnProblem(d *decoder, section *node) *OnProblem {
 	return nil
 }
 
-// noteUnreportedCrontabs points to onProblem if the defaults in the file with the crontabs section look as if they
-// reported on its entries. Only their mail server is used for those.
-func noteUnreportedCrontabs(c *collector, defaults *node) {
-	unused := func(receiver entry) bool { return receiver.key != "mail" && receiver.key != "group" }
-	for _, hook := range defaults.members() {
-		if slices.ContainsFunc(hook.value.get("report").members(), unused) {
-			c.note(hook.pos, "defaults."+hook.key, "defaults do not apply to the entries of crontabs, so this report is not sent for them",
-				"the top-level setting "+spell(hook.value, "onProblem")+" reports on all jobs and crontab entries")
-			return
+// noteCrontabDefaults says that the defaults in the file with the crontabs section do not apply to its entries. Only
+// their mail server is used for those. With onProblem, the entries need no hooks.
+func noteCrontabDefaults(c *collector, defaults *node, hasOnProblem bool) {
+	notMail := func(receiver entry) bool { return receiver.key != "mail" && receiver.key != "group" }
+	var unused []entry
+	for _, e := range defaults.members() {
+		receivers := e.value.get("report")
+		if receivers == nil || !hasOnProblem && slices.ContainsFunc(receivers.members(), notMail) {
+			unused = append(unused, e)
 		}
 	}
+	if len(unused) == 0 {
+		return
+	}
+	hint := "they apply only to the jobs of this file and of those that include it"
+	if !hasOnProblem {
+		hint = "to hear of the problems of all jobs and entries, set " + spell(defaults, "onProblem") + " at the top level"
+	}
+	keys := lists.Map(unused, func(e entry) string { return spell(defaults, e.key) })
+	c.note(unused[0].pos, "defaults", "these defaults do not apply to crontab entries: "+andList(keys), hint)
 }

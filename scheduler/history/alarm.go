@@ -33,6 +33,25 @@ type Alarm struct {
 	Ended time.Time `json:"ended,omitzero"`
 	// Unsent has a line for each message that is on its way, oldest first, and at most MaxText bytes.
 	Unsent string `json:"unsent,omitempty"`
+	// Subject is set in the records of onProblem.
+	Subject AlarmSubject `json:"subject,omitzero"`
+}
+
+// AlarmSubject describes a problem, so that a node which has never seen it can report its end.
+type AlarmSubject struct {
+	Kind  string `json:"kind,omitempty"`
+	Code  string `json:"code,omitempty"`
+	Job   string `json:"job,omitempty"`
+	Node  string `json:"node,omitempty"`
+	Cause string `json:"cause,omitempty"`
+}
+
+// size estimates the length of the subject as JSON.
+func (s AlarmSubject) size() int {
+	if s == (AlarmSubject{}) {
+		return 0
+	}
+	return 64 + textSize(s.Kind, s.Code, s.Job, s.Node, s.Cause)
 }
 
 // Open reports whether the newest problem has not ended.
@@ -144,11 +163,16 @@ func (s *Alarms) Get(job, check, node string) Alarm {
 }
 
 // Of returns the checks of a job, or of the cluster if job is "".
-func (s *Alarms) Of(job string) (all []Alarm) {
+func (s *Alarms) Of(job string) []Alarm {
+	return s.Select(func(a *Alarm) bool { return a.Job == job })
+}
+
+// Select returns the checks that match, sorted. match must neither change its argument nor call the store.
+func (s *Alarms) Select(match func(*Alarm) bool) (all []Alarm) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for _, k := range s.byKey {
-		if k.Job == job {
+		if match(&k.Alarm) {
 			all = append(all, k.Alarm)
 		}
 	}

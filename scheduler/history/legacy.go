@@ -35,6 +35,8 @@ type Owed struct {
 type Seen struct {
 	// Volatile: the node has no data directory.
 	Volatile bool `json:"volatile,omitempty"`
+	// SendsProblems is since when the process has had the setting onProblem; zero: it has not.
+	SendsProblems time.Time `json:"sendsProblems,omitzero"`
 
 	// Until and Owed are those of Legacy if the node runs a version before 0.3. Later versions set Current, and
 	// Until to the time, so that older ones catch up on nothing.

@@ -114,7 +114,7 @@ func (e *Entry) size() int {
 		n += 160 + len(x.Job) + 2*len(x.Reason)
 	}
 	if a := e.Alarm; a != nil {
-		n += 410 + textSize(a.Job, a.Node, a.Problem, a.Unsent)
+		n += 410 + textSize(a.Job, a.Node, a.Problem, a.Unsent) + a.Subject.size()
 	}
 	if note := e.Note; note != nil {
 		n += 100 + textSize(note.ID, note.Kind, note.Job, note.Node) + len(note.Data)

@@ -12,9 +12,13 @@ import (
 
 // The default templates.
 const (
-	defaultSubject = `{% if sample %}Test: {% endif %}{% if grouped %}{{ grouped }} more reports{% elif trouble %}Cluster: {{ fail_reason }}{% else %}Job {{ name }} {% if approval %}waits for approval{% elif sla_check == "maxConsecutiveFailures" %}{% if recovered %}no longer fails{% else %}keeps failing{% endif %}{% elif recovered %}is no longer overdue{% elif sla_check %}is overdue{% elif success %}completed{% elif missed %}did not run{% elif lost %}ended with an unknown result{% else %}failed{% endif %}{% endif %}`
+	defaultSubject = `{% if sample %}Test: {% endif %}{% if problem_title %}{{ problem_title }}{% elif grouped %}{{ grouped }} more reports{% elif trouble %}Cluster: {{ fail_reason }}{% else %}Job {{ name }} {% if approval %}waits for approval{% elif sla_check == "maxConsecutiveFailures" %}{% if recovered %}no longer fails{% else %}keeps failing{% endif %}{% elif recovered %}is no longer overdue{% elif sla_check %}is overdue{% elif success %}completed{% elif missed %}did not run{% elif lost %}ended with an unknown result{% else %}failed{% endif %}{% endif %}`
 
-	defaultBody = `{% if grouped or sla_check or approval %}{{ cause }}
+	defaultBody = `{% if problem_title %}{{ problem_text }}
+{{ details }}
+{% else %}` + defaultHookBody + `{% endif %}`
+
+	defaultHookBody = `{% if grouped or sla_check or approval %}{{ cause }}
 {% elif trouble %}{% elif missed %}The firing of {{ firing }} did not run: {{ cause }}
 {% elif lost %}It is not known whether the job succeeded: {{ cause }}
 {% elif not success %}The job failed: {{ cause }}
@@ -69,7 +73,9 @@ func (r *Report) variables() templateData {
 
 		"trouble": nil, "sla_check": nil, "recovered": r.recovered(), "threshold_seconds": nil, "observed_seconds": nil, "last_success_at": nil,
 	}
-	if l := r.Alarm; r.Hook == OnTrouble && l != nil {
+	if r.Problem != nil {
+		r.addProblemVariables(v)
+	} else if l := r.Alarm; r.Hook == OnTrouble && l != nil {
 		v["trouble"] = l.Check
 	} else if l != nil && r.Hook != OnApproval {
 		v["sla_check"], v["threshold_seconds"] = l.Check, int(l.Limit.Seconds())

@@ -9,7 +9,7 @@ import (
 const (
 	// attempts is the maximum number of delivery attempts.
 	attempts = 3
-	// alertAttempts replaces it for PagerDuty. They take half an hour.
+	// alertAttempts replaces it for PagerDuty and OnProblem. They take half an hour.
 	alertAttempts = 20
 
 	// maxRetryAfter is the longest Retry-After delay that is honoured, except with status 429.
@@ -94,6 +94,9 @@ func (r *Reporter) attempt(o *outgoing) {
 	wait, again := r.pause(err, o.made, o.persistent)
 	if again && o.made == attempts {
 		r.cfg.Logger.Warn("a report is delayed: still trying", "job", o.report.Job, "reporter", o.kind, "error", o.errorText(err))
+		if o.report.Hook == OnProblem { // status must show that nobody hears of problems
+			r.undelivered.note(o, err)
+		}
 	}
 	due := time.Now().Add(wait) // time in the queue counts as part of the pause
 	retry := func() {

@@ -22,6 +22,7 @@ const (
 	OnLate             Hook = "onLate"     // Alarm is set
 	OnApproval         Hook = "onApproval" // Alarm is set
 	OnTrouble          Hook = "onTrouble"  // of the cluster: Job is "", and Alarm is set
+	OnProblem          Hook = "onProblem"  // Problem is set, and Alarm or Group
 	OnStart            Hook = "start"      // only for Healthchecks
 	OnHeartbeat        Hook = "heartbeat"  // only for Healthchecks; Job is ""
 )
@@ -60,8 +61,9 @@ type Report struct {
 	StartedAt  time.Time // zero if nothing was started
 	FinishedAt time.Time
 
-	Alarm *Alarm // only for OnLate, OnApproval and OnTrouble
-	Alert *Alert // nil: PagerDuty gets the report in any case, under the name of the job
+	Alarm   *Alarm   // only for OnLate, OnApproval, OnTrouble and OnProblem
+	Problem *Problem // only for OnProblem
+	Alert   *Alert   // nil: PagerDuty gets the report in any case, under the name of the job
 
 	// Group has the reports that this one lists. Job has their names and FailReason a line for each.
 	Group []*Report
@@ -79,7 +81,7 @@ const Approval = "approval"
 
 // Alarm describes an exceeded job limit or a cluster problem, the recovery from either, or a waiting round.
 type Alarm struct {
-	Check   string // such as lateAfter, or no-quorum
+	Check   string // such as lateAfter, or no-quorum; for OnProblem, the key of the problem
 	Node    string // that it is about; "" if it is about all
 	Problem string // identifies the problem
 	Over    bool   // it is over; Success is true then, too
@@ -118,6 +120,8 @@ func (r *Report) subject() string {
 	subject := r.Job
 	if r.Hook == OnApproval {
 		subject += ": approval of " + rfc3339(r.Firing)
+	} else if r.Hook == OnProblem {
+		subject = "problem " + oneLine(r.Alarm.Check)
 	} else if r.Alarm != nil {
 		subject = strings.TrimSpace(subject + ": " + r.Alarm.Check + " " + r.Alarm.Node)
 	} else if r.Alert != nil && r.Alert.Node != "" {

@@ -132,7 +132,7 @@ func (r *Reporter) Report(hooks *Hooks, report *Report) {
 // queue queues the report for one reporter.
 func (r *Reporter) queue(d delivery, report *Report) {
 	since := time.Now()
-	queued := r.enqueue(d, report, cmp.Or(d.width, laneWidth), "", func() {
+	queued := r.enqueue(d, report, cmp.Or(d.width, laneWidth), d.stage, func() {
 		// Each persistent report blocks its lane, so a long outage would otherwise fill the queue.
 		if d.persistent && time.Since(since) > maxDelivery {
 			r.fail(&outgoing{delivery: d, report: report}, errQueued)

@@ -66,7 +66,7 @@ func shellEnviron(base []string, report *Report) []string {
 	switch report.Hook {
 	case OnTrouble:
 		trouble, check = check, ""
-	case OnApproval:
+	case OnApproval, OnProblem:
 		check = ""
 	}
 	own := [][2]string{
@@ -95,6 +95,12 @@ func shellEnviron(base []string, report *Report) []string {
 		{"YACRON2_SLA_THRESHOLD_SECONDS", wholeSeconds(late.Limit)},
 		{"YACRON2_SLA_OBSERVED_SECONDS", wholeSeconds(late.Observed)},
 		{"YACRON2_LAST_SUCCESS_AT", rfc3339(late.LastSuccess)},
+	}
+	if report.Problem != nil {
+		own = append(own,
+			[2]string{"YACRON2_PROBLEM_TITLE", report.Problem.Title},
+			[2]string{"YACRON2_PROBLEM_TEXT", first(report.problemText(), shellText)},
+			[2]string{"YACRON2_REMINDER", flag(report.Problem.Reminder)})
 	}
 	env := slices.DeleteFunc(slices.Clone(base), func(entry string) bool {
 		name, _, _ := strings.Cut(entry, "=")

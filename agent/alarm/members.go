@@ -1,0 +1,45 @@
+package alarm
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/election"
+)
+
+// Member is another node that should be running. A lease node that has stopped cleanly is none.
+type Member struct {
+	Name    string // "" for a peer of a fixed list that has never answered
+	Process string // its instance ID; "" with a lease backend
+	// Tags are valid if Described is set, which needs one contact.
+	Tags      []string
+	Described bool
+	// Unreachable is set if the view shows that this node has no contact. Config.Reaches knows of missing heartbeats.
+	Unreachable                bool
+	Majority, Worker, Stopping bool
+}
+
+func membersOf(view *election.View) (members []Member) {
+	if lease := view.Lease(); lease != nil {
+		for _, other := range lease.Others {
+			members = append(members, Member{
+				Name: other.NodeName, Tags: other.Tags, Described: true, Unreachable: !lease.Fresh, Majority: view.Quorate(),
+			})
+		}
+		return members
+	}
+	for _, p := range view.Peers() {
+		if p.Status != election.StatusSelf {
+			members = append(members, Member{
+				Name: p.NodeName, Process: p.InstanceID, Tags: p.Tags, Described: p.InstanceID != "",
+				Unreachable: !p.Status.Fresh(), Majority: view.PeerIsQuorate(&p), Worker: p.Worker, Stopping: p.Stopping,
+			})
+		}
+	}
+	return members
+}
+
+// reachesOnlyThroughPeers reports whether a process runs, although this node has no contact to it.
+func (r Role) reachesOnlyThroughPeers(process string) bool {
+	_, runs := r.Peers[process]
+	return runs && slices.ContainsFunc(r.Members, func(m Member) bool { return m.Process == process && m.Unreachable })
+}

@@ -1,0 +1,73 @@
+package alarm
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// candidate is a running node that has onProblem.
+type candidate struct {
+	Member
+	since time.Time // see Watcher.SendsProblemsSince
+}
+
+// rank prefers the nodes that know most: the voters, and among them those with a majority.
+func (c candidate) rank() int {
+	switch {
+	case c.Worker:
+		return 2
+	case !c.Majority:
+		return 1
+	}
+	return 0
+}
+
+// compareCandidates puts the oldest process of the best rank first. A node that has just started, or that keeps
+// restarting, thus never takes over from one that has the records.
+func compareCandidates(a, b candidate) int {
+	return cmp.Or(cmp.Compare(a.rank(), b.rank()), a.since.Compare(b.since), cmp.Compare(a.Name, b.Name))
+}
+
+// ProblemSender returns the node that sends onProblem, which may be this one. It is "" if no node in reach has the setting.
+func (w *Watcher) ProblemSender() string {
+	role := w.cfg.Role()
+	var candidates []candidate
+	if since := w.SendsProblemsSince(); !since.IsZero() {
+		candidates = append(candidates, candidate{Member{Name: w.cfg.Node(), Majority: role.Majority, Worker: role.Worker}, since})
+	}
+	others := w.cfg.ProblemSenders()
+	for _, m := range role.Members {
+		if since, ok := others[m.Name]; ok && !m.Stopping && w.answers(m) {
+			candidates = append(candidates, candidate{m, since})
+		}
+	}
+	if len(candidates) == 0 {
+		return ""
+	}
+	return slices.MinFunc(candidates, compareCandidates).Name
+}
+
+// SendsProblemsSince returns since when this process has had onProblem, or zero if it has not.
+func (w *Watcher) SendsProblemsSince() time.Time {
+	if since := w.sendsSince.Load(); since != nil {
+		return *since
+	}
+	return time.Time{}
+}
+
+// offerToSend tells the other nodes whether this one can send onProblem, if that has changed.
+func (w *Watcher) offerToSend(can bool) {
+	var changed bool
+	if can {
+		changed = w.sendsSince.CompareAndSwap(nil, new(time.Now().UTC()))
+	} else {
+		changed = w.sendsSince.Swap(nil) != nil
+	}
+	if changed {
+		w.cfg.SenderChanged()
+	}
+}
+
+// answers reports whether another node is known to run.
+func (w *Watcher) answers(m Member) bool { return !m.Unreachable && w.cfg.Reaches(m.Name) }

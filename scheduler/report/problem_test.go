@@ -1,0 +1,80 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func problemOf(job string, over bool) *Report {
+	return &Report{
+		Hook: OnProblem, Job: job, Node: "a", RanOn: "web1", Success: over, FailReason: "exited with code 3",
+		Stderr:  Output{Captured: true, Text: "disk full\n{{ node }}"},
+		Alarm:   &Alarm{Check: "failing\t" + job, Problem: "1", Over: over},
+		Problem: &Problem{Title: "Job " + job + " failed on web1", Kind: "failing", Jobs: []string{"load"}, Repair: "yacron2 job run " + job},
+	}
+}
+
+func TestTextOfAProblem(t *testing.T) {
+	subject, body, err := problemOf("x", false).variables().message(nil, nil)
+	want := "Cause: exited with code 3\nJobs affected: load\n| disk full\n| {{ node }}\nyacron2 job run x\nReported by node a.\n"
+	if err != nil || subject != "Job x failed on web1" || body != want {
+		t.Errorf("%q, %q, %v", subject, body, err)
+	}
+}
+
+func TestProblemsAreOneListExceptForPagerDuty(t *testing.T) {
+	chat, pager := newSink(t, nil), newSink(t, nil)
+	done := 0
+	var reports []*Report
+	receipt := NewReceipt(func() { done++ })
+	for i := range maxDetailed + 2 {
+		reports = append(reports, problemOf(fmt.Sprint("job-", i), false))
+		reports[i].Receipt = receipt
+	}
+	b := newBench(t, Config{})
+	b.ReportProblems(&Hooks{Webhook: hookTo(chat.URL), PagerDuty: &PagerDuty{IntegrationKey: Secret{Value: "key"}, URL: pager.URL}}, reports)
+	receipt.Release()
+	b.lanes.wait()
+	if len(chat.requests()) != 1 || len(pager.requests()) != len(reports) || done != 1 {
+		t.Fatalf("%d messages, %d events, %d receipts", len(chat.requests()), len(pager.requests()), done)
+	}
+	for i, one := range reports {
+		if list := chat.requests()[0].body; !strings.Contains(list, "7 problems") || !strings.Contains(list, one.Problem.Title) {
+			t.Errorf("the list lacks its title or %s: %s", one.Job, list)
+		}
+		if event := pager.requests()[i].body; !strings.Contains(event, `"yacron2 problem failing `+one.Job+`"`) {
+			t.Errorf("event %s", event)
+		}
+	}
+}
+
+func TestProblemsOutlastAnOutageOfTheirReceiver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var got []string
+		back := time.Now().Add(20 * time.Minute)
+		b := newPipedBench(t, func(body string) string {
+			if time.Now().Before(back) {
+				return "503 Service Unavailable"
+			}
+			got = append(got, body)
+			return "200 OK"
+		})
+		hooks := &Hooks{Webhook: hookTo("http://127.0.0.1")}
+		hooks.Webhook.Body = text("{% for p in problems %}{{ p.job }}@{{ p.node }}{{ p.jobs|tojson }} {% endfor %}{{ recovered }}")
+		b.ReportProblems(hooks, []*Report{problemOf("x", false), problemOf("y", false)})
+		b.ReportProblems(hooks, []*Report{problemOf("x", true)})
+		<-time.After(time.Minute)
+		if len(b.Undelivered()) != 1 {
+			t.Errorf("undelivered during the outage: %v", b.Undelivered())
+		}
+		b.lanes.wait()
+		want := []string{`x@web1["load"] y@web1["load"] False`, `x@web1["load"] True`}
+		if !slices.Equal(got, want) || len(b.Undelivered()) > 0 {
+			t.Errorf("got %q, undelivered %v", got, b.Undelivered())
+		}
+	})
+}
