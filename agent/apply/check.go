@@ -116,6 +116,10 @@ func (n *Node) check(v version, from string) Reply {
 	r := Reply{Errors: problems(diags.Errors(), ""), Warnings: problems(diags.Warnings(), files.Name)}
 	if diags.HasErrors() {
 		r.Error = "the configuration would not be valid"
+		r.AlreadyInvalid = n.cfg.Current().Worker && !n.currentPassesTrial()
+		if from != "" {
+			r.Errors = withoutHostSource(r.Errors, v.Signed)
+		}
 		return r
 	}
 	r.JobSetID = cfg.JobSetID
@@ -125,6 +129,16 @@ func (n *Node) check(v version, from string) Reply {
 	n.window.open(time.Now(), n.cfg.Current().JobSetID, cfg.JobSetID)
 	n.spawn(func() { n.settle(v) })
 	return r
+}
+
+// currentPassesTrial reports whether the host's files are valid with the current version.
+func (n *Node) currentPassesTrial() bool {
+	files, err := n.Files()
+	if err != nil {
+		return false
+	}
+	_, diags := n.cfg.Try(files)
+	return !diags.HasErrors()
 }
 
 // settle reads the head if no commit has followed a check. The node that committed may have crashed with the only

@@ -44,7 +44,7 @@ func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error)
 	if err != nil {
 		return api.ApplyResult{}, err
 	}
-	result := api.ApplyResult{Version: v.Version, Nodes: n.checkAll(ctx, v.Wire)}
+	result := api.ApplyResult{Version: v.Version, Nodes: n.checkAll(ctx, v.Signed)}
 	if slices.ContainsFunc(result.Nodes, func(node api.ApplyNode) bool { return node.Error != "" }) {
 		if err := n.succeedsHead(ctx, v.Signed); errors.Is(err, ErrConflict) { // which is why a node has refused
 			return api.ApplyResult{}, err
@@ -100,49 +100,59 @@ func (n *Node) receive(v version, archive []byte) (err error) {
 }
 
 // checkAll has each reachable node check a version, and returns the results, that of this node first.
-func (n *Node) checkAll(ctx context.Context, b api.Bundle) []api.ApplyNode {
+func (n *Node) checkAll(ctx context.Context, s *bundle.Signed) []api.ApplyNode {
 	ctx, cancel := context.WithTimeout(ctx, checkLimit)
 	defer cancel()
 	peers := append([]Peer{{Name: n.cfg.Name(), Reachable: true}}, n.cfg.Cluster().Peers...)
-	nodes, sums := make([]api.ApplyNode, len(peers)), make([]config.JobSums, len(peers))
+	results := make([]checkResult, len(peers))
 	lists.Parallel(peers, func(i int, p Peer) {
-		var r Reply
-		var err error
-		retry.Until(ctx, func() bool {
-			if i == 0 {
-				r = n.awaitCheck(ctx, b, "")
-				return !r.Pending
-			}
-			p.Reachable = slices.Contains(n.reachable(), p.Name)
-			if p.Reachable {
-				r, err = n.cfg.Ask(ctx, p.Name, Request{Check: &b, From: peers[0].Name})
-				p.Reachable = err == nil || !p.Assumed
-			}
-			return !p.Reachable || err == nil && !r.Pending
-		})
-		switch {
-		case !p.Reachable:
-			r = Reply{}
-		case p.Worker && (err != nil || r.Pending || r.Error == ErrDisabled.Error()):
-			r, p.Reachable = Reply{}, false // Only a worker's finding about the version stops it.
-		case err != nil:
-			r.Error = "it cannot be asked: " + err.Error()
-		case r.Pending:
-			r.Error = "its check has not ended within " + checkLimit.String()
+		if i == 0 {
+			results[i] = n.checkHere(ctx, s.Wire)
+		} else {
+			results[i] = n.checkOn(ctx, p, s.Wire)
 		}
-		sums[i] = r.Sums
-		nodes[i] = api.ApplyNode{Node: p.Name, Unreachable: !p.Reachable, Error: r.Error, JobSetID: r.JobSetID, Errors: r.Errors, Warnings: r.Warnings}
 	})
-	for i := range nodes {
+
+	own := results[0]
+	nodes := make([]api.ApplyNode, len(peers))
+	for i, r := range results {
 		if peers[i].Worker {
-			continue // One that differs runs no shared job, and must not keep the others from changing theirs.
+			nodes[i] = r.ofWorker(peers[i].Name, s)
+			continue
 		}
-		if id := nodes[i].JobSetID; id != "" && nodes[0].JobSetID != "" && id != nodes[0].JobSetID {
-			nodes[i].Error = "it would have another job set than node " + nodes[0].Node + differing(sums[0], sums[i]) +
+		nodes[i] = r.ofNode(peers[i].Name)
+		bothLoaded := r.JobSetID != "" && own.JobSetID != ""
+		if bothLoaded && r.JobSetID != own.JobSetID {
+			nodes[i].Error = "it would have another job set than node " + peers[0].Name + differing(own.Sums, r.Sums) +
 				": compare the hosts' own jobs, the names in env_file, and the local time zones"
 		}
 	}
 	return nodes
+}
+
+// checkHere checks a version on this node.
+func (n *Node) checkHere(ctx context.Context, b api.Bundle) (r checkResult) {
+	retry.Until(ctx, func() bool {
+		r.Reply = n.awaitCheck(ctx, b, "")
+		return !r.Pending
+	})
+	return r
+}
+
+// checkOn asks a peer to check a version, until it has a result or is unreachable.
+func (n *Node) checkOn(ctx context.Context, p Peer, b api.Bundle) (r checkResult) {
+	retry.Until(ctx, func() bool {
+		if !slices.Contains(n.reachable(), p.Name) {
+			r = checkResult{unreachable: true}
+			return true
+		}
+		r.Reply, r.askErr = n.cfg.Ask(ctx, p.Name, Request{Check: &b, From: n.cfg.Name()})
+		if r.askErr != nil && p.Assumed {
+			r = checkResult{unreachable: true}
+		}
+		return r.askErr == nil && !r.Pending
+	})
+	return r
 }
 
 // differing names some of the jobs that differ, for a message.

@@ -31,7 +31,7 @@ type Config struct {
 	// Ask passes a request to Node.Answer of another node.
 	Ask func(ctx context.Context, node string, q Request) (Reply, error)
 
-	// Try loads the host's files with those of a version, without putting them into effect.
+	// Try loads the host's files with those of a version, which may be nil, without putting them into effect.
 	Try func(*config.Bundle) (*config.Config, config.Diagnostics)
 	// Reload loads the host's files with those of Node.Files, and puts them into effect.
 	Reload func(context.Context) error

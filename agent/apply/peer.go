@@ -38,6 +38,9 @@ type Reply struct {
 	Agreed  head   `json:"agreed,omitzero"`
 	Error   string `json:"error,omitempty"` // why Agreed is not in effect, or why a checked version is rejected
 
+	Disabled       bool `json:"disabled,omitempty"`        // the node has no apply section
+	AlreadyInvalid bool `json:"already_invalid,omitempty"` // the worker's current version fails the check too
+
 	Pending  bool           `json:"pending,omitempty"` // the check is not finished: ask again
 	JobSetID string         `json:"job_set_id,omitempty"`
 	Sums     config.JobSums `json:"sums,omitempty"` // absent if there are too many
@@ -56,7 +59,7 @@ func (n *Node) Answer(q Request) (r Reply, err error) {
 	case q.Update && (!n.enabled() || n.cfg.Cluster().NoVote):
 		return r, errNoMajority
 	case !n.enabled():
-		return Reply{Error: ErrDisabled.Error()}, nil
+		return Reply{Disabled: true, Error: legacyDisabled}, nil
 	case q.Check != nil:
 		return n.awaitCheck(ctx, *q.Check, q.From), nil
 	case q.Fetch != "":
@@ -126,7 +129,7 @@ func (c Cluster) isMajority(ok func(Peer) bool) bool {
 	return votes >= c.Needed
 }
 
-// survey returns the state of each node, this one first, and the newest head that one of them knows.
+// survey returns the state of each node, this one first, and the newest head that this node or a voter knows.
 func (n *Node) survey(ctx context.Context) (nodes []api.ApplyNode, newest head) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
@@ -140,7 +143,10 @@ func (n *Node) survey(ctx context.Context) (nodes []api.ApplyNode, newest head) 
 		}
 		nodes[i+1] = api.ApplyNode{Node: p.Name, Unreachable: !p.Reachable || err != nil}
 	})
-	for _, r := range replies {
+	for i, r := range replies {
+		if i > 0 && !peers[i-1].Vote {
+			continue // It may have kept the head of another cluster.
+		}
 		if r.Agreed.Version > newest.Version && (newest.Version == 0 || r.Agreed.Cluster == newest.Cluster) {
 			newest = r.Agreed
 		}
@@ -150,7 +156,7 @@ func (n *Node) survey(ctx context.Context) (nodes []api.ApplyNode, newest head) 
 	}
 	// A worker without an apply section has only jobs of its own, so it is not behind.
 	for i, p := range slices.Backward(peers) {
-		if p.Worker && replies[i+1].Error == ErrDisabled.Error() {
+		if p.Worker && replies[i+1].isDisabled() {
 			nodes = slices.Delete(nodes, i+1, i+2)
 		}
 	}

@@ -61,7 +61,7 @@ type versionStore struct {
 
 // openVersionStore reads the versions in a data directory. It skips damaged ones, which other nodes can replace.
 func openVersionStore(dataDir string) *versionStore {
-	s := &versionStore{dir: filepath.Join(dataDir, "apply"), byHash: map[string]version{}}
+	s := &versionStore{dir: Dir(dataDir), byHash: map[string]version{}}
 	if dataDir == "" {
 		return s
 	}
@@ -107,6 +107,18 @@ func Stored(dataDir string) (*config.Bundle, error) {
 	}
 	return files, err
 }
+
+// StoredCluster returns the cluster ID of the current version in a data directory, or "" if there is none.
+func StoredCluster(dataDir string) string {
+	current, _, _ := openVersionStore(dataDir).newest()
+	if current.Signed == nil {
+		return ""
+	}
+	return current.Cluster
+}
+
+// Dir returns the directory with the versions in a data directory.
+func Dir(dataDir string) string { return filepath.Join(dataDir, "apply") }
 
 // LastLoaded is Stored for the last version that was in effect, which may be older than the current one.
 func LastLoaded(dataDir string) (*config.Bundle, error) {

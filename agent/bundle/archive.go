@@ -69,8 +69,11 @@ func (s *Signed) Unpack(archive []byte) (*config.Bundle, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the archive is not valid: %w", err)
 	}
-	return &config.Bundle{Version: s.Version, Name: fmt.Sprintf("version-%d", s.Version), Files: files}, nil
+	return &config.Bundle{Version: s.Version, Name: s.DirName(), Files: files}, nil
 }
+
+// DirName stands for the directory of the version's files in diagnostics.
+func (s *Signed) DirName() string { return fmt.Sprintf("version-%d", s.Version) }
 
 func unpack(archive []byte) (map[string][]byte, error) {
 	z, err := gzip.NewReader(bytes.NewReader(archive))

@@ -1,0 +1,59 @@
+package apply
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/api"
+)
+
+// checkResult is the result of asking one node to check a version.
+type checkResult struct {
+	Reply
+	askErr      error // of the last request
+	unreachable bool
+}
+
+// ofNode returns the result for the client. An Error in it rejects the version.
+func (r checkResult) ofNode(name string) api.ApplyNode {
+	node := api.ApplyNode{
+		Node: name, Unreachable: r.unreachable, JobSetID: r.JobSetID,
+		Error: r.Error, Errors: r.Errors, Warnings: r.Warnings,
+	}
+	switch {
+	case r.askErr != nil:
+		node.Error = "it cannot be asked: " + r.askErr.Error()
+	case r.Pending:
+		node.Error = "its check has not ended within " + checkLimit.String()
+	}
+	return node
+}
+
+// ofWorker is ofNode for a worker, which can reject a version only for an error that the version brings. Any other
+// trouble of that host becomes a warning, because one of many hosts must not keep the others from changing their jobs.
+func (r checkResult) ofWorker(name string, s *bundle.Signed) api.ApplyNode {
+	if r.askErr != nil || r.Pending || r.isDisabled() {
+		return api.ApplyNode{Node: name, Unreachable: true}
+	}
+	inVersion := func(p api.Problem) bool { return strings.HasPrefix(p.File, s.DirName()) }
+	causedByVersion := !r.AlreadyInvalid && slices.ContainsFunc(r.Errors, inVersion)
+	if r.Error == "" || causedByVersion {
+		return r.ofNode(name)
+	}
+	trouble := api.Problem{Message: "this worker has a problem of its own, which does not stop the other nodes: " + r.Error}
+	warnings := append([]api.Problem{trouble}, withoutHostSource(r.Errors, s)...)
+	return api.ApplyNode{Node: name, Warnings: warnings}
+}
+
+// withoutHostSource returns problems without the source lines of the host's own files. Those lines can have the
+// command of a Local job, which other hosts must not see.
+func withoutHostSource(problems []api.Problem, s *bundle.Signed) []api.Problem {
+	problems = slices.Clone(problems)
+	for i, p := range problems {
+		if !strings.HasPrefix(p.File, s.DirName()) {
+			problems[i].Source = ""
+		}
+	}
+	return problems
+}
