@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -63,15 +65,61 @@ func signedVersion(t *testing.T, key ssh.Signer, cluster, jobs string) string {
 	return string(body)
 }
 
-func TestHostSettingsLoadWithoutTheAppliedJobs(t *testing.T) {
+// referringJobs are a host's own jobs that need the limit db or the job app of an applied version.
+var referringJobs = map[string]string{
+	"uses": "jobs: [{name: own, schedule: '@yearly', command: 'true', uses: [db]}]",
+	"after": `jobs:
+  - {name: own, after: [gate], command: 'true'}
+  - {name: gate, after: [app], approval: true}`,
+}
+
+func TestHostJobsWaitForTheFirstVersion(t *testing.T) {
 	t.Parallel()
 	key, err := ssh.NewSignerFromKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
 	testutil.Must(t, err)
-	files := map[string]string{"signers": string(ssh.MarshalAuthorizedKey(key.PublicKey())), "app.env": "A=b\n"}
+	for name, jobs := range referringJobs {
+		t.Run(name, func(t *testing.T) {
+			files := map[string]string{"signers": string(ssh.MarshalAuthorizedKey(key.PublicKey())), "own.yaml": jobs}
+			a := startNode(t, "node-a", "apply: {signers: signers, cluster: test}\n", "", files, func(o *Options) { o.DataDir = t.TempDir() })
+			if own := a.config.Load().Jobs[0]; own.Enabled || !strings.Contains(own.DisabledReason, "no applied version") {
+				t.Fatalf("the job does not wait: %q", own.DisabledReason)
+			}
+			if _, diags := LoadBeforeApply(Options{ConfigFiles: []string{filepath.Join(a.dir, "own.yaml")}}); diags.HasErrors() {
+				t.Errorf("the host cannot join a cluster: %v", diags)
+			}
+			apply := func(jobs string) api.ApplyResult {
+				var version api.Bundle
+				testutil.Must(t, json.Unmarshal([]byte(signedVersion(t, key, "test", jobs)), &version))
+				result, err := a.client.Apply(t.Context(), version)
+				testutil.Must(t, err)
+				return result
+			}
+			if apply("jobs: []").Applied {
+				t.Fatal("a version was accepted that lacks what the job needs")
+			}
+			apply("limits: {db: 1}\njobs: [{name: app, schedule: '@yearly', command: 'true'}]")
+			testutil.Await(t, "the job is enabled", func() bool { return a.config.Load().Jobs[0].Enabled })
+		})
+	}
+}
+
+func TestHostSettingsLoadWithoutTheAppliedJobs(t *testing.T) {
+	t.Parallel()
+	t.Run("no own jobs", func(t *testing.T) { replaceTokenAndSigner(t, "jobs: []") })
+	for name, jobs := range referringJobs {
+		t.Run(name, func(t *testing.T) { replaceTokenAndSigner(t, jobs) })
+	}
+}
+
+// replaceTokenAndSigner checks that both are revoked on a host with some jobs, while its applied jobs cannot be loaded.
+func replaceTokenAndSigner(t *testing.T, ownJobs string) {
+	key, err := ssh.NewSignerFromKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
+	testutil.Must(t, err)
+	files := map[string]string{"signers": string(ssh.MarshalAuthorizedKey(key.PublicKey())), "app.env": "A=b\n", "own.yaml": ownJobs}
 	a := startNode(t, "node-a", "apply: {signers: signers, cluster: test}\n", "  authToken: {value: old-token}\n", files,
 		func(o *Options) { o.DataDir = t.TempDir() })
 	envFile := filepath.Join(a.dir, "app.env")
-	version := signedVersion(t, key, "test", fmt.Sprintf("jobs: [{name: app, schedule: manual, command: 'true', env_file: %q}]", envFile))
+	version := signedVersion(t, key, "test", fmt.Sprintf("limits: {db: 1}\njobs: [{name: app, schedule: manual, command: 'true', env_file: %q}]", envFile))
 	applyWith := func(token string, want int) {
 		t.Helper()
 		request, err := http.NewRequestWithContext(t.Context(), "POST", "http://agent/apply", strings.NewReader(version))
@@ -99,7 +147,7 @@ func TestHostSettingsLoadWithoutTheAppliedJobs(t *testing.T) {
 	}
 	applyWith("old-token", http.StatusUnauthorized)
 	applyWith("new-token", http.StatusForbidden)
-	if after := a.config.Load(); after.Version != 1 || after.JobSetID != before.JobSetID || len(after.Jobs) != 1 {
+	if after := a.config.Load(); after.Version != 1 || after.JobSetID != before.JobSetID || !slices.Equal(after.Jobs, before.Jobs) {
 		t.Errorf("version %d with %d jobs is in effect, want the jobs from before", after.Version, len(after.Jobs))
 	}
 

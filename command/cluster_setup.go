@@ -59,7 +59,11 @@ func (c *command) nodeSetupFlags() *nodeSetup {
 // prepare reads the configuration and the data directory, and fills in the defaults. It changes nothing.
 func (s *nodeSetup) prepare(c *command) (err error) {
 	c.args = nil // they name no files
-	if s.cfg, err = s.load(c, agent.Load); err != nil {
+	load := agent.Load
+	if s.applies {
+		load = agent.LoadBeforeApply
+	}
+	if s.cfg, err = s.load(c, load); err != nil {
 		return err
 	}
 	if s.dataDir = cmp.Or(s.DataDir, s.cfg.DataDir); s.dataDir == "" {
@@ -320,6 +324,8 @@ second node of a cluster also waits for a third. A worker gets no vote.`)
 		if err != nil {
 			return err
 		}
+		s.applies = token.Signers != ""
+		s.applyID = token.Cluster
 		if err := s.prepare(c); err != nil {
 			return err
 		}
@@ -332,6 +338,9 @@ second node of a cluster also waits for a third. A worker gets no vote.`)
 		case s.name != token.Name:
 			return failf("the token is for the node %s, but this one is named %s", token.Name, s.name).
 				withHint("if this is the right machine, use -name %s", shellJoin(token.Name))
+		}
+		if err := agent.CheckApplyCluster(s.cfg, s.dataDir, token.Cluster); err != nil {
+			return err
 		}
 		port, err := s.bind()
 		if err != nil {
@@ -346,7 +355,7 @@ second node of a cluster also waits for a third. A worker gets no vote.`)
 		if len(admitted.Unchecked) > 0 {
 			c.warnf("could not check that these members can connect to this node: %s", strings.Join(admitted.Unchecked, ", "))
 		}
-		s.applies, s.signers, s.applyID = token.Signers != "", admitted.Signers, token.Cluster
+		s.signers = admitted.Signers
 		if err := s.finish(c, admitted.Distribution); err != nil {
 			return err
 		}

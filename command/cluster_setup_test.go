@@ -75,6 +75,15 @@ func TestClusterJoinReadsSavedTokens(t *testing.T) {
 	}
 }
 
+func TestClusterJoinRefusesTheApplySectionOfAnotherCluster(t *testing.T) {
+	invitation := `{"n":"b","s":"s","h":"hash","c":"new","m":[{"a":"127.0.0.1:1","k":"` + strings.Repeat("A", 43) + `"}]}`
+	token := "yacron2-join-1." + base64.RawURLEncoding.EncodeToString([]byte(invitation))
+	dir := t.TempDir()
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "apply.yaml"), []byte("apply: {signers: signers, cluster: old}"), 0o600))
+	run(t, nil, "cluster", "join", "-config-dir", dir, "-data-dir", t.TempDir(), "-name", "b", "-advertise", "127.0.0.1:1", token).
+		expect(t, exitFailed, nil, []string{"another cluster (old, not new)", "remove the apply section"})
+}
+
 func TestClusterChanges(t *testing.T) {
 	invitation := api.Invitation{Name: "b", Expires: api.At(noon), Token: "yacron2-join-1.abc"}
 	env := map[string]string{envAddress: serve(t, map[string]any{

@@ -62,7 +62,7 @@ type Config struct {
 	Explanation *Explanation
 
 	origin      origin
-	lackingFile []*scheduler.Job // disabled because of a file; see Sources.Starting
+	lackingFile []*scheduler.Job // disabled because of a file, not of an account; see Sources.Starting
 }
 
 // Logging configures the agent's log.

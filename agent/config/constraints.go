@@ -107,6 +107,8 @@ func (b *jobBuilder) uses() {
 		use := scheduler.Limit{Name: item.text, Slots: limit.slots}
 		switch {
 		case item.kind != scalar || item.bad:
+		case !known && b.lacksVersion:
+			b.awaitVersion(b.rawJob, item.pos, "uses", "it uses the unknown limit "+quote(item.text))
 		case !known:
 			b.fail(item.pos, "uses", "unknown limit "+quote(item.text), suggest(b.collector, item.text, b.limits, "add it to limits at the top level, with its number of slots"))
 		case slices.Contains(b.job.Uses, use):

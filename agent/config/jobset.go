@@ -26,6 +26,8 @@ type jobReader struct {
 	sourceEnv  []string      // those of them that are sources of secret keys
 	limits     sharedLimits
 
+	lacksVersion bool // jobs can be applied, but no version was read
+
 	schedules      *scheduleCache
 	intervals      map[string]time.Duration // by canonical schedule, see shortestInterval
 	excepted       exceptions
@@ -58,7 +60,7 @@ func (jr *jobReader) read(raw []rawJob) {
 				Message: "duplicate job name, first defined at " + fileLine(first.own.get("name").pos), Hint: hint})
 		}
 	}
-	c := chains{collector: jr.collector, byName: byName, done: map[*rawJob]bool{}}
+	c := chains{jobReader: jr, byName: byName, done: map[*rawJob]bool{}, detached: map[*rawJob]string{}}
 	for i := range raw {
 		c.link(&raw[i])
 	}
@@ -141,10 +143,12 @@ func (l *loader) leaseRoom() {
 
 // chains gives each job with `after` the schedule of its chain, and reports those that can't be part of one.
 type chains struct {
-	*collector
+	*jobReader
 	byName map[string]*rawJob
 	done   map[*rawJob]bool // false while the job is on path
 	path   []string         // from a job to its dependencies
+
+	detached map[*rawJob]string // the arguments of detach
 }
 
 // link gives a job the schedule of the jobs before it, and returns whether it has one.
@@ -169,6 +173,10 @@ func (c *chains) link(r *rawJob) bool {
 	dag := "" // of the jobs before it
 	for _, name := range job.After {
 		dependency := c.byName[name]
+		if dependency == nil && c.lacksVersion && !job.Local { // a Local job cannot follow an applied one
+			c.detach(r, name)
+			return true
+		}
 		if dependency == nil {
 			return refuse("unknown job "+quote(name), suggest(c.collector, name, c.byName, ""))
 		}
@@ -179,6 +187,10 @@ func (c *chains) link(r *rawJob) bool {
 		}
 		if !c.link(dependency) {
 			return false // reported there
+		}
+		if missing, ok := c.detached[dependency]; ok {
+			c.detach(r, missing)
+			return true
 		}
 		before := dependency.job
 		switch {

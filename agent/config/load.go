@@ -27,6 +27,8 @@ type Sources struct {
 	Applied func(dataDir string) (*Bundle, error)
 	// Trial makes it an error if a job of that Bundle lacks an account or a secret file on this node.
 	Trial bool
+	// GetsApply says that the host is about to get an apply section, so its jobs may refer to applied ones.
+	GetsApply bool
 
 	// Starting says that the agent has no earlier configuration to keep. A job whose env_file or except file cannot
 	// be used is then disabled, unless it is from a Bundle that has never been in effect.
@@ -183,6 +185,8 @@ func (l *loader) assemble(roots []*file) *Config {
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)
 	cfg.Worker = l.isWorker()
+	applies := cfg.Apply != nil || l.sources.GetsApply
+	l.jobs.lacksVersion = applies && l.origin.bundle == nil
 	l.jobs.read(jobs)
 	cfg.Web = readWeb(l.decoder, all.get("web"), l.host.Root() && len(l.sources.Inline) == 0) // the inline sample is harmless
 	l.leaderJobs()
