@@ -19,7 +19,7 @@ func checkLeaving(ctx context.Context, opts Options, cfg *config.Config, member 
 	if cfg.Cluster != nil {
 		return nil
 	}
-	running := member.RunningVoters(ctx, opts.rosterDialer())
+	running := member.AskVoters(ctx, opts.rosterDialer()).Running
 	if len(running) == 0 {
 		return nil
 	}

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/retry"
 )
@@ -145,8 +144,12 @@ func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token stri
 			if err := r.remove(name, !terms.Worker, n.cfg.Cluster().Store, reached); err != nil {
 				return err
 			}
-		} else if replace && !slices.ContainsFunc(r.Invitations, func(i Invitation) bool { return i.Name == name }) {
-			return refuse("the cluster has no member %q: invite it without -replace", name)
+		} else if replace { // An earlier invitation may have removed the member, and has its role.
+			earlier := slices.IndexFunc(r.Invitations, func(i Invitation) bool { return i.Name == name })
+			if earlier < 0 {
+				return refuse("the cluster has no member %q: invite it without -replace, and with -worker if it was one", name)
+			}
+			invitation.Worker = terms.Worker || r.Invitations[earlier].Worker
 		}
 		if terms.Worker {
 			if err := n.checkWorkersKnown(r); err != nil {
@@ -258,9 +261,14 @@ func (n *Node) Recover(ctx context.Context, keep []string) (survivors, lost []st
 	slices.Sort(survivors)
 	slices.Sort(lost)
 	heir := s.Roster.find(func(m Member) bool { return !m.isWorker() && answers(m.Name) })
+	witness := s.Roster.find(func(m Member) bool { return answers(m.Name) && n.contacts.get(m.Key).reachesMajority })
+	votersAnswer := s.Roster.hasMajority(survivors)
 	switch store := n.cfg.Cluster().Store; {
-	case (register.Members{Nodes: s.Roster.voters()}).Majority(answers) && (store.Version == 0 || store.Majority(answers)):
+	case votersAnswer && (store.Version == 0 || store.Majority(answers)):
 		return nil, nil, Refusal("a majority of the nodes with a vote is reachable, so there is nothing to recover: take out lost nodes with yacron2 cluster remove")
+	case !votersAnswer && witness != nil:
+		return nil, nil, refuse("%s still reaches a majority of the nodes with a vote: repair this node's connection to them, "+
+			"or try again if they were lost a moment ago", witness.Name)
 	case s.IsWorker() && heir != nil:
 		return nil, nil, refuse("this node is a worker: run the command on %s", heir.Name)
 	case len(keep) == 0:

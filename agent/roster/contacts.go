@@ -28,6 +28,8 @@ type result struct {
 	ahead    time.Duration // see message
 	asWorker bool          // see message
 
+	reachesMajority bool // see message
+
 	told  bool // since the last change here
 	next  time.Time
 	pause time.Duration // after a failure
@@ -162,6 +164,7 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 		if err == nil {
 			r.roster, r.jobSet, r.ahead, r.pause = answer.Roster, answer.JobSet, answer.ahead, 0
 			r.asWorker = answer.AsWorker
+			r.reachesMajority = answer.ReachesMajority
 		} else {
 			r.pause = min(max(2*r.pause, retryPause), exchangeEvery)
 		}
@@ -198,6 +201,7 @@ func (n *Node) describe(m *message, to *Member) {
 		m.Duplicate = s.Address
 		return
 	}
+	m.ReachesMajority = s.Roster.hasMajority(append([]string{s.Name}, n.cfg.Cluster().Connected...))
 	if own := s.Roster.byKey(s.self); own != nil && own.Vote && !to.Vote {
 		m.Settings = n.cfg.Settings.Values()
 	}
@@ -206,7 +210,7 @@ func (n *Node) describe(m *message, to *Member) {
 // take applies what a member has told.
 func (n *Node) take(ctx context.Context, from Key, m *message) {
 	n.noteProgram(from, m)
-	if s := n.state.Load(); s.distrusts(from) {
+	if s := n.state.Load(); n.distrusts(ctx, s, from, m) {
 		_ = n.adopt(s.Roster.withAddressOf(from, m.Roster), false) // Status reports it
 		return
 	}

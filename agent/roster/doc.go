@@ -35,5 +35,5 @@
 //
 // A worker is a member that the leader does not give a vote. Promotion only removes that mark, and demotion takes the
 // steps of b above. So roles reach the store in no other way than joins and removals do, and its majorities always meet.
-// Other members accept no roster from a worker, only its address.
+// Voters accept no roster from a worker, only its address. Workers accept its recovery only if they have lost the voters too.
 package roster

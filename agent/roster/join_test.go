@@ -3,6 +3,7 @@ package roster
 import (
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"io"
 	"net"
@@ -27,6 +28,8 @@ type founder struct {
 	log      *testutil.Buffer
 	ahead    atomic.Int64 // its clock, and that of applicants
 	requests atomic.Int32 // that have passed the handshake
+
+	connected atomic.Value // Cluster.Connected
 }
 
 func listen(t *testing.T) net.Listener {
@@ -40,18 +43,25 @@ func listen(t *testing.T) net.Listener {
 
 func (f *founder) now() time.Time { return time.Now().Add(time.Duration(f.ahead.Load())) }
 
-func newFounder(t *testing.T) *founder {
+func newFounder(t *testing.T) *founder { return newNamedFounder(t, "a") }
+
+func newNamedFounder(t *testing.T, name string) *founder {
 	f, port, dir, settings := &founder{t: t, log: new(testutil.Buffer)}, listen(t), t.TempDir(), store.NewSettings()
-	id, err := Found("a", port.Addr().String())
+	id, err := Found(name, port.Addr().String())
 	if err := errors.Join(err, id.Save(dir)); err != nil {
 		t.Fatal(err)
 	}
 	f.Node = New(Config{
 		DataDir: dir, Logger: hclog.New(&hclog.LoggerOptions{Output: f.log, Level: hclog.Trace}), Now: f.now, Settings: settings,
-		Cluster: func() Cluster { return Cluster{Store: storeOf("a")} }, Moved: func() {}, Joined: func(string, string) {},
+		Cluster: func() Cluster {
+			connected, _ := f.connected.Load().([]string)
+			return Cluster{Store: storeOf("a"), Connected: connected}
+		},
+		Moved: func() {}, Joined: func(string, string) {},
+		Answer:  func(_ string, body json.RawMessage) (json.RawMessage, error) { return body, nil },
 		Signers: noSigners,
 	})
-	f.Configure(Options{Node: "a", Address: port.Addr().String(), JobSet: "jobs"})
+	f.Configure(Options{Node: name, Address: port.Addr().String(), JobSet: "jobs"})
 	var served sync.WaitGroup
 	served.Go(func() {
 		for {

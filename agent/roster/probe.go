@@ -12,25 +12,37 @@ import (
 // Identity returns the node's present identity, which must not be changed; nil if it has none.
 func (n *Node) Identity() *Identity { return n.state.Load().Identity }
 
-// RunningVoters returns the other members with a vote that answer now, and still count this node as a member. It needs
-// no running Node, and changes nothing on the others. id may be nil.
-func (id *Identity) RunningVoters(ctx context.Context, dial Dialer) []string {
+// HasOtherMembers reports whether the node is a member of a cluster with further nodes. id may be nil.
+func (id *Identity) HasOtherMembers() bool { return id.IsMember() && len(id.Roster.Members) > 1 }
+
+// Standing is what the other voters say about a member.
+type Standing struct {
+	Running []string // the voters that answer, and count the node as a member
+	Removed bool     // voters answer, and all of them have removed the node
+}
+
+// AskVoters asks the other members with a vote about this node. It needs no running Node, and changes nothing on the
+// others. id may be nil.
+func (id *Identity) AskVoters(ctx context.Context, dial Dialer) (standing Standing) {
 	if !id.IsMember() {
-		return nil
+		return standing
 	}
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
 	certificate := id.certificate()
-	names := make([]string, len(id.Roster.Members))
+	answers := make([]*message, len(id.Roster.Members))
 	lists.Parallel(id.Roster.Members, func(i int, m Member) {
-		if !m.Vote || m.Name == id.Name {
-			return
-		}
-		empty := &message{Body: json.RawMessage("{}")}
-		answer, err := dial.call(ctx, certificate, m.contact(), empty, time.Now)
-		if err == nil && !answer.Removed {
-			names[i] = m.Name
+		if m.Vote && m.Name != id.Name {
+			empty := &message{Body: json.RawMessage("{}")}
+			answers[i], _ = dial.call(ctx, certificate, m.contact(), empty, time.Now) // an error is no answer
 		}
 	})
-	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+	for i, answer := range answers {
+		if answer != nil && !answer.Removed {
+			standing.Running = append(standing.Running, id.Roster.Members[i].Name)
+		}
+	}
+	answered := slices.ContainsFunc(answers, func(answer *message) bool { return answer != nil })
+	standing.Removed = answered && len(standing.Running) == 0
+	return standing
 }

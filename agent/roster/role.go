@@ -94,10 +94,26 @@ func awaitRole(ctx context.Context, complete func() bool) {
 	retry.Until(ctx, complete)
 }
 
-// distrusts reports whether this node takes nothing from a member but its address. Workers take all from each other,
-// because one of them may have recovered the cluster.
-func (s *state) distrusts(key Key) bool {
-	return s.IsMember() && s.Roster.byKey(key).isWorker() && !s.IsWorker()
+// distrusts reports whether this node takes nothing from a member's message but the member's address. A worker
+// follows the recovery of another worker, but only if its own voters are lost too.
+func (n *Node) distrusts(ctx context.Context, s *state, from Key, m *message) bool {
+	if !s.IsMember() || !s.Roster.byKey(from).isWorker() {
+		return false
+	}
+	if !s.IsWorker() {
+		return true
+	}
+	recovered := m.Roster != nil && m.Roster.Epoch > s.Roster.Epoch
+	if !recovered && !m.Removed {
+		return false
+	}
+	if s.Roster.hasMajority(n.cfg.Cluster().Connected) {
+		return true
+	}
+	// Gossip has no connections just after a start. The sender waits for exchangeTimeout.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), exchangeTimeout/2)
+	defer cancel()
+	return s.Roster.hasMajority(s.AskVoters(ctx, n.cfg.Dial).Running)
 }
 
 // leavesToVoters reports whether this node is a worker that needs no exchange with another one, because voters tell both

@@ -1,7 +1,12 @@
 package roster
 
 import (
+	"context"
+	"errors"
+	"net"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -42,5 +47,89 @@ func TestVoterTakesOnlyTheAddressFromAWorker(t *testing.T) {
 	s := f.state.Load()
 	if !s.IsMember() || s.Roster.String() != "a at "+before.Address+", w at w:2 (worker)" {
 		t.Errorf("the members are %s", s.Roster)
+	}
+}
+
+// voterWithWorkers returns the members a, v and w of one cluster, in which only a has a vote.
+func voterWithWorkers(t *testing.T) (a, v, w *founder) {
+	a = newFounder(t)
+	v = newNamedFounder(t, "v")
+	w = newNamedFounder(t, "w")
+	r := a.Identity().Roster.clone()
+	r.Version++
+	for _, worker := range []*founder{v, w} {
+		own := worker.state.Load().own()
+		r.Members = append(r.Members, Member{Name: own.Name, Key: own.Key, Address: own.Address, Worker: true})
+	}
+	for _, f := range []*founder{a, v, w} {
+		f.mu.Lock()
+		err := f.replace(r.clone(), false)
+		f.mu.Unlock()
+		testutil.Must(t, err)
+	}
+	return a, v, w
+}
+
+// cutOff makes the node's connections to another one fail.
+func (f *founder) cutOff(from *founder) {
+	f.cfg.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		if address == from.state.Load().Address {
+			return nil, errors.New("no route")
+		}
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+}
+
+func TestRecoveryIsRefusedWhileASurvivorReachesTheVoters(t *testing.T) {
+	t.Parallel()
+	a, v, w := voterWithWorkers(t)
+	v.cutOff(a)
+	w.connected.Store([]string{"a"})
+	_, _, err := v.Recover(t.Context(), []string{"v", "w"})
+	if err == nil || !strings.Contains(err.Error(), "w still reaches a majority") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestWorkerFollowsARecoveryOnlyWithoutItsVoters(t *testing.T) {
+	for name, test := range map[string]struct {
+		survivors  []string
+		votersLost bool
+		want       string
+	}{
+		"voters answer":          {survivors: []string{"v", "w"}, want: "Avw"},
+		"voters answer, removed": {survivors: []string{"v"}, want: "Avw"},
+		"voters are lost":        {survivors: []string{"v", "w"}, votersLost: true, want: "Vw"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, v, w := voterWithWorkers(t)
+			if test.votersLost {
+				w.cutOff(a)
+			}
+			recovered := v.Identity().Roster.clone()
+			recovered.recover("v", test.survivors, time.Now())
+			testutil.Must(t, v.adopt(recovered, false))
+
+			testutil.Await(t, "v answers", func() bool { return w.exchange(t.Context(), *recovered.byName("v")) })
+			if got := w.members(); got != test.want || w.Identity().Removed {
+				t.Errorf("the members are %s, want %s; removed: %v", got, test.want, w.Identity().Removed)
+			}
+		})
+	}
+}
+
+func TestRepeatedReplacementKeepsTheRole(t *testing.T) {
+	for name, pause := range map[string]time.Duration{"open invitation": 0, "expired invitation": 2 * time.Hour} {
+		t.Run(name, func(t *testing.T) {
+			a, _, _ := voterWithWorkers(t)
+			for range 2 {
+				_, _, _, err := a.Invite(t.Context(), "w", Terms{TTL: time.Hour, Replace: true})
+				testutil.Must(t, err)
+				a.ahead.Add(int64(pause))
+			}
+			if open := a.Identity().Roster.Invitations; len(open) != 1 || !open[0].Worker {
+				t.Errorf("the invitations are %+v, want one for a worker", open)
+			}
+		})
 	}
 }

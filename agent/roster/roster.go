@@ -181,6 +181,11 @@ func (r *Roster) voters() (names []string) {
 	return names
 }
 
+// hasMajority reports whether some names include a majority of the voters.
+func (r *Roster) hasMajority(names []string) bool {
+	return register.Members{Nodes: r.voters()}.Majority(func(name string) bool { return slices.Contains(names, name) })
+}
+
 // open returns the invitations that have not expired.
 func (r *Roster) open(now time.Time) []Invitation {
 	return slices.DeleteFunc(slices.Clone(r.Invitations), func(i Invitation) bool { return !now.Before(i.Expires) })

@@ -42,6 +42,9 @@ type message struct {
 	KnowsWorkers bool `json:"knows_workers,omitempty"` // set from version 0.4 on
 	AsWorker     bool `json:"as_worker,omitempty"`     // see Options
 
+	// ReachesMajority says that gossip connects the sender with a majority of the voters. It is set from version 0.5 on.
+	ReachesMajority bool `json:"reaches_majority,omitempty"`
+
 	// Duplicate is the configured address of a sender that takes no part, because another process has its key.
 	Duplicate string `json:"duplicate,omitempty"`
 
