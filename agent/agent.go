@@ -52,6 +52,7 @@ type Agent struct {
 	down     cleanupStack
 	watch    *watch.Watcher
 	seen     watch.Stamps // the files of the newest load, each before it was read; replaced, never changed
+	leftover leftover     // for the configuration in effect
 
 	quiescing atomic.Bool // for probes
 	stopping  sync.Once
@@ -75,9 +76,13 @@ func New(opts Options) (*Agent, error) {
 	if previous != nil {
 		dataDir = previous.DataDir // only a restart changes it
 	}
-	if err := checkLeaving(context.Background(), opts, cfg, storedIdentity(dataDir)); err != nil {
+	left, err := leftoverAtStart(opts, cfg, dataDir)
+	if err != nil && previous == nil { // After a handover, a refusal would leave no agent.
 		return nil, err
 	}
+	diags = append(diags, left.diagnostics(cfg)...)
+	cfg = left.restrict(cfg, seen)
+
 	b, err := newBase(opts, cfg, dataDir)
 	if err != nil {
 		return nil, err
@@ -85,7 +90,7 @@ func New(opts Options) (*Agent, error) {
 	if previous == nil {
 		previous = leftBehind(b.log, dataDir)
 	}
-	a := &Agent{base: b, seen: seen, previous: previous, change: newChanMutex()}
+	a := &Agent{base: b, seen: seen, leftover: left, previous: previous, change: newChanMutex()}
 	if err := a.wire(cfg); err != nil {
 		defer a.logs.Close()
 		return nil, errors.Join(err, a.down.unwind(context.Background()))

@@ -69,8 +69,12 @@ func Check(opts Options) error {
 			return err
 		}
 	}
-	if err := checkLeaving(context.Background(), opts, cfg, storedIdentity(opts.DataDir)); err != nil {
+	left, err := leftoverAtStart(opts, cfg, opts.DataDir)
+	if err != nil {
 		return err
+	}
+	if left.stopsJobsOf(cfg) {
+		return left.diagnostics(cfg)
 	}
 	logs := logging.New(io.Discard, io.Discard, "")
 	target, err := logs.Open(logSettings(opts, cfg))

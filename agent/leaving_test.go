@@ -3,8 +3,12 @@ package agent
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -52,4 +56,98 @@ func TestMemberThatWasRemovedWhileDownLeaves(t *testing.T) {
 	_, err := agents[0].membership.roster.Remove(t.Context(), "b", false)
 	testutil.Must(t, err)
 	launch(t, agents[1].dropClusterSection())
+}
+
+const jobsOfEachPolicy = `limits: {db: 1}
+jobs:
+  - {name: leader, schedule: manual, command: 'true'}
+  - {name: prefer, schedule: manual, command: 'true', clusterPolicy: PreferLeader}
+  - {name: limited, schedule: manual, command: 'true', clusterPolicy: EveryNode, uses: [db]}
+  - {name: every, schedule: manual, command: 'true', clusterPolicy: EveryNode}
+  - {name: local, schedule: manual, command: 'true', clusterPolicy: Local}
+`
+
+// The enabled ones of jobsOfEachPolicy.
+const (
+	enabledAlone = "leader prefer limited every local"
+	enabledHeld  = "every local"
+)
+
+// wantEnabled makes the periodic check, and compares the names of the enabled jobs.
+func (a *testAgent) wantEnabled(want string) {
+	a.t.Helper()
+	a.reloadIfChanged(a.t.Context(), true)
+	var names []string
+	for _, j := range a.config.Load().Jobs {
+		if j.Enabled {
+			names = append(names, j.Name)
+		}
+	}
+	if got := strings.Join(names, " "); got != want {
+		a.t.Fatalf("enabled are %q, want %q", got, want)
+	}
+}
+
+// leaveStoppedCluster returns a voter that is down, and a member that has since lost its cluster section.
+func leaveStoppedCluster(t *testing.T) (voter, member *testAgent, next Options) {
+	t.Helper()
+	agents := startVoterAndWaiter(t, "")
+	voter = agents[0]
+	member = agents[1]
+	testutil.Must(t, voter.Stop(t.Context()))
+	next = member.dropClusterSection()
+	member.write("policies.yaml", jobsOfEachPolicy)
+	testutil.Must(t, member.Reload(t.Context()))
+	member.wantEnabled(enabledAlone)
+	return voter, member, next
+}
+
+func TestStartWithLeftoverMemberListHoldsTheJobsOfTheCluster(t *testing.T) {
+	t.Parallel()
+	for name, release := range map[string]func(t *testing.T, voter, member *testAgent){
+		"file is deleted": func(t *testing.T, _, member *testAgent) {
+			testutil.Must(t, os.Remove(filepath.Join(member.DataDir(), roster.FileName)))
+		},
+		"member is removed": func(t *testing.T, voter, _ *testAgent) {
+			_, err := voter.membership.roster.Remove(t.Context(), "b", false)
+			testutil.Must(t, err)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			voter, member, _ := leaveStoppedCluster(t)
+			member.startAgain()
+			member.wantEnabled(enabledHeld)
+
+			voter.startAgain()
+			testutil.Must(t, member.Reload(t.Context()))
+			member.wantEnabled(enabledHeld)
+			if warnings := member.loaded.Load().Problems.Warnings(); !strings.Contains(warnings.Error(), "cluster remove b") {
+				t.Errorf("no warning names the ways out: %v", warnings)
+			}
+
+			release(t, voter, member)
+			member.wantEnabled(enabledAlone)
+			testutil.Must(t, voter.Stop(t.Context()))
+			member.startAgain()
+			member.wantEnabled(enabledAlone)
+		})
+	}
+}
+
+func TestSingleAgentHoldsTheJobsWhenItsClusterReturns(t *testing.T) {
+	t.Parallel()
+	voter, member, _ := leaveStoppedCluster(t)
+	voter.startAgain()
+	member.wantEnabled(enabledHeld)
+}
+
+func TestChecksBeforeAnUpgradeNameALeftoverMemberList(t *testing.T) {
+	t.Parallel()
+	_, _, next := leaveStoppedCluster(t)
+	if err := Check(next); err == nil || !strings.Contains(err.Error(), roster.FileName) {
+		t.Errorf("upgrade in place: %v", err)
+	}
+	if _, diags := Validate(next); !strings.Contains(diags.Warnings().Error(), roster.FileName) {
+		t.Errorf("validate: %v", diags)
+	}
 }

@@ -96,16 +96,23 @@ func (a *Agent) fileMatters(path string) bool {
 }
 
 // reloadIfChanged reloads if a file has changed since it was read. The periodic check also retries a
-// failed reload, whose cause may be outside the files, and enables jobs whose account exists again.
+// failed reload, whose cause may be outside the files, enables jobs whose account exists again, and asks the voters
+// of a former cluster.
 func (a *Agent) reloadIfChanged(ctx context.Context, periodic bool) {
 	a.change.Lock()
-	seen, cfg, failed := a.seen, a.config.Load(), a.loaded.Load().Failure != nil
+	seen := a.seen
+	left := a.leftover
+	cfg := a.config.Load()
+	failed := a.loaded.Load().Failure != nil
 	a.change.Unlock()
+
 	trigger := TriggerFile
+	due := seen.Changed()
 	if periodic {
 		trigger = TriggerCheck
+		due = due || failed || config.AccountsReturned(cfg) || left.review(ctx, a.opts) != left
 	}
-	if seen.Changed() || periodic && (failed || config.AccountsReturned(cfg)) {
+	if due {
 		_ = a.reloadFor(ctx, trigger) // it logs its errors
 	}
 }
@@ -129,9 +136,12 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 			Message: "the data directory cannot change while the agent runs: a restart is required"})
 	}
 	old := a.config.Load()
-	if err := a.activate(ctx, cfg); err != nil {
+	left := a.leftoverAtReload(ctx, cfg)
+	if err := a.activate(ctx, left.restrict(cfg, a.seen)); err != nil {
 		return diags, err
 	}
+	a.leftover = left
+	diags = append(diags, left.diagnostics(cfg)...)
 	logWarnings(a.log, diags)
 	a.log.Info("configuration loaded", "jobs", len(cfg.Jobs), "job-set-id", cfg.JobSetID,
 		"job-set-changed", old.JobSetID != cfg.JobSetID)
@@ -171,7 +181,7 @@ func (a *Agent) activate(ctx context.Context, cfg *config.Config) error {
 	case node != a.node() && old.Cluster != nil && cfg.Cluster != nil:
 		return fmt.Errorf("cluster.nodeName: the name cannot change from %q to %q while the agent is in a cluster: a restart is required", a.node(), node)
 	}
-	if err := checkLeaving(ctx, a.opts, cfg, a.membership.roster.Identity()); err != nil {
+	if _, err := checkLeaving(ctx, a.opts, cfg, a.membership.roster.Identity()); err != nil {
 		return err
 	}
 	web, err := httpapi.NewSettings(cfg.Web, node)

@@ -78,7 +78,7 @@ func (c *command) validateHost(s *source, listen bool) (validation, error) {
 	if err := s.resolve(c); err != nil {
 		return validation{}, err
 	}
-	cfg, diags := agent.Load(s.Options)
+	cfg, diags := agent.Validate(s.Options)
 	if listen && cfg != nil {
 		for _, err := range httpapi.CheckListen(cfg.Web) {
 			diags = append(diags, config.Diagnostic{Severity: config.Error, Key: "web", Message: err.Error()})
