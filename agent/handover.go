@@ -15,9 +15,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/agent/httpapi"
-	"github.com/yacron2/yacron2/agent/logging"
-	"github.com/yacron2/yacron2/gossip/states"
 	"github.com/yacron2/yacron2/internal/pki"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -45,45 +42,6 @@ type handover struct {
 	DataDir   string              `json:"data_dir,omitempty"`
 	Scheduler *scheduler.Handover `json:"scheduler"`
 	History   *history.Dump       `json:"history,omitempty"` // nil with a data directory
-}
-
-// Check returns why an agent with these options could not take over from a running one, or nil. opts.DataDir is the
-// directory that the running one uses: only a restart changes it.
-func Check(opts Options) error {
-	cfg, diags := Load(opts)
-	if diags.HasErrors() {
-		return diags.Errors()
-	}
-	node, err := configuredName(opts, cfg)
-	if err != nil {
-		return err
-	}
-	if _, err := httpapi.NewSettings(cfg.Web, node); err != nil {
-		return fmt.Errorf("web: %w", err)
-	}
-	switch dir, c := opts.DataDir, cfg.Cluster; {
-	case dir == "" && cfg.Apply != nil:
-		return errApplyNeedsDataDir
-	case dir != "" && c != nil && c.Gossip != nil && c.ElectLeader:
-		if err := states.Check(dir, node); err != nil {
-			return err
-		}
-	}
-	left, err := leftoverAtStart(opts, cfg, opts.DataDir)
-	if err != nil {
-		return err
-	}
-	if left.stopsJobsOf(cfg) {
-		return left.diagnostics(cfg)
-	}
-	logs := logging.New(io.Discard, io.Discard, "")
-	target, err := logs.Open(logSettings(opts, cfg))
-	if err != nil {
-		return err
-	}
-	logs.Use(target)
-	logs.Close()
-	return nil
 }
 
 // CheckCluster reloads the configuration if it has changed, and returns why its cluster section was refused, or nil.

@@ -12,6 +12,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler/output"
 )
 
+// historyFile is the name of the recent history in the data directory.
+const historyFile = "history.db"
+
 // storage is what the agent keeps about its runs, in the data directory or in memory.
 type storage struct {
 	history   *history.DB
@@ -57,7 +60,7 @@ func openHistory(b *base, previous *handover) (*history.DB, error) {
 	if err := safefile.PrivateDir(b.dataInUse); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
-	file := history.DefaultFileConfig(filepath.Join(b.dataInUse, "history.db"))
+	file := history.DefaultFileConfig(filepath.Join(b.dataInUse, historyFile))
 	file.Logger = b.logger("history")
 	file.Node = b.node()
 	file.HandedOver = previous.runIDs()

@@ -1,14 +1,122 @@
 package agent
 
-import "github.com/yacron2/yacron2/agent/config"
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/logging"
+	"github.com/yacron2/yacron2/gossip/states"
+	"github.com/yacron2/yacron2/internal/safefile"
+)
 
 // Validate is Load, and also warns of what a start on this machine would refuse. It changes nothing, and contacts no
 // other node.
 func Validate(opts Options) (*config.Config, config.Diagnostics) {
-	cfg, diags := Load(opts)
+	s := sources(opts)
+	s.CheckPaths = true
+	cfg, diags := config.Load(s)
 	if cfg == nil {
 		return nil, diags
 	}
-	left, _ := findLeftover(cfg, opts.dataDir(cfg))
+	dataDir := opts.dataDir(cfg)
+	if c := cfg.Cluster; c != nil {
+		// Another node's states do not count: the agent may get its name from the command line.
+		if err := checkStates(cfg, dataDir, c.NodeName); errors.Is(err, states.ErrDamaged) {
+			diags = append(diags, config.Diagnostic{Severity: config.Warning, Key: "dataDir", Message: "the agent does not start: " + err.Error()})
+		}
+	}
+	left, _ := findLeftover(cfg, dataDir)
 	return cfg, append(diags, left.diagnostics(cfg)...)
+}
+
+// Check returns why an agent with these options could not take over from a running one, or nil. opts.DataDir is the
+// directory that the running one uses: only a restart changes it. Each refusal of New needs its counterpart here,
+// because the running agent is gone when New is called.
+func Check(opts Options) error {
+	cfg, diags := Load(opts)
+	if diags.HasErrors() {
+		return diags.Errors()
+	}
+	node, err := configuredName(opts, cfg)
+	if err != nil {
+		return err
+	}
+	if err := checkWeb(cfg.Web, node); err != nil {
+		return fmt.Errorf("web: %w", err)
+	}
+	if err := checkDataDir(cfg, opts.DataDir, node); err != nil {
+		return err
+	}
+	left, err := leftoverAtStart(opts, cfg, opts.DataDir)
+	if err != nil {
+		return err
+	}
+	if left.stopsJobsOf(cfg) {
+		return left.diagnostics(cfg)
+	}
+	return checkLog(logSettings(opts, cfg))
+}
+
+// checkWeb checks the web section, except for its addresses, which the running agent has bound.
+func checkWeb(web *config.Web, node string) error {
+	if _, err := httpapi.NewSettings(web, node); err != nil {
+		return err
+	}
+	return web.CheckSocketDirs()
+}
+
+// checkDataDir checks a data directory, which may be "", without the locks that the running agent has.
+func checkDataDir(cfg *config.Config, dir, node string) error {
+	if dir == "" && cfg.Apply != nil {
+		return errApplyNeedsDataDir
+	}
+	if dir == "" {
+		return nil
+	}
+	if err := safefile.PrivateDir(dir); err != nil {
+		return fmt.Errorf("data directory: %w", err)
+	}
+	if err := checkWritable(filepath.Join(dir, historyFile)); err != nil {
+		return fmt.Errorf("history file: %w", err)
+	}
+	return checkStates(cfg, dir, node)
+}
+
+// checkWritable returns why a file that exists cannot be read and written.
+func checkWritable(path string) error {
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return f.Close()
+}
+
+// checkStates checks the node's part of the gossip store, if it needs one.
+func checkStates(cfg *config.Config, dataDir, node string) error {
+	c := cfg.Cluster
+	electsByGossip := c != nil && c.Gossip != nil && c.ElectLeader
+	if dataDir == "" || !electsByGossip {
+		return nil
+	}
+	return states.Check(dataDir, node)
+}
+
+func checkLog(settings config.Logging) error {
+	logs := logging.New(io.Discard, io.Discard, "")
+	target, err := logs.Open(settings)
+	if err != nil {
+		return err
+	}
+	logs.Use(target)
+	logs.Close()
+	return nil
 }

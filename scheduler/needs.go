@@ -70,7 +70,7 @@ func (f *lackFinder) lackOf(j *Job) string {
 func (f *lackFinder) checkFile(j *Job, path string) error {
 	file := neededFile{path, j.RunAs}
 	if _, checked := f.files[file]; !checked && path != "" {
-		_, f.files[file] = j.readVariable(path)
+		_, f.files[file] = j.ReadVariable(path)
 	}
 	return f.files[file]
 }

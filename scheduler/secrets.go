@@ -57,7 +57,7 @@ func (j *Job) readFileVariables(spec *run.Spec) {
 		if v.FromFile == "" {
 			continue
 		}
-		value, err := j.readVariable(v.FromFile)
+		value, err := j.ReadVariable(v.FromFile)
 		if err != nil {
 			spec.Refusal = "variable " + v.Key + ": " + err.Error()
 			return
@@ -73,9 +73,9 @@ func (j *Job) readFileVariables(spec *run.Spec) {
 	}
 }
 
-// readVariable returns the value in a file. A job of another account must not get one of root's files by
+// ReadVariable returns the value in a file. A job of another account must not get one of root's files by
 // replacing its own with a link.
-func (j *Job) readVariable(path string) (string, error) {
+func (j *Job) ReadVariable(path string) (string, error) {
 	open := os.Open
 	unprivileged := j.RunAs != nil && j.RunAs.UID != nil && *j.RunAs.UID != 0
 	if unprivileged {

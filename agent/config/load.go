@@ -46,6 +46,10 @@ type Sources struct {
 	// Explain fills Config.Explanation, at the price of memory.
 	Explain bool
 
+	// CheckPaths warns of existing paths that a start of the agent or of a job would refuse. A reload does without it,
+	// because the mount of one job may hang.
+	CheckPaths bool
+
 	// CheckTemplate compiles a report's template, so that a syntax error is found at
 	// load; nil leaves templates unchecked.
 	CheckTemplate func(text string) error
@@ -199,6 +203,9 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.Files = slices.Sorted(maps.Keys(l.disk.watched))
 	if l.errors > 0 {
 		return nil
+	}
+	if l.sources.CheckPaths {
+		l.checkPaths(all, jobs)
 	}
 	cfg.JobSetID = jobSetID(cfg.Jobs)
 	cfg.AppliedID = cfg.appliedID()

@@ -11,8 +11,8 @@ import (
 	"github.com/yacron2/yacron2/internal/readfile"
 )
 
-// This file checks the paths that the agent writes to. Problems are warnings, because the configuration may be
-// meant for another machine.
+// This file checks the paths that the agent writes to. The configuration may be meant for another machine, so an
+// unusable path is only a warning, and a missing one only a note.
 
 // checkDataDir warns if the agent needs a data directory and cannot have it. top has the top-level keys.
 func (l *loader) checkDataDir(top *node) {
@@ -36,7 +36,7 @@ func (l *loader) checkLogFile(section *node) {
 	}
 	at := cmp.Or(section.get("file"), section).pos
 	if _, err := l.disk.stat(filepath.Dir(path)); errors.Is(err, fs.ErrNotExist) {
-		l.warn(at, "logging.file", "the directory of the log file does not exist, so the agent does not start", "mkdir -p "+filepath.Dir(path))
+		l.note(at, "logging.file", "the directory of the log file does not exist, so the agent does not start on this machine", "mkdir -p "+filepath.Dir(path))
 	}
 	if info, err := l.disk.stat(path); err == nil && info.IsDir() {
 		l.warn(at, "logging.file", "the log file is a directory, so the agent does not start", "add the name of a file")

@@ -36,7 +36,10 @@ func (r *clusterReader) kubernetes(b *node) {
 		r.fail(n.pos, "cluster.kubernetes.apiServer", spell(n, "apiServer")+" "+quoteURL(n.text)+" must begin with https://", "")
 	}
 	r.leaseTimes(k, b)
-	r.disk.warnIfMissing(b.get("kubeconfig"), "cluster.kubernetes.kubeconfig", k.Kubeconfig)
+	if _, err := r.disk.stat(k.Kubeconfig); k.Kubeconfig != "" && err != nil {
+		r.note(b.get("kubeconfig").pos, "cluster.kubernetes.kubeconfig", "the file "+quote(k.Kubeconfig)+" cannot be read now: "+reason(err),
+			"the agent's machine needs it; a relative path begins at the agent's working directory")
+	}
 	r.disk.warnIfWritable(k.Kubeconfig)
 	if n := b.get("clientLibrary"); n != nil {
 		effect := " has no effect: there is one client"

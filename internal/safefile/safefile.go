@@ -104,9 +104,17 @@ func MkdirAll(dir string, mode fs.FileMode) error {
 	return os.MkdirAll(dir, mode)
 }
 
-// PrivateDir creates a directory for this account alone. If it exists, each of its entries must pass Check.
+// PrivateDir creates a directory for this account alone. If it exists, it must pass CheckDir.
 func PrivateDir(dir string) error {
 	if err := MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return CheckDir(dir)
+}
+
+// CheckDir is Check for an existing directory and each of its entries.
+func CheckDir(dir string) error {
+	if err := cmp.Or(Check(dir), Check(filepath.Clean(dir))); err != nil {
 		return err
 	}
 	entries, err := os.ReadDir(dir)

@@ -1,0 +1,124 @@
+package config
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"syscall"
+
+	"github.com/yacron2/yacron2/internal/safefile"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// pathChecker warns of paths that exist, and that a start of the agent or of a job would refuse; see
+// Sources.CheckPaths.
+type pathChecker struct {
+	*loader
+	variables memo[variableFile, string]
+}
+
+// variableFile is the file of a variable, with the account that decides which links are followed.
+type variableFile struct {
+	path string
+	as   *scheduler.RunAs
+}
+
+// checkPaths checks the paths of a configuration without errors. top has the top-level keys.
+func (l *loader) checkPaths(top *node, jobs []rawJob) {
+	c := pathChecker{loader: l}
+	c.checkAgent(top)
+	for _, r := range jobs {
+		if r.job.Enabled && !r.job.Excluded && !r.job.Approval {
+			c.checkJob(r.job, merged(r.defaults, r.own, jobKeys))
+		}
+	}
+}
+
+// refused warns of an error, which may be nil. A missing or inaccessible path does not count, because the
+// configuration may be meant for another machine or account.
+func (c *pathChecker) refused(n *node, key, effect string, err error) {
+	if n == nil || err == nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return
+	}
+	c.warn(n.pos, key, effect+": "+err.Error(), "")
+}
+
+func (c *pathChecker) checkAgent(top *node) {
+	const noStart = "the agent does not start"
+	if dir := c.cfg.DataDir; dir != "" {
+		if err := safefile.CheckDir(dir); !errors.Is(err, syscall.ENOTDIR) { // checkDataDir has that one
+			c.refused(top.get("dataDir"), "dataDir", noStart, err)
+		}
+	}
+	if path := c.cfg.Logging.File; path != "" {
+		section := top.get("logging")
+		_, err := os.Stat(path)
+		c.refused(cmp.Or(section.get("file"), section), "logging.file", noStart, cmp.Or(safefile.Check(path), err))
+	}
+	c.refused(top.get("web").get("listen"), "web.listen", "the API cannot listen", c.cfg.Web.CheckSocketDirs())
+}
+
+// CheckSocketDirs returns why the API would refuse the directory of a socket, or nil. w may be nil.
+func (w *Web) CheckSocketDirs() error {
+	if w == nil {
+		return nil
+	}
+	for _, l := range w.Listen {
+		if l.Scheme != "unix" {
+			continue
+		}
+		if err := safefile.Check(filepath.Dir(l.Address)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkJob checks one job. keys are its own and its defaults.
+func (c *pathChecker) checkJob(j *scheduler.Job, keys *node) {
+	c.inJob = j.Name
+	defer func() { c.inJob = "" }()
+	const noStart = "the job cannot start"
+
+	for _, v := range j.Environment {
+		if v.FromFile == "" {
+			continue
+		}
+		_, err := c.variables.get(variableFile{v.FromFile, j.RunAs}, func(f variableFile) (string, error) { return j.ReadVariable(f.path) })
+		c.refused(keys.get("environment"), "environment", noStart+" without the variable "+quote(v.Key), err)
+	}
+	if j.Crontab == nil { // like cron, the agent starts an entry without its home directory
+		c.refused(keys.get("workingDirectory"), "workingDirectory", noStart, c.checkDirectory(j.WorkingDirectory))
+	}
+	if len(j.Command.Argv) > 0 {
+		c.refused(keys.get("command"), "command", noStart, c.checkProgram(j.Command.Argv[0]))
+	} else {
+		c.refused(keys.get("shell"), "shell", noStart, c.checkProgram(j.Shell))
+	}
+}
+
+func (c *pathChecker) checkDirectory(path string) error {
+	info, err := c.disk.stat(path)
+	if err == nil && !info.IsDir() {
+		return errors.New(quote(path) + " is not a directory")
+	}
+	return err
+}
+
+// checkProgram skips a relative name, whose meaning depends on the agent's environment.
+func (c *pathChecker) checkProgram(path string) error {
+	if !filepath.IsAbs(path) || runtime.GOOS == "windows" {
+		return nil
+	}
+	info, err := c.disk.stat(path)
+	if err != nil {
+		return err
+	}
+	if info.IsDir() || info.Mode()&0o111 == 0 {
+		return errors.New(quote(path) + " is not an executable file")
+	}
+	return nil
+}
