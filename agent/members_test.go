@@ -109,3 +109,21 @@ func startVoterAndWaiter(t *testing.T, jobs string) []*testAgent {
 	})
 	return agents
 }
+
+func TestMetricsCountVotersAndWorkersApart(t *testing.T) {
+	t.Parallel()
+	agents := startVoterAndWaiter(t, "")
+	exports := func(a *testAgent, series string) bool {
+		_, page := a.request("GET", "/metrics", nil)
+		return strings.Contains(page, "\nyacron2_cluster_"+series)
+	}
+	testutil.Await(t, "the voter counts a worker", func() bool {
+		return exports(agents[0], `workers{status="agreed"} 1`) && exports(agents[0], "is_worker 0")
+	})
+	testutil.Await(t, "the worker counts a voter", func() bool {
+		return exports(agents[1], `peers{status="agreed"} 1`) && exports(agents[1], "is_worker 1")
+	})
+	if exports(agents[0], "peers") {
+		t.Error("the only voter counts other voters")
+	}
+}

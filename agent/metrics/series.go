@@ -110,25 +110,39 @@ func (m *Metrics) addCluster(p exposition.Page) {
 	if leader := v.Leader(); single && leader != "" {
 		p.Gauge("yacron2_cluster_leader_info", "The leader as this node sees it.", 1, "leader", leader)
 	}
+	p.Gauge("yacron2_cluster_is_worker", "Whether this node has no vote.", boolValue(v.Worker()))
 	p.Gauge("yacron2_cluster_impaired", "Whether this node cannot store the states of the jobs on its disk.", boolValue(v.State().Impaired))
 	p.Gauge("yacron2_cluster_drained", "Whether this node is drained.", boolValue(v.Drained(v.NodeName())))
 	const conflict = "Whether nodes have conflicting settings."
 	p.Gauge("yacron2_cluster_conflict", conflict, boolValue(len(v.Conflicts().Names) > 0), "kind", "nodename")
 	p.Gauge("yacron2_cluster_conflict", conflict, boolValue(len(v.Conflicts().Sizes) > 0), "kind", "size")
 	p.Gauge("yacron2_cluster_conflict", conflict, boolValue(len(v.Conflicts().Policies) > 0), "kind", "policy")
-	if v.Lease() != nil || len(v.Peers()) == 0 {
-		return
+	if v.Lease() == nil && len(v.Peers()) > 0 {
+		addPeers(p, v)
 	}
-	count := make(map[election.Status]int)
+}
+
+// addPeers adds the other nodes of a gossip cluster. Voters have their own series, because alerts compare it with
+// the quorum. The only voter of a cluster lacks that series, with or without workers.
+func addPeers(p exposition.Page, v *election.View) {
+	voters := make(map[election.Status]int)
+	workers := make(map[election.Status]int)
 	for _, peer := range v.Peers() {
-		count[peer.Status]++
+		if peer.Worker {
+			workers[peer.Status]++
+		} else {
+			voters[peer.Status]++
+		}
 		if peer.Skew != nil {
 			p.Gauge("yacron2_cluster_peer_clock_skew_seconds", "Clock offset of a peer; positive if it is ahead of this node.",
 				peer.Skew.Ahead.Round(time.Microsecond).Seconds(), "host", peer.Host)
 		}
 	}
 	for _, status := range election.Statuses() {
-		p.Gauge("yacron2_cluster_peers", "Peers by their status.", float64(count[status]), "status", string(status))
+		if len(voters) > 0 {
+			p.Gauge("yacron2_cluster_peers", "Peers with a vote, by their status.", float64(voters[status]), "status", string(status))
+		}
+		p.Gauge("yacron2_cluster_workers", "Peers without a vote, by their status.", float64(workers[status]), "status", string(status))
 	}
 }
 

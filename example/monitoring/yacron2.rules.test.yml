@@ -288,6 +288,57 @@ tests:
               summary: The nodes of yacron2 have 2 different sets of jobs.
               description: Nodes that differ from the majority run no Leader jobs. Finish the rollout.
 
+  - name: a worker with jobs of its own that reaches one voter, and then workers that are away or drifted
+    interval: 1m
+    input_series:
+      - {series: 'yacron2_cluster_is_worker{job="y", instance="a"}', values: "0x45"}
+      - {series: 'yacron2_job_set_info{job="y", instance="a", job_set_id="v1:aa"}', values: "1x45"}
+      - {series: 'yacron2_cluster_workers{job="y", instance="a", status="unreachable"}', values: "0x20 1x25"}
+      - {series: 'yacron2_cluster_workers{job="y", instance="a", status="drifted"}', values: "0x20 2x25"}
+      - {series: 'yacron2_cluster_is_worker{job="y", instance="w"}', values: "1x45"}
+      - {series: 'yacron2_job_set_info{job="y", instance="w", job_set_id="v1:bb"}', values: "1x45"}
+      - {series: 'yacron2_cluster_workers{job="y", instance="w", status="unreachable"}', values: "3x45"}
+      - {series: 'yacron2_cluster_peers{job="y", instance="w", status="agreed"}', values: "1x45"}
+      - {series: 'yacron2_cluster_quorum{job="y", instance="w"}', values: "2x45"}
+      - {series: 'yacron2_cluster_leader_transitions_total{job="y", instance="w"}', values: "0x45"}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: Yacron2JobSetsDiffer, exp_alerts: []}
+      - {eval_time: 20m, alertname: Yacron2NoSpareNode, exp_alerts: []}
+      - {eval_time: 25m, alertname: Yacron2WorkerAway, exp_alerts: []}
+      - {eval_time: 25m, alertname: Yacron2WorkerDrifted, exp_alerts: []}
+      - eval_time: 40m
+        alertname: Yacron2WorkerAway
+        exp_alerts:
+          - exp_labels: {severity: warning, job: "y", status: unreachable}
+            exp_annotations:
+              summary: A voter of y does not reach 1 of the workers.
+              description: Jobs that need those hosts may not run. `yacron2 members` shows which they are.
+      - eval_time: 40m
+        alertname: Yacron2WorkerDrifted
+        exp_alerts:
+          - exp_labels: {severity: warning, job: "y"}
+            exp_annotations:
+              summary: The shared jobs differ on 2 of the workers of y.
+              description: They run no Leader or PreferLeader jobs. `yacron2 members` shows the differences.
+
+  - name: a Local job fails on one host, and has recovered on another
+    interval: 1m
+    input_series:
+      - {series: 'yacron2_job_info{instance="a", job_name="rotate", cluster_policy="Local"}', values: "1x70"}
+      - {series: 'yacron2_job_last_failure_timestamp_seconds{instance="a", job_name="rotate"}', values: "100x70"}
+      - {series: 'yacron2_job_last_success_timestamp_seconds{instance="a", job_name="rotate"}', values: "300x70"}
+      - {series: 'yacron2_job_info{instance="w", job_name="rotate", cluster_policy="Local"}', values: "1x70"}
+      - {series: 'yacron2_job_last_failure_timestamp_seconds{instance="w", job_name="rotate"}', values: "200x70"}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: Yacron2LocalJobFailing, exp_alerts: []}
+      - eval_time: 65m
+        alertname: Yacron2LocalJobFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: w, job_name: rotate}
+            exp_annotations:
+              summary: rotate has not succeeded on w since it failed.
+              description: It belongs to that host, and has not succeeded for at least an hour.
+
   - name: a clock is behind
     interval: 1m
     input_series:

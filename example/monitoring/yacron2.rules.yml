@@ -79,6 +79,7 @@ groups:
         expr: >-
           yacron2_cluster_peers{status="agreed"} + 1 == ignoring (status) yacron2_cluster_quorum
           and on (job, instance) yacron2_cluster_leader_transitions_total
+          unless on (job, instance) yacron2_cluster_is_worker == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -136,8 +137,31 @@ groups:
           summary: "{{ $labels.instance }} does not reach {{ $value }} of its peers."
           description: The cluster tolerates fewer further failures.
 
+      - alert: Yacron2WorkerAway
+        expr: >-
+          max by (job, cluster, status) (yacron2_cluster_workers{status=~"unreachable|unknown|untrusted"}
+          unless on (job, instance) yacron2_cluster_is_worker == 1) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: A voter of {{ $labels.job }} does not reach {{ $value }} of the workers.
+          description: Jobs that need those hosts may not run. `yacron2 members` shows which they are.
+
+      - alert: Yacron2WorkerDrifted
+        expr: >-
+          max by (job, cluster) (yacron2_cluster_workers{status="drifted"}
+          unless on (job, instance) yacron2_cluster_is_worker == 1) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The shared jobs differ on {{ $value }} of the workers of {{ $labels.job }}.
+          description: They run no Leader or PreferLeader jobs. `yacron2 members` shows the differences.
+
+      # A healthy worker can have another job-set ID than the voters.
       - alert: Yacron2JobSetsDiffer
-        expr: count by (job, cluster) (count by (job, cluster, job_set_id) (yacron2_job_set_info)) > 1
+        expr: >-
+          count by (job, cluster) (count by (job, cluster, job_set_id) (
+          yacron2_job_set_info unless on (job, instance) yacron2_cluster_is_worker == 1)) > 1
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -171,6 +195,19 @@ groups:
         annotations:
           summary: "{{ $labels.job_name }} has not succeeded since it failed."
           description: It has not succeeded on any node for at least an hour.
+
+      # Hosts often have Local jobs or crontab entries with the same name. A success on one hides a failure on another
+      # from Yacron2JobFailing.
+      - alert: Yacron2LocalJobFailing
+        expr: >-
+          yacron2_job_last_failure_timestamp_seconds
+          and on (job, instance, job_name) yacron2_job_info{cluster_policy="Local"}
+          unless yacron2_job_last_success_timestamp_seconds > yacron2_job_last_failure_timestamp_seconds
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job_name }} has not succeeded on {{ $labels.instance }} since it failed."
+          description: It belongs to that host, and has not succeeded for at least an hour.
 
       - alert: Yacron2JobLate
         expr: max by (job, cluster, job_name, check) (yacron2_job_late) == 1

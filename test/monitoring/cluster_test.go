@@ -17,6 +17,7 @@ func jobs(testcluster.Journal) []testcluster.Job {
 	return []testcluster.Job{
 		{Name: "good", Policy: "Leader", Command: "true"},
 		{Name: "bad", Policy: "EveryNode", Command: "exit 3", More: "startingDeadline: 1"},
+		{Name: "own", Policy: "Local", Schedule: "manual", Command: "true"},
 		{Name: "never", Schedule: "0 0 1 1 * 2099", Command: "true", More: "sla: {lateAfterSeconds: 60}"},
 	}
 }

@@ -196,6 +196,16 @@ func (p *prometheus) seesFailures(n int, since time.Time) {
 	})
 }
 
+// instance returns the sorted values of that label for some nodes.
+func instance(nodes ...*testcluster.Node) []string {
+	var list []string
+	for _, n := range nodes {
+		list = append(list, strings.TrimPrefix(n.API(), "http://"))
+	}
+	slices.Sort(list)
+	return list
+}
+
 // TestPrometheus scrapes three agents in three states: healthy with a failing job, without a majority, and
 // misconfigured as three separate clusters.
 func TestPrometheus(t *testing.T) {
@@ -207,14 +217,6 @@ func TestPrometheus(t *testing.T) {
 	c.Start()
 	c.AwaitAgreement("yacron-a")
 	p := startPrometheus(t, c.Nodes)
-	instance := func(nodes ...*testcluster.Node) []string {
-		var list []string
-		for _, n := range nodes {
-			list = append(list, strings.TrimPrefix(n.API(), "http://"))
-		}
-		slices.Sort(list)
-		return list
-	}
 	// These always fire, because one job fails.
 	always := func(more map[string][]string) map[string][]string {
 		all := map[string][]string{"Yacron2JobFailed": {"bad"}, "Yacron2JobFailing": {"bad"}}

@@ -1,0 +1,59 @@
+package monitoring
+
+import (
+	"testing"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// Prometheus evaluates all rules for three voters and a worker. In each state, exactly the listed alerts fire.
+func TestPrometheusWithAWorker(t *testing.T) {
+	testutil.Long(t, "it waits about two minutes for alerts")
+	t.Parallel()
+	program(t, "prometheus")
+	shared := testcluster.Job{Name: "shared", Schedule: "manual", Command: "true"}
+	own := testcluster.Job{Name: "own", Policy: "Local", Schedule: "manual", Command: "true"}
+	cluster := testcluster.New(t, testcluster.Options{
+		Names: []string{"a", "b", "c", "w"}, Joined: true,
+		Jobs: func(testcluster.Journal) []testcluster.Job { return []testcluster.Job{shared} },
+	})
+	a := cluster.Nodes[0]
+	b := cluster.Nodes[1]
+	c := cluster.Nodes[2]
+	w := cluster.Nodes[3]
+	testcluster.Form(a, b, c)
+	w.WriteJobs(own)
+	w.Join(a.Invite(w, "-worker"))
+	w.Start()
+	p := startPrometheus(t, cluster.Nodes)
+	p.settle("a worker with only its own jobs", nil)
+
+	w.WriteJobs(testcluster.Job{Name: "other", Schedule: "manual", Command: "true"})
+	p.settle("a worker with other shared jobs", map[string][]string{"Yacron2WorkerDrifted": {""}})
+
+	w.Kill()
+	p.settle("the worker is down", map[string][]string{"Yacron2WorkerAway": {""}, "Yacron2AgentDown": instance(w)})
+
+	w.WriteJobs(shared)
+	w.Start()
+	c.Kill()
+	p.settle("a voter is down", map[string][]string{
+		"Yacron2NoSpareNode": instance(a, b), "Yacron2PeerAway": instance(a, b, w), "Yacron2AgentDown": instance(c),
+	})
+
+	b.Kill()
+	p.settle("no majority", map[string][]string{
+		"Yacron2NoQuorum": instance(a, w), "Yacron2NoLeader": {""}, "Yacron2PeerAway": instance(a, w), "Yacron2AgentDown": instance(b, c),
+	})
+
+	a.MustCommand("cluster", "recover", "-yes")
+	own.Schedule = "@reboot"
+	own.Command = "false"
+	w.Stop()
+	w.WriteJobs(own)
+	w.Start()
+	p.settle("one voter, and the worker's own job has failed", map[string][]string{
+		"Yacron2AgentDown": instance(b, c), "Yacron2JobFailing": {"own"}, "Yacron2LocalJobFailing": {instance(w)[0] + "own"},
+	}, "Yacron2JobFailed") // That one needs a scrape before the failure.
+}
