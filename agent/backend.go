@@ -90,10 +90,12 @@ type jobSet struct {
 
 	appliedID string // see config.Config
 	empty     bool   // no job is shared
+
+	sendsProblems bool // the other nodes with onProblem must know whether this one runs
 }
 
 func jobSetOf(cfg *config.Config) jobSet {
-	return jobSet{id: cfg.JobSetID, jobs: cfg.Jobs, appliedID: cfg.AppliedID, empty: !cfg.HasSharedJobs()}
+	return jobSet{id: cfg.JobSetID, jobs: cfg.Jobs, appliedID: cfg.AppliedID, empty: !cfg.HasSharedJobs(), sendsProblems: cfg.OnProblem != nil}
 }
 
 func (s jobSet) forGossip() gossip.JobSet {

@@ -64,7 +64,7 @@ func (*leaseBackend) PrepareHandover()                               {}
 
 // leaseJobs returns what a lease backend needs to know about the jobs.
 func leaseJobs(cluster *config.Cluster, set jobSet) lease.JobSet {
-	jobs := lease.JobSet{ID: set.id, Tags: cluster.Tags}
+	jobs := lease.JobSet{ID: set.id, Tags: cluster.Tags, Placed: set.sendsProblems}
 	for _, job := range set.jobs {
 		jobs.Placed = jobs.Placed || job.Enabled && len(job.Nodes) > 0 && job.ClusterPolicy != election.EveryNode
 	}

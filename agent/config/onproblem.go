@@ -20,13 +20,12 @@ func readOnProblem(d *decoder, section *node) *OnProblem {
 	if !section.is(mapping) {
 		return nil
 	}
-	errorsBefore := d.errors
 	p := decoded[OnProblem](d, section, fileKeys.key("onProblem"), "onProblem.")
 	p.Hooks = d.hooks("onProblem", section)
 	if p.Hooks != nil {
 		return p
 	}
-	if d.errors == errorsBefore {
+	if d.errors == 0 { // or the receiver may only be malformed
 		d.warn(section.pos, "onProblem", spell(section, "onProblem")+" has no receiver, so nothing is sent", "add one to its report, such as slack or mail")
 	}
 	return nil

@@ -45,6 +45,8 @@ type summary struct {
 	CaptureStdout bool                        `json:"stdout,omitempty"`
 	CaptureStderr bool                        `json:"stderr,omitempty"`
 
+	MaxFailures int `json:"max_failures,omitempty"` // sla.maxConsecutiveFailures
+
 	// These are as in scheduler.JobStatus. The other records do not show them.
 	Late     []string            `json:"late,omitempty"`
 	Blocked  bool                `json:"blocked,omitempty"`
@@ -61,6 +63,7 @@ func summaryOf(status scheduler.JobStatus, now time.Time) summary {
 		CaptureStdout: j.CaptureStdout, CaptureStderr: j.CaptureStderr,
 		Late: status.Late, Blocked: status.Blocked, Awaiting: status.Awaiting[:min(1, len(status.Awaiting))],
 	}
+	s.MaxFailures = j.SLA.MaxConsecutiveFailures
 	if len(s.Description) > maxDescription {
 		s.Description = strings.ToValidUTF8(s.Description[:maxDescription], "") + " …"
 	}
@@ -101,6 +104,7 @@ func (s summary) job(name string) *scheduler.Job {
 		ScheduleText: s.Text, Timezone: s.Zone, UTC: s.Zone == "UTC", After: s.After, Approval: s.Approval,
 		ConcurrencyPolicy: s.Concurrency, CaptureStdout: s.CaptureStdout, CaptureStderr: s.CaptureStderr,
 	}
+	j.SLA.MaxConsecutiveFailures = s.MaxFailures
 	if s.Crontab {
 		j.Crontab = &scheduler.Crontab{}
 	}
