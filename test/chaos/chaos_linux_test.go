@@ -61,10 +61,11 @@ func TestChaos(t *testing.T) {
 // the one before it, and the pause outlasts the test, so the result does not depend on timing.
 func TestRelease020Fails(t *testing.T) {
 	testutil.Long(t, "it builds version 0.2.0")
-	s, err := parseSetup("gossip3+upgrade") // for jobs without new keys
+	s, err := parseSetup("gossip3+upgrade")
 	if err != nil {
 		t.Fatal(err)
 	}
+	s.oldKeys = true
 	r := newRun(t, s, testcluster.BinaryOf020(t))
 	a, b := r.cluster.Node("a"), r.cluster.Node("b")
 	job := pausedJobs[1] // it runs on every node, so also on the one that accepts the pause

@@ -89,12 +89,12 @@ func workload(s setup) []job {
 	if s.Workers != nil {
 		jobs = pinToWorkers(jobs)
 	}
-	if !s.upgrade { // the previous version lacks these keys
+	if !s.oldKeys {
 		jobs = append(jobs, job{Job: spec{Name: "hopeless", Period: 10 * second, Retries: 2, FinalCode: 2}, fails: "a"})
 		jobs = append(jobs, job{Job: spec{Name: splayedJob, Period: 6 * second, Policy: judge.EveryNode, Splay: 4 * second, Deadline: 9 * second}})
 	}
 	// Only its host reports the lost runs of a Local job, so that needs its disk.
-	if !s.upgrade && !s.single() && !s.wipe && !s.Volatile {
+	if !s.oldKeys && !s.single() && !s.wipe && !s.Volatile {
 		jobs = append(jobs, job{Job: spec{Name: "local", Period: 4 * second, Policy: judge.EveryNode, Local: true, Nodes: []string{localHost}}})
 	}
 	if s.edit {

@@ -20,6 +20,7 @@ type setup struct {
 	disk         bool // disks also hang or are full; it needs root
 	burst        bool // many jobs are due at once
 	upgrade      bool // its nodes begin on the previous version
+	oldKeys      bool // its jobs have only the keys of version 0.2
 	packets      bool // its nodes are in network namespaces, where packets are dropped; it needs root
 	soak         bool // one cluster runs many jobs for the whole time, and its resource usage must not grow
 }
@@ -78,8 +79,8 @@ func parseSetup(name string) (setup, error) {
 			return s, fmt.Errorf("setup %q: +%s is unknown or does not fit; CONTRIBUTING.md lists the options", name, option)
 		}
 	}
-	if s.Workers != nil && (s.wipe || s.apply || s.upgrade || s.packets || s.Volatile) {
-		return s, fmt.Errorf("setup %q: +workers does not fit +wipe, +join, +apply, +upgrade, +packets or +volatile", name)
+	if s.Workers != nil && (s.wipe || s.apply || s.packets || s.Volatile) {
+		return s, fmt.Errorf("setup %q: +workers does not fit +wipe, +join, +apply, +packets or +volatile", name)
 	}
 	if s.apply && s.wipe {
 		return s, fmt.Errorf("setup %q: the rules expect a wiped node to keep its jobs, which it does not with +apply", name)

@@ -96,7 +96,9 @@ func TestArchiveReachesNewNodesAndReturnsFromSnapshot(t *testing.T) {
 func TestArchiveTakesOverFromReleasesAndOutlastsADowngrade(t *testing.T) {
 	testutil.Long(t, "it builds the released versions")
 	t.Parallel()
-	for name, binary := range map[string]func(testing.TB) string{"0.1.0": testcluster.ReleasedBinary, "0.2.0": testcluster.BinaryOf020} {
+	for name, binary := range map[string]func(testing.TB) string{
+		"0.1.0": testcluster.ReleasedBinary, "0.2.0": testcluster.BinaryOf020, "0.3.0": testcluster.BinaryOf030,
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := archiveCluster(t, "yacron-a")
@@ -131,9 +133,7 @@ func TestArchiveTakesOverFromReleasesAndOutlastsADowngrade(t *testing.T) {
 			}
 			n.Stop()
 			start("")
-			// Version 0.3.0 notes a false gap if it starts within a minute of the upgrade from 0.1.0.
-			falseGaps := map[string]int{"0.1.0": 1}[name]
-			if _, notes := awaitListed(t, n, 65); strings.Count(notes, "may be missing") > falseGaps {
+			if _, notes := awaitListed(t, n, 65); strings.Contains(notes, "may be missing") {
 				t.Errorf("the downgrade has left a gap: %q", notes)
 			}
 		})

@@ -8,18 +8,19 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// A run keeps its output and its exit code while the previous version hands it over to this one, and the other way round.
+// A run keeps its output and its exit code while an older version hands it over to this one, and this one to the
+// previous version.
 func TestUpgradeAndDowngradeInPlace(t *testing.T) {
-	testutil.Long(t, "builds the previous version")
+	testutil.Long(t, "builds older versions")
 	t.Parallel()
 	s := newStage(t)
 	a := newAlone(t, testcluster.Options{Durable: true}, testcluster.Job{Name: "long", Schedule: manualOnly, More: captured,
 		Command: s.script("echo before; touch started; await end; rm started end; echo after; exit 7")})
 	link := s.installAs(a.Node)
 	previous := testcluster.PreviousBinary(t)
-	install(t, link, previous)
+	install(t, link, testcluster.BinaryOf030(t))
 	a.begin()
-	for i, binary := range []string{testcluster.Binary(t), previous} {
+	for i, binary := range []string{testcluster.Binary(t), previous, testcluster.Binary(t)} {
 		a.launch("long")
 		s.await("started")
 		install(t, link, binary)

@@ -43,14 +43,25 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 			t.Parallel()
 			previous := testcluster.PreviousBinary(t)
 			c := startVersion(t, previous)
-			awaitLeader := func() string {
-				c.AwaitAgreement("yacron-a")
-				return "yacron-a"
-			}
+			awaitLeader := func() string { return awaitCommonLeader(c) }
 			changeVersion(t, c, "", order, awaitLeader)
 			changeVersion(t, c, previous, order, awaitLeader)
 		})
 	}
+}
+
+// An upgrade can skip the previous version.
+func TestUpgradeFrom030(t *testing.T) {
+	testutil.Long(t, "builds version 0.3.0")
+	t.Parallel()
+	c := startVersion(t, testcluster.BinaryOf030(t))
+	changeVersion(t, c, "", upgradeOrders["leader first"], func() string { return awaitCommonLeader(c) })
+}
+
+// awaitCommonLeader waits until all nodes agree, and returns their leader.
+func awaitCommonLeader(c *testcluster.Cluster) string {
+	c.AwaitAgreement("yacron-a")
+	return "yacron-a"
 }
 
 func startVersion(t *testing.T, binary string) *testcluster.Cluster {

@@ -114,12 +114,12 @@ func TestWorkerAgreesByAppliedVersion(t *testing.T) {
 }
 
 // Version 0.3 stays connected without a vote, and is never in a cluster with workers.
-func TestWorkersAndPreviousVersion(t *testing.T) {
+func TestWorkersAndVersion030(t *testing.T) {
 	t.Parallel()
 	for old := range 2 {
 		c := newJoined(t, "a", "b", "w")
 		a, b, w := c.Nodes[0], c.Nodes[1], c.Nodes[2]
-		c.Nodes[old].UseBinary(testcluster.PreviousBinary(t))
+		c.Nodes[old].UseBinary(testcluster.BinaryOf030(t))
 		testcluster.Form(a)
 		b.Join(a.Invite(b))
 		b.Start()

@@ -40,6 +40,13 @@ func TestUpgradeFrom020(t *testing.T) {
 	onEach(t, false, func(t *testing.T, build builder) { old.follow(t, build, upgradeSteps) })
 }
 
+func TestUpgradeFrom030(t *testing.T) {
+	t.Parallel()
+	testutil.Long(t, "it builds version 0.3.0")
+	old := release{binary: testcluster.BinaryOf030(t)}
+	onEach(t, false, func(t *testing.T, build builder) { old.follow(t, build, upgradeSteps) })
+}
+
 func TestUpgradeAndDowngrade(t *testing.T) {
 	t.Parallel()
 	testutil.Long(t, "it builds the previous version")
