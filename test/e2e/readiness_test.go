@@ -1,0 +1,41 @@
+package e2e
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// A job leaves a node without its secret once all nodes are upgraded, and returns when the file appears.
+func TestReadinessDuringAnUpgrade(t *testing.T) {
+	testutil.Long(t, "builds the previous version")
+	t.Parallel()
+	const jobs = `jobs: [{name: export, schedule: "* * * * * * *", command: %q, nodes: [a, b], environment: [{key: DB, fromFile: %q}]}]`
+	c := testcluster.New(t, testcluster.Options{Names: []string{"a", "b", "c"}, Durable: true})
+	secrets := t.TempDir()
+	for _, n := range c.Nodes {
+		n.WriteFile("export.yaml", fmt.Sprintf(jobs, c.Journal.Write(), filepath.Join(secrets, n.NodeName)))
+	}
+	write(t, filepath.Join(secrets, "b"), "test value", 0o600)
+	last := c.Node("c")
+	last.UseBinary(testcluster.PreviousBinary(t))
+	c.Start()
+	c.AwaitAgreement("a")
+	for _, n := range c.Others(c.Node("a")) {
+		testcluster.Eventually(t, "the owner of version 0.4", says(n, "why export", "a owns the job"))
+	}
+
+	last.Stop()
+	last.UseBinary("")
+	last.Start()
+	testcluster.Eventually(t, "what the node lacks", says(last, "why export", "a is not ready: variable DB"))
+	testcluster.Eventually(t, "a run on the ready node", c.Journal.RanOn("export", "b", time.Now()))
+
+	write(t, filepath.Join(secrets, "a"), "test value", 0o600)
+	testcluster.Eventually(t, "a run on the repaired node", c.Journal.RanOn("export", "a", time.Now()))
+	mustNotRunTwice(t, c, "export")
+}
