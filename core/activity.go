@@ -2,8 +2,8 @@ package core
 
 // activity sums up what one job has in all rounds.
 type activity struct {
-	runsHere         []Run // granted to this node
-	runsElsewhere    bool  // on another node that is alive, or outside of this state
+	runsHere         bool // granted to this node
+	runsElsewhere    bool // on another node that is alive, or outside of this state
 	runsOnSilentNode bool
 	retryWaits       bool
 	catchingUp       bool // see planner.isCatchingUp
@@ -17,7 +17,7 @@ type activity struct {
 
 // isRunning reports whether the job counts as running for its concurrency policy. A run on a silent node does not
 // count, or a dead node would stop the job for a day.
-func (a *activity) isRunning() bool { return len(a.runsHere) > 0 || a.runsElsewhere }
+func (a *activity) isRunning() bool { return a.runsHere || a.runsElsewhere }
 
 // isBusy reports whether the result of an earlier round is still open.
 func (a *activity) isBusy() bool { return a.isRunning() || a.retryWaits }
@@ -34,7 +34,7 @@ func (p *planner) activityOf(job string) *activity {
 		a.catchingUp = a.catchingUp || p.isCatchingUp(w)
 		switch {
 		case w.isHeldBy(p.in.Agent.Holder):
-			a.runsHere = append(a.runsHere, p.chain.run(r, w))
+			a.runsHere = true
 		case w.Phase == Granted && p.isAlive(w.Holder):
 			a.runsElsewhere = true
 		case w.Phase == Granted:
@@ -63,6 +63,11 @@ func (p *planner) conflictsOutsideState(job string) bool {
 }
 
 func (p *planner) isAlive(h Holder) bool { return p.in.Presence[h] == Alive }
+
+// isRunning reports whether some work is granted to this node, or to another one that is alive.
+func (p *planner) isRunning(w *Work) bool {
+	return w.Phase == Granted && (w.Holder == p.in.Agent.Holder || p.isAlive(w.Holder))
+}
 
 // isGone reports whether another holder will never report the ends of its runs.
 func (p *planner) isGone(h Holder) bool { return h != p.in.Agent.Holder && p.in.Presence[h] == Gone }

@@ -29,6 +29,7 @@
 //
 //	upstream.go, catchup.go, retry.go, last_failure.go   after, onMissed, retries, onlyIfLastSucceeded
 //	activity.go, presence.go                             whether a job counts as running
+//	replace.go                                           how a newer run cancels an older one
 //	request*.go, never_started.go                        manual starts, backfills and approvals
 //	slots.go, loop_slots.go                              shared limits
 //	timetable_change.go, membership.go, assign.go        reloads

@@ -87,7 +87,7 @@ func (c *candidate) decide(result *pass) {
 	}
 
 	c.grant(c.round, w, c.job)
-	c.activity.runsHere = append(c.activity.runsHere, run)
+	c.activity.runsHere = true
 	if c.supersedeOlderRetries() {
 		result.endedWork = true
 	}

@@ -66,7 +66,7 @@ func (p *planner) updateLastFailure(r *Round, w *Work) {
 		return
 	}
 	if w.Result == Cancelled && j.Concurrency == Replace {
-		return // The state can't tell a replaced run from a cancelled one.
+		return // It may have been replaced without a mark: from another lane, or by version 0.4.
 	}
 	at := w.EndedAt
 	if w.Result == Lost || p.isGone(w.Holder) {

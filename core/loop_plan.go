@@ -29,9 +29,8 @@ func (l *Loop) needsUpdate(t *trackedChain) bool {
 	if t.isWorthWriting(before, d.State, l.clock.Wall) {
 		return true
 	}
-	// These need no change of the state. Others wait for their write, or a run could be cancelled and not replaced.
-	l.out.Cancel = append(l.out.Cancel, d.Cancels...)
-	return false
+	// A cancel in a copy may never have been stored, and then nothing would replace the run.
+	return len(d.Cancels) > 0 && !t.confirmed
 }
 
 // isWorthWriting reports whether a plan has done more to the copy of a state than to prune it.

@@ -41,7 +41,8 @@ func (r Result) isOfProcess() bool {
 // provesNoStart reports whether an attempt with the result has certainly not started.
 func (r Result) provesNoStart() bool { return r == Missed || r == Skipped || r == Blocked }
 
-// Cause says why an attempt never started, or why its holder will not report its end. The numbers are stored.
+// Cause says why an attempt never started, why it was cancelled, or why its holder will not report its end. The numbers
+// are stored.
 type Cause uint8
 
 // The causes. The scheduler turns them into the codes and sentences that users see.

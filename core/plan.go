@@ -59,6 +59,7 @@ func Plan(c *Chain, s State, in Input) Decision {
 	if decidesWork {
 		p.advanceRounds()
 	}
+	p.cancelReplacedRuns()
 	if p.state.Backlog.isEmpty() && len(p.state.Rounds) == 0 {
 		p.state.QueuePosition = nil
 	}

@@ -8,20 +8,15 @@ import (
 // addRequestedWork gives the jobs of a request and the steps after them new work in the round of its firing, and returns
 // that round. If one of them is still running there, it changes nothing and returns nil.
 func (p *planner) addRequestedWork(q Request) *Round {
-	origins := p.chain.requestedJobs(q)
 	asked := p.in.Now
-	if old := p.state.Rounds.At(q.Firing); old != nil {
-		for _, w := range old.Work {
-			if _, requested := origins[w.Job]; !requested {
-				continue
-			}
-			if w.Phase == Granted && (w.Holder == p.in.Agent.Holder || p.isAlive(w.Holder)) {
-				return nil
-			}
-			asked = max(asked, w.Asked+1) // The records of repeats are ordered by this, and clocks differ.
+	for _, w := range p.workToRepeat(q) {
+		if p.isRunning(w) {
+			return nil
 		}
+		asked = max(asked, w.Asked+1) // The records of repeats are ordered by this, and clocks differ.
 	}
 
+	origins := p.chain.requestedJobs(q)
 	r := p.requestedRound(q)
 	joined := p.state.Membership.Joined.byJob()
 	for _, j := range p.chain.Jobs {
@@ -34,6 +29,21 @@ func (p *planner) addRequestedWork(q Request) *Round {
 	}
 	p.chain.moveRequestedWorkLast(r, q.ID)
 	return r
+}
+
+// workToRepeat returns what the jobs of a request and the steps after them have in its round so far.
+func (p *planner) workToRepeat(q Request) (work []*Work) {
+	r := p.state.Rounds.At(q.Firing)
+	if r == nil {
+		return nil
+	}
+	origins := p.chain.requestedJobs(q)
+	for i := range r.Work {
+		if _, requested := origins[r.Work[i].Job]; requested {
+			work = append(work, &r.Work[i])
+		}
+	}
+	return work
 }
 
 // requestedJobs returns the jobs that get new work by a request, with the origin of that work.

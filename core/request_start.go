@@ -11,6 +11,9 @@ func (p *planner) startManually(q Request, j *Job) (*Work, Reply) {
 		}
 	}
 	if !leftToOwner {
+		if reply := p.replaceForRequest(q, j); reply != Accepted {
+			return nil, reply
+		}
 		if reply := p.admit(q, j); reply != Accepted {
 			if j.Concurrency == Replace {
 				p.manualStartWaits = append(p.manualStartWaits, j.Name)
@@ -32,6 +35,21 @@ func (p *planner) startManually(q Request, j *Job) (*Work, Reply) {
 	return w, Accepted
 }
 
+// replaceForRequest cancels the runs that a manual start replaces, unless the start would be refused after their end.
+func (p *planner) replaceForRequest(q Request, j *Job) Reply {
+	if j.Concurrency != Replace || !p.activityOf(j.Name).runsHere {
+		return Accepted
+	}
+	for _, w := range p.workToRepeat(q) {
+		isReplaced := w.Job == j.Name && w.isHeldBy(p.in.Agent.Holder)
+		if p.isRunning(w) && !isReplaced {
+			return StillRunning
+		}
+	}
+	p.replaceOwnRuns(j.Name)
+	return Accepted
+}
+
 // renewGrant grants a manual start again if an earlier write has applied its request, but that grant was not used.
 func (p *planner) renewGrant(q Request) Reply {
 	for r, w := range p.state.Rounds.all() {
@@ -48,16 +66,14 @@ func (p *planner) renewGrant(q Request) Reply {
 	return Accepted
 }
 
-// admit applies the concurrency policy and the shared limits to a manual start. If that has to wait, it cancels the
-// runs that it replaces, or asks for its slots.
+// admit applies the concurrency policy and the shared limits to a manual start. If that lacks its slots, it asks for them.
 func (p *planner) admit(q Request, j *Job) Reply {
 	a := p.activityOf(j.Name)
 	run := Run{Chain: p.chain.Key, Job: j.Name, Firing: q.Firing, Request: q.ID, Attempt: 1}
 	switch {
 	case j.Concurrency == Forbid && a.isRunning():
 		return StillRunning
-	case j.Concurrency == Replace && len(a.runsHere) > 0:
-		p.out.Cancels = append(p.out.Cancels, a.runsHere...)
+	case j.Concurrency == Replace && a.runsHere:
 		return stillWaiting
 	case p.lacksSlots(run, j):
 		p.out.Tickets = append(p.out.Tickets, Ticket{Run: run, Holder: p.in.Agent.Holder, Uses: j.Uses, Due: q.At})

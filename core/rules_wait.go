@@ -104,16 +104,13 @@ func (c *candidate) takesTurns() bool {
 // cancelsRunsAndWaits implements "concurrencyPolicy: Replace": the firing cancels the runs on this node, and starts
 // when they have ended, however long that takes.
 func cancelsRunsAndWaits(c *candidate) bool {
-	if c.job.Concurrency != Replace || len(c.activity.runsHere) == 0 || c.work.isRetry() {
+	if c.job.Concurrency != Replace || !c.activity.runsHere || c.work.isRetry() {
 		return false
 	}
-	c.out.Cancels = append(c.out.Cancels, c.activity.runsHere...)
 	c.work.Replacing = true
 	c.work.NotAfter = 0
-	for _, old := range c.state.Rounds.all() {
-		if old.Job == c.work.Job && old.isHeldBy(c.in.Agent.Holder) {
-			old.NoRetry = true // It ends as a failure if it has timed out meanwhile.
-		}
+	for _, old := range c.replaceOwnRuns(c.work.Job) {
+		old.NoRetry = true // It ends as a failure if it has timed out meanwhile.
 	}
 	return true
 }

@@ -36,7 +36,8 @@ type Work struct {
 	Token      uint64
 	WasGranted bool
 
-	// These are set when the work ends. Only work with a holder has EndedAt.
+	// These are set when the work ends. Only work with a holder has EndedAt. A run that is being replaced has its Cause
+	// earlier; see replace.go.
 	Result  Result
 	Cause   Cause
 	EndedAt Time
@@ -103,6 +104,7 @@ func (w *Work) GrantTo(h Holder, token uint64) {
 func (w *Work) returnGrant() {
 	w.Phase = Waiting
 	w.Holder, w.Token, w.WasGranted = 0, 0, false
+	w.Cause = 0
 }
 
 // end ends work that has not started.
@@ -116,6 +118,9 @@ func (w *Work) Finish(result Result, at Time) {
 	w.Phase = Ended
 	w.Result, w.EndedAt = result, at
 	w.NotBefore = 0
+	if result != Cancelled {
+		w.Cause = 0 // The process has ended before it could be replaced.
+	}
 }
 
 // lose ends granted work whose holder will not report its end.
