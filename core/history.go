@@ -169,7 +169,7 @@ func (p *planner) recordedEnd(round *Round, w *Work) *Record {
 }
 
 // retryResolvedAt returns when a person last made the retry of a firing needless in another lane, or 0. A repeat of the
-// firing does that, and for a job without steps any manual run that succeeds.
+// firing does that, and for a job without steps a successful manual run that stands for no firing.
 func (p *planner) retryResolvedAt(job string, firing Time) (at Time) {
 	facts := p.in.Facts[job]
 	// A state without firings may be in a lane that its chain has left. If the chain merely has no schedule, its own state
@@ -185,7 +185,8 @@ func (p *planner) retryResolvedAt(job string, firing Time) (at Time) {
 	}
 	last := facts.Ended[len(facts.Ended)-1]
 	inOtherLane := requestsMayGoElsewhere || last.AloneSince != 0
-	if inOtherLane && last.Manual && last.Result == Succeeded {
+	repaired := last.Result == Succeeded && last.Manual && last.Firing == 0
+	if inOtherLane && repaired {
 		at = max(at, last.Ended)
 	}
 	return at

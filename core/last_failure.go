@@ -39,8 +39,8 @@ func (f JobFacts) lastTellingRun(j *Job) (last *Record) {
 			successFiring = max(successFiring, r.Firing)
 		case Cancelled:
 			replaced := r.Inferred && j.Concurrency == Replace
-			withdrawn := r.Manual && r.Started == 0
-			if replaced || withdrawn {
+			neverRan := r.Started == 0 && !r.Inferred // such as a retry that was given up
+			if replaced || neverRan {
 				continue
 			}
 		case Lost:
