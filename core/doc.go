@@ -34,13 +34,14 @@
 //	slots.go, loop_slots.go                              shared limits
 //	timetable_change.go, membership.go, assign.go        reloads
 //	fallback*.go                                         PreferLeader without a majority
-//	fence.go, clocks.go                                  lost data and wrong clocks
+//	fence.go, lost_state.go, clocks.go                   lost data and wrong clocks
 //	codec.go, coder.go                                   the stored format
 //
 // # What the history tells the core
 //
 // The history is replicated without agreement, so a node's [JobFacts] may be late or incomplete. The promise that no Leader
-// firing runs twice rests on the states alone, as long as a job stays in its store.
+// firing runs twice rests on the states alone, as long as a job stays in its store. The one exception is a backfill of
+// a job in a round that is over, which needs the record that the round has passed it over; see [Request].PassedOver.
 //
 //   - Pauses. If one is late, a firing runs that was meant to be skipped.
 //   - Firings that were decided in another lane, or in a state that was lost. If those are late, a PreferLeader firing or
@@ -51,6 +52,7 @@
 //   - The end of a run whose holder is gone. Without it, the run counts as lost.
 //   - The newest result, for onlyIfLastSucceeded. The state has its own failures, so a late record matters only for runs
 //     in another state.
+//   - Runs under a state that all reachable nodes have lost. Until those arrive, the gap after them has no record.
 //   - A manual run in another lane. If that is late, a retry runs that was no longer needed.
 //
 // # Glossary

@@ -119,7 +119,8 @@ func (c *candidate) supersedeOlderRetries() bool {
 	return c.state.Rounds.endOtherRetries(c.round, c.work, Superseded)
 }
 
-// nextToken implements "the fencing token never falls from one run of a job to the next".
+// nextToken implements "the fencing token never falls from one run of a job to the next". That holds within one backend:
+// the tokens of a lease are far lower than those that are derived from the time.
 func (p *planner) nextToken(r *Round, w *Work) uint64 {
 	if p.in.LeaseToken != 0 {
 		return max(p.state.Token, p.in.LeaseToken)

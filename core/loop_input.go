@@ -75,6 +75,9 @@ func (l *Loop) facts(t *trackedChain, s *State) (facts map[string]JobFacts) {
 			add(j.Name)
 		}
 	}
+	if s.mayFollowLostState() && l.cluster.Role(t.key, t.chain.name()) != Bystander {
+		add(t.chain.name())
+	}
 	for r, w := range s.Rounds.all() {
 		if w.Phase != Settled && (anyJobMayStart || !t.chain.isOutOfReach(r, w)) {
 			add(w.Job)

@@ -29,13 +29,14 @@ func (p *planner) collectDueFirings() {
 		return
 	}
 
-	// These do nothing unless the jobs were edited, or a clock was set.
+	// These do nothing unless the jobs were edited, a clock was set, or data was lost.
 	p.undoRewind()
 	p.updateMembership()
 	if !p.state.Progress.Follows(t) {
 		p.changeTimetable()
 	}
 	p.rewindIfClockWasSetBack()
+	p.recordGapAfterLostState()
 
 	p.state.advance(t, p.in.Now-p.chain.Splay)
 	if !t.isNever() {

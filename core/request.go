@@ -52,7 +52,7 @@ type Request struct {
 	NoRetry bool `json:"Once"`
 	// Ended has the results of the other jobs in the round of Firing, in case the state no longer has that round.
 	Ended map[string]Result
-	// PassedOver says for that case that the history shows how the round went on without the job.
+	// PassedOver says for that case that the job has a record of its own that it did not start in that round.
 	PassedOver bool `json:"Passed"`
 
 	firstProposed Time // when a write that may have been stored first applied it

@@ -133,7 +133,8 @@ func (p *planner) hasCertainlyNotRun(q Request) bool {
 		unstarted := w.Phase == Waiting || w.Result.provesNoStart()
 		return isOriginal && unstarted && !s.Fence.covers(r, w)
 	}
-	if s.NeverStarted.has(q.Firing) || p.inBacklog(q.Firing) {
+	neverStarted := s.NeverStarted.has(q.Firing) && p.lastFiringOfLostState() == 0
+	if neverStarted || p.inBacklog(q.Firing) {
 		return true
 	}
 	callerHasChecked := q.Action == StartRound || q.PassedOver && q.Firing > s.Fence.UpTo

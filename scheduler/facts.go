@@ -105,7 +105,8 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 			continue
 		}
 		usesAloneLane := !n.Run.AloneSince.IsZero() || e.chain.fallback.Used()
-		if usesAloneLane || n.Dropped || e.awaitsRecord {
+		mayBeOfLostState := !n.Run.Firing.IsZero() && millis(n.Run.Firing) <= e.chain.loaded
+		if usesAloneLane || mayBeOfLostState || n.Dropped || e.awaitsRecord {
 			e.awaitsRecord = false
 			d.plan.touch(e.chain)
 			d.wakeLoop()
