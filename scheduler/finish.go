@@ -37,6 +37,7 @@ func (s *supervisor) finish(inst *instance) {
 	event.Run, event.Result, event.Environ, event.Chained = record, &result, environ, inst.entry.chained()
 	if record == nil {
 		d.outcomes.logHistoryError(inst.job, d.history.DropStarted(inst.record.ID))
+		d.outcomes.replacedHere(inst.run, millis(inst.record.Repeat))
 	} else {
 		event.Kind, ending = RunFinished, results[record.Outcome]
 		inst.noRetry = inst.job.failedForGood(record)

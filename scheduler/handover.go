@@ -183,6 +183,9 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 func (s *supervisor) begin() {
 	d := s.d
 	for _, j := range s.left {
+		if j.Cancelled == history.ReplacedText {
+			d.outcomes.replacedHere(j.Run, j.Asked)
+		}
 		d.loop.Ended(j.Run, j.ending(core.Lost), millis(d.now()))
 	}
 	s.left = nil

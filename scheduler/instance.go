@@ -93,7 +93,7 @@ type instance struct {
 
 // Causes for cancelling an instance.
 var (
-	errReplaced = errors.New("replaced by a newer run") // leaves no record
+	errReplaced = errors.New(history.ReplacedText) // leaves no record
 	errShutdown = errors.New("cancelled: the agent was stopped")
 )
 

@@ -22,18 +22,14 @@ import (
 // deadline does not shorten the wait: a firing that is recorded as missed is better than one that a crash repeats.
 const journalWait = 5 * time.Second
 
-// journalPrefix begins the names of the journal's values in the history.
-const journalPrefix = "run "
-
-// askedPrefix does the same for the records of manual starts that were accepted, and are not in the journal yet.
+// askedPrefix begins the names of the values with the records of manual starts that were accepted, and are not in the journal yet.
 const askedPrefix = "asked "
 
 // journaled is a value of the journal.
 type journaled struct {
 	core.Entry
-	ID        string // of the run
-	Cancelled string `json:",omitempty"` // as in HandedRun
-	BootSum   uint32 `json:",omitempty"`
+	history.JournalRun
+	BootSum uint32 `json:",omitempty"`
 }
 
 // ending returns the result for the state. A chain would retry a lost run, although it was being cancelled.
@@ -45,7 +41,7 @@ func (j journaled) ending(result core.Result) core.Result {
 }
 
 func journalName(r core.Run) string {
-	return fmt.Sprintf("%s%d %d %d %s\x00%s", journalPrefix, r.Firing, r.Request, r.Attempt, r.Job, r.Chain)
+	return fmt.Sprintf("%s%d %d %d %s\x00%s", history.JournalPrefix, r.Firing, r.Request, r.Attempt, r.Job, r.Chain)
 }
 
 // journalValue returns the name and the value of a run in the journal. The alone lane has none, because its
@@ -54,8 +50,12 @@ func (inst *instance) journalValue(result core.Result, at core.Time) (name strin
 	if core.LaneOf(inst.run.Chain) == alone {
 		return "", nil
 	}
-	entry := core.Entry{Run: inst.run, Uses: limitNames(inst.record.Uses), Result: result, EndedAt: at, NoRetry: inst.noRetry}
-	value, _ = json.Marshal(journaled{entry, inst.record.ID, inst.cancelled(), inst.bootSum}) // it has only numbers and text
+	entry := core.Entry{
+		Run: inst.run, Asked: millis(inst.record.Repeat), Uses: limitNames(inst.record.Uses),
+		Result: result, EndedAt: at, NoRetry: inst.noRetry,
+	}
+	run := history.JournalRun{ID: inst.record.ID, Cancelled: inst.cancelled()}
+	value, _ = json.Marshal(journaled{entry, run, inst.bootSum}) // it has only numbers and text
 	return journalName(inst.run), value
 }
 
@@ -115,7 +115,7 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 			h.Values.Set(name, nil)
 		}
 		var j journaled
-		if !strings.HasPrefix(name, journalPrefix) || json.Unmarshal(text, &j) != nil {
+		if !strings.HasPrefix(name, history.JournalPrefix) || json.Unmarshal(text, &j) != nil {
 			continue
 		}
 		runs := h.Runs(j.Job)
@@ -125,6 +125,8 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 		case j.Result != 0:
 		case i >= 0:
 			j.Result, j.EndedAt = j.ending(results[runs[i].Outcome]), millis(runs[i].FinishedAt)
+		case j.Cancelled == history.ReplacedText: // It leaves no record, and begin writes its note.
+			s.left[j.ID] = j
 		default: // the loop takes it for lost
 			h.Values.Set(name, nil)
 			continue

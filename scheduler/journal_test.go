@@ -50,7 +50,7 @@ func TestRunIsOnDiskBeforeItStarts(t *testing.T) {
 			}
 			equal(t, "runs", h.history.of("j"), []string{"lost 1 " + reason})
 			for name := range h.history.Values.All() {
-				if strings.HasPrefix(name, journalPrefix) {
+				if strings.HasPrefix(name, history.JournalPrefix) {
 					t.Errorf("the journal still has %q", name)
 				}
 			}

@@ -128,7 +128,7 @@ func (s *supervisor) launchQueued() {
 		var replaced []*instance // runs outside of the state
 		for _, old := range inst.entry.instances[:slices.Index(inst.entry.instances, inst)] {
 			if inst.job.ConcurrencyPolicy == Replace && old.request == nil {
-				old.cancel(errReplaced)
+				s.stop(old, errReplaced)
 				replaced = append(replaced, old)
 			}
 		}

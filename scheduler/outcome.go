@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
@@ -72,7 +71,7 @@ func (s *recorder) record(o core.Outcome) {
 	switch {
 	case o.Cause == core.NoTrace:
 		s.infer(e, o)
-	case wasGranted && o.Result == core.Cancelled:
+	case wasGranted && o.Result == core.Cancelled && o.Cause == core.Superseded:
 		s.keepReplaced(e, o)
 	case wasGranted, endedByPerson:
 		// The node of the run or of the request writes the record.
@@ -151,31 +150,12 @@ func (s *recorder) miss(e *entry, v Decided) {
 		m.First, m.Count = time.Time{}, 0
 	}
 	added := d.history.AddMissed(*m)
-	if !added && m.Count > 0 {
-		s.missAllButNewest(e, v)
-	}
 	if !added || quiet {
 		return
 	}
 	d.log.Warn("firing missed", "job", m.Job, "firing", m.Firing.Format(time.RFC3339), "firings", max(1, m.Count), "reason", m.Reason)
 	d.events.add(Event{Kind: FiringMissed, At: m.At, Job: job, Trigger: v.Trigger, Firing: m.Firing, Missed: m})
 	s.note(e, v)
-}
-
-// missAllButNewest records the rest of some firings that the history has refused. The state of another chain may have
-// recorded only the newest of them.
-func (s *recorder) missAllButNewest(e *entry, v Decided) {
-	job := e.lastJob
-	known := s.d.history.ClusterMissed(e.name, history.DefaultLimits().MissedPerJob)
-	oldestIsKnown := slices.ContainsFunc(known, func(m history.Missed) bool { return m.Covers(v.First) })
-	if oldestIsKnown || job.Schedule == nil {
-		return
-	}
-	v.Firing = job.Schedule.Prev(v.Firing.Add(-time.Second), job.Location)
-	v.Count = max(v.Count-1, 1)
-	if !v.Firing.Before(v.First) {
-		s.miss(e, v)
-	}
 }
 
 // leave records the firings of a chain that are pending when a reload leaves its store, unless another owner is

@@ -70,23 +70,27 @@ func (s *recorder) shared(p *published) bool {
 // the record is awaited, or is new.
 func (s *recorder) complete(p *published) bool {
 	d, e := s.d, s.d.plan.entries[p.Job]
-	ran := p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected
+	cancelled, known := p.Result == core.Cancelled && p.Holder != 0, s.recordOf(p.Outcome)
+	ran := cancelled || p.Result == core.Succeeded || p.Result == core.Failed || p.Result == core.Lost || p.Cause == core.Rejected
 	own := p.Holder == d.me && p.Firing > millis(d.started) // a power failure may have taken the records of an earlier agent
 	recordMayArrive := p.Holder != d.me && (p.Holder == 0 || d.roles.heard[p.Holder] != "")
 	switch {
 	case p.inferred || p.Firing == 0 || own || e == nil:
 		return true
-	case p.Result == core.Cancelled && p.Holder != 0:
-		// A replaced run leaves no record. So only one whose node is gone gets one here, in place of a loss.
-		if r := s.recordOf(p.Outcome); r == nil || r.Outcome != history.Lost {
-			return r == nil || r.Outcome != ""
-		}
 	case !ran || s.recorded(p.Outcome):
 		return true
+	case cancelled && known == nil && p.Cause == core.Superseded:
+		return true // A replaced run leaves no record.
+	case cancelled && known != nil && known.Outcome == "":
+		return false // Only its node can say whether it leaves one.
 	case recordMayArrive && time.Since(p.since) < recordWait:
 		return false
 	}
-	s.infer(e, p.Outcome)
+	if cancelled && known == nil && e.lastJob.ConcurrencyPolicy == Replace { // Version 0.4 leaves that note to the owner.
+		s.keepSkip(e, p.Outcome, CodeReplaced)
+	} else {
+		s.infer(e, p.Outcome)
+	}
 	_, p.record = d.history.Origin()
 	p.inferred = true
 	return false

@@ -24,7 +24,7 @@ func (s *recorder) infer(e *entry, o core.Outcome) {
 	var cost string
 	if known := s.recordOf(o); known != nil {
 		// Each node marks the runs of a lost journal as lost by itself, and does not report them.
-		ended := known.Outcome != "" && (known.Outcome != history.Lost || o.Holder == s.d.me)
+		ended := known.Outcome != "" && (known.Outcome != history.Lost || o.Holder == s.d.me && o.Result == core.Lost)
 		cost = s.costOfLoss(e, o, known)
 		if known.Inferred || ended && cost == "" {
 			return

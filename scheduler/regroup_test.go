@@ -358,6 +358,6 @@ func TestMissInAnotherChainHidesNoEarlierOne(t *testing.T) {
 		wait(time.Minute)
 	}
 	agents(t, 3*time.Hour, life, life, func(h *harness) {
-		equal(t, "missed", h.history.missedOf("j"), []string{"02:00:00 down x2", "03:00:00 late"})
+		equal(t, "missed", h.history.missedOf("j"), []string{"03:00:00 down x3"})
 	})
 }

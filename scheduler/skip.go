@@ -113,6 +113,11 @@ func (r *rounds) replaced(jobs ...*entry) (all []time.Time) {
 	return all
 }
 
+// replacedHere stores the skip of a run of this node that a newer one has replaced.
+func (s *recorder) replacedHere(run core.Run, asked core.Time) {
+	s.keepSkip(s.d.plan.recorded(run.Job), core.Outcome{Run: run, First: run.Firing, Asked: asked}, CodeReplaced)
+}
+
 // keepReplaced stores a skip for a run that a newer one has replaced, since that leaves no record.
 func (s *recorder) keepReplaced(e *entry, o core.Outcome) {
 	r := s.d.history.Attempt(o.Job, timeOf(o.Firing), s.d.plan.scope(e.lastJob))

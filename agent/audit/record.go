@@ -168,16 +168,23 @@ func (b *book) firing(runs []Record, perNode bool) entry {
 
 // doubles reports whether two records of one attempt stand for two starts that should have been one.
 func (r *Record) doubles(other *Record) bool {
-	started := func(r *Record) bool {
-		hadProcess := r.Kind == Ran || r.Kind == Lost && !r.Inferred
-		return hadProcess && r.AloneSince.IsZero() && !r.legacyManual()
+	oneRun := r.identity().Same(other.identity()) && r.Backfill == other.Backfill
+	return !oneRun && r.isGrantedStart() && other.isGrantedStart()
+}
+
+// identity returns the fields by which the history recognises the records of one run.
+func (r *Record) identity() *history.Run {
+	return &history.Run{
+		ID: r.ID, Node: r.Node, HostJob: r.HostJob, Firing: r.Last, Repeat: r.Repeat, Attempt: r.Attempt,
+		StartedAt: r.Written, Inferred: r.Inferred,
 	}
-	mayBeOneNode := r.Node == other.Node || r.Node == "" || other.Node == ""
-	oneIsInferred := r.Inferred || other.Inferred
-	if oneIsInferred && mayBeOneNode && r.Backfill == other.Backfill {
-		return false // one stands in for the other
-	}
-	return started(r) && started(other)
+}
+
+// isGrantedStart reports whether a process is known to have started, under the promise that it is the only one.
+func (r *Record) isGrantedStart() bool {
+	onlyGrantIsKnown := r.Inferred && r.Written.IsZero()
+	hadProcess := r.Kind == Ran || (r.Kind == Lost && !onlyGrantIsKnown)
+	return hadProcess && r.AloneSince.IsZero() && !r.legacyManual()
 }
 
 // overlay returns the points, and what they leave of the ranges. All are in order.

@@ -67,8 +67,9 @@ func (b *book) evictRun(k *record[Run]) {
 	b.writer.delete(key{bucketOutput, k.value.ID})
 }
 
-// keepMissed stores a missed firing of any node.
+// keepMissed stores a missed firing of any node, in place of the records in its list that it replaces.
 func (b *book) keepMissed(k *record[Missed]) {
+	b.recordsOf(k.origin).missed.remove(missedList(k), func(known *record[Missed]) bool { return k.value.replaces(&known.value) })
 	b.keep(missedKey(k), Record{Missed: &k.value})
 	b.recordsOf(k.origin).missed.add(missedList(k), k)
 }
@@ -95,18 +96,25 @@ func (b *book) mergeRun(k *record[Run], output []Line) bool {
 	return true
 }
 
-// outdated reports whether a record of the same run is known that k does not supersede.
+// outdated reports whether a record of the same run is known that k does not replace.
 func (b *book) outdated(k *record[Run]) bool {
-	for other := range b.allRuns(k.value.Job, k.value.Node) {
-		// A store that began as a copy of this one has its runs too.
-		if k.value.Same(&other.value) && (other.origin == "" && !other.value.Inferred || !replaces(k, other)) {
+	for known := range b.allRuns(k.value.Job, k.value.Node) {
+		if !k.value.Same(&known.value) {
+			continue
+		}
+		// This node will record that end itself, which is better than any guess.
+		runsHere := known.origin == "" && known.value.Outcome == ""
+		// An agent that adopts a run shares its start under a new number.
+		renumbered := k.origin == known.origin && k.number > known.number && !known.value.replaces(&k.value)
+		isBetter := k.value.replaces(&known.value) || renumbered
+		if runsHere || !isBetter {
 			return true
 		}
 	}
 	return false
 }
 
-// dropOthers removes what a record supersedes, apart from this node's own runs.
+// dropOthers removes the other records of a run, apart from that of its start on this node.
 func (b *book) dropOthers(run *Run) {
 	same := func(other *record[Run]) bool { return run.Same(&other.value) }
 	if i := slices.IndexFunc(b.others.started.byJob[run.Job], same); i >= 0 {
@@ -114,33 +122,17 @@ func (b *book) dropOthers(run *Run) {
 	}
 	b.others.runs.remove(run.Job, same)
 	b.others.runs.remove(hostList(run.Job, run.Node), same)
-	b.own.runs.remove(run.Job, func(other *record[Run]) bool { return other.value.Inferred && same(other) })
+	b.own.runs.remove(run.Job, func(other *record[Run]) bool { return run.replaces(&other.value) })
 }
 
-// replaces reports whether k supersedes another record of the same run.
-func replaces(k, other *record[Run]) bool {
-	switch {
-	case other.value.definite() && k.origin != other.origin:
-		return false // k is at best a copy
-	case k.value.Outcome == "":
-		return !other.value.Inferred && k.number > other.number
-	case k.value.Certainty() != other.value.Certainty():
-		return k.value.Certainty() > other.value.Certainty()
-	case k.value.Inferred:
-		return compareRuns(&k.value, &other.value) > 0 // all nodes keep the same one, as their archives do
-	}
-	return k.number > other.number
-}
-
-// mergeMissed merges a missed firing of another store. All nodes keep the same one of several records of a
-// firing.
+// mergeMissed merges a missed firing of another store, and reports whether it was kept. This node's own record of that
+// firing stays for the queries about this node, and those about the cluster choose between the two.
 func (b *book) mergeMissed(k *record[Missed]) bool {
 	x := &k.value
-	earlier := func(other *record[Missed]) bool { return other.value.Same(x) && compareMissed(&other.value, x) <= 0 }
-	if b.ran(x) || slices.ContainsFunc(b.others.missed.of(missedList(k)), earlier) {
+	isAsGood := func(known *record[Missed]) bool { return known.value.same(x) && !x.replaces(&known.value) }
+	if b.ran(x) || slices.ContainsFunc(b.others.missed.of(missedList(k)), isAsGood) {
 		return false
 	}
-	b.others.missed.remove(missedList(k), func(other *record[Missed]) bool { return other.value.Same(x) })
 	b.keepMissed(k)
 	return true
 }
@@ -163,9 +155,9 @@ func (b *book) dropMissed(run *Run) {
 	b.others.missed.remove(hostList(run.Job, run.Node), wrong)
 }
 
-// refutes is Missed.Disproved, and also holds for firings that were recorded while the clocks were ahead, and now run.
+// refutes is Missed.isDisprovedBy, and also holds for firings that were recorded while the clocks were ahead, and now run.
 func (b *book) refutes(run *Run, x *Missed) bool {
-	return x.Disproved(run) || x.has(run) && x.Firing.After(b.now().Add(aheadLimit))
+	return x.isDisprovedBy(run) || x.has(run) && x.Firing.After(b.now().Add(aheadLimit))
 }
 
 // ran reports whether a run is known that shows that a firing was not missed.

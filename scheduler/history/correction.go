@@ -9,7 +9,7 @@ import "slices"
 // ordinary change of this store, which replaces the inferred record wherever it arrives; mu is held.
 func (b *book) correct(inferred *Run) {
 	for _, k := range slices.Concat(b.others.runs.of(inferred.Job), b.others.runs.of(hostList(inferred.Job, inferred.Node))) {
-		if k.value.definite() && k.value.Same(inferred) {
+		if !k.value.Inferred && k.value.replaces(inferred) {
 			k.resent = b.nextNumber()
 			b.publish(Entry{Number: k.resent, Run: &k.value})
 		}

@@ -147,7 +147,7 @@ func (h *DB) DropStarted(id string) error {
 	})
 }
 
-// AddRun records a finished run. An inferred one is dropped if a better record of it has arrived.
+// AddRun records a finished run. It is dropped if a better record of it has arrived.
 func (h *DB) AddRun(run Run) error {
 	output := LastOutput(run.Output)
 	run.Output = nil
@@ -162,17 +162,18 @@ func (h *DB) AddRun(run Run) error {
 	})
 }
 
-// endRun replaces the records of a run by its final one. It returns nil if that is inferred, and a better one is
-// known; mu is held.
+// endRun replaces the records of a run by its final one. It returns nil if a better one is known; mu is held.
 func (h *DB) endRun(run Run, output []Line) *record[Run] {
-	if run.Inferred && h.book.outdated(&record[Run]{value: run}) {
+	if !run.Inferred {
+		h.book.own.started.end(run.ID)
+		delete(h.starting, run.ID)
+		h.writer.delete(key{bucketStarted, run.ID})
+	}
+	if run.Certainty() != ResultSeen && h.book.outdated(&record[Run]{value: run}) {
 		return nil
 	}
 	h.book.dropOthers(&run)
 	h.book.dropMissed(&run)
-	h.book.own.started.end(run.ID)
-	delete(h.starting, run.ID)
-	h.writer.delete(key{bucketStarted, run.ID})
 	k := &record[Run]{number: h.nextNumber(), value: run}
 	if run.Unreported {
 		h.setUnreported(run.ID, &k.value)
@@ -217,7 +218,8 @@ func (h *DB) Unreported() (runs []Run, missed []Missed, err error) {
 // AddMissed records a firing that did not run. It reports false if it has a run or such a record already.
 func (h *DB) AddMissed(missed Missed) (added bool) {
 	_ = h.change(func() {
-		if h.book.ran(&missed) || h.book.hasMissed(missed.Job, missed.Same) {
+		coversAll := func(known *Missed) bool { return known.same(&missed) && known.Covers(missed.Oldest()) }
+		if h.book.ran(&missed) || h.book.hasMissed(missed.Job, coversAll) {
 			return
 		}
 		added = true

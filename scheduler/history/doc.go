@@ -11,5 +11,5 @@
 // These are the recent records. Package archive keeps all of them for longer; see [DB.Feed].
 //
 // In a cluster, each DB numbers its own changes. [Replica.Batch] exports them, and [Replica.Merge] imports
-// those of other nodes.
+// those of other nodes. [Record.Replaces] chooses between several records of one event.
 package history

@@ -51,7 +51,7 @@ func writeUntilKilled(path string) {
 		os.Exit(1)
 	}
 	f.Pauses.Set(Pause{Job: "paused", Since: epoch, Note: "still"})
-	f.AddStarted(Run{ID: "going-on", Job: "long", Trigger: "schedule", Attempt: 1, StartedAt: time.Now()})
+	f.AddStarted(Run{ID: fmt.Sprint("going-on-", os.Getpid()), Job: "long", Trigger: "schedule", Attempt: 1, StartedAt: time.Now()})
 	for i := 0; ; i++ {
 		f.AddRun(finished("j", i))
 		if err := f.flush(context.Background()); err != nil {
@@ -106,7 +106,7 @@ func TestSurvivesSIGKILL(t *testing.T) {
 		if len(lost) != round+1 {
 			t.Fatalf("%d lost runs after %d kills", len(lost), round+1)
 		}
-		if r := lost[round]; r.Outcome != Lost || r.ID != "going-on" || r.ExitCode != nil || r.FailReason == "" ||
+		if r := lost[round]; r.Outcome != Lost || r.ID != fmt.Sprint("going-on-", cmd.Process.Pid) || r.ExitCode != nil || r.FailReason == "" ||
 			r.StartedAt.Before(before) || r.FinishedAt.Before(r.StartedAt) || r.FinishedAt.After(after) {
 			t.Errorf("lost run %+v", r)
 		}

@@ -40,6 +40,20 @@ const holesKept = 16
 // Lacks returns the changes of an origin that were not in the pages that this store has merged, newest first.
 func (r *Replica) Lacks(origin string) []Range { return r.Request(origin).Lacks }
 
+// HasGapAfter reports whether this store is known to lack records that other nodes have written after an instant.
+func (r *Replica) HasGapAfter(at time.Time) bool {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	for _, mark := range r.marks {
+		for _, h := range mark.Holes {
+			if h.To.After(at) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // holesAfter returns the holes of an origin once a page is merged, and tells the sink. A page leaves a hole
 // if it begins after what is known, and it shortens those that end within it; mu is held.
 func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {

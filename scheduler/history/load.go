@@ -14,6 +14,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -115,10 +116,11 @@ func (h *DB) replayWAL(started map[string]Run, committed uint64) error {
 	return nil
 }
 
-// recoverRuns records the started runs of the previous agent as lost, unless their process exists. alive
-// is the last heartbeat of that agent.
+// recoverRuns ends the started runs of the previous agent, unless their process exists. They are lost, unless the journal
+// shows that they were being cancelled. alive is the last heartbeat of that agent.
 func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 	log, lost, processes := h.writer.cfg.Logger, 0, sync.OnceValue(run.Find)
+	cancels := h.Values.cancelsInJournal()
 	for _, id := range slices.Sorted(maps.Keys(started)) {
 		run := started[id]
 		if run.Outcome != "" { // version 0.3 stored results here while it started many jobs
@@ -133,11 +135,19 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 			h.book.own.started.add(&record[Run]{number: h.nextNumber(), value: run})
 			continue
 		}
-		run.markLost()
-		if alive.After(run.StartedAt) {
-			run.FinishedAt = alive
+		if cancels[id] == ReplacedText { // The scheduler writes its note.
+			h.writer.delete(key{bucketStarted, id})
+			continue
 		}
-		h.endRun(run, nil)
+		run.markLost()
+		// An end after the start tells this record from the guesses of other nodes; see Certainty.
+		run.FinishedAt = timing.Later(alive, run.StartedAt.Add(time.Nanosecond))
+		if reason := cancels[id]; reason != "" {
+			run.Outcome, run.FailReason = Cancelled, reason
+		}
+		if h.endRun(run, nil) == nil || run.Outcome != Lost {
+			continue
+		}
 		h.setUnreported(id, run)
 		lost++
 		if lost <= maxLostLogged {

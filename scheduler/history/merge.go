@@ -1,94 +1,123 @@
 package history
 
-import (
-	"cmp"
-	"maps"
-	"slices"
+import "cmp"
 
-	"github.com/yacron2/yacron2/internal/timing"
+// This file has the one rule by which records merge. The recent history, the archive, a restore and the audit use it.
+//
+// Several nodes can write a record of one event: the node of a run, an owner that infers it from the agreed state, or two
+// owners in turn. Those records have a fixed order that depends only on their content, and the best one stays. So all nodes
+// end with the same records, in whichever order and through whichever relay they arrive.
+
+// Replaces reports whether a record makes another one of the same job obsolete. Neither of two equal records does.
+// Either may be a run in progress.
+func (r Record) Replaces(other Record) bool {
+	switch {
+	case r.Restored && !other.Restored:
+		return false // A snapshot is a file that anybody may have edited.
+	case r.Run != nil && other.Missed != nil:
+		return other.Missed.isDisprovedBy(r.Run)
+	case !r.IsAboutSameEvent(other):
+		return false
+	case other.Restored && !r.Restored:
+		return true
+	case r.Run != nil:
+		return compareAccounts(r.Run, other.Run) > 0
+	case r.Missed != nil:
+		return compareMissed(r.Missed, other.Missed) < 0
+	}
+	return cmp.Or(r.Note.At.Compare(other.Note.At), cmp.Compare(r.Note.Node, other.Note.Node)) < 0
+}
+
+// IsAboutSameEvent reports whether two records of a job are of one kind, and only one of them is to be kept.
+func (r Record) IsAboutSameEvent(other Record) bool {
+	switch {
+	case r.Run != nil && other.Run != nil:
+		return r.Run.Same(other.Run)
+	case r.Missed != nil && other.Missed != nil:
+		return r.Missed.same(other.Missed)
+	}
+	return r.Note != nil && other.Note != nil && r.Note.ID == other.Note.ID
+}
+
+func (r *Run) replaces(other *Run) bool { return Record{Run: r}.Replaces(Record{Run: other}) }
+
+func (x *Missed) replaces(other *Missed) bool {
+	return Record{Missed: x}.Replaces(Record{Missed: other})
+}
+
+// Same reports whether two records of a job are about one run. Two known starts with different IDs are two runs, even
+// of one attempt on one node, so that the audit finds them.
+func (r *Run) Same(other *Run) bool {
+	if r.ID == other.ID {
+		return true
+	}
+	if !r.isStandIn() && !other.isStandIn() {
+		return false
+	}
+	sameAttempt := r.Firing.Equal(other.Firing) && r.Repeat.Equal(other.Repeat) && r.Attempt == other.Attempt
+	nodeIsUnknown := (r.Node == "" || other.Node == "") && r.HostJob == other.HostJob
+	return sameAttempt && (r.Node == other.Node || nodeIsUnknown)
+}
+
+// isStandIn reports whether the author of the record knew only the agreed state, and so has made up its ID.
+func (r *Run) isStandIn() bool { return r.Inferred && r.StartedAt.IsZero() }
+
+// compareAccounts orders the records of one run, the best last.
+func compareAccounts(a, b *Run) int {
+	return cmp.Or(cmp.Compare(a.Certainty(), b.Certainty()), compareRuns(a, b), cmp.Compare(a.Outcome, b.Outcome))
+}
+
+// Certainty says how much a record tells about its run.
+type Certainty int
+
+const (
+	// LostAfterGrant is the guess of an owner that did not know whether the run had started.
+	LostAfterGrant Certainty = iota
+	// InProgress is the record of a start. If its node is gone, each node that has it turns it into the next kind.
+	InProgress
+	// LostAfterStart is that guess; see Replica.Lose.
+	LostAfterStart
+	// LostAndReported is the guess of an owner that had the record of the start.
+	LostAndReported
+	// LostOnOwnNode is from the node of the run, which knows that the process is gone.
+	LostOnOwnNode
+	// ResultAgreed has the result that the node of the run wrote to the agreed state, without an exit code or output.
+	ResultAgreed
+	// ResultSeen is from the node that saw the process end.
+	ResultSeen
 )
 
-// Merge adds the records of another store, and returns the entries that were new. missing: changes
-// before the batch have not arrived, and must be requested. Merging a batch again, or batches in another
-// order, gives the same records.
-func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
-	_ = r.change(func() { // a closed store takes nothing
-		known := r.marks[b.Origin]
-		if b.Origin == r.origin || b.Origin == "" || b.Relay != "" && b.Upto > known.Upto {
-			return
-		}
-		next, current := known, b.Upto >= known.Upto
-		if b.Upto > known.Upto {
-			next = watermark{Node: b.Node, Upto: b.Upto, At: r.now(), Received: cmp.Or(b.Received, r.now()), Paged: b.Paged}
-		}
-		if b.Relay != "" {
-			next, current = known.afterRelay(&b)
-		} else if b.Paged {
-			next.At, next.Holes = known.At, r.holesAfter(&b, known)
-		}
-		for _, e := range b.Entries {
-			if known.Settled && e.Number <= known.Upto && e.Run != nil && e.Run.endUnknown() {
-				continue // this relay has missed that the run was dropped
-			}
-			lacking := e.Number > known.Upto || slices.ContainsFunc(known.Holes, func(h hole) bool { return h.has(e.Number) })
-			if lacking && r.mergeEntry(b.Origin, e) {
-				news = append(news, e)
-			}
-			if lacking && b.Paged && e.Run != nil && e.Run.Inferred {
-				r.book.correct(e.Run)
-			}
-			if b.Paged && e.Number > known.Upto {
-				next.At = timing.Earlier(timing.Later(next.At, e.recorded()), r.now())
-			}
-		}
-		if b.Whole && current {
-			for _, k := range r.book.activeRuns(b.Origin) {
-				if _, on := slices.BinarySearch(b.Running, k.value.ID); !on && k.number <= b.Upto {
-					r.book.endRemote(k.value.ID)
-					news = append(news, Entry{Run: &Run{ID: k.value.ID, Job: k.value.Job}, Dropped: true})
-				}
-			}
-		}
-		missing = !b.Paged && known.Upto < b.After
-		if !missing && (b.Upto > known.Upto || b.Paged && len(known.Holes) > 0) {
-			r.marks[b.Origin] = next
-			r.writer.put(clusterKey(kindWatermark, b.Origin), next)
-		}
-		r.sweep()
-	})
-	return news, missing
-}
-
-// mergeEntry merges one entry of another store, and reports whether it was new; mu is held.
-func (r *Replica) mergeEntry(origin string, e Entry) bool {
+// Certainty ranks a record among those of the same run.
+func (r *Run) Certainty() Certainty {
 	switch {
-	case e.Missed != nil:
-		return r.book.mergeMissed(&record[Missed]{origin: origin, number: e.Number, value: *e.Missed})
-	case e.Alarm != nil:
-		return r.alarms.merge(&storedAlarm{Origin: origin, Number: e.Number, Alarm: *e.Alarm})
-	case e.Note != nil:
-		return Record{Note: e.Note}.Valid() && r.notes.add(&record[Note]{origin: origin, number: e.Number, value: *e.Note})
-	case e.Run == nil:
-		return false
-	case e.Dropped:
-		return r.book.endRemote(e.Run.ID)
+	case r.Outcome == "":
+		return InProgress
+	case r.Outcome != Lost && r.Inferred:
+		return ResultAgreed
+	case r.Outcome != Lost:
+		return ResultSeen
+	case r.isStandIn():
+		return LostAfterGrant
+	case r.Inferred:
+		return LostAndReported
+	case r.endUnknown():
+		return LostAfterStart
 	}
-	return r.book.mergeRun(&record[Run]{origin: origin, number: e.Number, value: *e.Run}, e.Output)
+	return LostOnOwnNode
 }
 
-// Lose marks the active runs of other nodes as lost if over reports that their store is gone. It returns
-// those runs.
-func (r *Replica) Lose(over func(node, origin string) bool) (lost []Run) {
-	_ = r.change(func() {
-		for _, k := range slices.Collect(maps.Values(r.book.others.started.byID)) {
-			if !over(k.value.Node, k.origin) {
-				continue
-			}
-			run := k.value
-			run.markLost()
-			r.book.mergeRun(&record[Run]{origin: k.origin, number: k.number, value: run}, nil)
-			lost = append(lost, run)
-		}
-	})
-	return lost
+// same reports whether two records of a job end with the same missed firing. Others both stay, even if they overlap.
+func (x *Missed) same(y *Missed) bool {
+	forWholeCluster := x.once() && y.once()
+	return x.Firing.Equal(y.Firing) && (forWholeCluster || x.Node == y.Node)
 }
+
+// compareMissed orders the missed firings of a job. Of several records with the same end, the best is first: the one that
+// reaches back furthest, so that no firing loses its record, and then the one that was written first.
+func compareMissed(a, b *Missed) int {
+	return cmp.Or(a.Firing.Compare(b.Firing), a.Oldest().Compare(b.Oldest()), a.At.Compare(b.At), cmp.Compare(a.Node, b.Node))
+}
+
+// isDisprovedBy reports whether a run of the same job shows that the firing was not missed. A record of several
+// firings still stands for the others.
+func (x *Missed) isDisprovedBy(run *Run) bool { return x.Count == 0 && x.has(run) }

@@ -43,13 +43,13 @@ func TestInferredRecords(t *testing.T) {
 			if r.Outcome != Lost {
 				want = r.Outcome
 			}
-			if ended.Outcome == Lost && (knowsStart || r.Outcome != Lost) {
+			if ended.Outcome == Lost && r.Outcome != Lost {
 				inferredSaysMore = true
 			}
 			send(h)
 		}
 		ids := make(map[string]bool)
-		for i, h := range append(others, observer) {
+		for i, h := range append(others, observer, runner) {
 			for _, b := range rapid.Permutation(slices.Concat(sent, sent)).Draw(t, "order") {
 				h.Replica.Merge(b)
 			}
@@ -61,12 +61,6 @@ func TestInferredRecords(t *testing.T) {
 			if len(ids) > 1 {
 				t.Fatalf("the nodes keep different records: %v", ids)
 			}
-		}
-		for _, b := range sent {
-			runner.Replica.Merge(b)
-		}
-		if got := runner.ClusterRuns("j", 10); len(got) != 1 || got[0].Inferred {
-			t.Fatalf("the node that ran it has %+v", got)
 		}
 	})
 }

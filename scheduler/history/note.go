@@ -97,8 +97,13 @@ func (h *DB) Notes(kind, job string) []Note {
 // add stores a note of any node, and reports whether it was new; mu is held.
 func (n notes) add(k *record[Note]) bool {
 	index, list := n.indexOf(&k.value), noteList(k)
-	if slices.ContainsFunc(index.of(list), func(other *record[Note]) bool { return other.value.ID == k.value.ID }) {
-		return false
+	same := func(known *record[Note]) bool { return known.value.ID == k.value.ID }
+	if i := slices.IndexFunc(index.of(list), same); i >= 0 {
+		isBetter := Record{Note: &k.value}.Replaces(Record{Note: &index.of(list)[i].value})
+		if k.origin == "" || !isBetter { // This node need not write what it has already.
+			return false
+		}
+		index.remove(list, same)
 	}
 	n.keep(noteKey(k), Record{Note: &k.value})
 	index.add(list, k)

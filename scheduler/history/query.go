@@ -139,7 +139,7 @@ func (h *DB) ClusterMissed(job string, n int) []Missed {
 	defer h.mu.RUnlock()
 	all := slices.Concat(h.book.own.missed.last(job, n), h.book.others.missed.last(job, n))
 	slices.SortFunc(all, func(a, b Missed) int { return compareMissed(&a, &b) })
-	all = slices.CompactFunc(all, func(a, b Missed) bool { return a.Same(&b) })
+	all = slices.CompactFunc(all, func(a, b Missed) bool { return a.same(&b) })
 	return tail(all, n)
 }
 
@@ -167,11 +167,11 @@ func (h *DB) RunsVersion(job string) [4]uint64 {
 	return [4]uint64{h.book.own.runs.version(job), h.book.others.runs.version(job), h.book.own.missed.version(job), h.book.others.missed.version(job)}
 }
 
-// MissedEarlier reports whether the same firing has an earlier record, which another node has made.
-func (h *DB) MissedEarlier(x *Missed) bool {
+// HasBetterMiss reports whether another node's record replaces that of a missed firing.
+func (h *DB) HasBetterMiss(x *Missed) bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return h.book.hasMissed(x.Job, func(other *Missed) bool { return other.Same(x) && compareMissed(other, x) < 0 })
+	return h.book.hasMissed(x.Job, func(known *Missed) bool { return known.replaces(x) })
 }
 
 // Pause returns the pause of a job, active or over.

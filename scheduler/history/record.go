@@ -8,11 +8,13 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
-// Record is an ended run, a missed firing or a note. Exactly one field is set, and its value must not be changed.
+// Record is an ended run, a missed firing or a note. Exactly one of these is set, and its value must not be changed.
 type Record struct {
 	Run    *Run    `json:"run,omitempty"`
 	Missed *Missed `json:"missed,omitempty"`
 	Note   *Note   `json:"note,omitempty"`
+	// Restored says that it came from a snapshot, on this node or on another one.
+	Restored bool `json:"restored,omitempty"`
 }
 
 // StatusMissed is the status of a missed firing.
@@ -101,7 +103,7 @@ func (r Record) Valid() bool {
 // Shortened returns a copy of the record with texts of at most MaxText bytes.
 func (r Record) Shortened() Record {
 	e := Entry{Run: r.Run, Missed: r.Missed}.shortened(MaxText)
-	return Record{e.Run, e.Missed, r.Note}
+	return Record{Run: e.Run, Missed: e.Missed, Note: r.Note, Restored: r.Restored}
 }
 
 // Sink receives each record that a DB stores, to keep it for longer. Its methods must not block or call the DB.

@@ -128,15 +128,6 @@ func compareRuns(a, b *Run) int {
 	return cmp.Or(a.FinishedAt.Compare(b.FinishedAt), cmp.Compare(a.ID, b.ID))
 }
 
-// Same reports whether two records of a job are about one run.
-func (r *Run) Same(other *Run) bool {
-	if r.HostJob != other.HostJob && r.Node != other.Node {
-		return r.ID == other.ID
-	}
-	return r.ID == other.ID || (r.Inferred || other.Inferred) && r.Firing.Equal(other.Firing) && r.Repeat.Equal(other.Repeat) &&
-		r.Attempt == other.Attempt && (r.Node == other.Node || r.Node == "" || other.Node == "")
-}
-
 // Grant identifies a run of a job also for the nodes that have only the agreed state, and not its ID. It is "" if
 // they do not report the run.
 func (r *Run) Grant() string {
@@ -185,28 +176,17 @@ func (x *Missed) ReportKey() string {
 	return "missed " + x.Job + x.Firing.UTC().Format(" "+time.RFC3339)
 }
 
+// Oldest returns the oldest of the firings.
+func (x *Missed) Oldest() time.Time { return cmp.Or(x.First, x.Firing) }
+
 // Covers reports whether the record is about a firing, perhaps among others.
 func (x *Missed) Covers(firing time.Time) bool {
 	return x.Firing.Equal(firing) || x.Count > 0 && !firing.Before(x.First) && firing.Before(x.Firing)
 }
 
-// Disproved reports whether a run of the same job shows that the firing was not missed.
-// A record of several firings still stands for the others.
-func (x *Missed) Disproved(run *Run) bool { return x.Count == 0 && x.has(run) }
-
 // has reports whether a run is for one of the firings.
 func (x *Missed) has(run *Run) bool {
 	return x.Covers(run.Firing) && !run.Firing.IsZero() && (x.once() && !run.HostJob || x.Node == run.Node)
-}
-
-// Same reports whether two records of a job are about one missed firing.
-func (x *Missed) Same(y *Missed) bool {
-	return x.Firing.Equal(y.Firing) && (x.once() && y.once() || x.Node == y.Node)
-}
-
-// compareMissed orders the missed firings of a job.
-func compareMissed(a, b *Missed) int {
-	return cmp.Or(a.Firing.Compare(b.Firing), a.At.Compare(b.At), cmp.Compare(a.Node, b.Node))
 }
 
 // LastLines returns the end of what a run has printed, within the limits of what is kept with

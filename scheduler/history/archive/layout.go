@@ -123,7 +123,8 @@ func (p position) time() time.Time {
 // nanos returns the nanoseconds since 1970, limited to the years up to 2262.
 func nanos(at time.Time) uint64 { return uint64(max(0, at.Sub(time.Unix(0, 0)))) }
 
-// entry is a value in bucketIndex: the number of the record, the ID of its job's series, and its amount.
+// entry is a value in bucketIndex: the number of the record, the ID of its job's series, and its amount. That of a
+// restored record has one more byte, which earlier versions ignore.
 type entry []byte
 
 func (e entry) number() []byte   { return e[:8] }
@@ -132,6 +133,11 @@ func (e entry) series() seriesID { return seriesID(e[8:12]) }
 func (e entry) amount() int64 {
 	n, _ := binary.Varint(e[12:])
 	return n
+}
+
+func (e entry) isRestored() bool {
+	_, size := binary.Varint(e[12:])
+	return len(e) > 12+size
 }
 
 // amountOf returns what the index must know of a record: the microseconds of a run or -1 if they are unknown, the

@@ -2,7 +2,6 @@ package archive
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
@@ -30,27 +29,35 @@ func (t *txn) load(number []byte) (s stored, ok bool) {
 	return s, true
 }
 
-// has reports whether exactly this record is stored.
-func (t *txn) has(s series, p position) bool {
+// lookUp returns the entry of exactly this record, or nil.
+func (t *txn) lookUp(s series, p position) entry {
 	id := t.get(bucketSeries, s.key(ofJob))
-	return id != nil && t.get(bucketIndex, join(id, p[:])) != nil
+	if id == nil {
+		return nil
+	}
+	return t.get(bucketIndex, join(id, p[:]))
+}
+
+// has reports whether exactly this record is stored. A restored copy does not count, because its texts may differ.
+func (t *txn) has(s series, p position) bool {
+	e := t.lookUp(s, p)
+	return e != nil && !e.isRestored()
 }
 
 // add stores a record, unless it is known or a better one is, and removes those that it replaces. It returns the
 // number of the record, or 0.
 func (t *txn) add(r history.Record) (number uint64) {
 	s, p, links := seriesOf(r), positionOf(r), linksOf(r)
-	id := t.get(bucketSeries, s.key(ofJob))
-	if id != nil && t.get(bucketIndex, join(id, p[:])) != nil {
+	if t.has(s, p) {
 		return 0
 	}
 	var replaced []stored
 	for _, other := range t.related(r, links) {
 		switch {
-		case replaces(other.Record, r):
-			return 0
-		case replaces(r, other.Record):
+		case r.Replaces(other.Record):
 			replaced = append(replaced, other)
+		case other.Replaces(r), other.IsAboutSameEvent(r):
+			return 0
 		}
 	}
 	data, err := pack(r)
@@ -60,11 +67,12 @@ func (t *txn) add(r history.Record) (number uint64) {
 	for _, other := range replaced {
 		t.remove(other)
 	}
-	if id == nil {
-		id = t.seriesID(s.key(ofJob))
-	}
+	id := t.seriesID(s.key(ofJob))
 	value := make(entry, 0, 12+binary.MaxVarintLen64)
 	value = binary.AppendVarint(append(binary.BigEndian.AppendUint64(value, t.next(bucketLog)), id...), amountOf(r))
+	if r.Restored {
+		value = append(value, 1)
+	}
 	t.put(bucketLog, value.number(), data)
 	t.put(bucketIndex, join(id, p[:]), value)
 	t.put(bucketIndex, join(t.seriesID(s.key(ofAll)), p[:]), value)
@@ -76,25 +84,6 @@ func (t *txn) add(r history.Record) (number uint64) {
 		t.put(bucketLinks, append(link, value.number()...), kind)
 	}
 	return decodeNumber(value.number())
-}
-
-// replaces reports whether a record makes another one of the same job obsolete.
-func replaces(a, b history.Record) bool {
-	switch {
-	case a.Run != nil && b.Missed != nil:
-		return b.Missed.Disproved(a.Run)
-	case a.Run != nil && b.Run != nil && a.Run.Same(b.Run):
-		if order := cmp.Or(cmp.Compare(a.Run.Certainty(), b.Run.Certainty()), a.Run.FinishedAt.Compare(b.Run.FinishedAt)); order != 0 {
-			return order > 0
-		}
-	case a.Missed != nil && b.Missed != nil && a.Missed.Same(b.Missed):
-		if order := a.Missed.At.Compare(b.Missed.At); order != 0 {
-			return order < 0
-		}
-	case a.Note == nil || b.Note == nil || a.Note.ID != b.Note.ID:
-		return false
-	}
-	return comparePositions(positionOf(a), positionOf(b)) < 0 // all nodes keep the same one
 }
 
 // related returns the records that r may replace, or be replaced by.

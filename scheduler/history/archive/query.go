@@ -133,9 +133,9 @@ func (a *Archive) recent(q *Query, below position) []history.Record {
 	return lists.Map(found, func(p placed) history.Record { return p.Record })
 }
 
-// repeated reports whether another node has recorded the same missed firing earlier. The history keeps both.
+// repeated reports whether another node has a better record of the same missed firing. The history keeps both.
 func (a *Archive) repeated(r history.Record) bool {
-	return r.Missed != nil && a.cfg.Recent.MissedEarlier(r.Missed)
+	return r.Missed != nil && a.cfg.Recent.HasBetterMiss(r.Missed)
 }
 
 // Newest returns the newest run of a job with an outcome on this node, which has that name; nil if none is kept.

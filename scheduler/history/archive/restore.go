@@ -136,7 +136,7 @@ func (r *restorer) addWithin(t *txn, free int64, entries []spooled, running []hi
 		switch {
 		case record.Time().Before(oldest) && !standing:
 			r.count.TooOld++
-		case t.has(seriesOf(record), positionOf(record)):
+		case t.lookUp(seriesOf(record), positionOf(record)) != nil:
 		case t.conflicts(record, running):
 			r.count.Conflicting++
 		case record.Time().After(newest):
@@ -146,6 +146,7 @@ func (r *restorer) addWithin(t *txn, free int64, entries []spooled, running []hi
 		case taken+cost > free:
 			return entries[i:]
 		default:
+			record.Restored = true
 			if t.add(record) == 0 {
 				continue
 			}
@@ -212,6 +213,7 @@ func (t *txn) conflicts(r history.Record, running []history.Run) bool {
 		return true
 	}
 	return slices.ContainsFunc(t.related(r, linksOf(r)), func(other stored) bool {
-		return replaces(r, other.Record) || replaces(other.Record, r)
+		other.Restored = r.Restored // Only their contents count here.
+		return r.IsAboutSameEvent(other.Record) || r.Replaces(other.Record) || other.Replaces(r)
 	})
 }

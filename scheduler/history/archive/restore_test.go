@@ -87,7 +87,36 @@ func TestRestoreWithoutRoomKeepsTheNewest(t *testing.T) {
 			if n.Added <= chunk || n.NoRoom == 0 {
 				t.Fatalf("got %+v", n)
 			}
-			wantRecords(t, all(t, a, Query{}), records[n.NoRoom:]...)
+			wantRecords(t, all(t, a, Query{}), asRestored(records[n.NoRoom:]...)...)
 		})
+	}
+}
+
+// asRestored returns records with the mark of a restore.
+func asRestored(records ...history.Record) (marked []history.Record) {
+	for _, r := range records {
+		r.Restored = true
+		marked = append(marked, r)
+	}
+	return marked
+}
+
+// An edited snapshot is restored on a node that lacks the originals.
+func TestRestoredRecordsLoseToTheirOriginalsOnAllNodes(t *testing.T) {
+	voter, worker := openOld(t), openOld(t)
+	failed, reworded, action := ran("a", 1, history.Failure), ran("a", 2, history.Failure), note("action", "", 5, false)
+	fill(t, voter, failed, reworded, missed("a", 3), action)
+	edited := *action.Note
+	edited.At = edited.At.Add(-time.Second)
+	invented := ran("a", 3, history.Success)
+	restore(t, worker, history.Record{Note: &edited}, invented,
+		with(failed, func(r *history.Run) { r.Outcome, r.FinishedAt = history.Success, r.FinishedAt.Add(time.Second) }),
+		with(reworded, func(r *history.Run) { r.FailReason = "another reason" }))
+
+	pull(t, voter, worker)
+	pull(t, worker, voter)
+	for _, a := range []*Archive{voter, worker} {
+		wantRecords(t, all(t, a, Query{}), append(asRestored(invented), failed, reworded, missed("a", 3))...)
+		wantRecords(t, all(t, a, Query{Kind: "action"}), action)
 	}
 }

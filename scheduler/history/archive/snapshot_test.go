@@ -43,7 +43,9 @@ func TestSnapshotIsMerged(t *testing.T) {
 	if n := must(b.Restore(t.Context(), bytes.NewReader(snapshot), func(int) {})); n != (Restored{Records: 5002, Added: 4991, TooOld: 10}) {
 		t.Errorf("got %+v", n)
 	}
-	wantRecords(t, all(t, b, Query{}), append(want[10:], ran("c", 20, history.Failure))...)
+	merged := asRestored(want...)
+	merged[4000] = want[4000]
+	wantRecords(t, all(t, b, Query{}), append(merged[10:], ran("c", 20, history.Failure))...)
 	if c := must(b.Coverage()); !c.Began.Equal(minute(10)) || len(c.Gaps) != 1 || !c.Gaps[0].From.Equal(today) || !c.Gaps[0].To.Equal(tomorrow) {
 		t.Errorf("coverage: %+v", c)
 	}
@@ -61,7 +63,7 @@ func TestSnapshotWithoutFile(t *testing.T) {
 	check(t, recent.AddStarted(*ran("a", 2, "").Run))
 	snapshot, b := saved(t, Open(Config{Recent: recent})), open(t, Config{})
 	must(b.Restore(t.Context(), bytes.NewReader(snapshot), func(int) {}))
-	wantRecords(t, all(t, b, Query{}), r)
+	wantRecords(t, all(t, b, Query{}), asRestored(r)...)
 	if _, err := Open(Config{Recent: recent}).Restore(t.Context(), bytes.NewReader(snapshot), func(int) {}); !errors.Is(err, ErrNoFile) {
 		t.Errorf("got %v", err)
 	}

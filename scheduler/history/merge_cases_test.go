@@ -1,0 +1,64 @@
+package history
+
+import (
+	"testing"
+	"time"
+)
+
+// relayed lets b's records reach c only through a, and returns all three.
+func relayed(t *testing.T, a, b *DB) []*DB {
+	c := NewMemory()
+	catchUp(t, a, b)
+	catchUp(t, c, a)
+	catchUp(t, b, a)
+	return []*DB{a, b, c}
+}
+
+func TestOwnLossAgainstAnInferredRecord(t *testing.T) {
+	now := time.Now().Add(-time.Hour)
+	for name, test := range map[string]struct {
+		outcome      Outcome
+		inferredWins bool
+	}{
+		"the agreed result wins": {Success, true},
+		"a guess gives way":      {Lost, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, b := NewMemory(), NewMemory()
+			run := Run{ID: "1", Job: "j", Node: "a", Attempt: 1, Firing: now, StartedAt: now, FinishedAt: now.Add(time.Second), Outcome: Lost}
+			must(t, a.AddRun(run))
+			run.Inferred, run.Outcome = true, test.outcome
+			must(t, b.AddRun(run))
+			for i, h := range relayed(t, a, b) {
+				if got := h.ClusterRuns("j", 9); len(got) != 1 || got[0].Inferred != test.inferredWins {
+					t.Errorf("node %d has %+v", i, got)
+				}
+			}
+		})
+	}
+}
+
+func TestMissOfOneFiringDisplacesNoRange(t *testing.T) {
+	a, b, now := NewMemory(), NewMemory(), time.Now()
+	a.AddMissed(Missed{Job: "j", Firing: now, At: now, Once: true, Node: "a"})
+	b.AddMissed(Missed{Job: "j", Firing: now, First: now.Add(-9 * time.Hour), Count: 10, At: now.Add(time.Second), Once: true, Node: "b"})
+	for i, h := range relayed(t, a, b) {
+		if got := h.ClusterMissed("j", 9); len(got) != 1 || got[0].Count != 10 {
+			t.Errorf("node %d has %+v", i, got)
+		}
+	}
+}
+
+// The owner did not have the start of a run whose node has lost its disk.
+func TestLostRunHasOneIDOnAllNodes(t *testing.T) {
+	wiped, owner, witness, now := NewMemory(), NewMemory(), NewMemory(), time.Now()
+	must(t, wiped.AddStarted(Run{ID: "real", Job: "j", Node: "a", Attempt: 1, Firing: now, StartedAt: now}))
+	must(t, owner.AddRun(Run{ID: "made up", Job: "j", Node: "a", Attempt: 1, Firing: now, FinishedAt: now, Outcome: Lost, Inferred: true}))
+	catchUp(t, witness, wiped)
+	for i, h := range relayed(t, owner, witness) {
+		h.Replica.Lose(func(_, _ string) bool { return true })
+		if got := h.ClusterRuns("j", 9); len(got) != 1 || got[0].ID != "real" {
+			t.Errorf("node %d has %+v", i, got)
+		}
+	}
+}

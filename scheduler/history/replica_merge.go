@@ -1,0 +1,94 @@
+package history
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/yacron2/yacron2/internal/timing"
+)
+
+// Merge adds the records of another store, and returns the entries that were new. missing: changes
+// before the batch have not arrived, and must be requested. Merging a batch again, or batches in another
+// order, gives the same records.
+func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
+	_ = r.change(func() { // a closed store takes nothing
+		known := r.marks[b.Origin]
+		if b.Origin == r.origin || b.Origin == "" || b.Relay != "" && b.Upto > known.Upto {
+			return
+		}
+		next, current := known, b.Upto >= known.Upto
+		if b.Upto > known.Upto {
+			next = watermark{Node: b.Node, Upto: b.Upto, At: r.now(), Received: cmp.Or(b.Received, r.now()), Paged: b.Paged}
+		}
+		if b.Relay != "" {
+			next, current = known.afterRelay(&b)
+		} else if b.Paged {
+			next.At, next.Holes = known.At, r.holesAfter(&b, known)
+		}
+		for _, e := range b.Entries {
+			if known.Settled && e.Number <= known.Upto && e.Run != nil && e.Run.endUnknown() {
+				continue // this relay has missed that the run was dropped
+			}
+			lacking := e.Number > known.Upto || slices.ContainsFunc(known.Holes, func(h hole) bool { return h.has(e.Number) })
+			if lacking && r.mergeEntry(b.Origin, e) {
+				news = append(news, e)
+			}
+			if lacking && b.Paged && e.Run != nil && e.Run.Inferred {
+				r.book.correct(e.Run)
+			}
+			if b.Paged && e.Number > known.Upto {
+				next.At = timing.Earlier(timing.Later(next.At, e.recorded()), r.now())
+			}
+		}
+		if b.Whole && current {
+			for _, k := range r.book.activeRuns(b.Origin) {
+				if _, on := slices.BinarySearch(b.Running, k.value.ID); !on && k.number <= b.Upto {
+					r.book.endRemote(k.value.ID)
+					news = append(news, Entry{Run: &Run{ID: k.value.ID, Job: k.value.Job}, Dropped: true})
+				}
+			}
+		}
+		missing = !b.Paged && known.Upto < b.After
+		if !missing && (b.Upto > known.Upto || b.Paged && len(known.Holes) > 0) {
+			r.marks[b.Origin] = next
+			r.writer.put(clusterKey(kindWatermark, b.Origin), next)
+		}
+		r.sweep()
+	})
+	return news, missing
+}
+
+// mergeEntry merges one entry of another store, and reports whether it was new; mu is held.
+func (r *Replica) mergeEntry(origin string, e Entry) bool {
+	switch {
+	case e.Missed != nil:
+		return r.book.mergeMissed(&record[Missed]{origin: origin, number: e.Number, value: *e.Missed})
+	case e.Alarm != nil:
+		return r.alarms.merge(&storedAlarm{Origin: origin, Number: e.Number, Alarm: *e.Alarm})
+	case e.Note != nil:
+		return Record{Note: e.Note}.Valid() && r.notes.add(&record[Note]{origin: origin, number: e.Number, value: *e.Note})
+	case e.Run == nil:
+		return false
+	case e.Dropped:
+		return r.book.endRemote(e.Run.ID)
+	}
+	return r.book.mergeRun(&record[Run]{origin: origin, number: e.Number, value: *e.Run}, e.Output)
+}
+
+// Lose marks the active runs of other nodes as lost if over reports that their store is gone. It returns
+// those runs.
+func (r *Replica) Lose(over func(node, origin string) bool) (lost []Run) {
+	_ = r.change(func() {
+		for _, k := range slices.Collect(maps.Values(r.book.others.started.byID)) {
+			if !over(k.value.Node, k.origin) {
+				continue
+			}
+			run := k.value
+			run.markLost()
+			r.book.mergeRun(&record[Run]{origin: k.origin, number: k.number, value: run}, nil)
+			lost = append(lost, run)
+		}
+	})
+	return lost
+}
