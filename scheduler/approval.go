@@ -81,24 +81,6 @@ func (r *rounds) awaiting(e *entry) (list []Awaited) {
 	return list
 }
 
-// stoppedAt reports whether a round came as far as an approval, and lacks a decision that it no longer asks for.
-// A reload may have renamed the approval, or too many rounds were waiting.
-func (r *rounds) stoppedAt(gate *Step, at time.Time) (stopped bool) {
-	if awaited, obstacle := r.readBefore(gate, at, false); awaited != nil || obstacle != nil ||
-		gate.State != StepSkipped && (gate.State != StepMissed || !gate.passed) {
-		return false
-	}
-	for _, e := range r.members {
-		if e.job.TriggerRule != AllDone && slices.Contains(e.job.After, gate.Job.Name) {
-			stopped = r.step(e.name, at).State == StepBlocked
-			if !stopped {
-				break
-			}
-		}
-	}
-	return stopped
-}
-
 // decision is a request that starts no process, and waits for its answer.
 type decision struct {
 	entry  *entry      // nil: it leaves no record
@@ -146,13 +128,15 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 		}
 	}
 	step := rounds.step(a.Job, at)
-	again := a.Again && step.State != StepSucceeded && (step.Run != nil || rounds.stoppedAt(step, at))
+	past := d.plan.pastRound(e.chain, at)
+	allowed, replaces := past.mayDecideAgain(step.Job)
+	again := a.Again && allowed
 	if at.IsZero() || step.State != StepWaiting && !again {
 		return at, notWaiting(step.Run)
 	}
 	q := core.Request{Action: core.Reject, Chain: rounds.keyOf(a.Job, at), Job: a.Job, Firing: millis(at), Again: again}
 	if again {
-		q.Replaces, q.Ended = millis(step.repeat), rounds.results(at)
+		q.Replaces, q.Ended = millis(replaces), past.results()
 	}
 	v := &decision{entry: e, record: history.Run{Firing: at, Trigger: string(TriggerManual), Attempt: 1, StartedAt: d.now(), By: a.By}}
 	if w := rounds.state.Rounds.At(q.Firing).Of(a.Job); w != nil && w.Phase == core.Waiting { // it may have been a command that failed

@@ -52,7 +52,6 @@ type Step struct {
 
 	repeat time.Time // the newest history.Run.Repeat of this job and those before it
 	ready  time.Time // when the last job before it ended
-	passed bool      // a record shows that it was not to start, or could not
 }
 
 // Chain is one round of a chain.

@@ -49,7 +49,9 @@ func (s *supervisor) admit(ctx context.Context, q core.Request) (*instance, erro
 	}
 	record := history.Run{ID: newRunID(d.now()), By: Origin(ctx), Backfill: q.Action == core.Backfill && !q.Again}
 	if q.Action == core.Backfill && e.chained() {
-		q.PassedOver, q.Ended = rounds.passedOver(e, at), rounds.results(at)
+		past := d.plan.pastRound(e.chain, at)
+		q.PassedOver = past.hasPassedOver(e.job, d.cfg.Synced())
+		q.Ended = past.results()
 	}
 	if err := s.route(&q, e); err != nil {
 		return nil, err

@@ -244,8 +244,9 @@ func TestPauseOfAFollowerDoesNotShowThatAFiringWasPassedOver(t *testing.T) {
 		c.b.Dispatcher.mu.Lock()
 		defer c.b.Dispatcher.mu.Unlock()
 		for job, want := range map[string]bool{"on a": true, "on b": false} {
-			if step := c.b.plan.rounds(c.b.plan.configured(job).chain).step(job, oneOClock); step.passed != want {
-				t.Errorf("paused %s: %+v", job, step)
+			e := c.b.plan.configured(job)
+			if got := c.b.plan.pastRound(e.chain, oneOClock).recordShowsNoStart(e.job); got != want {
+				t.Errorf("paused %s: %t", job, got)
 			}
 		}
 	})

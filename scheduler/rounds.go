@@ -135,30 +135,6 @@ func (r *rounds) began(at time.Time) bool {
 	return r.state.Rounds.At(millis(at)) != nil || slices.ContainsFunc(r.members, func(e *entry) bool { return r.ran(e, at) || r.movedDuring(e.job, at) })
 }
 
-// passedOver reports whether the history proves that a job has not run in a round. The state knows only that the round
-// has begun, once that is over. An absent record proves little: in a cluster it may be on its way, old ones are
-// dropped, and a first job that was replaced has none.
-func (r *rounds) passedOver(e *entry, at time.Time) bool {
-	mayBeReplaced := !e.job.step() && e.job.ConcurrencyPolicy == Replace
-	mayBeDropped := !r.d.history.RunsSince(e.name).Before(at)
-	if !r.began(at) || mayBeReplaced || mayBeDropped {
-		return false
-	}
-	absenceIsProof := r.lane != shared && e.job.step()
-	return absenceIsProof || r.step(e.name, at).passed
-}
-
-// results returns how the jobs of a round have ended, as far as that is known. A job that has not run counts as missed.
-func (r *rounds) results(at time.Time) map[string]core.Result {
-	ended := make(map[string]core.Result, len(r.members))
-	for _, e := range r.members {
-		if state := r.step(e.name, at).State; state != "" {
-			ended[e.name] = cmp.Or(stepResults[state], core.Missed)
-		}
-	}
-	return ended
-}
-
 // oldestWaiting returns the oldest round in which a job is waiting.
 // It returns the zero time if the job is not waiting.
 func (r *rounds) oldestWaiting(job string) time.Time {

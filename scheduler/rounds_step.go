@@ -73,9 +73,6 @@ func (r *rounds) gather(step *Step, at time.Time) stepEvidence {
 	if last := r.attempt(step.Job, at); last != nil && (scheduled || !last.Repeat.Before(step.repeat)) {
 		step.Run, step.repeat = last, last.Repeat
 	}
-	certainlyBlocked := known.obstacle != nil && (known.obstacle.Run != nil || known.obstacle.passed)
-	certainlyMissed := known.missed != nil && known.missed.Code != CodeFenced
-	step.passed = certainlyBlocked || certainlyMissed || known.paused
 	return known
 }
 
@@ -106,9 +103,14 @@ func (r *rounds) explainWithoutRun(step *Step, known stepEvidence) {
 	absentFromState := !known.open && known.result == 0
 	stateMayLag := r.lane == shared && r.d.now().Sub(step.ready) < deliverAfter
 	switch {
+	case known.result == core.Succeeded, known.result == core.Failed:
+		step.State = resultStates[known.result]
 	case obstacle != nil && obstacle.State != StepSkipped:
 		step.State, step.Reason = StepBlocked, obstacle.Job.Name+" did not succeed"
-		step.Presumed = obstacle.Presumed
+		step.Presumed = known.result == 0 && !r.blocked(step, at)
+		if step.Presumed && r.lane == shared && obstacle.Run != nil && (obstacle.State == StepLost || !obstacle.Run.RetryAt.IsZero()) {
+			step.State, step.Reason = "", "this node lacks records of this round: ask another node"
+		}
 	case r.blocked(step, at):
 		step.State, step.Reason = StepBlocked, blockedText
 	case obstacle != nil:

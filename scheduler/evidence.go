@@ -1,0 +1,198 @@
+package scheduler
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// A state forgets a round when that is over. So a backfill or a late approval has to tell the core what has happened there.
+// This file finds that out, from each job's own records. In a cluster, an absent record proves nothing: it may be late, or
+// lost for this node. What is shown of a round has to guess in that case, so no request relies on it.
+
+// pastRound is the evidence about one round of a chain.
+type pastRound struct {
+	history *history.DB
+	chain   *jobChain
+	at      time.Time
+	scope   string      // see history.InScope
+	outbox  core.Outbox // of the chain's state; it may be ahead of the history
+}
+
+func (p *planned) pastRound(c *jobChain, at time.Time) pastRound {
+	return pastRound{history: p.d.history, chain: c, at: at, scope: p.scope(c.firsts[0].job), outbox: p.d.loop.State(c.key()).Outbox}
+}
+
+// hasPassedOver implements "without -again, a job of a round that is over needs its own record that it did not start".
+// synced says that this node has the records of all nodes that it reaches.
+func (r pastRound) hasPassedOver(job *Job, synced bool) bool {
+	recordMayBeDropped := !r.history.RunsSince(job.Name).Before(r.at)
+	if recordMayBeDropped || r.mayHaveBeenReplaced(job) || !r.hasBegun() {
+		return false
+	}
+	if r.chain.lane != shared {
+		// Only this node can have run the job, and it stores each start before the process begins.
+		return job.step() || r.recordShowsNoStart(job)
+	}
+	// Another node may have backfilled the job since.
+	hasLaterRecords := synced && !r.history.Replica.HasGapAfter(r.at)
+	return hasLaterRecords && r.recordShowsNoStart(job)
+}
+
+// hasBegun reports whether a job has run or waited in the round. The state itself remembers the firings without a round.
+func (r pastRound) hasBegun() bool {
+	return slices.ContainsFunc(r.chain.members, func(e *entry) bool {
+		if m := r.miss(e.name); m != nil && e.job.step() && m.Firing.Equal(r.at) {
+			return true
+		}
+		return r.history.Ran(e.name, r.at, r.scope)
+	})
+}
+
+// mayHaveBeenReplaced reports whether a job may have had a run that leaves no record.
+func (r pastRound) mayHaveBeenReplaced(job *Job) bool {
+	if !job.step() && job.ConcurrencyPolicy == Replace {
+		return true
+	}
+	return slices.ContainsFunc(r.skips(job.Name), func(s Skip) bool { return s.Code == CodeReplaced })
+}
+
+// recordShowsNoStart reports whether a job was missed, skipped or blocked when the round first ran.
+func (r pastRound) recordShowsNoStart(job *Job) bool {
+	if m := r.miss(job.Name); m != nil {
+		return m.Code != CodeFenced
+	}
+	return slices.ContainsFunc(r.skips(job.Name), func(s Skip) bool {
+		mayHaveRunInOtherChain := s.Code == CodeRemoved
+		return !mayHaveRunInOtherChain && r.isFirstPass(s.Repeat)
+	})
+}
+
+// isFirstPass reports whether the work of a request, or with zero that of the schedule, has begun the round.
+func (r pastRound) isFirstPass(asked time.Time) bool {
+	if asked.IsZero() {
+		return true
+	}
+	return slices.ContainsFunc(r.chain.firsts, func(e *entry) bool {
+		run := r.history.RecordOf(e.name, r.at, asked, 1, r.scope)
+		isNewRound := !e.job.firesAt(r.at) && asked.Sub(r.at) < roundSearch
+		return run != nil && (run.Backfill || isNewRound)
+	})
+}
+
+// results returns core.Request.Ended. Only a job with evidence of a success lets the steps after it run.
+func (r pastRound) results() map[string]core.Result {
+	ended := make(map[string]core.Result, len(r.chain.members))
+	repeated := make(map[string]time.Time, len(r.chain.members))
+	for _, e := range r.chain.members {
+		var since time.Time // A repeat of a job voids the earlier results of the steps after it.
+		for _, before := range e.job.After {
+			since = timing.Later(since, repeated[before])
+		}
+		result, asked := r.newestResult(e.job, since)
+		repeated[e.name] = asked
+		if result != 0 {
+			ended[e.name] = result
+		}
+	}
+	return ended
+}
+
+// newestResult returns how a job has ended in the newest pass that was not asked for before an instant, and when that
+// pass was asked for. The result is 0 if its record may have been dropped.
+func (r pastRound) newestResult(job *Job, since time.Time) (result core.Result, asked time.Time) {
+	for _, o := range slices.Backward(r.outbox) {
+		if o.Job == job.Name && o.Firing == millis(r.at) && o.Final && o.Asked >= millis(since) {
+			return o.Result, timeOf(o.Asked)
+		}
+	}
+	if run := r.history.Attempt(job.Name, r.at, r.scope); run != nil && !run.Repeat.Before(since) {
+		if job.Approval && run.Outcome == history.Cancelled { // by onReject: skip
+			return core.Skipped, run.Repeat
+		}
+		return cmp.Or(results[run.Outcome], core.Missed), run.Repeat
+	}
+	skips := r.skips(job.Name)
+	isBlocked := func(s Skip) bool { return s.Blocked && !s.Repeat.Before(since) }
+	isSkipped := func(s Skip) bool { return s.Code != CodeReplaced && !s.Repeat.Before(since) }
+	switch {
+	case slices.ContainsFunc(skips, isBlocked):
+		return core.Blocked, since
+	case job.switchedOff(), slices.ContainsFunc(skips, isSkipped):
+		return core.Skipped, since
+	case !r.history.RunsSince(job.Name).Before(r.at):
+		return 0, since
+	case job.step() && r.miss(job.Name) == nil: // It may have joined the chain later.
+		return core.Skipped, since
+	}
+	return core.Missed, since
+}
+
+// mayDecideAgain implements "with -again, you can replace a rejection, or decide a round that has stopped at the approval
+// without asking". It also returns core.Request.Replaces.
+func (r pastRound) mayDecideAgain(gate *Job) (allowed bool, replaces time.Time) {
+	ended := r.results()
+	for _, before := range gate.After {
+		if run := r.history.Attempt(before, r.at, r.scope); run != nil {
+			replaces = timing.Later(replaces, run.Repeat)
+		}
+	}
+	if ended[gate.Name] == core.Succeeded || ended[gate.Name] == core.Blocked {
+		return false, replaces
+	}
+	if decision := r.history.Attempt(gate.Name, r.at, r.scope); decision != nil && !decision.Repeat.Before(replaces) {
+		return true, decision.Repeat
+	}
+	return r.stoppedAt(gate, ended), replaces
+}
+
+// stoppedAt reports whether the jobs before an approval let it be decided, and those after it did not start. A reload may
+// have renamed the approval, or too many rounds were waiting.
+func (r pastRound) stoppedAt(gate *Job, ended map[string]core.Result) (stopped bool) {
+	missed := r.miss(gate.Name)
+	if missed != nil && missed.Code == CodeFenced {
+		return false
+	}
+	for _, before := range gate.After {
+		if ended[before] != core.Succeeded && gate.TriggerRule != AllDone {
+			return false
+		}
+	}
+	for _, e := range r.chain.members {
+		if e.job.TriggerRule == AllDone || !slices.Contains(e.job.After, gate.Name) {
+			continue
+		}
+		missedToo := missed != nil && ended[e.name] == core.Missed && r.recordShowsNoStart(e.job)
+		if ended[e.name] != core.Blocked && !missedToo {
+			return false
+		}
+		stopped = true
+	}
+	return stopped
+}
+
+// miss returns the record that a job has missed the round, or nil.
+func (r pastRound) miss(job string) *history.Missed {
+	for _, m := range r.history.ClusterMissed(job, history.DefaultLimits().MissedPerJob) {
+		if m.Covers(r.at) && history.InScope(r.scope, m.Node, m.HostJob) {
+			return &m
+		}
+	}
+	return nil
+}
+
+// skips returns the records that a job was skipped in the round.
+func (r pastRound) skips(job string) (skips []Skip) {
+	for _, n := range r.history.Notes(SkipKind, job) {
+		var s Skip
+		if json.Unmarshal(n.Data, &s) == nil && history.InScope(r.scope, n.Node, n.HostJob) && !n.At.Before(r.at) && !cmp.Or(s.First, n.At).After(r.at) {
+			skips = append(skips, s)
+		}
+	}
+	return skips
+}
