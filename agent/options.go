@@ -119,8 +119,9 @@ web:
 ` + DevJobs
 
 // DevJobs is the YAML of the jobs of Options.Dev, with the settings that most people want.
-const DevJobs = `defaults:
-  captureStdout: true                 # keep standard output for "job logs"
+const DevJobs = `history:
+  keepStdout: true                    # keep standard output for "job logs"
+defaults:
   failsWhen: {producesStderr: false}  # only the exit code makes a run fail
   concurrencyPolicy: Forbid           # no new run while one is in progress
   executionTimeout: 1h                # end a run that hangs

@@ -14,6 +14,8 @@ type Job struct {
 	Command       string `json:"command"`
 	CaptureStdout bool   `json:"captureStdout"`
 	CaptureStderr bool   `json:"captureStderr"`
+	// KeepStdout is set if history.keepStdout stores the standard output, although CaptureStdout is false.
+	KeepStdout bool `json:"keepStdout,omitempty"`
 	// UTC is as configured, true by default even where a timezone is set.
 	UTC bool `json:"utc"`
 	// Timezone is an IANA name; null for local time that has no such name.

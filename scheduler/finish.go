@@ -101,7 +101,7 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 		}
 	}
 	record.Notes = append(record.Notes, inst.parameterNotes()...)
-	switch reason := failReason(inst.job.FailsWhen, result); {
+	switch reason := failReason(inst.job.FailsWhen, inst.job.WithoutKeptOutput(result)); {
 	case cancelled != nil:
 		record.Outcome, record.FailReason = history.Cancelled, cancelled.Error()
 	case reason != "" && result.OutOfMemory:

@@ -168,6 +168,9 @@ type Job struct {
 	MaskSecrets   bool     // in captured output, and in the notes of runs
 	SecretEnv     []string // variables of the agent that the configuration reads secrets from
 
+	// KeepStdout stores standard output although CaptureStdout is false. Neither FailsWhen nor the job's reports see it.
+	KeepStdout bool
+
 	Environment      []EnvVar // env_file below defaults' and the job's environment, then the defaults of Parameters; jobs may share it
 	Parameters       []Parameter
 	User, Group      *Identity
@@ -231,6 +234,14 @@ func (j *Job) PolicyName() string {
 
 // IsFinalExit reports whether a run that failed with this exit code must not be retried.
 func (j *Job) IsFinalExit(code int) bool { return slices.Contains(j.Retry.ExceptCodes, code) }
+
+// WithoutKeptOutput returns the result of a run as it would be without KeepStdout.
+func (j *Job) WithoutKeptOutput(result run.Result) run.Result {
+	if j.KeepStdout {
+		result.Stdout = run.Stream{}
+	}
+	return result
+}
 
 // ScheduleSum identifies the job's name, schedule and time zone in the history.
 func (j *Job) ScheduleSum() uint64 {

@@ -49,7 +49,8 @@ func (inst *instance) spec(d *Dispatcher) run.Spec {
 		Nice:    job.Nice,
 		Limits:  cgroup.Limits{Memory: job.MemoryLimit, CPU: job.CPULimit},
 
-		CaptureStdout: job.CaptureStdout,
+		CaptureStdout: job.CaptureStdout || job.KeepStdout,
+		PlainStdout:   job.KeepStdout,
 		CaptureStderr: job.CaptureStderr,
 		SaveLimit:     job.SaveLimit,
 		MaxLineLength: job.MaxLineLength,

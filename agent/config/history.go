@@ -12,6 +12,8 @@ type History struct {
 	MaxAge    time.Duration // at least a minute
 	MaxSize   int64         // bytes of records and output together, at least 1 MiB; 0: the smaller of 1 GiB and a tenth of the file system
 	MaxOutput int64         // bytes of output of one run, at least 1 KiB
+
+	KeepStdout bool // of the jobs that do not set captureStdout
 }
 
 // readSizes reads the sizes of the history section, which may be nil.

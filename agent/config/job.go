@@ -62,6 +62,7 @@ func (jr *jobReader) build(r *rawJob) *scheduler.Job {
 	b.resources()
 	b.account()
 	b.job.SecretEnv = b.sourceEnv
+	b.job.KeepStdout = b.cfg.History.KeepStdout && b.all.get("captureStdout") == nil
 	b.checkMachine()
 	if as := b.job.RunAs; as != nil && as.UID != nil && !b.host.IsSelf(*as.UID) {
 		b.job.WithheldEnv = b.secretEnv

@@ -43,6 +43,7 @@ type summary struct {
 	Approval      bool                        `json:"approval,omitempty"`
 	Crontab       bool                        `json:"crontab,omitempty"`
 	CaptureStdout bool                        `json:"stdout,omitempty"`
+	KeepStdout    bool                        `json:"keep_stdout,omitempty"`
 	CaptureStderr bool                        `json:"stderr,omitempty"`
 
 	MaxFailures int `json:"max_failures,omitempty"` // sla.maxConsecutiveFailures
@@ -60,7 +61,7 @@ func summaryOf(status scheduler.JobStatus, now time.Time) summary {
 		Text: j.ScheduleText, Schedule: plain.Save(), Zone: j.Timezone, Delay: status.Delay,
 		Description: j.Description, After: j.After, Concurrency: j.ConcurrencyPolicy, Disabled: !j.Enabled,
 		Chained: status.Chained, Approval: j.Approval, Crontab: j.Crontab != nil,
-		CaptureStdout: j.CaptureStdout, CaptureStderr: j.CaptureStderr,
+		CaptureStdout: j.CaptureStdout, CaptureStderr: j.CaptureStderr, KeepStdout: j.KeepStdout,
 		Late: status.Late, Blocked: status.Blocked, Awaiting: status.Awaiting[:min(1, len(status.Awaiting))],
 	}
 	s.MaxFailures = j.SLA.MaxConsecutiveFailures
@@ -102,7 +103,7 @@ func (s summary) job(name string) *scheduler.Job {
 	j := &scheduler.Job{
 		Name: name, Local: true, ClusterPolicy: election.EveryNode, Enabled: !s.Disabled, Description: s.Description,
 		ScheduleText: s.Text, Timezone: s.Zone, UTC: s.Zone == "UTC", After: s.After, Approval: s.Approval,
-		ConcurrencyPolicy: s.Concurrency, CaptureStdout: s.CaptureStdout, CaptureStderr: s.CaptureStderr,
+		ConcurrencyPolicy: s.Concurrency, CaptureStdout: s.CaptureStdout, CaptureStderr: s.CaptureStderr, KeepStdout: s.KeepStdout,
 	}
 	j.SLA.MaxConsecutiveFailures = s.MaxFailures
 	if s.Crontab {

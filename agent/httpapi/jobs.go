@@ -104,6 +104,7 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		Command:       commandText(j.Job.Command),
 		CaptureStdout: j.Job.CaptureStdout,
 		CaptureStderr: j.Job.CaptureStderr,
+		KeepStdout:    j.Job.KeepStdout,
 		UTC:           j.Job.UTC,
 		Delay:         j.Delay.Seconds(),
 		Overdue:       j.Late,

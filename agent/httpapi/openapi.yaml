@@ -1970,6 +1970,7 @@ components:
         command: {type: string}
         description: {type: string, description: The configured text for people. Absent if there is none.}
         captureStdout: {type: boolean}
+        keepStdout: {type: boolean, description: "`history.keepStdout` stores the standard output, although `captureStdout` is false."}
         captureStderr: {type: boolean}
         utc: {type: boolean}
         timezone: {$ref: "#/components/schemas/StringOrNull"}

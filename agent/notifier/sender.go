@@ -129,8 +129,9 @@ func (r Sender) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event, r
 	}
 	out.Environ = e.Environ
 	if e.Result != nil {
-		out.Stdout = report.Output{Captured: e.Result.Stdout.Captured, Text: e.Result.Stdout.Text}
-		out.Stderr = report.Output{Captured: e.Result.Stderr.Captured, Text: e.Result.Stderr.Text}
+		result := e.Job.WithoutKeptOutput(*e.Result)
+		out.Stdout = report.Output{Captured: result.Stdout.Captured, Text: result.Stdout.Text}
+		out.Stderr = report.Output{Captured: result.Stderr.Captured, Text: result.Stderr.Text}
 	}
 	out.URL = r.link("job", e.Job.Name, "run", e.Run.ID)
 	out.RunID, out.Trigger, out.Attempt = e.RunID, string(e.Trigger), e.Attempt

@@ -58,6 +58,14 @@ func (s *Spec) output(tag uint8) io.Writer {
 	return s.Stdout
 }
 
+// prefix returns the format of the prefix with which a stream is re-emitted.
+func (s *Spec) prefix(tag uint8) string {
+	if s.PlainStdout && streamNames[tag] == StdoutName {
+		return ""
+	}
+	return s.StreamPrefix
+}
+
 // capture makes file i the write end of a pipe that s reads.
 func (l *launch) capture(i int, s *stream) error {
 	r, w, err := newPipe()

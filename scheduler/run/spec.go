@@ -41,6 +41,7 @@ type Spec struct {
 	TempDir       string // for unfinished lines of more than 1 MiB; "" is the system's
 	MaxLineLength int    // bytes without the newline; 0 or less: no limit
 	StreamPrefix  string // {job_name} and {stream_name} are replaced, {{ and }} are braces
+	PlainStdout   bool   // standard output is re-emitted without StreamPrefix
 
 	// Secrets returns the texts to replace by *** in captured output; nil: none. It is called when a stream
 	// has its first output, so that silent runs do not pay for it.

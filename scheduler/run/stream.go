@@ -79,7 +79,7 @@ func newStream(spec *Spec, tag uint8, p *Process) *stream {
 	return &stream{
 		name:     streamNames[tag],
 		job:      spec.JobName,
-		format:   spec.StreamPrefix,
+		format:   spec.prefix(tag),
 		max:      max(0, spec.MaxLineLength),
 		out:      spec.output(tag),
 		log:      p.log,

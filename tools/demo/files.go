@@ -11,7 +11,6 @@ import (
 
 // jobs are the same on all nodes: one job of each cluster policy, and one for the worker.
 const jobs = `defaults:
-  captureStdout: true
   streamPrefix: ""
 jobs: # seven fields in a schedule: the first one is the second
   - name: tick-leader-only
@@ -40,6 +39,7 @@ func (d *demo) writeFiles() error {
 			return err
 		}
 		settings := fmt.Sprintf(`dataDir: %q
+history: {keepStdout: true}
 web:
   listen: [%q]
   tokens: [{name: demo, scope: admin, value: %s}]

@@ -2,7 +2,6 @@
 # Most people want these defaults. They apply to the jobs of the file that has them:
 #
 #     defaults:
-#       captureStdout: true                 # keep standard output for "yacron2 job logs"
 #       failsWhen: {producesStderr: false}  # only the exit code makes a run fail
 #       concurrencyPolicy: Forbid           # no new run while one is in progress
 #       executionTimeout: 1h                # end a run that hangs
@@ -16,6 +15,10 @@
 
 # History, pauses and the states of jobs are stored here and survive restarts.
 dataDir: /var/lib/yacron2
+
+# Keep the standard output of jobs for "yacron2 job logs" and the dashboard.
+history:
+  keepStdout: true
 
 # The API for commands such as "yacron2 job list". Only root and its group can open the socket.
 # For the dashboard, create a token and add an HTTP address:

@@ -20,6 +20,8 @@ metadata:
 
 {{/* The settings into which .Values.config is merged. */}}
 {{- define "yacron2.settings" -}}
+history:
+  keepStdout: true
 web:
   listen: ["http://*:8080"]
   tokens: [{name: admin, scope: admin, fromFile: /secret/token}]

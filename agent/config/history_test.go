@@ -1,0 +1,36 @@
+package config
+
+import (
+	"fmt"
+	"testing"
+)
+
+func TestKeepStdout(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		keys string
+		kept bool
+	}{
+		"not set":  {"", true},
+		"captured": {", captureStdout: true", false},
+		"exempt":   {", captureStdout: false", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			files := map[string]string{"a.yaml": fmt.Sprintf(bundledJob, test.keys)}
+			without, _ := loadApplied(t, "", false, files)
+			with, diags := loadApplied(t, "history: {keepStdout: true}", false, files)
+			if diags.HasErrors() {
+				t.Fatal(diags)
+			}
+			if without.Jobs[0].KeepStdout {
+				t.Error("the output is kept without the setting")
+			}
+			if got := with.Jobs[0].KeepStdout; got != test.kept {
+				t.Errorf("KeepStdout is %t", got)
+			}
+			if with.JobSetID != without.JobSetID {
+				t.Error("the setting has changed the job-set ID")
+			}
+		})
+	}
+}
