@@ -26,7 +26,7 @@ const module = "github.com/yacron2/yacron2"
 var mayImport = map[string][]string{
 	".":       {"command"},
 	"api":     {}, // other programs import it: nothing internal
-	"command": {"agent/health", "internal/shell", "api", "election", "agent", "agent/bundle", "agent/config", "agent/httpapi", "agent/roster", "agent/tlscheck", "internal/bind", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp", "internal/lists", "internal/safefile"},
+	"command": {"agent/health", "internal/shell", "api", "election", "agent", "agent/bundle", "agent/config", "agent/httpapi", "agent/notifier", "agent/roster", "agent/tlscheck", "internal/bind", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp", "internal/lists", "internal/safefile"},
 
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "scheduler/...", "store",

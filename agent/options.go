@@ -99,6 +99,14 @@ func Explain(opts Options) (*config.Config, config.Diagnostics) {
 	return config.Load(s)
 }
 
+// LoadForJob is Load for running one job without an agent. See config.Sources.OnlyJob.
+func LoadForJob(opts Options, job string) (*config.Config, config.Diagnostics) {
+	s := sources(opts)
+	s.OnlyJob = job
+	s.CheckTLS = nil
+	return config.Load(s)
+}
+
 // sources returns the sources that the options name.
 func sources(opts Options) config.Sources {
 	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName, DataDir: opts.DataDir, Retain: true, Applied: storedFiles,

@@ -69,6 +69,7 @@ func commands(env Env) (list []*command) {
 	add("job history", sectionCluster, argJob, jobHistoryCommand)
 	add("job logs", sectionCluster, argJob, jobLogsCommand)
 	add("job run", sectionCluster, argJob, jobRunCommand)
+	add("job try", sectionFiles, argJob, jobTryCommand)
 	add("job cancel", sectionCluster, argJob, jobCancelCommand)
 	add("job pause", sectionCluster, argJobs, jobPauseCommand)
 	add("job resume", sectionCluster, argJobs, jobResumeCommand)

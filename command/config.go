@@ -37,6 +37,11 @@ func (s *source) resolve(c *command) error {
 			s.ConfigFiles = append(s.ConfigFiles, path)
 		}
 	}
+	return s.useDefault(c)
+}
+
+// useDefault chooses a default directory, unless a file or directory is named.
+func (s *source) useDefault(c *command) error {
 	if s.given() {
 		return nil
 	}

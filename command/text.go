@@ -67,6 +67,15 @@ func pairs(w io.Writer, rows [][2]string) {
 	_ = tw.Flush()
 }
 
+// labelledLines returns a row of pairs for each line of a text, with the label in the first. An empty text has none.
+func labelledLines(label, text string) (rows [][2]string) {
+	for line := range strings.Lines(text) {
+		rows = append(rows, [2]string{plain(label), strings.TrimSuffix(line, "\n")})
+		label = ""
+	}
+	return rows
+}
+
 // each converts the elements of a list.
 func each[T, U any](list []T, convert func(T) U) []U { return lists.Map(list, convert) }
 

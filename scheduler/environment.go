@@ -77,9 +77,9 @@ func mergeVariables(env []string) []string {
 
 // environment returns the full environment of an instance, layered in this order: inherited variables,
 // those of the account, configured ones, and those set by the agent.
-func (inst *instance) environment(d *Dispatcher) []string {
+func (inst *instance) environment(host runHost) []string {
 	job, r := inst.job, &inst.record
-	inherited, account := d.cfg.Environ, accountVariables(job.RunAs)
+	inherited, account := host.environ, accountVariables(job.RunAs)
 	if job.Crontab != nil {
 		inherited, account = nil, nil
 	}
@@ -90,7 +90,7 @@ func (inst *instance) environment(d *Dispatcher) []string {
 		env = append(env, v.Key+"="+v.Value)
 	}
 	env = append(env, "YACRON2_JOB_NAME="+job.Name, "YACRON2_ATTEMPT="+strconv.Itoa(r.Attempt),
-		run.IDVariable+"="+r.ID, "YACRON2_NODE="+d.node())
+		run.IDVariable+"="+r.ID, "YACRON2_NODE="+host.node)
 	if !r.Firing.IsZero() {
 		env = append(env, "YACRON2_FIRING="+r.Firing.Format(time.RFC3339))
 	}
@@ -101,6 +101,14 @@ func (inst *instance) environment(d *Dispatcher) []string {
 		return env // no name occurs twice
 	}
 	return mergeVariables(env)
+}
+
+// reportedEnvironment returns Event.Environ.
+func (inst *instance) reportedEnvironment(host runHost) []string {
+	if !inst.job.reported() || len(inst.job.Environment) == 0 {
+		return nil
+	}
+	return inst.environment(host)
 }
 
 // accountVariables follow the user that a job runs as.

@@ -45,7 +45,7 @@ func TestEnvironment(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.inst.job = &c.job
-			got := c.inst.environment(h.Dispatcher)
+			got := c.inst.environment(h.runHost())
 			equal(t, "environment", got, c.want)
 		})
 	}

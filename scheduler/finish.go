@@ -27,10 +27,7 @@ func (s *supervisor) finish(inst *instance) {
 	}
 	record := inst.outcome(result, d.now())
 	inst.output.Finish(record == nil || record.Outcome == history.Success)
-	var environ []string
-	if inst.job.reported() && len(inst.job.Environment) > 0 {
-		environ = inst.environment(d)
-	}
+	environ := inst.reportedEnvironment(d.runHost())
 
 	d.mu.Lock()
 	event, ending := inst.event(RunReplaced, d.now()), core.Cancelled

@@ -167,10 +167,10 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 		inst.output = d.cfg.Output.Resume(name, r.Record.ID)
 		if r.Process != nil {
 			inst.startedWith = environOf(r.Process.Identity.PID)
-			s.attach(inst, run.Resume(inst.spec(d), r.Process), r.Record.StartedAt)
+			s.attach(inst, run.Resume(inst.spec(d.runHost(), d.now()), r.Process), r.Record.StartedAt)
 		} else {
 			inst.startedWith = environOf(r.Record.Process.PID)
-			s.attach(inst, run.Adopt(inst.spec(d), *r.Record.Process), r.Record.StartedAt)
+			s.attach(inst, run.Adopt(inst.spec(d.runHost(), d.now()), *r.Record.Process), r.Record.StartedAt)
 		}
 		close(inst.begun)
 		s.finish(inst)

@@ -2,8 +2,12 @@ package scheduler
 
 import (
 	"cmp"
+	"io"
 	"os"
 	"runtime"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/scheduler/run"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
@@ -37,13 +41,27 @@ func (ProcessRunner) Start(spec run.Spec) Process { return run.Start(spec) }
 // mailedBytes bounds the output that is kept of a crontab job. Its mail has all of it, unlike other reports.
 const mailedBytes = 32 << 20
 
+// runHost is what a run takes from the program that starts it: an agent, or a Trial.
+type runHost struct {
+	node           string
+	environ        []string // a result of inheritedEnvironment
+	tempDir        string
+	stdout, stderr io.Writer
+	log            hclog.Logger // may be nil
+}
+
+// runHost needs no lock.
+func (d *Dispatcher) runHost() runHost {
+	return runHost{node: d.node(), environ: d.cfg.Environ, tempDir: d.cfg.TempDir, stdout: d.cfg.Stdout, stderr: d.cfg.Stderr, log: d.log}
+}
+
 // spec describes the run of an instance. It reads files, so mu is not held.
-func (inst *instance) spec(d *Dispatcher) run.Spec {
+func (inst *instance) spec(host runHost, now time.Time) run.Spec {
 	job := inst.job
 	spec := run.Spec{
 		JobName: job.Name,
 		Argv:    argv(job),
-		Env:     inst.environment(d),
+		Env:     inst.environment(host),
 		Dir:     job.WorkingDirectory,
 		Cred:    credential(job.RunAs),
 		Nice:    job.Nice,
@@ -55,26 +73,26 @@ func (inst *instance) spec(d *Dispatcher) run.Spec {
 		SaveLimit:     job.SaveLimit,
 		MaxLineLength: job.MaxLineLength,
 		StreamPrefix:  job.StreamPrefix,
-		TempDir:       d.cfg.TempDir,
+		TempDir:       host.tempDir,
 
 		ExecutionTimeout: job.ExecutionTimeout,
 		KillTimeout:      job.KillTimeout,
 
-		Stdout: d.cfg.Stdout,
-		Stderr: d.cfg.Stderr,
-		Logger: d.log,
+		Stdout: host.stdout,
+		Stderr: host.stderr,
+		Logger: host.log,
 	}
 	if inst.output != nil {
 		spec.Recorder = inst.output
 	}
 	if job.MaskSecrets {
-		spec.Secrets = func() []string { return inst.secrets(d.cfg.Environ) }
+		spec.Secrets = func() []string { return inst.secrets(host.environ) }
 	}
 	if c := job.Crontab; c != nil {
 		spec.Input, spec.MergeStderr = c.Input, true
 		spec.DirOptional = true // as for cron: the home of the user "nobody" never exists
 		spec.SaveBytes = mailedBytes
-		spec.Session, spec.Refusal = c.Session, c.Refusal(d.now())
+		spec.Session, spec.Refusal = c.Session, c.Refusal(now)
 	}
 	job.readFileVariables(&spec)
 	return spec

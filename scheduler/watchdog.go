@@ -62,7 +62,8 @@ func (s *supervisor) startWatched(inst *instance, launcher bool) bool {
 
 	var process Process
 	d.mu.unlocked(func() {
-		at, spec := d.now(), inst.spec(d)
+		at := d.now()
+		spec := inst.spec(d.runHost(), at)
 		spec.Abort = p.abort
 		if blocked {
 			spec.Refusal = startHangsText

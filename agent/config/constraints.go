@@ -33,7 +33,7 @@ func (b *jobBuilder) nodes() {
 			b.job.Nodes = append(b.job.Nodes, item.text)
 		}
 	}
-	if b.disk.portable {
+	if b.disk.portable || b.onlyJob != "" {
 		return
 	}
 	if c := b.cfg.Cluster; c != nil {
@@ -46,6 +46,16 @@ func (b *jobBuilder) nodes() {
 	if b.job.Excluded && b.errors == 0 {
 		b.warn(n.pos, "nodes", "this node ("+name+") does not match, and there is no cluster: the job never runs", "add the name of this node, or remove the key")
 	}
+}
+
+// excludeAllButOne implements Sources.OnlyJob. It spares crontab entries, which may get their names later, and whose
+// missing accounts are no errors.
+func (b *jobBuilder) excludeAllButOne() {
+	if b.onlyJob == "" {
+		return
+	}
+	isEntry := b.own.src != nil && b.own.src.dialect == crontabDialect
+	b.job.Excluded = b.job.Name != b.onlyJob && !isEntry
 }
 
 // Bounds of shared limits.

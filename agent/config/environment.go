@@ -120,7 +120,8 @@ func (b *jobBuilder) envFile(n *node) []scheduler.EnvVar {
 		b.fail(n.pos, "env_file", "env_file "+quote(path)+" is not applied with the jobs: each node reads its own", "write its absolute path on the nodes")
 		return nil
 	}
-	if b.disk.portable || b.bundled() && b.job.Excluded {
+	unused := b.job.Excluded && (b.bundled() || b.onlyJob != "")
+	if b.disk.portable || unused {
 		return nil
 	}
 	if !filepath.IsAbs(path) && n.src != nil {

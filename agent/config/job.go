@@ -56,6 +56,7 @@ func (jr *jobReader) build(r *rawJob) *scheduler.Job {
 	b.splay()
 	b.nodes()
 	b.excludeFromWorker()
+	b.excludeAllButOne()
 	b.environment()
 	b.parameters()
 	b.uses()

@@ -21,6 +21,7 @@ type jobReader struct {
 	dataDir    string        // see Sources
 	trial      bool          // see Sources
 	starting   bool          // see Sources
+	onlyJob    string        // see Sources
 	defaultJob scheduler.Job // with the built-in defaults
 	secretEnv  []string      // variables of the agent that hold secrets, sorted
 	sourceEnv  []string      // those of them that are sources of secret keys

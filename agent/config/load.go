@@ -37,6 +37,10 @@ type Sources struct {
 	// Worker reports whether the node with a data directory is a worker. It may be nil.
 	Worker func(dataDir string) bool
 
+	// OnlyJob names the one job that is to run here, whatever its nodes say. The other jobs then need no account or
+	// env_file on this machine. It is "" for an agent.
+	OnlyJob string
+
 	// Reading is called once for each path of Config.Files, before it is read. It may be nil.
 	Reading func(path string)
 
@@ -116,6 +120,7 @@ func newLoader(sources Sources) *loader {
 		excepted: exceptions{collector: out, disk: disk, year: host.now.Year(),
 			byNode: map[*node]exceptValue{}, byText: map[string]exceptValue{}, files: map[string]exceptFile{}},
 	}
+	jobs.onlyJob = sources.OnlyJob
 	d.decode(nil, jobKeys, "", &jobs.defaultJob)
 	d.decode(nil, retryKeys, "", &jobs.defaultJob.Retry)
 	files := &fileReader{collector: out, disk: disk, crontab: jobs.parseCrontab, files: map[string]*file{}}

@@ -24,6 +24,9 @@ type Sender struct {
 	Durable  bool // History survives a restart
 	// NextAttempt is scheduler.Chains.NextAttempt.
 	NextAttempt func(*history.Run) time.Time
+
+	// preview, unless it is nil, gets the reports of runs in place of their receivers.
+	preview func(*report.Hooks, *report.Report)
 }
 
 // Observe sends the reports that the job configures for an event.
@@ -136,6 +139,10 @@ func (r Sender) send(hook report.Hook, hooks *report.Hooks, e scheduler.Event, r
 	out.URL = r.link("job", e.Job.Name, "run", e.Run.ID)
 	out.RunID, out.Trigger, out.Attempt = e.RunID, string(e.Trigger), e.Attempt
 	out.Firing, out.StartedAt, out.FinishedAt = e.Firing, e.Run.StartedAt, e.Run.FinishedAt
+	if r.preview != nil {
+		r.preview(hooks, out)
+		return
+	}
 	r.deliver(e.Job, e.Run.Node, hooks, out)
 }
 

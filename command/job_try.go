@@ -1,0 +1,165 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"os/signal"
+	"runtime"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/yacron2/yacron2/agent"
+	"github.com/yacron2/yacron2/agent/config"
+	reporting "github.com/yacron2/yacron2/agent/notifier"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
+
+// servicePath is the PATH that systemd gives to a service.
+const servicePath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+// jobTry runs one job of some files, without an agent.
+type jobTry struct {
+	*command
+	source   *source
+	at       *time.Time        // zero: not given
+	set      map[string]string // parameters
+	printEnv bool
+	inherit  bool
+}
+
+func jobTryCommand(c *command) action {
+	c.describe("Run a job from its files, without an agent", "[options] JOB", `
+Runs a job once on this machine, as an agent would: with its user, directory,
+shell, secrets, time limit and failsWhen. The job gets the bare environment of a
+service, not that of this terminal. The files may be a directory for apply.
+
+Prints the output, and then on standard error the result and the reports that an
+agent would send. Nothing is recorded, sent or retried. The command really runs,
+regardless of enabled, nodes, after, uses and concurrencyPolicy.
+
+Exit codes: 0 the job succeeded, 1 it did not, 2 invalid usage, 130 interrupted.`)
+	t := &jobTry{command: c, source: c.sourceFlags()}
+	t.at = c.flags.instant("at", "The `TIME` in YACRON2_FIRING. Now by default, if the job has a schedule.")
+	t.set = c.flags.parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
+	c.flags.BoolVar(&t.printEnv, "env", false, "Only print the job's environment, with *** for secrets.")
+	c.flags.BoolVar(&t.inherit, "inherit", false, "Start from the environment and directory of this process, as in the agent's container.")
+	return t.execute
+}
+
+func (c *jobTry) execute(ctx context.Context) error {
+	cfg, job, err := c.load()
+	if err != nil {
+		return err
+	}
+	trial := c.trial(cfg, job)
+	if c.printEnv {
+		return c.printEnvironment(ctx, trial)
+	}
+
+	// The job has its own session, so it would outlive this process, and lose its time limit.
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	defer stop()
+	context.AfterFunc(ctx, stop) // a second signal ends this process
+	finished, err := trial.Run(ctx)
+	if err != nil {
+		return err
+	}
+	c.printVerdict(finished, reporting.Preview(ctx, cfg, finished))
+	if finished.Run.Outcome == history.Cancelled {
+		return exitCode(exitInterrupted)
+	}
+	return failedIf(finished.Run.Outcome != history.Success)
+}
+
+// load reads the configuration, prints the warnings that may concern the job, and checks that the job can start.
+func (c *jobTry) load() (*config.Config, *scheduler.Job, error) {
+	if err := c.source.useDefault(c.command); err != nil {
+		return nil, nil, err
+	}
+	cfg, diags := agent.LoadForJob(c.source.Options, c.job)
+	if diags.HasErrors() {
+		return nil, nil, diags
+	}
+	nameOf := func(j *scheduler.Job) string { return j.Name }
+	job, err := findJob(cfg.Jobs, c.job, nameOf)
+	if err != nil {
+		return nil, nil, c.explain(err).withHint("its jobs: %s", cmp.Or(namesText(each(cfg.Jobs, nameOf), listedHosts), "none"))
+	}
+	aboutOthers := func(d config.Diagnostic) bool { return d.Job != c.job && d.More == 0 }
+	_ = slices.DeleteFunc(diags.Warnings(), aboutOthers).Render(c.Stderr)
+
+	lacksAccount := job.RunAs == nil && (job.User != nil || job.Group != nil) // enabled: false hides the DisabledReason
+	switch {
+	case job.Approval:
+		return nil, nil, failf("%s is an approval and has no command", c.job)
+	case job.DisabledReason != "" || lacksAccount:
+		return nil, nil, failf("%s cannot run here: %s", c.job, cmp.Or(job.DisabledReason, "its user or group is missing"))
+	}
+	return cfg, job, nil
+}
+
+// trial describes the run.
+func (c *jobTry) trial(cfg *config.Config, job *scheduler.Job) scheduler.Trial {
+	t := scheduler.Trial{Job: job, Firing: c.at.UTC(), Parameters: c.set, Stdout: c.Stdout, Stderr: c.Stderr}
+	hasFirings := job.Schedule.Timed() || len(job.After) > 0
+	if t.Firing.IsZero() && hasFirings {
+		t.Firing = c.Now().UTC().Truncate(time.Second)
+	}
+	if cfg.Cluster != nil {
+		t.Node = cfg.Cluster.NodeName
+	} else {
+		t.Node, _ = os.Hostname() // the job can run without a name
+	}
+	if c.inherit || runtime.GOOS == "windows" { // Windows programs do not start without the system's variables
+		t.Environ = os.Environ()
+	} else {
+		t.Environ = []string{servicePath}
+		t.Dir = "/"
+	}
+	return t
+}
+
+func (c *jobTry) printEnvironment(ctx context.Context, trial scheduler.Trial) error {
+	variables, err := trial.Environment(ctx)
+	for _, v := range variables {
+		c.printf("%s\n", escapeControls(v))
+	}
+	return err
+}
+
+// printVerdict says how the run has ended, and what an agent would do next.
+func (c *jobTry) printVerdict(finished scheduler.Event, reports []report.Preview) {
+	record := finished.Run
+	cause, notes := record.Explain()
+	took := secondsText(new(record.FinishedAt.Sub(record.StartedAt).Seconds()))
+	rows := slices.Concat(
+		labelledLines("Result", exitText(string(record.Outcome), record.ExitCode)+", took "+took),
+		labelledLines("Reason", cause),
+		labelledLines("Notes", strings.Join(notes, "\n")),
+		labelledLines("Would retry", retriesText(finished.Job, record)),
+		labelledLines("Would send", cmp.Or(strings.Join(each(reports, previewText), "\n"), "no report")),
+	)
+	c.notef("")
+	pairs(c.Stderr, rows)
+}
+
+// retriesText says how often an agent would repeat a scheduled run that ends like this one; "" for never.
+func retriesText(job *scheduler.Job, record *history.Run) string {
+	finalExit := record.ExitCode != nil && job.IsFinalExit(*record.ExitCode)
+	switch {
+	case record.Outcome != history.Failure, finalExit, job.Retry.Maximum == 0:
+		return ""
+	case job.Retry.Maximum < 0:
+		return "without a limit; only onFailure is sent meanwhile"
+	}
+	return "up to " + count(job.Retry.Maximum, "time") + "; only onFailure is sent meanwhile"
+}
+
+func previewText(p report.Preview) string {
+	return string(p.Hook) + ": " + p.Reporter + prefixed(", which would fail: ", p.Problem)
+}

@@ -1,0 +1,109 @@
+//go:build unix
+
+package command
+
+import (
+	"bufio"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// triedDir returns a directory with the job "it", beside a job that this machine could not run.
+func triedDir(t *testing.T, keys string) string {
+	t.Helper()
+	return jobsDir(t, `
+jobs:
+  - {name: other, schedule: "@daily", command: x, user: no-such-account, env_file: /does/not/exist}
+  - {name: it, schedule: "@daily", `+keys+"}\n")
+}
+
+func TestJobTry(t *testing.T) {
+	t.Setenv("OF_THE_TERMINAL", "set")
+	const mail = "{report: {mail: {from: a@example.com, to: b@example.com, smtpHost: 127.0.0.1, smtpPort: 1}}}"
+	for name, test := range map[string]struct {
+		keys     string
+		options  []string
+		code     int
+		out, err string
+	}{
+		"bare environment":          {keys: `command: 'echo "[$OF_THE_TERMINAL] $PWD $YACRON2_FIRING"'`, out: "[] / 2026-03-01T12:00:00Z\n", err: "success"},
+		"inherited":                 {keys: "command: echo $OF_THE_TERMINAL", options: []string{"-inherit"}, out: "set\n"},
+		"directory":                 {keys: "command: pwd, workingDirectory: /usr", out: "/usr\n"},
+		"parameter":                 {keys: "command: echo $P, parameters: [{name: P}]", options: []string{"-set", "P=v"}, out: "v\n"},
+		"unknown parameter":         {keys: "command: echo ran", options: []string{"-set", "P=v"}, code: exitFailed, err: "no parameters"},
+		"secret":                    {keys: "command: echo $TOKEN, environment: [{key: TOKEN, value: long-enough}]", out: "***\n"},
+		"of other nodes":            {keys: "command: echo ran, nodes: [elsewhere], enabled: false", out: "ran\n"},
+		"exit code":                 {keys: "command: exit 3", code: exitFailed, err: "exited with code 3"},
+		"standard error":            {keys: "command: echo oops >&2", code: exitFailed, err: "wrote to standard error"},
+		"uncaptured":                {keys: "command: echo a; echo oops >&2, captureStderr: false, failsWhen: {producesStdout: true}", out: "a\n", err: "oops"},
+		"time limit":                {keys: "command: exec sleep 600, executionTimeout: 0.01", code: exitFailed, err: "timed out"},
+		"retries":                   {keys: "command: echo ran; false, onFailure: {retry: {maximumRetries: 2}}", code: exitFailed, out: "ran\n", err: "up to 2 times"},
+		"missing account":           {keys: "command: echo ran, user: no-such-account, enabled: false", code: exitFailed, err: "cannot run here"},
+		"mail":                      {keys: "command: echo a, captureStdout: true, onSuccess: " + mail, out: "a\n", err: "onSuccess: mail"},
+		"mail without a body":       {keys: "command: exit 0, captureStdout: true, onSuccess: " + mail, err: "no report"},
+		"report without its secret": {keys: "command: exit 0, onSuccess: {report: {slack: {url: {fromFile: /does/not/exist}}}}", err: "slack, which would fail"},
+		"invalid usage":             {keys: "command: echo ran", options: []string{"more"}, code: exitMisuse, err: "unexpected argument"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			args := append([]string{"job", "try", "-config-dir", triedDir(t, test.keys), "it"}, test.options...)
+			got := run(t, nil, args...)
+			if got.code != test.code || got.out != test.out || !strings.Contains(got.err, test.err) {
+				t.Errorf("got %+v, want %+v", got, test)
+			}
+		})
+	}
+}
+
+func TestJobTryRecordsAndSendsNothing(t *testing.T) {
+	data := t.TempDir()
+	dir := jobsDir(t, "dataDir: "+data+`
+jobs: [{name: it, schedule: manual, command: exit 1, onFailure: {report: {shell: {command: touch `+data+`/sent}}}}]`)
+	run(t, nil, "job", "try", "-config-dir", dir, "it").expect(t, exitFailed, nil, []string{"onFailure: shell"})
+	if files, _ := os.ReadDir(data); len(files) > 0 {
+		t.Errorf("the trial has left %v", files)
+	}
+}
+
+func TestJobTryPrintsTheEnvironment(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "secret")
+	testutil.Must(t, os.WriteFile(file, []byte("abc"), 0o600))
+	dir := triedDir(t, "command: exit 1, maskSecrets: false, environment: [{key: SHORT, fromFile: "+file+"}, "+
+		"{key: DB, value: 'postgres://app:long-enough@db/x'}, {key: COLOUR, value: green}]")
+	want := []string{servicePath + "\n", "COLOUR=green\n", "SHORT=***\n", "DB=postgres://app:***@db/x\n", "YACRON2_JOB_NAME=it\n"}
+	run(t, nil, "job", "try", "-env", "-config-dir", dir, "it").expect(t, exitOK, want, nil)
+}
+
+func TestJobTryRunsACrontabEntry(t *testing.T) {
+	account, err := user.Current()
+	testutil.Must(t, err)
+	spool := t.TempDir()
+	testutil.Must(t, os.WriteFile(filepath.Join(spool, account.Username), []byte("@daily cat%its input\n"), 0o600))
+	dir := jobsDir(t, "crontabs: {users: "+spool+"}")
+	name := account.Username + ":cat"
+	run(t, nil, "job", "try", "-config-dir", dir, "unknown").expect(t, exitFailed, nil, []string{"its jobs: " + name})
+	run(t, nil, "job", "try", "-config-dir", dir, name).expect(t, exitOK, []string{"its input"}, []string{"success"})
+}
+
+func TestInterruptedJobTryEndsTheJob(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "job", "try", "-config-dir", triedDir(t, "command: echo begun; exec sleep 600"), "it")
+	cmd.Env = append(os.Environ(), asProgram+"=1")
+	var verdict strings.Builder
+	cmd.Stderr = &verdict
+	output, err := cmd.StdoutPipe()
+	testutil.Must(t, err)
+	testutil.Must(t, cmd.Start())
+	_, err = bufio.NewReader(output).ReadString('\n')
+	testutil.Must(t, err)
+
+	testutil.Must(t, cmd.Process.Signal(os.Interrupt))
+	err = cmd.Wait()
+	if cmd.ProcessState.ExitCode() != exitInterrupted || !strings.Contains(verdict.String(), "cancelled") {
+		t.Errorf("%v: %s", err, &verdict)
+	}
+}

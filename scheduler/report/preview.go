@@ -1,0 +1,23 @@
+package report
+
+// Preview is a report that would go to one receiver.
+type Preview struct {
+	Hook     Hook
+	Reporter string // as the configuration calls it
+	Problem  string // why it could not be sent, without secrets; "" if only the receiver could tell
+}
+
+// Preview renders a report for each reporter of hooks, and sends nothing. It omits those with nothing to send.
+func (r *Reporter) Preview(hooks *Hooks, report *Report) (previews []Preview) {
+	for _, d := range hooks.deliveries(report.Job) {
+		o := &outgoing{delivery: d, reporter: r, report: report}
+		preview := Preview{Hook: report.Hook, Reporter: d.kind}
+		if err := o.render(); err != nil {
+			preview.Problem = o.errorText(err)
+		} else if o.send == nil {
+			continue
+		}
+		previews = append(previews, preview)
+	}
+	return previews
+}

@@ -1,0 +1,105 @@
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// Trial is one attempt of a job outside of an agent. It is started and judged like any run, and is not recorded.
+type Trial struct {
+	Job        *Job
+	Firing     time.Time // zero: none
+	Parameters map[string]string
+
+	// These stand for the name, the environment and the working directory of an agent.
+	Node    string
+	Environ []string
+	Dir     string
+
+	// Stdout and Stderr get all lines of the job without a prefix, from one goroutine each.
+	Stdout, Stderr io.Writer
+}
+
+// Run runs the job until it ends or ctx cancels it, and returns the RunFinished event of a last attempt. The error
+// is a *ParameterError.
+func (t Trial) Run(ctx context.Context) (Event, error) {
+	inst, err := t.instance(ctx)
+	if err != nil {
+		return Event{}, err
+	}
+	inst.process = run.Start(t.spec(inst))
+	stop := context.AfterFunc(ctx, inst.process.Cancel)
+	defer stop()
+	<-inst.process.Done()
+
+	result := inst.process.Result()
+	if !t.Job.CaptureStdout {
+		result.Stdout = run.Stream{}
+	}
+	if !t.Job.CaptureStderr {
+		result.Stderr = run.Stream{}
+	}
+	event := inst.event(RunFinished, time.Now())
+	event.Run = inst.outcome(result, event.At)
+	event.Result = &result
+	event.Permanent = event.Run.Outcome == history.Failure
+	event.Environ = inst.reportedEnvironment(t.host())
+	return event, nil
+}
+
+// Environment returns the variables that Run would give to the job, sorted and with *** for secrets.
+func (t Trial) Environment(ctx context.Context) ([]string, error) {
+	t.Job = new(*t.Job)
+	t.Job.MaskSecrets = true // maskSecrets: false applies to the job's output only
+	inst, err := t.instance(ctx)
+	if err != nil {
+		return nil, err
+	}
+	spec := t.spec(inst)
+	if spec.Refusal != "" {
+		return nil, errors.New(spec.Refusal)
+	}
+	secrets := spec.Secrets()
+	var shown []string
+	for _, pair := range spec.Env {
+		v := t.Job.classify(pair)
+		value := run.Mask(v.Value, secrets)
+		hasShortSecret := value == v.Value && value != "" && len(v.Secrets()) > 0 // Mask skips those
+		if hasShortSecret {
+			value = "***"
+		}
+		shown = append(shown, v.Key+"="+value)
+	}
+	slices.Sort(shown)
+	return shown, nil
+}
+
+func (t Trial) host() runHost {
+	return runHost{node: t.Node, environ: inheritedEnvironment(t.Environ), stdout: t.Stdout, stderr: t.Stderr}
+}
+
+func (t Trial) instance(ctx context.Context) (*instance, error) {
+	parameters, err := t.Job.parameterValues(WithParameters(ctx, t.Parameters))
+	if err != nil {
+		return nil, err
+	}
+	record := history.Run{ID: newRunID(time.Now()), Job: t.Job.Name, Node: t.Node, Trigger: string(TriggerManual), Firing: t.Firing, Attempt: 1}
+	return &instance{job: t.Job, record: record, parameters: parameters, ctx: ctx}, nil
+}
+
+// spec captures both streams, because programs behave differently on a terminal than under a service.
+func (t Trial) spec(inst *instance) run.Spec {
+	spec := inst.spec(t.host(), time.Now())
+	spec.Dir = cmp.Or(spec.Dir, t.Dir)
+	spec.CaptureStdout = true
+	spec.CaptureStderr = true
+	spec.StreamPrefix = ""
+	return spec
+}
