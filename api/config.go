@@ -123,3 +123,18 @@ type DefinedValue struct {
 func (c *Client) Definitions(ctx context.Context) (Definitions, error) {
 	return get[Definitions](ctx, c, "/config/jobs")
 }
+
+// JobDefinition is the response to GET /jobs/{name}/definition.
+type JobDefinition struct {
+	Name string `json:"name"`
+	// File and Line say where the job is written. A crontab entry has only the path from the crontabs section.
+	File    string         `json:"file,omitempty"`
+	Line    int            `json:"line,omitempty"`
+	Version int64          `json:"version,omitempty"` // of the applied files; absent for a job of the host
+	Values  []DefinedValue `json:"values"`            // without built-in defaults and sums
+}
+
+// JobDefinition returns all keys of one job. Agents before version 0.5 respond with 404.
+func (c *Client) JobDefinition(ctx context.Context, job string) (JobDefinition, error) {
+	return get[JobDefinition](ctx, c, jobPath(job, "definition"))
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/yacron2/yacron2/agent/health"
@@ -46,35 +47,61 @@ func printJobs(e Env, jobs []api.Job) {
 
 func jobShowCommand(c *command) action {
 	c.describe("Show one job", "[options] JOB", `
-Shows a job with its current runs and latest result on all nodes. With
--format=json, prints the response of GET /jobs/JOB, which covers other nodes
-only with -cluster.`)
+Shows a job with its current runs and latest result on all nodes, and all keys
+that its files set. With -format=json, prints the response of GET /jobs/JOB,
+which covers other nodes only with -cluster.`)
 	c.clusterFlag()
 	c.formatFlag()
 	return c.withHostFlag(func(ctx context.Context) error {
 		job, err := queryScoped(c, func(a *api.Client) (api.Job, error) { return a.Job(ctx, c.job) })
-		return c.show(&job, err, func() { printJob(c.Env, &job) })
+		return c.show(&job, err, func() {
+			printJob(c.Env, &job)
+			if !job.Remote {
+				c.printDefinition(ctx)
+			}
+		})
 	})
 }
 
-func printJob(e Env, job *api.Job) {
-	rows := append([][2]string{
-		{"Job", job.Name},
-		{"Schedule", job.Schedule + textIf(len(job.After) == 0, " in zone "+zoneText(job))},
-		{"Command", cmp.Or(job.Command, textIf(job.Remote, "(only its host shows it)"))},
-		{"Captures", cmp.Or(join(", ", textIf(job.CaptureStdout, "standard output"), textIf(job.CaptureStderr, "standard error")), "nothing")},
-		{"State", stateText(job, e.Now())},
-	}, each(job.RunningOn, runningRow)...)
-	add := func(name, value string) {
-		if value != "" {
-			rows = append(rows, [2]string{name, value})
+// keysInSummary are the keys of a job that printJob shows.
+var keysInSummary = []string{"command", "schedule", "after", "description"}
+
+// printDefinition prints the other keys of the job in the arguments.
+func (c *command) printDefinition(ctx context.Context) {
+	d, err := c.client.JobDefinition(ctx, c.job)
+	if api.StatusOf(err) == http.StatusNotFound {
+		return // an agent before 0.5
+	}
+	if err != nil {
+		c.warnf("cannot read the job's definition: %v", err)
+		return
+	}
+	var rows [][2]string
+	for _, v := range d.Values {
+		if !slices.Contains(keysInSummary, v.Key) {
+			rows = append(rows, labelledLines("  "+v.Key, cmp.Or(v.Text, `""`))...)
 		}
 	}
-	label := "Description"
-	for line := range strings.Lines(job.Description) {
-		add(label, strings.TrimSpace(line))
-		label = ""
-	}
+	c.printf("\nDefined in %s%s\n", plain(d.File), textIf(d.Line > 0, ":"+strconv.Itoa(d.Line)))
+	pairs(c.Stdout, rows)
+}
+
+// capturesText names the streams of a job that are stored.
+func capturesText(job *api.Job) string {
+	stdout := textIf(job.CaptureStdout, "standard output") + textIf(job.KeepStdout, "standard output (by history.keepStdout)")
+	return cmp.Or(join(", ", stdout, textIf(job.CaptureStderr, "standard error")), "nothing")
+}
+
+func printJob(e Env, job *api.Job) {
+	var rows [][2]string
+	add := func(label, text string) { rows = append(rows, labelledLines(label, text)...) }
+	add("Job", job.Name)
+	add("Schedule", job.Schedule+textIf(len(job.After) == 0, " in zone "+zoneText(job)))
+	add("Command", cmp.Or(job.Command, textIf(job.Remote, "(only its host shows it)")))
+	add("Captures", capturesText(job))
+	add("State", stateText(job, e.Now()))
+	rows = append(rows, each(job.RunningOn, runningRow)...)
+	add("Description", job.Description)
 	if job.Health != nil {
 		rows = append(rows, conditionRows(job.Health, e.Now())...)
 	} else {

@@ -18,6 +18,7 @@ type Definition struct {
 	Job *scheduler.Job
 	// Settings are the keys that do not have their built-in value, in the order of the reference.
 	Settings []Setting
+	Origin   Origin
 }
 
 // Setting is one key of a Definition.
@@ -71,9 +72,62 @@ func (c *Config) Definitions() ([]Definition, Diagnostics) {
 	case c.Apply != nil:
 		return nil, nil
 	}
-	l := newPortableLoader(Sources{Inline: c.origin.inline, Files: c.origin.names})
-	l.disk.replay, l.disk.texts = true, c.origin.texts
+	l := c.origin.replay()
 	return l.define(l.roots())
+}
+
+// replay returns a loader that reads the host's files as they were.
+func (o origin) replay() *loader {
+	l := newPortableLoader(Sources{Inline: o.inline, Files: o.names})
+	l.disk.replay = true
+	l.disk.texts = o.texts
+	return l
+}
+
+// Definition parses one of the jobs again, and reports whether it exists. Unlike Definitions it finds all kinds of
+// jobs, and the result has the loaded Job.
+func (c *Config) Definition(name string) (Definition, bool) {
+	i := slices.IndexFunc(c.Jobs, func(j *scheduler.Job) bool { return j.Name == name })
+	if i < 0 {
+		return Definition{}, false
+	}
+	job := c.Jobs[i]
+	if job.Crontab != nil {
+		return entryDefinition(job), true
+	}
+	l := c.origin.replay()
+	var files []*file
+	if job.Version != 0 {
+		files = l.files.bundle(c.origin.bundle)
+	} else {
+		files = l.roots()
+	}
+	written, _, _ := l.gather(files)
+	for _, r := range written {
+		if r.own.str("name") == name {
+			r.job = job
+			return r.definition(), true
+		}
+	}
+	return Definition{}, false
+}
+
+// entryDefinition describes an entry of this machine's crontabs, whose text is not retained, by the keys of a job.
+func entryDefinition(job *scheduler.Job) Definition {
+	d := Definition{Job: job, Origin: Origin{File: job.Crontab.Root}}
+	d.add("command", job.Command.Line, false)
+	d.add("schedule", job.ScheduleText, false)
+	d.add("shell", job.Shell, false)
+	for _, v := range job.Environment {
+		d.add("environment."+v.Key, v.Value, true)
+	}
+	if job.RunAs != nil {
+		d.add("user", job.RunAs.Login, false)
+	}
+	if job.WorkingDirectory != "" {
+		d.add("workingDirectory", job.WorkingDirectory, false)
+	}
+	return d
 }
 
 // define is the end of a portable load.
@@ -88,17 +142,25 @@ func (l *loader) define(roots []*file) ([]Definition, Diagnostics) {
 	}
 	list := make([]Definition, len(jobs))
 	for i, r := range jobs {
-		d := &list[i]
-		d.Job = r.job
-		all := merged(r.defaults, r.own, jobKeys)
-		for _, k := range jobKeys.keys {
-			d.addKey(k, all.get(k.name))
-		}
-		if r.retain > 0 {
-			d.add("retainRuns", strconv.Itoa(r.retain), false)
-		}
+		list[i] = r.definition()
 	}
 	return list, l.result(pos{})
+}
+
+// definition lists the keys of a job that was built.
+func (r rawJob) definition() Definition {
+	d := Definition{Job: r.job}
+	if name := r.own.get("name"); name.src != nil {
+		d.Origin = Origin{File: name.src.name, Line: int(name.line)}
+	}
+	all := merged(r.defaults, r.own, jobKeys)
+	for _, k := range jobKeys.keys {
+		d.addKey(k, all.get(k.name))
+	}
+	if r.retain > 0 {
+		d.add("retainRuns", strconv.Itoa(r.retain), false)
+	}
+	return d
 }
 
 // addKey adds a key of the job. Some are compared by their effect, which depends on other files too.

@@ -150,3 +150,20 @@ func TestDefinitionsOutliveTheFiles(t *testing.T) {
 		t.Errorf("got %q, want %q", compared(t, list, diags), want)
 	}
 }
+
+func TestDefinitionFindsAppliedAndOwnJobs(t *testing.T) {
+	t.Parallel()
+	dir := directoryWith(t, map[string]string{
+		"host.yaml": "dataDir: /data\napply: {signers: signers}\njobs: [{name: own, command: x, schedule: manual}]", "signers": "",
+	})
+	applied := &Bundle{Version: 7, Name: "version-7", Files: map[string][]byte{"a.crontab": []byte("@daily x\n")}}
+	cfg, diags := Load(Sources{Dirs: []string{dir}, Retain: true, Applied: func(string) (*Bundle, error) { return applied, nil }})
+	if cfg == nil {
+		t.Fatal(diags)
+	}
+	for i, want := range []Origin{{filepath.Join(dir, "host.yaml"), 3}, {filepath.Join("version-7", "a.crontab"), 1}} {
+		if d, ok := cfg.Definition(cfg.Jobs[i].Name); !ok || d.Origin != want || d.Settings[0].Text != "x" {
+			t.Errorf("got %+v, want the job at %v", d, want)
+		}
+	}
+}

@@ -42,6 +42,21 @@ func (h *jobRoutes) definitions(w response, r *http.Request) error {
 	})
 }
 
+// definition serves the keys of one job.
+func (h *jobRoutes) definition(w response, r *http.Request) error {
+	return h.answers.send(w, r, contentTypeJSON, func() ([]byte, error) {
+		d, ok := h.local.config().Definition(jobName(r))
+		if !ok {
+			return nil, errNotFound
+		}
+		out := api.JobDefinition{Name: d.Job.Name, File: d.Origin.File, Line: d.Origin.Line, Version: d.Job.Version}
+		out.Values = each(d.Settings, func(s config.Setting) api.DefinedValue {
+			return api.DefinedValue{Key: s.Key, Text: s.Text, Secret: s.Secret}
+		})
+		return api.Marshal(out)
+	})
+}
+
 // Describe converts a definition, with its firings after now and without its work. salt is the key of the sums;
 // secrets get one only if secrets is true.
 func Describe(d config.Definition, now time.Time, salt string, secrets bool) api.Definition {

@@ -469,6 +469,42 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /jobs/{name}/definition:
+    parameters: [{$ref: "#/components/parameters/JobName"}]
+    get:
+      operationId: getJobDefinition
+      tags: [jobs]
+      summary: All keys of a job that do not have their built-in value.
+      description: Only its own host has a `Local` job or a crontab entry. Each request parses the configuration, so do not poll.
+      responses:
+        "200":
+          description: The keys, with those from `defaults`, in the order of the reference.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [name, values]
+                additionalProperties: false
+                properties:
+                  name: {type: string}
+                  file: {type: string, description: "Where the job is written. For a crontab entry, the path from the `crontabs` section."}
+                  line: {type: integer}
+                  version: {type: integer, description: The applied version; absent for a job of the host.}
+                  values:
+                    type: array
+                    items:
+                      type: object
+                      required: [key, text]
+                      additionalProperties: false
+                      properties:
+                        key: {type: string}
+                        text: {type: string, description: May have several lines.}
+                        secret: {type: boolean, description: "The text is masked with `***`."}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /jobs/{name}/next:
     parameters: [{$ref: "#/components/parameters/JobName"}, {$ref: "#/components/parameters/Host"}]
     get:

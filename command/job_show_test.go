@@ -1,0 +1,23 @@
+package command
+
+import "testing"
+
+func TestJobShowHasTheWholeDefinition(t *testing.T) {
+	env := runningAgent(t, `
+defaults: {executionTimeout: 90m}
+jobs:
+  - name: backup
+    schedule: manual
+    environment: [{key: PASSWORD, value: hunter2}]
+    command: |
+      if true; then
+        echo first
+      fi
+  - {name: step, after: backup, command: x, nice: 5}
+`)
+	run(t, env, "job", "show", "backup").expect(t, exitOK, []string{
+		"Command   if true; then\n            echo first\n          fi\n",
+		"jobs.yaml:4\n  environment.PASSWORD  ***\n  executionTimeout      1h30m\n",
+	}, nil)
+	run(t, env, "job", "show", "step").expect(t, exitOK, []string{"nice              5\n"}, nil)
+}
