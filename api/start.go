@@ -17,6 +17,7 @@ const (
 const (
 	StartForbidden   = "running"   // concurrencyPolicy Forbid prevents it until another run has ended
 	StartUnconfirmed = "unsettled" // the cluster may have stored the request, so the other jobs of RepeatJobs may start
+	StartExcluded    = "excluded"  // the job may not run on that node; since version 0.5
 )
 
 // Start is the response to POST /jobs/{name}/start.

@@ -3,14 +3,11 @@ package command
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
@@ -22,6 +19,7 @@ type jobRun struct {
 	again, wait bool
 	set         map[string]string // parameters
 	node        string            // "": that of the connected agent
+	several     bool              // node is "all" or a tag
 	giveUp      time.Time         // when -from stops waiting for Forbid; zero: nothing was refused since the last start
 	output      sync.Mutex        // held while runs are followed and something is printed
 }
@@ -52,7 +50,7 @@ With -wait, a failed job's own exit code is returned, or 1 if it is 0 or missing
 	j.to = c.flags.bound("to", "The `TIME` or date of the last firing to run. Now by default.")
 	c.flags.BoolVar(&j.again, "again", false, "Run past firings even if they have already run.")
 	j.set = c.flags.parameters("Set a parameter, as `NAME=VALUE`. Can be repeated.")
-	c.flags.StringVar(&j.node, "node", "", "Start the job on this `NODE`: a name, owner (where it is scheduled to run) or all (every matching node).")
+	c.flags.StringVar(&j.node, "node", "", "Start the job on this `NODE`: a name, owner (where it is scheduled to run), all (every matching node), or a tag (those of them that have it).")
 	c.flags.BoolVar(&j.wait, "wait", false, "Follow the captured output, and exit with the job's exit code.")
 	return j.execute
 }
@@ -71,7 +69,12 @@ func (c *jobRun) execute(ctx context.Context) error {
 	case c.wait && from:
 		return usagef("-from already waits for each run: omit -wait")
 	}
-	if c.node != allNodes {
+	tagged, err := c.taggedNodes(ctx)
+	if err != nil {
+		return err
+	}
+	c.several = c.node == allNodes || len(tagged) > 0
+	if !c.several {
 		node, err := c.chooseNode(ctx, c.node)
 		if err != nil {
 			return err
@@ -81,14 +84,20 @@ func (c *jobRun) execute(ctx context.Context) error {
 	switch err := c.checkParameters(ctx, c.set, at || from); {
 	case err != nil:
 		return err
-	case c.node == allNodes:
-		return c.runOnAll(ctx)
+	case c.several:
+		return c.runOnAll(ctx, tagged)
 	case from:
 		return c.backfill(ctx)
 	}
 	switch start, err := c.start(ctx, *c.at); {
 	case err != nil:
 		return err
+	case start.Code == api.StartExcluded:
+		refusal := failf("%s did not start: %s", c.job, start.Reason)
+		if c.node == api.OwnerNode {
+			return refusal
+		}
+		return refusal.withHint("%s starts it where it is scheduled to run", shellJoin("yacron2", "job", "run", c.job, "-node", api.OwnerNode))
 	case start.State == api.StartFailed:
 		return failf("%s did not start: %s", c.job, start.Reason).withHint("%s lists the attempt", shellJoin("yacron2", "why", c.job))
 	case c.wait:
@@ -112,101 +121,6 @@ func (c *command) printStart(start api.Start, where string) {
 	}
 	details := prefixed(", run ", start.RunID) + prefixed(": ", start.Reason)
 	c.printf("%s %s %s%s.\n", done, plain(c.job), where, plain(details))
-}
-
-// allNodes is the value of -node for every node.
-const allNodes = "all"
-
-// checkMember refuses a command for all nodes on one that was removed from its cluster, or has not joined it.
-func checkMember(cluster *api.Cluster) error {
-	if cluster.NoVote != "" && cluster.ClusterID == "" {
-		return failf("no other node can be reached: %s", cluster.NoVote)
-	}
-	return nil
-}
-
-// runOnAll starts the job at once on every node on which it may run.
-func (c *jobRun) runOnAll(ctx context.Context) error {
-	nodes, err := c.allowedNodes(ctx)
-	if err != nil {
-		return err
-	}
-	starts, errs := make([]api.Start, len(nodes)), make([]error, len(nodes))
-	lists.Parallel(nodes, func(i int, node string) { starts[i], errs[i] = c.client.StartWith(ctx, c.job, node, c.set) })
-	code := exitOK
-	var running []api.Start
-	for i, start := range starts {
-		switch {
-		case errs[i] != nil:
-			code = c.report(errs[i])
-		case start.State == api.StartFailed:
-			c.errorf("%s: the job did not start: %s", start.Node, start.Reason)
-			code = exitFailed
-		case c.wait:
-			running = append(running, start)
-		default:
-			c.printStart(start, "on "+plain(start.Node))
-		}
-	}
-	if len(running) > 0 {
-		code = max(code, c.await(ctx, running...))
-	}
-	return exitCode(code)
-}
-
-// allowedNodes returns the nodes on which -node all starts the job.
-func (c *jobRun) allowedNodes(ctx context.Context) ([]string, error) {
-	if hosts := hostsOf(c.namesakes(ctx, "")); len(hosts) > 0 {
-		return hosts, nil
-	}
-	job, err := c.client.Job(ctx, c.job)
-	if err != nil {
-		return nil, err
-	}
-	cluster, err := c.client.Cluster(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if err := checkMember(&cluster); err != nil {
-		return nil, err
-	}
-	nodes, err := matchingNodes(&cluster, job.Nodes)
-	if err != nil {
-		return nil, err
-	}
-	if len(nodes) > 1 && job.ConcurrencyPolicy == "Forbid" && job.ClusterPolicy != "" && job.ClusterPolicy != string(election.EveryNode) {
-		return nil, failf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", job.Name).
-			withHint("specify one node, or set the job's clusterPolicy to EveryNode")
-	}
-	return nodes, nil
-}
-
-// matchingNodes returns the nodes that a job may run on. One that has never answered is named by its address.
-func matchingNodes(cluster *api.Cluster, selector election.Selector) (nodes []string, err error) {
-	switch {
-	case !cluster.Enabled:
-		return []string{""}, nil
-	case cluster.Lease != nil:
-		return nil, errors.New("the nodes of a lease backend have no connections to each other: ask each agent with -address")
-	case selector.Matches(cluster.NodeName, cluster.Tags):
-		nodes = append(nodes, cluster.NodeName)
-	}
-	for _, p := range cluster.Peers {
-		if name := string(p.NodeName); p.Status != string(election.StatusSelf) && !p.NoSharedJobs && (name == "" || selector.Matches(name, p.Tags)) {
-			nodes = append(nodes, cmp.Or(name, p.Host))
-		}
-	}
-	for _, m := range cluster.Roster { // version 0.3 has no session without a vote, so their tags are not known
-		connected := slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == m.Name })
-		if !connected && m.Name != cluster.NodeName && selector.Matches(m.Name, nil) {
-			nodes = append(nodes, m.Name)
-		}
-	}
-	if len(nodes) == 0 {
-		return nil, errors.New("no node matches the job's nodes setting")
-	}
-	slices.Sort(nodes)
-	return slices.Compact(nodes), nil
 }
 
 // start starts the job, for a firing unless at is zero.

@@ -75,7 +75,7 @@ func (c *jobRun) offerCancel(ctx context.Context, runs []api.Start) bool {
 
 // follow prints the output of one run until it ends, and returns its exit code.
 func (c *jobRun) follow(ctx context.Context, start api.Start) int {
-	prefix := textIf(c.node == allNodes, plain(start.Node)+": ")
+	prefix := textIf(c.several, plain(start.Node)+": ")
 	out := runOutput{jobRun: c, run: start.RunID, prefix: prefix}
 	run, err := c.waitForRun(ctx, start, func(line api.LogLine) error { return out.take(ctx, line) })
 	c.output.Lock()

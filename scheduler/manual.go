@@ -53,8 +53,8 @@ func Origin(ctx context.Context) string {
 // NotStartedError gives the reason why a manual start failed.
 type NotStartedError struct {
 	Reason string
-	// Code is CodeRunning if concurrencyPolicy Forbid prevents it, and CodeUnsettled if the request may have been
-	// stored without a confirmation; else "".
+	// Code is CodeRunning if concurrencyPolicy Forbid prevents it, CodeUnsettled if the request may have been
+	// stored without a confirmation, and election.CodeExcluded if this node may not run the job; else "".
 	Code string
 }
 

@@ -233,7 +233,16 @@ func (s *supervisor) startable(name string) error {
 	case !e.job.Enabled:
 		return ErrDisabled
 	case e.job.Excluded && !e.job.Approval:
-		return &NotStartedError{Reason: fmt.Sprintf("node %s does not match %s: start it on a node that does, for example with -node owner", d.node(), e.job.Nodes)}
+		return excludedError(d.node(), e.job)
 	}
 	return nil
+}
+
+// excludedError refuses the start of a job on a node that may not run it.
+func excludedError(node string, job *Job) error {
+	reason := fmt.Sprintf("node %s does not match %s: start it on a node that does, for example with -node owner", node, job.Nodes)
+	if len(job.Nodes) == 0 {
+		reason = fmt.Sprintf("node %s is a worker, and the job has no nodes that name it: start it on a voter, for example with -node owner", node)
+	}
+	return &NotStartedError{Reason: reason, Code: election.CodeExcluded}
 }

@@ -1803,7 +1803,7 @@ components:
         state: {type: string, enum: [started, waiting, failed]}
         run_id: {type: string, description: Of the run in the history; absent if concurrencyPolicy prevented it.}
         reason: {type: string, description: Why it waits or did not start.}
-        code: {type: string, enum: [running, unsettled], description: "Of some failures: Forbid prevents the start, or the cluster did not confirm the request."}
+        code: {type: string, enum: [running, unsettled, excluded], description: "Of some failures: Forbid prevents the start, the cluster did not confirm the request, or the job may not run on that node."}
         node: {type: string, description: Where it runs.}
         firing: {$ref: "#/components/schemas/Instant"}
         together: {type: boolean, description: The jobs in the parameter with are repeated too.}

@@ -1,0 +1,171 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
+)
+
+// allNodes is the value of -node for every node.
+const allNodes = "all"
+
+// checkMember refuses a command for all nodes on one that was removed from its cluster, or has not joined it.
+func checkMember(cluster *api.Cluster) error {
+	if cluster.NoVote != "" && cluster.ClusterID == "" {
+		return failf("no other node can be reached: %s", cluster.NoVote)
+	}
+	return nil
+}
+
+// runOnAll starts the job at once on every node on which it may run. tagged is the result of taggedNodes.
+func (c *jobRun) runOnAll(ctx context.Context, tagged []string) error {
+	nodes, err := c.allowedNodes(ctx, tagged)
+	if err != nil {
+		return err
+	}
+	starts, errs := make([]api.Start, len(nodes)), make([]error, len(nodes))
+	lists.Parallel(nodes, func(i int, node string) { starts[i], errs[i] = c.client.StartWith(ctx, c.job, node, c.set) })
+	code := exitOK
+	var running []api.Start
+	for i, start := range starts {
+		switch {
+		case errs[i] != nil:
+			code = c.report(errs[i])
+		case start.State == api.StartFailed:
+			c.errorf("%s: the job did not start: %s", start.Node, start.Reason)
+			code = exitFailed
+		case c.wait:
+			running = append(running, start)
+		default:
+			c.printStart(start, "on "+plain(start.Node))
+		}
+	}
+	if len(running) > 0 {
+		code = max(code, c.await(ctx, running...))
+	}
+	return exitCode(code)
+}
+
+// allowedNodes returns the nodes on which runOnAll starts the job.
+func (c *jobRun) allowedNodes(ctx context.Context, tagged []string) ([]string, error) {
+	if hosts := hostsOf(c.namesakes(ctx, "")); len(hosts) > 0 {
+		return c.narrowTo(tagged, hosts)
+	}
+	job, err := c.client.Job(ctx, c.job)
+	if err != nil {
+		return nil, err
+	}
+	cluster, err := c.client.Cluster(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkMember(&cluster); err != nil {
+		return nil, err
+	}
+	nodes, err := matchingNodes(&cluster, job.Nodes)
+	if err == nil {
+		nodes, err = c.narrowTo(tagged, nodes)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(nodes) > 1 && job.ConcurrencyPolicy == "Forbid" && job.ClusterPolicy != "" && job.ClusterPolicy != string(election.EveryNode) {
+		return nil, failf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", job.Name).
+			withHint("specify one node, or set the job's clusterPolicy to EveryNode")
+	}
+	return nodes, nil
+}
+
+// matchingNodes returns the nodes that a job may run on. One that has never answered is named by its address.
+func matchingNodes(cluster *api.Cluster, selector election.Selector) (nodes []string, err error) {
+	switch {
+	case !cluster.Enabled:
+		return []string{""}, nil
+	case cluster.Lease != nil:
+		return nil, errors.New("the nodes of a lease backend have no connections to each other: ask each agent with -address")
+	case selector.Matches(cluster.NodeName, cluster.Tags):
+		nodes = append(nodes, cluster.NodeName)
+	}
+	for _, p := range cluster.Peers {
+		if name := string(p.NodeName); p.Status != string(election.StatusSelf) && !p.NoSharedJobs && (name == "" || selector.Matches(name, p.Tags)) {
+			nodes = append(nodes, cmp.Or(name, p.Host))
+		}
+	}
+	for _, m := range cluster.Roster { // version 0.3 has no session without a vote, so their tags are not known
+		connected := slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == m.Name })
+		if !connected && m.Name != cluster.NodeName && selector.Matches(m.Name, nil) {
+			nodes = append(nodes, m.Name)
+		}
+	}
+	if len(nodes) == 0 {
+		return nil, errors.New("no node matches the job's nodes setting")
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes), nil
+}
+
+// taggedNodes returns the nodes whose tags match -node. It returns none if -node may be the name of a node.
+func (c *jobRun) taggedNodes(ctx context.Context) ([]string, error) {
+	if c.node == "" || c.node == allNodes || c.node == api.OwnerNode {
+		return nil, nil
+	}
+	cluster, _ := c.client.Cluster(ctx) // the start reports an error
+	connected := cluster.Enabled && cluster.Lease == nil && checkMember(&cluster) == nil
+	if !connected {
+		return nil, nil
+	}
+	tags, unseen := tagsByNode(&cluster)
+	if _, isName := tags[c.node]; isName || slices.Contains(unseen, c.node) {
+		return nil, nil
+	}
+	var tagged []string
+	for node := range tags {
+		if (election.Selector{c.node}).Names(node, tags[node]) {
+			tagged = append(tagged, node)
+		}
+	}
+	if len(unseen) > 0 {
+		c.warnf("the tags of %s are not known, for lack of a connection", namesText(unseen, listedHosts))
+	}
+	if len(tagged) == 0 {
+		return nil, failf("no known node has the name or the tag %q", c.node).withHint("yacron2 members lists the nodes and their tags")
+	}
+	return tagged, nil
+}
+
+// tagsByNode returns the tags of the nodes that have answered, and the names or else the addresses of the others.
+func tagsByNode(cluster *api.Cluster) (tags map[string][]string, unseen []string) {
+	tags = map[string][]string{cluster.NodeName: cluster.Tags}
+	for _, p := range cluster.Peers {
+		switch {
+		case p.Status == string(election.StatusSelf):
+		case !p.LastSeen.IsZero():
+			tags[string(p.NodeName)] = p.Tags
+		case len(cluster.Roster) == 0:
+			unseen = append(unseen, cmp.Or(string(p.NodeName), p.Host))
+		}
+	}
+	for _, m := range cluster.Roster {
+		if _, seen := tags[m.Name]; !seen {
+			unseen = append(unseen, m.Name)
+		}
+	}
+	return tags, unseen
+}
+
+// narrowTo returns those of the job's nodes that are tagged, or all of them if -node is no tag.
+func (c *jobRun) narrowTo(tagged, nodes []string) ([]string, error) {
+	if len(tagged) == 0 {
+		return nodes, nil
+	}
+	both := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !slices.Contains(tagged, node) })
+	if len(both) == 0 {
+		return nil, failf("%s runs on no node with the tag %q", c.job, c.node).withHint("it runs on %s", namesText(nodes, listedHosts))
+	}
+	return both, nil
+}
