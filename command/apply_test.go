@@ -161,3 +161,13 @@ func TestRollbackDoesNotTrustTheAgent(t *testing.T) {
 		runApply(env, "yes\n", "-address", address, "-key", ann, "-rollback=1").expect(t, exitFailed, nil, []string{want})
 	}
 }
+
+func TestApplyNamesWhatItLeavesOut(t *testing.T) {
+	key := testutil.SSHKey(t, "ann")
+	env, _ := applyingAgent(t, key)
+	dir := jobsDir(t, oneJob)
+	testutil.Must(t, os.Rename(jobsDir(t, twoJobs), filepath.Join(dir, "shop")))
+	note := []string{filepath.Join("shop", "jobs.yaml") + ": note: the jobs of this file are not applied"}
+	run(t, nil, "validate", "-strict", "-bundle", dir).expect(t, exitOK, []string{"Valid: 1 job"}, note)
+	runApply(env, "", "-auto-approve", "-key", key, dir).expect(t, exitOK, []string{"Applied version 1"}, note)
+}

@@ -90,6 +90,7 @@ func (c *command) pack(current *api.Definitions) (*config.Bundle, []config.Defin
 		return nil, nil, usagef("exactly one directory is required, because the agent has an apply section")
 	}
 	bundle, jobs, diags := config.Pack(c.args[0], sourcesFor(current))
+	_ = diags.LeftOut().Render(c.Stderr)
 	return bundle, jobs, diagnosed(c.Env, diags)
 }
 

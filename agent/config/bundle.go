@@ -50,6 +50,9 @@ func Pack(dir string, sources Sources) (*Bundle, []Definition, Diagnostics) {
 	defer root.Close()
 	b := &Bundle{Name: dir, Files: map[string][]byte{}, disk: root}
 	files := l.files.directory(dir, b)
+	if l.errors == 0 { // a broken file includes nothing
+		b.noteLeftOut(l.collector)
+	}
 	if l.errors == 0 && l.files.count == 0 && !l.files.listsJobs {
 		// A step that should have written the files has probably failed.
 		problem := "this directory defines no job"
@@ -109,6 +112,15 @@ func (b *Bundle) add(name string) ([]byte, error) {
 	}
 	b.Files[name] = text
 	return text, err
+}
+
+// readDir lists a directory on the disk. Any other file has no entries.
+func (b *Bundle) readDir(name string) ([]fs.DirEntry, error) {
+	info, err := b.disk.Stat(name) // opening a pipe would block
+	if err != nil || !info.IsDir() {
+		return nil, err
+	}
+	return fs.ReadDir(b.disk.FS(), name)
 }
 
 // bundle reads the files at the top of a Bundle, by name.

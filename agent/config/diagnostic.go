@@ -36,7 +36,7 @@ type Diagnostic struct {
 	Message  string   `json:"message"`
 	Hint     string   `json:"hint,omitempty"`   // what to write instead
 	Source   string   `json:"source,omitempty"` // the line, shortened, secrets masked
-	// Ignored marks a warning about a job, a crontab, an entry or a setting that is not in effect because of the problem.
+	// Ignored marks a warning or note about a file, a job, an entry or a setting that is not in effect because of the problem.
 	Ignored bool `json:"ignored,omitempty"`
 	// More counts further jobs with the same problem at the same position, typically in their defaults.
 	More int `json:"more,omitempty"`

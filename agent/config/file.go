@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -33,6 +32,7 @@ type fileReader struct {
 	count     int                                // of the jobs in all files
 	listsJobs bool                               // a file has the key jobs, perhaps with an empty list
 	expansion int                                // bytes that variables have added
+	listings  memo[*Bundle, listing]             // see listingOf
 }
 
 // file is one file that was read, with what it includes.
@@ -302,41 +302,6 @@ func splitKeys(n *node, f *field) (known *node, rest []entry) {
 	known = n.clone()
 	known.entries = slices.DeleteFunc(known.entries, func(e entry) bool { return f.key(e.key) == nil })
 	return known, slices.DeleteFunc(slices.Clone(n.entries), func(e entry) bool { return f.key(e.key) != nil })
-}
-
-// include reads what a file includes, in order.
-func (r *fileReader) include(f *file, paths *node) {
-	for _, p := range paths.items {
-		if r.full {
-			return
-		}
-		if p.text == "" {
-			r.fail(p.pos, "include", "include path is empty", "")
-			continue
-		}
-		name := p.path()
-		path, bundled := absolute(name), ""
-		if f.src.bundle != nil {
-			if bundled = within(r.collector, p, "include"); bundled == "" {
-				continue
-			}
-			path = bundledPath + bundled
-		}
-		if open := r.files[path]; open != nil && open.depth > 0 {
-			const shown = 10 // at each end of a long cycle
-			cycle := r.chain[open.depth-1:]
-			if len(cycle) > 2*shown {
-				cycle = slices.Concat(cycle[:shown], []string{"…"}, cycle[len(cycle)-shown:])
-			}
-			r.fail(p.pos, "include", "include cycle: "+strings.Join(cycle, " → ")+" → "+name, "")
-			continue
-		}
-		if bundled != "" {
-			f.includes = append(f.includes, cmp.Or(r.openBundled(f.src.bundle, bundled, p), &file{}))
-		} else {
-			f.includes = append(f.includes, cmp.Or(r.open(name, readfile.Regular, p), &file{}))
-		}
-	}
 }
 
 // noteKeptDefaults adds a note about defaults that stay in effect after a later include, because yacron2 1.2

@@ -1,0 +1,81 @@
+package config
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/internal/readfile"
+)
+
+// include reads what a file includes, in order.
+func (r *fileReader) include(f *file, paths *node) {
+	for _, p := range paths.items {
+		switch {
+		case r.full:
+			return
+		case p.text == "":
+			r.fail(p.pos, "include", "include path is empty", "")
+		case isPattern(p.text):
+			// Their parent has no defaults, so those of one team do not reach the jobs of the including file.
+			f.includes = append(f.includes, &file{includes: r.includeMatches(p)})
+		default:
+			if included := r.includeFile(p); included != nil {
+				f.includes = append(f.includes, included)
+			}
+		}
+	}
+}
+
+// includeFile reads the file that a value of include names. It returns nil if the path is not allowed.
+func (r *fileReader) includeFile(p *node) *file {
+	if p.src.bundle == nil {
+		if r.closesCycle(p, absolute(p.path())) {
+			return nil
+		}
+		return cmp.Or(r.open(p.path(), readfile.Regular, p), &file{})
+	}
+	name := within(r.collector, p, "include")
+	if name == "" || r.closesCycle(p, bundledPath+name) {
+		return nil
+	}
+	return cmp.Or(r.openBundled(p.src.bundle, name, p), &file{})
+}
+
+// includeMatches reads the files that a pattern matches, except the one in which it is written.
+func (r *fileReader) includeMatches(pattern *node) (files []*file) {
+	if pattern.src.bundle != nil && within(r.collector, pattern, "include") == "" {
+		return nil
+	}
+	matches, err := r.expand(pattern)
+	if err != nil {
+		r.fail(pattern.pos, "include", quote(pattern.text)+": "+err.Error(), "a pattern has one * for each level, as in teams/*/*.yaml")
+		return nil
+	}
+	if len(matches) == 0 {
+		r.note(pattern.pos, "include", "no file matches "+quote(pattern.text), "the pattern is relative to this file's directory")
+	}
+	for _, match := range matches {
+		p := &node{pos: pattern.pos, text: match}
+		isSelf := absolute(p.path()) == absolute(p.src.name)
+		if !isSelf && !r.full {
+			files = append(files, r.includeFile(p))
+		}
+	}
+	return files
+}
+
+// closesCycle reports an error if the file with a source.path is being read. p is the value that names it.
+func (r *fileReader) closesCycle(p *node, path string) bool {
+	open := r.files[path]
+	if open == nil || open.depth == 0 {
+		return false
+	}
+	const shown = 10 // at each end of a long cycle
+	cycle := r.chain[open.depth-1:]
+	if len(cycle) > 2*shown {
+		cycle = slices.Concat(cycle[:shown], []string{"…"}, cycle[len(cycle)-shown:])
+	}
+	r.fail(p.pos, "include", "include cycle: "+strings.Join(cycle, " → ")+" → "+p.path(), "")
+	return true
+}

@@ -1,0 +1,110 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/readfile"
+)
+
+// maxMatches bounds each level of a pattern. Links to parent directories would multiply the paths.
+const maxMatches = 10_000
+
+// isPattern reports whether a path has a wildcard. Without a *, the characters ? and [ belong to a file's name.
+func isPattern(text string) bool { return strings.Contains(text, "*") }
+
+// expand returns the paths of the configuration files that a pattern matches, in name order. They begin as the
+// pattern does.
+func (r *fileReader) expand(pattern *node) ([]string, error) {
+	text := filepath.ToSlash(pattern.text)
+	if strings.Contains(text, "**") {
+		return nil, errors.New("** is not supported")
+	}
+	fixed, _, _ := strings.Cut(text, "*")
+	base, _ := path.Split(fixed)
+	paths := []string{base}
+	for element := range strings.SplitSeq(strings.TrimPrefix(text, base), "/") {
+		if _, err := path.Match(element, ""); err != nil {
+			return nil, err
+		}
+		var matches []string
+		for _, dir := range paths {
+			names, err := r.namesIn(&node{pos: pattern.pos, text: dir})
+			if err != nil {
+				return nil, fmt.Errorf("cannot read %s: %s", dir, reason(err))
+			}
+			for _, name := range names {
+				if matchesElement(element, name) {
+					matches = append(matches, path.Join(dir, name))
+				}
+			}
+			if len(matches) > maxMatches {
+				return nil, fmt.Errorf("it matches more paths than the limit of %d", maxMatches)
+			}
+		}
+		paths = matches
+	}
+	return slices.DeleteFunc(paths, func(file string) bool { return !isConfigName(path.Base(file)) }), nil
+}
+
+// matchesElement reports whether a name matches a valid part of a pattern. As in a directory, names that begin
+// with _ or a dot must be asked for.
+func matchesElement(element, name string) bool {
+	matches, _ := path.Match(element, name)
+	return matches && isIncludeOnly(name) == isIncludeOnly(element)
+}
+
+// namesIn returns the sorted names in the directory that a value refers to; none if that is no directory.
+func (r *fileReader) namesIn(dir *node) ([]string, error) {
+	var entries []fs.DirEntry
+	var err error
+	switch b := dir.src.bundle; {
+	case b != nil && b.disk != nil:
+		entries, err = b.readDir(within(r.collector, dir, "include"))
+	case b != nil:
+		return r.listingOf(b, b.Files).names(within(r.collector, dir, "include")), nil
+	case r.disk.replay:
+		return r.listingOf(nil, r.disk.texts).names(absolute(dir.path())), nil
+	default:
+		r.disk.watch(dir.path())
+		r.disk.checkWriters(absolute(dir.path()), true)
+		entries, err = readfile.Dir(dir.path())
+	}
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		return nil, nil
+	}
+	return lists.Map(entries, fs.DirEntry.Name), err
+}
+
+// listing has the names in each directory of some files in memory.
+type listing map[string]map[string]bool
+
+// listingOf returns the listing of the files of a Bundle or, for nil, of the host. It is made once.
+func (r *fileReader) listingOf(b *Bundle, files map[string][]byte) listing {
+	all, _ := r.listings.get(b, func(*Bundle) (listing, error) { return newListing(files), nil })
+	return all
+}
+
+func newListing(files map[string][]byte) listing {
+	all := listing{}
+	for file := range files {
+		for child := filepath.Clean(file); child != filepath.Dir(child); child = filepath.Dir(child) {
+			dir := filepath.Dir(child)
+			if all[dir] == nil {
+				all[dir] = map[string]bool{}
+			}
+			all[dir][filepath.Base(child)] = true
+		}
+	}
+	return all
+}
+
+func (l listing) names(dir string) []string { return slices.Sorted(maps.Keys(l[filepath.Clean(dir)])) }
