@@ -25,7 +25,7 @@ jobs:
 
 func TestJobTry(t *testing.T) {
 	t.Setenv("OF_THE_TERMINAL", "set")
-	const mail = "{report: {mail: {from: a@example.com, to: b@example.com, smtpHost: 127.0.0.1, smtpPort: 1}}}"
+	const mail = "{report: {mail: {from: a@example.com, to: b@example.com, smtpHost: 127.0.0.1, smtpPort: 1, body: '{{ stdout }}'}}}"
 	for name, test := range map[string]struct {
 		keys     string
 		options  []string
