@@ -57,6 +57,7 @@ func (a *Agent) observe(e scheduler.Event) {
 	}
 	if e.Kind == scheduler.ViewChanged {
 		a.losses.ViewChanged()
+		a.schedules.ViewChanged(a.coordination.View())
 	}
 	a.reports.Observe(e)
 	a.metrics.Observe(e)

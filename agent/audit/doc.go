@@ -2,7 +2,9 @@
 // no I/O.
 //
 // Each node notes which [Set] of schedules it has loaded: at its start, at each change, once an hour, and at its
-// stop. A [Timeline] of these notes gives the schedule of a job at any time. A due firing has a record of a run,
+// stop. The other nodes note its removal, after which nothing is due on it.
+//
+// A [Timeline] of these notes gives the schedule of a job at any time. A due firing has a record of a run,
 // a miss or a skip. Without one it is unaccounted, unless it falls into one of these cases, and is then listed
 // as not judged:
 //

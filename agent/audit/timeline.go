@@ -84,6 +84,7 @@ func (s *segment) add(set string) {
 // NewTimeline returns the timeline up to now. sets has the sets by ID; some may be missing.
 func NewTimeline(loads []Load, sets map[string]Set, now time.Time) *Timeline {
 	t := &Timeline{sets: make(map[string]map[string]Definition), tables: make(map[Definition]firings), cluster: &scope{}}
+	t.sets[noJobs] = make(map[string]Definition)
 	for id, set := range sets {
 		t.sets[id] = make(map[string]Definition)
 		for _, g := range set {
@@ -93,6 +94,7 @@ func NewTimeline(loads []Load, sets map[string]Set, now time.Time) *Timeline {
 		}
 	}
 	loads = slices.SortedStableFunc(slices.Values(loads), func(a, b Load) int { return a.At.Compare(b.At) })
+	loads = resolveRemovals(loads)
 	newestName, byNode := make(map[string]string), make(map[string][]Load)
 	for _, l := range loads {
 		newestName[l.Origin] = l.Node
@@ -119,7 +121,9 @@ func (s *scope) read(loads []Load, now time.Time) (tenures []tenure) {
 		from, to := l.At.Unix()+1, min(now.Unix(), l.At.Add(NoteEvery+time.Minute).Unix()) // it may have crashed
 		if i+1 < len(loads) {
 			next := loads[i+1]
-			if to = min(to, next.At.Unix()); next.Event != Started && next.Event != Fresh {
+			to = min(to, next.At.Unix())
+			keptRunning := next.Event != Started && next.Event != Fresh && next.Event != Removed
+			if keptRunning || l.Event == Removed {
 				to = next.At.Unix()
 			} else if next.Event == Fresh && next.Origin == l.Origin {
 				s.fresh = append(s.fresh, span{l.At.Unix(), next.At.Unix()})
@@ -128,11 +132,17 @@ func (s *scope) read(loads []Load, now time.Time) (tenures []tenure) {
 				to = max(to, from)
 			}
 		}
-		if l.Event == Started || l.Event == Fresh || i > 0 && l.Set != loads[i-1].Set {
+		changedSet := i > 0 && l.Set != loads[i-1].Set && l.Event != Removed
+		if l.Event == Started || l.Event == Fresh || changedSet {
 			s.starts = append(s.starts, from)
 		}
 		switch last := len(tenures) - 1; {
 		case l.Event == Stopped:
+		case l.Event == Removed:
+			if last >= 0 {
+				from = tenures[last].last + 1 // The node will not record what it has missed since it went down.
+			}
+			tenures = append(tenures, tenure{span: span{from, max(from, to)}, set: noJobs, noVote: true})
 		case last >= 0 && tenures[last].set == l.Set && tenures[last].noVote == l.NoVote && tenures[last].last+1 == from:
 			tenures[last].last = to
 		default:

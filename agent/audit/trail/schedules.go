@@ -39,6 +39,7 @@ const (
 // Schedules notes which schedules this node has, as package audit describes.
 type Schedules struct {
 	NoteStore
+	members members
 
 	mu     sync.Mutex
 	id     string // of the set in force
@@ -164,7 +165,11 @@ func (s *Schedules) timeline() (_ *audit.Timeline, now time.Time, err error) {
 			sets[id] = set
 		}
 	}
-	return audit.NewTimeline(loads, sets, now), now, nil
+	removals, err := s.removals()
+	if err != nil {
+		return nil, now, err
+	}
+	return audit.NewTimeline(append(loads, removals...), sets, now), now, nil
 }
 
 // unpack joins the parts of a set. ok is false if one is missing or damaged.

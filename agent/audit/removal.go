@@ -1,0 +1,47 @@
+package audit
+
+// The values of Load.Event that other nodes note about Load.Node. Such a load has no set and no origin.
+const (
+	Removed  = "removed"  // it is no longer a member
+	Returned = "returned" // it is a member again
+)
+
+// noJobs is the ID of the set of a removed node.
+const noJobs = "no jobs"
+
+// resolveRemovals completes the loads that other nodes have noted, from the node's own last one. Each member notes
+// the same event, so only the first note is kept. The loads are oldest first.
+func resolveRemovals(loads []Load) []Load {
+	resolved := make([]Load, 0, len(loads))
+	lastOwn := make(map[string]Load)
+	newestName := make(map[string]string) // by origin
+	removed := make(map[string]bool)
+	for _, l := range loads {
+		own, known := lastOwn[l.Node]
+		switch l.Event {
+		case Removed:
+			renamed := newestName[own.Origin] != l.Node
+			if !known || renamed || removed[l.Node] {
+				continue
+			}
+			l.Origin = own.Origin
+			l.Set = noJobs
+		case Returned:
+			if !removed[l.Node] || own.Event == Stopped {
+				continue
+			}
+			l.Origin = own.Origin
+			l.Set = own.Set
+			l.NoVote = own.NoVote
+		default:
+			lastOwn[l.Node] = l
+			newestName[l.Origin] = l.Node
+			if removed[l.Node] && l.Event == Stopped {
+				continue
+			}
+		}
+		removed[l.Node] = l.Event == Removed
+		resolved = append(resolved, l)
+	}
+	return resolved
+}

@@ -1,0 +1,24 @@
+package trail
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/yacron2/yacron2/agent/audit"
+	"github.com/yacron2/yacron2/election"
+)
+
+func TestRemovalAndReturnAreNotedOnce(t *testing.T) {
+	present := election.Lease{Candidates: []election.Candidate{{NodeName: "b"}}}
+	removed := election.Lease{Removed: []string{"b"}}
+	silent := election.Lease{}
+
+	var m members
+	var got []memberChange
+	for _, lease := range []election.Lease{present, silent, present, removed, removed, silent, present, present} {
+		got = append(got, m.changes(election.NewView(election.State{Lease: &lease}))...)
+	}
+	if want := []memberChange{{"b", audit.Removed}, {"b", audit.Returned}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
