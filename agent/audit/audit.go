@@ -27,7 +27,7 @@ type Evidence struct {
 	Progress *scheduler.Progress // read before the records; nil if Node does not have the job
 	// Gaps returns the gaps in the records of a node, or with "" in those of any node.
 	Gaps func(node string) []Gap
-	// Records returns the records of a job whose firings are not before From, and perhaps others.
+	// Records returns the records of a job about the firings of Period, the next ones of each node, and perhaps others.
 	Records func(job string) []Record
 }
 

@@ -3,7 +3,6 @@ package trail
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"sync"
 	"time"
@@ -13,7 +12,6 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
 
@@ -77,10 +75,10 @@ type inquiry struct {
 	now      time.Time
 	err      error // the first one
 
-	coverage archive.Coverage
-	gaps     []recordGap
-	trimmed  map[string]time.Time      // by job: what this node has missed before that time, its peers may not keep
-	inMemory map[string][]audit.Record // by job: the runs in progress, and without a file all records
+	coverage  archive.Coverage
+	gaps      []recordGap
+	trimmed   map[string]time.Time      // by job: what this node has missed before that time, its peers may not keep
+	preloaded map[string][]audit.Record // by job: the runs in progress and the late ones; without a file, all records
 }
 
 // recordGap is a period in which the records of a node, or with "" of any node, may be incomplete.
@@ -91,7 +89,7 @@ type recordGap struct {
 
 // prepare reads what applies to all jobs.
 func (in *inquiry) prepare() {
-	in.gaps, in.inMemory = nil, make(map[string][]audit.Record)
+	in.gaps = nil
 	addGap := func(node string, from, to time.Time, reason string) {
 		in.gaps = append(in.gaps, recordGap{audit.Gap{Period: audit.Period{From: from, To: to}, Reason: reason}, node})
 	}
@@ -114,12 +112,7 @@ func (in *inquiry) prepare() {
 	if view != nil && in.Volatile() > 0 {
 		in.trimmed = in.History.Trimmed()
 	}
-	for _, r := range in.History.ClusterStarted() {
-		in.inMemory[r.Job] = append(in.inMemory[r.Job], audit.RunRecord(&r))
-	}
-	if !in.Durable { // each query would read all records
-		in.scan("", func(job string, r audit.Record) { in.inMemory[job] = append(in.inMemory[job], r) })
-	}
+	in.preload()
 }
 
 // others stands for all nodes but this one. No node has this name.
@@ -128,20 +121,21 @@ const others = "\x00"
 func (in *inquiry) audit(job string, progress *scheduler.Progress) api.JobAudit {
 	period, complete := in.period, in.coverage.Since(job)
 	period.From, period.To = timing.Later(period.From, complete.Add(1)), period.To.Add(-1)
-	out := in.timeline.Audit(job, audit.Evidence{
-		Period: period, Now: in.now, Node: in.Node(), Progress: progress, Records: in.records,
-		Gaps: func(node string) (list []audit.Gap) {
-			for _, d := range in.gaps {
-				if node == "" || d.node == "" || d.node == node || d.node == others && node != in.Node() {
-					list = append(list, d.Gap)
-				}
-			}
-			if until, ok := in.trimmed[job]; ok && node != in.Node() {
-				list = append(list, audit.Gap{Period: audit.Period{To: until}, Reason: "nodes without a dataDir keep only their newest records"})
-			}
-			return list
-		},
-	})
+	judge := func(d depth) api.JobAudit {
+		return in.timeline.Audit(job, audit.Evidence{
+			Period: period, Now: in.now, Node: in.Node(), Progress: progress,
+			Records: func(job string) []audit.Record { return in.records(job, d) },
+			Gaps:    func(node string) []audit.Gap { return in.gapsOf(job, node) },
+		})
+	}
+	var out api.JobAudit
+	endsNow := in.now.Sub(in.period.To) < lookBack // so few records follow
+	if !endsNow {
+		out = judge(nextRecords)
+	}
+	if endsNow || out.Unaccounted > 0 || len(out.NotJudged) > 0 {
+		out = judge(allRanges)
+	}
 	if out.Unaccounted > 0 { // they may have been pruned meanwhile
 		coverage, err := in.Archive.Coverage()
 		pruned := func(f api.AuditFinding) bool { return !f.First.After(coverage.Since(job)) }
@@ -157,41 +151,17 @@ func (in *inquiry) audit(job string, progress *scheduler.Progress) api.JobAudit 
 	return out
 }
 
-func (in *inquiry) records(job string) []audit.Record {
-	list := slices.Clone(in.inMemory[job])
-	if in.Durable {
-		in.scan(job, func(of string, r audit.Record) {
-			if of == job { // its name may look like a pattern
-				list = append(list, r)
-			}
-		})
-	}
-	return list
-}
-
-// scan visits the runs, missed firings and skips of the jobs that match a pattern. A record can be much later than
-// its firing, so it reads up to the present.
-func (in *inquiry) scan(pattern string, visit func(job string, r audit.Record)) {
-	for _, kind := range []string{"", scheduler.SkipKind} {
-		for r, err := range in.Archive.All(archive.Query{Job: pattern, Kind: kind, From: in.period.From.Add(-time.Hour)}) {
-			in.err = cmp.Or(in.err, err)
-			if err == nil {
-				visit(r.Job(), recordOf(r))
-			}
+// gapsOf returns the gaps in the records of a job on a node, or with "" on any node.
+func (in *inquiry) gapsOf(job, node string) (list []audit.Gap) {
+	for _, d := range in.gaps {
+		if node == "" || d.node == "" || d.node == node || d.node == others && node != in.Node() {
+			list = append(list, d.Gap)
 		}
 	}
-}
-
-func recordOf(r history.Record) audit.Record {
-	switch {
-	case r.Run != nil:
-		return audit.RunRecord(r.Run)
-	case r.Missed != nil:
-		return audit.MissedRecord(r.Missed)
+	if until, ok := in.trimmed[job]; ok && node != in.Node() {
+		list = append(list, audit.Gap{Period: audit.Period{To: until}, Reason: "nodes without a dataDir keep only their newest records"})
 	}
-	var skip scheduler.Skip
-	_ = json.Unmarshal(r.Note.Data, &skip) // without its data, the note still accounts for one firing
-	return audit.Record{Kind: audit.Skipped, First: cmp.Or(skip.First, r.Note.At), Last: r.Note.At, Node: r.Note.Node, HostJob: r.Note.HostJob, Cause: skip.Code, Repeat: skip.Repeat}
+	return list
 }
 
 // notJudged returns the periods that cannot be judged for any job.
