@@ -79,6 +79,9 @@ func (s *jobIndex[T]) add(job string, item *record[T]) {
 	}
 }
 
+// assured returns how many records of each job are safe from the limits, with the present number of jobs.
+func (s *jobIndex[T]) assured() int { return min(s.perJob, s.total/max(1, len(s.byJob))) }
+
 // reindex moves r to its list in bySize after a change, or removes it if it is empty.
 func (s *jobIndex[T]) reindex(r *jobRecords[T]) {
 	s.changes++

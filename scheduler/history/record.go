@@ -146,6 +146,17 @@ func (h *DB) Records() []Record {
 	return all
 }
 
+// AssuredPerJob returns how many records a job can get before the limits may evict the first of them.
+func (h *DB) AssuredPerJob() int {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	assured := min(h.notes.indexes[0].assured(), h.notes.indexes[1].assured())
+	for _, r := range h.book.both() {
+		assured = min(assured, r.runs.assured(), r.missed.assured())
+	}
+	return assured
+}
+
 // Trimmed returns, for each job that may have lost records to the limits, the time from which they are complete.
 func (h *DB) Trimmed() map[string]time.Time {
 	h.mu.RLock()

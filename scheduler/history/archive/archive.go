@@ -30,10 +30,6 @@ import (
 )
 
 const (
-	// writeEvery is the time between two writes. Until then the history has the records, or it calls Evicted.
-	writeEvery = 10 * time.Second
-	// writeGap is the least time between two writes in the background.
-	writeGap = 100 * time.Millisecond
 	// maxPending bounds the records that wait while the file cannot be written.
 	maxPending = 50_000
 	// chunk is how many records one transaction adds or removes.
@@ -77,7 +73,9 @@ type Archive struct {
 	pending []history.Record
 	writing []history.Record        // what flush has taken from pending
 	fresh   map[history.Record]bool // those for which no write has begun
-	urgent  chan struct{}           // the history has evicted one of them
+	evicted bool                    // the history has evicted one of them
+	urgent  chan struct{}           // signals evicted
+	cursors map[string]cursor       // by node; those that are not in the file yet
 }
 
 var _ history.Sink = (*Archive)(nil)
@@ -92,6 +90,7 @@ func Open(cfg Config) *Archive {
 		cfg.Logger = hclog.NewNullLogger()
 	}
 	a := &Archive{cfg: cfg, created: cfg.Now(), stalled: cfg.Recent.Stalled, urgent: make(chan struct{}, 1)}
+	a.cursors = make(map[string]cursor)
 	a.keeper.Archive, a.keeper.wake = a, make(chan struct{}, 1)
 	a.puller.Archive, a.puller.wake = a, make(chan struct{}, 1)
 	a.ctx, a.cancel = context.WithCancel(context.Background())
@@ -135,13 +134,7 @@ func (a *Archive) Start() {
 	}
 	a.done.Go(a.keeper.run)
 	a.done.Go(a.puller.run)
-	a.done.Go(func() {
-		for a.pause(writeGap, nil) && a.pause(writeEvery, a.urgent) {
-			if a.hasFile() {
-				_ = a.flush() // it logs errors
-			}
-		}
-	})
+	a.done.Go(a.writeInBackground)
 }
 
 // Close writes the pending records and closes the file.
@@ -151,7 +144,7 @@ func (a *Archive) Close() error {
 	if !a.hasFile() {
 		return nil
 	}
-	_ = a.flush() // the next agent finds the records in the history
+	_ = a.flushWithCursors() // the next agent finds the records in the history
 	return a.file.close()
 }
 
@@ -197,6 +190,7 @@ func (a *Archive) Evicted(r history.Record) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.fresh[r] {
+		a.evicted = true
 		notify.Send(a.urgent)
 	}
 }
@@ -208,6 +202,7 @@ func (a *Archive) flush() error {
 	a.mu.Lock()
 	records := a.pending
 	a.writing, a.pending, a.fresh = records, nil, nil
+	a.evicted = false
 	a.mu.Unlock()
 	if a.outdated.Swap(false) {
 		records = append(a.lacking(a.cfg.Recent.Records()), records...)

@@ -156,6 +156,12 @@ func (g *gaps) set(gap history.Gap, since time.Time) {
 	}
 }
 
+func (g *gaps) isUnsaved() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.unsaved
+}
+
 // after returns the gaps that end after a time.
 func (g *gaps) after(at time.Time) []history.Gap {
 	g.mu.Lock()

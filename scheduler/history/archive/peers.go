@@ -83,7 +83,7 @@ func (a *Archive) Answer(q Request) (r Reply, err error) {
 		}
 		return !r.More
 	}
-	err = a.read(func(t *txn) error {
+	err = a.readForPeer(func(t *txn) error {
 		r.Cursor.Archive, r.Began = string(t.get(bucketMeta, keyID)), timing.Later(t.time(keyBegan), a.oldest(t))
 		switch {
 		case q.Marks != nil:
@@ -194,9 +194,8 @@ var errMalformed = errors.New("malformed reply")
 func (p *puller) pull(node string) error {
 	var at cursor
 	var began time.Time
-	key := join(keyPeer, []byte(node))
 	err := p.file.view(func(t *txn) error {
-		t.getJSON(bucketMeta, key, &at)
+		at = p.cursorOf(t, node)
 		began = t.time(keyBegan)
 		return nil
 	})
@@ -213,10 +212,7 @@ func (p *puller) pull(node string) error {
 		err = p.fetch(node, r.Offers)
 		if err == nil && len(r.Offers) > 0 {
 			at = r.Cursor
-			err = p.file.update(func(t *txn) error {
-				t.putJSON(bucketMeta, key, at)
-				return nil
-			})
+			p.setCursor(node, at)
 		}
 		switch {
 		case err != nil:
@@ -238,15 +234,24 @@ func (p *puller) pull(node string) error {
 
 // fetch requests and stores the offered records that this node lacks and has not pruned.
 func (p *puller) fetch(node string, offers []offerList) error {
+	if len(offers) == 0 {
+		return nil
+	}
+	var unwritten map[position]bool
+	if p.trouble() == nil { // otherwise they may be dropped
+		unwritten = p.unwritten()
+	}
 	var want []uint64
-	err := p.read(func(t *txn) error {
+	err := p.readForPeer(func(t *txn) error {
 		oldest := p.oldest(t)
 		for _, o := range offers {
 			if len(o.Packed)%packedSize != 0 {
 				return errMalformed
 			}
 			for packed := range slices.Chunk(o.Packed, packedSize) {
-				if at := position(packed); !t.has(o.series, at) && (o.Standing || !t.pruned(o.series, at, oldest)) {
+				at := position(packed)
+				known := unwritten[at] || t.has(o.series, at)
+				if !known && (o.Standing || !t.pruned(o.series, at, oldest)) {
 					want = append(want, decodeNumber(packed[len(at):]))
 				}
 			}

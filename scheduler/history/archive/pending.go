@@ -1,0 +1,113 @@
+package archive
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// Each write changes a page of the index for each job that has run, so rare writes save most of the bytes. Until
+// then the history has the pending records, or it calls Evicted.
+const (
+	// writeEvery is how long records are pending at most.
+	writeEvery = 5 * time.Minute
+	// writeSoon replaces it if many are pending, if a gap has changed, and after a failed write.
+	writeSoon = 10 * time.Second
+	// writeGap is the least time between two writes in the background.
+	writeGap = 100 * time.Millisecond
+)
+
+// writeInBackground writes the pending records until Close.
+func (a *Archive) writeInBackground() {
+	written := time.Now()
+	for a.pause(writeGap, nil) && a.pause(writeSoon, a.urgent) {
+		due := a.mustWrite() || time.Since(written) >= writeEvery
+		if due && a.hasFile() {
+			_ = a.flushWithCursors() // flush logs errors, and the cursors stay pending
+			written = time.Now()
+		}
+	}
+}
+
+// mustWrite reports whether what is pending cannot wait for writeEvery.
+func (a *Archive) mustWrite() bool {
+	if a.outdated.Load() || a.failure.Load() != nil || a.gaps.isUnsaved() {
+		return true
+	}
+	// A crash between the eviction of a record and its write would lose it, so the write comes well before.
+	maxPerJob := a.cfg.Recent.AssuredPerJob() / 2
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.evicted || len(a.pending) >= chunk {
+		return true
+	}
+	perJob := make(map[string]int)
+	for _, r := range a.pending {
+		perJob[r.Job()]++
+		if perJob[r.Job()] >= maxPerJob {
+			return true
+		}
+	}
+	return false
+}
+
+// readForPeer is read without the records that can stay pending. Other nodes get those from the history.
+func (a *Archive) readForPeer(do func(*txn) error) error {
+	if a.mustWrite() {
+		return a.read(do)
+	}
+	return a.file.view(do)
+}
+
+// unwritten returns the positions of the records that are on their way to the file.
+func (a *Archive) unwritten() map[position]bool {
+	a.mu.Lock()
+	records := slices.Concat(a.writing, a.pending)
+	a.mu.Unlock()
+	positions := make(map[position]bool, len(records))
+	for _, r := range records {
+		positions[positionOf(r)] = true
+	}
+	return positions
+}
+
+// cursorOf returns how far the log of a node was read.
+func (a *Archive) cursorOf(t *txn, node string) cursor {
+	a.mu.Lock()
+	at, pending := a.cursors[node]
+	a.mu.Unlock()
+	if !pending {
+		t.getJSON(bucketMeta, join(keyPeer, []byte(node)), &at)
+	}
+	return at
+}
+
+// setCursor notes that the records of a node's log up to a place are stored or pending.
+func (a *Archive) setCursor(node string, at cursor) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.cursors[node] = at
+}
+
+// flushWithCursors is flush, and then stores the cursors. None of them may get ahead of the records in the file.
+func (a *Archive) flushWithCursors() error {
+	a.mu.Lock()
+	cursors := maps.Clone(a.cursors)
+	a.mu.Unlock()
+	if err := a.flush(); err != nil || len(cursors) == 0 {
+		return err
+	}
+	err := a.file.update(func(t *txn) error {
+		for node, at := range cursors {
+			t.putJSON(bucketMeta, join(keyPeer, []byte(node)), at)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	maps.DeleteFunc(a.cursors, func(node string, at cursor) bool { return cursors[node] == at })
+	return nil
+}
