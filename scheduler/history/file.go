@@ -101,12 +101,19 @@ func openFile(cfg FileConfig) (*DB, error) {
 		file.Close()
 		return nil, err
 	}
+	copies, err := openCopyLog(cfg.Path)
+	if err != nil {
+		log.file.Close()
+		file.Close()
+		return nil, err
+	}
 	h := NewMemoryWith(cfg.Limits, cfg.Now)
 	h.writer = &writer{
-		cfg: cfg, db: file.DB, memory: h, wal: log, pending: newBatch(),
+		cfg: cfg, db: file.DB, memory: h, wal: log, copies: copies, pending: newBatch(),
 		wake: make(chan struct{}, 1), flushNow: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
 	}
 	if err := h.writer.open(); err != nil {
+		copies.file.Close()
 		log.file.Close()
 		file.Close()
 		return nil, err
@@ -129,5 +136,5 @@ func (h *DB) Close() error {
 	}
 	close(w.quit)
 	<-w.done
-	return cmp.Or(w.err, w.wal.stop(), w.db.Close())
+	return cmp.Or(w.err, w.wal.stop(), w.copies.file.Close(), w.db.Close())
 }

@@ -266,7 +266,7 @@ func TestFileIsPrivate(t *testing.T) {
 		}
 		names = append(names, e.Name())
 	}
-	if !slices.Equal(names, []string{"history.db", filepath.Base(walPath(path))}) {
+	if !slices.Equal(names, []string{"history.db", filepath.Base(copyLogPath(path)), filepath.Base(walPath(path))}) {
 		t.Errorf("files %v", names)
 	}
 }

@@ -17,6 +17,12 @@ const (
 	retryMax   = time.Minute
 )
 
+// Limits for the changes that go to the copyLog instead of the database.
+const (
+	commitEvery = time.Minute // the age of the last commit. Only a commit shows whether the disk still works
+	maxLogged   = 200         // changes in a batch. More of them fill the pages that a commit writes
+)
+
 // writer collects the changes of a DB and commits them in batches, from one goroutine. The methods that
 // submit changes do nothing on a nil writer.
 type writer struct {
@@ -30,7 +36,10 @@ type writer struct {
 	quit     chan struct{}
 	done     chan struct{}
 
-	err error // of the last write; owned by loop
+	// Owned by loop.
+	err         error     // of the last commit
+	committedAt time.Time // when the last successful one ended
+	copies      *copyLog
 
 	// Guarded by memory.mu.
 	pending *batch
@@ -79,15 +88,35 @@ func (w *writer) view(read func(*bolt.Tx) error) error {
 	return err
 }
 
+// update runs a write transaction, which must include the changes of the copyLog.
+func (w *writer) update(write func(*bolt.Tx) error) error {
+	var id commitID
+	err := boltfile.Guard(func() error {
+		return w.db.Update(func(tx *bolt.Tx) error {
+			if err := write(tx); err != nil {
+				return err
+			}
+			id = lastCommit(tx)
+			return nil
+		})
+	})
+	if err == nil {
+		w.copies.restart(id)
+		w.committedAt = time.Now()
+	}
+	return err
+}
+
 // open loads the file. If only the commit of that fails, as on a full disk, loop tries again.
 func (w *writer) open() error {
 	loaded := false
-	err := boltfile.Guard(func() error {
-		return w.db.Update(func(tx *bolt.Tx) error {
-			err := w.memory.load(tx)
-			loaded = err == nil
+	err := w.update(func(tx *bolt.Tx) error {
+		if err := w.copies.replay(tx); err != nil {
 			return err
-		})
+		}
+		err := w.memory.load(tx)
+		loaded = err == nil
+		return err
 	})
 	switch {
 	case err == nil:
@@ -101,11 +130,11 @@ func (w *writer) open() error {
 	return nil
 }
 
-// loop commits batches until Close, and then a last one.
+// loop stores batches until Close, and then commits a last one.
 func (w *writer) loop() {
 	defer close(w.done)
 	for retry := retryFirst; w.await() && w.pause(w.cfg.WriteDelay); {
-		w.commit()
+		w.store(w.take())
 		if w.err == nil {
 			retry = retryFirst
 			continue
@@ -114,7 +143,7 @@ func (w *writer) loop() {
 		retry = min(2*retry, retryMax)
 		notify.Send(w.wake)
 	}
-	w.commit()
+	w.commit(w.take())
 }
 
 // await waits for something to write, which includes the heartbeat while runs are in progress. It returns
@@ -123,7 +152,7 @@ func (w *writer) await() bool {
 	var alive <-chan time.Time
 	w.memory.mu.RLock()
 	if len(w.memory.book.own.started.byID) > 0 {
-		alive = time.After(w.cfg.AliveEvery)
+		alive = time.After(w.cfg.AliveEvery - time.Since(w.committedAt))
 	}
 	w.memory.mu.RUnlock()
 	select {
@@ -146,11 +175,45 @@ func (w *writer) pause(d time.Duration) bool {
 	return true
 }
 
-// commit writes the pending batch and notifies its waiters.
-func (w *writer) commit() {
-	b := w.take()
+// store writes a batch to the copyLog if that suffices, and otherwise commits it.
+func (w *writer) store(b *batch) {
+	if !w.needsCommit(b) {
+		finish := w.watch(b)
+		err := w.copies.add(b.changes)
+		finish()
+		if err == nil {
+			return
+		}
+	}
+	w.commit(b)
+}
+
+func (w *writer) needsCommit(b *batch) bool {
+	w.memory.mu.RLock()
+	defer w.memory.mu.RUnlock()
+	age := time.Since(w.committedAt)
+	heartbeatDue := len(w.memory.book.own.started.byID) > 0 && age >= w.cfg.AliveEvery
+	switch {
+	case b.rewrite, w.slow, len(b.waiting) > 0:
+		return true
+	case heartbeatDue, age >= commitEvery:
+		return true
+	case b.number != w.copies.after.Number, len(b.changes) > maxLogged:
+		return true
+	}
+	for k, value := range b.changes {
+		if !isCopy(k, value) {
+			return true
+		}
+	}
+	return false
+}
+
+// commit writes a batch to the database and notifies its waiters.
+func (w *writer) commit(b *batch) {
+	w.copies.addTo(b)
 	finish := w.watch(b)
-	err := boltfile.Guard(func() error { return w.db.Update(b.write) })
+	err := w.update(b.write)
 	finish()
 	if err == nil {
 		w.wal.committed(b.walPosition)

@@ -22,10 +22,11 @@ func (w *world) fault() {
 	case "crash":
 		f.wipe = w.wipes && (!w.joins || w.claimChange())
 		n.crash(f.wipe)
-	case "power": // its connections do not end, and the log of its history was not synced
+	case "power": // its connections do not end, and the logs of its history were not synced
 		heal, unsynced := w.net.cut(f.nodes, w.others(n)), n.running != nil
 		if n.crash(false); unsynced {
 			testutil.Must(w.t, os.RemoveAll(filepath.Join(n.dataDir(), "history.db.started")))
+			testutil.Must(w.t, os.RemoveAll(filepath.Join(n.dataDir(), "history.db.copies")))
 		}
 		if undo = func() { heal(); n.start() }; w.leases && !w.migrates {
 			w.after(length*9/10, func() { w.declareGone(n) })
