@@ -11,7 +11,7 @@ import (
 	"github.com/yacron2/yacron2/test/testcluster"
 )
 
-// version is one of two clusters of three that are compared, and its samples by unit.
+// version is one of the clusters that are compared, and its samples by unit.
 type version struct {
 	*testcluster.Cluster
 	name    string
@@ -36,14 +36,8 @@ func BenchmarkVersions(b *testing.B) {
 					versions = append(versions, &version{c, names[turn], make(map[string][]float64)})
 				}
 				measure(b, versions)
-				for _, v := range versions {
-					for unit, samples := range v.samples {
-						slices.Sort(samples)
-						b.ReportMetric(samples[len(samples)/2], v.name+"-"+unit)
-					}
-				}
+				reportMedians(b, versions)
 			}
-			b.ReportMetric(0, "ns/op")
 		})
 	}
 	compare("failover", func(_ int, j testcluster.Journal) []testcluster.Job { return ticks(j) }, measureFailover)
@@ -55,6 +49,17 @@ func BenchmarkVersions(b *testing.B) {
 	}, usageOver(20*time.Second))
 	// Go collects garbage every two minutes, which is most of what an idle agent does.
 	compare("idle=10000", func(int, testcluster.Journal) []testcluster.Job { return idleJobs(10000) }, usageOver(2*time.Minute))
+}
+
+// reportMedians reports the samples instead of the benchmark's own time.
+func reportMedians(b *testing.B, versions []*version) {
+	for _, v := range versions {
+		for unit, samples := range v.samples {
+			slices.Sort(samples)
+			b.ReportMetric(samples[len(samples)/2], v.name+"-"+unit)
+		}
+	}
+	b.ReportMetric(0, "ns/op")
 }
 
 // startVersions starts the clusters, and waits until they can grant firings.

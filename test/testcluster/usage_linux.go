@@ -32,6 +32,19 @@ func (n *Node) CPU() time.Duration {
 	return sum
 }
 
+// DiskWrites returns how many bytes the running agent has sent to disks, in whole pages. The file system's own journal
+// is not included.
+func (n *Node) DiskWrites() int64 {
+	n.tb.Helper()
+	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", n.PID()))
+	testutil.Must(n.tb, err)
+	_, counters, _ := strings.Cut(string(data), "\nwrite_bytes:")
+	var written, cancelled int64
+	_, err = fmt.Sscanf(counters, " %d\ncancelled_write_bytes: %d", &written, &cancelled)
+	testutil.Must(n.tb, err)
+	return written - cancelled
+}
+
 // RSS returns the resident memory of the running agent in bytes.
 func (n *Node) RSS() int64 { n.tb.Helper(); return n.memory("VmRSS:") }
 
