@@ -51,5 +51,5 @@ func (b *Backlog) storedSchedule(parser Timetable) Schedule {
 func (p *planner) inBacklog(at Time) bool {
 	t := p.chain.Timetable
 	isFiring := p.state.Progress.Follows(t) && t.Next(at-1) == at
-	return isFiring && at > p.state.Fence.UpTo && p.state.Backlog.Firings.has(at)
+	return isFiring && at > p.state.Fence.UpTo && p.state.Backlog.Firings.Has(at)
 }

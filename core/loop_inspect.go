@@ -28,7 +28,7 @@ func (l *Loop) Decode(key string, value []byte) (State, error) {
 // WasDecidedEarly reports whether a firing is in ClockRepair.DecidedEarly.
 func (l *Loop) WasDecidedEarly(key string, firing Time) bool {
 	t := l.chains[key]
-	return t != nil && t.decidedEarly && l.State(key).Clocks.DecidedEarly.has(firing)
+	return t != nil && t.decidedEarly && l.State(key).Clocks.DecidedEarly.Has(firing)
 }
 
 // Keys returns the keys of all chains that are configured, were so recently, or have a state.

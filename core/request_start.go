@@ -122,7 +122,7 @@ func (s *State) showsGrant(job string, firing Time) bool {
 // hasCertainlyNotRun looks for a proof that the job of a request has not run for its firing.
 func (p *planner) hasCertainlyNotRun(q Request) bool {
 	s := &p.state
-	mayHaveRunUnseen := q.Firing <= s.Membership.Joined.Of(q.Job) || s.Clocks.DecidedEarly.has(q.Firing)
+	mayHaveRunUnseen := q.Firing <= s.Membership.Joined.Of(q.Job) || s.Clocks.DecidedEarly.Has(q.Firing)
 	if q.Action == Backfill && mayHaveRunUnseen {
 		return false
 	}
@@ -133,7 +133,7 @@ func (p *planner) hasCertainlyNotRun(q Request) bool {
 		unstarted := w.Phase == Waiting || w.Result.provesNoStart()
 		return isOriginal && unstarted && !s.Fence.covers(r, w)
 	}
-	neverStarted := s.NeverStarted.has(q.Firing) && p.lastFiringOfLostState() == 0
+	neverStarted := s.NeverStarted.Has(q.Firing) && p.lastFiringOfLostState() == 0
 	if neverStarted || p.inBacklog(q.Firing) {
 		return true
 	}

@@ -45,6 +45,16 @@ func (rs Rounds) At(firing Time) *Round {
 	return &rs[i]
 }
 
+// OldestWaiting returns the firing of the oldest round in which a job waits, or 0.
+func (rs Rounds) OldestWaiting(job string) Time {
+	for i := range rs {
+		if w := rs[i].Of(job); w != nil && w.Phase == Waiting {
+			return rs[i].Firing
+		}
+	}
+	return 0
+}
+
 // Insert adds a round after those with the same or an earlier firing, and returns it.
 func (rs *Rounds) Insert(r Round) *Round {
 	i := len(*rs)

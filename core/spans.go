@@ -26,7 +26,8 @@ func (s Span) count(t Schedule) int64 { return 1 + t.Count(s.First, s.Last) }
 // the timetable between them. A span of one instant therefore means the same under any timetable.
 type Spans []Span
 
-func (l Spans) has(at Time) bool {
+// Has reports whether an instant is in one of the spans.
+func (l Spans) Has(at Time) bool {
 	return slices.ContainsFunc(l, func(s Span) bool { return s.Has(at) })
 }
 

@@ -1,7 +1,25 @@
 package core
 
+import "time"
+
 // Time is an instant in Unix milliseconds, or a duration in milliseconds. The instant 0 stands for none.
 type Time int64
+
+// TimeOf converts an instant. The zero time is 0.
+func TimeOf(t time.Time) Time {
+	if t.IsZero() {
+		return 0
+	}
+	return Time(t.UnixMilli())
+}
+
+// UTC is the inverse of TimeOf.
+func (t Time) UTC() time.Time {
+	if t == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(int64(t)).UTC()
+}
 
 // sooner returns the lower of two times. The first may be 0 for none.
 func sooner(a, b Time) Time {

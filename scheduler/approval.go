@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -27,9 +28,6 @@ const (
 	RejectFail OnReject = "fail" // it is recorded and reported as a failure
 	RejectSkip OnReject = "skip" // it is recorded as cancelled, and the round counts as finished
 )
-
-// waitsForApproval is matched by the dashboard.
-const waitsForApproval = "it waits for an approval"
 
 // Approval is a user's decision on a round of a job with Approval.
 type Approval struct {
@@ -63,141 +61,119 @@ type Awaited struct {
 	Local bool      // only this node knows it
 }
 
-// awaiting returns the rounds in which a job can be approved now, oldest first.
-func (r *rounds) awaiting(e *entry) (list []Awaited) {
-	if !e.job.Approval {
-		return nil
-	}
-	for _, round := range r.state.Rounds {
-		w, at := round.Of(e.name), timeOf(round.Firing)
-		if w == nil || w.Phase != core.Waiting {
-			continue
-		}
-		key := r.keyOf(e.name, at)
-		if job := r.d.loop.Reached(key, round.Firing, e.name); job != nil && job.Approval {
-			list = append(list, Awaited{at, timeOf(w.Asked), core.LaneOf(key) != shared})
-		}
-	}
-	return list
-}
-
-// decision is a request that starts no process, and waits for its answer.
-type decision struct {
-	entry  *entry      // nil: it leaves no record
-	record history.Run // that it leaves if it wins
-	reply  core.Reply  // 0 until it is answered
-}
-
-// await submits the request of a decision, and returns its reply. It unlocks mu meanwhile.
-func (s *recorder) await(ctx context.Context, q core.Request, v *decision) core.Reply {
-	d := s.d
-	s.decisions[d.plan.submit(q).ID] = v
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(core.RequestLimit)*time.Millisecond)
-	defer cancel()
-	_ = d.mu.await(ctx, func() bool { return v.reply != 0 })
-	if v.reply == core.Accepted && core.LaneOf(q.Chain) == local {
-		d.mu.unlocked(func() { _ = d.history.AddStarting(ctx, nil, true) }) // syncs the state; the history logs a failure
-	}
-	return cmp.Or(v.reply, core.Unconfirmed)
-}
-
 // Decide ends a round of a job that waits for an approval, and returns the instant of the round. Of several
 // decisions, on any nodes, the first one that is stored wins. The error is ErrUnknownJob, ErrDisabled,
 // ErrStopping, ErrNoApproval, ErrNotWaiting or ErrUnconfirmed.
 func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err error) {
-	d := cs.d
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.outcomes.awaitCopies(ctx, func() bool { return d.plan.settling(&a) })
-	if err := d.runs.startable(a.Job); err != nil {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	cs.awaitCopies(ctx, func() bool { return cs.stateLacksApproval(&a) })
+	if err := cs.plan.startable(a.Job); err != nil {
 		return at, err
 	}
-	e := d.plan.entries[a.Job]
+	e := cs.plan.entries[a.Job]
 	if !e.job.Approval {
 		return at, ErrNoApproval
 	}
-	rounds := d.plan.rounds(e.chain)
-	if d.upgrade.holds(rounds, a.Job, a.At) {
-		return at, fmt.Errorf("%w on this node: %s", ErrNotWaiting, olderText)
+	open := cs.plan.openRounds(e.chain)
+	if held := cs.upgrade.heldRounds(open, a.Job); held.Has(millis(a.At)) || (a.At.IsZero() && len(held) > 0) {
+		return at, fmt.Errorf("%w on this node: %s", ErrNotWaiting, display.LegacyText)
 	}
-	at = a.At.UTC()
-	if at.IsZero() {
-		at = rounds.oldestWaiting(a.Job)
-		if ready := rounds.awaiting(e); len(ready) > 0 { // an older round may not have come this far
-			at = ready[0].At
+
+	a.At = cmp.Or(a.At.UTC(), cs.oldestToDecide(open, e))
+	q, record := cs.requestFor(&a, open)
+	step := cs.inspector.showRounds(open).Step(a.Job, a.At)
+	if a.At.IsZero() || (step.State != StepWaiting && !q.Again) { // The core would refuse it too.
+		return a.At, notWaiting(step.Run)
+	}
+	switch cs.requests.await(ctx, q, &decision{entry: e, record: record}) {
+	case core.Accepted:
+		return a.At, nil
+	case core.Unconfirmed:
+		return a.At, ErrUnconfirmed
+	default:
+		return a.At, cs.explainRefusal(ctx, e, a.At)
+	}
+}
+
+// oldestToDecide returns the oldest round that has reached an approval, or else the oldest that has it; zero: none.
+func (cs Chains) oldestToDecide(open *openRounds, e *entry) time.Time {
+	if reached := cs.inspector.awaiting(open, e); len(reached) > 0 {
+		return reached[0].At
+	}
+	return timeOf(open.Rounds.OldestWaiting(e.name))
+}
+
+// requestFor returns the request for a decision, and the record that it leaves if it wins.
+func (cs Chains) requestFor(a *Approval, open *openRounds) (core.Request, history.Run) {
+	run := open.runOf(a.Job, millis(a.At))
+	gate := cs.plan.jobFor(run)
+	q := core.Request{Action: core.Reject, Chain: run.Chain, Job: a.Job, Firing: run.Firing}
+	if a.Granted {
+		q.Action = core.Approve
+	}
+	if a.Again {
+		past := cs.plan.pastRound(open.chain, a.At)
+		if allowed, replaces := past.mayDecideAgain(gate); allowed {
+			q.Again = true
+			q.Replaces = millis(replaces)
+			q.Ended = past.results()
 		}
 	}
-	step := rounds.step(a.Job, at)
-	past := d.plan.pastRound(e.chain, at)
-	allowed, replaces := past.mayDecideAgain(step.Job)
-	again := a.Again && allowed
-	if at.IsZero() || step.State != StepWaiting && !again {
-		return at, notWaiting(step.Run)
+	record := a.record(gate.OnReject, cs.now())
+	if w := open.Rounds.At(run.Firing).Of(a.Job); w != nil && w.Phase == core.Waiting { // It may have been a command that failed.
+		record.Attempt = w.Attempt
 	}
-	q := core.Request{Action: core.Reject, Chain: rounds.keyOf(a.Job, at), Job: a.Job, Firing: millis(at), Again: again}
-	if again {
-		q.Replaces, q.Ended = millis(replaces), past.results()
-	}
-	v := &decision{entry: e, record: history.Run{Firing: at, Trigger: string(TriggerManual), Attempt: 1, StartedAt: d.now(), By: a.By}}
-	if w := rounds.state.Rounds.At(q.Firing).Of(a.Job); w != nil && w.Phase == core.Waiting { // it may have been a command that failed
-		v.record.Attempt = w.Attempt
-	}
-	switch r := &v.record; {
+	return q, record
+}
+
+func (a *Approval) record(onReject OnReject, now time.Time) history.Run {
+	r := history.Run{Firing: a.At, Trigger: string(TriggerManual), Attempt: 1, StartedAt: now, By: a.By}
+	switch {
 	case a.Granted:
-		q.Action, r.Outcome, r.Notes = core.Approve, history.Success, []string{a.text()}
-	case step.Job.OnReject == RejectSkip:
-		r.Outcome, r.FailReason = history.Cancelled, a.text()
+		r.Outcome = history.Success
+		r.Notes = []string{a.text()}
+	case onReject == RejectSkip:
+		r.Outcome = history.Cancelled
+		r.FailReason = a.text()
 	default:
-		r.Outcome, r.FailReason = history.Failure, a.text()
+		r.Outcome = history.Failure
+		r.FailReason = a.text()
 	}
-	switch d.outcomes.await(ctx, q, v) {
-	case core.Accepted:
-		return at, nil
-	case core.Unconfirmed:
-		return at, ErrUnconfirmed
-	}
-	// The record of the decision that has won is on its way.
-	winner := func() *history.Run { return d.plan.rounds(e.chain).step(a.Job, at).Run }
-	d.outcomes.awaitCopies(ctx, func() bool { return e.chain != nil && winner() == nil })
+	return r
+}
+
+// explainRefusal waits for the record of the decision that has won, which is on its way. It unlocks mu meanwhile.
+func (cs Chains) explainRefusal(ctx context.Context, e *entry, at time.Time) error {
+	winner := func() *history.Run { return cs.inspector.show(e.chain).Step(e.name, at).Run }
+	cs.awaitCopies(ctx, func() bool { return e.chain != nil && winner() == nil })
 	if e.chain == nil {
-		return at, ErrUnknownJob
+		return ErrUnknownJob
 	}
-	return at, notWaiting(winner())
+	return notWaiting(winner())
 }
 
 // awaitCopies waits while the history or the state is behind the other, up to deliverAfter. It unlocks mu meanwhile.
-func (s *recorder) awaitCopies(ctx context.Context, behind func() bool) {
+func (cs Chains) awaitCopies(ctx context.Context, behind func() bool) {
 	ctx, cancel := context.WithTimeout(ctx, deliverAfter)
 	defer cancel()
 	for ctx.Err() == nil && behind() {
-		s.d.mu.unlocked(func() { <-time.After(deliverAfter / 100) })
+		cs.mu.unlocked(func() { <-time.After(deliverAfter / 100) })
 	}
 }
 
-// settling reports whether the history shows that a round waits for a decision, but the state does not yet.
-func (p *planned) settling(a *Approval) bool {
-	e := p.configured(a.Job)
+// stateLacksApproval reports whether the history shows that a round waits for a decision, but the state does not yet.
+func (cs Chains) stateLacksApproval(a *Approval) bool {
+	e := cs.plan.configured(a.Job)
 	if e == nil || e.chain == nil {
 		return false
 	}
-	r := p.rounds(e.chain)
-	at := cmp.Or(a.At.UTC(), r.oldestWaiting(a.Job))
-	return !at.IsZero() && r.step(a.Job, at).Reason == waitsForApproval &&
-		!slices.ContainsFunc(r.awaiting(e), func(w Awaited) bool { return w.At.Equal(at) })
-}
-
-// answer records a decision if it has won.
-func (s *recorder) answer(a core.Answer) {
-	v := s.decisions[a.ID]
-	if v == nil {
-		return
+	open := cs.plan.openRounds(e.chain)
+	at := cmp.Or(a.At.UTC(), timeOf(open.Rounds.OldestWaiting(a.Job)))
+	if at.IsZero() || cs.inspector.showRounds(open).Step(a.Job, at).Reason != display.ApprovalText {
+		return false
 	}
-	delete(s.decisions, a.ID)
-	v.reply, v.record.Repeat = a.Reply, timeOf(a.Asked)
-	if a.Reply == core.Accepted && v.entry != nil {
-		s.addRun(v.entry, RunFinished, &v.record, nil)
-	}
-	s.d.mu.announce()
+	return !slices.ContainsFunc(cs.inspector.awaiting(open, e), func(w Awaited) bool { return w.At.Equal(at) })
 }
 
 // notWaiting returns ErrNotWaiting, with the recorded decision if there is one.

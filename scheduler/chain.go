@@ -12,6 +12,34 @@ import (
 	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
+// jobChain is a set of jobs that are connected by After, the tasks of a DAG, or else one job.
+type jobChain struct {
+	name    string   // the lowest among its first jobs
+	members []*entry // the first jobs, and then each step after the jobs that it follows
+	firsts  []*entry
+	lane    core.Lane // in which it gets new firings, unless it is alone
+
+	table, previous             core.Timetable // see core.Chain
+	loaded, loadedBeforeRestart core.Time
+	fallback                    core.Fallback
+}
+
+func (c *jobChain) key() string { return c.lane.Key(c.name) }
+
+// keys returns the keys of all states that may have rounds of the chain, its own first.
+func (c *jobChain) keys() []string {
+	keys := []string{c.key()}
+	for _, l := range []core.Lane{shared, local, alone} {
+		if l != c.lane {
+			keys = append(keys, l.Key(c.name))
+		}
+	}
+	return keys
+}
+
+// isAlone reports whether the chain gets its firings in the alone lane.
+func (c *jobChain) isAlone() bool { return c.fallback.Active() }
+
 // link divides the jobs into chains.
 func (p *planned) link() {
 	neighbours := make(map[*entry][]*entry)

@@ -61,7 +61,7 @@ func TestChainShowsAFirstJobThatForbidHasSkipped(t *testing.T) {
 		h.begin(false, nil, unequalFirsts(t, everyHour, concurrency(Forbid))...)
 		wait(170 * time.Minute)
 		c, _ := h.Chains.Round("b", oneOClock.Add(time.Hour))
-		equal(t, "b", []string{string(c.Steps[1].State), c.Steps[1].Reason}, []string{string(StepSkipped), skipTexts[CodeRunning]})
+		equal(t, "b", []string{string(c.Steps[1].State), c.Steps[1].Reason}, []string{string(StepSkipped), RunningText})
 	})
 }
 

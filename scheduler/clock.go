@@ -64,7 +64,7 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 		for _, c := range d.plan.chains {
 			c.fallback.ClockWasSetBack(millis(now))
 		}
-		d.roles.restartTicks(now)
+		d.ticker.restart(now)
 		d.loop.ClusterChanged()
 	case d.clock.slept >= step/2:
 		direction = "forward, because the machine slept"
@@ -74,20 +74,10 @@ func (d *Dispatcher) clockStepped(step time.Duration, now time.Time) {
 	d.events.add(Event{Kind: ClockStepped, At: now})
 }
 
-// millis converts an instant, and timeOf converts it back. The zero time is 0.
-func millis(t time.Time) core.Time {
-	if t.IsZero() {
-		return 0
-	}
-	return core.Time(t.UnixMilli())
-}
+// millis converts an instant for the core, and timeOf converts it back.
+func millis(t time.Time) core.Time { return core.TimeOf(t) }
 
-func timeOf(t core.Time) time.Time {
-	if t == 0 {
-		return time.Time{}
-	}
-	return time.UnixMilli(int64(t)).UTC()
-}
+func timeOf(t core.Time) time.Time { return t.UTC() }
 
 // ClockWatch signals when the wall clock was set, or jumped ahead because the machine slept. Timers run
 // on the monotonic clock and notice neither.
@@ -101,9 +91,6 @@ func (w *ClockWatch) C() <-chan struct{} { return w.set }
 
 // Close ends the watch and waits for its goroutine.
 func (w *ClockWatch) Close() { w.stop() }
-
-// now reads the wall clock, without the monotonic reading.
-func (d *Dispatcher) now() time.Time { return wallClock(d.cfg.Now()) }
 
 // wallClock drops the monotonic reading, which comparisons would otherwise use.
 func wallClock(t time.Time) time.Time { return t.Round(0).UTC() }

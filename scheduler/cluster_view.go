@@ -2,15 +2,43 @@ package scheduler
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// This file says which other nodes are alive, silent or gone.
+// clusterView is what this node knows of the others: which are alive, silent or gone, and whether their store answers.
+type clusterView struct {
+	*self
+	history *history.DB
+	loop    *core.Loop
+
+	view      *election.View
+	outvoted  core.Time // see core.Cluster
+	store     storeStatus
+	reachable bool      // the shared store answers
+	lost      time.Time // when it last stopped answering
+
+	heard    map[core.Holder]string // with this node
+	presence core.PresenceTracker
+	counted  time.Time // when silence was last counted
+	waits    bool      // the result of PresenceTracker.Waits then, with a majority
+}
+
+func newClusterView(agent *self, h *history.DB, loop *core.Loop) *clusterView {
+	r := &clusterView{self: agent, history: h, loop: loop}
+	r.presence = core.PresenceTracker{
+		SilentAfter: core.Time(silentAfter.Milliseconds()), GoneAfter: core.Time(goneAfter.Milliseconds()),
+		Node:    func(holder core.Holder) string { return h.Replica.NodeOf(fmt.Sprintf("%016x", uint64(holder))) },
+		Removed: func(node string) bool { return Removed(r.view, node) },
+	}
+	return r
+}
 
 const (
 	// silentAfter is how long the runs of a node that is not heard count as running. It covers a restart of its agent.
@@ -20,7 +48,7 @@ const (
 )
 
 // Presence implements core.Cluster.
-func (r *roles) Presence(h core.Holder) core.Presence {
+func (r *clusterView) Presence(h core.Holder) core.Presence {
 	if h == legacyHolder || r.heard[h] != "" {
 		return core.Alive
 	}
@@ -32,16 +60,16 @@ func (r *roles) Presence(h core.Holder) core.Presence {
 }
 
 // Heard implements core.Cluster.
-func (r *roles) Heard(h core.Holder) { r.presence.Heard(h) }
+func (r *clusterView) Heard(h core.Holder) { r.presence.Heard(h) }
 
 // countSilence passes the time since its last call to the presence. What exceeds a sleep of the loop is this node's own silence.
-func (r *roles) countSilence(heard map[core.Holder]string) {
+func (r *clusterView) countSilence(heard map[core.Holder]string) {
 	clear(r.heard)
 	if r.heard == nil {
 		r.heard = make(map[core.Holder]string)
 	}
 	maps.Copy(r.heard, heard)
-	r.heard[r.d.me] = r.d.node()
+	r.heard[r.me] = r.node()
 	elapsed := min(time.Since(r.counted), forever)
 	if r.waits {
 		elapsed = min(elapsed, time.Second)
@@ -49,21 +77,21 @@ func (r *roles) countSilence(heard map[core.Holder]string) {
 		elapsed = 0
 	}
 	if r.presence.Tick(core.Time(elapsed.Milliseconds()), r.heard, r.reachable) {
-		r.d.loop.ClusterChanged()
+		r.loop.ClusterChanged()
 	}
 	r.counted, r.waits = time.Now(), r.reachable && r.presence.Waits(r.heard)
 }
 
 // nodeOf returns the name of the node of a holder.
-func (r *roles) nodeOf(h core.Holder) string { return cmp.Or(r.heard[h], r.presence.Node(h)) }
+func (r *clusterView) nodeOf(h core.Holder) string { return cmp.Or(r.heard[h], r.presence.Node(h)) }
 
 // hears reports whether a holder of a node is heard.
-func (r *roles) hears(node string) bool {
+func (r *clusterView) hears(node string) bool {
 	return slices.Contains(slices.Collect(maps.Values(r.heard)), node)
 }
 
 // connected reports whether a node is a peer that answers.
-func (r *roles) connected(node string) bool {
+func (r *clusterView) connected(node string) bool {
 	return r.view != nil && slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool { return p.NodeName == node && p.Status.Fresh() })
 }
 
@@ -93,12 +121,12 @@ func Removed(view *election.View, node string) bool {
 }
 
 // Holders implements core.Cluster. Only gossip can lose the state of the limits while their runs go on.
-func (r *roles) Holders(before core.Time) (holders []core.Holder) {
-	if r.view == nil || r.view.Lease() != nil || r.d.now().Sub(timeOf(before)) > goneAfter {
+func (r *clusterView) Holders(before core.Time) (holders []core.Holder) {
+	if r.view == nil || r.view.Lease() != nil || r.now().Sub(timeOf(before)) > goneAfter {
 		return nil
 	}
 	nodes, wiped := make(map[string]bool), false
-	for origin := range r.d.history.Replica.Marks() {
+	for origin := range r.history.Replica.Marks() {
 		h := HolderOf(origin)
 		node := r.nodeOf(h)
 		wiped = wiped || nodes[node] // it has had two data directories
@@ -116,7 +144,7 @@ func (r *roles) Holders(before core.Time) (holders []core.Holder) {
 }
 
 // mayRunUnseen reports whether a node whose records do not arrive may run a chain, which may be nil, alone.
-func (r *roles) mayRunUnseen(c *jobChain) bool {
+func (r *clusterView) mayRunUnseen(c *jobChain) bool {
 	if c == nil || c.lane != shared || !c.mayBeAlone() {
 		return false
 	}
@@ -126,7 +154,7 @@ func (r *roles) mayRunUnseen(c *jobChain) bool {
 
 // runnerMissing reports whether a voter does not answer, or a worker that a job of the chain may go to. The tags of a
 // worker are unknown until it has answered once.
-func (r *roles) runnerMissing(c *jobChain) bool {
+func (r *clusterView) runnerMissing(c *jobChain) bool {
 	return slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool {
 		named := func(e *entry) bool {
 			return e.job.Nodes.Names(p.NodeName, p.Tags) || len(e.job.Nodes) > 0 && p.LastSeen.IsZero()
@@ -136,6 +164,22 @@ func (r *roles) runnerMissing(c *jobChain) bool {
 }
 
 // peerMissing reports whether a voter in the view, which must exist, does not answer.
-func (r *roles) peerMissing() bool {
+func (r *clusterView) peerMissing() bool {
 	return slices.ContainsFunc(r.view.Voters(), func(p election.Peer) bool { return !p.Status.Fresh() })
 }
+
+// abandons reports whether this agent is stopping, and no other will continue the work of a lane.
+func (r *clusterView) abandons(l core.Lane) bool {
+	durable := r.durable || r.hasSuccessor
+	switch {
+	case r.phase <= phaseRunning:
+		return false
+	case l == shared:
+		onlyVoter := r.view != nil && r.view.Lease() == nil && r.view.VotersNeeded() == 0
+		return !durable && onlyVoter
+	}
+	return !durable || l == alone
+}
+
+// OutvotedUntil implements core.Cluster.
+func (r *clusterView) OutvotedUntil() core.Time { return r.outvoted }

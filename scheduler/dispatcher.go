@@ -8,15 +8,12 @@ import (
 	"math"
 	"os"
 	"strconv"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/output"
 	"github.com/yacron2/yacron2/store"
@@ -95,32 +92,26 @@ type Coordinator interface {
 type Dispatcher struct {
 	Chains Chains
 
+	*self
+	*tasks
 	cfg     DispatcherConfig
-	log     hclog.Logger
 	history *history.DB
 	events  *eventQueue
-	me      core.Holder
-	name    atomic.Pointer[string] // of this node
-
-	wake    chan struct{} // wakes the loop
-	ctx     context.Context
-	cancel  context.CancelFunc
-	workers sync.WaitGroup
-
-	mu      monitor
-	phase   phase
-	busy    int // the instances and claims that Drain waits for
-	clock   clock
-	started time.Time // what was due before is downtime
+	clock   *clock
 	loop    *core.Loop
 
-	plan     planned
-	stores   stores
-	roles    roles
-	runs     supervisor
-	outcomes recorder
-	reboots  reboots
-	upgrade  upgrade
+	// Each part knows only some of those above it; see buildParts.
+	plan      *planned
+	roles     *roles
+	upgrade   *upgrade
+	inspector *inspector
+	outcomes  *recorder
+	ticker    *ticker
+	requests  *requests
+	runs      *supervisor
+	manual    *manualStarts
+	reboots   *reboots
+	stores    *stores
 }
 
 // HolderOf returns the identity of the journal in a history with an origin; see history.DB.Origin.
@@ -156,26 +147,13 @@ func NewDispatcher(cfg DispatcherConfig) (*Dispatcher, error) {
 		cfg.Environ = os.Environ()
 	}
 	cfg.Environ = inheritedEnvironment(cfg.Environ)
-	origin, _ := cfg.History.Origin()
 	d := &Dispatcher{
-		cfg: cfg, log: cfg.Logger.Named("dispatcher"), history: cfg.History, events: newEventQueue(cfg.Events), me: HolderOf(origin),
-		wake: make(chan struct{}, 1),
+		self: newSelf(cfg), tasks: new(tasks), cfg: cfg,
+		history: cfg.History, events: newEventQueue(cfg.Events), clock: new(newClock(cfg.Now)),
 	}
-	d.name.Store(&cfg.Node)
-	d.clock = newClock(cfg.Now)
 	d.started = d.clock.wall
-	d.plan = planned{d: d, entries: make(map[string]*entry)}
-	d.roles, d.Chains = newRoles(d), Chains{d}
-	d.runs = newSupervisor(d)
-	d.outcomes, d.upgrade = recorder{d: d, decisions: make(map[uint64]*decision)}, upgrade{d: d}
-	d.reboots = reboots{d: d, pending: make(map[string]*pendingReboot), fired: make(map[uint64]string)}
-
-	states, journal := d.runs.load()
-	d.loop = core.NewLoop(d.me, &d.roles, journal, d.clock.reading())
-	d.stores = stores{d: d, local: store.NewLocal(states, d.history.Values.Set), memory: store.NewLocal(nil, nil), stateErrors: make(map[string]error)}
-	for key, value := range states {
-		d.loop.Observe(key, value)
-	}
+	d.buildParts()
+	d.restore()
 	return d, nil
 }
 
@@ -187,12 +165,7 @@ func (d *Dispatcher) SetCoordinator(c Coordinator) {
 	d.stores.leaseToken = 0 // Another store has other tokens.
 	d.mu.Unlock()
 	if c != nil {
-		c.Watch(watcher{d, c})
+		c.Watch(watcher{d.stores, d.runs, c})
 	}
 	d.wakeLoop()
 }
-
-func (d *Dispatcher) wakeLoop() { notify.Send(d.wake) }
-
-// node returns this node's name.
-func (d *Dispatcher) node() string { return *d.name.Load() }

@@ -3,17 +3,22 @@
 // A [Dispatcher] gives a core.Loop its inputs and carries out its effects. website/architecture.md lists the few
 // decisions that it makes itself.
 //
-//	plan.go     turns the configuration into chains
-//	roles.go    tells the loop what the election and the other nodes say
-//	facts.go    copies pauses and records from the history for it
-//	loop.go     calls the loop
-//	stores.go   connects it to the store of each core.Lane
-//	launch.go   writes granted runs to the journal, and starts their processes
-//	finish.go   waits for the processes, and reports their ends to the loop
-//	outcome*.go write the loop's outcomes to the history
+// Its parts are built in parts.go, and each knows only some of those above it:
 //
-// Requests of people enter through manual.go and approval.go, and @reboot jobs through reboot.go. status.go and
-// chain_status.go show the states.
+//	clusterView   which nodes and which store answer                      cluster_view.go
+//	jobTable      the configuration as chains                             plan*.go, chain.go
+//	roles         tells the loop what the election and the history say    roles*.go, facts.go
+//	upgrade       takes over from versions before 0.3                     legacy.go
+//	inspector     collects the values for package display                 inspector.go, status.go
+//	recorder      writes what package outcome decides                     recorder*.go
+//	ticker        notes why a due firing does not start here              tick.go
+//	requests      passes the requests of people to the loop               requests.go
+//	supervisor    the journal, and the only part that starts processes    launch.go, finish.go, journal.go
+//	manualStarts  checks manual starts and backfills                      manual*.go, evidence.go
+//	reboots       which node runs an @reboot job                          reboot.go
+//	stores        connects the loop to the store of each core.Lane        stores*.go
+//
+// Begin with loop.go, which calls the loop and passes its effects to these parts.
 //
 // # Locks
 //

@@ -45,7 +45,7 @@ func TestEnvironment(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.inst.job = &c.job
-			got := c.inst.environment(h.runHost())
+			got := c.inst.environment(h.runs.runHost())
 			equal(t, "environment", got, c.want)
 		})
 	}

@@ -2,13 +2,13 @@ package scheduler
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // A state forgets a round when that is over. So a backfill or a late approval has to tell the core what has happened there.
@@ -25,7 +25,7 @@ type pastRound struct {
 }
 
 func (p *planned) pastRound(c *jobChain, at time.Time) pastRound {
-	return pastRound{history: p.d.history, chain: c, at: at, scope: p.scope(c.firsts[0].job), outbox: p.d.loop.State(c.key()).Outbox}
+	return pastRound{history: p.history, chain: c, at: at, scope: p.scope(c.firsts[0].job), outbox: p.loop.State(c.key()).Outbox}
 }
 
 // hasPassedOver implements "without -again, a job of a round that is over needs its own record that it did not start".
@@ -115,7 +115,7 @@ func (r pastRound) newestResult(job *Job, since time.Time) (result core.Result, 
 		if job.Approval && run.Outcome == history.Cancelled { // by onReject: skip
 			return core.Skipped, run.Repeat
 		}
-		return cmp.Or(results[run.Outcome], core.Missed), run.Repeat
+		return cmp.Or(outcome.ResultOf(run.Outcome), core.Missed), run.Repeat
 	}
 	skips := r.skips(job.Name)
 	isBlocked := func(s Skip) bool { return s.Blocked && !s.Repeat.Before(since) }
@@ -187,12 +187,7 @@ func (r pastRound) miss(job string) *history.Missed {
 }
 
 // skips returns the records that a job was skipped in the round.
-func (r pastRound) skips(job string) (skips []Skip) {
-	for _, n := range r.history.Notes(SkipKind, job) {
-		var s Skip
-		if json.Unmarshal(n.Data, &s) == nil && history.InScope(r.scope, n.Node, n.HostJob) && !n.At.Before(r.at) && !cmp.Or(s.First, n.At).After(r.at) {
-			skips = append(skips, s)
-		}
-	}
-	return skips
+func (r pastRound) skips(job string) []Skip {
+	all := outcome.ReadSkips(r.scope, r.history.Notes(SkipKind, job))
+	return slices.DeleteFunc(all, func(s Skip) bool { return !s.Covers(r.at) })
 }

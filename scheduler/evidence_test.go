@@ -44,7 +44,7 @@ func TestBackfillOfABlockedStepNeedsAllLaterRecords(t *testing.T) {
 	for name, want := range map[string]error{"complete": nil, "behind": ErrMayHaveRun, "gap": ErrMayHaveRun} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(t *testing.T, c *cluster) {
-				c.c.cfg.Synced = func() bool { return name != "behind" }
+				c.c.manual.synced = func() bool { return name != "behind" }
 				c.a.dumpFailsOnce()
 				c.begin(dumpAndUpload(t)...)
 				wait(90 * time.Minute)

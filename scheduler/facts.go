@@ -5,13 +5,14 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // This file copies records and pauses from the history for the core, which decides what they mean.
 
 // Facts implements core.Cluster.
 func (r *roles) Facts(l core.Lane, job string) core.JobFacts {
-	e := r.d.plan.entries[job]
+	e := r.plan.entries[job]
 	if e == nil {
 		return core.JobFacts{Pauses: r.Pauses(job)}
 	}
@@ -27,10 +28,10 @@ func (r *roles) factsOf(e *entry) core.JobFacts {
 	for _, inst := range e.instances {
 		facts.RunsHere = facts.RunsHere || inst.request == nil
 	}
-	r.d.history.VisitRuns(e.name, r.d.plan.scope(e.lastJob), func(run *history.Run) {
+	r.history.VisitRuns(e.name, r.plan.scope(e.lastJob), func(run *history.Run) {
 		record := core.Record{
 			Firing: millis(run.Firing), Asked: millis(run.Repeat), Attempt: run.Attempt,
-			Started: millis(run.StartedAt), Ended: millis(run.FinishedAt), Result: results[run.Outcome],
+			Started: millis(run.StartedAt), Ended: millis(run.FinishedAt), Result: outcome.ResultOf(run.Outcome),
 			Manual: run.Trigger == string(TriggerManual), Inferred: run.Inferred, AloneSince: millis(run.AloneSince),
 		}
 		if run.Outcome != "" {
@@ -47,7 +48,7 @@ func (r *roles) factsOf(e *entry) core.JobFacts {
 
 func (r *roles) contactWith(node string) core.Contact {
 	switch {
-	case node == r.d.node() || !r.hears(node):
+	case node == r.node() || !r.hears(node):
 		return core.NoContact
 	case r.connected(node):
 		return core.DirectContact
@@ -57,22 +58,22 @@ func (r *roles) contactWith(node string) core.Contact {
 
 // haltedByFailure reports whether onlyIfLastSucceeded keeps a configured job from starting.
 func (r *roles) haltedByFailure(e *entry, s *core.State) bool {
-	return e.job.OnlyIfLastSucceeded && r.factsOf(e).HaltedByFailure(e.job.rules(shared), s.LastFailure.Of(e.name), millis(r.d.now()))
+	return e.job.OnlyIfLastSucceeded && r.factsOf(e).HaltedByFailure(e.job.rules(shared), s.LastFailure.Of(e.name), millis(r.now()))
 }
 
 // Pauses returns when a job was or is paused, in any order.
-func (r *roles) Pauses(job string) []core.Span {
-	periods := r.d.history.Pauses.Periods(job)
-	for _, s := range r.d.history.Pauses.Ended(job) {
-		if millis(s.Last) <= millis(r.d.now())+core.ClockTolerance { // or a clock was ahead
+func (r *roles) Pauses(job string) core.Spans {
+	periods := r.history.Pauses.Periods(job)
+	for _, s := range r.history.Pauses.Ended(job) {
+		if millis(s.Last) <= millis(r.now())+core.ClockTolerance { // or a clock was ahead
 			periods = append(periods, s)
 		}
 	}
-	p, ok := r.d.history.Pause(job)
+	p, ok := r.history.Pause(job)
 	if !ok {
 		return spansOf(periods)
 	}
-	if now := millis(r.d.now()); millis(p.Since) > now+core.ClockTolerance { // the clock was set back, and the job shows as paused
+	if now := millis(r.now()); millis(p.Since) > now+core.ClockTolerance { // the clock was set back, and the job shows as paused
 		periods = append(periods, history.Span{First: timeOf(now - core.ClockTolerance), Last: p.Period().Last})
 	} else if !p.Everywhere {
 		periods = append(periods, p.Period())
@@ -80,7 +81,7 @@ func (r *roles) Pauses(job string) []core.Span {
 	return spansOf(periods)
 }
 
-func spansOf(periods []history.Span) (spans []core.Span) {
+func spansOf(periods []history.Span) (spans core.Spans) {
 	for _, s := range periods {
 		spans = append(spans, core.Span{First: millis(s.First), Last: millis(s.Last)})
 	}
@@ -89,7 +90,7 @@ func spansOf(periods []history.Span) (spans []core.Span) {
 
 // runsUnseenOn returns another node with a run of a job that the state in a lane does not show, or "".
 func (r *roles) runsUnseenOn(job string, l core.Lane) string {
-	return r.factsOf(r.d.plan.recorded(job)).NodeWithUnseenRun(l)
+	return r.factsOf(r.plan.recorded(job)).NodeWithUnseenRun(l)
 }
 
 // OnRemoteRecords takes in the records of other nodes: work may wait for a run that no state has.

@@ -278,7 +278,7 @@ func inCluster(t *testing.T, test func(t *testing.T, c *cluster)) {
 
 func (c *cluster) node(name string, db *history.DB) *harness {
 	h := newHarness(c.t, name, db)
-	h.co, h.cfg.Durable, h.cfg.ClockSet = c.connect(viewOf(name)), true, make(chan struct{})
+	h.co, h.durable, h.cfg.ClockSet = c.connect(viewOf(name)), true, make(chan struct{})
 	db.Replica.OnChange(func() { notify.Send(c.changed) })
 	return h
 }

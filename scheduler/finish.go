@@ -11,12 +11,12 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // finish waits for the end of an instance, records it, and tells the loop. mu is not held.
 func (s *supervisor) finish(inst *instance) {
-	d := s.d
 	if s.handedOver(inst) {
 		return
 	}
@@ -25,36 +25,36 @@ func (s *supervisor) finish(inst *instance) {
 		<-inst.process.Done()
 		result = inst.process.Result()
 	}
-	record := inst.outcome(result, d.now())
+	record := inst.outcome(result, s.now())
 	inst.output.Finish(record == nil || record.Outcome == history.Success)
-	environ := inst.reportedEnvironment(d.runHost())
+	environ := inst.reportedEnvironment(s.runHost())
 
-	d.mu.Lock()
-	event, ending := inst.event(RunReplaced, d.now()), core.Cancelled
+	s.mu.Lock()
+	event, ending := inst.event(RunReplaced, s.now()), core.Cancelled
 	event.Run, event.Result, event.Environ, event.Chained = record, &result, environ, inst.entry.chained()
 	if record == nil {
-		d.outcomes.logHistoryError(inst.job, d.history.DropStarted(inst.record.ID))
-		d.outcomes.replacedHere(inst.run, millis(inst.record.Repeat))
+		s.outcomes.logHistoryError(inst.job, s.history.DropStarted(inst.record.ID))
+		s.outcomes.replacedHere(inst.run, millis(inst.record.Repeat))
 	} else {
-		event.Kind, ending = RunFinished, results[record.Outcome]
+		event.Kind, ending = RunFinished, outcome.ResultOf(record.Outcome)
 		inst.noRetry = inst.job.failedForGood(record)
 		if inst.noRetry {
-			d.loop.PreventRetry(inst.run)
+			s.loop.PreventRetry(inst.run)
 		} else {
-			record.RetryAt = timeOf(d.loop.NextAttempt(inst.run, ending, millis(event.At)))
+			record.RetryAt = timeOf(s.loop.NextAttempt(inst.run, ending, millis(event.At)))
 		}
 		record.Unreported = inst.job.notifies(record)
 		event.RetryAt, event.Permanent = record.RetryAt, record.Outcome == history.Failure && record.RetryAt.IsZero()
-		d.outcomes.logHistoryError(inst.job, d.history.AddRun(*record))
+		s.outcomes.logHistoryError(inst.job, s.history.AddRun(*record))
 	}
 	if inst.process != nil && inst.entry.job != nil {
 		s.logs.keep(inst.entry, inst.record.ID, inst.process.Log())
 	}
 	s.ended(inst, ending, event.At)
 	s.remove(inst)
-	d.events.add(event)
-	d.mu.Unlock()
-	inst.logEnd(d.log, record)
+	s.events.add(event)
+	s.mu.Unlock()
+	inst.logEnd(s.log, record)
 }
 
 // failedForGood reports whether a run has failed with an exit code that is not retried.
@@ -66,7 +66,7 @@ func (j *Job) failedForGood(r *history.Run) bool {
 func (s *supervisor) ended(inst *instance, result core.Result, at time.Time) {
 	if inst.run.Chain != "" {
 		s.rewrite(inst, result, millis(at))
-		s.d.loop.Ended(inst.run, result, millis(at))
+		s.loop.Ended(inst.run, result, millis(at))
 	}
 }
 

@@ -65,6 +65,7 @@ func (d *Dispatcher) Suspend(ctx context.Context) {
 		d.runs.dismiss(inst, &WaitingError{"the agent is being upgraded, and starts it afterwards"})
 	}
 	d.runs.outgoing = h
+	d.hasSuccessor = true
 	d.quiesce()
 }
 
@@ -95,8 +96,8 @@ func (s *supervisor) handedOver(inst *instance) bool {
 	}
 	inst.output.Close()
 	r.Record.Process, r.Cancelled = &r.Process.Identity, inst.cancelled()
-	s.d.mu.Lock()
-	defer s.d.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.outgoing.Runs = append(s.outgoing.Runs, r)
 	s.remove(inst)
 	return true
@@ -141,19 +142,19 @@ var UnknownHooks = new(report.Hooks)
 
 // adopt takes over a process of an earlier agent.
 func (s *supervisor) adopt(r HandedRun) *instance {
-	d, name := s.d, r.Record.Job
-	e := d.plan.entries[name]
+	name := r.Record.Job
+	e := s.plan.entries[name]
 	if e == nil { // the job was removed since
 		e = &entry{name: name, lastJob: &Job{Name: name, FailsWhen: FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20, MaskSecrets: true}}
 		e.lastJob.OnFailure, e.lastJob.OnSuccess = UnknownHooks, UnknownHooks
-		d.plan.entries[name] = e
+		s.plan.entries[name] = e
 	}
 	inst := s.add(e, e.lastJob, r.Record)
 	inst.parameters, inst.run, inst.bootSum = r.Parameters, s.left[r.Record.ID].Run, s.left[r.Record.ID].BootSum
 	delete(s.left, r.Record.ID)
 	if inst.run.Chain == "" { // no state has it, but it may have slots
 		inst.run = core.Run{Chain: alone.Key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
-		d.loop.Adopt(core.Entry{Run: inst.run, Uses: limitNames(r.Record.Uses)})
+		s.loop.Adopt(core.Entry{Run: inst.run, Uses: limitNames(r.Record.Uses)})
 	}
 	s.byRun[inst.run] = inst
 	switch r.Cancelled {
@@ -163,14 +164,14 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 	default:
 		inst.cancel(errors.New(r.Cancelled))
 	}
-	d.workers.Go(func() {
-		inst.output = d.cfg.Output.Resume(name, r.Record.ID)
+	s.workers.Go(func() {
+		inst.output = s.cfg.Output.Resume(name, r.Record.ID)
 		if r.Process != nil {
 			inst.startedWith = environOf(r.Process.Identity.PID)
-			s.attach(inst, run.Resume(inst.spec(d.runHost(), d.now()), r.Process), r.Record.StartedAt)
+			s.attach(inst, run.Resume(inst.spec(s.runHost(), s.now()), r.Process), r.Record.StartedAt)
 		} else {
 			inst.startedWith = environOf(r.Record.Process.PID)
-			s.attach(inst, run.Adopt(inst.spec(d.runHost(), d.now()), *r.Record.Process), r.Record.StartedAt)
+			s.attach(inst, run.Adopt(inst.spec(s.runHost(), s.now()), *r.Record.Process), r.Record.StartedAt)
 		}
 		close(inst.begun)
 		s.finish(inst)
@@ -178,37 +179,40 @@ func (s *supervisor) adopt(r HandedRun) *instance {
 	return inst
 }
 
-// begin ends the runs in the journal that could not be adopted, and submits the manual starts again that were
-// waiting, in their old order.
-func (s *supervisor) begin() {
-	d := s.d
+// endUnadopted ends the runs in the journal that could not be adopted.
+func (s *supervisor) endUnadopted() {
 	for _, j := range s.left {
 		if j.Cancelled == history.ReplacedText {
-			d.outcomes.replacedHere(j.Run, j.Asked)
+			s.outcomes.replacedHere(j.Run, j.Asked)
 		}
-		d.loop.Ended(j.Run, j.ending(core.Lost), millis(d.now()))
+		s.loop.Ended(j.Run, j.ending(core.Lost), millis(s.now()))
 	}
 	s.left = nil
-	if s.incoming == nil {
+}
+
+// resubmit asks again for the manual starts that were waiting under the previous agent, in their old order. h may be nil.
+func (s *manualStarts) resubmit(h *Handover) {
+	if h == nil {
 		return
 	}
-	slices.SortFunc(s.incoming.Runs, func(a, b HandedRun) int { return strings.Compare(a.Record.ID, b.Record.ID) })
-	for _, r := range s.incoming.Runs {
+	slices.SortFunc(h.Runs, func(a, b HandedRun) int { return strings.Compare(a.Record.ID, b.Record.ID) })
+	for _, r := range h.Runs {
 		if r.Request == nil {
 			continue
 		}
-		q, e := *r.Request, d.plan.recorded(r.Request.Job)
-		err := s.startable(q.Job)
+		q := *r.Request
+		e := s.plan.recorded(q.Job)
+		err := s.plan.startable(q.Job)
 		if err == nil {
 			err = s.route(&q, e)
 		}
-		if err == nil {
-			s.keepAsked(s.ask(e, q, r.Record, r.Parameters))
-		} else {
-			s.dropAsked(r.Record, err.Error())
+		if err != nil {
+			s.runs.dropAsked(r.Record, err.Error())
+			continue
 		}
+		s.runs.keepAsked(s.ask(e, q, r.Record, r.Parameters))
 	}
-	s.incoming.Runs = nil
+	h.Runs = nil
 }
 
 // processIdentity returns what a later agent needs to adopt the process; nil if it cannot.

@@ -76,6 +76,9 @@ func newHarness(t *testing.T, node string, db *history.DB) *harness {
 }
 
 func (h *harness) create(cfg DispatcherConfig) {
+	if h.Dispatcher != nil {
+		cfg.Durable = h.durable
+	}
 	d, err := NewDispatcher(cfg)
 	must(h.t, err)
 	h.Dispatcher = d
@@ -92,7 +95,7 @@ func agents(t *testing.T, down time.Duration, lives ...func(h *harness)) {
 		db := history.NewMemory()
 		for _, live := range lives {
 			h := newHarness(t, me, db)
-			h.cfg.Durable = true
+			h.durable = true
 			live(h)
 			h.stop()
 			wait(down)

@@ -1,13 +1,11 @@
 package scheduler
 
 import (
-	"container/list"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
-	"runtime"
 	"slices"
 	"time"
 
@@ -16,47 +14,33 @@ import (
 	"github.com/yacron2/yacron2/scheduler/output"
 )
 
-// Trigger says why a run was started.
-type Trigger string
-
-// The triggers.
-const (
-	TriggerSchedule Trigger = "schedule"
-	TriggerLate     Trigger = "late"
-	TriggerRetry    Trigger = "retry"
-	TriggerReboot   Trigger = "reboot"
-	TriggerManual   Trigger = "manual"
-	TriggerAfter    Trigger = "after" // the jobs before it have ended
-)
-
 // supervisor has the instances of all jobs.
 type supervisor struct {
-	d        *Dispatcher
+	*self
+	*tasks
+	cfg      *DispatcherConfig // for the runner, and the environment and output of processes
+	history  *history.DB
+	events   *eventQueue
+	loop     *core.Loop
+	plan     *planned
+	outcomes *recorder
+
 	byRun    map[core.Run]*instance  // those in the journal
 	asked    map[uint64]*instance    // manual starts that wait for their grant, by request
 	unwanted map[string]cancellation // of the next grant, by job
 
 	left map[string]journaled // the runs in the journal that a previous agent started, by ID, until they are adopted
 
-	unsynced []*instance     // wait for the journal; see sync
-	queue    []*instance     // wait for a launcher
-	workers  int             // launchers, started on demand
-	width    int             // at most so many
-	patience time.Duration   // how long a launcher waits for one start
-	pending  []*pendingStart // the slow ones
-	logs     finishedLogs
+	unsynced  []*instance     // wait for the journal; see sync
+	queue     []*instance     // wait for a launcher
+	launchers int             // started on demand
+	width     int             // at most so many
+	patience  time.Duration   // how long a launcher waits for one start
+	pending   []*pendingStart // the slow ones
+	logs      *finishedLogs
 
 	detach             chan struct{} // closed by HandOver
 	incoming, outgoing *Handover     // from the previous agent and for the next; nil: none
-}
-
-func newSupervisor(d *Dispatcher) supervisor {
-	return supervisor{
-		d: d, byRun: make(map[core.Run]*instance), asked: make(map[uint64]*instance), unwanted: make(map[string]cancellation),
-		left: make(map[string]journaled), width: max(4, runtime.GOMAXPROCS(0)), detach: make(chan struct{}),
-		patience: slowStart,
-		logs:     finishedLogs{limit: logBytes, of: make(map[*entry]*list.Element)},
-	}
 }
 
 // cancellation is that of a firing which has not been granted yet.
@@ -113,37 +97,37 @@ func (inst *instance) event(kind EventKind, at time.Time) Event {
 
 // add returns a new instance, which counts as running until remove.
 func (s *supervisor) add(e *entry, job *Job, record history.Run) *instance {
-	record.Job, record.Node, record.Version = e.name, s.d.node(), job.Version
+	record.Job, record.Node, record.Version = e.name, s.node(), job.Version
 	record.HostJob = job.Local
 	inst := &instance{entry: e, job: job, record: record, bootSum: job.bootSum(), begun: make(chan struct{}), done: make(chan struct{})}
 	inst.ctx, inst.cancel = context.WithCancelCause(context.Background())
 	e.instances = append(e.instances, inst)
-	s.d.busy++
+	s.busy++
 	return inst
 }
 
 // remove ends an instance.
 func (s *supervisor) remove(inst *instance) {
-	d, e := s.d, inst.entry
+	e := inst.entry
 	e.instances = slices.DeleteFunc(e.instances, func(other *instance) bool { return other == inst })
-	if e.job == nil && d.plan.entries[e.name] == e {
-		d.plan.remove(e)
+	if e.job == nil && s.plan.entries[e.name] == e {
+		s.plan.remove(e)
 	}
 	if e.chain != nil {
 		for _, key := range e.chain.keys() {
 			if key != inst.run.Chain { // work there may have waited for this run
-				d.loop.Touch(key)
+				s.loop.Touch(key)
 			}
 		}
 	}
 	if inst.record.Trigger == string(TriggerManual) {
-		d.history.Values.Set(askedPrefix+inst.record.ID, nil)
+		s.history.Values.Set(askedPrefix+inst.record.ID, nil)
 	}
 	delete(s.byRun, inst.run)
 	close(inst.done)
-	d.busy--
-	d.mu.announce()
-	d.wakeLoop()
+	s.busy--
+	s.mu.announce()
+	s.wakeLoop()
 }
 
 // stop cancels an instance.
@@ -152,10 +136,10 @@ func (s *supervisor) stop(inst *instance, cause error) {
 	s.rewrite(inst, 0, 0) // or after a crash, a process that cleans up and exits with 0 would count as a success
 	if q := inst.request; q != nil {
 		inst.record.Firing, inst.record.Backfill = time.Time{}, false // that firing can still run
-		s.d.loop.Withdraw(*q)
+		s.loop.Withdraw(*q)
 		s.answered(inst)
 		close(inst.begun)
-		s.d.workers.Go(func() { s.finish(inst) })
+		s.workers.Go(func() { s.finish(inst) })
 	}
 }
 
@@ -169,10 +153,10 @@ func (s *supervisor) cancelWaiting() {
 // cancelAll cancels every instance. After quiesce it also prevents further starts, because nothing would
 // cancel them.
 func (s *supervisor) cancelAll() {
-	if s.d.phase == phaseQuiesced {
-		s.d.phase = phaseStopped
+	if s.phase == phaseQuiesced {
+		s.phase = phaseStopped
 	}
-	for _, e := range s.d.plan.entries {
+	for _, e := range s.plan.entries {
 		for _, inst := range e.instances {
 			s.stop(inst, errShutdown)
 		}
@@ -216,7 +200,7 @@ func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if err := d.runs.startable(name); errors.Is(err, ErrUnknownJob) || errors.Is(err, ErrStopping) { // it need not be able to run here
+	if err := d.plan.startable(name); errors.Is(err, ErrUnknownJob) || errors.Is(err, ErrStopping) { // it need not be able to run here
 		return err
 	}
 	c, err := d.plan.entries[name].chain, ErrNoRetry
@@ -225,7 +209,7 @@ func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 		if (key != c.key() || c.isAlone()) && !slices.ContainsFunc(d.loop.Rounds(key), waits) {
 			continue
 		}
-		switch d.outcomes.await(ctx, core.Request{Action: core.CancelRetries, Chain: key, Job: name}, new(decision)) {
+		switch d.requests.await(ctx, core.Request{Action: core.CancelRetries, Chain: key, Job: name}, new(decision)) {
 		case core.Accepted:
 			err = nil
 		case core.Unconfirmed:
@@ -237,7 +221,7 @@ func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 
 // cancelSuccessor cancels the firing that waits for the end of a replaced instance. That has no instance yet.
 func (s *supervisor) cancelSuccessor(replaced *instance, cause error) {
-	for _, r := range s.d.loop.State(replaced.run.Chain).Rounds {
+	for _, r := range s.loop.State(replaced.run.Chain).Rounds {
 		if w := r.Of(replaced.entry.name); w != nil && w.IsWaitingFirstAttempt() && w.Origin != core.CatchUp {
 			s.unwanted[w.Job] = cancellation{r.Firing, cause}
 		}
@@ -259,4 +243,18 @@ func newRunID(now time.Time) string {
 	binary.BigEndian.PutUint64(b[:], uint64(now.UnixMilli())<<16)
 	rand.Read(b[6:]) // never fails
 	return hex.EncodeToString(b[:])
+}
+
+// answered notes that an instance no longer waits for its request.
+func (s *supervisor) answered(inst *instance) {
+	delete(s.asked, inst.request.ID)
+	inst.request = nil
+}
+
+// dismiss ends a manual start that has no grant, without a record.
+func (s *supervisor) dismiss(inst *instance, why error) {
+	inst.refusal = why
+	s.answered(inst)
+	close(inst.begun)
+	s.remove(inst)
 }

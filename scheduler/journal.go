@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // The journal has each run from its grant until its state shows its end. It is written before the process starts,
@@ -65,7 +66,14 @@ func (s *supervisor) rewrite(inst *instance, result core.Result, at core.Time) {
 		return
 	}
 	if name, value := inst.journalValue(result, at); name != "" {
-		s.d.history.Values.Set(name, value)
+		s.history.Values.Set(name, value)
+	}
+}
+
+// forget removes runs from the journal.
+func (s *supervisor) forget(runs []core.Run) {
+	for _, run := range runs {
+		s.history.Values.Set(journalName(run), nil)
 	}
 }
 
@@ -77,27 +85,26 @@ func (s *supervisor) promise(inst *instance) {
 		s.keepAsked(inst)
 		ctx, cancel := context.WithTimeout(context.Background(), manualSlotWait)
 		defer cancel()
-		s.d.mu.unlocked(func() { _ = s.d.history.AddStarting(ctx, nil, true) }) // the history logs a failure
+		s.mu.unlocked(func() { _ = s.history.AddStarting(ctx, nil, true) }) // the history logs a failure
 	}
 }
 
 func (s *supervisor) keepAsked(inst *instance) {
 	value, _ := json.Marshal(inst.record) // it has only times, numbers and text
-	s.d.history.Values.Set(askedPrefix+inst.record.ID, value)
+	s.history.Values.Set(askedPrefix+inst.record.ID, value)
 }
 
 // dropAsked records a manual start of an earlier agent that never got its grant.
 func (s *supervisor) dropAsked(r history.Run, reason string) {
-	d := s.d
-	d.log.Warn("dropping a manual start that was waiting", "job", r.Job, "run", r.ID, "reason", reason)
+	s.log.Warn("dropping a manual start that was waiting", "job", r.Job, "run", r.ID, "reason", reason)
 	r.Firing, r.Backfill = time.Time{}, false // that firing can still run
-	r.Outcome, r.FailReason, r.FinishedAt = history.Cancelled, reason, d.now()
-	d.outcomes.logHistoryError(&Job{Name: r.Job}, d.history.AddRun(r))
+	r.Outcome, r.FailReason, r.FinishedAt = history.Cancelled, reason, s.now()
+	s.outcomes.logHistoryError(&Job{Name: r.Job}, s.history.AddRun(r))
 }
 
 // load returns what the previous agent has left: the states of the local lane, and the journal.
 func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
-	h := s.d.history
+	h := s.history
 	states = h.Values.All()
 	running := make(map[string]bool)
 	for _, r := range h.Started() {
@@ -124,8 +131,8 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 			s.left[j.ID] = j
 		case j.Result != 0:
 		case i >= 0:
-			j.Result, j.EndedAt = j.ending(results[runs[i].Outcome]), millis(runs[i].FinishedAt)
-		case j.Cancelled == history.ReplacedText: // It leaves no record, and begin writes its note.
+			j.Result, j.EndedAt = j.ending(outcome.ResultOf(runs[i].Outcome)), millis(runs[i].FinishedAt)
+		case j.Cancelled == history.ReplacedText: // It leaves no record, and endUnadopted writes its note.
 			s.left[j.ID] = j
 		default: // the loop takes it for lost
 			h.Values.Set(name, nil)
@@ -136,29 +143,24 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 	return states, journal
 }
 
-var results = map[history.Outcome]core.Result{
-	history.Success: core.Succeeded, history.Failure: core.Failed, history.Cancelled: core.Cancelled, history.Lost: core.Lost,
-}
-
 // enqueue queues a granted instance for the journal, and then for the launchers.
 func (s *supervisor) enqueue(inst *instance) {
 	s.byRun[inst.run] = inst
 	s.unsynced = append(s.unsynced, inst)
 	if len(s.unsynced) == 1 {
-		s.d.spawn(s.sync)
+		s.spawn(s.sync)
 	}
 }
 
 // sync passes the queued instances to the launchers, after one write for each batch. It unlocks mu meanwhile.
 func (s *supervisor) sync() {
-	d := s.d
 	for len(s.unsynced) > 0 {
 		batch := slices.Clip(s.unsynced) // it stays queued, so that enqueue starts no second goroutine
-		d.mu.unlocked(func() { s.note(batch) })
+		s.mu.unlocked(func() { s.note(batch) })
 		s.queue = append(s.queue, batch...)
 		s.unsynced = s.unsynced[len(batch):]
-		for ; s.workers < min(s.width, len(s.queue)); s.workers++ {
-			d.spawn(s.launchQueued)
+		for ; s.launchers < min(s.width, len(s.queue)); s.launchers++ {
+			s.spawn(s.launchQueued)
 		}
 	}
 	s.unsynced = nil
@@ -166,7 +168,7 @@ func (s *supervisor) sync() {
 
 // note writes granted runs to the journal. mu is not held.
 func (s *supervisor) note(batch []*instance) {
-	d, now := s.d, s.d.now()
+	now := s.now()
 	sync := slices.ContainsFunc(batch, func(inst *instance) bool { return core.LaneOf(inst.run.Chain) == local })
 	runs := make([]history.Starting, len(batch))
 	for i, inst := range batch {
@@ -176,7 +178,7 @@ func (s *supervisor) note(batch []*instance) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), journalWait)
 	defer cancel()
-	if err := d.history.AddStarting(ctx, runs, sync); err != nil {
-		d.log.Warn("starting jobs that are not on disk yet: a crash now could repeat them", "jobs", len(runs), "error", err)
+	if err := s.history.AddStarting(ctx, runs, sync); err != nil {
+		s.log.Warn("starting jobs that are not on disk yet: a crash now could repeat them", "jobs", len(runs), "error", err)
 	}
 }

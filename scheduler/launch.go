@@ -2,50 +2,43 @@ package scheduler
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
-// apply carries out the effects that concern runs.
-func (s *supervisor) apply(e *core.Effects) {
+// startGranted queues granted runs, in the order of the configuration.
+func (s *supervisor) startGranted(starts []core.Start) {
 	queued := len(s.unsynced)
-	for _, start := range e.Start {
+	for _, start := range starts {
 		s.granted(start)
 	}
 	slices.SortStableFunc(s.unsynced[queued:], func(a, b *instance) int { return a.entry.index - b.entry.index })
-	for _, a := range e.Answers {
-		s.answer(a)
-	}
-	for _, run := range e.Cancel {
+}
+
+// cancelReplaced cancels the runs that newer ones replace.
+func (s *supervisor) cancelReplaced(runs []core.Run) {
+	for _, run := range runs {
 		if inst := s.byRun[run]; inst != nil && inst.ctx.Err() == nil {
-			s.logOverlap(inst.entry)
+			inst.entry.logOverlap(s.log)
 			s.stop(inst, errReplaced)
 		}
 	}
-	for _, run := range e.Forget {
-		s.d.history.Values.Set(journalName(run), nil)
-	}
-}
-
-func (s *supervisor) logOverlap(e *entry) {
-	s.d.log.Warn("job is still running", "job", e.name, "instances", len(e.instances), "concurrencyPolicy", e.lastJob.ConcurrencyPolicy)
 }
 
 const removedText = "the job was changed, disabled or removed"
 
 // granted turns a grant into an instance.
 func (s *supervisor) granted(g core.Start) {
-	d := s.d
-	e, job, inst := d.plan.entries[g.Job], d.plan.jobFor(g.Run), s.asked[g.Request]
+	e, job, inst := s.plan.entries[g.Job], s.plan.jobFor(g.Run), s.asked[g.Request]
 	if e == nil || e.chain == nil || !e.job.Enabled || e.job.Excluded { // by a reload during the write
-		d.loop.Ended(g.Run, core.Missed, millis(d.now()))
+		s.loop.Ended(g.Run, core.Missed, millis(s.now()))
 		if g.Origin != core.Manual {
-			d.outcomes.miss(d.plan.recorded(g.Job), decisionOn(g.Run).with(DecidedMissed, CodeRemoved, removedText))
+			s.outcomes.miss(s.plan.recorded(g.Job), outcome.DecisionOn(g.Run).With(DecidedMissed, CodeRemoved, removedText))
 		}
 		return
 	}
@@ -56,7 +49,7 @@ func (s *supervisor) granted(g core.Start) {
 		own := &inst.entry.instances
 		*own = append(slices.DeleteFunc(*own, func(other *instance) bool { return other == inst }), inst)
 	} else {
-		inst = s.add(e, job, history.Run{ID: newRunID(d.now()), Trigger: string(v.Trigger)})
+		inst = s.add(e, job, history.Run{ID: newRunID(s.now()), Trigger: string(v.Trigger)})
 	}
 	if c := s.unwanted[g.Job]; c.cause != nil && c.firing == g.Firing && g.Origin != core.Manual {
 		inst.cancel(c.cause)
@@ -70,55 +63,54 @@ func (s *supervisor) granted(g core.Start) {
 	}
 	switch core.LaneOf(g.Chain) {
 	case shared:
-		r.Token, r.Holder = g.Token, uint64(d.me)
+		r.Token, r.Holder = g.Token, uint64(s.me)
 	case local:
 		r.Local = true
 	case alone:
-		r.AloneSince = timeOf(e.chain.fallback.AloneSince(d.loop, g))
+		r.AloneSince = timeOf(e.chain.fallback.AloneSince(s.loop, g))
 	}
 	if len(e.instances) > 1 && job.ConcurrencyPolicy == Allow {
-		s.logOverlap(e)
+		e.logOverlap(s.log)
 	}
 	if g.Origin != core.Manual || g.Firing != 0 {
-		d.outcomes.note(e, v)
+		s.outcomes.note(e, v)
 	}
 	s.enqueue(inst)
 }
 
 // reasonFor returns the decision that a grant stands for.
 func (s *supervisor) reasonFor(e *entry, g core.Start) Decided {
-	v, at := decisionOn(g.Run).because(DecidedRun, *e.owner), timeOf(g.Firing)
+	v, at := outcome.DecisionOn(g.Run).Because(DecidedRun, *e.owner), timeOf(g.Firing)
 	if core.LaneOf(g.Chain) == shared {
-		v = v.with(DecidedRun, CodeGranted, "the cluster granted this firing to this node")
+		v = v.With(DecidedRun, CodeGranted, "the cluster granted this firing to this node")
 	}
-	missedIt := g.Firing+e.chain.splayOn(s.d.node()) <= millis(s.d.started) || g.Firing <= e.passed
+	missedIt := g.Firing+e.chain.splayOn(s.node()) <= millis(s.started) || g.Firing <= e.passed
 	switch {
 	case g.Attempt > 1:
 	case g.Firing == 0 && g.Origin != core.Manual:
 		v.Trigger = TriggerReboot
 	case g.Origin == core.Manual || g.Request != 0 && !e.job.step():
-		v = v.with(DecidedRun, CodeManual, "it was started manually")
+		v = v.With(DecidedRun, CodeManual, "it was started manually")
 		v.Trigger = TriggerManual
 	case e.job.step():
-		v = v.with(DecidedRun, CodeAfter, "the jobs before it have ended")
+		v = v.With(DecidedRun, CodeAfter, "the jobs before it have ended")
 		v.Trigger = TriggerAfter
-	case e.job.limited() && (g.Origin != core.CatchUp || at.After(s.d.started)):
-		v = v.with(DecidedRun, CodeSlot, "a slot is available for each of its limits")
+	case e.job.limited() && (g.Origin != core.CatchUp || at.After(s.started)):
+		v = v.With(DecidedRun, CodeSlot, "a slot is available for each of its limits")
 	case g.Origin == core.CatchUp:
-		v = v.with(DecidedRun, CodeOwed, "it could not run when it was due")
+		v = v.With(DecidedRun, CodeOwed, "it could not run when it was due")
 		fallthrough
 	case missedIt:
 		v.Trigger = TriggerLate
 	}
 	if v.Code != e.owner.Code {
-		v.Owner = s.d.node()
+		v.Owner = s.node()
 	}
 	return v
 }
 
 // launchQueued is a launcher: it starts what is queued, in order, until nothing is left. It unlocks mu meanwhile.
 func (s *supervisor) launchQueued() {
-	d := s.d
 	for len(s.queue) > 0 {
 		inst := s.queue[0]
 		s.queue[0], s.queue = nil, s.queue[1:]
@@ -133,9 +125,9 @@ func (s *supervisor) launchQueued() {
 			}
 		}
 		if len(replaced) > 0 {
-			d.spawn(func() {
+			s.spawn(func() {
 				for _, old := range replaced {
-					d.mu.unlocked(func() { <-old.done })
+					s.mu.unlocked(func() { <-old.done })
 				}
 				s.start(inst, false)
 			})
@@ -143,56 +135,51 @@ func (s *supervisor) launchQueued() {
 			return
 		}
 	}
-	s.queue, s.workers = nil, s.workers-1
+	s.queue, s.launchers = nil, s.launchers-1
 }
 
 // refuse records a granted firing as missed if it must no longer start, and reports whether it did.
 func (s *supervisor) refuse(inst *instance) bool {
-	d, v := s.d, decisionOn(inst.run)
-	switch now := d.now(); {
-	case d.phase == phaseStopped && (inst.run.Attempt > 1 || inst.run.Request != 0):
+	v := outcome.DecisionOn(inst.run)
+	switch now := s.now(); {
+	case s.phase == phaseStopped && (inst.run.Attempt > 1 || inst.run.Request != 0):
 		inst.cancel(errShutdown)
 		return false
-	case d.phase == phaseStopped:
-		v = v.with(DecidedMissed, election.CodeStopping, "the agent stopped before it could start")
+	case s.phase == phaseStopped:
+		v = v.With(DecidedMissed, election.CodeStopping, "the agent stopped before it could start")
 	case inst.run.Attempt == 1 && inst.run.Request == 0 && (inst.entry.job == nil || !inst.entry.job.Enabled):
-		v = v.with(DecidedMissed, CodeRemoved, removedText)
+		v = v.With(DecidedMissed, CodeRemoved, removedText)
 	case inst.until != 0 && millis(now) > inst.until:
-		v = v.with(DecidedMissed, CodeLate, tooLate(inst.job, v.Firing, now))
+		v = v.With(DecidedMissed, CodeLate, outcome.TooLate(now.Sub(v.Firing), inst.job.StartingDeadline))
 	default:
 		return false
 	}
-	d.outcomes.logHistoryError(inst.job, d.history.DropStarted(inst.record.ID))
-	d.outcomes.miss(inst.entry, v)
-	s.ended(inst, core.Missed, d.now())
+	s.outcomes.logHistoryError(inst.job, s.history.DropStarted(inst.record.ID))
+	s.outcomes.miss(inst.entry, v)
+	s.ended(inst, core.Missed, s.now())
 	close(inst.begun)
 	s.remove(inst)
 	return true
 }
 
-func tooLate(job *Job, at, now time.Time) string {
-	return fmt.Sprintf("%s late, the starting deadline is %s", now.Sub(at).Round(time.Millisecond), job.StartingDeadline)
-}
-
 // start starts the instance's process, unless the instance was cancelled before. It reports whether the caller is still a
 // launcher. It unlocks mu meanwhile.
 func (s *supervisor) start(inst *instance, launcher bool) bool {
-	d := s.d
 	if inst.ctx.Err() != nil {
 		close(inst.begun)
-		d.workers.Go(func() { s.finish(inst) })
+		s.workers.Go(func() { s.finish(inst) })
 		return launcher
 	}
-	inst.output = d.cfg.Output.Create(inst.record.Job, inst.record.ID)
+	inst.output = s.cfg.Output.Create(inst.record.Job, inst.record.ID)
 	launcher = s.startWatched(inst, launcher)
-	d.workers.Go(func() { s.finish(inst) })
+	s.workers.Go(func() { s.finish(inst) })
 	return launcher
 }
 
-// started records the start of a process, which may have failed. mu is not held.
-func (s *supervisor) started(inst *instance, process Process, at time.Time) {
+// recordStart records the start of a process, which may have failed. mu is not held.
+func (s *supervisor) recordStart(inst *instance, process Process, at time.Time) {
 	defer close(inst.begun)
-	d, r := s.d, inst.record
+	r := inst.record
 	r.StartedAt = at
 	e := inst.event(RunStarted, at)
 	e.PID = process.GivenPID() // it may be gone already
@@ -205,17 +192,17 @@ func (s *supervisor) started(inst *instance, process Process, at time.Time) {
 	}
 	if e.Kind == RunStarted {
 		r.Process, r.Notes = processIdentity(process), inst.parameterNotes() // a crash loses the parameters
-		d.outcomes.logHistoryError(inst.job, d.history.AddStarted(r))
-		d.log.Info("job started", "job", r.Job, "run", r.ID, "trigger", r.Trigger, "attempt", r.Attempt, "pid", e.PID)
+		s.outcomes.logHistoryError(inst.job, s.history.AddStarted(r))
+		s.log.Info("job started", "job", r.Job, "run", r.ID, "trigger", r.Trigger, "attempt", r.Attempt, "pid", e.PID)
 	}
 	s.attach(inst, process, r.StartedAt)
-	d.events.add(e)
+	s.events.add(e)
 }
 
 // attach sets the process of an instance, which is cancelled together with it. mu is not held.
 func (s *supervisor) attach(inst *instance, process Process, started time.Time) {
 	context.AfterFunc(inst.ctx, process.Cancel)
-	s.d.mu.Lock()
-	defer s.d.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	inst.process, inst.record.StartedAt = process, started
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // This file takes over the work of versions before 0.3, which had no states: backlogs, pending retries and open
@@ -29,13 +30,18 @@ const (
 	legacyKept = time.Minute
 )
 
-const olderText = "the nodes with a version before 0.3 have this round: ask one of them, or finish the upgrade"
-
 var errImportWaits = errors.New("waiting for the last records of the previous version")
 
 // upgrade is the progress of the import.
 type upgrade struct {
-	d        *Dispatcher
+	*self
+	history         *history.DB
+	loop            *core.Loop
+	plan            *planned
+	roles           *roles
+	clusterProgress func() *history.Legacy // DispatcherConfig.Legacy
+	synced          func() bool            // DispatcherConfig.Synced
+
 	usable   time.Time           // since when this node can use the states of its jobs; monotonic
 	leading  time.Time           // since when it leads, if it does
 	watching map[string]bool     // the keys whose states have runs of the legacyHolder
@@ -45,29 +51,29 @@ type upgrade struct {
 
 // review ends the import, and the runs of the old version. It returns how long the loop may sleep.
 func (u *upgrade) review() time.Duration {
-	d, now := u.d, time.Now()
-	u.usable = trueSince(u.usable, !d.plan.elect || d.roles.reachable, now)
-	u.leading = trueSince(u.leading, d.roles.leads, now)
-	if !u.usable.IsZero() && now.Sub(u.usable) > legacyKept && d.history.Values.Legacy() != nil {
-		d.history.Values.DropLegacy()
+	now := time.Now()
+	u.usable = trueSince(u.usable, !u.plan.elect || u.roles.reachable, now)
+	u.leading = trueSince(u.leading, u.roles.leads, now)
+	if !u.usable.IsZero() && now.Sub(u.usable) > legacyKept && u.history.Values.Legacy() != nil {
+		u.history.Values.DropLegacy()
 	}
 	for key := range u.watching {
-		s := d.loop.State(key)
-		if ended, running := u.endRuns(&s); ended && d.roles.Role(key, core.Name(key)) != core.Bystander {
-			d.loop.Rewrite(key)
+		s := u.loop.State(key)
+		if ended, running := u.endRuns(&s); ended && u.roles.Role(key, core.Name(key)) != core.Bystander {
+			u.loop.Rewrite(key)
 		} else if !ended && !running {
 			delete(u.watching, key)
 		}
 	}
 	u.oneShots = slices.DeleteFunc(u.oneShots, func(c *jobChain) bool {
-		pending := d.roles.Role(c.key(), c.name) != core.Bystander && u.legacy(c) != nil && unfinished(u.newest(c.name, time.Time{}))
+		pending := u.roles.Role(c.key(), c.name) != core.Bystander && u.legacy(c) != nil && unfinished(u.newest(c.name, time.Time{}))
 		if pending {
-			d.loop.Rewrite(c.key())
+			u.loop.Rewrite(c.key())
 		}
 		return pending || !u.usable.IsZero() && now.Sub(u.usable) > importPatience
 	})
 	u.keepSlots()
-	if len(u.watching)+len(u.slots) > 0 || len(u.oneShots) > 0 && !u.usable.IsZero() && d.cfg.Legacy() != nil {
+	if len(u.watching)+len(u.slots) > 0 || len(u.oneShots) > 0 && !u.usable.IsZero() && u.clusterProgress() != nil {
 		return time.Second / 4
 	}
 	return forever
@@ -83,30 +89,29 @@ func trueSince(since time.Time, holds bool, now time.Time) time.Time {
 
 // keepSlots makes the leader hold the slots of the runs on old nodes, which can't write the state of the limits.
 func (u *upgrade) keepSlots() {
-	d := u.d
-	if len(u.slots) == 0 && (!d.roles.leads || d.cfg.Legacy() == nil) {
+	if len(u.slots) == 0 && (!u.roles.leads || u.clusterProgress() == nil) {
 		return
 	}
 	before := u.slots
 	u.slots = make(map[string]core.Run)
-	for _, r := range d.history.ClusterStarted() {
+	for _, r := range u.history.ClusterStarted() {
 		if run, kept := before[r.ID]; kept {
 			u.slots[r.ID] = run
 			delete(before, r.ID)
-		} else if len(r.Uses) > 0 && d.roles.leads && r.Node != d.node() && !d.roles.hears(r.Node) {
+		} else if len(r.Uses) > 0 && u.roles.leads && r.Node != u.node() && !u.roles.hears(r.Node) {
 			u.slots[r.ID] = core.Run{Chain: alone.Key(r.Job), Job: r.Job, Request: rand.Uint64() | 1, Attempt: 1} //nolint:gosec // no secret
-			d.loop.Adopt(core.Entry{Run: u.slots[r.ID], Uses: limitNames(r.Uses)})
+			u.loop.Adopt(core.Entry{Run: u.slots[r.ID], Uses: limitNames(r.Uses)})
 		}
 	}
 	for _, run := range before {
-		d.loop.Ended(run, core.Lost, millis(d.now()))
+		u.loop.Ended(run, core.Lost, millis(u.now()))
 	}
 }
 
 // begin finds the runs of the old version in the local states.
 func (u *upgrade) begin() {
-	for _, c := range u.d.plan.chains {
-		if s := u.d.loop.State(c.key()); s.Fence.Lifted != 0 {
+	for _, c := range u.plan.chains {
+		if s := u.loop.State(c.key()); s.Fence.Lifted != 0 {
 			u.watch(c.key(), &s)
 		} else if job := c.firsts[0].job; s.Progress.IsNew() && job.Schedule.Reboot() && job.Retry.Maximum != 0 {
 			u.oneShots = append(u.oneShots, c)
@@ -136,10 +141,10 @@ func (u *upgrade) endRuns(s *core.State) (ended, running bool) {
 			}
 			switch r := u.newest(w.Job, timeOf(round.Firing)); {
 			case r == nil:
-				w.Finish(core.Lost, millis(u.d.now()))
+				w.Finish(core.Lost, millis(u.now()))
 				ended = true
 			case r.Outcome != "":
-				w.Finish(results[r.Outcome], millis(r.FinishedAt))
+				w.Finish(outcome.ResultOf(r.Outcome), millis(r.FinishedAt))
 				ended = true
 			default:
 				running = true
@@ -151,14 +156,14 @@ func (u *upgrade) endRuns(s *core.State) (ended, running bool) {
 
 // newest returns the newest attempt of a job for a firing, or for its last boot if that is zero; nil: there is none.
 func (u *upgrade) newest(job string, at time.Time) *history.Run {
-	e := u.d.plan.entries[job]
+	e := u.plan.entries[job]
 	switch {
 	case e == nil:
 		return nil
 	case !at.IsZero():
-		return u.d.history.Attempt(job, at, u.d.plan.scope(e.lastJob))
+		return u.history.Attempt(job, at, u.plan.scope(e.lastJob))
 	}
-	for _, r := range slices.Backward(u.d.plan.knownRuns(e.lastJob)) {
+	for _, r := range slices.Backward(u.plan.knownRuns(e.lastJob)) {
 		if r.Firing.IsZero() && r.Trigger != string(TriggerManual) {
 			return &r
 		}
@@ -172,14 +177,13 @@ func unfinished(r *history.Run) bool { return r != nil && (r.Outcome == "" || !r
 // importInto adds to a state what the old version has left, and reports whether that has changed it. c is nil if the
 // state gets no firings.
 func (u *upgrade) importInto(key string, c *jobChain, s *core.State, fence core.Time) (changed bool, err error) {
-	d := u.d
 	changed = s.Fence.Lifted != 0 && u.watch(key, s)
 	if c == nil {
 		return changed, nil
 	}
-	onLease := c.lane == shared && d.roles.view != nil && d.roles.view.Lease() != nil
+	onLease := c.lane == shared && u.roles.view != nil && u.roles.view.Lease() != nil
 	fence, behind := u.isBehind(c, s, fence, onLease)
-	if !behind || d.roles.Role(key, c.name) == core.Bystander {
+	if !behind || u.roles.Role(key, c.name) == core.Bystander {
 		return changed, nil
 	}
 	old := u.legacy(c)
@@ -222,31 +226,34 @@ func (u *upgrade) isBehind(c *jobChain, s *core.State, fence core.Time, onLease 
 // the state last changed. Any other fence means that data was lost, and then nothing may be rebuilt from the records.
 func (u *upgrade) wasOutvoted(s *core.State, fence core.Time) bool {
 	last := max(s.Fence.Lifted, s.Furthest())
-	if fence <= last || u.d.roles.view == nil {
+	if fence <= last || u.roles.view == nil {
 		return false
 	}
-	old := cmp.Or(u.d.cfg.Legacy(), new(history.Legacy))
+	old := cmp.Or(u.clusterProgress(), new(history.Legacy))
 	since := slices.DeleteFunc(slices.Clone(old.Ends), func(end time.Time) bool { return millis(end) <= last })
-	return len(since) >= election.Quorum(u.d.roles.view.Size())
+	return len(since) >= election.Quorum(u.roles.view.Size())
 }
 
-// holds reports whether the old version must still run a step of a round, or of any if at is zero, and no state has
-// taken that over.
-func (u *upgrade) holds(r *rounds, job string, at time.Time) bool {
-	if r.lane != shared || r.state.Progress.Timetable != 0 {
-		return false
+// heldRounds returns the rounds in which the old version must still run a step, unless a state has taken those over.
+func (u *upgrade) heldRounds(open *openRounds, job string) (rounds core.Spans) {
+	if open.chain.lane != shared || !open.Progress.IsNew() {
+		return nil
 	}
-	old := u.legacy(r.jobChain)
-	return old != nil && slices.ContainsFunc(old.Owed, func(o history.Owed) bool {
-		return o.Job == job && (at.IsZero() && len(o.Spans) > 0 || spansHave(spansOf(o.Spans), millis(at)))
-	})
+	if old := u.legacy(open.chain); old != nil {
+		for _, owed := range old.Owed {
+			if owed.Job == job {
+				rounds = append(rounds, spansOf(owed.Spans)...)
+			}
+		}
+	}
+	return rounds
 }
 
 // legacy returns how far the old version had got in the lane of a chain, nil if that is not known.
 func (u *upgrade) legacy(c *jobChain) *history.Legacy {
-	old := u.d.history.Values.Legacy()
+	old := u.history.Values.Legacy()
 	if c.lane == shared {
-		old = u.d.cfg.Legacy()
+		old = u.clusterProgress()
 	}
 	if old == nil || old.Until.IsZero() {
 		return nil
@@ -257,16 +264,16 @@ func (u *upgrade) legacy(c *jobChain) *history.Legacy {
 // take replaces what the schedule has added to a state by what the old version has left. It reports whether it had
 // the records of all nodes. Without them, any work that was ready may have started.
 func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence core.Time) (certain bool) {
-	d, first := u.d, c.firsts[0].job
-	certain = c.lane != shared || d.cfg.Synced() && !d.roles.peerMissing()
+	first := c.firsts[0].job
+	certain = c.lane != shared || u.synced() && !u.roles.peerMissing()
 	s.Fence.Lifted = max(fence, 1)
 	if !certain {
 		s.Fence.UpTo = max(s.Fence.UpTo, fence)
 	} else if s.Progress.IsNew() || s.Fence.UpTo == fence {
 		s.Fence.UpTo = 0 // another node has set it, such as for a manual start
 	}
-	until, newest, owed := millis(old.Until), millis(u.d.plan.newestFiring(first, math.MaxInt64)), u.owed(c, old)
-	if c.lane == shared && d.roles.view.Lease() != nil {
+	until, newest, owed := millis(old.Until), millis(u.plan.newestFiring(first, math.MaxInt64)), u.owed(c, old)
+	if c.lane == shared && u.roles.view.Lease() != nil {
 		until = min(until, fence) // a follower of that version did not record what no leader had claimed
 	}
 	known := slices.Contains(old.Jobs, first.ScheduleSum()) || old.Jobs == nil && (newest != 0 || owed[first.Name] != nil)
@@ -279,7 +286,7 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	s.Backlog.Firings = nil
 	s.Rounds = slices.DeleteFunc(slices.Clone(s.Rounds), func(r core.Round) bool { return r.Firing != 0 })
 	s.NeverStarted = nil
-	if len(u.d.plan.knownRuns(first)) < history.DefaultLimits().RunsPerJob { // the history shows all that ran
+	if len(u.plan.knownRuns(first)) < history.DefaultLimits().RunsPerJob { // the history shows all that ran
 		s.NeverStarted = core.Spans{{First: 1, Last: s.Progress.Decided}}
 	}
 	open, runs := make(map[core.Time]bool), make(map[string][]history.Run)
@@ -295,7 +302,7 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 				s.Backlog.Firings = append(s.Backlog.Firings, core.Span{First: at, Last: at})
 			}
 		}
-		runs[e.name] = u.d.plan.knownRuns(e.job)
+		runs[e.name] = u.plan.knownRuns(e.job)
 		for i, r := range runs[e.name] {
 			current := i == len(runs[e.name])-1 || r.Outcome == "" || len(c.members) > 1 // a newer run ends the retries of a single job
 			if current && (unfinished(&r) && unfinished(u.newest(e.name, r.Firing)) || r.FinishedAt.After(old.Until)) {
@@ -309,7 +316,7 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	for _, at := range slices.Sorted(maps.Keys(open)) {
 		round := u.round(c, at, owed, runs)
 		for i := range round.Work {
-			if w := &round.Work[i]; !certain && w.Phase != core.Settled && !mayHaveStarted(u.d.plan.entries[w.Job].job, &round, w, fence) {
+			if w := &round.Work[i]; !certain && w.Phase != core.Settled && !mayHaveStarted(u.plan.entries[w.Job].job, &round, w, fence) {
 				w.Asked = max(w.Asked, fence+1) // it can't have started, so the fence does not apply
 			}
 		}
@@ -344,17 +351,17 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 // state. Its nodes were still trying to agree on them when they lost their majority or stopped.
 func (u *upgrade) lastUnrecorded(c *jobChain, s *core.State) (firings core.Spans) {
 	const minute = 60_000
-	h, job := u.d.history, c.firsts[0].job
+	h, job := u.history, c.firsts[0].job
 	after := s.Progress.Decided - minute
-	if runs := u.d.plan.knownRuns(job); len(runs) > 0 {
+	if runs := u.plan.knownRuns(job); len(runs) > 0 {
 		after = max(after, millis(runs[0].Firing)) // The job may be new, and older records may be gone.
 	}
-	accounted := slices.Concat(s.Backlog.Firings, u.d.roles.Pauses(job.Name))
+	accounted := slices.Concat(s.Backlog.Firings, u.roles.Pauses(job.Name))
 	for _, m := range h.ClusterMissed(job.Name, history.DefaultLimits().MissedPerJob) {
 		accounted = append(accounted, core.Span{First: millis(cmp.Or(m.First, m.Firing)), Last: millis(m.Firing)})
 	}
 	for at := c.table.Next(after); at != 0 && at <= s.Progress.Decided; at = c.table.Next(at) {
-		if spansHave(accounted, at) || s.Rounds.At(at) != nil || h.Ran(job.Name, timeOf(at), "") {
+		if accounted.Has(at) || s.Rounds.At(at) != nil || h.Ran(job.Name, timeOf(at), "") {
 			continue
 		}
 		if n := len(firings); n > 0 && c.table.Next(firings[n-1].Last) == at {
@@ -375,16 +382,16 @@ func (u *upgrade) changeover(c *jobChain, before, after *core.State) core.Spans 
 			to = min(to, first-1)
 		}
 	}
-	for _, r := range u.d.plan.knownRuns(job) {
+	for _, r := range u.plan.knownRuns(job) {
 		endBefore(millis(r.Firing), millis(r.Firing))
 	}
-	for _, m := range u.d.history.ClusterMissed(job.Name, history.DefaultLimits().MissedPerJob) {
+	for _, m := range u.history.ClusterMissed(job.Name, history.DefaultLimits().MissedPerJob) {
 		endBefore(millis(cmp.Or(m.First, m.Firing)), millis(m.Firing))
 	}
-	for _, s := range slices.Concat(after.Backlog.Firings, u.d.roles.Pauses(job.Name)) {
+	for _, s := range slices.Concat(after.Backlog.Firings, u.roles.Pauses(job.Name)) {
 		endBefore(s.First, s.Last)
 	}
-	if before.Progress.Timetable != c.table.Sum || from == 0 || to < from || millis(u.d.history.RunsSince(job.Name)) >= from {
+	if before.Progress.Timetable != c.table.Sum || from == 0 || to < from || millis(u.history.RunsSince(job.Name)) >= from {
 		return nil
 	}
 	return core.Spans{{First: from, Last: c.table.Prev(to)}}
@@ -395,7 +402,7 @@ func (u *upgrade) changeover(c *jobChain, before, after *core.State) core.Spans 
 func (u *upgrade) resume(round, recorded core.Round, fence core.Time, certain bool) core.Round {
 	for i := range round.Work {
 		w := &round.Work[i]
-		e, r := u.d.plan.configured(w.Job), u.newest(w.Job, timeOf(round.Firing))
+		e, r := u.plan.configured(w.Job), u.newest(w.Job, timeOf(round.Firing))
 		if w.Phase == core.Settled || e == nil || max(round.Firing, w.Asked) > fence {
 			continue
 		}
@@ -404,7 +411,7 @@ func (u *upgrade) resume(round, recorded core.Round, fence core.Time, certain bo
 		}
 		switch {
 		case w.Phase != core.Waiting:
-		case mayHaveStarted(e.job, &round, w, fence), millis(u.d.history.RunsSince(w.Job)) >= round.Firing: // its record may be gone
+		case mayHaveStarted(e.job, &round, w, fence), millis(u.history.RunsSince(w.Job)) >= round.Firing: // its record may be gone
 			w.Phase, w.Result, w.Cause = core.Ended, core.Unknown, core.Fenced
 		case !certain:
 			w.Asked = fence + 1
@@ -417,7 +424,7 @@ func (u *upgrade) resume(round, recorded core.Round, fence core.Time, certain bo
 func (u *upgrade) owed(c *jobChain, old *history.Legacy) map[string][]core.Time {
 	owed := make(map[string][]core.Time)
 	for _, o := range old.Owed {
-		e := u.d.plan.configured(o.Job)
+		e := u.plan.configured(o.Job)
 		if e == nil || e.chain != c || e.job.ScheduleSum() != o.Schedule {
 			continue
 		}
@@ -425,7 +432,7 @@ func (u *upgrade) owed(c *jobChain, old *history.Legacy) map[string][]core.Time 
 		if e.job.step() { // a round can begin at any second
 			previous = func(at core.Time) core.Time { return at - at%1000 }
 		}
-		for _, r := range u.d.plan.knownRuns(e.job) { // the list may be older than the records
+		for _, r := range u.plan.knownRuns(e.job) { // the list may be older than the records
 			ran[millis(r.Firing)] = !e.job.step()
 			if r.Owed && !e.job.step() {
 				done = max(done, millis(r.Firing)) // owed firings run in order
@@ -488,7 +495,7 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 		case r.Outcome == history.Cancelled && job.Approval:
 			w.Result, w.Phase = core.Skipped, core.Settled
 		default:
-			w.Result, w.Phase = results[r.Outcome], core.Settled
+			w.Result, w.Phase = outcome.ResultOf(r.Outcome), core.Settled
 		}
 		round.Work = append(round.Work, w)
 	}

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -68,7 +69,7 @@ func TestUpgradeOfASingleAgent(t *testing.T) {
 			{"retry later": {"03:00/2"}, "send": {"03:00/1"}, "next": {"03:00/1"}}, // after a restart
 		} {
 			h := newHarness(t, "a", db)
-			h.cfg.Durable = true
+			h.durable = true
 			h.begin(false, nil, jobs...)
 			if wait(5 * time.Minute); want["send"] != nil {
 				end()
@@ -99,7 +100,7 @@ func TestUpgradeOfACluster(t *testing.T) {
 				c.fence = millis(time.Now())
 				for _, h := range c.nodes() {
 					h.create(h.cfg)
-					h.cfg.Legacy = func() *history.Legacy { return old }
+					h.upgrade.clusterProgress = func() *history.Legacy { return old }
 				}
 				want := map[string][]string{"retry later": {"a 03:00/2"}, "send": {"a 03:00/1"}, "next": {"a 03:00/1"}}
 				if reachable {
@@ -137,7 +138,7 @@ func TestUpgradeWhileTheOwnerCannotWrite(t *testing.T) {
 		c.fence = millis(time.Now())
 		for _, h := range c.nodes() {
 			h.create(h.cfg)
-			h.cfg.Legacy = func() *history.Legacy { return old }
+			h.upgrade.clusterProgress = func() *history.Legacy { return old }
 		}
 		c.a.co.stall(true)
 		c.begin(jobs...)
@@ -165,7 +166,7 @@ func TestUpgradeAfterAManualStartOnAFollower(t *testing.T) {
 			jobs, old := oldWork(t, h.history.DB)
 			c.fence = millis(oneOClock.Add(2 * time.Hour))
 			h.create(h.cfg)
-			h.cfg.Legacy = func() *history.Legacy { return old }
+			h.upgrade.clusterProgress = func() *history.Legacy { return old }
 			h.co.set(heldBy("a"))
 			h.begin(true, h.co, jobs...)
 			wait(2 * importPatience)
@@ -189,7 +190,7 @@ func TestRunOfTheOldVersionEndsInAFormerState(t *testing.T) {
 		jobs := []*Job{testJob(t, "running", everyHour, leader, concurrency(Forbid)), testJob(t, "next", everyHour, leader, after("running"))}
 		c.fence, h.co.wait = millis(time.Now()), 100*time.Millisecond
 		h.create(h.cfg)
-		h.cfg.Legacy = func() *history.Legacy { return old }
+		h.upgrade.clusterProgress = func() *history.Legacy { return old }
 		h.co.set(leading())
 		h.begin(true, h.co, jobs...)
 		wait(time.Minute)
@@ -247,7 +248,7 @@ func TestSecondUpgradeOnGossip(t *testing.T) {
 			c.fence, c.outdated = millis(time.Now()), true
 			for _, h := range c.nodes() {
 				h.create(h.cfg)
-				h.cfg.Legacy = func() *history.Legacy { return old }
+				h.upgrade.clusterProgress = func() *history.Legacy { return old }
 			}
 			c.begin(jobs...)
 			wait(time.Minute)
@@ -263,11 +264,11 @@ func TestSecondUpgradeOnGossip(t *testing.T) {
 func TestRoundOfTheOldVersionIsShownAsWaiting(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		jobs, old := oldWork(t, h.history.DB)
-		h.cfg.Legacy = func() *history.Legacy { return old }
+		h.upgrade.clusterProgress = func() *history.Legacy { return old }
 		h.begin(true, newFakeCoordinator(heldBy("a")), jobs...)
 		wait(time.Minute)
 		_, err := h.Chains.Decide(t.Context(), Approval{Job: "ask"})
-		if c, _ := h.Chains.Round("ask", time.Time{}); c.Steps[1].Reason != olderText || c.Steps[2].State != StepWaiting || !strings.HasSuffix(fmt.Sprint(err), olderText) {
+		if c, _ := h.Chains.Round("ask", time.Time{}); c.Steps[1].Reason != display.LegacyText || c.Steps[2].State != StepWaiting || !strings.HasSuffix(fmt.Sprint(err), display.LegacyText) {
 			t.Errorf("%+v, %v", c.Steps, err)
 		}
 	})
@@ -281,7 +282,7 @@ func TestLastFiringOfTheOldVersionGetsARecord(t *testing.T) {
 		old := &history.Legacy{Until: time.Now(), Jobs: []uint64{j.ScheduleSum()}}
 		c.fence = millis(time.Now())
 		h.create(h.cfg)
-		h.cfg.Legacy = func() *history.Legacy { return old }
+		h.upgrade.clusterProgress = func() *history.Legacy { return old }
 		h.co.set(leading())
 		h.begin(true, h.co, j)
 		wait(time.Minute)

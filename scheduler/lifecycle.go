@@ -32,7 +32,8 @@ func (d *Dispatcher) Start(ctx context.Context) error {
 	}
 	d.phase = phaseRunning
 	d.ctx, d.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	d.runs.begin()
+	d.runs.endUnadopted()
+	d.manual.resubmit(d.runs.incoming)
 	d.upgrade.begin()
 	go d.events.run(d.log)
 	d.workers.Go(func() { d.run(ctx) })
@@ -81,7 +82,7 @@ func (d *Dispatcher) AwaitRuns(ctx context.Context) error {
 		maps.DeleteFunc(runs, func(run core.Run, inst *instance) bool { return d.runs.byRun[run] != inst })
 		return len(runs) == 0
 	})
-	if d.runs.outgoing != nil {
+	if d.hasSuccessor {
 		return ErrStopping
 	}
 	return err
@@ -93,15 +94,6 @@ func (d *Dispatcher) AwaitClaims(ctx context.Context) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	_ = d.mu.await(ctx, func() bool { return d.stores.granting == 0 })
-}
-
-// spawn calls f in a new goroutine, with mu held.
-func (d *Dispatcher) spawn(f func()) {
-	d.workers.Go(func() {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		f()
-	})
 }
 
 // Stop quiesces, drains, cancels what still runs when ctx ends, and ends every goroutine. It returns the
@@ -121,7 +113,7 @@ func (d *Dispatcher) Stop(ctx context.Context) error {
 		last, cancel := context.WithTimeout(d.ctx, reportWait)
 		defer cancel()
 		d.loop.ClusterChanged() // ends are written at once
-		d.stores.carryOut()
+		d.carryOut()
 		_ = d.mu.await(last, func() bool { return d.stores.updates == 0 && (!d.loop.Unreported() || !d.roles.reachable) })
 		d.reboots.giveUp()
 	}

@@ -46,7 +46,7 @@ func TestApplyLosesNothingDue(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		// The minute ends between two looks at the clock.
 		var ending atomic.Bool
-		h.cfg.Now = func() time.Time {
+		h.wallTime = func() time.Time {
 			if ending.CompareAndSwap(true, false) {
 				defer h.offset.Store(int64(31 * time.Second))
 				return time.Now().Add(29 * time.Second)

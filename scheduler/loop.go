@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -81,12 +82,12 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 	sleep = min(d.stores.watchStall(), d.roles.update(view, heard, reachable, synced))
 	sleep = min(sleep, d.upgrade.review())
 	d.reboots.review(ran)
-	d.runs.reroute()
+	d.manual.reroute()
 	d.outcomes.deliver()
-	sleep = min(sleep, d.stores.carryOut(), d.stores.watchStall(), d.outcomes.sleep())
+	sleep = min(sleep, d.carryOut(), d.stores.watchStall(), d.outcomes.sleep())
 	if d.phase == phaseRunning {
-		d.roles.tick(now)
-		if next := d.roles.nextTick; !next.IsZero() {
+		d.ticker.tick(now)
+		if next := d.ticker.next; !next.IsZero() {
 			sleep = min(sleep, next.Sub(d.now()))
 		}
 	}
@@ -103,4 +104,28 @@ func (d *Dispatcher) pass() (updates <-chan struct{}, sleep time.Duration) {
 		sleep -= sleep / 1000 // wake early by twice the maximum clock slew
 	}
 	return updates, sleep
+}
+
+// carryOut carries out the effects of the loop until there are none, and returns how long it may sleep.
+func (d *Dispatcher) carryOut() time.Duration {
+	for {
+		e := d.loop.Ready(d.clock.reading())
+		for _, o := range e.Publish {
+			d.outcomes.publish(o)
+			d.plan.sweep(o.Chain)
+		}
+		d.runs.startGranted(e.Start)
+		for _, a := range e.Answers {
+			d.requests.answer(a)
+			d.reboots.answer(a)
+			d.manual.answer(a)
+		}
+		d.runs.cancelReplaced(e.Cancel)
+		d.runs.forget(e.Forget)
+		updated := d.stores.update(e.Update)
+
+		if mayHaveMore := updated || len(e.Publish) > 0 || len(e.Start) > 0; !mayHaveMore {
+			return cmp.Or(time.Duration(e.Sleep)*time.Millisecond, forever)
+		}
+	}
 }

@@ -77,7 +77,7 @@ func (d *Dispatcher) StartJob(ctx context.Context, name string, watch time.Durat
 	d.mu.Lock()
 	d.reboots.take(ctx, name)
 	d.mu.Unlock()
-	return d.runs.startManually(ctx, core.Request{Action: core.StartJob, Job: name}, watch)
+	return d.manual.start(ctx, core.Request{Action: core.StartJob, Job: name}, watch)
 }
 
 // StartFiring starts a job for one of its firings in the past, unless that may have run; again starts it
@@ -88,24 +88,23 @@ func (d *Dispatcher) StartFiring(ctx context.Context, name string, at time.Time,
 	if at.Unix() <= 0 || !at.Truncate(time.Second).Equal(at) {
 		return "", ErrNoFiring
 	}
-	return d.runs.startManually(ctx, core.Request{Action: core.Backfill, Job: name, Firing: millis(at), Again: again, With: with}, watch)
+	return d.manual.start(ctx, core.Request{Action: core.Backfill, Job: name, Firing: millis(at), Again: again, With: with}, watch)
 }
 
 // StartRound starts a first job of a chain in a round from NewRound. It waits and returns errors like
 // StartJob, and ErrRan if a concurrent request got the same round.
 func (cs Chains) StartRound(ctx context.Context, name string, at time.Time, watch time.Duration) (runID string, err error) {
-	return cs.d.runs.startManually(ctx, core.Request{Action: core.StartRound, Job: name, Firing: millis(at)}, watch)
+	return cs.manual.start(ctx, core.Request{Action: core.StartRound, Job: name, Firing: millis(at)}, watch)
 }
 
-// startManually submits a request, and waits as StartJob describes. mu is not held.
-func (s *supervisor) startManually(ctx context.Context, q core.Request, watch time.Duration) (runID string, err error) {
-	d := s.d
-	d.mu.Lock()
+// start submits a request, and waits as StartJob describes. mu is not held.
+func (s *manualStarts) start(ctx context.Context, q core.Request, watch time.Duration) (runID string, err error) {
+	s.mu.Lock()
 	inst, err := s.admit(ctx, q)
 	if err == nil {
 		runID, inst.awaited = inst.record.ID, true
 	}
-	d.mu.Unlock()
+	s.mu.Unlock()
 	if err != nil {
 		return "", err
 	}
@@ -129,7 +128,7 @@ func (s *supervisor) startManually(ctx context.Context, q core.Request, watch ti
 
 // awaitBegin waits until a manual start has its process or a refusal. After an error, the start goes on without its
 // caller. mu is not held.
-func (s *supervisor) awaitBegin(ctx context.Context, inst *instance) error {
+func (s *manualStarts) awaitBegin(ctx context.Context, inst *instance) error {
 	for {
 		var impatient <-chan time.Time
 		if inst.job.limited() {
@@ -139,9 +138,9 @@ func (s *supervisor) awaitBegin(ctx context.Context, inst *instance) error {
 		case <-inst.begun:
 			return nil
 		case <-ctx.Done():
-			s.d.mu.Lock()
-			s.promise(inst)
-			s.d.mu.Unlock()
+			s.mu.Lock()
+			s.runs.promise(inst)
+			s.mu.Unlock()
 			return ctx.Err()
 		case <-impatient:
 			if err := s.leaveIfQueued(inst); err != nil {
@@ -152,14 +151,14 @@ func (s *supervisor) awaitBegin(ctx context.Context, inst *instance) error {
 }
 
 // leaveIfQueued returns a *WaitingError if a manual start waits for a slot. mu is not held.
-func (s *supervisor) leaveIfQueued(inst *instance) error {
-	s.d.mu.Lock()
-	defer s.d.mu.Unlock()
-	reason := s.slotWait(inst.entry)
+func (s *manualStarts) leaveIfQueued(inst *instance) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	reason := s.inspector.slotWait(inst.entry)
 	if reason == "" || inst.refusal != nil {
 		return nil
 	}
-	s.promise(inst)
+	s.runs.promise(inst)
 	return &WaitingError{reason}
 }
 
@@ -196,14 +195,13 @@ const roundSearch = 10 * time.Second
 // of the round, and the jobs for which to call StartRound, on any node. The error is ErrUnknownJob,
 // ErrStopping, ErrDisabled, ErrNoChain or a *NotStartedError.
 func (cs Chains) NewRound(name string) (at time.Time, firsts []*Job, err error) {
-	d := cs.d
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	e := d.plan.jobOrDAG(name)
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	e := cs.plan.jobOrDAG(name)
 	switch {
 	case e == nil:
 		return at, nil, ErrUnknownJob
-	case d.phase != phaseRunning:
+	case cs.phase != phaseRunning:
 		return at, nil, ErrStopping
 	case !e.chained() || e.name == name && e.job.step():
 		return at, nil, ErrNoChain
@@ -216,9 +214,9 @@ func (cs Chains) NewRound(name string) (at time.Time, firsts []*Job, err error) 
 	if len(firsts) == 0 {
 		return at, nil, ErrDisabled
 	}
-	now, rounds := d.now(), d.plan.rounds(e.chain)
+	now := cs.now()
 	for at = now.Truncate(time.Second); now.Sub(at) < roundSearch; at = at.Add(-time.Second) {
-		if !e.job.firesAt(at) && !rounds.began(at) {
+		if !e.job.firesAt(at) && !cs.plan.hasRound(e.chain, at) {
 			return at, firsts, nil
 		}
 	}

@@ -45,3 +45,21 @@ func (m *monitor) unlocked(f func()) {
 	defer m.Lock()
 	f()
 }
+
+// tasks are the goroutines of a Dispatcher, and the monitor that they share.
+type tasks struct {
+	mu      monitor
+	ctx     context.Context // ends with Stop
+	cancel  context.CancelFunc
+	workers sync.WaitGroup
+	busy    int // the instances and claims that Drain waits for
+}
+
+// spawn calls f in a new goroutine, with mu held.
+func (t *tasks) spawn(f func()) {
+	t.workers.Go(func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		f()
+	})
+}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 func TestCauseOfAMissDoesNotDependOnOtherFirstJobs(t *testing.T) {
@@ -51,7 +52,7 @@ func TestBlockedStepHasAReasonBeforeTheRecordsArrive(t *testing.T) {
 		h.Dispatcher.mu.Lock()
 		defer h.Dispatcher.mu.Unlock()
 		o := core.Outcome{Run: core.Run{Job: "ship", Firing: millis(oneOClock)}, Result: core.Blocked, Cause: core.Upstream}
-		if why := h.outcomes.whySkipped(h.plan.configured("ship"), o); why.Reason == "" {
+		if why := outcome.Publish(h.outcomes.input(h.plan.configured("ship"), o)).Decision; why.Reason == "" {
 			t.Errorf("%+v", why)
 		}
 	})
@@ -92,7 +93,7 @@ func TestReplacedRunOfALostDiskIsNotLost(t *testing.T) {
 			c.locked(func() { c.apart = []*harness{c.a} }) // only for records
 			wait(30*time.Minute + time.Second)
 			c.cut(c.a)
-			want := []string{"cancelled 1 " + cancelledText, "success 1", "success 1"}
+			want := []string{"cancelled 1 " + outcome.CancelledText, "success 1", "success 1"}
 			if wait(away); away <= time.Minute {
 				c.wipe()
 			} else {
@@ -151,7 +152,7 @@ func TestOutcomeStaysUntilItsRecordIsConfirmed(t *testing.T) {
 	for _, confirmed := range []uint64{math.MaxUint64, 0} {
 		bubble(t, func(t *testing.T, h *harness) {
 			var shared atomic.Uint64
-			h.cfg.Shared = func(peers int) uint64 {
+			h.outcomes.sharedUpTo = func(peers int) uint64 {
 				equal(t, "peers of three nodes", []int{peers}, []int{1})
 				return shared.Load()
 			}

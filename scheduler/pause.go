@@ -9,10 +9,18 @@ import (
 // pauseOf returns the pause that keeps a job from firing now, or nil. It does not end runs and does not prevent
 // manual starts.
 func (r *roles) pauseOf(name string) *history.Pause {
-	if p, ok := r.d.history.Pause(name); ok && p.Active(r.d.now()) {
+	if p, ok := r.history.Pause(name); ok && p.Active(r.now()) {
 		return new(p) // not &p: that would be an object for each job, paused or not
 	}
 	return nil
+}
+
+// pauseText describes that pause, or returns "".
+func (r *roles) pauseText(name string) string {
+	if p := r.pauseOf(name); p != nil {
+		return PauseText(*p)
+	}
+	return ""
 }
 
 // NotStoredError says that a pause or its end is in effect, but was not stored: a restart

@@ -4,16 +4,11 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
-
-// OwedLimit is how many firings of a job wait at most. Older ones are recorded as missed.
-const OwedLimit = 1000
 
 // Plan is a configuration as the Dispatcher sees it.
 type Plan struct {
@@ -29,9 +24,15 @@ type Plan struct {
 	Incomplete bool
 }
 
-// planned is the Plan in effect.
+// planned has the jobs and chains of the Plan in effect.
 type planned struct {
-	d          *Dispatcher
+	*self
+	history *history.DB
+	loop    *core.Loop
+	clock   *clock
+	cluster *clusterView
+	logs    *finishedLogs
+
 	applied    bool
 	elect      bool
 	backend    history.Backend
@@ -48,103 +49,57 @@ type planned struct {
 	kept map[string]map[core.Run]*Job
 }
 
-// entry is the state of one job name. It remains after the job is removed while instances run.
-type entry struct {
-	name    string
-	job     *Job      // nil while no such job is configured
-	lastJob *Job      // the last known definition; never nil
-	chain   *jobChain // nil if job is nil
-	index   int       // in the configuration
-	moved   time.Time // when a reload last moved the job to another chain
-	retired bool      // a removed step that open rounds still need
-
-	owner  *election.Decision // by the newest view, and shared with other entries; never nil
-	role   core.Role          // in the shared lane
-	held   bool               // it waits for the pauses of the other nodes
-	next   time.Time          // its coming firing; zero: none
-	passed core.Time          // the newest firing that was due while this node did not own it
-	queued core.Time          // until when an earlier definition let its firings wait for a slot, or to catch up; 0: none did
-
-	awaitsRecord bool // a decision has depended on a run that only the history shows
-
-	instances []*instance
-	decided   decisionRing
-}
-
-var undecided = new(election.Decision)
-
-// jobChain is a set of jobs that are connected by After, the tasks of a DAG, or else one job.
-type jobChain struct {
-	name    string   // the lowest among its first jobs
-	members []*entry // the first jobs, and then each step after the jobs that it follows
-	firsts  []*entry
-	lane    core.Lane // in which it gets new firings, unless it is alone
-
-	table, previous             core.Timetable // see core.Chain
-	loaded, loadedBeforeRestart core.Time
-	fallback                    core.Fallback
-}
-
-func (c *jobChain) key() string { return c.lane.Key(c.name) }
-
-// keys returns the keys of all states that may have rounds of the chain, its own first.
-func (c *jobChain) keys() []string {
-	keys := []string{c.key()}
-	for _, l := range []core.Lane{shared, local, alone} {
-		if l != c.lane {
-			keys = append(keys, l.Key(c.name))
-		}
-	}
-	return keys
-}
-
-// isAlone reports whether the chain gets its firings in the alone lane.
-func (c *jobChain) isAlone() bool { return c.fallback.Active() }
-
-// chained reports whether a job has rounds.
-func (e *entry) chained() bool {
-	return e.chain != nil && (len(e.chain.members) > 1 || e.job.DAG != "")
-}
-
 // Apply puts a plan into effect, before or after Start; running instances keep the
 // job they were started with.
 func (d *Dispatcher) Apply(plan Plan) {
 	d.pass() // what is due starts under the old plan
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	p := &d.plan
 	if plan.Node != "" {
 		d.name.Store(&plan.Node)
 	}
-	moved := p.applied && p.backend.Name != plan.Backend
-	if moved {
-		for _, c := range p.chains {
+	if d.plan.leavesBackend(plan) {
+		for _, c := range d.plan.chains {
 			d.outcomes.leave(c)
 		}
 		d.loop.ResetShared()
 	}
-	p.elect, p.jobSet, p.incomplete, p.unstoredKept = plan.Elect, plan.JobSet, plan.Incomplete, false
-	p.lacking = make(map[string]bool)
-	now := d.now()
-	p.backend = d.history.Values.UseBackend(plan.Backend, now)
+	d.plan.load(plan)
+	d.roles.assign()
+	d.ticker.restart(d.now())
+	d.plan.configure()
+}
+
+func (p *planned) leavesBackend(next Plan) bool { return p.applied && p.backend.Name != next.Backend }
+
+// load replaces the jobs and the chains. configure passes them to the loop.
+func (p *planned) load(plan Plan) {
+	now := p.now()
+	keepsStates := !p.leavesBackend(plan)
 	previous := make(map[string]*jobChain, len(p.chains))
 	for _, c := range p.chains {
 		previous[c.key()] = c
 	}
+
+	p.elect = plan.Elect
+	p.jobSet = plan.JobSet
+	p.incomplete = plan.Incomplete
+	p.backend = p.history.Values.UseBackend(plan.Backend, now)
+	p.lacking = make(map[string]bool)
+	p.unstoredKept = false
+
 	p.replaceJobs(plan.Jobs)
 	p.link()
 	p.releaseMovedJobs(previous, now)
 	for _, c := range p.chains {
-		c.lane, c.loaded = local, millis(now)
+		c.lane = local
 		if p.shares(c.firsts[0].job) {
 			c.lane = shared
 		}
 		c.table = c.timetable()
-		if old := previous[c.key()]; old != nil && !moved {
-			c.previous, c.fallback = old.table, old.fallback
-			if old.table.Sum == c.table.Sum {
-				c.previous, c.loaded, c.loadedBeforeRestart = old.previous, old.loaded, old.loadedBeforeRestart
-			}
+		c.loaded = millis(now)
+		if old := previous[c.key()]; old != nil && keepsStates {
+			c.succeed(old)
 		}
 	}
 	if !p.applied {
@@ -152,24 +107,18 @@ func (d *Dispatcher) Apply(plan Plan) {
 		p.applied = true
 	}
 	p.retire()
-	d.roles.reloaded()
-	p.configure()
 }
 
-// releaseMovedJobs drops the kept definitions of the jobs that are now in another chain. The core then records their
-// waiting work in the old state as removed.
-func (p *planned) releaseMovedJobs(previous map[string]*jobChain, now time.Time) {
-	movedFrom := func(chain string, e *entry) bool { return e.chain != nil && e.chain.name != chain }
-	for _, old := range previous {
-		for _, e := range old.members {
-			if movedFrom(old.name, e) {
-				e.moved = now
-			}
-		}
+// succeed takes over from the chain that had the same state before a reload.
+func (c *jobChain) succeed(old *jobChain) {
+	c.fallback = old.fallback
+	if old.table.Sum != c.table.Sum {
+		c.previous = old.table
+		return
 	}
-	for key, kept := range p.kept {
-		maps.DeleteFunc(kept, func(run core.Run, _ *Job) bool { return movedFrom(core.Name(key), p.entries[run.Job]) })
-	}
+	c.previous = old.previous
+	c.loaded = old.loaded
+	c.loadedBeforeRestart = old.loadedBeforeRestart
 }
 
 // named returns the chain that has the name in a key, or nil.
@@ -184,13 +133,21 @@ func (p *planned) named(key string) *jobChain {
 func (p *planned) lacks(key string) bool {
 	if _, known := p.lacking[key]; p.incomplete && !known {
 		p.lacking[key] = p.configured(core.Name(key)) == nil ||
-			slices.ContainsFunc(p.d.loop.State(key).Membership.Joined, func(m core.Mark) bool { return p.configured(m.Job) == nil })
+			slices.ContainsFunc(p.loop.State(key).Membership.Joined, func(m core.Mark) bool { return p.configured(m.Job) == nil })
 	}
 	return p.lacking[key]
 }
 
 // shares reports whether one node of the cluster runs the firings of a job.
 func (p *planned) shares(job *Job) bool { return p.elect && job.ClusterPolicy != election.EveryNode }
+
+// scope returns the node on which a run of the job counts, "" for all.
+func (p *planned) scope(job *Job) string {
+	if p.shares(job) {
+		return ""
+	}
+	return p.node()
+}
 
 // replaceJobs gives the entries their new definitions. Open rounds keep the old ones, unless the job is disabled
 // or has other nodes.
@@ -210,7 +167,7 @@ func (p *planned) replaceJobs(jobs []*Job) {
 	for i, job := range jobs {
 		e := cmp.Or(p.entries[job.Name], &entry{name: job.Name, owner: undecided})
 		if e.lastJob != nil && e.lastJob.queues() {
-			e.queued = millis(p.d.now())
+			e.queued = millis(p.now())
 		}
 		e.job, e.lastJob, e.index = job, job, i
 		p.entries[job.Name], p.jobs[i] = e, e
@@ -232,140 +189,12 @@ func (p *planned) replaceJobs(jobs []*Job) {
 	}
 }
 
-// updated returns the definition for the rest of an open round after a reload: it has the new limits, and follows
-// a change between approval and command. Its place in the round stays, or it could overtake an approval.
-func (j *Job) updated(to *Job) *Job {
-	next := *j
-	if to.Approval != j.Approval {
-		next = *to
-		next.After, next.TriggerRule = j.After, j.TriggerRule
-	} else if slices.Equal(to.Uses, j.Uses) {
-		return j
-	}
-	next.Uses = to.Uses
-	return &next
-}
-
-// retire lists the removed steps that open rounds still need with the chain that has these rounds, and forgets
-// the other removed jobs.
-func (p *planned) retire() {
-	needed := make(map[string]bool)
-	for _, c := range p.chains {
-		for _, key := range c.keys() {
-			if p.kept[key] == nil {
-				continue
-			}
-			needed[key] = true
-			for _, run := range slices.SortedFunc(maps.Keys(p.kept[key]), func(a, b core.Run) int { return strings.Compare(a.Job, b.Job) }) {
-				if e := p.entries[run.Job]; e.job == nil {
-					e.job, e.chain, e.retired = p.kept[key][run], c, true
-					p.jobs, c.members = append(p.jobs, e), append(c.members, e)
-				}
-			}
-		}
-	}
-	maps.DeleteFunc(p.kept, func(key string, _ map[core.Run]*Job) bool { return !needed[key] })
-	for _, e := range p.entries {
-		if e.job == nil {
-			p.remove(e)
-		}
-	}
-}
-
 // remove forgets a job that is no longer configured, as soon as it has no instances.
 func (p *planned) remove(e *entry) {
 	e.job, e.chain, e.retired = nil, nil, false
-	p.d.runs.logs.drop(e)
+	p.logs.drop(e)
 	if len(e.instances) == 0 {
 		delete(p.entries, e.name)
-	}
-}
-
-// openWork returns the present definitions of a state's runs in progress, and of the work that is left in its
-// rounds with several jobs.
-func (p *planned) openWork(key string) (open map[core.Run]*Job) {
-	for _, r := range p.d.loop.State(key).Rounds {
-		for _, w := range r.Work {
-			run := core.Run{Chain: key, Job: w.Job, Firing: r.Firing, Request: w.Request, Attempt: w.Attempt}
-			// The definition of a job that can't run on this node is incomplete: it lacks RunAs.
-			job := p.jobFor(run)
-			if job == nil || !job.Enabled {
-				continue
-			}
-			inProgress := w.Phase == core.Granted || w.Phase != core.Settled && len(r.Work) > 1
-			if r.Firing == 0 || !inProgress {
-				continue
-			}
-			if w.Origin == core.CatchUp && w.IsWaitingFirstAttempt() { // like the backlog, it follows a reload
-				continue
-			}
-			if c := p.entries[w.Job].chain; c == nil || c.name != core.Name(key) { // the job has left this chain
-				continue
-			}
-			if w.AfterSum != 0 && w.AfterSum != core.AfterSum(job.After) { // the round began with another definition
-				continue
-			}
-			if len(r.Work) > 1 {
-				run.Attempt = 0
-			}
-			if open == nil {
-				open = make(map[core.Run]*Job)
-			}
-			open[run] = job
-		}
-	}
-	return open
-}
-
-// jobFor returns the definition that applies to a run, nil if its job is not known.
-func (p *planned) jobFor(run core.Run) *Job {
-	e, kept := p.entries[run.Job], p.kept[run.Chain]
-	if e == nil {
-		return nil
-	}
-	exact := kept[run]
-	run.Attempt = 0
-	return cmp.Or(exact, kept[run], e.lastJob)
-}
-
-// keepsDefinitionOf reports whether a round in any lane still uses a former definition of a job.
-func (p *planned) keepsDefinitionOf(e *entry) bool {
-	for _, key := range e.chain.keys() {
-		for run := range p.kept[key] {
-			if run.Job == e.name {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// sweep drops the definitions of a state's rounds that have ended, and the retired steps that no round needs.
-func (p *planned) sweep(key string) {
-	kept := p.kept[key]
-	if len(kept) == 0 {
-		return
-	}
-	open, ended := p.openWork(key), make(map[string]bool)
-	maps.DeleteFunc(kept, func(run core.Run, _ *Job) bool {
-		ended[run.Job] = ended[run.Job] || open[run] == nil
-		return open[run] == nil
-	})
-	if len(kept) == 0 {
-		delete(p.kept, key)
-	}
-	for name, over := range ended {
-		e := p.entries[name]
-		if e != nil {
-			p.touch(e.chain)
-		}
-		retired := e != nil && e.retired
-		if !over || !retired || p.keepsDefinitionOf(e) {
-			continue
-		}
-		e.chain.members = slices.DeleteFunc(slices.Clone(e.chain.members), func(m *entry) bool { return m == e })
-		p.jobs = slices.DeleteFunc(slices.Clone(p.jobs), func(m *entry) bool { return m == e })
-		p.remove(e)
 	}
 }
 
@@ -387,12 +216,11 @@ func (p *planned) recorded(name string) *entry {
 
 // configure passes the chains to the loop.
 func (p *planned) configure() {
-	d := p.d
 	chains, sizes := make([]*core.Chain, 0, len(p.chains)), make(map[string]int)
 	for _, c := range p.chains {
 		for _, l := range []core.Lane{shared, local, alone} {
-			needed := l == c.lane || l == alone && c.fallback.Used() || len(d.loop.State(l.Key(c.name)).Rounds) > 0
-			if needed && !d.roles.abandons(l) {
+			needed := l == c.lane || l == alone && c.fallback.Used() || len(p.loop.State(l.Key(c.name)).Rounds) > 0
+			if needed && !p.cluster.abandons(l) {
 				chains = append(chains, p.chainIn(c, l))
 			}
 		}
@@ -402,15 +230,15 @@ func (p *planned) configure() {
 			sizes[limit.Name] = limit.Slots
 		}
 	}
-	d.loop.Configure(chains, sizes, d.clock.reading())
-	d.wakeLoop()
+	p.loop.Configure(chains, sizes, p.clock.reading())
+	p.wakeLoop()
 }
 
 // openAlone prepares the alone lane for a request, and returns the chain's key in it.
 func (p *planned) openAlone(c *jobChain) string {
 	if !c.fallback.Used() {
 		c.fallback.Open()
-		p.d.loop.Set(p.chainIn(c, alone))
+		p.loop.Set(p.chainIn(c, alone))
 	}
 	return alone.Key(c.name)
 }
@@ -442,7 +270,7 @@ func (p *planned) chainIn(c *jobChain, l core.Lane) *core.Chain {
 		out.Timetable, out.Previous = core.Never, c.table
 	case l == local:
 		out.FollowsClockBack = !c.firsts[0].job.Schedule.FixedTime()
-		applySplay(out, c.splayOn(p.d.node()))
+		applySplay(out, c.splayOn(p.node()))
 	default:
 		out.LoadedBeforeRestart = c.loadedBeforeRestart
 	}
@@ -450,13 +278,11 @@ func (p *planned) chainIn(c *jobChain, l core.Lane) *core.Chain {
 	return out
 }
 
-// keptRules returns core.Chain.Kept for a key.
-func (p *planned) keptRules(key string) (rules map[core.Run]*core.Job) {
-	for run, job := range p.kept[key] {
-		if rules == nil {
-			rules = make(map[core.Run]*core.Job, len(p.kept[key]))
+// touch makes the loop plan a chain again, in all lanes. c may be nil.
+func (p *planned) touch(c *jobChain) {
+	if c != nil {
+		for _, key := range c.keys() {
+			p.loop.Touch(key)
 		}
-		rules[run] = job.rules(core.LaneOf(key))
 	}
-	return rules
 }

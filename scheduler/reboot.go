@@ -20,7 +20,15 @@ const rebootPause = time.Second / 2
 
 // reboots decides which node runs the @reboot jobs. Their runs and retries are then work like any other.
 type reboots struct {
-	d        *Dispatcher
+	*self
+	*tasks
+	events   *eventQueue
+	plan     *planned
+	roles    *roles
+	outcomes *recorder
+	requests *requests
+	runs     *supervisor
+
 	booted   bool
 	pending  map[string]*pendingReboot
 	fired    map[uint64]string // the jobs whose request has no answer yet, by its ID
@@ -70,8 +78,8 @@ func (j *Job) bootSum() uint32 {
 
 // adopted assigns each instance of an earlier agent to a job: to the same crontab entry, or else by its name.
 func (r *reboots) adopted() map[*entry]*instance {
-	left, found := slices.Collect(maps.Values(r.d.runs.byRun)), make(map[*entry]*instance)
-	jobs := slices.DeleteFunc(slices.Clone(r.d.plan.jobs), func(e *entry) bool { return !e.job.Enabled || !e.job.Schedule.Reboot() })
+	left, found := slices.Collect(maps.Values(r.runs.byRun)), make(map[*entry]*instance)
+	jobs := slices.DeleteFunc(slices.Clone(r.plan.jobs), func(e *entry) bool { return !e.job.Enabled || !e.job.Schedule.Reboot() })
 	sameName := func(e *entry, inst *instance) bool { return e == inst.entry }
 	sameSum := func(e *entry, inst *instance) bool { return inst.bootSum != 0 && inst.bootSum == e.job.bootSum() }
 	sameBoth := func(e *entry, inst *instance) bool { return sameName(e, inst) && sameSum(e, inst) }
@@ -91,22 +99,22 @@ func (r *reboots) adopted() map[*entry]*instance {
 
 // boot starts the @reboot jobs, or makes them pending until the cluster has an owner for them.
 func (r *reboots) boot() {
-	d, in, adopted := r.d, r.d.runs.incoming, r.adopted()
-	for _, e := range d.plan.jobs {
-		job, shared := e.job, d.plan.shares(e.job)
-		switch pause := d.roles.pauseOf(e.name); {
-		case !job.Enabled || !job.Schedule.Reboot() || job.Excluded && !shared:
+	in, adopted := r.runs.incoming, r.adopted()
+	for _, e := range r.plan.jobs {
+		job, isShared := e.job, r.plan.shares(e.job)
+		switch pause := r.roles.pauseOf(e.name); {
+		case !job.Enabled || !job.Schedule.Reboot() || job.Excluded && !isShared:
 		case in != nil && in.Booted && !slices.Contains(in.Reboots, e.name):
 		case job.Crontab != nil && r.skipped[job.Crontab.Root]:
-			d.outcomes.note(e, atBoot.with(DecidedRetired, CodeBootRan, "the @reboot jobs of "+job.Crontab.Root+" have run since this machine booted"))
-		case shared:
+			r.outcomes.note(e, atBoot.With(DecidedRetired, CodeBootRan, "the @reboot jobs of "+job.Crontab.Root+" have run since this machine booted"))
+		case isShared:
 			r.pending[job.Name] = &pendingReboot{name: job.Name}
-			d.log.Info("@reboot job deferred until the cluster has an owner for it", "job", job.Name)
+			r.log.Info("@reboot job deferred until the cluster has an owner for it", "job", job.Name)
 		case adopted[e] != nil && (job.ConcurrencyPolicy != Replace || adopted[e].entry != e):
 			// Such a job is often a service, and two of them would run beside each other forever.
-			d.outcomes.note(e, atBoot.with(DecidedRetired, CodeRunning, "the instance that an earlier agent started is still running"))
+			r.outcomes.note(e, atBoot.With(DecidedRetired, CodeRunning, "the instance that an earlier agent started is still running"))
 		case pause != nil:
-			d.outcomes.note(e, atBoot.with(DecidedSkipped, CodePaused, PauseText(*pause)))
+			r.outcomes.note(e, atBoot.With(DecidedSkipped, CodePaused, PauseText(*pause)))
 		default:
 			r.fire(e)
 		}
@@ -115,54 +123,57 @@ func (r *reboots) boot() {
 
 // fire adds the work of a one-shot.
 func (r *reboots) fire(e *entry) {
-	d, key := r.d, e.chain.key()
+	key := e.chain.key()
 	switch {
-	case !d.plan.elect && e.job.ClusterPolicy != election.EveryNode:
+	case !r.plan.elect && e.job.ClusterPolicy != election.EveryNode:
 		r.ranAlone = append(r.ranAlone, e.name)
 	case e.chain.lane == shared && e.role != core.Owner && e.chain.mayBeAlone():
-		key = d.plan.openAlone(e.chain)
+		key = r.plan.openAlone(e.chain)
 	}
 	delete(r.pending, e.name)
-	q := d.plan.submit(core.Request{Action: core.Boot, Chain: key, Job: e.name, At: math.MaxInt64 / 2}) // it never expires
+	q := r.requests.submit(core.Request{Action: core.Boot, Chain: key, Job: e.name, At: math.MaxInt64 / 2}) // it never expires
 	r.fired[q.ID] = e.name
 }
+
+// answer notes that a state has the work of a one-shot, or has refused it.
+func (r *reboots) answer(a core.Answer) { delete(r.fired, a.ID) }
 
 // markRan tells the cluster that a one-shot runs here, so that no other node runs it. A failure
 // does not prevent the run. It unlocks mu meanwhile.
 func (r *reboots) markRan(ctx context.Context, name string) {
-	c := r.d.stores.coordinator
+	c := r.roles.store.coordinator
 	if c == nil {
 		return
 	}
-	r.d.mu.unlocked(func() {
+	r.mu.unlocked(func() {
 		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 		defer cancel()
 		if err := c.MarkRebootRan(ctx, name); err != nil {
-			r.d.log.Warn("the run of an @reboot job could not be recorded in the cluster: another node may run it too", "job", name, "error", err)
+			r.log.Warn("the run of an @reboot job could not be recorded in the cluster: another node may run it too", "job", name, "error", err)
 		}
 	})
 }
 
 // review decides about the pending one-shots; ran says which of them the coordinator knows to have run.
 func (r *reboots) review(ran map[string]bool) {
-	d, view := r.d, r.d.roles.view
-	if d.phase != phaseRunning {
+	view := r.roles.view
+	if r.phase != phaseRunning {
 		return
 	}
 	if !r.booted {
 		r.booted = true
 		r.boot()
-		d.wakeLoop() // ran has no answers for them yet
+		r.wakeLoop() // ran has no answers for them yet
 		return
 	}
-	if d.plan.elect && view != nil && d.plan.jobSet != "" && view.JobSetID() != d.plan.jobSet {
+	if r.plan.elect && view != nil && r.plan.jobSet != "" && view.JobSetID() != r.plan.jobSet {
 		return // the coordinator does not have the new job set yet, and would record the old one
 	}
-	if names := r.ranAlone; len(names) > 0 && d.plan.elect && d.stores.coordinator != nil {
+	if names := r.ranAlone; len(names) > 0 && r.plan.elect && r.roles.store.coordinator != nil {
 		r.ranAlone = nil
-		d.spawn(func() {
+		r.spawn(func() {
 			for _, name := range names {
-				r.markRan(d.ctx, name)
+				r.markRan(r.ctx, name)
 			}
 		})
 	}
@@ -170,7 +181,7 @@ func (r *reboots) review(ran map[string]bool) {
 		return
 	}
 	var claims []*pendingReboot
-	for _, e := range d.plan.jobs { // in configuration order
+	for _, e := range r.plan.jobs { // in configuration order
 		if p := r.pending[e.name]; p != nil && !p.asking && r.decide(e, p, ran[e.name]) {
 			p.asking, claims = true, append(claims, p)
 		}
@@ -182,24 +193,24 @@ func (r *reboots) review(ran map[string]bool) {
 
 // decide handles one pending one-shot, and reports whether it has to be claimed.
 func (r *reboots) decide(e *entry, p *pendingReboot, ran bool) bool {
-	d, job := r.d, e.job
-	v := job.restrict(election.DecideReboot(job.ClusterPolicy, d.plan.elect, d.roles.view.For(job.Name, job.Nodes), job.Name, ran), election.Defer)
-	switch pause := d.roles.pauseOf(e.name); {
+	job := e.job
+	v := job.restrict(election.DecideReboot(job.ClusterPolicy, r.plan.elect, r.roles.view.For(job.Name, job.Nodes), job.Name, ran), election.Defer)
+	switch pause := r.roles.pauseOf(e.name); {
 	case !job.Enabled:
-		r.retire(e, atBoot.with(DecidedRetired, CodeRemoved, "the job was disabled before it could run"))
+		r.retire(e, atBoot.With(DecidedRetired, CodeRemoved, "the job was disabled before it could run"))
 	case !job.Schedule.Reboot():
-		r.retire(e, atBoot.with(DecidedRetired, CodeRemoved, "the job is no longer an @reboot job"))
-	case !d.plan.elect:
+		r.retire(e, atBoot.With(DecidedRetired, CodeRemoved, "the job is no longer an @reboot job"))
+	case !r.plan.elect:
 		r.fire(e)
 	case job.ClusterPolicy == election.EveryNode:
-		r.retire(e, atBoot.with(DecidedRetired, CodeRemoved, "the job's clusterPolicy changed to EveryNode"))
+		r.retire(e, atBoot.With(DecidedRetired, CodeRemoved, "the job's clusterPolicy changed to EveryNode"))
 	case v.Action == election.Abandon:
-		r.retire(e, atBoot.because(DecidedRetired, v))
+		r.retire(e, atBoot.Because(DecidedRetired, v))
 	case v.Action != election.Run:
-		r.waits(e, p, atBoot.because(DecidedPending, v))
+		r.waits(e, p, atBoot.Because(DecidedPending, v))
 	case pause != nil:
-		r.waits(e, p, atBoot.with(DecidedPending, CodePaused, PauseText(*pause)))
-	case e.held, d.roles.unconfirmed:
+		r.waits(e, p, atBoot.With(DecidedPending, CodePaused, PauseText(*pause)))
+	case e.held, r.roles.unconfirmed:
 	case job.ClusterPolicy == election.Leader:
 		return e.role == core.Owner // or the grant could not be used yet
 	default:
@@ -211,12 +222,11 @@ func (r *reboots) decide(e *entry, p *pendingReboot, ran bool) bool {
 
 // inBackground is spawn for work that Drain waits for.
 func (r *reboots) inBackground(f func()) {
-	d := r.d
-	d.busy++
-	d.spawn(func() {
+	r.busy++
+	r.spawn(func() {
 		f()
-		d.busy--
-		d.mu.announce()
+		r.busy--
+		r.mu.announce()
 	})
 }
 
@@ -224,44 +234,43 @@ func (r *reboots) inBackground(f func()) {
 func (r *reboots) waits(e *entry, p *pendingReboot, v Decided) {
 	if p.notice != v.Reason {
 		p.notice = v.Reason
-		r.d.outcomes.note(e, v)
+		r.outcomes.note(e, v)
 	}
 }
 
 // retire drops a one-shot that will not run here.
 func (r *reboots) retire(e *entry, v Decided) {
-	d := r.d
 	delete(r.pending, e.name)
-	d.log.Info("@reboot job retired", "job", e.name, "reason", v.Reason)
-	d.outcomes.note(e, v)
-	d.events.add(Event{Kind: RebootRetired, At: d.now(), Job: e.lastJob, Trigger: TriggerReboot, Decision: e.decided.newest()})
+	r.log.Info("@reboot job retired", "job", e.name, "reason", v.Reason)
+	r.outcomes.note(e, v)
+	r.events.add(Event{Kind: RebootRetired, At: r.now(), Job: e.lastJob, Trigger: TriggerReboot, Decision: e.decided.newest()})
 }
 
 // claim asks the cluster for Leader one-shots. A grant is the record that they ran, so they run at most once.
 // It unlocks mu meanwhile.
 func (r *reboots) claim(asked []*pendingReboot) {
-	d, again := r.d, false
-	d.events.add(Event{Kind: ClaimsAsked, At: d.now(), Asked: len(asked)})
+	again := false
+	r.events.add(Event{Kind: ClaimsAsked, At: r.now(), Asked: len(asked)})
 	firings, verdicts := make([]election.Firing, len(asked)), make([]election.Verdict, len(asked))
 	for i, p := range asked {
 		firings[i].Job = p.name
 	}
-	if c := d.stores.coordinator; c != nil {
-		ctx, cancel := context.WithTimeout(d.ctx, 30*time.Second)
+	if c := r.roles.store.coordinator; c != nil {
+		ctx, cancel := context.WithTimeout(r.ctx, 30*time.Second)
 		defer cancel()
-		d.mu.unlocked(func() { copy(verdicts, c.Claim(ctx, firings)) })
+		r.mu.unlocked(func() { copy(verdicts, c.Claim(ctx, firings)) })
 	}
 	for i, v := range verdicts {
 		p := asked[i]
-		switch e := d.plan.configured(p.name); {
+		switch e := r.plan.configured(p.name); {
 		case r.pending[p.name] != p: // started manually, retired or stopped meanwhile; a grant is void
 		case e == nil: // a grant is repeated to the same instance when the job is back
 			again = true
 		case v.Outcome == election.Pending:
 			again = true
-			r.waits(e, p, atBoot.with(DecidedPending, CodeUnsettled, v.Reason))
+			r.waits(e, p, atBoot.With(DecidedPending, CodeUnsettled, v.Reason))
 		case v.Outcome == election.Denied:
-			r.retire(e, atBoot.because(DecidedRetired, election.Decision{Code: CodeDenied, Reason: v.Reason, Owner: v.Holder}))
+			r.retire(e, atBoot.Because(DecidedRetired, election.Decision{Code: CodeDenied, Reason: v.Reason, Owner: v.Holder}))
 		default:
 			r.fire(e)
 		}
@@ -271,11 +280,10 @@ func (r *reboots) claim(asked []*pendingReboot) {
 
 // markAndFire records a PreferLeader one-shot as run, then runs it. It unlocks mu meanwhile.
 func (r *reboots) markAndFire(p *pendingReboot) {
-	d := r.d
-	set := d.plan.jobSet
-	r.markRan(d.ctx, p.name)
-	e, pending := d.plan.configured(p.name), r.pending[p.name] == p
-	reloaded := d.plan.jobSet != set || e == nil // it must be recorded under the new job set
+	set := r.plan.jobSet
+	r.markRan(r.ctx, p.name)
+	e, pending := r.plan.configured(p.name), r.pending[p.name] == p
+	reloaded := r.plan.jobSet != set || e == nil // it must be recorded under the new job set
 	if pending && !reloaded {
 		r.fire(e)
 	}
@@ -284,28 +292,27 @@ func (r *reboots) markAndFire(p *pendingReboot) {
 
 // askAgain allows pending one-shots to be claimed again. If pause is set, it first waits without mu.
 func (r *reboots) askAgain(pause bool, asked ...*pendingReboot) {
-	if pause && r.d.phase == phaseRunning {
-		r.d.mu.unlocked(func() { <-time.After(rebootPause) })
+	if pause && r.phase == phaseRunning {
+		r.mu.unlocked(func() { <-time.After(rebootPause) })
 	}
 	for _, p := range asked {
 		p.asking = false
 	}
-	r.d.wakeLoop()
+	r.wakeLoop()
 }
 
 // take makes a manual start of a pending one-shot its boot run, and records that in the cluster. It
 // unlocks mu meanwhile.
 func (r *reboots) take(ctx context.Context, name string) {
-	d := r.d
-	if d.runs.startable(name) != nil || r.pending[name] == nil {
+	if r.plan.startable(name) != nil || r.pending[name] == nil {
 		return
 	}
-	e := d.plan.entries[name]
+	e := r.plan.entries[name]
 	if _, err := e.job.parameterValues(ctx); err != nil {
 		return // the start will be refused
 	}
 	delete(r.pending, name)
-	d.outcomes.note(e, atBoot.because(DecidedRetired, election.Decision{Code: CodeManual, Reason: "a manual start counted as its boot run", Owner: d.node()}))
+	r.outcomes.note(e, atBoot.Because(DecidedRetired, election.Decision{Code: CodeManual, Reason: "a manual start counted as its boot run", Owner: r.node()}))
 	r.markRan(ctx, name)
 }
 
@@ -322,7 +329,7 @@ func (r *reboots) stop() {
 func (r *reboots) giveUp() {
 	for _, name := range r.fired {
 		lost := &history.Run{Attempt: 1, Trigger: string(TriggerReboot), Outcome: history.Lost, FailReason: unconfirmedBootText}
-		r.d.outcomes.addRun(r.d.plan.recorded(name), RunFinished, lost, nil)
+		r.outcomes.endWithoutProcess(r.plan.recorded(name), lost)
 	}
 	clear(r.fired)
 }

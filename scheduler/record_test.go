@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // A receiver that hangs delays nothing, costs bounded memory, and gets what was kept.
@@ -112,12 +113,11 @@ func TestRunsOfOtherNodesHideNoMissingRecord(t *testing.T) {
 	}
 	origin, _ := other.Origin()
 	own.Replica.Merge(other.Replica.Batch(origin, 0, 1<<20))
-	s := recorder{d: &Dispatcher{history: own}}
-	s.d.name.Store(new("a"))
 	for lane, want := range map[core.Lane]bool{core.Shared: true, core.Local: false} {
-		var o core.Outcome
+		o := core.Outcome{Result: core.Succeeded, Holder: 1}
 		o.Chain, o.Job, o.Firing = lane.Key("j"), "j", millis(now.Add(-time.Hour))
-		if got := s.recorded(o); got != want {
+		action, _ := outcome.Complete(&outcome.Input{Outcome: o, Known: outcome.LookUp(own, o, "a", "")}, 0)
+		if got := action == outcome.Release; got != want {
 			t.Errorf("lane %q: recorded is %t, want %t", lane, got, want)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 // These reloads give jobs another state while the former one still has work or gaps.
@@ -207,7 +209,7 @@ func TestMissOfAJobThatJoinsAChainAdmitsARun(t *testing.T) {
 		co.set(leading())
 		wait(time.Minute)
 		equal(t, "j", h.firings("j"), []string{"01:00/1"})
-		equal(t, "reason", []string{h.Decisions("j")[1].Reason}, []string{movedText})
+		equal(t, "reason", []string{h.Decisions("j")[1].Reason}, []string{outcome.MovedText})
 	})
 }
 

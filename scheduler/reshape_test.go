@@ -136,7 +136,7 @@ func (r *reshaping) plan() Plan {
 // boot starts an agent. Its runs take long and may fail, until the end.
 func (r *reshaping) boot(t *testing.T, db *history.DB, end time.Time) {
 	r.harness = newHarness(t, me, db)
-	r.cfg.Durable = true
+	r.durable = true
 	salt := r.rand.Uint64()
 	r.runner.behave = func(job string, n int) behaviour {
 		if dice := rand.New(rand.NewPCG(salt, uint64(job[0])<<32+uint64(n))); time.Now().Before(end) {

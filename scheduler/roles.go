@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -9,39 +8,24 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// roles is the core.Cluster of a Dispatcher.
+// roles gives this node its part in each job. With its clusterView, it is the core.Cluster of a Dispatcher.
 type roles struct {
-	d         *Dispatcher
-	view      *election.View
-	heard     map[core.Holder]string // with this node
-	reachable bool                   // the shared store answers
-	lost      time.Time              // when it last stopped answering
-	leads     bool
-	outvoted  core.Time // see core.Cluster
-	stale     bool      // the roles of the jobs must be computed again
+	*clusterView
+	plan *planned
+
+	leads bool
+	stale bool // the roles of the jobs must be computed again
 	// unconfirmed says that the view is from before a reload, so its majority may not have the jobs of this node.
 	unconfirmed bool
 
 	storeDue   time.Time // the end of storeWait; zero: the store answers, or there is no majority
 	connecting bool      // that is still ahead
 
-	presence core.PresenceTracker
-	counted  time.Time // when silence was last counted
-	waits    bool      // the result of PresenceTracker.Waits then, with a majority
 	// returned is when this node started, woke or regained a majority, until it has the records of the others.
 	returned time.Time
 	waitEnds time.Time // however often that happens
 	woken    time.Time // when it was last frozen or suspended; its view is outdated then
 	hurried  bool      // jobs with a short deadline no longer wait for those
-	nextTick time.Time // the earliest entry.next; zero: none
-}
-
-func newRoles(d *Dispatcher) roles {
-	return roles{d: d, presence: core.PresenceTracker{
-		SilentAfter: core.Time(silentAfter.Milliseconds()), GoneAfter: core.Time(goneAfter.Milliseconds()),
-		Node:    func(h core.Holder) string { return d.history.Replica.NodeOf(fmt.Sprintf("%016x", uint64(h))) },
-		Removed: func(node string) bool { return Removed(d.roles.view, node) },
-	}}
 }
 
 // Decide says whether this node runs a firing of the job that is due now. It is election.Decide
@@ -72,11 +56,11 @@ func (j *Job) restrict(d election.Decision, instead election.Action) election.De
 
 // Role implements core.Cluster.
 func (r *roles) Role(key, job string) core.Role {
-	l, e := core.LaneOf(key), r.d.plan.configured(job)
+	l, e := core.LaneOf(key), r.plan.configured(job)
 	switch {
 	case r.abandons(l):
 		return core.Recorder
-	case r.d.phase != phaseRunning, e != nil && e.held, r.d.plan.lacks(key):
+	case r.phase != phaseRunning, e != nil && e.held, r.plan.lacks(key):
 		return core.Bystander
 	case l != shared:
 		return core.Owner
@@ -90,25 +74,9 @@ func (r *roles) Role(key, job string) core.Role {
 	return core.Bystander
 }
 
-// abandons reports whether this agent is stopping, and no other will continue the work of a lane.
-func (r *roles) abandons(l core.Lane) bool {
-	durable := r.d.cfg.Durable || r.d.runs.outgoing != nil
-	switch {
-	case r.d.phase <= phaseRunning:
-		return false
-	case l == shared:
-		onlyVoter := r.view != nil && r.view.Lease() == nil && r.view.VotersNeeded() == 0
-		return !durable && onlyVoter
-	}
-	return !durable || l == alone
-}
-
-// OutvotedUntil implements core.Cluster.
-func (r *roles) OutvotedUntil() core.Time { return r.outvoted }
-
 // Fallback implements core.Cluster.
 func (r *roles) Fallback(name string) core.Fallback {
-	if c := r.d.plan.named(name); c != nil {
+	if c := r.plan.named(name); c != nil {
 		return c.fallback
 	}
 	return core.Fallback{}
@@ -116,20 +84,19 @@ func (r *roles) Fallback(name string) core.Fallback {
 
 // update takes in what the coordinator knows, and returns how long the loop may sleep.
 func (r *roles) update(view *election.View, heard map[core.Holder]string, reachable, synced bool) (sleep time.Duration) {
-	d := r.d
 	joined := view != nil && r.view == nil
 	regainedMajority := view != nil && r.view != nil && view.Quorate() && !r.view.Quorate()
 	if joined || regainedMajority {
 		r.awaitOthers()
 	}
 	if r.view.Outvoted() {
-		r.outvoted = millis(d.now()) // not earlier: a job that was renamed would repeat a firing
+		r.outvoted = millis(r.now()) // not earlier: a job that was renamed would repeat a firing
 	}
 	if r.reachable && !reachable {
 		r.lost = time.Now()
 	} else if !r.reachable && reachable {
 		r.counted = time.Now()
-		d.loop.ClusterChanged()
+		r.loop.ClusterChanged()
 	}
 	r.stale = r.stale || view != r.view || reachable != r.reachable
 	r.view, r.reachable = view, reachable
@@ -142,30 +109,23 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	return sleep
 }
 
-// reloaded is called after the jobs have changed.
-func (r *roles) reloaded() {
-	r.assign()
-	r.restartTicks(r.d.now())
-}
-
 // assign computes the role in each job, and tells the loop what has changed.
 func (r *roles) assign() {
-	d := r.d
-	r.unconfirmed = d.plan.jobSet != "" && r.view.Predates(d.plan.jobSet)
+	r.unconfirmed = r.plan.jobSet != "" && r.view.Predates(r.plan.jobSet)
 	informed := r.reachable && r.returned.IsZero() && !r.unconfirmed
-	leads := d.plan.elect && informed && election.Decide(election.Leader, true, r.view, "").Action == election.Run
+	leads := r.plan.elect && informed && election.Decide(election.Leader, true, r.view, "").Action == election.Run
 	r.stale = false
 	if leads != r.leads {
 		r.leads = leads
-		if leads && slices.ContainsFunc(d.plan.jobs, func(e *entry) bool { return e.job.limited() }) {
-			d.loop.Rewrite(core.SlotsKey) // a state that exists can't be mistaken for one that was lost
+		if leads && slices.ContainsFunc(r.plan.jobs, func(e *entry) bool { return e.job.limited() }) {
+			r.loop.Rewrite(core.SlotsKey) // a state that exists can't be mistaken for one that was lost
 		}
-		d.loop.ClusterChanged()
+		r.loop.ClusterChanged()
 	}
 	canStore := r.reachable && r.view != nil && r.view.Quorate()
-	d.plan.keepUnstored(canStore || r.view.Outvoted())
+	r.plan.keepUnstored(canStore || r.view.Outvoted())
 	r.electOwners()
-	for _, c := range d.plan.chains {
+	for _, c := range r.plan.chains {
 		r.assignChain(c)
 	}
 }
@@ -174,10 +134,10 @@ func (r *roles) assign() {
 func (r *roles) electOwners() {
 	owner := undecided
 	var previous *Job
-	for _, c := range r.d.plan.chains {
+	for _, c := range r.plan.chains {
 		for _, e := range c.members {
 			if !e.job.ownedWith(previous, r.view) {
-				if decision := e.job.Decide(r.d.plan.elect, r.view); decision != *owner {
+				if decision := e.job.Decide(r.plan.elect, r.view); decision != *owner {
 					owner = new(decision)
 				}
 			}
@@ -188,7 +148,6 @@ func (r *roles) electOwners() {
 
 // assignChain computes the roles in the jobs of a chain, and the lane of its new firings.
 func (r *roles) assignChain(c *jobChain) {
-	d := r.d
 	runsAlone, needsPlan := false, false
 	for _, e := range c.members {
 		role, cutOff := r.sharedRole(e)
@@ -202,15 +161,15 @@ func (r *roles) assignChain(c *jobChain) {
 			awaitsStore := r.connecting && !c.isAlone()
 			runsAlone = cutOff && !held && !awaitsStore && c.mayBeAlone()
 		} else if changed { // it may have had a state of its own
-			d.loop.Touch(shared.Key(e.name))
-			d.loop.Touch(local.Key(e.name))
+			r.loop.Touch(shared.Key(e.name))
+			r.loop.Touch(local.Key(e.name))
 		}
 	}
-	if runsAlone != c.isAlone() && d.phase <= phaseRunning {
+	if runsAlone != c.isAlone() && r.phase <= phaseRunning {
 		r.switchLane(c)
 	}
 	if needsPlan {
-		d.plan.touch(c)
+		r.plan.touch(c)
 	}
 }
 
@@ -218,7 +177,7 @@ func (r *roles) assignChain(c *jobChain) {
 // can't use that state.
 func (r *roles) sharedRole(e *entry) (role core.Role, cutOff bool) {
 	v, job := r.view, e.job
-	aboutToOwn := e.owner.Code == election.CodeHold && e.owner.Owner == r.d.node()
+	aboutToOwn := e.owner.Code == election.CodeHold && e.owner.Owner == r.node()
 	converging := job.ClusterPolicy == election.PreferLeader && aboutToOwn && v.Quorate()
 	switch {
 	case e.chain.lane != shared:
@@ -227,7 +186,7 @@ func (r *roles) sharedRole(e *entry) (role core.Role, cutOff bool) {
 		return core.Recorder, false
 	case e.owner.Action != election.Run && !converging:
 		return core.Bystander, false
-	case !r.reachable, job.ClusterPolicy == election.PreferLeader && r.d.stores.stalled:
+	case !r.reachable, job.ClusterPolicy == election.PreferLeader && r.store.stalled:
 		return core.Bystander, !converging
 	case r.unconfirmed:
 		return core.Bystander, false
@@ -235,7 +194,7 @@ func (r *roles) sharedRole(e *entry) (role core.Role, cutOff bool) {
 		return core.Owner, false
 	}
 	// This node does not speak for the cluster, so it must not change the schedule in the state.
-	if sum := r.d.loop.State(e.chain.key()).Progress.Timetable; sum != 0 && sum != e.chain.table.Sum {
+	if sum := r.loop.State(e.chain.key()).Progress.Timetable; sum != 0 && sum != e.chain.table.Sum {
 		return core.Bystander, true
 	}
 	if v.JobSetsAhead() > 0 { // those nodes have the job too
@@ -251,12 +210,12 @@ func (c *jobChain) mayBeAlone() bool {
 
 // switchLane moves the new firings of a chain to the alone lane, or back.
 func (r *roles) switchLane(c *jobChain) {
-	d, now := r.d, millis(r.d.now())
+	now := millis(r.now())
 	if c.isAlone() {
-		c.fallback.End(d.loop, c.name, now)
+		c.fallback.End(r.loop, c.name, now)
 	} else {
-		c.fallback.Begin(d.loop, d.plan.chainIn(c, shared), now)
+		c.fallback.Begin(r.loop, r.plan.chainIn(c, shared), now)
 	}
-	d.loop.Set(d.plan.chainIn(c, alone))
-	d.plan.touch(c)
+	r.loop.Set(r.plan.chainIn(c, alone))
+	r.plan.touch(c)
 }

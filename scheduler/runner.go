@@ -51,8 +51,8 @@ type runHost struct {
 }
 
 // runHost needs no lock.
-func (d *Dispatcher) runHost() runHost {
-	return runHost{node: d.node(), environ: d.cfg.Environ, tempDir: d.cfg.TempDir, stdout: d.cfg.Stdout, stderr: d.cfg.Stderr, log: d.log}
+func (s *supervisor) runHost() runHost {
+	return runHost{node: s.node(), environ: s.cfg.Environ, tempDir: s.cfg.TempDir, stdout: s.cfg.Stdout, stderr: s.cfg.Stderr, log: s.log}
 }
 
 // spec describes the run of an instance. It reads files, so mu is not held.

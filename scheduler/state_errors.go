@@ -22,7 +22,7 @@ func (s *stores) noteStateError(key string, err error) {
 		return
 	}
 	if s.stateErrors[key] == nil {
-		s.d.log.Error("the jobs that need this state do not run", "state", core.Name(key), "error", err)
+		s.log.Error("the jobs that need this state do not run", "state", core.Name(key), "error", err)
 	}
 	s.stateErrors[key] = err
 }

@@ -43,7 +43,7 @@ func TestTokenDoesNotFallInANewState(t *testing.T) {
 		co := newFakeCoordinator(heldBy("a"))
 		co.values["old"] = core.State{Progress: core.Progress{Timetable: core.Never.Sum}, Token: 7}.Encode("old")
 		h.begin(true, co, testJob(t, "j", everyHour, leader))
-		co.Watch(watcher{h.Dispatcher, co})
+		co.Watch(watcher{h.stores, h.runs, co})
 		h.lasts("j", time.Minute)
 		wait(time.Minute)
 		must(t, h.StartJob(t.Context(), "j"))

@@ -4,25 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/display"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
-
-// RetryStatus describes a pending retry.
-type RetryStatus struct {
-	Attempt  int       // number of the coming attempt, from 2
-	Firing   time.Time // zero: none
-	At       time.Time // when it is or was due
-	Deferred string    // why it was deferred, "" if it was not
-}
-
-// OwedStatus describes a job's owed firings.
-type OwedStatus struct {
-	Count       int64
-	First, Last time.Time
-	Waits       string // for what the next one waits; "" if it is about to start
-}
 
 // JobStatus is the current state of a job.
 type JobStatus struct {
@@ -66,15 +51,7 @@ func (d *Dispatcher) Jobs() []JobStatus {
 	jobs := make([]JobStatus, 0, len(entries))
 	for chunk := range slices.Chunk(entries, statusChunk) {
 		d.mu.Lock()
-		var r *rounds
-		for _, e := range chunk {
-			if e.job != nil && e.chain != nil { // else it was removed meanwhile
-				if r == nil || r.jobChain != e.chain {
-					r = d.plan.rounds(e.chain)
-				}
-				jobs = append(jobs, r.status(e))
-			}
-		}
+		jobs = d.appendStatuses(jobs, chunk...)
 		d.mu.Unlock()
 	}
 	for i := range jobs {
@@ -91,7 +68,7 @@ func (d *Dispatcher) Job(name string) (JobStatus, bool) {
 		d.mu.Unlock()
 		return JobStatus{}, false
 	}
-	s := d.plan.rounds(e.chain).status(e)
+	s := d.appendStatuses(nil, e)[0]
 	d.mu.Unlock()
 	d.completeStatus(&s)
 	return s, true
@@ -107,48 +84,53 @@ func (d *Dispatcher) completeStatus(s *JobStatus) {
 	}
 }
 
-// status returns a job's status without LastRun and Late.
-func (r *rounds) status(e *entry) JobStatus {
-	s := JobStatus{
-		Job: e.job, Chained: e.chained(), Running: len(e.instances) > 0, Instances: len(e.instances), NextAt: e.next,
-		Retry: r.retry(e), Owed: r.owed(e), Awaiting: r.awaiting(e), Waiting: r.d.runs.slotWait(e), Pause: r.d.roles.pauseOf(e.name),
-	}
-	s.Chain, s.Blocked = r.name, r.d.roles.haltedByFailure(e, &r.state)
-	s.StateError = r.d.stores.stateError(e)
-	s.Delay = r.delayOn(r.d.node())
-	if s.Delay > 0 && !s.NextAt.IsZero() { // the newest firing may be in its delay
-		s.NextAt = e.job.Schedule.Next(r.d.now().Add(-s.Delay), e.job.Location)
-	}
-	s.WaitsFor = r.stranded(e, s.Waiting != "")
-	for _, round := range r.state.Rounds {
-		switch w := round.Of(e.name); {
-		case w == nil || w.Phase != core.Waiting:
-		case w.Attempt > 1:
-			s.Retries++
-		case len(round.Work) > 1:
-			s.OpenRounds++
+// appendStatuses adds the statuses of jobs to a list, without LastRun and Late.
+func (d *Dispatcher) appendStatuses(list []JobStatus, jobs ...*entry) []JobStatus {
+	var open *openRounds
+	var shown *display.Chain // Most chains have no work, and need none.
+	for _, e := range jobs {
+		if e.job == nil || e.chain == nil { // It was removed meanwhile.
+			continue
 		}
-	}
-	for _, inst := range e.instances {
-		if inst.process != nil {
-			if pid := inst.process.PID(); pid != 0 {
-				s.PIDs = append(s.PIDs, pid)
+		if open == nil || open.chain != e.chain {
+			open = d.plan.openRounds(e.chain)
+			shown = nil
+		}
+		s := d.inspector.status(open, e)
+		s.StateError = d.stores.stateError(e)
+		if len(open.Rounds) > 0 || e.job.queues() {
+			if shown == nil {
+				shown = d.inspector.showRounds(open)
 			}
+			s.addWaitingWork(shown)
 		}
+		list = append(list, s)
 	}
-	if !s.NextAt.IsZero() && r.state.Progress.Timetable == r.table.Sum { // after the clock was set back, that may be later
-		s.NextAt = timing.Later(s.NextAt, timeOf(r.state.Progress.Next))
-	}
-	return s
+	return list
 }
 
-// Decisions returns the outcomes of the job's recent firings, oldest first.
-func (d *Dispatcher) Decisions(name string) []Decided {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	e := d.plan.entries[name]
-	if e == nil {
-		return nil
+func (s *JobStatus) addWaitingWork(shown *display.Chain) {
+	name := s.Job.Name
+	s.Retry = shown.Retry(name)
+	s.Owed = shown.Owed(name)
+	s.Waiting = shown.SlotWait(name)
+	s.WaitsFor = shown.Stranded(name)
+	s.Retries, s.OpenRounds = shown.CountWaiting(name)
+}
+
+// status returns the parts of a job's status that need no explanation.
+func (v *inspector) status(open *openRounds, e *entry) JobStatus {
+	s := JobStatus{
+		Job: e.job, Chain: e.chain.name, Chained: e.chained(),
+		Running: len(e.instances) > 0, Instances: len(e.instances), PIDs: e.processIDs(),
+		NextAt: e.next, Delay: e.chain.delayOn(v.node()),
+		Awaiting: v.awaiting(open, e), Pause: v.roles.pauseOf(e.name), Blocked: v.roles.haltedByFailure(e, &open.State),
 	}
-	return slices.Clone(e.decided.rows)
+	if s.Delay > 0 && !s.NextAt.IsZero() { // The newest firing may be in its delay.
+		s.NextAt = e.job.Schedule.Next(v.now().Add(-s.Delay), e.job.Location)
+	}
+	if !s.NextAt.IsZero() && open.Progress.Follows(e.chain.table) { // After the clock was set back, that may be later.
+		s.NextAt = timing.Later(s.NextAt, timeOf(open.Progress.Next))
+	}
+	return s
 }

@@ -21,37 +21,36 @@ type unstored struct {
 
 // keepUnstored updates that value. decided says that some node can write the states.
 func (p *planned) keepUnstored(decided bool) {
-	d := p.d
 	if decided || !p.elect {
 		p.unstoredKept = false
-		if d.history.Values.Get(unstoredValue) != nil {
-			d.history.Values.Set(unstoredValue, nil)
+		if p.history.Values.Get(unstoredValue) != nil {
+			p.history.Values.Set(unstoredValue, nil)
 		}
 		return
 	}
-	if p.unstoredKept || !d.cfg.Durable {
+	if p.unstoredKept || !p.durable {
 		return
 	}
 	all := make(map[string]unstored)
 	for _, c := range p.chains {
-		if c.lane == shared && d.loop.State(c.key()).Progress.Timetable != c.table.Sum {
-			all[c.name] = unstored{c.table.Sum, max(cmp.Or(c.loadedBeforeRestart, c.loaded), d.roles.outvoted)}
+		if c.lane == shared && p.loop.State(c.key()).Progress.Timetable != c.table.Sum {
+			all[c.name] = unstored{c.table.Sum, max(cmp.Or(c.loadedBeforeRestart, c.loaded), p.cluster.outvoted)}
 		}
 	}
 	value, _ := json.Marshal(all) // it has only numbers and text
-	d.history.Values.Set(unstoredValue, value)
+	p.history.Values.Set(unstoredValue, value)
 	p.unstoredKept = true
 }
 
 // restoreUnstored reads the value of the agent before. It leaves out times of another backend, or of a clock that was not set.
 func (p *planned) restoreUnstored() {
 	var all map[string]unstored
-	_ = json.Unmarshal(p.d.history.Values.Get(unstoredValue), &all) // there is usually none
-	oldest := max(millis(p.backend.Since), millis(p.d.now().Add(-history.DefaultLimits().Age)))
+	_ = json.Unmarshal(p.history.Values.Get(unstoredValue), &all) // there is usually none
+	oldest := max(millis(p.backend.Since), millis(p.now().Add(-history.DefaultLimits().Age)))
 	for _, c := range p.chains {
 		if u := all[c.name]; c.lane == shared && u.Sum == c.table.Sum && u.Since >= oldest {
 			c.loadedBeforeRestart = u.Since
-			for _, ran := range spansOf(p.d.history.Handled(c.name, timeOf(u.Since), "")) { // the history may drop those runs before the majority returns
+			for _, ran := range spansOf(p.history.Handled(c.name, timeOf(u.Since), "")) { // the history may drop those runs before the majority returns
 				if ran.Has(c.table.Next(c.loadedBeforeRestart)) {
 					c.loadedBeforeRestart = ran.Last
 				}

@@ -51,7 +51,6 @@ func (s *supervisor) hangs(job string) bool {
 // startWatched starts the process of an instance and records that. It reports whether the caller is still a
 // launcher. It unlocks mu meanwhile.
 func (s *supervisor) startWatched(inst *instance, launcher bool) bool {
-	d := s.d
 	p := &pendingStart{inst: inst, since: time.Now(), abort: make(chan error, 1), returned: make(chan struct{}), launcher: launcher}
 	blocked := s.hangs(inst.job.Name)
 	watchdog := time.AfterFunc(s.patience, func() {
@@ -61,16 +60,16 @@ func (s *supervisor) startWatched(inst *instance, launcher bool) bool {
 	defer watchdog.Stop()
 
 	var process Process
-	d.mu.unlocked(func() {
-		at := d.now()
-		spec := inst.spec(d.runHost(), at)
+	s.mu.unlocked(func() {
+		at := s.now()
+		spec := inst.spec(s.runHost(), at)
 		spec.Abort = p.abort
 		if blocked {
 			spec.Refusal = startHangsText
 		}
-		process = d.cfg.Runner.Start(spec)
+		process = s.cfg.Runner.Start(spec)
 		close(p.returned)
-		s.started(inst, process, at)
+		s.recordStart(inst, process, at)
 	})
 	p.process = process
 	return p.launcher
@@ -78,15 +77,15 @@ func (s *supervisor) startWatched(inst *instance, launcher bool) bool {
 
 // markSlow lists a start for hangs, and replaces its launcher. mu is not held.
 func (s *supervisor) markSlow(p *pendingStart) {
-	s.d.mu.Lock()
-	defer s.d.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if p.process != nil {
 		return
 	}
 	s.pending = append(s.pending, p)
 	if p.launcher {
 		p.launcher = false
-		s.d.spawn(s.launchQueued)
+		s.spawn(s.launchQueued)
 	}
 }
 

@@ -57,7 +57,7 @@ func (h *jobRoutes) dropPresumed(c scheduler.Chain) {
 	for i := range c.Steps {
 		step := &c.Steps[i]
 		if step.Presumed && (incomplete || coverage.Since(step.Job.Name).After(began)) {
-			step.State, step.Reason = "", "this node lacks records of this round: ask another node"
+			step.State, step.Reason = "", scheduler.LacksRecordsText
 		}
 	}
 }

@@ -1,0 +1,101 @@
+package display
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Rounds returns the instants of the known rounds, the newest first. shown is among them if Archived has a run of it.
+// If retained is positive, only so many of those that are over are listed.
+func (c *Chain) Rounds(shown time.Time, retained int) (rounds []time.Time) {
+	var archived []time.Time
+	hasAttempt := func(j *Job) bool { return c.attempt(j.Name, shown) != nil }
+	if len(c.Archived) > 0 && slices.ContainsFunc(c.Jobs, hasAttempt) {
+		archived = append(archived, shown)
+	}
+	over := 0
+	for _, at := range c.knownRounds(archived) {
+		isOpen := c.State.Rounds.At(core.TimeOf(at)) != nil
+		if !isOpen {
+			over++
+		}
+		if isOpen || retained <= 0 || over <= retained {
+			rounds = append(rounds, at)
+		}
+	}
+	return rounds
+}
+
+// knownRounds adds the rounds in the state and in the recent records to a list, and sorts that with the newest first.
+func (c *Chain) knownRounds(all []time.Time) []time.Time {
+	for _, round := range c.State.Rounds {
+		all = append(all, round.Firing.UTC())
+	}
+	for _, j := range c.Jobs {
+		all = append(all, c.closedByMove(&j.Definition)...)
+		ended := c.Records.ClusterRuns(j.Name, history.DefaultLimits().RunsPerJob)
+		for _, run := range append(ended, c.Records.Running(j.Name)...) {
+			if c.Shared || run.Node == c.Node.Name {
+				all = append(all, run.Firing)
+			}
+		}
+	}
+	all = slices.DeleteFunc(all, time.Time.IsZero)
+	slices.SortFunc(all, func(a, b time.Time) int { return b.Compare(a) })
+	return slices.CompactFunc(all, time.Time.Equal)
+}
+
+// Unfinished returns the oldest round that is in progress or has stopped, and the job that holds it up. Rounds before a
+// finished one do not count. at is zero if there is no such round.
+func (c *Chain) Unfinished() (at time.Time, cause string) {
+	var replaced []time.Time
+	for _, j := range c.firstJobs() {
+		replaced = append(replaced, c.replacedRounds(j)...)
+	}
+	for _, round := range c.knownRounds(replaced) {
+		if step := c.firstUnfinishedStep(round); step != nil {
+			at = round
+			cause = step.job.Name + ": " + cmp.Or(step.Reason, string(step.State))
+		} else if !c.firstJobWasSkipped(round) { // Such a round is over, but does not make up for an earlier one.
+			break
+		}
+	}
+	return at, cause
+}
+
+func (c *Chain) firstUnfinishedStep(at time.Time) *Step {
+	for _, j := range c.Jobs {
+		step := c.Step(j.Name, at)
+		if step.State != Succeeded && step.State != Skipped && step.State != NotKnown {
+			return step
+		}
+	}
+	return nil
+}
+
+func (c *Chain) firstJobWasSkipped(at time.Time) bool {
+	return slices.ContainsFunc(c.firstJobs(), func(j *Job) bool {
+		return !c.hasRun(j, at) && c.skipOfFirstJob(&j.Definition, at).Reason() != ""
+	})
+}
+
+// wentOnWithout reports whether a step after a job has run or waited in a round, and the job was not replaced there.
+func (c *Chain) wentOnWithout(job string, at time.Time) bool {
+	if slices.ContainsFunc(c.replacedRounds(c.job(job)), at.Equal) {
+		return false
+	}
+	downstream := map[string]bool{job: true}
+	for _, j := range c.Jobs {
+		if slices.ContainsFunc(j.After, func(name string) bool { return downstream[name] }) {
+			downstream[j.Name] = true
+		}
+		if downstream[j.Name] && (c.Records.Ran(j.Name, at, c.scope()) || c.movedDuring(&j.Definition, at)) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,76 @@
+package display
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// namedHolders is how many of the runs that use a limit are named.
+const namedHolders = 5
+
+// SlotWait says for which slot a start of a job waits, on this node or another; "" if none does.
+func (c *Chain) SlotWait(job string) string {
+	j := c.job(job)
+	switch {
+	case len(j.Uses) == 0:
+		return ""
+	case j.WantsSlotFor != nil && (c.Node.CutOff || c.Node.Stalled):
+		return "waiting for a slot: no majority of the nodes has stored the request"
+	case !c.isQueuedForSlot(j):
+		return ""
+	}
+	for _, t := range c.Node.Tickets {
+		if standsForLostSlots := len(t.Uses) == 0; standsForLostSlots {
+			return "waiting for a slot: nodes have lost their data, and only " + c.nodeOf(t) + " knows which slots it has"
+		}
+	}
+	for _, limit := range j.Uses {
+		if slots := c.slotsOf(limit.Name); len(slots) >= limit.Slots {
+			return fmt.Sprintf("waiting for a slot of limit %s, in use by %s", limit.Name, c.describeSlots(slots))
+		}
+	}
+	return "waiting for a slot behind runs that were due earlier"
+}
+
+func (c *Chain) isQueuedForSlot(j *Job) bool {
+	if j.WantsSlotFor != nil {
+		isItsSlot := func(t core.Ticket) bool { return t.Held && t.Holder == c.Node.Holder && t.Run == *j.WantsSlotFor }
+		return !slices.ContainsFunc(c.Node.Tickets, isItsSlot)
+	}
+	return slices.ContainsFunc(c.Node.Tickets, func(t core.Ticket) bool {
+		return t.Job == j.Name && !t.Held && core.LaneOf(t.Chain) == core.Shared
+	})
+}
+
+// slotsOf returns the tickets that hold a slot of a limit.
+func (c *Chain) slotsOf(limit string) (held []core.Ticket) {
+	for _, t := range c.Node.Tickets {
+		if t.Held && slices.Contains(t.Uses, limit) {
+			held = append(held, t)
+		}
+	}
+	return held
+}
+
+func (c *Chain) describeSlots(slots []core.Ticket) string {
+	var users []string
+	for _, t := range slots[:min(len(slots), namedHolders)] {
+		user := t.Job + " on " + c.nodeOf(t)
+		if !c.Node.Peers[t.Holder].Heard {
+			user += " (unreachable)"
+		}
+		users = append(users, user)
+	}
+	if more := len(slots) - namedHolders; more > 0 {
+		users = append(users, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(users, ", ")
+}
+
+func (c *Chain) nodeOf(t core.Ticket) string {
+	return cmp.Or(c.Node.Peers[t.Holder].Name, "another node")
+}

@@ -1,0 +1,152 @@
+package display
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// State is the state of a job in one round of its chain.
+type State string
+
+// The values of State.
+const (
+	NotKnown  State = "" // the round is not known, or this node lacks its records of the job
+	Waiting   State = "waiting"
+	Running   State = "running"
+	Unknown   State = "unknown" // it started on a node that does not answer
+	Retrying  State = "retrying"
+	Succeeded State = "succeeded"
+	Failed    State = "failed"
+	Lost      State = "lost"    // its result is not known, and no retry is left
+	Blocked   State = "blocked" // a job before it did not succeed
+	Skipped   State = "skipped" // it does not run, and that is no failure
+	Missed    State = "missed"
+)
+
+// isOpen reports whether the job has yet to end.
+func (s State) isOpen() bool { return s == Waiting || s == Running || s == Unknown || s == Retrying }
+
+// Step is one job in one round of its chain.
+type Step struct {
+	State  State
+	Reason string       // explains State; may be ""
+	Run    *history.Run // the newest attempt, without an Outcome while it runs; nil: none
+	// Presumed is set if State follows only from the absence of a record. It is wrong if this node lacks records.
+	Presumed bool
+	// Repeat is the newest history.Run.Repeat of this job and those before it.
+	Repeat time.Time
+
+	job *Definition // as it applies to the round
+}
+
+// inquiry is a step with what the state says about it and about the jobs before it.
+type inquiry struct {
+	*Step
+	chain *Chain
+	at    time.Time
+
+	roundIsOpen bool
+	work        *core.Work  // nil if the state does not have the job in the round
+	result      core.Result // 0 if the state has none
+
+	ready    time.Time // when the last job before it ended
+	awaited  *Step     // a job before it that has not ended
+	obstacle *Step     // a job before it that keeps it from running
+}
+
+// Step returns what has become of a job in a round. The caller must not change it.
+func (c *Chain) Step(job string, at time.Time) *Step {
+	key := core.Mark{Job: job, At: core.TimeOf(at)}
+	if step := c.steps[key]; step != nil {
+		return step
+	}
+	if c.steps == nil {
+		c.steps = make(map[core.Mark]*Step)
+	}
+	step := &Step{job: cmp.Or(c.Kept[key], &c.job(job).Definition)}
+	c.steps[key] = step // This ends the recursion if old and new definitions follow each other.
+
+	q := &inquiry{Step: step, chain: c, at: at, ready: at}
+	q.readState()
+	q.readJobsBefore()
+	q.readRun()
+	for _, explains := range stepRules() {
+		if explains(q) {
+			break
+		}
+	}
+	return step
+}
+
+func (q *inquiry) readState() {
+	firing := core.TimeOf(q.at)
+	round := q.chain.State.Rounds.At(firing)
+	q.roundIsOpen = round != nil
+	q.work = round.Of(q.job.Name)
+	if q.work != nil {
+		q.result = q.work.Result
+		q.Repeat = q.work.Asked.UTC()
+		return
+	}
+	for _, o := range slices.Backward(q.chain.State.Outbox) {
+		if o.Job == q.job.Name && o.Firing == firing && o.Final {
+			q.result = o.Result
+			return
+		}
+	}
+}
+
+func (q *inquiry) readJobsBefore() {
+	for _, name := range q.job.After {
+		before := q.chain.Step(name, q.at)
+		if q.work == nil {
+			q.Repeat = timing.Later(q.Repeat, before.Repeat)
+		}
+		if before.Run != nil {
+			q.ready = timing.Later(q.ready, before.Run.FinishedAt)
+		}
+		if before.State.isOpen() {
+			q.awaited = cmp.Or(q.awaited, before)
+		} else if q.isStoppedBy(before) && (q.obstacle == nil || q.obstacle.State == Skipped) { // A failure outweighs a skip.
+			q.obstacle = before
+		}
+	}
+}
+
+// isStoppedBy reports whether a job that has ended keeps the step from running.
+func (q *inquiry) isStoppedBy(before *Step) bool {
+	if before.State == NotKnown || before.State == Succeeded || q.job.AllDone {
+		return false
+	}
+	joinedLater := before.State == Skipped && !before.job.isStep() && q.chain.movedDuring(q.job, q.at)
+	return !joinedLater
+}
+
+// readRun finds the newest attempt, unless a repeat of the round has made it obsolete.
+func (q *inquiry) readRun() {
+	newest := q.chain.attempt(q.job.Name, q.at)
+	isScheduled := q.work != nil && q.work.Request == 0
+	if newest != nil && (isScheduled || !newest.Repeat.Before(q.Repeat)) {
+		q.Run = newest
+		q.Repeat = newest.Repeat
+	}
+}
+
+// is sets the state of the step. It returns true, for the rule that calls it.
+func (q *inquiry) is(state State, reason string) bool {
+	q.State = state
+	q.Reason = reason
+	return true
+}
+
+func (q *inquiry) isAbsentFromState() bool { return !q.roundIsOpen && q.result == 0 }
+
+// isRecent reports whether the copy of the state may not show yet what has happened at an instant.
+func (q *inquiry) isRecent(at time.Time) bool {
+	return q.chain.Node.Now.Sub(at) < q.chain.Node.RecordDelay
+}

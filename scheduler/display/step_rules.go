@@ -1,0 +1,199 @@
+package display
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/outcome"
+)
+
+// The reasons that other packages show too.
+const (
+	LegacyText       = "the nodes with a version before 0.3 have this round: ask one of them, or finish the upgrade"
+	LacksRecordsText = "this node lacks records of this round: ask another node"
+)
+
+const recordsDroppedText = "its recent records do not reach back to this round"
+
+// stepRules returns the rules that set the state of a step, from the strongest evidence to none. The first one that returns true
+// decides. They are no variable, because some of them look at other steps.
+func stepRules() []func(*inquiry) bool {
+	return []func(*inquiry) bool{
+		hasOpenWork,
+		hasRecordedRun,
+		wasStoppedByJobBefore,
+		hasResultInState,
+		isSwitchedOff,
+		runMayBeDropped,
+		wasPaused,
+		hasRecordWithoutRun,
+		isLeftToLegacyNodes,
+		isAheadOfState,
+		isNotPartOfRound,
+		hasNoRecord,
+	}
+}
+
+func hasOpenWork(q *inquiry) bool {
+	switch w := q.work; {
+	case w == nil:
+		return false
+	case w.Phase == core.Granted:
+		if holder := q.chain.Node.Peers[w.Holder]; !holder.Alive {
+			return q.is(Unknown, "node "+cmp.Or(holder.Name, "unknown")+" does not answer")
+		}
+		endIsRecorded := q.Run != nil && q.Run.Outcome != "" && q.Run.Attempt >= w.Attempt
+		if !endIsRecorded {
+			return q.is(Running, "")
+		}
+	case w.IsWaitingRetry() && !q.job.Approval:
+		return q.isRetriedAt(w.NotBefore)
+	case w.Phase == core.Waiting:
+		return q.is(Waiting, q.waitsFor())
+	}
+	return false
+}
+
+func (q *inquiry) isRetriedAt(at core.Time) bool {
+	return q.is(Retrying, "the next attempt is due at "+timeText(at))
+}
+
+func hasRecordedRun(q *inquiry) bool {
+	run := q.Run
+	if run == nil || (run.Outcome == "" && q.result != 0) { // The state knows more than the record of a start.
+		return false
+	}
+	isUnsettled := q.work != nil && q.work.Phase != core.Settled
+	retryMayFollow := isUnsettled || (!q.roundIsOpen && q.isRecent(run.FinishedAt))
+	switch {
+	case run.Outcome == "":
+		return q.is(Running, "")
+	case run.Outcome == history.Success && q.job.Approval:
+		return q.is(Succeeded, cmp.Or(run.Notes...))
+	case run.Outcome == history.Success:
+		return q.is(Succeeded, "")
+	case retryMayFollow && !run.RetryAt.IsZero():
+		return q.isRetriedAt(core.TimeOf(run.RetryAt))
+	case run.Outcome == history.Lost:
+		return q.is(Lost, run.FailReason)
+	case run.Outcome == history.Cancelled && q.job.Approval && run.Trigger == string(outcome.TriggerManual):
+		return q.is(Skipped, run.FailReason)
+	}
+	return q.is(Failed, cmp.Or(run.Cause(), string(run.Outcome)))
+}
+
+func wasStoppedByJobBefore(q *inquiry) bool {
+	if q.result == core.Succeeded || q.result == core.Failed {
+		return false // It has run, whatever this node knows of the jobs before it.
+	}
+	recordedAsBlocked := slices.ContainsFunc(q.chain.recentSkips(q.job.Name), func(s outcome.Skip) bool {
+		return s.Blocked && s.Firing.Equal(q.at) && !s.Repeat.Before(q.Repeat)
+	})
+	switch before := q.obstacle; {
+	case before != nil && before.State != Skipped:
+		q.Presumed = q.result == 0 && !recordedAsBlocked
+		if q.Presumed && q.chain.Shared && before.mayHaveSucceeded() {
+			return q.is(NotKnown, LacksRecordsText)
+		}
+		return q.is(Blocked, before.job.Name+" did not succeed")
+	case recordedAsBlocked:
+		return q.is(Blocked, outcome.BlockedText)
+	case before != nil:
+		q.Presumed = before.Presumed
+		return q.is(Skipped, before.job.Name+" was skipped")
+	}
+	return false
+}
+
+// mayHaveSucceeded reports whether another node may have a better record of the job, or that of a later attempt.
+func (s *Step) mayHaveSucceeded() bool {
+	return s.Run != nil && (s.State == Lost || !s.Run.RetryAt.IsZero())
+}
+
+func hasResultInState(q *inquiry) bool {
+	switch q.result {
+	case core.Succeeded:
+		return q.is(Succeeded, "")
+	case core.Failed, core.Cancelled:
+		return q.is(Failed, "")
+	case core.Lost, core.Unknown:
+		return q.is(Lost, "")
+	case core.Blocked:
+		return q.is(Blocked, "")
+	case core.Missed:
+		return q.is(Missed, "")
+	default:
+		return false // The later rules find the reason for a skip.
+	}
+}
+
+func isSwitchedOff(q *inquiry) bool {
+	if q.job.SwitchedOff {
+		return q.is(Skipped, "the job was removed or disabled")
+	}
+	return false
+}
+
+// runMayBeDropped is for a round that is older than the recent runs of the job.
+func runMayBeDropped(q *inquiry) bool {
+	archiveConfirmsMiss := q.chain.Archived != nil && q.chain.wasMissed(q.job.Name, q.at)
+	hasNotRun := q.result != 0 || q.awaited != nil || archiveConfirmsMiss
+	if hasNotRun || q.chain.Records.RunsSince(q.job.Name).Before(q.at) {
+		return false
+	}
+	return q.is(NotKnown, recordsDroppedText)
+}
+
+func wasPaused(q *inquiry) bool {
+	inPause := !q.job.isStep() && core.Spans(q.chain.job(q.job.Name).Pauses).Has(core.TimeOf(q.at))
+	if inPause || q.chain.skipOfFirstJob(q.job, q.at).Code == outcome.CodePaused {
+		return q.is(Skipped, outcome.PausedText)
+	}
+	return false
+}
+
+func hasRecordWithoutRun(q *inquiry) bool {
+	if q.chain.wasMissed(q.job.Name, q.at) {
+		return q.is(Missed, "")
+	}
+	if reason := q.chain.skipOfFirstJob(q.job, q.at).Reason(); reason != "" {
+		return q.is(Skipped, reason)
+	}
+	return false
+}
+
+func isLeftToLegacyNodes(q *inquiry) bool {
+	if q.awaited == nil && core.Spans(q.chain.job(q.job.Name).LegacyRounds).Has(core.TimeOf(q.at)) {
+		return q.is(Waiting, LegacyText)
+	}
+	return false
+}
+
+// isAheadOfState is for a round that the history shows, and the copy of the state does not yet.
+func isAheadOfState(q *inquiry) bool {
+	stateMayLag := q.chain.Shared && q.isRecent(q.ready)
+	if q.isAbsentFromState() && (q.awaited != nil || stateMayLag) {
+		return q.is(Waiting, q.waitsFor())
+	}
+	return false
+}
+
+func isNotPartOfRound(q *inquiry) bool {
+	if q.job.isStep() || q.result == core.Skipped || q.chain.wentOnWithout(q.job.Name, q.at) {
+		q.Presumed = q.isAbsentFromState()
+		return q.is(Skipped, "it is not part of this round")
+	}
+	return false
+}
+
+func hasNoRecord(q *inquiry) bool {
+	skips := q.chain.Records.Notes(outcome.SkipKind, q.job.Name)
+	skipMayBeDropped := len(skips) >= history.NotesPerJob && !skips[0].At.Before(q.at)
+	if skipMayBeDropped {
+		return q.is(NotKnown, recordsDroppedText)
+	}
+	q.Presumed = !q.roundIsOpen
+	return q.is(Missed, "there is no record of a run")
+}

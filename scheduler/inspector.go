@@ -1,0 +1,161 @@
+package scheduler
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/display"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// inspector answers questions about jobs and rounds. It collects the values for package display, and changes nothing.
+type inspector struct {
+	*self
+	history *history.DB
+	loop    *core.Loop
+	plan    *planned
+	roles   *roles
+	upgrade *upgrade
+}
+
+// show returns what this node knows of a chain now.
+func (v *inspector) show(c *jobChain) *display.Chain { return v.showRounds(v.plan.openRounds(c)) }
+
+func (v *inspector) showRounds(open *openRounds) *display.Chain {
+	c := open.chain
+	shown := &display.Chain{
+		Node: v.describeNode(open), Kept: v.keptDefinitions(open), Records: v.history,
+		Timetable: c.table, State: open.State, Shared: c.lane == shared, InFallback: c.isAlone(),
+	}
+	for _, e := range c.members {
+		job := v.describeJob(e)
+		job.LegacyRounds = v.upgrade.heldRounds(open, e.name)
+		shown.Jobs = append(shown.Jobs, job)
+	}
+	return shown
+}
+
+func (v *inspector) describeNode(open *openRounds) display.Node {
+	node := display.Node{
+		Name: v.node(), Holder: v.me, Now: v.now(), RecordDelay: deliverAfter,
+		CutOff: v.plan.elect && !v.roles.reachable, Stalled: v.roles.store.stalled,
+		Tickets: v.loop.Tickets(), Peers: make(map[core.Holder]display.Peer),
+	}
+	addPeer := func(h core.Holder) {
+		if _, known := node.Peers[h]; !known {
+			node.Peers[h] = display.Peer{Name: v.roles.nodeOf(h), Heard: v.roles.heard[h] != "", Alive: v.roles.Presence(h) == core.Alive}
+		}
+	}
+	for _, round := range open.Rounds {
+		for _, w := range round.Work {
+			if w.Phase == core.Granted {
+				addPeer(w.Holder)
+			}
+		}
+	}
+	for _, t := range node.Tickets {
+		addPeer(t.Holder)
+	}
+	return node
+}
+
+func (v *inspector) describeJob(e *entry) *display.Job {
+	job := &display.Job{
+		Definition: e.job.placeInRound(), Replaces: e.job.ConcurrencyPolicy == Replace, Queues: e.job.queues(), Uses: e.job.Uses,
+		Owner: *e.owner, MayGrant: e.role == core.Owner, AwaitsHistory: e.held, Pause: v.roles.pauseText(e.name),
+	}
+	switch {
+	case e.job.step():
+	case e.chain.lane == shared: // Another node may have run it during a pause of only this one.
+		job.Pauses = spansOf(v.history.Pauses.Periods(e.name))
+	default:
+		job.Pauses = v.roles.Pauses(e.name)
+	}
+	for _, inst := range e.instances {
+		job.Starting = append(job.Starting, inst.record.Firing)
+	}
+	wanted := v.loop.Wants(e.chain.key())
+	if i := slices.IndexFunc(wanted, func(t core.Ticket) bool { return t.Job == e.name && !e.hasInstance(t.Run) }); i >= 0 {
+		job.WantsSlotFor = new(wanted[i].Run)
+	}
+	return job
+}
+
+func (j *Job) placeInRound() display.Definition {
+	return display.Definition{Name: j.Name, After: j.After, AllDone: j.TriggerRule == AllDone, Approval: j.Approval, SwitchedOff: j.switchedOff()}
+}
+
+// keptDefinitions returns display.Chain.Kept.
+func (v *inspector) keptDefinitions(open *openRounds) map[core.Mark]*display.Definition {
+	kept := make(map[core.Mark]*display.Definition)
+	for _, key := range open.chain.keys() {
+		for run, job := range v.plan.kept[key] {
+			if run == open.runOf(run.Job, run.Firing) {
+				kept[core.Mark{Job: run.Job, At: run.Firing}] = new(job.placeInRound())
+			}
+		}
+	}
+	return kept
+}
+
+// slotWait says for which slot a start of a job waits, on this node or another; "" if none does.
+func (v *inspector) slotWait(e *entry) string {
+	if e.chain == nil {
+		return ""
+	}
+	return v.show(e.chain).SlotWait(e.name)
+}
+
+// awaiting returns the rounds in which a job can be approved now, oldest first.
+func (v *inspector) awaiting(open *openRounds, e *entry) (list []Awaited) {
+	if !e.job.Approval {
+		return nil
+	}
+	for _, round := range open.Rounds {
+		w := round.Of(e.name)
+		if w == nil || w.Phase != core.Waiting {
+			continue
+		}
+		key := open.runOf(e.name, round.Firing).Chain
+		if job := v.loop.Reached(key, round.Firing, e.name); job != nil && job.Approval {
+			list = append(list, Awaited{At: timeOf(round.Firing), Asked: timeOf(w.Asked), Local: core.LaneOf(key) != shared})
+		}
+	}
+	return list
+}
+
+// manualStartWaits reports whether a manual start of a job for a firing waits here, or for a slot on a node that is heard.
+func (v *inspector) manualStartWaits(open *openRounds, e *entry, at time.Time) bool {
+	waitsHere := func(i *instance) bool { return i.request != nil && i.record.Firing.Equal(at) }
+	if slices.ContainsFunc(e.instances, waitsHere) {
+		return true
+	}
+	applied := open.runOf(e.name, millis(at)).Request
+	return slices.ContainsFunc(v.loop.Tickets(), func(t core.Ticket) bool {
+		sameFiring := t.Job == e.name && t.Firing == millis(at) && core.LaneOf(t.Chain) == shared
+		newRequest := t.Request != 0 && t.Request != applied
+		ofOtherNode := t.Holder != v.me && v.roles.heard[t.Holder] != ""
+		return sameFiring && newRequest && ofOtherNode && !t.Held
+	})
+}
+
+// stillRunning says where a job is running whose concurrency policy prevents a start.
+func (v *inspector) stillRunning(e *entry) election.Decision {
+	node := cmp.Or(v.roles.runsUnseenOn(e.name, shared), v.roles.runsUnseenOn(e.name, alone))
+	if e.chain != nil {
+		for _, r := range v.loop.State(e.chain.key()).Rounds {
+			if w := r.Of(e.name); w != nil && w.Phase == core.Granted && w.Holder != v.me {
+				node = cmp.Or(v.roles.nodeOf(w.Holder), "another node")
+			}
+		}
+	}
+	if node != "" {
+		return election.Decision{Code: CodeRunningElsewhere, Owner: node,
+			Reason: fmt.Sprintf("the job is still running on %s, and concurrencyPolicy is %s", node, e.lastJob.ConcurrencyPolicy)}
+	}
+	return election.Decision{Code: CodeRunning, Reason: RunningText}
+}

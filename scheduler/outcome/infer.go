@@ -1,0 +1,118 @@
+package outcome
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// CancelledText is the reason in the inferred record of a cancelled run.
+const CancelledText = "it was cancelled or replaced, and its node has not shared which"
+
+// inferRun records the end of a run in place of its node. A loss is also reported, because that node has not seen it.
+func inferRun(in *Input) Record {
+	if in.Firing == 0 {
+		return Record{} // Only the record of its start identifies it; see history.Replica.Lose.
+	}
+	cost := in.costOfLoss()
+	if known := in.Known.Attempt; known != nil && (known.Inferred || (in.ownNodeHasRecordedEnd() && cost == "")) {
+		return Record{}
+	}
+
+	run := in.inferredRun()
+	if cost != "" { // This is only for the report. The history keeps the better record that it has.
+		run.FailReason = "its result arrived after it counted as lost, so " + cost
+		run.ExitCode = nil
+		run.RetryAt = time.Time{}
+	}
+	if !in.Final {
+		run.RetryAt = in.Agent.Now.Add(in.Job.RetryDelay)
+	}
+
+	if !isLost(in) {
+		run.FinishedAt = cmp.Or(in.Ended.UTC(), in.earliestEnd(run))
+		return Record{Record: history.Record{Run: run}}
+	}
+	run.FinishedAt = in.Agent.Now
+	if in.lane() == core.Shared && !in.HolderIsLegacy {
+		run.Holder = cmp.Or(run.Holder, uint64(in.Holder)) // All nodes derive the ID of the report from this.
+	}
+	return Record{Record: history.Record{Run: run}, Report: true}
+}
+
+// ownNodeHasRecordedEnd reports whether the known record is final and was reported. Each node marks the runs of a lost
+// journal as lost by itself, and does not report them.
+func (in *Input) ownNodeHasRecordedEnd() bool {
+	if in.Known.Attempt.Outcome == history.Lost {
+		return in.wasHeldHere() && in.Result == core.Lost
+	}
+	return in.Known.Attempt.Outcome != ""
+}
+
+// inferredRun returns the result of the outcome, with the ID and the start of the run if those are known.
+func (in *Input) inferredRun() *history.Run {
+	run := in.newRun(DecisionOn(in.Run).Trigger)
+	run.Node = in.HolderNode
+	if in.Known.Attempt != nil {
+		*run = *in.Known.Attempt
+	}
+	run.Inferred = true
+	run.Uses = nil
+	run.Outcome, run.FailReason = in.inferredResult(run)
+	if in.Result == core.Skipped {
+		run.Trigger = string(TriggerManual)
+	}
+	return run
+}
+
+func (in *Input) inferredResult(run *history.Run) (_ history.Outcome, reason string) {
+	switch {
+	case in.Result == core.Succeeded:
+		return history.Success, ""
+	case in.Result == core.Failed:
+		return history.Failure, "it failed, and its node has not shared the reason"
+	case in.Result == core.Cancelled:
+		return history.Cancelled, CancelledText
+	case in.Result == core.Skipped: // an approval with "onReject: skip"
+		return history.Cancelled, "rejected"
+	case in.Result == core.Unknown:
+		return history.Lost, FencedText
+	case run.StartedAt.IsZero():
+		return history.Lost, "it was granted to node " + cmp.Or(run.Node, "unknown") + ", and there is no record of a start"
+	case run.Node != in.Agent.Node && !in.NodeAnswers:
+		return history.Lost, "its node does not answer, so the job may still be running there"
+	}
+	return history.Lost, "the agent ended while the job was running"
+}
+
+// costOfLoss names the work that was dropped because a run counted as lost before its record arrived; "": none. The
+// node of the run has not reported that.
+func (in *Input) costOfLoss() string {
+	known := in.Known.Attempt
+	lostForGood := in.Cause == core.NoTrace && in.Final && !in.WasRepeated
+	switch {
+	case known == nil, !lostForGood, !in.Job.isConfigured():
+		return ""
+	case known.Outcome == history.Failure && !known.RetryAt.IsZero():
+		return "it is not retried"
+	case known.Outcome == history.Success && in.BlockedStep != "":
+		return in.BlockedStep + " is blocked"
+	}
+	return ""
+}
+
+// earliestEnd dates a run whose end has no known time, after the scheduled runs before it. The present time could hide
+// a newer failure, or that the job is overdue.
+func (in *Input) earliestEnd(run *history.Run) time.Time {
+	end := timing.Later(run.Firing, timing.Later(run.Repeat, run.StartedAt))
+	for _, other := range in.Known.Recent {
+		isEarlier := !other.Firing.IsZero() && other.Firing.Before(run.Firing) && other.Repeat.Equal(run.Repeat)
+		if isEarlier && other.Outcome != history.Lost {
+			end = timing.Later(end, other.FinishedAt.Add(time.Millisecond))
+		}
+	}
+	return timing.Earlier(end, in.Agent.Now)
+}

@@ -1,0 +1,196 @@
+package outcome
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+)
+
+// This file puts the causes of package core into words.
+
+// The reasons that other packages show too.
+const (
+	RunningText    = "the job is still running and concurrencyPolicy is Forbid"
+	LastFailedText = "the newest run did not succeed, and onlyIfLastSucceeded is set: fix the cause and start the job manually"
+	FencedText     = "it was due before the cluster had a state for this job, or that was lost, so whether another node ran it is not known"
+	MovedText      = "it was pending when the job was moved to another chain, which may have run it"
+	PausedText     = "the job was paused when it was due"
+	BlockedText    = "a job before it did not succeed"
+	OutOfReachText = "; a node that is out of reach may have run it"
+)
+
+const jumpedText = "the clock was set forward over it"
+
+// OwedLimit is how many firings of a job wait at most. Older ones are recorded as missed.
+const OwedLimit = 1000
+
+func explained(code, reason string) election.Decision {
+	return election.Decision{Code: code, Reason: reason}
+}
+
+// TooLate explains a firing that has passed its starting deadline.
+func TooLate(by, deadline time.Duration) string {
+	return fmt.Sprintf("%s late, the starting deadline is %s", by.Round(time.Millisecond), deadline)
+}
+
+// ownCause returns why a job has missed firings by its own settings. The backlog of a chain gives all first jobs
+// the same cause.
+func (in *Input) ownCause() core.Cause {
+	cause := in.Cause
+	if cause == core.NoNode && len(in.Job.Nodes) == 0 {
+		cause = core.Late
+	}
+	expired := cause == core.Late || cause == core.Superseded
+	queuedItself := in.Job.Queues || in.Firing <= in.Job.QueuedUntil
+	switch {
+	case !expired, !in.Job.SharesBacklog, queuedItself:
+		return cause
+	case in.Firing <= core.TimeOf(in.Agent.Started):
+		return core.Down
+	case in.lane() == core.Shared:
+		return core.Late
+	}
+	return cause
+}
+
+// whyMissed explains an outcome that is Missed or Unknown.
+func (in *Input) whyMissed(cause core.Cause) election.Decision {
+	switch cause {
+	case core.Fenced:
+		return explained(CodeFenced, FencedText)
+	case core.Down:
+		if in.lane() == core.Shared { // Others may have been up, without a majority or the store.
+			return explained(CodeDown, "no agent that could start it was running when it was due")
+		}
+		return explained(CodeDown, "no agent was running when it was due")
+	case core.NoNode:
+		return in.Job.Nodes.Unavailable()
+	case core.JobMissing:
+		return explained(CodeRemoved, "the holder of the lease had other jobs, in which this one was missing, disabled or in another chain")
+	case core.Overflow:
+		return explained(CodeOwed, fmt.Sprintf("more than %d firings to catch up on: only the newest are run", OwedLimit))
+	case core.ClockJump:
+		if in.NewestFiring.After(in.Firing.UTC()) {
+			return explained(CodeSuperseded, jumpedText)
+		}
+		return explained(CodeLate, jumpedText)
+	case core.Changed:
+		return in.whyChanged()
+	default:
+		return in.whyLate(cause)
+	}
+}
+
+// whyChanged says which change has ended a firing.
+func (in *Input) whyChanged() election.Decision {
+	switch job := &in.Job; {
+	case job.Excluded && job.Enabled && in.lane() == core.Local:
+		return job.Nodes.Unavailable()
+	case in.Agent.Stopping:
+		return explained(election.CodeStopping, "the agent stopped while it was pending, and has no dataDir")
+	case job.isConfigured() && job.DisabledReason != "":
+		return explained(CodeDisabled, job.DisabledReason)
+	case in.jobHasMoved() && job.Enabled && !job.Retired:
+		return explained(CodeRemoved, MovedText)
+	case job.isConfigured() && job.Enabled && in.Count == 0:
+		return explained(CodeRemoved, "its schedule or its chain was changed before an agent could run it")
+	}
+	return explained(CodeRemoved, "it was pending when the job was changed, disabled or removed")
+}
+
+// whyLate explains a firing that has passed its deadline, or given way to a newer one.
+func (in *Input) whyLate(cause core.Cause) election.Decision {
+	job := &in.Job
+	late := in.Agent.Now.Sub(in.Firing.UTC())
+	superseded := cause == core.Superseded
+	queueWasRemoved := in.Firing <= job.QueuedUntil && !job.Queues
+	switch {
+	case queueWasRemoved && (superseded || cause == core.Late):
+		return explained(CodeRemoved, "it was waiting when a reload removed the job's uses or onMissed")
+	case superseded && job.RunsOnce:
+		return explained(CodeCovered, "the run of a newer firing replaces it (onMissed: run-once)")
+	case superseded:
+		return explained(CodeSuperseded, fmt.Sprintf("noticed %s late, when a newer firing was also due", late.Round(time.Millisecond)))
+	case job.Queues && job.MissedWithin > 0: // Otherwise its round began before a reload.
+		return explained(CodeLate, fmt.Sprintf("no agent could run it when it was due, and it is older than the %s of startingDeadlineSeconds", job.MissedWithin))
+	}
+	if why, known := job.obstacleWhenDue(in.Firing.UTC()); known {
+		return why
+	}
+	return explained(CodeLate, TooLate(late, job.StartingDeadline))
+}
+
+// obstacleWhenDue returns what kept this node from starting a firing, if it still remembers that.
+func (j *Job) obstacleWhenDue(at time.Time) (why election.Decision, known bool) {
+	for _, v := range slices.Backward(j.Decisions) {
+		// A write that is pending also holds up the firings after its own.
+		reachesIt := v.Outcome == DecidedPending || (v.Outcome == DecidedSkipped && !at.After(v.Firing))
+		if at.Before(v.First) || !reachesIt {
+			continue
+		}
+		switch v.Code {
+		case election.CodeNotLeader, election.CodeNotOwner, election.CodeTwin:
+			return explained(CodeUnclaimed, "no node started it; when it was due: "+v.Reason), true
+		default:
+			return explained(v.Code, v.Reason), true
+		}
+	}
+	return why, false
+}
+
+// whySkipped explains an outcome that is Skipped or Blocked.
+func (in *Input) whySkipped() election.Decision {
+	switch in.Cause {
+	case core.Paused:
+		return explained(CodePaused, cmp.Or(in.Pause, PausedText))
+	case core.Changed:
+		return explained(CodeRemoved, skipTexts[CodeRemoved])
+	case core.Running:
+		return in.StillRunning
+	case core.LastFailed:
+		return explained(CodeLastFailed, LastFailedText)
+	case core.Upstream:
+		return explained(CodeUpstream, in.whyUpstream())
+	default:
+		return explained(CodeReplaced, "replaced by a newer firing before it started")
+	}
+}
+
+// whyUpstream names the job before a step that has kept it from running.
+func (in *Input) whyUpstream() string {
+	switch before := in.Job.After; {
+	case len(before) != 1:
+		return cmp.Or(in.Obstacle, skipTexts[CodeUpstream])
+	case in.Result == core.Blocked:
+		return before[0] + " did not succeed"
+	default:
+		return before[0] + " was skipped"
+	}
+}
+
+// whyAbandoned explains why a retry or a step is not made.
+func (in *Input) whyAbandoned() string {
+	switch {
+	case in.Cause == core.LastFailed:
+		return "its newest run did not succeed, and onlyIfLastSucceeded is set"
+	case !in.isRetry():
+		return in.Job.DisabledReason
+	case in.Cause == core.Superseded:
+		return "retry abandoned: a newer firing of the job started"
+	case in.Cause == core.CancelledByUser:
+		return "retry abandoned: a user cancelled it"
+	case in.Agent.Stopping:
+		return "retry abandoned: the agent is stopping"
+	case !in.Job.isConfigured():
+		return "retry abandoned: the job was removed from the configuration"
+	case !in.Job.Enabled:
+		return "retry abandoned: the job was disabled"
+	case in.jobHasMoved():
+		return "retry abandoned: the job was moved to another chain"
+	}
+	return "retry abandoned: cluster ownership moved to another node"
+}

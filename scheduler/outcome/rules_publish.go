@@ -1,0 +1,125 @@
+package outcome
+
+import (
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// publishRules say what the owner records when an outcome is stored. The first one that applies decides.
+var publishRules = []struct {
+	name    string
+	applies func(*Input) bool
+	record  func(*Input) Record
+}{
+	{"publish-other-author", func(in *Input) bool { return HasOtherAuthor(in.Outcome) }, nothing},
+	{"publish-lost", isLost, inferRun},
+	{"publish-replaced", wasReplaced, noteReplaced},
+	{"publish-other-nodes", isForOtherNodes, nothing},
+	{"publish-skipped", wasSkipped, recordSkip},
+	{"publish-abandoned", wasAbandoned, recordAbandoned},
+	{"publish-missed", hasFiring, recordMiss},
+}
+
+// Publish applies the publishRules. The next owner may publish the same outcome again, and the two records then merge.
+func Publish(in *Input) Record {
+	for _, rule := range publishRules {
+		if rule.applies(in) {
+			return rule.record(in)
+		}
+	}
+	return Record{}
+}
+
+func nothing(*Input) Record { return Record{} }
+
+// HasOtherAuthor implements "the node of a run, or of a request, writes its record". That covers most outcomes, and a
+// caller need not collect an Input for them.
+func HasOtherAuthor(o core.Outcome) bool {
+	if o.Holder != 0 {
+		isReplaced := o.Result == core.Cancelled && o.Cause == core.Superseded
+		return o.Cause != core.NoTrace && !isReplaced
+	}
+	return o.Result == core.Succeeded || o.Cause == core.Rejected || o.Cause == core.Resolved
+}
+
+// isLost implements "a run whose end no node will report is lost". So is a retry that a lost state may have started.
+func isLost(in *Input) bool {
+	return in.Cause == core.NoTrace || (in.isRetry() && in.Result == core.Unknown)
+}
+
+// wasReplaced reports whether the state proves that a newer run has cancelled this one.
+func wasReplaced(in *Input) bool { return in.wasGranted() && in.Cause == core.Superseded }
+
+// noteReplaced repeats the note of the run's node, which may be lost. A person may have cancelled the run first.
+func noteReplaced(in *Input) Record {
+	if known := in.Known.Attempt; known != nil && known.Outcome != "" {
+		return Record{}
+	}
+	return Replaced(in.Job, in.Agent, in.Run, in.Asked)
+}
+
+// isForOtherNodes implements "each node that matches an EveryNode job records its own firings".
+func isForOtherNodes(in *Input) bool {
+	return in.Agent.InCluster && in.Job.Excluded && in.lane() == core.Local && !in.isRetry()
+}
+
+func wasSkipped(in *Input) bool { return in.Result == core.Skipped || in.Result == core.Blocked }
+
+// recordSkip implements "a skip is stored, so that an audit can tell it from a firing that has disappeared".
+func recordSkip(in *Input) Record {
+	v := in.decision().Because(DecidedSkipped, in.whySkipped())
+	record := skipRecord(in.Job, in.Agent, in.Outcome, v.Code)
+	record.Decision = &v
+	return record
+}
+
+// wasAbandoned reports whether a retry is not made, or a step that would have been next in its round.
+func wasAbandoned(in *Input) bool {
+	cannotRunHere := in.Cause == core.Changed && in.Job.DisabledReason != ""
+	return in.isRetry() || (in.Job.isStep() && (in.Cause == core.LastFailed || cannotRunHere))
+}
+
+// recordAbandoned implements "an attempt that is given up is recorded as cancelled, and is a permanent failure".
+func recordAbandoned(in *Input) Record {
+	v := in.decision()
+	run := in.newRun(v.Trigger)
+	if newest := in.Known.Newest; newest != nil && newest.Outcome == history.Cancelled {
+		if newest.Attempt == run.Attempt && newest.Repeat.Equal(run.Repeat) {
+			return Record{} // An earlier owner has recorded it.
+		}
+	}
+	run.Node = in.Agent.Node
+	run.Outcome = history.Cancelled
+	run.FailReason = in.whyAbandoned()
+	run.FinishedAt = in.Agent.Now
+
+	record := Record{Record: history.Record{Run: run}, Report: true}
+	if in.isRetry() {
+		record.Failed = in.Known.Newest
+		record.Decision = new(v.With(DecidedAbandoned, codeOfAbandonedRetry(in.Cause), run.FailReason))
+	}
+	return record
+}
+
+func codeOfAbandonedRetry(cause core.Cause) string {
+	switch cause {
+	case core.Superseded:
+		return CodeCovered
+	case core.CancelledByUser:
+		return CodeManual
+	default:
+		return CodeRemoved
+	}
+}
+
+func hasFiring(in *Input) bool { return in.Firing != 0 }
+
+// recordMiss implements "no firing disappears without a record".
+func recordMiss(in *Input) Record {
+	cause := in.ownCause()
+	why := in.whyMissed(cause)
+	if in.Job.MayRunUnseen && (cause == core.Down || cause == core.Late) {
+		why.Reason += OutOfReachText
+	}
+	return Miss(in.Job, in.Agent, in.decision().Because(DecidedMissed, why))
+}

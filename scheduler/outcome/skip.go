@@ -1,0 +1,83 @@
+package outcome
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// SkipKind is the history.Note.Kind of firings that were not to start. Such a note is at the newest of them.
+const SkipKind = "skip"
+
+// Skip is the data of such a note.
+type Skip struct {
+	First  time.Time `json:"first,omitzero"`  // the oldest firing, if there are several
+	Count  int64     `json:"count,omitzero"`  // how many they are then; 0: not known
+	Repeat time.Time `json:"repeat,omitzero"` // as in history.Run
+	Code   string    `json:"code"`
+	// Blocked: a job before it did not succeed. That job may be gone from the chain.
+	Blocked bool `json:"blocked,omitzero"`
+
+	// ReadSkips takes these from the note.
+	Firing time.Time `json:"-"`
+	Node   string    `json:"-"`
+}
+
+// Covers reports whether the skip is about a firing, perhaps among others.
+func (s Skip) Covers(firing time.Time) bool {
+	return !firing.Before(cmp.Or(s.First, s.Firing)) && !firing.After(s.Firing)
+}
+
+// Reason explains the skip.
+func (s Skip) Reason() string { return skipTexts[s.Code] }
+
+var skipTexts = map[string]string{
+	CodePaused:           PausedText,
+	CodeRunning:          RunningText,
+	CodeLastFailed:       LastFailedText,
+	CodeRunningElsewhere: "the job was still running on another node",
+	CodeUpstream:         "a job before it did not succeed, or was skipped",
+	CodeReplaced:         "a newer firing replaced it",
+	CodeRemoved:          "when it was due, it or a job before it was removed, disabled or in another chain",
+}
+
+// ReadSkips decodes the notes of SkipKind in a scope; see history.InScope.
+func ReadSkips(scope string, notes []history.Note) (skips []Skip) {
+	for _, n := range notes {
+		skip := Skip{Firing: n.At, Node: n.Node}
+		if history.InScope(scope, n.Node, n.HostJob) && json.Unmarshal(n.Data, &skip) == nil {
+			skips = append(skips, skip)
+		}
+	}
+	return skips
+}
+
+// Replaced returns the note that takes the place of the record of a replaced run. asked is as in core.Work.
+func Replaced(job Job, by Agent, run core.Run, asked core.Time) Record {
+	return skipRecord(job, by, core.Outcome{Run: run, First: run.Firing, Asked: asked}, CodeReplaced)
+}
+
+// skipRecord returns the note of a skip. Only firings get one, and the firing of a retry has its record already.
+func skipRecord(job Job, by Agent, o core.Outcome, code string) Record {
+	if o.Firing == 0 || o.Attempt != 1 {
+		return Record{}
+	}
+	skip := Skip{Code: code, Repeat: o.Asked.UTC(), Blocked: o.Result == core.Blocked}
+	if o.First != o.Firing {
+		skip.First = o.First.UTC()
+		skip.Count = o.Count
+	}
+	data, _ := json.Marshal(skip) // it has only times, a number and text
+
+	// All nodes that write this note give it the same ID.
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s%q%q", data, job.Name, job.Scope))
+	return Record{Record: history.Record{Note: &history.Note{
+		ID: fmt.Sprintf("%012x%x", o.Firing, sum[:8]), Kind: SkipKind, At: o.Firing.UTC(), Data: data,
+		Job: job.Name, Node: by.Node, HostJob: job.HostJob,
+	}}}
+}

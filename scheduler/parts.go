@@ -1,0 +1,89 @@
+package scheduler
+
+import (
+	"container/list"
+	"runtime"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/store"
+)
+
+// buildParts gives each part what it needs. A part gets only those that were built before it, so none can call back.
+// There are two exceptions: the loop asks the roles, and the stores have the effects of a write carried out at once.
+func (d *Dispatcher) buildParts() {
+	logs := &finishedLogs{limit: logBytes, of: make(map[*entry]*list.Element)}
+	d.buildKnowledge(logs)
+	d.buildRecording()
+	d.buildStarting(logs)
+	d.stores = &stores{
+		self: d.self, tasks: d.tasks, events: d.events, loop: d.loop, clock: d.clock,
+		plan: d.plan, roles: d.roles, upgrade: d.upgrade, outcomes: d.outcomes, written: func() { d.carryOut() },
+		storeStatus: &d.roles.store, memory: store.NewLocal(nil, nil), stateErrors: make(map[string]error),
+	}
+}
+
+// buildKnowledge builds the loop, and the parts that know the jobs and the cluster.
+func (d *Dispatcher) buildKnowledge(logs *finishedLogs) {
+	d.roles = new(roles)
+	d.loop = core.NewLoop(d.me, d.roles, nil, d.clock.reading())
+	cluster := newClusterView(d.self, d.history, d.loop)
+	d.plan = &planned{
+		self: d.self, history: d.history, loop: d.loop, clock: d.clock, cluster: cluster, logs: logs,
+		entries: make(map[string]*entry),
+	}
+	*d.roles = roles{clusterView: cluster, plan: d.plan}
+	d.upgrade = &upgrade{
+		self: d.self, history: d.history, loop: d.loop, plan: d.plan, roles: d.roles,
+		clusterProgress: d.cfg.Legacy, synced: d.cfg.Synced,
+	}
+	d.inspector = &inspector{self: d.self, history: d.history, loop: d.loop, plan: d.plan, roles: d.roles, upgrade: d.upgrade}
+}
+
+// buildRecording builds the parts that write what has not run.
+func (d *Dispatcher) buildRecording() {
+	d.outcomes = &recorder{
+		self: d.self, history: d.history, events: d.events, loop: d.loop,
+		plan: d.plan, roles: d.roles, inspector: d.inspector, sharedUpTo: d.cfg.Shared,
+	}
+	d.ticker = &ticker{self: d.self, loop: d.loop, clock: d.clock, plan: d.plan, roles: d.roles, outcomes: d.outcomes}
+}
+
+// buildStarting builds the parts that ask for runs, and the one that starts them.
+func (d *Dispatcher) buildStarting(logs *finishedLogs) {
+	d.requests = &requests{
+		self: d.self, mu: &d.mu, history: d.history, loop: d.loop, outcomes: d.outcomes,
+		decisions: make(map[uint64]*decision),
+	}
+	d.runs = &supervisor{
+		self: d.self, tasks: d.tasks, cfg: &d.cfg, history: d.history, events: d.events, loop: d.loop,
+		plan: d.plan, outcomes: d.outcomes, logs: logs,
+		byRun: make(map[core.Run]*instance), asked: make(map[uint64]*instance),
+		unwanted: make(map[string]cancellation), left: make(map[string]journaled),
+		width: max(4, runtime.GOMAXPROCS(0)), patience: slowStart, detach: make(chan struct{}),
+	}
+	d.manual = &manualStarts{
+		self: d.self, mu: &d.mu, history: d.history, loop: d.loop,
+		plan: d.plan, roles: d.roles, inspector: d.inspector, requests: d.requests, runs: d.runs, synced: d.cfg.Synced,
+	}
+	d.reboots = &reboots{
+		self: d.self, tasks: d.tasks, events: d.events,
+		plan: d.plan, roles: d.roles, outcomes: d.outcomes, requests: d.requests, runs: d.runs,
+		pending: make(map[string]*pendingReboot), fired: make(map[uint64]string),
+	}
+	d.Chains = Chains{
+		self: d.self, mu: &d.mu,
+		plan: d.plan, inspector: d.inspector, requests: d.requests, manual: d.manual, upgrade: d.upgrade,
+	}
+}
+
+// restore gives the loop what the previous agent has left.
+func (d *Dispatcher) restore() {
+	states, journal := d.runs.load()
+	for _, granted := range journal {
+		d.loop.Adopt(granted)
+	}
+	d.stores.disk = store.NewLocal(states, d.history.Values.Set)
+	for key, value := range states {
+		d.loop.Observe(key, value)
+	}
+}

@@ -1,0 +1,168 @@
+package scheduler
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// This file keeps the definitions with which open rounds have begun, across reloads.
+
+// openWork returns the present definitions of a state's runs in progress, and of the work that is left in its
+// rounds with several jobs.
+func (p *planned) openWork(key string) (open map[core.Run]*Job) {
+	for _, r := range p.loop.State(key).Rounds {
+		for _, w := range r.Work {
+			run := core.Run{Chain: key, Job: w.Job, Firing: r.Firing, Request: w.Request, Attempt: w.Attempt}
+			// The definition of a job that can't run on this node is incomplete: it lacks RunAs.
+			job := p.jobFor(run)
+			if job == nil || !job.Enabled {
+				continue
+			}
+			inProgress := w.Phase == core.Granted || w.Phase != core.Settled && len(r.Work) > 1
+			if r.Firing == 0 || !inProgress {
+				continue
+			}
+			if w.Origin == core.CatchUp && w.IsWaitingFirstAttempt() { // like the backlog, it follows a reload
+				continue
+			}
+			if c := p.entries[w.Job].chain; c == nil || c.name != core.Name(key) { // the job has left this chain
+				continue
+			}
+			if w.AfterSum != 0 && w.AfterSum != core.AfterSum(job.After) { // the round began with another definition
+				continue
+			}
+			if len(r.Work) > 1 {
+				run.Attempt = 0
+			}
+			if open == nil {
+				open = make(map[core.Run]*Job)
+			}
+			open[run] = job
+		}
+	}
+	return open
+}
+
+// updated returns the definition for the rest of an open round after a reload: it has the new limits, and follows
+// a change between approval and command. Its place in the round stays, or it could overtake an approval.
+func (j *Job) updated(to *Job) *Job {
+	next := *j
+	if to.Approval != j.Approval {
+		next = *to
+		next.After, next.TriggerRule = j.After, j.TriggerRule
+	} else if slices.Equal(to.Uses, j.Uses) {
+		return j
+	}
+	next.Uses = to.Uses
+	return &next
+}
+
+// releaseMovedJobs drops the kept definitions of the jobs that are now in another chain. The core then records their
+// waiting work in the old state as removed.
+func (p *planned) releaseMovedJobs(previous map[string]*jobChain, now time.Time) {
+	movedFrom := func(chain string, e *entry) bool { return e.chain != nil && e.chain.name != chain }
+	for _, old := range previous {
+		for _, e := range old.members {
+			if movedFrom(old.name, e) {
+				e.moved = now
+			}
+		}
+	}
+	for key, kept := range p.kept {
+		maps.DeleteFunc(kept, func(run core.Run, _ *Job) bool { return movedFrom(core.Name(key), p.entries[run.Job]) })
+	}
+}
+
+// retire lists the removed steps that open rounds still need with the chain that has these rounds, and forgets
+// the other removed jobs.
+func (p *planned) retire() {
+	needed := make(map[string]bool)
+	for _, c := range p.chains {
+		for _, key := range c.keys() {
+			if p.kept[key] == nil {
+				continue
+			}
+			needed[key] = true
+			for _, run := range slices.SortedFunc(maps.Keys(p.kept[key]), func(a, b core.Run) int { return strings.Compare(a.Job, b.Job) }) {
+				if e := p.entries[run.Job]; e.job == nil {
+					e.job, e.chain, e.retired = p.kept[key][run], c, true
+					p.jobs, c.members = append(p.jobs, e), append(c.members, e)
+				}
+			}
+		}
+	}
+	maps.DeleteFunc(p.kept, func(key string, _ map[core.Run]*Job) bool { return !needed[key] })
+	for _, e := range p.entries {
+		if e.job == nil {
+			p.remove(e)
+		}
+	}
+}
+
+// jobFor returns the definition that applies to a run, nil if its job is not known.
+func (p *planned) jobFor(run core.Run) *Job {
+	e, kept := p.entries[run.Job], p.kept[run.Chain]
+	if e == nil {
+		return nil
+	}
+	exact := kept[run]
+	run.Attempt = 0
+	return cmp.Or(exact, kept[run], e.lastJob)
+}
+
+// keepsDefinitionOf reports whether a round in any lane still uses a former definition of a job.
+func (p *planned) keepsDefinitionOf(e *entry) bool {
+	for _, key := range e.chain.keys() {
+		for run := range p.kept[key] {
+			if run.Job == e.name {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// sweep drops the definitions of a state's rounds that have ended, and the retired steps that no round needs.
+func (p *planned) sweep(key string) {
+	kept := p.kept[key]
+	if len(kept) == 0 {
+		return
+	}
+	open, ended := p.openWork(key), make(map[string]bool)
+	maps.DeleteFunc(kept, func(run core.Run, _ *Job) bool {
+		ended[run.Job] = ended[run.Job] || open[run] == nil
+		return open[run] == nil
+	})
+	if len(kept) == 0 {
+		delete(p.kept, key)
+	}
+	for name, over := range ended {
+		e := p.entries[name]
+		if e != nil {
+			p.touch(e.chain)
+		}
+		retired := e != nil && e.retired
+		if !over || !retired || p.keepsDefinitionOf(e) {
+			continue
+		}
+		e.chain.members = slices.DeleteFunc(slices.Clone(e.chain.members), func(m *entry) bool { return m == e })
+		p.jobs = slices.DeleteFunc(slices.Clone(p.jobs), func(m *entry) bool { return m == e })
+		p.remove(e)
+	}
+}
+
+// keptRules returns core.Chain.Kept for a key.
+func (p *planned) keptRules(key string) (rules map[core.Run]*core.Job) {
+	for run, job := range p.kept[key] {
+		if rules == nil {
+			rules = make(map[core.Run]*core.Job, len(p.kept[key]))
+		}
+		rules[run] = job.rules(core.LaneOf(key))
+	}
+	return rules
+}

@@ -1,0 +1,66 @@
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// requests passes what people ask for to the loop, and waits for the answers to those that start no process.
+type requests struct {
+	*self
+	mu       *monitor
+	history  *history.DB
+	loop     *core.Loop
+	outcomes *recorder
+
+	decisions map[uint64]*decision // by request
+}
+
+// decision is a request that starts no process, and waits for its answer.
+type decision struct {
+	entry  *entry      // nil: it leaves no record
+	record history.Run // that it leaves if it wins
+	reply  core.Reply  // 0 until it is answered
+}
+
+// submit completes a request and passes it to the loop.
+func (r *requests) submit(q core.Request) core.Request {
+	q.ID = rand.Uint64() | 1 //nolint:gosec // it only has to be unique
+	q.At = cmp.Or(q.At, millis(r.now()))
+	r.loop.Submit(q)
+	r.wakeLoop()
+	return q
+}
+
+// await submits the request of a decision, and returns its reply. It unlocks mu meanwhile.
+func (r *requests) await(ctx context.Context, q core.Request, v *decision) core.Reply {
+	q = r.submit(q)
+	r.decisions[q.ID] = v
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(core.RequestLimit)*time.Millisecond)
+	defer cancel()
+	_ = r.mu.await(ctx, func() bool { return v.reply != 0 })
+	if v.reply == core.Accepted && core.LaneOf(q.Chain) == local {
+		r.mu.unlocked(func() { _ = r.history.AddStarting(ctx, nil, true) }) // syncs the state; the history logs a failure
+	}
+	return cmp.Or(v.reply, core.Unconfirmed)
+}
+
+// answer records a decision if it has won.
+func (r *requests) answer(a core.Answer) {
+	v := r.decisions[a.ID]
+	if v == nil {
+		return
+	}
+	delete(r.decisions, a.ID)
+	v.reply = a.Reply
+	v.record.Repeat = timeOf(a.Asked)
+	if a.Reply == core.Accepted && v.entry != nil {
+		r.outcomes.endWithoutProcess(v.entry, &v.record)
+	}
+	r.mu.announce()
+}

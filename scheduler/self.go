@@ -1,0 +1,40 @@
+package scheduler
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/notify"
+)
+
+// self is what all parts of a Dispatcher know about their agent.
+type self struct {
+	me       core.Holder
+	name     atomic.Pointer[string] // of this node
+	log      hclog.Logger
+	wallTime func() time.Time // DispatcherConfig.Now
+	wake     chan struct{}    // wakes the loop
+
+	started      time.Time // what was due before is downtime
+	phase        phase
+	durable      bool // the history outlives this process
+	hasSuccessor bool // it hands over to another agent
+}
+
+func newSelf(cfg DispatcherConfig) *self {
+	origin, _ := cfg.History.Origin()
+	s := &self{me: HolderOf(origin), log: cfg.Logger.Named("dispatcher"), wallTime: cfg.Now, wake: make(chan struct{}, 1), durable: cfg.Durable}
+	s.name.Store(&cfg.Node)
+	return s
+}
+
+// node returns this node's name.
+func (s *self) node() string { return *s.name.Load() }
+
+// now reads the wall clock, without the monotonic reading.
+func (s *self) now() time.Time { return wallClock(s.wallTime()) }
+
+func (s *self) wakeLoop() { notify.Send(s.wake) }

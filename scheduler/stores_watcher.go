@@ -1,0 +1,75 @@
+package scheduler
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+)
+
+// watcher is the store.Watcher of the shared store. Its methods lock mu.
+type watcher struct {
+	*stores
+	runs *supervisor
+	of   Coordinator
+}
+
+// tell calls the loop, unless the store was replaced or the key is not one of its own.
+func (w watcher) tell(key string, call func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.of == w.coordinator && w.plan.elect && core.LaneOf(key) == shared {
+		call()
+		w.wakeLoop()
+	}
+}
+
+// Observe implements store.Watcher.
+func (w watcher) Observe(key string, value []byte) {
+	w.tell(key, func() {
+		w.loop.Observe(key, value)
+		if key == core.SlotsKey {
+			return
+		}
+		state, err := w.loop.Decode(key, value)
+		w.noteStateError(key, err)
+		w.leaseToken = max(w.leaseToken, state.Token)
+		w.observed(key, &state)
+	})
+}
+
+// Rewrite implements store.Watcher.
+func (w watcher) Rewrite(key string) { w.tell(key, func() { w.loop.Rewrite(key) }) }
+
+// Owns implements store.Watcher.
+func (w watcher) Owns(key string) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.roles.Role(key, core.Name(key)) != core.Bystander
+}
+
+// Busy implements store.Watcher.
+func (w watcher) Busy() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.ContainsFunc(w.loop.Tickets(), func(t core.Ticket) bool { return t.Holder == w.me }) ||
+		slices.ContainsFunc(slices.Collect(maps.Keys(w.runs.byRun)), func(run core.Run) bool { return core.LaneOf(run.Chain) == shared })
+}
+
+// observed is called when another node has written a state.
+func (w watcher) observed(key string, s *core.State) {
+	delete(w.plan.lacking, key)
+	// The reload that gave its jobs another lane may have been before this agent started.
+	if c := w.plan.named(key); c != nil && c.lane != shared && len(s.Rounds) > 0 && !w.roles.abandons(shared) {
+		w.loop.Set(w.plan.chainIn(c, shared))
+	}
+	w.plan.sweep(key)
+	if s.Fence.Lifted != 0 {
+		w.upgrade.watch(key, s)
+	}
+	// The role in a PreferLeader job depends on its state while this node does not speak for the cluster.
+	if e := w.plan.configured(key); e != nil && e.owner.Action == election.Run && e.role != core.Owner {
+		w.roles.stale = true
+	}
+}

@@ -1,0 +1,63 @@
+package scheduler
+
+import (
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+)
+
+// entry is the state of one job name. It remains after the job is removed while instances run.
+type entry struct {
+	name    string
+	job     *Job      // nil while no such job is configured
+	lastJob *Job      // the last known definition; never nil
+	chain   *jobChain // nil if job is nil
+	index   int       // in the configuration
+	moved   time.Time // when a reload last moved the job to another chain
+	retired bool      // a removed step that open rounds still need
+
+	owner  *election.Decision // by the newest view, and shared with other entries; never nil
+	role   core.Role          // in the shared lane
+	held   bool               // it waits for the pauses of the other nodes
+	next   time.Time          // its coming firing; zero: none
+	passed core.Time          // the newest firing that was due while this node did not own it
+	queued core.Time          // until when an earlier definition let its firings wait for a slot, or to catch up; 0: none did
+
+	awaitsRecord bool // a decision has depended on a run that only the history shows
+
+	instances []*instance
+	decided   decisionRing
+}
+
+var undecided = new(election.Decision)
+
+// chained reports whether a job has rounds.
+func (e *entry) chained() bool {
+	return e.chain != nil && (len(e.chain.members) > 1 || e.job.DAG != "")
+}
+
+// hasInstance reports whether a run of the job is in the journal of this agent.
+func (e *entry) hasInstance(run core.Run) bool {
+	return slices.ContainsFunc(e.instances, func(inst *instance) bool { return inst.run == run })
+}
+
+// processIDs returns JobStatus.PIDs.
+func (e *entry) processIDs() (pids []int) {
+	for _, inst := range e.instances {
+		if inst.process == nil {
+			continue
+		}
+		if pid := inst.process.PID(); pid != 0 {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
+}
+
+func (e *entry) logOverlap(log hclog.Logger) {
+	log.Warn("job is still running", "job", e.name, "instances", len(e.instances), "concurrencyPolicy", e.lastJob.ConcurrencyPolicy)
+}
