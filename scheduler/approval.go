@@ -71,7 +71,7 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 	if err := cs.plan.startable(a.Job); err != nil {
 		return at, err
 	}
-	e := cs.plan.entries[a.Job]
+	e := cs.plan.byName[a.Job]
 	if !e.job.Approval {
 		return at, ErrNoApproval
 	}
@@ -86,7 +86,7 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 	if a.At.IsZero() || (step.State != StepWaiting && !q.Again) { // The core would refuse it too.
 		return a.At, notWaiting(step.Run)
 	}
-	switch cs.requests.await(ctx, q, &decision{entry: e, record: record}) {
+	switch cs.requests.await(ctx, q, &decision{tracked: e, record: record}) {
 	case core.Accepted:
 		return a.At, nil
 	case core.Unconfirmed:
@@ -97,7 +97,7 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 }
 
 // oldestToDecide returns the oldest round that has reached an approval, or else the oldest that has it; zero: none.
-func (cs Chains) oldestToDecide(open *openRounds, e *entry) time.Time {
+func (cs Chains) oldestToDecide(open *openRounds, e *trackedJob) time.Time {
 	if reached := cs.inspector.awaiting(open, e); len(reached) > 0 {
 		return reached[0].At
 	}
@@ -144,7 +144,7 @@ func (a *Approval) record(onReject OnReject, now time.Time) history.Run {
 }
 
 // explainRefusal waits for the record of the decision that has won, which is on its way. It unlocks mu meanwhile.
-func (cs Chains) explainRefusal(ctx context.Context, e *entry, at time.Time) error {
+func (cs Chains) explainRefusal(ctx context.Context, e *trackedJob, at time.Time) error {
 	winner := func() *history.Run { return cs.inspector.show(e.chain).Step(e.name, at).Run }
 	cs.awaitCopies(ctx, func() bool { return e.chain != nil && winner() == nil })
 	if e.chain == nil {

@@ -15,13 +15,13 @@ const backendChangeLimit core.Time = 24 * 3_600_000
 
 // continueOnNewBackend fences the firings that were due while the cluster used another backend, or changed to this one.
 // A new state continues after the newest record, so that they get one too. It reports whether s has changed.
-func (p *planned) continueOnNewBackend(c *jobChain, role core.Role, s *core.State, fence *core.Time) (changed bool) {
+func (p *jobTable) continueOnNewBackend(c *jobChain, role core.Role, s *core.State, fence *core.Time) (changed bool) {
 	since := millis(p.backend.Since)
-	if c.lane != shared || since == 0 {
+	if c.lane != sharedLane || since == 0 {
 		return false
 	}
 	if s.Progress.IsNew() && c.loaded <= since+backendChangeLimit && role != core.Bystander {
-		last := millis(p.newestFiring(p.entries[c.name].job, c.loaded))
+		last := millis(p.newestFiring(p.byName[c.name].job, c.loaded))
 		if last != 0 && c.table.Prev(c.loaded) > last {
 			s.Progress = core.Progress{Timetable: c.table.Sum, Since: last, Decided: last, Next: c.table.Next(last)}
 			since = max(since, c.loaded)
@@ -35,7 +35,7 @@ func (p *planned) continueOnNewBackend(c *jobChain, role core.Role, s *core.Stat
 }
 
 // knownRuns returns the known runs of a job that count for this node: the ended ones, oldest first, and then the others.
-func (p *planned) knownRuns(job *Job) []history.Run {
+func (p *jobTable) knownRuns(job *Job) []history.Run {
 	h, node := p.history, p.scope(job)
 	if node == "" {
 		return append(h.ClusterRuns(job.Name, history.DefaultLimits().RunsPerJob), h.Running(job.Name)...)
@@ -44,7 +44,7 @@ func (p *planned) knownRuns(job *Job) []history.Run {
 }
 
 // newestFiring returns the newest firing of a job up to an instant that has a record.
-func (p *planned) newestFiring(job *Job, upTo core.Time) (at time.Time) {
+func (p *jobTable) newestFiring(job *Job, upTo core.Time) (at time.Time) {
 	for _, r := range p.knownRuns(job) {
 		if job.firesAt(r.Firing) && millis(r.Firing) <= upTo {
 			at = timing.Later(at, r.Firing)
@@ -63,7 +63,7 @@ const leftText = "it was pending when this node left the cluster's backend, so w
 // leave records the firings of a chain that are pending when a reload leaves its store, unless another owner is
 // known to have them.
 func (s *recorder) leave(c *jobChain) {
-	if c.lane != shared || c.isAlone() {
+	if c.lane != sharedLane || c.inFallback() {
 		return
 	}
 	state := s.loop.State(c.key())

@@ -14,10 +14,10 @@ import (
 
 // jobChain is a set of jobs that are connected by After, the tasks of a DAG, or else one job.
 type jobChain struct {
-	name    string   // the lowest among its first jobs
-	members []*entry // the first jobs, and then each step after the jobs that it follows
-	firsts  []*entry
-	lane    core.Lane // in which it gets new firings, unless it is alone
+	name    string        // the lowest among its first jobs
+	members []*trackedJob // the first jobs, and then each step after the jobs that it follows
+	firsts  []*trackedJob
+	lane    core.Lane // in which it gets new firings, except during a fallback
 
 	table, previous             core.Timetable // see core.Chain
 	loaded, loadedBeforeRestart core.Time
@@ -29,7 +29,7 @@ func (c *jobChain) key() string { return c.lane.Key(c.name) }
 // keys returns the keys of all states that may have rounds of the chain, its own first.
 func (c *jobChain) keys() []string {
 	keys := []string{c.key()}
-	for _, l := range []core.Lane{shared, local, alone} {
+	for _, l := range []core.Lane{sharedLane, localLane, fallbackLane} {
 		if l != c.lane {
 			keys = append(keys, l.Key(c.name))
 		}
@@ -37,14 +37,16 @@ func (c *jobChain) keys() []string {
 	return keys
 }
 
-// isAlone reports whether the chain gets its firings in the alone lane.
-func (c *jobChain) isAlone() bool { return c.fallback.Active() }
+// inFallback reports whether the chain gets its firings in the fallback lane.
+func (c *jobChain) inFallback() bool { return c.fallback.Active() }
 
 // link divides the jobs into chains.
-func (p *planned) link() {
-	neighbours := make(map[*entry][]*entry)
-	connect := func(a, b *entry) { neighbours[a], neighbours[b] = append(neighbours[a], b), append(neighbours[b], a) }
-	dags := make(map[string]*entry)
+func (p *jobTable) link() {
+	neighbours := make(map[*trackedJob][]*trackedJob)
+	connect := func(a, b *trackedJob) {
+		neighbours[a], neighbours[b] = append(neighbours[a], b), append(neighbours[b], a)
+	}
+	dags := make(map[string]*trackedJob)
 	for _, e := range p.jobs {
 		e.chain = nil
 		for _, name := range e.job.After {
@@ -57,8 +59,8 @@ func (p *planned) link() {
 			connect(e, dags[dag])
 		}
 	}
-	var join func(*entry, *jobChain)
-	join = func(e *entry, c *jobChain) {
+	var join func(*trackedJob, *jobChain)
+	join = func(e *trackedJob, c *jobChain) {
 		if e.chain == nil {
 			e.chain = c
 			for _, other := range neighbours[e] {
@@ -79,9 +81,9 @@ func (p *planned) link() {
 		c.name, c.firsts = min(c.name, e.name), append(c.firsts, e)
 		c.members = slices.Clip(c.firsts)
 	}
-	listed := make(map[*entry]bool)
-	var list func(*entry)
-	list = func(e *entry) {
+	listed := make(map[*trackedJob]bool)
+	var list func(*trackedJob)
+	list = func(e *trackedJob) {
 		if e != nil && e.job.step() && e.chain != nil && !listed[e] {
 			listed[e] = true
 			for _, name := range e.job.After {
@@ -97,7 +99,7 @@ func (p *planned) link() {
 
 // timetable returns the firings of a chain.
 func (c *jobChain) timetable() core.Timetable {
-	i := slices.IndexFunc(c.firsts, func(e *entry) bool { return !e.job.switchedOff() && !(e.job.Excluded && c.lane == local) })
+	i := slices.IndexFunc(c.firsts, func(e *trackedJob) bool { return !e.job.switchedOff() && !(e.job.Excluded && c.lane == localLane) })
 	if i < 0 || !c.firsts[i].job.Schedule.Timed() {
 		return core.Never
 	}
@@ -172,7 +174,7 @@ func (f firings) Count(after, upTo core.Time) int64 {
 func (j *Job) rules(l core.Lane) *core.Job {
 	ms := func(d time.Duration) core.Time { return core.Time((d + time.Millisecond - 1).Milliseconds()) }
 	out := &core.Job{
-		Name: j.Name, Disabled: j.switchedOff() || l == local && j.Excluded && !j.step(), Unable: !j.Enabled || j.Excluded && !j.Approval,
+		Name: j.Name, Disabled: j.switchedOff() || l == localLane && j.Excluded && !j.step(), Unable: !j.Enabled || j.Excluded && !j.Approval,
 		After: j.After, AllDone: j.TriggerRule == AllDone, Approval: j.Approval, SkipOnReject: j.OnReject == RejectSkip,
 		Deadline: ms(j.deadline()), MissedWithin: ms(j.MissedWithin), OnlyIfLastSucceeded: j.OnlyIfLastSucceeded,
 		CatchUpDelay: ms(time.Duration(float64(j.CatchupJitter) * float64(crc32.ChecksumIEEE([]byte(j.Name))) / (1 << 32))),

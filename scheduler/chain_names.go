@@ -52,10 +52,10 @@ func (c *jobChain) delayOn(node string) time.Duration {
 
 // chainsOf divides jobs into chains as a dispatcher would.
 func chainsOf(jobs []*Job) []*jobChain {
-	p := &planned{entries: make(map[string]*entry, len(jobs))}
+	p := &jobTable{byName: make(map[string]*trackedJob, len(jobs))}
 	for _, job := range jobs {
-		e := &entry{name: job.Name, job: job}
-		p.entries[job.Name] = e
+		e := &trackedJob{name: job.Name, job: job}
+		p.byName[job.Name] = e
 		p.jobs = append(p.jobs, e)
 	}
 	p.link()

@@ -30,7 +30,7 @@ type Chain struct {
 type Chains struct {
 	*self
 	mu        *monitor
-	plan      *planned
+	plan      *jobTable
 	inspector *inspector
 	requests  *requests
 	manual    *manualStarts

@@ -615,8 +615,8 @@ func TestReloadDuringAGrant(t *testing.T) {
 				if starts, missed := h.firings("check"), h.history.missedOf("check"); len(starts)+len(missed) != 1 {
 					t.Errorf("starts %v, missed %v", starts, missed)
 				}
-				if len(h.Jobs()) != len(jobs) || len(h.plan.entries) != len(jobs) || len(h.plan.kept) > 0 {
-					t.Errorf("%d jobs are listed, of the entries %v; kept: %v", len(h.Jobs()), h.plan.entries, h.plan.kept)
+				if len(h.Jobs()) != len(jobs) || len(h.plan.byName) != len(jobs) || len(h.plan.kept) > 0 {
+					t.Errorf("%d jobs are listed, of the entries %v; kept: %v", len(h.Jobs()), h.plan.byName, h.plan.kept)
 				}
 			})
 		})
@@ -935,7 +935,7 @@ func TestStateOfAJobThatWasRemovedInARunExpires(t *testing.T) {
 		h.boot(0, s, testJob(t, "j", "1 0 * * *", leader))
 		h.Apply(Plan{Elect: true})
 		wait(8 * oneDay)
-		s.locked(func() { equal(t, "state", s.values[shared.Key("j")], nil) })
+		s.locked(func() { equal(t, "state", s.values[sharedLane.Key("j")], nil) })
 	})
 }
 

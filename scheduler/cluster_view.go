@@ -145,7 +145,7 @@ func (r *clusterView) Holders(before core.Time) (holders []core.Holder) {
 
 // mayRunUnseen reports whether a node whose records do not arrive may run a chain, which may be nil, alone.
 func (r *clusterView) mayRunUnseen(c *jobChain) bool {
-	if c == nil || c.lane != shared || !c.mayBeAlone() {
+	if c == nil || c.lane != sharedLane || !c.needsNoMajority() {
 		return false
 	}
 	peersAreUnknown := r.view == nil || r.view.Lease() != nil
@@ -156,7 +156,7 @@ func (r *clusterView) mayRunUnseen(c *jobChain) bool {
 // worker are unknown until it has answered once.
 func (r *clusterView) runnerMissing(c *jobChain) bool {
 	return slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool {
-		named := func(e *entry) bool {
+		named := func(e *trackedJob) bool {
 			return e.job.Nodes.Names(p.NodeName, p.Tags) || len(e.job.Nodes) > 0 && p.LastSeen.IsZero()
 		}
 		return !p.Status.Fresh() && (!p.Worker || slices.ContainsFunc(c.members, named))
@@ -174,11 +174,11 @@ func (r *clusterView) abandons(l core.Lane) bool {
 	switch {
 	case r.phase <= phaseRunning:
 		return false
-	case l == shared:
+	case l == sharedLane:
 		onlyVoter := r.view != nil && r.view.Lease() == nil && r.view.VotersNeeded() == 0
 		return !durable && onlyVoter
 	}
-	return !durable || l == alone
+	return !durable || l == fallbackLane
 }
 
 // OutvotedUntil implements core.Cluster.

@@ -66,7 +66,7 @@ func (r *decisionRing) newest() *Decided {
 func (d *Dispatcher) Decisions(name string) []Decided {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.plan.entries[name]
+	e := d.plan.byName[name]
 	if e == nil {
 		return nil
 	}

@@ -101,7 +101,7 @@ type Dispatcher struct {
 	loop    *core.Loop
 
 	// Each part knows only some of those above it; see buildParts.
-	plan      *planned
+	plan      *jobTable
 	roles     *roles
 	upgrade   *upgrade
 	inspector *inspector

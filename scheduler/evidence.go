@@ -24,7 +24,7 @@ type pastRound struct {
 	outbox  core.Outbox // of the chain's state; it may be ahead of the history
 }
 
-func (p *planned) pastRound(c *jobChain, at time.Time) pastRound {
+func (p *jobTable) pastRound(c *jobChain, at time.Time) pastRound {
 	return pastRound{history: p.history, chain: c, at: at, scope: p.scope(c.firsts[0].job), outbox: p.loop.State(c.key()).Outbox}
 }
 
@@ -35,7 +35,7 @@ func (r pastRound) hasPassedOver(job *Job, synced bool) bool {
 	if recordMayBeDropped || r.mayHaveBeenReplaced(job) || !r.hasBegun() {
 		return false
 	}
-	if r.chain.lane != shared {
+	if r.chain.lane != sharedLane {
 		// Only this node can have run the job, and it stores each start before the process begins.
 		return job.step() || r.recordShowsNoStart(job)
 	}
@@ -46,7 +46,7 @@ func (r pastRound) hasPassedOver(job *Job, synced bool) bool {
 
 // hasBegun reports whether a job has run or waited in the round. The state itself remembers the firings without a round.
 func (r pastRound) hasBegun() bool {
-	return slices.ContainsFunc(r.chain.members, func(e *entry) bool {
+	return slices.ContainsFunc(r.chain.members, func(e *trackedJob) bool {
 		if m := r.miss(e.name); m != nil && e.job.step() && m.Firing.Equal(r.at) {
 			return true
 		}
@@ -78,7 +78,7 @@ func (r pastRound) isFirstPass(asked time.Time) bool {
 	if asked.IsZero() {
 		return true
 	}
-	return slices.ContainsFunc(r.chain.firsts, func(e *entry) bool {
+	return slices.ContainsFunc(r.chain.firsts, func(e *trackedJob) bool {
 		run := r.history.RecordOf(e.name, r.at, asked, 1, r.scope)
 		isNewRound := !e.job.firesAt(r.at) && asked.Sub(r.at) < roundSearch
 		return run != nil && (run.Backfill || isNewRound)

@@ -12,7 +12,7 @@ import (
 
 // Facts implements core.Cluster.
 func (r *roles) Facts(l core.Lane, job string) core.JobFacts {
-	e := r.plan.entries[job]
+	e := r.plan.byName[job]
 	if e == nil {
 		return core.JobFacts{Pauses: r.Pauses(job)}
 	}
@@ -23,7 +23,7 @@ func (r *roles) Facts(l core.Lane, job string) core.JobFacts {
 	return facts
 }
 
-func (r *roles) factsOf(e *entry) core.JobFacts {
+func (r *roles) factsOf(e *trackedJob) core.JobFacts {
 	facts := core.JobFacts{Pauses: r.Pauses(e.name)}
 	for _, inst := range e.instances {
 		facts.RunsHere = facts.RunsHere || inst.request == nil
@@ -57,8 +57,8 @@ func (r *roles) contactWith(node string) core.Contact {
 }
 
 // haltedByFailure reports whether onlyIfLastSucceeded keeps a configured job from starting.
-func (r *roles) haltedByFailure(e *entry, s *core.State) bool {
-	return e.job.OnlyIfLastSucceeded && r.factsOf(e).HaltedByFailure(e.job.rules(shared), s.LastFailure.Of(e.name), millis(r.now()))
+func (r *roles) haltedByFailure(e *trackedJob, s *core.State) bool {
+	return e.job.OnlyIfLastSucceeded && r.factsOf(e).HaltedByFailure(e.job.rules(sharedLane), s.LastFailure.Of(e.name), millis(r.now()))
 }
 
 // Pauses returns when a job was or is paused, in any order.
@@ -105,9 +105,9 @@ func (d *Dispatcher) OnRemoteRecords(news []history.Entry) {
 		if e == nil || e.chain == nil {
 			continue
 		}
-		usesAloneLane := !n.Run.AloneSince.IsZero() || e.chain.fallback.Used()
+		usesFallback := !n.Run.AloneSince.IsZero() || e.chain.fallback.Used()
 		mayBeOfLostState := !n.Run.Firing.IsZero() && millis(n.Run.Firing) <= e.chain.loaded
-		if usesAloneLane || mayBeOfLostState || n.Dropped || e.awaitsRecord {
+		if usesFallback || mayBeOfLostState || n.Dropped || e.awaitsRecord {
 			e.awaitsRecord = false
 			d.plan.touch(e.chain)
 			d.wakeLoop()

@@ -31,7 +31,7 @@ func (s *supervisor) finish(inst *instance) {
 
 	s.mu.Lock()
 	event, ending := inst.event(RunReplaced, s.now()), core.Cancelled
-	event.Run, event.Result, event.Environ, event.Chained = record, &result, environ, inst.entry.chained()
+	event.Run, event.Result, event.Environ, event.Chained = record, &result, environ, inst.tracked.chained()
 	if record == nil {
 		s.outcomes.logHistoryError(inst.job, s.history.DropStarted(inst.record.ID))
 		s.outcomes.replacedHere(inst.run, millis(inst.record.Repeat))
@@ -47,8 +47,8 @@ func (s *supervisor) finish(inst *instance) {
 		event.RetryAt, event.Permanent = record.RetryAt, record.Outcome == history.Failure && record.RetryAt.IsZero()
 		s.outcomes.logHistoryError(inst.job, s.history.AddRun(*record))
 	}
-	if inst.process != nil && inst.entry.job != nil {
-		s.logs.keep(inst.entry, inst.record.ID, inst.process.Log())
+	if inst.process != nil && inst.tracked.job != nil {
+		s.logs.keep(inst.tracked, inst.record.ID, inst.process.Log())
 	}
 	s.ended(inst, ending, event.At)
 	s.remove(inst)

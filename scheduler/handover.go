@@ -143,17 +143,17 @@ var UnknownHooks = new(report.Hooks)
 // adopt takes over a process of an earlier agent.
 func (s *supervisor) adopt(r HandedRun) *instance {
 	name := r.Record.Job
-	e := s.plan.entries[name]
+	e := s.plan.byName[name]
 	if e == nil { // the job was removed since
-		e = &entry{name: name, lastJob: &Job{Name: name, FailsWhen: FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20, MaskSecrets: true}}
+		e = &trackedJob{name: name, lastJob: &Job{Name: name, FailsWhen: FailsWhen{NonzeroReturn: true}, KillTimeout: 30 * time.Second, MaxLineLength: 1 << 20, MaskSecrets: true}}
 		e.lastJob.OnFailure, e.lastJob.OnSuccess = UnknownHooks, UnknownHooks
-		s.plan.entries[name] = e
+		s.plan.byName[name] = e
 	}
 	inst := s.add(e, e.lastJob, r.Record)
 	inst.parameters, inst.run, inst.bootSum = r.Parameters, s.left[r.Record.ID].Run, s.left[r.Record.ID].BootSum
 	delete(s.left, r.Record.ID)
 	if inst.run.Chain == "" { // no state has it, but it may have slots
-		inst.run = core.Run{Chain: alone.Key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
+		inst.run = core.Run{Chain: fallbackLane.Key(name), Job: name, Request: uint64(len(s.byRun) + 1), Attempt: 1}
 		s.loop.Adopt(core.Entry{Run: inst.run, Uses: limitNames(r.Record.Uses)})
 	}
 	s.byRun[inst.run] = inst

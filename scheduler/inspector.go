@@ -17,7 +17,7 @@ type inspector struct {
 	*self
 	history *history.DB
 	loop    *core.Loop
-	plan    *planned
+	plan    *jobTable
 	roles   *roles
 	upgrade *upgrade
 }
@@ -29,7 +29,7 @@ func (v *inspector) showRounds(open *openRounds) *display.Chain {
 	c := open.chain
 	shown := &display.Chain{
 		Node: v.describeNode(open), Kept: v.keptDefinitions(open), Records: v.history,
-		Timetable: c.table, State: open.State, Shared: c.lane == shared, InFallback: c.isAlone(),
+		Timetable: c.table, State: open.State, Shared: c.lane == sharedLane, InFallback: c.inFallback(),
 	}
 	for _, e := range c.members {
 		job := v.describeJob(e)
@@ -63,14 +63,14 @@ func (v *inspector) describeNode(open *openRounds) display.Node {
 	return node
 }
 
-func (v *inspector) describeJob(e *entry) *display.Job {
+func (v *inspector) describeJob(e *trackedJob) *display.Job {
 	job := &display.Job{
 		Definition: e.job.placeInRound(), Replaces: e.job.ConcurrencyPolicy == Replace, Queues: e.job.queues(), Uses: e.job.Uses,
 		Owner: *e.owner, MayGrant: e.role == core.Owner, AwaitsHistory: e.held, Pause: v.roles.pauseText(e.name),
 	}
 	switch {
 	case e.job.step():
-	case e.chain.lane == shared: // Another node may have run it during a pause of only this one.
+	case e.chain.lane == sharedLane:
 		job.Pauses = spansOf(v.history.Pauses.Periods(e.name))
 	default:
 		job.Pauses = v.roles.Pauses(e.name)
@@ -103,7 +103,7 @@ func (v *inspector) keptDefinitions(open *openRounds) map[core.Mark]*display.Def
 }
 
 // slotWait says for which slot a start of a job waits, on this node or another; "" if none does.
-func (v *inspector) slotWait(e *entry) string {
+func (v *inspector) slotWait(e *trackedJob) string {
 	if e.chain == nil {
 		return ""
 	}
@@ -111,7 +111,7 @@ func (v *inspector) slotWait(e *entry) string {
 }
 
 // awaiting returns the rounds in which a job can be approved now, oldest first.
-func (v *inspector) awaiting(open *openRounds, e *entry) (list []Awaited) {
+func (v *inspector) awaiting(open *openRounds, e *trackedJob) (list []Awaited) {
 	if !e.job.Approval {
 		return nil
 	}
@@ -122,21 +122,21 @@ func (v *inspector) awaiting(open *openRounds, e *entry) (list []Awaited) {
 		}
 		key := open.runOf(e.name, round.Firing).Chain
 		if job := v.loop.Reached(key, round.Firing, e.name); job != nil && job.Approval {
-			list = append(list, Awaited{At: timeOf(round.Firing), Asked: timeOf(w.Asked), Local: core.LaneOf(key) != shared})
+			list = append(list, Awaited{At: timeOf(round.Firing), Asked: timeOf(w.Asked), Local: core.LaneOf(key) != sharedLane})
 		}
 	}
 	return list
 }
 
 // manualStartWaits reports whether a manual start of a job for a firing waits here, or for a slot on a node that is heard.
-func (v *inspector) manualStartWaits(open *openRounds, e *entry, at time.Time) bool {
+func (v *inspector) manualStartWaits(open *openRounds, e *trackedJob, at time.Time) bool {
 	waitsHere := func(i *instance) bool { return i.request != nil && i.record.Firing.Equal(at) }
 	if slices.ContainsFunc(e.instances, waitsHere) {
 		return true
 	}
 	applied := open.runOf(e.name, millis(at)).Request
 	return slices.ContainsFunc(v.loop.Tickets(), func(t core.Ticket) bool {
-		sameFiring := t.Job == e.name && t.Firing == millis(at) && core.LaneOf(t.Chain) == shared
+		sameFiring := t.Job == e.name && t.Firing == millis(at) && core.LaneOf(t.Chain) == sharedLane
 		newRequest := t.Request != 0 && t.Request != applied
 		ofOtherNode := t.Holder != v.me && v.roles.heard[t.Holder] != ""
 		return sameFiring && newRequest && ofOtherNode && !t.Held
@@ -144,8 +144,8 @@ func (v *inspector) manualStartWaits(open *openRounds, e *entry, at time.Time) b
 }
 
 // stillRunning says where a job is running whose concurrency policy prevents a start.
-func (v *inspector) stillRunning(e *entry) election.Decision {
-	node := cmp.Or(v.roles.runsUnseenOn(e.name, shared), v.roles.runsUnseenOn(e.name, alone))
+func (v *inspector) stillRunning(e *trackedJob) election.Decision {
+	node := cmp.Or(v.roles.runsUnseenOn(e.name, sharedLane), v.roles.runsUnseenOn(e.name, fallbackLane))
 	if e.chain != nil {
 		for _, r := range v.loop.State(e.chain.key()).Rounds {
 			if w := r.Of(e.name); w != nil && w.Phase == core.Granted && w.Holder != v.me {

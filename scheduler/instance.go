@@ -22,7 +22,7 @@ type supervisor struct {
 	history  *history.DB
 	events   *eventQueue
 	loop     *core.Loop
-	plan     *planned
+	plan     *jobTable
 	outcomes *recorder
 
 	byRun    map[core.Run]*instance  // those in the journal
@@ -51,7 +51,7 @@ type cancellation struct {
 
 // instance is one run of a job, from its request or grant until its end is recorded.
 type instance struct {
-	entry       *entry
+	tracked     *trackedJob
 	job         *Job        // as it was started
 	record      history.Run // the fields that the records of its start and its end have in common
 	bootSum     uint32      // see Job.bootSum; for an adopted process, that of its original job
@@ -96,10 +96,10 @@ func (inst *instance) event(kind EventKind, at time.Time) Event {
 }
 
 // add returns a new instance, which counts as running until remove.
-func (s *supervisor) add(e *entry, job *Job, record history.Run) *instance {
+func (s *supervisor) add(e *trackedJob, job *Job, record history.Run) *instance {
 	record.Job, record.Node, record.Version = e.name, s.node(), job.Version
 	record.HostJob = job.Local
-	inst := &instance{entry: e, job: job, record: record, bootSum: job.bootSum(), begun: make(chan struct{}), done: make(chan struct{})}
+	inst := &instance{tracked: e, job: job, record: record, bootSum: job.bootSum(), begun: make(chan struct{}), done: make(chan struct{})}
 	inst.ctx, inst.cancel = context.WithCancelCause(context.Background())
 	e.instances = append(e.instances, inst)
 	s.busy++
@@ -108,9 +108,9 @@ func (s *supervisor) add(e *entry, job *Job, record history.Run) *instance {
 
 // remove ends an instance.
 func (s *supervisor) remove(inst *instance) {
-	e := inst.entry
+	e := inst.tracked
 	e.instances = slices.DeleteFunc(e.instances, func(other *instance) bool { return other == inst })
-	if e.job == nil && s.plan.entries[e.name] == e {
+	if e.job == nil && s.plan.byName[e.name] == e {
 		s.plan.remove(e)
 	}
 	if e.chain != nil {
@@ -156,7 +156,7 @@ func (s *supervisor) cancelAll() {
 	if s.phase == phaseQuiesced {
 		s.phase = phaseStopped
 	}
-	for _, e := range s.plan.entries {
+	for _, e := range s.plan.byName {
 		for _, inst := range e.instances {
 			s.stop(inst, errShutdown)
 		}
@@ -176,7 +176,7 @@ func (d *Dispatcher) CancelAll() {
 func (d *Dispatcher) CancelJob(ctx context.Context, name, via string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.plan.entries[name]
+	e := d.plan.byName[name]
 	switch {
 	case e == nil:
 		return ErrUnknownJob
@@ -203,10 +203,10 @@ func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 	if err := d.plan.startable(name); errors.Is(err, ErrUnknownJob) || errors.Is(err, ErrStopping) { // it need not be able to run here
 		return err
 	}
-	c, err := d.plan.entries[name].chain, ErrNoRetry
+	c, err := d.plan.byName[name].chain, ErrNoRetry
 	for _, key := range slices.Backward(c.keys()) { // last the chain's own state, whose copy may be behind
 		waits := func(r core.Round) bool { w := r.Of(name); return w != nil && w.IsWaitingRetry() }
-		if (key != c.key() || c.isAlone()) && !slices.ContainsFunc(d.loop.Rounds(key), waits) {
+		if (key != c.key() || c.inFallback()) && !slices.ContainsFunc(d.loop.Rounds(key), waits) {
 			continue
 		}
 		switch d.requests.await(ctx, core.Request{Action: core.CancelRetries, Chain: key, Job: name}, new(decision)) {
@@ -222,7 +222,7 @@ func (d *Dispatcher) CancelRetries(ctx context.Context, name string) error {
 // cancelSuccessor cancels the firing that waits for the end of a replaced instance. That has no instance yet.
 func (s *supervisor) cancelSuccessor(replaced *instance, cause error) {
 	for _, r := range s.loop.State(replaced.run.Chain).Rounds {
-		if w := r.Of(replaced.entry.name); w != nil && w.IsWaitingFirstAttempt() && w.Origin != core.CatchUp {
+		if w := r.Of(replaced.tracked.name); w != nil && w.IsWaitingFirstAttempt() && w.Origin != core.CatchUp {
 			s.unwanted[w.Job] = cancellation{r.Firing, cause}
 		}
 	}
@@ -232,7 +232,7 @@ func (s *supervisor) cancelSuccessor(replaced *instance, cause error) {
 func (d *Dispatcher) IsRunning(name string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.plan.entries[name]
+	e := d.plan.byName[name]
 	return e != nil && len(e.instances) > 0
 }
 

@@ -45,10 +45,10 @@ func journalName(r core.Run) string {
 	return fmt.Sprintf("%s%d %d %d %s\x00%s", history.JournalPrefix, r.Firing, r.Request, r.Attempt, r.Job, r.Chain)
 }
 
-// journalValue returns the name and the value of a run in the journal. The alone lane has none, because its
+// journalValue returns the name and the value of a run in the journal. The fallback lane has none, because its
 // states end with the agent.
 func (inst *instance) journalValue(result core.Result, at core.Time) (name string, value []byte) {
-	if core.LaneOf(inst.run.Chain) == alone {
+	if core.LaneOf(inst.run.Chain) == fallbackLane {
 		return "", nil
 	}
 	entry := core.Entry{
@@ -111,7 +111,7 @@ func (s *supervisor) load() (states map[string][]byte, journal []core.Entry) {
 		running[r.ID] = true
 	}
 	for name, text := range states {
-		if core.LaneOf(name) == local {
+		if core.LaneOf(name) == localLane {
 			continue
 		}
 		delete(states, name)
@@ -169,7 +169,7 @@ func (s *supervisor) sync() {
 // note writes granted runs to the journal. mu is not held.
 func (s *supervisor) note(batch []*instance) {
 	now := s.now()
-	sync := slices.ContainsFunc(batch, func(inst *instance) bool { return core.LaneOf(inst.run.Chain) == local })
+	sync := slices.ContainsFunc(batch, func(inst *instance) bool { return core.LaneOf(inst.run.Chain) == localLane })
 	runs := make([]history.Starting, len(batch))
 	for i, inst := range batch {
 		runs[i].Run = inst.record

@@ -17,14 +17,14 @@ func (s *supervisor) startGranted(starts []core.Start) {
 	for _, start := range starts {
 		s.granted(start)
 	}
-	slices.SortStableFunc(s.unsynced[queued:], func(a, b *instance) int { return a.entry.index - b.entry.index })
+	slices.SortStableFunc(s.unsynced[queued:], func(a, b *instance) int { return a.tracked.index - b.tracked.index })
 }
 
 // cancelReplaced cancels the runs that newer ones replace.
 func (s *supervisor) cancelReplaced(runs []core.Run) {
 	for _, run := range runs {
 		if inst := s.byRun[run]; inst != nil && inst.ctx.Err() == nil {
-			inst.entry.logOverlap(s.log)
+			inst.tracked.logOverlap(s.log)
 			s.stop(inst, errReplaced)
 		}
 	}
@@ -34,7 +34,7 @@ const removedText = "the job was changed, disabled or removed"
 
 // granted turns a grant into an instance.
 func (s *supervisor) granted(g core.Start) {
-	e, job, inst := s.plan.entries[g.Job], s.plan.jobFor(g.Run), s.asked[g.Request]
+	e, job, inst := s.plan.byName[g.Job], s.plan.jobFor(g.Run), s.asked[g.Request]
 	if e == nil || e.chain == nil || !e.job.Enabled || e.job.Excluded { // by a reload during the write
 		s.loop.Ended(g.Run, core.Missed, millis(s.now()))
 		if g.Origin != core.Manual {
@@ -46,7 +46,7 @@ func (s *supervisor) granted(g core.Start) {
 	if g.Origin == core.Manual {
 		s.answered(inst)
 		// Replace goes by the order of the grants.
-		own := &inst.entry.instances
+		own := &inst.tracked.instances
 		*own = append(slices.DeleteFunc(*own, func(other *instance) bool { return other == inst }), inst)
 	} else {
 		inst = s.add(e, job, history.Run{ID: newRunID(s.now()), Trigger: string(v.Trigger)})
@@ -62,11 +62,11 @@ func (s *supervisor) granted(g core.Start) {
 		r.Repeat = timeOf(g.Asked)
 	}
 	switch core.LaneOf(g.Chain) {
-	case shared:
+	case sharedLane:
 		r.Token, r.Holder = g.Token, uint64(s.me)
-	case local:
+	case localLane:
 		r.Local = true
-	case alone:
+	case fallbackLane:
 		r.AloneSince = timeOf(e.chain.fallback.AloneSince(s.loop, g))
 	}
 	if len(e.instances) > 1 && job.ConcurrencyPolicy == Allow {
@@ -79,9 +79,9 @@ func (s *supervisor) granted(g core.Start) {
 }
 
 // reasonFor returns the decision that a grant stands for.
-func (s *supervisor) reasonFor(e *entry, g core.Start) Decided {
+func (s *supervisor) reasonFor(e *trackedJob, g core.Start) Decided {
 	v, at := outcome.DecisionOn(g.Run).Because(DecidedRun, *e.owner), timeOf(g.Firing)
-	if core.LaneOf(g.Chain) == shared {
+	if core.LaneOf(g.Chain) == sharedLane {
 		v = v.With(DecidedRun, CodeGranted, "the cluster granted this firing to this node")
 	}
 	missedIt := g.Firing+e.chain.splayOn(s.node()) <= millis(s.started) || g.Firing <= e.passed
@@ -118,7 +118,7 @@ func (s *supervisor) launchQueued() {
 			continue
 		}
 		var replaced []*instance // runs outside of the state
-		for _, old := range inst.entry.instances[:slices.Index(inst.entry.instances, inst)] {
+		for _, old := range inst.tracked.instances[:slices.Index(inst.tracked.instances, inst)] {
 			if inst.job.ConcurrencyPolicy == Replace && old.request == nil {
 				s.stop(old, errReplaced)
 				replaced = append(replaced, old)
@@ -147,7 +147,7 @@ func (s *supervisor) refuse(inst *instance) bool {
 		return false
 	case s.phase == phaseStopped:
 		v = v.With(DecidedMissed, election.CodeStopping, "the agent stopped before it could start")
-	case inst.run.Attempt == 1 && inst.run.Request == 0 && (inst.entry.job == nil || !inst.entry.job.Enabled):
+	case inst.run.Attempt == 1 && inst.run.Request == 0 && (inst.tracked.job == nil || !inst.tracked.job.Enabled):
 		v = v.With(DecidedMissed, CodeRemoved, removedText)
 	case inst.until != 0 && millis(now) > inst.until:
 		v = v.With(DecidedMissed, CodeLate, outcome.TooLate(now.Sub(v.Firing), inst.job.StartingDeadline))
@@ -155,7 +155,7 @@ func (s *supervisor) refuse(inst *instance) bool {
 		return false
 	}
 	s.outcomes.logHistoryError(inst.job, s.history.DropStarted(inst.record.ID))
-	s.outcomes.miss(inst.entry, v)
+	s.outcomes.miss(inst.tracked, v)
 	s.ended(inst, core.Missed, s.now())
 	close(inst.begun)
 	s.remove(inst)

@@ -37,7 +37,7 @@ type upgrade struct {
 	*self
 	history         *history.DB
 	loop            *core.Loop
-	plan            *planned
+	plan            *jobTable
 	roles           *roles
 	clusterProgress func() *history.Legacy // DispatcherConfig.Legacy
 	synced          func() bool            // DispatcherConfig.Synced
@@ -99,7 +99,7 @@ func (u *upgrade) keepSlots() {
 			u.slots[r.ID] = run
 			delete(before, r.ID)
 		} else if len(r.Uses) > 0 && u.roles.leads && r.Node != u.node() && !u.roles.hears(r.Node) {
-			u.slots[r.ID] = core.Run{Chain: alone.Key(r.Job), Job: r.Job, Request: rand.Uint64() | 1, Attempt: 1} //nolint:gosec // no secret
+			u.slots[r.ID] = core.Run{Chain: fallbackLane.Key(r.Job), Job: r.Job, Request: rand.Uint64() | 1, Attempt: 1} //nolint:gosec // no secret
 			u.loop.Adopt(core.Entry{Run: u.slots[r.ID], Uses: limitNames(r.Uses)})
 		}
 	}
@@ -156,7 +156,7 @@ func (u *upgrade) endRuns(s *core.State) (ended, running bool) {
 
 // newest returns the newest attempt of a job for a firing, or for its last boot if that is zero; nil: there is none.
 func (u *upgrade) newest(job string, at time.Time) *history.Run {
-	e := u.plan.entries[job]
+	e := u.plan.byName[job]
 	switch {
 	case e == nil:
 		return nil
@@ -181,7 +181,7 @@ func (u *upgrade) importInto(key string, c *jobChain, s *core.State, fence core.
 	if c == nil {
 		return changed, nil
 	}
-	onLease := c.lane == shared && u.roles.view != nil && u.roles.view.Lease() != nil
+	onLease := c.lane == sharedLane && u.roles.view != nil && u.roles.view.Lease() != nil
 	fence, behind := u.isBehind(c, s, fence, onLease)
 	if !behind || u.roles.Role(key, c.name) == core.Bystander {
 		return changed, nil
@@ -191,7 +191,7 @@ func (u *upgrade) importInto(key string, c *jobChain, s *core.State, fence core.
 		return changed, nil
 	}
 	waited := importPatience
-	if c.lane == shared {
+	if c.lane == sharedLane {
 		waited = time.Since(u.usable)
 	}
 	if onLease {
@@ -213,13 +213,13 @@ func (u *upgrade) isBehind(c *jobChain, s *core.State, fence core.Time, onLease 
 	highest := max(fence, s.Fence.UpTo)
 	switch {
 	case s.Progress.IsNew():
-		return highest, highest != 0 || c.lane != shared
+		return highest, highest != 0 || c.lane != sharedLane
 	case onLease:
 		// An old node has had the lease again. A write of another node raises the fence of the state, but leaves
 		// its firings undecided.
 		return fence, fence > s.Fence.Lifted && (fence > s.Fence.UpTo || s.Progress.IsDueBy(fence))
 	}
-	return highest, c.lane == shared && u.wasOutvoted(s, highest)
+	return highest, c.lane == sharedLane && u.wasOutvoted(s, highest)
 }
 
 // wasOutvoted reports whether a fence on gossip is that of another upgrade: a majority has run the old version since
@@ -236,7 +236,7 @@ func (u *upgrade) wasOutvoted(s *core.State, fence core.Time) bool {
 
 // heldRounds returns the rounds in which the old version must still run a step, unless a state has taken those over.
 func (u *upgrade) heldRounds(open *openRounds, job string) (rounds core.Spans) {
-	if open.chain.lane != shared || !open.Progress.IsNew() {
+	if open.chain.lane != sharedLane || !open.Progress.IsNew() {
 		return nil
 	}
 	if old := u.legacy(open.chain); old != nil {
@@ -252,7 +252,7 @@ func (u *upgrade) heldRounds(open *openRounds, job string) (rounds core.Spans) {
 // legacy returns how far the old version had got in the lane of a chain, nil if that is not known.
 func (u *upgrade) legacy(c *jobChain) *history.Legacy {
 	old := u.history.Values.Legacy()
-	if c.lane == shared {
+	if c.lane == sharedLane {
 		old = u.clusterProgress()
 	}
 	if old == nil || old.Until.IsZero() {
@@ -265,7 +265,7 @@ func (u *upgrade) legacy(c *jobChain) *history.Legacy {
 // the records of all nodes. Without them, any work that was ready may have started.
 func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence core.Time) (certain bool) {
 	first := c.firsts[0].job
-	certain = c.lane != shared || u.synced() && !u.roles.peerMissing()
+	certain = c.lane != sharedLane || u.synced() && !u.roles.peerMissing()
 	s.Fence.Lifted = max(fence, 1)
 	if !certain {
 		s.Fence.UpTo = max(s.Fence.UpTo, fence)
@@ -273,7 +273,7 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 		s.Fence.UpTo = 0 // another node has set it, such as for a manual start
 	}
 	until, newest, owed := millis(old.Until), millis(u.plan.newestFiring(first, math.MaxInt64)), u.owed(c, old)
-	if c.lane == shared && u.roles.view.Lease() != nil {
+	if c.lane == sharedLane && u.roles.view.Lease() != nil {
 		until = min(until, fence) // a follower of that version did not record what no leader had claimed
 	}
 	known := slices.Contains(old.Jobs, first.ScheduleSum()) || old.Jobs == nil && (newest != 0 || owed[first.Name] != nil)
@@ -316,7 +316,7 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	for _, at := range slices.Sorted(maps.Keys(open)) {
 		round := u.round(c, at, owed, runs)
 		for i := range round.Work {
-			if w := &round.Work[i]; !certain && w.Phase != core.Settled && !mayHaveStarted(u.plan.entries[w.Job].job, &round, w, fence) {
+			if w := &round.Work[i]; !certain && w.Phase != core.Settled && !mayHaveStarted(u.plan.byName[w.Job].job, &round, w, fence) {
 				w.Asked = max(w.Asked, fence+1) // it can't have started, so the fence does not apply
 			}
 		}
@@ -331,7 +331,7 @@ func (u *upgrade) take(s *core.State, c *jobChain, old *history.Legacy, fence co
 	}
 	slices.SortStableFunc(s.Rounds, func(a, b core.Round) int { return cmp.Compare(a.Firing, b.Firing) })
 	var unrecorded core.Spans
-	if c.lane == shared && known && before.Progress.IsNew() {
+	if c.lane == sharedLane && known && before.Progress.IsNew() {
 		unrecorded = u.lastUnrecorded(c, s)
 	}
 	for _, span := range slices.Concat(before.Backlog.Firings, u.changeover(c, &before, s), unrecorded) {

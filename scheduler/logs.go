@@ -15,27 +15,27 @@ type finishedLogs struct {
 	limit int
 	total int
 	order list.List // of finishedLog, the one that ended longest ago first
-	of    map[*entry]*list.Element
+	of    map[*trackedJob]*list.Element
 }
 
 // finishedLog is the output of one run.
 type finishedLog struct {
-	entry *entry
-	run   string // its id
-	log   *run.Log
-	size  int
+	tracked *trackedJob
+	run     string // its id
+	log     *run.Log
+	size    int
 }
 
-// get returns the entry's log, or the zero value. mu of the Dispatcher is held for all methods.
-func (f *finishedLogs) get(e *entry) (l finishedLog) {
+// get returns the job's log, or the zero value. mu of the Dispatcher is held for all methods.
+func (f *finishedLogs) get(e *trackedJob) (l finishedLog) {
 	if at := f.of[e]; at != nil {
 		l = at.Value.(finishedLog)
 	}
 	return l
 }
 
-// keep replaces the entry's log by that of a run.
-func (f *finishedLogs) keep(e *entry, id string, log *run.Log) {
+// keep replaces the job's log by that of a run.
+func (f *finishedLogs) keep(e *trackedJob, id string, log *run.Log) {
 	f.drop(e)
 	if log == nil {
 		return
@@ -43,11 +43,11 @@ func (f *finishedLogs) keep(e *entry, id string, log *run.Log) {
 	l := finishedLog{e, id, log, log.Size()}
 	f.of[e], f.total = f.order.PushBack(l), f.total+l.size
 	for f.total > f.limit && f.order.Len() > 1 {
-		f.drop(f.order.Front().Value.(finishedLog).entry)
+		f.drop(f.order.Front().Value.(finishedLog).tracked)
 	}
 }
 
-func (f *finishedLogs) drop(e *entry) {
+func (f *finishedLogs) drop(e *trackedJob) {
 	if at := f.of[e]; at != nil {
 		f.total -= f.order.Remove(at).(finishedLog).size
 		delete(f.of, e)
@@ -59,7 +59,7 @@ func (f *finishedLogs) drop(e *entry) {
 func (d *Dispatcher) Logs(name string) (log *run.Log, id string, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.plan.entries[name]
+	e := d.plan.byName[name]
 	if e == nil {
 		return nil, "", false
 	}
@@ -77,7 +77,7 @@ func (d *Dispatcher) Logs(name string) (log *run.Log, id string, ok bool) {
 func (d *Dispatcher) RunLog(name, id string) (log *run.Log, pending bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	e := d.plan.entries[name]
+	e := d.plan.byName[name]
 	if e == nil {
 		return nil, false
 	}

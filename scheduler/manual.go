@@ -154,7 +154,7 @@ func (s *manualStarts) awaitBegin(ctx context.Context, inst *instance) error {
 func (s *manualStarts) leaveIfQueued(inst *instance) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	reason := s.inspector.slotWait(inst.entry)
+	reason := s.inspector.slotWait(inst.tracked)
 	if reason == "" || inst.refusal != nil {
 		return nil
 	}

@@ -18,7 +18,7 @@ type manualStarts struct {
 	mu        *monitor
 	history   *history.DB
 	loop      *core.Loop
-	plan      *planned
+	plan      *jobTable
 	roles     *roles
 	inspector *inspector
 	requests  *requests
@@ -27,7 +27,7 @@ type manualStarts struct {
 }
 
 // startable returns the error that prevents any manual start of the job.
-func (p *planned) startable(name string) error {
+func (p *jobTable) startable(name string) error {
 	e := p.configured(name)
 	switch {
 	case e == nil || e.chain == nil:
@@ -47,7 +47,7 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request) (*instance, er
 	if err := s.plan.startable(q.Job); err != nil {
 		return nil, err
 	}
-	e, at := s.plan.entries[q.Job], timeOf(q.Firing)
+	e, at := s.plan.byName[q.Job], timeOf(q.Firing)
 	switch {
 	case q.Action == core.Backfill && (at.After(s.now()) || (!e.job.firesAt(at) && !s.plan.hasRound(e.chain, at))):
 		return nil, ErrNoFiring
@@ -57,7 +57,7 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request) (*instance, er
 		return nil, ErrRan
 	case q.Again && s.inspector.manualStartWaits(s.plan.openRounds(e.chain), e, at):
 		return nil, &NotStartedError{Reason: "a start for this firing is waiting already"}
-	case e.job.ConcurrencyPolicy == Forbid && (len(e.instances) > 0 || s.roles.runsUnseenOn(e.name, shared) != ""):
+	case e.job.ConcurrencyPolicy == Forbid && (len(e.instances) > 0 || s.roles.runsUnseenOn(e.name, sharedLane) != ""):
 		return nil, s.forbidden(e)
 	}
 	parameters, err := e.job.parameterValues(ctx)
@@ -83,12 +83,12 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request) (*instance, er
 	return s.ask(e, q, record, parameters), nil
 }
 
-// route chooses the lane of a manual start. Without a majority it is the alone lane, unless the start depends on
+// route chooses the lane of a manual start. Without a majority it is the fallback lane, unless the start depends on
 // what only the cluster knows.
-func (s *manualStarts) route(q *core.Request, e *entry) error {
+func (s *manualStarts) route(q *core.Request, e *trackedJob) error {
 	c := e.chain
 	q.Chain = c.key()
-	if c.lane != shared {
+	if c.lane != sharedLane {
 		return nil
 	}
 	onlyIfNotRun := q.Action == core.Backfill && !q.Again
@@ -107,16 +107,16 @@ func (s *manualStarts) route(q *core.Request, e *entry) error {
 		// The store may be back soon. If not, reroute moves the start.
 	case onlyIfNotRun:
 		return &NotStartedError{Reason: "it is not known whether another node has run this firing: " + s.roles.store.trouble() + "; -again runs it anyway"}
-	case q.Firing != 0 && len(c.members) > 1 && !c.mayBeAlone():
+	case q.Firing != 0 && len(c.members) > 1 && !c.needsNoMajority():
 		return &NotStartedError{Reason: "the steps of its chain need the cluster: " + s.roles.store.trouble()}
 	default:
-		q.Chain = s.plan.openAlone(c)
+		q.Chain = s.plan.openFallback(c)
 	}
 	return nil
 }
 
 // ask returns the instance of a manual start, and submits its request.
-func (s *manualStarts) ask(e *entry, q core.Request, record history.Run, parameters []EnvVar) *instance {
+func (s *manualStarts) ask(e *trackedJob, q core.Request, record history.Run, parameters []EnvVar) *instance {
 	record.Trigger, record.Attempt, record.Firing = string(TriggerManual), 1, timeOf(q.Firing)
 	inst := s.runs.add(e, e.job, record)
 	inst.parameters = parameters
@@ -132,14 +132,14 @@ func (s *manualStarts) submit(inst *instance, q core.Request) {
 // connectWait is how long an agent that has taken over manual starts may need to reach the shared store.
 const connectWait = 5 * time.Second
 
-// reroute moves the manual starts that wait for the shared store to the alone lane if that does not answer. It
+// reroute moves the manual starts that wait for the shared store to the fallback lane if that does not answer. It
 // ends those that rely on the history.
 func (s *manualStarts) reroute() {
 	for _, inst := range slices.Collect(maps.Values(s.runs.asked)) {
-		q, e := *inst.request, inst.entry
+		q, e := *inst.request, inst.tracked
 		reliesOnHistory := q.PassedOver && !q.Again
 		sharesRound := q.Action == core.StartRound && e.chain != nil && len(e.chain.firsts) > 1
-		mayRunElsewhere := core.LaneOf(q.Chain) == shared && (reliesOnHistory || sharesRound)
+		mayRunElsewhere := core.LaneOf(q.Chain) == sharedLane && (reliesOnHistory || sharesRound)
 		cutOff := !s.roles.reachable && s.now().Sub(s.started).Abs() > connectWait
 		if mayRunElsewhere && cutOff {
 			s.loop.Withdraw(q)
@@ -148,7 +148,7 @@ func (s *manualStarts) reroute() {
 		if e.job == nil || q.Action != core.StartJob || s.route(&q, e) != nil {
 			continue
 		}
-		if former := inst.request.Chain; q.Chain != former && core.LaneOf(former) != alone {
+		if former := inst.request.Chain; q.Chain != former && core.LaneOf(former) != fallbackLane {
 			s.loop.Withdraw(*inst.request)
 			s.runs.answered(inst)
 			s.submit(inst, q)
@@ -162,7 +162,7 @@ func (s *manualStarts) answer(a core.Answer) {
 	if inst == nil {
 		return
 	}
-	if a.Reply == core.Accepted && slices.Contains(inst.request.With, inst.entry.name) {
+	if a.Reply == core.Accepted && slices.Contains(inst.request.With, inst.tracked.name) {
 		s.runs.dismiss(inst, errLeftToOwner)
 		return
 	}
@@ -174,13 +174,13 @@ func (s *manualStarts) answer(a core.Answer) {
 	case core.NotReached:
 		inst.refusal = &NotStartedError{Reason: "a job before it has not ended, or an approval before it was not given; -again runs it anyway"}
 	case core.StillRunning:
-		inst.refusal = s.forbidden(inst.entry)
+		inst.refusal = s.forbidden(inst.tracked)
 	case core.Unconfirmed:
 		inst.refusal = &NotStartedError{Reason: "the cluster did not grant it: " + s.roles.store.trouble(), Code: CodeUnsettled}
 	default:
 		inst.refusal = &NotStartedError{Reason: removedText}
 	}
-	s.log.Info("manual start refused", "job", inst.entry.name, "run", inst.record.ID, "reason", inst.refusal)
+	s.log.Info("manual start refused", "job", inst.tracked.name, "run", inst.record.ID, "reason", inst.refusal)
 	if !inst.awaited { // only a record can tell the caller
 		s.runs.stop(inst, inst.refusal)
 		return
@@ -192,7 +192,7 @@ var errLeftToOwner = &WaitingError{"its owner starts it as soon as it may run"}
 
 // forbidden returns the error for a manual start of a job that is still running, and stores that refusal. It
 // emits no event, so that metrics and alerts do not count it as a missed firing.
-func (s *manualStarts) forbidden(e *entry) error {
+func (s *manualStarts) forbidden(e *trackedJob) error {
 	now, reason := s.now(), s.inspector.stillRunning(e).Reason
 	if e.lastJob.ConcurrencyPolicy != Forbid {
 		return &NotStartedError{Reason: "the job or a step after it is still running for this firing"}

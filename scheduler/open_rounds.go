@@ -15,7 +15,7 @@ type openRounds struct {
 	keys  map[core.Mark]string // of the work that is in those other states, by job and firing
 }
 
-func (p *planned) openRounds(c *jobChain) *openRounds {
+func (p *jobTable) openRounds(c *jobChain) *openRounds {
 	open := &openRounds{State: p.loop.State(c.key()), chain: c}
 	isOfChain := func(w core.Work) bool { return p.recorded(w.Job).chain == c }
 	for _, key := range c.keys()[1:] {
@@ -54,7 +54,7 @@ func (r *openRounds) merge(key string, other core.Round) {
 // continues reports whether work in a lane takes the place of other work of the same job and firing.
 func continues(w *core.Work, lane core.Lane, known *core.Work) bool {
 	isRepeat := known.Phase == core.Settled && w.Phase != core.Settled
-	isBorrowedRetry := known.IsWaitingRetry() && lane == alone
+	isBorrowedRetry := known.IsWaitingRetry() && lane == fallbackLane
 	return isRepeat || isBorrowedRetry
 }
 
@@ -68,14 +68,14 @@ func (r *openRounds) runOf(job string, firing core.Time) core.Run {
 }
 
 // hasRun reports whether a run of a job for a firing is known, or is about to start here.
-func (p *planned) hasRun(e *entry, at time.Time) bool {
+func (p *jobTable) hasRun(e *trackedJob, at time.Time) bool {
 	startsHere := slices.ContainsFunc(e.instances, func(i *instance) bool { return i.record.Firing.Equal(at) })
 	return startsHere || p.history.Ran(e.name, at, p.scope(e.job))
 }
 
 // hasRound reports whether a chain is known to have a round at an instant.
-func (p *planned) hasRound(c *jobChain, at time.Time) bool {
+func (p *jobTable) hasRound(c *jobChain, at time.Time) bool {
 	isOpen := p.openRounds(c).Rounds.At(millis(at)) != nil
-	hasRun := slices.ContainsFunc(c.members, func(e *entry) bool { return p.hasRun(e, at) })
+	hasRun := slices.ContainsFunc(c.members, func(e *trackedJob) bool { return p.hasRun(e, at) })
 	return isOpen || hasRun || p.pastRound(c, at).hasBegun()
 }

@@ -11,7 +11,7 @@ import (
 // buildParts gives each part what it needs. A part gets only those that were built before it, so none can call back.
 // There are two exceptions: the loop asks the roles, and the stores have the effects of a write carried out at once.
 func (d *Dispatcher) buildParts() {
-	logs := &finishedLogs{limit: logBytes, of: make(map[*entry]*list.Element)}
+	logs := &finishedLogs{limit: logBytes, of: make(map[*trackedJob]*list.Element)}
 	d.buildKnowledge(logs)
 	d.buildRecording()
 	d.buildStarting(logs)
@@ -27,9 +27,9 @@ func (d *Dispatcher) buildKnowledge(logs *finishedLogs) {
 	d.roles = new(roles)
 	d.loop = core.NewLoop(d.me, d.roles, nil, d.clock.reading())
 	cluster := newClusterView(d.self, d.history, d.loop)
-	d.plan = &planned{
+	d.plan = &jobTable{
 		self: d.self, history: d.history, loop: d.loop, clock: d.clock, cluster: cluster, logs: logs,
-		entries: make(map[string]*entry),
+		byName: make(map[string]*trackedJob),
 	}
 	*d.roles = roles{clusterView: cluster, plan: d.plan}
 	d.upgrade = &upgrade{

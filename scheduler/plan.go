@@ -24,8 +24,8 @@ type Plan struct {
 	Incomplete bool
 }
 
-// planned has the jobs and chains of the Plan in effect.
-type planned struct {
+// jobTable has the jobs and chains of the Plan in effect.
+type jobTable struct {
 	*self
 	history *history.DB
 	loop    *core.Loop
@@ -42,9 +42,9 @@ type planned struct {
 
 	unstoredKept bool // unstoredValue is up to date
 
-	jobs    []*entry // in configuration order, and then the retired ones
-	entries map[string]*entry
-	chains  []*jobChain
+	jobs   []*trackedJob // in configuration order, and then the retired ones
+	byName map[string]*trackedJob
+	chains []*jobChain
 	// kept has, by key, the definitions with which the rounds began that were open at a reload; see core.Chain.Kept.
 	kept map[string]map[core.Run]*Job
 }
@@ -70,10 +70,10 @@ func (d *Dispatcher) Apply(plan Plan) {
 	d.plan.configure()
 }
 
-func (p *planned) leavesBackend(next Plan) bool { return p.applied && p.backend.Name != next.Backend }
+func (p *jobTable) leavesBackend(next Plan) bool { return p.applied && p.backend.Name != next.Backend }
 
 // load replaces the jobs and the chains. configure passes them to the loop.
-func (p *planned) load(plan Plan) {
+func (p *jobTable) load(plan Plan) {
 	now := p.now()
 	keepsStates := !p.leavesBackend(plan)
 	previous := make(map[string]*jobChain, len(p.chains))
@@ -92,9 +92,9 @@ func (p *planned) load(plan Plan) {
 	p.link()
 	p.releaseMovedJobs(previous, now)
 	for _, c := range p.chains {
-		c.lane = local
+		c.lane = localLane
 		if p.shares(c.firsts[0].job) {
-			c.lane = shared
+			c.lane = sharedLane
 		}
 		c.table = c.timetable()
 		c.loaded = millis(now)
@@ -122,7 +122,7 @@ func (c *jobChain) succeed(old *jobChain) {
 }
 
 // named returns the chain that has the name in a key, or nil.
-func (p *planned) named(key string) *jobChain {
+func (p *jobTable) named(key string) *jobChain {
 	if e := p.configured(core.Name(key)); e != nil && e.chain != nil && e.chain.name == e.name {
 		return e.chain
 	}
@@ -130,7 +130,7 @@ func (p *planned) named(key string) *jobChain {
 }
 
 // lacks reports whether a state has a job that may only be missing because the plan is incomplete.
-func (p *planned) lacks(key string) bool {
+func (p *jobTable) lacks(key string) bool {
 	if _, known := p.lacking[key]; p.incomplete && !known {
 		p.lacking[key] = p.configured(core.Name(key)) == nil ||
 			slices.ContainsFunc(p.loop.State(key).Membership.Joined, func(m core.Mark) bool { return p.configured(m.Job) == nil })
@@ -139,19 +139,19 @@ func (p *planned) lacks(key string) bool {
 }
 
 // shares reports whether one node of the cluster runs the firings of a job.
-func (p *planned) shares(job *Job) bool { return p.elect && job.ClusterPolicy != election.EveryNode }
+func (p *jobTable) shares(job *Job) bool { return p.elect && job.ClusterPolicy != election.EveryNode }
 
 // scope returns the node on which a run of the job counts, "" for all.
-func (p *planned) scope(job *Job) string {
+func (p *jobTable) scope(job *Job) string {
 	if p.shares(job) {
 		return ""
 	}
 	return p.node()
 }
 
-// replaceJobs gives the entries their new definitions. Open rounds keep the old ones, unless the job is disabled
+// replaceJobs gives the tracked jobs their new definitions. Open rounds keep the old ones, unless the job is disabled
 // or has other nodes.
-func (p *planned) replaceJobs(jobs []*Job) {
+func (p *jobTable) replaceJobs(jobs []*Job) {
 	kept := make(map[string]map[core.Run]*Job)
 	for _, c := range p.chains {
 		for _, key := range c.keys() {
@@ -163,18 +163,18 @@ func (p *planned) replaceJobs(jobs []*Job) {
 	for _, e := range p.jobs {
 		e.job, e.chain, e.retired = nil, nil, false
 	}
-	p.jobs, p.kept = make([]*entry, len(jobs)), kept
+	p.jobs, p.kept = make([]*trackedJob, len(jobs)), kept
 	for i, job := range jobs {
-		e := cmp.Or(p.entries[job.Name], &entry{name: job.Name, owner: undecided})
+		e := cmp.Or(p.byName[job.Name], &trackedJob{name: job.Name, owner: undecided})
 		if e.lastJob != nil && e.lastJob.queues() {
 			e.queued = millis(p.now())
 		}
 		e.job, e.lastJob, e.index = job, job, i
-		p.entries[job.Name], p.jobs[i] = e, e
+		p.byName[job.Name], p.jobs[i] = e, e
 	}
 	for _, open := range kept {
 		maps.DeleteFunc(open, func(run core.Run, old *Job) bool {
-			job := p.entries[run.Job].job
+			job := p.byName[run.Job].job
 			if job == nil {
 				return !old.step()
 			}
@@ -182,7 +182,7 @@ func (p *planned) replaceJobs(jobs []*Job) {
 			return !job.Enabled || nodesChanged
 		})
 		for run, old := range open {
-			if job := p.entries[run.Job].job; job != nil && run.Attempt == 0 {
+			if job := p.byName[run.Job].job; job != nil && run.Attempt == 0 {
 				open[run] = old.updated(job)
 			}
 		}
@@ -190,36 +190,36 @@ func (p *planned) replaceJobs(jobs []*Job) {
 }
 
 // remove forgets a job that is no longer configured, as soon as it has no instances.
-func (p *planned) remove(e *entry) {
+func (p *jobTable) remove(e *trackedJob) {
 	e.job, e.chain, e.retired = nil, nil, false
 	p.logs.drop(e)
 	if len(e.instances) == 0 {
-		delete(p.entries, e.name)
+		delete(p.byName, e.name)
 	}
 }
 
-// configured returns the entry of a job in the current plan, or nil.
-func (p *planned) configured(name string) *entry {
-	if e := p.entries[name]; e != nil && e.job != nil {
+// configured returns a job in the current plan, or nil.
+func (p *jobTable) configured(name string) *trackedJob {
+	if e := p.byName[name]; e != nil && e.job != nil {
 		return e
 	}
 	return nil
 }
 
-// recorded returns the entry with which an outcome of a job is recorded. The job may have been removed.
-func (p *planned) recorded(name string) *entry {
-	if e := p.entries[name]; e != nil {
+// recorded returns the job for which an outcome is recorded. It may have been removed.
+func (p *jobTable) recorded(name string) *trackedJob {
+	if e := p.byName[name]; e != nil {
 		return e
 	}
-	return &entry{name: name, lastJob: &Job{Name: name}, owner: undecided}
+	return &trackedJob{name: name, lastJob: &Job{Name: name}, owner: undecided}
 }
 
 // configure passes the chains to the loop.
-func (p *planned) configure() {
+func (p *jobTable) configure() {
 	chains, sizes := make([]*core.Chain, 0, len(p.chains)), make(map[string]int)
 	for _, c := range p.chains {
-		for _, l := range []core.Lane{shared, local, alone} {
-			needed := l == c.lane || l == alone && c.fallback.Used() || len(p.loop.State(l.Key(c.name)).Rounds) > 0
+		for _, l := range []core.Lane{sharedLane, localLane, fallbackLane} {
+			needed := l == c.lane || l == fallbackLane && c.fallback.Used() || len(p.loop.State(l.Key(c.name)).Rounds) > 0
 			if needed && !p.cluster.abandons(l) {
 				chains = append(chains, p.chainIn(c, l))
 			}
@@ -234,19 +234,19 @@ func (p *planned) configure() {
 	p.wakeLoop()
 }
 
-// openAlone prepares the alone lane for a request, and returns the chain's key in it.
-func (p *planned) openAlone(c *jobChain) string {
+// openFallback prepares the fallback lane for a request, and returns the chain's key in it.
+func (p *jobTable) openFallback(c *jobChain) string {
 	if !c.fallback.Used() {
 		c.fallback.Open()
-		p.loop.Set(p.chainIn(c, alone))
+		p.loop.Set(p.chainIn(c, fallbackLane))
 	}
-	return alone.Key(c.name)
+	return fallbackLane.Key(c.name)
 }
 
 // jobOrDAG returns the job with a name, else a task of the DAG with that name, else nil.
-func (p *planned) jobOrDAG(name string) *entry {
+func (p *jobTable) jobOrDAG(name string) *trackedJob {
 	e := p.configured(name)
-	if i := slices.IndexFunc(p.jobs, func(e *entry) bool { return e.job.DAG == name }); e == nil && name != "" && i >= 0 {
+	if i := slices.IndexFunc(p.jobs, func(e *trackedJob) bool { return e.job.DAG == name }); e == nil && name != "" && i >= 0 {
 		e = p.jobs[i]
 	}
 	if e == nil || e.chain == nil {
@@ -256,19 +256,19 @@ func (p *planned) jobOrDAG(name string) *entry {
 }
 
 // chainIn returns a chain as the loop needs it for one lane.
-func (p *planned) chainIn(c *jobChain, l core.Lane) *core.Chain {
-	out := &core.Chain{Key: l.Key(c.name), Timetable: c.table, Loaded: c.loaded, Previous: c.previous, MaxWaiting: OwedLimit, SingleNode: l == local}
+func (p *jobTable) chainIn(c *jobChain, l core.Lane) *core.Chain {
+	out := &core.Chain{Key: l.Key(c.name), Timetable: c.table, Loaded: c.loaded, Previous: c.previous, MaxWaiting: OwedLimit, SingleNode: l == localLane}
 	for _, e := range c.members {
 		if !e.retired {
 			out.Jobs = append(out.Jobs, e.job.rules(l))
 		}
 	}
 	switch {
-	case l == alone:
+	case l == fallbackLane:
 		out = c.fallback.Chain(out)
 	case l != c.lane: // Only its open rounds are left there.
 		out.Timetable, out.Previous = core.Never, c.table
-	case l == local:
+	case l == localLane:
 		out.FollowsClockBack = !c.firsts[0].job.Schedule.FixedTime()
 		applySplay(out, c.splayOn(p.node()))
 	default:
@@ -279,7 +279,7 @@ func (p *planned) chainIn(c *jobChain, l core.Lane) *core.Chain {
 }
 
 // touch makes the loop plan a chain again, in all lanes. c may be nil.
-func (p *planned) touch(c *jobChain) {
+func (p *jobTable) touch(c *jobChain) {
 	if c != nil {
 		for _, key := range c.keys() {
 			p.loop.Touch(key)

@@ -14,7 +14,7 @@ import (
 
 // openWork returns the present definitions of a state's runs in progress, and of the work that is left in its
 // rounds with several jobs.
-func (p *planned) openWork(key string) (open map[core.Run]*Job) {
+func (p *jobTable) openWork(key string) (open map[core.Run]*Job) {
 	for _, r := range p.loop.State(key).Rounds {
 		for _, w := range r.Work {
 			run := core.Run{Chain: key, Job: w.Job, Firing: r.Firing, Request: w.Request, Attempt: w.Attempt}
@@ -30,7 +30,7 @@ func (p *planned) openWork(key string) (open map[core.Run]*Job) {
 			if w.Origin == core.CatchUp && w.IsWaitingFirstAttempt() { // like the backlog, it follows a reload
 				continue
 			}
-			if c := p.entries[w.Job].chain; c == nil || c.name != core.Name(key) { // the job has left this chain
+			if c := p.byName[w.Job].chain; c == nil || c.name != core.Name(key) { // the job has left this chain
 				continue
 			}
 			if w.AfterSum != 0 && w.AfterSum != core.AfterSum(job.After) { // the round began with another definition
@@ -64,8 +64,8 @@ func (j *Job) updated(to *Job) *Job {
 
 // releaseMovedJobs drops the kept definitions of the jobs that are now in another chain. The core then records their
 // waiting work in the old state as removed.
-func (p *planned) releaseMovedJobs(previous map[string]*jobChain, now time.Time) {
-	movedFrom := func(chain string, e *entry) bool { return e.chain != nil && e.chain.name != chain }
+func (p *jobTable) releaseMovedJobs(previous map[string]*jobChain, now time.Time) {
+	movedFrom := func(chain string, e *trackedJob) bool { return e.chain != nil && e.chain.name != chain }
 	for _, old := range previous {
 		for _, e := range old.members {
 			if movedFrom(old.name, e) {
@@ -74,13 +74,13 @@ func (p *planned) releaseMovedJobs(previous map[string]*jobChain, now time.Time)
 		}
 	}
 	for key, kept := range p.kept {
-		maps.DeleteFunc(kept, func(run core.Run, _ *Job) bool { return movedFrom(core.Name(key), p.entries[run.Job]) })
+		maps.DeleteFunc(kept, func(run core.Run, _ *Job) bool { return movedFrom(core.Name(key), p.byName[run.Job]) })
 	}
 }
 
 // retire lists the removed steps that open rounds still need with the chain that has these rounds, and forgets
 // the other removed jobs.
-func (p *planned) retire() {
+func (p *jobTable) retire() {
 	needed := make(map[string]bool)
 	for _, c := range p.chains {
 		for _, key := range c.keys() {
@@ -89,7 +89,7 @@ func (p *planned) retire() {
 			}
 			needed[key] = true
 			for _, run := range slices.SortedFunc(maps.Keys(p.kept[key]), func(a, b core.Run) int { return strings.Compare(a.Job, b.Job) }) {
-				if e := p.entries[run.Job]; e.job == nil {
+				if e := p.byName[run.Job]; e.job == nil {
 					e.job, e.chain, e.retired = p.kept[key][run], c, true
 					p.jobs, c.members = append(p.jobs, e), append(c.members, e)
 				}
@@ -97,7 +97,7 @@ func (p *planned) retire() {
 		}
 	}
 	maps.DeleteFunc(p.kept, func(key string, _ map[core.Run]*Job) bool { return !needed[key] })
-	for _, e := range p.entries {
+	for _, e := range p.byName {
 		if e.job == nil {
 			p.remove(e)
 		}
@@ -105,8 +105,8 @@ func (p *planned) retire() {
 }
 
 // jobFor returns the definition that applies to a run, nil if its job is not known.
-func (p *planned) jobFor(run core.Run) *Job {
-	e, kept := p.entries[run.Job], p.kept[run.Chain]
+func (p *jobTable) jobFor(run core.Run) *Job {
+	e, kept := p.byName[run.Job], p.kept[run.Chain]
 	if e == nil {
 		return nil
 	}
@@ -116,7 +116,7 @@ func (p *planned) jobFor(run core.Run) *Job {
 }
 
 // keepsDefinitionOf reports whether a round in any lane still uses a former definition of a job.
-func (p *planned) keepsDefinitionOf(e *entry) bool {
+func (p *jobTable) keepsDefinitionOf(e *trackedJob) bool {
 	for _, key := range e.chain.keys() {
 		for run := range p.kept[key] {
 			if run.Job == e.name {
@@ -128,7 +128,7 @@ func (p *planned) keepsDefinitionOf(e *entry) bool {
 }
 
 // sweep drops the definitions of a state's rounds that have ended, and the retired steps that no round needs.
-func (p *planned) sweep(key string) {
+func (p *jobTable) sweep(key string) {
 	kept := p.kept[key]
 	if len(kept) == 0 {
 		return
@@ -142,7 +142,7 @@ func (p *planned) sweep(key string) {
 		delete(p.kept, key)
 	}
 	for name, over := range ended {
-		e := p.entries[name]
+		e := p.byName[name]
 		if e != nil {
 			p.touch(e.chain)
 		}
@@ -150,14 +150,14 @@ func (p *planned) sweep(key string) {
 		if !over || !retired || p.keepsDefinitionOf(e) {
 			continue
 		}
-		e.chain.members = slices.DeleteFunc(slices.Clone(e.chain.members), func(m *entry) bool { return m == e })
-		p.jobs = slices.DeleteFunc(slices.Clone(p.jobs), func(m *entry) bool { return m == e })
+		e.chain.members = slices.DeleteFunc(slices.Clone(e.chain.members), func(m *trackedJob) bool { return m == e })
+		p.jobs = slices.DeleteFunc(slices.Clone(p.jobs), func(m *trackedJob) bool { return m == e })
 		p.remove(e)
 	}
 }
 
 // keptRules returns core.Chain.Kept for a key.
-func (p *planned) keptRules(key string) (rules map[core.Run]*core.Job) {
+func (p *jobTable) keptRules(key string) (rules map[core.Run]*core.Job) {
 	for run, job := range p.kept[key] {
 		if rules == nil {
 			rules = make(map[core.Run]*core.Job, len(p.kept[key]))

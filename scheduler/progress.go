@@ -27,7 +27,7 @@ func (d *Dispatcher) Progress(job string) *Progress {
 		return nil
 	}
 	c, own := e.chain, d.loop.State(e.chain.key())
-	p := &Progress{Shared: c.lane == shared, Fenced: timeOf(max(own.Fence.UpTo, own.Fence.Lifted))}
+	p := &Progress{Shared: c.lane == sharedLane, Fenced: timeOf(max(own.Fence.UpTo, own.Fence.Lifted))}
 	if own.Progress.Follows(c.table) {
 		p.Since = timeOf(own.Progress.Since)
 	}

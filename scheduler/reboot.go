@@ -23,17 +23,17 @@ type reboots struct {
 	*self
 	*tasks
 	events   *eventQueue
-	plan     *planned
+	plan     *jobTable
 	roles    *roles
 	outcomes *recorder
 	requests *requests
 	runs     *supervisor
 
-	booted   bool
-	pending  map[string]*pendingReboot
-	fired    map[uint64]string // the jobs whose request has no answer yet, by its ID
-	ranAlone []string          // clustered jobs that ran here without an election
-	skipped  map[string]bool   // see SkipReboots
+	booted             bool
+	pending            map[string]*pendingReboot
+	fired              map[uint64]string // the jobs whose request has no answer yet, by its ID
+	ranWithoutElection []string          // clustered jobs that ran here without an election
+	skipped            map[string]bool   // see SkipReboots
 }
 
 // pendingReboot is an @reboot one-shot that waits until it is clear which node runs it.
@@ -77,13 +77,13 @@ func (j *Job) bootSum() uint32 {
 }
 
 // adopted assigns each instance of an earlier agent to a job: to the same crontab entry, or else by its name.
-func (r *reboots) adopted() map[*entry]*instance {
-	left, found := slices.Collect(maps.Values(r.runs.byRun)), make(map[*entry]*instance)
-	jobs := slices.DeleteFunc(slices.Clone(r.plan.jobs), func(e *entry) bool { return !e.job.Enabled || !e.job.Schedule.Reboot() })
-	sameName := func(e *entry, inst *instance) bool { return e == inst.entry }
-	sameSum := func(e *entry, inst *instance) bool { return inst.bootSum != 0 && inst.bootSum == e.job.bootSum() }
-	sameBoth := func(e *entry, inst *instance) bool { return sameName(e, inst) && sameSum(e, inst) }
-	for _, matches := range []func(*entry, *instance) bool{sameBoth, sameSum, sameName} {
+func (r *reboots) adopted() map[*trackedJob]*instance {
+	left, found := slices.Collect(maps.Values(r.runs.byRun)), make(map[*trackedJob]*instance)
+	jobs := slices.DeleteFunc(slices.Clone(r.plan.jobs), func(e *trackedJob) bool { return !e.job.Enabled || !e.job.Schedule.Reboot() })
+	sameName := func(e *trackedJob, inst *instance) bool { return e == inst.tracked }
+	sameSum := func(e *trackedJob, inst *instance) bool { return inst.bootSum != 0 && inst.bootSum == e.job.bootSum() }
+	sameBoth := func(e *trackedJob, inst *instance) bool { return sameName(e, inst) && sameSum(e, inst) }
+	for _, matches := range []func(*trackedJob, *instance) bool{sameBoth, sameSum, sameName} {
 		left = slices.DeleteFunc(left, func(inst *instance) bool {
 			for _, e := range jobs {
 				if found[e] == nil && matches(e, inst) {
@@ -110,7 +110,7 @@ func (r *reboots) boot() {
 		case isShared:
 			r.pending[job.Name] = &pendingReboot{name: job.Name}
 			r.log.Info("@reboot job deferred until the cluster has an owner for it", "job", job.Name)
-		case adopted[e] != nil && (job.ConcurrencyPolicy != Replace || adopted[e].entry != e):
+		case adopted[e] != nil && (job.ConcurrencyPolicy != Replace || adopted[e].tracked != e):
 			// Such a job is often a service, and two of them would run beside each other forever.
 			r.outcomes.note(e, atBoot.With(DecidedRetired, CodeRunning, "the instance that an earlier agent started is still running"))
 		case pause != nil:
@@ -122,13 +122,13 @@ func (r *reboots) boot() {
 }
 
 // fire adds the work of a one-shot.
-func (r *reboots) fire(e *entry) {
+func (r *reboots) fire(e *trackedJob) {
 	key := e.chain.key()
 	switch {
 	case !r.plan.elect && e.job.ClusterPolicy != election.EveryNode:
-		r.ranAlone = append(r.ranAlone, e.name)
-	case e.chain.lane == shared && e.role != core.Owner && e.chain.mayBeAlone():
-		key = r.plan.openAlone(e.chain)
+		r.ranWithoutElection = append(r.ranWithoutElection, e.name)
+	case e.chain.lane == sharedLane && e.role != core.Owner && e.chain.needsNoMajority():
+		key = r.plan.openFallback(e.chain)
 	}
 	delete(r.pending, e.name)
 	q := r.requests.submit(core.Request{Action: core.Boot, Chain: key, Job: e.name, At: math.MaxInt64 / 2}) // it never expires
@@ -169,8 +169,8 @@ func (r *reboots) review(ran map[string]bool) {
 	if r.plan.elect && view != nil && r.plan.jobSet != "" && view.JobSetID() != r.plan.jobSet {
 		return // the coordinator does not have the new job set yet, and would record the old one
 	}
-	if names := r.ranAlone; len(names) > 0 && r.plan.elect && r.roles.store.coordinator != nil {
-		r.ranAlone = nil
+	if names := r.ranWithoutElection; len(names) > 0 && r.plan.elect && r.roles.store.coordinator != nil {
+		r.ranWithoutElection = nil
 		r.spawn(func() {
 			for _, name := range names {
 				r.markRan(r.ctx, name)
@@ -192,7 +192,7 @@ func (r *reboots) review(ran map[string]bool) {
 }
 
 // decide handles one pending one-shot, and reports whether it has to be claimed.
-func (r *reboots) decide(e *entry, p *pendingReboot, ran bool) bool {
+func (r *reboots) decide(e *trackedJob, p *pendingReboot, ran bool) bool {
 	job := e.job
 	v := job.restrict(election.DecideReboot(job.ClusterPolicy, r.plan.elect, r.roles.view.For(job.Name, job.Nodes), job.Name, ran), election.Defer)
 	switch pause := r.roles.pauseOf(e.name); {
@@ -231,7 +231,7 @@ func (r *reboots) inBackground(f func()) {
 }
 
 // waits notes why a one-shot stays pending, once per reason.
-func (r *reboots) waits(e *entry, p *pendingReboot, v Decided) {
+func (r *reboots) waits(e *trackedJob, p *pendingReboot, v Decided) {
 	if p.notice != v.Reason {
 		p.notice = v.Reason
 		r.outcomes.note(e, v)
@@ -239,7 +239,7 @@ func (r *reboots) waits(e *entry, p *pendingReboot, v Decided) {
 }
 
 // retire drops a one-shot that will not run here.
-func (r *reboots) retire(e *entry, v Decided) {
+func (r *reboots) retire(e *trackedJob, v Decided) {
 	delete(r.pending, e.name)
 	r.log.Info("@reboot job retired", "job", e.name, "reason", v.Reason)
 	r.outcomes.note(e, v)
@@ -307,7 +307,7 @@ func (r *reboots) take(ctx context.Context, name string) {
 	if r.plan.startable(name) != nil || r.pending[name] == nil {
 		return
 	}
-	e := r.plan.entries[name]
+	e := r.plan.byName[name]
 	if _, err := e.job.parameterValues(ctx); err != nil {
 		return // the start will be refused
 	}

@@ -15,7 +15,7 @@ type recorder struct {
 	history   *history.DB
 	events    *eventQueue
 	loop      *core.Loop
-	plan      *planned
+	plan      *jobTable
 	roles     *roles
 	inspector *inspector
 	// sharedUpTo is DispatcherConfig.Shared.
@@ -26,7 +26,7 @@ type recorder struct {
 }
 
 // note adds a decision to the recent ones of a job.
-func (s *recorder) note(e *entry, v Decided) {
+func (s *recorder) note(e *trackedJob, v Decided) {
 	v.At = s.now()
 	e.decided.add(e.lastJob, v)
 	s.events.add(Event{Kind: FiringDecided, At: v.At, Job: e.lastJob, Trigger: v.Trigger, Firing: v.Firing, Decision: &v})
@@ -58,7 +58,7 @@ func (s *recorder) publish(o core.Outcome) {
 		}
 		s.write(e, outcome.Publish(s.input(e, o)))
 	}
-	if core.LaneOf(o.Chain) != shared {
+	if core.LaneOf(o.Chain) != sharedLane {
 		s.loop.Delivered([]core.Outcome{o}) // The state and the record share a file.
 		return
 	}
@@ -67,7 +67,7 @@ func (s *recorder) publish(o core.Outcome) {
 }
 
 // miss records and reports firings that did not run, and for which no state will have such an outcome.
-func (s *recorder) miss(e *entry, v Decided) {
+func (s *recorder) miss(e *trackedJob, v Decided) {
 	s.write(e, outcome.Miss(s.describeJob(e), s.describeAgent(), v))
 }
 
@@ -78,7 +78,7 @@ func (s *recorder) replacedHere(run core.Run, asked core.Time) {
 }
 
 // write adds a record to the history and to the job's decisions, and reports it.
-func (s *recorder) write(e *entry, r outcome.Record) {
+func (s *recorder) write(e *trackedJob, r outcome.Record) {
 	if r.Missed != nil && !s.writeMiss(e, r) {
 		return // The history knows better.
 	}
@@ -100,7 +100,7 @@ func (s *recorder) write(e *entry, r outcome.Record) {
 }
 
 // writeMiss stores and reports missed firings. It returns false if the history has their run or such a record.
-func (s *recorder) writeMiss(e *entry, r outcome.Record) bool {
+func (s *recorder) writeMiss(e *trackedJob, r outcome.Record) bool {
 	m := r.Missed
 	m.Unreported = r.Report && e.lastJob.OnMiss != nil
 	added := s.history.AddMissed(*m)
@@ -112,7 +112,7 @@ func (s *recorder) writeMiss(e *entry, r outcome.Record) bool {
 }
 
 // endWithoutProcess completes, stores and reports the record of a run of this node that had no process.
-func (s *recorder) endWithoutProcess(e *entry, r *history.Run) {
+func (s *recorder) endWithoutProcess(e *trackedJob, r *history.Run) {
 	r.FinishedAt = s.now()
 	r.ID = newRunID(r.FinishedAt)
 	r.Job = e.name
@@ -122,7 +122,7 @@ func (s *recorder) endWithoutProcess(e *entry, r *history.Run) {
 }
 
 // reportRun stores and reports the record of a run that had no process here. failed is Event.Failed.
-func (s *recorder) reportRun(e *entry, kind EventKind, r, failed *history.Run) {
+func (s *recorder) reportRun(e *trackedJob, kind EventKind, r, failed *history.Run) {
 	job := e.lastJob
 	r.Unreported = job.notifies(r) || (kind == RunAbandoned && job.OnPermanentFailure != nil)
 	s.logHistoryError(job, s.history.AddRun(*r))

@@ -66,7 +66,7 @@ func (s *recorder) isShared(p *published) bool {
 
 // complete writes the record of a run if that has not arrived in time. It reports false while the record is awaited, or is new.
 func (s *recorder) complete(p *published) bool {
-	e := s.plan.entries[p.Job]
+	e := s.plan.byName[p.Job]
 	if p.inferred || e == nil || !outcome.AwaitsRecord(p.Outcome, s.describeAgent()) {
 		return true
 	}

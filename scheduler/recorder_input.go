@@ -12,7 +12,7 @@ import (
 // longChain is the number of jobs from which it takes too long to find the one that has blocked a step.
 const longChain = 100
 
-func (s *recorder) input(e *entry, o core.Outcome) *outcome.Input {
+func (s *recorder) input(e *trackedJob, o core.Outcome) *outcome.Input {
 	in := &outcome.Input{
 		Outcome: o, Job: s.describeJob(e), Agent: s.describeAgent(), NewID: newRunID(s.now()),
 		Known:      outcome.LookUp(s.history, o, s.node(), s.plan.scope(e.lastJob)),
@@ -32,7 +32,7 @@ func (s *recorder) describeAgent() outcome.Agent {
 	}
 }
 
-func (s *recorder) describeJob(e *entry) outcome.Job {
+func (s *recorder) describeJob(e *trackedJob) outcome.Job {
 	job := e.lastJob
 	described := outcome.Job{
 		Name: e.name, Scope: s.plan.scope(job), HostJob: job.Local,
@@ -50,7 +50,7 @@ func (s *recorder) describeJob(e *entry) outcome.Job {
 }
 
 // addDetailsOfCause fills in what only one cause needs, because some of that takes long.
-func (s *recorder) addDetailsOfCause(e *entry, in *outcome.Input) {
+func (s *recorder) addDetailsOfCause(e *trackedJob, in *outcome.Input) {
 	switch job := e.lastJob; in.Cause {
 	case core.Paused:
 		in.Pause = s.roles.pauseText(e.name)
@@ -74,7 +74,7 @@ func (s *recorder) addDetailsOfCause(e *entry, in *outcome.Input) {
 	}
 }
 
-func (s *recorder) addCostOfLoss(e *entry, in *outcome.Input) {
+func (s *recorder) addCostOfLoss(e *trackedJob, in *outcome.Input) {
 	shown := s.inspector.show(e.chain)
 	lost := in.Known.Attempt
 	in.WasRepeated = shown.Step(e.name, lost.Firing).Repeat.After(lost.Repeat)

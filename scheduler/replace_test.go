@@ -19,7 +19,7 @@ func TestReplaceSkipsAFiringBesideAnUnseenRunOfAnotherNode(t *testing.T) {
 	})
 }
 
-// The second manual start waits for the first to end, in the alone lane. Meanwhile the cluster grants a firing.
+// The second manual start waits for the first to end, in the fallback lane. Meanwhile the cluster grants a firing.
 func TestReplaceAcrossLanesLeavesOneRun(t *testing.T) {
 	bubble(t, func(t *testing.T, h *harness) {
 		h.runner.behave = func(string, int) behaviour { return behaviour{lasts: time.Hour, stubborn: 20 * time.Second} }

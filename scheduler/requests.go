@@ -23,9 +23,9 @@ type requests struct {
 
 // decision is a request that starts no process, and waits for its answer.
 type decision struct {
-	entry  *entry      // nil: it leaves no record
-	record history.Run // that it leaves if it wins
-	reply  core.Reply  // 0 until it is answered
+	tracked *trackedJob // nil: it leaves no record
+	record  history.Run // that it leaves if it wins
+	reply   core.Reply  // 0 until it is answered
 }
 
 // submit completes a request and passes it to the loop.
@@ -44,7 +44,7 @@ func (r *requests) await(ctx context.Context, q core.Request, v *decision) core.
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(core.RequestLimit)*time.Millisecond)
 	defer cancel()
 	_ = r.mu.await(ctx, func() bool { return v.reply != 0 })
-	if v.reply == core.Accepted && core.LaneOf(q.Chain) == local {
+	if v.reply == core.Accepted && core.LaneOf(q.Chain) == localLane {
 		r.mu.unlocked(func() { _ = r.history.AddStarting(ctx, nil, true) }) // syncs the state; the history logs a failure
 	}
 	return cmp.Or(v.reply, core.Unconfirmed)
@@ -59,8 +59,8 @@ func (r *requests) answer(a core.Answer) {
 	delete(r.decisions, a.ID)
 	v.reply = a.Reply
 	v.record.Repeat = timeOf(a.Asked)
-	if a.Reply == core.Accepted && v.entry != nil {
-		r.outcomes.endWithoutProcess(v.entry, &v.record)
+	if a.Reply == core.Accepted && v.tracked != nil {
+		r.outcomes.endWithoutProcess(v.tracked, &v.record)
 	}
 	r.mu.announce()
 }

@@ -11,7 +11,7 @@ import (
 // roles gives this node its part in each job. With its clusterView, it is the core.Cluster of a Dispatcher.
 type roles struct {
 	*clusterView
-	plan *planned
+	plan *jobTable
 
 	leads bool
 	stale bool // the roles of the jobs must be computed again
@@ -62,9 +62,9 @@ func (r *roles) Role(key, job string) core.Role {
 		return core.Recorder
 	case r.phase != phaseRunning, e != nil && e.held, r.plan.lacks(key):
 		return core.Bystander
-	case l != shared:
+	case l != sharedLane:
 		return core.Owner
-	case e != nil && e.chain != nil && e.chain.lane == shared:
+	case e != nil && e.chain != nil && e.chain.lane == sharedLane:
 		return e.role
 	case r.leads && e != nil: // it finishes what is left, or records what it can't run
 		return core.Owner
@@ -117,7 +117,7 @@ func (r *roles) assign() {
 	r.stale = false
 	if leads != r.leads {
 		r.leads = leads
-		if leads && slices.ContainsFunc(r.plan.jobs, func(e *entry) bool { return e.job.limited() }) {
+		if leads && slices.ContainsFunc(r.plan.jobs, func(e *trackedJob) bool { return e.job.limited() }) {
 			r.loop.Rewrite(core.SlotsKey) // a state that exists can't be mistaken for one that was lost
 		}
 		r.loop.ClusterChanged()
@@ -130,7 +130,7 @@ func (r *roles) assign() {
 	}
 }
 
-// electOwners sets entry.owner. Most jobs have the same owner, so neighbours share one decision.
+// electOwners sets trackedJob.owner. Most jobs have the same owner, so neighbours share one decision.
 func (r *roles) electOwners() {
 	owner := undecided
 	var previous *Job
@@ -148,7 +148,7 @@ func (r *roles) electOwners() {
 
 // assignChain computes the roles in the jobs of a chain, and the lane of its new firings.
 func (r *roles) assignChain(c *jobChain) {
-	runsAlone, needsPlan := false, false
+	needsFallback, needsPlan := false, false
 	for _, e := range c.members {
 		role, cutOff := r.sharedRole(e)
 		held := r.holds(e.job)
@@ -158,14 +158,14 @@ func (r *roles) assignChain(c *jobChain) {
 			needsPlan = true
 		}
 		if e.name == c.name {
-			awaitsStore := r.connecting && !c.isAlone()
-			runsAlone = cutOff && !held && !awaitsStore && c.mayBeAlone()
+			awaitsStore := r.connecting && !c.inFallback()
+			needsFallback = cutOff && !held && !awaitsStore && c.needsNoMajority()
 		} else if changed { // it may have had a state of its own
-			r.loop.Touch(shared.Key(e.name))
-			r.loop.Touch(local.Key(e.name))
+			r.loop.Touch(sharedLane.Key(e.name))
+			r.loop.Touch(localLane.Key(e.name))
 		}
 	}
-	if runsAlone != c.isAlone() && r.phase <= phaseRunning {
+	if needsFallback != c.inFallback() && r.phase <= phaseRunning {
 		r.switchLane(c)
 	}
 	if needsPlan {
@@ -175,12 +175,12 @@ func (r *roles) assignChain(c *jobChain) {
 
 // sharedRole returns this node's role in the shared state of a job. cutOff means that it would run the job, but
 // can't use that state.
-func (r *roles) sharedRole(e *entry) (role core.Role, cutOff bool) {
+func (r *roles) sharedRole(e *trackedJob) (role core.Role, cutOff bool) {
 	v, job := r.view, e.job
 	aboutToOwn := e.owner.Code == election.CodeHold && e.owner.Owner == r.node()
 	converging := job.ClusterPolicy == election.PreferLeader && aboutToOwn && v.Quorate()
 	switch {
-	case e.chain.lane != shared:
+	case e.chain.lane != sharedLane:
 		return core.Bystander, false
 	case e.owner.Code == election.CodeNoNode && r.leads:
 		return core.Recorder, false
@@ -203,19 +203,19 @@ func (r *roles) sharedRole(e *entry) (role core.Role, cutOff bool) {
 	return core.Owner, false
 }
 
-// mayBeAlone reports whether no job of a chain needs a majority.
-func (c *jobChain) mayBeAlone() bool {
-	return !slices.ContainsFunc(c.members, func(e *entry) bool { return e.job.ClusterPolicy != election.PreferLeader || e.job.limited() })
+// needsNoMajority reports whether no job of a chain needs a majority.
+func (c *jobChain) needsNoMajority() bool {
+	return !slices.ContainsFunc(c.members, func(e *trackedJob) bool { return e.job.ClusterPolicy != election.PreferLeader || e.job.limited() })
 }
 
-// switchLane moves the new firings of a chain to the alone lane, or back.
+// switchLane moves the new firings of a chain to the fallback lane, or back.
 func (r *roles) switchLane(c *jobChain) {
 	now := millis(r.now())
-	if c.isAlone() {
+	if c.inFallback() {
 		c.fallback.End(r.loop, c.name, now)
 	} else {
-		c.fallback.Begin(r.loop, r.plan.chainIn(c, shared), now)
+		c.fallback.Begin(r.loop, r.plan.chainIn(c, sharedLane), now)
 	}
-	r.loop.Set(r.plan.chainIn(c, alone))
+	r.loop.Set(r.plan.chainIn(c, fallbackLane))
 	r.plan.touch(c)
 }

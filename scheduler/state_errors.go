@@ -28,7 +28,7 @@ func (s *stores) noteStateError(key string, err error) {
 }
 
 // stateError says why a job can't run for lack of a usable state, or returns "".
-func (s *stores) stateError(e *entry) string {
+func (s *stores) stateError(e *trackedJob) string {
 	if len(s.stateErrors) == 0 {
 		return ""
 	}

@@ -85,7 +85,7 @@ func (d *Dispatcher) completeStatus(s *JobStatus) {
 }
 
 // appendStatuses adds the statuses of jobs to a list, without LastRun and Late.
-func (d *Dispatcher) appendStatuses(list []JobStatus, jobs ...*entry) []JobStatus {
+func (d *Dispatcher) appendStatuses(list []JobStatus, jobs ...*trackedJob) []JobStatus {
 	var open *openRounds
 	var shown *display.Chain // Most chains have no work, and need none.
 	for _, e := range jobs {
@@ -119,7 +119,7 @@ func (s *JobStatus) addWaitingWork(shown *display.Chain) {
 }
 
 // status returns the parts of a job's status that need no explanation.
-func (v *inspector) status(open *openRounds, e *entry) JobStatus {
+func (v *inspector) status(open *openRounds, e *trackedJob) JobStatus {
 	s := JobStatus{
 		Job: e.job, Chain: e.chain.name, Chained: e.chained(),
 		Running: len(e.instances) > 0, Instances: len(e.instances), PIDs: e.processIDs(),

@@ -17,9 +17,9 @@ const stallLimit = time.Second
 
 // The lanes select the store of a state: the cluster's, this node's disk, or memory while there is no majority.
 const (
-	shared = core.Shared
-	local  = core.Local
-	alone  = core.Alone
+	sharedLane   = core.Shared
+	localLane    = core.Local
+	fallbackLane = core.Alone
 )
 
 // stores connects the loop to the stores of the lanes.
@@ -29,7 +29,7 @@ type stores struct {
 	events   *eventQueue
 	loop     *core.Loop
 	clock    *clock
-	plan     *planned
+	plan     *jobTable
 	roles    *roles
 	upgrade  *upgrade
 	outcomes *recorder
@@ -98,9 +98,9 @@ func (s *stores) update(keys []string) (done bool) {
 	var remote, stored, volatile []string
 	for _, key := range keys {
 		switch l := core.LaneOf(key); {
-		case l == local:
+		case l == localLane:
 			stored = append(stored, key)
-		case l == alone || !s.plan.elect:
+		case l == fallbackLane || !s.plan.elect:
 			volatile = append(volatile, key)
 		default:
 			remote = append(remote, key)

@@ -19,7 +19,7 @@ type watcher struct {
 func (w watcher) tell(key string, call func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.of == w.coordinator && w.plan.elect && core.LaneOf(key) == shared {
+	if w.of == w.coordinator && w.plan.elect && core.LaneOf(key) == sharedLane {
 		call()
 		w.wakeLoop()
 	}
@@ -54,15 +54,15 @@ func (w watcher) Busy() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.ContainsFunc(w.loop.Tickets(), func(t core.Ticket) bool { return t.Holder == w.me }) ||
-		slices.ContainsFunc(slices.Collect(maps.Keys(w.runs.byRun)), func(run core.Run) bool { return core.LaneOf(run.Chain) == shared })
+		slices.ContainsFunc(slices.Collect(maps.Keys(w.runs.byRun)), func(run core.Run) bool { return core.LaneOf(run.Chain) == sharedLane })
 }
 
 // observed is called when another node has written a state.
 func (w watcher) observed(key string, s *core.State) {
 	delete(w.plan.lacking, key)
 	// The reload that gave its jobs another lane may have been before this agent started.
-	if c := w.plan.named(key); c != nil && c.lane != shared && len(s.Rounds) > 0 && !w.roles.abandons(shared) {
-		w.loop.Set(w.plan.chainIn(c, shared))
+	if c := w.plan.named(key); c != nil && c.lane != sharedLane && len(s.Rounds) > 0 && !w.roles.abandons(sharedLane) {
+		w.loop.Set(w.plan.chainIn(c, sharedLane))
 	}
 	w.plan.sweep(key)
 	if s.Fence.Lifted != 0 {

@@ -13,11 +13,11 @@ type ticker struct {
 	*self
 	loop     *core.Loop
 	clock    *clock
-	plan     *planned
+	plan     *jobTable
 	roles    *roles
 	outcomes *recorder
 
-	next time.Time // the earliest entry.next; zero: none
+	next time.Time // the earliest trackedJob.next; zero: none
 }
 
 // restart makes each job wait for its first firing after an instant, unless an earlier one is due.
@@ -53,12 +53,12 @@ func (t *ticker) tick(now time.Time) {
 }
 
 // pass notes firings of a job that are due.
-func (t *ticker) pass(e *entry, v Decided) {
+func (t *ticker) pass(e *trackedJob, v Decided) {
 	c, why := e.chain, *e.owner
-	runsLocally := c.lane == local && !e.job.Excluded
+	runsLocally := c.lane == localLane && !e.job.Excluded
 	runsHere := runsLocally || e.role == core.Owner
 	switch {
-	case c.lane == local && e.job.Excluded && t.noNodeFor(e.job):
+	case c.lane == localLane && e.job.Excluded && t.noNodeFor(e.job):
 		if !t.roles.Pauses(e.name).Has(millis(v.Firing)) {
 			t.outcomes.miss(e, v.Because(DecidedMissed, e.job.Nodes.Unavailable()))
 		}
@@ -68,7 +68,7 @@ func (t *ticker) pass(e *entry, v Decided) {
 		if last := e.decided.newest(); last == nil || last.Code != why.Code {
 			t.log.Warn("skipping firings that were decided before the clock was set back", "job", e.name, "firing", v.Firing.Format(time.RFC3339))
 		}
-	case runsLocally, c.isAlone(), why.Action == election.Run && (e.held || t.roles.unconfirmed):
+	case runsLocally, c.inFallback(), why.Action == election.Run && (e.held || t.roles.unconfirmed):
 		return
 	case e.role == core.Owner && !t.roles.store.stalled:
 		return
@@ -83,7 +83,7 @@ func (t *ticker) pass(e *entry, v Decided) {
 
 // decidedAhead reports whether a firing that is due was decided before the clock was set back.
 func (t *ticker) decidedAhead(c *jobChain, firing core.Time) bool {
-	if c.isAlone() {
+	if c.inFallback() {
 		return false
 	}
 	stateIsAhead := t.clock.setBack && t.loop.State(c.key()).Progress.Decided > millis(t.now())

@@ -10,8 +10,8 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// entry is the state of one job name. It remains after the job is removed while instances run.
-type entry struct {
+// trackedJob is the state of one job name. It remains after the job is removed while instances run.
+type trackedJob struct {
 	name    string
 	job     *Job      // nil while no such job is configured
 	lastJob *Job      // the last known definition; never nil
@@ -20,7 +20,7 @@ type entry struct {
 	moved   time.Time // when a reload last moved the job to another chain
 	retired bool      // a removed step that open rounds still need
 
-	owner  *election.Decision // by the newest view, and shared with other entries; never nil
+	owner  *election.Decision // by the newest view, and shared with other jobs; never nil
 	role   core.Role          // in the shared lane
 	held   bool               // it waits for the pauses of the other nodes
 	next   time.Time          // its coming firing; zero: none
@@ -36,17 +36,17 @@ type entry struct {
 var undecided = new(election.Decision)
 
 // chained reports whether a job has rounds.
-func (e *entry) chained() bool {
+func (e *trackedJob) chained() bool {
 	return e.chain != nil && (len(e.chain.members) > 1 || e.job.DAG != "")
 }
 
 // hasInstance reports whether a run of the job is in the journal of this agent.
-func (e *entry) hasInstance(run core.Run) bool {
+func (e *trackedJob) hasInstance(run core.Run) bool {
 	return slices.ContainsFunc(e.instances, func(inst *instance) bool { return inst.run == run })
 }
 
 // processIDs returns JobStatus.PIDs.
-func (e *entry) processIDs() (pids []int) {
+func (e *trackedJob) processIDs() (pids []int) {
 	for _, inst := range e.instances {
 		if inst.process == nil {
 			continue
@@ -58,6 +58,6 @@ func (e *entry) processIDs() (pids []int) {
 	return pids
 }
 
-func (e *entry) logOverlap(log hclog.Logger) {
+func (e *trackedJob) logOverlap(log hclog.Logger) {
 	log.Warn("job is still running", "job", e.name, "instances", len(e.instances), "concurrencyPolicy", e.lastJob.ConcurrencyPolicy)
 }

@@ -20,7 +20,7 @@ type unstored struct {
 }
 
 // keepUnstored updates that value. decided says that some node can write the states.
-func (p *planned) keepUnstored(decided bool) {
+func (p *jobTable) keepUnstored(decided bool) {
 	if decided || !p.elect {
 		p.unstoredKept = false
 		if p.history.Values.Get(unstoredValue) != nil {
@@ -33,7 +33,7 @@ func (p *planned) keepUnstored(decided bool) {
 	}
 	all := make(map[string]unstored)
 	for _, c := range p.chains {
-		if c.lane == shared && p.loop.State(c.key()).Progress.Timetable != c.table.Sum {
+		if c.lane == sharedLane && p.loop.State(c.key()).Progress.Timetable != c.table.Sum {
 			all[c.name] = unstored{c.table.Sum, max(cmp.Or(c.loadedBeforeRestart, c.loaded), p.cluster.outvoted)}
 		}
 	}
@@ -43,12 +43,12 @@ func (p *planned) keepUnstored(decided bool) {
 }
 
 // restoreUnstored reads the value of the agent before. It leaves out times of another backend, or of a clock that was not set.
-func (p *planned) restoreUnstored() {
+func (p *jobTable) restoreUnstored() {
 	var all map[string]unstored
 	_ = json.Unmarshal(p.history.Values.Get(unstoredValue), &all) // there is usually none
 	oldest := max(millis(p.backend.Since), millis(p.now().Add(-history.DefaultLimits().Age)))
 	for _, c := range p.chains {
-		if u := all[c.name]; c.lane == shared && u.Sum == c.table.Sum && u.Since >= oldest {
+		if u := all[c.name]; c.lane == sharedLane && u.Sum == c.table.Sum && u.Since >= oldest {
 			c.loadedBeforeRestart = u.Since
 			for _, ran := range spansOf(p.history.Handled(c.name, timeOf(u.Since), "")) { // the history may drop those runs before the majority returns
 				if ran.Has(c.table.Next(c.loadedBeforeRestart)) {
