@@ -7,6 +7,7 @@ import (
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // node is a machine.
@@ -44,6 +45,9 @@ type disk struct {
 	local           map[string][]byte
 	acceptor        register.Disk
 	cells           map[string]register.Cell
+
+	history *history.DB // nil in a scenario without records
+	origin  string      // of that history
 }
 
 // agent is one start of the agent on a node.
@@ -66,6 +70,9 @@ type agent struct {
 	outvoted, aloneSince Time
 	fallbacks            map[string]core.Fallback
 	memory               map[string][]byte // the states of the lane Alone
+
+	incomplete []publishedOutcome
+	merged     [machines]Time // when it last fetched the history of each node
 }
 
 // plan says when a key was last planned.
@@ -139,6 +146,7 @@ func (n *node) boot() {
 	if n.disk == nil {
 		n.disk = &disk{holder: core.Holder(n.next()), local: make(map[string][]byte), cells: make(map[string]register.Cell)}
 		n.holders[n.disk.holder] = n
+		n.addHistory()
 		n.loaded, n.reloaded, n.emptied = n.now(), 0, n.time
 	}
 	a := &agent{node: n, booted: n.time, lacks: n.missing, planned: make(map[string]plan), watched: make(map[string]int),
@@ -157,6 +165,7 @@ func (n *node) boot() {
 		}
 	}
 	n.running = slices.DeleteFunc(n.running, func(p *process) bool { return p.result != 0 })
+	a.recoverRecords()
 	switch n.store {
 	case local:
 		for _, key := range slices.Sorted(maps.Keys(n.disk.local)) {
@@ -251,6 +260,7 @@ func (a *agent) carryOut(e core.Effects) (alive bool) {
 	}
 	if len(e.Publish) > 0 && a.survives() {
 		a.publish(a.node, e.Publish)
+		a.recordOutcomes(e.Publish)
 		a.after(100+a.upTo(400), a, func() {
 			a.deliver(e.Publish)
 			a.loop.Delivered(e.Publish)
@@ -304,6 +314,7 @@ type process struct {
 	noRetry   bool // its exit code is in retry.exceptCodes
 	record    core.Record
 	arrived   [machines]arrival
+	stored    history.Run // its own record in the real history
 }
 
 func (a *agent) start(e core.Start) {
@@ -314,6 +325,7 @@ func (a *agent) start(e core.Start) {
 	}
 	a.started(p)
 	a.addRecord(p)
+	a.recordStart(p)
 	a.running = append(a.running, p)
 	j, result := a.jobs[e.Job], core.Succeeded
 	lasts := j.lasts
@@ -343,6 +355,7 @@ func (p *process) end(result core.Result) {
 
 // reap records the end of a process, and tells the loop.
 func (a *agent) reap(p *process) {
+	a.recordEnd(p, p.result)
 	p.record.Result, p.record.Ended, p.record.NoRetry = p.result, a.now(), p.noRetry
 	p.arrived[a.index].end = a.time
 	if p.result == core.Cancelled { // A replaced run leaves no record.

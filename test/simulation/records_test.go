@@ -27,6 +27,7 @@ func (w *world) addRecord(p *process) {
 
 // pullRecords copies the records of another node.
 func (a *agent) pullRecords(from *node) {
+	a.replicateFrom(from)
 	for job, recent := range a.recent {
 		for _, p := range recent {
 			own, other := &p.arrived[a.index], p.arrived[from.index]

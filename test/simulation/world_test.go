@@ -64,6 +64,10 @@ type world struct {
 	faulty bool
 	faults int
 
+	disks   []*disk // all that have had a history
+	byRunID map[string]*process
+	runIDs  int
+
 	retryDelay Time // of all jobs that are loaded from now on; 0: their own
 }
 
@@ -72,7 +76,7 @@ var verbose = os.Getenv("YACRON2_SIM_TRACE") != ""
 
 func simulate(s scenario, seed uint64) *world {
 	w := &world{scenario: s, checker: newChecker(), rand: rand.New(rand.NewPCG(seed, 1)), time: begin, rival: -1,
-		trace: fnv.New64a(), shared: make(map[string]stored), recent: make(map[string][]*process)}
+		trace: fnv.New64a(), shared: make(map[string]stored), recent: make(map[string][]*process), byRunID: make(map[string]*process)}
 	if w.jobSet = standard; s.mixed {
 		w.jobSet = w.drawJobs()
 	}
