@@ -78,6 +78,7 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 			return nil
 		}
 	}
+	reason := failReason(inst.job.FailsWhen, inst.job.WithoutKeptOutput(result))
 	record := new(inst.record)
 	record.Token, record.Uses, record.Process, record.Local = 0, nil, nil, false
 	if inst.process == nil {
@@ -93,12 +94,12 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 		record.Notes = slices.Concat(result.Notes, record.Notes) // an adopted run has those of its start
 		record.UserCPU, record.SystemCPU, record.MaxRSS = result.UserCPU, result.SystemCPU, result.MaxRSS
 		record.Output, record.Lines = history.LastLines(inst.process.Log()), new(inst.process.Log().Lines())
-		if cause := causeOf(inst.job, result); cause != "" {
+		if cause := causeOf(inst.job, result); cause != "" && cause != reason {
 			record.Notes = append([]string{cause}, record.Notes...)
 		}
 	}
 	record.Notes = append(record.Notes, inst.parameterNotes()...)
-	switch reason := failReason(inst.job.FailsWhen, inst.job.WithoutKeptOutput(result)); {
+	switch {
 	case cancelled != nil:
 		record.Outcome, record.FailReason = history.Cancelled, cancelled.Error()
 	case reason != "" && result.OutOfMemory:
@@ -114,12 +115,15 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 	return record
 }
 
+// notStartedNote precedes the reason why a command was not started.
+const notStartedNote = "not started: "
+
 // causeOf explains a failed start, timeout, OOM kill or signal; "" for a normal exit. history.Run.Cause
 // recognises these texts.
 func causeOf(job *Job, result run.Result) string {
 	switch {
 	case result.StartError != "":
-		return "not started: " + result.StartError
+		return notStartedNote + result.StartError
 	case result.TimedOut:
 		return history.TimeoutNote + job.ExecutionTimeout.String()
 	case result.OutOfMemory:
@@ -140,6 +144,8 @@ func failReason(fails FailsWhen, result run.Result) string {
 		return ""
 	case fails.NonzeroReturn && result.ExitCode != 0 && result.ExitCode != run.ExitUnknown:
 		return fmt.Sprintf("failsWhen=nonzeroReturn and retcode=%d", result.ExitCode)
+	case result.Refused: // failsWhen is about the command, which the agent has not even tried to start.
+		return notStartedNote + result.StartError
 	case fails.ProducesStdout && result.Stdout.Captured && !result.Stdout.Empty():
 		return "failsWhen=producesStdout and stdout is not empty"
 	case fails.ProducesStderr && result.Stderr.Captured && !result.Stderr.Empty():

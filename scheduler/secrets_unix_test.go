@@ -46,6 +46,20 @@ func TestVariableFromFile(t *testing.T) {
 	}
 }
 
+func TestMissingSecretFailsEvenIfExitCodesAreIgnored(t *testing.T) {
+	a := newAgent(t)
+	job := a.shell(t, "j", never, "true")
+	job.FailsWhen = FailsWhen{}
+	job.Environment = []EnvVar{{Key: "LICENCE", FromFile: filepath.Join(a.dir, "missing")}}
+	a.Apply(Plan{Jobs: []*Job{job}})
+
+	record := a.runOnce(t, "j").Run
+	cause, notes := record.Explain()
+	if record.Outcome != history.Failure || !strings.HasPrefix(cause, "not started: variable LICENCE") || len(notes) > 0 {
+		t.Errorf("%s: %s, with the notes %q", record.Outcome, cause, notes)
+	}
+}
+
 func TestVariableFollowsNoLinkOfAnotherAccount(t *testing.T) {
 	testutil.Root(t)
 	dir := t.TempDir()

@@ -120,6 +120,7 @@ func (p *Process) fail(spec *Spec, err error) {
 	}
 	p.result.FinishedAt = time.Now()
 	p.result.ExitCode, p.result.StartError = explain(spec, err)
+	p.result.Refused = spec.Refusal != ""
 	if p.result.TimedOut {
 		p.result.ExitCode = ExitTimeout
 	}

@@ -132,6 +132,7 @@ type Result struct {
 	FinishedAt time.Time // when the process ended, not when its pipes were drained
 	ExitCode   int
 	StartError string // why nothing was started, without any of the environment
+	Refused    bool   // StartError is Spec.Refusal
 	TimedOut   bool
 	Cancelled  bool // Cancel was called before the end
 	Stdout     Stream
