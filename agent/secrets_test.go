@@ -43,15 +43,15 @@ jobs:
 		}
 	}
 	const public = " 1234567 light-green application/json\n"
-	for job, want := range map[string][2]string{
-		"masked": {"*** *** *** *** *** ***" + public, "***"},
-		"plain":  {"inherited-value configured-value parameter-value " + hook.URL + "/of-another-job " + hook.URL + "/own header-value" + public, "parameter-value"},
+	for job, want := range map[string]string{
+		"masked": "*** *** *** *** *** ***" + public,
+		"plain":  "inherited-value configured-value parameter-value " + hook.URL + "/of-another-job " + hook.URL + "/own header-value" + public,
 	} {
 		peer.RunRequest{Job: job, Parameters: map[string]string{"API_TOKEN": "parameter-value"}}.Execute(t.Context(), a.dispatcher)
-		if report := <-bodies; report != want[0] || a.output(job) != want[0] {
-			t.Errorf("%s: reported %q and kept %q, want %q", job, report, a.output(job), want[0])
+		if report := <-bodies; report != want || a.output(job) != want {
+			t.Errorf("%s: reported %q and kept %q, want %q", job, report, a.output(job), want)
 		}
-		if notes := strings.Join(a.runs(job)[0].Notes, ""); notes != "started with API_TOKEN="+want[1] {
+		if notes := strings.Join(a.runs(job)[0].Notes, ""); notes != "started with API_TOKEN=***" {
 			t.Errorf("%s has the note %q", job, notes)
 		}
 	}

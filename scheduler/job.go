@@ -165,7 +165,7 @@ type Job struct {
 	SaveLimit     int      // lines retained per stream, ≥ 0
 	MaxLineLength int      // bytes without the newline, > 0
 	StreamPrefix  string   // {job_name} and {stream_name} are replaced
-	MaskSecrets   bool     // in captured output, and in the notes of runs
+	MaskSecrets   bool     // in captured output
 	SecretEnv     []string // variables of the agent that the configuration reads secrets from
 
 	// KeepStdout stores standard output although CaptureStdout is false. Neither FailsWhen nor the job's reports see it.

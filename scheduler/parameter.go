@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
 
@@ -20,6 +19,7 @@ type Parameter struct {
 	Description string
 	Pattern     *regexp.Regexp // what WholeMatch makes of an expression; nil: any value
 	Values      []string       // the only ones that are allowed; none: any
+	Secrecy     Secrecy        // that of the variable which it replaces
 }
 
 // WholeMatch returns the pattern for an expression that a whole value must match.
@@ -38,15 +38,20 @@ func (p *Parameter) Expression() string {
 	return strings.TrimSuffix(strings.TrimPrefix(p.Pattern.String(), "^(?:"), ")$")
 }
 
+// Variable returns the variable that gives the parameter a value.
+func (p *Parameter) Variable(value string) EnvVar {
+	return EnvVar{Key: p.Name, Value: value, Secrecy: p.Secrecy}
+}
+
 // Secret reports whether the parameter has a default that must not be shown.
 func (p *Parameter) Secret() bool {
-	return len(p.Values) == 0 && run.Mask(p.Default, sensitive.Parts(p.Name, p.Default)) != p.Default
+	return len(p.Values) == 0 && p.Default != "" && len(p.Variable(p.Default).Secrets()) > 0
 }
 
 // Check returns an error unless the parameter can have a value.
 func (p *Parameter) Check(value string) error {
 	shown := strconv.Quote(value)
-	if len(sensitive.Parts(p.Name, value)) > 0 {
+	if len(p.Variable(value).Secrets()) > 0 {
 		shown = "this value"
 	}
 	switch {
@@ -111,7 +116,7 @@ func (j *Job) parameterValues(ctx context.Context) (set []EnvVar, err error) {
 		if err := p.Check(value); err != nil {
 			return nil, &ParameterError{err.Error()}
 		}
-		set = append(set, EnvVar{Key: p.Name, Value: value})
+		set = append(set, p.Variable(value))
 	}
 	if len(values) > 0 && len(names) == 0 {
 		return nil, &ParameterError{"the job has no parameters"}
@@ -124,10 +129,19 @@ func (j *Job) parameterValues(ctx context.Context) (set []EnvVar, err error) {
 	return set, nil
 }
 
-// parameterNotes returns the values that were set for a run, as its record shows them. mu is not held.
+// parameterNotes returns the values that were set for a run, as its record shows them. Every node and reader gets the
+// record, so Job.MaskSecrets does not apply. mu is not held.
 func (inst *instance) parameterNotes() (notes []string) {
+	if len(inst.parameters) == 0 {
+		return nil
+	}
+	secrets := inst.secrets(nil)
 	for _, v := range inst.parameters {
-		notes = append(notes, "started with "+v.Key+"="+run.Mask(v.Value, inst.secrets(nil)))
+		shown := run.MaskText
+		if !slices.ContainsFunc(v.Secrets(), run.TooShortToMask) {
+			shown = run.Mask(v.Value, secrets)
+		}
+		notes = append(notes, "started with "+v.Key+"="+shown)
 	}
 	return notes
 }

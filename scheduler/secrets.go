@@ -96,9 +96,6 @@ func (j *Job) ReadVariable(path string) (string, error) {
 // variables that the agent sets, such as the fencing token, are not secret. It reads files.
 func (inst *instance) secrets(inherited []string) (values []string) {
 	job := inst.job
-	if !job.MaskSecrets {
-		return nil
-	}
 	if job.Crontab == nil {
 		for _, pair := range slices.Concat(inherited, inst.startedWith) {
 			values = append(values, job.classify(pair).Secrets()...)

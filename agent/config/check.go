@@ -184,7 +184,7 @@ func (c checker) freeMap(n *node, f *field) bool {
 			}
 			c.out.add(e.value.pos, d)
 			ok = false
-		} else if c.src.public && f.sensitive && sensitive.Header(e.key) {
+		} else if c.src.public && f.sensitive && sensitive.ClearHeader(e.key) {
 			c.src.secretAt = e.value.pos
 		}
 	}

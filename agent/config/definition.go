@@ -179,6 +179,8 @@ func (d *Definition) addKey(k *field, n *node) {
 		if d.Job.Splay > 0 { // one from defaults does not apply to all jobs
 			walk(k.name, k, n, d.addValue)
 		}
+	case "parameters":
+		walk(k.name, k, n, hiding(secretDefaults(d.Job), d.addValue))
 	case "after", "nodes":
 		d.add(k.name, listText(slices.Sorted(slices.Values(texts(n.items)))), false)
 	case "uses":

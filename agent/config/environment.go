@@ -153,7 +153,7 @@ func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
 		return envFile{}, err
 	}
 	b.disk.warnIfWritable(path)
-	if slices.ContainsFunc(f.vars, func(v scheduler.EnvVar) bool { return len(v.Secrets()) > 0 }) {
+	if slices.ContainsFunc(f.vars, isClearSecret) {
 		b.disk.warnIfPublic(n, "env_file", path, false)
 	}
 	if len(f.badNames) > 0 {
@@ -254,13 +254,21 @@ const maxVariable = 128 << 10
 
 // parameters reads the variables that can be set when the job is started by hand.
 func (b *jobBuilder) parameters() {
+	items := b.all.get("parameters").elements()
+	if len(items) == 0 {
+		return
+	}
+	secrecy := map[string]scheduler.Secrecy{}
+	for _, v := range b.job.Environment {
+		secrecy[v.Key] = v.Secrecy
+	}
 	known := map[string]bool{}
-	for _, item := range b.all.get("parameters").elements() {
+	for _, item := range items {
 		name := item.get("name")
 		if !name.is(scalar) {
 			continue // reported by the checker
 		}
-		p := scheduler.Parameter{Name: name.text, Default: item.str("default"), Description: item.str("description")}
+		p := scheduler.Parameter{Name: name.text, Default: item.str("default"), Description: item.str("description"), Secrecy: secrecy[name.text]}
 		switch {
 		case !variableName().MatchString(p.Name):
 			b.fail(name.pos, "parameters.name", quote(p.Name)+" is not a valid variable name", "use letters, digits and _")
@@ -291,11 +299,10 @@ func (b *jobBuilder) parameters() {
 		b.job.Parameters = append(b.job.Parameters, p)
 		known[p.Name] = true
 	}
-	if len(known) > 0 { // other jobs may share the environment
-		b.job.Environment = slices.DeleteFunc(slices.Clone(b.job.Environment), func(v scheduler.EnvVar) bool { return known[v.Key] })
-	}
+	// Other jobs may share the environment.
+	b.job.Environment = slices.DeleteFunc(slices.Clone(b.job.Environment), func(v scheduler.EnvVar) bool { return known[v.Key] })
 	for _, p := range b.job.Parameters {
-		b.job.Environment = append(b.job.Environment, scheduler.EnvVar{Key: p.Name, Value: p.Default})
+		b.job.Environment = append(b.job.Environment, p.Variable(p.Default))
 	}
 }
 

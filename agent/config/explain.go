@@ -66,7 +66,7 @@ func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
 		if deadline := top.find("startingDeadline"); deadline != nil && n.get("startingDeadline") == nil {
 			n = &node{kind: mapping, entries: append(slices.Clip(n.entries), *deadline)}
 		}
-		walk("", keys, n, x.value)
+		walk("", keys, n, hiding(secretDefaults(cfg.Jobs[i]), x.value))
 		all.Jobs = append(all.Jobs, JobValues{Name: cfg.Jobs[i].Name, Values: x.values})
 	}
 	return all
@@ -101,9 +101,22 @@ func (x *explainer) value(path string, f *field, n *node) (descend bool) {
 // an invalid value is probably the secret itself.
 var secretFlag = boolean("secret")
 
+// visitor is the function that walk calls for each value.
+type visitor func(path string, f *field, n *node) (descend bool)
+
+// hiding returns a visitor that passes on the texts at some paths as secrets.
+func hiding(paths map[string]bool, visit visitor) visitor {
+	return func(path string, f *field, n *node) bool {
+		if paths[path] {
+			f = text(f.name).hide()
+		}
+		return visit(path, f, n)
+	}
+}
+
 // walk visits a value and, if visit returns true, the values below it. It visits the keys of the schema in their
 // order, with a nil node if they are absent. Variables have their name in the path.
-func walk(path string, f *field, n *node, visit func(path string, f *field, n *node) bool) {
+func walk(path string, f *field, n *node, visit visitor) {
 	switch form := f.compound(); {
 	case !visit(path, f, n):
 	case f.pairs:
@@ -120,9 +133,6 @@ func walk(path string, f *field, n *node, visit func(path string, f *field, n *n
 		}
 	case form.keys != nil:
 		for _, k := range form.keys {
-			if k.name == "default" && hasSecretDefault(n) {
-				k = text(k.name).hide()
-			}
 			walk(strings.TrimPrefix(path+"."+k.name, "."), k, n.get(k.name), visit)
 		}
 	default:

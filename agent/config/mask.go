@@ -18,8 +18,8 @@ var (
 	// setenv is a line of a crontab that other programs would take for a variable.
 	setenv = lazyregexp.New(`^\s*(?:export|setenv|set|declare)\s+[^\s=]+[\s=]+`)
 	// urlUserInfo matches up to the last @, because passwords are often not escaped. A slash ends it, unless it
-	// follows a colon and something that is not a port.
-	urlUserInfo = lazyregexp.New(`://(?:[^/:\[\s"']+:\d*[^\d/\s"'][^\s"']*|[^/\s"']+)@`)
+	// follows a colon and something that is not a port. Digits are a port only if a path ends at the @, or has a query.
+	urlUserInfo = lazyregexp.New(`://(?:[^/:\[\s"']+:\d*[^\d/\s"'][^\s"']*|[^/:\[\s"']+:\d+/[^\s"'?]*[^/\s"'?]|[^/\s"']+)@`)
 )
 
 var mask = []rune("***")

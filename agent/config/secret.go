@@ -3,9 +3,12 @@ package config
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/yacron2/yacron2/internal/sensitive"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // secretOf reads a secret block.
@@ -39,34 +42,51 @@ func secrecyOf(item *node) scheduler.Secrecy {
 	return scheduler.SecretByName
 }
 
-// hasSecret reports whether a mapping with the source of a value stands for a secret. All do, except for ordinary
-// entries of environment.
-func hasSecret(n *node) bool {
+// asVariable returns a mapping with the source of a value as a variable. Outside of environment, such a mapping
+// always stands for a secret.
+func asVariable(n *node) scheduler.EnvVar {
 	if n.get("key") == nil {
-		return true
+		return scheduler.EnvVar{Secrecy: scheduler.SecretAlways}
 	}
-	v := scheduler.EnvVar{Key: n.str("key"), Value: n.str("value"), Secrecy: secrecyOf(n)}
-	return len(v.Secrets()) > 0
+	return scheduler.EnvVar{Key: n.str("key"), Value: n.str("value"), Secrecy: secrecyOf(n)}
 }
 
-// hasSecretDefault reports whether a mapping is a parameter whose default must not be shown.
-func hasSecretDefault(n *node) bool {
-	if n.get("default") == nil {
+// isClearSecret reports whether a variable in a readable file justifies a warning.
+func isClearSecret(v scheduler.EnvVar) bool {
+	if v.Secrecy == scheduler.SecretByName {
+		return len(sensitive.ClearParts(v.Key, v.Value)) > 0
+	}
+	return v.Secrecy == scheduler.SecretAlways
+}
+
+// hasClearSecretDefault is isClearSecret for a mapping that may be a parameter. A default that is too short to be
+// masked in output is often a placeholder.
+func hasClearSecretDefault(n *node) bool {
+	value := n.str("default")
+	if value == "" || len(n.get("values").elements()) > 0 {
 		return false
 	}
-	p := scheduler.Parameter{Name: n.str("name"), Default: n.str("default"), Values: texts(n.get("values").elements())}
-	return p.Secret()
+	return run.Mask(value, sensitive.ClearParts(n.str("name"), value)) != value
 }
 
 // literalSecret returns the secret that is written in a mapping of the form f, or nil.
 func literalSecret(n *node, f *field) *node {
 	switch {
-	case f.key("value") != nil && n.str("value") != "" && hasSecret(n):
+	case f.key("value") != nil && n.str("value") != "" && isClearSecret(asVariable(n)):
 		return n.get("value")
-	case hasSecretDefault(n):
+	case hasClearSecretDefault(n):
 		return n.get("default")
 	}
 	return nil
+}
+
+// secretDefaults returns the paths, as in walk, of the defaults of a job's parameters that must not be shown.
+func secretDefaults(job *scheduler.Job) map[string]bool {
+	paths := make(map[string]bool)
+	for i, p := range job.Parameters {
+		paths["parameters["+strconv.Itoa(i)+"].default"] = p.Secret()
+	}
+	return paths
 }
 
 // isBasicVariable reports whether programs rely on a variable, so that one job's copy must not take it from others.
@@ -82,7 +102,7 @@ func secretVariables(jobs []rawJob, top *node) (all, sources []string) {
 	visit := func(n *node) bool {
 		name := n.str("fromEnvVar")
 		if name != "" && !isBasicVariable(name) && secrecyOf(n) != scheduler.SecretNever {
-			names[name] = names[name] || hasSecret(n)
+			names[name] = names[name] || len(asVariable(n).Secrets()) > 0
 		}
 		return !n.repeated
 	}

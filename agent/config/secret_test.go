@@ -48,7 +48,7 @@ jobs:
 	}
 }
 
-// The loader warns of the same values that config show and plan hide.
+// config show and plan hide the values that the loader warns of.
 func TestOneDefinitionOfASecret(t *testing.T) {
 	for keys, want := range map[string]bool{
 		"parameters: [{name: MYSQL_PWD, default: hunter2hunter2}]":      true,
@@ -69,5 +69,29 @@ func TestOneDefinitionOfASecret(t *testing.T) {
 		if err != nil || want && strings.Contains(string(shown), hunter) {
 			t.Errorf("%s: %s, %v", keys, shown, err)
 		}
+	}
+}
+
+func TestSecretDefaultsAreHidden(t *testing.T) {
+	for name, keys := range map[string]string{
+		"short":    "parameters: [{name: DB_PASSWORD, default: hunter2}]",
+		"doubtful": "parameters: [{name: KEYSTORE_PIN, default: hunter2hunter2}]",
+		"marked":   "parameters: [{name: A, default: hunter2}], environment: [{key: A, value: '', secret: true}]",
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := directoryWith(t, map[string]string{"a.yaml": oneJob(plainJob + ", " + keys)})
+			_, jobs, diags := Pack(dir, Sources{})
+			if len(diags) > 0 {
+				t.Fatal(diags)
+			}
+			cfg, _ := Load(Sources{Dirs: []string{dir}, Explain: true})
+			shown, err := json.Marshal([]any{cfg.Explanation, jobs[0].Settings})
+			if err != nil || strings.Contains(string(shown), hunter) {
+				t.Errorf("%s, %v", shown, err)
+			}
+			if len(cfg.Jobs[0].Environment[0].Secrets()) == 0 {
+				t.Error("the default is not masked in output")
+			}
+		})
 	}
 }

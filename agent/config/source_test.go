@@ -26,6 +26,7 @@ func TestMaskLine(t *testing.T) {
 		{yamlDialect, "apiServer: https://u:p@h:1/x", 27, "apiServer: https://***@h:1/x", 27},
 		{yamlDialect, "apiServer: https://u:p@ss@h:1/x", 0, "apiServer: https://***@h:1/x", 0},
 		{yamlDialect, "apiServer: https://u:pa/ss@h:1/x", 0, "apiServer: https://***@h:1/x", 0},
+		{yamlDialect, "apiServer: https://u:7/hunter2@h", 0, "apiServer: https://***@h", 0},
 		{yamlDialect, "apiServer: https://h:1/@x https://[::1]/@x", 0, "apiServer: https://h:1/@x https://[::1]/@x", 0},
 		{yamlDialect, "valued: x", 0, "valued: x", 0},
 		{hclDialect, `url = "https://h/s"  # c`, 21, `url = ***  # c`, 11},

@@ -1,46 +1,53 @@
 // Package sensitive is the one definition of which variables, parameters and headers hold a secret.
+//
+// Name, Header and Parts decide what is masked, and include doubtful cases. ClearHeader and ClearParts leave those
+// out. They decide about warnings, because a false warning fails `validate -strict`.
 package sensitive
 
 import (
-	"cmp"
-	"net/url"
 	"slices"
 	"strings"
 	"unicode"
-
-	"github.com/yacron2/yacron2/internal/lazyregexp"
 )
 
 // The parts of a name that suggest a secret. They are matched against each of its words, in upper case.
 var (
-	secretWords    = []string{"PW", "DSN", "AUTHORIZATION", "WEBHOOK"}
-	secretEndings  = []string{"PASS", "PWD", "KEY", "KEYS", "TOKEN", "TOKENS"}
-	secretAnywhere = []string{"SECRET", "PASSW", "PASSPHRASE", "PASSCODE", "CREDENTIAL"}
+	secretWords      = []string{"PW", "DSN", "AUTHORIZATION", "WEBHOOK"}
+	secretEndings    = []string{"PASS", "PWD", "KEY", "KEYS", "TOKEN", "TOKENS"}
+	secretAnywhere   = []string{"SECRET", "PASSW", "PASSPHRASE", "PASSCODE", "CREDENTIAL"}
+	doubtfulAnywhere = []string{"PASS", "KEY", "TOKEN"}
 )
 
 // The exceptions.
 var (
-	// ordinaryWords only happen to have one of secretEndings.
-	ordinaryWords = []string{"ASKPASS", "BYPASS", "COMPASS", "HOTKEY", "MONKEY", "TURKEY", "VALKEY"}
+	// ordinaryWords only happen to contain one of those parts.
+	ordinaryWords = []string{
+		"ASKPASS", "BYPASS", "COMPASS", "PASSENGER", "PASSIVE", "PASSTHROUGH", "TOKENIZER", "TOKENIZERS",
+		"HOTKEY", "KEYBOARD", "KEYCLOAK", "KEYDB", "KEYMAP", "KEYSERVER", "KEYSPACE", "KEYSTONE", "KEYWORD", "KEYWORDS",
+		"MONKEY", "TURKEY", "VALKEY",
+	}
 	// ordinaryNames are well-known variables that hold a path.
 	ordinaryNames = []string{"PWD", "OLDPWD", "GOOGLE_APPLICATION_CREDENTIALS"}
 	// referenceEndings end the names of variables that say where a secret is.
 	referenceEndings = []string{"FILE", "FILENAME", "PATH", "_DIR", "_DIRECTORY", "_COMMAND", "_CMD", "_NAME", "KEY_ID"}
 )
 
-// Name reports whether a name suggests that its whole value is a secret.
+// Name reports whether a name suggests that its whole value may be a secret.
 func Name(name string) bool {
-	words := wordsOf(name)
-	whole := strings.Join(words, "_")
-	if slices.Contains(ordinaryNames, name) || matchesAny(strings.HasSuffix, whole, referenceEndings) {
-		return false
-	}
-	return strings.HasSuffix(whole, "_AUTH") || slices.ContainsFunc(words, isSecretWord)
+	return clearName(name) || slices.ContainsFunc(relevantWords(name), isDoubtfulWord)
+}
+
+func clearName(name string) bool {
+	endsInAuth := strings.HasSuffix(strings.Join(wordsOf(name), "_"), "_AUTH")
+	return endsInAuth || slices.ContainsFunc(relevantWords(name), isSecretWord)
 }
 
 // Header is Name for an HTTP header. HTTP has further words for credentials.
-func Header(name string) bool {
-	return Name(name) || matchesAny(strings.Contains, strings.ToUpper(name), []string{"AUTH", "COOKIE", "SIGNATURE"})
+func Header(name string) bool { return Name(name) || ClearHeader(name) }
+
+// ClearHeader is Header without the doubtful cases.
+func ClearHeader(name string) bool {
+	return clearName(name) || matchesAny(strings.Contains, strings.ToUpper(name), []string{"AUTH", "COOKIE", "SIGNATURE"})
 }
 
 // Parts returns the secrets in a named value: all of it if the name suggests so, and the passwords within it.
@@ -51,44 +58,31 @@ func Parts(name, value string) []string {
 	return Passwords(value)
 }
 
-var (
-	// urlPassword matches what follows :// up to the last @, because passwords are often not escaped.
-	urlPassword = lazyregexp.New(`^[^\s:/\[]*:(\S+)@`)
-	// portAndPath matches what urlPassword finds in a URL such as http://host:80/@name.
-	portAndPath = lazyregexp.New(`^\d+[/?]`)
-	// passwordOption matches the password in a query, the connection string of a database, or a list of options.
-	passwordOption = lazyregexp.New(`(?i)(?:password|\bpwd)=(?:'([^']+)'|"([^"]+)"|([^\s&;]+))`)
-)
-
-// Passwords returns the passwords of the URLs and connection strings in a text, as written and decoded.
-func Passwords(text string) (passwords []string) {
-	add := func(password string) {
-		passwords = append(passwords, password)
-		if decoded, err := url.PathUnescape(password); err == nil && decoded != password {
-			passwords = append(passwords, decoded)
-		}
-	}
-	for _, address := range strings.Split(text, "://")[1:] {
-		if m := urlPassword().FindStringSubmatch(address); m != nil && !portAndPath().MatchString(m[1]) {
-			add(m[1])
-		}
-	}
-	if strings.Contains(text, "=") {
-		for _, m := range passwordOption().FindAllStringSubmatch(text, -1) {
-			add(cmp.Or(m[1:]...))
-		}
+// ClearParts is Parts without the doubtful cases.
+func ClearParts(name, value string) []string {
+	passwords := findPasswords(value, possiblePort())
+	if clearName(name) {
+		return append(passwords, value)
 	}
 	return passwords
 }
 
-func isSecretWord(word string) bool {
-	if slices.Contains(ordinaryWords, word) {
-		return false
+// relevantWords returns the words of a name to which no exception applies.
+func relevantWords(name string) []string {
+	words := wordsOf(name)
+	if slices.Contains(ordinaryNames, name) || matchesAny(strings.HasSuffix, strings.Join(words, "_"), referenceEndings) {
+		return nil
 	}
+	return slices.DeleteFunc(words, func(word string) bool { return slices.Contains(ordinaryWords, word) })
+}
+
+func isSecretWord(word string) bool {
 	return slices.Contains(secretWords, word) ||
 		matchesAny(strings.HasSuffix, word, secretEndings) ||
 		matchesAny(strings.Contains, word, secretAnywhere)
 }
+
+func isDoubtfulWord(word string) bool { return matchesAny(strings.Contains, word, doubtfulAnywhere) }
 
 func matchesAny(matches func(text, part string) bool, text string, parts []string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool { return matches(text, part) })

@@ -25,7 +25,12 @@ func TestPasswords(t *testing.T) {
 	for text, want := range map[string]string{
 		"postgres://app:hunter2@db:5432/app":        "hunter2",
 		"redis://:a%40b@cache":                      "a%40b a@b",
-		"mysql://app:a@b/c@db":                      "a@b/c",
+		"mysql://app:a@b/c@db":                      "a@b/c a",
+		"postgres://app:7/madeup@db/app":            "7/madeup",
+		"smtp://app:one@mail?from=ops@example.org":  "one@mail?from=ops one",
+		"smtp://app:a/b@mail?from=ops@example.org":  "a/b@mail?from=ops a/b",
+		"https://app:one@example.org/@ann":          "one@example.org/ one",
+		"smtp://mail:25?from=ops@example.org":       "",
 		"amqp://a:one@x,amqp://b:two@y":             "one two",
 		"jdbc:mysql://db/app?password=one&ssl=true": "one",
 		"Password=one;Server=db":                    "one",
@@ -38,5 +43,25 @@ func TestPasswords(t *testing.T) {
 		if got := strings.Join(Passwords(text), " "); got != want {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}
+	}
+}
+
+func TestDoubtfulSecretsAreMaskedWithoutAWarning(t *testing.T) {
+	for name, value := range map[string]string{
+		"GOOGLE_CLOUD_KEYFILE_JSON": "x",
+		"KEYSTORE_PIN":              "x",
+		"SSH_KEYPAIR":               "x",
+		"PRTG_PASSHASH":             "x",
+		"TOKENVALUE":                "x",
+		"DATABASE_URL":              "postgres://app:7/madeup@db/app",
+	} {
+		t.Run(name, func(t *testing.T) {
+			if masked := Parts(name, value); len(masked) != 1 {
+				t.Errorf("masked: %q", masked)
+			}
+			if warned := ClearParts(name, value); len(warned) > 0 {
+				t.Errorf("warned of: %q", warned)
+			}
+		})
 	}
 }

@@ -15,7 +15,8 @@ const (
 	// ordinary words.
 	minSecret = 8
 
-	maskText = "***"
+	// MaskText replaces a secret.
+	MaskText = "***"
 
 	// maxColoured is how many bytes are held back at most for a secret with colour codes in it.
 	maxColoured = 4096
@@ -33,8 +34,8 @@ func newMasker(secrets []string) *masker {
 	var all []string
 	for _, secret := range secrets {
 		for _, part := range append(strings.Split(secret, "\n"), secret) {
-			if trimmed := strings.TrimSpace(part); utf8.RuneCountInString(trimmed) >= minSecret {
-				all = append(all, trimmed)
+			if !TooShortToMask(part) {
+				all = append(all, strings.TrimSpace(part))
 			}
 		}
 	}
@@ -44,6 +45,11 @@ func newMasker(secrets []string) *masker {
 		m.secrets = append(m.secrets, []byte(secret))
 	}
 	return m
+}
+
+// TooShortToMask reports whether Mask leaves a secret visible.
+func TooShortToMask(secret string) bool {
+	return utf8.RuneCountInString(strings.TrimSpace(secret)) < minSecret
 }
 
 // Mask replaces the secrets in a text, as in the output of a run.
@@ -76,7 +82,7 @@ func (m *masker) filter(chunk []byte, last bool) []byte {
 	done := m.covered
 	for _, found := range all {
 		if found.from >= done {
-			out = append(append(out, chunk[done:found.from]...), maskText...)
+			out = append(append(out, chunk[done:found.from]...), MaskText...)
 		}
 		done = max(done, found.to)
 	}
