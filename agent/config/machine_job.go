@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -127,36 +126,4 @@ func (m *machineCrontabs) addJobs() {
 		j.job.Name = name
 		m.cfg.Jobs = append(m.cfg.Jobs, j.job)
 	}
-}
-
-var (
-	// commandEnd matches what separates the commands of a line for a shell.
-	commandEnd = lazyregexp.New(`[;&|(){}\n]+`)
-	// plainProgram matches program names that are safe to show. Other words may be secrets.
-	plainProgram = lazyregexp.New(`^[A-Za-z0-9_./][A-Za-z0-9_.+/-]{0,63}$`)
-	// preparation matches setup commands before the main one. keyword matches prefixes of a command.
-	preparation = lazyregexp.New(`^(?:\[|\[\[|:|\.|cd|command|export|set|sleep|test|true|ulimit|umask|which)$`)
-	keyword     = lazyregexp.New(`^(?:!|if|then|else|exec|nice|ionice|nohup|time|[A-Za-z_][A-Za-z0-9_]*=.*|-.*|[0-9]+)$`)
-)
-
-// programOf guesses the main program of a command line.
-func programOf(command string) string {
-	command, _, _ = strings.Cut(command, `"`) // nothing is looked for in quoted text
-	command, _, _ = strings.Cut(command, `'`)
-	for _, part := range commandEnd().Split(command, -1) {
-		words := strings.Fields(part)
-		for _, word := range words {
-			if keyword().MatchString(word) {
-				continue
-			}
-			if filepath.Base(word) == "run-parts" {
-				word = words[len(words)-1] // the folder is more descriptive, such as cron.daily
-			}
-			if plainProgram().MatchString(word) && !preparation().MatchString(word) {
-				return filepath.Base(word)
-			}
-			break
-		}
-	}
-	return "job"
 }

@@ -234,6 +234,31 @@ func TestProgramOf(t *testing.T) {
 	}
 }
 
+func TestProgramIsNoPartOfAValue(t *testing.T) {
+	for name, c := range map[string]struct{ command, want string }{
+		"escaped separator":     {`PW=a\&hunter2 dump shop`, "dump"},
+		"escaped space":         {`PW=a\ hunter2 dump`, "dump"},
+		"braces":                {`PW=a{hunter2}b dump`, "dump"},
+		"default of a variable": {`PW=${PW:-a hunter2}b dump`, "dump"},
+		"backticks":             {"PW=`echo hunter2 | rev` dump", "dump"},
+		"exported":              {`export PW=a\;hunter2; dump`, "dump"},
+		"before a quote":        {`PW=a\|hunter2'!' dump`, "job"},
+		"option":                {`$DUMP -pa\&hunter2`, "job"},
+
+		// These names show no value, and must stay as they are.
+		"command substitution":   {`PW=$(cat /pw) dump`, "cat"},
+		"reference":              {`DIR=${HOME}/a dump`, "HOME"},
+		"value like the program": {`NAME=dump dump`, "dump"},
+		"no guess":               {`PW=a\&b@c dump`, "job"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := programOf(c.command); got != c.want {
+				t.Errorf("%q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
 // A machine whose cron still runs would start every job twice.
 func TestWarnOfCron(t *testing.T) {
 	dir := directoryWith(t, map[string]string{"crontab": "", "cron.d/a": "", "users/alice": ""})
