@@ -83,7 +83,7 @@ var mayImport = map[string][]string{
 	"scheduler/schedule":   {"internal/timetext", "internal/lazyregexp"},
 	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/notify", "internal/timing"},
 	"scheduler/output":     {"scheduler/run", "scheduler/run/stall", "scheduler/history", "internal/notify"},
-	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile", "internal/lazyregexp", "internal/lists", "internal/sensitive"},
+	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile", "internal/safefile", "internal/lazyregexp", "internal/lists", "internal/sensitive"},
 
 	"ui":                  {},
 	"internal/bind":       {},

@@ -76,7 +76,7 @@ func (j *Job) readFileVariables(spec *run.Spec) {
 // ReadVariable returns the value in a file. A job of another account must not get one of root's files by
 // replacing its own with a link.
 func (j *Job) ReadVariable(path string) (string, error) {
-	open := os.Open
+	open := safefile.OpenReadable
 	unprivileged := j.RunAs != nil && j.RunAs.UID != nil && *j.RunAs.UID != 0
 	if unprivileged {
 		open = safefile.Open

@@ -202,7 +202,7 @@ func (b *jobBuilder) checkSecretFile(n *node) bool {
 	}
 	b.checkedSecrets[n] = true // defaults are shared by many jobs
 	if file := n.str("fromFile"); file != "" {
-		if _, err := (Secret{FromFile: file}).Resolve(); err != nil {
+		if _, err := (Secret{FromFile: file}).ResolveForReport(); err != nil {
 			b.fail(n.get("fromFile").pos, "fromFile", "cannot read the secret file "+quote(file)+": "+reason(err), "create it on each node that may run the job")
 		}
 	}

@@ -186,7 +186,7 @@ func isQuoted(s string) bool {
 // readEnvFile reads lines of KEY=value. Nothing is quoted or expanded, and an error
 // names the line, not its content.
 func readEnvFile(path string) (f envFile, err error) {
-	text, err := readFile(path)
+	text, err := readJobFile(path, MaxFileSize)
 	if err != nil {
 		return f, err
 	}

@@ -117,7 +117,7 @@ func (x *exceptions) file(n *node, path string) exceptFile {
 	read := func() ([]byte, error) {
 		x.disk.watch(path)
 		x.disk.warnIfWritable(path)
-		return x.disk.content(path, readfile.Regular, schedule.MaxDateFile)
+		return x.disk.content(path, readJobFile, schedule.MaxDateFile)
 	}
 	if b, name := n.src.bundle, path; b != nil {
 		path, read = b.shown(name), func() ([]byte, error) { return b.read(name, schedule.MaxDateFile) }

@@ -1,5 +1,16 @@
 package config
 
+import (
+	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/safefile"
+)
+
+// readJobFile reads a file that a job refers to. Such a file is often in the directory of another account, which must
+// not get one of root's files by means of a link.
+func readJobFile(path string, limit int64) ([]byte, error) {
+	return readfile.RegularWith(safefile.OpenReadable, path, limit)
+}
+
 // fileProblem says why a file that jobs refer to cannot be used.
 type fileProblem struct {
 	at                 pos

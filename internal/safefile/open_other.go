@@ -8,4 +8,4 @@ import (
 )
 
 // openWithoutLinks is needed only by root, which these systems do not have.
-func openWithoutLinks(string) (*os.File, error) { return nil, errors.ErrUnsupported }
+func openWithoutLinks(string, ...link) (*os.File, error) { return nil, errors.ErrUnsupported }

@@ -39,6 +39,20 @@ func Resolve(path string) (string, error) {
 
 // resolve replaces the links in a path, which must all belong to the account with the ID trusted.
 func resolve(path string, trusted int) (string, error) {
+	return followLinks(path, trusted, func(l link) error {
+		return fmt.Errorf("%q is %w: remove it, or name its target", l.path, ErrForeignLink)
+	})
+}
+
+// link is a symbolic link.
+type link struct {
+	path string
+	info fs.FileInfo
+}
+
+// followLinks replaces the links in a path. It calls foreign for each link that does not belong to the account with
+// the ID trusted, and stops at an error.
+func followLinks(path string, trusted int, foreign func(link) error) (string, error) {
 	resolved, rest := ".", path
 	for links := 0; rest != ""; {
 		if filepath.IsAbs(rest) {
@@ -54,7 +68,9 @@ func resolve(path string, trusted int) (string, error) {
 		}
 		// /dev/stderr leads through /proc/self, which seems to have another owner in a user namespace.
 		if !ownedBy(info, trusted) && next != "/proc/self" {
-			return "", fmt.Errorf("%q is %w: remove it, or name its target", next, ErrForeignLink)
+			if err := foreign(link{next, info}); err != nil {
+				return "", err
+			}
 		}
 		links++
 		if links > maxLinks {
@@ -93,6 +109,30 @@ func Open(path string) (*os.File, error) {
 		return nil, err
 	}
 	return openWithoutLinks(resolved)
+}
+
+// OpenReadable is Open, but follows the link of another account to a file which that account can read itself.
+// Deployment tools make such links, for example to the current release.
+func OpenReadable(path string) (*os.File, error) {
+	if os.Geteuid() != 0 {
+		return os.Open(path)
+	}
+	var foreign []link
+	resolved, err := followLinks(path, 0, func(l link) error {
+		foreign = append(foreign, l)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if len(foreign) > 0 && !filepath.IsAbs(resolved) { // The directories above the working directory count too.
+		dir, err := syscall.Getwd() // os.Getwd can return a path with links.
+		if err != nil {
+			return nil, err
+		}
+		resolved = filepath.Join(dir, resolved)
+	}
+	return openWithoutLinks(resolved, foreign...)
 }
 
 // MkdirAll is os.MkdirAll after Check.

@@ -5,6 +5,9 @@ package safefile
 import (
 	"errors"
 	"os"
+	"os/user"
+	"path/filepath"
+	"strconv"
 	"syscall"
 	"testing"
 
@@ -68,5 +71,44 @@ func TestOpenWithoutLinks(t *testing.T) {
 		if (err == nil) != opens {
 			t.Errorf("%s: %v", path, err)
 		}
+	}
+}
+
+func TestLinkLeadsOnlyToWhatItsOwnerCanRead(t *testing.T) {
+	testutil.Root(t)
+	const owner = 1
+	account, err := user.LookupId(strconv.Itoa(owner))
+	testutil.Must(t, err)
+	group, err := strconv.Atoi(account.Gid)
+	testutil.Must(t, err)
+
+	for name, c := range map[string]struct {
+		uid, gid  int
+		file, dir os.FileMode
+		want      error
+	}{
+		"its own file":            {owner, 0, 0o600, 0o711, nil},
+		"file of its group":       {0, group, 0o640, 0o755, nil},
+		"public file":             {0, 0, 0o644, 0o755, nil},
+		"file of root":            {0, 0, 0o640, 0o755, ErrForeignLink},
+		"file of a third account": {owner + 1, 0, 0o600, 0o755, ErrForeignLink},
+		"closed directory":        {0, 0, 0o644, 0o700, ErrForeignLink},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			t.Chdir(dir)
+			testutil.Must(t, errors.Join(os.Chmod(filepath.Dir(dir), 0o755), os.Chmod(dir, c.dir)))
+			testutil.Must(t, errors.Join(os.WriteFile("file", nil, 0), os.Chmod("file", c.file), os.Chown("file", c.uid, c.gid)))
+			testutil.Must(t, errors.Join(os.Symlink("file", "link"), os.Lchown("link", owner, group)))
+			testutil.Must(t, errors.Join(os.Symlink(dir, "current"), os.Lchown("current", owner, group)))
+
+			for path, want := range map[string]error{"file": nil, "link": c.want, "current/file": c.want} {
+				file, err := OpenReadable(path)
+				file.Close()
+				if !errors.Is(err, want) {
+					t.Errorf("%s: %v, want %v", path, err, want)
+				}
+			}
+		})
 	}
 }

@@ -52,7 +52,7 @@ func (o *outgoing) render() (err error) {
 		return err
 	}
 	for _, source := range o.sources {
-		secret, err := source.Resolve()
+		secret, err := source.ResolveForReport()
 		if err != nil && source.IsSet() {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/internal/sensitive"
 )
 
@@ -27,12 +28,18 @@ var errSecretEmpty = errors.New("the secret is empty")
 func (s Secret) IsSet() bool { return s != Secret{} }
 
 // Resolve reads the secret. Errors never contain its value.
-func (s Secret) Resolve() (string, error) {
+func (s Secret) Resolve() (string, error) { return s.resolveWith(os.Open) }
+
+// ResolveForReport is Resolve for the secret of a receiver. An account that owns its file must not have one of root's
+// files sent by means of a link.
+func (s Secret) ResolveForReport() (string, error) { return s.resolveWith(safefile.OpenReadable) }
+
+func (s Secret) resolveWith(open readfile.Opener) (string, error) {
 	switch {
 	case s.Value != "":
 		return s.Value, nil
 	case s.FromFile != "":
-		b, err := readfile.Credential(s.FromFile)
+		b, err := readfile.RegularWith(open, s.FromFile, readfile.MaxCredential)
 		if err != nil {
 			return "", err
 		}
@@ -132,7 +139,7 @@ func (h *Hooks) Secrets() (values []string) {
 			d.sources = hook.secrets()
 		}
 		for _, source := range d.sources {
-			if value, err := source.Resolve(); err == nil {
+			if value, err := source.ResolveForReport(); err == nil {
 				values = append(values, value)
 			}
 		}

@@ -1,0 +1,23 @@
+//go:build unix
+
+package report
+
+import (
+	"errors"
+	"os"
+	"testing"
+
+	"github.com/yacron2/yacron2/internal/safefile"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+func TestReportGetsNoPrivateFileThroughALink(t *testing.T) {
+	testutil.Root(t)
+	t.Chdir(t.TempDir())
+	testutil.Must(t, os.WriteFile("private", []byte("value"), 0o600))
+	testutil.Must(t, os.Symlink("private", "link"))
+	testutil.Must(t, os.Lchown("link", 1, 1))
+	if value, err := (Secret{FromFile: "link"}).ResolveForReport(); !errors.Is(err, safefile.ErrForeignLink) {
+		t.Errorf("%q, %v", value, err)
+	}
+}
