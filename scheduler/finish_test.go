@@ -13,7 +13,7 @@ func TestFailReason(t *testing.T) {
 	dropped := run.Stream{Captured: true, Discarded: 3}
 	silent := run.Stream{Captured: true}
 	ignored := run.Stream{}
-	except := FailsWhen{ProducesStderr: true, NonzeroReturn: true, ExceptCodes: []int{24, 127}}
+	except := FailsWhen{ProducesStderr: true, NonzeroReturn: true, ExceptCodes: []int{-15, 24, 127}}
 	all := FailsWhen{ProducesStdout: true, ProducesStderr: true, NonzeroReturn: true}
 	for name, c := range map[string]struct {
 		fails  FailsWhen
@@ -27,6 +27,7 @@ func TestFailReason(t *testing.T) {
 		"time-out":            {all, run.Result{ExitCode: run.ExitTimeout, TimedOut: true}, "failsWhen=nonzeroReturn and retcode=-100"},
 		"not started":         {all, run.Result{ExitCode: 127, StartError: "x"}, "failsWhen=nonzeroReturn and retcode=127"},
 		"excepted code":       {except, run.Result{ExitCode: 24, Stderr: text}, ""},
+		"excepted signal":     {except, run.Result{ExitCode: -15}, ""},
 		"other code":          {except, run.Result{ExitCode: 23}, "failsWhen=nonzeroReturn and retcode=23"},
 		"code of no start":    {except, run.Result{ExitCode: 127, StartError: "missing"}, "failsWhen=nonzeroReturn and retcode=127"},
 		"code ignored":        {FailsWhen{}, run.Result{ExitCode: 3}, ""},

@@ -107,7 +107,7 @@ func (d *decoder) store(n *node, k *field, path string, v reflect.Value) {
 	case *Secret:
 		*to = secretOf(n)
 	case *[]int:
-		*to = d.numberSet(n, k, key)
+		*to = d.exitCodes(n, k, key)
 	case *[]string:
 		if n.kind == list {
 			*to = texts(n.items)
@@ -122,12 +122,12 @@ func (d *decoder) store(n *node, k *field, path string, v reflect.Value) {
 	}
 }
 
-// numberSet reads a list of whole numbers and checks their range. The result is sorted and has no duplicates.
-func (d *decoder) numberSet(n *node, k *field, key string) (set []int) {
+// exitCodes reads a list of exit codes other than 0, and checks their range. The result is sorted and has no duplicates.
+func (d *decoder) exitCodes(n *node, k *field, key string) (set []int) {
 	for _, item := range n.items {
 		x, ok := intOf(item)
-		if ok && !k.elem.bounds.allow(float64(x)) {
-			d.must(item, key, k.elem.bounds.numbers("above ", "at least "))
+		if ok && (x == 0 || !k.elem.bounds.allow(float64(x))) {
+			d.must(item, key, k.elem.bounds.text)
 		}
 		set = append(set, x)
 	}

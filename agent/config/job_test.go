@@ -55,3 +55,14 @@ func TestDescription(t *testing.T) {
 	_, diags := loadFiles(t, testHost{}, yamlFile(oneJob(plainJob+", description: "+strings.Repeat("é", 2001))))
 	wantProblem(t, diags, "the description has 2001 characters")
 }
+
+func TestRangeOfExceptCodes(t *testing.T) {
+	for code, valid := range map[string]bool{"-9": true, "-64": true, "0": false, "-100": false} {
+		t.Run(code, func(t *testing.T) {
+			_, diags := loadFiles(t, testHost{}, yamlFile(oneJob(plainJob+", failsWhen: {exceptCodes: ["+code+"]}")))
+			if diags.HasErrors() == valid {
+				t.Errorf("want valid %v: %v", valid, diags)
+			}
+		})
+	}
+}

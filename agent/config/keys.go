@@ -153,7 +153,8 @@ var jobKeys = object("job",
 
 // exceptCodes returns the key for a list of exit codes.
 func exceptCodes() *field {
-	return listOf("exceptCodes", integer("").between(1, 255)).limits("1 to 255").absent("none")
+	const codes = "1 to 255, or -1 to -64 for a signal"
+	return listOf("exceptCodes", integer("").between(-64, 255).rangeAs(codes)).limits(codes).absent("none")
 }
 
 // reportKeys is what every hook may hold.
