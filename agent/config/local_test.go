@@ -38,7 +38,7 @@ func TestInvalidLocalJobsAndSplay(t *testing.T) {
 		"name: b, schedule: '@daily', splay: 1m":                              "EveryNode or Local",
 		"name: b, clusterPolicy: EveryNode, after: [a], splay: 1m":            "with after cannot have splay",
 		"name: b, clusterPolicy: Local, schedule: '@reboot', splay: 1m":       "has none",
-		"name: b, clusterPolicy: Local, schedule: '*/25 * * * *', splay: 10m": "which is 10m",
+		"name: b, clusterPolicy: Local, schedule: '*/25 * * * *', splay: 11m": "which is 10m",
 	} {
 		_, diags := loadFiles(t, testHost{}, yamlFile(first+"- {command: x, "+keys+"}\n"))
 		wantProblem(t, diags.Errors(), want)

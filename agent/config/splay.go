@@ -28,9 +28,9 @@ func (b *jobBuilder) splay() {
 	case j.Schedule == nil: // that was reported
 	case !j.Schedule.Timed():
 		refuse("splay delays scheduled starts, and "+quote(j.ScheduleText)+" has none", "remove splay")
-	case j.Splay >= b.shortestInterval(j.Schedule):
+	case j.Splay > b.shortestInterval(j.Schedule): // Each delay is below Splay.
 		interval := timetext.FormatDuration(b.shortestInterval(j.Schedule))
-		b.fail(b.all.get("splay").pos, "splay", "splay must be shorter than the shortest interval of the schedule, which is "+interval,
+		b.fail(b.all.get("splay").pos, "splay", "splay must not be longer than the shortest interval of the schedule, which is "+interval,
 			"set a shorter splay for this job")
 	}
 }
