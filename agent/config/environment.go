@@ -21,6 +21,9 @@ type envFile struct {
 	// Lines with probable mistakes. Messages give only their numbers, because they may contain secrets.
 	badNames  []string // the name is empty or contains spaces, as in: export A=b
 	quoted    []string // the value is in quotes, which are kept
+	commented []string // a comment follows the value, and is kept
+	expanding []string // the value has a ${NAME}, which is kept
+	continued []string // a backslash ends the value, and is kept
 	invisible string   // describes the first invisible character in a name or around a value; "": none
 }
 
@@ -167,7 +170,20 @@ func (b *jobBuilder) loadEnvFile(n *node, path string) (envFile, error) {
 		b.warn(n.pos, "env_file", "env_file "+n.text+": "+linesText(f.quoted)+": the quotes are part of the value",
 			"remove them: a value extends to the end of the line, including spaces")
 	}
+	b.noteForeignSyntax(n, f)
 	return f, nil
+}
+
+// noteForeignSyntax notes the lines of an env_file that Compose, systemd or a shell would read differently.
+func (b *jobBuilder) noteForeignSyntax(n *node, f envFile) {
+	note := func(lines []string, message, hint string) {
+		if len(lines) > 0 {
+			b.note(n.pos, "env_file", "env_file "+n.text+": "+linesText(lines)+": "+message, hint)
+		}
+	}
+	note(f.commented, "the # and the text after it are part of the value", "if that is a comment, move it to a line of its own")
+	note(f.expanding, "${...} is not expanded", "write the value itself")
+	note(f.continued, "the backslash is part of the value, and does not continue the line", "write the value on one line")
 }
 
 // linesText lists the first few line numbers.
@@ -215,6 +231,15 @@ func readEnvFile(path string) (f envFile, err error) {
 		}
 		if isQuoted(v.Value) {
 			f.quoted = append(f.quoted, strconv.Itoa(i+1))
+		}
+		if strings.Contains(value, " #") || strings.Contains(value, "\t#") {
+			f.commented = append(f.commented, strconv.Itoa(i+1))
+		}
+		if strings.Contains(value, "${") {
+			f.expanding = append(f.expanding, strconv.Itoa(i+1))
+		}
+		if strings.HasSuffix(value, `\`) {
+			f.continued = append(f.continued, strconv.Itoa(i+1))
 		}
 		f.vars = append(f.vars, v)
 	}

@@ -102,3 +102,24 @@ func TestLongParameterDefault(t *testing.T) {
 		}
 	}
 }
+
+func TestEnvFileNotesForeignSyntax(t *testing.T) {
+	for name, c := range map[string]struct{ value, note string }{
+		"comment":             {"6432  # the pooler", "line 1: the #"},
+		"comment after a tab": {"6432\t# the pooler", "line 1: the #"},
+		"reference":           {"${HOST}:80", "not expanded"},
+		"continued line":      {`one \`, "backslash"},
+		"colour":              {"#fff", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg, diags := loadFiles(t, testHost{}, yamlFile(oneJob(plainJob+", env_file: app.env")), goldenFile{"app.env", "A=" + c.value + "\n"})
+			notes := diags.only(Note).Error()
+			if notes != diags.Error() || !strings.Contains(notes, c.note) || c.note == "" && notes != "" {
+				t.Fatalf("%v, want the note %q", diags, c.note)
+			}
+			if got := cfg.Jobs[0].Environment[0].Value; got != c.value {
+				t.Errorf("the value is %q", got)
+			}
+		})
+	}
+}
