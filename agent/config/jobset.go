@@ -36,6 +36,7 @@ type jobReader struct {
 	entries        [32]entry // of jobBuilder.all, reused for each job
 	lastEnv        sharedEnv
 	lastRunAs      *Account       // consecutive jobs with the same account share it
+	checkedZone    bool           // see checkLocalZone
 	checkedLimits  []string       // see checkLimit
 	checkedSecrets map[*node]bool // see checkSecretFile
 }

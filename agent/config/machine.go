@@ -147,6 +147,8 @@ func (m *machineCrontabs) readFile(path, root string, kind crontabKind) {
 		if d.Severity != Note {
 			d.Severity, d.Ignored, d.Job = Warning, d.Severity == Error, "" // the job has no final name yet
 			m.add(d.at, d)
+		} else if d.File != path { // a note about the machine
+			m.add(d.at, d)
 		}
 	}
 	if found.errors > 0 && m.host.Debian() {

@@ -50,6 +50,7 @@ func (b *jobBuilder) zone() {
 	loc, err := b.host.localZone()
 	if err == nil {
 		j.Timezone, j.Location = loc.String(), loc
+		b.checkLocalZone(loc)
 		return
 	}
 	j.Location = time.Local
@@ -61,6 +62,42 @@ func (b *jobBuilder) zone() {
 		return
 	}
 	b.warn(n.pos, "utc", message, hint)
+}
+
+// localtimeFile has the zone that other programs use, unless the variable TZ is set.
+const localtimeFile = "/etc/localtime"
+
+// checkLocalZone notes once if localtimeFile has other times than the zone that the machine names. That happens when
+// a zone file is copied there. A copy has no name that nodes could compare, so schedules do not follow it.
+func (b *jobBuilder) checkLocalZone(named *time.Location) {
+	_, overridden := os.LookupEnv("TZ")
+	if overridden || b.checkedZone || b.disk.portable {
+		return
+	}
+	b.checkedZone = true
+	data, err := b.host.ReadFile(localtimeFile)
+	if err != nil {
+		return
+	}
+	copied, err := time.LoadLocationFromTZData("", data)
+	if err != nil || agreeForAYear(named, copied, b.host.now) {
+		return
+	}
+	b.note(inFile(localtimeFile), "", "all schedules in this machine's time zone use "+named.String()+", but this file contains another zone",
+		"write the name of that zone into /etc/timezone, or make "+localtimeFile+" a link to its file in /usr/share/zoneinfo; then reload")
+}
+
+// agreeForAYear reports whether two zones have the same offset on each day of the year that begins at an instant.
+func agreeForAYear(a, b *time.Location, from time.Time) bool {
+	for day := range 366 {
+		at := from.AddDate(0, 0, day)
+		_, offsetA := at.In(a).Zone()
+		_, offsetB := at.In(b).Zone()
+		if offsetA != offsetB {
+			return false
+		}
+	}
+	return true
 }
 
 // zoneHint proposes a zone for a misspelt name.
@@ -102,7 +139,7 @@ func (System) LocalZone() (string, error) {
 		}
 		return name, nil
 	}
-	return zoneOf("/etc/localtime", "/etc/timezone")
+	return zoneOf(localtimeFile, "/etc/timezone")
 }
 
 // zoneOf finds the zone name behind a localtime link, else in a timezone file.
