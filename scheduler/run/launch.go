@@ -73,6 +73,7 @@ func (l *launch) capture(i int, s *stream) error {
 		return err
 	}
 	s.file, s.inode = r, inodeOf(int(r.Fd()))
+	allowReopening(w)
 	l.files[i] = w
 	l.own = append(l.own, w)
 	return nil
@@ -85,6 +86,7 @@ func (l *launch) feed(text string) error {
 	if err != nil {
 		return err
 	}
+	allowReopening(r)
 	l.files[0] = r
 	l.own = append(l.own, r)
 	go func() {
@@ -92,6 +94,13 @@ func (l *launch) feed(text string) error {
 		w.Close()
 	}()
 	return nil
+}
+
+// allowReopening lets a job open a pipe as /dev/stdout or the like, whichever account it has or switches to. Linux
+// checks the mode for that. Other accounts gain nothing, because the only path to a pipe is in the /proc directory of
+// a process that has it open.
+func allowReopening(pipe *os.File) {
+	_ = pipe.Chmod(0o666) // Other systems refuse this, and do not need it.
 }
 
 func (l *launch) close() {
