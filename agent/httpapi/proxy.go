@@ -3,6 +3,7 @@ package httpapi
 import (
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -66,7 +67,20 @@ func (p *proxy) signIn(r *http.Request) (*token, error) {
 // adds the proxy's cookie to it, so even reading is refused.
 func fromOtherSite(r *http.Request) bool {
 	site := r.Header.Get("Sec-Fetch-Site")
+	if site == "" { // Browsers send that header only with HTTPS.
+		return hasOtherOrigin(r)
+	}
 	return (site == "cross-site" || site == "same-site") && r.Header.Get("Sec-Fetch-Dest") != "document"
+}
+
+// hasOtherOrigin reports whether a request has an Origin that differs from its Host. A link has no Origin.
+func hasOtherOrigin(r *http.Request) bool {
+	header := r.Header.Get("Origin")
+	if header == "" {
+		return false
+	}
+	page, err := url.Parse(header)
+	return err != nil || page.Host != r.Host
 }
 
 // proxyUser is a user whom the proxy has signed in.

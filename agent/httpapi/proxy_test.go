@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"net/http"
 	"testing"
 
 	"github.com/yacron2/yacron2/agent/config"
@@ -35,5 +36,25 @@ func TestProxyAloneClosesAPIAndItsChangeEndsStreams(t *testing.T) {
 	}
 	if _, err := NewSettings(&config.Web{Proxy: &config.Proxy{}}, ""); err == nil {
 		t.Error("a proxy without a secret is accepted")
+	}
+}
+
+func TestReadFromOtherSite(t *testing.T) {
+	for name, c := range map[string]struct {
+		header http.Header
+		want   bool
+	}{
+		"link":                        {nil, false},
+		"dashboard":                   {http.Header{"Origin": {"http://cron.example"}}, false},
+		"other host":                  {http.Header{"Origin": {"http://other.example"}}, true},
+		"other port":                  {http.Header{"Origin": {"http://cron.example:81"}}, true},
+		"sandboxed page":              {http.Header{"Origin": {"null"}}, true},
+		"HTTPS with a rewritten Host": {http.Header{"Origin": {"https://public.example"}, "Sec-Fetch-Site": {"same-origin"}}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := fromOtherSite(&http.Request{Method: http.MethodGet, Host: "cron.example", Header: c.header}); got != c.want {
+				t.Errorf("got %v", got)
+			}
+		})
 	}
 }
