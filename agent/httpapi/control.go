@@ -142,8 +142,32 @@ func (h *controlRoutes) startFiring(w response, r *http.Request) error {
 				return badRequest("with needs again=true, and jobs of the same chain that are no approvals")
 			}
 		}
+		if !h.ownersAcceptStarts(r.Context(), append(with, jobName(r))) {
+			with = nil // The answer lacks Together, so the client asks for each job by itself.
+		}
 	}
 	return h.startAll(w, r, peer.RunRequest{Job: jobName(r), Firing: at, Again: again, With: with})
+}
+
+// ownersAcceptStarts implements web.remoteStart for jobs that are repeated together. Their owners find them in the
+// state of the chain, and get no request that they could refuse.
+func (h *controlRoutes) ownersAcceptStarts(ctx context.Context, jobs []string) bool {
+	if view := h.local.view(); view == nil || view.Lease() != nil {
+		return true // There are no peers to ask.
+	}
+	accepts := map[string]bool{h.local.name(): true}
+	for _, name := range jobs {
+		job, ok := h.dispatcher.Job(name)
+		if !ok {
+			return false
+		}
+		owner := h.ownerOf(job.Job)
+		if owner == "" || !accepts[owner] && !h.peers.AcceptsStarts(ctx, owner) {
+			return false
+		}
+		accepts[owner] = true
+	}
+	return true
 }
 
 // startAll carries out requests to start jobs. It answers with the result of the first one that failed, or

@@ -1016,7 +1016,7 @@ paths:
         after it are repeated.
       parameters:
         - {name: again, in: query, description: Run it even if it has already run., schema: {type: boolean}}
-        - {name: with, in: query, description: "With again: other jobs of the chain to repeat, unless they are disabled. Their owners start them, and a step after several of them runs once.", schema: {type: array, items: {type: string}}}
+        - {name: with, in: query, description: "With again: other jobs of the chain to repeat, unless they are disabled. Their owners start them, and a step after several of them runs once. If an owner does not answer or has web.remoteStart off, none of them is repeated, and the answer lacks together.", schema: {type: array, items: {type: string}}}
       requestBody:
         description: Values for the parameters of the job. Jobs without parameters ignore it.
         required: false

@@ -16,6 +16,7 @@ type request struct {
 	Tail    *Tail            `json:"tail,omitempty"`    // what has a run printed since?
 	Output  *OutputQuery     `json:"output,omitempty"`  // as Tail, for the whole output
 	Run     *RunRequest      `json:"order,omitempty"`   // start or cancel a job
+	Starts  bool             `json:"starts,omitempty"`  // would the node refuse a Run?
 	Pause   *nodePause       `json:"pause,omitempty"`   // pause or resume a job on that node alone
 	Records *relayedMessage  `json:"records,omitempty"` // its response is that of package replication, not a reply
 	Fleet   bool             `json:"fleet,omitempty"`   // what is the state of its jobs?
@@ -31,6 +32,7 @@ type reply struct {
 	Tail        TailLines              `json:"tail,omitzero"`
 	Output      *OutputPage            `json:"output,omitempty"`
 	Start       *api.Start             `json:"start,omitempty"` // the result of request.Run
+	NoStarts    bool                   `json:"no_starts,omitempty"`
 	Pause       *pauseResult           `json:"pause,omitempty"`
 	Fleet       *gossip.FleetNode      `json:"fleet,omitempty"`
 	LoadFailed  bool                   `json:"load_failed,omitempty"`

@@ -48,9 +48,23 @@ func (c *Client) Run(ctx context.Context, node string, q RunRequest) (api.Start,
 	return *out.Start, decodeFailure(*out.Start)
 }
 
+// AcceptsStarts reports whether another node answers, and allows starts through this one. A node before version 0.5
+// does not tell, and counts as allowing them.
+func (c *Client) AcceptsStarts(ctx context.Context, node string) bool {
+	ctx, cancel := context.WithTimeout(ctx, runTimeout)
+	defer cancel()
+	out, err := c.ask(ctx, node, request{Starts: true})
+	return err == nil && !out.NoStarts
+}
+
+func (s *Server) refusesStarts() bool {
+	web := s.Config().Web
+	return web != nil && !web.RemoteStart
+}
+
 // run executes the request of another node, unless the configuration forbids it.
 func (s *Server) run(q RunRequest) api.Start {
-	if web := s.Config().Web; web != nil && !web.RemoteStart {
+	if s.refusesStarts() {
 		return encodeFailure(fmt.Errorf("node %s does not accept start or cancel requests from other nodes (web.remoteStart)", s.Name()))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), runTimeout)

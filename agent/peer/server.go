@@ -57,6 +57,8 @@ func (s *Server) dispatch(q request) (reply, error) {
 		return reply{Output: &page}, err
 	case q.Run != nil:
 		return reply{Start: new(s.run(*q.Run))}, nil
+	case q.Starts:
+		return reply{NoStarts: s.refusesStarts()}, nil
 	case q.Pause != nil:
 		return reply{Pause: s.pause(*q.Pause)}, nil
 	case q.Fleet:
