@@ -2,6 +2,8 @@ package metrics
 
 import (
 	"context"
+	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,6 +22,8 @@ import (
 const (
 	// gaugeInterval is how often the gauges are repeated, for a server that has lost them.
 	gaugeInterval = 10 * time.Second
+	// lookupInterval is how often the name of the server is resolved.
+	lookupInterval = 10 * time.Second
 	// flushWait lets go-metrics send its buffer. It does so every 100 ms, but not when it is shut down.
 	flushWait = 150 * time.Millisecond
 )
@@ -27,21 +31,22 @@ const (
 // Statsd sends metrics to the server of the telemetry section. Sending never blocks: go-metrics drops what it cannot
 // deliver. Its methods are safe for concurrent use.
 type Statsd struct {
-	log  hclog.Logger
-	view func() *election.View
+	log    hclog.Logger
+	view   func() *election.View
+	lookup func(ctx context.Context, host string) ([]string, error)
 
 	mu      sync.Mutex // held while the sink is used, which must not happen after its shutdown
 	section config.Telemetry
 	sink    *gometrics.StatsdSink // nil: there is no section
 	node    string                // under which gauges were last sent; "": none were
 
-	cancel context.CancelFunc
+	cancel context.CancelFunc // nil: there is no section
 	done   sync.WaitGroup
 }
 
 // NewStatsd returns a sender without a server. view returns the newest view of the cluster, or nil. Stop must be called.
 func NewStatsd(log hclog.Logger, view func() *election.View) *Statsd {
-	return &Statsd{log: log, view: view}
+	return &Statsd{log: log, view: view, lookup: net.DefaultResolver.LookupHost}
 }
 
 // Apply puts a telemetry section into effect; nil turns sending off. Calls of Apply and Stop must not overlap.
@@ -54,7 +59,8 @@ func (s *Statsd) Apply(section *config.Telemetry) {
 		return
 	}
 	log := s.log.With("address", section.StatsdAddress)
-	sink, err := gometrics.NewStatsdSinkWithLogger(section.StatsdAddress, &sinkLog{log: log})
+	failures := &sinkLog{log: log}
+	sink, err := gometrics.NewStatsdSinkWithLogger(section.StatsdAddress, failures)
 	if err != nil {
 		log.Error("cannot send metrics to statsd", "error", err)
 		return
@@ -65,11 +71,42 @@ func (s *Statsd) Apply(section *config.Telemetry) {
 	ctx, cancel := context.WithCancel(context.Background())
 	s.cancel = cancel
 	s.done.Go(func() { s.repeatGauges(ctx) })
+	s.done.Go(func() { s.followName(ctx, section.StatsdAddress, failures) })
+}
+
+// followName keeps the sink at one of the IP addresses of the server's name. go-metrics resolves the name again only
+// after a failed write, and a write to a silent address does not fail.
+func (s *Statsd) followName(ctx context.Context, address string, failures *sinkLog) {
+	host, port, _ := net.SplitHostPort(address) // the configuration has checked it
+	current := host
+	for ctx.Err() == nil {
+		found, _ := s.lookup(ctx, host) // after a failure, the old address is the best guess
+		if len(found) > 0 && !slices.Contains(found, current) {
+			current = found[0]
+			s.replaceSink(ctx, net.JoinHostPort(current, port), failures)
+		}
+		_ = timing.Sleep(ctx, lookupInterval) // the loop checks ctx
+	}
+}
+
+// replaceSink sends further metrics to another address.
+func (s *Statsd) replaceSink(ctx context.Context, address string, failures *sinkLog) {
+	sink, err := gometrics.NewStatsdSinkWithLogger(address, failures)
+	if err != nil {
+		failures.Warn("", "error", err)
+		return
+	}
+	s.mu.Lock()
+	old := s.sink
+	s.sink = sink
+	s.mu.Unlock()
+	_ = timing.Sleep(ctx, flushWait) // the metrics are lost if ctx ends first
+	old.Shutdown()
 }
 
 // Stop gives the last metrics time to leave, and ends sending. It returns nil.
 func (s *Statsd) Stop(ctx context.Context) error {
-	if s.sink != nil {
+	if s.cancel != nil {
 		_ = timing.Sleep(ctx, flushWait) // the metrics are lost if ctx ends first
 	}
 	s.disconnect()
@@ -77,10 +114,11 @@ func (s *Statsd) Stop(ctx context.Context) error {
 }
 
 func (s *Statsd) disconnect() {
-	if s.sink == nil {
+	if s.cancel == nil {
 		return
 	}
 	s.cancel()
+	s.cancel = nil
 	s.done.Wait()
 	s.mu.Lock()
 	defer s.mu.Unlock()
