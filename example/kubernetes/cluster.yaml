@@ -4,6 +4,9 @@ web:
   listen: ["http://*:8080"]
   tokens: [{name: ops, scope: admin, fromFile: /secret/token}]
 
+# Runs are cancelled and recorded before terminationGracePeriodSeconds ends.
+shutdownTimeout: 540s
+
 cluster:
   backend: kubernetes
   kubernetes:

@@ -28,13 +28,64 @@ volumes: [{name: scratch, emptyDir: {}}]
 volumeMounts: [{name: scratch, mountPath: /scratch}]
 `
 
-// The API server has no kubelet, so the test itself starts an agent with the chart's configuration and account.
-func TestHelmChart(t *testing.T) {
-	testutil.Long(t, "starts an API server")
+// requireChart returns the directory of the chart, if Helm is installed.
+func requireChart(t *testing.T) string {
+	t.Helper()
+	testutil.Long(t, "needs helm")
 	if _, err := exec.LookPath("helm"); err != nil {
 		testutil.Missing(t, "the program helm")
 	}
-	chart, dir := filepath.Join(root, "example", "kubernetes", "chart"), t.TempDir()
+	return filepath.Join(root, "example", "kubernetes", "chart")
+}
+
+// renderChart returns the object of one template.
+func renderChart(t *testing.T, template, option string) object {
+	t.Helper()
+	text := mustRun(t, "helm", "template", "cron", requireChart(t), "--show-only", "templates/"+template, option)
+	var o map[string]any
+	testutil.Must(t, yaml.Unmarshal([]byte(text), &o))
+	return o
+}
+
+func TestHelmChartKeepsTheTextOfJobs(t *testing.T) {
+	const jobs = "x-mode: &mode 0640\njobs:\n  - {name: a, schedule: manual, command: [echo, *mode, 1.10, NO, '{{ ü }}']}\n"
+	file := filepath.Join(t.TempDir(), "jobs.yaml")
+	testutil.Must(t, os.WriteFile(file, []byte(jobs), 0o600))
+	if got := renderChart(t, "configmap.yaml", "--set-file=jobsFile="+file).at("data", "jobs.yaml"); got != jobs {
+		t.Errorf("the agents get %q", got)
+	}
+}
+
+func TestHelmChartEndsRunsWithinTheGracePeriod(t *testing.T) {
+	for value, want := range map[string]string{
+		"terminationGracePeriodSeconds=600": "540s",
+		"terminationGracePeriodSeconds=30":  "15s",
+		"terminationGracePeriodSeconds=0":   "1s",
+		"config.shutdownTimeout=2m":         "2m",
+	} {
+		t.Run(value, func(t *testing.T) {
+			config := fmt.Sprint(renderChart(t, "configmap.yaml", "--set="+value).at("data", "yacron2.yaml"))
+			if !strings.Contains(config, "shutdownTimeout: "+want+"\n") {
+				t.Errorf("want %s:\n%s", want, config)
+			}
+		})
+	}
+}
+
+func TestHelmChartTakesOtherUserIDs(t *testing.T) {
+	deployment := renderChart(t, "deployment.yaml", `--set-json=podSecurityContext={"runAsUser": 1000650000, "fsGroup": null}`)
+	for key, want := range map[string]any{"runAsUser": 1000650000, "fsGroup": nil, "runAsNonRoot": true} {
+		if got := deployment.at("spec", "template", "spec", "securityContext", key); got != want {
+			t.Errorf("%s is %v, want %v", key, got, want)
+		}
+	}
+}
+
+// The API server has no kubelet, so the test itself starts an agent with the chart's configuration and account.
+func TestHelmChart(t *testing.T) {
+	testutil.Long(t, "starts an API server")
+	chart := requireChart(t)
+	dir := t.TempDir()
 	write := func(name, text string) string {
 		path := filepath.Join(dir, name)
 		testutil.Must(t, os.WriteFile(path, []byte(text), 0o600))

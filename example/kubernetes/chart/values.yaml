@@ -1,4 +1,9 @@
-# The jobs, as in a configuration file. They run in the agents' containers. For example:
+# The text of a YAML file with jobs and their defaults: --set-file jobsFile=jobs.yaml. The agents get it unchanged.
+# The jobs run in the agents' containers.
+jobsFile: ""
+
+# Further jobs, as values. Helm converts unquoted texts here and in config: 0640 becomes 416, 1.10 becomes 1.1, and
+# NO becomes false. So quote such arguments and variables. For example:
 #
 #   - name: ping
 #     schedule: "*/5 * * * *"
@@ -22,8 +27,17 @@ imagePullSecrets: []
 # deploy the output of "helm template", which would have a new token each time.
 tokenSecret: ""
 
-# Time for running jobs to finish when a pod is deleted.
+# Time until a deleted pod is killed. The agent cancels the remaining runs 60 seconds earlier, or after half of a
+# period below 120 seconds. config.shutdownTimeout overrides that.
 terminationGracePeriodSeconds: 600
+
+# The agent works under any ID. On OpenShift, which assigns the IDs, set all three to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65534
+  runAsGroup: 65534
+  fsGroup: 65534
+  seccompProfile: {type: RuntimeDefault}
 
 # For the agent and its jobs together.
 resources:

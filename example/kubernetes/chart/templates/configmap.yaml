@@ -5,10 +5,16 @@
 {{- if hasKey $config "jobs" }}
 {{- fail "config.jobs: move the jobs to the value jobs" }}
 {{- end }}
-# The agents reload this file, so a change of the jobs restarts no pod.
+{{- if and .Values.jobsFile (hasKey $config "defaults") (not .Values.jobs) }}
+{{- fail "config.defaults does not apply to jobsFile: move the defaults into that file" }}
+{{- end }}
+# The agents reload these files, so a change of the jobs restarts no pod.
 apiVersion: v1
 kind: ConfigMap
 {{ include "yacron2.metadata" . }}
 data:
   yacron2.yaml: |
     {{- set $config "jobs" .Values.jobs | toYaml | nindent 4 }}
+  {{- with .Values.jobsFile }}
+  jobs.yaml: {{ toJson . }}
+  {{- end }}

@@ -15,12 +15,11 @@ spec:
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65534
-        runAsGroup: 65534
-        fsGroup: 65534
-        seccompProfile: {type: RuntimeDefault}
+      {{- if .Values.podSecurityContext }}
+      securityContext: {{ toJson .Values.podSecurityContext }}
+      {{- else }}{{/* An upgrade from 0.4 with --reuse-values lacks that value. */}}
+      securityContext: {runAsNonRoot: true, runAsUser: 65534, runAsGroup: 65534, fsGroup: 65534, seccompProfile: {type: RuntimeDefault}}
+      {{- end }}
       # Spread the replicas across machines.
       topologySpreadConstraints:
         - maxSkew: 1
