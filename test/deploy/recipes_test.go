@@ -58,7 +58,13 @@ func TestRecipeURL(t *testing.T) {
 	testutil.Long(t, "needs curl")
 	testutil.Program(t, "curl", "curl")
 	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodPost || r.Header.Get("Authorization") != "Bearer right" {
+		switch {
+		case r.URL.Path == "/login":
+		case r.Header.Get("Content-Length") == "":
+			w.WriteHeader(http.StatusLengthRequired)
+		case r.Header.Get("Authorization") == "Bearer expired":
+			http.Redirect(w, r, "/login", http.StatusFound)
+		case r.Method != http.MethodPost || r.Header.Get("Authorization") != "Bearer right":
 			http.Error(w, "unknown token", http.StatusUnauthorized)
 		}
 	}))
@@ -69,6 +75,8 @@ func TestRecipeURL(t *testing.T) {
 	runRecipe(t, n, "refresh", true, "")
 	testutil.Must(t, os.WriteFile(headers, []byte("Authorization: Bearer wrong\n"), 0o600))
 	runRecipe(t, n, "refresh", false, "unknown token")
+	testutil.Must(t, os.WriteFile(headers, []byte("Authorization: Bearer expired\n"), 0o600))
+	runRecipe(t, n, "refresh", false, "redirects")
 }
 
 func TestRecipeBackup(t *testing.T) {
