@@ -1,6 +1,10 @@
 package run
 
-import "time"
+import (
+	"errors"
+	"io/fs"
+	"time"
+)
 
 // Cancel ends the run: SIGTERM to its group and, after KillTimeout, SIGKILL. It does
 // not wait; see Done. It has no effect on a run that has ended.
@@ -51,11 +55,21 @@ func (p *Process) killAfter(delay time.Duration) {
 
 // killGroup sends SIGKILL to the group unless the run is over; p.mu is held.
 func (p *Process) killGroup() {
-	if !p.over {
-		p.child.killGroup()
-		close(p.killed)
+	if p.over {
+		return
 	}
+	// Some systems give the same error for a group in which only zombies are left.
+	if err := p.child.killGroup(); errors.Is(err, fs.ErrPermission) && !p.exited {
+		p.unkillable.Store(true)
+		p.logger.warn("cannot end a run", "pid", p.result.PID, "reason", unkillableNote)
+	}
+	close(p.killed)
 }
+
+const unkillableNote = "it ran on, because the agent is not permitted to signal its processes: that needs the capability CAP_KILL"
+
+// Unkillable reports whether the system has refused to kill the run.
+func (p *Process) Unkillable() bool { return p.unkillable.Load() }
 
 func isClosed(c <-chan struct{}) bool {
 	select {

@@ -35,6 +35,8 @@ type Process struct {
 	cgroup   cgroup.Group
 	blocked  atomic.Bool // see Blocked
 
+	unkillable atomic.Bool // see Unkillable
+
 	ending chan struct{} // closed when the group is signalled to end
 	killed chan struct{} // closed when the group was sent SIGKILL
 	done   chan struct{}
@@ -217,6 +219,9 @@ func (p *Process) finish(e exit, notes []string) {
 			*to, more = s.result()
 			notes = append(notes, more...)
 		}
+	}
+	if p.Unkillable() {
+		notes = append(notes, unkillableNote)
 	}
 	r.Notes = append(r.Notes, notes...)
 	p.log.end()

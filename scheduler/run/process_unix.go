@@ -76,7 +76,7 @@ func (c *child) terminateGroup() {
 	_ = c.signal(syscall.SIGCONT) // a stopped process does not handle SIGTERM
 }
 
-func (c *child) killGroup() { _ = c.signal(syscall.SIGKILL) }
+func (c *child) killGroup() error { return c.signal(syscall.SIGKILL) }
 
 // setNice sets the priority of a process group.
 func setNice(pgid, nice int) error {

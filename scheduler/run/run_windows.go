@@ -13,7 +13,7 @@ import (
 
 func (c *child) terminateGroup() { _ = c.process.Kill() }
 
-func (c *child) killGroup() { _ = c.process.Kill() }
+func (c *child) killGroup() error { return c.process.Kill() }
 
 func (c *child) groupLives() bool { return false }
 

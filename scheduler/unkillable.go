@@ -1,0 +1,27 @@
+package scheduler
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// UnkillableRun is a run that should have ended, and whose processes the agent is not permitted to signal.
+type UnkillableRun struct {
+	Job string
+	PID int // also that of its process group
+}
+
+// Unkillable returns these runs, sorted.
+func (d *Dispatcher) Unkillable() (runs []UnkillableRun) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, inst := range d.runs.byRun {
+		if process, ok := inst.process.(*run.Process); ok && process.Unkillable() {
+			runs = append(runs, UnkillableRun{inst.record.Job, process.GivenPID()})
+		}
+	}
+	slices.SortFunc(runs, func(a, b UnkillableRun) int { return cmp.Or(cmp.Compare(a.Job, b.Job), cmp.Compare(a.PID, b.PID)) })
+	return runs
+}
