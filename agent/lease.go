@@ -66,7 +66,8 @@ func (*leaseBackend) PrepareHandover()                               {}
 func leaseJobs(cluster *config.Cluster, set jobSet) lease.JobSet {
 	jobs := lease.JobSet{ID: set.id, Tags: cluster.Tags, Placed: set.sendsProblems}
 	for _, job := range set.jobs {
-		jobs.Placed = jobs.Placed || job.Enabled && len(job.Nodes) > 0 && job.ClusterPolicy != election.EveryNode
+		needsCertainNodes := len(job.Nodes) > 0 || job.ClusterPolicy == election.EveryNode
+		jobs.Placed = jobs.Placed || job.Enabled && needsCertainNodes
 	}
 	return jobs
 }

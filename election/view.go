@@ -58,10 +58,17 @@ type Lease struct {
 	Candidates []Candidate
 	// Others are the other nodes whose last heartbeat says that they run, sorted by name. They may have crashed since.
 	Others []Candidate
+	// Silent are the nodes whose regular heartbeats have ended without a clean stop, sorted by name.
+	Silent []Candidate
 	// Differing names the live nodes, this one included, whose job-set ID is not the leader's. It is sorted.
 	Differing []string
 	// Removed names the nodes that an operator has declared gone, and that have not returned. It is sorted.
 	Removed []string
+}
+
+// IsSilent reports whether a node is among Silent.
+func (l *Lease) IsSilent(node string) bool {
+	return slices.ContainsFunc(l.Silent, func(c Candidate) bool { return c.NodeName == node })
 }
 
 // Candidate is a node that can own a job with a Selector on a lease backend.

@@ -43,7 +43,7 @@ type Config struct {
 type JobSet struct {
 	ID     string   // the fingerprint of this node's jobs
 	Tags   []string // of this node
-	Placed bool     // the owner of a job depends on names or tags, so all nodes must be heard
+	Placed bool     // a job needs certain nodes, or every node, so this one must be heard
 }
 
 // Timing holds the intervals and timeouts of a Manager's calls to its store.

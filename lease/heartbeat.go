@@ -26,7 +26,7 @@ type heartbeat struct {
 func (h *heartbeat) current() beat {
 	m := h.m
 	b := beat{Holder: m.cfg.Holder, Instance: m.cfg.Identity.InstanceID, Tags: m.jobs.Tags, JobSetID: m.jobs.ID,
-		Phase: m.phase, Count: h.sent.Count}
+		Phase: m.phase, Regular: m.jobs.Placed, Count: h.sent.Count}
 	if m.snapshot.Record.Own {
 		b.Hold = m.snapshot.Record.HoldID
 	}

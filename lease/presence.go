@@ -35,6 +35,7 @@ type beat struct {
 	Hold     string      `json:"hold,omitempty"` // Record.HoldID, if the process holds the lease
 	Phase    phase       `json:"phase,omitempty"`
 	Removed  bool        `json:"removed,omitempty"` // see Manager.Remove
+	Regular  bool        `json:"regular,omitempty"` // the process writes heartbeats even while it is idle
 	Count    uint64      `json:"n"`
 }
 
@@ -143,6 +144,9 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	slices.Sort(l.Differing)
 	slices.Sort(l.Removed)
 	l.Others = p.others(me)
+	if !l.Full { // otherwise no node can write a heartbeat
+		l.Silent = p.silent(me, heard)
+	}
 	if yields := p.mustYield(me, l.Others, heard, m.heartbeat.sent.Count > 0); yields != p.yields {
 		p.yields = yields
 		m.reread()
@@ -151,6 +155,18 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	changed = reachable != p.reachable || !maps.Equal(heard, p.heard)
 	p.heard, p.reachable, p.listened = heard, reachable, now
 	return changed
+}
+
+// silent returns election.Lease.Silent.
+func (p *presence) silent(me string, heard map[core.Holder]string) (nodes []election.Candidate) {
+	for node, b := range p.beats {
+		shouldBeHeard := b.Regular && b.Phase != stopped && node != me
+		if shouldBeHeard && heard[b.Holder] == "" {
+			nodes = append(nodes, election.Candidate{NodeName: node, Tags: b.Tags})
+		}
+	}
+	slices.SortFunc(nodes, func(a, b election.Candidate) int { return cmp.Compare(a.NodeName, b.NodeName) })
+	return nodes
 }
 
 // Heard implements store.Store. A holder is heard for one lease duration after its heartbeat has changed, and while it
