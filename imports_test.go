@@ -38,7 +38,7 @@ var mayImport = map[string][]string{
 	"agent/audit":       {"api", "election", "scheduler", "scheduler/history", "scheduler/schedule"},
 	"agent/alarm":       {"agent/health", "api", "election", "scheduler", "scheduler/history", "scheduler/report", "store", "internal/notify", "internal/timing"},
 	"agent/health":      {"api", "election", "internal/lists", "internal/shell"},
-	"agent/hostjobs":    {"election", "scheduler", "scheduler/history", "scheduler/schedule", "internal/timing"},
+	"agent/hostjobs":    {"agent/health", "election", "scheduler", "scheduler/history", "scheduler/schedule", "internal/timing"},
 	"agent/logging":     {"agent/config", "agent/feed", "api", "internal/safefile"},
 	"agent/readiness":   {"election", "scheduler", "scheduler/run", "internal/timing"},
 	"agent/drain":       {"election", "store", "internal/notify", "internal/retry"},

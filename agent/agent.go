@@ -156,6 +156,7 @@ func (a *Agent) Start(ctx context.Context) error {
 	a.alarms.Start()
 	a.archive.Start()
 	a.drains.Start()
+	a.startSelfReports()
 	if !a.opts.Dev && a.opts.Machine == nil {
 		a.watch = watch.Start(a.log, a.fileMatters, a.reloadIfChanged)
 		a.watch.Watch(a.config.Load())
@@ -164,6 +165,16 @@ func (a *Agent) Start(ctx context.Context) error {
 	a.log.Info("started", "node", a.node())
 	a.web.Start() // last: clients wait at the bound addresses until every route works
 	return nil
+}
+
+// startSelfReports begins to tell the other nodes what this one knows about itself.
+func (a *Agent) startSelfReports() {
+	reporter := &hostjobs.SelfReporter{
+		Node: a.node, Report: a.inspector.SelfReport, History: a.history, Logger: a.logger("history"),
+		Clustered: func() bool { return a.config.Load().Cluster != nil },
+	}
+	reporter.Start()
+	a.down.push("self-reports", reporter.Stop)
 }
 
 // catchUp puts the agreed version into effect during Start. It releases change meanwhile, for the reload.

@@ -57,24 +57,53 @@ func (d *diagnosis) findings() alarm.Findings {
 	return f
 }
 
-// Problems returns the findings as the beginning of the list of all problems.
-func (d *diagnosis) Problems() health.List {
-	list := health.List{Undecided: make(map[string]bool)}
-	if d.config.Load().Cluster == nil {
+// Problems returns the findings about the whole cluster, as the beginning of the list of all problems.
+func (d *diagnosis) Problems() (list health.List) {
+	cluster := d.config.Load().Cluster
+	if cluster == nil {
 		return list
 	}
 	found := d.findings()
 	for _, t := range found.Troubles {
-		list.Problems = append(list.Problems, health.Problem{Grace: t.Grace, OpenProblem: api.OpenProblem{
-			Key: health.Key(api.KindTrouble, t.Check, t.Node), Kind: api.KindTrouble, Code: t.Check, Node: t.Node, Cause: t.Reason,
-		}})
+		needsElection := t.Check == alarm.NoQuorum || t.Check == alarm.Conflict
+		if t.Node == "" && (cluster.ElectLeader || !needsElection) {
+			list.Add(problemOf(t))
+		}
 	}
 	for _, check := range found.Undecided {
-		list.Undecided[health.Key(api.KindTrouble, check)] = true
+		list.Hold(api.KindTrouble, check)
 	}
 	view := d.coordination.View()
-	list.Partial = view == nil || !view.Settled() || !d.replicator.Synced()
+	lacksStore := view != nil && view.Lease() != nil && !view.Quorate()
+	list.Partial = view == nil || lacksStore || !view.Settled() || !d.replicator.Synced()
 	return list
+}
+
+// OwnTroubles returns the findings and the Troubles that other nodes cannot see.
+func (d *diagnosis) OwnTroubles() (own []health.Problem) {
+	node := d.node()
+	repeatsFinding := false
+	for _, t := range d.findings().Troubles {
+		ofMachine := t.Check == alarm.Disk || t.Check == alarm.Certificate
+		if ofMachine && t.Node == node && !t.Included {
+			own = append(own, problemOf(t))
+		}
+		repeatsFinding = repeatsFinding || ofMachine
+	}
+	if texts := d.backendTroubles(); len(texts) > 0 && !repeatsFinding {
+		own = append(own, health.Trouble(health.CodeCluster, node, strings.Join(texts, "; ")))
+	}
+	if text := d.applied.Trouble(); text != "" {
+		own = append(own, health.Trouble(health.CodeApply, node, text))
+	}
+	return own
+}
+
+func problemOf(t alarm.Trouble) health.Problem {
+	p := health.Trouble(t.Check, t.Node, t.Reason)
+	p.Grace = t.Grace
+	p.Repair = "For the details: yacron2 status"
+	return p
 }
 
 // certificateTroubles reports the certificates that expire soon. The CA is one problem for all nodes, and includes
@@ -117,14 +146,20 @@ func (d *diagnosis) dataDirTrouble() string {
 	return fmt.Sprintf("%d of %d nodes have no dataDir, so restarts can stop chains: set dataDir on at least %d nodes", volatile, view.Size(), view.Quorum())
 }
 
-// Troubles lists the problems of the running backend and of the data directories.
-func (d *diagnosis) Troubles() (list []string) {
+// backendTroubles lists what keeps this node from working with the others.
+func (d *diagnosis) backendTroubles() (list []string) {
 	if b := d.coordination.running(); b != nil {
 		list = b.Troubles()
 	}
 	if err := d.dispatcher.FailingWrites(store.OutageGrace); err != nil {
 		list = append(list, err.Error())
 	}
+	return list
+}
+
+// Troubles lists the problems of the running backend and of the data directories.
+func (d *diagnosis) Troubles() []string {
+	list := d.backendTroubles()
 	for _, trouble := range []string{d.applied.Trouble(), d.dataDirTrouble(), alarm.OtherJobs(d.coordination.View())} {
 		if trouble != "" {
 			list = append(list, trouble)

@@ -190,6 +190,8 @@ func (x *contractRun) answers() {
 		{"GET", "/output?text=no", nil, "", 400, "text/plain; charset=utf-8", "text must have 3 to 200 characters"},
 		{"GET", "/calendar.ics", nil, "", 200, "text/calendar; charset=utf-8", "BEGIN:VCALENDAR\r\nVERSION:2.0\r\n"},
 		{"GET", "/calendar.ics?days=31&match=*", asJSON, "", 200, mediaJSON, `{"from":"`},
+		{"GET", "/problems?kind=trouble", nil, "", 200, mediaJSON, `[]`},
+		{"GET", "/problems?kind=other", asJSON, "", 400, mediaJSON, `{`},
 		{"GET", "/node", nil, "", 200, mediaJSON, `{"name":"node-a"}`},
 		{"GET", "/actions", nil, "", 200, mediaJSON, `{"actions":[`},
 		{"GET", "/actions?cursor=x", nil, "", 400, "text/plain; charset=utf-8", "cursor must be"},

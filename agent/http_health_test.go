@@ -96,3 +96,20 @@ func TestPauseThatANodeHasLostIsNotShown(t *testing.T) {
 		t.Errorf("before %v, after %v", before, after)
 	}
 }
+
+func TestWhyFindsRestoredRuns(t *testing.T) {
+	t.Parallel()
+	const jobs = "jobs: [{name: j, schedule: manual, command: x}]"
+	old := startNode(t, "node-a", jobs, "", nil, withDataDir(t))
+	addPastRuns(t, old, "j", 3, nil)
+	snapshot, err := old.client.Snapshot(t.Context())
+	testutil.Must(t, err)
+	defer snapshot.Close()
+	restored := startNode(t, "node-a", jobs, "", nil, withDataDir(t))
+	_, err = restored.client.Restore(t.Context(), snapshot)
+	testutil.Must(t, err)
+	why, err := restored.client.AllNodes().Why(t.Context(), "j", time.Time{})
+	if err != nil || len(why.Runs) != 3 || why.Runs[2].ID != "run-1" {
+		t.Errorf("%+v, %v", why.Runs, err)
+	}
+}

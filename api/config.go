@@ -92,6 +92,15 @@ type Definitions struct {
 	Apply    bool         `json:"apply,omitempty"`
 	HostJobs []string     `json:"host_jobs,omitempty"`
 	Jobs     []Definition `json:"jobs"` // without those of the machine's crontabs
+	// Members are the nodes that could run a job; absent unless the agent knows the tags of all.
+	Members []TaggedNode `json:"members,omitempty"`
+}
+
+// TaggedNode has what decides whether a job's nodes match a node.
+type TaggedNode struct {
+	Name   string   `json:"name"`
+	Tags   []string `json:"tags,omitempty"`
+	Worker bool     `json:"worker,omitempty"`
 }
 
 // Definition is a job's keys, and the work that waits for it.

@@ -19,6 +19,22 @@ const (
 	ConditionNodePause = "node-pause" // some nodes have paused the job, and another one runs it
 )
 
+// The codes of conditions and problems. A failed run has its outcome instead, and a missed firing its Missed.Code.
+const (
+	CodeState         = "state"          // the stored state of the job's chain cannot be used
+	CodeCutOff        = "cut-off"        // the answering node is not part of its cluster
+	CodeOutvoted      = "outvoted"       // the majority has other jobs than the answering node
+	CodeNoNode        = "no-node"        // no node matches the job's nodes, or none of those has the cluster's jobs
+	CodeHostDown      = "host-down"      // no node that may run the job answers
+	CodeNotReady      = "not-ready"      // the node that would run the job lacks something
+	CodeInterrupted   = "interrupted"    // the node of a run does not answer
+	CodeBlocked       = "last-failed"    // onlyIfLastSucceeded skips the firings
+	CodeStranded      = "stranded"       // the job waits for a run on a node that does not answer
+	CodeSLA           = "sla"            // a limit of the job's sla is exceeded
+	CodeUnaccounted   = "unaccounted"    // a firing has neither a record nor a reason to wait
+	CodeMemberMissing = "member-missing" // a trouble: a node does not answer
+)
+
 // Condition is something that an operator should know about a job.
 type Condition struct {
 	Kind   string  `json:"kind"`
@@ -27,6 +43,12 @@ type Condition struct {
 	// Command is the command line that ends the condition. Advice introduces it, as in "Once the cause is fixed".
 	Advice  string `json:"advice"`
 	Command string `json:"command"`
+
+	// The rest is set only for problems, and not by agents before 0.5.
+	Code   string   `json:"code,omitempty"`
+	Node   string   `json:"node,omitempty"`   // that it is about; Detail names any further ones
+	RunID  string   `json:"run_id,omitempty"` // that has caused it
+	Blocks []string `json:"blocks,omitempty"` // the nearest 20 steps that need the job's success
 }
 
 // Condition returns the first condition of a kind, or nil. h may be nil.

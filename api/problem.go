@@ -1,5 +1,10 @@
 package api
 
+import (
+	"context"
+	"strings"
+)
+
 // KindTrouble is the OpenProblem.Kind of a problem of a node or of the cluster.
 const KindTrouble = "trouble"
 
@@ -23,7 +28,13 @@ type OpenProblem struct {
 	// Repair says what to do. It is absent if Cause says that too.
 	Repair string `json:"repair,omitempty"`
 
-	RetryAhead bool `json:"retry_ahead,omitempty"` // another attempt follows the failure
-	Tolerated  bool `json:"tolerated,omitempty"`   // the failures are within sla.maxConsecutiveFailures
-	Drained    bool `json:"drained,omitempty"`     // the firing was missed while its node was drained
+	SelfReported bool `json:"self_reported,omitempty"` // Node says this about itself
+	RetryAhead   bool `json:"retry_ahead,omitempty"`   // another attempt follows the failure
+	Tolerated    bool `json:"tolerated,omitempty"`     // the failures are within sla.maxConsecutiveFailures
+	Drained      bool `json:"drained,omitempty"`       // the firing was missed while its node was drained
+}
+
+// Problems returns what is wrong on any node, or only the problems of some kinds. Agents before 0.5 answer with 404.
+func (c *Client) Problems(ctx context.Context, kinds ...string) ([]OpenProblem, error) {
+	return get[[]OpenProblem](ctx, c, withQuery("/problems", "kind", strings.Join(kinds, ",")))
 }

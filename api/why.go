@@ -29,6 +29,8 @@ type Why struct {
 	Missed []Missed `json:"missed"`
 	// Runs are the recorded runs, oldest first.
 	Runs []Run `json:"runs"`
+	// RecordsFrom is set if there are no Runs, and the node may lack records from before that instant.
+	RecordsFrom Instant `json:"records_from,omitzero"`
 }
 
 // WhyNow is the verdict on a firing that was due now.

@@ -7,12 +7,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 )
 
 // advice lists what is wrong with a cluster, as one node sees it, and what to do about it:
-// problems of this node first, then what stops Leader jobs, then each peer.
-func advice(c *api.Cluster) []string {
+// problems of this node first, then what stops Leader jobs, then each peer. stuck names the nodes that
+// are known to have rejected their new jobs.
+func advice(c *api.Cluster, stuck ...string) []string {
 	if !c.Enabled {
 		return nil
 	}
@@ -22,8 +24,8 @@ func advice(c *api.Cluster) []string {
 	} else if c.NoVote != "" {
 		list = append(list, "No Leader or PreferLeader job runs here: "+c.NoVote+".")
 	}
-	for _, m := range c.Roster {
-		list = append(list, textIf(m.Note != "" && (m.Name != c.NodeName || c.NoVote == ""), m.Name+" ("+m.Address+") "+m.Note+"."))
+	for _, p := range health.MemberTroubles(c) {
+		list = append(list, p.Cause)
 	}
 	for _, name := range c.ConflictNames {
 		list = append(list, adviceOnName(c, name))
@@ -31,7 +33,7 @@ func advice(c *api.Cluster) []string {
 	for _, p := range c.Peers {
 		list = append(list, adviceOnSettings(c, &p)...)
 	}
-	list = append(list, adviceOnJobs(c))
+	list = append(list, adviceOnJobs(c, stuck...))
 	for _, p := range c.Peers {
 		list = append(list, adviceOnPeer(c, &p))
 	}
@@ -57,13 +59,6 @@ func advise(e Env, list []string) {
 	for _, text := range list {
 		e.printf("  - %s\n", plain(text))
 	}
-}
-
-func peerName(p *api.Peer) string {
-	if p.NodeName == "" {
-		return p.Host
-	}
-	return string(p.NodeName) + " (" + p.Host + ")"
 }
 
 // adviceOnName lists the processes that use the same node name.
@@ -99,22 +94,25 @@ func adviceOnSettings(c *api.Cluster, p *api.Peer) []string {
 		differs = append(differs, fmt.Sprintf("has electLeader: %v, and this node %v: it must be the same on all nodes", *p.ElectLeader, c.ElectLeader))
 	}
 	effect := ". No Leader job runs" + textIf(p.Worker || c.Worker, " on the worker") + " until then."
-	return each(differs, func(text string) string { return peerName(p) + " " + text + effect })
+	return each(differs, func(text string) string { return health.PeerName(p) + " " + text + effect })
 }
 
 // adviceOnJobs lists the peers whose jobs differ, or returns "". If they all have the same jobs, this
 // node is the one to update.
-func adviceOnJobs(c *api.Cluster) string {
+func adviceOnJobs(c *api.Cluster, stuck ...string) string {
 	var names, ids []string
 	var longest time.Duration
 	for _, p := range c.Peers {
 		if (p.Status == api.PeerSyncing || p.Status == api.PeerDrifted) && !p.OlderVersion {
-			names, ids = append(names, peerName(&p)), append(ids, string(p.JobSetID))
+			names, ids = append(names, health.PeerName(&p)), append(ids, string(p.JobSetID))
 			longest = max(longest, time.Duration(p.DiffersFor)*time.Second)
 		}
 	}
 	const compare = "Compare `yacron2 validate -job-set-id` on both nodes, and check `yacron2 reload` for errors."
 	rollout := " different jobs than this node. " + driftText(c, longest) + " " + compare
+	if len(stuck) > 0 {
+		rollout = " different jobs than this node. The new jobs cannot be loaded on " + strings.Join(slices.Compact(slices.Sorted(slices.Values(stuck))), ", ") + "."
+	}
 	switch {
 	case len(names) == 0:
 		return ""
@@ -143,7 +141,7 @@ func driftText(c *api.Cluster, lasted time.Duration) string {
 
 // adviceOnPeer returns why a peer does not count towards the quorum, or "".
 func adviceOnPeer(c *api.Cluster, p *api.Peer) string {
-	name := peerName(p)
+	name := health.PeerName(p)
 	switch p.Status {
 	case api.PeerUnreachable:
 		if p.Stopping {
@@ -160,17 +158,6 @@ func adviceOnPeer(c *api.Cluster, p *api.Peer) string {
 		}
 		return fmt.Sprintf("%s and this node don't trust each other: %s. On both nodes, check the clock and run `yacron2 tls inspect` on the files of cluster.tls.",
 			name, cmp.Or(string(p.LastError), "unknown error"))
-	case api.PeerAgreed:
-		i := slices.IndexFunc(p.Members, func(m api.ToldMember) bool { return m.InstanceID == c.InstanceID })
-		if len(p.Members) > 0 && c.InstanceID != "" && (i < 0 || !p.Members[i].Agreed) {
-			return name + " has the same jobs, but does not count this node. Run `yacron2 members` there to see why."
-		}
-		if p.Impaired {
-			return "The disk of " + name + " fails or hangs, so it does not count for a majority, and leads only if no other node can. Run `yacron2 status` there."
-		}
-		if p.Clock != nil && p.Clock.Excessive {
-			return fmt.Sprintf("The clock of %s differs from this node's by %s: claims are rejected at 2 s or more. Synchronize both clocks with NTP.", name, clockText(p.Clock))
-		}
 	}
 	return ""
 }

@@ -31,11 +31,16 @@ func healthOf(j *api.Job, chained bool) *api.JobHealth {
 	if j.Health != nil {
 		return j.Health
 	}
-	return health.Judge(j, health.Facts{Chained: chained, Pause: j.Paused})
+	facts := health.FactsIn(j)
+	facts.Chained = chained
+	return health.Judge(j, facts).Health()
 }
 
+// listedSteps is how many of the steps that a condition holds up are named.
+const listedSteps = 3
+
 func conditionText(c api.Condition, now time.Time) string {
-	return join(" ", ago(c.At.Time, now), c.Detail)
+	return join(" ", ago(c.At.Time, now), c.Detail) + prefixed("; it holds up ", namesText(c.Blocks, listedSteps))
 }
 
 func repairText(c api.Condition) string { return c.Advice + ": " + c.Command }

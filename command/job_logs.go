@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/yacron2/yacron2/api"
 )
@@ -118,7 +119,7 @@ func (c *jobLogs) printLatest(ctx context.Context) error {
 	case err != nil:
 		return err
 	case end.Reason == api.LogEndNoOutput:
-		c.hintf("%s has not run %s yet", c.job, c.placeText(c.node))
+		c.explainNoRun(ctx)
 	case end.Node != "" && end.Reason == api.LogEndRunning:
 		c.hintf("%s is running on node %s", c.job, end.Node)
 	case end.Node != "":
@@ -167,4 +168,18 @@ func printLine(e Env, line api.LogLine, raw bool) error {
 	}
 	_, err := io.WriteString(w, line.Line+textIf(!line.Partial, "\n"))
 	return err
+}
+
+// explainNoRun says why there is no latest run.
+func (c *jobLogs) explainNoRun(ctx context.Context) {
+	why, _ := c.client.Why(ctx, c.job, time.Time{}) // only for the hint
+	runs := slices.DeleteFunc(why.Runs, func(r api.Run) bool { return c.node != "" && r.Node != c.node })
+	switch {
+	case len(runs) > 0:
+		c.hintf("%s has no recent output: -run %s selects its newest recorded run", c.job, runs[len(runs)-1].ID)
+	case !why.RecordsFrom.IsZero():
+		c.hintf("%s: %s", c.job, lacksRecordsText(&why))
+	default:
+		c.hintf("%s has not run %s yet", c.job, c.placeText(c.node))
+	}
 }

@@ -5,14 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/pki"
 )
 
 // exitTrouble is the exit code of status if the cluster or the agent is in trouble.
@@ -25,11 +22,9 @@ func statusCommand(c *command) action {
 	c.describe("Show whether everything is all right", "[options]", `
 Shows the quorum, the nodes, the jobs that are stopped, failing, missed or
 overdue on any node, pauses, waiting approvals and certificates, and the command
-that repairs each problem. For the connected node, it also shows the disk, lost
-reports, and crontabs or settings that are not in effect.
-Pauses, approvals and drained nodes are not problems. For an EveryNode job,
-other nodes count only with failures among its last 50 runs. With a lease
-backend, a failed reload is shown only by its own node.
+that repairs each problem. It also shows what each node says about itself: its
+disk, lost reports, and files or settings that are not in effect.
+Pauses, approvals and drained nodes are not problems.
 
 Exit codes: 0 all is well, 1 jobs have problems, 3 the cluster or the agent is
 in trouble or can't be asked, 2 invalid usage.`)
@@ -45,7 +40,7 @@ in trouble or can't be asked, 2 invalid usage.`)
 			}
 			return f
 		}
-		return cmp.Or[error](c.show(s, nil, func() { c.printStatus(s) }), exitCode(map[string]int{stateJobs: exitFailed, stateTrouble: exitTrouble}[s.State]))
+		return cmp.Or[error](c.show(s.forJSON(), nil, func() { c.printStatus(s) }), exitCode(map[string]int{stateJobs: exitFailed, stateTrouble: exitTrouble}[s.State]))
 	}
 }
 
@@ -73,6 +68,8 @@ type overall struct {
 
 	Node    *api.Node    `json:"node,omitempty"` // absent for an agent before 0.3
 	Cluster *api.Cluster `json:"cluster,omitempty"`
+
+	pausedHere []jobNote // those of NodePauses that the connected node has
 }
 
 // jobNote says why status lists a job.
@@ -82,6 +79,12 @@ type jobNote struct {
 	Detail  string `json:"detail"`
 	Chain   bool   `json:"in_chain,omitempty"`
 	Command string `json:"command"` // that ends the condition
+
+	// These are as in api.Condition.
+	Code   string   `json:"code,omitempty"`
+	Node   string   `json:"node,omitempty"`
+	RunID  string   `json:"run_id,omitempty"`
+	Blocks []string `json:"blocks,omitempty"`
 
 	repair string // Command with the words before it
 }
@@ -96,82 +99,21 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		e.hintf("%s: showing only its own jobs", api.ErrNodeOnly)
 		jobs, jobsErr = client.Jobs(ctx)
 	}
-	s := &overall{Cluster: &cluster, Troubles: clusterTroubles(&cluster)}
-	if len(s.Troubles) > 0 {
-		differences, _ := client.Differences(ctx) // the other advice is of use without it
-		if text := lackedJobsAdvice(differences); text != "" {
-			s.Troubles = append(s.Troubles, text)
-		}
+	if jobsErr != nil {
+		return nil, jobsErr
 	}
-	node, nodeErr := client.Node(ctx)
-	if s.Node = &node; api.StatusOf(nodeErr) == http.StatusNotFound {
-		s.Node, nodeErr = nil, nil
-	}
-	ready, readyErr := client.Ready(ctx)
-	loaded, loadedErr := client.AllNodes().ConfigStatus(ctx)
-	if err := cmp.Or(jobsErr, nodeErr, readyErr, loadedErr); err != nil {
+	s := &overall{State: stateOK, Cluster: &cluster}
+	if err := s.addTroubles(ctx, client, e.Now()); err != nil {
 		return nil, err
 	}
-	trouble := func(is bool, text string) {
-		if is {
-			s.Troubles = append(s.Troubles, text)
-		}
-	}
-	trouble(!ready.OK, "The agent is not ready: "+ready.Reason+".")
-	trouble(loaded.State == api.ConfigFailed && !cluster.Enabled, // a cluster has it among its troubles
-		"The last reload failed, and "+httpapi.AfterFailedReload(loaded.SettingsLoaded)+". Run `yacron2 reload` to see the errors.")
-	trouble(len(loaded.FailedOn) > 0, "The last reload failed on "+strings.Join(loaded.FailedOn, ", ")+". Run `yacron2 reload` there to see the errors.")
-	if d := node.Disk; d != nil {
-		trouble(d.Full, "The disk of dataDir is nearly full, so no more output is stored. Free some space, or lower history.maxSize.")
-		trouble(d.Error != "", "Records cannot be written: "+d.Error+".")
-	}
-	trouble(node.LogBlocked, "The agent's log or standard output is blocked, so lines are dropped, and jobs that write there directly hang. Check the program that reads it.")
-	for _, cert := range s.certificates() {
-		renewAt := cmp.Or(cert.RenewAt.Time, cert.Expires.Add(-pki.RenewBefore))
-		trouble(e.Now().After(renewAt) && (cert.Use != "cluster" || len(cluster.Troubles) == 0), // or it is among them
-			"A certificate needs to be renewed: "+expiryText(cert, e.Now())+".")
-	}
-	s.Troubles = slices.Concat(s.Troubles, ignoredTexts(loaded.Warnings), each(node.Undelivered, undeliveredText))
 	s.addJobs(jobs, e.Now())
-	switch s.State = stateOK; {
+	switch {
 	case len(s.Troubles) > 0:
 		s.State = stateTrouble
 	case len(s.problems()) > 0:
 		s.State = stateJobs
 	}
 	return s, nil
-}
-
-// ignoredTexts describes the first parts of the configuration that are not in effect.
-func ignoredTexts(warnings []api.Problem) (texts []string) {
-	for _, w := range warnings {
-		if w.Ignored && len(texts) < listedNotes {
-			texts = append(texts, "Not in effect: "+cmp.Or(w.File, w.Key)+textIf(w.Line > 0, fmt.Sprint(":", w.Line))+prefixed(", job ", w.Job)+": "+w.Message+prefixed("; ", w.Hint)+".")
-		}
-	}
-	return texts
-}
-
-func undeliveredText(u api.Undelivered) string {
-	return fmt.Sprintf("The %s report%s was not delivered by %s at %s: %s.%s", u.Hook, prefixed(" of ", u.Job), u.Reporter, instantText(u.At), u.Error,
-		textIf(u.Job != "", " After a fix, run `"+shellJoin("yacron2", "report", "test", u.Job)+"`."))
-}
-
-// clusterTroubles is advice, and covers the troubles for which that has none.
-func clusterTroubles(c *api.Cluster) []string {
-	switch list := advice(c); {
-	case c.Error != "":
-		return []string{"This agent's cluster is not running: " + c.Error + "."}
-	case len(list) > 0 || !c.Enabled:
-		return list
-	case c.Conflict:
-		return []string{"Leader jobs do not run: " + strings.Join(conflicts(c), "; ") + "."}
-	case c.ElectLeader && c.Distribution != api.Spread && c.Leader == "":
-		return []string{"There is no leader, so Leader jobs do not run. An election takes some seconds."}
-	case slices.ContainsFunc(c.Peers, func(p api.Peer) bool { return p.Status != api.PeerAgreed && p.Status != api.PeerSelf }):
-		return []string{"This node does not agree with all others. Run `yacron2 members` for details."}
-	}
-	return nil
 }
 
 // certificates returns those of the agent, and those that its peers have presented.
@@ -223,12 +165,41 @@ func (s *overall) addJobs(jobs []api.Job, now time.Time) {
 		}
 		health := healthOf(&j, chained[j.Name])
 		for _, list := range s.lists() {
-			if c := health.Condition(list.kind); c != nil {
-				note := jobNote{Job: j.Name, Host: j.Host, Detail: conditionText(*c, now), Chain: chained[j.Name], Command: c.Command, repair: repairText(*c)}
-				*list.notes = append(*list.notes, note)
+			note, found := noteOn(&j, health, list.kind, now)
+			if !found {
+				continue
+			}
+			note.Chain = chained[j.Name]
+			*list.notes = append(*list.notes, note)
+			if list.kind == api.ConditionNodePause && j.Paused != nil {
+				s.pausedHere = append(s.pausedHere, note)
 			}
 		}
 	}
+}
+
+// noteOn joins the conditions of one kind that a job has.
+func noteOn(j *api.Job, health *api.JobHealth, kind string, now time.Time) (note jobNote, found bool) {
+	first := health.Condition(kind)
+	if first == nil {
+		return note, false
+	}
+	note = jobNote{
+		Job: j.Name, Host: j.Host, Code: first.Code, Node: first.Node, RunID: first.RunID, Blocks: first.Blocks,
+		Command: first.Command, repair: repairText(*first),
+	}
+	for _, c := range health.Conditions {
+		if c.Kind == kind {
+			note.Detail = join("; ", note.Detail, conditionText(c, now))
+		}
+	}
+	return note, true
+}
+
+// forJSON returns a copy in which Paused has all pauses of the connected node, even if another node runs the job.
+func (s overall) forJSON() overall {
+	s.Paused = slices.Concat(s.Paused, s.pausedHere)
+	return s
 }
 
 // listedNotes is how many rows of each kind status prints, so that it fits a screen.

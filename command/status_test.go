@@ -55,6 +55,8 @@ func TestStatus(t *testing.T) {
 		{"/jobs", job(api.Job{LastRun: cancelled, After: []string{"dump"}}), exitOK, "All is well."},
 		{"/jobs", job(api.Job{LastRun: &api.Run{Outcome: api.OutcomeCancelled}, Command: "x", After: []string{"dump"}}), exitOK, "All is well."},
 		{"/config/status", `{"failed_on": ["b"]}`, exitTrouble, "The last reload failed on b"},
+		{"/problems", []api.OpenProblem{{Node: "w1", Cause: "unknown signer", SelfReported: true}}, exitTrouble, "On w1: unknown signer."},
+		{"/problems", []api.OpenProblem{{Node: "w1", Code: api.CodeMemberMissing, Jobs: []string{"dump", "purge"}}}, exitTrouble, "takes over: dump, purge."},
 		{"/jobs", many, exitFailed, "52 more"},
 		{"/cluster", troubled(), exitTrouble, "The cluster is in trouble."},
 		{"/cluster", api.Cluster{}, exitOK, "none"},
@@ -108,4 +110,38 @@ func TestStatusShowsACrontabThatIsNotUsed(t *testing.T) {
 		t.Fatal(err)
 	}
 	run(t, runningAgent(t, "crontabs: {system: ["+crontab+"]}"), "status").expect(t, exitTrouble, []string{"Not in effect:", crontab + ":1: "}, nil)
+}
+
+func TestStatusListsAPauseOfTheConnectedNodeTwice(t *testing.T) {
+	pausedOnANode := &api.JobHealth{Conditions: []api.Condition{{Kind: api.ConditionNodePause}}}
+	var s overall
+	s.addJobs([]api.Job{{Name: "here", Paused: &api.Pause{}, Health: pausedOnANode}, {Name: "there", Health: pausedOnANode}}, noon)
+	if got := s.forJSON(); len(got.Paused) != 1 || got.Paused[0].Job != "here" || len(got.NodePauses) != 2 {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestJobThatNoNodeMatches(t *testing.T) {
+	t.Parallel()
+	const jobs = `jobs: [{name: j, command: exit 0, schedule: "@yearly", nodes: [Web]}]`
+	env := runningAgent(t, jobs)
+	want := []string{"no node matches nodes: [Web]"}
+	run(t, env, "status").expect(t, exitFailed, want, nil)
+	run(t, env, "plan", jobsDir(t, jobs)).expect(t, exitOK, []string{"No changes"}, want)
+}
+
+func TestFailureLeadsToItsRunAndListsItsSteps(t *testing.T) {
+	t.Parallel()
+	env := runningAgent(t, `jobs:
+- {name: dump, command: exit 1, schedule: manual}
+- {name: check, command: exit 0, after: dump}
+- {name: upload, command: exit 0, after: check}`)
+	run(t, env, "chain", "run", "dump")
+	var s overall
+	testutil.Await(t, "the failure", func() bool {
+		testutil.Must(t, json.Unmarshal([]byte(run(t, env, "status", "-format=json").out), &s))
+		return len(s.Failing) > 0
+	})
+	run(t, env, "status").expect(t, exitFailed, []string{"1 failing\n", "it holds up check, upload"}, nil)
+	run(t, env, "why", "dump").expect(t, exitOK, []string{"job logs dump -run " + s.Failing[0].RunID + "\n"}, nil)
 }

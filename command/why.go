@@ -118,6 +118,9 @@ var clusterCodes = []string{"no-quorum", "no-leader", "no-node", "no-manager", "
 // printAnswer says what became of the firing at an instant, or of the latest one if that is zero.
 func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 	label, answer := "Latest", "the job has not run or been due yet"
+	if !why.RecordsFrom.IsZero() {
+		answer = lacksRecordsText(why)
+	}
 	if !at.IsZero() {
 		label, answer = "Firing", instantText(api.At(at))+": this node has no record of it: the job was not due, or the record has expired"
 	}
@@ -133,8 +136,8 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 		rows = append(rows, [2]string{"If due now", dueNowText(why)})
 		hint = textIf(now.Action != "run" && slices.Contains(clusterCodes, now.Code), "yacron2 members lists the cluster's problems and suggested fixes")
 	}
-	if hint == "" && why.Health.Condition(api.ConditionFailing) != nil {
-		hint = "yacron2 job logs " + shellJoin(why.Name) + prefixed(" -node ", why.Host)
+	if failing := why.Health.Condition(api.ConditionFailing); failing != nil && hint == "" {
+		hint = "yacron2 job logs " + shellJoin(why.Name) + cmp.Or(prefixed(" -run ", failing.RunID), prefixed(" -node ", why.Host))
 	}
 	rows = append(rows, [2]string{"Splay", delayText(why.Delay, cmp.Or(why.Host, why.Node))})
 	rows = append(rows, conditionRows(why.Health, e.Now())...)
@@ -148,13 +151,17 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 	pairs(e.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
 }
 
+func lacksRecordsText(why *api.Why) string {
+	return "no run is known, but node " + why.Node + " lacks the records from before " + instantText(why.RecordsFrom)
+}
+
 // dueNowText says what the cluster would do with a firing that was due now. why.Now is only this node's part in that.
 func dueNowText(why *api.Why) string {
 	now, health := why.Now, why.Health
 	leftToOwner := now.Code == election.CodeNotLeader || now.Code == election.CodeNotOwner
-	onlyHere := leftToOwner || now.Code == election.CodeExcluded || now.Code == scheduler.CodePaused
+	onlyHere := leftToOwner || now.Code == election.CodeExcluded || now.Code == scheduler.CodePaused || now.Code == scheduler.CodeDisabled
 	switch {
-	case health.Condition(api.ConditionStopped) != nil:
+	case health.Condition(api.ConditionStopped) != nil && len(health.RunsOn) == 0:
 		return "does not run (stopped)"
 	case health.Condition(api.ConditionPaused) != nil:
 		return "does not run (paused)"

@@ -11,6 +11,8 @@ import (
 
 const (
 	afterFix = "Once the cause is fixed"
+	ifGone   = "If the node is gone for good"
+	members  = "yacron2 members"
 	reload   = "yacron2 reload"
 )
 
@@ -31,30 +33,45 @@ func (s subject) inRound(command string, round api.Instant, options ...string) s
 	return commandLine(command, s.Name, options...)
 }
 
-// start returns the command that runs the job now, with the steps after it.
-func (s subject) start() string {
-	if s.Chained {
-		return commandLine("chain run", s.Name)
-	}
-	return s.runOnce()
-}
-
 // runOnce returns the command that runs only this job, on a node that it allows.
 func (s subject) runOnce() string {
 	if s.Host != "" {
 		return commandLine("job run", s.Name, "-node", s.Host)
 	}
-	if len(s.Nodes) > 0 && len(s.Runners) > 0 {
+	mayBeRefusedHere := len(s.Nodes) > 0 || s.Excluded
+	if mayBeRefusedHere && len(s.Runners) > 0 {
 		return commandLine("job run", s.Name, "-node", s.Runners[0])
 	}
 	return commandLine("job run", s.Name)
 }
 
-// onHost says where to type the command of a condition, if this node cannot pass it on to the job's host.
+// startOn returns the command that runs the job now, with the steps after it. node is as in runOn.
+func (s subject) startOn(node string) string {
+	if s.Chained {
+		return commandLine("chain run", s.Name)
+	}
+	return s.runOn(node)
+}
+
+// runOn is runOnce for a finding on a node, which may be "". A run on another host would not end that finding.
+func (s subject) runOn(node string) string {
+	needsNode := s.PerHost && !s.Alone && node != ""
+	if needsNode {
+		return commandLine("job run", s.Name, "-node", node)
+	}
+	return s.runOnce()
+}
+
+// onHost says where to type the command of a condition, if this node cannot pass it on to the host.
 func (s subject) onHost(c api.Condition) api.Condition {
+	host := s.Host
+	if host == "" && (s.onSeveralHosts() || c.Command == reload) {
+		host = c.Node
+	}
 	passedOn := strings.HasPrefix(c.Command, "yacron2 job ") && !s.Unconnected
-	if s.Remote && !passedOn {
-		c.Advice += ", on " + s.Host
+	hostIsGone := c.Code == api.CodeHostDown || c.Code == api.CodeInterrupted || c.Code == api.CodeStranded
+	if host != "" && host != s.Self && !passedOn && !hostIsGone {
+		c.Advice += ", on " + host
 	}
 	return c
 }

@@ -2,66 +2,129 @@ package health
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/api"
 )
 
-// failing finds a job whose latest run has failed, on any of its nodes.
-func (s subject) failing() *api.Condition {
-	c := api.Condition{Kind: api.ConditionFailing, Advice: afterFix}
-	switch last := s.LastRun; {
-	case s.lastRunFailed():
-		c.At = last.FinishedAt
-		c.Detail = failureText(cmp.Or(list(s.FailingOn), last.Node), cmp.Or(last.Cause, string(last.FailReason), last.Outcome))
-		if !last.RetryAt.IsZero() {
-			c.Detail += "; retry at " + instantText(last.RetryAt)
+// failuresLimit is the entry of api.Job.Overdue for too many failures in a row.
+const failuresLimit = "maxConsecutiveFailures"
+
+// failing finds the latest runs that have failed.
+func (s subject) failing() (found []finding) {
+	for _, run := range s.Latest {
+		if s.failed(&run) {
+			found = append(found, s.failure(&run))
 		}
-	case len(s.FailingOn) > 0:
-		c.Detail = failureText(list(s.FailingOn), s.LastError)
-	case s.Blocked:
-		c.Detail = "skipped until a manual run succeeds (onlyIfLastSucceeded)"
-	default:
-		return nil
 	}
-	c.Command = s.repeat()
-	return new(c)
+	if len(found) == 0 && s.Blocked {
+		found = append(found, finding{Condition: api.Condition{
+			Kind: api.ConditionFailing, Code: api.CodeBlocked, Node: s.Host,
+			Detail: "skipped until a manual run succeeds (onlyIfLastSucceeded)", Advice: afterFix, Command: s.runOnce(),
+		}})
+	}
+	return found
 }
 
-func (s subject) lastRunFailed() bool {
-	last := s.LastRun
-	if last == nil {
+func (s subject) failed(run *api.Run) bool {
+	if run.Outcome != api.OutcomeCancelled {
+		return run.Outcome != api.OutcomeSuccess
+	}
+	droppedRetry := run.Attempt > 1 && run.StartedAt.IsZero()            // so the failure before it is final
+	stoppedRound := s.Chained && !run.Firing.IsZero() && !s.isApproval() // a cancelled approval was only skipped
+	return droppedRetry || stoppedRound
+}
+
+func (s subject) failure(run *api.Run) finding {
+	f := finding{since: run.FinishedAt, Condition: api.Condition{
+		Kind: api.ConditionFailing, Code: run.Outcome, Node: run.Node, RunID: run.ID, At: run.FinishedAt,
+		Detail: failureText(run.Node, cmp.Or(run.Cause, string(run.FailReason), run.Outcome)),
+		Advice: afterFix, Command: s.repeat(run),
+	}}
+	if !run.RetryAt.IsZero() {
+		f.Detail += "; retry at " + instantText(run.RetryAt)
+	}
+	if run.Outcome == api.OutcomeLost {
+		f.loss = lossID(run.ID, run.Firing, run.Attempt)
+		return f
+	}
+	f.retryAhead = s.retryAhead(run)
+	f.tolerated = s.ToleratesFailures && !s.Blocked && !slices.Contains(s.overdueOn(run.Node), failuresLimit)
+	return f
+}
+
+// retryAhead reports whether another attempt follows a run. One that is long overdue must not hide the failure.
+func (s subject) retryAhead(run *api.Run) bool {
+	if run.RetryAt.IsZero() {
 		return false
 	}
-	if last.Outcome != api.OutcomeCancelled {
-		return last.Outcome == api.OutcomeFailure || last.Outcome == api.OutcomeLost
+	isRetry := func(r api.RunningRun) bool { return r.Firing.Equal(run.Firing.Time) && r.Attempt > run.Attempt }
+	waitsByRule := s.Waiting != "" || s.Pause != nil
+	return s.Now.Sub(run.RetryAt.Time) < DefaultGrace || waitsByRule || slices.ContainsFunc(s.RunningOn, isRetry)
+}
+
+// overdueOn returns the exceeded limits of the job's sla that count for a node.
+func (s subject) overdueOn(node string) []string {
+	if !s.onSeveralHosts() {
+		return s.Overdue
 	}
-	droppedRetry := last.Attempt > 1 && last.StartedAt.IsZero()           // so the failure before it is final
-	stoppedRound := s.Chained && !last.Firing.IsZero() && !s.isApproval() // a cancelled approval was only skipped
-	return droppedRetry || stoppedRound
+	for _, p := range s.Places {
+		if p.Name == node {
+			return p.Overdue
+		}
+	}
+	return nil
+}
+
+// interrupted finds the runs whose node does not answer. Later runs do not end that.
+func (s subject) interrupted() (found []finding) {
+	for _, run := range s.Interrupted {
+		found = append(found, finding{since: run.StartedAt, loss: lossID(run.ID, run.Firing, run.Attempt), Condition: api.Condition{
+			Kind: api.ConditionFailing, Code: api.CodeInterrupted, Node: run.Node, RunID: run.ID,
+			Detail: failureText(run.Node, "the node stopped answering during the run that began at "+instantText(run.StartedAt)),
+			Advice: ifGone, Command: commandLine("cluster remove", run.Node),
+		}})
+	}
+	return found
+}
+
+// lostBefore finds the lost runs that a later run has just replaced as the result. They are worth a message anyway.
+func (s subject) lostBefore() (found []finding) {
+	for _, run := range s.JustLost {
+		f := s.failure(&run)
+		f.hidden = true
+		found = append(found, f)
+	}
+	return found
+}
+
+// lossID identifies a lost run. The record that another node infers from the agreed state has another ID.
+func lossID(id string, firing api.Instant, attempt int) string {
+	if firing.IsZero() {
+		return id
+	}
+	return fmt.Sprint(firing.UnixMilli(), "/", attempt)
 }
 
 func (s subject) isApproval() bool { return s.Approval || s.Command == "" && !s.Remote }
 
-// repeat returns the command that repeats what has failed.
-func (s subject) repeat() string {
-	switch last := s.LastRun; {
-	case s.Chained && s.lastRunFailed() && !last.Firing.IsZero():
-		if s.isApproval() {
-			return s.inRound("chain approve", last.Firing, "-again")
-		}
-		return s.inRound("chain retry", last.Firing) // -from would repeat the job if a retry has succeeded meanwhile
-	case len(s.FailingOn) > 0 && !slices.Equal(s.Runners, s.FailingOn[:1]):
-		return commandLine("job run", s.Name, "-node", s.FailingOn[0])
+// repeat returns the command that repeats a failed run.
+func (s subject) repeat(run *api.Run) string {
+	switch {
+	case !s.Chained || run.Firing.IsZero():
+		return s.runOn(run.Node)
+	case s.isApproval():
+		return s.inRound("chain approve", run.Firing, "-again")
 	}
-	return s.runOnce()
+	return s.inRound("chain retry", run.Firing) // -from would repeat the job if a retry has succeeded meanwhile
 }
 
-// failureText joins the nodes and the cause of a failure. Either may be "".
-func failureText(nodes, cause string) string {
-	if nodes == "" {
+// failureText joins the node and the cause of a failure. Either may be "".
+func failureText(node, cause string) string {
+	if node == "" {
 		return cause
 	}
-	return strings.TrimSuffix("on "+nodes+": "+cause, ": ")
+	return strings.TrimSuffix("on "+node+": "+cause, ": ")
 }

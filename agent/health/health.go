@@ -1,5 +1,9 @@
-// Package health judges jobs: what is wrong with each, and which command repairs it. The API sends the result with
-// each job, so that status, why, job list and the dashboard agree. All functions are pure.
+// Package health judges jobs by what should have happened. A job is well only if a host can run it, and its newest due
+// firing, on each host where it should run, has succeeded, is running on a node that answers, waits within its rules,
+// or was skipped as the user asked. Anything else is a problem, with or without a known cause; see [Evidence].
+//
+// One judgement gives the conditions that status, why, job list and the dashboard show, and the problems that
+// onProblem sends, so these agree. All functions are pure.
 package health
 
 import (
@@ -11,91 +15,144 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
-// Facts are what a judgement needs besides the job's entry in the API.
-type Facts struct {
-	Chained     bool     // the job is part of a chain
-	Runners     []string // the nodes to which a firing would go, whether or not they have paused the job
-	StateError  string   // why the state of its chain cannot be read or written
-	Outvoted    string   // why this node's version of the job does not run; see Dispute
-	CutOff      string   // why this node is not part of the cluster that has to assign the job
-	Approval    bool     // needed only for another host's job, whose command is not known
-	Unconnected bool     // the nodes cannot pass commands on to each other
-	// Pause applies wherever the job runs. The pauses of single nodes of a cluster are in api.Job.PausedOn.
-	Pause *api.Pause
-}
+// codeDisabled is the api.Missed.Code of a job that a machine cannot run.
+const codeDisabled = "disabled"
 
 // subject is the job that is judged.
 type subject struct {
 	*api.Job
-	Facts
+	*Facts
 }
 
-// rules find the conditions of a job, the worst first. Each returns nil if it has nothing to say.
-var rules = []func(subject) *api.Condition{
-	subject.withoutState, subject.cutOff, subject.outvoted, subject.failing, subject.missed, subject.stranded, subject.overdue,
-	subject.awaitingApproval, subject.paused, subject.pausedOnNodes,
+// finding is what a rule has found on one host, or about the job as a whole.
+type finding struct {
+	api.Condition
+	since api.Instant
+	loss  string // see lossID
+
+	hidden  bool // it does not describe the job's present state, so it is not among the conditions
+	covered bool // another problem stands for it
+
+	retryAhead, tolerated, drained bool // as in api.OpenProblem
 }
 
-// Judge returns the health of a job, whose entry has cluster scope.
-func Judge(job *api.Job, facts Facts) *api.JobHealth {
-	s, health := subject{job, facts}, &api.JobHealth{}
-	if !job.Enabled && !s.unusable() {
-		return health
+// rules find what is wrong with a job, the worst first.
+var rules = []func(subject) []finding{
+	subject.withoutState, subject.cutOff, subject.outvoted, subject.withoutHost, subject.unready,
+	subject.failing, subject.interrupted, subject.lostBefore, subject.missed,
+	subject.stranded, subject.overdue, subject.unaccounted,
+}
+
+// remarks find the conditions that are no problems. Each returns nil if it has nothing to say.
+var remarks = []func(subject) *api.Condition{subject.awaitingApproval, subject.paused, subject.pausedOnNodes}
+
+// Verdict is the judgement of one job.
+type Verdict struct {
+	subject  subject
+	findings []finding
+}
+
+// Judge examines a job, whose entry has cluster scope.
+func Judge(job *api.Job, facts Facts) Verdict {
+	v := Verdict{subject: subject{job, &facts}}
+	if facts.SwitchedOff {
+		return v
 	}
 	for _, rule := range rules {
-		if c := rule(s); c != nil {
+		for _, f := range rule(v.subject) {
+			if f.Code == api.CodeUnaccounted && v.stoppedOn(f.Node) { // that finding has the cause
+				continue
+			}
+			f.Condition = v.subject.onHost(f.Condition)
+			if f.Kind != api.ConditionOverdue && facts.Steps != nil {
+				f.Blocks = facts.Steps()
+			}
+			v.findings = append(v.findings, f)
+		}
+	}
+	return v
+}
+
+// stoppedOn reports whether a finding keeps the job from running on a node.
+func (v Verdict) stoppedOn(node string) bool {
+	return slices.ContainsFunc(v.findings, func(f finding) bool {
+		return f.Kind == api.ConditionStopped && (!v.subject.PerHost || f.Node == "" || f.Node == node)
+	})
+}
+
+// Health returns the verdict as the API sends it.
+func (v Verdict) Health() *api.JobHealth {
+	s := v.subject
+	if s.SwitchedOff {
+		return &api.JobHealth{}
+	}
+	health := &api.JobHealth{Conditions: v.conditions()}
+	for _, remark := range remarks {
+		if c := remark(s); c != nil {
 			health.Conditions = append(health.Conditions, s.onHost(*c))
 		}
 	}
-	if job.Enabled && !job.Blocked && facts.Pause == nil && health.Condition(api.ConditionStopped) == nil {
-		health.RunsOn = s.unpausedRunners()
+	if !s.Blocked && s.Pause == nil {
+		health.RunsOn = slices.DeleteFunc(s.unpausedRunners(), v.stoppedOn)
 	}
 	return health
 }
 
-// unusable reports whether the job is disabled because a machine cannot run it, not by its configuration.
-func (s subject) unusable() bool { return s.Missed != nil && s.Missed.Code == "disabled" }
-
-func (s subject) withoutState() *api.Condition {
-	if s.StateError == "" {
-		return nil
+// conditions returns the first finding of each kind and code, with the names of the other hosts that have one.
+func (v Verdict) conditions() (conditions []api.Condition) {
+	others := make(map[int][]string)
+	for _, f := range v.findings {
+		i := slices.IndexFunc(conditions, func(c api.Condition) bool { return c.Kind == f.Kind && c.Code == f.Code })
+		switch {
+		case f.hidden:
+		case i < 0:
+			conditions = append(conditions, f.Condition)
+		case f.Node != conditions[i].Node:
+			others[i] = append(others[i], f.Node)
+		}
 	}
-	return &api.Condition{Kind: api.ConditionStopped, Detail: s.StateError, Advice: afterFix, Command: reload}
+	for i, nodes := range others {
+		slices.Sort(nodes)
+		conditions[i].Detail += "; also on " + list(slices.Compact(nodes))
+	}
+	return conditions
 }
 
-func (s subject) cutOff() *api.Condition {
+// stopped returns the finding of a job that will not run.
+func stopped(code, node, detail, advice, command string) finding {
+	return finding{Condition: api.Condition{Kind: api.ConditionStopped, Code: code, Node: node, Detail: detail, Advice: advice, Command: command}}
+}
+
+func (s subject) withoutState() (found []finding) {
+	if s.StateError != "" {
+		found = append(found, stopped(api.CodeState, "", s.StateError, afterFix, reload))
+	}
+	for _, p := range s.Places {
+		if p.StateError != "" {
+			found = append(found, stopped(api.CodeState, p.Name, failureText(p.Name, p.StateError), afterFix, reload))
+		}
+	}
+	return found
+}
+
+func (s subject) cutOff() []finding {
 	if s.CutOff == "" {
 		return nil
 	}
-	return &api.Condition{Kind: api.ConditionStopped, Detail: "it does not run here: " + s.CutOff, Advice: "For the cause", Command: "yacron2 members"}
+	return []finding{stopped(api.CodeCutOff, "", "it does not run here: "+s.CutOff, "For the cause", members)}
 }
 
-func (s subject) outvoted() *api.Condition {
+func (s subject) outvoted() []finding {
 	if s.Outvoted == "" {
 		return nil
 	}
-	return &api.Condition{Kind: api.ConditionStopped, Detail: s.Outvoted, Advice: "Give all nodes the same jobs, then on each", Command: reload}
-}
-
-func (s subject) missed() *api.Condition {
-	m := s.Missed
-	if m == nil {
-		return nil
-	}
-	c := &api.Condition{Kind: api.ConditionMissed, Detail: firingsText(m) + ": " + m.Reason, Advice: "To run it now"}
-	switch {
-	case s.unusable():
-		c.Advice, c.Command = afterFix, reload
-	case len(s.After) > 0:
-		c.Command = s.inRound("chain retry", m.Firing)
-	default:
-		c.Command = s.start()
-	}
-	return c
+	f := stopped(api.CodeOutvoted, "", s.Outvoted, "Give all nodes the same jobs, then on each", reload)
+	f.covered = true // by the trouble that the jobs differ
+	return []finding{f}
 }
 
 // stranded finds a job that waits for a run on a node that does not answer.
-func (s subject) stranded() *api.Condition {
+func (s subject) stranded() []finding {
 	if len(s.WaitsFor) == 0 {
 		return nil
 	}
@@ -103,23 +160,50 @@ func (s subject) stranded() *api.Condition {
 	if len(s.Overdue) > 0 {
 		detail = "beyond its " + list(s.Overdue) + "; " + detail
 	}
-	return &api.Condition{Kind: api.ConditionOverdue, Detail: detail, Advice: "If the node is gone for good", Command: commandLine("cluster remove", s.WaitsFor[0])}
+	return []finding{{covered: len(s.Interrupted) > 0, Condition: api.Condition{
+		Kind: api.ConditionOverdue, Code: api.CodeStranded, Node: s.WaitsFor[0], Detail: detail,
+		Advice: ifGone, Command: commandLine("cluster remove", s.WaitsFor[0]),
+	}}}
 }
 
-func (s subject) overdue() *api.Condition {
-	if len(s.Overdue) == 0 || len(s.WaitsFor) > 0 { // stranded has the cause
-		return nil
-	}
-	c := &api.Condition{Kind: api.ConditionOverdue, Detail: "beyond its " + list(s.Overdue)}
+// overdue finds the exceeded limits of the job's sla.
+func (s subject) overdue() (found []finding) {
 	switch {
-	case slices.Contains(s.Overdue, "maxRuntime"):
-		c.Advice, c.Command = "If the run hangs", commandLine("job cancel", s.Name, "-node", cmp.Or(s.Host, "all"))
-	case len(s.After) > 0 || slices.Contains(s.Overdue, "maxChainRuntime"):
-		c.Advice, c.Command = "To see what holds the round up", commandLine("chain show", s.Name)
-	default:
-		c.Advice, c.Command = afterFix, s.start()
+	case len(s.WaitsFor) > 0: // stranded has the cause
+	case s.onSeveralHosts():
+		for _, p := range s.Places {
+			if len(p.Overdue) > 0 {
+				f := s.beyond(p.Overdue, p.Name)
+				f.Detail += " on " + p.Name
+				found = append(found, f)
+			}
+		}
+	case len(s.Overdue) > 0:
+		found = append(found, s.beyond(s.Overdue, s.Host))
 	}
-	return c
+	return found
+}
+
+// onSeveralHosts reports whether the entry of the job stands for the copies of several hosts.
+func (s subject) onSeveralHosts() bool {
+	return s.PerHost && s.Host == "" && len(s.Places) > 0 && !s.Alone
+}
+
+func (s subject) beyond(limits []string, node string) finding {
+	f := finding{Condition: api.Condition{Kind: api.ConditionOverdue, Code: api.CodeSLA, Node: node, Detail: "beyond its " + list(limits)}}
+	f.covered = slices.Equal(limits, []string{failuresLimit}) || AllDown(s.Places)
+	switch {
+	case slices.Contains(limits, "maxRuntime"):
+		f.Advice = "If the run hangs"
+		f.Command = commandLine("job cancel", s.Name, "-node", cmp.Or(node, "all"))
+	case len(s.After) > 0 || slices.Contains(limits, "maxChainRuntime"):
+		f.Advice = "To see what holds the round up"
+		f.Command = commandLine("chain show", s.Name)
+	default:
+		f.Advice = afterFix
+		f.Command = s.startOn(node)
+	}
+	return f
 }
 
 func (s subject) awaitingApproval() *api.Condition {

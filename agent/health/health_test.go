@@ -8,40 +8,71 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
+var noon = api.At(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
+
+// judge judges the job j on node a, at noon.
+func judge(job api.Job, facts Facts) Verdict {
+	job.Name = "j"
+	job.Command = "true"
+	facts.Self = "a"
+	facts.Now = noon.Time
+	return Judge(&job, facts)
+}
+
+func endedOn(node, outcome string) []api.Run {
+	return []api.Run{{ID: "run-" + node, Outcome: outcome, Node: node, Firing: noon, Attempt: 1}}
+}
+
 func TestJudge(t *testing.T) {
-	noon := api.At(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
-	failed := &api.Run{Outcome: api.OutcomeFailure, Node: "a", Cause: "timed out", Firing: noon}
-	onA, onBoth := Facts{Runners: []string{"a"}}, Facts{Runners: []string{"a", "b"}}
+	a := []string{"a"}
+	both := []string{"a", "b"}
+	failed := endedOn("a", api.OutcomeFailure)
+	missed := []Miss{{Missed: api.Missed{Firing: noon, Node: "b"}}}
 	pausedOnA := []api.Pause{{Node: "a"}}
+	bSays := func(r JobReport) []Place { return []Place{{Name: "a"}, {Name: "b", JobReport: r}} }
 	for name, c := range map[string]struct {
 		job   api.Job
 		facts Facts
 		want  string // where it runs, and the kind and the command of each condition
 	}{
-		"healthy":                    {api.Job{}, onA, "a"},
-		"failed":                     {api.Job{LastRun: failed}, onA, "a | failing | yacron2 job run j"},
-		"failed on a selected node":  {api.Job{LastRun: failed, Nodes: []string{"db"}}, onA, "a | failing | yacron2 job run j -node a"},
-		"failed on one of its nodes": {api.Job{FailingOn: []string{"b"}}, onBoth, "a, b | failing | yacron2 job run j -node b"},
-		"failed in a round":          {api.Job{LastRun: failed}, Facts{Chained: true}, " | failing | yacron2 chain retry j -at 2026-03-01T12:00:00Z"},
-		"missed":                     {api.Job{Missed: &api.Missed{Firing: noon}}, onA, "a | missed | yacron2 job run j"},
-		"hangs":                      {api.Job{Overdue: []string{"maxRuntime"}}, onA, "a | overdue | yacron2 job cancel j -node all"},
-		"unreadable state":           {api.Job{}, Facts{Runners: onA.Runners, StateError: "too large"}, " | stopped | yacron2 reload"},
+		"healthy":                    {api.Job{}, Facts{Runners: a}, "a"},
+		"cancelled":                  {api.Job{}, Facts{Runners: a, Latest: endedOn("a", api.OutcomeCancelled)}, "a"},
+		"disabled":                   {api.Job{}, Facts{SwitchedOff: true, Unmatched: true, Latest: failed}, ""},
+		"failed":                     {api.Job{}, Facts{Runners: a, Latest: failed}, "a | failing | yacron2 job run j"},
+		"unknown outcome":            {api.Job{}, Facts{Runners: a, Latest: endedOn("a", "other")}, "a | failing | yacron2 job run j"},
+		"failed on a selected node":  {api.Job{Nodes: []string{"db"}}, Facts{Runners: a, Latest: failed}, "a | failing | yacron2 job run j -node a"},
+		"failed on one of its nodes": {api.Job{}, Facts{PerHost: true, Runners: both, Latest: endedOn("b", api.OutcomeFailure)}, "a, b | failing | yacron2 job run j -node b"},
+		"failed in a round":          {api.Job{}, Facts{Chained: true, Latest: failed}, " | failing | yacron2 chain retry j -at 2026-03-01T12:00:00Z"},
+		"interrupted":                {api.Job{}, Facts{Runners: a, Interrupted: []api.RunningRun{{Node: "b"}}}, "a | failing | yacron2 cluster remove b"},
+		"lost before a success":      {api.Job{}, Facts{Runners: a, JustLost: endedOn("b", api.OutcomeLost)}, "a"},
+		"missed":                     {api.Job{}, Facts{Runners: a, Misses: missed}, "a | missed | yacron2 job run j"},
+		"missed on one of its nodes": {api.Job{}, Facts{PerHost: true, Runners: both, Misses: missed}, "a, b | missed | yacron2 job run j -node b"},
+		"no record and no cause":     {api.Job{}, Facts{Runners: a, Unaccounted: noon.Time}, "a | overdue | yacron2 job run j"},
+		"no record on one node":      {api.Job{}, Facts{PerHost: true, Runners: both, Places: bSays(JobReport{Unaccounted: noon.Time})}, "a, b | overdue | yacron2 job run j -node b"},
+		"no node matches":            {api.Job{}, Facts{Unmatched: true, Unaccounted: noon.Time}, " | stopped | yacron2 members"},
+		"its only host is down":      {api.Job{}, Facts{Places: []Place{{Name: "b", Down: true}}}, " | stopped | yacron2 members"},
+		"a spare host is down":       {api.Job{}, Facts{Runners: a, Places: []Place{{Name: "a"}, {Name: "b", Down: true}}}, "a"},
+		"a spare host is not ready":  {api.Job{}, Facts{Runners: a, Places: bSays(JobReport{Lacks: "an account"})}, "a"},
+		"one host is not ready":      {api.Job{}, Facts{PerHost: true, Runners: both, Places: bSays(JobReport{Lacks: "an account"})}, "a | stopped | yacron2 reload"},
+		"hangs":                      {api.Job{Overdue: []string{"maxRuntime"}}, Facts{Runners: a}, "a | overdue | yacron2 job cancel j -node all"},
+		"unreadable state":           {api.Job{}, Facts{Runners: a, StateError: "too large"}, " | stopped | yacron2 reload"},
 		"on a removed node":          {api.Job{}, Facts{CutOff: "removed"}, " | stopped | yacron2 members"},
-		"outvoted":                   {api.Job{}, Facts{Runners: onA.Runners, Outvoted: "by b"}, " | stopped | yacron2 reload"},
-		"paused on its owner":        {api.Job{PausedOn: pausedOnA}, onA, " | paused | yacron2 job resume -cluster j"},
-		"paused on a follower":       {api.Job{PausedOn: []api.Pause{{Node: "c"}}}, onA, "a | node-pause | yacron2 job resume -cluster j"},
-		"paused on one of its nodes": {api.Job{PausedOn: pausedOnA}, onBoth, "b | node-pause | yacron2 job resume -cluster j"},
-		"paused by a pattern":        {api.Job{PausedOn: pausedOnA}, Facts{Runners: onBoth.Runners, Pause: &api.Pause{Match: "*"}}, " | paused | yacron2 job resume -match '*'"},
+		"outvoted":                   {api.Job{}, Facts{Runners: a, Outvoted: "by b"}, " | stopped | yacron2 reload"},
+		"paused on its owner":        {api.Job{PausedOn: pausedOnA}, Facts{Runners: a}, " | paused | yacron2 job resume -cluster j"},
+		"paused on a follower":       {api.Job{PausedOn: []api.Pause{{Node: "c"}}}, Facts{Runners: a}, "a | node-pause | yacron2 job resume -cluster j"},
+		"paused on one of its nodes": {api.Job{PausedOn: pausedOnA}, Facts{Runners: both}, "b | node-pause | yacron2 job resume -cluster j"},
+		"paused by a pattern":        {api.Job{PausedOn: pausedOnA}, Facts{Runners: both, Pause: &api.Pause{Match: "*"}}, " | paused | yacron2 job resume -match '*'"},
 	} {
-		c.job.Name, c.job.Command, c.job.Enabled = "j", "true", true
-		health := Judge(&c.job, c.facts)
-		got := list(health.RunsOn)
-		for _, condition := range health.Conditions {
-			got += " | " + condition.Kind + " | " + condition.Command
-		}
-		if got != c.want {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
-		}
+		t.Run(name, func(t *testing.T) {
+			health := judge(c.job, c.facts).Health()
+			got := list(health.RunsOn)
+			for _, condition := range health.Conditions {
+				got += " | " + condition.Kind + " | " + condition.Command
+			}
+			if got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
 	}
 }
 

@@ -15,9 +15,11 @@ const DefaultGrace = 5 * time.Minute
 type Problem struct {
 	api.OpenProblem
 	// Grace is how long the problem must last before it is worth a message.
-	Grace time.Duration
+	Grace time.Duration `json:"grace,omitempty"`
 	// HostJob is set if Job belongs to Node alone.
-	HostJob bool
+	HostJob bool `json:"-"`
+	// Past is set for a lost run that later runs have followed. It is worth a message, but status does not show it.
+	Past bool `json:"-"`
 }
 
 // Quiet reports whether the problem is worth no message at present. If one was sent before, the problem stays open.
@@ -26,10 +28,44 @@ func (p *Problem) Quiet() bool { return p.RetryAhead || p.Tolerated || p.Drained
 // List is what one node knows about the problems of all nodes at one instant.
 type List struct {
 	Problems []Problem
-	// Partial is set while the node lacks records or a majority, so that any problem may be missing.
+	// Partial is set while the node lacks records or a current view, so that any problem may be missing.
 	Partial bool
 	// Undecided has the keys, or their first parts, of problems that are neither seen nor known to be over.
 	Undecided map[string]bool
+
+	index map[string]int // of Problems, by key
+}
+
+// Add appends problems. Of those with one key, it keeps the first that is not Quiet.
+func (l *List) Add(problems ...Problem) {
+	if l.index == nil {
+		l.index = make(map[string]int)
+	}
+	for _, p := range problems {
+		i, known := l.index[p.Key]
+		switch {
+		case !known:
+			l.index[p.Key] = len(l.Problems)
+			l.Problems = append(l.Problems, p)
+		case l.Problems[i].Quiet() && !p.Quiet():
+			l.Problems[i] = p
+		}
+	}
+}
+
+// HoldJob keeps all problems of a job on a host undecided.
+func (l *List) HoldJob(job, host string) {
+	for _, kind := range []string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue} {
+		l.Hold(kind, job, host)
+	}
+}
+
+// Hold adds a key, or the first parts of keys, to Undecided.
+func (l *List) Hold(parts ...string) {
+	if l.Undecided == nil {
+		l.Undecided = make(map[string]bool)
+	}
+	l.Undecided[Key(parts...)] = true
 }
 
 // IsOver reports whether a problem that is not among Problems has certainly ended.
@@ -49,26 +85,88 @@ const keySeparator = "\t"
 // Key joins the parts of an api.OpenProblem.Key, the most general one first.
 func Key(parts ...string) string { return strings.Join(parts, keySeparator) }
 
-// ProblemsOf returns the conditions of a judged job that are problems.
-func ProblemsOf(job *api.Job) (problems []Problem) {
-	for _, c := range job.Health.Conditions {
-		if !slices.Contains([]string{api.ConditionStopped, api.ConditionFailing, api.ConditionMissed, api.ConditionOverdue}, c.Kind) {
-			continue
+// AddJob adds the problems of a job.
+func (l *List) AddJob(v Verdict) {
+	s := v.subject
+	for _, f := range v.findings {
+		if f.covered || v.repeatsResult(&f) {
+			l.Hold(s.keyOf(&f))
+		} else {
+			l.Add(s.problemOf(&f))
 		}
-		p := Problem{HostJob: job.Host != "", OpenProblem: api.OpenProblem{
-			Key: Key(c.Kind, job.Name, job.Host), Kind: c.Kind, Code: c.Kind, Job: job.Name, Node: job.Host,
-			Since: c.At, Cause: c.Detail, Repair: c.Advice + ": " + c.Command,
-		}}
-		switch last := job.LastRun; {
-		case c.Kind == api.ConditionStopped, c.Kind == api.ConditionOverdue:
-			p.Grace = DefaultGrace
-		case !c.At.IsZero():
-			p.Node = last.Node
-			p.RunID = last.ID
-			p.RetryAhead = !last.RetryAt.IsZero()
-			p.LastLines = slices.Collect(strings.Lines(job.LastError))
+		if f.Kind == api.ConditionFailing && f.Code != api.CodeInterrupted && !f.hidden {
+			l.Hold(f.Kind, s.Name, s.scope(f.Node)) // earlier failures and losses end only with a success
 		}
-		problems = append(problems, p)
 	}
-	return problems
+	if !s.SwitchedOff {
+		l.holdUnknown(s)
+	}
+}
+
+// holdUnknown keeps those problems of a job undecided whose end this node could not see.
+func (l *List) holdUnknown(s subject) {
+	if s.LastRun == nil { // the node may lack the records
+		l.Hold(api.ConditionFailing, s.Name, s.scope(s.Host))
+		l.Hold(api.ConditionMissed, s.Name, s.scope(s.Host))
+	}
+	for _, run := range s.RunningOn { // after a restart, it takes some time to find that its node is still silent
+		l.Hold(api.ConditionFailing, s.Name, s.scope(run.Node), lossID(run.ID, run.Firing, run.Attempt))
+	}
+	for _, p := range s.Places {
+		if p.Down && s.PerHost {
+			l.HoldJob(s.Name, p.Name)
+		}
+	}
+}
+
+// repeatsResult reports whether a finding only predicts the failure or the miss that another one already has.
+func (v Verdict) repeatsResult(f *finding) bool {
+	predicts := f.Code == api.CodeNoNode || f.Code == api.CodeNotReady
+	return f.Kind == api.ConditionStopped && predicts && slices.ContainsFunc(v.findings, func(other finding) bool {
+		isSent := !other.hidden && !other.retryAhead && !other.tolerated && !other.drained
+		return other.isResult() && isSent && other.Node == f.Node
+	})
+}
+
+// isResult reports whether a finding is about a run or a firing, so that waiting would not change it.
+func (f *finding) isResult() bool {
+	return f.Kind == api.ConditionFailing || f.Kind == api.ConditionMissed
+}
+
+// scope returns the part of a key that tells the hosts of a job apart. It is "" if a problem must outlast their names.
+func (s subject) scope(node string) string {
+	namesChange := s.Alone || s.Pods && s.Host == ""
+	if s.PerHost && !namesChange {
+		return node
+	}
+	return ""
+}
+
+func (s subject) keyOf(f *finding) string {
+	key := Key(f.Kind, s.Name, s.scope(f.Node))
+	switch {
+	case f.loss != "":
+		return Key(key, f.loss)
+	case f.Kind == api.ConditionOverdue:
+		return Key(key, f.Code)
+	}
+	return key
+}
+
+// interruptedGrace allows for an upgrade in place, and for a brief loss of the connection.
+const interruptedGrace = 30 * time.Second
+
+func (s subject) problemOf(f *finding) Problem {
+	p := Problem{HostJob: s.Host != "", Past: f.hidden, OpenProblem: api.OpenProblem{
+		Key: s.keyOf(f), Kind: f.Kind, Code: f.Code, Job: s.Name, Jobs: f.Blocks, Node: f.Node, Since: f.since,
+		Cause: f.Detail, RunID: f.RunID, Repair: f.Advice + ": " + f.Command,
+		RetryAhead: f.retryAhead, Tolerated: f.tolerated, Drained: f.drained,
+	}}
+	switch {
+	case f.Code == api.CodeInterrupted:
+		p.Grace = interruptedGrace
+	case !f.isResult():
+		p.Grace = DefaultGrace
+	}
+	return p
 }

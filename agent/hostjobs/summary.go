@@ -3,6 +3,8 @@
 // The host's [Publisher] writes a note for each job into the history, which all backends share. Other nodes read the
 // notes with [Find], so they need no connection to the host, and it may be down. A note has no command and no
 // variable. No decision to start a job depends on it.
+//
+// In the same way, a [SelfReporter] shows the problems that only the host can see.
 package hostjobs
 
 import (

@@ -94,10 +94,16 @@ func (h *configRoutes) apiConfigStatus() api.ConfigStatus {
 	}
 	out.State = api.ConfigFailed
 	out.SettingsLoaded = loaded.SettingsLoaded
-	if out.Errors = apiProblems(loaded.Problems.Errors()); len(out.Errors) == 0 {
-		out.Errors = []api.Problem{{Message: loaded.Failure.Error()}}
-	}
+	out.Errors = loaded.errors()
 	return out
+}
+
+// errors returns at least one cause of Failure, which must not be nil.
+func (s LoadStatus) errors() []api.Problem {
+	if found := s.Problems.Errors(); len(found) > 0 {
+		return apiProblems(found)
+	}
+	return []api.Problem{{Message: s.Failure.Error()}}
 }
 
 func apiProblems(diags config.Diagnostics) []api.Problem {

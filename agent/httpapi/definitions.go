@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -24,6 +25,11 @@ func (h *jobRoutes) definitions(w response, r *http.Request) error {
 		}
 		out := api.Definitions{Node: h.local.name(), Now: api.At(time.Now()), Salt: rand.Text(), Apply: cfg.Apply != nil, Jobs: make([]api.Definition, len(list))}
 		out.Timezone, _ = config.System{}.LocalZone() // if it has no name, no job uses it
+		if s := h.inspector.clusterSurvey(r.Context()); s.knowsMembers() {
+			out.Members = each(s.hosts, func(m health.Host) api.TaggedNode {
+				return api.TaggedNode{Name: m.Name, Tags: m.Tags, Worker: m.Worker}
+			})
+		}
 		for _, j := range cfg.Jobs {
 			if out.Apply && j.Version == 0 {
 				out.HostJobs = append(out.HostJobs, j.Name)

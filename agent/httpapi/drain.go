@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
@@ -33,7 +34,7 @@ func (h *clusterRoutes) drain(w response, r *http.Request) error {
 		return conflict(fmt.Sprintf("%s is the last node that can run %s: with -force it is drained, and goes on starting these jobs while it is up",
 			node, strings.Join(jobs, ", ")))
 	}
-	return h.changeDrains(w, r, "drain", node, func(ctx context.Context) error { return h.drains.Drain(ctx, node, tokenOf(r).name) })
+	return h.changeDrains(w, r, trail.ActionDrain, node, func(ctx context.Context) error { return h.drains.Drain(ctx, node, tokenOf(r).name) })
 }
 
 // undrain puts a node back into service.
@@ -42,7 +43,7 @@ func (h *clusterRoutes) undrain(w response, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return h.changeDrains(w, r, "undrain", node, func(ctx context.Context) error { return h.drains.Undrain(ctx, node) })
+	return h.changeDrains(w, r, trail.ActionUndrain, node, func(ctx context.Context) error { return h.drains.Undrain(ctx, node) })
 }
 
 // drainTarget returns the node that a request names, by default this one. To undo a drain, it need not be known.

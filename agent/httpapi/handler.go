@@ -82,8 +82,9 @@ type Cluster interface {
 	State() (*election.View, error)
 	// Troubles lists the problems on this node that need an operator.
 	Troubles() []string
-	// Problems lists the problems of the cluster that onTrouble reports.
+	// Problems lists the problems of the cluster as a whole, and OwnTroubles those of this node's part in it.
 	Problems() health.List
+	OwnTroubles() []health.Problem
 	// Fleet returns what is known of the jobs of all nodes, this one first; false if the
 	// backend does not share that.
 	Fleet() ([]gossip.FleetNode, bool)

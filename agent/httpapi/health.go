@@ -14,73 +14,108 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// judgedRuns is scopedRuns with all that the judgement of jobs needs.
-func (h *jobRoutes) judgedRuns(r *http.Request) jobRuns {
-	runs := scopedRuns(h.local, h.history, clusterScope(r) || h.local.otherNode(r) != "")
-	if runs.cluster {
-		runs.dispute = h.disputes.current(r.Context())
-		runs.cutOff = h.local.cutOff()
+// describer returns the function that makes the entries of jobs for a request. With cluster scope, it judges them.
+func (h *jobRoutes) describer(r *http.Request) func(scheduler.JobStatus) api.Job {
+	if !h.aboutCluster(r) {
+		s := h.inspector.survey()
+		runs := scopedRuns(h.local, h.history, false)
+		return func(status scheduler.JobStatus) api.Job { return apiJob(status, s.now, s.elect, s.view, runs) }
 	}
-	return runs
+	s := h.inspector.clusterSurvey(r.Context())
+	return func(status scheduler.JobStatus) api.Job {
+		job := apiJob(status, s.now, s.elect, s.view, s.runs)
+		job.Health = s.judge(&job, &status).Health()
+		for i, c := range job.Health.Conditions {
+			job.Health.Conditions[i].Blocks = visibleNames(r, c.Blocks)
+		}
+		return job
+	}
 }
 
-// addHealth collects the facts about a job, and adds the judgement to its entry.
-func (c jobRuns) addHealth(out *api.Job, j *scheduler.JobStatus, elect bool, view *election.View) {
-	facts := health.Facts{Chained: j.Chained, Approval: j.Job.Approval, StateError: j.StateError, Pause: out.Paused}
-	facts.Unconnected = view != nil && view.Lease() != nil
-	decision := j.Job.Decide(elect, view)
+// aboutCluster reports whether a request needs the records of other nodes.
+func (h *jobRoutes) aboutCluster(r *http.Request) bool {
+	return clusterScope(r) || h.local.otherNode(r) != ""
+}
+
+// judge collects the facts about a job, adds those that the API shows to its entry, and returns the verdict.
+func (s *survey) judge(out *api.Job, status *scheduler.JobStatus) health.Verdict {
+	job := status.Job
+	facts := health.Facts{
+		Now: s.now, Self: s.runs.node, Alone: s.runs.alone,
+		Unconnected: s.view != nil && s.view.Lease() != nil,
+		Pods:        s.view != nil && s.view.State().Backend == "kubernetes",
+		NoQuorum:    s.view == nil || !s.view.Quorate(),
+		PerHost:     s.perHost(job), Chained: status.Chained, Approval: job.Approval, Pause: out.Paused,
+		ToleratesFailures: job.SLA.MaxConsecutiveFailures > 0,
+	}
+	if status.Chained {
+		facts.Steps = func() []string { return s.stepsAfter(status) }
+	}
+	if !s.runs.alone && !job.Local {
+		facts.Pause = apiPause(s.history.PauseEverywhere(job.Name))
+		out.PausedOn = s.runs.pausedOn(job.Name, s.view)
+	}
+	s.addPlaces(&facts, status)
+	if !facts.PerHost {
+		s.addOwner(&facts, status, out.PausedOn)
+	}
+	records := s.runs.of(*status)
+	results{survey: s, job: out, facts: &facts, records: records, recent: records.recent(job.Name, shownRuns)}.add()
+	facts.SwitchedOff = switchedOff(job) && !disabledByHost(out, facts.Places)
+	return health.Judge(out, facts)
+}
+
+// disabledByHost reports whether the job of another host is disabled because that cannot run it.
+func disabledByHost(job *api.Job, places []health.Place) bool {
+	missedForThat := job.Missed != nil && job.Missed.Code == scheduler.CodeDisabled
+	return job.Remote && (missedForThat || slices.ContainsFunc(places, func(p health.Place) bool { return p.Lacks != "" }))
+}
+
+// addPlaces adds the hosts on which a job should run to the facts.
+func (s *survey) addPlaces(facts *health.Facts, status *scheduler.JobStatus) {
+	facts.Places = s.placesOf(status.Job, status.Host)
+	facts.Excluded = status.Job.Excluded
+	facts.Unmatched = len(status.Job.Nodes) > 0 && len(facts.Places) == 0 && s.knowsMembers()
+	for i, p := range facts.Places {
+		if p.Name == s.runs.node {
+			facts.Places[i].JobReport = s.jobReport(status)
+		}
+		if facts.PerHost && s.runs.reachable(p.Name) {
+			facts.Runners = append(facts.Runners, p.Name)
+		}
+	}
+	facts.Runners = sortedSet(facts.Runners)
+}
+
+// addOwner adds the facts about a job that one node runs for the cluster.
+func (s *survey) addOwner(facts *health.Facts, status *scheduler.JobStatus, pauses []api.Pause) {
+	facts.StateError = status.StateError
+	decision := status.Job.Decide(s.elect, s.view)
 	switch {
-	case j.Host != "":
-		if c.reachable(j.Host) {
-			facts.Runners = []string{j.Host}
-		}
-	case j.Job.Local:
-		facts.Runners = []string{c.node}
-	case !elect || j.Job.ClusterPolicy == election.EveryNode:
-		facts.Runners = c.nodesFor(j.Job, view)
 	case decision.Action == election.Run:
-		facts.Runners = []string{c.node}
+		facts.Runners = []string{s.runs.node}
+	case decision.Owner != "" && decision.Code != election.CodeConflict:
+		facts.Runners = []string{decision.Owner}
+	case decision.Code == election.CodeNoNode && s.view.Settled():
+		facts.Unavailable = decision.Reason
 	default:
-		facts.CutOff = c.cutOff
-		facts.Outvoted = c.dispute.About(j.Job.Name)
-		if decision.Owner != "" && decision.Code != election.CodeConflict {
-			facts.Runners = []string{decision.Owner}
+		facts.Obstacle = decision.Reason
+	}
+	if decision.Action != election.Run {
+		facts.CutOff = s.cutOff
+		facts.Outvoted = s.dispute.About(status.Job.Name)
+	}
+	if len(facts.Runners) > 0 { // other nodes may reach an owner that this one does not
+		for i, p := range facts.Places {
+			facts.Places[i].Down = p.Down && p.Name != decision.Owner
 		}
 	}
-	if !c.alone && !j.Job.Local {
-		facts.Pause = apiPause(c.PauseEverywhere(j.Job.Name))
-		out.PausedOn = c.pausedOn(j.Job.Name, view)
-	}
-	out.Health = health.Judge(out, facts)
-}
 
-// nodesFor returns the running nodes that a job of every node selects, sorted. view may be nil.
-func (c jobRuns) nodesFor(job *scheduler.Job, view *election.View) (nodes []string) {
-	if !job.Excluded {
-		nodes = append(nodes, c.node)
+	followsState := decision.Action == election.Run || s.view != nil && !s.view.Worker()
+	ownerHasPaused := slices.ContainsFunc(pauses, func(p api.Pause) bool { return p.Node == decision.Owner })
+	if followsState && !ownerHasPaused {
+		facts.Unaccounted = s.evidence(status).Unaccounted()
 	}
-	if view == nil {
-		return nodes
-	}
-	for _, p := range view.Peers() {
-		if p.Status.Fresh() && !p.NoSharedJobs && job.Nodes.Matches(p.NodeName, p.Tags) {
-			nodes = append(nodes, p.NodeName)
-		}
-	}
-	if lease := view.Lease(); lease != nil {
-		for _, other := range lease.Others {
-			if job.Nodes.Matches(other.NodeName, other.Tags) {
-				nodes = append(nodes, other.NodeName)
-			}
-		}
-	}
-	for _, node := range c.outsiders {
-		if job.Nodes.Matches(node, nil) { // its tags are not known
-			nodes = append(nodes, node)
-		}
-	}
-	slices.Sort(nodes)
-	return slices.Compact(nodes)
 }
 
 // pausedOn returns the pauses of a job that single members have, sorted by node.
@@ -95,18 +130,6 @@ func (c jobRuns) pausedOn(job string, view *election.View) (pauses []api.Pause) 
 		}
 	}
 	return pauses
-}
-
-// failingNodes returns the latest run of each node on which a job of every node is failing.
-func (c jobRuns) failingNodes(recent []history.Run, nodes election.Selector, view *election.View) map[string]history.Run {
-	failing := make(map[string]history.Run)
-	for _, r := range recent {
-		maps.DeleteFunc(failing, func(node string, _ history.Run) bool { return c.endsFailureOn(node, &r, view) })
-		if r.Outcome == history.Failure && !c.leftOut(view, r.Node, nodes) {
-			failing[r.Node] = r
-		}
-	}
-	return failing
 }
 
 // endsFailureOn reports whether a later run ends a failure on a node. It also does if no agent has that name any more,

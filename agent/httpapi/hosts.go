@@ -94,7 +94,7 @@ func (n localNode) memberTest() func(node string) bool {
 		case len(listed) > 0:
 			return listed[node]
 		case view != nil && view.Lease() != nil && view.Lease().Fresh:
-			return slices.ContainsFunc(view.Lease().Others, func(other election.Candidate) bool { return other.NodeName == node })
+			return view.Lease().IsSilent(node) || slices.ContainsFunc(view.Lease().Others, func(other election.Candidate) bool { return other.NodeName == node })
 		}
 		return !scheduler.Removed(view, node)
 	}

@@ -28,7 +28,7 @@ type jobRoutes struct {
 	history    History
 	archive    *archive.Archive
 	answers    throttle
-	disputes   *disputes
+	inspector  *Inspector
 }
 
 func (h *jobRoutes) status(w response, r *http.Request) error {
@@ -77,11 +77,10 @@ func (h *jobRoutes) jobs(w response, r *http.Request) error {
 		if clusterScope(r) {
 			jobs = append(jobs, visible(r, h.catalog.ofOtherHosts(), func(j scheduler.JobStatus) string { return j.Job.Name })...)
 		}
-		now, elect, view := time.Now(), h.local.elects(), h.local.view()
-		runs := h.judgedRuns(r)
+		describe := h.describer(r)
 		list := make([]api.Job, len(jobs))
 		for i, j := range jobs {
-			list[i] = apiJob(j, now, elect, view, runs)
+			list[i] = describe(j)
 		}
 		return list
 	})
@@ -89,7 +88,7 @@ func (h *jobRoutes) jobs(w response, r *http.Request) error {
 
 // job serves one entry of GET /jobs.
 func (h *jobRoutes) job(w response, r *http.Request, job scheduler.JobStatus) error {
-	return w.json(apiJob(job, time.Now(), h.local.elects(), h.local.view(), h.judgedRuns(r)))
+	return w.json(h.describer(r)(job))
 }
 
 func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.View, runs jobRuns) api.Job {
@@ -141,10 +140,6 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		out.History = each(recent, func(r history.Run) api.HistoryEntry {
 			return api.HistoryEntry{Outcome: string(r.Outcome), Duration: duration(r)}
 		})
-	}
-	if runs.cluster {
-		runs.addProblems(&out, !elect || j.Job.ClusterPolicy == election.EveryNode, view)
-		runs.addHealth(&out, &j, elect, view)
 	}
 	if elect {
 		out.ClusterPolicy = j.Job.PolicyName()

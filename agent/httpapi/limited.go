@@ -53,13 +53,15 @@ func (t *token) filter() func(job string) bool {
 	return t.sees
 }
 
+const hiddenTrouble = "this node has a problem: run yacron2 status with a token for all jobs to see it"
+
 // visibleTroubles returns the problems of a node for the token of a request. Their texts can name any job and quote
 // any file, so a limited token learns only that there are some.
 func visibleTroubles(r *http.Request, troubles []string) []string {
 	if tokenOf(r).jobs == "" || len(troubles) == 0 {
 		return troubles
 	}
-	return []string{"this node has a problem: run yacron2 status with a token for all jobs to see it"}
+	return []string{hiddenTrouble}
 }
 
 // visible returns the elements of a list whose job the token of a request may see. It does not change the list.

@@ -45,17 +45,13 @@ func access(w response, r *http.Request) error {
 
 // nodeRoutes show the health and the resources of this agent.
 type nodeRoutes struct {
-	dispatcher   *scheduler.Dispatcher
-	archive      *archive.Archive
-	answers      throttle
-	local        localNode
-	durable      bool
-	ready        func() error
-	logBlocked   func() bool
-	certificates func() []api.Certificate
-	undelivered  func() []report.Undelivered
-	scrape       func(exposition.Format) ([]byte, error)
-	log          hclog.Logger
+	dispatcher *scheduler.Dispatcher
+	machine    machine
+	answers    throttle
+	local      localNode
+	ready      func() error
+	scrape     func(exposition.Format) ([]byte, error)
+	log        hclog.Logger
 }
 
 func (h *nodeRoutes) jobSetID(w response, r *http.Request) error {
@@ -102,15 +98,35 @@ func respondHealth(w response, r *http.Request, err error) error {
 	}
 }
 
-// node serves what the agent needs from its machine.
-func (h *nodeRoutes) node(w response, r *http.Request) error {
-	out := api.Node{Name: h.local.name(), Certificates: h.certificates(), LogBlocked: h.logBlocked()}
-	if u := h.archive.Usage(); h.durable {
+// machine reads what the agent needs from its machine.
+type machine struct {
+	name         func() string
+	archive      *archive.Archive
+	durable      bool
+	logBlocked   func() bool
+	certificates func() []api.Certificate
+	undelivered  func() []report.Undelivered
+}
+
+func machineOf(c Config) machine {
+	return machine{name: c.Node, archive: c.Archive, durable: c.Durable, logBlocked: c.LogBlocked, certificates: c.Certificates, undelivered: c.Undelivered}
+}
+
+func (m machine) state() api.Node {
+	out := api.Node{Name: m.name(), Certificates: m.certificates(), LogBlocked: m.logBlocked()}
+	if u := m.archive.Usage(); m.durable {
 		out.Disk = &api.Disk{Used: u.Used, Limit: u.Limit, Free: u.Free, Full: u.DiskFull, Error: errorText(u.Err)}
 	}
-	for _, u := range visible(r, h.undelivered(), func(u report.Undelivered) string { return u.Job }) {
+	for _, u := range m.undelivered() {
 		out.Undelivered = append(out.Undelivered, api.Undelivered{At: api.At(u.At), Job: u.Job, Hook: string(u.Hook), Reporter: u.Reporter, Error: u.Error})
 	}
+	return out
+}
+
+// node serves the state of the machine.
+func (h *nodeRoutes) node(w response, r *http.Request) error {
+	out := h.machine.state()
+	out.Undelivered = visible(r, out.Undelivered, func(u api.Undelivered) string { return u.Job })
 	return w.json(out)
 }
 

@@ -147,6 +147,20 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /problems:
+    get:
+      operationId: getProblems
+      tags: [agent]
+      summary: What is wrong with any job or node, or with the cluster.
+      parameters:
+        - {name: kind, in: query, description: "Only these kinds, separated by commas.", schema: {type: string}}
+      responses:
+        "200": {description: The problems., content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/OpenProblem"}}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /node:
     get:
       operationId: getNode
@@ -191,6 +205,17 @@ paths:
                   timezone: {type: string, description: The node's own time zone.}
                   salt: {type: string, description: The key of the sums in this response.}
                   apply: {type: boolean, description: The agent has an `apply` section.}
+                  members:
+                    type: array
+                    description: The nodes that could run a job. Absent unless the tags of all are known.
+                    items:
+                      type: object
+                      required: [name]
+                      additionalProperties: false
+                      properties:
+                        name: {type: string}
+                        tags: {type: array, items: {type: string}}
+                        worker: {type: boolean}
                   host_jobs: {type: array, description: The jobs of the host beside the applied ones., items: {type: string}}
                   jobs:
                     type: array
@@ -1779,6 +1804,30 @@ components:
               at: {$ref: "#/components/schemas/Instant"}
               advice: {type: string, description: The words that introduce the command.}
               command: {type: string, description: The command line that ends the condition.}
+              code: {type: string, description: "The cause of a problem, for programs."}
+              node: {type: string, description: The node that it is about.}
+              run_id: {type: string, description: The run that has caused it.}
+              blocks: {type: array, description: The nearest 20 steps that need the job's success., items: {type: string}}
+    OpenProblem:
+      type: object
+      required: [key, kind, code, cause]
+      additionalProperties: false
+      properties:
+        key: {type: string, description: "Identifies the problem on all nodes, for as long as it lasts."}
+        kind: {type: string, enum: [stopped, failing, missed, overdue, trouble]}
+        code: {type: string, description: "The cause, for programs. Later versions may add codes."}
+        job: {type: string, description: Absent for a trouble.}
+        jobs: {type: array, description: "The steps after the job, or the jobs of a missing host.", items: {type: string}}
+        node: {type: string}
+        since: {$ref: "#/components/schemas/Instant"}
+        cause: {type: string}
+        run_id: {type: string, description: The run that has caused it.}
+        last_lines: {type: array, description: The end of that run's error output., items: {type: string}}
+        repair: {type: string}
+        self_reported: {type: boolean, description: The node says this about itself.}
+        retry_ahead: {type: boolean, description: Another attempt follows the failure.}
+        tolerated: {type: boolean, description: The failures are within `sla.maxConsecutiveFailures`.}
+        drained: {type: boolean, description: The firing was missed while its node was drained.}
     ClusterPause:
       type: object
       required: [unreached]
@@ -2164,6 +2213,7 @@ components:
         owed: {$ref: "#/components/schemas/Owed"}
         retry: {$ref: "#/components/schemas/PendingRetry"}
         health: {$ref: "#/components/schemas/JobHealth"}
+        records_from: {$ref: "#/components/schemas/Instant"}
         now:
           type: object
           description: The verdict on a firing due now. Absent if an instant was named.

@@ -13,7 +13,7 @@ func routes(c Config) router {
 	known := catalog{local, d, c.History}
 	actions := actionLog{c.Logger, c.Actions}
 	streams := streams{make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2)), c.Logger}
-	jobs := &jobRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, answers: answers, disputes: &disputes{local: local, peers: c.Peers}}
+	jobs := &jobRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, answers: answers, inspector: NewInspector(c)}
 	control := &controlRoutes{local: local, catalog: known, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
 	pauses := &pauseRoutes{local: local, catalog: known, dispatcher: d, history: c.History, peers: c.Peers, actions: actions, events: c.Events}
 	runs := &runRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}
@@ -21,10 +21,7 @@ func routes(c Config) router {
 	cluster := &clusterRoutes{local: local, drains: c.Drains, history: c.History, peers: c.Peers, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
 	members := &memberRoutes{local: local, actions: actions, ready: c.Ready, reload: c.Reload}
 	applied := &applyRoutes{local: local, versions: c.Apply, actions: actions, log: c.Logger}
-	node := &nodeRoutes{
-		dispatcher: d, archive: c.Archive, answers: answers, local: local, durable: c.Durable, ready: c.Ready,
-		certificates: c.Certificates, undelivered: c.Undelivered, logBlocked: c.LogBlocked, scrape: c.Metrics, log: c.Logger,
-	}
+	node := &nodeRoutes{dispatcher: d, machine: machineOf(c), answers: answers, local: local, ready: c.Ready, scrape: c.Metrics, log: c.Logger}
 	loading := &configRoutes{local: local, peers: c.Peers, actions: actions, loaded: c.Loaded, reload: c.Reload}
 	feeds := &feedRoutes{local: local, streams: streams, events: c.Events, agentLog: c.Log}
 	metricsOn := func() bool { return webOf(c.Current()).Metrics.Enabled }
@@ -35,6 +32,7 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: pathHealth, handler: node.health, limited: noJobs},
 		{method: http.MethodGet, pattern: pathReady, handler: node.readiness, limited: noJobs},
 		{method: http.MethodGet, pattern: "/status", handler: jobs.status, limited: filters},
+		{method: http.MethodGet, pattern: "/problems", handler: jobs.problems, limited: filters},
 		{method: http.MethodGet, pattern: "/jobs", handler: scoped(jobs.jobs), limited: filters},
 		{method: http.MethodGet, pattern: "/jobs/{name}", handler: withScopedJob(known, jobs.job)},
 		{method: http.MethodGet, pattern: "/jobs/{name}/next", handler: withJob(known, jobs.next)},

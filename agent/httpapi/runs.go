@@ -1,13 +1,10 @@
 package httpapi
 
 import (
-	"cmp"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
 
-	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
@@ -26,8 +23,6 @@ type jobRuns struct {
 	outsiders     []string // see roster.Node.Outsiders
 	reachable     func(node string) bool
 	heartbeatLost func(history.Run) bool // see Cluster
-	dispute       *health.Dispute        // see judgedRuns
-	cutOff        string                 // see judgedRuns
 }
 
 // scopedRuns returns the runs of this node or of the cluster.
@@ -47,10 +42,13 @@ func scopedRuns(local localNode, records History, cluster bool) jobRuns {
 	for _, node := range outsiders {
 		reached[node] = true
 	}
-	unknown := view != nil && view.Lease() != nil // the nodes of a lease do not ask each other
+	reachable := func(node string) bool { return reached[node] }
+	if view != nil && view.Lease() != nil { // the nodes of a lease do not ask each other
+		reachable = func(node string) bool { return !view.Lease().IsSilent(node) }
+	}
 	return jobRuns{
 		History: records, cluster: true, node: local.name(), alone: local.config().Cluster == nil, outsiders: outsiders,
-		heartbeatLost: local.cluster.HeartbeatLost, reachable: func(node string) bool { return unknown || reached[node] },
+		heartbeatLost: local.cluster.HeartbeatLost, reachable: reachable,
 	}
 }
 
@@ -85,31 +83,6 @@ func (c jobRuns) apiRunning(r history.Run) api.RunningRun {
 	}
 }
 
-// addProblems adds missed firings and failures on any node to a job's entry. everywhere is true if
-// the job runs on every node.
-func (c jobRuns) addProblems(out *api.Job, everywhere bool, view *election.View) {
-	out.Missed = c.lastMissed(out)
-	var failed string // the ID of a run
-	if out.LastRun != nil && out.LastRun.Outcome == api.OutcomeFailure {
-		failed = out.LastRun.ID
-	}
-	if everywhere {
-		recent := c.recent(out.Name, shownRuns)
-		nodes := each(recent, func(r history.Run) string { return r.Node })
-		slices.Sort(nodes)
-		out.RanOn = slices.Compact(nodes)
-		failing := c.failingNodes(recent, out.Nodes, view)
-		out.FailingOn = slices.Sorted(maps.Keys(failing))
-		for _, node := range out.FailingOn {
-			failed = failing[node].ID
-		}
-	}
-	if failed != "" {
-		lines, _ := c.Output(out.Name, failed) // what cannot be read is left out
-		out.LastError = lastError(lines)
-	}
-}
-
 // leftOut reports whether a view, which may be nil, shows that a node no longer runs a job.
 func (c jobRuns) leftOut(view *election.View, node string, nodes election.Selector) bool {
 	switch {
@@ -125,42 +98,34 @@ func (c jobRuns) leftOut(view *election.View, node string, nodes election.Select
 	})
 }
 
-// lastMissed returns the newest missed firing of a job, nil if the job has run since.
-func (c jobRuns) lastMissed(job *api.Job) *api.Missed {
-	for _, m := range slices.Backward(c.ClusterMissed(job.Name, shownHistory)) {
-		since := func(at api.Instant) bool { return at.After(m.Firing) }
-		switch {
-		case job.LastRun != nil && since(job.LastRun.StartedAt),
-			slices.ContainsFunc(job.RunningOn, func(r api.RunningRun) bool { return since(r.StartedAt) }):
-			return nil
-		case m.Code == scheduler.CodeRunning || m.Code == scheduler.CodeCovered || m.Code == scheduler.CodeRemoved:
-			continue // nothing is lost
-		}
-		return new(apiClusterMissed(m))
-	}
-	return nil
-}
+// How many of the last lines of a failed run are shown, and how many characters of each.
+const (
+	shownErrors = 5
+	maxError    = 300
+)
 
-// maxError is how many characters of the last line of a failed run are shown.
-const maxError = 300
-
-// lastError returns the last line that a run has printed, if possible on the standard error output.
-func lastError(lines []history.Line) (text string) {
-	for _, line := range slices.Backward(lines) {
-		trimmed := strings.TrimSpace(line.Text)
-		if trimmed == "" {
-			continue
+// lastErrors returns the last lines that a run has printed, if possible on the standard error output.
+func (c catalog) lastErrors(job, id string) []string {
+	lines, _ := c.history.Output(job, id) // what cannot be read is left out
+	var errors, others []string
+	for _, line := range lines {
+		switch text := strings.TrimSpace(line.Text); {
+		case text == "":
+		case line.Stream == run.StderrName:
+			errors = append(errors, text)
+		default:
+			others = append(others, text)
 		}
-		if line.Stream == run.StderrName {
-			text = trimmed
-			break
+	}
+	if len(errors) == 0 {
+		errors = others
+	}
+	return each(errors[max(0, len(errors)-shownErrors):], func(text string) string {
+		if runes := []rune(text); len(runes) > maxError {
+			return string(runes[:maxError]) + " …"
 		}
-		text = cmp.Or(text, trimmed)
-	}
-	if runes := []rune(text); len(runes) > maxError {
-		return string(runes[:maxError]) + " …"
-	}
-	return text
+		return text
+	})
 }
 
 // duration returns how long a run took in seconds, nil if that is unknown.
@@ -212,7 +177,11 @@ func apiClusterMissed(m history.Missed) api.Missed {
 
 func (h *jobRoutes) runs(w response, r *http.Request, job scheduler.JobStatus) error {
 	answer := api.Runs{Name: job.Job.Name}
-	answer.Runs, answer.Missed = scopedRuns(h.local, h.history, clusterScope(r) || job.Host != "").of(job).recorded(answer.Name)
+	scope := scopedRuns(h.local, h.history, clusterScope(r) || job.Host != "").of(job)
+	answer.Runs, answer.Missed = scope.recorded(answer.Name)
+	if len(answer.Runs) == 0 {
+		answer.Runs = h.archivedRuns(job, scope)
+	}
 	answer.Stats = answer.Sum()
 	return w.json(answer)
 }

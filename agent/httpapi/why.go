@@ -23,7 +23,8 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	if p.err != nil {
 		return p.err
 	}
-	j, runs := job.Job, h.judgedRuns(r).of(job)
+	j := job.Job
+	runs := scopedRuns(h.local, h.history, h.aboutCluster(r)).of(job)
 	why := api.Why{Name: j.Name, Node: h.local.name(), Owed: apiOwed(job.Owed), Retry: apiRetry(job.Retry), Running: runs.runningOn(j.Name)}
 	why.Host, why.Delay = runs.hostOf(job), job.Delay.Seconds()
 	why.Runs, why.Missed = runs.recorded(j.Name)
@@ -36,7 +37,13 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 	}
 	if at.IsZero() {
 		why.Now = h.whyNow(job, runs)
-		why.Health = apiJob(job, time.Now(), h.local.elects(), h.local.view(), runs).Health
+		why.Health = h.describer(r)(job).Health
+		if len(why.Runs) == 0 {
+			why.Runs = h.archivedRuns(job, runs)
+		}
+		if len(why.Runs) == 0 {
+			why.RecordsFrom = h.recordsFrom(j.Name)
+		}
 		return w.json(why)
 	}
 
@@ -189,10 +196,12 @@ func (h *jobRoutes) whyNow(job scheduler.JobStatus, runs jobRuns) *api.WhyNow {
 		return &api.WhyNow{Action: election.Skip.String(), Code: code, Reason: reason}
 	}
 	j, now := job.Job, time.Now()
+	d := j.Decide(h.local.elects(), h.local.view())
+	leftToOwner := d.Code == election.CodeNotLeader || d.Code == election.CodeNotOwner
 	switch {
-	case j.DisabledReason != "":
+	case j.DisabledReason != "" && !leftToOwner:
 		return skip(scheduler.CodeDisabled, j.DisabledReason+": the job is disabled")
-	case !j.Enabled:
+	case switchedOff(j):
 		return skip("disabled", "the job is disabled")
 	case len(j.After) == 0 && j.Schedule.Manual() && j.ScheduleText != hostjobs.UnknownSchedule:
 		return skip("on-request", "the job is never due: its schedule is manual, so it runs only on request")
@@ -203,7 +212,6 @@ func (h *jobRoutes) whyNow(job scheduler.JobStatus, runs jobRuns) *api.WhyNow {
 	case job.Host != "" && !runs.reachable(job.Host):
 		return skip(election.CodeNoNode, "its host "+job.Host+" does not answer, and no other node runs it")
 	}
-	d := j.Decide(h.local.elects(), h.local.view())
 	if runs.hostOf(job) != "" {
 		d.Reason = "the job belongs to that host"
 		job.Running = job.Running || len(runs.runningOn(j.Name)) > 0
@@ -211,7 +219,6 @@ func (h *jobRoutes) whyNow(job scheduler.JobStatus, runs jobRuns) *api.WhyNow {
 	if d.Code == election.CodeNoNode {
 		d.Reason += "; a node whose jobs differ from the leader's does not count"
 	}
-	leftToOwner := d.Code == election.CodeNotLeader || d.Code == election.CodeNotOwner
 	if (d.Action == election.Run || leftToOwner) && job.Blocked {
 		return skip(scheduler.CodeLastFailed, scheduler.LastFailedText)
 	}

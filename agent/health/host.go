@@ -1,0 +1,93 @@
+package health
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
+)
+
+// Host is a member of the cluster, or the single agent.
+type Host struct {
+	Name         string
+	Address      string // with gossip, and for other nodes only
+	Tags         []string
+	TagsUnknown  bool // the host has not been heard, so it may match any job
+	Worker       bool
+	NoSharedJobs bool
+	Down         bool      // it should answer, and does not
+	LastSeen     time.Time // zero: not known
+	Report       SelfReport
+}
+
+// Matches reports whether the host is known to be among the nodes of a job. perHost is as in Facts.
+func (h *Host) Matches(nodes election.Selector, perHost bool) bool {
+	if h.Worker && !perHost {
+		return nodes.Names(h.Name, h.Tags)
+	}
+	return nodes.Matches(h.Name, h.Tags)
+}
+
+// Place is a host on which a job may run.
+type Place struct {
+	Name string
+	Down bool
+	JobReport
+}
+
+// AllDown reports whether there are places, and none of them answers.
+func AllDown(places []Place) bool {
+	return len(places) > 0 && !slices.ContainsFunc(places, func(p Place) bool { return !p.Down })
+}
+
+// withoutHost finds a job that no host can take, even if it is not due yet.
+func (s subject) withoutHost() []finding {
+	c := api.Condition{Kind: api.ConditionStopped, Code: api.CodeNoNode, Advice: "For the cause", Command: members}
+	nodes := election.Selector(s.Nodes)
+	switch {
+	case s.Pause != nil, s.CutOff != "", s.Outvoted != "":
+		return nil
+	case s.Unmatched:
+		c.Detail = "no node matches " + nodes.String()
+		c.Advice = "Correct nodes, or add the tag to cluster.tags of a node. To see the tags"
+	case AllDown(s.Places):
+		names := lists.Map(s.Places, func(p Place) string { return p.Name })
+		c.Code = api.CodeHostDown
+		c.Node = names[0]
+		c.Detail = "only " + list(names) + " can run it, and there is no answer"
+		return []finding{{Condition: c, covered: true}}
+	case s.Unavailable != "":
+		c.Detail = s.Unavailable
+	default:
+		return nil
+	}
+	return []finding{{Condition: c}}
+}
+
+// unready finds the hosts that would get a firing, and say that they cannot start it.
+func (s subject) unready() (found []finding) {
+	for _, p := range s.Places {
+		if p.Lacks == "" || s.Pause != nil || !slices.Contains(s.unpausedRunners(), p.Name) {
+			continue
+		}
+		found = append(found, finding{Condition: api.Condition{
+			Kind: api.ConditionStopped, Code: api.CodeNotReady, Node: p.Name,
+			Detail: failureText(p.Name, p.Lacks), Advice: afterFix, Command: reload,
+		}})
+	}
+	return found
+}
+
+// MissingHost returns the one problem of a host that is down, with the jobs that no other host takes over.
+func MissingHost(h *Host, jobs []string) Problem {
+	p := Trouble(api.CodeMemberMissing, h.Name, "node "+h.Name+" does not answer")
+	if h.Address != "" { // after a restart, a node may not know the name
+		p.Key = Key(api.KindTrouble, p.Code, h.Address)
+	}
+	p.Jobs = jobs
+	p.Since = api.At(h.LastSeen)
+	p.Repair = "Start its agent. " + ifGone + ": " + commandLine("cluster remove", h.Name)
+	return p
+}

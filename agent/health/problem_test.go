@@ -1,0 +1,95 @@
+package health
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func listOf(job api.Job, facts Facts) (l List) {
+	l.AddJob(judge(job, facts))
+	return l
+}
+
+func TestWhichProblemsAreWorthAMessage(t *testing.T) {
+	failed := endedOn("a", api.OutcomeFailure)
+	retryIn := func(d time.Duration) []api.Run {
+		return []api.Run{{Outcome: api.OutcomeFailure, RetryAt: api.At(noon.Add(d))}}
+	}
+	for name, c := range map[string]struct {
+		job   api.Job
+		facts Facts
+		want  string // the code and the grace of each
+	}{
+		"a failure on each of two hosts": {api.Job{}, Facts{PerHost: true, Latest: append(endedOn("b", api.OutcomeFailure), failed...)}, "failure 0s, failure 0s"},
+		"a retry is ahead":               {api.Job{}, Facts{Latest: retryIn(time.Minute)}, ""},
+		"the retry never came":           {api.Job{}, Facts{Latest: retryIn(-time.Hour)}, "failure 0s"},
+		"few failures":                   {api.Job{}, Facts{ToleratesFailures: true, Latest: failed}, ""},
+		"too many failures":              {api.Job{Overdue: []string{failuresLimit}}, Facts{ToleratesFailures: true, Latest: failed}, "failure 0s"},
+		"missed while drained":           {api.Job{}, Facts{Misses: []Miss{{Drained: true}}}, ""},
+		"no node":                        {api.Job{}, Facts{Unmatched: true}, "no-node 5m0s"},
+		"no node, and missed for that":   {api.Job{}, Facts{Unmatched: true, Misses: []Miss{{Missed: api.Missed{Code: "no-node"}}}}, "no-node 0s"},
+		"its missing host lists it":      {api.Job{}, Facts{Places: []Place{{Name: "b", Down: true}}}, ""},
+		"no record":                      {api.Job{}, Facts{Unaccounted: noon.Time}, "unaccounted 5m0s"},
+		"no record on a minority":        {api.Job{}, Facts{Unaccounted: noon.Time, NoQuorum: true}, ""},
+		"an approval":                    {api.Job{Awaiting: []api.Instant{noon}}, Facts{}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var got []string
+			for _, p := range listOf(c.job, c.facts).Problems {
+				if !p.Quiet() {
+					got = append(got, fmt.Sprint(p.Code, " ", p.Grace))
+				}
+			}
+			if list(got) != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+func TestLostRunIsOneProblem(t *testing.T) {
+	running := api.RunningRun{ID: "its own ID", Node: "b", Firing: noon, Attempt: 1}
+	key := listOf(api.Job{}, Facts{Interrupted: []api.RunningRun{running}}).Problems[0].Key
+	lost := endedOn("b", api.OutcomeLost)
+	for _, later := range []Facts{{Latest: lost}, {JustLost: lost}} {
+		if got := listOf(api.Job{}, later).Problems; len(got) != 1 || got[0].Key != key {
+			t.Errorf("got %+v, want the key %q", got, key)
+		}
+	}
+}
+
+func TestOnlyASuccessEndsAResult(t *testing.T) {
+	for name, c := range map[string]struct{ first, then Facts }{
+		"a miss, then a run":     {Facts{Misses: []Miss{{}}}, Facts{Misses: []Miss{{Rerun: true}}}},
+		"a loss, then a failure": {Facts{Latest: endedOn("b", api.OutcomeLost)}, Facts{Latest: endedOn("a", api.OutcomeFailure)}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			key := listOf(api.Job{}, c.first).Problems[0].Key
+			if then := listOf(api.Job{LastRun: &api.Run{}}, c.then); then.IsOver(key) {
+				t.Error("it is over without a success")
+			}
+			if blind := listOf(api.Job{}, Facts{}); blind.IsOver(key) {
+				t.Error("it is over on a node without records")
+			}
+			if last := listOf(api.Job{LastRun: &api.Run{Outcome: api.OutcomeSuccess}}, Facts{}); !last.IsOver(key) {
+				t.Error("it outlasts a success")
+			}
+		})
+	}
+}
+
+func TestLargeSelfReportSaysThatItIsCut(t *testing.T) {
+	whole := SelfReport{Jobs: make(map[string]JobReport)}
+	for i := range 1000 {
+		whole.Jobs[fmt.Sprint("job-", i)] = JobReport{Unaccounted: noon.Time}
+	}
+	short := whole.Within(2000, "a")
+	data, _ := json.Marshal(short)
+	if len(data) > 2300 || len(short.Jobs) == 0 || len(short.Troubles) != 1 {
+		t.Errorf("%d bytes: %s", len(data), data)
+	}
+}

@@ -1,0 +1,132 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/shell"
+)
+
+// The codes of troubles, besides the checks of onTrouble.
+const (
+	CodeReload  = "reload-failed"
+	CodeApply   = "apply-failed"
+	CodeCluster = "cluster" // of the backend or the member list on one node
+	CodeSignal  = "cannot-signal"
+
+	codeDisk        = "disk" // as in onTrouble
+	codeDiskFull    = "disk-full"
+	codeLog         = "log-blocked"
+	codeIgnored     = "not-in-effect"
+	codeUndelivered = "undelivered"
+	codeMember      = "member"
+	codeOneWay      = "one-way"
+	codeClock       = "clock"
+	codeMore        = "more"
+)
+
+// Trouble returns a problem of a node, or with "" of the cluster. subjects tell several with one code apart.
+func Trouble(code, node, cause string, subjects ...string) Problem {
+	key := Key(slices.Concat([]string{api.KindTrouble, code, node}, subjects)...)
+	return Problem{Grace: DefaultGrace, OpenProblem: api.OpenProblem{Key: key, Kind: api.KindTrouble, Code: code, Node: node, Cause: cause}}
+}
+
+// listedIgnored is how many parts of a configuration that are not in effect are named.
+const listedIgnored = 8
+
+// NodeTroubles returns what is wrong with the machine of a node, and with the parts of its configuration.
+func NodeTroubles(node *api.Node, warnings []api.Problem) (troubles []Problem) {
+	add := func(code, cause string, subjects ...string) {
+		troubles = append(troubles, Trouble(code, node.Name, cause, subjects...))
+	}
+	if node.Disk != nil && node.Disk.Full {
+		add(codeDiskFull, "The disk of dataDir is nearly full, so no more output is stored. Free some space, or lower history.maxSize.")
+	}
+	if node.Disk != nil && node.Disk.Error != "" {
+		add(codeDisk, "Records cannot be written: "+node.Disk.Error+".")
+	}
+	if node.LogBlocked {
+		add(codeLog, "The agent's log or standard output is blocked, so lines are dropped, and jobs that write there directly hang. Check the program that reads it.")
+	}
+	ignored := slices.DeleteFunc(slices.Clone(warnings), func(w api.Problem) bool { return !w.Ignored })
+	for _, w := range ignored[:min(len(ignored), listedIgnored)] {
+		add(codeIgnored, "Not in effect: "+ConfigText(w)+".", w.File, w.Job, w.Key)
+	}
+	for _, u := range node.Undelivered {
+		add(codeUndelivered, undeliveredText(u), u.Reporter)
+	}
+	return troubles
+}
+
+// ConfigText describes a finding in a configuration, without quoting its line.
+func ConfigText(p api.Problem) string {
+	text := cmp.Or(p.File, p.Key)
+	if p.Line > 0 {
+		text += fmt.Sprint(":", p.Line)
+	}
+	if p.Job != "" {
+		text += ", job " + p.Job
+	}
+	if text != "" {
+		text += ": "
+	}
+	text += p.Message
+	if p.Hint != "" {
+		text += "; " + p.Hint
+	}
+	return text
+}
+
+func undeliveredText(u api.Undelivered) string {
+	loss := fmt.Sprintf("was not delivered by %s at %s: %s.", u.Reporter, instantText(u.At), u.Error)
+	if u.Hook == "onProblem" {
+		return fmt.Sprintf("The %s report %s After a fix, run `yacron2 report test`.", u.Hook, loss)
+	}
+	if u.Job == "" {
+		return fmt.Sprintf("The %s report %s", u.Hook, loss)
+	}
+	return fmt.Sprintf("The %s report of %s %s After a fix, run `%s`.", u.Hook, u.Job, loss, shell.Join("yacron2", "report", "test", u.Job))
+}
+
+// MemberTroubles returns what is wrong with the members that answer, besides what onTrouble reports.
+func MemberTroubles(c *api.Cluster) (troubles []Problem) {
+	for _, m := range c.Roster {
+		inNoVote := m.Name == c.NodeName && c.NoVote != ""
+		if m.Note != "" && !inNoVote {
+			troubles = append(troubles, Trouble(codeMember, m.Name, m.Name+" ("+m.Address+") "+m.Note+"."))
+		}
+	}
+	for _, p := range c.Peers {
+		if code, cause := peerTrouble(c, &p); code != "" {
+			troubles = append(troubles, Trouble(code, string(p.NodeName), cause))
+		}
+	}
+	return troubles
+}
+
+// peerTrouble says why a peer with the same jobs does not count towards the quorum. The code is "" if it does.
+func peerTrouble(c *api.Cluster, p *api.Peer) (code, cause string) {
+	name := PeerName(p)
+	tellsMembers := len(p.Members) > 0 && c.InstanceID != ""
+	countsThisNode := slices.ContainsFunc(p.Members, func(m api.ToldMember) bool { return m.InstanceID == c.InstanceID && m.Agreed })
+	switch {
+	case p.Status != api.PeerAgreed:
+	case tellsMembers && !countsThisNode:
+		return codeOneWay, name + " has the same jobs, but does not count this node. Run `yacron2 members` there to see why."
+	case p.Impaired:
+		return codeDisk, "The disk of " + name + " fails or hangs, so it does not count for a majority, and leads only if no other node can. Run `yacron2 status` there."
+	case p.Clock != nil && p.Clock.Excessive:
+		return codeClock, fmt.Sprintf("The clock of %s differs from this node's by %+.3fs: claims are rejected at 2 s or more. Synchronize both clocks with NTP.", name, p.Clock.Ahead)
+	}
+	return "", ""
+}
+
+// PeerName returns the name of a peer, if that is known, with its address.
+func PeerName(p *api.Peer) string {
+	if p.NodeName == "" {
+		return p.Host
+	}
+	return string(p.NodeName) + " (" + p.Host + ")"
+}

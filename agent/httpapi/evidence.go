@@ -1,0 +1,60 @@
+package httpapi
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// evidence collects what accounts for the newest firing of one of this node's jobs that is past its deadline. If each
+// host decides its own firings, it is about those of this node.
+func (s *survey) evidence(status *scheduler.JobStatus) health.Evidence {
+	job := status.Job
+	limit := s.now.Add(-status.Delay - job.StartingDeadline - health.RecordDelay)
+	if s.justStarted() || len(job.After) > 0 { // a step is due only when the jobs before it have ended
+		return health.Evidence{}
+	}
+	due := job.Schedule.Prev(limit, job.Location)
+	progress := s.dispatcher.Progress(job.Name)
+	if due.IsZero() || progress == nil || !due.After(s.scheduledSince(progress)) {
+		return health.Evidence{}
+	}
+	isPending := func(span history.Span) bool { return !due.Before(span.First) && !due.After(span.Last) }
+	if !slices.ContainsFunc(progress.Pending, isPending) {
+		return health.Evidence{Due: due, Decided: true} // nearly all jobs, so that long lists stay fast
+	}
+
+	records := s.history
+	if s.perHost(job) {
+		records = records.Host(s.runs.node)
+	}
+	backlogMayWait := status.Chained || job.CatchupJitter > 0
+	return health.Evidence{
+		Due:      due,
+		Recorded: hasRecordSince(records, job.Name, due),
+		Running:  status.Running || slices.ContainsFunc(records.Running(job.Name), func(r history.Run) bool { return !s.runs.apiRunning(r).Unreachable }),
+		Waits:    status.Waiting != "" || status.Retry != nil || len(status.Awaiting) > 0 || status.Owed != nil && backlogMayWait,
+		Held:     status.Pause != nil || status.Blocked,
+	}
+}
+
+// scheduledSince returns the instant after which a job is known to have had its present schedule.
+func (s *survey) scheduledSince(progress *scheduler.Progress) time.Time {
+	if progress.Since.IsZero() { // no node has stored a state for it
+		return s.loaded().LoadedAt
+	}
+	return progress.Since
+}
+
+// hasRecordSince reports whether a job has a run, a miss or a skip from an instant on.
+func hasRecordSince(records History, job string, from time.Time) bool {
+	return slices.ContainsFunc(records.ClusterRuns(job, 1), func(r history.Run) bool { return !r.FinishedAt.Before(from) }) ||
+		slices.ContainsFunc(records.ClusterMissed(job, 1), func(m history.Missed) bool { return !m.Firing.Before(from) }) ||
+		slices.ContainsFunc(records.Notes(scheduler.SkipKind, job), func(n history.Note) bool { return !n.At.Before(from) })
+}
+
+// justStarted reports whether the agent has had too little time to tell that a record or a heartbeat is missing.
+func (s *survey) justStarted() bool { return s.now.Sub(s.started) < health.RecordDelay }

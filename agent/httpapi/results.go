@@ -1,0 +1,156 @@
+package httpapi
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// results picks the records of a job that decide its health.
+type results struct {
+	*survey
+	job     *api.Job
+	facts   *health.Facts
+	records jobRuns       // of the job's host, if it has one
+	recent  []history.Run // oldest first
+}
+
+// add completes the facts, which must have the job's places, and the job's entry.
+func (r results) add() {
+	r.addRuns()
+	r.addReportedFailures()
+	r.addMisses()
+	for _, run := range r.job.RunningOn {
+		if run.Unreachable && r.view != nil && r.mustReach(r.view.IsWorker(run.Node)) {
+			r.facts.Interrupted = append(r.facts.Interrupted, run)
+		}
+	}
+	r.summarize()
+}
+
+// counts reports whether the records of a node still matter. Nothing is due on a host that the job has left.
+func (r results) counts(node string) bool {
+	return !r.facts.PerHost || !r.records.leftOut(r.view, node, r.job.Nodes)
+}
+
+// replaces reports whether a later run takes the place of a result on a node.
+func (r results) replaces(node string, later *history.Run) bool {
+	return !r.facts.PerHost || r.records.endsFailureOn(node, later, r.view)
+}
+
+// addRuns finds the runs without success that are the latest result, or were so a moment ago.
+func (r results) addRuns() {
+	for i := range slices.Backward(r.recent) {
+		run := &r.recent[i]
+		if run.Outcome == history.Success || !r.counts(run.Node) {
+			continue
+		}
+		later := r.recent[i+1:]
+		next := slices.IndexFunc(later, func(other history.Run) bool { return r.replaces(run.Node, &other) })
+		switch {
+		case next < 0:
+			r.facts.Latest = append(r.facts.Latest, apiRun(*run))
+		case run.Outcome == history.Lost && r.now.Sub(later[next].FinishedAt) < health.LossKept:
+			r.facts.JustLost = append(r.facts.JustLost, apiRun(*run))
+		}
+	}
+}
+
+// addReportedFailures covers the hosts whose runs are not among the recent ones.
+func (r results) addReportedFailures() {
+	for _, p := range r.facts.Places {
+		if p.Failed != nil && !slices.ContainsFunc(r.recent, func(run history.Run) bool { return run.Node == p.Name || run.ID == p.Failed.ID }) {
+			r.facts.Latest = append(r.facts.Latest, *p.Failed)
+		}
+	}
+}
+
+// harmlessMisses are the codes of the missed firings with which no work is lost.
+var harmlessMisses = []string{scheduler.CodeRunning, scheduler.CodeCovered, scheduler.CodeRemoved}
+
+// addMisses finds the newest missed firing of the job, or of each of its hosts.
+func (r results) addMisses() {
+	var judged []string // nodes
+	for _, m := range slices.Backward(r.records.ClusterMissed(r.job.Name, shownMissed)) {
+		if slices.Contains(harmlessMisses, m.Code) || slices.Contains(judged, m.Node) || !r.counts(m.Node) {
+			continue
+		}
+		judged = append(judged, m.Node)
+		if rerun, repaired := r.runsAfter(&m); !repaired {
+			r.facts.Misses = append(r.facts.Misses, health.Miss{Missed: apiClusterMissed(m), Rerun: rerun, Drained: r.wasDrained(&m)})
+		}
+		if !r.facts.PerHost {
+			return
+		}
+	}
+}
+
+// runsAfter reports whether a run has started since a missed firing, and whether one has ended without a failure.
+func (r results) runsAfter(m *history.Missed) (rerun, repaired bool) {
+	if len(r.recent) == shownRuns && r.recent[0].StartedAt.After(m.Firing) {
+		return true, true // the success may be too old for the list
+	}
+	for i := range r.recent {
+		if run := &r.recent[i]; startOf(run).After(m.Firing) && r.replaces(m.Node, run) {
+			rerun = true
+			repaired = repaired || run.Outcome == history.Success || run.Outcome == history.Cancelled
+		}
+	}
+	for _, run := range r.job.RunningOn {
+		sameHost := !r.facts.PerHost || r.facts.Alone || run.Node == m.Node
+		rerun = rerun || sameHost && run.StartedAt.After(m.Firing)
+	}
+	return rerun, repaired
+}
+
+// startOf returns when a run started. A record that is inferred from the agreed state may have only the firing.
+func startOf(run *history.Run) time.Time {
+	if run.Inferred {
+		return cmp.Or(run.StartedAt, run.Firing)
+	}
+	return run.StartedAt
+}
+
+// wasDrained reports whether the nodes that should have run a missed firing were drained when it was due.
+func (r results) wasDrained(m *history.Missed) bool {
+	if r.view == nil {
+		return false
+	}
+	drained := func(node string) bool { return r.view.Drained(node) || r.drains().Covers(node, m.Firing) }
+	if r.facts.PerHost || m.Code == election.CodeDrained {
+		return drained(m.Node)
+	}
+	nodes := each(r.facts.Places, func(p health.Place) string { return p.Name })
+	if len(nodes) == 0 && r.job.LastRun != nil { // a lease node that has stopped is no member
+		nodes = append(nodes, r.job.LastRun.Node)
+	}
+	return len(nodes) > 0 && !slices.ContainsFunc(nodes, func(node string) bool { return !drained(node) })
+}
+
+// summarize sets the fields of the job's entry that cluster scope adds.
+func (r results) summarize() {
+	if i := slices.IndexFunc(r.facts.Misses, func(m health.Miss) bool { return !m.Rerun }); i >= 0 {
+		r.job.Missed = &r.facts.Misses[i].Missed
+	}
+	failures := slices.DeleteFunc(slices.Clone(r.facts.Latest), func(run api.Run) bool { return run.Outcome != api.OutcomeFailure })
+	if len(failures) > 0 {
+		if lines := r.lastErrors(r.job.Name, failures[0].ID); len(lines) > 0 {
+			r.job.LastError = lines[len(lines)-1]
+		}
+	}
+	if r.facts.PerHost {
+		r.job.RanOn = sortedSet(each(r.recent, func(run history.Run) string { return run.Node }))
+		r.job.FailingOn = sortedSet(each(failures, func(run api.Run) string { return run.Node }))
+	}
+}
+
+func sortedSet(names []string) []string {
+	slices.Sort(names)
+	return slices.Compact(names)
+}

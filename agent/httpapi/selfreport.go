@@ -1,0 +1,105 @@
+package httpapi
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// SelfReport returns what the other nodes must learn from this one.
+func (in *Inspector) SelfReport() health.SelfReport {
+	s := in.survey()
+	report := health.SelfReport{Troubles: in.ownTroubles(), Jobs: make(map[string]health.JobReport)}
+	if s.view != nil {
+		report.Tags = s.view.State().Tags
+	}
+	for _, job := range in.local.config().Jobs {
+		if job.Excluded || switchedOff(job) {
+			continue
+		}
+		own := health.JobReport{Lacks: s.lacks(job)}
+		if s.perHost(job) {
+			if status, ok := in.dispatcher.Job(job.Name); ok {
+				own = s.jobReport(&status)
+			}
+		}
+		if !own.IsZero() {
+			report.Jobs[job.Name] = own
+		}
+	}
+	return report
+}
+
+// lacks says why this machine cannot start a job; "" if nothing is known to be missing.
+func (s *survey) lacks(job *scheduler.Job) string {
+	mayBePrepared := len(job.After) > 0 // an earlier step may create its program or its directory
+	if s.view == nil || mayBePrepared {
+		return job.DisabledReason
+	}
+	return cmp.Or(job.DisabledReason, s.view.State().Lacks[job.Name])
+}
+
+// jobReport returns what this node knows about its own copy of a job.
+func (s *survey) jobReport(status *scheduler.JobStatus) health.JobReport {
+	report := health.JobReport{Lacks: s.lacks(status.Job)}
+	if !s.perHost(status.Job) {
+		return report
+	}
+	report.StateError = status.StateError
+	report.Unaccounted = s.evidence(status).Unaccounted()
+	if status.Job.Local { // other nodes keep its records and its summary apart from those of other hosts
+		return report
+	}
+	report.Overdue = status.Late
+	if last := status.LastRun; last != nil && last.Outcome == history.Failure {
+		report.Failed = &api.Run{
+			ID: last.ID, Node: last.Node, Outcome: api.OutcomeFailure, Cause: last.Cause(), Attempt: last.Attempt,
+			Firing: api.At(last.Firing), FinishedAt: api.At(last.FinishedAt), RetryAt: api.At(last.RetryAt),
+		}
+	}
+	return report
+}
+
+// ownTroubles returns the problems that only this node can see.
+func (in *Inspector) ownTroubles() []health.Problem {
+	node := in.machine.state()
+	loaded := in.loaded()
+	var list health.List
+	list.Add(in.local.cluster.OwnTroubles()...)
+	if troubles := in.local.members.Status().Troubles; len(troubles) > 0 {
+		list.Add(health.Trouble(health.CodeCluster, node.Name, strings.Join(troubles, "; "), "members"))
+	}
+	if loaded.Failure != nil {
+		cause := "The last reload failed, and " + AfterFailedReload(loaded.SettingsLoaded) + ": " + health.ConfigText(loaded.errors()[0])
+		p := health.Trouble(health.CodeReload, node.Name, cause)
+		p.Repair = "Once the cause is fixed, on " + node.Name + ": yacron2 reload"
+		list.Add(p)
+	}
+	for _, r := range in.dispatcher.Unkillable() {
+		p := health.Trouble(health.CodeSignal, node.Name, "A run of "+r.Job+" cannot be ended: the agent is not permitted to signal its processes", r.Job)
+		p.Jobs = []string{r.Job}
+		p.Repair = fmt.Sprintf("Give the agent the capability CAP_KILL. To end the run, as root on %s: kill -KILL -%d", node.Name, r.PID)
+		list.Add(p)
+	}
+	list.Add(health.NodeTroubles(&node, in.ignoredParts(loaded.Problems))...)
+	return list.Problems
+}
+
+// ignoredParts returns the parts of the configuration that are not in effect. It leaves out the jobs that the machine
+// cannot run: these are judged as jobs, because another node may run them.
+func (in *Inspector) ignoredParts(diags config.Diagnostics) []api.Problem {
+	disabled := make(map[string]bool)
+	for _, job := range in.local.config().Jobs {
+		if job.DisabledReason != "" {
+			disabled[job.Name] = true
+		}
+	}
+	return apiProblems(slices.DeleteFunc(slices.Clone(diags), func(d config.Diagnostic) bool { return !d.Ignored || disabled[d.Job] }))
+}

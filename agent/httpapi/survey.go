@@ -1,0 +1,213 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/audit/trail"
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/agent/hostjobs"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// Inspector collects the facts that package health judges. Its methods are safe for concurrent use.
+type Inspector struct {
+	catalog
+	disputes *disputes
+	machine  machine
+	actions  trail.Actions
+	loaded   func() LoadStatus
+	started  time.Time
+}
+
+// NewInspector returns an Inspector that reads the same components as the API.
+func NewInspector(c Config) *Inspector {
+	local := localNode{c.Node, c.Current, c.Cluster, c.Members}
+	return &Inspector{
+		catalog: catalog{local, c.Dispatcher, c.History}, disputes: &disputes{local: local, peers: c.Peers},
+		machine: machineOf(c), actions: c.Actions, loaded: c.Loaded, started: time.Now(),
+	}
+}
+
+// survey has the facts that are the same for all jobs, as they are at one instant.
+type survey struct {
+	*Inspector
+	now     time.Time
+	view    *election.View // may be nil
+	elect   bool
+	runs    jobRuns
+	hosts   []health.Host // this node first
+	dispute *health.Dispute
+	cutOff  string
+
+	// Only jobs with problems need these.
+	drains    func() trail.Drains
+	followers func() map[hostJob][]string
+}
+
+// survey asks no other node.
+func (in *Inspector) survey() *survey {
+	s := &survey{
+		Inspector: in, now: time.Now(), view: in.local.view(), elect: in.local.elects(), cutOff: in.local.cutOff(),
+		runs:   scopedRuns(in.local, in.history, true),
+		drains: sync.OnceValue(in.actions.Drains),
+	}
+	s.followers = sync.OnceValue(s.findFollowers)
+	return s
+}
+
+// clusterSurvey adds the other nodes to a survey. It may wait for one of them for a second.
+func (in *Inspector) clusterSurvey(ctx context.Context) *survey {
+	s := in.survey()
+	s.hosts = s.findHosts()
+	s.dispute = in.disputes.current(ctx)
+	return s
+}
+
+// knowsMembers reports whether hosts has all nodes that could run a job.
+func (s *survey) knowsMembers() bool {
+	switch {
+	case s.runs.alone:
+		return true
+	case s.view == nil, s.view.State().Barred != "":
+		return false
+	case s.view.Lease() != nil:
+		return s.view.Lease().Fresh
+	}
+	return !slices.ContainsFunc(s.hosts, func(h health.Host) bool { return h.TagsUnknown })
+}
+
+func (s *survey) findHosts() []health.Host {
+	self := health.Host{Name: s.runs.node}
+	if s.view == nil {
+		return []health.Host{self}
+	}
+	self.Tags = s.view.State().Tags
+	self.Worker = s.view.Worker()
+	others := s.gossipHosts()
+	if lease := s.view.Lease(); lease != nil {
+		others = leaseHosts(lease)
+	}
+	for i := range others {
+		host := &others[i]
+		report, known := hostjobs.ReportOf(s.history.Host(host.Name), s.now)
+		if host.Down || !report.Outdated {
+			host.Report = report
+		}
+		if known && host.TagsUnknown {
+			host.Tags = report.Tags
+			host.TagsUnknown = false
+		}
+	}
+	return append([]health.Host{self}, others...)
+}
+
+func (s *survey) gossipHosts() (hosts []health.Host) {
+	names := make(map[string]string) // by address
+	for _, m := range s.local.members.Status().Members {
+		names[m.Address] = m.Name
+	}
+	for _, p := range s.view.Peers() {
+		if p.Status == election.StatusSelf || p.NodeName == s.runs.node {
+			continue
+		}
+		name := cmp.Or(p.NodeName, names[p.Host], p.Host)
+		hosts = append(hosts, health.Host{
+			Name: name, Address: p.Host, Tags: p.Tags, TagsUnknown: p.LastSeen.IsZero(), LastSeen: p.LastSeen,
+			Worker: p.Worker, NoSharedJobs: p.NoSharedJobs,
+			Down: !s.runs.reachable(name) && p.Status != election.StatusUnknown && s.mustReach(p.Worker),
+		})
+	}
+	for _, name := range s.runs.outsiders {
+		hosts = append(hosts, health.Host{Name: name, TagsUnknown: true})
+	}
+	return hosts
+}
+
+// mustReach reports whether the silence of a node means anything. Workers need no connections to each other.
+func (s *survey) mustReach(worker bool) bool { return !worker || !s.view.Worker() }
+
+// leaseHosts leaves out the nodes that have stopped cleanly, because a lease backend has no list of members.
+func leaseHosts(lease *election.Lease) (hosts []health.Host) {
+	for _, other := range lease.Others {
+		if !lease.IsSilent(other.NodeName) {
+			hosts = append(hosts, health.Host{Name: other.NodeName, Tags: other.Tags})
+		}
+	}
+	for _, other := range lease.Silent {
+		hosts = append(hosts, health.Host{Name: other.NodeName, Tags: other.Tags, Down: true})
+	}
+	return hosts
+}
+
+// perHost reports whether each host of a job decides its own firings.
+func (s *survey) perHost(job *scheduler.Job) bool {
+	return !s.elect || job.ClusterPolicy == election.EveryNode
+}
+
+// placesOf returns the hosts on which a job may run, with what the other ones say about it. owner is JobStatus.Host.
+func (s *survey) placesOf(job *scheduler.Job, owner string) (places []health.Place) {
+	if owner == "" && !job.Excluded {
+		places = append(places, health.Place{Name: s.runs.node})
+	}
+	for i := 1; i < len(s.hosts); i++ {
+		host := &s.hosts[i]
+		sharesJob := !job.Local && !host.NoSharedJobs && host.Matches(job.Nodes, s.perHost(job))
+		if host.Name != owner && !sharesJob {
+			continue
+		}
+		place := health.Place{Name: host.Name, Down: host.Down}
+		if !host.Down {
+			place.JobReport = host.Report.Jobs[job.Name]
+		}
+		places = append(places, place)
+	}
+	return places
+}
+
+// hostJob identifies a job. The host is "" for the jobs that this node has.
+type hostJob struct{ host, name string }
+
+// allJobs returns the definitions of the jobs of all hosts. It does not read their states.
+func (s *survey) allJobs() []scheduler.JobStatus {
+	own := each(s.local.config().Jobs, func(j *scheduler.Job) scheduler.JobStatus { return scheduler.JobStatus{Job: j} })
+	return append(own, s.ofOtherHosts()...)
+}
+
+// findFollowers returns the steps that directly need the success of each job.
+func (s *survey) findFollowers() map[hostJob][]string {
+	followers := make(map[hostJob][]string)
+	for _, step := range s.allJobs() {
+		if step.Job.TriggerRule == scheduler.AllDone || switchedOff(step.Job) {
+			continue
+		}
+		for _, before := range step.Job.After {
+			key := hostJob{step.Host, before}
+			followers[key] = append(followers[key], step.Job.Name)
+		}
+	}
+	return followers
+}
+
+// shownSteps bounds the steps that are listed under a cause, so that the cost does not grow with the square of a chain.
+const shownSteps = 20
+
+// stepsAfter returns the nearest steps that need the success of a job.
+func (s *survey) stepsAfter(job *scheduler.JobStatus) []string {
+	found := []string{job.Job.Name}
+	for i := 0; i < len(found); i++ {
+		for _, step := range s.followers()[hostJob{job.Host, found[i]}] {
+			if len(found) <= shownSteps && !slices.Contains(found, step) {
+				found = append(found, step)
+			}
+		}
+	}
+	return found[1:]
+}
+
+// switchedOff reports whether the configuration disables a job, and not a machine that cannot run it.
+func switchedOff(job *scheduler.Job) bool { return !job.Enabled && job.DisabledReason == "" }
