@@ -1,6 +1,7 @@
 package apply
 
-// legacyDisabled is the Reply.Error that nodes up to version 0.4 send without Reply.Disabled, and compare.
+// legacyDisabled is the Reply.Error of a node without an apply section. Versions up to 0.4 lack Reply.Disabled, and
+// compare this text.
 const legacyDisabled = "this node has no apply section"
 
 // isDisabled reports whether the node that has replied has no apply section.
