@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/notifier"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/readiness"
 )
@@ -91,6 +92,7 @@ func (a *Agent) wireCluster() {
 	}.dependencies())
 	a.peerServer = &peer.Server{
 		Node: local, Logger: a.logger("http"), Archive: a.archive, Apply: a.applied, IsWorker: members.IsWorker,
+		Sample:       a.reports.Sample,
 		PauseChanged: a.events.PauseChanged,
 		ReloadFailed: func() bool { return a.loaded.Load().Failure != nil },
 	}
@@ -107,6 +109,7 @@ func (a *Agent) wireCluster() {
 
 // apiConfig lists what the HTTP API needs of the other parts.
 func (a *Agent) apiConfig() httpapi.Config {
+	tester := notifier.Tester{Sender: a.reports, View: a.coordination.View, ProblemSender: a.alarms.ProblemSender, Ask: a.peers.Sample}
 	return httpapi.Config{
 		Logger:     a.logger("http"),
 		Node:       a.node,
@@ -134,7 +137,7 @@ func (a *Agent) apiConfig() httpapi.Config {
 		LogBlocked:   func() bool { return a.logs.Blocked() || a.stdout.Stalled() || a.stderr.Stalled() },
 		Metrics:      a.metrics.Scrape,
 		Undelivered:  a.reports.Reporter.Undelivered,
-		TestReports:  a.reports.Sample,
+		TestReports:  tester.Test,
 		MaxStreams:   a.opts.maxStreams,
 	}
 }

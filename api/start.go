@@ -117,10 +117,21 @@ type ReportAnswer struct {
 	Reporter  string `json:"reporter"`  // as in the configuration, such as mail
 	Delivered bool   `json:"delivered"` // the receiver has accepted it
 	Answer    string `json:"answer"`    // of the receiver, or why the report did not arrive
+
+	// Node has sent the test. It is absent without a cluster.
+	Node string `json:"node,omitempty"`
+	// Untested says in words which nodes would send the real report, but could not be asked.
+	Untested string `json:"untested,omitempty"`
 }
 
 // TestReports makes the agent send a test report to each of a job's receivers, and returns the
 // results. It takes up to a minute. Agents older than 0.2 respond with 404.
 func (c *Client) TestReports(ctx context.Context, job string) ([]ReportAnswer, error) {
 	return post[[]ReportAnswer](ctx, c, jobPath(job, "test-reports"), nil)
+}
+
+// TestOnProblem is TestReports for the receivers of onProblem. With the node "", the test comes from the node that
+// sends the real reports. Agents older than 0.5 respond with 404.
+func (c *Client) TestOnProblem(ctx context.Context, node string) ([]ReportAnswer, error) {
+	return post[[]ReportAnswer](ctx, c, withQuery("/test-reports", "node", node), nil)
 }

@@ -62,7 +62,7 @@ func commands(env Env) (list []*command) {
 	add("plan", sectionCluster, argPaths, planCommand)
 	add("apply", sectionCluster, argPaths, applyCommand)
 	add("report", "", argSubcommand, group("Test notifications"))
-	add("report test", sectionCluster, argJob, reportTestCommand)
+	add("report test", sectionCluster, argJobs, reportTestCommand)
 	add("job", "", argSubcommand, group("Inspect, start, cancel and pause jobs"))
 	add("job list", sectionCluster, argNone, jobListCommand)
 	add("job show", sectionCluster, argJob, jobShowCommand)

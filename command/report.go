@@ -8,34 +8,59 @@ import (
 )
 
 func reportTestCommand(c *command) action {
-	c.describe("Send a test to each receiver of a job's reports", "[options] JOB", `
-Sends a message marked as a test to each receiver of each of the job's hooks,
-and prints the responses. The job does not run. PagerDuty opens a real alert,
-which is resolved at once.
+	c.describe("Send a test to the receivers of onProblem or of a job", "[options] [JOB]", `
+Sends a message marked as a test to each receiver of onProblem, or of each of
+the job's hooks, and prints the responses. The job does not run. PagerDuty opens
+a real alert, which is resolved at once.
+
+In a cluster, the nodes that would send the real report send the test. The
+command names those that cannot be asked, as with a lease backend.
 
 Exit codes: 0 all delivered, 1 a delivery or the request failed or there are no
 receivers, 2 invalid usage.`)
+	node := c.flags.String("node", "", "Send the test from this `NODE` only.")
 	c.formatFlag()
 	return func(ctx context.Context) error {
-		answers, err := c.client.TestReports(ctx, c.job)
-		if err := c.show(answers, c.orTooOld(ctx, err, "test reports"), func() { printReports(c.Env, answers) }); err != nil {
+		answers, err := c.testReports(ctx, *node)
+		if err := c.show(answers, err, func() { printReports(c.Env, answers) }); err != nil {
 			return err
 		}
-		if len(answers) == 0 {
-			return failf("%s has no report receivers", c.job).withHint("add a report to its onFailure, and reload the agent: yacron2 reload")
+		switch {
+		case len(answers) > 0:
+			return failedIf(slices.ContainsFunc(answers, func(a api.ReportAnswer) bool { return !a.Delivered }))
+		case c.job == "":
+			return failf("onProblem is not set").withHint("add it to the agent's configuration and run `yacron2 reload`, or name a job to test its hooks")
 		}
-		return failedIf(slices.ContainsFunc(answers, func(a api.ReportAnswer) bool { return !a.Delivered }))
+		return failf("%s has no report receivers of its own", c.job).
+			withHint("the setting onProblem reports on all jobs and crontab entries; to test it: yacron2 report test")
 	}
 }
 
+func (c *command) testReports(ctx context.Context, node string) ([]api.ReportAnswer, error) {
+	if c.job == "" {
+		answers, err := c.client.TestOnProblem(ctx, node)
+		return answers, ifNotFound(err, tooOld("for onProblem"))
+	}
+	answers, err := c.client.OnNode(node).TestReports(ctx, c.job)
+	return answers, c.orTooOld(ctx, err, "test reports")
+}
+
 func printReports(e Env, answers []api.ReportAnswer) {
-	if len(answers) > 0 {
-		table(e.Stdout, []string{"HOOK", "REPORTER", "RESULT", "ANSWER"}, each(answers, func(a api.ReportAnswer) []string {
-			result := "failed"
-			if a.Delivered {
-				result = "delivered"
-			}
-			return []string{a.Hook, a.Reporter, result, a.Answer}
-		}))
+	if len(answers) == 0 {
+		return
+	}
+	table(e.Stdout, []string{"HOOK", "REPORTER", "RESULT", "ANSWER"}, each(answers, func(a api.ReportAnswer) []string {
+		result := "failed"
+		if a.Delivered {
+			result = "delivered"
+		}
+		return []string{a.Hook, a.Reporter, result + prefixed(" from ", a.Node), a.Answer}
+	}))
+	untested := each(answers, func(a api.ReportAnswer) string { return a.Untested })
+	slices.Sort(untested)
+	for _, text := range slices.Compact(untested) {
+		if text != "" {
+			e.hintf("%s", plain(text))
+		}
 	}
 }

@@ -17,6 +17,10 @@ func TestReportTest(t *testing.T) {
 			_, _ = io.WriteString(w, `[{"name": "old"}, {"name": "backup"}]`)
 		case r.Method != http.MethodPost || !strings.HasSuffix(r.URL.Path, "/test-reports") || strings.HasPrefix(r.URL.Path, "/jobs/old") || strings.HasPrefix(r.URL.Path, "/jobs/bakcup"):
 			http.Error(w, "404: Not Found", http.StatusNotFound)
+		case r.URL.String() == "/test-reports":
+			_, _ = io.WriteString(w, `[{"hook": "onProblem", "reporter": "slack", "delivered": true, "node": "b", "untested": "a was not tested"}]`)
+		case r.URL.String() == "/test-reports?node=c":
+			_, _ = io.WriteString(w, "[]")
 		case r.URL.Path == "/jobs/good/test-reports":
 			_, _ = io.WriteString(w, "["+good+"]")
 		case r.URL.Path == "/jobs/silent/test-reports":
@@ -27,10 +31,12 @@ func TestReportTest(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	env := map[string]string{envAddress: server.URL}
+	run(t, env, "report", "test").expect(t, exitOK, []string{"onProblem  slack     delivered from b"}, []string{"a was not tested"})
+	run(t, env, "report", "test", "-node=c").expect(t, exitFailed, nil, []string{"onProblem is not set"})
 	run(t, env, "report", "test", "good").expect(t, exitOK, []string{"onFailure  slack     delivered  200 OK: ok\n"}, nil)
 	run(t, env, "report", "test", "backup").expect(t, exitFailed, []string{"HOOK", `onSuccess  mail      failed     535 no\x1b[31m`}, nil)
 	run(t, env, "report", "test", "-format=json", "backup").expect(t, exitFailed, []string{`"delivered": false`}, nil)
-	run(t, env, "report", "test", "silent").expect(t, exitFailed, nil, []string{"silent has no report receivers", "onFailure"})
+	run(t, env, "report", "test", "silent").expect(t, exitFailed, nil, []string{"silent has no report receivers", "onProblem"})
 	run(t, env, "report", "test", "old").expect(t, exitFailed, nil, []string{"too old"})
 	run(t, env, "report", "test", "bakcup").expect(t, exitFailed, nil, []string{`no job "bakcup"`, `"backup"`})
 	run(t, map[string]string{envAddress: nobody}, "report", "test", "good").expect(t, exitFailed, nil, []string{"cannot reach an agent"})

@@ -18,7 +18,8 @@ type Member struct {
 	Majority, Worker, Stopping bool
 }
 
-func membersOf(view *election.View) (members []Member) {
+// MembersOf returns the other nodes of a view.
+func MembersOf(view *election.View) (members []Member) {
 	if lease := view.Lease(); lease != nil {
 		for _, other := range lease.Others {
 			members = append(members, Member{

@@ -44,7 +44,7 @@ func RoleOf(clustered bool, view *election.View) Role {
 	r := Role{Reports: view.IsAvailableLeader() && view.State().Barred == "", Majority: view.Quorate(), Peers: make(map[string]bool)}
 	r.Holder = view.Lease() != nil && view.IsLeader()
 	r.Leads = r.Reports && r.Majority && leaderJobsRun(view)
-	r.Members = membersOf(view)
+	r.Members = MembersOf(view)
 	r.Worker = view.Worker()
 	peers := answering(view)
 	for _, p := range peers { // records also come from the nodes that only a peer reaches

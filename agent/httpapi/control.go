@@ -51,7 +51,7 @@ type controlRoutes struct {
 	dispatcher *scheduler.Dispatcher
 	peers      *peer.Client
 	actions    actionLog
-	sendTests  func(context.Context, *scheduler.Job) []api.ReportAnswer
+	sendTests  func(ctx context.Context, job *scheduler.Job, node string) ([]api.ReportAnswer, error)
 }
 
 // dispatch carries out a RunRequest on the node that the parameter node names, or else on its default node.
@@ -260,10 +260,4 @@ func (h *controlRoutes) cancelRetries(w response, r *http.Request) error {
 	err := h.dispatcher.CancelRetries(r.Context(), name)
 	h.actions.keep(r, action, jobError(name, err))
 	return h.actions.respondEmpty(w, r, name, err)
-}
-
-// testReports sends a test to each receiver that a job has for its reports.
-func (h *controlRoutes) testReports(w response, r *http.Request, job scheduler.JobStatus) error {
-	h.actions.record(r, api.Action{Action: "test-reports", Job: job.Job.Name}, nil)
-	return w.json(h.sendTests(r.Context(), job.Job))
 }

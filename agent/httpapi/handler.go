@@ -52,7 +52,7 @@ type Config struct {
 	LogBlocked   func() bool
 	Metrics      func(exposition.Format) ([]byte, error)
 	Undelivered  func() []report.Undelivered
-	TestReports  func(context.Context, *scheduler.Job) []api.ReportAnswer
+	TestReports  func(ctx context.Context, job *scheduler.Job, node string) ([]api.ReportAnswer, error)
 	MaxStreams   int // how many event streams may be open; 0 is half of the connections
 }
 

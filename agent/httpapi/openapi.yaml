@@ -986,6 +986,8 @@ paths:
       tags: [jobs]
       summary: Send a test to each receiver of the job's reports.
       description: The job does not run. It takes up to a minute, until all receivers have answered.
+      parameters:
+        - {name: node, in: query, description: "The node that sends the test. By default, those that would send the real report.", schema: {type: string}}
       responses:
         "200":
           description: The responses of the receivers.
@@ -995,6 +997,25 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /test-reports:
+    post:
+      operationId: testOnProblem
+      tags: [agent]
+      summary: Send a test to each receiver of onProblem.
+      description: The list is empty if no node in reach has the setting.
+      parameters:
+        - {name: node, in: query, description: "The node that sends the test. By default, those that would send the real report.", schema: {type: string}}
+      responses:
+        "200":
+          description: The responses of the receivers.
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/ReportAnswer"}}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unavailable"}
 
   /jobs/{name}/start:
     parameters: [{$ref: "#/components/parameters/JobName"}]
@@ -1844,6 +1865,8 @@ components:
         reporter: {type: string, description: "As in the configuration, such as mail."}
         delivered: {type: boolean, description: The receiver has accepted the test.}
         answer: {type: string, description: "Of the receiver, or why the test did not arrive."}
+        node: {type: string, description: The node that has sent the test. Absent without a cluster.}
+        untested: {type: string, description: "Says which nodes would send the real report, but could not be asked."}
     Start:
       type: object
       required: [state]

@@ -90,6 +90,7 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: pathApply, handler: applied.status, limited: refused},
 		{method: http.MethodPost, pattern: pathApply, handler: applied.apply, limited: refused},
 		{method: http.MethodGet, pattern: "/apply/versions/{version}", handler: applied.version, scope: scopeAdmin, limited: refused},
+		{method: http.MethodPost, pattern: "/test-reports", handler: control.testOnProblem, limited: refused},
 		{method: http.MethodPost, pattern: "/reload", handler: loading.reloadConfig},
 		{method: http.MethodGet, pattern: pathPage, handler: dashboard, on: dashboardOn, limited: noJobs},
 		{method: http.MethodGet, pattern: pathFiles + "{file}", handler: dashboard, on: dashboardOn, limited: noJobs},

@@ -23,6 +23,7 @@ type request struct {
 	Loaded  bool             `json:"loaded,omitempty"`  // has its last reload failed?
 	Apply   *apply.Request   `json:"apply,omitempty"`   // a step of yacron2 apply
 	Archive *archive.Request `json:"archive,omitempty"` // which older records does the node have?
+	Sample  *sampleRequest   `json:"sample,omitempty"`  // send a test report
 }
 
 // reply is the response to a request.
@@ -38,4 +39,5 @@ type reply struct {
 	LoadFailed  bool                   `json:"load_failed,omitempty"`
 	Apply       *apply.Reply           `json:"apply,omitempty"`
 	Archive     archive.Reply          `json:"archive,omitzero"`
+	Sample      *sampleResult          `json:"sample,omitempty"`
 }

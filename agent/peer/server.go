@@ -1,14 +1,18 @@
 package peer
 
 import (
+	"context"
 	"encoding/json"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/report"
 )
 
 // Server answers the requests of other nodes.
@@ -20,6 +24,8 @@ type Server struct {
 	IsWorker     func(node string) bool
 	ReloadFailed func() bool                      // reports whether the last reload has failed
 	PauseChanged func(p history.Pause, over bool) // is called after a request of another node
+	// Sample is notifier.Sender.Sample.
+	Sample func(context.Context, *scheduler.Job, report.Hook) []api.ReportAnswer
 }
 
 // Answer decodes a request, carries it out and encodes the reply. from is the node that has sent it, or "" if that is
@@ -61,6 +67,8 @@ func (s *Server) dispatch(q request) (reply, error) {
 		return reply{NoStarts: s.refusesStarts()}, nil
 	case q.Pause != nil:
 		return reply{Pause: s.pause(*q.Pause)}, nil
+	case q.Sample != nil:
+		return reply{Sample: s.sample(*q.Sample)}, nil
 	case q.Fleet:
 		if nodes, ok := s.Cluster.Fleet(); ok {
 			return reply{Fleet: &nodes[0]}, nil
