@@ -62,11 +62,7 @@ func (r *Replica) fill(b *Batch, entries []Entry, limit, entryLimit int) (used i
 	}
 	slices.SortFunc(entries, byNumber)
 	for _, e := range slices.Backward(entries) {
-		e = r.outgoing(e, min(MaxText, cutTo/4))
-		size := e.size()
-		for ; len(e.Output) > 0 && size > cutTo; e.Output = e.Output[1:] {
-			size -= lineSize(e.Output[0])
-		}
+		e, size := r.outgoingWithin(e, cutTo)
 		if e.Note != nil && size > entryLimit {
 			continue // it would displace the records of runs
 		}
@@ -81,6 +77,16 @@ func (r *Replica) fill(b *Batch, entries []Entry, limit, entryLimit int) (used i
 	}
 	slices.SortFunc(b.Entries, byNumber)
 	return used, absent
+}
+
+// outgoingWithin is outgoing for an entry that should take at most limit bytes. It also returns the size; mu is held.
+func (r *Replica) outgoingWithin(e Entry, limit int) (Entry, int) {
+	e = r.outgoing(e, min(MaxText, limit/4))
+	size := e.size()
+	for ; len(e.Output) > 0 && size > limit; e.Output = e.Output[1:] {
+		size -= lineSize(e.Output[0])
+	}
+	return e, size
 }
 
 // newest returns the newest changes for a value of record.origin, back to a number if this store has them. Those of its

@@ -33,6 +33,8 @@ type message struct {
 	FormerUpto uint64 `json:"formerUpto,omitempty"`
 	// Orphans asks for the changes of former origins of other nodes. All nodes answer in Older.
 	Orphans []history.Request `json:"orphans,omitempty"`
+	// Essentials are records of any origin for a new node; see pack.
+	Essentials []byte `json:"essentials,omitempty"`
 }
 
 // outputOf names a run.

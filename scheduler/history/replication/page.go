@@ -47,6 +47,7 @@ func (r *Replicator) Received(page []byte) error {
 	if json.Unmarshal(page, &m) != nil || m.Changes == nil {
 		return errors.New("malformed page")
 	}
+	_, metBefore := r.synced.Load(m.Changes.Origin)
 	for i, b := range append(m.Older, *m.Changes) {
 		b.Paged, b.Asked = true, i < len(m.Older)
 		if b.Origin != m.Changes.Origin {
@@ -62,7 +63,11 @@ func (r *Replicator) Received(page []byte) error {
 	r.storeSeen(m.Changes.Node, m.Seen)
 	r.markSynced(m.Changes.Node, m.Changes.Origin)
 	r.page.noteDebt(&m)
-	return nil
+	if _, readAll := r.page.target(); readAll && !metBefore { // its node has started after this one
+		r.page.essentials.offer()
+		r.page.hurry()
+	}
+	return r.mergeEssentials(m.Essentials)
 }
 
 // noteFormer takes in the former origins of a page. That of a predecessor passes them on to this node's.

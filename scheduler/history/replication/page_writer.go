@@ -38,6 +38,8 @@ type pageWriter struct {
 	changed chan struct{} // asks for a page
 	urgent  chan struct{} // see hurry
 
+	essentials essentialsQueue
+
 	mu          sync.Mutex // guards what follows
 	board       Board      // nil without a lease store
 	upto        uint64     // the number of the last change that the store has
@@ -156,6 +158,10 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	if whole {
 		news.After = 0
 	}
+	packed, essentialsStored := w.essentials.next(min(wholePage, b.PageLimit()-size(m))/essentialsShare, func() []history.Essential {
+		return w.cfg.Store.Replica.Essentials(w.cfg.Jobs(), b.PageLimit()/4)
+	})
+	m.Essentials = packed
 	space := min(wholePage, b.PageLimit()-size(m))
 	m.Lacks, m.Orphans, m.Seen = newestRanges(lacks, space/8), w.openOrphans(whole, space/3), shortened(w.cfg.Seen(), space/4)
 	rest, err := json.Marshal(m)
@@ -197,6 +203,9 @@ func (w *pageWriter) publish(whole bool) time.Duration {
 	}
 	upto = changes.Upto
 	b.Publish(page, func() {
+		if more := essentialsStored(); more {
+			w.hurry()
+		}
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.upto = max(w.upto, upto)

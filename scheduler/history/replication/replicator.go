@@ -113,6 +113,7 @@ func (r *Replicator) Stop(ctx context.Context) {
 	r.flush(ctx)
 	r.cancel()
 	r.done.Wait()
+	r.page.essentials.offer()
 	r.page.publish(true)
 }
 

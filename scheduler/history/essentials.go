@@ -1,0 +1,95 @@
+package history
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Essential is a record on which the verdict about a job or a check depends. Any node can pass it on.
+type Essential struct {
+	Origin string `json:"origin"` // the store that has made it
+	Entry
+}
+
+// The ranks of essentials, in the order in which a new node needs them.
+const (
+	rankProblem = iota // an open alarm, a failure or a miss
+	rankAlarm          // the clock of a limit, or the end of a problem
+	rankSuccess
+	ranks
+)
+
+// settledAfter is when a closed alarm no longer matters to a new node: no lease store has a page that shows it as open.
+const settledAfter = 31 * 24 * time.Hour
+
+// Essentials returns the alarms, and for each of the jobs its last run, its last success and a miss after that, from all
+// origins. Open problems come first. Each entry is shortened to about entryLimit bytes. Essentials waits like Batch.
+func (r *Replica) Essentials(jobs []string, entryLimit int) []Essential {
+	defer r.AwaitStored()
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	var byRank [ranks][]Essential
+	add := func(rank int, origin string, e Entry) {
+		e, _ = r.outgoingWithin(e, entryLimit)
+		byRank[rank] = append(byRank[rank], Essential{cmp.Or(origin, r.origin), e})
+	}
+	for _, a := range r.alarms.byKey {
+		clockOfAllNodes := a.Node == "" && !a.Since.IsZero()
+		if a.Open() {
+			add(rankProblem, a.Origin, Entry{Number: a.Number, Alarm: &a.Alarm})
+		} else if clockOfAllNodes || r.now().Sub(a.At) < settledAfter {
+			add(rankAlarm, a.Origin, Entry{Number: a.Number, Alarm: &a.Alarm})
+		}
+	}
+	for _, job := range jobs {
+		success := r.book.newestSuccess(job)
+		if success != nil {
+			add(rankSuccess, success.origin, Entry{Number: success.number, Run: &success.value})
+		}
+		if last := r.book.newestRun(job); last != nil && last.value.Outcome != Success {
+			add(rankProblem, last.origin, Entry{Number: last.number, Run: &last.value})
+		}
+		if miss := r.book.newestMiss(job); miss != nil && (success == nil || miss.value.At.After(success.value.StartedAt)) {
+			add(rankProblem, miss.origin, Entry{Number: miss.number, Missed: &miss.value})
+		}
+	}
+	slices.SortFunc(byRank[rankAlarm], func(a, b Essential) int { return b.Alarm.At.Compare(a.Alarm.At) })
+	// A job that has not run for long is unlikely to make a new record soon.
+	slices.SortFunc(byRank[rankSuccess], func(a, b Essential) int { return compareRuns(a.Run, b.Run) })
+	return slices.Concat(byRank[:]...)
+}
+
+// newestSuccess returns the last successful run of a job on any node, or nil.
+func (b *book) newestSuccess(job string) (newest *record[Run]) {
+	for _, of := range b.both() {
+		for _, k := range of.runs.of(job) {
+			if k.value.Outcome == Success && (newest == nil || compareEnds(k, newest) > 0) {
+				newest = k
+			}
+		}
+	}
+	return newest
+}
+
+// newestMiss returns the last missed firing of a job on any node, or nil.
+func (b *book) newestMiss(job string) *record[Missed] {
+	last := slices.Concat(tail(b.own.missed.of(job), 1), tail(b.others.missed.of(job), 1))
+	if len(last) == 0 {
+		return nil
+	}
+	return slices.MaxFunc(last, byValue(compareMissed))
+}
+
+// MergeEssentials adds the records that this store lacks, and returns them. It changes no watermark, because the changes
+// between them are still missing.
+func (r *Replica) MergeEssentials(list []Essential) (news []Entry) {
+	_ = r.change(func() { // a closed store takes nothing
+		for _, e := range list {
+			if e.Origin != r.origin && r.mergeEntry(e.Origin, e.Entry) {
+				news = append(news, e.Entry)
+			}
+		}
+	})
+	return news
+}
