@@ -138,7 +138,7 @@ var testsMayImport = map[string][]string{
 
 	".":                {"api"},
 	"agent":            {"ui", "test/realstore", "internal/exposition", "test/openapi"},
-	"agent/alarm":      {"scheduler/schedule"},
+	"agent/alarm":      {"internal/lists", "scheduler/schedule"},
 	"agent/httpapi":    {"test/openapi"},
 	"test/openapi":     {"api"},
 	"tools/confdoc":    {"tools/hclform", "scheduler/report", "scheduler/run/cgroup"},

@@ -44,11 +44,10 @@ func isRetried(r *history.Run, runs []history.Run) bool {
 func (s *state) keepsFailing(_ time.Duration, r history.Alarm, _ time.Time) (history.Alarm, *problem) {
 	r.Failures, r.Since = streak(s.results, r.Failures, r.Since)
 	limit := s.job.SLA.MaxConsecutiveFailures
-	switchedOff := !s.job.Enabled && s.job.DisabledReason == ""
-	if r.Failures <= limit || switchedOff {
+	if r.Failures <= limit || switchedOff(s.job) {
 		return r, nil
 	}
-	return r, &problem{id: r.Since.UTC().Format(time.RFC3339Nano),
+	return r, &problem{id: r.Since.UTC().Format(time.RFC3339Nano), run: s.failure,
 		reason: fmt.Sprintf("%d runs in a row have failed; %s allows %d", r.Failures, failuresCheck, limit)}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 // Member is another node that should be running. A lease node that has stopped cleanly is none.
@@ -43,4 +44,29 @@ func MembersOf(view *election.View) (members []Member) {
 func (r Role) reachesOnlyThroughPeers(process string) bool {
 	_, runs := r.Peers[process]
 	return runs && slices.ContainsFunc(r.Members, func(m Member) bool { return m.Process == process && m.Unreachable })
+}
+
+// downMembers returns Role.Down, once the other fields are set.
+func (r Role) downMembers() (down []Member) {
+	if lease := r.view.Lease(); lease != nil {
+		for _, silent := range lease.Silent {
+			down = append(down, Member{Name: silent.NodeName, Tags: silent.Tags, Described: true, Unreachable: true})
+		}
+		return down
+	}
+	for _, m := range r.Members {
+		if m.Unreachable && m.Name != "" && !r.reachesOnlyThroughPeers(m.Process) {
+			down = append(down, m)
+		}
+	}
+	return down
+}
+
+// removed reports whether a node is certainly no longer a member.
+func (r Role) removed(node string) bool { return scheduler.Removed(r.view, node) }
+
+// stopped reports whether another node of a lease backend has stopped cleanly.
+func (r Role) stopped(node string) bool {
+	named := func(m Member) bool { return m.Name == node }
+	return r.OnLease && node != r.view.NodeName() && !slices.ContainsFunc(r.Members, named) && !slices.ContainsFunc(r.Down, named)
 }

@@ -20,6 +20,7 @@ type state struct {
 	active  time.Time     // the newest firing that ran, or the start or the end of a run
 	started time.Time     // of the last run that was seen active under Replace, which may leave no record
 	failed  bool          // the newest run did not succeed
+	failure string        // the ID of the newest failed or lost run since the last success; "": none
 	running *history.Run  // the oldest active run; nil: none
 	held    time.Time     // since when the job is paused or disabled; zero: it is not
 	resumed time.Time     // when that last ended; zero: not known
@@ -34,6 +35,7 @@ type problem struct {
 	id       string // the same on all nodes, and for as long as the problem lasts
 	observed time.Duration
 	reason   string
+	run      string // the ID of the run that causes it; "": none
 }
 
 // check is one limit of a job. evaluate returns the updated record and the current problem, if any.
@@ -44,13 +46,32 @@ type check struct {
 	end      string // why the problem is over
 }
 
+// The checks that a job can fail without running.
+const (
+	successCheck = "maxTimeSinceSuccess"
+	lateCheck    = "lateAfter"
+)
+
 var checks = []check{
-	{"maxTimeSinceSuccess", func(j *scheduler.Job) time.Duration { return j.SLA.MaxTimeSinceSuccess }, (*state).sinceSuccess, "a run has succeeded"},
-	{"lateAfter", func(j *scheduler.Job) time.Duration { return j.SLA.LateAfter }, (*state).late, "a run has started"},
+	{successCheck, func(j *scheduler.Job) time.Duration { return j.SLA.MaxTimeSinceSuccess }, (*state).sinceSuccess, "a run has succeeded"},
+	{lateCheck, func(j *scheduler.Job) time.Duration { return j.SLA.LateAfter }, (*state).late, "a run has started"},
 	{"maxRuntime", func(j *scheduler.Job) time.Duration { return j.SLA.MaxRuntime }, (*state).overlong, "the run has ended"},
 	{"maxChainRuntime", func(j *scheduler.Job) time.Duration { return j.SLA.MaxChainRuntime }, (*state).unfinished, "the chain has finished"},
 	{failuresCheck, func(*scheduler.Job) time.Duration { return 0 }, (*state).keepsFailing, "a run has succeeded"},
 }
+
+// checksOf returns the checks for which a job sets a limit.
+func checksOf(job *scheduler.Job) (set []*check) {
+	for i := range checks {
+		if checks[i].appliesTo(job) {
+			set = append(set, &checks[i])
+		}
+	}
+	return set
+}
+
+// switchedOff reports whether the configuration disables a job, and not something that this host lacks.
+func switchedOff(job *scheduler.Job) bool { return !job.Enabled && job.DisabledReason == "" }
 
 // appliesTo reports whether a job sets the limit of the check.
 func (c *check) appliesTo(job *scheduler.Job) bool {
@@ -86,7 +107,7 @@ func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time
 	if took < limit {
 		return r, nil
 	}
-	return r, &problem{id: instant(start), observed: took,
+	return r, &problem{id: instant(start), observed: took, run: s.failure,
 		reason: fmt.Sprintf("no run has succeeded since %s; maxTimeSinceSuccessSeconds allows %s", instant(start), limit)}
 }
 
@@ -139,7 +160,7 @@ func (s *state) overlong(limit time.Duration, r history.Alarm, now time.Time) (h
 	if run == nil || !s.held.IsZero() || now.Sub(run.StartedAt) < limit {
 		return r, nil
 	}
-	return r, &problem{id: run.ID, observed: now.Sub(run.StartedAt),
+	return r, &problem{id: run.ID, run: run.ID, observed: now.Sub(run.StartedAt),
 		reason: fmt.Sprintf("a run has been active since %s on node %s; maxRuntimeSeconds allows %s", instant(run.StartedAt), run.Node, limit)}
 }
 

@@ -23,10 +23,14 @@ type Role struct {
 	// Peers has the instance IDs of the other processes that are known to run. The value is true if the
 	// process has the same jobs and settings as this one.
 	Peers map[string]bool
-	// Members has the other nodes.
-	Members []Member
+	// Members has the other nodes, and Down those that no node in reach has contact to.
+	Members, Down []Member
 	// Worker: this node has no vote.
 	Worker bool
+	// Alone: there is no cluster. OnLease: it has a lease backend.
+	Alone, OnLease bool
+
+	view *election.View // may be nil
 }
 
 // wait returns the time in which this node learns whether one of lower Rank has reported a problem.
@@ -39,11 +43,13 @@ func (r Role) wait() time.Duration {
 // PreferLeader jobs reports cluster-wide problems.
 func RoleOf(clustered bool, view *election.View) Role {
 	if !clustered || view == nil {
-		return Role{Reports: true, Majority: !clustered, Leads: !clustered}
+		return Role{Reports: true, Majority: !clustered, Leads: !clustered, Alone: !clustered}
 	}
 	r := Role{Reports: view.IsAvailableLeader() && view.State().Barred == "", Majority: view.Quorate(), Peers: make(map[string]bool)}
 	r.Holder = view.Lease() != nil && view.IsLeader()
 	r.Leads = r.Reports && r.Majority && leaderJobsRun(view)
+	r.view = view
+	r.OnLease = view.Lease() != nil
 	r.Members = MembersOf(view)
 	r.Worker = view.Worker()
 	peers := answering(view)
@@ -66,6 +72,7 @@ func RoleOf(clustered bool, view *election.View) Role {
 			r.Rank++
 		}
 	}
+	r.Down = r.downMembers()
 	return r
 }
 

@@ -91,6 +91,11 @@ type Watcher struct {
 	settings  Settings
 	beat      time.Time // the newest one
 
+	everyNode    map[string]*scheduler.Job // by name: those with limits that other hosts may check too
+	downHosts    map[string]*downHost      // by name
+	stoppedSince map[string]time.Time      // of lease nodes with an open problem, by name
+	heir         string                    // the name of this node for which inheritRecords has acted
+
 	problems  problemWatch
 	findings  map[troubleKey]finding
 	overruled map[alarmKey]overruled
@@ -147,6 +152,8 @@ func (w *Watcher) Apply(s Settings) {
 	}
 	before := w.byName
 	w.jobs, w.byName, w.approvals = nil, make(map[string]*watched), nil
+	w.everyNode = make(map[string]*scheduler.Job)
+	w.downHosts = nil
 	delays := scheduler.Delays(s.Jobs, w.cfg.Node())
 	for _, job := range s.Jobs {
 		if job.OnApproval != nil {
@@ -157,14 +164,13 @@ func (w *Watcher) Apply(s Settings) {
 		}
 		j := &watched{state: state{job: job, sum: job.TimesSum()}, elect: s.Elect, shared: s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil}
 		j.delay = delays[job.Name]
+		if !j.shared && !job.Local && job.Crontab == nil {
+			w.everyNode[job.Name] = job
+		}
 		if job.Excluded && !j.shared {
 			continue
 		}
-		for i := range checks {
-			if checks[i].appliesTo(job) {
-				j.checks = append(j.checks, &checks[i])
-			}
-		}
+		j.checks = checksOf(job)
 		if old := before[job.Name]; old != nil {
 			j.late, j.counts, j.added, j.loaded, j.ahead, j.noticed = old.late, old.counts, old.added, old.loaded, old.ahead, old.noticed
 			j.away, j.held, j.resumed, j.started = old.away, old.held, old.resumed, old.started
@@ -207,7 +213,7 @@ func (w *Watcher) run(ctx context.Context) {
 func (w *Watcher) watching() (s Settings, jobs bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.settings, len(w.jobs)+len(w.retired)+len(w.approvals) > 0
+	return w.settings, len(w.jobs)+len(w.everyNode)+len(w.retired)+len(w.approvals) > 0
 }
 
 // evaluate runs all checks once.
@@ -230,6 +236,13 @@ func (w *Watcher) evaluate(now time.Time) {
 	}
 	send = append(send, w.evaluateApprovals(now, reports)...)
 	send = append(send, w.evaluateRetired(now, wall, reports)...)
+	w.inheritRecords(now)
+	if len(w.everyNode) > 0 && !role.Alone && role.Majority && !role.Outvoted {
+		send = append(send, w.evaluateDownHosts(wall, reports)...)
+		send = append(send, w.evaluateFormerHosts(wall, reports)...)
+	} else {
+		w.downHosts = nil
+	}
 	for _, j := range w.jobs {
 		node, may := w.scope(j, now, reports)
 		w.update(j, node, wall)
@@ -275,6 +288,7 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 	if version := w.cfg.Store.RunsVersion(j.job.Name); !j.read || version != j.version || j.active.After(now.Add(maxSkew)) {
 		j.read, j.version = true, version
 		j.success, j.active, j.failed = time.Time{}, time.Time{}, false
+		j.failure = ""
 		runs := w.cfg.Store.Runs(j.job.Name) // those of other nodes would displace them
 		if node == "" {
 			runs = w.cfg.Store.ClusterRuns(j.job.Name, history.DefaultLimits().RunsPerJob)
@@ -283,12 +297,15 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 			j.results = resultsOf(runs)
 		}
 		for _, r := range runs {
-			if node != "" && r.Node != node {
+			if node != "" && r.Node != node && r.Inferred { // the others are from former names of this node
 				continue
 			}
 			j.failed = r.Outcome != history.Success
 			if !j.failed {
 				j.success = timing.Later(j.success, j.clampedTime(r.FinishedAt, now))
+				j.failure = ""
+			} else if r.Outcome != history.Cancelled {
+				j.failure = r.ID
 			}
 			j.active = timing.Later(j.active, j.clampedTime(timing.Later(r.Firing, timing.Later(r.StartedAt, r.FinishedAt)), now))
 		}
@@ -309,7 +326,7 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 	switch pause, ok := w.cfg.Store.Pause(j.job.Name); {
 	case ok && pause.Active(now):
 		j.held, j.resumed = pause.Since, time.Time{}
-	case !j.job.Enabled && j.job.DisabledReason == "":
+	case switchedOff(j.job):
 		j.held, j.resumed = now, time.Time{}
 	case !j.held.IsZero():
 		j.held, j.resumed = time.Time{}, now
@@ -364,6 +381,7 @@ func (w *Watcher) check(j *watched, c *check, node string, reports bool, now tim
 	switch {
 	case current != nil:
 		reason, late.Observed = current.reason, current.observed
+		late.Run = current.run
 	case !j.held.IsZero():
 		reason = "the job is paused or disabled, so it is not monitored"
 	case j.edited:

@@ -200,6 +200,9 @@ func (r Sender) Alarm(job *scheduler.Job, what report.Alarm, reason string, done
 		out, hooks = r.about(report.OnLate, job), job.OnLate
 	}
 	out.Alarm, out.Success, out.FailReason, out.FinishedAt = &what, what.Over, reason, time.Now()
+	if what.Run != "" && !what.Over {
+		r.addCausingRun(out, job, what.Run)
+	}
 	out.Receipt = report.NewReceipt(done)
 	defer out.Receipt.Release()
 	r.Reporter.Report(hooks, out)

@@ -26,7 +26,7 @@ const (
 {% if description %}{{ description }}
 {% endif %}{% endif %}` + defaultOutput
 
-	defaultOutput = `{% if grouped or missed or sla_check or trouble or approval %}{% elif stdout and stderr %}
+	defaultOutput = `{% if grouped or missed or trouble or approval %}{% elif stdout and stderr %}
 Standard output:
 {{ stdout }}
 
@@ -34,7 +34,7 @@ Standard error:
 {{ stderr }}
 {% elif stdout %}{{ stdout }}
 {% elif stderr %}{{ stderr }}
-{% else %}(no output was captured)
+{% elif not sla_check %}(no output was captured)
 {% endif %}`
 )
 

@@ -92,6 +92,7 @@ type Alarm struct {
 	Limit       time.Duration
 	Observed    time.Duration // what passed the limit; 0 once the problem is over
 	LastSuccess time.Time     // end of the newest run that succeeded; zero: none is known
+	Run         string        // the ID of the run that causes the problem; "": none
 }
 
 // Output is what was retained of one output stream.

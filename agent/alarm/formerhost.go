@@ -1,0 +1,119 @@
+package alarm
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
+
+// The record of a check that each node makes for itself has the name of that node. Containers and pods get a new name
+// with each deployment, so their successors continue those records, or end them.
+
+// isNodeCheck reports whether a record is that of a limit on one node, and is in use.
+func isNodeCheck(r *history.Alarm) bool {
+	isLimit := slices.ContainsFunc(checks, func(c check) bool { return c.name == r.Check })
+	return isLimit && r.Node != "" && !isBlank(r)
+}
+
+func isBlank(r *history.Alarm) bool { return r.Problem == "" && r.Since.IsZero() }
+
+// inheritRecords gives this node's checks the state that they had under another name. It acts once for each name of
+// this node, when the records of the other nodes have had time to arrive. mu is held.
+func (w *Watcher) inheritRecords(now time.Time) {
+	node := w.cfg.Node()
+	if w.heir == node || now.Sub(w.began) < startGrace {
+		return
+	}
+	w.heir = node
+	others := make(map[alarmKey][]history.Alarm) // by the key of this node's record
+	for _, r := range w.cfg.Store.Alarms.Select(isNodeCheck) {
+		if j := w.byName[r.Job]; j != nil && !j.shared && r.Node != node {
+			key := alarmKey{r.Job, r.Check, node}
+			others[key] = append(others[key], r)
+		}
+	}
+	for key, records := range others {
+		if own := w.cfg.Store.Alarms.Get(key.job, key.check, node); isBlank(&own) {
+			w.inherit(own, records)
+		}
+	}
+}
+
+// inherit fills a blank record from those of the same check under other names. mu is held.
+func (w *Watcher) inherit(own history.Alarm, others []history.Alarm) {
+	ownRuns := w.cfg.Store.Runs(own.Job)
+	ofOtherHost := func(r history.Alarm) bool {
+		ranHere := slices.ContainsFunc(ownRuns, func(run history.Run) bool { return run.Node == r.Node && !run.Inferred })
+		return !w.role.Alone && (!ranHere || w.cfg.Reaches(r.Node))
+	}
+	former := slices.DeleteFunc(slices.Clone(others), ofOtherHost)
+	switch {
+	case len(former) > 0:
+		w.continueRecord(slices.MaxFunc(former, func(a, b history.Alarm) int { return a.At.Compare(b.At) }), own.Node)
+	case w.role.OnLease && own.Check == successCheck && w.everyNode[own.Job] != nil:
+		// Which pod this one replaces is not known, so the limit counts from the last success of any.
+		own.Since = w.lastSuccess(own.Job)
+		for _, r := range others {
+			own.Since = timing.Later(own.Since, r.Since)
+		}
+		w.cfg.Store.Alarms.Set(own)
+	}
+}
+
+// continueRecord passes the record of a former name of this node on to the present one. mu is held.
+func (w *Watcher) continueRecord(former history.Alarm, node string) {
+	next := former
+	next.Node = node
+	if w.settings.Elect && w.everyNode[former.Job] != nil {
+		// Receivers know the problem by the former name, under which evaluateFormerHosts ends it.
+		next.Problem = ""
+		next.Unsent = ""
+	} else {
+		w.cfg.Store.Alarms.Set(history.Alarm{Job: former.Job, Check: former.Check, Node: former.Node})
+	}
+	w.cfg.Store.Alarms.Set(next)
+}
+
+// lastSuccess returns the end of the newest successful run on any node, or zero.
+func (w *Watcher) lastSuccess(job string) (at time.Time) {
+	for _, r := range w.cfg.Store.ClusterRuns(job, history.DefaultLimits().RunsPerJob) {
+		if r.Outcome == history.Success {
+			at = timing.Later(at, r.FinishedAt)
+		}
+	}
+	return at
+}
+
+// evaluateFormerHosts returns the functions that end the problems of hosts that are no longer members. A lease node that
+// has stopped may only be restarting, so its problems end once the job has succeeded on another node. mu is held.
+func (w *Watcher) evaluateFormerHosts(now time.Time, reports bool) (notify []func()) {
+	before := w.stoppedSince
+	w.stoppedSince = make(map[string]time.Time)
+	unfinished := func(r *history.Alarm) bool {
+		return r.Problem != "" && (!r.Over || !r.Told) && w.everyNode[r.Job] != nil && isNodeCheck(r)
+	}
+	for _, r := range w.cfg.Store.Alarms.Select(unfinished) {
+		reason := ""
+		switch {
+		case w.role.removed(r.Node):
+			reason = "node " + r.Node + " is no longer a member"
+		case w.role.stopped(r.Node):
+			w.stoppedSince[r.Node] = cmp.Or(before[r.Node], now)
+			replaced := r.Over || w.lastSuccess(r.Job).After(r.At)
+			if replaced && now.Sub(w.stoppedSince[r.Node]) >= lateRecoveryDelay {
+				reason = "node " + r.Node + " has stopped, and a run has succeeded on another node"
+			}
+		}
+		if reason == "" || !reports {
+			continue
+		}
+		if after, changed := w.transition(r, nil, now); changed {
+			notify = append(notify, w.send(w.everyNode[r.Job], after, report.Alarm{Check: r.Check, Node: w.nodeInReport(r.Node)}, reason)...)
+		}
+	}
+	return notify
+}

@@ -1,0 +1,33 @@
+package notifier
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// addCausingRun adds the run that is behind an exceeded limit to its report: one that has failed, or that takes too long.
+func (r Sender) addCausingRun(out *report.Report, job *scheduler.Job, id string) {
+	out.RunID = id
+	out.URL = r.link("job", job.Name, "run", id)
+	runs := r.History.ClusterRuns(job.Name, 2*history.DefaultLimits().RunsPerJob) // this node's and the others'
+	i := slices.IndexFunc(runs, func(ended history.Run) bool { return ended.ID == id })
+	if i < 0 || runs[i].Outcome == history.Success {
+		return
+	}
+	failed := runs[i]
+	out.ExitCode = failed.ExitCode
+	out.Cause = out.FailReason + ". The last run"
+	if failed.Node != "" {
+		out.Cause += ", on " + failed.Node
+	}
+	out.Cause += ": " + failed.Cause()
+
+	lines, _ := r.History.Output(job.Name, id) // a report without output is better than none
+	output := job.WithoutKeptOutput(*run.Retain(slices.Values(lines), job.SaveLimit))
+	out.Stdout = report.Output{Captured: output.Stdout.Captured, Text: output.Stdout.Text}
+	out.Stderr = report.Output{Captured: output.Stderr.Captured, Text: output.Stderr.Text}
+}

@@ -1,0 +1,73 @@
+package notifier
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/alarm"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// bodiesOf returns what a webhook with a template receives from send. The webhook is also that of onProblem.
+func bodiesOf(t *testing.T, template string, send func(Sender, *report.Hooks)) (bodies []string) {
+	received := make(chan string, 10)
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		received <- string(body)
+	}))
+	defer server.Close()
+	hooks := &report.Hooks{Webhook: &report.Webhook{URL: report.Secret{Value: server.URL}, Body: &template}}
+	cfg := &config.Config{OnProblem: &config.OnProblem{Hooks: hooks}, Web: &config.Web{ExternalURL: "https://cron.example"}}
+	s := Sender{Reporter: report.New(report.Config{}), History: history.NewMemory(),
+		Config: func() *config.Config { return cfg }, Node: func() string { return "a" }}
+	send(s, hooks)
+	testutil.Must(t, s.Reporter.Stop(t.Context()))
+	for len(received) > 0 {
+		bodies = append(bodies, <-received)
+	}
+	return bodies
+}
+
+// The previous sender has left the beginning of y unsent, which must not arrive after its end.
+func TestListsKeepTheOrderOfEachProblem(t *testing.T) {
+	var done atomic.Int32
+	notice := func(job string, over bool) alarm.Notice {
+		n := alarm.Notice{Alarm: report.Alarm{Check: job, Over: over}, Done: func() { done.Add(1) }}
+		n.Problem.OpenProblem = api.OpenProblem{Key: job, Kind: api.ConditionFailing, Job: job, Node: "web1"}
+		return n
+	}
+	got := bodiesOf(t, "{{ problem_title }} ({{ name }})", func(s Sender, _ *report.Hooks) {
+		s.Problems([]alarm.Notice{notice("x", true), notice("y", false), notice("y", true), notice("z", false)})
+	})
+	want := []string{"Job x no longer fails on web1 (x)", "2 problems (y, z)", "Job y no longer fails on web1 (y)"}
+	if !slices.Equal(got, want) || done.Load() != 4 {
+		t.Errorf("got %q with %d receipts, want %q", got, done.Load(), want)
+	}
+}
+
+func TestOnLateLeadsToTheRunThatCausedIt(t *testing.T) {
+	got := bodiesOf(t, "{{ default_text }} [{{ fail_reason }}]", func(s Sender, hooks *report.Hooks) {
+		testutil.Must(t, s.History.AddRun(history.Run{
+			ID: "r1", Job: "sync", Node: "shop1", Outcome: history.Failure, FinishedAt: time.Now(),
+			FailReason: "failsWhen=nonzeroReturn", ExitCode: new(73), Output: []history.Line{{Stream: "stderr", Text: "quota exceeded"}},
+		}))
+		job := &scheduler.Job{Name: "sync", OnLate: hooks, SaveLimit: 10, CaptureStderr: true}
+		s.Alarm(job, report.Alarm{Check: "maxConsecutiveFailures", Run: "r1"}, "3 runs have failed", func() {})
+	})
+	for _, want := range []string{"on shop1: exited with code 73", "quota exceeded", "job/sync/run/r1", "[3 runs have failed]"} {
+		if len(got) != 1 || !strings.Contains(got[0], want) {
+			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+}
