@@ -29,7 +29,7 @@ job "thumbnails" {
 # Retries after 10, 20 and 40 seconds, with jitter.
 job "fetch-rates" {
   schedule = "5 */4 * * *"
-  command  = "curl --fail --silent https://rates.example.org/today > /srv/rates"
+  command  = "curl --fail --silent --location https://rates.example.org/today > /srv/rates"
   fails_when {
     produces_stdout = false
     produces_stderr = false

@@ -25,7 +25,7 @@ jobs:
   # Retries after 10, 20 and 40 seconds, with jitter.
   - name: fetch-rates
     schedule: "5 */4 * * *"
-    command: curl --fail --silent https://rates.example.org/today > /srv/rates
+    command: curl --fail --silent --location https://rates.example.org/today > /srv/rates
     failsWhen: {producesStdout: false, producesStderr: false}
     onFailure:
       retry: {maximumRetries: 3, initialDelay: 10, maximumDelay: 300, backoffMultiplier: 2, jitter: 0.2}

@@ -7,7 +7,7 @@ jobsFile: ""
 #
 #   - name: ping
 #     schedule: "*/5 * * * *"
-#     command: [curl, --fail, --silent, --show-error, "http://app/ping"]
+#     command: [curl, --fail, --silent, --show-error, --location, --max-redirs, "0", "http://app/ping"]
 jobs: []
 
 # Other keys of the configuration, such as defaults or web.proxy. They are merged into the chart's web and cluster
