@@ -113,3 +113,28 @@ func TestWhyFindsRestoredRuns(t *testing.T) {
 		t.Errorf("%+v, %v", why.Runs, err)
 	}
 }
+
+func TestWhatANodeKnowsAboutItselfReachesTheOthers(t *testing.T) {
+	t.Parallel()
+	const jobs = "jobs: [{name: j, schedule: manual, command: exit 0, onSuccess: {report: {shell: {command: exit 1}}}}]"
+	agents := startCluster(t, 3, jobs, "")
+	awaitLeader(t, agents)
+	await := func(want string) {
+		t.Helper()
+		testutil.Await(t, "node-a lists "+want, func() bool {
+			problems, err := agents[0].client.Problems(t.Context())
+			testutil.Must(t, err)
+			var got []string
+			for _, p := range problems {
+				got = append(got, p.Code+" on "+p.Node)
+			}
+			return strings.Join(got, ", ") == want
+		})
+	}
+	host := agents[2]
+	host.runNow("j")
+	host.write("jobs.yaml", "jobs: [")
+	await("reload-failed on node-c, undelivered on node-c")
+	host.write("jobs.yaml", jobs)
+	await("undelivered on node-c")
+}
