@@ -187,6 +187,8 @@ type Runs struct {
 	Stats Stats  `json:"stats"`
 	// Missed is absent if nothing was missed.
 	Missed []Missed `json:"missed,omitempty"`
+	// RecordsFrom is as in Why; absent without cluster scope, or if there is any record.
+	RecordsFrom Instant `json:"records_from,omitzero"`
 }
 
 // MarshalJSON implements json.Marshaler.

@@ -128,7 +128,7 @@ func printJob(e Env, job *api.Job) {
 	add("Nodes", strings.Join(job.Nodes, ", "))
 	add("Owner", ownerText(job, "none"))
 	if last := job.LastRun; last == nil {
-		add("Last run", "none yet")
+		add("Last run", "no recent record")
 	} else {
 		add("Last run", runText(last, e.Now())+prefixed(", took ", secondsText(last.Duration)))
 		add("Reason", causeText(last))

@@ -35,7 +35,11 @@ with their reasons. With -format=json, prints the response of GET
 			}
 		}
 		return c.show(runs, err, func() {
-			c.printf("%s: %s\n", plain(c.job), statsText(&runs.Stats))
+			summary := statsText(&runs.Stats)
+			if !runs.RecordsFrom.IsZero() {
+				summary = lacksRecordsText(runs.RecordsFrom)
+			}
+			c.printf("%s: %s\n", plain(c.job), summary)
 			printRuns(c.Env, runs.Runs)
 			printMissed(c.Env, runs.Missed)
 		})

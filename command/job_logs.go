@@ -178,7 +178,7 @@ func (c *jobLogs) explainNoRun(ctx context.Context) {
 	case len(runs) > 0:
 		c.hintf("%s has no recent output: -run %s selects its newest recorded run", c.job, runs[len(runs)-1].ID)
 	case !why.RecordsFrom.IsZero():
-		c.hintf("%s: %s", c.job, lacksRecordsText(&why))
+		c.hintf("%s: %s", c.job, lacksRecordsText(why.RecordsFrom))
 	default:
 		c.hintf("%s has not run %s yet", c.job, c.placeText(c.node))
 	}

@@ -119,7 +119,7 @@ var clusterCodes = []string{"no-quorum", "no-leader", "no-node", "no-manager", "
 func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 	label, answer := "Latest", "the job has not run or been due yet"
 	if !why.RecordsFrom.IsZero() {
-		answer = lacksRecordsText(why)
+		answer = lacksRecordsText(why.RecordsFrom)
 	}
 	if !at.IsZero() {
 		label, answer = "Firing", instantText(api.At(at))+": this node has no record of it: the job was not due, or the record has expired"
@@ -151,8 +151,8 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 	pairs(e.Stdout, slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" }))
 }
 
-func lacksRecordsText(why *api.Why) string {
-	return "no run is known, but node " + why.Node + " lacks the records from before " + instantText(why.RecordsFrom)
+func lacksRecordsText(from api.Instant) string {
+	return "no run is known, but this node lacks the records from before " + instantText(from)
 }
 
 // dueNowText says what the cluster would do with a firing that was due now. why.Now is only this node's part in that.

@@ -2143,6 +2143,7 @@ components:
       required: [name, runs, stats]
       additionalProperties: false
       properties:
+        records_from: {$ref: "#/components/schemas/Instant"}
         name: {type: string}
         runs: {type: array, maxItems: 50, items: {$ref: "#/components/schemas/Run"}}
         missed: {type: array, maxItems: 50, items: {$ref: "#/components/schemas/Missed"}}

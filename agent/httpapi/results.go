@@ -26,8 +26,9 @@ func (r results) add() {
 	r.addRuns()
 	r.addReportedFailures()
 	r.addMisses()
+	inCluster := r.view != nil && r.cutOff == "" // a removed node hears of no run's end
 	for _, run := range r.job.RunningOn {
-		if run.Unreachable && r.view != nil && r.mustReach(r.view.IsWorker(run.Node)) {
+		if run.Unreachable && inCluster && r.mustReach(r.view.IsWorker(run.Node)) {
 			r.facts.Interrupted = append(r.facts.Interrupted, run)
 		}
 	}

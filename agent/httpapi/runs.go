@@ -182,6 +182,9 @@ func (h *jobRoutes) runs(w response, r *http.Request, job scheduler.JobStatus) e
 	if len(answer.Runs) == 0 {
 		answer.Runs = h.archivedRuns(job, scope)
 	}
+	if scope.cluster && len(answer.Runs)+len(answer.Missed) == 0 {
+		answer.RecordsFrom = h.recordsFrom(answer.Name)
+	}
 	answer.Stats = answer.Sum()
 	return w.json(answer)
 }
