@@ -70,7 +70,7 @@ func (d *discard) Write(p []byte) (int, error) { d.size += len(p); return len(p)
 func BenchmarkAPI(b *testing.B) {
 	for _, jobs := range []int{1000, 10_000} {
 		a := agentWithHistory(b, jobs)
-		for _, path := range []string{"/jobs", "/metrics"} {
+		for _, path := range []string{"/jobs", "/jobs?scope=cluster", "/metrics"} {
 			b.Run(fmt.Sprintf("jobs=%d%s", jobs, path), func(b *testing.B) {
 				r := httptest.NewRequest("GET", path, nil)
 				var took []time.Duration

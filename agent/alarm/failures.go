@@ -20,9 +20,13 @@ type result struct {
 
 // resultsOf returns the results of runs. Cancelled runs and attempts that are retried have none.
 func resultsOf(runs []history.Run) (results []result) {
-	for _, r := range history.LatestLast(runs) {
+	refs := make([]*history.Run, len(runs))
+	for i := range runs {
+		refs[i] = &runs[i]
+	}
+	for _, r := range history.LatestLast(refs) {
 		droppedRetry := r.Attempt > 1 && r.StartedAt.IsZero() // so the failure before it is final
-		if !isRetried(&r, runs) && (r.Outcome != history.Cancelled || droppedRetry) {
+		if !isRetried(r, runs) && (r.Outcome != history.Cancelled || droppedRetry) {
 			results = append(results, result{r.FinishedAt, r.Outcome != history.Success})
 		}
 	}

@@ -17,14 +17,21 @@ func (s *survey) evidence(status *scheduler.JobStatus) health.Evidence {
 	if s.justStarted() || len(job.After) > 0 { // a step is due only when the jobs before it have ended
 		return health.Evidence{}
 	}
-	due := job.Schedule.Prev(limit, job.Location)
+	hasDueFiring := func(span history.Span) bool {
+		first := job.Schedule.Next(span.First.Add(-1), job.Location)
+		return !first.After(limit) // also if the search has found none
+	}
 	progress := s.dispatcher.Progress(job.Name)
-	if due.IsZero() || progress == nil || !due.After(s.scheduledSince(progress)) {
+	if progress == nil || !slices.ContainsFunc(progress.Pending, hasDueFiring) {
+		return health.Evidence{} // Nearly all jobs end here, without the slow search for the previous firing.
+	}
+	due := job.Schedule.Prev(limit, job.Location)
+	if due.IsZero() || !due.After(s.scheduledSince(progress)) {
 		return health.Evidence{}
 	}
 	isPending := func(span history.Span) bool { return !due.Before(span.First) && !due.After(span.Last) }
 	if !slices.ContainsFunc(progress.Pending, isPending) {
-		return health.Evidence{Due: due, Decided: true} // nearly all jobs, so that long lists stay fast
+		return health.Evidence{Due: due, Decided: true}
 	}
 
 	records := s.history

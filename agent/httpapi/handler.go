@@ -61,12 +61,14 @@ type History interface {
 	Notes(kind, job string) []history.Note
 	Runs(job string) []history.Run // oldest first
 	RecentRuns(job string, n int) []history.Run
+	RecentRunRefs(job string, n int) []*history.Run
 	Output(job, id string) ([]history.Line, error)
 	Missed(job string, n int) []history.Missed
 	Pause(job string) (history.Pause, bool)
 
 	// The cluster-wide equivalents, and the active runs.
 	ClusterRuns(job string, n int) []history.Run
+	ClusterRunRefs(job string, n int) []*history.Run
 	ClusterMissed(job string, n int) []history.Missed
 	Running(job string) []history.Run
 	ClusterStarted() []history.Run

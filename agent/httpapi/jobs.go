@@ -136,8 +136,8 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 		out.Parameters = append(out.Parameters, api.Parameter{Name: p.Name, Default: p.Default, Description: p.Description, Pattern: p.Expression(), Values: p.Values})
 	}
 	if recent := runs.recent(j.Job.Name, shownHistory); len(recent) > 0 {
-		out.LastRun = new(apiRun(recent[len(recent)-1]))
-		out.History = each(recent, func(r history.Run) api.HistoryEntry {
+		out.LastRun = new(apiRun(*recent[len(recent)-1]))
+		out.History = each(recent, func(r *history.Run) api.HistoryEntry {
 			return api.HistoryEntry{Outcome: string(r.Outcome), Duration: duration(r)}
 		})
 	}

@@ -17,8 +17,8 @@ type results struct {
 	*survey
 	job     *api.Job
 	facts   *health.Facts
-	records jobRuns       // of the job's host, if it has one
-	recent  []history.Run // oldest first
+	records jobRuns        // of the job's host, if it has one
+	recent  []*history.Run // oldest first
 }
 
 // add completes the facts, which must have the job's places, and the job's entry.
@@ -47,13 +47,12 @@ func (r results) replaces(node string, later *history.Run) bool {
 
 // addRuns finds the runs without success that are the latest result, or were so a moment ago.
 func (r results) addRuns() {
-	for i := range slices.Backward(r.recent) {
-		run := &r.recent[i]
+	for i, run := range slices.Backward(r.recent) {
 		if run.Outcome == history.Success || !r.counts(run.Node) {
 			continue
 		}
 		later := r.recent[i+1:]
-		next := slices.IndexFunc(later, func(other history.Run) bool { return r.replaces(run.Node, &other) })
+		next := slices.IndexFunc(later, func(other *history.Run) bool { return r.replaces(run.Node, other) })
 		switch {
 		case next < 0:
 			r.facts.Latest = append(r.facts.Latest, apiRun(*run))
@@ -66,7 +65,7 @@ func (r results) addRuns() {
 // addReportedFailures covers the hosts whose runs are not among the recent ones.
 func (r results) addReportedFailures() {
 	for _, p := range r.facts.Places {
-		if p.Failed != nil && !slices.ContainsFunc(r.recent, func(run history.Run) bool { return run.Node == p.Name || run.ID == p.Failed.ID }) {
+		if p.Failed != nil && !slices.ContainsFunc(r.recent, func(run *history.Run) bool { return run.Node == p.Name || run.ID == p.Failed.ID }) {
 			r.facts.Latest = append(r.facts.Latest, *p.Failed)
 		}
 	}
@@ -97,8 +96,8 @@ func (r results) runsAfter(m *history.Missed) (rerun, repaired bool) {
 	if len(r.recent) == shownRuns && r.recent[0].StartedAt.After(m.Firing) {
 		return true, true // the success may be too old for the list
 	}
-	for i := range r.recent {
-		if run := &r.recent[i]; startOf(run).After(m.Firing) && r.replaces(m.Node, run) {
+	for _, run := range r.recent {
+		if startOf(run).After(m.Firing) && r.replaces(m.Node, run) {
 			rerun = true
 			repaired = repaired || run.Outcome == history.Success || run.Outcome == history.Cancelled
 		}
@@ -146,7 +145,7 @@ func (r results) summarize() {
 		}
 	}
 	if r.facts.PerHost {
-		r.job.RanOn = sortedSet(each(r.recent, func(run history.Run) string { return run.Node }))
+		r.job.RanOn = sortedSet(each(r.recent, func(run *history.Run) string { return run.Node }))
 		r.job.FailingOn = sortedSet(each(failures, func(run api.Run) string { return run.Node }))
 	}
 }

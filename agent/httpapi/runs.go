@@ -52,18 +52,19 @@ func scopedRuns(local localNode, records History, cluster bool) jobRuns {
 	}
 }
 
-// recent returns the last n finished runs of a job, oldest first.
-func (c jobRuns) recent(job string, n int) []history.Run {
+// recent returns the last n finished runs of a job, oldest first. They must not be changed.
+func (c jobRuns) recent(job string, n int) []*history.Run {
 	if c.cluster {
-		return history.LatestLast(c.ClusterRuns(job, n))
+		return history.LatestLast(c.ClusterRunRefs(job, n))
 	}
-	return history.LatestLast(c.RecentRuns(job, n))
+	return history.LatestLast(c.RecentRunRefs(job, n))
 }
 
 // recorded returns the finished runs and the missed firings of a job.
 func (c jobRuns) recorded(job string) ([]api.Run, []api.Missed) {
 	if c.cluster {
-		return each(c.recent(job, shownRuns), apiRun), each(c.ClusterMissed(job, shownMissed), apiClusterMissed)
+		runs := each(c.recent(job, shownRuns), func(r *history.Run) api.Run { return apiRun(*r) })
+		return runs, each(c.ClusterMissed(job, shownMissed), apiClusterMissed)
 	}
 	return each(c.Runs(job), apiRun), each(c.Missed(job, shownMissed), apiMissed)
 }
@@ -129,7 +130,7 @@ func (c catalog) lastErrors(job, id string) []string {
 }
 
 // duration returns how long a run took in seconds, nil if that is unknown.
-func duration(r history.Run) *float64 {
+func duration(r *history.Run) *float64 {
 	if took, ok := r.Duration(); ok {
 		return new(took.Seconds())
 	}
@@ -142,7 +143,7 @@ func apiRun(r history.Run) api.Run {
 		ExitCode:   r.ExitCode,
 		StartedAt:  api.At(r.StartedAt),
 		FinishedAt: api.At(r.FinishedAt),
-		Duration:   duration(r),
+		Duration:   duration(&r),
 		FailReason: api.NullString(r.FailReason),
 		Cause:      r.Cause(),
 		ID:         r.ID,

@@ -54,14 +54,19 @@ func (h *DB) Host(node string) Host { return Host{h, node} }
 func (h Host) Node() string { return h.node }
 
 // ClusterRuns returns the node's last n ended runs of a job, oldest first.
-func (h Host) ClusterRuns(job string, n int) []Run {
+func (h Host) ClusterRuns(job string, n int) []Run { return values(h.endedRuns(job, n)) }
+
+// ClusterRunRefs is ClusterRuns without copies. The runs must not be changed.
+func (h Host) ClusterRunRefs(job string, n int) []*Run { return refs(h.endedRuns(job, n)) }
+
+func (h Host) endedRuns(job string, n int) []*record[Run] {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	others := h.book.others.runs
 	all := slices.Concat(h.book.own.runs.of(job), others.of(job), others.of(hostList(job, h.node)))
 	all = slices.DeleteFunc(all, h.elsewhere)
 	slices.SortFunc(all, compareEnds)
-	return values(tail(all, n))
+	return tail(all, n)
 }
 
 // Running returns the node's runs of a job that have not ended, sorted by start time.

@@ -190,6 +190,15 @@ func values[T any](records []*record[T]) []T {
 	return all
 }
 
+// refs is values without copies.
+func refs[T any](records []*record[T]) []*T {
+	all := make([]*T, len(records))
+	for i, k := range records {
+		all[i] = &k.value
+	}
+	return all
+}
+
 // startedRuns indexes the runs in progress.
 type startedRuns struct {
 	byID  map[string]*record[Run]

@@ -37,6 +37,13 @@ func (h *DB) RecentRuns(job string, n int) []Run {
 	return h.book.own.runs.last(job, n)
 }
 
+// RecentRunRefs is RecentRuns without copies, for lists of many jobs. The runs must not be changed.
+func (h *DB) RecentRunRefs(job string, n int) []*Run {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return refs(tail(h.book.own.runs.of(job), n))
+}
+
 // RunsSince returns the time after which all ended runs of a job are kept; zero if none was dropped for room.
 func (h *DB) RunsSince(job string) (since time.Time) {
 	h.mu.RLock()
@@ -125,12 +132,17 @@ func (h *DB) Ran(job string, firing time.Time, node string) bool {
 }
 
 // ClusterRuns returns the last n ended runs of a job on any node, oldest first.
-func (h *DB) ClusterRuns(job string, n int) []Run {
+func (h *DB) ClusterRuns(job string, n int) []Run { return values(h.endedRuns(job, n)) }
+
+// ClusterRunRefs is ClusterRuns without copies, for lists of many jobs. The runs must not be changed.
+func (h *DB) ClusterRunRefs(job string, n int) []*Run { return refs(h.endedRuns(job, n)) }
+
+func (h *DB) endedRuns(job string, n int) []*record[Run] {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	all := slices.Concat(tail(h.book.own.runs.of(job), n), tail(h.book.others.runs.of(job), n))
 	slices.SortFunc(all, compareEnds)
-	return values(tail(all, n))
+	return tail(all, n)
 }
 
 // ClusterMissed returns the last n missed firings of a job, oldest first, each once.

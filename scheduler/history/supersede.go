@@ -7,7 +7,7 @@ import (
 
 // LatestLast reorders the runs of a job, which are sorted by their end, so that the last one is the result that
 // counts. A record can be newer than that of the run which has repaired it: its end was noticed late.
-func LatestLast(runs []Run) []Run {
+func LatestLast(runs []*Run) []*Run {
 	repeats := false
 	for i := range runs {
 		repeats = repeats || !runs[i].Repeat.IsZero()
@@ -15,7 +15,7 @@ func LatestLast(runs []Run) []Run {
 			continue
 		}
 		for before := range i {
-			if runs[before].supersedes(&runs[i]) {
+			if runs[before].supersedes(runs[i]) {
 				outdated := runs[i]
 				runs = slices.Insert(slices.Delete(runs, i, i+1), before, outdated)
 				break

@@ -18,7 +18,7 @@ func TestLatestLast(t *testing.T) {
 		"another firing fails later":       {Run{Outcome: Failure, Firing: at(2), StartedAt: at(2)}, "late"},
 	} {
 		c.late.ID, c.late.FinishedAt = "late", at(9)
-		if got := LatestLast([]Run{repair, c.late}); got[1].ID != c.want || got[0].ID == c.want {
+		if got := LatestLast([]*Run{&repair, &c.late}); got[1].ID != c.want || got[0].ID == c.want {
 			t.Errorf("%s: the order is %s, %s", name, got[0].ID, got[1].ID)
 		}
 	}

@@ -83,13 +83,14 @@ func measureDiskWrites(b *testing.B, policy string, jobCount int) {
 // BenchmarkClusterJobs reports the CPU time of GET /jobs?scope=cluster on three nodes, with 1,000 jobs that have run.
 func BenchmarkClusterJobs(b *testing.B) {
 	const runsPerJob = 20
-	jobs := idleJobs(1000)
+	inHalfADay := time.Now().UTC().Add(12 * time.Hour)
+	jobs := manyJobs(1000, testcluster.Job{Schedule: fmt.Sprintf("0 %d * * *", inHalfADay.Hour()), Command: "true"})
 	versions := recentVersions(b, testcluster.Options{Durable: true, Jobs: func(testcluster.Journal) []testcluster.Job { return jobs }})
 	for _, v := range versions {
 		seedHistory(b, v.Nodes[0], jobs, runsPerJob)
 	}
 	startVersions(versions)
-	<-time.After(settling)
+	<-time.After(time.Minute) // An agent that has just started does not look for missing runs.
 	for b.Loop() {
 		for range repetitions {
 			for _, v := range versions {
