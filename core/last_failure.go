@@ -39,7 +39,8 @@ func (f JobFacts) lastTellingRun(j *Job) (last *Record) {
 			successFiring = max(successFiring, r.Firing)
 		case Cancelled:
 			replaced := r.Inferred && j.Concurrency == Replace
-			neverRan := r.Started == 0 && !r.Inferred // such as a retry that was given up
+			// The record of a halted step does count, because such records displace that of the failure.
+			neverRan := r.Started == 0 && !r.Inferred && (r.Manual || r.Attempt > 1)
 			if replaced || neverRan {
 				continue
 			}

@@ -76,7 +76,9 @@ func (l *Loop) facts(t *trackedChain, s *State) (facts map[string]JobFacts) {
 		}
 	}
 	if s.mayFollowLostState() && l.cluster.Role(t.key, t.chain.name()) != Bystander {
-		add(t.chain.name())
+		for _, j := range t.chain.firstJobs() {
+			add(j.Name)
+		}
 	}
 	for r, w := range s.Rounds.all() {
 		if w.Phase != Settled && (anyJobMayStart || !t.chain.isOutOfReach(r, w)) {

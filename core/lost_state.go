@@ -36,7 +36,15 @@ func (p *planner) recordGapAfterLostState() {
 	}
 	t := p.chain.Timetable
 	withdrawn := p.state.NeverStarted.cut(t, 1, p.state.Progress.Since)
-	if gap := firingsBetween(t, last, withdrawn.last()); !gap.isEmpty() {
-		p.recordFirings(gap, gap.count(t), mayHaveRun)
+	gap := firingsBetween(t, last, min(withdrawn.last(), p.state.Fence.UpTo))
+	if gap.isEmpty() {
+		return
+	}
+	for _, job := range p.storedFirstJobs() {
+		due := Spans{gap}
+		for _, pause := range p.pauses(job) {
+			due.cut(t, pause.First, pause.Last) // These were not to run, so they must raise no alarm.
+		}
+		p.recordEachOf(job, due, mayHaveRun)
 	}
 }

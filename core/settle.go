@@ -37,11 +37,12 @@ func (p *planner) endRunOfGoneHolder(r *Round, w *Work) {
 // resolveRetries implements "a manual run that succeeds, or a cancellation, ends the pending retry". A backfill does the
 // work of one firing, so it ends only the retry in its own round; see replaceWork. The same holds in a chain with steps.
 func (p *planner) resolveRetries(r *Round, ended *Work) {
-	if !ended.WasGranted || len(p.chain.Jobs) != 1 {
+	isBackfill := ended.Origin == Manual && r.Firing != 0
+	if !ended.WasGranted || isBackfill || len(p.chain.Jobs) != 1 {
 		return
 	}
 	cancelledByUser := ended.Result == Cancelled && ended.Cause != Superseded
-	repaired := ended.Result == Succeeded && ended.Origin == Manual && r.Firing == 0
+	repaired := ended.Result == Succeeded && ended.Origin == Manual
 	if cancelledByUser || repaired {
 		p.state.Rounds.endOtherRetries(r, ended, Resolved)
 	}

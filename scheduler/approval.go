@@ -114,7 +114,9 @@ func (cs Chains) requestFor(a *Approval, open *openRounds) (core.Request, histor
 	}
 	if a.Again {
 		past := cs.plan.pastRound(open.chain, a.At)
-		if allowed, replaces := past.mayDecideAgain(gate); allowed {
+		stateHasRound := open.Rounds.At(run.Firing) != nil
+		isInformed := stateHasRound || past.hasLaterRecords(cs.manual.hasCaughtUp())
+		if allowed, replaces := past.mayDecideAgain(gate); allowed && isInformed {
 			q.Again = true
 			q.Replaces = millis(replaces)
 			q.Ended = past.results()

@@ -23,6 +23,7 @@ type clusterView struct {
 	store     storeStatus
 	reachable bool      // the shared store answers
 	lost      time.Time // when it last stopped answering
+	regained  time.Time // when it answered again after that
 
 	heard    map[core.Holder]string // with this node
 	presence core.PresenceTracker

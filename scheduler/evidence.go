@@ -39,9 +39,12 @@ func (r pastRound) hasPassedOver(job *Job, synced bool) bool {
 		// Only this node can have run the job, and it stores each start before the process begins.
 		return job.step() || r.recordShowsNoStart(job)
 	}
-	// Another node may have backfilled the job since.
-	hasLaterRecords := synced && !r.history.Replica.HasGapAfter(r.at)
-	return hasLaterRecords && r.recordShowsNoStart(job)
+	return r.hasLaterRecords(synced) && r.recordShowsNoStart(job)
+}
+
+// hasLaterRecords reports whether this node would know if another one had continued the round since.
+func (r pastRound) hasLaterRecords(synced bool) bool {
+	return r.chain.lane != sharedLane || (synced && !r.history.Replica.HasGapAfter(r.at))
 }
 
 // hasBegun reports whether a job has run or waited in the round. The state itself remembers the firings without a round.
@@ -159,7 +162,9 @@ func (r pastRound) stoppedAt(gate *Job, ended map[string]core.Result) (stopped b
 		return false
 	}
 	for _, before := range gate.After {
-		if ended[before] != core.Succeeded && gate.TriggerRule != AllDone {
+		// The approval's own miss shows that the round had it. A job without records has joined later, or they were dropped.
+		isNoObstacle := ended[before] == core.Succeeded || (missed != nil && !r.hasRecordOf(before))
+		if !isNoObstacle && gate.TriggerRule != AllDone {
 			return false
 		}
 	}
@@ -174,6 +179,10 @@ func (r pastRound) stoppedAt(gate *Job, ended map[string]core.Result) (stopped b
 		stopped = true
 	}
 	return stopped
+}
+
+func (r pastRound) hasRecordOf(job string) bool {
+	return r.history.Ran(job, r.at, r.scope) || r.miss(job) != nil || len(r.skips(job)) > 0
 }
 
 // miss returns the record that a job has missed the round, or nil.

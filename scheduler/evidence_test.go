@@ -163,3 +163,35 @@ func TestGapAfterAWipedMajorityIsRecordedOnce(t *testing.T) {
 		}
 	})
 }
+
+// Another node may have replaced the rejection, and run the steps after it.
+func TestRejectionIsNotReplacedOnANodeThatLacksRecords(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.begin(testJob(t, "dump", atOne, leader), testJob(t, "ask", atOne, leader, after("dump"), asApproval))
+		wait(65 * time.Minute)
+		_, err := c.a.Chains.Decide(t.Context(), Approval{Job: "ask"})
+		must(t, err)
+		wait(time.Minute)
+		c.c.history.Replica.Merge(history.Batch{Origin: "d", Node: "d", After: 5, Upto: 6, Paged: true})
+
+		again := Approval{Job: "ask", At: oneOClock, Granted: true, Again: true}
+		_, err = c.c.Chains.Decide(t.Context(), again)
+		wantError(t, err, ErrNotWaiting)
+		_, err = c.b.Chains.Decide(t.Context(), again)
+		must(t, err)
+	})
+}
+
+func TestApprovalThatANewFirstJobHasClosedCanBeGiven(t *testing.T) {
+	withAndWithoutElection(t, func(t *testing.T, h *harness, begin, reload func(...*Job)) {
+		dump, send := testJob(t, "dump", atOne, leader), testJob(t, "send", atOne, leader, after("ask"))
+		begin(dump, testJob(t, "ask", atOne, leader, after("dump"), asApproval), send)
+		wait(65 * time.Minute)
+		reload(testJob(t, "assets", atOne, leader), dump, testJob(t, "ask", atOne, leader, after("assets", "dump"), asApproval), send)
+		wait(time.Minute)
+		_, err := h.Chains.Decide(t.Context(), Approval{Job: "ask", Granted: true, Again: true, At: oneOClock})
+		must(t, err)
+		wait(time.Minute)
+		equal(t, "send", h.firings("send"), []string{"01:00/1"})
+	})
+}

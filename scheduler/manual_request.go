@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -74,13 +75,20 @@ func (s *manualStarts) admit(ctx context.Context, q core.Request) (*instance, er
 	record := history.Run{ID: newRunID(s.now()), By: Origin(ctx), Backfill: q.Action == core.Backfill && !q.Again}
 	if q.Action == core.Backfill && e.chained() {
 		past := s.plan.pastRound(e.chain, at)
-		q.PassedOver = past.hasPassedOver(e.job, s.synced())
+		q.PassedOver = past.hasPassedOver(e.job, s.hasCaughtUp())
 		q.Ended = past.results()
 	}
 	if err := s.route(&q, e); err != nil {
 		return nil, err
 	}
 	return s.ask(e, q, record, parameters), nil
+}
+
+// hasCaughtUp reports whether this node has the records of all nodes that it reaches. Just after an outage, the replication
+// may not have noticed yet that it is behind.
+func (s *manualStarts) hasCaughtUp() bool {
+	back := timing.Later(s.roles.regained, s.roles.woken)
+	return time.Since(back) > s.roles.recordDelay() && s.synced()
 }
 
 // route chooses the lane of a manual start. Without a majority it is the fallback lane, unless the start depends on

@@ -96,6 +96,9 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 		r.lost = time.Now()
 	} else if !r.reachable && reachable {
 		r.counted = time.Now()
+		if !r.lost.IsZero() {
+			r.regained = time.Now()
+		}
 		r.loop.ClusterChanged()
 	}
 	r.stale = r.stale || view != r.view || reachable != r.reachable

@@ -7,7 +7,8 @@
 // compareEvery with one node in turn. Any node answers for any other, so the record of a node that has
 // left permanently stays complete.
 //
-// Nothing is decided by these records. One that arrives late, or not at all, never causes a second run.
+// A record that arrives late, or not at all, never lets the schedule start a Leader firing twice. The comment of
+// package core lists what does depend on these records.
 //
 // Nodes whose backend is a store have no connections to each other. They write their newest
 // changes into a page of that store, and ask in it for those that they have missed; see [Replicator.Post].
