@@ -38,7 +38,7 @@ func startPrometheus(tb testing.TB, nodes []*testcluster.Node) *prometheus {
 	dir := tb.TempDir()
 	var targets []string
 	for _, n := range nodes {
-		targets = append(targets, fmt.Sprintf("%q", strings.TrimPrefix(n.API(), "http://")))
+		targets = append(targets, fmt.Sprintf("%q", target(n)))
 	}
 	config := strings.Replace(read(tb, "prometheus.yml"), `"127.0.0.1:8080", "127.0.0.1:8081", "127.0.0.1:8082"`, strings.Join(targets, ", "), 1)
 	config = strings.ReplaceAll(config, "15s", "1s")
@@ -196,11 +196,14 @@ func (p *prometheus) seesFailures(n int, since time.Time) {
 	})
 }
 
+// target returns the address at which Prometheus scrapes a node.
+func target(n *testcluster.Node) string { return fmt.Sprintf("127.0.0.1:%d", n.APIPort) }
+
 // instance returns the sorted values of that label for some nodes.
 func instance(nodes ...*testcluster.Node) []string {
 	var list []string
 	for _, n := range nodes {
-		list = append(list, strings.TrimPrefix(n.API(), "http://"))
+		list = append(list, target(n))
 	}
 	slices.Sort(list)
 	return list

@@ -18,6 +18,11 @@ func TestPrometheusWithAWorker(t *testing.T) {
 		Names: []string{"a", "b", "c", "w"}, Joined: true,
 		Jobs: func(testcluster.Journal) []testcluster.Job { return []testcluster.Job{shared} },
 	})
+	for _, n := range cluster.Nodes { // The commands need the socket, and Prometheus a port.
+		n.APIPort = testcluster.FreePorts(t, 1)[0]
+		n.Web = "  - http://" + target(n) // continues the list of web.listen
+		n.WriteConfig()
+	}
 	a := cluster.Nodes[0]
 	b := cluster.Nodes[1]
 	c := cluster.Nodes[2]
