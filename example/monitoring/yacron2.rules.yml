@@ -149,7 +149,7 @@ groups:
 
       - alert: Yacron2WorkerDrifted
         expr: >-
-          max by (job, cluster) (yacron2_cluster_workers{status="drifted"}
+          max by (job, cluster) (sum without (status) (yacron2_cluster_workers{status=~"syncing|drifted"})
           unless on (job, instance) yacron2_cluster_is_worker == 1) > 0
         for: 15m
         labels: {severity: warning}

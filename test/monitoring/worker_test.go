@@ -35,7 +35,7 @@ func TestPrometheusWithAWorker(t *testing.T) {
 	p.settle("a worker with only its own jobs", nil)
 
 	w.WriteJobs(testcluster.Job{Name: "other", Schedule: "manual", Command: "true"})
-	p.settle("a worker with other shared jobs", map[string][]string{"Yacron2WorkerDrifted": {""}})
+	p.settle("a worker with other shared jobs", map[string][]string{"Yacron2WorkerDrifted": {""}, "Yacron2NoQuorum": instance(w)})
 
 	w.Kill()
 	p.settle("the worker is down", map[string][]string{"Yacron2WorkerAway": {""}, "Yacron2AgentDown": instance(w)})
