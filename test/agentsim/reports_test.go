@@ -87,13 +87,21 @@ func (w *world) checkReports(processes []*process) {
 	}
 }
 
+// host returns the node that the report of an EveryNode job is about. Another node sends onLate for one that is down or gone.
+func (r report) host() string {
+	if rest, forOther := strings.CutPrefix(r.Reason, "node "); forOther && r.Hook == "onLate" {
+		return strings.Fields(rest)[0]
+	}
+	return r.from.name
+}
+
 // checkIDs checks that no report hides another one from a receiver.
 func (w *world) checkIDs() {
 	byID := make(map[string]report)
 	for _, r := range w.received("onFailure", "onMiss", "onLate", "onTrouble") {
 		old, known := byID[r.id]
-		own := r.Job != "" && w.always(r.Job, "clusterPolicy", everyNode) && r.RunID == "" // the owner may report a run of another node
-		if known && (old.Hook != r.Hook || old.Job != r.Job || !old.Firing.Equal(r.Firing) || old.Recovered != r.Recovered || own && old.from != r.from) {
+		own := r.Job != "" && w.always(r.Job, "clusterPolicy", everyNode) && (r.RunID == "" || r.Hook == "onLate") // the owner may report a run of another node
+		if known && (old.Hook != r.Hook || old.Job != r.Job || !old.Firing.Equal(r.Firing) || old.Recovered != r.Recovered || own && old.host() != r.host()) {
 			w.broken("same ID", old, r)
 		}
 		byID[r.id] = r
