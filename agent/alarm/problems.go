@@ -65,6 +65,8 @@ type problemWatch struct {
 type sighting struct {
 	problem *health.Problem // nil: it is over
 	since   time.Time
+	// postponed is set if only ProblemSettings.Group delays its first message. That is sent even if it ends meanwhile.
+	postponed bool
 }
 
 // problemChange is a sighting with the record that does not reflect it yet.
@@ -96,7 +98,11 @@ func (w *Watcher) dueNotices(list health.List, isSender bool, now time.Time) (no
 		return nil
 	}
 	w.problems.gathering = cmp.Or(w.problems.gathering, now)
-	if now.Sub(w.problems.gathering) < gatherTime || now.Sub(w.problems.sent) < w.settings.Problems.Group {
+	if now.Sub(w.problems.gathering) < gatherTime {
+		return nil
+	}
+	if now.Sub(w.problems.sent) < w.settings.Problems.Group {
+		w.postpone(changes, now)
 		return nil
 	}
 
@@ -110,12 +116,28 @@ func (w *Watcher) dueNotices(list health.List, isSender bool, now time.Time) (no
 	return notices
 }
 
+// postpone marks the new problems that have lasted long enough for a message. mu is held.
+func (w *Watcher) postpone(changes []problemChange, now time.Time) {
+	for _, c := range changes {
+		isNew := c.problem != nil && !c.record.Open()
+		if isNew && now.Sub(c.since) > c.problem.Grace+gatherTime {
+			c.postponed = true
+			w.problems.sightings[c.problem.Key] = c.sighting
+		}
+	}
+}
+
 // updateSightings notes the problems of a list, and the recorded ones that are over. mu is held.
 func (w *Watcher) updateSightings(list health.List, now time.Time) {
 	sightings := make(map[string]sighting)
 	for _, r := range w.cfg.Store.Alarms.Select(isUnfinishedProblem) {
 		if key := strings.TrimPrefix(r.Job, problemPrefix); list.IsOver(key) {
 			sightings[key] = sighting{since: now}
+		}
+	}
+	for key, old := range w.problems.sightings {
+		if old.postponed { // for one more list; postpone renews the mark
+			sightings[key] = sighting{problem: old.problem}
 		}
 	}
 	for _, p := range list.Problems {

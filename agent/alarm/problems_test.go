@@ -154,6 +154,16 @@ func TestGroupSeparatesListsOfProblems(t *testing.T) {
 	w.expect(2*time.Minute, "a +0 +1 +2")
 }
 
+func TestProblemThatEndsBetweenTwoListsIsSent(t *testing.T) {
+	w := newProblemWorld(t, "a", ProblemSettings{Group: 5 * time.Minute})
+	w.fail("x")
+	w.expect(time.Minute, "a +x")
+	w.fail("brief")
+	w.expect(health.LossKept)
+	w.list.Problems = w.list.Problems[:1]
+	w.expect(20*time.Minute, "a +brief", "a -brief")
+}
+
 func TestAnotherSenderTakesOver(t *testing.T) {
 	w := newProblemWorld(t, "abc", ProblemSettings{})
 	a := w.nodes[0]
