@@ -34,6 +34,7 @@ type Agent struct {
 	monitoring
 	drains     *drain.List
 	readiness  *readiness.Monitor
+	preflight  *readiness.Preflight
 	hostJobs   *hostjobs.Publisher
 	replicator *replication.Replicator
 	peers      *peer.Client

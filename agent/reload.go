@@ -228,6 +228,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	}
 	a.dispatcher.Apply(jobs)
 	a.readiness.Apply(electedByGossip(cfg))
+	a.preflight.Apply(cfg.Jobs)
 	a.reports.Reloaded()
 	a.schedules.Apply(jobs.Jobs, jobs.Backend)
 	if cfg.Cluster != nil {

@@ -75,6 +75,7 @@ func (a *Agent) wireCluster() {
 		Saved: values.Get(drainedValue), Save: func(list []byte) { values.Set(drainedValue, list) },
 	})
 	a.readiness = &readiness.Monitor{Obstacle: a.opts.obstacle, Logger: a.logger("cluster")}
+	a.preflight = &readiness.Preflight{Obstacle: a.opts.obstacle}
 	a.hostJobs = &hostjobs.Publisher{Node: a.node, History: a.history, Status: a.dispatcher.Job, Logger: a.logger("history")}
 	a.replicator = newReplicator(a.base, replicatorConfig{
 		storage: a.storage, dispatcher: a.dispatcher, members: members, events: a.events, losses: a.losses,
@@ -117,6 +118,7 @@ func (a *Agent) apiConfig() httpapi.Config {
 		Loaded:     func() httpapi.LoadStatus { return *a.loaded.Load() },
 		Reload:     func(ctx context.Context) error { return a.reloadFor(ctx, TriggerAPI) },
 		Ready:      a.ready,
+		Preflight:  a.preflight.Lack,
 		Dispatcher: a.dispatcher,
 		Apply:      a.applied,
 		History:    a.history,
@@ -160,4 +162,5 @@ func (a *Agent) registerStops() {
 	a.down.push("host jobs", a.hostJobs.Stop)
 	a.down.push("drains", a.drains.Stop)
 	a.down.pushFunc(a.readiness.Stop)
+	a.down.pushFunc(a.preflight.Stop)
 }

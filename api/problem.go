@@ -29,7 +29,7 @@ type OpenProblem struct {
 	Repair string `json:"repair,omitempty"`
 
 	SelfReported bool `json:"self_reported,omitempty"` // Node says this about itself
-	RetryAhead   bool `json:"retry_ahead,omitempty"`   // another attempt follows the failure
+	RetryAhead   bool `json:"retry_ahead,omitempty"`   // another attempt follows, and no failure since the last success was permanent
 	Tolerated    bool `json:"tolerated,omitempty"`     // the failures are within sla.maxConsecutiveFailures
 	Drained      bool `json:"drained,omitempty"`       // the firing was missed while its node was drained
 }

@@ -31,7 +31,7 @@ func advice(c *api.Cluster, stuck ...string) []string {
 		list = append(list, adviceOnName(c, name))
 	}
 	for _, p := range c.Peers {
-		list = append(list, adviceOnSettings(c, &p)...)
+		list = append(list, health.SettingsDifferences(c, &p)...)
 	}
 	list = append(list, adviceOnJobs(c, stuck...))
 	for _, p := range c.Peers {
@@ -74,27 +74,6 @@ func adviceOnName(c *api.Cluster, name string) string {
 	}
 	return "Multiple processes use the node name " + name + textIf(len(where) > 1, ": "+strings.Join(where, ", ")) +
 		". Give each node a unique cluster.nodeName; no Leader job runs until then."
-}
-
-// adviceOnSettings lists differences between the cluster settings of a peer and of this node. They
-// stop Leader jobs only if both have the same jobs.
-func adviceOnSettings(c *api.Cluster, p *api.Peer) []string {
-	if p.Status != api.PeerAgreed {
-		return nil
-	}
-	var differs []string
-	if p.ClusterSize != 0 && p.ClusterSize != c.ClusterSize {
-		differs = append(differs, fmt.Sprintf("counts %s, and this node %d: every node must list all others, and only them, in cluster.peers",
-			count(p.ClusterSize, "node"), c.ClusterSize))
-	}
-	if p.Distribution != "" && p.Distribution != c.Distribution {
-		differs = append(differs, fmt.Sprintf("has distribution: %s, and this node %s: it must be the same on all nodes", p.Distribution, c.Distribution))
-	}
-	if p.ElectLeader != nil && *p.ElectLeader != c.ElectLeader {
-		differs = append(differs, fmt.Sprintf("has electLeader: %v, and this node %v: it must be the same on all nodes", *p.ElectLeader, c.ElectLeader))
-	}
-	effect := ". No Leader job runs" + textIf(p.Worker || c.Worker, " on the worker") + " until then."
-	return each(differs, func(text string) string { return health.PeerName(p) + " " + text + effect })
 }
 
 // adviceOnJobs lists the peers whose jobs differ, or returns "". If they all have the same jobs, this

@@ -58,8 +58,12 @@ func (f *lackFinder) lackOf(j *Job) string {
 			searchPath = v.Value
 		}
 	}
+	dir := j.WorkingDirectory
+	if j.Crontab != nil { // it starts without its account's home
+		dir = ""
+	}
 	for _, name := range j.programs() {
-		if reason := f.checkProgram(neededProgram{name, j.WorkingDirectory, searchPath}); reason != "" {
+		if reason := f.checkProgram(neededProgram{name, dir, searchPath}); reason != "" {
 			return reason
 		}
 	}
@@ -89,12 +93,14 @@ func (f *lackFinder) checkProgram(p neededProgram) string {
 // shellSyntax has the characters with which a word can mean something else to a shell.
 const shellSyntax = "\"'`\\$*?[]{}()<>|&;"
 
-// programs returns the programs that a job certainly executes. Of a line for the shell, only an absolute path at its
+// programs returns the programs that a job certainly needs. Of a line for the shell, only an absolute path at its
 // start is certain: another word may be a function or a builtin.
 func (j *Job) programs() []string {
 	programs := []string{argv(j)[0]}
 	words := strings.Fields(j.Command.Line)
-	if len(words) > 0 && strings.HasPrefix(words[0], "/") && !strings.ContainsAny(words[0], shellSyntax) {
+	startsWithPath := len(words) > 0 && strings.HasPrefix(words[0], "/") && !strings.ContainsAny(words[0], shellSyntax)
+	hasFallback := strings.Contains(j.Command.Line, "||")
+	if startsWithPath && !hasFallback {
 		programs = append(programs, words[0])
 	}
 	return programs

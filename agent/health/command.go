@@ -33,6 +33,14 @@ func (s subject) inRound(command string, round api.Instant, options ...string) s
 	return commandLine(command, s.Name, options...)
 }
 
+// history returns the command that lists the runs of the job.
+func (s subject) history() string {
+	if s.Host != "" {
+		return commandLine("job history", s.Name, "-node", s.Host)
+	}
+	return commandLine("job history", s.Name)
+}
+
 // runOnce returns the command that runs only this job, on a node that it allows.
 func (s subject) runOnce() string {
 	if s.Host != "" {

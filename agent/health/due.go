@@ -57,7 +57,7 @@ type Miss struct {
 
 func (s subject) missed() (found []finding) {
 	for _, m := range s.Misses {
-		f := finding{since: m.Firing, drained: m.Drained, hidden: m.Rerun, covered: m.Rerun}
+		f := finding{since: m.Firing, drained: m.Drained}
 		f.Condition = api.Condition{Kind: api.ConditionMissed, Code: m.Code, Detail: firingsText(&m.Missed), Advice: "To run it now"}
 		if s.PerHost || m.Code == codeDisabled { // otherwise the node has only written the record
 			f.Node = m.Node
@@ -67,6 +67,9 @@ func (s subject) missed() (found []finding) {
 		}
 		f.Detail += ": " + m.Reason
 		switch {
+		case m.Rerun:
+			f.Advice = "A later run has started, but has not succeeded. To see it"
+			f.Command = s.history()
 		case m.Code == codeDisabled:
 			f.Advice = afterFix
 			f.Command = reload

@@ -37,6 +37,7 @@ type Facts struct {
 
 	// What has happened. With PerHost, Latest and Misses have an entry for each host, the newest first.
 	Latest      []api.Run // the ended runs that count; successes may be left out
+	FailedAgain []string  // the IDs of those that follow a permanent failure, with no success between
 	Misses      []Miss
 	Interrupted []api.RunningRun // on nodes that do not answer
 	JustLost    []api.Run        // lost runs that have been out of Latest for less than LossKept

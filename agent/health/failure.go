@@ -55,9 +55,10 @@ func (s subject) failure(run *api.Run) finding {
 	return f
 }
 
-// retryAhead reports whether another attempt follows a run. One that is long overdue must not hide the failure.
+// retryAhead reports whether a failure may wait for its next attempt. A retry that is long overdue must not hide it.
+// Nor may a retry hide an earlier permanent failure: a job whose retries last until its next firing always has one ahead.
 func (s subject) retryAhead(run *api.Run) bool {
-	if run.RetryAt.IsZero() {
+	if run.RetryAt.IsZero() || slices.Contains(s.FailedAgain, run.ID) {
 		return false
 	}
 	isRetry := func(r api.RunningRun) bool { return r.Firing.Equal(run.Firing.Time) && r.Attempt > run.Attempt }

@@ -47,6 +47,7 @@ func TestJudge(t *testing.T) {
 		"lost before a success":      {api.Job{}, Facts{Runners: a, JustLost: endedOn("b", api.OutcomeLost)}, "a"},
 		"missed":                     {api.Job{}, Facts{Runners: a, Misses: missed}, "a | missed | yacron2 job run j"},
 		"missed on one of its nodes": {api.Job{}, Facts{PerHost: true, Runners: both, Misses: missed}, "a, b | missed | yacron2 job run j -node b"},
+		"missed, and running again":  {api.Job{}, Facts{Runners: a, Misses: []Miss{{Rerun: true}}}, "a | missed | yacron2 job history j"},
 		"no record and no cause":     {api.Job{}, Facts{Runners: a, Unaccounted: noon.Time}, "a | overdue | yacron2 job run j"},
 		"no record on one node":      {api.Job{}, Facts{PerHost: true, Runners: both, Places: bSays(JobReport{Unaccounted: noon.Time})}, "a, b | overdue | yacron2 job run j -node b"},
 		"no node matches":            {api.Job{}, Facts{Unmatched: true, Unaccounted: noon.Time}, " | stopped | yacron2 members"},

@@ -95,7 +95,8 @@ func (l *List) AddJob(v Verdict) {
 			l.Add(s.problemOf(&f))
 		}
 		if f.Kind == api.ConditionFailing && f.Code != api.CodeInterrupted && !f.hidden {
-			l.Hold(f.Kind, s.Name, s.scope(f.Node)) // earlier failures and losses end only with a success
+			l.Hold(f.Kind, s.Name, s.scope(f.Node))               // earlier failures and losses end only with a success
+			l.Hold(api.ConditionStopped, s.Name, s.scope(f.Node)) // the failure may stand for what its host lacks
 		}
 	}
 	if !s.SwitchedOff {

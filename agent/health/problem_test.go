@@ -3,6 +3,7 @@ package health
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -69,7 +70,9 @@ func TestOnlyASuccessEndsAResult(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			key := listOf(api.Job{}, c.first).Problems[0].Key
-			if then := listOf(api.Job{LastRun: &api.Run{}}, c.then); then.IsOver(key) {
+			then := listOf(api.Job{LastRun: &api.Run{}}, c.then)
+			isListed := slices.ContainsFunc(then.Problems, func(p Problem) bool { return p.Key == key })
+			if !isListed && then.IsOver(key) {
 				t.Error("it is over without a success")
 			}
 			if blind := listOf(api.Job{}, Facts{}); blind.IsOver(key) {

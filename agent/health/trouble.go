@@ -24,6 +24,7 @@ const (
 	codeMember      = "member"
 	codeOneWay      = "one-way"
 	codeClock       = "clock"
+	codeSettings    = "settings-differ"
 	codeMore        = "more"
 )
 

@@ -34,7 +34,8 @@ type Config struct {
 	Current      func() *config.Config // the configuration in effect
 	Loaded       func() LoadStatus
 	Reload       func(context.Context) error
-	Ready        func() error // why the agent does not work; nil if it does
+	Ready        func() error            // why the agent does not work; nil if it does
+	Preflight    func(job string) string // see readiness.Preflight.Lack
 	Dispatcher   *scheduler.Dispatcher
 	Apply        *apply.Node
 	History      History

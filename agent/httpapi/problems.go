@@ -79,6 +79,7 @@ func (s *survey) troubles() health.List {
 		cluster := apiCluster(s.view, nil)
 		addRoster(&cluster, s.local.members.Status())
 		list.Add(health.MemberTroubles(&cluster)...)
+		list.Add(health.WorkerTroubles(&cluster)...)
 	}
 	return list
 }

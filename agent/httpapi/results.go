@@ -56,10 +56,30 @@ func (r results) addRuns() {
 		switch {
 		case next < 0:
 			r.facts.Latest = append(r.facts.Latest, apiRun(*run))
+			if r.followsPermanentFailure(run, r.recent[:i]) {
+				r.facts.FailedAgain = append(r.facts.FailedAgain, run.ID)
+			}
 		case run.Outcome == history.Lost && r.now.Sub(later[next].FinishedAt) < health.LossKept:
 			r.facts.JustLost = append(r.facts.JustLost, apiRun(*run))
 		}
 	}
+}
+
+// followsPermanentFailure reports whether one of the runs before a run has failed for good, with no success since.
+func (r results) followsPermanentFailure(run *history.Run, before []*history.Run) bool {
+	for _, earlier := range slices.Backward(before) {
+		if !r.replaces(earlier.Node, run) {
+			continue
+		}
+		if earlier.Outcome == history.Success {
+			return false
+		}
+		retryWasDropped := !r.facts.Chained && earlier.Firing.Before(run.Firing) // the rounds of a chain keep theirs
+		if earlier.Outcome == history.Failure && (earlier.RetryAt.IsZero() || retryWasDropped) {
+			return true
+		}
+	}
+	return false
 }
 
 // addReportedFailures covers the hosts whose runs are not among the recent ones.

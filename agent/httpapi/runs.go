@@ -91,6 +91,10 @@ func (c jobRuns) leftOut(view *election.View, node string, nodes election.Select
 		return false
 	case node == view.NodeName():
 		return !nodes.Matches(node, view.State().Tags)
+	case view.Lease() != nil:
+		return scheduler.Removed(view, node) || slices.ContainsFunc(view.Lease().Others, func(other election.Candidate) bool {
+			return other.NodeName == node && !nodes.Matches(node, other.Tags)
+		})
 	case scheduler.Removed(view, node) && !c.reachable(node):
 		return true
 	}

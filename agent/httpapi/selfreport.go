@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -40,10 +39,29 @@ func (in *Inspector) SelfReport() health.SelfReport {
 // lacks says why this machine cannot start a job; "" if nothing is known to be missing.
 func (s *survey) lacks(job *scheduler.Job) string {
 	mayBePrepared := len(job.After) > 0 // an earlier step may create its program or its directory
-	if s.view == nil || mayBePrepared {
+	if job.DisabledReason != "" || mayBePrepared {
 		return job.DisabledReason
 	}
-	return cmp.Or(job.DisabledReason, s.view.State().Lacks[job.Name])
+	if s.view != nil && s.view.State().Lacks[job.Name] != "" {
+		return s.view.State().Lacks[job.Name]
+	}
+	return s.lackBeforeFirstRun(job)
+}
+
+// lackBeforeFirstRun is "" for a job that has run. Its result counts then, because a file may exist only when it is due.
+func (s *survey) lackBeforeFirstRun(job *scheduler.Job) string {
+	lack := s.preflight(job.Name)
+	if lack == "" {
+		return ""
+	}
+	runs := s.history.ClusterRunRefs
+	if s.perHost(job) {
+		runs = s.history.RecentRunRefs
+	}
+	if len(runs(job.Name, 1)) > 0 {
+		return ""
+	}
+	return lack
 }
 
 // jobReport returns what this node knows about its own copy of a job.

@@ -17,11 +17,12 @@ import (
 // Inspector collects the facts that package health judges. Its methods are safe for concurrent use.
 type Inspector struct {
 	catalog
-	disputes *disputes
-	machine  machine
-	actions  trail.Actions
-	loaded   func() LoadStatus
-	started  time.Time
+	disputes  *disputes
+	machine   machine
+	actions   trail.Actions
+	loaded    func() LoadStatus
+	preflight func(job string) string
+	started   time.Time
 }
 
 // NewInspector returns an Inspector that reads the same components as the API.
@@ -29,7 +30,7 @@ func NewInspector(c Config) *Inspector {
 	local := localNode{c.Node, c.Current, c.Cluster, c.Members}
 	return &Inspector{
 		catalog: catalog{local, c.Dispatcher, c.History}, disputes: &disputes{local: local, peers: c.Peers},
-		machine: machineOf(c), actions: c.Actions, loaded: c.Loaded, started: time.Now(),
+		machine: machineOf(c), actions: c.Actions, loaded: c.Loaded, preflight: c.Preflight, started: time.Now(),
 	}
 }
 

@@ -1,4 +1,4 @@
-// Package readiness keeps track of the jobs that this node cannot start, so that the election prefers other nodes.
+// Package readiness keeps track of the jobs that this node cannot start, for the election and for status.
 package readiness
 
 import (

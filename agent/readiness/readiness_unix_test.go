@@ -72,6 +72,12 @@ func TestWhatIsNoLack(t *testing.T) {
 	for name, change := range map[string]func(*scheduler.Job){
 		"a word for the shell": func(j *scheduler.Job) { j.Command.Line = "cd /missing" },
 		"a variable in a path": func(j *scheduler.Job) { j.Command.Line = "/missing/$APP" },
+		"a fallback":           func(j *scheduler.Job) { j.Command.Line += " || true" },
+		"the home of a crontab": func(j *scheduler.Job) {
+			j.Command.Line = "true"
+			j.Crontab = &scheduler.Crontab{}
+			j.WorkingDirectory = "/missing"
+		},
 		"an approval":          func(j *scheduler.Job) { j.Approval = true },
 		"a disabled job":       func(j *scheduler.Job) { j.Enabled = false },
 		"a job of other nodes": func(j *scheduler.Job) { j.Excluded = true },
