@@ -13,6 +13,8 @@ type Bundle struct {
 	Signature string `json:"signature"` // of Statement, as ssh-keygen -Y sign -n yacron2-apply writes it
 	// Content has the files as a tar archive with gzip. A request can omit it if a kept version has the same.
 	Content []byte `json:"content,omitempty"`
+	// ReplaceProject lets a request replace the jobs of another project. It is not signed, and needs version 0.5.
+	ReplaceProject bool `json:"replace_project,omitempty"`
 }
 
 // ApplyStatus is the response to GET /apply. Without an apply section, all its fields are zero.
@@ -53,8 +55,9 @@ type ApplyNode struct {
 
 // ApplyResult is the response to POST /apply.
 type ApplyResult struct {
-	Applied bool        `json:"applied"` // if false, a check has failed and nothing has changed
-	Version int64       `json:"version"` // of the request
+	Applied bool        `json:"applied"`          // if false, nothing has changed: a check has failed, or it was a dry run
+	Passed  bool        `json:"passed,omitempty"` // no node has rejected the version; absent before 0.5
+	Version int64       `json:"version"`          // of the request
 	Nodes   []ApplyNode `json:"nodes"`
 }
 
@@ -65,7 +68,7 @@ func (c *Client) ApplyStatus(ctx context.Context) (ApplyStatus, error) {
 
 // Apply makes a version the current one on all nodes. A failed check on a node does not cause an error. The error
 // has the status 409 if another version was applied meanwhile; after 503 or a connection failure, ApplyStatus
-// shows whether the version was applied.
+// shows whether the version was applied. A Statement with "dry_run": true is only checked.
 func (c *Client) Apply(ctx context.Context, b Bundle) (ApplyResult, error) {
 	return call[ApplyResult](ctx, c, http.MethodPost, "/apply", b, http.StatusUnprocessableEntity)
 }

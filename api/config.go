@@ -91,7 +91,8 @@ type Definitions struct {
 	// names the others.
 	Apply    bool         `json:"apply,omitempty"`
 	HostJobs []string     `json:"host_jobs,omitempty"`
-	Jobs     []Definition `json:"jobs"` // without those of the machine's crontabs
+	Project  string       `json:"project,omitempty"` // of the applied version
+	Jobs     []Definition `json:"jobs"`              // without those of the machine's crontabs
 	// Members are the nodes that could run a job; absent unless the agent knows the tags of all.
 	Members []TaggedNode `json:"members,omitempty"`
 }

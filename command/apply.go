@@ -24,6 +24,8 @@ type applying struct {
 	keys              keyring
 	note, pinned      string
 	history, approved bool
+	dryRun            bool
+	replaceProject    bool
 	rollback          int64 // 0: not given
 	signers, exportTo string
 
@@ -36,17 +38,21 @@ Shows the plan for the jobs in DIR, asks, signs the files with an SSH key, and
 sends them to the connected agent. Each node checks the signature and the jobs.
 Then all nodes switch together, or none does. The nodes need an apply section.
 
+  yacron2 apply -dry-run DIR       let the nodes check the jobs, change nothing
   yacron2 apply -history           list the last 20 versions
   yacron2 apply -rollback VERSION  apply the files of that version again
   yacron2 apply -export DIR        write the current files (scope admin)
 
-Exit codes: 0 applied or nothing to change, 1 not applied, 2 invalid usage.`)
+Exit codes: 0 applied, nothing to change or the dry run passed, 1 not applied,
+2 invalid usage.`)
 	a := &applying{command: c, keys: keyring{Env: &c.Env}}
 	c.flags.StringVar(&a.keys.file, "key", "", "Sign with the private SSH key in `FILE`. If that is a public key, ssh-agent signs. "+
 		"By default, the first key in ssh-agent that the node accepts is used.")
 	c.flags.StringVar(&a.note, "m", "", "`NOTE` for the history, at most 500 characters.")
 	c.flags.StringVar(&a.pinned, "cluster", "", "Sign only for the cluster with this `ID`, which -history shows.")
 	c.flags.BoolVar(&a.approved, "auto-approve", false, "Do not ask.")
+	c.flags.BoolVar(&a.dryRun, "dry-run", false, "Only let the nodes load the jobs on trial. What this signs can never be applied.")
+	c.flags.BoolVar(&a.replaceProject, "replace-project", false, "Replace the applied jobs although they belong to another project.")
 	c.flags.BoolVar(&a.history, "history", false, "List the versions and the state of the nodes.")
 	c.flags.Func("rollback", "Sign the files of an earlier `VERSION` as a new one. It must have been signed with your key, or one in -signers.", func(text string) (err error) {
 		if a.rollback, err = strconv.ParseInt(text, 10, 64); err != nil || a.rollback < 1 {
@@ -90,15 +96,20 @@ func (a *applying) checkUsage() error {
 	switch signs := len(a.args) > 0 || a.rollback != 0; {
 	case modes != 1 || !signs && a.exportTo == "" && !a.history:
 		return usagef("exactly one of a directory, -history, -rollback and -export is required")
+	case !signs && (a.dryRun || a.replaceProject):
+		return usagef("-dry-run and -replace-project require a directory or -rollback")
 	case a.signers != "" && a.rollback == 0:
 		return usagef("-signers requires -rollback")
 	case utf8.RuneCountInString(a.note) > bundle.MaxNote:
 		return usagef("-m: the note is longer than %d characters", bundle.MaxNote)
-	case signs && a.format == formatJSON && !a.approved:
+	case signs && a.format == formatJSON && a.asks():
 		return usagef("-format=json requires -auto-approve")
 	}
 	return nil
 }
+
+// asks reports whether the user must confirm the signature.
+func (a *applying) asks() bool { return !a.approved && !a.dryRun }
 
 // proposal is what is about to be signed.
 type proposal struct {
@@ -124,20 +135,20 @@ func (a *applying) apply(ctx context.Context) error {
 		return err
 	}
 	warnOutdated(a.Env, a.status.Version, a.status.Nodes)
-	if a.isCurrent(p.content) {
+	if !a.dryRun && a.isCurrent(p.content) {
 		return a.show(applied{api.ApplyResult{Version: a.status.Version, Nodes: a.status.Nodes}, p.plan}, nil, func() {
 			a.printf("No changes: version %d has these files.\n", a.status.Version)
 		})
 	}
-	next := bundle.Statement{Cluster: a.status.Cluster, Version: a.status.Version + 1, Previous: a.status.Hash, Content: p.content, Note: a.note}
+	next := bundle.Statement{Cluster: a.status.Cluster, Version: a.status.Version + 1, Previous: a.status.Hash, Content: p.content, Note: a.note, DryRun: a.dryRun}
 	switch {
 	case a.format == formatJSON || p.plan == nil:
 	case len(p.plan.Jobs) == 0:
-		a.printf("No job changes, as far as it was compared. The files are signed as a new version.\n")
+		a.printf("No job changes, as far as it was compared.%s\n", textIf(!a.dryRun, " The files are signed as a new version."))
 	default:
 		printPlan(a.Env, *p.plan)
 	}
-	if !a.approved && !a.confirm(fmt.Sprintf("Apply this as version %d of the cluster %s?", next.Version, next.Cluster)) {
+	if a.asks() && !a.confirm(fmt.Sprintf("Apply this as version %d of the cluster %s?", next.Version, next.Cluster)) {
 		return failf("cancelled: nothing has changed")
 	}
 	signed, err := bundle.Sign(next, key, a.Now())
@@ -145,6 +156,10 @@ func (a *applying) apply(ctx context.Context) error {
 		return err
 	}
 	signed.Content = p.archive
+	signed.ReplaceProject = a.replaceProject
+	if a.dryRun {
+		return a.sendDryRun(ctx, signed, p.plan)
+	}
 	result, err := a.client.Apply(ctx, signed)
 	switch _, lost := errors.AsType[*api.UnreachableError](err); {
 	case api.StatusOf(err) == http.StatusConflict:
@@ -162,8 +177,8 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 		return p, err
 	}
 	var jobs []config.Definition
+	var files *config.Bundle
 	if a.rollback != 0 {
-		var files *config.Bundle
 		if p.content, files, err = a.earlier(ctx, own); err != nil || files == nil {
 			return p, err
 		}
@@ -171,11 +186,13 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 		jobs, diags = files.Define(sourcesFor(&current))
 		err = diagnosed(a.Env, diags)
 	} else {
-		var files *config.Bundle
 		if files, jobs, err = a.pack(&current); err == nil {
 			p.archive, err = bundle.Pack(files.Files)
 			p.content = bundle.Hash(p.archive)
 		}
+	}
+	if err == nil && !a.replaceProject {
+		err = config.CheckProject(current.Project, files)
 	}
 	if err != nil {
 		return p, err
@@ -204,8 +221,8 @@ func (a *applying) confirm(question string) bool {
 	return answer == "yes"
 }
 
-func printApplied(e Env, r api.ApplyResult) {
-	var switched []string
+// printFindings prints what the checks of the nodes have found.
+func printFindings(e Env, r api.ApplyResult) {
 	for _, n := range r.Nodes {
 		if len(n.Warnings) > 0 || !r.Applied && n.Error != "" {
 			e.notef("node %s: %s", n.Node, cmp.Or(textIf(!r.Applied, n.Error), count(len(n.Warnings), "warning")))
@@ -214,6 +231,13 @@ func printApplied(e Env, r api.ApplyResult) {
 				writeProblems(e, config.Warning, n.Warnings)
 			}
 		}
+	}
+}
+
+func printApplied(e Env, r api.ApplyResult) {
+	printFindings(e, r)
+	var switched []string
+	for _, n := range r.Nodes {
 		if !n.Behind {
 			switched = append(switched, n.Node)
 		}

@@ -171,3 +171,35 @@ func TestApplyNamesWhatItLeavesOut(t *testing.T) {
 	run(t, nil, "validate", "-strict", "-bundle", dir).expect(t, exitOK, []string{"Valid: 1 job"}, note)
 	runApply(env, "", "-auto-approve", "-key", key, dir).expect(t, exitOK, []string{"Applied version 1"}, note)
 }
+
+func TestApplyDryRun(t *testing.T) {
+	key := testutil.SSHKey(t, "ann")
+	env, _ := applyingAgent(t, key)
+	good := jobsDir(t, oneJob)
+	bad := jobsDir(t, "defaults: {environment: [{key: A, fromFile: /does/not/exist}]}\n"+oneJob)
+	runApply(env, "", "-dry-run", "-key", key, good).expect(t, exitOK, []string{"+ one", "the jobs load on a."}, nil)
+	runApply(env, "", "-dry-run", "-key", key, "-format=json", good).expect(t, exitOK, []string{`"applied": false`, `"passed": true`}, nil)
+	runApply(env, "", "-dry-run", "-key", key, bad).expect(t, exitFailed, []string{"+ one"}, []string{"/does/not/exist", "would be rejected"})
+	runApply(env, "", "-dry-run", "-history").expect(t, exitMisuse, nil, []string{"require a directory"})
+	runApply(env, "", "-history").expect(t, exitOK, []string{"No version was applied yet"}, nil)
+}
+
+func TestApplyKeepsToItsProject(t *testing.T) {
+	key := testutil.SSHKey(t, "ann")
+	env, _ := applyingAgent(t, key)
+	apply := func(args ...string) result { return runApply(env, "", append(args, "-auto-approve", "-key", key)...) }
+	unnamed := jobsDir(t, oneJob)
+	shop := jobsDir(t, "project: shop\n"+oneJob)
+	apply(unnamed).expect(t, exitOK, []string{"Applied version 1"}, nil)
+	apply(jobsDir(t, "project: ops\n"+oneJob)).expect(t, exitOK, []string{"Applied version 2"}, nil)
+	apply(jobsDir(t, "project: ops\n"+twoJobs)).expect(t, exitOK, []string{"Applied version 3"}, nil)
+
+	apply(shop).expect(t, exitFailed, nil, []string{`it is "ops", and these files name "shop"`})
+	apply(unnamed).expect(t, exitFailed, nil, []string{"these files name none"})
+	run(t, env, "plan", shop).expect(t, exitOK, []string{"- two"}, []string{"warning: the applied jobs belong to another project"})
+	// This token cannot read the files of version 1, so the agent must refuse them.
+	apply("-rollback=1").expect(t, exitFailed, nil, []string{"request failed: the applied jobs belong to another project"})
+
+	apply(shop, "-replace-project").expect(t, exitOK, []string{"- two", "Applied version 4"}, nil)
+	run(t, nil, "job", "try", "-config-dir", shop, "one").expect(t, exitOK, nil, []string{"success"})
+}

@@ -38,7 +38,7 @@ Exit codes: 0 success, 1 invalid files or the request failed, 2 invalid usage.`)
 		}
 		var jobs []config.Definition
 		if current.Apply {
-			_, jobs, err = c.pack(&current)
+			jobs, err = c.defineApplied(&current)
 		} else {
 			jobs, err = c.define(&current)
 		}
@@ -82,6 +82,18 @@ func (c *command) define(current *api.Definitions) ([]config.Definition, error) 
 	sources.Dirs, sources.Files = s.ConfigDirs, s.ConfigFiles
 	jobs, diags := config.Define(sources)
 	return jobs, diagnosed(c.Env, diags)
+}
+
+// defineApplied is define for an agent with an apply section.
+func (c *command) defineApplied(current *api.Definitions) ([]config.Definition, error) {
+	files, jobs, err := c.pack(current)
+	if err != nil {
+		return nil, err
+	}
+	if err := config.CheckProject(current.Project, files); err != nil {
+		c.warnf("%v", err)
+	}
+	return jobs, nil
 }
 
 // pack reads the directory that is the command's argument, as a version to apply.

@@ -40,7 +40,7 @@ type check struct {
 
 // admit checks what can be known of a new version without its files.
 func (n *Node) admit(b api.Bundle) (version, error) {
-	s, err := bundle.Parse(b)
+	s, err := bundle.ParseForCheck(b)
 	if err != nil {
 		return version{}, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
@@ -98,11 +98,11 @@ func (n *Node) awaitCheck(ctx context.Context, b api.Bundle, from string) Reply 
 	return c.reply
 }
 
-// check stores a trusted version and loads it on trial.
+// check loads a trusted version on trial. Unless it is a dry run, it also stores the version and prepares for its commit.
 func (n *Node) check(v version, from string) Reply {
 	ctx, cancel := context.WithTimeout(n.ctx, checkLimit)
 	defer cancel()
-	archive, err := n.store(ctx, v, []string{from})
+	archive, err := n.archiveToCheck(ctx, v, from)
 	if err != nil {
 		return Reply{Error: err.Error()}
 	}
@@ -126,9 +126,22 @@ func (n *Node) check(v version, from string) Reply {
 	if len(cfg.Jobs) <= maxSums {
 		r.Sums = config.Sums(cfg.Jobs)
 	}
-	n.window.open(time.Now(), n.cfg.Current().JobSetID, cfg.JobSetID)
-	n.spawn(func() { n.settle(v) })
+	if !v.DryRun {
+		n.window.open(time.Now(), n.cfg.Current().JobSetID, cfg.JobSetID)
+		n.spawn(func() { n.settle(v) })
+	}
 	return r
+}
+
+// archiveToCheck returns the archive of a version, which is here or on the node from.
+func (n *Node) archiveToCheck(ctx context.Context, v version, from string) ([]byte, error) {
+	if !v.DryRun {
+		return n.store(ctx, v, []string{from})
+	}
+	if archive, ok := n.dryRuns.archive(v.Hash); ok {
+		return archive, nil
+	}
+	return n.download(ctx, from, v.Signed)
 }
 
 // currentPassesTrial reports whether the host's files are valid with the current version.

@@ -27,23 +27,34 @@ const (
 // ErrUnconfirmed means that the cluster may or may not have taken a version.
 var ErrUnconfirmed = errors.New("it is not known")
 
-// Apply checks a version on all reachable nodes, commits it, and waits until they have switched. A failed check is
-// no error. Errors include ErrDisabled, ErrWorker, ErrInvalid, ErrUntrusted and ErrConflict. Only after ErrUnconfirmed
-// may something have changed.
+// Apply checks a version on all reachable nodes, commits it, and waits until they have switched. A dry run ends after
+// the check. A failed check is no error. Errors include ErrDisabled, ErrWorker, ErrInvalid, ErrUntrusted, ErrConflict
+// and config.ErrProject. Only after ErrUnconfirmed may something have changed.
 func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error) {
-	if n.cfg.Current().Worker {
-		return api.ApplyResult{}, ErrWorker
-	}
-	v, err := n.admit(b)
-	if err == nil {
-		err = n.succeedsHead(ctx, v.Signed)
-	}
-	if err == nil {
-		err = n.receive(v, b.Content)
-	}
+	v, archive, err := n.receive(ctx, b)
 	if err != nil {
 		return api.ApplyResult{}, err
 	}
+	if v.DryRun {
+		return n.dryRun(ctx, v, archive)
+	}
+	if err := n.versions.put(v, archive); err != nil {
+		return api.ApplyResult{}, fmt.Errorf("nothing has changed: %w", err)
+	}
+	result, err := n.checkCluster(ctx, v)
+	if !result.Passed {
+		return result, err
+	}
+	if err := n.commit(v.Signed); err != nil {
+		return api.ApplyResult{}, err
+	}
+	result.Applied = true
+	n.awaitSwitch(ctx, &result)
+	return result, nil
+}
+
+// checkCluster has all reachable nodes check a version. It passes if they are a majority, and none rejects it.
+func (n *Node) checkCluster(ctx context.Context, v version) (api.ApplyResult, error) {
 	result := api.ApplyResult{Version: v.Version, Nodes: n.checkAll(ctx, v.Signed)}
 	if slices.ContainsFunc(result.Nodes, func(node api.ApplyNode) bool { return node.Error != "" }) {
 		if err := n.succeedsHead(ctx, v.Signed); errors.Is(err, ErrConflict) { // which is why a node has refused
@@ -57,11 +68,7 @@ func (n *Node) Apply(ctx context.Context, b api.Bundle) (api.ApplyResult, error)
 	if !n.cfg.Cluster().isMajority(checked) || ctx.Err() != nil {
 		return api.ApplyResult{}, fmt.Errorf("nothing has changed: %w", cmp.Or(ctx.Err(), errNoMajority))
 	}
-	if err := n.commit(v.Signed); err != nil {
-		return api.ApplyResult{}, err
-	}
-	result.Applied = true
-	n.awaitSwitch(ctx, &result)
+	result.Passed = true
 	return result, nil
 }
 
@@ -82,21 +89,43 @@ func (h head) precedes(s *bundle.Signed) bool {
 
 func conflict(h head) error { return fmt.Errorf("%w: the current one is %d", ErrConflict, h.Version) }
 
-// receive stores a version that a client has sent. Its archive may be that of a kept version instead.
-func (n *Node) receive(v version, archive []byte) (err error) {
+// receive verifies a version that a client has sent, and returns it with its archive. The client may omit the
+// archive of a kept version.
+func (n *Node) receive(ctx context.Context, b api.Bundle) (v version, archive []byte, err error) {
+	if n.cfg.Current().Worker {
+		return v, nil, ErrWorker
+	}
+	if v, err = n.admit(b); err != nil {
+		return v, nil, err
+	}
+	if err := n.succeedsHead(ctx, v.Signed); err != nil {
+		return v, nil, err
+	}
+	archive = b.Content
 	if len(archive) == 0 {
 		archive, _ = n.versions.archive(v.Signed) // the hash shows that it is missing
 	}
 	if len(archive) > bundle.MaxArchive {
-		return fmt.Errorf("%w: %w", ErrInvalid, config.ErrBundleSize)
+		return v, nil, fmt.Errorf("%w: %w", ErrInvalid, config.ErrBundleSize)
 	}
-	if _, err := v.Unpack(archive); err != nil {
-		return fmt.Errorf("%w: %w", ErrInvalid, err)
+	files, err := v.Unpack(archive)
+	if err != nil {
+		return v, nil, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
-	if err := n.versions.put(v, archive); err != nil {
-		return fmt.Errorf("nothing has changed: %w", err)
+	if b.ReplaceProject {
+		return v, archive, nil
 	}
-	return nil
+	return v, archive, n.keepsProject(files)
+}
+
+// keepsProject checks that some files are of the current version's project, if that has one. The command checks this
+// too, but another repository may use an older command.
+func (n *Node) keepsProject(next *config.Bundle) error {
+	current, _ := n.Files() // a damaged version must be replaceable
+	if current == nil {
+		return nil
+	}
+	return config.CheckProject(current.Project(), next)
 }
 
 // checkAll has each reachable node check a version, and returns the results, that of this node first.
@@ -106,10 +135,13 @@ func (n *Node) checkAll(ctx context.Context, s *bundle.Signed) []api.ApplyNode {
 	peers := append([]Peer{{Name: n.cfg.Name(), Reachable: true}}, n.cfg.Cluster().Peers...)
 	results := make([]checkResult, len(peers))
 	lists.Parallel(peers, func(i int, p Peer) {
-		if i == 0 {
+		switch {
+		case i == 0:
 			results[i] = n.checkHere(ctx, s.Wire)
-		} else {
-			results[i] = n.checkOn(ctx, p, s.Wire)
+		case s.DryRun:
+			results[i] = n.dryRunOn(ctx, p, s.Wire)
+		default:
+			results[i] = n.checkOn(ctx, p, Request{Check: &s.Wire})
 		}
 	})
 
@@ -140,13 +172,14 @@ func (n *Node) checkHere(ctx context.Context, b api.Bundle) (r checkResult) {
 }
 
 // checkOn asks a peer to check a version, until it has a result or is unreachable.
-func (n *Node) checkOn(ctx context.Context, p Peer, b api.Bundle) (r checkResult) {
+func (n *Node) checkOn(ctx context.Context, p Peer, q Request) (r checkResult) {
+	q.From = n.cfg.Name()
 	retry.Until(ctx, func() bool {
 		if !slices.Contains(n.reachable(), p.Name) {
 			r = checkResult{unreachable: true}
 			return true
 		}
-		r.Reply, r.askErr = n.cfg.Ask(ctx, p.Name, Request{Check: &b, From: n.cfg.Name()})
+		r.Reply, r.askErr = n.cfg.Ask(ctx, p.Name, q)
 		if r.askErr != nil && p.Assumed {
 			r = checkResult{unreachable: true}
 		}

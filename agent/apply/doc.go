@@ -9,6 +9,8 @@
 //	follow.go   each node learns that value, fetches what it lacks, and reloads
 //	switch.go   meanwhile the nodes count as having the same jobs
 //
+// A dry run ends after the check, and stores nothing; see dry_run.go.
+//
 // The commit is the only step that decides anything. Before it, a majority has the version on disk. So after a
 // crash at any point, either no node switches, or each does as soon as it reaches the others.
 //

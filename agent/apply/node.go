@@ -60,6 +60,7 @@ type Node struct {
 	versions *versionStore
 	setting  func() *store.Setting
 	checks   checks
+	dryRuns  dryRuns
 	window   window
 
 	ctx     context.Context

@@ -139,7 +139,7 @@ func TestFailedReloadOfALaterVersionIsReported(t *testing.T) {
 	second := n.next(n.key, time.Now(), func(s *bundle.Statement) { s.Version, s.Previous = 2, must(bundle.Parse(first)).Hash })
 	v, ask := must(n.admit(second)), n.cfg.Ask
 	n.cfg.Ask = func(ctx context.Context, node string, q Request) (Reply, error) {
-		if err := errors.Join(n.receive(v, second.Content), keeper{n.Node}.Agreed(headOf(v.Signed).encode())); err != nil {
+		if err := errors.Join(n.versions.put(v, second.Content), keeper{n.Node}.Agreed(headOf(v.Signed).encode())); err != nil {
 			t.Error(err)
 		}
 		return ask(ctx, node, q)

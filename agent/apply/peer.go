@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -24,6 +25,8 @@ const (
 type Request struct {
 	Check *api.Bundle `json:"check,omitempty"` // check this version, whose archive is on the node From
 	From  string      `json:"from,omitempty"`
+	// DryRun replaces Check for a dry run. A node before version 0.5 ignores it, and would reject it as a Check.
+	DryRun *api.Bundle `json:"dry_run,omitempty"`
 
 	Fetch  string `json:"fetch,omitempty"`  // send the archive of the version with this hash
 	Offset int64  `json:"offset,omitempty"` // from this byte; negative: its statement instead
@@ -40,6 +43,7 @@ type Reply struct {
 
 	Disabled       bool `json:"disabled,omitempty"`        // the node has no apply section
 	AlreadyInvalid bool `json:"already_invalid,omitempty"` // the worker's current version fails the check too
+	DryRun         bool `json:"dry_run,omitempty"`         // the node has understood Request.DryRun
 
 	Pending  bool           `json:"pending,omitempty"` // the check is not finished: ask again
 	JobSetID string         `json:"job_set_id,omitempty"`
@@ -62,6 +66,10 @@ func (n *Node) Answer(q Request) (r Reply, err error) {
 		return Reply{Disabled: true, Error: legacyDisabled}, nil
 	case q.Check != nil:
 		return n.awaitCheck(ctx, *q.Check, q.From), nil
+	case q.DryRun != nil:
+		r = n.awaitCheck(ctx, *q.DryRun, q.From)
+		r.DryRun = true
+		return r, nil
 	case q.Fetch != "":
 		return n.send(q.Fetch, q.Offset)
 	case q.Update:
@@ -90,6 +98,9 @@ func (n *Node) state() Reply {
 
 // send returns a version's statement, or a chunk of its archive.
 func (n *Node) send(hash string, offset int64) (Reply, error) {
+	if archive, ok := n.dryRuns.archive(hash); ok && offset >= 0 {
+		return chunkOf(bytes.NewReader(archive), offset)
+	}
 	v, ok := n.versions.get(hash)
 	switch {
 	case !ok:
@@ -102,7 +113,11 @@ func (n *Node) send(hash string, offset int64) (Reply, error) {
 		return Reply{}, err
 	}
 	defer f.Close()
-	chunk, err := io.ReadAll(io.NewSectionReader(f, offset, chunkSize))
+	return chunkOf(f, offset)
+}
+
+func chunkOf(archive io.ReaderAt, offset int64) (Reply, error) {
+	chunk, err := io.ReadAll(io.NewSectionReader(archive, offset, chunkSize))
 	return Reply{Chunk: chunk}, err
 }
 

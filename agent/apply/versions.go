@@ -200,6 +200,9 @@ func (s *versionStore) unpack(v *bundle.Signed) (*config.Bundle, error) {
 
 // put stores a version durably.
 func (s *versionStore) put(v version, archive []byte) error {
+	if v.DryRun { // any stored version can be committed
+		return bundle.ErrDryRun
+	}
 	data, err := json.Marshal(storedVersion{v.Wire, v.signer})
 	if err != nil {
 		return err

@@ -34,6 +34,9 @@ const (
 	maxVersion = 1<<53 - 1
 )
 
+// ErrDryRun means that a statement is no version.
+var ErrDryRun = errors.New("it was signed for a dry run only")
+
 // Statement is what a signature covers.
 type Statement struct {
 	Cluster  string    `json:"cluster"`
@@ -43,6 +46,8 @@ type Statement struct {
 	Time     time.Time `json:"time"`
 	Deadline time.Time `json:"deadline"` // for the commit; at most Validity after Time
 	Note     string    `json:"note,omitempty"`
+	// DryRun allows only a check. Versions before 0.5 reject a statement with this field.
+	DryRun bool `json:"dry_run,omitempty"`
 }
 
 // Signed is a statement with a valid signature. Whether the key may sign is another question.
@@ -80,7 +85,17 @@ func Sign(s Statement, key ssh.Signer, now time.Time) (api.Bundle, error) {
 }
 
 // Parse checks that the signature of a bundle matches its statement, and reads that. It ignores the Content.
+// It returns ErrDryRun for a statement that must never take effect.
 func Parse(b api.Bundle) (*Signed, error) {
+	s, err := ParseForCheck(b)
+	if err == nil && s.DryRun {
+		return nil, ErrDryRun
+	}
+	return s, err
+}
+
+// ParseForCheck is Parse, and also accepts the statement of a dry run.
+func ParseForCheck(b api.Bundle) (*Signed, error) {
 	if len(b.Statement) > maxSigned || len(b.Signature) > maxSigned {
 		return nil, fmt.Errorf("the statement or the signature is longer than the limit of %d KiB", maxSigned>>10)
 	}
@@ -91,7 +106,7 @@ func Parse(b api.Bundle) (*Signed, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the signature is not valid: %w", err)
 	}
-	b.Content = nil
+	b = api.Bundle{Statement: b.Statement, Signature: b.Signature}
 	s := &Signed{Key: signature.PublicKey, Hash: Hash([]byte(b.Statement + b.Signature)), Wire: b}
 	d := json.NewDecoder(strings.NewReader(b.Statement))
 	d.DisallowUnknownFields() // a later version may add conditions

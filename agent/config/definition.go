@@ -57,10 +57,11 @@ func newPortableLoader(sources Sources) *loader {
 
 // origin holds the files from which a Config was loaded. Their text is far smaller than the Settings of their jobs.
 type origin struct {
-	inline []Inline
-	names  []string          // of the files that were not included
-	texts  map[string][]byte // by absolute path, also of includes and except files
-	bundle *Bundle
+	inline  []Inline
+	names   []string          // of the files that were not included
+	texts   map[string][]byte // by absolute path, also of includes and except files
+	bundle  *Bundle
+	project string // of bundle
 }
 
 // Definitions parses the jobs again from the files as they were loaded with Sources.Retain. With an apply section

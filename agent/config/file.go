@@ -33,6 +33,7 @@ type fileReader struct {
 	listsJobs bool                               // a file has the key jobs, perhaps with an empty list
 	expansion int                                // bytes that variables have added
 	listings  memo[*Bundle, listing]             // see listingOf
+	project   *node                              // of the Bundle; nil: none
 }
 
 // file is one file that was read, with what it includes.
@@ -245,6 +246,10 @@ func (r *fileReader) fill(f *file, root *node) {
 		case e.key == "include":
 			if c.check(e.value, k) {
 				r.include(f, e.value)
+			}
+		case e.key == "project":
+			if c.check(e.value, k) {
+				r.setProject(e.value)
 			}
 		case e.key == "defaults":
 			own = convertPriority(e.value)

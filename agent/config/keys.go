@@ -9,6 +9,7 @@ import "github.com/yacron2/yacron2/scheduler/run/cgroup"
 // fileKeys is the root of every file.
 var fileKeys = object("",
 	listOf("include", text("")).limits("no cycles").doc("files or [patterns](configuration.md#include-many-files) to read before this one, relative to its directory"),
+	text("project").limits("at most 128 letters, digits, `_`, `.`, `:`, `-`").absent("none").doc("in applied files: [keeps other directories from replacing them](apply.md#several-teams)"),
 	object("defaults", jobKeys.without("name", "command", "schedule", "after", "approval", "onReject").keys...).doc("default job keys for this file and the files that include it"),
 	listOf("jobs", jobKeys).blocks("job", "name").doc("the jobs."),
 	freeMap("limits").of(integer("")).blocks("limits", "").limits("1 to 100 each; at most 1,000 names of up to 32 letters, digits, `_`, `.`, `-`").absent("none").doc("the slots of each [shared limit](fleet.md#shared-limits). Each file may add names"),

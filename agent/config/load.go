@@ -216,6 +216,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.AppliedID = cfg.appliedID()
 	if l.sources.Retain {
 		cfg.origin = l.origin
+		cfg.origin.project = textOr(l.files.project, "")
 	}
 	if l.sources.Explain {
 		cfg.Explanation = explain(cfg, jobs, all)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -50,7 +51,7 @@ func (h *applyRoutes) apply(w response, r *http.Request) error {
 	}
 	result, err := h.versions.Apply(r.Context(), b)
 	switch {
-	case errors.Is(err, apply.ErrInvalid):
+	case errors.Is(err, apply.ErrInvalid), errors.Is(err, config.ErrProject):
 		return badRequest(err.Error())
 	case errors.Is(err, apply.ErrUntrusted):
 		h.log.Warn("rejected a version", "via", origin(r), "from", clientOf(r), "error", err)
@@ -62,10 +63,11 @@ func (h *applyRoutes) apply(w response, r *http.Request) error {
 		fallthrough
 	case err != nil:
 		return unavailable(err.Error())
-	case !result.Applied:
+	case !result.Passed:
 		return w.jsonStatus(http.StatusUnprocessableEntity, result)
+	case result.Applied:
+		h.actions.record(r, applyAction(b), nil)
 	}
-	h.actions.record(r, applyAction(b), nil)
 	return w.json(result)
 }
 

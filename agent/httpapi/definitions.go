@@ -30,6 +30,7 @@ func (h *jobRoutes) definitions(w response, r *http.Request) error {
 				return api.TaggedNode{Name: m.Name, Tags: m.Tags, Worker: m.Worker}
 			})
 		}
+		out.Project = cfg.Project()
 		for _, j := range cfg.Jobs {
 			if out.Apply && j.Version == 0 {
 				out.HostJobs = append(out.HostJobs, j.Name)

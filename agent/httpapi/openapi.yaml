@@ -217,6 +217,7 @@ paths:
                         tags: {type: array, items: {type: string}}
                         worker: {type: boolean}
                   host_jobs: {type: array, description: The jobs of the host beside the applied ones., items: {type: string}}
+                  project: {type: string, description: The `project` of the applied version.}
                   jobs:
                     type: array
                     items:
@@ -290,10 +291,12 @@ paths:
       operationId: apply
       tags: [agent]
       summary: Switch all nodes to a signed version.
-      description: The status is also 403 if the key is not a signer, or if the statement names another cluster.
+      description: >-
+        A statement with `"dry_run": true` is only checked. The status is also 403 if the key is not a signer, or if the
+        statement names another cluster. It is 400 for the files of another `project`, unless `replace_project` is set.
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Bundle"}}}}
       responses:
-        "200": {description: It was committed., content: {application/json: {schema: {$ref: "#/components/schemas/ApplyResult"}}}}
+        "200": {description: "It was committed, or its dry run has passed.", content: {application/json: {schema: {$ref: "#/components/schemas/ApplyResult"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "409": {description: "It is not the next version, or the agent has no `apply` section.", content: {text/plain: {schema: {type: string}}, application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
         "422": {description: A node rejects it; nothing has changed., content: {application/json: {schema: {$ref: "#/components/schemas/ApplyResult"}}}}
@@ -1738,15 +1741,17 @@ components:
           type: string
           description: >-
             A JSON object with `cluster`, `version`, `previous` (the hash of the version before), `content` (the SHA-256
-            of the archive), `time`, `deadline` (at most ten minutes later) and an optional `note`.
+            of the archive), `time`, `deadline` (at most ten minutes later) and optionally `note` and `dry_run`.
         signature: {type: string, description: "Of the statement, as `ssh-keygen -Y sign -n yacron2-apply` writes it."}
         content: {type: string, description: "A tar archive of regular files with gzip, in base64. Optional if a kept version has the same."}
+        replace_project: {type: boolean, description: "In a request: replace the jobs of another `project`."}
     ApplyResult:
       type: object
       required: [applied, version, nodes]
       additionalProperties: false
       properties:
         applied: {type: boolean}
+        passed: {type: boolean, description: No node has rejected the version.}
         version: {type: integer}
         nodes: {type: array, items: {$ref: "#/components/schemas/ApplyNode"}}
     ApplyNode:

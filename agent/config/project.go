@@ -1,0 +1,49 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+)
+
+// ErrProject means that some files would replace the jobs of another project.
+var ErrProject = errors.New("the applied jobs belong to another project")
+
+// setProject reads the key project. A host ignores it in its own files, so that all commands can read a directory
+// for apply.
+func (r *fileReader) setProject(n *node) {
+	switch {
+	case !clusterID().MatchString(n.text):
+		r.must(n, "project", "at most 128 letters, digits, _, ., : or -")
+	case n.src.bundle == nil:
+	case r.project != nil && r.project.text != n.text:
+		r.fail(n.pos, "project", "another project is named at "+fileLine(r.project.pos), "a directory has one project: keep one of the two")
+	default:
+		r.project = n
+	}
+}
+
+// Project parses the files, and returns the value of their key project, or "".
+func (b *Bundle) Project() string {
+	l := newPortableLoader(Sources{})
+	l.files.bundle(b)
+	return textOr(l.files.project, "")
+}
+
+// Project returns that of the applied Bundle, or "". It needs Sources.Retain.
+func (c *Config) Project() string { return c.origin.project }
+
+// CheckProject returns an ErrProject unless the next files name the current project, or that is "".
+func CheckProject(current string, next *Bundle) error {
+	if current == "" {
+		return nil
+	}
+	named := next.Project()
+	if named == current {
+		return nil
+	}
+	shown := "none"
+	if named != "" {
+		shown = quote(named)
+	}
+	return fmt.Errorf("%w: it is %s, and these files name %s; apply -replace-project replaces all its jobs", ErrProject, quote(current), shown)
+}

@@ -1,0 +1,38 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strings"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// sendDryRun has the nodes check what was signed for a dry run. p may be nil.
+func (a *applying) sendDryRun(ctx context.Context, signed api.Bundle, p *plan) error {
+	result, err := a.client.Apply(ctx, signed)
+	if api.StatusOf(err) == http.StatusBadRequest {
+		return a.explain(err).withHint("agents before version 0.5 refuse every dry run")
+	}
+	err = a.show(applied{result, p}, err, func() { printDryRun(a.Env, result) })
+	return cmp.Or(err, failedIf(!result.Passed))
+}
+
+func printDryRun(e Env, r api.ApplyResult) {
+	printFindings(e, r)
+	var loaded []string
+	for _, n := range r.Nodes {
+		if n.Unreachable {
+			e.warnf("%s has not checked the jobs: it is unreachable, or takes no applied jobs", n.Node)
+		}
+		if n.JobSetID != "" {
+			loaded = append(loaded, n.Node)
+		}
+	}
+	if !r.Passed {
+		e.errorf("version %d would be rejected", r.Version)
+		return
+	}
+	e.printf("Dry run: the jobs load on %s. Nothing has changed.\n", plain(strings.Join(loaded, ", ")))
+}
