@@ -161,5 +161,6 @@ func retriesText(job *scheduler.Job, record *history.Run) string {
 }
 
 func previewText(p report.Preview) string {
-	return string(p.Hook) + ": " + p.Reporter + prefixed(", which would fail: ", p.Problem)
+	condition := textIf(p.Hook == report.OnProblem, " (if the failure lasts)")
+	return string(p.Hook) + condition + ": " + p.Reporter + prefixed(", which would fail: ", p.Problem)
 }

@@ -63,8 +63,9 @@ func TestJobTry(t *testing.T) {
 func TestJobTryRecordsAndSendsNothing(t *testing.T) {
 	data := t.TempDir()
 	dir := jobsDir(t, "dataDir: "+data+`
+onProblem: {report: {shell: {command: touch `+data+`/sent}}}
 jobs: [{name: it, schedule: manual, command: exit 1, onFailure: {report: {shell: {command: touch `+data+`/sent}}}}]`)
-	run(t, nil, "job", "try", "-config-dir", dir, "it").expect(t, exitFailed, nil, []string{"onFailure: shell"})
+	run(t, nil, "job", "try", "-config-dir", dir, "it").expect(t, exitFailed, nil, []string{"onFailure: shell", "onProblem (if the failure lasts): shell"})
 	if files, _ := os.ReadDir(data); len(files) > 0 {
 		t.Errorf("the trial has left %v", files)
 	}

@@ -2,9 +2,13 @@ package notifier
 
 import (
 	"context"
+	"slices"
 
+	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
 
@@ -19,6 +23,23 @@ func Preview(ctx context.Context, cfg *config.Config, e scheduler.Event) (previe
 		},
 	}
 	sender.finished(e)
+	if becomesProblem(cfg.OnProblem, e.Run) {
+		sender.preview(cfg.OnProblem.Hooks, sender.aboutProblem(noticeOfFailure(e.Run), e.Job))
+	}
 	_ = reporter.Stop(ctx) // nothing was queued
 	return previews
+}
+
+// becomesProblem reports whether an onProblem section, which may be nil, covers the outcome of a run.
+func becomesProblem(section *config.OnProblem, r *history.Run) bool {
+	matchesJob := func(pattern string) bool { return history.Match(pattern, r.Job) }
+	return section != nil && r.Outcome == history.Failure && !slices.ContainsFunc(section.Except, matchesJob)
+}
+
+func noticeOfFailure(r *history.Run) (n alarm.Notice) {
+	n.Problem.Kind = api.ConditionFailing
+	n.Problem.Job = r.Job
+	n.Problem.Node = r.Node
+	n.Problem.Cause, _ = r.Explain()
+	return n
 }
