@@ -39,6 +39,18 @@ type AppliedVersion struct {
 	Bundle          // without Content
 }
 
+// JobChange is an applied version that has changed a job.
+type JobChange struct {
+	Version int64    `json:"version"`
+	Time    Instant  `json:"time"`    // when it was signed
+	Changed []string `json:"changed"` // the keys of the job
+
+	// The rest is as in AppliedVersion, and absent for a token that is limited to some jobs.
+	Key    string `json:"key,omitempty"`
+	Signer string `json:"signer,omitempty"`
+	Note   string `json:"note,omitempty"`
+}
+
 // ApplyNode is the state of one node.
 type ApplyNode struct {
 	Node        string `json:"node"`    // its address while the name is unknown

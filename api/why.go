@@ -31,6 +31,8 @@ type Why struct {
 	Runs []Run `json:"runs"`
 	// RecordsFrom is set if there are no Runs, and the node may lack records from before that instant.
 	RecordsFrom Instant `json:"records_from,omitzero"`
+	// FailsSince is the applied version that has changed the job after its last success, and before its first failure.
+	FailsSince *JobChange `json:"fails_since,omitempty"`
 }
 
 // WhyNow is the verdict on a firing that was due now.

@@ -141,6 +141,7 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 	}
 	rows = append(rows, [2]string{"Splay", delayText(why.Delay, cmp.Or(why.Host, why.Node))})
 	rows = append(rows, conditionRows(why.Health, e.Now())...)
+	rows = append(rows, changeRows(why.FailsSince)...)
 	owed := textIf(why.Health.Condition(api.ConditionApproval) == nil, owedText(why.Owed))
 	retry := why.Retry
 	if len(why.Runs) > 0 {
@@ -153,6 +154,16 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 
 func lacksRecordsText(from api.Instant) string {
 	return "no run is known, but this node lacks the records from before " + instantText(from)
+}
+
+// changeRows says since which applied version a job fails; nothing for nil.
+func changeRows(c *api.JobChange) [][2]string {
+	if c == nil {
+		return nil
+	}
+	what := fmt.Sprintf("it has failed ever since version %d changed its %s", c.Version, namesText(c.Changed, listedHosts))
+	who := cmp.Or(c.Signer, prefixed("the key ", c.Key), "a signer")
+	return [][2]string{{"Changed", what}, {"", who + " applied that at " + instantText(c.Time) + prefixed(": ", c.Note)}}
 }
 
 // dueNowText says what the cluster would do with a firing that was due now. why.Now is only this node's part in that.

@@ -61,6 +61,7 @@ type Node struct {
 	setting  func() *store.Setting
 	checks   checks
 	dryRuns  dryRuns
+	changes  changes
 	window   window
 
 	ctx     context.Context

@@ -1,9 +1,11 @@
 package config
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,6 +41,27 @@ func (s Setting) Sum(key string) string {
 	mac := hmac.New(sha256.New, []byte(key))
 	mac.Write([]byte(s.meaning))
 	return hex.EncodeToString(mac.Sum(nil)[:8])
+}
+
+// ChangedSettings returns the sorted keys in which two definitions of a job differ.
+func ChangedSettings(before, after Definition) (keys []string) {
+	meanings := func(d Definition) map[string]string {
+		all := make(map[string]string, len(d.Settings))
+		for _, s := range d.Settings {
+			all[s.Key] = cmp.Or(s.meaning, s.Text)
+		}
+		return all
+	}
+	old := meanings(before)
+	for key, meaning := range meanings(after) {
+		if was, known := old[key]; !known || was != meaning {
+			keys = append(keys, key)
+		}
+		delete(old, key)
+	}
+	keys = slices.AppendSeq(keys, maps.Keys(old))
+	slices.Sort(keys)
+	return keys
 }
 
 // Define reads the jobs of a configuration. It skips the other sections, and does not look at accounts, secret

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
@@ -27,6 +28,7 @@ type jobRoutes struct {
 	dispatcher *scheduler.Dispatcher
 	history    History
 	archive    *archive.Archive
+	versions   *apply.Node
 	answers    throttle
 	inspector  *Inspector
 }

@@ -2243,6 +2243,18 @@ components:
         retry: {$ref: "#/components/schemas/PendingRetry"}
         health: {$ref: "#/components/schemas/JobHealth"}
         records_from: {$ref: "#/components/schemas/Instant"}
+        fails_since:
+          type: object
+          description: The applied version that has changed the job after its last success, and before its first failure.
+          required: [version, time, changed]
+          additionalProperties: false
+          properties:
+            version: {type: integer}
+            time: {$ref: "#/components/schemas/Instant"}
+            changed: {type: array, description: The keys of the job., items: {type: string}}
+            key: {type: string, description: "The fingerprint of the signer's key. A token that is limited to some jobs gets no key, signer or note."}
+            signer: {type: string, description: The comment of that key.}
+            note: {type: string}
         now:
           type: object
           description: The verdict on a firing due now. Absent if an instant was named.

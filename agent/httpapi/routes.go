@@ -13,7 +13,7 @@ func routes(c Config) router {
 	known := catalog{local, d, c.History}
 	actions := actionLog{c.Logger, c.Actions}
 	streams := streams{make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2)), c.Logger}
-	jobs := &jobRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, answers: answers, inspector: NewInspector(c)}
+	jobs := &jobRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, versions: c.Apply, answers: answers, inspector: NewInspector(c)}
 	control := &controlRoutes{local: local, catalog: known, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
 	pauses := &pauseRoutes{local: local, catalog: known, dispatcher: d, history: c.History, peers: c.Peers, actions: actions, events: c.Events}
 	runs := &runRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}

@@ -44,6 +44,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 		if len(why.Runs) == 0 {
 			why.RecordsFrom = h.recordsFrom(j.Name)
 		}
+		why.FailsSince = h.failsSince(r, j, why.Runs)
 		return w.json(why)
 	}
 

@@ -77,7 +77,7 @@ func TestOpenAPIHasEveryField(t *testing.T) {
 		"Pause": api.Pause{}, "PauseRequest": api.PauseRequest{}, "ClusterPause": api.ClusterPause{}, "RunningRun": api.RunningRun{}, "RunOutput": api.RunOutput{}, "Run": api.Run{}, "Missed": api.Missed{},
 		"Job": api.Job{}, "Job history": api.HistoryEntry{}, "Runs": api.Runs{}, "Runs stats": api.Stats{},
 		"JobHealth": api.JobHealth{}, "JobHealth conditions": api.Condition{}, "OpenProblem": api.OpenProblem{},
-		"Next": api.Next{}, "Firing": api.Firing{}, "SchedulePreview": api.SchedulePreview{}, "ScheduleError": api.ScheduleError{}, "Why": api.Why{}, "Why now": api.WhyNow{}, "Why decisions": api.Decision{},
+		"Next": api.Next{}, "Firing": api.Firing{}, "SchedulePreview": api.SchedulePreview{}, "ScheduleError": api.ScheduleError{}, "Why": api.Why{}, "Why fails_since": api.JobChange{}, "Why now": api.WhyNow{}, "Why decisions": api.Decision{},
 		"LogLine": api.LogLine{}, "LogEnd": api.LogEnd{}, "Event": api.Event{}, "AgentLine": api.AgentLine{}, "Role": api.Role{}, "Event member": api.Member{}, "Event reload": api.Reload{},
 		"Cluster": api.Cluster{}, "Peer": api.Peer{}, "RosterMember": api.RosterMember{},
 		"Fleet": api.Fleet{}, "Fleet nodes": api.FleetNode{}, "JobSummary": api.JobSummary{}, "JobSummary last": api.LastSummary{},
