@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // Parameter is a variable of a job's environment that can be set when the job is started manually. Other runs have
@@ -137,11 +135,7 @@ func (inst *instance) parameterNotes() (notes []string) {
 	}
 	secrets := inst.secrets(nil)
 	for _, v := range inst.parameters {
-		shown := run.MaskText
-		if !slices.ContainsFunc(v.Secrets(), run.TooShortToMask) {
-			shown = run.Mask(v.Value, secrets)
-		}
-		notes = append(notes, "started with "+v.Key+"="+shown)
+		notes = append(notes, "started with "+v.masked(secrets))
 	}
 	return notes
 }

@@ -35,6 +35,14 @@ func (v EnvVar) Secrets() []string {
 	return sensitive.Parts(v.Key, v.Value)
 }
 
+// masked returns NAME=value without the secrets of a run. A secret that is too short to be found hides the whole value.
+func (v EnvVar) masked(secrets []string) string {
+	if slices.ContainsFunc(v.Secrets(), run.TooShortToMask) {
+		return v.Key + "=" + run.MaskText
+	}
+	return v.Key + "=" + run.Mask(v.Value, secrets)
+}
+
 // classify returns a NAME=value of the agent or of a process as a variable, with what the configuration says about it.
 func (j *Job) classify(pair string) EnvVar {
 	name, value, _ := strings.Cut(pair, "=")

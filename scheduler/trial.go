@@ -69,13 +69,7 @@ func (t Trial) Environment(ctx context.Context) ([]string, error) {
 	secrets := spec.Secrets()
 	var shown []string
 	for _, pair := range spec.Env {
-		v := t.Job.classify(pair)
-		value := run.Mask(v.Value, secrets)
-		hasShortSecret := value == v.Value && value != "" && len(v.Secrets()) > 0 // Mask skips those
-		if hasShortSecret {
-			value = "***"
-		}
-		shown = append(shown, v.Key+"="+value)
+		shown = append(shown, t.Job.classify(pair).masked(secrets))
 	}
 	slices.Sort(shown)
 	return shown, nil
