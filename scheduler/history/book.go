@@ -13,6 +13,7 @@ type book struct {
 	*changes
 	own, others records
 	outputs     outputs
+	notes       notes // for the tombstones
 }
 
 // records indexes the runs and missed firings of this node, or those of all other nodes.
@@ -22,8 +23,8 @@ type records struct {
 	started startedRuns
 }
 
-func newBook(c *changes, limits Limits) *book {
-	b := &book{changes: c, outputs: outputs{limit: limits.Output, byID: make(map[string]*list.Element)}}
+func newBook(c *changes, n notes, limits Limits) *book {
+	b := &book{changes: c, notes: n, outputs: outputs{limit: limits.Output, byID: make(map[string]*list.Element)}}
 	for _, r := range b.both() {
 		r.runs = newJobIndex(limits.RunsPerJob, limits.Runs, b.evictRun)
 		r.missed = newJobIndex(limits.MissedPerJob, limits.Missed, func(k *record[Missed]) { c.evict(missedKey(k), Record{Missed: &k.value}) })
@@ -98,6 +99,9 @@ func (b *book) mergeRun(k *record[Run], output []Line) bool {
 
 // outdated reports whether a record of the same run is known that k does not replace.
 func (b *book) outdated(k *record[Run]) bool {
+	if k.value.Outcome == Lost && b.hasTombstoneFor(Record{Run: &k.value}) {
+		return true
+	}
 	for known := range b.allRuns(k.value.Job, k.value.Node) {
 		if !k.value.Same(&known.value) {
 			continue
@@ -130,7 +134,7 @@ func (b *book) dropOthers(run *Run) {
 func (b *book) mergeMissed(k *record[Missed]) bool {
 	x := &k.value
 	isAsGood := func(known *record[Missed]) bool { return known.value.same(x) && !x.replaces(&known.value) }
-	if b.ran(x) || slices.ContainsFunc(b.others.missed.of(missedList(k)), isAsGood) {
+	if b.disproved(x) || slices.ContainsFunc(b.others.missed.of(missedList(k)), isAsGood) {
 		return false
 	}
 	b.keepMissed(k)
@@ -159,6 +163,9 @@ func (b *book) dropMissed(run *Run) {
 func (b *book) refutes(run *Run, x *Missed) bool {
 	return x.isDisprovedBy(run) || x.has(run) && x.Firing.After(b.now().Add(aheadLimit))
 }
+
+// disproved is ran, and also holds for a run that has left no record.
+func (b *book) disproved(x *Missed) bool { return b.ran(x) || b.hasTombstoneFor(Record{Missed: x}) }
 
 // ran reports whether a run is known that shows that a firing was not missed.
 func (b *book) ran(x *Missed) bool {

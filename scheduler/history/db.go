@@ -64,11 +64,12 @@ func NewMemoryWith(limits Limits, now func() time.Time) *DB {
 	var origin [8]byte
 	rand.Read(origin[:]) // never fails
 	c := &changes{now: now, origin: hex.EncodeToString(origin[:])}
+	notes := newNotes(c)
 	h := &DB{
 		Alarms:  &Alarms{changes: c, limit: limits.Runs, byKey: make(map[string]*storedAlarm)},
 		Pauses:  &Pauses{changes: c, own: make(map[string]Pause), ended: make(map[string][]Span), cluster: make(map[string]ClusterPause)},
 		Values:  &Values{changes: c, byName: make(map[string][]byte)},
-		changes: c, limits: limits, book: newBook(c, limits), notes: newNotes(c),
+		changes: c, limits: limits, book: newBook(c, notes, limits), notes: notes,
 		starting: make(map[string]*Run), unreported: make(map[string]any),
 	}
 	h.Replica = &Replica{changes: c, book: h.book, notes: h.notes, alarms: h.Alarms, sweep: h.sweep, marks: make(map[string]watermark)}
@@ -140,6 +141,7 @@ func (h *DB) DropStarted(id string) error {
 	return h.change(func() {
 		if k := h.book.own.started.end(id); k != nil {
 			h.publish(Entry{Number: h.nextNumber(), Run: &Run{ID: id, Job: k.value.Job}, Dropped: true})
+			h.addTombstone(&k.value)
 		}
 		delete(h.starting, id)
 		h.writer.delete(key{bucketStarted, id})
@@ -219,7 +221,7 @@ func (h *DB) Unreported() (runs []Run, missed []Missed, err error) {
 func (h *DB) AddMissed(missed Missed) (added bool) {
 	_ = h.change(func() {
 		coversAll := func(known *Missed) bool { return known.same(&missed) && known.Covers(missed.Oldest()) }
-		if h.book.ran(&missed) || h.book.hasMissed(missed.Job, coversAll) {
+		if h.book.disproved(&missed) || h.book.hasMissed(missed.Job, coversAll) {
 			return
 		}
 		added = true

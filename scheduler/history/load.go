@@ -137,6 +137,7 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 		}
 		if cancels[id] == ReplacedText { // The scheduler writes its note.
 			h.writer.delete(key{bucketStarted, id})
+			h.addTombstone(&run)
 			continue
 		}
 		run.markLost()

@@ -16,6 +16,8 @@ func (r Record) Replaces(other Record) bool {
 		return false // A snapshot is a file that anybody may have edited.
 	case r.Run != nil && other.Missed != nil:
 		return other.Missed.isDisprovedBy(r.Run)
+	case r.Note != nil && other.Note == nil:
+		return r.Note.disproves(other)
 	case !r.IsAboutSameEvent(other):
 		return false
 	case other.Restored && !r.Restored:

@@ -62,3 +62,30 @@ func TestLostRunHasOneIDOnAllNodes(t *testing.T) {
 		}
 	}
 }
+
+// The owner has given up a run, which its node has replaced meanwhile.
+func TestReplacedRunIsNeitherLostNorMissed(t *testing.T) {
+	now := time.Now()
+	for name, giveUp := range map[string]func(owner, holder *DB){
+		"after its start": func(owner, holder *DB) {
+			catchUp(t, owner, holder)
+			owner.Replica.Lose(func(_, _ string) bool { return true })
+		},
+		"after its grant": func(owner, _ *DB) {
+			owner.AddRun(Run{ID: "made up", Job: "j", Node: "a", Attempt: 1, Firing: now, FinishedAt: now, Outcome: Lost, Inferred: true})
+		},
+		"as fenced": func(owner, _ *DB) { owner.AddMissed(Missed{Job: "j", Firing: now, At: now, Once: true, Node: "b"}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			owner, holder := NewMemory(), NewMemory()
+			must(t, holder.AddStarted(Run{ID: "real", Job: "j", Node: "a", Attempt: 1, Firing: now, StartedAt: now}))
+			giveUp(owner, holder)
+			must(t, holder.DropStarted("real"))
+			for i, h := range relayed(t, holder, owner) {
+				if got := recordsOfCluster(h); len(got) > 0 {
+					t.Errorf("node %d has %v", i, describeRecords(got))
+				}
+			}
+		})
+	}
+}

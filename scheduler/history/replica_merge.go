@@ -67,7 +67,11 @@ func (r *Replica) mergeEntry(origin string, e Entry) bool {
 	case e.Alarm != nil:
 		return r.alarms.merge(&storedAlarm{Origin: origin, Number: e.Number, Alarm: *e.Alarm})
 	case e.Note != nil:
-		return Record{Note: e.Note}.Valid() && r.notes.add(&record[Note]{origin: origin, number: e.Number, value: *e.Note})
+		added := Record{Note: e.Note}.Valid() && r.notes.add(&record[Note]{origin: origin, number: e.Number, value: *e.Note})
+		if added {
+			r.book.applyTombstone(e.Note)
+		}
+		return added
 	case e.Run == nil:
 		return false
 	case e.Dropped:
@@ -86,8 +90,10 @@ func (r *Replica) Lose(over func(node, origin string) bool) (lost []Run) {
 			}
 			run := k.value
 			run.markLost()
-			r.book.mergeRun(&record[Run]{origin: k.origin, number: k.number, value: run}, nil)
-			lost = append(lost, run)
+			r.book.endRemote(run.ID)
+			if r.book.mergeRun(&record[Run]{origin: k.origin, number: k.number, value: run}, nil) {
+				lost = append(lost, run)
+			}
 		}
 	})
 	return lost

@@ -1,0 +1,70 @@
+package history
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"time"
+)
+
+// A replaced run leaves no record for people. But the merge needs a trace of it: its start has displaced other records on the
+// nodes that saw it, and a node that has missed its end takes it for lost. That trace is a note with the ID of the run.
+
+const tombstoneKind = "dropped-run"
+
+// tombstone is the data of such a note.
+type tombstone struct {
+	Firing  time.Time `json:"firing,omitzero"`
+	Repeat  time.Time `json:"repeat,omitzero"`
+	Attempt int       `json:"attempt"`
+}
+
+// addTombstone notes that a run of this node has ended without a record; mu is held.
+func (h *DB) addTombstone(run *Run) {
+	data, _ := json.Marshal(tombstone{run.Firing, run.Repeat, run.Attempt}) // it has only times and a number
+	k := &record[Note]{number: h.nextNumber(), value: Note{
+		ID: run.ID, Kind: tombstoneKind, Job: run.Job, Node: run.Node, HostJob: run.HostJob, At: cmp.Or(run.StartedAt, h.now()), Data: data,
+	}}
+	if h.notes.add(k) {
+		h.book.applyTombstone(&k.value)
+		h.publish(Entry{Number: k.number, Note: &k.value})
+	}
+}
+
+// disproves reports whether the note is the tombstone of a run that another record calls lost or missed.
+func (n *Note) disproves(other Record) bool {
+	isLoss := other.Run != nil && other.Run.Outcome == Lost
+	if n.Kind != tombstoneKind || (!isLoss && other.Missed == nil) {
+		return false
+	}
+	var t tombstone
+	if json.Unmarshal(n.Data, &t) != nil {
+		return false
+	}
+	run := &Run{ID: n.ID, Node: n.Node, HostJob: n.HostJob, Firing: t.Firing, Repeat: t.Repeat, Attempt: t.Attempt}
+	if isLoss {
+		return run.Same(other.Run)
+	}
+	return other.Missed.isDisprovedBy(run)
+}
+
+// applyTombstone removes the records that a new note disproves.
+func (b *book) applyTombstone(n *Note) {
+	if n.Kind != tombstoneKind {
+		return
+	}
+	for _, r := range b.both() {
+		for _, list := range []string{n.Job, hostList(n.Job, n.Node)} {
+			r.runs.remove(list, func(k *record[Run]) bool { return n.disproves(Record{Run: &k.value}) })
+			r.missed.remove(list, func(k *record[Missed]) bool { return n.disproves(Record{Missed: &k.value}) })
+		}
+	}
+}
+
+// hasTombstoneFor reports whether a recent note disproves a new record.
+func (b *book) hasTombstoneFor(r Record) bool {
+	kind := &Note{Kind: tombstoneKind, Job: r.Job()}
+	index := b.notes.indexOf(kind)
+	disproves := func(k *record[Note]) bool { return k.value.disproves(r) }
+	return slices.ContainsFunc(index.of(kind.list()), disproves) || slices.ContainsFunc(index.of(hostList(kind.list(), r.Node())), disproves)
+}
