@@ -44,7 +44,7 @@ BENCHCOUNT  ?= 1
 TABLE       ?= markdown
 # Benchmarks that mostly wait: for leases, or while they count bytes or idle time. make figures runs them side by side.
 WAITING     := KilledLeader/etcd KilledLeader/consul KilledLeader/kubernetes StoppedLeader/kubernetes \
-	RestartedStore LoadOnStore Growth/together Growth/spread Versions/idle
+	RestartedStore LoadOnStore Growth/together Growth/spread Versions/idle DiskWrites
 # How many random histories each property of the election is checked with.
 SIM_CHECKS  ?= 20000
 # How many seeds each scenario of the core is run with, and each setup of whole agents.
@@ -169,7 +169,7 @@ figures: ## Run the benchmarks and put their table into tools/benchtable/README.
 	@{ cat bin/figures.head; echo; cat bin/figures.md; } >tools/benchtable/README.md
 
 $(WAITING:%=waiting/%): waiting/%:
-	@$(GOBENCH) -bench '$*' $(if $(filter Versions/%,$*),./test/e2e,./test/storetest)
+	@$(GOBENCH) -bench '$*' $(if $(filter Versions/% DiskWrites,$*),./test/e2e,./test/storetest)
 
 .PHONY: scale
 scale: ## Measure what a node costs in clusters of SCALE nodes, all in one process

@@ -108,20 +108,20 @@ func seedHistory(b *testing.B, n *testcluster.Node, jobs []testcluster.Job, runs
 	file.Node = n.NodeName
 	db, err := history.OpenFile(file)
 	testutil.Must(b, err)
-	for run := range runsEachMinute(n, jobs, time.Now().Add(-time.Hour), runsPerJob) {
+	for run := range runsEachMinute(n.NodeName, jobs, time.Now().Add(-time.Hour), runsPerJob) {
 		testutil.Must(b, db.AddRun(*run))
 	}
 	testutil.Must(b, db.Close())
 }
 
 // runsEachMinute yields a successful run of each job for some minutes.
-func runsEachMinute(n *testcluster.Node, jobs []testcluster.Job, from time.Time, minutes int) iter.Seq[*history.Run] {
+func runsEachMinute(node string, jobs []testcluster.Job, from time.Time, minutes int) iter.Seq[*history.Run] {
 	return func(yield func(*history.Run) bool) {
 		for minute := range minutes {
 			at := from.Truncate(time.Minute).Add(time.Duration(minute) * time.Minute).UTC()
 			for i, job := range jobs {
 				run := &history.Run{
-					ID: fmt.Sprintf("%012x%020x", at.UnixMilli(), i), Job: job.Name, Node: n.NodeName, Trigger: "schedule", Attempt: 1,
+					ID: fmt.Sprintf("%012x%020x", at.UnixMilli(), i), Job: job.Name, Node: node, Trigger: "schedule", Attempt: 1,
 					Firing: at, StartedAt: at, FinishedAt: at.Add(time.Second), Outcome: history.Success, ExitCode: new(0),
 				}
 				if !yield(run) {
@@ -192,7 +192,7 @@ func pastSnapshot(b *testing.B, n *testcluster.Node, jobs []testcluster.Job, fro
 		note.At = at
 		add(history.Record{Note: note})
 	}
-	for run := range runsEachMinute(n, jobs, from, int(to.Sub(from).Minutes())) {
+	for run := range runsEachMinute(note.Node, jobs, from, int(to.Sub(from).Minutes())) {
 		add(history.Record{Run: run})
 	}
 	testutil.Must(b, lines.Encode(map[string]any{"end": map[string]any{"records": records, "began": from, "at": to}}))
