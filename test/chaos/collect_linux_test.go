@@ -159,6 +159,32 @@ func (r *run) audit(n *testcluster.Node) {
 	}
 }
 
+// collectProblems keeps those problems of a node that it has shown each time.
+func (r *run) collectProblems(n *testcluster.Node) {
+	ctx, cancel := context.WithTimeout(r.ctx, 10*time.Second)
+	defer cancel()
+	open, err := n.Client.Problems(ctx)
+	switch {
+	case api.StatusOf(err) == http.StatusNotFound: // a version before 0.5
+		return
+	case err != nil:
+		open = []api.OpenProblem{{Kind: api.KindTrouble, Cause: "it does not list its problems: " + err.Error()}}
+	}
+	r.note(func(e *judge.Evidence) {
+		before := e.StillOpen[n.NodeName]
+		isNew := func(p api.OpenProblem) bool {
+			return !slices.ContainsFunc(before, func(old api.OpenProblem) bool { return old.Key == p.Key })
+		}
+		switch {
+		case !r.listedProblems[n.NodeName]:
+			e.StillOpen[n.NodeName] = open
+			r.listedProblems[n.NodeName] = err == nil
+		case err == nil:
+			e.StillOpen[n.NodeName] = slices.DeleteFunc(open, isNew)
+		}
+	})
+}
+
 // merge returns the old values whose keys are not among the fresh ones, followed by those.
 func merge[T any](old, fresh []T, key func(T) string) []T {
 	keys := map[string]bool{}

@@ -65,9 +65,10 @@ func (r *run) during(s step, inject func() (undo func())) {
 	from := now()
 	undo := inject()
 	r.schedule(now().Add(s.length), func() {
+		undoing := now()
 		undo()
 		r.note(func(e *judge.Evidence) {
-			e.Faults = append(e.Faults, judge.Fault{Kind: s.fault, Nodes: s.nodes, From: from, To: now()})
+			e.Faults = append(e.Faults, judge.Fault{Kind: s.fault, Nodes: s.nodes, From: from, Undoing: undoing, To: now()})
 		})
 	})
 }

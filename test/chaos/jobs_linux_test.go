@@ -17,9 +17,10 @@ import (
 type job struct {
 	judge.Job
 	// fails is a shell expression that is not 0 if a run fails. s is the second of the firing, and a the attempt.
-	fails  string
-	script string // further commands
-	more   object // further keys
+	fails    string
+	prologue string // the first lines of its command
+	script   string // further commands
+	more     object // further keys
 }
 
 // The jobs that the checker acts on.
@@ -97,6 +98,9 @@ func workload(s setup) []job {
 	if !s.oldKeys && !s.single() && !s.wipe && !s.Volatile {
 		jobs = append(jobs, job{Job: spec{Name: "local", Period: 4 * second, Policy: judge.EveryNode, Local: true, Nodes: []string{localHost}}})
 	}
+	if s.gossip() && !s.upgrade { // beside the previous version, readiness is ignored
+		jobs = append(jobs, needyJob())
+	}
 	if s.edit {
 		jobs = append(jobs, job{Job: spec{Name: movingJob, Joins: firstStep, Period: 5 * second, OnMissed: judge.RunAll, Lasts: second / 5}})
 	}
@@ -110,7 +114,7 @@ func workload(s setup) []job {
 	return jobs
 }
 
-// The agent's environment, which its jobs inherit, names the node and its working directory, with these files.
+// The agent's environment, which its jobs inherit, names the node and the directory with these files.
 const (
 	nodeVariable = "CHAOS_NODE"
 	dirVariable  = "CHAOS_DIR"
@@ -122,7 +126,8 @@ const (
 
 // command returns the job's script. A short echo is a single write, so lines of the journal do not interleave.
 func (j job) command() string {
-	script := `f=${YACRON2_FIRING:--}; a=$YACRON2_ATTEMPT; s=0
+	script := j.prologue + `cd "$` + dirVariable + `"
+f=${YACRON2_FIRING:--}; a=$YACRON2_ATTEMPT; s=0
 echo "start $YACRON2_RUN_ID $(date +%s%N) $YACRON2_JOB_NAME $f $a $` + nodeVariable + `" >>` + journalFile + `
 { read -r agent <` + crashFile + `$` + nodeVariable + ` && kill -9 "$agent"; } 2>/dev/null
 [ "$f" = - ] || { s=${f##*:}; s=$((1${s%Z} - 100)); }

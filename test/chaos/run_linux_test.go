@@ -24,8 +24,8 @@ import (
 const (
 	// calmTime is how long firings are still judged once the cluster has had time to adapt to the last fault.
 	calmTime = 6 * time.Second
-	// settleLimit is how long records, catch-up runs and reports may take after that. A node without a
-	// majority waits two minutes before it records a miss.
+	// settleLimit is how long records and reports may take after that, or after the last firing that was
+	// queued until then. A node without a majority waits two minutes before it records a miss.
 	settleLimit = 150 * time.Second
 )
 
@@ -55,6 +55,8 @@ type run struct {
 	mu       sync.Mutex // guards what follows
 	evidence judge.Evidence
 	halted   map[string]bool // nodes that are down or frozen
+	// listedProblems has the nodes that have answered collectProblems.
+	listedProblems map[string]bool
 }
 
 // newRun starts a cluster of agents, and waits until it runs jobs.
@@ -62,6 +64,8 @@ func newRun(t *testing.T, s setup, binary string) *run {
 	r := &run{t: t, setup: s, jobs: workload(s), halted: map[string]bool{}, throttles: map[string]int{}, mendDisk: func() {}}
 	r.evidence = judge.Evidence{Setup: s.Setup, Shown: map[string]judge.Records{}, Final: map[string]map[string]judge.Records{}, Audits: map[string]api.Audit{}}
 	r.roles.workers = slices.Clone(s.Workers)
+	r.listedProblems = map[string]bool{}
+	r.evidence.StillOpen = map[string][]api.OpenProblem{}
 	r.evidence.Delays = map[string]time.Duration{}
 	for _, j := range r.jobs {
 		r.evidence.Jobs = append(r.evidence.Jobs, j.Job)
@@ -126,8 +130,9 @@ func (r *run) configure(n *testcluster.Node) {
 	}
 	n.OnTrouble = toJSON(hook())
 	webhook := r.serveWebhook(n)
+	dir := r.workingDir(n)
 	n.Prepare = func(cmd *exec.Cmd) {
-		cmd.Dir = r.cluster.Dir
+		cmd.Dir = dir
 		cmd.Env = append(cmd.Environ(), dirVariable+"="+r.cluster.Dir, nodeVariable+"="+n.NodeName, hookVariable+"="+webhook)
 	}
 	n.WriteConfig()
@@ -206,14 +211,15 @@ func (r *run) settle() (*judge.Evidence, []judge.Finding) {
 			r.collectDisplaced(n)
 			r.collectBlocked(n)
 			r.audit(n)
+			r.collectProblems(n)
 		}
 		e := r.snapshot()
 		findings := judge.Judge(e)
-		limit := settleLimit
+		deadline := e.LastQueuedStart().Add(settleLimit)
 		if slices.ContainsFunc(findings, func(f judge.Finding) bool { return !f.Eventual }) {
-			limit /= 10 // the run has failed; this only removes findings about the last firings
+			deadline = e.To.Add(settleLimit / 10) // the run has failed; this only removes findings about the last firings
 		}
-		if len(findings) == 0 || time.Since(e.To) > limit {
+		if len(findings) == 0 || now().After(deadline) {
 			return e, findings
 		}
 		<-time.After(4 * time.Second)

@@ -35,7 +35,7 @@ func drainedStart(e *Evidence) []Finding {
 			to = e.Requests[i].Sent
 		}
 		for _, r := range filter(e.Runs, func(r Run) bool { return r.Node == q.Target && within(r.Start, from, to) && !e.manual(r) }) {
-			if j := e.job(r.Job); j.Policy != EveryNode && len(e.nodesOf(j)) > 1 &&
+			if j := e.job(r.Job); j.Policy != EveryNode && len(e.readyNodesOf(j)) > 1 &&
 				!e.unsettled(anyNode, q.Sent, r.Start, slices.Concat(outages, []Kind{Reload})...) {
 				fs.add(r.Job, r.Firing, r.Node, r.Start, "started on a node that was drained at %s", q.Done)
 			}

@@ -34,6 +34,8 @@ type Evidence struct {
 	Delays map[string]time.Duration
 	// Audits has what yacron2 audit says on each node after To. It is empty for a version without that command.
 	Audits map[string]api.Audit
+	// StillOpen has the problems that each node has shown whenever it was asked after To.
+	StillOpen map[string][]api.OpenProblem
 }
 
 // Setup describes the cluster.
@@ -78,6 +80,7 @@ type Job struct {
 	Retries  int      // each after RetryDelay
 	Uses     string   // a limit
 	Nodes    []string // that match its key nodes; nil for all
+	Unready  string   // the one of them that lacks its program; "" for none
 
 	Local bool          // only the one node in Nodes has it; it is judged like an EveryNode job
 	Splay time.Duration // Deadline includes it
@@ -139,6 +142,8 @@ type Fault struct {
 	Kind     Kind
 	Nodes    []string
 	From, To time.Time
+	// Undoing is when the checker began to undo it. An agent that returns has started between then and To.
+	Undoing time.Time `json:",omitzero"`
 }
 
 // The values of Request.Action, besides api.Approve and api.Reject.
@@ -214,6 +219,17 @@ func (e *Evidence) firings(j Job) []time.Time {
 		due = append(due, at)
 	}
 	return due
+}
+
+// LastQueuedStart returns when a run of a judged firing last started, or To if that is later. It advances while a
+// queue is being worked off.
+func (e *Evidence) LastQueuedStart() time.Time {
+	for _, r := range slices.Backward(e.Runs) {
+		if within(r.Firing, e.From, e.To) && r.Start.After(e.To) {
+			return r.Start
+		}
+	}
+	return e.To
 }
 
 func (e *Evidence) runsOf(job string) []Run {

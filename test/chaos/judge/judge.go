@@ -56,6 +56,7 @@ var rules = []rule{
 	{RanTwice, false, ranTwice},
 	{"prefer-leader-twice", false, preferLeaderTwice},
 	{"drained-start", false, drainedStart},
+	{"unready-start", false, unreadyStart},
 	{"wrong-start", false, wrongStart},
 	{"ran-in-pause", false, ranInPause},
 	{"forbid-overlap", false, forbidOverlap},
@@ -86,6 +87,7 @@ var rules = []rule{
 	{"false-alarm", false, falseAlarm},
 	{"repeated-alarm", false, repeatedAlarm},
 	{"missing-alarm", true, missingAlarm},
+	{"problem-stays", true, problemStays},
 }
 
 // Judge returns all broken promises.

@@ -116,7 +116,7 @@ func (w *world) moveDuringRun() *world {
 }
 
 func (w *world) fault(kind Kind, from, to float64, nodes ...string) *world {
-	w.Faults = append(w.Faults, Fault{kind, nodes, at(from), at(to)})
+	w.Faults = append(w.Faults, Fault{Kind: kind, Nodes: nodes, From: at(from), Undoing: at(to), To: at(to)})
 	return w
 }
 
@@ -127,6 +127,19 @@ func (w *world) pause(job string) *world {
 
 func (w *world) late(second float64, recovered bool) *world {
 	w.Reports = append(w.Reports, Report{At: at(second), Sender: "a", Hook: onLate, Job: "tick", Recovered: recovered})
+	return w
+}
+
+// unready adds a job for the nodes a and b that runs on a, which lacks its program.
+func (w *world) unready() *world {
+	w.Jobs = append(w.Jobs, Job{Name: "needy", Period: time.Minute, Nodes: []string{"a", "b"}, Unready: "a"})
+	w.run("needy", "a", 60, 1, 60, 127)
+	return w
+}
+
+// stillOpen lets a node go on showing a problem of a job, or a trouble.
+func (w *world) stillOpen(job string) *world {
+	w.StillOpen = map[string][]api.OpenProblem{"b": {{Job: job}}}
 	return w
 }
 
@@ -176,6 +189,9 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 		{"drained-start", func(w *world) {
 			w.Requests = append(w.Requests, Request{Action: Drain, Target: "a", Sent: at(50), Done: at(50)})
 		}},
+		{"unready-start", func(w *world) { w.unready() }},
+		{"problem-stays", func(w *world) { w.stillOpen("") }},
+		{"problem-stays", func(w *world) { w.stillOpen("tick").run("tick", "a", 120, 1, 120, 0) }},
 		{"wrong-start", func(w *world) { w.Setup.Workers = []string{"a"} }},
 		{"wrong-start", func(w *world) { w.erase("pinned").run("pinned", "b", 60, 1, 60, 0) }},
 		{"wrong-start", func(w *world) { w.run("tick", "a", 61, 1, 61, 0) }},
@@ -273,6 +289,15 @@ func TestEachRuleCatchesAViolation(t *testing.T) {
 	}
 }
 
+func TestOnlyJudgedFiringsCountAsAQueue(t *testing.T) {
+	w := healthy()
+	w.erase("all").run("all", "a", 60, 1, 200, 0)
+	w.run("tick", "a", 240, 1, 240, 0)
+	if got := w.LastQueuedStart(); !got.Equal(at(200)) {
+		t.Errorf("got %v", got)
+	}
+}
+
 func TestDocumentedBehaviourPasses(t *testing.T) {
 	for name, change := range map[string]func(*world){
 		"no fault":                     func(*world) {},
@@ -297,6 +322,12 @@ func TestDocumentedBehaviourPasses(t *testing.T) {
 		"no retry after a final code":  func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 2) },
 		"a retry":                      func(w *world) { w.erase("flaky").run("flaky", "a", 60, 1, 60, 1); w.run("flaky", "a", 60, 2, 62, 0) },
 		"an alarm and its recovery":    func(w *world) { w.late(30, false).late(62, true) },
+		"the ready node is down":       func(w *world) { w.unready().fault(Kill, 50, 70, "b") },
+		"no success since the faults":  func(w *world) { w.stillOpen("tick") },
+		"a job goes on failing":        func(w *world) { w.stillOpen("tick").run("tick", "a", 120, 1, 120, 1) },
+		"a node that returns learns of a pause too late": func(w *world) {
+			w.erase("all").pause("all").fault(Stop, 45, 90, "a").run("all", "a", 60, 1, 92.1, 0)
+		},
 		"PreferLeader before the nodes have connected": func(w *world) {
 			w.From = at(61)
 			w.run("prefer", "b", 60, 1, 60, 0)

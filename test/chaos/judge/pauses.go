@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// pausesWait is how long a node that returns waits to learn of pauses.
+const pausesWait = 2 * time.Second
+
 func (e *Evidence) requests(action, job string) []Request {
 	return filter(e.Requests, func(q Request) bool { return q.Action == action && q.Job == job })
 }
@@ -49,8 +52,9 @@ func (e *Evidence) informed(p Request, r Run) bool {
 			return true
 		}
 	}
-	// A node that returns must ask the others before it catches up.
-	return e.hit(r.Node, r.Firing, r.Firing, downs...) && connected(r.Start, r.Start, partitions...)
+	// A node that returns must wait for the others before it catches up. After that wait it may still lack the pause.
+	startedEarly := func(f Fault) bool { return r.Start.Before(f.Undoing.Add(pausesWait)) }
+	return slices.ContainsFunc(e.faults(r.Node, r.Firing, r.Firing, downs...), startedEarly) && connected(r.Start, r.Start, partitions...)
 }
 
 // mayBePaused reports whether a pause may have skipped a firing. The pause may begin while the firing waits
