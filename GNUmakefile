@@ -115,6 +115,13 @@ test-sim: ## Run the simulation and the property tests of the core with fixed se
 test-gossip: ## Run the long tests of gossip and the agent, with clusters in one process
 	$(GOTEST) -p 1 ./gossip ./agent
 
+# Each mistake once, spread over the places. make test has those of a single agent, and make test-long has all.
+MISTAKES = voter-(program|env-file|dead|replaced)|worker-(tag|account|secret|crontab|cut-off)|lease-(directory|job-file|frozen)
+
+.PHONY: test-problems
+test-problems: ## Check in simulated time that no job stops silently after MISTAKES, and that maintenance sends no message
+	GOGC=400 $(GOTEST) -run '^TestNoJobStopsSilently$$/($(MISTAKES))|^TestMaintenanceSendsNoMessage$$' ./test/agentsim
+
 .PHONY: test-stores
 test-stores: stores ## Test against the real etcd, Consul and Kubernetes, without older versions of the agent
 	$(GOTEST) -p 2 -skip '^TestUpgrade' ./test/storetest ./lease/...

@@ -2,7 +2,9 @@ package agentsim
 
 import (
 	"errors"
+	"io/fs"
 	"os"
+	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/scheduler/run"
@@ -16,6 +18,13 @@ func (m *machine) Obstacle(spec run.Spec) string {
 	return run.Obstacle(spec)
 }
 
+// awaitThaw returns when the machine is not frozen.
+func (m *machine) awaitThaw() {
+	for m.frozen.Load() && m.alive.Err() == nil {
+		sleep(time.Second)
+	}
+}
+
 // Host implements agent.Machine.
 func (m *machine) Host() config.Host { return host{node: m.node} }
 
@@ -27,6 +36,8 @@ type host struct {
 
 func (host) Root() bool     { return true }
 func (host) CronRuns() bool { return false }
+
+func (host) ReadFile(string) ([]byte, error) { return nil, fs.ErrNotExist }
 
 func (h host) LookupUser(name string) (config.Account, error) {
 	if _, err := os.Stat(h.node.file("accounts/" + name)); err != nil {

@@ -124,6 +124,10 @@ func (l *listener) Accept() (net.Conn, error) {
 // Dial implements agent.Machine.
 func (m *machine) Dial(ctx context.Context, _, address string) (net.Conn, error) {
 	if address == webhook {
+		m.awaitThaw()
+		if err := ctx.Err(); err != nil {
+			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
+		}
 		return m.receive(), nil
 	}
 	target := m.nodeAt(netip.MustParseAddrPort(address))

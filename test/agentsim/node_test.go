@@ -32,6 +32,7 @@ type node struct {
 	running *machine // nil: no agent is running or stopping
 	timeout int      // a change of it restarts the backend
 	samples []sample
+	worker  bool // it joins without a vote
 }
 
 // machine is a node from one start of its agent to the end.
@@ -48,6 +49,7 @@ type machine struct {
 	joining  atomic.Bool
 	disk     atomic.Int64 // how long a write of the states takes
 	pageless atomic.Bool  // the store refuses its page, but takes its other writes
+	frozen   atomic.Bool  // its runs do not end, and its reports do not leave
 }
 
 // AwaitDisk implements agent.Machine.
@@ -121,7 +123,7 @@ func (m *machine) Write(line []byte) (int, error) {
 		expected := (m.resizes || m.joins) && bytes.Contains(text, []byte("conflict")) || m.joins && bytes.Contains(text, []byte("cluster join")) ||
 			bytes.Contains(text, []byte("no reachable node has sent it")) || m.disk.Load() > 0 && bytes.Contains(text, []byte(" write in 3s"))
 		// Unlike a server, call does not end its requests when the agent stops.
-		if bytes.HasPrefix(text, []byte("[ERROR]")) && !m.stopping.Load() && !expected {
+		if bytes.HasPrefix(text, []byte("[ERROR]")) && !m.stopping.Load() && !expected && !m.scripted {
 			m.broken("error in the log", m.name, string(text))
 		}
 	}

@@ -56,7 +56,14 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 		lasts, fails = 0, 0
 	}
 	ctx, cancel := context.WithCancel(m.alive)
-	if p.cancel = cancel; m.alive.Err() == nil {
+	p.cancel = cancel
+	if reason := m.Obstacle(spec); reason != "" {
+		p.result = run.Result{StartedAt: time.Now(), FinishedAt: time.Now(), StartError: reason, ExitCode: run.ExitNotFound}
+		cancel()
+		close(p.done)
+		return p
+	}
+	if m.alive.Err() == nil {
 		m.locked(func() { m.processes, p.loaded = append(m.processes, p), m.loaded })
 		m.note("start of %v", p)
 	}
@@ -75,6 +82,7 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 			}
 			p.result.ExitCode, p.result.Cancelled, p.killed = -15, true, m.alive.Err() != nil
 		}
+		m.awaitThaw()
 		p.result.FinishedAt = time.Now()
 	}()
 	return p

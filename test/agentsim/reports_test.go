@@ -29,6 +29,14 @@ type report struct {
 	Check     string    `json:"sla_check"`
 	Trouble   string    `json:"trouble"`
 	Recovered bool      `json:"recovered"`
+
+	Problems []problem `json:"problems"`
+}
+
+// problem has what the API and the messages of onProblem both say about a problem.
+type problem struct {
+	Key, Job, Cause string
+	Jobs            []string
 }
 
 func (r report) String() string {
@@ -37,7 +45,7 @@ func (r report) String() string {
 
 func hook() object {
 	var fields []string
-	for name := range strings.FieldsSeq("hook name firing run_id fail_reason sla_check trouble recovered") {
+	for name := range strings.FieldsSeq("hook name firing run_id fail_reason sla_check trouble recovered problems") {
 		fields = append(fields, fmt.Sprintf(`"%s": {{ %[1]s|default(none)|tojson }}`, name))
 	}
 	return object{"report": object{"webhook": object{"url": object{"value": "http://" + webhook}, "body": "{" + strings.Join(fields, ", ") + "}"}}}

@@ -41,8 +41,8 @@ func (w *world) admit() {
 // join is "cluster invite" on a member, and "cluster join".
 func (m *machine) join(member *machine, dir string, earlier *roster.Identity) error {
 	var invitation api.Invitation
-	if member.call(http.MethodPost, "/cluster/invite", api.InviteRequest{Name: m.name}, &invitation) != nil {
-		if err := member.call(http.MethodPost, "/cluster/invite", api.InviteRequest{Name: m.name, Replace: true}, &invitation); err != nil {
+	if member.call(http.MethodPost, "/cluster/invite", api.InviteRequest{Name: m.name, Worker: m.worker}, &invitation) != nil {
+		if err := member.call(http.MethodPost, "/cluster/invite", api.InviteRequest{Name: m.name, Worker: m.worker, Replace: true}, &invitation); err != nil {
 			return err
 		}
 	}

@@ -45,6 +45,7 @@ type setup struct {
 	joins    bool // the members come from a roster; without wipes, some are removed while they run
 
 	maintained bool // there are no faults, only planned changes, one at a time
+	scripted   bool // the plan gives the nodes their jobs and starts them; its mistakes may be logged as errors
 }
 
 // world is one run.
@@ -134,7 +135,11 @@ func simulate(t *testing.T, s setup, seed uint64, plan func(*world)) *world {
 		sleep(time.Minute) // for the last timers
 	}()
 	for _, n := range w.nodes {
-		if n.install(ca); s.joins && n == w.nodes[0] {
+		n.install(ca)
+		if s.scripted {
+			continue
+		}
+		if s.joins && n == w.nodes[0] {
 			n.found()
 		}
 		n.start()
