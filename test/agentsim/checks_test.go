@@ -250,9 +250,11 @@ func (n *node) checkRecords(processes []*process, records []api.RunRecord) {
 					})
 			})
 		}
+		mayBeReplaced := !n.always(p.job, "concurrencyPolicy", nil, "Allow", "Forbid")
 		stateless := p.firing.IsZero() || !n.always(p.job, "clusterPolicy", leader, everyNode) // no state may name its firing
 		switch {
 		case i < 0 && (wiped && (p.firing.IsZero() || !n.always(p.job, "clusterPolicy", leader) || n.mayLack(from)) || p.cancelled.Load() && !p.killed): // a replaced run has none
+		case i < 0 && p.cancelled.Load() && mayBeReplaced: // also if its agent crashed before the end
 		case i < 0 && stateless && n.hit(p.on.node, from, from.Add(time.Second), func(f fault) bool { return f.kind == "power" }):
 		case i < 0 && crashed && (n.migrates || n.leases && n.hit(nil, from, time.Now(), wipe)): // its round or its record stayed behind
 		case i < 0 && crashed && slices.ContainsFunc(records, func(r api.RunRecord) bool { return covers(r, p.job, p.firing) && r.Missed.Code == "fenced" }):
