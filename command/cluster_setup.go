@@ -130,10 +130,6 @@ func guessAddress() (guess string) {
 func (s *nodeSetup) text(distribution string) string {
 	text := "# This node's part in the cluster. Its key and the member list are in dataDir.\n" +
 		"# `yacron2 members` shows the members, and `yacron2 cluster` changes them.\n"
-	if s.cfg.DataDir == "" {
-		dir, _ := filepath.Abs(s.dataDir)
-		text += fmt.Sprintf("dataDir: %q\n", cmp.Or(dir, s.dataDir))
-	}
 	text += fmt.Sprintf("cluster:\n  nodeName: %q\n  # Where the other nodes reach this one. After an edit, the agent tells them.\n  advertise: %q\n", s.name, s.advertise)
 	if s.listen != "" {
 		text += fmt.Sprintf("  listen: %q\n", s.listen)
@@ -199,6 +195,9 @@ func (s *nodeSetup) finish(c *command, distribution string) error {
 		return err
 	}
 	if s.cfg.Cluster == nil {
+		if err := s.writeDataDir(c); err != nil {
+			return err
+		}
 		path := s.file("cluster", ".yaml")
 		if err := pki.WriteFile(path, []byte(s.text(distribution)), 0o644); err != nil {
 			return err
@@ -211,6 +210,25 @@ func (s *nodeSetup) finish(c *command, distribution string) error {
 		!slices.ContainsFunc(web.Tokens, func(t config.Token) bool { return t.Scope == config.ScopeAdmin }) {
 		c.warnf("to invite and remove nodes here, add unix://%s to web.listen, or a token of the scope admin to web.tokens", packageSocket)
 	}
+	return nil
+}
+
+// writeDataDir adds dataDir to a configuration that lacks it. It gets a file of its own, so that an agent without its
+// cluster section still finds the member list, and does not repeat the cluster's jobs.
+func (s *nodeSetup) writeDataDir(c *command) error {
+	if s.cfg.DataDir != "" {
+		return nil
+	}
+	dir, err := filepath.Abs(s.dataDir)
+	if err != nil {
+		return err
+	}
+	path := s.file("data-dir", ".yaml")
+	text := fmt.Sprintf("# Keep this setting: the directory has this node's key and the member list.\ndataDir: %q\n", dir)
+	if err := pki.WriteFile(path, []byte(text), 0o644); err != nil {
+		return err
+	}
+	c.printf("Wrote %s.\n", path)
 	return nil
 }
 

@@ -52,6 +52,11 @@ func TestClusterInit(t *testing.T) {
 		t.Errorf("the configuration is %+v, %v", cfg, diags)
 	}
 	initWith().expect(t, exitFailed, nil, []string{"already a member"})
+
+	testutil.Must(t, os.Remove(filepath.Join(dir, "cluster-2.yaml")))
+	if cfg, _ := agent.Load(agent.Options{ConfigDirs: []string{dir}}); cfg.DataDir != data {
+		t.Error("without its cluster section, the agent does not find the member list")
+	}
 }
 
 func TestClusterJoinMisuse(t *testing.T) {
