@@ -19,10 +19,12 @@ var (
 	keyword     = lazyregexp.New(`^(?:!|if|then|else|exec|nice|ionice|nohup|time|[A-Za-z_][A-Za-z0-9_]*=.*|-.*|[0-9]+)$`)
 	// unquotedWord matches a word without quotes. It continues across escaped characters, backticks (\x60) and braces.
 	unquotedWord = lazyregexp.New(`(?:\\.|\x60[^\x60]*\x60?|\$\{[^}]*\}?|[^\s;&|()])+`)
+	// innerSeparator matches a character of commandEnd that is part of a word for a shell.
+	innerSeparator = lazyregexp.New(`\\[;&|(){}]|[^$]\{`)
 )
 
 // programOf guesses the main program of a command line. All nodes show the result, so it is never a part of the value
-// of a variable or an option. The values are removed only if necessary, because another guess would rename the job.
+// of a variable or an argument. The values are removed only if necessary, because another guess would rename the job.
 func programOf(command string) string {
 	command, _, _ = strings.Cut(command, `"`) // nothing is looked for in quoted text
 	command, _, _ = strings.Cut(command, `'`)
@@ -36,10 +38,12 @@ func programOf(command string) string {
 	return filepath.Base(cmp.Or(program, "job"))
 }
 
-// hasValue reports whether a word is an assignment or an option.
-func hasValue(word string) bool { return strings.Contains(word, "=") || strings.HasPrefix(word, "-") }
+// hasValue reports whether a word is an assignment, an option, or an argument that commandEnd would split.
+func hasValue(word string) bool {
+	return strings.Contains(word, "=") || strings.HasPrefix(word, "-") || innerSeparator().MatchString(word)
+}
 
-// withoutValues replaces the assignments and options of a command line by a dash.
+// withoutValues replaces the words with values in a command line by a dash.
 func withoutValues(command string) string {
 	return unquotedWord().ReplaceAllStringFunc(command, func(word string) string {
 		if hasValue(word) {

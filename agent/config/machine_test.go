@@ -244,11 +244,15 @@ func TestProgramIsNoPartOfAValue(t *testing.T) {
 		"exported":              {`export PW=a\;hunter2; dump`, "dump"},
 		"before a quote":        {`PW=a\|hunter2'!' dump`, "job"},
 		"option":                {`$DUMP -pa\&hunter2`, "job"},
+		"separate argument":     {`~/bin/sync --password a\;hunter2`, "job"},
+		"user and password":     {`$CURL -u app:a\&hunter2 example.org`, "job"},
+		"argument with braces":  {`~/bin/sync a{hunter2}b`, "job"},
 
 		// These names show no value, and must stay as they are.
 		"command substitution":   {`PW=$(cat /pw) dump`, "cat"},
 		"reference":              {`DIR=${HOME}/a dump`, "HOME"},
 		"value like the program": {`NAME=dump dump`, "dump"},
+		"end of -exec":           {`find /tmp -exec rm {} \;`, "find"},
 		"no guess":               {`PW=a\&b@c dump`, "job"},
 	} {
 		t.Run(name, func(t *testing.T) {
