@@ -33,11 +33,13 @@ func TestLinksOfOtherAccountsAreFoundBeforeAnUpgrade(t *testing.T) {
 		text string
 		want error // of the upgrade
 	}{
-		"data directory": {"dataDir: DIR/link", safefile.ErrForeignLink},
-		"entry in it":    {"dataDir: DIR", safefile.ErrForeignLink},
-		"log file":       {"logging: {file: DIR/link/log}", safefile.ErrForeignLink},
-		"socket":         {"web: {listen: 'unix://DIR/link/s'}", safefile.ErrForeignLink},
-		"variable":       {"jobs: [{name: a, schedule: manual, command: x, user: 65534, environment: [{key: A, fromFile: DIR/link/secret}]}]", nil},
+		"data directory":  {"dataDir: DIR/link", safefile.ErrForeignLink},
+		"entry in it":     {"dataDir: DIR", safefile.ErrForeignLink},
+		"log file":        {"logging: {file: DIR/link/log}", safefile.ErrForeignLink},
+		"socket":          {"web: {listen: 'unix://DIR/link/s'}", safefile.ErrForeignLink},
+		"report of a job": {"jobs: [{name: a, schedule: manual, command: x, onFailure: {report: {webhook: {url: {fromFile: DIR/link/secret}}}}}]", nil},
+		"onProblem":       {"onProblem: {report: {webhook: {url: {fromFile: DIR/link/secret}}}}", nil},
+		"variable":        {"jobs: [{name: a, schedule: manual, command: x, user: 65534, environment: [{key: A, fromFile: DIR/link/secret}]}]", nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			opts := configIn(t, dir, test.text)

@@ -18,6 +18,7 @@ import (
 type pathChecker struct {
 	*loader
 	variables memo[variableFile, string]
+	visited   map[*node]bool // by checkReportSecret, because many jobs share their defaults
 }
 
 // variableFile is the file of a variable, with the account that decides which links are followed.
@@ -28,7 +29,7 @@ type variableFile struct {
 
 // checkPaths checks the paths of a configuration without errors. top has the top-level keys.
 func (l *loader) checkPaths(top *node, jobs []rawJob) {
-	c := pathChecker{loader: l}
+	c := pathChecker{loader: l, visited: map[*node]bool{}}
 	c.checkAgent(top)
 	for _, r := range jobs {
 		if r.job.Enabled && !r.job.Excluded && !r.job.Approval {
@@ -59,6 +60,25 @@ func (c *pathChecker) checkAgent(top *node) {
 		c.refused(cmp.Or(section.get("file"), section), "logging.file", noStart, cmp.Or(safefile.Check(path), err))
 	}
 	c.refused(top.get("web").get("listen"), "web.listen", "the API cannot listen", c.cfg.Web.CheckSocketDirs())
+	for _, receivers := range []*node{top.get("onProblem"), top.get("heartbeat"), top.get("cluster").get("onTrouble")} {
+		receivers.each(c.checkReportSecret)
+	}
+}
+
+// checkReportSecret warns if a value is the secret of a receiver, behind a link that root does not follow. It returns
+// whether the values below it need the check.
+func (c *pathChecker) checkReportSecret(n *node) bool {
+	if n.kind == scalar || c.visited[n] {
+		return false
+	}
+	c.visited[n] = true
+	if n.str("fromFile") == "" {
+		return true
+	}
+	if _, err := secretOf(n).ResolveForReport(); errors.Is(err, safefile.ErrForeignLink) {
+		c.refused(n.get("fromFile"), "fromFile", "the report cannot be sent", err)
+	}
+	return false
 }
 
 // CheckSocketDirs returns why the API would refuse the directory of a socket, or nil. w may be nil.
@@ -89,6 +109,11 @@ func (c *pathChecker) checkJob(j *scheduler.Job, keys *node) {
 		}
 		_, err := c.variables.get(variableFile{v.FromFile, j.RunAs}, func(f variableFile) (string, error) { return j.ReadVariable(f.path) })
 		c.refused(keys.get("environment"), "environment", noStart+" without the variable "+quote(v.Key), err)
+	}
+	for _, e := range keys.entries {
+		if e.key != "environment" {
+			e.value.each(c.checkReportSecret)
+		}
 	}
 	if j.Crontab == nil { // like cron, the agent starts an entry without its home directory
 		c.refused(keys.get("workingDirectory"), "workingDirectory", noStart, c.checkDirectory(j.WorkingDirectory))
