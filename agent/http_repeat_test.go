@@ -1,34 +1,66 @@
 package agent
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-func TestRepeatRespectsRemoteStart(t *testing.T) {
-	t.Parallel()
-	agents := startCluster(t, 3, `jobs:
+const chainsOnTwoNodes = `jobs:
   - {name: first, schedule: "@yearly", command: "true"}
   - {name: left, after: first, nodes: [node-a], command: "true"}
   - {name: right, after: first, nodes: [node-b], command: "true"}
-`, "")
-	open := agents[0]
-	protected := agents[1]
-	protected.write("web.yaml", "web: {remoteStart: false, listen: ['unix://"+protected.socket+"']}")
-	testutil.Must(t, protected.Reload(t.Context()))
-	awaitLeader(t, agents)
+dags:
+  - name: pair
+    schedule: "@yearly"
+    tasks:
+      - {id: a, nodes: [node-a], command: "true"}
+      - {id: b, nodes: [node-b], command: "true"}
+`
 
-	repeat := func(through *testAgent, year int) (api.Start, error) {
-		return through.client.RepeatJobs(t.Context(), time.Date(year, time.January, 1, 0, 0, 0, 0, time.UTC), "left", "right")
-	}
+func TestChainsRespectRemoteStart(t *testing.T) {
+	t.Parallel()
+	t.Run("gossip", func(t *testing.T) {
+		agents := startCluster(t, 3, chainsOnTwoNodes, "")
+		protected := agents[1]
+		protected.write("web.yaml", "web: {remoteStart: false, listen: ['unix://"+protected.socket+"']}")
+		testutil.Must(t, protected.Reload(t.Context()))
+		awaitLeader(t, agents)
+		wantNoStartsThrough(t, agents[0], protected)
+	})
+	t.Run("lease", func(t *testing.T) {
+		section := onConsul(t)
+		open := startNode(t, "node-a", chainsOnTwoNodes+section("node-a"), "", nil)
+		protected := startNode(t, "node-b", chainsOnTwoNodes+section("node-b"), "  remoteStart: false\n", nil)
+		testutil.Await(t, "node-a knows node-b and its setting", func() bool {
+			report, _ := hostjobs.ReportOf(open.history.Host("node-b"), time.Now())
+			right, _ := open.dispatcher.Job("right")
+			return report.NoRemoteStart && right.Job.Decide(true, open.coordination.View()).Owner == "node-b"
+		})
+		wantNoStartsThrough(t, open, protected)
+	})
+}
+
+// wantNoStartsThrough checks that node-a cannot start the jobs of node-b together with its own.
+func wantNoStartsThrough(t *testing.T, open, protected *testAgent) {
+	t.Helper()
+	round := time.Date(2024, time.January, 1, 0, 0, 0, 0, time.UTC)
 	testutil.Await(t, "the protected node itself repeats both jobs", func() bool {
-		start, err := repeat(protected, 2024)
+		start, err := protected.client.RepeatJobs(t.Context(), round, "right", "left")
 		return err == nil && start.Together
 	})
-	if start, err := repeat(open, 2025); err != nil || start.State != api.StartStarted || start.Together {
-		t.Errorf("through another node: %+v, %v", start, err)
+	start, err := open.client.RepeatJobs(t.Context(), round.AddDate(1, 0, 0), "left", "right")
+	if err != nil || start.State != api.StartStarted || start.Together {
+		t.Errorf("repeat: %+v, %v", start, err)
+	}
+
+	start, err = open.client.StartChain(t.Context(), "pair")
+	roundOpened := !start.Firing.IsZero()
+	if err != nil || roundOpened || !strings.Contains(start.Reason, "web.remoteStart") {
+		t.Errorf("new round: %+v, %v", start, err)
 	}
 }

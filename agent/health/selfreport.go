@@ -18,6 +18,9 @@ type SelfReport struct {
 	Troubles []Problem            `json:"troubles,omitempty"`
 	Jobs     map[string]JobReport `json:"jobs,omitempty"` // only those with something to say
 
+	// NoRemoteStart is set if web.remoteStart is off on a node of a lease backend. Other nodes can be asked.
+	NoRemoteStart bool `json:"no_remote_start,omitempty"`
+
 	// Outdated is set by the reader if the node should have repeated its findings by now.
 	Outdated bool `json:"-"`
 }
@@ -49,6 +52,9 @@ func (r *SelfReport) Outline() string {
 		j := r.Jobs[name]
 		fmt.Fprintln(&outline, name, j.Lacks == "", j.StateError == "", j.Unaccounted.IsZero(), j.Overdue, j.Failed == nil)
 	}
+	if r.NoRemoteStart {
+		fmt.Fprintln(&outline, "no remote start")
+	}
 	return outline.String()
 }
 
@@ -63,7 +69,7 @@ func (r *SelfReport) Within(room int, node string) SelfReport {
 		room -= len(data)
 		return true
 	}
-	short := SelfReport{Tags: r.Tags, Jobs: make(map[string]JobReport)}
+	short := SelfReport{Tags: r.Tags, NoRemoteStart: r.NoRemoteStart, Jobs: make(map[string]JobReport)}
 	omitted := false
 	for _, p := range r.Troubles {
 		if fits(p) {

@@ -95,6 +95,9 @@ func apiAwaiting(rounds []scheduler.Awaited) []api.Instant {
 // startChain starts a round of a chain.
 func (h *controlRoutes) startChain(w response, r *http.Request) error {
 	at, firsts, err := h.dispatcher.Chains.NewRound(jobName(r))
+	if err == nil {
+		err = h.checkFirstJobs(r.Context(), firsts)
+	}
 	if err != nil {
 		answer, err := peer.StartResult("", err)
 		return h.respondStart(w, r, answer, err)

@@ -149,27 +149,6 @@ func (h *controlRoutes) startFiring(w response, r *http.Request) error {
 	return h.startAll(w, r, peer.RunRequest{Job: jobName(r), Firing: at, Again: again, With: with})
 }
 
-// ownersAcceptStarts implements web.remoteStart for jobs that are repeated together. Their owners find them in the
-// state of the chain, and get no request that they could refuse.
-func (h *controlRoutes) ownersAcceptStarts(ctx context.Context, jobs []string) bool {
-	if view := h.local.view(); view == nil || view.Lease() != nil {
-		return true // There are no peers to ask.
-	}
-	accepts := map[string]bool{h.local.name(): true}
-	for _, name := range jobs {
-		job, ok := h.dispatcher.Job(name)
-		if !ok {
-			return false
-		}
-		owner := h.ownerOf(job.Job)
-		if owner == "" || !accepts[owner] && !h.peers.AcceptsStarts(ctx, owner) {
-			return false
-		}
-		accepts[owner] = true
-	}
-	return true
-}
-
 // startAll carries out requests to start jobs. It answers with the result of the first one that failed, or
 // else of the first one. Each job with parameters gets those of the request.
 func (h *controlRoutes) startAll(w response, r *http.Request, starts ...peer.RunRequest) error {

@@ -19,6 +19,9 @@ func (in *Inspector) SelfReport() health.SelfReport {
 	if s.view != nil {
 		report.Tags = s.view.State().Tags
 	}
+	if web := in.local.config().Web; web != nil && in.local.usesLease() {
+		report.NoRemoteStart = !web.RemoteStart
+	}
 	for _, job := range in.local.config().Jobs {
 		if job.Excluded || switchedOff(job) {
 			continue

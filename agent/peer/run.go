@@ -48,13 +48,13 @@ func (c *Client) Run(ctx context.Context, node string, q RunRequest) (api.Start,
 	return *out.Start, decodeFailure(*out.Start)
 }
 
-// AcceptsStarts reports whether another node answers, and allows starts through this one. A node before version 0.5
-// does not tell, and counts as allowing them.
-func (c *Client) AcceptsStarts(ctx context.Context, node string) bool {
+// RefusesStarts asks whether another node has web.remoteStart off. A node before version 0.5 does not tell, and counts
+// as allowing starts.
+func (c *Client) RefusesStarts(ctx context.Context, node string) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, runTimeout)
 	defer cancel()
 	out, err := c.ask(ctx, node, request{Starts: true})
-	return err == nil && !out.NoStarts
+	return out.NoStarts, err
 }
 
 func (s *Server) refusesStarts() bool {
