@@ -61,7 +61,7 @@ func (t *Timeline) Audit(job string, e Evidence) api.JobAudit {
 			}
 			return slices.DeleteFunc(slices.Clone(loaded[job]), s.excludes)
 		}
-		a := auditRun{out: &out, book: newBook(records(job), s.node != "")}
+		a := auditRun{out: &out, firingIndex: newFiringIndex(records(job), s.node != "")}
 		if len(t.nodes) > 1 {
 			a.node = s.node
 		}
@@ -80,7 +80,7 @@ func (t *Timeline) Audit(job string, e Evidence) api.JobAudit {
 				}
 				a.findTwice(strict)
 			}
-			a.count(era, t.firingsOf(era.Definition, a.book, records), within)
+			a.count(era, t.firingsOf(era.Definition, a.firingIndex, records), within)
 		}
 	}
 	return out
@@ -88,7 +88,7 @@ func (t *Timeline) Audit(job string, e Evidence) api.JobAudit {
 
 // firingsOf returns the firings of a definition; nil if they cannot be computed. A step is due when a job before
 // it has run.
-func (t *Timeline) firingsOf(d Definition, own *book, records func(job string) []Record) firings {
+func (t *Timeline) firingsOf(d Definition, own *firingIndex, records func(job string) []Record) firings {
 	if d.After == "" {
 		if _, ok := t.tables[d]; !ok {
 			t.tables[d] = d.timetable()
@@ -111,7 +111,7 @@ func (t *Timeline) firingsOf(d Definition, own *book, records func(job string) [
 type auditRun struct {
 	out  *api.JobAudit
 	node string // "" for the cluster, and for a single agent
-	*book
+	*firingIndex
 
 	excuses []excuse // about firings
 	gaps    []excuse // about the time at which records were written

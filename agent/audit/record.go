@@ -71,8 +71,8 @@ func MissedRecord(m *history.Missed) Record {
 // scheduled reports whether the schedule has caused a record, and not a request.
 func (r *Record) scheduled() bool { return r.Repeat.IsZero() && !r.Manual && !r.Last.IsZero() }
 
-// book has the records of a job by firing.
-type book struct {
+// firingIndex has the records of a job by firing.
+type firingIndex struct {
 	entries   []entry         // in order, without overlaps
 	scheduled instants        // the ends of the records that the schedule has caused
 	late      map[int64]int64 // when those were written, if that was later
@@ -94,8 +94,8 @@ type double struct {
 	runs []string
 }
 
-// newBook sorts records. With perNode, runs on different nodes are no doubles.
-func newBook(records []Record, perNode bool) *book {
+// newFiringIndex sorts records. With perNode, runs on different nodes are no doubles.
+func newFiringIndex(records []Record, perNode bool) *firingIndex {
 	records = slices.DeleteFunc(records, func(r Record) bool { return r.Last.IsZero() })
 	for i, r := range records {
 		if r.Backfill {
@@ -105,7 +105,7 @@ func newBook(records []Record, perNode bool) *book {
 	slices.SortFunc(records, func(a, b Record) int {
 		return cmp.Or(a.First.Compare(b.First), a.Repeat.Compare(b.Repeat), cmp.Compare(a.Attempt, b.Attempt), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Kind, b.Kind))
 	})
-	b := &book{late: make(map[int64]int64)}
+	b := &firingIndex{late: make(map[int64]int64)}
 	var runs []Record
 	var ranges, points []entry
 	for _, r := range records {
@@ -140,7 +140,7 @@ func newBook(records []Record, perNode bool) *book {
 }
 
 // firing returns the entry for the sorted runs of one firing, and notes its doubles.
-func (b *book) firing(runs []Record, perNode bool) entry {
+func (b *firingIndex) firing(runs []Record, perNode bool) entry {
 	at := runs[0].Last.Unix()
 	e, attempts := entry{span: span{at, at}, kind: Fenced}, 0
 	for i, r := range runs {
@@ -206,7 +206,7 @@ func overlay(ranges, points []entry) []entry {
 }
 
 // reach extends a span up to the nearest records that the schedule has caused.
-func (b *book) reach(s span) span {
+func (b *firingIndex) reach(s span) span {
 	out := span{always, forever}
 	if before := b.scheduled.within(span{always, s.first - 1}); len(before) > 0 {
 		out.first = before[len(before)-1]

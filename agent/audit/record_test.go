@@ -21,7 +21,7 @@ func TestInferredLossCountsAsAStartIfThatIsKnown(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			lost := history.Run{ID: "1", Node: test.node, Attempt: 1, Firing: at, StartedAt: test.started, Outcome: history.Lost, Inferred: true}
 			other := history.Run{ID: "2", Node: "b", Attempt: 1, Firing: at, StartedAt: at, Outcome: history.Success}
-			if got := newBook([]Record{RunRecord(&lost), RunRecord(&other)}, false).doubles; len(got) != test.doubles {
+			if got := newFiringIndex([]Record{RunRecord(&lost), RunRecord(&other)}, false).doubles; len(got) != test.doubles {
 				t.Errorf("doubles: %v", got)
 			}
 		})

@@ -32,7 +32,7 @@ func newBatch() *batch { return &batch{changes: make(map[key]any)} }
 // snapshot returns all stored values that are in memory; mu is held.
 func (h *DB) snapshot() map[key]any {
 	all := map[key]any{clusterKey(kindBackend, ""): h.Values.backend}
-	for _, r := range h.book.both() {
+	for _, r := range h.records.both() {
 		for k := range r.runs.all {
 			all[runKey(k)] = &k.value
 		}
@@ -43,15 +43,15 @@ func (h *DB) snapshot() map[key]any {
 	for k := range h.notes.all {
 		all[noteKey(k)] = &k.value
 	}
-	for id, k := range h.book.own.started.byID {
+	for id, k := range h.records.own.started.byID {
 		all[key{bucketStarted, id}] = &k.value
 	}
 	addAll(all, key{bucketStarted, ""}, h.starting)
-	for _, k := range h.book.others.started.byID {
+	for _, k := range h.records.others.started.byID {
 		all[runKey(k)] = &k.value
 	}
-	for id := range h.book.outputs.byID {
-		all[key{bucketOutput, id}] = h.book.outputs.get(id)
+	for id := range h.records.outputs.byID {
+		all[key{bucketOutput, id}] = h.records.outputs.get(id)
 	}
 	addAll(all, key{bucketPauses, ""}, h.Pauses.own)
 	addAll(all, key{bucketEndedPauses, ""}, h.Pauses.ended)

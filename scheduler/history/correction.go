@@ -7,7 +7,7 @@ import "slices"
 
 // correct answers an inferred record with the real one, if this store has that from another origin. The answer is an
 // ordinary change of this store, which replaces the inferred record wherever it arrives; mu is held.
-func (b *book) correct(inferred *Run) {
+func (b *recordSet) correct(inferred *Run) {
 	for _, k := range slices.Concat(b.others.runs.of(inferred.Job), b.others.runs.of(hostList(inferred.Job, inferred.Node))) {
 		if !k.value.Inferred && k.value.replaces(inferred) {
 			k.resent = b.nextNumber()
@@ -17,7 +17,7 @@ func (b *book) correct(inferred *Run) {
 }
 
 // corrections returns the changes that correct has made since the store was opened; mu is held.
-func (b *book) corrections() (entries []Entry) {
+func (b *recordSet) corrections() (entries []Entry) {
 	for k := range b.others.runs.all {
 		if k.resent != 0 {
 			entries = append(entries, Entry{Number: k.resent, Run: &k.value})

@@ -46,7 +46,7 @@ type DB struct {
 
 	*changes
 	limits     Limits
-	book       *book
+	records    *recordSet
 	notes      notes
 	starting   map[string]*Run // by ID; see AddStarting
 	unreported map[string]any  // bucketUnreported; the records of an earlier agent are json.RawMessage
@@ -69,10 +69,10 @@ func NewMemoryWith(limits Limits, now func() time.Time) *DB {
 		Alarms:  &Alarms{changes: c, limit: limits.Runs, byKey: make(map[string]*storedAlarm)},
 		Pauses:  &Pauses{changes: c, own: make(map[string]Pause), ended: make(map[string][]Span), cluster: make(map[string]ClusterPause)},
 		Values:  &Values{changes: c, byName: make(map[string][]byte)},
-		changes: c, limits: limits, book: newBook(c, notes, limits), notes: notes,
+		changes: c, limits: limits, records: newRecordSet(c, notes, limits), notes: notes,
 		starting: make(map[string]*Run), unreported: make(map[string]any),
 	}
-	h.Replica = &Replica{changes: c, book: h.book, notes: h.notes, alarms: h.Alarms, sweep: h.sweep, marks: make(map[string]watermark)}
+	h.Replica = &Replica{changes: c, records: h.records, notes: h.notes, alarms: h.Alarms, sweep: h.sweep, marks: make(map[string]watermark)}
 	return h
 }
 
@@ -125,13 +125,13 @@ func (h *DB) AddStarted(run Run) error {
 	run.Output = nil
 	return h.change(func() {
 		k := &record[Run]{number: h.nextNumber(), value: run}
-		h.book.own.started.add(k)
+		h.records.own.started.add(k)
 		h.writer.put(key{bucketStarted, run.ID}, &k.value)
 		if run.Process != nil {
 			h.writer.writeAhead(Starting{Run: k.value}, k.number)
 		}
 		delete(h.starting, run.ID)
-		h.book.dropMissed(&k.value)
+		h.records.dropMissed(&k.value)
 		h.publish(Entry{Number: k.number, Run: &k.value})
 	})
 }
@@ -139,7 +139,7 @@ func (h *DB) AddStarted(run Run) error {
 // DropStarted ends a run that leaves no record.
 func (h *DB) DropStarted(id string) error {
 	return h.change(func() {
-		if k := h.book.own.started.end(id); k != nil {
+		if k := h.records.own.started.end(id); k != nil {
 			h.publish(Entry{Number: h.nextNumber(), Run: &Run{ID: id, Job: k.value.Job}, Dropped: true})
 			h.addTombstone(&k.value)
 		}
@@ -167,20 +167,20 @@ func (h *DB) AddRun(run Run) error {
 // endRun replaces the records of a run by its final one. It returns nil if a better one is known; mu is held.
 func (h *DB) endRun(run Run, output []Line) *record[Run] {
 	if !run.Inferred {
-		h.book.own.started.end(run.ID)
+		h.records.own.started.end(run.ID)
 		delete(h.starting, run.ID)
 		h.writer.delete(key{bucketStarted, run.ID})
 	}
-	if run.Certainty() != ResultSeen && h.book.outdated(&record[Run]{value: run}) {
+	if run.Certainty() != ResultSeen && h.records.outdated(&record[Run]{value: run}) {
 		return nil
 	}
-	h.book.dropOthers(&run)
-	h.book.dropMissed(&run)
+	h.records.dropOthers(&run)
+	h.records.dropMissed(&run)
 	k := &record[Run]{number: h.nextNumber(), value: run}
 	if run.Unreported {
 		h.setUnreported(run.ID, &k.value)
 	}
-	h.book.keepRun(k, output)
+	h.records.keepRun(k, output)
 	return k
 }
 
@@ -221,7 +221,7 @@ func (h *DB) Unreported() (runs []Run, missed []Missed, err error) {
 func (h *DB) AddMissed(missed Missed) (added bool) {
 	_ = h.change(func() {
 		coversAll := func(known *Missed) bool { return known.same(&missed) && known.Covers(missed.Oldest()) }
-		if h.book.disproved(&missed) || h.book.hasMissed(missed.Job, coversAll) {
+		if h.records.disproved(&missed) || h.records.hasMissed(missed.Job, coversAll) {
 			return
 		}
 		added = true
@@ -229,7 +229,7 @@ func (h *DB) AddMissed(missed Missed) (added bool) {
 		if missed.Unreported {
 			h.setUnreported(missed.ReportKey(), &k.value)
 		}
-		h.book.keepMissed(k)
+		h.records.keepMissed(k)
 		h.publish(Entry{Number: k.number, Missed: &k.value})
 		h.sweep()
 	})
@@ -247,7 +247,7 @@ func (h *DB) sweep() {
 	}
 	h.swept = now
 	oldest := now.Add(-h.limits.Age)
-	for _, r := range h.book.both() {
+	for _, r := range h.records.both() {
 		r.runs.expire(func(run *Run) bool { return run.FinishedAt.Before(oldest) })
 		r.missed.expire(func(x *Missed) bool { return x.At.Before(oldest) })
 	}

@@ -55,10 +55,10 @@ func Restore(d *Dump) (*DB, error) {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(outputs)) { // IDs sort by start
-		h.book.outputs.add(id, outputs[id])
+		h.records.outputs.add(id, outputs[id])
 	}
 	for _, run := range started {
-		h.book.own.started.add(&record[Run]{number: h.nextNumber(), value: run})
+		h.records.own.started.add(&record[Run]{number: h.nextNumber(), value: run})
 	}
 	h.before = h.number
 	return h, nil

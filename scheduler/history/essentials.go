@@ -43,14 +43,14 @@ func (r *Replica) Essentials(jobs []string, entryLimit int) []Essential {
 		}
 	}
 	for _, job := range jobs {
-		success := r.book.newestSuccess(job)
+		success := r.records.newestSuccess(job)
 		if success != nil {
 			add(rankSuccess, success.origin, Entry{Number: success.number, Run: &success.value})
 		}
-		if last := r.book.newestRun(job); last != nil && last.value.Outcome != Success {
+		if last := r.records.newestRun(job); last != nil && last.value.Outcome != Success {
 			add(rankProblem, last.origin, Entry{Number: last.number, Run: &last.value})
 		}
-		if miss := r.book.newestMiss(job); miss != nil && (success == nil || miss.value.At.After(success.value.StartedAt)) {
+		if miss := r.records.newestMiss(job); miss != nil && (success == nil || miss.value.At.After(success.value.StartedAt)) {
 			add(rankProblem, miss.origin, Entry{Number: miss.number, Missed: &miss.value})
 		}
 	}
@@ -61,7 +61,7 @@ func (r *Replica) Essentials(jobs []string, entryLimit int) []Essential {
 }
 
 // newestSuccess returns the last successful run of a job on any node, or nil.
-func (b *book) newestSuccess(job string) (newest *record[Run]) {
+func (b *recordSet) newestSuccess(job string) (newest *record[Run]) {
 	for _, of := range b.both() {
 		for _, k := range of.runs.of(job) {
 			if k.value.Outcome == Success && (newest == nil || compareEnds(k, newest) > 0) {
@@ -73,7 +73,7 @@ func (b *book) newestSuccess(job string) (newest *record[Run]) {
 }
 
 // newestMiss returns the last missed firing of a job on any node, or nil.
-func (b *book) newestMiss(job string) *record[Missed] {
+func (b *recordSet) newestMiss(job string) *record[Missed] {
 	last := slices.Concat(tail(b.own.missed.of(job), 1), tail(b.others.missed.of(job), 1))
 	if len(last) == 0 {
 		return nil

@@ -92,7 +92,7 @@ func (r *Replica) holesAfter(page *Batch, known watermark) (holes []hole) {
 		if !next.After(h.From) {
 			h.To = r.now()
 		}
-		for _, k := range r.book.activeRuns(page.Origin) {
+		for _, k := range r.records.activeRuns(page.Origin) {
 			h.From = timing.Earlier(h.From, k.value.StartedAt)
 		}
 		r.setGap(h.Gap)

@@ -62,8 +62,8 @@ func (h Host) ClusterRunRefs(job string, n int) []*Run { return refs(h.endedRuns
 func (h Host) endedRuns(job string, n int) []*record[Run] {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	others := h.book.others.runs
-	all := slices.Concat(h.book.own.runs.of(job), others.of(job), others.of(hostList(job, h.node)))
+	others := h.records.others.runs
+	all := slices.Concat(h.records.own.runs.of(job), others.of(job), others.of(hostList(job, h.node)))
 	all = slices.DeleteFunc(all, h.elsewhere)
 	slices.SortFunc(all, compareEnds)
 	return tail(all, n)
@@ -73,7 +73,7 @@ func (h Host) endedRuns(job string, n int) []*record[Run] {
 func (h Host) Running(job string) []Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	all := slices.Concat(h.book.own.started.byJob[job], h.book.others.started.byJob[job])
+	all := slices.Concat(h.records.own.started.byJob[job], h.records.others.started.byJob[job])
 	return byStart(slices.DeleteFunc(all, h.elsewhere))
 }
 
@@ -83,8 +83,8 @@ func (h Host) elsewhere(k *record[Run]) bool { return k.value.Node != h.node }
 func (h Host) ClusterMissed(job string, n int) []Missed {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	others := h.book.others.missed
-	all := slices.Concat(h.book.own.missed.of(job), others.of(job), others.of(hostList(job, h.node)))
+	others := h.records.others.missed
+	all := slices.Concat(h.records.own.missed.of(job), others.of(job), others.of(hostList(job, h.node)))
 	all = slices.DeleteFunc(all, func(k *record[Missed]) bool { return k.value.Node != h.node })
 	slices.SortFunc(all, byValue(compareMissed))
 	return values(tail(all, n))
@@ -109,7 +109,7 @@ type HostJob struct{ Node, Job string }
 // by node and name.
 func (h *DB) HostJobs() (jobs []HostJob) {
 	h.mu.RLock()
-	for _, list := range h.book.others.runs.byJob {
+	for _, list := range h.records.others.runs.byJob {
 		if r := &list.items[0].value; r.HostJob {
 			jobs = append(jobs, HostJob{r.Node, r.Job})
 		}

@@ -12,7 +12,7 @@ type record[T any] struct {
 	value  T
 
 	hasOutput bool   // output was queued for the file since it was opened
-	resent    uint64 // the number under which this store has shared it again, see book.correct; 0: none
+	resent    uint64 // the number under which this store has shared it again, see recordSet.correct; 0: none
 }
 
 func byValue[T any](compare func(a, b *T) int) func(a, b *record[T]) int {

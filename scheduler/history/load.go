@@ -28,7 +28,7 @@ const maxLostLogged = 20
 // progress go to started.
 func (h *DB) decoders(started map[string]Run) map[string]decoder {
 	cluster := map[byte]decoder{
-		kindRun: h.book.loadRun, kindMissed: h.book.loadMissed, kindWatermark: into(h.Replica.marks), kindAlarm: into(h.Alarms.byKey),
+		kindRun: h.records.loadRun, kindMissed: h.records.loadMissed, kindWatermark: into(h.Replica.marks), kindAlarm: into(h.Alarms.byKey),
 		kindBackend: func(_ string, data []byte) error { return json.Unmarshal(data, &h.Values.backend) },
 		kindPause: func(_ string, data []byte) error {
 			var p ClusterPause
@@ -38,7 +38,7 @@ func (h *DB) decoders(started map[string]Run) map[string]decoder {
 		},
 	}
 	return map[string]decoder{
-		bucketRuns: h.book.loadRun, bucketMissed: h.book.loadMissed, bucketNotes: h.notes.load, bucketPauses: into(h.Pauses.own),
+		bucketRuns: h.records.loadRun, bucketMissed: h.records.loadMissed, bucketNotes: h.notes.load, bucketPauses: into(h.Pauses.own),
 		bucketValues: into(h.Values.byName), bucketStarted: into(started), bucketEndedPauses: into(h.Pauses.ended),
 		bucketUnreported: func(name string, data []byte) error {
 			h.unreported[name] = json.RawMessage(bytes.Clone(data))
@@ -101,7 +101,7 @@ func (h *DB) replayWAL(started map[string]Run, committed uint64) error {
 			h.Values.set(note.Name, note.Value)
 		}
 		switch run := note.Run; {
-		case run.ID == "", slices.ContainsFunc(h.book.own.runs.of(run.Job), func(k *record[Run]) bool { return k.value.ID == run.ID }):
+		case run.ID == "", slices.ContainsFunc(h.records.own.runs.of(run.Job), func(k *record[Run]) bool { return k.value.ID == run.ID }):
 		case run.Job == "": // see DropStarted
 			delete(started, run.ID)
 			h.writer.delete(key{bucketStarted, run.ID})
@@ -132,7 +132,7 @@ func (h *DB) recoverRuns(started map[string]Run, alive time.Time) {
 			h.writer.put(key{bucketStarted, id}, run)
 		}
 		if h.writer.cfg.HandedOver[id] || run.Process != nil && run.Process.Alive() {
-			h.book.own.started.add(&record[Run]{number: h.nextNumber(), value: run})
+			h.records.own.started.add(&record[Run]{number: h.nextNumber(), value: run})
 			continue
 		}
 		if cancels[id] == ReplacedText { // The scheduler writes its note.

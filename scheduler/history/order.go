@@ -27,7 +27,7 @@ func endOf(k *record[Run]) time.Time {
 }
 
 // newestRun returns the newest ended run of a job on any node, or nil. job may be a hostList.
-func (b *book) newestRun(job string) (newest *record[Run]) {
+func (b *recordSet) newestRun(job string) (newest *record[Run]) {
 	for _, runs := range [...][]*record[Run]{b.own.runs.of(job), tail(b.others.runs.of(job), 1)} {
 		for _, k := range runs {
 			if newest == nil || compareEnds(k, newest) > 0 {
@@ -41,7 +41,7 @@ func (b *book) newestRun(job string) (newest *record[Run]) {
 // setOrder sets Run.Order of a new record, if a wrong clock has put an earlier run after it. That run would otherwise hide
 // and push out the later ones. The run's node does this first. The others repeat it, because that node may lack the earlier
 // run. live is false for a run from the file.
-func (b *book) setOrder(k *record[Run], live bool) {
+func (b *recordSet) setOrder(k *record[Run], live bool) {
 	run, newest := &k.value, b.newestRun(runList(k))
 	if newest == nil || compareEnds(k, newest) >= 0 {
 		return

@@ -58,8 +58,8 @@ func (o *outputs) get(id string) []Line {
 // Output returns the last lines of a retained run, if they are still kept. It may wait for the disk.
 func (h *DB) Output(job, id string) ([]Line, error) {
 	h.mu.RLock()
-	lines := slices.Clone(h.book.outputs.get(id))
-	queued := slices.ContainsFunc(h.book.own.runs.of(job), func(k *record[Run]) bool { return k.hasOutput && k.value.ID == id })
+	lines := slices.Clone(h.records.outputs.get(id))
+	queued := slices.ContainsFunc(h.records.own.runs.of(job), func(k *record[Run]) bool { return k.hasOutput && k.value.ID == id })
 	h.mu.RUnlock()
 	if len(lines) > 0 || h.writer == nil {
 		return lines, nil

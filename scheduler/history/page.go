@@ -19,7 +19,7 @@ func (r *Replica) Page(origin string, of Range, limit, entryLimit int) Batch {
 	b.Upto, b.Whole = min(of.Upto, b.Upto), of.Upto > b.Upto
 	all, floor := r.newest(from, of.After)
 	var entries []Entry
-	for _, k := range r.book.activeRuns(from) {
+	for _, k := range r.records.activeRuns(from) {
 		if b.Whole {
 			b.Running = append(b.Running, k.value.ID)
 		}
@@ -99,7 +99,7 @@ func (r *Replica) newest(origin string, after uint64) (entries []Entry, floor ui
 		return r.recent, r.before
 	}
 	entries = r.search("", after, r.number)
-	eachOldest(r.book, r.notes, func(origin string, number uint64, _ Record) {
+	eachOldest(r.records, r.notes, func(origin string, number uint64, _ Record) {
 		if origin == "" {
 			floor = max(floor, number-1)
 		}

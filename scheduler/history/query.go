@@ -13,14 +13,14 @@ import (
 func (h *DB) Started() []Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return values(slices.Collect(maps.Values(h.book.own.started.byID)))
+	return values(slices.Collect(maps.Values(h.records.own.started.byID)))
 }
 
 // LastRun returns the newest run of the job.
 func (h *DB) LastRun(job string) (Run, bool) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	last := tail(h.book.own.runs.of(job), 1)
+	last := tail(h.records.own.runs.of(job), 1)
 	if len(last) == 0 {
 		return Run{}, false
 	}
@@ -34,21 +34,21 @@ func (h *DB) Runs(job string) []Run { return h.RecentRuns(job, h.limits.RunsPerJ
 func (h *DB) RecentRuns(job string, n int) []Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return h.book.own.runs.last(job, n)
+	return h.records.own.runs.last(job, n)
 }
 
 // RecentRunRefs is RecentRuns without copies, for lists of many jobs. The runs must not be changed.
 func (h *DB) RecentRunRefs(job string, n int) []*Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return refs(tail(h.book.own.runs.of(job), n))
+	return refs(tail(h.records.own.runs.of(job), n))
 }
 
 // RunsSince returns the time after which all ended runs of a job are kept; zero if none was dropped for room.
 func (h *DB) RunsSince(job string) (since time.Time) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	for _, r := range h.book.both() {
+	for _, r := range h.records.both() {
 		if runs := r.runs.byJob[job]; runs != nil && r.runs.full(runs) {
 			since = timing.Later(since, runs.items[0].value.FinishedAt)
 		}
@@ -60,14 +60,14 @@ func (h *DB) RunsSince(job string) (since time.Time) {
 func (h *DB) Missed(job string, n int) []Missed {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return h.book.own.missed.last(job, n)
+	return h.records.own.missed.last(job, n)
 }
 
 // Handled returns the firings of a job, from an instant on, that a run stands for: on any node, or only on the one named.
 func (h *DB) Handled(job string, from time.Time, node string) (periods []Span) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	for k := range h.book.allRuns(job, node) {
+	for k := range h.records.allRuns(job, node) {
 		switch r := &k.value; {
 		case r.Firing.Before(from), node != "" && r.Node != node:
 		case r.AloneSince.IsZero():
@@ -85,7 +85,7 @@ func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	var newest *Run
-	for k := range h.book.allRuns(job, node) {
+	for k := range h.records.allRuns(job, node) {
 		if r := &k.value; r.Firing.Equal(firing) && (node == "" || r.Node == node) && (newest == nil || compareAttempts(newest, r) < 0) {
 			newest = r
 		}
@@ -101,7 +101,7 @@ func (h *DB) Attempt(job string, firing time.Time, node string) *Run {
 func (h *DB) RecordOf(job string, firing, repeat time.Time, attempt int, node string) (found *Run) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	for k := range h.book.allRuns(job, node) {
+	for k := range h.records.allRuns(job, node) {
 		r := &k.value
 		if r.Firing.Equal(firing) && r.Repeat.Equal(repeat) && r.Attempt == attempt && (r.Node == node || node == "" && r.AloneSince.IsZero()) {
 			found = new(*r)
@@ -120,7 +120,7 @@ func compareAttempts(a, b *Run) int {
 func (h *DB) Running(job string) []Run {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	all := slices.Concat(h.book.own.started.byJob[job], h.book.others.started.byJob[job])
+	all := slices.Concat(h.records.own.started.byJob[job], h.records.others.started.byJob[job])
 	return byStart(slices.DeleteFunc(all, ofOtherHost))
 }
 
@@ -128,7 +128,7 @@ func (h *DB) Running(job string) []Run {
 func (h *DB) Ran(job string, firing time.Time, node string) bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return h.book.ran(&Missed{Job: job, Firing: firing, Node: node, Once: node == ""})
+	return h.records.ran(&Missed{Job: job, Firing: firing, Node: node, Once: node == ""})
 }
 
 // ClusterRuns returns the last n ended runs of a job on any node, oldest first.
@@ -140,7 +140,7 @@ func (h *DB) ClusterRunRefs(job string, n int) []*Run { return refs(h.endedRuns(
 func (h *DB) endedRuns(job string, n int) []*record[Run] {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	all := slices.Concat(tail(h.book.own.runs.of(job), n), tail(h.book.others.runs.of(job), n))
+	all := slices.Concat(tail(h.records.own.runs.of(job), n), tail(h.records.others.runs.of(job), n))
 	slices.SortFunc(all, compareEnds)
 	return tail(all, n)
 }
@@ -149,7 +149,7 @@ func (h *DB) endedRuns(job string, n int) []*record[Run] {
 func (h *DB) ClusterMissed(job string, n int) []Missed {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	all := slices.Concat(h.book.own.missed.last(job, n), h.book.others.missed.last(job, n))
+	all := slices.Concat(h.records.own.missed.last(job, n), h.records.others.missed.last(job, n))
 	slices.SortFunc(all, func(a, b Missed) int { return compareMissed(&a, &b) })
 	all = slices.CompactFunc(all, func(a, b Missed) bool { return a.same(&b) })
 	return tail(all, n)
@@ -158,7 +158,7 @@ func (h *DB) ClusterMissed(job string, n int) []Missed {
 // ClusterStarted returns the active runs of all nodes, sorted by start time.
 func (h *DB) ClusterStarted() []Run {
 	h.mu.RLock()
-	runs := slices.AppendSeq(slices.Collect(maps.Values(h.book.own.started.byID)), maps.Values(h.book.others.started.byID))
+	runs := slices.AppendSeq(slices.Collect(maps.Values(h.records.own.started.byID)), maps.Values(h.records.others.started.byID))
 	h.mu.RUnlock()
 	return byStart(runs)
 }
@@ -176,14 +176,14 @@ func byStart(runs []*record[Run]) []Run {
 func (h *DB) RunsVersion(job string) [4]uint64 {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return [4]uint64{h.book.own.runs.version(job), h.book.others.runs.version(job), h.book.own.missed.version(job), h.book.others.missed.version(job)}
+	return [4]uint64{h.records.own.runs.version(job), h.records.others.runs.version(job), h.records.own.missed.version(job), h.records.others.missed.version(job)}
 }
 
 // HasBetterMiss reports whether another node's record replaces that of a missed firing.
 func (h *DB) HasBetterMiss(x *Missed) bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return h.book.hasMissed(x.Job, func(known *Missed) bool { return known.replaces(x) })
+	return h.records.hasMissed(x.Job, func(known *Missed) bool { return known.replaces(x) })
 }
 
 // Pause returns the pause of a job, active or over.

@@ -132,7 +132,7 @@ func (h *DB) Records() []Record {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	var all []Record
-	for _, r := range h.book.both() {
+	for _, r := range h.records.both() {
 		for k := range r.runs.all {
 			all = append(all, Record{Run: &k.value})
 		}
@@ -151,7 +151,7 @@ func (h *DB) AssuredPerJob() int {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	assured := min(h.notes.indexes[0].assured(), h.notes.indexes[1].assured())
-	for _, r := range h.book.both() {
+	for _, r := range h.records.both() {
 		assured = min(assured, r.runs.assured(), r.missed.assured())
 	}
 	return assured
@@ -162,7 +162,7 @@ func (h *DB) Trimmed() map[string]time.Time {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	since := make(map[string]time.Time)
-	eachOldest(h.book, h.notes, func(_ string, _ uint64, r Record) {
+	eachOldest(h.records, h.notes, func(_ string, _ uint64, r Record) {
 		at := r.Time()
 		if r.Run != nil {
 			at = timing.Later(at, r.Run.FinishedAt) // one that was dropped has ended earlier, but may have started later
@@ -173,7 +173,7 @@ func (h *DB) Trimmed() map[string]time.Time {
 }
 
 // eachOldest visits the oldest record of each list that may have had older ones; mu is held.
-func eachOldest(b *book, n notes, visit func(origin string, number uint64, r Record)) {
+func eachOldest(b *recordSet, n notes, visit func(origin string, number uint64, r Record)) {
 	for _, r := range b.both() {
 		for k := range r.runs.oldestOfFull {
 			visit(k.origin, k.number, Record{Run: &k.value})

@@ -52,11 +52,11 @@ type Batch struct {
 // Replica exchanges the runs, missed firings, notes and alarms of a DB with those of other nodes.
 type Replica struct {
 	*changes
-	book   *book
-	notes  notes
-	alarms *Alarms
-	sweep  func()               // drops what is too old
-	marks  map[string]watermark // by origin
+	records *recordSet
+	notes   notes
+	alarms  *Alarms
+	sweep   func()               // drops what is too old
+	marks   map[string]watermark // by origin
 }
 
 // watermark says how much is known of the records of one origin.
@@ -180,11 +180,11 @@ func (r *Replica) newBatch(origin string, after uint64) (Batch, string) {
 
 // running returns Batch.Running for a value of record.origin, and a receiver that has its changes up to a number; mu is held.
 func (r *Replica) running(origin string, upto uint64) (ids []string) {
-	for _, k := range r.book.activeRuns(origin) {
+	for _, k := range r.records.activeRuns(origin) {
 		ids = append(ids, k.value.ID)
 	}
 	if origin != "" { // This store's own batches are frequent, and need not search the runs of all hosts.
-		for k := range r.book.others.runs.all { // Lose is no change of the origin, so the receiver has to repeat it
+		for k := range r.records.others.runs.all { // Lose is no change of the origin, so the receiver has to repeat it
 			if k.origin == origin && k.number <= upto && k.value.endUnknown() {
 				ids = append(ids, k.value.ID)
 			}
@@ -220,14 +220,14 @@ func (r *Replica) search(origin string, after, upto uint64) (entries []Entry) {
 			entries = append(entries, e)
 		}
 	}
-	of := r.book.recordsOf(origin)
+	of := r.records.recordsOf(origin)
 	for _, k := range of.started.byID {
 		add(k.origin, Entry{Number: k.number, Run: &k.value})
 	}
 	for k := range of.runs.all {
 		add(k.origin, Entry{Number: k.number, Run: &k.value})
 	}
-	for _, e := range r.book.corrections() {
+	for _, e := range r.records.corrections() {
 		add("", e)
 	}
 	for k := range of.missed.all {
@@ -255,7 +255,7 @@ func (r *Replica) outgoing(e Entry, text int) Entry {
 	}
 	e.Run.Process, e.Run.Token, e.Run.Unreported = nil, 0, false
 	if e.Run.Outcome != Success && e.Run.Outcome != "" {
-		e.Output = r.book.outputs.get(e.Run.ID)
+		e.Output = r.records.outputs.get(e.Run.ID)
 	}
 	return e
 }

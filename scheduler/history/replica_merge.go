@@ -35,16 +35,16 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 				news = append(news, e)
 			}
 			if lacking && b.Paged && e.Run != nil && e.Run.Inferred {
-				r.book.correct(e.Run)
+				r.records.correct(e.Run)
 			}
 			if b.Paged && e.Number > known.Upto {
 				next.At = timing.Earlier(timing.Later(next.At, e.recorded()), r.now())
 			}
 		}
 		if b.Whole && current {
-			for _, k := range r.book.activeRuns(b.Origin) {
+			for _, k := range r.records.activeRuns(b.Origin) {
 				if _, on := slices.BinarySearch(b.Running, k.value.ID); !on && k.number <= b.Upto {
-					r.book.endRemote(k.value.ID)
+					r.records.endRemote(k.value.ID)
 					news = append(news, Entry{Run: &Run{ID: k.value.ID, Job: k.value.Job}, Dropped: true})
 				}
 			}
@@ -63,35 +63,35 @@ func (r *Replica) Merge(b Batch) (news []Entry, missing bool) {
 func (r *Replica) mergeEntry(origin string, e Entry) bool {
 	switch {
 	case e.Missed != nil:
-		return r.book.mergeMissed(&record[Missed]{origin: origin, number: e.Number, value: *e.Missed})
+		return r.records.mergeMissed(&record[Missed]{origin: origin, number: e.Number, value: *e.Missed})
 	case e.Alarm != nil:
 		return r.alarms.merge(&storedAlarm{Origin: origin, Number: e.Number, Alarm: *e.Alarm})
 	case e.Note != nil:
 		added := Record{Note: e.Note}.Valid() && r.notes.add(&record[Note]{origin: origin, number: e.Number, value: *e.Note})
 		if added {
-			r.book.applyTombstone(e.Note)
+			r.records.applyTombstone(e.Note)
 		}
 		return added
 	case e.Run == nil:
 		return false
 	case e.Dropped:
-		return r.book.endRemote(e.Run.ID)
+		return r.records.endRemote(e.Run.ID)
 	}
-	return r.book.mergeRun(&record[Run]{origin: origin, number: e.Number, value: *e.Run}, e.Output)
+	return r.records.mergeRun(&record[Run]{origin: origin, number: e.Number, value: *e.Run}, e.Output)
 }
 
 // Lose marks the active runs of other nodes as lost if over reports that their store is gone. It returns
 // those runs.
 func (r *Replica) Lose(over func(node, origin string) bool) (lost []Run) {
 	_ = r.change(func() {
-		for _, k := range slices.Collect(maps.Values(r.book.others.started.byID)) {
+		for _, k := range slices.Collect(maps.Values(r.records.others.started.byID)) {
 			if !over(k.value.Node, k.origin) {
 				continue
 			}
 			run := k.value
 			run.markLost()
-			r.book.endRemote(run.ID)
-			if r.book.mergeRun(&record[Run]{origin: k.origin, number: k.number, value: run}, nil) {
+			r.records.endRemote(run.ID)
+			if r.records.mergeRun(&record[Run]{origin: k.origin, number: k.number, value: run}, nil) {
 				lost = append(lost, run)
 			}
 		}

@@ -316,8 +316,8 @@ func TestOutputInMemoryIsBounded(t *testing.T) {
 		must(t, err)
 		kept += len(got)
 	}
-	if kept != 9 || s.book.outputs.size > 10_000 {
-		t.Errorf("output of %d runs kept in %d bytes", kept, s.book.outputs.size)
+	if kept != 9 || s.records.outputs.size > 10_000 {
+		t.Errorf("output of %d runs kept in %d bytes", kept, s.records.outputs.size)
 	}
 }
 

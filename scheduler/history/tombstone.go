@@ -26,7 +26,7 @@ func (h *DB) addTombstone(run *Run) {
 		ID: run.ID, Kind: tombstoneKind, Job: run.Job, Node: run.Node, HostJob: run.HostJob, At: cmp.Or(run.StartedAt, h.now()), Data: data,
 	}}
 	if h.notes.add(k) {
-		h.book.applyTombstone(&k.value)
+		h.records.applyTombstone(&k.value)
 		h.publish(Entry{Number: k.number, Note: &k.value})
 	}
 }
@@ -49,7 +49,7 @@ func (n *Note) disproves(other Record) bool {
 }
 
 // applyTombstone removes the records that a new note disproves.
-func (b *book) applyTombstone(n *Note) {
+func (b *recordSet) applyTombstone(n *Note) {
 	if n.Kind != tombstoneKind {
 		return
 	}
@@ -62,7 +62,7 @@ func (b *book) applyTombstone(n *Note) {
 }
 
 // hasTombstoneFor reports whether a recent note disproves a new record.
-func (b *book) hasTombstoneFor(r Record) bool {
+func (b *recordSet) hasTombstoneFor(r Record) bool {
 	kind := &Note{Kind: tombstoneKind, Job: r.Job()}
 	index := b.notes.indexOf(kind)
 	disproves := func(k *record[Note]) bool { return k.value.disproves(r) }

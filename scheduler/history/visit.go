@@ -28,16 +28,16 @@ func (h *DB) VisitRuns(job, node string, visit func(*Run)) {
 		}
 		return all
 	}
-	others := h.book.others.runs.of(job)
-	if former := h.book.others.runs.of(hostList(job, node)); len(former) > 0 { // from an earlier data directory
+	others := h.records.others.runs.of(job)
+	if former := h.records.others.runs.of(hostList(job, node)); len(former) > 0 { // from an earlier data directory
 		others = slices.Concat(others, former)
 	}
-	for _, k := range merged(h.book.own.runs.of(job), others) {
+	for _, k := range merged(h.records.own.runs.of(job), others) {
 		if node != "" || !k.value.HostJob {
 			visit(&k.value)
 		}
 	}
-	for _, k := range merged(h.book.own.started.byJob[job], h.book.others.started.byJob[job]) {
+	for _, k := range merged(h.records.own.started.byJob[job], h.records.others.started.byJob[job]) {
 		visit(&k.value)
 	}
 }

@@ -151,7 +151,7 @@ func (w *writer) loop() {
 func (w *writer) await() bool {
 	var alive <-chan time.Time
 	w.memory.mu.RLock()
-	if len(w.memory.book.own.started.byID) > 0 {
+	if len(w.memory.records.own.started.byID) > 0 {
 		alive = time.After(w.cfg.AliveEvery - time.Since(w.committedAt))
 	}
 	w.memory.mu.RUnlock()
@@ -192,7 +192,7 @@ func (w *writer) needsCommit(b *batch) bool {
 	w.memory.mu.RLock()
 	defer w.memory.mu.RUnlock()
 	age := time.Since(w.committedAt)
-	heartbeatDue := len(w.memory.book.own.started.byID) > 0 && age >= w.cfg.AliveEvery
+	heartbeatDue := len(w.memory.records.own.started.byID) > 0 && age >= w.cfg.AliveEvery
 	switch {
 	case b.rewrite, w.slow, len(b.waiting) > 0:
 		return true

@@ -7,24 +7,24 @@ import (
 	"slices"
 )
 
-// book holds the runs and missed firings of all nodes, and keeps the best record of each. The lock is held for all
+// recordSet holds the runs and missed firings of all nodes, and keeps the best record of each. The lock is held for all
 // its methods.
-type book struct {
+type recordSet struct {
 	*changes
-	own, others records
+	own, others recordIndexes
 	outputs     outputs
 	notes       notes // for the tombstones
 }
 
-// records indexes the runs and missed firings of this node, or those of all other nodes.
-type records struct {
+// recordIndexes indexes the runs and missed firings of this node, or those of all other nodes.
+type recordIndexes struct {
 	runs    *jobIndex[Run]
 	missed  *jobIndex[Missed]
 	started startedRuns
 }
 
-func newBook(c *changes, n notes, limits Limits) *book {
-	b := &book{changes: c, notes: n, outputs: outputs{limit: limits.Output, byID: make(map[string]*list.Element)}}
+func newRecordSet(c *changes, n notes, limits Limits) *recordSet {
+	b := &recordSet{changes: c, notes: n, outputs: outputs{limit: limits.Output, byID: make(map[string]*list.Element)}}
 	for _, r := range b.both() {
 		r.runs = newJobIndex(limits.RunsPerJob, limits.Runs, b.evictRun)
 		r.missed = newJobIndex(limits.MissedPerJob, limits.Missed, func(k *record[Missed]) { c.evict(missedKey(k), Record{Missed: &k.value}) })
@@ -40,10 +40,10 @@ func newBook(c *changes, n notes, limits Limits) *book {
 	return b
 }
 
-func (b *book) both() [2]*records { return [2]*records{&b.own, &b.others} }
+func (b *recordSet) both() [2]*recordIndexes { return [2]*recordIndexes{&b.own, &b.others} }
 
 // recordsOf returns the indexes for a value of record.origin.
-func (b *book) recordsOf(origin string) *records {
+func (b *recordSet) recordsOf(origin string) *recordIndexes {
 	if origin == "" {
 		return &b.own
 	}
@@ -51,7 +51,7 @@ func (b *book) recordsOf(origin string) *records {
 }
 
 // keepRun stores an ended run of any node.
-func (b *book) keepRun(k *record[Run], output []Line) {
+func (b *recordSet) keepRun(k *record[Run], output []Line) {
 	b.setOrder(k, true)
 	b.keep(runKey(k), Record{Run: &k.value})
 	if len(output) > 0 {
@@ -62,27 +62,27 @@ func (b *book) keepRun(k *record[Run], output []Line) {
 	b.recordsOf(k.origin).runs.add(runList(k), k) // last, because it can be too old to be kept
 }
 
-func (b *book) evictRun(k *record[Run]) {
+func (b *recordSet) evictRun(k *record[Run]) {
 	b.outputs.drop(k.value.ID)
 	b.evict(runKey(k), Record{Run: &k.value})
 	b.writer.delete(key{bucketOutput, k.value.ID})
 }
 
 // keepMissed stores a missed firing of any node, in place of the records in its list that it replaces.
-func (b *book) keepMissed(k *record[Missed]) {
+func (b *recordSet) keepMissed(k *record[Missed]) {
 	b.recordsOf(k.origin).missed.remove(missedList(k), func(known *record[Missed]) bool { return k.value.replaces(&known.value) })
 	b.keep(missedKey(k), Record{Missed: &k.value})
 	b.recordsOf(k.origin).missed.add(missedList(k), k)
 }
 
 // hasMissed reports whether match holds for a missed firing of a job, on any node.
-func (b *book) hasMissed(job string, match func(*Missed) bool) bool {
+func (b *recordSet) hasMissed(job string, match func(*Missed) bool) bool {
 	found := func(k *record[Missed]) bool { return match(&k.value) }
 	return slices.ContainsFunc(b.own.missed.of(job), found) || slices.ContainsFunc(b.others.missed.of(job), found)
 }
 
 // mergeRun merges an ended or running run of another store, and reports whether it was kept.
-func (b *book) mergeRun(k *record[Run], output []Line) bool {
+func (b *recordSet) mergeRun(k *record[Run], output []Line) bool {
 	if b.outdated(k) {
 		return false
 	}
@@ -98,7 +98,7 @@ func (b *book) mergeRun(k *record[Run], output []Line) bool {
 }
 
 // outdated reports whether a record of the same run is known that k does not replace.
-func (b *book) outdated(k *record[Run]) bool {
+func (b *recordSet) outdated(k *record[Run]) bool {
 	if k.value.Outcome == Lost && b.hasTombstoneFor(Record{Run: &k.value}) {
 		return true
 	}
@@ -119,7 +119,7 @@ func (b *book) outdated(k *record[Run]) bool {
 }
 
 // dropOthers removes the other records of a run, apart from that of its start on this node.
-func (b *book) dropOthers(run *Run) {
+func (b *recordSet) dropOthers(run *Run) {
 	same := func(other *record[Run]) bool { return run.Same(&other.value) }
 	if i := slices.IndexFunc(b.others.started.byJob[run.Job], same); i >= 0 {
 		b.endRemote(b.others.started.byJob[run.Job][i].value.ID)
@@ -131,7 +131,7 @@ func (b *book) dropOthers(run *Run) {
 
 // mergeMissed merges a missed firing of another store, and reports whether it was kept. This node's own record of that
 // firing stays for the queries about this node, and those about the cluster choose between the two.
-func (b *book) mergeMissed(k *record[Missed]) bool {
+func (b *recordSet) mergeMissed(k *record[Missed]) bool {
 	x := &k.value
 	isAsGood := func(known *record[Missed]) bool { return known.value.same(x) && !x.replaces(&known.value) }
 	if b.disproved(x) || slices.ContainsFunc(b.others.missed.of(missedList(k)), isAsGood) {
@@ -142,7 +142,7 @@ func (b *book) mergeMissed(k *record[Missed]) bool {
 }
 
 // endRemote removes a run of another node from the active runs.
-func (b *book) endRemote(id string) bool {
+func (b *recordSet) endRemote(id string) bool {
 	k := b.others.started.end(id)
 	if k == nil {
 		return false
@@ -152,7 +152,7 @@ func (b *book) endRemote(id string) bool {
 }
 
 // dropMissed removes the records that say a firing was missed, since it ran.
-func (b *book) dropMissed(run *Run) {
+func (b *recordSet) dropMissed(run *Run) {
 	wrong := func(k *record[Missed]) bool { return b.refutes(run, &k.value) }
 	b.own.missed.remove(run.Job, wrong)
 	b.others.missed.remove(run.Job, wrong)
@@ -160,15 +160,17 @@ func (b *book) dropMissed(run *Run) {
 }
 
 // refutes is Missed.isDisprovedBy, and also holds for firings that were recorded while the clocks were ahead, and now run.
-func (b *book) refutes(run *Run, x *Missed) bool {
+func (b *recordSet) refutes(run *Run, x *Missed) bool {
 	return x.isDisprovedBy(run) || x.has(run) && x.Firing.After(b.now().Add(aheadLimit))
 }
 
 // disproved is ran, and also holds for a run that has left no record.
-func (b *book) disproved(x *Missed) bool { return b.ran(x) || b.hasTombstoneFor(Record{Missed: x}) }
+func (b *recordSet) disproved(x *Missed) bool {
+	return b.ran(x) || b.hasTombstoneFor(Record{Missed: x})
+}
 
 // ran reports whether a run is known that shows that a firing was not missed.
-func (b *book) ran(x *Missed) bool {
+func (b *recordSet) ran(x *Missed) bool {
 	for k := range b.allRuns(x.Job, x.Node) {
 		if b.refutes(&k.value, x) {
 			return true
@@ -179,7 +181,7 @@ func (b *book) ran(x *Missed) bool {
 
 // allRuns yields the ended and the running runs of a job on all nodes. Among the jobs of single hosts, it covers
 // only that of host, which may be "".
-func (b *book) allRuns(job, host string) iter.Seq[*record[Run]] {
+func (b *recordSet) allRuns(job, host string) iter.Seq[*record[Run]] {
 	return func(yield func(*record[Run]) bool) {
 		lists := [][]*record[Run]{
 			b.own.runs.of(job), b.others.runs.of(job), b.others.runs.of(hostList(job, host)),
@@ -197,7 +199,7 @@ func (b *book) allRuns(job, host string) iter.Seq[*record[Run]] {
 }
 
 // activeRuns returns the runs in progress for a value of record.origin, sorted by ID.
-func (b *book) activeRuns(origin string) (runs []*record[Run]) {
+func (b *recordSet) activeRuns(origin string) (runs []*record[Run]) {
 	for _, k := range b.recordsOf(origin).started.byID {
 		if k.origin == origin {
 			runs = append(runs, k)
@@ -207,7 +209,7 @@ func (b *book) activeRuns(origin string) (runs []*record[Run]) {
 	return runs
 }
 
-func (b *book) loadRun(name string, data []byte) error {
+func (b *recordSet) loadRun(name string, data []byte) error {
 	k := new(record[Run])
 	switch err := k.decode(name, data); {
 	case err != nil:
@@ -223,7 +225,7 @@ func (b *book) loadRun(name string, data []byte) error {
 	return nil
 }
 
-func (b *book) loadMissed(name string, data []byte) error {
+func (b *recordSet) loadMissed(name string, data []byte) error {
 	k := new(record[Missed])
 	if err := k.decode(name, data); err != nil {
 		return err
