@@ -105,7 +105,7 @@ func (c *jobTry) load() (*config.Config, *scheduler.Job, error) {
 
 // trial describes the run.
 func (c *jobTry) trial(cfg *config.Config, job *scheduler.Job) scheduler.Trial {
-	t := scheduler.Trial{Job: job, Firing: c.at.UTC(), Parameters: c.set, Stdout: c.Stdout, Stderr: c.Stderr}
+	t := scheduler.Trial{Job: job, Firing: c.at.UTC(), Parameters: c.set, Sources: os.Environ(), Stdout: c.Stdout, Stderr: c.Stderr}
 	hasFirings := job.Schedule.Timed() || len(job.After) > 0
 	if t.Firing.IsZero() && hasFirings {
 		t.Firing = c.Now().UTC().Truncate(time.Second)

@@ -80,6 +80,13 @@ func TestJobTryPrintsTheEnvironment(t *testing.T) {
 	run(t, nil, "job", "try", "-env", "-config-dir", dir, "it").expect(t, exitOK, want, nil)
 }
 
+func TestJobTryMasksARenamedSecret(t *testing.T) {
+	t.Setenv("DB_PASSWORD", "long-enough")
+	dir := triedDir(t, `command: 'echo "$LOGIN [$DB_PASSWORD]"', environment: [{key: LOGIN, fromEnvVar: DB_PASSWORD}]`)
+	run(t, nil, "job", "try", "-env", "-config-dir", dir, "it").expect(t, exitOK, []string{"LOGIN=***\n"}, nil)
+	run(t, nil, "job", "try", "-config-dir", dir, "it").expect(t, exitOK, []string{"*** []\n"}, []string{"success"})
+}
+
 func TestJobTryRunsACrontabEntry(t *testing.T) {
 	account, err := user.Current()
 	testutil.Must(t, err)

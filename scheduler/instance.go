@@ -56,7 +56,7 @@ type instance struct {
 	record      history.Run // the fields that the records of its start and its end have in common
 	bootSum     uint32      // see Job.bootSum; for an adopted process, that of its original job
 	parameters  []EnvVar
-	startedWith []string // the environment of an adopted process, for its secrets
+	startedWith []string // the environment of an adopted process or of a Trial, for its secrets
 
 	request *core.Request // of a manual start, until that is answered
 	refusal error         // why the request was not accepted

@@ -23,6 +23,9 @@ type Trial struct {
 	Environ []string
 	Dir     string
 
+	// Sources are the variables that fromEnvVar has read from. Their secrets are masked, as those of an agent's are.
+	Sources []string
+
 	// Stdout and Stderr get all lines of the job without a prefix, from one goroutine each.
 	Stdout, Stderr io.Writer
 }
@@ -85,7 +88,7 @@ func (t Trial) instance(ctx context.Context) (*instance, error) {
 		return nil, err
 	}
 	record := history.Run{ID: newRunID(time.Now()), Job: t.Job.Name, Node: t.Node, Trigger: string(TriggerManual), Firing: t.Firing, Attempt: 1}
-	return &instance{job: t.Job, record: record, parameters: parameters, ctx: ctx}, nil
+	return &instance{job: t.Job, record: record, parameters: parameters, startedWith: t.Sources, ctx: ctx}, nil
 }
 
 // spec captures both streams, because programs behave differently on a terminal than under a service.
