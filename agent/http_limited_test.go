@@ -136,6 +136,23 @@ func TestLimitedTokenOnEveryRoute(t *testing.T) {
 	}
 }
 
+func TestLimitedTokenGetsNoValuesOfReports(t *testing.T) {
+	t.Parallel()
+	a := startAgent(t, `
+defaults: {onFailure: {report: {shell: {command: notify --key hidden}}}}
+jobs: [{name: mine-job, command: echo mine, schedule: manual}]
+`, limitedTokens)
+	const path = "/jobs/mine-job/definition"
+	_, body := a.limitedRequest("GET", path)
+	hasKeys := strings.Contains(body, "echo mine") && strings.Contains(body, "onFailure.report.shell.command")
+	if !hasKeys || strings.Contains(body, "hidden") {
+		t.Errorf("the limited token gets %s", body)
+	}
+	if _, body := a.request("GET", path, http.Header{"Authorization": {"Bearer secret"}}); !strings.Contains(body, "hidden") {
+		t.Errorf("the token for all jobs gets %s", body)
+	}
+}
+
 // Events and the fleet come from other nodes too.
 func TestLimitedTokenEvents(t *testing.T) {
 	t.Parallel()

@@ -3,11 +3,13 @@ package httpapi
 import (
 	"crypto/rand"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/run"
 )
 
 // shownFirings is how many of a job's next firings a plan compares.
@@ -49,8 +51,10 @@ func (h *jobRoutes) definitions(w response, r *http.Request) error {
 	})
 }
 
-// definition serves the keys of one job.
+// definition serves the keys of one job. A token for some jobs gets no values of reports: they often come from
+// defaults that all teams share, and a command or a body may have a receiver's key in it.
 func (h *jobRoutes) definition(w response, r *http.Request) error {
+	limited := tokenOf(r).jobs != ""
 	return h.answers.send(w, r, contentTypeJSON, func() ([]byte, error) {
 		d, ok := h.local.config().Definition(jobName(r))
 		if !ok {
@@ -58,6 +62,9 @@ func (h *jobRoutes) definition(w response, r *http.Request) error {
 		}
 		out := api.JobDefinition{Name: d.Job.Name, File: d.Origin.File, Line: d.Origin.Line, Version: d.Job.Version}
 		out.Values = each(d.Settings, func(s config.Setting) api.DefinedValue {
+			if limited && strings.Contains(s.Key, ".report.") {
+				return api.DefinedValue{Key: s.Key, Text: run.MaskText, Secret: true}
+			}
 			return api.DefinedValue{Key: s.Key, Text: s.Text, Secret: s.Secret}
 		})
 		return api.Marshal(out)
