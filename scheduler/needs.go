@@ -99,7 +99,9 @@ func (j *Job) programs() []string {
 	programs := []string{argv(j)[0]}
 	words := strings.Fields(j.Command.Line)
 	startsWithPath := len(words) > 0 && strings.HasPrefix(words[0], "/") && !strings.ContainsAny(words[0], shellSyntax)
-	hasFallback := strings.Contains(j.Command.Line, "||")
+	script := strings.ReplaceAll(strings.TrimSpace(j.Command.Line), "\\\n", " ")
+	firstLine, _, _ := strings.Cut(script, "\n")
+	hasFallback := strings.Contains(firstLine, "||")
 	if startsWithPath && !hasFallback {
 		programs = append(programs, words[0])
 	}
