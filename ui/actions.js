@@ -25,7 +25,9 @@ async function attempt(failed, act) {
     return true;
   } catch (error) {
     toast(`${failed}: ${errorText(error)}`, 'bad');
-    if (error instanceof api.APIError && error.status === 401) {
+    if (error instanceof api.SignInError) {
+      store.refresh(); // which shows the banner
+    } else if (error instanceof api.APIError && error.status === 401) {
       document.dispatchEvent(new CustomEvent('locked'));
     }
     return false;

@@ -4,6 +4,7 @@
 import * as actions from './actions.js';
 import { button, find, h, isolated, replace, setText } from './dom.js';
 import * as format from './format.js';
+import { signIn } from './links.js';
 import { standbys } from './members.js';
 import { ignoreClickAfterMove } from './steady.js';
 import { store } from './store.js';
@@ -72,8 +73,8 @@ function clusterAlerts(cluster) {
 
 /** @returns {Alert[]} */
 function connectionAlerts() {
-  if (store.link === 'locked' && store.user) {
-    return [{ id: 'locked-banner', kind: 'warning', title: 'Signed out', text: 'Your sign-in is no longer accepted.', acts: [['Sign in', () => location.reload()]] }];
+  if (store.signedOut) {
+    return [{ id: 'locked-banner', kind: 'warning', title: 'Signed out', text: 'Your sign-in is no longer accepted.', acts: [['Sign in', signIn]] }];
   }
   if (store.link === 'locked') {
     return [{ id: 'locked-banner', kind: 'warning', title: 'Token needed', text: 'This agent requires a token.', acts: [['Enter token', () => document.dispatchEvent(new CustomEvent('locked'))]] }];

@@ -24,6 +24,13 @@ export class APIError extends Error {
   }
 }
 
+/** A proxy has redirected a request to its login page. */
+export class SignInError extends APIError {
+  constructor() {
+    super(401, 'you are signed out');
+  }
+}
+
 /** The token of this tab, '' without one. */
 export function token() {
   return sessionStorage.getItem(tokenKey) ?? '';
@@ -86,7 +93,7 @@ async function request(path, init, expected) {
   }
   let response;
   try {
-    response = await fetch(path, { ...init, headers, cache: 'no-store', credentials: 'same-origin' });
+    response = await fetch(path, { ...init, headers, cache: 'no-store', credentials: 'same-origin', redirect: 'manual' });
   } catch (error) {
     if (init.signal?.aborted && init.signal.reason?.name === 'TimeoutError') {
       throw new APIError(0, `no answer within ${requestTimeout / 1000} s`);
@@ -95,6 +102,10 @@ async function request(path, init, expected) {
       throw error;
     }
     throw new APIError(0, 'the agent does not answer');
+  }
+  // The agent itself never redirects.
+  if (response.type === 'opaqueredirect') {
+    throw new SignInError();
   }
   if (!response.ok && response.status !== expected) {
     const error = await responseError(response);

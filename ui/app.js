@@ -22,6 +22,7 @@ import { openHelp } from './help-sheet.js';
 import { JobList } from './job-list.js';
 import { JobPage } from './job-page.js';
 import { startKeys } from './keys.js';
+import { openLinkedView } from './links.js';
 import { startNotices } from './notices.js';
 import { pref, setPref } from './prefs.js';
 import { store } from './store.js';
@@ -38,6 +39,7 @@ let view = '';
 // The fragment to return to when an overlay closes, and the scroll position of the job list.
 let [below, scrolled] = ['', 0];
 
+openLinkedView();
 startTheme();
 
 const header = find(document, 'header-bar', HeaderBar);

@@ -61,13 +61,13 @@ class HeaderBar extends HTMLElement {
     /** @type {HTMLElement} */ (this.querySelector('.product')).hidden = store.node === '';
     const limited = store.access !== null && !store.may('operate');
     const tokenMatters = token() !== '' || store.link === 'locked' || limited;
-    this.#token.hidden = store.user !== '' || !tokenMatters;
+    this.#token.hidden = store.user !== '' || store.signedOut || !tokenMatters;
     this.#user.hidden = store.user === '' || store.link === 'locked';
     setText(this.#userName, store.user);
     setText(this.#token, limited ? `Token: ${store.access?.scope}` : 'Token');
-    this.#light.className = `light ${store.stale ? 'is-failed off' : (lightKinds[store.link] ?? 'dim')}`;
-    const light = store.user && store.link === 'locked' ? 'signed out' : (lights[store.link] ?? store.link);
-    setText(this.#light, store.stale ? 'no signal' : light);
+    const link = store.stale && !store.signedOut ? 'lost' : store.link;
+    this.#light.className = `light ${lightKinds[link] ?? 'dim'}`;
+    setText(this.#light, store.signedOut ? 'signed out' : lights[link]);
     this.#title();
   }
 

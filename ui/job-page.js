@@ -11,6 +11,7 @@ import { actionButton, button, h, isolated, redraw, replace, setAttribute, setTe
 import * as format from './format.js';
 import { healthOfOutcome, isApproval, lookOf, unusual, usual } from './health.js';
 import { cause, detail, explanation, outcome, sentence, starter } from './job-words.js';
+import { linkTo } from './links.js';
 import { mark } from './marks.js';
 import { askRetry, chained, stoppedRound } from './repair.js';
 import { describe } from './schedule-words.js';
@@ -109,7 +110,7 @@ export class JobPage extends HTMLElement {
   /** The link names the run, so that it still shows that run after the next one. */
   #copyLink() {
     const id = this.section === 'output' && this.#shown(store.entries.get(this.job)?.job)?.run_id;
-    void actions.copy(id ? new URL(jobAddress(this.job, `run/${id}`), location.href).href : location.href, 'the link');
+    void actions.copy(linkTo(id ? jobAddress(this.job, `run/${id}`) : location.hash), 'the link');
   }
 
   stop() {

@@ -92,6 +92,8 @@ class Store {
   #listeners = new Map();
   /** @type {string[]|null} */
   #nodes = null;
+  /** Whether a proxy has redirected the last request that was refused. */
+  #redirected = false;
   #offset = 0;
   #offsetKnown = false;
   #streaming = false;
@@ -164,6 +166,11 @@ class Store {
   /** The user whom a proxy has signed in, '' without one. */
   get user() {
     return this.access?.proxy ? (this.access.name ?? '') : '';
+  }
+
+  /** Whether the user has to sign in at a proxy again. */
+  get signedOut() {
+    return this.link === 'locked' && (this.#redirected || this.user !== '');
   }
 
   /** Whether the token allows a kind of action. The agent checks it again. @param {'approve'|'operate'|'reload'} needed */
@@ -528,6 +535,7 @@ class Store {
     }
     this.linkError = error.message;
     if (error.status === 401) {
+      this.#redirected = error instanceof api.SignInError;
       this.#setLink('locked', error.message);
     } else if (error.status === 0 && this.link !== 'locked' && this.link !== 'paused') {
       this.#setLink('lost', error.message);

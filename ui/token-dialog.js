@@ -10,7 +10,7 @@ let shown = null;
 
 /** Opens the dialog, once. A user of a proxy has no token. */
 export function askToken() {
-  if (shown?.open || store.user) {
+  if (shown?.open || store.user || store.signedOut) {
     return;
   }
   const refused = store.link === 'locked' && token() !== '';

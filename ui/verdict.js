@@ -21,6 +21,9 @@ export function staleness() {
     return 'NO SIGNAL';
   }
   const since = `since ${time(store.goodAt)}`;
+  if (store.signedOut) {
+    return `SIGNED OUT — no updates ${since}`;
+  }
   if (store.link === 'paused') {
     return `PAUSED — no updates ${since}`;
   }

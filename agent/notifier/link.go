@@ -5,7 +5,12 @@ import (
 	"strings"
 )
 
-// link returns the URL of a page of the dashboard; "" without web.externalUrl. ui/app.js reads the fragment.
+// linkEscapes rewrites the result of url.QueryEscape with ~ in place of %. Some sign-in services decode the address to
+// which they return the user, and that leaves this form unchanged.
+var linkEscapes = strings.NewReplacer("~", "~7E", "+", "~20", "%", "~")
+
+// link returns the URL of a page of the dashboard; "" without web.externalUrl. The page is named in the query, because
+// a fragment is lost at a sign-in. ui/links.js reads it.
 func (r Sender) link(segments ...string) string {
 	web := r.Config().Web
 	if web == nil || web.ExternalURL == "" {
@@ -13,7 +18,7 @@ func (r Sender) link(segments ...string) string {
 	}
 	for i, segment := range segments {
 		// PathEscape would leave characters such as @ and &, which chat services interpret.
-		segments[i] = strings.ReplaceAll(url.QueryEscape(segment), "+", "%20")
+		segments[i] = linkEscapes.Replace(url.QueryEscape(segment))
 	}
-	return web.ExternalURL + "/#" + strings.Join(segments, "/")
+	return web.ExternalURL + "/?open=" + strings.Join(segments, "/")
 }

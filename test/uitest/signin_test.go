@@ -2,6 +2,8 @@ package uitest
 
 import (
 	"fmt"
+	"html"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -29,6 +31,10 @@ func signInService(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, "<html><body>signed in")
 		return
 	}
+	if r.URL.Path == "/form" { // It decodes the address to return to, although nginx has not encoded it.
+		fmt.Fprintf(w, `<html><a id="back" href="%s" onclick="document.cookie = 'user=ada'">Sign in</a>`, html.EscapeString(r.FormValue("rd")))
+		return
+	}
 	cookie, err := r.Cookie("user")
 	if err != nil || cookie.Value == "" {
 		w.WriteHeader(http.StatusUnauthorized)
@@ -48,15 +54,15 @@ http {
 	server { listen %s; %s }
 }`
 
-// startNginx runs nginx with the configuration of the manual, and returns its URL.
-func startNginx(t *testing.T, agent, service string) string {
+// startNginx runs nginx with the configuration of the manual, and returns its URL. more is added to the server block.
+func startNginx(t *testing.T, agent, service, more string) string {
 	page, err := os.ReadFile("../../website/sign-in.md")
 	testutil.Must(t, err)
 	_, locations, _ := strings.Cut(string(page), "```nginx")
 	locations, _, _ = strings.Cut(locations, "```")
 	locations = strings.NewReplacer("http://127.0.0.1:8080", agent, "http://127.0.0.1:9091", service).Replace(locations)
 	dir, address := t.TempDir(), fmt.Sprint("127.0.0.1:", testutil.FreePorts(t, 1)[0])
-	testutil.Must(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), fmt.Appendf(nil, nginxFrame, address, locations), 0o600))
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), fmt.Appendf(nil, nginxFrame, address, more+locations), 0o600))
 
 	cmd := exec.Command(testutil.Program(t, "nginx", "nginx-light"), "-p", dir, "-c", "nginx.conf", "-e", "stderr")
 	cmd.Stderr = t.Output()
@@ -80,7 +86,7 @@ func TestSignInThroughNginx(t *testing.T) {
 	command(t, n, "reload", "-token", "to-work")
 	service := httptest.NewServer(http.HandlerFunc(signInService))
 	t.Cleanup(service.Close)
-	site := startNginx(t, n.API(), service.URL)
+	site := startNginx(t, n.API(), service.URL, "")
 	p := browser.Open(t, browser.Options{})
 	p.Expect(`status (of )?40[139]`)
 
@@ -122,4 +128,43 @@ func TestSignInThroughNginx(t *testing.T) {
 	p.Press("g")
 	p.SeeText(banner("locked"), "Signed out")
 	p.Gone(tokenBox)
+}
+
+// A proxy that redirects to its login page returns the user to the run of a report, and to the view that was open.
+func TestViewSurvivesSignIn(t *testing.T) {
+	t.Parallel()
+	const external, name = "https://cron.example", "a/b & ~c #1"
+	links := make(chan string, 1)
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		links <- string(body)
+	}))
+	t.Cleanup(receiver.Close)
+	hook := fmt.Sprintf(`onFailure: {report: {webhook: {url: {value: %q}, body: "{{ url }}", contentType: text/plain}}}`, receiver.URL)
+	n := start(t, testcluster.Options{Names: []string{"solo"}, Token: "to-work", Web: signInSettings + "\nexternalUrl: " + external},
+		testcluster.Job{Name: name, Schedule: "@reboot", Command: "echo disk full >&2; exit 1", More: hook}).Nodes[0]
+	service := httptest.NewServer(http.HandlerFunc(signInService))
+	t.Cleanup(service.Close)
+	site := startNginx(t, n.API(), service.URL, "error_page 401 =302 "+service.URL+"/form?rd=http://$http_host$request_uri;")
+	testcluster.Eventually(t, "the report", func() error { return testcluster.Expect("links", len(links), 1) })
+
+	p := browser.Open(t, browser.Options{})
+	p.Expect(`status (of )?401|ERR_ABORTED`)
+	p.Visit(strings.Replace(<-links, external, site, 1))
+	p.Click("#back")
+	p.SeeText(jobPage, name, "disk full")
+	p.Await("the address names the run", "location.search === '' && location.hash.includes('/run/')")
+
+	p.Click(browser.TestID("tab-history"))
+	p.Choose("job-history [name=status]", "failure")
+	p.Choose("job-history [name=trigger]", "reboot")
+	view := browser.Eval[string](p, "location.href")
+	browser.Eval[string](p, "document.cookie = 'user='")
+	p.SeeText(banner("locked"), "Signed out")
+	p.Gone(banner("stale"))
+	p.Gone(tokenBox)
+	p.ClickButton(banner("locked"), "Sign in")
+	p.Click("#back")
+	p.Await("the same view", "location.href === "+browser.Quote(view))
+	p.SeeText("job-history tbody", "Failed")
 }
