@@ -25,6 +25,7 @@ func (x *contractRun) withRecords() {
 	}
 	for path, status := range map[string]int{
 		"/runs": 200, "/runs?status=none": 400, "/runs/summary": 200, "/runs/summary?buckets=0": 400,
+		"/runs/totals": 200, "/runs/totals?by=day": 400, "/runs/timeline": 200, "/runs/timeline?from=2200-01-01": 400,
 		"/jobs/fail/runs/" + run.RunID: 200, "/jobs/fail/runs/none": 404,
 	} {
 		ask(a, "GET", path, "", status)

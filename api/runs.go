@@ -89,9 +89,17 @@ type RunBucket struct {
 
 // QueryRuns returns one page of the ended runs and missed firings of all nodes.
 func (c *Client) QueryRuns(ctx context.Context, q RunQuery) (RunPage, error) {
-	return get[RunPage](ctx, c, withQuery("/runs", "job", q.Job, "node", q.Node,
+	return get[RunPage](ctx, c, q.path("/runs", "limit", countParam(q.Limit), "cursor", q.Cursor))
+}
+
+// path returns a route with the filters of the query, and with more names and values of parameters.
+func (q RunQuery) path(route string, more ...string) string {
+	filters := []string{
+		"job", q.Job, "node", q.Node,
 		"status", strings.Join(q.Status, ","), "trigger", strings.Join(q.Trigger, ","),
-		"from", timeParam(q.From), "to", timeParam(q.To), "limit", countParam(q.Limit), "cursor", q.Cursor))
+		"from", timeParam(q.From), "to", timeParam(q.To),
+	}
+	return withQuery(route, append(filters, more...)...)
 }
 
 // RunRecord returns one run of any node by its ID, also if the job was removed.

@@ -28,7 +28,8 @@ TIME is a duration ago (2h, 7d), a time of day (02:00), a date (2026-03-29) or
 RFC 3339. Without an offset it is in UTC. For example:
 
   yacron2 runs -status=failure,lost -from=02:00 -to=04:00
-  yacron2 runs -job='backup-*' -from=30d -format=csv >backups.csv`)
+  yacron2 runs -job='backup-*' -from=30d -format=csv >backups.csv
+  yacron2 runs -summary -from=22:00 -to=06:00`)
 	var q api.RunQuery
 	c.flags.StringVar(&q.Job, "job", "", "Only jobs that match `PATTERN`, in which * stands for any text.")
 	c.flags.StringVar(&q.Node, "node", "", "Only records of the node `NAME`.")
@@ -36,7 +37,8 @@ RFC 3339. Without an offset it is in UTC. For example:
 	c.flags.list(&q.Trigger, "trigger", "Only runs with this comma-separated `LIST` of schedule, late, retry, reboot, manual and after.")
 	c.flags.period(&q.From, &q.To, c.Now, "Only from this `TIME` on.",
 		"Only before this `TIME`. A date excludes that day.")
-	n := c.flags.Int("n", 0, "Stop after `COUNT` records. By default all are listed.")
+	summary := c.flags.Bool("summary", false, "Print one row per job: its runs, failures, and median and longest duration. The longest median comes first.")
+	n := c.flags.Int("n", 0, "Stop after `COUNT` rows. By default all are listed.")
 	c.flags.StringVar(&c.format, "format", formatTable, "`FORMAT` of the output: table, json or csv.")
 	c.csv = true
 	return func(ctx context.Context) error {
@@ -44,6 +46,9 @@ RFC 3339. Without an offset it is in UTC. For example:
 			return usagef("-n=%d: must be a number above 0", *n)
 		}
 		c.noteEmptyPeriod(q.From, q.To)
+		if *summary {
+			return c.printRunSummary(ctx, q, *n)
+		}
 		out := &runPrinter{Writer: bufio.NewWriter(c.Stdout), format: c.format}
 		for {
 			if q.Limit = runsPerPage; *n > 0 {
@@ -161,21 +166,26 @@ func (p *runPrinter) csv(records []api.RunRecord) error {
 	}
 	for _, r := range records {
 		run, m := cmp.Or(r.Run, new(api.Run)), cmp.Or(r.Missed, new(api.Missed))
-		var took, exit string
-		if run.Duration != nil {
-			took = strconv.FormatFloat(*run.Duration, 'f', 3, 64)
-		}
+		var exit string
 		if run.ExitCode != nil {
 			exit = strconv.Itoa(*run.ExitCode)
 		}
 		rows = append(rows, []string{
 			r.Time.String(), csvText(r.Job), csvText(r.Status), csvText(run.Node + m.Node), run.Firing.String() + m.Firing.String(), run.FinishedAt.String(),
-			took, exit, csvText(run.Trigger), textIf(run.Attempt > 0, strconv.Itoa(run.Attempt)), csvText(run.ID), csvText(run.By),
+			csvSeconds(run.Duration), exit, csvText(run.Trigger), textIf(run.Attempt > 0, strconv.Itoa(run.Attempt)), csvText(run.ID), csvText(run.By),
 			csvText(m.Code), textIf(r.Missed != nil, strconv.FormatInt(max(1, m.Count), 10)),
 			csvText(join("; ", m.Reason, reasonText(run))),
 		})
 	}
 	return csv.NewWriter(p).WriteAll(rows)
+}
+
+// csvSeconds returns a duration with milliseconds, or "" for nil.
+func csvSeconds(seconds *float64) string {
+	if seconds == nil {
+		return ""
+	}
+	return strconv.FormatFloat(*seconds, 'f', 3, 64)
 }
 
 // formulaStart finds where a spreadsheet may begin a formula. In many locales, a semicolon begins a new cell.

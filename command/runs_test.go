@@ -85,3 +85,33 @@ func TestRunsErrors(t *testing.T) {
 	run(t, env, "runs", "-n=-1").expect(t, exitMisuse, nil, []string{"above 0"})
 	run(t, env, "job", "list", "-format=csv").expect(t, exitMisuse, nil, []string{"table or json"})
 }
+
+func TestRunsSummary(t *testing.T) {
+	answer := api.RunTotals{Totals: []api.RunTotal{
+		{Name: "backup", Runs: 30, Success: 27, Failure: 2, Lost: 1, MedianDuration: new(754.0), MaxDuration: new(3600.0)},
+		{Name: "=idle", Missed: 4},
+	}}
+	answer.CompleteSince = api.At(noon.Add(-time.Hour))
+	env := map[string]string{envAddress: serve(t, map[string]any{"/runs/totals": answer})}
+
+	t.Run("table", func(t *testing.T) {
+		r := run(t, env, "runs", "-summary", "-from=7d")
+		r.expect(t, exitOK, []string{"JOB"}, []string{"records before 2026-03-01 11:00:00Z"})
+		golden(t, "runs-summary.txt", r.out)
+	})
+	t.Run("csv", func(t *testing.T) {
+		want := "max_duration\nbackup,30,27,2,0,1,0,754.000,3600.000\n'=idle,0,0,0,0,0,4,,\n"
+		run(t, env, "runs", "-summary", "-format=csv").expect(t, exitOK, []string{want}, nil)
+	})
+	t.Run("the slowest as JSON", func(t *testing.T) {
+		var got []api.RunTotal
+		err := json.Unmarshal([]byte(run(t, env, "runs", "-summary", "-n=1", "-format=json").out), &got)
+		if err != nil || len(got) != 1 || got[0].Name != "backup" {
+			t.Errorf("got %+v, %v", got, err)
+		}
+	})
+	t.Run("an older agent", func(t *testing.T) {
+		older := map[string]string{envAddress: serve(t, nil)}
+		run(t, older, "runs", "-summary").expect(t, exitFailed, nil, []string{"too old"})
+	})
+}

@@ -573,6 +573,48 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /runs/totals:
+    get:
+      operationId: getRunTotals
+      tags: [jobs]
+      summary: Results and durations of each job or node, the longest median first.
+      parameters:
+        - {$ref: "#/components/parameters/RunsJob"}
+        - {$ref: "#/components/parameters/RunsName"}
+        - {$ref: "#/components/parameters/RunsNode"}
+        - {$ref: "#/components/parameters/RunsStatus"}
+        - {$ref: "#/components/parameters/RunsTrigger"}
+        - {$ref: "#/components/parameters/RunsFrom"}
+        - {$ref: "#/components/parameters/RunsTo"}
+        - {name: by, in: query, description: What each total is about., schema: {type: string, enum: [job, node], default: job}}
+      responses:
+        "200": {description: The totals., content: {application/json: {schema: {$ref: "#/components/schemas/RunTotals"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
+  /runs/timeline:
+    get:
+      operationId: getRunTimeline
+      tags: [jobs]
+      summary: When each job ran in a period, by default the last 24 hours.
+      parameters:
+        - {$ref: "#/components/parameters/RunsJob"}
+        - {$ref: "#/components/parameters/RunsName"}
+        - {$ref: "#/components/parameters/RunsNode"}
+        - {$ref: "#/components/parameters/RunsStatus"}
+        - {$ref: "#/components/parameters/RunsTrigger"}
+        - {$ref: "#/components/parameters/RunsFrom"}
+        - {$ref: "#/components/parameters/RunsTo"}
+        - {name: limit, in: query, description: The number of jobs., schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+      responses:
+        "200": {description: The timeline., content: {application/json: {schema: {$ref: "#/components/schemas/RunTimeline"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /runs/summary:
     get:
       operationId: getRunSummary
@@ -1959,6 +2001,63 @@ components:
         node: {type: string, description: "Whose records may be missing; absent: any node's."}
         from: {$ref: "#/components/schemas/Instant"}
         to: {$ref: "#/components/schemas/Instant"}
+    RunTotals:
+      type: object
+      required: [totals, complete_since]
+      additionalProperties: false
+      properties:
+        totals: {type: array, items: {$ref: "#/components/schemas/RunTotal"}}
+        complete_since: {$ref: "#/components/schemas/Instant"}
+        gaps: {type: array, items: {$ref: "#/components/schemas/Gap"}}
+        catching_up: {type: boolean}
+    RunTotal:
+      type: object
+      required: [name, runs, success, failure, cancelled, lost, missed, median_duration, max_duration]
+      additionalProperties: false
+      properties:
+        name: {type: string, description: The job or the node.}
+        runs: {type: integer, description: Each attempt counts. Missed firings do not.}
+        success: {type: integer}
+        failure: {type: integer}
+        cancelled: {type: integer}
+        lost: {type: integer}
+        missed: {type: integer}
+        median_duration: {$ref: "#/components/schemas/NumberOrNull"}
+        max_duration: {$ref: "#/components/schemas/NumberOrNull"}
+        last_run: {$ref: "#/components/schemas/Run"}
+    RunTimeline:
+      type: object
+      required: [from, to, lanes, jobs, runs, failure, complete_since]
+      additionalProperties: false
+      properties:
+        from: {$ref: "#/components/schemas/Instant"}
+        to: {$ref: "#/components/schemas/Instant"}
+        lanes:
+          type: array
+          description: First the jobs that did not always succeed, then those with the longest run.
+          items:
+            type: object
+            required: [job, spans]
+            additionalProperties: false
+            properties:
+              job: {type: string}
+              spans: {type: array, items: {$ref: "#/components/schemas/RunSpan"}}
+        jobs: {type: integer, description: This and the next two include the lanes beyond the limit.}
+        runs: {type: integer}
+        failure: {type: integer}
+        complete_since: {$ref: "#/components/schemas/Instant"}
+        gaps: {type: array, items: {$ref: "#/components/schemas/Gap"}}
+        catching_up: {type: boolean}
+    RunSpan:
+      type: object
+      description: Records of one status share a span if they are at most a 200th of the period apart.
+      required: [status, from, to, count]
+      additionalProperties: false
+      properties:
+        status: {type: string, enum: [success, failure, cancelled, lost, missed]}
+        from: {$ref: "#/components/schemas/Instant"}
+        to: {$ref: "#/components/schemas/Instant"}
+        count: {type: integer}
     RunSummary:
       type: object
       required: [from, to, buckets]

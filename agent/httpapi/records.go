@@ -31,6 +31,7 @@ type archiveRoutes struct {
 	auditor *trail.Auditor
 	actions actionLog
 	log     hclog.Logger
+	scans   throttle // not that of the jobs, whose answers must not wait for the disk
 }
 
 // allRuns serves a page of the runs and missed firings of all jobs and nodes.
@@ -44,22 +45,38 @@ func (h *archiveRoutes) allRuns(w response, r *http.Request) error {
 	if err != nil {
 		return cursorError(err)
 	}
-	c, err := h.archive.Coverage()
+	c, err := h.coverage(q)
 	if err != nil {
 		return err
 	}
-	page := api.RunPage{Runs: each(records, apiRecord), NextCursor: next, CompleteSince: api.At(c.Began), CatchingUp: c.CatchingUp}
+	return w.json(api.RunPage{Runs: each(records, apiRecord), NextCursor: next, CompleteSince: c.CompleteSince, Gaps: c.Gaps, CatchingUp: c.CatchingUp})
+}
+
+// coverage says which records of a query this node may lack.
+func (h *archiveRoutes) coverage(q archive.Query) (api.RunCoverage, error) {
+	c, err := h.archive.Coverage()
+	if err != nil {
+		return api.RunCoverage{}, err
+	}
+	out := api.RunCoverage{CompleteSince: api.At(c.Began), CatchingUp: c.CatchingUp}
 	for job, at := range c.Pruned {
-		if at.After(page.CompleteSince.Time) && q.SelectsJob(job) {
-			page.CompleteSince = api.At(at)
+		if at.After(out.CompleteSince.Time) && q.SelectsJob(job) {
+			out.CompleteSince = api.At(at)
 		}
 	}
 	for _, gap := range c.Gaps { // of any node, because one can record the run of another
 		if gap.To.After(q.From) && (q.To.IsZero() || gap.From.Before(q.To)) {
-			page.Gaps = append(page.Gaps, api.Gap{Node: gap.Node, From: api.At(gap.From), To: api.At(gap.To)})
+			out.Gaps = append(out.Gaps, api.Gap{Node: gap.Node, From: api.At(gap.From), To: api.At(gap.To)})
 		}
 	}
-	return w.json(page)
+	return out, nil
+}
+
+// withPeriod completes the period of a query. By default it ends now, and is 24 hours long.
+func withPeriod(q archive.Query) archive.Query {
+	q.To = cmp.Or(q.To, time.Now())
+	q.From = cmp.Or(q.From, q.To.Add(-24*time.Hour))
+	return q
 }
 
 func apiRecord(r history.Record) api.RunRecord {
@@ -79,8 +96,7 @@ func (h *archiveRoutes) runSummary(w response, r *http.Request) error {
 	if p.err != nil {
 		return p.err
 	}
-	q.To = cmp.Or(q.To, time.Now())
-	q.From = cmp.Or(q.From, q.To.Add(-24*time.Hour))
+	q = withPeriod(q)
 	width := q.To.Sub(q.From) / time.Duration(n)
 	if width <= 0 {
 		return badRequest("from must be before to")

@@ -17,7 +17,7 @@ func routes(c Config) router {
 	control := &controlRoutes{local: local, catalog: known, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
 	pauses := &pauseRoutes{local: local, catalog: known, dispatcher: d, history: c.History, peers: c.Peers, actions: actions, events: c.Events}
 	runs := &runRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}
-	records := &archiveRoutes{archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger}
+	records := &archiveRoutes{archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger, scans: newThrottle()}
 	cluster := &clusterRoutes{local: local, drains: c.Drains, history: c.History, peers: c.Peers, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
 	members := &memberRoutes{local: local, actions: actions, ready: c.Ready, reload: c.Reload}
 	applied := &applyRoutes{local: local, versions: c.Apply, actions: actions, log: c.Logger}
@@ -39,6 +39,8 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: "/jobs/{name}/definition", handler: known.notRemote(jobs.definition)},
 		{method: http.MethodGet, pattern: "/runs", handler: records.allRuns, limited: filters},
 		{method: http.MethodGet, pattern: "/runs/summary", handler: records.runSummary, limited: filters},
+		{method: http.MethodGet, pattern: "/runs/totals", handler: records.runTotals, limited: filters},
+		{method: http.MethodGet, pattern: "/runs/timeline", handler: records.runTimeline, limited: filters},
 		{method: http.MethodGet, pattern: "/snapshot", handler: records.saveSnapshot, scope: scopeOperate, limited: refused},
 		{method: http.MethodPost, pattern: pathRestore, handler: records.restoreSnapshot, limited: refused},
 		{method: http.MethodGet, pattern: "/jobs/{name}/runs/{id}", handler: runs.runRecord},

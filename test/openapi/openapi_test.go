@@ -78,6 +78,7 @@ func TestOpenAPIHasEveryField(t *testing.T) {
 		"Job": api.Job{}, "Job history": api.HistoryEntry{}, "Runs": api.Runs{}, "Runs stats": api.Stats{},
 		"JobHealth": api.JobHealth{}, "JobHealth conditions": api.Condition{}, "OpenProblem": api.OpenProblem{},
 		"Next": api.Next{}, "Firing": api.Firing{}, "SchedulePreview": api.SchedulePreview{}, "ScheduleError": api.ScheduleError{}, "Why": api.Why{}, "Why fails_since": api.JobChange{}, "Why now": api.WhyNow{}, "Why decisions": api.Decision{},
+		"RunTotals": api.RunTotals{}, "RunTotal": api.RunTotal{}, "RunTimeline": api.RunTimeline{}, "RunTimeline lanes": api.RunLane{}, "RunSpan": api.RunSpan{},
 		"LogLine": api.LogLine{}, "LogEnd": api.LogEnd{}, "Event": api.Event{}, "AgentLine": api.AgentLine{}, "Role": api.Role{}, "Event member": api.Member{}, "Event reload": api.Reload{},
 		"Cluster": api.Cluster{}, "Peer": api.Peer{}, "RosterMember": api.RosterMember{},
 		"Fleet": api.Fleet{}, "Fleet nodes": api.FleetNode{}, "JobSummary": api.JobSummary{}, "JobSummary last": api.LastSummary{},
@@ -91,9 +92,9 @@ func TestOpenAPIHasEveryField(t *testing.T) {
 		}
 		properties, required := schema.Properties, schema.Required
 		fields := map[string]bool{}
-		for field := range reflect.TypeOf(value).Fields() {
+		for _, field := range reflect.VisibleFields(reflect.TypeOf(value)) {
 			key, options, _ := strings.Cut(field.Tag.Get("json"), ",")
-			if key == "-" {
+			if key == "-" || field.Anonymous {
 				continue
 			}
 			fields[key] = true

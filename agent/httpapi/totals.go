@@ -1,0 +1,110 @@
+package httpapi
+
+import (
+	"cmp"
+	"net/http"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+)
+
+// timelineSteps is the resolution of a timeline: records within this fraction of its period share a span.
+const timelineSteps = 200
+
+// groupings has the values of the parameter by.
+var groupings = map[string]func(history.Record) string{
+	api.TotalsByJob:  history.Record.Job,
+	api.TotalsByNode: history.Record.Node,
+}
+
+// runTotals serves the number of results and the durations of each job or node.
+func (h *archiveRoutes) runTotals(w response, r *http.Request) error {
+	p := paramsOf(r)
+	q := p.runs(tokenOf(r))
+	groupOf := groupings[cmp.Or(p.Get("by"), api.TotalsByJob)]
+	p.require(groupOf != nil, "by must be job or node, not "+quoteName(p.Get("by")))
+	if p.err != nil {
+		return p.err
+	}
+	coverage, err := h.coverage(q)
+	if err != nil {
+		return err
+	}
+	return h.scans.send(w, r, contentTypeJSON, func() ([]byte, error) {
+		totals, err := h.archive.Totals(q, groupOf)
+		if err != nil {
+			return nil, err
+		}
+		out := api.RunTotals{Totals: make([]api.RunTotal, len(totals)), RunCoverage: coverage}
+		for i, total := range totals {
+			out.Totals[i] = apiTotal(total)
+		}
+		return api.Marshal(out)
+	})
+}
+
+func apiTotal(t archive.Total) api.RunTotal {
+	out := api.RunTotal{
+		Name:      t.Name,
+		Success:   t.Count[string(history.Success)],
+		Failure:   t.Count[string(history.Failure)],
+		Cancelled: t.Count[string(history.Cancelled)],
+		Lost:      t.Count[string(history.Lost)],
+		Missed:    t.Count[history.StatusMissed],
+	}
+	out.Runs = out.Success + out.Failure + out.Cancelled + out.Lost
+	if t.Timed > 0 {
+		out.MedianDuration = new(t.Median.Seconds())
+		out.MaxDuration = new(t.Max.Seconds())
+	}
+	if t.Newest != nil {
+		out.LastRun = new(apiRun(*t.Newest))
+	}
+	return out
+}
+
+// runTimeline serves when each job ran in a period.
+func (h *archiveRoutes) runTimeline(w response, r *http.Request) error {
+	p := paramsOf(r)
+	q := withPeriod(p.runs(tokenOf(r)))
+	limit := p.count("limit", defaultPage, maxPage)
+	p.require(q.From.Before(q.To), "from must be before to")
+	if p.err != nil {
+		return p.err
+	}
+	coverage, err := h.coverage(q)
+	if err != nil {
+		return err
+	}
+	return h.scans.send(w, r, contentTypeJSON, func() ([]byte, error) {
+		lanes, err := h.archive.Timeline(q, q.To.Sub(q.From)/timelineSteps)
+		if err != nil {
+			return nil, err
+		}
+		out := api.RunTimeline{From: api.At(q.From), To: api.At(q.To), Lanes: []api.RunLane{}, RunCoverage: coverage}
+		for i, lane := range lanes {
+			countLane(&out, lane)
+			if i < limit {
+				out.Lanes = append(out.Lanes, api.RunLane{Job: lane.Job, Spans: each(lane.Spans, apiSpan)})
+			}
+		}
+		return api.Marshal(out)
+	})
+}
+
+func countLane(out *api.RunTimeline, lane archive.Lane) {
+	out.Jobs++
+	for _, span := range lane.Spans {
+		if span.Status != history.StatusMissed {
+			out.Runs += span.Count
+		}
+		if span.Status == string(history.Failure) {
+			out.Failure += span.Count
+		}
+	}
+}
+
+func apiSpan(s archive.Span) api.RunSpan {
+	return api.RunSpan{Status: s.Status, From: api.At(s.From), To: api.At(s.To), Count: s.Count}
+}

@@ -1,0 +1,50 @@
+package command
+
+import (
+	"context"
+	"encoding/csv"
+	"strconv"
+	"strings"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// printRunSummary prints one row for each job of a query, the slowest first. limit is 0 for all jobs.
+func (c *command) printRunSummary(ctx context.Context, q api.RunQuery, limit int) error {
+	answer, err := c.client.RunTotals(ctx, q, api.TotalsByJob)
+	if err != nil {
+		return queryError(err, tooOld("to sum up runs").withHint("use yacron2 runs -format=csv"))
+	}
+	totals := answer.Totals
+	if limit > 0 {
+		totals = totals[:min(limit, len(totals))]
+	}
+	switch c.format {
+	case formatJSON:
+		err = c.json(totals, "  ")
+	case formatCSV:
+		header := strings.Fields("job runs success failure cancelled lost missed median_duration max_duration")
+		err = csv.NewWriter(c.Stdout).WriteAll(append([][]string{header}, each(totals, totalFields)...))
+	default:
+		c.printTable([]string{"JOB", "RUNS", "FAILED", "LOST", "MISSED", "MEDIAN", "LONGEST"}, each(totals, totalCells), "no runs")
+	}
+	coverage := api.RunPage{CompleteSince: answer.CompleteSince, Gaps: answer.Gaps, CatchingUp: answer.CatchingUp}
+	noteCoverage(c.Env, coverage, q.From, q.To)
+	return err
+}
+
+func totalCells(t api.RunTotal) []string {
+	return []string{
+		t.Name, decimal(t.Runs), decimal(t.Failure), decimal(t.Lost), decimal(t.Missed),
+		secondsText(t.MedianDuration), secondsText(t.MaxDuration),
+	}
+}
+
+func totalFields(t api.RunTotal) []string {
+	return []string{
+		csvText(t.Name), decimal(t.Runs), decimal(t.Success), decimal(t.Failure), decimal(t.Cancelled), decimal(t.Lost), decimal(t.Missed),
+		csvSeconds(t.MedianDuration), csvSeconds(t.MaxDuration),
+	}
+}
+
+func decimal(n int64) string { return strconv.FormatInt(n, 10) }

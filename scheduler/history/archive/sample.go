@@ -1,0 +1,57 @@
+package archive
+
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// sample is what the index knows of a run or of missed firings. It costs far less to read than the record.
+type sample struct {
+	// head has the same job, node and status. For the newest sample of a series, it is that sample's own record.
+	head   history.Record
+	at     time.Time // see history.Record.Time
+	amount int64     // see amountOf
+}
+
+// count returns the number of runs or missed firings.
+func (s sample) count() int64 {
+	if s.head.Missed != nil {
+		return s.amount
+	}
+	return 1
+}
+
+// duration returns how long a run took, and whether that is known.
+func (s sample) duration() (time.Duration, bool) {
+	if s.head.Run == nil || s.amount < 0 {
+		return 0, false
+	}
+	return time.Duration(s.amount) * time.Microsecond, true
+}
+
+// eachSample visits the records of a query, newest first. It decodes only one record of each series.
+func (a *Archive) eachSample(q Query, visit func(sample)) error {
+	if !a.hasFile() {
+		for _, r := range a.recent(&q, q.end()) {
+			visit(sample{head: r, at: r.Time(), amount: amountOf(r)})
+		}
+		return nil
+	}
+	return a.read(func(t *txn) error {
+		heads := make(map[seriesID]history.Record)
+		for h := range t.scan(&q, q.end()) {
+			head, known := heads[h.series()]
+			if !known {
+				loaded, ok := t.load(h.number())
+				if !ok {
+					break // the transaction has the error
+				}
+				head = loaded.Record
+				heads[h.series()] = head
+			}
+			visit(sample{head: head, at: h.position.time(), amount: h.amount()})
+		}
+		return nil
+	})
+}

@@ -1,0 +1,73 @@
+package archive
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Total sums up the runs and missed firings of one job or node.
+type Total struct {
+	Name  string
+	Count map[string]int64 // by status, as in Sum
+	// Timed is how many runs have a duration. Median and Max are about these.
+	Timed       int
+	Median, Max time.Duration
+	Newest      *history.Run // nil if all firings were missed
+}
+
+// Totals sums up the records of a query in groups, the one with the longest median duration first. groupOf is
+// history.Record.Job or history.Record.Node.
+func (a *Archive) Totals(q Query, groupOf func(history.Record) string) ([]Total, error) {
+	tallies := make(map[string]*tally)
+	err := a.eachSample(q, func(s sample) {
+		name := groupOf(s.head)
+		if tallies[name] == nil {
+			tallies[name] = &tally{count: make(map[string]int64)}
+		}
+		tallies[name].add(s)
+	})
+	if err != nil {
+		return nil, err
+	}
+	totals := make([]Total, 0, len(tallies))
+	for name, t := range tallies {
+		totals = append(totals, t.total(name))
+	}
+	slices.SortFunc(totals, slowestFirst)
+	return totals, nil
+}
+
+func slowestFirst(a, b Total) int {
+	return cmp.Or(cmp.Compare(b.Median, a.Median), cmp.Compare(b.Max, a.Max), cmp.Compare(a.Name, b.Name))
+}
+
+// tally collects the samples of one group, newest first.
+type tally struct {
+	count     map[string]int64
+	durations []time.Duration
+	newest    *history.Run
+}
+
+func (t *tally) add(s sample) {
+	t.count[s.head.Status()] += s.count()
+	if took, ok := s.duration(); ok {
+		t.durations = append(t.durations, took)
+	}
+	if t.newest == nil {
+		t.newest = s.head.Run
+	}
+}
+
+func (t *tally) total(name string) Total {
+	n := len(t.durations)
+	total := Total{Name: name, Count: t.count, Timed: n, Newest: t.newest}
+	if n > 0 {
+		slices.Sort(t.durations)
+		total.Median = (t.durations[(n-1)/2] + t.durations[n/2]) / 2
+		total.Max = t.durations[n-1]
+	}
+	return total
+}

@@ -1,0 +1,99 @@
+package archive
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// lasted returns the record of a job's nth firing, which ran on a node for some minutes.
+func lasted(job, node string, n, minutes int, outcome history.Outcome) history.Record {
+	return with(ran(job, n, outcome), func(r *history.Run) {
+		r.Node = node
+		r.StartedAt = minute(n)
+		r.FinishedAt = minute(n + minutes)
+	})
+}
+
+func TestTotals(t *testing.T) {
+	threeMissed := missed("idle", 9)
+	threeMissed.Missed.First = minute(7)
+	threeMissed.Missed.Count = 3
+	a := open(t, Config{})
+	fill(t, a,
+		lasted("spiky", "node-a", 1, 1, history.Success),
+		lasted("spiky", "node-b", 2, 50, history.Failure),
+		lasted("spiky", "node-a", 3, 2, history.Success),
+		lasted("slow", "node-b", 4, 10, history.Success),
+		lasted("slow", "node-b", 5, 20, history.Success),
+		with(ran("slow", 6, history.Cancelled), func(r *history.Run) { r.StartedAt = time.Time{} }),
+		threeMissed,
+		note("action", "slow", 7, false),
+	)
+	for name, tt := range map[string]struct {
+		query   Query
+		groupOf func(history.Record) string
+		want    []string
+	}{
+		"by job": {Query{}, history.Record.Job, []string{
+			"slow map[cancelled:1 success:2] 15m0s 20m0s, newest 00:06",
+			"spiky map[failure:1 success:2] 2m0s 50m0s, newest 00:03",
+			"idle map[missed:3] 0s 0s",
+		}},
+		"by node": {Query{Job: "spiky"}, history.Record.Node, []string{
+			"node-b map[failure:1] 50m0s 50m0s, newest 00:02",
+			"node-a map[success:2] 1m30s 2m0s, newest 00:03",
+		}},
+		"a period": {Query{From: minute(3), To: minute(5)}, history.Record.Job, []string{
+			"slow map[success:1] 10m0s 10m0s, newest 00:04",
+			"spiky map[success:1] 2m0s 2m0s, newest 00:03",
+		}},
+		"no match": {Query{Node: "node-c"}, history.Record.Job, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var got []string
+			for _, total := range must(a.Totals(tt.query, tt.groupOf)) {
+				text := fmt.Sprint(total.Name, " ", total.Count, total.Median, total.Max)
+				if total.Newest != nil {
+					text += ", newest " + total.Newest.Firing.Format("15:04")
+				}
+				got = append(got, text)
+			}
+			if !slices.Equal(got, tt.want) {
+				t.Errorf("got %q, want %q", got, tt.want)
+			}
+		})
+	}
+}
+
+func TestTimelineJoinsCloseRunsOfOneStatus(t *testing.T) {
+	a := open(t, Config{})
+	fill(t, a,
+		lasted("brief", "node-a", 0, 1, history.Success),
+		lasted("long", "node-a", 0, 30, history.Success),
+		lasted("long", "node-b", 10, 1, history.Success),
+		lasted("long", "node-b", 20, 1, history.Success),
+		lasted("poll", "node-a", 0, 1, history.Success),
+		lasted("poll", "node-a", 2, 1, history.Failure),
+		lasted("poll", "node-a", 3, 1, history.Success),
+		lasted("poll", "node-a", 7, 1, history.Success),
+		missed("poll", 9),
+	)
+	var got []string
+	for _, lane := range must(a.Timeline(Query{}, 2*time.Minute)) {
+		for _, s := range lane.Spans {
+			got = append(got, fmt.Sprintf("%s %d-%d: %d %s", lane.Job, s.From.Minute(), s.To.Minute(), s.Count, s.Status))
+		}
+	}
+	want := []string{
+		"poll 0-4: 2 success", "poll 2-3: 1 failure", "poll 7-8: 1 success", "poll 9-9: 1 missed",
+		"long 0-30: 3 success",
+		"brief 0-1: 1 success",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
