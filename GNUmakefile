@@ -365,7 +365,7 @@ bundle: $(UITOOLS) ## Rebuild ui/bundle after a change to the dashboard; needs N
 
 .PHONY: screenshots
 screenshots: ## Take pictures of the dashboard into .cache, and update those of the website; needs chromium
-	YACRON2_SCREENSHOTS=$(CURDIR)/.cache/screenshots $(GO) test -count=1 -run '^Test(Screenshots|Chain|StartForm|History)$$' ./test/uitest
+	YACRON2_SCREENSHOTS=$(CURDIR)/.cache/screenshots $(GO) test -count=1 -run '^Test(Screenshots|Chain|StartForm|History|RunsPage)$$' ./test/uitest
 	for used in website/screenshots/*.png; do cp .cache/screenshots/$${used##*/} $$used; done
 
 .PHONY: check

@@ -154,7 +154,7 @@ var testsMayImport = map[string][]string{
 	"test/storetest":    {"test/testcluster", "test/realstore", "api"},
 	"test/nettest":      {"test/testcluster", "test/netcluster", "api", "election"},
 	"test/simulation":   {"core/...", "election", "scheduler/history", "scheduler/outcome"},
-	"test/uitest":       {"test/testcluster", "test/browser", "api"},
+	"test/uitest":       {"test/testcluster", "test/browser", "api", "scheduler/history"},
 	"test/monitoring":   {"test/testcluster"},
 	"test/deploy":       {"test/testcluster", "test/netcluster", "test/realstore", "internal/version"},
 	"test/testcluster":  {"election"},

@@ -19,3 +19,18 @@ export const chainAddress = (name, round = '') => `#chain/${encodeURIComponent(n
 
 /** @param {string} name of a job */
 export const startAddress = (name) => `#start/${encodeURIComponent(name)}`;
+
+/**
+ * @param {string} name of a job
+ * @param {string} [run] its ID; without one, the job's page chooses the run
+ */
+export const runAddress = (name, run) => jobAddress(name, run && `run/${encodeURIComponent(run)}`);
+
+/**
+ * @param {string} part all or summary
+ * @param {Record<string, string>} [filters]
+ */
+export function runsAddress(part, filters = {}) {
+  const query = String(new URLSearchParams(filters));
+  return `#runs/${part}${query && `/${query}`}`;
+}

@@ -4,7 +4,7 @@
 import * as actions from './actions.js';
 import { button, find, h, isolated, replace, setText } from './dom.js';
 import * as format from './format.js';
-import { signIn } from './links.js';
+import { reloadView } from './links.js';
 import { standbys } from './members.js';
 import { ignoreClickAfterMove } from './steady.js';
 import { store } from './store.js';
@@ -74,7 +74,7 @@ function clusterAlerts(cluster) {
 /** @returns {Alert[]} */
 function connectionAlerts() {
   if (store.signedOut) {
-    return [{ id: 'locked-banner', kind: 'warning', title: 'Signed out', text: 'Your sign-in is no longer accepted.', acts: [['Sign in', signIn]] }];
+    return [{ id: 'locked-banner', kind: 'warning', title: 'Signed out', text: 'Your sign-in is no longer accepted.', acts: [['Sign in', reloadView]] }];
   }
   if (store.link === 'locked') {
     return [{ id: 'locked-banner', kind: 'warning', title: 'Token needed', text: 'This agent requires a token.', acts: [['Enter token', () => document.dispatchEvent(new CustomEvent('locked'))]] }];

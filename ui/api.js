@@ -1,7 +1,7 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {Access, ActionPage, AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Differences, FoundLine, Job, LogLine, Machine, Next, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, SchedulePreview, Start, Why} from './types.js' */
+/** @import {Access, ActionPage, AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Definition, Differences, FoundLine, Job, LogLine, Machine, Next, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTotals, SchedulePreview, Start, Timeline, Why} from './types.js' */
 import { allQualified, nameOn, qualified, split } from './hosts.js';
 
 const tokenKey = 'yacron2.token';
@@ -204,6 +204,12 @@ export const record = (name, run) => get(jobPath(name, `runs/${encodeURIComponen
 export const history = (query) => get(`runs?${recordQuery(query)}`);
 /** @param {URLSearchParams} query @returns {Promise<RunSummary>} */
 export const summary = (query) => get(`runs/summary?${recordQuery(query)}`);
+/** @param {URLSearchParams} query @returns {Promise<RunTotals>} */
+export const totals = (query) => get(`runs/totals?${recordQuery(query)}`);
+/** @param {URLSearchParams} query @returns {Promise<Timeline>} */
+export const timeline = (query) => get(`runs/timeline?${query}`);
+/** @param {string} name @returns {Promise<Definition>} */
+export const definition = (name) => get(jobPath(name, 'definition'));
 /** @param {URLSearchParams} query @returns {Promise<ActionPage>} */
 export const actions = (query) => get(`actions?${query}`);
 /** @param {string} name @param {number} n @returns {Promise<Next>} */

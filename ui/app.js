@@ -1,28 +1,25 @@
 // Starts the page: views, addresses and keys.
 
-import './action-list.js';
 import './alert-bar.js';
-import './chain-list.js';
-import './chain-page.js';
 import './cluster-panel.js';
 import './cluster-story.js';
+import './job-definition.js';
 import './job-history.js';
 import './job-schedule.js';
 import './job-why.js';
 import './log-view.js';
 import './maintenance-page.js';
-import './run-timeline.js';
 import './start-page.js';
 import * as actions from './actions.js';
 import { jobAddress, segments } from './addresses.js';
 import { openSandbox } from './cron-sandbox.js';
-import { find } from './dom.js';
+import { button, find, h, replace } from './dom.js';
 import { HeaderBar } from './header-bar.js';
 import { openHelp } from './help-sheet.js';
 import { JobList } from './job-list.js';
-import { JobPage } from './job-page.js';
+import { JobPage, partNamed } from './job-page.js';
 import { startKeys } from './keys.js';
-import { openLinkedView } from './links.js';
+import { openLinkedView, reloadView } from './links.js';
 import { startNotices } from './notices.js';
 import { pref, setPref } from './prefs.js';
 import { store } from './store.js';
@@ -32,7 +29,7 @@ import { closeWallboard, openWallboard } from './wallboard.js';
 
 /** The views by their addresses, and the elements that show them. @type {Record<string, string>} */
 const views = {
-  jobs: 'job-list', job: 'job-page', start: 'start-page', chains: 'chain-list', chain: 'chain-page',
+  jobs: 'job-list', job: 'job-page', start: 'start-page', chains: 'chain-list', chain: 'chain-page', runs: 'runs-page',
   nodes: 'cluster-panel', timeline: 'run-timeline', pause: 'maintenance-page', actions: 'action-list',
 };
 let view = '';
@@ -69,7 +66,7 @@ function route() {
     const other = page.job !== name;
     list.chosen = name;
     show('job');
-    page.show(name, part === 'run' ? run : '', part === 'history' || part === 'schedule' || part === 'why' ? part : 'output');
+    page.show(name, part === 'run' ? run : '', partNamed(part));
     if (other) {
       page.focusName();
     }
@@ -78,6 +75,19 @@ function route() {
   show(Object.hasOwn(views, what) && what !== 'job' ? what : what === 'cluster' ? 'nodes' : 'jobs');
   // Shortcuts use pushState, which fires no hashchange.
   document.dispatchEvent(new Event('route'));
+}
+
+/** Creates the element of a view, and loads its code if necessary. @param {string} tag */
+function createView(tag) {
+  const element = document.createElement(tag);
+  const loaded = () => document.dispatchEvent(new Event('route'));
+  const failed = () => replace(element,
+    h('h1', {}, 'This view could not be loaded'),
+    h('p', { class: 'lead' }, 'The agent may be down, or have been upgraded. ', button('Reload', reloadView)));
+  if (!customElements.get(tag)) {
+    import('./on-demand.js').then(loaded, failed);
+  }
+  return element;
 }
 
 /** @param {string} next */
@@ -92,7 +102,7 @@ function show(next) {
   view = next;
   const main = find(document, 'main', HTMLElement);
   // A view is created at its first visit, so that unused views cost nothing.
-  const shown = main.querySelector(views[view]) ?? main.appendChild(document.createElement(views[view]));
+  const shown = main.querySelector(views[view]) ?? main.appendChild(createView(views[view]));
   header.current({ job: 'jobs', start: 'jobs', chain: 'chains' }[view] ?? view);
   document.body.dataset['view'] = view;
   for (const element of main.children) {
@@ -169,6 +179,7 @@ startKeys({
   4: () => go('#timeline'),
   5: () => go('#chains'),
   6: () => go('#actions'),
+  7: () => go('#runs'),
   Escape: () => view !== 'jobs' && go('#jobs'),
 });
 

@@ -3,19 +3,18 @@
 /** @import {Health} from './health.js' */
 /** @import {Chain, Job, Step} from './types.js' */
 import { duration, listed, when } from './format.js';
-import { isApproval } from './health.js';
 
 /** @type {Record<string, Health>} */
 const looks = { running: 'running', succeeded: 'ok', retrying: 'failed', failed: 'failed', missed: 'missed', unknown: 'lost', lost: 'lost' };
 
 /** @param {Step} step */
-export const needsApproval = (step) => step.state === 'waiting' && isApproval(step.reason);
+export const needsApproval = (step) => step.state === 'waiting' && step.reason === 'it waits for an approval';
 
 /** Whether a round cannot continue at this step without an operator. @param {Step} step */
 export const stopped = (step) => ['failed', 'missed', 'unknown', 'lost'].includes(step.state ?? '');
 
 /** @param {Step} step @returns {Health} */
-export const stepLook = (step) => (needsApproval(step) ? 'late' : looks[step.state ?? ''] ?? 'pending');
+export const stepLook = (step) => (needsApproval(step) ? 'approval' : looks[step.state ?? ''] ?? 'pending');
 
 /** @param {Step} step */
 export const stepState = (step) => (needsApproval(step) ? 'needs approval' : step.state ?? (step.reason ? 'not known' : 'not run yet'));

@@ -2,7 +2,8 @@
 
 /** @import {LogLine} from './types.js' */
 import * as api from './api.js';
-import { activeRuns } from './health.js';
+import { featuredRun } from './health.js';
+import { isRemoved } from './members.js';
 import { store } from './store.js';
 
 /**
@@ -16,6 +17,24 @@ import { store } from './store.js';
 
 // Milliseconds between two attempts to read a run.
 const retryDelay = 2000;
+
+/**
+ * This node's copy of the last lines of a run. Without one, the output of a removed node is gone.
+ * @param {string} name
+ * @param {string} id
+ * @param {AbortSignal} signal
+ */
+async function copiedLines(name, id, signal) {
+  try {
+    return (await api.output(name, id, signal)).lines;
+  } catch (error) {
+    const { run } = await api.record(name, id);
+    if (run?.node && isRemoved(store.cluster, run.node)) {
+      throw new api.APIError(404, `it was on ${run.node}, which has left the cluster`);
+    }
+    throw error;
+  }
+}
 
 /**
  * Reads one run to its end, and resumes after interruptions.
@@ -33,7 +52,7 @@ export async function readRun(name, run, { signal, open, take, ended, failed }) 
           throw error;
         }
         // Its node cannot be reached, but this one may have a copy of the last lines.
-        take((await api.output(name, run, signal)).lines, `${run}+0`);
+        take(await copiedLines(name, run, signal), `${run}+0`);
       });
       ended('');
       return;
@@ -47,7 +66,7 @@ export async function readRun(name, run, { signal, open, take, ended, failed }) 
 }
 
 /**
- * Reads the newest run of a job, then the newest after that, until the signal aborts.
+ * Reads the featured run of a job, then each that takes its place, until the signal aborts.
  * @param {string} name
  * @param {Reader} reader
  */
@@ -57,7 +76,7 @@ export function followOutput(name, reader) {
   let busy = false;
   const newest = () => {
     const job = store.entries.get(name)?.job;
-    return job && (activeRuns(job).at(-1) ?? job.last_run)?.run_id;
+    return job && featuredRun(job);
   };
   const next = async () => {
     for (let run = newest(); run && !busy && !read.has(run); run = newest()) {

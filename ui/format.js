@@ -85,6 +85,9 @@ export function coarse(seconds) {
 const dayNames = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 const monthNames = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
+/** A day in the reader's zone: "3 Jan". @param {Date} at */
+export const dayOfMonth = (at) => `${at.getDate()} ${monthNames[at.getMonth()]}`;
+
 /**
  * A time of the day in the reader's zone, with its day unless that is today: "04:09",
  * "04:09 yesterday", "02:15 on Tue", "02:15 on 3 Jan".
@@ -100,7 +103,7 @@ export function when(instant, now, seconds = false) {
   if (Math.abs(days) <= 1) {
     return `${clockTime}${['yesterday', '', 'tomorrow'][days + 1]?.replace(/^(?=.)/, ' ')}`;
   }
-  const date = `${at.getDate()} ${monthNames[at.getMonth()]}${at.getFullYear() === today.getFullYear() ? '' : ` ${at.getFullYear()}`}`;
+  const date = `${dayOfMonth(at)}${at.getFullYear() === today.getFullYear() ? '' : ` ${at.getFullYear()}`}`;
   return `${clockTime} on ${Math.abs(days) < 7 ? dayNames[at.getDay()] : date}`;
 }
 

@@ -11,7 +11,7 @@ import { store } from './store.js';
 import { needsAttention } from './verdict.js';
 
 /** @type {[string, string][]} hash, label */
-const views = [['jobs', 'Jobs'], ['chains', 'Chains'], ['nodes', 'Nodes'], ['timeline', 'Timeline'], ['actions', 'Actions'], ['pause', 'Pause']];
+const views = [['jobs', 'Jobs'], ['runs', 'Runs'], ['chains', 'Chains'], ['nodes', 'Nodes'], ['timeline', 'Timeline'], ['actions', 'Actions'], ['pause', 'Pause']];
 
 /** @type {Record<string, string>} */
 const lights = { starting: 'connecting', live: 'live', polling: 'live, by polling', paused: 'paused', lost: 'no signal', locked: 'token needed' };

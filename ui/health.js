@@ -2,15 +2,15 @@
 
 /** @import {Condition, HistoryEntry, Job, JobHealth} from './types.js' */
 
-/** @typedef {'failed'|'missed'|'late'|'lost'|'running'|'paused'|'cancelled'|'pending'|'ok'|'disabled'} Health */
+/** @typedef {'failed'|'missed'|'late'|'lost'|'approval'|'running'|'paused'|'cancelled'|'over'|'pending'|'ok'|'disabled'} Health */
 
 /**
  * Display names, the most severe first.
  * @type {Record<Health, string>}
  */
 export const healths = {
-  failed: 'Failing', missed: 'Missed', late: 'Late', lost: 'Lost', running: 'Running', paused: 'Paused',
-  cancelled: 'Cancelled', pending: 'Not run yet', ok: 'Succeeded', disabled: 'Off',
+  failed: 'Failing', missed: 'Missed', late: 'Late', lost: 'Lost', approval: 'Needs approval', running: 'Running', paused: 'Paused',
+  cancelled: 'Cancelled', over: 'No open problem', pending: 'Not run yet', ok: 'Succeeded', disabled: 'Off',
 };
 
 /** @type {Record<string, Health>} */
@@ -73,6 +73,24 @@ export function runningFor(job, now) {
  */
 export const condition = ({ health }, kind) => health?.conditions?.find((found) => found.kind === kind);
 
+/** The looks of the conditions that are problems. @type {Record<string, Health>} */
+export const problemLooks = { stopped: 'failed', failing: 'failed', missed: 'missed', overdue: 'late' };
+
+/** What is wrong with a job, the worst first. @param {Job} job */
+export const problemsOf = ({ health }) => (health?.conditions ?? []).filter(({ kind }) => kind in problemLooks);
+
+/**
+ * The ID of the run that a job's page shows: the active one, the cause of its problem, or the newest.
+ * @param {Job} job
+ */
+export function featuredRun(job) {
+  const problem = problemsOf(job).find((found) => found.run_id);
+  // A run on a healthy host must not hide the failure on another.
+  const host = job.failing_on && problem?.node;
+  const active = activeRuns(job).findLast((run) => !host || run.node === host);
+  return (active ?? problem ?? job.last_run)?.run_id;
+}
+
 /** A pause of a job on any node. @param {Job} job */
 export const anyPause = (job) => job.paused ?? job.paused_on?.[0];
 
@@ -93,9 +111,6 @@ export const droppedRetry = ({ last_run: last }) => last?.outcome === 'cancelled
 
 /** The icon of a job. A failure stays visible during the next run. @param {{health: Health, failing: boolean}} entry */
 export const lookOf = (entry) => (entry.failing ? 'failed' : entry.health);
-
-/** Whether the reason for which a step waits is a missing approval. @param {string} [reason] */
-export const isApproval = (reason) => reason === 'it waits for an approval';
 
 /**
  * A failure takes precedence over a pause, so that pausing does not hide it.
@@ -128,7 +143,18 @@ export function healthOf(job, now) {
   if (pauseOf(job)) {
     return 'paused';
   }
-  return (job.owed && !job.after) || isApproval(job.owed?.waits) || job.waiting || condition(job, 'overdue') ? 'late' : job.last_run ? healthOfOutcome(job.last_run.outcome) : 'pending';
+  if (condition(job, 'overdue')) {
+    return 'late';
+  }
+  if (job.awaiting) {
+    return 'approval';
+  }
+  if ((job.owed && !job.after) || job.waiting) {
+    return 'late';
+  }
+  // The agent sees no problem in a failure on a host that was removed.
+  const last = healthOfOutcome(job.last_run?.outcome ?? '');
+  return last === 'failed' || last === 'lost' ? 'over' : last;
 }
 
 /**

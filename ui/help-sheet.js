@@ -6,7 +6,7 @@ import { h } from './dom.js';
 /** @type {[string, [string, string][]][]} */
 const groups = [
   ['Everywhere', [['Ctrl-K  Ctrl-P', 'command palette'], ['/', 'filter'], ['g', 'refresh'], ['i', 'timeline of runs'], ['w', 'wallboard'], ['s', 'try a schedule'], ['t', 'next theme'], ['a', 'acknowledge failing jobs'], ['?', 'this help'], ['Esc', 'close what is open']]],
-  ['Views', [['1', 'jobs'], ['2', 'nodes'], ['3', 'pause for maintenance'], ['4', 'timeline'], ['5', 'chains'], ['6', 'actions']]],
+  ['Views', [['1', 'jobs'], ['2', 'nodes'], ['3', 'pause for maintenance'], ['4', 'timeline'], ['5', 'chains'], ['6', 'actions'], ['7', 'runs']]],
   ['Selected job', [['j  ↓   k  ↑', 'next, previous'], ['Enter', 'open'], ['r', 'run now'], ['x', 'stop'], ['p', 'pause or resume'], ['c', 'copy its command']]],
   ['In the output', [['Enter  Shift-Enter', 'next, previous match'], ['End', 'follow']]],
 ];

@@ -1,6 +1,6 @@
 // Converts events and runs to timeline lanes and heat map cells.
 
-/** @import {AgentEvent, PeerStatus, Run} from './types.js' */
+/** @import {AgentEvent, PeerStatus, Run, RunLane} from './types.js' */
 /** @import {Entry} from './store.js' */
 import { healthOfOutcome, pauseOf } from './health.js';
 import { cause } from './job-words.js';
@@ -96,7 +96,12 @@ export function jobLanes(entries, events, from, to) {
       lane.intervals.push({ from: Date.parse(run.started_at), to: end, kind: `is-${healthOfOutcome(run.outcome)}`, words: `${run.outcome}${cause(run) && `: ${cause(run)}`}` });
     }
   };
+  const hosts = new Map(entries.map(({ job }) => [job.name, job.host]));
   for (const event of events) {
+    const host = hosts.get(event.job ?? '');
+    if (host && host !== event.node) {
+      continue; // a removed host had its own job of that name
+    }
     const lane = event.job === undefined ? undefined : lanes.get(event.job);
     if (event.run && event.job !== undefined) {
       add(event.job, event.run);
@@ -128,6 +133,29 @@ export function jobLanes(entries, events, from, to) {
   return [...lanes.values()]
     .filter((lane) => lane.intervals.length > 0 || lane.marks.length > 0)
     .sort((a, b) => b.newest - a.newest || (a.name < b.name ? -1 : 1));
+}
+
+/**
+ * Converts a lane of stored records.
+ * @param {RunLane} stored
+ * @returns {Lane}
+ */
+export function storedLane({ job, spans }) {
+  /** @type {Lane} */
+  const lane = { name: job, job: true, intervals: [], marks: [] };
+  // Successes are drawn first, so that they cover nothing else.
+  const successes = spans.filter((span) => span.status === 'success');
+  const others = spans.filter((span) => span.status !== 'success');
+  for (const span of [...successes, ...others]) {
+    const from = Date.parse(span.from);
+    const to = Date.parse(span.to);
+    const words = span.count > 1 ? `${span.count} × ${span.status}` : span.status;
+    lane.intervals.push({ from, to, kind: `is-${healthOfOutcome(span.status)}`, words });
+    if (span.status === 'missed') {
+      lane.marks.push({ at: from, kind: 'missed', words });
+    }
+  }
+  return lane;
 }
 
 export const heatBuckets = 24;

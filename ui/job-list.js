@@ -2,28 +2,27 @@
 // stays small with 10,000 jobs.
 
 /** @import {Health} from './health.js' */
+/** @import {Item} from './job-rows.js' */
 /** @import {Entry} from './store.js' */
-/** @import {Peer} from './types.js' */
-import { jobAddress } from './addresses.js';
-import { plain } from './ansi.js';
 import { drawDayLine } from './day-line.js';
-import { button, h, isolated, redraw, replace, setAttribute, setText } from './dom.js';
-import { coarse, count, when } from './format.js';
+import { button, h, redraw, replace, setAttribute, setText } from './dom.js';
+import { count } from './format.js';
 import { FoundLines } from './found-lines.js';
-import { anyPause, healths, lookOf, pauseOf, runningFor, unusual, usual } from './health.js';
-import { detail, sentence } from './job-words.js';
-import { labelled, mark } from './marks.js';
-import { roleOf, statuses } from './members.js';
+import { anyPause, healths, lookOf } from './health.js';
+import { byHost, orders, sorted } from './job-order.js';
+import { FoldRow, JobRow, NodeRow, TitleRow } from './job-rows.js';
+import { labelled } from './marks.js';
+import { roleOf } from './members.js';
 import { openMitigation } from './mitigation.js';
 import { openTail } from './multi-tail.js';
 import { RowMoves } from './places.js';
 import { ignoreClickAfterMove, reactionTime } from './steady.js';
 import { store } from './store.js';
-import { drawTrend, trend } from './trend.js';
 import { agreement, headline, needsAttention, unhealthyPeers } from './verdict.js';
 
-/** @typedef {{text: string, show: string, node: string}} Query */
-/** @typedef {{key: string, top: number, height: number, title?: string, entry?: Entry, at?: number, peer?: Peer}} Item key: the name of a job, or else a line feed, which no name has, and a label; at: among the jobs, from 1 */
+/** @typedef {{text: string, show: string, node: string, sort: string}} Query */
+/** @typedef {JobRow|NodeRow|TitleRow|FoldRow} Row */
+/** @typedef {'problems'|'acknowledged'|'other'|'crontabs'|'disabled'} Group */
 
 /** @type {Record<string, [string, (entry: Entry) => boolean]>} */
 const shows = {
@@ -35,17 +34,21 @@ const shows = {
   paused: ['Paused', (entry) => anyPause(entry.job) !== undefined],
 };
 
-const groups = ['', 'Acknowledged', 'Other jobs', 'Disabled'];
+/** The groups in their order, with their headings. @type {[Group, string][]} */
+const groups = [
+  ['problems', ''],
+  ['acknowledged', 'Acknowledged'],
+  ['other', 'Other jobs'],
+  ['crontabs', 'Crontab entries without problems'],
+  ['disabled', 'Disabled'],
+];
+const severities = Object.keys(healths);
 // Pixels rendered outside the viewport, so that scrolling shows no gaps.
 const margin = 400;
 // Rows are not reordered until the pointer has been still for this many milliseconds.
 const reorderDelay = 1500;
-// Up to this many nodes are drawn as squares.
-const fewNodes = 5;
 // More nodes with problems would push the failing jobs off the screen.
 const listedNodes = 3;
-// On a phone, a name with more characters gets the whole width.
-const shortName = 18;
 
 /**
  * Identifies the current problem of a job, for acknowledging it.
@@ -53,142 +56,21 @@ const shortName = 18;
  */
 const problemKey = ({ job }) => `${job.name} ${job.last_run?.run_id ?? ''} ${job.missed?.firing ?? ''} ${job.owed?.first ?? ''}`;
 
-/** When a job runs next, and how far away that is. @param {Entry} entry @param {number} now @returns {[string, string]} */
-function next({ job, nextAt }, now) {
-  if (!job.enabled || job.running) {
-    return ['', ''];
-  }
-  const pause = pauseOf(job);
-  if (pause) {
-    return [pause.until ? when(pause.until, now) : '', 'after pause'];
-  }
-  if (nextAt === null) {
-    return ['', job.schedule === '@reboot' ? 'at boot' : job.after ? job.schedule : job.schedule === 'manual' ? 'on request' : 'never'];
-  }
-  const left = (nextAt - now) / 1000;
-  return left <= 0 ? ['now', ''] : [when(nextAt, now), left < 3600 ? `in ${coarse(Math.ceil(left))}` : ''];
-}
-
-/** A square for each node, always in the same order, and its name. */
-class NodeMark {
-  element = h('span', { class: 'nodes' });
-  #drawn = '';
-
-  /** @param {string[]} on @param {boolean} everywhere */
-  draw(on, everywhere) {
-    const all = store.nodes;
-    const key = `${on} ${everywhere} ${all}`;
-    if (this.#drawn !== key) {
-      this.#drawn = key;
-      const text = everywhere ? 'every node' : on.length > 2 ? `${on[0]} and ${on.length - 1} more` : on.join(', ');
-      replace(this.element, all.length > 1 && all.length <= fewNodes && h('span', { class: 'squares', 'aria-hidden': 'true' },
-        ...all.map((node) => h('i', { class: everywhere || on.includes(node) ? 'on' : undefined }))), isolated(text));
-    }
-  }
-}
-
-/** The row of a job, updated in place. */
-class JobRow {
-  /** @type {Entry|null} */
-  entry = null;
-  #cluster = store.cluster;
-  #health = '';
-  #sign = h('span', { class: 'sign' });
-  #text = isolated('', 'text');
-  #detail = h('code', {}, isolated(''));
-  #nodes = new NodeMark();
-  #trend = trend();
-  #ratio = h('strong', { class: 'ratio' });
-  #at = h('strong', {});
-  #left = h('span', {});
-
-  /** @param {string} name */
-  constructor(name) {
-    this.element = h('li', { class: name.length > shortName ? 'row long' : 'row', 'data-testid': 'job-row', 'data-job': name },
-      this.#sign, h('a', { class: 'name', href: jobAddress(name), title: name }, isolated(name)),
-      h('p', { class: 'what' }, this.#text, this.#detail), this.#nodes.element,
-      h('span', { class: 'took' }, this.#trend, this.#ratio), h('span', { class: 'next' }, this.#at, ' ', this.#left));
-  }
-
-  /** @param {Item} item */
-  draw({ entry }) {
-    if (!entry || (entry === this.entry && this.#cluster === store.cluster)) {
-      return;
-    }
-    [this.entry, this.#cluster] = [entry, store.cluster];
-    const { job } = entry;
-    const look = lookOf(entry);
-    if (this.#health !== look) {
-      this.#health = look;
-      replace(this.#sign, mark(look));
-    }
-    this.element.classList.toggle('trouble', needsAttention(entry));
-    const message = plain(detail(job));
-    setText(/** @type {Element} */ (this.#detail.firstElementChild), message);
-    this.#detail.hidden = message === '' || !needsAttention(entry);
-    const ranOn = store.everywhere(job) ? store.nodes.filter((node) => entry.nodes.includes(node) || job.ran_on?.includes(node)) : entry.nodes;
-    this.#nodes.draw(ranOn, store.everywhere(job) && ranOn.length === store.nodes.length);
-    drawTrend(this.#trend, job.history);
-    this.tick(store.now());
-  }
-
-  /** @param {number} now */
-  tick(now) {
-    if (this.entry) {
-      const { job } = this.entry;
-      const text = sentence(job, now);
-      setText(this.#text, text);
-      this.#text.title = text;
-      const times = unusual(runningFor(job, now) ?? job.last_run?.duration, usual(job.history));
-      setText(this.#ratio, times === null ? '' : `${times.toFixed(1)} × usual`);
-      const [at, left] = next(this.entry, now);
-      setText(this.#at, at);
-      setText(this.#left, left);
-    }
-  }
-}
-
-/** The row of an unhealthy peer. */
-class NodeRow {
-  element = h('li', { class: 'row trouble', 'data-testid': 'node-row' });
-
-  /** @param {Item} item */
-  draw({ peer }) {
-    if (peer) {
-      const { words } = statuses[peer.status];
-      replace(this.element, h('span', { class: 'sign' }, mark('failed')), h('a', { class: 'name', href: '#nodes' }, isolated(peer.node_name ?? peer.host)),
-        h('p', { class: 'what' }, isolated(`The node ${words}.`, 'text'), peer.last_error ? h('code', {}, isolated(peer.last_error)) : null));
-    }
-  }
-
-  tick() { /* it changes with the cluster alone */ }
-}
-
-/** The heading of a group. */
-class TitleRow {
-  element = h('li', { class: 'group' }, h('h2', {}));
-
-  /** @param {Item} item */
-  draw({ title }) {
-    setText(/** @type {Element} */ (this.element.firstElementChild), title ?? '');
-  }
-
-  tick() { /* it never changes */ }
-}
-
 export class JobList extends HTMLElement {
   /** @type {Query} */
-  query = { text: '', show: 'all', node: '' };
+  query = { text: '', show: 'all', node: '', sort: '' };
   /** The jobs that are shown, in order. @type {Entry[]} */
   shown = [];
   chosen = '';
 
   /** @type {Item[]} */
   #items = [];
-  /** @type {Map<string, JobRow|NodeRow|TitleRow>} */
+  /** @type {Map<string, Row>} */
   #rows = new Map();
   /** Keys of the acknowledged problems. */
   #acknowledged = new Set();
+  /** The hosts whose crontab entries are listed. @type {Set<string>} */
+  #unfolded = new Set();
   #moved = -Infinity;
   #due = false;
   #drawing = false;
@@ -203,6 +85,8 @@ export class JobList extends HTMLElement {
   });
   #shows = Object.entries(shows).map(([show, [label]]) => button(label, () => this.set({ show }), { class: 'show', 'aria-pressed': 'false', 'data-testid': `show-${show}` }));
   #node = h('select', { 'aria-label': 'Node', 'data-testid': 'node-select', onchange: () => this.set({ node: this.#node.value }) });
+  #sort = h('select', { class: 'sort', 'aria-label': 'Order', onchange: () => this.set({ sort: this.#sort.value }) },
+    ...Object.entries(orders).map(([value, [label]]) => h('option', { value }, label)));
   #tail = button('Tail', () => openTail(this.#failing()), { title: 'Follow the output of failing jobs', 'data-testid': 'tail-button' });
   #mitigate = button('Start or stop …', () => openMitigation(this.#failing()), { class: 'operates', title: 'Start or cancel failing jobs one by one', 'data-testid': 'mitigate-button' });
   #legend = h('span', { class: 'marks', 'data-testid': 'legend' });
@@ -213,7 +97,7 @@ export class JobList extends HTMLElement {
   connectedCallback() {
     this.append(this.#head, this.#lead, this.#day,
       h('div', { class: 'filters', role: 'toolbar', 'aria-label': 'Filter' }, this.#filter,
-        h('div', { class: 'shows', role: 'group', 'aria-label': 'Show' }, ...this.#shows), this.#node, h('span', { class: 'acts' }, this.#tail, this.#mitigate)),
+        h('div', { class: 'shows', role: 'group', 'aria-label': 'Show' }, ...this.#shows), this.#node, this.#sort, h('span', { class: 'acts' }, this.#tail, this.#mitigate)),
       h('div', { class: 'columns', 'aria-hidden': 'true' }, this.#legend, h('span', {}, 'Ran on'), h('span', {}, 'Last runs'), h('span', {}, 'Next run')),
       this.#rowsAt, this.#empty, this.#found);
     document.addEventListener('scroll', () => this.#requestDraw(), { passive: true });
@@ -237,7 +121,8 @@ export class JobList extends HTMLElement {
   set(query) {
     Object.assign(this.query, query);
     const search = new URLSearchParams();
-    for (const [key, value] of Object.entries({ q: this.query.text, show: this.query.show === 'all' ? '' : this.query.show, node: this.query.node })) {
+    const { text: q, show, node, sort } = this.query;
+    for (const [key, value] of Object.entries({ q, show: show === 'all' ? '' : show, node, sort })) {
       if (value) {
         search.set(key, value);
       }
@@ -294,7 +179,14 @@ export class JobList extends HTMLElement {
   #read() {
     const search = new URLSearchParams(location.search);
     const show = search.get('show') ?? '';
-    this.query = { text: search.get('q') ?? '', show: Object.hasOwn(shows, show) ? show : 'all', node: search.get('node') ?? '' };
+    const sort = search.get('sort') ?? '';
+    this.query = {
+      text: search.get('q') ?? '',
+      show: Object.hasOwn(shows, show) ? show : 'all',
+      node: search.get('node') ?? '',
+      sort: Object.hasOwn(orders, sort) ? sort : '',
+    };
+    this.#sort.value = this.query.sort;
     this.#filter.value = this.query.text;
     this.#arrange();
   }
@@ -334,59 +226,125 @@ export class JobList extends HTMLElement {
     this.#moves.arranged(before, this.shown.map((entry) => entry.job.name), performance.now());
   }
 
-  /** The index in groups. Starting a run does not change it. @param {Entry} entry */
+  /**
+   * Starting a run does not change the group of a job.
+   * @param {Entry} entry
+   * @returns {Group}
+   */
   #group(entry) {
     if (needsAttention(entry)) {
-      return this.#acknowledged.has(problemKey(entry)) ? 1 : 0;
+      return this.#acknowledged.has(problemKey(entry)) ? 'acknowledged' : 'problems';
     }
-    return entry.health === 'disabled' ? 3 : 2;
+    if (entry.health === 'disabled') {
+      return 'disabled';
+    }
+    const { text, show, node } = this.query;
+    const filtered = text !== '' || show !== 'all' || node !== '';
+    return entry.job.crontab && !entry.paused && !filtered ? 'crontabs' : 'other';
+  }
+
+  /** The jobs that pass the filters, in the chosen order. */
+  #matching() {
+    const { text, show, node, sort } = this.query;
+    const words = text.toLowerCase().split(/\s+/).filter(Boolean);
+    const [, inState] = shows[show];
+    const entries = store.list()
+      .filter(inState)
+      .filter((entry) => !node || isOn(entry, node))
+      .filter((entry) => words.every((word) => entry.text.includes(word)));
+    return sorted(entries, sort);
+  }
+
+  /** Lists the rows from top to bottom, without their positions. */
+  #layOut() {
+    const style = getComputedStyle(this);
+    const rem = parseFloat(getComputedStyle(document.documentElement).fontSize);
+    const pixels = (/** @type {string} */ name) => Math.round(parseFloat(style.getPropertyValue(name)) * rem);
+    const low = pixels('--row');
+    const tall = pixels('--tall');
+
+    const matching = this.#matching();
+    let items = this.#nodeItems(tall, low);
+    for (const [group, heading] of groups) {
+      const entries = matching.filter((entry) => this.#group(entry) === group);
+      if (heading && entries.length > 0) {
+        const title = group === 'other' && items.length === 0 ? 'Jobs' : heading;
+        items.push({ key: `\ngroup ${group}`, height: pixels('--group'), title });
+      }
+      const troubled = group === 'problems' || group === 'acknowledged';
+      if (troubled && !this.query.sort) {
+        entries.sort((a, b) => severities.indexOf(lookOf(a)) - severities.indexOf(lookOf(b)));
+      }
+      const height = troubled ? tall : low;
+      items = items.concat(group === 'crontabs' ? this.#foldItems(entries, height) : jobItems(entries, height));
+    }
+    return items;
+  }
+
+  /**
+   * @param {number} tall the height of a node
+   * @param {number} low the height of the line that counts the rest
+   */
+  #nodeItems(tall, low) {
+    const { text, show, node } = this.query;
+    const peers = show === 'all' && !text ? unhealthyPeers().filter((peer) => !node || peer.node_name === node) : [];
+    /** @type {Omit<Item, 'top'>[]} */
+    const items = peers.slice(0, listedNodes).map((peer) => ({ key: `\nnode ${peer.host}`, height: tall, peer }));
+    if (peers.length > listedNodes) {
+      items.push({ key: '\nmore nodes', height: low, title: `… and ${count(peers.length - listedNodes, 'more node')}` });
+    }
+    return items;
+  }
+
+  /**
+   * @param {Entry[]} crontabs
+   * @param {number} height
+   */
+  #foldItems(crontabs, height) {
+    return byHost(crontabs).flatMap(([host, entries]) => {
+      const open = this.#unfolded.has(host);
+      const head = { key: `\nfold ${host}`, height, fold: { host, entries, open } };
+      return [head, ...jobItems(open ? entries : [], height, true)];
+    });
+  }
+
+  /** @param {string} host */
+  #toggleFold(host) {
+    if (!this.#unfolded.delete(host)) {
+      this.#unfolded.add(host);
+    }
+    this.#arrange();
+  }
+
+  /** @param {Item} item */
+  #createRow({ key, entry, peer, fold }) {
+    if (fold) {
+      return new FoldRow(fold.host, () => this.#toggleFold(fold.host));
+    }
+    if (entry) {
+      return new JobRow(key);
+    }
+    return peer ? new NodeRow() : new TitleRow();
   }
 
   /** Filters, sorts and positions the rows. */
   #arrange() {
     this.#due = false;
-    const { text, show, node } = this.query;
-    const words = text.toLowerCase().split(/\s+/).filter(Boolean);
-    const wanted = shows[show]?.[1] ?? (() => true);
-    const ranks = ['failed', 'missed', 'late', 'lost'];
-    const list = store.list()
-      .filter((entry) => wanted(entry) && (!node || (store.everywhere(entry.job) && store.allows(entry.job, node)) || entry.nodes.includes(node) || entry.job.clusterOwner === node) && words.every((word) => entry.text.includes(word)))
-      .map((entry) => ({ entry, group: this.#group(entry) }))
-      .sort((a, b) => a.group - b.group
-        || (a.group < 2 ? ranks.indexOf(lookOf(a.entry)) - ranks.indexOf(lookOf(b.entry)) : 0)
-        || a.entry.order - b.entry.order);
-    this.shown = list.map(({ entry }) => entry);
-
-    const style = getComputedStyle(this);
-    const rem = parseFloat(getComputedStyle(document.documentElement).fontSize);
-    const [low, tall, title] = ['--row', '--tall', '--group'].map((name) => Math.round(parseFloat(style.getPropertyValue(name)) * rem));
+    this.shown = [];
+    this.#items = [];
     let top = 0;
-    /** @type {Item[]} */
-    const items = [];
-    /** @param {Omit<Item, 'top'>} item */
-    const put = (item) => {
-      items.push({ ...item, top });
-      top += item.height;
-    };
-    let [group, at] = [0, 0];
-    const peers = show === 'all' && !text ? unhealthyPeers().filter((peer) => !node || peer.node_name === node) : [];
-    peers.slice(0, listedNodes).forEach((peer) => put({ key: `\nnode ${peer.host}`, height: tall ?? 0, peer }));
-    if (peers.length > listedNodes) {
-      put({ key: '\nmore nodes', height: low ?? 0, title: `… and ${count(peers.length - listedNodes, 'more node')}` });
-    }
-    for (const one of list) {
-      if (one.group !== group) {
-        group = one.group;
-        put({ key: `\ngroup ${group}`, height: title ?? 0, title: group === 2 && items.length === 0 ? 'Jobs' : groups[group] });
+    for (const item of this.#layOut()) {
+      if (item.entry) {
+        this.shown.push(item.entry);
       }
-      put({ key: one.entry.job.name, height: (group < 2 ? tall : low) ?? 0, entry: one.entry, at: ++at });
+      this.#items.push({ ...item, top, at: this.shown.length });
+      top += item.height;
     }
-    this.#items = items;
     this.style.setProperty('--letters', String(store.list().reduce((most, { job }) => Math.max(most, job.name.length), 0)));
     this.#rowsAt.style.height = `${top}px`;
-    this.#empty.hidden = items.length > 0 || !store.loaded;
+    this.#empty.hidden = this.#items.length > 0 || !store.loaded;
     setText(this.#empty, store.entries.size === 0 ? 'No jobs are configured.' : 'No job matches the filter.');
-    this.#found.search(text.trim());
+    this.#found.search(this.query.text.trim());
     this.#summary();
     this.#draw();
   }
@@ -394,7 +352,7 @@ export class JobList extends HTMLElement {
   /** Updates the headline and the count of each filter. */
   #summary() {
     const list = store.list();
-    const [bad, seen] = [0, 1].map((group) => list.filter((entry) => this.#group(entry) === group).length);
+    const [bad, seen] = ['problems', 'acknowledged'].map((group) => list.filter((entry) => this.#group(entry) === group).length);
     setText(this.#head, headline(bad ?? 0, seen ?? 0));
     drawDayLine(this.#day, list, store.now());
     const [fine = 0, pending = 0] = ['ok', 'pending'].map((health) => list.filter((entry) => entry.health === health).length);
@@ -449,15 +407,16 @@ export class JobList extends HTMLElement {
         last = middle;
       }
     }
-    /** @type {Map<string, JobRow|NodeRow|TitleRow>} */
+    /** @type {Map<string, Row>} */
     const rows = new Map();
     for (let i = first, item = this.#items[i]; item && item.top < to; item = this.#items[++i]) {
-      const row = this.#rows.get(item.key) ?? (item.entry ? new JobRow(item.key) : item.peer ? new NodeRow() : new TitleRow());
+      const row = this.#rows.get(item.key) ?? this.#createRow(item);
       // The store may have a newer entry than the list.
       row.draw({ ...item, entry: item.entry && (store.entries.get(item.key) ?? item.entry) });
       row.element.style.transform = `translateY(${item.top}px)`;
       row.element.style.height = `${item.height}px`;
       if (item.entry) {
+        row.element.classList.toggle('folded', item.folded === true);
         setAttribute(row.element, 'aria-setsize', this.shown.length);
         setAttribute(row.element, 'aria-posinset', item.at);
       }
@@ -486,6 +445,25 @@ export class JobList extends HTMLElement {
   measure() {
     this.#arrange();
   }
+}
+
+/**
+ * @param {Entry[]} entries
+ * @param {number} height
+ * @param {boolean} [folded]
+ */
+function jobItems(entries, height, folded) {
+  return entries.map((entry) => ({ key: entry.job.name, height, entry, folded }));
+}
+
+/**
+ * Whether a job runs on a node, or ran there last.
+ * @param {Entry} entry
+ * @param {string} node
+ */
+function isOn({ job, nodes }, node) {
+  const selectsNode = store.everywhere(job) && store.allows(job, node);
+  return selectsNode || nodes.includes(node) || job.clusterOwner === node;
 }
 
 /** The job of the row that contains the event's target. @param {Event} event */

@@ -4,22 +4,28 @@
 /** @import {Entry} from './store.js' */
 /** @import {Chain, Job, Run, Runs} from './types.js' */
 import * as actions from './actions.js';
-import { chainAddress, jobAddress, startAddress } from './addresses.js';
+import { chainAddress, jobAddress, runAddress, startAddress } from './addresses.js';
 import * as api from './api.js';
 import { plain } from './ansi.js';
 import { actionButton, button, h, isolated, redraw, replace, setAttribute, setText } from './dom.js';
 import * as format from './format.js';
-import { healthOfOutcome, isApproval, lookOf, unusual, usual } from './health.js';
+import { featuredRun, healthOfOutcome, lookOf, unusual, usual } from './health.js';
+import { HostTable } from './host-table.js';
+import { nameOn } from './hosts.js';
 import { cause, detail, explanation, outcome, sentence, starter } from './job-words.js';
 import { linkTo } from './links.js';
 import { mark } from './marks.js';
+import { MonthPlot } from './month-plot.js';
 import { askRetry, chained, stoppedRound } from './repair.js';
 import { describe } from './schedule-words.js';
 import { store } from './store.js';
 
-/** @typedef {'output'|'history'|'schedule'|'why'} Part */
+/** @typedef {'output'|'history'|'schedule'|'definition'|'why'} Part */
 /** @type {[Part, string][]} */
-const parts = [['output', 'Output'], ['history', 'History'], ['schedule', 'Schedule'], ['why', 'Why']];
+const parts = [['output', 'Output'], ['history', 'History'], ['schedule', 'Schedule'], ['definition', 'Definition'], ['why', 'Why']];
+
+/** The tab that a segment of the address selects. @param {string} name */
+export const partNamed = (name) => parts.find(([id]) => id === name)?.[0] ?? 'output';
 
 /** A finished or active run. @typedef {Partial<Run> & {run_id?: string, node?: string, started_at: string|null}} Any */
 
@@ -28,13 +34,13 @@ export const zoneOf = ({ job }) => job.timezone ?? (job.utc ? 'UTC' : 'local');
 
 export class JobPage extends HTMLElement {
   job = '';
-  /** The ID of the run that is shown, '' for the newest. */
+  /** The ID of the run that is shown, '' for the featured one. */
   run = '';
   /** @type {Part} */
   section = 'output';
   /** @type {Runs|null} */
   #runs = null;
-  /** The run that the URL names; null if it is not stored. @type {Any|null|undefined} */
+  /** The run that the URL names, or the featured one; null if it is not stored. @type {Any|null|undefined} */
   #named;
   /** The round that has stopped at this job. @type {Chain|null} */
   #round = null;
@@ -57,12 +63,20 @@ export class JobPage extends HTMLElement {
   #chain = h('a', { 'data-testid': 'chain-link' }, 'Chain');
   #parts = parts.map(([id, label]) => h('a', { 'data-testid': `tab-${id}` }, label));
   #attempts = h('div', { class: 'attempts', role: 'group', 'aria-label': 'Attempts' });
-  #views = { output: document.createElement('log-view'), history: document.createElement('job-history'), schedule: document.createElement('job-schedule'), why: document.createElement('job-why') };
+  #hosts = new HostTable(() => this.#draw());
+  #month = new MonthPlot();
+  #views = {
+    output: document.createElement('log-view'),
+    history: document.createElement('job-history'),
+    schedule: document.createElement('job-schedule'),
+    definition: document.createElement('job-definition'),
+    why: document.createElement('job-why'),
+  };
   #facts = h('dl', { class: 'pairs' });
   #list = h('div', { class: 'runs', 'data-testid': 'run-list' });
   #split = h('div', { class: 'split' },
     h('section', { class: 'main' }, h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts, this.#chain), ...Object.values(this.#views)),
-    h('aside', {}, this.#facts, this.#list));
+    h('aside', {}, this.#month.element, this.#facts, this.#list));
 
   connectedCallback() {
     this.dataset['testid'] = 'job-page';
@@ -72,7 +86,7 @@ export class JobPage extends HTMLElement {
       h('div', { class: 'acts' }, this.#retry, this.#start, this.#form, this.#pause,
         button('Copy link', () => this.#copyLink()),
         button('Copy command', () => void actions.copy(store.entries.get(this.job)?.job.command ?? '', 'the command')), this.#stop),
-      this.#repair, this.#commands, this.#attempts,
+      this.#repair, this.#commands, this.#hosts.element, this.#attempts,
       this.#split);
     store.on('jobs', (changed) => {
       if (this.job && (changed === null || changed.has(this.job))) {
@@ -80,6 +94,12 @@ export class JobPage extends HTMLElement {
       }
     });
     store.on('cluster', () => this.section === 'why' && this.#views.why.setAttribute('job', this.job));
+    store.on('config', () => this.section === 'definition' && this.#fill());
+    // Whether a job runs on several hosts is not known before the first state of the cluster.
+    const once = store.on('cluster', () => {
+      once();
+      this.#hosts.update(store.entries.get(this.job)?.job);
+    });
     store.on('tick', () => this.#draw());
   }
 
@@ -110,7 +130,7 @@ export class JobPage extends HTMLElement {
   /** The link names the run, so that it still shows that run after the next one. */
   #copyLink() {
     const id = this.section === 'output' && this.#shown(store.entries.get(this.job)?.job)?.run_id;
-    void actions.copy(linkTo(id ? jobAddress(this.job, `run/${id}`) : location.hash), 'the link');
+    void actions.copy(linkTo(id ? runAddress(this.job, id) : location.hash), 'the link');
   }
 
   stop() {
@@ -139,6 +159,9 @@ export class JobPage extends HTMLElement {
     const readable = there !== undefined || (store.loaded && (this.run !== '' || this.section === 'history'));
     this.classList.toggle('gone', !there);
     this.#split.hidden = !readable;
+    this.#hosts.update(there?.job);
+    this.#hosts.element.hidden = this.section !== 'output';
+    this.#month.update(readable && this.section !== 'history' ? this.job : '');
     if (readable) {
       const view = this.#views[this.section];
       setAttribute(view, 'run', this.run || undefined);
@@ -153,16 +176,27 @@ export class JobPage extends HTMLElement {
 
   /** @param {Job} [job] */
   async #ask(job) {
-    const [asked, name, id] = [++this.#asked, this.job, this.run];
+    const asked = ++this.#asked;
+    const name = this.job;
+    const id = this.run || (job && featuredRun(job));
     try {
       const runs = job ? await api.runs(name) : null;
-      const named = !id ? undefined : runs?.runs.find((run) => run.run_id === id)
-        ?? await api.record(name, id).then((record) => record.run, (error) => (error.status === 404 ? null : undefined));
-      const round = job ? await stoppedRound(job, named?.firing) : null;
-      if (asked === this.#asked && name === this.job) {
-        [this.#runs, this.#named, this.#round] = [runs, named, round];
-        this.#draw();
+      const known = [...runs?.runs ?? [], ...job?.running_on ?? []];
+      const named = id ? await findRun(name, id, known) : undefined;
+      const round = job ? await stoppedRound(job, this.run ? named?.firing : undefined) : null;
+      if (asked !== this.#asked || name !== this.job) {
+        return;
       }
+      // The link in a report does not say that the job belongs to another host.
+      const onItsHost = nameOn(name, named?.node);
+      if (this.run && onItsHost !== name) {
+        location.replace(runAddress(onItsHost, id));
+        return;
+      }
+      this.#runs = runs;
+      this.#named = named;
+      this.#round = round;
+      this.#draw();
     } catch {
       // The alert bar reports connection errors.
     }
@@ -170,8 +204,9 @@ export class JobPage extends HTMLElement {
 
   /** The run that is shown. @param {Job} [job] @returns {Any|null} */
   #shown(job) {
-    const active = job?.running_on ?? [];
-    return (this.run ? [...this.#runs?.runs ?? [], ...active].find((run) => run.run_id === this.run) ?? this.#named : active.at(-1) ?? job?.last_run) ?? null;
+    const id = this.run || (job && featuredRun(job));
+    const known = [job?.last_run, ...this.#runs?.runs ?? [], ...job?.running_on ?? [], this.#named];
+    return known.find((run) => run && run.run_id === id) ?? null;
   }
 
   #draw() {
@@ -183,7 +218,7 @@ export class JobPage extends HTMLElement {
     setText(/** @type {Element} */ (this.#where.firstElementChild), this.job);
     const now = store.now();
     const run = this.#shown(entry?.job);
-    const notStored = this.#named === null && 'This run is not stored. It may have been pruned.';
+    const notStored = this.run !== '' && this.#named === null && 'This run is not stored. It may have been pruned.';
     if (!entry) {
       const ended = run?.outcome ? outcome(/** @type {Run} */ (run), now, null) : notStored;
       setText(/** @type {Element} */ (this.#lead.firstElementChild), store.loaded ? `${ended || ''} There is no such job. It may have been renamed or removed.` : 'Loading …');
@@ -201,7 +236,7 @@ export class JobPage extends HTMLElement {
     const message = plain(older ? explanation(run, job) : notStored ? '' : detail(job));
     setText(/** @type {Element} */ (this.#error.firstElementChild), message);
     this.#error.classList.toggle('is-failed', look === 'failed');
-    this.#chain.href = chainAddress(this.job, this.run ? run?.firing : isApproval(job.owed?.waits) ? job.owed?.first : '');
+    this.#chain.href = chainAddress(this.job, this.run ? run?.firing : job.awaiting?.[0]);
     this.#retry.hidden = this.#repair.hidden = !this.#round;
     const repairs = (job.health?.conditions ?? []).map(({ advice, command }) => ({ advice, command }));
     redraw(this.#commands, repairs, () => repairs.map(({ advice, command }) => h('p', {}, `${advice}: `, h('code', {}, isolated(command)))));
@@ -215,14 +250,31 @@ export class JobPage extends HTMLElement {
     this.#pause.disabled = !job.enabled && !entry.paused;
     const facts = [...runFacts(run, usual(job.history)), ...jobFacts(entry)];
     redraw(this.#facts, facts, () => pairs(facts));
+    this.#hosts.draw(job, run?.node);
     // Redraw only if the data has changed, and not during a click.
-    const key = JSON.stringify([this.job, this.run, this.#runs?.runs.at(-1)?.run_id, this.#runs?.runs.length, run, job.running_on]);
+    const key = JSON.stringify([this.job, this.run, this.#runs?.runs.at(-1)?.run_id, this.#runs?.runs.length, run, job.running_on, store.everywhere(job)]);
     if (this.#drawn !== key && !this.#list.matches(':active')) {
       this.#drawn = key;
       replace(this.#list, ...runList(entry, this.#runs, run));
-      replace(this.#attempts, ...attempts(this.job, [...(this.#runs?.runs ?? []), ...(job.running_on ?? [])], run, now));
+      const known = [...this.#runs?.runs ?? [], ...job.running_on ?? []];
+      // Each host of such a job makes its own attempts.
+      const related = store.everywhere(job) ? known.filter((other) => other.node === run?.node) : known;
+      replace(this.#attempts, ...attempts(this.job, related, run, now));
     }
   }
+}
+
+/**
+ * Finds a run among the known ones, or asks for it.
+ * @param {string} job
+ * @param {string} id
+ * @param {Any[]} known
+ * @returns {Promise<Any|null|undefined>} null if it is not stored, undefined after another error
+ */
+async function findRun(job, id, known) {
+  return known.find((run) => run.run_id === id) ?? api.record(job, id).then(
+    (record) => record.run ?? record.running,
+    (error) => (error.status === 404 ? null : undefined));
 }
 
 /** Where a job runs, if that is not only here. @param {Entry} entry */
@@ -331,7 +383,7 @@ function runList({ job }, answer, shown) {
     h('ul', { tabindex: '0', 'aria-label': 'Runs' }, ...[...runs].reverse().map((run) => {
       const times = unusual(run.duration, typical);
       return h('li', {}, mark(healthOfOutcome(run.outcome)),
-        h('a', { href: jobAddress(job.name, `run/${run.run_id}`), 'aria-current': run.run_id === shown?.run_id ? 'true' : undefined, title: format.utc(run.finished_at) }, format.when(run.started_at ?? run.finished_at, now)),
+        h('a', { href: runAddress(job.name, run.run_id), 'aria-current': run.run_id === shown?.run_id ? 'true' : undefined, title: format.utc(run.finished_at) }, format.when(run.started_at ?? run.finished_at, now)),
         h('span', { class: 'dim' }, isolated(run.node && store.nodes.length > 1 ? run.node : '')),
         h('span', {}, format.duration(run.duration), times === null ? null : h('strong', {}, ` ${times.toFixed(1)} × usual`)));
     })),
@@ -339,7 +391,7 @@ function runList({ job }, answer, shown) {
 }
 
 /**
- * The attempts of one firing on all nodes; nothing if there was only one.
+ * The attempts of one firing; nothing if there was only one.
  * @param {string} job
  * @param {Any[]} runs
  * @param {Any|null} shown
@@ -352,7 +404,7 @@ function attempts(job, runs, shown, now) {
     return [];
   }
   return [
-    ...all.map((run) => h('a', { href: jobAddress(job, `run/${run.run_id}`), 'aria-current': run.run_id === shown?.run_id },
+    ...all.map((run) => h('a', { href: runAddress(job, run.run_id), 'aria-current': run.run_id === shown?.run_id },
       mark(run.outcome ? healthOfOutcome(run.outcome) : 'running'), ` Attempt ${run.attempt ?? 1}`,
       h('div', { class: 'dim' }, format.when(run.started_at ?? now, now), ' on ', isolated(run.node ?? '')))),
     retry && h('p', { class: 'dim' }, `The next attempt is due at ${format.when(retry, now)}.`),

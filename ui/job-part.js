@@ -2,7 +2,7 @@
 // latest response.
 
 /** @import {Child} from './dom.js' */
-import { h, replace } from './dom.js';
+import { h, redraw } from './dom.js';
 import { errorText } from './format.js';
 
 /** @template T what is asked for */
@@ -28,7 +28,7 @@ export class JobPart extends HTMLElement {
     const job = this.getAttribute('job') ?? '';
     if (this.#job !== job) {
       this.#job = job;
-      replace(this, h('p', { class: 'dim' }, 'Loading …'));
+      redraw(this, null, () => [h('p', { class: 'dim' }, 'Loading …')]);
     }
     if (job) {
       void this.#load();
@@ -45,7 +45,8 @@ export class JobPart extends HTMLElement {
       content = [h('p', { class: 'is-warning' }, `Could not load this: ${errorText(error)}`)];
     }
     if (asked === this.#asked) {
-      replace(this, ...content);
+      // Equal text stays in place, so that a selection survives.
+      redraw(this, h('div', {}, ...content).textContent, () => content);
     }
   }
 }

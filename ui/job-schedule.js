@@ -42,7 +42,7 @@ function draw(next) {
     h('dl', { class: 'pairs' },
       ...pair('Enabled', job.enabled ? 'yes' : 'no'),
       ...pair('Time zone', zone),
-      ...pair('Captured', [job.captureStdout ? 'stdout' : '', job.captureStderr ? 'stderr' : ''].filter(Boolean).join(' and ') || 'nothing'),
+      ...pair('Captured', [job.captureStdout || job.keepStdout ? 'stdout' : '', job.captureStderr ? 'stderr' : ''].filter(Boolean).join(' and ') || 'nothing'),
       ...(next.concurrencyPolicy ? pair('While it still runs', policies[next.concurrencyPolicy] ?? next.concurrencyPolicy) : []),
       ...(job.clusterPolicy ? pair('Cluster policy', job.clusterPolicy) : []),
       ...pair('Command', job.command)),

@@ -2,7 +2,7 @@
 
 /** @import {Job, Run} from './types.js' */
 import { count, coarse, duration, listed, span, when } from './format.js';
-import { activeRuns, condition, droppedRetry, failing, healthOf, isApproval, pauseOf, runningFor, unusual, usual } from './health.js';
+import { activeRuns, condition, droppedRetry, failing, healthOf, pauseOf, runningFor, unusual, usual } from './health.js';
 
 /** @param {string|null|undefined} text */
 const trimPeriod = (text) => (text ?? '').replace(/\.$/, '');
@@ -82,7 +82,7 @@ export const pausedOn = (job) => (job.paused_on && !job.paused?.everywhere ? ` o
 function state(job, now) {
   const last = job.last_run;
   if (last && failing(job)) {
-    return [failure(job, last, now), follows(job, last, now), job.overdue && 'Overdue.', isApproval(job.owed?.waits) && 'Needs approval.'].filter(Boolean).join(' ');
+    return [failure(job, last, now), follows(job, last, now), job.overdue && 'Overdue.', job.awaiting && 'Needs approval.'].filter(Boolean).join(' ');
   }
   const took = runningFor(job, now);
   switch (healthOf(job, now)) {
@@ -97,16 +97,17 @@ function state(job, now) {
         return `Its chain waits for ${job.waits_for.join(', ')}, which does not answer.`;
       }
       if (job.overdue) {
-        return job.overdue.map((limit) => limits[limit] ?? limit).join(' ');
-      }
-      if (isApproval(job.owed?.waits)) {
-        return `Needs approval for the round of ${when(job.owed?.first ?? now, now)}.`;
+        return job.overdue.map((limit) => limits[limit] ?? limit).join(' ') + (job.awaiting ? ' Needs approval.' : '');
       }
       if (job.waiting && took === null) {
         return 'Waiting for a slot of a shared limit.';
       }
       return took === null ? `${count(job.owed?.count ?? 1, 'run')} owed since ${when(job.owed?.first ?? now, now)}.`
         : `Running for ${span(took)}, ${ratio(unusual(took, usual(job.history)) ?? 1)} times as long as usual.`;
+    case 'approval':
+      return `Needs approval for the round of ${when(job.awaiting?.[0] ?? now, now)}.`;
+    case 'over':
+      return `No open problem. Its last run, on ${last?.node}, did not succeed.`;
     case 'running':
       return took === null ? 'Starting.' : `Running since ${when(now - 1000 * took, now)}.`;
     case 'paused': {
@@ -163,7 +164,7 @@ export function detail(job) {
   if (last && failing(job)) {
     return last.outcome === 'failure' ? explanation(last, job) : job.last_error ?? ''; // it failed on another node
   }
-  return job.waiting ?? job.missed?.reason ?? (pauseOf(job) || isApproval(job.owed?.waits) ? '' : job.owed?.waits ?? '');
+  return job.waiting ?? job.missed?.reason ?? (pauseOf(job) || job.awaiting ? '' : job.owed?.waits ?? '');
 }
 
 /** @type {Record<string, string>} */

@@ -34,8 +34,8 @@ export function openLinkedView() {
   }
 }
 
-/** Requests the current view again, so that the proxy shows its login page. */
-export function signIn() {
+/** Requests the current view again. A proxy may show its login page first. */
+export function reloadView() {
   if (location.hash === '' || location.hash === '#jobs') {
     location.reload(); // the filters of the job list are in the query
   } else {

@@ -212,7 +212,7 @@ class LogView extends HTMLElement {
   #live() {
     const job = store.entries.get(this.#job)?.job;
     setText(this.#uncaptured, [
-      job?.captureStdout === false && 'Standard output is not captured: set captureStdout: true.',
+      job?.captureStdout === false && !job.keepStdout && 'Standard output is not captured: set history.keepStdout or captureStdout.',
       job?.captureStderr === false && 'Standard error is not captured: set captureStderr: true.',
     ].filter(Boolean).join(' '));
     if (!this.#ended && this.#reading && job?.running) {

@@ -11,6 +11,8 @@ const shapes = {
   missed: [['circle', { class: 'ring gaps', cx: 8, cy: 8, r: 6 }]],
   late: [['path', { d: 'M3 2h10L8 8l5 6H3l5-6z' }]],
   lost: [['path', { class: 'ring', d: 'M4.5 5.5a3.5 3.5 0 1 1 3.5 4v1.2M8 13v1.6' }]],
+  approval: [['circle', { cx: 8, cy: 4.5, r: 3 }], ['path', { d: 'M2 14.5a6 6 0 0 1 12 0z' }]],
+  over: [['circle', { cx: 8, cy: 8, r: 3.2 }]],
   running: [['path', { d: 'M4.5 2.5l9 5.5-9 5.5z' }]],
   paused: [['path', { d: 'M4 3h3v10H4zM9 3h3v10H9z' }]],
   cancelled: [['path', { d: 'M4 4h8v8H4z' }]],

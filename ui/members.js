@@ -171,3 +171,19 @@ export function remaining(end, now, renewAt = end) {
   }
   return { days, kind: days < 3 ? 'is-failed' : 'is-warning' };
 }
+
+/**
+ * Whether a node is known not to be a member any more. A lease backend has no list of members.
+ * @param {Cluster|null} cluster
+ * @param {string} name
+ */
+export function isRemoved(cluster, name) {
+  if (!cluster?.enabled || cluster.lease || name === cluster.node_name) {
+    return false;
+  }
+  if (cluster.roster) {
+    return !cluster.roster.some((member) => member.name === name);
+  }
+  // A peer that has never answered may have any name.
+  return cluster.peers.every((peer) => peer.status === 'self' || (peer.node_name && peer.node_name !== name));
+}

@@ -35,8 +35,8 @@ export class PagedList {
   #before = new Map();
   #rows = h('div', { class: 'scrolled', tabindex: '0', role: 'group', 'aria-label': 'Records' });
   #note = h('p', { class: 'dim', role: 'status' });
-  #newer = button('Newer', () => this.set({ cursor: this.#before.get(this.query.get('cursor') ?? '') ?? '' }));
-  #older = button('Older', () => {
+  #newer = button('', () => this.set({ cursor: this.#before.get(this.query.get('cursor') ?? '') ?? '' }));
+  #older = button('', () => {
     this.#before.set(this.#next, this.query.get('cursor') ?? '');
     this.set({ cursor: this.#next });
   });
@@ -46,8 +46,11 @@ export class PagedList {
   /**
    * @param {string[]} heads of the columns
    * @param {(query: URLSearchParams) => Promise<Page>} ask
+   * @param {string[]} [directions] the labels of the buttons for the previous and the next page
    */
-  constructor(heads, ask) {
+  constructor(heads, ask, [back, forward] = ['Newer', 'Older']) {
+    setText(this.#newer, back);
+    setText(this.#older, forward);
     this.#heads = heads;
     this.#ask = ask;
     this.table.append(h('div', { class: 'pager' }, this.#note, this.#newer, this.#older), this.#rows);
@@ -75,8 +78,12 @@ export class PagedList {
     redraw(this.filters, [address, filters], () => [
       ...filters.map((filter) => this.#field(filter)), button('Clear', () => this.set(Object.fromEntries(filters.map(([name]) => [name, ''])))),
     ]);
-    for (const input of /** @type {NodeListOf<HTMLInputElement>} */ (this.filters.querySelectorAll('[name]'))) {
+    for (const input of /** @type {NodeListOf<HTMLInputElement|HTMLSelectElement>} */ (this.filters.querySelectorAll('[name]'))) {
       const value = input.type === 'datetime-local' ? localInput(query.get(input.name) ?? '') : query.get(input.name) ?? '';
+      // An address can name a choice that is not offered, such as a removed node.
+      if (input instanceof HTMLSelectElement && ![...input.options].some((option) => option.value === value)) {
+        input.add(h('option', { value }, value));
+      }
       // Setting the value of a field would interrupt typing.
       if (input.value !== value && (moved || input !== document.activeElement)) {
         input.value = value;

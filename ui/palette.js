@@ -16,6 +16,23 @@ import { store } from './store.js';
 
 const limit = 30;
 
+/** The address, the key and the name of each view. */
+const views = [
+  ['jobs', '1', 'jobs'],
+  ['runs', '7', 'runs'],
+  ['runs/summary', '', 'slowest jobs'],
+  ['chains', '5', 'chains'],
+  ['nodes', '2', 'nodes'],
+  ['actions', '6', 'actions'],
+  ['pause', '3', 'maintenance: pause jobs'],
+  ['timeline/runs', '4', 'timeline'],
+  ['timeline/runs/night', '', 'last night'],
+  ['timeline/outcomes', '', 'outcomes of days (heat map)'],
+  ['timeline/next', '', 'next firings (radar)'],
+  ['timeline/week', '', 'calendar of the week'],
+  ['tv', 'w', 'wallboard'],
+];
+
 /**
  * Scores a fuzzy match: higher is better, -1 is no match. Letters must occur in order; word starts
  * and adjacent letters score more.
@@ -66,7 +83,7 @@ function commands() {
     ...store.may('reload') ? [{ label: 'Reload the configuration of the agent', hint: '', act: () => void actions.reload() }] : [],
     { label: pref('density') === 'compact' ? 'Comfortable rows' : 'Compact rows', hint: '', act: () => setPref('density', pref('density') === 'compact' ? 'comfortable' : 'compact') },
     ...themes.map(([theme, label]) => ({ label: `Theme: ${label}`, hint: 't', act: () => setPref('theme', theme) })),
-    ...[['jobs', '1', 'jobs'], ['chains', '5', 'chains'], ['nodes', '2', 'nodes'], ['actions', '6', 'actions'], ['pause', '3', 'maintenance: pause jobs'], ['timeline/runs', '4', 'timeline'], ['timeline/outcomes', '', 'outcomes of days (heat map)'], ['timeline/next', '', 'next firings (radar)'], ['timeline/week', '', 'calendar of the week'], ['tv', 'w', 'wallboard']].map(([view = '', hint = '', name = '']) => ({ label: `Go to ${name}`, hint, act: () => go(`#${view}`) })),
+    ...views.map(([view, hint, name]) => ({ label: `Go to ${name}`, hint, act: () => go(`#${view}`) })),
     { label: 'Try a schedule', hint: 's', act: () => go('#sandbox') },
     { label: 'Settings', hint: '', act: openSettings },
     { label: 'Keys', hint: '?', act: openHelp },

@@ -2,9 +2,10 @@
 
 /** @import {Bucket} from './types.js' */
 import { h, svg } from './dom.js';
-import { duration, when } from './format.js';
+import { dayOfMonth, duration, when } from './format.js';
 import { healthOfOutcome, healths } from './health.js';
 import { labelled } from './marks.js';
+import { day } from './periods.js';
 
 /** The results of runs and firings, the most severe first. */
 export const results = /** @type {const} */ (['failure', 'missed', 'lost', 'cancelled', 'success']);
@@ -48,11 +49,13 @@ export function runPlot(buckets, width, now, choose) {
         return rect(`result is-${healthOfOutcome(result)}`, y - height, height);
       }));
   };
+  // The middle of a column is on its day, also after a change of the clock.
+  const label = (/** @type {number} */ at) => (width < day ? when(at, now) : dayOfMonth(new Date(at + width / 2)));
   return totals.length === 0 ? [h('p', { class: 'dim' }, 'No run in this time.')] : [
-    h('p', { class: 'scale' }, h('span', {}, duration(longest)), h('span', {}, h('i', { class: 'swatch average' }), 'average ', h('i', { class: 'swatch longest' }), 'longest duration')),
+    h('p', { class: 'scale' }, h('span', {}, duration(longest)), h('span', {}, h('i', { class: 'swatch average' }), 'average ', h('i', { class: 'swatch longest' }), 'longest')),
     svg('svg', { viewBox: `0 0 ${10 * buckets.length} ${tall + 6 + strip}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': `Durations and results. The longest run took ${duration(longest)}.` },
       ...buckets.map((bucket, i) => runsIn(bucket) > 0 && column(bucket, i))),
-    h('p', { class: 'scale' }, ...[when(start, now), when(start + (buckets.length * width) / 2, now), 'now'].map((text) => h('span', {}, text))),
+    h('p', { class: 'scale' }, ...[label(start), label(start + (buckets.length * width) / 2), 'now'].map((text) => h('span', {}, text))),
     h('p', { class: 'totals' }, ...totals.map(([result, n]) => labelled(healthOfOutcome(result), `${n.toLocaleString('en')} ${resultName(result).toLowerCase()}`))),
   ];
 }

@@ -3,16 +3,21 @@
 
 /** @import {Entry} from './store.js' */
 /** @import {Lane, Interval} from './history-lanes.js' */
+/** @import {Period} from './periods.js' */
 import './fire-radar.js';
 import './heat-map.js';
 import './week-calendar.js';
-import { jobAddress, segments } from './addresses.js';
+import { jobAddress, runsAddress, segments } from './addresses.js';
+import * as api from './api.js';
+import { CostlyQuery } from './costly-query.js';
 import { button, h, isolated, replace, setAttribute, setText, svg, tableHead } from './dom.js';
 import * as format from './format.js';
 import { withSameError, healthOfOutcome } from './health.js';
-import { jobLanes, memberIntervals, roleIntervals } from './history-lanes.js';
+import { jobLanes, memberIntervals, roleIntervals, storedLane } from './history-lanes.js';
 import { cause } from './job-words.js';
 import { mark } from './marks.js';
+import { day, lastNight, period } from './periods.js';
+import { coverageNote } from './records.js';
 import { store } from './store.js';
 
 /** @type {[string, string][]} */
@@ -20,29 +25,43 @@ const parts = [['runs', 'Runs'], ['outcomes', 'Outcomes'], ['next', 'Next firing
 /** @type {Record<string, string>} */
 const titles = { outcomes: 'Outcomes over time', next: 'What runs next', week: 'The next seven days' };
 const minute = 60_000;
-/** @type {[number, string][]} */
-const spans = [[10 * minute, '10 min'], [60 * minute, '1 h'], [6 * 60 * minute, '6 h']];
+/**
+ * The spans by their addresses. Those with a length are drawn from events, the others from stored records.
+ * @type {Record<string, {label: string, length?: number, stored?: (now: number) => Period}>}
+ */
+const spans = {
+  '10m': { label: '10 min', length: 10 * minute },
+  '1h': { label: '1 h', length: 60 * minute },
+  '6h': { label: '6 h', length: 360 * minute },
+  '24h': { label: '24 h', stored: (now) => period(now - day, now) },
+  night: { label: 'Last night', stored: lastNight },
+};
 // The fraction of the axis that lies in the future.
 const ahead = 0.12;
 const maxLanes = 60;
 const maxRows = 300;
 const width = 1000;
+// In pixels, as in the style sheets.
+const narrowScreen = 760;
 const redraw = 5000;
 
 class RunTimeline extends HTMLElement {
   #part = 'runs';
-  #span = 10 * minute;
+  #span = '10m';
+  #stored = new CostlyQuery(() => this.#askStored(), () => this.#draw());
   #failing = false;
   #due = true;
   #drawn = 0;
   #parts = parts.map(([id, label]) => button(label, () => {
     location.hash = `#timeline/${id}`;
   }, { class: 'show', 'data-testid': `part-${id}` }));
-  #spans = spans.map(([span, label]) => h('button', { type: 'button', class: 'show', 'aria-pressed': span === this.#span, onclick: () => this.#choose(span) }, label));
+  #spans = Object.entries(spans).map(([span, { label }]) => button(label, () => {
+    location.hash = `#timeline/runs/${span}`;
+  }, { class: 'show', value: span }));
   #only = h('button', { type: 'button', 'aria-pressed': 'false', onclick: () => {
     this.#failing = !this.#failing;
     setAttribute(this.#only, 'aria-pressed', this.#failing);
-    this.#draw();
+    this.#update();
   } }, 'Failing only');
   #head = h('h1');
   #lanes = h('div', { class: 'lanes', role: 'group', 'aria-label': 'Timeline' });
@@ -66,7 +85,8 @@ class RunTimeline extends HTMLElement {
     this.addEventListener('click', (event) => {
       const name = /** @type {Element} */ (event.target).closest('[data-open]')?.getAttribute('data-open');
       if (name) {
-        location.hash = jobAddress(name);
+        const range = this.#storedPeriod();
+        location.hash = range ? runsAddress('all', { job: name, ...range }) : jobAddress(name);
       }
     });
     for (const topic of /** @type {const} */ (['events', 'jobs', 'cluster'])) {
@@ -76,8 +96,8 @@ class RunTimeline extends HTMLElement {
     }
     store.on('tick', () => {
       // Replacing an element while it is pressed would lose the click.
-      if (!this.hidden && this.#part === 'runs' && !this.matches(':active') && (this.#due || Date.now() - this.#drawn > redraw)) {
-        this.#draw();
+      if (!this.hidden && this.#part === 'runs' && !this.matches(':active') && this.#isDue()) {
+        this.#update();
       }
     });
   }
@@ -89,25 +109,43 @@ class RunTimeline extends HTMLElement {
     // The other tabs fetch data while attached, so attach only the visible one.
     Object.entries(this.#others).forEach(([id, part]) => (this.hidden || id !== this.#part ? part.remove() : this.#scroll.append(part)));
     if (!this.hidden) {
-      this.#draw();
+      this.#update();
     }
   }
 
-  /** Reads the tab from the URL fragment, such as #timeline/outcomes. */
+  /** Reads the tab and the span from the URL fragment, such as #timeline/runs/night. */
   #choosePart() {
-    const [view, id] = segments();
+    const [view, id, span] = segments();
     if (view === 'timeline' && parts.some(([part]) => part === id)) {
       this.#part = id ?? '';
     }
+    if (view === 'timeline' && Object.hasOwn(spans, span)) {
+      this.#span = span;
+    }
+    this.#spans.forEach((choice) => setAttribute(choice, 'aria-pressed', choice.value === this.#span));
     parts.forEach(([part], i) => setAttribute(/** @type {Element} */ (this.#parts[i]), 'aria-pressed', part === this.#part));
-    this.#tools.hidden = this.#lanes.hidden = this.#list.hidden = this.#part !== 'runs';
+    this.#tools.hidden = this.#lanes.hidden = this.#part !== 'runs';
+    this.#list.hidden = this.#lanes.hidden || this.#storedPeriod() !== undefined;
     this.attributeChangedCallback();
   }
 
-  /** @param {number} span */
-  #choose(span) {
-    this.#span = span;
-    spans.forEach(([s], i) => setAttribute(/** @type {Element} */ (this.#spans[i]), 'aria-pressed', s === span));
+  /** The period that is shown, if it is drawn from stored records. */
+  #storedPeriod() {
+    return this.#part === 'runs' ? spans[this.#span].stored?.(store.now()) : undefined;
+  }
+
+  #askStored() {
+    const status = this.#failing ? 'failure,missed,lost' : '';
+    return api.timeline(new URLSearchParams({ ...this.#storedPeriod(), status, limit: String(maxLanes) }));
+  }
+
+  #isDue() {
+    const age = Date.now() - this.#drawn;
+    return this.#storedPeriod() ? age > minute : this.#due || age > redraw;
+  }
+
+  #update() {
+    this.#stored.update(this.#storedPeriod() ? `${this.#span} ${this.#failing}` : '');
     this.#draw();
   }
 
@@ -119,34 +157,60 @@ class RunTimeline extends HTMLElement {
     this.#due = false;
     this.#drawn = Date.now();
     const entries = store.list().filter((entry) => !this.#failing || entry.failing);
-    this.#drawLanes(entries);
-    this.#drawList(entries);
+    if (this.#storedPeriod()) {
+      this.#drawStored();
+    } else {
+      this.#drawLanes(entries);
+      this.#drawList(entries);
+    }
     if (focused !== null && focused !== undefined) {
       /** @type {HTMLElement|undefined} */ ([...place.querySelectorAll('[data-open]')].find((el) => el.getAttribute('data-open') === focused))?.focus();
     }
   }
 
+  #drawStored() {
+    const { answer, error } = this.#stored;
+    const { label } = spans[this.#span];
+    if (!answer || error) {
+      setText(this.#head, label);
+      replace(this.#lanes, remark(error ? `Could not load this: ${error}.` : 'Loading …'));
+      return;
+    }
+    const now = store.now();
+    const from = Date.parse(answer.from);
+    const to = Date.parse(answer.to);
+    setText(this.#head, `${label}: ${format.count(answer.runs, 'run')}, ${answer.failure || 'none'} failed`);
+    replace(this.#lanes,
+      axis(from, to, now),
+      ...answer.lanes.map((lane) => laneRow(storedLane(lane), from, to, now)),
+      remarkOnJobs(answer.jobs),
+      remark(coverageNote(answer, answer.from)));
+  }
+
   /** @param {Entry[]} entries */
   #drawLanes(entries) {
     const now = store.now();
-    const [from, to] = [now - this.#span * (1 - ahead), now + this.#span * ahead];
+    const { length = 0 } = spans[this.#span];
+    const from = now - length * (1 - ahead);
+    const to = now + length * ahead;
     /** @type {Lane[]} */
     const lanes = [];
     const { cluster } = store;
     if (cluster?.enabled) {
       const roles = roleIntervals(store.events);
       lanes.push({ name: cluster.node_name ?? 'this node', job: false, intervals: roles, marks: [] });
-      for (const { name, intervals } of memberIntervals(store.events).values()) {
-        lanes.push({ name, job: false, intervals, marks: [] });
+      const members = new Set(cluster.peers.map((peer) => peer.host));
+      for (const [host, { name, intervals }] of memberIntervals(store.events)) {
+        if (members.has(host)) {
+          lanes.push({ name, job: false, intervals, marks: [] });
+        }
       }
     }
     const jobs = jobLanes(entries, store.events, from, to);
     const runs = jobs.flatMap((lane) => lane.intervals);
     setText(this.#head, titles[this.#part] ?? `${format.count(runs.length, 'recent run')}, ${runs.filter((run) => run.kind === 'is-failed').length || 'none'} failed`);
     lanes.push(...jobs.slice(0, maxLanes));
-    replace(this.#lanes, axis(from, to, now), ...lanes.map((lane) => laneRow(lane, from, to, now)),
-      jobs.length === 0 ? h('p', { class: 'dim padded' }, 'No run in this time.') : null,
-      jobs.length > maxLanes ? h('p', { class: 'dim padded' }, `${format.count(jobs.length - maxLanes, 'more job')} had runs in this time.`) : null);
+    replace(this.#lanes, axis(from, to, now), ...lanes.map((lane) => laneRow(lane, from, to, now)), remarkOnJobs(jobs.length));
   }
 
   /** @param {Entry[]} entries */
@@ -170,23 +234,36 @@ class RunTimeline extends HTMLElement {
   }
 }
 
+/** @param {string} text '' for none */
+const remark = (text) => text && h('p', { class: 'dim padded' }, text);
+
+/** Says if there is no lane, or not one for each job. @param {number} jobs */
+function remarkOnJobs(jobs) {
+  if (jobs === 0) {
+    return remark('No run in this time.');
+  }
+  return jobs > maxLanes && remark(`${format.count(jobs - maxLanes, 'more job')} had runs in this time.`);
+}
+
 /**
  * @param {number} from
  * @param {number} to
  * @param {number} now
  */
 function axis(from, to, now) {
-  const steps = [1, 2, 5, 10, 15, 30, 60, 120].map((n) => n * minute);
-  const step = steps.find((s) => (to - from) / s <= 9) ?? 120 * minute;
+  const steps = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360].map((n) => n * minute);
+  const maxTicks = innerWidth < narrowScreen ? 5 : 9;
+  const step = steps.find((s) => (to - from) / s <= maxTicks) ?? day;
+  const midnight = new Date(from).setHours(0, 0, 0, 0);
   const ticks = [];
-  for (let at = Math.ceil(from / step) * step; at < to; at += step) {
+  for (let at = midnight + Math.ceil((from - midnight) / step) * step; at < to; at += step) {
     if (Math.abs(at - now) < (to - from) * 0.08) {
       continue; // would overlap the "now" label
     }
     ticks.push(svg('text', { x: `${share(at, from, to) * 100}%`, y: 14, 'text-anchor': 'middle' }, format.time(at).slice(0, 5)));
   }
   return h('div', { class: 'lane axis-lane', 'aria-hidden': 'true' }, h('span'),
-    svg('svg', { class: 'axis-strip' }, ...ticks, svg('text', { class: 'now', x: `${share(now, from, to) * 100}%`, y: 14, 'text-anchor': 'middle' }, 'now')));
+    svg('svg', { class: 'axis-strip' }, ...ticks, now <= to && svg('text', { class: 'now', x: `${share(now, from, to) * 100}%`, y: 14, 'text-anchor': 'middle' }, 'now')));
 }
 
 /** @param {number} at @param {number} from @param {number} to */
@@ -205,7 +282,7 @@ function laneRow(lane, from, to, now) {
   return h('div', { class: `lane${lane.job ? '' : ' member-lane'}` },
     lane.job ? h('button', { type: 'button', class: 'plain', 'data-open': lane.name }, isolated(lane.name)) : isolated(lane.name, 'who'),
     svg('svg', { class: 'strip', viewBox: `0 0 ${width} 16`, preserveAspectRatio: 'none', role: 'img', 'aria-label': words.length > 0 ? `${lane.name}: ${[...new Set(words)].join(', ')}` : `${lane.name}: nothing in this time` },
-      svg('line', { class: 'now-line', x1: x(now), x2: x(now), y1: 0, y2: 16 }),
+      now <= to && svg('line', { class: 'now-line', x1: x(now), x2: x(now), y1: 0, y2: 16 }),
       ...shown.map((s) => bar(s, x, now, lane.job)),
       ...lane.marks.map(({ at, kind, words: said }) => svg('path', { class: `mark-at ${kind}`, d: kind === 'missed' ? `M${x(at) - 3} 3l6 10m0 -10l-6 10` : `M${x(at)} 3l4 5l-4 5l-4 -5z` }, svg('title', {}, `${said}, ${format.utc(at)}`)))));
 }

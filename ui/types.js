@@ -26,8 +26,19 @@
  * @property {number} [output_lines] how many lines it printed
  */
 
+/**
+ * @typedef {object} Condition
+ * @property {'stopped'|'failing'|'missed'|'overdue'|'approval'|'paused'|'node-pause'} kind
+ * @property {string} [code] the cause
+ * @property {string} detail
+ * @property {string} [node] where the problem is
+ * @property {string} [run_id] the run that caused it
+ * @property {string[]} [blocks] the steps that it holds up
+ * @property {string} advice
+ * @property {string} command
+ */
+
 /** @typedef {{since: string, until: string|null, note: string|null, by: string|null, warning?: string, everywhere?: boolean, match?: string, node?: string}} Pause */
-/** @typedef {{kind: 'stopped'|'failing'|'missed'|'overdue'|'approval'|'paused'|'node-pause', detail: string, advice: string, command: string}} Condition */
 /** @typedef {{runs_on?: string[], conditions?: Condition[]}} JobHealth */
 /** @typedef {{pause?: Pause, unreached: string[]}} ClusterPause */
 /** @typedef {{run_id: string, node: string, started_at: string, trigger: string, attempt: number, by?: string, firing?: string, unreachable?: boolean}} RunningRun */
@@ -53,6 +64,9 @@
  * @property {HistoryEntry[]} history
  * @property {string} [host] to which it belongs
  * @property {boolean} [remote] that is another node
+ * @property {boolean} [crontab] it is an entry of that host's crontabs
+ * @property {boolean} [keepStdout] standard output is stored without captureStdout
+ * @property {string[]} [awaiting] the rounds that wait for an approval, the oldest first
  * @property {number} [delay] by splay, in seconds
  * @property {string} [clusterPolicy]
  * @property {string|null} [clusterOwner]
@@ -79,6 +93,7 @@
  * @property {string} [waiting] for which slot of a shared limit a run waits
  */
 
+/** @typedef {{file?: string, line?: number, version?: number, values: {key: string, text: string}[]}} Definition */
 /** @typedef {{name: string, default: string, description?: string, pattern?: string, values?: string[]}} Parameter */
 /** @typedef {{name: string, after?: string[], state?: string, reason?: string, run?: Run}} Step */
 /** @typedef {{name: string, dag?: string, firing?: string, rounds: string[], steps: Step[]}} Chain */
@@ -102,11 +117,27 @@
  */
 
 /** @typedef {{name: string, runs: Run[], missed?: Missed[], stats: Stats}} Runs */
-/** @typedef {{job: string, status: string, time: string, run?: Run, missed?: Missed}} RunRecord */
-/** @typedef {{runs: RunRecord[], next_cursor?: string, complete_since?: string, gaps?: {node?: string, from: string, to: string}[], catching_up?: boolean}} RunPage */
+/** @typedef {{job: string, status: string, time: string, run?: Run, missed?: Missed, running?: RunningRun}} RunRecord */
+/** @typedef {{complete_since?: string, gaps?: {node?: string, from: string, to: string}[], catching_up?: boolean}} Coverage */
+/** @typedef {Coverage & {runs: RunRecord[], next_cursor?: string}} RunPage */
+/** @typedef {Coverage & {totals: RunTotal[]}} RunTotals */
+/** @typedef {{job: string, spans: {status: string, from: string, to: string, count: number}[]}} RunLane */
+/** @typedef {Coverage & {from: string, to: string, lanes: RunLane[], jobs: number, runs: number, failure: number}} Timeline */
 /** @typedef {Record<Outcome|'missed', number> & {from: string, avg_duration: number|null, max_duration: number|null}} Bucket */
 /** @typedef {{buckets: Bucket[]}} RunSummary */
 /** @typedef {{actions: Action[], next_cursor?: string}} ActionPage */
+
+/**
+ * @typedef {object} RunTotal
+ * @property {string} name of a job or a node
+ * @property {number} runs
+ * @property {number} failure
+ * @property {number} lost
+ * @property {number} missed
+ * @property {number|null} median_duration
+ * @property {number|null} max_duration
+ * @property {Run} [last_run]
+ */
 
 /**
  * @typedef {object} Action

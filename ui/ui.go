@@ -28,6 +28,9 @@ var files embed.FS
 // Index is the name of the page itself.
 const Index = "index.html"
 
+// onDemand is the script that app.js loads at the first visit to one of its views.
+const onDemand = "on-demand.js"
+
 // policy is the Content-Security-Policy: resources only from this agent, no inline code, no markup
 // from strings, and no framing.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
@@ -39,6 +42,7 @@ var site = map[string]func() file{
 	Index:      load(Index, "text/html"),
 	"app.css":  load("bundle/app.css", "text/css"),
 	"app.js":   load("bundle/app.js", "text/javascript"),
+	onDemand:   load("bundle/"+onDemand, "text/javascript"),
 	"early.js": load("early.js", "text/javascript"),
 	"icon.svg": load("icon.svg", "image/svg+xml"),
 }

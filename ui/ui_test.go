@@ -11,21 +11,32 @@ import (
 	"os"
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 )
 
 func TestWeight(t *testing.T) {
-	const maxPlain, maxPacked = 250_000, 70_000 // bytes of all files together
-	plain, packed := 0, 0
-	for _, load := range site {
-		plain += len(load().plain)
-		packed += len(load().packed)
-	}
-	t.Logf("%d bytes, %d in gzip", plain, packed)
-	if plain > maxPlain || packed > maxPacked {
-		t.Errorf("want at most %d bytes, and %d in gzip", maxPlain, maxPacked)
+	atOpening := slices.DeleteFunc(Names(), func(name string) bool { return name == onDemand })
+	for name, tt := range map[string]struct {
+		files               []string
+		maxPlain, maxPacked int // bytes of these files together
+	}{
+		"at opening": {atOpening, 250_000, 70_000},
+		"on demand":  {[]string{onDemand}, 45_000, 15_000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var plain, packed int
+			for _, file := range tt.files {
+				plain += len(site[file]().plain)
+				packed += len(site[file]().packed)
+			}
+			t.Logf("%d bytes, %d in gzip", plain, packed)
+			if plain > tt.maxPlain || packed > tt.maxPacked {
+				t.Errorf("want at most %d bytes, and %d in gzip", tt.maxPlain, tt.maxPacked)
+			}
+		})
 	}
 }
 
@@ -46,7 +57,7 @@ func TestBundleIsCurrent(t *testing.T) {
 		}
 		digest.Write(source)
 	}
-	for _, name := range []string{"app.js", "app.css"} {
+	for _, name := range []string{"app.js", "app.css", onDemand} {
 		if !bytes.Contains(site[name]().plain, hex.AppendEncode(nil, digest.Sum(nil)[:8])) {
 			t.Errorf(`bundle/%s is out of date: run "make bundle"`, name)
 		}
@@ -64,7 +75,9 @@ var contentTypes = map[string]string{
 // from another host.
 func TestReferences(t *testing.T) {
 	for _, name := range Names() {
-		if name != Index && !bytes.Contains(site[Index]().plain, []byte(`="ui/`+name+`"`)) {
+		inPage := bytes.Contains(site[Index]().plain, []byte(`="ui/`+name+`"`))
+		imported := bytes.Contains(site["app.js"]().plain, []byte(`import("./`+name+`")`))
+		if name != Index && !inPage && !imported {
 			t.Errorf("the page does not load %s", name)
 		}
 		data := site[name]().plain

@@ -9,7 +9,7 @@ import { roleOf } from './members.js';
 import { store } from './store.js';
 
 /** Whether a job needs attention. @param {Entry} entry */
-export const needsAttention = ({ health, failing }) => failing || ['failed', 'missed', 'late', 'lost'].includes(health);
+export const needsAttention = ({ health, failing }) => failing || ['failed', 'missed', 'late', 'lost', 'approval'].includes(health);
 
 /** The peers with a problem, those that do not answer first. @returns {Peer[]} */
 export const unhealthyPeers = () => (store.cluster?.enabled ? store.cluster.peers.filter((peer) => !['self', 'agreed', 'unknown'].includes(peer.status)) : [])

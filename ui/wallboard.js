@@ -38,7 +38,7 @@ function fit(n, width, height) {
 
 /** The sort key of a tile. @param {Entry} entry */
 function weight({ failing, health }) {
-  const first = { failed: 0, missed: 1, late: 2, lost: 3, running: 4, cancelled: 5, pending: 6, ok: 6, paused: 7, disabled: 8 };
+  const first = { failed: 0, missed: 1, late: 2, lost: 3, approval: 3, running: 4, cancelled: 5, over: 6, pending: 6, ok: 6, paused: 7, disabled: 8 };
   return failing ? 0 : first[health];
 }
 

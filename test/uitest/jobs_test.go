@@ -357,3 +357,52 @@ func TestAmbiguousNames(t *testing.T) {
 	p.Visit(n.API() + "/#pause/-all")
 	p.SeeText(browser.TestID("maintenance"), "yacron2 job pause -for=2h -cluster -- -all")
 }
+
+// Problems stay on top in every order, and the address keeps the order.
+func TestSortedList(t *testing.T) {
+	t.Parallel()
+	const names = ".row .name"
+	n := alone(t,
+		testcluster.Job{Name: "web10", Schedule: "0 0 1 3 * 2099", Command: "true"},
+		testcluster.Job{Name: "web2", Schedule: "0 0 1 1 * 2099", Command: "true"},
+		testcluster.Job{Name: "db", Schedule: "0 0 1 2 * 2099", Command: "true"},
+		testcluster.Job{Name: "zip", Schedule: "@reboot", Command: "false"})
+	p := open(t, n, browser.Options{})
+	seeInOrder(p, names, "zip", "web10", "web2", "db")
+	p.Choose(".sort", "name")
+	seeInOrder(p, names, "zip", "db", "web2", "web10")
+	p.Choose(".sort", "next")
+	p.Reload()
+	seeInOrder(p, names, "zip", "web2", "db", "web10")
+}
+
+func TestFreshApprovalIsNotLate(t *testing.T) {
+	t.Parallel()
+	n := alone(t, testcluster.Job{Name: "build", Schedule: never, Command: "true"})
+	n.WriteFile("review.yaml", "jobs: [{name: review, after: [build], approval: true}]")
+	command(t, n, "reload")
+	command(t, n, "chain", "run", "build")
+	p := open(t, n, browser.Options{})
+	p.SeeText(row("review"), "Needs approval for the round of")
+	p.See(row("review") + " .is-approval")
+	p.SeeText(browser.TestID("show-late"), "Late 0")
+	examine(t, p, "approval", "light")
+}
+
+func TestDefinition(t *testing.T) {
+	t.Parallel()
+	const tab, script = "job-definition", "set -e\nfor table in orders '<b>'; do\n  pg_dump -t $table\ndone"
+	job := testcluster.Job{Name: "dump", Schedule: never, Command: script, More: "executionTimeout: 90\nenvironment: [{key: PGPASSWORD, value: not-to-be-shown}]"}
+	n := alone(t, job)
+	p := openAt(t, n, "/#job/dump/definition", browser.Options{})
+	p.SeeText(tab, "jobs.yaml", "executionTimeout", "PGPASSWORD")
+	p.Await("the script keeps its lines", "one('.definition .script').innerText === "+browser.Quote(script))
+	if text := p.Text(tab); strings.Contains(text, "not-to-be-shown") {
+		t.Errorf("the secret is shown: %s", text)
+	}
+	examineEverywhere(t, p, "definition")
+	job.More = "concurrencyPolicy: Replace"
+	n.WriteJobs(job)
+	command(t, n, "reload")
+	p.SeeText(tab, "Replace")
+}

@@ -1,0 +1,102 @@
+package uitest
+
+import (
+	"fmt"
+	"net/url"
+	"os"
+	"os/user"
+	"path/filepath"
+	"testing"
+
+	"github.com/yacron2/yacron2/test/browser"
+	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+var hostTable = browser.TestID("host-table")
+
+// failsOn returns a command that fails on one node, and says so.
+func failsOn(node string) string {
+	return fmt.Sprintf(`if [ "$YACRON2_NODE" = %s ]; then echo disk full >&2; exit 3; fi; echo all rotated`, node)
+}
+
+// giveCrontab gives a running node a system crontab, and returns the names of its entries.
+func giveCrontab(t *testing.T, n *testcluster.Node, commands ...string) (names []string) {
+	t.Helper()
+	account, err := user.Current()
+	testutil.Must(t, err)
+	var lines []byte
+	for _, line := range commands {
+		lines = fmt.Appendf(lines, "0 0 29 2 * %s %s\n", account.Username, line)
+	}
+	file := filepath.Join(t.TempDir(), "crontab")
+	testutil.Must(t, os.WriteFile(file, lines, 0o600))
+	n.WriteFile("crontabs.yaml", "crontabs: {system: ["+file+"]}")
+	command(t, n, "reload")
+	jobs, err := n.Client.Jobs(t.Context())
+	testutil.Must(t, err)
+	for _, job := range jobs {
+		if job.Crontab {
+			names = append(names, job.Name)
+		}
+	}
+	return names
+}
+
+// The page of a job of every node opens the run that failed, although other hosts have succeeded since.
+func TestTableOfHosts(t *testing.T) {
+	t.Parallel()
+	c := start(t, testcluster.Options{Interval: 1, Durable: true},
+		testcluster.Job{Name: "rotate-logs", Schedule: "*/5 * * * * * *", Policy: "EveryNode", Command: failsOn("yacron-b") + "; sleep 0.2", More: "captureStdout: true"})
+	c.AwaitAgreement("yacron-a")
+	seedMonth(t, c.Nodes[0])
+	p := open(t, c.Nodes[0], browser.Options{})
+	p.SeeText(row("rotate-logs"), "Failed on yacron-b", "disk full")
+	p.Click(row("rotate-logs"))
+	p.SeeText(hostTable, "33 hosts", "1 failing, 2 succeeded, 30 removed")
+	seeInOrder(p, hostTable+" td:first-child", "yacron-b", "yacron-a", "yacron-c", "web1", "web2")
+	p.SeeText(hostTable+" [aria-current=true]", "yacron-b")
+	p.SeeText(logView, "disk full")
+	p.Gone(".attempts a")
+	examineEverywhere(t, p, "hosts")
+
+	command(t, c.Nodes[0], "job", "pause", "-cluster", "rotate-logs") // so that the rows stand still
+	p.See(banner("maintenance"))
+	p.SeeText(hostTable, "1 failing, 2 succeeded")
+	p.ClickButton(hostTable, "Show all 33")
+	seeCount(p, hostTable+" tbody tr", 33)
+	p.Click(hostTable + " [data-host=yacron-c] a")
+	p.SeeText(logView, "all rotated")
+}
+
+func TestHealthyCrontabEntriesAreFolded(t *testing.T) {
+	t.Parallel()
+	c := three(t, testcluster.Job{Name: "backup", Schedule: never, Command: "true"})
+	a, b := c.Nodes[0], c.Nodes[1]
+	giveCrontab(t, a, "true", "sync")
+	broken := giveCrontab(t, b, "ls /no-such-folder", "true", "sync", "date")[0]
+	failed, err := b.Client.StartRun(t.Context(), broken)
+	testutil.Must(t, err)
+	testcluster.Eventually(t, "the entries of both hosts", func() error {
+		jobs, _ := a.Client.AllNodes().Jobs(t.Context())
+		return testcluster.Expect("jobs", len(jobs), 7)
+	})
+
+	p := open(t, a, browser.Options{})
+	fold := browser.TestID("fold-row", "data-host", "yacron-b")
+	p.SeeText(fold, "3 entries")
+	p.SeeText(".row.trouble", broken, "yacron-b")
+	seeCount(p, anyRow, 2)
+	p.Click(fold + " button")
+	seeCount(p, anyRow, 5)
+	examineEverywhere(t, p, "crontabs")
+	p.Click(fold + " button")
+	p.Type(filterBox, "sync")
+	p.Gone(fold)
+	seeCount(p, anyRow, 2)
+
+	// A report names only the entry and its run.
+	p.Visit(a.API() + "/#job/" + url.PathEscape(broken) + "/run/" + failed.RunID)
+	p.SeeText(jobPage+" h1", "yacron-b")
+	p.SeeText(logView, "no-such-folder")
+}

@@ -1,0 +1,53 @@
+// The Definition tab: each key of a job that differs from its built-in value.
+
+/** @import {Definition} from './types.js' */
+import * as api from './api.js';
+import { h, isolated } from './dom.js';
+import { JobPart } from './job-part.js';
+import { store } from './store.js';
+
+/** The agent parses its files for each request, so the answer is kept until it loads them again. */
+let kept = { key: '', definition: /** @type {Definition|null} */ (null) };
+
+/**
+ * @param {string} name
+ * @returns {Promise<Definition|null>} null for the job of another host
+ */
+async function ask(name) {
+  if (store.entries.get(name)?.job.remote) {
+    return null;
+  }
+  const key = `${store.config?.loaded_at} ${name}`;
+  if (kept.key !== key) {
+    const definition = await api.definition(name);
+    kept = { key, definition };
+  }
+  return kept.definition;
+}
+
+/** @param {Definition|null} definition */
+function draw(definition) {
+  if (!definition) {
+    return [h('p', { class: 'dim' }, 'Only the host of this job shows its definition.')];
+  }
+  const { file, line, version, values } = definition;
+  const place = line ? `${file}:${line}` : file;
+  const origin = version ? `${place} of applied version ${version}` : place;
+  const pairs = values.flatMap(({ key, text }) => [
+    h('dt', {}, isolated(key)),
+    h('dd', { class: text.includes('\n') && 'script' }, isolated(text)),
+  ]);
+  return [
+    h('p', { class: 'dim' }, file && isolated(`From ${origin}. `), 'Other keys have their built-in values.'),
+    h('dl', { class: 'pairs definition mono' }, ...pairs),
+  ];
+}
+
+/** @extends {JobPart<Definition|null>} */
+class JobDefinition extends JobPart {
+  constructor() {
+    super(ask, draw);
+  }
+}
+
+customElements.define('job-definition', JobDefinition);

@@ -1,0 +1,187 @@
+// The rows of the job list.
+
+/** @import {Entry} from './store.js' */
+/** @import {Peer} from './types.js' */
+import { jobAddress } from './addresses.js';
+import { plain } from './ansi.js';
+import { h, isolated, replace, setAttribute, setText } from './dom.js';
+import { coarse, count, listed, when } from './format.js';
+import { lookOf, pauseOf, runningFor, unusual, usual } from './health.js';
+import { split } from './hosts.js';
+import { detail, sentence } from './job-words.js';
+import { mark } from './marks.js';
+import { statuses } from './members.js';
+import { store } from './store.js';
+import { drawTrend, trend } from './trend.js';
+import { needsAttention } from './verdict.js';
+
+/**
+ * What a row shows. One of title, entry, peer and fold is set.
+ * @typedef {object} Item
+ * @property {string} key the name of a job, or else a line feed, which no name has, and a label
+ * @property {number} top
+ * @property {number} height
+ * @property {string} [title]
+ * @property {Entry} [entry]
+ * @property {number} [at] the position among the jobs, from 1
+ * @property {boolean} [folded] the job is listed under its host
+ * @property {Peer} [peer]
+ * @property {{host: string, entries: Entry[], open: boolean}} [fold]
+ */
+
+// Up to this many nodes are drawn as squares.
+const fewNodes = 5;
+// On a phone, a name with more characters gets the whole width.
+const shortName = 18;
+
+/** When a job runs next, and how far away that is. @param {Entry} entry @param {number} now @returns {[string, string]} */
+function next({ job, nextAt }, now) {
+  if (!job.enabled || job.running) {
+    return ['', ''];
+  }
+  const pause = pauseOf(job);
+  if (pause) {
+    return [pause.until ? when(pause.until, now) : '', 'after pause'];
+  }
+  if (nextAt === null) {
+    return ['', job.schedule === '@reboot' ? 'at boot' : job.after ? job.schedule : job.schedule === 'manual' ? 'on request' : 'never'];
+  }
+  const left = (nextAt - now) / 1000;
+  return left <= 0 ? ['now', ''] : [when(nextAt, now), left < 3600 ? `in ${coarse(Math.ceil(left))}` : ''];
+}
+
+/** A square for each node, always in the same order, and its name. */
+class NodeMark {
+  element = h('span', { class: 'nodes' });
+  #drawn = '';
+
+  /** @param {string[]} on @param {boolean} everywhere */
+  draw(on, everywhere) {
+    const all = store.nodes;
+    const key = `${on} ${everywhere} ${all}`;
+    if (this.#drawn !== key) {
+      this.#drawn = key;
+      const text = everywhere ? 'every node' : on.length > 2 ? `${on[0]} and ${on.length - 1} more` : on.join(', ');
+      replace(this.element, all.length > 1 && all.length <= fewNodes && h('span', { class: 'squares', 'aria-hidden': 'true' },
+        ...all.map((node) => h('i', { class: everywhere || on.includes(node) ? 'on' : undefined }))), isolated(text));
+    }
+  }
+}
+
+/** The row of a job, updated in place. */
+export class JobRow {
+  /** @type {Entry|null} */
+  entry = null;
+  #cluster = store.cluster;
+  #health = '';
+  #sign = h('span', { class: 'sign' });
+  #text = isolated('', 'text');
+  #detail = h('code', {}, isolated(''));
+  #nodes = new NodeMark();
+  #trend = trend();
+  #ratio = h('strong', { class: 'ratio' });
+  #at = h('strong', {});
+  #left = h('span', {});
+
+  /** @param {string} name */
+  constructor(name) {
+    this.element = h('li', { class: name.length > shortName ? 'row long' : 'row', 'data-testid': 'job-row', 'data-job': name },
+      this.#sign, h('a', { class: 'name', href: jobAddress(name), title: name }, isolated(name)),
+      h('p', { class: 'what' }, this.#text, this.#detail), this.#nodes.element,
+      h('span', { class: 'took' }, this.#trend, this.#ratio), h('span', { class: 'next' }, this.#at, ' ', this.#left));
+  }
+
+  /** @param {Item} item */
+  draw({ entry }) {
+    if (!entry || (entry === this.entry && this.#cluster === store.cluster)) {
+      return;
+    }
+    [this.entry, this.#cluster] = [entry, store.cluster];
+    const { job } = entry;
+    const look = lookOf(entry);
+    if (this.#health !== look) {
+      this.#health = look;
+      replace(this.#sign, mark(look));
+    }
+    this.element.classList.toggle('trouble', needsAttention(entry));
+    const message = plain(detail(job));
+    setText(/** @type {Element} */ (this.#detail.firstElementChild), message);
+    this.#detail.hidden = message === '' || !needsAttention(entry);
+    const ranOn = store.everywhere(job) ? store.nodes.filter((node) => entry.nodes.includes(node) || job.ran_on?.includes(node)) : entry.nodes;
+    this.#nodes.draw(ranOn, store.everywhere(job) && ranOn.length === store.nodes.length);
+    drawTrend(this.#trend, job.history);
+    this.tick(store.now());
+  }
+
+  /** @param {number} now */
+  tick(now) {
+    if (this.entry) {
+      const { job } = this.entry;
+      const text = sentence(job, now);
+      setText(this.#text, text);
+      this.#text.title = text;
+      const times = unusual(runningFor(job, now) ?? job.last_run?.duration, usual(job.history));
+      setText(this.#ratio, times === null ? '' : `${times.toFixed(1)} × usual`);
+      const [at, left] = next(this.entry, now);
+      setText(this.#at, at);
+      setText(this.#left, left);
+    }
+  }
+}
+
+/** The row of an unhealthy peer. */
+export class NodeRow {
+  element = h('li', { class: 'row trouble', 'data-testid': 'node-row' });
+
+  /** @param {Item} item */
+  draw({ peer }) {
+    if (peer) {
+      const { words } = statuses[peer.status];
+      replace(this.element, h('span', { class: 'sign' }, mark('failed')), h('a', { class: 'name', href: '#nodes' }, isolated(peer.node_name ?? peer.host)),
+        h('p', { class: 'what' }, isolated(`The node ${words}.`, 'text'), peer.last_error ? h('code', {}, isolated(peer.last_error)) : null));
+    }
+  }
+
+  tick() { /* it changes with the cluster alone */ }
+}
+
+/** The heading of a group. */
+export class TitleRow {
+  element = h('li', { class: 'group' }, h('h2', {}));
+
+  /** @param {Item} item */
+  draw({ title }) {
+    setText(/** @type {Element} */ (this.element.firstElementChild), title ?? '');
+  }
+
+  tick() { /* it never changes */ }
+}
+
+/** The row that stands for the healthy crontab entries of a host. */
+export class FoldRow {
+  #text = isolated('', 'text');
+  #button;
+
+  /**
+   * @param {string} host
+   * @param {() => void} toggle
+   */
+  constructor(host, toggle) {
+    this.#button = h('button', { type: 'button', class: 'name', onclick: toggle }, isolated(host));
+    this.element = h('li', { class: 'row fold', 'data-testid': 'fold-row', 'data-host': host },
+      h('span', { class: 'sign' }),
+      this.#button,
+      h('p', { class: 'what' }, this.#text));
+  }
+
+  /** @param {Item} item */
+  draw({ fold }) {
+    if (fold) {
+      const names = fold.entries.map(({ job }) => split(job.name).name);
+      setAttribute(this.#button, 'aria-expanded', fold.open);
+      setText(this.#text, `${count(names.length, 'entry', 'entries')}: ${listed(names)}`);
+    }
+  }
+
+  tick() { /* it changes with the jobs alone */ }
+}

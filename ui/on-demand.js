@@ -1,0 +1,10 @@
+// The views that load at the first visit to one of them. They need an agent that answers anyway.
+
+// This import keeps all other modules in one file: see tools/ui/bundle.js.
+import './app.js';
+
+import './action-list.js';
+import './chain-list.js';
+import './chain-page.js';
+import './run-timeline.js';
+import './runs-page.js';

@@ -1,0 +1,161 @@
+// The stored runs of all jobs, one by one or summed up by job. The list comes first, because its cost
+// does not depend on the number of records.
+
+/** @import {Page} from './paged-list.js' */
+/** @import {Period} from './periods.js' */
+/** @import {RunRecord, RunTotal} from './types.js' */
+import { runsAddress, segments } from './addresses.js';
+import * as api from './api.js';
+import { button, h, isolated, setAttribute } from './dom.js';
+import { count, duration } from './format.js';
+import { PagedList } from './paged-list.js';
+import { lastNight } from './periods.js';
+import { coverageNote, pageNote, recordCells, recordFilters, recordHeads } from './records.js';
+import { store } from './store.js';
+
+/** @type {[string, () => Period][]} */
+const periods = [
+  ['Any time', () => ({ from: '', to: '' })],
+  ['Last night', () => lastNight(store.now())],
+  ['24 h', () => ({ from: '24h', to: '' })],
+  ['7 days', () => ({ from: '7d', to: '' })],
+  ['30 days', () => ({ from: '30d', to: '' })],
+];
+
+const totalHeads = ['Job', 'Runs', 'Failed', 'Lost', 'Missed', 'Median', 'Longest', 'Compared'];
+
+class RunsPage extends HTMLElement {
+  #parts = {
+    all: part('All runs', new PagedList(['Job', ...recordHeads], pageOfRuns)),
+    summary: part('Summary by job', new PagedList(totalHeads, pageOfTotals, ['Slower', 'Faster'])),
+  };
+  #list = this.#parts.all.list;
+  #periods = periods.map(([label, period]) => button(label, () => this.#list.set(period()), { class: 'show' }));
+  /** The nodes that the filter offers. */
+  #nodes = '';
+
+  connectedCallback() {
+    const { all, summary } = this.#parts;
+    all.section.className = 'all-runs';
+    summary.section.className = 'run-totals';
+    this.append(
+      h('h1', {}, 'Runs'),
+      h('p', { class: 'lead' }, 'What ran on all nodes, and how long it took.'),
+      h('div', { class: 'toolbar' },
+        h('nav', { class: 'parts', 'aria-label': 'Form of the runs' }, all.link, summary.link),
+        h('div', { class: 'shows', role: 'group', 'aria-label': 'Period' }, ...this.#periods)),
+      all.section,
+      summary.section);
+    document.addEventListener('route', () => this.#show());
+    store.on('events', () => {
+      all.list.outdated = true;
+    });
+    store.on('tick', () => {
+      if (this.#nodes !== store.nodes.join()) {
+        this.#show();
+      }
+    });
+  }
+
+  /** Shows what the address selects, such as #runs/summary/from=7d. */
+  #show() {
+    const [view, wanted] = segments();
+    if (view !== 'runs') {
+      return;
+    }
+    const current = wanted === 'summary' ? 'summary' : 'all';
+    this.#nodes = store.nodes.join();
+    this.#list = this.#parts[current].list;
+    this.#list.show(runsAddress(current), [['job', 'Job or pattern', 'search'], ...recordFilters()]);
+
+    const filters = filtersOf(this.#list.query);
+    for (const [id, { link, section }] of Object.entries(this.#parts)) {
+      link.href = runsAddress(id, filters);
+      setAttribute(link, 'aria-current', id === current ? 'true' : undefined);
+      section.hidden = id !== current;
+    }
+    periods.forEach(([, period], i) => {
+      const chosen = Object.entries(period()).every(([name, value]) => value === (filters[name] ?? ''));
+      setAttribute(this.#periods[i], 'aria-pressed', chosen);
+    });
+  }
+}
+
+/**
+ * @param {string} label
+ * @param {PagedList} list
+ */
+function part(label, list) {
+  return { list, link: h('a', {}, label), section: h('div', {}, list.filters, list.table) };
+}
+
+/** A query without the parameters that select a page. @param {URLSearchParams} query */
+function filtersOf(query) {
+  return Object.fromEntries([...query].filter(([name]) => name !== 'cursor' && name !== 'limit'));
+}
+
+/**
+ * @param {URLSearchParams} query
+ * @returns {Promise<Page>}
+ */
+async function pageOfRuns(query) {
+  const page = await api.history(query);
+  const cells = (/** @type {RunRecord} */ record) => [isolated(record.job), ...recordCells(record)];
+  return { rows: page.runs.map(cells), next: page.next_cursor, note: pageNote(page, query) };
+}
+
+/**
+ * @param {URLSearchParams} query its cursor is the number of jobs to skip
+ * @returns {Promise<Page>}
+ */
+async function pageOfTotals(query) {
+  const filters = filtersOf(query);
+  const answer = await api.totals(new URLSearchParams(filters));
+  const { totals } = answer;
+  const start = Number(query.get('cursor')) || 0;
+  const end = start + Number(query.get('limit'));
+  const shown = totals.slice(start, end);
+  const scale = Math.max(0.001, ...shown.map((total) => total.max_duration ?? 0));
+  const runs = totals.reduce((sum, total) => sum + total.runs, 0);
+  const counts = `${count(runs, 'run')} of ${count(totals.length, 'job')}, the slowest first.`;
+  return {
+    rows: shown.map((total) => totalCells(total, filters, scale)),
+    next: end < totals.length ? String(end) : '',
+    note: `${totals.length > 0 ? counts : 'No run matches.'} ${coverageNote(answer, filters['from'])}`,
+  };
+}
+
+/**
+ * @param {RunTotal} total
+ * @param {Record<string, string>} filters
+ * @param {number} scale the seconds of a full bar
+ */
+function totalCells(total, filters, scale) {
+  const ofJob = { ...filters, job: total.name };
+  /** @type {(status: 'failure'|'lost'|'missed', look: string) => HTMLElement} */
+  const problems = (status, look) => {
+    if (total[status] === 0) {
+      return h('span', { class: 'dim' }, '–');
+    }
+    const href = runsAddress('all', { ...ofJob, status });
+    return h('a', { class: look, href }, total[status].toLocaleString('en'));
+  };
+  /** @type {(look: string, seconds: number|null) => HTMLElement} */
+  const bar = (look, seconds) => {
+    const element = h('i', { class: look });
+    element.style.width = `${(100 * (seconds ?? 0)) / scale}%`;
+    return element;
+  };
+  return [
+    h('a', { href: runsAddress('all', ofJob) }, isolated(total.name)),
+    total.runs.toLocaleString('en'),
+    problems('failure', 'is-failed'),
+    problems('lost', 'is-lost'),
+    problems('missed', 'is-missed'),
+    duration(total.median_duration),
+    duration(total.max_duration),
+    h('span', { class: 'duration-bar' }, bar('longest', total.max_duration), bar('median', total.median_duration)),
+  ];
+}
+
+customElements.define('runs-page', RunsPage);
