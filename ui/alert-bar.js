@@ -6,9 +6,10 @@ import { button, find, h, isolated, replace, setText } from './dom.js';
 import * as format from './format.js';
 import { reloadView } from './links.js';
 import { standbys } from './members.js';
+import { unhealthyPeers } from './node-problems.js';
 import { ignoreClickAfterMove } from './steady.js';
 import { store } from './store.js';
-import { ignored, pausedWords, pauses, unhealthyPeers } from './verdict.js';
+import { ignored, pausedWords, pauses } from './verdict.js';
 
 /**
  * @typedef {object} Alert
@@ -141,7 +142,7 @@ function agentAlerts() {
  * @returns {Alert[]}
  */
 function problemAlerts() {
-  const nodes = unhealthyPeers().filter((peer) => peer.status === 'unreachable').map((peer) => peer.node_name ?? peer.host);
+  const nodes = unhealthyPeers(store.cluster).filter((peer) => peer.status === 'unreachable').map((peer) => peer.node_name ?? peer.host);
   const jobs = pauses().length > 0 ? store.list().filter((entry) => entry.failing).map((entry) => entry.job.name) : [];
   const [title, text = ''] = [
     nodes.length > 0 && `${format.listed(nodes)} ${nodes.length > 1 ? 'do' : 'does'} not answer.`,

@@ -1,7 +1,7 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {Access, ActionPage, AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Definition, Differences, FoundLine, Job, LogLine, Machine, Next, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTotals, SchedulePreview, Start, Timeline, Why} from './types.js' */
+/** @import {Access, ActionPage, AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Definition, Differences, FoundLine, Job, LogLine, Machine, Next, OpenProblem, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTotals, SchedulePreview, Start, Timeline, Why} from './types.js' */
 import { allQualified, nameOn, qualified, split } from './hosts.js';
 
 const tokenKey = 'yacron2.token';
@@ -222,6 +222,8 @@ export const calendar = () => get('calendar.ics');
 export const preview = (query) => get(`schedule/next?${query}`);
 /** @param {string} name @returns {Promise<Why>} */
 export const why = (name) => get(jobPath(name, 'why', everywhere));
+/** @param {string} kinds separated by commas @returns {Promise<OpenProblem[]>} */
+export const openProblems = (kinds) => get(`problems?kind=${kinds}`);
 /** @returns {Promise<Cluster>} */
 export const cluster = () => get('cluster');
 /** @returns {Promise<Differences[]>} */

@@ -1,6 +1,6 @@
 // The cluster as this node sees it: a summary, a graph, and a table of the peers or the lease.
 
-/** @import {Cluster, Peer} from './types.js' */
+/** @import {Cluster, OpenProblem, Peer} from './types.js' */
 import * as actions from './actions.js';
 import { conflictWords } from './alert-bar.js';
 import { button, h, isolated, redraw, replace, setText, tableHead } from './dom.js';
@@ -8,8 +8,9 @@ import * as format from './format.js';
 import { leaseGraph, membersGraph } from './members-graph.js';
 import { remaining, role, roleOf, standbys, statuses } from './members.js';
 import './node-differences.js';
+import { hasBanner, heldUp, unhealthyPeers } from './node-problems.js';
 import { store } from './store.js';
-import { agreement, unhealthyPeers } from './verdict.js';
+import { agreement } from './verdict.js';
 
 // A graph with more nodes is unreadable.
 const maxDrawn = 12;
@@ -19,13 +20,14 @@ class ClusterPanel extends HTMLElement {
   #head = h('h1');
   #summary = h('p', { class: 'lead', 'data-testid': 'cluster-summary' });
   #idents = h('p', { class: 'dim' });
+  #problems = h('div', { class: 'node-problems' });
   #body = h('div', { class: 'panel-body' });
 
   connectedCallback() {
     this.dataset['testid'] = 'cluster-panel';
     this.setAttribute('role', 'region');
     this.setAttribute('aria-label', 'Cluster');
-    this.append(this.#head, this.#summary, this.#idents, this.#body);
+    this.append(this.#head, this.#summary, this.#idents, this.#problems, this.#body);
     this.#body.before(document.createElement('node-differences'));
     this.#body.after(document.createElement('cluster-story'));
     store.on('cluster', () => this.#draw());
@@ -41,6 +43,8 @@ class ClusterPanel extends HTMLElement {
       'Version', button(store.version || '–', () => void actions.copy(store.version, 'the version'), { class: 'plain small mono' }),
       'Job set', button(format.shortID(id), () => void actions.copy(id, 'the job-set id'), { class: 'plain small mono', title: id }),
     ]);
+    const problems = store.problems.filter((problem) => !hasBanner(problem, cluster)).map(problemRemark);
+    redraw(this.#problems, problems.map((remark) => remark.textContent), () => problems);
     this.classList.toggle('old', store.trouble.cluster !== '');
     if (!cluster?.enabled) {
       this.#drawn = '';
@@ -98,6 +102,15 @@ const tags = (node) => [
 /** The name of a node, as a link to its jobs. @param {string} name */
 const jobsLink = (name) => h('a', { href: `?node=${encodeURIComponent(name)}#jobs`, title: 'Show its jobs' }, isolated(name));
 
+/** @param {OpenProblem} problem */
+function problemRemark({ node, cause, jobs, repair }) {
+  return h('div', { class: 'remark bad' },
+    h('strong', {}, node ? jobsLink(node) : 'Cluster'),
+    ': ',
+    isolated(cause.replace(/\.?$/, '.') + heldUp(jobs)),
+    repair && h('p', { class: 'dim' }, isolated(repair)));
+}
+
 /** How many jobs each node owns. */
 function owners() {
   /** @type {Map<string, number>} */
@@ -142,9 +155,6 @@ function notes(cluster) {
   for (const words of conflictWords(cluster)) {
     list.push([`⚠ ${words} — Leader jobs paused`, 'bad']);
   }
-  for (const words of cluster.troubles ?? []) {
-    list.push([`⚠ On this node: ${words}`, 'bad']);
-  }
   if (cluster.elect_leader && !cluster.lease && !cluster.conflict && !cluster.quorate && !cluster.no_vote) {
     list.push([`${cluster.quorum} nodes must agree with each other. Until then, Leader jobs wait, PreferLeader jobs run on the first available node.`, 'bad']);
   }
@@ -174,7 +184,7 @@ function peerTable(cluster, owned) {
   const others = (cluster.roster ?? []).filter(({ name, vote }) => name !== cluster.node_name && (!vote || cluster.no_vote) && !cluster.peers.some((peer) => peer.node_name === name));
   return h('div', { class: 'scrolled', tabindex: '0', role: 'group', 'aria-label': 'Peers' }, h('table', { class: 'list', 'data-testid': 'peer-table' },
     tableHead(heads),
-    h('tbody', {}, ...[...new Set([...unhealthyPeers(), ...voters, ...cluster.peers])].map((peer) => peerRow(peer, cluster, owned, skews, certs)),
+    h('tbody', {}, ...[...new Set([...unhealthyPeers(cluster), ...voters, ...cluster.peers])].map((peer) => peerRow(peer, cluster, owned, skews, certs)),
       ...others.map(({ name, address, vote, note }) => h('tr', {},
         h('td', { class: 'tight' }, isolated(address, 'mono')), h('td', { class: 'tight' }, isolated(name), ...tags({ node_name: name })),
         h('td', { colspan: heads.length - 2 }, isolated(note ?? (vote ? 'has a vote' : ''))))))));

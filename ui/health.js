@@ -79,6 +79,15 @@ export const problemLooks = { stopped: 'failed', failing: 'failed', missed: 'mis
 /** What is wrong with a job, the worst first. @param {Job} job */
 export const problemsOf = ({ health }) => (health?.conditions ?? []).filter(({ kind }) => kind in problemLooks);
 
+/** The host that does not answer, if that is all that is wrong with a job. @param {Job} job */
+export function missingHost(job) {
+  const problems = problemsOf(job);
+  return problems.length === 1 && problems[0].code === 'host-down' ? problems[0].node : undefined;
+}
+
+/** Whether a job is stopped on all of its hosts. @param {{health?: JobHealth}} job */
+export const runsNowhere = (job) => condition(job, 'stopped') !== undefined && !job.health?.runs_on;
+
 /**
  * The ID of the run that a job's page shows: the active one, the cause of its problem, or the newest.
  * @param {Job} job
@@ -119,8 +128,9 @@ export const lookOf = (entry) => (entry.failing ? 'failed' : entry.health);
  * @returns {Health}
  */
 export function healthOf(job, now) {
-  if (!job.enabled) {
-    return condition(job, 'missed') ? 'missed' : 'disabled'; // the former: this machine can't run it
+  // A job that this machine cannot run is not enabled here, but it has a problem or runs elsewhere.
+  if (!job.enabled && problemsOf(job).length === 0 && !job.health?.runs_on) {
+    return 'disabled';
   }
   if (condition(job, 'stopped')) {
     return 'failed';
@@ -128,7 +138,7 @@ export function healthOf(job, now) {
   if (job.waits_for && !failing(job)) {
     return 'late';
   }
-  if (job.running) {
+  if (job.running && !condition(job, 'missed')) {
     return condition(job, 'overdue') || (job.waiting && activeRuns(job).length === 0) || (unusual(runningFor(job, now), usual(job.history)) ?? 0) > 1 ? 'late' : 'running';
   }
   if (failing(job)) {
@@ -152,9 +162,17 @@ export function healthOf(job, now) {
   if ((job.owed && !job.after) || job.waiting) {
     return 'late';
   }
-  // The agent sees no problem in a failure on a host that was removed.
-  const last = healthOfOutcome(job.last_run?.outcome ?? '');
-  return last === 'failed' || last === 'lost' ? 'over' : last;
+  return settledLook(job.last_run?.outcome ?? '');
+}
+
+/**
+ * The look of a newest run in which the agent sees no problem. It may have failed on a host that was removed.
+ * @param {string} outcome
+ * @returns {Health}
+ */
+export function settledLook(outcome) {
+  const look = healthOfOutcome(outcome);
+  return look === 'failed' || look === 'lost' ? 'over' : look;
 }
 
 /**

@@ -1,8 +1,8 @@
 // The state of one job on each of its hosts. Everything is pure.
 
 /** @import {Health} from './health.js' */
-/** @import {Job, Run, RunTotal} from './types.js' */
-import { activeRuns, healthOfOutcome, healths, problemLooks, problemsOf } from './health.js';
+/** @import {Job, OpenProblem, Run, RunningRun, RunTotal} from './types.js' */
+import { activeRuns, healths, problemLooks, settledLook } from './health.js';
 import { compareNames } from './job-order.js';
 import { cause } from './job-words.js';
 
@@ -12,7 +12,7 @@ import { cause } from './job-words.js';
  * @property {Health} look
  * @property {string} label
  * @property {string} cause
- * @property {Partial<Run>} [run] the active or the newest one
+ * @property {Partial<Run>} [run] the cause of its problem, the active one or the newest
  * @property {RunTotal} [total]
  */
 
@@ -22,18 +22,33 @@ const severities = Object.keys(healths);
  * The hosts that run a job or have run it, the worst first.
  * @param {Job} job
  * @param {RunTotal[]} totals by node
+ * @param {OpenProblem[]} problems of all jobs and nodes
  * @param {(host: string) => boolean} isRemoved
  * @returns {HostState[]}
  */
-export function hostStates(job, totals, isRemoved) {
+export function hostStates(job, totals, problems, isRemoved) {
+  const relevant = [
+    ...problems.filter((problem) => problem.job === job.name),
+    ...problems.filter((problem) => problem.code === 'member-missing' && problem.jobs?.includes(job.name)),
+  ];
   const byHost = new Map(totals.map((total) => [total.name, total]));
   const hosts = new Set([
     ...byHost.keys(),
     ...job.health?.runs_on ?? [],
     ...activeRuns(job).map((run) => run.node),
-    ...problemsOf(job).flatMap((problem) => problem.node ?? []),
+    ...relevant.flatMap((problem) => problem.node ?? []),
   ]);
-  return [...hosts].map((host) => stateOn(job, host, byHost.get(host), isRemoved(host))).sort(worstFirst);
+  const states = [...hosts].map((host) => {
+    const total = byHost.get(host);
+    const active = activeRuns(job).findLast((run) => run.node === host);
+    const problem = relevant.find(({ node }) => node === host);
+    const [look, label = healths[look]] = problem ? problemLook(problem) : plainLook(active, total, isRemoved(host));
+    /** @type {Partial<Run>|undefined} */
+    const run = problem?.run_id ? causingRun(problem, job, total) : active ?? total?.last_run;
+    const why = problem?.run_id && run?.outcome ? cause(run) : problem?.cause;
+    return { host, look, label, cause: why ?? '', run, total };
+  });
+  return states.sort(worstFirst);
 }
 
 /**
@@ -45,28 +60,40 @@ function worstFirst(a, b) {
 }
 
 /**
- * @param {Job} job
- * @param {string} host
+ * @param {OpenProblem} problem
+ * @returns {[Health, string?]} with the label, if that differs
+ */
+function problemLook({ kind }) {
+  if (kind === 'trouble') {
+    return ['failed', 'No answer'];
+  }
+  return kind === 'stopped' ? ['failed', 'Stopped'] : [problemLooks[kind]];
+}
+
+/**
+ * The look of a host without a problem.
+ * @param {RunningRun|undefined} active
  * @param {RunTotal|undefined} total
  * @param {boolean} removed
- * @returns {HostState}
+ * @returns {[Health, string?]} with the label, if that differs
  */
-function stateOn(job, host, total, removed) {
-  const active = activeRuns(job).findLast((run) => run.node === host);
-  const last = total?.last_run;
-  /** @type {(look: Health, why: string, label?: string) => HostState} */
-  const state = (look, why, label = healths[look]) => ({ host, look, label, cause: why, run: active ?? last, total });
-
-  const problem = problemsOf(job).find(({ node }) => node === host);
+function plainLook(active, total, removed) {
   if (active) {
-    return state('running', '');
-  }
-  if (problem) {
-    const aboutLastRun = last && problem.run_id === last.run_id;
-    return state(problemLooks[problem.kind], aboutLastRun ? cause(last) : problem.detail);
+    return ['running'];
   }
   if (removed) {
-    return state('disabled', '', 'Removed');
+    return ['disabled', 'Removed'];
   }
-  return last ? state(healthOfOutcome(last.outcome), cause(last)) : state('pending', '', 'No recent run');
+  return total?.last_run ? [settledLook(total.last_run.outcome)] : ['pending', 'No recent run'];
+}
+
+/**
+ * As much as is known of the run that caused a problem.
+ * @param {OpenProblem} problem
+ * @param {Job} job
+ * @param {RunTotal} [total]
+ * @returns {Partial<Run>}
+ */
+function causingRun({ run_id: id }, job, total) {
+  return [total?.last_run, ...job.running_on ?? []].find((run) => run?.run_id === id) ?? { run_id: id };
 }

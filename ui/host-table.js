@@ -7,6 +7,7 @@ import * as api from './api.js';
 import { CostlyQuery } from './costly-query.js';
 import { button, h, isolated, redraw, tableHead } from './dom.js';
 import { count, duration, when } from './format.js';
+import { problemsOf } from './health.js';
 import { hostStates } from './host-states.js';
 import { labelled } from './marks.js';
 import { isRemoved } from './members.js';
@@ -19,7 +20,14 @@ const fewHosts = 5;
 const heads = ['Host', 'State', 'Newest run', 'Took', 'Median', `Failed in ${days} days`, 'Cause'];
 
 /** @param {string} name */
-const ask = (name) => api.totals(new URLSearchParams({ name, by: 'node', from: `${days}d` }));
+async function ask(name) {
+  const { totals } = await api.totals(new URLSearchParams({ name, by: 'node', from: `${days}d` }));
+  // The conditions of a job name only the first host of each problem.
+  const job = store.entries.get(name)?.job;
+  const kinds = job ? problemsOf(job).map(({ kind }) => kind) : [];
+  const problems = kinds.length > 0 ? await api.openProblems(kinds.join()) : [];
+  return { totals, problems };
+}
 
 export class HostTable {
   element = h('div', { class: 'hosts', 'data-testid': 'host-table' });
@@ -44,7 +52,8 @@ export class HostTable {
    */
   draw(job, current) {
     const { answer, error } = this.#totals;
-    const states = answer ? hostStates(job, answer.totals, (host) => isRemoved(store.cluster, host)) : [];
+    const problems = [...answer?.problems ?? [], ...store.problems];
+    const states = answer ? hostStates(job, answer.totals, problems, (host) => isRemoved(store.cluster, host)) : [];
     // Replacing an element while it is pressed would lose the click.
     if (this.element.matches(':active')) {
       return;

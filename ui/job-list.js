@@ -8,7 +8,7 @@ import { drawDayLine } from './day-line.js';
 import { button, h, redraw, replace, setAttribute, setText } from './dom.js';
 import { count } from './format.js';
 import { FoundLines } from './found-lines.js';
-import { anyPause, healths, lookOf } from './health.js';
+import { anyPause, condition, healths, lookOf, missingHost, problemsOf } from './health.js';
 import { byHost, orders, sorted } from './job-order.js';
 import { FoldRow, JobRow, NodeRow, TitleRow } from './job-rows.js';
 import { labelled } from './marks.js';
@@ -18,18 +18,18 @@ import { openTail } from './multi-tail.js';
 import { RowMoves } from './places.js';
 import { ignoreClickAfterMove, reactionTime } from './steady.js';
 import { store } from './store.js';
-import { agreement, headline, needsAttention, unhealthyPeers } from './verdict.js';
+import { agreement, headline, needsAttention, nodesToCheck } from './verdict.js';
 
 /** @typedef {{text: string, show: string, node: string, sort: string}} Query */
 /** @typedef {JobRow|NodeRow|TitleRow|FoldRow} Row */
-/** @typedef {'problems'|'acknowledged'|'other'|'crontabs'|'disabled'} Group */
+/** @typedef {'problems'|'stranded'|'acknowledged'|'other'|'crontabs'|'disabled'} Group */
 
 /** @type {Record<string, [string, (entry: Entry) => boolean]>} */
 const shows = {
   all: ['All', () => true],
-  failed: ['Failing', (entry) => entry.failing],
+  failed: ['Failing', (entry) => lookOf(entry) === 'failed'],
   missed: ['Missed', (entry) => entry.job.missed !== undefined],
-  late: ['Late', (entry) => entry.health === 'late' || entry.job.overdue !== undefined],
+  late: ['Late', (entry) => entry.health === 'late' || condition(entry.job, 'overdue') !== undefined],
   running: ['Running', (entry) => entry.job.running],
   paused: ['Paused', (entry) => anyPause(entry.job) !== undefined],
 };
@@ -37,6 +37,7 @@ const shows = {
 /** The groups in their order, with their headings. @type {[Group, string][]} */
 const groups = [
   ['problems', ''],
+  ['stranded', 'Jobs of hosts that do not answer'],
   ['acknowledged', 'Acknowledged'],
   ['other', 'Other jobs'],
   ['crontabs', 'Crontab entries without problems'],
@@ -54,7 +55,10 @@ const listedNodes = 3;
  * Identifies the current problem of a job, for acknowledging it.
  * @param {Entry} entry
  */
-const problemKey = ({ job }) => `${job.name} ${job.last_run?.run_id ?? ''} ${job.missed?.firing ?? ''} ${job.owed?.first ?? ''}`;
+function problemKey({ job }) {
+  const causes = problemsOf(job).map(({ code, node, run_id: run }) => [code, node, run]);
+  return [job.name, job.last_run?.run_id, job.missed?.firing, job.owed?.first, causes].join(' ');
+}
 
 export class JobList extends HTMLElement {
   /** @type {Query} */
@@ -69,7 +73,7 @@ export class JobList extends HTMLElement {
   #rows = new Map();
   /** Keys of the acknowledged problems. */
   #acknowledged = new Set();
-  /** The hosts whose crontab entries are listed. @type {Set<string>} */
+  /** The hosts whose folded jobs are listed. @type {Set<string>} */
   #unfolded = new Set();
   #moved = -Infinity;
   #due = false;
@@ -232,15 +236,18 @@ export class JobList extends HTMLElement {
    * @returns {Group}
    */
   #group(entry) {
+    const { text, show, node } = this.query;
+    const folds = text === '' && show === 'all' && node === '';
     if (needsAttention(entry)) {
-      return this.#acknowledged.has(problemKey(entry)) ? 'acknowledged' : 'problems';
+      if (this.#acknowledged.has(problemKey(entry))) {
+        return 'acknowledged';
+      }
+      return folds && missingHost(entry.job) ? 'stranded' : 'problems';
     }
     if (entry.health === 'disabled') {
       return 'disabled';
     }
-    const { text, show, node } = this.query;
-    const filtered = text !== '' || show !== 'all' || node !== '';
-    return entry.job.crontab && !entry.paused && !filtered ? 'crontabs' : 'other';
+    return folds && entry.job.crontab && !entry.paused ? 'crontabs' : 'other';
   }
 
   /** The jobs that pass the filters, in the chosen order. */
@@ -275,8 +282,9 @@ export class JobList extends HTMLElement {
       if (troubled && !this.query.sort) {
         entries.sort((a, b) => severities.indexOf(lookOf(a)) - severities.indexOf(lookOf(b)));
       }
-      const height = troubled ? tall : low;
-      items = items.concat(group === 'crontabs' ? this.#foldItems(entries, height) : jobItems(entries, height));
+      const height = troubled || group === 'stranded' ? tall : low;
+      const folded = group === 'crontabs' || group === 'stranded';
+      items = items.concat(folded ? this.#foldItems(group, entries, low, height) : jobItems(entries, height));
     }
     return items;
   }
@@ -287,23 +295,25 @@ export class JobList extends HTMLElement {
    */
   #nodeItems(tall, low) {
     const { text, show, node } = this.query;
-    const peers = show === 'all' && !text ? unhealthyPeers().filter((peer) => !node || peer.node_name === node) : [];
+    const nodes = show === 'all' && !text ? nodesToCheck().filter(({ name }) => !node || name === node) : [];
     /** @type {Omit<Item, 'top'>[]} */
-    const items = peers.slice(0, listedNodes).map((peer) => ({ key: `\nnode ${peer.host}`, height: tall, peer }));
-    if (peers.length > listedNodes) {
-      items.push({ key: '\nmore nodes', height: low, title: `… and ${count(peers.length - listedNodes, 'more node')}` });
+    const items = nodes.slice(0, listedNodes).map((one) => ({ key: `\nnode ${one.key}`, height: tall, node: one }));
+    if (nodes.length > listedNodes) {
+      items.push({ key: '\nmore nodes', height: low, title: `… and ${count(nodes.length - listedNodes, 'more node')}` });
     }
     return items;
   }
 
   /**
-   * @param {Entry[]} crontabs
-   * @param {number} height
+   * @param {Group} group
+   * @param {Entry[]} jobs
+   * @param {number} low the height of a host
+   * @param {number} height of a job
    */
-  #foldItems(crontabs, height) {
-    return byHost(crontabs).flatMap(([host, entries]) => {
+  #foldItems(group, jobs, low, height) {
+    return byHost(jobs).flatMap(([host, entries]) => {
       const open = this.#unfolded.has(host);
-      const head = { key: `\nfold ${host}`, height, fold: { host, entries, open } };
+      const head = { key: `\n${group} ${host}`, height: low, fold: { host, entries, open } };
       return [head, ...jobItems(open ? entries : [], height, true)];
     });
   }
@@ -317,14 +327,14 @@ export class JobList extends HTMLElement {
   }
 
   /** @param {Item} item */
-  #createRow({ key, entry, peer, fold }) {
+  #createRow({ key, entry, node, fold }) {
     if (fold) {
       return new FoldRow(fold.host, () => this.#toggleFold(fold.host));
     }
     if (entry) {
       return new JobRow(key);
     }
-    return peer ? new NodeRow() : new TitleRow();
+    return node ? new NodeRow() : new TitleRow();
   }
 
   /** Filters, sorts and positions the rows. */
@@ -352,8 +362,8 @@ export class JobList extends HTMLElement {
   /** Updates the headline and the count of each filter. */
   #summary() {
     const list = store.list();
-    const [bad, seen] = ['problems', 'acknowledged'].map((group) => list.filter((entry) => this.#group(entry) === group).length);
-    setText(this.#head, headline(bad ?? 0, seen ?? 0));
+    const seen = list.filter((entry) => this.#group(entry) === 'acknowledged').length;
+    setText(this.#head, headline(list.filter(needsAttention).length - seen, seen));
     drawDayLine(this.#day, list, store.now());
     const [fine = 0, pending = 0] = ['ok', 'pending'].map((health) => list.filter((entry) => entry.health === health).length);
     setText(this.#lead, [
@@ -463,7 +473,8 @@ function jobItems(entries, height, folded) {
  */
 function isOn({ job, nodes }, node) {
   const selectsNode = store.everywhere(job) && store.allows(job, node);
-  return selectsNode || nodes.includes(node) || job.clusterOwner === node;
+  const hasProblemThere = problemsOf(job).some((problem) => problem.node === node);
+  return selectsNode || hasProblemThere || nodes.includes(node) || job.clusterOwner === node;
 }
 
 /** The job of the row that contains the event's target. @param {Event} event */

@@ -1,7 +1,7 @@
 // The orders of the job list. Everything is pure.
 
 /** @import {Entry} from './store.js' */
-import { usual } from './health.js';
+import { missingHost, usual } from './health.js';
 
 /**
  * Each order has a label and a sort key. The lowest key comes first.
@@ -10,8 +10,8 @@ import { usual } from './health.js';
 export const orders = {
   '': ['As configured', () => 0],
   name: ['By name', ({ job }) => job.name],
-  next: ['Next run first', ({ nextAt }) => nextAt ?? Number.MAX_VALUE],
-  last: ['Newest run first', ({ job }) => (job.last_run ? -Date.parse(job.last_run.finished_at) : 0)],
+  next: ['By next run', ({ nextAt }) => nextAt ?? Number.MAX_VALUE],
+  last: ['By last run', ({ job }) => (job.last_run ? -Date.parse(job.last_run.finished_at) : 0)],
   slow: ['Slowest first', ({ job }) => -(usual(job.history) ?? job.last_run?.duration ?? -1)],
 };
 
@@ -40,7 +40,7 @@ export function sorted(entries, order) {
 }
 
 /**
- * Groups jobs by their host, with the hosts in the order of their names.
+ * Groups jobs by the host that they wait for or belong to, with the hosts in the order of their names.
  * @param {Entry[]} entries
  * @returns {[string, Entry[]][]}
  */
@@ -48,7 +48,7 @@ export function byHost(entries) {
   /** @type {Map<string, Entry[]>} */
   const hosts = new Map();
   for (const entry of entries) {
-    const host = entry.job.host ?? '';
+    const host = missingHost(entry.job) ?? entry.job.host ?? '';
     const list = hosts.get(host) ?? [];
     list.push(entry);
     hosts.set(host, list);

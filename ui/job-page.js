@@ -12,6 +12,7 @@ import * as format from './format.js';
 import { featuredRun, healthOfOutcome, lookOf, unusual, usual } from './health.js';
 import { HostTable } from './host-table.js';
 import { nameOn } from './hosts.js';
+import { conditionLines } from './job-conditions.js';
 import { cause, detail, explanation, outcome, sentence, starter } from './job-words.js';
 import { linkTo } from './links.js';
 import { mark } from './marks.js';
@@ -75,7 +76,8 @@ export class JobPage extends HTMLElement {
   #facts = h('dl', { class: 'pairs' });
   #list = h('div', { class: 'runs', 'data-testid': 'run-list' });
   #split = h('div', { class: 'split' },
-    h('section', { class: 'main' }, h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts, this.#chain), ...Object.values(this.#views)),
+    h('section', { class: 'main' }, h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts, this.#chain),
+      this.#hosts.element, ...Object.values(this.#views)),
     h('aside', {}, this.#month.element, this.#facts, this.#list));
 
   connectedCallback() {
@@ -86,7 +88,7 @@ export class JobPage extends HTMLElement {
       h('div', { class: 'acts' }, this.#retry, this.#start, this.#form, this.#pause,
         button('Copy link', () => this.#copyLink()),
         button('Copy command', () => void actions.copy(store.entries.get(this.job)?.job.command ?? '', 'the command')), this.#stop),
-      this.#repair, this.#commands, this.#hosts.element, this.#attempts,
+      this.#repair, this.#commands, this.#attempts,
       this.#split);
     store.on('jobs', (changed) => {
       if (this.job && (changed === null || changed.has(this.job))) {
@@ -238,8 +240,8 @@ export class JobPage extends HTMLElement {
     this.#error.classList.toggle('is-failed', look === 'failed');
     this.#chain.href = chainAddress(this.job, this.run ? run?.firing : job.awaiting?.[0]);
     this.#retry.hidden = this.#repair.hidden = !this.#round;
-    const repairs = (job.health?.conditions ?? []).map(({ advice, command }) => ({ advice, command }));
-    redraw(this.#commands, repairs, () => repairs.map(({ advice, command }) => h('p', {}, `${advice}: `, h('code', {}, isolated(command)))));
+    const conditions = job.health?.conditions ?? [];
+    redraw(this.#commands, [conditions, run?.run_id], () => conditionLines(job.name, conditions, run?.run_id));
     this.#start.classList.toggle('primary', !this.#round);
     this.#start.disabled = !job.enabled || (!job.command && !job.remote);
     // Not hidden: the cluster may become known later, and the other buttons would move.

@@ -1,22 +1,21 @@
 // The rows of the job list.
 
 /** @import {Entry} from './store.js' */
-/** @import {Peer} from './types.js' */
+/** @import {TroubledNode} from './node-problems.js' */
 import { jobAddress } from './addresses.js';
 import { plain } from './ansi.js';
-import { h, isolated, replace, setAttribute, setText } from './dom.js';
+import { h, isolated, redraw, replace, setAttribute, setText } from './dom.js';
 import { coarse, count, listed, when } from './format.js';
 import { lookOf, pauseOf, runningFor, unusual, usual } from './health.js';
 import { split } from './hosts.js';
 import { detail, sentence } from './job-words.js';
 import { mark } from './marks.js';
-import { statuses } from './members.js';
 import { store } from './store.js';
 import { drawTrend, trend } from './trend.js';
 import { needsAttention } from './verdict.js';
 
 /**
- * What a row shows. One of title, entry, peer and fold is set.
+ * What a row shows. One of title, entry, node and fold is set.
  * @typedef {object} Item
  * @property {string} key the name of a job, or else a line feed, which no name has, and a label
  * @property {number} top
@@ -25,7 +24,7 @@ import { needsAttention } from './verdict.js';
  * @property {Entry} [entry]
  * @property {number} [at] the position among the jobs, from 1
  * @property {boolean} [folded] the job is listed under its host
- * @property {Peer} [peer]
+ * @property {TroubledNode} [node]
  * @property {{host: string, entries: Entry[], open: boolean}} [fold]
  */
 
@@ -129,16 +128,18 @@ export class JobRow {
   }
 }
 
-/** The row of an unhealthy peer. */
+/** The row of a node with a problem. */
 export class NodeRow {
   element = h('li', { class: 'row trouble', 'data-testid': 'node-row' });
 
   /** @param {Item} item */
-  draw({ peer }) {
-    if (peer) {
-      const { words } = statuses[peer.status];
-      replace(this.element, h('span', { class: 'sign' }, mark('failed')), h('a', { class: 'name', href: '#nodes' }, isolated(peer.node_name ?? peer.host)),
-        h('p', { class: 'what' }, isolated(`The node ${words}.`, 'text'), peer.last_error ? h('code', {}, isolated(peer.last_error)) : null));
+  draw({ node }) {
+    if (node) {
+      redraw(this.element, node, () => [
+        h('span', { class: 'sign' }, mark('failed')),
+        h('a', { class: 'name', href: '#nodes' }, isolated(node.name)),
+        h('p', { class: 'what' }, isolated(node.text, 'text'), node.detail && h('code', {}, isolated(node.detail))),
+      ]);
     }
   }
 
@@ -157,7 +158,7 @@ export class TitleRow {
   tick() { /* it never changes */ }
 }
 
-/** The row that stands for the healthy crontab entries of a host. */
+/** The row that stands for the healthy crontab entries of a host, or for the jobs that wait for it. */
 export class FoldRow {
   #text = isolated('', 'text');
   #button;
@@ -179,7 +180,10 @@ export class FoldRow {
     if (fold) {
       const names = fold.entries.map(({ job }) => split(job.name).name);
       setAttribute(this.#button, 'aria-expanded', fold.open);
-      setText(this.#text, `${count(names.length, 'entry', 'entries')}: ${listed(names)}`);
+      const stopped = needsAttention(fold.entries[0]);
+      const amount = stopped ? `${count(names.length, 'job')} will not run` : count(names.length, 'entry', 'entries');
+      this.element.classList.toggle('stopped', stopped);
+      setText(this.#text, `${amount}: ${listed(names)}`);
     }
   }
 

@@ -5,7 +5,7 @@ import * as api from './api.js';
 import { h, isolated, tableHead } from './dom.js';
 import * as format from './format.js';
 import { JobPart } from './job-part.js';
-import { condition } from './health.js';
+import { condition, runsNowhere } from './health.js';
 import { store } from './store.js';
 
 /** @type {Record<string, string>} */
@@ -23,7 +23,7 @@ function verdict(why) {
   if (!now) {
     return null;
   }
-  const obstacle = condition(why, 'stopped') ?? condition(why, 'paused');
+  const obstacle = condition(why, runsNowhere(why) ? 'stopped' : 'paused');
   if (obstacle) {
     return h('p', { class: 'verdict would-skip' }, h('strong', {}, 'A firing now would not run'), ': ', isolated(`${obstacle.kind}, ${obstacle.detail}.`));
   }

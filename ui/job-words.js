@@ -1,8 +1,8 @@
 // Describes the state of a job in a sentence.
 
-/** @import {Job, Run} from './types.js' */
+/** @import {Condition, Job, Run} from './types.js' */
 import { count, coarse, duration, listed, span, when } from './format.js';
-import { activeRuns, condition, droppedRetry, failing, healthOf, pauseOf, runningFor, unusual, usual } from './health.js';
+import { activeRuns, condition, droppedRetry, failing, healthOf, pauseOf, problemsOf, runningFor, runsNowhere, unusual, usual } from './health.js';
 
 /** @param {string|null|undefined} text */
 const trimPeriod = (text) => (text ?? '').replace(/\.$/, '');
@@ -22,7 +22,8 @@ function streak({ history }) {
 /** @param {Job} job @param {Run} last @param {number} now */
 function failure(job, last, now) {
   const on = job.failing_on ?? [];
-  if (on.some((node) => node !== last.node)) {
+  const severalHosts = on.length > 0 && (job.ran_on?.length ?? 0) > 1;
+  if (severalHosts || on.some((node) => node !== last.node)) {
     return `Failed on ${on.length > 3 ? `${on.slice(0, 2).join(', ')} and ${on.length - 2} more nodes` : on.join(', ')}.`;
   }
   if (last.outcome !== 'failure' && on.length === 0) {
@@ -62,14 +63,58 @@ const limits = {
 };
 
 /**
+ * The worst problem of a job, if the job's other fields do not describe it.
+ * @param {Job} job
+ */
+function problemWithoutRecord(job) {
+  const problems = problemsOf(job);
+  const worst = problems.find(({ code }) => code === 'interrupted') ?? problems[0];
+  switch (worst?.kind) {
+    case 'failing': {
+      const ofOtherRun = worst.run_id !== undefined && worst.run_id !== job.last_run?.run_id;
+      const inFailingOn = worst.code === 'failure' && job.failing_on && job.last_run;
+      return ofOtherRun && !inFailingOn ? worst : undefined;
+    }
+    case 'missed':
+      return job.missed ? undefined : worst;
+    case 'overdue':
+      return job.overdue || job.waits_for ? undefined : worst;
+    default:
+      return worst;
+  }
+}
+
+/** Problems in words, by code or else by kind. @type {Record<string, string>} */
+const problemWords = {
+  interrupted: 'A run was interrupted',
+  lost: 'A run was lost',
+  unaccounted: 'A firing has no record',
+  stopped: 'Will not run',
+  failing: 'Failed',
+  missed: 'Missed',
+  overdue: 'Overdue',
+};
+
+/**
+ * @param {Job} job
+ * @param {Condition} problem
+ */
+function problemSentence(job, { kind, code = '', node }) {
+  const everywhere = kind === 'stopped' && runsNowhere(job);
+  const where = node && !everywhere ? ` on ${node}` : '';
+  return `${problemWords[code] ?? problemWords[kind]}${where}.`;
+}
+
+/**
  * The state of a job in one or two sentences.
  * @param {Job} job
  * @param {number} now
  * @returns {string}
  */
 export function sentence(job, now) {
-  if (condition(job, 'stopped')) {
-    return 'Will not run.';
+  const problem = problemWithoutRecord(job);
+  if (problem) {
+    return problemSentence(job, problem);
   }
   const runsOn = job.health?.runs_on ? `, still runs on ${listed(job.health.runs_on)}` : '';
   return `${state(job, now)}${condition(job, 'node-pause') ? ` Paused${pausedOn(job)}${runsOn}.` : ''}`;
@@ -90,7 +135,9 @@ function state(job, now) {
       return blocked; // this node has no record of the failure
     case 'missed': {
       const { firing, at, first, count: n } = /** @type {import('./types.js').Missed} */ (job.missed);
-      return n && n > 1 ? `Missed ${n.toLocaleString('en')} times since ${when(first ?? at, now)}.` : `Missed at ${when(firing ?? at, now)}.`;
+      const node = (job.ran_on?.length ?? 0) > 1 && condition(job, 'missed')?.node;
+      const missed = node ? `Missed on ${node}` : 'Missed';
+      return n && n > 1 ? `${missed} ${n.toLocaleString('en')} times since ${when(first ?? at, now)}.` : `${missed} at ${when(firing ?? at, now)}.`;
     }
     case 'late':
       if (job.waits_for && !job.waiting) {
@@ -156,13 +203,13 @@ export function explanation(run, job) {
  * @param {Job} job
  */
 export function detail(job) {
-  const stopped = condition(job, 'stopped');
-  if (stopped) {
-    return stopped.detail;
+  const problem = problemWithoutRecord(job);
+  if (problem) {
+    return problem.detail;
   }
   const last = job.last_run;
   if (last && failing(job)) {
-    return last.outcome === 'failure' ? explanation(last, job) : job.last_error ?? ''; // it failed on another node
+    return last.outcome === 'failure' ? explanation(last, job) : job.last_error ?? condition(job, 'failing')?.detail ?? ''; // it failed on another node
   }
   return job.waiting ?? job.missed?.reason ?? (pauseOf(job) || job.awaiting ? '' : job.owed?.waits ?? '');
 }

@@ -81,6 +81,7 @@ class RunTimeline extends HTMLElement {
         h('div', { class: 'shows', role: 'group', 'aria-label': 'What to show' }, ...this.#parts), this.#tools),
       this.#scroll);
     document.addEventListener('route', () => this.#choosePart());
+    addEventListener('resize', () => this.hidden || this.#draw());
     this.#choosePart();
     this.addEventListener('click', (event) => {
       const name = /** @type {Element} */ (event.target).closest('[data-open]')?.getAttribute('data-open');
@@ -257,7 +258,7 @@ function axis(from, to, now) {
   const midnight = new Date(from).setHours(0, 0, 0, 0);
   const ticks = [];
   for (let at = midnight + Math.ceil((from - midnight) / step) * step; at < to; at += step) {
-    if (Math.abs(at - now) < (to - from) * 0.08) {
+    if (Math.abs(at - now) < (0.75 * (to - from)) / maxTicks) {
       continue; // would overlap the "now" label
     }
     ticks.push(svg('text', { x: `${share(at, from, to) * 100}%`, y: 14, 'text-anchor': 'middle' }, format.time(at).slice(0, 5)));

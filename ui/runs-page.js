@@ -27,7 +27,7 @@ const totalHeads = ['Job', 'Runs', 'Failed', 'Lost', 'Missed', 'Median', 'Longes
 class RunsPage extends HTMLElement {
   #parts = {
     all: part('All runs', new PagedList(['Job', ...recordHeads], pageOfRuns)),
-    summary: part('Summary by job', new PagedList(totalHeads, pageOfTotals, ['Slower', 'Faster'])),
+    summary: part('Summary by job', new PagedList(totalHeads, pageOfTotals, ['Previous', 'Next'])),
   };
   #list = this.#parts.all.list;
   #periods = periods.map(([label, period]) => button(label, () => this.#list.set(period()), { class: 'show' }));

@@ -1,9 +1,9 @@
 // Fetches and caches the state that views share. Views subscribe to its changes.
 
-/** @import {Access, AgentEvent, Cluster, ConfigStatus, Job, Machine} from './types.js' */
+/** @import {Access, AgentEvent, Cluster, ConfigStatus, Job, Machine, OpenProblem} from './types.js' */
 /** @import {Health} from './health.js' */
 import * as api from './api.js';
-import { activeRuns, anyPause, condition, failing, healthOf } from './health.js';
+import { activeRuns, anyPause, condition, failing, healthOf, runsNowhere } from './health.js';
 import { allows } from './patterns.js';
 import { onPref, pref } from './prefs.js';
 
@@ -72,6 +72,8 @@ class Store {
   access = null;
   /** @type {Machine|null} */
   machine = null;
+  /** What is wrong with the nodes and the cluster. @type {OpenProblem[]} */
+  problems = [];
   /** @type {AgentEvent[]} oldest first */
   events = [];
   /** Why the agent is not ready, '' if it is. */
@@ -99,7 +101,7 @@ class Store {
   #streaming = false;
   /** Events before this time are replayed history, in milliseconds of the agent's clock. */
   #streamFrom = 0;
-  #latest = { cluster: new Latest(), config: new Latest(), access: new Latest(), machine: new Latest() };
+  #latest = { cluster: new Latest(), config: new Latest(), access: new Latest(), machine: new Latest(), problems: new Latest() };
   /** Sequence number of the last request for one or all jobs. */
   #asked = 0;
   /** @type {Set<string>} */
@@ -331,7 +333,7 @@ class Store {
     }
   }
 
-  /** Polls readiness, the cluster state, and whatever the event stream does not cover. Only once if updates are off. */
+  /** Polls readiness, the cluster state, the problems of nodes, and whatever the event stream does not cover. Only once if updates are off. */
   async #poll(all = !this.#streaming) {
     clearTimeout(this.#pollTimer);
     if (pref('interval') === 0) {
@@ -341,6 +343,7 @@ class Store {
       const jobsDue = all || Date.now() - this.jobsAt > fullEvery;
       await Promise.all([
         this.#ask('cluster'),
+        this.#askProblems(),
         this.#tryRequest(async () => this.#setReady(await api.notReady())),
         jobsDue ? this.#fetchJobs() : undefined,
         jobsDue ? this.#ask('machine') : undefined,
@@ -367,6 +370,19 @@ class Store {
       this.trouble[what] = trouble;
       this.#emit(what);
     }
+  }
+
+  async #askProblems() {
+    const keys = () => this.problems.map((problem) => problem.key).join();
+    const take = (/** @type {OpenProblem[]} */ problems) => {
+      const before = keys();
+      this.problems = problems;
+      if (keys() !== before) {
+        this.#emit('cluster');
+        void this.#fetchJobs(); // the jobs of a host change with it, without an event
+      }
+    };
+    await this.#tryRequest(() => this.#latest.problems.run(() => api.openProblems('trouble'), take));
   }
 
   /** Streams events and reconnects with backoff, until #unfollow. */
@@ -581,7 +597,7 @@ class Store {
       before.order = order; // the rest of this response is outdated
       return;
     }
-    let nextAt = job.scheduled_in === null || job.blocked || condition(job, 'stopped') ? null : this.now() + 1000 * job.scheduled_in;
+    let nextAt = job.scheduled_in === null || job.blocked || runsNowhere(job) ? null : this.now() + 1000 * job.scheduled_in;
     // Ignore small differences, so that countdowns do not jump.
     if (nextAt !== null && before?.nextAt && Math.abs(before.nextAt - nextAt) < 1500) {
       nextAt = before.nextAt;
@@ -591,7 +607,7 @@ class Store {
       health: healthOf(job, this.now()),
       failing: failing(job),
       paused: anyPause(job) !== undefined,
-      nodes: [...new Set(job.running ? activeRuns(job).map((run) => run.node) : [job.host ?? job.last_run?.node ?? ''])].filter(Boolean),
+      nodes: [...new Set(job.running ? activeRuns(job).map((run) => run.node) : [job.host ?? condition(job, 'failing')?.node ?? job.last_run?.node ?? ''])].filter(Boolean),
       nextAt,
       text: `${job.name}\n${job.description ?? ''}\n${job.command}\n${job.last_error ?? ''}`.toLowerCase(),
       order,

@@ -38,6 +38,19 @@
  * @property {string} command
  */
 
+/**
+ * @typedef {object} OpenProblem
+ * @property {string} key
+ * @property {string} kind that of a condition, or trouble
+ * @property {string} code
+ * @property {string} cause
+ * @property {string} [job]
+ * @property {string[]} [jobs] that it holds up
+ * @property {string} [node]
+ * @property {string} [run_id]
+ * @property {string} [repair]
+ */
+
 /** @typedef {{since: string, until: string|null, note: string|null, by: string|null, warning?: string, everywhere?: boolean, match?: string, node?: string}} Pause */
 /** @typedef {{runs_on?: string[], conditions?: Condition[]}} JobHealth */
 /** @typedef {{pause?: Pause, unreached: string[]}} ClusterPause */
@@ -244,7 +257,6 @@
  * @property {boolean} [stopping]
  * @property {number} [agreeing]
  * @property {Certificate[]} [certificates]
- * @property {string[]} [troubles]
  * @property {{node: string, since: string, by?: string, done?: boolean, running?: string[]}[]} [drained] done: its runs have ended
  * @property {string} [no_vote] why this node has no vote
  * @property {{name: string, address: string, vote: boolean, role?: string, version?: string, note?: string}[]} [roster] all members

@@ -1,19 +1,21 @@
 // Summarises the state of all jobs and nodes.
 
 /** @import {Entry} from './store.js' */
-/** @import {Pause, Peer} from './types.js' */
+/** @import {Pause} from './types.js' */
 import { count, time, when } from './format.js';
 import { anyPause } from './health.js';
 import { pausedOn } from './job-words.js';
 import { roleOf } from './members.js';
+import { hasBanner, troubledNodes } from './node-problems.js';
 import { store } from './store.js';
 
 /** Whether a job needs attention. @param {Entry} entry */
 export const needsAttention = ({ health, failing }) => failing || ['failed', 'missed', 'late', 'lost', 'approval'].includes(health);
 
-/** The peers with a problem, those that do not answer first. @returns {Peer[]} */
-export const unhealthyPeers = () => (store.cluster?.enabled ? store.cluster.peers.filter((peer) => !['self', 'agreed', 'unknown'].includes(peer.status)) : [])
-  .sort((a, b) => Number(b.status === 'unreachable') - Number(a.status === 'unreachable'));
+/** The nodes that need attention. */
+export const nodesToCheck = () => troubledNodes(store.cluster, store.problems);
+
+const clusterInTrouble = () => store.problems.some((problem) => !hasBanner(problem, store.cluster));
 
 /** Why the data is out of date, or ''. */
 export function staleness() {
@@ -55,7 +57,9 @@ const agentInTrouble = () => store.config?.state === 'failed' || ignored().lengt
 
 /** Whether nothing needs attention. */
 export function allHealthy() {
-  return canAssignJobs() && !pauses().some((pause) => pause.match === '*') && !store.trouble.cluster && !store.list().some(needsAttention) && unhealthyPeers().length === 0 && !agentInTrouble() && !store.notReady;
+  const jobsWell = !pauses().some((pause) => pause.match === '*') && !store.list().some(needsAttention);
+  const clusterWell = canAssignJobs() && !store.trouble.cluster && !clusterInTrouble() && nodesToCheck().length === 0;
+  return jobsWell && clusterWell && !agentInTrouble() && !store.notReady;
 }
 
 /**
@@ -95,7 +99,7 @@ export function headline(jobs, seen) {
   if (staleness()) {
     return 'This data is out of date';
   }
-  const nodes = unhealthyPeers().length;
+  const nodes = nodesToCheck().length;
   if (jobs + nodes > 0) {
     return `${[nodes > 0 && count(nodes, 'node'), jobs > 0 && count(jobs, 'job')].filter(Boolean).join(' and ')} need${jobs + nodes === 1 ? 's' : ''} a look`;
   }
@@ -107,6 +111,9 @@ export function headline(jobs, seen) {
   }
   if (agentInTrouble()) {
     return 'This agent needs a look';
+  }
+  if (clusterInTrouble()) {
+    return 'The cluster needs a look: see Nodes';
   }
   const all = pauses().find((pause) => pause.match === '*');
   if (all) {

@@ -100,3 +100,57 @@ func TestHealthyCrontabEntriesAreFolded(t *testing.T) {
 	p.SeeText(jobPage+" h1", "yacron-b")
 	p.SeeText(logView, "no-such-folder")
 }
+
+// A voter shows what goes wrong on a worker, until that is removed.
+func TestProblemsOfAWorker(t *testing.T) {
+	t.Parallel()
+	browser.Require(t)
+	g := newGate(t)
+	c := testcluster.New(t, testcluster.Options{Names: []string{"voter", "web1"}, Joined: true, Jobs: func(testcluster.Journal) []testcluster.Job {
+		return []testcluster.Job{{Name: "train", Schedule: never, Command: "true", More: "nodes: [gpu]"}}
+	}})
+	voter, worker := c.Nodes[0], c.Nodes[1]
+	testcluster.Form(voter)
+	worker.WriteJobs(
+		testcluster.Job{Name: "export", Schedule: never, Policy: "Local", Command: g.wait()},
+		testcluster.Job{Name: "trim", Schedule: never, Policy: "Local", Command: "true"})
+	worker.Join(voter.Invite(worker, "-worker"))
+	worker.Start()
+	command(t, worker, "job", "run", "-wait", "trim")
+	command(t, worker, "job", "run", "export")
+	trim, err := worker.Job("trim")
+	testutil.Must(t, err)
+	site := behind(t, voter).URL
+	p := browser.Open(t, browser.Options{})
+	p.Expect(`status (of )?(404|503)`)
+	p.Visit(site + "/")
+	export, nodeRow := anyRow+"[data-job^=export]", browser.TestID("node-row")
+	p.SeeText(row("train"), "Will not run", "no node matches")
+	p.SeeText(export, "Running")
+
+	worker.WriteFile("broken.yaml", "jobs: [{comand: x}]")
+	worker.Reload()
+	p.SeeText(nodeRow, "web1", "broken.yaml")
+	p.Click(nodeRow)
+	p.SeeText(".node-problems", "broken.yaml", "on web1: yacron2 reload")
+	examineEverywhere(t, p, "node-problems")
+
+	worker.Kill()
+	p.Press("1")
+	p.SeeText(nodeRow, "does not answer", "holds up export, trim")
+	p.SeeText(browser.TestID("fold-row"), "web1", "1 job will not run: trim")
+	p.SeeText(export, "A run was interrupted on web1")
+	examineEverywhere(t, p, "missing-host")
+	p.Click(export)
+	p.SeeText(jobPage, "yacron2 cluster remove web1", "Started")
+	examineEverywhere(t, p, "interrupted")
+	p.Press("4")
+	p.See(".member-lane .is-failed")
+
+	command(t, voter, "cluster", "remove", "web1")
+	seeInOrder(p, ".member-lane .who", "voter")
+	p.Press("1")
+	p.SeeText(headline, "1 job needs a look")
+	p.Visit(site + "/#job/trim/run/" + trim.LastRun.ID)
+	p.SeeText(logView, "web1, which has left the cluster")
+}

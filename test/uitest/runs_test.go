@@ -59,6 +59,7 @@ func TestRunsPage(t *testing.T) {
 	seeInOrder(p, totals+":first-child td", "backup-database", "1", "1", "–", "–", "48 min", "48 min", "")
 	p.Click(totals + " a.is-failed")
 	seeCount(p, runs, 1)
+	p.Expect(`status (of )?503`) // the output of a seeded run is on no node
 	p.Click(runs + " a")
 	p.SeeText(jobPage, "backup-database", "Failed at", "48 min")
 
