@@ -20,7 +20,7 @@ export function linkQuery(hash) {
  */
 export function linkedHash(search) {
   const escaped = new URLSearchParams(search).get(parameter);
-  return escaped ? `#${escaped.replaceAll('~~', '&').replaceAll('~', '%')}` : '';
+  return escaped ? `#${escaped.replaceAll('~~', '&').replaceAll('~', '%').replaceAll('%7E', '~')}` : '';
 }
 
 /** @param {string} hash */
