@@ -107,7 +107,7 @@ function problemRemark({ node, cause, jobs, repair }) {
   return h('div', { class: 'remark bad' },
     h('strong', {}, node ? jobsLink(node) : 'Cluster'),
     ': ',
-    isolated(cause.replace(/\.?$/, '.') + heldUp(jobs)),
+    isolated(cause.replace(/[^.?]$/, '$&.') + heldUp(jobs)),
     repair && h('p', { class: 'dim' }, isolated(repair)));
 }
 

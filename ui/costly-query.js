@@ -3,8 +3,9 @@
 import { errorText } from './format.js';
 import { store } from './store.js';
 
-// The pause after a request is this many times as long as the request took, up to a limit in milliseconds.
+// The pause after a request is this many times as long as the request took, within limits in milliseconds.
 const pauseFactor = 20;
+const minPause = 1500;
 const maxPause = 15_000;
 
 /** @template T the answer */
@@ -60,7 +61,7 @@ export class CostlyQuery {
       return;
     }
     const ended = performance.now();
-    this.#notBefore = ended + Math.min(pauseFactor * (ended - began), maxPause);
+    this.#notBefore = ended + Math.min(Math.max(minPause, pauseFactor * (ended - began)), maxPause);
     if (result.status === 'fulfilled') {
       this.answer = result.value;
       this.error = '';

@@ -234,7 +234,10 @@ export class JobPage extends HTMLElement {
       this.#sign.dataset['look'] = look;
       replace(this.#sign, mark(look));
     }
-    setText(/** @type {Element} */ (this.#lead.firstElementChild), older ? outcome(/** @type {Run} */ (run), now, usual(job.history)) : notStored || `${sentence(job, now)}${elsewhere(entry)}`);
+    // After a restore, only the archive has the runs of a job.
+    const archived = look === 'pending' && this.#runs?.runs.at(-1);
+    const state = archived ? outcome(archived, now, null) : sentence(job, now) + elsewhere(entry);
+    setText(/** @type {Element} */ (this.#lead.firstElementChild), older ? outcome(/** @type {Run} */ (run), now, usual(job.history)) : notStored || state);
     const message = plain(older ? explanation(run, job) : notStored ? '' : detail(job));
     setText(/** @type {Element} */ (this.#error.firstElementChild), message);
     this.#error.classList.toggle('is-failed', look === 'failed');

@@ -6,7 +6,7 @@ import { jobAddress } from './addresses.js';
 import { plain } from './ansi.js';
 import { h, isolated, redraw, replace, setAttribute, setText } from './dom.js';
 import { coarse, count, listed, when } from './format.js';
-import { lookOf, pauseOf, runningFor, unusual, usual } from './health.js';
+import { lookOf, pauseOf, runningFor, runsNowhere, unusual, usual } from './health.js';
 import { split } from './hosts.js';
 import { detail, sentence } from './job-words.js';
 import { mark } from './marks.js';
@@ -41,6 +41,9 @@ function next({ job, nextAt }, now) {
   const pause = pauseOf(job);
   if (pause) {
     return [pause.until ? when(pause.until, now) : '', 'after pause'];
+  }
+  if (runsNowhere(job)) {
+    return ['', 'stopped'];
   }
   if (nextAt === null) {
     return ['', job.schedule === '@reboot' ? 'at boot' : job.after ? job.schedule : job.schedule === 'manual' ? 'on request' : 'never'];

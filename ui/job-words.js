@@ -10,6 +10,9 @@ const trimPeriod = (text) => (text ?? '').replace(/\.$/, '');
 /** @param {number} times */
 const ratio = (times) => (times < 10 ? times.toFixed(1) : String(Math.round(times)));
 
+/** @param {Job} job */
+const onSeveralHosts = (job) => (job.ran_on?.length ?? 0) > 1;
+
 // How many runs the history of a job has at most.
 const maxHistory = 20;
 
@@ -22,8 +25,7 @@ function streak({ history }) {
 /** @param {Job} job @param {Run} last @param {number} now */
 function failure(job, last, now) {
   const on = job.failing_on ?? [];
-  const severalHosts = on.length > 0 && (job.ran_on?.length ?? 0) > 1;
-  if (severalHosts || on.some((node) => node !== last.node)) {
+  if (on.some((node) => node !== last.node || onSeveralHosts(job))) {
     return `Failed on ${on.length > 3 ? `${on.slice(0, 2).join(', ')} and ${on.length - 2} more nodes` : on.join(', ')}.`;
   }
   if (last.outcome !== 'failure' && on.length === 0) {
@@ -106,6 +108,24 @@ function problemSentence(job, { kind, code = '', node }) {
 }
 
 /**
+ * @param {Job} job
+ * @param {number} now
+ * @returns {string} '' if no firing was missed
+ */
+function missedSentence(job, now) {
+  if (!job.missed) {
+    return '';
+  }
+  const { firing, at, first, count: firings = 1 } = job.missed;
+  const node = onSeveralHosts(job) && condition(job, 'missed')?.node;
+  const missed = node ? `Missed on ${node}` : 'Missed';
+  if (firings > 1) {
+    return `${missed} ${count(firings, 'time')} since ${when(first ?? at, now)}.`;
+  }
+  return `${missed} at ${when(firing ?? at, now)}.`;
+}
+
+/**
  * The state of a job in one or two sentences.
  * @param {Job} job
  * @param {number} now
@@ -114,7 +134,7 @@ function problemSentence(job, { kind, code = '', node }) {
 export function sentence(job, now) {
   const problem = problemWithoutRecord(job);
   if (problem) {
-    return problemSentence(job, problem);
+    return `${problemSentence(job, problem)} ${missedSentence(job, now)}`.trimEnd();
   }
   const runsOn = job.health?.runs_on ? `, still runs on ${listed(job.health.runs_on)}` : '';
   return `${state(job, now)}${condition(job, 'node-pause') ? ` Paused${pausedOn(job)}${runsOn}.` : ''}`;
@@ -133,12 +153,8 @@ function state(job, now) {
   switch (healthOf(job, now)) {
     case 'failed':
       return blocked; // this node has no record of the failure
-    case 'missed': {
-      const { firing, at, first, count: n } = /** @type {import('./types.js').Missed} */ (job.missed);
-      const node = (job.ran_on?.length ?? 0) > 1 && condition(job, 'missed')?.node;
-      const missed = node ? `Missed on ${node}` : 'Missed';
-      return n && n > 1 ? `${missed} ${n.toLocaleString('en')} times since ${when(first ?? at, now)}.` : `${missed} at ${when(firing ?? at, now)}.`;
-    }
+    case 'missed':
+      return missedSentence(job, now);
     case 'late':
       if (job.waits_for && !job.waiting) {
         return `Its chain waits for ${job.waits_for.join(', ')}, which does not answer.`;

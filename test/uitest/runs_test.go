@@ -92,6 +92,7 @@ func TestMonthOfAJob(t *testing.T) {
 	month := browser.TestID("month-plot")
 	n := afterAMonth(t)
 	p := openAt(t, n, "/#job/backup-database", browser.Options{})
+	p.SeeText(jobPage+" .lead", "Failed at") // although only the archive has its runs
 	seeCount(p, month+" g", nights)
 	seeCount(p, month+" .result.is-failed", 4)
 	command(t, n, "job", "run", "backup-database")
