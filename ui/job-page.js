@@ -4,7 +4,7 @@
 /** @import {Entry} from './store.js' */
 /** @import {Chain, Job, Run, Runs} from './types.js' */
 import * as actions from './actions.js';
-import { chainAddress, jobAddress, runAddress, startAddress } from './addresses.js';
+import { chainAddress, jobAddress, runAddress, segments, startAddress } from './addresses.js';
 import * as api from './api.js';
 import { plain } from './ansi.js';
 import { actionButton, button, h, isolated, redraw, replace, setAttribute, setText } from './dom.js';
@@ -149,6 +149,12 @@ export class JobPage extends HTMLElement {
 
   /** Loads the current section. The runs of a removed job can still be read. */
   #fill() {
+    // The link in a report can name a host, as in #job/NAME/why/HOST.
+    const onHost = this.section === 'why' ? nameOn(this.job, segments()[3]) : this.job;
+    if (onHost !== this.job) {
+      location.replace(jobAddress(onHost, 'why'));
+      return;
+    }
     const there = store.entries.get(this.job);
     parts.forEach(([id], i) => {
       const link = /** @type {HTMLElement} */ (this.#parts[i]);

@@ -22,3 +22,11 @@ func (r Sender) link(segments ...string) string {
 	}
 	return web.ExternalURL + "/?open=" + strings.Join(segments, "/")
 }
+
+// whyLink returns the URL of the decisions about a job. It opens the node's own job of that name, if there is one.
+func (r Sender) whyLink(job, node string) string {
+	if node == "" {
+		return r.link("job", job, "why")
+	}
+	return r.link("job", job, "why", node)
+}

@@ -83,7 +83,7 @@ func (r Sender) problemLink(n alarm.Notice) string {
 	case p.RunID != "":
 		return r.link("job", p.Job, "run", p.RunID)
 	default:
-		return r.link("job", p.Job, "why")
+		return r.whyLink(p.Job, p.Node)
 	}
 }
 

@@ -154,7 +154,8 @@ func (r Sender) missed(e scheduler.Event) {
 	out := r.about(report.OnMiss, e.Job)
 	out.Receipt = r.receipt(e.Missed.Unreported, e.Missed.ReportKey())
 	defer out.Receipt.Release()
-	out.FailReason, out.URL = e.Missed.Reason, r.link("job", e.Job.Name, "why")
+	out.FailReason = e.Missed.Reason
+	out.URL = r.whyLink(e.Job.Name, e.Missed.Node)
 	out.Trigger = string(scheduler.TriggerSchedule)
 	if n := e.Missed.Count; n > 1 {
 		out.FailReason = fmt.Sprintf("%d firings from %s on: %s", n, e.Missed.First.Format(time.RFC3339), e.Missed.Reason)

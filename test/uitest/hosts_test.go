@@ -95,7 +95,9 @@ func TestHealthyCrontabEntriesAreFolded(t *testing.T) {
 	p.Gone(fold)
 	seeCount(p, anyRow, 2)
 
-	// A report names only the entry and its run.
+	// A report names the entry with its host, or with its run.
+	p.Visit(a.API() + "/?open=job/" + broken + "/why/yacron-b")
+	p.SeeText(jobPage+" h1", "yacron-b")
 	p.Visit(a.API() + "/#job/" + url.PathEscape(broken) + "/run/" + failed.RunID)
 	p.SeeText(jobPage+" h1", "yacron-b")
 	p.SeeText(logView, "no-such-folder")
