@@ -108,7 +108,13 @@ class RunTimeline extends HTMLElement {
       return;
     }
     // The other tabs fetch data while attached, so attach only the visible one.
-    Object.entries(this.#others).forEach(([id, part]) => (this.hidden || id !== this.#part ? part.remove() : this.#scroll.append(part)));
+    for (const [id, part] of Object.entries(this.#others)) {
+      if (this.hidden || id !== this.#part) {
+        part.remove();
+      } else if (!part.isConnected) {
+        this.#scroll.append(part);
+      }
+    }
     if (!this.hidden) {
       this.#update();
     }
