@@ -104,8 +104,9 @@ const jobsLink = (name) => h('a', { href: `?node=${encodeURIComponent(name)}#job
 
 /** @param {OpenProblem} problem */
 function problemRemark({ node, cause, jobs, repair }) {
+  const place = node ? jobsLink(node) : 'Cluster';
   return h('div', { class: 'remark bad' },
-    h('strong', {}, node ? jobsLink(node) : 'Cluster'),
+    h('strong', {}, node === store.node ? 'On this node' : place),
     ': ',
     isolated(cause.replace(/[^.?]$/, '$&.') + heldUp(jobs)),
     repair && h('p', { class: 'dim' }, isolated(repair)));
