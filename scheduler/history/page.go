@@ -46,7 +46,7 @@ func (r *Replica) Page(origin string, of Range, limit, entryLimit int) Batch {
 	}
 	// The last part of a relay also ends the runs that leave no record, if the list takes at most a quarter of the room.
 	if known := r.marks[from]; from != "" && absent == 0 && len(known.Holes) == 0 {
-		if running := r.running(from, known.Upto); len(running) <= limit/128 {
+		if running := r.running(from); len(running) <= limit/128 {
 			b.Whole, b.Running = true, running
 		}
 	}

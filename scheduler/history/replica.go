@@ -164,7 +164,7 @@ func (r *Replica) Batch(origin string, after uint64, limit int) Batch {
 		b.Entries = append(b.Entries, e)
 	}
 	if b.Whole {
-		b.Running = r.running(origin, after)
+		b.Running = r.running(origin)
 	}
 	return b
 }
@@ -178,14 +178,14 @@ func (r *Replica) newBatch(origin string, after uint64) (Batch, string) {
 	return Batch{Origin: origin, Node: known.Node, After: after, Upto: known.Upto, Received: known.Received}, origin
 }
 
-// running returns Batch.Running for a value of record.origin, and a receiver that has its changes up to a number; mu is held.
-func (r *Replica) running(origin string, upto uint64) (ids []string) {
+// running returns Batch.Running for a value of record.origin; mu is held.
+func (r *Replica) running(origin string) (ids []string) {
 	for _, k := range r.records.activeRuns(origin) {
 		ids = append(ids, k.value.ID)
 	}
 	if origin != "" { // This store's own batches are frequent, and need not search the runs of all hosts.
 		for k := range r.records.others.runs.all { // Lose is no change of the origin, so the receiver has to repeat it
-			if k.origin == origin && k.number <= upto && k.value.endUnknown() {
+			if k.origin == origin && k.value.endUnknown() {
 				ids = append(ids, k.value.ID)
 			}
 		}

@@ -24,6 +24,24 @@ func TestRelayedBatchDropsNoRunThatIsYetToBeLost(t *testing.T) {
 	}
 }
 
+// Node b asks two nodes at once. The answer of d has the start of a run, and that of c has the same run as lost.
+func TestSlowRelayedBatchDropsNoRunThatIsYetToBeLost(t *testing.T) {
+	a, b, c, d := NewMemory(), NewMemory(), NewMemory(), NewMemory()
+	origin, _ := a.Origin()
+	fetchAll := func(to, from *DB) { to.Replica.Merge(from.Replica.Batch(origin, 0, 1<<20)) }
+	all := func(_, _ string) bool { return true }
+	must(t, a.AddStarted(Run{ID: "open", Job: "j", Node: "a", StartedAt: time.Now()}))
+	fetchAll(c, a)
+	fetchAll(d, a)
+	c.Replica.Lose(all)
+	fetchAll(b, d)
+	fetchAll(b, c)
+	b.Replica.Lose(all)
+	if runs := b.ClusterRuns("j", 1); len(runs) != 1 || runs[0].Outcome != Lost {
+		t.Errorf("b has the records %+v, want the lost run", runs)
+	}
+}
+
 // The partial node has missed that a run was dropped. Its answer neither ends the request nor revives that run.
 func TestEachRelayAnswersOnce(t *testing.T) {
 	lost, complete, partial, reader := NewMemory(), NewMemory(), NewMemory(), NewMemory()
