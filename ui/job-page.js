@@ -95,7 +95,11 @@ export class JobPage extends HTMLElement {
         this.#fill();
       }
     });
-    store.on('cluster', () => this.section === 'why' && this.#views.why.setAttribute('job', this.job));
+    store.on('cluster', () => {
+      if (this.section === 'why' && store.entries.has(this.job)) {
+        this.#views.why.setAttribute('job', this.job);
+      }
+    });
     store.on('config', () => this.section === 'definition' && this.#fill());
     // Whether a job runs on several hosts is not known before the first state of the cluster.
     const once = store.on('cluster', () => {
