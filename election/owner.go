@@ -175,6 +175,9 @@ func (v *View) Among(s Selector) *View {
 
 // Selects reports whether a node may run a Leader or PreferLeader job with a Selector.
 func (v *View) Selects(s Selector, node string, tags []string) bool {
+	if v.confined[node] {
+		return s.NamesConfined(node, tags)
+	}
 	if v.workers[node] {
 		return s.Names(node, tags)
 	}

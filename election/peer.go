@@ -69,6 +69,10 @@ type Peer struct {
 	Other bool
 	// Worker is the peer's State.Worker. It comes from this node's list of members, and never from the peer.
 	Worker bool
+	// Confined is the peer's State.Confined, from the same list.
+	Confined bool
+	// Indirect says that the row is from the reports of voters, and that the peer cannot be asked; see IndirectPeers.
+	Indirect bool
 
 	// What the peer reported in the newest exchange. A failure drops it.
 	Members             []Member     // nil: the peer does not report members
@@ -197,6 +201,7 @@ func Observe(row Peer, self Self, o Observation) Peer {
 		Readiness:           r.own().Readiness,
 		Lacks:               r.Lacks,
 		Worker:              row.Worker,
+		Confined:            row.Confined,
 	}
 	if next.InstanceID == "" {
 		// Keep a known instance ID if the peer stops reporting it; otherwise N would grow.

@@ -29,6 +29,9 @@ type State struct {
 	Barred string
 	// Worker says that this node counts in no majority and never leads. It owns only jobs whose Selector names it.
 	Worker bool
+	// Confined says that this node is a worker which the others do not trust. It connects only to voters, and only its
+	// tags select jobs.
+	Confined bool
 	// NoSharedJobs says that this node has only jobs of its own. Such a worker agrees with all nodes, and owns no job.
 	NoSharedJobs bool
 	// Lacks and Readiness say which jobs this node cannot start; see SetLacks.
@@ -99,6 +102,7 @@ type View struct {
 
 	voters           []Peer
 	workers          names
+	confined         names
 	availableWorkers []string // sorted; they have this node's jobs, and do not hand over
 	eligibleWorkers  []string // those of them that have a quorum
 
@@ -127,6 +131,7 @@ func NewView(s State) *View {
 	}
 	v.tags, v.impaired = s.tagsByNode(), s.impairedNames()
 	v.lacking = s.lackingNodes()
+	v.confined = s.confinedNames()
 	s, v.workers = s.withoutWorkers()
 	v.voters = s.Peers
 	v.size, v.claimSize = s.sizes()

@@ -101,7 +101,7 @@ func (v *View) refuseAsWorker(owner string) (d Decision, refused bool) {
 	switch {
 	case !v.state.Worker:
 		return d, false
-	case !v.selector.Names(v.state.NodeName, v.state.Tags):
+	case !v.Selects(v.selector, v.state.NodeName, v.state.Tags):
 		d = Decision{Code: CodeNoVote, Owner: owner, Reason: workerReason}
 		if owner != "" {
 			d.Reason += "; " + owner + " runs this one" + v.unreadyText()

@@ -20,6 +20,8 @@ type Pinned struct {
 	Voters []string
 	// Workers has the members without a vote, which may include this node.
 	Workers map[string]bool
+	// Confined has the tags of the confined ones among them. They have no address, and so are not in Names.
+	Confined map[string][]string
 	// Store is a list that the store's members have agreed on; zero if there is none yet.
 	Store register.Members
 }

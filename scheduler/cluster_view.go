@@ -154,10 +154,13 @@ func (r *clusterView) mayRunUnseen(c *jobChain) bool {
 }
 
 // runnerMissing reports whether a voter does not answer, or a worker that a job of the chain may go to. The tags of a
-// worker are unknown until it has answered once.
+// worker that is not confined are unknown until it has answered once.
 func (r *clusterView) runnerMissing(c *jobChain) bool {
 	return slices.ContainsFunc(r.view.Peers(), func(p election.Peer) bool {
 		named := func(e *trackedJob) bool {
+			if p.Confined {
+				return e.job.admitsConfined(p.NodeName, p.Tags)
+			}
 			return e.job.Nodes.Names(p.NodeName, p.Tags) || len(e.job.Nodes) > 0 && p.LastSeen.IsZero()
 		}
 		return !p.Status.Fresh() && (!p.Worker || slices.ContainsFunc(c.members, named))

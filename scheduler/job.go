@@ -159,6 +159,7 @@ type Job struct {
 	Uses              []Limit           // a run takes one slot of each; sorted by name, at most 8
 	Nodes             election.Selector // where it may run
 	Excluded          bool              // this node does not match Nodes; RunAs is then not resolved
+	Confinement       *Confinement      `json:"-"` // of its chain; nil for a job that is in none
 
 	CaptureStdout bool
 	CaptureStderr bool

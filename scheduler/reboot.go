@@ -194,7 +194,7 @@ func (r *reboots) review(ran map[string]bool) {
 // decide handles one pending one-shot, and reports whether it has to be claimed.
 func (r *reboots) decide(e *trackedJob, p *pendingReboot, ran bool) bool {
 	job := e.job
-	v := job.restrict(election.DecideReboot(job.ClusterPolicy, r.plan.elect, r.roles.view.For(job.Name, job.Nodes), job.Name, ran), election.Defer)
+	v := job.restrict(election.DecideReboot(job.ClusterPolicy, r.plan.elect, job.Electorate(r.roles.view), job.Name, ran), election.Defer)
 	switch pause := r.roles.pauseOf(e.name); {
 	case !job.Enabled:
 		r.retire(e, atBoot.With(DecidedRetired, CodeRemoved, "the job was disabled before it could run"))

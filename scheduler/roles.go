@@ -31,7 +31,7 @@ type roles struct {
 // Decide says whether this node runs a firing of the job that is due now. It is election.Decide
 // among the nodes that the job may run on.
 func (j *Job) Decide(elect bool, v *election.View) election.Decision {
-	return j.restrict(election.Decide(j.ClusterPolicy, elect, v.For(j.Name, j.Nodes), j.Name), election.Skip)
+	return j.restrict(election.Decide(j.ClusterPolicy, elect, j.Electorate(v), j.Name), election.Skip)
 }
 
 // ownedWith reports whether Decide is certainly the same for another job, which may be nil.

@@ -101,7 +101,7 @@ func (t *ticker) noNodeFor(job *Job) bool {
 		return false
 	}
 	matchesWithAnyJobSet := func(p election.Peer) bool {
-		return p.Status.Fresh() && !p.NoSharedJobs && job.Nodes.Matches(p.NodeName, p.Tags)
+		return p.Status.Fresh() && !p.NoSharedJobs && job.Matches(p.NodeName, p.Tags, p.Confined)
 	}
-	return v.Among(job.Nodes).AvailableLeader() == "" && !slices.ContainsFunc(v.Peers(), matchesWithAnyJobSet)
+	return job.Electorate(v).AvailableLeader() == "" && !slices.ContainsFunc(v.Peers(), matchesWithAnyJobSet)
 }

@@ -3,6 +3,7 @@ package peer
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -14,6 +15,9 @@ import (
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
+
+// ErrAskVoter is the error of a request that a confined worker may not make.
+var ErrAskVoter = errors.New("this node is a confined worker, and knows only its own host: ask a voter")
 
 // Client sends requests to other nodes. It answers those for output from this node too, so that callers need not
 // know where a job ran.

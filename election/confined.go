@@ -1,0 +1,115 @@
+package election
+
+import "slices"
+
+// Confined reports whether this node is a confined worker; see State.Confined.
+func (v *View) Confined() bool { return v.state.Confined }
+
+// IsConfined reports whether a node, which may be this one, is a confined worker.
+func (v *View) IsConfined(node string) bool { return v.confined[node] }
+
+func (s *State) confinedNames() names {
+	confined := make(names)
+	if s.Confined {
+		confined[s.NodeName] = true
+	}
+	for i := range s.Peers {
+		if s.Peers[i].Confined {
+			confined[s.Peers[i].NodeName] = true
+		}
+	}
+	return confined
+}
+
+// MatchesConfined is Matches for a confined worker. The worker may have chosen its name, so the name can only exclude it.
+func (s Selector) MatchesConfined(name string, tags []string) bool {
+	return s.Matches(name, tags) && s.Matches(noName, tags)
+}
+
+// NamesConfined is Names for a confined worker.
+func (s Selector) NamesConfined(name string, tags []string) bool {
+	return s.Matches(name, tags) && s.Names(noName, tags)
+}
+
+// noName is in no Selector, because terms are printable.
+const noName = "\x00"
+
+// Admitting returns the view in which a confined worker can own a job only if admits holds for it. A nil view is
+// returned unchanged.
+func (v *View) Admitting(admits func(name string, tags []string) bool) *View {
+	if v == nil || len(v.confined) == 0 {
+		return v
+	}
+	refused := func(name string) bool { return v.confined[name] && !admits(name, v.tags[name]) }
+	narrowed := *v
+	narrowed.availableWorkers = slices.DeleteFunc(slices.Clone(v.availableWorkers), refused)
+	narrowed.eligibleWorkers = slices.DeleteFunc(slices.Clone(v.eligibleWorkers), refused)
+	return &narrowed
+}
+
+// Distant is a worker with which this node has no connection, because one of the two is confined.
+type Distant struct {
+	Name     string   `json:"name"`
+	Tags     []string `json:"tags,omitempty"`
+	Confined bool     `json:"confined,omitempty"`
+}
+
+// ConfinedHost returns Peer.Host for a confined worker, which has no address.
+func ConfinedHost(name string) string { return name + " (confined)" }
+
+// IndirectPeers returns a row for each distant worker, from what the voters among some peers report.
+func IndirectPeers(workers []Distant, peers []Peer) []Peer {
+	if len(workers) == 0 {
+		return nil
+	}
+	rows := make([]Peer, len(workers))
+	byName := make(map[string]*Peer, len(workers))
+	for i, w := range workers {
+		rows[i] = Peer{
+			Host: w.Name, NodeName: w.Name, Tags: w.Tags, Worker: true, Confined: w.Confined, Indirect: true,
+			Status: StatusUnreachable, LastError: "no voter reports it",
+		}
+		if w.Confined {
+			rows[i].Host = ConfinedHost(w.Name)
+		}
+		byName[w.Name] = &rows[i]
+	}
+
+	for i := range peers {
+		voter := &peers[i]
+		if voter.Worker {
+			continue
+		}
+		for _, m := range voter.members() {
+			if row := byName[m.NodeName]; row != nil {
+				row.addTestimony(voter, m)
+			}
+		}
+	}
+	return rows
+}
+
+// addTestimony adds what one voter reports to the row of a distant worker.
+func (p *Peer) addTestimony(voter *Peer, m Member) {
+	if !p.Status.Fresh() {
+		p.Status = StatusSyncing
+		p.LastError = ""
+		p.LastSeen = voter.LastSeen
+		p.InstanceID = m.InstanceID
+		p.Holder = m.Holder
+		p.Tags = m.Tags
+		p.Impaired = m.Impaired
+		p.NoSharedJobs = m.NoSharedJobs
+		p.Readiness = m.Readiness
+	}
+	p.Stopping = p.Stopping || m.Stopping
+	if !m.Agreed {
+		return
+	}
+
+	p.MutualAgreeing = append(p.MutualAgreeing, voter.NodeName)
+	if p.Status != StatusAgreed {
+		p.Status = voter.Status // It has the jobs of that voter.
+		p.JobSetID = voter.JobSetID
+	}
+}

@@ -1,0 +1,123 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/election"
+)
+
+// Confinement has the facts of a chain that decide whether a confined worker gets its jobs. They share one state, so a
+// worker that may write it for one job could start or stop all of them.
+type Confinement struct {
+	obstacle string      // why no confined worker gets the chain; "" if one may
+	places   []placement // the distinct ones of its jobs
+}
+
+// placement says where one job runs.
+type placement struct {
+	job       string
+	nodes     election.Selector
+	everyNode bool
+}
+
+func (j *Job) placement() placement {
+	return placement{job: j.Name, nodes: j.Nodes, everyNode: j.ClusterPolicy == election.EveryNode}
+}
+
+func (p placement) selectsConfined(name string, tags []string) bool {
+	if p.everyNode {
+		return p.nodes.MatchesConfined(name, tags)
+	}
+	return p.nodes.NamesConfined(name, tags)
+}
+
+// Confine sets Job.Confinement in the chains among the jobs of a configuration.
+func Confine(jobs []*Job) {
+	inChain := func(j *Job) bool { return j.step() || j.DAG != "" }
+	if !slices.ContainsFunc(jobs, inChain) {
+		return
+	}
+	for _, chain := range chainsOf(jobs) {
+		if len(chain.members) == 1 {
+			continue
+		}
+		c := new(Confinement)
+		for _, e := range chain.members {
+			c.add(e.job)
+			e.job.Confinement = c
+		}
+	}
+}
+
+func (c *Confinement) add(j *Job) {
+	if obstacle := j.confinementObstacle(); obstacle != "" && c.obstacle == "" {
+		c.obstacle = j.Name + " in its chain " + obstacle
+	}
+	place := j.placement()
+	same := func(p placement) bool { return p.everyNode == place.everyNode && slices.Equal(p.nodes, place.nodes) }
+	if !slices.ContainsFunc(c.places, same) {
+		c.places = append(c.places, place)
+	}
+}
+
+// confinementObstacle says what keeps a job from all confined workers, or returns "".
+func (j *Job) confinementObstacle() string {
+	switch {
+	case j.limited():
+		return "uses a shared limit"
+	case j.Approval:
+		return "is an approval"
+	}
+	return ""
+}
+
+// RefusesConfined returns why a confined worker does not get the job, or "" if it does.
+func (j *Job) RefusesConfined(name string, tags []string) string {
+	const refusal = "a confined worker does not get this job, because "
+	if j.Local {
+		return ""
+	}
+	if !j.placement().selectsConfined(name, tags) {
+		if j.Nodes.Names(name, tags) {
+			return "only its tags select a confined worker, not its name"
+		}
+		return "the job's nodes do not select this confined worker"
+	}
+	if obstacle := j.confinementObstacle(); obstacle != "" {
+		return refusal + "it " + obstacle
+	}
+
+	chain := j.Confinement
+	if chain == nil {
+		return ""
+	}
+	if chain.obstacle != "" {
+		return refusal + chain.obstacle
+	}
+	for _, p := range chain.places {
+		if !p.selectsConfined(name, tags) {
+			return refusal + p.job + " in its chain does not select that worker"
+		}
+	}
+	return ""
+}
+
+// Matches reports whether the job's Nodes match a node, and the node is no confined worker that the job refuses.
+func (j *Job) Matches(name string, tags []string, confined bool) bool {
+	if confined {
+		return j.admitsConfined(name, tags)
+	}
+	return j.Nodes.Matches(name, tags)
+}
+
+func (j *Job) admitsConfined(name string, tags []string) bool {
+	return j.RefusesConfined(name, tags) == ""
+}
+
+// Electorate returns the view from which the owner of the job follows. A nil view is returned unchanged.
+func (j *Job) Electorate(v *election.View) *election.View {
+	if len(j.Nodes) == 0 {
+		return v
+	}
+	return v.Admitting(j.admitsConfined).For(j.Name, j.Nodes)
+}
