@@ -29,8 +29,10 @@ func sortedSet[T cmp.Ordered](list []T) []T {
 func normalize(list []string) []string {
 	list = list[:min(len(list), maxReported)]
 	for i, name := range list {
-		if name == "" || i > 0 && list[i-1] >= name {
-			return sortedSet(slices.DeleteFunc(slices.Clone(list), func(name string) bool { return name == "" }))
+		inOrder := i == 0 || list[i-1] < name
+		if name == "" || !inOrder {
+			named := slices.DeleteFunc(slices.Clone(list), func(name string) bool { return name == "" })
+			return sortedSet(named)
 		}
 	}
 	return list // the usual case needs no copy
@@ -42,11 +44,13 @@ func minus(a, b []string) (rest []string) {
 	for len(a) > 0 {
 		switch {
 		case len(b) > 0 && a[0] == b[0]:
-			a, b = a[1:], b[1:]
+			a = a[1:]
+			b = b[1:]
 		case len(b) > 0 && a[0] > b[0]:
 			b = b[1:]
 		default:
-			a, rest = a[1:], append(rest, a[0])
+			rest = append(rest, a[0])
+			a = a[1:]
 		}
 	}
 	return rest
@@ -54,6 +58,14 @@ func minus(a, b []string) (rest []string) {
 
 // members returns the part of a peer's members list that counts.
 func (p *Peer) members() []Member { return p.Members[:min(len(p.Members), maxReported)] }
+
+// freshMembers returns the peer's members, or none if the peer did not answer in the latest exchange.
+func (p *Peer) freshMembers() []Member {
+	if !p.Status.Fresh() {
+		return nil
+	}
+	return p.members()
+}
 
 // mentions reports whether the peer lists the instance, and whether as agreed.
 func (p *Peer) mentions(instanceID string) (mentioned, agreed bool) {
@@ -91,7 +103,11 @@ func (s *State) sizes() (size, claimSize int) {
 			seen[p.InstanceID] = true
 		}
 	}
-	return max(configured-self-repeats, 1), max(configured-self+misresolved, 1)
+
+	size = max(configured-self-repeats, 1)
+	// A wrong address must not lower the majority that a claim needs.
+	claimSize = max(configured-self+misresolved, 1)
+	return size, claimSize
 }
 
 // Quorum returns the strict majority of n nodes.
@@ -102,14 +118,8 @@ func (s *State) mutualPeers(size int) (rows []*Peer) {
 	seen := make(names)
 	for i := range s.Peers {
 		p := &s.Peers[i]
-		if p.Status != StatusAgreed || p.NodeName == "" || p.NodeName == s.NodeName ||
-			seen[p.InstanceID] || p.otherSize(size) || len(p.otherPolicies(s)) > 0 {
+		if seen[p.InstanceID] || !s.isMutual(p, size) {
 			continue
-		}
-		if p.Members != nil {
-			if _, agreed := p.mentions(s.InstanceID); !agreed {
-				continue
-			}
 		}
 		if p.InstanceID != "" {
 			seen[p.InstanceID] = true
@@ -119,61 +129,85 @@ func (s *State) mutualPeers(size int) (rows []*Peer) {
 	return rows
 }
 
-// stoppingNames returns the names of the nodes known to be stopping. Direct observations take precedence
-// over reports from others. A name stays electable if another process with that name is not stopping.
+// isMutual reports whether this node, which counts size nodes, and a peer agree with each other.
+func (s *State) isMutual(p *Peer, size int) bool {
+	hasOwnName := p.NodeName != "" && p.NodeName != s.NodeName
+	if p.Status != StatusAgreed || !hasOwnName {
+		return false
+	}
+	if p.otherSize(size) || len(p.otherPolicies(s)) > 0 {
+		return false
+	}
+	if p.Members == nil {
+		return true // The peer has sent no list that could contradict.
+	}
+	_, agreed := p.mentions(s.InstanceID)
+	return agreed
+}
+
+// stoppingNames returns the names of the nodes known to be stopping. A name stays electable if another process with
+// that name is not stopping.
 func (s *State) stoppingNames() names {
-	met, stopping := make(names), make(names) // instance ids
-	for i := range s.Peers {
-		p := &s.Peers[i]
-		if p.Status.Fresh() {
-			met[p.InstanceID] = true
-		}
-		if p.Stopping && (p.Status.Fresh() || !s.resumed(p)) {
-			stopping[p.InstanceID] = true
-		}
+	stopping := make(names)
+	instances := s.stoppingInstances()
+	if len(instances) == 0 {
+		return stopping
 	}
-	for i := range s.Peers {
-		if p := &s.Peers[i]; p.Status.Fresh() {
-			for _, m := range p.members() {
-				if m.Stopping && !met[m.InstanceID] {
-					stopping[m.InstanceID] = true
-				}
-			}
-		}
-	}
-	set := make(names)
-	if len(stopping) == 0 {
-		return set
-	}
+
 	active := make(names)
-	note := func(name, instanceID string, alive bool) {
+	classify := func(name, instanceID string, alive bool) {
 		switch {
-		case stopping[instanceID]:
-			set[name] = true
+		case instances[instanceID]:
+			stopping[name] = true
 		case alive:
 			active[name] = true
 		}
 	}
 	for i := range s.Peers {
 		p := &s.Peers[i]
-		note(p.NodeName, p.InstanceID, p.Status.Fresh())
+		classify(p.NodeName, p.InstanceID, p.Status.Fresh())
+		for _, m := range p.freshMembers() {
+			classify(m.NodeName, m.InstanceID, m.Agreed)
+		}
+	}
+
+	for name := range active {
+		delete(stopping, name)
+	}
+	return stopping
+}
+
+// stoppingInstances returns the instance IDs of the processes known to be stopping.
+func (s *State) stoppingInstances() names {
+	stopping := make(names)
+	observed := make(names)
+	for i := range s.Peers {
+		p := &s.Peers[i]
 		if p.Status.Fresh() {
-			for _, m := range p.members() {
-				note(m.NodeName, m.InstanceID, m.Agreed)
+			observed[p.InstanceID] = true
+		}
+		if p.Stopping && (p.Status.Fresh() || !s.resumed(p)) {
+			stopping[p.InstanceID] = true
+		}
+	}
+
+	// A peer's report may be outdated, so it counts only for processes that this node does not observe.
+	for i := range s.Peers {
+		for _, m := range s.Peers[i].freshMembers() {
+			if m.Stopping && !observed[m.InstanceID] {
+				stopping[m.InstanceID] = true
 			}
 		}
 	}
-	for name := range active {
-		delete(set, name)
-	}
-	return set
+	return stopping
 }
 
 // resumed reports whether another peer has since seen that a peer out of reach no longer hands over.
 func (s *State) resumed(lost *Peer) bool {
 	active := func(m Member) bool { return m.InstanceID == lost.InstanceID && !m.Stopping }
 	for i := range s.Peers {
-		if p := &s.Peers[i]; p.Status.Fresh() && p.LastSeen.After(lost.LastSeen) && slices.ContainsFunc(p.members(), active) {
+		p := &s.Peers[i]
+		if p.LastSeen.After(lost.LastSeen) && slices.ContainsFunc(p.freshMembers(), active) {
 			return true
 		}
 	}
@@ -182,75 +216,96 @@ func (s *State) resumed(lost *Peer) bool {
 
 // computeSets finds the nodes that can be elected. The package comment defines the terms.
 func (v *View) computeSets(mutual []*Peer, stopping names) {
-	me := v.state.NodeName
 	maps.Copy(stopping, v.workers) // A peer may not know yet that a node has lost its vote.
 	for _, p := range mutual {
 		v.mutual = append(v.mutual, p.NodeName)
 	}
 	slices.Sort(v.mutual)
-	known := append([]string{me}, v.mutual...)
-	slices.Sort(known)
+	inReach := append([]string{v.state.NodeName}, v.mutual...)
+	slices.Sort(inReach)
 
+	v.findBridges(mutual, inReach, stopping)
+	v.findEligible(mutual)
+	v.findUnconfirmed(mutual, inReach, stopping)
+	v.findElectorates(mutual)
+}
+
+// findBridges finds the nodes out of reach that a mutual peer agrees with. Those with enough witnesses for a quorum
+// are bridges.
+func (v *View) findBridges(mutual []*Peer, inReach []string, stopping names) {
 	// Two instances of one name are one witness: their reports could come from one node before and after
 	// a restart.
-	witnesses := make(map[string]names) // per name that is not known
-	available := make(names)
-	confirmed := make(names) // eligible, as a set
+	witnesses := make(map[string]names)
 	for _, p := range mutual {
-		agreeing := normalize(p.MutualAgreeing)
-		switch {
-		case p.Stopping:
-		case len(agreeing) >= v.quorum-1:
-			v.eligible = append(v.eligible, p.NodeName)
-			confirmed[p.NodeName] = true
-		default:
-			v.unconfirmedMutual = true
-		}
-		for _, name := range minus(agreeing, known) {
+		for _, name := range minus(normalize(p.MutualAgreeing), inReach) {
 			if stopping[name] {
 				continue
 			}
-			available[name] = true
 			if witnesses[name] == nil {
 				witnesses[name] = make(names)
 			}
 			witnesses[name][p.NodeName] = true
 		}
 	}
-	v.availableContenders = available.sorted()
+
+	v.availableContenders = slices.Sorted(maps.Keys(witnesses))
 	for _, name := range v.availableContenders {
-		if len(witnesses[name])+1 >= v.quorum {
+		if v.hasQuorumWith(len(witnesses[name])) {
 			v.bridges = append(v.bridges, name)
-			confirmed[name] = true
 		}
 	}
-	unconfirmed := make(names)
+}
+
+// hasQuorumWith reports whether a node has a quorum if that many peers agree with it.
+func (v *View) hasQuorumWith(peers int) bool { return peers+1 >= v.quorum }
+
+// findEligible finds the nodes that this node vouches for: the mutual peers with a quorum, and the bridges.
+func (v *View) findEligible(mutual []*Peer) {
 	for _, p := range mutual {
-		for _, name := range minus(normalize(p.QuorateVouched), known) {
-			if !confirmed[name] && !stopping[name] {
-				unconfirmed[name] = true
+		if p.Stopping {
+			continue
+		}
+		if v.hasQuorumWith(len(normalize(p.MutualAgreeing))) {
+			v.eligible = append(v.eligible, p.NodeName)
+		} else {
+			v.unconfirmedMutual = true
+		}
+	}
+	v.eligible = append(v.eligible, v.bridges...)
+	slices.Sort(v.eligible)
+}
+
+// findUnconfirmed finds the nodes out of reach that a mutual peer vouches for, and this node does not.
+func (v *View) findUnconfirmed(mutual []*Peer, inReach []string, stopping names) {
+	vouched := make(names)
+	for _, p := range mutual {
+		for _, name := range minus(normalize(p.QuorateVouched), inReach) {
+			if !stopping[name] {
+				vouched[name] = true
 			}
 		}
 	}
+	v.unconfirmed = minus(vouched.sorted(), v.eligible)
+}
 
-	v.eligible = append(v.eligible, v.bridges...)
-	slices.Sort(v.eligible)
-	v.unconfirmed = unconfirmed.sorted()
-
+// findElectorates joins the other sets into the two from which owners are chosen.
+func (v *View) findElectorates(mutual []*Peer) {
+	var self []string
 	if !v.state.Stopping && !v.state.Worker {
-		confirmed[me] = true
-		available[me] = true
+		self = []string{v.state.NodeName}
 	}
-	for _, p := range mutual {
-		if !p.Stopping {
-			available[p.NodeName] = true
-		}
-	}
-	v.availableElectorate = available.sorted()
+
 	// Two nodes with a majority each have a common peer, which vouches for both. So the one
 	// with the higher name always knows of the other and does not lead as well.
-	maps.Copy(unconfirmed, confirmed)
-	v.electorate = unconfirmed.sorted()
+	v.electorate = sortedSet(slices.Concat(self, v.eligible, v.unconfirmed))
+
+	available := slices.Concat(self, v.availableContenders)
+	for _, p := range mutual {
+		if !p.Stopping {
+			available = append(available, p.NodeName)
+		}
+	}
+	v.availableElectorate = sortedSet(available)
 }
 
 // converged reports that no hold applies: every peer was contacted once, and the
@@ -277,7 +332,8 @@ func (v *View) converging() bool {
 	if v.state.Lease != nil {
 		return false
 	}
-	return !v.settled || v.state.Rounds < holdRounds && v.unconfirmedMutual
+	awaitsQuorumReport := v.state.Rounds < holdRounds && v.unconfirmedMutual
+	return !v.settled || awaitsQuorumReport
 }
 
 // Report returns the state that this node sends to its peers. Members has this node first, then every
@@ -287,7 +343,9 @@ func (v *View) Report(ranReboot []string) Report {
 	s := &v.state
 	elect := s.ElectLeader
 	// Without a quorum a drained node starts nothing, and its peers may not know that it is drained.
-	stopping := s.Stopping || v.Drained(s.NodeName) && !v.Quorate()
+	drainedWithoutQuorum := v.Drained(s.NodeName) && !v.Quorate()
+	stopping := s.Stopping || drainedWithoutQuorum
+
 	members := make([]Member, 1, len(s.Peers)+1)
 	members[0] = Member{
 		NodeName: s.NodeName, InstanceID: s.InstanceID, Agreed: true, Stopping: stopping, Impaired: s.Impaired,
@@ -299,7 +357,8 @@ func (v *View) Report(ranReboot []string) Report {
 			continue
 		}
 		members = append(members, Member{
-			NodeName: p.NodeName, InstanceID: p.InstanceID, Agreed: p.Status == StatusAgreed, Stopping: p.Stopping, Impaired: p.Impaired,
+			NodeName: p.NodeName, InstanceID: p.InstanceID, Agreed: p.Status == StatusAgreed,
+			Stopping: p.Stopping, Impaired: p.Impaired,
 			Tags: p.Tags, Holder: p.Holder, NoSharedJobs: p.NoSharedJobs, Readiness: p.Readiness,
 		})
 	}
