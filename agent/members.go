@@ -30,7 +30,7 @@ type membership struct {
 // membershipConfig holds the dependencies of membership.
 type membershipConfig struct {
 	storage storage
-	backend func() backend // that runs, or nil
+	backend func() backend // returns the running backend, or nil
 
 	// These are Reseat, Answer and Signers of roster.Config.
 	changed func(context.Context)
@@ -49,6 +49,7 @@ func openMembership(b *base, cfg *config.Config, c membershipConfig, down *clean
 	// The replica may be opened later, and must be closed after the cluster has stopped.
 	down.push("replica", func(context.Context) error { return m.voting.close() })
 	down.pushFunc(m.settings.Close)
+
 	m.settings.SetAlone(cfg.Cluster == nil)
 	m.voting.seat.Store(new(roster.Seat))
 	m.roster = newRoster(b, c, m.settings)
@@ -89,7 +90,8 @@ func newRoster(b *base, c membershipConfig, settings *store.Settings) *roster.No
 // outdated reports whether the roster has another seat than the one in effect. It needs no lock.
 func (m *membership) outdated() bool { return !m.roster.Seat().Equal(*m.voting.seat.Load()) }
 
-// update takes the roster's seat, and opens the replica if that is of a member. After an error the old seat stays.
+// update puts the roster's current seat into effect, and opens the replica if this node has become a member.
+// After an error the old seat stays in effect.
 func (m *membership) update(cfg *config.Config) error {
 	before := m.voting.seat.Swap(new(m.roster.Seat()))
 	err := m.prepareVoting(cfg, m.node())
@@ -99,24 +101,37 @@ func (m *membership) update(cfg *config.Config) error {
 	return err
 }
 
-// configure passes a configuration to the roster.
+// configure passes a configuration to the roster, and tells the notes on schedules whether this node has a vote.
 func (m *membership) configure(cfg *config.Config, node string) {
-	var o roster.Options
-	if advertised(cfg) {
-		o = roster.Options{Node: node, Address: cfg.Cluster.Gossip.Advertise, JobSet: cfg.JobSetID, Distribution: string(cfg.Cluster.Distribution)}
-		o.AsWorker = cfg.Worker
+	if !advertised(cfg) {
+		m.roster.Configure(roster.Options{})
+		m.schedules.SetVote(true)
+		return
 	}
-	m.roster.Configure(o)
+
+	m.roster.Configure(roster.Options{
+		Node:         node,
+		Address:      cfg.Cluster.Gossip.Advertise,
+		JobSet:       cfg.JobSetID,
+		Distribution: string(cfg.Cluster.Distribution),
+		AsWorker:     cfg.Worker,
+	})
 	seat := m.roster.Seat()
-	m.schedules.SetVote(!advertised(cfg) || seat.Barred == "" && !seat.Workers[node])
+	hasVote := seat.Barred == "" && !seat.Workers[node]
+	m.schedules.SetVote(hasVote)
 }
 
 // withSeat returns a cluster section with the peers of a seat, and the keys that gossip must accept.
 func (m *membership) withSeat(section config.Cluster, seat roster.Seat) (*config.Cluster, *gossip.Pinned) {
-	section.Gossip = new(*section.Gossip)
+	section.Gossip = new(*section.Gossip) // The configuration in effect must not change.
 	section.Gossip.Peers = slices.Sorted(maps.Keys(seat.Peers))
 	return &section, &gossip.Pinned{
-		Roster: m.roster, Certificate: seat.Certificate, Names: seat.Peers, Voters: seat.Voters, Workers: seat.Workers, Store: seat.Store,
+		Roster:      m.roster,
+		Certificate: seat.Certificate,
+		Names:       seat.Peers,
+		Voters:      seat.Voters,
+		Workers:     seat.Workers,
+		Store:       seat.Store,
 	}
 }
 

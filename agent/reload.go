@@ -51,7 +51,7 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 		a.watch.Watch(a.config.Load()) // before the reload is visible, so that a change after it is noticed
 	}
 	if status.Failure != nil {
-		a.membership.endVoting(a.config.Load()) // what was prepared for the rejected configuration
+		a.membership.commitVoting(a.config.Load()) // what was prepared for the rejected configuration
 		status.Failures++
 		status.SettingsLoaded = a.config.Load() != old
 		repeated := trigger == TriggerCheck && before.Failure != nil && before.Failure.Error() == status.Failure.Error()
@@ -236,7 +236,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 		a.hostJobs.Apply(cfg.Jobs)
 	}
 	a.coordination.Apply(ctx, plan, jobSetOf(cfg))
-	a.membership.endVoting(cfg)
+	a.membership.commitVoting(cfg)
 	a.applied.Configured()
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
 }
@@ -254,5 +254,5 @@ func (a *Agent) applyMembership(ctx context.Context) {
 		return
 	}
 	a.coordination.Apply(ctx, a.backends.plan(cfg), jobSetOf(cfg))
-	a.membership.endVoting(cfg)
+	a.membership.commitVoting(cfg)
 }

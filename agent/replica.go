@@ -11,11 +11,11 @@ import (
 	"github.com/yacron2/yacron2/gossip/states"
 )
 
-// voting holds this process's part of the gossip store, and its votes on @reboot jobs. Both outlive gossip
-// managers, so that they survive a change of the cluster section.
+// voting holds the replica, which is this process's part of the gossip store, and the votes on @reboot jobs.
+// Both outlive gossip managers, so that they survive a change of the cluster section.
 //
-// Without a gossip election, this process runs jobs without that store. Its file is then outdated, so it is
-// removed, and the next election starts with a fence. Guarded by Agent.change.
+// Without a gossip election, this process runs jobs without that store. The replica's file is then outdated, so it
+// is removed, and the next election starts with a fence. Guarded by Agent.change.
 type voting struct {
 	voter   gossip.Voter
 	replica *gossip.Replica             // nil: none
@@ -24,8 +24,8 @@ type voting struct {
 	idle    bool // the configuration in effect has no election by gossip
 }
 
-// votesOn reports whether cfg has an election by gossip, and this node takes part in it, also as a worker.
-func (v *voting) votesOn(cfg *config.Config) bool {
+// needsReplica reports whether cfg has an election by gossip, and this node takes part in it, also as a worker.
+func (v *voting) needsReplica(cfg *config.Config) bool {
 	if advertised(cfg) {
 		return len(v.seat.Load().Voters) > 0
 	}
@@ -34,9 +34,11 @@ func (v *voting) votesOn(cfg *config.Config) bool {
 
 // prepare opens the replica, if cfg needs one. After an error the node must not take part in an election.
 func (v *voting) prepare(cfg *config.Config, replica gossip.ReplicaConfig) (err error) {
-	if !v.votesOn(cfg) || v.replica != nil && !v.idle {
+	replicaInUse := v.replica != nil && !v.idle
+	if replicaInUse || !v.needsReplica(cfg) {
 		return nil
 	}
+
 	// A replica from a reload that failed is older than the jobs that ran since.
 	if err := v.close(); err != nil {
 		return fmt.Errorf("states from an earlier election: %w", err)
@@ -46,18 +48,22 @@ func (v *voting) prepare(cfg *config.Config, replica gossip.ReplicaConfig) (err 
 	return err
 }
 
-// settle notes that cfg is in effect, and removes the replica unless cfg needs it. No manager may use it then.
-func (v *voting) settle(cfg *config.Config, dataDir string) error {
-	gone := v.idle && v.replica == nil // then a reload need not touch the disk, which may hang
-	v.idle = !v.votesOn(cfg)
+// commit notes that cfg is in effect, and removes the replica if cfg needs none. In that case the caller must have
+// stopped the gossip manager.
+func (v *voting) commit(cfg *config.Config, dataDir string) error {
+	alreadyRemoved := v.idle && v.replica == nil
+	v.idle = !v.needsReplica(cfg)
 	v.dataDir = dataDir
-	if v.idle && !gone {
-		return v.close()
+	if !v.idle {
+		return nil
 	}
-	return nil
+	if alreadyRemoved {
+		return nil // The disk may hang, so a reload does not touch it without need.
+	}
+	return v.close()
 }
 
-// close closes the replica, and removes its file if that is outdated. No manager may use it any more.
+// close closes the replica, and removes an outdated file. The caller must have stopped the gossip manager.
 func (v *voting) close() (err error) {
 	if v.replica != nil {
 		err = v.replica.Close()
@@ -71,23 +77,34 @@ func (v *voting) close() (err error) {
 
 // prepareVoting opens the replica of the node, if cfg needs one.
 func (m *membership) prepareVoting(cfg *config.Config, node string) error {
-	if advertised(cfg) && !advertised(m.config.Load()) { // later, only update changes the seat
+	// The first seat is taken here. Later, only update changes the seat.
+	startsUsingRoster := advertised(cfg) && !advertised(m.config.Load())
+	if startsUsingRoster {
 		m.configure(cfg, node)
 		m.voting.seat.Store(new(m.roster.Seat()))
 	}
+	return m.voting.prepare(cfg, m.replicaConfig(cfg, node))
+}
+
+func (m *membership) replicaConfig(cfg *config.Config, node string) gossip.ReplicaConfig {
 	replica := gossip.ReplicaConfig{
-		NodeName: node, DataDir: m.dataInUse, Logger: m.logs.Root, Now: m.opts.now, First: advertised(cfg) && m.voting.seat.Load().Founds,
+		NodeName: node,
+		DataDir:  m.dataInUse,
+		Logger:   m.logs.Root,
+		Now:      m.opts.now,
+		First:    advertised(cfg) && m.voting.seat.Load().Founds,
 	}
 	if m.opts.Machine != nil {
 		replica.AwaitDisk = m.opts.Machine.AwaitDisk
 	}
-	return m.voting.prepare(cfg, replica)
+	return replica
 }
 
-// endVoting removes the replica if cfg, which is in effect, needs none.
-func (m *membership) endVoting(cfg *config.Config) {
+// commitVoting follows each prepareVoting of a reload, with the configuration that is in effect afterwards.
+// It passes cfg to the roster, and removes the replica if cfg needs none.
+func (m *membership) commitVoting(cfg *config.Config) {
 	m.configure(cfg, m.node())
-	if err := m.voting.settle(cfg, m.dataInUse); err != nil {
+	if err := m.voting.commit(cfg, m.dataInUse); err != nil {
 		m.log.Warn("states from an earlier election cannot be removed", "error", err)
 	}
 }

@@ -59,11 +59,11 @@ func TestStatesEndWithTheElection(t *testing.T) {
 			t.Fatal(err)
 		}
 		if node != "b" { // whose reload fails
-			if err := v.settle(gossiping(true), dir); err != nil || v.replica == nil || !hasStates(dir) {
+			if err := v.commit(gossiping(true), dir); err != nil || v.replica == nil || !hasStates(dir) {
 				t.Errorf("%s has no replica; error %v", node, err)
 			}
 		}
-		if err := v.settle(gossiping(false), dir); err != nil || v.replica != nil || hasStates(dir) {
+		if err := v.commit(gossiping(false), dir); err != nil || v.replica != nil || hasStates(dir) {
 			t.Errorf("the replica of %s is still there; error %v", node, err)
 		}
 	}

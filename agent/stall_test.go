@@ -64,7 +64,7 @@ func TestOnlyTheFirstLoadRemovesTheStates(t *testing.T) {
 	for _, wantRemoved := range []bool{true, false} {
 		path := filepath.Join(dir, "states.db")
 		testutil.Must(t, os.WriteFile(path, nil, 0o600))
-		testutil.Must(t, v.settle(new(config.Config), dir))
+		testutil.Must(t, v.commit(new(config.Config), dir))
 		if _, err := os.Stat(path); os.IsNotExist(err) != wantRemoved {
 			t.Errorf("want removed: %t, got %v", wantRemoved, err)
 		}
