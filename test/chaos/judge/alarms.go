@@ -11,9 +11,9 @@ const alarmDelay = 10 * time.Second
 // QuorumAlarm is the length of an outage of the quorum that must be reported.
 const QuorumAlarm = 45 * time.Second
 
-func (e *Evidence) alarms() []Report {
-	return filter(e.Reports, func(m Report) bool { return m.Hook == onLate || m.Hook == onTrouble })
-}
+func (e *Evidence) alarms() []Report { return filter(e.Reports, Report.isAlarm) }
+
+func (m Report) isAlarm() bool { return m.Hook == onLate || m.Hook == onTrouble }
 
 // subject names the job or the cluster problem that an alarm is about.
 func (m Report) subject() string { return m.Job + m.Trouble }
@@ -23,30 +23,50 @@ func (m Report) subject() string { return m.Job + m.Trouble }
 func falseAlarm(e *Evidence) []Finding {
 	var fs findings
 	for _, m := range e.alarms() {
-		j, seen := e.job(m.Job), m.At.Add(-alarmDelay)
-		succeeded := func(from, to time.Time) bool {
-			return slices.ContainsFunc(e.runsOf(j.Name), func(r Run) bool {
-				return r.succeeded() && within(r.End, from, to) && (m.Recovered || !e.hit(r.Node, r.Start, m.At, silences...))
-			})
+		hasCause := e.lateHasCause
+		if m.Hook == onTrouble {
+			hasCause = e.troubleHasCause
 		}
-		var wrong bool
-		switch {
-		case slices.ContainsFunc(e.Reports, func(first Report) bool { // it repeats the message of a node that was cut off
-			return first.ID == m.ID && first.Reason == m.Reason && first.Sender != m.Sender && first.At.Before(m.At) && first.At.After(seen)
-		}):
-		case m.Hook == onTrouble:
-			wrong = !m.Recovered && !e.unsettled(anyNode, seen, m.At, append([]Kind{Reload}, outages...)...) ||
-				m.Recovered && m.Trouble == "no-quorum" && e.withoutQuorum(m.Sender, seen, m.At)
-		case m.Recovered:
-			wrong = !succeeded(time.Time{}, m.At)
-		default:
-			wrong = succeeded(m.At.Add(slack-j.MaxSinceSuccess), seen) && !e.unsettled(m.Sender, seen, m.At, outages...)
-		}
-		if wrong {
-			fs.add(m.Job, time.Time{}, m.Sender, m.At, "sent %s %s (recovered: %t) at %s without a cause: %s", m.Hook, m.Trouble, m.Recovered, m.At, m.Reason)
+		if !hasCause(m) && !e.repeatsOtherNode(m) {
+			fs.add(m.Job, time.Time{}, m.Sender, m.At,
+				"sent %s %s (recovered: %t) at %s without a cause: %s", m.Hook, m.Trouble, m.Recovered, m.At, m.Reason)
 		}
 	}
 	return fs
+}
+
+// repeatsOtherNode reports whether an alarm repeats the recent message of another node, which may have been cut off.
+func (e *Evidence) repeatsOtherNode(m Report) bool {
+	return slices.ContainsFunc(e.Reports, func(first Report) bool {
+		sameMessage := first.ID == m.ID && first.Reason == m.Reason
+		recent := first.At.Before(m.At) && first.At.After(m.At.Add(-alarmDelay))
+		return sameMessage && recent && first.Sender != m.Sender
+	})
+}
+
+// troubleHasCause reports whether a message to onTrouble may be true.
+func (e *Evidence) troubleHasCause(m Report) bool {
+	seen := m.At.Add(-alarmDelay)
+	if m.Recovered {
+		return m.Trouble != "no-quorum" || !e.withoutQuorum(m.Sender, seen, m.At)
+	}
+	return e.unsettled(anyNode, seen, m.At, allKinds...)
+}
+
+// lateHasCause reports whether a message to onLate may be true, as far as its sender could know.
+func (e *Evidence) lateHasCause(m Report) bool {
+	j := e.job(m.Job)
+	successes := filter(e.runsOf(j.Name), Run.succeeded)
+	if m.Recovered {
+		return slices.ContainsFunc(successes, func(r Run) bool { return !r.End.After(m.At) })
+	}
+
+	seen := m.At.Add(-alarmDelay)
+	successAnnounced := slices.ContainsFunc(successes, func(r Run) bool {
+		meetsSLA := within(r.End, m.At.Add(slack-j.MaxSinceSuccess), seen)
+		return meetsSLA && !e.hit(r.Node, r.Start, m.At, silences...)
+	})
+	return !successAnnounced || e.unsettled(m.Sender, seen, m.At, outages...)
 }
 
 // withoutQuorum reports whether a node certainly had no quorum during a whole period.
@@ -71,10 +91,12 @@ func repeatedAlarm(e *Evidence) []Finding {
 		if len(same) == 0 {
 			continue
 		}
-		last, own := same[len(same)-1], filter(same, func(p Report) bool { return p.Sender == m.Sender })
+		last := same[len(same)-1]
+		own := filter(same, func(p Report) bool { return p.Sender == m.Sender })
 		faults := e.faults(anyNode, same[0].At.Add(-QuorumAlarm), m.At, outages...)
 		if !e.hit(anyNode, last.At.Add(-QuorumAlarm), m.At, outages...) || len(own) > len(faults) {
-			fs.add(m.Job, time.Time{}, m.Sender, m.At, "sent %s %s (recovered: %t) at %s, as %s had at %s", m.Hook, m.Trouble, m.Recovered, m.At, last.Sender, last.At)
+			fs.add(m.Job, time.Time{}, m.Sender, m.At,
+				"sent %s %s (recovered: %t) at %s, as %s had at %s", m.Hook, m.Trouble, m.Recovered, m.At, last.Sender, last.At)
 		}
 	}
 	return fs
@@ -90,18 +112,32 @@ func missingAlarm(e *Evidence) []Finding {
 			fs.add(j.Name, time.Time{}, "", e.To, "has failed for longer than its sla allows, but there was no onLate")
 		}
 	}
-	for _, f := range filter(e.Faults, func(f Fault) bool { return f.To.Sub(f.From) >= QuorumAlarm }) {
-		end := f.From.Add(QuorumAlarm)
-		if slices.ContainsFunc(e.voters(f.From, end), func(n string) bool {
-			return e.withoutQuorum(n, f.From, end) && !e.hit(n, f.From.Add(-alarmDelay), end, halts...)
-		}) && !slices.ContainsFunc(alarms, func(m Report) bool { return m.Trouble == "no-quorum" && !m.Recovered && m.At.Before(f.To.Add(slack)) }) {
+
+	for _, f := range filter(e.Faults, e.needsQuorumAlarm) {
+		reported := slices.ContainsFunc(alarms, func(m Report) bool {
+			return m.Trouble == "no-quorum" && !m.Recovered && m.At.Before(f.To.Add(slack))
+		})
+		if !reported {
 			fs.add("", time.Time{}, "", f.From, "there was no quorum from %s to %s, but no onTrouble", f.From, f.To)
 		}
 	}
+
 	for i, m := range alarms {
-		if !m.Recovered && !e.wipedAfter(m.Sender, m.At) && !slices.ContainsFunc(alarms[i+1:], func(p Report) bool { return p.subject() == m.subject() }) {
+		followedUp := slices.ContainsFunc(alarms[i+1:], func(p Report) bool { return p.subject() == m.subject() })
+		if !m.Recovered && !followedUp && !e.wipedAfter(m.Sender, m.At) {
 			fs.add(m.Job, time.Time{}, m.Sender, m.At, "sent %s %s at %s, but no node reported the recovery", m.Hook, m.Trouble, m.At)
 		}
 	}
 	return fs
+}
+
+// needsQuorumAlarm reports whether a running voter had no quorum for QuorumAlarm from the beginning of a fault.
+func (e *Evidence) needsQuorumAlarm(f Fault) bool {
+	end := f.From.Add(QuorumAlarm)
+	if f.To.Before(end) {
+		return false
+	}
+	return slices.ContainsFunc(e.voters(f.From, end), func(n string) bool {
+		return e.withoutQuorum(n, f.From, end) && !e.hit(n, f.From.Add(-alarmDelay), end, halts...)
+	})
 }

@@ -8,10 +8,15 @@ import (
 	"github.com/yacron2/yacron2/api"
 )
 
+// steps returns the jobs that follow others, each after those that it follows.
+func (e *Evidence) steps() []Job {
+	return filter(e.Jobs, func(j Job) bool { return j.After != nil })
+}
+
 // chainOrder checks that a step starts only when its triggerRule allows it, and runs its rounds one at a time.
 func chainOrder(e *Evidence) []Finding {
 	var fs findings
-	for _, j := range filter(e.Jobs, func(j Job) bool { return j.After != nil }) {
+	for _, j := range e.steps() {
 		runs := e.runsOf(j.Name)
 		for i, r := range runs {
 			for _, name := range j.After {
@@ -22,13 +27,18 @@ func chainOrder(e *Evidence) []Finding {
 			for _, old := range filter(runs[:i], func(old Run) bool { return !e.lost(old) }) {
 				if e.aliveUntil(old).After(r.Start) {
 					fs.run(r, "overlaps its round %s on %s", old.Firing, old.Node)
-				} else if old.Firing.After(r.Firing) && !e.approvedAfter(j, r.Firing, old.Start) && !e.hit(anyNode, r.Firing, r.Start, outages...) {
+				} else if old.Firing.After(r.Firing) && !e.mayOvertake(j, old, r) {
 					fs.run(r, "follows its later round %s", old.Firing)
 				}
 			}
 		}
 	}
 	return fs
+}
+
+// mayOvertake reports whether an approval or a fault has delayed a run of a step, so that a later round may run first.
+func (e *Evidence) mayOvertake(step Job, later, delayed Run) bool {
+	return e.approvedAfter(step, delayed.Firing, later.Start) || e.hit(anyNode, delayed.Firing, delayed.Start, outages...)
 }
 
 // approvedAfter reports whether a round of a step may still have waited for an approval at an instant.
@@ -43,17 +53,7 @@ func (e *Evidence) obstacle(step Job, r Run, before Job) string {
 	attempts := e.attempts(before, r.Firing, r.Node)
 	switch {
 	case before.Approval:
-		decided := func(action string, counts func(Request) bool) bool {
-			return slices.ContainsFunc(e.requests(action, before.Name), func(q Request) bool {
-				return q.Firing.Equal(r.Firing) && q.Sent.Before(r.Start) && counts(q)
-			})
-		}
-		if !decided(api.Approve, func(Request) bool { return true }) {
-			return "was not approved"
-		}
-		if decided(api.Reject, func(q Request) bool { return q.Error == "" }) && !decided(api.Approve, func(q Request) bool { return q.Again }) {
-			return "was rejected"
-		}
+		return e.approvalObstacle(r, before)
 	case step.AllDone:
 		if slices.ContainsFunc(attempts, func(a Run) bool { return e.aliveUntil(a).After(r.Start) && !e.lost(a) }) {
 			return "had not ended"
@@ -64,27 +64,34 @@ func (e *Evidence) obstacle(step Job, r Run, before Job) string {
 	return ""
 }
 
+// approvalObstacle is obstacle for a job that is an approval.
+func (e *Evidence) approvalObstacle(r Run, approval Job) string {
+	precedesRun := func(q Request) bool { return q.Firing.Equal(r.Firing) && q.Sent.Before(r.Start) }
+	approvals := filter(e.requests(api.Approve, approval.Name), precedesRun)
+	if len(approvals) == 0 {
+		return "was not approved"
+	}
+
+	rejections := filter(e.requests(api.Reject, approval.Name), precedesRun)
+	rejected := slices.ContainsFunc(rejections, func(q Request) bool { return q.Error == "" })
+	overruled := slices.ContainsFunc(approvals, func(q Request) bool { return q.Again })
+	if rejected && !overruled {
+		return "was rejected"
+	}
+	return ""
+}
+
 // chainStalled checks that each round goes on until its steps have ended. Later rounds of a stalled step,
 // and of the steps after it, only wait for it and are left out.
 func chainStalled(e *Evidence) []Finding {
 	var fs findings
-	firsts, stalled := filter(e.Jobs, func(j Job) bool { return j.After == nil && e.inChain(j) }), map[string]bool{}
+	firstJobs := filter(e.Jobs, func(j Job) bool { return j.After == nil && e.inChain(j) })
+	stalled := map[string]bool{}
+	isStalled := func(name string) bool { return stalled[name] }
 	for _, round := range e.firings(Job{Period: time.Second}) {
-		ended, succeeded := map[string]bool{}, map[string]bool{}
-		for _, first := range filter(firsts, func(j Job) bool { return e.recorded(j, round, anyNode, api.OutcomeSuccess) }) {
-			ended[first.Name], succeeded[first.Name] = true, true
-		}
-		// Jobs are listed after those that they follow.
-		for _, j := range filter(e.Jobs, func(j Job) bool { return j.After != nil }) {
-			if slices.ContainsFunc(j.After, func(name string) bool { return !ended[name] }) {
-				continue
-			}
-			blocked := !j.AllDone && slices.ContainsFunc(j.After, func(name string) bool { return !succeeded[name] || e.lostByRemoval(name, round) })
-			succeeded[j.Name] = e.recorded(j, round, anyNode, api.OutcomeSuccess)
-			if ended[j.Name] = blocked || succeeded[j.Name] || e.givenUp(j, round); ended[j.Name] {
-				continue
-			}
-			if !stalled[j.Name] && !slices.ContainsFunc(j.After, func(name string) bool { return stalled[name] }) {
+		for _, j := range e.openSteps(firstJobs, round) {
+			onlyWaits := isStalled(j.Name) || slices.ContainsFunc(j.After, isStalled)
+			if !onlyWaits {
 				fs.add(j.Name, round, "", e.lastProgress(j, round), "has no result after %d attempts, although %v have ended",
 					len(e.attempts(j, round, anyNode)), j.After)
 			}
@@ -92,6 +99,31 @@ func chainStalled(e *Evidence) []Finding {
 		}
 	}
 	return fs
+}
+
+// openSteps returns the steps that have not ended in a round, although all jobs before them have.
+func (e *Evidence) openSteps(firstJobs []Job, round time.Time) (open []Job) {
+	ended := map[string]bool{}
+	succeeded := map[string]bool{}
+	for _, j := range firstJobs {
+		succeeded[j.Name] = e.recorded(j, round, anyNode, api.OutcomeSuccess)
+		ended[j.Name] = succeeded[j.Name]
+	}
+
+	pending := func(name string) bool { return !ended[name] }
+	failed := func(name string) bool { return !succeeded[name] || e.lostByRemoval(name, round) }
+	for _, j := range e.steps() {
+		if slices.ContainsFunc(j.After, pending) {
+			continue
+		}
+		blocked := !j.AllDone && slices.ContainsFunc(j.After, failed)
+		succeeded[j.Name] = e.recorded(j, round, anyNode, api.OutcomeSuccess)
+		ended[j.Name] = blocked || succeeded[j.Name] || e.givenUp(j, round)
+		if !ended[j.Name] {
+			open = append(open, j)
+		}
+	}
+	return open
 }
 
 // lostByRemoval reports whether the success of a job was reported as a failure, because its node was removed before it
@@ -102,7 +134,8 @@ func (e *Evidence) lostByRemoval(job string, round time.Time) bool {
 		return false
 	}
 	last := attempts[len(attempts)-1]
-	return e.hit(last.Node, last.Start, e.noticed(last.Node, last.End, silences...), PowerOff) && slices.ContainsFunc(e.Reports, func(r Report) bool {
+	endUnshared := e.hit(last.Node, last.Start, e.noticed(last.Node, last.End, silences...), PowerOff)
+	return endUnshared && slices.ContainsFunc(e.Reports, func(r Report) bool {
 		return r.Hook == onFailure && r.Job == job && r.Firing.Equal(round) && r.At.After(last.End) && r.Sender != last.Node
 	})
 }
@@ -124,7 +157,10 @@ func (e *Evidence) lastProgress(j Job, round time.Time) time.Time {
 // success, has a retry that a lost state may have started, or is not retried because it has moved to another chain.
 func (e *Evidence) givenUp(j Job, round time.Time) bool {
 	blocked := slices.ContainsFunc(e.Blocked[j.Name], round.Equal) && e.hit(anyNode, round.Add(-catchUpTime), e.To, Reload)
-	return blocked || len(e.missed(j, round, anyNode)) > 0 || slices.ContainsFunc(e.Shown[j.Name].Runs, func(s api.Run) bool {
+	if blocked || len(e.missed(j, round, anyNode)) > 0 {
+		return true
+	}
+	return slices.ContainsFunc(e.Shown[j.Name].Runs, func(s api.Run) bool {
 		if !s.Firing.Equal(round) {
 			return false
 		}

@@ -8,11 +8,18 @@ import (
 // inService returns those of the nodes that were certainly not drained during a period, nor shortly before.
 func (e *Evidence) inService(nodes []string, from, to time.Time) []string {
 	return filter(nodes, func(n string) bool {
-		return !slices.ContainsFunc(e.Requests, func(q Request) bool {
-			return q.Action == Drain && q.Target == n && !q.Sent.After(to) && !slices.ContainsFunc(e.Requests, func(end Request) bool {
-				return end.Action == Undrain && end.Target == n && end.Error == "" && end.Sent.After(q.Sent) && e.couldRead(n, end.Done, from)
-			})
-		})
+		mayDrain := func(q Request) bool {
+			return q.Action == Drain && q.Target == n && !q.Sent.After(to) && !e.drainEnded(q, from)
+		}
+		return !slices.ContainsFunc(e.Requests, mayDrain)
+	})
+}
+
+// drainEnded reports whether a node must have known by some time that its drain was undone.
+func (e *Evidence) drainEnded(drain Request, by time.Time) bool {
+	return slices.ContainsFunc(e.Requests, func(q Request) bool {
+		undoes := q.Action == Undrain && q.Target == drain.Target && q.Error == "" && q.Sent.After(drain.Sent)
+		return undoes && e.couldRead(drain.Target, q.Done, by)
 	})
 }
 
@@ -30,16 +37,27 @@ func (e *Evidence) couldRead(node string, from, to time.Time) bool {
 func drainedStart(e *Evidence) []Finding {
 	var fs findings
 	for _, q := range filter(e.Requests, func(q Request) bool { return q.Action == Drain && q.Error == "" }) {
-		from, to := q.Done.Add(slack), e.To
-		if i := slices.IndexFunc(e.Requests, func(end Request) bool { return end.Action == Undrain && end.Sent.After(q.Sent) }); i >= 0 {
-			to = e.Requests[i].Sent
-		}
-		for _, r := range filter(e.Runs, func(r Run) bool { return r.Node == q.Target && within(r.Start, from, to) && !e.manual(r) }) {
-			if j := e.job(r.Job); j.Policy != EveryNode && len(e.readyNodesOf(j)) > 1 &&
-				!e.unsettled(anyNode, q.Sent, r.Start, slices.Concat(outages, []Kind{Reload})...) {
+		for _, r := range e.runsDuringDrain(q) {
+			j := e.job(r.Job)
+			movable := j.Policy != EveryNode && len(e.readyNodesOf(j)) > 1
+			if movable && !e.unsettled(anyNode, q.Sent, r.Start, allKinds...) {
 				fs.add(r.Job, r.Firing, r.Node, r.Start, "started on a node that was drained at %s", q.Done)
 			}
 		}
 	}
 	return fs
+}
+
+// runsDuringDrain returns the scheduled runs that a node started while it was drained.
+func (e *Evidence) runsDuringDrain(drain Request) []Run {
+	end := e.To
+	for _, q := range e.Requests {
+		if q.Action == Undrain && q.Sent.After(drain.Sent) {
+			end = q.Sent
+			break
+		}
+	}
+	return filter(e.Runs, func(r Run) bool {
+		return r.Node == drain.Target && within(r.Start, drain.Done.Add(slack), end) && !e.manual(r)
+	})
 }

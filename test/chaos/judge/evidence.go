@@ -98,6 +98,12 @@ type Job struct {
 	Lasts           time.Duration // the least duration of a run
 }
 
+// countsFor reports whether an event on one node concerns the firings of another. Only an EveryNode job has separate
+// firings on each node.
+func (j Job) countsFor(eventNode, node string) bool {
+	return j.Policy != EveryNode || eventNode == node
+}
+
 // RetryDelay is the delay before each retry.
 const RetryDelay = time.Second
 
@@ -239,7 +245,7 @@ func (e *Evidence) runsOf(job string) []Run {
 // attempts returns the runs of a firing. For an EveryNode job, these are the runs on one node.
 func (e *Evidence) attempts(j Job, firing time.Time, node string) []Run {
 	return filter(e.Runs, func(r Run) bool {
-		return r.Job == j.Name && r.Firing.Equal(firing) && (j.Policy != EveryNode || r.Node == node) && !e.manual(r)
+		return r.Job == j.Name && r.Firing.Equal(firing) && j.countsFor(r.Node, node) && !e.manual(r)
 	})
 }
 
@@ -252,13 +258,27 @@ func (e *Evidence) manual(r Run) bool {
 // recorded reports whether any node has shown a run of a firing with one of these outcomes.
 func (e *Evidence) recorded(j Job, firing time.Time, node string, outcomes ...string) bool {
 	return slices.ContainsFunc(e.Shown[j.Name].Runs, func(r api.Run) bool {
-		return r.Firing.Equal(firing) && (j.Policy != EveryNode || r.Node == node) && slices.Contains(outcomes, r.Outcome)
+		return r.Firing.Equal(firing) && j.countsFor(r.Node, node) && slices.Contains(outcomes, r.Outcome)
 	})
 }
 
 // lost reports whether any node has shown a run as lost.
 func (e *Evidence) lost(r Run) bool {
 	return slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool { return s.ID == r.ID && s.Outcome == api.OutcomeLost })
+}
+
+// hasRecord reports whether any node has shown a run.
+func (e *Evidence) hasRecord(r Run) bool {
+	return slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool { return s.ID == r.ID })
+}
+
+// findRun returns the run with an ID, or nil.
+func findRun(runs []Run, id string) *Run {
+	i := slices.IndexFunc(runs, func(r Run) bool { return r.ID == id })
+	if i < 0 {
+		return nil
+	}
+	return &runs[i]
 }
 
 func filter[T any](all []T, keep func(T) bool) []T {

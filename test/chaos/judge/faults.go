@@ -22,6 +22,8 @@ var (
 	silences = []Kind{Kill, Crash, PowerOff, Wipe, Cut, StoreDown, Freeze, Stall, DiskHang}
 	// outages are all faults but reloads.
 	outages = []Kind{Kill, Crash, PowerOff, Wipe, Stop, Cut, StoreDown, Freeze, Stall, DiskHang, DiskFull}
+	// allKinds are the outages and reloads.
+	allKinds = append([]Kind{Reload}, outages...)
 )
 
 // anyNode selects the faults of all nodes.
@@ -54,8 +56,11 @@ func (e *Evidence) healthy(nodes []string, from, to time.Time) []string {
 // quorate reports whether enough nodes for Leader jobs were healthy during a period.
 func (e *Evidence) quorate(from, to time.Time) bool {
 	n := len(e.healthy(e.voters(from, to), from, to))
+	if e.Setup.Store != "" {
+		return n > 0
+	}
 	size := len(e.Setup.Nodes) - len(e.workers(from, to))
-	return n > size/2 || n > 0 && e.Setup.Store != ""
+	return n > size/2
 }
 
 // steady reports whether there was a quorum during a period, and no fault began or ended. Faults of a

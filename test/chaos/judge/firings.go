@@ -22,13 +22,17 @@ func (e *Evidence) absent(found func(j Job, firing time.Time, node string)) {
 				continue
 			}
 			for _, node := range nodes {
-				if len(e.attempts(j, firing, node)) == 0 && !e.mayBePaused(j, firing) && !e.mayBeForbidden(j, firing) &&
-					!e.mayBeReplaced(j, firing) && !e.mayFollowFailure(j, firing) {
+				if len(e.attempts(j, firing, node)) == 0 && !e.mayBeSkipped(j, firing) {
 					found(j, firing, node)
 				}
 			}
 		}
 	}
+}
+
+func (e *Evidence) mayBeSkipped(j Job, firing time.Time) bool {
+	return e.mayBePaused(j, firing) || e.mayBeForbidden(j, firing) ||
+		e.mayBeReplaced(j, firing) || e.mayFollowFailure(j, firing)
 }
 
 // decided returns the latest time at which a firing can have been started or skipped.
@@ -44,7 +48,8 @@ func (e *Evidence) mayBeForbidden(j Job, firing time.Time) bool {
 	if !j.Forbid {
 		return false
 	}
-	decided, runs := e.decided(j, firing), slices.Clip(e.runsOf(j.Name))
+	decided := e.decided(j, firing)
+	runs := slices.Clip(e.runsOf(j.Name))
 	for _, s := range e.Shown[j.Name].Runs { // other nodes can't tell that a grant never got its process
 		if s.Outcome == api.OutcomeLost && s.Firing.Before(firing) && len(e.attempts(j, s.Firing.Time, s.Node)) == 0 {
 			runs = append(runs, Run{Job: j.Name, Node: s.Node, Start: s.Firing.Time, End: e.decided(j, s.Firing.Time)})
@@ -61,61 +66,100 @@ func (e *Evidence) mayBeForbidden(j Job, firing time.Time) bool {
 
 // covers reports whether a record of missed firings includes a firing.
 func covers(m api.Missed, j Job, firing time.Time, node string) bool {
-	return within(firing, cmp.Or(m.First.Time, m.Firing.Time), m.Firing.Time) && (j.Policy != EveryNode || m.Node == node)
+	return within(firing, cmp.Or(m.First.Time, m.Firing.Time), m.Firing.Time) && j.countsFor(m.Node, node)
 }
 
 // missed returns the records that say that a firing was missed. A record counts if a node still shows it, or
 // if it may have been dropped from a full history or wiped with its node.
 func (e *Evidence) missed(j Job, firing time.Time, node string) []api.Missed {
-	return filter(e.Shown[j.Name].Missed, func(m api.Missed) bool {
-		return covers(m, j, firing, node) && (e.wipedAfter(m.Node, m.At.Time) || slices.ContainsFunc(e.Setup.Nodes, func(n string) bool {
-			final := e.Final[n][j.Name].Missed
-			return len(final) >= Retained || slices.ContainsFunc(final, func(m api.Missed) bool { return covers(m, j, firing, node) })
-		}))
-	})
+	coversFiring := func(m api.Missed) bool { return covers(m, j, firing, node) }
+	showsOrDropped := func(n string) bool {
+		final := e.Final[n][j.Name].Missed
+		return len(final) >= Retained || slices.ContainsFunc(final, coversFiring)
+	}
+	records := filter(e.Shown[j.Name].Missed, coversFiring)
+	if slices.ContainsFunc(e.Setup.Nodes, showsOrDropped) {
+		return records
+	}
+	return filter(records, func(m api.Missed) bool { return e.wipedAfter(m.Node, m.At.Time) })
 }
 
 // unrecordedFiring checks that a firing that does not run is recorded with the reason.
 func unrecordedFiring(e *Evidence) []Finding {
 	var fs findings
 	e.absent(func(j Job, firing time.Time, node string) {
-		switch {
-		case len(e.missed(j, firing, node)) > 0 || e.recorded(j, firing, node, api.OutcomeLost):
-		case j.Policy == EveryNode && e.wipedAfter(node, firing.Add(-slack)): // only that node knew
-		case slices.ContainsFunc(e.Reports, func(r Report) bool {
-			return r.Hook == onMiss && r.Job == j.Name && r.Firing.Equal(firing) && e.wipedAfter(r.Sender, r.At)
-		}):
-		default:
+		recorded := len(e.missed(j, firing, node)) > 0 || e.recorded(j, firing, node, api.OutcomeLost)
+		if !recorded && !e.missMayBeWiped(j, firing, node) {
 			fs.add(j.Name, firing, node, firing, "did not run, and no node has a record of it")
 		}
 	})
 	return fs
 }
 
+// missMayBeWiped reports whether the only record of a missed firing may have been lost with a dataDir.
+func (e *Evidence) missMayBeWiped(j Job, firing time.Time, node string) bool {
+	if j.Policy == EveryNode && e.wipedAfter(node, firing.Add(-slack)) {
+		return true
+	}
+	return slices.ContainsFunc(e.Reports, func(r Report) bool {
+		reportsMiss := r.Hook == onMiss && r.Job == j.Name && r.Firing.Equal(firing)
+		return reportsMiss && e.wipedAfter(r.Sender, r.At)
+	})
+}
+
 // notRun checks that firings run unless a fault prevents it. A record is not enough.
 func notRun(e *Evidence) []Finding {
 	var fs findings
 	e.absent(func(j Job, firing time.Time, node string) {
-		deadline := firing.Add(j.Deadline)
 		var possible bool
 		switch j.Policy {
 		case EveryNode:
-			possible = !e.hit(node, firing.Add(-slack), deadline, halts...) && !e.unsettled(node, firing, firing, downs...)
+			possible = e.nodeCouldRun(j, firing, node)
 		case PreferLeader:
-			possible = len(e.inService(e.healthy(e.runners(j, firing, deadline), firing, deadline), firing, deadline)) > 0 && !e.recorded(j, firing, node, api.OutcomeLost) &&
-				!e.hit(anyNode, firing, firing.Add(slack), PowerOff, Wipe) &&
-				!slices.ContainsFunc(e.missed(j, firing, node), func(m api.Missed) bool { // its owner woke up before a failover
-					return m.Code == "superseded" && e.hit(m.Node, firing, m.At.Time, Freeze)
-				})
+			possible = e.anyNodeCouldRun(j, firing)
 		default:
-			possible = e.steady(firing, firing.Add(slack)) && len(e.healthy(e.runners(j, firing, deadline), firing, deadline)) > 0 &&
-				(j.OnMissed != RunOnce && j.Uses == "" || e.steady(firing.Add(-catchUpTime), deadline))
+			possible = e.majorityCouldRun(j, firing)
 		}
 		if possible {
-			fs.add(j.Name, firing, node, firing, "did not run, although no fault prevented it%s", reasonOf(e.missed(j, firing, node)))
+			reason := reasonOf(e.missed(j, firing, node))
+			fs.add(j.Name, firing, node, firing, "did not run, although no fault prevented it%s", reason)
 		}
 	})
 	return fs
+}
+
+// nodeCouldRun reports whether no fault excuses a missed firing of an EveryNode job.
+func (e *Evidence) nodeCouldRun(j Job, firing time.Time, node string) bool {
+	halted := e.hit(node, firing.Add(-slack), firing.Add(j.Deadline), halts...)
+	restarting := e.unsettled(node, firing, firing, downs...)
+	return !halted && !restarting
+}
+
+// anyNodeCouldRun reports whether no fault excuses a missed firing of a PreferLeader job.
+func (e *Evidence) anyNodeCouldRun(j Job, firing time.Time) bool {
+	deadline := firing.Add(j.Deadline)
+	healthy := e.healthy(e.runners(j, firing, deadline), firing, deadline)
+	if len(e.inService(healthy, firing, deadline)) == 0 {
+		return false
+	}
+
+	lost := e.recorded(j, firing, anyNode, api.OutcomeLost)
+	killedAtStart := e.hit(anyNode, firing, firing.Add(slack), PowerOff, Wipe)
+	ownerWokeBeforeFailover := slices.ContainsFunc(e.missed(j, firing, anyNode), func(m api.Missed) bool {
+		return m.Code == "superseded" && e.hit(m.Node, firing, m.At.Time, Freeze)
+	})
+	return !lost && !killedAtStart && !ownerWokeBeforeFailover
+}
+
+// majorityCouldRun reports whether no fault excuses a missed firing of a Leader job.
+func (e *Evidence) majorityCouldRun(j Job, firing time.Time) bool {
+	deadline := firing.Add(j.Deadline)
+	healthy := e.healthy(e.runners(j, firing, deadline), firing, deadline)
+	if len(healthy) == 0 || !e.steady(firing, firing.Add(slack)) {
+		return false
+	}
+	mayWaitForBacklog := j.OnMissed == RunOnce || j.Uses != ""
+	return !mayWaitForBacklog || e.steady(firing.Add(-catchUpTime), deadline)
 }
 
 // catchUpTime is the time in which a job is expected to work off a backlog.
@@ -147,20 +191,32 @@ func noCatchUp(e *Evidence) []Finding {
 // noRetry checks that a failed attempt is retried. Outside chains, a later start or a fault may end the retries.
 func noRetry(e *Evidence) []Finding {
 	var fs findings
-	for _, r := range filter(e.Runs, func(r Run) bool { return r.Exit != 0 && within(r.Firing, e.From, e.To) && !e.manual(r) }) {
-		j, due := e.job(r.Job), r.End.Add(RetryDelay+slack)
+	for _, r := range e.Runs {
+		if r.Exit == 0 || !within(r.Firing, e.From, e.To) || e.manual(r) {
+			continue
+		}
+		j := e.job(r.Job)
+		due := r.End.Add(RetryDelay + slack)
 		final := r.Attempt > j.Retries || r.Exit == j.FinalCode || e.cancelled(r, r.Attempt+1)
 		disturbed := e.unsettled(anyNode, r.Start, due, outages...) || !e.steady(r.Start, due)
 		if final || disturbed || e.inChain(j) {
 			continue
 		}
-		if !slices.ContainsFunc(e.runsOf(j.Name), func(next Run) bool {
-			return (next.Start.After(r.Start) || e.manual(next) && next.End.After(r.Start)) && (next.Firing.Equal(r.Firing) || next.Start.Before(due))
-		}) {
+		if !e.hasSuccessor(j, r, due) {
 			fs.run(r, "failed and was not retried")
 		}
 	}
 	return fs
+}
+
+// hasSuccessor reports whether a failed run was retried, or another run ended the retries before they were due.
+func (e *Evidence) hasSuccessor(j Job, failed Run, due time.Time) bool {
+	return slices.ContainsFunc(e.runsOf(j.Name), func(next Run) bool {
+		overlapsManually := next.End.After(failed.Start) && e.manual(next)
+		follows := next.Start.After(failed.Start) || overlapsManually
+		isRetry := next.Firing.Equal(failed.Firing)
+		return follows && (isRetry || next.Start.Before(due))
+	})
 }
 
 // cancelled reports whether a retry of the firing of a run is recorded as cancelled by a user, and one has asked for that.

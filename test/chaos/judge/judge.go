@@ -111,11 +111,13 @@ type findings []Finding
 func (fs *findings) add(job string, firing time.Time, node string, at time.Time, format string, args ...any) {
 	for i, arg := range args {
 		if t, ok := arg.(time.Time); ok {
-			args[i] = t.UTC().Format("15:04:05.000")
+			args[i] = timeText(t)
 		}
 	}
 	*fs = append(*fs, Finding{Job: job, Firing: firing, Node: node, At: at, Text: fmt.Sprintf(format, args...)})
 }
+
+func timeText(t time.Time) string { return t.UTC().Format("15:04:05.000") }
 
 // run adds a finding about a run.
 func (fs *findings) run(r Run, format string, args ...any) {

@@ -20,26 +20,37 @@ func (e *Evidence) shared(node string, from, to time.Time) bool {
 func ranAfterFailure(e *Evidence) []Finding {
 	var fs findings
 	for _, j := range filter(e.Jobs, func(j Job) bool { return j.OnlyIfLastSucceeded }) {
-		runs := e.runsOf(j.Name)
 		for _, m := range filter(e.Reports, func(m Report) bool { return m.Job == j.Name && m.Hook == onFailure }) {
-			i := slices.IndexFunc(runs, func(r Run) bool { return r.ID == m.RunID })
-			if i < 0 {
-				continue
-			}
-			successes := filter(runs, func(s Run) bool { // a lost run counts as failed, however its process ended
-				return s.succeeded() && (s.ID != m.RunID || e.recorded(j, s.Firing, s.Node, api.OutcomeSuccess))
-			})
-			for _, r := range filter(runs, func(r Run) bool { return r.Firing.After(m.At.Add(slack)) }) {
-				known := r.Node == m.Sender && !e.hit(r.Node, runs[i].Start, r.Start, crashes...) || e.shared(m.Sender, m.At, r.Firing)
-				if known && !slices.ContainsFunc(successes, func(s Run) bool { // an agent may see a success late
-					return s.End.Before(r.Start) && e.noticed(s.Node, s.End, outages...).After(runs[i].Start)
-				}) {
-					fs.run(r, "follows the failure that %s reported at %s, without a success since", m.Sender, m.At)
-				}
+			for _, r := range e.runsDespiteFailure(j, m) {
+				fs.run(r, "follows the failure that %s reported at %s, without a success since", m.Sender, m.At)
 			}
 		}
 	}
 	return fs
+}
+
+// runsDespiteFailure returns the runs that a reported failure should have prevented.
+func (e *Evidence) runsDespiteFailure(j Job, m Report) []Run {
+	runs := e.runsOf(j.Name)
+	failed := findRun(runs, m.RunID)
+	if failed == nil {
+		return nil
+	}
+
+	laterSuccesses := filter(runs, func(s Run) bool {
+		// A lost run counts as failed, however its process ended.
+		lost := s.ID == failed.ID && !e.recorded(j, s.Firing, s.Node, api.OutcomeSuccess)
+		// An agent may see a success late.
+		return s.succeeded() && !lost && e.noticed(s.Node, s.End, outages...).After(failed.Start)
+	})
+	return filter(runs, func(r Run) bool {
+		repaired := slices.ContainsFunc(laterSuccesses, func(s Run) bool { return s.End.Before(r.Start) })
+		if repaired || !r.Firing.After(m.At.Add(slack)) {
+			return false
+		}
+		knownLocally := r.Node == m.Sender && !e.hit(r.Node, failed.Start, r.Start, crashes...)
+		return knownLocally || e.shared(m.Sender, m.At, r.Firing)
+	})
 }
 
 // mayFollowFailure reports whether onlyIfLastSucceeded may have skipped a firing: a run did not succeed, and the owner
@@ -48,16 +59,25 @@ func (e *Evidence) mayFollowFailure(j Job, firing time.Time) bool {
 	if !j.OnlyIfLastSucceeded {
 		return false
 	}
-	records, decided := e.Shown[j.Name].Runs, e.decided(j, firing)
-	open := func(node string, start, end time.Time) bool {
-		return start.Before(decided) && !slices.ContainsFunc(records, func(s api.Run) bool {
-			return s.Outcome == api.OutcomeSuccess && s.StartedAt.After(e.noticed(node, end, outages...)) &&
-				e.shared(s.Node, s.FinishedAt.Time, firing) && e.steady(firing, decided)
-		})
+	records := e.Shown[j.Name].Runs
+	decided := e.decided(j, firing)
+	knownSuccesses := filter(records, func(s api.Run) bool {
+		return s.Outcome == api.OutcomeSuccess && e.shared(s.Node, s.FinishedAt.Time, firing) && e.steady(firing, decided)
+	})
+	mayBeLast := func(node string, start, end time.Time) bool {
+		endSeen := e.noticed(node, end, outages...)
+		repaired := slices.ContainsFunc(knownSuccesses, func(s api.Run) bool { return s.StartedAt.After(endSeen) })
+		return start.Before(decided) && !repaired
 	}
-	return slices.ContainsFunc(records, func(s api.Run) bool {
-		return s.Outcome != api.OutcomeSuccess && open(s.Node, cmp.Or(s.StartedAt.Time, s.Firing.Time), written(s))
-	}) || slices.ContainsFunc(e.runsOf(j.Name), func(r Run) bool { // its record may be lost
-		return !r.succeeded() && open(r.Node, r.Start, e.aliveUntil(r))
+
+	for _, s := range records {
+		start := cmp.Or(s.StartedAt.Time, s.Firing.Time)
+		if s.Outcome != api.OutcomeSuccess && mayBeLast(s.Node, start, written(s)) {
+			return true
+		}
+	}
+	// The record of a failure may be lost.
+	return slices.ContainsFunc(e.runsOf(j.Name), func(r Run) bool {
+		return !r.succeeded() && mayBeLast(r.Node, r.Start, e.aliveUntil(r))
 	})
 }

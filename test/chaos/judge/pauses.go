@@ -35,7 +35,10 @@ func ranInPause(e *Evidence) []Finding {
 
 // informed reports whether the node of a run must have known of a pause when it started the run.
 func (e *Evidence) informed(p Request, r Run) bool {
-	if e.hit(p.Node, p.Sent, r.Start, Wipe) || e.hit(r.Node, p.Sent, r.Start, Wipe) && !r.Firing.Before(r.Start.Add(-slack)) {
+	catchesUp := r.Firing.Before(r.Start.Add(-slack))
+	lostAtSource := e.hit(p.Node, p.Sent, r.Start, Wipe)
+	lostAtRunner := e.hit(r.Node, p.Sent, r.Start, Wipe) && !catchesUp
+	if lostAtSource || lostAtRunner {
 		return false
 	}
 	if r.Node == p.Node {
@@ -63,8 +66,9 @@ func (e *Evidence) mayBePaused(j Job, firing time.Time) bool {
 	return slices.ContainsFunc(e.requests(Pause, j.Name), func(p Request) bool {
 		end := p.Done.Add(p.Length)
 		for _, q := range e.requests(Resume, j.Name) {
-			if heard := q.Done.Add(slack); q.Error == "" && q.Sent.After(p.Done) && heard.Before(end) &&
-				!e.unsettled(anyNode, p.Sent, heard, outages...) {
+			heard := q.Done.Add(slack)
+			shortens := q.Error == "" && q.Sent.After(p.Done) && heard.Before(end)
+			if shortens && !e.unsettled(anyNode, p.Sent, heard, outages...) {
 				end = heard
 			}
 		}

@@ -22,16 +22,8 @@ func falseMiss(e *Evidence) []Finding {
 	var fs findings
 	for _, j := range e.Jobs {
 		for _, m := range e.Shown[j.Name].Missed {
-			ran := filter(e.runsOf(j.Name), func(r Run) bool {
-				inReach := func(node string) bool { return !e.unsettled(node, r.Firing, m.At.Add(slack), outages...) }
-				return r.Attempt == 1 && covers(m, j, r.Firing, r.Node) && (j.Policy != EveryNode || !e.unstored(r.Node, r.Start, r.Start)) &&
-					(!uncertain(m) || strings.Contains(m.Reason, "out of reach") && inReach(r.Node) && inReach(m.Node))
-			})
-			// A record can stand for fewer firings than its range has.
-			if j.Period > 0 && m.Count > 0 && int(m.Firing.Sub(m.First.Time)/j.Period)+1-len(ran) >= int(m.Count) {
-				continue
-			}
-			if len(ran) > 0 {
+			ran := filter(e.runsOf(j.Name), func(r Run) bool { return e.contradictsMiss(j, r, m) })
+			if len(ran) > uncounted(j, m) {
 				fs.add(j.Name, ran[0].Firing, m.Node, m.At.Time, "is recorded at %s as missed (%s: %s), but ran on %s",
 					m.At.Time, m.Code, m.Reason, ran[0].Node)
 			}
@@ -40,55 +32,122 @@ func falseMiss(e *Evidence) []Finding {
 	return fs
 }
 
+// uncounted returns how many firings in the range of a record may have run, because the record stands for fewer.
+func uncounted(j Job, m api.Missed) int {
+	if j.Period == 0 || m.Count == 0 {
+		return 0
+	}
+	inRange := int(m.Firing.Sub(m.First.Time)/j.Period) + 1
+	return max(inRange-int(m.Count), 0)
+}
+
+// contradictsMiss reports whether a run is in the range of a record of misses, whose node could have known of the run.
+func (e *Evidence) contradictsMiss(j Job, r Run, m api.Missed) bool {
+	if r.Attempt != 1 || !covers(m, j, r.Firing, r.Node) {
+		return false
+	}
+	if j.Policy == EveryNode && e.unstored(r.Node, r.Start, r.Start) {
+		return false
+	}
+	if !uncertain(m) {
+		return true
+	}
+	inReach := func(node string) bool { return !e.unsettled(node, r.Firing, m.At.Add(slack), outages...) }
+	return strings.Contains(m.Reason, "out of reach") && inReach(r.Node) && inReach(m.Node)
+}
+
 // falseRecord checks each record of a run against what the process wrote.
 func falseRecord(e *Evidence) []Finding {
 	var fs findings
 	for _, j := range filter(e.Jobs, func(j Job) bool { return !j.Approval }) {
 		runs := e.runsOf(j.Name)
-		for _, s := range filter(e.Shown[j.Name].Runs, func(s api.Run) bool { return s.Outcome != api.OutcomeCancelled }) {
-			wrong := func(format string, args ...any) {
-				fs.add(j.Name, s.Firing.Time, s.Node, s.StartedAt.Time, "(run %s) is recorded as %s, "+format, append([]any{s.ID, s.Outcome}, args...)...)
-			}
-			i := slices.IndexFunc(runs, func(r Run) bool { return r.ID == s.ID })
-			switch {
-			case s.Outcome == api.OutcomeLost && s.StartedAt.IsZero(): // a step was claimed by a node that then failed
-				if !e.hit(anyNode, s.Firing.Time, written(s), outages...) {
-					wrong("but there was no fault")
-				}
-			case s.Outcome == api.OutcomeLost:
-				end := s.FinishedAt.Time // that of a lost run may be its start
-				if i >= 0 && e.mayLiveUntil(runs[i]).After(end) {
-					end = e.mayLiveUntil(runs[i])
-				}
-				unshared := e.hit(s.Node, end, e.noticed(s.Node, e.sharedBy(end), Cut, StoreDown, Freeze, Stall), Wipe) // only that disk had the end
-				if !unshared && !e.unstored(s.Node, end, end) && !e.hit(s.Node, s.StartedAt.Add(-slack), e.noticed(s.Node, end, Freeze, Stall), crashes...) {
-					wrong("but its agent did not crash")
-				}
-			case s.Outcome == api.OutcomeFailure && e.hit(s.Node, s.StartedAt.Time, s.FinishedAt.Time, PowerOff, Wipe):
-			case i < 0 && s.StartedAt.IsZero() && e.hit(s.Node, s.Firing.Time, written(s), outages...) && slices.ContainsFunc(runs, func(r Run) bool {
-				// Another node has written the record from the agreed state, which has no run IDs.
-				return r.Firing.Equal(s.Firing.Time) && r.Attempt == s.Attempt && r.succeeded() == (s.Outcome == api.OutcomeSuccess)
-			}):
-			case i < 0:
-				wrong("but there was no such process")
-			// The record of a manual start names the firing whose retries it has ended.
-			case !runs[i].Firing.Equal(s.Firing.Time) && !e.manual(runs[i]) || runs[i].Attempt != s.Attempt || runs[i].Node != s.Node:
-				wrong("but the process was attempt %d of %s on %s", runs[i].Attempt, runs[i].Firing, runs[i].Node)
-			case runs[i].End.IsZero():
-				wrong("but the process did not reach its end")
-			case runs[i].succeeded() != (s.Outcome == api.OutcomeSuccess):
-				wrong("but the process exited with %d", runs[i].Exit)
+		for _, s := range e.Shown[j.Name].Runs {
+			if why := e.refuteRecord(s, runs); why != "" {
+				fs.add(j.Name, s.Firing.Time, s.Node, s.StartedAt.Time, "(run %s) is recorded as %s, but %s", s.ID, s.Outcome, why)
 			}
 		}
 	}
-	for _, q := range e.Requests {
-		// Replace can end a process before it has described itself.
-		if q.RunID != "" && !e.job(q.Job).Replace && !e.hit(anyNode, q.Sent, q.Done.Add(slack), PowerOff, Wipe) &&
-			!slices.ContainsFunc(e.Runs, func(r Run) bool { return r.ID == q.RunID }) {
-			fs.add(q.Job, time.Time{}, q.Node, q.Sent, "(run %s) was answered with \"started\" at %s, but there was no such process", q.RunID, q.Done)
-		}
+	for _, q := range filter(e.Requests, e.lacksProcess) {
+		fs.add(q.Job, time.Time{}, q.Node, q.Sent,
+			`(run %s) was answered with "started" at %s, but there was no such process`, q.RunID, q.Done)
 	}
 	return fs
+}
+
+// lacksProcess reports whether the answer to a manual start names a run that did not exist.
+func (e *Evidence) lacksProcess(q Request) bool {
+	if q.RunID == "" {
+		return false
+	}
+	// A process can be ended before it has described itself.
+	mayBeKilled := e.job(q.Job).Replace || e.hit(anyNode, q.Sent, q.Done.Add(slack), PowerOff, Wipe)
+	return !mayBeKilled && findRun(e.Runs, q.RunID) == nil
+}
+
+// refuteRecord returns why a record does not fit the runs of its job, or "".
+func (e *Evidence) refuteRecord(s api.Run, runs []Run) string {
+	process := findRun(runs, s.ID)
+	switch {
+	case s.Outcome == api.OutcomeCancelled:
+		return ""
+	case s.Outcome == api.OutcomeLost:
+		return e.refuteLoss(s, process)
+	case s.Outcome == api.OutcomeFailure && e.hit(s.Node, s.StartedAt.Time, s.FinishedAt.Time, PowerOff, Wipe):
+		return "" // The checker has killed the process.
+	case process != nil:
+		return e.refuteResult(s, *process)
+	case e.writtenFromState(s, runs):
+		return ""
+	}
+	return "there was no such process"
+}
+
+// refuteLoss returns why a run cannot have been lost, or "". The process may be nil.
+func (e *Evidence) refuteLoss(s api.Run, process *Run) string {
+	if s.StartedAt.IsZero() { // A step was claimed by a node that then failed.
+		if e.hit(anyNode, s.Firing.Time, written(s), outages...) {
+			return ""
+		}
+		return "there was no fault"
+	}
+
+	end := s.FinishedAt.Time // The record of a lost run may give the start as the end.
+	if process != nil && e.mayLiveUntil(*process).After(end) {
+		end = e.mayLiveUntil(*process)
+	}
+	wipedBeforeSharing := e.hit(s.Node, end, e.noticed(s.Node, e.sharedBy(end), partitions...), Wipe)
+	crashed := e.hit(s.Node, s.StartedAt.Add(-slack), e.noticed(s.Node, end, Freeze, Stall), crashes...)
+	if wipedBeforeSharing || crashed || e.unstored(s.Node, end, end) {
+		return ""
+	}
+	return "its agent did not crash"
+}
+
+// refuteResult returns how the record of a success or failure differs from its process, or "".
+func (e *Evidence) refuteResult(s api.Run, process Run) string {
+	// The record of a manual start names the firing whose retries it has ended.
+	firingFits := process.Firing.Equal(s.Firing.Time) || e.manual(process)
+	switch {
+	case !firingFits || process.Attempt != s.Attempt || process.Node != s.Node:
+		return fmt.Sprintf("the process was attempt %d of %s on %s", process.Attempt, timeText(process.Firing), process.Node)
+	case process.End.IsZero():
+		return "the process did not reach its end"
+	case !sameOutcome(process, s):
+		return fmt.Sprintf("the process exited with %d", process.Exit)
+	}
+	return ""
+}
+
+func sameOutcome(r Run, s api.Run) bool { return r.succeeded() == (s.Outcome == api.OutcomeSuccess) }
+
+// writtenFromState reports whether another node has recorded one of the runs from the agreed state, which has no run IDs.
+func (e *Evidence) writtenFromState(s api.Run, runs []Run) bool {
+	if !s.StartedAt.IsZero() || !e.hit(s.Node, s.Firing.Time, written(s), outages...) {
+		return false
+	}
+	return slices.ContainsFunc(runs, func(r Run) bool {
+		return r.Firing.Equal(s.Firing.Time) && r.Attempt == s.Attempt && sameOutcome(r, s)
+	})
 }
 
 // sharedBy returns when a record leaves its node at the latest. On a store, a busy node writes its page every four seconds.
@@ -113,10 +172,13 @@ func written(r api.Run) time.Time {
 func unrecordedRun(e *Evidence) []Finding {
 	var fs findings
 	for _, r := range e.Runs {
-		j := e.job(r.Job)
-		if j.Name != "" && within(r.Start, e.From, e.To) && !e.wipedAfter(r.Node, r.Start) && !e.unstored(r.Node, r.Start, r.Start) &&
-			!e.replaceable(r, e.noticed(r.Node, e.mayLiveUntil(r), halts...)) &&
-			!slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool { return s.ID == r.ID }) {
+		judged := e.job(r.Job).Name != "" && within(r.Start, e.From, e.To)
+		if !judged || e.hasRecord(r) {
+			continue
+		}
+		recordLost := e.wipedAfter(r.Node, r.Start) || e.unstored(r.Node, r.Start, r.Start)
+		endSeen := e.noticed(r.Node, e.mayLiveUntil(r), halts...)
+		if !recordLost && !e.replaceable(r, endSeen) {
 			fs.run(r, "is in no node's history")
 		}
 	}
@@ -127,31 +189,57 @@ func unrecordedRun(e *Evidence) []Finding {
 // records only from their own node, so it may lack those of a disk that was lost.
 func nodesDisagree(e *Evidence) []Finding {
 	var fs findings
+	answered := filter(e.Setup.Nodes, func(n string) bool { return e.Final[n] != nil })
 	for _, j := range e.Jobs {
-		since := e.comparableSince(j)
-		for _, n := range filter(e.Setup.Nodes, func(n string) bool { return e.Final[n] != nil }) {
-			mine := e.Final[n][j.Name]
-			told := map[string]bool{}
-			for _, other := range e.Setup.Nodes {
-				theirs := e.Final[other][j.Name]
-				for _, s := range theirs.Runs {
-					if !told[s.ID] && within(s.FinishedAt.Time, since, e.To) && s.StartedAt.After(since) && !e.unstored(s.Node, s.StartedAt.Time, s.FinishedAt.Time) &&
-						!slices.ContainsFunc(mine.Runs, func(r api.Run) bool { return r.ID == s.ID && r.Outcome == s.Outcome }) {
-						told[s.ID] = true
-						fs.add(j.Name, s.Firing.Time, n, s.StartedAt.Time, "lacks the %s of run %s on %s, which %s shows", s.Outcome, s.ID, s.Node, other)
-					}
-				}
-				for _, m := range theirs.Missed {
-					if key := m.Firing.String(); !told[key] && len(mine.Missed) < Retained && within(m.Firing.Time, since, e.To) && !e.unstored(m.Node, m.At.Time, m.At.Time) &&
-						!slices.ContainsFunc(mine.Missed, func(k api.Missed) bool { return covers(k, j, m.Firing.Time, m.Node) }) {
-						told[key] = true
-						fs.add(j.Name, m.Firing.Time, n, m.At.Time, "lacks the miss (%s) that %s recorded and %s shows", m.Code, m.Node, other)
-					}
-				}
+		for _, node := range answered {
+			fs = append(fs, e.lackingRecords(j, node)...)
+		}
+	}
+	return fs
+}
+
+// lackingRecords returns one finding for each record of a job that a node lacks, however many other nodes show it.
+func (e *Evidence) lackingRecords(j Job, node string) (fs findings) {
+	since := e.comparableSince(j)
+	own := e.Final[node][j.Name]
+	found := map[string]bool{}
+	for _, other := range e.Setup.Nodes {
+		theirs := e.Final[other][j.Name]
+		for _, s := range theirs.Runs {
+			if !found[s.ID] && e.lacksRun(own, s, since) {
+				found[s.ID] = true
+				fs.add(j.Name, s.Firing.Time, node, s.StartedAt.Time,
+					"lacks the %s of run %s on %s, which %s shows", s.Outcome, s.ID, s.Node, other)
+			}
+		}
+		for _, m := range theirs.Missed {
+			key := m.Firing.String()
+			if !found[key] && e.lacksMiss(j, own, m, since) {
+				found[key] = true
+				fs.add(j.Name, m.Firing.Time, node, m.At.Time,
+					"lacks the miss (%s) that %s recorded and %s shows", m.Code, m.Node, other)
 			}
 		}
 	}
 	return fs
+}
+
+// lacksRun reports whether a history must have the record of a run, and does not.
+func (e *Evidence) lacksRun(history Records, s api.Run, since time.Time) bool {
+	inPeriod := s.StartedAt.After(since) && within(s.FinishedAt.Time, since, e.To)
+	if !inPeriod || e.unstored(s.Node, s.StartedAt.Time, s.FinishedAt.Time) {
+		return false
+	}
+	return !slices.ContainsFunc(history.Runs, func(r api.Run) bool { return r.ID == s.ID && r.Outcome == s.Outcome })
+}
+
+// lacksMiss reports whether a history must have the record of a miss, and does not.
+func (e *Evidence) lacksMiss(j Job, history Records, m api.Missed, since time.Time) bool {
+	mayBeDropped := len(history.Missed) >= Retained
+	if mayBeDropped || !within(m.Firing.Time, since, e.To) || e.unstored(m.Node, m.At.Time, m.At.Time) {
+		return false
+	}
+	return !slices.ContainsFunc(history.Missed, func(own api.Missed) bool { return covers(own, j, m.Firing.Time, m.Node) })
 }
 
 // comparableSince returns the time from which all nodes must have the records of a job.

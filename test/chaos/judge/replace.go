@@ -3,8 +3,6 @@ package judge
 import (
 	"slices"
 	"time"
-
-	"github.com/yacron2/yacron2/api"
 )
 
 // mayLiveUntil is like aliveUntil, but assumes that a killed run of a Replace job was a long one.
@@ -47,7 +45,8 @@ func (e *Evidence) mayBeReplaced(j Job, firing time.Time) bool {
 	if !j.Replace {
 		return false
 	}
-	decided, runs := firing.Add(slack), e.runsOf(j.Name)
+	decided := firing.Add(slack)
+	runs := e.runsOf(j.Name)
 	if !e.steady(firing.Add(-Hang), decided) || e.startAsked(j, firing, decided) {
 		return true
 	}
@@ -68,7 +67,8 @@ func replaceOverlap(e *Evidence) []Finding {
 	for _, j := range filter(e.Jobs, func(j Job) bool { return j.Replace }) {
 		e.overlaps(j, func(old, r Run) {
 			// Processes on two nodes need not start in the order of their grants.
-			beside := e.manual(r) || e.manual(old) && old.Start.Add(slack).After(r.Start)
+			mayBeGrantedLater := e.manual(old) && old.Start.Add(slack).After(r.Start)
+			beside := e.manual(r) || mayBeGrantedLater
 			if old.Node == r.Node || !beside {
 				fs.run(r, "overlaps the run that started on %s at %s", old.Node, old.Start)
 			}
@@ -92,8 +92,7 @@ func wrongReplace(e *Evidence) []Finding {
 		case !e.replaceable(r, r.End):
 			fs.run(r, "was terminated at %s, before a newer run was due", r.End)
 		case e.hit(r.Node, r.Start, e.noticed(r.Node, r.End, partitions...), crashes...):
-		case slices.ContainsFunc(e.Shown[r.Job].Runs, func(s api.Run) bool { return s.ID == r.ID }),
-			slices.ContainsFunc(e.Reports, func(m Report) bool { return m.RunID == r.ID }):
+		case e.hasRecord(r), slices.ContainsFunc(e.Reports, func(m Report) bool { return m.RunID == r.ID }):
 			fs.run(r, "was replaced, but has a record or report")
 		}
 	}

@@ -64,16 +64,16 @@ func preferLeaderTwice(e *Evidence) []Finding {
 func wrongStart(e *Evidence) []Finding {
 	var fs findings
 	for _, j := range e.Jobs {
-		asked := len(filter(e.Requests, func(q Request) bool { return q.Action == Start && q.Job == j.Name }))
+		asked := len(e.requests(Start, j.Name))
 		for _, r := range e.runsOf(j.Name) {
-			deadline := r.Firing.Add(j.Deadline)
 			switch {
 			case !slices.Contains(e.nodesOf(j), r.Node):
 				fs.run(r, "may run only on %v", j.Nodes)
 			case e.strayedToWorker(j, r):
 				fs.run(r, "ran on a worker that it does not name")
 			case r.Firing.IsZero():
-				if asked--; asked < 0 {
+				asked--
+				if asked < 0 {
 					fs.run(r, "is one manual start more than were requested")
 				}
 			case e.manual(r):
@@ -82,9 +82,7 @@ func wrongStart(e *Evidence) []Finding {
 				fs.run(r, "was not due")
 			case j.Splay > 0 && r.Firing.After(e.From) && r.Start.Before(r.Firing.Add(e.Delays[r.Node])):
 				fs.run(r, "did not wait for its delay of %v", e.Delays[r.Node])
-			case e.replacesAfterFault(r):
-			case j.Period > 0 && j.OnMissed == "" && j.Uses == "" && r.Attempt == 1 &&
-				r.Start.After(e.noticed(r.Node, deadline, Freeze, Stall)) && r.Firing.After(e.From):
+			case e.pastDeadline(j, r):
 				fs.run(r, "is past its deadline of %v", j.Deadline)
 			}
 		}
@@ -92,17 +90,31 @@ func wrongStart(e *Evidence) []Finding {
 	return fs
 }
 
+// pastDeadline reports whether a scheduled run has started later than startingDeadline allows.
+func (e *Evidence) pastDeadline(j Job, r Run) bool {
+	mayWait := j.Period == 0 || j.OnMissed != "" || j.Uses != "" || r.Attempt != 1
+	if mayWait || !r.Firing.After(e.From) || e.replacesAfterFault(r) {
+		return false
+	}
+	deadline := r.Firing.Add(j.Deadline)
+	return r.Start.After(e.noticed(r.Node, deadline, Freeze, Stall))
+}
+
 // overlaps calls found for each run that started during an older one. It does not count runs on a node that cannot be reached.
 func (e *Evidence) overlaps(j Job, found func(old, r Run)) {
 	runs := e.runsOf(j.Name)
 	for i, r := range runs {
 		for _, old := range filter(runs[:i], func(old Run) bool { return e.aliveUntil(old).After(r.Start) }) {
-			apart := e.unsettled(old.Node, old.Start, r.Start, silences...) || e.unsettled(r.Node, old.Start, r.Start, outages...)
-			if old.Node == r.Node || !apart {
+			if old.Node == r.Node || !e.mayBeUnheard(old, r) {
 				found(old, r)
 			}
 		}
 	}
+}
+
+// mayBeUnheard reports whether a fault may have kept the news of an older run from the node that started r.
+func (e *Evidence) mayBeUnheard(old, r Run) bool {
+	return e.unsettled(old.Node, old.Start, r.Start, silences...) || e.unsettled(r.Node, old.Start, r.Start, outages...)
 }
 
 // forbidOverlap checks concurrencyPolicy Forbid.
@@ -172,8 +184,8 @@ func wrongRetry(e *Evidence) []Finding {
 // successBetween returns a run that succeeded after a failure, and of which the retry's node must have heard.
 func (e *Evidence) successBetween(failure time.Time, retry Run) (Run, bool) {
 	for _, s := range e.runsOf(retry.Job) {
-		if s.succeeded() && s.Start.After(failure) && s.End.Add(slack).Before(retry.Start) &&
-			!e.unsettled(s.Node, s.Start, retry.Start, silences...) && !e.unsettled(retry.Node, s.Start, retry.Start, outages...) {
+		between := s.Start.After(failure) && s.End.Add(slack).Before(retry.Start)
+		if s.succeeded() && between && !e.mayBeUnheard(s, retry) {
 			return s, true
 		}
 	}
