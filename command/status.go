@@ -34,14 +34,23 @@ in trouble or can't be asked, 2 invalid usage.`)
 		defer cancel()
 		s, err := fetchStatus(ctx, c.Env, c.client)
 		if err != nil {
-			f := c.explain(err)
-			if f.code = exitTrouble; c.format == formatJSON {
-				_ = c.json(overall{State: stateTrouble, Troubles: []string{f.text}}, "  ") // the failure is printed too
-			}
-			return f
+			return c.statusUnavailable(err)
 		}
-		return cmp.Or[error](c.show(s.forJSON(), nil, func() { c.printStatus(s) }), exitCode(map[string]int{stateJobs: exitFailed, stateTrouble: exitTrouble}[s.State]))
+		if err := c.show(s.forJSON(), nil, func() { c.printStatus(s) }); err != nil {
+			return err
+		}
+		return s.exitCode()
 	}
+}
+
+// statusUnavailable reports an agent that cannot be asked as trouble, also to a monitor that reads the JSON.
+func (c *command) statusUnavailable(err error) error {
+	f := c.explain(err)
+	f.code = exitTrouble
+	if c.format == formatJSON {
+		_ = c.json(overall{State: stateTrouble, Troubles: []string{f.text}}, "  ") // the failure is printed too
+	}
+	return f
 }
 
 // The values of overall.State.
@@ -116,6 +125,16 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	return s, nil
 }
 
+func (s *overall) exitCode() exitCode {
+	switch s.State {
+	case stateTrouble:
+		return exitTrouble
+	case stateJobs:
+		return exitFailed
+	}
+	return exitOK
+}
+
 // certificates returns those of the agent, and those that its peers have presented.
 func (s *overall) certificates() []api.Certificate {
 	list := slices.Clone(s.Cluster.Certificates)
@@ -124,14 +143,19 @@ func (s *overall) certificates() []api.Certificate {
 	}
 	for _, p := range s.Cluster.Peers {
 		if p.Status != api.PeerSelf && !p.CertificateExpires.IsZero() {
-			list = append(list, api.Certificate{Use: "node " + cmp.Or(string(p.NodeName), p.Host), Expires: p.CertificateExpires, RenewAt: p.CertificateRenewAt})
+			list = append(list, api.Certificate{
+				Use:     "node " + cmp.Or(string(p.NodeName), p.Host),
+				Expires: p.CertificateExpires,
+				RenewAt: p.CertificateRenewAt,
+			})
 		}
 	}
 	return list
 }
 
 func expiryText(cert api.Certificate, now time.Time) string {
-	name := cmp.Or(map[string]string{"cluster": "this node", "cluster_ca": "the CA", "web": "the API"}[cert.Use], cert.Use)
+	owners := map[string]string{"cluster": "this node", "cluster_ca": "the CA", "web": "the API"}
+	name := cmp.Or(owners[cert.Use], cert.Use)
 	if !cert.Expires.After(now) {
 		return "that of " + name + " has expired"
 	}
@@ -144,11 +168,18 @@ type noteList struct {
 	notes *[]jobNote
 }
 
+func (l noteList) label() string { return strings.ToLower(conditionLabels[l.kind]) }
+
 // lists returns the lists in the order in which they are printed.
 func (s *overall) lists() []noteList {
 	return []noteList{
-		{api.ConditionStopped, &s.Stopped}, {api.ConditionFailing, &s.Failing}, {api.ConditionMissed, &s.Missed}, {api.ConditionOverdue, &s.Overdue},
-		{api.ConditionApproval, &s.Approvals}, {api.ConditionPaused, &s.Paused}, {api.ConditionNodePause, &s.NodePauses},
+		{api.ConditionStopped, &s.Stopped},
+		{api.ConditionFailing, &s.Failing},
+		{api.ConditionMissed, &s.Missed},
+		{api.ConditionOverdue, &s.Overdue},
+		{api.ConditionApproval, &s.Approvals},
+		{api.ConditionPaused, &s.Paused},
+		{api.ConditionNodePause, &s.NodePauses},
 	}
 }
 
@@ -206,40 +237,78 @@ func (s overall) forJSON() overall {
 const listedNotes = 8
 
 func (c *command) printStatus(s *overall) {
-	counts := []string{count(s.Jobs, "job"), fmt.Sprint(s.Running, " running")}
-	var rows [][]string
-	for _, list := range s.lists() {
-		if notes := *list.notes; len(notes) > 0 {
-			label := strings.ToLower(conditionLabels[list.kind])
-			counts = append(counts, fmt.Sprint(len(notes), " ", label))
-			rows = append(rows, noteRows(label, notes)...)
-		}
-	}
-	c.printf("%s\n\n", map[string]string{
-		stateOK: "All is well.", stateJobs: "Some jobs have problems.", stateTrouble: "The " + cmp.Or(textIf(s.Cluster.Enabled, "cluster"), "agent") + " is in trouble.",
-	}[s.State])
-	node := cmp.Or(s.Node, &api.Node{Name: s.Cluster.NodeName})
-	head := slices.Concat([][2]string{{"Asked", cmp.Or(node.Name, c.client.Address())}}, clusterRows(s.Cluster), [][2]string{{"Jobs", strings.Join(counts, ", ")}})
-	if certs := s.certificates(); len(certs) > 0 {
-		first := slices.MinFunc(certs, func(a, b api.Certificate) int { return a.Expires.Compare(b.Expires.Time) })
-		head = append(head, [2]string{"Certificates", expiryText(first, c.Now()) + textIf(len(certs) > 1, ", and none earlier")})
-	}
-	if d := node.Disk; d != nil {
-		head = append(head, [2]string{"Disk", fmt.Sprintf("%s free; the history uses %s of %s", bytesText(d.Free), bytesText(d.Used), bytesText(d.Limit))})
-	} else if s.Node != nil {
-		head = append(head, [2]string{"Disk", "no dataDir: the history ends with the agent"})
-	}
-	pairs(c.Stdout, head)
-	c.printSection([]string{"STATE", "JOB", "DETAIL"}, rows)
+	c.printf("%s\n\n", s.headline())
+	pairs(c.Stdout, s.summaryRows(c.client.Address(), c.Now()))
+	c.printSection([]string{"STATE", "JOB", "DETAIL"}, s.jobRows())
 	advise(c.Env, s.Troubles)
 	c.printRepairs(s)
+}
+
+func (s *overall) headline() string {
+	switch {
+	case s.State == stateOK:
+		return "All is well."
+	case s.State == stateJobs:
+		return "Some jobs have problems."
+	case s.Cluster.Enabled:
+		return "The cluster is in trouble."
+	}
+	return "The agent is in trouble."
+}
+
+// summaryRows returns the labels and values above the table of jobs. The address stands for an agent without a name.
+func (s *overall) summaryRows(address string, now time.Time) [][2]string {
+	name := s.Cluster.NodeName
+	if s.Node != nil {
+		name = s.Node.Name
+	}
+	rows := [][2]string{{"Asked", cmp.Or(name, address)}}
+	rows = append(rows, clusterRows(s.Cluster)...)
+	rows = append(rows, [2]string{"Jobs", s.jobCounts()})
+	if certs := s.certificates(); len(certs) > 0 {
+		rows = append(rows, [2]string{"Certificates", firstExpiryText(certs, now)})
+	}
+	if s.Node != nil {
+		rows = append(rows, [2]string{"Disk", diskUsageText(s.Node)})
+	}
+	return rows
+}
+
+func (s *overall) jobCounts() string {
+	counts := []string{count(s.Jobs, "job"), fmt.Sprint(s.Running, " running")}
+	for _, list := range s.lists() {
+		if n := len(*list.notes); n > 0 {
+			counts = append(counts, fmt.Sprint(n, " ", list.label()))
+		}
+	}
+	return strings.Join(counts, ", ")
+}
+
+func (s *overall) jobRows() (rows [][]string) {
+	for _, list := range s.lists() {
+		rows = append(rows, noteRows(list.label(), *list.notes)...)
+	}
+	return rows
+}
+
+func firstExpiryText(certs []api.Certificate, now time.Time) string {
+	first := slices.MinFunc(certs, func(a, b api.Certificate) int { return a.Expires.Compare(b.Expires.Time) })
+	return expiryText(first, now) + textIf(len(certs) > 1, ", and none earlier")
+}
+
+func diskUsageText(node *api.Node) string {
+	d := node.Disk
+	if d == nil {
+		return "no dataDir: the history ends with the agent"
+	}
+	return fmt.Sprintf("%s free; the history uses %s of %s", bytesText(d.Free), bytesText(d.Used), bytesText(d.Limit))
 }
 
 // printRepairs prints the commands for the first jobs of each list, each command once.
 func (c *command) printRepairs(s *overall) {
 	var lines []string
 	if problems := s.problems(); len(problems) > 0 {
-		lines = append(lines, "Ask next: "+shellJoin("yacron2", "why", problems[0].Job)+textIf(problems[0].Host != "", " -node "+shellJoin(problems[0].Host)))
+		lines = append(lines, "Ask next: "+problems[0].whyCommand())
 	}
 	for _, list := range s.lists() {
 		limit := len(lines) + listedNotes
@@ -254,20 +323,36 @@ func (c *command) printRepairs(s *overall) {
 	}
 }
 
+func (n jobNote) whyCommand() string {
+	words := []string{"yacron2", "why", n.Job}
+	if n.Host != "" {
+		words = append(words, "-node", n.Host)
+	}
+	return shellJoin(words...)
+}
+
 func clusterRows(c *api.Cluster) [][2]string {
 	if !c.Enabled {
 		return [][2]string{{"Cluster", cmp.Or(textIf(c.Error != "", "not running"), "none")}}
 	}
 	rows := [][2]string{{"Quorum", quorumText(c)}, {"Leader", leaderText(c)}}
 	if c.Lease == nil {
-		rows = append(rows, [2]string{"Nodes", strings.Join(each(members(c), func(m member) string {
-			return cmp.Or(string(m.Node), string(m.Host)) + textIf(m.Status != api.PeerAgreed && m.Status != api.PeerSelf, " ("+m.Status+")")
-		}), ", ")})
+		nodes := each(members(c), memberSummary)
+		rows = append(rows, [2]string{"Nodes", strings.Join(nodes, ", ")})
 	}
 	for _, d := range c.Drained {
 		rows = append(rows, [2]string{"Drained", drainText(c, d)})
 	}
 	return rows
+}
+
+// memberSummary names a node, with its status if that needs attention.
+func memberSummary(m member) string {
+	name := cmp.Or(string(m.Node), string(m.Host))
+	if m.Status == api.PeerAgreed || m.Status == api.PeerSelf {
+		return name
+	}
+	return name + " (" + m.Status + ")"
 }
 
 // noteRows returns table rows for some notes. Jobs with the same detail share one.
@@ -282,7 +367,8 @@ func noteRows(state string, notes []jobNote) (rows [][]string) {
 	}
 	left := len(notes)
 	for _, detail := range details[:min(len(details), listedNotes)] {
-		rows, left = append(rows, []string{state, namesText(jobs[detail], 2), detail}), left-len(jobs[detail])
+		rows = append(rows, []string{state, namesText(jobs[detail], 2), detail})
+		left -= len(jobs[detail])
 	}
 	if left > 0 {
 		rows = append(rows, []string{state, fmt.Sprint(left, " more"), "-format=json lists all"})
