@@ -16,21 +16,31 @@ export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false
 VERSION     ?=
 STAMP       := $(if $(VERSION),-X github.com/yacron2/yacron2/internal/version.release=$(VERSION))
 SOURCE_VERSION = $(shell sed -n 's/^const Source = "\(.*\)"/\1/p' internal/version/version.go)
-# The only OS/ARCH of a release, the steps that it omits (image, or those of GoReleaser such as sbom), and its directory.
+# The only OS/ARCH of a release, the steps that it omits (vuln, image, or GoReleaser's, such as sbom), and its directory.
 TARGET      ?=
 SKIP        ?=
 DIST        ?= dist
+# What make vuln does if it cannot reach its database: fail or warn.
+VULN_OFFLINE ?= fail
 
 # How long the tests of one package may take.
 TIMEOUT     ?= 30m
 # How many packages run their short tests at a time.
 PARALLEL    ?= 4
-# Packages whose goroutines share data.
-RACED       ?= ./agent ./agent/apply ./agent/feed ./agent/httpapi ./agent/logging ./agent/metrics ./agent/peer \
-	./agent/roster ./agent/watch ./api ./command ./gossip/... ./lease/... ./scheduler/...
+# The race detector covers every package but the following.
+# These start no goroutine, and their property tests would take minutes.
+UNRACED_PKGS := ./core/... ./election ./test/simulation
+# Whole agents in simulated time only compute, and would take ten times as long. ./agent and ./test/e2e run the same code.
+UNRACED_PKGS += ./test/agentsim
+# These tests drive other processes, or read files. make race-long runs ./test/e2e with the detector in the agents.
+UNRACED_PKGS += ./test/browser ./test/chaos ./test/deploy ./test/doctest ./test/e2e ./test/hosttest ./test/monitoring \
+	./test/netcluster ./test/nettest ./test/realstore ./test/storetest ./test/testcluster ./test/uitest
+# Generators and other programs for developers, which no release contains.
+UNRACED_PKGS += ./tools/...
+RACED       ?= $(filter-out $(shell $(GO) list $(UNRACED_PKGS)),$(shell $(GO) list $(PKGS)))
 # Tests that measure the memory of agents, which the race detector would falsify. It also makes the largest writes and
 # versions outlast their time limits.
-UNRACED     := ^Test(ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|TwentyWorkers|LargestStates|ApplyReachesNodesThatWereAway)$$
+UNRACED_TESTS := ^Test(ManyRunsLeaveNothing|ReadersAndReloadsLeaveNothing|JobFloodsItsOutput|LongLinesStayBelow150MB|TwentyWorkers|LargestStates|ApplyReachesNodesThatWereAway)$$
 # How long each fuzz target searches, and the folders of packages that have any.
 FUZZTIME    ?= 10s
 FUZZPKGS    ?= $(shell grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n 1 dirname | sort -u)
@@ -97,7 +107,7 @@ demo: build ## Run a cluster of three agents on loopback until Ctrl-C
 # Property tests draw the same cases in every run, so that a failure comes from the change.
 RAPID_SEED ?= 1
 GOTEST = RAPID_SEED=$(RAPID_SEED) $(GO) test -vet=off -toolexec nice -timeout $(TIMEOUT)
-RACETEST = CGO_ENABLED=1 $(GOTEST) -race -skip '$(UNRACED)'
+RACETEST = CGO_ENABLED=1 $(GOTEST) -race -skip '$(UNRACED_TESTS)'
 
 # Fewer garbage collections save a fifth of the CPU time. Only long tests measure the memory of agents.
 .PHONY: test
@@ -138,9 +148,10 @@ test-browser: uitools ## Test the dashboard and the website in Chromium
 test-chaos: stores ## Run the outside checker for 30 seconds on each backend, with a fixed seed
 	$(MAKE) chaos CHAOS_SETUP='single gossip3 etcd consul kubernetes' CHAOS_TIME=30s CHAOS_SEED=1 CHAOS_PARALLEL=5
 
+# On several threads, the detector can crash in any test that uses synctest: see test/onethread.
 .PHONY: race
-race: ## Run the short tests of concurrent packages under the race detector; needs a C compiler
-	$(RACETEST) -short -p 2 $(RACED)
+race: ## Run the short tests under the race detector; needs a C compiler
+	$(RACETEST) -short -p 2 -cpu 1 $(RACED)
 
 .PHONY: precompile
 precompile: ## Compile what make race needs, without running it
@@ -156,10 +167,12 @@ test-full: stores uitools ## Run all tests, for a release; needs Linux, root and
 test-long: ## Run the long tests of PKGS: real clusters, older versions, mutants, reproducible builds
 	$(GOTEST) -p 1 $(PKGS)
 
-# The long tests of lease and of the rest of scheduler only compute, and would take minutes here.
+# The long tests of these packages only compute, and would take minutes under the race detector.
+COMPUTING = $(filter-out %/replication,$(shell $(GO) list ./agent/config ./lease ./scheduler/...))
+
 .PHONY: race-long
 race-long: ## Run the long tests under the race detector, real agents included
-	$(RACETEST) -p 1 ./test/e2e ./lease/*/ ./scheduler/history/replication $(filter-out ./lease/... ./scheduler/...,$(RACED))
+	$(RACETEST) -p 1 ./test/e2e $(filter-out $(COMPUTING),$(RACED))
 
 GOBENCH = $(GO) test -run '^$$' -benchtime $(BENCHTIME) -count $(BENCHCOUNT) -benchmem -timeout 0
 
@@ -253,12 +266,13 @@ RELEASE_EPOCH = $(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct),$(err
 IMAGE_ARCHS = $(if $(filter image,$(SKIPPED)),,$(notdir $(filter $(or $(TARGET),%),linux/amd64 linux/arm64)))
 
 .PHONY: release
-release: ## Build archives, packages, images, SBOMs and their sums into dist/ (VERSION, TARGET); needs goreleaser and syft
+release: ## Build archives, packages, images, SBOMs and their sums into dist/ (VERSION, TARGET, SKIP); needs goreleaser and syft
 	@test -z "$(IMAGE_ARCHS)" || { test "$$(id -u)" = 0 && command -v mmdebstrap >/dev/null; } || \
 		{ echo 'the images need root and mmdebstrap; SKIP=image omits them' >&2; exit 1; }
+	$(if $(filter vuln,$(SKIPPED)),,$(MAKE) vuln VULN_OFFLINE=fail)
 	rm -rf .cache/release
 	VERSION='$(RELEASE_VERSION)' TARGET='$(TARGET)' SOURCE_DATE_EPOCH=$(RELEASE_EPOCH) \
-		goreleaser release --snapshot $(addprefix --skip=,$(filter-out image,$(SKIPPED)) $(if $(filter-out linux/%,$(TARGET)),nfpm))
+		goreleaser release --snapshot $(addprefix --skip=,$(filter-out image vuln,$(SKIPPED)) $(if $(filter-out linux/%,$(TARGET)),nfpm))
 	set -e; cd .cache/release/dist; for arch in $(IMAGE_ARCHS); do \
 		archive=yacron2_$(RELEASE_VERSION)_linux_$$arch.oci.tar; \
 		SOURCE_DATE_EPOCH=$(RELEASE_EPOCH) sh '$(CURDIR)/scripts/oci-image' linux/$${arch}_*/yacron2 $$arch '$(RELEASE_VERSION)' ../files/common $$archive; \
@@ -299,8 +313,8 @@ bin/govulncheck: tools/vuln/go.mod tools/vuln/go.sum
 	cd tools/vuln && $(GO) build -o ../../bin/govulncheck golang.org/x/vuln/cmd/govulncheck
 
 .PHONY: vuln
-vuln: bin/govulncheck ## Check for known vulnerabilities; an unreachable database is no error
-	@sh scripts/vuln bin/govulncheck $(PKGS)
+vuln: bin/govulncheck ## Check for known vulnerabilities; needs access to the Go vulnerability database
+	@sh scripts/vuln $(VULN_OFFLINE) bin/govulncheck $(PKGS)
 
 .PHONY: imports
 imports: ## Check the import rules, and that package election has no side effects

@@ -49,7 +49,7 @@ func require(t *testing.T) {
 // packages builds the packages of this source tree as a release does, and returns their directory.
 var packages = sync.OnceValues(func() (string, error) {
 	dist := filepath.Join(work, "dist")
-	cmd := exec.Command("make", "-C", sourceTree, "release", "DIST="+dist, "VERSION=9.8.7", "TARGET=linux/"+runtime.GOARCH, "SKIP=archive,sbom,image")
+	cmd := exec.Command("make", "-C", sourceTree, "release", "DIST="+dist, "VERSION=9.8.7", "TARGET=linux/"+runtime.GOARCH, "SKIP=archive,sbom,image,vuln")
 	if text, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the packages: %w\n%s", err, text)
 	}

@@ -54,7 +54,7 @@ func TestReproducible(t *testing.T) {
 			testutil.Missing(t, "the program "+program)
 		}
 	}
-	build := fmt.Sprintf("make release VERSION=9.8.7 TARGET=linux/amd64 SKIP=image SOURCE_DATE_EPOCH=%d", noon.Unix())
+	build := fmt.Sprintf("make release VERSION=9.8.7 TARGET=linux/amd64 SKIP=image,vuln SOURCE_DATE_EPOCH=%d", noon.Unix())
 	// Build from copies, so that concurrent edits have no effect.
 	here := copyTree(t, sourceTree, "022")
 	there := copyTree(t, here, "077")
