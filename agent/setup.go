@@ -126,7 +126,7 @@ func (a *Agent) apiConfig() httpapi.Config {
 		Durable:    a.durable(),
 		Actions:    a.actions,
 		Auditor: &trail.Auditor{
-			Schedules: a.schedules, Progress: a.dispatcher.Progress, View: a.coordination.View,
+			Schedules: a.schedules, Job: a.dispatcher.Job, Progress: a.dispatcher.Progress, View: a.coordination.View,
 			Synced: a.replicator.Synced, Volatile: a.replicator.Volatile, Durable: a.durable(),
 		},
 		Peers:        a.peers,

@@ -50,7 +50,11 @@ const slack = 10
 func (t *Timeline) Audit(job string, e Evidence) api.JobAudit {
 	out := api.JobAudit{Name: job}
 	loaded := make(map[string][]Record)
+	shared := t.isShared(job, between(e.From, e.To))
 	for _, s := range append([]*scope{t.cluster}, t.nodes...) {
+		if s.confined && shared { // A job of its own with that name must not change the result.
+			continue
+		}
 		eras, changes := t.eras(job, s)
 		if len(eras) == 0 {
 			continue
@@ -84,6 +88,12 @@ func (t *Timeline) Audit(job string, e Evidence) api.JobAudit {
 		}
 	}
 	return out
+}
+
+// isShared reports whether the nodes have shared the firings of a job at some time in a span.
+func (t *Timeline) isShared(job string, within span) bool {
+	eras, _ := t.eras(job, t.cluster)
+	return slices.ContainsFunc(eras, func(e era) bool { return !e.and(within).empty() })
 }
 
 // firingsOf returns the firings of a definition; nil if they cannot be computed. A step is due when a job before

@@ -18,6 +18,8 @@ type Load struct {
 	Set    string    `json:"set"`
 	Event  string    `json:"event,omitempty"`
 	NoVote bool      `json:"no_vote,omitempty"` // the node runs only its own jobs, and its set does not count for the cluster
+	// Confined is set if the node is a confined worker. Its loads then have no effect on any other scope.
+	Confined bool `json:"-"`
 }
 
 // The values of Load.Event.
@@ -39,6 +41,7 @@ type Timeline struct {
 type scope struct {
 	node     string          // "" for all
 	names    map[string]bool // that the node has had
+	confined bool            // as in Load
 	segments []segment
 	starts   []int64 // of agents, and of sets: a change of other jobs can move a job to another state
 	fresh    []span  // in which an older version may have used the data directory
@@ -94,6 +97,43 @@ func NewTimeline(loads []Load, sets map[string]Set, now time.Time) *Timeline {
 		}
 	}
 	loads = slices.SortedStableFunc(slices.Values(loads), func(a, b Load) int { return a.At.Compare(b.At) })
+	t.readCluster(loads, now)
+	t.readNodes(loads, now)
+	return t
+}
+
+// readCluster fills the scope of all nodes. The loads are oldest first.
+func (t *Timeline) readCluster(loads []Load, now time.Time) {
+	byNode := loadsByNode(slices.DeleteFunc(slices.Clone(loads), isConfined))
+	var tenures []tenure
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		s := &scope{names: make(map[string]bool)}
+		tenures = append(tenures, s.read(byNode[node], now)...)
+		t.cluster.starts = append(t.cluster.starts, s.starts...)
+	}
+	t.cluster.segments = segments(slices.DeleteFunc(tenures, func(t tenure) bool { return t.noVote }))
+}
+
+// readNodes adds the scope of each node. Confined workers come last, so that their findings displace no others.
+func (t *Timeline) readNodes(loads []Load, now time.Time) {
+	byNode := loadsByNode(loads)
+	var confined []*scope
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		s := &scope{node: node, names: make(map[string]bool), confined: slices.ContainsFunc(byNode[node], isConfined)}
+		s.segments = segments(s.read(byNode[node], now))
+		if s.confined {
+			confined = append(confined, s)
+		} else {
+			t.nodes = append(t.nodes, s)
+		}
+	}
+	t.nodes = append(t.nodes, confined...)
+}
+
+func isConfined(l Load) bool { return l.Confined }
+
+// loadsByNode groups loads, which are oldest first, by the newest name of their node.
+func loadsByNode(loads []Load) map[string][]Load {
 	loads = resolveRemovals(loads)
 	newestName, byNode := make(map[string]string), make(map[string][]Load)
 	for _, l := range loads {
@@ -102,16 +142,7 @@ func NewTimeline(loads []Load, sets map[string]Set, now time.Time) *Timeline {
 	for _, l := range loads {
 		byNode[newestName[l.Origin]] = append(byNode[newestName[l.Origin]], l)
 	}
-	var all []tenure
-	for _, node := range slices.Sorted(maps.Keys(byNode)) {
-		s := &scope{node: node, names: make(map[string]bool)}
-		tenures := s.read(byNode[node], now)
-		s.segments = segments(tenures)
-		tenures = slices.DeleteFunc(tenures, func(t tenure) bool { return t.noVote })
-		t.nodes, all, t.cluster.starts = append(t.nodes, s), append(all, tenures...), append(t.cluster.starts, s.starts...)
-	}
-	t.cluster.segments = segments(all)
-	return t
+	return byNode
 }
 
 // read takes in the loads of one node, oldest first, and returns its tenures.

@@ -80,8 +80,8 @@ func (s Actions) Page(q api.ActionQuery, sees func(job string) bool) (api.Action
 	for cursor := q.Cursor; ; {
 		records, next, err := s.Archive.Page(query, cursor, scanned)
 		for i, r := range records {
-			var a api.Action
-			if json.Unmarshal(r.Note.Data, &a) != nil || sees != nil && !narrow(&a, sees) || !selects(&q, &a) {
+			a, ok := actionIn(r.Note)
+			if !ok || sees != nil && !narrow(&a, sees) || !selects(&q, &a) {
 				continue
 			}
 			if len(page.Actions) == q.Limit { // the next page begins with this one
@@ -98,6 +98,28 @@ func (s Actions) Page(q api.ActionQuery, sees func(job string) bool) (api.Action
 			return page, err
 		}
 	}
+}
+
+// actionIn returns the action in a note, and whether it can be read.
+func actionIn(n *history.Note) (a api.Action, ok bool) {
+	err := json.Unmarshal(n.Data, &a)
+	if ofConfined(n) {
+		confineAction(&a, n)
+	}
+	return a, err == nil
+}
+
+// Recent returns the actions after an instant, oldest first, without those of confined workers. It reads only the memory.
+func (s Actions) Recent(after time.Time) (actions []api.Action) {
+	for _, note := range s.History.Notes(actionKind, "") {
+		if ofConfined(&note) || !note.At.After(after) {
+			continue
+		}
+		if a, ok := actionIn(&note); ok {
+			actions = append(actions, a)
+		}
+	}
+	return actions
 }
 
 // narrow removes the jobs that sees rejects from an action, and reports whether one is left.

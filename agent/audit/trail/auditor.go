@@ -18,6 +18,7 @@ import (
 // Auditor collects the evidence for package audit.
 type Auditor struct {
 	*Schedules
+	Job      func(name string) (scheduler.JobStatus, bool)
 	Progress func(job string) *scheduler.Progress
 	View     func() *election.View // nil: no cluster is running
 	Synced   func() bool           // this node has the recent records of the peers that it reaches
@@ -154,6 +155,9 @@ func (in *inquiry) audit(job string, progress *scheduler.Progress) api.JobAudit 
 // gapsOf returns the gaps in the records of a job on a node, or with "" on any node.
 func (in *inquiry) gapsOf(job, node string) (list []audit.Gap) {
 	for _, d := range in.gaps {
+		if node == "" && in.withheldFrom(d.node, job) {
+			continue
+		}
 		if node == "" || d.node == "" || d.node == node || d.node == others && node != in.Node() {
 			list = append(list, d.Gap)
 		}

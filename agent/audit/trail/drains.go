@@ -1,7 +1,6 @@
 package trail
 
 import (
-	"encoding/json"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
@@ -19,9 +18,8 @@ type Drains map[string][]api.Action
 // Drains reads only the memory.
 func (s Actions) Drains() Drains {
 	drains := make(Drains)
-	for _, note := range s.History.Notes(actionKind, "") {
-		var a api.Action
-		if json.Unmarshal(note.Data, &a) == nil && (a.Action == ActionDrain || a.Action == ActionUndrain) {
+	for _, a := range s.Recent(time.Time{}) {
+		if a.Action == ActionDrain || a.Action == ActionUndrain {
 			drains[a.Target] = append(drains[a.Target], a)
 		}
 	}

@@ -24,30 +24,34 @@ type memberChange struct {
 // members follows the views of a cluster. They show a removal however it was made.
 type members struct {
 	mu      sync.Mutex
-	removed map[string]bool // has each node that a view has named
+	removed map[string]time.Time // has the nodes that views have named; zero: it is a member
 }
 
 // changes returns in what a view differs from the earlier ones.
-func (m *members) changes(view *election.View) (changes []memberChange) {
+func (m *members) changes(view *election.View, now time.Time) (changes []memberChange) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.removed == nil {
-		m.removed = make(map[string]bool)
+		m.removed = make(map[string]time.Time)
 	}
 	named := namedNodes(view)
 	for node, answers := range named {
 		switch {
-		case !m.removed[node]:
-			m.removed[node] = false
+		case m.removed[node].IsZero():
+			m.removed[node] = time.Time{}
 		case answers:
-			m.removed[node] = false
+			m.removed[node] = time.Time{}
 			changes = append(changes, memberChange{node, audit.Returned})
 		}
 	}
 	for node, noted := range m.removed {
-		if !noted && !named[node] && scheduler.Removed(view, node) {
-			m.removed[node] = true
+		answers, isNamed := named[node]
+		switch {
+		case noted.IsZero() && !answers && scheduler.Removed(view, node):
+			m.removed[node] = now
 			changes = append(changes, memberChange{node, audit.Removed})
+		case !noted.IsZero() && !isNamed && now.Sub(noted) > audit.NoteEvery: // Its own next load shows a return.
+			delete(m.removed, node)
 		}
 	}
 	return changes
@@ -74,10 +78,10 @@ func namedNodes(view *election.View) map[string]bool {
 
 // ViewChanged notes the nodes that have left the cluster or returned to it. view may be nil.
 func (s *Schedules) ViewChanged(view *election.View) {
-	if view == nil {
+	if view == nil || view.Confined() { // A confined worker knows only some of the members.
 		return
 	}
-	for _, change := range s.members.changes(view) {
+	for _, change := range s.members.changes(view, time.Now()) {
 		s.note(history.Note{Kind: memberKind, At: time.Now()}, change)
 	}
 }
@@ -89,7 +93,7 @@ func (s *Schedules) removals() (loads []audit.Load, err error) {
 			return nil, err
 		}
 		var change memberChange
-		if json.Unmarshal(r.Note.Data, &change) == nil {
+		if !ofConfined(r.Note) && json.Unmarshal(r.Note.Data, &change) == nil {
 			loads = append(loads, audit.Load{Node: change.Node, At: r.Note.At, Event: change.Event})
 		}
 	}

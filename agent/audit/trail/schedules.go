@@ -142,8 +142,9 @@ func (s *Schedules) timeline() (_ *audit.Timeline, now time.Time, err error) {
 		if err != nil {
 			return nil, now, err
 		}
-		if l := (audit.Load{Node: r.Note.Node, At: r.Note.At}); json.Unmarshal(r.Note.Data, &l) == nil {
-			loads, used[l.Set] = append(loads, l), true
+		if l, ok := loadIn(r.Note); ok {
+			loads = append(loads, l)
+			used[l.Set] = true
 		}
 	}
 	for r, err := range s.Archive.All(archive.Query{Kind: setKind}) {
@@ -151,7 +152,11 @@ func (s *Schedules) timeline() (_ *audit.Timeline, now time.Time, err error) {
 			return nil, now, err
 		}
 		var p setPart
-		if json.Unmarshal(r.Note.Data, &p) != nil || !used[p.Set] || p.Set == loads[0].Set {
+		if json.Unmarshal(r.Note.Data, &p) != nil {
+			continue
+		}
+		p.Set = idIn(r.Note, p.Set)
+		if !used[p.Set] || p.Set == loads[0].Set {
 			continue
 		}
 		if parts[p.Set] == nil {
@@ -159,12 +164,7 @@ func (s *Schedules) timeline() (_ *audit.Timeline, now time.Time, err error) {
 		}
 		parts[p.Set][p.Index] = p.Data
 	}
-	sets := make(map[string]audit.Set)
-	for id, parts := range parts {
-		if set, ok := unpack(parts); ok {
-			sets[id] = set
-		}
-	}
+	sets := unpackSets(loads, parts)
 	removals, err := s.removals()
 	if err != nil {
 		return nil, now, err
@@ -172,17 +172,51 @@ func (s *Schedules) timeline() (_ *audit.Timeline, now time.Time, err error) {
 	return audit.NewTimeline(append(loads, removals...), sets, now), now, nil
 }
 
-// unpack joins the parts of a set. ok is false if one is missing or damaged.
-func unpack(parts map[int][]byte) (set audit.Set, ok bool) {
+// loadIn returns the load in a note, and whether it can be read.
+func loadIn(n *history.Note) (audit.Load, bool) {
+	l := audit.Load{Node: n.Node, At: n.At}
+	err := json.Unmarshal(n.Data, &l)
+	if ofConfined(n) {
+		confineLoad(&l, n)
+	}
+	return l, err == nil
+}
+
+// unpackSets returns the sets of some loads by ID, without those that are incomplete, damaged or too large. The loads
+// are newest first, so a confined worker beyond its limit loses the oldest.
+func unpackSets(loads []audit.Load, parts map[string]map[int][]byte) map[string]audit.Set {
+	sets := make(map[string]audit.Set)
+	tried := make(map[string]bool)
+	unpacked := make(map[string]int) // bytes, by node
+	for _, l := range loads {
+		if tried[l.Set] {
+			continue
+		}
+		tried[l.Set] = true
+
+		limit := maxSet
+		if l.Confined {
+			limit = maxConfinedSets - unpacked[l.Node]
+		}
+		data, err := unpack(parts[l.Set], limit)
+		unpacked[l.Node] += len(data)
+		var set audit.Set
+		if err == nil && json.Unmarshal(data, &set) == nil {
+			sets[l.Set] = set
+		}
+	}
+	return sets
+}
+
+// unpack joins the parts of a set, and returns up to limit bytes of its JSON.
+func unpack(parts map[int][]byte, limit int) ([]byte, error) {
 	var packed bytes.Buffer
 	for i := range len(parts) {
 		packed.Write(parts[i])
 	}
 	z, err := gzip.NewReader(&packed)
 	if err != nil {
-		return nil, false
+		return nil, err
 	}
-	data, err := io.ReadAll(io.LimitReader(z, maxSet))
-	ok = err == nil && json.Unmarshal(data, &set) == nil
-	return set, ok
+	return io.ReadAll(io.LimitReader(z, int64(limit)))
 }

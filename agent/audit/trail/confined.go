@@ -1,0 +1,58 @@
+package trail
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/yacron2/yacron2/agent/audit"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// Voters check the kind and the node of a confined worker's notes, but not their data. This file limits the effect of
+// that data to the worker itself.
+
+// maxConfinedSets is how many bytes of JSON an audit unpacks for all sets of one confined worker.
+const maxConfinedSets = 512 << 10
+
+// ofConfined reports whether a note of this package is from a confined worker. Voters mark those with HostJob.
+func ofConfined(n *history.Note) bool { return n.HostJob }
+
+// idIn returns the ID of a set or an origin in a note. Those of a confined worker equal no other node's.
+func idIn(n *history.Note, id string) string {
+	if ofConfined(n) {
+		return n.Node + "\x00" + id
+	}
+	return id
+}
+
+// confineLoad corrects the load in a note of a confined worker.
+func confineLoad(l *audit.Load, n *history.Note) {
+	l.Confined = true
+	l.Set = idIn(n, l.Set)
+	l.Origin = idIn(n, l.Origin)
+	if l.Event == audit.Removed || l.Event == audit.Returned {
+		l.Event = ""
+	}
+}
+
+// confineAction corrects the action in a note of a confined worker, which can act only on itself.
+func confineAction(a *api.Action, n *history.Note) {
+	a.Node = n.Node
+	a.Target = n.Node
+	a.At = api.At(n.At)
+	a.Detail = strings.TrimSuffix("as the confined worker reports: "+a.Detail, ": ")
+}
+
+// withheldFrom reports whether a node is a confined worker that does not get a job, and so has none of its records.
+func (in *inquiry) withheldFrom(node, job string) bool {
+	view := in.View()
+	if view == nil || !view.IsConfined(node) {
+		return false
+	}
+	status, configured := in.Job(job)
+	return configured && slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
+		return p.NodeName == node && status.Job.RefusesConfined(node, p.Tags) != ""
+	})
+}

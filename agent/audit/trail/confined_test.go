@@ -1,0 +1,97 @@
+package trail
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/agent/audit"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/schedule"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+const confinedWorker = "web"
+
+func newNoteStore(t *testing.T) NoteStore {
+	recent := history.NewMemory()
+	records := archive.Open(archive.Config{Recent: recent})
+	t.Cleanup(func() { testutil.Must(t, records.Close()) })
+	return NoteStore{Node: func() string { return "a" }, History: recent, Archive: records, Logger: hclog.NewNullLogger()}
+}
+
+// lastDay returns an hour of a day whose notes have not expired.
+func lastDay(n int) time.Time { return dayBefore.Add(time.Duration(n) * time.Hour) }
+
+var dayBefore = time.Now().Truncate(time.Hour).Add(-24 * time.Hour)
+
+// noteOf stores a note of any node, as a voter does.
+func (s NoteStore) noteOf(node, kind string, at time.Time, value any) {
+	s.Node = func() string { return node }
+	s.note(history.Note{Kind: kind, At: at, HostJob: node == confinedWorker}, value)
+}
+
+// noteStart notes that a node starts with an hourly job. All nodes use the same origin.
+func (s NoteStore) noteStart(t *testing.T, node string, at time.Time, set, backend string, jobs ...string) {
+	hourly := audit.Definition{Schedule: schedule.Saved{Text: "@every 1h"}, Zone: "UTC", Backend: backend, Deadline: time.Minute}
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	testutil.Must(t, json.NewEncoder(z).Encode(audit.Set{{Definition: hourly, Jobs: jobs}}))
+	testutil.Must(t, z.Close())
+	s.noteOf(node, setKind, at, setPart{Set: set, Data: packed.Bytes()})
+	s.noteOf(node, loadKind, at, audit.Load{Origin: "origin", Set: set, Event: audit.Started})
+}
+
+func TestLoadsOfAConfinedWorkerAffectOnlyItself(t *testing.T) {
+	s := &Schedules{NoteStore: newNoteStore(t)}
+	s.noteStart(t, "b", lastDay(1), "set", "gossip", "backup")
+	s.noteOf("b", loadKind, lastDay(20), audit.Load{Origin: "origin", Set: "set"})
+	auditBackup := func() (api.JobAudit, []string) {
+		timeline, now, err := s.timeline()
+		testutil.Must(t, err)
+		skipped := func(at time.Time) audit.Record { return audit.Record{Kind: audit.Skipped, First: at, Last: at} }
+		return timeline.Audit("backup", audit.Evidence{
+			Period: audit.Period{From: lastDay(3), To: lastDay(10)}, Now: now,
+			Gaps:    func(string) []audit.Gap { return nil },
+			Records: func(string) []audit.Record { return []audit.Record{skipped(lastDay(3)), skipped(lastDay(10))} },
+		}), timeline.Jobs()
+	}
+	before, _ := auditBackup()
+	if before.Unaccounted != 6 {
+		t.Fatalf("without the worker: %+v", before)
+	}
+
+	s.noteStart(t, confinedWorker, lastDay(-1), "large", "", strings.Repeat("x", maxConfinedSets))
+	s.noteStart(t, confinedWorker, lastDay(0), "set", "", "backup", "own")
+	s.noteStart(t, confinedWorker, lastDay(5), "other", "gossip", "own")
+	s.noteOf(confinedWorker, memberKind, lastDay(2), memberChange{"b", audit.Removed})
+	after, jobs := auditBackup()
+	if !reflect.DeepEqual(after, before) {
+		t.Errorf("got %+v, want %+v", after, before)
+	}
+	if !slices.Equal(jobs, []string{"backup", "own"}) {
+		t.Errorf("the jobs are %.20q", jobs)
+	}
+}
+
+func TestActionsOfAConfinedWorkerNameIt(t *testing.T) {
+	s := Actions{newNoteStore(t)}
+	s.noteOf(confinedWorker, actionKind, lastDay(1), api.Action{Action: ActionDrain, Node: "a", Target: "b"})
+	page, err := s.Page(api.ActionQuery{Limit: 1}, nil)
+	testutil.Must(t, err)
+	if a := page.Actions[0]; a.Node != confinedWorker || a.Target != confinedWorker {
+		t.Errorf("got %+v", a)
+	}
+	if drains := s.Drains(); len(drains) > 0 {
+		t.Errorf("it counts as a drain: %v", drains)
+	}
+}
