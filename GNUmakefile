@@ -366,15 +366,21 @@ $(UITOOLS): tools/ui/package.json tools/ui/package-lock.json
 ui: uitools ## Check the types and the style of the dashboard's modules
 	@test ! -e $(UITOOLS) || exec $(MAKE) --no-print-directory uicheck
 
+PRETTIER := tools/ui/node_modules/.bin/prettier --config tools/ui/prettier.json --log-level warn \
+	--cache --cache-location tools/ui/node_modules/.prettier-cache \
+	ui/*.js tools/site/theme/*.js tools/ui/*.js tools/ui/test/*.js
+
 .PHONY: uicheck
 uicheck:
+	$(PRETTIER) --check
 	tools/ui/node_modules/.bin/tsc --project tools/ui
 	tools/ui/node_modules/.bin/eslint --config tools/ui/eslint.config.js --max-warnings 0 ui/*.js tools/site/theme/*.js
 	node tools/ui/bundle.js --check
 	node --test tools/ui/test/*.test.js
 
 .PHONY: bundle
-bundle: $(UITOOLS) ## Rebuild ui/bundle after a change to the dashboard; needs Node.js and npm
+bundle: $(UITOOLS) ## Format the JavaScript and rebuild ui/bundle; needs Node.js and npm
+	$(PRETTIER) --write
 	node tools/ui/bundle.js
 
 .PHONY: screenshots

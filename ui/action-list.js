@@ -12,28 +12,68 @@ class ActionList extends HTMLElement {
   #list = new PagedList(['Time', 'Who', 'Action', 'Through', 'Details'], async (query) => {
     const page = await api.actions(query);
     this.#list.outdated = true; // not every action has an event
-    return { rows: page.actions.map(row), next: page.next_cursor, note: page.actions.length === 0 ? 'No action matches.' : '' };
+    return {
+      rows: page.actions.map(row),
+      next: page.next_cursor,
+      note: page.actions.length === 0 ? 'No action matches.' : '',
+    };
   });
 
   connectedCallback() {
-    this.append(h('h1', {}, 'Actions'), h('p', { class: 'lead' }, 'Who did what, on all nodes.'), this.#list.filters, this.#list.table);
-    document.addEventListener('route', () => segments()[0] === 'actions' && this.#list.show('#actions', [
-      ['job', 'Job or pattern', 'search'], ['who', 'Who', 'search'], ['action', 'Action', 'search'], ['from', 'From', 'datetime-local'], ['to', 'To', 'datetime-local'],
-    ]));
+    this.append(
+      h('h1', {}, 'Actions'),
+      h('p', { class: 'lead' }, 'Who did what, on all nodes.'),
+      this.#list.filters,
+      this.#list.table,
+    );
+    document.addEventListener(
+      'route',
+      () =>
+        segments()[0] === 'actions' &&
+        this.#list.show('#actions', [
+          ['job', 'Job or pattern', 'search'],
+          ['who', 'Who', 'search'],
+          ['action', 'Action', 'search'],
+          ['from', 'From', 'datetime-local'],
+          ['to', 'To', 'datetime-local'],
+        ]),
+    );
   }
 }
 
 /** @param {Action} a */
 function row(a) {
   const changes = /** @type {const} */ (['added', 'changed', 'removed']).filter((kind) => a[kind]?.length);
-  const words = (/** @type {(names: string[]) => string} */ join) => [a.detail, ...changes.map((kind) => `${kind} ${join(a[kind] ?? [])}`)].filter(Boolean).join('; ');
+  const words = (/** @type {(names: string[]) => string} */ join) =>
+    [a.detail, ...changes.map((kind) => `${kind} ${join(a[kind] ?? [])}`)].filter(Boolean).join('; ');
   const [short, whole] = [words(listed), words((names) => names.join(', '))];
   return [
     h('span', { title: utc(a.at) }, when(a.at, store.now(), true)),
-    h('span', {}, isolated(a.who ?? '–'), a.claimed && h('div', { class: 'dim' }, 'claims to be ', isolated(a.claimed))),
-    h('span', {}, `${a.action} `,
-      a.job && h('a', { href: a.run_id ? jobAddress(a.job, `run/${a.run_id}`) : a.firing && ['approve', 'reject'].includes(a.action) ? chainAddress(a.job, a.firing) : jobAddress(a.job) }, isolated(a.job)),
-      isolated(a.match ?? ''), a.target && isolated(`${a.job ? ' on ' : ''}${a.target}`)),
+    h(
+      'span',
+      {},
+      isolated(a.who ?? '–'),
+      a.claimed && h('div', { class: 'dim' }, 'claims to be ', isolated(a.claimed)),
+    ),
+    h(
+      'span',
+      {},
+      `${a.action} `,
+      a.job &&
+        h(
+          'a',
+          {
+            href: a.run_id
+              ? jobAddress(a.job, `run/${a.run_id}`)
+              : a.firing && ['approve', 'reject'].includes(a.action)
+                ? chainAddress(a.job, a.firing)
+                : jobAddress(a.job),
+          },
+          isolated(a.job),
+        ),
+      isolated(a.match ?? ''),
+      a.target && isolated(`${a.job ? ' on ' : ''}${a.target}`),
+    ),
     isolated([a.node, a.via, a.address].filter(Boolean).join(', ')),
     short === whole ? isolated(whole) : h('details', {}, h('summary', {}, isolated(short)), isolated(whole)),
   ];

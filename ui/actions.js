@@ -39,7 +39,11 @@ async function attempt(failed, act) {
  * @param {Job} job
  * @param {string} node
  */
-export const overlaps = (job, node) => job.concurrencyPolicy !== 'Allow' && !job.host && !store.everywhere(job) && activeRuns(job).some((one) => one.node !== node);
+export const overlaps = (job, node) =>
+  job.concurrencyPolicy !== 'Allow' &&
+  !job.host &&
+  !store.everywhere(job) &&
+  activeRuns(job).some((one) => one.node !== node);
 
 /**
  * Warns if a start would overlap a run on another node, or leave a round stopped. The user can confirm
@@ -50,14 +54,40 @@ export const overlaps = (job, node) => job.concurrencyPolicy !== 'Allow' && !job
  */
 export async function confirmStart(job, node) {
   if (overlaps(job, node)) {
-    return confirmed('The job is already running', 'double-dialog', [
-      h('p', {}, isolated(job.name, 'name'), ` already runs on ${activeRuns(job).map((one) => one.node).join(', ')}, and allows one copy at a time (concurrencyPolicy: ${job.concurrencyPolicy}).`),
-    ], job.concurrencyPolicy === 'Forbid' ? '' : 'Start a second copy');
+    return confirmed(
+      'The job is already running',
+      'double-dialog',
+      [
+        h(
+          'p',
+          {},
+          isolated(job.name, 'name'),
+          ` already runs on ${activeRuns(job)
+            .map((one) => one.node)
+            .join(', ')}, and allows one copy at a time (concurrencyPolicy: ${job.concurrencyPolicy}).`,
+        ),
+      ],
+      job.concurrencyPolicy === 'Forbid' ? '' : 'Start a second copy',
+    );
   }
   const round = await stoppedRound(job);
-  return !round || confirmed('The chain will not continue', 'alone-dialog', [
-    h('p', {}, 'This starts only ', isolated(job.name, 'name'), `. The round of ${when(round.firing ?? '', store.now(), true)} stays stopped, even if the run succeeds. To continue the round, use "Retry from here".`),
-  ], 'Run only this job');
+  return (
+    !round ||
+    confirmed(
+      'The chain will not continue',
+      'alone-dialog',
+      [
+        h(
+          'p',
+          {},
+          'This starts only ',
+          isolated(job.name, 'name'),
+          `. The round of ${when(round.firing ?? '', store.now(), true)} stays stopped, even if the run succeeds. To continue the round, use "Retry from here".`,
+        ),
+      ],
+      'Run only this job',
+    )
+  );
 }
 
 /**
@@ -95,7 +125,8 @@ function nodeToStop(name, preferred) {
 }
 
 /** Cancels the runs of a job on one node. @param {string} name */
-export const sendCancel = (name, node = nodeToStop(name)) => (node && node !== store.node ? api.cancelOn(name, node) : api.cancel(name));
+export const sendCancel = (name, node = nodeToStop(name)) =>
+  node && node !== store.node ? api.cancelOn(name, node) : api.cancel(name);
 
 /**
  * Cancels the runs of a job on one node, or else its pending retries.
@@ -104,14 +135,15 @@ export const sendCancel = (name, node = nodeToStop(name)) => (node && node !== s
  */
 export function cancel(name, shown) {
   const [job, node] = [store.entries.get(name)?.job, nodeToStop(name, shown)];
-  return job?.retry && !job.running ? actOnJob(name, 'stopped', () => api.cancelRetries(name))
+  return job?.retry && !job.running
+    ? actOnJob(name, 'stopped', () => api.cancelRetries(name))
     : actOnJob(name, node && store.nodes.length > 1 ? `stopped on ${node}` : 'stopped', () => sendCancel(name, node));
 }
 
 /** Starts a round and shows it. @param {string} name */
 export async function runChain(name) {
   const from = location.hash;
-  if (await actOnJob(name, 'started', () => api.startChain(name)) && location.hash === from) {
+  if ((await actOnJob(name, 'started', () => api.startChain(name))) && location.hash === from) {
     location.hash = chainAddress(name);
   }
 }
@@ -120,7 +152,8 @@ export async function runChain(name) {
 export const retryStep = (name, round) => actOnJob(name, 'started', () => api.retryStep(name, round));
 
 /** @param {string} name @param {Approval} approval */
-export const decide = (name, approval) => actOnJob(name, approval.decision === 'approve' ? 'approved' : 'rejected', () => api.decide(name, approval));
+export const decide = (name, approval) =>
+  actOnJob(name, approval.decision === 'approve' ? 'approved' : 'rejected', () => api.decide(name, approval));
 
 /** @param {{job?: string, match?: string}} which */
 const named = ({ job, match }) => job ?? (match === '*' ? 'All jobs' : `Jobs that match ${match}`);
@@ -149,7 +182,10 @@ export async function pause(which, seconds, note) {
 export async function resume(which) {
   const job = store.entries.get(which.job ?? '')?.job;
   const send = () => (job?.host && !job.paused?.everywhere ? api.resumeOnHost(job.name) : api.resume(which));
-  const done = await attempt(`${named(which)}: not resumed`, async () => `${named(which)}: resumed${pending((await send()).unreached)}`);
+  const done = await attempt(
+    `${named(which)}: not resumed`,
+    async () => `${named(which)}: resumed${pending((await send()).unreached)}`,
+  );
   store.refresh();
   return done;
 }
@@ -159,7 +195,9 @@ export async function reload() {
   await attempt('The configuration was not loaded', async () => {
     const status = await api.reload();
     if (status.state === 'failed') {
-      const inEffect = status.settings_loaded ? "the old jobs stay in effect, with the host's present settings" : 'the old one stays in effect';
+      const inEffect = status.settings_loaded
+        ? "the old jobs stay in effect, with the host's present settings"
+        : 'the old one stays in effect';
       toast(`The configuration has ${count(status.errors.length, 'error')}: ${inEffect}`, 'bad');
       return '';
     }

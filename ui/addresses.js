@@ -5,13 +5,16 @@ export const jobAddress = (name, part = '') => `#job/${encodeURIComponent(name)}
 
 /** The segments of a fragment, decoded. */
 export function segments(hash = location.hash) {
-  return hash.slice(1).split('/').map((text) => {
-    try {
-      return decodeURIComponent(text);
-    } catch {
-      return text; // typed by hand, with a bare %
-    }
-  });
+  return hash
+    .slice(1)
+    .split('/')
+    .map((text) => {
+      try {
+        return decodeURIComponent(text);
+      } catch {
+        return text; // typed by hand, with a bare %
+      }
+    });
 }
 
 /** @param {string} name of any job of the chain @param {string} [round] its start; the newest by default */

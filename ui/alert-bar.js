@@ -39,35 +39,59 @@ export function conflictWords(cluster) {
 }
 
 /** @type {[string, () => void][]} */
-const look = [['Nodes', () => {
-  location.hash = '#nodes';
-}]];
+const look = [
+  [
+    'Nodes',
+    () => {
+      location.hash = '#nodes';
+    },
+  ],
+];
 
 /** @param {Cluster} cluster @returns {Alert[]} */
 function clusterAlerts(cluster) {
   if (!cluster.enabled) {
-    return cluster.error ? [{
-      id: 'cluster-error-banner', kind: 'alarm', title: 'CLUSTER ALERT — this node could not join',
-      text: `${cluster.error}. Leader jobs stay idle here; PreferLeader and EveryNode jobs run.`,
-    }] : [];
+    return cluster.error
+      ? [
+          {
+            id: 'cluster-error-banner',
+            kind: 'alarm',
+            title: 'CLUSTER ALERT — this node could not join',
+            text: `${cluster.error}. Leader jobs stay idle here; PreferLeader and EveryNode jobs run.`,
+          },
+        ]
+      : [];
   }
   /** @type {Alert[]} */
   const list = [];
   if (cluster.elect_leader && cluster.conflict) {
     list.push({
-      id: 'conflict-banner', kind: 'alarm', title: 'CLUSTER ALERT — conflict',
-      text: `${conflictWords(cluster).join('; ')} — Leader jobs paused on this node until this is resolved.`, acts: look,
+      id: 'conflict-banner',
+      kind: 'alarm',
+      title: 'CLUSTER ALERT — conflict',
+      text: `${conflictWords(cluster).join('; ')} — Leader jobs paused on this node until this is resolved.`,
+      acts: look,
     });
   } else if (cluster.no_vote) {
     list.push({ id: 'vote-banner', kind: 'warning', title: 'NO VOTE', text: cluster.no_vote, acts: look });
   } else if (cluster.elect_leader && !cluster.quorate) {
-    list.push(cluster.backend === 'gossip' ? {
-      id: 'quorum-banner', kind: 'alarm', title: 'CLUSTER ALERT — no quorum',
-      text: `${cluster.agreeing ?? 1} of ${cluster.cluster_size} nodes agree with this one, ${cluster.quorum} are needed. Leader jobs do not run here.`, acts: look,
-    } : {
-      id: 'store-banner', kind: 'alarm', title: 'CLUSTER ALERT — lease store unreachable',
-      text: `This node cannot read ${cluster.backend}: Leader jobs do not run here.`, acts: look,
-    });
+    list.push(
+      cluster.backend === 'gossip'
+        ? {
+            id: 'quorum-banner',
+            kind: 'alarm',
+            title: 'CLUSTER ALERT — no quorum',
+            text: `${cluster.agreeing ?? 1} of ${cluster.cluster_size} nodes agree with this one, ${cluster.quorum} are needed. Leader jobs do not run here.`,
+            acts: look,
+          }
+        : {
+            id: 'store-banner',
+            kind: 'alarm',
+            title: 'CLUSTER ALERT — lease store unreachable',
+            text: `This node cannot read ${cluster.backend}: Leader jobs do not run here.`,
+            acts: look,
+          },
+    );
   }
   return list;
 }
@@ -75,23 +99,58 @@ function clusterAlerts(cluster) {
 /** @returns {Alert[]} */
 function connectionAlerts() {
   if (store.signedOut) {
-    return [{ id: 'locked-banner', kind: 'warning', title: 'Signed out', text: 'Your sign-in is no longer accepted.', acts: [['Sign in', reloadView]] }];
+    return [
+      {
+        id: 'locked-banner',
+        kind: 'warning',
+        title: 'Signed out',
+        text: 'Your sign-in is no longer accepted.',
+        acts: [['Sign in', reloadView]],
+      },
+    ];
   }
   if (store.link === 'locked') {
-    return [{ id: 'locked-banner', kind: 'warning', title: 'Token needed', text: 'This agent requires a token.', acts: [['Enter token', () => document.dispatchEvent(new CustomEvent('locked'))]] }];
+    return [
+      {
+        id: 'locked-banner',
+        kind: 'warning',
+        title: 'Token needed',
+        text: 'This agent requires a token.',
+        acts: [['Enter token', () => document.dispatchEvent(new CustomEvent('locked'))]],
+      },
+    ];
   }
   if (store.link === 'paused') {
-    return [{ id: 'paused-banner', kind: 'warning', title: 'Paused', text: 'Updates are turned off in the settings.', acts: [['Refresh', () => store.refresh()]] }];
+    return [
+      {
+        id: 'paused-banner',
+        kind: 'warning',
+        title: 'Paused',
+        text: 'Updates are turned off in the settings.',
+        acts: [['Refresh', () => store.refresh()]],
+      },
+    ];
   }
   if (!store.loaded && (store.link === 'lost' || store.linkError)) {
-    return [{ id: 'stale-banner', kind: 'alarm', title: 'NO SIGNAL', text: `${store.linkError || 'the agent does not answer'}. Trying again.` }];
+    return [
+      {
+        id: 'stale-banner',
+        kind: 'alarm',
+        title: 'NO SIGNAL',
+        text: `${store.linkError || 'the agent does not answer'}. Trying again.`,
+      },
+    ];
   }
   if (store.loaded && (store.link === 'lost' || store.stale)) {
-    return [{
-      id: 'stale-banner', kind: 'alarm', title: 'STALE DATA',
-      text: `No answer since ${format.time(store.goodAt)}${store.linkError ? ` (${store.linkError})` : ''}. The page shows the last known state.`,
-      acts: [['Try now', () => store.refresh()]],
-    }];
+    return [
+      {
+        id: 'stale-banner',
+        kind: 'alarm',
+        title: 'STALE DATA',
+        text: `No answer since ${format.time(store.goodAt)}${store.linkError ? ` (${store.linkError})` : ''}. The page shows the last known state.`,
+        acts: [['Try now', () => store.refresh()]],
+      },
+    ];
   }
   return [];
 }
@@ -103,13 +162,17 @@ function agentAlerts() {
   const { cluster, config, notReady, trouble } = store;
   if (trouble.cluster && store.link !== 'lost' && !store.stale) {
     list.push({
-      id: 'cluster-stale-banner', kind: 'bad', title: 'CLUSTER STATE UNKNOWN',
+      id: 'cluster-stale-banner',
+      kind: 'bad',
+      title: 'CLUSTER STATE UNKNOWN',
       text: `Could not load the cluster state (${trouble.cluster}). The page shows the last known state.`,
     });
   }
   if ((cluster?.stopping && !cluster.no_vote) || notReady) {
     list.push({
-      id: 'stopping-banner', kind: 'bad', title: 'AGENT STOPPING',
+      id: 'stopping-banner',
+      kind: 'bad',
+      title: 'AGENT STOPPING',
       text: `${cluster?.stopping ? 'This node starts no new runs and waits for its running jobs' : notReady}.`,
     });
   }
@@ -118,7 +181,9 @@ function agentAlerts() {
       ? "The old jobs stay in effect, with the host's present settings."
       : `The one loaded at ${format.when(config.loaded_at, store.now())} stays in effect.`;
     list.push({
-      id: 'reload-banner', kind: 'bad', title: 'RELOAD FAILED',
+      id: 'reload-banner',
+      kind: 'bad',
+      title: 'RELOAD FAILED',
       text: `The configuration of ${format.when(config.at, store.now())} has ${format.count(config.errors.length, 'error')}. ${inEffect}`,
       problems: config.errors,
       acts: store.may('reload') ? [['Reload', () => void actions.reload()]] : [],
@@ -129,8 +194,14 @@ function agentAlerts() {
   }
   if (store.machine?.undelivered) {
     list.push({
-      id: 'undelivered-banner', kind: 'bad', title: 'REPORTS LOST', text: 'After a fix, run yacron2 report test.',
-      problems: store.machine.undelivered.map(({ at, job = '', hook, reporter, error }) => ({ job, message: `${hook} by ${reporter} at ${format.when(at, store.now())}: ${error}` })),
+      id: 'undelivered-banner',
+      kind: 'bad',
+      title: 'REPORTS LOST',
+      text: 'After a fix, run yacron2 report test.',
+      problems: store.machine.undelivered.map(({ at, job = '', hook, reporter, error }) => ({
+        job,
+        message: `${hook} by ${reporter} at ${format.when(at, store.now())}: ${error}`,
+      })),
     });
   }
   return list;
@@ -142,23 +213,56 @@ function agentAlerts() {
  * @returns {Alert[]}
  */
 function problemAlerts() {
-  const nodes = unhealthyPeers(store.cluster).filter((peer) => peer.status === 'unreachable').map((peer) => peer.node_name ?? peer.host);
-  const jobs = pauses().length > 0 ? store.list().filter((entry) => entry.failing).map((entry) => entry.job.name) : [];
+  const nodes = unhealthyPeers(store.cluster)
+    .filter((peer) => peer.status === 'unreachable')
+    .map((peer) => peer.node_name ?? peer.host);
+  const jobs =
+    pauses().length > 0
+      ? store
+          .list()
+          .filter((entry) => entry.failing)
+          .map((entry) => entry.job.name)
+      : [];
   const [title, text = ''] = [
     nodes.length > 0 && `${format.listed(nodes)} ${nodes.length > 1 ? 'do' : 'does'} not answer.`,
     jobs.length > 0 && `${format.count(jobs.length, 'job is', 'jobs are')} failing.`,
   ].filter((words) => words !== false);
-  return title ? [{ id: 'problem-banner', kind: 'bad', title, text, acts: [['Show', () => {
-    location.hash = '#jobs';
-  }]] }] : [];
+  return title
+    ? [
+        {
+          id: 'problem-banner',
+          kind: 'bad',
+          title,
+          text,
+          acts: [
+            [
+              'Show',
+              () => {
+                location.hash = '#jobs';
+              },
+            ],
+          ],
+        },
+      ]
+    : [];
 }
 
 /** Nodes that are drained or have no vote, which is easy to forget. @returns {Alert[]} */
 function standbyAlerts() {
-  const [first, ...more] = standbys(store.cluster, store.now()).filter(({ name, label }) => name !== store.node || label !== 'no vote');
-  return first ? [{
-    id: 'standby-banner', kind: 'note', title: first.words, text: format.listed(more.map(({ name, label }) => `${name}: ${label}`)), acts: look,
-  }] : [];
+  const [first, ...more] = standbys(store.cluster, store.now()).filter(
+    ({ name, label }) => name !== store.node || label !== 'no vote',
+  );
+  return first
+    ? [
+        {
+          id: 'standby-banner',
+          kind: 'note',
+          title: first.words,
+          text: format.listed(more.map(({ name, label }) => `${name}: ${label}`)),
+          acts: look,
+        },
+      ]
+    : [];
 }
 
 /** What is paused on all nodes. @returns {Alert[]} */
@@ -170,13 +274,28 @@ function pauseAlerts() {
   }
   const { until, note, by } = first.pause;
   const words = `${pausedWords(first)} ${first.jobs === 1 ? 'is' : 'are'} paused${until ? ` until ${format.when(until, store.now())}` : ''}`;
-  return [{
-    id: 'maintenance-banner', kind: 'note', title: words,
-    text: [note && `${note}.`.replace('..', '.'), by && `Set by ${by}.`, list.length > 1 && `${format.count(list.length - 1, 'more pause')}.`].filter(Boolean).join(' '),
-    acts: [[store.may('operate') ? 'Change' : 'Show', () => {
-      location.hash = '#pause';
-    }]],
-  }];
+  return [
+    {
+      id: 'maintenance-banner',
+      kind: 'note',
+      title: words,
+      text: [
+        note && `${note}.`.replace('..', '.'),
+        by && `Set by ${by}.`,
+        list.length > 1 && `${format.count(list.length - 1, 'more pause')}.`,
+      ]
+        .filter(Boolean)
+        .join(' '),
+      acts: [
+        [
+          store.may('operate') ? 'Change' : 'Show',
+          () => {
+            location.hash = '#pause';
+          },
+        ],
+      ],
+    },
+  ];
 }
 
 class AlertBar extends HTMLElement {
@@ -206,7 +325,10 @@ class AlertBar extends HTMLElement {
       ...standbyAlerts(),
       ...pauseAlerts(),
     ].sort((a, b) => weight[a.kind] - weight[b.kind]);
-    document.body.classList.toggle('stale', alerts.some((alert) => alert.id === 'stale-banner'));
+    document.body.classList.toggle(
+      'stale',
+      alerts.some((alert) => alert.id === 'stale-banner'),
+    );
     for (const [id, { element }] of this.#shown) {
       if (!alerts.some((alert) => alert.id === id)) {
         element.remove();
@@ -235,7 +357,17 @@ class AlertBar extends HTMLElement {
     const key = JSON.stringify([alert.problems, (alert.acts ?? []).map(([label]) => label)]);
     let shown = this.#shown.get(alert.id);
     if (!shown) {
-      shown = { element: h('div', {}, h('strong', {}, isolated('')), h('span', { class: 'what' }, isolated('')), h('span', { class: 'acts' }), h('ul', { class: 'problems', hidden: true })), problems: '' };
+      shown = {
+        element: h(
+          'div',
+          {},
+          h('strong', {}, isolated('')),
+          h('span', { class: 'what' }, isolated('')),
+          h('span', { class: 'acts' }),
+          h('ul', { class: 'problems', hidden: true }),
+        ),
+        problems: '',
+      };
       shown.element.dataset['testid'] = alert.id;
       this.#shown.set(alert.id, shown);
     }
@@ -256,20 +388,30 @@ class AlertBar extends HTMLElement {
       }
       problems.hidden = !alert.problems?.length;
       const list = alert.problems ?? [];
-      replace(problems, ...list.slice(0, maxProblems).map(problemItem),
-        list.length > maxProblems ? h('li', {}, `… and ${list.length - maxProblems} more`) : null);
+      replace(
+        problems,
+        ...list.slice(0, maxProblems).map(problemItem),
+        list.length > maxProblems ? h('li', {}, `… and ${list.length - maxProblems} more`) : null,
+      );
     }
   }
 }
 
 /** @param {Problem} problem */
 function problemItem(problem) {
-  const place = [problem.file, problem.line, problem.column].filter((part) => part !== undefined && part !== '').join(':');
-  return h('li', {},
-    place ? isolated(place, 'mono') : null, place ? ' ' : null,
+  const place = [problem.file, problem.line, problem.column]
+    .filter((part) => part !== undefined && part !== '')
+    .join(':');
+  return h(
+    'li',
+    {},
+    place ? isolated(place, 'mono') : null,
+    place ? ' ' : null,
     problem.job ? h('span', {}, 'job ', isolated(problem.job), ': ') : null,
-    isolated(problem.message), problem.hint ? h('span', { class: 'dim' }, ' — ', isolated(problem.hint)) : null,
-    problem.source ? h('pre', { tabindex: '0' }, isolated(problem.source)) : null);
+    isolated(problem.message),
+    problem.hint ? h('span', { class: 'dim' }, ' — ', isolated(problem.hint)) : null,
+    problem.source ? h('pre', { tabindex: '0' }, isolated(problem.source)) : null,
+  );
 }
 
 customElements.define('alert-bar', AlertBar);

@@ -30,7 +30,13 @@ class Style {
       const [code, ...more] = list[i].split(':').map(Number);
       if (code === 38 || code === 48) {
         // The arguments follow after semicolons or colons. With colons, a colour space may precede red, green and blue.
-        const [color, used] = extended(more.length === 0 ? list.slice(i + 1, i + 5).map(Number) : more.length > 4 ? [more[0], ...more.slice(2)] : more);
+        const [color, used] = extended(
+          more.length === 0
+            ? list.slice(i + 1, i + 5).map(Number)
+            : more.length > 4
+              ? [more[0], ...more.slice(2)]
+              : more,
+        );
         i += more.length === 0 ? used : 0;
         if (code === 38) {
           this.fg = color === null ? this.fg : `fg-${color}`;

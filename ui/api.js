@@ -73,7 +73,9 @@ function jobPath(long, resource = '', query = '') {
   const { name, host } = split(long);
   const dots = name === '.' || name === '..';
   const path = `jobs/${dots ? '-' : encodeURIComponent(name)}${resource && `/${resource}`}`;
-  const parameters = [dots && `name=${name}`, !query.startsWith('node=') && onNode(host), query].filter(Boolean).join('&');
+  const parameters = [dots && `name=${name}`, !query.startsWith('node=') && onNode(host), query]
+    .filter(Boolean)
+    .join('&');
   return parameters ? `${path}?${parameters}` : path;
 }
 
@@ -93,7 +95,13 @@ async function request(path, init, expected) {
   }
   let response;
   try {
-    response = await fetch(path, { ...init, headers, cache: 'no-store', credentials: 'same-origin', redirect: 'manual' });
+    response = await fetch(path, {
+      ...init,
+      headers,
+      cache: 'no-store',
+      credentials: 'same-origin',
+      redirect: 'manual',
+    });
   } catch (error) {
     if (init.signal?.aborted && init.signal.reason?.name === 'TimeoutError') {
       throw new APIError(0, `no answer within ${requestTimeout / 1000} s`);
@@ -110,7 +118,9 @@ async function request(path, init, expected) {
   if (!response.ok && response.status !== expected) {
     const error = await responseError(response);
     // If the token has changed since the request was sent, the new one may be valid.
-    throw error.status === 401 && token() !== sent ? new DOMException('asked with a token that was replaced', 'AbortError') : error;
+    throw error.status === 401 && token() !== sent
+      ? new DOMException('asked with a token that was replaced', 'AbortError')
+      : error;
   }
   return response;
 }
@@ -125,7 +135,10 @@ async function readBody(body) {
   try {
     return await body;
   } catch (error) {
-    throw new APIError(0, error instanceof SyntaxError ? 'the response is not from an agent' : 'the response was cut off');
+    throw new APIError(
+      0,
+      error instanceof SyntaxError ? 'the response is not from an agent' : 'the response was cut off',
+    );
   }
 }
 
@@ -141,7 +154,11 @@ async function responseError(response) {
   } catch {
     // Not JSON, probably from a proxy: use the text.
   }
-  return new APIError(response.status, message.slice(0, 500) || response.statusText || `status ${response.status}`, problems);
+  return new APIError(
+    response.status,
+    message.slice(0, 500) || response.statusText || `status ${response.status}`,
+    problems,
+  );
 }
 
 /** Called with the Date header of responses, to estimate the agent's clock. */
@@ -215,7 +232,8 @@ export const actions = (query) => get(`actions?${query}`);
 /** @param {string} name @param {number} n @returns {Promise<Next>} */
 export const next = (name, n) => get(jobPath(name, 'next', `n=${n}`));
 /** @param {string} text @param {AbortSignal} signal @returns {Promise<FoundLine[]>} */
-export const search = (text, signal) => get(`output?text=${encodeURIComponent(text)}`, signal).then((lines) => lines.map(withJobOnNode));
+export const search = (text, signal) =>
+  get(`output?text=${encodeURIComponent(text)}`, signal).then((lines) => lines.map(withJobOnNode));
 /** @returns {Promise<Calendar>} */
 export const calendar = () => get('calendar.ics');
 /** @param {string} query @returns {Promise<SchedulePreview>} */
@@ -236,7 +254,8 @@ export const machine = () => get('node');
 export const access = () => get('token');
 
 /** Requests the whole output of a run as text. @param {string} name @param {string} run @param {AbortSignal} [signal] */
-export const wholeOutput = (name, run, signal) => request(jobPath(name, `runs/${encodeURIComponent(run)}/output.txt`), { signal });
+export const wholeOutput = (name, run, signal) =>
+  request(jobPath(name, `runs/${encodeURIComponent(run)}/output.txt`), { signal });
 
 /**
  * Reads a response as pieces of text. Not all browsers can iterate over a stream.
@@ -275,7 +294,8 @@ async function postAction(path, body) {
 }
 
 /** @param {string} name @param {string} node @param {Record<string, string>} [parameters] */
-export const start = (name, node, parameters) => postAction(jobPath(name, 'start', onNode(node)), parameters && { parameters });
+export const start = (name, node, parameters) =>
+  postAction(jobPath(name, 'start', onNode(node)), parameters && { parameters });
 /** @param {string} name */
 export const cancel = (name) => post(jobPath(name, 'cancel'));
 /** @param {string} name */
@@ -288,7 +308,8 @@ export const chain = (name, round) => get(jobPath(name, 'chain', round && `at=${
 /** @param {string} name */
 export const startChain = (name) => postAction(jobPath(name, 'chain/start'));
 /** @param {string} name @param {string} round */
-export const retryStep = (name, round) => postAction(jobPath(name, `firings/${encodeURIComponent(round)}/start`, 'again=true'));
+export const retryStep = (name, round) =>
+  postAction(jobPath(name, `firings/${encodeURIComponent(round)}/start`, 'again=true'));
 /** @param {string} name @param {Approval} approval */
 export const decide = (name, approval) => post(jobPath(name, 'decision'), approval);
 
@@ -312,12 +333,16 @@ export const pause = async (which, body) => readBody((await post(pausePath(which
  * @param {{seconds: number, note?: string}} body
  * @returns {Promise<ClusterPause>}
  */
-export const pauseOnHost = async (name, body) => ({ pause: await readBody((await post(jobPath(name, 'pause'), body)).json()), unreached: [] });
+export const pauseOnHost = async (name, body) => ({
+  pause: await readBody((await post(jobPath(name, 'pause'), body)).json()),
+  unreached: [],
+});
 /** @param {string} name @returns {Promise<{unreached: string[]}>} */
 export const resumeOnHost = (name) => post(jobPath(name, 'resume')).then(() => ({ unreached: [] }));
 
 /** @param {{job?: string, match?: string}} which @param {string} action */
-const pausePath = ({ job: name, match = '' }, action) => (name === undefined ? `${action}?match=${encodeURIComponent(match)}` : jobPath(name, action, everywhere));
+const pausePath = ({ job: name, match = '' }, action) =>
+  name === undefined ? `${action}?match=${encodeURIComponent(match)}` : jobPath(name, action, everywhere);
 
 /** Reloads the configuration. Invalid files are reported in the result. @returns {Promise<ConfigStatus>} */
 export async function reload() {
@@ -380,9 +405,15 @@ function message(block) {
     const at = line.indexOf(':');
     const value = line.slice(at + 1).replace(/^ /, '');
     switch (line.slice(0, Math.max(at, 0))) {
-      case 'id': m.id = value; break;
-      case 'event': m.name = value; break;
-      case 'data': m.data = m.data ? `${m.data}\n${value}` : value; break;
+      case 'id':
+        m.id = value;
+        break;
+      case 'event':
+        m.name = value;
+        break;
+      case 'data':
+        m.data = m.data ? `${m.data}\n${value}` : value;
+        break;
       default: // a comment
     }
   }
@@ -398,8 +429,14 @@ const initialEvents = 1000;
  */
 export function events({ signal, after, open, take }) {
   return stream(`events?${everywhere}${after ? '' : `&last=${initialEvents}`}`, {
-    signal, after, open,
-    take: (messages) => take(messages.map((m) => withJobOnNode(JSON.parse(m.data))), messages.findLast((m) => m.id)?.id ?? ''),
+    signal,
+    after,
+    open,
+    take: (messages) =>
+      take(
+        messages.map((m) => withJobOnNode(JSON.parse(m.data))),
+        messages.findLast((m) => m.id)?.id ?? '',
+      ),
   });
 }
 
@@ -418,11 +455,16 @@ export const linesAt = (id) => Number(/-(\d+)$/.exec(id)?.[1] ?? 0);
 export async function logs(name, run, { signal, after, open, take }) {
   let complete = false;
   await stream(jobPath(name, `runs/${encodeURIComponent(run)}/logs`), {
-    signal, after, open,
+    signal,
+    after,
+    open,
     take: (messages) => {
       const lines = messages.filter((m) => m.name === 'line');
       if (lines.length > 0) {
-        take(lines.map((m) => JSON.parse(m.data)), lines.at(-1)?.id ?? '');
+        take(
+          lines.map((m) => JSON.parse(m.data)),
+          lines.at(-1)?.id ?? '',
+        );
       }
       complete = messages.some((m) => m.name === 'end' && JSON.parse(m.data).reason !== 'running');
     },

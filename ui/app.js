@@ -29,8 +29,16 @@ import { closeWallboard, openWallboard } from './wallboard.js';
 
 /** The views by their addresses, and the elements that show them. @type {Record<string, string>} */
 const views = {
-  jobs: 'job-list', job: 'job-page', start: 'start-page', chains: 'chain-list', chain: 'chain-page', runs: 'runs-page',
-  nodes: 'cluster-panel', timeline: 'run-timeline', pause: 'maintenance-page', actions: 'action-list',
+  jobs: 'job-list',
+  job: 'job-page',
+  start: 'start-page',
+  chains: 'chain-list',
+  chain: 'chain-page',
+  runs: 'runs-page',
+  nodes: 'cluster-panel',
+  timeline: 'run-timeline',
+  pause: 'maintenance-page',
+  actions: 'action-list',
 };
 let view = '';
 // The fragment to return to when an overlay closes, and the scroll position of the job list.
@@ -81,9 +89,12 @@ function route() {
 function createView(tag) {
   const element = document.createElement(tag);
   const loaded = () => document.dispatchEvent(new Event('route'));
-  const failed = () => replace(element,
-    h('h1', {}, 'This view could not be loaded'),
-    h('p', { class: 'lead' }, 'The agent may be down, or have been upgraded. ', button('Reload', reloadView)));
+  const failed = () =>
+    replace(
+      element,
+      h('h1', {}, 'This view could not be loaded'),
+      h('p', { class: 'lead' }, 'The agent may be down, or have been upgraded. ', button('Reload', reloadView)),
+    );
   if (!customElements.get(tag)) {
     import('./on-demand.js').then(loaded, failed);
   }
@@ -161,7 +172,9 @@ startKeys({
   Enter: onSubject((name) => go(jobAddress(name))),
   r: operate((name) => void actions.run(name)),
   x: operate((name) => (page.job === name ? page.stop() : void actions.cancel(name))),
-  p: operate((name) => (store.entries.get(name)?.paused ? void actions.resume({ job: name }) : go(`#pause/${encodeURIComponent(name)}`))),
+  p: operate((name) =>
+    store.entries.get(name)?.paused ? void actions.resume({ job: name }) : go(`#pause/${encodeURIComponent(name)}`),
+  ),
   c: onSubject((name) => void actions.copy(store.entries.get(name)?.job.command ?? '', 'the command')),
   g: () => store.refresh(),
   t: () => {

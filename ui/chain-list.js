@@ -30,11 +30,19 @@ class ChainList extends HTMLElement {
     if (!entries.some(({ job: { last_run: last } }) => last && (last.outcome === 'cancelled' || !last.firing))) {
       return undefined;
     }
-    const [{ name }, runs] = [entries[0].job, entries.map(({ job }) => `${job.last_run?.run_id} ${job.running}`).join()];
+    const [{ name }, runs] = [
+      entries[0].job,
+      entries.map(({ job }) => `${job.last_run?.run_id} ${job.running}`).join(),
+    ];
     if (this.#stops.get(name)?.runs !== runs) {
       const known = { runs, step: this.#stops.get(name)?.step };
       this.#stops.set(name, known);
-      api.chain(name, '').then((round) => { known.step = round.steps.find(stopped)?.name; }, () => this.#stops.delete(name));
+      api.chain(name, '').then(
+        (round) => {
+          known.step = round.steps.find(stopped)?.name;
+        },
+        () => this.#stops.delete(name),
+      );
     }
     return this.#stops.get(name)?.step;
   }
@@ -43,22 +51,61 @@ class ChainList extends HTMLElement {
     if (this.hidden || !store.loaded) {
       return;
     }
-    const rows = chains(store.list().map((entry) => entry.job).filter((job) => !job.remote)).map((names) => {
-      const entries = names.flatMap((name) => store.entries.get(name) ?? []);
-      const entry = entries.find(needsAttention) ?? entries.find(({ job }) => job.running) ?? entries[entries.length - 1];
-      const stop = needsAttention(entry) ? undefined : this.#stop(entries);
-      return {
-        name: names[0], label: entries[0].job.dag ?? names[0], size: names.length, problem: needsAttention(entry) || stop !== undefined,
-        look: stop ? /** @type {const} */ ('failed') : entry.health, text: stop ? `Stopped at ${stop}.` : `${entry.job.name}: ${sentence(entry.job, store.now())}`,
-      };
-    }).sort((a, b) => Number(b.problem) - Number(a.problem));
+    const rows = chains(
+      store
+        .list()
+        .map((entry) => entry.job)
+        .filter((job) => !job.remote),
+    )
+      .map((names) => {
+        const entries = names.flatMap((name) => store.entries.get(name) ?? []);
+        const entry =
+          entries.find(needsAttention) ?? entries.find(({ job }) => job.running) ?? entries[entries.length - 1];
+        const stop = needsAttention(entry) ? undefined : this.#stop(entries);
+        return {
+          name: names[0],
+          label: entries[0].job.dag ?? names[0],
+          size: names.length,
+          problem: needsAttention(entry) || stop !== undefined,
+          look: stop ? /** @type {const} */ ('failed') : entry.health,
+          text: stop ? `Stopped at ${stop}.` : `${entry.job.name}: ${sentence(entry.job, store.now())}`,
+        };
+      })
+      .sort((a, b) => Number(b.problem) - Number(a.problem));
     const problems = rows.filter((row) => row.problem).length;
     redraw(this, rows, () => [
-      h('h1', {}, rows.length === 0 ? 'No chains are configured' : problems === 0 ? 'All chains are fine' : `${count(problems, 'chain needs', 'chains need')} a look`),
+      h(
+        'h1',
+        {},
+        rows.length === 0
+          ? 'No chains are configured'
+          : problems === 0
+            ? 'All chains are fine'
+            : `${count(problems, 'chain needs', 'chains need')} a look`,
+      ),
       h('p', { class: 'lead' }, 'A job with the key "after" runs when the jobs before it have ended.'),
-      h('ul', {}, ...rows.slice(0, maxRows).map(({ name, label, size, look, text }) => h('li', {},
-        mark(look), h('a', { href: chainAddress(name) }, isolated(label)), h('span', { class: 'dim' }, count(size, 'step')), isolated(text)))),
-      rows.length > maxRows && h('p', { class: 'dim' }, `and ${count(rows.length - maxRows, 'more chain')}. Open them from the pages of their jobs.`),
+      h(
+        'ul',
+        {},
+        ...rows
+          .slice(0, maxRows)
+          .map(({ name, label, size, look, text }) =>
+            h(
+              'li',
+              {},
+              mark(look),
+              h('a', { href: chainAddress(name) }, isolated(label)),
+              h('span', { class: 'dim' }, count(size, 'step')),
+              isolated(text),
+            ),
+          ),
+      ),
+      rows.length > maxRows &&
+        h(
+          'p',
+          { class: 'dim' },
+          `and ${count(rows.length - maxRows, 'more chain')}. Open them from the pages of their jobs.`,
+        ),
     ]);
   }
 }

@@ -5,7 +5,15 @@
 import { duration, listed, when } from './format.js';
 
 /** @type {Record<string, Health>} */
-const looks = { running: 'running', succeeded: 'ok', retrying: 'failed', failed: 'failed', missed: 'missed', unknown: 'lost', lost: 'lost' };
+const looks = {
+  running: 'running',
+  succeeded: 'ok',
+  retrying: 'failed',
+  failed: 'failed',
+  missed: 'missed',
+  unknown: 'lost',
+  lost: 'lost',
+};
 
 /** @param {Step} step */
 export const needsApproval = (step) => step.state === 'waiting' && step.reason === 'it waits for an approval';
@@ -14,10 +22,11 @@ export const needsApproval = (step) => step.state === 'waiting' && step.reason =
 export const stopped = (step) => ['failed', 'missed', 'unknown', 'lost'].includes(step.state ?? '');
 
 /** @param {Step} step @returns {Health} */
-export const stepLook = (step) => (needsApproval(step) ? 'approval' : looks[step.state ?? ''] ?? 'pending');
+export const stepLook = (step) => (needsApproval(step) ? 'approval' : (looks[step.state ?? ''] ?? 'pending'));
 
 /** @param {Step} step */
-export const stepState = (step) => (needsApproval(step) ? 'needs approval' : step.state ?? (step.reason ? 'not known' : 'not run yet'));
+export const stepState = (step) =>
+  needsApproval(step) ? 'needs approval' : (step.state ?? (step.reason ? 'not known' : 'not run yet'));
 
 /**
  * Groups jobs into chains. Each list starts with a job that has a schedule of its own.
@@ -26,7 +35,7 @@ export const stepState = (step) => (needsApproval(step) ? 'needs approval' : ste
  */
 export function chains(jobs) {
   /** @type {Map<string, string[]>} */
-  const neighbours = new Map(jobs.map((job) => [job.name, [...job.after ?? []]]));
+  const neighbours = new Map(jobs.map((job) => [job.name, [...(job.after ?? [])]]));
   jobs.forEach((job) => job.after?.forEach((name) => neighbours.get(name)?.push(job.name)));
   return jobs.flatMap((job) => {
     if (job.after || !neighbours.get(job.name)?.length) {
@@ -78,18 +87,30 @@ export function roundWords({ name: first, dag, firing, steps }, now) {
   if (!firing) {
     return [`${name} has not run yet`, `The chain has ${steps.length} steps.`];
   }
-  const step = steps.find(stopped) ?? steps.find(needsApproval) ?? steps.find(({ state }) => state === 'running') ?? steps.find(({ state }) => state !== 'succeeded' && state !== 'skipped');
+  const step =
+    steps.find(stopped) ??
+    steps.find(needsApproval) ??
+    steps.find(({ state }) => state === 'running') ??
+    steps.find(({ state }) => state !== 'succeeded' && state !== 'skipped');
   if (!step) {
     const end = Math.max(...steps.map(({ run }) => Date.parse(run?.finished_at ?? firing)));
     const good = steps.filter(({ state }) => state === 'succeeded').length;
-    return [`${name} finished at ${when(end, now)}`, `${good === steps.length ? 'All' : `${good} of`} ${steps.length} steps succeeded in ${duration(Math.max(0, end - Date.parse(firing)) / 1000)}.`];
+    return [
+      `${name} finished at ${when(end, now)}`,
+      `${good === steps.length ? 'All' : `${good} of`} ${steps.length} steps succeeded in ${duration(Math.max(0, end - Date.parse(firing)) / 1000)}.`,
+    ];
   }
   const place = `step ${steps.indexOf(step) + 1} of ${steps.length}`;
-  const pending = downstream(steps, step.name).filter(({ state }) => state === 'blocked' || state === 'waiting').map((one) => one.name);
+  const pending = downstream(steps, step.name)
+    .filter(({ state }) => state === 'blocked' || state === 'waiting')
+    .map((one) => one.name);
   const rest = pending.length > 0 ? ` Not started: ${listed(pending)}.` : '';
   if (needsApproval(step)) {
     return [`${name} needs approval at ${place}`, `Approve or reject ${step.name}.${rest}`];
   }
-  const what = step.state === 'failed' && step.run ? `failed at ${when(step.run.finished_at, now)} on ${step.run.node}` : `is ${stepState(step)}`;
+  const what =
+    step.state === 'failed' && step.run
+      ? `failed at ${when(step.run.finished_at, now)} on ${step.run.node}`
+      : `is ${stepState(step)}`;
   return [`${name} ${stopped(step) ? 'stopped' : 'is'} at ${place}`, `${step.name} ${what}.${rest}`];
 }

@@ -40,34 +40,71 @@ class ClusterPanel extends HTMLElement {
     const { cluster } = store;
     const id = store.config?.job_set_id ?? '';
     redraw(this.#idents, [store.version, id], () => [
-      'Version', button(store.version || '–', () => void actions.copy(store.version, 'the version'), { class: 'plain small mono' }),
-      'Job set', button(format.shortID(id), () => void actions.copy(id, 'the job-set id'), { class: 'plain small mono', title: id }),
+      'Version',
+      button(store.version || '–', () => void actions.copy(store.version, 'the version'), {
+        class: 'plain small mono',
+      }),
+      'Job set',
+      button(format.shortID(id), () => void actions.copy(id, 'the job-set id'), {
+        class: 'plain small mono',
+        title: id,
+      }),
     ]);
     const problems = store.problems.filter((problem) => !hasBanner(problem, cluster)).map(problemRemark);
-    redraw(this.#problems, problems.map((remark) => remark.textContent), () => problems);
+    redraw(
+      this.#problems,
+      problems.map((remark) => remark.textContent),
+      () => problems,
+    );
     this.classList.toggle('old', store.trouble.cluster !== '');
     if (!cluster?.enabled) {
       this.#drawn = '';
-      setText(this.#head, !cluster ? 'Loading …' : cluster.error ? 'This node could not join the cluster' : 'This agent runs alone');
+      setText(
+        this.#head,
+        !cluster ? 'Loading …' : cluster.error ? 'This node could not join the cluster' : 'This agent runs alone',
+      );
       replace(this.#summary);
-      replace(this.#body, !cluster ? null : cluster.error ? h('p', { class: 'is-failed', text: cluster.error }) : h('p', { class: 'dim' }, 'No cluster is configured.'));
+      replace(
+        this.#body,
+        !cluster
+          ? null
+          : cluster.error
+            ? h('p', { class: 'is-failed', text: cluster.error })
+            : h('p', { class: 'dim' }, 'No cluster is configured.'),
+      );
       return;
     }
     const owned = cluster.distribution === 'spread' ? owners() : null;
     // #tick updates the time-dependent fields in place, to avoid flicker.
-    const key = JSON.stringify([cluster, owned && [...owned]], (name, value) => (name === 'last_seen' || name === 'ahead' || name === 'within' || name === 'expiry' ? undefined : value));
+    const key = JSON.stringify([cluster, owned && [...owned]], (name, value) =>
+      name === 'last_seen' || name === 'ahead' || name === 'within' || name === 'expiry' ? undefined : value,
+    );
     if (key !== this.#drawn) {
       this.#drawn = key;
       setText(this.#head, cluster.no_vote ? 'This node has no vote' : agreement() || 'There is no leader');
       replace(this.#summary, ...summary(cluster, owned));
-      const voters = { ...cluster, peers: cluster.peers.filter((peer) => roleOf(cluster, peer.node_name) !== 'worker') };
-      replace(this.#body,
-        voters.peers.length > maxDrawn ? null
-          : h('div', { class: 'drawing' }, cluster.lease ? leaseGraph(cluster) : membersGraph(voters), cluster.lease ? null : legend()),
-        h('div', { class: 'details' },
+      const voters = {
+        ...cluster,
+        peers: cluster.peers.filter((peer) => roleOf(cluster, peer.node_name) !== 'worker'),
+      };
+      replace(
+        this.#body,
+        voters.peers.length > maxDrawn
+          ? null
+          : h(
+              'div',
+              { class: 'drawing' },
+              cluster.lease ? leaseGraph(cluster) : membersGraph(voters),
+              cluster.lease ? null : legend(),
+            ),
+        h(
+          'div',
+          { class: 'details' },
           ...notes(cluster).map(([text, kind]) => h('p', { class: `remark ${kind}`, text })),
           cluster.lease ? leaseTable(cluster) : peerTable(cluster, owned),
-          certificates(cluster)));
+          certificates(cluster),
+        ),
+      );
     }
     this.#tick();
   }
@@ -87,29 +124,40 @@ class ClusterPanel extends HTMLElement {
     const expiry = this.querySelector('[data-expiry]');
     if (expiry) {
       const end = cluster?.lease?.['expiry'];
-      setText(expiry, typeof end === 'string' ? `${format.countdown(Date.parse(end) - now)} (${format.utc(end)})` : '–');
+      setText(
+        expiry,
+        typeof end === 'string' ? `${format.countdown(Date.parse(end) - now)} (${format.utc(end)})` : '–',
+      );
     }
   }
 }
 
 /** @param {{node_name?: string|null, tags?: string[]}} node */
 const tags = (node) => [
-  ...[roleOf(store.cluster, node.node_name)].filter(Boolean).map((text) => h('span', { class: 'chip', title: 'Role' }, text)),
+  ...[roleOf(store.cluster, node.node_name)]
+    .filter(Boolean)
+    .map((text) => h('span', { class: 'chip', title: 'Role' }, text)),
   ...(node.tags ?? []).map((tag) => h('bdi', { class: 'chip dim', title: 'Tag' }, tag)),
-  ...standbys(store.cluster, store.now()).filter(({ name }) => name === node.node_name).map(({ label }) => h('span', { class: 'chip is-warning' }, label)),
+  ...standbys(store.cluster, store.now())
+    .filter(({ name }) => name === node.node_name)
+    .map(({ label }) => h('span', { class: 'chip is-warning' }, label)),
 ];
 
 /** The name of a node, as a link to its jobs. @param {string} name */
-const jobsLink = (name) => h('a', { href: `?node=${encodeURIComponent(name)}#jobs`, title: 'Show its jobs' }, isolated(name));
+const jobsLink = (name) =>
+  h('a', { href: `?node=${encodeURIComponent(name)}#jobs`, title: 'Show its jobs' }, isolated(name));
 
 /** @param {OpenProblem} problem */
 function problemRemark({ node, cause, jobs, repair }) {
   const place = node ? jobsLink(node) : 'Cluster';
-  return h('div', { class: 'remark bad' },
+  return h(
+    'div',
+    { class: 'remark bad' },
     h('strong', {}, node === store.node ? 'On this node' : place),
     ': ',
     isolated(cause.replace(/[^.?]$/, '$&.') + heldUp(jobs)),
-    repair && h('p', { class: 'dim' }, isolated(repair)));
+    repair && h('p', { class: 'dim' }, isolated(repair)),
+  );
 }
 
 /** How many jobs each node owns. */
@@ -135,9 +183,21 @@ function summary(cluster, owned) {
   }
   if (cluster.elect_leader && !cluster.no_vote) {
     if (!cluster.lease) {
-      parts.push(h('span', { class: cluster.quorate ? 'is-ok' : 'is-failed' }, `quorum ${cluster.quorate ? 'ok' : 'lost'} (need ${cluster.quorum})`));
+      parts.push(
+        h(
+          'span',
+          { class: cluster.quorate ? 'is-ok' : 'is-failed' },
+          `quorum ${cluster.quorate ? 'ok' : 'lost'} (need ${cluster.quorum})`,
+        ),
+      );
     }
-    parts.push(h('span', { class: cluster.conflict || !cluster.quorate ? 'is-failed' : cluster.is_leader ? 'is-running' : '' }, isolated(role(cluster))));
+    parts.push(
+      h(
+        'span',
+        { class: cluster.conflict || !cluster.quorate ? 'is-failed' : cluster.is_leader ? 'is-running' : '' },
+        isolated(role(cluster)),
+      ),
+    );
   }
   if (owned) {
     parts.push(h('span', {}, `owns ${owned.get(cluster.node_name ?? '') ?? 0}`));
@@ -157,11 +217,17 @@ function notes(cluster) {
     list.push([`⚠ ${words} — Leader jobs paused`, 'bad']);
   }
   if (cluster.elect_leader && !cluster.lease && !cluster.conflict && !cluster.quorate && !cluster.no_vote) {
-    list.push([`${cluster.quorum} nodes must agree with each other. Until then, Leader jobs wait, PreferLeader jobs run on the first available node.`, 'bad']);
+    list.push([
+      `${cluster.quorum} nodes must agree with each other. Until then, Leader jobs wait, PreferLeader jobs run on the first available node.`,
+      'bad',
+    ]);
   }
   const apart = cluster.peers.filter((peer) => peer.clock?.excessive);
   if (apart.length > 0) {
-    list.push([`The clock of ${apart.map((peer) => peer.node_name ?? peer.host).join(', ')} is too far from that of this node: Leader jobs need clocks within two seconds.`, 'bad']);
+    list.push([
+      `The clock of ${apart.map((peer) => peer.node_name ?? peer.host).join(', ')} is too far from that of this node: Leader jobs need clocks within two seconds.`,
+      'bad',
+    ]);
   }
   for (const { words } of standbys(cluster, store.now())) {
     list.push([words, '']);
@@ -179,16 +245,49 @@ function notes(cluster) {
 function peerTable(cluster, owned) {
   const skews = cluster.peers.some((peer) => peer.clock);
   const certs = cluster.peers.some((peer) => peer.certificate_expires);
-  const heads = ['Peer', 'Node', owned ? 'Owns' : '', 'Status', 'Job set', 'Seen', skews ? 'Clock' : '', certs ? 'Certificate' : ''].filter(Boolean);
+  const heads = [
+    'Peer',
+    'Node',
+    owned ? 'Owns' : '',
+    'Status',
+    'Job set',
+    'Seen',
+    skews ? 'Clock' : '',
+    certs ? 'Certificate' : '',
+  ].filter(Boolean);
   const voters = cluster.peers.filter((peer) => roleOf(cluster, peer.node_name) === 'voter');
   // A node without a vote and the others are not peers of each other.
-  const others = (cluster.roster ?? []).filter(({ name, vote }) => name !== cluster.node_name && (!vote || cluster.no_vote) && !cluster.peers.some((peer) => peer.node_name === name));
-  return h('div', { class: 'scrolled', tabindex: '0', role: 'group', 'aria-label': 'Peers' }, h('table', { class: 'list', 'data-testid': 'peer-table' },
-    tableHead(heads),
-    h('tbody', {}, ...[...new Set([...unhealthyPeers(cluster), ...voters, ...cluster.peers])].map((peer) => peerRow(peer, cluster, owned, skews, certs)),
-      ...others.map(({ name, address, vote, note }) => h('tr', {},
-        h('td', { class: 'tight' }, isolated(address, 'mono')), h('td', { class: 'tight' }, isolated(name), ...tags({ node_name: name })),
-        h('td', { colspan: heads.length - 2 }, isolated(note ?? (vote ? 'has a vote' : ''))))))));
+  const others = (cluster.roster ?? []).filter(
+    ({ name, vote }) =>
+      name !== cluster.node_name &&
+      (!vote || cluster.no_vote) &&
+      !cluster.peers.some((peer) => peer.node_name === name),
+  );
+  return h(
+    'div',
+    { class: 'scrolled', tabindex: '0', role: 'group', 'aria-label': 'Peers' },
+    h(
+      'table',
+      { class: 'list', 'data-testid': 'peer-table' },
+      tableHead(heads),
+      h(
+        'tbody',
+        {},
+        ...[...new Set([...unhealthyPeers(cluster), ...voters, ...cluster.peers])].map((peer) =>
+          peerRow(peer, cluster, owned, skews, certs),
+        ),
+        ...others.map(({ name, address, vote, note }) =>
+          h(
+            'tr',
+            {},
+            h('td', { class: 'tight' }, isolated(address, 'mono')),
+            h('td', { class: 'tight' }, isolated(name), ...tags({ node_name: name })),
+            h('td', { colspan: heads.length - 2 }, isolated(note ?? (vote ? 'has a vote' : ''))),
+          ),
+        ),
+      ),
+    ),
+  );
 }
 
 /**
@@ -202,18 +301,52 @@ function peerRow(peer, cluster, owned, skews, certs) {
   const { kind, glyph, words } = statuses[peer.status];
   const id = peer.job_set_id ?? '';
   const differs = id !== '' && id !== cluster.job_set_id && peer.status !== 'agreed';
-  return h('tr', { 'data-host': peer.host, 'data-status': peer.status },
+  return h(
+    'tr',
+    { 'data-host': peer.host, 'data-status': peer.status },
     h('td', { class: 'tight' }, isolated(peer.host, 'mono')),
-    h('td', { class: 'tight' }, peer.node_name === null ? '–' : jobsLink(peer.node_name), ...tags(peer), peer.node_name !== null && peer.node_name === cluster.leader && !cluster.conflict ? h('span', { class: 'chip' }, 'leader') : null, peer.stopping ? h('span', { class: 'chip is-warning' }, 'stopping') : null, peer.impaired ? h('span', { class: 'chip is-warning' }, 'disk fails') : null),
+    h(
+      'td',
+      { class: 'tight' },
+      peer.node_name === null ? '–' : jobsLink(peer.node_name),
+      ...tags(peer),
+      peer.node_name !== null && peer.node_name === cluster.leader && !cluster.conflict
+        ? h('span', { class: 'chip' }, 'leader')
+        : null,
+      peer.stopping ? h('span', { class: 'chip is-warning' }, 'stopping') : null,
+      peer.impaired ? h('span', { class: 'chip is-warning' }, 'disk fails') : null,
+    ),
     owned ? h('td', { class: 'tight' }, String(owned.get(peer.node_name ?? '') ?? '–')) : null,
-    h('td', { class: `${kind} roomy`, title: words },
-      h('span', { 'aria-hidden': 'true' }, `${glyph} `), peer.status,
-      peer.mismatch_streak > 0 ? h('span', { class: 'dim' }, ` for ${format.count(peer.mismatch_streak, 'round')}`) : null,
-      peer.last_error ? h('div', { class: 'dim small-text' }, isolated(peer.last_error)) : null),
-    h('td', { class: 'tight' }, id === '' ? '–' : button(format.shortID(id), () => void actions.copy(id, 'the job-set id'), { class: `plain small mono${differs ? ' is-warning' : ''}`, title: `${id}${differs ? '\ndiffers from this node' : ''}` })),
+    h(
+      'td',
+      { class: `${kind} roomy`, title: words },
+      h('span', { 'aria-hidden': 'true' }, `${glyph} `),
+      peer.status,
+      peer.mismatch_streak > 0
+        ? h('span', { class: 'dim' }, ` for ${format.count(peer.mismatch_streak, 'round')}`)
+        : null,
+      peer.last_error ? h('div', { class: 'dim small-text' }, isolated(peer.last_error)) : null,
+    ),
+    h(
+      'td',
+      { class: 'tight' },
+      id === ''
+        ? '–'
+        : button(format.shortID(id), () => void actions.copy(id, 'the job-set id'), {
+            class: `plain small mono${differs ? ' is-warning' : ''}`,
+            title: `${id}${differs ? '\ndiffers from this node' : ''}`,
+          }),
+    ),
     h('td', { class: 'tight dim', 'data-seen': peer.host }),
     skews ? h('td', { class: 'tight', 'data-skew': peer.host, title: 'Clock offset from this node' }) : null,
-    certs ? h('td', { class: 'tight' }, peer.certificate_expires ? expiryText(peer.certificate_expires, peer.certificate_renew_at) : '–') : null);
+    certs
+      ? h(
+          'td',
+          { class: 'tight' },
+          peer.certificate_expires ? expiryText(peer.certificate_expires, peer.certificate_renew_at) : '–',
+        )
+      : null,
+  );
 }
 
 /**
@@ -231,7 +364,11 @@ function aheadText({ ahead, within }) {
 /** @param {string} end @param {string} [renewAt] */
 function expiryText(end, renewAt) {
   const { days, kind } = remaining(end, store.now(), renewAt);
-  return h('span', { class: kind, title: format.utc(end) }, days < 0 ? 'expired' : `${format.coarse(days * 86_400)} left`);
+  return h(
+    'span',
+    { class: kind, title: format.utc(end) },
+    days < 0 ? 'expired' : `${format.coarse(days * 86_400)} left`,
+  );
 }
 
 /** @type {Record<string, string>} */
@@ -240,22 +377,40 @@ const uses = { cluster: 'Certificate of this node', cluster_ca: 'Cluster CA', we
 /** @param {Cluster} cluster */
 function certificates(cluster) {
   const list = cluster.certificates ?? [];
-  return list.length === 0 ? null : h('p', { class: 'certificates dim', 'data-testid': 'certificates' }, ...list.flatMap(({ use, expires: end, renew_at: renewAt }, i) => [
-    i > 0 ? ' · ' : null, `${uses[use] ?? use}: `, expiryText(end, renewAt),
-  ]));
+  return list.length === 0
+    ? null
+    : h(
+        'p',
+        { class: 'certificates dim', 'data-testid': 'certificates' },
+        ...list.flatMap(({ use, expires: end, renew_at: renewAt }, i) => [
+          i > 0 ? ' · ' : null,
+          `${uses[use] ?? use}: `,
+          expiryText(end, renewAt),
+        ]),
+      );
 }
 
 /** @param {Cluster} cluster */
 function leaseTable(cluster) {
   const lease = Object.entries(cluster.lease ?? {}).filter(([, value]) => value !== null);
-  return h('dl', { class: 'pairs' }, ...lease.flatMap(([key, value]) => [
-    h('dt', {}, isolated(key)), key === 'expiry' ? h('dd', { 'data-expiry': true }) : h('dd', {}, isolated(String(value))),
-  ]));
+  return h(
+    'dl',
+    { class: 'pairs' },
+    ...lease.flatMap(([key, value]) => [
+      h('dt', {}, isolated(key)),
+      key === 'expiry' ? h('dd', { 'data-expiry': true }) : h('dd', {}, isolated(String(value))),
+    ]),
+  );
 }
 
 function legend() {
-  return h('p', { class: 'legend faint' },
-    ...Object.entries({ both: 'agree', one: '→ one way', none: '✕ disagree', unknown: 'unknown' }).map(([kind, label]) => h('span', {}, h('span', { class: `key key-${kind}` }), label)));
+  return h(
+    'p',
+    { class: 'legend faint' },
+    ...Object.entries({ both: 'agree', one: '→ one way', none: '✕ disagree', unknown: 'unknown' }).map(
+      ([kind, label]) => h('span', {}, h('span', { class: `key key-${kind}` }), label),
+    ),
+  );
 }
 
 customElements.define('cluster-panel', ClusterPanel);

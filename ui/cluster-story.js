@@ -23,15 +23,22 @@ function words({ kind, node, role, member, reload, job, trigger, by, run, pause 
     return ['', node, `${job}: ${run.fail_reason}`];
   }
   if (pause) {
-    return ['', node, `${job ?? `jobs matching ${pause.match}`} ${kind}${who(pause.by)}${pause.note ? `: ${pause.note}` : ''}`];
+    return [
+      '',
+      node,
+      `${job ?? `jobs matching ${pause.match}`} ${kind}${who(pause.by)}${pause.note ? `: ${pause.note}` : ''}`,
+    ];
   }
   if (kind === 'role' && role) {
     const [interval] = roleIntervals([{ kind, at: '', node, role }]);
     return [interval?.kind ?? '', node, interval?.words ?? ''];
   }
   if (kind === 'member' && member && member.status !== 'unknown') {
-    return [statuses[member.status]?.kind ?? '', member.node_name ?? member.host,
-      `${member.stopping ? 'stopping, ' : ''}${member.status}${member.last_error ? `: ${member.last_error}` : ''}`];
+    return [
+      statuses[member.status]?.kind ?? '',
+      member.node_name ?? member.host,
+      `${member.stopping ? 'stopping, ' : ''}${member.status}${member.last_error ? `: ${member.last_error}` : ''}`,
+    ];
   }
   if (kind === 'reload' && reload) {
     return reload.state === 'failed'
@@ -59,13 +66,37 @@ class ClusterStory extends HTMLElement {
       return;
     }
     this.#shown = rows.at(-1)?.event;
-    replace(this, h('h2', {}, 'Events'),
-      rows.length === 0 ? h('p', { class: 'dim' }, 'Nothing has changed since the agent started.') : h('table', { class: 'list' },
-        tableHead(['When', 'Node', 'What']),
-        h('tbody', {}, ...rows.slice(-limit).reverse().map(({ event, said: [look, who, what] }) => h('tr', {},
-          h('td', { class: 'tight dim', title: format.utc(event.at) }, format.when(event.at, store.now(), true)),
-          h('td', { class: 'tight' }, isolated(who)),
-          h('td', { class: look }, isolated(what)))))));
+    replace(
+      this,
+      h('h2', {}, 'Events'),
+      rows.length === 0
+        ? h('p', { class: 'dim' }, 'Nothing has changed since the agent started.')
+        : h(
+            'table',
+            { class: 'list' },
+            tableHead(['When', 'Node', 'What']),
+            h(
+              'tbody',
+              {},
+              ...rows
+                .slice(-limit)
+                .reverse()
+                .map(({ event, said: [look, who, what] }) =>
+                  h(
+                    'tr',
+                    {},
+                    h(
+                      'td',
+                      { class: 'tight dim', title: format.utc(event.at) },
+                      format.when(event.at, store.now(), true),
+                    ),
+                    h('td', { class: 'tight' }, isolated(who)),
+                    h('td', { class: look }, isolated(what)),
+                  ),
+                ),
+            ),
+          ),
+    );
   }
 }
 

@@ -22,7 +22,15 @@ const debounce = 250;
 // How many of the jobs with the same schedule are named.
 const maxNamed = 30;
 
-const examples = ['*/15 * * * *', '30 6 * * mon-fri', '0 3 L * *', '0 9 * * mon#1', '@daily', '@every 90s', '*/10 * * * * * *'];
+const examples = [
+  '*/15 * * * *',
+  '30 6 * * mon-fri',
+  '0 3 L * *',
+  '0 9 * * mon#1',
+  '@daily',
+  '@every 90s',
+  '*/10 * * * * * *',
+];
 
 /** Replaces the input of the open sandbox. @type {((trial: ScheduleInput) => void)|null} */
 let current = null;
@@ -44,9 +52,20 @@ export function openSandbox(closed) {
 }
 
 class Sandbox {
-  #schedule = field({ placeholder: '30 2 * * mon-fri', autofocus: true, maxlength: 4096, 'aria-describedby': 'sandbox-verdict', 'data-testid': 'sandbox-schedule' });
+  #schedule = field({
+    placeholder: '30 2 * * mon-fri',
+    autofocus: true,
+    maxlength: 4096,
+    'aria-describedby': 'sandbox-verdict',
+    'data-testid': 'sandbox-schedule',
+  });
   #zone = field({ placeholder: 'UTC', list: 'sandbox-zones', maxlength: 100, 'data-testid': 'sandbox-zone' });
-  #rule = h('select', { 'data-testid': 'sandbox-rule', onchange: () => this.#changed() }, h('option', { value: 'and' }, 'both must match'), h('option', { value: 'or' }, 'either is enough'));
+  #rule = h(
+    'select',
+    { 'data-testid': 'sandbox-rule', onchange: () => this.#changed() },
+    h('option', { value: 'and' }, 'both must match'),
+    h('option', { value: 'or' }, 'either is enough'),
+  );
   #ruleLabel = h('label', { hidden: true }, 'Day of month and day of week', this.#rule);
   #verdict = h('p', { id: 'sandbox-verdict', class: 'verdict', role: 'status', 'data-testid': 'sandbox-verdict' });
   #notes = h('div', { class: 'part' });
@@ -84,22 +103,43 @@ class Sandbox {
     }
     const zones = ['UTC', local, ...Intl.supportedValuesOf('timeZone').filter((zone) => zone !== 'UTC')];
     const dialog = open('Try a schedule', 'sandbox', [
-      h('datalist', { id: 'sandbox-zones' }, ...zones.map((zone) => h('option', { value: zone }, zone === local ? "the agent's machine" : null))),
-      h('div', { class: 'fields' }, h('label', {}, 'Schedule', this.#schedule), h('label', {}, 'Time zone', this.#zone), this.#ruleLabel),
+      h(
+        'datalist',
+        { id: 'sandbox-zones' },
+        ...zones.map((zone) => h('option', { value: zone }, zone === local ? "the agent's machine" : null)),
+      ),
+      h(
+        'div',
+        { class: 'fields' },
+        h('label', {}, 'Schedule', this.#schedule),
+        h('label', {}, 'Time zone', this.#zone),
+        this.#ruleLabel,
+      ),
       this.#verdict,
       h('div', { class: 'copies', role: 'group', 'aria-label': 'Copy' }, ...this.#copies),
-      h('div', { class: 'result', 'data-testid': 'sandbox-result' }, this.#notes, this.#firings,
-        h('div', { class: 'part' }, this.#jobs, h('section', {}, h('h3', {}), this.#tried))),
+      h(
+        'div',
+        { class: 'result', 'data-testid': 'sandbox-result' },
+        this.#notes,
+        this.#firings,
+        h('div', { class: 'part' }, this.#jobs, h('section', {}, h('h3', {}), this.#tried)),
+      ),
     ]);
     setAttribute(dialog, 'class', 'sandbox');
     dialog.addEventListener('keydown', (event) => this.#pressed(event));
     const off = store.on('tick', () => this.#tick());
-    addEventListener('hashchange', () => {
-      if (!parseAddress(location.hash)) {
-        this.#leave = () => { /* the user has already navigated */ };
-        dialog.close();
-      }
-    }, { signal: this.#listeners.signal });
+    addEventListener(
+      'hashchange',
+      () => {
+        if (!parseAddress(location.hash)) {
+          this.#leave = () => {
+            /* the user has already navigated */
+          };
+          dialog.close();
+        }
+      },
+      { signal: this.#listeners.signal },
+    );
     dialog.addEventListener('close', () => {
       this.#remember();
       off();
@@ -158,7 +198,10 @@ class Sandbox {
     this.#answer = null;
     this.#savePending = false;
     if (schedule === '') {
-      this.#show('', 'Minute, hour, day of month, month and day of week, or a macro such as @daily. Six fields end with the year; seven start with seconds.');
+      this.#show(
+        '',
+        'Minute, hour, day of month, month and day of week, or a macro such as @daily. Six fields end with the year; seven start with seconds.',
+      );
       return;
     }
     this.#timer = setTimeout(() => void this.#fetchPreview(), wait);
@@ -187,9 +230,18 @@ class Sandbox {
     }
     history.replaceState(null, '', location.pathname + location.search + address(entered));
     const zone = answer.timezone ?? local;
-    const firings = h('section', {}, h('h3', {}, 'Next firings'),
-      answer.firings.length > 0 ? h('div', { class: 'scroll', tabindex: '0', role: 'region', 'aria-label': 'Next firings' }, firingList(answer.firings, zone, store.now()))
-        : h('p', { class: 'dim' }, entered.schedule === '@reboot' ? 'It runs once, when the agent starts.' : 'None.'));
+    const firings = h(
+      'section',
+      {},
+      h('h3', {}, 'Next firings'),
+      answer.firings.length > 0
+        ? h(
+            'div',
+            { class: 'scroll', tabindex: '0', role: 'region', 'aria-label': 'Next firings' },
+            firingList(answer.firings, zone, store.now()),
+          )
+        : h('p', { class: 'dim' }, entered.schedule === '@reboot' ? 'It runs once, when the agent starts.' : 'None.'),
+    );
     const key = JSON.stringify([entered, answer.timezone, answer.warnings, answer.jobs]);
     if (key === this.#shown) {
       // Only the firings have changed. Keep the focus, and do not repeat the screen reader's
@@ -202,12 +254,23 @@ class Sandbox {
       return;
     }
     const rareNote = rare(entered.schedule, entered.either);
-    this.#show('holds', describe(entered.schedule, zone, entered.either) || 'This schedule is valid.', [
-      ...answer.warnings.map(({ message, hint }) => h('p', { class: 'remark' }, sentence(message), hint ? h('span', { class: 'dim' }, ` ${sentence(hint)}`) : null)),
-      rareNote ? h('p', { class: 'remark', text: rareNote }) : null,
-    ], [firings], [
-      h('section', { 'data-testid': 'sandbox-jobs' }, h('h3', {}, 'Jobs with this schedule'), matchingJobs(answer)),
-    ]);
+    this.#show(
+      'holds',
+      describe(entered.schedule, zone, entered.either) || 'This schedule is valid.',
+      [
+        ...answer.warnings.map(({ message, hint }) =>
+          h(
+            'p',
+            { class: 'remark' },
+            sentence(message),
+            hint ? h('span', { class: 'dim' }, ` ${sentence(hint)}`) : null,
+          ),
+        ),
+        rareNote ? h('p', { class: 'remark', text: rareNote }) : null,
+      ],
+      [firings],
+      [h('section', { 'data-testid': 'sandbox-jobs' }, h('h3', {}, 'Jobs with this schedule'), matchingJobs(answer))],
+    );
     this.#shown = key;
   }
 
@@ -226,9 +289,18 @@ class Sandbox {
       return;
     }
     const first = problems.find(({ key }) => key === 'schedule');
-    this.#show('fails', first ? 'Invalid schedule.' : 'Invalid time zone.', [], problems.map((problem) => reason(entered, problem)));
+    this.#show(
+      'fails',
+      first ? 'Invalid schedule.' : 'Invalid time zone.',
+      [],
+      problems.map((problem) => reason(entered, problem)),
+    );
     setAttribute(this.#schedule, 'aria-invalid', first !== undefined);
-    setAttribute(this.#zone, 'aria-invalid', problems.some(({ key }) => key === 'timezone'));
+    setAttribute(
+      this.#zone,
+      'aria-invalid',
+      problems.some(({ key }) => key === 'timezone'),
+    );
   }
 
   /**
@@ -241,7 +313,11 @@ class Sandbox {
   #show(verdict, words, notes = [], firings = [], jobs = []) {
     this.#shown = '';
     setAttribute(this.#verdict, 'class', `verdict ${verdict}`);
-    replace(this.#verdict, verdict ? h('span', { 'aria-hidden': 'true' }, verdict === 'holds' ? '✓ ' : '✗ ') : null, words);
+    replace(
+      this.#verdict,
+      verdict ? h('span', { 'aria-hidden': 'true' }, verdict === 'holds' ? '✓ ' : '✗ ') : null,
+      words,
+    );
     this.#copies.forEach((copy) => setAttribute(copy, 'disabled', verdict !== 'holds'));
     setAttribute(this.#schedule, 'aria-invalid', null);
     setAttribute(this.#zone, 'aria-invalid', null);
@@ -271,12 +347,30 @@ class Sandbox {
 
   #drawTried() {
     const list = tried(pref('tried'));
-    /** @type {HTMLElement} */ (this.#tried.previousElementSibling ?? this.#tried).textContent = list.length > 0 ? 'Recent' : 'Examples';
-    const all = list.length > 0 ? list : examples.map((schedule) => ({ schedule, zone: this.#zone.value, either: false }));
-    replace(this.#tried, ...all.map((entered) => h('button', { type: 'button', class: 'chip-button', onclick: () => {
-      this.#setInput(entered);
-      this.#schedule.focus();
-    } }, isolated(entered.schedule, 'mono'), ...[entered.zone, entered.either ? 'either day' : ''].filter(Boolean).map((text) => h('span', { class: 'dim' }, ' ', isolated(text))))));
+    /** @type {HTMLElement} */ (this.#tried.previousElementSibling ?? this.#tried).textContent =
+      list.length > 0 ? 'Recent' : 'Examples';
+    const all =
+      list.length > 0 ? list : examples.map((schedule) => ({ schedule, zone: this.#zone.value, either: false }));
+    replace(
+      this.#tried,
+      ...all.map((entered) =>
+        h(
+          'button',
+          {
+            type: 'button',
+            class: 'chip-button',
+            onclick: () => {
+              this.#setInput(entered);
+              this.#schedule.focus();
+            },
+          },
+          isolated(entered.schedule, 'mono'),
+          ...[entered.zone, entered.either ? 'either day' : '']
+            .filter(Boolean)
+            .map((text) => h('span', { class: 'dim' }, ' ', isolated(text))),
+        ),
+      ),
+    );
   }
 
   /** @param {string} text @param {string} what */
@@ -287,7 +381,15 @@ class Sandbox {
 }
 
 /** @param {Props} props */
-const field = (props) => h('input', { type: 'text', class: 'mono', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', ...props });
+const field = (props) =>
+  h('input', {
+    type: 'text',
+    class: 'mono',
+    autocomplete: 'off',
+    autocapitalize: 'off',
+    spellcheck: 'false',
+    ...props,
+  });
 
 /** Formats a lower-case message of the agent as a sentence. @param {string} text */
 const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
@@ -299,10 +401,13 @@ const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
  */
 function reason(entered, problem) {
   const [before, part, behind] = marked(entered.schedule, problem.key === 'schedule' ? problem : { message: '' });
-  return h('div', { class: 'reason' },
+  return h(
+    'div',
+    { class: 'reason' },
     part ? h('p', { class: 'mono', dir: 'ltr' }, before, h('mark', {}, part), behind) : null,
     h('p', {}, sentence(problem.message.replace(/^the schedule .* cannot be read: /, ''))),
-    problem.hint ? h('p', { class: 'dim' }, sentence(problem.hint)) : null);
+    problem.hint ? h('p', { class: 'dim' }, sentence(problem.hint)) : null,
+  );
 }
 
 /** @param {SchedulePreview} answer */
@@ -311,7 +416,17 @@ function matchingJobs({ jobs, jobs_total: total }) {
     return h('p', { class: 'dim' }, 'No job has this schedule.');
   }
   const some = jobs.slice(0, maxNamed);
-  return h('div', { class: 'chips' }, ...some.map((name) => h('button', { type: 'button', class: 'chip-button', 'data-open': name }, isolated(name),
-    store.entries.get(name)?.job.enabled === false ? h('span', { class: 'dim' }, ' off') : null)),
-  total > some.length ? h('span', { class: 'dim' }, `and ${count(total - some.length, 'more job')}`) : null);
+  return h(
+    'div',
+    { class: 'chips' },
+    ...some.map((name) =>
+      h(
+        'button',
+        { type: 'button', class: 'chip-button', 'data-open': name },
+        isolated(name),
+        store.entries.get(name)?.job.enabled === false ? h('span', { class: 'dim' }, ' off') : null,
+      ),
+    ),
+    total > some.length ? h('span', { class: 'dim' }, `and ${count(total - some.length, 'more job')}`) : null,
+  );
 }

@@ -16,11 +16,18 @@ import { button, h, isolated } from './dom.js';
 export function open(title, testid, content, submit, act) {
   const id = `${testid}-title`;
   const dialog = h('dialog', { 'aria-labelledby': id, 'data-testid': testid });
-  const form = h('form', { method: 'dialog' },
-    h('h2', { id }, isolated(title)), ...content,
-    h('div', { class: 'acts' },
+  const form = h(
+    'form',
+    { method: 'dialog' },
+    h('h2', { id }, isolated(title)),
+    ...content,
+    h(
+      'div',
+      { class: 'acts' },
       button(submit ? 'Cancel' : 'Close', () => dialog.close(), {}),
-      submit ? h('button', { class: 'primary', type: 'submit' }, submit) : null));
+      submit ? h('button', { class: 'primary', type: 'submit' }, submit) : null,
+    ),
+  );
   form.addEventListener('submit', (event) => {
     event.preventDefault();
     if (act?.() ?? true) {
@@ -48,9 +55,10 @@ export function open(title, testid, content, submit, act) {
  * @param {string} submit
  * @returns {Promise<boolean>}
  */
-export const confirmed = (title, testid, content, submit) => new Promise((resolve) => {
-  open(title, testid, content, submit, () => {
-    resolve(true);
-    return true;
-  }).addEventListener('close', () => resolve(false));
-});
+export const confirmed = (title, testid, content, submit) =>
+  new Promise((resolve) => {
+    open(title, testid, content, submit, () => {
+      resolve(true);
+      return true;
+    }).addEventListener('close', () => resolve(false));
+  });

@@ -125,7 +125,8 @@ export function button(label, act, props) {
 }
 
 /** The head of a table. @param {Child[]} labels of the columns */
-export const tableHead = (labels) => h('thead', {}, h('tr', {}, ...labels.map((label) => h('th', { scope: 'col' }, label))));
+export const tableHead = (labels) =>
+  h('thead', {}, h('tr', {}, ...labels.map((label) => h('th', { scope: 'col' }, label))));
 
 /** Saves data as a file. @param {Blob} blob @param {string} name */
 export function download(blob, name) {

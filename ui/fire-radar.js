@@ -17,13 +17,21 @@ const minute = 60_000;
 const hour = 60 * minute;
 const farthest = 7 * 24 * hour;
 /** @type {[number, string][]} */
-const rings = [[minute, '1 min'], [10 * minute, '10 min'], [hour, '1 h'], [6 * hour, '6 h'], [24 * hour, '1 d'], [farthest, '7 d']];
+const rings = [
+  [minute, '1 min'],
+  [10 * minute, '10 min'],
+  [hour, '1 h'],
+  [6 * hour, '6 h'],
+  [24 * hour, '1 d'],
+  [farthest, '7 d'],
+];
 const maxDots = 500;
 const maxRows = 12;
 const maxBusiest = 3;
 
 /** How far from the centre. @param {number} wait milliseconds */
-const radius = (wait) => reach * Math.log1p(Math.max(0, Math.min(wait, farthest)) / scale) / Math.log1p(farthest / scale);
+const radius = (wait) =>
+  (reach * Math.log1p(Math.max(0, Math.min(wait, farthest)) / scale)) / Math.log1p(farthest / scale);
 
 /** The angle of a minute hand at an instant. @param {number} at */
 const angle = (at) => 2 * Math.PI * (((at - new Date(at).getTimezoneOffset() * minute) % hour) / hour) - Math.PI / 2;
@@ -49,12 +57,24 @@ class FireRadar extends HTMLElement {
   #drawDue = false;
   #hand = svg('line', { class: 'hand', x1: middle, y1: middle });
   #dots = svg('g', {});
-  #drawing = svg('svg', { class: 'radar', viewBox: `0 0 ${size} ${size}`, role: 'img' },
-    ...rings.flatMap(([wait, label]) => [svg('circle', { class: 'ring', cx: middle, cy: middle, r: radius(wait) }), ringName(wait, label)]),
+  #drawing = svg(
+    'svg',
+    { class: 'radar', viewBox: `0 0 ${size} ${size}`, role: 'img' },
+    ...rings.flatMap(([wait, label]) => [
+      svg('circle', { class: 'ring', cx: middle, cy: middle, r: radius(wait) }),
+      ringName(wait, label),
+    ]),
     ...[0, 15, 30, 45].map((n) => {
       const [x, y] = point(n * minute, reach + 14);
-      return svg('text', { class: 'hour', x, y, dy: '.35em', 'text-anchor': 'middle' }, `:${String(n).padStart(2, '0')}`);
-    }), this.#hand, this.#dots);
+      return svg(
+        'text',
+        { class: 'hour', x, y, dy: '.35em', 'text-anchor': 'middle' },
+        `:${String(n).padStart(2, '0')}`,
+      );
+    }),
+    this.#hand,
+    this.#dots,
+  );
   #list = h('div', { class: 'due' });
 
   connectedCallback() {
@@ -62,7 +82,10 @@ class FireRadar extends HTMLElement {
     if (this.childElementCount === 0) {
       this.append(this.#drawing, this.#list);
     }
-    this.#off = [store.on('tick', () => (this.#drawDue ? this.#draw() : this.#tick())), store.on('jobs', () => this.#draw())];
+    this.#off = [
+      store.on('tick', () => (this.#drawDue ? this.#draw() : this.#tick())),
+      store.on('jobs', () => this.#draw()),
+    ];
     this.#draw();
   }
 
@@ -76,7 +99,10 @@ class FireRadar extends HTMLElement {
     if (this.#drawDue) {
       return;
     }
-    const all = store.list().flatMap((entry) => (entry.nextAt !== null && entry.job.enabled ? [{ entry, at: entry.nextAt }] : [])).sort((a, b) => a.at - b.at);
+    const all = store
+      .list()
+      .flatMap((entry) => (entry.nextAt !== null && entry.job.enabled ? [{ entry, at: entry.nextAt }] : []))
+      .sort((a, b) => a.at - b.at);
     const due = all.filter(({ entry }) => !pauseOf(entry.job));
     // Dots of the same minute are offset alternately to the right and left.
     /** @type {Map<number, number>} */
@@ -87,16 +113,38 @@ class FireRadar extends HTMLElement {
       return { ...dot, aside: 11 * Math.ceil(n / 2) * (n % 2 ? 1 : -1) };
     });
     this.#placed = dots;
-    replace(this.#dots, ...dots.map(({ entry, at }) => svg('circle', {
-      class: `is-${entry.failing ? 'failed' : entry.health}`, r: 4.5, 'data-job': entry.job.name, 'data-open': entry.job.name,
-    }, svg('title', {}, `${entry.job.name}, ${format.utc(at)}${pauseOf(entry.job) ? ', but paused' : ''}`))));
-    setAttribute(this.#drawing, 'aria-label', `${format.count(due.length, 'job')} will fire; the table lists the next ones.`);
-    const shown = JSON.stringify(due.slice(0, maxRows).map(({ entry: { job, health, failing }, at }) => [job.name, health, failing, at]));
+    replace(
+      this.#dots,
+      ...dots.map(({ entry, at }) =>
+        svg(
+          'circle',
+          {
+            class: `is-${entry.failing ? 'failed' : entry.health}`,
+            r: 4.5,
+            'data-job': entry.job.name,
+            'data-open': entry.job.name,
+          },
+          svg('title', {}, `${entry.job.name}, ${format.utc(at)}${pauseOf(entry.job) ? ', but paused' : ''}`),
+        ),
+      ),
+    );
+    setAttribute(
+      this.#drawing,
+      'aria-label',
+      `${format.count(due.length, 'job')} will fire; the table lists the next ones.`,
+    );
+    const shown = JSON.stringify(
+      due.slice(0, maxRows).map(({ entry: { job, health, failing }, at }) => [job.name, health, failing, at]),
+    );
     if (shown !== this.#shown) {
       this.#shown = shown;
-      const focused = this.#list.contains(document.activeElement) ? document.activeElement?.getAttribute('data-open') : null;
+      const focused = this.#list.contains(document.activeElement)
+        ? document.activeElement?.getAttribute('data-open')
+        : null;
       replace(this.#list, ...list(due), ...busiestMinutes(due));
-      /** @type {HTMLElement|undefined} */ ([...this.#list.querySelectorAll('button')].find((el) => el.dataset['open'] === focused))?.focus();
+      /** @type {HTMLElement|undefined} */ (
+        [...this.#list.querySelectorAll('button')].find((el) => el.dataset['open'] === focused)
+      )?.focus();
     }
     this.#tick();
   }
@@ -124,16 +172,28 @@ function list(due) {
   const now = store.now();
   return [
     h('h2', {}, 'Next firings'),
-    due.length === 0 ? h('p', { class: 'dim' }, 'No job will fire.') : h('table', { class: 'list', 'data-testid': 'due-table' },
-      tableHead(['In', 'At', 'Job', 'State']),
-      h('tbody', {}, ...due.slice(0, maxRows).map(({ entry: { job, health, failing }, at }) => {
-        const look = failing ? 'failed' : health;
-        return h('tr', {},
-          h('td', { class: 'tight', 'data-at': at }),
-          h('td', { class: 'tight dim', title: format.utc(at) }, format.when(at, now, true)),
-          h('td', {}, h('button', { type: 'button', class: 'plain', 'data-open': job.name }, isolated(job.name))),
-          h('td', { class: `tight is-${look}` }, mark(look, true), ` ${healths[look]}`));
-      }))),
+    due.length === 0
+      ? h('p', { class: 'dim' }, 'No job will fire.')
+      : h(
+          'table',
+          { class: 'list', 'data-testid': 'due-table' },
+          tableHead(['In', 'At', 'Job', 'State']),
+          h(
+            'tbody',
+            {},
+            ...due.slice(0, maxRows).map(({ entry: { job, health, failing }, at }) => {
+              const look = failing ? 'failed' : health;
+              return h(
+                'tr',
+                {},
+                h('td', { class: 'tight', 'data-at': at }),
+                h('td', { class: 'tight dim', title: format.utc(at) }, format.when(at, now, true)),
+                h('td', {}, h('button', { type: 'button', class: 'plain', 'data-open': job.name }, isolated(job.name))),
+                h('td', { class: `tight is-${look}` }, mark(look, true), ` ${healths[look]}`),
+              );
+            }),
+          ),
+        ),
     due.length > maxRows ? h('p', { class: 'dim' }, `and ${format.count(due.length - maxRows, 'more job')}`) : null,
   ];
 }
@@ -149,8 +209,20 @@ function busiestMinutes(due) {
     const began = Math.floor(at / minute) * minute;
     counts.set(began, (counts.get(began) ?? 0) + 1);
   }
-  const busiest = [...counts].filter(([, n]) => n > 2).sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(0, maxBusiest);
-  return busiest.length === 0 ? [] : [h('h2', {}, 'Busiest minutes'), h('ul', { class: 'results' }, ...busiest.map(([at, n]) => h('li', {}, `${format.when(at, store.now())}: ${format.count(n, 'job')}`)))];
+  const busiest = [...counts]
+    .filter(([, n]) => n > 2)
+    .sort((a, b) => b[1] - a[1] || a[0] - b[0])
+    .slice(0, maxBusiest);
+  return busiest.length === 0
+    ? []
+    : [
+        h('h2', {}, 'Busiest minutes'),
+        h(
+          'ul',
+          { class: 'results' },
+          ...busiest.map(([at, n]) => h('li', {}, `${format.when(at, store.now())}: ${format.count(n, 'job')}`)),
+        ),
+      ];
 }
 
 customElements.define('fire-radar', FireRadar);

@@ -25,14 +25,33 @@ function wall(local) {
 export function firingList(list, zone, now) {
   const foreign = zone !== here;
   const noted = list.some(({ note }) => note);
-  const head = [zone === 'local' ? "Agent's time" : zone, 'In', ...(foreign ? [`Your time (${here})`] : []), ...(noted ? ['Note'] : [])];
-  return h('table', { class: 'list' },
+  const head = [
+    zone === 'local' ? "Agent's time" : zone,
+    'In',
+    ...(foreign ? [`Your time (${here})`] : []),
+    ...(noted ? ['Note'] : []),
+  ];
+  return h(
+    'table',
+    { class: 'list' },
     tableHead(head),
-    h('tbody', {}, ...list.map(({ at, local, note }) => h('tr', {},
-      h('td', { class: 'tight', title: format.utc(at) }, wall(local)),
-      h('td', { class: 'tight', 'data-at': at }, format.countdown(Date.parse(at) - now)),
-      foreign ? h('td', { class: 'tight' }, here === 'UTC' ? format.utc(at).slice(0, 19) : format.when(at, now, true)) : null,
-      noted ? h('td', { text: note ?? '' }) : null))));
+    h(
+      'tbody',
+      {},
+      ...list.map(({ at, local, note }) =>
+        h(
+          'tr',
+          {},
+          h('td', { class: 'tight', title: format.utc(at) }, wall(local)),
+          h('td', { class: 'tight', 'data-at': at }, format.countdown(Date.parse(at) - now)),
+          foreign
+            ? h('td', { class: 'tight' }, here === 'UTC' ? format.utc(at).slice(0, 19) : format.when(at, now, true))
+            : null,
+          noted ? h('td', { text: note ?? '' }) : null,
+        ),
+      ),
+    ),
+  );
 }
 
 /**

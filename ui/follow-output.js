@@ -46,14 +46,16 @@ export async function readRun(name, run, { signal, open, take, ended, failed }) 
   let after = '';
   while (!signal.aborted) {
     try {
-      await api.logs(name, run, { signal, after, open, take: (lines, id) => take(lines, after = id) }).catch(async (error) => {
-        const running = store.entries.get(name)?.job.running_on?.some((one) => one.run_id === run);
-        if (after || running || error.status !== 503) {
-          throw error;
-        }
-        // Its node cannot be reached, but this one may have a copy of the last lines.
-        take(await copiedLines(name, run, signal), `${run}+0`);
-      });
+      await api
+        .logs(name, run, { signal, after, open, take: (lines, id) => take(lines, (after = id)) })
+        .catch(async (error) => {
+          const running = store.entries.get(name)?.job.running_on?.some((one) => one.run_id === run);
+          if (after || running || error.status !== 503) {
+            throw error;
+          }
+          // Its node cannot be reached, but this one may have a copy of the last lines.
+          take(await copiedLines(name, run, signal), `${run}+0`);
+        });
       ended('');
       return;
     } catch (error) {
@@ -87,7 +89,10 @@ export function followOutput(name, reader) {
       busy = false;
     }
   };
-  reader.signal.addEventListener('abort', store.on('jobs', () => void next()));
+  reader.signal.addEventListener(
+    'abort',
+    store.on('jobs', () => void next()),
+  );
   if (!newest()) {
     reader.ended('no-output');
   }

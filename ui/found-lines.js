@@ -36,10 +36,30 @@ export class FoundLines extends HTMLElement {
       const found = await api.search(text, signal);
       if (!signal.aborted && found.length > 0) {
         const now = store.now();
-        replace(this, h('h2', {}, 'In the output'), h('ul', {}, ...found.slice(0, limit).map((line) => h('li', {},
-          h('a', { href: `#job/${encodeURIComponent(line.job)}/run/${encodeURIComponent(line.run_id)}` }, isolated(line.job)),
-          h('code', {}, isolated(plain(line.line))), h('span', { class: 'dim' }, isolated(line.node), line.at ? ` ${when(line.at, now)}` : '')))),
-        found.length > limit ? h('p', { class: 'dim' }, `and ${found.length - limit} more runs`) : null);
+        replace(
+          this,
+          h('h2', {}, 'In the output'),
+          h(
+            'ul',
+            {},
+            ...found
+              .slice(0, limit)
+              .map((line) =>
+                h(
+                  'li',
+                  {},
+                  h(
+                    'a',
+                    { href: `#job/${encodeURIComponent(line.job)}/run/${encodeURIComponent(line.run_id)}` },
+                    isolated(line.job),
+                  ),
+                  h('code', {}, isolated(plain(line.line))),
+                  h('span', { class: 'dim' }, isolated(line.node), line.at ? ` ${when(line.at, now)}` : ''),
+                ),
+              ),
+          ),
+          found.length > limit ? h('p', { class: 'dim' }, `and ${found.length - limit} more runs`) : null,
+        );
       }
     } catch {
       // The alert bar reports connection errors.

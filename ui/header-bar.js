@@ -11,13 +11,34 @@ import { store } from './store.js';
 import { needsAttention } from './verdict.js';
 
 /** @type {[string, string][]} hash, label */
-const views = [['jobs', 'Jobs'], ['runs', 'Runs'], ['chains', 'Chains'], ['nodes', 'Nodes'], ['timeline', 'Timeline'], ['actions', 'Actions'], ['pause', 'Pause']];
+const views = [
+  ['jobs', 'Jobs'],
+  ['runs', 'Runs'],
+  ['chains', 'Chains'],
+  ['nodes', 'Nodes'],
+  ['timeline', 'Timeline'],
+  ['actions', 'Actions'],
+  ['pause', 'Pause'],
+];
 
 /** @type {Record<string, string>} */
-const lights = { starting: 'connecting', live: 'live', polling: 'live, by polling', paused: 'paused', lost: 'no signal', locked: 'token needed' };
+const lights = {
+  starting: 'connecting',
+  live: 'live',
+  polling: 'live, by polling',
+  paused: 'paused',
+  lost: 'no signal',
+  locked: 'token needed',
+};
 
 /** @type {Record<string, string>} */
-const lightKinds = { live: 'is-ok', polling: 'is-ok', paused: 'is-paused', lost: 'is-failed off', locked: 'is-warning off' };
+const lightKinds = {
+  live: 'is-ok',
+  polling: 'is-ok',
+  paused: 'is-paused',
+  lost: 'is-failed off',
+  locked: 'is-warning off',
+};
 
 // The reader's zone in short: "Berlin", "UTC".
 const zone = (Intl.DateTimeFormat().resolvedOptions().timeZone ?? '').split('/').at(-1)?.replaceAll('_', ' ') ?? '';
@@ -36,12 +57,22 @@ class HeaderBar extends HTMLElement {
       h('a', { class: 'brand', href: '#jobs' }, this.#node, h('span', { class: 'product' }, 'yacron2')),
       h('nav', { class: 'views', 'aria-label': 'Views' }, ...this.#views),
       h('div', { class: 'state' }, this.#user, this.#light, this.#clock),
-      h('div', { class: 'tools' },
+      h(
+        'div',
+        { class: 'tools' },
         button('Commands', () => openPalette(), { title: 'Command palette  Ctrl-K' }),
-        button('Try a schedule', () => { location.hash = 'sandbox'; }, { class: 'extra', title: 'Try a schedule  s', 'data-testid': 'sandbox-button' }),
+        button(
+          'Try a schedule',
+          () => {
+            location.hash = 'sandbox';
+          },
+          { class: 'extra', title: 'Try a schedule  s', 'data-testid': 'sandbox-button' },
+        ),
         this.#token,
         button('Settings', () => openSettings(), { 'data-testid': 'settings-button' }),
-        button('Keys', () => openHelp(), { class: 'extra', title: 'Keys  ?' })));
+        button('Keys', () => openHelp(), { class: 'extra', title: 'Keys  ?' }),
+      ),
+    );
     for (const topic of /** @type {const} */ (['link', 'cluster', 'access', 'events'])) {
       store.on(topic, () => this.#draw());
     }
@@ -53,7 +84,9 @@ class HeaderBar extends HTMLElement {
 
   /** @param {string} view */
   current(view) {
-    views.forEach(([id], i) => setAttribute(/** @type {Element} */ (this.#views[i]), 'aria-current', id === view ? 'page' : undefined));
+    views.forEach(([id], i) =>
+      setAttribute(/** @type {Element} */ (this.#views[i]), 'aria-current', id === view ? 'page' : undefined),
+    );
   }
 
   #draw() {
@@ -76,7 +109,10 @@ class HeaderBar extends HTMLElement {
     setText(this.#clock, `${time(now)} ${zone}`);
     this.#clock.title = `The agent's clock, in the zone of this browser\n${utc(now)}`;
     const since = store.goodAt ? `newest answer ${age(Date.now() - store.goodAt)}` : 'no answer yet';
-    const skew = Math.abs(store.skew) > 2 ? `\nthis browser's clock is ${coarse(Math.abs(store.skew))} ${store.skew > 0 ? 'behind' : 'ahead'}` : '';
+    const skew =
+      Math.abs(store.skew) > 2
+        ? `\nthis browser's clock is ${coarse(Math.abs(store.skew))} ${store.skew > 0 ? 'behind' : 'ahead'}`
+        : '';
     this.#light.title = since + skew;
   }
 
@@ -84,8 +120,16 @@ class HeaderBar extends HTMLElement {
   #title() {
     const bad = store.list().filter(needsAttention).length;
     const { cluster } = store;
-    const halted = cluster?.enabled && cluster.elect_leader && !cluster.no_vote && (cluster.conflict || !cluster.quorate);
-    const worst = store.link === 'lost' ? 'no signal · ' : halted ? `${cluster.conflict ? 'conflict' : 'no quorum'} · ` : bad > 0 ? `✗ ${count(bad, 'job')} · ` : '';
+    const halted =
+      cluster?.enabled && cluster.elect_leader && !cluster.no_vote && (cluster.conflict || !cluster.quorate);
+    const worst =
+      store.link === 'lost'
+        ? 'no signal · '
+        : halted
+          ? `${cluster.conflict ? 'conflict' : 'no quorum'} · `
+          : bad > 0
+            ? `✗ ${count(bad, 'job')} · `
+            : '';
     const title = `${worst}${store.node || 'yacron2'}`;
     if (document.title !== title) {
       document.title = title;

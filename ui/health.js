@@ -9,8 +9,18 @@
  * @type {Record<Health, string>}
  */
 export const healths = {
-  failed: 'Failing', missed: 'Missed', late: 'Late', lost: 'Lost', approval: 'Needs approval', running: 'Running', paused: 'Paused',
-  cancelled: 'Cancelled', over: 'No open problem', pending: 'Not run yet', ok: 'Succeeded', disabled: 'Off',
+  failed: 'Failing',
+  missed: 'Missed',
+  late: 'Late',
+  lost: 'Lost',
+  approval: 'Needs approval',
+  running: 'Running',
+  paused: 'Paused',
+  cancelled: 'Cancelled',
+  over: 'No open problem',
+  pending: 'Not run yet',
+  ok: 'Succeeded',
+  disabled: 'Off',
 };
 
 /** @type {Record<string, Health>} */
@@ -30,7 +40,9 @@ export function healthOfOutcome(outcome) {
  * @param {HistoryEntry[]} history
  */
 export function usual(history) {
-  const took = history.flatMap((run) => (run.outcome === 'success' && run.duration !== null ? [run.duration] : [])).sort((a, b) => a - b);
+  const took = history
+    .flatMap((run) => (run.outcome === 'success' && run.duration !== null ? [run.duration] : []))
+    .sort((a, b) => a - b);
   return took.length < 3 ? null : (took[Math.floor(took.length / 2)] ?? null);
 }
 
@@ -116,7 +128,8 @@ export function failing(job) {
 }
 
 /** Whether the newest record is of a retry that never started, so that the failure before it is final. @param {Job} job */
-export const droppedRetry = ({ last_run: last }) => last?.outcome === 'cancelled' && (last.attempt ?? 1) > 1 && !last.started_at;
+export const droppedRetry = ({ last_run: last }) =>
+  last?.outcome === 'cancelled' && (last.attempt ?? 1) > 1 && !last.started_at;
 
 /** The icon of a job. A failure stays visible during the next run. @param {{health: Health, failing: boolean}} entry */
 export const lookOf = (entry) => (entry.failing ? 'failed' : entry.health);
@@ -139,7 +152,11 @@ export function healthOf(job, now) {
     return 'late';
   }
   if (job.running && !condition(job, 'missed')) {
-    return condition(job, 'overdue') || (job.waiting && activeRuns(job).length === 0) || (unusual(runningFor(job, now), usual(job.history)) ?? 0) > 1 ? 'late' : 'running';
+    return condition(job, 'overdue') ||
+      (job.waiting && activeRuns(job).length === 0) ||
+      (unusual(runningFor(job, now), usual(job.history)) ?? 0) > 1
+      ? 'late'
+      : 'running';
   }
   if (failing(job)) {
     return 'failed';

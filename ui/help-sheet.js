@@ -5,10 +5,51 @@ import { h } from './dom.js';
 
 /** @type {[string, [string, string][]][]} */
 const groups = [
-  ['Everywhere', [['Ctrl-K  Ctrl-P', 'command palette'], ['/', 'filter'], ['g', 'refresh'], ['i', 'timeline of runs'], ['w', 'wallboard'], ['s', 'try a schedule'], ['t', 'next theme'], ['a', 'acknowledge failing jobs'], ['?', 'this help'], ['Esc', 'close what is open']]],
-  ['Views', [['1', 'jobs'], ['2', 'nodes'], ['3', 'pause for maintenance'], ['4', 'timeline'], ['5', 'chains'], ['6', 'actions'], ['7', 'runs']]],
-  ['Selected job', [['j  ↓   k  ↑', 'next, previous'], ['Enter', 'open'], ['r', 'run now'], ['x', 'stop'], ['p', 'pause or resume'], ['c', 'copy its command']]],
-  ['In the output', [['Enter  Shift-Enter', 'next, previous match'], ['End', 'follow']]],
+  [
+    'Everywhere',
+    [
+      ['Ctrl-K  Ctrl-P', 'command palette'],
+      ['/', 'filter'],
+      ['g', 'refresh'],
+      ['i', 'timeline of runs'],
+      ['w', 'wallboard'],
+      ['s', 'try a schedule'],
+      ['t', 'next theme'],
+      ['a', 'acknowledge failing jobs'],
+      ['?', 'this help'],
+      ['Esc', 'close what is open'],
+    ],
+  ],
+  [
+    'Views',
+    [
+      ['1', 'jobs'],
+      ['2', 'nodes'],
+      ['3', 'pause for maintenance'],
+      ['4', 'timeline'],
+      ['5', 'chains'],
+      ['6', 'actions'],
+      ['7', 'runs'],
+    ],
+  ],
+  [
+    'Selected job',
+    [
+      ['j  ↓   k  ↑', 'next, previous'],
+      ['Enter', 'open'],
+      ['r', 'run now'],
+      ['x', 'stop'],
+      ['p', 'pause or resume'],
+      ['c', 'copy its command'],
+    ],
+  ],
+  [
+    'In the output',
+    [
+      ['Enter  Shift-Enter', 'next, previous match'],
+      ['End', 'follow'],
+    ],
+  ],
 ];
 
 const operates = ['r', 'x', 'p'];
@@ -17,9 +58,29 @@ export function openHelp() {
   if (document.querySelector('[data-testid="help-sheet"]')) {
     return;
   }
-  open('Keys', 'help-sheet', [h('div', { class: 'key-groups' }, ...groups.map(([title, keys]) => h('section', {},
-    h('h3', {}, title),
-    h('dl', { class: 'keys' }, ...keys.flatMap(([key, what]) => [
-      h('dt', { class: operates.includes(key) && 'operates' }, ...key.split(/\s+/).flatMap((k, i) => [i > 0 ? ' ' : null, h('kbd', {}, k)])), h('dd', { class: operates.includes(key) && 'operates' }, what),
-    ])))))]);
+  open('Keys', 'help-sheet', [
+    h(
+      'div',
+      { class: 'key-groups' },
+      ...groups.map(([title, keys]) =>
+        h(
+          'section',
+          {},
+          h('h3', {}, title),
+          h(
+            'dl',
+            { class: 'keys' },
+            ...keys.flatMap(([key, what]) => [
+              h(
+                'dt',
+                { class: operates.includes(key) && 'operates' },
+                ...key.split(/\s+/).flatMap((k, i) => [i > 0 ? ' ' : null, h('kbd', {}, k)]),
+              ),
+              h('dd', { class: operates.includes(key) && 'operates' }, what),
+            ]),
+          ),
+        ),
+      ),
+    ),
+  ]);
 }

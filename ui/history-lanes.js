@@ -24,12 +24,17 @@ export function roleIntervals(events) {
   for (const event of events) {
     if (event.kind === 'role' && event.role) {
       const { role } = event;
-      const [kind, words] = !role.enabled ? ['is-failed', role.error ?? 'not in the cluster']
-        : role.conflict ? ['is-failed', 'conflict']
-        : !role.quorate ? ['is-failed', 'no quorum']
-        : role.stopping ? ['is-warning', 'stopping']
-        : role.is_leader ? ['is-running', 'leader']
-        : ['is-pending', role.leader ? `leader: ${role.leader}` : 'quorum'];
+      const [kind, words] = !role.enabled
+        ? ['is-failed', role.error ?? 'not in the cluster']
+        : role.conflict
+          ? ['is-failed', 'conflict']
+          : !role.quorate
+            ? ['is-failed', 'no quorum']
+            : role.stopping
+              ? ['is-warning', 'stopping']
+              : role.is_leader
+                ? ['is-running', 'leader']
+                : ['is-pending', role.leader ? `leader: ${role.leader}` : 'quorum'];
       push(list, Date.parse(event.at), kind, words);
     }
   }
@@ -49,7 +54,12 @@ export function memberIntervals(events) {
       const lane = lanes.get(member.host) ?? { name: '', intervals: [] };
       lane.name = member.node_name ?? member.host;
       lanes.set(member.host, lane);
-      push(lane.intervals, Date.parse(at), statuses[/** @type {PeerStatus} */ (member.status)]?.kind ?? 'is-disabled', member.stopping ? 'stopping' : member.status);
+      push(
+        lane.intervals,
+        Date.parse(at),
+        statuses[/** @type {PeerStatus} */ (member.status)]?.kind ?? 'is-disabled',
+        member.stopping ? 'stopping' : member.status,
+      );
     }
   }
   return lanes;
@@ -84,7 +94,12 @@ function push(list, at, kind, words) {
  */
 export function jobLanes(entries, events, from, to) {
   /** @type {Map<string, Lane & {ids: Set<string>, newest: number}>} */
-  const lanes = new Map(entries.map(({ job }) => [job.name, { name: job.name, job: true, intervals: [], marks: [], ids: new Set(), newest: 0 }]));
+  const lanes = new Map(
+    entries.map(({ job }) => [
+      job.name,
+      { name: job.name, job: true, intervals: [], marks: [], ids: new Set(), newest: 0 },
+    ]),
+  );
   /** @type {(name: string, run: import('./types.js').Run) => void} */
   const add = (name, run) => {
     const lane = lanes.get(name);
@@ -93,7 +108,12 @@ export function jobLanes(entries, events, from, to) {
     if (lane && !lane.ids.has(id) && run.started_at !== null && end >= from) {
       lane.ids.add(id);
       lane.newest = Math.max(lane.newest, end);
-      lane.intervals.push({ from: Date.parse(run.started_at), to: end, kind: `is-${healthOfOutcome(run.outcome)}`, words: `${run.outcome}${cause(run) && `: ${cause(run)}`}` });
+      lane.intervals.push({
+        from: Date.parse(run.started_at),
+        to: end,
+        kind: `is-${healthOfOutcome(run.outcome)}`,
+        words: `${run.outcome}${cause(run) && `: ${cause(run)}`}`,
+      });
     }
   };
   const hosts = new Map(entries.map(({ job }) => [job.name, job.host]));
@@ -127,7 +147,11 @@ export function jobLanes(entries, events, from, to) {
       lane.intervals.push({ from: began ? Date.parse(began) : from, to: null, kind: 'is-running', words: 'running' });
     }
     if (nextAt !== null && nextAt <= to && job.enabled) {
-      lane.marks.push({ at: nextAt, kind: pauseOf(job) ? 'held' : 'next', words: pauseOf(job) ? 'due, but paused' : 'next firing' });
+      lane.marks.push({
+        at: nextAt,
+        kind: pauseOf(job) ? 'held' : 'next',
+        words: pauseOf(job) ? 'due, but paused' : 'next firing',
+      });
     }
   }
   return [...lanes.values()]
@@ -174,7 +198,8 @@ const worst = ['failed', 'lost', 'cancelled', 'ok'];
  */
 export function heatCells(runs, from, to) {
   const cells = Array.from({ length: heatBuckets }, () => ({ n: 0, failed: 0, kind: '' }));
-  const bucket = (/** @type {Run} */ run) => Math.min(Math.floor((heatBuckets * (Date.parse(run.finished_at) - from)) / (to - from)), heatBuckets - 1);
+  const bucket = (/** @type {Run} */ run) =>
+    Math.min(Math.floor((heatBuckets * (Date.parse(run.finished_at) - from)) / (to - from)), heatBuckets - 1);
   for (const run of runs) {
     const cell = cells[bucket(run)];
     if (cell) {

@@ -34,7 +34,7 @@ export function hostStates(job, totals, problems, isRemoved) {
   const byHost = new Map(totals.map((total) => [total.name, total]));
   const hosts = new Set([
     ...byHost.keys(),
-    ...job.health?.runs_on ?? [],
+    ...(job.health?.runs_on ?? []),
     ...activeRuns(job).map((run) => run.node),
     ...relevant.flatMap((problem) => problem.node ?? []),
   ]);
@@ -44,7 +44,7 @@ export function hostStates(job, totals, problems, isRemoved) {
     const problem = relevant.find(({ node }) => node === host);
     const [look, label = healths[look]] = problem ? problemLook(problem) : plainLook(active, total, isRemoved(host));
     /** @type {Partial<Run>|undefined} */
-    const run = problem?.run_id ? causingRun(problem, job, total) : active ?? total?.last_run;
+    const run = problem?.run_id ? causingRun(problem, job, total) : (active ?? total?.last_run);
     const why = problem?.run_id && run?.outcome ? cause(run) : problem?.cause;
     return { host, look, label, cause: why ?? '', run, total };
   });
@@ -95,5 +95,5 @@ function plainLook(active, total, removed) {
  * @returns {Partial<Run>}
  */
 function causingRun({ run_id: id }, job, total) {
-  return [total?.last_run, ...job.running_on ?? []].find((run) => run?.run_id === id) ?? { run_id: id };
+  return [total?.last_run, ...(job.running_on ?? [])].find((run) => run?.run_id === id) ?? { run_id: id };
 }

@@ -52,7 +52,7 @@ export class HostTable {
    */
   draw(job, current) {
     const { answer, error } = this.#totals;
-    const problems = [...answer?.problems ?? [], ...store.problems];
+    const problems = [...(answer?.problems ?? []), ...store.problems];
     const states = answer ? hostStates(job, answer.totals, problems, (host) => isRemoved(store.cluster, host)) : [];
     // Replacing an element while it is pressed would lose the click.
     if (this.element.matches(':active')) {
@@ -77,10 +77,13 @@ export class HostTable {
     const label = this.#expanded ? 'Show fewer' : `Show all ${states.length}`;
     const toggle = button(label, () => this.#toggle(), { id: 'all-hosts', class: 'small' });
     return [
-      h('div', { class: 'toolbar' },
+      h(
+        'div',
+        { class: 'toolbar' },
         h('h2', {}, count(states.length, 'host')),
         h('span', { class: 'dim' }, tally(states)),
-        states.length > fewHosts && toggle),
+        states.length > fewHosts && toggle,
+      ),
       h('table', { class: 'list' }, tableHead(heads), h('tbody', {}, ...rows)),
     ];
   }

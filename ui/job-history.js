@@ -12,7 +12,12 @@ import { store } from './store.js';
 
 const hour = 3_600_000;
 /** The periods of the plot: label, number of columns, and milliseconds per column. @type {Record<string, [string, number, number]>} */
-const spans = { '24h': ['24 hours', 96, hour / 4], '7d': ['7 days', 84, 2 * hour], '30d': ['30 days', 90, 8 * hour], '90d': ['90 days', 90, 24 * hour] };
+const spans = {
+  '24h': ['24 hours', 96, hour / 4],
+  '7d': ['7 days', 84, 2 * hour],
+  '30d': ['30 days', 90, 8 * hour],
+  '90d': ['90 days', 90, 24 * hour],
+};
 
 class JobHistory extends HTMLElement {
   static observedAttributes = ['job'];
@@ -20,11 +25,18 @@ class JobHistory extends HTMLElement {
   #job = '';
   #asked = 0;
   #list = new PagedList(recordHeads, (query) => this.#page(query));
-  #spans = Object.entries(spans).map(([span, [label]]) => button(label, () => this.#list.set({ span }), { class: 'show', value: span }));
+  #spans = Object.entries(spans).map(([span, [label]]) =>
+    button(label, () => this.#list.set({ span }), { class: 'show', value: span }),
+  );
   #plot = h('div', { class: 'plot', 'data-testid': 'plot' });
 
   connectedCallback() {
-    this.append(h('div', { class: 'shows', role: 'group', 'aria-label': 'Period of the plot' }, ...this.#spans), this.#plot, this.#list.filters, this.#list.table);
+    this.append(
+      h('div', { class: 'shows', role: 'group', 'aria-label': 'Period of the plot' }, ...this.#spans),
+      this.#plot,
+      this.#list.filters,
+      this.#list.table,
+    );
   }
 
   attributeChangedCallback() {
@@ -56,11 +68,16 @@ class JobHistory extends HTMLElement {
     const midnight = new Date(now).setHours(0, 0, 0, 0);
     const to = midnight + width * (Math.floor((now - midnight) / width) + 1);
     ['cursor', 'limit'].forEach((name) => query.delete(name));
-    Object.entries({ ...period(to - n * width, to), buckets: String(n) }).forEach(([name, value]) => query.set(name, value));
+    Object.entries({ ...period(to - n * width, to), buckets: String(n) }).forEach(([name, value]) =>
+      query.set(name, value),
+    );
     const answer = await api.summary(query).catch(errorText);
     if (asked === this.#asked) {
-      redraw(this.#plot, answer, () => (typeof answer === 'string' ? [h('p', { class: 'is-warning' }, `Could not load the plot: ${answer}.`)]
-        : runPlot(answer.buckets, width, now, (from, end) => this.#list.set(period(from, end)))));
+      redraw(this.#plot, answer, () =>
+        typeof answer === 'string'
+          ? [h('p', { class: 'is-warning' }, `Could not load the plot: ${answer}.`)]
+          : runPlot(answer.buckets, width, now, (from, end) => this.#list.set(period(from, end))),
+      );
     }
   }
 }

@@ -84,32 +84,81 @@ export class JobList extends HTMLElement {
   #lead = h('p', { class: 'lead' });
   #day = h('div', { class: 'day-line', 'aria-hidden': 'true' });
   #filter = h('input', {
-    type: 'search', placeholder: 'Find jobs or output  /', 'aria-label': 'Find by name, command or output', autocomplete: 'off', spellcheck: 'false',
-    'data-testid': 'filter-input', oninput: () => this.set({ text: this.#filter.value }),
+    type: 'search',
+    placeholder: 'Find jobs or output  /',
+    'aria-label': 'Find by name, command or output',
+    autocomplete: 'off',
+    spellcheck: 'false',
+    'data-testid': 'filter-input',
+    oninput: () => this.set({ text: this.#filter.value }),
   });
-  #shows = Object.entries(shows).map(([show, [label]]) => button(label, () => this.set({ show }), { class: 'show', 'aria-pressed': 'false', 'data-testid': `show-${show}` }));
-  #node = h('select', { 'aria-label': 'Node', 'data-testid': 'node-select', onchange: () => this.set({ node: this.#node.value }) });
-  #sort = h('select', { class: 'sort', 'aria-label': 'Order', onchange: () => this.set({ sort: this.#sort.value }) },
-    ...Object.entries(orders).map(([value, [label]]) => h('option', { value }, label)));
-  #tail = button('Tail', () => openTail(this.#failing()), { title: 'Follow the output of failing jobs', 'data-testid': 'tail-button' });
-  #mitigate = button('Start or stop …', () => openMitigation(this.#failing()), { class: 'operates', title: 'Start or cancel failing jobs one by one', 'data-testid': 'mitigate-button' });
+  #shows = Object.entries(shows).map(([show, [label]]) =>
+    button(label, () => this.set({ show }), { class: 'show', 'aria-pressed': 'false', 'data-testid': `show-${show}` }),
+  );
+  #node = h('select', {
+    'aria-label': 'Node',
+    'data-testid': 'node-select',
+    onchange: () => this.set({ node: this.#node.value }),
+  });
+  #sort = h(
+    'select',
+    { class: 'sort', 'aria-label': 'Order', onchange: () => this.set({ sort: this.#sort.value }) },
+    ...Object.entries(orders).map(([value, [label]]) => h('option', { value }, label)),
+  );
+  #tail = button('Tail', () => openTail(this.#failing()), {
+    title: 'Follow the output of failing jobs',
+    'data-testid': 'tail-button',
+  });
+  #mitigate = button('Start or stop …', () => openMitigation(this.#failing()), {
+    class: 'operates',
+    title: 'Start or cancel failing jobs one by one',
+    'data-testid': 'mitigate-button',
+  });
   #legend = h('span', { class: 'marks', 'data-testid': 'legend' });
   #rowsAt = h('ul', { class: 'rows', 'aria-label': 'Jobs' });
   #empty = h('p', { class: 'empty', hidden: true });
   #found = new FoundLines();
 
   connectedCallback() {
-    this.append(this.#head, this.#lead, this.#day,
-      h('div', { class: 'filters', role: 'toolbar', 'aria-label': 'Filter' }, this.#filter,
-        h('div', { class: 'shows', role: 'group', 'aria-label': 'Show' }, ...this.#shows), this.#node, this.#sort, h('span', { class: 'acts' }, this.#tail, this.#mitigate)),
-      h('div', { class: 'columns', 'aria-hidden': 'true' }, this.#legend, h('span', {}, 'Ran on'), h('span', {}, 'Last runs'), h('span', {}, 'Next run')),
-      this.#rowsAt, this.#empty, this.#found);
+    this.append(
+      this.#head,
+      this.#lead,
+      this.#day,
+      h(
+        'div',
+        { class: 'filters', role: 'toolbar', 'aria-label': 'Filter' },
+        this.#filter,
+        h('div', { class: 'shows', role: 'group', 'aria-label': 'Show' }, ...this.#shows),
+        this.#node,
+        this.#sort,
+        h('span', { class: 'acts' }, this.#tail, this.#mitigate),
+      ),
+      h(
+        'div',
+        { class: 'columns', 'aria-hidden': 'true' },
+        this.#legend,
+        h('span', {}, 'Ran on'),
+        h('span', {}, 'Last runs'),
+        h('span', {}, 'Next run'),
+      ),
+      this.#rowsAt,
+      this.#empty,
+      this.#found,
+    );
     document.addEventListener('scroll', () => this.#requestDraw(), { passive: true });
     new ResizeObserver(() => this.#arrange()).observe(this.#head);
-    this.#rowsAt.addEventListener('pointermove', () => {
-      this.#moved = performance.now();
-    }, { passive: true });
-    this.#rowsAt.addEventListener('click', (event) => ignoreClickAfterMove(event, this.#moves.movedAt(rowJob(event) ?? '')), { capture: true });
+    this.#rowsAt.addEventListener(
+      'pointermove',
+      () => {
+        this.#moved = performance.now();
+      },
+      { passive: true },
+    );
+    this.#rowsAt.addEventListener(
+      'click',
+      (event) => ignoreClickAfterMove(event, this.#moves.movedAt(rowJob(event) ?? '')),
+      { capture: true },
+    );
     this.#rowsAt.addEventListener('focusin', (event) => {
       this.chosen = rowJob(event) ?? this.chosen;
     });
@@ -172,11 +221,16 @@ export class JobList extends HTMLElement {
       scrollBy(0, top < room ? top - room : top + item.height - innerHeight + 8);
     }
     this.#draw();
-    /** @type {HTMLElement|null|undefined} */ (this.#rows.get(item.key)?.element.querySelector('a'))?.focus({ preventScroll: true });
+    /** @type {HTMLElement|null|undefined} */ (this.#rows.get(item.key)?.element.querySelector('a'))?.focus({
+      preventScroll: true,
+    });
   }
 
   #failing() {
-    return store.list().filter((entry) => entry.failing).map((entry) => entry.job.name);
+    return store
+      .list()
+      .filter((entry) => entry.failing)
+      .map((entry) => entry.job.name);
   }
 
   /** Reads the filter from the URL. */
@@ -227,7 +281,11 @@ export class JobList extends HTMLElement {
   #rearrange() {
     const before = this.shown.map((entry) => entry.job.name);
     this.#arrange();
-    this.#moves.arranged(before, this.shown.map((entry) => entry.job.name), performance.now());
+    this.#moves.arranged(
+      before,
+      this.shown.map((entry) => entry.job.name),
+      performance.now(),
+    );
   }
 
   /**
@@ -255,7 +313,8 @@ export class JobList extends HTMLElement {
     const { text, show, node, sort } = this.query;
     const words = text.toLowerCase().split(/\s+/).filter(Boolean);
     const [, inState] = shows[show];
-    const entries = store.list()
+    const entries = store
+      .list()
       .filter(inState)
       .filter((entry) => !node || isOn(entry, node))
       .filter((entry) => words.every((word) => entry.text.includes(word)));
@@ -299,7 +358,11 @@ export class JobList extends HTMLElement {
     /** @type {Omit<Item, 'top'>[]} */
     const items = nodes.slice(0, listedNodes).map((one) => ({ key: `\nnode ${one.key}`, height: tall, node: one }));
     if (nodes.length > listedNodes) {
-      items.push({ key: '\nmore nodes', height: low, title: `… and ${count(nodes.length - listedNodes, 'more node')}` });
+      items.push({
+        key: '\nmore nodes',
+        height: low,
+        title: `… and ${count(nodes.length - listedNodes, 'more node')}`,
+      });
     }
     return items;
   }
@@ -350,7 +413,10 @@ export class JobList extends HTMLElement {
       this.#items.push({ ...item, top, at: this.shown.length });
       top += item.height;
     }
-    this.style.setProperty('--letters', String(store.list().reduce((most, { job }) => Math.max(most, job.name.length), 0)));
+    this.style.setProperty(
+      '--letters',
+      String(store.list().reduce((most, { job }) => Math.max(most, job.name.length), 0)),
+    );
     this.#rowsAt.style.height = `${top}px`;
     this.#empty.hidden = this.#items.length > 0 || !store.loaded;
     setText(this.#empty, store.entries.size === 0 ? 'No jobs are configured.' : 'No job matches the filter.');
@@ -365,10 +431,19 @@ export class JobList extends HTMLElement {
     const seen = list.filter((entry) => this.#group(entry) === 'acknowledged').length;
     setText(this.#head, headline(list.filter(needsAttention).length - seen, seen));
     drawDayLine(this.#day, list, store.now());
-    const [fine = 0, pending = 0] = ['ok', 'pending'].map((health) => list.filter((entry) => entry.health === health).length);
-    setText(this.#lead, [
-      fine > 0 && `${count(fine, 'job is', 'jobs are')} fine.`, pending > 0 && `${count(pending, 'job has', 'jobs have')} not run yet.`, agreement().replace(/.$/, '$&.'),
-    ].filter(Boolean).join(' '));
+    const [fine = 0, pending = 0] = ['ok', 'pending'].map(
+      (health) => list.filter((entry) => entry.health === health).length,
+    );
+    setText(
+      this.#lead,
+      [
+        fine > 0 && `${count(fine, 'job is', 'jobs are')} fine.`,
+        pending > 0 && `${count(pending, 'job has', 'jobs have')} not run yet.`,
+        agreement().replace(/.$/, '$&.'),
+      ]
+        .filter(Boolean)
+        .join(' '),
+    );
     const used = new Set(list.map(lookOf));
     const looks = /** @type {Health[]} */ (Object.keys(healths)).filter((look) => used.has(look));
     redraw(this.#legend, looks, () => looks.map((look) => labelled(look)));
@@ -383,7 +458,13 @@ export class JobList extends HTMLElement {
     const drawn = names.map((name) => `${name} ${roleOf(store.cluster, name)}`).join();
     if (this.#node.dataset['names'] !== drawn) {
       this.#node.dataset['names'] = drawn;
-      replace(this.#node, h('option', { value: '' }, 'Any node'), ...names.map((name) => h('option', { value: name }, roleOf(store.cluster, name) === 'worker' ? `${name} (worker)` : name)));
+      replace(
+        this.#node,
+        h('option', { value: '' }, 'Any node'),
+        ...names.map((name) =>
+          h('option', { value: name }, roleOf(store.cluster, name) === 'worker' ? `${name} (worker)` : name),
+        ),
+      );
     }
     this.#node.hidden = names.length < 2;
     this.#node.value = this.query.node;
@@ -408,7 +489,7 @@ export class JobList extends HTMLElement {
     const above = -this.#rowsAt.getBoundingClientRect().top;
     const [from, to] = [above - margin, above + innerHeight + margin];
     let first = 0;
-    for (let last = this.#items.length; first < last;) {
+    for (let last = this.#items.length; first < last; ) {
       const middle = (first + last) >> 1;
       const item = /** @type {Item} */ (this.#items[middle]);
       if (item.top + item.height < from) {

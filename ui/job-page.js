@@ -23,7 +23,13 @@ import { store } from './store.js';
 
 /** @typedef {'output'|'history'|'schedule'|'definition'|'why'} Part */
 /** @type {[Part, string][]} */
-const parts = [['output', 'Output'], ['history', 'History'], ['schedule', 'Schedule'], ['definition', 'Definition'], ['why', 'Why']];
+const parts = [
+  ['output', 'Output'],
+  ['history', 'History'],
+  ['schedule', 'Schedule'],
+  ['definition', 'Definition'],
+  ['why', 'Why'],
+];
 
 /** The tab that a segment of the address selects. @param {string} name */
 export const partNamed = (name) => parts.find(([id]) => id === name)?.[0] ?? 'output';
@@ -53,14 +59,31 @@ export class JobPage extends HTMLElement {
   #name = h('h1', { tabindex: '-1', id: 'job-name' }, isolated(''));
   #lead = h('p', { class: 'lead' }, isolated(''));
   #error = h('code', { class: 'last' }, isolated(''));
-  #retry = button('Retry from here', () => this.#round && askRetry(this.#round, this.job), { class: 'primary operates', hidden: true, 'data-testid': 'retry-button' });
-  #repair = h('p', { class: 'dim repair operates', hidden: true }, 'The chain has stopped here. "Run now" starts only this job: the chain will not continue.');
+  #retry = button('Retry from here', () => this.#round && askRetry(this.#round, this.job), {
+    class: 'primary operates',
+    hidden: true,
+    'data-testid': 'retry-button',
+  });
+  #repair = h(
+    'p',
+    { class: 'dim repair operates', hidden: true },
+    'The chain has stopped here. "Run now" starts only this job: the chain will not continue.',
+  );
   #commands = h('div', { class: 'dim repair', 'data-testid': 'repair-commands' });
   // Buttons keep their position in every state, so that none moves under the pointer.
-  #start = actionButton('Run now', () => void actions.run(this.job), { class: 'primary operates', 'data-testid': 'run-button' });
+  #start = actionButton('Run now', () => void actions.run(this.job), {
+    class: 'primary operates',
+    'data-testid': 'run-button',
+  });
   #pause = actionButton('Pause', () => this.pauseOrResume(), { class: 'operates', 'data-testid': 'pause-button' });
   #stop = button('Stop', () => this.stop(), { class: 'danger apart operates', 'data-testid': 'cancel-button' });
-  #form = button('Run on …', () => { location.hash = startAddress(this.job); }, { class: 'operates', 'data-testid': 'start-button' });
+  #form = button(
+    'Run on …',
+    () => {
+      location.hash = startAddress(this.job);
+    },
+    { class: 'operates', 'data-testid': 'start-button' },
+  );
   #chain = h('a', { 'data-testid': 'chain-link' }, 'Chain');
   #parts = parts.map(([id, label]) => h('a', { 'data-testid': `tab-${id}` }, label));
   #attempts = h('div', { class: 'attempts', role: 'group', 'aria-label': 'Attempts' });
@@ -75,21 +98,42 @@ export class JobPage extends HTMLElement {
   };
   #facts = h('dl', { class: 'pairs' });
   #list = h('div', { class: 'runs', 'data-testid': 'run-list' });
-  #split = h('div', { class: 'split' },
-    h('section', { class: 'main' }, h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts, this.#chain),
-      this.#hosts.element, ...Object.values(this.#views)),
-    h('aside', {}, this.#month.element, this.#facts, this.#list));
+  #split = h(
+    'div',
+    { class: 'split' },
+    h(
+      'section',
+      { class: 'main' },
+      h('nav', { class: 'parts', 'aria-label': 'About the job' }, ...this.#parts, this.#chain),
+      this.#hosts.element,
+      ...Object.values(this.#views),
+    ),
+    h('aside', {}, this.#month.element, this.#facts, this.#list),
+  );
 
   connectedCallback() {
     this.dataset['testid'] = 'job-page';
     this.append(
       h('nav', { class: 'crumbs', 'aria-label': 'Breadcrumb' }, h('a', { href: '#jobs' }, 'Jobs'), ' / ', this.#where),
-      h('div', { class: 'title' }, this.#sign, this.#name), this.#lead, this.#error,
-      h('div', { class: 'acts' }, this.#retry, this.#start, this.#form, this.#pause,
+      h('div', { class: 'title' }, this.#sign, this.#name),
+      this.#lead,
+      this.#error,
+      h(
+        'div',
+        { class: 'acts' },
+        this.#retry,
+        this.#start,
+        this.#form,
+        this.#pause,
         button('Copy link', () => this.#copyLink()),
-        button('Copy command', () => void actions.copy(store.entries.get(this.job)?.job.command ?? '', 'the command')), this.#stop),
-      this.#repair, this.#commands, this.#attempts,
-      this.#split);
+        button('Copy command', () => void actions.copy(store.entries.get(this.job)?.job.command ?? '', 'the command')),
+        this.#stop,
+      ),
+      this.#repair,
+      this.#commands,
+      this.#attempts,
+      this.#split,
+    );
     store.on('jobs', (changed) => {
       if (this.job && (changed === null || changed.has(this.job))) {
         this.#fill();
@@ -193,7 +237,7 @@ export class JobPage extends HTMLElement {
     const id = this.run || (job && featuredRun(job));
     try {
       const runs = job ? await api.runs(name) : null;
-      const known = [...runs?.runs ?? [], ...job?.running_on ?? []];
+      const known = [...(runs?.runs ?? []), ...(job?.running_on ?? [])];
       const named = id ? await findRun(name, id, known) : undefined;
       const round = job ? await stoppedRound(job, this.run ? named?.firing : undefined) : null;
       if (asked !== this.#asked || name !== this.job) {
@@ -217,7 +261,7 @@ export class JobPage extends HTMLElement {
   /** The run that is shown. @param {Job} [job] @returns {Any|null} */
   #shown(job) {
     const id = this.run || (job && featuredRun(job));
-    const known = [job?.last_run, ...this.#runs?.runs ?? [], ...job?.running_on ?? [], this.#named];
+    const known = [job?.last_run, ...(this.#runs?.runs ?? []), ...(job?.running_on ?? []), this.#named];
     return known.find((run) => run && run.run_id === id) ?? null;
   }
 
@@ -233,7 +277,10 @@ export class JobPage extends HTMLElement {
     const notStored = this.run !== '' && this.#named === null && 'This run is not stored. It may have been pruned.';
     if (!entry) {
       const ended = run?.outcome ? outcome(/** @type {Run} */ (run), now, null) : notStored;
-      setText(/** @type {Element} */ (this.#lead.firstElementChild), store.loaded ? `${ended || ''} There is no such job. It may have been renamed or removed.` : 'Loading …');
+      setText(
+        /** @type {Element} */ (this.#lead.firstElementChild),
+        store.loaded ? `${ended || ''} There is no such job. It may have been renamed or removed.` : 'Loading …',
+      );
       redraw(this.#facts, run, () => pairs(runFacts(run, null)));
       return;
     }
@@ -247,7 +294,10 @@ export class JobPage extends HTMLElement {
     // After a restore, only the archive has the runs of a job.
     const archived = look === 'pending' && this.#runs?.runs.at(-1);
     const state = archived ? outcome(archived, now, null) : sentence(job, now) + elsewhere(entry);
-    setText(/** @type {Element} */ (this.#lead.firstElementChild), older ? outcome(/** @type {Run} */ (run), now, usual(job.history)) : notStored || state);
+    setText(
+      /** @type {Element} */ (this.#lead.firstElementChild),
+      older ? outcome(/** @type {Run} */ (run), now, usual(job.history)) : notStored || state,
+    );
     const message = plain(older ? explanation(run, job) : notStored ? '' : detail(job));
     setText(/** @type {Element} */ (this.#error.firstElementChild), message);
     this.#error.classList.toggle('is-failed', look === 'failed');
@@ -267,11 +317,19 @@ export class JobPage extends HTMLElement {
     redraw(this.#facts, facts, () => pairs(facts));
     this.#hosts.draw(job, run?.node);
     // Redraw only if the data has changed, and not during a click.
-    const key = JSON.stringify([this.job, this.run, this.#runs?.runs.at(-1)?.run_id, this.#runs?.runs.length, run, job.running_on, store.everywhere(job)]);
+    const key = JSON.stringify([
+      this.job,
+      this.run,
+      this.#runs?.runs.at(-1)?.run_id,
+      this.#runs?.runs.length,
+      run,
+      job.running_on,
+      store.everywhere(job),
+    ]);
     if (this.#drawn !== key && !this.#list.matches(':active')) {
       this.#drawn = key;
       replace(this.#list, ...runList(entry, this.#runs, run));
-      const known = [...this.#runs?.runs ?? [], ...job.running_on ?? []];
+      const known = [...(this.#runs?.runs ?? []), ...(job.running_on ?? [])];
       // Each host of such a job makes its own attempts.
       const related = store.everywhere(job) ? known.filter((other) => other.node === run?.node) : known;
       replace(this.#attempts, ...attempts(this.job, related, run, now));
@@ -287,20 +345,27 @@ export class JobPage extends HTMLElement {
  * @returns {Promise<Any|null|undefined>} null if it is not stored, undefined after another error
  */
 async function findRun(job, id, known) {
-  return known.find((run) => run.run_id === id) ?? api.record(job, id).then(
-    (record) => record.run ?? record.running,
-    (error) => (error.status === 404 ? null : undefined));
+  return (
+    known.find((run) => run.run_id === id) ??
+    api.record(job, id).then(
+      (record) => record.run ?? record.running,
+      (error) => (error.status === 404 ? null : undefined),
+    )
+  );
 }
 
 /** Where a job runs, if that is not only here. @param {Entry} entry */
 function elsewhere({ job, nodes }) {
-  return job.running && !job.waits_for && store.nodes.length > 1 && nodes.length > 0 ? ` It runs on ${format.listed(nodes)}.` : '';
+  return job.running && !job.waits_for && store.nodes.length > 1 && nodes.length > 0
+    ? ` It runs on ${format.listed(nodes)}.`
+    : '';
 }
 
 /** @typedef {[name: string, value: string, title: string]} Fact */
 
 /** @param {Fact[]} facts */
-const pairs = (facts) => facts.flatMap(([name, value, title]) => [h('dt', { text: name }), h('dd', { title }, isolated(value))]);
+const pairs = (facts) =>
+  facts.flatMap(([name, value, title]) => [h('dt', { text: name }), h('dd', { title }, isolated(value))]);
 
 /**
  * @param {Any|null} run
@@ -319,7 +384,11 @@ function runFacts(run, typical) {
     }
     if (run.outcome) {
       const times = unusual(run.duration, typical);
-      list.push(['Took', `${format.duration(run.duration)}${times === null ? '' : `, ${times.toFixed(1)} times as long as usual`}`, '']);
+      list.push([
+        'Took',
+        `${format.duration(run.duration)}${times === null ? '' : `, ${times.toFixed(1)} times as long as usual`}`,
+        '',
+      ]);
       list.push(['Ended', cause(run) || run.outcome, '']);
     }
     if (run.attempt && run.attempt > 1) {
@@ -349,21 +418,43 @@ function jobFacts(entry) {
   if (job.description) {
     list.push(['Description', job.description, '']);
   }
-  list.push(['Schedule', job.after ? job.schedule : job.schedule === 'manual' ? 'Only on request.' : describe(job.schedule, zone) || `${job.schedule}, ${zone}`, job.schedule]);
+  list.push([
+    'Schedule',
+    job.after
+      ? job.schedule
+      : job.schedule === 'manual'
+        ? 'Only on request.'
+        : describe(job.schedule, zone) || `${job.schedule}, ${zone}`,
+    job.schedule,
+  ]);
   if (entry.nextAt !== null && job.enabled) {
     list.push(['Next run', format.when(entry.nextAt, store.now()), format.utc(entry.nextAt)]);
   }
   const command = job.remote ? 'Only its host shows it.' : job.command;
   list.push(['Command', command.length > longest ? `${command.slice(0, longest)} …` : command, command]);
   const splay = job.delay ? `${format.duration(job.delay)} after each firing on ${job.host ?? 'this node'}` : '';
-  const owed = job.owed && [`${format.count(job.owed.count, 'run')} since ${format.when(job.owed.first, store.now())}`, job.owed.waits].filter(Boolean).join('; ');
-  for (const [name, value] of Object.entries({ Host: job.host, Splay: splay, Owed: owed, Nodes: job.nodes?.join(', '), Limits: job.uses?.join(', ') })) {
+  const owed =
+    job.owed &&
+    [`${format.count(job.owed.count, 'run')} since ${format.when(job.owed.first, store.now())}`, job.owed.waits]
+      .filter(Boolean)
+      .join('; ');
+  for (const [name, value] of Object.entries({
+    Host: job.host,
+    Splay: splay,
+    Owed: owed,
+    Nodes: job.nodes?.join(', '),
+    Limits: job.uses?.join(', '),
+  })) {
     if (value) {
       list.push([name, value, '']);
     }
   }
   if (job.clusterPolicy && !job.host) {
-    list.push(['Cluster', `${job.clusterPolicy}${job.clusterOwner === undefined ? '' : `, ${job.clusterOwner ?? 'no owner'}`}`, '']);
+    list.push([
+      'Cluster',
+      `${job.clusterPolicy}${job.clusterOwner === undefined ? '' : `, ${job.clusterOwner ?? 'no owner'}`}`,
+      '',
+    ]);
   }
   return list;
 }
@@ -387,21 +478,65 @@ function runList({ job }, answer, shown) {
   const slowest = Math.max(0.001, ...runs.map((run) => run.duration ?? 0));
   const now = store.now();
   return [
-    h('h2', {}, 'Recent runs', h('span', { class: 'dim' }, typical === null ? '' : ` usually ${format.duration(typical)}`)),
-    runs.length === 0 ? h('p', { class: 'dim' }, 'No run has ended yet.') : h('p', { class: 'dim' }, `${stats.success} of the last ${stats.total} succeeded${stats.missed ? `, ${stats.missed} missed` : ''}`),
-    runs.length === 0 ? null : h('div', { class: 'bars', role: 'img', 'aria-label': `Durations of the last ${format.count(runs.length, 'run')}; the longest took ${format.duration(slowest)}` },
-      ...runs.slice(-shownBars).map((run) => {
-        const bar = h('i', { class: `is-${healthOfOutcome(run.outcome)}${run.run_id === shown?.run_id ? ' shown' : ''}`, title: `${run.outcome}, ${format.duration(run.duration)}` });
-        bar.style.height = `${Math.max(4, (100 * (run.duration ?? 0)) / slowest)}%`;
-        return bar;
-      })),
-    h('ul', { tabindex: '0', 'aria-label': 'Runs' }, ...[...runs].reverse().map((run) => {
-      const times = unusual(run.duration, typical);
-      return h('li', {}, mark(healthOfOutcome(run.outcome)),
-        h('a', { href: runAddress(job.name, run.run_id), 'aria-current': run.run_id === shown?.run_id ? 'true' : undefined, title: format.utc(run.finished_at) }, format.when(run.started_at ?? run.finished_at, now)),
-        h('span', { class: 'dim' }, isolated(run.node && store.nodes.length > 1 ? run.node : '')),
-        h('span', {}, format.duration(run.duration), times === null ? null : h('strong', {}, ` ${times.toFixed(1)} × usual`)));
-    })),
+    h(
+      'h2',
+      {},
+      'Recent runs',
+      h('span', { class: 'dim' }, typical === null ? '' : ` usually ${format.duration(typical)}`),
+    ),
+    runs.length === 0
+      ? h('p', { class: 'dim' }, 'No run has ended yet.')
+      : h(
+          'p',
+          { class: 'dim' },
+          `${stats.success} of the last ${stats.total} succeeded${stats.missed ? `, ${stats.missed} missed` : ''}`,
+        ),
+    runs.length === 0
+      ? null
+      : h(
+          'div',
+          {
+            class: 'bars',
+            role: 'img',
+            'aria-label': `Durations of the last ${format.count(runs.length, 'run')}; the longest took ${format.duration(slowest)}`,
+          },
+          ...runs.slice(-shownBars).map((run) => {
+            const bar = h('i', {
+              class: `is-${healthOfOutcome(run.outcome)}${run.run_id === shown?.run_id ? ' shown' : ''}`,
+              title: `${run.outcome}, ${format.duration(run.duration)}`,
+            });
+            bar.style.height = `${Math.max(4, (100 * (run.duration ?? 0)) / slowest)}%`;
+            return bar;
+          }),
+        ),
+    h(
+      'ul',
+      { tabindex: '0', 'aria-label': 'Runs' },
+      ...[...runs].reverse().map((run) => {
+        const times = unusual(run.duration, typical);
+        return h(
+          'li',
+          {},
+          mark(healthOfOutcome(run.outcome)),
+          h(
+            'a',
+            {
+              href: runAddress(job.name, run.run_id),
+              'aria-current': run.run_id === shown?.run_id ? 'true' : undefined,
+              title: format.utc(run.finished_at),
+            },
+            format.when(run.started_at ?? run.finished_at, now),
+          ),
+          h('span', { class: 'dim' }, isolated(run.node && store.nodes.length > 1 ? run.node : '')),
+          h(
+            'span',
+            {},
+            format.duration(run.duration),
+            times === null ? null : h('strong', {}, ` ${times.toFixed(1)} × usual`),
+          ),
+        );
+      }),
+    ),
   ];
 }
 
@@ -419,9 +554,15 @@ function attempts(job, runs, shown, now) {
     return [];
   }
   return [
-    ...all.map((run) => h('a', { href: runAddress(job, run.run_id), 'aria-current': run.run_id === shown?.run_id },
-      mark(run.outcome ? healthOfOutcome(run.outcome) : 'running'), ` Attempt ${run.attempt ?? 1}`,
-      h('div', { class: 'dim' }, format.when(run.started_at ?? now, now), ' on ', isolated(run.node ?? '')))),
+    ...all.map((run) =>
+      h(
+        'a',
+        { href: runAddress(job, run.run_id), 'aria-current': run.run_id === shown?.run_id },
+        mark(run.outcome ? healthOfOutcome(run.outcome) : 'running'),
+        ` Attempt ${run.attempt ?? 1}`,
+        h('div', { class: 'dim' }, format.when(run.started_at ?? now, now), ' on ', isolated(run.node ?? '')),
+      ),
+    ),
     retry && h('p', { class: 'dim' }, `The next attempt is due at ${format.when(retry, now)}.`),
   ];
 }

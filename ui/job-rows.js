@@ -46,7 +46,16 @@ function next({ job, nextAt }, now) {
     return ['', 'stopped'];
   }
   if (nextAt === null) {
-    return ['', job.schedule === '@reboot' ? 'at boot' : job.after ? job.schedule : job.schedule === 'manual' ? 'on request' : 'never'];
+    return [
+      '',
+      job.schedule === '@reboot'
+        ? 'at boot'
+        : job.after
+          ? job.schedule
+          : job.schedule === 'manual'
+            ? 'on request'
+            : 'never',
+    ];
   }
   const left = (nextAt - now) / 1000;
   return left <= 0 ? ['now', ''] : [when(nextAt, now), left < 3600 ? `in ${coarse(Math.ceil(left))}` : ''];
@@ -64,8 +73,17 @@ class NodeMark {
     if (this.#drawn !== key) {
       this.#drawn = key;
       const text = everywhere ? 'every node' : on.length > 2 ? `${on[0]} and ${on.length - 1} more` : on.join(', ');
-      replace(this.element, all.length > 1 && all.length <= fewNodes && h('span', { class: 'squares', 'aria-hidden': 'true' },
-        ...all.map((node) => h('i', { class: everywhere || on.includes(node) ? 'on' : undefined }))), isolated(text));
+      replace(
+        this.element,
+        all.length > 1 &&
+          all.length <= fewNodes &&
+          h(
+            'span',
+            { class: 'squares', 'aria-hidden': 'true' },
+            ...all.map((node) => h('i', { class: everywhere || on.includes(node) ? 'on' : undefined })),
+          ),
+        isolated(text),
+      );
     }
   }
 }
@@ -87,10 +105,16 @@ export class JobRow {
 
   /** @param {string} name */
   constructor(name) {
-    this.element = h('li', { class: name.length > shortName ? 'row long' : 'row', 'data-testid': 'job-row', 'data-job': name },
-      this.#sign, h('a', { class: 'name', href: jobAddress(name), title: name }, isolated(name)),
-      h('p', { class: 'what' }, this.#text, this.#detail), this.#nodes.element,
-      h('span', { class: 'took' }, this.#trend, this.#ratio), h('span', { class: 'next' }, this.#at, ' ', this.#left));
+    this.element = h(
+      'li',
+      { class: name.length > shortName ? 'row long' : 'row', 'data-testid': 'job-row', 'data-job': name },
+      this.#sign,
+      h('a', { class: 'name', href: jobAddress(name), title: name }, isolated(name)),
+      h('p', { class: 'what' }, this.#text, this.#detail),
+      this.#nodes.element,
+      h('span', { class: 'took' }, this.#trend, this.#ratio),
+      h('span', { class: 'next' }, this.#at, ' ', this.#left),
+    );
   }
 
   /** @param {Item} item */
@@ -109,7 +133,9 @@ export class JobRow {
     const message = plain(detail(job));
     setText(/** @type {Element} */ (this.#detail.firstElementChild), message);
     this.#detail.hidden = message === '' || !needsAttention(entry);
-    const ranOn = store.everywhere(job) ? store.nodes.filter((node) => entry.nodes.includes(node) || job.ran_on?.includes(node)) : entry.nodes;
+    const ranOn = store.everywhere(job)
+      ? store.nodes.filter((node) => entry.nodes.includes(node) || job.ran_on?.includes(node))
+      : entry.nodes;
     this.#nodes.draw(ranOn, store.everywhere(job) && ranOn.length === store.nodes.length);
     drawTrend(this.#trend, job.history);
     this.tick(store.now());
@@ -146,7 +172,9 @@ export class NodeRow {
     }
   }
 
-  tick() { /* it changes with the cluster alone */ }
+  tick() {
+    /* it changes with the cluster alone */
+  }
 }
 
 /** The heading of a group. */
@@ -158,7 +186,9 @@ export class TitleRow {
     setText(/** @type {Element} */ (this.element.firstElementChild), title ?? '');
   }
 
-  tick() { /* it never changes */ }
+  tick() {
+    /* it never changes */
+  }
 }
 
 /** The row that stands for the healthy crontab entries of a host, or for the jobs that wait for it. */
@@ -172,10 +202,13 @@ export class FoldRow {
    */
   constructor(host, toggle) {
     this.#button = h('button', { type: 'button', class: 'name', onclick: toggle }, isolated(host));
-    this.element = h('li', { class: 'row fold', 'data-testid': 'fold-row', 'data-host': host },
+    this.element = h(
+      'li',
+      { class: 'row fold', 'data-testid': 'fold-row', 'data-host': host },
       h('span', { class: 'sign' }),
       this.#button,
-      h('p', { class: 'what' }, this.#text));
+      h('p', { class: 'what' }, this.#text),
+    );
   }
 
   /** @param {Item} item */
@@ -190,5 +223,7 @@ export class FoldRow {
     }
   }
 
-  tick() { /* it changes with the jobs alone */ }
+  tick() {
+    /* it changes with the jobs alone */
+  }
 }

@@ -15,7 +15,11 @@ import { store } from './store.js';
 const shown = 6;
 
 /** Descriptions of the concurrency policies. @type {Record<string, string>} */
-const policies = { Allow: 'another run starts in parallel (Allow)', Forbid: 'nothing starts (Forbid)', Replace: 'it is stopped, and another starts (Replace)' };
+const policies = {
+  Allow: 'another run starts in parallel (Allow)',
+  Forbid: 'nothing starts (Forbid)',
+  Replace: 'it is stopped, and another starts (Replace)',
+};
 
 /** @param {Next} next */
 function draw(next) {
@@ -26,26 +30,64 @@ function draw(next) {
   const { job } = entry;
   const zone = zoneOf(entry);
   const either = next.dayMatch === 'or';
-  const list = [...remarks(job.schedule, zone, either), overlaps(next, job.history.map((run) => run.duration ?? 0))].filter(Boolean);
-  const when = job.after ? [h('p', {}, 'It runs each time these jobs have ended: ', isolated(job.after.join(', ')), '.')] : job.schedule === 'manual' ? [h('p', {}, 'It runs only on request.')] : [
-    h('p', {}, isolated(job.schedule, 'mono'), h('span', { class: 'dim' }, `  ${zone}`)),
-    h('p', { text: describe(job.schedule, zone, either) }),
-    ...list.map((text) => h('p', { class: 'remark', text })),
-    h('h2', {}, 'Next firings'),
-    next.firings.length > 0 ? firingList(next.firings, zone, store.now())
-      : h('p', { class: 'dim' }, job.schedule === '@reboot' ? 'It runs once, when the agent starts.' : 'None: this schedule never fires again.'),
-    h('p', {}, h('a', { href: address({ schedule: job.schedule.split(';')[0], zone: zone === 'UTC' ? '' : zone, either }), 'data-testid': 'try-schedule' }, 'Try another schedule')),
-  ];
+  const list = [
+    ...remarks(job.schedule, zone, either),
+    overlaps(
+      next,
+      job.history.map((run) => run.duration ?? 0),
+    ),
+  ].filter(Boolean);
+  const when = job.after
+    ? [h('p', {}, 'It runs each time these jobs have ended: ', isolated(job.after.join(', ')), '.')]
+    : job.schedule === 'manual'
+      ? [h('p', {}, 'It runs only on request.')]
+      : [
+          h('p', {}, isolated(job.schedule, 'mono'), h('span', { class: 'dim' }, `  ${zone}`)),
+          h('p', { text: describe(job.schedule, zone, either) }),
+          ...list.map((text) => h('p', { class: 'remark', text })),
+          h('h2', {}, 'Next firings'),
+          next.firings.length > 0
+            ? firingList(next.firings, zone, store.now())
+            : h(
+                'p',
+                { class: 'dim' },
+                job.schedule === '@reboot'
+                  ? 'It runs once, when the agent starts.'
+                  : 'None: this schedule never fires again.',
+              ),
+          h(
+            'p',
+            {},
+            h(
+              'a',
+              {
+                href: address({ schedule: job.schedule.split(';')[0], zone: zone === 'UTC' ? '' : zone, either }),
+                'data-testid': 'try-schedule',
+              },
+              'Try another schedule',
+            ),
+          ),
+        ];
   return [
     ...when,
     h('h2', {}, 'Settings'),
-    h('dl', { class: 'pairs' },
+    h(
+      'dl',
+      { class: 'pairs' },
       ...pair('Enabled', job.enabled ? 'yes' : 'no'),
       ...pair('Time zone', zone),
-      ...pair('Captured', [job.captureStdout || job.keepStdout ? 'stdout' : '', job.captureStderr ? 'stderr' : ''].filter(Boolean).join(' and ') || 'nothing'),
-      ...(next.concurrencyPolicy ? pair('While it still runs', policies[next.concurrencyPolicy] ?? next.concurrencyPolicy) : []),
+      ...pair(
+        'Captured',
+        [job.captureStdout || job.keepStdout ? 'stdout' : '', job.captureStderr ? 'stderr' : '']
+          .filter(Boolean)
+          .join(' and ') || 'nothing',
+      ),
+      ...(next.concurrencyPolicy
+        ? pair('While it still runs', policies[next.concurrencyPolicy] ?? next.concurrencyPolicy)
+        : []),
       ...(job.clusterPolicy ? pair('Cluster policy', job.clusterPolicy) : []),
-      ...pair('Command', job.command)),
+      ...pair('Command', job.command),
+    ),
   ];
 }
 

@@ -2,7 +2,19 @@
 
 /** @import {Condition, Job, Run} from './types.js' */
 import { count, coarse, duration, listed, span, when } from './format.js';
-import { activeRuns, condition, droppedRetry, failing, healthOf, pauseOf, problemsOf, runningFor, runsNowhere, unusual, usual } from './health.js';
+import {
+  activeRuns,
+  condition,
+  droppedRetry,
+  failing,
+  healthOf,
+  pauseOf,
+  problemsOf,
+  runningFor,
+  runsNowhere,
+  unusual,
+  usual,
+} from './health.js';
 
 /** @param {string|null|undefined} text */
 const trimPeriod = (text) => (text ?? '').replace(/\.$/, '');
@@ -29,13 +41,17 @@ function failure(job, last, now) {
     return `Failed on ${on.length > 3 ? `${on.slice(0, 2).join(', ')} and ${on.length - 2} more nodes` : on.join(', ')}.`;
   }
   if (last.outcome !== 'failure' && on.length === 0) {
-    return droppedRetry(job) ? `Failed, and its retry was dropped at ${when(last.finished_at, now)}.` : outcome(last, now, null);
+    return droppedRetry(job)
+      ? `Failed, and its retry was dropped at ${when(last.finished_at, now)}.`
+      : outcome(last, now, null);
   }
   const [tries, rounds] = [last.attempt ?? 1, streak(job)];
   if (tries > 1) {
     return `Failed ${tries} times since ${when(last.firing ?? last.started_at ?? last.finished_at, now)}.`;
   }
-  return rounds > 1 ? `Failed ${rounds === maxHistory ? 'at least ' : ''}${rounds} times in a row, last at ${when(last.finished_at, now)}.` : `Failed at ${when(last.finished_at, now)}.`;
+  return rounds > 1
+    ? `Failed ${rounds === maxHistory ? 'at least ' : ''}${rounds} times in a row, last at ${when(last.finished_at, now)}.`
+    : `Failed at ${when(last.finished_at, now)}.`;
 }
 
 const blocked = 'Skipped until a manual run succeeds.';
@@ -54,13 +70,19 @@ function follows(job, last, now) {
     return `Tries again later: ${job.retry.waits}.`;
   }
   const wait = Date.parse(due) - now;
-  return pauseOf(job) ? 'Tries again after the pause.' : wait < 1000 ? 'Tries again now.' : `Tries again in ${coarse(wait / 1000)}${last.retry_at && last.node ? ` on ${last.node}` : ''}.`;
+  return pauseOf(job)
+    ? 'Tries again after the pause.'
+    : wait < 1000
+      ? 'Tries again now.'
+      : `Tries again in ${coarse(wait / 1000)}${last.retry_at && last.node ? ` on ${last.node}` : ''}.`;
 }
 
 /** The checks of a job's sla, in words. @type {Record<string, string>} */
 const limits = {
-  maxTimeSinceSuccess: 'Overdue: no recent run has succeeded.', lateAfter: 'Overdue: a run has not started in time.',
-  maxRuntime: 'Overdue: running longer than its limit.', maxChainRuntime: 'Overdue: its chain has not finished in time.',
+  maxTimeSinceSuccess: 'Overdue: no recent run has succeeded.',
+  lateAfter: 'Overdue: a run has not started in time.',
+  maxRuntime: 'Overdue: running longer than its limit.',
+  maxChainRuntime: 'Overdue: its chain has not finished in time.',
   maxConsecutiveFailures: 'Too many runs in a row have failed.',
 };
 
@@ -141,13 +163,21 @@ export function sentence(job, now) {
 }
 
 /** Names the nodes that have their own pause of a job. @param {Job} job */
-export const pausedOn = (job) => (job.paused_on && !job.paused?.everywhere ? ` on ${listed(job.paused_on.map((pause) => pause.node ?? ''))}` : '');
+export const pausedOn = (job) =>
+  job.paused_on && !job.paused?.everywhere ? ` on ${listed(job.paused_on.map((pause) => pause.node ?? ''))}` : '';
 
 /** @param {Job} job @param {number} now */
 function state(job, now) {
   const last = job.last_run;
   if (last && failing(job)) {
-    return [failure(job, last, now), follows(job, last, now), job.overdue && 'Overdue.', job.awaiting && 'Needs approval.'].filter(Boolean).join(' ');
+    return [
+      failure(job, last, now),
+      follows(job, last, now),
+      job.overdue && 'Overdue.',
+      job.awaiting && 'Needs approval.',
+    ]
+      .filter(Boolean)
+      .join(' ');
   }
   const took = runningFor(job, now);
   switch (healthOf(job, now)) {
@@ -165,7 +195,8 @@ function state(job, now) {
       if (job.waiting && took === null) {
         return 'Waiting for a slot of a shared limit.';
       }
-      return took === null ? `${count(job.owed?.count ?? 1, 'run')} owed since ${when(job.owed?.first ?? now, now)}.`
+      return took === null
+        ? `${count(job.owed?.count ?? 1, 'run')} owed since ${when(job.owed?.first ?? now, now)}.`
         : `Running for ${span(took)}, ${ratio(unusual(took, usual(job.history)) ?? 1)} times as long as usual.`;
     case 'approval':
       return `Needs approval for the round of ${when(job.awaiting?.[0] ?? now, now)}.`;
@@ -225,13 +256,22 @@ export function detail(job) {
   }
   const last = job.last_run;
   if (last && failing(job)) {
-    return last.outcome === 'failure' ? explanation(last, job) : job.last_error ?? condition(job, 'failing')?.detail ?? ''; // it failed on another node
+    return last.outcome === 'failure'
+      ? explanation(last, job)
+      : (job.last_error ?? condition(job, 'failing')?.detail ?? ''); // it failed on another node
   }
-  return job.waiting ?? job.missed?.reason ?? (pauseOf(job) || job.awaiting ? '' : job.owed?.waits ?? '');
+  return job.waiting ?? job.missed?.reason ?? (pauseOf(job) || job.awaiting ? '' : (job.owed?.waits ?? ''));
 }
 
 /** @type {Record<string, string>} */
-export const triggers = { schedule: 'the schedule', late: 'the schedule, late', retry: 'a retry', reboot: 'the start of the agent', manual: 'a manual start', after: 'its chain' };
+export const triggers = {
+  schedule: 'the schedule',
+  late: 'the schedule, late',
+  retry: 'a retry',
+  reboot: 'the start of the agent',
+  manual: 'a manual start',
+  after: 'its chain',
+};
 
 /** Who or what started a run. @param {{trigger?: string, by?: string}} run */
 export const starter = ({ trigger, by }) => by || (triggers[trigger ?? ''] ?? trigger ?? '–');

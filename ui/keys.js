@@ -10,7 +10,13 @@ export function startKeys(keys) {
       openPalette();
       return;
     }
-    if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented || document.querySelector('dialog[open]')) {
+    if (
+      event.ctrlKey ||
+      event.metaKey ||
+      event.altKey ||
+      event.defaultPrevented ||
+      document.querySelector('dialog[open]')
+    ) {
       return;
     }
     const target = /** @type {Element} */ (event.target);
@@ -23,7 +29,10 @@ export function startKeys(keys) {
     }
     // Buttons, links and scrollable regions handle these keys themselves.
     const own = target.closest('a, button, [role="log"], [tabindex="0"]');
-    if (own && (event.key === 'Enter' || event.key === ' ' || (event.key.startsWith('Arrow') && !target.closest('.rows')))) {
+    if (
+      own &&
+      (event.key === 'Enter' || event.key === ' ' || (event.key.startsWith('Arrow') && !target.closest('.rows')))
+    ) {
       return;
     }
     const act = Object.hasOwn(keys, event.key) ? keys[event.key] : undefined;

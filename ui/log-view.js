@@ -52,13 +52,34 @@ class LogView extends HTMLElement {
   #found = [];
   #at = -1;
 
-  #text = h('div', { class: 'lines', role: 'log', 'aria-live': 'off', 'aria-label': 'Output', tabindex: '0', 'data-testid': 'log-lines' });
-  #excerpt = h('div', { class: 'lines', role: 'group', 'aria-label': 'Lines of the whole output', tabindex: '0', hidden: true, 'data-testid': 'log-excerpt' });
+  #text = h('div', {
+    class: 'lines',
+    role: 'log',
+    'aria-live': 'off',
+    'aria-label': 'Output',
+    tabindex: '0',
+    'data-testid': 'log-lines',
+  });
+  #excerpt = h('div', {
+    class: 'lines',
+    role: 'group',
+    'aria-label': 'Lines of the whole output',
+    tabindex: '0',
+    hidden: true,
+    'data-testid': 'log-excerpt',
+  });
   #cut = h('span', { class: 'dim' });
   #beginning = toggle('Show the beginning', `The first ${excerptLines} lines`, false, () => this.#searched());
   #note = h('div', { class: 'log-note dim', role: 'status', 'data-testid': 'log-note' });
   #uncaptured = h('p', { class: 'dim' });
-  #search = h('input', { type: 'search', placeholder: 'Search', 'aria-label': 'Search in the output', spellcheck: 'false', maxlength: maxPattern, 'data-testid': 'log-search' });
+  #search = h('input', {
+    type: 'search',
+    placeholder: 'Search',
+    'aria-label': 'Search in the output',
+    spellcheck: 'false',
+    maxlength: maxPattern,
+    'data-testid': 'log-search',
+  });
   #regex = toggle('Regex', 'Search is a regular expression', false, () => this.#searched());
   #only = toggle('Matches only', 'Show only lines that match', false, () => this.#applyPrefs());
   #hits = h('span', { class: 'dim', role: 'status' });
@@ -66,21 +87,36 @@ class LogView extends HTMLElement {
 
   connectedCallback() {
     this.dataset['testid'] = 'log-view';
-    const flag = (/** @type {'wrap'|'colours'|'stamps'} */ key, /** @type {string} */ label, /** @type {string} */ title) => toggle(label, title, pref(key), (on) => {
-      setPref(key, on);
-      this.#applyPrefs();
-    });
+    const flag = (
+      /** @type {'wrap'|'colours'|'stamps'} */ key,
+      /** @type {string} */ label,
+      /** @type {string} */ title,
+    ) =>
+      toggle(label, title, pref(key), (on) => {
+        setPref(key, on);
+        this.#applyPrefs();
+      });
     this.append(
-      h('div', { class: 'log-tools', role: 'toolbar', 'aria-label': 'Output' },
-        this.#search, this.#regex, this.#only,
+      h(
+        'div',
+        { class: 'log-tools', role: 'toolbar', 'aria-label': 'Output' },
+        this.#search,
+        this.#regex,
+        this.#only,
         h('span', { class: 'gap' }),
         this.#followButton,
         flag('wrap', 'Wrap', 'Break long lines'),
         flag('colours', 'Colours', 'Show the colours that the job prints'),
         flag('stamps', 'Times', 'Show when each line was printed'),
         button('Download', () => void this.#download(), { title: 'The whole output of the run' }),
-        button('Clear', () => this.#clear())),
-      h('p', { class: 'log-tools' }, this.#cut, this.#beginning, this.#hits), this.#excerpt, this.#text, this.#note, this.#uncaptured);
+        button('Clear', () => this.#clear()),
+      ),
+      h('p', { class: 'log-tools' }, this.#cut, this.#beginning, this.#hits),
+      this.#excerpt,
+      this.#text,
+      this.#note,
+      this.#uncaptured,
+    );
     this.#search.addEventListener('input', () => {
       this.#current(-1);
       this.#searched();
@@ -90,12 +126,16 @@ class LogView extends HTMLElement {
         this.#next(event.shiftKey ? -1 : 1);
       }
     });
-    this.#text.addEventListener('scroll', () => {
-      const below = this.#text.scrollHeight - this.#text.scrollTop - this.#text.clientHeight;
-      if (this.#follow !== below < 30) {
-        this.#setFollow(below < 30);
-      }
-    }, { passive: true });
+    this.#text.addEventListener(
+      'scroll',
+      () => {
+        const below = this.#text.scrollHeight - this.#text.scrollTop - this.#text.clientHeight;
+        if (this.#follow !== below < 30) {
+          this.#setFollow(below < 30);
+        }
+      },
+      { passive: true },
+    );
     store.on('jobs', (changed) => {
       if (this.#job && (changed === null || changed.has(this.#job))) {
         this.#live();
@@ -164,7 +204,10 @@ class LogView extends HTMLElement {
       failed: (error) => {
         const again = !(error instanceof api.APIError && error.status === 404);
         this.#ended = true;
-        this.#setNote(`Could not read the output: ${format.errorText(error)}.${again ? ' Trying again.' : ''}`, 'is-warning');
+        this.#setNote(
+          `Could not read the output: ${format.errorText(error)}.${again ? ' Trying again.' : ''}`,
+          'is-warning',
+        );
         return again;
       },
     };
@@ -182,7 +225,10 @@ class LogView extends HTMLElement {
     if (reason === 'no-output') {
       this.#setNote('This job has not run yet.');
     } else {
-      const said = this.#number === 0 ? 'This run has no captured output, or it is no longer stored.' : 'End of the output of this run.';
+      const said =
+        this.#number === 0
+          ? 'This run has no captured output, or it is no longer stored.'
+          : 'End of the output of this run.';
       this.#setNote(`${said}${this.#run ? '' : ' The next run will appear here.'}`);
       if (this.#excerpting) {
         this.#searched(); // the output has grown
@@ -194,10 +240,16 @@ class LogView extends HTMLElement {
 
   /** The stored last lines of a run count from 1. Its record says how many came before. @param {string} lastID */
   async #renumber(lastID) {
-    const printed = await api.record(this.#job, api.runOf(lastID)).then(({ run }) => run?.output_lines ?? 0, () => 0);
+    const printed = await api.record(this.#job, api.runOf(lastID)).then(
+      ({ run }) => run?.output_lines ?? 0,
+      () => 0,
+    );
     const missing = printed - this.#number;
     if (missing > 0 && this.#lastID === lastID) {
-      this.#lines.slice(-this.#number).reverse().forEach(({ element }, i) => element.firstElementChild?.setAttribute('data-n', String(printed - i)));
+      this.#lines
+        .slice(-this.#number)
+        .reverse()
+        .forEach(({ element }, i) => element.firstElementChild?.setAttribute('data-n', String(printed - i)));
       [this.#skipped, this.#dropped] = [true, this.#dropped + missing];
       this.#show();
     }
@@ -211,10 +263,17 @@ class LogView extends HTMLElement {
   /** Says which streams are not captured, and shows the "Live" indicator while the job runs. */
   #live() {
     const job = store.entries.get(this.#job)?.job;
-    setText(this.#uncaptured, [
-      job?.captureStdout === false && !job.keepStdout && 'Standard output is not captured: set history.keepStdout or captureStdout.',
-      job?.captureStderr === false && 'Standard error is not captured: set captureStderr: true.',
-    ].filter(Boolean).join(' '));
+    setText(
+      this.#uncaptured,
+      [
+        job?.captureStdout === false &&
+          !job.keepStdout &&
+          'Standard output is not captured: set history.keepStdout or captureStdout.',
+        job?.captureStderr === false && 'Standard error is not captured: set captureStderr: true.',
+      ]
+        .filter(Boolean)
+        .join(' '),
+    );
     if (!this.#ended && this.#reading && job?.running) {
       this.#setNote('● Live', 'is-running');
     }
@@ -340,13 +399,17 @@ class LogView extends HTMLElement {
     setAttribute(this.#search, 'aria-invalid', this.#search.validity.customError ? 'true' : undefined);
     this.#applyPrefs();
     // An expression can take quadratic time, so it gets only the beginning of a line.
-    const matches = (/** @type {string} */ line) => pattern !== null && (regex ? line.slice(0, maxSearched) : line).search(pattern) >= 0;
+    const matches = (/** @type {string} */ line) =>
+      pattern !== null && (regex ? line.slice(0, maxSearched) : line).search(pattern) >= 0;
     this.#excerpting?.abort();
     this.#excerpting = this.#partial && (pattern || pressed(this.#beginning)) ? new AbortController() : null;
     if (this.#excerpting) {
       const { signal } = this.#excerpting;
       setText(this.#hits, 'Reading the whole output …');
-      setTimeout(() => signal.aborted || void this.#showExcerpt(pattern, regex, matches, signal), pattern ? debounce : 0);
+      setTimeout(
+        () => signal.aborted || void this.#showExcerpt(pattern, regex, matches, signal),
+        pattern ? debounce : 0,
+      );
     } else {
       [this.#text.hidden, this.#cut.hidden, this.#excerpt.hidden] = [false, false, true];
       this.#excerpt.replaceChildren();
@@ -364,15 +427,25 @@ class LogView extends HTMLElement {
   async #showExcerpt(pattern, regex, matches, signal) {
     try {
       const response = await api.wholeOutput(this.#job, api.runOf(this.#lastID), signal);
-      const { lines, total } = await excerpt(api.chunks(response), (line) => !pattern || matches(plain(line)), excerptLines);
+      const { lines, total } = await excerpt(
+        api.chunks(response),
+        (line) => !pattern || matches(plain(line)),
+        excerptLines,
+      );
       signal.throwIfAborted();
       const shown = lines.map(({ number, text }) => drawLine({ line: shorten(text, regex ? null : pattern) }, number));
-      shown.forEach(({ element }, i) => element.classList.toggle('apart', i > 0 && lines[i].number !== lines[i - 1].number + 1));
+      shown.forEach(({ element }, i) =>
+        element.classList.toggle('apart', i > 0 && lines[i].number !== lines[i - 1].number + 1),
+      );
       this.#excerpt.replaceChildren(...shown.map((line) => line.element));
       [this.#text.hidden, this.#cut.hidden, this.#excerpt.hidden, this.#excerpt.scrollTop] = [true, true, false, 0];
       this.#markMatches(shown, pattern, matches);
-      setText(this.#hits, !pattern ? `The first ${format.count(lines.length, 'line')}`
-        : `${format.count(total, 'match', 'matches')} in the whole output${total > this.#found.length ? `; the first ${this.#found.length} are shown` : ''}`);
+      setText(
+        this.#hits,
+        !pattern
+          ? `The first ${format.count(lines.length, 'line')}`
+          : `${format.count(total, 'match', 'matches')} in the whole output${total > this.#found.length ? `; the first ${this.#found.length} are shown` : ''}`,
+      );
     } catch (error) {
       if (!signal.aborted) {
         setText(this.#hits, `Could not read the whole output: ${format.errorText(error)}`);
@@ -383,8 +456,14 @@ class LogView extends HTMLElement {
   /** @param {Shown[]} lines @param {RegExp|null} pattern @param {(line: string) => boolean} matches */
   #markMatches(lines, pattern, matches) {
     this.#found = lines.filter((line) => line.element.classList.toggle('match', matches(line.text)));
-    highlight(this.#found.map((line) => line.element), pattern);
-    setText(this.#hits, this.#search.validationMessage || (pattern ? format.count(this.#found.length, 'match', 'matches') : ''));
+    highlight(
+      this.#found.map((line) => line.element),
+      pattern,
+    );
+    setText(
+      this.#hits,
+      this.#search.validationMessage || (pattern ? format.count(this.#found.length, 'match', 'matches') : ''),
+    );
   }
 
   /** @param {number} at of the matches; -1: none */
@@ -429,10 +508,17 @@ class LogView extends HTMLElement {
  */
 function drawLine({ line, stream = '', at }, number, received) {
   const time = at ?? received;
-  const element = h('div', { class: `line ${stream}` },
+  const element = h(
+    'div',
+    { class: `line ${stream}` },
     h('span', { class: 'number', 'aria-hidden': 'true', 'data-n': number || '' }),
     time && h('time', { class: 'stamp', 'data-at': format.time(time), title: format.utc(time) }),
-    h('span', { class: 'said', dir: 'auto' }, ...pieces(line).map(({ text, classes }) => (classes ? h('span', { class: classes, text }) : text))));
+    h(
+      'span',
+      { class: 'said', dir: 'auto' },
+      ...pieces(line).map(({ text, classes }) => (classes ? h('span', { class: classes, text }) : text)),
+    ),
+  );
   return { element, text: plain(line) };
 }
 
@@ -457,11 +543,15 @@ const pressed = (control) => control.getAttribute('aria-pressed') === 'true';
  * @param {(on: boolean) => void} changed
  */
 function toggle(label, title, on, changed) {
-  const b = button(label, () => {
-    const now = !pressed(b);
-    setAttribute(b, 'aria-pressed', now);
-    changed(now);
-  }, { 'aria-pressed': on, title });
+  const b = button(
+    label,
+    () => {
+      const now = !pressed(b);
+      setAttribute(b, 'aria-pressed', now);
+      changed(now);
+    },
+    { 'aria-pressed': on, title },
+  );
   return b;
 }
 

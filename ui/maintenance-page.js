@@ -17,29 +17,68 @@ const ends = [
   ['30 minutes', () => hour / 2],
   ['2 hours', () => 2 * hour],
   ['8 hours', () => 8 * hour],
-  ['Tomorrow 08:00', (now) => (new Date(now.getFullYear(), now.getMonth(), now.getDate() + 1, 8).getTime() - now.getTime()) / 1000],
+  [
+    'Tomorrow 08:00',
+    (now) => (new Date(now.getFullYear(), now.getMonth(), now.getDate() + 1, 8).getTime() - now.getTime()) / 1000,
+  ],
   ['7 days', () => 7 * 24 * hour],
 ];
 
 class MaintenancePage extends HTMLElement {
   #head = h('h1', { tabindex: '-1' }, 'Pause for maintenance');
   #list = h('ul', { class: 'paused', 'data-testid': 'pauses' });
-  #which = h('input', { name: 'which', value: '*', required: true, maxlength: 256, autocomplete: 'off', spellcheck: 'false', list: 'job-names', 'data-testid': 'pause-which' });
+  #which = h('input', {
+    name: 'which',
+    value: '*',
+    required: true,
+    maxlength: 256,
+    autocomplete: 'off',
+    spellcheck: 'false',
+    list: 'job-names',
+    'data-testid': 'pause-which',
+  });
   #names = h('datalist', { id: 'job-names' });
-  #ends = h('select', { name: 'end', 'data-testid': 'pause-length' }, ...ends.map(([label], i) => h('option', { value: i, selected: i === 1 }, label)), h('option', { value: 'until' }, 'Until …'));
-  #until = h('input', { type: 'datetime-local', 'aria-label': 'End of the pause', hidden: true, 'data-testid': 'pause-until' });
-  #note = h('input', { name: 'note', maxlength: 500, autocomplete: 'off', placeholder: 'New disks', 'data-testid': 'pause-note' });
+  #ends = h(
+    'select',
+    { name: 'end', 'data-testid': 'pause-length' },
+    ...ends.map(([label], i) => h('option', { value: i, selected: i === 1 }, label)),
+    h('option', { value: 'until' }, 'Until …'),
+  );
+  #until = h('input', {
+    type: 'datetime-local',
+    'aria-label': 'End of the pause',
+    hidden: true,
+    'data-testid': 'pause-until',
+  });
+  #note = h('input', {
+    name: 'note',
+    maxlength: 500,
+    autocomplete: 'off',
+    placeholder: 'New disks',
+    'data-testid': 'pause-note',
+  });
   #send = h('button', { type: 'submit', class: 'primary', 'data-testid': 'pause-submit' });
   #preview = h('div', { class: 'preview', 'aria-live': 'polite' });
   #drawn = '';
 
   connectedCallback() {
     this.dataset['testid'] = 'maintenance';
-    const form = h('form', { oninput: () => this.#draw() },
-      h('label', {}, 'Jobs', this.#which, h('span', { class: 'dim' }, 'A name, or a pattern such as backup-*. * alone means all jobs.')), this.#names,
-      h('label', {}, 'For', this.#ends), this.#until,
+    const form = h(
+      'form',
+      { oninput: () => this.#draw() },
+      h(
+        'label',
+        {},
+        'Jobs',
+        this.#which,
+        h('span', { class: 'dim' }, 'A name, or a pattern such as backup-*. * alone means all jobs.'),
+      ),
+      this.#names,
+      h('label', {}, 'For', this.#ends),
+      this.#until,
       h('label', {}, 'Reason', this.#note, h('span', { class: 'dim' }, 'Shown at the top of every page.')),
-      h('div', { class: 'acts' }, this.#send));
+      h('div', { class: 'acts' }, this.#send),
+    );
     form.addEventListener('submit', (event) => {
       event.preventDefault();
       const [which, seconds] = [this.#chosen(), this.#seconds()];
@@ -50,9 +89,17 @@ class MaintenancePage extends HTMLElement {
         }
       });
     });
-    this.append(this.#head, h('p', { class: 'lead' }, 'A pause applies wherever the job runs, and ends automatically. Skipped runs are not caught up.'), this.#list,
+    this.append(
+      this.#head,
+      h(
+        'p',
+        { class: 'lead' },
+        'A pause applies wherever the job runs, and ends automatically. Skipped runs are not caught up.',
+      ),
+      this.#list,
       h('p', { class: 'remark cannot-operate' }, 'Pausing and resuming need a token with the scope "operate".'),
-      h('div', { class: 'halves operates' }, form, this.#preview));
+      h('div', { class: 'halves operates' }, form, this.#preview),
+    );
     document.addEventListener('route', () => this.#read());
     store.on('jobs', () => this.#draw());
     store.on('tick', () => this.#draw());
@@ -75,7 +122,12 @@ class MaintenancePage extends HTMLElement {
   }
 
   #seconds() {
-    return Math.round(ends[Number(this.#ends.value)]?.[1](new Date(store.now())) ?? (Date.parse(this.#until.value) - store.now()) / 1000) || 0;
+    return (
+      Math.round(
+        ends[Number(this.#ends.value)]?.[1](new Date(store.now())) ??
+          (Date.parse(this.#until.value) - store.now()) / 1000,
+      ) || 0
+    );
   }
 
   #draw() {
@@ -85,32 +137,102 @@ class MaintenancePage extends HTMLElement {
     const { job, match } = this.#chosen();
     const [now, seconds] = [store.now(), this.#seconds()];
     const end = now + 1000 * seconds;
-    const chosen = store.list().filter((entry) => (job === undefined ? matches(match ?? '', entry.job.name) : entry.job.name === job));
-    const due = chosen.filter((entry) => entry.nextAt !== null && entry.nextAt < end && entry.job.enabled).sort((a, b) => (a.nextAt ?? 0) - (b.nextAt ?? 0));
+    const chosen = store
+      .list()
+      .filter((entry) => (job === undefined ? matches(match ?? '', entry.job.name) : entry.job.name === job));
+    const due = chosen
+      .filter((entry) => entry.nextAt !== null && entry.nextAt < end && entry.job.enabled)
+      .sort((a, b) => (a.nextAt ?? 0) - (b.nextAt ?? 0));
     const running = chosen.filter((entry) => entry.job.running).length;
     setText(this.#send, `Pause ${job ?? count(chosen.length, 'job')} until ${when(end + 500, now)}`); // seconds is rounded
     this.#send.disabled = chosen.length === 0 || seconds <= 0;
     this.#until.hidden = this.#ends.value !== 'until';
     const held = pauses();
     // Redraw only if the data has changed, and not during a click.
-    const key = JSON.stringify([held, due.slice(0, shownFirings).map((entry) => entry.job.name), due.length, running, job, match, Math.round(seconds / 60), this.#note.value, store.entries.size]);
+    const key = JSON.stringify([
+      held,
+      due.slice(0, shownFirings).map((entry) => entry.job.name),
+      due.length,
+      running,
+      job,
+      match,
+      Math.round(seconds / 60),
+      this.#note.value,
+      store.entries.size,
+    ]);
     if (key === this.#drawn || this.matches(':active')) {
       return;
     }
     this.#drawn = key;
-    replace(this.#names, ...store.list().slice(0, 1000).map((entry) => h('option', { value: entry.job.name })));
-    replace(this.#list, ...held.map((pause) => h('li', {}, mark('paused', true),
-      h('span', {}, isolated(pausedWords(pause), 'name'), `${pause.pause.until ? ` until ${when(pause.pause.until, now)}` : ''}${pause.pause.note ? `: ${pause.pause.note}` : ''}${pause.pause.by ? ` (${pause.pause.by})` : ''}`),
-      button('Resume', () => void actions.resume(pause.match === undefined ? { job: pause.job ?? '' } : { match: pause.match }), { class: 'operates' }))));
+    replace(
+      this.#names,
+      ...store
+        .list()
+        .slice(0, 1000)
+        .map((entry) => h('option', { value: entry.job.name })),
+    );
+    replace(
+      this.#list,
+      ...held.map((pause) =>
+        h(
+          'li',
+          {},
+          mark('paused', true),
+          h(
+            'span',
+            {},
+            isolated(pausedWords(pause), 'name'),
+            `${pause.pause.until ? ` until ${when(pause.pause.until, now)}` : ''}${pause.pause.note ? `: ${pause.pause.note}` : ''}${pause.pause.by ? ` (${pause.pause.by})` : ''}`,
+          ),
+          button(
+            'Resume',
+            () => void actions.resume(pause.match === undefined ? { job: pause.job ?? '' } : { match: pause.match }),
+            { class: 'operates' },
+          ),
+        ),
+      ),
+    );
     const length = seconds % hour === 0 ? `${seconds / hour}h` : `${Math.round(seconds / 60)}m`;
-    const what = match === '*' ? '-all' : job === undefined ? `-match=${shellWord(match ?? '')}` : `-cluster ${job.startsWith('-') ? '-- ' : ''}${shellWord(job)}`;
-    replace(this.#preview, h('h2', {}, 'What this does'),
-      h('p', {}, chosen.length === 0 ? 'No job matches.' : due.length === 0 ? 'Nothing is due in this time.' : `${count(due.length, 'job')} would have run in this time.`),
-      due.length > 0 ? h('ul', {}, ...due.slice(0, shownFirings).map((entry) => h('li', {}, h('strong', {}, when(entry.nextAt ?? now, now)), ' ', isolated(entry.job.name)))) : null,
-      due.length > shownFirings ? h('p', { class: 'dim' }, `and ${count(due.length - shownFirings, 'more job')}`) : null,
+    const what =
+      match === '*'
+        ? '-all'
+        : job === undefined
+          ? `-match=${shellWord(match ?? '')}`
+          : `-cluster ${job.startsWith('-') ? '-- ' : ''}${shellWord(job)}`;
+    replace(
+      this.#preview,
+      h('h2', {}, 'What this does'),
+      h(
+        'p',
+        {},
+        chosen.length === 0
+          ? 'No job matches.'
+          : due.length === 0
+            ? 'Nothing is due in this time.'
+            : `${count(due.length, 'job')} would have run in this time.`,
+      ),
+      due.length > 0
+        ? h(
+            'ul',
+            {},
+            ...due
+              .slice(0, shownFirings)
+              .map((entry) =>
+                h('li', {}, h('strong', {}, when(entry.nextAt ?? now, now)), ' ', isolated(entry.job.name)),
+              ),
+          )
+        : null,
+      due.length > shownFirings
+        ? h('p', { class: 'dim' }, `and ${count(due.length - shownFirings, 'more job')}`)
+        : null,
       running > 0 ? h('p', {}, `${count(running, 'running job')} will not be stopped.`) : null,
       h('h2', {}, 'On the command line'),
-      h('code', { class: 'command' }, `yacron2 job pause -for=${length}${this.#note.value.trim() ? ` -note=${shellWord(this.#note.value.trim())}` : ''} ${what}`));
+      h(
+        'code',
+        { class: 'command' },
+        `yacron2 job pause -for=${length}${this.#note.value.trim() ? ` -note=${shellWord(this.#note.value.trim())}` : ''} ${what}`,
+      ),
+    );
   }
 }
 

@@ -7,11 +7,17 @@ import { healths } from './health.js';
 
 /** @type {Record<Health, ['circle'|'path', Props][]>} */
 const shapes = {
-  failed: [['circle', { cx: 8, cy: 8, r: 7 }], ['path', { class: 'cut', d: 'M5.3 5.3l5.4 5.4M10.7 5.3l-5.4 5.4' }]],
+  failed: [
+    ['circle', { cx: 8, cy: 8, r: 7 }],
+    ['path', { class: 'cut', d: 'M5.3 5.3l5.4 5.4M10.7 5.3l-5.4 5.4' }],
+  ],
   missed: [['circle', { class: 'ring gaps', cx: 8, cy: 8, r: 6 }]],
   late: [['path', { d: 'M3 2h10L8 8l5 6H3l5-6z' }]],
   lost: [['path', { class: 'ring', d: 'M4.5 5.5a3.5 3.5 0 1 1 3.5 4v1.2M8 13v1.6' }]],
-  approval: [['circle', { cx: 8, cy: 4.5, r: 3 }], ['path', { d: 'M2 14.5a6 6 0 0 1 12 0z' }]],
+  approval: [
+    ['circle', { cx: 8, cy: 4.5, r: 3 }],
+    ['path', { d: 'M2 14.5a6 6 0 0 1 12 0z' }],
+  ],
   over: [['circle', { cx: 8, cy: 8, r: 3.2 }]],
   running: [['path', { d: 'M4.5 2.5l9 5.5-9 5.5z' }]],
   paused: [['path', { d: 'M4 3h3v10H4zM9 3h3v10H9z' }]],
@@ -26,9 +32,20 @@ const shapes = {
  * @param {boolean} [quiet] hide it from screen readers, because a label is next to it
  */
 export function mark(health, quiet = false) {
-  return svg('svg', { class: `mark is-${health}`, viewBox: '0 0 16 16', role: quiet ? undefined : 'img', 'aria-label': quiet ? undefined : healths[health], 'aria-hidden': quiet ? 'true' : undefined },
-    !quiet && svg('title', {}, healths[health]), ...shapes[health].map(([tag, props]) => svg(tag, props)));
+  return svg(
+    'svg',
+    {
+      class: `mark is-${health}`,
+      viewBox: '0 0 16 16',
+      role: quiet ? undefined : 'img',
+      'aria-label': quiet ? undefined : healths[health],
+      'aria-hidden': quiet ? 'true' : undefined,
+    },
+    !quiet && svg('title', {}, healths[health]),
+    ...shapes[health].map(([tag, props]) => svg(tag, props)),
+  );
 }
 
 /** An icon with its label. @param {Health} health @param {string} [label] */
-export const labelled = (health, label = healths[health]) => h('span', { class: 'labelled' }, mark(health, true), ' ', label);
+export const labelled = (health, label = healths[health]) =>
+  h('span', { class: 'labelled' }, mark(health, true), ' ', label);

@@ -47,15 +47,29 @@ export function members(cluster) {
   const leader = cluster.conflict ? null : cluster.leader;
   const leads = cluster.is_leader === true && !cluster.conflict;
   /** @type {Member[]} */
-  const list = [{
-    key: 'self', name: cluster.node_name ?? '', host: '', status: 'self', leader: leads,
-    stopping: cluster.stopping ?? false, instance: cluster.instance_id ?? '', peer: null,
-  }];
+  const list = [
+    {
+      key: 'self',
+      name: cluster.node_name ?? '',
+      host: '',
+      status: 'self',
+      leader: leads,
+      stopping: cluster.stopping ?? false,
+      instance: cluster.instance_id ?? '',
+      peer: null,
+    },
+  ];
   for (const peer of cluster.peers) {
     if (peer.status !== 'self') {
       const name = peer.node_name ?? peer.host;
       list.push({
-        key: peer.host, name, host: peer.host, status: peer.status, stopping: peer.stopping ?? false, instance: peer.instance_id ?? '', peer,
+        key: peer.host,
+        name,
+        host: peer.host,
+        status: peer.status,
+        stopping: peer.stopping ?? false,
+        instance: peer.instance_id ?? '',
+        peer,
         leader: peer.node_name !== null && peer.node_name === leader && !leads,
       });
     }
@@ -76,7 +90,9 @@ function agrees(a, b) {
   if (!fresh(a.status) || !a.peer.members) {
     return undefined;
   }
-  const reported = a.peer.members.find((m) => (m.instance_id && b.instance ? m.instance_id === b.instance : m.node_name === b.name));
+  const reported = a.peer.members.find((m) =>
+    m.instance_id && b.instance ? m.instance_id === b.instance : m.node_name === b.name,
+  );
   return reported?.agreed ?? false;
 }
 
@@ -115,12 +131,17 @@ export function links(list) {
 export function standbys(cluster, now) {
   return [
     ...(cluster?.drained ?? []).map(({ node, since, by, done, running }) => ({
-      name: node, label: done ? 'drained' : 'draining',
+      name: node,
+      label: done ? 'drained' : 'draining',
       words: `${node} is ${done ? 'drained' : 'draining'} since ${when(since, now)}${by ? ` (${by})` : ''}${running ? `, and waits for ${listed(running)}` : ''}.`,
     })),
-    ...(cluster?.roster ?? []).filter((member) => !member.vote && member.role !== 'worker').map(({ name, note = '' }) => ({
-      name, label: 'no vote', words: `${name} ${note.includes('vote') ? note : `has no vote${note && `, and ${note}`}`}.`,
-    })),
+    ...(cluster?.roster ?? [])
+      .filter((member) => !member.vote && member.role !== 'worker')
+      .map(({ name, note = '' }) => ({
+        name,
+        label: 'no vote',
+        words: `${name} ${note.includes('vote') ? note : `has no vote${note && `, and ${note}`}`}.`,
+      })),
   ];
 }
 
@@ -131,7 +152,9 @@ export function standbys(cluster, now) {
  */
 export function roleOf(cluster, name) {
   const roster = cluster?.roster ?? [];
-  return roster.some((member) => member.role === 'worker') ? roster.find((member) => member.name === name)?.role ?? '' : '';
+  return roster.some((member) => member.role === 'worker')
+    ? (roster.find((member) => member.name === name)?.role ?? '')
+    : '';
 }
 
 /**

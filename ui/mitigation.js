@@ -28,8 +28,17 @@ export function openMitigation(names) {
     const job = store.entries.get(name)?.job;
     const twice = job !== undefined && overlaps(job, store.node);
     const box = h('input', { type: 'checkbox', checked: !twice, onchange: () => draw() });
-    const status = h('span', { class: 'dim' }, twice ? 'runs on another node' : job && chained(job) ? 'its chain will not continue' : '');
-    return { name, box, status, item: h('li', { 'data-job': name }, h('label', { class: 'check' }, box, isolated(name, 'name')), status) };
+    const status = h(
+      'span',
+      { class: 'dim' },
+      twice ? 'runs on another node' : job && chained(job) ? 'its chain will not continue' : '',
+    );
+    return {
+      name,
+      box,
+      status,
+      item: h('li', { 'data-job': name }, h('label', { class: 'check' }, box, isolated(name, 'name')), status),
+    };
   });
   /** @typedef {typeof rows[number]} Row */
   const tally = h('p', { role: 'status', tabindex: '-1' });
@@ -59,7 +68,7 @@ export function openMitigation(names) {
    * @param {(row: Row) => boolean} fits
    */
   const all = async (verb, act, fits) => {
-    const { signal } = busy = new AbortController();
+    const { signal } = (busy = new AbortController());
     const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve));
     const queue = chosen(fits);
     let [done, failed] = [0, 0];
@@ -117,9 +126,16 @@ export function openMitigation(names) {
 
   const dialog = open('Start or stop jobs', 'mitigation-dialog', [
     h('p', { class: 'dim' }, `Jobs start ${stagger} ms apart on this node, or on their owner if they cannot run here.`),
-    h('ul', { class: 'results', 'data-testid': 'mitigation-results' }, ...rows.map((row) => row.item)), tally,
-    h('div', { class: 'acts' }, startAll, cancelAll, abort,
-      button('Copy summary', () => void copy(summary(names), 'the summary as Markdown'))),
+    h('ul', { class: 'results', 'data-testid': 'mitigation-results' }, ...rows.map((row) => row.item)),
+    tally,
+    h(
+      'div',
+      { class: 'acts' },
+      startAll,
+      cancelAll,
+      abort,
+      button('Copy summary', () => void copy(summary(names), 'the summary as Markdown')),
+    ),
   ]);
   const off = store.on('jobs', draw);
   dialog.addEventListener('close', () => {
@@ -139,10 +155,17 @@ function summary(names) {
   // Code spans keep the text from being read as Markdown.
   const quote = (/** @type {string} */ text) => `\`${text.replace(/[\x60\r\n|]/g, ' ')}\``;
   return [
-    `# ${format.count(jobs.length, 'job')} failing on ${store.node || 'this node'}, ${format.utc(store.now())}`, '',
+    `# ${format.count(jobs.length, 'job')} failing on ${store.node || 'this node'}, ${format.utc(store.now())}`,
+    '',
     ...(same.length > 0 ? [`${same.length} ended with the same line: ${quote(same[0]?.last_error ?? '')}`, ''] : []),
-    '| job | exit | finished | took | reason |', '| --- | --- | --- | --- | --- |',
-    ...jobs.map((job) => `| ${quote(job.name)} | ${format.exit(job.last_run?.exit_code)} | ${format.utc(job.last_run?.finished_at)} | ${format.duration(job.last_run?.duration)} | ${quote(detail(job))} |`), '',
-    `Job set ${format.shortID(store.config?.job_set_id)}, agent ${store.version}.`, '',
+    '| job | exit | finished | took | reason |',
+    '| --- | --- | --- | --- | --- |',
+    ...jobs.map(
+      (job) =>
+        `| ${quote(job.name)} | ${format.exit(job.last_run?.exit_code)} | ${format.utc(job.last_run?.finished_at)} | ${format.duration(job.last_run?.duration)} | ${quote(detail(job))} |`,
+    ),
+    '',
+    `Job set ${format.shortID(store.config?.job_set_id)}, agent ${store.version}.`,
+    '',
   ].join('\n');
 }

@@ -16,16 +16,29 @@ const maxLines = 2000;
  * @param {string[]} names
  */
 export function openTail(names) {
-  const text = h('div', { class: 'lines wrap tail', role: 'log', 'aria-live': 'off', 'aria-label': 'Output', tabindex: '0', 'data-testid': 'tail-lines' });
+  const text = h('div', {
+    class: 'lines wrap tail',
+    role: 'log',
+    'aria-live': 'off',
+    'aria-label': 'Output',
+    tabindex: '0',
+    'data-testid': 'tail-lines',
+  });
   const chosen = h('div', { class: 'tail-jobs' });
-  const search = h('input', { type: 'search', placeholder: 'Show lines with', 'aria-label': 'Show lines with', spellcheck: 'false' });
+  const search = h('input', {
+    type: 'search',
+    placeholder: 'Show lines with',
+    'aria-label': 'Show lines with',
+    spellcheck: 'false',
+  });
   const hint = h('span', { class: 'dim', role: 'status' });
   /** @type {Map<string, {stop: AbortController, hue: number}>} */
   const streams = new Map();
   /** @type {string[]} */
   const raw = [];
 
-  const fits = (/** @type {Element} */ line) => line.textContent?.toLowerCase().includes(search.value.toLowerCase()) ?? true;
+  const fits = (/** @type {Element} */ line) =>
+    line.textContent?.toLowerCase().includes(search.value.toLowerCase()) ?? true;
   // Reading the scroll position forces a layout, so lines are added in batches.
   const put = (/** @type {HTMLElement[]} */ lines) => {
     const below = text.scrollHeight - text.scrollTop - text.clientHeight < 40;
@@ -40,13 +53,31 @@ export function openTail(names) {
   };
   const draw = (/** @type {string} */ name, /** @type {number} */ hue, /** @type {LogLine} */ line) => {
     raw.push(`${name}\t${plain(line.line)}`);
-    return h('div', { class: `line ${line.stream}` }, isolated(name, `who hue-${hue}`),
-      h('span', { class: 'said', dir: 'auto' }, ...pieces(line.line).map((piece) => (piece.classes ? h('span', { class: piece.classes, text: piece.text }) : piece.text))));
+    return h(
+      'div',
+      { class: `line ${line.stream}` },
+      isolated(name, `who hue-${hue}`),
+      h(
+        'span',
+        { class: 'said', dir: 'auto' },
+        ...pieces(line.line).map((piece) =>
+          piece.classes ? h('span', { class: piece.classes, text: piece.text }) : piece.text,
+        ),
+      ),
+    );
   };
 
   const list = () => {
-    chosen.replaceChildren(...[...streams].map(([name, { hue }]) => h('span', { class: `chip hue-${hue}` }, isolated(name),
-      button('✕', () => remove(name), { class: 'plain', 'aria-label': `Remove ${name}` }))));
+    chosen.replaceChildren(
+      ...[...streams].map(([name, { hue }]) =>
+        h(
+          'span',
+          { class: `chip hue-${hue}` },
+          isolated(name),
+          button('✕', () => remove(name), { class: 'plain', 'aria-label': `Remove ${name}` }),
+        ),
+      ),
+    );
     setText(hint, streams.size >= maxStreams() ? `At most ${maxStreams()} jobs` : '');
   };
   const remove = (/** @type {string} */ name) => {
@@ -74,7 +105,14 @@ export function openTail(names) {
         if (printed) {
           printed = false;
           raw.push('');
-          put([h('div', { class: 'line rule-line' }, isolated(name, `who hue-${hue}`), h('span', { class: 'faint' }, '── end of run output ──'))]);
+          put([
+            h(
+              'div',
+              { class: 'line rule-line' },
+              isolated(name, `who hue-${hue}`),
+              h('span', { class: 'faint' }, '── end of run output ──'),
+            ),
+          ]);
         }
       },
       failed: () => true,
@@ -86,16 +124,38 @@ export function openTail(names) {
       /** @type {HTMLElement} */ (line).hidden = search.value !== '' && !fits(line);
     }
   });
-  const preset = (/** @type {string} */ label, /** @type {(entry: import('./store.js').Entry) => boolean} */ fit) => button(label, () => {
-    store.list().filter(fit).forEach((entry) => follow(entry.job.name));
-  }, { class: 'small' });
+  const preset = (/** @type {string} */ label, /** @type {(entry: import('./store.js').Entry) => boolean} */ fit) =>
+    button(
+      label,
+      () => {
+        store
+          .list()
+          .filter(fit)
+          .forEach((entry) => follow(entry.job.name));
+      },
+      { class: 'small' },
+    );
   const dialog = open('Tail', 'tail-dialog', [
-    h('div', { class: 'toolbar' }, chosen, hint, preset('+ failing', (entry) => entry.failing), preset('+ running', (entry) => entry.job.running), search,
-      button('Clear', () => {
-        text.replaceChildren();
-        raw.length = 0;
-      }, { class: 'small' }),
-      button('Download', () => download(new Blob([raw.join('\n'), '\n'], { type: 'text/plain' }), 'tail.log'), { class: 'small' })),
+    h(
+      'div',
+      { class: 'toolbar' },
+      chosen,
+      hint,
+      preset('+ failing', (entry) => entry.failing),
+      preset('+ running', (entry) => entry.job.running),
+      search,
+      button(
+        'Clear',
+        () => {
+          text.replaceChildren();
+          raw.length = 0;
+        },
+        { class: 'small' },
+      ),
+      button('Download', () => download(new Blob([raw.join('\n'), '\n'], { type: 'text/plain' }), 'tail.log'), {
+        class: 'small',
+      }),
+    ),
     text,
   ]);
   setAttribute(dialog, 'class', 'wide');

@@ -18,7 +18,13 @@ const words = { timezone: 'time zone', enabled: 'value of enabled' };
 export function sentences({ node, missing = [], extra = [], changed = [], error }) {
   return [
     ...(error ? [`${node} has other jobs. ${error}.`] : []),
-    ...changed.map(({ job, keys }) => `${job} has another ${keys.map((key) => words[key] ?? key).join(', ').replace(/, ([^,]*)$/, ' and $1')} on ${node}.`),
+    ...changed.map(
+      ({ job, keys }) =>
+        `${job} has another ${keys
+          .map((key) => words[key] ?? key)
+          .join(', ')
+          .replace(/, ([^,]*)$/, ' and $1')} on ${node}.`,
+    ),
     ...missing.map((job) => `${job} is missing on ${node}.`),
     ...extra.map((job) => `${job} is only on ${node}.`),
   ];
@@ -36,7 +42,10 @@ class NodeDifferences extends HTMLElement {
   /** Fetches the differences whenever a job-set ID changes. */
   async #load() {
     const { cluster } = store;
-    const sets = (cluster?.enabled ? cluster.peers : []).filter((peer) => peer.job_set_id && peer.job_set_id !== cluster?.job_set_id && !['unreachable', 'agreed'].includes(peer.status));
+    const sets = (cluster?.enabled ? cluster.peers : []).filter(
+      (peer) =>
+        peer.job_set_id && peer.job_set_id !== cluster?.job_set_id && !['unreachable', 'agreed'].includes(peer.status),
+    );
     const key = JSON.stringify([cluster?.job_set_id, sets.map((peer) => [peer.host, peer.job_set_id])]);
     if (key === this.#known) {
       return;
@@ -52,8 +61,18 @@ class NodeDifferences extends HTMLElement {
       }
     }
     if (key === this.#known) {
-      replace(this, ...(list.length === 0 ? [] : [h('h2', {}, 'What differs'), h('ul', {}, ...list.slice(0, limit).map((text) => h('li', {}, isolated(text)))),
-        list.length > limit ? h('p', { class: 'dim' }, `and ${count(list.length - limit, 'more difference')}`) : null]));
+      replace(
+        this,
+        ...(list.length === 0
+          ? []
+          : [
+              h('h2', {}, 'What differs'),
+              h('ul', {}, ...list.slice(0, limit).map((text) => h('li', {}, isolated(text)))),
+              list.length > limit
+                ? h('p', { class: 'dim' }, `and ${count(list.length - limit, 'more difference')}`)
+                : null,
+            ]),
+      );
     }
   }
 }

@@ -11,7 +11,9 @@ export function startNotices() {
   store.on('events', () => {
     // The stream begins with past events, in any number of chunks.
     const openedAt = store.now() - performance.now();
-    const fresh = store.events.slice(newest ? store.events.lastIndexOf(newest) + 1 : 0).filter((event) => Date.parse(event.at) > openedAt);
+    const fresh = store.events
+      .slice(newest ? store.events.lastIndexOf(newest) + 1 : 0)
+      .filter((event) => Date.parse(event.at) > openedAt);
     newest = store.events.at(-1);
     // Without permission, the browser drops the notification.
     if (!pref('notify') || !('Notification' in window)) {

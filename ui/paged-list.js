@@ -16,7 +16,9 @@ const updateEvery = 3000;
 /** An instant as the value of a datetime-local input. @param {string} instant */
 function localInput(instant) {
   const at = new Date(instant);
-  return Number.isNaN(at.getTime()) ? '' : new Date(at.getTime() - 60_000 * at.getTimezoneOffset()).toISOString().slice(0, 16);
+  return Number.isNaN(at.getTime())
+    ? ''
+    : new Date(at.getTime() - 60_000 * at.getTimezoneOffset()).toISOString().slice(0, 16);
 }
 
 export class PagedList {
@@ -56,7 +58,13 @@ export class PagedList {
     this.table.append(h('div', { class: 'pager' }, this.#note, this.#newer, this.#older), this.#rows);
     store.on('tick', () => {
       // Rows must not move under the pointer.
-      if (this.outdated && this.table.checkVisibility() && Date.now() - this.#loadedAt > updateEvery && !this.query.has('cursor') && !this.#rows.matches(':hover')) {
+      if (
+        this.outdated &&
+        this.table.checkVisibility() &&
+        Date.now() - this.#loadedAt > updateEvery &&
+        !this.query.has('cursor') &&
+        !this.#rows.matches(':hover')
+      ) {
         void this.#load();
       }
     });
@@ -76,10 +84,14 @@ export class PagedList {
     }
     [this.#address, this.query, this.outdated] = [address, query, true];
     redraw(this.filters, [address, filters], () => [
-      ...filters.map((filter) => this.#field(filter)), button('Clear', () => this.set(Object.fromEntries(filters.map(([name]) => [name, ''])))),
+      ...filters.map((filter) => this.#field(filter)),
+      button('Clear', () => this.set(Object.fromEntries(filters.map(([name]) => [name, ''])))),
     ]);
-    for (const input of /** @type {NodeListOf<HTMLInputElement|HTMLSelectElement>} */ (this.filters.querySelectorAll('[name]'))) {
-      const value = input.type === 'datetime-local' ? localInput(query.get(input.name) ?? '') : query.get(input.name) ?? '';
+    for (const input of /** @type {NodeListOf<HTMLInputElement|HTMLSelectElement>} */ (
+      this.filters.querySelectorAll('[name]')
+    )) {
+      const value =
+        input.type === 'datetime-local' ? localInput(query.get(input.name) ?? '') : (query.get(input.name) ?? '');
       // An address can name a choice that is not offered, such as a removed node.
       if (input instanceof HTMLSelectElement && ![...input.options].some((option) => option.value === value)) {
         input.add(h('option', { value }, value));
@@ -96,17 +108,23 @@ export class PagedList {
 
   /** Changes the query, and returns to the first page unless a cursor is given. @param {Record<string, string>} changes '' removes */
   set(changes) {
-    const query = new URLSearchParams(Object.entries({ ...Object.fromEntries(this.query), cursor: '', ...changes }).filter(([, value]) => value));
+    const query = new URLSearchParams(
+      Object.entries({ ...Object.fromEntries(this.query), cursor: '', ...changes }).filter(([, value]) => value),
+    );
     location.hash = `${this.#address}${query.size > 0 ? `/${query}` : ''}`;
   }
 
   /** @param {Filter} filter */
   #field([name, label, kind]) {
     const timed = kind === 'datetime-local';
-    const input = typeof kind === 'string' ? h('input', { type: kind, spellcheck: 'false' })
-      : h('select', {}, ...['', ...kind].map((choice) => h('option', { value: choice }, choice || 'any')));
+    const input =
+      typeof kind === 'string'
+        ? h('input', { type: kind, spellcheck: 'false' })
+        : h('select', {}, ...['', ...kind].map((choice) => h('option', { value: choice }, choice || 'any')));
     input.name = name;
-    input.addEventListener('change', () => this.set({ [name]: timed && input.value ? new Date(input.value).toISOString() : input.value.trim() }));
+    input.addEventListener('change', () =>
+      this.set({ [name]: timed && input.value ? new Date(input.value).toISOString() : input.value.trim() }),
+    );
     return h('label', {}, label, input);
   }
 
@@ -125,9 +143,14 @@ export class PagedList {
     this.#older.disabled = !this.#next;
     this.#newer.disabled = !this.query.has('cursor');
     setText(this.#note, page.note ?? '');
-    const table = h('table', { class: 'list' },
+    const table = h(
+      'table',
+      { class: 'list' },
       tableHead(this.#heads),
-      h('tbody', {}, ...page.rows.map((cells) => h('tr', {}, ...cells.map((cell) => h('td', {}, cell))))));
-    redraw(this.#rows, [String(this.query), table.textContent, table.querySelector('a')?.hash], () => [page.rows.length > 0 && table]);
+      h('tbody', {}, ...page.rows.map((cells) => h('tr', {}, ...cells.map((cell) => h('td', {}, cell))))),
+    );
+    redraw(this.#rows, [String(this.query), table.textContent, table.querySelector('a')?.hash], () => [
+      page.rows.length > 0 && table,
+    ]);
   }
 }

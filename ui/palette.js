@@ -71,7 +71,11 @@ function rank(typed, { label, job }) {
 }
 
 /** @param {(entry: import('./store.js').Entry) => boolean} fits */
-const named = (fits) => store.list().filter(fits).map((entry) => entry.job.name);
+const named = (fits) =>
+  store
+    .list()
+    .filter(fits)
+    .map((entry) => entry.job.name);
 
 /** @returns {Command[]} */
 function commands() {
@@ -80,17 +84,33 @@ function commands() {
   };
   return [
     { label: 'Refresh', hint: 'g', act: () => store.refresh() },
-    ...store.may('reload') ? [{ label: 'Reload the configuration of the agent', hint: '', act: () => void actions.reload() }] : [],
-    { label: pref('density') === 'compact' ? 'Comfortable rows' : 'Compact rows', hint: '', act: () => setPref('density', pref('density') === 'compact' ? 'comfortable' : 'compact') },
+    ...(store.may('reload')
+      ? [{ label: 'Reload the configuration of the agent', hint: '', act: () => void actions.reload() }]
+      : []),
+    {
+      label: pref('density') === 'compact' ? 'Comfortable rows' : 'Compact rows',
+      hint: '',
+      act: () => setPref('density', pref('density') === 'compact' ? 'comfortable' : 'compact'),
+    },
     ...themes.map(([theme, label]) => ({ label: `Theme: ${label}`, hint: 't', act: () => setPref('theme', theme) })),
     ...views.map(([view, hint, name]) => ({ label: `Go to ${name}`, hint, act: () => go(`#${view}`) })),
     { label: 'Try a schedule', hint: 's', act: () => go('#sandbox') },
     { label: 'Settings', hint: '', act: openSettings },
     { label: 'Keys', hint: '?', act: openHelp },
-    ...[{ what: 'fail', names: named((entry) => entry.failing) }, { what: 'run', names: named((entry) => entry.job.running) }].filter(({ names }) => names.length > 0).flatMap(({ what, names }) => [
-      { label: `Tail the jobs that ${what}`, hint: `${names.length}`, act: () => openTail(names) },
-      { label: `Start or cancel the jobs that ${what} …`, hint: `${names.length}`, operates: true, act: () => openMitigation(names) },
-    ]),
+    ...[
+      { what: 'fail', names: named((entry) => entry.failing) },
+      { what: 'run', names: named((entry) => entry.job.running) },
+    ]
+      .filter(({ names }) => names.length > 0)
+      .flatMap(({ what, names }) => [
+        { label: `Tail the jobs that ${what}`, hint: `${names.length}`, act: () => openTail(names) },
+        {
+          label: `Start or cancel the jobs that ${what} …`,
+          hint: `${names.length}`,
+          operates: true,
+          act: () => openMitigation(names),
+        },
+      ]),
   ];
 }
 
@@ -110,17 +130,30 @@ function jobCommands() {
       list.push({ label: 'Stop', hint: '', job: name, operates: true, act: () => void actions.cancel(name) });
     }
     if (anyPause(job)) {
-      list.push({ label: 'Resume', hint: '', job: name, operates: true, act: () => void actions.resume({ job: name }) });
+      list.push({
+        label: 'Resume',
+        hint: '',
+        job: name,
+        operates: true,
+        act: () => void actions.resume({ job: name }),
+      });
     } else if (job.enabled) {
-      list.push({ label: 'Pause', hint: '', job: name, operates: true, act: () => {
-        location.hash = `#pause/${encodeURIComponent(name)}`;
-      } });
+      list.push({
+        label: 'Pause',
+        hint: '',
+        job: name,
+        operates: true,
+        act: () => {
+          location.hash = `#pause/${encodeURIComponent(name)}`;
+        },
+      });
     }
     list.push(
       { label: 'History of', hint: '', job: name, act: go('history') },
       { label: 'Schedule of', hint: '', job: name, act: go('schedule') },
       { label: 'Why', hint: '', job: name, act: go('why') },
-      { label: 'Copy the command of', hint: '', job: name, act: () => void actions.copy(job.command, 'the command') });
+      { label: 'Copy the command of', hint: '', job: name, act: () => void actions.copy(job.command, 'the command') },
+    );
     return list;
   });
 }
@@ -131,11 +164,24 @@ export function openPalette() {
   }
   const all = [...commands(), ...jobCommands()].filter((command) => !command.operates || store.may('operate'));
   const input = h('input', {
-    type: 'text', placeholder: 'Type a command or a job', 'aria-label': 'Command', autocomplete: 'off', spellcheck: 'false', autofocus: true,
-    role: 'combobox', 'aria-expanded': 'true', 'aria-controls': 'palette-list', 'data-testid': 'palette-input',
+    type: 'text',
+    placeholder: 'Type a command or a job',
+    'aria-label': 'Command',
+    autocomplete: 'off',
+    spellcheck: 'false',
+    autofocus: true,
+    role: 'combobox',
+    'aria-expanded': 'true',
+    'aria-controls': 'palette-list',
+    'data-testid': 'palette-input',
   });
   const list = h('ul', { id: 'palette-list', role: 'listbox', 'aria-label': 'Commands' });
-  const dialog = h('dialog', { class: 'palette', 'aria-label': 'Command palette', 'data-testid': 'palette' }, input, list);
+  const dialog = h(
+    'dialog',
+    { class: 'palette', 'aria-label': 'Command palette', 'data-testid': 'palette' },
+    input,
+    list,
+  );
   /** @type {Command[]} */
   let found = [];
   let at = 0;
@@ -147,17 +193,36 @@ export function openPalette() {
   };
   const search = () => {
     const text = input.value.trim().toLowerCase();
-    found = text === '' ? all.slice(0, limit) : all
-      .map((command) => ({ command, score: rank(text, command) }))
-      .filter(({ score }) => score >= 0)
-      .sort((a, b) => b.score - a.score)
-      .slice(0, limit)
-      .map(({ command }) => command);
+    found =
+      text === ''
+        ? all.slice(0, limit)
+        : all
+            .map((command) => ({ command, score: rank(text, command) }))
+            .filter(({ score }) => score >= 0)
+            .sort((a, b) => b.score - a.score)
+            .slice(0, limit)
+            .map(({ command }) => command);
     at = 0;
-    replace(list, ...found.map((command, i) => h('li', { role: 'option', id: `command-${i}`, 'aria-selected': i === 0, 'data-i': i },
-      h('span', {}, command.label, command.job === undefined ? null : ' ', command.job === undefined ? null : isolated(command.job, 'name')),
-      h('span', { class: 'dim', text: command.hint }))),
-    found.length === 0 ? h('li', { class: 'dim', role: 'option', 'aria-disabled': 'true', 'aria-selected': 'false' }, 'No matches.') : null);
+    replace(
+      list,
+      ...found.map((command, i) =>
+        h(
+          'li',
+          { role: 'option', id: `command-${i}`, 'aria-selected': i === 0, 'data-i': i },
+          h(
+            'span',
+            {},
+            command.label,
+            command.job === undefined ? null : ' ',
+            command.job === undefined ? null : isolated(command.job, 'name'),
+          ),
+          h('span', { class: 'dim', text: command.hint }),
+        ),
+      ),
+      found.length === 0
+        ? h('li', { class: 'dim', role: 'option', 'aria-disabled': 'true', 'aria-selected': 'false' }, 'No matches.')
+        : null,
+    );
     mark();
   };
   const choose = () => {

@@ -24,7 +24,8 @@ export function matches(pattern, name) {
  * @param {string[]} labels the name and the tags of the node
  */
 export function allows(nodes, labels) {
-  const has = (/** @type {string} */ term) => labels.includes(term) || term.split('+').every((part) => labels.includes(part));
+  const has = (/** @type {string} */ term) =>
+    labels.includes(term) || term.split('+').every((part) => labels.includes(part));
   const wanted = nodes.filter((term) => !term.startsWith('!'));
   const excluded = nodes.some((term) => term.startsWith('!') && has(term.slice(1)));
   return !excluded && (wanted.length === 0 || wanted.some(has));

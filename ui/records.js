@@ -85,7 +85,7 @@ export function coverageNote({ complete_since: since, gaps = [], catching_up: ca
  * @param {URLSearchParams} query
  */
 export function pageNote(page, query) {
-  const from = page.next_cursor ? page.runs.at(-1)?.time : query.get('from') ?? '';
+  const from = page.next_cursor ? page.runs.at(-1)?.time : (query.get('from') ?? '');
   const empty = page.runs.length === 0 ? 'No run matches. ' : '';
   return empty + coverageNote(page, from);
 }

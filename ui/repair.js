@@ -10,7 +10,8 @@ import { listed, when } from './format.js';
 import { store } from './store.js';
 
 /** Whether a job is part of a chain. @param {Job} job */
-export const chained = ({ name, after }) => after !== undefined || store.list().some(({ job }) => job.after?.includes(name));
+export const chained = ({ name, after }) =>
+  after !== undefined || store.list().some(({ job }) => job.after?.includes(name));
 
 /**
  * The round that has stopped at a job, or null.
@@ -26,11 +27,24 @@ export async function stoppedRound(job, firing = job.last_run?.firing ?? '') {
 /** Asks before a step and those after it run again. @param {Chain} round @param {string} name of the step */
 export function askRetry({ firing = '', steps }, name) {
   const following = downstream(steps, name).map((step) => step.name);
-  open(`Retry from ${name}?`, 'retry-dialog', [
-    h('p', {}, isolated(`Runs ${name} again in the round of ${when(firing, store.now(), true)}${following.length > 0 ? `, then ${listed(following)}` : ''}. Other steps keep their results.`)),
-    steps.some((step) => step.name === name && step.state === 'unknown') && h('p', { class: 'remark' }, 'Its node does not respond. The step may still be running there.'),
-  ], 'Retry', () => {
-    void actions.retryStep(name, firing);
-    return true;
-  });
+  open(
+    `Retry from ${name}?`,
+    'retry-dialog',
+    [
+      h(
+        'p',
+        {},
+        isolated(
+          `Runs ${name} again in the round of ${when(firing, store.now(), true)}${following.length > 0 ? `, then ${listed(following)}` : ''}. Other steps keep their results.`,
+        ),
+      ),
+      steps.some((step) => step.name === name && step.state === 'unknown') &&
+        h('p', { class: 'remark' }, 'Its node does not respond. The step may still be running there.'),
+    ],
+    'Retry',
+    () => {
+      void actions.retryStep(name, firing);
+      return true;
+    },
+  );
 }

@@ -21,7 +21,12 @@ import { coverageNote } from './records.js';
 import { store } from './store.js';
 
 /** @type {[string, string][]} */
-const parts = [['runs', 'Runs'], ['outcomes', 'Outcomes'], ['next', 'Next firings'], ['week', 'Week']];
+const parts = [
+  ['runs', 'Runs'],
+  ['outcomes', 'Outcomes'],
+  ['next', 'Next firings'],
+  ['week', 'Week'],
+];
 /** @type {Record<string, string>} */
 const titles = { outcomes: 'Outcomes over time', next: 'What runs next', week: 'The next seven days' };
 const minute = 60_000;
@@ -48,38 +53,90 @@ const redraw = 5000;
 class RunTimeline extends HTMLElement {
   #part = 'runs';
   #span = '10m';
-  #stored = new CostlyQuery(() => this.#askStored(), () => this.#draw());
+  #stored = new CostlyQuery(
+    () => this.#askStored(),
+    () => this.#draw(),
+  );
   #failing = false;
   #due = true;
   #drawn = 0;
-  #parts = parts.map(([id, label]) => button(label, () => {
-    location.hash = `#timeline/${id}`;
-  }, { class: 'show', 'data-testid': `part-${id}` }));
-  #spans = Object.entries(spans).map(([span, { label }]) => button(label, () => {
-    location.hash = `#timeline/runs/${span}`;
-  }, { class: 'show', value: span }));
-  #only = h('button', { type: 'button', 'aria-pressed': 'false', onclick: () => {
-    this.#failing = !this.#failing;
-    setAttribute(this.#only, 'aria-pressed', this.#failing);
-    this.#update();
-  } }, 'Failing only');
+  #parts = parts.map(([id, label]) =>
+    button(
+      label,
+      () => {
+        location.hash = `#timeline/${id}`;
+      },
+      { class: 'show', 'data-testid': `part-${id}` },
+    ),
+  );
+  #spans = Object.entries(spans).map(([span, { label }]) =>
+    button(
+      label,
+      () => {
+        location.hash = `#timeline/runs/${span}`;
+      },
+      { class: 'show', value: span },
+    ),
+  );
+  #only = h(
+    'button',
+    {
+      type: 'button',
+      'aria-pressed': 'false',
+      onclick: () => {
+        this.#failing = !this.#failing;
+        setAttribute(this.#only, 'aria-pressed', this.#failing);
+        this.#update();
+      },
+    },
+    'Failing only',
+  );
   #head = h('h1');
   #lanes = h('div', { class: 'lanes', role: 'group', 'aria-label': 'Timeline' });
   #list = h('div', { class: 'newest' });
-  #others = { outcomes: document.createElement('heat-map'), next: document.createElement('fire-radar'), week: document.createElement('week-calendar') };
-  #tools = h('div', { class: 'tools' },
-    h('div', { class: 'shows', role: 'group', 'aria-label': 'Span' }, ...this.#spans), this.#only,
-    h('span', { class: 'dim legend' }, ...[['is-ok', 'ok'], ['is-failed', 'failed'], ['is-running', 'running'], ['is-cancelled', 'cancelled']].map(([kind = '', label = '']) => h('span', {}, h('span', { class: `swatch ${kind}` }), label)), '◇ next  ✕ missed'));
-  #scroll = h('div', { class: 'scroll', tabindex: '0', role: 'group', 'aria-label': 'What happened' }, this.#lanes, this.#list);
+  #others = {
+    outcomes: document.createElement('heat-map'),
+    next: document.createElement('fire-radar'),
+    week: document.createElement('week-calendar'),
+  };
+  #tools = h(
+    'div',
+    { class: 'tools' },
+    h('div', { class: 'shows', role: 'group', 'aria-label': 'Span' }, ...this.#spans),
+    this.#only,
+    h(
+      'span',
+      { class: 'dim legend' },
+      ...[
+        ['is-ok', 'ok'],
+        ['is-failed', 'failed'],
+        ['is-running', 'running'],
+        ['is-cancelled', 'cancelled'],
+      ].map(([kind = '', label = '']) => h('span', {}, h('span', { class: `swatch ${kind}` }), label)),
+      '◇ next  ✕ missed',
+    ),
+  );
+  #scroll = h(
+    'div',
+    { class: 'scroll', tabindex: '0', role: 'group', 'aria-label': 'What happened' },
+    this.#lanes,
+    this.#list,
+  );
 
   static observedAttributes = ['hidden'];
 
   connectedCallback() {
     this.dataset['testid'] = 'timeline';
     this.append(
-      this.#head, h('div', { class: 'toolbar' },
-        h('div', { class: 'shows', role: 'group', 'aria-label': 'What to show' }, ...this.#parts), this.#tools),
-      this.#scroll);
+      this.#head,
+      h(
+        'div',
+        { class: 'toolbar' },
+        h('div', { class: 'shows', role: 'group', 'aria-label': 'What to show' }, ...this.#parts),
+        this.#tools,
+      ),
+      this.#scroll,
+    );
     document.addEventListener('route', () => this.#choosePart());
     addEventListener('resize', () => this.hidden || this.#draw());
     this.#choosePart();
@@ -130,7 +187,9 @@ class RunTimeline extends HTMLElement {
       this.#span = span;
     }
     this.#spans.forEach((choice) => setAttribute(choice, 'aria-pressed', choice.value === this.#span));
-    parts.forEach(([part], i) => setAttribute(/** @type {Element} */ (this.#parts[i]), 'aria-pressed', part === this.#part));
+    parts.forEach(([part], i) =>
+      setAttribute(/** @type {Element} */ (this.#parts[i]), 'aria-pressed', part === this.#part),
+    );
     this.#tools.hidden = this.#lanes.hidden = this.#part !== 'runs';
     this.#list.hidden = this.#lanes.hidden || this.#storedPeriod() !== undefined;
     this.attributeChangedCallback();
@@ -158,8 +217,10 @@ class RunTimeline extends HTMLElement {
 
   #draw() {
     // Restore the keyboard focus after the redraw.
-    const focused = this.#list.contains(document.activeElement) || this.#lanes.contains(document.activeElement)
-      ? document.activeElement?.getAttribute('data-open') : null;
+    const focused =
+      this.#list.contains(document.activeElement) || this.#lanes.contains(document.activeElement)
+        ? document.activeElement?.getAttribute('data-open')
+        : null;
     const place = this.#list.contains(document.activeElement) ? this.#list : this.#lanes;
     this.#due = false;
     this.#drawn = Date.now();
@@ -171,7 +232,9 @@ class RunTimeline extends HTMLElement {
       this.#drawList(entries);
     }
     if (focused !== null && focused !== undefined) {
-      /** @type {HTMLElement|undefined} */ ([...place.querySelectorAll('[data-open]')].find((el) => el.getAttribute('data-open') === focused))?.focus();
+      /** @type {HTMLElement|undefined} */ (
+        [...place.querySelectorAll('[data-open]')].find((el) => el.getAttribute('data-open') === focused)
+      )?.focus();
     }
   }
 
@@ -187,11 +250,13 @@ class RunTimeline extends HTMLElement {
     const from = Date.parse(answer.from);
     const to = Date.parse(answer.to);
     setText(this.#head, `${label}: ${format.count(answer.runs, 'run')}, ${answer.failure || 'none'} failed`);
-    replace(this.#lanes,
+    replace(
+      this.#lanes,
       axis(from, to, now),
       ...answer.lanes.map((lane) => laneRow(storedLane(lane), from, to, now)),
       remarkOnJobs(answer.jobs),
-      remark(coverageNote(answer, answer.from)));
+      remark(coverageNote(answer, answer.from)),
+    );
   }
 
   /** @param {Entry[]} entries */
@@ -215,29 +280,70 @@ class RunTimeline extends HTMLElement {
     }
     const jobs = jobLanes(entries, store.events, from, to);
     const runs = jobs.flatMap((lane) => lane.intervals);
-    setText(this.#head, titles[this.#part] ?? `${format.count(runs.length, 'recent run')}, ${runs.filter((run) => run.kind === 'is-failed').length || 'none'} failed`);
+    setText(
+      this.#head,
+      titles[this.#part] ??
+        `${format.count(runs.length, 'recent run')}, ${runs.filter((run) => run.kind === 'is-failed').length || 'none'} failed`,
+    );
     lanes.push(...jobs.slice(0, maxLanes));
-    replace(this.#lanes, axis(from, to, now), ...lanes.map((lane) => laneRow(lane, from, to, now)), remarkOnJobs(jobs.length));
+    replace(
+      this.#lanes,
+      axis(from, to, now),
+      ...lanes.map((lane) => laneRow(lane, from, to, now)),
+      remarkOnJobs(jobs.length),
+    );
   }
 
   /** @param {Entry[]} entries */
   #drawList(entries) {
     const now = store.now();
-    const same = new Set(withSameError(store.list().filter((entry) => entry.failing).map((entry) => entry.job)).map((job) => job.name));
-    const ran = entries.flatMap(({ job }) => (job.last_run ? [{ job, run: job.last_run, at: Date.parse(job.last_run.finished_at) }] : []))
+    const same = new Set(
+      withSameError(
+        store
+          .list()
+          .filter((entry) => entry.failing)
+          .map((entry) => entry.job),
+      ).map((job) => job.name),
+    );
+    const ran = entries
+      .flatMap(({ job }) =>
+        job.last_run ? [{ job, run: job.last_run, at: Date.parse(job.last_run.finished_at) }] : [],
+      )
       .sort((a, b) => b.at - a.at);
-    replace(this.#list, h('h2', {}, 'Newest run of every job'),
-      ran.length === 0 ? h('p', { class: 'dim' }, 'Nothing has run yet.') : h('table', { class: 'list' },
-        tableHead(['Job', 'Outcome', 'Finished', 'Took', 'Reason']),
-        h('tbody', {}, ...ran.slice(0, maxRows).map(({ job, run, at }) => {
-          const health = healthOfOutcome(run.outcome);
-          return h('tr', { class: same.has(job.name) ? 'alike' : undefined, title: same.has(job.name) ? 'ended with the same line as the others that are marked' : undefined },
-            h('td', {}, h('button', { type: 'button', class: 'plain', 'data-open': job.name }, isolated(job.name))),
-            h('td', { class: `tight is-${health}` }, mark(health, true), ' ', run.outcome),
-            h('td', { class: 'tight', title: format.utc(at) }, format.age(now - at)),
-            h('td', { class: 'tight' }, format.duration(run.duration)),
-            h('td', {}, isolated(cause(run))));
-        }))));
+    replace(
+      this.#list,
+      h('h2', {}, 'Newest run of every job'),
+      ran.length === 0
+        ? h('p', { class: 'dim' }, 'Nothing has run yet.')
+        : h(
+            'table',
+            { class: 'list' },
+            tableHead(['Job', 'Outcome', 'Finished', 'Took', 'Reason']),
+            h(
+              'tbody',
+              {},
+              ...ran.slice(0, maxRows).map(({ job, run, at }) => {
+                const health = healthOfOutcome(run.outcome);
+                return h(
+                  'tr',
+                  {
+                    class: same.has(job.name) ? 'alike' : undefined,
+                    title: same.has(job.name) ? 'ended with the same line as the others that are marked' : undefined,
+                  },
+                  h(
+                    'td',
+                    {},
+                    h('button', { type: 'button', class: 'plain', 'data-open': job.name }, isolated(job.name)),
+                  ),
+                  h('td', { class: `tight is-${health}` }, mark(health, true), ' ', run.outcome),
+                  h('td', { class: 'tight', title: format.utc(at) }, format.age(now - at)),
+                  h('td', { class: 'tight' }, format.duration(run.duration)),
+                  h('td', {}, isolated(cause(run))),
+                );
+              }),
+            ),
+          ),
+    );
   }
 }
 
@@ -267,10 +373,22 @@ function axis(from, to, now) {
     if (Math.abs(at - now) < (0.75 * (to - from)) / maxTicks) {
       continue; // would overlap the "now" label
     }
-    ticks.push(svg('text', { x: `${share(at, from, to) * 100}%`, y: 14, 'text-anchor': 'middle' }, format.time(at).slice(0, 5)));
+    ticks.push(
+      svg('text', { x: `${share(at, from, to) * 100}%`, y: 14, 'text-anchor': 'middle' }, format.time(at).slice(0, 5)),
+    );
   }
-  return h('div', { class: 'lane axis-lane', 'aria-hidden': 'true' }, h('span'),
-    svg('svg', { class: 'axis-strip' }, ...ticks, now <= to && svg('text', { class: 'now', x: `${share(now, from, to) * 100}%`, y: 14, 'text-anchor': 'middle' }, 'now')));
+  return h(
+    'div',
+    { class: 'lane axis-lane', 'aria-hidden': 'true' },
+    h('span'),
+    svg(
+      'svg',
+      { class: 'axis-strip' },
+      ...ticks,
+      now <= to &&
+        svg('text', { class: 'now', x: `${share(now, from, to) * 100}%`, y: 14, 'text-anchor': 'middle' }, 'now'),
+    ),
+  );
 }
 
 /** @param {number} at @param {number} from @param {number} to */
@@ -286,12 +404,36 @@ function laneRow(lane, from, to, now) {
   const x = (/** @type {number} */ at) => width * share(at, from, to);
   const shown = lane.intervals.filter((s) => (s.to ?? now) >= from);
   const words = shown.map((s) => s.words);
-  return h('div', { class: `lane${lane.job ? '' : ' member-lane'}` },
-    lane.job ? h('button', { type: 'button', class: 'plain', 'data-open': lane.name }, isolated(lane.name)) : isolated(lane.name, 'who'),
-    svg('svg', { class: 'strip', viewBox: `0 0 ${width} 16`, preserveAspectRatio: 'none', role: 'img', 'aria-label': words.length > 0 ? `${lane.name}: ${[...new Set(words)].join(', ')}` : `${lane.name}: nothing in this time` },
+  return h(
+    'div',
+    { class: `lane${lane.job ? '' : ' member-lane'}` },
+    lane.job
+      ? h('button', { type: 'button', class: 'plain', 'data-open': lane.name }, isolated(lane.name))
+      : isolated(lane.name, 'who'),
+    svg(
+      'svg',
+      {
+        class: 'strip',
+        viewBox: `0 0 ${width} 16`,
+        preserveAspectRatio: 'none',
+        role: 'img',
+        'aria-label':
+          words.length > 0 ? `${lane.name}: ${[...new Set(words)].join(', ')}` : `${lane.name}: nothing in this time`,
+      },
       now <= to && svg('line', { class: 'now-line', x1: x(now), x2: x(now), y1: 0, y2: 16 }),
       ...shown.map((s) => bar(s, x, now, lane.job)),
-      ...lane.marks.map(({ at, kind, words: said }) => svg('path', { class: `mark-at ${kind}`, d: kind === 'missed' ? `M${x(at) - 3} 3l6 10m0 -10l-6 10` : `M${x(at)} 3l4 5l-4 5l-4 -5z` }, svg('title', {}, `${said}, ${format.utc(at)}`)))));
+      ...lane.marks.map(({ at, kind, words: said }) =>
+        svg(
+          'path',
+          {
+            class: `mark-at ${kind}`,
+            d: kind === 'missed' ? `M${x(at) - 3} 3l6 10m0 -10l-6 10` : `M${x(at)} 3l4 5l-4 5l-4 -5z`,
+          },
+          svg('title', {}, `${said}, ${format.utc(at)}`),
+        ),
+      ),
+    ),
+  );
 }
 
 /**
@@ -302,8 +444,21 @@ function laneRow(lane, from, to, now) {
  */
 function bar(s, x, now, job) {
   const [x1, x2] = [x(s.from), x(s.to ?? now)];
-  return svg('rect', { class: `bar ${s.kind}`, x: x1, width: Math.max(x2 - x1, job ? 2.5 : 1), y: s.kind === 'is-failed' ? 0 : 4, height: s.kind === 'is-failed' ? 16 : 8 },
-    svg('title', {}, `${s.words}, ${format.when(s.from, now, true)}${s.to === null ? '' : ` to ${format.time(s.to)}, ${format.span(Math.max(0, (s.to - s.from) / 1000))}`}`));
+  return svg(
+    'rect',
+    {
+      class: `bar ${s.kind}`,
+      x: x1,
+      width: Math.max(x2 - x1, job ? 2.5 : 1),
+      y: s.kind === 'is-failed' ? 0 : 4,
+      height: s.kind === 'is-failed' ? 16 : 8,
+    },
+    svg(
+      'title',
+      {},
+      `${s.words}, ${format.when(s.from, now, true)}${s.to === null ? '' : ` to ${format.time(s.to)}, ${format.span(Math.max(0, (s.to - s.from) / 1000))}`}`,
+    ),
+  );
 }
 
 customElements.define('run-timeline', RunTimeline);

@@ -41,11 +41,15 @@ class RunsPage extends HTMLElement {
     this.append(
       h('h1', {}, 'Runs'),
       h('p', { class: 'lead' }, 'What ran on all nodes, and how long it took.'),
-      h('div', { class: 'toolbar' },
+      h(
+        'div',
+        { class: 'toolbar' },
         h('nav', { class: 'parts', 'aria-label': 'Form of the runs' }, all.link, summary.link),
-        h('div', { class: 'shows', role: 'group', 'aria-label': 'Period' }, ...this.#periods)),
+        h('div', { class: 'shows', role: 'group', 'aria-label': 'Period' }, ...this.#periods),
+      ),
       all.section,
-      summary.section);
+      summary.section,
+    );
     document.addEventListener('route', () => this.#show());
     store.on('events', () => {
       all.list.outdated = true;

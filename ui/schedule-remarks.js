@@ -45,11 +45,15 @@ export function remarks(schedule, zone, either) {
     list.push(seldom);
   }
   if (dayMatchApplies(f)) {
-    list.push('Day of the month and day of the week are both restricted: dayMatch sets whether one or both must match.');
+    list.push(
+      'Day of the month and day of the week are both restricted: dayMatch sets whether one or both must match.',
+    );
   }
   const hour = number(f.hour);
   if (zone !== 'UTC' && hour !== null && hour <= 3) {
-    list.push('When clocks change, a firing in the skipped hour runs right after it, and one in the repeated hour runs once.');
+    list.push(
+      'When clocks change, a firing in the skipped hour runs right after it, and one in the repeated hour runs once.',
+    );
   }
   if (number(f.minute) === 0 && number(f.second) === 0 && (hour === 0 || any(f.hour))) {
     list.push('Many jobs start at the full hour: another minute spreads the load.');

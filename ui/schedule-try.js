@@ -56,10 +56,14 @@ export function parseAddress(hash) {
  * @returns {ScheduleInput[]}
  */
 export function tried(stored) {
-  return (Array.isArray(stored) ? stored : []).flatMap((item) => {
-    const [schedule, zone, rule] = Array.isArray(item) ? item : [];
-    return typeof schedule === 'string' && schedule !== '' && typeof zone === 'string' ? [{ schedule, zone, either: rule === 'or' }] : [];
-  }).slice(0, limit);
+  return (Array.isArray(stored) ? stored : [])
+    .flatMap((item) => {
+      const [schedule, zone, rule] = Array.isArray(item) ? item : [];
+      return typeof schedule === 'string' && schedule !== '' && typeof zone === 'string'
+        ? [{ schedule, zone, either: rule === 'or' }]
+        : [];
+    })
+    .slice(0, limit);
 }
 
 /**
@@ -70,7 +74,8 @@ export function tried(stored) {
  */
 export function keep(list, input) {
   const same = address(input);
-  return [input, ...list.filter((other) => address(other) !== same)].slice(0, limit)
+  return [input, ...list.filter((other) => address(other) !== same)]
+    .slice(0, limit)
     .map(({ schedule, zone, either }) => [schedule, zone, either ? 'or' : '']);
 }
 
@@ -113,5 +118,7 @@ export function marked(schedule, { column = 0, message }) {
   const before = letters.slice(0, Math.max(0, column - 1)).join('');
   const word = /^[^\s,]*/.exec(letters.slice(Math.max(0, column - 1)).join(''))?.[0] ?? '';
   // The message quotes the invalid part.
-  return column > 0 && word !== '' && message.includes(JSON.stringify(word)) ? [before, word, schedule.slice(before.length + word.length)] : [schedule, '', ''];
+  return column > 0 && word !== '' && message.includes(JSON.stringify(word))
+    ? [before, word, schedule.slice(before.length + word.length)]
+    : [schedule, '', ''];
 }

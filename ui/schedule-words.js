@@ -1,12 +1,30 @@
 // Describes schedules in English, for display only. Unrecognised forms are not translated.
 
-const monthNames = ['January', 'February', 'March', 'April', 'May', 'June', 'July', 'August', 'September', 'October', 'November', 'December'];
+const monthNames = [
+  'January',
+  'February',
+  'March',
+  'April',
+  'May',
+  'June',
+  'July',
+  'August',
+  'September',
+  'October',
+  'November',
+  'December',
+];
 const dayNames = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
 
 /** @type {Record<string, string>} */
 const macros = {
-  '@yearly': '0 0 1 1 *', '@annually': '0 0 1 1 *', '@monthly': '0 0 1 * *', '@weekly': '0 0 * * 0',
-  '@daily': '0 0 * * *', '@midnight': '0 0 * * *', '@hourly': '0 * * * *',
+  '@yearly': '0 0 1 1 *',
+  '@annually': '0 0 1 1 *',
+  '@monthly': '0 0 1 * *',
+  '@weekly': '0 0 * * 0',
+  '@daily': '0 0 * * *',
+  '@midnight': '0 0 * * *',
+  '@hourly': '0 * * * *',
 };
 
 /**
@@ -51,14 +69,18 @@ const two = (n) => String(n).padStart(2, '0');
  * @param {string} unit
  */
 function words(field, name, unit) {
-  return field.split(',').map((item) => {
-    const step = /^(\*|[^/]+)\/(\d+)$/.exec(item);
-    if (step) {
-      const every = `every ${ordinal(Number(step[2]))} ${unit}`;
-      return step[1] === '*' ? every : `${every} from ${range(step[1] ?? '', name)}`;
-    }
-    return range(item, name);
-  }).join(', ').replace(/, ([^,]*)$/, ' and $1');
+  return field
+    .split(',')
+    .map((item) => {
+      const step = /^(\*|[^/]+)\/(\d+)$/.exec(item);
+      if (step) {
+        const every = `every ${ordinal(Number(step[2]))} ${unit}`;
+        return step[1] === '*' ? every : `${every} from ${range(step[1] ?? '', name)}`;
+      }
+      return range(item, name);
+    })
+    .join(', ')
+    .replace(/, ([^,]*)$/, ' and $1');
 }
 
 /**
@@ -82,7 +104,10 @@ function ordinal(n) {
 /** @param {string} value */
 export function monthName(value) {
   const n = number(value);
-  const found = n === null ? monthNames.find((month) => month.slice(0, 3).toLowerCase() === value.toLowerCase()) : monthNames[n - 1];
+  const found =
+    n === null
+      ? monthNames.find((month) => month.slice(0, 3).toLowerCase() === value.toLowerCase())
+      : monthNames[n - 1];
   return found ?? value;
 }
 
@@ -97,7 +122,8 @@ function dayName(value) {
     return `the last ${dayName(last[1])} of the month`;
   }
   const n = number(value);
-  const found = n === null ? dayNames.find((day) => day.slice(0, 3).toLowerCase() === value.toLowerCase()) : dayNames[n % 7];
+  const found =
+    n === null ? dayNames.find((day) => day.slice(0, 3).toLowerCase() === value.toLowerCase()) : dayNames[n % 7];
   return found ?? value;
 }
 
@@ -129,10 +155,17 @@ function timeWords(f) {
       return `at ${two(hour)}:${two(minute)}${tail}`;
     }
     if (any(f.hour)) {
-      return second > 0 ? `every hour at minute ${minute}, second ${second}` : minute > 0 ? `every hour at ${two(minute)} past` : 'every hour';
+      return second > 0
+        ? `every hour at minute ${minute}, second ${second}`
+        : minute > 0
+          ? `every hour at ${two(minute)} past`
+          : 'every hour';
     }
     if (/^\d+(,\d+)+$/.test(f.hour)) {
-      return `at ${f.hour.split(',').map((value) => `${two(Number(value))}:${two(minute)}${tail}`).join(', ')}`;
+      return `at ${f.hour
+        .split(',')
+        .map((value) => `${two(Number(value))}:${two(minute)}${tail}`)
+        .join(', ')}`;
     }
     return `at minute ${minute}${second ? `, second ${second},` : ''} of ${words(f.hour, (v) => `${v}h`, 'hour')}`;
   }
@@ -149,7 +182,9 @@ function timeWords(f) {
     }
   }
   if (!any(f.hour)) {
-    parts.push(hour === null ? `of ${words(f.hour, (v) => `${v}h`, 'hour')}` : `from ${two(hour)}:00 to ${two(hour)}:59`);
+    parts.push(
+      hour === null ? `of ${words(f.hour, (v) => `${v}h`, 'hour')}` : `from ${two(hour)}:00 to ${two(hour)}:59`,
+    );
   }
   return parts.join(' ');
 }
@@ -163,7 +198,8 @@ function timeWords(f) {
  */
 export function describe(schedule, zone, either) {
   const text = schedule.trim();
-  if (text.includes(';')) { // several schedules
+  if (text.includes(';')) {
+    // several schedules
     const each = text.split(';').map((one) => describe(one, zone, either));
     return each.includes('') ? '' : each.join(' ');
   }
@@ -175,7 +211,8 @@ export function describe(schedule, zone, either) {
     return `Every ${every[1]}, counted from 1970 so that all nodes agree.`;
   }
   const f = fields(text);
-  if (!f || /\bH\b/.test(text)) { // H is a number that only the agent knows
+  if (!f || /\bH\b/.test(text)) {
+    // H is a number that only the agent knows
     return '';
   }
   if (dayMatchApplies(f) && either === undefined) {
@@ -187,7 +224,11 @@ export function describe(schedule, zone, either) {
     parts.push(`on ${words(f.weekday, dayName, 'day of the week')}`);
   }
   if (!any(f.day)) {
-    parts.push(`${any(f.weekday) ? 'on' : or ? 'or on' : 'restricted to'} day ${words(f.day, dateName, 'day')} of the month`.replace('day the', 'the').replace('day every', 'every'));
+    parts.push(
+      `${any(f.weekday) ? 'on' : or ? 'or on' : 'restricted to'} day ${words(f.day, dateName, 'day')} of the month`
+        .replace('day the', 'the')
+        .replace('day every', 'every'),
+    );
   }
   if (!any(f.month)) {
     parts.push(`in ${words(f.month, monthName, 'month')}`);

@@ -101,7 +101,13 @@ class Store {
   #streaming = false;
   /** Events before this time are replayed history, in milliseconds of the agent's clock. */
   #streamFrom = 0;
-  #latest = { cluster: new Latest(), config: new Latest(), access: new Latest(), machine: new Latest(), problems: new Latest() };
+  #latest = {
+    cluster: new Latest(),
+    config: new Latest(),
+    access: new Latest(),
+    machine: new Latest(),
+    problems: new Latest(),
+  };
   /** Sequence number of the last request for one or all jobs. */
   #asked = 0;
   /** @type {Set<string>} */
@@ -126,7 +132,7 @@ class Store {
   on(topic, listener) {
     let set = this.#listeners.get(topic);
     if (!set) {
-      this.#listeners.set(topic, set = new Set());
+      this.#listeners.set(topic, (set = new Set()));
     }
     set.add(listener);
     return () => set.delete(listener);
@@ -179,7 +185,11 @@ class Store {
   may(needed) {
     // If the scope cannot be read, for example through a restrictive proxy, actions are offered.
     const scope = this.access?.scope ?? (this.trouble.access ? 'operate' : 'read');
-    return scope !== 'read' && (scope !== 'approve' || needed === 'approve') && !(needed === 'reload' && this.access?.limited);
+    return (
+      scope !== 'read' &&
+      (scope !== 'approve' || needed === 'approve') &&
+      !(needed === 'reload' && this.access?.limited)
+    );
   }
 
   /** Whether each node runs a job. @param {Job} job */
@@ -189,7 +199,9 @@ class Store {
 
   /** @param {string} node */
   tags(node) {
-    return (node === this.node ? this.cluster : this.cluster?.peers.find((peer) => peer.node_name === node))?.tags ?? [];
+    return (
+      (node === this.node ? this.cluster : this.cluster?.peers.find((peer) => peer.node_name === node))?.tags ?? []
+    );
   }
 
   /** Whether a job may run on a node. @param {Job} job @param {string} node */
@@ -199,15 +211,23 @@ class Store {
 
   /** The names of all known nodes, sorted. Every row needs them, so they are cached. */
   get nodes() {
-    return this.#nodes ??= [...new Set([
-      this.cluster?.enabled ? this.node : '', ...(this.cluster?.peers ?? []).map((peer) => peer.node_name ?? ''), ...this.list().flatMap((entry) => entry.nodes),
-    ])].filter(Boolean).sort();
+    return (this.#nodes ??= [
+      ...new Set([
+        this.cluster?.enabled ? this.node : '',
+        ...(this.cluster?.peers ?? []).map((peer) => peer.node_name ?? ''),
+        ...this.list().flatMap((entry) => entry.nodes),
+      ]),
+    ]
+      .filter(Boolean)
+      .sort());
   }
 
   /** Whether the data is out of date. */
   get stale() {
     // The timeout restarts when the page becomes visible.
-    return this.loaded && this.link !== 'paused' && Date.now() - Math.max(this.goodAt, this.#seenAt) > this.staleAfter();
+    return (
+      this.loaded && this.link !== 'paused' && Date.now() - Math.max(this.goodAt, this.#seenAt) > this.staleAfter()
+    );
   }
 
   staleAfter() {
@@ -310,7 +330,9 @@ class Store {
       return;
     }
     const now = this.now() - overdueEvery / 2;
-    const names = this.list().filter(({ job, nextAt }) => job.waiting || (nextAt !== null && nextAt < now && !job.running)).map(({ job }) => job.name);
+    const names = this.list()
+      .filter(({ job, nextAt }) => job.waiting || (nextAt !== null && nextAt < now && !job.running))
+      .map(({ job }) => job.name);
     if (names.length > 0) {
       this.#overdueAt = Date.now();
       names.forEach((name) => this.#dirty.add(name));
@@ -361,11 +383,13 @@ class Store {
   async #ask(what) {
     /** @type {() => Promise<any>} */
     const ask = { cluster: api.cluster, config: api.configStatus, access: api.access, machine: api.machine }[what];
-    const trouble = await this.#tryRequest(() => this.#latest[what].run(ask, (answer) => {
-      this[what] = answer;
-      this.clusterAt = what === 'cluster' ? Date.now() : this.clusterAt;
-      this.#emit(what);
-    }));
+    const trouble = await this.#tryRequest(() =>
+      this.#latest[what].run(ask, (answer) => {
+        this[what] = answer;
+        this.clusterAt = what === 'cluster' ? Date.now() : this.clusterAt;
+        this.#emit(what);
+      }),
+    );
     if (this.trouble[what] !== trouble) {
       this.trouble[what] = trouble;
       this.#emit(what);
@@ -390,7 +414,7 @@ class Store {
     if (this.#following) {
       return;
     }
-    const following = this.#following = new AbortController();
+    const following = (this.#following = new AbortController());
     const { signal } = following;
     let wait = retryFrom;
     while (!signal.aborted && this.link !== 'locked') {
@@ -486,7 +510,9 @@ class Store {
   #flush() {
     this.#batchTimer = undefined;
     // The state of a step changes with that of the jobs before it, without an event of its own.
-    const steps = this.list().filter(({ job }) => job.after?.some((name) => this.#dirty.has(name))).map(({ job }) => job.name);
+    const steps = this.list()
+      .filter(({ job }) => job.after?.some((name) => this.#dirty.has(name)))
+      .map(({ job }) => job.name);
     const names = [...new Set([...this.#dirty, ...steps])];
     this.#dirty.clear();
     if (names.length > maxSingle || this.#fullBusy) {
@@ -508,13 +534,16 @@ class Store {
     const began = performance.now();
     const asked = ++this.#asked;
     await this.#tryRequest(async () => this.#setJobs(await api.jobs(), asked));
-    setTimeout(() => {
-      this.#fullBusy = false;
-      if (this.#fullAgain) {
-        this.#fullAgain = false;
-        void this.#fetchJobs();
-      }
-    }, Math.min(4 * (performance.now() - began), 5000));
+    setTimeout(
+      () => {
+        this.#fullBusy = false;
+        if (this.#fullAgain) {
+          this.#fullAgain = false;
+          void this.#fetchJobs();
+        }
+      },
+      Math.min(4 * (performance.now() - began), 5000),
+    );
   }
 
   /**
@@ -597,7 +626,8 @@ class Store {
       before.order = order; // the rest of this response is outdated
       return;
     }
-    let nextAt = job.scheduled_in === null || job.blocked || runsNowhere(job) ? null : this.now() + 1000 * job.scheduled_in;
+    let nextAt =
+      job.scheduled_in === null || job.blocked || runsNowhere(job) ? null : this.now() + 1000 * job.scheduled_in;
     // Ignore small differences, so that countdowns do not jump.
     if (nextAt !== null && before?.nextAt && Math.abs(before.nextAt - nextAt) < 1500) {
       nextAt = before.nextAt;
@@ -607,7 +637,13 @@ class Store {
       health: healthOf(job, this.now()),
       failing: failing(job),
       paused: anyPause(job) !== undefined,
-      nodes: [...new Set(job.running ? activeRuns(job).map((run) => run.node) : [job.host ?? condition(job, 'failing')?.node ?? job.last_run?.node ?? ''])].filter(Boolean),
+      nodes: [
+        ...new Set(
+          job.running
+            ? activeRuns(job).map((run) => run.node)
+            : [job.host ?? condition(job, 'failing')?.node ?? job.last_run?.node ?? ''],
+        ),
+      ].filter(Boolean),
       nextAt,
       text: `${job.name}\n${job.description ?? ''}\n${job.command}\n${job.last_error ?? ''}`.toLowerCase(),
       order,

@@ -5,7 +5,13 @@ import { onPref, pref } from './prefs.js';
 /** @import {Prefs} from './prefs.js' */
 
 /** @type {[Prefs['theme'], string][]} */
-export const themes = [['system', 'System'], ['light', 'Light'], ['dark', 'Dark'], ['contrast', 'High contrast'], ['amber', 'Amber']];
+export const themes = [
+  ['system', 'System'],
+  ['light', 'Light'],
+  ['dark', 'Dark'],
+  ['contrast', 'High contrast'],
+  ['amber', 'Amber'],
+];
 
 const contrast = matchMedia('(prefers-contrast: more)');
 

@@ -14,23 +14,41 @@ export function askToken() {
     return;
   }
   const refused = store.link === 'locked' && token() !== '';
-  const input = h('input', { type: 'password', autocomplete: 'off', spellcheck: 'false', autofocus: true, 'data-testid': 'token-input' });
-  shown = open('A token is needed', 'token-dialog', [
-    h('p', { class: 'dim' }, store.link === 'locked'
-      ? 'This agent requires a token from its configuration (web.tokens or web.authToken).'
-      : 'The token is sent with every request and kept until you close this tab.'),
-    refused ? h('p', { class: 'error', role: 'alert' }, 'The agent rejected the token.') : null,
-    h('label', {}, 'Token', input),
-    token() ? button('Forget the token', () => {
-      setToken('');
-      shown?.close();
-      store.unlock();
-    }) : null,
-  ], 'Use token', () => {
-    setToken(input.value.trim());
-    store.unlock();
-    return true;
+  const input = h('input', {
+    type: 'password',
+    autocomplete: 'off',
+    spellcheck: 'false',
+    autofocus: true,
+    'data-testid': 'token-input',
   });
+  shown = open(
+    'A token is needed',
+    'token-dialog',
+    [
+      h(
+        'p',
+        { class: 'dim' },
+        store.link === 'locked'
+          ? 'This agent requires a token from its configuration (web.tokens or web.authToken).'
+          : 'The token is sent with every request and kept until you close this tab.',
+      ),
+      refused ? h('p', { class: 'error', role: 'alert' }, 'The agent rejected the token.') : null,
+      h('label', {}, 'Token', input),
+      token()
+        ? button('Forget the token', () => {
+            setToken('');
+            shown?.close();
+            store.unlock();
+          })
+        : null,
+    ],
+    'Use token',
+    () => {
+      setToken(input.value.trim());
+      store.unlock();
+      return true;
+    },
+  );
 }
 
 /** Opens the dialog whenever the agent requires a token, and hides the actions that the token does not allow. */

@@ -12,8 +12,12 @@ const kinds = /** @type {const} */ (['ok', 'failed', 'cancelled', 'lost']);
 
 /** Makes the drawing, empty. One path per outcome keeps thousands of rows cheap. */
 export function trend() {
-  return svg('svg', { class: 'trend', viewBox: `0 0 ${limit * step} ${height}`, role: 'img' },
-    ...kinds.map((kind) => svg('path', { class: `is-${kind}` })), svg('title'));
+  return svg(
+    'svg',
+    { class: 'trend', viewBox: `0 0 ${limit * step} ${height}`, role: 'img' },
+    ...kinds.map((kind) => svg('path', { class: `is-${kind}` })),
+    svg('title'),
+  );
 }
 
 /**
@@ -33,10 +37,14 @@ export function drawTrend(drawing, history) {
     // Square roots, or one long run would flatten all others.
     const tall = Math.max(3, Math.round(height * Math.sqrt((run.duration ?? 0) / longest)));
     const x = (limit - shown.length + i) * step;
-    paths[kind] = `${paths[kind] ?? ''}M${x} ${height}v${-tall}h${step - 1.5}v${tall}z${kind === 'ok' ? '' : `m0 2h${step - 1.5}v3h${1.5 - step}z`}`;
+    paths[kind] =
+      `${paths[kind] ?? ''}M${x} ${height}v${-tall}h${step - 1.5}v${tall}z${kind === 'ok' ? '' : `m0 2h${step - 1.5}v3h${1.5 - step}z`}`;
     counts[kind] = (counts[kind] ?? 0) + 1;
   });
   kinds.forEach((kind, i) => setAttribute(drawing.children[i], 'd', paths[kind] ?? ''));
   const words = kinds.filter((kind) => counts[kind]).map((kind) => `${counts[kind]} ${healths[kind].toLowerCase()}`);
-  setText(drawing.children[kinds.length], shown.length ? `Durations of the last ${count(shown.length, 'run')}: ${words.join(', ')}` : 'No runs yet');
+  setText(
+    drawing.children[kinds.length],
+    shown.length ? `Durations of the last ${count(shown.length, 'run')}: ${words.join(', ')}` : 'No runs yet',
+  );
 }

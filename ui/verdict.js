@@ -10,7 +10,8 @@ import { hasBanner, troubledNodes } from './node-problems.js';
 import { store } from './store.js';
 
 /** Whether a job needs attention. @param {Entry} entry */
-export const needsAttention = ({ health, failing }) => failing || ['failed', 'missed', 'late', 'lost', 'approval'].includes(health);
+export const needsAttention = ({ health, failing }) =>
+  failing || ['failed', 'missed', 'late', 'lost', 'approval'].includes(health);
 
 /** The nodes that need attention. */
 export const nodesToCheck = () => troubledNodes(store.cluster, store.problems);
@@ -33,14 +34,18 @@ export function staleness() {
     return `STALE DATA — no answer ${since}`;
   }
   return store.trouble.cluster && Date.now() - store.clusterAt > store.staleAfter()
-    ? `STALE DATA — no cluster state since ${time(store.clusterAt)}` : '';
+    ? `STALE DATA — no cluster state since ${time(store.clusterAt)}`
+    : '';
 }
 
 /** Describes agreement and leader; '' if unknown. */
 export function agreement() {
   const { cluster } = store;
   const counted = roleOf(cluster, store.node) ? 'voters' : 'nodes';
-  const agree = cluster?.enabled && !cluster.lease && !cluster.no_vote ? `${cluster.agreeing ?? 1 + cluster.peers.filter((peer) => peer.status === 'agreed').length} of ${cluster.cluster_size} ${counted} agree` : '';
+  const agree =
+    cluster?.enabled && !cluster.lease && !cluster.no_vote
+      ? `${cluster.agreeing ?? 1 + cluster.peers.filter((peer) => peer.status === 'agreed').length} of ${cluster.cluster_size} ${counted} agree`
+      : '';
   return [agree, cluster?.leader && !cluster.conflict ? `${cluster.leader} leads` : ''].filter(Boolean).join(', ');
 }
 
@@ -53,7 +58,8 @@ export function canAssignJobs() {
 /** The crontabs and settings that are not in effect. */
 export const ignored = () => store.config?.warnings.filter((warning) => warning.ignored) ?? [];
 
-const agentInTrouble = () => store.config?.state === 'failed' || ignored().length > 0 || store.machine?.undelivered !== undefined;
+const agentInTrouble = () =>
+  store.config?.state === 'failed' || ignored().length > 0 || store.machine?.undelivered !== undefined;
 
 /** Whether nothing needs attention. */
 export function allHealthy() {
@@ -77,15 +83,23 @@ export function pauses() {
       if (known) {
         known.jobs++;
       } else {
-        found.set(key, pause.match === undefined ? { job: job.name, where: pausedOn(job), pause, jobs: 1 } : { match: pause.match, pause, jobs: 1 });
+        found.set(
+          key,
+          pause.match === undefined
+            ? { job: job.name, where: pausedOn(job), pause, jobs: 1 }
+            : { match: pause.match, pause, jobs: 1 },
+        );
       }
     }
   }
-  return [...found.values()].sort((a, b) => Number(a.match === undefined) - Number(b.match === undefined) || b.jobs - a.jobs);
+  return [...found.values()].sort(
+    (a, b) => Number(a.match === undefined) - Number(b.match === undefined) || b.jobs - a.jobs,
+  );
 }
 
 /** Names the jobs of a pause. @param {{match?: string, job?: string, where?: string, jobs: number}} pause */
-export const pausedWords = ({ match, job, where = '', jobs }) => (job ? job + where : (match === '*' ? `All ${count(jobs, 'job')}` : `${match}: ${count(jobs, 'job')}`));
+export const pausedWords = ({ match, job, where = '', jobs }) =>
+  job ? job + where : match === '*' ? `All ${count(jobs, 'job')}` : `${match}: ${count(jobs, 'job')}`;
 
 /**
  * The overall status in a few words.

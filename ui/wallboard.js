@@ -38,7 +38,20 @@ function fit(n, width, height) {
 
 /** The sort key of a tile. @param {Entry} entry */
 function weight({ failing, health }) {
-  const first = { failed: 0, missed: 1, late: 2, lost: 3, approval: 3, running: 4, cancelled: 5, over: 6, pending: 6, ok: 6, paused: 7, disabled: 8 };
+  const first = {
+    failed: 0,
+    missed: 1,
+    late: 2,
+    lost: 3,
+    approval: 3,
+    running: 4,
+    cancelled: 5,
+    over: 6,
+    pending: 6,
+    ok: 6,
+    paused: 7,
+    disabled: 8,
+  };
   return failing ? 0 : first[health];
 }
 
@@ -55,8 +68,20 @@ export function openWallboard(closed) {
   const clock = h('time', { class: 'mono' });
   const tiles = h('div', { class: 'wall-tiles' });
   const signal = h('p', { class: 'wall-signal', role: 'alert', hidden: true });
-  const dialog = shown = h('dialog', { class: 'wall', 'aria-labelledby': 'wall-title', 'data-testid': 'wallboard' },
-    h('div', { class: 'wall-head' }, head, counts, clock, h('button', { type: 'button', class: 'plain', onclick: () => dialog.close() }, 'Close')), signal, tiles);
+  const dialog = (shown = h(
+    'dialog',
+    { class: 'wall', 'aria-labelledby': 'wall-title', 'data-testid': 'wallboard' },
+    h(
+      'div',
+      { class: 'wall-head' },
+      head,
+      counts,
+      clock,
+      h('button', { type: 'button', class: 'plain', onclick: () => dialog.close() }, 'Close'),
+    ),
+    signal,
+    tiles,
+  ));
   let wellSince = 0;
 
   const draw = () => {
@@ -72,22 +97,51 @@ export function openWallboard(closed) {
     dialog.classList.toggle('old', wrong !== '');
     wellSince = allHealthy() && !wrong ? wellSince || Date.now() : 0;
     const list = store.list();
-    setText(counts, `${store.node || 'yacron2'} · ${format.count(list.length, 'job')} · ${list.filter((entry) => entry.job.running).length} running · ${list.filter((entry) => entry.failing).length} failing · ${list.filter((entry) => pauseOf(entry.job)).length} paused`);
+    setText(
+      counts,
+      `${store.node || 'yacron2'} · ${format.count(list.length, 'job')} · ${list.filter((entry) => entry.job.running).length} running · ${list.filter((entry) => entry.failing).length} failing · ${list.filter((entry) => pauseOf(entry.job)).length} paused`,
+    );
     if (wellSince && Date.now() - wellSince >= 1000 * pref('calm')) {
-      const next = list.reduce((/** @type {Entry|null} */ a, b) => (b.nextAt !== null && b.job.enabled && (a?.nextAt ?? Infinity) > b.nextAt ? b : a), null);
-      replace(tiles, h('div', { class: 'all-clear' }, h('p', { class: 'is-ok big' }, '● All clear'),
-        next?.nextAt ? h('p', { class: 'dim' }, 'next: ', isolated(next.job.name), ` ${format.countdown(next.nextAt - now)}`) : null,
-        h('div', { class: 'dots', 'aria-hidden': 'true' }, ...list.slice(0, 400).map((entry) => h('span', { class: entry.nextAt !== null && Math.abs(entry.nextAt - now) < 1500 ? 'dot firing' : 'dot' })))));
+      const next = list.reduce(
+        (/** @type {Entry|null} */ a, b) =>
+          b.nextAt !== null && b.job.enabled && (a?.nextAt ?? Infinity) > b.nextAt ? b : a,
+        null,
+      );
+      replace(
+        tiles,
+        h(
+          'div',
+          { class: 'all-clear' },
+          h('p', { class: 'is-ok big' }, '● All clear'),
+          next?.nextAt
+            ? h('p', { class: 'dim' }, 'next: ', isolated(next.job.name), ` ${format.countdown(next.nextAt - now)}`)
+            : null,
+          h(
+            'div',
+            { class: 'dots', 'aria-hidden': 'true' },
+            ...list.slice(0, 400).map((entry) =>
+              h('span', {
+                class: entry.nextAt !== null && Math.abs(entry.nextAt - now) < 1500 ? 'dot firing' : 'dot',
+              }),
+            ),
+          ),
+        ),
+      );
       return;
     }
-    const ordered = list.sort((a, b) => weight(a) - weight(b) || (a.nextAt ?? Infinity) - (b.nextAt ?? Infinity) || a.order - b.order);
+    const ordered = list.sort(
+      (a, b) => weight(a) - weight(b) || (a.nextAt ?? Infinity) - (b.nextAt ?? Infinity) || a.order - b.order,
+    );
     // The last tile counts the jobs that do not fit.
     const { across, tall, limit } = fit(ordered.length, tiles.clientWidth, tiles.clientHeight);
     tiles.style.setProperty('--across', String(across));
     tiles.style.setProperty('--tall', `${tall}px`);
     const cut = ordered.length > limit;
-    replace(tiles, ...ordered.slice(0, cut ? limit - 1 : limit).map((entry) => tile(entry, now)),
-      cut ? h('div', { class: 'wall-tile dim' }, `and ${format.count(ordered.length - limit + 1, 'more job')}`) : null);
+    replace(
+      tiles,
+      ...ordered.slice(0, cut ? limit - 1 : limit).map((entry) => tile(entry, now)),
+      cut ? h('div', { class: 'wall-tile dim' }, `and ${format.count(ordered.length - limit + 1, 'more job')}`) : null,
+    );
   };
   const off = [store.on('tick', draw), store.on('jobs', draw), store.on('link', draw), store.on('cluster', draw)];
   dialog.addEventListener('close', () => {
@@ -101,7 +155,9 @@ export function openWallboard(closed) {
   });
   document.body.append(dialog);
   dialog.showModal();
-  void dialog.requestFullscreen?.().catch(() => { /* it still fills the window */ });
+  void dialog.requestFullscreen?.().catch(() => {
+    /* it still fills the window */
+  });
   draw();
 }
 
@@ -109,7 +165,19 @@ export function openWallboard(closed) {
 function tile(entry, now) {
   const { job, health, nextAt } = entry;
   const look = lookOf(entry);
-  const words = needsAttention(entry) || health === 'paused' ? sentence(job, now) : job.running ? 'running' : nextAt === null ? healths[health] : format.countdown(nextAt - now);
-  return h('div', { class: `wall-tile is-${look}`, 'data-job': job.name },
-    h('span', { class: 'sign' }, mark(look, true)), isolated(job.name, 'name'), h('span', { class: 'words', text: words }));
+  const words =
+    needsAttention(entry) || health === 'paused'
+      ? sentence(job, now)
+      : job.running
+        ? 'running'
+        : nextAt === null
+          ? healths[health]
+          : format.countdown(nextAt - now);
+  return h(
+    'div',
+    { class: `wall-tile is-${look}`, 'data-job': job.name },
+    h('span', { class: 'sign' }, mark(look, true)),
+    isolated(job.name, 'name'),
+    h('span', { class: 'words', text: words }),
+  );
 }

@@ -12,7 +12,9 @@ const renewed = 5 * 60_000;
 
 class WeekCalendar extends HTMLElement {
   #asked = 0;
-  #off = () => { /* nothing yet */ };
+  #off = () => {
+    /* nothing yet */
+  };
 
   connectedCallback() {
     this.dataset['testid'] = 'week';
@@ -41,18 +43,55 @@ class WeekCalendar extends HTMLElement {
 /** @param {Calendar} calendar @param {number} now */
 function draw({ firings, frequent, truncated }, now) {
   const begin = new Date(now);
-  const days = Array.from({ length: 7 }, (_, i) => new Date(begin.getFullYear(), begin.getMonth(), begin.getDate() + i));
-  const of = (/** @type {Date} */ day) => firings.filter(({ at }) => new Date(at).toDateString() === day.toDateString());
+  const days = Array.from(
+    { length: 7 },
+    (_, i) => new Date(begin.getFullYear(), begin.getMonth(), begin.getDate() + i),
+  );
+  const of = (/** @type {Date} */ day) =>
+    firings.filter(({ at }) => new Date(at).toDateString() === day.toDateString());
   return [
-    h('div', { class: 'week' }, ...days.map((day) => {
-      const due = of(day);
-      return h('section', {}, h('h2', {}, day.toLocaleDateString(undefined, { weekday: 'short', day: 'numeric', month: 'short' })),
-        h('ul', {}, ...due.slice(0, limit).map(({ job, at }) => h('li', {}, h('time', { title: utc(at) }, time(at).slice(0, 5)), h('button', { type: 'button', class: 'plain', 'data-open': job }, isolated(job))))),
-        due.length > limit ? h('p', { class: 'dim' }, `and ${count(due.length - limit, 'more firing')}`) : due.length === 0 ? h('p', { class: 'dim' }, 'nothing') : null);
-    })),
+    h(
+      'div',
+      { class: 'week' },
+      ...days.map((day) => {
+        const due = of(day);
+        return h(
+          'section',
+          {},
+          h('h2', {}, day.toLocaleDateString(undefined, { weekday: 'short', day: 'numeric', month: 'short' })),
+          h(
+            'ul',
+            {},
+            ...due
+              .slice(0, limit)
+              .map(({ job, at }) =>
+                h(
+                  'li',
+                  {},
+                  h('time', { title: utc(at) }, time(at).slice(0, 5)),
+                  h('button', { type: 'button', class: 'plain', 'data-open': job }, isolated(job)),
+                ),
+              ),
+          ),
+          due.length > limit
+            ? h('p', { class: 'dim' }, `and ${count(due.length - limit, 'more firing')}`)
+            : due.length === 0
+              ? h('p', { class: 'dim' }, 'nothing')
+              : null,
+        );
+      }),
+    ),
     h('p', {}, 'Calendar apps can subscribe to ', h('a', { href: 'calendar.ics' }, 'calendar.ics'), '.'),
     truncated ? h('p', { class: 'dim' }, 'There are more firings than can be shown.') : null,
-    frequent.length > 0 ? h('p', { class: 'dim' }, `${count(frequent.length, 'job')} that ${frequent.length === 1 ? 'fires' : 'fire'} more than 24 times a day: `, isolated(frequent.slice(0, 20).join(', ')), frequent.length > 20 ? ' …' : null) : null,
+    frequent.length > 0
+      ? h(
+          'p',
+          { class: 'dim' },
+          `${count(frequent.length, 'job')} that ${frequent.length === 1 ? 'fires' : 'fire'} more than 24 times a day: `,
+          isolated(frequent.slice(0, 20).join(', ')),
+          frequent.length > 20 ? ' …' : null,
+        )
+      : null,
   ];
 }
 

@@ -1,12 +1,12 @@
 // Lists the sections that contain all words of the query. This is a classic script and the
 // index is part of the page, so that search also works from file:// URLs.
-"use strict";
+'use strict';
 
 /** @typedef {{page: string, heading: string, href: string, text: string}} Section */
 
 /** @type {Section[]} */
-const sections = JSON.parse(document.getElementById("index")?.textContent ?? "[]");
-const queryInput = /** @type {HTMLInputElement} */ (document.querySelector("[name=q]"));
+const sections = JSON.parse(document.getElementById('index')?.textContent ?? '[]');
+const queryInput = /** @type {HTMLInputElement} */ (document.querySelector('[name=q]'));
 const maxResults = 30;
 
 /**
@@ -27,20 +27,26 @@ function score(section, words) {
  * @param {string[]} words in lower case
  */
 function result({ page, heading, href, text }, words) {
-  const link = document.createElement("a");
+  const link = document.createElement('a');
   link.href = href;
   link.textContent = page === heading ? page : `${page} › ${heading}`;
 
-  const word = words.find((w) => text.toLowerCase().includes(w)) ?? "";
+  const word = words.find((w) => text.toLowerCase().includes(w)) ?? '';
   const at = text.toLowerCase().indexOf(word);
-  const from = text.lastIndexOf(" ", at - 50) + 1;
-  const to = text.indexOf(" ", at + 120);
-  const mark = document.createElement("mark");
+  const from = text.lastIndexOf(' ', at - 50) + 1;
+  const to = text.indexOf(' ', at + 120);
+  const mark = document.createElement('mark');
   mark.textContent = text.slice(at, at + word.length);
-  const excerpt = document.createElement("p");
-  excerpt.append(from > 0 ? "… " : "", text.slice(from, at), mark, text.slice(at + word.length, to), to > 0 ? " …" : "");
+  const excerpt = document.createElement('p');
+  excerpt.append(
+    from > 0 ? '… ' : '',
+    text.slice(from, at),
+    mark,
+    text.slice(at + word.length, to),
+    to > 0 ? ' …' : '',
+  );
 
-  const item = document.createElement("li");
+  const item = document.createElement('li');
   item.append(link, excerpt);
   return item;
 }
@@ -52,14 +58,15 @@ function showResults() {
     .filter(({ rank }) => words.length > 0 && rank > 0)
     .sort((a, b) => b.rank - a.rank);
   const shown = found.slice(0, maxResults).map(({ section }) => result(section, words));
-  const summary = found.length > 0 ? `Showing ${shown.length} of ${found.length}.` : `No results for “${queryInput.value}”.`;
-  document.getElementById("count")?.replaceChildren(words.length > 0 ? summary : "");
-  document.getElementById("results")?.replaceChildren(...shown);
+  const summary =
+    found.length > 0 ? `Showing ${shown.length} of ${found.length}.` : `No results for “${queryInput.value}”.`;
+  document.getElementById('count')?.replaceChildren(words.length > 0 ? summary : '');
+  document.getElementById('results')?.replaceChildren(...shown);
 }
 
-queryInput.value = (new URLSearchParams(location.search).get("q") ?? "").slice(0, queryInput.maxLength);
-queryInput.addEventListener("input", () => {
+queryInput.value = (new URLSearchParams(location.search).get('q') ?? '').slice(0, queryInput.maxLength);
+queryInput.addEventListener('input', () => {
   showResults();
-  history.replaceState(null, "", `?q=${encodeURIComponent(queryInput.value)}`);
+  history.replaceState(null, '', `?q=${encodeURIComponent(queryInput.value)}`);
 });
 showResults();

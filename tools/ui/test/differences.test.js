@@ -1,15 +1,32 @@
-import assert from "node:assert/strict";
-import { test } from "node:test";
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
 
 globalThis.localStorage = { getItem: () => null };
 globalThis.HTMLElement = class {};
-globalThis.customElements = { define() { /* nothing is drawn */ } };
-const { load } = await import("./load.js");
-const { sentences } = await load("node-differences.js");
+globalThis.customElements = {
+  define() {
+    /* nothing is drawn */
+  },
+};
+const { load } = await import('./load.js');
+const { sentences } = await load('node-differences.js');
 
-test("differences are described in words", () => {
-  assert.deepEqual(sentences({
-    node: "db2", missing: ["a"], extra: ["b"],
-    changed: [{ job: "backup", keys: ["command"] }, { job: "report", keys: ["schedule", "timezone", "user"] }],
-  }), ["backup has another command on db2.", "report has another schedule, time zone and user on db2.", "a is missing on db2.", "b is only on db2."]);
+test('differences are described in words', () => {
+  assert.deepEqual(
+    sentences({
+      node: 'db2',
+      missing: ['a'],
+      extra: ['b'],
+      changed: [
+        { job: 'backup', keys: ['command'] },
+        { job: 'report', keys: ['schedule', 'timezone', 'user'] },
+      ],
+    }),
+    [
+      'backup has another command on db2.',
+      'report has another schedule, time zone and user on db2.',
+      'a is missing on db2.',
+      'b is only on db2.',
+    ],
+  );
 });

@@ -1,41 +1,58 @@
-import assert from "node:assert/strict";
-import { test } from "node:test";
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
 
-import { judged } from "./judged.js";
-import { load } from "./load.js";
+import { judged } from './judged.js';
+import { load } from './load.js';
 
-process.env.TZ = "UTC";
-const { withSameError, failing, healthOf, unusual, usual } = await load("health.js");
-const { jobLanes, memberIntervals, roleIntervals } = await load("history-lanes.js");
+process.env.TZ = 'UTC';
+const { withSameError, failing, healthOf, unusual, usual } = await load('health.js');
+const { jobLanes, memberIntervals, roleIntervals } = await load('history-lanes.js');
 
 const at = (second) => new Date(Date.UTC(2026, 0, 1, 6, 0, second)).toISOString();
 const ms = (second) => Date.parse(at(second));
-const run = (outcome, second, more) => ({ outcome, exit_code: outcome === "failure" ? 3 : 0, started_at: at(second - 1), finished_at: at(second), duration: 1, fail_reason: outcome === "failure" ? "exit" : null, run_id: `r${second}`, ...more });
+const run = (outcome, second, more) => ({
+  outcome,
+  exit_code: outcome === 'failure' ? 3 : 0,
+  started_at: at(second - 1),
+  finished_at: at(second),
+  duration: 1,
+  fail_reason: outcome === 'failure' ? 'exit' : null,
+  run_id: `r${second}`,
+  ...more,
+});
 const job = (name, last, more) => judged({ name, enabled: true, running: false, last_run: last, history: [], ...more });
 
-test("health", () => {
+test('health', () => {
   const pause = { since: at(0), until: at(9), note: null, by: null };
-  const history = [1, 2, 3].map(() => ({ outcome: "success", duration: 20 }));
-  const on = (second) => [{ run_id: "x", node: "n", started_at: at(second) }];
+  const history = [1, 2, 3].map(() => ({ outcome: 'success', duration: 20 }));
+  const on = (second) => [{ run_id: 'x', node: 'n', started_at: at(second) }];
   for (const [j, want] of [
-    [job("a", null), "pending"], [job("a", run("success", 5)), "ok"], [job("a", run("failure", 5)), "failed"],
-    [job("a", run("cancelled", 5)), "cancelled"], [job("a", run("lost", 5)), "lost"],
-    [job("a", run("failure", 5), { running: true }), "running"], [job("a", run("failure", 5), { enabled: false }), "disabled"],
-    [job("a", run("success", 5), { paused: pause }), "paused"], [job("a", run("failure", 5), { paused: pause }), "failed"],
-    [job("a", run("success", 5), { failing_on: ["b"] }), "failed"], [job("a", run("success", 5), { missed: {} }), "missed"],
-    [job("a", run("success", 5), { owed: {} }), "late"], [job("a", run("success", 5), { owed: {}, paused: pause }), "paused"],
-    [job("a", null, { running: true, history, running_on: on(30) }), "running"], [job("a", null, { running: true, history, running_on: on(10) }), "late"],
+    [job('a', null), 'pending'],
+    [job('a', run('success', 5)), 'ok'],
+    [job('a', run('failure', 5)), 'failed'],
+    [job('a', run('cancelled', 5)), 'cancelled'],
+    [job('a', run('lost', 5)), 'lost'],
+    [job('a', run('failure', 5), { running: true }), 'running'],
+    [job('a', run('failure', 5), { enabled: false }), 'disabled'],
+    [job('a', run('success', 5), { paused: pause }), 'paused'],
+    [job('a', run('failure', 5), { paused: pause }), 'failed'],
+    [job('a', run('success', 5), { failing_on: ['b'] }), 'failed'],
+    [job('a', run('success', 5), { missed: {} }), 'missed'],
+    [job('a', run('success', 5), { owed: {} }), 'late'],
+    [job('a', run('success', 5), { owed: {}, paused: pause }), 'paused'],
+    [job('a', null, { running: true, history, running_on: on(30) }), 'running'],
+    [job('a', null, { running: true, history, running_on: on(10) }), 'late'],
   ]) {
     assert.equal(healthOf(j, ms(59)), want, JSON.stringify(j));
   }
-  assert.ok(failing(job("a", run("failure", 5), { running: true })));
-  assert.ok(!failing(job("a", run("failure", 5), { enabled: false })));
+  assert.ok(failing(job('a', run('failure', 5), { running: true })));
+  assert.ok(!failing(job('a', run('failure', 5), { enabled: false })));
 });
 
-test("unusual durations are relative to the median of successful runs", () => {
-  const took = (...list) => list.map((duration) => ({ outcome: "success", duration }));
+test('unusual durations are relative to the median of successful runs', () => {
+  const took = (...list) => list.map((duration) => ({ outcome: 'success', duration }));
   assert.equal(usual(took(9, 1, 5)), 5);
-  assert.equal(usual([...took(9, 1), { outcome: "failure", duration: 5 }]), null);
+  assert.equal(usual([...took(9, 1), { outcome: 'failure', duration: 5 }]), null);
   assert.equal(unusual(58, 20), 2.9);
   assert.equal(unusual(5, 20), 0.25);
   assert.equal(unusual(1, 0.1), null); // ten times as long, but a second
@@ -43,35 +60,88 @@ test("unusual durations are relative to the median of successful runs", () => {
   assert.equal(unusual(null, 20), null);
 });
 
-test("jobs are alike if they ended with the same line", () => {
-  const failed = (name, last_error) => job(name, run("failure", 5), { last_error });
-  assert.deepEqual(withSameError([failed("a", "disk full"), failed("b", "no route"), failed("c", "disk full")]).map((j) => j.name), ["a", "c"]);
-  assert.deepEqual(withSameError([failed("a", undefined), failed("b", undefined), failed("c", "no route")]), []);
+test('jobs are alike if they ended with the same line', () => {
+  const failed = (name, last_error) => job(name, run('failure', 5), { last_error });
+  assert.deepEqual(
+    withSameError([failed('a', 'disk full'), failed('b', 'no route'), failed('c', 'disk full')]).map((j) => j.name),
+    ['a', 'c'],
+  );
+  assert.deepEqual(withSameError([failed('a', undefined), failed('b', undefined), failed('c', 'no route')]), []);
 });
 
-test("roles and members become intervals", () => {
-  const role = (second, more) => ({ kind: "role", at: at(second), node: "a", role: { enabled: true, leader: "b", is_leader: false, quorate: true, conflict: false, ...more } });
-  const list = roleIntervals([role(0, {}), role(1, {}), role(2, { quorate: false, leader: null }), role(3, { is_leader: true })]);
-  assert.deepEqual(list.map((s) => [s.words, s.from, s.to]), [["leader: b", ms(0), ms(2)], ["no quorum", ms(2), ms(3)], ["leader", ms(3), null]]);
-  const member = (second, status) => ({ kind: "member", at: at(second), node: "a", member: { host: "b:1", node_name: second > 1 ? "b" : null, status, last_error: null } });
-  const lanes = memberIntervals([member(1, "unknown"), member(2, "agreed")]);
-  assert.deepEqual([...lanes.keys()], ["b:1"]);
-  assert.equal(lanes.get("b:1").name, "b");
+test('roles and members become intervals', () => {
+  const role = (second, more) => ({
+    kind: 'role',
+    at: at(second),
+    node: 'a',
+    role: { enabled: true, leader: 'b', is_leader: false, quorate: true, conflict: false, ...more },
+  });
+  const list = roleIntervals([
+    role(0, {}),
+    role(1, {}),
+    role(2, { quorate: false, leader: null }),
+    role(3, { is_leader: true }),
+  ]);
+  assert.deepEqual(
+    list.map((s) => [s.words, s.from, s.to]),
+    [
+      ['leader: b', ms(0), ms(2)],
+      ['no quorum', ms(2), ms(3)],
+      ['leader', ms(3), null],
+    ],
+  );
+  const member = (second, status) => ({
+    kind: 'member',
+    at: at(second),
+    node: 'a',
+    member: { host: 'b:1', node_name: second > 1 ? 'b' : null, status, last_error: null },
+  });
+  const lanes = memberIntervals([member(1, 'unknown'), member(2, 'agreed')]);
+  assert.deepEqual([...lanes.keys()], ['b:1']);
+  assert.equal(lanes.get('b:1').name, 'b');
 });
 
-test("a run is drawn once, even if several nodes report it", () => {
-  const last = run("success", 30);
+test('a run is drawn once, even if several nodes report it', () => {
+  const last = run('success', 30);
   const entry = (j, nextAt = null) => ({ job: j, nextAt });
   const events = [
-    { kind: "run-finished", at: at(20), node: "n", job: "a", run: run("failure", 20) },
-    { kind: "run-finished", at: at(30), node: "n", job: "a", run: last },
-    { kind: "missed", at: at(25), node: "n", job: "b", missed: { firing: at(25), at: at(26), code: "late", reason: "too late" } },
-    { kind: "run-finished", at: at(30), node: "n", job: "gone", run: last },
+    { kind: 'run-finished', at: at(20), node: 'n', job: 'a', run: run('failure', 20) },
+    { kind: 'run-finished', at: at(30), node: 'n', job: 'a', run: last },
+    {
+      kind: 'missed',
+      at: at(25),
+      node: 'n',
+      job: 'b',
+      missed: { firing: at(25), at: at(26), code: 'late', reason: 'too late' },
+    },
+    { kind: 'run-finished', at: at(30), node: 'n', job: 'gone', run: last },
   ];
-  const lanes = jobLanes([entry(job("a", last), ms(40)), entry(job("b", null)), entry(job("c", null)), entry(job("d", null, { running: true, running_on: [{ started_at: at(28) }] }))], events, ms(10), ms(45));
-  assert.deepEqual(lanes.map((lane) => lane.name), ["d", "a", "b"]);
-  assert.deepEqual(lanes[1].intervals.map((s) => s.kind), ["is-failed", "is-ok"]);
-  assert.deepEqual(lanes[1].marks.map((m) => m.kind), ["next"]);
-  assert.deepEqual(lanes[0].intervals, [{ from: ms(28), to: null, kind: "is-running", words: "running" }]);
-  assert.deepEqual(lanes[2].marks.map((m) => m.words), ["missed: too late"]);
+  const lanes = jobLanes(
+    [
+      entry(job('a', last), ms(40)),
+      entry(job('b', null)),
+      entry(job('c', null)),
+      entry(job('d', null, { running: true, running_on: [{ started_at: at(28) }] })),
+    ],
+    events,
+    ms(10),
+    ms(45),
+  );
+  assert.deepEqual(
+    lanes.map((lane) => lane.name),
+    ['d', 'a', 'b'],
+  );
+  assert.deepEqual(
+    lanes[1].intervals.map((s) => s.kind),
+    ['is-failed', 'is-ok'],
+  );
+  assert.deepEqual(
+    lanes[1].marks.map((m) => m.kind),
+    ['next'],
+  );
+  assert.deepEqual(lanes[0].intervals, [{ from: ms(28), to: null, kind: 'is-running', words: 'running' }]);
+  assert.deepEqual(
+    lanes[2].marks.map((m) => m.words),
+    ['missed: too late'],
+  );
 });
