@@ -43,7 +43,7 @@ var mayImport = map[string][]string{
 	"agent/readiness":   {"election", "scheduler", "scheduler/run", "internal/timing"},
 	"agent/drain":       {"election", "store", "internal/notify", "internal/retry"},
 	"agent/roster":      {"core/...", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/readfile", "internal/timing", "internal/version", "internal/lists", "internal/safefile"},
-	"agent/apply":       {"agent/bundle", "agent/config", "api", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/lists"},
+	"agent/apply":       {"agent/bundle", "agent/config", "api", "election", "store", "internal/notify", "internal/retry", "internal/pki"},
 	"agent/bundle":      {"agent/config", "api"},
 	"agent/peer":        {"agent/apply", "agent/config", "agent/roster", "api", "election", "gossip", "scheduler/...", "internal/lists"},
 	"agent/boot":        {"internal/pki"},

@@ -56,8 +56,9 @@ type ApplyNode struct {
 	Node        string `json:"node"`    // its address while the name is unknown
 	Version     int64  `json:"version"` // in effect; 0: none, or not known
 	Unreachable bool   `json:"unreachable,omitempty"`
-	Behind      bool   `json:"behind,omitempty"` // it is not known to run the newest version
-	Error       string `json:"error,omitempty"`  // why it does not, or why it rejects a new one
+	Behind      bool   `json:"behind,omitempty"`   // it is not known to run the newest version
+	Error       string `json:"error,omitempty"`    // why it does not, or why it rejects a new one
+	Confined    bool   `json:"confined,omitempty"` // it is a confined worker, which cannot reject one
 
 	// The rest is the result of its check of a new version.
 	JobSetID string    `json:"job_set_id,omitempty"`

@@ -204,7 +204,7 @@ func (a *applying) propose(ctx context.Context, own ssh.PublicKey) (p proposal, 
 
 // isCurrent reports whether the current version has some content, and no node needs it signed again.
 func (a *applying) isCurrent(content string) bool {
-	if len(a.status.Versions) == 0 || slices.ContainsFunc(a.status.Nodes, func(n api.ApplyNode) bool { return n.Error != "" }) {
+	if len(a.status.Versions) == 0 || slices.ContainsFunc(a.status.Nodes, func(n api.ApplyNode) bool { return n.Error != "" && !n.Confined }) {
 		return false
 	}
 	s, err := bundle.Parse(a.status.Versions[0].Bundle)

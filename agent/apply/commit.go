@@ -13,7 +13,6 @@ import (
 	"github.com/yacron2/yacron2/agent/bundle"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/retry"
 )
 
@@ -134,7 +133,7 @@ func (n *Node) checkAll(ctx context.Context, s *bundle.Signed) []api.ApplyNode {
 	defer cancel()
 	peers := append([]Peer{{Name: n.cfg.Name(), Reachable: true}}, n.cfg.Cluster().Peers...)
 	results := make([]checkResult, len(peers))
-	lists.Parallel(peers, func(i int, p Peer) {
+	askEach(ctx, peers, func(ctx context.Context, i int, p Peer) {
 		switch {
 		case i == 0:
 			results[i] = n.checkHere(ctx, s.Wire)
@@ -148,6 +147,10 @@ func (n *Node) checkAll(ctx context.Context, s *bundle.Signed) []api.ApplyNode {
 	own := results[0]
 	nodes := make([]api.ApplyNode, len(peers))
 	for i, r := range results {
+		if peers[i].Confined {
+			nodes[i] = r.ofConfined(peers[i].Name, s)
+			continue
+		}
 		if peers[i].Worker {
 			nodes[i] = r.ofWorker(peers[i].Name, s)
 			continue
@@ -175,7 +178,7 @@ func (n *Node) checkHere(ctx context.Context, b api.Bundle) (r checkResult) {
 func (n *Node) checkOn(ctx context.Context, p Peer, q Request) (r checkResult) {
 	q.From = n.cfg.Name()
 	retry.Until(ctx, func() bool {
-		if !slices.Contains(n.reachable(), p.Name) {
+		if !slices.Contains(reachable(n.cfg.Cluster().Peers), p.Name) {
 			r = checkResult{unreachable: true}
 			return true
 		}
@@ -228,13 +231,10 @@ func (n *Node) commit(s *bundle.Signed) error {
 
 // awaitSwitch waits until each reachable node runs the version or has failed to, and adds that to the result.
 func (n *Node) awaitSwitch(ctx context.Context, result *api.ApplyResult) {
-	waiting, cancel := context.WithTimeout(ctx, switchLimit)
-	defer cancel()
-	var nodes []api.ApplyNode
-	retry.Until(waiting, func() bool {
-		nodes, _ = n.survey(ctx)
-		return !slices.ContainsFunc(nodes, func(s api.ApplyNode) bool { return s.Version < result.Version && !s.Unreachable && s.Error == "" })
-	})
+	nodes := n.awaitVersion(ctx, result.Version, switchLimit, Cluster.trusted)
+	if slices.ContainsFunc(result.Nodes, func(node api.ApplyNode) bool { return node.Confined }) {
+		nodes = n.awaitVersion(ctx, result.Version, confinedWait, func(c Cluster) []Peer { return c.Peers })
+	}
 	for i := range nodes {
 		s := &nodes[i]
 		s.Behind = s.Version < result.Version
@@ -243,4 +243,16 @@ func (n *Node) awaitSwitch(ctx context.Context, result *api.ApplyResult) {
 		}
 	}
 	result.Nodes = nodes
+}
+
+// awaitVersion surveys this node and some peers until none is still switching to a version, or limit has passed.
+func (n *Node) awaitVersion(ctx context.Context, version int64, limit time.Duration, peers func(Cluster) []Peer) (nodes []api.ApplyNode) {
+	waiting, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	isSwitching := func(s api.ApplyNode) bool { return s.Version < version && !s.Unreachable && s.Error == "" }
+	retry.Until(waiting, func() bool {
+		nodes, _ = n.survey(ctx, peers(n.cfg.Cluster()))
+		return !slices.ContainsFunc(nodes, isSwitching)
+	})
+	return nodes
 }

@@ -157,7 +157,7 @@ var errNotFetched = errors.New("no reachable node has sent it")
 
 // find returns the statement of a version from the versionStore or from another node, and the nodes to ask for its archive.
 func (n *Node) find(ctx context.Context, hash string) (s *bundle.Signed, from []string, err error) {
-	from = n.reachable()
+	from = reachable(n.cfg.Cluster().trusted())
 	if v, ok := n.versions.get(hash); ok {
 		return v.Signed, from, nil
 	}

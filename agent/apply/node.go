@@ -49,6 +49,7 @@ type Peer struct {
 	Name      string // its address while the name is unknown
 	Vote      bool
 	Worker    bool // it is not to get a vote
+	Confined  bool // it is a worker whose answers only warn
 	Reachable bool
 	Assumed   bool // there is no standing connection, so it counts as Reachable until a request fails
 }
@@ -210,7 +211,7 @@ func (n *Node) Status(ctx context.Context) (api.ApplyStatus, error) {
 	id, err := n.ClusterID()
 	out := api.ApplyStatus{Enabled: true, Cluster: id}
 	var newest head
-	out.Nodes, newest = n.survey(ctx)
+	out.Nodes, newest = n.survey(ctx, n.cfg.Cluster().Peers)
 	out.Version, out.Hash = newest.Version, newest.Hash
 	for _, signer := range section.Keys {
 		out.Signers = append(out.Signers, ssh.FingerprintSHA256(signer.Key))

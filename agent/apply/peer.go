@@ -11,7 +11,6 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/lists"
 )
 
 const (
@@ -121,9 +120,9 @@ func chunkOf(archive io.ReaderAt, offset int64) (Reply, error) {
 	return Reply{Chunk: chunk}, err
 }
 
-// reachable returns the names of the other nodes that can be asked.
-func (n *Node) reachable() (names []string) {
-	for _, p := range n.cfg.Cluster().Peers {
+// reachable returns the names of those of some peers that can be asked.
+func reachable(peers []Peer) (names []string) {
+	for _, p := range peers {
 		if p.Reachable {
 			names = append(names, p.Name)
 		}
@@ -144,19 +143,18 @@ func (c Cluster) isMajority(ok func(Peer) bool) bool {
 	return votes >= c.Needed
 }
 
-// survey returns the state of each node, this one first, and the newest head that this node or a voter knows.
-func (n *Node) survey(ctx context.Context) (nodes []api.ApplyNode, newest head) {
+// survey returns the state of this node and then of some peers, and the newest head that this node or a voter knows.
+func (n *Node) survey(ctx context.Context, peers []Peer) (nodes []api.ApplyNode, newest head) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	peers := n.cfg.Cluster().Peers
 	nodes, replies := make([]api.ApplyNode, 1+len(peers)), make([]Reply, 1+len(peers))
 	nodes[0].Node, replies[0] = n.cfg.Name(), n.state()
-	lists.Parallel(peers, func(i int, p Peer) {
+	askEach(ctx, peers, func(ctx context.Context, i int, p Peer) {
 		var err error
 		if p.Reachable {
 			replies[i+1], err = n.cfg.Ask(ctx, p.Name, Request{})
 		}
-		nodes[i+1] = api.ApplyNode{Node: p.Name, Unreachable: !p.Reachable || err != nil}
+		nodes[i+1] = api.ApplyNode{Node: p.Name, Confined: p.Confined, Unreachable: !p.Reachable || err != nil}
 	})
 	for i, r := range replies {
 		if i > 0 && !peers[i-1].Vote {

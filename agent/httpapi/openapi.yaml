@@ -1804,6 +1804,7 @@ components:
         node: {type: string}
         version: {type: integer, description: In effect; 0 if none or unknown.}
         unreachable: {type: boolean}
+        confined: {type: boolean, description: "It is a confined worker, which cannot reject a version."}
         behind: {type: boolean, description: It is not known to run the newest version.}
         error: {type: string, description: "Why it does not, or why it rejects a new one."}
         job_set_id: {$ref: "#/components/schemas/Fingerprint"}

@@ -1,0 +1,51 @@
+package apply
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/bundle"
+	"github.com/yacron2/yacron2/api"
+)
+
+// confinedWait is how long a step waits for confined workers once all other nodes are done.
+const confinedWait = 500 * time.Millisecond
+
+// askEach calls ask for all peers concurrently. The context of a confined worker ends after confinedWait.
+func askEach(ctx context.Context, peers []Peer, ask func(ctx context.Context, i int, p Peer)) {
+	brief, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var trusted, confined sync.WaitGroup
+	for i, p := range peers {
+		if p.Confined {
+			confined.Go(func() { ask(brief, i, p) })
+		} else {
+			trusted.Go(func() { ask(ctx, i, p) })
+		}
+	}
+	trusted.Wait()
+
+	timer := time.AfterFunc(confinedWait, cancel)
+	defer timer.Stop()
+	confined.Wait()
+}
+
+// trusted returns the peers that are no confined workers.
+func (c Cluster) trusted() []Peer {
+	return slices.DeleteFunc(slices.Clone(c.Peers), func(p Peer) bool { return p.Confined })
+}
+
+// ofConfined is ofWorker for a confined worker, all of whose findings are warnings.
+func (r checkResult) ofConfined(name string, s *bundle.Signed) api.ApplyNode {
+	node := r.ofWorker(name, s)
+	if node.Error != "" {
+		finding := api.Problem{Message: "this confined worker cannot load the version, which does not stop the other nodes"}
+		node = api.ApplyNode{Node: name, Warnings: append([]api.Problem{finding}, node.Errors...)}
+	}
+	node.Confined = true
+	node.Errors = nil
+	node.Warnings = node.Warnings[:min(len(node.Warnings), maxProblems)]
+	return node
+}
