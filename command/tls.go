@@ -132,8 +132,13 @@ The certificate is valid for both client and server authentication.
 		cert.IPs = append(cert.IPs, ip)
 		return nil
 	})
+	useName := c.flags.String("for", "node", "`USE` for which to print the configuration: node (default) for a cluster, or https for the API.")
 	options := newCertFlags(c.flags, 365)
 	return func(context.Context) (err error) {
+		use, known := certUses[*useName]
+		if !known {
+			return usagef("-for=%s: must be node or https", *useName)
+		}
 		node, hosts := cert.CommonName, len(cert.DNSNames)+len(cert.IPs)
 		switch cert.NotBefore, cert.NotAfter, err = options.validity(c.Now()); {
 		case err != nil:
@@ -173,8 +178,13 @@ The certificate is valid for both client and server authentication.
 			{"Wrote " + certFile, "for " + strings.Join(certHosts(pair.Certificate), ", ")},
 			{"Wrote " + keyFile, "its private key, for this node only"},
 		})
-		c.printf("Valid until %s.\n\nIn this node's configuration:\n\ncluster:\n  nodeName: %s\n  tls:\n    ca: %s\n    cert: %s\n    key: %s\n",
-			cert.NotAfter.UTC().Format(time.DateOnly), node, absolute(*caFile), absolute(certFile), absolute(keyFile))
+		c.printf("Valid until %s.\n\nIn this node's configuration:\n\n", cert.NotAfter.UTC().Format(time.DateOnly))
+		if use == pki.ServerUse {
+			c.printf("web:\n  tls:\n")
+		} else {
+			c.printf("cluster:\n  nodeName: %s\n  tls:\n    ca: %s\n", node, absolute(*caFile))
+		}
+		c.printf("    cert: %s\n    key: %s\n", absolute(certFile), absolute(keyFile))
 		return nil
 	}
 }

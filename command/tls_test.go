@@ -78,6 +78,13 @@ func TestTLSCreate(t *testing.T) {
 	}
 }
 
+func TestTLSCreateForHTTPS(t *testing.T) {
+	dir := createCA(t)
+	want := "configuration:\n\nweb:\n  tls:\n    cert: " + filepath.Join(dir, "web.pem") + "\n    key: " + filepath.Join(dir, "web-key.pem") + "\n"
+	createCert(t, dir, "-name=web", "-for=https").expect(t, exitOK, []string{want}, nil)
+	createCert(t, dir, "-name=web", "-for=mail").expect(t, exitMisuse, nil, []string{"must be node or https"})
+}
+
 func TestTLSOverwrite(t *testing.T) {
 	dir := createCA(t)
 	createCert(t, dir, "-name=a").expect(t, exitOK, []string{"Wrote"}, nil)
