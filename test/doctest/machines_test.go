@@ -146,6 +146,7 @@ func (m *machines) shell(machine string, b block) error {
 	script := systemPath.ReplaceAllString(b.text, ".$0")
 	for from, to := range m.addresses {
 		script = strings.ReplaceAll(script, "-advertise "+from, "-advertise "+to+" -listen "+to)
+		script = strings.ReplaceAll(script, fmt.Sprintf("advertise: %q", from), fmt.Sprintf("advertise: %q, listen: %q", to, to))
 	}
 	script = hostName.ReplaceAllString(script, "localhost")
 	cmd := exec.CommandContext(ctx, "sh", "-ec", prelude+script)

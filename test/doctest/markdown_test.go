@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/yuin/goldmark"
@@ -54,6 +55,16 @@ func readBlocks(t *testing.T, page string) []block {
 	}))
 	if len(blocks) == 0 {
 		t.Fatalf("%s has no code", page)
+	}
+	return blocks
+}
+
+// readSection returns the code blocks below one heading of a page.
+func readSection(t *testing.T, page, heading string) []block {
+	t.Helper()
+	blocks := slices.DeleteFunc(readBlocks(t, page), func(b block) bool { return b.heading != heading })
+	if len(blocks) == 0 {
+		t.Fatalf("%s has no code below %q", page, heading)
 	}
 	return blocks
 }

@@ -25,7 +25,7 @@ var parts = []part{
 		"schedule":         "A mapping has `second`, `minute`, `hour`, `dayOfMonth`, `month`, `dayOfWeek` and `year`",
 	}, plain: []string{"onFailure", "onFailure.retry", "sla", "statsd"}, intro: "All but `name`, `command` and `schedule` can also be set in `defaults`."},
 	{title: "Reports", path: reportPath, plain: []string{"mail", "sentry", "shell", "webhook", "ntfy", "pagerduty"},
-		intro: "The keys of `report`, in every hook. Templates are [Jinja2](reporting.md#templates-and-variables)."},
+		intro: "The keys of `report`, in every hook. Templates are [Jinja2](notification-reference.md#templates-and-variables)."},
 	{title: "web", path: "web"},
 	{title: "cluster", path: "cluster", omit: []string{"kubernetes", "etcd", "consul"}},
 	{title: "cluster.kubernetes", path: "cluster.kubernetes"},

@@ -10,14 +10,13 @@ type chapter struct {
 // build.
 func contents() []chapter {
 	return []chapter{
-		{"Guides", []string{"index", "install", "quickstart", "from-cron", "cluster", "many-hosts", "chains", "notifications", "secrets", "expose", "troubleshooting", "upgrade"}},
-		{"Explanations", []string{"guarantees", "election", "architecture"}},
-		{"Reference", []string{"reference", "commands", "http-api", "go-api", "metrics", "glossary", "edge-cases"}},
-		{"Reference: jobs", []string{"jobs", "schedules", "chain-rules", "fleet", "resources", "reporting", "recipes"}},
-		{"Reference: files", []string{"configuration", "reload", "apply", "hcl", "crontab", "system-crontabs", "date-files"}},
-		{"Reference: clusters", []string{"membership", "certificates", "backends", "sizing"}},
-		{"Reference: operation", []string{"service", "dashboard", "sign-in", "audit", "shared-machines", "performance"}},
-		{"Reference: migration", []string{"from-yacron2", "from-others"}},
+		{"Guides", []string{"index", "install", "quickstart", "from-cron", "cluster", "many-hosts", "chains", "notifications", "secrets", "expose", "backup", "troubleshooting", "upgrade"}},
+		{"References", []string{"service", "jobs", "crontab-reference", "cluster-reference", "host-reference", "chain-reference", "notification-reference", "dashboard", "edge-cases"}},
+		{"Explanations", []string{"guarantees", "security", "election", "architecture", "performance"}},
+		{"Other set-ups", []string{"certificates", "backends", "sign-in", "recipes"}},
+		{"Migration", []string{"from-yacron2", "from-others"}},
+		{"Configuration", []string{"reference", "configuration", "hcl", "schedules", "resources", "apply"}},
+		{"Look up", []string{"commands", "audit", "http-api", "go-api", "metrics", "glossary"}},
 		{"Project", []string{"contributing", "changelog"}},
 	}
 }
