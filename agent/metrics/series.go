@@ -139,8 +139,9 @@ func addPeers(p exposition.Page, v *election.View) {
 		}
 	}
 	for _, status := range election.Statuses() {
+		p.Gauge("yacron2_cluster_peers", "Peers by their status.", float64(voters[status]+workers[status]), "status", string(status))
 		if len(voters) > 0 {
-			p.Gauge("yacron2_cluster_peers", "Peers with a vote, by their status.", float64(voters[status]), "status", string(status))
+			p.Gauge("yacron2_cluster_voters", "Peers with a vote, by their status.", float64(voters[status]), "status", string(status))
 		}
 		p.Gauge("yacron2_cluster_workers", "Peers without a vote, by their status.", float64(workers[status]), "status", string(status))
 	}

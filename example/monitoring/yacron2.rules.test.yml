@@ -209,14 +209,14 @@ tests:
   - name: one failure away from losing the quorum, for good and during a restart; a cluster without an election
     interval: 1m
     input_series:
-      - {series: 'yacron2_cluster_peers{job="three", instance="a:8080", status="agreed"}', values: "2x4 1x30"}
-      - {series: 'yacron2_cluster_peers{job="three", instance="a:8080", status="unreachable"}', values: "0x4 1x30"}
+      - {series: 'yacron2_cluster_voters{job="three", instance="a:8080", status="agreed"}', values: "2x4 1x30"}
+      - {series: 'yacron2_cluster_voters{job="three", instance="a:8080", status="unreachable"}', values: "0x4 1x30"}
       - {series: 'yacron2_cluster_quorum{job="three", instance="a:8080"}', values: "2x35"}
       - {series: 'yacron2_cluster_leader_transitions_total{job="three", instance="a:8080"}', values: "0x35"}
-      - {series: 'yacron2_cluster_peers{job="five", instance="b:8080", status="agreed"}', values: "4x4 2x3 3x30"}
+      - {series: 'yacron2_cluster_voters{job="five", instance="b:8080", status="agreed"}', values: "4x4 2x3 3x30"}
       - {series: 'yacron2_cluster_quorum{job="five", instance="b:8080"}', values: "3x38"}
       - {series: 'yacron2_cluster_leader_transitions_total{job="five", instance="b:8080"}', values: "0x38"}
-      - {series: 'yacron2_cluster_peers{job="pair", instance="c:8080", status="agreed"}', values: "1x35"}
+      - {series: 'yacron2_cluster_voters{job="pair", instance="c:8080", status="agreed"}', values: "1x35"}
       - {series: 'yacron2_cluster_quorum{job="pair", instance="c:8080"}', values: "2x35"}
     alert_rule_test:
       - {eval_time: 8m, alertname: Yacron2NoSpareNode, exp_alerts: []}
@@ -247,11 +247,11 @@ tests:
   - name: peers that are not trusted, and peers that are away
     interval: 1m
     input_series:
-      - {series: 'yacron2_cluster_peers{instance="a:8080", status="untrusted"}', values: "0x2 1x30"}
-      - {series: 'yacron2_cluster_peers{instance="a:8080", status="unreachable"}', values: "0x2 2x30"}
-      - {series: 'yacron2_cluster_peers{instance="a:8080", status="agreed"}', values: "2x32"}
-      - {series: 'yacron2_cluster_peers{instance="b:8080", status="untrusted"}', values: "0x32"}
-      - {series: 'yacron2_cluster_peers{instance="b:8080", status="unreachable"}', values: "0x2 1x5 0x25"}
+      - {series: 'yacron2_cluster_voters{instance="a:8080", status="untrusted"}', values: "0x2 1x30"}
+      - {series: 'yacron2_cluster_voters{instance="a:8080", status="unreachable"}', values: "0x2 2x30"}
+      - {series: 'yacron2_cluster_voters{instance="a:8080", status="agreed"}', values: "2x32"}
+      - {series: 'yacron2_cluster_voters{instance="b:8080", status="untrusted"}', values: "0x32"}
+      - {series: 'yacron2_cluster_voters{instance="b:8080", status="unreachable"}', values: "0x2 1x5 0x25"}
     alert_rule_test:
       - {eval_time: 5m, alertname: Yacron2PeerUntrusted, exp_alerts: []}
       - {eval_time: 8m, alertname: Yacron2PeerAway, exp_alerts: []}
@@ -298,7 +298,7 @@ tests:
       - {series: 'yacron2_cluster_is_worker{job="y", instance="w"}', values: "1x45"}
       - {series: 'yacron2_job_set_info{job="y", instance="w", job_set_id="v1:bb"}', values: "1x45"}
       - {series: 'yacron2_cluster_workers{job="y", instance="w", status="unreachable"}', values: "3x45"}
-      - {series: 'yacron2_cluster_peers{job="y", instance="w", status="agreed"}', values: "1x45"}
+      - {series: 'yacron2_cluster_voters{job="y", instance="w", status="agreed"}', values: "1x45"}
       - {series: 'yacron2_cluster_quorum{job="y", instance="w"}', values: "2x45"}
       - {series: 'yacron2_cluster_leader_transitions_total{job="y", instance="w"}', values: "0x45"}
     alert_rule_test:

@@ -77,7 +77,7 @@ groups:
 
       - alert: Yacron2NoSpareNode
         expr: >-
-          yacron2_cluster_peers{status="agreed"} + 1 == ignoring (status) yacron2_cluster_quorum
+          yacron2_cluster_voters{status="agreed"} + 1 == ignoring (status) yacron2_cluster_quorum
           and on (job, instance) yacron2_cluster_leader_transitions_total
           unless on (job, instance) yacron2_cluster_is_worker == 1
         for: 5m
@@ -122,7 +122,7 @@ groups:
           description: Leader jobs stand down. Two nodes have one name, or the nodes differ in their peers or their rules.
 
       - alert: Yacron2PeerUntrusted
-        expr: yacron2_cluster_peers{status="untrusted"} > 0
+        expr: yacron2_cluster_voters{status="untrusted"} > 0
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -130,7 +130,7 @@ groups:
           description: A certificate has expired, was issued by another CA, or names another host.
 
       - alert: Yacron2PeerAway
-        expr: yacron2_cluster_peers{status=~"unreachable|unknown"} > 0
+        expr: yacron2_cluster_voters{status=~"unreachable|unknown"} > 0
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -1,6 +1,7 @@
 package monitoring
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/yacron2/yacron2/test/testcluster"
@@ -33,6 +34,12 @@ func TestPrometheusWithAWorker(t *testing.T) {
 	w.Start()
 	p := startPrometheus(t, cluster.Nodes)
 	p.settle("a worker with only its own jobs", nil)
+	page := a.MustGet("/metrics")
+	for _, series := range []string{`peers{status="agreed"} 3`, `voters{status="agreed"} 2`, `workers{status="agreed"} 1`} {
+		if !strings.Contains(page, "yacron2_cluster_"+series+"\n") {
+			t.Errorf("the metrics of a voter lack yacron2_cluster_%s", series)
+		}
+	}
 
 	w.WriteJobs(testcluster.Job{Name: "other", Schedule: "manual", Command: "true"})
 	p.settle("a worker with other shared jobs", map[string][]string{"Yacron2WorkerDrifted": {""}, "Yacron2NoQuorum": instance(w)})
