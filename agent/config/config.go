@@ -94,6 +94,7 @@ type Web struct {
 	UI         bool         // the dashboard at /
 
 	ExternalURL string // of the dashboard, for links in reports; without a final slash. "": none
+	QueryLinks  bool   // those links name their page in the query, not in the fragment
 	RemoteStart bool   // other nodes may start and cancel jobs here
 	Metrics     Metrics
 }

@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// linkEscapes rewrites the result of url.QueryEscape with ~ in place of %. Some sign-in services decode the address to
-// which they return the user, and that leaves this form unchanged.
-var linkEscapes = strings.NewReplacer("~", "~7E", "+", "~20", "%", "~")
+// queryEscapes rewrites an escaped page with ~ in place of %. Some sign-in services decode the address to which they
+// return the user, and that leaves this form unchanged.
+var queryEscapes = strings.NewReplacer("~", "~7E", "%", "~")
 
-// link returns the URL of a page of the dashboard; "" without web.externalUrl. The page is named in the query, because
-// a fragment is lost at a sign-in. ui/links.js reads it.
+// link returns the URL of a page of the dashboard; "" without web.externalUrl. A fragment is lost at a sign-in, so
+// web.queryLinks names the page in the query instead, which ui/links.js reads.
 func (r Sender) link(segments ...string) string {
 	web := r.Config().Web
 	if web == nil || web.ExternalURL == "" {
@@ -18,9 +18,13 @@ func (r Sender) link(segments ...string) string {
 	}
 	for i, segment := range segments {
 		// PathEscape would leave characters such as @ and &, which chat services interpret.
-		segments[i] = linkEscapes.Replace(url.QueryEscape(segment))
+		segments[i] = strings.ReplaceAll(url.QueryEscape(segment), "+", "%20")
 	}
-	return web.ExternalURL + "/?open=" + strings.Join(segments, "/")
+	page := strings.Join(segments, "/")
+	if web.QueryLinks {
+		return web.ExternalURL + "/?open=" + queryEscapes.Replace(page)
+	}
+	return web.ExternalURL + "/#" + page
 }
 
 // whyLink returns the URL of the decisions about a job. It opens the node's own job of that name, if there is one.

@@ -40,7 +40,7 @@ jobs:
 			return testcluster.Expect(start.Reason, needsStore.MatchString(start.Reason), false)
 		})
 		at := start.Firing.UTC().Format(time.RFC3339)
-		line = "onApproval 0 " + at + " https://cron.example.com/?open=chain/ask/" + strings.ReplaceAll(at, ":", "~3A")
+		line = "onApproval 0 " + at + " https://cron.example.com/#chain/ask/" + strings.ReplaceAll(at, ":", "%3A")
 		testcluster.Eventually(t, "the announcement", func() error { return testcluster.Expect(line, messages(line) > 0, true) })
 		return line
 	}

@@ -141,7 +141,7 @@ func TestViewSurvivesSignIn(t *testing.T) {
 	}))
 	t.Cleanup(receiver.Close)
 	hook := fmt.Sprintf(`onFailure: {report: {webhook: {url: {value: %q}, body: "{{ url }}", contentType: text/plain}}}`, receiver.URL)
-	n := start(t, testcluster.Options{Names: []string{"solo"}, Token: "to-work", Web: signInSettings + "\nexternalUrl: " + external},
+	n := start(t, testcluster.Options{Names: []string{"solo"}, Token: "to-work", Web: signInSettings + "\nqueryLinks: true\nexternalUrl: " + external},
 		testcluster.Job{Name: name, Schedule: "@reboot", Command: "echo disk full >&2; exit 1", More: hook}).Nodes[0]
 	service := httptest.NewServer(http.HandlerFunc(signInService))
 	t.Cleanup(service.Close)
