@@ -5,7 +5,7 @@ web:
   tokens: [{name: ops, scope: admin, fromFile: /secret/token}]
 
 # Runs are cancelled and recorded before terminationGracePeriodSeconds ends.
-shutdownTimeout: 540s
+shutdownTimeout: 600s
 
 cluster:
   backend: kubernetes

@@ -51,7 +51,7 @@ spec:
     spec:
       serviceAccountName: yacron2
       # Time for running jobs to finish.
-      terminationGracePeriodSeconds: 600
+      terminationGracePeriodSeconds: 660
       securityContext:
         runAsNonRoot: true
         runAsUser: 65534

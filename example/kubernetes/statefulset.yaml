@@ -41,7 +41,7 @@ spec:
       labels: {app.kubernetes.io/name: yacron2}
     spec:
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 600
+      terminationGracePeriodSeconds: 660
       securityContext:
         runAsNonRoot: true
         runAsUser: 65534
@@ -65,7 +65,7 @@ spec:
           env:
             - {name: NODES, value: "yacron2-0 yacron2-1 yacron2-2"}
             - {name: DOMAIN, value: ".yacron2"}
-            - {name: SHUTDOWN_TIMEOUT, value: 540s} # below terminationGracePeriodSeconds
+            - {name: SHUTDOWN_TIMEOUT, value: 600s} # below terminationGracePeriodSeconds
             - {name: YACRON2_HTTP_TOKEN_FILE, value: /tls/token}
           ports:
             - {name: http, containerPort: 8080}

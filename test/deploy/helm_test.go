@@ -58,8 +58,8 @@ func TestHelmChartKeepsTheTextOfJobs(t *testing.T) {
 
 func TestHelmChartEndsRunsWithinTheGracePeriod(t *testing.T) {
 	for value, want := range map[string]string{
-		"terminationGracePeriodSeconds=600": "540s",
-		"terminationGracePeriodSeconds=30":  "15s",
+		"terminationGracePeriodSeconds=600": "600s",
+		"terminationGracePeriodSeconds=30":  "30s",
 		"terminationGracePeriodSeconds=0":   "1s",
 		"config.shutdownTimeout=2m":         "2m",
 	} {
@@ -69,6 +69,13 @@ func TestHelmChartEndsRunsWithinTheGracePeriod(t *testing.T) {
 				t.Errorf("want %s:\n%s", want, config)
 			}
 		})
+	}
+}
+
+func TestHelmChartLeavesAMinuteToRecordRuns(t *testing.T) {
+	deployment := renderChart(t, "deployment.yaml", "--set=terminationGracePeriodSeconds=30")
+	if got := deployment.at("spec", "template", "spec", "terminationGracePeriodSeconds"); got != 90 {
+		t.Errorf("the pod is killed after %v seconds, want 90", got)
 	}
 }
 

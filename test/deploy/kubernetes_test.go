@@ -114,7 +114,7 @@ func checkPods(t *testing.T, workload object) {
 		"no capabilities":       {at("containers", "securityContext", "capabilities", "drop"), []any{"ALL"}},
 		"readiness":             {at("containers", "readinessProbe", "httpGet", "path"), "/ready"},
 		"liveness":              {at("containers", "livenessProbe", "httpGet", "path"), "/health"},
-		"time for running jobs": {at("terminationGracePeriodSeconds"), 600},
+		"time for running jobs": {at("terminationGracePeriodSeconds"), 660},
 		"the selector": {
 			workload.at("spec", "selector", "matchLabels"), workload.at("spec", "template", "metadata", "labels"),
 		},

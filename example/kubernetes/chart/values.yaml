@@ -27,8 +27,8 @@ imagePullSecrets: []
 # deploy the output of "helm template", which would have a new token each time.
 tokenSecret: ""
 
-# Time until a deleted pod is killed. The agent cancels the remaining runs 60 seconds earlier, or after half of a
-# period below 120 seconds. config.shutdownTimeout overrides that.
+# Time for running jobs to finish when a pod is deleted; config.shutdownTimeout can shorten it. The pod gets
+# 60 seconds more, in which the agent cancels and records the remaining runs.
 terminationGracePeriodSeconds: 600
 
 # The agent works under any ID. On OpenShift, which assigns the IDs, set all three to null.

@@ -18,17 +18,11 @@ metadata:
 {{ .Values.tokenSecret | default (include "yacron2.name" .) }}
 {{- end }}
 
-{{/* Leaves time for the default killTimeout, the records and the reports before the pod is killed. */}}
-{{- define "yacron2.shutdownTimeout" -}}
-{{- $grace := int .Values.terminationGracePeriodSeconds -}}
-{{ max (sub $grace 60) (div $grace 2) 1 }}s
-{{- end }}
-
 {{/* The settings into which .Values.config is merged. */}}
 {{- define "yacron2.settings" -}}
 history:
   keepStdout: true
-shutdownTimeout: {{ include "yacron2.shutdownTimeout" . }}
+shutdownTimeout: {{ max (int .Values.terminationGracePeriodSeconds) 1 }}s
 web:
   listen: ["http://*:8080"]
   tokens: [{name: admin, scope: admin, fromFile: /secret/token}]

@@ -11,7 +11,8 @@ spec:
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
       serviceAccountName: {{ include "yacron2.name" . }}
-      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+      # The extra minute is for the default killTimeout, the records and the reports.
+      terminationGracePeriodSeconds: {{ add (int .Values.terminationGracePeriodSeconds) 60 }}
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
