@@ -48,6 +48,22 @@ func (s State) clone() State {
 	return s
 }
 
+// Jobs returns the names of the jobs for which the state can cause a start or a record, sorted.
+func (s State) Jobs() []string {
+	jobs := slices.Clone(s.Membership.FirstJobs)
+	for _, w := range s.Rounds.all() {
+		jobs = append(jobs, w.Job)
+	}
+	for _, o := range s.Outbox {
+		jobs = append(jobs, o.Job)
+	}
+	for _, member := range slices.Concat(s.Membership.Joined, s.Membership.Left) {
+		jobs = append(jobs, member.Job)
+	}
+	slices.Sort(jobs)
+	return slices.Compact(jobs)
+}
+
 // prune drops the outcomes that have reached the history, and the receipts that have expired.
 func (s *State) prune(delivered map[Outcome]bool, now Time) {
 	s.Outbox = slices.DeleteFunc(s.Outbox, func(o Outcome) bool { return o.isDelivered(delivered) })

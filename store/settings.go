@@ -22,6 +22,9 @@ const (
 	ApplySetting  = "apply"
 )
 
+// DrainedSetting is the name of the list of drained nodes.
+const DrainedSetting = "drained"
+
 // SettingKey returns the key under which a Setting is stored.
 func SettingKey(name string) string { return settingPrefix + name }
 

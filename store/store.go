@@ -22,6 +22,9 @@ const MaxKey = 600
 // ErrTooLarge means that there is no room for the value of one key. Other keys can still be written.
 var ErrTooLarge = errors.New("the state is too large for the store")
 
+// ErrNotPermitted means that this node is a confined worker which may not write one key. It can still write others.
+var ErrNotPermitted = errors.New("the voters do not let this confined worker write the state")
+
 // Store keeps the values. Its methods are safe for concurrent use, and it holds no lock of its own while it
 // calls a Change or a Watcher.
 type Store interface {

@@ -22,6 +22,7 @@ type peer struct {
 
 	confirmed uint64   // it has all changes of this node up to here
 	wants     []string // the keys that it has asked for
+	readable  []string // from Config.Confined, at the newest beat
 }
 
 func (p *peer) lacks(k *register) bool { return k.number >= len(p.has) || !p.has[k.number] }
@@ -49,9 +50,11 @@ func (n *Node) beat() {
 		return // its acceptor does not answer yet
 	}
 	to := slices.Concat(n.members.Nodes, n.configured)
-	for node := range n.peers {
+	for node, p := range n.peers {
 		if n.hears(node) {
 			to = append(to, node)
+		} else if p.readable != nil {
+			delete(n.peers, node) // Confined workers come and go.
 		}
 	}
 	slices.Sort(to)
@@ -60,15 +63,16 @@ func (n *Node) beat() {
 		if !n.hears(node) {
 			p = &peer{confirmed: n.changes} // it gets no copies, and is not told that it has all
 		}
-		b := &Beat{Process: n.cfg.Process, Configured: n.configured, Upto: n.changes, SeenProcess: p.process, SeenUpto: p.upto, Fetch: p.fetch}
+		b := &Beat{Process: n.cfg.Process, Configured: n.configured, SeenProcess: p.process, SeenUpto: p.upto, Fetch: p.fetch}
 		n.message(node).Beat = b
 		if n.isWorker(n.cfg.Name) {
-			b.Upto = 0 // It offers no copies, although it may have some from its time as a member.
-			continue
+			continue // It offers no copies, although it may have some from its time as a member.
 		}
-		b.Copies = slices.Grow(b.Copies, int(min(n.changes-min(p.confirmed, n.changes), uint64(n.valued)))) //nolint:gosec // at most n.valued
-		for i, size := 0, 0; p.confirmed < n.changes && i < len(n.ordered); i++ {
-			if k := n.ordered[i]; k.change > p.confirmed {
+		var offered []*register
+		offered, b.Upto = n.offeredTo(node, p)
+		b.Copies = slices.Grow(b.Copies, int(min(b.Upto-min(p.confirmed, b.Upto), uint64(len(offered))))) //nolint:gosec // at most a length
+		for i, size := 0, 0; p.confirmed < b.Upto && i < len(offered); i++ {
+			if k := offered[i]; k.change > p.confirmed {
 				c := k.cell.Copy
 				if _, wanted := slices.BinarySearch(p.wants, c.Key); !wanted || size > maxFetched {
 					c.Value = nil

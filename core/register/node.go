@@ -31,6 +31,9 @@ type Config struct {
 	Worker func(node string) bool
 	// Reserved has the keys that workers cannot write, besides MembersKey.
 	Reserved []string
+	// Confined reports whether a worker gets the copies of only some keys, and returns those sorted. It may be nil.
+	// The caller of Receive checks the requests of such a worker.
+	Confined func(node string) (keys []string, confined bool)
 
 	Skew         core.Time // a majority of the clocks are at most this far apart; the others may show anything
 	Margin       core.Time // how far an earlier process can have accepted ahead of this one's start; at least Skew
