@@ -353,7 +353,7 @@ func (v *View) Report(ranReboot []string) Report {
 	}
 	for i := range s.Peers {
 		p := &s.Peers[i]
-		if p.Status == StatusSelf || !p.Status.Fresh() || p.NodeName == "" {
+		if p.Status == StatusSelf || !p.Status.Fresh() || p.NodeName == "" || p.Indirect {
 			continue
 		}
 		members = append(members, Member{

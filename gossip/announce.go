@@ -112,7 +112,9 @@ func joinedSince(then, now wireState) (joined []wireMember, only bool) {
 func (a *announcer) toAll(version uint64) {
 	a.broadcasts.QueueBroadcast(announcement(appendAnnouncement(nil, a.self, version)))
 	for _, l := range a.registry.links() {
-		a.to(l.instance(), version)
+		if !l.toConfined() { // see announceBriefings
+			a.to(l.instance(), version)
+		}
 	}
 }
 

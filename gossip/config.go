@@ -34,7 +34,7 @@ type Config struct {
 	// counting a space after each. SetTags replaces them.
 	Tags []string
 
-	// Listen is the host:port of the one listener. Port 0 takes a free one.
+	// Listen is the host:port of the one listener. Port 0 takes a free one. A confined worker has none.
 	Listen string
 	// Peers are the other nodes as host:port, without repeats. The host must be a
 	// name or an address of the peer's certificate.
@@ -46,6 +46,8 @@ type Config struct {
 	VerifyPeerNames bool
 	// Pinned replaces the files if it is not nil.
 	Pinned *Pinned
+	// Guard is required if Pinned can have confined workers.
+	Guard Guard
 
 	// Interval is the time from one scheduled round to the next, DriftAfter the number
 	// of rounds after which another job set counts as drift. Retune replaces both.
@@ -69,7 +71,7 @@ type Config struct {
 	// process. It must return within a second or so; nil serves nothing.
 	Serve func(instance string, body json.RawMessage) (json.RawMessage, error)
 	// Met is called after a session to a peer was opened, also if one to the same process
-	// was open before. It must not block; nil: not called.
+	// was open before. A confined worker also calls it when a voter gives it other jobs. It must not block; nil: not called.
 	Met func(instance string)
 
 	// Voter is the process's voter; nil makes one that ends with the Manager.
@@ -108,6 +110,9 @@ type timeouts struct{ pong, request, sync, bind time.Duration }
 
 func (c *Config) setDefaults() {
 	c.InstanceID = cmp.Or(c.InstanceID, NewInstanceID())
+	if c.confined() {
+		c.InstanceID = BindInstanceID(c.InstanceID, c.NodeName)
+	}
 	c.Logger = cmp.Or(c.Logger, hclog.NewNullLogger())
 	c.stallTimeout = cmp.Or(c.stallTimeout, 5*time.Second)
 	c.inboundKeepAlive = cmp.Or(c.inboundKeepAlive, 10*time.Second)
@@ -149,7 +154,7 @@ func (c *Config) Validate() error {
 	if c.InstanceID != "" && !validInstance(c.InstanceID) {
 		bad("instance id %q: must be %d hex digits in lower case", c.InstanceID, instanceLen)
 	}
-	if err := checkHostPort(c.Listen, true); err != nil {
+	if err := checkHostPort(c.Listen, true); err != nil && c.listens() {
 		bad("listen address %q: %w", c.Listen, err)
 	}
 	seen := make(map[string]bool, len(c.Peers))
@@ -224,6 +229,9 @@ func (c *Config) CheckCertificates() error { return c.credentials().load() }
 
 // CheckListen binds the address for a moment, and returns why that cannot be done.
 func (c *Config) CheckListen() error {
+	if !c.listens() {
+		return nil
+	}
 	ln, err := c.listen()
 	if err != nil {
 		return err

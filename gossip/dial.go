@@ -9,6 +9,8 @@ import (
 	"net"
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // errSelf means that the configured host is this process.
@@ -81,12 +83,23 @@ func (l *link) connectTo(ctx context.Context, slot *slot, address string) error 
 		conn.Close()
 		return err
 	}
-	s, err := l.m.newSession(l.ctx, conn, instance, l.host)
+	s, err := l.newSession(conn, instance)
 	if err == nil {
 		slot.release() // closing the previous session can take seconds
 		l.replaceSession(s, errReplaced)
 	}
 	return err
+}
+
+// newSession starts a session of the link after the hello.
+func (l *link) newSession(conn *tls.Conn, instance string) (*session, error) {
+	c := l.m.sessionConfig(conn, instance, l.host)
+	if l.duplex() {
+		c.duplex = true
+		c.checkpoint = l.checkpoint
+		c.onPacket = func(string, []byte) { notify.Send(l.want) } // Without memberlist, each packet is an announcement.
+	}
+	return startSession(l.ctx, c)
 }
 
 // handshake runs the TLS handshake, exchanges hellos and returns the peer's instance ID.
@@ -98,7 +111,7 @@ func (l *link) handshake(ctx context.Context, conn *tls.Conn) (string, error) {
 		return "", errors.New("the server does not speak the gossip protocol")
 	}
 	stop := interruptAfter(ctx, conn)
-	instance, err := exchangeHellos(conn, l.m.cfg.InstanceID, true)
+	instance, err := exchangeHellos(conn, l.m.hello(), true)
 	if !stop() {
 		return "", ctx.Err()
 	}

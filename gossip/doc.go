@@ -62,6 +62,18 @@
 // With [Pinned], members can be workers. They have the same sessions as voters, so a change of roles closes none. Each
 // node takes the roles from its own list. Packages election and register leave workers out of all majorities.
 //
+// # Confined workers
+//
+// A confined worker does not listen. It dials one session to each voter, and the links at both ends share it. Its
+// key says who it is, so the voter need not dial back. memberlist does not run over these sessions, because its
+// messages name no sender.
+//
+//	confined.go  the session
+//	guard.go     the [Guard] that all input of the worker passes, and the limit on its rate
+//	brief.go     the part of the voter's state that the worker gets
+//
+// Workers that have no session with each other get their rows from the voters' reports; see election.IndirectPeers.
+//
 // # One-shots
 //
 // Manager.Claim asks the peers for their votes on @reboot jobs, by the rules of package election. The process's

@@ -38,13 +38,10 @@ func (l *link) exchange() error {
 	if slot := l.slots().exchanges.acquire(s.ctx.Done(), slotExchange); slot != nil {
 		defer slot.release()
 	}
-	if updated := l.round == nil && l.askChanges() || l.round != nil && !l.round.whole && l.askNews(); !updated {
-		var err error
-		l.known, err = l.fetch()
-		if err != nil {
-			l.m.count("exchange", "failed")
-			return err
-		}
+	briefBefore := l.known.brief
+	if err := l.updateKnown(); err != nil {
+		l.m.count("exchange", "failed")
+		return err
 	}
 	if r := &l.known.report; l.m.cfg.Pinned != nil {
 		if r.NodeName != l.name {
@@ -66,10 +63,26 @@ func (l *link) exchange() error {
 		if r := &l.known.report; l.m.replica != nil && r.Compatible() && r.ElectLeader != nil && *r.ElectLeader {
 			s.wg.Go(func() { l.m.sendStates(s) })
 		}
+	}
+	hasOtherJobs := briefBefore != nil && known.brief != nil && !slices.Equal(briefBefore.Keys, known.brief.Keys)
+	if first || hasOtherJobs {
 		l.m.cfg.Met(s.instance)
 	}
 	l.endRound()
 	return nil
+}
+
+// updateKnown brings the known state up to date, in the cheapest way that works.
+func (l *link) updateKnown() (err error) {
+	switch {
+	case l.duplex():
+		l.known, err = l.askState()
+	case l.round == nil && l.askChanges():
+	case l.round != nil && !l.round.whole && l.askNews():
+	default:
+		l.known, err = l.fetch()
+	}
+	return err
 }
 
 // askNews brings the known state and its summaries up to date.

@@ -14,7 +14,9 @@ import (
 // The protocol versions that this build speaks.
 const (
 	protocolMin = 1
-	protocolMax = 1
+	protocolMax = protocolConfined
+	// protocolConfined differs from version 1 only in that its nodes know confined workers.
+	protocolConfined = 2
 )
 
 // maxHello bounds the hello of a peer in bytes.
@@ -40,6 +42,15 @@ type hello struct {
 	ProtocolMin int    `json:"protocol_min"`
 	ProtocolMax int    `json:"protocol_max"`
 	Instance    string `json:"instance_id"`
+}
+
+// hello returns that of this node. A cluster with confined workers refuses the versions that would trust them.
+func (m *Manager) hello() hello {
+	h := hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: m.cfg.InstanceID}
+	if p := m.creds.pinned.Load(); p != nil && len(p.Confined) > 0 {
+		h.ProtocolMin = protocolConfined
+	}
+	return h
 }
 
 // writeHello sends h as a 16-bit big-endian length and its JSON.
@@ -74,6 +85,9 @@ func readHello(r io.Reader) (hello, error) {
 // negotiate returns the highest protocol version that both ends speak.
 func negotiate(ours, theirs hello) (int, error) {
 	version := min(ours.ProtocolMax, theirs.ProtocolMax)
+	if ours.ProtocolMin == protocolConfined && theirs.ProtocolMax < protocolConfined {
+		return 0, errors.New("no common protocol version: a cluster with confined workers needs version 0.5 or later on all nodes")
+	}
 	if version < max(ours.ProtocolMin, theirs.ProtocolMin) {
 		return 0, fmt.Errorf("no common protocol version: this node supports %d to %d, the peer %d to %d",
 			ours.ProtocolMin, ours.ProtocolMax, theirs.ProtocolMin, theirs.ProtocolMax)
@@ -83,8 +97,7 @@ func negotiate(ours, theirs hello) (int, error) {
 
 // exchangeHellos returns the instance ID of the other end. The accepting end writes first: if the
 // dialling end did, the alert that rejects its certificate could be lost.
-func exchangeHellos(conn io.ReadWriter, instance string, outgoing bool) (string, error) {
-	ours := hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: instance}
+func exchangeHellos(conn io.ReadWriter, ours hello, outgoing bool) (string, error) {
 	if !outgoing {
 		if err := writeHello(conn, ours); err != nil {
 			return "", fmt.Errorf("hello: %w", err)

@@ -46,6 +46,10 @@ type link struct {
 	compare chan struct{}   // measure the peer's clock
 	rounds  chan *roundCall // a scheduled round
 
+	// These are nil unless the peer is a confined worker.
+	checkpoint *checkpoint
+	arrivals   chan arrival
+
 	// Used only by the link's goroutine.
 	pace        *rate.Limiter // of extra exchanges
 	round       *roundCall    // taken from rounds, not yet completed
@@ -99,7 +103,11 @@ func (l *link) start() {
 	l.ctx, l.cancel = context.WithCancelCause(l.m.ctx)
 	l.m.wg.Go(func() {
 		defer close(l.ended)
-		l.run(l.ctx)
+		if l.toConfined() {
+			l.awaitArrivals(l.ctx)
+		} else {
+			l.run(l.ctx)
+		}
 	})
 }
 
@@ -220,6 +228,9 @@ func (l *link) reverify(ctx context.Context) error {
 	}
 	chain := l.session.chain
 	bad := l.m.creds.verify(chain, l.host)
+	if l.toConfined() {
+		return bad // Only the worker can open a session.
+	}
 	if bad == nil && !l.stale && time.Until(chain[0].NotAfter) >= renewBefore {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"container/list"
 	"context"
 	"crypto/tls"
@@ -95,10 +96,19 @@ func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, 
 		linger(raw)
 		return
 	}
-	switch conn.ConnectionState().NegotiatedProtocol {
-	case protoGossip:
+	protocol := cmp.Or(conn.ConnectionState().NegotiatedProtocol, protoHTTP)
+	trusted := l.m.trusts(conn)
+	switch {
+	case !trusted && !l.m.cfg.Guard.AllowsProtocol(protocol):
+		conn.Close()
+	case !trusted && protocol == protoGossip:
+		if err := l.serveConfined(ctx, conn); err != nil {
+			l.refuse(raw, err)
+			conn.Close()
+		}
+	case protocol == protoGossip:
 		l.serveSession(conn, authenticated)
-	case protoHTTP, "":
+	case protocol == protoHTTP:
 		select {
 		case l.https <- conn:
 		case <-ctx.Done():
@@ -113,18 +123,16 @@ func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, 
 func (l *listener) serveSession(conn *tls.Conn, authenticated func()) {
 	m := l.m
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(m.cfg.stallTimeout))
-	instance, err := exchangeHellos(conn, m.cfg.InstanceID, false)
+	instance, err := l.greet(conn)
 	if err != nil {
 		m.log.Debug("hello exchange failed", "from", conn.RemoteAddr().String(), "error", sanitize(err.Error()))
 		return
 	}
-	_ = conn.SetDeadline(time.Time{})
 	authenticated()
 	if instance == m.cfg.InstanceID {
 		return // this node dialled itself; the dialling end detects that too
 	}
-	s, err := m.newSession(m.ctx, conn, instance, "")
+	s, err := startSession(m.ctx, m.sessionConfig(conn, instance, ""))
 	if err != nil {
 		m.log.Warn("cannot start a session", "error", err)
 		return
@@ -140,6 +148,14 @@ func (l *listener) serveSession(conn *tls.Conn, authenticated func()) {
 		}
 	}
 	m.registry.remove(s)
+}
+
+// greet exchanges hellos with a client, and returns its instance ID.
+func (l *listener) greet(conn *tls.Conn) (string, error) {
+	_ = conn.SetDeadline(time.Now().Add(l.m.cfg.stallTimeout))
+	instance, err := exchangeHellos(conn, l.m.hello(), false)
+	_ = conn.SetDeadline(time.Time{})
+	return instance, err
 }
 
 // refuse logs why a client was rejected, with a rate limit.

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -119,12 +120,17 @@ func (m *Manager) Start(ctx context.Context) error {
 	if p := m.cfg.Pinned; p != nil && p.Certificate.PrivateKey == nil {
 		return nil
 	}
-	ln, err := m.cfg.listen()
-	if err != nil {
-		return fmt.Errorf("listen for peers: %w", err)
-	}
 	if err := m.startMembers(); err != nil {
-		return errors.Join(fmt.Errorf("start memberlist: %w", err), ln.Close())
+		return fmt.Errorf("start memberlist: %w", err)
+	}
+	var ln net.Listener
+	address := "nowhere"
+	if m.cfg.listens() {
+		var err error
+		if ln, err = m.cfg.listen(); err != nil {
+			return errors.Join(fmt.Errorf("listen for peers: %w", err), m.members.Shutdown())
+		}
+		address = ln.Addr().String()
 	}
 	ctx, m.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	m.ctx = ctx
@@ -133,30 +139,33 @@ func (m *Manager) Start(ctx context.Context) error {
 		m.wg.Go(func() { m.replica.run(ctx) })
 	}
 	m.setRunning(true)
-	m.wg.Go(func() { newListener(m, ln).run(ctx) })
+	if ln != nil {
+		m.wg.Go(func() { newListener(m, ln).run(ctx) })
+	}
 	for _, l := range m.links() {
 		l.start()
 	}
 	m.wg.Go(func() { m.rounds.run(ctx) })
 	m.wg.Go(func() { m.announcer.run(ctx) })
+	m.wg.Go(func() { m.announceBriefings(ctx) })
 	m.wg.Go(func() { m.views.run(ctx) })
 	m.warnOfEvenSize()
 	m.log.Info("gossip started", "node", m.cfg.NodeName, "instance", m.cfg.InstanceID,
-		"listen", ln.Addr().String(), "peers", len(m.links()))
+		"listen", address, "peers", len(m.links()))
 	return nil
 }
 
-// newSession starts a session after the hello. host is the configured peer that was dialled; "" if inbound.
-func (m *Manager) newSession(ctx context.Context, conn *tls.Conn, instance, host string) (*session, error) {
+// sessionConfig describes a session after the hello. host is that of its link; "" if it is inbound.
+func (m *Manager) sessionConfig(conn *tls.Conn, instance, host string) sessionConfig {
 	keepAlive := keepAliveEvery
 	if host == "" {
 		keepAlive = m.cfg.inboundKeepAlive
 	}
-	return startSession(ctx, sessionConfig{
+	return sessionConfig{
 		conn: conn, instance: instance, outgoing: host != "", host: host, chain: conn.ConnectionState().PeerCertificates,
 		keepAlive: func() time.Duration { return pingInterval(m.pingedPeers(host), keepAlive) }, timeouts: m.cfg.timeouts,
 		log: m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
-	})
+	}
 }
 
 // serveStream serves a stream that a peer opened.

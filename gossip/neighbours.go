@@ -75,7 +75,7 @@ func (r *Replica) reroute() {
 	for i := range peers {
 		p, name := &peers[i], r.names[peers[i].Host]
 		switch {
-		case p.Status == election.StatusSelf && !p.Other:
+		case p.Indirect, p.Status == election.StatusSelf && !p.Other:
 			continue
 		case name == "":
 			name, r.complete = placeholder+p.Host, false

@@ -125,7 +125,8 @@ type state struct {
 	version   uint64
 	summaries json.RawMessage // for decodeSummaries; they are rarely displayed
 	truncated bool
-	partial   bool // the summaries are older than the rest
+	partial   bool   // the summaries are older than the rest
+	brief     *brief // nil unless this node is a confined worker
 }
 
 // decodeState reads a peer's state. It must be a JSON object with a node name; other invalid fields count

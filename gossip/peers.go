@@ -1,36 +1,50 @@
 package gossip
 
-import "github.com/yacron2/yacron2/internal/notify"
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/internal/notify"
+)
 
 func (m *Manager) links() []*link { return m.registry.links() }
 
 // SetPeers replaces Config.Peers and Config.Pinned, which must be valid. Sessions with the peers that stay are kept.
-// pinned may differ only in its Names, Voters, Workers and Store, and must not change whether this node uses the store.
+// pinned may differ only in its Names, Voters, Workers, Confined and Store, and must not change whether this node uses the store.
 func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 	m.life.Lock()
 	defer m.life.Unlock()
+	hosts, pinned = m.cfg.withConfinedHosts(hosts, pinned)
 	m.creds.pinned.Store(pinned)
 	before, links, rows := m.links(), make([]*link, len(hosts)), make([]*row, len(hosts))
 	for i, host := range hosts {
 		l, name := m.registry.linkAt(host), pinned.nameAt(host)
 		if l == nil || l.name != name {
 			l = newLink(m, host, name, len(hosts))
+			if pinned.isConfined(name) {
+				l.checkpoint = newCheckpoint(m.cfg.Guard, name)
+				l.arrivals = make(chan arrival)
+			}
 		}
 		links[i], rows[i] = l, l.row
 	}
 	m.registry.all.Store(&links)
 	gone, added := without(before, links), without(links, before)
 	m.table.setRows(rows, func(s *ownState) {
-		if len(added) > 0 {
+		if slices.ContainsFunc(added, func(l *link) bool { return !l.toConfined() }) {
 			s.Rounds = 0 // they get time to notice this node
 		}
 		worker := pinned.isWorker(m.cfg.NodeName)
 		for _, l := range links {
+			if l.toConfined() {
+				l.row.peer.Confined = true
+				l.row.peer.Tags = pinned.Confined[l.name]
+			}
 			if worker != s.Worker || pinned.isWorker(l.name) != l.row.peer.Worker {
 				l.row.peer.Worker = pinned.isWorker(l.name)
 				notify.Send(l.want) // The jobs of workers are compared in another way.
 			}
 		}
+		s.distant = pinned.distantFrom(m.cfg.NodeName)
 		s.Worker, s.ConfiguredSize, s.Barred = worker, m.size(), m.barred()
 	})
 	if !m.running {

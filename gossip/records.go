@@ -35,20 +35,30 @@ var (
 type Member struct {
 	InstanceID string
 	NodeName   string
+	Confined   bool // it is a confined worker
+	Confining  bool // this node is one
 }
 
 // Reachable lists the processes that Ask can reach now, one per peer.
 func (m *Manager) Reachable() []Member {
-	v := m.View()
-	seen := map[string]bool{v.InstanceID(): true}
-	var members []Member
+	connected := make(map[string]bool)
+	for _, s := range m.registry.list(m.registry.authentic) {
+		connected[s.instance] = true
+	}
+	delete(connected, m.cfg.InstanceID)
+
+	members := make([]Member, 0, len(connected))
 	for _, l := range m.links() {
 		instance := l.instance()
-		if seen[instance] || m.registry.route(instance) == nil {
+		if !connected[instance] {
 			continue
 		}
-		seen[instance] = true
-		members = append(members, Member{InstanceID: instance, NodeName: nodeName(v, instance)})
+		delete(connected, instance) // Two hosts can lead to one process.
+		name := l.name
+		if name == "" {
+			name = nodeName(m.View(), instance)
+		}
+		members = append(members, Member{InstanceID: instance, NodeName: name, Confined: l.toConfined(), Confining: m.cfg.confined()})
 	}
 	return members
 }

@@ -107,7 +107,7 @@ func newReplica(cfg ReplicaConfig, file *states.File, c states.Content) *Replica
 	r.names, r.calls = c.Names, make(map[string]*keyUpdate)
 	r.node = register.New(register.Config{
 		Name: cfg.NodeName, Process: rand.Uint64() | 1, Nodes: []string{cfg.NodeName}, Owns: r.owns, Reaches: r.reaches, //nolint:gosec // not a secret
-		Worker: func(node string) bool { return r.m.isWorker(node) }, Reserved: reservedKeys,
+		Worker: func(node string) bool { return r.m.isWorker(node) }, Reserved: reservedKeys, Confined: r.readableBy,
 		Skew: margin, Margin: margin, Timeout: millis(roundTripLimit), BeatEvery: millis(time.Hour), RecoverAfter: millis(cmp.Or(cfg.recoverAfter, recoverAfter)),
 	}, c.Disk, &r.updates)
 	return r
@@ -257,7 +257,7 @@ func sameSet(list, sorted []string) bool {
 }
 
 func (r *Replica) beatWithin(d time.Duration) {
-	r.beatAt = min(r.beatAt, r.now.Uptime+millis(d+perExtraPeers(len(r.m.links()), max(d, beatLater/4))))
+	r.beatAt = min(r.beatAt, r.now.Uptime+millis(d+perExtraPeers(r.m.dialledPeers(), max(d, beatLater/4))))
 }
 
 // survey publishes whether a majority would answer a request now, and returns whether one is connected.

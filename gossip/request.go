@@ -34,6 +34,8 @@ type response struct {
 	Votes   []election.Answer `json:"votes,omitempty"`
 	News    *wireNews         `json:"news,omitempty"`
 	Changes json.RawMessage   `json:"changes,omitempty"`
+	State   json.RawMessage   `json:"state,omitempty"`
+	Brief   *brief            `json:"brief,omitempty"`
 	Records json.RawMessage   `json:"records,omitempty"`
 }
 
@@ -44,6 +46,7 @@ const (
 	typeNews    = "news"    // is this version of your state still the newest?
 	typeChanges = "changes" // what has changed in your state since this version?
 	typeRecords = "records" // see Manager.Ask
+	typeState   = "state"   // what is your state? It takes the place of memberlist on a duplex session.
 )
 
 // unknownType is the response.Error that all versions send for other types.
@@ -85,6 +88,10 @@ func (s *session) ask(ctx context.Context, q *request) (*response, error) {
 	if err != nil {
 		return nil, cmp.Or(ctx.Err(), s.explain(err))
 	}
+	body, err = s.checkpoint.admit(ctx, body, Guard.Response)
+	if err != nil {
+		return nil, err
+	}
 	var r response
 	if err := json.Unmarshal(body, &r); err != nil {
 		return nil, fmt.Errorf("the answer cannot be read: %w", err)
@@ -118,12 +125,16 @@ func serveRequest(stream *muxStream, answer func(*session, *muxStream) *response
 
 // answer handles one request. It refuses sessions that do not belong to a configured host.
 func (m *Manager) answer(s *session, stream *muxStream) *response {
-	if !m.registry.authentic(s) {
+	if !s.duplex && !m.registry.authentic(s) {
 		return &response{Answer: &election.Answer{Refusal: election.RefusedUnbound}}
 	}
 	body, err := readMessage(stream)
 	if err != nil {
 		return &response{Error: "incomplete request"}
+	}
+	body, err = s.checkpoint.admit(s.ctx, body, Guard.Request)
+	if err != nil {
+		return &response{Error: err.Error()}
 	}
 	var q request
 	if json.Unmarshal(body, &q) != nil {
@@ -138,6 +149,8 @@ func (m *Manager) answer(s *session, stream *muxStream) *response {
 		return m.publisher.answerNews(q.Version)
 	case typeChanges:
 		return m.publisher.answerChanges(q.Version)
+	case typeState:
+		return m.answerState(s)
 	case typeRecords:
 		return answerRecords(m.cfg.Serve, s.instance, q.Records)
 	}

@@ -37,19 +37,24 @@ const (
 
 // sessionConfig holds the parameters of startSession.
 type sessionConfig struct {
-	conn      net.Conn // after the hello
-	instance  string   // of the other end, from its hello
-	outgoing  bool
-	host      string // the configured peer that was dialled; "" if inbound
-	chain     []*x509.Certificate
-	keepAlive func() time.Duration // until the next ping
-	timeouts  timeouts
-	log       hclog.Logger
+	conn       net.Conn    // after the hello
+	instance   string      // of the other end, from its hello
+	outgoing   bool        // it is the session of a link
+	duplex     bool        // it is also the only session of the peer's link; see link.duplex
+	checkpoint *checkpoint // nil unless the peer is a confined worker
+	host       string      // the configured peer that was dialled; "" if inbound
+	chain      []*x509.Certificate
+	keepAlive  func() time.Duration // until the next ping
+	timeouts   timeouts
+	log        hclog.Logger
 
 	onPacket func(instance string, packet []byte)
 	// onStream serves a stream of any kind but packets, and must make sure that it is closed.
 	onStream func(kind byte, stream *muxStream)
 }
+
+// dialled reports whether this node has opened the connection.
+func (c *sessionConfig) dialled() bool { return c.outgoing && c.checkpoint == nil }
 
 // session is one authenticated connection to one instance: TLS, then yamux.
 type session struct {
@@ -97,7 +102,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 		s.interrupt()
 	})
 	newMux := yamux.Server
-	if c.outgoing {
+	if c.dialled() {
 		newMux = yamux.Client
 	}
 	var err error
@@ -108,7 +113,7 @@ func startSession(ctx context.Context, c sessionConfig) (*session, error) {
 	}
 	s.wg.Go(s.accept)
 	s.wg.Go(s.keepAlives)
-	if c.outgoing {
+	if c.dialled() {
 		s.wg.Go(s.openPackets)
 	}
 	s.wg.Add(1)
@@ -192,11 +197,11 @@ func (s *session) serve(stream *muxStream) {
 	_, err := io.ReadFull(stream, kind[:])
 	_ = stream.SetReadDeadline(time.Time{})
 	switch {
-	case err != nil:
+	case err != nil, !s.checkpoint.allowsStream(kind[0]):
 		stream.Close()
 	case kind[0] != kindPackets:
 		s.onStream(kind[0], stream)
-	case s.outgoing || s.paired.Swap(true):
+	case s.dialled() || s.paired.Swap(true):
 		stream.Close()
 	default:
 		s.runPackets(stream)

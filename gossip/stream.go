@@ -25,10 +25,11 @@ func quiet(b *register.Beat) bool { return len(b.Copies)+len(b.Fetch) == 0 }
 
 // outlet is the sending end of a stream. Only the Replica uses it.
 type outlet struct {
-	instance string
-	queue    chan *register.Message
-	beat     *register.Beat // the newest that was queued, if it was quiet
-	version  uint64         // of the members in the newest message that was queued
+	checkpoint *checkpoint // of the session
+	instance   string
+	queue      chan *register.Message
+	beat       *register.Beat // the newest that was queued, if it was quiet
+	version    uint64         // of the members in the newest message that was queued
 }
 
 // send queues a message, and reports whether there was room and it had something new.
@@ -63,7 +64,7 @@ func (m *Manager) sendStates(s *session) {
 		return
 	}
 	defer stream.Close()
-	r, o := m.replica, &outlet{instance: s.instance, queue: make(chan *register.Message, outletQueue)}
+	r, o := m.replica, &outlet{instance: s.instance, checkpoint: s.checkpoint, queue: make(chan *register.Message, outletQueue)}
 	r.do(s.ctx, func() {
 		if r.m == m && !s.over() {
 			r.outlets[s.host] = o
@@ -114,7 +115,8 @@ func (in *inlet) answers() bool { return in != nil && in.process != 0 }
 func (m *Manager) receiveStates(stream *muxStream) {
 	defer stream.Close()
 	r, s, in := m.replica, stream.session, &inlet{opened: time.Now()}
-	if r == nil || s.outgoing || s.storing.Swap(true) {
+	peerMaySend := !s.outgoing || s.duplex
+	if r == nil || !peerMaySend || s.storing.Swap(true) {
 		return
 	}
 	for changed := m.table.changed(); !m.registry.authentic(s); changed = m.table.changed() {
@@ -134,7 +136,10 @@ func (m *Manager) receiveStates(stream *muxStream) {
 	reader, room := bufio.NewReaderSize(stream, 512), semaphore.NewWeighted(maxFrame)
 	var members register.Members
 	for {
-		frame, err := readFrame[uint32](reader, "a message of the store", maxFrame)
+		frame, err := readFrame[uint32](reader, "a message of the store", s.checkpoint.frameLimit())
+		if err == nil {
+			err = s.checkpoint.await(s.ctx, frame)
+		}
 		var message register.Message
 		if err == nil {
 			message, err = register.DecodeMessage(frame)
@@ -156,6 +161,9 @@ func (m *Manager) receiveStates(stream *muxStream) {
 		}
 		if room.Acquire(s.ctx, size) != nil || !r.do(s.ctx, func() {
 			room.Release(size)
+			if c := s.checkpoint; c != nil {
+				message = c.guard.StoreMessage(c.worker, message, r.node, r.now.Wall)
+			}
 			if r.m == m {
 				r.receive(s.instance, in, message)
 			}

@@ -35,7 +35,8 @@ type table struct {
 type ownState struct {
 	election.State
 	driftAfter int
-	appliedID  string // see JobSet
+	appliedID  string             // see JobSet
+	distant    []election.Distant // on an ordinary worker, the confined ones
 }
 
 // reportsKept is how many versions a peer may miss and still fetch changes only, plus one for
@@ -51,6 +52,7 @@ type row struct {
 	synced     string         // the newest job-set ID under which both ends agreed
 	version    uint64         // of the newest state
 	announced  uint64         // the newest version announced since then
+	brief      *brief         // as in state
 
 	// The peer's job summaries, as in state.
 	summaries   json.RawMessage
@@ -64,7 +66,7 @@ func newTable(c *Config, ran func() *oneShots) *table {
 		ran: ran,
 		own: ownState{driftAfter: c.DriftAfter, State: election.State{
 			Backend: "gossip", NodeName: c.NodeName, InstanceID: c.InstanceID, Holder: uint64(c.Holder), Tags: c.Tags, JobSetID: c.JobSetID,
-			ElectLeader: c.ElectLeader, Distribution: c.Distribution,
+			ElectLeader: c.ElectLeader, Distribution: c.Distribution, Confined: c.confined(),
 		}},
 		reports: make([]wireState, reportsKept+len(c.Peers)),
 		newer:   make(chan struct{}),
@@ -112,6 +114,7 @@ func (t *table) compute() {
 		s.Peers[i], r.shownSkew = r.peer, r.peer.Skew
 		s.Peers[i].CertificateExpires, s.Peers[i].CertificateRenewAt = r.certExpiry.At, r.certExpiry.RenewAt
 	}
+	s.Peers = append(s.Peers, election.IndirectPeers(t.distantWorkers(), s.Peers)...)
 	v := election.NewView(s)
 	t.viewNow.Store(v)
 	t.outdated.Store(false)
@@ -220,6 +223,9 @@ func (t *table) succeed(r *row, instance string, s state, scheduled bool) {
 	now := time.Now()
 	before, version := r.peer, r.version
 	r.peer = election.Observe(r.peer, t.self(), election.Observation{At: now, Scheduled: scheduled, Report: s.report})
+	if r.peer.Confined {
+		r.peer.Tags = before.Tags // from the member list
+	}
 	r.peer.LastError = cmp.Or(mismatchText(&r.peer, t.self()), r.refusal)
 	if s.report.JobSetID == t.own.JobSetID {
 		r.synced = t.own.JobSetID
@@ -228,7 +234,8 @@ func (t *table) succeed(r *row, instance string, s state, scheduled bool) {
 	if !s.partial {
 		r.summaries, r.truncated, r.summariesAt = s.summaries, s.truncated, now
 	}
-	sameReport := version != 0 && version == r.version && before.JobSetID == r.peer.JobSetID
+	sameReport := version != 0 && version == r.version && before.JobSetID == r.peer.JobSetID && reflect.DeepEqual(r.brief, s.brief)
+	r.brief = s.brief
 	stillAgreed := before.Status == election.StatusAgreed && r.peer.Status == election.StatusAgreed
 	if sameReport && stillAgreed {
 		t.outdated.Store(true) // only LastSeen changed, so skip the notification

@@ -67,6 +67,9 @@ type keyUpdate struct {
 
 // Update implements store.Store. Without a majority it waits a second for one.
 func (m *Manager) Update(ctx context.Context, keys []string, change store.Change) []error {
+	if m.cfg.confined() {
+		return m.updateWithinScope(ctx, keys, change)
+	}
 	return m.call(ctx, &call{keys: slices.Clone(keys), change: change})
 }
 

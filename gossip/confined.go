@@ -1,0 +1,198 @@
+package gossip
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/tls"
+	"encoding/hex"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/store"
+)
+
+// This file has the connections between voters and confined workers. The package comment describes them.
+
+// arrivalWait is how long a voter waits for a confined worker before it counts as unreachable. A worker that runs
+// dials every longestPause.
+const arrivalWait = 2 * longestPause
+
+var errNotArrived = errors.New("it has not connected to this node")
+
+// BindInstanceID returns an instance ID whose second half follows from the name of its node. A confined worker needs
+// such an ID, so it cannot pose as the process of another node.
+func BindInstanceID(instance, node string) string {
+	sum := sha256.Sum256([]byte(node))
+	return instance[:instanceLen/2] + hex.EncodeToString(sum[:instanceLen/4])
+}
+
+// isConfined reports whether a node, which may be this one, is a confined worker. p may be nil.
+func (p *Pinned) isConfined(node string) bool {
+	if p == nil {
+		return false
+	}
+	_, confined := p.Confined[node]
+	return confined
+}
+
+// confined reports whether this node is a confined worker. Only a new key changes that, which needs a new Manager.
+func (c *Config) confined() bool { return c.Pinned.isConfined(c.NodeName) }
+
+// listens reports whether this node accepts connections.
+func (c *Config) listens() bool { return c.Pinned == nil || c.Listen != "" && !c.confined() }
+
+// withConfinedHosts adds a placeholder for each confined worker to the peers of a voter, because links go by hosts.
+func (c *Config) withConfinedHosts(hosts []string, p *Pinned) ([]string, *Pinned) {
+	if p == nil || len(p.Confined) == 0 || p.isWorker(c.NodeName) {
+		return hosts, p
+	}
+	extended := *p
+	extended.Names = make(map[string]string)
+	maps.Copy(extended.Names, p.Names)
+	hosts = slices.Clone(hosts)
+	for _, name := range slices.Sorted(maps.Keys(p.Confined)) {
+		host := election.ConfinedHost(name)
+		hosts = append(hosts, host)
+		extended.Names[host] = name
+	}
+	return hosts, &extended
+}
+
+// distantFrom returns the confined workers if a node is an ordinary worker. p may be nil.
+func (p *Pinned) distantFrom(node string) (distant []election.Distant) {
+	if !p.isWorker(node) || p.isConfined(node) {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Confined)) {
+		distant = append(distant, election.Distant{Name: name, Tags: p.Confined[name], Confined: true})
+	}
+	return distant
+}
+
+// dialledPeers counts the peers that are not confined workers.
+func (m *Manager) dialledPeers() int {
+	n := len(m.links())
+	if p := m.creds.pinned.Load(); p != nil && !p.isWorker(m.cfg.NodeName) {
+		n -= len(p.Confined)
+	}
+	return n
+}
+
+// trusts reports whether a client may use all protocols of the listener. Without a Guard, no member is confined.
+func (m *Manager) trusts(conn *tls.Conn) bool {
+	if m.cfg.Pinned == nil || m.cfg.Guard == nil {
+		return true
+	}
+	return m.cfg.Guard.Trusts(m.clientName(conn))
+}
+
+func (m *Manager) clientName(conn *tls.Conn) string {
+	return m.cfg.Pinned.Roster.NameOf(conn.ConnectionState().PeerCertificates[0])
+}
+
+// arrival is a connection of a confined worker, after the hello.
+type arrival struct {
+	conn     *tls.Conn
+	instance string
+}
+
+// serveConfined passes the connection of a confined worker to its link. A link has one session at a time, so the
+// connection may have to wait until the link notices that the one before is dead.
+func (l *listener) serveConfined(ctx context.Context, conn *tls.Conn) error {
+	name := l.m.clientName(conn)
+	link := l.m.registry.linkAt(election.ConfinedHost(name))
+	if link == nil {
+		return errors.New("this node is no voter of that confined worker")
+	}
+	instance, err := l.greet(conn)
+	if err != nil {
+		return err
+	}
+	if instance != BindInstanceID(instance, name) {
+		return &trustError{name + " claims the instance ID of another node"}
+	}
+
+	select {
+	case link.arrivals <- arrival{conn, instance}:
+		return nil
+	case <-ctx.Done():
+		return errors.New(name + " is connected already: does a copy of its dataDir run on another host?")
+	}
+}
+
+// toConfined reports whether the peer is a confined worker.
+func (l *link) toConfined() bool { return l.checkpoint != nil }
+
+// duplex reports whether the link has one session for both directions, because either end is a confined worker.
+func (l *link) duplex() bool { return l.toConfined() || l.m.cfg.confined() }
+
+// awaitArrivals takes the place of run if the peer is a confined worker.
+func (l *link) awaitArrivals(ctx context.Context) {
+	overdue := time.After(arrivalWait)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case l.round = <-l.rounds:
+			l.endRound()
+		case <-overdue:
+			l.m.table.fail(l.row, failureOf(errNotArrived), false)
+		case a := <-l.arrivals:
+			overdue = nil
+			err := l.serveArrival(ctx, a)
+			l.m.table.fail(l.row, failureOf(err), false)
+			l.endRound()
+			l.replaceSession(nil, err)
+			_ = timing.Sleep(ctx, firstPause) // Each session changes the view, so their rate is limited.
+		}
+	}
+}
+
+// serveArrival returns why the session on a connection has ended.
+func (l *link) serveArrival(ctx context.Context, a arrival) error {
+	s, err := l.newSession(a.conn, a.instance)
+	if err != nil {
+		return err
+	}
+	l.replaceSession(s, errReplaced)
+	if err := l.m.creds.verify(s.chain, l.host); err != nil { // The key may have been replaced while it waited.
+		return err
+	}
+	return l.serve(ctx)
+}
+
+// readableBy implements register.Config.Confined. It goes by the session, which may outlast the member for a moment.
+func (r *Replica) readableBy(node string) (keys []string, confined bool) {
+	o := r.outletTo(node)
+	if o == nil || o.checkpoint == nil {
+		return nil, false
+	}
+	return o.checkpoint.guard.Scope(node).Readable, true
+}
+
+// updateWithinScope is Update on a confined worker. The voters would ignore the other keys, which looks like an outage.
+func (m *Manager) updateWithinScope(ctx context.Context, keys []string, change store.Change) []error {
+	errs := make([]error, len(keys))
+	briefs := m.table.briefs()
+	var permitted []string
+	for i, key := range keys {
+		if briefs.permit(key) {
+			permitted = append(permitted, key)
+		} else {
+			errs[i] = store.ErrNotPermitted
+		}
+	}
+
+	results := m.call(ctx, &call{keys: permitted, change: change})
+	for i := range errs {
+		if errs[i] == nil {
+			errs[i] = results[0]
+			results = results[1:]
+		}
+	}
+	return errs
+}
