@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -35,7 +34,7 @@ func newClusterView(agent *self, h *history.DB, loop *core.Loop) *clusterView {
 	r := &clusterView{self: agent, history: h, loop: loop}
 	r.presence = core.PresenceTracker{
 		SilentAfter: core.Time(silentAfter.Milliseconds()), GoneAfter: core.Time(goneAfter.Milliseconds()),
-		Node:    func(holder core.Holder) string { return h.Replica.NodeOf(fmt.Sprintf("%016x", uint64(holder))) },
+		Node:    func(holder core.Holder) string { return h.Replica.NodeOf(OriginOf(holder)) },
 		Removed: func(node string) bool { return Removed(r.view, node) },
 	}
 	return r
@@ -130,6 +129,9 @@ func (r *clusterView) Holders(before core.Time) (holders []core.Holder) {
 	for origin := range r.history.Replica.Marks() {
 		h := HolderOf(origin)
 		node := r.nodeOf(h)
+		if r.view.IsConfined(node) {
+			continue
+		}
 		wiped = wiped || nodes[node] // it has had two data directories
 		nodes[node] = true
 		if !r.connected(node) {
@@ -139,7 +141,11 @@ func (r *clusterView) Holders(before core.Time) (holders []core.Holder) {
 	if !wiped {
 		return nil // the cluster is new
 	}
-	holders = slices.AppendSeq(holders, maps.Keys(r.heard))
+	for h, node := range r.heard {
+		if !r.view.IsConfined(node) { // It has no slots, and could not say so.
+			holders = append(holders, h)
+		}
+	}
 	slices.Sort(holders)
 	return slices.Compact(holders)
 }

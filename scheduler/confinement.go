@@ -3,6 +3,7 @@ package scheduler
 import (
 	"slices"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -120,4 +121,25 @@ func (j *Job) Electorate(v *election.View) *election.View {
 		return v
 	}
 	return v.Admitting(j.admitsConfined).For(j.Name, j.Nodes)
+}
+
+// Grants returns the runs that the shared states show as granted, by node. Only Chain and Job are set.
+func (d *Dispatcher) Grants() map[string][]core.Run {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	grants := make(map[string][]core.Run)
+	for _, key := range d.loop.Keys() {
+		if core.LaneOf(key) != sharedLane {
+			continue
+		}
+		for _, round := range d.loop.Rounds(key) {
+			for _, w := range round.Work {
+				if w.Phase == core.Granted {
+					node := d.roles.nodeOf(w.Holder)
+					grants[node] = append(grants[node], core.Run{Chain: key, Job: w.Job})
+				}
+			}
+		}
+	}
+	return grants
 }

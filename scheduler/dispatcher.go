@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"os"
@@ -113,6 +114,9 @@ type Dispatcher struct {
 	reboots   *reboots
 	stores    *stores
 }
+
+// OriginOf is the inverse of HolderOf.
+func OriginOf(holder core.Holder) string { return fmt.Sprintf("%016x", uint64(holder)) }
 
 // HolderOf returns the identity of the journal in a history with an origin; see history.DB.Origin.
 func HolderOf(origin string) core.Holder {

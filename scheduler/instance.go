@@ -239,11 +239,20 @@ func (d *Dispatcher) IsRunning(name string) bool {
 // newRunID returns an id that no other run has, on any node: 12 hex digits of time, so
 // that ids sort by start, and 20 random ones.
 func newRunID(now time.Time) string {
-	var b [16]byte
+	var b [runIDSize]byte
 	binary.BigEndian.PutUint64(b[:], uint64(now.UnixMilli())<<16)
 	rand.Read(b[6:]) // never fails
 	return hex.EncodeToString(b[:])
 }
+
+// IsRunID reports whether a text has the form of the ID of a run.
+func IsRunID(id string) bool {
+	b, err := hex.DecodeString(id)
+	return err == nil && len(b) == runIDSize
+}
+
+// runIDSize is in bytes.
+const runIDSize = 16
 
 // answered notes that an instance no longer waits for its request.
 func (s *supervisor) answered(inst *instance) {

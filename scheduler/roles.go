@@ -65,6 +65,9 @@ func (r *roles) Role(key, job string) core.Role {
 	case l != sharedLane:
 		return core.Owner
 	case e != nil && e.chain != nil && e.chain.lane == sharedLane:
+		if r.leads && r.ownerIsShutOut(key, e) {
+			return core.Recorder
+		}
 		return e.role
 	case r.leads && e != nil: // it finishes what is left, or records what it can't run
 		return core.Owner
@@ -72,6 +75,16 @@ func (r *roles) Role(key, job string) core.Role {
 		return core.Recorder
 	}
 	return core.Bystander
+}
+
+// ownerIsShutOut reports whether the owner of a job is a confined worker, and a state is not one of the job's chain.
+// The worker cannot end the work that the job has left there.
+func (r *roles) ownerIsShutOut(key string, e *trackedJob) bool {
+	if r.view == nil || !r.view.IsConfined(e.owner.Owner) {
+		return false
+	}
+	namesake := r.plan.configured(core.Name(key))
+	return namesake == nil || namesake.chain != e.chain
 }
 
 // Fallback implements core.Cluster.

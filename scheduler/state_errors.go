@@ -12,7 +12,7 @@ import (
 
 // concernsOneState reports whether the store has answered, and refused one key.
 func concernsOneState(err error) bool {
-	return errors.Is(err, core.ErrFormat) || errors.Is(err, store.ErrTooLarge)
+	return errors.Is(err, core.ErrFormat) || errors.Is(err, store.ErrTooLarge) || errors.Is(err, store.ErrNotPermitted)
 }
 
 // noteStateError remembers why a state can't be used. nil says that it can.

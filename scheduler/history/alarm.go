@@ -77,7 +77,8 @@ type storedAlarm struct {
 	Number uint64 `json:"n"`
 	Alarm
 
-	own *Alarm // the open problem of this node that open ones of others have replaced; nil: none
+	arrival uint64 // as in record
+	own     *Alarm // the open problem of this node that open ones of others have replaced; nil: none
 }
 
 // Alarms holds the newest state of each check.
@@ -109,6 +110,7 @@ func (s *Alarms) set(a Alarm) {
 }
 
 func (s *Alarms) put(k *storedAlarm) {
+	k.arrival = s.nextArrival()
 	s.byKey[k.key()] = k
 	s.writer.put(clusterKey(kindAlarm, k.key()), k)
 }

@@ -20,10 +20,11 @@ type changes struct {
 	origin string  // identifies this store to the other nodes
 	writer *writer // nil without a file
 
-	mu     sync.RWMutex // guards what follows, and the parts
-	closed bool
-	sink   Sink   // nil: none
-	number uint64 // of the newest change that is shared
+	mu       sync.RWMutex // guards what follows, and the parts
+	closed   bool
+	sink     Sink   // nil: none
+	number   uint64 // of the newest change that is shared
+	arrivals uint64 // counts the records of all origins that were stored since the start
 
 	// awaited is the number up to which AwaitStored has waited.
 	awaited uint64

@@ -125,6 +125,7 @@ func (h *DB) AddStarted(run Run) error {
 	run.Output = nil
 	return h.change(func() {
 		k := &record[Run]{number: h.nextNumber(), value: run}
+		k.arrival = h.nextArrival()
 		h.records.own.started.add(k)
 		h.writer.put(key{bucketStarted, run.ID}, &k.value)
 		if run.Process != nil {

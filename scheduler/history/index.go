@@ -11,6 +11,7 @@ type record[T any] struct {
 	number uint64
 	value  T
 
+	arrival   uint64 // see changes.arrivals; 0 if it is from the file
 	hasOutput bool   // output was queued for the file since it was opened
 	resent    uint64 // the number under which this store has shared it again, see recordSet.correct; 0: none
 }

@@ -113,5 +113,5 @@ func (v *Values) DropLegacy() {
 	})
 }
 
-// once is Once, also for a record of version 0.1, which did not have it.
-func (x *Missed) once() bool { return x.Once || x.Code == "unclaimed" }
+// ForWholeCluster is Once, also for a record of version 0.1, which did not have it.
+func (x *Missed) ForWholeCluster() bool { return x.Once || x.Code == "unclaimed" }

@@ -110,7 +110,7 @@ func (r *Run) Certainty() Certainty {
 
 // same reports whether two records of a job end with the same missed firing. Others both stay, even if they overlap.
 func (x *Missed) same(y *Missed) bool {
-	forWholeCluster := x.once() && y.once()
+	forWholeCluster := x.ForWholeCluster() && y.ForWholeCluster()
 	return x.Firing.Equal(y.Firing) && (forWholeCluster || x.Node == y.Node)
 }
 

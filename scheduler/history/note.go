@@ -19,6 +19,9 @@ type notes struct {
 	indexes [2]*jobIndex[Note] // without and with a job
 }
 
+// SkipKind is the Note.Kind of firings that were not to start. Package outcome has its data.
+const SkipKind = "skip"
+
 // NotesPerJob is how many recent notes of one kind are kept for a job.
 const NotesPerJob = 50
 
@@ -90,8 +93,13 @@ func (h *DB) AddNote(n Note) (err error) {
 func (h *DB) Notes(kind, job string) []Note {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	n := &Note{Kind: kind, Job: job}
-	return values(h.notes.indexOf(n).of(n.list()))
+	return values(h.notes.of(kind, job))
+}
+
+// of returns the list of the notes of a kind about a job; mu is held.
+func (n notes) of(kind, job string) []*record[Note] {
+	sample := &Note{Kind: kind, Job: job}
+	return n.indexOf(sample).of(sample.list())
 }
 
 // add stores a note of any node, and reports whether it was new; mu is held.
@@ -105,6 +113,7 @@ func (n notes) add(k *record[Note]) bool {
 		}
 		index.remove(list, same)
 	}
+	k.arrival = n.nextArrival()
 	n.keep(noteKey(k), Record{Note: &k.value})
 	index.add(list, k)
 	return true

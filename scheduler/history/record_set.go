@@ -52,6 +52,7 @@ func (b *recordSet) recordsOf(origin string) *recordIndexes {
 
 // keepRun stores an ended run of any node.
 func (b *recordSet) keepRun(k *record[Run], output []Line) {
+	k.arrival = b.nextArrival()
 	b.setOrder(k, true)
 	b.keep(runKey(k), Record{Run: &k.value})
 	if len(output) > 0 {
@@ -71,6 +72,7 @@ func (b *recordSet) evictRun(k *record[Run]) {
 // keepMissed stores a missed firing of any node, in place of the records in its list that it replaces.
 func (b *recordSet) keepMissed(k *record[Missed]) {
 	b.recordsOf(k.origin).missed.remove(missedList(k), func(known *record[Missed]) bool { return k.value.replaces(&known.value) })
+	k.arrival = b.nextArrival()
 	b.keep(missedKey(k), Record{Missed: &k.value})
 	b.recordsOf(k.origin).missed.add(missedList(k), k)
 }
@@ -88,6 +90,7 @@ func (b *recordSet) mergeRun(k *record[Run], output []Line) bool {
 	}
 	b.dropOthers(&k.value)
 	if k.value.Outcome == "" {
+		k.arrival = b.nextArrival()
 		b.writer.put(runKey(k), &k.value)
 		b.others.started.add(k)
 	} else {

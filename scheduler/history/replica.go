@@ -23,6 +23,21 @@ type Entry struct {
 	Note  *Note  `json:"note,omitempty"`
 }
 
+// Job returns the job that the entry is about; "" if there is none.
+func (e Entry) Job() string {
+	switch {
+	case e.Run != nil:
+		return e.Run.Job
+	case e.Missed != nil:
+		return e.Missed.Job
+	case e.Alarm != nil:
+		return e.Alarm.Job
+	case e.Note != nil:
+		return e.Note.Job
+	}
+	return ""
+}
+
 func byNumber(a, b Entry) int { return cmp.Compare(a.Number, b.Number) }
 
 // Batch has the changes of one store whose numbers are greater than After, up to Upto.

@@ -186,7 +186,7 @@ func (x *Missed) Covers(firing time.Time) bool {
 
 // has reports whether a run is for one of the firings.
 func (x *Missed) has(run *Run) bool {
-	return x.Covers(run.Firing) && !run.Firing.IsZero() && (x.once() && !run.HostJob || x.Node == run.Node)
+	return x.Covers(run.Firing) && !run.Firing.IsZero() && (x.ForWholeCluster() && !run.HostJob || x.Node == run.Node)
 }
 
 // LastLines returns the end of what a run has printed, within the limits of what is kept with

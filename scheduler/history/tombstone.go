@@ -10,7 +10,8 @@ import (
 // A replaced run leaves no record for people. But the merge needs a trace of it: its start has displaced other records on the
 // nodes that saw it, and a node that has missed its end takes it for lost. That trace is a note with the ID of the run.
 
-const tombstoneKind = "dropped-run"
+// TombstoneKind is the Note.Kind of that trace.
+const TombstoneKind = "dropped-run"
 
 // tombstone is the data of such a note.
 type tombstone struct {
@@ -23,7 +24,7 @@ type tombstone struct {
 func (h *DB) addTombstone(run *Run) {
 	data, _ := json.Marshal(tombstone{run.Firing, run.Repeat, run.Attempt}) // it has only times and a number
 	k := &record[Note]{number: h.nextNumber(), value: Note{
-		ID: run.ID, Kind: tombstoneKind, Job: run.Job, Node: run.Node, HostJob: run.HostJob, At: cmp.Or(run.StartedAt, h.now()), Data: data,
+		ID: run.ID, Kind: TombstoneKind, Job: run.Job, Node: run.Node, HostJob: run.HostJob, At: cmp.Or(run.StartedAt, h.now()), Data: data,
 	}}
 	if h.notes.add(k) {
 		h.records.applyTombstone(&k.value)
@@ -34,7 +35,7 @@ func (h *DB) addTombstone(run *Run) {
 // disproves reports whether the note is the tombstone of a run that another record calls lost or missed.
 func (n *Note) disproves(other Record) bool {
 	isLoss := other.Run != nil && other.Run.Outcome == Lost
-	if n.Kind != tombstoneKind || (!isLoss && other.Missed == nil) {
+	if n.Kind != TombstoneKind || (!isLoss && other.Missed == nil) {
 		return false
 	}
 	var t tombstone
@@ -50,7 +51,7 @@ func (n *Note) disproves(other Record) bool {
 
 // applyTombstone removes the records that a new note disproves.
 func (b *recordSet) applyTombstone(n *Note) {
-	if n.Kind != tombstoneKind {
+	if n.Kind != TombstoneKind {
 		return
 	}
 	for _, r := range b.both() {
@@ -63,7 +64,7 @@ func (b *recordSet) applyTombstone(n *Note) {
 
 // hasTombstoneFor reports whether a recent note disproves a new record.
 func (b *recordSet) hasTombstoneFor(r Record) bool {
-	kind := &Note{Kind: tombstoneKind, Job: r.Job()}
+	kind := &Note{Kind: TombstoneKind, Job: r.Job()}
 	index := b.notes.indexOf(kind)
 	disproves := func(k *record[Note]) bool { return k.value.disproves(r) }
 	return slices.ContainsFunc(index.of(kind.list()), disproves) || slices.ContainsFunc(index.of(hostList(kind.list(), r.Node())), disproves)

@@ -12,7 +12,7 @@ import (
 )
 
 // SkipKind is the history.Note.Kind of firings that were not to start. Such a note is at the newest of them.
-const SkipKind = "skip"
+const SkipKind = history.SkipKind
 
 // Skip is the data of such a note.
 type Skip struct {

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -152,9 +153,10 @@ type puller struct {
 	synced  time.Time
 	drained bool // this process has read a log to its end
 
-	mu    sync.Mutex // guards what follows
-	queue []string   // of nodes
-	asked bool       // CatchUp was called before
+	mu       sync.Mutex // guards what follows
+	queue    []string   // of nodes
+	confined []string   // the same for CatchUpConfined
+	asked    bool       // CatchUp was called before
 }
 
 // CatchUp copies the records that a node has and this one lacks, in the background.
@@ -185,6 +187,7 @@ func (p *puller) run() {
 				p.behind.Store(false)
 			}
 		}
+		p.pullNextConfined()
 	}
 }
 
@@ -209,7 +212,7 @@ func (p *puller) pull(node string) error {
 		if r.More {
 			p.behind.Store(true)
 		}
-		err = p.fetch(node, r.Offers)
+		err = p.fetch(p.ctx, node, r.Offers)
 		if err == nil && len(r.Offers) > 0 {
 			at = r.Cursor
 			p.setCursor(node, at)
@@ -233,7 +236,7 @@ func (p *puller) pull(node string) error {
 }
 
 // fetch requests and stores the offered records that this node lacks and has not pruned.
-func (p *puller) fetch(node string, offers []offerList) error {
+func (p *puller) fetch(ctx context.Context, node string, offers []offerList) error {
 	if len(offers) == 0 {
 		return nil
 	}
@@ -264,7 +267,7 @@ func (p *puller) fetch(node string, offers []offerList) error {
 			return ErrDiskFull
 		}
 		var r Reply
-		r, err = p.cfg.Ask(p.ctx, node, Request{Want: want})
+		r, err = p.cfg.Ask(ctx, node, Request{Want: want})
 		if err != nil {
 			return err
 		}

@@ -23,6 +23,9 @@ type message struct {
 	Output *outputOf `json:"output,omitempty"`
 	// Question is for Config.Answer.
 	Question json.RawMessage `json:"question,omitempty"`
+	// Excerpt takes the place of Marks for a confined worker. Fetch tells such a worker to send it.
+	Excerpt *ExcerptQuery `json:"excerpt,omitempty"`
+	Fetch   bool          `json:"fetch,omitempty"`
 	// Lacks has, by origin, the changes that the writer of this page has missed, and Older those that others lack of it.
 	Lacks map[string][]history.Range `json:"missed,omitempty"`
 	Older []history.Batch            `json:"older,omitempty"`
@@ -55,6 +58,7 @@ type reply struct {
 	Seen    *history.Seen          `json:"seen,omitempty"` // as in message
 	Output  []history.Line         `json:"output,omitempty"`
 	Answer  json.RawMessage        `json:"answer,omitempty"`
+	Excerpt excerpt                `json:"excerpt,omitzero"`
 }
 
 // Serve answers a message of another node. Messages that are malformed are an error, and
@@ -77,6 +81,13 @@ func (r *Replicator) Serve(process string, body json.RawMessage) (answer json.Ra
 			r.Met(process) // asks for what is missing
 		}
 		out.Has = store.Replica.Marks()[m.Changes.Origin]
+		r.noteBacklog(process, m.Changes)
+	}
+	if m.Excerpt != nil {
+		r.serveExcerpt(process, &m, &out)
+	}
+	if m.Fetch {
+		r.Met(process)
 	}
 	r.pauses.merge(m.Pauses)
 	if m.Marks != nil {
@@ -127,6 +138,7 @@ func (r *Replicator) merge(b *history.Batch) (missing bool, err error) {
 	news, missing := r.cfg.Store.Replica.Merge(*b)
 	if len(news) > 0 {
 		r.cfg.OnRemoteRecords(news)
+		r.remindFollowers(news)
 	}
 	return missing, nil
 }

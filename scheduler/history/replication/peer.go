@@ -26,6 +26,9 @@ type peer struct {
 	known      atomic.Bool   // all of its records have been received
 	acked      atomic.Uint64 // up to which number the peer has this node's changes
 	silent     atomic.Bool   // it has returned ErrSilent
+
+	follows   atomic.Pointer[map[string]uint64] // the newest ExcerptQuery.From of a confined worker
+	positions map[string]uint64                 // the next one of this node; only the goroutine uses it
 }
 
 // notify makes the peer's goroutine send what is new.
@@ -65,12 +68,11 @@ func (r *Replicator) exchange(p *peer) {
 			return
 		case <-p.wake:
 		}
-		peers := r.reachable()
-		i := slices.IndexFunc(peers, func(other Peer) bool { return other.Process == p.process })
-		if i < 0 {
+		other, found := r.find(p.process)
+		if !found {
 			return
 		}
-		err := r.update(r.ctx, p)
+		err := r.update(r.ctx, p, other)
 		if errors.Is(err, ErrSilent) {
 			p.silent.Store(true)
 		}
@@ -106,9 +108,16 @@ func (r *Replicator) throttle(pause time.Duration, hurry <-chan struct{}) {
 }
 
 // update brings this node and the peer up to date with each other.
-func (r *Replicator) update(ctx context.Context, p *peer) error {
+func (r *Replicator) update(ctx context.Context, p *peer, other Peer) error {
+	if other.Confined {
+		return r.remind(ctx, p)
+	}
+	fetch := r.fetch
+	if other.Confining {
+		fetch = r.fetchExcerpt
+	}
 	if p.needsFetch.Swap(false) {
-		if err := r.fetch(ctx, p); err != nil {
+		if err := fetch(ctx, p); err != nil {
 			return err
 		}
 	}
@@ -133,11 +142,10 @@ func (r *Replicator) update(ctx context.Context, p *peer) error {
 // fetch asks the peer for everything that this node lacks, and learns what the peer has.
 func (r *Replicator) fetch(ctx context.Context, p *peer) error {
 	store := r.cfg.Store
-	origin, number := store.Origin()
 	for {
 		pauses, seen := r.state()
 		out, err := r.ask(ctx, p.process, message{
-			Changes: &history.Batch{Origin: origin, Node: r.cfg.Node(), After: number, Upto: number}, // empty: asks for reply.Has
+			Changes: r.noChanges(),
 			Marks:   store.Replica.Marks(), Pauses: pauses, Seen: seen,
 		})
 		if err != nil {
@@ -159,6 +167,12 @@ func (r *Replicator) fetch(ctx context.Context, p *peer) error {
 			return nil
 		}
 	}
+}
+
+// noChanges returns an empty batch of this node, which asks for reply.Has.
+func (r *Replicator) noChanges() *history.Batch {
+	origin, number := r.cfg.Store.Origin()
+	return &history.Batch{Origin: origin, Node: r.cfg.Node(), After: number, Upto: number}
 }
 
 // changes returns a message with this node's changes after a number, which must not be the newest.
@@ -185,7 +199,7 @@ func (r *Replicator) flush(ctx context.Context) {
 		p.notify()
 		return p != nil && !p.silent.Load() && p.acked.Load() < newest
 	}
-	for slices.ContainsFunc(r.reachable(), behind) {
+	for slices.ContainsFunc(r.trusted(), behind) {
 		select {
 		case <-ctx.Done():
 			r.log.Info("timed out sending the newest records to other nodes")
@@ -258,6 +272,9 @@ func (r *Replicator) Output(ctx context.Context, run history.Run) ([]history.Lin
 		peers = peers[i : i+1] // otherwise that node may have another name by now
 	}
 	for _, p := range peers {
+		if p.Confined && p.Node != run.Node {
+			continue // It must neither learn the ID of the run, nor supply its output.
+		}
 		if out, err := r.ask(ctx, p.Process, m); err == nil && (len(out.Output) > 0 || !shared && p.Node == run.Node) {
 			return out.Output, nil
 		}

@@ -28,8 +28,10 @@ const (
 
 // Peer is another node that can be asked.
 type Peer struct {
-	Process string // its instance ID
-	Node    string // its name
+	Process   string // its instance ID
+	Node      string // its name
+	Confined  bool   // it is a confined worker
+	Confining bool   // this node is one
 }
 
 // Network connects the nodes. Its methods are safe for concurrent use.
@@ -40,7 +42,7 @@ type Network interface {
 	Ask(ctx context.Context, process string, body json.RawMessage) (json.RawMessage, error)
 }
 
-// Config is what a Replicator needs. All fields are required.
+// Config is what a Replicator needs. Overflowed and Distant are needed only with confined workers.
 type Config struct {
 	Node   func() string // the name of this node; a reload can change it
 	Store  *history.DB   // has the records of this node and of all others
@@ -59,8 +61,12 @@ type Config struct {
 	// Compared is called when this node has the recent records of another one: after a connection was made, and
 	// then from time to time. It must not block.
 	Compared func(node string)
+	// Overflowed takes its place for a confined worker whose recent records may lack some that this node never got.
+	Overflowed func(node string)
 	// Removed reports whether a node is no longer a member, so that its runs are lost.
 	Removed func(node string) bool
+	// Distant returns the origin of each node that runs, and whose records arrive only through others.
+	Distant func() map[string]string
 	// Paused is called with new decisions on the pauses of all nodes.
 	Paused func(news []history.ClusterPause)
 	// Jobs returns the names of this node's jobs, or nil until they are loaded. The old pauses of other jobs are dropped.
@@ -101,7 +107,7 @@ func New(cfg Config) *Replicator {
 		seen: map[string]history.Seen{}, peers: map[string]*peer{},
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
-	r.pauses = &pauses{store: cfg.Store.Pauses, onNews: cfg.Paused, changed: r.changed}
+	r.pauses = &pauses{store: cfg.Store.Pauses, onNews: r.pausesArrived, changed: r.changed}
 	r.page = &pageWriter{cfg: &r.cfg, pauses: r.pauses, changed: r.changed, urgent: make(chan struct{}, 1),
 		debts: map[string]debt{}, orphans: map[string]orphan{}}
 	r.done.Go(r.run)
@@ -147,14 +153,16 @@ func (r *Replicator) Met(process string) {
 func (r *Replicator) run() {
 	compare := time.NewTicker(compareEvery)
 	defer compare.Stop()
+	var reminded uint64 // the number of a change
 	for turn := 0; ; {
 		select {
 		case <-r.ctx.Done():
 			return
 		case <-r.changed:
-			for _, p := range r.reachable() {
+			for _, p := range r.trusted() {
 				r.peer(p.Process).notify()
 			}
+			reminded = r.remindOfOwnChanges(reminded)
 			r.page.rest(r.ctx, max(r.page.publish(false), pushGap/10))
 		case <-compare.C:
 			if r.page.wholeDue() {
@@ -168,7 +176,7 @@ func (r *Replicator) run() {
 				p.notify() // the exchange with a process that is gone ends
 			}
 			r.mu.Unlock()
-			if peers := r.reachable(); len(peers) > 0 {
+			if peers := r.trusted(); len(peers) > 0 {
 				r.Met(peers[turn%len(peers)].Process)
 				turn++
 			}
@@ -202,11 +210,17 @@ func (r *Replicator) markLost(over func(node, origin string) bool) {
 			news[i].Run = &lost[i]
 		}
 		r.cfg.OnRemoteRecords(news)
+		r.remindFollowers(news)
 	}
 }
 
 // expire marks the active runs of permanently departed nodes as lost.
 func (r *Replicator) expire() {
+	if r.cfg.Distant != nil {
+		for node, origin := range r.cfg.Distant() {
+			r.markSynced(node, origin)
+		}
+	}
 	removed := make(map[string]bool) // asked outside of the store's lock
 	for _, run := range r.cfg.Store.ClusterStarted() {
 		if _, asked := removed[run.Node]; !asked {
@@ -227,8 +241,9 @@ func (r *Replicator) expire() {
 }
 
 // Synced reports whether this node has the records of all reachable nodes. In a store, those are the pages.
+// Confined workers do not count, because they could keep it waiting.
 func (r *Replicator) Synced() bool {
-	behind := slices.ContainsFunc(r.reachable(), func(other Peer) bool {
+	behind := slices.ContainsFunc(r.trusted(), func(other Peer) bool {
 		p := r.peer(other.Process) // begins the exchange if Met was not called
 		return p == nil || !p.known.Load() && !p.silent.Load()
 	})
@@ -303,6 +318,16 @@ func (r *Replicator) reachable() []Peer {
 		return n.Reachable()
 	}
 	return nil
+}
+
+// find returns the peer with a process, if it is reachable.
+func (r *Replicator) find(process string) (Peer, bool) {
+	for _, other := range r.reachable() {
+		if other.Process == process {
+			return other, true
+		}
+	}
+	return Peer{}, false
 }
 
 // ask sends a message and decodes the answer.

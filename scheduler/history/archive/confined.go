@@ -1,0 +1,69 @@
+package archive
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/notify"
+)
+
+// confinedTurn is how long one page of a confined worker's log may take. The other nodes wait meanwhile.
+const confinedTurn = 15 * time.Second
+
+// CatchUpConfined is CatchUp for a confined worker. Its archive says nothing about the coverage of this one.
+func (a *Archive) CatchUpConfined(node string) {
+	p := &a.puller
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if a.hasFile() && !slices.Contains(p.confined, node) {
+		p.confined = append(p.confined, node)
+		notify.Send(p.wake)
+	}
+}
+
+// pullNextConfined gives one confined worker its turn. None can keep the puller for itself.
+func (p *puller) pullNextConfined() {
+	p.mu.Lock()
+	if len(p.confined) == 0 {
+		p.mu.Unlock()
+		return
+	}
+	node := p.confined[0]
+	p.confined = p.confined[1:]
+	p.mu.Unlock()
+
+	start := time.Now()
+	more, err := p.pullPage(node)
+	if err != nil {
+		p.cfg.Logger.Warn("cannot copy the older records of a confined worker", "node", node, "error", err)
+	} else if more {
+		p.CatchUpConfined(node)
+	}
+	p.pause(time.Since(start), nil) // at most half of a core
+	notify.Send(p.wake)
+}
+
+// pullPage copies the records that this node lacks from the next page of a node's log.
+func (p *puller) pullPage(node string) (more bool, err error) {
+	ctx, cancel := context.WithTimeout(p.ctx, confinedTurn)
+	defer cancel()
+	var at cursor
+	err = p.file.view(func(t *txn) error {
+		at = p.cursorOf(t, node)
+		return nil
+	})
+	if err != nil {
+		return false, err
+	}
+
+	r, err := p.cfg.Ask(ctx, node, Request{Cursor: at})
+	if err != nil || len(r.Offers) == 0 {
+		return false, err
+	}
+	if err := p.fetch(ctx, node, r.Offers); err != nil {
+		return false, err
+	}
+	p.setCursor(node, r.Cursor)
+	return r.More, nil
+}

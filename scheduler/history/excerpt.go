@@ -1,0 +1,140 @@
+package history
+
+import "cmp"
+
+// A confined worker gets the records of only some jobs. The numbers of their origins would have gaps, and there would be
+// a watermark for each host. So the worker follows the order in which the records have arrived in a voter's store.
+
+// Excerpt has the shared records of some jobs.
+type Excerpt struct {
+	ByJob map[string][]Essential // each list has the runs in progress first
+	Next  uint64                 // from which the next excerpt of these jobs begins
+}
+
+// excerptText is the length of each text in an Excerpt, in bytes.
+const excerptText = 500
+
+// nextArrival numbers a record that is being stored; mu is held.
+func (c *changes) nextArrival() uint64 {
+	c.arrivals++
+	return c.arrivals
+}
+
+// Excerpt returns the records of each job that have arrived from a position on, without their output. Positions begin
+// at 0, and are valid until the store is closed. It waits like Batch.
+func (r *Replica) Excerpt(from map[string]uint64) Excerpt {
+	e := r.excerpt(from)
+	if len(e.ByJob) > 0 {
+		r.AwaitStored()
+	}
+	return e
+}
+
+func (r *Replica) excerpt(from map[string]uint64) Excerpt {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	byJob := make(map[string][]Essential)
+	add := func(job, origin string, e Entry) {
+		e = r.outgoing(e, excerptText)
+		e.Output = nil
+		byJob[job] = append(byJob[job], Essential{cmp.Or(origin, r.origin), e})
+	}
+
+	own, others := &r.records.own, &r.records.others
+	for job, position := range from {
+		for _, k := range arrivedFrom(position, own.started.byJob[job], others.started.byJob[job], own.runs.of(job), others.runs.of(job)) {
+			if !k.value.HostJob {
+				add(job, k.origin, Entry{Number: k.number, Run: &k.value})
+			}
+		}
+		for _, k := range arrivedFrom(position, own.missed.of(job), others.missed.of(job)) {
+			add(job, k.origin, Entry{Number: k.number, Missed: &k.value})
+		}
+		for _, k := range arrivedFrom(position, r.notes.of(TombstoneKind, job), r.notes.of(SkipKind, job)) {
+			add(job, k.origin, Entry{Number: k.number, Note: &k.value})
+		}
+	}
+	for _, a := range r.alarms.byKey {
+		if position, wanted := from[a.Job]; wanted && a.Node == "" && a.arrival >= position {
+			add(a.Job, a.Origin, Entry{Number: a.Number, Alarm: &a.Alarm})
+		}
+	}
+	return Excerpt{ByJob: byJob, Next: r.arrivals + 1}
+}
+
+func arrivedFrom[T any](position uint64, lists ...[]*record[T]) (arrived []*record[T]) {
+	for _, list := range lists {
+		for _, k := range list {
+			if k.arrival >= position {
+				arrived = append(arrived, k)
+			}
+		}
+	}
+	return arrived
+}
+
+// Start identifies the record of a run in progress.
+type Start struct {
+	Origin string `json:"origin"`
+	Number uint64 `json:"n"`
+	Job    string `json:"job"`
+	ID     string `json:"id"`
+}
+
+// Starts returns the runs in progress of other stores.
+func (r *Replica) Starts() (starts []Start) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	for id, k := range r.records.others.started.byID {
+		starts = append(starts, Start{Origin: k.origin, Number: k.number, Job: k.value.Job, ID: id})
+	}
+	return starts
+}
+
+// Over returns an entry that ends a run, for each of some starts that this store knows to be over. An Excerpt lacks the
+// end of a run that has left no record, or whose record is no longer recent.
+func (r *Replica) Over(starts []Start) (over []Essential) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	for _, s := range starts {
+		known := s.Origin == r.origin || r.marks[s.Origin].Upto >= s.Number
+		if known && r.records.inProgress(s.ID) == nil {
+			over = append(over, Essential{s.Origin, Entry{Run: &Run{ID: s.ID, Job: s.Job}, Dropped: true}})
+		}
+	}
+	return over
+}
+
+// inProgress returns the run with an ID on any node, or nil if it is not in progress.
+func (b *recordSet) inProgress(id string) *record[Run] {
+	return cmp.Or(b.own.started.byID[id], b.others.started.byID[id])
+}
+
+// RunWithID returns the record that a new one of a job would displace by its ID, or nil. It must not be changed.
+func (r *Replica) RunWithID(job, id string) *Run {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	if k := r.records.inProgress(id); k != nil {
+		return &k.value
+	}
+	for _, of := range r.records.both() {
+		for _, k := range of.runs.of(job) {
+			if k.value.ID == id {
+				return &k.value
+			}
+		}
+	}
+	return nil
+}
+
+// RunningOn counts the runs in progress on another node.
+func (r *Replica) RunningOn(node string) (n int) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	for _, k := range r.records.others.started.byID {
+		if k.value.Node == node {
+			n++
+		}
+	}
+	return n
+}
