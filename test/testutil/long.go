@@ -3,12 +3,13 @@ package testutil
 import "testing"
 
 // Long skips a test with -short, for the given reason. "make test-long" runs it. A test is long if it takes
-// many seconds, or if its result depends on the speed of the machine.
+// many seconds, or if its result depends on the speed of the machine. If it fails on an overloaded machine, it says so.
 func Long(tb testing.TB, reason string) {
 	tb.Helper()
 	if testing.Short() {
 		tb.Skip("not with -short: " + reason)
 	}
+	explainOverload(tb)
 }
 
 // LongCluster is Long for a test that runs a cluster in real time.
