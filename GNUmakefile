@@ -372,14 +372,19 @@ PRETTIER := tools/ui/node_modules/.bin/prettier --config tools/ui/prettier.json 
 
 .PHONY: uicheck
 uicheck:
+	node tools/ui/types.js --check
 	$(PRETTIER) --check
 	tools/ui/node_modules/.bin/tsc --project tools/ui
 	tools/ui/node_modules/.bin/eslint --config tools/ui/eslint.config.js --max-warnings 0 ui/*.js tools/site/theme/*.js
 	node tools/ui/bundle.js --check
 	node --test tools/ui/test/*.test.js
 
+.PHONY: uitypes
+uitypes: $(UITOOLS) ## Generate ui/types.js from the OpenAPI description; needs Node.js and npm
+	node tools/ui/types.js
+
 .PHONY: bundle
-bundle: $(UITOOLS) ## Format the JavaScript and rebuild ui/bundle; needs Node.js and npm
+bundle: uitypes ## Format the JavaScript and rebuild ui/bundle; needs Node.js and npm
 	$(PRETTIER) --write
 	node tools/ui/bundle.js
 

@@ -1,6 +1,6 @@
 // Actions on jobs and on the agent. Each reports its result in a toast.
 
-/** @import {Approval, Job, Start} from './types.js' */
+/** @import {DecisionRequest, Job, Start} from './types.js' */
 import { chainAddress, startAddress } from './addresses.js';
 import * as api from './api.js';
 import { confirmed } from './dialog.js';
@@ -151,7 +151,7 @@ export async function runChain(name) {
 /** @param {string} name @param {string} round */
 export const retryStep = (name, round) => actOnJob(name, 'started', () => api.retryStep(name, round));
 
-/** @param {string} name @param {Approval} approval */
+/** @param {string} name @param {DecisionRequest} approval */
 export const decide = (name, approval) =>
   actOnJob(name, approval.decision === 'approve' ? 'approved' : 'rejected', () => api.decide(name, approval));
 

@@ -1,7 +1,7 @@
 // The client of the HTTP API: requests with the token, and server-sent events read by
 // fetch, since EventSource can't send a token.
 
-/** @import {Access, ActionPage, AgentEvent, Approval, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, Definition, Differences, FoundLine, Job, LogLine, Machine, Next, OpenProblem, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTotals, SchedulePreview, Start, Timeline, Why} from './types.js' */
+/** @import {Access, ActionPage, AgentEvent, Calendar, Chain, Cluster, ClusterPause, ConfigStatus, DecisionRequest, Definition, Differences, FoundLine, Job, LogLine, Machine, Next, OpenProblem, Problem, RunOutput, RunPage, RunRecord, Runs, RunSummary, RunTimeline, RunTotals, SchedulePreview, Start, Why} from './types.js' */
 import { allQualified, nameOn, qualified, split } from './hosts.js';
 
 const tokenKey = 'yacron2.token';
@@ -223,7 +223,7 @@ export const history = (query) => get(`runs?${recordQuery(query)}`);
 export const summary = (query) => get(`runs/summary?${recordQuery(query)}`);
 /** @param {URLSearchParams} query @returns {Promise<RunTotals>} */
 export const totals = (query) => get(`runs/totals?${recordQuery(query)}`);
-/** @param {URLSearchParams} query @returns {Promise<Timeline>} */
+/** @param {URLSearchParams} query @returns {Promise<RunTimeline>} */
 export const timeline = (query) => get(`runs/timeline?${query}`);
 /** @param {string} name @returns {Promise<Definition>} */
 export const definition = (name) => get(jobPath(name, 'definition'));
@@ -310,7 +310,7 @@ export const startChain = (name) => postAction(jobPath(name, 'chain/start'));
 /** @param {string} name @param {string} round */
 export const retryStep = (name, round) =>
   postAction(jobPath(name, `firings/${encodeURIComponent(round)}/start`, 'again=true'));
-/** @param {string} name @param {Approval} approval */
+/** @param {string} name @param {DecisionRequest} approval */
 export const decide = (name, approval) => post(jobPath(name, 'decision'), approval);
 
 /**

@@ -198,7 +198,8 @@ function askDecision({ firing = '' }, { name }, verb) {
     ],
     verb,
     () => {
-      void actions.decide(name, { decision: verb.toLowerCase(), reason: reason.value.trim(), firing });
+      const decision = verb === 'Approve' ? 'approve' : 'reject';
+      void actions.decide(name, { decision, reason: reason.value.trim(), firing });
       return true;
     },
   );

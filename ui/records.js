@@ -2,7 +2,7 @@
 
 /** @import {Child} from './dom.js' */
 /** @import {Filter} from './paged-list.js' */
-/** @import {Coverage, RunPage, RunRecord} from './types.js' */
+/** @import {RunPage, RunRecord} from './types.js' */
 import { runAddress } from './addresses.js';
 import { h, isolated } from './dom.js';
 import { duration, listed, utc, when } from './format.js';
@@ -56,7 +56,7 @@ export function recordCells({ job, status, time, run, missed }) {
 
 /**
  * Says which records may be missing.
- * @param {Coverage} coverage
+ * @param {Pick<RunPage, 'complete_since'|'gaps'|'catching_up'>} coverage
  * @param {string} [from] the time back to which the answer reaches, if that is known
  */
 export function coverageNote({ complete_since: since, gaps = [], catching_up: catchingUp }, from = '') {

@@ -48,7 +48,8 @@ func TestBundleIsCurrent(t *testing.T) {
 	}
 	digest := sha256.New()
 	for _, e := range entries {
-		if ext := path.Ext(e.Name()); ext != ".js" && ext != ".css" {
+		isSource := slices.Contains([]string{".js", ".css"}, path.Ext(e.Name()))
+		if !isSource || e.Name() == "types.js" { // it has no code
 			continue
 		}
 		source, err := os.ReadFile(e.Name())

@@ -119,6 +119,7 @@ paths:
           content:
             application/json:
               schema:
+                title: Access
                 type: object
                 required: [scope]
                 additionalProperties: false
@@ -510,6 +511,7 @@ paths:
           content:
             application/json:
               schema:
+                title: Definition
                 type: object
                 required: [name, values]
                 additionalProperties: false
@@ -976,6 +978,7 @@ paths:
                 type: array
                 maxItems: 100
                 items:
+                  title: FoundLine
                   type: object
                   required: [job, run_id, node, stream, line]
                   additionalProperties: false
@@ -1460,6 +1463,7 @@ paths:
               schema:
                 type: array
                 items:
+                  title: Differences
                   type: object
                   required: [node]
                   additionalProperties: false
@@ -1864,6 +1868,7 @@ components:
           minItems: 1
           description: What an operator should know, the worst first.
           items:
+            title: Condition
             type: object
             required: [kind, detail, advice, command]
             additionalProperties: false
@@ -2037,6 +2042,7 @@ components:
           type: array
           description: First the jobs that did not always succeed, then those with the longest run.
           items:
+            title: RunLane
             type: object
             required: [job, spans]
             additionalProperties: false
@@ -2069,6 +2075,7 @@ components:
         buckets:
           type: array
           items:
+            title: Bucket
             type: object
             required: [from, success, failure, cancelled, lost, missed, min_duration, avg_duration, max_duration]
             additionalProperties: false
@@ -2118,6 +2125,7 @@ components:
         steps:
           type: array
           items:
+            title: Step
             type: object
             required: [name]
             additionalProperties: false
@@ -2198,6 +2206,7 @@ components:
           type: array
           maxItems: 20
           items:
+            title: HistoryEntry
             type: object
             required: [outcome, duration]
             additionalProperties: false
@@ -2226,6 +2235,7 @@ components:
           type: array
           description: The variables that a manual start can set.
           items:
+            title: Parameter
             type: object
             required: [name, default]
             additionalProperties: false
@@ -2253,6 +2263,7 @@ components:
         runs: {type: array, maxItems: 50, items: {$ref: "#/components/schemas/Run"}}
         missed: {type: array, maxItems: 50, items: {$ref: "#/components/schemas/Missed"}}
         stats:
+          title: Stats
           type: object
           required: [total, success, failure, cancelled, success_rate, avg_duration, min_duration, max_duration, last_duration]
           additionalProperties: false
@@ -2368,6 +2379,7 @@ components:
         decisions:
           type: array
           items:
+            title: Decision
             type: object
             required: [first, firing, count, at, trigger, outcome, code, reason, owner]
             additionalProperties: false
@@ -2607,6 +2619,7 @@ components:
           type: array
           description: The peer's view of the cluster, itself included. Absent if its newest exchange failed.
           items:
+            title: PeerMember
             type: object
             required: [node_name, instance_id, agreed]
             additionalProperties: false

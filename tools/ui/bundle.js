@@ -9,11 +9,10 @@ import { minify } from 'terser';
 
 const ui = fileURLToPath(new URL('../../ui', import.meta.url));
 
-// TestBundleIsCurrent computes the same digest.
+// TestBundleIsCurrent computes the same digest. types.js has no code.
+const sources = readdirSync(ui).filter((file) => /\.(js|css)$/.test(file) && file !== 'types.js');
 const digest = createHash('sha256');
-for (const name of readdirSync(ui)
-  .filter((file) => /\.(js|css)$/.test(file))
-  .sort()) {
+for (const name of sources.sort()) {
   digest.update(readFileSync(join(ui, name)));
 }
 const version = digest.digest('hex').slice(0, 16);
