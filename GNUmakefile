@@ -390,7 +390,7 @@ bundle: uitypes ## Format the JavaScript and rebuild ui/bundle; needs Node.js an
 
 .PHONY: screenshots
 screenshots: ## Take pictures of the dashboard into .cache, and update those of the website; needs chromium
-	YACRON2_SCREENSHOTS=$(CURDIR)/.cache/screenshots $(GO) test -count=1 -run '^Test(Screenshots|Chain|StartForm|History|RunsPage)$$' ./test/uitest
+	YACRON2_SCREENSHOTS=$(CURDIR)/.cache/screenshots $(GO) test -count=1 -run '^Test(Screenshots|DayOfACluster|Chain|StartForm|History|RunsPage)$$' ./test/uitest
 	for used in website/screenshots/*.png; do cp .cache/screenshots/$${used##*/} $$used; done
 
 .PHONY: check
