@@ -87,12 +87,12 @@ func (a applyAdapter) try(files *config.Bundle) (*config.Config, config.Diagnost
 	}
 	s := sources(a.opts)
 	s.Applied, s.Trial = func(string) (*config.Bundle, error) { return files, nil }, true
-	s.Worker = workerIn(a.members)
+	s.Role = roleIn(a.members)
 	return config.Load(s)
 }
 
 func (a applyAdapter) clusterID() string {
-	if c := a.config.Load().Cluster; c != nil && c.Gossip != nil && c.Gossip.Advertise == "" {
+	if c := a.config.Load().Cluster; c != nil && c.Gossip != nil && !c.HasRoster() {
 		return tlscheck.AuthorityID(c.Gossip.CAFile)
 	}
 	return a.members.ID()

@@ -175,7 +175,7 @@ func (d *diagnosis) certificates() []api.Certificate {
 	if b := d.coordination.running(); b != nil {
 		own, authority = b.CertificateExpiry()
 	}
-	if c := d.config.Load().Cluster; own.At.IsZero() && c != nil && c.Gossip != nil && c.Gossip.Advertise == "" {
+	if c := d.config.Load().Cluster; own.At.IsZero() && c != nil && c.Gossip != nil && !c.HasRoster() {
 		own, authority = tlscheck.Expiry(c.Gossip.CertFile, c.Gossip.CAFile)
 	}
 	var list []api.Certificate

@@ -68,6 +68,9 @@ func (b *gossipBackend) Stop(ctx context.Context) error {
 func (b *gossipBackend) RosterState() roster.Cluster {
 	v := b.View()
 	c := roster.Cluster{Leads: v.IsLeader(), Agreed: v.MutualAgreeing(), Store: b.StoreMembers()}
+	if v.Confined() {
+		c.Hints = b.RosterHints()
+	}
 	for _, p := range v.Peers() {
 		if p.Status.Fresh() {
 			c.Connected = append(c.Connected, p.NodeName)

@@ -534,7 +534,8 @@ func (x *contractRun) whileStopping() {
 	go func() { stopped <- a.Stop(context.Background()) }()
 	transport := a.transport()
 	for _, route := range []string{"GET /ready", "POST /jobs/other/start", "POST /jobs/other/firings/2026-01-01T00:00:00Z/start", "POST /jobs/other/chain/start", "POST /dags/other/trigger", "POST /reload",
-		"POST /cluster/invite", "POST /cluster/revoke", "POST /cluster/remove", "POST /cluster/demote", "POST /cluster/promote", "POST /cluster/recover"} {
+		"POST /cluster/invite", "POST /cluster/revoke", "POST /cluster/remove", "POST /cluster/demote", "POST /cluster/promote", "POST /cluster/recover",
+		"POST /cluster/tag", "POST /cluster/leave"} {
 		method, path, _ := strings.Cut(route, " ")
 		testutil.Await(t, route+" is refused", func() bool {
 			got := x.exchange(transport, method, path, nil, "")

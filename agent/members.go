@@ -14,6 +14,7 @@ import (
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/internal/timetext"
 	"github.com/yacron2/yacron2/store"
 )
 
@@ -40,7 +41,7 @@ type membershipConfig struct {
 
 // advertised reports whether the members come from a roster. cfg may be nil.
 func advertised(cfg *config.Config) bool {
-	return cfg != nil && cfg.Cluster != nil && cfg.Cluster.Gossip != nil && cfg.Cluster.Gossip.Advertise != ""
+	return cfg != nil && cfg.Cluster.HasRoster()
 }
 
 // openMembership reads the roster and opens the replica, as far as cfg needs them.
@@ -82,7 +83,16 @@ func newRoster(b *base, c membershipConfig, settings *store.Settings) *roster.No
 			}
 		},
 		Joined: func(name, address string) {
-			c.storage.actions.Add(api.Action{Action: "join", Target: name, Detail: "at " + address})
+			detail := "at " + address
+			if address == "" {
+				detail = "as a confined worker"
+			}
+			c.storage.actions.Add(api.Action{Action: "join", Target: name, Detail: detail})
+		},
+		Left: func(name string) { c.storage.actions.Add(api.Action{Action: "leave", Target: name}) },
+		Expired: func(name string, after time.Duration) {
+			detail := "removed after an absence of " + timetext.FormatDuration(after)
+			c.storage.actions.Add(api.Action{Action: api.ActionExpire, Target: name, Detail: detail})
 		},
 	})
 }
@@ -114,7 +124,8 @@ func (m *membership) configure(cfg *config.Config, node string) {
 		Address:      cfg.Cluster.Gossip.Advertise,
 		JobSet:       cfg.JobSetID,
 		Distribution: string(cfg.Cluster.Distribution),
-		AsWorker:     cfg.Worker,
+		AsWorker:     cfg.Role.Worker,
+		Confined:     cfg.Cluster.Gossip.Confined,
 	})
 	seat := m.roster.Seat()
 	hasVote := seat.Barred == "" && !seat.Workers[node]
@@ -131,6 +142,7 @@ func (m *membership) withSeat(section config.Cluster, seat roster.Seat) (*config
 		Names:       seat.Peers,
 		Voters:      seat.Voters,
 		Workers:     seat.Workers,
+		Confined:    seat.Confined,
 		Store:       seat.Store,
 	}
 }

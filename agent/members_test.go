@@ -34,7 +34,7 @@ func (x *contractRun) members() {
 		}
 	}
 	alone, a, survivor := startAgent(x.t, contractJobs, ""), start("b"), start("b", "c")
-	for _, change := range []string{"invite", "revoke", "remove", "demote", "promote", "recover"} {
+	for _, change := range []string{"invite", "revoke", "remove", "demote", "promote", "recover", "tag", "leave"} {
 		ask(alone, "POST /cluster/"+change, "", 409, "cluster init")
 		ask(a, "POST /cluster/"+change, `{"node": "b"}`, 400, "unknown field")
 	}
@@ -54,6 +54,12 @@ func (x *contractRun) members() {
 	ask(pair[0], "GET /cluster", "", 200, `"worker":true`)
 	ask(pair[1], "POST /cluster/promote", `{"name": "b"}`, 409, "no vote")
 	ask(pair[0], "POST /cluster/promote", `{"name": "a"}`, 200, `"role":"voter"`)
+	ask(pair[0], "POST /cluster/tag", `{"name": "b", "tags": ["db"]}`, 200, `"tags":["db"]`)
+	ask(pair[0], "POST /cluster/invite", `{"name": "c", "worker": true, "remove_after": -1}`, 409, "365 days")
+	ask(pair[0], "POST /cluster/invite", `{"name": "web*", "confined": true, "reusable": true, "tags": ["web"], "remove_after": 60}`, 200, `"max":50`)
+	ask(pair[0], "POST /cluster/leave", "", 409, "only a worker")
+	testutil.Await(x.t, "b knows that it is a worker", func() bool { return pair[1].membership.roster.IsWorker("b") })
+	ask(pair[1], "POST /cluster/leave", "", 200, `"left":`)
 	ask(a, "POST /cluster/remove", `{"name": "b"}`, 200, "{}")
 	ask(a, "POST /cluster/remove", `{"name": "b"}`, 409, "no member")
 	ask(survivor, "POST /cluster/recover", "", 200, `{"survivors":["a"],"lost":["b","c"]}`)

@@ -110,7 +110,7 @@ func LoadForJob(opts Options, job string) (*config.Config, config.Diagnostics) {
 // sources returns the sources that the options name.
 func sources(opts Options) config.Sources {
 	s := config.Sources{Files: opts.ConfigFiles, Dirs: opts.ConfigDirs, NodeName: opts.NodeName, DataDir: opts.DataDir, Retain: true, Applied: storedFiles,
-		CheckTemplate: report.CheckTemplate, CheckTLS: tlscheck.Check, Worker: storedAsWorker}
+		CheckTemplate: report.CheckTemplate, CheckTLS: tlscheck.Check, Role: storedRole}
 	if opts.Machine != nil {
 		s.Host = opts.Machine.Host()
 	}

@@ -125,7 +125,7 @@ func (a *Agent) reload(ctx context.Context) (config.Diagnostics, error) {
 	a.seen = watch.Stamps{}
 	s := sources(a.opts)
 	s.Applied, s.Reading = func(string) (*config.Bundle, error) { return a.applied.Files() }, a.seen.Add
-	s.Worker = workerIn(a.membership.roster)
+	s.Role = roleIn(a.membership.roster)
 	cfg, diags := config.Load(s)
 	if diags.HasErrors() {
 		diags = append(diags, a.reloadHostSettings(ctx)...)
@@ -158,6 +158,7 @@ func (a *Agent) reloadHostSettings(ctx context.Context) config.Diagnostics {
 	}
 	s := sources(a.opts)
 	s.Applied = nil
+	s.Role = roleIn(a.membership.roster)
 	host, _ := config.Load(s)
 	if host == nil { // the caller has these errors too
 		return nil

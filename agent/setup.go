@@ -133,6 +133,7 @@ func (a *Agent) apiConfig() httpapi.Config {
 		Cluster:      clusterState{a.coordination, a.diagnosis, a.membership.roster},
 		Drains:       a.drains,
 		Members:      a.membership.roster,
+		Leave:        a.leave,
 		Certificates: a.diagnosis.certificates,
 		Events:       a.events,
 		Log:          a.logs,

@@ -2,38 +2,95 @@ package agent
 
 import (
 	"context"
+	"time"
 
+	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/retry"
 )
 
-// storedAsWorker reports whether a data directory is that of a worker.
-func storedAsWorker(dataDir string) bool {
-	id, err := roster.Load(dataDir)
-	return err == nil && id.IsWorker()
+// leaveWait is how long one request to leave waits for runs. The client repeats it.
+const leaveWait = 2 * time.Second
+
+// storedRole returns the role of the node with a data directory.
+func storedRole(dataDir string) config.Role {
+	id, _ := roster.Load(dataDir) // without an identity, it has none
+	return config.Role(id.Role())
 }
 
-// workerIn returns config.Sources.Worker for a running agent. A member need not read its disk, which may hang.
-func workerIn(members *roster.Node) func(dataDir string) bool {
-	return func(dataDir string) bool {
-		if members.ID() == "" {
-			return storedAsWorker(dataDir)
+// roleIn returns config.Sources.Role for a running agent. A member need not read its disk, which may hang.
+func roleIn(members *roster.Node) func(dataDir string) config.Role {
+	return func(dataDir string) config.Role {
+		if role, known := members.Role(); known {
+			return config.Role(role)
 		}
-		return members.Seat().AsWorker
+		return storedRole(dataDir)
 	}
 }
 
-// followRoster puts a change of the roster into effect. A new role needs a reload, because a worker does not look up
+// followRoster puts a change of the roster into effect. A new role needs a reload, because a node does not look up
 // the accounts and files of the jobs that it never gets. The periodic check repeats a reload that has failed.
 func (a *Agent) followRoster(ctx context.Context) {
 	if !a.membership.outdated() {
 		return
 	}
 	a.applyMembership(ctx)
-	seat := a.membership.voting.seat.Load()
-	if seat.Key != "" && seat.AsWorker != a.config.Load().Worker {
-		_ = a.reloadFor(ctx, TriggerCheck) // it logs its errors
+	role, known := a.membership.roster.Role()
+	if !known || a.config.Load().Role.Equal(config.Role(role)) {
+		return
 	}
+	if err := a.reloadFor(ctx, TriggerCheck); err != nil && role.Left { // it logs its errors
+		a.stopSharedJobs(ctx)
+	}
+}
+
+// stopSharedJobs makes a worker that has left give up the shared jobs, although its files cannot be loaded.
+func (a *Agent) stopSharedJobs(ctx context.Context) {
+	a.change.Lock()
+	defer a.change.Unlock()
+	if a.stopped {
+		return
+	}
+	if err := a.activate(ctx, a.config.Load().AfterLeaving()); err != nil {
+		a.log.Error("cannot stop the cluster's EveryNode jobs", "error", err)
+	}
+}
+
+// leave takes this worker out of its cluster, if its runs of shared jobs end within leaveWait. It starts no new ones
+// in either case.
+func (a *Agent) leave(ctx context.Context) (result api.Departure, err error) {
+	if err := a.membership.roster.BeginLeave(); err != nil {
+		return result, err
+	}
+	waiting, cancel := context.WithTimeout(ctx, leaveWait)
+	defer cancel()
+	idle := retry.Until(waiting, func() bool {
+		a.change.Lock() // A reload publishes its configuration before the scheduler has it.
+		cfg := a.config.Load()
+		a.change.Unlock()
+		a.dispatcher.AwaitClaims(waiting)
+		result.Running = a.runningSharedJobs(cfg)
+		return cfg.Role.Left && len(result.Running) == 0 && waiting.Err() == nil
+	})
+	if !idle {
+		return result, nil
+	}
+
+	flushing, cancel := context.WithTimeout(ctx, leaveWait)
+	defer cancel()
+	a.replicator.Flush(flushing) // The voters take no records after the removal.
+	return api.Departure{Left: true}, a.membership.roster.Leave(ctx)
+}
+
+func (a *Agent) runningSharedJobs(cfg *config.Config) (names []string) {
+	for _, job := range cfg.Jobs {
+		if !job.Local && a.dispatcher.IsRunning(job.Name) {
+			names = append(names, job.Name)
+		}
+	}
+	return names
 }
 
 // peerOf returns the peer with an instance ID in a view, which may be nil. The result is nil if there is none.

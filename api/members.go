@@ -16,7 +16,17 @@ type RosterMember struct {
 	JobSetID string `json:"job_set_id,omitempty"`
 	// Note follows the name in a sentence, and says why the member has no vote, or that it is behind.
 	Note string `json:"note,omitempty"`
+
+	// Confined says that the member is a worker which the others do not trust. Its Address is empty.
+	Confined bool `json:"confined,omitempty"`
+	// Tags are those of the member list. A member that is not confined may have more in its configuration.
+	Tags []string `json:"tags,omitempty"`
+	// RemoveAfter is the absence, in seconds, after which the voters remove this worker.
+	RemoveAfter float64 `json:"remove_after,omitempty"`
 }
+
+// ActionExpire is the Action with which the voters have removed a worker for its absence.
+const ActionExpire = "expire"
 
 // The roles of a member.
 const (
@@ -32,9 +42,18 @@ type InviteRequest struct {
 	Replace bool `json:"replace,omitempty"`
 	// Worker gives the node the role RoleWorker.
 	Worker bool `json:"worker,omitempty"`
+
+	// These are as in RosterMember. Confined implies Worker. A replacement inherits those that are absent.
+	Confined    bool     `json:"confined,omitempty"`
+	Tags        []string `json:"tags,omitempty"`
+	RemoveAfter float64  `json:"remove_after,omitempty"`
+
+	// Reusable makes Name a pattern with * and ?, and admits up to Max members at a time. It needs Confined.
+	Reusable bool `json:"reusable,omitempty"`
+	Max      int  `json:"max,omitempty"` // 0 is 50
 }
 
-// Invitation allows one node to join, once.
+// Invitation allows one node to join once, unless it is reusable.
 type Invitation struct {
 	Name    string  `json:"name"`
 	Expires Instant `json:"expires"`
@@ -42,6 +61,14 @@ type Invitation struct {
 	Token string `json:"token,omitempty"`
 	// Behind names the members that still accept a replaced key, because they did not answer.
 	Behind []string `json:"behind,omitempty"`
+
+	// These are as in InviteRequest.
+	Worker      bool     `json:"worker,omitempty"`
+	Confined    bool     `json:"confined,omitempty"`
+	Tags        []string `json:"tags,omitempty"`
+	RemoveAfter float64  `json:"remove_after,omitempty"`
+	Reusable    bool     `json:"reusable,omitempty"`
+	Max         int      `json:"max,omitempty"`
 }
 
 // RevokeRequest is the body of POST /cluster/revoke.
@@ -60,6 +87,20 @@ type RemoveRequest struct {
 type Removal struct {
 	// Behind names the members that still accept the removed key, because they did not answer.
 	Behind []string `json:"behind,omitempty"`
+	// Invitations has the patterns of the reusable invitations with which a node of that name can join again.
+	Invitations []string `json:"invitations,omitempty"`
+}
+
+// TagRequest is the body of POST /cluster/tag.
+type TagRequest struct {
+	Name string   `json:"name"`
+	Tags []string `json:"tags,omitempty"` // replace RosterMember.Tags
+}
+
+// Departure is the response to POST /cluster/leave.
+type Departure struct {
+	Left    bool     `json:"left"`
+	Running []string `json:"running,omitempty"` // the shared jobs for which the worker still waits
 }
 
 // DemoteRequest is the body of POST /cluster/demote.
@@ -116,6 +157,17 @@ func (c *Client) Demote(ctx context.Context, r DemoteRequest) (RosterMember, err
 // Promote makes a worker a voter. The Note of the result says if it still waits for its vote.
 func (c *Client) Promote(ctx context.Context, r PromoteRequest) (RosterMember, error) {
 	return post[RosterMember](ctx, c, "/cluster/promote", r)
+}
+
+// Tag replaces the tags that a member has in the member list.
+func (c *Client) Tag(ctx context.Context, r TagRequest) (RosterMember, error) {
+	return post[RosterMember](ctx, c, "/cluster/tag", r)
+}
+
+// Leave makes the connected worker start no more shared jobs, and removes it from the cluster if none runs. It waits
+// only a few seconds for that: repeat it until Departure.Left is set.
+func (c *Client) Leave(ctx context.Context) (Departure, error) {
+	return post[Departure](ctx, c, "/cluster/leave", struct{}{})
 }
 
 // Recover removes all members that do not answer, although they are a majority. If they still run, jobs can run

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
 )
 
 func membersCommand(c *command) action {
@@ -86,7 +87,9 @@ type member struct {
 	Tags      []string       `json:"tags,omitempty"`
 	Clock     *api.Clock     `json:"clock"` // null while it is not known
 
-	NoSharedJobs bool `json:"no_shared_jobs,omitempty"`
+	NoSharedJobs bool    `json:"no_shared_jobs,omitempty"`
+	Confined     bool    `json:"confined,omitempty"`
+	RemoveAfter  float64 `json:"remove_after,omitempty"` // seconds
 }
 
 // membership is the JSON output of members.
@@ -128,7 +131,8 @@ func members(cluster *api.Cluster) []member {
 		})
 	}
 	for _, m := range cluster.Roster {
-		row := member{Host: api.NullString(m.Address), Node: api.NullString(m.Name), Status: cmp.Or(textIf(m.Vote, "voter"), statusNoVote), JobSetID: api.NullString(m.JobSetID), NoVote: !m.Vote}
+		host := cmp.Or(m.Address, election.ConfinedHost(m.Name))
+		row := member{Host: api.NullString(host), Node: api.NullString(m.Name), Status: cmp.Or(textIf(m.Vote, "voter"), statusNoVote), JobSetID: api.NullString(m.JobSetID), NoVote: !m.Vote}
 		i := slices.IndexFunc(list, func(listed member) bool { return listed.Node == row.Node })
 		if i < 0 {
 			i = len(list)
@@ -137,6 +141,11 @@ func members(cluster *api.Cluster) []member {
 			list[i].Stopping, list[i].NoVote = false, true
 		}
 		list[i].Role, list[i].Version = m.Role, m.Version
+		list[i].Confined = m.Confined
+		list[i].RemoveAfter = m.RemoveAfter
+		if len(list[i].Tags) == 0 { // It may not have answered yet.
+			list[i].Tags = m.Tags
+		}
 	}
 	for i, m := range list {
 		list[i].Drained = drainOf(cluster, string(m.Node)) != nil
@@ -152,6 +161,9 @@ func memberRow(m member, now time.Time) []string {
 		m.Status += ", stopping"
 	}
 	m.Status += textIf(m.NoVote && m.Status != statusNoVote, ", "+statusNoVote) + textIf(m.Drained, ", drained")
+	if m.Confined {
+		m.Role = "confined"
+	}
 	jobSet := cmp.Or(textIf(m.NoSharedJobs, "own jobs"), shortID(string(m.JobSetID)))
 	host, seen := string(m.Host), ago(m.LastSeen.Time, now)
 	if m.Host == "" {

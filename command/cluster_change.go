@@ -5,9 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"strings"
-	"time"
 
-	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -39,52 +37,11 @@ func warnBehind(e Env, behind []string, name string) {
 	}
 }
 
-func clusterInviteCommand(c *command) action {
-	c.describe("Print a token with which a node can join", "[options] NAME", `
-Prints a token for "yacron2 cluster join", and nothing else, on standard output.
-It works once, and only for a node of that name. Keep it secret until then. A new
-token for a name replaces the earlier one.`+adminHelp)
-	ttl := time.Hour
-	c.flags.lifetime(&ttl, roster.MaxTTL, "ttl", "`DURATION` after which the token expires, such as 10m or 2d. The default is 1h.")
-	replace := c.flags.Bool("replace", false, "Replace the member NAME, after its machine or dataDir was lost or its key was stolen. Its old key is refused from now on.")
-	worker := c.flags.Bool("worker", false, "Add the node without a vote. Of the Leader and PreferLeader jobs, it gets only those whose nodes name it.")
-	list := c.flags.Bool("list", false, "List the open invitations instead.")
-	revoke := c.flags.Bool("revoke", false, "Withdraw the invitation for NAME instead.")
-	c.formatFlag()
-	return func(ctx context.Context) error {
-		switch {
-		case *list && (*revoke || *replace || len(c.args) > 0):
-			return usagef("-list takes no name, -replace or -revoke")
-		case *worker && (*list || *revoke):
-			return usagef("-worker cannot be combined with -list or -revoke")
-		case *list:
-			open, err := c.client.Invitations(ctx)
-			return c.show(open, changeError(err), func() {
-				c.printTable([]string{"NAME", "EXPIRES"}, each(open, func(i api.Invitation) []string { return []string{i.Name, instantText(i.Expires)} }), "No invitation is open.")
-			})
-		case len(c.args) == 0:
-			return usagef("the name of a node is required")
-		case *revoke && *replace:
-			return usagef("-revoke cannot be combined with -replace")
-		case *revoke:
-			return c.show(struct{}{}, changeError(c.client.Revoke(ctx, c.args[0])), func() {
-				c.printf("The invitation for %s is revoked.\n", plain(c.args[0]))
-			})
-		}
-		i, err := c.client.Invite(ctx, api.InviteRequest{Name: c.args[0], TTL: ttl.Seconds(), Replace: *replace, Worker: *worker})
-		return c.show(i, changeError(err), func() {
-			c.printf("%s\n", plain(i.Token))
-			warnBehind(c.Env, i.Behind, i.Name)
-			c.notef("On the new node, before %s: yacron2 cluster join -name %s -advertise HOST:PORT TOKEN", instantText(i.Expires), shellJoin(i.Name))
-		})
-	}
-}
-
 func clusterRemoveCommand(c *command) action {
 	c.describe("Remove a node from the cluster", "[options] NAME", `
 Removes a running or dead node, and revokes its key. If it still runs, it starts
-no more Leader or PreferLeader jobs. Its running jobs continue, but the cluster
-records them as lost, so use "yacron2 node drain" first.
+no more Leader or PreferLeader jobs, and a worker only its own. Its running jobs
+continue, but the cluster records them as lost, so use "yacron2 node drain" first.
 
 The change is refused if no majority of the remaining nodes is reachable.
 
@@ -99,7 +56,34 @@ slots and chains. A node that still runs takes part again.`+adminHelp)
 		return c.show(removal, changeError(err), func() {
 			c.printf("%s is removed.\n", plain(c.args[0]))
 			warnBehind(c.Env, removal.Behind, c.args[0])
+			for _, pattern := range removal.Invitations {
+				c.warnf("it can join again with a reusable token; to prevent that: yacron2 cluster invite -revoke %s", shellJoin(pattern))
+			}
 		})
+	}
+}
+
+func clusterLeaveCommand(c *command) action {
+	c.describe("Take this worker out of its cluster", "[options]", `
+The connected worker starts no more shared jobs. The command waits until their
+runs have ended, and then has the voters remove it. Its own jobs continue.
+
+If the command is interrupted, run it again, or restart the agent to stay.`+adminHelp)
+	return func(ctx context.Context) error {
+		for shown := ""; ; {
+			departure, err := c.client.Leave(ctx) // The agent waits before it answers.
+			if err != nil {
+				return changeError(err)
+			}
+			if departure.Left {
+				c.printf("This node has left its cluster, and runs only its own jobs.\n")
+				return nil
+			}
+			if running := strings.Join(departure.Running, ", "); running != "" && running != shown {
+				c.hintf("waiting for the runs of %s", plain(running))
+				shown = running
+			}
+		}
 	}
 }
 
@@ -108,6 +92,7 @@ func clusterRecoverCommand(c *command) action {
 Removes all members that the connected agent cannot reach, although they are the
 majority, and continues with the others. Start all surviving agents first, and
 run this on one of them. It shows both lists and asks before it changes anything.
+Confined workers stay members. All invitations are revoked.
 
 The lost nodes must stay down. If they still run, both sides start Leader jobs.
 Earlier firings without a record count as "may have run", and are not started.`+adminHelp)

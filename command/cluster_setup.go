@@ -1,13 +1,11 @@
 package command
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -29,12 +27,15 @@ import (
 const (
 	defaultClusterPort = "9443"
 	portWait           = 5 * time.Second
+	nothingNeeded      = "This node is already a member of a cluster. Nothing was changed.\n"
 )
 
 // nodeSetup is what "cluster init" and "cluster join" have in common.
 type nodeSetup struct {
 	source
 	name, advertise, listen string
+	ifNeeded                bool
+	confined                bool // the token is for a confined worker
 
 	cfg      *config.Config   // as it is before
 	port     string           // to listen on
@@ -53,6 +54,7 @@ func (c *command) nodeSetupFlags() *nodeSetup {
 	c.flags.StringVar(&s.name, "name", "", "`NAME` of this node. The default is the host name.")
 	c.flags.StringVar(&s.advertise, "advertise", "", "`HOST:PORT` at which the other nodes reach this one. The default is an address of this machine, with port "+defaultClusterPort+".")
 	c.flags.StringVar(&s.listen, "listen", "", "`HOST:PORT` to listen on. The default is all addresses, with the port of -advertise.")
+	c.flags.BoolVar(&s.ifNeeded, "if-needed", false, "Succeed without a change if this node is a member already.")
 	return s
 }
 
@@ -82,7 +84,7 @@ func (s *nodeSetup) prepare(c *command) (err error) {
 			return failf("cannot read the host name: %v", err).withHint("use -name")
 		}
 	}
-	if s.advertise == "" {
+	if s.advertise == "" && !s.confined {
 		if s.advertise = guessAddress(); s.advertise == "" {
 			return failf("this machine has no address that other nodes could reach").withHint("use -advertise HOST:PORT")
 		}
@@ -99,11 +101,11 @@ func (s *nodeSetup) prepare(c *command) (err error) {
 // follow takes the settings from a cluster section that is already there.
 func (s *nodeSetup) follow(section *config.Cluster) error {
 	g := section.Gossip
-	if g == nil || g.Advertise == "" {
+	if !section.HasRoster() {
 		return failf("the configuration already has a cluster section").withHint("to leave that cluster, remove the section first")
 	}
 	for _, o := range [][3]string{{"name", s.name, section.NodeName}, {"advertise", s.advertise, g.Advertise}, {"listen", s.listen, g.Listen}} {
-		if o[1] != "" && o[1] != o[2] {
+		if o[1] != "" && o[2] != "" && o[1] != o[2] { // A confined worker has no addresses.
 			return failf("the configuration already has a cluster section, with %s instead of -%s=%s", o[2], o[0], o[1]).withHint("leave out the option, or edit the section")
 		}
 	}
@@ -130,7 +132,12 @@ func guessAddress() (guess string) {
 func (s *nodeSetup) text(distribution string) string {
 	text := "# This node's part in the cluster. Its key and the member list are in dataDir.\n" +
 		"# `yacron2 members` shows the members, and `yacron2 cluster` changes them.\n"
-	text += fmt.Sprintf("cluster:\n  nodeName: %q\n  # Where the other nodes reach this one. After an edit, the agent tells them.\n  advertise: %q\n", s.name, s.advertise)
+	text += fmt.Sprintf("cluster:\n  nodeName: %q\n", s.name)
+	if s.confined {
+		text += "  # This worker only dials the voters, and has its tags from them.\n  confined: true\n"
+	} else {
+		text += fmt.Sprintf("  # Where the other nodes reach this one. After an edit, the agent tells them.\n  advertise: %q\n", s.advertise)
+	}
 	if s.listen != "" {
 		text += fmt.Sprintf("  listen: %q\n", s.listen)
 	}
@@ -147,7 +154,7 @@ func (s *nodeSetup) file(base, extension string) string {
 	}
 }
 
-// bind checks that the configuration file can be written, and opens the node's port.
+// bind checks that the configuration file can be written, and opens the node's port. A confined worker has none.
 func (s *nodeSetup) bind() (net.Listener, error) {
 	if s.cfg.Cluster == nil {
 		dir := s.ConfigDirs[len(s.ConfigDirs)-1]
@@ -161,6 +168,9 @@ func (s *nodeSetup) bind() (net.Listener, error) {
 		if err := errors.Join(probe.Close(), os.Remove(probe.Name())); err != nil {
 			return nil, err
 		}
+	}
+	if s.confined {
+		return nil, nil
 	}
 	port, err := net.Listen(bind.TCP(s.port))
 	// An agent that has just been removed is about to close it.
@@ -205,6 +215,9 @@ func (s *nodeSetup) finish(c *command, distribution string) error {
 		c.printf("Wrote %s.\n", path)
 	}
 	c.printf("Start the agent. If it runs with the dataDir %s, it needs no restart.\n", s.dataDir)
+	if s.confined {
+		return nil
+	}
 	web := cmp.Or(s.cfg.Web, &config.Web{})
 	if !slices.ContainsFunc(web.Listen, func(l config.Listener) bool { return l.Scheme == "unix" }) &&
 		!slices.ContainsFunc(web.Tokens, func(t config.Token) bool { return t.Scope == config.ScopeAdmin }) {
@@ -295,6 +308,9 @@ history. Then add nodes with "yacron2 cluster invite".`)
 			return err
 		}
 		switch id := s.identity; {
+		case id.IsMember() && s.cfg.Cluster != nil && s.ifNeeded:
+			c.printf(nothingNeeded)
+			return nil
 		case id.IsMember() && (s.cfg.Cluster != nil || id.Roster.Version > 1): // otherwise an init was interrupted
 			return s.alreadyMember()
 		case s.cfg.Cluster != nil:
@@ -322,94 +338,4 @@ history. Then add nodes with "yacron2 cluster invite".`)
 		c.printf("Then run yacron2 cluster invite NAME here for each further node. Three nodes survive the loss of one.\n")
 		return nil
 	}
-}
-
-func clusterJoinCommand(c *command) action {
-	c.describe("Join a cluster with a token", "[options] TOKEN", `
-Joins the cluster on which "yacron2 cluster invite" has printed the token. With -
-instead of the token, it is read from standard input, so other accounts cannot
-see it.
-
-It changes nothing unless the members can connect back, and clocks and versions
-fit. Then it creates a key in dataDir, and writes a cluster section into the
-configuration directory. If it is interrupted, run it again.
-
-The node gets its vote once its agent runs with the jobs of the cluster. The
-second node of a cluster also waits for a third. A worker gets no vote.`)
-	s := c.nodeSetupFlags()
-	return func(ctx context.Context) error {
-		token, err := c.readToken()
-		if err != nil {
-			return err
-		}
-		s.applies = token.Signers != ""
-		s.applyID = token.Cluster
-		if err := s.prepare(c); err != nil {
-			return err
-		}
-		switch member, resumes := s.identity.IsMember(), token.Resumes(s.identity); {
-		case member && resumes && s.cfg.Cluster != nil:
-			c.printf("This node has already joined with this token.\n")
-			return nil
-		case member && !resumes && !token.Supersedes(ctx, s.identity):
-			return s.alreadyMember()
-		case s.name != token.Name:
-			return failf("the token is for the node %s, but this one is named %s", token.Name, s.name).
-				withHint("if this is the right machine, use -name %s", shellJoin(token.Name))
-		}
-		if err := agent.CheckApplyCluster(s.cfg, s.dataDir, token.Cluster); err != nil {
-			return err
-		}
-		port, err := s.bind()
-		if err != nil {
-			return err
-		}
-		applicant := roster.Applicant{Token: token, Address: s.advertise, Port: port, Earlier: s.identity, Save: s.save, Now: c.Now}
-		admitted, err := applicant.Join(ctx)
-		if err != nil {
-			return err
-		}
-		c.printf("Joined the cluster. Its members: %s.\n", plain(admitted.Roster.String()))
-		if len(admitted.Unchecked) > 0 {
-			c.warnf("could not check that these members can connect to this node: %s", strings.Join(admitted.Unchecked, ", "))
-		}
-		s.signers = admitted.Signers
-		if err := s.finish(c, admitted.Distribution); err != nil {
-			return err
-		}
-		differs := admitted.JobSet != s.cfg.JobSetID
-		switch {
-		case admitted.IsWorker() && (!differs || s.applies || !s.cfg.HasSharedJobs()):
-			c.printf("This node is a worker. Of the Leader and PreferLeader jobs, it gets only those whose nodes name it.\n")
-		case admitted.IsWorker():
-			c.printf("This worker runs no Leader or PreferLeader job until it has the jobs of the cluster.\n")
-			printDifferences(c.Env, []api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
-		case differs && s.applies:
-			c.printf("The agent fetches the applied jobs, and gets its vote once it has all jobs of the cluster.\n")
-		case differs:
-			c.printf("This node gets no vote, and runs no Leader or PreferLeader job, until it has the jobs of the cluster.\n")
-			printDifferences(c.Env, []api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
-		case len(admitted.Roster.Members) == 2:
-			c.printf("This node waits without a vote until a third has joined. Meanwhile it works like a worker.\n")
-		}
-		c.printf("\nCheck the result with yacron2 members.\n")
-		return nil
-	}
-}
-
-// readToken returns the token of the command's argument.
-func (c *command) readToken() (*roster.Token, error) {
-	if len(c.args) == 0 {
-		return nil, usagef("a token is required").withHint("run yacron2 cluster invite NAME on a member")
-	}
-	if c.args[0] != "-" {
-		return roster.ParseToken(c.args[0])
-	}
-	in := bufio.NewReader(io.LimitReader(c.Stdin, roster.MaxToken))
-	line, _ := in.ReadString('\n') // ParseToken notices what is missing
-	if token, err := roster.ParseToken(line); err == nil || isTerminal(c.Stdin) {
-		return token, err // the input may stay open
-	}
-	rest, _ := io.ReadAll(in)
-	return roster.ParseToken(line + string(rest))
 }

@@ -41,8 +41,9 @@ type argument int
 const (
 	argNone argument = iota
 	argJob
-	argJobs // one job, or none if options choose several
-	argNode // one node, or none
+	argJobs     // one job, or none if options choose several
+	argNode     // one node, or none
+	argNodeTags // a node, and its tags as one word
 	argPaths
 	argShell
 	argToken
@@ -134,6 +135,8 @@ func (c *command) parse(args []string) error {
 	switch c.takes {
 	case argNone:
 		most = 0
+	case argNodeTags:
+		most = 2
 	case argPaths:
 		most = len(c.args)
 	}

@@ -86,6 +86,8 @@ func commands(env Env) (list []*command) {
 	add("cluster remove", sectionCluster, argNode, clusterRemoveCommand)
 	add("cluster demote", sectionCluster, argNode, clusterDemoteCommand)
 	add("cluster promote", sectionCluster, argNode, clusterPromoteCommand)
+	add("cluster tag", sectionCluster, argNodeTags, clusterTagCommand)
+	add("cluster leave", sectionCluster, argNone, clusterLeaveCommand)
 	add("cluster recover", sectionCluster, argNone, clusterRecoverCommand)
 	add("snapshot", "", argSubcommand, group("Back up and restore the history"))
 	add("snapshot save", sectionCluster, argPaths, snapshotSaveCommand)

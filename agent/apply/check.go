@@ -116,7 +116,7 @@ func (n *Node) check(v version, from string) Reply {
 	r := Reply{Errors: problems(diags.Errors(), ""), Warnings: problems(diags.Warnings(), files.Name)}
 	if diags.HasErrors() {
 		r.Error = "the configuration would not be valid"
-		r.AlreadyInvalid = n.cfg.Current().Worker && !n.currentPassesTrial()
+		r.AlreadyInvalid = n.cfg.Current().Role.Worker && !n.currentPassesTrial()
 		if from != "" {
 			r.Errors = withoutHostSource(r.Errors, v.Signed)
 		}

@@ -91,7 +91,7 @@ func conflict(h head) error { return fmt.Errorf("%w: the current one is %d", Err
 // receive verifies a version that a client has sent, and returns it with its archive. The client may omit the
 // archive of a kept version.
 func (n *Node) receive(ctx context.Context, b api.Bundle) (v version, archive []byte, err error) {
-	if n.cfg.Current().Worker {
+	if n.cfg.Current().Role.Worker {
 		return v, nil, ErrWorker
 	}
 	if v, err = n.admit(b); err != nil {

@@ -15,7 +15,7 @@ import (
 
 // connect makes b the only peer of a.
 func connect(a, b *testNode, worker bool) {
-	b.config.Load().Worker = worker
+	b.config.Load().Role.Worker = worker
 	a.cfg.Cluster = func() Cluster {
 		return Cluster{Peers: []Peer{{Name: "b", Reachable: true, Vote: !worker, Worker: worker}}}
 	}

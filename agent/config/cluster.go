@@ -63,7 +63,7 @@ func readCluster(d *decoder, s *node) *Cluster {
 	if c.Backend == backendKubernetes {
 		tlsHint = "remove the key: certificates come from the service account or the kubeconfig"
 	}
-	r.noEffect(s, "cluster.", when, "remove the key", "advertise", "listen")
+	r.noEffect(s, "cluster.", when, "remove the key", "advertise", "confined", "listen")
 	r.noEffect(s, "cluster.", when, tlsHint, "tls")
 	r.noEffect(s, "cluster.", when, "remove the key", "peers", "interval", "driftAfter", "verifyPeerNames")
 	return c
@@ -93,6 +93,10 @@ func (r *clusterReader) gossip() {
 		}
 	}
 	r.decode(s, clusterKeys, "cluster.", g)
+	if g.Confined {
+		r.confined()
+		return
+	}
 	if s.get("advertise") != nil {
 		r.advertised()
 		return
@@ -120,19 +124,37 @@ func (r *clusterReader) gossip() {
 	r.peers()
 }
 
-// advertised reads the section of a node whose data directory has the peers and the key.
-func (r *clusterReader) advertised() {
+// withRoster reads the section of a node whose data directory has the peers and the key. cause is the key that says so.
+func (r *clusterReader) withRoster(cause string) {
 	c, g, s := r.c, r.c.Gossip, r.section
 	for _, key := range []string{"tls", "peers"} {
 		if n := s.get(key); n != nil {
-			r.fail(n.pos, "cluster."+key, spell(n, key)+" cannot be combined with advertise: the dataDir has the members and their keys", "remove one of the two")
+			r.fail(n.pos, "cluster."+key, spell(n, key)+" cannot be combined with "+cause+": the dataDir has the members and their keys", "remove one of the two")
 		}
 	}
 	if n := s.get("electLeader"); n != nil && !c.ElectLeader {
-		r.fail(n.pos, "cluster.electLeader", "a cluster with advertise always elects a leader", "remove the key")
+		r.fail(n.pos, "cluster.electLeader", "a cluster with "+cause+" always elects a leader", "remove the key")
 	}
-	r.noEffect(s, "cluster.", "with advertise", "remove the key", "verifyPeerNames")
+	r.noEffect(s, "cluster.", "with "+cause, "remove the key", "verifyPeerNames")
 	c.ElectLeader, g.VerifyPeerNames = true, false
+}
+
+// confined reads the section of a confined worker.
+func (r *clusterReader) confined() {
+	r.withRoster("confined")
+	for _, key := range []string{"advertise", "listen"} {
+		if n := r.section.get(key); n != nil {
+			r.fail(n.pos, "cluster."+key, key+" cannot be combined with confined: such a worker only dials out", "remove the key")
+		}
+	}
+	r.noEffect(r.section, "cluster.", "on a confined worker", "run yacron2 cluster tag on a voter", "tags")
+	r.c.Tags = nil
+}
+
+// advertised reads the section of a member that the others dial.
+func (r *clusterReader) advertised() {
+	r.withRoster("advertise")
+	g, s := r.c.Gossip, r.section
 	host, port, err := splitHostPort(g.Advertise)
 	if err == nil && isWildcard(host) {
 		err = errors.New("other nodes cannot connect to a wildcard")
@@ -147,23 +169,16 @@ func (r *clusterReader) advertised() {
 	}
 }
 
-// Limits of one tag and of all tags joined by spaces, in bytes. Peers reject longer ones.
-const (
-	maxTagLength  = 64
-	maxTagsLength = 256
-)
-
 // tags checks the tags of this node.
 func (r *clusterReader) tags() {
 	n := r.section.get("tags")
-	if len(strings.Join(r.c.Tags, " ")) > maxTagsLength {
-		r.fail(n.pos, "cluster.tags", "the tags have more than "+strconv.Itoa(maxTagsLength)+" bytes in total", "use fewer or shorter tags")
+	if !election.TagsFit(r.c.Tags) {
+		r.fail(n.pos, "cluster.tags", "the tags have more than "+strconv.Itoa(election.MaxTagsLength)+" bytes in total", "use fewer or shorter tags")
 	}
 	seen := map[string]bool{}
 	for _, item := range n.elements() {
 		switch {
-		case item.text == "" || len(item.text) > maxTagLength || strings.HasPrefix(item.text, "!") ||
-			strings.ContainsFunc(item.text, func(r rune) bool { return !unicode.IsPrint(r) || r == ' ' }):
+		case !election.ValidTag(item.text):
 			r.fail(item.pos, "cluster.tags", quote(item.text)+" is not a valid tag", "write 1 to 64 printable characters without spaces, such as db; do not start with !")
 		case seen[item.text]:
 			r.fail(item.pos, "cluster.tags", "duplicate tag "+item.text, "remove one of them")

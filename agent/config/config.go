@@ -28,8 +28,10 @@ type Config struct {
 	// AppliedID is a fingerprint in which the applied version stands for the variables of its jobs, or "" without one.
 	// Workers agree by it, because they read other env_files than the voters.
 	AppliedID string
-	// Worker says that the jobs were loaded for a worker; see Sources.
-	Worker bool
+	// Role is that for which the jobs were loaded; see Sources. Cluster.Tags include its tags.
+	Role Role
+	// Confined says that they were loaded for a confined worker.
+	Confined bool
 
 	Version int64 // of the applied Bundle; 0: none
 	// Incomplete is set by an agent that starts without the current version of its applied jobs, because that cannot be loaded.
@@ -162,10 +164,16 @@ type Cluster struct {
 	Consul     *Consul
 }
 
+// HasRoster reports whether the members come from the list of "cluster init". c may be nil.
+func (c *Cluster) HasRoster() bool {
+	return c != nil && c.Gossip != nil && (c.Gossip.Advertise != "" || c.Gossip.Confined)
+}
+
 // Gossip configures the gossip backend.
 type Gossip struct {
 	Listen          string   // host:port; the host may be a wildcard
 	Advertise       string   // host:port; if it is set, the data directory has the peers and the key
+	Confined        bool     // likewise, but the node has neither Advertise nor Listen
 	Peers           []string // host:port, without repeats and entries that are this node
 	CAFile          string
 	CertFile        string

@@ -54,7 +54,7 @@ func explain(cfg *Config, jobs []rawJob, top *node) *Explanation {
 	x := explainer{}
 	if cfg.Cluster != nil && cfg.Cluster.Gossip == nil {
 		x.skip = map[string]bool{"cluster.interval": true, "cluster.driftAfter": true, "cluster.verifyPeerNames": true, "cluster.electLeader": true}
-	} else if cfg.Cluster != nil && cfg.Cluster.Gossip.Advertise != "" {
+	} else if cfg.Cluster.HasRoster() {
 		x.skip = map[string]bool{"cluster.verifyPeerNames": true, "cluster.electLeader": true}
 	}
 	walk("", fileKeys.without("include", "defaults", "jobs"), top, x.value)

@@ -27,7 +27,8 @@ type jobReader struct {
 	sourceEnv  []string      // those of them that are sources of secret keys
 	limits     sharedLimits
 
-	lacksVersion bool // jobs can be applied, but no version was read
+	lacksVersion bool            // jobs can be applied, but no version was read
+	withheld     map[string]bool // see withheldJobs
 
 	schedules      *scheduleCache
 	intervals      map[string]time.Duration // by canonical schedule, see shortestInterval
@@ -44,6 +45,7 @@ type jobReader struct {
 // read builds the jobs of all files and checks the rules that involve several of them.
 func (jr *jobReader) read(raw []rawJob) {
 	jr.cfg.Jobs = make([]*scheduler.Job, len(raw))
+	jr.withheld = jr.withheldJobs(raw)
 	byName := make(map[string]*rawJob, len(raw))
 	for i := range raw {
 		r := &raw[i]
@@ -66,6 +68,7 @@ func (jr *jobReader) read(raw []rawJob) {
 	for i := range raw {
 		c.link(&raw[i])
 	}
+	scheduler.Confine(jr.cfg.Jobs)
 	warnSimultaneous(jr.collector, raw)
 	jr.warnNoDataDir(raw)
 }

@@ -9,7 +9,8 @@ func (c *Config) WithJobsOf(old *Config) *Config {
 	out.Jobs = old.Jobs
 	out.JobSetID = old.JobSetID
 	out.AppliedID = old.AppliedID
-	out.Worker = old.Worker
+	out.Role = old.Role
+	out.Confined = old.Confined
 	out.Version = old.Version
 	out.Incomplete = old.Incomplete
 	out.Crontabs = old.Crontabs

@@ -34,8 +34,8 @@ type Sources struct {
 	// be used is then disabled, unless it is from a Bundle that has never been in effect.
 	Starting bool
 
-	// Worker reports whether the node with a data directory is a worker. It may be nil.
-	Worker func(dataDir string) bool
+	// Role returns what the member list in a data directory says about this node. It may be nil.
+	Role func(dataDir string) Role
 
 	// OnlyJob names the one job that is to run here, whatever its nodes say. The other jobs then need no account or
 	// env_file on this machine. It is "" for an agent.
@@ -193,7 +193,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	cfg.OnProblem = readOnProblem(l.decoder, all.get("onProblem"))
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)
-	cfg.Worker = l.isWorker()
+	l.readRole()
 	applies := cfg.Apply != nil || l.sources.GetsApply
 	l.jobs.lacksVersion = applies && l.origin.bundle == nil
 	l.jobs.read(jobs)

@@ -16,8 +16,12 @@ import (
 
 // checkDataDir warns if the agent needs a data directory and cannot have it. top has the top-level keys.
 func (l *loader) checkDataDir(top *node) {
-	if n := top.get("cluster").get("advertise"); n != nil && !l.jobs.hasDataDir() {
-		l.warn(n.pos, "cluster.advertise", "advertise needs the dataDir with this node's key: without it, the node is no member",
+	key := "advertise"
+	if l.cfg.Confined {
+		key = "confined"
+	}
+	if n := top.get("cluster").get(key); n != nil && !l.jobs.hasDataDir() {
+		l.warn(n.pos, "cluster."+key, key+" needs the dataDir with this node's key: without it, the node is no member",
 			"set dataDir at the top level, or pass -data-dir")
 	}
 	if l.cfg.DataDir == "" || l.sources.DataDir != "" {

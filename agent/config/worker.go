@@ -2,25 +2,111 @@ package config
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
-// isWorker reports whether the jobs are loaded for a worker. The cluster section has been read.
-func (l *loader) isWorker() bool {
+// Role is what the member list says about a node.
+type Role struct {
+	Worker bool
+	Left   bool     // it is a worker that was removed or is leaving, and so runs no shared job
+	Tags   []string // besides those of its cluster section
+}
+
+// Equal reports whether two roles are the same.
+func (r Role) Equal(other Role) bool {
+	return r.Worker == other.Worker && r.Left == other.Left && slices.Equal(r.Tags, other.Tags)
+}
+
+// readRole sets the role for which the jobs are loaded, and adds its tags. The cluster section has been read.
+func (l *loader) readRole() {
 	c := l.cfg.Cluster
-	hasRoster := c != nil && c.Gossip != nil && c.Gossip.Advertise != ""
-	return hasRoster && l.sources.Worker != nil && l.sources.Worker(cmp.Or(l.sources.DataDir, l.cfg.DataDir))
+	if !c.HasRoster() {
+		return
+	}
+	l.cfg.Confined = c.Gossip.Confined
+	if l.sources.Role == nil {
+		return
+	}
+	l.cfg.Role = l.sources.Role(cmp.Or(l.sources.DataDir, l.cfg.DataDir))
+	if l.cfg.Confined && !l.cfg.Role.Worker { // It has lost its key, or is joining again.
+		l.cfg.Role = Role{Worker: true, Left: true}
+	}
+	for _, tag := range l.cfg.Role.Tags {
+		switch more := append(slices.Clip(c.Tags), tag); {
+		case slices.Contains(c.Tags, tag):
+		case election.TagsFit(more):
+			c.Tags = more
+		default: // An error would let a command on another node keep this agent from starting.
+			l.add(l.clusterAt, Diagnostic{
+				Severity: Warning, Key: "cluster.tags", Ignored: true,
+				Message: "the tag " + tag + " of the member list is not in effect: all tags together are too long",
+				Hint:    "use fewer or shorter tags",
+			})
+		}
+	}
 }
 
 // excludeFromWorker marks a job that a worker never gets, so that it needs no account or file there.
 func (b *jobBuilder) excludeFromWorker() {
-	policy := b.job.ClusterPolicy
-	if b.cfg.Worker && (policy == election.Leader || policy == election.PreferLeader) {
-		c := b.cfg.Cluster
+	switch c := b.cfg.Cluster; {
+	case b.job.Local:
+	case b.cfg.Role.Left:
+		b.job.Excluded = true
+	case b.cfg.Confined:
+		b.job.Excluded = b.withheld[b.job.Name]
+	case b.cfg.Role.Worker && b.job.ClusterPolicy != election.EveryNode:
 		b.job.Excluded = !b.job.Nodes.Names(cmp.Or(b.nodeName, c.NodeName), c.Tags)
 	}
+}
+
+// withheldJobs returns the names of the jobs that this node does not get because it is confined. That depends on whole
+// chains, and must be known before the account or the files of any job are looked up.
+func (jr *jobReader) withheldJobs(raw []rawJob) map[string]bool {
+	if !jr.cfg.Confined {
+		return nil
+	}
+	outlines := lists.Map(raw, jr.outline)
+	scheduler.Confine(outlines)
+	c := jr.cfg.Cluster
+	withheld := make(map[string]bool)
+	for _, job := range outlines {
+		withheld[job.Name] = job.RefusesConfined(cmp.Or(jr.nodeName, c.NodeName), c.Tags) != ""
+	}
+	return withheld
+}
+
+// outline returns a job with only the fields that say where it runs. build reports their errors.
+func (jr *jobReader) outline(r rawJob) *scheduler.Job {
+	all := merged(r.defaults, r.own, jobKeys)
+	job := &scheduler.Job{
+		Name:          all.str("name"),
+		DAG:           r.dag,
+		After:         texts(all.get("after").elements()),
+		Nodes:         texts(all.get("nodes").elements()),
+		Uses:          make([]scheduler.Limit, len(all.get("uses").elements())),
+		ClusterPolicy: cmp.Or(election.Policy(all.str("clusterPolicy")), jr.defaultJob.ClusterPolicy),
+	}
+	boolOf(all.get("approval"), &job.Approval)
+	return job
+}
+
+// AfterLeaving returns a configuration in which this worker runs only its own jobs, like a load with Role.Left.
+func (c *Config) AfterLeaving() *Config {
+	out := *c
+	out.Role.Left = true
+	out.Jobs = slices.Clone(c.Jobs)
+	for i, j := range c.Jobs {
+		if j.Enabled && !j.Local {
+			out.Jobs[i] = new(*j)
+			out.Jobs[i].Excluded = true
+		}
+	}
+	return &out
 }
 
 // HasSharedJobs reports whether any job is part of the job-set ID.

@@ -47,7 +47,8 @@ type Config struct {
 	Cluster      Cluster
 	Drains       *drain.List
 	Members      *roster.Node
-	Certificates func() []api.Certificate // in use
+	Leave        func(context.Context) (api.Departure, error) // see api.Client.Leave
+	Certificates func() []api.Certificate                     // in use
 	Events       *Events
 	Log          *logging.Log
 	LogBlocked   func() bool

@@ -33,7 +33,17 @@ func apiRosterMember(m roster.MemberStatus) api.RosterMember {
 	if m.Worker {
 		role = api.RoleWorker
 	}
-	return api.RosterMember{Name: m.Name, Address: m.Address, Vote: m.Vote, Role: role, Version: m.Version, JobSetID: m.JobSet, Note: m.Note}
+	return api.RosterMember{
+		Name: m.Name, Address: m.Address, Vote: m.Vote, Role: role, Version: m.Version, JobSetID: m.JobSet, Note: m.Note,
+		Confined: m.Confined, Tags: m.Tags, RemoveAfter: m.RemoveAfter.Seconds(),
+	}
+}
+
+func apiInvitation(i roster.Invitation) api.Invitation {
+	return api.Invitation{
+		Name: i.Name, Expires: api.At(i.Expires), Worker: i.Worker, Confined: i.Confined, Tags: i.Tags,
+		RemoveAfter: i.RemoveAfter.Seconds(), Reusable: i.Reusable(), Max: i.Max,
+	}
 }
 
 // memberRoutes change the members of a cluster.
@@ -42,6 +52,7 @@ type memberRoutes struct {
 	actions actionLog
 	ready   func() error
 	reload  func(context.Context) error
+	depart  func(context.Context) (api.Departure, error)
 }
 
 // changeOfMembers is a route whose body is a T. The action is recorded if it has a name.
@@ -71,17 +82,46 @@ func (h *memberRoutes) invite(r *http.Request, q api.InviteRequest) (any, api.Ac
 	if h.local.config().Cluster == nil {
 		_ = h.reload(r.Context()) // the file of "cluster init" may be a moment old; Invite reports a missing one
 	}
-	seconds := min(max(cmp.Or(q.TTL, time.Hour.Seconds()), 0), roster.MaxTTL.Seconds()+1)
-	terms := roster.Terms{TTL: time.Duration(seconds * float64(time.Second)), Replace: q.Replace, Worker: q.Worker}
-	token, expires, behind, err := h.local.members.Invite(r.Context(), q.Name, terms)
-	action := api.Action{Action: "invite", Target: q.Name}
+	terms := roster.Terms{
+		TTL:         clampedSeconds(cmp.Or(q.TTL, time.Hour.Seconds()), roster.MaxTTL),
+		RemoveAfter: clampedSeconds(q.RemoveAfter, roster.MaxRemoveAfter),
+		Replace:     q.Replace,
+		Worker:      q.Worker,
+		Confined:    q.Confined,
+		Tags:        q.Tags,
+		Reusable:    q.Reusable,
+		Max:         q.Max,
+	}
+	token, made, behind, err := h.local.members.Invite(r.Context(), q.Name, terms)
+	action := api.Action{Action: "invite", Target: q.Name, Detail: inviteDetail(q)}
 	if q.Replace {
 		action.Action = "replace"
 	}
-	if q.Worker {
-		action.Detail = "as a worker"
+	invitation := apiInvitation(made)
+	invitation.Token = token
+	invitation.Behind = behind
+	return invitation, action, err
+}
+
+// clampedSeconds converts seconds without an overflow. A negative value stays negative, and one above limit stays above it.
+func clampedSeconds(seconds float64, limit time.Duration) time.Duration {
+	return time.Duration(min(max(seconds, -1), limit.Seconds()+1) * float64(time.Second))
+}
+
+func inviteDetail(q api.InviteRequest) string {
+	var parts []string
+	if q.Confined {
+		parts = append(parts, "as a confined worker")
+	} else if q.Worker {
+		parts = append(parts, "as a worker")
 	}
-	return api.Invitation{Name: q.Name, Expires: api.At(expires), Token: token, Behind: behind}, action, err
+	if len(q.Tags) > 0 {
+		parts = append(parts, "with the tags "+strings.Join(q.Tags, ","))
+	}
+	if q.Reusable {
+		parts = append(parts, "reusable")
+	}
+	return strings.Join(parts, ", ")
 }
 
 func (h *memberRoutes) invitations(w response, _ *http.Request) error {
@@ -91,7 +131,7 @@ func (h *memberRoutes) invitations(w response, _ *http.Request) error {
 	}
 	list := []api.Invitation{}
 	for _, i := range open {
-		list = append(list, api.Invitation{Name: i.Name, Expires: api.At(i.Expires)})
+		list = append(list, apiInvitation(i))
 	}
 	return w.json(list)
 }
@@ -102,7 +142,26 @@ func (h *memberRoutes) revoke(r *http.Request, q api.RevokeRequest) (any, api.Ac
 
 func (h *memberRoutes) remove(r *http.Request, q api.RemoveRequest) (any, api.Action, error) {
 	behind, err := h.local.cluster.Remove(r.Context(), q.Name, q.Force)
-	return api.Removal{Behind: behind}, api.Action{Action: "remove", Target: q.Name}, err
+	removal := api.Removal{Behind: behind}
+	open, _ := h.local.members.Invitations() // A lease backend has none.
+	for _, i := range open {
+		if i.Reusable() && i.Fits(q.Name) {
+			removal.Invitations = append(removal.Invitations, i.Name)
+		}
+	}
+	return removal, api.Action{Action: "remove", Target: q.Name}, err
+}
+
+func (h *memberRoutes) tag(r *http.Request, q api.TagRequest) (any, api.Action, error) {
+	err := h.local.members.Tag(r.Context(), q.Name, q.Tags)
+	detail := cmp.Or(strings.Join(q.Tags, ","), "no tags")
+	return h.member(q.Name), api.Action{Action: "tag", Target: q.Name, Detail: detail}, err
+}
+
+// leave records no action, because the voter that removes this worker does.
+func (h *memberRoutes) leave(r *http.Request, _ struct{}) (any, api.Action, error) {
+	departure, err := h.depart(r.Context())
+	return departure, api.Action{}, err
 }
 
 func (h *memberRoutes) demote(r *http.Request, q api.DemoteRequest) (any, api.Action, error) {

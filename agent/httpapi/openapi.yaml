@@ -1290,7 +1290,7 @@ paths:
     post:
       operationId: invite
       tags: [cluster]
-      summary: Create a token with which one node can join.
+      summary: Create a token with which a node can join.
       description: Requires the scope admin.
       requestBody:
         content:
@@ -1303,6 +1303,11 @@ paths:
                 ttl: {type: number, description: "Seconds, up to 30 days. The default is an hour."}
                 replace: {type: boolean, description: Remove the member of that name first.}
                 worker: {type: boolean, description: The node gets no vote.}
+                confined: {type: boolean, description: "A worker that is not trusted, and has no address."}
+                tags: {type: array, description: Those of the member list., items: {type: string}}
+                remove_after: {type: number, description: Seconds of absence after which the voters remove the worker.}
+                reusable: {type: boolean, description: "The name is a pattern with * and ?. Only with confined."}
+                max: {type: integer, description: How many members a reusable token admits at a time. The default is 50.}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Invitation"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1356,7 +1361,7 @@ paths:
       operationId: removeMember
       tags: [cluster]
       summary: Remove a member and revoke its key.
-      description: Requires the scope admin. behind names the members that still accept the key. With a lease backend, it gives up the runs of a dead node.
+      description: Requires the scope admin. behind names the members that still accept the key, and invitations the reusable ones that fit the name. With a lease backend, it gives up the runs of a dead node.
       requestBody:
         content:
           application/json:
@@ -1367,7 +1372,7 @@ paths:
                 name: {type: string}
                 force: {type: boolean, description: Allows removing one of three voters.}
       responses:
-        "200": {description: Done., content: {application/json: {schema: {type: object, additionalProperties: false, properties: {behind: {type: array, items: {type: string}}}}}}}
+        "200": {description: Done., content: {application/json: {schema: {type: object, additionalProperties: false, properties: {behind: {type: array, items: {type: string}}, invitations: {type: array, items: {type: string}}}}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1417,6 +1422,53 @@ paths:
                 name: {type: string}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/RosterMember"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Refused"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unconfirmed"}
+
+  /cluster/tag:
+    post:
+      operationId: tagMember
+      tags: [cluster]
+      summary: Replace the tags that a member has in the member list.
+      description: Requires the scope admin.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                name: {type: string}
+                tags: {type: array, items: {type: string}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/RosterMember"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Refused"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+        "503": {$ref: "#/components/responses/Unconfirmed"}
+
+  /cluster/leave:
+    post:
+      operationId: leaveCluster
+      tags: [cluster]
+      summary: Take this worker out of its cluster.
+      description: Requires the scope admin. The worker starts no more shared jobs, and waits a few seconds for their runs. Repeat the request until left is true.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Departure"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -2563,6 +2615,9 @@ components:
         version: {type: string, description: Of its program. Absent if it has not been heard since the agent started.}
         job_set_id: {type: string}
         note: {type: string, description: "Why it has no vote, or that it is behind."}
+        confined: {type: boolean, description: "A worker that is not trusted, and has no address."}
+        tags: {type: array, description: Those of the member list., items: {type: string}}
+        remove_after: {type: number, description: Seconds of absence after which the voters remove the worker.}
     Invitation:
       type: object
       required: [name, expires]
@@ -2572,6 +2627,19 @@ components:
         expires: {$ref: "#/components/schemas/Instant"}
         token: {type: string, description: Only when it is created.}
         behind: {type: array, description: The members that still accept a replaced key., items: {type: string}}
+        worker: {type: boolean}
+        confined: {type: boolean, description: "A worker that is not trusted, and has no address."}
+        tags: {type: array, description: Those of the member list., items: {type: string}}
+        remove_after: {type: number, description: Seconds of absence after which the voters remove the worker.}
+        reusable: {type: boolean, description: "The name is a pattern with * and ?. Only with confined."}
+        max: {type: integer, description: How many members a reusable token admits at a time. The default is 50.}
+    Departure:
+      type: object
+      required: [left]
+      additionalProperties: false
+      properties:
+        left: {type: boolean}
+        running: {type: array, description: The shared jobs for which the worker still waits., items: {type: string}}
     Drained:
       type: array
       description: The nodes that are out of service. Absent if there are none.

@@ -19,7 +19,7 @@ func routes(c Config) router {
 	runs := &runRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}
 	records := &archiveRoutes{archive: c.Archive, auditor: c.Auditor, actions: actions, log: c.Logger, scans: newThrottle()}
 	cluster := &clusterRoutes{local: local, drains: c.Drains, history: c.History, peers: c.Peers, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
-	members := &memberRoutes{local: local, actions: actions, ready: c.Ready, reload: c.Reload}
+	members := &memberRoutes{local: local, depart: c.Leave, actions: actions, ready: c.Ready, reload: c.Reload}
 	applied := &applyRoutes{local: local, versions: c.Apply, actions: actions, log: c.Logger}
 	node := &nodeRoutes{dispatcher: d, machine: machineOf(c), answers: answers, local: local, ready: c.Ready, scrape: c.Metrics, log: c.Logger}
 	loading := &configRoutes{local: local, peers: c.Peers, actions: actions, loaded: c.Loaded, reload: c.Reload}
@@ -74,11 +74,13 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: "/cluster", handler: cluster.cluster, limited: filters},
 		{method: http.MethodGet, pattern: "/cluster/differences", handler: cluster.differences, limited: filters},
 		{method: http.MethodGet, pattern: "/cluster/invitations", handler: members.invitations, scope: scopeAdmin},
-		{method: http.MethodPost, pattern: "/cluster/invite", handler: changeOfMembers(members, "name, ttl, replace and worker", members.invite), scope: scopeAdmin},
+		{method: http.MethodPost, pattern: "/cluster/invite", handler: changeOfMembers(members, "name, ttl, replace, worker, confined, tags, remove_after, reusable and max", members.invite), scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/cluster/revoke", handler: changeOfMembers(members, "name", members.revoke), scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/cluster/remove", handler: changeOfMembers(members, "name and force", members.remove), scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/cluster/demote", handler: changeOfMembers(members, "name and force", members.demote), scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/cluster/promote", handler: changeOfMembers(members, "name", members.promote), scope: scopeAdmin},
+		{method: http.MethodPost, pattern: "/cluster/tag", handler: changeOfMembers(members, "name and tags", members.tag), scope: scopeAdmin},
+		{method: http.MethodPost, pattern: "/cluster/leave", handler: changeOfMembers(members, "no keys", members.leave), scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/cluster/recover", handler: changeOfMembers(members, "keep", members.recover), scope: scopeAdmin},
 		{method: http.MethodGet, pattern: "/fleet", handler: cluster.fleet, limited: filters},
 		{method: http.MethodGet, pattern: "/token", handler: access, limited: noJobs},

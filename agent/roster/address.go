@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"reflect"
 	"strings"
 	"time"
 
@@ -72,7 +73,7 @@ func (s *state) mustMove() bool {
 
 // claimDue reports whether claimAddress has work to do.
 func (s *state) claimDue() bool {
-	if !s.IsMember() || s.copied {
+	if !s.IsMember() || s.copied || s.Confined {
 		return false
 	}
 	return !s.checked || s.twin != "" || s.mustMove()
@@ -111,7 +112,7 @@ func (n *Node) claimAddress(ctx context.Context) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	s := *n.state.Load()
-	unchanged := s.IsMember() && s.own() == recorded && s.Address == before.Address
+	unchanged := s.IsMember() && reflect.DeepEqual(s.own(), recorded) && s.Address == before.Address
 	if !unchanged || ctx.Err() != nil {
 		return
 	}

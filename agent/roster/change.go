@@ -2,27 +2,21 @@ package roster
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/retry"
 )
 
-// MaxTTL is the longest life of an invitation.
-const MaxTTL = 30 * 24 * time.Hour
-
 // member returns the state of a node that is a member and no duplicate, or a Refusal.
 func (n *Node) member() (*state, error) {
 	switch s := n.state.Load(); {
-	case s.Address == "":
+	case !s.usesRoster():
 		return nil, Refusal("this agent is not in a cluster that was made by yacron2 cluster init")
 	case !s.IsMember() || s.twin != "":
 		return nil, Refusal(s.seat().Barred)
@@ -82,10 +76,15 @@ func (n *Node) try(ctx context.Context, edit func(*Roster) error) error {
 	return err
 }
 
-// advance takes the next step of a change of votes, if this node leads or is the only voter.
+// decides reports whether this node makes the changes that need no operator: it leads, or is the only voter.
+func (s *state) decides(cluster Cluster) bool {
+	return s.IsMember() && (cluster.Leads || slices.Equal(s.Roster.voters(), []string{s.Name}))
+}
+
+// advance takes the next step of a change of votes, if this node decides.
 func (n *Node) advance(ctx context.Context) error {
 	s, cluster := n.state.Load(), n.cfg.Cluster()
-	if !s.IsMember() || !cluster.Leads && !slices.Equal(s.Roster.voters(), []string{s.Name}) {
+	if !s.decides(cluster) {
 		return nil
 	}
 	step := func(r *Roster) error {
@@ -101,97 +100,6 @@ func (n *Node) advance(ctx context.Context) error {
 		return nil
 	}
 	return n.try(ctx, step)
-}
-
-// Terms are the options of an invitation.
-type Terms struct {
-	TTL     time.Duration
-	Replace bool
-	Worker  bool // The replacement of a worker is one in any case.
-}
-
-// Invite returns a token with which a node of that name can join once, until it expires. With Replace, the present
-// member of that name is removed, and the result names the members that do not have that yet. Errors are a Refusal,
-// or mean that the result is unknown.
-func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token string, expires time.Time, behind []string, err error) {
-	ttl, replace := terms.TTL, terms.Replace
-	s, err := n.voter()
-	err = cmp.Or(err, CheckName(name))
-	switch {
-	case err != nil:
-		return "", expires, nil, err
-	case ttl < time.Second || ttl > MaxTTL:
-		return "", expires, nil, Refusal("an invitation must last from 1 second to 30 days")
-	case replace && name == s.Name:
-		return "", expires, nil, refuse("a node cannot invite its own replacement: run the command on another member")
-	}
-	t := Token{Name: name, Secret: rand.Text()}
-	if file, cluster, err := n.cfg.Signers(); err != nil {
-		return "", expires, nil, refuse("cannot pass on apply.signers: %v", err)
-	} else if cluster != "" {
-		t.Signers, t.Cluster = hash(string(file)), cluster
-	}
-	invitation := Invitation{Name: name, Hash: hash(t.Secret), Expires: n.cfg.Now().Add(ttl).UTC().Truncate(time.Millisecond)}
-	invitation.Worker = terms.Worker
-	var reached map[string]string
-	if replace || terms.Worker && !s.Roster.hasWorkers() { // The first worker needs the versions of all members.
-		reached = n.survey(ctx)
-	}
-	err = n.change(ctx, func(r *Roster) error {
-		if m := r.byName(name); replace && m != nil {
-			invitation.Replaces = m.Vote || m.Replaces
-			invitation.Worker = terms.Worker || m.Worker
-			if err := r.remove(name, !terms.Worker, n.cfg.Cluster().Store, reached); err != nil {
-				return err
-			}
-		} else if replace { // An earlier invitation may have removed the member, and has its role.
-			earlier := slices.IndexFunc(r.Invitations, func(i Invitation) bool { return i.Name == name })
-			if earlier < 0 {
-				return refuse("the cluster has no member %q: invite it without -replace, and with -worker if it was one", name)
-			}
-			invitation.Worker = terms.Worker || r.Invitations[earlier].Worker
-		}
-		if terms.Worker {
-			if err := n.checkWorkersKnown(r); err != nil {
-				return err
-			}
-		}
-		t.Contacts = []contact{r.byKey(s.self).contact()}
-		for _, voter := range r.voters() {
-			if voter != s.Name && len(t.Contacts) < maxContacts {
-				t.Contacts = append(t.Contacts, r.byName(voter).contact())
-			}
-		}
-		return r.invite(invitation, n.cfg.Now())
-	})
-	if err != nil {
-		return "", expires, nil, err
-	}
-	if replace {
-		behind = n.tell(ctx, reached)
-	}
-	return t.encode(), invitation.Expires, behind, nil
-}
-
-// Invitations returns those that are open, as far as this node knows. The error is a Refusal.
-func (n *Node) Invitations() ([]Invitation, error) {
-	s, err := n.member()
-	if err != nil {
-		return nil, err
-	}
-	return s.Roster.open(n.cfg.Now()), nil
-}
-
-// Revoke withdraws the invitation for a name. See Invite for the errors.
-func (n *Node) Revoke(ctx context.Context, name string) error {
-	seen := false
-	return n.change(ctx, func(r *Roster) error {
-		if _, found := r.revoke(name, n.cfg.Now()); !found && (!seen || r.byName(name) != nil) {
-			return refuse("no invitation for %q is open", name)
-		}
-		seen = true
-		return nil
-	})
 }
 
 // Remove takes a member out, and returns the names of those that do not have the new roster yet. force allows
@@ -229,7 +137,7 @@ func (n *Node) Remove(ctx context.Context, name string, force bool) (behind []st
 func (n *Node) tell(ctx context.Context, reached map[string]string) (behind []string) {
 	told := n.survey(ctx, slices.Collect(maps.Keys(reached))...)
 	if s := n.state.Load(); s.Identity != nil {
-		for _, m := range s.Roster.Members {
+		for _, m := range s.Roster.dialled() {
 			if _, ok := told[m.Name]; !ok {
 				behind = append(behind, m.Name)
 			}
@@ -239,11 +147,14 @@ func (n *Node) tell(ctx context.Context, reached map[string]string) (behind []st
 }
 
 // Recover continues with the members that answer, after a majority of the voters is lost. It returns the sorted
-// names of both kinds. It changes nothing if keep is empty; otherwise keep must be the survivors. The error is a
-// Refusal.
+// names of both kinds. Confined workers are in neither list, and stay members. It changes nothing if keep is empty;
+// otherwise keep must be the survivors. The error is a Refusal.
 func (n *Node) Recover(ctx context.Context, keep []string) (survivors, lost []string, err error) {
 	if _, err := n.member(); err != nil {
 		return nil, nil, err
+	}
+	if n.Identity().IsConfined() {
+		return nil, nil, Refusal("this node is a confined worker, and never gets a vote: run the command on another member")
 	}
 	reached := n.survey(ctx) // this also gets the newest roster that a survivor has
 	s, err := n.member()
@@ -251,7 +162,7 @@ func (n *Node) Recover(ctx context.Context, keep []string) (survivors, lost []st
 		return nil, nil, err
 	}
 	answers := func(name string) bool { _, ok := reached[name]; return ok }
-	for _, m := range s.Roster.Members {
+	for _, m := range s.Roster.dialled() {
 		if answers(m.Name) {
 			survivors = append(survivors, m.Name)
 		} else {

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/retry"
@@ -35,6 +37,9 @@ type result struct {
 	pause time.Duration // after a failure
 	busy  bool
 
+	hint     string        // on a confined worker: that of the voter before the exchange
+	requests *rate.Limiter // of a confined worker; nil before its first one
+
 	duplicate   string // message.Duplicate of the newest request that had one
 	duplicateAt time.Time
 }
@@ -55,10 +60,14 @@ func (c *contacts) reset(removed ...Member) {
 		r.told, r.next, r.pause = false, time.Time{}, 0
 		c.results[key] = r
 	}
-	for _, m := range removed {
-		delete(c.results, m.Key)
-	}
 	c.changes, c.farewells = c.changes+1, append(c.farewells, removed...)
+}
+
+// keepOnly drops the results for the keys that a roster lacks.
+func (c *contacts) keepOnly(r *Roster) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.results, func(key Key, _ result) bool { return r.byKey(key) == nil })
 }
 
 // update passes the result for a key to change, with mu held, and returns the new one.
@@ -89,7 +98,7 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 	var tasks []func()
 	pause = exchangeEvery
 	for _, m := range s.Roster.Members {
-		if s.leavesToVoters(m, cluster.Connected) {
+		if m.Confined || s.leavesToVoters(m, cluster.Connected) {
 			continue
 		}
 		watched := m.Vote && s.own().Vote && slices.Contains(cluster.Agreed, m.Name)
@@ -97,6 +106,9 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 			watched = slices.Contains(cluster.Connected, m.Name)
 		}
 		n.contacts.update(m.Key, func(r *result) {
+			if s.Confined {
+				r.followHint(cluster.Hints[m.Name])
+			}
 			switch wait := time.Until(r.next); {
 			case m.Key == s.self && s.twin == "": // a duplicate also tells its twin
 			case r.busy, r.told && watched:
@@ -155,7 +167,7 @@ func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
 	answer, err := n.exchangeAt(ctx, m, address)
 	// Another member may have that address now, and this may be the only way to reach it.
 	if wrong, ok := errors.AsType[wrongKeyError](err); ok && s.IsMember() && wrong.found != s.self {
-		if other := s.Roster.byKey(wrong.found); other != nil {
+		if other := s.Roster.byKey(wrong.found); other != nil && !other.Confined {
 			_, _ = n.exchangeAt(ctx, *other, address) // the next round tries again
 		}
 	}
@@ -196,6 +208,11 @@ func (n *Node) describe(m *message, to *Member) {
 	if s.Identity == nil {
 		return
 	}
+	if s.Confined {
+		m.JobSet = s.JobSet
+		m.ListedIn = s.listedIn()
+		return
+	}
 	m.Roster, m.JobSet, m.AsWorker = s.Roster, s.JobSet, s.AsWorker
 	if s.twin != "" {
 		m.Duplicate = s.Address
@@ -204,6 +221,9 @@ func (n *Node) describe(m *message, to *Member) {
 	m.ReachesMajority = s.Roster.hasMajority(append([]string{s.Name}, n.cfg.Cluster().Connected...))
 	if own := s.Roster.byKey(s.self); own != nil && own.Vote && !to.Vote {
 		m.Settings = n.cfg.Settings.Values()
+	}
+	if to.Vote {
+		m.Away = n.absent()
 	}
 }
 
@@ -222,20 +242,30 @@ func (n *Node) take(ctx context.Context, from Key, m *message) {
 
 // program is what a member runs.
 type program struct {
-	version string
-	legacy  bool // it does not know workers
+	version  string
+	legacy   bool // it does not know workers
+	before05 bool // it does not know confined workers
 }
 
 // noteProgram keeps what the sender of a message runs.
 func (n *Node) noteProgram(from Key, m *message) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	s, p := *n.state.Load(), program{version: m.Program, legacy: !m.KnowsWorkers}
+	s := *n.state.Load()
+	if !s.IsMember() || s.Roster.byKey(from) == nil {
+		return
+	}
+	p := program{version: m.Program}
+	if !s.Roster.byKey(from).Confined { // Its word must not block a change.
+		p.legacy = !m.KnowsWorkers
+		p.before05 = !m.KnowsConfined
+	}
 	if s.programs[from] == p || !election.Printable(p.version, maxName) {
 		return
 	}
 	programs := make(map[Key]program)
 	maps.Copy(programs, s.programs)
+	maps.DeleteFunc(programs, func(key Key, _ program) bool { return s.Roster.byKey(key) == nil })
 	programs[from] = p
 	s.programs = programs
 	n.state.Store(&s)
@@ -257,6 +287,7 @@ func (n *Node) heard(ctx context.Context, from *Member, m *message) {
 }
 
 // survey makes exchanges with all members now, and returns the job-set IDs of those that answer, and this node's.
+// It leaves out confined workers.
 // Version 0.3 restarts its listener when it gets or loses its vote, so it asks those in expected again for a while.
 func (n *Node) survey(ctx context.Context, expected ...string) (jobSets map[string]string) {
 	s := n.state.Load()
@@ -265,7 +296,7 @@ func (n *Node) survey(ctx context.Context, expected ...string) (jobSets map[stri
 		return jobSets
 	}
 	var mu sync.Mutex
-	lists.Parallel(s.Roster.Members, func(_ int, m Member) {
+	lists.Parallel(s.Roster.dialled(), func(_ int, m Member) {
 		patience := 5 * retryPause
 		if slices.Contains(expected, m.Name) {
 			patience = exchangeTimeout

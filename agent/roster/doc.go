@@ -36,4 +36,10 @@
 // A worker is a member that the leader does not give a vote. Promotion only removes that mark, and demotion takes the
 // steps of b above. So roles reach the store in no other way than joins and removals do, and its majorities always meet.
 // Voters accept no roster from a worker, only its address. Workers accept its recovery only if they have lost the voters too.
+//
+// # Confined workers
+//
+// A confined worker has no address. It asks the voters for an extract of the roster when gossip hints at a change, and
+// they take nothing from it but its version, its job-set ID and its own removal. Such workers come and go, so their keys
+// are not listed as removed: a voter whose roster is newer than the extract and lacks the key answers "removed".
 package roster

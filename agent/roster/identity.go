@@ -46,6 +46,8 @@ type Identity struct {
 	Token   string  `json:"token,omitempty"`   // the hash of the secret with which it joined
 	Roster  *Roster `json:"roster,omitempty"`  // nil until it has joined
 	Removed bool    `json:"removed,omitempty"` // the members refuse its key
+
+	WasWorker bool `json:"was_worker,omitempty"` // when it was removed
 }
 
 func newIdentity(name string) *Identity {
@@ -117,6 +119,9 @@ func (id *Identity) certificate() tls.Certificate {
 		Subject: pkix.Name{CommonName: "yacron2"}, NotBefore: time.Unix(0, 0), NotAfter: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
-	der, _ := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key) // the template is constant
+	if id.IsConfined() {
+		template.Subject.SerialNumber = id.Roster.ID // see Roster.namedBy
+	}
+	der, _ := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key) // the template is valid
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"slices"
 	"sync"
@@ -17,6 +19,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/internal/retry"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // retryPause is the first pause after a failed exchange with a member.
@@ -25,7 +28,8 @@ const retryPause = 100 * time.Millisecond
 // Applicant is a node that joins a cluster.
 type Applicant struct {
 	Token   *Token
-	Address string       // at which the members reach it
+	Name    string       // "" is that of the token
+	Address string       // at which the members reach it; a confined worker has none, and no Port
 	Port    net.Listener // bound to that address, so that they can try; Join closes it
 	// Earlier is the identity in the data directory; nil if there is none. If it is from an interrupted Join with
 	// the same token, its key is used again.
@@ -53,9 +57,7 @@ func (t *Token) Resumes(id *Identity) bool {
 // Supersedes reports whether the cluster of the token has removed the key of id. A node that was down does not know.
 func (t *Token) Supersedes(ctx context.Context, id *Identity) bool {
 	return slices.ContainsFunc(t.Contacts, func(to contact) bool {
-		ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
-		defer cancel()
-		answer, err := Dialer(nil).call(ctx, id.certificate(), to, new(message), time.Now)
+		answer, err := id.greet(ctx, to)
 		return err == nil && answer.Removed
 	})
 }
@@ -63,8 +65,9 @@ func (t *Token) Supersedes(ctx context.Context, id *Identity) bool {
 // Join makes the node a member without a vote. It changes nothing, here or there, before all checks have passed.
 func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	id := a.Earlier
-	if !a.Token.Resumes(id) {
-		id = newIdentity(a.Token.Name)
+	name := cmp.Or(a.Name, a.Token.Name)
+	if !a.Token.Resumes(id) || id.Name != name {
+		id = newIdentity(name)
 		id.Token = hash(a.Token.Secret)
 	}
 	cert := id.certificate()
@@ -72,9 +75,7 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	defer closePort()
 	var signers atomic.Pointer[[]byte]
 	ask := func(to contact, commit bool) (*message, error) {
-		ctx, cancel := context.WithTimeout(ctx, changeTimeout+2*exchangeTimeout)
-		defer cancel()
-		answer, err := a.Dial.call(ctx, cert, to, &message{Join: &application{id.Name, a.Address, a.Token.Secret, commit}}, a.Now)
+		answer, err := a.apply(ctx, cert, to, application{id.Name, a.Address, a.Token.Secret, commit})
 		switch {
 		case errors.Is(err, errUnknown), err == nil && answer.Roster == nil:
 			return nil, errToken
@@ -115,6 +116,22 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 	id.Roster = answer.Roster
 	via := cmp.Or(id.Roster.byKey(member.Key), new(Member))
 	return &Admission{id, *via, answer.JobSet, answer.Distribution, unchecked, *cmp.Or(signers.Load(), new([]byte))}, a.Save(id)
+}
+
+// apply sends an application. It waits while the member postpones it, because many hosts may start at once.
+func (a *Applicant) apply(ctx context.Context, cert tls.Certificate, to contact, request application) (*message, error) {
+	const patience, meanPause = 2 * time.Minute, 2 * time.Second
+	for began := time.Now(); ; {
+		attempt, cancel := context.WithTimeout(ctx, changeTimeout+2*exchangeTimeout)
+		answer, err := a.Dial.call(attempt, cert, to, &message{Join: &request}, a.Now)
+		cancel()
+		if !errors.As(err, new(postponement)) || time.Since(began) > patience {
+			return answer, err
+		}
+		if timing.Sleep(ctx, meanPause/2+rand.N(meanPause)) != nil { //nolint:gosec // no secret
+			return nil, err
+		}
+	}
 }
 
 // askAny returns the first answer of one of the members. A member restarts its listener when it gets or loses its
@@ -169,10 +186,13 @@ func checkAll(ctx context.Context, r *Roster, check func(contact) (*message, err
 
 func (m *Member) contact() contact { return contact{m.Address, m.Key} }
 
-// answerProbes shows the certificate to all who connect, until stop is called.
+// answerProbes shows the certificate to all who connect, until stop is called. port may be nil.
 func answerProbes(port net.Listener, cert tls.Certificate) (stop func()) {
+	if port == nil {
+		return func() {}
+	}
 	ctx, cancel := context.WithCancel(context.Background())
-	config := serverConfig(cert, func(Key) error { return nil })
+	config := serverConfig(cert, func(*x509.Certificate) error { return nil })
 	var served sync.WaitGroup
 	served.Go(func() {
 		for {

@@ -61,6 +61,9 @@ func (n *Node) Ask(ctx context.Context, name string, body json.RawMessage) (json
 	if !s.IsMember() || s.Roster.byName(name) == nil {
 		return nil, errors.New("the cluster has no member " + name)
 	}
+	if s.Roster.byName(name).Confined {
+		return nil, errors.New(name + " is a confined worker, and has no address")
+	}
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	answer, err := n.cfg.Dial.call(ctx, s.cert, s.Roster.byName(name).contact(), &message{Body: body}, n.cfg.Now)

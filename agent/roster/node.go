@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/yacron2/yacron2/core/register"
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/store"
 )
@@ -45,8 +45,13 @@ type Config struct {
 	// Signers returns the file of apply.signers and the cluster ID that they sign for, which is "" without an apply
 	// section.
 	Signers func() (file []byte, cluster string, err error)
-	// Joined is called on the node that has admitted a member.
+	// Joined is called on the node that has admitted a member. A confined worker has no address.
 	Joined func(name, address string)
+	// Left is called on the voter that has removed a worker at its request, and Expired for its absence.
+	Left    func(name string)
+	Expired func(name string, after time.Duration)
+	// Admit checks each request of a confined worker, and returns what is decoded of it. nil refuses all.
+	Admit func(from string, request json.RawMessage) (json.RawMessage, error)
 }
 
 // Cluster is what gossip knows.
@@ -55,19 +60,24 @@ type Cluster struct {
 	Agreed    []string // the names of the voters that agree with this node, and say so too
 	Connected []string // the names of the peers that answer
 	Store     register.Members
+	// Hints has, on a confined worker, a text for each connected voter. It changes when the worker's extract may have.
+	Hints map[string]string
 }
 
 // Options are the parts of the agent's configuration that a Node follows.
 type Options struct {
 	Node         string // its name
 	Address      string // cluster.advertise; "" if the agent has none
+	Confined     bool   // cluster.confined
 	JobSet       string
 	Distribution string
 	// AsWorker says that the jobs were loaded for a worker, so the node cannot run all that a voter may get.
 	AsWorker bool
 }
 
-// Node is one agent's part in a cluster with a roster. Without Options.Address it does nothing. Its methods are
+func (o Options) usesRoster() bool { return o.Address != "" || o.Confined }
+
+// Node is one agent's part in a cluster with a roster. With empty Options it does nothing. Its methods are
 // safe for concurrent use.
 type Node struct {
 	cfg     Config
@@ -82,6 +92,10 @@ type Node struct {
 	state    atomic.Pointer[state]
 	mu       sync.Mutex // serialises changes of state
 	contacts contacts
+
+	absences       absences
+	absenceSurveys *rate.Limiter // of removeAbsent, while another voter still sees a worker
+	reusableJoins  *rate.Limiter
 }
 
 // state is an immutable snapshot of a Node.
@@ -93,6 +107,7 @@ type state struct {
 	problem   string          // why there is no identity
 	unsaved   error           // the file is older
 	programs  map[Key]program // of the members that were heard since the start
+	departing bool            // see BeginLeave
 	addressClaim
 }
 
@@ -101,6 +116,8 @@ func New(cfg Config) *Node {
 	n := &Node{
 		cfg: cfg, log: cfg.Logger, guests: rate.NewLimiter(guestsPerSecond, guestsAtOnce),
 		wake: make(chan struct{}, 1), recheck: make(chan struct{}, 1),
+		absenceSurveys: rate.NewLimiter(rate.Every(exchangeEvery), 2),
+		reusableJoins:  rate.NewLimiter(reusableJoinsPerSecond, reusableJoinsAtOnce),
 	}
 	n.state.Store(new(state))
 	return n
@@ -147,12 +164,12 @@ func (n *Node) configure(o Options) {
 	s := *before
 	s.Options = o
 	switch {
-	case o.Address == "":
+	case !o.usesRoster():
 		s = state{}
-	case !s.IsMember():
+	case !s.IsMember(), o.Confined != before.Confined:
 		s = n.load(o)
 	}
-	if s.IsMember() && n.setting == nil {
+	if s.IsMember() && !s.Confined && n.setting == nil { // A confined worker cannot read that setting.
 		n.setting = n.cfg.Settings.Keep(store.RosterSetting, keeper{n})
 	}
 	n.state.Store(&s)
@@ -179,6 +196,10 @@ func (n *Node) load(o Options) state {
 		return state{Options: o, problem: "`yacron2 cluster join` has not finished: run it again"}
 	case id.Name != o.Node:
 		return state{Options: o, problem: fmt.Sprintf("the key in the dataDir is that of %s, but this node is named %s: change the name back", id.Name, o.Node)}
+	case id.IsConfined() && !o.Confined:
+		return state{Options: o, problem: "this node has joined as a confined worker: replace cluster.advertise with confined: true"}
+	case id.IsMember() && !id.IsConfined() && o.Confined:
+		return state{Options: o, problem: "cluster.confined is set, but this node has not joined with a token of `yacron2 cluster invite -confined`"}
 	}
 	if s := n.state.Load(); s.Identity != nil && s.self == id.key() {
 		return state{Options: o, Identity: s.Identity, self: s.self, cert: s.cert, unsaved: s.unsaved} // the file may not have its removal
@@ -207,11 +228,14 @@ func (n *Node) replace(r *Roster, removed bool) error {
 	before := n.state.Load()
 	s, id := *before, *before.Identity
 	s.Identity, id.Roster, id.Removed = &id, r, removed || r.byKey(s.self) == nil
+	if id.Removed && before.IsWorker() {
+		id.WasWorker = true
+	}
 	changed := id.Removed != before.Removed || !bytes.Equal(r.encode(), before.Roster.encode())
 	if !changed && s.unsaved == nil {
 		return nil
 	}
-	s.unsaved = id.Save(n.cfg.DataDir)
+	s.unsaved = n.save(&s)
 	if s.unsaved != nil && before.unsaved == nil {
 		n.log.Error("cannot store the member list; trying again", "error", s.unsaved)
 	}
@@ -223,17 +247,31 @@ func (n *Node) replace(r *Roster, removed bool) error {
 		n.log.Info("the members have changed", "members", text, "version", r.Version)
 	}
 	if changed {
-		n.contacts.reset(slices.DeleteFunc(slices.Clone(before.Roster.Members), func(m Member) bool { return r.byKey(m.Key) != nil || m.Key == s.self })...)
+		n.contacts.keepOnly(r)
+		n.contacts.reset(before.farewellsFor(r)...)
 		n.Changed()
 		notify.Send(n.recheck)
 	}
 	return s.unsaved
 }
 
+// farewellsFor returns the members that this node tells of their removal when it takes the next roster. A confined
+// worker tells nobody: a member that leaves its extract may only have lost its vote.
+func (s *state) farewellsFor(next *Roster) []Member {
+	if s.Confined {
+		return nil
+	}
+	return slices.DeleteFunc(s.Roster.dialled(), func(m Member) bool { return next.byKey(m.Key) != nil || m.Key == s.self })
+}
+
 // String lists the members.
 func (r *Roster) String() string {
 	var list []string
 	for _, m := range r.Members {
+		if m.Confined {
+			list = append(list, election.ConfinedHost(m.Name))
+			continue
+		}
 		list = append(list, m.Name+" at "+m.Address)
 		if m.isWorker() {
 			list[len(list)-1] += " (worker)"
@@ -248,7 +286,7 @@ func (r *Roster) String() string {
 type keeper struct{ *Node }
 
 func (k keeper) Newest(stored []byte) []byte {
-	if s := k.state.Load(); s.IsMember() {
+	if s := k.state.Load(); s.IsMember() && !s.Confined {
 		return s.Roster.merge(decode(stored)).encode()
 	}
 	return stored
@@ -260,90 +298,27 @@ func (k keeper) Agreed(value []byte) error {
 	return nil
 }
 
-// Seat is a node's place in gossip.
-type Seat struct {
-	Key         Key               // "": the node is a duplicate or not a member, and does not listen
-	Certificate tls.Certificate   // of Key
-	Peers       map[string]string // the names of the other members, by address
-	Voters      []string          // that the store is to have; nil without a Key
-	Workers     map[string]bool   // the names of the members without a vote, which may include this node
-	AsWorker    bool              // this node is not to get a vote; see Options
-	Barred      string            // why it runs no Leader or PreferLeader job; "" if it does
-	Store       register.Members  // see Roster.Store
-	// Founds is set until the store has agreed on its first list. No earlier disk can have had a part of it.
-	Founds bool
-
-	keys []Key // of Peers
-}
-
-// Continues reports whether gossip can take the next seat without a restart.
-func (s Seat) Continues(next Seat) bool {
-	return s.Key == next.Key && (s.Key != "" || s.Barred == next.Barred)
-}
-
-// Equal reports whether two seats are the same for gossip.
-func (s Seat) Equal(other Seat) bool {
-	s.Certificate, s.Founds, s.Store = other.Certificate, other.Founds, register.Members{Fence: s.Store.Fence}
-	other.Store = register.Members{Fence: other.Store.Fence}
-	return reflect.DeepEqual(s, other)
-}
-
-// Seat returns the node's present place.
-func (n *Node) Seat() Seat { return n.state.Load().seat() }
-
-// Barred returns Seat.Barred.
-func (n *Node) Barred() string { return n.Seat().Barred }
-
-func (s *state) seat() Seat {
-	switch {
-	case s.Identity == nil:
-		return Seat{Barred: s.problem}
-	case s.Removed:
-		return Seat{Barred: errRemoved.Error()}
-	case s.twin != "":
-		return Seat{Barred: s.duplicateText()}
-	}
-	seat, own := Seat{Key: s.self, Certificate: s.cert, Founds: s.Roster.Version == 1}, s.Roster.byKey(s.self)
-	if !s.checked && own.Address != s.Address {
-		seat.Barred = "this node has a new address, and checks that it no longer runs at the old one"
-	}
-	if own.Leaving {
-		seat.Barred = "this node is giving up its vote"
-	}
-	seat.Voters, seat.Store, seat.AsWorker = s.Roster.voters(), s.Roster.Store, own.isWorker()
-	seat.Peers, seat.Workers = make(map[string]string), make(map[string]bool)
-	for _, m := range s.Roster.Members {
-		if !m.Vote {
-			seat.Workers[m.Name] = true
-		}
-		switch {
-		case m.Key == s.self:
-		case !s.outside(&m):
-			seat.Peers[m.Address], seat.keys = m.Name, append(seat.keys, m.Key)
-		case m.Vote:
-			seat.Barred = "this node has no vote, and " + m.Name + " runs a version without workers"
-		}
-	}
-	return seat
-}
-
 // run tells the other nodes of changes before gossip follows them, so that a removed node knows why it is cut off.
 func (n *Node) run(ctx context.Context) {
 	for {
 		var wait <-chan time.Time
 		switch s := n.state.Load(); {
-		case s.Address == "":
+		case !s.usesRoster():
 		case !s.IsMember():
 			n.reload()
 			n.cfg.Reseat(ctx)
 			wait = time.After(loadEvery)
 		default:
-			_ = n.adopt(nil, false) // after an error of the disk
+			if s.unsaved != nil {
+				_ = n.adopt(nil, false) // Status reports it
+			}
+			n.followFile(s)
 			pause := n.round(ctx)
 			n.cfg.Reseat(ctx)
 			if n.advance(ctx) != nil {
 				pause = min(pause, 5*retryPause)
 			}
+			n.removeAbsent(ctx)
 			wait = time.After(pause)
 		}
 		select {

@@ -34,6 +34,9 @@ func (id *Identity) AskVoters(ctx context.Context, dial Dialer) (standing Standi
 	lists.Parallel(id.Roster.Members, func(i int, m Member) {
 		if m.Vote && m.Name != id.Name {
 			empty := &message{Body: json.RawMessage("{}")}
+			if id.IsConfined() {
+				empty = &message{ListedIn: id.listedIn()}
+			}
 			answers[i], _ = dial.call(ctx, certificate, m.contact(), empty, time.Now) // an error is no answer
 		}
 	})
@@ -45,4 +48,11 @@ func (id *Identity) AskVoters(ctx context.Context, dial Dialer) (standing Standi
 	answered := slices.ContainsFunc(answers, func(answer *message) bool { return answer != nil })
 	standing.Removed = answered && len(standing.Running) == 0
 	return standing
+}
+
+// greet makes an exchange with a member without a running Node.
+func (id *Identity) greet(ctx context.Context, to contact) (*message, error) {
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
+	defer cancel()
+	return Dialer(nil).call(ctx, id.certificate(), to, &message{ListedIn: id.listedIn()}, time.Now)
 }

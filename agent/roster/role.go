@@ -8,6 +8,36 @@ import (
 	"github.com/yacron2/yacron2/internal/retry"
 )
 
+// Role is the part of the roster on which a node's jobs depend.
+type Role struct {
+	Worker bool     // it is not to get a vote
+	Left   bool     // it is a worker that was removed or is leaving, and so runs no shared job
+	Tags   []string // see Member
+}
+
+// Role returns the role of the node. id may be nil.
+func (id *Identity) Role() Role {
+	switch {
+	case id.IsMember():
+		return Role{Worker: id.IsWorker(), Tags: id.Roster.byName(id.Name).Tags}
+	case id.isRemovedWorker():
+		return Role{Worker: true, Left: true}
+	}
+	return Role{}
+}
+
+// Role returns the role of this node, if it has an identity.
+func (n *Node) Role() (role Role, known bool) {
+	s := n.state.Load()
+	return s.role(), s.Identity != nil
+}
+
+func (s *state) role() Role {
+	role := s.Role()
+	role.Left = role.Left || s.departing
+	return role
+}
+
 // isWorker reports whether a member, which may be nil, has no vote and is not to get one.
 func (m *Member) isWorker() bool { return m != nil && m.Worker && !m.Vote }
 
@@ -46,10 +76,13 @@ func (r *Roster) promote(name string, jobSets map[string]string) error {
 	switch {
 	case m == nil:
 		return refuse("the cluster has no member %q", name)
+	case m.Confined:
+		return refuse("%s is a confined worker, and never gets a vote: to trust it, remove it and invite it without -confined", name)
 	case m.Worker && jobSets[name] == "":
 		return refuse("%s is unreachable: start its agent first", name)
 	}
 	m.Worker = false
+	m.RemoveAfter = 0
 	return nil
 }
 

@@ -31,7 +31,7 @@ type Roster struct {
 	Version     uint64       `json:"version"` // counts the changes
 	Members     []Member     `json:"members"`
 	Invitations []Invitation `json:"invitations,omitempty"`
-	Removed     []Key        `json:"removed,omitempty"` // oldest first
+	Removed     []Key        `json:"removed,omitempty"` // oldest first; without confined workers, which come and go
 	// Store is the store's own list of members when it last matched the voters. A node with an empty disk starts
 	// from it, so that new nodes cannot form a majority of their own.
 	Store register.Members `json:"store"`
@@ -51,15 +51,23 @@ type Member struct {
 	Replaces bool `json:"replaces,omitempty"` // it took the name of a voter, and has no vote yet
 	// Worker says that an operator wants it to have no vote. Other members work like workers until they get theirs.
 	Worker bool `json:"worker,omitempty"`
+	// Confined says that it is a worker which the others do not trust. It has no Address, so version 0.4 rejects the roster.
+	Confined bool `json:"confined,omitempty"`
+
+	Tags        []string      `json:"tags,omitempty"`         // besides those of its configuration; the slice is never edited
+	RemoveAfter time.Duration `json:"remove_after,omitempty"` // the absence after which the voters remove a worker; 0: never
+	AdmittedBy  string        `json:"admitted_by,omitempty"`  // identifies its invitation, if that was reusable
 }
 
-// Invitation allows one node to join.
-type Invitation struct {
-	Name     string    `json:"name"`
-	Hash     string    `json:"hash"` // of the token's secret
-	Expires  time.Time `json:"expires"`
-	Replaces bool      `json:"replaces,omitempty"` // see Member
-	Worker   bool      `json:"worker,omitempty"`   // see Member
+func (m Member) validate() error {
+	err := errors.Join(CheckName(m.Name), m.Key.validate(), checkTags(m.Tags))
+	switch {
+	case !m.Confined:
+		return errors.Join(err, checkAddress(m.Address))
+	case !m.isWorker() || m.Address != "":
+		return errors.New("a confined member has a vote or an address")
+	}
+	return err
 }
 
 // Refusal is the error of a request that must not be repeated as it is.
@@ -98,7 +106,7 @@ func (r *Roster) validate() error {
 	}
 	names, keys := make(map[string]bool), make(map[Key]bool)
 	for _, m := range r.Members {
-		if err := errors.Join(CheckName(m.Name), checkAddress(m.Address), m.Key.validate()); err != nil {
+		if err := m.validate(); err != nil {
 			return err
 		}
 		if names[m.Name] || keys[m.Key] {
@@ -149,7 +157,10 @@ func (r *Roster) merge(other *Roster) *Roster {
 func (r *Roster) withAddresses(other *Roster) *Roster {
 	c := r.clone()
 	for _, m := range other.Members {
-		if own := c.byKey(m.Key); own != nil && cmp.Or(cmp.Compare(m.Moves, own.Moves), cmp.Compare(m.Address, own.Address)) > 0 {
+		if m.Confined {
+			continue
+		}
+		if own := c.byKey(m.Key); own != nil && !own.Confined && cmp.Or(cmp.Compare(m.Moves, own.Moves), cmp.Compare(m.Address, own.Address)) > 0 {
 			own.Address, own.Moves = m.Address, m.Moves
 		}
 	}
@@ -186,58 +197,10 @@ func (r *Roster) hasMajority(names []string) bool {
 	return register.Members{Nodes: r.voters()}.Majority(func(name string) bool { return slices.Contains(names, name) })
 }
 
-// open returns the invitations that have not expired.
-func (r *Roster) open(now time.Time) []Invitation {
-	return slices.DeleteFunc(slices.Clone(r.Invitations), func(i Invitation) bool { return !now.Before(i.Expires) })
-}
-
-// revoke deletes the invitation for a name, and those that have expired. It returns the former.
-func (r *Roster) revoke(name string, now time.Time) (revoked Invitation, found bool) {
-	r.Invitations = r.open(now)
-	i := slices.IndexFunc(r.Invitations, func(i Invitation) bool { return i.Name == name })
-	if i >= 0 {
-		revoked = r.Invitations[i]
-		r.Invitations = slices.Delete(r.Invitations, i, i+1)
-	}
-	return revoked, i >= 0
-}
-
-// invite adds an invitation, instead of an earlier one for the name.
-func (r *Roster) invite(i Invitation, now time.Time) error {
-	if r.byName(i.Name) != nil {
-		return refuse("%s is already a member: to replace its machine or its key, use -replace", i.Name)
-	}
-	earlier, _ := r.revoke(i.Name, now)
-	if len(r.Invitations) >= maxInvitations {
-		return refuse("%d invitations are open: revoke some", len(r.Invitations))
-	}
-	i.Replaces = (i.Replaces || earlier.Replaces) && !i.Worker
-	r.Invitations = append(r.Invitations, i)
-	return nil
-}
-
-// admit uses up an invitation, and adds a member without a vote. It does nothing if m is a member.
-func (r *Roster) admit(m Member, secret string, now time.Time) error {
-	if known := r.byKey(m.Key); known != nil && known.Name == m.Name {
-		return nil
-	}
-	invitation, found := r.revoke(m.Name, now)
-	switch {
-	case !found || invitation.Hash != hash(secret) || r.byKey(m.Key) != nil || slices.Contains(r.Removed, m.Key):
-		return errToken
-	case len(r.Members) >= maxMembers:
-		return refuse("the cluster has %d members, which is the limit", len(r.Members))
-	}
-	m.Replaces, m.Worker = invitation.Replaces, invitation.Worker
-	r.release(m.Address)
-	r.Members = append(r.Members, m)
-	return checkAddress(m.Address)
-}
-
 // drop removes the members that match, and revokes their keys.
 func (r *Roster) drop(match func(Member) bool) {
 	for _, m := range r.Members {
-		if match(m) {
+		if match(m) && !m.Confined {
 			r.Removed = append(r.Removed, m.Key)
 		}
 	}
@@ -317,10 +280,10 @@ func (r *Roster) advance(self string, store register.Members, ready func(Member)
 	}
 }
 
-// recover keeps only the survivors, and replaces the store's list behind a fence. If none of them has a vote, self
-// gets one.
+// recover keeps only the survivors and the confined workers, and replaces the store's list behind a fence. If no
+// survivor has a vote, self gets one.
 func (r *Roster) recover(self string, survivors []string, now time.Time) {
-	r.drop(func(m Member) bool { return !slices.Contains(survivors, m.Name) })
+	r.drop(func(m Member) bool { return !m.Confined && !slices.Contains(survivors, m.Name) })
 	for i := range r.Members {
 		m := &r.Members[i]
 		m.Leaving, m.Replaces = false, false
@@ -329,6 +292,7 @@ func (r *Roster) recover(self string, survivors []string, now time.Time) {
 	if len(r.voters()) == 0 {
 		own := r.byName(self)
 		own.Vote, own.Worker = true, false
+		own.RemoveAfter = 0
 	}
 	r.Epoch, r.Version, r.Invitations = r.Epoch+1, r.Version+1, nil
 	// The version is above all that the lost nodes can have reached.

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"io"
 	"slices"
 	"time"
 )
@@ -28,8 +29,10 @@ func (n *Node) TLSConfig(hello *tls.ClientHelloInfo) *tls.Config {
 	if !slices.Contains(hello.SupportedProtos, Protocol) || !s.IsMember() {
 		return nil
 	}
-	return serverConfig(s.cert, func(key Key) error {
-		if s.Roster.byKey(key) == nil && !slices.Contains(s.Roster.Removed, key) && len(s.Roster.open(n.cfg.Now())) == 0 {
+	return serverConfig(s.cert, func(leaf *x509.Certificate) error {
+		key := keyOf(leaf)
+		known := s.Roster.byKey(key) != nil || slices.Contains(s.Roster.Removed, key) || s.Roster.namedBy(leaf)
+		if !known && len(s.Roster.open(n.cfg.Now())) == 0 {
 			return errors.New("its key is unknown, and no invitation is open")
 		}
 		return nil
@@ -41,76 +44,70 @@ func (n *Node) Serve(ctx context.Context, conn *tls.Conn) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(exchangeTimeout))
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
-	s, key := n.state.Load(), keyOf(conn.ConnectionState().PeerCertificates[0])
+	s, leaf := n.state.Load(), conn.ConnectionState().PeerCertificates[0]
 	if !s.IsMember() {
 		return
 	}
-	from, limit := s.Roster.byKey(key), int64(maxGuestMessage)
-	if from != nil {
-		limit = maxMessage
-	}
-	request, err := readMessage(conn, limit)
-	answer := &message{Received: n.cfg.Now()}
-	switch {
-	case slices.Contains(s.Roster.Removed, key):
-		_ = (&message{Removed: true}).write(conn)
-		return
-	case from == nil && !n.guests.Allow():
-		err = errors.New("too many requests to join")
-	case err != nil:
-	case request.Join != nil:
-		err = n.admit(ctx, key, request, answer)
+	var err error
+	answer := new(message)
+	switch from := s.Roster.byKey(keyOf(leaf)); {
 	case from == nil:
-		err = errUnknown
-	case request.Body != nil:
-		answer.Body, err = n.cfg.Answer(from.Name, request.Body)
+		err = n.serveGuest(ctx, conn, s.Roster, leaf, answer)
+	case from.Confined:
+		err = n.serveConfined(ctx, conn, *from, answer)
 	default:
-		n.heard(ctx, from, request)
-		n.describe(answer, from)
+		err = n.serveMember(ctx, conn, s.Roster, from, answer)
 	}
 	if err != nil {
-		answer = &message{Error: err.Error(), Refused: errors.As(err, new(Refusal))}
+		answer = &message{Error: err.Error(), Refused: errors.As(err, new(Refusal)), Later: errors.As(err, new(postponement))}
 	}
 	answer.Answered = n.cfg.Now()
+	if answer.Removed {
+		answer = &message{Removed: true}
+	}
 	if ctx.Err() == nil {
 		_ = conn.SetDeadline(time.Now().Add(exchangeTimeout))
 		_ = answer.write(conn) // the client asks again
 	}
 }
 
-// admit checks an application, and adds the member if it asks for that.
-func (n *Node) admit(ctx context.Context, key Key, request, answer *message) error {
-	a := request.Join
-	s, m := n.state.Load(), Member{Name: a.Name, Key: key, Address: a.Address}
-	add := func(r *Roster) error {
-		err := r.admit(m, a.Secret, n.cfg.Now())
-		expectsWorker := slices.ContainsFunc(r.Invitations, func(i Invitation) bool { return i.Worker })
-		if err == nil && !request.KnowsWorkers && (r.hasWorkers() || expectsWorker) {
-			return errLegacyJoin
-		}
+// serveGuest reads and answers the request of a key that r does not list.
+func (n *Node) serveGuest(ctx context.Context, conn io.Reader, r *Roster, leaf *x509.Certificate, answer *message) error {
+	request, err := readMessage(conn, maxGuestMessage)
+	answer.Received = n.cfg.Now()
+	wasConfined := err == nil && r.namedBy(leaf) && r.hasDropped(request.ListedIn)
+	switch {
+	case wasConfined, slices.Contains(r.Removed, keyOf(leaf)):
+		answer.Removed = true
+		return nil
+	case !n.guests.Allow():
+		return errTooManyJoins
+	case err != nil:
 		return err
+	case request.Join == nil:
+		return errUnknown
 	}
-	if err := add(s.Roster.clone()); err != nil { // first, so that only an invited node can make this one connect
-		n.log.Warn("refused a node that wants to join", "error", err)
-		return err
+	return n.admit(ctx, keyOf(leaf), request, answer)
+}
+
+// serveMember reads and answers the request of a member that is not confined.
+func (n *Node) serveMember(ctx context.Context, conn io.Reader, r *Roster, from *Member, answer *message) error {
+	request, err := readMessage(conn, maxMessage)
+	answer.Received = n.cfg.Now()
+	switch {
+	case err != nil:
+	case !request.KnowsConfined && !request.Removed && r.hasConfined(): // A farewell has no version.
+		n.noteProgram(from.Key, request)
+		err = errVersion04
+	case request.Join != nil:
+		err = n.admit(ctx, from.Key, request, answer)
+	case request.Leave:
+		err = n.dismiss(ctx, *from, answer)
+	case request.Body != nil:
+		answer.Body, err = n.cfg.Answer(from.Name, request.Body)
+	default:
+		n.heard(ctx, from, request)
+		n.describe(answer, from)
 	}
-	if a.Commit {
-		if err := n.change(ctx, add); err != nil {
-			return err
-		}
-		n.noteProgram(key, request)
-		if s.Roster.byKey(key) == nil {
-			n.cfg.Joined(m.Name, m.Address)
-		}
-	} else {
-		conn, err := n.cfg.Dial.dial(ctx, s.cert, m.contact())
-		if err != nil {
-			return refuse("%s cannot connect back to %s: %v: check -advertise, -listen and the firewall", s.Name, m.Address, err)
-		}
-		_ = conn.Close()
-	}
-	answer.Signers, _, _ = n.cfg.Signers() // the applicant notices that it is missing
-	s = n.state.Load()
-	answer.Roster, answer.JobSet, answer.Distribution = s.Roster, s.JobSet, s.Distribution
-	return nil
+	return err
 }

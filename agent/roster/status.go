@@ -9,7 +9,7 @@ import (
 	"github.com/yacron2/yacron2/internal/version"
 )
 
-// Status is the roster as one node sees it. It is the zero value without Options.Address.
+// Status is the roster as one node sees it. It is the zero value with empty Options.
 type Status struct {
 	ID       string // "" if the node is not a member
 	NoVote   string // why the node has none; "" if it has, or is a worker
@@ -39,7 +39,10 @@ func (n *Node) Status() (out Status) {
 	if s.unsaved != nil {
 		out.Troubles = append(out.Troubles, "cannot store the member list: "+s.unsaved.Error())
 	}
-	if err := checkAddress(s.Address); err != nil {
+	if s.departing {
+		out.Troubles = append(out.Troubles, departingText)
+	}
+	if err := checkAddress(s.Address); err != nil && !s.Confined {
 		out.Troubles = append(out.Troubles, "cluster.advertise is not in effect: "+err.Error())
 	} else if other := s.rival(); other != nil {
 		out.Troubles = append(out.Troubles, fmt.Sprintf("cluster.advertise is not in effect: %s is the address of the member %s", s.Address, other.Name))
@@ -61,14 +64,15 @@ func (n *Node) Status() (out Status) {
 			jobSet = r.jobSet
 		}
 	}
-	store := n.cfg.Cluster().Store
+	cluster := n.cfg.Cluster()
+	store := cluster.Store
 	for _, m := range s.Roster.Members {
 		r := results[m.Key]
 		status := MemberStatus{Member: m, Note: s.note(m, r, jobSet), Version: s.programs[m.Key].version}
 		if m.Key == s.self {
 			status.Version = version.Version
 		}
-		if r.roster != nil {
+		if r.roster != nil || m.Confined && slices.Contains(cluster.Connected, m.Name) {
 			status.JobSet = r.jobSet
 		}
 		if m.Vote && status.Note == "" && store.Version > 0 && !slices.Contains(store.Nodes, m.Name) {
@@ -93,6 +97,8 @@ func (s *state) note(m Member, r result, jobSet string) string {
 		return "has no known address, because another member has taken it: start it with a new one, or remove it"
 	case r.err != nil && s.outside(&m): // gossip reports on the others
 		return "is unreachable: " + r.err.Error()
+	case s.programs[m.Key].before05 && s.Roster.hasConfined():
+		return "is refused, because its version does not know confined workers: upgrade it"
 	case r.roster != nil && r.roster.compare(s.Roster) < 0:
 		return "is behind: it has an older member list"
 	case m.Vote, m.Worker, r.err != nil:

@@ -24,6 +24,10 @@ type Token struct {
 	Secret   string    `json:"s"`
 	Contacts []contact `json:"m"`
 
+	// These tell "cluster join" what to prepare. The voters go by the Invitation.
+	Confined bool `json:"f,omitempty"`
+	Reusable bool `json:"r,omitempty"` // Name is a pattern
+
 	// Signers is the hash of the inviting node's apply.signers, so that no other member can add a key to the copy of
 	// the new node. Cluster is the ID that they sign for. Both are "" without an apply section.
 	Signers string `json:"h,omitempty"`

@@ -3,6 +3,7 @@ package roster
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,7 +24,7 @@ const protocolVersion = 1
 // The limits of one connection.
 const (
 	maxMessage      = 4 << 20 // bytes, of a member
-	maxGuestMessage = 8 << 10 // of an unknown key
+	maxGuestMessage = 8 << 10 // of an unknown key or a confined worker
 	exchangeTimeout = 3 * time.Second
 	changeTimeout   = 10 * time.Second // for a change, with all attempts
 )
@@ -45,6 +46,13 @@ type message struct {
 	// ReachesMajority says that gossip connects the sender with a majority of the voters. It is set from version 0.5 on.
 	ReachesMajority bool `json:"reaches_majority,omitempty"`
 
+	KnowsConfined bool `json:"knows_confined,omitempty"` // set from version 0.5 on
+	Leave         bool `json:"leave,omitempty"`          // the sender is a worker, and asks for its removal
+	// ListedIn is the version of a confined sender's extract; see Roster.hasDropped.
+	ListedIn *stamp `json:"listed_in,omitempty"`
+	// Away is the result of Node.absent, between voters.
+	Away map[Key]time.Duration `json:"away,omitempty"`
+
 	// Duplicate is the configured address of a sender that takes no part, because another process has its key.
 	Duplicate string `json:"duplicate,omitempty"`
 
@@ -55,6 +63,7 @@ type message struct {
 	// Only in answers.
 	Error    string    `json:"error,omitempty"`
 	Refused  bool      `json:"refused,omitempty"` // Error is a Refusal
+	Later    bool      `json:"later,omitempty"`   // Error is a postponement
 	Received time.Time `json:"received,omitzero"`
 	Answered time.Time `json:"answered,omitzero"`
 
@@ -74,6 +83,7 @@ func (m *message) write(conn io.Writer) error {
 	m.Protocol = protocolVersion
 	if !m.Removed {
 		m.Program, m.KnowsWorkers = version.Version, true
+		m.KnowsConfined = true
 	}
 	return json.NewEncoder(conn).Encode(m)
 }
@@ -92,7 +102,17 @@ func readMessage(conn io.Reader, limit int64) (*message, error) {
 	return &m, nil
 }
 
-var errUnknown = errors.New("it does not know this node's key")
+var (
+	errUnknown = errors.New("it does not know this node's key")
+	errNoVoter = errors.New("it has no vote")
+)
+
+// postponement is the error of a request that will probably succeed some seconds later.
+type postponement string
+
+func (p postponement) Error() string { return string(p) }
+
+const errTooManyJoins = postponement("too many requests to join")
 
 // wrongKeyError means that another node than the expected one has answered at an address.
 type wrongKeyError struct{ found Key }
@@ -154,6 +174,8 @@ func (open Dialer) call(ctx context.Context, own tls.Certificate, to contact, re
 		return nil, err
 	case answer.Refused:
 		return nil, Refusal(answer.Error)
+	case answer.Later:
+		return nil, postponement(answer.Error)
 	case answer.Error != "":
 		return nil, errors.New(answer.Error)
 	}
@@ -161,11 +183,11 @@ func (open Dialer) call(ctx context.Context, own tls.Certificate, to contact, re
 	return answer, nil
 }
 
-// serverConfig returns the TLS configuration of a listener that accepts the keys for which admits returns nil.
-func serverConfig(own tls.Certificate, admits func(Key) error) *tls.Config {
+// serverConfig returns the TLS configuration of a listener that accepts the certificates for which admits returns nil.
+func serverConfig(own tls.Certificate, admits func(*x509.Certificate) error) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{Protocol}, Certificates: []tls.Certificate{own},
 		ClientAuth: tls.RequireAnyClientCert, SessionTicketsDisabled: true,
-		VerifyConnection: func(s tls.ConnectionState) error { return admits(keyOf(s.PeerCertificates[0])) },
+		VerifyConnection: func(s tls.ConnectionState) error { return admits(s.PeerCertificates[0]) },
 	}
 }

@@ -80,7 +80,7 @@ func TestOpenAPIHasEveryField(t *testing.T) {
 		"Next": api.Next{}, "Firing": api.Firing{}, "SchedulePreview": api.SchedulePreview{}, "ScheduleError": api.ScheduleError{}, "Why": api.Why{}, "Why fails_since": api.JobChange{}, "Why now": api.WhyNow{}, "Why decisions": api.Decision{},
 		"RunTotals": api.RunTotals{}, "RunTotal": api.RunTotal{}, "RunTimeline": api.RunTimeline{}, "RunTimeline lanes": api.RunLane{}, "RunSpan": api.RunSpan{},
 		"LogLine": api.LogLine{}, "LogEnd": api.LogEnd{}, "Event": api.Event{}, "AgentLine": api.AgentLine{}, "Role": api.Role{}, "Event member": api.Member{}, "Event reload": api.Reload{},
-		"Cluster": api.Cluster{}, "Peer": api.Peer{}, "RosterMember": api.RosterMember{},
+		"Cluster": api.Cluster{}, "Peer": api.Peer{}, "RosterMember": api.RosterMember{}, "Invitation": api.Invitation{}, "Departure": api.Departure{},
 		"Fleet": api.Fleet{}, "Fleet nodes": api.FleetNode{}, "JobSummary": api.JobSummary{}, "JobSummary last": api.LastSummary{},
 	} {
 		name, inner, nested := strings.Cut(path, " ")

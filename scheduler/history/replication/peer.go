@@ -191,8 +191,8 @@ func (r *Replicator) changes(after uint64) (body json.RawMessage, upto uint64, e
 	return c.body, c.upto, nil
 }
 
-// flush waits until the reachable nodes have all changes of this node, or for ctx.
-func (r *Replicator) flush(ctx context.Context) {
+// Flush waits until the reachable nodes have all changes of this node, or for ctx.
+func (r *Replicator) Flush(ctx context.Context) {
 	_, newest := r.cfg.Store.Origin()
 	behind := func(other Peer) bool {
 		p := r.peer(other.Process)

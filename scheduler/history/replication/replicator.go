@@ -116,7 +116,7 @@ func New(cfg Config) *Replicator {
 
 // Stop ends the exchange. Earlier records are first sent to the nodes that respond in time.
 func (r *Replicator) Stop(ctx context.Context) {
-	r.flush(ctx)
+	r.Flush(ctx)
 	r.cancel()
 	r.done.Wait()
 	r.page.essentials.offer()

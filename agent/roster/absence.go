@@ -1,0 +1,147 @@
+package roster
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/lists"
+)
+
+// absences measures on a voter how long workers have been away. Only time with a quorum counts, because otherwise
+// the voter may be the one that is cut off. The zero value is empty.
+type absences struct {
+	mu       sync.Mutex
+	away     map[Key]time.Duration // only of workers that are not connected
+	observed time.Time             // zero if there was no quorum then
+}
+
+// observe takes in which workers are away now, and returns for how long.
+func (a *absences) observe(absent []Key, quorate bool, now time.Time) map[Key]time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	var elapsed time.Duration
+	if quorate && !a.observed.IsZero() {
+		elapsed = min(now.Sub(a.observed), 2*exchangeEvery) // After a longer gap, this process was frozen.
+	}
+	a.observed = time.Time{}
+	if quorate {
+		a.observed = now
+	}
+
+	away := make(map[Key]time.Duration, len(absent))
+	for _, key := range absent {
+		away[key] = 0
+		if before, wasAway := a.away[key]; wasAway {
+			away[key] = before + elapsed
+		}
+	}
+	a.away = away
+	return maps.Clone(away)
+}
+
+// restart begins the count for a worker again.
+func (a *absences) restart(key Key) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.away, key)
+}
+
+// absent returns how long the workers have been away from this node, of those that may be removed for that.
+func (n *Node) absent() map[Key]time.Duration {
+	s := n.state.Load()
+	if !s.IsMember() || !s.own().Vote {
+		return n.absences.observe(nil, false, time.Now())
+	}
+	present := append([]string{s.Name}, n.cfg.Cluster().Connected...)
+	var absent []Key
+	for _, m := range s.Roster.Members {
+		removable := m.isWorker() && (m.RemoveAfter > 0 || m.AdmittedBy != "")
+		if removable && !slices.Contains(present, m.Name) {
+			absent = append(absent, m.Key)
+		}
+	}
+	return n.absences.observe(absent, s.Roster.hasMajority(present), time.Now())
+}
+
+var errVotersSilent = errors.New("too few nodes with a vote answer")
+
+// absentFromAll asks the other voters, and returns the shortest absence of each worker that all of them miss. It does
+// without a minority of voters that are down.
+func (n *Node) absentFromAll(ctx context.Context) (map[Key]time.Duration, error) {
+	s, err := n.voter()
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
+	defer cancel()
+	others := slices.DeleteFunc(s.Roster.voters(), func(name string) bool { return name == s.Name })
+	answers := make([]*message, len(others))
+	lists.Parallel(others, func(i int, name string) {
+		voter := *s.Roster.byName(name)
+		answers[i], _ = n.exchangeAt(ctx, voter, voter.Address) // an error is no answer
+	})
+
+	absent := n.absent()
+	answered := []string{s.Name}
+	for i, answer := range answers {
+		if answer != nil {
+			answered = append(answered, others[i])
+			absent = shortest(absent, answer.Away)
+		} else if slices.Contains(n.cfg.Cluster().Connected, others[i]) {
+			return nil, errVotersSilent
+		}
+	}
+	if !s.Roster.hasMajority(answered) {
+		return nil, errVotersSilent
+	}
+	return absent, nil
+}
+
+// shortest returns the shorter duration for each key that both maps have.
+func shortest(a, b map[Key]time.Duration) map[Key]time.Duration {
+	common := make(map[Key]time.Duration)
+	for key, first := range a {
+		if second, ok := b[key]; ok {
+			common[key] = min(first, second)
+		}
+	}
+	return common
+}
+
+// removeAbsent removes the workers that have been away for their RemoveAfter, if this node is the one that decides.
+func (n *Node) removeAbsent(ctx context.Context) {
+	absent := n.absent()
+	overdue := func(m Member) bool { return m.isWorker() && m.RemoveAfter > 0 && absent[m.Key] >= m.RemoveAfter }
+	s := n.state.Load()
+	if len(absent) == 0 || !s.decides(n.cfg.Cluster()) || s.Roster.find(overdue) == nil || !n.absenceSurveys.Allow() {
+		return
+	}
+	absent, err := n.absentFromAll(ctx)
+	if err != nil {
+		return // The next round tries again.
+	}
+
+	removed := make(map[Key]Member) // over all attempts, because an unconfirmed one may have succeeded
+	err = n.change(ctx, func(r *Roster) error {
+		for _, m := range r.Members {
+			if overdue(m) {
+				removed[m.Key] = m
+			} else {
+				delete(removed, m.Key)
+			}
+		}
+		r.drop(overdue)
+		return nil
+	})
+	if err != nil {
+		n.log.Warn("cannot remove the workers that are away", "error", err)
+		return
+	}
+	for _, m := range removed {
+		n.cfg.Expired(m.Name, m.RemoveAfter)
+	}
+}

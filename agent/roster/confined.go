@@ -1,0 +1,105 @@
+package roster
+
+import (
+	"bytes"
+	"context"
+	"crypto/x509"
+	"encoding/json"
+	"io"
+	"slices"
+
+	"golang.org/x/time/rate"
+
+	"github.com/yacron2/yacron2/election"
+)
+
+// This file has the voters' side of the exchange with a confined worker; extract.go has the worker's.
+
+// The rate of requests with the key of one confined worker. It makes one for each change that concerns it.
+const confinedPerSecond, confinedAtOnce = 1, 20
+
+// IsConfined reports whether a member is a confined worker.
+func (n *Node) IsConfined(name string) bool {
+	s := n.state.Load()
+	return s.IsMember() && s.Roster.byName(name).isConfined()
+}
+
+// IsConfined reports whether the node is a confined worker. id may be nil.
+func (id *Identity) IsConfined() bool { return id.IsMember() && id.Roster.byName(id.Name).isConfined() }
+
+// isConfined is Confined for a member that may be nil.
+func (m *Member) isConfined() bool { return m != nil && m.Confined }
+
+// dialled returns the members that are not confined, and so have an address.
+func (r *Roster) dialled() []Member {
+	return slices.DeleteFunc(slices.Clone(r.Members), func(m Member) bool { return m.Confined })
+}
+
+// serveConfined reads and answers the request of a confined worker.
+func (n *Node) serveConfined(ctx context.Context, conn io.Reader, from Member, answer *message) error {
+	request, err := n.readConfined(conn, from)
+	if err != nil {
+		return err
+	}
+	answer.Received = n.cfg.Now()
+	s, err := n.voter()
+	switch {
+	case err != nil:
+		return errNoVoter
+	case request.Body != nil:
+		return Refusal("a confined worker cannot ask that")
+	case request.Join != nil:
+		return n.admit(ctx, from.Key, request, answer)
+	case request.Leave:
+		return n.dismiss(ctx, from, answer)
+	}
+
+	n.absences.restart(from.Key) // "join -if-needed" has asked, and the agent may be about to start.
+	n.noteProgram(from.Key, request)
+	if election.Printable(request.JobSet, maxName) {
+		n.contacts.update(from.Key, func(r *result) { r.jobSet = request.JobSet })
+	}
+	answer.Roster = s.Roster.extract(from.Key)
+	answer.JobSet = s.JobSet
+	return nil
+}
+
+// readConfined returns a request that is within the worker's limits, as Config.Admit has left it.
+func (n *Node) readConfined(conn io.Reader, from Member) (*message, error) {
+	var raw json.RawMessage
+	if err := json.NewDecoder(io.LimitReader(conn, maxGuestMessage)).Decode(&raw); err != nil {
+		return nil, err
+	}
+	contact := n.contacts.update(from.Key, func(r *result) {
+		if r.requests == nil {
+			r.requests = rate.NewLimiter(confinedPerSecond, confinedAtOnce)
+		}
+	})
+	if !contact.requests.Allow() {
+		return nil, postponement("too many requests")
+	}
+	if n.cfg.Admit == nil {
+		return nil, Refusal("this node serves no confined workers")
+	}
+	raw, err := n.cfg.Admit(from.Name, raw)
+	if err != nil {
+		return nil, err
+	}
+	return readMessage(bytes.NewReader(raw), maxGuestMessage)
+}
+
+// stamp is the version of a roster.
+type stamp struct {
+	Epoch   uint32 `json:"epoch"`
+	Version uint64 `json:"version"`
+}
+
+// namedBy reports whether a certificate has the ID of the cluster, like that of a confined worker. That allows an
+// unknown key no more than to ask whether it was removed.
+func (r *Roster) namedBy(leaf *x509.Certificate) bool { return leaf.Subject.SerialNumber == r.ID }
+
+// hasDropped reports whether a key that the roster lacks was removed, given a version that had it. If the roster is
+// not newer, this node may only have missed the join.
+func (r *Roster) hasDropped(listedIn *stamp) bool {
+	return listedIn != nil && r.compare(&Roster{Epoch: listedIn.Epoch, Version: listedIn.Version}) > 0
+}

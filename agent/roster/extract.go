@@ -1,0 +1,72 @@
+package roster
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// extract returns what the confined worker with a key gets of the roster: the voters and itself.
+func (r *Roster) extract(key Key) *Roster {
+	part := &Roster{ID: r.ID, Epoch: r.Epoch, Version: r.Version, Store: r.Store}
+	for _, m := range r.Members {
+		if m.Vote || m.Key == key {
+			part.Members = append(part.Members, m)
+		}
+	}
+	return part
+}
+
+// listedIn returns message.ListedIn.
+func (id *Identity) listedIn() *stamp {
+	if !id.IsConfined() {
+		return nil
+	}
+	return &stamp{Epoch: id.Roster.Epoch, Version: id.Roster.Version}
+}
+
+// followHint makes an exchange with a voter due if its hint has changed. Without a connection the hint is "", so a
+// removed worker asks as soon as it is cut off.
+func (r *result) followHint(hint string) {
+	if r.busy || r.hint == hint {
+		return
+	}
+	r.hint = hint
+	r.told = false
+	r.next = time.Time{}
+}
+
+// save stores an identity. A confined worker has no port that would keep "cluster join" from running beside its agent,
+// so it must not overwrite the key that this command has stored.
+func (n *Node) save(s *state) error {
+	if s.Confined {
+		if stored, err := Load(n.cfg.DataDir); err == nil && stored.key() != s.self {
+			return nil
+		}
+	}
+	return s.Save(n.cfg.DataDir)
+}
+
+// followFile takes in what "cluster join" has stored while this confined worker reaches no voter: a new key, or the
+// result of Token.FindVoters.
+func (n *Node) followFile(s *state) {
+	if !s.Confined || len(n.cfg.Cluster().Connected) > 0 {
+		return
+	}
+	if stored, err := Load(n.cfg.DataDir); err == nil && stored.IsMember() {
+		_ = n.adopt(stored.Roster, stored.key() != s.self) // Status reports it
+	}
+}
+
+// FindVoters updates the roster of a confined worker from the token's contacts, and reports whether it did. Nobody can
+// tell such a worker if all voters that it knows are gone.
+func (t *Token) FindVoters(ctx context.Context, id *Identity) bool {
+	return id.IsConfined() && slices.ContainsFunc(t.Contacts, func(to contact) bool {
+		answer, err := id.greet(ctx, to)
+		if err != nil || answer.Roster == nil || answer.Roster.byKey(id.key()) == nil {
+			return false
+		}
+		id.Roster = id.Roster.merge(answer.Roster)
+		return true
+	})
+}

@@ -1,0 +1,235 @@
+package roster
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"slices"
+	"time"
+)
+
+// The longest life of an invitation, and the longest Terms.RemoveAfter.
+const (
+	MaxTTL         = 30 * 24 * time.Hour
+	MaxRemoveAfter = 365 * 24 * time.Hour
+)
+
+// Invitation allows one node to join, or several if it is reusable.
+type Invitation struct {
+	Name    string    `json:"name"` // a pattern if it is reusable
+	Hash    string    `json:"hash"` // see hashOf
+	Expires time.Time `json:"expires"`
+	Max     int       `json:"max,omitempty"` // members at a time; 0 unless it is reusable
+
+	// The new Member gets these fields.
+	Replaces    bool          `json:"replaces,omitempty"`
+	Worker      bool          `json:"worker,omitempty"`
+	Confined    bool          `json:"confined,omitempty"`
+	Tags        []string      `json:"tags,omitempty"`
+	RemoveAfter time.Duration `json:"remove_after,omitempty"`
+}
+
+// hashOf returns what the invitation stores of a token's secret. Version 0.4 ignores Confined, and would admit a
+// trusted worker. With the prefix, it accepts no secret for such an invitation.
+func (i Invitation) hashOf(secret string) string {
+	if i.Confined {
+		return "confined:" + hash(secret)
+	}
+	return hash(secret)
+}
+
+// inherit keeps the role of the member that is replaced, and the settings that the operator has not given anew.
+func (i *Invitation) inherit(from Invitation) {
+	i.Worker = i.Worker || from.Worker
+	i.Confined = i.Confined || from.Confined
+	i.RemoveAfter = cmp.Or(i.RemoveAfter, from.RemoveAfter)
+	if len(i.Tags) == 0 {
+		i.Tags = from.Tags
+	}
+}
+
+// Terms are the options of an invitation.
+type Terms struct {
+	TTL      time.Duration
+	Replace  bool // The new member inherits the role, the tags and RemoveAfter.
+	Worker   bool
+	Confined bool // implies Worker
+	Tags     []string
+
+	Reusable    bool          // The name is a pattern.
+	Max         int           // see Invitation; 0 is DefaultMax
+	RemoveAfter time.Duration // see Member
+}
+
+func (t Terms) check(name string) error {
+	switch {
+	case t.TTL < time.Second || t.TTL > MaxTTL:
+		return Refusal("an invitation must last from 1 second to 30 days")
+	case t.RemoveAfter != 0 && (t.RemoveAfter < time.Second || t.RemoveAfter > MaxRemoveAfter):
+		return Refusal("-remove-after must be from 1 second to 365 days")
+	case t.Max != 0 && !t.Reusable:
+		return Refusal("-max needs -reusable")
+	}
+	return cmp.Or(CheckName(name), checkTags(t.Tags), t.checkReusable(name))
+}
+
+// invitation returns the invitation for the terms, without its Hash.
+func (t Terms) invitation(name string, now time.Time) Invitation {
+	i := Invitation{
+		Name:        name,
+		Expires:     now.Add(t.TTL).UTC().Truncate(time.Millisecond),
+		Worker:      t.Worker || t.Confined,
+		Confined:    t.Confined,
+		Tags:        t.Tags,
+		RemoveAfter: t.RemoveAfter,
+	}
+	if t.Reusable {
+		i.Max = cmp.Or(t.Max, DefaultMax)
+	}
+	return i
+}
+
+// Invite returns a token with which a node of that name can join, until it expires. With Replace, the present
+// member of that name is removed, and the result names the members that do not have that yet. Errors are a Refusal,
+// or mean that the result is unknown.
+func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token string, made Invitation, behind []string, err error) {
+	s, err := n.voter()
+	if err = cmp.Or(err, terms.check(name)); err != nil {
+		return "", made, nil, err
+	}
+	if terms.Replace && name == s.Name {
+		return "", made, nil, refuse("a node cannot invite its own replacement: run the command on another member")
+	}
+	t, err := n.newToken(name)
+	if err != nil {
+		return "", made, nil, err
+	}
+
+	asked := terms.invitation(name, n.cfg.Now())
+	needsVersions := asked.needsVersion05() || asked.Worker && !s.Roster.hasWorkers()
+	var reached map[string]string
+	if terms.Replace || needsVersions {
+		reached = n.survey(ctx)
+	}
+	err = n.change(ctx, func(r *Roster) error {
+		made = asked
+		if terms.Replace {
+			if err := n.vacate(r, &made, reached); err != nil {
+				return err
+			}
+		}
+		if err := n.checkVersionsFor(asked, r); err != nil {
+			return err
+		}
+		made.Hash = made.hashOf(t.Secret)
+		t.Contacts = r.tokenContacts(s.Name)
+		return r.invite(made, n.cfg.Now())
+	})
+	if err != nil {
+		return "", Invitation{}, nil, err
+	}
+	if terms.Replace {
+		behind = n.tell(ctx, reached)
+	}
+	t.Confined = made.Confined
+	t.Reusable = made.Reusable()
+	return t.encode(), made, behind, nil
+}
+
+// newToken returns a token without contacts.
+func (n *Node) newToken(name string) (*Token, error) {
+	file, cluster, err := n.cfg.Signers()
+	if err != nil {
+		return nil, refuse("cannot pass on apply.signers: %v", err)
+	}
+	t := &Token{Name: name, Secret: rand.Text(), Cluster: cluster}
+	if cluster != "" {
+		t.Signers = hash(string(file))
+	}
+	return t, nil
+}
+
+// tokenContacts returns some voters, the inviting one first.
+func (r *Roster) tokenContacts(self string) []contact {
+	contacts := []contact{r.byName(self).contact()}
+	for _, voter := range r.voters() {
+		if voter != self && len(contacts) < maxContacts {
+			contacts = append(contacts, r.byName(voter).contact())
+		}
+	}
+	return contacts
+}
+
+// vacate removes the member that an invitation replaces, and passes its role on. reached is the result of survey.
+func (n *Node) vacate(r *Roster, i *Invitation, reached map[string]string) error {
+	if m := r.byName(i.Name); m != nil {
+		keepsVote := !i.Worker
+		i.Replaces = m.Vote || m.Replaces
+		i.inherit(Invitation{Worker: m.Worker, Confined: m.Confined, Tags: m.Tags, RemoveAfter: m.RemoveAfter})
+		return r.remove(i.Name, keepsVote, n.cfg.Cluster().Store, reached)
+	}
+	// An earlier invitation may have removed the member, and has its role.
+	earlier := slices.IndexFunc(r.Invitations, func(other Invitation) bool { return other.Name == i.Name })
+	if earlier < 0 {
+		return refuse("the cluster has no member %q: invite it without -replace, and with -worker if it was one", i.Name)
+	}
+	i.inherit(r.Invitations[earlier])
+	return nil
+}
+
+// Invitations returns those that are open, as far as this node knows. The error is a Refusal.
+func (n *Node) Invitations() ([]Invitation, error) {
+	s, err := n.member()
+	if err != nil {
+		return nil, err
+	}
+	if s.Confined {
+		return nil, Refusal("a confined worker does not get the invitations: ask a voter")
+	}
+	return s.Roster.open(n.cfg.Now()), nil
+}
+
+// Revoke withdraws the invitation for a name. See Invite for the errors.
+func (n *Node) Revoke(ctx context.Context, name string) error {
+	seen := false
+	return n.change(ctx, func(r *Roster) error {
+		if _, found := r.revoke(name, n.cfg.Now()); !found && (!seen || r.byName(name) != nil) {
+			return refuse("no invitation for %q is open", name)
+		}
+		seen = true
+		return nil
+	})
+}
+
+// open returns the invitations that have not expired.
+func (r *Roster) open(now time.Time) []Invitation {
+	return slices.DeleteFunc(slices.Clone(r.Invitations), func(i Invitation) bool { return !now.Before(i.Expires) })
+}
+
+// revoke deletes the invitation for a name, and those that have expired. It returns the former.
+func (r *Roster) revoke(name string, now time.Time) (revoked Invitation, found bool) {
+	r.Invitations = r.open(now)
+	i := slices.IndexFunc(r.Invitations, func(i Invitation) bool { return i.Name == name })
+	if i >= 0 {
+		revoked = r.Invitations[i]
+		r.Invitations = slices.Delete(r.Invitations, i, i+1)
+	}
+	return revoked, i >= 0
+}
+
+// invite adds an invitation, instead of an earlier one for the name.
+func (r *Roster) invite(i Invitation, now time.Time) error {
+	if r.byName(i.Name) != nil {
+		return refuse("%s is already a member: to replace its machine or its key, use -replace", i.Name)
+	}
+	if i.RemoveAfter > 0 && !i.Worker {
+		return Refusal("-remove-after needs -worker or -confined: only an operator removes a voter")
+	}
+	earlier, _ := r.revoke(i.Name, now)
+	if len(r.Invitations) >= maxInvitations {
+		return refuse("%d invitations are open: revoke some", len(r.Invitations))
+	}
+	i.Replaces = (i.Replaces || earlier.Replaces) && !i.Worker
+	r.Invitations = append(r.Invitations, i)
+	return nil
+}

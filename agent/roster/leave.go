@@ -1,0 +1,96 @@
+package roster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+)
+
+const departingText = "this node is leaving its cluster, and starts no shared job: " +
+	"complete that with `yacron2 cluster leave`, or restart the agent to stay"
+
+// BeginLeave makes this worker give up the shared jobs, until Leave fails or the agent restarts. It does nothing on a
+// worker that is out already. The error is a Refusal.
+func (n *Node) BeginLeave() error {
+	if n.Identity().isRemovedWorker() {
+		return nil
+	}
+	s, err := n.member()
+	if err != nil {
+		return err
+	}
+	if !s.IsWorker() {
+		return onlyWorkersLeave(s.Name)
+	}
+	n.setDeparting(true)
+	return nil
+}
+
+func onlyWorkersLeave(name string) error {
+	return refuse("only a worker can leave by itself: use yacron2 cluster remove %s", name)
+}
+
+func (id *Identity) isRemovedWorker() bool { return id != nil && id.Removed && id.WasWorker }
+
+func (n *Node) setDeparting(departing bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	s := *n.state.Load()
+	s.departing = departing
+	n.state.Store(&s)
+	n.cfg.Moved()
+	n.Changed()
+}
+
+// Leave asks the voters to remove this worker. See Invite for the errors.
+func (n *Node) Leave(ctx context.Context) error {
+	defer n.setDeparting(false)
+	s, err := n.member()
+	if n.Identity().isRemovedWorker() {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for _, voter := range s.Roster.voters() {
+		err = n.askToLeave(ctx, s, s.Roster.byName(voter))
+		if err == nil {
+			_ = n.adopt(nil, true) // run stores it later
+			return nil
+		}
+		if errors.As(err, new(Refusal)) {
+			return err
+		}
+	}
+	return fmt.Errorf("no voter has confirmed the removal, so this node continues as a member: %w", err)
+}
+
+func (n *Node) askToLeave(ctx context.Context, s *state, voter *Member) error {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout+exchangeTimeout)
+	defer cancel()
+	answer, err := n.cfg.Dial.call(ctx, s.cert, voter.contact(), &message{Leave: true, ListedIn: s.listedIn()}, n.cfg.Now)
+	if err == nil && !answer.Removed {
+		return refuse("%s runs version %s, which lets no worker leave: use yacron2 cluster remove %s there", voter.Name, answer.Program, s.Name)
+	}
+	return err
+}
+
+// dismiss removes a worker at its own request.
+func (n *Node) dismiss(ctx context.Context, from Member, answer *message) error {
+	if _, err := n.voter(); err != nil {
+		return errNoVoter
+	}
+	err := n.change(ctx, func(r *Roster) error {
+		if m := r.byKey(from.Key); m != nil && !m.isWorker() {
+			return onlyWorkersLeave(m.Name)
+		}
+		r.drop(func(m Member) bool { return m.Key == from.Key })
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	n.cfg.Left(from.Name)
+	answer.Removed = true
+	return nil
+}

@@ -1,0 +1,109 @@
+package roster
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+	"time"
+)
+
+// The token of a reusable invitation is on many hosts that are not trusted, so its holder is not trusted either.
+
+const (
+	// DefaultMax is the default of Terms.Max.
+	DefaultMax = 50
+	// The rate at which one voter admits nodes with reusable invitations. Each join makes all members store the roster.
+	reusableJoinsPerSecond, reusableJoinsAtOnce = 1, DefaultMax
+	// replaceAfter is how long a member must be away to count as disconnected. A restart of its agent, or of the only
+	// voter, must not free its name.
+	replaceAfter = 10 * time.Second
+)
+
+// Reusable reports whether the invitation admits several nodes.
+func (i Invitation) Reusable() bool { return i.Max > 0 }
+
+// id returns Member.AdmittedBy.
+func (i Invitation) id() string { return hash(i.Hash)[:16] }
+
+// Fits reports whether the invitation is for a node of that name.
+func (i Invitation) Fits(name string) bool { return nameFits(name, i.Name, i.Reusable()) }
+
+// Fits reports whether the token is for a node of that name.
+func (t *Token) Fits(name string) bool { return nameFits(name, t.Name, t.Reusable) }
+
+// nameFits compares a name with that of an invitation. A name that the applicant chooses appears in logs and reports,
+// so it must look like a host name.
+func nameFits(name, invited string, isPattern bool) bool {
+	if !isPattern {
+		return name == invited
+	}
+	matches, _ := path.Match(invited, name) // checkReusable allows no malformed pattern
+	return matches && isHostName(name)
+}
+
+func isHostName(name string) bool {
+	const (
+		alphanumeric = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+		punctuation  = "._-"
+	)
+	return CheckName(name) == nil && strings.Trim(name, alphanumeric+punctuation) == "" && strings.Contains(alphanumeric, name[:1])
+}
+
+func (t Terms) checkReusable(pattern string) error {
+	switch example := strings.NewReplacer("*", "a", "?", "a").Replace(pattern); {
+	case !t.Reusable:
+		return nil
+	case !t.Confined:
+		return Refusal("-reusable needs -confined")
+	case t.Replace:
+		return Refusal("-reusable cannot be combined with -replace")
+	case t.Max < 0 || t.Max >= maxMembers:
+		return refuse("-max must be from 1 to %d", maxMembers-1)
+	case !isHostName(example):
+		return refuse("the pattern %.40q must be a host name, in which * stands for any characters and ? for one", pattern)
+	}
+	return nil
+}
+
+func nameInUse(name string) error {
+	return refuse("the name %s is in use: a reusable token replaces only a disconnected member that it has admitted", name)
+}
+
+// makeRoom checks that a reusable invitation can admit a name, and removes the member that it has admitted under that
+// name. The caller checks that this member is disconnected.
+func (r *Roster) makeRoom(name string, invitation Invitation, now time.Time) error {
+	id := invitation.id()
+	holder := r.byName(name)
+	reserved := slices.ContainsFunc(r.open(now), func(i Invitation) bool { return i.Name == name && i.Hash != invitation.Hash })
+	if reserved || holder != nil && holder.AdmittedBy != id {
+		return nameInUse(name)
+	}
+	r.drop(func(m Member) bool { return m.Name == name })
+
+	admitted := 0
+	for _, m := range r.Members {
+		if m.AdmittedBy == id {
+			admitted++
+		}
+	}
+	if admitted >= invitation.Max {
+		return refuse("the token has reached its limit of members, which is %d: remove one, or make a token with a higher -max", invitation.Max)
+	}
+	return nil
+}
+
+// checkDisconnected returns an error unless a member has been away from all voters for replaceAfter.
+func (n *Node) checkDisconnected(ctx context.Context, m Member) error {
+	absent, err := n.absentFromAll(ctx)
+	if err != nil {
+		return err
+	}
+	switch away, isAway := absent[m.Key]; {
+	case !isAway:
+		return nameInUse(m.Name)
+	case away < replaceAfter:
+		return postponement("another node of that name was there a moment ago")
+	}
+	return nil
+}

@@ -1,0 +1,47 @@
+package roster
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/yacron2/yacron2/election"
+)
+
+// checkTags returns why a member cannot have some tags.
+func checkTags(tags []string) error {
+	if !election.TagsFit(tags) {
+		return refuse("the tags have more than %d bytes in total", election.MaxTagsLength)
+	}
+	for i, tag := range tags {
+		if !election.ValidTag(tag) {
+			return refuse("the tag %q must have 1 to %d printable characters, no space, and no ! at its start", tag, election.MaxTagLength)
+		}
+		if slices.Contains(tags[:i], tag) {
+			return refuse("the tag %s is listed twice", tag)
+		}
+	}
+	return nil
+}
+
+// Tag replaces the tags that a member has in the roster. See Invite for the errors.
+func (n *Node) Tag(ctx context.Context, name string, tags []string) error {
+	_, err := n.voter()
+	if err = cmp.Or(err, checkTags(tags)); err != nil {
+		return err
+	}
+	n.survey(ctx) // for the versions of the members
+	return n.change(ctx, func(r *Roster) error {
+		m := r.byName(name)
+		if m == nil {
+			return refuse("the cluster has no member %q", name)
+		}
+		if len(tags) > 0 {
+			if err := n.checkVersion05(r); err != nil {
+				return err
+			}
+		}
+		m.Tags = tags
+		return nil
+	})
+}

@@ -1,0 +1,127 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timetext"
+)
+
+func clusterInviteCommand(c *command) action {
+	c.describe("Print a token with which a node can join", "[options] NAME", `
+Prints a token for "yacron2 cluster join", and nothing else, on standard output.
+It works once, and only for a node of that name. Keep it secret until then. A new
+token for a name replaces the earlier one.
+
+With -reusable, NAME is a pattern such as 'web*', and the token works until it
+expires or is revoked.`+adminHelp)
+	request := c.inviteFlags()
+	list := c.flags.Bool("list", false, "List the open invitations instead.")
+	revoke := c.flags.Bool("revoke", false, "Withdraw the invitation for NAME instead.")
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		q := request()
+		switch term := firstTerm(q); {
+		case *list && (*revoke || q.Replace || len(c.args) > 0):
+			return usagef("-list takes no name, -replace or -revoke")
+		case term != "" && (*list || *revoke):
+			return usagef("%s cannot be combined with -list or -revoke", term)
+		case *list:
+			return c.listInvitations(ctx)
+		case len(c.args) == 0:
+			return usagef("the name of a node is required")
+		case *revoke && q.Replace:
+			return usagef("-revoke cannot be combined with -replace")
+		case *revoke:
+			return c.show(struct{}{}, changeError(c.client.Revoke(ctx, c.args[0])), func() {
+				c.printf("The invitation for %s is revoked.\n", plain(c.args[0]))
+			})
+		}
+		q.Name = c.args[0]
+		return c.invite(ctx, q)
+	}
+}
+
+// inviteFlags adds the options of a new invitation. The result reads them.
+func (c *command) inviteFlags() func() api.InviteRequest {
+	var q api.InviteRequest
+	var removeAfter time.Duration
+	ttl := time.Hour
+	c.flags.lifetime(&ttl, roster.MaxTTL, "ttl", "`DURATION` after which the token expires, such as 10m or 2d. The default is 1h.")
+	c.flags.BoolVar(&q.Replace, "replace", false, "Replace the member NAME, after its machine or dataDir was lost or its key was stolen. Its old key is refused from now on.")
+	c.flags.BoolVar(&q.Worker, "worker", false, "Add the node without a vote. Of the Leader and PreferLeader jobs, it gets only those whose nodes name it.")
+	c.flags.BoolVar(&q.Confined, "confined", false, "Add a worker that can affect only the jobs that select it. It needs no open port, and only its -tags select jobs.")
+	c.flags.commas("tags", "`TAGS` of the node in the member list, separated by commas.", func(tag string) error {
+		q.Tags = append(q.Tags, tag)
+		return nil
+	})
+	c.flags.BoolVar(&q.Reusable, "reusable", false, "Admit all nodes whose names fit NAME, in which * stands for any characters and ? for one. Needs -confined.")
+	c.flags.IntVar(&q.Max, "max", 0, "`NUMBER` of members that a reusable token admits at a time. The default is "+strconv.Itoa(roster.DefaultMax)+".")
+	c.flags.lifetime(&removeAfter, roster.MaxRemoveAfter, "remove-after", "Remove the worker when it has been away for this `DURATION`.")
+	return func() api.InviteRequest {
+		q.TTL = ttl.Seconds()
+		q.RemoveAfter = removeAfter.Seconds()
+		return q
+	}
+}
+
+// firstTerm returns an option of a request that describes the new member; "" if there is none.
+func firstTerm(q api.InviteRequest) string {
+	return cmp.Or(
+		textIf(q.Worker, "-worker"),
+		textIf(q.Confined, "-confined"),
+		textIf(len(q.Tags) > 0, "-tags"),
+		textIf(q.Reusable, "-reusable"),
+		textIf(q.Max != 0, "-max"),
+		textIf(q.RemoveAfter > 0, "-remove-after"),
+	)
+}
+
+func (c *command) invite(ctx context.Context, q api.InviteRequest) error {
+	switch {
+	case q.Reusable && !q.Confined:
+		return usagef("-reusable needs -confined")
+	case c.flags.given("max") && (!q.Reusable || q.Max < 1):
+		return usagef("-max needs -reusable, and must be at least 1")
+	case q.Confined && !q.Reusable && strings.ContainsAny(q.Name, "*?"):
+		return usagef("a pattern needs -reusable")
+	}
+	i, err := c.client.Invite(ctx, q)
+	return c.show(i, changeError(err), func() {
+		c.printf("%s\n", plain(i.Token))
+		warnBehind(c.Env, i.Behind, i.Name)
+		if i.Reusable {
+			c.notef("On each new node, before %s: yacron2 cluster join -if-needed TOKEN", instantText(i.Expires))
+			return
+		}
+		advertise := textIf(!i.Confined, " -advertise HOST:PORT")
+		c.notef("On the new node, before %s: yacron2 cluster join -name %s%s TOKEN", instantText(i.Expires), shellJoin(i.Name), advertise)
+	})
+}
+
+func (c *command) listInvitations(ctx context.Context) error {
+	open, err := c.client.Invitations(ctx)
+	return c.show(open, changeError(err), func() {
+		if len(open) == 0 {
+			c.printTable(nil, nil, "No invitation is open.")
+			return
+		}
+		row := func(i api.Invitation) []string { return []string{i.Name, instantText(i.Expires), invitationOptions(i)} }
+		table(c.Stdout, []string{"NAME", "EXPIRES", "OPTIONS"}, each(open, row), "OPTIONS")
+	})
+}
+
+// invitationOptions returns the options that make such an invitation.
+func invitationOptions(i api.Invitation) string {
+	removeAfter := time.Duration(i.RemoveAfter * float64(time.Second))
+	options := cmp.Or(textIf(i.Confined, "-confined"), textIf(i.Worker, "-worker"))
+	options += prefixed(" -tags ", strings.Join(i.Tags, ","))
+	options += textIf(i.Reusable, " -reusable -max "+strconv.Itoa(i.Max))
+	options += textIf(removeAfter > 0, " -remove-after "+timetext.FormatDuration(removeAfter))
+	return strings.TrimSpace(options)
+}

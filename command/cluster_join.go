@@ -1,0 +1,165 @@
+package command
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"strings"
+
+	"github.com/yacron2/yacron2/agent"
+	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/api"
+)
+
+func clusterJoinCommand(c *command) action {
+	c.describe("Join a cluster with a token", "[options] TOKEN", `
+Joins the cluster on which "yacron2 cluster invite" has printed the token. With -
+instead of the token, it is read from standard input, so other accounts cannot
+see it.
+
+It changes nothing unless the members can connect back, and clocks and versions
+fit. Then it creates a key in dataDir, and writes a cluster section into the
+configuration directory. If it is interrupted, run it again.
+
+The node gets its vote once its agent runs with the jobs of the cluster. The
+second node of a cluster also waits for a third. A worker gets no vote. A confined
+worker needs no address, and nobody connects back.
+
+On a member, it asks the voters, and joins again if they have removed the node.`)
+	s := c.nodeSetupFlags()
+	return func(ctx context.Context) error {
+		token, err := c.readToken()
+		if err != nil {
+			return err
+		}
+		if token.Confined && (s.advertise != "" || s.listen != "") {
+			return usagef("the token is for a confined worker, which takes no -advertise or -listen")
+		}
+		s.confined = token.Confined
+		s.applies = token.Signers != ""
+		s.applyID = token.Cluster
+		if err := s.prepare(c); err != nil {
+			return err
+		}
+		if done, err := s.checkMembership(ctx, c, token); done || err != nil {
+			return err
+		}
+		if err := s.checkToken(token); err != nil {
+			return err
+		}
+		port, err := s.bind()
+		if err != nil {
+			return err
+		}
+		applicant := roster.Applicant{Token: token, Name: s.name, Address: s.advertise, Port: port, Earlier: s.identity, Save: s.save, Now: c.Now}
+		admitted, err := applicant.Join(ctx)
+		if err != nil {
+			return err
+		}
+		c.printf("Joined the cluster. Its members: %s.\n", plain(admitted.Roster.String()))
+		if len(admitted.Unchecked) > 0 && !s.confined {
+			c.warnf("could not check that these members can connect to this node: %s", strings.Join(admitted.Unchecked, ", "))
+		}
+		s.signers = admitted.Signers
+		if err := s.finish(c, admitted.Distribution); err != nil {
+			return err
+		}
+		s.printRole(ctx, c, admitted)
+		c.printf("\nCheck the result with yacron2 members.\n")
+		return nil
+	}
+}
+
+// checkMembership reports whether the node is a member that need not join. It asks the voters, because a node that was
+// down does not know of its removal.
+func (s *nodeSetup) checkMembership(ctx context.Context, c *command, token *roster.Token) (done bool, err error) {
+	id := s.identity
+	if !id.IsMember() {
+		return false, nil
+	}
+	standing := id.AskVoters(ctx, nil)
+	if standing.Removed || token.Supersedes(ctx, id) {
+		id.Removed = true // so that it joins with a new key
+		return false, nil
+	}
+
+	configured := s.cfg.Cluster != nil
+	unconfirmed := len(standing.Running) == 0
+	switch {
+	case configured && unconfirmed && token.FindVoters(ctx, id):
+		c.printf("This node is still a member, and now knows the present voters: %s.\n", plain(id.Roster.String()))
+		return true, s.save(id)
+	case configured && s.ifNeeded:
+		if unconfirmed {
+			c.warnf("no other voter has confirmed that this node is still a member")
+		}
+		c.printf(nothingNeeded)
+		return true, nil
+	case !token.Resumes(id), id.Name != s.name:
+		return false, s.alreadyMember()
+	case configured:
+		c.printf("This node has already joined with this token.\n")
+		return true, nil
+	}
+	return false, nil // An earlier join was interrupted.
+}
+
+// checkToken returns why a token does not fit this node.
+func (s *nodeSetup) checkToken(token *roster.Token) error {
+	switch hasSection := s.cfg.Cluster != nil; {
+	case !token.Fits(s.name) && token.Reusable:
+		return failf("the token is for host names that fit %s, but this node is named %s", token.Name, s.name).
+			withHint("if this is the right machine, use -name")
+	case !token.Fits(s.name):
+		return failf("the token is for the node %s, but this one is named %s", token.Name, s.name).
+			withHint("if this is the right machine, use -name %s", shellJoin(token.Name))
+	case hasSection && token.Confined && !s.cfg.Confined:
+		return failf("the token is for a confined worker, but the cluster section has advertise").
+			withHint("replace advertise and listen with confined: true, and join again")
+	case hasSection && !token.Confined && s.cfg.Confined:
+		return failf("the cluster section is that of a confined worker, but the token is not").
+			withHint("invite this node with -confined, or replace confined with advertise: HOST:PORT")
+	}
+	return agent.CheckApplyCluster(s.cfg, s.dataDir, token.Cluster)
+}
+
+// printRole says which jobs a new member gets, and what it still lacks.
+func (s *nodeSetup) printRole(ctx context.Context, c *command, admitted *roster.Admission) {
+	differs := admitted.JobSet != s.cfg.JobSetID
+	workerAgrees := !differs || s.applies || !s.cfg.HasSharedJobs()
+	switch {
+	case admitted.IsConfined() && workerAgrees:
+		c.printf("This node is a confined worker. Of the Leader and PreferLeader jobs, it gets only those whose nodes have one of its tags.\n")
+	case admitted.IsConfined():
+		c.printf("This confined worker runs no Leader or PreferLeader job until it has the jobs of the cluster. A voter shows the differences.\n")
+	case admitted.IsWorker() && workerAgrees:
+		c.printf("This node is a worker. Of the Leader and PreferLeader jobs, it gets only those whose nodes name it.\n")
+	case admitted.IsWorker():
+		c.printf("This worker runs no Leader or PreferLeader job until it has the jobs of the cluster.\n")
+		printDifferences(c.Env, []api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
+	case differs && s.applies:
+		c.printf("The agent fetches the applied jobs, and gets its vote once it has all jobs of the cluster.\n")
+	case differs:
+		c.printf("This node gets no vote, and runs no Leader or PreferLeader job, until it has the jobs of the cluster.\n")
+		printDifferences(c.Env, []api.Differences{agent.CompareJobs(ctx, admitted, s.cfg)})
+	case len(admitted.Roster.Members) == 2:
+		c.printf("This node waits without a vote until a third has joined. Meanwhile it works like a worker.\n")
+	}
+}
+
+// readToken returns the token of the command's argument.
+func (c *command) readToken() (*roster.Token, error) {
+	if len(c.args) == 0 {
+		return nil, usagef("a token is required").withHint("run yacron2 cluster invite NAME on a member")
+	}
+	if c.args[0] != "-" {
+		return roster.ParseToken(c.args[0])
+	}
+	in := bufio.NewReader(io.LimitReader(c.Stdin, roster.MaxToken))
+	line, _ := in.ReadString('\n') // ParseToken notices what is missing
+	if token, err := roster.ParseToken(line); err == nil || isTerminal(c.Stdin) {
+		return token, err // the input may stay open
+	}
+	rest, _ := io.ReadAll(in)
+	return roster.ParseToken(line + string(rest))
+}
