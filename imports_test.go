@@ -29,7 +29,7 @@ var mayImport = map[string][]string{
 	"command": {"agent/health", "internal/shell", "api", "election", "agent", "agent/bundle", "agent/config", "agent/httpapi", "agent/notifier", "agent/roster", "agent/tlscheck", "internal/bind", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp", "internal/lists", "internal/safefile"},
 
 	// Only the agent sees its parts together.
-	"agent": {"agent/...", "api", "election", "gossip/...", "lease/...", "scheduler/...", "store",
+	"agent": {"agent/...", "api", "core", "election", "gossip/...", "lease/...", "scheduler/...", "store",
 		"internal/notify", "internal/pki", "internal/readfile", "internal/retry", "internal/timetext", "internal/version", "internal/lists", "internal/safefile"},
 	"agent/httpapi": {"agent/health", "agent/hostjobs", "internal/pki", "agent/audit/trail", "agent/apply", "agent/bundle", "agent/config", "agent/drain", "agent/peer", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
 		"internal/bind", "internal/exposition", "internal/timetext", "internal/readfile", "internal/version", "internal/timing", "internal/lists", "internal/safefile", "internal/pki"},
@@ -44,6 +44,7 @@ var mayImport = map[string][]string{
 	"agent/drain":       {"election", "store", "internal/notify", "internal/retry"},
 	"agent/roster":      {"core/...", "election", "store", "internal/notify", "internal/retry", "internal/pki", "internal/readfile", "internal/timing", "internal/version", "internal/lists", "internal/safefile"},
 	"agent/apply":       {"agent/bundle", "agent/config", "api", "election", "store", "internal/notify", "internal/retry", "internal/pki"},
+	"agent/confine":     {"agent/audit", "agent/peer", "agent/roster", "core/...", "election", "gossip", "scheduler/...", "store"},
 	"agent/bundle":      {"agent/config", "api"},
 	"agent/peer":        {"agent/apply", "agent/config", "agent/roster", "api", "election", "gossip", "scheduler/...", "internal/lists"},
 	"agent/boot":        {"internal/pki"},

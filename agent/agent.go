@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/boot"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/confine"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/agent/httpapi"
@@ -37,6 +38,7 @@ type Agent struct {
 	preflight  *readiness.Preflight
 	hostJobs   *hostjobs.Publisher
 	replicator *replication.Replicator
+	guard      *confine.Guard
 	peers      *peer.Client
 	applied    *apply.Node
 	peerServer *peer.Server

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/confine"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/metrics"
 	"github.com/yacron2/yacron2/agent/readiness"
@@ -119,6 +120,7 @@ type backends struct {
 	history    *history.DB
 	membership *membership
 	replicator *replication.Replicator
+	guard      *confine.Guard
 	drains     *drain.List
 	readiness  *readiness.Monitor
 	metrics    *metrics.Metrics

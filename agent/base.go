@@ -38,7 +38,7 @@ func newBase(opts Options, cfg *config.Config, dataDir string) (*base, error) {
 	}
 	stdout := cmp.Or[io.Writer](opts.Stdout, os.Stdout)
 	stderr := cmp.Or[io.Writer](opts.Stderr, os.Stderr)
-	instance := gossip.NewInstanceID()
+	instance := gossip.BindInstanceID(gossip.NewInstanceID(), node)
 	logs := logging.New(stdout, stderr, instance[8:16])
 	target, err := logs.Open(logSettings(opts, cfg))
 	if err != nil {

@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"encoding/json"
+	"time"
 
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/httpapi"
@@ -27,6 +28,10 @@ func (a *Agent) askArchive(ctx context.Context, node string, q archive.Request) 
 
 func (a *Agent) answerPeer(from string, request json.RawMessage) (json.RawMessage, error) {
 	return a.peerServer.Answer(from, request)
+}
+
+func (a *Agent) confirmDrain(ctx context.Context, since time.Time) error {
+	return a.peers.ConfirmDrain(ctx, since)
 }
 
 func (a *Agent) signers() (file []byte, cluster string, err error) { return a.applied.Signers() }

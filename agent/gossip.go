@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/confine"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
@@ -29,6 +30,7 @@ type gossipBackend struct {
 	log         hclog.Logger
 	settings    *store.Settings
 	members     *roster.Node
+	guard       *confine.Guard
 	node        func() string // returns the name of this node
 	handingOver atomic.Bool
 }
@@ -47,9 +49,15 @@ func (b *gossipBackend) Adopt(plan *backendPlan, set jobSet) {
 	if err := b.ReloadCertificates(); err != nil {
 		b.log.Warn("cannot reload certificates; keeping the previous ones", "error", err)
 	}
+	b.guard.Refresh()
 	b.SetPeers(next.Gossip.Peers, plan.pinned)
 	b.SetTags(next.Tags)
 	b.SetJobSet(set.forGossip())
+}
+
+// Troubles includes the confined workers that exceed a quota.
+func (b *gossipBackend) Troubles() []string {
+	return append(b.Manager.Troubles(), b.guard.Troubles()...)
 }
 
 func (b *gossipBackend) PrepareHandover() { b.handingOver.Store(true) }
@@ -120,6 +128,7 @@ func (b *backends) gossipConfig(cluster *config.Cluster) gossip.Config {
 		Summaries:       (&summarizer{config: b.config.Load, status: b.jobStatus}).summaries,
 		Serve:           b.replicator.Serve,
 		Met:             b.replicator.Met,
+		Guard:           b.guard,
 		Metrics:         b.metrics.Sink,
 		Logger:          b.logs.Root,
 		Now:             b.opts.now,
@@ -140,9 +149,11 @@ func (b *backends) newGossip(cluster *config.Cluster, pinned *gossip.Pinned, set
 		return nil, err
 	}
 	m.SetJobSet(set.forGossip())
+	b.guard.Attach(m.ScopesChanged)
+	b.guard.Refresh()
 	b.drains.Attach(m.SetDrained)
 	b.readiness.Attach(m.SetLacks)
-	return &gossipBackend{Manager: m, log: b.log, settings: b.membership.settings, members: b.membership.roster, node: b.node}, nil
+	return &gossipBackend{Manager: m, log: b.log, settings: b.membership.settings, members: b.membership.roster, guard: b.guard, node: b.node}, nil
 }
 
 // checkGossip checks that a manager for the section could start now. The port cannot be tested while the
@@ -172,7 +183,7 @@ func portOf(address string) string { return address[strings.LastIndexByte(addres
 // Reachable and Ask implement replication.Network.
 func (b *gossipBackend) Reachable() []replication.Peer {
 	return lists.Map(b.Manager.Reachable(), func(m gossip.Member) replication.Peer {
-		return replication.Peer{Process: m.InstanceID, Node: m.NodeName}
+		return replication.Peer{Process: m.InstanceID, Node: m.NodeName, Confined: m.Confined, Confining: m.Confining}
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/confine"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/roster"
@@ -71,6 +72,7 @@ func newRoster(b *base, c membershipConfig, settings *store.Settings) *roster.No
 		Reseat:   c.changed,
 		Answer:   c.answer,
 		Signers:  c.signers,
+		Admit:    confine.MembersRequest,
 		Cluster: func() roster.Cluster {
 			if running := c.backend(); running != nil {
 				return running.RosterState()

@@ -29,11 +29,13 @@ type replicatorConfig struct {
 func newReplicator(b *base, c replicatorConfig) *replication.Replicator {
 	records := c.storage.history
 	return replication.New(replication.Config{
-		Node:     b.node,
-		Store:    records,
-		Logger:   b.logs.Root,
-		Compared: c.storage.archive.CatchUp,
-		Jobs:     func() []string { return jobNames(b.config.Load()) },
+		Node:       b.node,
+		Store:      records,
+		Logger:     b.logs.Root,
+		Compared:   c.storage.archive.CatchUp,
+		Overflowed: c.storage.archive.CatchUpConfined,
+		Distant:    func() map[string]string { return distantOrigins(c.view()) },
+		Jobs:       func() []string { return jobNames(b.config.Load()) },
 		Output: func(job, id string) ([]history.Line, error) {
 			if log, newest, ok := c.dispatcher.Logs(job); ok && newest == id { // the run may still be in progress
 				return history.LastLines(log), nil

@@ -7,12 +7,14 @@ import (
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/audit/trail"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/confine"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/notifier"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/readiness"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 // recordsLimit is how long shutdown waits for peers to receive the newest records.
@@ -71,7 +73,7 @@ func (a *Agent) wireCluster() {
 	values := a.history.Values
 	a.drains = drain.New(drain.Config{
 		Settings: a.membership.settings, Node: a.node, View: a.coordination.View,
-		AwaitRuns: a.dispatcher.AwaitRuns, Logger: a.logger("cluster"),
+		AwaitRuns: a.dispatcher.AwaitRuns, AskVoter: a.confirmDrain, Logger: a.logger("cluster"),
 		Saved: values.Get(drainedValue), Save: func(list []byte) { values.Set(drainedValue, list) },
 	})
 	a.readiness = &readiness.Monitor{Obstacle: a.opts.obstacle, Logger: a.logger("cluster")}
@@ -82,6 +84,12 @@ func (a *Agent) wireCluster() {
 		alarms: a.alarms, view: a.coordination.View, answer: a.answerPeer,
 	})
 
+	a.guard = confine.New(confine.Config{
+		Members: func() []confine.Member { return guardedMembers(members.Identity()) },
+		Jobs:    func() []*scheduler.Job { return a.config.Load().Jobs },
+		Grants:  a.dispatcher.Grants, View: a.coordination.View, Synced: a.replicator.Synced,
+		History: a.history, Logger: a.logger("members"),
+	})
 	local := peer.Node{
 		Name: a.node, Config: a.config.Load, Cluster: a.coordination, Replicator: a.replicator,
 		Dispatcher: a.dispatcher, History: a.history, Stored: a.stored,
@@ -94,13 +102,14 @@ func (a *Agent) wireCluster() {
 	a.peerServer = &peer.Server{
 		Node: local, Logger: a.logger("http"), Archive: a.archive, Apply: a.applied, IsWorker: members.IsWorker,
 		Sample:       a.reports.Sample,
+		Drained:      a.drains.Confirm,
 		PauseChanged: a.events.PauseChanged,
 		ReloadFailed: func() bool { return a.loaded.Load().Failure != nil },
 	}
 
 	a.backends = &backends{
 		base: a.base, history: a.history, membership: a.membership, replicator: a.replicator,
-		drains: a.drains, readiness: a.readiness, metrics: a.metrics, jobStatus: a.dispatcher.Job,
+		guard: a.guard, drains: a.drains, readiness: a.readiness, metrics: a.metrics, jobStatus: a.dispatcher.Job,
 	}
 	a.diagnosis = &diagnosis{
 		base: a.base, coordination: a.coordination, dispatcher: a.dispatcher, archive: a.archive,
@@ -162,6 +171,7 @@ func (a *Agent) registerStops() {
 	a.down.push("alarms", a.alarms.Stop)
 	a.down.push("host jobs", a.hostJobs.Stop)
 	a.down.push("drains", a.drains.Stop)
+	a.down.pushFunc(a.guard.Stop)
 	a.down.pushFunc(a.readiness.Stop)
 	a.down.pushFunc(a.preflight.Stop)
 }

@@ -58,6 +58,8 @@ type Config struct {
 	View      func() *election.View       // nil without a running backend
 	AwaitRuns func(context.Context) error // until the runs that this node has been granted have ended
 	Logger    hclog.Logger
+	// AskVoter makes a voter call Confirm for this node. Only a confined worker needs it, which cannot write the list.
+	AskVoter func(ctx context.Context, since time.Time) error
 }
 
 // List is this node's side of the list of drained nodes. Its methods are safe for concurrent use.
@@ -77,7 +79,7 @@ type List struct {
 // New returns the list as it was saved. It follows the store from now on.
 func New(cfg Config) *List {
 	l := &List{cfg: cfg, changed: make(chan struct{}, 1), cancel: func() {}, data: cfg.Saved, value: decode(cfg.Saved), backend: func([]string) {}}
-	l.setting = cfg.Settings.Keep("drained", keeper{l})
+	l.setting = cfg.Settings.Keep(store.DrainedSetting, keeper{l})
 	return l
 }
 
@@ -177,8 +179,18 @@ func (l *List) confirm(ctx context.Context) {
 	if !retry.Until(ctx, func() bool { return undrained() || handedOver(l.cfg.View()) }) || undrained() || l.cfg.AwaitRuns(ctx) != nil {
 		return
 	}
-	_ = l.change(ctx, node, func(now []Entry, i int) ([]Entry, error) { // it fails only when the agent stops
-		if i >= 0 && now[i] == nodes[at] {
+	since := nodes[at].Since
+	if view := l.cfg.View(); view != nil && view.Confined() {
+		retry.Until(ctx, func() bool { return undrained() || l.cfg.AskVoter(ctx, since) == nil })
+		return
+	}
+	_ = l.Confirm(ctx, node, since) // it fails only when the agent stops
+}
+
+// Confirm marks the drain of a node as done, if it is the one that began at since. It tries like Drain.
+func (l *List) Confirm(ctx context.Context, node string, since time.Time) error {
+	return l.change(ctx, node, func(now []Entry, i int) ([]Entry, error) {
+		if i >= 0 && now[i].Since.Equal(since) {
 			now[i].Done = true
 		}
 		return now, nil

@@ -28,6 +28,9 @@ type Client struct {
 
 // ask sends a request to another node and decodes the reply.
 func (c *Client) ask(ctx context.Context, node string, q request) (reply, error) {
+	if err := c.checkConfinement(node, q); err != nil {
+		return reply{}, err
+	}
 	data, err := c.send(ctx, node, q)
 	if err != nil {
 		return reply{}, err
@@ -38,6 +41,18 @@ func (c *Client) ask(ctx context.Context, node string, q request) (reply, error)
 	var out reply
 	err = json.Unmarshal(data, &out)
 	return out, err
+}
+
+// checkConfinement explains a request that would fail because either node is a confined worker.
+func (c *Client) checkConfinement(node string, q request) error {
+	switch view := c.Cluster.View(); {
+	case view == nil:
+	case view.Confined() && q.Apply == nil && q.Drained.IsZero():
+		return ErrAskVoter
+	case view.Worker() && view.IsConfined(node):
+		return fmt.Errorf("node %s is a confined worker, which only voters reach: ask a voter", node)
+	}
+	return nil
 }
 
 // send uses the roster for a node that has no gossip session with this one.

@@ -1,6 +1,8 @@
 package peer
 
 import (
+	"time"
+
 	"github.com/yacron2/yacron2/agent/apply"
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
@@ -24,6 +26,7 @@ type request struct {
 	Apply   *apply.Request   `json:"apply,omitempty"`   // a step of yacron2 apply
 	Archive *archive.Request `json:"archive,omitempty"` // which older records does the node have?
 	Sample  *sampleRequest   `json:"sample,omitempty"`  // send a test report
+	Drained time.Time        `json:"drained,omitzero"`  // the sender has completed the drain that began then
 }
 
 // reply is the response to a request.

@@ -3,6 +3,7 @@ package peer
 import (
 	"context"
 	"encoding/json"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -24,6 +25,8 @@ type Server struct {
 	IsWorker     func(node string) bool
 	ReloadFailed func() bool                      // reports whether the last reload has failed
 	PauseChanged func(p history.Pause, over bool) // is called after a request of another node
+	// Drained is drain.List.Confirm.
+	Drained func(ctx context.Context, node string, since time.Time) error
 	// Sample is notifier.Sender.Sample.
 	Sample func(context.Context, *scheduler.Job, report.Hook) []api.ReportAnswer
 }
@@ -42,7 +45,7 @@ func (s *Server) Answer(from string, body json.RawMessage) (json.RawMessage, err
 	if commits && (from == "" || s.IsWorker(from)) {
 		return nil, apply.ErrWorker
 	}
-	out, err := s.dispatch(q)
+	out, err := s.dispatch(from, q)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +53,7 @@ func (s *Server) Answer(from string, body json.RawMessage) (json.RawMessage, err
 }
 
 // dispatch carries out a request. The reply to an unknown one is empty.
-func (s *Server) dispatch(q request) (reply, error) {
+func (s *Server) dispatch(from string, q request) (reply, error) {
 	switch {
 	case q.Jobs != nil:
 		return reply{Differences: new(config.Differ(s.Config().Jobs, q.Jobs))}, nil
@@ -69,6 +72,8 @@ func (s *Server) dispatch(q request) (reply, error) {
 		return reply{Pause: s.pause(*q.Pause)}, nil
 	case q.Sample != nil:
 		return reply{Sample: s.sample(*q.Sample)}, nil
+	case !q.Drained.IsZero():
+		return reply{}, s.confirmDrain(from, q.Drained)
 	case q.Fleet:
 		if nodes, ok := s.Cluster.Fleet(); ok {
 			return reply{Fleet: &nodes[0]}, nil

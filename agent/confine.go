@@ -1,0 +1,38 @@
+package agent
+
+import (
+	"github.com/yacron2/yacron2/agent/confine"
+	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// guardedMembers returns the member list as package confine needs it. Only a voter hears confined workers, so other
+// nodes leave them out, and refuse them like strangers.
+func guardedMembers(id *roster.Identity) (members []confine.Member) {
+	if !id.IsMember() {
+		return nil
+	}
+	isWorker := id.IsWorker()
+	for _, m := range id.Roster.Members {
+		if !m.Confined || !isWorker {
+			members = append(members, confine.Member{Name: m.Name, Tags: m.Tags, Voter: m.Vote, Confined: m.Confined})
+		}
+	}
+	return members
+}
+
+// distantOrigins implements replication.Config.Distant for a view, which may be nil.
+func distantOrigins(view *election.View) map[string]string {
+	if view == nil {
+		return nil
+	}
+	origins := make(map[string]string)
+	for _, p := range view.Peers() {
+		if p.Indirect && p.Status.Fresh() {
+			origins[p.NodeName] = scheduler.OriginOf(core.Holder(p.Holder))
+		}
+	}
+	return origins
+}

@@ -1,0 +1,260 @@
+package confine
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/audit"
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/replication"
+)
+
+// reloadWait is how long records of unknown jobs wait while the worker has other jobs than this node, which may be
+// about to load them.
+const reloadWait = 15 * time.Second
+
+var errOtherJobs = errors.New("this node has other jobs: send the records again")
+
+// excerptOfOwnJobs makes a query ask for exactly the jobs whose states the worker has.
+func (s *sender) excerptOfOwnJobs(q *replication.ExcerptQuery) error {
+	from := make(map[string]uint64, len(s.scope.Keys))
+	for _, job := range s.scope.Keys {
+		from[job] = q.From[job]
+	}
+	q.From = from
+	return nil
+}
+
+// ownChanges keeps the entries that the worker may write. After an error it sends the whole batch again.
+func (s *sender) ownChanges(b *history.Batch) error {
+	*b = allowedFields(batch, *b)
+	if b.Node != s.name {
+		return fmt.Errorf("%w: the records of another node", ErrRefused)
+	}
+	if err := s.claimOrigin(b.Origin); err != nil || len(b.Entries) == 0 {
+		return err
+	}
+	if s.awaitsReload(b.Entries) {
+		return errOtherJobs
+	}
+
+	var kept []history.Entry
+	for _, e := range b.Entries {
+		if own, ok := s.ownEntry(e); ok {
+			kept = append(kept, own)
+		} else if e.Run != nil || e.Missed != nil {
+			s.warn("left out a record of a confined worker", "job", fmt.Sprintf("%.128q", e.Job()))
+		}
+	}
+	b.Entries = s.withinRunningLimit(kept)
+	return s.chargeFor(b.Entries)
+}
+
+// ownArchivedRecords is ownChanges for older records.
+func (s *sender) ownArchivedRecords(records *[]history.Record) error {
+	var kept []history.Record
+	for _, r := range *records {
+		if r.Restored || !r.Valid() || r.Node() != s.name { // It has copies of other nodes' records too.
+			continue
+		}
+		if e, ok := s.ownEntry(history.Entry{Run: r.Run, Missed: r.Missed, Note: r.Note}); ok {
+			kept = append(kept, history.Record{Run: e.Run, Missed: e.Missed, Note: e.Note})
+		}
+	}
+	*records = kept
+	return s.chargeFor(kept)
+}
+
+func (s *sender) chargeFor(records any) error {
+	data, err := json.Marshal(records)
+	if err != nil {
+		return err
+	}
+	return s.charge(len(data))
+}
+
+// awaitsReload applies reloadWait.
+func (s *sender) awaitsReload(entries []history.Entry) bool {
+	unknown := func(e history.Entry) bool {
+		return e.Run != nil && !e.Dropped && !e.Run.HostJob && !s.hasRecords(e.Run.Job)
+	}
+	inDoubt := slices.ContainsFunc(entries, unknown) && !s.agrees()
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !inDoubt {
+		s.doubted = time.Time{}
+		return false
+	}
+	s.doubted = cmp.Or(s.doubted, time.Now())
+	return time.Since(s.doubted) < reloadWait
+}
+
+// agrees reports whether the worker is known to have the jobs of this node.
+func (s *sender) agrees() bool {
+	view := s.cfg.View()
+	return view != nil && slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
+		return p.NodeName == s.name && p.Status == election.StatusAgreed
+	})
+}
+
+// withinRunningLimit leaves out the starts beyond maxRunning. The ends of those runs are still recorded.
+func (s *sender) withinRunningLimit(entries []history.Entry) []history.Entry {
+	room := maxRunning - s.cfg.History.Replica.RunningOn(s.name)
+	return slices.DeleteFunc(entries, func(e history.Entry) bool {
+		if e.Run == nil || e.Run.Outcome != "" || e.Dropped {
+			return false
+		}
+		room--
+		return room < 0
+	})
+}
+
+// ownEntry returns an entry with exactly one record, and whether the worker may write that.
+func (s *sender) ownEntry(e history.Entry) (own history.Entry, ok bool) {
+	own.Number = e.Number
+	if job := e.Job(); job != "" && !election.Printable(job, history.MaxName) {
+		return own, false // Checks of the cluster have such names.
+	}
+	switch {
+	case e.Run != nil && e.Dropped:
+		own.Run = &history.Run{ID: e.Run.ID, Job: e.Run.Job}
+		own.Dropped = true
+		return own, s.hasStarted(e.Run.Job, e.Run.ID)
+	case e.Run != nil:
+		own.Run = history.Record{Run: e.Run}.Shortened().Run
+		if s.bytes.Tokens() > recordBurst/2 { // The rest is for records. The worker still has the output.
+			own.Output = history.LastOutput(e.Output)
+		}
+		return own, s.ownRun(own.Run)
+	case e.Missed != nil:
+		own.Missed = e.Missed
+		return own, s.ownMiss(own.Missed)
+	case e.Alarm != nil:
+		own.Alarm = e.Alarm
+		return own, s.ownAlarm(own.Alarm)
+	case e.Note != nil:
+		own.Note = e.Note
+		return own, s.ownNote(own.Note)
+	}
+	return own, false
+}
+
+// mayRecord reports whether the worker may write records of a job. Those of its own jobs are kept apart from all others.
+func (s *sender) mayRecord(job string, hostJob bool) bool {
+	if hostJob {
+		return job != "" && s.hasRoomFor(job)
+	}
+	return s.hasRecords(job)
+}
+
+// hasStarted reports whether this node has the start of a run on the worker.
+func (s *sender) hasStarted(job, id string) bool {
+	known := s.cfg.History.Replica.RunWithID(job, id)
+	return known != nil && known.Node == s.name && known.Job == job
+}
+
+// mayUseID reports whether a record with the ID of a run would displace none of another node or job.
+func (s *sender) mayUseID(job, id string) bool {
+	known := s.cfg.History.Replica.RunWithID(job, id)
+	unused := known == nil || known.Job == job && (known.Node == s.name || known.Node == "")
+	return unused && scheduler.IsRunID(id)
+}
+
+func (s *sender) ownRun(run *history.Run) bool {
+	run.Process = nil
+	run.Uses = nil
+	run.Unreported = false
+	if run.Node != s.name {
+		return s.inferredRun(run)
+	}
+	return s.mayUseID(run.Job, run.ID) && (s.mayRecord(run.Job, run.HostJob) || s.endsEarlierRun(run))
+}
+
+// endsEarlierRun reports whether a record is the end of a run that began while the worker still got the job.
+func (s *sender) endsEarlierRun(run *history.Run) bool {
+	start := s.cfg.History.Replica.RunWithID(run.Job, run.ID)
+	if start == nil || start.Node != s.name || start.Certainty() > history.LostAfterStart {
+		return false
+	}
+	return start.HostJob == run.HostJob && start.Firing.Equal(run.Firing) && start.AloneSince.Equal(run.AloneSince)
+}
+
+// inferredRun handles the record that the owner of a job writes for a node that is gone. The firing may have no other,
+// so it is kept. But it loses the name of that node, and gives way to whatever that node has recorded of the end.
+func (s *sender) inferredRun(run *history.Run) bool {
+	known := s.cfg.History.Replica.RunWithID(run.Job, run.ID)
+	ofOtherJob := known != nil && known.Job != run.Job
+	if !run.Inferred || run.Outcome == "" || run.HostJob || ofOtherJob || !s.hasState(run.Job) {
+		return false
+	}
+	run.Notes = []string{fmt.Sprintf("recorded by the confined worker %s for the node %.256q", s.name, run.Node)}
+	run.Node = ""
+	run.StartedAt = time.Time{}
+	return scheduler.IsRunID(run.ID)
+}
+
+func (s *sender) ownMiss(m *history.Missed) bool {
+	m.Unreported = false
+	if m.ForWholeCluster() && (m.HostJob || !s.hasState(m.Job)) {
+		return false
+	}
+	return m.Node == s.name && s.mayRecord(m.Job, m.HostJob)
+}
+
+// ownAlarm allows the checks of the worker's jobs on its host, and those for all hosts of the jobs whose states it has.
+func (s *sender) ownAlarm(a *history.Alarm) bool {
+	a.Subject = history.AlarmSubject{}
+	ofOwnHost := a.Node == s.name && a.Job != "" && !s.isForeign(a.Job)
+	ofAllHosts := a.Node == "" && s.hasState(a.Job)
+	wellFormed := election.Printable(a.Check, history.MaxName) && leavesRoom(a.Revision, core.Time(time.Now().UnixMilli()))
+	return (ofOwnHost || ofAllHosts) && wellFormed && s.hasRoomFor(a.Job+"\x00"+a.Check)
+}
+
+func (s *sender) ownNote(n *history.Note) bool {
+	allows := noteKinds[n.Kind]
+	if allows == nil || n.Node != s.name || !allows(s, n) {
+		return false
+	}
+	n.Standing = false // The archive would keep it for ever.
+	if n.Kind != history.TombstoneKind {
+		n.ID += "@" + s.name // Other nodes' notes can have predictable IDs.
+	}
+	return true
+}
+
+func (s *sender) aboutOwnFirings(n *history.Note) bool { return s.mayRecord(n.Job, n.HostJob) }
+
+func (s *sender) aboutOwnRun(n *history.Note) bool {
+	return s.mayUseID(n.Job, n.ID) && s.mayRecord(n.Job, n.HostJob)
+}
+
+func (s *sender) aboutOwnJob(n *history.Note) bool { return s.mayRecord(n.Job, true) }
+
+func (s *sender) aboutOwnPause(n *history.Note) bool {
+	return !s.isForeign(n.Job) && s.hasRoomFor(n.Job)
+}
+
+// aboutItself marks a note as that of one host. It then has a list of its own, and its readers trust it no further.
+func (*sender) aboutItself(n *history.Note) bool {
+	n.HostJob = true
+	return n.Job == ""
+}
+
+// aboutOwnLoad keeps the worker's schedules from counting for the cluster or for another host.
+func (s *sender) aboutOwnLoad(n *history.Note) bool {
+	var load audit.Load
+	if json.Unmarshal(n.Data, &load) != nil || load.Origin != s.claimedOrigin() {
+		return false
+	}
+	load.NoVote = true
+	n.Data, _ = json.Marshal(load) // it has only text
+	return s.aboutItself(n)
+}

@@ -1,0 +1,96 @@
+package confine
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/core/register"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/gossip"
+)
+
+const (
+	// maxState is the size limit of a state that a confined worker writes, in bytes.
+	maxState = 1 << 20
+	// maxRequestsPerKey limits one message. Each request is small, and its reply may have the whole state.
+	maxRequestsPerKey = 4
+	// epochLead is how far the epoch of a ballot may be ahead of the clock. It comes from another acceptor's clock.
+	epochLead = core.Time(2 * election.ClockSkew / time.Millisecond)
+)
+
+// StoreMessage is WithinScope for the present scope of a worker.
+func (g *Guard) StoreMessage(worker string, m register.Message, acceptor *register.Node, now core.Time) register.Message {
+	s := g.sender(worker)
+	if s == nil {
+		return register.Message{}
+	}
+	allowed := WithinScope(s.scope, m, acceptor, now)
+	if refused := len(m.Requests) - len(allowed.Requests); refused > 0 {
+		s.warn("refused requests of a confined worker for states", "count", refused)
+	}
+	return allowed
+}
+
+// WithinScope returns the part of a confined worker's message that an acceptor may receive. It lacks From and To.
+func WithinScope(scope gossip.Scope, m register.Message, acceptor *register.Node, now core.Time) register.Message {
+	m = allowedFields(storeMessage, m)
+	if m.Beat != nil {
+		m.Beat = new(allowedFields(beat, *m.Beat))
+	}
+
+	var allowed []register.Request
+	perKey := make(map[string]int)
+	for _, r := range m.Requests {
+		perKey[r.Key]++
+		if perKey[r.Key] <= maxRequestsPerKey && allowsRequest(scope, r, acceptor, now) {
+			allowed = append(allowed, r)
+		}
+	}
+	m.Requests = allowed
+	return m
+}
+
+func allowsRequest(scope gossip.Scope, r register.Request, acceptor *register.Node, now core.Time) bool {
+	// Any higher ballot would get a promise, which aborts the writes of others.
+	onlyReads := r.Value == nil && r.Ballot.Epoch == 0 && r.Ballot.Round == 0
+	if onlyReads {
+		return has(scope.Readable, r.Key)
+	}
+	if !has(scope.Keys, r.Key) {
+		return false
+	}
+
+	known := acceptor.Known(r.Key)
+	highestEpoch := max(now+epochLead, acceptor.Members().Fence, known.Promised.Epoch, known.Ballot.Epoch)
+	return r.Ballot.Epoch <= highestEpoch && leavesRoom(r.Ballot.Round, now) && allowsValue(scope, r.Key, r.Value, known.Value)
+}
+
+// leavesRoom reports whether other nodes can still outbid a counter. The limit is the time in milliseconds, because a
+// worker that had reached a fixed one would shut out the other confined workers.
+func leavesRoom(counter uint64, now core.Time) bool { return now > 0 && counter <= uint64(now) }
+
+// allowsValue checks that a value is a state, and adds no job outside of the scope to the state before. The owners of
+// such jobs would act on it. A value that nobody can read would also stop changes of the voters, which rewrite each key.
+func allowsValue(scope gossip.Scope, key string, value, before []byte) bool {
+	if len(value) > maxState {
+		return false
+	}
+	state, err := core.Decode(key, value)
+	if err != nil {
+		return false
+	}
+	foreign := slices.DeleteFunc(state.Jobs(), func(job string) bool { return has(scope.Keys, job) })
+	if len(foreign) == 0 {
+		return true
+	}
+
+	earlier, _ := core.Decode(key, before) // A damaged state has no jobs.
+	present := earlier.Jobs()
+	return !slices.ContainsFunc(foreign, func(job string) bool { return !has(present, job) })
+}
+
+func has(sorted []string, name string) bool {
+	_, found := slices.BinarySearch(sorted, name)
+	return found
+}

@@ -1,0 +1,255 @@
+package confine
+
+import (
+	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// section has the rows for one kind of message, by the names of its parts.
+type section map[string]row
+
+// row says what becomes of one part of a message. The zero value leaves the part out.
+type row struct {
+	allowed bool
+	refused bool    // the whole message fails, so that its sender learns of it
+	parts   section // of an allowed part that is a message itself
+	check   check   // of an allowed part whose value matters
+}
+
+var (
+	allow  = row{allowed: true}
+	ignore = row{}
+	refuse = row{refused: true}
+)
+
+func allowParts(parts section) row { return row{allowed: true, parts: parts} }
+func allowIf(c check) row          { return row{allowed: true, check: c} }
+
+// Connections.
+var (
+	protocols = section{
+		"yacron2-gossip/1": allow,
+		roster.Protocol:    allow, // see membersRequest
+		"http/1.1":         refuse,
+	}
+	streams = section{
+		"r": allow,  // see request
+		"s": allow,  // see storeMessage
+		"t": allow,  // It asks for the time.
+		"p": allow,  // A packet only makes the voter ask for the worker's state.
+		"m": refuse, // The messages of memberlist name no sender.
+	}
+)
+
+// What a worker sends of its own accord.
+var (
+	request = section{
+		"type":    allowIf(typed((*sender).knownRequestType)),
+		"version": allow,
+		"ballot":  allowIf(typed((*sender).ownOneShots)),
+		"records": allowParts(recordsMessage),
+	}
+	requestTypes = section{
+		"state":   allow, // The answer is limited to its scope.
+		"sync":    allow,
+		"reboot":  allow,
+		"records": allow,
+		"news":    refuse,
+		"changes": refuse,
+	}
+	recordsMessage = section{
+		"changes":    allowIf(typed((*sender).ownChanges)),
+		"excerpt":    allowIf(typed((*sender).excerptOfOwnJobs)),
+		"question":   allowParts(question),
+		"marks":      refuse,
+		"pauses":     refuse,
+		"seen":       refuse,
+		"output":     refuse,
+		"fetch":      refuse,
+		"missed":     refuse,
+		"older":      refuse,
+		"former":     refuse,
+		"formerUpto": refuse,
+		"orphans":    refuse,
+		"essentials": refuse,
+	}
+	question = section{
+		"apply":   allowParts(applyQuestion),
+		"drained": allowIf(seldom), // It concerns the sender alone.
+		"jobs":    refuse,
+		"search":  refuse,
+		"among":   refuse,
+		"tail":    refuse,
+		"output":  refuse,
+		"order":   refuse,
+		"starts":  refuse,
+		"pause":   refuse,
+		"records": refuse,
+		"fleet":   refuse,
+		"loaded":  refuse,
+		"archive": refuse,
+		"sample":  refuse,
+	}
+	applyQuestion = section{
+		"fetch":   allow,
+		"offset":  allow,
+		"update":  allowIf(seldom), // Without commit, it reads the current version.
+		"commit":  refuse,
+		"check":   refuse,
+		"dry_run": refuse,
+		"from":    refuse,
+	}
+	membersRequest = section{
+		"protocol":         allow,
+		"program":          allow,
+		"knows_workers":    allow,
+		"job_set":          allow,
+		"as_worker":        allow,
+		"join":             allow, // It repeats a join that was interrupted.
+		"body":             allowParts(section{}),
+		"removed":          ignore,
+		"roster":           ignore,
+		"settings":         ignore,
+		"reaches_majority": ignore,
+		"duplicate":        ignore,
+		"distribution":     ignore,
+		"signers":          ignore,
+		"error":            ignore,
+		"refused":          ignore,
+		"received":         ignore,
+		"answered":         ignore,
+	}
+)
+
+// What a worker answers.
+var (
+	response = section{
+		"error":   allow,
+		"state":   allow, // see report. The summaries of its jobs are shown under its name.
+		"records": allowParts(recordsReply),
+		"answer":  ignore,
+		"votes":   ignore,
+		"news":    ignore,
+		"changes": ignore,
+		"brief":   ignore,
+	}
+	recordsReply = section{
+		"output":  allow, // It is asked only about its own runs.
+		"answer":  allowParts(answer),
+		"origin":  ignore,
+		"node":    ignore,
+		"has":     ignore,
+		"changes": ignore,
+		"more":    ignore,
+		"pauses":  ignore,
+		"seen":    ignore,
+		"excerpt": ignore,
+	}
+	answer = section{
+		"differences": allow,
+		"tail":        allow,
+		"output":      allow,
+		"start":       allow,
+		"no_starts":   allow,
+		"pause":       allow,
+		"load_failed": allow,
+		"sample":      allow,
+		"found":       allowIf(typed((*sender).ownMatches)),
+		"apply":       allowParts(applyAnswer),
+		"archive":     allowParts(archiveAnswer),
+		"fleet":       ignore,
+	}
+	// Package apply turns the findings of a confined worker into warnings.
+	applyAnswer = section{
+		"version":         allow,
+		"error":           allow,
+		"disabled":        allow,
+		"already_invalid": allow,
+		"dry_run":         allow,
+		"pending":         allow,
+		"job_set_id":      allow,
+		"errors":          allow,
+		"warnings":        allow,
+		"sums":            ignore,
+		"agreed":          ignore,
+		"bundle":          ignore,
+		"chunk":           ignore,
+	}
+	archiveAnswer = section{
+		"cursor":  allow,
+		"more":    allow,
+		"offered": allow,
+		"records": allowIf(typed((*sender).ownArchivedRecords)),
+		"began":   ignore,
+		"pruned":  ignore,
+		"gaps":    ignore,
+	}
+)
+
+// Messages that are decoded already. Their rows have the names of Go fields.
+var (
+	// report.go checks the lists.
+	report = section{
+		"NodeName":       allow, // Gossip compares it with the key.
+		"InstanceID":     allow, // Gossip compares it with the name.
+		"JobSetID":       allow,
+		"Policy":         allow,
+		"ElectLeader":    allow,
+		"Stopping":       allow,
+		"Lacks":          allow,
+		"Members":        allow,
+		"MutualAgreeing": allow,
+		"RanRebootJobs":  allow,
+		"RebootHolders":  allow,
+		"Legacy":         ignore,
+		"Size":           ignore,
+		"QuorateVouched": ignore,
+	}
+	// store.go checks the requests.
+	storeMessage = section{
+		"Requests": allow,
+		"Beat":     allow,
+		"From":     ignore,
+		"To":       ignore,
+		"Members":  ignore,
+		"Replies":  ignore,
+	}
+	beat = section{
+		"Process":     allow,
+		"SeenProcess": allow,
+		"SeenUpto":    allow,
+		"Fetch":       allow, // It gets only the keys in its scope.
+		"Configured":  ignore,
+		"Copies":      ignore,
+		"Upto":        ignore,
+	}
+	// records.go checks the origin, the node and each entry.
+	batch = section{
+		"Origin":   allow,
+		"Node":     allow,
+		"After":    allow,
+		"Upto":     allow,
+		"Entries":  allow,
+		"Whole":    allow,
+		"Running":  allow,
+		"Floor":    ignore,
+		"Received": ignore,
+		"Paged":    ignore,
+		"Asked":    ignore,
+		"Relay":    ignore,
+	}
+)
+
+// noteKinds has the check for each kind of note. nil leaves the note out.
+var noteKinds = map[string]func(*sender, *history.Note) bool{
+	history.SkipKind:      (*sender).aboutOwnFirings,
+	history.TombstoneKind: (*sender).aboutOwnRun,
+	history.HostJobKind:   (*sender).aboutOwnJob,
+	history.NodePauseKind: (*sender).aboutOwnPause,
+	"self-report":         (*sender).aboutItself,
+	"schedules":           (*sender).aboutItself,
+	"action":              (*sender).aboutItself,
+	"load":                (*sender).aboutOwnLoad,
+	"member":              nil,
+	"loss":                nil,
+}
