@@ -123,7 +123,7 @@ test-sim: ## Run the simulation and the property tests of the core with fixed se
 
 .PHONY: test-gossip
 test-gossip: ## Run the long tests of gossip and the agent, with clusters in one process
-	$(GOTEST) -p 1 ./gossip ./agent
+	$(GOTEST) -p 1 ./gossip ./agent ./agent/confine
 
 # Each mistake once, spread over the places. make test has those of a single agent, and make test-long has all.
 MISTAKES = voter-(program|env-file|dead|replaced)|worker-(tag|account|secret|crontab|cut-off)|lease-(directory|job-file|frozen)

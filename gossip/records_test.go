@@ -52,7 +52,7 @@ func TestAsk(t *testing.T) {
 	testutil.Await(t, "each node has asked both others", func() bool { return greeted.Load() >= 6 })
 	a, b := c.nodes["a"], c.nodes["b"]
 	members := a.Reachable()
-	if len(members) != 2 || members[0] != (Member{b.InstanceID(), "b"}) || members[1].NodeName != "c" {
+	if len(members) != 2 || members[0] != (Member{InstanceID: b.InstanceID(), NodeName: "b"}) || members[1].NodeName != "c" {
 		t.Fatalf("reachable: %+v", members)
 	}
 	ask := func(body string) (string, error) {

@@ -103,6 +103,9 @@ var (
 		"protocol":         allow,
 		"program":          allow,
 		"knows_workers":    allow,
+		"knows_confined":   allow,
+		"listed_in":        allow,
+		"leave":            allow, // It removes the sender alone.
 		"job_set":          allow,
 		"as_worker":        allow,
 		"join":             allow, // It repeats a join that was interrupted.
@@ -112,6 +115,8 @@ var (
 		"settings":         ignore,
 		"reaches_majority": ignore,
 		"duplicate":        ignore,
+		"away":             ignore,
+		"later":            ignore,
 		"distribution":     ignore,
 		"signers":          ignore,
 		"error":            ignore,

@@ -1,0 +1,158 @@
+package confine
+
+import (
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// The origins of the histories of web1, web2 and db.
+const (
+	web1Origin = "0000000000000011"
+	web2Origin = "0000000000000012"
+	dbOrigin   = "00000000000000db"
+)
+
+// voter is the guard of the node a, with what it depends on. web1 and web2 share the job sitemap, and never get backup.
+type voter struct {
+	*Guard
+	members []Member
+	jobs    []*scheduler.Job
+	grants  map[string][]core.Run
+	history *history.DB
+	synced  bool
+}
+
+func newVoter(t *testing.T) *voter {
+	web := []string{"web"}
+	v := &voter{
+		members: []Member{
+			{Name: "a", Voter: true},
+			{Name: "db"},
+			{Name: "web1", Tags: web, Confined: true},
+			{Name: "web2", Tags: web, Confined: true},
+			{Name: "mail", Confined: true},
+		},
+		jobs: []*scheduler.Job{
+			{Name: "sitemap", ClusterPolicy: election.Leader, Nodes: web},
+			{Name: "rotate", ClusterPolicy: election.EveryNode},
+			{Name: "backup", ClusterPolicy: election.Leader, Nodes: election.Selector{"db", "mail"}},
+		},
+		history: history.NewMemory(),
+		synced:  true,
+	}
+	v.history.Replica.Merge(history.Batch{Origin: dbOrigin, Node: "db", Upto: 1})
+	v.Guard = New(Config{
+		Members: func() []Member { return v.members },
+		Jobs:    func() []*scheduler.Job { return v.jobs },
+		Grants:  func() map[string][]core.Run { return v.grants },
+		View:    func() *election.View { return election.NewView(election.State{NodeName: "a"}) },
+		Synced:  func() bool { return v.synced },
+		History: v.history,
+		Logger:  hclog.NewNullLogger(),
+	})
+	t.Cleanup(v.Stop)
+	v.Refresh()
+	return v
+}
+
+// change edits what the guard depends on.
+func (v *voter) change(edit func()) {
+	v.mu.Lock()
+	edit()
+	v.mu.Unlock()
+	v.Refresh()
+}
+
+func TestScope(t *testing.T) {
+	v := newVoter(t)
+	web1 := v.Scope("web1")
+	rivals := lists.Map(web1.Rivals, func(d election.Distant) string { return d.Name })
+	if !slices.Equal(web1.Keys, []string{"sitemap"}) || !slices.Equal(rivals, []string{"db", "web2"}) {
+		t.Errorf("web1 has %+v", web1)
+	}
+	if mail := v.Scope("mail"); len(mail.Keys)+len(mail.Rivals) > 0 {
+		t.Errorf("the name of mail has selected a job: %+v", mail)
+	}
+	if v.Trusts("web1") || v.Trusts("") || !v.Trusts("db") {
+		t.Error("only members that are not confined must be trusted")
+	}
+}
+
+func TestRightsEndAfterTheLastRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		v := newVoter(t)
+		v.change(func() {
+			v.jobs = v.jobs[1:]
+			v.grants = map[string][]core.Run{"web1": {{Chain: "sitemap", Job: "sitemap"}}}
+		})
+		time.Sleep(time.Hour)
+		if len(v.Scope("web1").Keys) != 1 || len(v.Scope("web2").Keys) != 0 {
+			t.Fatal("only the worker with the run must keep the state")
+		}
+
+		v.change(func() { v.grants = nil })
+		if len(v.Scope("web1").Keys) != 1 {
+			t.Fatal("web1 cannot repeat its last write")
+		}
+		time.Sleep(rightsLinger + refreshEvery)
+		if keys := v.Scope("web1").Keys; len(keys) != 0 {
+			t.Fatalf("web1 still has %v", keys)
+		}
+	})
+}
+
+func TestReportSaysNothingOfOthers(t *testing.T) {
+	got, err := newVoter(t).Report("web1", election.Report{
+		NodeName: "web1", InstanceID: "1", Legacy: election.Legacy{Older: true}, Size: 9,
+		Members: []election.Member{
+			{NodeName: "db", InstanceID: "1", Tags: []string{"db"}, Holder: 0x11},
+			{NodeName: "a", InstanceID: "2", Agreed: true, Stopping: true, Impaired: true, Tags: []string{"x"}, Holder: 7},
+			{NodeName: "web2", InstanceID: "3", Holder: 0xdb},
+		},
+		MutualAgreeing: []string{"a", "db"}, QuorateVouched: []string{"web1"}, RanRebootJobs: []string{"backup", "sitemap"},
+	})
+	testutil.Must(t, err)
+	ready := election.Readiness{Reported: true}
+	want := election.Report{
+		NodeName: "web1", InstanceID: "1", MutualAgreeing: []string{"a"}, RanRebootJobs: []string{"sitemap"},
+		Members: []election.Member{
+			{NodeName: "web1", InstanceID: "1", Agreed: true, Tags: []string{"web"}, Holder: 0x11, Readiness: ready},
+			{NodeName: "a", InstanceID: "2", Agreed: true, Readiness: ready},
+		},
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got  %+v\nwant %+v", got, want)
+	}
+}
+
+func TestOriginBelongsToOneNode(t *testing.T) {
+	v := newVoter(t)
+	own, _ := v.history.Origin()
+	for _, origin := range []string{own, dbOrigin} {
+		if err := v.sender("web1").claimOrigin(origin); !errors.Is(err, gossip.ErrImpostor) {
+			t.Errorf("%s: %v", origin, err)
+		}
+	}
+	if err := v.sender("web1").claimOrigin(strings.ToUpper(dbOrigin)); !errors.Is(err, ErrRefused) {
+		t.Errorf("another spelling of the same journal: %v", err)
+	}
+	v.synced = false
+	if err := v.sender("web1").claimOrigin(web1Origin); !errors.Is(err, errUninformed) {
+		t.Errorf("before the voter knows the origins of the others: %v", err)
+	}
+}

@@ -1,0 +1,70 @@
+package confine
+
+import (
+	"math"
+	"reflect"
+	"testing"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/core/register"
+	"github.com/yacron2/yacron2/store"
+)
+
+// noClient is the client of an acceptor that proposes nothing.
+type noClient struct{ register.Client }
+
+func (noClient) Observe(string, []byte) {}
+
+func TestStoreRequests(t *testing.T) {
+	const now = core.Time(1_800_000_000_000)
+	stateWith := func(job string) []byte {
+		return core.State{Rounds: core.Rounds{{Firing: now, Work: []core.Work{{Job: job, Attempt: 1}}}}}.Encode("sitemap")
+	}
+	ballot := register.Ballot{Epoch: now, Round: 1, Process: 1}
+	read := register.Ballot{Process: 1, Write: 1}
+	applied := store.SettingKey(store.ApplySetting)
+	disk := register.Disk{Cells: []register.Cell{{Copy: register.Copy{Key: "sitemap", Ballot: ballot, Value: stateWith("former-step")}}}}
+	acceptor := register.New(register.Config{Name: "a", Nodes: []string{"a"}}, disk, noClient{})
+	v := newVoter(t)
+
+	for name, c := range map[string]struct {
+		register.Request
+		allowed bool
+	}{
+		"prepare of its job":           {register.Request{Key: "sitemap", Ballot: ballot}, true},
+		"write of its job":             {register.Request{Key: "sitemap", Ballot: ballot, Value: stateWith("sitemap")}, true},
+		"write that keeps an old step": {register.Request{Key: "sitemap", Ballot: ballot, Value: stateWith("former-step")}, true},
+		"read of the applied version":  {register.Request{Key: applied, Ballot: read}, true},
+		"write that adds another job":  {register.Request{Key: "sitemap", Ballot: ballot, Value: stateWith("backup")}, false},
+		"write of no state":            {register.Request{Key: "sitemap", Ballot: ballot, Value: []byte("garbage")}, false},
+		"write of a large state":       {register.Request{Key: "sitemap", Ballot: ballot, Value: core.State{Receipts: make([]core.Receipt, maxState)}.Encode("sitemap")}, false},
+		"epoch from the future":        {register.Request{Key: "sitemap", Ballot: register.Ballot{Epoch: now + 60_000, Round: 1}}, false},
+		"highest round":                {register.Request{Key: "sitemap", Ballot: register.Ballot{Round: math.MaxUint64}}, false},
+		"read of another job":          {register.Request{Key: "backup", Ballot: read}, false},
+		"prepare of another job":       {register.Request{Key: "backup", Ballot: ballot}, false},
+		"prepare of an EveryNode job":  {register.Request{Key: "rotate", Ballot: ballot}, false},
+		"prepare of the limits":        {register.Request{Key: core.SlotsKey, Ballot: ballot}, false},
+		"prepare of the drains":        {register.Request{Key: store.SettingKey(store.DrainedSetting), Ballot: ballot}, false},
+		"prepare disguised as a read":  {register.Request{Key: applied, Ballot: register.Ballot{Epoch: now}}, false},
+		"write disguised as a read":    {register.Request{Key: applied, Ballot: read, Value: []byte{}}, false},
+		"read of the member list":      {register.Request{Key: store.SettingKey(store.RosterSetting), Ballot: read}, false},
+		"read of the store's members":  {register.Request{Key: register.MembersKey, Ballot: read}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := v.StoreMessage("web1", register.Message{Requests: []register.Request{c.Request}}, acceptor, now)
+			if allowed := len(got.Requests) == 1; allowed != c.allowed {
+				t.Errorf("allowed: %v", allowed)
+			}
+		})
+	}
+
+	t.Run("other parts", func(t *testing.T) {
+		got := v.StoreMessage("web1", register.Message{
+			From: "db", To: "db", Members: register.Members{Version: 9, Nodes: []string{"web1"}}, Replies: []register.Reply{{OK: true}},
+			Beat: &register.Beat{Process: 1, Upto: 9, Configured: []string{"web1"}, Copies: []register.Copy{{Key: "backup"}}},
+		}, acceptor, now)
+		if want := (register.Message{Beat: &register.Beat{Process: 1}}); !reflect.DeepEqual(got, want) {
+			t.Errorf("got %+v with %+v", got, got.Beat)
+		}
+	})
+}
