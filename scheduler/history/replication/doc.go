@@ -10,6 +10,8 @@
 // A record that arrives late, or not at all, never lets the schedule start a Leader firing twice. The comment of
 // package core lists what does depend on these records.
 //
+// A confined worker gets only the records of its jobs; see confined.go.
+//
 // Nodes whose backend is a store have no connections to each other. They write their newest
 // changes into a page of that store, and ask in it for those that they have missed; see [Replicator.Post].
 package replication
