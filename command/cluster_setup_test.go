@@ -52,6 +52,7 @@ func TestClusterInit(t *testing.T) {
 		t.Errorf("the configuration is %+v, %v", cfg, diags)
 	}
 	initWith().expect(t, exitFailed, nil, []string{"already a member"})
+	initWith("-if-needed").expect(t, exitOK, []string{"Nothing was changed"}, nil)
 
 	testutil.Must(t, os.Remove(filepath.Join(dir, "cluster-2.yaml")))
 	if cfg, _ := agent.Load(agent.Options{ConfigDirs: []string{dir}}); cfg.DataDir != data {
@@ -102,7 +103,38 @@ func TestClusterChanges(t *testing.T) {
 	run(t, env, "cluster", "invite", "-revoke", "b").expect(t, exitOK, []string{"revoked"}, nil)
 	run(t, env, "cluster", "remove", "c").expect(t, exitOK, []string{"c is removed"}, []string{"old key of c", ": d, e"})
 	run(t, env, "cluster", "recover").expect(t, exitFailed, nil, []string{"too old"})
-	for _, args := range []string{"invite", "invite -list b", "invite -revoke -replace b", "invite -ttl 0 b", "invite -ttl soon b", "remove"} {
+	for _, args := range []string{"invite", "invite -list b", "invite -revoke -replace b", "invite -ttl 0 b", "invite -ttl soon b", "remove",
+		"invite -reusable b*", "invite -confined b*", "invite -max 3 b", "invite -confined -reusable -max 0 b*", "invite -list -tags a",
+		"invite -remove-after 0 b", "tag b", "tag b web eu", "leave b"} {
 		run(t, env, strings.Fields("cluster "+args)...).expect(t, exitMisuse, nil, []string{"error: "})
 	}
+}
+
+func TestClusterChangesOfWorkers(t *testing.T) {
+	invitation := api.Invitation{Name: "web*", Expires: api.At(noon), Token: "abc", Confined: true, Reusable: true, Max: 5, RemoveAfter: 3600}
+	env := map[string]string{envAddress: serve(t, map[string]any{
+		"/cluster/invite":      invitation,
+		"/cluster/invitations": []api.Invitation{invitation},
+		"/cluster/remove":      api.Removal{Invitations: []string{"web*"}},
+		"/cluster/tag":         api.RosterMember{Name: "web7", Tags: []string{"web", "eu"}},
+		"/cluster/leave":       api.Departure{Left: true},
+	})}
+	run(t, env, "cluster", "invite", "-confined", "-reusable", "web*").expect(t, exitOK, []string{"abc"}, []string{"join -if-needed"})
+	run(t, env, "cluster", "invite", "-list").expect(t, exitOK, []string{"-confined -reusable -max 5 -remove-after 1h"}, nil)
+	run(t, env, "cluster", "remove", "web7").expect(t, exitOK, []string{"removed"}, []string{"invite -revoke 'web*'"})
+	run(t, env, "cluster", "tag", "web7", "web,eu").expect(t, exitOK, []string{"web, eu"}, nil)
+	run(t, env, "cluster", "leave").expect(t, exitOK, []string{"has left"}, nil)
+}
+
+func TestClusterJoinChecksAConfinedToken(t *testing.T) {
+	invitation := `{"n":"web*","s":"s","f":true,"r":true,"m":[{"a":"127.0.0.1:1","k":"` + strings.Repeat("A", 43) + `"}]}`
+	token := "yacron2-join-1." + base64.RawURLEncoding.EncodeToString([]byte(invitation))
+	dir := t.TempDir()
+	join := func(text string, options ...string) result {
+		testutil.Must(t, os.WriteFile(filepath.Join(dir, "a.yaml"), []byte(text), 0o600))
+		return run(t, nil, append([]string{"cluster", "join", "-config-dir", dir, "-data-dir", t.TempDir(), token}, options...)...)
+	}
+	join("jobs: []", "-advertise", "127.0.0.1:1").expect(t, exitMisuse, nil, []string{"takes no -advertise"})
+	join("jobs: []", "-name", "db").expect(t, exitFailed, nil, []string{"fit web*"})
+	join("cluster: {nodeName: web7, advertise: '127.0.0.1:1'}").expect(t, exitFailed, nil, []string{"confined: true"})
 }

@@ -648,6 +648,9 @@
  * @property {string} [version]
  * @property {string} [job_set_id]
  * @property {string} [note]
+ * @property {boolean} [confined]
+ * @property {Array<string>} [tags]
+ * @property {number} [remove_after]
  */
 
 /**
@@ -656,6 +659,18 @@
  * @property {Instant} expires
  * @property {string} [token]
  * @property {Array<string>} [behind]
+ * @property {boolean} [worker]
+ * @property {boolean} [confined]
+ * @property {Array<string>} [tags]
+ * @property {number} [remove_after]
+ * @property {boolean} [reusable]
+ * @property {number} [max]
+ */
+
+/**
+ * @typedef {object} Departure
+ * @property {boolean} left
+ * @property {Array<string>} [running]
  */
 
 /** @typedef {Array<{node: string, since: Instant, by?: string, done?: boolean, running?: Array<string>}>} Drained */

@@ -195,8 +195,13 @@ func (n *Node) exchangeAt(ctx context.Context, m Member, address string) (*messa
 	m.Address = address
 	request := new(message)
 	n.describe(request, &m)
-	answer, err := n.cfg.Dial.call(ctx, n.state.Load().cert, m.contact(), request, n.cfg.Now)
-	if err == nil {
+	s := n.state.Load()
+	answer, err := n.cfg.Dial.call(ctx, s.cert, m.contact(), request, n.cfg.Now)
+	switch {
+	case err != nil:
+	case answer.Removed && s.Confined:
+		n.retire(s.self)
+	default:
 		n.take(ctx, m.Key, answer)
 	}
 	return answer, err

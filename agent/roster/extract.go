@@ -53,8 +53,12 @@ func (n *Node) followFile(s *state) {
 	if !s.Confined || len(n.cfg.Cluster().Connected) > 0 {
 		return
 	}
-	if stored, err := Load(n.cfg.DataDir); err == nil && stored.IsMember() {
-		_ = n.adopt(stored.Roster, stored.key() != s.self) // Status reports it
+	switch stored, _ := Load(n.cfg.DataDir); { // without the file, nothing changes
+	case !stored.IsMember():
+	case stored.key() != s.self:
+		n.retire(s.self)
+	default:
+		_ = n.adopt(stored.Roster, false) // Status reports it
 	}
 }
 

@@ -171,7 +171,7 @@ func (n *Node) vacate(r *Roster, i *Invitation, reached map[string]string) error
 	// An earlier invitation may have removed the member, and has its role.
 	earlier := slices.IndexFunc(r.Invitations, func(other Invitation) bool { return other.Name == i.Name })
 	if earlier < 0 {
-		return refuse("the cluster has no member %q: invite it without -replace, and with -worker if it was one", i.Name)
+		return refuse("the cluster has no member %q: invite it without -replace, and with -worker or -confined if it was one", i.Name)
 	}
 	i.inherit(r.Invitations[earlier])
 	return nil

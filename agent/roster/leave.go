@@ -55,7 +55,7 @@ func (n *Node) Leave(ctx context.Context) error {
 	for _, voter := range s.Roster.voters() {
 		err = n.askToLeave(ctx, s, s.Roster.byName(voter))
 		if err == nil {
-			_ = n.adopt(nil, true) // run stores it later
+			n.retire(s.self)
 			return nil
 		}
 		if errors.As(err, new(Refusal)) {

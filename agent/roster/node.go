@@ -223,6 +223,15 @@ func (n *Node) adopt(r *Roster, removed bool) error {
 	return n.replace(s.Roster.merge(r), removed)
 }
 
+// retire marks this node as removed, if it still has a key. A late answer may be about the key before a new join.
+func (n *Node) retire(key Key) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if s := n.state.Load(); s.IsMember() && s.self == key {
+		_ = n.replace(s.Roster, true) // run stores it later
+	}
+}
+
 // replace puts a roster into effect, also if it cannot be stored. mu is held.
 func (n *Node) replace(r *Roster, removed bool) error {
 	before := n.state.Load()

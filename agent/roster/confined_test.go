@@ -1,0 +1,228 @@
+package roster
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+func TestConfinedWorkerGetsOnlyItsExtract(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		f.add("v", Terms{})
+		token := f.invite("x", Terms{Confined: true})
+		w := f.add("w", Terms{})
+		exchange, err := f.send(w, new(message))
+		testutil.Must(t, err)
+		check, err := f.send(newIdentity("x"), &message{Join: &application{Name: "x", Secret: token.Secret}})
+		testutil.Must(t, err)
+		for r, want := range map[*Roster]string{w.Roster: "ABCw", exchange.Roster: "ABCw", check.Roster: "ABC"} {
+			if votes(r) != want || r.Invitations != nil || exchange.Settings != nil {
+				t.Errorf("it has got %s", r.encode())
+			}
+		}
+	})
+}
+
+func TestConfinedWorkerChangesNothing(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		w := f.add("w", Terms{})
+		before := f.roster().encode()
+		forged := w.Roster.clone()
+		forged.Epoch++
+		*forged.byName("w") = Member{Name: "w", Key: w.key(), Address: "b:1", Moves: 9, Vote: true}
+		for _, request := range []*message{
+			{Roster: forged}, {Removed: true}, {Duplicate: "w:1"}, {Settings: map[string][]byte{"roster": forged.encode()}},
+			{Join: &application{Name: "w", Address: "b:1"}}, {Join: &application{Name: "w", Address: "b:1", Commit: true}},
+		} {
+			_, err := f.send(w, request)
+			testutil.Must(t, err)
+		}
+		if !bytes.Equal(f.roster().encode(), before) || f.a.Barred() != "" || troublesOf(f.a) != "" {
+			t.Errorf("the voter has %s, and the status %+v", f.roster(), f.a.Status())
+		}
+
+		_, err := f.send(w, &message{Body: json.RawMessage("{}")})
+		wantError(t, err, "cannot ask")
+		_, err = f.send(w, &message{JobSet: strings.Repeat("x", maxGuestMessage)})
+		wantError(t, err, "EOF")
+		for range confinedAtOnce {
+			_, err = f.send(w, new(message))
+		}
+		wantError(t, err, "too many requests")
+	})
+}
+
+func TestConfinedWorkerAsksOnlyAfterAHint(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		f.connect("w", "a", "b", "c")
+		w := f.run(f.add("w", Terms{}))
+		pass(time.Minute)
+		before := f.workerDials.Load()
+		f.add("v", Terms{})
+		testutil.Must(t, f.a.Tag(t.Context(), "w", []string{"web"}))
+		pass(time.Minute)
+		if dials := f.workerDials.Load() - before; dials > 0 {
+			t.Errorf("it has made %d exchanges without a hint", dials)
+		}
+		f.hint.Add(1)
+		pass(exchangeEvery)
+		if seat := w.Seat(); len(seat.Confined) != 1 || len(seat.Peers) != 3 || !slices.Equal(seat.Role.Tags, []string{"web"}) {
+			t.Errorf("its seat is %+v", seat)
+		}
+	})
+}
+
+func TestConfinementOutlastsAReplacement(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		f.add("w", Terms{Tags: []string{"web"}, RemoveAfter: time.Hour})
+		f.invite("w", Terms{Replace: true})
+		f.join("w", f.invite("w", Terms{Replace: true}))
+		if m := f.roster().byName("w"); !m.Confined || len(m.Tags) != 1 || m.RemoveAfter != time.Hour {
+			t.Errorf("the replacement is %+v", m)
+		}
+		wantError(t, f.a.Promote(t.Context(), "w"), "never gets a vote")
+	})
+}
+
+// No invitation is open, and the roster does not list the key as removed.
+func TestConfinedWorkerLearnsOfItsRemoval(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		id := f.add("w", Terms{})
+		behind, err := f.a.Remove(t.Context(), "w", false)
+		testutil.Must(t, err)
+		_, err = f.send(id, &message{ListedIn: &stamp{Version: f.roster().Version + 1}})
+		wantError(t, err, errUnknown.Error()) // A voter that is behind declares no removal.
+
+		w := f.run(id)
+		if role, _ := w.Role(); !role.Left || len(behind) > 0 || !id.AskVoters(t.Context(), f.dial).Removed {
+			t.Errorf("its role is %+v, and %v are behind", role, behind)
+		}
+	})
+}
+
+func TestJoinBesideAnAgentThatHasNotLearnedOfItsRemoval(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		f.connect("w", "a", "b", "c")
+		old := f.add("w", Terms{})
+		w := f.run(old)
+		next := f.add("w", Terms{Replace: true})
+		testutil.Must(t, next.Save(w.cfg.DataDir))
+		f.hint.Add(1)
+		pass(time.Minute)
+		w.retire(old.key())
+		if seat := w.Seat(); seat.Key != next.key() {
+			t.Errorf("it does not use the new key: %s", seat.Barred)
+		}
+	})
+}
+
+func TestLeave(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		wantError(t, f.b.BeginLeave(), "only a worker")
+		_, err := f.send(f.b.Identity(), &message{Leave: true})
+		wantError(t, err, "only a worker")
+		v := f.run(f.add("v", Terms{}))
+		w := f.run(f.add("w", Terms{}))
+		for range 2 {
+			testutil.Must(t, w.BeginLeave())
+			testutil.Must(t, w.Leave(t.Context()))
+		}
+		if votes(f.roster()) != "ABCv" || f.events.String() != "w left;" {
+			t.Errorf("the members are %s, after %s", f.roster(), &f.events)
+		}
+
+		f.nodes.Clear()
+		testutil.Must(t, v.BeginLeave())
+		wantError(t, v.Leave(t.Context()), "continues as a member")
+		if v.Seat().Role.Left {
+			t.Error("a worker that could not leave runs no shared jobs")
+		}
+	})
+}
+
+func TestConfinedWorkerFollowsARecovery(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		w := f.run(f.add("w", Terms{}))
+		f.stop(f.a)
+		f.stop(f.b)
+		f.connect("c")
+		_, _, err := w.Recover(t.Context(), nil)
+		wantError(t, err, "confined")
+		_, lost, err := f.c.Recover(t.Context(), []string{"c"})
+		testutil.Must(t, err)
+		pass(2 * exchangeEvery)
+		if got := votes(w.Identity().Roster); got != "Cw" || len(lost) != 2 || w.Barred() != "" {
+			t.Errorf("the worker has %s, and %v are lost", got, lost)
+		}
+	})
+}
+
+func TestRemoveAfter(t *testing.T) {
+	for name, hinder := range map[string]func(*farm){
+		"another voter sees it": func(f *farm) { f.connect("c", "a", "b", "w") },
+		"no quorum":             func(f *farm) { f.connect("a") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			onFarm(t, func(t *testing.T, f *farm) {
+				f.add("v", Terms{})
+				f.add("w", Terms{RemoveAfter: time.Minute})
+				hinder(f)
+				pass(2 * time.Minute)
+				f.connect("a", "c")
+				f.connect("c", "a")
+				f.stop(f.b) // A minority that is down hinders nothing.
+				pass(50 * time.Second)
+				if got := votes(f.roster()); got != "ABCvw" {
+					t.Errorf("before its time, the members are %s", got)
+				}
+				pass(30 * time.Second)
+				if got := votes(f.roster()); got != "ABCv" || f.events.String() != "w expired;" {
+					t.Errorf("the members are %s, after %s", got, &f.events)
+				}
+			})
+		})
+	}
+}
+
+func TestInvalidTerms(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		for want, terms := range map[string]Terms{
+			"needs -confined": {Reusable: true, Worker: true},
+			"needs -reusable": {Max: 1},
+			"needs -worker":   {RemoveAfter: time.Hour},
+			"from 1 to 255":   {Reusable: true, Confined: true, Max: -1},
+			"a host name":     {Reusable: true, Confined: true},
+			"listed twice":    {Tags: []string{"a", "a"}},
+			"no ! at":         {Tags: []string{"!a"}},
+		} {
+			_, err := f.tryInvite("w[", terms)
+			wantError(t, err, want)
+		}
+	})
+}
+
+func TestNewOptionsNeedVersion05(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		token := f.invite("v", Terms{Confined: true})
+		if f.roster().Invitations[0].Hash == hash(token.Secret) {
+			t.Error("version 0.4 would admit a trusted worker")
+		}
+		older := &message{Program: "0.4.0", KnowsWorkers: true}
+		wantError(t, f.roster().checkApplicantVersion(older, time.Now()), "upgrade this node")
+		f.stop(f.c)
+		pass(time.Second)
+		f.a.noteProgram(f.c.Seat().Key, older)
+		for _, terms := range []Terms{{Confined: true}, {Tags: []string{"web"}}, {Worker: true, RemoveAfter: time.Hour}} {
+			_, err := f.tryInvite("w", terms)
+			wantError(t, err, "c runs version 0.4.0")
+		}
+		wantError(t, f.a.Tag(t.Context(), "b", []string{"web"}), "c runs version 0.4.0")
+		_, err := f.tryJoin("v", token)
+		wantError(t, err, "upgrade it first")
+	})
+}

@@ -1,0 +1,84 @@
+package roster
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+func TestReusableTokenTakesNoOtherName(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		f.add("single", Terms{})
+		web := f.invite("web*", Terms{Confined: true, Reusable: true})
+		f.join("web1", web)
+		f.invite("invited", Terms{})
+		token := f.invite("*", Terms{Confined: true, Reusable: true, Max: 1})
+		pass(time.Minute)
+		for name, want := range map[string]string{
+			"b": "in use", "single": "in use", "web1": "in use", "invited": "in use",
+			"x y": "not valid", "-x": "not valid", "web*": "not valid",
+		} {
+			_, err := f.tryJoin(name, token)
+			wantError(t, err, want)
+		}
+		_, err := f.tryJoin("db", web)
+		wantError(t, err, "not valid")
+
+		f.join("x", token)
+		_, err = f.tryJoin("y", token)
+		wantError(t, err, "limit of members")
+		testutil.Must(t, f.a.Revoke(t.Context(), "web*"))
+		pass(time.Second)
+		_, err = f.tryJoin("web2", web)
+		wantError(t, err, "not valid")
+	})
+}
+
+func TestReusableTokenReplacesOnlyADisconnectedMember(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		token := f.invite("w*", Terms{Confined: true, Reusable: true, Max: 1})
+		f.join("w", token)
+		testutil.Must(t, f.a.Tag(t.Context(), "w", []string{"db"}))
+		f.connect("c", "a", "b", "w")
+		pass(time.Minute)
+		_, err := f.send(newIdentity("w"), &message{Join: &application{Name: "w", Secret: token.Secret, Commit: true}})
+		wantError(t, err, "in use")
+
+		f.connect("c", "a", "b")
+		disconnected := time.Now()
+		next := f.join("w", token)
+		if m := f.roster().byName("w"); m.Key != next.key() || m.Tags != nil || time.Since(disconnected) < replaceAfter {
+			t.Errorf("after %v, the member is %+v", time.Since(disconnected), m)
+		}
+	})
+}
+
+func TestHostsThatCameAndWentLeaveNothing(t *testing.T) {
+	hosts := 1000
+	if testing.Short() {
+		hosts = reusableJoinsAtOnce + 20
+	}
+	onFarm(t, func(t *testing.T, f *farm) {
+		token := f.invite("w*", Terms{Confined: true, Reusable: true})
+		began := time.Now()
+		for i := range hosts {
+			id := newIdentity(fmt.Sprint("w", i))
+			applicant := Applicant{Now: time.Now, Dial: f.dial}
+			request := application{Name: id.Name, Secret: token.Secret, Commit: true}
+			_, err := applicant.apply(t.Context(), id.certificate(), token.Contacts[0], request)
+			testutil.Must(t, err)
+			_, err = f.send(id, &message{Leave: true})
+			testutil.Must(t, err)
+		}
+		if took := time.Since(began); took.Seconds()*reusableJoinsPerSecond < float64(hosts-reusableJoinsAtOnce) {
+			t.Errorf("%d joins took only %v", hosts, took)
+		}
+		pass(time.Minute)
+		s := f.a.state.Load()
+		if len(s.Roster.Removed) > 0 || len(s.programs) > 3 || len(f.a.contacts.results) > 3 || len(f.a.absences.away) > 0 {
+			t.Errorf("%d keys, %d programs and %d contacts remain", len(s.Roster.Removed), len(s.programs), len(f.a.contacts.results))
+		}
+	})
+}
