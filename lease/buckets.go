@@ -1,13 +1,8 @@
 package lease
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"encoding/binary"
 	"fmt"
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -23,36 +18,6 @@ const (
 	// processes need that long to read the changes and to write.
 	maxStreak, breakWrites = 16, 6
 )
-
-// head is the key that each write of a bucket compares and swaps.
-type head struct {
-	number uint64    // of the newest write
-	sum    uint32    // table.sum
-	fence  core.Time // see store.Read
-	floor  core.Time // see raiseLegacyFloor
-	recent []byte    // the buckets of the newest writes, the last one first
-}
-
-func (h head) encode() []byte {
-	data := []byte{bucketFormat}
-	for _, n := range []uint64{h.number, uint64(h.sum), uint64(h.fence), uint64(h.floor), uint64(len(h.recent))} { //nolint:gosec // only the bits count
-		data = binary.AppendUvarint(data, n)
-	}
-	return append(data, h.recent...)
-}
-
-// decodeHead is the inverse of encode. No data is the zero head.
-func decodeHead(data []byte) (head, error) {
-	if len(data) == 0 {
-		return head{}, nil
-	}
-	r := reader{data: data[1:], failed: data[0] != bucketFormat}
-	h := head{r.number(), uint32(r.number()), core.Time(r.number()), core.Time(r.number()), r.bytes()} //nolint:gosec // only the bits count
-	if r.failed || len(r.data) > 0 {
-		return head{}, errDamaged
-	}
-	return h, nil
-}
 
 // Buckets implements States for key-value stores.
 //
@@ -108,202 +73,149 @@ func (b *Buckets) Peek(key string) []byte {
 
 // Update implements States.
 func (b *Buckets) Update(ctx context.Context, hold *Hold, keys []string, change store.Change) []error {
-	errs, done := make([]error, len(keys)), 0
-	err := b.inTurn(ctx, func() error {
-		for current, refused := b.loaded, 0; done < len(keys); {
-			start := time.Now()
-			if !current {
-				if err := b.refresh(ctx); err != nil {
-					return err
-				}
-			}
-			n, err := b.write(ctx, hold, keys[done:], errs[done:], change, !current)
-			if err != nil {
-				return err
-			}
-			done += n
-			refused++
-			current = n > 0
-			if current {
-				refused = 0
-			} else if refused > 1 { // several processes compete
-				_ = timing.Sleep(ctx, jitter(time.Since(start))) // the next request fails if ctx has ended
-			}
-		}
-		return nil
-	})
-	for i := done; i < len(keys); i++ {
-		errs[i] = err
+	errs := make([]error, len(keys))
+	u := &bucketUpdate{hold: hold, change: change, keys: keys, errs: errs}
+	err := b.inTurn(ctx, func() error { return b.writeAll(ctx, u) })
+	for i := range u.errs {
+		u.errs[i] = err
 	}
 	return errs
 }
 
-// write updates as many of the keys as fit into one transaction, and returns how many those are. It returns 0 if the
-// copy may be outdated. fresh says that it was read just now.
-func (b *Buckets) write(ctx context.Context, hold *Hold, keys []string, errs []error, change store.Change, fresh bool) (n int, err error) {
-	b.streak++
-	if wait := time.Until(b.rested); wait <= 0 {
-		b.streak = 0
-	} else if b.streak%maxStreak == 0 {
-		_ = timing.Sleep(ctx, min(wait, time.Second)) // the next request fails if ctx has ended
-	}
-	if err := b.readLegacyClaims(ctx, hold); err != nil {
-		return 0, err
-	}
-	next := head{number: b.head.number + 1, fence: max(b.head.fence, b.lost, b.legacy.newest), floor: b.head.floor}
-	var batch []entry
-	for size := 0; n < len(keys); n++ {
-		e := entry{key: keys[n]}
-		e.value, errs[n] = change(e.key, store.Read{Value: b.table.places[e.key].value, Fence: next.fence})
-		if errs[n] == nil && (len(e.value) > maxValue || len(e.key) > store.MaxKey) {
-			errs[n] = fmt.Errorf("%w: it has %d bytes, and the limit is %d", store.ErrTooLarge, len(e.value), maxValue)
+// bucketUpdate is what remains to be done of one call of Update.
+type bucketUpdate struct {
+	hold   *Hold
+	change store.Change
+	keys   []string
+	errs   []error // the part of the result that belongs to keys
+}
+
+// writeAll sends transactions until no key remains. It reads the store only if the copy may be outdated.
+func (b *Buckets) writeAll(ctx context.Context, u *bucketUpdate) error {
+	refusals := 0
+	for len(u.keys) > 0 {
+		start := time.Now()
+		mustRead := !b.loaded || refusals > 0
+		if mustRead {
+			if err := b.refresh(ctx); err != nil {
+				return err
+			}
 		}
-		if errs[n] != nil {
+
+		done, err := b.write(ctx, u, mustRead)
+		if err != nil {
+			return err
+		}
+		if done > 0 {
+			u.keys = u.keys[done:]
+			u.errs = u.errs[done:]
+			refusals = 0
 			continue
 		}
+
+		refusals++
+		if refusals > 1 { // several processes compete
+			_ = timing.Sleep(ctx, jitter(time.Since(start))) // the next request fails if ctx has ended
+		}
+	}
+	return nil
+}
+
+// write updates as many keys as fit into one transaction, and returns their number. It returns 0 if the copy may be
+// outdated. fresh says that the copy was read just now.
+func (b *Buckets) write(ctx context.Context, u *bucketUpdate, fresh bool) (done int, err error) {
+	b.pauseAfterStreak(ctx)
+	if err := b.readLegacyClaims(ctx, u.hold); err != nil {
+		return 0, err
+	}
+
+	fence := max(b.head.fence, b.lost, b.legacy.newest)
+	batch, done := b.nextBatch(u, fence)
+	if len(batch) == 0 {
+		// Without a transaction, only a read shows that the changes were given current values.
+		if !fresh {
+			return 0, nil
+		}
+		return done, nil
+	}
+
+	committed, err := b.commit(ctx, u.hold, batch, fence)
+	if !committed {
+		return 0, err
+	}
+	return done, nil
+}
+
+// pauseAfterStreak counts a write, and gives other processes time for theirs. See maxStreak.
+func (b *Buckets) pauseAfterStreak(ctx context.Context) {
+	wait := time.Until(b.rested)
+	if wait <= 0 {
+		b.streak = 0
+		return
+	}
+	b.streak++
+	if b.streak%maxStreak == 0 {
+		_ = timing.Sleep(ctx, min(wait, time.Second)) // the next request fails if ctx has ended
+	}
+}
+
+// nextBatch computes new values until a transaction is full. done also counts the keys that got an error instead.
+func (b *Buckets) nextBatch(u *bucketUpdate, fence core.Time) (batch []entry, done int) {
+	size := 0
+	for i, key := range u.keys {
+		value, err := u.change(key, store.Read{Value: b.table.places[key].value, Fence: fence})
+		tooLarge := len(value) > maxValue || len(key) > store.MaxKey
+		if err == nil && tooLarge {
+			err = fmt.Errorf("%w: it has %d bytes, and the limit is %d", store.ErrTooLarge, len(value), maxValue)
+		}
+		u.errs[i] = err
+		if err != nil {
+			continue
+		}
+
+		e := entry{key: key, value: value}
 		size += e.size()
 		if size > maxBatch {
-			break
+			return batch, i
 		}
 		batch = append(batch, e)
 	}
-	if len(batch) == 0 && fresh {
-		return n, nil
-	} else if len(batch) == 0 {
-		return 0, nil
-	}
+	return batch, len(u.keys)
+}
+
+// commit stores a batch in one bucket, unless another process has changed the head.
+func (b *Buckets) commit(ctx context.Context, hold *Hold, batch []entry, fence core.Time) (committed bool, err error) {
 	index, entries, ok := b.table.pack(batch)
 	if !ok {
-		return 0, fmt.Errorf("%w: all %d keys below %s are full", store.ErrTooLarge, len(b.table.buckets), b.prefix)
+		return false, fmt.Errorf("%w: all %d keys below %s are full", store.ErrTooLarge, len(b.table.buckets), b.prefix)
 	}
-	written := &bucket{number: next.number, entries: entries}
-	writes := []KeyWrite{{Key: b.bucketKey(index), Value: written.encode()}}
+	written := &bucket{number: b.head.number + 1, entries: entries}
+	writes := []KeyWrite{{Key: b.bucketKey(index), Value: written.encode()}} // encode sets written.sum
+
+	stillRecent := b.head.recent[:min(len(b.head.recent), recentWrites-1)]
+	next := head{
+		number: written.number,
+		sum:    b.table.sum ^ b.table.buckets[index].sum ^ written.sum,
+		fence:  fence,
+		floor:  b.head.floor,
+		recent: append([]byte{index}, stillRecent...),
+	}
 	if hold != nil {
 		writes = append(writes, b.raiseLegacyFloor(&next))
 	}
-	next.sum = b.table.sum ^ b.table.buckets[index].sum ^ written.sum
-	next.recent = append([]byte{index}, b.head.recent[:min(len(b.head.recent), recentWrites-1)]...)
+	writes = append(writes, KeyWrite{Key: b.headKey(), Value: next.encode(), If: &b.revision})
+
 	sent := time.Now()
-	revision, err := b.records.KV.Commit(ctx, hold, append(writes, KeyWrite{Key: b.headKey(), Value: next.encode(), If: &b.revision}))
+	revision, err := b.records.KV.Commit(ctx, hold, writes)
 	if revision == 0 {
-		return 0, err
+		return false, err
 	}
-	b.head, b.revision, b.rested = next, revision, time.Now().Add(breakWrites*time.Since(sent))
+	b.head = next
+	b.revision = revision
+	b.rested = time.Now().Add(breakWrites * time.Since(sent))
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.table.put(index, written, func(string) {})
-	return n, nil
-}
-
-// Changes implements States.
-func (b *Buckets) Changes(ctx context.Context) (keys []string, err error) {
-	for first := !b.following; err == nil && len(keys) == 0; {
-		if !first {
-			err = b.records.KV.Await(ctx, b.headKey(), func(revision uint64) (news bool) {
-				return b.inTurn(ctx, func() error {
-					news = revision != b.revision || len(b.changed) > 0
-					return nil
-				}) != nil || news
-			})
-		}
-		if err == nil {
-			err = b.inTurn(ctx, func() error {
-				ctx, cancel := WithRequests(ctx, MaxRequests, updateLimit)
-				defer cancel()
-				err := b.refresh(ctx)
-				if err == nil {
-					keys, b.changed = slices.Collect(maps.Keys(b.changed)), map[string]bool{}
-				}
-				return err
-			})
-		}
-		if first {
-			break
-		}
-	}
-	b.following = err == nil
-	return keys, err
-}
-
-// refresh brings the copy up to date. It reads all buckets only if those of the recent writes are not enough.
-func (b *Buckets) refresh(ctx context.Context) error {
-	if b.loaded {
-		kv, err := b.records.KV.Get(ctx, b.headKey())
-		if err != nil || kv.Revision == b.revision && (kv.Revision == 0 || bytes.Equal(kv.Value, b.head.encode())) {
-			return err
-		}
-		h, _ := decodeHead(kv.Value) // apply reports the error
-		if behind := h.number - b.head.number; behind > 0 && behind <= uint64(len(h.recent)) {
-			found := map[string]KeyValue{b.headKey(): kv}
-			for _, index := range slices.Compact(slices.Sorted(slices.Values(h.recent[:behind]))) {
-				found[b.bucketKey(index)], err = b.records.KV.Get(ctx, b.bucketKey(index))
-				if err != nil {
-					return err
-				}
-			}
-			if ok, err := b.apply(found, false); ok || err != nil {
-				return err
-			}
-		}
-	}
-	kvs, err := b.records.KV.List(ctx, b.prefix)
-	if err != nil {
-		return err
-	}
-	found := make(map[string]KeyValue, len(kvs))
-	for _, kv := range kvs {
-		found[kv.Key] = kv
-	}
-	_, err = b.apply(found, true)
-	return err
-}
-
-// apply takes over a head and some buckets, or all that there are. Some are used only if the result matches the head.
-// If all do not match it, or are older than the copy, the store has lost writes.
-func (b *Buckets) apply(found map[string]KeyValue, all bool) (ok bool, err error) {
-	h, err := decodeHead(found[b.headKey()].Value)
-	if err != nil {
-		return false, fmt.Errorf("key %s: %w", b.headKey(), err)
-	}
-	next, sum, lost := b.table.buckets, b.table.sum, false
-	var indexes []byte
-	for i, old := range next {
-		key := b.bucketKey(byte(i))
-		kv, read := found[key]
-		if (read || all) && checksum(kv.Value) != old.sum {
-			next[i], err = decodeBucket(kv.Value)
-			if err != nil {
-				return false, fmt.Errorf("key %s: %w", key, err)
-			}
-			sum, lost = sum^old.sum^next[i].sum, lost || next[i].number <= b.head.number
-		}
-		h.number = max(h.number, next[i].number)
-		if next[i] != old {
-			indexes = append(indexes, byte(i))
-		}
-	}
-	lost = lost || sum != h.sum
-	if lost && !all {
-		return false, nil
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	changed := func(key string) { b.changed[key] = true }
-	if lost {
-		b.lost = core.Time(time.Now().UnixMilli())
-		b.records.Log.Warn("the store has lost data or was restored from a backup: firings up to now may have run, and do not start")
-		for key := range b.table.places {
-			changed(key)
-		}
-		b.table, indexes = newTable(), nil
-		for i, kept := range next {
-			next[i], indexes = &bucket{number: kept.number, entries: kept.entries, sum: kept.sum}, append(indexes, byte(i))
-		}
-	}
-	slices.SortFunc(indexes, func(i, j byte) int { return cmp.Compare(next[i].number, next[j].number) })
-	for _, i := range indexes {
-		b.table.put(i, next[i], changed)
-	}
-	b.head, b.revision, b.loaded = h, found[b.headKey()].Revision, true
 	return true, nil
 }
