@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"mime"
 	"net/http"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"github.com/yacron2/yacron2/agent/feed"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
@@ -36,15 +34,24 @@ type runRoutes struct {
 // requestedRun returns the run that a request names, also if its job is no longer configured. A run that has no
 // record yet needs the parameter node.
 func (h *runRoutes) requestedRun(r *http.Request) (history.Run, error) {
-	job, id, node := jobName(r), r.PathValue("id"), r.URL.Query().Get("node")
-	run, found := h.findRun(job, id)
-	if _, configured := h.catalog.find(r, job); !found && !configured {
+	job := jobName(r)
+	id := r.PathValue("id")
+	node := r.URL.Query().Get("node")
+
+	run, recorded := h.findRun(job, id)
+	_, configured := h.catalog.find(r, job)
+	switch {
+	case !recorded && !configured:
 		return run, errNotFound
-	}
-	if !found && node == "" || strings.ContainsAny(id, "\r\n") {
+	case !recorded && node == "":
+		return run, unknownRun(id)
+	case strings.ContainsAny(id, "\r\n"): // The ID becomes part of a line in an event stream.
 		return run, unknownRun(id)
 	}
-	run.Job, run.ID, run.Node = job, id, cmp.Or(run.Node, node, h.local.name())
+
+	run.Job = job
+	run.ID = id
+	run.Node = cmp.Or(run.Node, node, h.local.name())
 	return run, nil
 }
 
@@ -71,151 +78,58 @@ func (h *runRoutes) download(w response, r *http.Request) error {
 	})
 }
 
-// wholeLogs streams the output of a run from its first line. The ID of an event is that of the other log streams;
-// within a long line, a dot and the bytes so far follow.
+// wholeLogs streams the output of a run from its first line.
 func (h *runRoutes) wholeLogs(w response, r *http.Request, run history.Run) error {
 	p := paramsOf(r)
 	follow := p.bool("follow", true)
 	if p.err != nil {
 		return p.err
 	}
-	prefix := run.ID + liveLine
-	id := func(p output.Position) string {
-		return prefix + strings.TrimSuffix(fmt.Sprintf("%d.%d", p.Line, p.Offset), ".0")
-	}
 	return h.streams.events(w, r, func(s *eventStream) error {
-		c := outputCopy{from: h, run: run, to: s, write: func(piece output.Piece, after output.Position) {
+		addLine := func(piece output.Piece, after output.Position) {
 			line := apiLine(piece.Line)
 			line.Partial = piece.Partial
-			s.add(id(after), api.EventLine, func() ([]byte, error) { return api.Marshal(line) })
-		}}
-		if last, ok := strings.CutPrefix(r.Header.Get("Last-Event-ID"), prefix); ok {
-			line, offset, _ := strings.Cut(last, ".")
-			c.cursor.Line, _ = strconv.ParseUint(line, 10, 63) // as in the other streams, another ID starts anew
-			c.cursor.Offset, _ = strconv.ParseUint(offset, 10, 63)
+			s.add(positionID(run.ID, after), api.EventLine, func() ([]byte, error) { return api.Marshal(line) })
 		}
+		c := outputCopy{from: h, run: run, to: s, write: addLine}
+		c.cursor.Position = parsePositionID(run.ID, r.Header.Get("Last-Event-ID"))
+
 		end, err := c.copy(follow)
 		if err != nil {
 			return err
 		}
-		s.add(id(c.cursor.Position), api.EventEnd, feed.JSON(end))
+		s.add(positionID(run.ID, c.cursor.Position), api.EventEnd, feed.JSON(end))
 		return s.flush()
 	})
 }
 
-// outputCopy sends the whole output of a run to one client, page by page. A note replaces what is missing.
-type outputCopy struct {
-	from   *runRoutes
-	run    history.Run
-	to     *eventStream
-	write  func(piece output.Piece, after output.Position) // into the buffer of to
-	cursor output.Cursor
-	stream string // of the last piece
+// positionID returns the ID of an event, as in the other log streams. Within a long line, a dot and the bytes so far follow.
+func positionID(runID string, p output.Position) string {
+	id := runID + liveLine + strconv.FormatUint(p.Line, 10)
+	if p.Offset > 0 {
+		id += "." + strconv.FormatUint(p.Offset, 10)
+	}
+	return id
 }
 
-// copy sends the output until the run ends or, unless follow is set, what the run has printed so far.
-func (c *outputCopy) copy(follow bool) (api.LogEnd, error) {
-	ctx, sent := c.to.ctx, time.Now()
-	for until := uint64(0); ctx.Err() == nil; {
-		page, err := c.from.peers.OutputPage(ctx, c.run, peer.OutputQuery{Job: c.run.Job, Run: c.run.ID, Cursor: c.cursor})
-		if err != nil || page.Ended {
-			return c.finish(err), ctx.Err()
-		}
-		if len(page.Pieces) > 0 {
-			c.send(page.Page)
-		} else if !follow {
-			return api.LogEnd{Reason: api.LogEndRunning}, nil
-		}
-		until = cmp.Or(until, page.Printed)
-		if !follow && until > 0 && c.cursor.Line > until {
-			return api.LogEnd{Reason: api.LogEndRunning}, nil
-		}
-		if time.Since(sent) > pingInterval && c.to.buf.Len() == 0 {
-			c.to.comment("ping")
-		}
-		if c.to.buf.Len() > 0 {
-			sent = time.Now()
-		}
-		if err := c.to.flush(); err != nil {
-			return api.LogEnd{}, err
-		}
-		if len(page.Pieces) == 0 || follow && c.cursor.Line == page.Printed { // each request makes the node write a block
-			_ = timing.Sleep(ctx, tailEvery) // the loop checks ctx
-		}
+// parsePositionID is the inverse of positionID. As in the other streams, any other ID means the beginning.
+func parsePositionID(runID, id string) (p output.Position) {
+	numbers, ok := strings.CutPrefix(id, runID+liveLine)
+	if !ok {
+		return p
 	}
-	return api.LogEnd{}, ctx.Err()
-}
-
-func (c *outputCopy) send(page output.Page) {
-	c.skipTo(page.From, "")
-	for _, piece := range page.Pieces {
-		c.cursor.Position, c.stream = c.cursor.After(piece), piece.Stream
-		c.write(piece, c.cursor.Position)
-	}
-	c.cursor = page.Next
-}
-
-// skipTo moves the cursor, and says how much it has skipped. why is the error of the run's node, if any.
-func (c *outputCopy) skipTo(to output.Position, why string) {
-	from := c.cursor.Position
-	if to.Compare(from) <= 0 {
-		return
-	}
-	var missing []string
-	if lines := to.Line - min(to.Line, from.Begun()); lines == 1 {
-		missing = append(missing, "1 line")
-	} else if lines > 1 {
-		missing = append(missing, fmt.Sprintf("%d lines", lines))
-	}
-	if from.Offset > 0 || to.Offset > 0 {
-		missing = append(missing, "a part of a long line")
-	}
-	c.note(to, strings.Join(missing, " and ")+" left out: "+cmp.Or(why, "not kept"))
-}
-
-// note sends a line of the agent in place of the output up to a position.
-func (c *outputCopy) note(to output.Position, text string) {
-	if c.cursor.Offset > 0 {
-		c.write(output.Piece{Line: history.Line{Stream: cmp.Or(c.stream, api.StreamAgent)}}, c.cursor.Position) // ends the line
-	}
-	c.cursor.Position = to
-	c.write(output.Piece{Line: history.Line{Stream: api.StreamAgent, Text: "[... " + text + " ...]"}}, to)
-}
-
-// finish sends the last lines from the history, as far as the run's node has not sent them. failed is why that node
-// could not be asked, or nil.
-func (c *outputCopy) finish(failed error) (end api.LogEnd) {
-	run, found := c.from.findRun(c.run.Job, c.run.ID) // it may have ended meanwhile
-	total, known := run.Printed()
-	var last []history.Line
-	if found && (c.cursor.Line < total || !known && c.cursor.Begun() == 0) {
-		last, _ = c.from.peers.Output(c.to.ctx, run) // the notes say what is missing
-	}
-	count := uint64(len(last))
-	first := total - min(total, count) // how many lines precede them
-	if failed != nil && (!known || first > c.cursor.Line) {
-		end = api.LogEnd{Node: c.run.Node, Error: failed.Error()}
-		if run.Outcome == "" {
-			end.Reason = api.LogEndRunning
-		}
-		if !known {
-			c.note(c.cursor.Position, "output may be missing: "+end.Error)
-		}
-	} else if !known && count == history.OutputLines {
-		c.note(c.cursor.Position, "earlier lines are not kept")
-	}
-	c.skipTo(output.Position{Line: max(first, c.cursor.Begun())}, end.Error)
-	for _, line := range last[min(count, c.cursor.Line-first):] {
-		c.cursor.Line++
-		c.write(output.Piece{Line: line}, c.cursor.Position)
-	}
-	return end
+	line, offset, _ := strings.Cut(numbers, ".")
+	p.Line, _ = strconv.ParseUint(line, 10, 63)
+	p.Offset, _ = strconv.ParseUint(offset, 10, 63)
+	return p
 }
 
 // lastLines returns the last lines of a run on any node. If the history has none, the run's node may have stored them.
 func (h *runRoutes) lastLines(ctx context.Context, run history.Run) ([]history.Line, error) {
 	lines, err := h.peers.Output(ctx, run)
-	if printed, _ := run.Printed(); len(lines) == 0 && (printed > 0 || run.Outcome == history.Lost) {
+	printed, _ := run.Printed()
+	mayHaveOutput := printed > 0 || run.Outcome == history.Lost
+	if len(lines) == 0 && mayHaveOutput {
 		if stored, _ := h.peers.Tail(ctx, run.Node, peer.Tail{Job: run.Job, Run: run.ID}); len(stored.Lines) > 0 {
 			return stored.Lines, nil
 		}
