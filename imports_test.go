@@ -24,14 +24,22 @@ const module = "github.com/yacron2/yacron2"
 // mayImport lists the packages of this module that each package may import. A trailing /... includes
 // subdirectories. A package without an entry fails the test.
 var mayImport = map[string][]string{
-	".":       {"command"},
-	"api":     {}, // other programs import it: nothing internal
-	"command": {"agent/health", "internal/shell", "api", "election", "agent", "agent/bundle", "agent/config", "agent/httpapi", "agent/notifier", "agent/roster", "agent/tlscheck", "internal/bind", "scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule", "internal/timetext", "internal/pki", "internal/readfile", "internal/version", "internal/notify", "internal/timing", "internal/lazyregexp", "internal/lists", "internal/safefile"},
+	".":   {"command"},
+	"api": {}, // other programs import it: nothing internal
+	// Commands reach a running agent through api, so agent/httpapi does not belong here.
+	"command": {
+		"agent", "agent/bundle", "agent/config", "agent/describe", "agent/health", "agent/notifier",
+		"agent/ownertoken", "agent/roster", "agent/tlscheck", "api", "election", "internal/bind",
+		"internal/lazyregexp", "internal/lists", "internal/notify", "internal/pki", "internal/readfile",
+		"internal/safefile", "internal/shell", "internal/timetext", "internal/timing", "internal/version",
+		"scheduler", "scheduler/history", "scheduler/report", "scheduler/run", "scheduler/schedule",
+	},
 
 	// Only the agent sees its parts together.
 	"agent": {"agent/...", "api", "core", "election", "gossip/...", "lease/...", "scheduler/...", "store",
 		"internal/notify", "internal/pki", "internal/readfile", "internal/retry", "internal/timetext", "internal/version", "internal/lists", "internal/safefile"},
-	"agent/httpapi": {"agent/health", "agent/hostjobs", "internal/pki", "agent/audit/trail", "agent/apply", "agent/bundle", "agent/config", "agent/drain", "agent/peer", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
+	"agent/httpapi": {"agent/describe", "agent/ownertoken",
+		"agent/health", "agent/hostjobs", "internal/pki", "agent/audit/trail", "agent/apply", "agent/bundle", "agent/config", "agent/drain", "agent/peer", "agent/roster", "agent/feed", "agent/logging", "api", "ui", "election", "gossip", "scheduler/...",
 		"internal/bind", "internal/exposition", "internal/timetext", "internal/readfile", "internal/version", "internal/timing", "internal/lists", "internal/safefile", "internal/pki"},
 	"agent/metrics":     {"agent/alarm", "agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/timing", "internal/version"},
 	"agent/audit/trail": {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "internal/timing"},
@@ -47,6 +55,8 @@ var mayImport = map[string][]string{
 	"agent/confine":     {"agent/audit", "agent/peer", "agent/roster", "core/...", "election", "gossip", "scheduler/...", "store"},
 	"agent/bundle":      {"agent/config", "api"},
 	"agent/peer":        {"agent/apply", "agent/config", "agent/roster", "api", "election", "gossip", "scheduler/...", "internal/lists"},
+	"agent/describe":    {"agent/config", "api", "scheduler", "scheduler/schedule", "internal/lists"},
+	"agent/ownertoken":  {"internal/readfile", "internal/safefile"},
 	"agent/boot":        {"internal/pki"},
 	"agent/notifier":    {"internal/lists", "agent/alarm", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/output", "scheduler/report", "scheduler/run"},
 	"agent/tlscheck":    {"agent/config", "internal/pki", "internal/readfile"},

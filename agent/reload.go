@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/scheduler"
@@ -57,7 +58,7 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 		repeated := trigger == TriggerCheck && before.Failure != nil && before.Failure.Error() == status.Failure.Error()
 		if !repeated {
 			logProblems(a.log, status.Failure)
-			a.log.Error("reload failed: "+httpapi.AfterFailedReload(status.SettingsLoaded), "trigger", trigger)
+			a.log.Error("reload failed: "+health.AfterFailedReload(status.SettingsLoaded), "trigger", trigger)
 		}
 	} else {
 		status.LoadedAt = status.At

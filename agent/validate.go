@@ -120,3 +120,11 @@ func checkLog(settings config.Logging) error {
 	logs.Close()
 	return nil
 }
+
+// ValidateListen returns what would keep the HTTP API from starting now. It binds each address for a moment.
+func ValidateListen(cfg *config.Config) (diags config.Diagnostics) {
+	for _, err := range httpapi.CheckListen(cfg.Web) {
+		diags = append(diags, config.Diagnostic{Severity: config.Error, Key: "web", Message: err.Error()})
+	}
+	return diags
+}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/ownertoken"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/version"
@@ -102,7 +102,7 @@ func ownerToken(address string) string {
 	if err != nil || u.Scheme != "unix" {
 		return ""
 	}
-	return httpapi.OwnerToken(u.Path)
+	return ownertoken.Read(u.Path)
 }
 
 // fetchJobs lists the agent's jobs, for commands that have no client.

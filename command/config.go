@@ -10,7 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -154,7 +154,7 @@ usage.`)
 			writeProblems(c.Env, config.Warning, status.Warnings)
 			if failed {
 				writeProblems(c.Env, config.Error, status.Errors)
-				c.errorf("reload failed, %s: %s", httpapi.AfterFailedReload(status.SettingsLoaded), count(len(status.Errors), "error"))
+				c.errorf("reload failed, %s: %s", health.AfterFailedReload(status.SettingsLoaded), count(len(status.Errors), "error"))
 			} else {
 				c.printf("Reloaded: %s, job set %s\n", count(status.Jobs, "job"), plain(status.JobSetID))
 			}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/schedule"
@@ -72,7 +72,7 @@ Add a PATH to also see jobs with the same schedule or start times.`)
 			if job, _ := config.Try(given, nil); job != nil { // Preview reports errors
 				zone = job.Location
 			}
-			preview, diags := httpapi.Preview(given, cfg.Jobs, from.exclusive(zone), *n)
+			preview, diags := describe.Schedule(given, cfg.Jobs, from.exclusive(zone), *n)
 			if diags.HasErrors() {
 				_ = diags.Errors().Render(c.Stderr)
 				return exitCode(exitFailed)

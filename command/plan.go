@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -187,7 +187,7 @@ func compareJobs(current *api.Definitions, jobs []config.Definition) plan {
 		before, known := gone[d.Job.Name]
 		delete(gone, d.Job.Name)
 		staying[chains[d.Job.Name]] = true
-		after := httpapi.Describe(d, current.Now.Time, current.Salt, true)
+		after := describe.Definition(d, current.Now.Time, current.Salt, true)
 		change := jobChange{Name: after.Name, Action: actionChange, Keys: p.compareKeys(before.Values, after.Values)}
 		if !slices.EqualFunc(before.Next, after.Next, func(a, b api.Instant) bool { return a.Equal(b.Time) }) {
 			change.NextBefore, change.NextAfter = before.Next, after.Next

@@ -11,7 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -145,7 +145,7 @@ func TestPlanShowsDroppedBacklog(t *testing.T) {
 		}
 		return jobs
 	}
-	before := httpapi.Describe(define("schedule: '@daily', onMissed: run-all")[0], noon, "", true)
+	before := describe.Definition(define("schedule: '@daily', onMissed: run-all")[0], noon, "", true)
 	before.Backlog = 5
 	for keys, want := range map[string]int64{
 		"schedule: '@hourly', onMissed: run-all":                0,

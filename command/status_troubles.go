@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/health"
-	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/pki"
 )
@@ -36,7 +35,7 @@ func (s *overall) addTroubles(ctx context.Context, client *api.Client, now time.
 		s.trouble("The agent is not ready: " + ready.Reason + ".")
 	}
 	if loaded.State == api.ConfigFailed && !s.Cluster.Enabled { // a cluster has it among its troubles
-		s.trouble("The last reload failed, and " + httpapi.AfterFailedReload(loaded.SettingsLoaded) + ". Run `yacron2 reload` to see the errors.")
+		s.trouble("The last reload failed, and " + health.AfterFailedReload(loaded.SettingsLoaded) + ". Run `yacron2 reload` to see the errors.")
 	}
 	if len(loaded.FailedOn) > 0 {
 		s.trouble("The last reload failed on " + strings.Join(loaded.FailedOn, ", ") + ". Run `yacron2 reload` there to see the errors.")

@@ -7,7 +7,6 @@ import (
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/api"
 )
 
@@ -81,9 +80,7 @@ func (c *command) validateHost(s *source, listen bool) (validation, error) {
 	}
 	cfg, diags := agent.Validate(s.Options)
 	if listen && cfg != nil {
-		for _, err := range httpapi.CheckListen(cfg.Web) {
-			diags = append(diags, config.Diagnostic{Severity: config.Error, Key: "web", Message: err.Error()})
-		}
+		diags = append(diags, agent.ValidateListen(cfg)...)
 	}
 	result := newValidation(diags)
 	if result.Errors == 0 {

@@ -61,6 +61,14 @@ func NodeTroubles(node *api.Node, warnings []api.Problem) (troubles []Problem) {
 	return troubles
 }
 
+// AfterFailedReload says what is in effect after a failed reload. See api.ConfigStatus.SettingsLoaded.
+func AfterFailedReload(settingsLoaded bool) string {
+	if settingsLoaded {
+		return "the old jobs stay in effect, with the host's present settings"
+	}
+	return "the old configuration stays in effect"
+}
+
 // ConfigText describes a finding in a configuration, without quoting its line.
 func ConfigText(p api.Problem) string {
 	text := cmp.Or(p.File, p.Key)

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/time/rate"
 
+	"github.com/yacron2/yacron2/agent/ownertoken"
 	"github.com/yacron2/yacron2/agent/peer"
 )
 
@@ -113,7 +114,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // withoutToken reports whether a request has no token, or only the owner token of an API that is open again.
 func (g *guard) withoutToken(r *http.Request) bool {
 	header := r.Header.Get("Authorization")
-	return header == "" || !g.closed() && strings.HasPrefix(header, "Bearer "+ownerTokenPrefix)
+	return header == "" || !g.closed() && strings.HasPrefix(header, "Bearer "+ownertoken.Prefix)
 }
 
 // authenticate returns the token of a request, or nil if the request needs none. Without tokens it

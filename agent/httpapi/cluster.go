@@ -11,6 +11,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
@@ -40,7 +41,7 @@ func (h *clusterRoutes) cluster(w response, r *http.Request) error {
 		c.Drained = h.apiDrains(r)
 		addRoster(&c, h.local.members.Status())
 		if loaded := h.loaded(); loaded.Failure != nil {
-			c.Troubles = append(c.Troubles, "the last reload failed, and "+AfterFailedReload(loaded.SettingsLoaded)+": run yacron2 reload to see the errors")
+			c.Troubles = append(c.Troubles, "the last reload failed, and "+health.AfterFailedReload(loaded.SettingsLoaded)+": run yacron2 reload to see the errors")
 		}
 	}
 	c.Troubles = visibleTroubles(r, c.Troubles)

@@ -4,17 +4,14 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 )
-
-// shownProblems bounds the lists of errors and warnings in an answer.
-const shownProblems = 50
 
 // LoadStatus is the result of the newest attempt to load the configuration.
 type LoadStatus struct {
@@ -26,14 +23,6 @@ type LoadStatus struct {
 	Failure           error // nil: what was read is in effect
 	SettingsLoaded    bool  // despite Failure, everything but the jobs is in effect
 	Reloads, Failures int
-}
-
-// AfterFailedReload says what is in effect after a failed reload. See LoadStatus.SettingsLoaded.
-func AfterFailedReload(settingsLoaded bool) string {
-	if settingsLoaded {
-		return "the old jobs stay in effect, with the host's present settings"
-	}
-	return "the old configuration stays in effect"
 }
 
 // configRoutes show and reload the configuration.
@@ -87,7 +76,7 @@ func (h *configRoutes) apiConfigStatus() api.ConfigStatus {
 		Jobs:     len(c.Jobs),
 		Reloads:  loaded.Reloads,
 		Failures: loaded.Failures,
-		Warnings: apiProblems(loaded.Problems.Warnings()),
+		Warnings: describe.Problems(loaded.Problems.Warnings()),
 	}
 	if loaded.Failure == nil {
 		return out
@@ -101,17 +90,7 @@ func (h *configRoutes) apiConfigStatus() api.ConfigStatus {
 // errors returns at least one cause of Failure, which must not be nil.
 func (s LoadStatus) errors() []api.Problem {
 	if found := s.Problems.Errors(); len(found) > 0 {
-		return apiProblems(found)
+		return describe.Problems(found)
 	}
 	return []api.Problem{{Message: s.Failure.Error()}}
-}
-
-func apiProblems(diags config.Diagnostics) []api.Problem {
-	shown := diags[:min(len(diags), shownProblems)]
-	if i := slices.IndexFunc(diags, func(d config.Diagnostic) bool { return d.Ignored }); i >= len(shown) { // status needs one
-		shown = slices.Concat(shown[:len(shown)-1], diags[i:i+1])
-	}
-	return each(shown, func(d config.Diagnostic) api.Problem {
-		return api.Problem{File: d.File, Line: d.Line, Column: d.Column, Job: d.Job, Key: d.Key, Message: d.Message, Hint: d.Hint, Source: d.Source, Ignored: d.Ignored}
-	})
 }

@@ -7,13 +7,11 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
-
-// shownFirings is how many of a job's next firings a plan compares.
-const shownFirings = 3
 
 // definitions serves the keys of the jobs. The sum of a secret allows guessing it, so tokens that may only read
 // or approve get none.
@@ -39,7 +37,7 @@ func (h *jobRoutes) definitions(w response, r *http.Request) error {
 			}
 		}
 		for i, d := range list {
-			out.Jobs[i] = Describe(d, out.Now.Time, out.Salt, secrets)
+			out.Jobs[i] = describe.Definition(d, out.Now.Time, out.Salt, secrets)
 			if s, ok := h.dispatcher.Job(d.Job.Name); ok {
 				out.Jobs[i].Chain, out.Jobs[i].Work = s.Chain, api.Work{Retries: s.Retries, Rounds: s.OpenRounds}
 				if s.Owed != nil && len(d.Job.After) == 0 {
@@ -69,23 +67,4 @@ func (h *jobRoutes) definition(w response, r *http.Request) error {
 		})
 		return api.Marshal(out)
 	})
-}
-
-// Describe converts a definition, with its firings after now and without its work. salt is the key of the sums;
-// secrets get one only if secrets is true.
-func Describe(d config.Definition, now time.Time, salt string, secrets bool) api.Definition {
-	j := d.Job
-	out := api.Definition{Name: j.Name, Chain: j.Name, Values: make([]api.DefinedValue, len(d.Settings))}
-	for i, s := range d.Settings {
-		if out.Values[i] = (api.DefinedValue{Key: s.Key, Text: s.Text, Secret: s.Secret}); secrets || !s.Secret {
-			out.Values[i].Sum = s.Sum(salt)
-		}
-	}
-	for j.Enabled && len(j.After) == 0 && len(out.Next) < shownFirings {
-		if now = j.Schedule.Next(now, j.Location); now.IsZero() {
-			break
-		}
-		out.Next = append(out.Next, api.At(now))
-	}
-	return out
 }

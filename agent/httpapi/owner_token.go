@@ -2,45 +2,25 @@ package httpapi
 
 import (
 	"crypto/rand"
-	"strings"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/ownertoken"
 	"github.com/yacron2/yacron2/internal/pki"
-	"github.com/yacron2/yacron2/internal/readfile"
 	"github.com/yacron2/yacron2/internal/safefile"
 )
-
-// An owner token lets root and the agent's account use a closed API on a unix socket. The account alone is not enough,
-// because a proxy may run as root. The token is in a file beside the socket, which only those accounts can read.
-const (
-	ownerTokenPrefix = "owner_"
-	ownerTokenSuffix = ".token" // of the file's name
-)
-
-// OwnerToken returns the owner token for a socket, or "" if this account cannot read one. It never returns the text
-// of another kind of file, which the owner of the socket could have linked there, and root follows no such link
-// to the token of another agent.
-func OwnerToken(socket string) string {
-	data, err := readfile.RegularWith(safefile.Open, socket+ownerTokenSuffix, readfile.MaxCredential)
-	secret := strings.TrimSpace(string(data))
-	if err != nil || !strings.HasPrefix(secret, ownerTokenPrefix) {
-		return ""
-	}
-	return secret
-}
 
 // provideOwnerToken returns the owner token for a socket, and writes it if necessary. An existing one stays valid,
 // so that commands can reconnect after a restart.
 func provideOwnerToken(socket string) (string, error) {
-	file := socket + ownerTokenSuffix
-	secret := OwnerToken(socket)
+	file := ownertoken.File(socket)
+	secret := ownertoken.Read(socket)
 	if secret != "" && safefile.IsPrivate(file) {
 		return secret, nil
 	}
 	if err := makeSocketDir(socket); err != nil {
 		return "", err
 	}
-	secret = ownerTokenPrefix + rand.Text()
+	secret = ownertoken.Prefix + rand.Text()
 	return secret, pki.WriteFile(file, []byte(secret+"\n"), 0o600)
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/ownertoken"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/safefile"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -26,7 +27,7 @@ func TestOwnerToken(t *testing.T) {
 	t.Chdir(t.TempDir())
 	testutil.Must(t, os.WriteFile("other", []byte("a password"), 0o600))
 	testutil.Must(t, os.Symlink("other", "s.token"))
-	if got := OwnerToken("s"); got != "" {
+	if got := ownertoken.Read("s"); got != "" {
 		t.Errorf("a command would send %q", got)
 	}
 	testutil.Must(t, os.WriteFile("other", []byte("owner_planted"), 0o600))
@@ -34,7 +35,7 @@ func TestOwnerToken(t *testing.T) {
 	s, settings := guarded(nil), Settings{tokens: someTokens, listen: []config.Listener{{Scheme: "unix", Address: "s"}}}
 	defer s.Stop(t.Context())
 	testutil.Must(t, s.Apply(settings))
-	bearer := "Bearer " + OwnerToken("s")
+	bearer := "Bearer " + ownertoken.Read("s")
 	testutil.Must(t, s.Apply(settings))
 	if !safefile.IsPrivate("s.token") {
 		t.Error("other accounts can use the file")
@@ -69,7 +70,7 @@ func TestRootSendsNoTokenOfAnotherAgent(t *testing.T) {
 	testutil.Must(t, err)
 	testutil.Must(t, os.Symlink("own.token", "foreign.token"))
 	testutil.Must(t, os.Lchown("foreign.token", 1, 1))
-	if OwnerToken("foreign") != "" {
+	if ownertoken.Read("foreign") != "" {
 		t.Error("a command would send root's token to the socket of another account")
 	}
 }

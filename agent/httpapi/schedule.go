@@ -1,8 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -11,21 +9,16 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/schedule"
 )
 
 // Limits of the lists of coming firings, and of previews.
 const (
-	defaultNext     = 10
-	maxNext         = 1000
-	maxParameters   = 16                   // bounds the work for a preview, which has fewer
-	minSimultaneous = 10                   // jobs at one instant are worth a warning
-	comparedFirings = 12                   // coming firings are compared with those of all jobs
-	sharingShown    = 100                  // names of jobs with the same schedule
-	lookahead       = 366 * 24 * time.Hour // for changes to and from daylight saving time
-	changesShown    = 2
+	defaultNext   = 10
+	maxNext       = 1000
+	maxParameters = 16 // bounds the work for a preview, which has fewer
 )
 
 // next lists the coming firings of a job by its schedule alone.
@@ -37,7 +30,7 @@ func (h *jobRoutes) next(w response, r *http.Request, job scheduler.JobStatus) e
 	}
 	return w.json(api.Next{
 		Name: j.Name, Enabled: j.Enabled, Schedule: j.ScheduleText, Timezone: api.NullString(j.Timezone),
-		Firings: apiFirings(j, from, n), ConcurrencyPolicy: string(j.ConcurrencyPolicy), DayMatch: string(j.DayMatch), Owed: apiOwed(job.Owed),
+		Firings: describe.Firings(j, from, n), ConcurrencyPolicy: string(j.ConcurrencyPolicy), DayMatch: string(j.DayMatch), Owed: apiOwed(job.Owed),
 	})
 }
 
@@ -60,58 +53,13 @@ func (h *jobRoutes) preview(w response, r *http.Request) error {
 			given = append(given, config.Given{Key: key, Text: text})
 		}
 	}
-	answer, diags := Preview(given, h.local.visibleJobs(r), from, n)
+	answer, diags := describe.Schedule(given, h.local.visibleJobs(r), from, n)
 	switch errs := diags.Errors(); {
 	case len(errs) == 0:
 		return w.json(answer)
 	case wantsJSON(r):
-		return w.jsonStatus(http.StatusBadRequest, api.ScheduleError{Error: errs.Reasons(), Problems: parameterProblems(errs)})
+		return w.jsonStatus(http.StatusBadRequest, api.ScheduleError{Error: errs.Reasons(), Problems: describe.ParameterProblems(errs)})
 	default:
 		return badRequest(errs.Reasons())
 	}
-}
-
-// Preview returns the next n firings after from of an unconfigured schedule, the jobs with
-// the same schedule, and warnings. If the schedule is invalid, the diagnostics have errors.
-func Preview(given []config.Given, jobs []*scheduler.Job, from time.Time, n int) (api.SchedulePreview, config.Diagnostics) {
-	job, diags := config.Try(given, nil)
-	if job == nil {
-		return api.SchedulePreview{}, diags
-	}
-	sharing := scheduler.SharedBy(jobs, job.Schedule, job.Timezone)
-	return api.SchedulePreview{
-		Schedule: job.ScheduleText, Canonical: job.Schedule.Canonical(), Timezone: api.NullString(job.Timezone),
-		Firings: apiFirings(job, from, n), Jobs: sharing[:min(len(sharing), sharingShown)], JobsTotal: len(sharing),
-		Warnings: append(parameterProblems(diags.Warnings()), scheduleWarnings(job, jobs, from)...),
-	}, diags
-}
-
-// parameterProblems converts problems of parameters: Key is the parameter, and Column the place
-// in its text.
-func parameterProblems(diags config.Diagnostics) []api.Problem {
-	return each(apiProblems(diags), func(p api.Problem) api.Problem {
-		return api.Problem{Key: cmp.Or(p.File, p.Key), Column: p.Column, Message: p.Message, Hint: p.Hint}
-	})
-}
-
-// apiFirings lists the next n firings of a job after an instant, by its schedule alone.
-func apiFirings(j *scheduler.Job, from time.Time, n int) (list []api.Firing) {
-	for _, o := range schedule.Upcoming(j.Schedule, j.Location, from, n) {
-		list = append(list, api.Firing{At: api.At(o.At), Local: o.Local.Format(time.RFC3339), Note: api.NullString(o.Note)})
-	}
-	return list
-}
-
-// scheduleWarnings warns of daylight saving time, and of many jobs at one instant.
-func scheduleWarnings(j *scheduler.Job, jobs []*scheduler.Job, from time.Time) (list []api.Problem) {
-	changes := schedule.Changes(j.Schedule, j.Location, from, from.Add(lookahead))
-	for _, c := range changes[:min(len(changes), changesShown)] {
-		list = append(list, api.Problem{Key: "timezone", Message: "when the clock changes on " + c.At.Format(time.DateOnly) + ": " + c.First.Note})
-	}
-	instants := each(schedule.Upcoming(j.Schedule, j.Location, from, comparedFirings), func(o schedule.Occurrence) time.Time { return o.At })
-	if at, together := scheduler.Busiest(jobs, instants); together >= minSimultaneous {
-		message := fmt.Sprintf("%d jobs start at %s as well", together, at.Format(time.RFC3339))
-		list = append(list, api.Problem{Key: "schedule", Message: message, Hint: "choose another minute to spread the load"})
-	}
-	return list
 }

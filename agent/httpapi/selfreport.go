@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
@@ -98,7 +99,7 @@ func (in *Inspector) ownTroubles() []health.Problem {
 		list.Add(health.Trouble(health.CodeCluster, node.Name, strings.Join(troubles, "; "), "members"))
 	}
 	if loaded.Failure != nil {
-		cause := "The last reload failed, and " + AfterFailedReload(loaded.SettingsLoaded) + ": " + health.ConfigText(loaded.errors()[0])
+		cause := "The last reload failed, and " + health.AfterFailedReload(loaded.SettingsLoaded) + ": " + health.ConfigText(loaded.errors()[0])
 		p := health.Trouble(health.CodeReload, node.Name, cause)
 		p.Repair = "Once the cause is fixed, on " + node.Name + ": yacron2 reload"
 		list.Add(p)
@@ -122,5 +123,5 @@ func (in *Inspector) ignoredParts(diags config.Diagnostics) []api.Problem {
 			disabled[job.Name] = true
 		}
 	}
-	return apiProblems(slices.DeleteFunc(slices.Clone(diags), func(d config.Diagnostic) bool { return !d.Ignored || disabled[d.Job] }))
+	return describe.Problems(slices.DeleteFunc(slices.Clone(diags), func(d config.Diagnostic) bool { return !d.Ignored || disabled[d.Job] }))
 }

@@ -1,0 +1,28 @@
+// Package ownertoken reads the token with which root and the agent's account use a closed API on a unix socket.
+// The account alone is not enough, because a proxy may run as root.
+package ownertoken
+
+import (
+	"strings"
+
+	"github.com/yacron2/yacron2/internal/readfile"
+	"github.com/yacron2/yacron2/internal/safefile"
+)
+
+// Prefix begins each owner token.
+const Prefix = "owner_"
+
+// File returns the path of the token for a socket. Only root and the agent's account can read that file.
+func File(socket string) string { return socket + ".token" }
+
+// Read returns the owner token for a socket, or "" if this account cannot read one. It never returns the text
+// of another kind of file, which the owner of the socket could have linked there, and root follows no such link
+// to the token of another agent.
+func Read(socket string) string {
+	data, err := readfile.RegularWith(safefile.Open, File(socket), readfile.MaxCredential)
+	secret := strings.TrimSpace(string(data))
+	if err != nil || !strings.HasPrefix(secret, Prefix) {
+		return ""
+	}
+	return secret
+}
