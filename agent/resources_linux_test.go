@@ -13,7 +13,8 @@ import (
 
 func TestMemoryLimitInTheHistory(t *testing.T) {
 	want := "out of memory: the kernel killed a process (memoryLimit is 16 MiB)"
-	if run.CheckLimits(cgroup.Limits{Memory: 16 << 20}) != nil {
+	limited := run.CheckLimits(cgroup.Limits{Memory: 16 << 20}) == nil
+	if !limited {
 		want = "a resource limit was not set"
 	}
 	a := startAgent(t, `
@@ -24,4 +25,9 @@ jobs:
 		why, err := a.client.Why(t.Context(), "large", time.Time{})
 		return err == nil && len(why.Runs) > 0 && slices.ContainsFunc(why.Runs[0].Notes, func(note string) bool { return strings.HasPrefix(note, want) })
 	})
+	why, err := a.client.Why(t.Context(), "large", time.Time{})
+	testutil.Must(t, err)
+	if got := why.Runs[0].OutOfMemory; got != limited {
+		t.Errorf("out_of_memory is %t, want %t", got, limited)
+	}
 }

@@ -165,6 +165,7 @@ type Run struct {
 	CPUSeconds  *float64 `json:"cpu_seconds,omitempty"`
 	MaxRSSBytes int64    `json:"max_rss_bytes,omitempty"` // of the largest of them; known if it is above the agent's own
 	OutputLines uint64   `json:"output_lines,omitempty"`  // how many were captured; 0 also if that is not known
+	OutOfMemory bool     `json:"out_of_memory,omitempty"` // it failed, and exceeded its memoryLimit
 }
 
 // Missed is a firing that did not run, and why.

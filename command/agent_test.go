@@ -318,6 +318,8 @@ func TestAgentRunsJobs(t *testing.T) {
 	testutil.Await(t, "end of the run", func() bool { return strings.Contains(run(t, env, "job", "history", "clean up").out, "failure") })
 	run(t, env, "job", "history", "clean up").expect(t, exitOK, []string{"1 run kept, 0 success, 1 failure", "manual", "exited with code 3"}, nil)
 	run(t, env, "job", "logs", "clean up").expect(t, exitOK, []string{"by hand\n"}, nil)
+	run(t, env, "job", "logs", "endless", "-run=1").expect(t, exitFailed, nil, []string{`endless has no run "1"`})
+	run(t, env, "job", "logs", "endles", "-run=1").expect(t, exitFailed, nil, []string{`no job "endles"`})
 	run(t, env, "job", "logs", "endless").expect(t, exitOK, nil, []string{"endless: no run is known"})
 	run(t, env, "job", "run", "endless").expect(t, exitOK, []string{"Started endless"}, nil)
 	p.await("going on")

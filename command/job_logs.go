@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 	"net/http"
 	"slices"
@@ -90,10 +89,12 @@ func (c *jobLogs) newestFailure(ctx context.Context) (string, error) {
 // printRun prints the whole output of one run.
 func (c *jobLogs) printRun(ctx context.Context) error {
 	end, err := c.client.WholeLogs(ctx, c.job, c.run, c.follow, c.print)
-	refusal, _ := errors.AsType[*api.Error](err)
 	switch {
-	case api.StatusOf(err) == http.StatusNotFound && refusal.Message() != http.StatusText(http.StatusNotFound):
-		return failf("%s has no run %q in the history", c.job, c.run) // unlike an unknown job
+	case api.StatusOf(err) == http.StatusNotFound:
+		if _, err := c.client.Job(ctx, c.job); err != nil {
+			return err // An unknown job has the same status as an unknown run.
+		}
+		return failf("%s has no run %q in the history", c.job, c.run)
 	case err != nil:
 		return err
 	case end.Error != "":

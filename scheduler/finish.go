@@ -103,7 +103,8 @@ func (inst *instance) outcome(result run.Result, now time.Time) *history.Run {
 	case cancelled != nil:
 		record.Outcome, record.FailReason = history.Cancelled, cancelled.Error()
 	case reason != "" && result.OutOfMemory:
-		record.Outcome, record.FailReason = history.Failure, reason+" (out of memory)"
+		record.Outcome, record.FailReason = history.Failure, reason+history.OutOfMemorySuffix
+		record.OutOfMemory = true
 	case reason != "":
 		record.Outcome, record.FailReason = history.Failure, reason
 	case result.ExitCode == run.ExitUnknown:

@@ -206,7 +206,10 @@ func (s *manualStarts) forbidden(e *trackedJob) error {
 		return &NotStartedError{Reason: "the job or a step after it is still running for this firing"}
 	}
 	s.log.Warn("manual start refused", "job", e.name, "reason", reason)
-	s.history.AddMissed(history.Missed{Job: e.name, Firing: now, At: now, Code: CodeRunning, Reason: "manual start: " + reason, Node: s.node(), HostJob: e.lastJob.Local})
+	s.history.AddMissed(history.Missed{
+		Job: e.name, Firing: now, At: now, Node: s.node(), HostJob: e.lastJob.Local,
+		Manual: true, Code: CodeRunning, Reason: history.ManualPrefix + reason,
+	})
 	return &NotStartedError{Reason: reason, Code: CodeRunning}
 }
 

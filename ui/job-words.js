@@ -241,7 +241,7 @@ export const cause = (run) => run.cause ?? run.fail_reason ?? '';
  * @param {Job} [job] knows the last line of its newest run
  */
 export function explanation(run, job) {
-  const chose = (run.exit_code ?? 0) > 0 && !run.fail_reason?.endsWith('(out of memory)');
+  const chose = (run.exit_code ?? 0) > 0 && !run.out_of_memory;
   return (chose && run.run_id === job?.last_run?.run_id && job?.last_error) || cause(run);
 }
 

@@ -310,6 +310,7 @@
  * @property {number} [version]
  * @property {number} [cpu_seconds]
  * @property {number} [max_rss_bytes]
+ * @property {boolean} [out_of_memory]
  * @property {number} [output_lines]
  */
 

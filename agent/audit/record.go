@@ -3,7 +3,6 @@ package audit
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler"
@@ -58,7 +57,7 @@ func RunRecord(r *history.Run) Record {
 
 // MissedRecord returns the record of missed firings. That of a refused manual start has no firing.
 func MissedRecord(m *history.Missed) Record {
-	if strings.HasPrefix(m.Reason, "manual start: ") {
+	if m.IsManual() {
 		return Record{Kind: Missed, Manual: true}
 	}
 	out := Record{Kind: Missed, First: cmp.Or(m.First, m.Firing), Last: m.Firing, Written: m.At, Node: m.Node, HostJob: m.HostJob, Cause: m.Code}

@@ -2029,6 +2029,7 @@ components:
         version: {type: integer, minimum: 1, description: Of the applied files that defined the job.}
         cpu_seconds: {type: number, minimum: 0, description: Processor time in user and system mode.}
         max_rss_bytes: {type: integer, minimum: 0, description: Peak memory of any single process of the run.}
+        out_of_memory: {type: boolean, description: "The run failed, and exceeded its memoryLimit."}
         output_lines: {type: integer, minimum: 1, description: How many lines were captured. Absent if none were or if that is not known.}
     RunRecord:
       type: object

@@ -161,6 +161,7 @@ func apiRun(r history.Run) api.Run {
 
 		RetryAt:     api.At(r.RetryAt),
 		MaxRSSBytes: r.MaxRSS,
+		OutOfMemory: r.FailedOutOfMemory(),
 	}
 	out.OutputLines, _ = r.Printed()
 	if cpu := r.UserCPU + r.SystemCPU; cpu > 0 {

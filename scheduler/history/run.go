@@ -46,6 +46,9 @@ type Run struct {
 	SystemCPU time.Duration `json:"system_cpu,omitempty"`
 	MaxRSS    int64         `json:"max_rss,omitempty"` // bytes; 0: not known
 
+	// OutOfMemory: the run failed, and the kernel had killed one of its processes. Read it with FailedOutOfMemory.
+	OutOfMemory bool `json:"out_of_memory,omitempty"`
+
 	// Lines is how many lines of output were captured; see Printed.
 	Lines *uint64 `json:"lines,omitempty"`
 
@@ -162,6 +165,8 @@ type Missed struct {
 	Once bool `json:"once,omitempty"`
 	// HostJob is as in Run.
 	HostJob bool `json:"host_job,omitempty"`
+	// Manual: a manual start was refused, so Firing is only the time of the request. Read it with IsManual.
+	Manual bool `json:"manual,omitempty"`
 
 	// First and Count describe several firings that were missed for one reason: Firing is the newest of
 	// them then, and they have one record. Otherwise both are zero.

@@ -106,7 +106,7 @@ test('the detail gives the reason', () => {
     { exit_code: -100 },
     { exit_code: -9 },
     { exit_code: 0 },
-    { exit_code: 137, fail_reason: 'retcode=137 (out of memory)' },
+    { exit_code: 137, out_of_memory: true },
   ]) {
     assert.equal(
       detail(job(run('failure', '02:09', { ...more, cause: 'the cause' }), { last_error: 'copying part 7' })),
