@@ -85,9 +85,9 @@ func (a *Agent) wireCluster() {
 	})
 
 	a.guard = confine.New(confine.Config{
-		Members: func() []confine.Member { return guardedMembers(members.Identity()) },
-		Jobs:    func() []*scheduler.Job { return a.config.Load().Jobs },
-		Grants:  a.dispatcher.Grants, View: a.coordination.View, Synced: a.replicator.Synced,
+		Members:  func() []confine.Member { return guardedMembers(members.Identity()) },
+		Jobs:     func() []*scheduler.Job { return a.config.Load().Jobs },
+		Holdings: a.dispatcher.Holdings, View: a.coordination.View, Synced: a.replicator.Synced,
 		History: a.history, Logger: a.logger("members"),
 	})
 	local := peer.Node{

@@ -5,6 +5,8 @@ import "slices"
 // JobFacts is what a node knows about a job besides the states. The history is replicated without agreement, so it may
 // be late or incomplete. The package comment says why that is safe.
 type JobFacts struct {
+	// ShutOut has the holders that may no longer write the job's state, and whose runs are over. They count as Gone there.
+	ShutOut []Holder
 	// Pauses has the periods in which the job was or is paused, in any order.
 	Pauses []Span
 	// Ended has the recent runs of the job that have ended, oldest first. Running has the others. For a job that each

@@ -36,7 +36,11 @@ func (l *Loop) input(t *trackedChain, s *State) Input {
 		in.OutvotedUntil = l.cluster.OutvotedUntil()
 	}
 	for _, w := range s.Rounds.all() {
-		if w.Holder != 0 && w.Holder != l.agent.Holder {
+		switch {
+		case w.Holder == 0, w.Holder == l.agent.Holder:
+		case slices.Contains(in.Facts[w.Job].ShutOut, w.Holder):
+			put(&in.Presence, w.Holder, Gone)
+		case in.Presence[w.Holder] != Gone:
 			put(&in.Presence, w.Holder, l.cluster.Presence(w.Holder))
 		}
 	}

@@ -8,6 +8,12 @@ func (v *View) Confined() bool { return v.state.Confined }
 // IsConfined reports whether a node, which may be this one, is a confined worker.
 func (v *View) IsConfined(node string) bool { return v.confined[node] }
 
+// HasConfined reports whether any node in the view is a confined worker.
+func (v *View) HasConfined() bool { return len(v.confined) > 0 }
+
+// TagsOf returns the tags of a node that answers.
+func (v *View) TagsOf(node string) []string { return v.tags[node] }
+
 func (s *State) confinedNames() names {
 	confined := make(names)
 	if s.Confined {

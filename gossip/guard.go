@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 	"sync"
+	"time"
 
 	"golang.org/x/time/rate"
 
@@ -81,6 +82,13 @@ func (c *checkpoint) await(ctx context.Context, message []byte) error {
 		return nil
 	}
 	return c.budget.WaitN(ctx, max(len(message), minMessageCost))
+}
+
+// charge counts the answer to a request, which delays the next messages of the worker.
+func (c *checkpoint) charge(r *response) {
+	if c != nil {
+		c.budget.ReserveN(time.Now(), len(r.Records)+len(r.State))
+	}
 }
 
 // admit passes a message through Guard.Request or Guard.Response.

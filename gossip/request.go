@@ -118,7 +118,9 @@ func serveRequest(stream *muxStream, answer func(*session, *muxStream) *response
 	defer s.requests.Release(1)
 	stream.budget = maxRequest + 4
 	_ = stream.SetDeadline(time.Now().Add(timeout))
-	if err := writeMessage(stream, answer(s, stream)); err != nil {
+	r := answer(s, stream)
+	s.checkpoint.charge(r)
+	if err := writeMessage(stream, r); err != nil {
 		s.log.Debug("cannot send response", "instance", s.instance, "error", sanitize(err.Error()))
 	}
 }

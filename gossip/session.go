@@ -196,6 +196,9 @@ func (s *session) serve(stream *muxStream) {
 	_ = stream.SetReadDeadline(time.Now().Add(kindTimeout))
 	_, err := io.ReadFull(stream, kind[:])
 	_ = stream.SetReadDeadline(time.Time{})
+	if err == nil && kind[0] != kindRequest { // A request counts by its size.
+		err = s.checkpoint.await(s.ctx, nil)
+	}
 	switch {
 	case err != nil, !s.checkpoint.allowsStream(kind[0]):
 		stream.Close()
@@ -261,6 +264,9 @@ func (s *session) runPackets(stream *muxStream) {
 	stream.budget = math.MaxInt64
 	for {
 		packet, err := readFrame[uint16](stream, "a packet", maxPacket)
+		if err == nil {
+			err = s.checkpoint.await(s.ctx, packet)
+		}
 		if err != nil {
 			s.fail(err)
 			return

@@ -3,7 +3,6 @@ package scheduler
 import (
 	"slices"
 
-	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 )
 
@@ -123,23 +122,5 @@ func (j *Job) Electorate(v *election.View) *election.View {
 	return v.Admitting(j.admitsConfined).For(j.Name, j.Nodes)
 }
 
-// Grants returns the runs that the shared states show as granted, by node. Only Chain and Job are set.
-func (d *Dispatcher) Grants() map[string][]core.Run {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	grants := make(map[string][]core.Run)
-	for _, key := range d.loop.Keys() {
-		if core.LaneOf(key) != sharedLane {
-			continue
-		}
-		for _, round := range d.loop.Rounds(key) {
-			for _, w := range round.Work {
-				if w.Phase == core.Granted {
-					node := d.roles.nodeOf(w.Holder)
-					grants[node] = append(grants[node], core.Run{Chain: key, Job: w.Job})
-				}
-			}
-		}
-	}
-	return grants
-}
+// AdmitsConfinement reports whether the job is of a kind that a confined worker can get.
+func (j *Job) AdmitsConfinement() bool { return j.confinementObstacle() == "" }

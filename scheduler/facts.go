@@ -14,7 +14,7 @@ import (
 func (r *roles) Facts(l core.Lane, job string) core.JobFacts {
 	e := r.plan.byName[job]
 	if e == nil {
-		return core.JobFacts{Pauses: r.Pauses(job)}
+		return core.JobFacts{Pauses: r.Pauses(job), ShutOut: r.shutOut.byJob[job]}
 	}
 	facts := r.factsOf(e)
 	if facts.NodeWithUnseenRun(l) != "" {
@@ -24,7 +24,7 @@ func (r *roles) Facts(l core.Lane, job string) core.JobFacts {
 }
 
 func (r *roles) factsOf(e *trackedJob) core.JobFacts {
-	facts := core.JobFacts{Pauses: r.Pauses(e.name)}
+	facts := core.JobFacts{Pauses: r.Pauses(e.name), ShutOut: r.shutOut.byJob[e.name]}
 	for _, inst := range e.instances {
 		facts.RunsHere = facts.RunsHere || inst.request == nil
 	}

@@ -13,8 +13,9 @@ type roles struct {
 	*clusterView
 	plan *jobTable
 
-	leads bool
-	stale bool // the roles of the jobs must be computed again
+	shutOut shutOut
+	leads   bool
+	stale   bool // the roles of the jobs must be computed again
 	// unconfirmed says that the view is from before a reload, so its majority may not have the jobs of this node.
 	unconfirmed bool
 
@@ -122,7 +123,7 @@ func (r *roles) update(view *election.View, heard map[core.Holder]string, reacha
 	if r.stale {
 		r.assign()
 	}
-	return sleep
+	return min(sleep, r.findShutOut())
 }
 
 // assign computes the role in each job, and tells the loop what has changed.

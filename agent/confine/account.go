@@ -19,11 +19,24 @@ import (
 const (
 	recordRate  = 2 << 10 // bytes of records per second
 	recordBurst = 16 << 20
-	// originCost is the share of a new history in that quota. Each gets a watermark, of which a node keeps a few hundred.
-	originCost = 1 << 20
-	// maxSubjects limits the jobs and checks of its own for which it has sent records since this agent started.
-	maxSubjects = 2000
-	maxRunning  = 1000
+	stateRate   = 1 << 20 // bytes of states that it makes the voter write or send, per second
+	stateBurst  = 16 << 20
+	// Another node may turn each outcome in a state into a record and a report of its own.
+	outcomeRate  = 20 // per second
+	outcomeBurst = 10_000
+	// A new grant counts as a sign of life of its holder, also for other jobs. An honest worker passes on one that the
+	// voter lacks only if the voter has missed a write.
+	foreignGrantEvery = time.Minute
+	foreignGrantBurst = 100
+	// Each history gets a watermark, of which a node keeps a few hundred.
+	originEvery = time.Hour
+	originBurst = 10
+
+	// These count from the start of this agent, because the lists of all hosts share their limits.
+	maxSubjects = 2000 // jobs of its own
+	maxAlarms   = 150
+
+	maxRunning = 1000
 
 	settingsRate, settingsBurst = 1, 10 // requests; see seldom
 )
@@ -34,23 +47,44 @@ const (
 	warnEvery   = time.Minute
 )
 
+// budget has the quotas that outlast a member.
+type budget struct {
+	bytes         *rate.Limiter // of records
+	stateBytes    *rate.Limiter
+	outcomes      *rate.Limiter
+	foreignGrants *rate.Limiter
+}
+
+func newBudget() budget {
+	return budget{
+		bytes:         rate.NewLimiter(recordRate, recordBurst),
+		stateBytes:    rate.NewLimiter(stateRate, stateBurst),
+		outcomes:      rate.NewLimiter(outcomeRate, outcomeBurst),
+		foreignGrants: rate.NewLimiter(rate.Every(foreignGrantEvery), foreignGrantBurst),
+	}
+}
+
 // account is what a worker has used. It lasts as long as the member.
 type account struct {
-	bytes    *rate.Limiter
+	budget
+	origins  *rate.Limiter
 	settings *rate.Limiter
 	warnings rate.Sometimes
 
 	mu        sync.Mutex // guards what follows
 	origin    string     // of its history; "" before the first claim
 	subjects  map[string]bool
+	alarms    map[string]bool
 	doubted   time.Time // since when its records name jobs that it does not get; zero: they do not
 	trouble   string
 	troubleAt time.Time
 }
 
-func newAccount() *account {
+func newAccount(b budget) *account {
 	return &account{
-		bytes:    rate.NewLimiter(recordRate, recordBurst),
+		budget:   b,
+		origins:  rate.NewLimiter(rate.Every(originEvery), originBurst),
+		alarms:   make(map[string]bool),
 		settings: rate.NewLimiter(settingsRate, settingsBurst),
 		warnings: rate.Sometimes{Interval: warnEvery},
 		subjects: make(map[string]bool),
@@ -73,7 +107,7 @@ func (s *sender) exceeded(format string, args ...any) error {
 	return errors.New(text)
 }
 
-// Troubles names the workers whose records this node has recently refused for a quota.
+// Troubles names the workers whose input this node has recently refused for a quota.
 func (g *Guard) Troubles() (list []string) {
 	for _, s := range *g.senders.Load() {
 		s.mu.Lock()
@@ -94,17 +128,21 @@ func (s *sender) charge(size int) error {
 	return nil
 }
 
-// hasRoomFor counts a job or check of the worker's own. The lists of all hosts share their limits.
-func (s *sender) hasRoomFor(subject string) bool {
-	s.mu.Lock()
-	room := s.subjects[subject] || len(s.subjects) < maxSubjects
-	if room {
-		s.subjects[subject] = true
+// count adds a name to one of the account's sets, and reports whether that has room for it.
+func (a *account) count(set map[string]bool, name string, limit int) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if len(set) < limit {
+		set[name] = true
 	}
-	s.mu.Unlock()
+	return set[name]
+}
 
+// hasRoomFor counts a job of the worker's own.
+func (s *sender) hasRoomFor(job string) bool {
+	room := s.count(s.subjects, job, maxSubjects)
 	if !room {
-		_ = s.exceeded("has more than %d jobs and checks of its own, so records of further ones are refused", maxSubjects)
+		_ = s.exceeded("has more than %d jobs of its own, so records of further ones are refused", maxSubjects)
 	}
 	return room
 }
@@ -131,8 +169,8 @@ func (s *sender) claimOrigin(origin string) error {
 	case !reachesMajority(view) || !s.cfg.Synced():
 		return errUninformed
 	}
-	if err := s.charge(originCost); err != nil {
-		return err
+	if !s.origins.Allow() {
+		return s.exceeded("has lost its history too often, and is refused for up to an hour: give it a dataDir that lasts")
 	}
 
 	s.mu.Lock()

@@ -11,7 +11,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/scheduler"
@@ -24,8 +23,8 @@ type Config struct {
 	Members func() []Member
 	// Jobs returns the jobs that are in effect.
 	Jobs func() []*scheduler.Job
-	// Grants is scheduler.Dispatcher.Grants.
-	Grants func() map[string][]core.Run
+	// Holdings is scheduler.Dispatcher.Holdings.
+	Holdings func() map[string][]string
 	// View returns the newest view, or nil.
 	View func() *election.View
 	// Synced reports whether History has the records of the reachable nodes.
@@ -51,6 +50,8 @@ type Guard struct {
 	timer   *time.Timer // of the next Refresh; nil: none
 	changed func()
 	stopped bool
+	// spare has the budgets of former members. New ones get those first, or joining again would refill a budget.
+	spare []budget
 }
 
 var _ gossip.Guard = (*Guard)(nil)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/lists"
@@ -30,11 +29,11 @@ const (
 // voter is the guard of the node a, with what it depends on. web1 and web2 share the job sitemap, and never get backup.
 type voter struct {
 	*Guard
-	members []Member
-	jobs    []*scheduler.Job
-	grants  map[string][]core.Run
-	history *history.DB
-	synced  bool
+	members  []Member
+	jobs     []*scheduler.Job
+	holdings map[string][]string
+	history  *history.DB
+	synced   bool
 }
 
 func newVoter(t *testing.T) *voter {
@@ -57,13 +56,13 @@ func newVoter(t *testing.T) *voter {
 	}
 	v.history.Replica.Merge(history.Batch{Origin: dbOrigin, Node: "db", Upto: 1})
 	v.Guard = New(Config{
-		Members: func() []Member { return v.members },
-		Jobs:    func() []*scheduler.Job { return v.jobs },
-		Grants:  func() map[string][]core.Run { return v.grants },
-		View:    func() *election.View { return election.NewView(election.State{NodeName: "a"}) },
-		Synced:  func() bool { return v.synced },
-		History: v.history,
-		Logger:  hclog.NewNullLogger(),
+		Members:  func() []Member { return v.members },
+		Jobs:     func() []*scheduler.Job { return v.jobs },
+		Holdings: func() map[string][]string { return v.holdings },
+		View:     func() *election.View { return election.NewView(election.State{NodeName: "a"}) },
+		Synced:   func() bool { return v.synced },
+		History:  v.history,
+		Logger:   hclog.NewNullLogger(),
 	})
 	t.Cleanup(v.Stop)
 	v.Refresh()
@@ -98,14 +97,14 @@ func TestRightsEndAfterTheLastRun(t *testing.T) {
 		v := newVoter(t)
 		v.change(func() {
 			v.jobs = v.jobs[1:]
-			v.grants = map[string][]core.Run{"web1": {{Chain: "sitemap", Job: "sitemap"}}}
+			v.holdings = map[string][]string{"web1": {"sitemap"}}
 		})
 		time.Sleep(time.Hour)
 		if len(v.Scope("web1").Keys) != 1 || len(v.Scope("web2").Keys) != 0 {
 			t.Fatal("only the worker with the run must keep the state")
 		}
 
-		v.change(func() { v.grants = nil })
+		v.change(func() { v.holdings = nil })
 		if len(v.Scope("web1").Keys) != 1 {
 			t.Fatal("web1 cannot repeat its last write")
 		}
@@ -114,6 +113,27 @@ func TestRightsEndAfterTheLastRun(t *testing.T) {
 			t.Fatalf("web1 still has %v", keys)
 		}
 	})
+}
+
+func TestNewStepShutsTheWorkerOutAtOnce(t *testing.T) {
+	v := newVoter(t)
+	v.change(func() {
+		v.holdings = map[string][]string{"web1": {"sitemap"}}
+		v.jobs[2].After = []string{"sitemap"}
+		scheduler.Confine(v.jobs)
+	})
+	if keys := v.Scope("web1").Keys; len(keys) > 0 {
+		t.Errorf("web1 can start backup through %v", keys)
+	}
+}
+
+func TestJoiningAgainRefillsNoBudget(t *testing.T) {
+	v := newVoter(t)
+	testutil.Must(t, v.sender("web1").charge(recordBurst))
+	v.change(func() { v.members[2].Name = "web3" })
+	if v.sender("web3").charge(recordBurst) == nil {
+		t.Error("the new name has a full budget")
+	}
 }
 
 func TestReportSaysNothingOfOthers(t *testing.T) {

@@ -127,7 +127,7 @@ func (s *sender) ownEntry(e history.Entry) (own history.Entry, ok bool) {
 	case e.Run != nil && e.Dropped:
 		own.Run = &history.Run{ID: e.Run.ID, Job: e.Run.Job}
 		own.Dropped = true
-		return own, s.hasStarted(e.Run.Job, e.Run.ID)
+		return own, s.mayUseID(e.Run.Job, e.Run.ID) // The start may be in the same batch.
 	case e.Run != nil:
 		own.Run = history.Record{Run: e.Run}.Shortened().Run
 		if s.bytes.Tokens() > recordBurst/2 { // The rest is for records. The worker still has the output.
@@ -155,15 +155,14 @@ func (s *sender) mayRecord(job string, hostJob bool) bool {
 	return s.hasRecords(job)
 }
 
-// hasStarted reports whether this node has the start of a run on the worker.
-func (s *sender) hasStarted(job, id string) bool {
-	known := s.cfg.History.Replica.RunWithID(job, id)
-	return known != nil && known.Node == s.name && known.Job == job
+// runWithID returns the known record of a run, or nil. IDs are random, so the worker can know only those of its jobs.
+func (s *sender) runWithID(job, id string) *history.Run {
+	return s.cfg.History.Replica.RunWithID(id, append([]string{job}, s.scope.Keys...))
 }
 
 // mayUseID reports whether a record with the ID of a run would displace none of another node or job.
 func (s *sender) mayUseID(job, id string) bool {
-	known := s.cfg.History.Replica.RunWithID(job, id)
+	known := s.runWithID(job, id)
 	unused := known == nil || known.Job == job && (known.Node == s.name || known.Node == "")
 	return unused && scheduler.IsRunID(id)
 }
@@ -180,7 +179,7 @@ func (s *sender) ownRun(run *history.Run) bool {
 
 // endsEarlierRun reports whether a record is the end of a run that began while the worker still got the job.
 func (s *sender) endsEarlierRun(run *history.Run) bool {
-	start := s.cfg.History.Replica.RunWithID(run.Job, run.ID)
+	start := s.runWithID(run.Job, run.ID)
 	if start == nil || start.Node != s.name || start.Certainty() > history.LostAfterStart {
 		return false
 	}
@@ -190,7 +189,7 @@ func (s *sender) endsEarlierRun(run *history.Run) bool {
 // inferredRun handles the record that the owner of a job writes for a node that is gone. The firing may have no other,
 // so it is kept. But it loses the name of that node, and gives way to whatever that node has recorded of the end.
 func (s *sender) inferredRun(run *history.Run) bool {
-	known := s.cfg.History.Replica.RunWithID(run.Job, run.ID)
+	known := s.runWithID(run.Job, run.ID)
 	ofOtherJob := known != nil && known.Job != run.Job
 	if !run.Inferred || run.Outcome == "" || run.HostJob || ofOtherJob || !s.hasState(run.Job) {
 		return false
@@ -212,10 +211,13 @@ func (s *sender) ownMiss(m *history.Missed) bool {
 // ownAlarm allows the checks of the worker's jobs on its host, and those for all hosts of the jobs whose states it has.
 func (s *sender) ownAlarm(a *history.Alarm) bool {
 	a.Subject = history.AlarmSubject{}
+	if now := time.Now(); a.At.After(now.Add(election.ClockSkew)) {
+		a.At = now // It would never expire.
+	}
 	ofOwnHost := a.Node == s.name && a.Job != "" && !s.isForeign(a.Job)
 	ofAllHosts := a.Node == "" && s.hasState(a.Job)
 	wellFormed := election.Printable(a.Check, history.MaxName) && leavesRoom(a.Revision, core.Time(time.Now().UnixMilli()))
-	return (ofOwnHost || ofAllHosts) && wellFormed && s.hasRoomFor(a.Job+"\x00"+a.Check)
+	return (ofOwnHost || ofAllHosts) && wellFormed && s.count(s.alarms, a.Job+"\x00"+a.Check+"\x00"+a.Node, maxAlarms)
 }
 
 func (s *sender) ownNote(n *history.Note) bool {

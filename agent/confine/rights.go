@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/scheduler"
@@ -22,6 +21,8 @@ type rights struct {
 	// records and states have the jobs for which it may write those, and when each right ends unless it is renewed.
 	records, states map[string]time.Time
 
+	holds []string // the keys of the states that show a run on it
+
 	shared map[string]bool // the names of all shared jobs
 	voters map[string]bool
 	scope  gossip.Scope
@@ -36,6 +37,11 @@ func (r *rights) isForeign(job string) bool { return r.shared[job] && !r.hasReco
 // review returns the confined workers with their present rights.
 func (g *Guard) review(before map[string]*sender, now time.Time) map[string]*sender {
 	members := g.cfg.Members()
+	for name, s := range before {
+		if !slices.ContainsFunc(members, func(m Member) bool { return m.Name == name && m.Confined }) {
+			g.spare = append(g.spare, s.budget)
+		}
+	}
 	if !slices.ContainsFunc(members, func(m Member) bool { return m.Confined }) {
 		return nil
 	}
@@ -48,16 +54,19 @@ func (g *Guard) review(before map[string]*sender, now time.Time) map[string]*sen
 		common.voters[m.Name] = m.Voter
 	}
 
-	grants := g.cfg.Grants()
+	holdings := g.cfg.Holdings()
+	chains := chainsByJob(jobs)
 	senders := make(map[string]*sender)
 	for _, m := range members {
 		if !m.Confined {
 			continue
 		}
 		s := &sender{cfg: &g.cfg, name: m.Name, tags: m.Tags, rights: common}
-		s.inherit(before[m.Name], now)
+		s.holds = holdings[m.Name]
+		s.inherit(g.previous(before[m.Name]), now)
 		s.addSelecting(jobs, now.Add(rightsLinger))
-		s.addGranted(grants[m.Name], now.Add(rightsLinger))
+		s.addHeld(chains, now.Add(rightsLinger))
+		s.dropExtended(chains)
 		s.scope = ScopeOf(slices.Collect(maps.Keys(s.states)))
 		senders[m.Name] = s
 	}
@@ -67,14 +76,36 @@ func (g *Guard) review(before map[string]*sender, now time.Time) map[string]*sen
 	return senders
 }
 
-// inherit takes over the account and the rights that have not ended. before is nil for a new member.
-func (s *sender) inherit(before *sender, now time.Time) {
-	if before == nil {
-		s.account = newAccount()
-		s.records = make(map[string]time.Time)
-		s.states = make(map[string]time.Time)
-		return
+// previous returns a worker as of the last review, or a blank one in place of nil.
+func (g *Guard) previous(known *sender) *sender {
+	if known != nil {
+		return known
 	}
+	if len(g.spare) == 0 {
+		g.spare = append(g.spare, newBudget())
+	}
+	blank := &sender{account: newAccount(g.spare[0])}
+	g.spare = g.spare[1:]
+	blank.records = make(map[string]time.Time)
+	blank.states = make(map[string]time.Time)
+	return blank
+}
+
+// chainsByJob returns, for each job, all jobs of its chain.
+func chainsByJob(jobs []*scheduler.Job) map[string][]*scheduler.Job {
+	names := scheduler.ChainNames(jobs)
+	chains := make(map[string][]*scheduler.Job, len(jobs))
+	for _, job := range jobs {
+		chains[names[job.Name]] = append(chains[names[job.Name]], job)
+	}
+	for job, name := range names {
+		chains[job] = chains[name]
+	}
+	return chains
+}
+
+// inherit takes over the account and the rights that have not ended.
+func (s *sender) inherit(before *sender, now time.Time) {
 	s.account = before.account
 	s.records = maps.Clone(before.records)
 	s.states = maps.Clone(before.states)
@@ -96,11 +127,36 @@ func (s *sender) addSelecting(jobs []*scheduler.Job, until time.Time) {
 	}
 }
 
-// addGranted lets the worker finish its runs. No other node can write their ends, so Forbid would stop the job for good.
-func (s *sender) addGranted(runs []core.Run, until time.Time) {
-	for _, run := range runs {
-		s.records[run.Job] = until
-		s.states[run.Chain] = until
+// addHeld lets the worker write the ends of its runs, however long they take.
+func (s *sender) addHeld(chains map[string][]*scheduler.Job, until time.Time) {
+	for _, key := range s.holds {
+		s.states[key] = until
+		s.records[key] = until
+		for _, job := range chains[key] {
+			if s.hasState(job.Name) {
+				s.states[job.Name] = until
+				s.records[job.Name] = until
+			}
+		}
+	}
+}
+
+// dropExtended ends the right to a state at once if its chain has gained a job that the worker never had. With that
+// state it could start or approve the job. The owner then takes the end of its run from the record.
+func (s *sender) dropExtended(chains map[string][]*scheduler.Job) {
+	isBeyond := func(j *scheduler.Job) bool { return !s.hasState(j.Name) || !j.AdmitsConfinement() }
+	extended := make(map[*scheduler.Job]bool) // by the first job of the chain, so that each is searched once
+	for key := range s.states {
+		chain := chains[key]
+		if len(chain) == 0 {
+			continue
+		}
+		if _, searched := extended[chain[0]]; !searched {
+			extended[chain[0]] = slices.ContainsFunc(chain, isBeyond)
+		}
+		if extended[chain[0]] {
+			delete(s.states, key)
+		}
 	}
 }
 
@@ -113,7 +169,8 @@ func ScopeOf(keys []string) gossip.Scope {
 	}
 }
 
-// rivalsAmong returns the workers that may write one of the worker's states. Those that are not confined all may.
+// rivalsAmong returns the workers that may write one of the worker's states, or have a run in one. Those that are not
+// confined may write all.
 func (s *sender) rivalsAmong(members []Member, confined map[string]*sender) (rivals []election.Distant) {
 	if len(s.states) == 0 {
 		return nil
@@ -122,7 +179,8 @@ func (s *sender) rivalsAmong(members []Member, confined map[string]*sender) (riv
 		if m.Voter || m.Name == s.name {
 			continue
 		}
-		if !m.Confined || slices.ContainsFunc(s.scope.Keys, confined[m.Name].hasState) {
+		other := confined[m.Name]
+		if other == nil || slices.ContainsFunc(s.scope.Keys, other.hasState) || slices.ContainsFunc(other.holds, s.hasState) {
 			rivals = append(rivals, election.Distant{Name: m.Name, Tags: m.Tags, Confined: m.Confined})
 		}
 	}

@@ -1,6 +1,7 @@
 package confine
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
 const (
@@ -29,7 +31,61 @@ func (g *Guard) StoreMessage(worker string, m register.Message, acceptor *regist
 	if refused := len(m.Requests) - len(allowed.Requests); refused > 0 {
 		s.warn("refused requests of a confined worker for states", "count", refused)
 	}
+	allowed.Requests = slices.DeleteFunc(allowed.Requests, func(r register.Request) bool {
+		return s.chargeRequest(r, acceptor.Known(r.Key).Value) != nil
+	})
 	return allowed
+}
+
+// chargeRequest applies the quotas for states. Even a prepare makes the acceptor store and send the whole value.
+func (s *sender) chargeRequest(r register.Request, stored []byte) error {
+	now := time.Now()
+	allowed := s.stateBytes.AllowN(now, len(r.Value)+len(stored))
+	if allowed && r.Value != nil {
+		next, _ := core.Decode(r.Key, r.Value)  // allowsValue has checked it
+		before, _ := core.Decode(r.Key, stored) // A damaged state is like an empty one.
+		if !s.foreignGrants.AllowN(now, countAdded(s.grantsToOthers(next), s.grantsToOthers(before))) {
+			return errUnknownGrants
+		}
+		allowed = s.outcomes.AllowN(now, countAdded(next.Outbox, before.Outbox))
+	}
+	if !allowed {
+		return s.exceeded("writes the states of its jobs too fast, so some writes fail: give it fewer runs, or remove it")
+	}
+	return nil
+}
+
+var errUnknownGrants = errors.New("this node does not know the runs of other nodes in that state")
+
+// grant is a run with its holder.
+type grant struct {
+	core.Run
+	holder core.Holder
+}
+
+// grantsToOthers returns the runs that a state shows on other nodes than the worker.
+func (s *sender) grantsToOthers(state core.State) (grants []grant) {
+	own := scheduler.HolderOf(s.claimedOrigin())
+	for _, round := range state.Rounds {
+		for _, w := range round.Work {
+			if w.Phase == core.Granted && w.Holder != own {
+				grants = append(grants, grant{core.Run{Job: w.Job, Firing: round.Firing, Request: w.Request, Attempt: w.Attempt}, w.Holder})
+			}
+		}
+	}
+	return grants
+}
+
+// countAdded counts the distinct items of a list that an earlier one lacks.
+func countAdded[T comparable](list, earlier []T) int {
+	added := make(map[T]bool, len(list))
+	for _, item := range list {
+		added[item] = true
+	}
+	for _, item := range earlier {
+		delete(added, item)
+	}
+	return len(added)
 }
 
 // WithinScope returns the part of a confined worker's message that an acceptor may receive. It lacks From and To.

@@ -1,13 +1,16 @@
 package confine
 
 import (
+	"errors"
 	"math"
 	"reflect"
 	"testing"
+	"testing/synctest"
 
 	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/core/register"
 	"github.com/yacron2/yacron2/store"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // noClient is the client of an acceptor that proposes nothing.
@@ -66,5 +69,33 @@ func TestStoreRequests(t *testing.T) {
 		if want := (register.Message{Beat: &register.Beat{Process: 1}}); !reflect.DeepEqual(got, want) {
 			t.Errorf("got %+v with %+v", got, got.Beat)
 		}
+	})
+}
+
+func TestPreparesCountByTheStoredState(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		web1 := newVoter(t).sender("web1")
+		prepare, stored := register.Request{Key: "sitemap"}, make([]byte, stateBurst)
+		testutil.Must(t, web1.chargeRequest(prepare, stored))
+		if web1.chargeRequest(prepare, stored) == nil {
+			t.Error("small requests can keep the disk busy")
+		}
+	})
+}
+
+func TestWorkerCannotKeepADeadNodeAlive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		web1 := newVoter(t).sender("web1")
+		var write register.Request
+		var err error
+		for attempt := range foreignGrantBurst + 1 {
+			work := core.Work{Job: "sitemap", Attempt: attempt + 1, Phase: core.Granted, Holder: 0xdb}
+			write = register.Request{Key: "sitemap", Value: core.State{Rounds: core.Rounds{{Firing: 1000, Work: []core.Work{work}}}}.Encode("sitemap")}
+			err = web1.chargeRequest(write, nil)
+		}
+		if !errors.Is(err, errUnknownGrants) {
+			t.Errorf("a grant that the voter lacks: %v", err)
+		}
+		testutil.Must(t, web1.chargeRequest(write, write.Value))
 	})
 }

@@ -110,15 +110,15 @@ func (b *recordSet) inProgress(id string) *record[Run] {
 	return cmp.Or(b.own.started.byID[id], b.others.started.byID[id])
 }
 
-// RunWithID returns the record that a new one of a job would displace by its ID, or nil. It must not be changed.
-func (r *Replica) RunWithID(job, id string) *Run {
+// RunWithID searches all runs in progress, and the ended ones of some jobs. The result may be nil, and must not be changed.
+func (r *Replica) RunWithID(id string, jobs []string) *Run {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	if k := r.records.inProgress(id); k != nil {
 		return &k.value
 	}
-	for _, of := range r.records.both() {
-		for _, k := range of.runs.of(job) {
+	for _, job := range jobs {
+		for k := range r.records.allRuns(job, "") {
 			if k.value.ID == id {
 				return &k.value
 			}

@@ -11,6 +11,12 @@ import (
 // confinedTurn is how long one page of a confined worker's log may take. The other nodes wait meanwhile.
 const confinedTurn = 15 * time.Second
 
+// After a failure, a worker gets another turn after confinedPause, in which its quota refills. It may be gone for good.
+const (
+	confinedPause = 2 * time.Minute
+	confinedTries = 30
+)
+
 // CatchUpConfined is CatchUp for a confined worker. Its archive says nothing about the coverage of this one.
 func (a *Archive) CatchUpConfined(node string) {
 	p := &a.puller
@@ -35,10 +41,17 @@ func (p *puller) pullNextConfined() {
 
 	start := time.Now()
 	more, err := p.pullPage(node)
-	if err != nil {
-		p.cfg.Logger.Warn("cannot copy the older records of a confined worker", "node", node, "error", err)
-	} else if more {
+	failures := p.failures[node] + 1
+	delete(p.failures, node)
+	switch {
+	case more:
 		p.CatchUpConfined(node)
+	case err == nil:
+	case failures < confinedTries:
+		p.failures[node] = failures
+		time.AfterFunc(confinedPause, func() { p.CatchUpConfined(node) })
+	default:
+		p.cfg.Logger.Warn("cannot copy the older records of a confined worker", "node", node, "error", err)
 	}
 	p.pause(time.Since(start), nil) // at most half of a core
 	notify.Send(p.wake)

@@ -153,6 +153,8 @@ type puller struct {
 	synced  time.Time
 	drained bool // this process has read a log to its end
 
+	failures map[string]int // in a row, by confined worker; it belongs to run
+
 	mu       sync.Mutex // guards what follows
 	queue    []string   // of nodes
 	confined []string   // the same for CatchUpConfined
@@ -175,6 +177,7 @@ func (a *Archive) CatchUp(node string) {
 }
 
 func (p *puller) run() {
+	p.failures = make(map[string]int)
 	for p.pause(time.Hour, p.wake) {
 		p.mu.Lock()
 		nodes := p.queue

@@ -17,6 +17,9 @@ const (
 	maxEntry   = 150_000 // fits beside them too, and is more than a run with the longest texts and output
 )
 
+// maxListed is the number of IDs in history.Batch.Running that take about half of maxBody.
+const maxListed = 12_000
+
 // size returns the length of a value as JSON. Encoding errors are reported when it is sent.
 func size(value any) int {
 	data, _ := json.Marshal(value)
@@ -71,6 +74,10 @@ func (r *Replicator) state() ([]history.ClusterPause, *history.Seen) {
 func (r *Replicator) batch(origin string, after uint64, room int) (history.Batch, []byte, error) {
 	b, data, err := fitted(room, room, func(limit int) (history.Batch, bool) {
 		b := shareable(r.cfg.Store.Replica.Batch(origin, after, limit), r.cfg.Node())
+		if len(b.Running) > maxListed {
+			b.Whole = false // The list would make each message too large.
+			b.Running = nil
+		}
 		return b, len(b.Entries) <= 1
 	})
 	if len(b.Entries) == 1 && len(data) > room && size(b.Entries) > maxEntry {

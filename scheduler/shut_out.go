@@ -1,0 +1,98 @@
+package scheduler
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+)
+
+// A confined worker loses a state at once if the chain gains a job that it must not start. It then cannot write the end
+// of its run, and the state would show that run for ever. So the owner takes the end from the worker's record, as it
+// does for a node that is gone.
+
+// shutOutCheck is the time between two searches for such runs. It is also the time that a record has to arrive.
+const shutOutCheck = 10 * time.Second
+
+// holding is a holder with grants in one state.
+type holding struct {
+	key    string
+	holder core.Holder
+}
+
+// shutOut has the results of the newest search.
+type shutOut struct {
+	checked   time.Time
+	suspected map[holding]bool
+	byJob     map[string][]core.Holder // those that the search before has suspected too; see core.JobFacts
+}
+
+// holdings returns the jobs that the shared states show as granted.
+func (r *roles) holdings() map[holding][]string {
+	all := make(map[holding][]string)
+	for _, key := range r.loop.Keys() {
+		if core.LaneOf(key) != sharedLane {
+			continue
+		}
+		for _, round := range r.loop.Rounds(key) {
+			for _, w := range round.Work {
+				if h := (holding{key, w.Holder}); w.Phase == core.Granted {
+					all[h] = append(all[h], w.Job)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// Holdings returns, by node, the keys of the shared states that show a run on it.
+func (d *Dispatcher) Holdings() map[string][]string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	keys := make(map[string][]string)
+	for h := range d.roles.holdings() {
+		node := d.roles.nodeOf(h.holder)
+		keys[node] = append(keys[node], h.key)
+	}
+	return keys
+}
+
+// findShutOut repeats the search if that is due, and returns the time until the next one.
+func (r *roles) findShutOut() time.Duration {
+	if r.view == nil || !r.view.HasConfined() {
+		r.shutOut = shutOut{}
+		return forever
+	}
+	if left := shutOutCheck - time.Since(r.shutOut.checked); left > 0 {
+		return left
+	}
+
+	before := r.shutOut.suspected
+	r.shutOut = shutOut{checked: time.Now(), suspected: make(map[holding]bool), byJob: make(map[string][]core.Holder)}
+	for h, jobs := range r.holdings() {
+		if !r.hasEndedOutside(h, jobs) {
+			continue
+		}
+		r.shutOut.suspected[h] = true
+		if before[h] {
+			for _, job := range jobs {
+				r.shutOut.byJob[job] = append(r.shutOut.byJob[job], h.holder)
+			}
+			r.loop.Touch(h.key)
+		}
+	}
+	return shutOutCheck
+}
+
+// hasEndedOutside reports whether a holder is a confined worker that answers, no longer gets the chain of a state, and
+// runs none of some jobs according to its records.
+func (r *roles) hasEndedOutside(h holding, jobs []string) bool {
+	node := r.nodeOf(h.holder)
+	if !r.view.IsConfined(node) || !r.connected(node) {
+		return false
+	}
+	if e := r.plan.configured(h.key); e != nil && e.job.admitsConfined(node, r.view.TagsOf(node)) {
+		return false
+	}
+	return !slices.ContainsFunc(jobs, func(job string) bool { return len(r.history.Host(node).Running(job)) > 0 })
+}
