@@ -31,7 +31,7 @@ func (r *Roster) admit(m Member, secret string, now time.Time) error {
 		if err := r.makeRoom(m.Name, invitation, now); err != nil {
 			return err
 		}
-		m.AdmittedBy = invitation.id()
+		m.AdmittedBy = invitation.Name
 	} else {
 		r.revoke(m.Name, now)
 	}

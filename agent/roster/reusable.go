@@ -23,9 +23,6 @@ const (
 // Reusable reports whether the invitation admits several nodes.
 func (i Invitation) Reusable() bool { return i.Max > 0 }
 
-// id returns Member.AdmittedBy.
-func (i Invitation) id() string { return hash(i.Hash)[:16] }
-
 // Fits reports whether the invitation is for a node of that name.
 func (i Invitation) Fits(name string) bool { return nameFits(name, i.Name, i.Reusable()) }
 
@@ -73,17 +70,16 @@ func nameInUse(name string) error {
 // makeRoom checks that a reusable invitation can admit a name, and removes the member that it has admitted under that
 // name. The caller checks that this member is disconnected.
 func (r *Roster) makeRoom(name string, invitation Invitation, now time.Time) error {
-	id := invitation.id()
 	holder := r.byName(name)
 	reserved := slices.ContainsFunc(r.open(now), func(i Invitation) bool { return i.Name == name && i.Hash != invitation.Hash })
-	if reserved || holder != nil && holder.AdmittedBy != id {
+	if reserved || holder != nil && holder.AdmittedBy != invitation.Name {
 		return nameInUse(name)
 	}
 	r.drop(func(m Member) bool { return m.Name == name })
 
 	admitted := 0
 	for _, m := range r.Members {
-		if m.AdmittedBy == id {
+		if m.AdmittedBy == invitation.Name {
 			admitted++
 		}
 	}

@@ -55,6 +55,17 @@ func TestReusableTokenReplacesOnlyADisconnectedMember(t *testing.T) {
 	})
 }
 
+func TestRenewedTokenKeepsItsMembers(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		terms := Terms{Confined: true, Reusable: true, Max: 1}
+		f.join("w1", f.invite("w*", terms))
+		renewed := f.invite("w*", terms)
+		_, err := f.tryJoin("w2", renewed)
+		wantError(t, err, "limit of members")
+		f.join("w1", renewed)
+	})
+}
+
 func TestHostsThatCameAndWentLeaveNothing(t *testing.T) {
 	hosts := 1000
 	if testing.Short() {

@@ -56,7 +56,8 @@ type Member struct {
 
 	Tags        []string      `json:"tags,omitempty"`         // besides those of its configuration; the slice is never edited
 	RemoveAfter time.Duration `json:"remove_after,omitempty"` // the absence after which the voters remove a worker; 0: never
-	AdmittedBy  string        `json:"admitted_by,omitempty"`  // identifies its invitation, if that was reusable
+	// AdmittedBy is the pattern of its invitation, if that was reusable. So a renewed token keeps the members.
+	AdmittedBy string `json:"admitted_by,omitempty"`
 }
 
 func (m Member) validate() error {
