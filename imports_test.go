@@ -55,7 +55,7 @@ var mayImport = map[string][]string{
 	"agent/confine":     {"agent/audit", "agent/peer", "agent/roster", "core/...", "election", "gossip", "scheduler/...", "store"},
 	"agent/bundle":      {"agent/config", "api"},
 	"agent/peer":        {"agent/apply", "agent/config", "agent/roster", "api", "election", "gossip", "scheduler/...", "internal/lists"},
-	"agent/describe":    {"agent/config", "api", "scheduler", "scheduler/schedule", "internal/lists"},
+	"agent/describe":    {"agent/config", "agent/health", "api", "election", "scheduler", "scheduler/schedule", "internal/lists"},
 	"agent/ownertoken":  {"internal/readfile", "internal/safefile"},
 	"agent/boot":        {"internal/pki"},
 	"agent/notifier":    {"internal/lists", "agent/alarm", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/output", "scheduler/report", "scheduler/run"},

@@ -160,6 +160,7 @@ func (a *Agent) Start(ctx context.Context) error {
 	a.archive.Start()
 	a.drains.Start()
 	a.startSelfReports()
+	a.startSweeper()
 	if !a.opts.Dev && a.opts.Machine == nil {
 		a.watch = watch.Start(a.log, a.fileMatters, a.reloadIfChanged)
 		a.watch.Watch(a.config.Load())
@@ -168,6 +169,22 @@ func (a *Agent) Start(ctx context.Context) error {
 	a.log.Info("started", "node", a.node())
 	a.web.Start() // last: clients wait at the bound addresses until every route works
 	return nil
+}
+
+// startSweeper begins to forget the hosts that have left the member list.
+func (a *Agent) startSweeper() {
+	sweeper := &hostjobs.Sweeper{History: a.history, Members: func() map[string]string {
+		if a.config.Load().Confined {
+			return nil
+		}
+		addresses := make(map[string]string)
+		for _, m := range a.membership.roster.Status().Members {
+			addresses[m.Name] = m.Address
+		}
+		return addresses
+	}}
+	sweeper.Start()
+	a.down.push("former hosts", sweeper.Stop)
 }
 
 // startSelfReports begins to tell the other nodes what this one knows about itself.

@@ -108,7 +108,8 @@ func (a applyAdapter) cluster() (c apply.Cluster) {
 	if view := a.view(); view != nil {
 		c.Needed, c.NoVote = view.VotersNeeded(), c.NoVote || view.Worker()
 		for _, p := range view.Peers() {
-			if p.Status != election.StatusSelf && p.Status != election.StatusConflict && !p.Indirect {
+			takesPart := !p.Indirect && !a.members.Away(p.NodeName, p.Status)
+			if p.Status != election.StatusSelf && p.Status != election.StatusConflict && takesPart {
 				c.Peers = append(c.Peers, apply.Peer{
 					Name: cmp.Or(p.NodeName, p.Host), Vote: !p.Worker, Worker: a.members.IsWorker(p.NodeName), Reachable: p.Status.Fresh(),
 					Confined: p.Confined,

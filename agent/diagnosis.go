@@ -33,6 +33,7 @@ type diagnosis struct {
 	archive      *archive.Archive
 	replicator   *replication.Replicator
 	applied      *apply.Node
+	away         alarm.Away
 	web          func() *httpapi.Server // is built later
 }
 
@@ -45,7 +46,7 @@ func (d *diagnosis) findings() alarm.Findings {
 		disk = b.DiskFailure()
 	}
 	err = cmp.Or(err, d.dispatcher.FailingWrites(time.Second))
-	f := alarm.FindingsOf(d.node(), view, err)
+	f := alarm.FindingsOf(d.node(), view, err, d.away)
 	f.Troubles = append(f.Troubles, certificateTroubles(d.node(), d.certificates(), time.Now())...)
 	if err := cmp.Or(disk, d.archive.Usage().Err); err != nil {
 		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.Disk, Node: d.node(), Grace: diskGrace,
@@ -132,7 +133,7 @@ func certificateTroubles(node string, all []api.Certificate, now time.Time) (tro
 // not known to be so.
 func (d *diagnosis) dataDirTrouble() string {
 	cfg, view := d.config.Load(), d.coordination.View()
-	if view == nil || view.Lease() != nil || cfg.Cluster == nil || !cfg.Cluster.ElectLeader {
+	if view == nil || view.Lease() != nil || cfg.Confined || cfg.Cluster == nil || !cfg.Cluster.ElectLeader {
 		return ""
 	}
 	volatile := d.replicator.Volatile()

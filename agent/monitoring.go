@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/alarm"
@@ -39,6 +40,7 @@ type monitoringConfig struct {
 	storage      storage
 	dispatcher   *scheduler.Dispatcher
 	coordination *coordination
+	away         alarm.Away
 
 	// These return parts that are built later.
 	replicator func() *replication.Replicator
@@ -60,6 +62,7 @@ func newMonitoring(b *base, c monitoringConfig, down *cleanupStack) (monitoring,
 		Config:       b.config.Load,
 		Jobs:         c.dispatcher.Jobs,
 		View:         c.coordination.View,
+		Away:         c.away,
 		Reports:      reports.Reporter,
 		Certificates: func() []api.Certificate { return c.diagnosis().certificates() },
 		Limits:       alarms.Checks,
@@ -106,7 +109,7 @@ func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watc
 		Findings:   func() alarm.Findings { return c.diagnosis().findings() },
 		Report:     reports.Alarm,
 		Beat:       reports.Heartbeat,
-		Role:       func() alarm.Role { return alarm.RoleOf(b.config.Load().Cluster != nil, c.coordination.View()) },
+		Role:       func() alarm.Role { return c.alarmRole(b.config.Load()) },
 		Unfinished: c.dispatcher.Chains.Unfinished,
 		Reaches:    c.dispatcher.Reaches,
 		Awaiting: func(job string) []scheduler.Awaited {
@@ -120,12 +123,27 @@ func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watc
 	})
 }
 
+// alarmRole returns what this node reports. A confined worker reports only on itself, even while it is in no cluster.
+func (c monitoringConfig) alarmRole(cfg *config.Config) alarm.Role {
+	role := alarm.RoleOf(cfg.Cluster != nil, c.coordination.View(), c.away)
+	role.Reports = role.Reports && !cfg.Confined
+	return role
+}
+
+// followedJobs returns the jobs whose records this node gets.
+func followedJobs(cfg *config.Config) []*scheduler.Job {
+	if !cfg.Confined {
+		return cfg.Jobs
+	}
+	return slices.DeleteFunc(slices.Clone(cfg.Jobs), func(j *scheduler.Job) bool { return j.Excluded })
+}
+
 // alarmSettings selects what the alarms watch.
 func alarmSettings(cfg *config.Config) alarm.Settings {
 	s := alarm.Settings{
-		Jobs: cfg.Jobs, Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,
+		Jobs: followedJobs(cfg), Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,
 	}
-	if p := cfg.OnProblem; p != nil {
+	if p := cfg.OnProblem; p != nil && !cfg.Confined {
 		s.Problems = &alarm.ProblemSettings{RemindAfter: p.RemindAfter, Except: p.Except, Group: p.Hooks.Group}
 	}
 	return s

@@ -232,7 +232,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	a.readiness.Apply(electedByGossip(cfg))
 	a.preflight.Apply(cfg.Jobs)
 	a.reports.Reloaded()
-	a.schedules.Apply(jobs.Jobs, jobs.Backend)
+	a.schedules.Apply(followedJobs(cfg), jobs.Backend)
 	if cfg.Cluster != nil {
 		a.dispatcher.ShowPauses(jobNames(cfg)...) // they may be from an older version, renamed or lost
 		a.hostJobs.Apply(cfg.Jobs)

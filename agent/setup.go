@@ -59,7 +59,7 @@ func (a *Agent) wireNode(cfg *config.Config) (err error) {
 		return err
 	}
 	a.monitoring, err = newMonitoring(a.base, monitoringConfig{
-		storage: a.storage, dispatcher: a.dispatcher, coordination: a.coordination,
+		storage: a.storage, dispatcher: a.dispatcher, coordination: a.coordination, away: a.membership.roster.Away,
 		replicator: a.laterReplicator, diagnosis: a.laterDiagnosis, inspector: a.laterInspector,
 	}, &a.down)
 	return err
@@ -113,7 +113,7 @@ func (a *Agent) wireCluster() {
 	}
 	a.diagnosis = &diagnosis{
 		base: a.base, coordination: a.coordination, dispatcher: a.dispatcher, archive: a.archive,
-		replicator: a.replicator, applied: a.applied, web: a.laterWeb,
+		replicator: a.replicator, applied: a.applied, away: members.Away, web: a.laterWeb,
 	}
 }
 

@@ -61,6 +61,8 @@ type Cluster struct {
 	NoVote string `json:"no_vote,omitempty"`
 	// Worker is set if this node is a worker, or works like one until it gets its vote.
 	Worker bool `json:"worker,omitempty"`
+	// Confined is set if this node is a confined worker. It knows only some members, and only the jobs that it may run.
+	Confined bool `json:"confined,omitempty"`
 }
 
 // Certificate holds the expiry time of a certificate in use.
@@ -109,6 +111,12 @@ type Peer struct {
 	// Worker is as in Cluster. NoSharedJobs is set if such a peer has only jobs of its own. It counts as agreed then.
 	Worker       bool `json:"worker,omitempty"`
 	NoSharedJobs bool `json:"no_shared_jobs,omitempty"`
+	// Confined is as in Cluster.
+	Confined bool `json:"confined,omitempty"`
+	// Indirect is set if the status is that which the voters report, because one of the two workers is confined.
+	Indirect bool `json:"indirect,omitempty"`
+	// Away is set if the peer does not answer, and the voters will remove it if that lasts. That alone is no problem.
+	Away bool `json:"away,omitempty"`
 	// DiffersFor is for about how many seconds the peer has had other jobs than this node.
 	DiffersFor int `json:"differs_for,omitempty"`
 	// OlderVersion is set if the peer runs a version before 0.3. It counts as drifted until it is upgraded.

@@ -99,9 +99,10 @@ type Definitions struct {
 
 // TaggedNode has what decides whether a job's nodes match a node.
 type TaggedNode struct {
-	Name   string   `json:"name"`
-	Tags   []string `json:"tags,omitempty"`
-	Worker bool     `json:"worker,omitempty"`
+	Name     string   `json:"name"`
+	Tags     []string `json:"tags,omitempty"`
+	Worker   bool     `json:"worker,omitempty"`
+	Confined bool     `json:"confined,omitempty"`
 }
 
 // Definition is a job's keys, and the work that waits for it.

@@ -22,6 +22,7 @@ type ErrorBody struct {
 const (
 	CodeRan        = "ran"          // the firing has run, or is running
 	CodeMayHaveRun = "may_have_run" // it is not known whether the firing has run
+	CodeAskVoter   = "ask_voter"    // the agent is a confined worker, and the request is about more than its host
 )
 
 // Error is an unsuccessful response from an agent.

@@ -6,6 +6,14 @@ type JobHealth struct {
 	RunsOn []string `json:"runs_on,omitempty"`
 	// Conditions are sorted by severity, the worst first; absent if there is nothing to say.
 	Conditions []Condition `json:"conditions,omitempty"`
+	// Withheld lists the confined workers that do not get the job, although they match its nodes.
+	Withheld []Withheld `json:"withheld,omitempty"`
+}
+
+// Withheld says why some confined workers do not get a job.
+type Withheld struct {
+	Nodes  []string `json:"nodes"`
+	Reason string   `json:"reason"`
 }
 
 // The kinds of conditions. The first four are problems.
@@ -33,6 +41,7 @@ const (
 	CodeSLA           = "sla"            // a limit of the job's sla is exceeded
 	CodeUnaccounted   = "unaccounted"    // a firing has neither a record nor a reason to wait
 	CodeMemberMissing = "member-missing" // a trouble: a node does not answer
+	CodeMemberRemoved = "member-removed" // only in onProblem: the voters have removed a worker with jobs of its own
 )
 
 // Condition is something that an operator should know about a job.

@@ -34,7 +34,7 @@ func advice(c *api.Cluster, stuck ...string) []string {
 		list = append(list, health.SettingsDifferences(c, &p)...)
 	}
 	list = append(list, adviceOnJobs(c, stuck...))
-	for _, p := range c.Peers {
+	for _, p := range health.JudgedPeers(c) {
 		list = append(list, adviceOnPeer(c, &p))
 	}
 	switch {
@@ -81,7 +81,7 @@ func adviceOnName(c *api.Cluster, name string) string {
 func adviceOnJobs(c *api.Cluster, stuck ...string) string {
 	var names, ids []string
 	var longest time.Duration
-	for _, p := range c.Peers {
+	for _, p := range health.JudgedPeers(c) {
 		if (p.Status == api.PeerSyncing || p.Status == api.PeerDrifted) && !p.OlderVersion {
 			names, ids = append(names, health.PeerName(&p)), append(ids, string(p.JobSetID))
 			longest = max(longest, time.Duration(p.DiffersFor)*time.Second)
@@ -125,6 +125,9 @@ func adviceOnPeer(c *api.Cluster, p *api.Peer) string {
 	case api.PeerUnreachable:
 		if p.Stopping {
 			return name + " was stopped. Start its agent to rejoin the cluster."
+		}
+		if p.Confined {
+			return name + " is not connected. Check its agent, and that it can reach the cluster port of this node."
 		}
 		return fmt.Sprintf("%s is unreachable: %s. %s", name, cmp.Or(string(p.LastError), "unknown error"), adviceOnError(string(p.LastError)))
 	case api.PeerDrifted:

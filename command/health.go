@@ -45,13 +45,17 @@ func conditionText(c api.Condition, now time.Time) string {
 
 func repairText(c api.Condition) string { return c.Advice + ": " + c.Command }
 
-// conditionRows returns each condition of a job, with its repair below it. h may be nil.
+// conditionRows returns each condition of a job, with its repair below it, and the workers that do not get it.
+// h may be nil.
 func conditionRows(h *api.JobHealth, now time.Time) (rows [][2]string) {
 	if h == nil {
 		return nil
 	}
 	for _, c := range h.Conditions {
 		rows = append(rows, [2]string{conditionLabels[c.Kind], conditionText(c, now)}, [2]string{"", repairText(c)})
+	}
+	for _, w := range h.Withheld {
+		rows = append(rows, [2]string{"Not on", withheldText(w)})
 	}
 	return rows
 }

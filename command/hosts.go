@@ -13,6 +13,8 @@ import (
 // listedHosts is how many names of hosts or jobs a message has.
 const listedHosts = 10
 
+const confinedHint = "this confined worker shows only its own host: ask a voter for the rest"
+
 // namesakes returns the jobs that have the name in the arguments: first that of the connected node, if any, and then
 // those of other hosts. Without a node in the options, a shared job hides these. Errors are left to the next request.
 func (c *command) namesakes(ctx context.Context, node string) []api.Job {
@@ -47,6 +49,8 @@ func (c *command) chooseNode(ctx context.Context, node string) (string, error) {
 	switch {
 	case len(jobs) == 0 || jobs[0].Host == "" || slices.Contains(hosts, node):
 	case jobs[0].Crontab && !jobs[0].Remote && named: // nodes before 0.4 do not show their entries
+	case named && c.asksConfined(ctx):
+		return "", failf(confinedHint)
 	case named:
 		return "", failf("node %s has no job %q of its own", node, c.job).withHint("it exists on %s", namesText(hosts, listedHosts))
 	case len(hosts) == 1:
@@ -100,7 +104,17 @@ func (c *command) unknownJob(ctx context.Context) *failure {
 	if len(hosts) > 0 {
 		return failf("the job %q belongs to %s", c.job, namesText(hosts, listedHosts)).withHint("run this command there, or ask that agent with -address")
 	}
-	return failf("the agent has no job %q%s", c.job, didYouMean(c.job, names)).withHint("yacron2 job list shows all jobs")
+	hint := "yacron2 job list shows all jobs"
+	if c.asksConfined(ctx) {
+		hint = confinedHint
+	}
+	return failf("the agent has no job %q%s", c.job, didYouMean(c.job, names)).withHint("%s", hint)
+}
+
+// asksConfined reports whether the connected agent is known to be a confined worker.
+func (c *command) asksConfined(ctx context.Context) bool {
+	cluster, _ := c.client.Cluster(ctx) // only for the wording of another error
+	return cluster.Confined
 }
 
 // placeText says where a request was carried out. node is "" for the connected one.

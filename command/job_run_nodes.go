@@ -14,8 +14,11 @@ import (
 // allNodes is the value of -node for every node.
 const allNodes = "all"
 
-// checkMember refuses a command for all nodes on one that was removed from its cluster, or has not joined it.
+// checkMember refuses a command for all nodes on one that is confined, was removed, or has not joined its cluster.
 func checkMember(cluster *api.Cluster) error {
+	if cluster.Confined {
+		return failf(confinedHint)
+	}
 	if cluster.NoVote != "" && cluster.ClusterID == "" {
 		return failf("no other node can be reached: %s", cluster.NoVote)
 	}
@@ -54,7 +57,11 @@ func (c *jobRun) runOnAll(ctx context.Context, tagged []string) error {
 // allowedNodes returns the nodes on which runOnAll starts the job.
 func (c *jobRun) allowedNodes(ctx context.Context, tagged []string) ([]string, error) {
 	if hosts := hostsOf(c.namesakes(ctx, "")); len(hosts) > 0 {
-		return c.narrowTo(tagged, hosts)
+		cluster, _ := c.client.Cluster(ctx) // the start reports an error
+		if cluster.Confined {
+			return nil, failf(confinedHint)
+		}
+		return c.narrowTo(tagged, withoutAway(&cluster, hosts))
 	}
 	job, err := c.client.Job(ctx, c.job)
 	if err != nil {
@@ -69,7 +76,10 @@ func (c *jobRun) allowedNodes(ctx context.Context, tagged []string) ([]string, e
 	}
 	nodes, err := matchingNodes(&cluster, job.Nodes)
 	if err == nil {
-		nodes, err = c.narrowTo(tagged, nodes)
+		nodes, err = c.withoutWithheld(ctx, &cluster, nodes)
+	}
+	if err == nil {
+		nodes, err = c.narrowTo(tagged, withoutAway(&cluster, nodes))
 	}
 	if err != nil {
 		return nil, err
@@ -77,6 +87,45 @@ func (c *jobRun) allowedNodes(ctx context.Context, tagged []string) ([]string, e
 	if len(nodes) > 1 && job.ConcurrencyPolicy == "Forbid" && job.ClusterPolicy != "" && job.ClusterPolicy != string(election.EveryNode) {
 		return nil, failf("%s can't run on all nodes at once: its concurrencyPolicy is Forbid", job.Name).
 			withHint("specify one node, or set the job's clusterPolicy to EveryNode")
+	}
+	return nodes, nil
+}
+
+// withoutAway removes the workers that have probably gone for good. If all have, they stay, so that the start fails.
+func withoutAway(cluster *api.Cluster, nodes []string) []string {
+	present := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool {
+		return slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == node && p.Away })
+	})
+	if len(present) == 0 {
+		return nodes
+	}
+	return present
+}
+
+// withoutWithheld removes the confined workers that do not get the job from the nodes that it matches.
+func (c *jobRun) withoutWithheld(ctx context.Context, cluster *api.Cluster, nodes []string) ([]string, error) {
+	confined := slices.DeleteFunc(slices.Clone(cluster.Peers), func(p api.Peer) bool { return !p.Confined })
+	if len(confined) == 0 {
+		return nodes, nil
+	}
+	job, err := c.client.AllNodes().Job(ctx, c.job)
+	if err != nil {
+		return nil, err
+	}
+	var refused []string
+	for _, w := range healthOf(&job, false).Withheld {
+		c.warnf("%s does not run on %s", c.job, withheldText(w))
+		refused = append(refused, w.Nodes...)
+	}
+	needsTag := job.ClusterPolicy != string(election.EveryNode)
+	for _, p := range confined {
+		if name := string(p.NodeName); needsTag && !election.Selector(job.Nodes).NamesConfined(name, p.Tags) {
+			refused = append(refused, name)
+		}
+	}
+	nodes = slices.DeleteFunc(nodes, func(node string) bool { return slices.Contains(refused, node) })
+	if len(nodes) == 0 {
+		return nil, errors.New("no other node matches the job's nodes setting")
 	}
 	return nodes, nil
 }
@@ -120,14 +169,12 @@ func (c *jobRun) taggedNodes(ctx context.Context) ([]string, error) {
 		return nil, nil
 	}
 	tags, unseen := tagsByNode(&cluster)
-	if _, isName := tags[c.node]; isName || slices.Contains(unseen, c.node) {
+	tagged := selectedBy(c.node, &cluster, tags)
+	_, isName := tags[c.node]
+	// A confined worker may have chosen its name, which must not hide a tag.
+	tagComesFirst := isConfined(&cluster, c.node) && len(tagged) > 0
+	if isName && !tagComesFirst || slices.Contains(unseen, c.node) {
 		return nil, nil
-	}
-	var tagged []string
-	for node := range tags {
-		if (election.Selector{c.node}).Names(node, tags[node]) {
-			tagged = append(tagged, node)
-		}
 	}
 	if len(unseen) > 0 {
 		c.warnf("the tags of %s are not known, for lack of a connection", namesText(unseen, listedHosts))
@@ -138,13 +185,32 @@ func (c *jobRun) taggedNodes(ctx context.Context) ([]string, error) {
 	return tagged, nil
 }
 
+// selectedBy returns the nodes that a term selects, as it would in the nodes of a job.
+func selectedBy(term string, cluster *api.Cluster, tags map[string][]string) (nodes []string) {
+	selector := election.Selector{term}
+	for node := range tags {
+		selects := selector.Names
+		if isConfined(cluster, node) {
+			selects = selector.NamesConfined
+		}
+		if selects(node, tags[node]) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+func isConfined(cluster *api.Cluster, peer string) bool {
+	return slices.ContainsFunc(cluster.Peers, func(p api.Peer) bool { return string(p.NodeName) == peer && p.Confined })
+}
+
 // tagsByNode returns the tags of the nodes that have answered, and the names or else the addresses of the others.
 func tagsByNode(cluster *api.Cluster) (tags map[string][]string, unseen []string) {
 	tags = map[string][]string{cluster.NodeName: cluster.Tags}
 	for _, p := range cluster.Peers {
 		switch {
 		case p.Status == string(election.StatusSelf):
-		case !p.LastSeen.IsZero():
+		case !p.LastSeen.IsZero(), p.Confined:
 			tags[string(p.NodeName)] = p.Tags
 		case len(cluster.Roster) == 0:
 			unseen = append(unseen, cmp.Or(string(p.NodeName), p.Host))

@@ -118,7 +118,7 @@ func drainOf(cluster *api.Cluster, node string) *api.Drain {
 
 // drainText describes a drained node.
 func drainText(cluster *api.Cluster, d api.Drain) string {
-	if cluster.Lease == nil && !slices.ContainsFunc(members(cluster), func(m member) bool { return m.Node == "" || string(m.Node) == d.Node }) {
+	if cluster.Lease == nil && !cluster.Confined && !slices.ContainsFunc(members(cluster), func(m member) bool { return m.Node == "" || string(m.Node) == d.Node }) {
 		return d.Node + ", which is no longer a member: run yacron2 node undrain " + shellJoin(d.Node)
 	}
 	return d.Node + " since " + instantText(d.Since) + prefixed(" by ", d.By) + textIf(!d.Done, ", not done yet") +

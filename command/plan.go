@@ -161,7 +161,7 @@ func (c *command) plan(ctx context.Context, current *api.Definitions, jobs []con
 		return plan{}, failf("node %s has a job %q in its own configuration", current.Node, jobs[i].Job.Name).
 			withHint("a job belongs either to the host or to the applied files: remove one of them")
 	}
-	warnUnmatched(c.Env, current.Members, jobs)
+	explainPlacement(c.Env, current.Members, jobs)
 	p := compareJobs(current, jobs)
 	if p.Uncompared > 0 {
 		c.warnf("%s of variables and secrets could not be compared: that needs the scope operate", count(p.Uncompared, "value"))

@@ -1,27 +1,58 @@
 package command
 
 import (
-	"slices"
-
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/scheduler"
 )
 
-// warnUnmatched warns of the jobs whose nodes match none of the members, unless these are not known.
-func warnUnmatched(e Env, members []api.TaggedNode, jobs []config.Definition) {
-	for _, d := range jobs {
-		job := d.Job
-		if len(members) == 0 || len(job.Nodes) == 0 || !job.Enabled {
-			continue
-		}
-		matches := func(m api.TaggedNode) bool {
-			host := health.Host{Name: m.Name, Tags: m.Tags, Worker: m.Worker}
-			return host.Matches(job.Nodes, job.ClusterPolicy == election.EveryNode)
-		}
-		if !slices.ContainsFunc(members, matches) {
-			e.warnf("job %q will not run, because no node matches %s: correct nodes, or add the tag to cluster.tags of a node", job.Name, job.Nodes)
+// explainPlacement says where jobs will not run, or run at a risk. It says nothing if the members are not known.
+func explainPlacement(e Env, members []api.TaggedNode, definitions []config.Definition) {
+	if len(members) == 0 {
+		return
+	}
+	hosts := each(members, func(m api.TaggedNode) health.Host {
+		return health.Host{Name: m.Name, Tags: m.Tags, Worker: m.Worker, Confined: m.Confined}
+	})
+	jobs := each(definitions, func(d config.Definition) *scheduler.Job { return d.Job })
+	scheduler.Confine(jobs)
+	for _, job := range jobs {
+		if job.Enabled {
+			explainHosts(e, hosts, job)
 		}
 	}
 }
+
+func explainHosts(e Env, hosts []health.Host, job *scheduler.Job) {
+	perHost := job.ClusterPolicy == election.EveryNode
+	var confined, trusted []string
+	for _, host := range hosts {
+		switch {
+		case !describe.Gets(&host, job, perHost):
+		case host.Confined:
+			confined = append(confined, host.Name)
+		default:
+			trusted = append(trusted, host.Name)
+		}
+	}
+
+	withheld := describe.Withheld(hosts, job)
+	for _, w := range withheld {
+		e.warnf("job %q does not run on %s", job.Name, withheldText(w))
+	}
+	unmatched := len(job.Nodes) > 0 && len(confined)+len(trusted) == 0
+	switch {
+	case unmatched && len(withheld) > 0:
+		e.warnf("job %q will not run, because no other node matches %s", job.Name, job.Nodes)
+	case unmatched:
+		e.warnf("job %q will not run, because no node matches %s: correct nodes, or add the tag to cluster.tags of a node", job.Name, job.Nodes)
+	case !perHost && len(confined) > 0 && len(trusted) > 0:
+		e.notef("note: job %q selects confined workers (%s): root there can also repeat or stop it on %s",
+			job.Name, namesText(confined, listedHosts), namesText(trusted, listedHosts))
+	}
+}
+
+func withheldText(w api.Withheld) string { return namesText(w.Nodes, listedHosts) + ": " + w.Reason }

@@ -340,6 +340,9 @@ func clusterRows(c *api.Cluster) [][2]string {
 		nodes := each(members(c), memberSummary)
 		rows = append(rows, [2]string{"Nodes", strings.Join(nodes, ", ")})
 	}
+	if c.Confined {
+		rows = append(rows, [2]string{"Confined", confinedHint})
+	}
 	for _, d := range c.Drained {
 		rows = append(rows, [2]string{"Drained", drainText(c, d)})
 	}

@@ -114,12 +114,15 @@ func (j *Job) admitsConfined(name string, tags []string) bool {
 	return j.RefusesConfined(name, tags) == ""
 }
 
+// Admitted returns a view without the confined workers that do not get the job. A nil view is returned unchanged.
+func (j *Job) Admitted(v *election.View) *election.View { return v.Admitting(j.admitsConfined) }
+
 // Electorate returns the view from which the owner of the job follows. A nil view is returned unchanged.
 func (j *Job) Electorate(v *election.View) *election.View {
 	if len(j.Nodes) == 0 {
 		return v
 	}
-	return v.Admitting(j.admitsConfined).For(j.Name, j.Nodes)
+	return j.Admitted(v).For(j.Name, j.Nodes)
 }
 
 // AdmitsConfinement reports whether the job is of a kind that a confined worker can get.

@@ -64,6 +64,14 @@ function clusterAlerts(cluster) {
   }
   /** @type {Alert[]} */
   const list = [];
+  if (cluster.confined) {
+    list.push({
+      id: 'confined-banner',
+      kind: 'note',
+      title: 'Confined worker',
+      text: 'This page shows only this host. Ask a voter for the rest.',
+    });
+  }
   if (cluster.elect_leader && cluster.conflict) {
     list.push({
       id: 'conflict-banner',

@@ -319,9 +319,9 @@ function peerRow(peer, cluster, owned, skews, certs) {
     owned ? h('td', { class: 'tight' }, String(owned.get(peer.node_name ?? '') ?? '–')) : null,
     h(
       'td',
-      { class: `${kind} roomy`, title: words },
+      { class: `${peer.away ? 'dim' : kind} roomy`, title: words },
       h('span', { 'aria-hidden': 'true' }, `${glyph} `),
-      peer.status,
+      peer.away ? 'away' : peer.status,
       peer.mismatch_streak > 0
         ? h('span', { class: 'dim' }, ` for ${format.count(peer.mismatch_streak, 'round')}`)
         : null,

@@ -63,6 +63,9 @@ function draw(why) {
   const waiting = condition(why, 'approval') ? 'To approve' : 'Yet to run';
   return [
     verdict(why),
+    ...(why.health?.withheld ?? []).map(({ nodes, reason }) =>
+      h('p', { class: 'remark' }, isolated(`Not on ${format.listed(nodes)}: ${reason}.`)),
+    ),
     owed
       ? h(
           'p',

@@ -196,12 +196,13 @@ export function remaining(end, now, renewAt = end) {
 }
 
 /**
- * Whether a node is known not to be a member any more. A lease backend has no list of members.
+ * Whether a node is known not to be a member any more. A lease backend has no list of members, and a
+ * confined worker has only a part of it.
  * @param {Cluster|null} cluster
  * @param {string} name
  */
 export function isRemoved(cluster, name) {
-  if (!cluster?.enabled || cluster.lease || name === cluster.node_name) {
+  if (!cluster?.enabled || cluster.lease || cluster.confined || name === cluster.node_name) {
     return false;
   }
   if (cluster.roster) {

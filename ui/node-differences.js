@@ -42,7 +42,7 @@ class NodeDifferences extends HTMLElement {
   /** Fetches the differences whenever a job-set ID changes. */
   async #load() {
     const { cluster } = store;
-    const sets = (cluster?.enabled ? cluster.peers : []).filter(
+    const sets = (cluster?.enabled && !cluster.confined ? cluster.peers : []).filter(
       (peer) =>
         peer.job_set_id && peer.job_set_id !== cluster?.job_set_id && !['unreachable', 'agreed'].includes(peer.status),
     );

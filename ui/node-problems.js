@@ -17,7 +17,7 @@ const bannerCodes = ['reload-failed', 'not-in-effect', 'undelivered'];
  */
 export function unhealthyPeers(cluster) {
   return (cluster?.enabled ? cluster.peers : [])
-    .filter((peer) => !['self', 'agreed', 'unknown'].includes(peer.status))
+    .filter((peer) => !peer.away && !peer.indirect && !['self', 'agreed', 'unknown'].includes(peer.status))
     .sort((a, b) => Number(b.status === 'unreachable') - Number(a.status === 'unreachable'));
 }
 

@@ -206,6 +206,10 @@ class Store {
 
   /** Whether a job may run on a node. @param {Job} job @param {string} node */
   allows(job, node) {
+    const hidden = this.cluster?.confined && node !== this.node;
+    if (hidden || job.health?.withheld?.some(({ nodes }) => nodes.includes(node))) {
+      return false;
+    }
     return !job.nodes || !this.cluster?.enabled || allows(job.nodes, [node, ...this.tags(node)]);
   }
 

@@ -19,7 +19,7 @@
 /**
  * @typedef {object} ErrorBody
  * @property {string} error
- * @property {"ran"|"may_have_run"} [code]
+ * @property {"ran"|"may_have_run"|"ask_voter"} [code]
  */
 
 /**
@@ -219,6 +219,7 @@
 
 /**
  * @typedef {object} JobHealth
+ * @property {Array<{nodes: Array<string>, reason: string}>} [withheld]
  * @property {Array<string>} [runs_on]
  * @property {Array<Condition>} [conditions]
  */
@@ -697,6 +698,9 @@
  * @property {Array<string>} [tags]
  * @property {Clock} [clock]
  * @property {boolean} [worker]
+ * @property {boolean} [confined]
+ * @property {boolean} [indirect]
+ * @property {boolean} [away]
  * @property {boolean} [no_shared_jobs]
  * @property {boolean} [impaired]
  * @property {boolean} [older_version]
@@ -772,6 +776,7 @@
  * @property {string} [cluster_id]
  * @property {string} [no_vote]
  * @property {boolean} [worker]
+ * @property {boolean} [confined]
  * @property {Array<RosterMember>} [roster]
  */
 

@@ -76,7 +76,7 @@ func (w *Watcher) jobsOfDownHost(m Member, now time.Time) (jobs []*downJob) {
 // isHostOf reports whether a member should run a job. Its tags may be unknown, and a worker may have none of the
 // shared jobs, so its records count too.
 func (w *Watcher) isHostOf(job *scheduler.Job, m Member, hasRun bool) bool {
-	if m.Described && !job.Nodes.Matches(m.Name, m.Tags) {
+	if m.Described && !job.Matches(m.Name, m.Tags, m.Confined) {
 		return false
 	}
 	hasChecked := func(check string) bool { return w.cfg.Store.Alarms.Get(job.Name, check, m.Name).Revision > 0 }

@@ -96,7 +96,7 @@ func TestAlarmOutlastsNewHostNames(t *testing.T) {
 				m := w.nodes[0]
 				m.nodeName = name
 				m.start()
-				m.watcher.cfg.Role = func() Role { return RoleOf(false, nil) }
+				m.watcher.cfg.Role = func() Role { return RoleOf(false, nil, neverAway) }
 				m.watcher.Apply(Settings{Jobs: []*scheduler.Job{w.job}})
 			}
 			rename("one")

@@ -15,9 +15,12 @@ type Member struct {
 	Tags      []string
 	Described bool
 	// Unreachable is set if the view shows that this node has no contact. Config.Reaches knows of missing heartbeats.
-	Unreachable                bool
-	Majority, Worker, Stopping bool
+	Unreachable                          bool
+	Majority, Worker, Confined, Stopping bool
 }
+
+// Away is roster.Node.Away.
+type Away func(node string, status election.Status) bool
 
 // MembersOf returns the other nodes of a view.
 func MembersOf(view *election.View) (members []Member) {
@@ -32,7 +35,7 @@ func MembersOf(view *election.View) (members []Member) {
 	for _, p := range view.Peers() {
 		if p.Status != election.StatusSelf {
 			members = append(members, Member{
-				Name: p.NodeName, Process: p.InstanceID, Tags: p.Tags, Described: p.InstanceID != "",
+				Name: p.NodeName, Process: p.InstanceID, Tags: p.Tags, Described: p.InstanceID != "" || p.Confined, Confined: p.Confined,
 				Unreachable: !p.Status.Fresh(), Majority: view.PeerIsQuorate(&p), Worker: p.Worker, Stopping: p.Stopping,
 			})
 		}
@@ -47,15 +50,19 @@ func (r Role) reachesOnlyThroughPeers(process string) bool {
 }
 
 // downMembers returns Role.Down, once the other fields are set.
-func (r Role) downMembers() (down []Member) {
+func (r Role) downMembers(away Away) (down []Member) {
 	if lease := r.view.Lease(); lease != nil {
 		for _, silent := range lease.Silent {
 			down = append(down, Member{Name: silent.NodeName, Tags: silent.Tags, Described: true, Unreachable: true})
 		}
 		return down
 	}
+	excused := make(map[string]bool)
+	for _, p := range r.view.Peers() {
+		excused[p.NodeName] = away(p.NodeName, p.Status)
+	}
 	for _, m := range r.Members {
-		if m.Unreachable && m.Name != "" && !r.reachesOnlyThroughPeers(m.Process) {
+		if m.Unreachable && m.Name != "" && !excused[m.Name] && !r.reachesOnlyThroughPeers(m.Process) {
 			down = append(down, m)
 		}
 	}

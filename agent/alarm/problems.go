@@ -191,8 +191,11 @@ func (w *Watcher) problemIsDue(c problemChange, now time.Time) bool {
 		return c.record.By != w.cfg.Process
 	}
 	remindAfter := w.settings.Problems.RemindAfter
-	return remindAfter > 0 && now.Sub(c.record.At) >= remindAfter
+	return remindAfter > 0 && !isEvent(p.Code) && now.Sub(c.record.At) >= remindAfter
 }
+
+// isEvent reports whether a code is that of something that has happened once. It has no reminder and no recovery.
+func isEvent(code string) bool { return code == api.CodeMemberRemoved }
 
 // endIsDue reports whether this node has to send the end of a problem. mu is held.
 func (w *Watcher) endIsDue(c problemChange, isSender bool, now time.Time) bool {
@@ -212,6 +215,13 @@ func (w *Watcher) endIsDue(c problemChange, isSender bool, now time.Time) bool {
 // recordChange stores a change and returns its message, after those that another process has left unsent. mu is held.
 func (w *Watcher) recordChange(c problemChange, now time.Time) (notices []Notice) {
 	r := c.record
+	if c.problem == nil && isEvent(r.Subject.Code) {
+		r.Over = true
+		r.Told = true
+		w.cfg.Store.Alarms.Set(r)
+		return nil
+	}
+
 	reminder := c.problem != nil && r.Open() && r.Told
 	if reminder {
 		r.Over = true // so that it begins anew, with another ID

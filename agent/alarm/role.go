@@ -23,7 +23,7 @@ type Role struct {
 	// Peers has the instance IDs of the other processes that are known to run. The value is true if the
 	// process has the same jobs and settings as this one.
 	Peers map[string]bool
-	// Members has the other nodes, and Down those that no node in reach has contact to.
+	// Members has the other nodes, and Down those that no node in reach has contact to, unless they may be away.
 	Members, Down []Member
 	// Worker: this node has no vote.
 	Worker bool
@@ -41,7 +41,7 @@ func (r Role) wait() time.Duration {
 
 // RoleOf returns the role of a node; view is nil if its cluster is not running. The node that runs
 // PreferLeader jobs reports cluster-wide problems.
-func RoleOf(clustered bool, view *election.View) Role {
+func RoleOf(clustered bool, view *election.View, away Away) Role {
 	if !clustered || view == nil {
 		return Role{Reports: true, Majority: !clustered, Leads: !clustered, Alone: !clustered}
 	}
@@ -72,14 +72,15 @@ func RoleOf(clustered bool, view *election.View) Role {
 			r.Rank++
 		}
 	}
-	r.Down = r.downMembers()
+	r.Down = r.downMembers(away)
 	return r
 }
 
-// answering returns the peers that answered in the latest exchange.
+// answering returns the peers that answered in the latest exchange, without confined workers. What those say
+// about other processes must not keep a message from being sent.
 func answering(view *election.View) (peers []*election.Peer) {
 	for i := range view.Peers() {
-		if p := &view.Peers()[i]; p.Status.Fresh() && p.Status != election.StatusSelf {
+		if p := &view.Peers()[i]; p.Status.Fresh() && p.Status != election.StatusSelf && !p.Confined {
 			peers = append(peers, p)
 		}
 	}

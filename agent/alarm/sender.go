@@ -38,7 +38,7 @@ func (w *Watcher) ProblemSender() string {
 	}
 	others := w.cfg.ProblemSenders()
 	for _, m := range role.Members {
-		if since, ok := others[m.Name]; ok && !m.Stopping && w.answers(m) {
+		if since, ok := others[m.Name]; ok && !m.Stopping && !m.Confined && w.answers(m) {
 			candidates = append(candidates, candidate{m, since})
 		}
 	}

@@ -52,7 +52,7 @@ type Findings struct {
 
 // FindingsOf examines a node's view. If that is nil, err says why the cluster is not running. Otherwise it says
 // why the states of the jobs cannot be stored although there is a majority, or is nil.
-func FindingsOf(node string, view *election.View, err error) Findings {
+func FindingsOf(node string, view *election.View, err error, away Away) Findings {
 	f := Findings{Undecided: []string{NoQuorum, Conflict, NoDataDir, MemberMissing, JobsDiffer}}
 	if view == nil {
 		reason := "node " + node + " cannot join the cluster"
@@ -79,6 +79,9 @@ func FindingsOf(node string, view *election.View, err error) Findings {
 	}
 	var others, older []string
 	for _, p := range view.Peers() {
+		if away(p.NodeName, p.Status) {
+			continue
+		}
 		switch {
 		case p.Status == election.StatusSelf:
 		case !p.Status.Fresh():

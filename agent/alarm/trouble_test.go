@@ -148,7 +148,7 @@ func TestUpgradeIsGivenTime(t *testing.T) {
 		got := make(map[string]time.Duration)
 		for _, trouble := range FindingsOf("a", election.NewView(election.State{NodeName: "a", ElectLeader: true, Peers: []election.Peer{
 			{Host: "b:1", NodeName: "b", Status: election.StatusDrifted, Legacy: election.Legacy{Older: older}}, {Host: "c:1", Status: election.StatusUnreachable},
-		}}), nil).Troubles {
+		}}), nil, neverAway).Troubles {
 			got[trouble.Check] = trouble.Grace
 		}
 		if !maps.Equal(got, want) {
@@ -160,7 +160,7 @@ func TestUpgradeIsGivenTime(t *testing.T) {
 func TestOtherJobsThanTheLeaseHolder(t *testing.T) {
 	view := election.NewView(election.State{Backend: "etcd", NodeName: "a", ElectLeader: true,
 		Lease: &election.Lease{Fresh: true, Leading: true, Own: true, Holder: "a", Differing: []string{"b"}}})
-	if got := FindingsOf("a", view, nil).Troubles; len(got) != 1 || got[0].Check != JobsDiffer {
+	if got := FindingsOf("a", view, nil, neverAway).Troubles; len(got) != 1 || got[0].Check != JobsDiffer {
 		t.Errorf("troubles %+v", got)
 	}
 }

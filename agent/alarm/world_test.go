@@ -180,7 +180,7 @@ func (m *member) look() {
 		}
 	}
 	m.view = election.NewView(state)
-	m.report, m.current = m.view.Report(nil), RoleOf(true, m.view)
+	m.report, m.current = m.view.Report(nil), RoleOf(true, m.view, neverAway)
 }
 
 // scheduled reports whether the node has a round of gossip now.
@@ -201,7 +201,7 @@ func (m *member) exchange(o *member) {
 func (m *member) role() Role { return m.current }
 
 func (m *member) findings() Findings {
-	f := FindingsOf(m.name(), m.view, m.outage)
+	f := FindingsOf(m.name(), m.view, m.outage, neverAway)
 	f.Troubles = append(f.Troubles, m.troubles...)
 	return f
 }
@@ -287,3 +287,5 @@ func (w *world) pass(d time.Duration, broken func() bool, fault func()) {
 
 func never() bool { return false }
 func calm()       {}
+
+func neverAway(string, election.Status) bool { return false }

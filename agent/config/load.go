@@ -194,6 +194,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)
 	l.readRole()
+	l.warnOfClusterReports(all)
 	applies := cfg.Apply != nil || l.sources.GetsApply
 	l.jobs.lacksVersion = applies && l.origin.bundle == nil
 	l.jobs.read(jobs)

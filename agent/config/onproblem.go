@@ -52,3 +52,12 @@ func noteCrontabDefaults(c *collector, defaults *node, hasOnProblem bool) {
 	keys := lists.Map(unused, func(e entry) string { return spell(defaults, e.key) })
 	c.note(unused[0].pos, "defaults", "these defaults do not apply to crontab entries: "+andList(keys), hint)
 }
+
+// warnOfClusterReports names the sections for which a confined worker knows too little. The role has been read.
+func (l *loader) warnOfClusterReports(all *node) {
+	for _, key := range []string{"onProblem", "heartbeat"} {
+		if e := all.find(key); e != nil && l.cfg.Confined {
+			l.warn(e.pos, key, "a confined worker does not send "+spell(e.value, key), "set it on the voters, which also cover this host")
+		}
+	}
+}

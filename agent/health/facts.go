@@ -27,8 +27,9 @@ type Facts struct {
 
 	// Where it should run.
 	Places      []Place
-	Excluded    bool     // the node that judges is not among them
-	Unmatched   bool     // it is certain that no member matches its nodes
+	Excluded    bool // the node that judges is not among them
+	Unmatched   bool // it is certain that no member matches its nodes
+	Withheld    []api.Withheld
 	Runners     []string // the nodes to which a firing would go, whether or not they have paused the job
 	Unavailable string   // why none of the Places can own it
 	StateError  string   // why the shared state of its chain cannot be read or written

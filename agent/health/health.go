@@ -86,7 +86,7 @@ func (v Verdict) Health() *api.JobHealth {
 	if s.SwitchedOff {
 		return &api.JobHealth{}
 	}
-	health := &api.JobHealth{Conditions: v.conditions()}
+	health := &api.JobHealth{Conditions: v.conditions(), Withheld: s.Withheld}
 	for _, remark := range remarks {
 		if c := remark(s); c != nil {
 			health.Conditions = append(health.Conditions, s.onHost(*c))

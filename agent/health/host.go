@@ -16,13 +16,16 @@ type Host struct {
 	Tags         []string
 	TagsUnknown  bool // the host has not been heard, so it may match any job
 	Worker       bool
+	Confined     bool
 	NoSharedJobs bool
 	Down         bool      // it should answer, and does not
+	Away         bool      // as in api.Peer
 	LastSeen     time.Time // zero: not known
 	Report       SelfReport
 }
 
-// Matches reports whether the host is known to be among the nodes of a job. perHost is as in Facts.
+// Matches reports whether the host is known to be among the nodes of a job. perHost is as in Facts. A confined
+// worker must also pass scheduler.Job.RefusesConfined.
 func (h *Host) Matches(nodes election.Selector, perHost bool) bool {
 	if h.Worker && !perHost {
 		return nodes.Names(h.Name, h.Tags)
@@ -32,8 +35,8 @@ func (h *Host) Matches(nodes election.Selector, perHost bool) bool {
 
 // Place is a host on which a job may run.
 type Place struct {
-	Name string
-	Down bool
+	Name       string
+	Down, Away bool // as in Host
 	JobReport
 }
 
@@ -49,18 +52,33 @@ func (s subject) withoutHost() []finding {
 	switch {
 	case s.Pause != nil, s.CutOff != "", s.Outvoted != "":
 		return nil
+	case s.Unmatched && len(s.Withheld) > 0:
+		c.Detail = "only confined workers match " + nodes.String() + ": " + s.Withheld[0].Reason
+		c.Advice = "Change the job, or select another node. To see the tags"
 	case s.Unmatched:
 		c.Detail = "no node matches " + nodes.String()
 		c.Advice = "Correct nodes, or add the tag to cluster.tags of a node. To see the tags"
 	case AllDown(s.Places):
-		names := lists.Map(s.Places, func(p Place) string { return p.Name })
-		c.Code = api.CodeHostDown
-		c.Node = names[0]
-		c.Detail = "only " + list(names) + " can run it, and there is no answer"
-		return []finding{{Condition: c, covered: true}}
+		return s.hostsDown(c)
 	case s.Unavailable != "":
 		c.Detail = s.Unavailable
 	default:
+		return nil
+	}
+	return []finding{{Condition: c}}
+}
+
+// hostsDown completes the condition of a job none of whose hosts answers.
+func (s subject) hostsDown(c api.Condition) []finding {
+	names := lists.Map(s.Places, func(p Place) string { return p.Name })
+	c.Code = api.CodeHostDown
+	c.Detail = "only " + list(names) + " can run it, and there is no answer"
+	missing := slices.IndexFunc(s.Places, func(p Place) bool { return !p.Away })
+	switch {
+	case missing >= 0: // The problem of that host lists the job.
+		c.Node = names[missing]
+		return []finding{{Condition: c, covered: true}}
+	case s.Host != "": // The job comes and goes with its host; see RemovedHost.
 		return nil
 	}
 	return []finding{{Condition: c}}
@@ -89,5 +107,16 @@ func MissingHost(h *Host, jobs []string) Problem {
 	p.Jobs = jobs
 	p.Since = api.At(h.LastSeen)
 	p.Repair = "Start its agent. " + ifGone + ": " + commandLine("cluster remove", h.Name)
+	return p
+}
+
+// RemovedHost returns the message that the voters have removed an absent worker, and with it its own jobs.
+func RemovedHost(name string, at api.Instant, jobs []string) Problem {
+	p := Trouble(api.CodeMemberRemoved, name, "node "+name+" was removed because it stayed away, and no other node runs its own jobs")
+	p.Jobs = jobs
+	p.Since = at
+	p.Grace = 0
+	p.Past = true
+	p.Repair = "If these jobs are still needed, join the host again, or move them to another one."
 	return p
 }

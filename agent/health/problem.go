@@ -18,7 +18,8 @@ type Problem struct {
 	Grace time.Duration `json:"grace,omitempty"`
 	// HostJob is set if Job belongs to Node alone.
 	HostJob bool `json:"-"`
-	// Past is set for a lost run that later runs have followed. It is worth a message, but status does not show it.
+	// Past is set for a removed host, and a lost run that later runs have followed. It is
+	// worth a message, but status does not show it.
 	Past bool `json:"-"`
 }
 
@@ -122,7 +123,7 @@ func (l *List) holdUnknown(s subject) {
 
 // repeatsResult reports whether a finding only predicts the failure or the miss that another one already has.
 func (v Verdict) repeatsResult(f *finding) bool {
-	predicts := f.Code == api.CodeNoNode || f.Code == api.CodeNotReady
+	predicts := f.Code == api.CodeNoNode || f.Code == api.CodeHostDown || f.Code == api.CodeNotReady
 	return f.Kind == api.ConditionStopped && predicts && slices.ContainsFunc(v.findings, func(other finding) bool {
 		isSent := !other.hidden && !other.retryAhead && !other.tolerated && !other.drained
 		return other.isResult() && isSent && other.Node == f.Node

@@ -33,13 +33,57 @@ type JobReport struct {
 	StateError  string    `json:"state_error,omitempty"`
 	Unaccounted time.Time `json:"unaccounted,omitzero"` // see Evidence.Unaccounted
 	Overdue     []string  `json:"overdue,omitempty"`    // as in api.Job
-	// Failed is the newest run, if that has failed. On other nodes, the runs of many hosts can push its record out.
-	Failed *api.Run `json:"failed,omitempty"`
+
+	// These repeat records, because on other nodes those of many hosts can push them out.
+	Failed      *api.Run    `json:"failed,omitempty"`       // the newest run, if it has failed or was lost
+	FailedAgain bool        `json:"failed_again,omitempty"` // as in Facts
+	Missed      *api.Missed `json:"missed,omitempty"`       // the newest miss, unless a run has succeeded since
 }
 
 // IsZero reports whether there is nothing to say.
 func (r *JobReport) IsZero() bool {
-	return r.Lacks == "" && r.StateError == "" && r.Unaccounted.IsZero() && len(r.Overdue) == 0 && r.Failed == nil
+	return r.Lacks == "" && r.StateError == "" && r.Unaccounted.IsZero() && len(r.Overdue) == 0 && r.Failed == nil && r.Missed == nil
+}
+
+// confinedGrace is the least Problem.Grace of a confined worker's trouble. It bounds the rate of messages.
+const confinedGrace = time.Minute
+
+// Confine returns what counts of the report of a confined worker: findings about that node, and no tags. Readers
+// must look up only the jobs that it gets.
+func (r *SelfReport) Confine(node string) SelfReport {
+	confined := SelfReport{Outdated: r.Outdated, Jobs: make(map[string]JobReport, len(r.Jobs))}
+	for _, told := range r.Troubles {
+		if p, ok := ownTrouble(&told, node); ok {
+			confined.Troubles = append(confined.Troubles, p)
+		}
+	}
+	for name, job := range r.Jobs {
+		if job.Failed != nil {
+			job.Failed = new(*job.Failed)
+			job.Failed.Node = node
+		}
+		if job.Missed != nil {
+			job.Missed = new(*job.Missed)
+			job.Missed.Node = node
+		}
+		confined.Jobs[name] = job
+	}
+	return confined
+}
+
+// ownTrouble rebuilds a problem from its key and its texts. ok is false unless the node can find it about itself.
+func ownTrouble(told *Problem, node string) (p Problem, ok bool) {
+	own := []string{api.KindTrouble, told.Code, node}
+	parts := strings.Split(told.Key, keySeparator)
+	hasOwnKey := len(parts) >= len(own) && slices.Equal(parts[:len(own)], own)
+	onlyOthersFindIt := told.Code == api.CodeMemberMissing || told.Code == api.CodeMemberRemoved
+	if !hasOwnKey || onlyOthersFindIt {
+		return p, false
+	}
+	p = Trouble(told.Code, node, told.Cause, parts[len(own):]...)
+	p.Repair = told.Repair
+	p.Grace = max(told.Grace, confinedGrace)
+	return p, true
 }
 
 // Outline identifies the findings without their texts and times. It is "" if there are none.
@@ -50,7 +94,7 @@ func (r *SelfReport) Outline() string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Jobs)) {
 		j := r.Jobs[name]
-		fmt.Fprintln(&outline, name, j.Lacks == "", j.StateError == "", j.Unaccounted.IsZero(), j.Overdue, j.Failed == nil)
+		fmt.Fprintln(&outline, name, j.Lacks == "", j.StateError == "", j.Unaccounted.IsZero(), j.Overdue, j.Failed == nil, j.FailedAgain, j.Missed == nil)
 	}
 	if r.NoRemoteStart {
 		fmt.Fprintln(&outline, "no remote start")

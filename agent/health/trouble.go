@@ -104,15 +104,20 @@ func MemberTroubles(c *api.Cluster) (troubles []Problem) {
 	for _, m := range c.Roster {
 		inNoVote := m.Name == c.NodeName && c.NoVote != ""
 		if m.Note != "" && !inNoVote {
-			troubles = append(troubles, Trouble(codeMember, m.Name, m.Name+" ("+m.Address+") "+m.Note+"."))
+			troubles = append(troubles, Trouble(codeMember, m.Name, m.Name+" ("+cmp.Or(m.Address, "confined")+") "+m.Note+"."))
 		}
 	}
-	for _, p := range c.Peers {
+	for _, p := range JudgedPeers(c) {
 		if code, cause := peerTrouble(c, &p); code != "" {
 			troubles = append(troubles, Trouble(code, string(p.NodeName), cause))
 		}
 	}
 	return troubles
+}
+
+// JudgedPeers returns the peers whose status can be a problem for the answering node.
+func JudgedPeers(c *api.Cluster) []api.Peer {
+	return slices.DeleteFunc(slices.Clone(c.Peers), func(p api.Peer) bool { return p.Away || p.Indirect })
 }
 
 // peerTrouble says why a peer with the same jobs does not count towards the quorum. The code is "" if it does.
@@ -134,7 +139,7 @@ func peerTrouble(c *api.Cluster, p *api.Peer) (code, cause string) {
 
 // PeerName returns the name of a peer, if that is known, with its address.
 func PeerName(p *api.Peer) string {
-	if p.NodeName == "" {
+	if p.NodeName == "" || p.Confined { // The Host of a confined worker has its name.
 		return p.Host
 	}
 	return string(p.NodeName) + " (" + p.Host + ")"

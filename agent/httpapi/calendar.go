@@ -38,7 +38,8 @@ func (h *jobRoutes) calendar(w response, r *http.Request) error {
 	}
 	return h.answers.send(w, r, kind, func() ([]byte, error) {
 		now := time.Now()
-		c := calendarOf(h.local.visibleJobs(r), match, now, now.AddDate(0, 0, days))
+		jobs := slices.DeleteFunc(slices.Clone(h.local.visibleJobs(r)), h.local.leavesToVoters)
+		c := calendarOf(jobs, match, now, now.AddDate(0, 0, days))
 		if kind == contentTypeJSON {
 			return api.Marshal(c)
 		}

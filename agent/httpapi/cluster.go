@@ -38,6 +38,7 @@ func (h *clusterRoutes) cluster(w response, r *http.Request) error {
 	if c.Enabled {
 		c.Certificates, c.Troubles = h.certificates(), h.local.cluster.Troubles()
 		h.addDriftAge(c.Peers)
+		h.local.markAway(c.Peers)
 		c.Drained = h.apiDrains(r)
 		addRoster(&c, h.local.members.Status())
 		if loaded := h.loaded(); loaded.Failure != nil {
@@ -56,6 +57,13 @@ func (h *clusterRoutes) addDriftAge(peers []api.Peer) {
 	}
 	for i := range peers {
 		peers[i].DiffersFor = int(float64(peers[i].MismatchStreak) * cluster.Gossip.Interval.Seconds())
+	}
+}
+
+// markAway sets api.Peer.Away.
+func (n localNode) markAway(peers []api.Peer) {
+	for i, p := range peers {
+		peers[i].Away = n.members.Away(string(p.NodeName), election.Status(p.Status))
 	}
 }
 
@@ -103,6 +111,7 @@ func apiCluster(v *election.View, failure error) api.Cluster {
 		return c
 	}
 	c.Agreeing, c.Worker = v.Agreeing(), v.Worker()
+	c.Confined = v.Confined()
 	for _, p := range v.Peers() {
 		c.Peers = append(c.Peers, api.Peer{
 			Host:           p.Host,
@@ -116,6 +125,8 @@ func apiCluster(v *election.View, failure error) api.Cluster {
 			Stopping:       p.Stopping,
 			Impaired:       p.Impaired,
 			Worker:         p.Worker,
+			Confined:       p.Confined,
+			Indirect:       p.Indirect,
 			NoSharedJobs:   p.NoSharedJobs,
 			OlderVersion:   p.Older,
 			Tags:           p.Tags,
@@ -157,6 +168,9 @@ func (h *clusterRoutes) apiFleet(outside []gossip.FleetNode, t *token) api.Fleet
 	if !ok || view == nil || cluster == nil || cluster.Gossip == nil {
 		return api.Fleet{}
 	}
+	if view.Confined() { // It gets no summaries of other nodes.
+		nodes = nodes[:1]
+	}
 	for _, o := range outside { // while the members change, both can have a node
 		if !slices.ContainsFunc(nodes, func(n gossip.FleetNode) bool { return n.NodeName == o.NodeName }) {
 			nodes = append(nodes, o)
@@ -190,7 +204,7 @@ func (h *clusterRoutes) differences(w response, r *http.Request) error {
 	answer := []api.Differences{}
 	if view := h.local.view(); view != nil {
 		for _, p := range view.Peers() {
-			if p.Status.Fresh() && p.JobSetID != "" && p.JobSetID != view.JobSetID() {
+			if p.Status.Fresh() && !p.Indirect && p.JobSetID != "" && p.JobSetID != view.JobSetID() {
 				answer = append(answer, api.Differences{Node: p.NodeName})
 			}
 		}
@@ -212,7 +226,13 @@ func (h *clusterRoutes) differences(w response, r *http.Request) error {
 
 // compare asks a node how its jobs differ from those of this one.
 func (h *clusterRoutes) compare(r *http.Request, node string) api.Differences {
-	d, err := h.peers.Differences(r.Context(), node)
+	ctx := r.Context()
+	if view := h.local.view(); view != nil && view.IsConfined(node) { // It must not hold up plan and apply.
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, compareWait)
+		defer cancel()
+	}
+	d, err := h.peers.Differences(ctx, node)
 	d.Missing, d.Extra = visibleNames(r, d.Missing), visibleNames(r, d.Extra)
 	out := Differences(h.local.visibleJobs(r), d)
 	out.Node, out.Error = node, errorText(err)

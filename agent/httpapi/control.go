@@ -109,7 +109,7 @@ func (h *controlRoutes) ownerOf(job *scheduler.Job) string {
 	case view != nil && h.local.elects() && job.ClusterPolicy != election.EveryNode:
 		return job.Decide(true, view).Owner
 	case view != nil && view.Lease() == nil && job.Excluded:
-		return view.Among(job.Nodes).AvailableLeader()
+		return job.Admitted(view).Among(job.Nodes).AvailableLeader()
 	}
 	return h.local.name()
 }

@@ -27,7 +27,7 @@ func (h *jobRoutes) definitions(w response, r *http.Request) error {
 		out.Timezone, _ = config.System{}.LocalZone() // if it has no name, no job uses it
 		if s := h.inspector.clusterSurvey(r.Context()); s.knowsMembers() {
 			out.Members = each(s.hosts, func(m health.Host) api.TaggedNode {
-				return api.TaggedNode{Name: m.Name, Tags: m.Tags, Worker: m.Worker}
+				return api.TaggedNode{Name: m.Name, Tags: m.Tags, Worker: m.Worker, Confined: m.Confined}
 			})
 		}
 		out.Project = cfg.Project()

@@ -70,7 +70,7 @@ func (h *clusterRoutes) drainTarget(r *http.Request, undo bool) (*election.View,
 // jobsThatNeed returns the jobs that only one node can take.
 func (h *clusterRoutes) jobsThatNeed(view *election.View, node string) (names []string) {
 	for _, job := range h.local.config().Jobs {
-		if job.Enabled && job.ClusterPolicy != election.EveryNode && view.NeedsNode(node, job.Name, job.Nodes) {
+		if job.Enabled && job.ClusterPolicy != election.EveryNode && job.Admitted(view).NeedsNode(node, job.Name, job.Nodes) {
 			names = append(names, job.Name)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/api"
@@ -60,7 +61,7 @@ func (s *survey) judge(out *api.Job, status *scheduler.JobStatus) health.Verdict
 		s.addOwner(&facts, status, out.PausedOn)
 	}
 	records := s.runs.of(*status)
-	results{survey: s, job: out, facts: &facts, records: records, recent: records.recent(job.Name, shownRuns)}.add()
+	results{survey: s, definition: job, job: out, facts: &facts, records: records, recent: records.recent(job.Name, shownRuns)}.add()
 	facts.SwitchedOff = switchedOff(job) && !disabledByHost(out, facts.Places)
 	return health.Judge(out, facts)
 }
@@ -76,6 +77,7 @@ func (s *survey) addPlaces(facts *health.Facts, status *scheduler.JobStatus) {
 	facts.Places = s.placesOf(status.Job, status.Host)
 	facts.Excluded = status.Job.Excluded
 	facts.Unmatched = len(status.Job.Nodes) > 0 && len(facts.Places) == 0 && s.knowsMembers()
+	facts.Withheld = describe.Withheld(s.hosts, status.Job)
 	for i, p := range facts.Places {
 		if p.Name == s.runs.node {
 			facts.Places[i].JobReport = s.jobReport(status)
@@ -123,7 +125,7 @@ func (c jobRuns) pausedOn(job string, view *election.View) (pauses []api.Pause) 
 	byNode := c.NodePauses(job, c.node)
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		_, ownJob := hostjobs.Find(c.Host(node), job, time.Now())
-		if !ownJob && !c.leftOut(view, node, nil) {
+		if !ownJob && !c.isRemoved(view, node) {
 			pause := apiPause(new(byNode[node]))
 			pause.Node = node
 			pauses = append(pauses, *pause)

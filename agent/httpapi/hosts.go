@@ -48,6 +48,11 @@ func (c catalog) onHost(node, name string) (scheduler.JobStatus, bool) {
 	return job, ok
 }
 
+// ofThisNode returns the state of the configured jobs, as far as this node follows them.
+func (c catalog) ofThisNode() []scheduler.JobStatus {
+	return slices.DeleteFunc(c.dispatcher.Jobs(), c.local.hides)
+}
+
 // ofOtherHosts returns the own jobs of the other members, sorted by node and name.
 func (c catalog) ofOtherHosts() (jobs []scheduler.JobStatus) {
 	if c.local.config().Cluster == nil {

@@ -181,5 +181,5 @@ func apiRetry(r *scheduler.RetryStatus) *api.PendingRetry {
 
 // visibleStatus returns the state of the jobs that the token of a request may see.
 func (h *jobRoutes) visibleStatus(r *http.Request) []scheduler.JobStatus {
-	return visible(r, h.dispatcher.Jobs(), func(j scheduler.JobStatus) string { return j.Job.Name })
+	return visible(r, h.catalog.ofThisNode(), func(j scheduler.JobStatus) string { return j.Job.Name })
 }

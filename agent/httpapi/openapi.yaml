@@ -22,6 +22,9 @@ info:
     Routes of the scope admin need such a token even if no tokens are configured. On a unix socket, root and the
     agent's account need none for them.
 
+    A confined worker lists only the jobs that it may run. It answers requests about other jobs, other nodes or the
+    whole cluster with 409 and the code ask_voter.
+
     Requests that change something are rejected with 403 if a browser marks them as cross-origin.
 
     Without tokens, the Host header of an http:// request must be an address, one of the agent's
@@ -217,6 +220,7 @@ paths:
                         name: {type: string}
                         tags: {type: array, items: {type: string}}
                         worker: {type: boolean}
+                        confined: {type: boolean}
                   host_jobs: {type: array, description: The jobs of the host beside the applied ones., items: {type: string}}
                   project: {type: string, description: The `project` of the applied version.}
                   jobs:
@@ -1686,7 +1690,7 @@ components:
       additionalProperties: false
       properties:
         error: {type: string, minLength: 1}
-        code: {type: string, enum: [ran, may_have_run], description: "Of some errors: the firing has run, or it is not known whether it has."}
+        code: {type: string, enum: [ran, may_have_run, ask_voter], description: "Of some errors: the firing has run, it is not known whether it has, or the agent is a confined worker."}
     Health:
       type: object
       required: [ok]
@@ -1914,6 +1918,16 @@ components:
       description: The agent's judgement of a job in the whole cluster; with scope=cluster.
       additionalProperties: false
       properties:
+        withheld:
+          type: array
+          description: The confined workers that do not get the job, although they match its nodes.
+          items:
+            type: object
+            required: [nodes, reason]
+            additionalProperties: false
+            properties:
+              nodes: {type: array, minItems: 1, items: {type: string}}
+              reason: {type: string}
         runs_on: {type: array, minItems: 1, description: The nodes that would run a firing that was due now., items: {type: string}}
         conditions:
           type: array
@@ -2600,6 +2614,7 @@ components:
         cluster_id: {type: string, description: Of a cluster that was made by yacron2 cluster init.}
         no_vote: {type: string, description: "Why this node has no vote there, unless its role is worker."}
         worker: {type: boolean, description: "This node is a worker, or works like one until it gets its vote."}
+        confined: {type: boolean, description: "This node is a confined worker, and knows only some members."}
         roster:
           type: array
           description: All members of such a cluster, with this node. The counts have only those with a vote.
@@ -2679,6 +2694,9 @@ components:
         tags: {type: array, minItems: 1, items: {type: string}}
         clock: {$ref: "#/components/schemas/Clock"}
         worker: {type: boolean, description: "The peer is a worker, or works like one until it gets its vote."}
+        confined: {type: boolean, description: The peer is a confined worker.}
+        indirect: {type: boolean, description: "The status is that which the voters report, because one of the two workers is confined."}
+        away: {type: boolean, description: "The peer does not answer, and the voters will remove it if that lasts. That alone is no problem."}
         no_shared_jobs: {type: boolean, description: "Such a peer has only jobs of its own, and counts as agreed."}
         impaired: {type: boolean, description: "The peer's disk fails or hangs. It stores no states, and leads only if no other node can."}
         older_version: {type: boolean, description: "The peer runs a version before 0.3, and counts as drifted."}

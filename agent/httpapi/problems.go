@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 )
@@ -16,6 +17,7 @@ func (in *Inspector) Problems(ctx context.Context) health.List {
 	s := in.clusterSurvey(ctx)
 	list := s.troubles()
 	s.addJobs(&list)
+	s.addRemovedHosts(&list)
 	s.holdUnknown(&list)
 	return list
 }
@@ -48,7 +50,7 @@ func (s *survey) holdUnknown(list *health.List) {
 
 // addJobs adds the problems of the jobs of all hosts to a list.
 func (s *survey) addJobs(list *health.List) {
-	for _, status := range slices.Concat(s.dispatcher.Jobs(), s.ofOtherHosts()) {
+	for _, status := range slices.Concat(s.ofThisNode(), s.ofOtherHosts()) {
 		job := apiJob(status, s.now, s.elect, s.view, s.runs)
 		list.AddJob(s.judge(&job, &status))
 	}
@@ -77,6 +79,7 @@ func (s *survey) troubles() health.List {
 	}
 	if s.view != nil {
 		cluster := apiCluster(s.view, nil)
+		s.local.markAway(cluster.Peers)
 		addRoster(&cluster, s.local.members.Status())
 		list.Add(health.MemberTroubles(&cluster)...)
 		list.Add(health.WorkerTroubles(&cluster)...)
@@ -85,15 +88,45 @@ func (s *survey) troubles() health.List {
 }
 
 func (s *survey) addMissingHosts(list *health.List) {
-	if !slices.ContainsFunc(s.hosts, func(h health.Host) bool { return h.Down }) {
+	if !slices.ContainsFunc(s.hosts, func(h health.Host) bool { return h.Down && !h.Away }) {
 		return
 	}
 	jobs := s.jobsOfMissingHosts()
 	for _, host := range s.hosts {
 		isNeeded := s.view.Lease() == nil || len(jobs[host.Name]) > 0 // a lease needs no majority of the nodes
-		if host.Down && isNeeded {
+		if host.Down && !host.Away && isNeeded {
 			list.Add(health.MissingHost(&host, jobs[host.Name]))
 		}
+	}
+}
+
+// removalListed is how long an automatic removal waits for a sender of onProblem. The history knows the jobs of a
+// removed host for that long.
+const removalListed = hostjobs.KeptAfterRemoval
+
+// addRemovedHosts adds the workers with jobs of their own that the voters have recently removed.
+func (s *survey) addRemovedHosts(list *health.List) {
+	removed := make(map[string]api.Instant)
+	for _, a := range s.actions.Recent(s.now.Add(-removalListed)) {
+		if a.Action == api.ActionExpire {
+			removed[a.Target] = a.At
+		}
+	}
+	if len(removed) == 0 {
+		return
+	}
+
+	jobs := make(map[string][]string)
+	for _, known := range s.history.HostJobs() {
+		if removed[known.Node].IsZero() {
+			continue
+		}
+		if _, exists := s.onHost(known.Node, known.Job); exists {
+			jobs[known.Node] = append(jobs[known.Node], known.Job)
+		}
+	}
+	for node, names := range jobs {
+		list.Add(health.RemovedHost(node, removed[node], names))
 	}
 }
 
@@ -103,7 +136,7 @@ func (s *survey) jobsOfMissingHosts() map[string][]string {
 	for _, status := range s.allJobs() {
 		places := s.placesOf(status.Job, status.Host)
 		takenOver := !s.perHost(status.Job) && !health.AllDown(places)
-		if takenOver || switchedOff(status.Job) {
+		if takenOver || switchedOff(status.Job) || s.local.leavesToVoters(status.Job) {
 			continue
 		}
 		for _, p := range places {

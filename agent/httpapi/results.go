@@ -15,10 +15,11 @@ import (
 // results picks the records of a job that decide its health.
 type results struct {
 	*survey
-	job     *api.Job
-	facts   *health.Facts
-	records jobRuns        // of the job's host, if it has one
-	recent  []*history.Run // oldest first
+	definition *scheduler.Job
+	job        *api.Job
+	facts      *health.Facts
+	records    jobRuns        // of the job's host, if it has one
+	recent     []*history.Run // oldest first
 }
 
 // add completes the facts, which must have the job's places, and the job's entry.
@@ -26,6 +27,7 @@ func (r results) add() {
 	r.addRuns()
 	r.addReportedFailures()
 	r.addMisses()
+	r.addReportedMisses()
 	inCluster := r.view != nil && r.cutOff == "" // a removed node hears of no run's end
 	for _, run := range r.job.RunningOn {
 		if run.Unreachable && inCluster && r.mustReach(r.view.IsWorker(run.Node)) {
@@ -37,7 +39,7 @@ func (r results) add() {
 
 // counts reports whether the records of a node still matter. Nothing is due on a host that the job has left.
 func (r results) counts(node string) bool {
-	return !r.facts.PerHost || !r.records.leftOut(r.view, node, r.job.Nodes)
+	return !r.facts.PerHost || !r.records.leftOut(r.view, node, r.definition)
 }
 
 // replaces reports whether a later run takes the place of a result on a node.
@@ -88,6 +90,9 @@ func (r results) addReportedFailures() {
 		if p.Failed != nil && !slices.ContainsFunc(r.recent, func(run *history.Run) bool { return run.Node == p.Name || run.ID == p.Failed.ID }) {
 			r.facts.Latest = append(r.facts.Latest, *p.Failed)
 		}
+		if p.Failed != nil && p.FailedAgain {
+			r.facts.FailedAgain = append(r.facts.FailedAgain, p.Failed.ID)
+		}
 	}
 }
 
@@ -102,7 +107,7 @@ func (r results) addMisses() {
 			continue
 		}
 		judged = append(judged, m.Node)
-		if rerun, repaired := r.runsAfter(&m); !repaired {
+		if rerun, repaired := r.runsAfter(&m); !repaired && !r.precedesRecent(&m) {
 			r.facts.Misses = append(r.facts.Misses, health.Miss{Missed: apiClusterMissed(m), Rerun: rerun, Drained: r.wasDrained(&m)})
 		}
 		if !r.facts.PerHost {
@@ -111,11 +116,27 @@ func (r results) addMisses() {
 	}
 }
 
+// addReportedMisses covers the hosts whose miss is older than the recent runs of the others.
+func (r results) addReportedMisses() {
+	for _, p := range r.facts.Places {
+		listed := slices.ContainsFunc(r.facts.Misses, func(m health.Miss) bool { return m.Node == p.Name })
+		if p.Missed == nil || listed {
+			continue
+		}
+		m := &history.Missed{Node: p.Name, Firing: p.Missed.Firing.Time, Code: p.Missed.Code}
+		if rerun, repaired := r.runsAfter(m); !repaired {
+			r.facts.Misses = append(r.facts.Misses, health.Miss{Missed: *p.Missed, Rerun: rerun, Drained: r.wasDrained(m)})
+		}
+	}
+}
+
+// precedesRecent reports whether a success after a missed firing may be too old for the recent runs.
+func (r results) precedesRecent(m *history.Missed) bool {
+	return len(r.recent) == shownRuns && r.recent[0].StartedAt.After(m.Firing)
+}
+
 // runsAfter reports whether a run has started since a missed firing, and whether one has ended without a failure.
 func (r results) runsAfter(m *history.Missed) (rerun, repaired bool) {
-	if len(r.recent) == shownRuns && r.recent[0].StartedAt.After(m.Firing) {
-		return true, true // the success may be too old for the list
-	}
 	for _, run := range r.recent {
 		if startOf(run).After(m.Firing) && r.replaces(m.Node, run) {
 			rerun = true

@@ -21,6 +21,8 @@ type route struct {
 	on      func() bool // nil: always there
 	scope   scope       // that a token needs; by default read for GET, and operate for POST
 	limited limitedUse  // what a token with tokens[].jobs may do
+
+	wholeCluster bool // a confined worker refuses it
 }
 
 // router matches a request against its routes in order.

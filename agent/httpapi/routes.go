@@ -26,7 +26,7 @@ func routes(c Config) router {
 	feeds := &feedRoutes{local: local, streams: streams, events: c.Events, agentLog: c.Log}
 	metricsOn := func() bool { return webOf(c.Current()).Metrics.Enabled }
 	dashboardOn := func() bool { return webOf(c.Current()).UI }
-	return router{
+	return known.confine(router{
 		{method: http.MethodGet, pattern: "/version", handler: programVersion, limited: noJobs},
 		{method: http.MethodGet, pattern: "/job-set-id", handler: node.jobSetID, limited: noJobs},
 		{method: http.MethodGet, pattern: pathHealth, handler: node.health, limited: noJobs},
@@ -65,14 +65,14 @@ func routes(c Config) router {
 		{method: http.MethodPost, pattern: "/jobs/{name}/retries/cancel", handler: known.notRemote(control.cancelRetries)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/pause", handler: scoped(pauses.pause)},
 		{method: http.MethodPost, pattern: "/jobs/{name}/resume", handler: scoped(pauses.resume)},
-		{method: http.MethodPost, pattern: "/pause", handler: pauses.pauseMatching, limited: filters},
-		{method: http.MethodPost, pattern: "/resume", handler: pauses.resumeMatching, limited: filters},
+		{method: http.MethodPost, pattern: "/pause", handler: pauses.pauseMatching, limited: filters, wholeCluster: true},
+		{method: http.MethodPost, pattern: "/resume", handler: pauses.resumeMatching, limited: filters, wholeCluster: true},
 		{method: http.MethodGet, pattern: "/actions", handler: records.listActions, limited: filters},
-		{method: http.MethodGet, pattern: "/audit", handler: records.audit, limited: filters},
+		{method: http.MethodGet, pattern: "/audit", handler: records.audit, limited: filters, wholeCluster: true},
 		{method: http.MethodGet, pattern: "/events", handler: scoped(feeds.follow), limited: filters},
 		{method: http.MethodGet, pattern: "/monitor", handler: feeds.monitor, scope: scopeOperate},
 		{method: http.MethodGet, pattern: "/cluster", handler: cluster.cluster, limited: filters},
-		{method: http.MethodGet, pattern: "/cluster/differences", handler: cluster.differences, limited: filters},
+		{method: http.MethodGet, pattern: "/cluster/differences", handler: cluster.differences, limited: filters, wholeCluster: true},
 		{method: http.MethodGet, pattern: "/cluster/invitations", handler: members.invitations, scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/cluster/invite", handler: changeOfMembers(members, "name, ttl, replace, worker, confined, tags, remove_after, reusable and max", members.invite), scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/cluster/revoke", handler: changeOfMembers(members, "name", members.revoke), scope: scopeAdmin},
@@ -88,17 +88,17 @@ func routes(c Config) router {
 		{method: http.MethodGet, pattern: pathMetrics, handler: node.metrics, on: metricsOn, limited: refused},
 		{method: http.MethodGet, pattern: "/node", handler: node.node, limited: noJobs},
 		{method: http.MethodGet, pattern: "/config/status", handler: scoped(loading.configStatus), limited: filters},
-		{method: http.MethodPost, pattern: "/drain", handler: cluster.drain, limited: refused},
-		{method: http.MethodPost, pattern: "/undrain", handler: cluster.undrain, limited: refused},
-		{method: http.MethodGet, pattern: "/config/jobs", handler: jobs.definitions, limited: refused},
+		{method: http.MethodPost, pattern: "/drain", handler: cluster.drain, limited: refused, wholeCluster: true},
+		{method: http.MethodPost, pattern: "/undrain", handler: cluster.undrain, limited: refused, wholeCluster: true},
+		{method: http.MethodGet, pattern: "/config/jobs", handler: jobs.definitions, limited: refused, wholeCluster: true},
 		{method: http.MethodGet, pattern: pathApply, handler: applied.status, limited: refused},
-		{method: http.MethodPost, pattern: pathApply, handler: applied.apply, limited: refused},
+		{method: http.MethodPost, pattern: pathApply, handler: applied.apply, limited: refused, wholeCluster: true},
 		{method: http.MethodGet, pattern: "/apply/versions/{version}", handler: applied.version, scope: scopeAdmin, limited: refused},
-		{method: http.MethodPost, pattern: "/test-reports", handler: control.testOnProblem, limited: refused},
+		{method: http.MethodPost, pattern: "/test-reports", handler: control.testOnProblem, limited: refused, wholeCluster: true},
 		{method: http.MethodPost, pattern: "/reload", handler: loading.reloadConfig},
 		{method: http.MethodGet, pattern: pathPage, handler: dashboard, on: dashboardOn, limited: noJobs},
 		{method: http.MethodGet, pattern: pathFiles + "{file}", handler: dashboard, on: dashboardOn, limited: noJobs},
-	}
+	})
 }
 
 // jobHandler is a handlerFunc for one job.

@@ -84,22 +84,32 @@ func (c jobRuns) apiRunning(r history.Run) api.RunningRun {
 	}
 }
 
+// isRemoved reports whether a view, which may be nil, shows that another node is no longer a member.
+func (c jobRuns) isRemoved(view *election.View, node string) bool {
+	if !scheduler.Removed(view, node) || node == view.NodeName() {
+		return false
+	}
+	return view.Lease() != nil || !c.reachable(node)
+}
+
 // leftOut reports whether a view, which may be nil, shows that a node no longer runs a job.
-func (c jobRuns) leftOut(view *election.View, node string, nodes election.Selector) bool {
+func (c jobRuns) leftOut(view *election.View, node string, job *scheduler.Job) bool {
+	refuses := func(tags []string) bool { return !job.Matches(node, tags, view.IsConfined(node)) }
 	switch {
 	case view == nil:
 		return false
 	case node == view.NodeName():
-		return !nodes.Matches(node, view.State().Tags)
-	case view.Lease() != nil:
-		return scheduler.Removed(view, node) || slices.ContainsFunc(view.Lease().Others, func(other election.Candidate) bool {
-			return other.NodeName == node && !nodes.Matches(node, other.Tags)
-		})
-	case scheduler.Removed(view, node) && !c.reachable(node):
+		return refuses(view.State().Tags)
+	case c.isRemoved(view, node):
 		return true
+	case view.Lease() != nil:
+		return slices.ContainsFunc(view.Lease().Others, func(other election.Candidate) bool {
+			return other.NodeName == node && refuses(other.Tags)
+		})
 	}
 	return slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
-		return p.NodeName == node && p.Status.Fresh() && !nodes.Matches(node, p.Tags)
+		tagsAreCurrent := p.Status.Fresh() || p.Confined
+		return p.NodeName == node && tagsAreCurrent && refuses(p.Tags)
 	})
 }
 

@@ -13,7 +13,7 @@ func TestFailuresCountOnlyOnNodesThatRunTheJob(t *testing.T) {
 		{Host: "b:1", NodeName: "b", Status: election.StatusAgreed}, {Host: "c:1", NodeName: "c", Status: election.StatusAgreed},
 	}})
 	for node, want := range map[string]bool{"a": true, "b": false, "c": true} {
-		if got := (jobRuns{}).leftOut(view, node, election.Selector{"b"}); got != want {
+		if got := (jobRuns{}).leftOut(view, node, &scheduler.Job{Nodes: election.Selector{"b"}}); got != want {
 			t.Errorf("%s is left out: %v", node, got)
 		}
 	}

@@ -80,13 +80,35 @@ func (s *survey) jobReport(status *scheduler.JobStatus) health.JobReport {
 		return report
 	}
 	report.Overdue = status.Late
-	if last := status.LastRun; last != nil && last.Outcome == history.Failure {
+	if last := status.LastRun; last != nil && (last.Outcome == history.Failure || last.Outcome == history.Lost) {
 		report.Failed = &api.Run{
-			ID: last.ID, Node: last.Node, Outcome: api.OutcomeFailure, Cause: last.Cause(), Attempt: last.Attempt,
+			ID: last.ID, Node: last.Node, Outcome: string(last.Outcome), Cause: last.Cause(), Attempt: last.Attempt,
 			Firing: api.At(last.Firing), FinishedAt: api.At(last.FinishedAt), RetryAt: api.At(last.RetryAt),
 		}
 	}
+	mayHaveProblem := report.Failed != nil || len(s.history.Missed(status.Job.Name, 1)) > 0
+	if mayHaveProblem && !s.runs.alone {
+		own := s.ownResults(status)
+		report.FailedAgain = len(own.FailedAgain) > 0
+		if len(own.Misses) > 0 {
+			report.Missed = &own.Misses[0].Missed
+		}
+	}
 	return report
+}
+
+// ownResults returns the facts that follow from this node's runs and misses of a job that each host runs.
+func (s *survey) ownResults(status *scheduler.JobStatus) *health.Facts {
+	records := s.runs
+	records.History = s.history.Host(records.node)
+	own := results{
+		survey: s, definition: status.Job, job: &api.Job{Name: status.Job.Name},
+		facts:   &health.Facts{PerHost: true, Chained: status.Chained},
+		records: records, recent: records.recent(status.Job.Name, shownRuns),
+	}
+	own.addRuns()
+	own.addMisses()
+	return own.facts
 }
 
 // ownTroubles returns the problems that only this node can see.

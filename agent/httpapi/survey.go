@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/audit/trail"
+	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/election"
@@ -74,7 +75,7 @@ func (s *survey) knowsMembers() bool {
 	switch {
 	case s.runs.alone:
 		return true
-	case s.view == nil, s.view.State().Barred != "":
+	case s.view == nil, s.view.State().Barred != "", s.view.Confined():
 		return false
 	case s.view.Lease() != nil:
 		return s.view.Lease().Fresh
@@ -89,6 +90,7 @@ func (s *survey) findHosts() []health.Host {
 	}
 	self.Tags = s.view.State().Tags
 	self.Worker = s.view.Worker()
+	self.Confined = s.view.Confined()
 	others := s.gossipHosts()
 	if lease := s.view.Lease(); lease != nil {
 		others = leaseHosts(lease)
@@ -96,6 +98,9 @@ func (s *survey) findHosts() []health.Host {
 	for i := range others {
 		host := &others[i]
 		report, known := hostjobs.ReportOf(s.history.Host(host.Name), s.now)
+		if host.Confined {
+			report = report.Confine(host.Name)
+		}
 		if host.Down || !report.Outdated {
 			host.Report = report
 		}
@@ -118,9 +123,10 @@ func (s *survey) gossipHosts() (hosts []health.Host) {
 		}
 		name := cmp.Or(p.NodeName, names[p.Host], p.Host)
 		hosts = append(hosts, health.Host{
-			Name: name, Address: p.Host, Tags: p.Tags, TagsUnknown: p.LastSeen.IsZero(), LastSeen: p.LastSeen,
-			Worker: p.Worker, NoSharedJobs: p.NoSharedJobs,
+			Name: name, Address: p.Host, Tags: p.Tags, TagsUnknown: p.LastSeen.IsZero() && !p.Confined, LastSeen: p.LastSeen,
+			Worker: p.Worker, Confined: p.Confined, NoSharedJobs: p.NoSharedJobs,
 			Down: !s.runs.reachable(name) && p.Status != election.StatusUnknown && s.mustReach(p.Worker),
+			Away: s.local.members.Away(name, p.Status),
 		})
 	}
 	for _, name := range s.runs.outsiders {
@@ -155,13 +161,16 @@ func (s *survey) placesOf(job *scheduler.Job, owner string) (places []health.Pla
 	if owner == "" && !job.Excluded {
 		places = append(places, health.Place{Name: s.runs.node})
 	}
+	if s.perHost(job) && s.local.confined() { // It gets no records of the other hosts.
+		return places
+	}
 	for i := 1; i < len(s.hosts); i++ {
 		host := &s.hosts[i]
-		sharesJob := !job.Local && !host.NoSharedJobs && host.Matches(job.Nodes, s.perHost(job))
+		sharesJob := !job.Local && !host.NoSharedJobs && describe.Gets(host, job, s.perHost(job))
 		if host.Name != owner && !sharesJob {
 			continue
 		}
-		place := health.Place{Name: host.Name, Down: host.Down}
+		place := health.Place{Name: host.Name, Down: host.Down, Away: host.Away}
 		if !host.Down {
 			place.JobReport = host.Report.Jobs[job.Name]
 		}

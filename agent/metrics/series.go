@@ -118,32 +118,40 @@ func (m *Metrics) addCluster(p exposition.Page) {
 	p.Gauge("yacron2_cluster_conflict", conflict, boolValue(len(v.Conflicts().Sizes) > 0), "kind", "size")
 	p.Gauge("yacron2_cluster_conflict", conflict, boolValue(len(v.Conflicts().Policies) > 0), "kind", "policy")
 	if v.Lease() == nil && len(v.Peers()) > 0 {
-		addPeers(p, v)
+		m.addPeers(p, v)
 	}
 }
 
 // addPeers adds the other nodes of a gossip cluster. Voters have their own series, because alerts compare it with
 // the quorum. The only voter of a cluster lacks that series, with or without workers.
-func addPeers(p exposition.Page, v *election.View) {
+func (m *Metrics) addPeers(p exposition.Page, v *election.View) {
 	voters := make(map[election.Status]int)
 	workers := make(map[election.Status]int)
+	away := 0
 	for _, peer := range v.Peers() {
-		if peer.Worker {
-			workers[peer.Status]++
-		} else {
+		switch {
+		case !peer.Worker:
 			voters[peer.Status]++
+		case m.Away(peer.NodeName, peer.Status):
+			away++
+		default:
+			workers[peer.Status]++
 		}
 		if peer.Skew != nil {
 			p.Gauge("yacron2_cluster_peer_clock_skew_seconds", "Clock offset of a peer; positive if it is ahead of this node.",
 				peer.Skew.Ahead.Round(time.Microsecond).Seconds(), "host", peer.Host)
 		}
 	}
+	const workersHelp = "Peers without a vote, by their status."
 	for _, status := range election.Statuses() {
 		p.Gauge("yacron2_cluster_peers", "Peers by their status.", float64(voters[status]+workers[status]), "status", string(status))
 		if len(voters) > 0 {
 			p.Gauge("yacron2_cluster_voters", "Peers with a vote, by their status.", float64(voters[status]), "status", string(status))
 		}
-		p.Gauge("yacron2_cluster_workers", "Peers without a vote, by their status.", float64(workers[status]), "status", string(status))
+		p.Gauge("yacron2_cluster_workers", workersHelp, float64(workers[status]), "status", string(status))
+	}
+	if away > 0 {
+		p.Gauge("yacron2_cluster_workers", workersHelp, float64(away), "status", "away")
 	}
 }
 

@@ -101,6 +101,8 @@ func problemTitle(n alarm.Notice) string {
 		title = "Job " + p.Job + " " + state.over + place
 	case ofJob:
 		title = "Job " + p.Job + " " + state.open + place
+	case p.Code == api.CodeMemberRemoved:
+		title = "Node " + p.Node + " was removed"
 	case n.Alarm.Over:
 		title = trouble + " is over"
 	default:

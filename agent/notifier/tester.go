@@ -106,8 +106,11 @@ func hostsOf(job *scheduler.Job, view *election.View) (nodes []string) {
 	if !job.Excluded {
 		nodes = append(nodes, view.NodeName())
 	}
+	if view.Confined() {
+		return nodes
+	}
 	for _, m := range alarm.MembersOf(view) {
-		if m.Name != "" && job.Nodes.Matches(m.Name, m.Tags) {
+		if m.Name != "" && job.Matches(m.Name, m.Tags, m.Confined) {
 			nodes = append(nodes, m.Name)
 		}
 	}

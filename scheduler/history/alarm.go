@@ -143,10 +143,10 @@ func (s *Alarms) merge(k *storedAlarm) bool {
 	return true
 }
 
-// expire forgets what has not changed since an instant; mu is held.
-func (s *Alarms) expire(oldest time.Time) {
+// expire forgets the records for which old holds; mu is held.
+func (s *Alarms) expire(old func(*Alarm) bool) {
 	for key, k := range s.byKey {
-		if k.At.Before(oldest) {
+		if old(&k.Alarm) {
 			delete(s.byKey, key)
 			s.writer.delete(clusterKey(kindAlarm, key))
 		}

@@ -255,5 +255,5 @@ func (h *DB) sweep() {
 	for _, index := range h.notes.indexes {
 		index.expire(func(n *Note) bool { return n.At.Before(oldest) })
 	}
-	h.Alarms.expire(oldest)
+	h.Alarms.expire(func(a *Alarm) bool { return a.At.Before(oldest) })
 }

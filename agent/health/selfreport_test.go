@@ -1,0 +1,34 @@
+package health
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func TestReportOfAConfinedWorkerIsOnlyAboutItself(t *testing.T) {
+	own := Trouble(codeUndelivered, "web", "lost", "slack")
+	disguised := own
+	disguised.Kind = api.ConditionFailing
+	disguised.Job = "backup"
+	disguised.Jobs = []string{"backup"}
+	told := SelfReport{
+		Tags: []string{"db"},
+		Troubles: []Problem{
+			disguised,
+			Trouble(codeDisk, "db", "of another host"),
+			Trouble(Key(codeDisk, "db"), "web", "with the host in its code"),
+			Trouble(api.CodeMemberRemoved, "web", "not for it to say"),
+			{OpenProblem: api.OpenProblem{Key: api.ConditionFailing}}, // would keep all failures open while it is down
+		},
+		Jobs: map[string]JobReport{"every": {Failed: &api.Run{Node: "db"}, Missed: &api.Missed{Node: "db"}}},
+	}
+	want := SelfReport{
+		Troubles: []Problem{own},
+		Jobs:     map[string]JobReport{"every": {Failed: &api.Run{Node: "web"}, Missed: &api.Missed{Node: "web"}}},
+	}
+	if got := told.Confine("web"); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}

@@ -1,0 +1,14 @@
+package roster
+
+import "github.com/yacron2/yacron2/election"
+
+// Away reports whether a peer with a status is absent, and will be removed if that lasts. That alone is no problem.
+func (n *Node) Away(name string, status election.Status) bool {
+	s := n.state.Load()
+	absent := status == election.StatusUnreachable || status == election.StatusUnknown
+	if !absent || !s.IsMember() {
+		return false
+	}
+	m := s.Roster.byName(name)
+	return m.isWorker() && m.RemoveAfter > 0
+}
