@@ -18,14 +18,17 @@ import (
 
 // place is where a mistake is made.
 type place struct {
-	setup       // in a cluster, its last node is left over as a replacement
-	worker bool // the victim has no vote
+	setup                     // in a cluster, its last node is left over as a replacement
+	worker      bool          // the victim has no vote
+	untrusted   bool          // it is confined
+	removeAfter time.Duration // of the victim
 }
 
 var places = []place{
 	{setup: setup{name: "single", size: 1}},
 	{setup: setup{name: "voter", size: 4, joins: true}},
 	{setup: setup{name: "worker", size: 5, joins: true}, worker: true},
+	{setup: setup{name: "confined", size: 5, joins: true}, worker: true, untrusted: true},
 	{setup: setup{name: "lease", size: 4, leases: true}},
 }
 
@@ -97,6 +100,8 @@ func playFleet(t *testing.T, p place, script func(*fleet)) {
 	play(t, p.setup, 1, func(w *world) {
 		f := &fleet{world: w, hosts: slices.Clone(w.nodes[:max(1, p.size-1)]), victim: w.nodes[0]}
 		f.victim.worker = p.worker
+		f.victim.confined = p.untrusted
+		f.victim.removeAfter = p.removeAfter
 		if p.size > 1 {
 			f.spare = w.nodes[1]
 		}
@@ -150,15 +155,31 @@ func (f *fleet) equip(n *node) {
 	n.writeText(programFile, "")
 	testutil.Must(f.t, os.MkdirAll(n.file(workDir), 0o700))
 	f.writeJobs(n)
+	if n.confined {
+		n.write("cluster.yaml", object{"cluster": n.section()})
+	}
 	if !n.worker {
 		n.write("problems.yaml", object{"onProblem": hook()})
 	}
 	switch {
 	case f.spare == nil:
 	case n == f.victim:
-		n.writeTags(ownTag, sharedTag)
+		f.tagVictim(ownTag, sharedTag)
 	case n == f.spare:
 		n.writeTags(safeTag, sharedTag)
+	}
+}
+
+// tagVictim sets the tags of the victim. Those of a confined worker are in the member list.
+func (f *fleet) tagVictim(tags ...string) {
+	n := f.victim
+	switch {
+	case !n.confined:
+		n.writeTags(tags...)
+	case n.up():
+		f.spare.mustPost("/cluster/tag", api.TagRequest{Name: n.name, Tags: tags})
+	default:
+		n.tags = tags
 	}
 }
 
@@ -173,6 +194,11 @@ func (f *fleet) writeJobs(n *node) {
 		case k.policy == localPolicy && n != f.victim:
 		case k.name == crontabEntry:
 			n.writeCrontab("* * * * *")
+		case k.step && k.tag != "" && f.victim.confined: // It gets a chain only if all of its jobs select it.
+			first := object{"name": "before-" + k.name, "schedule": "* * * * *", "command": "0", "nodes": []string{k.tag}}
+			step := k.definition(n)
+			step["after"] = []any{first["name"]}
+			jobs = append(jobs, first, step)
 		default:
 			jobs = append(jobs, k.definition(n))
 		}

@@ -40,7 +40,7 @@ func (f *fleet) restore() {
 }
 
 func (f *fleet) misspellTags() func() {
-	f.victim.writeTags("other")
+	f.tagVictim("other")
 	testutil.Must(f.t, f.victim.reload())
 	return f.restore
 }
@@ -126,6 +126,7 @@ func (f *fleet) replace() func() {
 	sleep(time.Minute)
 	successor := f.nodes[len(f.nodes)-1]
 	successor.worker = old.worker
+	successor.confined = old.confined
 	f.equip(successor)
 	successor.remove(accountFile, secretFile, programFile, workDir)
 	f.enter(successor, f.spare)

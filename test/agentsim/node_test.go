@@ -33,6 +33,11 @@ type node struct {
 	timeout int      // a change of it restarts the backend
 	samples []sample
 	worker  bool // it joins without a vote
+
+	// These are for its invitation.
+	confined    bool
+	tags        []string
+	removeAfter time.Duration
 }
 
 // machine is a node from one start of its agent to the end.
@@ -95,6 +100,10 @@ func (n *node) section() object {
 	}
 	if n.spread {
 		section["distribution"] = "spread"
+	}
+	if n.confined {
+		section["confined"] = true
+		return section
 	}
 	if section["listen"] = n.address.String(); n.joins {
 		section["advertise"] = n.address.String()

@@ -54,13 +54,17 @@ func TestMaintenanceSendsNoMessage(t *testing.T) {
 			playFleet(t, p, func(f *fleet) {
 				for _, n := range f.hosts {
 					f.note("MAINTENANCE of %s", n)
-					n.mustPost("/drain?force=true&node="+n.name, nil)
+					through := n
+					if n.confined {
+						through = f.spare
+					}
+					through.mustPost("/drain?force=true&node="+n.name, nil)
 					sleep(5 * time.Second)
 					n.shutDown()
 					sleep(90 * time.Second)
 					n.start()
 					sleep(10 * time.Second)
-					n.mustPost("/undrain?node="+n.name, nil)
+					through.mustPost("/undrain?node="+n.name, nil)
 					sleep(15 * time.Second)
 				}
 				sleep(sentWithin)

@@ -41,8 +41,10 @@ func (w *world) admit() {
 // join is "cluster invite" on a member, and "cluster join".
 func (m *machine) join(member *machine, dir string, earlier *roster.Identity) error {
 	var invitation api.Invitation
-	if member.call(http.MethodPost, "/cluster/invite", api.InviteRequest{Name: m.name, Worker: m.worker}, &invitation) != nil {
-		if err := member.call(http.MethodPost, "/cluster/invite", api.InviteRequest{Name: m.name, Worker: m.worker, Replace: true}, &invitation); err != nil {
+	request := api.InviteRequest{Name: m.name, Worker: m.worker, Confined: m.confined, Tags: m.tags, RemoveAfter: m.removeAfter.Seconds()}
+	if member.call(http.MethodPost, "/cluster/invite", request, &invitation) != nil {
+		request.Replace = true
+		if err := member.call(http.MethodPost, "/cluster/invite", request, &invitation); err != nil {
 			return err
 		}
 	}
@@ -50,9 +52,12 @@ func (m *machine) join(member *machine, dir string, earlier *roster.Identity) er
 	if err != nil {
 		return err
 	}
-	port, _ := m.Bind(m.address.String())
-	applicant := roster.Applicant{Token: token, Address: m.address.String(), Port: port, Earlier: earlier, Now: time.Now, Dial: m.Dial,
+	applicant := roster.Applicant{Token: token, Earlier: earlier, Now: time.Now, Dial: m.Dial,
 		Save: func(id *roster.Identity) error { return id.Save(dir) }}
+	if !m.confined {
+		applicant.Address = m.address.String()
+		applicant.Port, _ = m.Bind(applicant.Address)
+	}
 	_, err = applicant.Join(m.alive)
 	return err
 }

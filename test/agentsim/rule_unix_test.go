@@ -134,3 +134,36 @@ func TestOtherSettingsOnAWorkerAreSent(t *testing.T) {
 		f.expectOpen(time.Minute)
 	})
 }
+
+// The history keeps 50 runs of a job, so one firing on 100 hosts pushes some out. Manual starts stand in for the hosts.
+func TestRunsOfOtherHostsHideNoProblem(t *testing.T) {
+	inPlaces(t, "worker confined", func(f *fleet) {
+		crowdOut := func() {
+			for range 60 {
+				f.spare.mustPost("/jobs/j/start", nil)
+				sleep(100 * time.Millisecond)
+			}
+		}
+		n := f.victim
+		n.writeText(crontabFile, "")
+		for _, host := range f.hosts {
+			keys := kind{name: "j", policy: everyNode}.definition(host)
+			keys["schedule"] = "3 * * * *"
+			host.write("jobs.yaml", object{"jobs": []object{keys}})
+			testutil.Must(f.t, host.reload())
+		}
+		sleep(10 * time.Second)
+		n.shutDown()
+		sleep(3 * time.Minute)
+		n.start()
+		crowdOut()
+		f.expectOpen(time.Minute, "down "+n.name+" j")
+		n.mustPost("/jobs/j/start", nil)
+		f.expectOpen(time.Minute)
+
+		n.remove(programFile)
+		n.mustPost("/jobs/j/start", nil)
+		crowdOut()
+		f.expectOpen(time.Minute, "failure "+n.name+" j")
+	})
+}
