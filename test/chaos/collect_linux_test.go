@@ -69,15 +69,21 @@ func (r *run) watchHistory() {
 	})
 }
 
-// collect adds a node's history of the cluster to the evidence, as far as the node answers.
+// collect adds a node's history of the cluster to the evidence, as far as the node answers. A confined worker shows
+// only its own records.
 func (r *run) collect(n *testcluster.Node, final bool) {
 	answers := map[string]api.Runs{}
 	for _, j := range r.jobs {
-		ctx, cancel := context.WithTimeout(r.ctx, 5*time.Second)
 		client := n.Client.AllNodes()
-		if j.Local {
-			client = client.OnNode(localHost)
+		switch {
+		case n.Confined && j.Local && j.Nodes[0] != n.NodeName:
+			continue
+		case n.Confined:
+			client = n.Client
+		case j.Local:
+			client = client.OnNode(j.Nodes[0])
 		}
+		ctx, cancel := context.WithTimeout(r.ctx, 5*time.Second)
 		if j.Splay > 0 {
 			r.collectDelay(ctx, n)
 		}

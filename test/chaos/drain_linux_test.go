@@ -28,11 +28,11 @@ func (r *run) drainInTurn(s step) {
 	}
 	for i, end := 0, now().Add(s.length); now().Add(drained).Before(end); i++ {
 		target := s.nodes[i%len(s.nodes)]
-		if nodes := r.up(s.nodes); len(nodes) > 0 {
+		if nodes := r.operable(s.nodes); len(nodes) > 0 {
 			_ = r.send(nodes[0], judge.Request{Action: judge.Drain, Target: target})
 		}
 		for try, pause := 0, drained; wait(pause); try, pause = try+1, time.Second {
-			if nodes := r.up(s.nodes); len(nodes) > 0 && r.send(nodes[try%len(nodes)], judge.Request{Action: judge.Undrain, Target: target}) == nil {
+			if nodes := r.operable(s.nodes); len(nodes) > 0 && r.send(nodes[try%len(nodes)], judge.Request{Action: judge.Undrain, Target: target}) == nil {
 				break
 			}
 		}

@@ -20,6 +20,7 @@ type job struct {
 	fails    string
 	prologue string // the first lines of its command
 	script   string // further commands
+	tag      string // that selects its Nodes; "" is that of the tagged nodes
 	more     object // further keys
 }
 
@@ -33,9 +34,6 @@ const (
 	carefulJob = "careful"
 	splayedJob = "splayed"
 )
-
-// localHost is the node that has the Local job.
-const localHost = "b"
 
 var (
 	pausedJobs = []string{"paused", "paused-every"}
@@ -87,7 +85,7 @@ func workload(s setup) []job {
 		jobs = append(jobs, job{Job: spec{Name: "pinned", Period: 3 * second, Nodes: tagged}},
 			job{Job: spec{Name: "pinned-every", Period: 6 * second, Nodes: tagged, Policy: judge.EveryNode}})
 	}
-	if s.Workers != nil {
+	if s.hasWorkers() {
 		jobs = pinToWorkers(jobs)
 	}
 	if !s.oldKeys {
@@ -96,10 +94,13 @@ func workload(s setup) []job {
 	}
 	// Only its host reports the lost runs of a Local job, so that needs its disk.
 	if !s.oldKeys && !s.single() && !s.wipe && !s.Volatile {
-		jobs = append(jobs, job{Job: spec{Name: "local", Period: 4 * second, Policy: judge.EveryNode, Local: true, Nodes: []string{localHost}}})
+		jobs = append(jobs, job{Job: spec{Name: "local", Period: 4 * second, Policy: judge.EveryNode, Local: true, Nodes: []string{"b"}}})
 	}
 	if s.gossip() && !s.upgrade { // beside the previous version, readiness is ignored
 		jobs = append(jobs, needyJob())
+	}
+	if s.Confined != nil {
+		jobs = pinToConfined(jobs)
 	}
 	if s.edit {
 		jobs = append(jobs, job{Job: spec{Name: movingJob, Joins: firstStep, Period: 5 * second, OnMissed: judge.RunAll, Lasts: second / 5}})
@@ -180,7 +181,7 @@ func (j job) keys(hook object) object {
 	set(j.Replace, "concurrencyPolicy", "Replace")
 	set(j.OnlyIfLastSucceeded, "onlyIfLastSucceeded", true)
 	set(j.Uses != "", "uses", []string{j.Uses})
-	set(!j.Local && j.Nodes != nil, "nodes", []string{tag})
+	set(!j.Local && j.Nodes != nil, "nodes", []string{cmp.Or(j.tag, tag)})
 	set(j.After != nil, "after", j.After)
 	set(j.AllDone, "triggerRule", "all_done")
 	set(j.Approval, "approval", true)

@@ -31,9 +31,11 @@ func (r *run) connect(n *testcluster.Node) {
 		return
 	}
 	for i, peer := range r.cluster.Others(n) {
-		if r.setup.packets {
+		switch {
+		case r.setup.IsConfined(peer.NodeName): // It has no address.
+		case r.setup.packets:
 			r.links = append(r.links, &link{from: n.NodeName, to: peer.NodeName})
-		} else {
+		default:
 			n.Peers[i] = strings.TrimPrefix(proxy(peer.NodeName, "tcp://"+peer.Listen), "tcp://")
 		}
 	}

@@ -34,9 +34,12 @@ func (r *run) form() {
 	r.start(first)
 	voters := []*testcluster.Node{first}
 	for _, n := range r.cluster.Nodes[1:] {
-		if slices.Contains(r.setup.Workers, n.NodeName) {
+		switch {
+		case n.Confined:
+			n.Join(first.Invite(n, "-confined", "-tags", tag+","+confinedTag))
+		case slices.Contains(r.setup.Workers, n.NodeName):
 			n.Join(first.Invite(n, "-worker"))
-		} else {
+		default:
 			n.Join(first.Invite(n))
 			voters = append(voters, n)
 		}

@@ -121,6 +121,9 @@ func (p planner) deck() []step {
 	if p.setup.packets {
 		deck = append(deck, p.packetFaults()...)
 	}
+	if p.setup.Confined != nil {
+		deck = append(deck, p.confinedFaults()...)
+	}
 	if p.setup.wipe {
 		deck = append(deck, one(judge.Wipe), one(judge.Wipe), one(judge.Wipe))
 	}
@@ -138,7 +141,8 @@ func (p planner) deck() []step {
 func (p planner) longOutage() step {
 	s := step{fault: judge.StoreDown, nodes: p.setup.Nodes, length: judge.QuorumAlarm + time.Second}
 	if p.setup.gossip() {
-		s.fault, s.nodes = judge.Kill, p.shuffled()[:len(p.setup.Nodes)/2+1]
+		nodes := p.setup.Trusted(p.shuffled())
+		s.fault, s.nodes = judge.Kill, nodes[:len(nodes)/2+1]
 	}
 	return s
 }

@@ -3,6 +3,7 @@ package chaos
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/test/chaos/judge"
@@ -30,7 +31,7 @@ func needyJob() job {
 func (r *run) workingDir(n *testcluster.Node) string {
 	dir := r.file(n.NodeName + ".work")
 	r.must(os.MkdirAll(dir, 0o700))
-	if n.NodeName != unreadyNode {
+	if !slices.ContainsFunc(r.jobs, func(j job) bool { return j.Unready == n.NodeName }) {
 		r.must(os.WriteFile(filepath.Join(dir, programFile), []byte("#!/bin/sh\n"), 0o700))
 	}
 	return dir

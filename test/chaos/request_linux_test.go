@@ -17,7 +17,7 @@ import (
 func (r *run) request(s step) {
 	if s.request == judge.Drain {
 		r.background.Go(func() { r.drainInTurn(s) })
-	} else if nodes := r.up(s.nodes); len(nodes) > 0 {
+	} else if nodes := r.operable(s.nodes); len(nodes) > 0 {
 		r.background.Go(func() { _ = r.send(nodes[0], judge.Request{Action: s.request, Job: s.job, Length: s.length}) })
 	}
 }
@@ -86,7 +86,7 @@ func (r *run) decide(round time.Time) {
 		q.Action = api.Reject
 	}
 	for try, conflicts := round.Second(), 0; !r.decided(round); try++ {
-		if nodes := r.up(r.setup.Nodes); len(nodes) > 0 {
+		if nodes := r.operable(r.setup.Nodes); len(nodes) > 0 {
 			var rival sync.WaitGroup
 			if try == round.Second() && round.Second()%20 == 0 {
 				rival.Go(func() {
@@ -114,7 +114,7 @@ func (r *run) decide(round time.Time) {
 
 // decided reports whether a node shows a decision on a round, or that the round cannot get one.
 func (r *run) decided(round time.Time) bool {
-	return slices.ContainsFunc(r.up(r.setup.Nodes), func(n *testcluster.Node) bool {
+	return slices.ContainsFunc(r.operable(r.setup.Nodes), func(n *testcluster.Node) bool {
 		ctx, cancel := context.WithTimeout(r.ctx, time.Second)
 		defer cancel()
 		chain, _ := n.Client.Chain(ctx, gateStep, round) // after an error it has no steps

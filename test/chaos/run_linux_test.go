@@ -96,8 +96,8 @@ func newRun(t *testing.T, s setup, binary string) *run {
 		}
 	})
 	if s.Joins {
-		for _, n := range r.cluster.Nodes {
-			r.advertise(n)
+		for _, name := range s.Trusted(s.Nodes) {
+			r.advertise(r.cluster.Node(name))
 		}
 		r.form()
 	} else if s.apply {
@@ -121,6 +121,7 @@ func (r *run) configure(n *testcluster.Node) {
 		testutil.MountDisk(r.t, n.DataDir)
 		n.DataDir = filepath.Join(n.DataDir, "agent") // a wipe can't remove the mount point
 	}
+	n.Confined = r.setup.IsConfined(n.NodeName)
 	r.connect(n)
 	if slices.Contains(tagged, n.NodeName) {
 		n.Tags = []string{tag}
@@ -138,7 +139,7 @@ func (r *run) configure(n *testcluster.Node) {
 	n.WriteConfig()
 	r.writeJobs(n)
 	for _, j := range r.jobs {
-		if j.Local && n.NodeName == localHost {
+		if j.Local && n.NodeName == j.Nodes[0] {
 			n.WriteFile(j.Name+".yaml", toJSON(object{"jobs": []object{j.keys(hook())}}))
 		}
 	}
@@ -154,6 +155,7 @@ func (r *run) writeJobs(n *testcluster.Node) {
 
 // awaitHealthy waits until all agents are connected, and a Leader job has started after an instant.
 func (r *run) awaitHealthy(since time.Time) {
+	voters := len(r.setup.Nodes) - len(r.roles.workers) - len(r.setup.Confined)
 	testcluster.EventuallyWithin(r.t, 2*testcluster.Patience, "the cluster runs jobs", func() error {
 		for _, n := range r.cluster.Nodes {
 			if !n.Running() {
@@ -165,7 +167,7 @@ func (r *run) awaitHealthy(since time.Time) {
 				return err
 			case view.Enabled && !view.Quorate:
 				return fmt.Errorf("%s has no quorum", n.NodeName)
-			case r.setup.gossip() && view.Agreeing < len(r.setup.Nodes)-len(r.roles.workers):
+			case r.setup.gossip() && view.Agreeing < voters:
 				return fmt.Errorf("%s agrees with only %d nodes", n.NodeName, view.Agreeing)
 			}
 		}
@@ -209,8 +211,10 @@ func (r *run) settle() (*judge.Evidence, []judge.Finding) {
 			r.expectRunning(n)
 			r.collect(n, true)
 			r.collectDisplaced(n)
-			r.collectBlocked(n)
-			r.audit(n)
+			if !n.Confined {
+				r.collectBlocked(n)
+				r.audit(n)
+			}
 			r.collectProblems(n)
 		}
 		e := r.snapshot()

@@ -52,6 +52,8 @@ func parseSetup(name string) (setup, error) {
 			s.Joins, s.wipe = true, true
 		case option == "workers" && s.gossip():
 			s.addWorkers()
+		case option == "confined" && s.gossip():
+			s.addConfined()
 		case option == "apply" && s.Store == "":
 			s.apply = true
 		case option == "edit":
@@ -79,8 +81,11 @@ func parseSetup(name string) (setup, error) {
 			return s, fmt.Errorf("setup %q: +%s is unknown or does not fit; CONTRIBUTING.md lists the options", name, option)
 		}
 	}
-	if s.Workers != nil && (s.wipe || s.apply || s.packets || s.Volatile) {
-		return s, fmt.Errorf("setup %q: +workers does not fit +wipe, +join, +apply, +packets or +volatile", name)
+	if s.Confined != nil && s.upgrade {
+		return s, fmt.Errorf("setup %q: the previous version has no confined workers", name)
+	}
+	if s.hasWorkers() && (s.wipe || s.apply || s.packets || s.Volatile) {
+		return s, fmt.Errorf("setup %q: +workers and +confined do not fit +wipe, +join, +apply, +packets or +volatile", name)
 	}
 	if s.apply && s.wipe {
 		return s, fmt.Errorf("setup %q: the rules expect a wiped node to keep its jobs, which it does not with +apply", name)
@@ -99,6 +104,8 @@ func parseSetup(name string) (setup, error) {
 
 func (s setup) single() bool { return len(s.Nodes) == 1 }
 func (s setup) gossip() bool { return !s.single() && s.Store == "" }
+
+func (s setup) hasWorkers() bool { return s.Workers != nil || s.Confined != nil }
 
 // beat returns the interval of the instants at which many jobs are due, and for how many seconds they are being started.
 func (s setup) beat() (every time.Duration, starting float64) {

@@ -34,7 +34,7 @@ func (p planner) roleChanges(duration time.Duration) []step {
 	}
 	var steps []step
 	for at := p.between(3, 10); at < duration; at += p.between(5, 25) {
-		steps = append(steps, step{at: at, changesRole: true, nodes: p.shuffled()})
+		steps = append(steps, step{at: at, changesRole: true, nodes: p.setup.Trusted(p.shuffled())})
 	}
 	return steps
 }
@@ -62,7 +62,7 @@ func (r *run) changeRole(s step) {
 	}
 	from, attempt := now(), 0
 	ask := func() error {
-		nodes := r.up(s.nodes)
+		nodes := r.operable(s.nodes)
 		if len(nodes) == 0 {
 			return errors.New("no node is up")
 		}

@@ -40,6 +40,8 @@ type Settings struct {
 	Alone bool
 	// Advertises writes advertise instead of tls and peers.
 	Advertises bool
+	// Confined is for a confined worker, which has no addresses, tls or peers.
+	Confined bool
 }
 
 // API returns the base URL of the node's HTTP interface.
@@ -83,7 +85,6 @@ func (s Settings) yaml(tls string) string {
 		}
 		return b.String() + "\n"
 	}
-	line(1, "listen", strconv.Quote(s.Listen))
 	line(1, "electLeader", strconv.FormatBool(s.ElectLeader))
 	if s.Distribution != "" {
 		line(1, "distribution", s.Distribution)
@@ -94,6 +95,11 @@ func (s Settings) yaml(tls string) string {
 	if s.DriftAfter != 0 {
 		line(1, "driftAfter", strconv.Itoa(s.DriftAfter))
 	}
+	if s.Confined {
+		line(1, "confined", "true")
+		return b.String()
+	}
+	line(1, "listen", strconv.Quote(s.Listen))
 	if s.Advertises {
 		line(1, "advertise", strconv.Quote(s.PeerAddress()))
 		return b.String()

@@ -8,7 +8,11 @@ import (
 
 // SetupArgs returns the arguments of "cluster init" or "cluster join" for the node, followed by more.
 func (n *Node) SetupArgs(command string, more ...string) []string {
-	return append([]string{"cluster", command, "-config-dir", n.ConfigDir(), "-name", n.NodeName, "-advertise", n.PeerAddress(), "-listen", n.Listen}, more...)
+	args := []string{"cluster", command, "-config-dir", n.ConfigDir(), "-name", n.NodeName}
+	if !n.Confined {
+		args = append(args, "-advertise", n.PeerAddress(), "-listen", n.Listen)
+	}
+	return append(args, more...)
 }
 
 // MustCommand is Command, but any exit code other than 0 fails the test. It returns standard output.

@@ -47,6 +47,8 @@ type Setup struct {
 	Joins bool
 	// Workers are those of the Nodes that begin without a vote.
 	Workers []string
+	// Confined are those of the Nodes that are confined workers. They are not among the Workers.
+	Confined []string
 	// Volatile: the nodes have no dataDir.
 	Volatile bool
 	// Rules names the rules that apply; nil for all.
@@ -79,7 +81,7 @@ type Job struct {
 	Replace  bool     // some of its runs last for Hang
 	Retries  int      // each after RetryDelay
 	Uses     string   // a limit
-	Nodes    []string // that match its key nodes; nil for all
+	Nodes    []string // that match its key nodes, without confined workers that it refuses; nil for all
 	Unready  string   // the one of them that lacks its program; "" for none
 
 	Local bool          // only the one node in Nodes has it; it is judged like an EveryNode job

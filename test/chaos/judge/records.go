@@ -186,10 +186,11 @@ func unrecordedRun(e *Evidence) []Finding {
 }
 
 // nodesDisagree checks that all nodes show the same history after the faults. Through a store, a node gets
-// records only from their own node, so it may lack those of a disk that was lost.
+// records only from their own node, so it may lack those of a disk that was lost. A confined worker gets only
+// an excerpt, but the others must have all that it shows.
 func nodesDisagree(e *Evidence) []Finding {
 	var fs findings
-	answered := filter(e.Setup.Nodes, func(n string) bool { return e.Final[n] != nil })
+	answered := filter(e.Setup.Trusted(e.Setup.Nodes), func(n string) bool { return e.Final[n] != nil })
 	for _, j := range e.Jobs {
 		for _, node := range answered {
 			fs = append(fs, e.lackingRecords(j, node)...)

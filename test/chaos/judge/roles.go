@@ -12,10 +12,18 @@ type RoleChange struct {
 	From, To time.Time
 }
 
+// IsConfined reports whether a node is a confined worker.
+func (s Setup) IsConfined(node string) bool { return slices.Contains(s.Confined, node) }
+
+// Trusted returns those of some nodes that are not confined.
+func (s Setup) Trusted(nodes []string) []string {
+	return slices.DeleteFunc(slices.Clone(nodes), s.IsConfined)
+}
+
 // inRole returns the nodes that certainly were workers, or voters, during a whole period.
 func (e *Evidence) inRole(worker bool, from, to time.Time) []string {
 	return filter(e.Setup.Nodes, func(node string) bool {
-		is := slices.Contains(e.Setup.Workers, node)
+		is := slices.Contains(e.Setup.Workers, node) || e.Setup.IsConfined(node)
 		for _, c := range e.Roles {
 			switch {
 			case c.Node != node, c.From.After(to):

@@ -1,0 +1,69 @@
+package chaos
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/test/chaos/judge"
+	"github.com/yacron2/yacron2/test/testcluster"
+)
+
+// confinedNodes have the tag of the tagged nodes, and sort before them. So they would own each job with that tag
+// unless it is refused.
+var confinedNodes = []string{"a1", "a2"}
+
+// confinedTag selects only the confinedNodes.
+const confinedTag = "web"
+
+// addConfined adds the confinedNodes to a setup.
+func (s *setup) addConfined() {
+	s.Nodes = append(s.Nodes, confinedNodes...)
+	s.Confined = confinedNodes
+	s.Joins = true
+}
+
+// pinToConfined gives jobs of each kind to the confined workers, and their tag to the kinds that they must not get.
+func pinToConfined(jobs []job) []job {
+	type spec = judge.Job
+	jobs = append(jobs,
+		job{Job: spec{Name: "web-tick", Period: 2 * time.Second}},
+		job{Job: spec{Name: "web-prefer", Period: 3 * time.Second, Policy: judge.PreferLeader, Deadline: 30 * time.Second}},
+		job{Job: spec{Name: "mixed-first", Period: 6 * time.Second}},
+		job{Job: spec{Name: "mixed-step", After: []string{"mixed-first"}}},
+	)
+	pin := func(selector string, nodes []string, names ...string) {
+		for _, name := range names {
+			j := named(jobs, name)
+			j.tag = selector
+			j.Nodes = nodes
+		}
+	}
+
+	pin(confinedTag, confinedNodes, "web-tick", "web-prefer", "pinned-every", "patient", "all", "forbid", "flaky", "needy")
+	pin(confinedTag, confinedNodes, replaceJob, carefulJob, pausedJobs[0])
+	pin(confinedTag, confinedNodes, "pair-1", "pair-2", "paired") // a whole chain
+	pin(tag, slices.Concat(confinedNodes, tagged), "pinned", "pinned-prefer")
+	named(jobs, "needy").Unready = confinedNodes[0]
+	named(jobs, "local").Nodes = confinedNodes[1:]
+
+	pin(tag, tagged, "slot-2")                                                     // It uses a limit.
+	pin(tag, tagged, "mixed-first")                                                // Its step runs on the voters.
+	pin(tag, tagged, firstStep, "left", "right", "join", "tidy", gateStep, "ship") // The chain has an approval.
+	return jobs
+}
+
+// confinedFaults returns further faults of the worker that owns the jobs with confinedTag while it is up.
+func (p planner) confinedFaults() []step {
+	owner := confinedNodes[:1]
+	voter := p.setup.Trusted(p.shuffled())[0]
+	return []step{
+		{fault: judge.Crash, nodes: owner},
+		{fault: judge.Stop, nodes: owner},
+		{fault: judge.Freeze, nodes: owner},
+		{fault: judge.Cut, nodes: owner, reset: p.IntN(2) == 0},
+		{fault: judge.Cut, nodes: []string{owner[0], voter}, oneLink: true},
+	}
+}
+
+// operable returns those of the named nodes that are up and take requests for the whole cluster.
+func (r *run) operable(names []string) []*testcluster.Node { return r.up(r.setup.Trusted(names)) }
