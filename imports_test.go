@@ -164,7 +164,7 @@ var testsMayImport = map[string][]string{
 	"test/agentsim":     {"agent", "agent/bundle", "agent/config", "agent/roster", "api", "lease", "scheduler", "scheduler/run", "test/chaos/judge"},
 	"test/storetest":    {"test/testcluster", "test/realstore", "api"},
 	"test/nettest":      {"test/testcluster", "test/netcluster", "api", "election"},
-	"test/simulation":   {"core/...", "election", "scheduler/history", "scheduler/outcome"},
+	"test/simulation":   {"agent/confine", "core/...", "election", "scheduler/history", "scheduler/outcome"},
 	"test/uitest":       {"test/testcluster", "test/browser", "api", "scheduler/history"},
 	"test/monitoring":   {"test/testcluster"},
 	"test/deploy":       {"test/testcluster", "test/netcluster", "test/realstore", "internal/version"},

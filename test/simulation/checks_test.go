@@ -112,6 +112,9 @@ func (w *world) fenced(r core.Run, asked Time) bool {
 // proposed sees each value before it is sent to the store.
 func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, err error) {
 	w.check(err == nil, "unreadable state", key)
+	if w.isSpoiled(key) {
+		return
+	}
 	// An owner confirms a change of another node with one write, and each request is a write.
 	unchanged, confirms := bytes.Equal(before, next), cmp.Or(w.changer[key], a) != a
 	if w.changer[key] = a; unchanged {
@@ -196,6 +199,10 @@ func (w *world) started(p *process) {
 	run, j, q, n := p.Run, w.jobs[p.Job], w.requests[p.Request], p.node
 	w.note("start", n.name, run, p.Token)
 	w.digest(n.name, run, p.Token)
+	if w.isSpoiled(run.Job) {
+		return
+	}
+	w.check(!w.isSpoiled(run.Chain), "started by a forged state", run)
 	if j.preferLeader {
 		w.startedPreferred(p)
 		return

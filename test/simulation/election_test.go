@@ -18,7 +18,7 @@ func (n *node) hears(o *node) bool {
 	if n.store == shared {
 		return o.awake() && !n.cut[n.index][storeAt] && !n.cut[o.index][storeAt]
 	}
-	return o.awake() && !n.cut[o.index][n.index]
+	return o.awake() && !n.cut[o.index][n.index] && n.connectsTo(o)
 }
 
 // quorate reports whether some nodes may decide together.

@@ -14,6 +14,7 @@ type scenario struct {
 	store    storeKind
 	size     int
 	workers  int      // so many further nodes begin without a vote
+	confined int      // so many of the workers, the first ones, are confined
 	promotes bool     // nodes are promoted and demoted again and again
 	deaths   int      // so many nodes die for good, and the configuration then names only the others
 	wipes    bool     // any number of disks are lost
@@ -32,6 +33,7 @@ type scenario struct {
 	elected     election.Distribution // of the real election; "": a model takes its place
 	recordDelay Time                  // see core.Cluster
 	records     bool                  // the core gets the records of runs, late; otherwise none ever arrives
+	compromised bool                  // the first confined worker sends arbitrary messages
 	splay       Time                  // of all jobs
 
 	only     func(*world) // injects all faults of the run; nil: they are random
@@ -81,7 +83,7 @@ var scenarios = append(withVariants([]scenario{
 	{name: "store, mixed jobs, regrouped", store: shared, size: 3, mixed: true, regroups: true},
 	{name: "single, records, splay", store: local, size: 1, records: true, splay: 700},
 	{name: "store, records, down during retries", store: shared, size: 2, records: true, only: (*world).interruptRetries},
-}), slices.Concat(workerScenarios, readinessScenarios)...)
+}), slices.Concat(workerScenarios, readinessScenarios, confinedScenarios)...)
 
 // withVariants repeats the random scenarios of clusters with slow records, and on gossip with the real election.
 func withVariants(list []scenario) []scenario {
@@ -132,6 +134,9 @@ func (w *world) script() {
 	}
 	if w.unready {
 		w.planLacks()
+	}
+	if w.compromised {
+		w.compromise()
 	}
 	if w.promotes {
 		w.changeRoles(w.nodes[0].members, w.nodes[0].members)

@@ -21,7 +21,10 @@ func (e every) Count(after, upTo Time) int64 {
 func (e every) Plain() core.Schedule { return e }
 func (e every) Text() string         { return strconv.Itoa(int(e)) }
 func (every) Parse(text string) core.Schedule {
-	period, _ := strconv.Atoi(text)
+	period, err := strconv.Atoi(text)
+	if err != nil {
+		return nil
+	}
 	return every(period)
 }
 
@@ -56,6 +59,7 @@ type job struct {
 type chain struct {
 	periods [2]Time // by edition
 	jobs    []*job
+	tagged  bool // its jobs select workerTag
 }
 
 const (
@@ -110,6 +114,8 @@ type jobSet struct {
 	jobs      map[string]*job
 	chainOf   map[string]*chain // by job
 	preferred []chain           // of PreferLeader jobs
+
+	taggedJobs []string
 }
 
 func newJobSet(list []chain) jobSet {
@@ -120,6 +126,9 @@ func newJobSet(list []chain) jobSet {
 				j.Deadline = deadline
 			}
 			s.jobs[j.Name], s.chainOf[j.Name] = j, &list[i]
+			if list[i].tagged {
+				s.taggedJobs = append(s.taggedJobs, j.Name)
+			}
 		}
 	}
 	return s

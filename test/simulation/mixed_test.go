@@ -63,6 +63,9 @@ func queues(j *core.Job) bool { return j.OnMissed != core.Skip || len(j.Uses) > 
 
 // replacing sees that a run is cancelled, and notes the firing for which that happens.
 func (a *agent) replacing(p *process) {
+	if a.isSpoiled(p.Job) {
+		return
+	}
 	a.check(a.jobs[p.Job].ever(func(j *core.Job) bool { return j.Concurrency == core.Replace }), "cancelled without Replace", p.Run)
 	for _, r := range a.loop.Rounds(p.Chain) {
 		if x := r.Of(p.Job); a.quiet && x != nil && x.Phase == core.Waiting && x.Attempt == 1 {

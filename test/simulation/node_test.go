@@ -105,7 +105,7 @@ func (a *agent) Presence(h core.Holder) core.Presence {
 // Holders returns the journals of all nodes. The agent learns of them from the history.
 func (a *agent) Holders(Time) (holders []core.Holder) {
 	for _, n := range a.nodes {
-		if n.disk != nil && a.store == gossip {
+		if n.disk != nil && a.store == gossip && !n.isConfined() {
 			holders = append(holders, n.disk.holder)
 		}
 	}
@@ -180,7 +180,7 @@ func (n *node) boot() {
 			saved.Cells = append(saved.Cells, n.disk.cells[key])
 		}
 		a.gossip = register.New(register.Config{Name: n.name, Process: uint64(n.next()), Nodes: n.members, Owns: a.owns, Worker: n.isWorker,
-			Skew: skew, Margin: skew, Timeout: 200, BeatEvery: 500, RecoverAfter: n.recoverAfter()}, saved, a)
+			Confined: n.readableBy, Skew: skew, Margin: skew, Timeout: 200, BeatEvery: 500, RecoverAfter: n.recoverAfter()}, saved, a)
 	}
 	n.after(1, a, func() {})
 }

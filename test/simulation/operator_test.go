@@ -75,7 +75,8 @@ func (w *world) open(at Time) bool {
 }
 
 func (n *node) submit(q core.Request) {
-	if !n.awake() {
+	forbidden := n.isConfined() && !n.isTagged(q.Job)
+	if !n.awake() || forbidden || n.isSpoiled(q.Job) {
 		return
 	}
 	a := n.agent

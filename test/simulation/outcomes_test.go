@@ -9,6 +9,9 @@ import (
 
 // each calls f for the firings of an outcome.
 func (w *world) each(o core.Outcome, f func(core.Run)) {
+	if w.isSpoiled(o.Job) {
+		return
+	}
 	c := w.chainOf[o.Job]
 	for run := o.Run; run.Firing >= o.First; run.Firing = (run.Firing - 1) / 1000 * 1000 {
 		// Both timetables have the firings that are checked.
@@ -26,9 +29,10 @@ func (w *world) publish(by *node, outcomes []core.Outcome) {
 	for _, o := range outcomes {
 		w.note("outcome", by.name, o)
 		w.digest(by.name, o.Run, o.First, o.Count, int(o.Result), int(o.Cause), o.Final)
-		if w.jobs[o.Job].preferLeader {
+		if w.jobs[o.Job].preferLeader || w.isSpoiled(o.Job) {
 			continue
 		}
+		w.check(!w.isSpoiled(o.Chain), "outcome from a forged state", o)
 		mayReport := func(a author) bool { return a.agent == by.agent || w.time >= a.at+w.recordDelay }
 		w.check(o.Result != core.Missed || slices.ContainsFunc(w.authors[o], mayReport), "reported before an earlier owner's record could arrive", o)
 		w.each(o, func(run core.Run) {
@@ -104,6 +108,9 @@ func (w *world) finish() {
 	}
 	for i := range w.chains {
 		c := &w.chains[i]
+		if w.isSpoiled(c.key()) {
+			continue
+		}
 		for _, j := range c.jobs {
 			w.checkSequence(j)
 		}

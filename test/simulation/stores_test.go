@@ -25,6 +25,7 @@ type stored struct {
 func (a *agent) update(all []string) {
 	var keys []string
 	for _, key := range all {
+		a.check(!a.isConfined() || a.isTagged(key), "a confined worker needs another state", key)
 		if core.LaneOf(key) == core.Alone {
 			a.updateAlone(key)
 		} else {
@@ -116,7 +117,7 @@ func (a *agent) exchange() Time {
 	for _, m := range e.Send {
 		for _, n := range a.nodes {
 			if to := n.agent; n.name == m.To && to != nil && a.survives() {
-				a.send(a.index, n.index, to, true, func() { to.gossip.Receive(m, to.clock()) })
+				a.send(a.index, n.index, to, true, func() { to.receive(a.node, m) })
 			}
 		}
 	}

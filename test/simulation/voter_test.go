@@ -45,6 +45,9 @@ func (a *agent) electedRoles() map[string]core.Role {
 	if a.workers > 0 {
 		a.addRoles(&state)
 	}
+	if a.confined > 0 {
+		a.addConfinement(&state)
+	}
 	state.SetLacks(a.lacks)
 	view := election.NewView(state)
 	report, made := view.Report(nil), a.time
@@ -61,8 +64,12 @@ func (a *agent) electedRoles() map[string]core.Role {
 		if j.pinned {
 			among = view.For(name, a.pinnedNodes())
 		}
+		tagged := a.isTagged(name)
+		if tagged {
+			among = view.For(name, election.Selector{workerTag})
+		}
 		if d := election.Decide(election.Leader, true, among, name); d.Action == election.Run {
-			a.check(j.pinned || !state.Worker, "a worker owns a job that does not name it", name)
+			a.check(j.pinned || tagged || !state.Worker, "a worker owns a job that does not name it", name)
 			roles[name] = core.Owner
 		} else if d.Code == election.CodeNoNode && a.leads {
 			roles[name] = core.Recorder

@@ -50,6 +50,9 @@ func (w *world) changeRoles(voters, voting []string) {
 		w.publishRoles(voters, voting)
 	case w.faulty:
 		name := w.nodes[w.rand.IntN(w.size+w.workers)].name
+		if w.nodeNamed(name).isConfined() {
+			break
+		}
 		if !slices.Contains(voters, name) {
 			voters = append(slices.Clone(voters), name)
 			slices.Sort(voters)

@@ -80,6 +80,9 @@ func simulate(s scenario, seed uint64) *world {
 	if w.jobSet = standard; s.mixed {
 		w.jobSet = w.drawJobs()
 	}
+	if s.confined > 0 {
+		w.jobSet = w.withTagged()
+	}
 	if s.regroups {
 		w.jobSet = w.regrouped()
 	}
@@ -143,6 +146,9 @@ func (w *world) digest(values ...any) { fmt.Fprintln(w.trace, w.time, values) }
 // send delivers a message late or never, and if it may be doubled, also twice.
 func (w *world) send(from, to int, on *agent, doubled bool, do func()) {
 	if from != to && (w.cut[from][to] || w.rand.IntN(100) < w.loss) {
+		return
+	}
+	if w.confined > 0 && !w.nodes[from].connectsTo(w.nodes[to]) {
 		return
 	}
 	if w.faulty && w.oneIn(40) {
