@@ -45,6 +45,20 @@ func (n *Node) DiskWrites() int64 {
 	return written - cancelled
 }
 
+// Sockets counts the open sockets of the running agent, including its listeners.
+func (n *Node) Sockets() (count int) {
+	n.tb.Helper()
+	files, err := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", n.PID()))
+	testutil.Must(n.tb, err)
+	for _, file := range files {
+		target, _ := os.Readlink(file) // It may have been closed.
+		if strings.HasPrefix(target, "socket:") {
+			count++
+		}
+	}
+	return count
+}
+
 // RSS returns the resident memory of the running agent in bytes.
 func (n *Node) RSS() int64 { n.tb.Helper(); return n.memory("VmRSS:") }
 
