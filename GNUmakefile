@@ -245,6 +245,7 @@ upgrades: ## Upgrade a cluster on each backend from the previous version, with f
 .PHONY: netns
 netns: ## Test real agents in networks that fail; needs Linux, root, ip and nft
 	YACRON2_NETNS=1 $(GO) test -count=1 -p 1 -timeout 30m ./test/netcluster ./test/nettest ./test/deploy
+	YACRON2_NETNS=1 $(GO) test -count=1 -run '^TestUnattendedWorkers$$' ./test/doctest
 
 .PHONY: netchaos
 netchaos: ## Run the outside checker with lost packets for CHAOS_TIME; needs what make netns needs

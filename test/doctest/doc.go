@@ -11,4 +11,5 @@
 //
 // Each machine is a directory. System paths, host names and ports are mapped to it and to
 // loopback, and ssh, scp and systemctl are shell functions that act on these directories.
+// TestUnattendedWorkers gives each machine a network namespace instead; "make netns" runs it.
 package doctest

@@ -39,21 +39,6 @@ func TestCluster(t *testing.T) {
 	buildCluster(t, testcluster.Binary(t), readBlocks(t, "cluster.md"))
 }
 
-func TestManyHosts(t *testing.T) {
-	testutil.Long(t, "it starts five agents")
-	t.Parallel()
-	m := newMachines(t, testcluster.Binary(t), "web1", "web2")
-	c := cluster{m, testcluster.Journal(m.path(workstation, "journal"))}
-	c.follow(workstation, readBlocks(t, "cluster.md")...)
-	c.distribute("/etc/yacron2.d/tick.yaml", fmt.Sprintf(`jobs: [{name: tick, schedule: "* * * * * * *", nodes: [web], command: %q}]`, c.journal.Write()))
-	c.follow(workstation, readBlocks(t, "many-hosts.md")...)
-	c.follow(workstation, readSection(t, "cluster-reference.md", "Maintenance")...)
-	c.follow(workstation, readSection(t, "cluster-reference.md", "Change a role")...)
-	c.awaitAgreement("gossip")
-	c.awaitVotes()
-	c.awaitFiring()
-}
-
 func TestReadme(t *testing.T) {
 	testutil.LongCluster(t)
 	t.Parallel()

@@ -128,6 +128,20 @@ func (n *Net) filter(h *Host) string {
 	return b.String()
 }
 
+// BlockInbound gives a host a firewall that drops all packets but the answers to its own connections. Heal keeps it.
+func (n *Net) BlockInbound(name string) {
+	n.tb.Helper()
+	const rules = `table inet firewall {
+		chain arriving {
+			type filter hook input priority 0; policy drop;
+			iif lo accept
+			ct state established,related accept
+		}
+	}
+`
+	testutil.Must(n.tb, run(rules, "ip", "netns", "exec", n.Host(name).namespace, "nft", "-f", "-"))
+}
+
 // Throttle limits a host's outgoing traffic, in kbit/s. It returns false if the kernel lacks support.
 func (n *Net) Throttle(name string, kilobits int) bool {
 	n.tb.Helper()
