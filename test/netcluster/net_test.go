@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/yacron2/yacron2/test/testcluster"
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
@@ -153,6 +154,14 @@ func (r *receiver) arrived(t *testing.T, n *Net, from, last string) int {
 	}
 	t.Fatalf("the receiver has ended: %v", r.Err())
 	return 0
+}
+
+func TestBlockInbound(t *testing.T) {
+	n := New(t, "open", "blocked")
+	open, blocked := startReceiver(t, n, "open"), startReceiver(t, n, "blocked")
+	n.BlockInbound("blocked")
+	testutil.Must(t, testcluster.Expect("inbound", blocked.arrived(t, n, "open", "blocked"), 0))
+	testutil.Must(t, testcluster.Expect("outbound", open.arrived(t, n, "blocked", "open"), datagrams))
 }
 
 func TestFaults(t *testing.T) {
