@@ -15,6 +15,8 @@ type coder struct {
 	key, job string // of the state; they are never spelled out
 	lastTime Time
 
+	hasTimeOutOfRange bool // see State.IsPlausible
+
 	textsRead    []string
 	textsWritten map[string]uint64 // with their indexes
 	lastListLen  int               // a guess at the number of texts
@@ -86,6 +88,7 @@ func (c *coder) times(times ...*Time) {
 		}
 		c.lastTime += Time(code)
 		*t = c.lastTime
+		c.hasTimeOutOfRange = c.hasTimeOutOfRange || !t.isInRange()
 	}
 }
 

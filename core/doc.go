@@ -36,6 +36,7 @@
 //	fallback*.go                                         PreferLeader without a majority
 //	fence.go, lost_state.go, clocks.go                   lost data and wrong clocks
 //	codec.go, coder.go                                   the stored format
+//	plausible.go                                         states from nodes that are not trusted
 //
 // # What the history tells the core
 //

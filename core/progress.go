@@ -26,6 +26,7 @@ func (g Progress) IsDueBy(at Time) bool { return g.Next != 0 && g.Next <= at }
 func (p *planner) collectDueFirings() {
 	t := p.chain.Timetable
 	if p.state.Progress.IsNew() && t.isNever() {
+		p.state.Backlog = Backlog{} // Only a forged state has firings without a timetable.
 		return
 	}
 

@@ -28,6 +28,7 @@ type trimmer struct {
 
 // trimBacklog applies the backlogRules.
 func (p *planner) trimBacklog(t Schedule) {
+	p.state.Backlog.Firings.dropDisordered()
 	b := trimmer{planner: p, schedule: t, policy: p.chain.backlogPolicy()}
 	for _, rule := range backlogRules {
 		if p.state.Backlog.isEmpty() {

@@ -47,6 +47,18 @@ func (l Spans) last() Time {
 	return l[len(l)-1].Last
 }
 
+// dropDisordered removes the spans that are empty, or do not follow the one before. Only a forged state leads to those,
+// and the loops that take one firing after the other out of a set would never end.
+func (l *Spans) dropDisordered() {
+	kept := (*l)[:0]
+	for _, s := range *l {
+		if kept.last() < s.First && s.First <= s.Last {
+			kept = append(kept, s)
+		}
+	}
+	*l = kept
+}
+
 // add inserts firings that are not in the set. It joins spans only after since, when t came into force.
 func (l *Spans) add(t Schedule, since Time, s Span) {
 	i, _ := slices.BinarySearchFunc(*l, s.First, func(s Span, at Time) int { return cmp.Compare(s.First, at) })

@@ -126,14 +126,15 @@ func allowsRequest(scope gossip.Scope, r register.Request, acceptor *register.No
 // worker that had reached a fixed one would shut out the other confined workers.
 func leavesRoom(counter uint64, now core.Time) bool { return now > 0 && counter <= uint64(now) }
 
-// allowsValue checks that a value is a state, and adds no job outside of the scope to the state before. The owners of
-// such jobs would act on it. A value that nobody can read would also stop changes of the voters, which rewrite each key.
+// allowsValue checks that a value is a plausible state, and adds no job outside of the scope to the state before. The
+// owners of such jobs would act on it. A value that nobody can read would also stop changes of the voters, which
+// rewrite each key.
 func allowsValue(scope gossip.Scope, key string, value, before []byte) bool {
 	if len(value) > maxState {
 		return false
 	}
 	state, err := core.Decode(key, value)
-	if err != nil {
+	if err != nil || !state.IsPlausible(key) {
 		return false
 	}
 	foreign := slices.DeleteFunc(state.Jobs(), func(job string) bool { return has(scope.Keys, job) })

@@ -146,6 +146,7 @@ func (w *world) proposed(a *agent, key string, before, next []byte, fence Time, 
 	}
 	old, _ := core.Decode(key, before)
 	s, _ := core.Decode(key, next)
+	w.check(s.IsPlausible(key), "voters would refuse this state from a confined worker", key)
 	if w.newest[key] = s; old.Progress.IsNew() {
 		w.cold[key] = max(w.cold[key], s.Progress.Since)
 	}

@@ -111,7 +111,10 @@ func (f forger) distort(v reflect.Value) {
 func (f forger) replace(v reflect.Value) {
 	holder := pick(f.world, f.nodes[:f.size+f.workers]...).disk.holder
 	nearNow := f.now() - 30_000 + f.upTo(60_000)
-	number := pick(f.world, -1, f.upTo(8), Time(holder), nearNow, nearNow/1000*1000, math.MaxInt64, math.MinInt64)
+	number := pick(f.world, f.upTo(8), Time(holder), nearNow, nearNow/1000*1000)
+	if f.oneIn(8) {
+		number = pick[Time](f.world, -1, 200e12, math.MaxInt64, math.MinInt64)
+	}
 	switch {
 	case v.CanInt():
 		v.SetInt(int64(number))

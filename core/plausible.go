@@ -1,0 +1,78 @@
+package core
+
+import "slices"
+
+// latestInstant is in the year 8940. Sums of such instants do not overflow, and each has a form in RFC 3339.
+const latestInstant Time = 220e12
+
+// The limits of a plausible state. The time of a plan grows with the square of some lists.
+const (
+	maxPeriods = 1000 // in the lists of which a plan keeps a few entries
+	maxGranted = 1000
+	maxPerJob  = 2500 // firings in the backlog, rounds, and outcomes; well above the Chain.MaxWaiting of the agent
+	maxEntries = 2 * MaxWork
+)
+
+// IsPlausible reports whether each part of a state is in its range. A state from a node that is not trusted must pass
+// this before other nodes plan it. Its parts may still contradict each other, which harms only the jobs in it.
+func (s State) IsPlausible(key string) bool {
+	if !s.hasPlausibleSize() || !s.Rounds.isPlausible() || !s.Outbox.isPlausible(key) {
+		return false
+	}
+	c := newWriter(key) // It visits each instant.
+	c.state(&s)
+	return !c.hasTimeOutOfRange
+}
+
+func (t Time) isInRange() bool { return 0 <= t && t <= latestInstant }
+
+func (s State) hasPlausibleSize() bool {
+	periods := len(s.NeverStarted) + len(s.Assignments) + len(s.Clocks.DecidedEarly) + len(s.Clocks.Rewinds)
+	entries := len(s.Outbox) + len(s.Receipts)
+	for _, r := range s.Rounds {
+		entries += len(r.Work)
+	}
+	if periods > maxPeriods || entries > maxEntries || max(len(s.Backlog.Firings), len(s.Rounds)) > maxPerJob {
+		return false
+	}
+
+	marks := []Marks{s.LastFailure, s.QueuePosition, s.Membership.Joined, s.Membership.Left}
+	hasSurplus := func(l Marks) bool { return len(l) > maxPerJob || len(l) > len(l.byJob()) }
+	return !slices.ContainsFunc(marks, hasSurplus) && areDistinct(s.Membership.FirstJobs)
+}
+
+func areDistinct(names []string) bool {
+	return len(slices.Compact(slices.Sorted(slices.Values(names)))) == len(names)
+}
+
+func (rs Rounds) isPlausible() bool {
+	granted := 0
+	for _, r := range rs {
+		var jobs []string
+		for _, w := range r.Work {
+			if w.Attempt < 1 || w.Result > Blocked || !w.RetryDelays.isInRange() {
+				return false
+			}
+			if w.Phase == Granted {
+				granted++
+			}
+			jobs = append(jobs, w.Job)
+		}
+		if !areDistinct(jobs) {
+			return false
+		}
+	}
+	return granted <= maxGranted
+}
+
+func (outbox Outbox) isPlausible(key string) bool {
+	perJob := make(map[string]int)
+	for _, o := range outbox {
+		perJob[o.Job]++
+		hasResult := Succeeded <= o.Result && o.Result <= Blocked
+		if o.Chain != key || !hasResult || o.Attempt < 1 || o.Count < 0 || perJob[o.Job] > maxPerJob {
+			return false
+		}
+	}
+	return true
+}
