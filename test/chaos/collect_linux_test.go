@@ -92,7 +92,7 @@ func (r *run) collect(n *testcluster.Node, final bool) {
 		if err != nil {
 			return
 		}
-		if r.setup.single() { // it has the name of the host
+		if r.setup.single() || n.Confined { // Its own records have the name of the host, or none.
 			for i := range answer.Runs {
 				answer.Runs[i].Node = n.NodeName
 			}

@@ -36,9 +36,18 @@ func chainOrder(e *Evidence) []Finding {
 	return fs
 }
 
-// mayOvertake reports whether an approval or a fault has delayed a run of a step, so that a later round may run first.
+// mayOvertake reports whether a job before it, an approval or a fault has delayed a run of a step. The step then takes a
+// later round first, because it runs "the oldest that is ready".
 func (e *Evidence) mayOvertake(step Job, later, delayed Run) bool {
-	return e.approvedAfter(step, delayed.Firing, later.Start) || e.hit(anyNode, delayed.Firing, delayed.Start, outages...)
+	notReady := e.precededAfter(step, delayed.Firing, later.Start) || e.approvedAfter(step, delayed.Firing, later.Start)
+	return notReady || e.hit(anyNode, delayed.Firing, delayed.Start, outages...)
+}
+
+// precededAfter reports whether a job before a step had yet to end in a round at an instant.
+func (e *Evidence) precededAfter(step Job, round, at time.Time) bool {
+	return slices.ContainsFunc(e.Runs, func(r Run) bool {
+		return slices.Contains(step.After, r.Job) && r.Firing.Equal(round) && r.End.After(at)
+	})
 }
 
 // approvedAfter reports whether a round of a step may still have waited for an approval at an instant.
