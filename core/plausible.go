@@ -53,7 +53,7 @@ func (rs Rounds) isPlausible() bool {
 			if w.Attempt < 1 || w.Result > Blocked || !w.RetryDelays.isInRange() {
 				return false
 			}
-			if w.Phase == Granted {
+			if w.Holder != 0 {
 				granted++
 			}
 			jobs = append(jobs, w.Job)
