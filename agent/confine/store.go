@@ -68,7 +68,7 @@ func (s *sender) grantsToOthers(state core.State) (grants []grant) {
 	own := scheduler.HolderOf(s.claimedOrigin())
 	for _, round := range state.Rounds {
 		for _, w := range round.Work {
-			if w.Phase == core.Granted && w.Holder != own {
+			if w.Holder != 0 && w.Holder != own { // Nodes also track the holders of work that has ended.
 				grants = append(grants, grant{core.Run{Job: w.Job, Firing: round.Firing, Request: w.Request, Attempt: w.Attempt}, w.Holder})
 			}
 		}
