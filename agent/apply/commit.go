@@ -233,7 +233,7 @@ func (n *Node) commit(s *bundle.Signed) error {
 func (n *Node) awaitSwitch(ctx context.Context, result *api.ApplyResult) {
 	nodes := n.awaitVersion(ctx, result.Version, switchLimit, Cluster.trusted)
 	if slices.ContainsFunc(result.Nodes, func(node api.ApplyNode) bool { return node.Confined }) {
-		nodes = n.awaitVersion(ctx, result.Version, confinedWait, func(c Cluster) []Peer { return c.Peers })
+		nodes = n.awaitVersion(ctx, result.Version, confinedSwitchLimit, func(c Cluster) []Peer { return c.Peers })
 	}
 	for i := range nodes {
 		s := &nodes[i]

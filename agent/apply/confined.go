@@ -13,6 +13,9 @@ import (
 // confinedWait is how long a step waits for confined workers once all other nodes are done.
 const confinedWait = 500 * time.Millisecond
 
+// confinedSwitchLimit replaces confinedWait for the switch, because a worker learns of the commit with a heartbeat.
+const confinedSwitchLimit = 2 * time.Second
+
 // askEach calls ask for all peers concurrently. The context of a confined worker ends after confinedWait.
 func askEach(ctx context.Context, peers []Peer, ask func(ctx context.Context, i int, p Peer)) {
 	brief, cancel := context.WithCancel(ctx)

@@ -43,7 +43,7 @@ func TestConfinedWorkerCannotHoldUpAVersion(t *testing.T) {
 
 				began := time.Now()
 				result, err := n.Apply(t.Context(), n.next(n.key, began, nil))
-				if took := time.Since(began); !result.Applied || took > 3*confinedWait {
+				if took := time.Since(began); !result.Applied || took > 2*confinedWait+confinedSwitchLimit {
 					t.Fatalf("after %s: %+v, %v", took, result, err)
 				}
 				if worker := result.Nodes[1]; !worker.Behind || (len(worker.Warnings) > 0) != c.warns {

@@ -168,9 +168,6 @@ func (h *clusterRoutes) apiFleet(outside []gossip.FleetNode, t *token) api.Fleet
 	if !ok || view == nil || cluster == nil || cluster.Gossip == nil {
 		return api.Fleet{}
 	}
-	if view.Confined() { // It gets no summaries of other nodes.
-		nodes = nodes[:1]
-	}
 	for _, o := range outside { // while the members change, both can have a node
 		if !slices.ContainsFunc(nodes, func(n gossip.FleetNode) bool { return n.NodeName == o.NodeName }) {
 			nodes = append(nodes, o)

@@ -82,7 +82,7 @@ func routes(c Config) router {
 		{method: http.MethodPost, pattern: "/cluster/tag", handler: changeOfMembers(members, "name and tags", members.tag), scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/cluster/leave", handler: changeOfMembers(members, "no keys", members.leave), scope: scopeAdmin},
 		{method: http.MethodPost, pattern: "/cluster/recover", handler: changeOfMembers(members, "keep", members.recover), scope: scopeAdmin},
-		{method: http.MethodGet, pattern: "/fleet", handler: cluster.fleet, limited: filters},
+		{method: http.MethodGet, pattern: "/fleet", handler: cluster.fleet, limited: filters, wholeCluster: true},
 		{method: http.MethodGet, pattern: "/token", handler: access, limited: noJobs},
 		{method: http.MethodGet, pattern: "/openapi.yaml", handler: description, limited: noJobs},
 		{method: http.MethodGet, pattern: pathMetrics, handler: node.metrics, on: metricsOn, limited: refused},

@@ -24,6 +24,9 @@ type OutputPage struct {
 
 // Output returns the last lines of a run on any node.
 func (c *Client) Output(ctx context.Context, run history.Run) ([]history.Line, error) {
+	if c.Config().Confined && run.Node != c.Name() { // The voters would log a refusal.
+		return nil, ErrAskVoter
+	}
 	lines, err := c.Replicator.Output(ctx, run)
 	return lines, c.explain(run.Node, err)
 }
