@@ -60,3 +60,30 @@ func TestNoVote(t *testing.T) {
 	p.Gone(".alert.alarm, .alert.bad")
 	examineEverywhere(t, p, "no-vote")
 }
+
+// A confined worker says that it shows only its host. Its absence is no problem, since the voters will remove it.
+func TestConfinedWorker(t *testing.T) {
+	t.Parallel()
+	browser.Require(t)
+	c := testcluster.New(t, testcluster.Options{Names: []string{"voter", "web"}, Joined: true, Jobs: func(testcluster.Journal) []testcluster.Job {
+		return []testcluster.Job{{Name: "backup", Schedule: never, Command: "true"}}
+	}})
+	voter, web := c.Nodes[0], c.Nodes[1]
+	testcluster.Form(voter)
+	token := voter.Invite(web, "-confined", "-remove-after", "1h")
+	web.MustCommand("cluster", "join", "-config-dir", web.ConfigDir(), "-name", web.NodeName, token)
+	web.Start()
+	awaitReady(t, web)
+	atVoter, atWeb := behind(t, voter), behind(t, web)
+	p := browser.Open(t, browser.Options{})
+	p.Visit(atWeb.URL + "/#nodes")
+	p.SeeText(banner("confined"), "Ask a voter")
+	p.SeeText(browser.TestID("peer-table"), "voter", "agreed")
+	p.Gone(".alert.alarm, .alert.bad")
+
+	p.Visit(atVoter.URL + "/#nodes")
+	p.SeeText(browser.TestID("peer-table"), "web (confined)", "agreed")
+	web.Kill()
+	p.SeeText(browser.TestID("peer-table"), "away")
+	p.Gone(".alert.alarm, .alert.bad")
+}
