@@ -129,7 +129,7 @@ func TestMetricsCountVotersAndWorkersApart(t *testing.T) {
 	testutil.Await(t, "the worker counts a voter", func() bool {
 		return exports(agents[1], `peers{status="agreed"} 1`) && exports(agents[1], "is_worker 1")
 	})
-	if exports(agents[0], "peers") {
+	if exports(agents[0], "voters") {
 		t.Error("the only voter counts other voters")
 	}
 }
