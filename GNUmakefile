@@ -30,6 +30,8 @@ PARALLEL    ?= 4
 # The race detector covers every package but the following.
 # These start no goroutine, and their property tests would take minutes.
 UNRACED_PKGS := ./core/... ./election ./test/simulation
+# The loader starts no goroutine either. Its tests of huge files take minutes, and the detector falsifies their allocations.
+UNRACED_PKGS += ./agent/config
 # Whole agents in simulated time only compute, and would take ten times as long. ./agent and ./test/e2e run the same code.
 UNRACED_PKGS += ./test/agentsim
 # These tests drive other processes, or read files. make race-long runs ./test/e2e with the detector in the agents.
@@ -168,7 +170,7 @@ test-long: ## Run the long tests of PKGS: real clusters, older versions, mutants
 	$(GOTEST) -p 1 $(PKGS)
 
 # The long tests of these packages only compute, and would take minutes under the race detector.
-COMPUTING = $(filter-out %/replication,$(shell $(GO) list ./agent/config ./lease ./scheduler/...))
+COMPUTING = $(filter-out %/replication,$(shell $(GO) list ./lease ./scheduler/...))
 
 .PHONY: race-long
 race-long: ## Run the long tests under the race detector, real agents included
