@@ -92,6 +92,9 @@ func (r *run) collect(n *testcluster.Node, final bool) {
 		if err != nil {
 			return
 		}
+		if n.Confined { // It may have written a record without an exit code in place of another node.
+			answer.Runs = slices.DeleteFunc(answer.Runs, func(run api.Run) bool { return run.ExitCode == nil })
+		}
 		if r.setup.single() || n.Confined { // Its own records have the name of the host, or none.
 			for i := range answer.Runs {
 				answer.Runs[i].Node = n.NodeName
