@@ -76,7 +76,7 @@ func (r *run) collect(n *testcluster.Node, final bool) {
 	for _, j := range r.jobs {
 		client := n.Client.AllNodes()
 		switch {
-		case n.Confined && j.Local && j.Nodes[0] != n.NodeName:
+		case n.Confined && !j.selectsWorker(n.NodeName): // It would answer "ask a voter".
 			continue
 		case n.Confined:
 			client = n.Client

@@ -52,6 +52,14 @@ func pinToConfined(jobs []job) []job {
 	return jobs
 }
 
+// selectsWorker reports whether a worker may run the job.
+func (j job) selectsWorker(name string) bool {
+	if j.Nodes == nil {
+		return j.Policy == judge.EveryNode
+	}
+	return slices.Contains(j.Nodes, name)
+}
+
 // confinedFaults returns further faults of the worker that owns the jobs with confinedTag while it is up.
 func (p planner) confinedFaults() []step {
 	owner := confinedNodes[:1]
