@@ -27,3 +27,25 @@ func TestOwnerTokenIsTheDefault(t *testing.T) {
 	env[envToken] = "other"
 	run(t, env, "reload").expect(t, exitFailed, nil, []string{"got Bearer other"})
 }
+
+// The agent loads its first token by itself, between the start of the command and its request.
+func TestReloadFindsANewOwnerToken(t *testing.T) {
+	socket := filepath.Join(t.TempDir(), "s")
+	listener, err := net.Listen("unix", socket)
+	testutil.Must(t, err)
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if header := r.Header.Get("Authorization"); header != "" {
+			http.Error(w, "got "+header, http.StatusInternalServerError)
+			return
+		}
+		if err := os.WriteFile(socket+".token", []byte("owner_secret\n"), 0o600); err != nil {
+			t.Error(err)
+		}
+		w.WriteHeader(http.StatusUnauthorized)
+	})}
+	go server.Serve(listener)
+	defer server.Close()
+	env := map[string]string{envAddress: "unix://" + socket}
+	run(t, env, "reload").expect(t, exitFailed, nil, []string{"got Bearer owner_secret"})
+	run(t, env, "reload", "-token", "").expect(t, exitFailed, nil, []string{"the agent requires a token"})
+}

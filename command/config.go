@@ -3,6 +3,8 @@ package command
 import (
 	"cmp"
 	"context"
+	"errors"
+	"net/http"
 	"os"
 	"slices"
 	"strconv"
@@ -148,7 +150,7 @@ Exit codes: 0 reloaded, 1 invalid configuration or the request failed, 2 invalid
 usage.`)
 	c.formatFlag()
 	return func(ctx context.Context) error {
-		status, err := c.client.Reload(ctx)
+		status, err := c.reload(ctx)
 		failed := status.State != api.ConfigLoaded
 		return cmp.Or(c.show(status, err, func() {
 			writeProblems(c.Env, config.Warning, status.Warnings)
@@ -160,6 +162,23 @@ usage.`)
 			}
 		}), failedIf(failed))
 	}
+}
+
+// reload asks the agent to reload. The agent also watches its files, so an edit that adds the first token can close the
+// API after this command has looked for the owner token. A second attempt then finds that token.
+func (c *command) reload(ctx context.Context) (api.ConfigStatus, error) {
+	status, err := c.client.Reload(ctx)
+	response, answered := errors.AsType[*api.Error](err)
+	refused := answered && response.StatusCode == http.StatusUnauthorized
+	tokenGiven := c.hasToken || c.token != ""
+	if !refused || tokenGiven || ownerToken(agentAddress(c.address, c.Socket)) == "" {
+		return status, err
+	}
+	if err := c.connect(); err != nil {
+		return status, err
+	}
+	defer c.client.Close()
+	return c.client.Reload(ctx)
 }
 
 // writeProblems writes what an agent found in its files, in the form of validate.
