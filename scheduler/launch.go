@@ -151,6 +151,9 @@ func (s *supervisor) refuse(inst *instance) bool {
 		v = v.With(DecidedMissed, CodeRemoved, removedText)
 	case inst.until != 0 && millis(now) > inst.until:
 		v = v.With(DecidedMissed, CodeLate, outcome.TooLate(now.Sub(v.Firing), inst.job.StartingDeadline))
+		if s.outcomes.roles.mayRunUnseen(inst.tracked.chain) {
+			v.Reason += outcome.OutOfReachText
+		}
 	default:
 		return false
 	}
