@@ -127,6 +127,9 @@ func (w *watcher) logPeers(v *election.View) {
 	listed := false
 	for i := range peers {
 		p := &peers[i]
+		if p.Indirect {
+			continue // The voters log those. Each worker would repeat it for all others.
+		}
 		listed = listed || p.Status == election.StatusSelf
 		before := w.peers[p.Host]
 		logged[p.Host] = loggedPeer{p.Status, p.LastError, w.logClock(p, before.skewed)}
