@@ -2,6 +2,7 @@ package outcome
 
 import (
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -118,7 +119,8 @@ func hasFiring(in *Input) bool { return in.Firing != 0 }
 func recordMiss(in *Input) Record {
 	cause := in.ownCause()
 	why := in.whyMissed(cause)
-	if in.Job.MayRunUnseen && (cause == core.Down || cause == core.Late) {
+	leftToOthers := cause == core.Down || cause == core.Late || why.Code == election.CodeStopping
+	if in.Job.MayRunUnseen && leftToOthers {
 		why.Reason += OutOfReachText
 	}
 	return Miss(in.Job, in.Agent, in.decision().Because(DecidedMissed, why))

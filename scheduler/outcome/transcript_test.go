@@ -33,6 +33,8 @@ var settings = map[string]func(*scene){
 	"replace":      func(s *scene) { s.Job.Replaces = true },
 	"disabled":     func(s *scene) { s.Job.Enabled = false },
 	"excluded":     func(s *scene) { s.Job.Excluded, s.Chain = true, core.Local.Key("j") },
+	"stopping":     func(s *scene) { s.Agent.Stopping = true },
+	"cut-off":      func(s *scene) { s.Job.MayRunUnseen = true },
 	"step-blocked": func(s *scene) { s.BlockedStep = "upload" },
 
 	"has-start": has(""), "has-success": has(history.Success), "has-cancel": has(history.Cancelled), "has-loss": has(history.Lost),
