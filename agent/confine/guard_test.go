@@ -99,7 +99,7 @@ func TestRightsEndAfterTheLastRun(t *testing.T) {
 			v.jobs = v.jobs[1:]
 			v.holdings = map[string][]string{"web1": {"sitemap"}}
 		})
-		time.Sleep(time.Hour)
+		<-time.After(time.Hour)
 		if len(v.Scope("web1").Keys) != 1 || len(v.Scope("web2").Keys) != 0 {
 			t.Fatal("only the worker with the run must keep the state")
 		}
@@ -108,7 +108,7 @@ func TestRightsEndAfterTheLastRun(t *testing.T) {
 		if len(v.Scope("web1").Keys) != 1 {
 			t.Fatal("web1 cannot repeat its last write")
 		}
-		time.Sleep(rightsLinger + refreshEvery)
+		<-time.After(rightsLinger + refreshEvery)
 		if keys := v.Scope("web1").Keys; len(keys) != 0 {
 			t.Fatalf("web1 still has %v", keys)
 		}

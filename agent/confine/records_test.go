@@ -115,7 +115,7 @@ func TestRecordsOfANewJobWaitForTheReload(t *testing.T) {
 		if _, err := v.submit(e); !errors.Is(err, errOtherJobs) {
 			t.Fatalf("at first: %v", err)
 		}
-		time.Sleep(reloadWait)
+		<-time.After(reloadWait)
 		if got, err := v.submit(e); err != nil || len(got) > 0 {
 			t.Fatalf("the record still holds up later ones, or counts: %v, %v", got, err)
 		}
@@ -133,7 +133,7 @@ func TestQuotaDelaysRecordsAndIsATrouble(t *testing.T) {
 		if err == nil || len(v.Troubles()) != 1 {
 			t.Fatalf("beyond the quota: %v, %q", err, v.Troubles())
 		}
-		time.Sleep(troubleKept)
+		<-time.After(troubleKept)
 		if _, err := v.submit(e); err != nil || len(v.Troubles()) > 0 {
 			t.Fatalf("later: %v, %q", err, v.Troubles())
 		}
