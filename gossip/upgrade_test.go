@@ -88,7 +88,7 @@ func TestTooNewPeer(t *testing.T) {
 	a := c.nodes["a"]
 	testutil.Await(t, "the row says why", func() bool {
 		p := a.row("c")
-		return p.Status == election.StatusUnreachable && strings.Contains(p.LastError, "no common protocol version: this node supports 1 to 1, the peer 2 to 7")
+		return p.Status == election.StatusUnreachable && strings.Contains(p.LastError, "no common protocol version: this node supports 1 to 2, the peer 3 to 7")
 	})
 	conn := dialTLS(t, c, a, "c", protoGossip)
 	if _, err := readHello(conn); err != nil {
