@@ -206,6 +206,8 @@ func (s *memoryStore) setCut(cut bool) {
 
 // watch checks that no two processes lead at once.
 func (r *simRun) watch() {
+	// A handover takes no simulated time. One between two of these reads would show both the old and the new leader.
+	synctest.Wait()
 	var leaders []string
 	for _, n := range r.nodes {
 		if v := n.m.View(); v != nil && v.IsLeader() {
