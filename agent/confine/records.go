@@ -191,7 +191,9 @@ func (s *sender) endsEarlierRun(run *history.Run) bool {
 func (s *sender) inferredRun(run *history.Run) bool {
 	known := s.runWithID(run.Job, run.ID)
 	ofOtherJob := known != nil && known.Job != run.Job
-	if !run.Inferred || run.Outcome == "" || run.HostJob || ofOtherJob || !s.hasState(run.Job) {
+	isInferredEnd := run.Inferred && run.Outcome != ""
+	mayOwnJob := !run.HostJob && s.hasState(run.Job)
+	if !isInferredEnd || !mayOwnJob || ofOtherJob {
 		return false
 	}
 	run.Notes = []string{fmt.Sprintf("recorded by the confined worker %s for the node %.256q", s.name, run.Node)}

@@ -14,7 +14,8 @@ func (c *Client) ConfirmDrain(ctx context.Context, since time.Time) error {
 		return err
 	}
 	for _, voter := range view.Voters() {
-		if _, err = c.ask(ctx, voter.NodeName, request{Drained: since}); err == nil {
+		_, err = c.ask(ctx, voter.NodeName, request{Drained: since})
+		if err == nil {
 			break
 		}
 	}

@@ -94,7 +94,10 @@ func (t Terms) invitation(name string, now time.Time) Invitation {
 // or mean that the result is unknown.
 func (n *Node) Invite(ctx context.Context, name string, terms Terms) (token string, made Invitation, behind []string, err error) {
 	s, err := n.voter()
-	if err = cmp.Or(err, terms.check(name)); err != nil {
+	if err != nil {
+		return "", made, nil, err
+	}
+	if err := terms.check(name); err != nil {
 		return "", made, nil, err
 	}
 	if terms.Replace && name == s.Name {

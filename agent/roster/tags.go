@@ -1,7 +1,6 @@
 package roster
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -26,8 +25,10 @@ func checkTags(tags []string) error {
 
 // Tag replaces the tags that a member has in the roster. See Invite for the errors.
 func (n *Node) Tag(ctx context.Context, name string, tags []string) error {
-	_, err := n.voter()
-	if err = cmp.Or(err, checkTags(tags)); err != nil {
+	if _, err := n.voter(); err != nil {
+		return err
+	}
+	if err := checkTags(tags); err != nil {
 		return err
 	}
 	n.survey(ctx) // for the versions of the members
