@@ -1,7 +1,6 @@
 package confine
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -44,8 +43,8 @@ func (s *sender) chargeRequest(r register.Request, stored []byte) error {
 	if allowed && r.Value != nil {
 		next, _ := core.Decode(r.Key, r.Value)  // allowsValue has checked it
 		before, _ := core.Decode(r.Key, stored) // A damaged state is like an empty one.
-		if !s.foreignGrants.AllowN(now, countAdded(s.grantsToOthers(next), s.grantsToOthers(before))) {
-			return errUnknownGrants
+		if !s.foreignGrants.AllowN(now, s.countNewGrants(next, before)) {
+			return s.exceeded("writes too many runs of other nodes that this node does not know, so some writes fail: remove it if that goes on")
 		}
 		allowed = s.outcomes.AllowN(now, countAdded(next.Outbox, before.Outbox))
 	}
@@ -55,25 +54,36 @@ func (s *sender) chargeRequest(r register.Request, stored []byte) error {
 	return nil
 }
 
-var errUnknownGrants = errors.New("this node does not know the runs of other nodes in that state")
-
 // grant is a run with its holder.
 type grant struct {
 	core.Run
 	holder core.Holder
 }
 
-// grantsToOthers returns the runs that a state shows on other nodes than the worker.
-func (s *sender) grantsToOthers(state core.State) (grants []grant) {
+// countNewGrants counts the runs on other nodes that a state adds to the one before, or shows in progress again.
+func (s *sender) countNewGrants(next, before core.State) int {
+	nextAll, nextOpen := s.grantsToOthers(next)
+	beforeAll, beforeOpen := s.grantsToOthers(before)
+	return max(countAdded(nextAll, beforeAll), countAdded(nextOpen, beforeOpen))
+}
+
+// grantsToOthers returns all runs that a state shows on other nodes than the worker, and those that have not ended.
+// Nodes track the holders of all, and take each new open one as a sign of life.
+func (s *sender) grantsToOthers(state core.State) (all, open []grant) {
 	own := scheduler.HolderOf(s.claimedOrigin())
 	for _, round := range state.Rounds {
 		for _, w := range round.Work {
-			if w.Holder != 0 && w.Holder != own { // Nodes also track the holders of work that has ended.
-				grants = append(grants, grant{core.Run{Job: w.Job, Firing: round.Firing, Request: w.Request, Attempt: w.Attempt}, w.Holder})
+			if w.Holder == 0 || w.Holder == own {
+				continue
+			}
+			g := grant{core.Run{Job: w.Job, Firing: round.Firing, Request: w.Request, Attempt: w.Attempt}, w.Holder}
+			all = append(all, g)
+			if w.Phase == core.Granted {
+				open = append(open, g)
 			}
 		}
 	}
-	return grants
+	return all, open
 }
 
 // countAdded counts the distinct items of a list that an earlier one lacks.

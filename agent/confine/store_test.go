@@ -1,9 +1,9 @@
 package confine
 
 import (
-	"errors"
 	"math"
 	"reflect"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -93,9 +93,34 @@ func TestWorkerCannotKeepADeadNodeAlive(t *testing.T) {
 			write = register.Request{Key: "sitemap", Value: core.State{Rounds: core.Rounds{{Firing: 1000, Work: []core.Work{work}}}}.Encode("sitemap")}
 			err = web1.chargeRequest(write, nil)
 		}
-		if !errors.Is(err, errUnknownGrants) {
+		if err == nil || !strings.Contains(err.Error(), "runs of other nodes") {
 			t.Errorf("a grant that the voter lacks: %v", err)
 		}
 		testutil.Must(t, web1.chargeRequest(write, write.Value))
+	})
+}
+
+func TestWorkerCannotReopenTheRunOfADeadNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		v := newVoter(t)
+		web1 := v.sender("web1")
+		stateWith := func(phase core.Phase, result core.Result) []byte {
+			work := core.Work{Job: "sitemap", Attempt: 1, Phase: phase, Result: result, Holder: 0xdb}
+			return core.State{Rounds: core.Rounds{{Firing: 1000, Work: []core.Work{work}}}}.Encode("sitemap")
+		}
+		granted := stateWith(core.Granted, 0)
+		ended := stateWith(core.Ended, core.Lost)
+
+		var err error
+		for range foreignGrantBurst + 1 {
+			testutil.Must(t, web1.chargeRequest(register.Request{Key: "sitemap", Value: ended}, granted))
+			err = web1.chargeRequest(register.Request{Key: "sitemap", Value: granted}, ended)
+		}
+		if err == nil {
+			t.Error("a run can be in progress again and again")
+		}
+		if troubles := v.Troubles(); len(troubles) != 1 || !strings.Contains(troubles[0], "runs of other nodes") {
+			t.Errorf("status shows %q", troubles)
+		}
 	})
 }
