@@ -54,7 +54,8 @@ func printReports(e Env, answers []api.ReportAnswer) {
 		if a.Delivered {
 			result = "delivered"
 		}
-		return []string{a.Hook, a.Reporter, result + prefixed(" from ", a.Node), a.Answer}
+		sender := textIf(a.Node != "", " (sent by "+a.Node+")")
+		return []string{a.Hook, a.Reporter, result, a.Answer + sender}
 	}))
 	untested := each(answers, func(a api.ReportAnswer) string { return a.Untested })
 	slices.Sort(untested)

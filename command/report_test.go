@@ -18,7 +18,7 @@ func TestReportTest(t *testing.T) {
 		case r.Method != http.MethodPost || !strings.HasSuffix(r.URL.Path, "/test-reports") || strings.HasPrefix(r.URL.Path, "/jobs/old") || strings.HasPrefix(r.URL.Path, "/jobs/bakcup"):
 			http.Error(w, "404: Not Found", http.StatusNotFound)
 		case r.URL.String() == "/test-reports":
-			_, _ = io.WriteString(w, `[{"hook": "onProblem", "reporter": "slack", "delivered": true, "node": "b", "untested": "a was not tested"}]`)
+			_, _ = io.WriteString(w, `[{"hook": "onProblem", "reporter": "slack", "delivered": true, "answer": "200 OK", "node": "b", "untested": "a was not tested"}]`)
 		case r.URL.String() == "/test-reports?node=c":
 			_, _ = io.WriteString(w, "[]")
 		case r.URL.Path == "/jobs/good/test-reports":
@@ -31,7 +31,7 @@ func TestReportTest(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	env := map[string]string{envAddress: server.URL}
-	run(t, env, "report", "test").expect(t, exitOK, []string{"onProblem  slack     delivered from b"}, []string{"a was not tested"})
+	run(t, env, "report", "test").expect(t, exitOK, []string{"onProblem  slack     delivered  200 OK (sent by b)\n"}, []string{"a was not tested"})
 	run(t, env, "report", "test", "-node=c").expect(t, exitFailed, nil, []string{"onProblem is not set"})
 	run(t, env, "report", "test", "good").expect(t, exitOK, []string{"onFailure  slack     delivered  200 OK: ok\n"}, nil)
 	run(t, env, "report", "test", "backup").expect(t, exitFailed, []string{"HOOK", `onSuccess  mail      failed     535 no\x1b[31m`}, nil)
