@@ -13,6 +13,18 @@ const (
 	maxEntries = 2 * MaxWork
 )
 
+// MaxPlausibleSize is the size limit of a plausible state, in bytes.
+const MaxPlausibleSize = 1 << 20
+
+// DecodePlausible is Decode for a value of a node that is not trusted. It reports whether that is a plausible state.
+func DecodePlausible(key string, value []byte) (State, bool) {
+	if len(value) > MaxPlausibleSize {
+		return State{}, false
+	}
+	s, err := Decode(key, value)
+	return s, err == nil && s.IsPlausible(key)
+}
+
 // IsPlausible reports whether each part of a state is in its range. A state from a node that is not trusted must pass
 // this before other nodes plan it. Its parts may still contradict each other, which harms only the jobs in it.
 func (s State) IsPlausible(key string) bool {

@@ -6,10 +6,12 @@ import (
 	"crypto/tls"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/core"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/store"
@@ -180,14 +182,14 @@ func (m *Manager) updateWithinScope(ctx context.Context, keys []string, change s
 	briefs := m.table.briefs()
 	var permitted []string
 	for i, key := range keys {
-		if briefs.permit(key) {
+		if !store.IsSettingKey(key) && briefs.permit(key) {
 			permitted = append(permitted, key)
 		} else {
 			errs[i] = store.ErrNotPermitted
 		}
 	}
 
-	results := m.call(ctx, &call{keys: permitted, change: change})
+	results := m.call(ctx, &call{keys: permitted, change: onlyPlausible(change)})
 	for i := range errs {
 		if errs[i] == nil {
 			errs[i] = results[0]
@@ -195,4 +197,20 @@ func (m *Manager) updateWithinScope(ctx context.Context, keys []string, change s
 		}
 	}
 	return errs
+}
+
+var errBeyondLimits = fmt.Errorf("%w: it exceeds the limits of a confined worker; end some runs, or give the job to another kind of node", store.ErrTooLarge)
+
+// onlyPlausible makes a change fail if the voters would ignore its result. The job then shows why it has stopped.
+func onlyPlausible(change store.Change) store.Change {
+	return func(key string, read store.Read) ([]byte, error) {
+		next, err := change(key, read)
+		if err != nil {
+			return nil, err
+		}
+		if _, plausible := core.DecodePlausible(key, next); !plausible {
+			return nil, errBeyondLimits
+		}
+		return next, nil
+	}
 }

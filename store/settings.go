@@ -28,6 +28,9 @@ const DrainedSetting = "drained"
 // SettingKey returns the key under which a Setting is stored.
 func SettingKey(name string) string { return settingPrefix + name }
 
+// IsSettingKey reports whether a key is that of a Setting.
+func IsSettingKey(key string) bool { return strings.HasPrefix(key, settingPrefix) }
+
 // A Setting whose value could not be read is read again after a random pause, whose limit grows between these.
 const rereadMin, rereadMax = 50 * time.Millisecond, 2 * time.Second
 
@@ -313,7 +316,7 @@ func (w settingsWatcher) Rewrite(key string) {
 }
 
 func (w settingsWatcher) Owns(key string) bool {
-	if !strings.HasPrefix(key, settingPrefix) {
+	if !IsSettingKey(key) {
 		return w.Watcher.Owns(key)
 	}
 	w.s.mu.Lock()

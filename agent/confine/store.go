@@ -12,8 +12,6 @@ import (
 )
 
 const (
-	// maxState is the size limit of a state that a confined worker writes, in bytes.
-	maxState = 1 << 20
 	// maxRequestsPerKey limits one message. Each request is small, and its reply may have the whole state.
 	maxRequestsPerKey = 4
 	// epochLead is how far the epoch of a ballot may be ahead of the clock. It comes from another acceptor's clock.
@@ -140,11 +138,8 @@ func leavesRoom(counter uint64, now core.Time) bool { return now > 0 && counter 
 // owners of such jobs would act on it. A value that nobody can read would also stop changes of the voters, which
 // rewrite each key.
 func allowsValue(scope gossip.Scope, key string, value, before []byte) bool {
-	if len(value) > maxState {
-		return false
-	}
-	state, err := core.Decode(key, value)
-	if err != nil || !state.IsPlausible(key) {
+	state, plausible := core.DecodePlausible(key, value)
+	if !plausible {
 		return false
 	}
 	foreign := slices.DeleteFunc(state.Jobs(), func(job string) bool { return has(scope.Keys, job) })

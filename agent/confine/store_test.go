@@ -40,7 +40,7 @@ func TestStoreRequests(t *testing.T) {
 		"read of the applied version":  {register.Request{Key: applied, Ballot: read}, true},
 		"write that adds another job":  {register.Request{Key: "sitemap", Ballot: ballot, Value: stateWith("backup")}, false},
 		"write of no state":            {register.Request{Key: "sitemap", Ballot: ballot, Value: []byte("garbage")}, false},
-		"write of a large state":       {register.Request{Key: "sitemap", Ballot: ballot, Value: core.State{Receipts: make([]core.Receipt, maxState)}.Encode("sitemap")}, false},
+		"write of a large state":       {register.Request{Key: "sitemap", Ballot: ballot, Value: core.State{Receipts: make([]core.Receipt, core.MaxPlausibleSize)}.Encode("sitemap")}, false},
 		"epoch from the future":        {register.Request{Key: "sitemap", Ballot: register.Ballot{Epoch: now + 60_000, Round: 1}}, false},
 		"highest round":                {register.Request{Key: "sitemap", Ballot: register.Ballot{Round: math.MaxUint64}}, false},
 		"read of another job":          {register.Request{Key: "backup", Ballot: read}, false},
