@@ -141,3 +141,25 @@ func TestHelmChart(t *testing.T) {
 		t.Error("the agent does not hold the Lease")
 	}
 }
+
+func TestHelmUpgradeDoesNotBeginToStoreOutput(t *testing.T) {
+	testutil.Long(t, "starts an API server")
+	chart := requireChart(t)
+	t.Setenv("KUBECACHEDIR", t.TempDir())
+	n := realstore.StartAPIServer(t).Namespace(t)
+	admin := "--kubeconfig=" + n.AdminKubeconfig(t)
+	configAfter := func(options ...string) string {
+		mustRun(t, "helm", append([]string{admin, "upgrade", "--install", "--reset-values", "cron", chart}, options...)...)
+		return string(n.Server.Admin(t, http.MethodGet, "/api/v1/namespaces/"+n.Name+"/configmaps/cron-yacron2", nil))
+	}
+
+	for _, step := range []string{"a first installation", "its upgrade"} {
+		if config := configAfter(); !strings.Contains(config, "keepStdout: true") {
+			t.Errorf("%s stores no output:\n%s", step, config)
+		}
+	}
+	configAfter("--set=config.history.keepStdout=false")
+	if config := configAfter(); strings.Contains(config, "keepStdout") {
+		t.Errorf("the upgrade of a release that stored no output has the key:\n%s", config)
+	}
+}

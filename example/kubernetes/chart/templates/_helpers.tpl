@@ -18,10 +18,17 @@ metadata:
 {{ .Values.tokenSecret | default (include "yacron2.name" .) }}
 {{- end }}
 
-{{/* The settings into which .Values.config is merged. */}}
+{{/*
+The settings into which .Values.config is merged. Only a first installation turns keepStdout on: an upgrade must not
+begin to show output to tokens, and the pods of 0.4 that still run would refuse the key.
+*/}}
 {{- define "yacron2.settings" -}}
+{{- $existing := lookup "v1" "ConfigMap" .Release.Namespace (include "yacron2.name" .) }}
+{{- $before := dig "data" "yacron2.yaml" "" $existing | fromYaml }}
+{{- if or (not $existing) (dig "history" "keepStdout" false $before) }}
 history:
   keepStdout: true
+{{- end }}
 shutdownTimeout: {{ max (int .Values.terminationGracePeriodSeconds) 1 }}s
 web:
   listen: ["http://*:8080"]
