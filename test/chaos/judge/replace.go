@@ -27,16 +27,24 @@ func (e *Evidence) startAsked(j Job, from, to time.Time) bool {
 // replaceable reports whether Replace had a reason to end a run by some time: a newer firing or another manual start.
 func (e *Evidence) replaceable(r Run, by time.Time) bool {
 	j := e.job(r.Job)
-	// A manual run can also be replaced by a firing that is late.
-	return j.Replace && (r.Firing.IsZero() || !r.Firing.Add(j.Period).After(by) || e.startAsked(j, r.Firing, by))
+	if !j.Replace {
+		return false
+	}
+	hasNoFiring := r.Firing.IsZero() // A manual run can also be replaced by a firing that is late.
+	newerIsDue := !r.Firing.Add(j.Period).After(by)
+	return hasNoFiring || newerIsDue || e.startAsked(j, r.Firing, by)
 }
 
 // replacesAfterFault reports whether a fault may have come between the decision to replace an older run and the start
 // of r. The new run then starts regardless of its deadline.
 func (e *Evidence) replacesAfterFault(r Run) bool {
 	j := e.job(r.Job)
-	return j.Replace && e.unsettled(anyNode, r.Start, r.Start, outages...) && slices.ContainsFunc(e.runsOf(j.Name), func(old Run) bool {
-		return old.Start.Before(r.Start) && e.noticed(old.Node, e.mayLiveUntil(old), halts...).After(r.Firing)
+	if !j.Replace || !e.unsettled(anyNode, r.Start, r.Start, outages...) {
+		return false
+	}
+	return slices.ContainsFunc(e.runsOf(j.Name), func(old Run) bool {
+		endNoticed := e.noticed(old.Node, e.mayLiveUntil(old), halts...)
+		return old.Start.Before(r.Start) && endNoticed.After(r.Firing)
 	})
 }
 
@@ -46,18 +54,25 @@ func (e *Evidence) mayBeReplaced(j Job, firing time.Time) bool {
 		return false
 	}
 	decided := firing.Add(slack)
-	runs := e.runsOf(j.Name)
 	if !e.steady(firing.Add(-Hang), decided) || e.startAsked(j, firing, decided) {
 		return true
 	}
-	// The owner is the node of the scheduled run before the firing, or of the one after it.
-	scheduled := filter(runs, func(r Run) bool { return !e.manual(r) })
-	next := slices.IndexFunc(scheduled, func(r Run) bool { return r.Firing.After(firing) })
-	return slices.ContainsFunc(runs, func(old Run) bool {
-		elsewhere := next < 1 || old.Node != scheduled[next-1].Node || old.Node != scheduled[next].Node ||
-			len(e.inService([]string{old.Node}, firing, decided)) == 0
-		return elsewhere && old.Start.Before(decided) && e.mayLiveUntil(old).Add(slack).After(firing)
+	owner := e.ownerAround(j, firing)
+	return slices.ContainsFunc(e.runsOf(j.Name), func(old Run) bool {
+		isOnOwner := old.Node == owner && len(e.inService([]string{owner}, firing, decided)) > 0
+		mayBeRunning := old.Start.Before(decided) && e.mayLiveUntil(old).Add(slack).After(firing)
+		return mayBeRunning && !isOnOwner
 	})
+}
+
+// ownerAround returns the node that had the scheduled runs both before and after a firing, or "" if there is none.
+func (e *Evidence) ownerAround(j Job, firing time.Time) string {
+	scheduled := filter(e.runsOf(j.Name), func(r Run) bool { return !e.manual(r) })
+	next := slices.IndexFunc(scheduled, func(r Run) bool { return r.Firing.After(firing) })
+	if next < 1 || scheduled[next-1].Node != scheduled[next].Node {
+		return ""
+	}
+	return scheduled[next].Node
 }
 
 // replaceOverlap checks that a run starts only after the one that it replaces has ended, and that a firing is skipped
@@ -92,6 +107,7 @@ func wrongReplace(e *Evidence) []Finding {
 		case !e.replaceable(r, r.End):
 			fs.run(r, "was terminated at %s, before a newer run was due", r.End)
 		case e.hit(r.Node, r.Start, e.noticed(r.Node, r.End, partitions...), crashes...):
+			// The agent has crashed meanwhile, so the run may have a record.
 		case e.hasRecord(r), slices.ContainsFunc(e.Reports, func(m Report) bool { return m.RunID == r.ID }):
 			fs.run(r, "was replaced, but has a record or report")
 		}
