@@ -159,11 +159,14 @@ race: ## Run the short tests under the race detector; needs a C compiler
 precompile: ## Compile what make race needs, without running it
 	CGO_ENABLED=1 $(GO) list -race -export -deps -test $(RACED) >/dev/null
 
+PODMAN = $(shell command -v podman)
+
+# All parts are goals of one make, so that --keep-going runs the others after a failure.
 .PHONY: test-full
 test-full: stores uitools ## Run all tests, for a release; needs Linux, root and the programs in CONTRIBUTING.md
-	$(MAKE) -j 1 test test-long race race-long netns systemd test-chaos
-	$(MAKE) -j 1 upgrades netchaos soak fuzz CHAOS_TIME=2m SOAK=2m FUZZTIME=1s
-	$(if $(shell command -v podman),$(MAKE) -j 1 test-image image containers ENGINE=podman,@echo 'there is no podman: the image is not tested here')
+	$(MAKE) -j 1 CHAOS_TIME=2m SOAK=2m FUZZTIME=1s ENGINE=podman \
+		test ui test-long race race-long netns systemd test-chaos upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
+	$(if $(PODMAN),,@echo 'there is no podman: the image is not tested here')
 
 .PHONY: test-long
 test-long: ## Run the long tests of PKGS: real clusters, older versions, mutants, reproducible builds
