@@ -47,7 +47,6 @@ nfpms:
       Cron agent, alone or as a cluster
       Runs jobs at times, from YAML, HCL and crontab files. Several agents
       form a cluster that decides for each firing which of them runs it.
-    homepage: https://github.com/yacron2/yacron2
     license: MIT
     suggests: [ca-certificates, tzdata]
     contents:

@@ -1,6 +1,6 @@
 // Package gossip lets the agents of one cluster attest each other and agree on the states
-// of their jobs, without a database: a static list of peers, mutual TLS 1.3, and
-// hashicorp/memberlist underneath.
+// of their jobs, without a database: a static list of peers, and sessions with mutual TLS 1.3.
+// hashicorp/memberlist runs over these sessions, and exchanges the state of each node.
 //
 // # Connections
 //
