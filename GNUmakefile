@@ -186,12 +186,9 @@ bench: ## Run the benchmarks (BENCH, BENCHTIME, BENCHCOUNT) and print one table
 	@$(GOBENCH) -bench '$(BENCH)' -skip '$(BENCHSKIP)' $(BENCHPKGS) | $(GO) run ./tools/benchtable -$(TABLE)
 
 .PHONY: figures
-figures: ## Run the benchmarks and put their table into tools/benchtable/README.md
-	@mkdir -p bin
+figures: ## Like bench, but faster: the benchmarks that mostly wait run side by side
 	@{ $(GOBENCH) -bench . -skip '$(BENCHSKIP)$(subst $() ,,$(WAITING:%=|%))' $(BENCHPKGS); \
-		$(MAKE) -s -j --output-sync $(WAITING:%=waiting/%); } | $(GO) run ./tools/benchtable >bin/figures.md
-	@sed '/^## The table$$/q' tools/benchtable/README.md >bin/figures.head
-	@{ cat bin/figures.head; echo; cat bin/figures.md; } >tools/benchtable/README.md
+		$(MAKE) -s -j --output-sync $(WAITING:%=waiting/%); } | $(GO) run ./tools/benchtable -$(TABLE)
 
 $(WAITING:%=waiting/%): waiting/%:
 	@$(GOBENCH) -bench '$*' $(if $(filter Versions/% DiskWrites,$*),./test/e2e,./test/storetest)
