@@ -40,6 +40,7 @@ const (
 	CodeStranded      = "stranded"       // the job waits for a run on a node that does not answer
 	CodeSLA           = "sla"            // a limit of the job's sla is exceeded
 	CodeUnaccounted   = "unaccounted"    // a firing has neither a record nor a reason to wait
+	CodeNoSuccess     = "no-success"     // the job has not succeeded within the grace period of a firing
 	CodeMemberMissing = "member-missing" // a trouble: a node does not answer
 	CodeMemberRemoved = "member-removed" // only in onProblem: the voters have removed a worker with jobs of its own
 )

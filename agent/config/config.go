@@ -46,6 +46,7 @@ type Config struct {
 	Apply   *Apply   // nil: no versions can be applied
 	Logging Logging
 	History History
+	Health  Health
 
 	Telemetry *Telemetry           // nil: no metrics are sent
 	Heartbeat *report.Healthchecks // requested while there is a leader and a majority; nil: none
@@ -65,6 +66,12 @@ type Config struct {
 
 	origin      origin
 	lackingFile []*scheduler.Job // disabled because of a file, not of an account; see Sources.Starting
+}
+
+// Health adjusts the rule by which a job that has not succeeded in time is overdue.
+type Health struct {
+	MinGrace time.Duration // the shortest grace period; at least a second
+	Except   []string      // patterns of the names of jobs that are exempt
 }
 
 // Logging configures the agent's log.
