@@ -1,8 +1,3 @@
-// Package command is the command line. Commands that ask an agent use only package api.
-//
-// Results go to standard output, everything else to standard error. A command exits
-// with 0 if it succeeded, with 1 if it failed and with 2 if it was misused;
-// where a command answers a yes-or-no question, 2 is also its no.
 package command
 
 import (

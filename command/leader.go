@@ -1,0 +1,73 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+func leaderCommand(c *command) action {
+	c.describe("Show the cluster's leader", "[options]", `
+Shows the leader, the quorum, and any conflicts that block Leader jobs. If there
+is no leader, it explains why and suggests a fix.
+
+Exit codes: 0 there is a leader, 2 there is none or Leader jobs cannot run, as
+in a conflict, 1 the request failed. With distribution: spread, a quorum takes
+the place of the leader. An agent without a cluster or without electLeader has
+no leader. During an upgrade from 0.2 or earlier, the exit code is 0 as soon as
+the nodes of both versions together are a majority.`)
+	self := c.flags.Bool("self", false, "Exit with 0 only if the connected agent is the leader, otherwise with 2. Prints nothing with -format=table.")
+	c.formatFlag()
+	return func(ctx context.Context) error {
+		cluster, err := c.client.Cluster(ctx)
+		result := leadership{
+			Node: cluster.NodeName, Enabled: cluster.Enabled, ElectLeader: cluster.ElectLeader, Distribution: cluster.Distribution,
+			Quorate: cluster.Quorate, ClusterSize: cluster.ClusterSize, Quorum: cluster.Quorum, Conflicts: conflicts(&cluster),
+		}
+		if cluster.ElectLeader {
+			result.Leader, result.IsLeader = cluster.Leader, cluster.IsLeader
+		}
+		yes := result.Leader != ""
+		switch {
+		case *self:
+			yes = result.IsLeader
+		case cluster.Distribution == api.Spread:
+			yes = cluster.ElectLeader
+		}
+		yes = yes && cluster.Quorate && len(result.Conflicts) == 0
+		if !yes && cluster.ElectLeader && !*self || len(result.Conflicts)+len(cluster.Troubles) > 0 {
+			result.Advice = advice(&cluster)
+		}
+		yes = yes || !*self && awaitsUpgrade(&cluster)
+		err = c.show(result, err, func() {
+			if !*self && !clusterOff(c.Env, &cluster) {
+				conflict := textIf(len(result.Conflicts) > 0, strings.Join(result.Conflicts, "; ")+": Leader jobs do not run")
+				pairs(c.Stdout, [][2]string{{"Leader", leaderText(&cluster)}, {"Quorum", quorumText(&cluster)}, {"Conflicts", cmp.Or(conflict, "none")}})
+				advise(c.Env, result.Advice)
+			}
+		})
+		if err == nil && !(yes && cluster.Enabled) {
+			return exitCode(exitNo)
+		}
+		return err
+	}
+}
+
+// leadership is the JSON output of leader.
+type leadership struct {
+	Leader       api.NullString `json:"leader"`
+	IsLeader     bool           `json:"is_leader"` // the connected agent leads
+	Node         string         `json:"node"`      // the connected agent
+	Enabled      bool           `json:"enabled"`
+	ElectLeader  bool           `json:"elect_leader"`
+	Distribution string         `json:"distribution"`
+	Quorate      bool           `json:"quorate"`
+	ClusterSize  int            `json:"cluster_size"`
+	Quorum       int            `json:"quorum"`
+	Conflicts    []string       `json:"conflicts"` // in words
+	// Advice says what is wrong, and what to do, if there is no leader or Leader jobs do not
+	// run.
+	Advice []string `json:"advice,omitempty"`
+}
