@@ -95,6 +95,9 @@ func (c *command) invite(ctx context.Context, q api.InviteRequest) error {
 	return c.show(i, changeError(err), func() {
 		c.printf("%s\n", plain(i.Token))
 		warnBehind(c.Env, i.Behind, i.Name)
+		if isPipe(c.Stdout) {
+			return // The token goes to a program, usually "cluster join" itself.
+		}
 		if i.Reusable {
 			c.notef("On each new node, before %s: yacron2 cluster join -if-needed TOKEN", instantText(i.Expires))
 			return

@@ -12,15 +12,14 @@ import (
 // command is one command of the program: its help, its options and its state during a run.
 type command struct {
 	Env
-	name        string   // as typed after the program's name
-	section     string   // heading in the list of commands; "" for a group, which is not listed
-	takes       argument // its positional arguments
-	subcommands []string // of a group
-	synopsis    string   // what it does, in a few words
-	usage       string   // what follows the name
-	text        string   // of the help
-	flags       flagSet
-	run         action
+	name     string   // as typed after the program's name
+	section  string   // heading in the list of commands; "" for a group, which is not listed
+	takes    argument // its positional arguments
+	synopsis string   // what it does, in a few words
+	usage    string   // what follows the name
+	text     string   // of the help
+	flags    flagSet
+	run      action
 
 	args    []string // positional arguments
 	job     string   // the argument of a command that takes a job
@@ -122,7 +121,7 @@ func (c *command) parse(args []string) error {
 	}
 	for len(args) > 0 {
 		if err := c.flags.Parse(args); err != nil {
-			return usagef("%s", flagError(err, c.flags.FlagSet))
+			return c.flagError(err)
 		}
 		// Package flag stops at the first argument, but options may follow it, except after --.
 		rest, n := c.flags.Args(), min(1, c.flags.NArg())
@@ -145,7 +144,7 @@ func (c *command) parse(args []string) error {
 	}
 	switch {
 	case len(c.args) > most:
-		return usagef("unexpected argument %q", c.args[most])
+		return c.unexpectedArgument(c.args[most])
 	case c.flags.Lookup("format") != nil && c.format != formatTable && c.format != formatJSON && (!c.csv || c.format != formatCSV):
 		return usagef("-format=%s: must be table%s or json", c.format, textIf(c.csv, ", csv"))
 	case c.takes == argJob && c.job == "":

@@ -33,7 +33,6 @@ func commands(env Env) (list []*command) {
 		}
 		for _, parent := range list {
 			if word, ok := strings.CutPrefix(name, parent.name+" "); ok && !strings.Contains(word, " ") {
-				parent.subcommands = append(parent.subcommands, word)
 				parent.text += fmt.Sprintf("\n  %-10s %s", word, c.synopsis)
 			}
 		}
@@ -133,13 +132,11 @@ func Run(args []string, env Env) int {
 	program.HelpWriter, program.ErrorWriter = env.Stdout, env.Stderr
 	program.HelpFunc = func(map[string]cli.CommandFactory) string { return overview(all) }
 	program.Autocomplete = completes // otherwise there would be options that edit the user's files
-	var names []string
 	for _, c := range all {
 		program.Commands[c.name] = func() (cli.Command, error) { return c, nil }
-		names = append(names, c.name)
 	}
 	if name := program.Subcommand(); !completes && name != "" && program.Commands[name] == nil {
-		return root.report(usagef("unknown command %q%s", name, didYouMean(name, names)))
+		return root.report(usagef("unknown command %q%s", name, suggestCommand(all, "", name)))
 	}
 	code, err := program.Run()
 	if err != nil {
@@ -184,7 +181,7 @@ func group(synopsis string) func(*command) action {
 				_, _ = fmt.Fprintln(c.Stderr, c.Help())
 				return exitCode(exitMisuse)
 			}
-			return usagef("yacron2 %s has no subcommand %q%s", c.name, c.args[0], didYouMean(c.args[0], c.subcommands)).
+			return usagef("yacron2 %s has no subcommand %q%s", c.name, c.args[0], suggestCommand(commands(c.Env), c.name, c.args[0])).
 				withHint("yacron2 %s -help lists the subcommands", c.name)
 		}
 	}

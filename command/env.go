@@ -41,6 +41,16 @@ func isTerminal[Stream any](s Stream) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
+// isPipe reports whether another program reads what is written to w. Some shells and SSH servers use sockets as pipes.
+func isPipe(w io.Writer) bool {
+	file, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0
+}
+
 // printf writes a result. Write errors are ignored: the reader has closed the pipe.
 func (e *Env) printf(format string, args ...any) {
 	_, _ = fmt.Fprintf(e.Stdout, format, args...)

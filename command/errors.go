@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/agext/levenshtein"
-
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/api"
 )
@@ -144,24 +142,4 @@ func failedIf(failed bool) error {
 		return exitCode(exitFailed)
 	}
 	return nil
-}
-
-// nearest returns the candidate with the smallest edit distance to word, or "" if that is more
-// than a third of the word's length (and more than 2).
-func nearest(word string, candidates []string) string {
-	best, least := "", max(2, len(word)/3)+1
-	for _, candidate := range candidates {
-		if d := levenshtein.Distance(word, candidate, nil); d < least {
-			best, least = candidate, d
-		}
-	}
-	return best
-}
-
-// didYouMean returns a suggestion for the closest candidate, or "".
-func didYouMean(word string, candidates []string) string {
-	if near := nearest(word, candidates); near != "" {
-		return fmt.Sprintf(", did you mean %q?", near)
-	}
-	return ""
 }

@@ -3,7 +3,6 @@ package command
 import (
 	"errors"
 	"flag"
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -14,21 +13,12 @@ import (
 // flagSet holds the options of a command, and adds the kinds of values that several commands have.
 type flagSet struct{ *flag.FlagSet }
 
-// flagError rewrites an error of package flag for users, and suggests the nearest option for an
-// unknown one.
-func flagError(err error, fs *flag.FlagSet) string {
-	text := err.Error()
-	name, unknown := strings.CutPrefix(text, "flag provided but not defined: -")
-	if !unknown {
-		return strings.NewReplacer("flag needs an argument: ", "missing value for ", " for flag ", " for ").Replace(text)
+// flagError rewrites an error of package flag for users.
+func (c *command) flagError(err error) error {
+	if name, unknown := strings.CutPrefix(err.Error(), "flag provided but not defined: -"); unknown {
+		return c.unknownOption(strings.TrimPrefix(name, "-"))
 	}
-	var names []string
-	fs.VisitAll(func(f *flag.Flag) { names = append(names, f.Name) })
-	text = fmt.Sprintf("unknown option -%s", strings.TrimPrefix(name, "-"))
-	if near := nearest(strings.TrimPrefix(name, "-"), names); near != "" {
-		text += fmt.Sprintf(", did you mean -%s?", near)
-	}
-	return text
+	return usagef("%s", strings.NewReplacer("flag needs an argument: ", "missing value for ", " for flag ", " for ").Replace(err.Error()))
 }
 
 // given reports whether an option is on the command line.

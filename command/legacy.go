@@ -38,7 +38,7 @@ func parseLegacy(args []string) (options map[string]string, err error) {
 		case len(arg) < 2 || arg[0] != '-':
 			return nil, usagef("unexpected argument %q: options come after the command", arg)
 		case legacyShort[arg[1]] == "":
-			return nil, usagef("unknown option %s before a command", arg)
+			return nil, misplacedOption(arg)
 		default:
 			name = legacyShort[arg[1]]
 			if rest := arg[2:]; rest != "" && legacyOptions[name] {
@@ -68,7 +68,7 @@ func expandOption(prefix string) (string, error) {
 	found := slices.DeleteFunc(slices.Sorted(maps.Keys(legacyOptions)), func(name string) bool { return !strings.HasPrefix(name, prefix) })
 	switch {
 	case prefix == "" || len(found) == 0:
-		return "", usagef("unknown option --%s before a command", prefix)
+		return "", misplacedOption("--" + prefix)
 	case len(found) > 1:
 		return "", usagef("--%s could be --%s", prefix, strings.Join(found, " or --"))
 	}

@@ -1,0 +1,199 @@
+package command
+
+import (
+	"flag"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/agext/levenshtein"
+)
+
+// commandGuesses maps names that people know from other programs to the commands that do the same here. A
+// single word also applies inside a group, as in "job ls". The guesses lead to suggestions and are not aliases.
+var commandGuesses = map[string][]string{
+	"backup":         {"snapshot save"},
+	"chains":         {"chain list"},
+	"chain status":   {"chain show"},
+	"check":          {"validate"},
+	"cluster add":    {"cluster invite"},
+	"cluster create": {"cluster init"},
+	"cluster list":   {"members"},
+	"cluster ls":     {"members"},
+	"cluster show":   {"members"},
+	"cluster status": {"status", "members"},
+	"daemon":         {"agent"},
+	"deploy":         {"apply"},
+	"describe":       {"job show"},
+	"diff":           {"plan"},
+	"disable":        {"job pause"},
+	"enable":         {"job resume"},
+	"health":         {"status"},
+	"history":        {"job history", "runs"},
+	"info":           {"status", "job show"},
+	"inspect":        {"job show", "tls inspect"},
+	"job status":     {"job show"},
+	"jobs":           {"job list"},
+	"kill":           {"job cancel"},
+	"log":            {"job logs", "monitor"},
+	"logs":           {"job logs", "monitor"},
+	"ls":             {"job list", "chain list"},
+	"node add":       {"cluster invite"},
+	"node list":      {"members"},
+	"node ls":        {"members"},
+	"node show":      {"members"},
+	"node status":    {"members"},
+	"nodes":          {"members"},
+	"problems":       {"status"},
+	"ps":             {"job list"},
+	"server":         {"agent"},
+	"start":          {"agent", "job run", "chain run"},
+	"stop":           {"job cancel"},
+	"test":           {"job try", "report test"},
+	"trigger":        {"job run", "chain run"},
+	"unpause":        {"job resume"},
+}
+
+// optionGuesses is like commandGuesses, for options. The first option that the command has is suggested.
+var optionGuesses = map[string][]string{
+	"c":        {"config-dir"},
+	"config":   {"config-dir"},
+	"csv":      {"format=csv"},
+	"duration": {"for"},
+	"follow":   {"f"},
+	"host":     {"node", "address"},
+	"json":     {"format=json"},
+	"limit":    {"n", "last"},
+	"o":        {"format"},
+	"output":   {"format"},
+	"reason":   {"note"},
+	"since":    {"from"},
+	"tail":     {"n", "last"},
+	"until":    {"to", "for"},
+	"url":      {"address"},
+	"v":        {"verbose"},
+	"y":        {"yes", "auto-approve"},
+	"yes":      {"auto-approve"},
+}
+
+// suggestCommand returns a suggestion for an unknown word after a group of commands, or "". The group is "" for the
+// first word of the command line.
+func suggestCommand(all []*command, group, word string) string {
+	prefix := textIf(group != "", group+" ")
+	meant := likelyCommands(all, prefix, word)
+	var inGroup []string
+	for _, name := range meant {
+		if rest, ok := strings.CutPrefix(name, prefix); ok {
+			inGroup = append(inGroup, rest)
+		}
+	}
+	if len(inGroup) > 0 {
+		return suggestion(inGroup...)
+	}
+	return suggestion(each(meant, func(name string) string { return "yacron2 " + name })...)
+}
+
+// likelyCommands returns the full names of the commands that prefix+word may stand for. It tries the known guesses,
+// then the same word in other groups, and then misspellings.
+func likelyCommands(all []*command, prefix, word string) []string {
+	var siblings []string
+	byLastWord := map[string][]string{}
+	for _, c := range all {
+		last := c.name[strings.LastIndex(c.name, " ")+1:]
+		byLastWord[last] = append(byLastWord[last], c.name)
+		if c.name == prefix+last {
+			siblings = append(siblings, last)
+		}
+	}
+	for _, meant := range [][]string{commandGuesses[prefix+word], commandGuesses[word], byLastWord[word]} {
+		if len(meant) > 0 {
+			return meant
+		}
+	}
+	if near := nearest(word, siblings); near != "" {
+		return []string{prefix + near}
+	}
+	return nil
+}
+
+// unknownOption returns the error for an option that the command does not have.
+func (c *command) unknownOption(name string) error {
+	if meant := c.likelyOption(name); meant != "" {
+		return usagef("unknown option -%s, did you mean -%s?", name, meant)
+	}
+	err := usagef("unknown option -%s", name)
+	if name == "since" || name == "from" {
+		return err.withHint("to list the runs since a given time, use yacron2 runs -from=TIME")
+	}
+	return err
+}
+
+// likelyOption returns the option of the command that an unknown name may stand for, or "".
+func (c *command) likelyOption(name string) string {
+	var names []string
+	c.flags.VisitAll(func(f *flag.Flag) { names = append(names, f.Name) })
+	guesses, known := optionGuesses[name]
+	if !known {
+		return nearest(name, names)
+	}
+	for _, guess := range guesses {
+		option, value, _ := strings.Cut(guess, "=")
+		if slices.Contains(names, option) && (value != formatCSV || c.csv) {
+			return guess
+		}
+	}
+	return ""
+}
+
+// misplacedOption returns the error for an option in front of the command.
+func misplacedOption(option string) error {
+	name, _, _ := strings.Cut(strings.TrimLeft(option, "-"), "=")
+	example := "COMMAND [options]"
+	if guesses := optionGuesses[name]; len(guesses) > 0 {
+		example = "COMMAND -" + guesses[0]
+	}
+	return usagef("unknown option %s before a command", option).
+		withHint("options come after the command: yacron2 %s", example).
+		withHint("yacron2 -help lists the commands")
+}
+
+// unexpectedArgument returns the error for a surplus argument, which is often the name of a job.
+func (c *command) unexpectedArgument(arg string) error {
+	meant := ""
+	switch {
+	case arg == "list" || strings.HasPrefix(arg, "-"): // probably not a job
+	case c.flags.Lookup("job") != nil:
+		meant = suggestion("yacron2 " + c.name + " -job " + shellJoin(arg))
+	case c.name == "status" || c.name == "job list":
+		meant = suggestion("yacron2 job show " + shellJoin(arg))
+	}
+	return usagef("unexpected argument %q%s", arg, meant)
+}
+
+// nearest returns the candidate with the smallest edit distance to word, or "" if that is more
+// than a third of the word's length (and more than 2).
+func nearest(word string, candidates []string) string {
+	best, least := "", max(2, len(word)/3)+1
+	for _, candidate := range candidates {
+		if d := levenshtein.Distance(word, candidate, nil); d < least {
+			best, least = candidate, d
+		}
+	}
+	return best
+}
+
+// didYouMean returns a suggestion for the closest candidate, or "".
+func didYouMean(word string, candidates []string) string {
+	if near := nearest(word, candidates); near != "" {
+		return suggestion(near)
+	}
+	return ""
+}
+
+// suggestion formats alternatives for the end of an error message. It returns "" if there are none.
+func suggestion(alternatives ...string) string {
+	if len(alternatives) == 0 {
+		return ""
+	}
+	return ", did you mean " + strings.Join(each(alternatives, strconv.Quote), " or ") + "?"
+}

@@ -1,0 +1,63 @@
+package command
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestSuggestions(t *testing.T) {
+	for line, want := range map[string]string{
+		"list":                         `did you mean "job list" or "chain list"?`,
+		"logs backup":                  `did you mean "job logs" or "monitor"?`,
+		"pause backup":                 `did you mean "job pause"?`,
+		"help pause":                   `did you mean "job pause"?`,
+		"run backup":                   `did you mean "job run" or "chain run"?`,
+		"jobs":                         `did you mean "job list"?`,
+		"node list":                    `did you mean "yacron2 members"?`,
+		"node remove b":                `did you mean "yacron2 cluster remove"?`,
+		"cluster status":               `did you mean "yacron2 status" or "yacron2 members"?`,
+		"job start backup":             `did you mean "run"?`,
+		"job entirely-else":            `no subcommand "entirely-else"` + "\n",
+		"runs backup":                  `did you mean "yacron2 runs -job backup"?`,
+		"runs backup-*":                `did you mean "yacron2 runs -job 'backup-*'"?`,
+		"runs list":                    `unexpected argument "list"` + "\n",
+		"status backup":                `did you mean "yacron2 job show backup"?`,
+		"runs -since 1h":               "did you mean -from?",
+		"audit --since=1h":             "did you mean -from?",
+		"job history backup -since 1h": "yacron2 runs -from=TIME",
+		"runs -json":                   "did you mean -format=json?",
+		"status --json":                "did you mean -format=json?",
+		"-json status":                 "yacron2 COMMAND -format=json",
+		"runs -csv":                    "did you mean -format=csv?",
+		"status -csv":                  "unknown option -csv\n",
+		"version -json":                "unknown option -json\n",
+	} {
+		t.Run(line, func(t *testing.T) {
+			run(t, nil, strings.Fields(line)...).expect(t, exitMisuse, nil, []string{want})
+		})
+	}
+}
+
+func TestGuessesLeadToExistingNames(t *testing.T) {
+	all := commands(ProcessEnv())
+	names := each(all, func(c *command) string { return c.name })
+	for guess, meant := range commandGuesses {
+		if slices.Contains(names, guess) {
+			t.Errorf("the guess %q is a command", guess)
+		}
+		for _, name := range meant {
+			if !slices.Contains(names, name) {
+				t.Errorf("%q leads to the unknown command %q", guess, name)
+			}
+		}
+	}
+	for guess, meant := range optionGuesses {
+		for _, option := range meant {
+			name, _, _ := strings.Cut(option, "=")
+			if !slices.ContainsFunc(all, func(c *command) bool { return c.flags.Lookup(name) != nil }) {
+				t.Errorf("-%s leads to the unknown option -%s", guess, name)
+			}
+		}
+	}
+}
