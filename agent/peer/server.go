@@ -29,6 +29,8 @@ type Server struct {
 	Drained func(ctx context.Context, node string, since time.Time) error
 	// Sample is notifier.Sender.Sample.
 	Sample func(context.Context, *scheduler.Job, report.Hook) []api.ReportAnswer
+
+	samples runningSamples
 }
 
 // Answer decodes a request, carries it out and encodes the reply. from is the node that has sent it, or "" if that is
