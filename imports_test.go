@@ -44,7 +44,7 @@ var mayImport = map[string][]string{
 	"agent/metrics":     {"agent/alarm", "agent/config", "api", "election", "scheduler", "scheduler/history", "internal/exposition", "internal/timing", "internal/version"},
 	"agent/audit/trail": {"agent/audit", "agent/config", "api", "election", "scheduler", "scheduler/history", "scheduler/history/archive", "internal/timing"},
 	"agent/audit":       {"api", "election", "scheduler", "scheduler/history", "scheduler/schedule"},
-	"agent/alarm":       {"agent/health", "api", "election", "scheduler", "scheduler/history", "scheduler/report", "store", "internal/notify", "internal/timing"},
+	"agent/alarm":       {"agent/health", "api", "election", "scheduler", "scheduler/history", "scheduler/report", "store", "internal/lists", "internal/notify", "internal/timing"},
 	"agent/health":      {"api", "election", "internal/lists", "internal/shell"},
 	"agent/hostjobs":    {"agent/health", "election", "scheduler", "scheduler/history", "scheduler/schedule", "internal/timing"},
 	"agent/logging":     {"agent/config", "agent/feed", "api", "internal/safefile"},
@@ -94,7 +94,7 @@ var mayImport = map[string][]string{
 	"scheduler/schedule":   {"internal/timetext", "internal/lazyregexp"},
 	"scheduler/history":    {"scheduler/run", "internal/boltfile", "internal/notify", "internal/timing"},
 	"scheduler/output":     {"scheduler/run", "scheduler/run/stall", "scheduler/history", "internal/notify"},
-	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile", "internal/safefile", "internal/lazyregexp", "internal/lists", "internal/sensitive"},
+	"scheduler/report":     {"scheduler/run", "scheduler/history", "internal/readfile", "internal/safefile", "internal/lazyregexp", "internal/lists", "internal/notify", "internal/sensitive"},
 
 	"ui":                  {},
 	"internal/bind":       {},
@@ -149,7 +149,7 @@ var testsMayImport = map[string][]string{
 
 	".":                 {"api"},
 	"agent":             {"ui", "test/realstore", "internal/exposition", "test/openapi"},
-	"agent/alarm":       {"internal/lists", "scheduler/schedule"},
+	"agent/alarm":       {"scheduler/schedule"},
 	"agent/confine":     {"api", "internal/lists"},
 	"agent/httpapi":     {"test/openapi"},
 	"test/openapi":      {"api"},

@@ -142,9 +142,10 @@ func followedJobs(cfg *config.Config) []*scheduler.Job {
 func alarmSettings(cfg *config.Config) alarm.Settings {
 	s := alarm.Settings{
 		Jobs: followedJobs(cfg), Elect: cfg.Cluster != nil && cfg.Cluster.ElectLeader, Cluster: cfg.OnTrouble != nil, Beats: cfg.Heartbeat != nil,
+		BeatsNeedDelivery: cfg.Heartbeat != nil && cfg.Heartbeat.RequireDelivery,
 	}
 	if p := cfg.OnProblem; p != nil && !cfg.Confined {
-		s.Problems = &alarm.ProblemSettings{RemindAfter: p.RemindAfter, Except: p.Except, Group: p.Hooks.Group}
+		s.Problems = &alarm.ProblemSettings{RemindAfter: p.RemindAfter, Except: p.Except, Group: p.Hooks.Group, HoldBack: cfg.Health.MinGrace}
 	}
 	return s
 }

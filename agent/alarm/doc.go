@@ -19,5 +19,6 @@
 //     the same. This bounds the messages if the other one is out of sight.
 //
 // onProblem uses the same records for the problems that package health lists. Only some nodes may have that setting,
-// so they choose their own sender; see [Watcher.ProblemSender].
+// so they choose their own sender; see [Watcher.ProblemSender]. Its messages stay in the records until the
+// receivers have accepted them, and the other nodes take over those that the sender cannot deliver.
 package alarm

@@ -11,7 +11,6 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
-	"github.com/yacron2/yacron2/scheduler/report"
 )
 
 const (
@@ -21,9 +20,12 @@ const (
 	// gatherTime is how long a message waits for others, so that problems which begin together arrive as one list.
 	// It also lets a new sender learn what the previous one has sent.
 	gatherTime = 2 * listInterval
+	// relapseWindow is how soon after its recovery a problem must return for its next recovery to be held back.
+	relapseWindow = time.Hour
 )
 
 // The record of a problem has problemPrefix and its key in Alarm.Job, which no job can have as its name.
+// Alarm.Since is when the record was last opened.
 const (
 	problemPrefix = "\nproblem "
 	problemCheck  = "problem"
@@ -34,6 +36,7 @@ type ProblemSettings struct {
 	RemindAfter time.Duration // 0: never
 	Except      []string      // patterns of job names
 	Group       time.Duration // the shortest time between two lists
+	HoldBack    time.Duration // how long a problem that has returned must be gone before its recovery is sent
 }
 
 // sends reports whether a problem is worth a message.
@@ -43,28 +46,21 @@ func (s *ProblemSettings) sends(p *health.Problem) bool {
 	return !excepted && !p.Quiet()
 }
 
-// Notice is the message that a problem has begun, is still open or is over.
-type Notice struct {
-	Alarm report.Alarm
-	// Problem has only what its record keeps if it is over.
-	Problem  health.Problem
-	Reminder bool
-	// Done must be called once delivery has succeeded or been abandoned.
-	Done func()
-}
-
 // problemWatch is what a Watcher remembers between two lists. Each node with the setting keeps it, so that a new
 // sender does not begin the delays again.
 type problemWatch struct {
 	sightings map[string]sighting // by key
 	gathering time.Time           // since when a message is due; zero: none is
 	sent      time.Time           // of the last list
+	transfers map[messageID]*transfer
+	inherited progress // from the previous process
 }
 
 // sighting says since when this node has seen a problem, or has been sure that it is over.
 type sighting struct {
 	problem *health.Problem // nil: it is over
 	since   time.Time
+	ending  health.Ending // why it is over
 	// postponed is set if only ProblemSettings.Group delays its first message. That is sent even if it ends meanwhile.
 	postponed bool
 }
@@ -77,43 +73,57 @@ type problemChange struct {
 
 // evaluateProblems sends the differences between a list and the records, once they are due.
 func (w *Watcher) evaluateProblems(list health.List, now time.Time) {
-	isSender := w.ProblemSender() == w.cfg.Node()
-	if notices := w.dueNotices(list, isSender, now); len(notices) > 0 {
+	position := slices.Index(w.senders(), w.cfg.Node())
+	notices, overtaken := w.dueNotices(list, position, now)
+	if overtaken {
+		w.yieldSending(now)
+	}
+	if len(notices) > 0 {
 		w.cfg.Store.AwaitStored() // or a crash would leave a problem without its recovery
 		w.cfg.ReportProblems(notices)
 	}
 }
 
-// dueNotices takes in a list, and records and returns the messages to send now.
-func (w *Watcher) dueNotices(list health.List, isSender bool, now time.Time) (notices []Notice) {
+// dueNotices takes in a list, and returns the messages to send now and the result of wasOvertaken. position is this
+// node's index in the order of senders.
+func (w *Watcher) dueNotices(list health.List, position int, now time.Time) (notices []Notice, overtaken bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.settings.Problems == nil { // after a reload
-		return nil
+		return nil, false
+	}
+	if now.Sub(w.began) < startGrace && (list.Partial || !w.role.Majority) { // another node may be the sender
+		return nil, false
 	}
 	w.updateSightings(list, now)
-	changes := w.dueChanges(isSender, now)
+	w.recordChanges(w.dueChanges(position == 0, now), now)
+	w.saveProgress(now)
+	overtaken = w.wasOvertaken(now)
+	return w.startTransfers(position, now), overtaken
+}
+
+// recordChanges stores the changes as one list of messages, unless they should wait for further changes. mu is held.
+func (w *Watcher) recordChanges(changes []problemChange, now time.Time) {
 	if len(changes) == 0 {
 		w.problems.gathering = time.Time{}
-		return nil
+		return
+	}
+	gather, group := gatherTime, w.settings.Problems.Group
+	if w.inRestartLoop(now) {
+		gather, group = 0, max(group, loopGroup)
 	}
 	w.problems.gathering = cmp.Or(w.problems.gathering, now)
-	if now.Sub(w.problems.gathering) < gatherTime {
-		return nil
+	if now.Sub(w.problems.gathering) < gather {
+		return
 	}
-	if now.Sub(w.problems.sent) < w.settings.Problems.Group {
+	if now.Sub(w.problems.sent) < group {
 		w.postpone(changes, now)
-		return nil
+		return
 	}
-
 	w.problems.gathering = time.Time{}
 	for _, change := range changes {
-		notices = append(notices, w.recordChange(change, now)...)
+		w.recordChange(change, now)
 	}
-	if len(notices) > 0 {
-		w.problems.sent = now
-	}
-	return notices
 }
 
 // postpone marks the new problems that have lasted long enough for a message. mu is held.
@@ -131,8 +141,8 @@ func (w *Watcher) postpone(changes []problemChange, now time.Time) {
 func (w *Watcher) updateSightings(list health.List, now time.Time) {
 	sightings := make(map[string]sighting)
 	for _, r := range w.cfg.Store.Alarms.Select(isUnfinishedProblem) {
-		if key := strings.TrimPrefix(r.Job, problemPrefix); list.IsOver(key) {
-			sightings[key] = sighting{since: now}
+		if p := recordedProblem(r); list.IsOver(p.Key) && now.Sub(w.began) >= startGrace {
+			sightings[p.Key] = sighting{since: now, ending: list.EndingOf(&p)}
 		}
 	}
 	for key, old := range w.problems.sightings {
@@ -141,8 +151,13 @@ func (w *Watcher) updateSightings(list health.List, now time.Time) {
 		}
 	}
 	for _, p := range list.Problems {
-		sightings[p.Key] = sighting{problem: &p, since: now}
+		since := now
+		if waited, ok := w.problems.inherited.Waited[p.Key]; ok {
+			since = w.began.Add(-waited)
+		}
+		sightings[p.Key] = sighting{problem: &p, since: since}
 	}
+	w.problems.inherited.Waited = nil
 	for key, s := range sightings {
 		if old, ok := w.problems.sightings[key]; ok && (old.problem == nil) == (s.problem == nil) {
 			s.since = old.since
@@ -150,6 +165,10 @@ func (w *Watcher) updateSightings(list health.List, now time.Time) {
 		}
 	}
 	w.problems.sightings = sightings
+}
+
+func (w *Watcher) problemRecord(key string) history.Alarm {
+	return w.cfg.Store.Alarms.Get(problemPrefix+key, problemCheck, "")
 }
 
 // isUnfinishedProblem reports whether a record is that of a problem whose end has not been delivered.
@@ -160,7 +179,7 @@ func isUnfinishedProblem(r *history.Alarm) bool {
 // dueChanges returns the sightings for which this node has to send a message, sorted by key. mu is held.
 func (w *Watcher) dueChanges(isSender bool, now time.Time) (changes []problemChange) {
 	for _, key := range slices.Sorted(maps.Keys(w.problems.sightings)) {
-		c := problemChange{w.problems.sightings[key], w.cfg.Store.Alarms.Get(problemPrefix+key, problemCheck, "")}
+		c := problemChange{w.problems.sightings[key], w.problemRecord(key)}
 		w.observe(c.record, c.problem != nil)
 		var due bool
 		if c.problem == nil {
@@ -175,36 +194,46 @@ func (w *Watcher) dueChanges(isSender bool, now time.Time) (changes []problemCha
 	return changes
 }
 
-// problemIsDue reports whether the sender has to send a current problem, for the first time or again. mu is held.
+// knowsEnough reports whether this node can judge a problem. A node without a majority lacks the runs of the nodes
+// that it does not reach. mu is held.
+func (w *Watcher) knowsEnough(p *health.Problem) bool {
+	return w.role.Majority || p.Kind == api.KindTrouble || p.Node != "" && w.cfg.Reaches(p.Node)
+}
+
+// delayOf returns how long a problem must be observed before it is sent.
+func delayOf(p *health.Problem) time.Duration { return max(p.Grace, listInterval) }
+
+// problemIsDue reports whether the sender has to send a current problem, for the first time or as a reminder. mu is held.
 func (w *Watcher) problemIsDue(c problemChange, now time.Time) bool {
 	p := c.problem
-	// A node without a majority lacks the runs of the nodes that it does not reach.
-	knowsEnough := w.role.Majority || p.Kind == api.KindTrouble || p.Node != "" && w.cfg.Reaches(p.Node)
 	switch {
-	case !knowsEnough, !w.settings.Problems.sends(p):
+	case !w.knowsEnough(p), !w.settings.Problems.sends(p):
 		return false
 	case p.Code == NoQuorum && now.Sub(w.began) < quorumGrace:
 		return false
 	case !c.record.Open():
-		return now.Sub(c.since) >= max(p.Grace, listInterval)
-	case !c.record.Told:
-		return c.record.By != w.cfg.Process
+		isCertain := p.Kind == api.ConditionFailing && p.Grace == 0
+		return now.Sub(c.since) >= delayOf(p) || isCertain && w.inRestartLoop(now)
+	}
+	last := c.record.At
+	if last.After(now.Add(maxSkew)) { // it was written with a wrong clock
+		last = c.since
 	}
 	remindAfter := w.settings.Problems.RemindAfter
-	return remindAfter > 0 && !isEvent(p.Code) && now.Sub(c.record.At) >= remindAfter
+	return remindAfter > 0 && !p.IsEvent() && isReported(c.record) && now.Sub(last) >= remindAfter
 }
-
-// isEvent reports whether a code is that of something that has happened once. It has no reminder and no recovery.
-func isEvent(code string) bool { return code == api.CodeMemberRemoved }
 
 // endIsDue reports whether this node has to send the end of a problem. mu is held.
 func (w *Watcher) endIsDue(c problemChange, isSender bool, now time.Time) bool {
-	ownRecord := c.record.By == w.cfg.Process
-	switch lasted := now.Sub(c.since); {
-	case ownRecord && c.record.Over: // the message is on its way
+	lasted := now.Sub(c.since)
+	if isRelapse(c.record) && !c.ending.JobIsGone() {
+		lasted -= w.settings.Problems.HoldBack
+	}
+	switch {
+	case c.record.Over: // the message is on its way
 		return false
 	case !isSender:
-		return ownRecord && lasted >= lateRecoveryDelay
+		return c.record.By == w.cfg.Process && lasted >= lateRecoveryDelay
 	case w.role.reachesOnlyThroughPeers(c.record.By): // that process is a sender too, and sees other problems
 		return false
 	default:
@@ -212,37 +241,33 @@ func (w *Watcher) endIsDue(c problemChange, isSender bool, now time.Time) bool {
 	}
 }
 
-// recordChange stores a change and returns its message, after those that another process has left unsent. mu is held.
-func (w *Watcher) recordChange(c problemChange, now time.Time) (notices []Notice) {
-	r := c.record
-	if c.problem == nil && isEvent(r.Subject.Code) {
-		r.Over = true
-		r.Told = true
-		w.cfg.Store.Alarms.Set(r)
-		return nil
-	}
+// isRelapse reports whether the problem of an open record began soon after the previous recovery.
+func isRelapse(r history.Alarm) bool {
+	return r.Since.After(r.Ended) && r.Since.Sub(r.Ended) <= relapseWindow
+}
 
-	reminder := c.problem != nil && r.Open() && r.Told
-	if reminder {
-		r.Over = true // so that it begins anew, with another ID
-	}
-	about := recordedProblem(r)
+// recordChange adds the message about a change to its record. mu is held.
+func (w *Watcher) recordChange(c problemChange, now time.Time) {
+	r := c.record
+	next := message{Reminder: c.problem != nil && r.Open(), Ending: c.ending, List: now.Unix()}
 	var current *problem
-	if c.problem != nil {
-		about = *c.problem
-		current = &problem{id: fmt.Sprint("revision ", r.Revision+1, " ", about.RunID)}
-		r.Subject = history.AlarmSubject{
-			Kind: about.Kind, Code: about.Code, Job: about.Job, Node: about.Node, Cause: fmt.Sprintf("%.200s", about.Cause),
+	if p := c.problem; p != nil {
+		current = &problem{id: fmt.Sprint("revision ", r.Revision+1, " ", p.RunID)}
+		r.Subject = history.AlarmSubject{Kind: p.Kind, Code: p.Code, Job: p.Job, Node: p.Node, Cause: fmt.Sprintf("%.200s", p.Cause)}
+		if next.Reminder {
+			r.Over = true // so that it is opened again, with a new ID
+		} else {
+			r.Since = now.UTC()
 		}
 	}
-	r, changed := w.transition(r, current, now)
-	if !changed {
-		return nil
+	if w.isDisputed(r, now) {
+		return
 	}
-	for _, m := range w.store(r, report.Alarm{Check: about.Key}, "") {
-		notices = append(notices, Notice{Alarm: m.what, Problem: about, Reminder: reminder, Done: m.done})
-	}
-	return notices
+	r = w.reverse(r, current, now)
+	r.By = w.cfg.Process
+	next.Problem, next.Over = r.Problem, r.Over
+	w.storeUnsent(r, append(unsentMessages(c.record), next))
+	w.problems.sent = now
 }
 
 // recordedProblem returns what a record keeps of its problem. Version 0.4 drops the subject of the records that it

@@ -17,6 +17,7 @@ type problemWorld struct {
 	list      health.List
 	onProblem ProblemSettings
 	lists     []string // as sent: the node, then each job with + (new), * (reminder) or - (over)
+	notices   []Notice // the newest list
 }
 
 // newProblemWorld gives onProblem to the nodes with these names.
@@ -51,10 +52,16 @@ func (w *problemWorld) enable(m *member) {
 				sign = "*"
 			}
 			line += " " + sign + n.Problem.Job
-			m.notify(nil, n.Alarm, "", n.Done)
+			n.Tracker.Needs("chat")
+			m.notify(nil, n.Alarm, "", func() {
+				n.Tracker.Accepted("chat")
+				n.Done()
+			})
 		}
 		w.lists = append(w.lists, line)
+		w.notices = notices
 	}
+	m.watcher.cfg.SenderChanged = func() {}
 	m.watcher.sendsSince.Store(new(w.now))
 	m.watcher.Apply(Settings{Problems: &w.onProblem})
 }

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // candidate is a running node that has onProblem.
@@ -31,6 +34,14 @@ func compareCandidates(a, b candidate) int {
 
 // ProblemSender returns the node that sends onProblem, which may be this one. It is "" if no node in reach has the setting.
 func (w *Watcher) ProblemSender() string {
+	if senders := w.senders(); len(senders) > 0 {
+		return senders[0]
+	}
+	return ""
+}
+
+// senders returns the nodes in reach that have onProblem, in the order in which they try to deliver a message.
+func (w *Watcher) senders() []string {
 	role := w.cfg.Role()
 	var candidates []candidate
 	if since := w.SendsProblemsSince(); !since.IsZero() {
@@ -42,13 +53,11 @@ func (w *Watcher) ProblemSender() string {
 			candidates = append(candidates, candidate{m, since})
 		}
 	}
-	if len(candidates) == 0 {
-		return ""
-	}
-	return slices.MinFunc(candidates, compareCandidates).Name
+	slices.SortFunc(candidates, compareCandidates)
+	return lists.Map(candidates, func(c candidate) string { return c.Name })
 }
 
-// SendsProblemsSince returns since when this process has had onProblem, or zero if it has not.
+// SendsProblemsSince returns since when this process has offered to send onProblem, or zero if it lacks the setting.
 func (w *Watcher) SendsProblemsSince() time.Time {
 	if since := w.sendsSince.Load(); since != nil {
 		return *since
@@ -65,6 +74,17 @@ func (w *Watcher) offerToSend(can bool) {
 		changed = w.sendsSince.Swap(nil) != nil
 	}
 	if changed {
+		w.cfg.SenderChanged()
+	}
+}
+
+// yieldSending renews this node's offer, which moves it behind all other senders of its rank.
+func (w *Watcher) yieldSending(now time.Time) {
+	latest := now.UTC()
+	for _, since := range w.cfg.ProblemSenders() {
+		latest = timing.Later(latest, since.Add(time.Millisecond)) // the clocks may differ
+	}
+	if old := w.sendsSince.Load(); old != nil && w.sendsSince.CompareAndSwap(old, &latest) {
 		w.cfg.SenderChanged()
 	}
 }

@@ -1,8 +1,6 @@
 package alarm
 
 import (
-	"encoding/json"
-	"fmt"
 	"strings"
 	"time"
 
@@ -44,106 +42,111 @@ func (w *Watcher) observe(r history.Alarm, failing bool) {
 	}
 }
 
-// transition returns the updated record and whether this process must send a report now: for a new problem, a
-// resolved one, or one that another process did not finish reporting. If so, the caller must call send or store.
-// mu is held.
-func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (after history.Alarm, notify bool) {
-	agrees, alive := w.role.Peers[r.By]
-	if r.By == w.cfg.Process {
-		agrees, alive = true, true
-	} else if w.role.Holder && r.Node == "" {
-		agrees = true
-	}
-	failing, last := current != nil, w.overruled[keyOf(r)]
-	under := w.sending[keyOf(r)]
-	follows := under.count > 0 && r.By == w.cfg.Process && failing != r.Open() && now.Sub(under.since).Abs() >= sendWait
+// alarmState describes a record in relation to what this process finds.
+type alarmState int
+
+const (
+	upToDate   alarmState = iota // the record matches the finding, and its message was sent
+	inDelivery                   // a running process is still sending the record's message
+	orphaned                     // the record matches the finding, but its process ended before sending the message
+	disputed                     // the record differs, and belongs to a process that sees the cluster differently
+	outdated                     // the record differs, and this process may reverse it
+)
+
+// stateOf classifies a record. failing is what this process finds. mu is held.
+func (w *Watcher) stateOf(r history.Alarm, failing bool, now time.Time) alarmState {
+	_, authorRuns := w.authorOf(r)
+	own := w.sending[keyOf(r)]
+	matches := failing == r.Open()
+	unsent := r.Problem != "" && !r.Told
+	onItsWay := own.count > 0 || unsent && authorRuns
+	mayFollowOwn := !matches && own.count > 0 && r.By == w.cfg.Process && now.Sub(own.since).Abs() >= sendWait
 	switch {
-	case !follows && (under.count > 0 || r.Problem != "" && !r.Told && alive):
+	case onItsWay && !mayFollowOwn:
+		return inDelivery
+	case matches && unsent:
+		return orphaned
+	case matches:
+		return upToDate
+	case w.isDisputed(r, now):
+		return disputed
+	}
+	return outdated
+}
+
+// authorOf reports whether the process that wrote a record has the same jobs and settings as this one, and whether
+// it is known to run. mu is held.
+func (w *Watcher) authorOf(r history.Alarm) (agrees, runs bool) {
+	if r.By == w.cfg.Process {
+		return true, true
+	}
+	agrees, runs = w.role.Peers[r.By]
+	return agrees || w.role.Holder && r.Node == "", runs
+}
+
+// isDisputed reports whether this process must not reverse a record. mu is held.
+func (w *Watcher) isDisputed(r history.Alarm, now time.Time) bool {
+	agrees, runs := w.authorOf(r)
+	last := w.overruled[keyOf(r)]
+	reportsOwnRecovery := runs && r.Open()
+	hasRepeatedItself := last.process == r.By && now.Sub(last.at) < disputeLimit // so it runs, although out of sight
+	return !agrees && (reportsOwnRecovery || hasRepeatedItself)
+}
+
+// reverse opens a record for the current problem, or ends it if that is nil. mu is held.
+func (w *Watcher) reverse(r history.Alarm, current *problem, now time.Time) history.Alarm {
+	if agrees, _ := w.authorOf(r); !agrees && r.By != "" {
+		w.overruled[keyOf(r)] = overruled{r.By, current != nil, now}
+	}
+	r.Over = current == nil
+	if current != nil {
+		r.Problem = current.id
+	}
+	return r
+}
+
+// transition returns the updated record and whether this process must send a report now. If so, the caller must
+// call send. mu is held.
+func (w *Watcher) transition(r history.Alarm, current *problem, now time.Time) (after history.Alarm, notify bool) {
+	switch w.stateOf(r, current != nil, now) {
+	case upToDate, inDelivery, disputed:
 		return r, false
-	case failing == r.Open():
-		if r.Problem == "" || r.Told {
-			return r, false
-		}
-	case !failing && alive && !agrees:
-		return r, false // that process sees the cluster differently, and reports the recovery itself
-	case !agrees && last.process == r.By && now.Sub(last.at) < disputeLimit:
-		return r, false // that process has repeated its report, so it is alive
-	default:
-		if !agrees && r.By != "" {
-			w.overruled[keyOf(r)] = overruled{r.By, failing, now}
-		}
-		r.Over = !failing
-		if failing {
-			r.Problem = current.id
-		}
+	case outdated:
+		r = w.reverse(r, current, now)
+	case orphaned: // its message is sent again
 	}
 	if r.Told {
 		r.Unsent = ""
 	}
 	r.By, r.Told = w.cfg.Process, false
-	w.sending[keyOf(r)] = sending{under.count, r, now}
+	w.sending[keyOf(r)] = sending{w.sending[keyOf(r)].count, r, now}
 	return r, true
-}
-
-// message is a line of history.Alarm.Unsent.
-type message struct {
-	Problem     string        `json:"p"`
-	Over        bool          `json:"o,omitempty"`
-	Reason      string        `json:"r,omitempty"`
-	Observed    time.Duration `json:"d,omitempty"`
-	LastSuccess time.Time     `json:"s,omitzero"`
-}
-
-func (m message) line() string {
-	m.Reason = fmt.Sprintf("%.500s", m.Reason)
-	data, _ := json.Marshal(m) // send skips an empty line
-	return string(data) + "\n"
 }
 
 // send stores the record from transition. It returns the functions that report the messages which another process
 // has left in it, and then the new one. mu is held.
 func (w *Watcher) send(job *scheduler.Job, r history.Alarm, what report.Alarm, reason string) (notify []func()) {
-	for _, m := range w.store(r, what, reason) {
-		notify = append(notify, func() { w.cfg.Report(job, m.what, m.reason, m.done) })
-	}
-	return notify
-}
-
-// outgoing is a message whose record is stored. done must be called once it was delivered or abandoned.
-type outgoing struct {
-	what   report.Alarm
-	reason string
-	done   func()
-}
-
-// store is send for a caller that reports the messages itself. mu is held.
-func (w *Watcher) store(r history.Alarm, what report.Alarm, reason string) (messages []outgoing) {
 	var left []message
 	under := w.sending[keyOf(r)]
 	if under.count == 0 {
-		for line := range strings.Lines(r.Unsent) {
-			if m := (message{}); json.Unmarshal([]byte(line), &m) == nil {
-				left = append(left, m)
-			}
-		}
-		if n := len(left) - 1; n >= 0 && left[n].Problem == r.Problem && left[n].Over == r.Over {
+		left = decodeMessages(r.Unsent)
+		if n := len(left) - 1; n >= 0 && left[n].isNewestOf(r) {
 			left = left[:n]
 		}
 		r.Unsent = ""
 	}
-	for _, m := range append(left, message{r.Problem, r.Over, reason, what.Observed, what.LastSuccess}) {
+	newest := message{Problem: r.Problem, Over: r.Over, Reason: reason, Observed: what.Observed, LastSuccess: what.LastSuccess}
+	for _, m := range append(left, newest) {
 		one, line := what, m.line()
 		one.Problem, one.Over, one.Observed, one.LastSuccess = m.Problem, m.Over, m.Observed, m.LastSuccess
-		messages = append(messages, outgoing{one, m.Reason, func() { w.markSent(r, line) }})
+		notify = append(notify, func() { w.cfg.Report(job, one, m.Reason, func() { w.markSent(r, line) }) })
 		r.Unsent += line
 	}
-	for len(r.Unsent) > history.MaxText {
-		_, r.Unsent, _ = strings.Cut(r.Unsent, "\n")
-	}
-	under.count += len(messages)
+	r.Unsent = newestLines(r.Unsent)
+	under.count += len(notify)
 	w.sending[keyOf(r)] = under
 	w.cfg.Store.Alarms.Set(r)
-	return messages
+	return notify
 }
 
 // markSent records that a message was delivered or abandoned.

@@ -67,6 +67,8 @@ type Settings struct {
 	Elect   bool // one node of a cluster runs each firing, except for EveryNode jobs
 	Cluster bool // watch the cluster, too
 	Beats   bool // there is a heartbeat
+	// BeatsNeedDelivery withholds the heartbeat while an open problem has not reached any receiver.
+	BeatsNeedDelivery bool
 
 	Problems *ProblemSettings // nil: this node has no onProblem
 }
@@ -96,10 +98,11 @@ type Watcher struct {
 	stoppedSince map[string]time.Time      // of lease nodes with an open problem, by name
 	heir         string                    // the name of this node for which inheritRecords has acted
 
-	problems  problemWatch
-	findings  map[troubleKey]finding
-	overruled map[alarmKey]overruled
-	sending   map[alarmKey]sending
+	problems    problemWatch
+	inheritOnce sync.Once // calls inheritProgress
+	findings    map[troubleKey]finding
+	overruled   map[alarmKey]overruled
+	sending     map[alarmKey]sending
 }
 
 // watched is a job with limits.
@@ -150,6 +153,7 @@ func (w *Watcher) Apply(s Settings) {
 	if s.Problems == nil {
 		w.problems = problemWatch{}
 	}
+	w.restartTransfers()
 	before := w.byName
 	w.jobs, w.byName, w.approvals = nil, make(map[string]*watched), nil
 	w.everyNode = make(map[string]*scheduler.Job)
@@ -191,7 +195,10 @@ func (w *Watcher) run(ctx context.Context) {
 	for {
 		var tick <-chan time.Time
 		s, jobs := w.watching()
-		if jobs || s.Cluster || s.Beats || s.Problems != nil {
+		urgent := s.Problems != nil && w.mustHurry(time.Now())
+		if urgent {
+			tick = time.After(loopCheckInterval)
+		} else if jobs || s.Cluster || s.Beats || s.Problems != nil {
 			tick = time.After(checkInterval)
 		}
 		select {
@@ -201,7 +208,7 @@ func (w *Watcher) run(ctx context.Context) {
 		case <-tick:
 			now := time.Now()
 			w.evaluate(now)
-			if s.Problems != nil && !now.Before(nextList) {
+			if urgent || s.Problems != nil && !now.Before(nextList) {
 				nextList = now.Add(listInterval)
 				w.evaluateProblems(w.cfg.Problems(ctx), now)
 			}
@@ -229,7 +236,11 @@ func (w *Watcher) evaluate(now time.Time) {
 	reports := w.mayReport(role, now)
 	if w.settings.Beats && reports && role.Leads && now.Sub(w.beat) >= beatEvery {
 		w.beat = now
-		send = append(send, w.cfg.Beat)
+		beat := w.cfg.Beat
+		if w.settings.BeatsNeedDelivery {
+			beat = func() { w.beatIfDelivered(now) }
+		}
+		send = append(send, beat)
 	}
 	if w.settings.Cluster {
 		send = append(send, w.evaluateCluster(now, findings, reports)...)

@@ -48,10 +48,10 @@ type Config struct {
 	History History
 	Health  Health
 
-	Telemetry *Telemetry           // nil: no metrics are sent
-	Heartbeat *report.Healthchecks // requested while there is a leader and a majority; nil: none
-	OnTrouble *report.Hooks        // of the cluster; nil: no reports
-	OnProblem *OnProblem           // nil: no reports
+	Telemetry *Telemetry    // nil: no metrics are sent
+	Heartbeat *Heartbeat    // requested while there is a leader and a majority; nil: none
+	OnTrouble *report.Hooks // of the cluster; nil: no reports
+	OnProblem *OnProblem    // nil: no reports
 
 	DataDir          string        // "" keeps everything in memory
 	StartingDeadline time.Duration // of jobs that set none: 0 (never late) to 5 min

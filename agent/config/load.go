@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-
-	"github.com/yacron2/yacron2/scheduler/report"
 )
 
 // Sources lists the inputs of Load.
@@ -189,7 +187,7 @@ func (l *loader) assemble(roots []*file) *Config {
 	}
 	cfg.Apply = l.apply(all.find("apply"))
 	cfg.Telemetry = readTelemetry(l.decoder, all.get("telemetry"))
-	cfg.Heartbeat = receiver[report.Healthchecks](l.decoder, all, fileKeys, "heartbeat", nil)
+	cfg.Heartbeat = receiver[Heartbeat](l.decoder, all, fileKeys, "heartbeat", nil)
 	cfg.OnProblem = readOnProblem(l.decoder, all.get("onProblem"))
 	l.jobs.defaultJob.StartingDeadline = cfg.StartingDeadline
 	l.jobs.secretEnv, l.jobs.sourceEnv = secretVariables(jobs, all)

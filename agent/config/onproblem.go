@@ -15,6 +15,12 @@ type OnProblem struct {
 	Except      []string      // patterns of job names
 }
 
+// Heartbeat is the heartbeat section.
+type Heartbeat struct {
+	URL             report.Secret
+	RequireDelivery bool // withhold the heartbeat while onProblem cannot deliver an open problem
+}
+
 // readOnProblem reads the section, which may be nil. It returns nil if there are no receivers.
 func readOnProblem(d *decoder, section *node) *OnProblem {
 	if !section.is(mapping) {

@@ -26,6 +26,9 @@ type Problem struct {
 // Quiet reports whether the problem is worth no message at present. If one was sent before, the problem stays open.
 func (p *Problem) Quiet() bool { return p.RetryAhead || p.Tolerated || p.Drained }
 
+// IsEvent reports whether the problem is something that has happened once, and so needs no reminder or recovery.
+func (p *Problem) IsEvent() bool { return p.Code == api.CodeMemberRemoved }
+
 // List is what one node knows about the problems of all nodes at one instant.
 type List struct {
 	Problems []Problem
@@ -34,7 +37,8 @@ type List struct {
 	// Undecided has the keys, or their first parts, of problems that are neither seen nor known to be over.
 	Undecided map[string]bool
 
-	index map[string]int // of Problems, by key
+	index map[string]int       // of Problems, by key
+	jobs  map[string][]subject // by name
 }
 
 // Add appends problems. Of those with one key, it keeps the first that is not Quiet.
@@ -89,6 +93,7 @@ func Key(parts ...string) string { return strings.Join(parts, keySeparator) }
 // AddJob adds the problems of a job.
 func (l *List) AddJob(v Verdict) {
 	s := v.subject
+	l.remember(s)
 	for _, f := range v.findings {
 		if f.covered || v.repeatsResult(&f) {
 			l.Hold(s.keyOf(&f))

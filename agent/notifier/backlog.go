@@ -29,8 +29,12 @@ type pending struct {
 	send     func(*scheduler.Job)
 }
 
-// Reloaded sends the reports whose jobs have returned.
-func (r Sender) Reloaded() { r.flush() }
+// Reloaded sends the reports whose jobs have returned, and forgets the failures of receivers that onProblem no
+// longer has.
+func (r Sender) Reloaded() {
+	r.flush()
+	r.Reporter.ProblemReceiversChanged(r.problemReceivers())
+}
 
 // flush adds reports to the backlog, sends those whose jobs are configured, and drops old ones.
 func (r Sender) flush(added ...pending) {

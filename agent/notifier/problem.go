@@ -1,23 +1,13 @@
 package notifier
 
 import (
-	"cmp"
 	"strings"
 	"time"
 
 	"github.com/yacron2/yacron2/agent/alarm"
-	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
 )
-
-// jobStates completes "Job NAME" for each kind of problem.
-var jobStates = map[string]struct{ open, over string }{
-	api.ConditionStopped: {"does not run", "is no longer stopped"},
-	api.ConditionFailing: {"failed", "no longer fails"},
-	api.ConditionMissed:  {"missed a firing", "no longer misses firings"},
-	api.ConditionOverdue: {"is overdue", "is no longer overdue"},
-}
 
 // Problems sends the messages of onProblem: a list each of new problems, of reminders and of problems that are over.
 func (r Sender) Problems(notices []alarm.Notice) {
@@ -31,14 +21,30 @@ func (r Sender) Problems(notices []alarm.Notice) {
 		for _, n := range list {
 			reports = append(reports, r.aboutProblem(n, jobs[n.Problem.Job]))
 		}
-		if cfg.OnProblem != nil { // a reload may have removed it
-			r.Reporter.ReportProblems(cfg.OnProblem.Hooks, reports)
+		hooks := r.problemReceivers()
+		if hooks == nil { // A reload has removed the setting. The notices remain undelivered.
+			return
 		}
+		if onlyResolves(list[0]) {
+			hooks = &report.Hooks{PagerDuty: hooks.PagerDuty}
+		}
+		r.Reporter.ReportProblems(hooks, reports)
 		for _, out := range reports {
 			out.Receipt.Release()
 		}
 	}
 }
+
+// problemReceivers returns the receivers of onProblem, or nil.
+func (r Sender) problemReceivers() *report.Hooks {
+	if section := r.Config().OnProblem; section != nil {
+		return section.Hooks
+	}
+	return nil
+}
+
+// onlyResolves reports whether a notice is no news to people, and only serves to resolve a PagerDuty alert.
+func onlyResolves(n alarm.Notice) bool { return n.Alarm.Over && n.Problem.IsEvent() }
 
 // listsOf divides notices into lists whose members are alike. The notices of one problem keep their order.
 func listsOf(notices []alarm.Notice) (lists [][]alarm.Notice) {
@@ -57,7 +63,9 @@ func listsOf(notices []alarm.Notice) (lists [][]alarm.Notice) {
 	return lists
 }
 
-func alike(a, b alarm.Notice) bool { return a.Alarm.Over == b.Alarm.Over && a.Reminder == b.Reminder }
+func alike(a, b alarm.Notice) bool {
+	return a.List == b.List && a.Alarm.Over == b.Alarm.Over && a.Reminder == b.Reminder && onlyResolves(a) == onlyResolves(b)
+}
 
 // aboutProblem returns the report of a notice. job is this node's job with the name in the notice, or nil. The caller must
 // release the receipt.
@@ -65,9 +73,12 @@ func (r Sender) aboutProblem(n alarm.Notice, job *scheduler.Job) *report.Report 
 	p := n.Problem
 	out := &report.Report{
 		Hook: report.OnProblem, Job: p.Job, Node: r.Node(), RanOn: p.Node, RunID: p.RunID, URL: r.problemLink(n),
-		Success: n.Alarm.Over, FailReason: p.Cause, FinishedAt: time.Now(), Alarm: &n.Alarm, Receipt: report.NewReceipt(n.Done),
-		Stderr:  report.Output{Captured: len(p.LastLines) > 0, Text: strings.Join(p.LastLines, "\n")},
-		Problem: &report.Problem{Title: problemTitle(n), Kind: p.Kind, Code: p.Code, Jobs: p.Jobs, Repair: p.Repair, Reminder: n.Reminder},
+		Success: n.Alarm.Over, FailReason: report.SingleLine(p.Cause), FinishedAt: time.Now(), Alarm: &n.Alarm, Receipt: report.NewReceipt(n.Done),
+		Stderr: report.Output{Captured: len(p.LastLines) > 0, Text: strings.Join(p.LastLines, "\n")},
+		Problem: &report.Problem{
+			Title: report.SingleLine(problemTitle(n)), Kind: p.Kind, Code: p.Code, Jobs: p.Jobs, Repair: report.SingleLine(p.Repair),
+			Reminder: n.Reminder, ListURL: r.link(), Tracker: n.Tracker,
+		},
 	}
 	ofOtherHost := p.HostJob && p.Node != r.Node()
 	if job != nil && !ofOtherHost && !n.Alarm.Over {
@@ -88,28 +99,11 @@ func (r Sender) problemLink(n alarm.Notice) string {
 }
 
 func problemTitle(n alarm.Notice) string {
-	p := n.Problem
-	place := ""
-	if p.Node != "" {
-		place = " on " + p.Node
-	}
-	state, ofJob := jobStates[p.Kind]
-	trouble := "Trouble" + place + " (" + cmp.Or(p.Code, "unknown") + ")"
-	var title string
 	switch {
-	case ofJob && n.Alarm.Over:
-		title = "Job " + p.Job + " " + state.over + place
-	case ofJob:
-		title = "Job " + p.Job + " " + state.open + place
-	case p.Code == api.CodeMemberRemoved:
-		title = "Node " + p.Node + " was removed"
 	case n.Alarm.Over:
-		title = trouble + " is over"
-	default:
-		title = trouble
+		return n.Problem.EndTitle(n.Ending)
+	case n.Reminder:
+		return report.ReminderPrefix + n.Problem.Title()
 	}
-	if n.Reminder {
-		return "Still open: " + title
-	}
-	return title
+	return n.Problem.Title()
 }

@@ -39,18 +39,54 @@ func bodiesOf(t *testing.T, template string, send func(Sender, *report.Hooks)) (
 	return bodies
 }
 
+// untracked is the Tracker of a notice that no other node sends.
+type untracked struct{}
+
+func (untracked) Needs(string) bool { return true }
+func (untracked) Accepted(string)   {}
+func (untracked) Superseded() bool  { return false }
+
+func TestProblemCannotForgeLines(t *testing.T) {
+	const forged = "x\x1b[2J\a\n\nforged\rforged\u2028forged"
+	notice := func(key, job string) alarm.Notice {
+		n := alarm.Notice{Tracker: untracked{}, Done: func() {}}
+		n.Problem.OpenProblem = api.OpenProblem{
+			Key: key, Code: forged, Job: job, Jobs: []string{forged}, Node: forged, Cause: forged, Repair: forged, LastLines: []string{forged},
+		}
+		return n
+	}
+	got := bodiesOf(t, "{{ default_text }}{{ fail_reason }}", func(s Sender, _ *report.Hooks) {
+		s.Problems([]alarm.Notice{notice("1", forged), notice("2", "")})
+	})
+	if len(got) != 1 || strings.Contains(got[0], "\nforged") || strings.ContainsAny(got[0], "\x1b\a\r\u2028") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestEndOfAnEventOnlyResolvesItsAlert(t *testing.T) {
+	n := alarm.Notice{Alarm: report.Alarm{Over: true}, Tracker: untracked{}, Done: func() {}}
+	n.Problem.Code = api.CodeMemberRemoved
+	got := bodiesOf(t, "chat", func(s Sender, hooks *report.Hooks) {
+		hooks.PagerDuty = &report.PagerDuty{IntegrationKey: report.Secret{Value: "key"}, URL: hooks.Webhook.URL.Value}
+		s.Problems([]alarm.Notice{n})
+	})
+	if len(got) != 1 || !strings.Contains(got[0], `"resolve"`) {
+		t.Errorf("got %q", got)
+	}
+}
+
 // The previous sender has left the beginning of y unsent, which must not arrive after its end.
 func TestListsKeepTheOrderOfEachProblem(t *testing.T) {
 	var done atomic.Int32
 	notice := func(job string, over bool) alarm.Notice {
-		n := alarm.Notice{Alarm: report.Alarm{Check: job, Over: over}, Done: func() { done.Add(1) }}
+		n := alarm.Notice{Alarm: report.Alarm{Check: job, Over: over}, Ending: "succeeded", Tracker: untracked{}, Done: func() { done.Add(1) }}
 		n.Problem.OpenProblem = api.OpenProblem{Key: job, Kind: api.ConditionFailing, Job: job, Node: "web1"}
 		return n
 	}
 	got := bodiesOf(t, "{{ problem_title }} ({{ name }})", func(s Sender, _ *report.Hooks) {
 		s.Problems([]alarm.Notice{notice("x", true), notice("y", false), notice("y", true), notice("z", false)})
 	})
-	want := []string{"Job x no longer fails on web1 (x)", "2 problems (y, z)", "Job y no longer fails on web1 (y)"}
+	want := []string{"Job x no longer fails on web1 (x)", "2 problems: Job y failed on web1; Job z failed on web1 (y, z)", "Job y no longer fails on web1 (y)"}
 	if !slices.Equal(got, want) || done.Load() != 4 {
 		t.Errorf("got %q with %d receipts, want %q", got, done.Load(), want)
 	}

@@ -211,5 +211,8 @@ func (r Sender) Alarm(job *scheduler.Job, what report.Alarm, reason string, done
 
 // Heartbeat pings the URL of an external monitor.
 func (r Sender) Heartbeat() {
-	r.Reporter.Report(&report.Hooks{Healthchecks: r.Config().Heartbeat}, &report.Report{Hook: report.OnHeartbeat, Node: r.Node(), Success: true})
+	if heartbeat := r.Config().Heartbeat; heartbeat != nil { // a reload may have removed it
+		hooks := &report.Hooks{Healthchecks: &report.Healthchecks{URL: heartbeat.URL}}
+		r.Reporter.Report(hooks, &report.Report{Hook: report.OnHeartbeat, Node: r.Node(), Success: true})
+	}
 }

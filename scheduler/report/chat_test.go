@@ -69,7 +69,7 @@ func TestChatMessageOfAnyOutput(t *testing.T) {
 				}
 				output.WriteString(piece)
 			}
-			body := chatMessage("first line\n"+output.String()+"\nlast line", &Report{Node: "node-a"}, "https://prod-1.westeurope.logic.azure.com:443/workflows/1")
+			body := chatMessage("first line\n", output.String()+"\nlast line", &Report{Node: "node-a"}, "https://prod-1.westeurope.logic.azure.com:443/workflows/1")
 			m := readChat(t, body)
 			if !strings.HasPrefix(m.Text, "first line\n") || !strings.HasSuffix(m.Text, "\nlast line") {
 				t.Errorf("%d bytes, mixture %d: the text lost its beginning or its end: %q", size, mix, m.Text)
@@ -98,13 +98,13 @@ func TestDefaultBodyHasNoMentions(t *testing.T) {
 		"&#64;all &commat;all":           "&#\u200b64;all &commat\u200b;all",
 		"in <module>: 1 < 2 && ann@b.c":  "in <module>: 1 < 2 && ann@b.c",
 	} {
-		if got := decode[chat](t, chatMessage(text, &Report{Node: "a"}, "https://chat.example/hook")).Text; got != want {
+		if got := decode[chat](t, chatMessage("", text, &Report{Node: "a"}, "https://chat.example/hook")).Text; got != want {
 			t.Errorf("%q became %q, want %q", text, got, want)
 		}
 	}
 	// Shortening can cut a mail address in front of its @.
 	for pad := range 6 {
-		body := chatMessage(strings.Repeat("x@all ", maxChatMessage)+strings.Repeat(" ", pad), &Report{Node: "a"}, "https://chat.example/hook")
+		body := chatMessage("", strings.Repeat("x@all ", maxChatMessage)+strings.Repeat(" ", pad), &Report{Node: "a"}, "https://chat.example/hook")
 		if strings.Contains(decode[chat](t, body).Text, "\n@all") {
 			t.Errorf("with %d more bytes, the shortened text has a mention", pad)
 		}

@@ -9,8 +9,6 @@ import (
 type delivery struct {
 	kind string // the reporter's name in the configuration
 	lane string // the queue key. It may contain secrets: do not log it
-	// stage selects one of several queues to the same destination; see Reporter.enqueue.
-	stage string
 	// group identifies the receivers for Hooks.Group; "" if reports to them are never grouped.
 	group string
 	width int // how many reports in the lane are sent concurrently; 0 is laneWidth

@@ -33,11 +33,12 @@ type httpRequest struct {
 	timeout     time.Duration // 0 is httpTimeout
 	retryUnit   time.Duration // of a number in Retry-After; 0 is a second
 	noID        bool          // do not send the report's ID as Idempotency-Key
-	repeatable  bool          // the receiver deduplicates requests
+	repeatable  bool          // a duplicate request does no harm
 }
 
 // httpSender returns a sender whose answer is the status and the beginning of the body.
 func (o *outgoing) httpSender(q httpRequest) sender {
+	q.repeatable = q.repeatable || o.report.Hook == OnProblem // a duplicate is better than a lost alert
 	return func(ctx context.Context) (string, error) {
 		ctx, cancel := context.WithTimeout(ctx, cmp.Or(q.timeout, httpTimeout))
 		defer cancel()

@@ -69,6 +69,16 @@ func (l *lanes) add(key string, width int, w work) bool {
 	return true
 }
 
+// start runs a function outside the lanes, which wait also waits for. It returns false if the lanes are closed.
+func (l *lanes) start(do func()) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.closed {
+		l.workers.Go(do)
+	}
+	return !l.closed
+}
+
 // serve works until the lane is empty.
 func (l *lanes) serve(key string, n *lane) {
 	for {

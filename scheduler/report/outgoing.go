@@ -9,7 +9,7 @@ import (
 const (
 	// attempts is the maximum number of delivery attempts.
 	attempts = 3
-	// alertAttempts replaces it for PagerDuty and OnProblem. They take half an hour.
+	// alertAttempts replaces it for PagerDuty. They take half an hour.
 	alertAttempts = 20
 
 	// maxRetryAfter is the longest Retry-After delay that is honoured, except with status 429.
@@ -44,6 +44,11 @@ type outgoing struct {
 	secrets []string // the values of sources; "" for those that are not set
 	send    sender   // nil if there is nothing to send
 	made    int      // failed attempts
+
+	lacksSecret bool // a source could not be read
+	// unrepeatable is set once a failed attempt may have had an effect that must not be repeated: a command has timed
+	// out, or a mail has reached some of its recipients.
+	unrepeatable bool
 }
 
 // render resolves the secrets and prepares the report.
@@ -51,15 +56,24 @@ func (o *outgoing) render() (err error) {
 	if err := o.reporter.ctx.Err(); err != nil { // Stop is abandoning the queue
 		return err
 	}
-	for _, source := range o.sources {
-		secret, err := source.ResolveForReport()
-		if err != nil && source.IsSet() {
-			return err
-		}
-		o.secrets = append(o.secrets, secret)
+	o.secrets, err = resolveSecrets(o.sources)
+	o.lacksSecret = err != nil
+	if err == nil {
+		o.send, err = o.prepare(o)
 	}
-	o.send, err = o.prepare(o)
 	return err
+}
+
+// resolveSecrets reads the sources up to the first error. The value of a source that is not set is "".
+func resolveSecrets(sources []Secret) (values []string, err error) {
+	for _, source := range sources {
+		value, err := source.ResolveForReport()
+		if err != nil && source.IsSet() {
+			return values, err
+		}
+		values = append(values, value)
+	}
+	return values, nil
 }
 
 // errorText returns the text of err without the secrets.
@@ -94,9 +108,6 @@ func (r *Reporter) attempt(o *outgoing) {
 	wait, again := r.pause(err, o.made, o.persistent)
 	if again && o.made == attempts {
 		r.cfg.Logger.Warn("a report is delayed: still trying", "job", o.report.Job, "reporter", o.kind, "error", o.errorText(err))
-		if o.report.Hook == OnProblem { // status must show that nobody hears of problems
-			r.undelivered.note(o, err)
-		}
 	}
 	due := time.Now().Add(wait) // time in the queue counts as part of the pause
 	retry := func() {

@@ -1,15 +1,14 @@
 package report
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/internal/lists"
 )
 
-// maxDetailed is how many problems of a list come with their error lines and repair. Chats cut long messages.
-const maxDetailed = 5
+// ReminderPrefix begins the title of a reminder.
+const ReminderPrefix = "Still open: "
 
 // Problem describes what a report of OnProblem is about. Report.Cause has its cause, and Report.RanOn its node.
 type Problem struct {
@@ -19,79 +18,44 @@ type Problem struct {
 	Jobs     []string // that it holds up
 	Repair   string
 	Reminder bool
+	ListURL  string  // replaces Report.URL in a list
+	Tracker  Tracker // required by ReportProblems
 }
 
 // ReportProblems queues reports of OnProblem as one list. Receivers that do their own grouping get each report. The
 // reports must be alike: all new, all reminders, or all over.
 func (r *Reporter) ReportProblems(hooks *Hooks, reports []*Report) {
-	list := reports[0]
-	if len(reports) > 1 {
-		list = listOfProblems(reports)
-		defer list.Receipt.Release()
-	}
 	for _, d := range hooks.deliveries("") {
-		// No other report may announce these problems, and a recovery must not overtake its problem.
-		d.persistent = true
-		d.width = 1
-		d.stage = " problems"
 		if d.group != "" {
-			r.queue(d, list)
+			r.post(d, reports)
 			continue
 		}
 		for _, one := range reports {
-			r.queue(d, one)
+			r.post(d, []*Report{one})
 		}
 	}
 }
 
-// listOfProblems returns one report for several. The caller must release its receipt.
-func listOfProblems(reports []*Report) *Report {
-	head := reports[0]
-	title := fmt.Sprint(len(reports), " problems")
-	if head.recovered() {
-		title += " are over"
-	} else if head.Problem.Reminder {
-		title += " are still open"
+// shownHost returns the node that default messages show as their source. For OnProblem, this is the node with the
+// problem, or "" if the message is not about a single node.
+func (r *Report) shownHost() string {
+	if r.Problem != nil {
+		return SingleLine(r.RanOn)
 	}
-	var jobs []string
-	for _, one := range reports {
-		one.Receipt.hold()
-		if one.Job != "" && len(jobs) < maxGroup && !slices.Contains(jobs, one.Job) {
-			jobs = append(jobs, one.Job)
-		}
-	}
-	return &Report{
-		Hook: OnProblem, Node: head.Node, Success: head.Success, FinishedAt: head.FinishedAt,
-		Job: strings.Join(jobs, ", "), FailReason: strings.Join(problemLines(reports), "\n"),
-		Problem: &Problem{Title: title, Reminder: head.Problem.Reminder}, Group: reports, Receipt: sharedReceipt(reports),
-	}
+	return printable(r.Node)
 }
 
-// problemLines returns a line for each of the first problems.
-func problemLines(reports []*Report) []string {
-	lines := lists.Map(reports[:min(len(reports), maxGroup)], func(one *Report) string {
-		return oneLine(one.Problem.Title + ": " + first(one.cause(), maxTitle))
-	})
-	if more := len(reports) - maxGroup; more > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more: run yacron2 status", more))
-	}
-	return lines
+// problemLine describes a problem in one line.
+func (r *Report) problemLine() string {
+	return oneLine(r.Problem.Title + ": " + first(r.cause(), maxTitle))
 }
 
-// problemText returns the default body of a problem, or of a list.
-func (r *Report) problemText() string {
+// problemText returns the default body of a problem, or that of a list in at most limit bytes.
+func (r *Report) problemText(limit int) string {
 	if r.Group == nil {
 		return r.problemDetails()
 	}
-	detailed := min(len(r.Group), maxDetailed)
-	var paragraphs []string
-	for _, one := range r.Group[:detailed] {
-		paragraphs = append(paragraphs, strings.TrimSpace(one.Problem.Title+"\n"+one.problemDetails()+"\n"+one.URL))
-	}
-	if rest := problemLines(r.Group[detailed:]); len(rest) > 0 {
-		paragraphs = append(paragraphs, strings.Join(rest, "\n"))
-	}
-	return strings.Join(paragraphs, "\n\n")
+	return listText(r.Group, limit)
 }
 
 // problemDetails returns the cause, the last error lines and the repair of one problem.
@@ -101,9 +65,9 @@ func (r *Report) problemDetails() string {
 	}
 	lines := []string{"Cause: " + r.cause()}
 	if jobs := r.Problem.Jobs; len(jobs) > 0 {
-		lines = append(lines, "Jobs affected: "+shorten(strings.Join(jobs, ", "), maxSlackText/2))
+		lines = append(lines, "Jobs affected: "+SingleLine(shorten(strings.Join(jobs, ", "), maxSlackText/2)))
 	}
-	for line := range strings.Lines(r.Stderr.plain()) {
+	for line := range strings.Lines(printable(unicodeLineBreaks.Replace(r.Stderr.plain()))) {
 		lines = append(lines, "| "+strings.TrimSuffix(line, "\n"))
 	}
 	lines = append(lines, r.Problem.Repair, r.Description)
@@ -117,7 +81,7 @@ func (r *Report) addProblemVariables(v templateData) {
 		members = []*Report{r}
 	}
 	v["problem_title"] = r.Problem.Title
-	v["problem_text"] = r.problemText()
+	v["problem_text"] = r.problemText(maxList)
 	v["reminder"] = r.Problem.Reminder
 	v["problems"] = lists.Map(members, func(one *Report) map[string]any {
 		p := one.Problem

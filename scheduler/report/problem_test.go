@@ -14,7 +14,7 @@ func problemOf(job string, over bool) *Report {
 		Hook: OnProblem, Job: job, Node: "a", RanOn: "web1", Success: over, FailReason: "exited with code 3",
 		Stderr:  Output{Captured: true, Text: "disk full\n{{ node }}"},
 		Alarm:   &Alarm{Check: "failing\t" + job, Problem: "1", Over: over},
-		Problem: &Problem{Title: "Job " + job + " failed on web1", Kind: "failing", Jobs: []string{"load"}, Repair: "yacron2 job run " + job},
+		Problem: &Problem{Title: "Job " + job + " failed on web1", Kind: "failing", Jobs: []string{"load"}, Repair: "yacron2 job run " + job, Tracker: new(tracker)},
 	}
 }
 
@@ -77,4 +77,63 @@ func TestProblemsOutlastAnOutageOfTheirReceiver(t *testing.T) {
 			t.Errorf("got %q, undelivered %v", got, b.Undelivered())
 		}
 	})
+}
+
+// sentTo returns what each HTTP receiver gets for some problems.
+func sentTo(t *testing.T, reports ...*Report) map[string]string {
+	got := make(map[string]string)
+	url := Secret{Value: "http://key@127.0.0.1/1"}
+	for kind, hooks := range map[string]*Hooks{
+		"slack": {Slack: &Chat{url}}, "teams": {Teams: &Chat{url}}, "discord": {Discord: &Chat{url}}, "ntfy": {Ntfy: &Ntfy{URL: url}},
+		"webhook": {Webhook: hookTo(url.Value)}, "sentry": {Sentry: &Sentry{DSN: url, Level: "error"}},
+		"pagerduty": {PagerDuty: &PagerDuty{IntegrationKey: url, URL: url.Value}},
+	} {
+		if len(reports) > 1 && hooks.deliveries("")[0].group == "" {
+			continue
+		}
+		b := newPipedBench(t, func(body string) string {
+			got[kind] = body
+			return "200 OK"
+		})
+		b.ReportProblems(hooks, reports)
+		b.lanes.wait()
+	}
+	return got
+}
+
+func TestListsNameEveryJobThatFitsAndEveryHost(t *testing.T) {
+	limits := map[string]int{"slack": maxSlackText + 800, "discord": maxDiscord + 200, "ntfy": maxNtfy + 400, "teams": maxChatMessage, "webhook": maxChatMessage}
+	for _, count := range []int{5, 60, 1000} {
+		var reports []*Report
+		for i := range count {
+			one := problemOf(fmt.Sprintf("export-%03d-nightly", i), false)
+			one.Stderr.Text = strings.Repeat("a line of a traceback\n", 20)
+			reports = append(reports, one)
+		}
+		last := reports[count-1]
+		last.RanOn = "db1"
+		for kind, body := range sentTo(t, reports...) {
+			namesAll := !slices.ContainsFunc(reports, func(one *Report) bool { return !strings.Contains(body, one.Job) })
+			countsRest := count == 1000 && strings.Contains(body, "more: run yacron2 status")
+			if len(body) > limits[kind] || !namesAll && !countsRest || !strings.Contains(body, "On db1: "+last.Job) || strings.Contains(body, "Node: ") {
+				t.Errorf("%d problems in %d bytes to %s: %s", count, len(body), kind, body)
+			}
+		}
+	}
+}
+
+func TestReceiversShowTheHostWithTheProblem(t *testing.T) {
+	open, over := sentTo(t, problemOf("{{ x", false)), sentTo(t, problemOf("{{ x", true))
+	for _, c := range []struct{ body, want string }{
+		{open["slack"], `"Node: web1"`},
+		{open["teams"], `"Node: web1"`},
+		{open["pagerduty"], `"source":"web1"`},
+		{open["sentry"], `"server_name":"web1"`},
+		{open["sentry"], `"fingerprint":["yacron2","problem failing {{ x"],"level":"error"`},
+		{over["sentry"], `"fingerprint":["yacron2","problem failing {{ x","recovered"],"level":"info"`},
+	} {
+		if !strings.Contains(c.body, c.want) {
+			t.Errorf("%s is missing in %s", c.want, c.body)
+		}
+	}
 }

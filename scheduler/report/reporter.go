@@ -22,7 +22,7 @@ import (
 type limits struct {
 	pauses      [attempts - 1]time.Duration
 	mailPauses  [attempts - 1]time.Duration // after a 4xx reply of a mail server
-	alertPauses []time.Duration             // of PagerDuty; the last one repeats up to alertAttempts
+	alertPauses []time.Duration             // of PagerDuty and OnProblem; the last one repeats
 	mailStep    time.Duration               // each reply of a mail server
 	mailEnd     time.Duration               // the reply to the whole message
 	shell       time.Duration               // one command, until SIGTERM
@@ -74,10 +74,12 @@ type Reporter struct {
 	undelivered     undelivered
 
 	dialMail func(ctx context.Context, network, address string) (net.Conn, error)
+	lookupIP func(ctx context.Context, host string) ([]net.IPAddr, error)
 
 	groups    map[string]group // the open ones
 	groupsMu  sync.Mutex
 	following following
+	outboxes  outboxes
 
 	rateLimits rateLimits
 
@@ -105,9 +107,11 @@ func New(cfg Config) *Reporter {
 		lanes:       newLanes(queueBytes),
 		groups:      make(map[string]group),
 		following:   following{byKey: make(map[string][]follower)},
+		outboxes:    outboxes{byKind: make(map[string]*outbox)},
 		rateLimits:  rateLimits{until: make(map[destination]time.Time)},
 		http:        newTransport(&cfg),
 		dialMail:    (&net.Dialer{Timeout: mailDialTimeout}).DialContext,
+		lookupIP:    net.DefaultResolver.LookupIPAddr,
 		ctx:         ctx,
 		cancel:      cancel,
 		running:     running,
@@ -132,7 +136,7 @@ func (r *Reporter) Report(hooks *Hooks, report *Report) {
 // queue queues the report for one reporter.
 func (r *Reporter) queue(d delivery, report *Report) {
 	since := time.Now()
-	queued := r.enqueue(d, report, cmp.Or(d.width, laneWidth), d.stage, func() {
+	queued := r.enqueue(d, report, cmp.Or(d.width, laneWidth), "", func() {
 		// Each persistent report blocks its lane, so a long outage would otherwise fill the queue.
 		if d.persistent && time.Since(since) > maxDelivery {
 			r.fail(&outgoing{delivery: d, report: report}, errQueued)
@@ -204,6 +208,9 @@ type Answer struct {
 // Try sends a report through each reporter of hooks, which may be nil, without queueing or retries. It
 // returns one Answer per reporter.
 func (r *Reporter) Try(ctx context.Context, hooks *Hooks, report *Report) []Answer {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(r.ctx, cancel)()
 	all := hooks.deliveries(report.Job)
 	answers := make([]Answer, len(all))
 	lists.Parallel(all, func(i int, d delivery) {

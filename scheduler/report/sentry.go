@@ -62,6 +62,13 @@ func (s *Sentry) event(report *Report, version string) (object, error) {
 			return nil, err
 		}
 	}
+	level := s.Level
+	if report.Problem != nil && s.Fingerprint == nil {
+		fingerprint = problemFingerprint(report)
+	}
+	if report.Problem != nil && report.recovered() && level == "error" { // the default
+		level = "info"
+	}
 	extra := object{
 		"job": report.Job, "command": s.cut(report.Command()), "shell": report.Shell,
 		"success": orNil(report.Success, !report.Lost), "exit_code": report.ExitCode,
@@ -76,14 +83,23 @@ func (s *Sentry) event(report *Report, version string) (object, error) {
 		extra[e.Key] = e.Value
 	}
 	event := object{
-		"event_id": report.ID(), "timestamp": time.Now().UTC(), "level": s.Level, "message": s.cut(message),
-		"environment": s.Environment, "platform": "other", "logger": "yacron2", "server_name": report.Node, "release": version,
+		"event_id": report.ID(), "timestamp": time.Now().UTC(), "level": level, "message": s.cut(message),
+		"environment": s.Environment, "platform": "other", "logger": "yacron2", "server_name": report.shownHost(), "release": version,
 		"fingerprint": orNil(fingerprint, len(fingerprint) > 0),
 		"tags":        object{"job": report.Job, "hook": report.Hook},
 		"contexts":    object{"extra": extra},
 	}
 	maps.DeleteFunc(event, func(_ string, value any) bool { return value == nil || value == "" })
 	return event, nil
+}
+
+// problemFingerprint gives each problem its own issue, whichever node sends it. Recoveries are kept apart, because
+// any event reopens a resolved issue.
+func problemFingerprint(report *Report) []string {
+	if report.recovered() {
+		return []string{"yacron2", report.subject(), "recovered"}
+	}
+	return []string{"yacron2", report.subject()}
 }
 
 // cut truncates text to MaxStringLength characters.

@@ -29,8 +29,11 @@ type message struct {
 
 func newMessage(o *outgoing) (*message, error) {
 	subject, body, err := o.report.variables().message(nil, nil)
-	return &message{o, printable(subject), strings.TrimSpace(printable(body)), printable(o.report.Node)}, err
+	return &message{o, printable(subject), strings.TrimSpace(printable(body)), o.report.shownHost()}, err
 }
+
+// bodyWithin is the shortener of the body.
+func (m *message) bodyWithin(limit int) string { return m.report.shortener("", m.body)(limit) }
 
 // service returns the delivery to a receiver with its own JSON format. The first key identifies the
 // destination.
@@ -49,7 +52,7 @@ func service(kind string, compose func(*message) (httpRequest, error), keys ...S
 
 // teamsMessage posts the same card to Microsoft Teams, whatever the host of the workflow.
 func teamsMessage(m *message) (httpRequest, error) {
-	return httpRequest{url: m.secrets[0], body: fitChat(m.subject+"\n\n"+m.body, m.report, true)}, nil
+	return httpRequest{url: m.secrets[0], body: fitChat(m.report.shortener(m.subject+"\n\n", m.body), m.report, true)}, nil
 }
 
 // slackMessage uses plain-text blocks, so that job output cannot create links or mentions. The
@@ -61,7 +64,7 @@ func slackMessage(m *message) (httpRequest, error) {
 	blocks := []object{{"type": "header", "text": plain(m.subject, maxSlackHeader)}}
 	if m.body != "" {
 		blocks = append(blocks, object{"type": "rich_text", "elements": []object{{
-			"type": "rich_text_preformatted", "elements": []object{{"type": "text", "text": shorten(m.body, maxSlackText-100)}},
+			"type": "rich_text_preformatted", "elements": []object{{"type": "text", "text": m.bodyWithin(maxSlackText - 100)}},
 		}}})
 	}
 	if link := m.report.URL; link != "" {
@@ -83,7 +86,7 @@ func discordMessage(m *message) (httpRequest, error) {
 	if link := m.report.URL; link != "" && len(subject)+len(link) < maxDiscord-100 { // a long job name can fill the message
 		subject += "\n<" + link + ">"
 	}
-	content := fit(m.body, maxDiscord, func(content string) bool { return len(utf16.Encode([]rune(content))) <= maxDiscord },
+	content := fit(m.bodyWithin, maxDiscord, func(content string) bool { return len(utf16.Encode([]rune(content))) <= maxDiscord },
 		func(text string) string {
 			if text == "" {
 				return subject
@@ -135,7 +138,7 @@ func ntfyMessage(m *message) (httpRequest, error) {
 	if m.report.Success {
 		priority, tag = ntfyDefault, "white_check_mark"
 	}
-	body := fit(m.body, maxNtfy-100, func(body string) bool { return len(body) <= 2*maxNtfy }, func(text string) string {
+	body := fit(m.bodyWithin, maxNtfy-100, func(body string) bool { return len(body) <= 2*maxNtfy }, func(text string) string {
 		post := object{"topic": topic, "title": first(m.subject, maxTitle), "message": text, "priority": priority, "tags": []string{tag}}
 		if m.report.URL != "" {
 			post["click"] = m.report.URL

@@ -44,6 +44,7 @@ func (o *outgoing) commandSender(spec run.Spec) sender {
 		case result.StartError != "":
 			return "", fmt.Errorf("not started: %s", result.StartError)
 		case result.TimedOut:
+			o.unrepeatable = true
 			return "", fmt.Errorf("timed out after %s", spec.ExecutionTimeout)
 		case result.Cancelled:
 			return "", fmt.Errorf("cancelled: %w", context.Cause(ctx))
@@ -99,7 +100,7 @@ func shellEnviron(base []string, report *Report) []string {
 	if report.Problem != nil {
 		own = append(own,
 			[2]string{"YACRON2_PROBLEM_TITLE", report.Problem.Title},
-			[2]string{"YACRON2_PROBLEM_TEXT", first(report.problemText(), shellText)},
+			[2]string{"YACRON2_PROBLEM_TEXT", first(report.problemText(shellText), shellText)},
 			[2]string{"YACRON2_REMINDER", flag(report.Problem.Reminder)})
 	}
 	env := slices.DeleteFunc(slices.Clone(base), func(entry string) bool {

@@ -69,3 +69,14 @@ func TestShellFailures(t *testing.T) {
 		})
 	}
 }
+
+func TestProblemCommandThatTimedOutIsNotRepeated(t *testing.T) {
+	b := newBench(t, Config{})
+	b.limits.shell = time.Millisecond
+	x := b.postProblem(&Hooks{Shell: &Shell{Line: "exec sleep 600"}}, "x", false)
+	b.lanes.wait()
+	b.wantFailure(t, "timed out")
+	if !x.accepted.Load() {
+		t.Error("another node would repeat the command")
+	}
+}

@@ -39,6 +39,7 @@ type mailTransfer struct {
 	msg      *gomail.Msg
 	from     string
 	password string // "" sends without login
+	reached  func() // called when the server has accepted the message for a recipient
 
 	conn    *mailConn // of the current session
 	to      []string  // recipients that have neither got the message nor were refused
@@ -87,6 +88,7 @@ func (t *mailTransfer) transact(s *smtp.Client) error {
 			return fmt.Errorf("message: %w", err)
 		}
 		t.to = deferred
+		t.reached()
 	}
 	_ = s.Quit() // the server has already taken the message
 	return deferral

@@ -1,8 +1,11 @@
 package report
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"net"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -28,7 +31,7 @@ func (r *Reporter) statsd(s *Statsd, job string, metrics ...string) {
 	text := s.Prefix + "." + strings.Join(metrics, "\n"+s.Prefix+".") + "\n"
 	address := net.JoinHostPort(s.Host, strconv.Itoa(s.Port))
 	ok := r.lanes.add("statsd "+address, 1, work{size: len(text) + 256, do: func() {
-		if err := r.sendDatagram(address, text); err != nil {
+		if err := r.sendDatagram(s, text); err != nil {
 			r.cfg.Logger.Error("failed to send metrics to statsd", "job", job, "server", address, "error", err)
 		}
 	}})
@@ -37,10 +40,26 @@ func (r *Reporter) statsd(s *Statsd, job string, metrics ...string) {
 	}
 }
 
-// sendDatagram resolves the server each time: it may have moved.
-func (r *Reporter) sendDatagram(address, text string) error {
-	dialer := net.Dialer{Timeout: 5 * time.Second} // for the look-up
-	conn, err := dialer.DialContext(r.ctx, "udp", address)
+// sendDatagram resolves the server each time, because it may have moved. It prefers IPv4, on which statsd listens by
+// default: UDP gives no sign that nothing listens on an address.
+func (r *Reporter) sendDatagram(s *Statsd, text string) error {
+	ctx, cancel := context.WithTimeout(r.ctx, 5*time.Second)
+	defer cancel()
+	addresses, err := r.lookupIP(ctx, cmp.Or(s.Host, "localhost"))
+	if err != nil {
+		return err
+	}
+	sort.SliceStable(addresses, func(i, j int) bool { return addresses[i].IP.To4() != nil && addresses[j].IP.To4() == nil })
+	for _, address := range addresses { // the host may have no route for IPv4
+		if err = writeUDP(&net.UDPAddr{IP: address.IP, Zone: address.Zone, Port: s.Port}, text); err == nil {
+			break
+		}
+	}
+	return err
+}
+
+func writeUDP(to *net.UDPAddr, text string) error {
+	conn, err := net.DialUDP("udp", nil, to)
 	if err != nil {
 		return err
 	}

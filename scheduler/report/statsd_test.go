@@ -1,6 +1,7 @@
 package report
 
 import (
+	"context"
 	"net"
 	"strings"
 	"testing"
@@ -15,6 +16,9 @@ func TestStatsd(t *testing.T) {
 	defer server.Close()
 	s := &Statsd{Prefix: "my.jobs.j", Host: "localhost", Port: server.LocalAddr().(*net.UDPAddr).Port}
 	b := newBench(t, Config{})
+	b.lookupIP = func(context.Context, string) ([]net.IPAddr, error) { // as with the hosts file of Docker
+		return []net.IPAddr{{IP: net.IPv6loopback}, {IP: net.IPv4(127, 0, 0, 1)}}, nil
+	}
 	b.RunStarted(s, "j")
 	b.RunEnded(s, "j", true, 1234567*time.Microsecond)
 	b.RunStarted(s, "j")

@@ -40,6 +40,15 @@ func printable(text string) string {
 
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
+// SingleLine removes line breaks, escape sequences and control characters, so that text from a job or another node
+// cannot pass for further lines of a message.
+func SingleLine(text string) string {
+	return strings.ReplaceAll(printable(unicodeLineBreaks.Replace(stripANSI(text))), "\n", " ")
+}
+
+// unicodeLineBreaks turns the separators that some clients display as line breaks into line feeds.
+var unicodeLineBreaks = strings.NewReplacer("\u2028", "\n", "\u2029", "\n")
+
 // shorten replaces the middle of a text of more than limit bytes by a note.
 func shorten(text string, limit int) string {
 	if len(text) <= limit {
@@ -61,10 +70,25 @@ func lastBytes(text string, n int) string {
 	return text
 }
 
+// shortener returns a text in about limit bytes.
+type shortener func(limit int) string
+
+// shortener returns the shortener of the report's default body, with head before it. A list of problems loses its
+// details, and any other text its middle.
+func (r *Report) shortener(head, body string) shortener {
+	return func(limit int) string {
+		if r.Problem == nil || r.Group == nil {
+			return shorten(head+body, limit)
+		}
+		footer := "\n" + r.details()
+		return head + printable(listText(r.Group, limit-len(head)-len(footer))+footer)
+	}
+}
+
 // fit composes a message with as much of a text as fits. It begins with limit bytes.
-func fit(text string, limit int, fits func(message string) bool, compose func(text string) string) string {
+func fit(text shortener, limit int, fits func(message string) bool, compose func(text string) string) string {
 	for ; ; limit = limit * 9 / 10 {
-		if message := compose(shorten(text, limit)); limit == 0 || fits(message) {
+		if message := compose(text(limit)); limit == 0 || fits(message) {
 			return message
 		}
 	}

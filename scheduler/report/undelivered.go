@@ -12,7 +12,7 @@ const (
 	undeliveredAge  = 24 * time.Hour
 )
 
-// Undelivered is a report that was given up.
+// Undelivered is a report that was given up, or a report of OnProblem that keeps failing.
 type Undelivered struct {
 	At       time.Time
 	Job      string
@@ -21,6 +21,9 @@ type Undelivered struct {
 	Error    string // without secrets
 
 	receiver string
+	// unreadable is set if OnProblem could not read one of these secrets. Another node then takes over, so no later
+	// report would show that they were repaired.
+	unreadable []Secret
 }
 
 // undelivered has the newest such report of each receiver that has taken none since.
@@ -32,10 +35,13 @@ type undelivered struct {
 // note takes the final result of a delivery.
 func (u *undelivered) note(o *outgoing, err error) {
 	next := Undelivered{At: time.Now(), Job: o.report.Job, Hook: o.report.Hook, Reporter: o.kind, receiver: o.receiver()}
+	if o.lacksSecret && next.Hook == OnProblem {
+		next.unreadable = o.sources
+	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.list = slices.DeleteFunc(u.list, func(old Undelivered) bool { // a reload may have given the hook another receiver
-		return old.receiver == next.receiver || old.Reporter == next.Reporter && old.Job == next.Job && old.Hook == next.Hook
+		return old.receiver == next.receiver || old.Reporter == next.Reporter && old.Hook == next.Hook && (old.Job == next.Job || old.Hook == OnProblem)
 	})
 	if err != nil {
 		next.Error = o.errorText(err)
@@ -47,6 +53,25 @@ func (u *undelivered) note(o *outgoing, err error) {
 // has taken one since. The oldest comes first.
 func (r *Reporter) Undelivered() []Undelivered {
 	r.undelivered.mu.Lock()
+	list := slices.Clone(r.undelivered.list)
+	r.undelivered.mu.Unlock()
+	return slices.DeleteFunc(list, func(u Undelivered) bool { return time.Since(u.At) > undeliveredAge || u.isRepaired() })
+}
+
+func (u *Undelivered) isRepaired() bool {
+	_, err := resolveSecrets(u.unreadable)
+	return u.unreadable != nil && err == nil
+}
+
+// ProblemReceiversChanged forgets the failures of OnProblem that concern receivers which hooks no longer contains.
+// hooks may be nil.
+func (r *Reporter) ProblemReceiversChanged(hooks *Hooks) {
+	current := hooks.deliveries("")
+	r.undelivered.mu.Lock()
 	defer r.undelivered.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(r.undelivered.list), func(u Undelivered) bool { return time.Since(u.At) > undeliveredAge })
+	r.undelivered.list = slices.DeleteFunc(r.undelivered.list, func(u Undelivered) bool {
+		return u.Hook == OnProblem && !slices.ContainsFunc(current, func(d delivery) bool {
+			return d.receiver() == u.receiver && (u.unreadable == nil || slices.Equal(u.unreadable, d.sources))
+		})
+	})
 }

@@ -32,10 +32,10 @@ func (hook *Webhook) prepare(o *outgoing) (sender, error) {
 	if err != nil {
 		return nil, err
 	}
-	if text := subject + "\n" + body; hook.Body == nil {
-		body = chatMessage(text, o.report, o.secrets[0])
+	if hook.Body == nil {
+		body = chatMessage(subject+"\n", body, o.report, o.secrets[0])
 	} else {
-		w["default_text"] = o.report.withLink(text)
+		w["default_text"] = o.report.withLink(subject + "\n" + body)
 		body, err = w.text(hook.Body, "")
 	}
 	q := httpRequest{method: hook.Method, url: o.secrets[0], contentType: hook.ContentType, headers: hook.Headers, body: body, timeout: hook.Timeout}
@@ -56,12 +56,12 @@ const maxChatMessage = 24_000
 var teamsWorkflow = lazyregexp.New(`(?i)^https://[^/]*\.(?:logic\.azure|powerplatform)\.[a-z]+(?::\d+)?/`)
 
 // chatMessage returns the default body of webhooks, which Slack, Mattermost, Google Chat and
-// Microsoft Teams accept. A text that is too long loses its middle.
-func chatMessage(text string, about *Report, url string) string {
-	return fitChat(printable(text), about, teamsWorkflow().MatchString(url))
+// Microsoft Teams accept.
+func chatMessage(head, body string, about *Report, url string) string {
+	return fitChat(about.shortener(printable(head), printable(body)), about, teamsWorkflow().MatchString(url))
 }
 
-func fitChat(text string, about *Report, card bool) string {
+func fitChat(text shortener, about *Report, card bool) string {
 	return fit(text, maxChatMessage/2, func(body string) bool { return len(body) <= maxChatMessage }, func(text string) string {
 		return encodeChat(text, about, card)
 	})
@@ -77,10 +77,14 @@ func encodeChat(text string, about *Report, card bool) string {
 	if !card {
 		return encode(object{"text": about.withLink(withoutMentions(text))})
 	}
+	blocks := []object{block(text)}
+	if host := about.shownHost(); host != "" {
+		blocks = append(blocks, block("Node: "+host))
+	}
 	content := object{
 		"$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
 		"type":    "AdaptiveCard", "version": "1.2",
-		"body": []object{block(text), block("Node: " + printable(about.Node))},
+		"body": blocks,
 	}
 	if about.URL != "" {
 		content["actions"] = []object{{"type": "Action.OpenUrl", "title": linkText, "url": about.URL}}

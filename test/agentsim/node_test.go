@@ -55,6 +55,8 @@ type machine struct {
 	disk     atomic.Int64 // how long a write of the states takes
 	pageless atomic.Bool  // the store refuses its page, but takes its other writes
 	frozen   atomic.Bool  // its runs do not end, and its reports do not leave
+
+	webhookError atomic.Int32 // the status with which the webhook rejects its reports; 0: none
 }
 
 // AwaitDisk implements agent.Machine.

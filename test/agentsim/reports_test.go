@@ -30,6 +30,7 @@ type report struct {
 	Trouble   string    `json:"trouble"`
 	Recovered bool      `json:"recovered"`
 
+	Title    string    `json:"problem_title"`
 	Problems []problem `json:"problems"`
 }
 
@@ -45,7 +46,7 @@ func (r report) String() string {
 
 func hook() object {
 	var fields []string
-	for name := range strings.FieldsSeq("hook name firing run_id fail_reason sla_check trouble recovered problems") {
+	for name := range strings.FieldsSeq("hook name firing run_id fail_reason sla_check trouble recovered problem_title problems") {
 		fields = append(fields, fmt.Sprintf(`"%s": {{ %[1]s|default(none)|tojson }}`, name))
 	}
 	return object{"report": object{"webhook": object{"url": object{"value": "http://" + webhook}, "body": "{" + strings.Join(fields, ", ") + "}"}}}
@@ -57,7 +58,18 @@ func (m *machine) receive() net.Conn {
 	go func() {
 		defer server.Close()
 		request, err := http.ReadRequest(bufio.NewReader(server))
-		if r := (report{from: m.node, at: time.Now()}); err == nil && json.NewDecoder(request.Body).Decode(&r) == nil && m.alive.Err() == nil {
+		if err != nil {
+			return
+		}
+		r := report{from: m.node, at: time.Now(), Hook: "heartbeat"} // the only request without a body
+		if request.Method == http.MethodPost {
+			err = json.NewDecoder(request.Body).Decode(&r)
+			if status := m.webhookError.Load(); status != 0 {
+				fmt.Fprintf(server, "HTTP/1.1 %d Error\r\nContent-Length: 0\r\n\r\n", status)
+				return
+			}
+		}
+		if err == nil && m.alive.Err() == nil {
 			r.id = request.Header.Get("Idempotency-Key")
 			m.note("report %v", r)
 			m.locked(func() { m.reports = append(m.reports, r) })

@@ -1,0 +1,227 @@
+package alarm
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
+
+// The record of a problem lists its undelivered messages, and for each the receivers that have accepted it. Any node
+// with onProblem can therefore deliver what another node could not.
+
+// takeoverDelay is how long a message must be undelivered before the next node tries. It is longer than the time
+// limit of a shell reporter, which must not be repeated.
+const takeoverDelay = time.Minute + listInterval
+
+// Notice is the message that a problem has begun, is still open or is over.
+type Notice struct {
+	Alarm report.Alarm
+	// Problem contains only what its record stores if the problem is over.
+	Problem  health.Problem
+	Reminder bool
+	Ending   health.Ending
+	// List is equal for the notices that were first sent together. Repeating them as one list preserves its report ID.
+	List    int64
+	Tracker report.Tracker
+	// Done must be called once every receiver has accepted the notice, no longer needs it, or was given up.
+	Done func()
+}
+
+// messageID identifies a message on all nodes.
+type messageID struct {
+	key, problem string
+	over         bool
+}
+
+// transferState says what this process does about an undelivered message.
+type transferState int
+
+const (
+	watching transferState = iota // it waits for its turn
+	trying                        // it has passed the message to its receivers
+	finished                      // its own receivers need nothing more
+)
+
+// transfer is the part that this process has in the delivery of a message. Watcher.mu guards its fields.
+type transfer struct {
+	watcher *Watcher
+	id      messageID
+	state   transferState
+	since   time.Time // when this process first saw the message
+
+	tried    map[string]bool // the receivers that have not accepted the message from this process
+	accepted bool            // a receiver has
+}
+
+// unsentMessages returns the messages of a record that some receiver still needs, oldest first.
+func unsentMessages(r history.Alarm) []message {
+	if r.Told || r.Problem == "" {
+		return nil
+	}
+	messages := decodeMessages(r.Unsent)
+	if len(messages) == 0 { // the history has reopened the record after a partition
+		return []message{{Problem: r.Problem, Over: r.Over}}
+	}
+	return messages
+}
+
+// storeUnsent replaces the undelivered messages of a record. mu is held.
+func (w *Watcher) storeUnsent(r history.Alarm, messages []message) {
+	r.Told = len(messages) == 0
+	r.Unsent = ""
+	for _, m := range messages {
+		r.Unsent += m.line()
+	}
+	r.Unsent = newestLines(r.Unsent)
+	w.cfg.Store.Alarms.Set(r)
+}
+
+// isReported reports whether at least one receiver has accepted the newest message of a record.
+func isReported(r history.Alarm) bool {
+	return !slices.ContainsFunc(unsentMessages(r), func(m message) bool { return m.isNewestOf(r) && len(m.Accepted) == 0 })
+}
+
+// startTransfers returns the undelivered messages that this node should start to send now. position is its index in
+// the order of senders. mu is held.
+func (w *Watcher) startTransfers(position int, now time.Time) (notices []Notice) {
+	current := make(map[messageID]*transfer)
+	for _, r := range w.cfg.Store.Alarms.Select(isUnfinishedProblem) {
+		about := recordedProblem(r)
+		if seen := w.problems.sightings[about.Key].problem; seen != nil && r.Open() {
+			about = *seen
+		}
+		due := false // once a message is due, so are the later ones
+		for _, m := range unsentMessages(r) {
+			id := messageID{about.Key, m.Problem, m.Over}
+			t := w.problems.transfers[id]
+			if t == nil {
+				t = &transfer{watcher: w, id: id, since: now}
+			}
+			current[id] = t
+			due = due || w.transferIsDue(t, r, &about, position, now)
+			switch {
+			case t.state == watching && due:
+				t.state = trying
+				t.tried = make(map[string]bool)
+				notices = append(notices, Notice{
+					Alarm:   report.Alarm{Check: about.Key, Problem: m.Problem, Over: m.Over},
+					Problem: about, Reminder: m.Reminder, Ending: m.Ending, List: m.List, Tracker: t, Done: t.done,
+				})
+			case t.state == finished && position == 0:
+				t.removeMessage()
+			}
+		}
+	}
+	w.problems.transfers = current
+	return notices
+}
+
+// transferIsDue reports whether it is this node's turn to send a message. mu is held.
+func (w *Watcher) transferIsDue(t *transfer, r history.Alarm, about *health.Problem, position int, now time.Time) bool {
+	_, authorRuns := w.role.Peers[r.By]
+	switch waited := now.Sub(t.since); {
+	case r.By == w.cfg.Process:
+		return true
+	case position < 0, !w.knowsEnough(about):
+		return false
+	case position == 0 && !authorRuns:
+		return waited >= gatherTime || w.inRestartLoop(now)
+	default: // The nodes take turns, so that only one of them sends if it can.
+		return waited >= takeoverDelay+time.Duration(max(0, position-1))*gatherTime
+	}
+}
+
+// wasOvertaken reports whether another node has delivered a message that this one could not. mu is held.
+func (w *Watcher) wasOvertaken(now time.Time) (overtaken bool) {
+	for _, t := range w.problems.transfers {
+		for receiver := range t.tried {
+			if now.Sub(t.since) >= takeoverDelay && !t.isUnsentTo(receiver) {
+				delete(t.tried, receiver)
+				overtaken = true
+			}
+		}
+	}
+	return overtaken
+}
+
+// restartTransfers withdraws all messages from the receivers, so that the next list passes them to the receivers of
+// a new configuration. mu is held.
+func (w *Watcher) restartTransfers() {
+	for id, t := range w.problems.transfers {
+		w.problems.transfers[id] = &transfer{watcher: w, id: id, since: t.since}
+	}
+}
+
+// find returns the record, its undelivered messages, and the index of this message among them or -1. mu is held.
+func (t *transfer) find() (history.Alarm, []message, int) {
+	r := t.watcher.problemRecord(t.id.key)
+	messages := unsentMessages(r)
+	return r, messages, slices.IndexFunc(messages, func(m message) bool { return m.Problem == t.id.problem && m.Over == t.id.over })
+}
+
+func (t *transfer) isUnsentTo(receiver string) bool {
+	_, messages, i := t.find()
+	return i >= 0 && !slices.Contains(messages[i].Accepted, receiver)
+}
+
+func (t *transfer) isWithdrawn() bool { return t.watcher.problems.transfers[t.id] != t }
+
+// Needs implements report.Tracker.
+func (t *transfer) Needs(receiver string) bool {
+	t.watcher.mu.Lock()
+	defer t.watcher.mu.Unlock()
+	if t.isWithdrawn() || !t.isUnsentTo(receiver) {
+		return false
+	}
+	t.tried[receiver] = true
+	return true
+}
+
+// Superseded implements report.Tracker.
+func (t *transfer) Superseded() bool {
+	r := t.watcher.problemRecord(t.id.key)
+	return r.Problem != t.id.problem || r.Over != t.id.over
+}
+
+// Accepted implements report.Tracker. The receiver no longer needs earlier messages either, because they would
+// contradict this one.
+func (t *transfer) Accepted(receiver string) {
+	w := t.watcher
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	t.accepted = true
+	delete(t.tried, receiver)
+	r, messages, index := t.find()
+	if index < 0 {
+		return
+	}
+	for i, m := range messages[:index+1] {
+		if !slices.Contains(m.Accepted, receiver) {
+			messages[i].Accepted = append(m.Accepted, receiver)
+		}
+		if earlier := w.problems.transfers[messageID{t.id.key, m.Problem, m.Over}]; earlier != nil {
+			delete(earlier.tried, receiver)
+		}
+	}
+	w.storeUnsent(r, messages)
+}
+
+// done is Notice.Done. A node that has delivered nothing leaves the message to the sender, which may have more receivers.
+func (t *transfer) done() {
+	t.watcher.mu.Lock()
+	defer t.watcher.mu.Unlock()
+	t.state = finished
+	if t.accepted && !t.isWithdrawn() {
+		t.removeMessage()
+	}
+}
+
+// removeMessage removes the message and all earlier ones from the record. mu is held.
+func (t *transfer) removeMessage() {
+	if r, messages, i := t.find(); i >= 0 {
+		t.watcher.storeUnsent(r, messages[i+1:])
+	}
+}

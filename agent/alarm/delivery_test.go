@@ -1,0 +1,101 @@
+package alarm
+
+import (
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/api"
+)
+
+// define adds a healthy job to the list, so that the job does not count as removed.
+func (w *problemWorld) define(job string) {
+	w.list.AddJob(health.Judge(&api.Job{Name: job, LastRun: &api.Run{Outcome: api.OutcomeSuccess}}, health.Facts{}))
+}
+
+func TestNodesTakeTurnsWhenTheSenderCannotDeliver(t *testing.T) {
+	w := newProblemWorld(t, "abc", ProblemSettings{})
+	w.nodes[0].slow, w.nodes[1].slow = true, true
+	w.fail("x")
+	w.expect(80*time.Second, "a +x")
+	first := w.notices[0]
+	w.expect(time.Minute, "b +x", "c +x")
+	if last := w.notices[0]; last.Alarm != first.Alarm || last.List != first.List || first.Tracker.Needs("chat") {
+		t.Errorf("a sends %+v, and c has sent %+v", first, last)
+	}
+	w.list.Problems = nil
+	w.expect(30*time.Second, "c -x")
+}
+
+func TestReceiverThatHasAcceptedGetsNoDuplicate(t *testing.T) {
+	w := newProblemWorld(t, "ab", ProblemSettings{RemindAfter: 10 * time.Minute})
+	a := w.nodes[0]
+	a.slow, w.nodes[1].slow = true, true
+	w.fail("x")
+	w.expect(30*time.Second, "a +x")
+	if !a.watcher.hasUnreportedProblem() {
+		t.Error("the problem counts as reported before any receiver has accepted it")
+	}
+	w.notices[0].Tracker.Accepted("mail")
+	w.expect(2*time.Minute, "b +x")
+	if tracker := w.notices[0].Tracker; tracker.Needs("mail") || !tracker.Needs("chat") || a.watcher.hasUnreportedProblem() {
+		t.Errorf("the record is %+v", a.store.Alarms.Select(isUnfinishedProblem))
+	}
+	w.expect(9*time.Minute, "a *x", "b *x") // the broken receiver does not prevent reminders
+}
+
+func TestRecoveryReplacesARefusedProblem(t *testing.T) {
+	w := newProblemWorld(t, "a", ProblemSettings{})
+	w.nodes[0].slow = true
+	w.fail("x")
+	w.expect(time.Minute, "a +x")
+	refused := w.notices[0].Tracker
+	w.list.Problems = nil
+	w.expect(time.Minute, "a -x")
+	w.notices[0].Tracker.Accepted("chat")
+	if !refused.Superseded() || refused.Needs("chat") || !refused.Needs("mail") {
+		t.Errorf("the record is %+v", w.nodes[0].store.Alarms.Select(isUnfinishedProblem))
+	}
+}
+
+func TestRecoveryAfterARelapseIsHeldBack(t *testing.T) {
+	w := newProblemWorld(t, "ab", ProblemSettings{HoldBack: 15 * time.Minute})
+	w.define("x")
+	flap := func(begins, ends []string) {
+		t.Helper()
+		w.fail("x")
+		w.expect(time.Minute, begins...)
+		w.list.Problems = nil
+		w.expect(time.Minute, ends...)
+	}
+	flap([]string{"a +x"}, []string{"a -x"})
+	flap([]string{"a +x"}, nil)
+	w.nodes[0].kill()
+	for range 35 {
+		flap(nil, nil)
+	}
+	w.expect(14 * time.Minute)
+	w.expect(time.Minute, "b -x")
+	w.expect(relapseWindow)
+	flap([]string{"b +x"}, []string{"b -x"})
+}
+
+func TestRecordFromTheFutureDelaysNoMessage(t *testing.T) {
+	w := newProblemWorld(t, "a", ProblemSettings{RemindAfter: 10 * time.Minute, HoldBack: time.Hour})
+	w.define("x")
+	a, key := w.nodes[0], w.fail("x").Key
+	rewriteInTheFuture := func(over bool) {
+		r, now := a.watcher.problemRecord(key), w.now
+		r.Over = over
+		w.now = now.AddDate(0, 1, 0)
+		a.store.Alarms.Set(r)
+		w.now = now
+	}
+	w.expect(time.Minute, "a +x")
+	rewriteInTheFuture(false)
+	w.expect(11*time.Minute, "a *x")
+	rewriteInTheFuture(true)
+	w.expect(time.Minute, "a +x")
+	w.list.Problems = nil
+	w.expect(time.Minute, "a -x")
+}

@@ -1,0 +1,52 @@
+package alarm
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// message is a line of history.Alarm.Unsent.
+type message struct {
+	Problem     string        `json:"p"`
+	Over        bool          `json:"o,omitempty"`
+	Reason      string        `json:"r,omitempty"`
+	Observed    time.Duration `json:"d,omitempty"`
+	LastSuccess time.Time     `json:"s,omitzero"`
+
+	// The remaining fields are for onProblem; see Notice. Version 0.5 ignores them.
+	Reminder bool          `json:"m,omitempty"`
+	Ending   health.Ending `json:"e,omitempty"`
+	List     int64         `json:"l,omitempty"`
+	Accepted []string      `json:"a,omitempty"` // the receivers that no longer need the message
+}
+
+func (m message) line() string {
+	m.Reason = fmt.Sprintf("%.500s", m.Reason)
+	data, _ := json.Marshal(m) // decodeMessages skips an empty line
+	return string(data) + "\n"
+}
+
+// isNewestOf reports whether the message describes the present state of a record.
+func (m message) isNewestOf(r history.Alarm) bool { return m.Problem == r.Problem && m.Over == r.Over }
+
+func decodeMessages(lines string) (messages []message) {
+	for line := range strings.Lines(lines) {
+		if m := (message{}); json.Unmarshal([]byte(line), &m) == nil {
+			messages = append(messages, m)
+		}
+	}
+	return messages
+}
+
+// newestLines drops the oldest messages that do not fit into a record.
+func newestLines(lines string) string {
+	for len(lines) > history.MaxText {
+		_, lines, _ = strings.Cut(lines, "\n")
+	}
+	return lines
+}

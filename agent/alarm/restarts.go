@@ -1,0 +1,86 @@
+package alarm
+
+import (
+	"bytes"
+	"encoding/json"
+	"time"
+
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+// A message of onProblem waits for several delays. An agent that keeps crashing would never reach their end, so it
+// stores its progress, and skips the delays that only serve to combine messages.
+
+const (
+	// shortLife is an upper bound on the time that a new process needs to send its first message.
+	shortLife = 40 * time.Second
+	// loopLength is how many processes in a row must have had a short life for a restart loop.
+	loopLength = 2
+	// loopCheckInterval replaces checkInterval and listInterval at the start of a process in a restart loop.
+	loopCheckInterval = 500 * time.Millisecond
+	// loopGroup is the shortest time between two lists in a restart loop, in which each process may lose a run.
+	loopGroup = time.Minute
+
+	progressName = "onProblem" // in history.Values
+)
+
+// progress is what a process leaves to the next one on the same node. It contains no timestamps, so a wrong clock
+// cannot affect it.
+type progress struct {
+	// ShortLives counts the latest processes that have not reached the age shortLife.
+	ShortLives int `json:"shortLives,omitempty"`
+	// Waited says for how long each unreported problem has been observed, by key.
+	Waited map[string]time.Duration `json:"waited,omitempty"`
+}
+
+// mustHurry reports whether the problems must be listed although the process has only just started.
+func (w *Watcher) mustHurry(now time.Time) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if now.Sub(w.began) >= startGrace {
+		return false
+	}
+	w.inheritOnce.Do(func() { w.inheritProgress(now) })
+	return w.inRestartLoop(now)
+}
+
+// inheritProgress reads the progress of the previous process, and counts this one as short-lived for now. mu is held.
+func (w *Watcher) inheritProgress(now time.Time) {
+	inherited := &w.problems.inherited
+	_ = json.Unmarshal(w.cfg.Store.Values.Get(progressName), inherited) // without it, the delays start again
+	w.storeProgress(progress{ShortLives: min(inherited.ShortLives+1, loopLength), Waited: inherited.Waited})
+	if !w.inRestartLoop(now) {
+		return
+	}
+	for _, r := range w.cfg.Store.Alarms.Select(func(r *history.Alarm) bool { return r.Check == problemCheck }) {
+		if r.Since.After(w.problems.sent) && !r.Since.After(now) {
+			w.problems.sent = now.Add(r.Since.Sub(now)) // with a monotonic reading
+		}
+	}
+}
+
+// inRestartLoop reports whether this process is likely to end before the usual delays do. mu is held.
+func (w *Watcher) inRestartLoop(now time.Time) bool {
+	return w.problems.inherited.ShortLives >= loopLength && now.Sub(w.began) < shortLife
+}
+
+// saveProgress stores the progress after a list. mu is held.
+func (w *Watcher) saveProgress(now time.Time) {
+	p := progress{Waited: make(map[string]time.Duration)}
+	if now.Sub(w.began) < shortLife {
+		p.ShortLives = min(w.problems.inherited.ShortLives+1, loopLength)
+	}
+	for key, s := range w.problems.sightings {
+		if s.problem != nil && w.settings.Problems.sends(s.problem) && !w.problemRecord(key).Open() {
+			p.Waited[key] = min(now.Sub(s.since), delayOf(s.problem))
+		}
+	}
+	w.storeProgress(p)
+}
+
+func (w *Watcher) storeProgress(p progress) {
+	data, _ := json.Marshal(p) // it contains only strings and numbers
+	if !bytes.Equal(data, w.cfg.Store.Values.Get(progressName)) {
+		w.cfg.Store.Values.Set(progressName, data)
+	}
+}

@@ -1,0 +1,92 @@
+package health
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// titles are the headlines of a problem while it is open and when it is over.
+type titles struct{ open, over string }
+
+// jobTitles completes "Job NAME" for each kind of problem.
+var jobTitles = map[string]titles{
+	api.ConditionStopped: {"does not run", "is no longer stopped"},
+	api.ConditionFailing: {"failed", "is no longer listed as failing"},
+	api.ConditionMissed:  {"missed a firing", "no longer misses firings"},
+	api.ConditionOverdue: {"is overdue", "is no longer overdue"},
+}
+
+// interruptedTitles replaces jobTitles for a run on an unreachable node, which may still succeed.
+var interruptedTitles = titles{"has lost contact with its run", "no longer has an unreachable run"}
+
+// endingTitles completes "Job NAME" if the reason for the end of a problem is known.
+var endingTitles = map[Ending]string{
+	EndSucceeded: "no longer fails",
+	EndDisabled:  "was disabled",
+	EndRemoved:   "was removed",
+	EndMoved:     "was removed",
+	EndPaused:    "was paused",
+}
+
+// troubleTitles has the titles of each code. HOST stands for the affected node, or for the cluster.
+var troubleTitles = map[string]titles{
+	"no-quorum":           {"Leader jobs have stopped: no quorum", "Leader jobs run again: the quorum is back"},
+	"conflict":            {"Leader jobs have stopped: the nodes' settings conflict", "Leader jobs run again: the conflict is over"},
+	"jobs-differ":         {"The nodes have different jobs", "The nodes have the same jobs again"},
+	"no-data-dir":         {"Too few nodes have a dataDir", "Enough nodes have a dataDir"},
+	"certificate":         {"A certificate of HOST expires soon", "The certificates of HOST no longer expire soon"},
+	api.CodeMemberMissing: {"Node HOST does not answer", "Node HOST is back or was removed"},
+	api.CodeMemberRemoved: {"Node HOST was removed", "Node HOST was removed"},
+	CodeReload:            {"The configuration of HOST failed to load", "The configuration of HOST loads again"},
+	CodeApply:             {"The applied jobs are not in effect on HOST", "The applied jobs are in effect on HOST"},
+	CodeCluster:           {"Node HOST cannot work with the cluster", "Node HOST works with the cluster again"},
+	CodeSignal:            {"Node HOST cannot stop the processes of its jobs", "Node HOST can stop the processes of its jobs again"},
+	codeDisk:              {"Node HOST cannot write to its disk", "Node HOST can write to its disk again"},
+	codeDiskFull:          {"The disk of HOST is nearly full", "The disk of HOST has free space again"},
+	codeLog:               {"The log of HOST is blocked", "The log of HOST is no longer blocked"},
+	codeIgnored:           {"Node HOST ignores a part of its configuration", "Node HOST no longer ignores a part of its configuration"},
+	codeUndelivered:       {"Node HOST cannot deliver reports", "Node HOST no longer has undelivered reports"},
+	codeMember:            {"The membership of HOST needs attention", "The membership of HOST no longer needs attention"},
+	codeOneWay:            {"The connection to HOST works in only one direction", "The connection to HOST works again"},
+	codeClock:             {"The clock of HOST differs from the cluster's", "The clock of HOST agrees with the cluster's again"},
+	codeSettings:          {"Node HOST has different cluster settings", "Node HOST has the same cluster settings again"},
+	codeMore:              {"Node HOST has more problems than it can list", "Node HOST can list all its problems again"},
+}
+
+// Title names the job or host of an open problem and says what has happened.
+func (p *Problem) Title() string { return p.title(p.titles().open) }
+
+// EndTitle is Title for a problem that is over.
+func (p *Problem) EndTitle(ending Ending) string {
+	if p.Code == api.CodeInterrupted && ending == EndSucceeded { // the success may be older than the run
+		ending = ""
+	}
+	onAllHosts := strings.HasPrefix(p.Key+keySeparator, Key(p.Kind, p.Job, "", ""))
+	if onAllHosts && (ending.JobIsGone() || ending == EndPaused) { // Node is only where the job last ran
+		return "Job " + p.Job + " " + endingTitles[ending]
+	}
+	return p.title(cmp.Or(endingTitles[ending], p.titles().over))
+}
+
+func (p *Problem) titles() titles {
+	unknown := "Trouble on HOST (" + cmp.Or(p.Code, "unknown") + ")" // a different version may have sent the code
+	switch {
+	case p.Job == "":
+		return cmp.Or(troubleTitles[p.Code], titles{unknown, unknown + " is over"})
+	case p.Code == api.CodeInterrupted:
+		return interruptedTitles
+	}
+	return jobTitles[p.Kind]
+}
+
+func (p *Problem) title(text string) string {
+	switch {
+	case p.Job == "":
+		return strings.Replace(text, "HOST", cmp.Or(p.Node, "the cluster"), 1)
+	case p.Node == "":
+		return "Job " + p.Job + " " + text
+	}
+	return "Job " + p.Job + " " + text + " on " + p.Node
+}

@@ -1,0 +1,265 @@
+package report
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/notify"
+)
+
+const (
+	// maxProblemPause is the longest pause between two rounds of attempts, unless the receiver asks for a longer one.
+	maxProblemPause = time.Minute
+
+	// A refused message is repeated less often, because a command that fails may have sent it anyway.
+	minRefusalPause = 15 * time.Second
+	maxRefusalPause = 15 * time.Minute
+
+	// How long a message is retried if it is not the newest one about an open problem.
+	supersededLifetime = 90 * time.Minute
+	recoveryLifetime   = 24 * time.Hour
+)
+
+// Tracker connects a report of OnProblem to the cluster's record of its delivery. A receiver is identified by its
+// name in the configuration. The methods may be called from any goroutine.
+type Tracker interface {
+	// Needs reports whether this node should still send the report to a receiver.
+	Needs(receiver string) bool
+	// Accepted records that a receiver has accepted the report.
+	Accepted(receiver string)
+	// Superseded reports whether there is a later message about the same problem.
+	Superseded() bool
+}
+
+// outboxes holds the outbox of each receiver of OnProblem that has undelivered messages.
+type outboxes struct {
+	mu     sync.Mutex
+	byKind map[string]*outbox
+}
+
+// outbox retries the messages of OnProblem to one receiver. It tries all of them in each round, so a message that
+// keeps failing can only delay later messages about the same problems.
+type outbox struct {
+	reporter *Reporter
+	kind     string
+	wake     chan struct{}
+	added    []*problemMessage // guarded by outboxes.mu
+
+	// Only the goroutine of the outbox uses the remaining fields.
+	queue        []*problemMessage
+	failedRounds int // since a message was last added or accepted
+}
+
+// problemMessage is a single problem or a list on its way to one receiver.
+type problemMessage struct {
+	outgoing
+	members []*Report // the message holds their receipts
+	err     error     // of the last attempt
+	refused bool      // an immediate retry would fail in the same way
+	retryAt time.Time // the earliest time of the next attempt
+	counted bool      // in Reporter.Failed
+}
+
+// post adds a message to the outbox of its receiver.
+func (r *Reporter) post(d delivery, members []*Report) {
+	for _, one := range members {
+		one.Receipt.hold()
+	}
+	r.outboxes.mu.Lock()
+	defer r.outboxes.mu.Unlock()
+	b := r.outboxes.byKind[d.kind]
+	if b == nil {
+		b = &outbox{reporter: r, kind: d.kind, wake: make(chan struct{}, 1)}
+		if !r.lanes.start(b.run) {
+			return // The receipts stay open, so the next agent sends the message.
+		}
+		r.outboxes.byKind[d.kind] = b
+	}
+	r.lanes.pending.Add(1)
+	o := outgoing{delivery: d, reporter: r, report: listOfProblems(members), queued: time.Now()}
+	b.added = append(b.added, &problemMessage{outgoing: o, members: members})
+	notify.Send(b.wake)
+}
+
+// run delivers messages until none is left or the Reporter stops.
+func (b *outbox) run() {
+	r := b.reporter
+	for {
+		stopping := r.running.Err() != nil
+		if !b.collect() {
+			return
+		}
+		b.tryAll()
+		if len(b.queue) == 0 {
+			continue
+		}
+		if stopping {
+			r.cfg.Logger.Warn("a report was not delivered yet: it will be sent after the next start", "hook", string(OnProblem), "reporter", b.kind)
+			return
+		}
+		pauses := r.limits.alertPauses
+		pause := min(pauses[min(b.failedRounds, len(pauses)-1)], maxProblemPause)
+		b.failedRounds++
+		select {
+		case <-time.After(max(pause, b.queue[0].rateLimit())):
+		case <-b.wake:
+		case <-r.running.Done():
+		}
+	}
+}
+
+// collect moves new messages to the queue. If the queue is empty, it removes the outbox and returns false.
+func (b *outbox) collect() bool {
+	all := &b.reporter.outboxes
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	select {
+	case <-b.wake:
+	default:
+	}
+	if len(b.added) > 0 {
+		b.queue = append(b.queue, b.added...)
+		b.added = nil
+		b.failedRounds = 0
+	}
+	if len(b.queue) == 0 {
+		delete(all.byKind, b.kind)
+	}
+	return len(b.queue) > 0
+}
+
+// tryAll makes one round of attempts, oldest message first.
+func (b *outbox) tryAll() {
+	delayed := make(map[string]bool) // the problems with an earlier message, which a recovery must not overtake
+	isDelayed := func(one *Report) bool { return delayed[one.Alarm.Check] }
+	var left []*problemMessage
+	for _, m := range b.queue {
+		m.dropObsolete()
+		if len(m.members) > 0 && m.isDue() && !slices.ContainsFunc(m.members, isDelayed) && m.try() {
+			b.failedRounds = 0
+		}
+		if len(m.members) == 0 {
+			b.reporter.lanes.pending.Add(-1)
+			continue
+		}
+		left = append(left, m)
+		if !m.refused {
+			for _, one := range m.members {
+				delayed[one.Alarm.Check] = true
+			}
+		}
+	}
+	b.queue = left
+	if i := slices.IndexFunc(left, (*problemMessage).isStuck); i >= 0 {
+		b.reporter.undelivered.note(&left[i].outgoing, left[i].err)
+	}
+}
+
+// isStuck reports whether the failure is more than a brief interruption, so that status should show it.
+func (m *problemMessage) isStuck() bool { return m.refused || m.lacksSecret || m.made >= attempts }
+
+func (m *problemMessage) rateLimit() time.Duration {
+	return m.reporter.rateLimits.remaining(destination{m.kind, m.lane})
+}
+
+// isDue reports whether the message may be sent now. A stopping agent only makes first attempts.
+func (m *problemMessage) isDue() bool {
+	mayTry := m.made == 0 || m.reporter.running.Err() == nil
+	return mayTry && m.rateLimit() == 0 && !time.Now().Before(m.retryAt)
+}
+
+// dropObsolete removes the members that another node has delivered, and gives up on those that are too old.
+func (m *problemMessage) dropObsolete() {
+	var kept []*Report
+	expired := false
+	for _, one := range m.members {
+		needed := one.Problem.Tracker.Needs(m.kind)
+		if needed && !m.hasExpired(one) {
+			kept = append(kept, one)
+			continue
+		}
+		expired = expired || needed
+		one.Receipt.Release()
+	}
+	switch {
+	case len(kept) == len(m.members):
+	case len(kept) > 0:
+		m.report = listOfProblems(kept)
+		m.send = nil
+	case expired && !m.counted:
+		m.reporter.fail(&m.outgoing, both(m.err, errTooLate))
+	case !expired && m.isStuck() && !m.lacksSecret: // Without a message, this node cannot find out when the receiver is back.
+		m.reporter.undelivered.note(&m.outgoing, nil)
+	}
+	m.members = kept
+}
+
+func (m *problemMessage) hasExpired(one *Report) bool {
+	age := time.Since(m.queued)
+	return age > supersededLifetime && one.Problem.Tracker.Superseded() || age > recoveryLifetime && one.recovered()
+}
+
+// try makes one attempt and reports whether the message is finished.
+func (m *problemMessage) try() bool {
+	r := m.reporter
+	err := m.sendOnce()
+	_, isTemporary := errors.AsType[*temporary](err)
+	switch {
+	case err == nil:
+		r.undelivered.note(&m.outgoing, nil)
+	case m.unrepeatable && !isTemporary:
+		r.fail(&m.outgoing, err)
+	default:
+		m.scheduleRetry(err)
+		return false
+	}
+	for _, one := range m.members {
+		one.Problem.Tracker.Accepted(m.kind)
+		one.Receipt.Release()
+	}
+	m.members = nil
+	return true
+}
+
+// sendOnce renders the message again for each attempt, so that a corrected secret takes effect. The exception is a mail
+// that some recipients have received, because its sender knows the remaining ones.
+func (m *problemMessage) sendOnce() error {
+	if m.send == nil || !m.unrepeatable {
+		if err := m.render(); err != nil || m.send == nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeout(m.reporter.ctx, maxDelivery)
+	defer cancel()
+	_, err := m.send(ctx)
+	return err
+}
+
+// scheduleRetry records a failed attempt.
+func (m *problemMessage) scheduleRetry(err error) {
+	r := m.reporter
+	wasStuck := m.isStuck()
+	m.made++
+	m.err = err
+	t, isTemporary := errors.AsType[*temporary](err)
+	m.refused = !isTemporary && !m.lacksSecret
+	switch {
+	case m.refused:
+		m.retryAt = time.Now().Add(min(max(time.Since(m.queued)/4, minRefusalPause), maxRefusalPause))
+	case isTemporary && t.rateLimited:
+		r.rateLimits.extend(destination{m.kind, m.lane}, min(max(t.after, r.limits.pauses[0]), maxDelivery))
+	case isTemporary:
+		m.retryAt = time.Now().Add(min(t.after, maxRetryAfter))
+	}
+	// Alerts on the counter must not wait for a message that is never given up.
+	if !m.counted && r.ctx.Err() == nil && (!isTemporary || m.made >= alertAttempts) {
+		m.counted = true
+		r.fail(&m.outgoing, err)
+	}
+	if m.isStuck() && !wasStuck {
+		r.cfg.Logger.Warn("a report is delayed: still trying", "job", m.report.Job, "hook", string(OnProblem), "reporter", m.kind, "error", m.errorText(err))
+	}
+}

@@ -1,0 +1,109 @@
+package report
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+type tracker struct{ accepted, sentElsewhere, superseded atomic.Bool }
+
+func (t *tracker) Needs(string) bool { return !t.sentElsewhere.Load() }
+func (t *tracker) Accepted(string)   { t.accepted.Store(true) }
+func (t *tracker) Superseded() bool  { return t.superseded.Load() }
+
+// postProblem sends one message of OnProblem.
+func (b *bench) postProblem(hooks *Hooks, job string, over bool) *tracker {
+	one := problemOf(job, over)
+	b.ReportProblems(hooks, []*Report{one})
+	return one.Problem.Tracker.(*tracker)
+}
+
+func problemHook() *Hooks {
+	hooks := &Hooks{Webhook: hookTo("http://127.0.0.1")}
+	hooks.Webhook.Body = text("{{ name }} {{ recovered }} {{ report_id }}")
+	hooks.Webhook.Timeout = time.Second
+	return hooks
+}
+
+func TestOpenProblemIsRetriedUntilItIsAccepted(t *testing.T) {
+	for _, failure := range []string{"500 Error", "502 Bad Gateway", "429 Slow Down", "401 Unauthorized", "garbage", "timeout"} {
+		t.Run(failure, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				back := time.Now().Add(3 * time.Hour)
+				var requests atomic.Int32
+				b := newPipedBench(t, func(body string) string {
+					requests.Add(1)
+					if !strings.HasSuffix(body, problemOf("x", false).ID()) {
+						t.Errorf("the ID has changed: %s", body)
+					}
+					if time.Now().After(back) {
+						return "200 OK"
+					}
+					if failure == "timeout" {
+						<-time.After(2 * time.Second)
+					}
+					return failure
+				})
+				x := b.postProblem(problemHook(), "x", false)
+				<-time.After(time.Until(back))
+				if x.accepted.Load() || len(b.Undelivered()) != 1 || b.Failed() != 1 || requests.Load() > 200 {
+					t.Errorf("%d requests, %d failed, undelivered %v", requests.Load(), b.Failed(), b.Undelivered())
+				}
+				b.lanes.wait()
+				if !x.accepted.Load() || len(b.Undelivered()) > 0 || b.Pending() > 0 {
+					t.Errorf("%d pending, undelivered %v", b.Pending(), b.Undelivered())
+				}
+			})
+		})
+	}
+}
+
+func TestFailingMessageDoesNotBlockLaterOnes(t *testing.T) {
+	for failure, delaysRecovery := range map[string]bool{"400 Bad Request": false, "500 Error": true} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newPipedBench(t, func(body string) string {
+				if strings.HasPrefix(body, "x False") {
+					return failure
+				}
+				return "200 OK"
+			})
+			x := b.postProblem(problemHook(), "x", false)
+			<-time.After(time.Hour / 2)
+			x.superseded.Store(true)
+			recovery, y := b.postProblem(problemHook(), "x", true), b.postProblem(problemHook(), "y", false)
+			synctest.Wait()
+			got := []bool{y.accepted.Load(), recovery.accepted.Load()}
+			b.lanes.wait()
+			if got = append(got, recovery.accepted.Load()); !slices.Equal(got, []bool{true, !delaysRecovery, true}) {
+				t.Errorf("%s: accepted %v", failure, got)
+			}
+		})
+	}
+}
+
+func TestMissingSecretIsShownUntilItIsBack(t *testing.T) {
+	for _, takenOver := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			b, hooks := newPipedBench(t, func(string) string { return "200 OK" }), problemHook()
+			hooks.Webhook.URL = Secret{FromFile: filepath.Join(t.TempDir(), "url")}
+			x := b.postProblem(hooks, "x", false)
+			<-time.After(time.Minute)
+			x.sentElsewhere.Store(takenOver)
+			<-time.After(time.Hour)
+			before := b.Undelivered()
+			testutil.Must(t, os.WriteFile(hooks.Webhook.URL.FromFile, []byte("http://127.0.0.1"), 0o600))
+			b.lanes.wait()
+			if len(before) != 1 || len(b.Undelivered()) > 0 || x.accepted.Load() == takenOver {
+				t.Errorf("taken over %t: undelivered %v, then %v", takenOver, before, b.Undelivered())
+			}
+		})
+	}
+}

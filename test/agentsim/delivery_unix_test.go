@@ -1,0 +1,163 @@
+//go:build unix
+
+package agentsim
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// expectTitles waits, and compares the titles that onProblem has delivered in that time with their expected beginnings.
+func (f *fleet) expectTitles(within time.Duration, want ...string) {
+	f.t.Helper()
+	before := len(f.received("onProblem"))
+	sleep(within)
+	var got []string
+	for _, r := range f.received("onProblem")[before:] {
+		got = append(got, r.Title)
+	}
+	if !slices.EqualFunc(got, want, strings.HasPrefix) {
+		f.t.Errorf("delivered %q, want %q", got, want)
+	}
+}
+
+// failOnce makes j the only job, and lets a manual run of it fail.
+func (f *fleet) failOnce() { f.runOnlyJob(failsSoon) }
+
+func (f *fleet) runOnlyJob(command string) {
+	f.setOnlyJob(object{"schedule": notDue, "command": command})
+	sleep(3 * time.Second)
+	f.voters()[0].mustPost("/jobs/j/start", nil)
+}
+
+func (n *node) sendProblemsTo(url object) {
+	section := hook()
+	section["report"].(object)["webhook"].(object)["url"] = url
+	n.write("problems.yaml", object{"onProblem": section})
+	testutil.Must(n.t, n.reload())
+}
+
+func TestOutageOfTheReceiverLosesNoProblem(t *testing.T) {
+	inPlaces(t, "single voter lease", func(f *fleet) {
+		for _, n := range f.hosts {
+			n.write("heartbeat.yaml", object{"heartbeat": object{"url": object{"value": "http://" + webhook}, "requireDelivery": true}})
+			n.running.webhookError.Store(http.StatusBadGateway)
+		}
+		f.failOnce()
+		sleep(40 * time.Second)
+		beats := len(f.received("heartbeat"))
+		f.expectTitles(3 * time.Minute)
+		if now := len(f.received("heartbeat")); beats == 0 || now != beats {
+			f.t.Errorf("%d heartbeats before the outage, %d after it", beats, now)
+		}
+		for _, n := range f.hosts {
+			n.running.webhookError.Store(0)
+		}
+		f.expectTitles(75*time.Second, "Job j failed")
+		if len(f.received("heartbeat")) == beats {
+			f.t.Error("the heartbeat has not resumed")
+		}
+		f.runOnlyJob("0")
+		f.expectTitles(time.Minute, "Job j no longer fails")
+		f.expectOpen(0)
+	})
+}
+
+func TestSenderWithoutItsSecretIsReplaced(t *testing.T) {
+	inPlaces(t, "voter lease", func(f *fleet) {
+		f.victim.sendProblemsTo(object{"fromFile": f.victim.file("url")})
+		f.failOnce()
+		f.expectTitles(105*time.Second, "Job j failed")
+		f.runOnlyJob("0")
+		f.expectTitles(40*time.Second, "Job j no longer fails")
+		f.expectTitles(5*time.Minute, "Node a cannot deliver reports")
+		f.victim.writeText("url", "http://"+webhook)
+		f.expectOpen(time.Minute)
+	})
+}
+
+func TestCorrectedReceiverGetsTheOpenProblem(t *testing.T) {
+	inPlaces(t, "single", func(f *fleet) {
+		f.victim.sendProblemsTo(object{"fromFile": f.victim.file("misspelled")})
+		f.failOnce()
+		f.expectTitles(3 * time.Minute)
+		f.victim.sendProblemsTo(object{"value": "http://" + webhook})
+		f.expectTitles(10*time.Second, "Job j failed")
+		f.expectOpen(0, "failure a j")
+	})
+}
+
+func TestAgentThatKeepsCrashingReports(t *testing.T) {
+	crashEvery := func(f *fleet, life time.Duration, times int) {
+		for range times {
+			sleep(life)
+			f.victim.crash(false)
+			f.victim.start()
+		}
+	}
+	t.Run("lost runs", func(t *testing.T) {
+		inPlaces(t, "single", func(f *fleet) {
+			f.setOnlyJob(object{"schedule": "@every 3s", "command": lastsAnHour})
+			crashEvery(f, 3*time.Second, 12)
+			if sent := f.received("onProblem"); len(sent) != 1 || sent[0].Job != "j" {
+				f.t.Errorf("sent %v", sent)
+			}
+		})
+	})
+	t.Run("a problem with a delay", func(t *testing.T) {
+		inPlaces(t, "single", func(f *fleet) {
+			f.setOnlyJob(object{"schedule": notDue, "command": f.victim.file("missing")})
+			crashEvery(f, time.Minute, 4)
+			f.expectNoMessage()
+			crashEvery(f, time.Minute, 3)
+			f.expectOpen(10*time.Second, "not-ready a j")
+		})
+	})
+}
+
+func TestRecoverySaysWhatHappenedToTheJob(t *testing.T) {
+	inPlaces(t, "single confined", func(f *fleet) {
+		n := f.victim
+		f.setOnlyJob(object{"schedule": notDue, "command": "0"})
+		define := func(name, command string, enabled bool) {
+			n.write("own.yaml", object{"jobs": []object{{"name": name, "schedule": "@every 10s", "command": command, "enabled": enabled, "clusterPolicy": localPolicy}}})
+			testutil.Must(f.t, n.reload())
+		}
+		failAnd := func(change func(), within time.Duration, want ...string) {
+			f.t.Helper()
+			define("own", failsSoon, true)
+			f.expectTitles(time.Minute, "Job own failed on a")
+			change()
+			f.expectTitles(within, want...)
+		}
+		failAnd(func() { define("own", "0", true) }, time.Minute, "Job own no longer fails on a")
+		failAnd(func() { define("own", failsSoon, false) }, time.Minute, "Job own was disabled")
+		failAnd(func() { define("renamed", "0", true) }, time.Minute, "Job own was removed")
+
+		sender := f.voters()[0]
+		sender.write("health.yaml", object{"health": object{"minGrace": "3m"}})
+		testutil.Must(f.t, sender.reload())
+		failAnd(func() { define("own", "0", true) }, 3*time.Minute) // it has failed before, so the recovery is held back
+		sender.expectProblems()
+		f.expectTitles(time.Minute, "Job own no longer fails on a")
+	})
+}
+
+func TestSlowReceiverPassesATestThroughAnotherNode(t *testing.T) {
+	inPlaces(t, "voter", func(f *fleet) {
+		sender := f.victim.running
+		sender.frozen.Store(true)
+		time.AfterFunc(7*time.Second, func() { sender.frozen.Store(false) })
+		var answers []api.ReportAnswer
+		testutil.Must(f.t, f.spare.running.call(http.MethodPost, "/test-reports", nil, &answers))
+		if len(answers) != 1 || !answers[0].Delivered || answers[0].Node != sender.name || len(f.received("onProblem")) != 1 {
+			f.t.Errorf("answers %+v", answers)
+		}
+	})
+}
