@@ -15,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/readiness"
 	"github.com/yacron2/yacron2/agent/watch"
@@ -44,7 +45,7 @@ type Agent struct {
 	peerServer *peer.Server
 	backends   *backends
 	diagnosis  *diagnosis
-	inspector  *httpapi.Inspector
+	inspector  *inspect.Inspector
 	web        *httpapi.Server
 
 	// change serialises Start, Reload and Stop.
@@ -114,7 +115,7 @@ func (a *Agent) installFirst(cfg *config.Config, diags config.Diagnostics) {
 	a.install(context.Background(), cfg, a.backends.plan(cfg), web)
 
 	now := time.Now()
-	status := httpapi.LoadStatus{Trigger: string(TriggerStart), At: now, LoadedAt: now, Problems: diags}
+	status := inspect.LoadStatus{Trigger: string(TriggerStart), At: now, LoadedAt: now, Problems: diags}
 	if diags.HasErrors() {
 		status.Failure = diags.Errors()
 		logProblems(a.log, status.Failure)

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/config"
-	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/gossip"
 )
@@ -27,7 +27,7 @@ type base struct {
 
 	name   atomic.Pointer[string]             // of this node
 	config atomic.Pointer[config.Config]      // in effect
-	loaded atomic.Pointer[httpapi.LoadStatus] // of the newest attempt
+	loaded atomic.Pointer[inspect.LoadStatus] // of the newest attempt
 }
 
 // newBase opens the log. It does not put cfg into effect.

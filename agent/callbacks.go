@@ -7,6 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
@@ -19,7 +20,7 @@ import (
 func (a *Agent) laterReplicator() *replication.Replicator { return a.replicator }
 func (a *Agent) laterAlarms() *alarm.Watcher              { return a.alarms }
 func (a *Agent) laterDiagnosis() *diagnosis               { return a.diagnosis }
-func (a *Agent) laterInspector() *httpapi.Inspector       { return a.inspector }
+func (a *Agent) laterInspector() *inspect.Inspector       { return a.inspector }
 func (a *Agent) laterWeb() *httpapi.Server                { return a.web }
 
 func (a *Agent) askArchive(ctx context.Context, node string, q archive.Request) (archive.Reply, error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/metrics"
 	"github.com/yacron2/yacron2/agent/notifier"
 	"github.com/yacron2/yacron2/api"
@@ -45,7 +46,7 @@ type monitoringConfig struct {
 	// These return parts that are built later.
 	replicator func() *replication.Replicator
 	diagnosis  func() *diagnosis
-	inspector  func() *httpapi.Inspector
+	inspector  func() *inspect.Inspector
 }
 
 func newMonitoring(b *base, c monitoringConfig, down *cleanupStack) (monitoring, error) {

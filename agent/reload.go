@@ -10,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/watch"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
@@ -41,7 +42,7 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 		return scheduler.ErrStopping
 	}
 	before := a.loaded.Load()
-	status := httpapi.LoadStatus{
+	status := inspect.LoadStatus{
 		Trigger: string(trigger), By: scheduler.Origin(ctx), At: time.Now(), LoadedAt: before.LoadedAt,
 		Reloads: before.Reloads, Failures: before.Failures,
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/agent/httpapi"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/notifier"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/readiness"
@@ -30,9 +31,8 @@ func (a *Agent) wire(cfg *config.Config) error {
 		return err
 	}
 	a.wireCluster()
-	parts := a.apiConfig()
-	a.inspector = httpapi.NewInspector(parts)
-	a.web = newWebServer(a.opts, parts)
+	a.inspector = inspect.New(a.inspectorConfig())
+	a.web = newWebServer(a.opts, a.apiConfig())
 	a.registerStops()
 	return nil
 }
@@ -117,40 +117,48 @@ func (a *Agent) wireCluster() {
 	}
 }
 
+// inspectorConfig lists the parts that the inspector reads.
+func (a *Agent) inspectorConfig() inspect.Config {
+	return inspect.Config{
+		Node:         a.node,
+		Current:      a.config.Load,
+		Loaded:       func() inspect.LoadStatus { return *a.loaded.Load() },
+		Preflight:    a.preflight.Lack,
+		Dispatcher:   a.dispatcher,
+		History:      a.history,
+		Archive:      a.archive,
+		Durable:      a.durable(),
+		Actions:      a.actions,
+		Peers:        a.peers,
+		Cluster:      clusterState{a.coordination, a.diagnosis, a.membership.roster},
+		Members:      a.membership.roster,
+		Certificates: a.diagnosis.certificates,
+		LogBlocked:   func() bool { return a.logs.Blocked() || a.stdout.Stalled() || a.stderr.Stalled() },
+		Undelivered:  a.reports.Reporter.Undelivered,
+	}
+}
+
 // apiConfig lists what the HTTP API needs of the other parts.
 func (a *Agent) apiConfig() httpapi.Config {
 	tester := notifier.Tester{Sender: a.reports, View: a.coordination.View, ProblemSender: a.alarms.ProblemSender, Ask: a.peers.Sample}
 	return httpapi.Config{
-		Logger:     a.logger("http"),
-		Node:       a.node,
-		Current:    a.config.Load,
-		Loaded:     func() httpapi.LoadStatus { return *a.loaded.Load() },
-		Reload:     func(ctx context.Context) error { return a.reloadFor(ctx, TriggerAPI) },
-		Ready:      a.ready,
-		Preflight:  a.preflight.Lack,
-		Dispatcher: a.dispatcher,
-		Apply:      a.applied,
-		History:    a.history,
-		Archive:    a.archive,
-		Durable:    a.durable(),
-		Actions:    a.actions,
+		Config:    a.inspectorConfig(),
+		Inspector: a.inspector,
+		Logger:    a.logger("http"),
+		Reload:    func(ctx context.Context) error { return a.reloadFor(ctx, TriggerAPI) },
+		Ready:     a.ready,
+		Apply:     a.applied,
 		Auditor: &trail.Auditor{
 			Schedules: a.schedules, Job: a.dispatcher.Job, Progress: a.dispatcher.Progress, View: a.coordination.View,
 			Synced: a.replicator.Synced, Volatile: a.replicator.Volatile, Durable: a.durable(),
 		},
-		Peers:        a.peers,
-		Cluster:      clusterState{a.coordination, a.diagnosis, a.membership.roster},
-		Drains:       a.drains,
-		Members:      a.membership.roster,
-		Leave:        a.leave,
-		Certificates: a.diagnosis.certificates,
-		Events:       a.events,
-		Log:          a.logs,
-		LogBlocked:   func() bool { return a.logs.Blocked() || a.stdout.Stalled() || a.stderr.Stalled() },
-		Metrics:      a.metrics.Scrape,
-		Undelivered:  a.reports.Reporter.Undelivered,
-		TestReports:  tester.Test,
-		MaxStreams:   a.opts.maxStreams,
+		Drains:      a.drains,
+		Leave:       a.leave,
+		Events:      a.events,
+		Log:         a.logs,
+		Metrics:     a.metrics.Scrape,
+		TestReports: tester.Test,
+		MaxStreams:  a.opts.maxStreams,
 	}
 }
 

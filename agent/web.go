@@ -20,7 +20,7 @@ func newWebServer(opts Options, c httpapi.Config) *httpapi.Server {
 	return server
 }
 
-// clusterState implements httpapi.Cluster.
+// clusterState implements inspect.Cluster.
 type clusterState struct {
 	*coordination
 	*diagnosis

@@ -69,7 +69,7 @@ func (s *recorder) leave(c *jobChain) {
 	state := s.loop.State(c.key())
 	for _, e := range c.firsts {
 		hasOtherOwner := e.role != core.Owner && s.roles.reachable
-		if e.job.switchedOff() || hasOtherOwner {
+		if e.job.SwitchedOff() || hasOtherOwner {
 			continue
 		}
 		for _, span := range s.pendingFirings(c, &state, e.name) {

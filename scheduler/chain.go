@@ -99,7 +99,7 @@ func (p *jobTable) link() {
 
 // timetable returns the firings of a chain.
 func (c *jobChain) timetable() core.Timetable {
-	i := slices.IndexFunc(c.firsts, func(e *trackedJob) bool { return !e.job.switchedOff() && !(e.job.Excluded && c.lane == localLane) })
+	i := slices.IndexFunc(c.firsts, func(e *trackedJob) bool { return !e.job.SwitchedOff() && !(e.job.Excluded && c.lane == localLane) })
 	if i < 0 || !c.firsts[i].job.Schedule.Timed() {
 		return core.Never
 	}
@@ -174,7 +174,7 @@ func (f firings) Count(after, upTo core.Time) int64 {
 func (j *Job) rules(l core.Lane) *core.Job {
 	ms := func(d time.Duration) core.Time { return core.Time((d + time.Millisecond - 1).Milliseconds()) }
 	out := &core.Job{
-		Name: j.Name, Disabled: j.switchedOff() || l == localLane && j.Excluded && !j.step(), Unable: !j.Enabled || j.Excluded && !j.Approval,
+		Name: j.Name, Disabled: j.SwitchedOff() || l == localLane && j.Excluded && !j.step(), Unable: !j.Enabled || j.Excluded && !j.Approval,
 		After: j.After, AllDone: j.TriggerRule == AllDone, Approval: j.Approval, SkipOnReject: j.OnReject == RejectSkip,
 		Deadline: ms(j.deadline()), MissedWithin: ms(j.MissedWithin), OnlyIfLastSucceeded: j.OnlyIfLastSucceeded,
 		CatchUpDelay: ms(time.Duration(float64(j.CatchupJitter) * float64(crc32.ChecksumIEEE([]byte(j.Name))) / (1 << 32))),

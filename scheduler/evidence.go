@@ -126,7 +126,7 @@ func (r pastRound) newestResult(job *Job, since time.Time) (result core.Result, 
 	switch {
 	case slices.ContainsFunc(skips, isBlocked):
 		return core.Blocked, since
-	case job.switchedOff(), slices.ContainsFunc(skips, isSkipped):
+	case job.SwitchedOff(), slices.ContainsFunc(skips, isSkipped):
 		return core.Skipped, since
 	case !r.history.RunsSince(job.Name).Before(r.at):
 		return 0, since

@@ -86,7 +86,7 @@ func (v *inspector) describeJob(e *trackedJob) *display.Job {
 }
 
 func (j *Job) placeInRound() display.Definition {
-	return display.Definition{Name: j.Name, After: j.After, AllDone: j.TriggerRule == AllDone, Approval: j.Approval, SwitchedOff: j.switchedOff()}
+	return display.Definition{Name: j.Name, After: j.After, AllDone: j.TriggerRule == AllDone, Approval: j.Approval, SwitchedOff: j.SwitchedOff()}
 }
 
 // keptDefinitions returns display.Chain.Kept.

@@ -284,8 +284,8 @@ func (j *Job) firesAt(at time.Time) bool {
 	return j.Schedule.Next(at.Add(-time.Second), j.Location).Equal(at)
 }
 
-// switchedOff reports whether the configuration disables the job, on all nodes.
-func (j *Job) switchedOff() bool { return !j.Enabled && j.DisabledReason == "" }
+// SwitchedOff reports whether the configuration disables the job, on all nodes.
+func (j *Job) SwitchedOff() bool { return !j.Enabled && j.DisabledReason == "" }
 
 // notifies reports whether the job has a notification configured for the outcome of r.
 func (j *Job) notifies(r *history.Run) bool {

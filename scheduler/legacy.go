@@ -477,7 +477,7 @@ func (u *upgrade) round(c *jobChain, at core.Time, owed map[string][]core.Time, 
 		_, owes := slices.BinarySearch(owed[e.name], at)
 		w.Asked = millis(repeats[e.name])
 		switch {
-		case job.switchedOff():
+		case job.SwitchedOff():
 			continue
 		case r == nil && owes:
 			if !job.step() {

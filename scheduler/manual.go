@@ -207,7 +207,7 @@ func (cs Chains) NewRound(name string) (at time.Time, firsts []*Job, err error) 
 		return at, nil, ErrNoChain
 	}
 	for _, first := range e.chain.firsts {
-		if !first.job.switchedOff() {
+		if !first.job.SwitchedOff() {
 			firsts = append(firsts, first.job)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // PrefersReadyNodes reports whether this node may get the job, and passes it to another one while it cannot start it.
 func (j *Job) PrefersReadyNodes() bool {
 	hasOwner := j.ClusterPolicy != election.EveryNode
-	return hasOwner && len(j.Nodes) > 0 && !j.Excluded && !j.switchedOff()
+	return hasOwner && len(j.Nodes) > 0 && !j.Excluded && !j.SwitchedOff()
 }
 
 // FindLacks returns what this machine lacks to start some jobs. It reads files, and so does obstacle, which is

@@ -25,7 +25,7 @@ func (t *ticker) restart(now time.Time) {
 	t.next = time.Time{}
 	for _, e := range t.plan.jobs {
 		e.next = time.Time{}
-		if !e.job.step() && !e.job.switchedOff() {
+		if !e.job.step() && !e.job.SwitchedOff() {
 			e.next = e.job.Schedule.Next(now, e.job.Location)
 		}
 		t.next = earliest(t.next, e.next)

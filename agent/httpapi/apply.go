@@ -42,7 +42,7 @@ func (h *applyRoutes) status(w response, r *http.Request) error {
 
 // apply switches all nodes to a signed version, and answers 422 if one of them rejects it.
 func (h *applyRoutes) apply(w response, r *http.Request) error {
-	if h.local.config().Apply == nil {
+	if h.local.Config().Apply == nil {
 		return conflict(apply.ErrDisabled.Error())
 	}
 	b, err := readBody[api.Bundle](r.Body, "statement, signature and content")

@@ -38,7 +38,7 @@ func (h *jobRoutes) calendar(w response, r *http.Request) error {
 	}
 	return h.answers.send(w, r, kind, func() ([]byte, error) {
 		now := time.Now()
-		jobs := slices.DeleteFunc(slices.Clone(h.local.visibleJobs(r)), h.local.leavesToVoters)
+		jobs := slices.DeleteFunc(slices.Clone(h.local.visibleJobs(r)), h.local.LeavesToVoters)
 		c := calendarOf(jobs, match, now, now.AddDate(0, 0, days))
 		if kind == contentTypeJSON {
 			return api.Marshal(c)

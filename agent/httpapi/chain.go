@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
@@ -78,18 +79,14 @@ func (h *jobRoutes) archivedRound(ctx context.Context, c scheduler.Chain) (recor
 }
 
 func apiStep(s scheduler.Step) api.Step {
-	out := api.Step{Name: s.Job.Name, After: s.Job.After, Approval: s.Job.Approval, State: string(s.State), Reason: s.Reason, Awaiting: apiAwaiting(s.Awaiting)}
+	out := api.Step{Name: s.Job.Name, After: s.Job.After, Approval: s.Job.Approval, State: string(s.State), Reason: s.Reason, Awaiting: inspect.APIAwaiting(s.Awaiting)}
 	if s.Run != nil {
 		out.Node, out.StartedAt = s.Run.Node, api.At(s.Run.StartedAt)
 		if s.Run.Outcome != "" {
-			out.Run = new(apiRun(*s.Run))
+			out.Run = new(inspect.APIRun(*s.Run))
 		}
 	}
 	return out
-}
-
-func apiAwaiting(rounds []scheduler.Awaited) []api.Instant {
-	return each(rounds, func(a scheduler.Awaited) api.Instant { return api.At(a.At) })
 }
 
 // startChain starts a round of a chain.

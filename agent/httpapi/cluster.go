@@ -5,16 +5,15 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"time"
 
 	"golang.org/x/sync/singleflight"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/drain"
 	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/gossip"
 	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
@@ -24,23 +23,23 @@ import (
 type clusterRoutes struct {
 	local        localNode
 	drains       *drain.List
-	history      History
+	history      inspect.History
 	peers        *peer.Client
 	answers      throttle
 	outsiders    singleflight.Group
 	actions      actionLog
 	certificates func() []api.Certificate
-	loaded       func() LoadStatus
+	loaded       func() inspect.LoadStatus
 }
 
 func (h *clusterRoutes) cluster(w response, r *http.Request) error {
-	c := apiCluster(h.local.cluster.State())
+	c := inspect.APICluster(h.local.Cluster.State())
 	if c.Enabled {
-		c.Certificates, c.Troubles = h.certificates(), h.local.cluster.Troubles()
+		c.Certificates, c.Troubles = h.certificates(), h.local.Cluster.Troubles()
 		h.addDriftAge(c.Peers)
-		h.local.markAway(c.Peers)
+		h.local.MarkAway(c.Peers)
 		c.Drained = h.apiDrains(r)
-		addRoster(&c, h.local.members.Status())
+		inspect.AddRoster(&c, h.local.Members.Status())
 		if loaded := h.loaded(); loaded.Failure != nil {
 			c.Troubles = append(c.Troubles, "the last reload failed, and "+health.AfterFailedReload(loaded.SettingsLoaded)+": run yacron2 reload to see the errors")
 		}
@@ -51,108 +50,12 @@ func (h *clusterRoutes) cluster(w response, r *http.Request) error {
 
 // addDriftAge converts the number of exchanges in which each peer had other jobs to a time.
 func (h *clusterRoutes) addDriftAge(peers []api.Peer) {
-	cluster := h.local.config().Cluster
+	cluster := h.local.Config().Cluster
 	if cluster == nil || cluster.Gossip == nil {
 		return
 	}
 	for i := range peers {
 		peers[i].DiffersFor = int(float64(peers[i].MismatchStreak) * cluster.Gossip.Interval.Seconds())
-	}
-}
-
-// markAway sets api.Peer.Away.
-func (n localNode) markAway(peers []api.Peer) {
-	for i, p := range peers {
-		peers[i].Away = n.members.Away(string(p.NodeName), election.Status(p.Status))
-	}
-}
-
-// apiCluster converts the result of Cluster.State.
-func apiCluster(v *election.View, failure error) api.Cluster {
-	if v == nil {
-		return api.Cluster{Error: errorText(failure)}
-	}
-	c := api.Cluster{
-		Enabled:             true,
-		Backend:             v.State().Backend,
-		NodeName:            v.NodeName(),
-		JobSetID:            v.JobSetID(),
-		ClusterSize:         v.Size(),
-		Quorum:              v.Quorum(),
-		ElectLeader:         v.ElectLeader(),
-		Distribution:        string(v.Distribution()),
-		Conflict:            v.Conflict(),
-		ConflictNames:       v.Conflicts().Names,
-		ConflictingSizes:    v.Conflicts().Sizes,
-		ConflictingPolicies: v.Conflicts().Policies,
-		Quorate:             v.Quorate(),
-		InstanceID:          v.InstanceID(),
-		Stopping:            v.Stopping(),
-		Tags:                v.State().Tags,
-	}
-	c.SizeConflict = len(c.ConflictingSizes) > 0
-	c.PolicyConflict = len(c.ConflictingPolicies) > 0
-	// Under spread every job has its own owner, and there is no leader.
-	if v.Distribution() != election.Spread {
-		c.Leader = api.NullString(v.Leader())
-		c.IsLeader = v.IsLeader()
-	}
-	if lease := v.Lease(); lease != nil {
-		identity, own := lease.Detail["identity"].(string)
-		if !own {
-			identity = v.NodeName()
-		}
-		c.Lease = &api.Lease{
-			Identity: identity,
-			Holder:   api.NullString(lease.Holder),
-			Expiry:   api.Expiry{Time: lease.Expiry},
-			Detail:   lease.Detail,
-		}
-		return c
-	}
-	c.Agreeing, c.Worker = v.Agreeing(), v.Worker()
-	c.Confined = v.Confined()
-	for _, p := range v.Peers() {
-		c.Peers = append(c.Peers, api.Peer{
-			Host:           p.Host,
-			Status:         string(p.Status),
-			JobSetID:       api.NullString(p.JobSetID),
-			NodeName:       api.NullString(p.NodeName),
-			LastSeen:       api.At(p.LastSeen),
-			LastError:      api.NullString(p.LastError),
-			MismatchStreak: p.MismatchStreak,
-			InstanceID:     p.InstanceID,
-			Stopping:       p.Stopping,
-			Impaired:       p.Impaired,
-			Worker:         p.Worker,
-			Confined:       p.Confined,
-			Indirect:       p.Indirect,
-			NoSharedJobs:   p.NoSharedJobs,
-			OlderVersion:   p.Older,
-			Tags:           p.Tags,
-			Clock:          apiClock(p.Skew),
-
-			CertificateExpires: api.At(p.CertificateExpires),
-			CertificateRenewAt: api.At(p.CertificateRenewAt),
-			Members:            each(p.Members, apiMember),
-			ClusterSize:        p.DeclaredSize,
-			Distribution:       string(p.DeclaredPolicy),
-			ElectLeader:        p.DeclaredElectLeader,
-		})
-	}
-	return c
-}
-
-func apiMember(m election.Member) api.ToldMember {
-	return api.ToldMember{NodeName: m.NodeName, InstanceID: m.InstanceID, Agreed: m.Agreed, Stopping: m.Stopping}
-}
-
-func apiClock(s *election.Skew) *api.Clock {
-	if s == nil {
-		return nil
-	}
-	return &api.Clock{
-		Ahead: s.Ahead.Round(time.Microsecond).Seconds(), Within: s.Error.Round(time.Microsecond).Seconds(), Excessive: s.Excessive,
 	}
 }
 
@@ -163,8 +66,8 @@ func (h *clusterRoutes) fleet(w response, r *http.Request) error {
 }
 
 func (h *clusterRoutes) apiFleet(outside []gossip.FleetNode, t *token) api.Fleet {
-	nodes, ok := h.local.cluster.Fleet()
-	view, cluster := h.local.view(), h.local.config().Cluster
+	nodes, ok := h.local.Cluster.Fleet()
+	view, cluster := h.local.View(), h.local.Config().Cluster
 	if !ok || view == nil || cluster == nil || cluster.Gossip == nil {
 		return api.Fleet{}
 	}
@@ -199,18 +102,18 @@ const maxCompared = 10
 // differences serves the differing jobs of each node whose job set is not the same as this node's.
 func (h *clusterRoutes) differences(w response, r *http.Request) error {
 	answer := []api.Differences{}
-	if view := h.local.view(); view != nil {
+	if view := h.local.View(); view != nil {
 		for _, p := range view.Peers() {
 			if p.Status.Fresh() && !p.Indirect && p.JobSetID != "" && p.JobSetID != view.JobSetID() {
 				answer = append(answer, api.Differences{Node: p.NodeName})
 			}
 		}
 	}
-	status := h.local.members.Status()
+	status := h.local.Members.Status()
 	for _, m := range status.Members {
 		// A node that waits for its vote needs all jobs, although it agrees with the others if it has none.
 		itWaits, thisNodeWaits := !m.Vote && !m.Worker, m.Vote && status.NoVote != ""
-		differs := m.JobSet != "" && m.JobSet != h.local.config().JobSetID
+		differs := m.JobSet != "" && m.JobSet != h.local.Config().JobSetID
 		listed := slices.ContainsFunc(answer, func(d api.Differences) bool { return d.Node == m.Name })
 		if (itWaits || thisNodeWaits) && differs && !listed {
 			answer = append(answer, api.Differences{Node: m.Name})
@@ -224,9 +127,9 @@ func (h *clusterRoutes) differences(w response, r *http.Request) error {
 // compare asks a node how its jobs differ from those of this one.
 func (h *clusterRoutes) compare(r *http.Request, node string) api.Differences {
 	ctx := r.Context()
-	if view := h.local.view(); view != nil && view.IsConfined(node) { // It must not hold up plan and apply.
+	if view := h.local.View(); view != nil && view.IsConfined(node) { // It must not hold up plan and apply.
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, compareWait)
+		ctx, cancel = context.WithTimeout(ctx, inspect.CompareWait)
 		defer cancel()
 	}
 	d, err := h.peers.Differences(ctx, node)

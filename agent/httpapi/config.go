@@ -4,33 +4,20 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"time"
 
-	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/describe"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
 )
-
-// LoadStatus is the result of the newest attempt to load the configuration.
-type LoadStatus struct {
-	Trigger           string // the cause of the attempt
-	By                string // who requested it through the API
-	At                time.Time
-	LoadedAt          time.Time // of the configuration in effect
-	Problems          config.Diagnostics
-	Failure           error // nil: what was read is in effect
-	SettingsLoaded    bool  // despite Failure, everything but the jobs is in effect
-	Reloads, Failures int
-}
 
 // configRoutes show and reload the configuration.
 type configRoutes struct {
 	local   localNode
 	actions actionLog
 	peers   *peer.Client
-	loaded  func() LoadStatus
+	loaded  func() inspect.LoadStatus
 	reload  func(context.Context) error
 }
 
@@ -58,14 +45,14 @@ func (h *configRoutes) reloadConfig(w response, r *http.Request) error {
 		status = http.StatusUnprocessableEntity
 	}
 	answer := h.apiConfigStatus()
-	if dispute := h.local.dispute(); dispute != nil && err == nil {
+	if dispute := h.local.Dispute(); dispute != nil && err == nil {
 		answer.Warnings = append(answer.Warnings, api.Problem{Message: dispute.String(), Hint: "give the other nodes the same jobs, and reload them too"})
 	}
 	return w.jsonStatus(status, answer)
 }
 
 func (h *configRoutes) apiConfigStatus() api.ConfigStatus {
-	loaded, c := h.loaded(), h.local.config()
+	loaded, c := h.loaded(), h.local.Config()
 	out := api.ConfigStatus{
 		State:    api.ConfigLoaded,
 		Trigger:  loaded.Trigger,
@@ -83,14 +70,6 @@ func (h *configRoutes) apiConfigStatus() api.ConfigStatus {
 	}
 	out.State = api.ConfigFailed
 	out.SettingsLoaded = loaded.SettingsLoaded
-	out.Errors = loaded.errors()
+	out.Errors = loaded.Errors()
 	return out
-}
-
-// errors returns at least one cause of Failure, which must not be nil.
-func (s LoadStatus) errors() []api.Problem {
-	if found := s.Problems.Errors(); len(found) > 0 {
-		return describe.Problems(found)
-	}
-	return []api.Problem{{Message: s.Failure.Error()}}
 }

@@ -7,24 +7,12 @@ import (
 
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/scheduler"
 )
 
 // This file decides what a confined worker answers. It spares users wrong answers from partial knowledge, and
 // protects nothing: the voters enforce the confinement.
 
 var errAskVoter = codedConflict(api.CodeAskVoter, peer.ErrAskVoter.Error())
-
-// confined reports whether this node is a confined worker.
-func (n localNode) confined() bool { return n.config().Confined }
-
-// leavesToVoters reports whether this node has the definition of a job, but gets neither its state nor its records.
-func (n localNode) leavesToVoters(job *scheduler.Job) bool { return job.Excluded && n.confined() }
-
-// hides is leavesToVoters, except while a run from before a change of tags goes on.
-func (n localNode) hides(job scheduler.JobStatus) bool {
-	return n.leavesToVoters(job.Job) && !job.Running
-}
 
 // confine makes the routes refuse what a confined worker cannot answer.
 func (c catalog) confine(all router) router {
@@ -43,7 +31,7 @@ func (c catalog) admitConfined(rt route, r *http.Request) error {
 	changesAllNodes := rt.method == http.MethodPost && clusterScope(r)
 	namesRun := strings.HasPrefix(rt.pattern, "/jobs/{name}/runs/") // The job may have left this host since.
 	switch {
-	case !c.local.confined():
+	case !c.local.Confined():
 		return nil
 	case rt.wholeCluster, changesAllNodes, c.local.otherNode(r) != "":
 		return errAskVoter
@@ -55,14 +43,14 @@ func (c catalog) admitConfined(rt route, r *http.Request) error {
 
 // admitJob refuses a request about a job or a DAG that this confined worker does not get, and says why.
 func (c catalog) admitJob(r *http.Request, name string) error {
-	cfg := c.local.config()
+	cfg := c.local.Config()
 	for _, job := range cfg.Jobs {
 		isNamed := job.Name == name || job.DAG == name
 		if !isNamed || !tokenOf(r).sees(job.Name) {
 			continue
 		}
-		if status, ok := c.dispatcher.Job(job.Name); ok && cfg.Confined && c.local.hides(status) {
-			reason := cmp.Or(job.RefusesConfined(c.local.name(), cfg.Cluster.Tags), "this node has left the cluster")
+		if status, ok := c.dispatcher.Job(job.Name); ok && cfg.Confined && c.local.Hides(status) {
+			reason := cmp.Or(job.RefusesConfined(c.local.Name(), cfg.Cluster.Tags), "this node has left the cluster")
 			return codedConflict(api.CodeAskVoter, "job "+quoteName(name)+" does not run here ("+reason+"): ask a voter")
 		}
 	}

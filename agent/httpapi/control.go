@@ -60,7 +60,7 @@ func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api
 	if !ok {
 		return answer, scheduler.ErrUnknownJob
 	}
-	node := cmp.Or(r.URL.Query().Get("node"), h.defaultNode(job, q), h.local.name())
+	node := cmp.Or(r.URL.Query().Get("node"), h.defaultNode(job, q), h.local.Name())
 	if node == api.OwnerNode {
 		node = h.ownerOf(job.Job)
 	}
@@ -71,7 +71,7 @@ func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api
 	switch {
 	case node == "":
 		err = unavailable("no node owns job " + quoteName(q.Job) + " now")
-	case node != h.local.name():
+	case node != h.local.Name():
 		answer, err = h.peers.Run(ctx, node, q)
 		if err != nil && !errors.Is(err, scheduler.ErrRan) {
 			err = cmp.Or(h.local.checkConnected(node), unavailable(err.Error()))
@@ -93,7 +93,7 @@ func (h *controlRoutes) dispatch(r *http.Request, q peer.RunRequest) (answer api
 // defaultNode returns the owner of the job for a round of a chain, and for a firing that can't run on this
 // node. Otherwise, and if the owner can't be asked, it returns "".
 func (h *controlRoutes) defaultNode(job scheduler.JobStatus, q peer.RunRequest) string {
-	view := h.local.view()
+	view := h.local.View()
 	needsOwner := !q.Firing.IsZero() && (job.Chained || job.Job.Excluded)
 	canAskPeers := view != nil && view.Lease() == nil
 	if !needsOwner || !canAskPeers {
@@ -104,14 +104,14 @@ func (h *controlRoutes) defaultNode(job scheduler.JobStatus, q peer.RunRequest) 
 
 // ownerOf returns the node that runs a job when it is due, "" if there is none.
 func (h *controlRoutes) ownerOf(job *scheduler.Job) string {
-	view := h.local.view()
+	view := h.local.View()
 	switch {
-	case view != nil && h.local.elects() && job.ClusterPolicy != election.EveryNode:
+	case view != nil && h.local.Elects() && job.ClusterPolicy != election.EveryNode:
 		return job.Decide(true, view).Owner
 	case view != nil && view.Lease() == nil && job.Excluded:
 		return job.Admitted(view).Among(job.Nodes).AvailableLeader()
 	}
-	return h.local.name()
+	return h.local.Name()
 }
 
 // startLimit is how long a start may wait for the end of the instances that it replaces.
@@ -227,7 +227,7 @@ func (h *controlRoutes) cancel(w response, r *http.Request) error {
 		answer, err := h.dispatch(r, peer.RunRequest{Job: name, Cancel: true})
 		return h.respondStart(w, r, answer, err)
 	}
-	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Target: h.local.name()}
+	action := api.Action{At: api.At(time.Now()), Action: "cancel", Job: name, Target: h.local.Name()}
 	err := h.dispatcher.CancelJob(r.Context(), name, origin(r))
 	h.actions.keep(r, action, jobError(name, err))
 	return h.actions.respondEmpty(w, r, name, err)

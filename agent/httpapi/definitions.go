@@ -18,18 +18,16 @@ import (
 func (h *jobRoutes) definitions(w response, r *http.Request) error {
 	secrets := tokenOf(r).scope >= scopeOperate
 	return h.answers.send(w, r, contentTypeJSON, func() ([]byte, error) {
-		cfg := h.local.config()
+		cfg := h.local.Config()
 		list, diags := cfg.Definitions()
 		if diags.HasErrors() {
 			return nil, diags
 		}
-		out := api.Definitions{Node: h.local.name(), Now: api.At(time.Now()), Salt: rand.Text(), Apply: cfg.Apply != nil, Jobs: make([]api.Definition, len(list))}
+		out := api.Definitions{Node: h.local.Name(), Now: api.At(time.Now()), Salt: rand.Text(), Apply: cfg.Apply != nil, Jobs: make([]api.Definition, len(list))}
 		out.Timezone, _ = config.System{}.LocalZone() // if it has no name, no job uses it
-		if s := h.inspector.clusterSurvey(r.Context()); s.knowsMembers() {
-			out.Members = each(s.hosts, func(m health.Host) api.TaggedNode {
-				return api.TaggedNode{Name: m.Name, Tags: m.Tags, Worker: m.Worker, Confined: m.Confined}
-			})
-		}
+		out.Members = each(h.catalog.Members(), func(m health.Host) api.TaggedNode {
+			return api.TaggedNode{Name: m.Name, Tags: m.Tags, Worker: m.Worker, Confined: m.Confined}
+		})
 		out.Project = cfg.Project()
 		for _, j := range cfg.Jobs {
 			if out.Apply && j.Version == 0 {
@@ -54,7 +52,7 @@ func (h *jobRoutes) definitions(w response, r *http.Request) error {
 func (h *jobRoutes) definition(w response, r *http.Request) error {
 	limited := tokenOf(r).jobs != ""
 	return h.answers.send(w, r, contentTypeJSON, func() ([]byte, error) {
-		d, ok := h.local.config().Definition(jobName(r))
+		d, ok := h.local.Config().Definition(jobName(r))
 		if !ok {
 			return nil, errNotFound
 		}

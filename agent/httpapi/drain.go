@@ -48,16 +48,16 @@ func (h *clusterRoutes) undrain(w response, r *http.Request) error {
 
 // drainTarget returns the node that a request names, by default this one. To undo a drain, it need not be known.
 func (h *clusterRoutes) drainTarget(r *http.Request, undo bool) (*election.View, string, error) {
-	view := h.local.view()
+	view := h.local.View()
 	switch {
-	case !h.local.elects():
+	case !h.local.Elects():
 		return nil, "", conflict("without leader election no other node takes over: use yacron2 job pause -all")
 	case view == nil:
 		return nil, "", unavailable("this agent's cluster is not running")
 	}
 	node := cmp.Or(r.URL.Query().Get("node"), view.NodeName())
-	thisNodeIsOutside := view.State().Barred != "" && h.local.members.Status().NoVote != ""
-	targetIsOutside := !view.Knows(node) && slices.Contains(h.local.members.Outsiders(), node)
+	thisNodeIsOutside := view.State().Barred != "" && h.local.Members.Status().NoVote != ""
+	targetIsOutside := !view.Knows(node) && slices.Contains(h.local.Members.Outsiders(), node)
 	if thisNodeIsOutside || targetIsOutside && !undo {
 		return nil, "", conflict("a node without a vote runs only EveryNode jobs, and can neither be drained nor drain others")
 	}
@@ -69,7 +69,7 @@ func (h *clusterRoutes) drainTarget(r *http.Request, undo bool) (*election.View,
 
 // jobsThatNeed returns the jobs that only one node can take.
 func (h *clusterRoutes) jobsThatNeed(view *election.View, node string) (names []string) {
-	for _, job := range h.local.config().Jobs {
+	for _, job := range h.local.Config().Jobs {
 		if job.Enabled && job.ClusterPolicy != election.EveryNode && job.Admitted(view).NeedsNode(node, job.Name, job.Nodes) {
 			names = append(names, job.Name)
 		}
@@ -96,7 +96,7 @@ func (h *clusterRoutes) changeDrains(w response, r *http.Request, action, node s
 func (h *clusterRoutes) apiDrains(r *http.Request) []api.Drain {
 	return each(h.drains.Entries(), func(e drain.Entry) api.Drain {
 		d := api.Drain{Node: e.Node, Since: api.At(e.Since), By: e.By, Done: e.Done}
-		for _, job := range h.local.config().Jobs {
+		for _, job := range h.local.Config().Jobs {
 			if !e.Done && tokenOf(r).sees(job.Name) &&
 				slices.ContainsFunc(h.history.Running(job.Name), func(run history.Run) bool { return run.Node == e.Node }) {
 				d.Running = append(d.Running, job.Name)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/feed"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
@@ -60,10 +61,10 @@ func (e *Events) Observe(event scheduler.Event) {
 		out.Job = event.Job.Name
 	}
 	if event.Run != nil {
-		out.Run = new(apiRun(*event.Run))
+		out.Run = new(inspect.APIRun(*event.Run))
 	}
 	if event.Missed != nil {
-		out.Missed = new(apiMissed(*event.Missed))
+		out.Missed = new(inspect.APIMissed(*event.Missed))
 	}
 	e.publish(out)
 }
@@ -92,7 +93,7 @@ func (e *Events) Paused(news []history.ClusterPause) {
 
 // PauseChanged adds an event for a pause, or for its end if over is true.
 func (e *Events) PauseChanged(p history.Pause, over bool) {
-	event := api.Event{Kind: api.EventPaused, At: api.At(p.Since), Pause: apiPause(&p)}
+	event := api.Event{Kind: api.EventPaused, At: api.At(p.Since), Pause: inspect.APIPause(&p)}
 	if over {
 		event.Kind = api.EventResumed
 	}
@@ -106,7 +107,7 @@ func (e *Events) PauseChanged(p history.Pause, over bool) {
 func remoteEvent(n *history.Entry) (api.Event, bool) {
 	switch r := n.Run; {
 	case n.Missed != nil:
-		m := apiMissed(*n.Missed)
+		m := inspect.APIMissed(*n.Missed)
 		return api.Event{Kind: api.EventMissed, At: m.At, Node: n.Missed.Node, Job: n.Missed.Job, Missed: &m}, true
 	case r == nil, n.Dropped && n.Number == 0:
 		return api.Event{}, false
@@ -118,7 +119,7 @@ func remoteEvent(n *history.Entry) (api.Event, bool) {
 			Trigger: r.Trigger, Firing: api.At(r.Firing), Attempt: r.Attempt, By: r.By,
 		}
 		if r.Outcome != "" {
-			event.Kind, event.At, event.Run = api.EventRunFinished, api.At(r.FinishedAt), new(apiRun(*r))
+			event.Kind, event.At, event.Run = api.EventRunFinished, api.At(r.FinishedAt), new(inspect.APIRun(*r))
 			event.RetryAt, event.Permanent = api.At(r.RetryAt), r.Outcome == history.Failure && r.RetryAt.IsZero()
 		}
 		return event, true
@@ -135,7 +136,7 @@ func (e *Events) ViewChanged() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	view, failure := e.state()
-	c := apiCluster(view, failure)
+	c := inspect.APICluster(view, failure)
 	at := api.At(time.Now())
 	role := api.Role{
 		Enabled: c.Enabled, Leader: c.Leader, IsLeader: c.IsLeader, Quorate: c.Quorate, Conflict: c.Conflict, Stopping: c.Stopping,
@@ -164,7 +165,7 @@ func (e *Events) ViewChanged() {
 func clockOff(m *api.Member) bool { return m.Clock != nil && m.Clock.Excessive }
 
 // Reloaded adds an event for an attempt to load the configuration. cfg is in effect.
-func (e *Events) Reloaded(status LoadStatus, cfg *config.Config) {
+func (e *Events) Reloaded(status inspect.LoadStatus, cfg *config.Config) {
 	out := &api.Reload{
 		State: api.ConfigLoaded, Trigger: status.Trigger, By: status.By, JobSetID: cfg.JobSetID, Jobs: len(cfg.Jobs),
 		Errors: len(status.Problems.Errors()), Warnings: len(status.Problems.Warnings()),

@@ -47,7 +47,7 @@ func (h *hostNames) admits(r *http.Request) bool {
 	if !ok || r.TLS != nil || h.any {
 		return true // DNS rebinding affects only plain TCP
 	}
-	name := hostOf(r.Host)
+	name := HostOf(r.Host)
 	if _, err := netip.ParseAddr(name); err == nil || h.own[name] {
 		return true
 	}
@@ -65,8 +65,8 @@ func (h *hostNames) admits(r *http.Request) bool {
 		slices.ContainsFunc(localNames, func(domain string) bool { return strings.HasSuffix(name, "."+domain) })
 }
 
-// hostOf returns the name or the address in a Host header, without a port.
-func hostOf(header string) string {
+// HostOf returns the name or the address in a Host header, without a port.
+func HostOf(header string) string {
 	if host, _, err := net.SplitHostPort(header); err == nil {
 		header = host
 	}
@@ -77,7 +77,7 @@ func hostOf(header string) string {
 func plainHost(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
 
 func hostError(r *http.Request) error {
-	return bareError(http.StatusMisdirectedRequest, "this agent does not accept the host name "+quoteName(hostOf(r.Host))+
+	return bareError(http.StatusMisdirectedRequest, "this agent does not accept the host name "+quoteName(HostOf(r.Host))+
 		": without tokens, unknown names are rejected to prevent DNS rebinding; "+
 		"if the name is yours, add it to web.hosts, or configure web.tokens")
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/feed"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
@@ -51,7 +52,7 @@ func (h *runRoutes) logs(w response, r *http.Request, job scheduler.JobStatus) e
 			s.add("", api.EventEnd, feed.JSON(api.LogEnd{Reason: api.LogEndNoOutput}))
 			return s.flush()
 		}
-		runs[0].Node = h.local.name() // it may have had another name
+		runs[0].Node = h.local.Name() // it may have had another name
 		lines, err := h.lastLines(s.ctx, runs[0])
 		if err != nil {
 			return errors.Join(err, s.flush())
@@ -162,12 +163,12 @@ func (h *runRoutes) remoteRun(r *http.Request, status scheduler.JobStatus) (newe
 	} else if !clusterScope(r) || status.Job.Local {
 		return newest, false
 	}
-	for _, run := range slices.Concat(records.ClusterRuns(job, shownRuns), records.Running(job)) {
+	for _, run := range slices.Concat(records.ClusterRuns(job, inspect.ShownRuns), records.Running(job)) {
 		if !run.StartedAt.Before(newest.StartedAt) {
 			newest, ok = run, true
 		}
 	}
-	return newest, ok && newest.Node != h.local.name()
+	return newest, ok && newest.Node != h.local.Name()
 }
 
 // tailEvery is the time between polls that return no lines.

@@ -8,36 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/election"
 )
-
-// addRoster completes the view of a cluster that was made by "cluster init".
-func addRoster(c *api.Cluster, s roster.Status) {
-	c.ClusterID, c.NoVote, c.Troubles = s.ID, s.NoVote, append(c.Troubles, s.Troubles...)
-	voters := 0
-	for _, m := range s.Members {
-		c.Roster = append(c.Roster, apiRosterMember(m))
-		if m.Vote {
-			voters++
-		}
-	}
-	if s.NoVote != "" && len(c.Peers) == 0 { // such a node knows nothing of the election
-		c.ClusterSize, c.Quorum, c.Agreeing, c.Stopping = max(voters, 1), election.Quorum(voters), 0, false
-	}
-}
-
-func apiRosterMember(m roster.MemberStatus) api.RosterMember {
-	role := api.RoleVoter
-	if m.Worker {
-		role = api.RoleWorker
-	}
-	return api.RosterMember{
-		Name: m.Name, Address: m.Address, Vote: m.Vote, Role: role, Version: m.Version, JobSetID: m.JobSet, Note: m.Note,
-		Confined: m.Confined, Tags: m.Tags, RemoveAfter: m.RemoveAfter.Seconds(),
-	}
-}
 
 func apiInvitation(i roster.Invitation) api.Invitation {
 	return api.Invitation{
@@ -79,7 +53,7 @@ func changeOfMembers[T any](h *memberRoutes, keys string, change func(*http.Requ
 }
 
 func (h *memberRoutes) invite(r *http.Request, q api.InviteRequest) (any, api.Action, error) {
-	if h.local.config().Cluster == nil {
+	if h.local.Config().Cluster == nil {
 		_ = h.reload(r.Context()) // the file of "cluster init" may be a moment old; Invite reports a missing one
 	}
 	terms := roster.Terms{
@@ -92,7 +66,7 @@ func (h *memberRoutes) invite(r *http.Request, q api.InviteRequest) (any, api.Ac
 		Reusable:    q.Reusable,
 		Max:         q.Max,
 	}
-	token, made, behind, err := h.local.members.Invite(r.Context(), q.Name, terms)
+	token, made, behind, err := h.local.Members.Invite(r.Context(), q.Name, terms)
 	action := api.Action{Action: "invite", Target: q.Name, Detail: inviteDetail(q)}
 	if q.Replace {
 		action.Action = "replace"
@@ -125,7 +99,7 @@ func inviteDetail(q api.InviteRequest) string {
 }
 
 func (h *memberRoutes) invitations(w response, _ *http.Request) error {
-	open, err := h.local.members.Invitations()
+	open, err := h.local.Members.Invitations()
 	if err != nil {
 		return conflict(err.Error())
 	}
@@ -137,13 +111,13 @@ func (h *memberRoutes) invitations(w response, _ *http.Request) error {
 }
 
 func (h *memberRoutes) revoke(r *http.Request, q api.RevokeRequest) (any, api.Action, error) {
-	return struct{}{}, api.Action{Action: "revoke", Target: q.Name}, h.local.members.Revoke(r.Context(), q.Name)
+	return struct{}{}, api.Action{Action: "revoke", Target: q.Name}, h.local.Members.Revoke(r.Context(), q.Name)
 }
 
 func (h *memberRoutes) remove(r *http.Request, q api.RemoveRequest) (any, api.Action, error) {
-	behind, err := h.local.cluster.Remove(r.Context(), q.Name, q.Force)
+	behind, err := h.local.Cluster.Remove(r.Context(), q.Name, q.Force)
 	removal := api.Removal{Behind: behind}
-	open, _ := h.local.members.Invitations() // A lease backend has none.
+	open, _ := h.local.Members.Invitations() // A lease backend has none.
 	for _, i := range open {
 		if i.Reusable() && i.Fits(q.Name) {
 			removal.Invitations = append(removal.Invitations, i.Name)
@@ -153,7 +127,7 @@ func (h *memberRoutes) remove(r *http.Request, q api.RemoveRequest) (any, api.Ac
 }
 
 func (h *memberRoutes) tag(r *http.Request, q api.TagRequest) (any, api.Action, error) {
-	err := h.local.members.Tag(r.Context(), q.Name, q.Tags)
+	err := h.local.Members.Tag(r.Context(), q.Name, q.Tags)
 	detail := cmp.Or(strings.Join(q.Tags, ","), "no tags")
 	return h.member(q.Name), api.Action{Action: "tag", Target: q.Name, Detail: detail}, err
 }
@@ -165,26 +139,26 @@ func (h *memberRoutes) leave(r *http.Request, _ struct{}) (any, api.Action, erro
 }
 
 func (h *memberRoutes) demote(r *http.Request, q api.DemoteRequest) (any, api.Action, error) {
-	err := h.local.members.Demote(r.Context(), q.Name, q.Force)
+	err := h.local.Members.Demote(r.Context(), q.Name, q.Force)
 	return h.member(q.Name), api.Action{Action: "demote", Target: q.Name}, err
 }
 
 func (h *memberRoutes) promote(r *http.Request, q api.PromoteRequest) (any, api.Action, error) {
-	err := h.local.members.Promote(r.Context(), q.Name)
+	err := h.local.Members.Promote(r.Context(), q.Name)
 	return h.member(q.Name), api.Action{Action: "promote", Target: q.Name}, err
 }
 
 func (h *memberRoutes) member(name string) api.RosterMember {
-	for _, m := range h.local.members.Status().Members {
+	for _, m := range h.local.Members.Status().Members {
 		if m.Name == name {
-			return apiRosterMember(m)
+			return inspect.APIRosterMember(m)
 		}
 	}
 	return api.RosterMember{Name: name, Note: "is no longer a member"}
 }
 
 func (h *memberRoutes) recover(r *http.Request, q api.RecoverRequest) (_ any, action api.Action, _ error) {
-	survivors, lost, err := h.local.members.Recover(r.Context(), q.Keep)
+	survivors, lost, err := h.local.Members.Recover(r.Context(), q.Keep)
 	if len(q.Keep) > 0 {
 		action = api.Action{Action: "recover", Detail: "without " + strings.Join(lost, ", ")}
 	}

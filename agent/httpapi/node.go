@@ -8,12 +8,11 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/internal/exposition"
 	"github.com/yacron2/yacron2/internal/version"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/history/archive"
-	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/ui"
 )
 
@@ -46,7 +45,7 @@ func access(w response, r *http.Request) error {
 // nodeRoutes show the health and the resources of this agent.
 type nodeRoutes struct {
 	dispatcher *scheduler.Dispatcher
-	machine    machine
+	inspector  *inspect.Inspector
 	answers    throttle
 	local      localNode
 	ready      func() error
@@ -55,7 +54,7 @@ type nodeRoutes struct {
 }
 
 func (h *nodeRoutes) jobSetID(w response, r *http.Request) error {
-	c := h.local.config()
+	c := h.local.Config()
 	if wantsJSON(r) {
 		return w.json(api.JobSetID{JobSetID: c.JobSetID, Jobs: len(c.Jobs)})
 	}
@@ -98,34 +97,9 @@ func respondHealth(w response, r *http.Request, err error) error {
 	}
 }
 
-// machine reads what the agent needs from its machine.
-type machine struct {
-	name         func() string
-	archive      *archive.Archive
-	durable      bool
-	logBlocked   func() bool
-	certificates func() []api.Certificate
-	undelivered  func() []report.Undelivered
-}
-
-func machineOf(c Config) machine {
-	return machine{name: c.Node, archive: c.Archive, durable: c.Durable, logBlocked: c.LogBlocked, certificates: c.Certificates, undelivered: c.Undelivered}
-}
-
-func (m machine) state() api.Node {
-	out := api.Node{Name: m.name(), Certificates: m.certificates(), LogBlocked: m.logBlocked()}
-	if u := m.archive.Usage(); m.durable {
-		out.Disk = &api.Disk{Used: u.Used, Limit: u.Limit, Free: u.Free, Full: u.DiskFull, Error: errorText(u.Err)}
-	}
-	for _, u := range m.undelivered() {
-		out.Undelivered = append(out.Undelivered, api.Undelivered{At: api.At(u.At), Job: u.Job, Hook: string(u.Hook), Reporter: u.Reporter, Error: u.Error})
-	}
-	return out
-}
-
 // node serves the state of the machine.
 func (h *nodeRoutes) node(w response, r *http.Request) error {
-	out := h.machine.state()
+	out := h.inspector.Machine()
 	out.Undelivered = visible(r, out.Undelivered, func(u api.Undelivered) string { return u.Job })
 	return w.json(out)
 }

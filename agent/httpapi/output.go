@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/feed"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
@@ -25,7 +26,7 @@ type runRoutes struct {
 	local      localNode
 	catalog    catalog
 	dispatcher *scheduler.Dispatcher
-	history    History
+	history    inspect.History
 	archive    *archive.Archive
 	peers      *peer.Client
 	streams    streams
@@ -51,7 +52,7 @@ func (h *runRoutes) requestedRun(r *http.Request) (history.Run, error) {
 
 	run.Job = job
 	run.ID = id
-	run.Node = cmp.Or(run.Node, node, h.local.name())
+	run.Node = cmp.Or(run.Node, node, h.local.Name())
 	return run, nil
 }
 
@@ -140,7 +141,7 @@ func (h *runRoutes) lastLines(ctx context.Context, run history.Run) ([]history.L
 // findRun returns the record of a run of any node.
 func (h *runRoutes) findRun(job, id string) (history.Run, bool) {
 	running := h.history.Running(job) // first, so that a run that ends now is in one of the lists
-	for _, run := range slices.Concat(h.history.Runs(job), h.history.ClusterRuns(job, 2*shownRuns), running) {
+	for _, run := range slices.Concat(h.history.Runs(job), h.history.ClusterRuns(job, 2*inspect.ShownRuns), running) {
 		if run.ID == id {
 			return run, true
 		}
@@ -163,7 +164,7 @@ func (h *runRoutes) runRecord(w response, r *http.Request) error {
 		return unknownRun(id)
 	}
 	if run.Outcome == "" {
-		running := scopedRuns(h.local, h.history, true).apiRunning(run)
+		running := h.catalog.Runs(true).APIRunning(run)
 		return w.json(api.RunRecord{Job: job, Status: api.RecordRunning, Time: running.StartedAt, Running: &running})
 	}
 	return w.json(apiRecord(history.Record{Run: &run}))

@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
@@ -29,7 +30,7 @@ type pauseRoutes struct {
 	local      localNode
 	catalog    catalog
 	dispatcher *scheduler.Dispatcher
-	history    History
+	history    inspect.History
 	peers      *peer.Client
 	actions    actionLog
 	events     *Events
@@ -44,16 +45,16 @@ func (h *pauseRoutes) pause(w response, r *http.Request) error {
 	case clusterScope(r):
 		return h.replicatePause(w, r, p, false)
 	case h.local.otherNode(r) != "":
-		return w.result(apiPause(&p), h.forward(r, p, false))
+		return w.result(inspect.APIPause(&p), h.forward(r, p, false))
 	}
-	answer := apiPause(&p)
+	answer := inspect.APIPause(&p)
 	err = h.dispatcher.PauseJob(p)
 	if unstored, ok := errors.AsType[*scheduler.NotStoredError](err); ok {
 		answer.Warning = "the pause lasts until the agent stops, because it cannot be stored: " + unstored.Err.Error()
 	} else if err != nil {
 		return jobError(p.Job, err)
 	}
-	h.actions.record(r, pauseAction(p, false, h.local.name()), nil)
+	h.actions.record(r, pauseAction(p, false, h.local.Name()), nil)
 	h.events.PauseChanged(p, false)
 	return w.json(answer)
 }
@@ -133,7 +134,7 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 	if _, paused := h.history.Pause(p.Job); !p.Pattern && !known && !(over && paused) {
 		return errNotFound
 	}
-	if reason := h.local.cutOff(); reason != "" {
+	if reason := h.local.CutOff(); reason != "" {
 		return conflict("no other node can be reached: " + reason)
 	}
 	// Replicate the pause even if the client disconnects.
@@ -148,22 +149,9 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 	answer := api.ClusterPause{Unreached: unreached}
 	if !over {
 		p.Everywhere = true
-		answer.Pause = apiPause(&p)
+		answer.Pause = inspect.APIPause(&p)
 	}
 	return w.json(answer)
-}
-
-// cutOff says why this node does not even know the other nodes of its cluster; "" if it does, or has none.
-func (n localNode) cutOff() string {
-	cluster, view := n.config().Cluster, n.view()
-	switch {
-	case cluster == nil:
-	case view == nil && cluster.Gossip == nil:
-		return "the cluster backend is not running"
-	case view != nil && view.State().Barred != "" && n.members.Status().ID == "":
-		return view.State().Barred
-	}
-	return ""
 }
 
 // resume ends the pause of a job, on this node or on all.
@@ -180,7 +168,7 @@ func (h *pauseRoutes) resume(w response, r *http.Request) error {
 		return w.send(http.StatusOK, "application/octet-stream", nil)
 	}
 	err := h.dispatcher.ResumeJob(name)
-	if errors.Is(err, scheduler.ErrPausedEverywhere) && h.local.config().Cluster == nil { // there are no other nodes
+	if errors.Is(err, scheduler.ErrPausedEverywhere) && h.local.Config().Cluster == nil { // there are no other nodes
 		_, err = h.peers.Pause(r.Context(), end, true, tokenOf(r).filter())
 	}
 	if unstored, ok := errors.AsType[*scheduler.NotStoredError](err); ok {
@@ -189,7 +177,7 @@ func (h *pauseRoutes) resume(w response, r *http.Request) error {
 	if err == nil {
 		h.events.PauseChanged(end, true)
 	}
-	h.actions.keep(r, pauseAction(end, true, h.local.name()), jobError(name, err))
+	h.actions.keep(r, pauseAction(end, true, h.local.Name()), jobError(name, err))
 	return h.actions.respondEmpty(w, r, name, err)
 }
 
@@ -222,15 +210,4 @@ func pauseRequest(body io.Reader) (api.PauseRequest, error) {
 		return request, badRequest("by is too long: 100 characters at most")
 	}
 	return request, nil
-}
-
-func apiPause(p *history.Pause) *api.Pause {
-	if p == nil {
-		return nil
-	}
-	out := &api.Pause{Since: api.At(p.Since), Until: api.At(p.Until), Note: api.NullString(p.Note), By: api.NullString(p.By), Everywhere: p.Everywhere}
-	if p.Pattern {
-		out.Match = p.Job
-	}
-	return out
 }

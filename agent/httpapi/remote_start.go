@@ -42,7 +42,7 @@ func (h *controlRoutes) checkFirstJobs(ctx context.Context, firsts []*scheduler.
 	asked := make(map[string]bool)
 	for _, job := range firsts {
 		owner := h.ownerOf(job)
-		startsHere := h.local.usesLease() && !job.Excluded
+		startsHere := h.local.UsesLease() && !job.Excluded
 		if startsHere || owner == "" || asked[owner] {
 			continue
 		}
@@ -58,17 +58,11 @@ func (h *controlRoutes) checkFirstJobs(ctx context.Context, firsts []*scheduler.
 // refusesStarts reports whether a node refuses starts through this one.
 func (h *controlRoutes) refusesStarts(ctx context.Context, node string) (bool, error) {
 	switch {
-	case node == h.local.name():
+	case node == h.local.Name():
 		return false, nil
-	case h.local.usesLease():
+	case h.local.UsesLease():
 		report, _ := hostjobs.ReportOf(h.catalog.history.Host(node), time.Now())
 		return report.NoRemoteStart, nil
 	}
 	return h.peers.RefusesStarts(ctx, node)
-}
-
-// usesLease reports whether the backend is a lease store, whose nodes cannot ask each other.
-func (n localNode) usesLease() bool {
-	view := n.view()
-	return view != nil && view.Lease() != nil
 }

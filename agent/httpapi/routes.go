@@ -9,11 +9,11 @@ import (
 
 // routes lists every route of the API. Each group of routes gets only the components that it needs.
 func routes(c Config) router {
-	d, local, answers := c.Dispatcher, localNode{c.Node, c.Current, c.Cluster, c.Members}, newThrottle()
-	known := catalog{local, d, c.History}
+	d, local, answers := c.Dispatcher, localNode{c.Local()}, newThrottle()
+	known := catalog{c.Inspector, local, d, c.History}
 	actions := actionLog{c.Logger, c.Actions}
 	streams := streams{make(chan struct{}, cmp.Or(c.MaxStreams, connectionLimit()/2)), c.Logger}
-	jobs := &jobRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, versions: c.Apply, answers: answers, inspector: NewInspector(c)}
+	jobs := &jobRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, versions: c.Apply, answers: answers}
 	control := &controlRoutes{local: local, catalog: known, dispatcher: d, peers: c.Peers, actions: actions, sendTests: c.TestReports}
 	pauses := &pauseRoutes{local: local, catalog: known, dispatcher: d, history: c.History, peers: c.Peers, actions: actions, events: c.Events}
 	runs := &runRoutes{local: local, catalog: known, dispatcher: d, history: c.History, archive: c.Archive, peers: c.Peers, streams: streams}
@@ -21,7 +21,7 @@ func routes(c Config) router {
 	cluster := &clusterRoutes{local: local, drains: c.Drains, history: c.History, peers: c.Peers, answers: answers, actions: actions, certificates: c.Certificates, loaded: c.Loaded}
 	members := &memberRoutes{local: local, depart: c.Leave, actions: actions, ready: c.Ready, reload: c.Reload}
 	applied := &applyRoutes{local: local, versions: c.Apply, actions: actions, log: c.Logger}
-	node := &nodeRoutes{dispatcher: d, machine: machineOf(c), answers: answers, local: local, ready: c.Ready, scrape: c.Metrics, log: c.Logger}
+	node := &nodeRoutes{dispatcher: d, inspector: c.Inspector, answers: answers, local: local, ready: c.Ready, scrape: c.Metrics, log: c.Logger}
 	loading := &configRoutes{local: local, peers: c.Peers, actions: actions, loaded: c.Loaded, reload: c.Reload}
 	feeds := &feedRoutes{local: local, streams: streams, events: c.Events, agentLog: c.Log}
 	metricsOn := func() bool { return webOf(c.Current()).Metrics.Enabled }

@@ -151,7 +151,7 @@ func (h *feedRoutes) follow(w response, r *http.Request) error {
 	return h.streams.events(w, r, func(s *eventStream) error {
 		reader, known := h.events.feed.Reader(wants, r.Header.Get("Last-Event-ID"), last)
 		return s.followFeed(reader, known, func(lost int) any {
-			return api.Event{Kind: api.EventLost, At: api.At(time.Now()), Node: h.local.name(), Lost: &lost}
+			return api.Event{Kind: api.EventLost, At: api.At(time.Now()), Node: h.local.Name(), Lost: &lost}
 		})
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
@@ -59,7 +60,7 @@ func apiTotal(t archive.Total) api.RunTotal {
 		out.MaxDuration = new(t.Max.Seconds())
 	}
 	if t.Newest != nil {
-		out.LastRun = new(apiRun(*t.Newest))
+		out.LastRun = new(inspect.APIRun(*t.Newest))
 	}
 	return out
 }

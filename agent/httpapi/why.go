@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/agent/hostjobs"
+	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
@@ -24,13 +25,13 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 		return p.err
 	}
 	j := job.Job
-	runs := scopedRuns(h.local, h.history, h.aboutCluster(r)).of(job)
-	why := api.Why{Name: j.Name, Node: h.local.name(), Owed: apiOwed(job.Owed), Retry: apiRetry(job.Retry), Running: runs.runningOn(j.Name)}
-	why.Host, why.Delay = runs.hostOf(job), job.Delay.Seconds()
-	why.Runs, why.Missed = runs.recorded(j.Name)
+	runs := h.catalog.Runs(h.aboutCluster(r)).Of(job)
+	why := api.Why{Name: j.Name, Node: h.local.Name(), Owed: inspect.APIOwed(job.Owed), Retry: inspect.APIRetry(job.Retry), Running: runs.RunningOn(j.Name)}
+	why.Host, why.Delay = runs.HostOf(job), job.Delay.Seconds()
+	why.Runs, why.Missed = runs.Recorded(j.Name)
 	for _, v := range h.decisions(job, at) {
 		d := apiDecision(v)
-		if runs.cluster {
+		if runs.Cluster {
 			d.Node = cmp.Or(v.Node, why.Node)
 		}
 		why.Decisions = append(why.Decisions, d)
@@ -42,7 +43,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 			why.Runs = h.archivedRuns(job, runs)
 		}
 		if len(why.Runs) == 0 {
-			why.RecordsFrom = h.recordsFrom(j.Name)
+			why.RecordsFrom = h.catalog.RecordsFrom(j.Name)
 		}
 		why.FailsSince = h.failsSince(r, j, why.Runs)
 		return w.json(why)
@@ -62,7 +63,7 @@ func (h *jobRoutes) why(w response, r *http.Request, job scheduler.JobStatus) er
 		return !m.Firing.Equal(at) && (m.Count == 0 || outside(m.First, m.Firing))
 	})
 	if len(why.Running)+len(why.Runs)+len(why.Missed) == 0 {
-		if err := h.addArchived(&why, at, runs.cluster); err != nil {
+		if err := h.addArchived(&why, at, runs.Cluster); err != nil {
 			return err
 		}
 	}
@@ -145,16 +146,16 @@ func (h *jobRoutes) skipNotes(status scheduler.JobStatus, at time.Time) []histor
 
 // addArchived adds the records of a firing that are no longer among the recent ones.
 func (h *jobRoutes) addArchived(why *api.Why, at time.Time, cluster bool) error {
-	q, missed := archive.Query{Job: why.Name, Node: why.Host, From: at}, apiClusterMissed
+	q, missed := archive.Query{Job: why.Name, Node: why.Host, From: at}, inspect.APIClusterMissed
 	if !cluster {
-		q.Node, missed = why.Node, apiMissed
+		q.Node, missed = why.Node, inspect.APIMissed
 	}
 	records, err := h.archived(q, func(r history.Record) bool {
 		return ofFiring(r, at) && (why.Host != "" || !ofOtherHost(r, why.Node))
 	})
 	for _, r := range records {
 		if r.Run != nil {
-			why.Runs = append(why.Runs, apiRun(*r.Run))
+			why.Runs = append(why.Runs, inspect.APIRun(*r.Run))
 		} else {
 			why.Missed = append(why.Missed, missed(*r.Missed))
 		}
@@ -192,17 +193,17 @@ func withSkips(decisions, skips []scheduler.Decided, at time.Time) []scheduler.D
 
 // whyNow is the verdict on a firing that is due now. Other nodes can still deny the claim of
 // a Leader job.
-func (h *jobRoutes) whyNow(job scheduler.JobStatus, runs jobRuns) *api.WhyNow {
+func (h *jobRoutes) whyNow(job scheduler.JobStatus, runs inspect.Runs) *api.WhyNow {
 	skip := func(code, reason string) *api.WhyNow {
 		return &api.WhyNow{Action: election.Skip.String(), Code: code, Reason: reason}
 	}
 	j, now := job.Job, time.Now()
-	d := j.Decide(h.local.elects(), h.local.view())
+	d := j.Decide(h.local.Elects(), h.local.View())
 	leftToOwner := d.Code == election.CodeNotLeader || d.Code == election.CodeNotOwner
 	switch {
 	case j.DisabledReason != "" && !leftToOwner:
 		return skip(scheduler.CodeDisabled, j.DisabledReason+": the job is disabled")
-	case switchedOff(j):
+	case j.SwitchedOff():
 		return skip("disabled", "the job is disabled")
 	case len(j.After) == 0 && j.Schedule.Manual() && j.ScheduleText != hostjobs.UnknownSchedule:
 		return skip("on-request", "the job is never due: its schedule is manual, so it runs only on request")
@@ -210,12 +211,12 @@ func (h *jobRoutes) whyNow(job scheduler.JobStatus, runs jobRuns) *api.WhyNow {
 		return skip(codeExcept, exceptReason(j, now))
 	case job.Pause != nil:
 		return skip(scheduler.CodePaused, scheduler.PauseText(*job.Pause))
-	case job.Host != "" && !runs.reachable(job.Host):
+	case job.Host != "" && !runs.Reachable(job.Host):
 		return skip(election.CodeNoNode, "its host "+job.Host+" does not answer, and no other node runs it")
 	}
-	if runs.hostOf(job) != "" {
+	if runs.HostOf(job) != "" {
 		d.Reason = "the job belongs to that host"
-		job.Running = job.Running || len(runs.runningOn(j.Name)) > 0
+		job.Running = job.Running || len(runs.RunningOn(j.Name)) > 0
 	}
 	if d.Code == election.CodeNoNode {
 		d.Reason += "; a node whose jobs differ from the leader's does not count"

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 	"github.com/yacron2/yacron2/test/testutil"
@@ -21,5 +22,14 @@ func TestWhyFindsRecordsThatAreDaysAfterTheirFiring(t *testing.T) {
 		if err := h.addArchived(&why, at, true); err != nil || len(why.Runs)+len(why.Missed) != 1 {
 			t.Errorf("%+v, %v", why, err)
 		}
+	}
+}
+
+func TestWhyShowsAReplacedRun(t *testing.T) {
+	at := time.Unix(1e9, 0)
+	got := withSkips([]scheduler.Decided{{First: at, Firing: at, Outcome: scheduler.DecidedRun}},
+		[]scheduler.Decided{{First: at, Firing: at, Code: scheduler.CodeReplaced}}, at)
+	if len(got) != 1 || got[0].Code != scheduler.CodeReplaced {
+		t.Errorf("decisions %+v", got)
 	}
 }

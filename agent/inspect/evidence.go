@@ -1,4 +1,4 @@
-package httpapi
+package inspect
 
 import (
 	"slices"
@@ -21,7 +21,7 @@ func (s *survey) evidence(status *scheduler.JobStatus) health.Evidence {
 		first := job.Schedule.Next(span.First.Add(-1), job.Location)
 		return !first.After(limit) // also if the search has found none
 	}
-	progress := s.dispatcher.Progress(job.Name)
+	progress := s.cfg.Dispatcher.Progress(job.Name)
 	if progress == nil || !slices.ContainsFunc(progress.Pending, hasDueFiring) {
 		return health.Evidence{} // Nearly all jobs end here, without the slow search for the previous firing.
 	}
@@ -34,15 +34,15 @@ func (s *survey) evidence(status *scheduler.JobStatus) health.Evidence {
 		return health.Evidence{Due: due, Decided: true}
 	}
 
-	records := s.history
+	records := s.runs.History
 	if s.perHost(job) {
-		records = records.Host(s.runs.node)
+		records = records.Host(s.runs.Node)
 	}
 	backlogMayWait := status.Chained || job.CatchupJitter > 0
 	return health.Evidence{
 		Due:      due,
 		Recorded: hasRecordSince(records, job.Name, due),
-		Running:  status.Running || slices.ContainsFunc(records.Running(job.Name), func(r history.Run) bool { return !s.runs.apiRunning(r).Unreachable }),
+		Running:  status.Running || slices.ContainsFunc(records.Running(job.Name), func(r history.Run) bool { return !s.runs.APIRunning(r).Unreachable }),
 		Waits:    status.Waiting != "" || status.Retry != nil || len(status.Awaiting) > 0 || status.Owed != nil && backlogMayWait,
 		Held:     status.Pause != nil || status.Blocked,
 	}
@@ -51,7 +51,7 @@ func (s *survey) evidence(status *scheduler.JobStatus) health.Evidence {
 // scheduledSince returns the instant after which a job is known to have had its present schedule.
 func (s *survey) scheduledSince(progress *scheduler.Progress) time.Time {
 	if progress.Since.IsZero() { // no node has stored a state for it
-		return s.loaded().LoadedAt
+		return s.cfg.Loaded().LoadedAt
 	}
 	return progress.Since
 }

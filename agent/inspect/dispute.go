@@ -1,4 +1,4 @@
-package httpapi
+package inspect
 
 import (
 	"context"
@@ -12,10 +12,10 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// dispute returns nil unless the jobs of this node are outvoted. It asks no other node.
-func (n localNode) dispute() *health.Dispute {
-	view := n.view()
-	if view == nil || !n.elects() {
+// Dispute returns nil unless the jobs of this node are outvoted. It asks no other node.
+func (n Local) Dispute() *health.Dispute {
+	view := n.View()
+	if view == nil || !n.Elects() {
 		return nil
 	}
 	if lease := view.Lease(); lease != nil {
@@ -24,7 +24,7 @@ func (n localNode) dispute() *health.Dispute {
 		}
 		return &health.Dispute{Winners: []string{view.Leader()}}
 	}
-	own := n.config().JobSetID
+	own := n.Config().JobSetID
 	if view.State().Barred != "" {
 		return n.disputeWithoutVote(own)
 	}
@@ -41,9 +41,9 @@ func (n localNode) dispute() *health.Dispute {
 }
 
 // disputeWithoutVote is dispute for a member that knows the voters only from the roster.
-func (n localNode) disputeWithoutVote(own string) *health.Dispute {
+func (n Local) disputeWithoutVote(own string) *health.Dispute {
 	jobSets, voters := make(map[string]string), 0
-	for _, m := range n.members.Status().Members {
+	for _, m := range n.Members.Status().Members {
 		if !m.Vote {
 			continue
 		}
@@ -55,12 +55,12 @@ func (n localNode) disputeWithoutVote(own string) *health.Dispute {
 	return health.DisputeAmong(own, jobSets, voters)
 }
 
-// compareWait bounds how long a list of jobs waits for another node.
-const compareWait = time.Second
+// CompareWait bounds how long a list of jobs waits for another node.
+const CompareWait = time.Second
 
 // disputes finds out which jobs a dispute is about. It keeps the newest comparison, because dashboards poll.
 type disputes struct {
-	local  localNode
+	local  Local
 	peers  *peer.Client
 	newest atomic.Pointer[comparison]
 }
@@ -87,15 +87,15 @@ func newComparison(own, other string, differences config.JobDifferences) *compar
 	return c
 }
 
-// current is localNode.dispute with the names of the jobs, if a winner tells them.
+// current is Local.dispute with the names of the jobs, if a winner tells them.
 func (s *disputes) current(ctx context.Context) *health.Dispute {
-	own, dispute := s.local.config().JobSetID, s.local.dispute()
+	own, dispute := s.local.Config().JobSetID, s.local.Dispute()
 	if dispute == nil || dispute.JobSet == "" {
 		return dispute
 	}
 	known := s.newest.Load()
 	if known == nil || known.own != own || known.other != dispute.JobSet {
-		ctx, cancel := context.WithTimeout(ctx, compareWait)
+		ctx, cancel := context.WithTimeout(ctx, CompareWait)
 		defer cancel()
 		differences, err := s.peers.Differences(ctx, dispute.Winners[0])
 		if err != nil {

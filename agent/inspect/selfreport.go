@@ -1,4 +1,4 @@
-package httpapi
+package inspect
 
 import (
 	"fmt"
@@ -20,16 +20,16 @@ func (in *Inspector) SelfReport() health.SelfReport {
 	if s.view != nil {
 		report.Tags = s.view.State().Tags
 	}
-	if web := in.local.config().Web; web != nil && in.local.usesLease() {
+	if web := in.local.Config().Web; web != nil && in.local.UsesLease() {
 		report.NoRemoteStart = !web.RemoteStart
 	}
-	for _, job := range in.local.config().Jobs {
-		if job.Excluded || switchedOff(job) {
+	for _, job := range in.local.Config().Jobs {
+		if job.Excluded || job.SwitchedOff() {
 			continue
 		}
 		own := health.JobReport{Lacks: s.lacks(job)}
 		if s.perHost(job) {
-			if status, ok := in.dispatcher.Job(job.Name); ok {
+			if status, ok := in.cfg.Dispatcher.Job(job.Name); ok {
 				own = s.jobReport(&status)
 			}
 		}
@@ -54,13 +54,13 @@ func (s *survey) lacks(job *scheduler.Job) string {
 
 // lackBeforeFirstRun is "" for a job that has run. Its result counts then, because a file may exist only when it is due.
 func (s *survey) lackBeforeFirstRun(job *scheduler.Job) string {
-	lack := s.preflight(job.Name)
+	lack := s.cfg.Preflight(job.Name)
 	if lack == "" {
 		return ""
 	}
-	runs := s.history.ClusterRunRefs
+	runs := s.cfg.History.ClusterRunRefs
 	if s.perHost(job) {
-		runs = s.history.RecentRunRefs
+		runs = s.cfg.History.RecentRunRefs
 	}
 	if len(runs(job.Name, 1)) > 0 {
 		return ""
@@ -86,7 +86,7 @@ func (s *survey) jobReport(status *scheduler.JobStatus) health.JobReport {
 			Firing: api.At(last.Firing), FinishedAt: api.At(last.FinishedAt), RetryAt: api.At(last.RetryAt),
 		}
 	}
-	mayHaveProblem := report.Failed != nil || len(s.history.Missed(status.Job.Name, 1)) > 0
+	mayHaveProblem := report.Failed != nil || len(s.cfg.History.Missed(status.Job.Name, 1)) > 0
 	if mayHaveProblem && !s.runs.alone {
 		own := s.ownResults(status)
 		report.FailedAgain = len(own.FailedAgain) > 0
@@ -100,11 +100,11 @@ func (s *survey) jobReport(status *scheduler.JobStatus) health.JobReport {
 // ownResults returns the facts that follow from this node's runs and misses of a job that each host runs.
 func (s *survey) ownResults(status *scheduler.JobStatus) *health.Facts {
 	records := s.runs
-	records.History = s.history.Host(records.node)
+	records.History = s.cfg.History.Host(records.Node)
 	own := results{
 		survey: s, definition: status.Job, job: &api.Job{Name: status.Job.Name},
 		facts:   &health.Facts{PerHost: true, Chained: status.Chained},
-		records: records, recent: records.recent(status.Job.Name, shownRuns),
+		records: records, recent: records.Recent(status.Job.Name, ShownRuns),
 	}
 	own.addRuns()
 	own.addMisses()
@@ -113,20 +113,20 @@ func (s *survey) ownResults(status *scheduler.JobStatus) *health.Facts {
 
 // ownTroubles returns the problems that only this node can see.
 func (in *Inspector) ownTroubles() []health.Problem {
-	node := in.machine.state()
-	loaded := in.loaded()
+	node := in.Machine()
+	loaded := in.cfg.Loaded()
 	var list health.List
-	list.Add(in.local.cluster.OwnTroubles()...)
-	if troubles := in.local.members.Status().Troubles; len(troubles) > 0 {
+	list.Add(in.local.Cluster.OwnTroubles()...)
+	if troubles := in.local.Members.Status().Troubles; len(troubles) > 0 {
 		list.Add(health.Trouble(health.CodeCluster, node.Name, strings.Join(troubles, "; "), "members"))
 	}
 	if loaded.Failure != nil {
-		cause := "The last reload failed, and " + health.AfterFailedReload(loaded.SettingsLoaded) + ": " + health.ConfigText(loaded.errors()[0])
+		cause := "The last reload failed, and " + health.AfterFailedReload(loaded.SettingsLoaded) + ": " + health.ConfigText(loaded.Errors()[0])
 		p := health.Trouble(health.CodeReload, node.Name, cause)
 		p.Repair = "Once the cause is fixed, on " + node.Name + ": yacron2 reload"
 		list.Add(p)
 	}
-	for _, r := range in.dispatcher.Unkillable() {
+	for _, r := range in.cfg.Dispatcher.Unkillable() {
 		p := health.Trouble(health.CodeSignal, node.Name, "A run of "+r.Job+" cannot be ended: the agent is not permitted to signal its processes", r.Job)
 		p.Jobs = []string{r.Job}
 		p.Repair = fmt.Sprintf("Give the agent the capability CAP_KILL. To end the run, as root on %s: kill -KILL -%d", node.Name, r.PID)
@@ -140,7 +140,7 @@ func (in *Inspector) ownTroubles() []health.Problem {
 // cannot run: these are judged as jobs, because another node may run them.
 func (in *Inspector) ignoredParts(diags config.Diagnostics) []api.Problem {
 	disabled := make(map[string]bool)
-	for _, job := range in.local.config().Jobs {
+	for _, job := range in.local.Config().Jobs {
 		if job.DisabledReason != "" {
 			disabled[job.Name] = true
 		}

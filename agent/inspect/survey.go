@@ -1,4 +1,4 @@
-package httpapi
+package inspect
 
 import (
 	"cmp"
@@ -12,28 +12,9 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 )
-
-// Inspector collects the facts that package health judges. Its methods are safe for concurrent use.
-type Inspector struct {
-	catalog
-	disputes  *disputes
-	machine   machine
-	actions   trail.Actions
-	loaded    func() LoadStatus
-	preflight func(job string) string
-	started   time.Time
-}
-
-// NewInspector returns an Inspector that reads the same components as the API.
-func NewInspector(c Config) *Inspector {
-	local := localNode{c.Node, c.Current, c.Cluster, c.Members}
-	return &Inspector{
-		catalog: catalog{local, c.Dispatcher, c.History}, disputes: &disputes{local: local, peers: c.Peers},
-		machine: machineOf(c), actions: c.Actions, loaded: c.Loaded, preflight: c.Preflight, started: time.Now(),
-	}
-}
 
 // survey has the facts that are the same for all jobs, as they are at one instant.
 type survey struct {
@@ -41,7 +22,7 @@ type survey struct {
 	now     time.Time
 	view    *election.View // may be nil
 	elect   bool
-	runs    jobRuns
+	runs    Runs
 	hosts   []health.Host // this node first
 	dispute *health.Dispute
 	cutOff  string
@@ -54,9 +35,9 @@ type survey struct {
 // survey asks no other node.
 func (in *Inspector) survey() *survey {
 	s := &survey{
-		Inspector: in, now: time.Now(), view: in.local.view(), elect: in.local.elects(), cutOff: in.local.cutOff(),
-		runs:   scopedRuns(in.local, in.history, true),
-		drains: sync.OnceValue(in.actions.Drains),
+		Inspector: in, now: time.Now(), view: in.local.View(), elect: in.local.Elects(), cutOff: in.local.CutOff(),
+		runs:   in.Runs(true),
+		drains: sync.OnceValue(in.cfg.Actions.Drains),
 	}
 	s.followers = sync.OnceValue(s.findFollowers)
 	return s
@@ -68,6 +49,16 @@ func (in *Inspector) clusterSurvey(ctx context.Context) *survey {
 	s.hosts = s.findHosts()
 	s.dispute = in.disputes.current(ctx)
 	return s
+}
+
+// Members returns all nodes that could run a job, this node first. It returns nil if some are not known.
+func (in *Inspector) Members() []health.Host {
+	s := in.survey()
+	s.hosts = s.findHosts()
+	if !s.knowsMembers() {
+		return nil
+	}
+	return s.hosts
 }
 
 // knowsMembers reports whether hosts has all nodes that could run a job.
@@ -84,7 +75,7 @@ func (s *survey) knowsMembers() bool {
 }
 
 func (s *survey) findHosts() []health.Host {
-	self := health.Host{Name: s.runs.node}
+	self := health.Host{Name: s.runs.Node}
 	if s.view == nil {
 		return []health.Host{self}
 	}
@@ -97,7 +88,7 @@ func (s *survey) findHosts() []health.Host {
 	}
 	for i := range others {
 		host := &others[i]
-		report, known := hostjobs.ReportOf(s.history.Host(host.Name), s.now)
+		report, known := hostjobs.ReportOf(s.cfg.History.Host(host.Name), s.now)
 		if host.Confined {
 			report = report.Confine(host.Name)
 		}
@@ -114,19 +105,19 @@ func (s *survey) findHosts() []health.Host {
 
 func (s *survey) gossipHosts() (hosts []health.Host) {
 	names := make(map[string]string) // by address
-	for _, m := range s.local.members.Status().Members {
+	for _, m := range s.local.Members.Status().Members {
 		names[m.Address] = m.Name
 	}
 	for _, p := range s.view.Peers() {
-		if p.Status == election.StatusSelf || p.NodeName == s.runs.node {
+		if p.Status == election.StatusSelf || p.NodeName == s.runs.Node {
 			continue
 		}
 		name := cmp.Or(p.NodeName, names[p.Host], p.Host)
 		hosts = append(hosts, health.Host{
 			Name: name, Address: p.Host, Tags: p.Tags, TagsUnknown: p.LastSeen.IsZero() && !p.Confined, LastSeen: p.LastSeen,
 			Worker: p.Worker, Confined: p.Confined, NoSharedJobs: p.NoSharedJobs,
-			Down: !s.runs.reachable(name) && p.Status != election.StatusUnknown && s.mustReach(p.Worker),
-			Away: s.local.members.Away(name, p.Status),
+			Down: !s.runs.Reachable(name) && p.Status != election.StatusUnknown && s.mustReach(p.Worker),
+			Away: s.local.Members.Away(name, p.Status),
 		})
 	}
 	for _, name := range s.runs.outsiders {
@@ -159,9 +150,9 @@ func (s *survey) perHost(job *scheduler.Job) bool {
 // placesOf returns the hosts on which a job may run, with what the other ones say about it. owner is JobStatus.Host.
 func (s *survey) placesOf(job *scheduler.Job, owner string) (places []health.Place) {
 	if owner == "" && !job.Excluded {
-		places = append(places, health.Place{Name: s.runs.node})
+		places = append(places, health.Place{Name: s.runs.Node})
 	}
-	if s.perHost(job) && s.local.confined() { // It gets no records of the other hosts.
+	if s.perHost(job) && s.local.Confined() { // It gets no records of the other hosts.
 		return places
 	}
 	for i := 1; i < len(s.hosts); i++ {
@@ -184,15 +175,15 @@ type hostJob struct{ host, name string }
 
 // allJobs returns the definitions of the jobs of all hosts. It does not read their states.
 func (s *survey) allJobs() []scheduler.JobStatus {
-	own := each(s.local.config().Jobs, func(j *scheduler.Job) scheduler.JobStatus { return scheduler.JobStatus{Job: j} })
-	return append(own, s.ofOtherHosts()...)
+	own := lists.Map(s.local.Config().Jobs, func(j *scheduler.Job) scheduler.JobStatus { return scheduler.JobStatus{Job: j} })
+	return append(own, s.OfOtherHosts()...)
 }
 
 // findFollowers returns the steps that directly need the success of each job.
 func (s *survey) findFollowers() map[hostJob][]string {
 	followers := make(map[hostJob][]string)
 	for _, step := range s.allJobs() {
-		if step.Job.TriggerRule == scheduler.AllDone || switchedOff(step.Job) {
+		if step.Job.TriggerRule == scheduler.AllDone || step.Job.SwitchedOff() {
 			continue
 		}
 		for _, before := range step.Job.After {
@@ -218,6 +209,3 @@ func (s *survey) stepsAfter(job *scheduler.JobStatus) []string {
 	}
 	return found[1:]
 }
-
-// switchedOff reports whether the configuration disables a job, and not a machine that cannot run it.
-func switchedOff(job *scheduler.Job) bool { return !job.Enabled && job.DisabledReason == "" }

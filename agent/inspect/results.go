@@ -1,4 +1,4 @@
-package httpapi
+package inspect
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -18,7 +19,7 @@ type results struct {
 	definition *scheduler.Job
 	job        *api.Job
 	facts      *health.Facts
-	records    jobRuns        // of the job's host, if it has one
+	records    Runs           // of the job's host, if it has one
 	recent     []*history.Run // oldest first
 }
 
@@ -57,12 +58,12 @@ func (r results) addRuns() {
 		next := slices.IndexFunc(later, func(other *history.Run) bool { return r.replaces(run.Node, other) })
 		switch {
 		case next < 0:
-			r.facts.Latest = append(r.facts.Latest, apiRun(*run))
+			r.facts.Latest = append(r.facts.Latest, APIRun(*run))
 			if r.followsPermanentFailure(run, r.recent[:i]) {
 				r.facts.FailedAgain = append(r.facts.FailedAgain, run.ID)
 			}
 		case run.Outcome == history.Lost && r.now.Sub(later[next].FinishedAt) < health.LossKept:
-			r.facts.JustLost = append(r.facts.JustLost, apiRun(*run))
+			r.facts.JustLost = append(r.facts.JustLost, APIRun(*run))
 		}
 	}
 }
@@ -102,13 +103,13 @@ var harmlessMisses = []string{scheduler.CodeRunning, scheduler.CodeCovered, sche
 // addMisses finds the newest missed firing of the job, or of each of its hosts.
 func (r results) addMisses() {
 	var judged []string // nodes
-	for _, m := range slices.Backward(r.records.ClusterMissed(r.job.Name, shownMissed)) {
+	for _, m := range slices.Backward(r.records.ClusterMissed(r.job.Name, ShownMissed)) {
 		if slices.Contains(harmlessMisses, m.Code) || slices.Contains(judged, m.Node) || !r.counts(m.Node) {
 			continue
 		}
 		judged = append(judged, m.Node)
 		if rerun, repaired := r.runsAfter(&m); !repaired && !r.precedesRecent(&m) {
-			r.facts.Misses = append(r.facts.Misses, health.Miss{Missed: apiClusterMissed(m), Rerun: rerun, Drained: r.wasDrained(&m)})
+			r.facts.Misses = append(r.facts.Misses, health.Miss{Missed: APIClusterMissed(m), Rerun: rerun, Drained: r.wasDrained(&m)})
 		}
 		if !r.facts.PerHost {
 			return
@@ -132,7 +133,7 @@ func (r results) addReportedMisses() {
 
 // precedesRecent reports whether a success after a missed firing may be too old for the recent runs.
 func (r results) precedesRecent(m *history.Missed) bool {
-	return len(r.recent) == shownRuns && r.recent[0].StartedAt.After(m.Firing)
+	return len(r.recent) == ShownRuns && r.recent[0].StartedAt.After(m.Firing)
 }
 
 // runsAfter reports whether a run has started since a missed firing, and whether one has ended without a failure.
@@ -167,7 +168,7 @@ func (r results) wasDrained(m *history.Missed) bool {
 	if r.facts.PerHost || m.Code == election.CodeDrained {
 		return drained(m.Node)
 	}
-	nodes := each(r.facts.Places, func(p health.Place) string { return p.Name })
+	nodes := lists.Map(r.facts.Places, func(p health.Place) string { return p.Name })
 	if len(nodes) == 0 && r.job.LastRun != nil { // a lease node that has stopped is no member
 		nodes = append(nodes, r.job.LastRun.Node)
 	}
@@ -181,13 +182,13 @@ func (r results) summarize() {
 	}
 	failures := slices.DeleteFunc(slices.Clone(r.facts.Latest), func(run api.Run) bool { return run.Outcome != api.OutcomeFailure })
 	if len(failures) > 0 {
-		if lines := r.lastErrors(r.job.Name, failures[0].ID); len(lines) > 0 {
+		if lines := r.LastErrors(r.job.Name, failures[0].ID); len(lines) > 0 {
 			r.job.LastError = lines[len(lines)-1]
 		}
 	}
 	if r.facts.PerHost {
-		r.job.RanOn = sortedSet(each(r.recent, func(run *history.Run) string { return run.Node }))
-		r.job.FailingOn = sortedSet(each(failures, func(run api.Run) string { return run.Node }))
+		r.job.RanOn = sortedSet(lists.Map(r.recent, func(run *history.Run) string { return run.Node }))
+		r.job.FailingOn = sortedSet(lists.Map(failures, func(run api.Run) string { return run.Node }))
 	}
 }
 

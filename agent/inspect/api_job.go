@@ -1,0 +1,177 @@
+package inspect
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.View, runs Runs) api.Job {
+	runs = runs.Of(j)
+	on := runs.RunningOn(j.Job.Name)
+	j.Running = j.Running || slices.ContainsFunc(on, func(r api.RunningRun) bool { return !r.Unreachable })
+	out := api.Job{
+		Name:          j.Job.Name,
+		Enabled:       j.Job.Enabled,
+		Schedule:      j.Job.ScheduleText,
+		Description:   j.Job.Description,
+		Command:       commandText(j.Job.Command),
+		CaptureStdout: j.Job.CaptureStdout,
+		CaptureStderr: j.Job.CaptureStderr,
+		KeepStdout:    j.Job.KeepStdout,
+		UTC:           j.Job.UTC,
+		Delay:         j.Delay.Seconds(),
+		Overdue:       j.Late,
+		Timezone:      api.NullString(j.Job.Timezone),
+		Nodes:         j.Job.Nodes,
+		Waiting:       j.Waiting,
+		WaitsFor:      j.WaitsFor,
+		Blocked:       j.Blocked,
+		DAG:           j.Job.DAG,
+		After:         j.Job.After,
+		Running:       j.Running,
+		PIDs:          append([]int{}, j.PIDs...),
+		ScheduledIn:   ScheduledIn(&j, now),
+		History:       []api.HistoryEntry{},
+		Paused:        APIPause(j.Pause),
+		RunningOn:     on,
+		Owed:          APIOwed(j.Owed),
+		Retry:         APIRetry(j.Retry),
+		Awaiting:      APIAwaiting(j.Awaiting),
+
+		ConcurrencyPolicy: string(j.Job.ConcurrencyPolicy),
+	}
+	out.Host, out.Remote = runs.HostOf(j), j.Host != ""
+	out.Crontab = out.Host != "" && j.Job.Crontab != nil
+	out.Uses = lists.Map(j.Job.Uses, func(l scheduler.Limit) string { return l.Name })
+	for _, p := range j.Job.Parameters {
+		if p.Secret() {
+			p.Default = "***"
+		}
+		out.Parameters = append(out.Parameters, api.Parameter{Name: p.Name, Default: p.Default, Description: p.Description, Pattern: p.Expression(), Values: p.Values})
+	}
+	if recent := runs.Recent(j.Job.Name, shownHistory); len(recent) > 0 {
+		out.LastRun = new(APIRun(*recent[len(recent)-1]))
+		out.History = lists.Map(recent, func(r *history.Run) api.HistoryEntry {
+			return api.HistoryEntry{Outcome: string(r.Outcome), Duration: duration(r)}
+		})
+	}
+	if elect {
+		out.ClusterPolicy = j.Job.PolicyName()
+		out.ClusterOwner = clusterOwner(j.Job, view)
+	}
+	return out
+}
+
+// ScheduledIn returns the seconds to the next firing. There is none while the job runs, is
+// disabled, or never fires again.
+func ScheduledIn(j *scheduler.JobStatus, now time.Time) *float64 {
+	if j.Running || !j.Job.Enabled || j.NextAt.IsZero() {
+		return nil
+	}
+	return new(max(j.NextAt.Add(j.Delay).Sub(now), 0).Seconds())
+}
+
+// clusterOwner returns the node that owns a job under spread or among certain nodes, nil otherwise.
+func clusterOwner(j *scheduler.Job, view *election.View) *api.NullString {
+	if view == nil || j.ClusterPolicy == election.EveryNode || view.Distribution() != election.Spread && len(j.Nodes) == 0 {
+		return nil
+	}
+	return new(api.NullString(j.Decide(true, view).Owner))
+}
+
+func commandText(c scheduler.Command) string {
+	if c.Argv != nil {
+		return strings.Join(c.Argv, " ")
+	}
+	return c.Line
+}
+
+// APIOwed converts the backlog of a job, which may be nil.
+func APIOwed(o *scheduler.OwedStatus) *api.Owed {
+	if o == nil {
+		return nil
+	}
+	return &api.Owed{Count: o.Count, First: api.At(o.First), Last: api.At(o.Last), Waits: o.Waits}
+}
+
+// APIRetry converts a pending retry, which may be nil.
+func APIRetry(r *scheduler.RetryStatus) *api.PendingRetry {
+	if r == nil {
+		return nil
+	}
+	return &api.PendingRetry{Attempt: r.Attempt, Firing: api.At(r.Firing), At: api.At(r.At), Waits: r.Deferred}
+}
+
+// APIPause converts a pause, which may be nil.
+func APIPause(p *history.Pause) *api.Pause {
+	if p == nil {
+		return nil
+	}
+	out := &api.Pause{Since: api.At(p.Since), Until: api.At(p.Until), Note: api.NullString(p.Note), By: api.NullString(p.By), Everywhere: p.Everywhere}
+	if p.Pattern {
+		out.Match = p.Job
+	}
+	return out
+}
+
+// APIAwaiting returns the instants of the rounds that wait for an approval.
+func APIAwaiting(rounds []scheduler.Awaited) []api.Instant {
+	return lists.Map(rounds, func(a scheduler.Awaited) api.Instant { return api.At(a.At) })
+}
+
+// duration returns how long a run took in seconds, nil if that is unknown.
+func duration(r *history.Run) *float64 {
+	if took, ok := r.Duration(); ok {
+		return new(took.Seconds())
+	}
+	return nil
+}
+
+// APIRun converts a finished run.
+func APIRun(r history.Run) api.Run {
+	out := api.Run{
+		Outcome:    string(r.Outcome),
+		ExitCode:   r.ExitCode,
+		StartedAt:  api.At(r.StartedAt),
+		FinishedAt: api.At(r.FinishedAt),
+		Duration:   duration(&r),
+		FailReason: api.NullString(r.FailReason),
+		Cause:      r.Cause(),
+		ID:         r.ID,
+		Firing:     api.At(r.Firing),
+		Trigger:    r.Trigger,
+		Attempt:    r.Attempt,
+		Node:       r.Node,
+		By:         r.By,
+		Notes:      r.Notes,
+		Version:    r.Version,
+
+		RetryAt:     api.At(r.RetryAt),
+		MaxRSSBytes: r.MaxRSS,
+		OutOfMemory: r.FailedOutOfMemory(),
+	}
+	out.OutputLines, _ = r.Printed()
+	if cpu := r.UserCPU + r.SystemCPU; cpu > 0 {
+		out.CPUSeconds = new(cpu.Seconds())
+	}
+	return out
+}
+
+// APIMissed converts a missed firing.
+func APIMissed(m history.Missed) api.Missed {
+	return api.Missed{Firing: api.At(m.Firing), At: api.At(m.At), Code: m.Code, Reason: m.Reason, First: api.At(m.First), Count: m.Count}
+}
+
+// APIClusterMissed is APIMissed with the node that recorded it.
+func APIClusterMissed(m history.Missed) api.Missed {
+	out := APIMissed(m)
+	out.Node = m.Node
+	return out
+}

@@ -1,0 +1,62 @@
+package inspect
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/hostjobs"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// OnHost returns the own job of another host.
+func (in *Inspector) OnHost(node, name string) (scheduler.JobStatus, bool) {
+	job, ok := hostjobs.Find(in.cfg.History.Host(node), name, time.Now())
+	job.Pause = in.cfg.History.PauseEverywhere(name)
+	if own, paused := in.cfg.History.NodePauses(name, in.local.Name())[node]; paused && job.Pause == nil {
+		job.Pause = &own
+	}
+	return job, ok
+}
+
+// OfThisNode returns the state of the configured jobs, as far as this node follows them.
+func (in *Inspector) OfThisNode() []scheduler.JobStatus {
+	return slices.DeleteFunc(in.cfg.Dispatcher.Jobs(), in.local.Hides)
+}
+
+// OfOtherHosts returns the own jobs of the other members, sorted by node and name.
+func (in *Inspector) OfOtherHosts() (jobs []scheduler.JobStatus) {
+	if in.local.Config().Cluster == nil {
+		return nil
+	}
+	isMember := in.local.memberTest()
+	for _, known := range in.cfg.History.HostJobs() {
+		if known.Node == in.local.Name() || !isMember(known.Node) {
+			continue
+		}
+		if job, ok := in.OnHost(known.Node, known.Job); ok {
+			jobs = append(jobs, job)
+		}
+	}
+	return jobs
+}
+
+// RecordsFrom returns the instant before which a job may have run without a record on this node; zero if there is no
+// reason to think so.
+func (in *Inspector) RecordsFrom(job string) api.Instant {
+	coverage, err := in.cfg.Archive.Coverage()
+	if err != nil || coverage.CatchingUp {
+		return api.At(in.started)
+	}
+	from := coverage.Pruned[job]
+	view := in.local.View()
+	getsOnlyNewRecords := view != nil && view.Lease() != nil
+	if !in.cfg.Durable || getsOnlyNewRecords {
+		from = coverage.Since(job)
+	}
+	for _, gap := range coverage.Gaps {
+		from = timing.Later(from, gap.To)
+	}
+	return api.At(from)
+}

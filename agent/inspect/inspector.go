@@ -1,0 +1,74 @@
+// Package inspect gathers the facts that package health judges. It reads them from the scheduler, the history and the
+// view of the cluster, and it never starts or stops a job.
+//
+// The HTTP API, the metrics and onProblem share one [Inspector], so they all show the same verdict. Start with
+// [Inspector.Problems] in problems.go. It takes a survey of the cluster (survey.go), collects the facts about each job
+// (facts.go), and passes them to health.Judge. selfreport.go collects the facts that only this node can know. The files
+// api_*.go convert values to the types of package api, which are also the input of package health.
+package inspect
+
+import (
+	"context"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/audit/trail"
+	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/peer"
+	"github.com/yacron2/yacron2/agent/roster"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/history/archive"
+	"github.com/yacron2/yacron2/scheduler/report"
+)
+
+// Config holds the components that an Inspector reads.
+type Config struct {
+	Node         func() string         // returns the name of this node
+	Current      func() *config.Config // returns the configuration in effect
+	Loaded       func() LoadStatus
+	Preflight    func(job string) string // see readiness.Preflight.Lack
+	Dispatcher   *scheduler.Dispatcher
+	History      *history.DB
+	Archive      *archive.Archive
+	Durable      bool // the agent has a dataDir
+	Actions      trail.Actions
+	Peers        *peer.Client
+	Cluster      Cluster
+	Members      *roster.Node
+	Certificates func() []api.Certificate // returns the certificates in use
+	LogBlocked   func() bool
+	Undelivered  func() []report.Undelivered
+}
+
+// Local returns the parts of the Config that describe this node.
+func (c Config) Local() Local { return Local{c.Node, c.Current, c.Cluster, c.Members} }
+
+// Inspector collects the facts that package health judges. Its methods are safe for concurrent use.
+type Inspector struct {
+	cfg      Config
+	local    Local
+	disputes *disputes
+	started  time.Time
+}
+
+// New returns an Inspector.
+func New(c Config) *Inspector {
+	return &Inspector{cfg: c, local: c.Local(), disputes: &disputes{local: c.Local(), peers: c.Peers}, started: time.Now()}
+}
+
+// Describer returns a function that builds the API's entry for a job from this node's own records.
+func (in *Inspector) Describer() func(scheduler.JobStatus) api.Job {
+	s, runs := in.survey(), in.Runs(false)
+	return func(status scheduler.JobStatus) api.Job { return apiJob(status, s.now, s.elect, s.view, runs) }
+}
+
+// ClusterDescriber is like Describer, but the entries cover all nodes and include the verdict.
+func (in *Inspector) ClusterDescriber(ctx context.Context) func(scheduler.JobStatus) api.Job {
+	s := in.clusterSurvey(ctx)
+	return func(status scheduler.JobStatus) api.Job {
+		job := apiJob(status, s.now, s.elect, s.view, s.runs)
+		job.Health = s.judge(&job, &status).Health()
+		return job
+	}
+}

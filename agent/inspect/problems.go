@@ -1,0 +1,153 @@
+package inspect
+
+import (
+	"context"
+	"slices"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/agent/hostjobs"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler"
+)
+
+// Problems returns the current problems of all jobs and nodes. It reads the status of each job, and may wait for
+// another node for a second.
+func (in *Inspector) Problems(ctx context.Context) health.List {
+	s := in.clusterSurvey(ctx)
+	list := s.troubles()
+	s.addJobs(&list)
+	s.addRemovedHosts(&list)
+	s.holdUnknown(&list)
+	return list
+}
+
+// Troubles returns the problems of the cluster and its nodes, without judging any job.
+func (in *Inspector) Troubles(ctx context.Context) health.List {
+	return in.clusterSurvey(ctx).troubles()
+}
+
+// holdUnknown keeps the problems undecided whose end this node could not see at present.
+func (s *survey) holdUnknown(list *health.List) {
+	if s.justStarted() {
+		list.Hold(api.ConditionOverdue)
+		list.Hold(api.KindTrouble, api.CodeMemberMissing)
+	}
+	if !s.knowsMembers() {
+		list.Hold(api.ConditionStopped)
+	}
+	if s.view == nil || s.view.Lease() == nil {
+		return
+	}
+	for _, node := range s.view.State().Drained { // while it is stopped it is no member, but it is expected back
+		isMember := slices.ContainsFunc(s.hosts, func(h health.Host) bool { return h.Name == node })
+		if isMember || scheduler.Removed(s.view, node) {
+			continue
+		}
+		for _, job := range s.local.Config().Jobs {
+			list.HoldJob(job.Name, node)
+		}
+		for _, known := range s.cfg.History.HostJobs() {
+			list.HoldJob(known.Job, node)
+		}
+	}
+}
+
+// addJobs adds the problems of the jobs of all hosts to a list.
+func (s *survey) addJobs(list *health.List) {
+	for _, status := range slices.Concat(s.OfThisNode(), s.OfOtherHosts()) {
+		job := apiJob(status, s.now, s.elect, s.view, s.runs)
+		list.AddJob(s.judge(&job, &status))
+	}
+	for i := range list.Problems {
+		if p := &list.Problems[i]; p.RunID != "" {
+			p.LastLines = s.LastErrors(p.Job, p.RunID)
+		}
+	}
+}
+
+// troubles returns the problems of the cluster and of its nodes.
+func (s *survey) troubles() health.List {
+	list := s.local.Cluster.Problems()
+	s.addMissingHosts(&list)
+	s.hosts[0].Report.Troubles = s.ownTroubles()
+	for _, host := range s.hosts {
+		for _, p := range host.Report.Troubles {
+			p.Node = host.Name
+			p.SelfReported = true
+			if host.Down {
+				list.Hold(p.Key)
+			} else {
+				list.Add(p)
+			}
+		}
+	}
+	if s.view != nil {
+		cluster := APICluster(s.view, nil)
+		s.local.MarkAway(cluster.Peers)
+		AddRoster(&cluster, s.local.Members.Status())
+		list.Add(health.MemberTroubles(&cluster)...)
+		list.Add(health.WorkerTroubles(&cluster)...)
+	}
+	return list
+}
+
+func (s *survey) addMissingHosts(list *health.List) {
+	if !slices.ContainsFunc(s.hosts, func(h health.Host) bool { return h.Down && !h.Away }) {
+		return
+	}
+	jobs := s.jobsOfMissingHosts()
+	for _, host := range s.hosts {
+		isNeeded := s.view.Lease() == nil || len(jobs[host.Name]) > 0 // a lease needs no majority of the nodes
+		if host.Down && !host.Away && isNeeded {
+			list.Add(health.MissingHost(&host, jobs[host.Name]))
+		}
+	}
+}
+
+// removalListed is how long an automatic removal waits for a sender of onProblem. The history knows the jobs of a
+// removed host for that long.
+const removalListed = hostjobs.KeptAfterRemoval
+
+// addRemovedHosts adds the workers with jobs of their own that the voters have recently removed.
+func (s *survey) addRemovedHosts(list *health.List) {
+	removed := make(map[string]api.Instant)
+	for _, a := range s.cfg.Actions.Recent(s.now.Add(-removalListed)) {
+		if a.Action == api.ActionExpire {
+			removed[a.Target] = a.At
+		}
+	}
+	if len(removed) == 0 {
+		return
+	}
+
+	jobs := make(map[string][]string)
+	for _, known := range s.cfg.History.HostJobs() {
+		if removed[known.Node].IsZero() {
+			continue
+		}
+		if _, exists := s.OnHost(known.Node, known.Job); exists {
+			jobs[known.Node] = append(jobs[known.Node], known.Job)
+		}
+	}
+	for node, names := range jobs {
+		list.Add(health.RemovedHost(node, removed[node], names))
+	}
+}
+
+// jobsOfMissingHosts returns, for each host that is down, the jobs that no other one takes over.
+func (s *survey) jobsOfMissingHosts() map[string][]string {
+	jobs := make(map[string][]string)
+	for _, status := range s.allJobs() {
+		places := s.placesOf(status.Job, status.Host)
+		takenOver := !s.perHost(status.Job) && !health.AllDown(places)
+		if takenOver || status.Job.SwitchedOff() || s.local.LeavesToVoters(status.Job) {
+			continue
+		}
+		for _, p := range places {
+			if p.Down {
+				jobs[p.Name] = append(jobs[p.Name], status.Job.Name)
+			}
+		}
+	}
+	return jobs
+}

@@ -1,0 +1,223 @@
+package inspect
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/agent/hostjobs"
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/run"
+)
+
+// Limits of the lists in answers.
+const (
+	shownHistory = 20 // entries of history in /jobs
+	ShownRuns    = 50 // runs of all nodes in /jobs/{name}/runs
+	ShownMissed  = 50 // missed firings in /jobs/{name}/runs
+)
+
+// History is the part of the history that the API reads.
+type History interface {
+	Notes(kind, job string) []history.Note
+	Runs(job string) []history.Run // oldest first
+	RecentRuns(job string, n int) []history.Run
+	RecentRunRefs(job string, n int) []*history.Run
+	Output(job, id string) ([]history.Line, error)
+	Missed(job string, n int) []history.Missed
+	Pause(job string) (history.Pause, bool)
+
+	// The cluster-wide equivalents, and the active runs.
+	ClusterRuns(job string, n int) []history.Run
+	ClusterRunRefs(job string, n int) []*history.Run
+	ClusterMissed(job string, n int) []history.Missed
+	Running(job string) []history.Run
+	ClusterStarted() []history.Run
+	Host(node string) history.Host
+	HostJobs() []history.HostJob
+	PauseEverywhere(job string) *history.Pause
+	NodePauses(job, self string) map[string]history.Pause
+}
+
+// Runs reads the history of this node or, with cluster scope, of all nodes.
+type Runs struct {
+	History
+	Cluster bool   // the scope is the whole cluster
+	Node    string // the name of this node
+	alone   bool   // no cluster is configured
+
+	// The rest is set only with cluster scope.
+	outsiders     []string // see roster.Node.Outsiders
+	Reachable     func(node string) bool
+	heartbeatLost func(history.Run) bool // see Cluster
+}
+
+// Runs returns the runs of this node or of the cluster.
+func (in *Inspector) Runs(cluster bool) Runs {
+	local, records := in.local, in.cfg.History
+	if !cluster {
+		return Runs{History: records, Node: local.Name(), alone: local.Config().Cluster == nil}
+	}
+	view, reached := local.View(), map[string]bool{local.Name(): true}
+	if view != nil {
+		for _, p := range view.Peers() {
+			if p.Status.Fresh() {
+				reached[p.NodeName] = true
+			}
+		}
+	}
+	outsiders := local.Members.Outsiders()
+	for _, node := range outsiders {
+		reached[node] = true
+	}
+	reachable := func(node string) bool { return reached[node] }
+	if view != nil && view.Lease() != nil { // the nodes of a lease do not ask each other
+		reachable = func(node string) bool { return !view.Lease().IsSilent(node) }
+	}
+	return Runs{
+		History: records, Cluster: true, Node: local.Name(), alone: local.Config().Cluster == nil, outsiders: outsiders,
+		heartbeatLost: local.Cluster.HeartbeatLost, Reachable: reachable,
+	}
+}
+
+// Recent returns the last n finished runs of a job, oldest first. They must not be changed.
+func (c Runs) Recent(job string, n int) []*history.Run {
+	if c.Cluster {
+		return history.LatestLast(c.ClusterRunRefs(job, n))
+	}
+	return history.LatestLast(c.RecentRunRefs(job, n))
+}
+
+// Recorded returns the finished runs and the missed firings of a job.
+func (c Runs) Recorded(job string) ([]api.Run, []api.Missed) {
+	if c.Cluster {
+		runs := lists.Map(c.Recent(job, ShownRuns), func(r *history.Run) api.Run { return APIRun(*r) })
+		return runs, lists.Map(c.ClusterMissed(job, ShownMissed), APIClusterMissed)
+	}
+	return lists.Map(c.Runs(job), APIRun), lists.Map(c.Missed(job, ShownMissed), APIMissed)
+}
+
+// RunningOn returns the active runs of a job on all nodes; nil with node scope.
+func (c Runs) RunningOn(job string) []api.RunningRun {
+	if !c.Cluster {
+		return nil
+	}
+	return lists.Map(c.Running(job), c.APIRunning)
+}
+
+// APIRunning converts a run in progress.
+func (c Runs) APIRunning(r history.Run) api.RunningRun {
+	return api.RunningRun{
+		ID: r.ID, Node: r.Node, StartedAt: api.At(r.StartedAt), Trigger: r.Trigger, Attempt: r.Attempt, By: r.By, Firing: api.At(r.Firing),
+		Unreachable: !c.Reachable(r.Node) || c.heartbeatLost(r),
+	}
+}
+
+// isRemoved reports whether a view, which may be nil, shows that another node is no longer a member.
+func (c Runs) isRemoved(view *election.View, node string) bool {
+	if !scheduler.Removed(view, node) || node == view.NodeName() {
+		return false
+	}
+	return view.Lease() != nil || !c.Reachable(node)
+}
+
+// leftOut reports whether a view, which may be nil, shows that a node no longer runs a job.
+func (c Runs) leftOut(view *election.View, node string, job *scheduler.Job) bool {
+	refuses := func(tags []string) bool { return !job.Matches(node, tags, view.IsConfined(node)) }
+	switch {
+	case view == nil:
+		return false
+	case node == view.NodeName():
+		return refuses(view.State().Tags)
+	case c.isRemoved(view, node):
+		return true
+	case view.Lease() != nil:
+		return slices.ContainsFunc(view.Lease().Others, func(other election.Candidate) bool {
+			return other.NodeName == node && refuses(other.Tags)
+		})
+	}
+	return slices.ContainsFunc(view.Peers(), func(p election.Peer) bool {
+		tagsAreCurrent := p.Status.Fresh() || p.Confined
+		return p.NodeName == node && tagsAreCurrent && refuses(p.Tags)
+	})
+}
+
+// How many of the last lines of a failed run are shown, and how many characters of each.
+const (
+	shownErrors = 5
+	maxError    = 300
+)
+
+// LastErrors returns the last lines that a run has printed, if possible on the standard error output.
+func (in *Inspector) LastErrors(job, id string) []string {
+	lines, _ := in.cfg.History.Output(job, id) // what cannot be read is left out
+	var errors, others []string
+	for _, line := range lines {
+		switch text := strings.TrimSpace(line.Text); {
+		case text == "":
+		case line.Stream == run.StderrName:
+			errors = append(errors, text)
+		default:
+			others = append(others, text)
+		}
+	}
+	if len(errors) == 0 {
+		errors = others
+	}
+	return lists.Map(errors[max(0, len(errors)-shownErrors):], func(text string) string {
+		if runes := []rune(text); len(runes) > maxError {
+			return string(runes[:maxError]) + " …"
+		}
+		return text
+	})
+}
+
+// Of narrows the runs of the cluster to those of a job's host, if it has one.
+func (c Runs) Of(job scheduler.JobStatus) Runs {
+	if host := c.HostOf(job); host != "" && c.Cluster {
+		c.History = c.Host(host)
+	}
+	return c
+}
+
+// HostOf returns the node of a cluster to which a job belongs, or "".
+func (c Runs) HostOf(job scheduler.JobStatus) string {
+	if job.Job.Local && job.Host == "" && !c.alone {
+		return c.Node
+	}
+	return job.Host
+}
+
+// PausedOn returns the pauses of a job that single members have, sorted by node.
+func (c Runs) PausedOn(job string, view *election.View) (pauses []api.Pause) {
+	byNode := c.NodePauses(job, c.Node)
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		_, ownJob := hostjobs.Find(c.Host(node), job, time.Now())
+		if !ownJob && !c.isRemoved(view, node) {
+			pause := APIPause(new(byNode[node]))
+			pause.Node = node
+			pauses = append(pauses, *pause)
+		}
+	}
+	return pauses
+}
+
+// endsFailureOn reports whether a later run ends a failure on a node. It also does if no agent has that name any more,
+// as after a new host name. With gossip, leftOut decides that.
+func (c Runs) endsFailureOn(node string, later *history.Run, view *election.View) bool {
+	switch {
+	case node == later.Node:
+		return true
+	case c.alone:
+		return slices.ContainsFunc(c.Runs(later.Job), func(own history.Run) bool { return own.ID == later.ID })
+	case node == c.Node || view == nil || view.Lease() == nil:
+		return false
+	}
+	lease := view.Lease()
+	return lease.Fresh && !slices.ContainsFunc(lease.Others, func(other election.Candidate) bool { return other.NodeName == node })
+}
