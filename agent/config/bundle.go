@@ -175,7 +175,7 @@ func (r *fileReader) belongsToHost(f *file, e entry) bool {
 	if f.src.bundle == nil || slices.Contains(bundleKeys, e.key) || fileKeys.key(e.key) == nil && e.key != "state" {
 		return false
 	}
-	r.add(e.pos, Diagnostic{Severity: Error, Key: e.key, maskFrom: afterKey(e.pos),
+	r.add(e.pos, Diagnostic{Severity: Error, Key: e.key,
 		Message: f.src.spell(e.key) + " belongs to the host, and cannot be applied",
 		Hint:    "move it to the configuration of each node; these files may have " + andList(bundleKeys)})
 	return true

@@ -131,10 +131,7 @@ func (c checker) mismatch(n *node, f *field) {
 	switch {
 	case n.blank():
 		got = "nothing"
-	case f.secret() || n.kind == scalar && f.nodeKind() != scalar && f.holdsSecret():
-		// A string in place of a section may be a misspelt line of it, such as authToken:SECRET.
-		d.maskFrom = n.column
-	case n.kind == scalar:
+	case n.kind == scalar && f.showsValue():
 		got = quote(n.text)
 	}
 	d.Message = c.name(f) + " must be " + f.noun() + ", not " + got
@@ -247,12 +244,7 @@ func (c checker) unknown(e entry, f *field) {
 	case f == fileKeys && jobKeys.key(e.key) != nil:
 		hint = "this key belongs to a job: indent it to the same level as the job's name"
 	case len(places) > 0:
-		// jobs and defaults have the same keys: name the place nearest by path.
-		place := places[0]
-		if i := slices.IndexFunc(places, func(p string) bool { return strings.HasPrefix(p, "jobs.") }); i >= 0 && strings.HasPrefix(pathString(c.path), "jobs[") {
-			place = strings.TrimPrefix(places[i], "jobs.")
-		}
-		hint = "this key belongs to " + place
+		hint = "this key belongs to " + c.nearestPlace(places)
 	default:
 		guided = false
 		if len(names) <= 12 {
@@ -266,13 +258,30 @@ func (c checker) unknown(e entry, f *field) {
 		where = " in " + c.name(f)
 	}
 	problem := Diagnostic{Severity: Error, Key: pathString(path), Message: "unknown key " + quote(e.key) + where, Hint: hint}
-	if !plainKey(e.key) || takesSecret && !guided || e.value.blank() && c.src.belowSecret(int(e.pos.line)) {
+	if !plainKey(e.key) || takesSecret && (!guided || e.value.blank()) {
 		// The key is probably a misplaced value, which may be a secret.
-		problem.Key, problem.Message, problem.maskFrom = pathString(c.path), "invalid key"+where, e.pos.column
-	} else if unknown := meant == nil && len(places) == 0; (unknown || meant != nil && meant.secret()) && !neverSecret(e.value) {
-		problem.maskFrom = afterKey(e.pos) // it may be a secret
+		problem.Key, problem.Message = pathString(c.path), "invalid key"+where
 	}
 	c.out.add(e.pos, problem)
+}
+
+// nearestPlace returns the path among places that shares the most leading keys with the current path. Inside a job,
+// the result is relative to the job.
+func (c checker) nearestPlace(places []string) string {
+	best, prefix := places[0], ""
+	for _, s := range c.path {
+		if s.entry > 0 {
+			continue
+		}
+		prefix += c.src.spell(s.key) + "."
+		if i := slices.IndexFunc(places, func(place string) bool { return strings.HasPrefix(place, prefix) }); i >= 0 {
+			best = places[i]
+		}
+	}
+	if strings.HasPrefix(prefix, "jobs.") {
+		return strings.TrimPrefix(best, "jobs.")
+	}
+	return best
 }
 
 // plainKey reports whether text looks like a key, right or wrong. The equivalent regular
@@ -284,15 +293,4 @@ func plainKey(text string) bool {
 		}
 	}
 	return text != "" && utf8.RuneCountInString(text) <= 64
-}
-
-// neverSecret reports whether a value cannot be a secret: a boolean, a short number or an empty
-// collection.
-func neverSecret(n *node) bool {
-	if n.kind != scalar {
-		return len(n.entries)+len(n.items) == 0
-	}
-	_, isBool := parseBool(n.text)
-	_, isNumber := parseFloat(n.text)
-	return isBool || isNumber && len(n.text) < 8
 }

@@ -41,11 +41,9 @@ type Diagnostic struct {
 	// More counts further jobs with the same problem at the same position, typically in their defaults.
 	More int `json:"more,omitempty"`
 
-	caret    int   // characters of Source before the caret; -1: none
-	hidden   bool  // show nothing of the line
-	maskFrom int32 // show nothing of the line from this column on; 0: all of it
-	strict   bool  // the file is broken here: show the values of known keys only
-	at       pos   // until the excerpts are made
+	caret  int  // characters of Source before the caret; -1: none
+	hidden bool // show nothing of the line
+	at     pos  // until the excerpts are made
 }
 
 // Position returns file:line:column, as far as known.
@@ -260,21 +258,14 @@ func (c *collector) addAll(problems Diagnostics) {
 // section stay in the order of its rules, general ones first.
 func (c *collector) result(cluster pos) Diagnostics {
 	files := map[string]int{}
-	maskings := map[pos]masking{} // by line: text that one diagnostic masks is masked in all others too
 	for _, d := range c.list {
 		files[d.File] = cmp.Or(files[d.File], len(files)+1)
-		line := pos{src: d.at.src, line: d.at.line}
-		s := maskings[line]
-		if d.maskFrom > 0 && (s.from == 0 || int(d.maskFrom) < s.from) {
-			s.from = int(d.maskFrom)
-		}
-		maskings[line] = masking{s.from, s.strict || d.strict}
 	}
 	masked := map[pos]int{} // bytes, by line
 	for i := range c.list {
 		d := &c.list[i]
 		if line := (pos{src: d.at.src, line: d.at.line}); d.Line > 0 && !d.hidden && masked[line] < maxMasked {
-			d.Source, d.caret = line.src.excerpt(d.Line, d.Column, maskings[line])
+			d.Source, d.caret = line.src.excerpt(d.Line, d.Column)
 			masked[line] += len(line.src.line(d.Line))
 		}
 		if d.Line > 0 && (d.Severity == Error || d.Ignored) {

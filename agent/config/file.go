@@ -202,7 +202,7 @@ func (r *fileReader) read(src *source) *file {
 		if len(strings.Fields(root.text)) >= 6 {
 			hint = "if this is a crontab, rename it to end in .crontab or .cron"
 		}
-		r.add(root.pos, Diagnostic{Severity: Error, Message: "the file must be a mapping with keys like jobs, not " + describe(root), Hint: hint, maskFrom: root.column})
+		r.fail(root.pos, "", "the file must be a mapping with keys like jobs, not "+describe(root), hint)
 	}
 	return f
 }

@@ -140,7 +140,7 @@ func (c *hclConverter) template(tokens hclsyntax.Tokens, i int) int {
 	at := c.pos(first.Range)
 	body := strings.TrimSuffix(string(first.Bytes), "~")
 	text, _, _ := strings.Cut(c.textOf(hcl.RangeBetween(first.Range, tokens[end].Range)), "\n")
-	if c.src.inSecret(at) || len(text) > 60 {
+	if c.src.hides(first.Range.Start.Byte, first.Range.Start.Byte+len(text)) || len(text) > 60 {
 		text = body + "…}"
 	}
 	c.fail(at, quote(text)+" is a template in HCL, and templates are not supported",
@@ -261,7 +261,7 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 		c.add(out, b.Type, at, inner)
 		return
 	case i < 0:
-		c.unknownBlock(b.Type, f, at, labelAt)
+		c.unknownBlock(b, f, labelAt)
 		return
 	}
 	k, form := f.keys[i], f.keys[i].compound()
@@ -297,7 +297,8 @@ func (c *hclConverter) block(out *node, b *hclsyntax.Block, f *field) {
 }
 
 // unknownBlock reports a block that the schema does not have.
-func (c *hclConverter) unknownBlock(name string, f *field, at, labelAt pos) {
+func (c *hclConverter) unknownBlock(b *hclsyntax.Block, f *field, labelAt pos) {
+	name := b.Type
 	if known := f.hclKey(name); known != nil {
 		hint := "write " + known.hclName + " = ..."
 		if known.block != "" {
@@ -316,15 +317,15 @@ func (c *hclConverter) unknownBlock(name string, f *field, at, labelAt pos) {
 	if len(blocks) > 0 {
 		hint = didYouMean(name, blocks, "valid blocks: "+andList(blocks))
 	}
-	c.fail(at, "unknown block "+c.shown(name, at), hint)
+	c.fail(c.pos(b.TypeRange), "unknown block "+c.shown(b.TypeRange), hint)
 }
 
 // shown returns a text of the file for a message, masked if it may belong to a secret.
-func (c *hclConverter) shown(text string, at pos) string {
-	if c.src.inSecret(at) {
-		text = string(mask)
+func (c *hclConverter) shown(r hcl.Range) string {
+	if c.src.hides(r.Start.Byte, r.End.Byte) {
+		return quote(string(mask))
 	}
-	return quote(text)
+	return quote(c.textOf(r))
 }
 
 // value converts an expression to a node for a key.
@@ -350,7 +351,7 @@ func (c *hclConverter) value(expr hclsyntax.Expression, k *field) *node {
 		}
 		return c.fail(at, "a function cannot be called here", "env and file are only allowed for secrets, such as password, dsn, url and token")
 	case *hclsyntax.ScopeTraversalExpr:
-		name := c.shown(c.textOf(e.SrcRange), at)
+		name := c.shown(e.SrcRange)
 		return c.fail(at, name+" is not a value", "put strings in double quotes: "+name)
 	}
 	switch {

@@ -56,6 +56,8 @@ func TestSecretsInWrongPlaces(t *testing.T) {
 		"web:\n  authToken:hunter2\n",
 		"web:\n  authToken=hunter2\n",
 		"web: hunter2\n",
+		"onProblem:\n  report:\n    slack_url: https://h/hunter2\n",
+		"on_problem {\n  report {\n    slack_url = \"https://h/hunter2\"\n  }\n}\n",
 		"jobs: hunter2\n",
 		"jobs:\n  - hunter2\n",
 		"authToken:hunter2\n",
@@ -171,5 +173,44 @@ web {
 			}
 		}
 		t.Logf("%s: %d loads", name, loads)
+	}
+}
+
+// In every section of the schema, no message shows the value of a mistyped or misplaced key.
+func TestValuesOfUnknownKeysAreHidden(t *testing.T) {
+	seen := map[*field]bool{}
+	var visit func(f *field, head, indent string)
+	visit = func(f *field, head, indent string) {
+		if f.kind == listKind {
+			f, head, indent = f.elem, head+indent+"-\n", indent+"  "
+		}
+		if f = f.compound(); len(f.keys) == 0 || seen[f] {
+			return
+		}
+		seen[f] = true
+		for _, name := range []string{"slack", "command", f.keys[0].name + "_url"} {
+			text := head + indent + name + ": https://h/" + hunter + "\n"
+			if all := allOutput(t, "a.yaml", text); f.key(name) == nil && (all == "null" || strings.Contains(all, hunter)) {
+				t.Errorf("%s\n%s", text, all)
+			}
+		}
+		for _, k := range f.keys {
+			visit(k, head+indent+k.name+":\n", indent+"  ")
+		}
+	}
+	visit(fileKeys, "", "")
+}
+
+func TestMisplacedKeyNamesTheNearestPlace(t *testing.T) {
+	for _, tt := range []struct{ name, text, want string }{
+		{"a.yaml", "onProblem: {slack: x}", "onProblem.report.slack"},
+		{"a.yaml", "cluster: {onTrouble: {slack: x}}", "cluster.onTrouble.report.slack"},
+		{"a.yaml", "defaults: {onMiss: {slack: x}}", "defaults.onMiss.report.slack"},
+		{"a.yaml", "jobs: [{onSuccess: {slack: x}}]", "onSuccess.report.slack"},
+		{"a.hcl", `on_problem { slack = "x" }`, "on_problem.report.slack"},
+	} {
+		if all := allOutput(t, tt.name, tt.text); !strings.Contains(all, "belongs to "+tt.want+"\n") {
+			t.Errorf("%s: want %s in\n%s", tt.text, tt.want, all)
+		}
 	}
 }

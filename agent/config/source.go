@@ -17,11 +17,12 @@ type source struct {
 	dialect dialect
 	bundle  *Bundle // nil: it is not part of one
 	starts  []int   // offsets of the lines, computed when first needed
-	parents []int32 // by line number: the line it is nested under, or 0; computed when first needed
 
-	secretColumns memo[int, int] // by line number: see inSecret
-	lastOffset    int            // argument of the last call of position
-	lastPosition  pos            // and its result
+	hidden  []span // the parts that diagnostics must not show; computed when first needed
+	scanned bool   // hidden has been computed
+
+	lastOffset   int // argument of the last call of position
+	lastPosition pos // and its result
 
 	public   bool // all users on this machine can read the file
 	secretAt pos  // a secret in a public file; line 0: none
@@ -76,11 +77,7 @@ func (s *source) line(n int) string {
 		to = s.starts[n] - 1
 	}
 	line := s.text[from:min(to, from+maxLineText)]
-	line = bytes.TrimSuffix(line, []byte("\r"))
-	if n == 1 {
-		line = bytes.TrimPrefix(line, []byte("\ufeff"))
-	}
-	return string(line)
+	return string(bytes.TrimSuffix(line, []byte("\r")))
 }
 
 // position returns the position of a byte offset.
@@ -123,28 +120,11 @@ const (
 // excerpt returns a line as it may be shown, with secrets masked, control characters
 // replaced and the rest of long lines cut off, and how many of its characters stand
 // before the given column. It returns -1 if the column is not within the line.
-func (s *source) excerpt(line, column int, extra masking) (string, int) {
-	text := strings.ToValidUTF8(s.line(line), "\ufffd")
-	if strings.TrimSpace(text) == "" {
+func (s *source) excerpt(line, column int) (string, int) {
+	if strings.TrimSpace(s.line(line)) == "" {
 		return "", -1
 	}
-	runes := []rune(text)
-	if extra.from > 0 && extra.from <= len(runes) {
-		runes = append(runes[:extra.from-1], mask...)
-	}
-	if s.dialect == crontabDialect {
-		if short := []rune(shownEntry(string(runes))); len(short) < len(runes) {
-			runes, column = short, min(column, len(short))
-		}
-	}
-	var shown func(key string) bool
-	switch {
-	case s.belowSecret(line):
-		shown = shownBelow
-	case extra.strict:
-		shown = shownInBroken
-	}
-	runes, caret := maskLine(runes, column-1, s.dialect, shown)
+	runes, caret := s.maskedLine(line, column-1)
 	for i, r := range runes {
 		if r != '\t' && election.Misleads(r) {
 			runes[i] = '\ufffd'

@@ -7,53 +7,51 @@ import (
 	"unicode/utf16"
 )
 
-func TestMaskLine(t *testing.T) {
+// The caret is in the last line of each text.
+func TestMaskedLine(t *testing.T) {
+	const token, job, api = "web:\n authToken:\n", "jobs:\n- name: a\n", "cluster:\n kubernetes:\n  "
+	const hook = "heartbeat {\n"
 	for _, tt := range []struct {
 		dialect    dialect
-		line       string
+		text       string
 		caret      int
 		want       string
 		wantsCaret int
 	}{
-		{yamlDialect, "    value: hunter2", 4, "    value: ***", 4},
-		{yamlDialect, "    value: hunter2", 13, "    value: ***", 11},
-		{yamlDialect, `password: {value: "a, b", x: 1}`, 26, `password: {value: ***, x: ***}`, 23},
-		{yamlDialect, `{value: a, fromFile: b}`, 11, `{value: ***, fromFile: b}`, 13},
-		{yamlDialect, "password: {café}", 0, "password: {***}", 0},
-		{yamlDialect, "authToken: abc", 0, "authToken: ***", 0},
-		{yamlDialect, "authToken: {fromEnvVar: ABC}", 3, "authToken: {fromEnvVar: ABC}", 3},
-		{yamlDialect, `command: curl -H "Authorization: Bearer abc"`, 0, `command: curl -H "Authorization: ***`, 0},
-		{yamlDialect, "apiServer: https://u:p@h:1/x", 27, "apiServer: https://***@h:1/x", 27},
-		{yamlDialect, "apiServer: https://u:p@ss@h:1/x", 0, "apiServer: https://***@h:1/x", 0},
-		{yamlDialect, "apiServer: https://u:pa/ss@h:1/x", 0, "apiServer: https://***@h:1/x", 0},
-		{yamlDialect, "apiServer: https://u:7/hunter2@h", 0, "apiServer: https://***@h", 0},
-		{yamlDialect, "apiServer: https://h:1/@x https://[::1]/@x", 0, "apiServer: https://h:1/@x https://[::1]/@x", 0},
-		{yamlDialect, "valued: x", 0, "valued: x", 0},
-		{hclDialect, `url = "https://h/s"  # c`, 21, `url = ***  # c`, 11},
-		{hclDialect, `url = env("URL")`, 6, `url = env("URL")`, 6},
-		{hclDialect, `  environment = { A = "b", C = "d" }`, 2, `  environment = ***`, 2},
+		{yamlDialect, token + "    value: hunter2", 4, "    value: ***", 4},
+		{yamlDialect, token + "    value: hunter2", 13, "    value: ***", 11},
+		{yamlDialect, token + `  {value: "a, b", x: 1}`, 18, `  {value: ***, ***: ***}`, 15},
+		{yamlDialect, token + `  {value: a, fromFile: b}`, 13, `  {value: ***, fromFile: b}`, 15},
+		{yamlDialect, token + "  {café}", 0, "  {***}", 0},
+		{yamlDialect, token + "  value: |\n   fromFile: a", 0, "   ***", 0},
+		{yamlDialect, token + "  value: |\n   a\n\n  fromFile: a", 0, "  fromFile: a", 0},
+		{yamlDialect, token + "  fromEnvVar: 'A' # was hunter2", 0, "  fromEnvVar: 'A' # ***", 0},
+		{yamlDialect, "web:\n headers:\n" + strings.Repeat("  A: b\n", 3000) + "  ui: b", 0, "  ui: ***", 0},
+		{yamlDialect, "web:\n headers:\n" + strings.Repeat("  A: b\n", 3000) + " ui: b", 0, " ui: b", 0},
+		{yamlDialect, `{"web":{"ui":1,"authToken":"a"}}`, 0, `{"web":{"ui":1,"authToken":***}}`, 0},
+		{yamlDialect, job + `  command: curl -H "Authorization: Bearer abc"`, 0, `  command: curl -H "Authorization: ***`, 0},
+		{yamlDialect, job + `  command: "DB_PASSWORD=abc backup"`, 0, `  command: "DB_PASSWORD=***`, 0},
+		{yamlDialect, job + "  command: |\n    echo {\n    date", 0, "    date", 0},
+		{yamlDialect, job + "  after:\r\n  - a\r\n  - b\r", 0, "  - b", 0},
+		{yamlDialect, job + "  comand: x", 0, "  comand: ***", 0},
+		{yamlDialect, "command: x", 0, "command: ***", 0},
+		{yamlDialect, api + "apiServer: https://u:p@h:1/x", 27, "  apiServer: https://***@h:1/x", 27},
+		{yamlDialect, api + "apiServer: https://u:p@ss@h:1/x", 0, "  apiServer: https://***@h:1/x", 0},
+		{yamlDialect, api + "apiServer: https://u:pa/ss@h:1/x", 0, "  apiServer: https://***@h:1/x", 0},
+		{yamlDialect, api + "apiServer: https://u:7/hunter2@h", 0, "  apiServer: https://***@h", 0},
+		{yamlDialect, api + "apiServer: https://h:1/@x https://[::1]/@x", 0, "  apiServer: https://h:1/@x https://[::1]/@x", 0},
+		{hclDialect, hook + `url = "https://h/s"  # c`, 21, `url = ***  # ***`, 11},
+		{hclDialect, hook + `url = env("URL")`, 6, `url = env("URL")`, 6},
+		{hclDialect, `job "a" { environment = { key = "b" } }`, 2, `job "a" { environment = { key = *** } }`, 2},
+		{hclDialect, "job \"a\" {\ncommand = <<E\n}\nE\nnice = 1", 0, "nice = 1", 0},
+		{hclDialect, "job \"a\" {\ncommand = <<E\nA = 1", 0, "***", 0},
 		{crontabDialect, "PASS = secret word", 0, "PASS = ***", 0},
 		{crontabDialect, "CRON_TZ=Nowhere", 8, "CRON_TZ=Nowhere", 8},
-		{crontabDialect, "* * * * * A=b ./x", 10, "* * * * * A=b ./x", 10},
 	} {
-		got, caret := maskLine([]rune(tt.line), tt.caret, tt.dialect, nil)
+		src := &source{text: []byte(tt.text), dialect: tt.dialect}
+		got, caret := src.maskedLine(strings.Count(tt.text, "\n")+1, tt.caret)
 		if string(got) != tt.want || caret != tt.wantsCaret {
-			t.Errorf("%s\ngot  %s, %d\nwant %s, %d", tt.line, string(got), caret, tt.want, tt.wantsCaret)
-		}
-	}
-}
-
-func TestBelowSecretInLongBlocks(t *testing.T) {
-	const lines = 3000
-	for d, text := range map[dialect]string{
-		yamlDialect: "- headers:\n" + strings.Repeat("    A: b\n", lines) + "\n  name: a\n",
-		hclDialect:  "headers = {\n" + strings.Repeat("A = [1]\n", lines) + "}\nname = 1\n",
-	} {
-		src := &source{text: []byte(text), dialect: d}
-		for line, want := range map[int]bool{0: false, 1: false, 2: true, lines + 1: true, lines + 3: false, lines + 9: false} {
-			if got := src.belowSecret(line); got != want {
-				t.Errorf("dialect %d, line %d: got %v, want %v", d, line, got, want)
-			}
+			t.Errorf("%.200s\ngot  %s, %d\nwant %s, %d", tt.text, string(got), caret, tt.want, tt.wantsCaret)
 		}
 	}
 }

@@ -84,7 +84,7 @@ func foreignFormat(src *source) Diagnostics {
 
 // syntaxError returns an error that prevents a file from being parsed.
 func syntaxError(at pos, message, hint string) Diagnostic {
-	return Diagnostic{Severity: Error, Message: message, Hint: hint, at: at, strict: true}
+	return Diagnostic{Severity: Error, Message: message, Hint: hint, at: at}
 }
 
 // problems returns a list of one syntax error.
@@ -134,9 +134,7 @@ const scannedKeys = 20
 // fail records a syntax error, and returns a placeholder for the value.
 func (b *treeBuilder) fail(at pos, message, hint string) *node {
 	if len(b.problems) < maxDiagnostics {
-		d := syntaxError(at, message, hint)
-		d.hidden = b.src.dialect == hclDialect && b.src.inSecret(at)
-		b.problems = append(b.problems, d)
+		b.problems = append(b.problems, syntaxError(at, message, hint))
 	}
 	return &node{pos: at, bad: true}
 }

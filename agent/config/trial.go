@@ -36,8 +36,8 @@ func Try(given []Given, host Host) (*scheduler.Job, Diagnostics) {
 func trialJob(out *collector, given []Given) *node {
 	job, fields := mappingOf(pos{}), mappingOf(pos{})
 	for _, g := range given {
-		// Each value is a separate source, so that an error can point into it.
-		e := textEntry(g.Key, pos{&source{name: g.Key, path: g.Key, text: []byte(g.Text)}, 1, 1}, g.Text)
+		// Each value is a separate source, so that an error can point into it. A schedule has no secret to scan for.
+		e := textEntry(g.Key, pos{&source{name: g.Key, path: g.Key, text: []byte(g.Text), scanned: true}, 1, 1}, g.Text)
 		switch {
 		case job.get(g.Key) != nil || fields.get(g.Key) != nil:
 			out.fail(e.pos, g.Key, g.Key+" is given twice", "keep one of them")

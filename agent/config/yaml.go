@@ -26,9 +26,7 @@ func parseYAML(src *source) (*node, Diagnostics) {
 	c := newYAMLConverter(src)
 	root, err := c.document(bytes.NewReader(src.text))
 	if err != nil {
-		p := explainYAML(src, err)
-		p.hidden = src.belowSecret(int(p.at.line)) // what looks like a key may be part of a secret
-		return nil, Diagnostics{p}
+		return nil, Diagnostics{explainYAML(src, err)}
 	}
 	return root, c.problems
 }
