@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/user"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -51,34 +49,9 @@ func checkOwners(fd int, links []link) error {
 	}
 	for _, l := range links {
 		owner, known := l.info.Sys().(*syscall.Stat_t)
-		if !known || !hasAccess(owner.Uid, &file) {
+		if !known || !hasAccess(owner.Uid, &file, readACL(fd)) {
 			return fmt.Errorf("%q is %w to a file that this account cannot read: remove it, or name its target", l.path, ErrForeignLink)
 		}
 	}
 	return nil
-}
-
-// hasAccess reports whether the mode lets an account read a file, or search a directory.
-func hasAccess(uid uint32, file *unix.Stat_t) bool {
-	granted := file.Mode & 0o444
-	if file.Mode&unix.S_IFMT == unix.S_IFDIR {
-		granted = file.Mode & 0o111
-	}
-	switch {
-	case file.Uid == uid:
-		return granted&unix.S_IRWXU != 0
-	case isMember(uid, file.Gid):
-		return granted&unix.S_IRWXG != 0
-	}
-	return granted&unix.S_IRWXO != 0
-}
-
-// isMember reports whether an account is known to be in a group.
-func isMember(uid, gid uint32) bool {
-	account, err := user.LookupId(fmt.Sprint(uid))
-	if err != nil {
-		return false
-	}
-	groups, err := account.GroupIds()
-	return err == nil && slices.Contains(groups, fmt.Sprint(gid))
 }
