@@ -440,6 +440,22 @@ tests:
               description: "`yacron2 why mail` on the node that missed them has the details."
       - {eval_time: 60m, alertname: Yacron2FiringsMissed, exp_alerts: []}
 
+  - name: a failed scrape is not a miss, but the same count after a restart is
+    interval: 1m
+    input_series:
+      - {series: 'yacron2_job_firings_missed_total{job="yacron2", instance="a:8080", job_name="old", reason="late"}', values: "3x29 stale 3x40"}
+      - {series: 'yacron2_start_time_seconds{job="yacron2", instance="a:8080"}', values: "0x29 stale 0x40"}
+      - {series: 'yacron2_job_firings_missed_total{job="yacron2", instance="b:8080", job_name="mail", reason="late"}', values: "1x19 stale _x19 1x30"}
+      - {series: 'yacron2_start_time_seconds{job="yacron2", instance="b:8080"}', values: "0x19 1200x50"}
+    alert_rule_test:
+      - eval_time: 45m
+        alertname: Yacron2FiringsMissed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: yacron2, job_name: mail, reason: late}
+            exp_annotations:
+              summary: "Firings of mail did not run: late."
+              description: "`yacron2 why mail` on the node that missed them has the details."
+
   - name: runs start late, elsewhere they start in time
     interval: 1m
     input_series:

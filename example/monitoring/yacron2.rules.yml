@@ -223,11 +223,14 @@ groups:
           summary: "{{ $labels.job_name }} can't be started."
           description: Its program is missing or not executable, or switching the user failed.
 
-      # The series of a reason begins with the first firing that is missed for it.
+      # The series of a reason begins with the first firing that is missed for it, so a new series counts as a miss.
+      # A failed scrape also interrupts a series. It is not new if it returns unchanged and its agent has not restarted.
       - alert: Yacron2FiringsMissed
         expr: >-
           sum by (job, cluster, job_name, reason) (
-          (yacron2_job_firings_missed_total{reason!="paused"} unless yacron2_job_firings_missed_total offset 15m)
+          (yacron2_job_firings_missed_total{reason!="paused"} unless yacron2_job_firings_missed_total offset 15m
+          unless (yacron2_job_firings_missed_total == last_over_time(yacron2_job_firings_missed_total[1h] offset 15m)
+          unless on (job, cluster, instance) changes(yacron2_start_time_seconds[75m]) > 0))
           or increase(yacron2_job_firings_missed_total{reason!="paused"}[15m])) > 0
         labels: {severity: warning}
         annotations:

@@ -25,6 +25,7 @@ type dashboard struct {
 		List []struct {
 			Name       string
 			Definition string
+			AllValue   string
 		}
 	}
 	Annotations struct {
@@ -126,5 +127,22 @@ func TestDashboard(t *testing.T) {
 	}
 	if graphs < 20 {
 		t.Errorf("%d panels", graphs)
+	}
+}
+
+// Other programs also have series such as up and process_open_fds. Without a custom value, Grafana replaces "All" by the
+// values that the variable's query finds.
+func TestDashboardShowsOnlyAgents(t *testing.T) {
+	for _, v := range theDashboard(t).Templating.List {
+		if v.Name == "job" && (v.AllValue != "" || !strings.Contains(v.Definition, "yacron2_")) {
+			t.Errorf("All clusters can include other targets: %+v", v)
+		}
+	}
+	for place, expr := range queries(t) {
+		for _, s := range selector.FindAllString(expr, -1) {
+			if strings.HasPrefix(place, "panel") && !strings.Contains(s, `job=~"$job"`) {
+				t.Errorf("%s: %s is not limited to the chosen clusters", place, s)
+			}
+		}
 	}
 }
