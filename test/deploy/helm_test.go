@@ -88,6 +88,19 @@ func TestHelmChartTakesOtherUserIDs(t *testing.T) {
 	}
 }
 
+func TestHelmSubchartOmitsUserIDs(t *testing.T) {
+	parent := t.TempDir()
+	testutil.Must(t, os.CopyFS(filepath.Join(parent, "charts", "yacron2"), os.DirFS(requireChart(t))))
+	testutil.Must(t, os.WriteFile(filepath.Join(parent, "Chart.yaml"), []byte("{apiVersion: v2, name: parent, version: 1.0.0}"), 0o600))
+	for values, hasIDs := range map[string]bool{"{}": true, "{podSecurityContext: null}": true, "{omitUserIDs: true}": false} {
+		testutil.Must(t, os.WriteFile(filepath.Join(parent, "values.yaml"), []byte("yacron2: "+values), 0o600))
+		text := mustRun(t, "helm", "template", "cron", parent)
+		if strings.Contains(text, "65534") != hasIDs || !strings.Contains(text, `"runAsNonRoot":true`) {
+			t.Errorf("with %s:\n%s", values, text)
+		}
+	}
+}
+
 // The API server has no kubelet, so the test itself starts an agent with the chart's configuration and account.
 func TestHelmChart(t *testing.T) {
 	testutil.Long(t, "starts an API server")

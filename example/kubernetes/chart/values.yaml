@@ -31,7 +31,11 @@ tokenSecret: ""
 # 60 seconds more, in which the agent cancels and records the remaining runs.
 terminationGracePeriodSeconds: 600
 
-# The agent works under any ID. On OpenShift, which assigns the IDs, set all three to null.
+# Removes runAsUser, runAsGroup and fsGroup from podSecurityContext. Set it on OpenShift, which assigns these IDs.
+# Unlike null values, it also works if this chart is a subchart.
+omitUserIDs: false
+
+# The agent works under any ID.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65534

@@ -16,11 +16,12 @@ spec:
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
-      {{- if .Values.podSecurityContext }}
-      securityContext: {{ toJson .Values.podSecurityContext }}
-      {{- else }}{{/* An upgrade from 0.4 with --reuse-values lacks that value. */}}
-      securityContext: {runAsNonRoot: true, runAsUser: 65534, runAsGroup: 65534, fsGroup: 65534, seccompProfile: {type: RuntimeDefault}}
+      {{- /* An upgrade from 0.4 with --reuse-values lacks podSecurityContext. */}}
+      {{- $context := .Values.podSecurityContext | default (fromYaml "{runAsNonRoot: true, runAsUser: 65534, runAsGroup: 65534, fsGroup: 65534, seccompProfile: {type: RuntimeDefault}}") }}
+      {{- if .Values.omitUserIDs }}
+      {{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}
       {{- end }}
+      securityContext: {{ toJson $context }}
       # Spread the replicas across machines.
       topologySpreadConstraints:
         - maxSkew: 1
