@@ -20,6 +20,8 @@ SOURCE_VERSION = $(shell sed -n 's/^const Source = "\(.*\)"/\1/p' internal/versi
 TARGET      ?=
 SKIP        ?=
 DIST        ?= dist
+# The commit of the latest release, with which make apidiff compares package api.
+PREVIOUS_RELEASE ?= 8c36d9a4
 # What make vuln does if it cannot reach its database: fail or warn.
 VULN_OFFLINE ?= fail
 
@@ -319,6 +321,13 @@ bin/govulncheck: tools/vuln/go.mod tools/vuln/go.sum
 vuln: bin/govulncheck ## Check for known vulnerabilities; needs access to the Go vulnerability database
 	@sh scripts/vuln $(VULN_OFFLINE) bin/govulncheck $(PKGS)
 
+bin/apidiff: tools/apidiff/go.mod tools/apidiff/go.sum
+	cd tools/apidiff && $(GO) build -o ../../$@ golang.org/x/exp/cmd/apidiff
+
+.PHONY: apidiff
+apidiff: bin/apidiff ## Check that package api is compatible with PREVIOUS_RELEASE; needs the repository's history
+	@sh scripts/apidiff '$(abspath $<)' $(PREVIOUS_RELEASE)
+
 .PHONY: imports
 imports: ## Check the import rules, and that package election has no side effects
 	$(GO) test -count=1 imports_test.go
@@ -397,7 +406,7 @@ screenshots: ## Take pictures of the dashboard into .cache, and update those of 
 	for used in website/screenshots/*.png; do cp .cache/screenshots/$${used##*/} $$used; done
 
 .PHONY: check
-check: imports vet cross lint ui ## Import directions, vet, other systems, lint and the dashboard's modules
+check: imports vet apidiff cross lint ui ## Import directions, vet, the stable API, other systems, lint and the dashboard's modules
 
 .PHONY: clean
 clean: ## Remove what was built and the demo's files
