@@ -122,6 +122,9 @@ func (l *listener) serveConfined(ctx context.Context, conn *tls.Conn) error {
 	case link.arrivals <- arrival{conn, instance}:
 		return nil
 	case <-ctx.Done():
+		if instance != link.instance() {
+			link.duplicate.refused(conn.RemoteAddr(), time.Now())
+		}
 		return errors.New(name + " is connected already: does a copy of its dataDir run on another host?")
 	}
 }
@@ -146,6 +149,7 @@ func (l *link) awaitArrivals(ctx context.Context) {
 		case a := <-l.arrivals:
 			overdue = nil
 			err := l.serveArrival(ctx, a)
+			l.duplicate.reset()
 			l.m.table.fail(l.row, failureOf(err), false)
 			l.endRound()
 			l.replaceSession(nil, err)

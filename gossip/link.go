@@ -50,6 +50,8 @@ type link struct {
 	checkpoint *checkpoint
 	arrivals   chan arrival
 
+	duplicate duplicateWatch
+
 	// Used only by the link's goroutine.
 	pace        *rate.Limiter // of extra exchanges
 	round       *roundCall    // taken from rounds, not yet completed

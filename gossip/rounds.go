@@ -116,6 +116,9 @@ func (m *Manager) Troubles() []string {
 		list = append(list, fmt.Sprintf("the certificate files are invalid; still using the previous ones: %v", err))
 	}
 	for _, l := range m.links() {
+		if text := l.duplicate.trouble(l.name, time.Now()); text != "" {
+			list = append(list, text)
+		}
 		if refusal := m.table.read(l.row).refusal; refusal != "" {
 			list = append(list, fmt.Sprintf(
 				"new connections to %s fail (%s): check the files with `yacron2 tls inspect` before either node restarts", l.host, refusal))
