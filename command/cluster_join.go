@@ -3,12 +3,15 @@ package command
 import (
 	"bufio"
 	"context"
+	"fmt"
 	"io"
+	"os"
 	"strings"
 
 	"github.com/yacron2/yacron2/agent"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/readfile"
 )
 
 func clusterJoinCommand(c *command) action {
@@ -38,8 +41,14 @@ On a member, it asks the voters, and joins again if they have removed the node.`
 		s.confined = token.Confined
 		s.applies = token.Signers != ""
 		s.applyID = token.Cluster
+		nameGiven := s.name != ""
 		if err := s.prepare(c); err != nil {
 			return err
+		}
+		if token.Reusable && !nameGiven {
+			if err := s.checkCopiedName(c, token); err != nil {
+				return err
+			}
 		}
 		if done, err := s.checkMembership(ctx, c, token); done || err != nil {
 			return err
@@ -78,7 +87,11 @@ func (s *nodeSetup) checkMembership(ctx context.Context, c *command, token *rost
 		return false, nil
 	}
 	standing := id.AskVoters(ctx, nil)
-	if standing.Removed || token.Supersedes(ctx, id) {
+	recognition := roster.KeyRemoved
+	if !standing.Removed {
+		recognition = token.Recognizes(ctx, id)
+	}
+	if recognition == roster.KeyRemoved {
 		id.Removed = true // so that it joins with a new key
 		return false, nil
 	}
@@ -86,11 +99,15 @@ func (s *nodeSetup) checkMembership(ctx context.Context, c *command, token *rost
 	configured := s.cfg.Cluster != nil
 	unconfirmed := len(standing.Running) == 0
 	switch {
+	case recognition == roster.OtherCluster && unconfirmed && !id.IsOnlyVoter():
+		return false, s.lostCluster()
 	case configured && unconfirmed && token.FindVoters(ctx, id):
 		c.printf("This node is still a member, and now knows the present voters: %s.\n", plain(id.Roster.String()))
 		return true, s.save(id)
 	case configured && s.ifNeeded:
-		if unconfirmed {
+		if recognition == roster.OtherCluster {
+			c.warnf("the token is for a different cluster, which this node has not joined")
+		} else if unconfirmed {
 			c.warnf("no other voter has confirmed that this node is still a member")
 		}
 		c.printf(nothingNeeded)
@@ -102,6 +119,46 @@ func (s *nodeSetup) checkMembership(ctx context.Context, c *command, token *rost
 		return true, nil
 	}
 	return false, nil // An earlier join was interrupted.
+}
+
+// lostCluster is the error for a member whose voters are gone, and whose token is for a different cluster. The node
+// does not move by itself, because its own cluster may only be down.
+func (s *nodeSetup) lostCluster() error {
+	return failf("the token is for a different cluster, and no voter of this node's own cluster answers (members: %s)", s.identity.Roster).
+		withHint("if the cluster was rebuilt, stop the agent, move the dataDir %s aside, %sand run this command again",
+			s.dataDir, textIf(s.cfg.Apply != nil, "remove the apply section from the configuration, "))
+}
+
+// checkCopiedName looks for a nodeName that came with a machine image. With a reusable token, the host would replace
+// the member from which the image was made. A renamed host and a deliberate nodeName look similar, so only the clearest
+// case is an error: "cluster join" wrote the name, the key is gone, and the token admits the host's own name.
+func (s *nodeSetup) checkCopiedName(c *command, token *roster.Token) error {
+	host, _ := os.Hostname() // Without a host name, there is nothing to compare.
+	if host == "" || host == s.name {
+		return nil
+	}
+	difference := fmt.Sprintf("cluster.nodeName is %s, but the host name is %s", s.name, host)
+	keep := "to keep the name, add -name " + shellJoin(s.name)
+	switch file := s.generatedFile(); {
+	case s.identity == nil && token.Fits(host) && file != "":
+		return failf("%s, so this host would take over the name of another member", difference).
+			withHint("if this host was made from an image, delete %s and run this command again; %s", file, keep)
+	case token.Fits(host) || !s.identity.IsMember():
+		c.warnf("%s: if this host is a copy of %s, stop its agent, empty its dataDir, remove the cluster section and join again; %s",
+			difference, s.name, keep)
+	}
+	return nil
+}
+
+// generatedFile returns the file with the cluster section if it is exactly as "cluster join" writes it, or else "".
+func (s *nodeSetup) generatedFile() string {
+	for _, path := range s.cfg.Files {
+		text, err := readfile.Regular(path, 4<<10)
+		if err == nil && (string(text) == s.text("") || string(text) == s.text(api.Spread)) {
+			return path
+		}
+	}
+	return ""
 }
 
 // checkToken returns why a token does not fit this node.

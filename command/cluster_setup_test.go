@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/agent"
+	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/test/testutil"
 )
@@ -137,4 +138,34 @@ func TestClusterJoinChecksAConfinedToken(t *testing.T) {
 	join("jobs: []", "-advertise", "127.0.0.1:1").expect(t, exitMisuse, nil, []string{"takes no -advertise"})
 	join("jobs: []", "-name", "db").expect(t, exitFailed, nil, []string{"fit web*"})
 	join("cluster: {nodeName: web7, advertise: '127.0.0.1:1'}").expect(t, exitFailed, nil, []string{"confined: true"})
+}
+
+func TestClusterJoinNoticesTheNameOfAnImage(t *testing.T) {
+	dir := t.TempDir()
+	generated := (&nodeSetup{name: "image1", confined: true}).text("")
+	member, err := roster.Found("image1", "a:1")
+	testutil.Must(t, err)
+	for name, tt := range map[string]struct {
+		file, pattern   string
+		identity        *roster.Identity
+		refused, warned bool
+	}{
+		"image without a key":        {generated, "*", nil, true, false},
+		"name written by hand":       {"cluster: {nodeName: image1, confined: true}", "*", nil, false, true},
+		"host name does not fit":     {generated, "image?", nil, false, true},
+		"renamed or copied member":   {generated, "*", member, false, true},
+		"member named for its token": {generated, "image?", member, false, false},
+	} {
+		testutil.Must(t, os.WriteFile(filepath.Join(dir, "cluster.yaml"), []byte(tt.file), 0o600))
+		cfg, diags := agent.Load(agent.Options{ConfigDirs: []string{dir}, DataDir: t.TempDir()})
+		if cfg == nil {
+			t.Fatal(diags)
+		}
+		var warnings strings.Builder
+		s := &nodeSetup{name: "image1", confined: true, cfg: cfg, identity: tt.identity}
+		err := s.checkCopiedName(&command{Env: Env{Stderr: &warnings}}, &roster.Token{Name: tt.pattern, Reusable: true})
+		if (err != nil) != tt.refused || strings.Contains(warnings.String(), "the host name is") != tt.warned {
+			t.Errorf("%s: %v, %q", name, err, warnings.String())
+		}
+	}
 }

@@ -76,8 +76,6 @@ func (n *Node) absentFromAll(ctx context.Context) (map[Key]time.Duration, error)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
-	defer cancel()
 	others := slices.DeleteFunc(s.Roster.voters(), func(name string) bool { return name == s.Name })
 	answers := make([]*message, len(others))
 	lists.Parallel(others, func(i int, name string) {

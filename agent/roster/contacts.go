@@ -149,15 +149,11 @@ func (n *Node) round(ctx context.Context) (pause time.Duration) {
 
 // farewell tells a node that it was removed. If that fails, the node learns it when it next asks a member.
 func (n *Node) farewell(ctx context.Context, m Member) {
-	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
-	defer cancel()
 	_, _ = n.cfg.Dial.call(ctx, n.state.Load().cert, m.contact(), &message{Removed: true}, n.cfg.Now)
 }
 
 // exchange sends the roster to a member and takes in its answer. It reports whether there was one.
 func (n *Node) exchange(ctx context.Context, m Member) (ok bool) {
-	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
-	defer cancel()
 	var changes uint64
 	n.contacts.update(m.Key, func(*result) { changes = n.contacts.changes })
 	s, address := n.state.Load(), m.Address

@@ -58,6 +58,9 @@ func newIdentity(name string) *Identity {
 
 // Found returns the identity of the only member of a new cluster.
 func Found(name, address string) (*Identity, error) {
+	if err := checkNewName(name); err != nil {
+		return nil, err
+	}
 	id := newIdentity(name)
 	id.Roster = &Roster{ID: rand.Text(), Version: 1, Members: []Member{{Name: name, Key: id.key(), Address: address, Vote: true}}}
 	return id, id.Roster.validate()

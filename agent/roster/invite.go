@@ -70,6 +70,9 @@ func (t Terms) check(name string) error {
 	case t.Max != 0 && !t.Reusable:
 		return Refusal("-max needs -reusable")
 	}
+	if err := checkNewName(name); err != nil && !t.Replace {
+		return err
+	}
 	return cmp.Or(CheckName(name), checkTags(t.Tags), t.checkReusable(name))
 }
 

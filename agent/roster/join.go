@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -54,12 +53,31 @@ func (t *Token) Resumes(id *Identity) bool {
 	return id != nil && !id.Removed && id.Token == hash(t.Secret)
 }
 
-// Supersedes reports whether the cluster of the token has removed the key of id. A node that was down does not know.
-func (t *Token) Supersedes(ctx context.Context, id *Identity) bool {
-	return slices.ContainsFunc(t.Contacts, func(to contact) bool {
+// Recognition is what the cluster of a token says about a node's key.
+type Recognition int
+
+// The results of Token.Recognizes.
+const (
+	NoObjection  Recognition = iota // The cluster lists the key, or does not answer.
+	KeyRemoved                      // The cluster has removed the key. A node that was down does not know that.
+	OtherCluster                    // The cluster does not know the key, and the node knows none of the token's contacts.
+)
+
+// Recognizes asks the token's contacts about the key of a member.
+func (t *Token) Recognizes(ctx context.Context, id *Identity) Recognition {
+	related, unknown := t.Resumes(id), false
+	for _, to := range t.Contacts {
 		answer, err := id.greet(ctx, to)
-		return err == nil && answer.Removed
-	})
+		if err == nil && answer.Removed {
+			return KeyRemoved
+		}
+		related = related || err == nil || id.Roster.byKey(to.Key) != nil
+		unknown = unknown || errors.Is(err, errUnknown) || errors.Is(err, errTooManyJoins) // only unknown keys get either
+	}
+	if unknown && !related {
+		return OtherCluster
+	}
+	return NoObjection
 }
 
 // Join makes the node a member without a vote. It changes nothing, here or there, before all checks have passed.
@@ -122,9 +140,7 @@ func (a *Applicant) Join(ctx context.Context) (*Admission, error) {
 func (a *Applicant) apply(ctx context.Context, cert tls.Certificate, to contact, request application) (*message, error) {
 	const patience, meanPause = 2 * time.Minute, 2 * time.Second
 	for began := time.Now(); ; {
-		attempt, cancel := context.WithTimeout(ctx, changeTimeout+2*exchangeTimeout)
-		answer, err := a.Dial.call(attempt, cert, to, &message{Join: &request}, a.Now)
-		cancel()
+		answer, err := a.Dial.call(ctx, cert, to, &message{Join: &request}, a.Now)
 		if !errors.As(err, new(postponement)) || time.Since(began) > patience {
 			return answer, err
 		}

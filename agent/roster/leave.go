@@ -66,8 +66,6 @@ func (n *Node) Leave(ctx context.Context) error {
 }
 
 func (n *Node) askToLeave(ctx context.Context, s *state, voter *Member) error {
-	ctx, cancel := context.WithTimeout(ctx, changeTimeout+exchangeTimeout)
-	defer cancel()
 	answer, err := n.cfg.Dial.call(ctx, s.cert, voter.contact(), &message{Leave: true, ListedIn: s.listedIn()}, n.cfg.Now)
 	if err == nil && !answer.Removed {
 		return refuse("%s runs version %s, which lets no worker leave: use yacron2 cluster remove %s there", voter.Name, answer.Program, s.Name)

@@ -15,6 +15,11 @@ func (n *Node) Identity() *Identity { return n.state.Load().Identity }
 // HasOtherMembers reports whether the node is a member of a cluster with further nodes. id may be nil.
 func (id *Identity) HasOtherMembers() bool { return id.IsMember() && len(id.Roster.Members) > 1 }
 
+// IsOnlyVoter reports whether the node is a member, and no other member has a vote. id may be nil.
+func (id *Identity) IsOnlyVoter() bool {
+	return id.IsMember() && slices.Equal(id.Roster.voters(), []string{id.Name})
+}
+
 // Standing is what the other voters say about a member.
 type Standing struct {
 	Running []string // the voters that answer, and count the node as a member
@@ -27,13 +32,11 @@ func (id *Identity) AskVoters(ctx context.Context, dial Dialer) (standing Standi
 	if !id.IsMember() {
 		return standing
 	}
-	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
-	defer cancel()
 	certificate := id.certificate()
 	answers := make([]*message, len(id.Roster.Members))
 	lists.Parallel(id.Roster.Members, func(i int, m Member) {
 		if m.Vote && m.Name != id.Name {
-			empty := &message{Body: json.RawMessage("{}")}
+			empty := &message{Body: json.RawMessage(emptyBody)}
 			if id.IsConfined() {
 				empty = &message{ListedIn: id.listedIn()}
 			}
@@ -52,7 +55,5 @@ func (id *Identity) AskVoters(ctx context.Context, dial Dialer) (standing Standi
 
 // greet makes an exchange with a member without a running Node.
 func (id *Identity) greet(ctx context.Context, to contact) (*message, error) {
-	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
-	defer cancel()
 	return Dialer(nil).call(ctx, id.certificate(), to, &message{ListedIn: id.listedIn()}, time.Now)
 }

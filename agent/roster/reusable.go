@@ -71,6 +71,9 @@ func nameInUse(name string) error {
 // name. The caller checks that this member is disconnected.
 func (r *Roster) makeRoom(name string, invitation Invitation, now time.Time) error {
 	holder := r.byName(name)
+	if err := checkNewName(name); err != nil && holder == nil {
+		return err
+	}
 	reserved := slices.ContainsFunc(r.open(now), func(i Invitation) bool { return i.Name == name && i.Hash != invitation.Hash })
 	if reserved || holder != nil && holder.AdmittedBy != invitation.Name {
 		return nameInUse(name)

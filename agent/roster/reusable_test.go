@@ -93,3 +93,23 @@ func TestHostsThatCameAndWentLeaveNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestReservedNames(t *testing.T) {
+	onFarm(t, func(t *testing.T, f *farm) {
+		token := f.invite("*", Terms{Confined: true, Reusable: true})
+		for _, name := range []string{"owner", "all"} {
+			_, err := f.tryJoin(name, token)
+			wantError(t, err, "is reserved")
+			_, err = f.tryInvite(name, Terms{})
+			wantError(t, err, "is reserved")
+			_, err = Found(name, "a:1")
+			wantError(t, err, "is reserved")
+
+			existing := Member{Name: name, Key: newIdentity(name).key(), Worker: true, Confined: true}
+			if err := f.a.change(t.Context(), func(r *Roster) error { return r.add(existing) }); err != nil {
+				t.Fatal(err)
+			}
+			f.join(name, f.invite(name, Terms{Replace: true}))
+		}
+	})
+}

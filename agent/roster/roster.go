@@ -91,6 +91,14 @@ func CheckName(name string) error {
 	return nil
 }
 
+// checkNewName returns why a new member cannot have a name. Existing members may keep such a name, and be replaced under it.
+func checkNewName(name string) error {
+	if name == "owner" || name == "all" {
+		return refuse("the name %q is reserved, because -node=%s has a special meaning: choose a different node name", name, name)
+	}
+	return nil
+}
+
 // checkAddress returns why other nodes cannot dial an address.
 func checkAddress(address string) error {
 	host, port, err := net.SplitHostPort(address)

@@ -10,6 +10,8 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync"
+	"syscall"
 	"time"
 
 	"github.com/yacron2/yacron2/internal/version"
@@ -27,6 +29,9 @@ const (
 	maxGuestMessage = 8 << 10 // of an unknown key or a confined worker
 	exchangeTimeout = 3 * time.Second
 	changeTimeout   = 10 * time.Second // for a change, with all attempts
+	// lookupTimeout is the additional time for resolving a host name. By default, the resolver waits five seconds for
+	// each name server that is down, and a host has at most three name servers.
+	lookupTimeout = 12 * time.Second
 )
 
 // message is a request or its answer.
@@ -88,6 +93,20 @@ func (m *message) write(conn io.Writer) error {
 	return json.NewEncoder(conn).Encode(m)
 }
 
+// answerTimeout returns how long the sender of a request waits for the answer.
+func (m *message) answerTimeout() time.Duration {
+	switch {
+	case m.Join != nil: // The member connects back or asks the other voters, and changes the roster.
+		return lookupTimeout + exchangeTimeout + changeTimeout
+	case m.Leave, len(m.Body) > len(emptyBody):
+		return changeTimeout + exchangeTimeout
+	}
+	return exchangeTimeout
+}
+
+// emptyBody is a message.Body that asks for nothing.
+const emptyBody = "{}"
+
 // readMessage reads at most limit bytes.
 func readMessage(conn io.Reader, limit int64) (*message, error) {
 	var m message
@@ -103,7 +122,7 @@ func readMessage(conn io.Reader, limit int64) (*message, error) {
 }
 
 var (
-	errUnknown = errors.New("it does not know this node's key")
+	errUnknown = errors.New("it does not know this node's key") // other nodes compare this text
 	errNoVoter = errors.New("it has no vote")
 )
 
@@ -124,8 +143,10 @@ type Dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
 // dial connects to the node with a key. Nothing is sent to another.
 func (open Dialer) dial(ctx context.Context, own tls.Certificate, to contact) (*tls.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	limit := time.AfterFunc(exchangeTimeout, func() { cancel(context.DeadlineExceeded) })
+	defer limit.Stop()
 	host, _, _ := net.SplitHostPort(to.Address) // open reports errors
 	config := &tls.Config{
 		ServerName: host, MinVersion: tls.VersionTLS13, NextProtos: []string{Protocol}, Certificates: []tls.Certificate{own},
@@ -138,7 +159,7 @@ func (open Dialer) dial(ctx context.Context, own tls.Certificate, to contact) (*
 		},
 	}
 	if open == nil {
-		open = new(net.Dialer).DialContext
+		open = systemDialer(limit)
 	}
 	plain, err := open(ctx, "tcp", to.Address)
 	if err == nil {
@@ -148,10 +169,25 @@ func (open Dialer) dial(ctx context.Context, own tls.Certificate, to contact) (*
 		}
 		_ = plain.Close()
 	}
-	if errors.Is(err, context.DeadlineExceeded) {
-		err = errors.New("timed out")
+	switch {
+	case !errors.Is(err, context.DeadlineExceeded) && !errors.Is(context.Cause(ctx), context.DeadlineExceeded):
+		return nil, err
+	case errors.As(err, new(*net.DNSError)):
+		return nil, fmt.Errorf("the lookup of %s timed out: check the name servers", host)
 	}
-	return nil, err
+	return nil, errors.New("timed out")
+}
+
+// systemDialer returns the Dialer of the real network. It sets the timer to lookupTimeout, and to exchangeTimeout once
+// the name is resolved, so that a slow name server does not use up the time for connecting.
+func systemDialer(limit *time.Timer) Dialer {
+	limit.Reset(lookupTimeout)
+	resolved := sync.OnceFunc(func() { limit.Reset(exchangeTimeout) })
+	dialer := net.Dialer{Control: func(string, string, syscall.RawConn) error {
+		resolved()
+		return nil
+	}}
+	return dialer.DialContext
 }
 
 // call sends a request and returns the answer. An answer with an error is returned as that.
@@ -161,6 +197,7 @@ func (open Dialer) call(ctx context.Context, own tls.Certificate, to contact, re
 		return nil, err
 	}
 	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(request.answerTimeout()))
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
 	sent := now()
 	_ = request.write(conn) // the read has the better error: in TLS 1.3, a refusal of the key follows the handshake
@@ -176,6 +213,8 @@ func (open Dialer) call(ctx context.Context, own tls.Certificate, to contact, re
 		return nil, Refusal(answer.Error)
 	case answer.Later:
 		return nil, postponement(answer.Error)
+	case answer.Error == errUnknown.Error():
+		return nil, errUnknown
 	case answer.Error != "":
 		return nil, errors.New(answer.Error)
 	}
