@@ -145,7 +145,7 @@ func padding(line string, n int) string {
 	}, string([]rune(line + strings.Repeat(" ", n))[:n]))
 }
 
-// maxDiagnostics limits how many errors, and how many other problems, one load keeps: a file
+// maxDiagnostics limits how many problems of each severity one load keeps: a file
 // can have millions.
 const maxDiagnostics = 1000
 
@@ -157,20 +157,22 @@ const maxMasked = 10 * maxLineText
 type collector struct {
 	list    Diagnostics
 	seen    map[seenKey]int
-	kept    map[bool]int // length of list, by whether the severity is Error
-	dropped int
-	added   int    // calls of add
-	errors  int    // including merged and dropped ones
-	inJob   string // name of the job that is being read
+	kept    map[Severity]int // in list
+	dropped map[Severity]int // beyond maxDiagnostics
+	added   int              // calls of add
+	errors  int              // including merged and dropped ones
+	inJob   string           // name of the job that is being read
 
 	full     bool // a limit was exceeded: nothing more is read
 	compared int  // names that suggest has compared
 }
 
-func newCollector() *collector { return &collector{seen: map[seenKey]int{}, kept: map[bool]int{}} }
+func newCollector() *collector {
+	return &collector{seen: map[seenKey]int{}, kept: map[Severity]int{}, dropped: map[Severity]int{}}
+}
 
 // dropsErrors reports whether further errors are only counted, so that they need no hints.
-func (c *collector) dropsErrors() bool { return c.kept[true] >= maxDiagnostics }
+func (c *collector) dropsErrors() bool { return c.kept[Error] >= maxDiagnostics }
 
 type seenKey struct {
 	file         string
@@ -187,8 +189,7 @@ func (c *collector) add(at pos, d Diagnostic) {
 		d.Job = c.inJob
 	}
 	c.added++
-	isError := d.Severity == Error
-	if isError {
+	if d.Severity == Error {
 		c.errors++
 	}
 	key := seenKey{d.File, d.Line, d.Column, d.Message}
@@ -198,11 +199,11 @@ func (c *collector) add(at pos, d Diagnostic) {
 		}
 		return
 	}
-	if c.kept[isError] >= maxDiagnostics {
-		c.dropped++
+	if c.kept[d.Severity] >= maxDiagnostics {
+		c.dropped[d.Severity]++
 		return
 	}
-	c.kept[isError]++
+	c.kept[d.Severity]++
 	d.caret, d.at = -1, at
 	c.seen[key] = len(c.list)
 	c.list = append(c.list, d)
@@ -282,15 +283,10 @@ func (c *collector) result(cluster pos) Diagnostics {
 	slices.SortStableFunc(c.list, func(a, b Diagnostic) int {
 		return cmp.Or(cmp.Compare(files[a.File], files[b.File]), cmp.Compare(line(&a), line(&b)))
 	})
-	if c.dropped > 0 {
-		severity := Warning
-		if c.errors > 0 {
-			severity = Error
+	for _, severity := range []Severity{Note, Warning, Error} {
+		if n := c.dropped[severity]; n > 0 {
+			c.list = append(c.list, Diagnostic{Severity: severity, caret: -1, Message: fmt.Sprintf("%d more problems are not shown", n)})
 		}
-		c.list = append(c.list, Diagnostic{
-			Severity: severity, caret: -1,
-			Message: fmt.Sprintf("%d more problems are not shown", c.dropped),
-		})
 	}
 	return c.list
 }

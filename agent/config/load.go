@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"maps"
+	"path/filepath"
 	"slices"
 )
 
@@ -148,6 +149,10 @@ func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *nod
 				continue
 			}
 			if first := all.find(e.key); first != nil {
+				// "cluster init" writes dataDir into a file of its own, and a provisioning script may set it again.
+				if e.key == "dataDir" && samePath(first.value.text, e.value.text) {
+					continue
+				}
 				l.fail(e.pos, e.key, "duplicate key "+spell(e.value, e.key)+", first defined at "+fileLine(first.pos),
 					"keep one of the two")
 				continue
@@ -166,6 +171,9 @@ func (l *loader) gather(roots []*file) (jobs []rawJob, all, crontabDefaults *nod
 	}
 	return jobs, all, crontabDefaults
 }
+
+// samePath reports whether two paths are set and equal, apart from redundant separators.
+func samePath(a, b string) bool { return a != "" && b != "" && filepath.Clean(a) == filepath.Clean(b) }
 
 // assemble turns everything that was read into the configuration. It returns nil after errors.
 func (l *loader) assemble(roots []*file) *Config {

@@ -556,3 +556,29 @@ func TestAddressWithAControlCharacterIsRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestDataDirInTwoFiles(t *testing.T) {
+	for second, valid := range map[string]bool{"dataDir: /a": true, "dataDir: /a/": true, "state: {path: /a}": true, "dataDir: /b": false, "dataDir: ''": false} {
+		cfg, ds := Load(Sources{Inline: []Inline{{"a.yaml", "dataDir: /a"}, {"b.yaml", second}}, Host: testHost{}})
+		if (len(ds) == 0) != valid || valid && cfg.DataDir != "/a" {
+			t.Errorf("%s: %v", second, ds)
+		}
+	}
+}
+
+// validate -strict fails on warnings, so notes must neither cause nor displace one.
+func TestManyNotesLeaveTheWarningsAlone(t *testing.T) {
+	for warnings := range 2 {
+		out := newCollector()
+		for i := range maxDiagnostics + 5 {
+			out.note(pos{}, "", fmt.Sprint("note ", i), "")
+		}
+		for range warnings {
+			out.warn(pos{}, "", "real", "")
+		}
+		ds := out.result(pos{})
+		if got := ds.Warnings().Reasons(); got != strings.Repeat("real", warnings) || ds[len(ds)-1].Error() != "note: 5 more problems are not shown" {
+			t.Errorf("the warnings are %q, and the last line is %v", got, ds[len(ds)-1])
+		}
+	}
+}

@@ -35,7 +35,7 @@ type nesting struct {
 
 var (
 	heredocMarker = lazyregexp.New(`^<<-?([\w-]+)$`)
-	sourceCall   = lazyregexp.New(`^(?:env|file)\("[^"]*"\)`)
+	sourceCall    = lazyregexp.New(`^(?:env|file)\("[^"]*"\)`)
 )
 
 // hiddenSpans returns the parts of a YAML or HCL file that may be secret.
