@@ -373,7 +373,7 @@ func TestFollowerOfEarlierRun(t *testing.T) {
 func TestAgentDoesNotStart(t *testing.T) {
 	dir := configDir(t, map[string]string{"a.yaml": badJobs})
 	run(t, nil, "agent", "-config-dir", dir).expect(t, exitFailed, nil,
-		[]string{filepath.Join(dir, "a.yaml") + ":3:5: error: ", "  3 |     comand: echo done\n", "error: the configuration is not valid: "})
+		[]string{filepath.Join(dir, "a.yaml") + ":3:5: error: ", "  3 |     comand: ***\n", "error: the configuration is not valid: "})
 	run(t, nil, "-c", dir).expect(t, exitFailed, nil, []string{"hint: ", "error: the configuration is not valid: "})
 	run(t, nil, "agent").expect(t, exitFailed, nil, []string{"error: no configuration found: ", "yacron2 agent -dev"})
 }

@@ -89,7 +89,7 @@ func TestValidateBad(t *testing.T) {
 	dir := configDir(t, map[string]string{"a.yaml": badJobs, "b.yaml": "jobs: 5\n", "c.yaml": oddJobs})
 	r := run(t, nil, "validate", dir)
 	r.expect(t, exitFailed, nil, []string{
-		filepath.Join(dir, "a.yaml") + ":3:5: error: ", "comand", "command", "  3 |     comand: echo done\n", "^\n",
+		filepath.Join(dir, "a.yaml") + ":3:5: error: ", "comand", "command", "  3 |     comand: ***\n", "^\n",
 		filepath.Join(dir, "b.yaml") + ":1:", "error: not valid: ",
 	})
 	v := validateJSON(t, exitFailed, dir)

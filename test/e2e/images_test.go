@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/yacron2/yacron2/test/testutil"
@@ -14,9 +13,7 @@ func TestVoterReportsTheCopyOfAConfinedWorker(t *testing.T) {
 	a, original, clone := c.Nodes[0], c.Nodes[1], c.Nodes[2]
 	joinIfNeeded(t, original, inviteWebHosts(a), "Joined")
 	testutil.Must(t, os.CopyFS(clone.DataDir, os.DirFS(original.DataDir)))
-	section, err := os.ReadFile(filepath.Join(original.ConfigDir(), "cluster.yaml"))
-	testutil.Must(t, err)
-	clone.WriteFile("cluster.yaml", string(section))
+	clone.WriteFile("copied.yaml", "cluster: {nodeName: web1, confined: true}")
 	clone.NodeName = original.NodeName
 
 	original.Start()
