@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/yacron2/yacron2/agent/alarm"
+	"github.com/yacron2/yacron2/agent/readiness"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/replication"
@@ -21,6 +22,8 @@ type schedulingConfig struct {
 	storage  storage
 	previous *handover // nil: none
 	observe  func(scheduler.Event)
+
+	readiness *readiness.Monitor
 
 	// These return parts that are built later.
 	replicator func() *replication.Replicator
@@ -47,6 +50,8 @@ func newScheduling(b *base, c schedulingConfig, down *cleanupStack) (scheduling,
 		Late:     func(job string) []string { return c.alarms().Late(job) },
 		Durable:  b.durable(),
 		Events:   c.observe,
+
+		BeforeEnd: c.readiness.CheckStepsAfter,
 	})
 	if err != nil {
 		return scheduling{}, fmt.Errorf("scheduler: %w", err)

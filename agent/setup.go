@@ -51,8 +51,9 @@ func (a *Agent) wireNode(cfg *config.Config) (err error) {
 	if err != nil {
 		return err
 	}
+	a.readiness = &readiness.Monitor{Obstacle: a.opts.obstacle, Logger: a.logger("cluster")}
 	a.scheduling, err = newScheduling(a.base, schedulingConfig{
-		storage: a.storage, previous: a.previous,
+		storage: a.storage, previous: a.previous, readiness: a.readiness,
 		observe: a.observe, replicator: a.laterReplicator, alarms: a.laterAlarms,
 	}, &a.down)
 	if err != nil {
@@ -76,7 +77,6 @@ func (a *Agent) wireCluster() {
 		AwaitRuns: a.dispatcher.AwaitRuns, AskVoter: a.confirmDrain, Logger: a.logger("cluster"),
 		Saved: values.Get(drainedValue), Save: func(list []byte) { values.Set(drainedValue, list) },
 	})
-	a.readiness = &readiness.Monitor{Obstacle: a.opts.obstacle, Logger: a.logger("cluster")}
 	a.preflight = &readiness.Preflight{Obstacle: a.opts.obstacle}
 	a.hostJobs = &hostjobs.Publisher{Node: a.node, History: a.history, Status: a.dispatcher.Job, Logger: a.logger("history")}
 	a.replicator = newReplicator(a.base, replicatorConfig{

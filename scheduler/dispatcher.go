@@ -51,6 +51,9 @@ type DispatcherConfig struct {
 	// Late returns the names of the SLA limits that a job has exceeded. It must not call the Dispatcher.
 	// It is nil if SLAs are not monitored.
 	Late func(job string) []string
+	// BeforeEnd is called without a lock when the process of a job has ended. The steps after the job wait until it
+	// returns. May be nil.
+	BeforeEnd func(job string)
 	// Durable: the history outlives this process.
 	Durable bool
 	// Events receives events, in order, from one goroutine, never while the Dispatcher holds a lock. If

@@ -28,6 +28,9 @@ func (s *supervisor) finish(inst *instance) {
 	record := inst.outcome(result, s.now())
 	inst.output.Finish(record == nil || record.Outcome == history.Success)
 	environ := inst.reportedEnvironment(s.runHost())
+	if s.cfg.BeforeEnd != nil {
+		s.cfg.BeforeEnd(inst.job.Name)
+	}
 
 	s.mu.Lock()
 	event, ending := inst.event(RunReplaced, s.now()), core.Cancelled

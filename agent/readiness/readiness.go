@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/yacron2/yacron2/election"
-	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -19,8 +18,10 @@ import (
 const (
 	// checkEvery is how often the files of the jobs are checked.
 	checkEvery = 5 * time.Second
-	// firstCheckLimit is how long a mount that hangs can delay a reload.
-	firstCheckLimit = time.Second
+	// checkLimit is how long a mount that hangs can delay a reload, or the end of a run.
+	checkLimit = time.Second
+	// announceTime is how long the other nodes are given to learn of a changed result.
+	announceTime = time.Second
 )
 
 // Monitor checks the needs of the jobs again and again. Its methods are safe for concurrent use.
@@ -30,8 +31,22 @@ type Monitor struct {
 
 	mu      sync.Mutex
 	lacks   election.Lacks
+	changed time.Time            // when lacks last changed
 	backend func(election.Lacks) // nil before Attach
-	cancel  context.CancelFunc   // ends the checks of the present jobs; nil before Apply
+	checks  checks
+}
+
+// checks belongs to the goroutine that checks the jobs of one configuration.
+type checks struct {
+	stepsAfter map[string][]*scheduler.Job // by the name of the job that they follow
+	requests   chan request
+	cancel     context.CancelFunc // nil before Apply
+}
+
+// request asks for an immediate check of some jobs.
+type request struct {
+	jobs []*scheduler.Job
+	done chan struct{}
 }
 
 // Attach passes the present result and all later ones to a backend, in place of the one before.
@@ -46,37 +61,101 @@ func (m *Monitor) Attach(backend func(election.Lacks)) {
 func (m *Monitor) Apply(jobs []*scheduler.Job) {
 	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *scheduler.Job) bool { return !j.PrefersReadyNodes() })
 	ctx, cancel := context.WithCancel(context.Background())
-	m.replaceChecks(cancel)
+	c := checks{stepsAfter: make(map[string][]*scheduler.Job), requests: make(chan request), cancel: cancel}
+	for _, j := range jobs {
+		for _, before := range j.After {
+			c.stepsAfter[before] = append(c.stepsAfter[before], j)
+		}
+	}
+	m.replaceChecks(c)
 
 	checked := make(chan struct{})
 	go func() {
-		m.check(ctx, jobs)
+		m.publish(ctx, jobs, scheduler.FindLacks(jobs, m.Obstacle))
 		close(checked)
-		for len(jobs) > 0 && timing.Sleep(ctx, checkEvery) == nil {
-			m.check(ctx, jobs)
+		if len(jobs) > 0 {
+			m.keepChecking(ctx, jobs, c.requests)
 		}
 	}()
 	select {
 	case <-checked:
-	case <-time.After(firstCheckLimit):
+	case <-time.After(checkLimit):
 	}
+}
+
+// CheckStepsAfter checks the steps that follow a job whose run has just ended, because that run may have created their
+// files. If the result has changed, it waits for the other nodes to learn of it. Otherwise a node with files left over
+// from an earlier round would appear to be the only one that is ready, and would take the step.
+func (m *Monitor) CheckStepsAfter(job string) {
+	m.mu.Lock()
+	q := request{jobs: m.checks.stepsAfter[job], done: make(chan struct{})}
+	requests, hasPeers := m.checks.requests, m.backend != nil
+	m.mu.Unlock()
+	if len(q.jobs) == 0 || !hasPeers {
+		return
+	}
+
+	limit := time.After(checkLimit)
+	select {
+	case requests <- q:
+	case <-limit:
+		return
+	}
+	select {
+	case <-q.done:
+	case <-limit:
+		return
+	}
+
+	m.mu.Lock()
+	announced := m.changed.Add(announceTime)
+	m.mu.Unlock()
+	<-time.After(time.Until(announced))
 }
 
 // Stop ends the checks. It does not wait for one in progress, which may hang on a mount and has no effect any more.
-func (m *Monitor) Stop() { m.replaceChecks(nil) }
+func (m *Monitor) Stop() { m.replaceChecks(checks{}) }
 
-func (m *Monitor) replaceChecks(cancel context.CancelFunc) {
+func (m *Monitor) replaceChecks(next checks) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.cancel != nil {
-		m.cancel()
+	if m.checks.cancel != nil {
+		m.checks.cancel()
 	}
-	m.cancel = cancel
+	m.checks = next
 }
 
-func (m *Monitor) check(ctx context.Context, jobs []*scheduler.Job) {
-	lacks := scheduler.FindLacks(jobs, m.Obstacle)
+func (m *Monitor) keepChecking(ctx context.Context, jobs []*scheduler.Job, requests <-chan request) {
+	ticker := time.NewTicker(checkEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+			m.publish(ctx, jobs, scheduler.FindLacks(jobs, m.Obstacle))
+		case q := <-requests:
+			m.publish(ctx, q.jobs, m.lacksAfterChecking(q.jobs))
+			close(q.done)
+		}
+	}
+}
 
+// lacksAfterChecking checks some of the jobs, and returns the result together with the previous one of all other jobs.
+func (m *Monitor) lacksAfterChecking(jobs []*scheduler.Job) election.Lacks {
+	lacks := make(election.Lacks)
+	m.mu.Lock()
+	maps.Copy(lacks, m.lacks)
+	m.mu.Unlock()
+	for _, j := range jobs {
+		delete(lacks, j.Name)
+	}
+	maps.Copy(lacks, scheduler.FindLacks(jobs, m.Obstacle))
+	return lacks
+}
+
+// publish stores a result and logs what has changed for the checked jobs, unless these have been replaced.
+func (m *Monitor) publish(ctx context.Context, jobs []*scheduler.Job, lacks election.Lacks) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if ctx.Err() != nil || maps.Equal(lacks, m.lacks) {
@@ -91,7 +170,7 @@ func (m *Monitor) check(ctx context.Context, jobs []*scheduler.Job) {
 			m.Logger.Warn("this node is not ready for a job", "job", j.Name, "reason", reason)
 		}
 	}
-	m.lacks = lacks
+	m.lacks, m.changed = lacks, time.Now()
 	if m.backend != nil {
 		m.backend(lacks)
 	}
