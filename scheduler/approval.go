@@ -84,7 +84,7 @@ func (cs Chains) Decide(ctx context.Context, a Approval) (at time.Time, err erro
 	q, record := cs.requestFor(&a, open)
 	step := cs.inspector.showRounds(open).Step(a.Job, a.At)
 	if a.At.IsZero() || (step.State != StepWaiting && !q.Again) { // The core would refuse it too.
-		return a.At, notWaiting(step.Run)
+		return a.At, cs.notWaiting(e, a.At)
 	}
 	switch cs.requests.await(ctx, q, &decision{tracked: e, record: record}) {
 	case core.Accepted:
@@ -147,12 +147,11 @@ func (a *Approval) record(onReject OnReject, now time.Time) history.Run {
 
 // explainRefusal waits for the record of the decision that has won, which is on its way. It unlocks mu meanwhile.
 func (cs Chains) explainRefusal(ctx context.Context, e *trackedJob, at time.Time) error {
-	winner := func() *history.Run { return cs.inspector.show(e.chain).Step(e.name, at).Run }
-	cs.awaitCopies(ctx, func() bool { return e.chain != nil && winner() == nil })
+	cs.awaitCopies(ctx, func() bool { return e.chain != nil && cs.decisionOn(e, at) == nil })
 	if e.chain == nil {
 		return ErrUnknownJob
 	}
-	return notWaiting(winner())
+	return cs.notWaiting(e, at)
 }
 
 // awaitCopies waits while the history or the state is behind the other, up to deliverAfter. It unlocks mu meanwhile.
@@ -178,10 +177,19 @@ func (cs Chains) stateLacksApproval(a *Approval) bool {
 	return !slices.ContainsFunc(cs.inspector.awaiting(open, e), func(w Awaited) bool { return w.At.Equal(at) })
 }
 
-// notWaiting returns ErrNotWaiting, with the recorded decision if there is one.
-func notWaiting(decision *history.Run) error {
-	if decision == nil {
-		return ErrNotWaiting
+// decisionOn returns the recorded decision on a round, or nil.
+func (cs Chains) decisionOn(e *trackedJob, at time.Time) *history.Run {
+	return cs.inspector.show(e.chain).Step(e.name, at).Run
+}
+
+// notWaiting returns ErrNotWaiting, with the reason if a record shows it.
+func (cs Chains) notWaiting(e *trackedJob, at time.Time) error {
+	if decision := cs.decisionOn(e, at); decision != nil {
+		return fmt.Errorf("%w: %s", ErrNotWaiting, cmp.Or(decision.FailReason, cmp.Or(decision.Notes...)))
 	}
-	return fmt.Errorf("%w: %s", ErrNotWaiting, cmp.Or(decision.FailReason, cmp.Or(decision.Notes...)))
+	if past := cs.plan.pastRound(e.chain, at); past.wasFenced(e.name) && past.mayHaveWaitedAt(e.job, past.results()) {
+		return fmt.Errorf("%w: the cluster has lost data, so this round may already have been decided. "+
+			"If the steps after it have not run, add -again", ErrNotWaiting)
+	}
+	return ErrNotWaiting
 }

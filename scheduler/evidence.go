@@ -151,16 +151,32 @@ func (r pastRound) mayDecideAgain(gate *Job) (allowed bool, replaces time.Time) 
 	if decision := r.history.Attempt(gate.Name, r.at, r.scope); decision != nil && !decision.Repeat.Before(replaces) {
 		return true, decision.Repeat
 	}
+	if r.wasFenced(gate.Name) {
+		return r.mayHaveWaitedAt(gate, ended), replaces
+	}
 	return r.stoppedAt(gate, ended), replaces
+}
+
+// wasFenced reports whether the round has stopped at a job because the cluster may have lost writes.
+func (r pastRound) wasFenced(job string) bool {
+	m := r.miss(job)
+	return m != nil && m.Code == CodeFenced
+}
+
+// mayHaveWaitedAt reports whether the round has reached a fenced approval, and no record shows that it went on. Only a
+// person can find out whether it did so on the nodes that were lost.
+func (r pastRound) mayHaveWaitedAt(gate *Job, ended map[string]core.Result) bool {
+	isObstacle := func(before string) bool { return ended[before] != core.Succeeded && gate.TriggerRule != AllDone }
+	wentOn := func(e *trackedJob) bool {
+		return slices.Contains(e.job.After, gate.Name) && r.history.Ran(e.name, r.at, r.scope)
+	}
+	return !slices.ContainsFunc(gate.After, isObstacle) && !slices.ContainsFunc(r.chain.members, wentOn)
 }
 
 // stoppedAt reports whether the jobs before an approval let it be decided, and those after it did not start. A reload may
 // have renamed the approval, or too many rounds were waiting.
 func (r pastRound) stoppedAt(gate *Job, ended map[string]core.Result) (stopped bool) {
 	missed := r.miss(gate.Name)
-	if missed != nil && missed.Code == CodeFenced {
-		return false
-	}
 	for _, before := range gate.After {
 		// The approval's own miss shows that the round had it. A job without records has joined later, or they were dropped.
 		isNoObstacle := ended[before] == core.Succeeded || (missed != nil && !r.hasRecordOf(before))

@@ -1,10 +1,13 @@
 package scheduler
 
 import (
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/scheduler/outcome"
 )
 
 func dumpAndUpload(t *testing.T, change ...func(*Job)) []*Job {
@@ -193,5 +196,60 @@ func TestApprovalThatANewFirstJobHasClosedCanBeGiven(t *testing.T) {
 		must(t, err)
 		wait(time.Minute)
 		equal(t, "send", h.firings("send"), []string{"01:00/1"})
+	})
+}
+
+// recoverAlone lets the only node lose its majority, and regain it as with "cluster recover".
+func recoverAlone(co *fakeCoordinator) {
+	co.set(cutOff())
+	wait(time.Minute)
+	co.locked(func() { co.fence, co.outdated = millis(time.Now())+2000, true })
+	co.set(leading())
+	wait(time.Minute)
+}
+
+func TestFencedApprovalCanBeGivenAgain(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		co := newFakeCoordinator(leading())
+		h.begin(true, co, testJob(t, "dump", atOne, leader), testJob(t, "ask", atOne, leader, after("dump"), asApproval),
+			testJob(t, "send", atOne, leader, after("ask")))
+		wait(65 * time.Minute)
+		recoverAlone(co)
+
+		round, _ := h.Chains.Round("dump", oneOClock)
+		for _, step := range round.Steps[1:] {
+			if step.State != StepMissed || step.Presumed || step.Reason != outcome.FencedText {
+				t.Errorf("%s is shown as %q: %s", step.Job.Name, step.State, step.Reason)
+			}
+		}
+		approval := Approval{Job: "ask", At: oneOClock, Granted: true}
+		if _, err := h.Chains.Decide(t.Context(), approval); !errors.Is(err, ErrNotWaiting) || !strings.Contains(err.Error(), "-again") {
+			t.Errorf("without Again: %v", err)
+		}
+		approval.Again = true
+		for _, want := range []error{nil, ErrNotWaiting} {
+			_, err := h.Chains.Decide(t.Context(), approval)
+			wantError(t, err, want)
+			wait(time.Minute)
+		}
+		equal(t, "send", h.firings("send"), []string{"01:00/1"})
+	})
+}
+
+// The retry of the first job is lost behind the fence, so the round has never reached its approval.
+func TestFencedStepAfterALostRun(t *testing.T) {
+	bubble(t, func(t *testing.T, h *harness) {
+		co := newFakeCoordinator(leading())
+		h.dumpFailsOnce()
+		h.begin(true, co, testJob(t, "dump", atOne, leader, retries(1, time.Hour, time.Hour)),
+			testJob(t, "ask", atOne, leader, after("dump"), asApproval))
+		wait(65 * time.Minute)
+		recoverAlone(co)
+
+		if round, _ := h.Chains.Round("dump", oneOClock); round.Steps[0].State != StepLost || round.Steps[1].State != StepMissed {
+			t.Errorf("the steps are shown as %+v", round.Steps)
+		}
+		_, err := h.Chains.Decide(t.Context(), Approval{Job: "ask", At: oneOClock, Granted: true, Again: true})
+		wantError(t, err, ErrNotWaiting)
 	})
 }

@@ -137,6 +137,9 @@ func (r *roles) assign() {
 		if leads && slices.ContainsFunc(r.plan.jobs, func(e *trackedJob) bool { return e.job.limited() }) {
 			r.loop.Rewrite(core.SlotsKey) // a state that exists can't be mistaken for one that was lost
 		}
+		if leads {
+			r.refreshApprovals()
+		}
 		r.loop.ClusterChanged()
 	}
 	canStore := r.reachable && r.view != nil && r.view.Quorate()
@@ -144,6 +147,17 @@ func (r *roles) assign() {
 	r.electOwners()
 	for _, c := range r.plan.chains {
 		r.assignChain(c)
+	}
+}
+
+// refreshApprovals rewrites the states in which an approval waits. Only a write reveals a fence, such as that of
+// "cluster recover", and until then the nodes would offer an approval that can no longer be given.
+func (r *roles) refreshApprovals() {
+	for _, e := range r.plan.jobs {
+		isSharedApproval := e.job.Approval && e.chain != nil && e.chain.lane == sharedLane
+		if isSharedApproval && r.loop.State(e.chain.key()).Rounds.OldestWaiting(e.name) != 0 {
+			r.loop.Rewrite(e.chain.key())
+		}
 	}
 }
 

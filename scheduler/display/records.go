@@ -41,14 +41,26 @@ func (c *Chain) recentMisses(job string) []history.Missed {
 	return slices.DeleteFunc(all, func(m history.Missed) bool { return !c.Shared && m.Node != c.Node.Name })
 }
 
-// wasMissed reports whether a record says that a job has missed a firing.
-func (c *Chain) wasMissed(job string, at time.Time) bool {
+// missOf returns a record which says that a job has missed a firing, or nil.
+func (c *Chain) missOf(job string, at time.Time) *history.Missed {
 	for _, record := range c.Archived {
 		if m := record.Missed; m != nil && m.Job == job && history.InScope(c.scope(), m.Node, m.HostJob) {
-			return true
+			return m
 		}
 	}
-	return slices.ContainsFunc(c.recentMisses(job), func(m history.Missed) bool { return m.Covers(at) })
+	recent := c.recentMisses(job)
+	if i := slices.IndexFunc(recent, func(m history.Missed) bool { return m.Covers(at) }); i >= 0 {
+		return &recent[i]
+	}
+	return nil
+}
+
+func (c *Chain) wasMissed(job string, at time.Time) bool { return c.missOf(job, at) != nil }
+
+// wasFenced reports whether a job has missed a firing because the cluster may have lost writes.
+func (c *Chain) wasFenced(job string, at time.Time) bool {
+	m := c.missOf(job, at)
+	return m != nil && m.Code == outcome.CodeFenced
 }
 
 // closedByMove returns the rounds in which a step was waiting when it moved to another chain. After its first job was

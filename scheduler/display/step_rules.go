@@ -92,6 +92,8 @@ func wasStoppedByJobBefore(q *inquiry) bool {
 		return s.Blocked && s.Firing.Equal(q.at) && !s.Repeat.Before(q.Repeat)
 	})
 	switch before := q.obstacle; {
+	case !recordedAsBlocked && q.result == 0 && q.Repeat.IsZero() && q.chain.wasFenced(q.job.Name, q.at):
+		return false // Its own record takes precedence over what follows from the jobs before it.
 	case before != nil && before.State != Skipped:
 		q.Presumed = q.result == 0 && !recordedAsBlocked
 		if q.Presumed && q.chain.Shared && before.mayHaveSucceeded() {
@@ -155,6 +157,9 @@ func wasPaused(q *inquiry) bool {
 }
 
 func hasRecordWithoutRun(q *inquiry) bool {
+	if q.chain.wasFenced(q.job.Name, q.at) {
+		return q.is(Missed, outcome.FencedText)
+	}
 	if q.chain.wasMissed(q.job.Name, q.at) {
 		return q.is(Missed, "")
 	}
