@@ -1,10 +1,17 @@
 package register
 
-import "github.com/yacron2/yacron2/core"
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/core"
+)
 
 // Read begins to read a key that is not being updated. It asks for no promise, so it aborts no update and needs no
 // sync. If a majority has the newest copy, the client gets that through Change, whose result is ignored, and then
 // Stored. Otherwise it gets Failed, and only an update may be able to tell the value.
+//
+// A read also fails on a member that has missed the newest write, so that the update which follows repairs its copy.
+// Otherwise a key that is seldom written would stay outdated there, and one lost disk could bring the old value back.
 func (n *Node) Read(key string, now core.Clock) {
 	n.now, n.batch = now, 1
 	n.reads++
@@ -29,11 +36,17 @@ func (a *attempt) agreed() (newest Copy, ok bool) {
 // concludeRead ends a read with the replies that it has.
 func (n *Node) concludeRead(k *register) {
 	newest, ok := k.asking.agreed()
-	if !ok {
+	if !ok || n.hasMissed(k, newest) {
 		n.fail(k)
 		return
 	}
 	k.asking = nil
 	_, _ = n.client.Change(newest.Key, newest.Value, 0, n.now)
 	n.client.Stored(newest.Key, n.now)
+}
+
+// hasMissed reports whether this node is a member whose acceptor holds an older value than a copy.
+func (n *Node) hasMissed(k *register, newest Copy) bool {
+	accepts := slices.Contains(n.members.Nodes, n.cfg.Name) && !n.isWorker(n.cfg.Name)
+	return accepts && k.cell.exists() && newest.Ballot.above(k.cell.Ballot)
 }

@@ -20,11 +20,11 @@ func (r *reader) Change(_ string, value []byte, _ core.Time, _ core.Clock) ([]by
 	return nil, nil
 }
 
-// A read returns only what a majority has, and changes no acceptor.
+// A read returns only what a majority has, and changes no acceptor. It fails if the reader's own copy needs a repair.
 func TestRead(t *testing.T) {
 	now, names := core.Clock{Wall: 1_000_000}, []string{"a", "b", "c"}
 	for copies, want := range map[string]string{ // of a, b and c: a digit is the value and its round, - is none
-		"111": "1", "112": "1", "122": "2", "212": "2", "-11": "1", "211": "failed", "123": "failed", "1--": "failed", "---": "failed",
+		"111": "1", "112": "1", "122": "failed", "212": "2", "-11": "1", "211": "failed", "123": "failed", "1--": "failed", "---": "failed",
 	} {
 		client, nodes := new(reader), make(map[string]*Node)
 		for i, name := range names {
