@@ -92,13 +92,12 @@ func (r *run) collect(n *testcluster.Node, final bool) {
 		if err != nil {
 			return
 		}
-		if n.Confined { // It may have written a record without an exit code in place of another node.
-			answer.Runs = slices.DeleteFunc(answer.Runs, func(run api.Run) bool { return run.ExitCode == nil })
-		}
-		if r.setup.single() || n.Confined { // Its own records have the name of the host, or none.
+		if r.setup.single() { // Its runs have the name of the host.
 			for i := range answer.Runs {
 				answer.Runs[i].Node = n.NodeName
 			}
+		}
+		if r.setup.single() || n.Confined { // A node's own misses do not name it.
 			for i := range answer.Missed {
 				answer.Missed[i].Node = n.NodeName
 			}

@@ -119,7 +119,7 @@ func (r *run) decided(round time.Time) bool {
 		defer cancel()
 		chain, _ := n.Client.Chain(ctx, gateStep, round) // after an error it has no steps
 		return slices.ContainsFunc(chain.Steps, func(s api.Step) bool {
-			return s.Name == gateStep && slices.Contains([]string{api.StepSucceeded, api.StepFailed, api.StepBlocked, api.StepMissed}, s.State)
+			return s.Name == gateStep && slices.Contains([]string{api.StepSucceeded, api.StepFailed, api.StepBlocked, api.StepMissed, api.StepLost}, s.State)
 		})
 	})
 }
