@@ -13,14 +13,16 @@ import (
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/logging"
 	"github.com/yacron2/yacron2/gossip"
+	"github.com/yacron2/yacron2/internal/wallclock"
 )
 
 // base has what most parts of the agent read: the options, the log, the identity of the node and its configuration.
 // It refers to no other part, and only Agent changes it.
 type base struct {
-	opts Options
-	logs *logging.Log
-	log  hclog.Logger
+	opts  Options
+	logs  *logging.Log
+	log   hclog.Logger
+	clock *wallclock.Clock
 
 	instanceID string // of this process
 	dataInUse  string // the data directory, which a reload cannot change; "": none
@@ -50,6 +52,7 @@ func newBase(opts Options, cfg *config.Config, dataDir string) (*base, error) {
 		logs.Root.Warn("the output of jobs shares the log's connection to the journal", "error", err)
 	}
 	b := &base{opts: opts, logs: logs, log: logs.Root.Named("agent"), instanceID: instance, dataInUse: dataDir}
+	b.clock = wallclock.New(nil)
 	b.name.Store(&node)
 	return b, nil
 }

@@ -66,6 +66,7 @@ func newMonitoring(b *base, c monitoringConfig, down *cleanupStack) (monitoring,
 		Away:         c.away,
 		Reports:      reports.Reporter,
 		Certificates: func() []api.Certificate { return c.diagnosis().certificates() },
+		Problems:     func() []health.Problem { return c.inspector().Problems(context.Background()).Problems },
 		Limits:       alarms.Checks,
 	})
 	if err == nil && b.opts.ProcessMetrics {

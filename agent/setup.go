@@ -120,6 +120,8 @@ func (a *Agent) wireCluster() {
 // inspectorConfig lists the parts that the inspector reads.
 func (a *Agent) inspectorConfig() inspect.Config {
 	return inspect.Config{
+		Clock:        a.clock,
+		OutputError:  a.stored.Err,
 		Node:         a.node,
 		Current:      a.config.Load,
 		Loaded:       func() inspect.LoadStatus { return *a.loaded.Load() },

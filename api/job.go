@@ -87,6 +87,8 @@ type Job struct {
 	Missed *Missed `json:"missed,omitempty"`
 	// RanOn names the nodes of the last 50 runs, of a job that runs on each node.
 	RanOn []string `json:"ran_on,omitempty"`
+	// HostAway is set if the job belongs to a host that does not answer.
+	HostAway bool `json:"host_away,omitempty"`
 	// FailingOn names the nodes on which the newest run failed, of a job that runs on each node.
 	FailingOn []string `json:"failing_on,omitempty"`
 	// LastError is the last line that the newest run printed, if it failed.

@@ -29,6 +29,8 @@ type Disk struct {
 	Free  int64  `json:"free_bytes"`      // on the file system
 	Full  bool   `json:"nearly_full"`     // so no more output is stored
 	Error string `json:"error,omitempty"` // why records cannot be written
+	// OutputError says why the output of a recent run could not be stored.
+	OutputError string `json:"output_error,omitempty"`
 }
 
 // Node returns the agent's certificates, disk and undelivered reports.

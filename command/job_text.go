@@ -35,6 +35,8 @@ func activityText(j *api.Job, now time.Time) string {
 		return "disabled"
 	case j.Health.Condition(api.ConditionStopped) != nil:
 		return "will not run"
+	case j.HostAway:
+		return "host is away"
 	case len(j.Awaiting) > 0:
 		return "waiting for approval in " + count(len(j.Awaiting), "round")
 	case j.Owed != nil && len(j.After) > 0:

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/internal/wallclock"
 )
 
 // clock holds the last wall and monotonic readings, to detect steps.
@@ -27,7 +28,7 @@ type clock struct {
 const stepLimit = time.Second
 
 func newClock(source func() time.Time) clock {
-	return clock{source: source, wall: wallClock(source()), mono: time.Now(), suspended: suspended(), began: time.Now()}
+	return clock{source: source, wall: wallClock(source()), mono: time.Now(), suspended: wallclock.Suspended(), began: time.Now()}
 }
 
 // read takes a new reading and returns by how much the wall clock was set since the previous one, or 0
@@ -40,7 +41,7 @@ func (c *clock) read(wall time.Time) time.Duration {
 		return 0
 	}
 	before := c.suspended
-	c.suspended = suspended()
+	c.suspended = wallclock.Suspended()
 	c.slept = c.suspended - before
 	return step
 }
@@ -50,7 +51,7 @@ func (c *clock) reading() core.Clock {
 	wall, awake := wallClock(c.source()), time.Since(c.began)
 	// A suspend moves the wall clock against the monotonic one. Asking the system costs more than planning a job.
 	if origin := wall.Add(-awake); origin.Sub(c.origin).Abs() > time.Millisecond {
-		c.origin, c.asleep = origin, max(c.asleep, suspended())
+		c.origin, c.asleep = origin, max(c.asleep, wallclock.Suspended())
 	}
 	return core.Clock{Wall: millis(wall), Uptime: core.Time((awake + c.asleep).Milliseconds())}
 }

@@ -11,15 +11,6 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// suspended returns how long the machine has slept since it booted.
-func suspended() time.Duration {
-	var all, awake unix.Timespec
-	if unix.ClockGettime(unix.CLOCK_BOOTTIME, &all) != nil || unix.ClockGettime(unix.CLOCK_MONOTONIC, &awake) != nil {
-		return 0
-	}
-	return time.Duration(all.Nano() - awake.Nano())
-}
-
 // WatchClock starts to watch the wall clock. It fails on systems without clock-change notifications.
 func WatchClock() (*ClockWatch, error) {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_REALTIME, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)

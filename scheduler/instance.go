@@ -78,7 +78,7 @@ type instance struct {
 // Causes for cancelling an instance.
 var (
 	errReplaced = errors.New(history.ReplacedText) // leaves no record
-	errShutdown = errors.New("cancelled: the agent was stopped")
+	errShutdown = errors.New(history.ShutdownText)
 )
 
 // cancelled returns why the instance is being ended; "" if it is not.

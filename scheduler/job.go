@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"hash/fnv"
+	"math"
 	"slices"
 	"time"
 
@@ -84,6 +85,18 @@ type Retry struct {
 	ExceptCodes  []int   // exit codes after which a failure is not retried; sorted
 }
 
+// TotalDelay returns an upper bound of the sum of the delays before all retries. It is 0 if the retries are endless.
+func (r Retry) TotalDelay() time.Duration {
+	const summed = 1000 // Later delays no longer change; see core.Retry.
+	total, delay := 0.0, float64(r.InitialDelay)
+	for range min(r.Maximum, summed) {
+		total += delay
+		delay = min(max(delay*r.Multiplier, float64(time.Second)), float64(r.MaximumDelay))
+	}
+	total += float64(max(0, r.Maximum-summed)) * delay
+	return time.Duration(min(total, math.MaxInt64/2))
+}
+
 // Identity is a user or group as configured.
 type Identity struct {
 	Name string // set if configured by name
@@ -150,6 +163,7 @@ type Job struct {
 	Approval    bool     // it runs no Command, and ends when a user approves or rejects it
 	OnReject    OnReject // of an Approval
 	DAG         string   // name of the DAG of which the job is a task; "": none
+	Sensor      bool     `json:",omitempty"` // the task polls by failing and being retried
 	// RetainRounds is how many finished rounds of the DAG are listed; 0: all that the history has.
 	RetainRounds int
 
@@ -269,12 +283,14 @@ func (j *Job) zone() string {
 	return j.Timezone
 }
 
-func (j *Job) step() bool      { return len(j.After) > 0 }
-func (j *Job) limited() bool   { return len(j.Uses) > 0 }
-func (j *Job) catchesUp() bool { return j.OnMissed == MissedRunOnce || j.OnMissed == MissedRunAll }
+func (j *Job) step() bool    { return len(j.After) > 0 }
+func (j *Job) limited() bool { return len(j.Uses) > 0 }
+
+// CatchesUp reports whether the job runs the firings that it has missed.
+func (j *Job) CatchesUp() bool { return j.OnMissed == MissedRunOnce || j.OnMissed == MissedRunAll }
 
 // queues reports whether the job's firings can wait beyond their deadline.
-func (j *Job) queues() bool { return j.catchesUp() || j.limited() }
+func (j *Job) queues() bool { return j.CatchesUp() || j.limited() }
 
 // deadline returns how late a firing may start. No process starts at the very instant.
 func (j *Job) deadline() time.Duration { return max(j.StartingDeadline, time.Second) }

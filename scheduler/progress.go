@@ -16,6 +16,14 @@ type Progress struct {
 	Pending []history.Span // firings that are not decided, or whose records may not be written yet
 	// Fenced is the instant up to which firings were decided in a state that was lost, or by an older version.
 	Fenced time.Time
+	// HeldUntil is set if the clock shows a time whose firings have already been decided. No firing starts until then.
+	HeldUntil time.Time
+
+	// OldestReady is the oldest open round in which the job runs, or waits for anything but an earlier job. It is zero if
+	// there is none. Requested is set if a user asked for that work.
+	OldestReady, Requested time.Time
+	// SharesSchedule says that the job is one of several first jobs of its chain. Since may then be too early.
+	SharesSchedule bool
 }
 
 // Progress returns the progress of a job, nil if it is not configured.
@@ -31,18 +39,28 @@ func (d *Dispatcher) Progress(job string) *Progress {
 	if own.Progress.Follows(c.table) {
 		p.Since = timeOf(own.Progress.Since)
 	}
+	p.SharesSchedule = len(c.firsts) > 1 && !e.job.step()
+	p.HeldUntil = timeOf(heldUntil(&own, millis(d.now())))
 	add := func(first, last core.Time) {
 		p.Pending = append(p.Pending, history.Span{First: timeOf(first), Last: timeOf(last)})
 	}
 	add(own.Progress.Decided+1, millis(d.now().AddDate(100, 0, 0)))
 	for _, key := range c.keys() {
-		s := d.loop.State(key)
+		s := own
+		if key != c.key() {
+			s = d.loop.State(key)
+		}
 		for _, span := range s.Backlog.Firings {
 			add(span.First, span.Last)
 		}
 		for _, r := range s.Rounds {
-			if w := r.Of(job); w != nil && w.Phase != core.Settled {
-				add(r.Firing, r.Firing)
+			w := r.Of(job)
+			if w == nil || w.Phase == core.Settled {
+				continue
+			}
+			add(r.Firing, r.Firing)
+			if p.OldestReady.IsZero() && (w.Phase == core.Granted || d.loop.Reached(key, r.Firing, job) != nil) {
+				p.OldestReady, p.Requested = timeOf(r.Firing), timeOf(w.Asked)
 			}
 		}
 		for _, o := range s.Outbox {
@@ -52,4 +70,17 @@ func (d *Dispatcher) Progress(job string) *Progress {
 		}
 	}
 	return p
+}
+
+// heldUntil returns Progress.HeldUntil.
+func heldUntil(s *core.State, now core.Time) (until core.Time) {
+	if s.Fence.UpTo > now {
+		until = s.Fence.UpTo
+	}
+	for _, early := range s.Clocks.DecidedEarly {
+		if early.Has(now) {
+			until = max(until, early.Last)
+		}
+	}
+	return until
 }

@@ -97,7 +97,7 @@ func (t *ticker) noNodeFor(job *Job) bool {
 		return !t.plan.elect
 	}
 	leadsGossip := v.Lease() == nil && v.Quorate() && v.IsAvailableLeader()
-	if !leadsGossip || job.catchesUp() {
+	if !leadsGossip || job.CatchesUp() {
 		return false
 	}
 	matchesWithAnyJobSet := func(p election.Peer) bool {

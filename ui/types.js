@@ -64,6 +64,7 @@
  * @property {number} used_bytes
  * @property {number} limit_bytes
  * @property {number} free_bytes
+ * @property {string} [output_error]
  * @property {boolean} nearly_full
  * @property {string} [error]
  */
@@ -498,6 +499,7 @@
  * @property {Missed} [missed]
  * @property {Array<string>} [failing_on]
  * @property {JobHealth} [health]
+ * @property {boolean} [host_away]
  * @property {Array<string>} [ran_on]
  * @property {Array<Pause>} [paused_on]
  * @property {string} [last_error]

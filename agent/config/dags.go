@@ -47,7 +47,7 @@ func (r *fileReader) addDAGs(f *file, section checker, dags *node) {
 		for k, task := range r.counted(f, tasks) {
 			c := c.at(step{key: "tasks"}, step{entry: k + 1})
 			if known, own := splitKeys(task, taskKeys); c.check(known, taskKeys) {
-				f.addJob(c, rawJob{own: listed(taskJob(name, task, own, inherited), jobKeys), dag: name, retain: min(retain, math.MaxInt32)})
+				f.addJob(c, rawJob{own: listed(taskJob(name, task, own, inherited), jobKeys), dag: name, sensor: task.str("type") == "sensor", retain: min(retain, math.MaxInt32)})
 			}
 		}
 	}

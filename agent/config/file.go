@@ -51,6 +51,7 @@ type rawJob struct {
 	own      *node
 	defaults *node
 	dag      string         // name of the DAG of which it is a task
+	sensor   bool           // the task has the type sensor
 	retain   int            // retainRuns of that DAG
 	job      *scheduler.Job // set by build
 }

@@ -39,6 +39,7 @@ func (jr *jobReader) build(r *rawJob) *scheduler.Job {
 	b.job, b.inJob = new(b.defaultJob), b.own.str("name")
 	defer func() { b.inJob = "" }()
 	b.job.DAG, b.job.RetainRounds = r.dag, r.retain
+	b.job.Sensor = r.sensor
 	if b.bundled() {
 		b.job.Version = b.own.src.bundle.Version
 	}

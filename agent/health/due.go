@@ -73,6 +73,8 @@ func (s subject) missed() (found []finding) {
 		case m.Code == codeDisabled:
 			f.Advice = afterFix
 			f.Command = reload
+		case s.isApproval():
+			f.Command = s.inRound("chain approve", m.Firing, "-again")
 		case len(s.After) > 0:
 			f.Command = s.inRound("chain retry", m.Firing)
 		default:

@@ -15,7 +15,10 @@ type Facts struct {
 	Pods        bool   // each rollout gives the nodes new names
 	NoQuorum    bool
 
+	MinGrace time.Duration // health.minGrace of the node that judges
+
 	// The job's settings.
+	Exempt            bool            // it matches health.except
 	SwitchedOff       bool            // by its configuration, and not because a machine cannot run it
 	PerHost           bool            // each of its hosts decides and runs its own firings
 	Chained           bool            // it is part of a chain
@@ -43,7 +46,9 @@ type Facts struct {
 	Interrupted []api.RunningRun // on nodes that do not answer
 	JustLost    []api.Run        // lost runs that have been out of Latest for less than LossKept
 	Unaccounted time.Time        // of a job that the nodes share; see Evidence
-	Obstacle    string           // what keeps that firing from starting, if that is known
+	Outstanding *Outstanding     // of a job that the nodes share; may be nil
+	Killed      []string         // the IDs of the runs in Latest that their agent cancelled at shutdown
+	Obstacle    string           // what keeps the unaccounted firing from starting, if that is known
 }
 
 // LossKept is long enough for a message about a lost run.

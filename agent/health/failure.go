@@ -34,7 +34,7 @@ func (s subject) failed(run *api.Run) bool {
 	}
 	droppedRetry := run.Attempt > 1 && run.StartedAt.IsZero()            // so the failure before it is final
 	stoppedRound := s.Chained && !run.Firing.IsZero() && !s.isApproval() // a cancelled approval was only skipped
-	return droppedRetry || stoppedRound
+	return droppedRetry || stoppedRound || slices.Contains(s.Killed, run.ID)
 }
 
 func (s subject) failure(run *api.Run) finding {

@@ -1,9 +1,11 @@
-// Package health judges jobs by what should have happened. A job is well only if a host can run it, and its newest due
-// firing, on each host where it should run, has succeeded, is running on a node that answers, waits within its rules,
-// or was skipped as the user asked. Anything else is a problem, with or without a known cause; see [Evidence].
+// Package health decides whether jobs and nodes are healthy. All functions are pure; package inspect gathers the facts.
 //
-// One judgement gives the conditions that status, why, job list and the dashboard show, and the problems that
-// onProblem sends, so these agree. All functions are pure.
+// Start with [Judge], which turns the [Facts] about a job into a [Verdict]. It first looks for known causes, such as a
+// failed run or a missing host. It then applies a rule that needs no cause: a job that has not succeeded in time is
+// overdue (overdue.go).
+//
+// The commands and the dashboard show [Verdict.Health]. [List.AddJob] turns the same verdict into the problems that
+// /problems, the metrics and onProblem report. Problems of nodes are called troubles (trouble.go).
 package health
 
 import (
@@ -32,9 +34,13 @@ type finding struct {
 
 	hidden  bool // it does not describe the job's present state, so it is not among the conditions
 	covered bool // another problem stands for it
+	overdue bool // the job has not succeeded within its grace period
 
 	retryAhead, tolerated, drained bool // as in api.OpenProblem
 }
+
+// isQuiet reports whether the finding should not trigger a notification yet.
+func (f *finding) isQuiet() bool { return f.retryAhead || f.tolerated || f.drained }
 
 // rules find what is wrong with a job, the worst first.
 var rules = []func(subject) []finding{
@@ -63,14 +69,21 @@ func Judge(job *api.Job, facts Facts) Verdict {
 			if f.Code == api.CodeUnaccounted && v.stoppedOn(f.Node) { // that finding has the cause
 				continue
 			}
-			f.Condition = v.subject.onHost(f.Condition)
-			if f.Kind != api.ConditionOverdue && facts.Steps != nil {
-				f.Blocks = facts.Steps()
-			}
-			v.findings = append(v.findings, f)
+			v.add(f)
 		}
 	}
+	v.addOverdue()
 	return v
+}
+
+// add completes a finding and appends it.
+func (v *Verdict) add(f finding) {
+	f.Condition = v.subject.onHost(f.Condition)
+	blocksSteps := f.Kind != api.ConditionOverdue || f.Code == api.CodeNoSuccess
+	if blocksSteps && v.subject.Steps != nil {
+		f.Blocks = v.subject.Steps()
+	}
+	v.findings = append(v.findings, f)
 }
 
 // stoppedOn reports whether a finding keeps the job from running on a node.

@@ -107,6 +107,7 @@ func (l *List) AddJob(v Verdict) {
 	}
 	if !s.SwitchedOff {
 		l.holdUnknown(s)
+		l.holdOverdue(v)
 	}
 }
 
@@ -130,7 +131,7 @@ func (l *List) holdUnknown(s subject) {
 func (v Verdict) repeatsResult(f *finding) bool {
 	predicts := f.Code == api.CodeNoNode || f.Code == api.CodeHostDown || f.Code == api.CodeNotReady
 	return f.Kind == api.ConditionStopped && predicts && slices.ContainsFunc(v.findings, func(other finding) bool {
-		isSent := !other.hidden && !other.retryAhead && !other.tolerated && !other.drained
+		isSent := !other.hidden && !other.isQuiet()
 		return other.isResult() && isSent && other.Node == f.Node
 	})
 }
@@ -172,7 +173,10 @@ func (s subject) problemOf(f *finding) Problem {
 	switch {
 	case f.Code == api.CodeInterrupted:
 		p.Grace = interruptedGrace
-	case !f.isResult():
+	case f.isResult():
+	case f.overdue:
+		p.Grace = overdueGrace
+	default:
 		p.Grace = DefaultGrace
 	}
 	return p

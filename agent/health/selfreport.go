@@ -30,19 +30,22 @@ type JobReport struct {
 	Lacks string `json:"lacks,omitempty"` // why the machine cannot start the job
 
 	// The rest is set only if each host decides its own firings.
-	StateError  string    `json:"state_error,omitempty"`
-	Unaccounted time.Time `json:"unaccounted,omitzero"` // see Evidence.Unaccounted
-	Overdue     []string  `json:"overdue,omitempty"`    // as in api.Job
+	StateError  string       `json:"state_error,omitempty"`
+	Unaccounted time.Time    `json:"unaccounted,omitzero"` // see Evidence.Unaccounted
+	Outstanding *Outstanding `json:"outstanding,omitempty"`
+	Overdue     []string     `json:"overdue,omitempty"` // as in api.Job
+
+	IsOverdue bool `json:"-"` // by the health section of the reporting node
 
 	// These repeat records, because on other nodes those of many hosts can push them out.
-	Failed      *api.Run    `json:"failed,omitempty"`       // the newest run, if it has failed or was lost
+	Failed      *api.Run    `json:"failed,omitempty"`       // the newest run, if it failed, was lost or was killed at shutdown
 	FailedAgain bool        `json:"failed_again,omitempty"` // as in Facts
 	Missed      *api.Missed `json:"missed,omitempty"`       // the newest miss, unless a run has succeeded since
 }
 
 // IsZero reports whether there is nothing to say.
 func (r *JobReport) IsZero() bool {
-	return r.Lacks == "" && r.StateError == "" && r.Unaccounted.IsZero() && len(r.Overdue) == 0 && r.Failed == nil && r.Missed == nil
+	return r.Lacks == "" && r.StateError == "" && r.Unaccounted.IsZero() && len(r.Overdue) == 0 && r.Failed == nil && r.Missed == nil && r.Outstanding == nil
 }
 
 // confinedGrace is the least Problem.Grace of a confined worker's trouble. It bounds the rate of messages.
@@ -94,7 +97,7 @@ func (r *SelfReport) Outline() string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Jobs)) {
 		j := r.Jobs[name]
-		fmt.Fprintln(&outline, name, j.Lacks == "", j.StateError == "", j.Unaccounted.IsZero(), j.Overdue, j.Failed == nil, j.FailedAgain, j.Missed == nil)
+		fmt.Fprintln(&outline, name, j.Lacks == "", j.StateError == "", j.Unaccounted.IsZero(), j.Overdue, j.Failed == nil, j.FailedAgain, j.Missed == nil, j.Outstanding == nil)
 	}
 	if r.NoRemoteStart {
 		fmt.Fprintln(&outline, "no remote start")
@@ -126,7 +129,7 @@ func (r *SelfReport) Within(room int, node string) SelfReport {
 		job := r.Jobs[name]
 		if fits(name, job) {
 			short.Jobs[name] = job
-		} else if job.StateError != "" || !job.Unaccounted.IsZero() || len(job.Overdue) > 0 {
+		} else if job.StateError != "" || !job.Unaccounted.IsZero() || len(job.Overdue) > 0 || job.IsOverdue {
 			omitted = true
 		}
 	}

@@ -45,6 +45,7 @@ var troubleTitles = map[string]titles{
 	CodeSignal:            {"Node HOST cannot stop the processes of its jobs", "Node HOST can stop the processes of its jobs again"},
 	codeDisk:              {"Node HOST cannot write to its disk", "Node HOST can write to its disk again"},
 	codeDiskFull:          {"The disk of HOST is nearly full", "The disk of HOST has free space again"},
+	codeOutput:            {"Node HOST cannot store the output of jobs", "Node HOST stores the output of jobs again"},
 	codeLog:               {"The log of HOST is blocked", "The log of HOST is no longer blocked"},
 	codeIgnored:           {"Node HOST ignores a part of its configuration", "Node HOST no longer ignores a part of its configuration"},
 	codeUndelivered:       {"Node HOST cannot deliver reports", "Node HOST no longer has undelivered reports"},

@@ -18,6 +18,7 @@ const (
 
 	codeDisk        = "disk" // as in onTrouble
 	codeDiskFull    = "disk-full"
+	codeOutput      = "output-dropped"
 	codeLog         = "log-blocked"
 	codeIgnored     = "not-in-effect"
 	codeUndelivered = "undelivered"
@@ -34,9 +35,6 @@ func Trouble(code, node, cause string, subjects ...string) Problem {
 	return Problem{Grace: DefaultGrace, OpenProblem: api.OpenProblem{Key: key, Kind: api.KindTrouble, Code: code, Node: node, Cause: cause}}
 }
 
-// listedIgnored is how many parts of a configuration that are not in effect are named.
-const listedIgnored = 8
-
 // NodeTroubles returns what is wrong with the machine of a node, and with the parts of its configuration.
 func NodeTroubles(node *api.Node, warnings []api.Problem) (troubles []Problem) {
 	add := func(code, cause string, subjects ...string) {
@@ -48,12 +46,16 @@ func NodeTroubles(node *api.Node, warnings []api.Problem) (troubles []Problem) {
 	if node.Disk != nil && node.Disk.Error != "" {
 		add(codeDisk, "Records cannot be written: "+node.Disk.Error+".")
 	}
+	if node.Disk != nil && node.Disk.OutputError != "" && !node.Disk.Full {
+		add(codeOutput, "The output of jobs is not stored: "+node.Disk.OutputError+". Check the free space, the free inodes and the permissions of dataDir.")
+	}
 	if node.LogBlocked {
 		add(codeLog, "The agent's log or standard output is blocked, so lines are dropped, and jobs that write there directly hang. Check the program that reads it.")
 	}
-	ignored := slices.DeleteFunc(slices.Clone(warnings), func(w api.Problem) bool { return !w.Ignored })
-	for _, w := range ignored[:min(len(ignored), listedIgnored)] {
-		add(codeIgnored, "Not in effect: "+ConfigText(w)+".", w.File, w.Job, w.Key)
+	for _, w := range warnings {
+		if w.Ignored {
+			add(codeIgnored, "Not in effect: "+ConfigText(w)+".", w.File, w.Job, w.Key)
+		}
 	}
 	for _, u := range node.Undelivered {
 		add(codeUndelivered, undeliveredText(u), u.Reporter)

@@ -1743,6 +1743,7 @@ components:
         used_bytes: {type: integer, description: By records and output.}
         limit_bytes: {type: integer}
         free_bytes: {type: integer, description: On the file system.}
+        output_error: {type: string, description: Why the output of a recent run could not be stored.}
         nearly_full: {type: boolean, description: No more output is stored.}
         error: {type: string, description: Why records cannot be written.}
     ActionPage:
@@ -2317,6 +2318,7 @@ components:
         missed: {$ref: "#/components/schemas/Missed"} # the newest, unless the job has run since; with scope=cluster
         failing_on: {type: array, description: "The nodes on which the newest run failed, of a job that runs on each node; with scope=cluster.", items: {type: string}}
         health: {$ref: "#/components/schemas/JobHealth"}
+        host_away: {type: boolean, description: The job belongs to a host that does not answer; with scope=cluster.}
         ran_on: {type: array, minItems: 1, description: "The nodes of the last 50 runs, of a job that runs on each node; with scope=cluster.", items: {type: string}}
         paused_on: {type: array, minItems: 1, description: The pauses of single nodes; with scope=cluster., items: {$ref: "#/components/schemas/Pause"}}
         last_error: {type: string, description: "The last line that the newest run printed, if it failed; with scope=cluster."}

@@ -2,7 +2,6 @@ package inspect
 
 import (
 	"slices"
-	"time"
 
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/api"
@@ -12,7 +11,7 @@ import (
 
 // OnHost returns the own job of another host.
 func (in *Inspector) OnHost(node, name string) (scheduler.JobStatus, bool) {
-	job, ok := hostjobs.Find(in.cfg.History.Host(node), name, time.Now())
+	job, ok := hostjobs.Find(in.cfg.History.Host(node), name, in.clock.Now())
 	job.Pause = in.cfg.History.PauseEverywhere(name)
 	if own, paused := in.cfg.History.NodePauses(name, in.local.Name())[node]; paused && job.Pause == nil {
 		job.Pause = &own
@@ -47,7 +46,7 @@ func (in *Inspector) OfOtherHosts() (jobs []scheduler.JobStatus) {
 func (in *Inspector) RecordsFrom(job string) api.Instant {
 	coverage, err := in.cfg.Archive.Coverage()
 	if err != nil || coverage.CatchingUp {
-		return api.At(in.started)
+		return api.At(in.startedAt)
 	}
 	from := coverage.Pruned[job]
 	view := in.local.View()

@@ -11,7 +11,7 @@ import (
 
 // evidence collects what accounts for the newest firing of one of this node's jobs that is past its deadline. If each
 // host decides its own firings, it is about those of this node.
-func (s *survey) evidence(status *scheduler.JobStatus) health.Evidence {
+func (s *survey) evidence(status *scheduler.JobStatus, progress *scheduler.Progress) health.Evidence {
 	job := status.Job
 	limit := s.now.Add(-status.Delay - job.StartingDeadline - health.RecordDelay)
 	if s.justStarted() || len(job.After) > 0 { // a step is due only when the jobs before it have ended
@@ -21,7 +21,6 @@ func (s *survey) evidence(status *scheduler.JobStatus) health.Evidence {
 		first := job.Schedule.Next(span.First.Add(-1), job.Location)
 		return !first.After(limit) // also if the search has found none
 	}
-	progress := s.cfg.Dispatcher.Progress(job.Name)
 	if progress == nil || !slices.ContainsFunc(progress.Pending, hasDueFiring) {
 		return health.Evidence{} // Nearly all jobs end here, without the slow search for the previous firing.
 	}
@@ -64,4 +63,4 @@ func hasRecordSince(records History, job string, from time.Time) bool {
 }
 
 // justStarted reports whether the agent has had too little time to tell that a record or a heartbeat is missing.
-func (s *survey) justStarted() bool { return s.now.Sub(s.started) < health.RecordDelay }
+func (s *survey) justStarted() bool { return time.Since(s.started) < health.RecordDelay }

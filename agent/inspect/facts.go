@@ -1,13 +1,16 @@
 package inspect
 
 import (
+	"math"
 	"slices"
 
 	"github.com/yacron2/yacron2/agent/describe"
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/lists"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // judge collects the facts about a job, adds those that the API shows to its entry, and returns the verdict.
@@ -20,6 +23,7 @@ func (s *survey) judge(out *api.Job, status *scheduler.JobStatus) health.Verdict
 		NoQuorum:    s.view == nil || !s.view.Quorate(),
 		PerHost:     s.perHost(job), Chained: status.Chained, Approval: job.Approval, Pause: out.Paused,
 		ToleratesFailures: job.SLA.MaxConsecutiveFailures > 0,
+		MinGrace:          s.local.Config().Health.MinGrace, Exempt: s.isExempt(job),
 	}
 	if status.Chained {
 		facts.Steps = func() []string { return s.stepsAfter(status) }
@@ -33,7 +37,8 @@ func (s *survey) judge(out *api.Job, status *scheduler.JobStatus) health.Verdict
 		s.addOwner(&facts, status, out.PausedOn)
 	}
 	records := s.runs.Of(*status)
-	results{survey: s, definition: job, job: out, facts: &facts, records: records, recent: records.Recent(job.Name, ShownRuns)}.add()
+	results{survey: s, definition: job, job: out, facts: &facts, records: records, recent: records.Recent(job.Name, math.MaxInt)}.add()
+	out.HostAway = status.Host != "" && health.AllDown(facts.Places)
 	facts.SwitchedOff = job.SwitchedOff() && !disabledByHost(out, facts.Places)
 	return health.Judge(out, facts)
 }
@@ -87,7 +92,23 @@ func (s *survey) addOwner(facts *health.Facts, status *scheduler.JobStatus, paus
 
 	followsState := decision.Action == election.Run || s.view != nil && !s.view.Worker()
 	ownerHasPaused := slices.ContainsFunc(pauses, func(p api.Pause) bool { return p.Node == decision.Owner })
-	if followsState && !ownerHasPaused {
-		facts.Unaccounted = s.evidence(status).Unaccounted()
+	if !followsState {
+		return
 	}
+	progress := s.cfg.Dispatcher.Progress(status.Job.Name)
+	if !ownerHasPaused {
+		facts.Unaccounted = s.evidence(status, progress).Unaccounted()
+	}
+	if !s.justStarted() { // Until then, the newest successes of other nodes may be missing.
+		facts.Outstanding = s.outstanding(status, progress, placeNames(facts.Places))
+	}
+}
+
+func placeNames(places []health.Place) []string {
+	return lists.Map(places, func(p health.Place) string { return p.Name })
+}
+
+// isExempt reports whether a job matches health.except.
+func (s *survey) isExempt(job *scheduler.Job) bool {
+	return slices.ContainsFunc(s.local.Config().Health.Except, func(pattern string) bool { return history.Match(pattern, job.Name) })
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/yacron2/yacron2/agent/peer"
 	"github.com/yacron2/yacron2/agent/roster"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
@@ -24,6 +25,7 @@ import (
 
 // Config holds the components that an Inspector reads.
 type Config struct {
+	Clock        *wallclock.Clock
 	Node         func() string         // returns the name of this node
 	Current      func() *config.Config // returns the configuration in effect
 	Loaded       func() LoadStatus
@@ -37,6 +39,7 @@ type Config struct {
 	Cluster      Cluster
 	Members      *roster.Node
 	Certificates func() []api.Certificate // returns the certificates in use
+	OutputError  func() error             // see output.Store.Err
 	LogBlocked   func() bool
 	Undelivered  func() []report.Undelivered
 }
@@ -46,15 +49,21 @@ func (c Config) Local() Local { return Local{c.Node, c.Current, c.Cluster, c.Mem
 
 // Inspector collects the facts that package health judges. Its methods are safe for concurrent use.
 type Inspector struct {
-	cfg      Config
-	local    Local
-	disputes *disputes
-	started  time.Time
+	cfg       Config
+	local     Local
+	disputes  *disputes
+	clock     *wallclock.Clock
+	runTimes  runTimes
+	started   time.Time // by the monotonic clock
+	startedAt time.Time // by the wall clock
 }
 
 // New returns an Inspector.
 func New(c Config) *Inspector {
-	return &Inspector{cfg: c, local: c.Local(), disputes: &disputes{local: c.Local(), peers: c.Peers}, started: time.Now()}
+	return &Inspector{
+		cfg: c, local: c.Local(), disputes: &disputes{local: c.Local(), peers: c.Peers}, runTimes: runTimes{archive: c.Archive},
+		clock: c.Clock, started: time.Now(), startedAt: c.Clock.Now(),
+	}
 }
 
 // Describer returns a function that builds the API's entry for a job from this node's own records.

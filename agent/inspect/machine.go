@@ -33,6 +33,7 @@ func (in *Inspector) Machine() api.Node {
 	out := api.Node{Name: in.cfg.Node(), Certificates: in.cfg.Certificates(), LogBlocked: in.cfg.LogBlocked()}
 	if u := in.cfg.Archive.Usage(); in.cfg.Durable {
 		out.Disk = &api.Disk{Used: u.Used, Limit: u.Limit, Free: u.Free, Full: u.DiskFull, Error: errorText(u.Err)}
+		out.Disk.OutputError = errorText(in.cfg.OutputError())
 	}
 	for _, u := range in.cfg.Undelivered() {
 		out.Undelivered = append(out.Undelivered, api.Undelivered{At: api.At(u.At), Job: u.Job, Hook: string(u.Hook), Reporter: u.Reporter, Error: u.Error})

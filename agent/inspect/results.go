@@ -38,6 +38,9 @@ func (r results) add() {
 	r.summarize()
 }
 
+// shown returns the newest runs, among which none is missing.
+func (r results) shown() []*history.Run { return r.recent[max(0, len(r.recent)-ShownRuns):] }
+
 // counts reports whether the records of a node still matter. Nothing is due on a host that the job has left.
 func (r results) counts(node string) bool {
 	return !r.facts.PerHost || !r.records.leftOut(r.view, node, r.definition)
@@ -48,17 +51,47 @@ func (r results) replaces(node string, later *history.Run) bool {
 	return !r.facts.PerHost || r.records.endsFailureOn(node, later, r.view)
 }
 
+// repairs reports whether a later run takes the place of the result of a firing on a node. A backfill of an older firing
+// does not, and neither does a cancelled run that is not a problem itself.
+func (r results) repairs(node string, firing time.Time, later *history.Run) bool {
+	if later.IsBackfill() && later.Firing.Before(firing) {
+		return false
+	}
+	endsRound := r.facts.Chained && !later.Firing.IsZero()
+	hasResult := later.Outcome != history.Cancelled || later.IsDroppedRetry() || endsRound || r.wasKilled(later)
+	return (hasResult || r.hasServed(later)) && r.replaces(node, later)
+}
+
+func (r results) isService() bool {
+	return isService(r.definition, r.recent) || r.isExempt(r.definition)
+}
+
+// wasKilled reports whether the agent's shutdown has kept a run from finishing its work.
+func (r results) wasKilled(run *history.Run) bool { return run.KilledAtShutdown() && !r.isService() }
+
+// hasServed reports whether a service stayed up for health.minGrace before it was cancelled. That counts as its success.
+func (r results) hasServed(run *history.Run) bool {
+	took, _ := run.Duration()
+	return run.Outcome == history.Cancelled && took >= r.local.Config().Health.MinGrace && r.isService()
+}
+
 // addRuns finds the runs without success that are the latest result, or were so a moment ago.
 func (r results) addRuns() {
 	for i, run := range slices.Backward(r.recent) {
+		if i < len(r.recent)-ShownRuns { // The success after an older run may have been dropped.
+			break
+		}
 		if run.Outcome == history.Success || !r.counts(run.Node) {
 			continue
 		}
 		later := r.recent[i+1:]
-		next := slices.IndexFunc(later, func(other *history.Run) bool { return r.replaces(run.Node, other) })
+		next := slices.IndexFunc(later, func(other *history.Run) bool { return r.repairs(run.Node, run.Firing, other) })
 		switch {
 		case next < 0:
 			r.facts.Latest = append(r.facts.Latest, APIRun(*run))
+			if r.wasKilled(run) {
+				r.facts.Killed = append(r.facts.Killed, run.ID)
+			}
 			if r.followsPermanentFailure(run, r.recent[:i]) {
 				r.facts.FailedAgain = append(r.facts.FailedAgain, run.ID)
 			}
@@ -88,8 +121,11 @@ func (r results) followsPermanentFailure(run *history.Run, before []*history.Run
 // addReportedFailures covers the hosts whose runs are not among the recent ones.
 func (r results) addReportedFailures() {
 	for _, p := range r.facts.Places {
-		if p.Failed != nil && !slices.ContainsFunc(r.recent, func(run *history.Run) bool { return run.Node == p.Name || run.ID == p.Failed.ID }) {
+		if p.Failed != nil && !slices.ContainsFunc(r.shown(), func(run *history.Run) bool { return run.Node == p.Name || run.ID == p.Failed.ID }) {
 			r.facts.Latest = append(r.facts.Latest, *p.Failed)
+			if p.Failed.Outcome == api.OutcomeCancelled {
+				r.facts.Killed = append(r.facts.Killed, p.Failed.ID)
+			}
 		}
 		if p.Failed != nil && p.FailedAgain {
 			r.facts.FailedAgain = append(r.facts.FailedAgain, p.Failed.ID)
@@ -131,17 +167,17 @@ func (r results) addReportedMisses() {
 	}
 }
 
-// precedesRecent reports whether a success after a missed firing may be too old for the recent runs.
+// precedesRecent reports whether the history may have dropped a success after a missed firing.
 func (r results) precedesRecent(m *history.Missed) bool {
-	return len(r.recent) == ShownRuns && r.recent[0].StartedAt.After(m.Firing)
+	return len(r.recent) >= ShownRuns && r.shown()[0].StartedAt.After(m.Firing)
 }
 
-// runsAfter reports whether a run has started since a missed firing, and whether one has ended without a failure.
+// runsAfter reports whether a run has started since a missed firing, and whether one has succeeded.
 func (r results) runsAfter(m *history.Missed) (rerun, repaired bool) {
 	for _, run := range r.recent {
-		if startOf(run).After(m.Firing) && r.replaces(m.Node, run) {
+		if startOf(run).After(m.Firing) && r.repairs(m.Node, m.Firing, run) {
 			rerun = true
-			repaired = repaired || run.Outcome == history.Success || run.Outcome == history.Cancelled
+			repaired = repaired || run.Outcome == history.Success || r.hasServed(run) || r.definition.Approval
 		}
 	}
 	for _, run := range r.job.RunningOn {
@@ -168,7 +204,7 @@ func (r results) wasDrained(m *history.Missed) bool {
 	if r.facts.PerHost || m.Code == election.CodeDrained {
 		return drained(m.Node)
 	}
-	nodes := lists.Map(r.facts.Places, func(p health.Place) string { return p.Name })
+	nodes := placeNames(r.facts.Places)
 	if len(nodes) == 0 && r.job.LastRun != nil { // a lease node that has stopped is no member
 		nodes = append(nodes, r.job.LastRun.Node)
 	}
@@ -187,7 +223,7 @@ func (r results) summarize() {
 		}
 	}
 	if r.facts.PerHost {
-		r.job.RanOn = sortedSet(lists.Map(r.recent, func(run *history.Run) string { return run.Node }))
+		r.job.RanOn = sortedSet(lists.Map(r.shown(), func(run *history.Run) string { return run.Node }))
 		r.job.FailingOn = sortedSet(lists.Map(failures, func(run api.Run) string { return run.Node }))
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/scheduler"
-	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // SelfReport returns what the other nodes must learn from this one.
@@ -75,24 +74,29 @@ func (s *survey) jobReport(status *scheduler.JobStatus) health.JobReport {
 		return report
 	}
 	report.StateError = status.StateError
-	report.Unaccounted = s.evidence(status).Unaccounted()
+	progress := s.cfg.Dispatcher.Progress(status.Job.Name)
+	report.Unaccounted = s.evidence(status, progress).Unaccounted()
+	report.Outstanding = s.outstanding(status, progress, []string{s.runs.Node})
+	report.IsOverdue = report.Outstanding.IsOverdue(s.local.Config().Health.MinGrace) && !s.isExempt(status.Job)
 	if status.Job.Local { // other nodes keep its records and its summary apart from those of other hosts
 		return report
 	}
 	report.Overdue = status.Late
-	if last := status.LastRun; last != nil && (last.Outcome == history.Failure || last.Outcome == history.Lost) {
-		report.Failed = &api.Run{
-			ID: last.ID, Node: last.Node, Outcome: string(last.Outcome), Cause: last.Cause(), Attempt: last.Attempt,
-			Firing: api.At(last.Firing), FinishedAt: api.At(last.FinishedAt), RetryAt: api.At(last.RetryAt),
+	if s.runs.alone {
+		return report
+	}
+	own := s.ownResults(status)
+	for _, run := range own.Latest {
+		if report.Failed == nil && (run.Outcome != api.OutcomeCancelled || slices.Contains(own.Killed, run.ID)) {
+			report.Failed = &api.Run{
+				ID: run.ID, Node: run.Node, Outcome: run.Outcome, Cause: run.Cause, Attempt: run.Attempt,
+				Firing: run.Firing, FinishedAt: run.FinishedAt, RetryAt: run.RetryAt,
+			}
 		}
 	}
-	mayHaveProblem := report.Failed != nil || len(s.cfg.History.Missed(status.Job.Name, 1)) > 0
-	if mayHaveProblem && !s.runs.alone {
-		own := s.ownResults(status)
-		report.FailedAgain = len(own.FailedAgain) > 0
-		if len(own.Misses) > 0 {
-			report.Missed = &own.Misses[0].Missed
-		}
+	report.FailedAgain = len(own.FailedAgain) > 0
+	if len(own.Misses) > 0 {
+		report.Missed = &own.Misses[0].Missed
 	}
 	return report
 }

@@ -35,7 +35,7 @@ type survey struct {
 // survey asks no other node.
 func (in *Inspector) survey() *survey {
 	s := &survey{
-		Inspector: in, now: time.Now(), view: in.local.View(), elect: in.local.Elects(), cutOff: in.local.CutOff(),
+		Inspector: in, now: in.clock.Now(), view: in.local.View(), elect: in.local.Elects(), cutOff: in.local.CutOff(),
 		runs:   in.Runs(true),
 		drains: sync.OnceValue(in.cfg.Actions.Drains),
 	}

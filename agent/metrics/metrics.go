@@ -15,6 +15,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/scheduler"
@@ -33,6 +34,7 @@ type Sources struct {
 	Away         alarm.Away
 	Certificates func() []api.Certificate
 	Limits       func() map[string][]alarm.Check // by job
+	Problems     func() []health.Problem
 }
 
 // ReportCounts provides the delivery counters of reports.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/alarm"
 	"github.com/yacron2/yacron2/agent/config"
+	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/exposition"
@@ -18,6 +19,7 @@ import (
 
 // nothing are the sources of an agent without jobs.
 var nothing = Sources{
+	Problems:     func() []health.Problem { return nil },
 	Config:       func() *config.Config { return &config.Config{} },
 	Jobs:         func() []scheduler.JobStatus { return nil },
 	View:         func() *election.View { return nil },

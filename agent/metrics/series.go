@@ -37,6 +37,7 @@ func (m *Metrics) Scrape(format exposition.Format) ([]byte, error) {
 	m.addAgent(p)
 	m.addCluster(p)
 	m.addJobs(p)
+	m.addProblems(p)
 	return p.Bytes(format), err
 }
 

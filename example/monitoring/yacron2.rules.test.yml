@@ -419,6 +419,23 @@ tests:
               description: It has exceeded a limit of its `sla`. `yacron2 why backup` has the details.
       - {eval_time: 20m, alertname: Yacron2JobLate, exp_alerts: []}
 
+  - name: two nodes show one overdue job, and another job waits for a retry
+    interval: 1m
+    input_series:
+      - {series: 'yacron2_problem{job="yacron2", instance="a:8080", job_name="backup", kind="overdue", notify="true"}', values: "1x10 stale"}
+      - {series: 'yacron2_problem{job="yacron2", instance="b:8080", job_name="backup", kind="overdue", notify="true"}', values: "1x10 stale"}
+      - {series: 'yacron2_problem{job="yacron2", instance="a:8080", job_name="mail", kind="failing", notify="false"}', values: "1x20"}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: Yacron2Problem, exp_alerts: []}
+      - eval_time: 8m
+        alertname: Yacron2Problem
+        exp_alerts:
+          - exp_labels: {severity: warning, job: yacron2, job_name: backup, kind: overdue}
+            exp_annotations:
+              summary: "backup has a problem: overdue."
+              description: Run `yacron2 status` for the cause and the repair.
+      - {eval_time: 15m, alertname: Yacron2Problem, exp_alerts: []}
+
   - name: firings are missed for the first time, once more, and because of a pause
     interval: 1m
     input_series:

@@ -209,6 +209,15 @@ groups:
           summary: "{{ $labels.job_name }} has not succeeded on {{ $labels.instance }} since it failed."
           description: It belongs to that host, and has not succeeded for at least an hour.
 
+      # This alert fires for everything that onProblem would send. If you use it, the other alerts on jobs are optional.
+      - alert: Yacron2Problem
+        expr: max by (job, cluster, kind, job_name) (yacron2_problem{notify="true"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ or $labels.job_name "A node" }} has a problem: {{ $labels.kind }}.'
+          description: Run `yacron2 status` for the cause and the repair.
+
       - alert: Yacron2JobLate
         expr: max by (job, cluster, job_name, check) (yacron2_job_late) == 1
         labels: {severity: warning}

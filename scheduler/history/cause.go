@@ -11,6 +11,28 @@ import (
 // TimeoutNote begins the first note of a run that has exceeded its executionTimeout. The timeout follows.
 const TimeoutNote = "ended by its executionTimeout of "
 
+// ShutdownText is the FailReason of a run that the agent cancelled because it was stopping.
+const ShutdownText = "cancelled: the agent was stopped"
+
+// KilledAtShutdown reports whether the agent cancelled the run because it was stopping. A manual start that was still
+// waiting does not count.
+func (r *Run) KilledAtShutdown() bool {
+	return r.Outcome == Cancelled && r.FailReason == ShutdownText && (!r.StartedAt.IsZero() || !r.Firing.IsZero())
+}
+
+// IsDroppedRetry reports whether the record is about a retry that never started, so that the failure before it is final.
+func (r *Run) IsDroppedRetry() bool {
+	return r.Outcome == Cancelled && r.Attempt > 1 && r.StartedAt.IsZero()
+}
+
+// CancelledByUser reports whether a person cancelled the run, as far as the record shows.
+func (r *Run) CancelledByUser() bool {
+	return r.Outcome == Cancelled && !r.KilledAtShutdown() && !r.IsDroppedRetry()
+}
+
+// IsBackfill reports whether a user asked for a past firing to be run or repeated.
+func (r *Run) IsBackfill() bool { return !r.Firing.IsZero() && (r.Backfill || !r.Repeat.IsZero()) }
+
 // Cause says in words why the run did not succeed; "" if it did. It is derived from FailReason, whose text is
 // fixed for programs, so the records of older versions have one too.
 func (r *Run) Cause() string {

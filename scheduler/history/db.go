@@ -19,7 +19,8 @@ type Limits struct {
 	Missed       int // of all jobs
 	Output       int // bytes of output lines of all runs, in memory
 
-	// Age is how long runs and missed firings are kept; 0: forever.
+	// Age is how long runs and missed firings are kept; 0: forever. A job always keeps its newest records, and its
+	// newest success.
 	Age time.Duration
 }
 
@@ -249,11 +250,11 @@ func (h *DB) sweep() {
 	h.swept = now
 	oldest := now.Add(-h.limits.Age)
 	for _, r := range h.records.both() {
-		r.runs.expire(func(run *Run) bool { return run.FinishedAt.Before(oldest) })
-		r.missed.expire(func(x *Missed) bool { return x.At.Before(oldest) })
+		r.runs.expireOlder(func(run *Run) bool { return run.FinishedAt.Before(oldest) })
+		r.missed.expireOlder(func(x *Missed) bool { return x.At.Before(oldest) })
 	}
 	for _, index := range h.notes.indexes {
-		index.expire(func(n *Note) bool { return n.At.Before(oldest) })
+		index.expireOlder(func(n *Note) bool { return n.At.Before(oldest) })
 	}
 	h.Alarms.expire(func(a *Alarm) bool { return a.At.Before(oldest) })
 }

@@ -30,6 +30,8 @@ type jobIndex[T any] struct {
 	compare func(a, b *record[T]) int
 	// evicted is called for each record that is removed.
 	evicted func(*record[T])
+	// essential is nil, or selects the records of which each job keeps the newest, however many others follow.
+	essential func(*T) bool
 
 	count   int
 	changes uint64
@@ -76,8 +78,21 @@ func (s *jobIndex[T]) add(job string, item *record[T]) {
 	for len(r.items) > s.perJob || s.count > s.total {
 		r = s.fullest()
 		r.trimmed = true
-		s.evict(r, 0)
+		s.evict(r, s.oldestDispensable(r))
 	}
+}
+
+// oldestDispensable returns the position of the record that a job loses next. Older records may be missing.
+func (s *jobIndex[T]) oldestDispensable(r *jobRecords[T]) int {
+	if len(r.items) > 2 && s.isNewestEssential(r, 0) {
+		return 1
+	}
+	return 0
+}
+
+func (s *jobIndex[T]) isNewestEssential(r *jobRecords[T], i int) bool {
+	essential := func(k *record[T]) bool { return s.essential != nil && s.essential(&k.value) }
+	return essential(r.items[i]) && !slices.ContainsFunc(r.items[i+1:], essential)
 }
 
 // assured returns how many records of each job are safe from the limits, with the present number of jobs.
@@ -136,6 +151,19 @@ func (s *jobIndex[T]) expire(old func(*T) bool) {
 	}
 }
 
+// expireOlder is like expire, but each job keeps its newest record and its newest essential record.
+func (s *jobIndex[T]) expireOlder(old func(*T) bool) {
+	for _, r := range s.byJob {
+		for i := 0; i < len(r.items)-1 && old(&r.items[i].value); {
+			if s.isNewestEssential(r, i) {
+				i++
+			} else {
+				s.evict(r, i)
+			}
+		}
+	}
+}
+
 // version returns a number that differs after each change to the records of a job.
 func (s *jobIndex[T]) version(job string) uint64 {
 	if r := s.byJob[job]; r != nil {
@@ -175,7 +203,7 @@ func (s *jobIndex[T]) full(r *jobRecords[T]) bool {
 // oldestOfFull iterates over the oldest record of each job that is full.
 func (s *jobIndex[T]) oldestOfFull(yield func(*record[T]) bool) {
 	for _, r := range s.byJob {
-		if s.full(r) && !yield(r.items[0]) {
+		if s.full(r) && !yield(r.items[s.oldestDispensable(r)]) {
 			return
 		}
 	}

@@ -48,6 +48,30 @@ func (h *DB) NodePauses(job, self string) map[string]Pause {
 	return pauses
 }
 
+// NodePausePeriods returns the periods in which one node had its own pause of a job. self is the name of this node. Of
+// another node only the last pause is known, and after a resume only its end.
+func (h *DB) NodePausePeriods(job, node, self string) (periods []Span) {
+	if node == self {
+		h.mu.RLock()
+		defer h.mu.RUnlock()
+		periods = slices.Clone(h.Pauses.ended[job])
+		if own, paused := h.Pauses.own[job]; paused {
+			periods = append(periods, own.Period())
+		}
+		return periods
+	}
+	for _, n := range h.pauseNotes(job) {
+		switch p := notedPause(n); {
+		case n.Node != node:
+		case p.Job == "":
+			periods = []Span{{Last: n.At}}
+		default:
+			periods = []Span{p.Period()}
+		}
+	}
+	return periods
+}
+
 // ShowPauses writes a note for each of the jobs whose pause on this node is not what the newest note says.
 func (h *DB) ShowPauses(self string, jobs ...string) error {
 	var errs []error

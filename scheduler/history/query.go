@@ -50,7 +50,7 @@ func (h *DB) RunsSince(job string) (since time.Time) {
 	defer h.mu.RUnlock()
 	for _, r := range h.records.both() {
 		if runs := r.runs.byJob[job]; runs != nil && r.runs.full(runs) {
-			since = timing.Later(since, runs.items[0].value.FinishedAt)
+			since = timing.Later(since, runs.items[r.runs.oldestDispensable(runs)].value.FinishedAt)
 		}
 	}
 	return since

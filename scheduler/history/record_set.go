@@ -27,6 +27,7 @@ func newRecordSet(c *changes, n notes, limits Limits) *recordSet {
 	b := &recordSet{changes: c, notes: n, outputs: outputs{limit: limits.Output, byID: make(map[string]*list.Element)}}
 	for _, r := range b.both() {
 		r.runs = newJobIndex(limits.RunsPerJob, limits.Runs, b.evictRun)
+		r.runs.essential = func(run *Run) bool { return run.Outcome == Success }
 		r.missed = newJobIndex(limits.MissedPerJob, limits.Missed, func(k *record[Missed]) { c.evict(missedKey(k), Record{Missed: &k.value}) })
 		r.started = startedRuns{byID: make(map[string]*record[Run]), byJob: make(map[string][]*record[Run])}
 	}

@@ -20,6 +20,16 @@ func (h *DB) Stalled() bool {
 	return h.writer != nil && h.writer.slow
 }
 
+// WriteError returns why the newest write to the file failed, or nil if it succeeded.
+func (h *DB) WriteError() error {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	if h.writer == nil {
+		return nil
+	}
+	return h.writer.err
+}
+
 // watch ends all waits for the disk if the commit of b becomes overdue. Call finish after the commit.
 func (w *writer) watch(b *batch) (finish func()) {
 	mu := &w.memory.mu

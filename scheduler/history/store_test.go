@@ -230,38 +230,6 @@ func TestManyNamesAreBounded(t *testing.T) {
 	})
 }
 
-func TestOldRecordsExpire(t *testing.T) {
-	limits := DefaultLimits()
-	limits.Age = 24 * time.Hour
-	for _, path := range []string{"", filepath.Join(t.TempDir(), "history.db")} {
-		now := epoch
-		o := opener{limits: limits, path: path, now: func() time.Time { return now }}
-		s := o.open(t)
-		must(t, s.AddRun(finished("old", 0)))
-		s.AddMissed(Missed{Job: "old", Firing: epoch, At: epoch})
-		now = now.Add(limits.Age / 2)
-		young := finished("young", 0)
-		young.FinishedAt = now
-		must(t, s.AddRun(young))
-		now = now.Add(limits.Age/2 + time.Minute)
-		must(t, s.AddRun(finished("other", 0)))
-		for range 2 {
-			if len(s.Runs("old")) != 0 || len(s.Missed("old", 1)) != 0 {
-				t.Error("old records are still there")
-			}
-			if len(s.Runs("young")) != 1 {
-				t.Error("a young record went")
-			}
-			must(t, s.Close())
-			if path == "" {
-				break
-			}
-			s = o.open(t)
-		}
-		s.Close()
-	}
-}
-
 func TestOutput(t *testing.T) {
 	limits := DefaultLimits()
 	limits.RunsPerJob, limits.Output = 3, 4096

@@ -37,7 +37,7 @@ type writer struct {
 	done     chan struct{}
 
 	// Owned by loop.
-	err         error     // of the last commit
+	err         error     // of the last commit; it changes only while memory.mu is held
 	committedAt time.Time // when the last successful one ended
 	copies      *copyLog
 
@@ -228,7 +228,9 @@ func (w *writer) commit(b *batch) {
 	case err == nil && w.err != nil:
 		w.cfg.Logger.Info("history writes have recovered", "file", w.cfg.Path)
 	}
+	w.memory.mu.Lock()
 	w.err = err
+	w.memory.mu.Unlock()
 	for _, waiting := range b.waiting {
 		waiting <- err
 	}

@@ -46,6 +46,7 @@ type Store struct {
 	cfg     Config
 	size    atomic.Int64
 	scanned sync.Once
+	failure atomic.Pointer[failure] // the newest one; may be nil
 	warning rate.Sometimes
 	disk    stall.Gate // for all that a Writer does, so that a disk that hangs holds up no run
 
@@ -180,8 +181,32 @@ func (s *Store) write(change func() error) error {
 	err := s.disk.Do(change)
 	if err != nil {
 		s.warning.Do(func() { s.cfg.Logger.Warn("output of jobs is not stored", "error", err) })
+		if !errors.Is(err, errNoRoom) && !errors.Is(err, stall.ErrStalled) { // A full or slow disk is reported separately, and history.maxSize is the user's choice.
+			s.failure.Store(&failure{err, time.Now()})
+		}
 	}
 	return err
+}
+
+// failure is a write that has failed.
+type failure struct {
+	err error
+	at  time.Time
+}
+
+// failureShown is how long Err reports a failure. A later write does not end it, because a disk without free inodes
+// still accepts writes to existing files.
+const failureShown = 10 * time.Minute
+
+// Err returns why output could not be stored recently, or nil. s may be nil.
+func (s *Store) Err() error {
+	if s == nil {
+		return nil
+	}
+	if f := s.failure.Load(); f != nil && time.Since(f.at) < failureShown {
+		return f.err
+	}
+	return nil
 }
 
 // append adds a block to a file.

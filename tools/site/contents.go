@@ -10,7 +10,7 @@ type chapter struct {
 // build.
 func contents() []chapter {
 	return []chapter{
-		{"Guides", []string{"index", "install", "quickstart", "from-cron", "cluster", "many-hosts", "chains", "notifications", "secrets", "expose", "backup", "troubleshooting", "upgrade"}},
+		{"Guides", []string{"index", "install", "quickstart", "from-cron", "cluster", "many-hosts", "chains", "notifications", "health", "secrets", "expose", "backup", "troubleshooting", "upgrade"}},
 		{"References", []string{"service", "jobs", "crontab-reference", "cluster-reference", "host-reference", "chain-reference", "notification-reference", "dashboard", "edge-cases"}},
 		{"Explanations", []string{"guarantees", "security", "election", "architecture", "performance"}},
 		{"Other set-ups", []string{"certificates", "backends", "sign-in", "recipes"}},

@@ -1,9 +1,12 @@
 package trail
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // The actions that take a node out of service, and put it back.
@@ -26,15 +29,21 @@ func (s Actions) Drains() Drains {
 	return drains
 }
 
-// Covers reports whether an instant is in a drain of a node that has ended. The cluster's view has the others.
-func (d Drains) Covers(node string, at time.Time) bool {
-	drained := false
+// Periods returns the drains of a node that have ended. The cluster's view shows whether the node is drained now.
+func (d Drains) Periods(node string) (periods []history.Span) {
+	var since time.Time
 	for _, a := range d[node] {
-		if !a.At.After(at) {
-			drained = a.Action == ActionDrain
-		} else if a.Action == ActionUndrain {
-			return drained
+		if a.Action == ActionDrain {
+			since = cmp.Or(since, a.At.Time)
+		} else if !since.IsZero() {
+			periods = append(periods, history.Span{First: since, Last: a.At.Time})
+			since = time.Time{}
 		}
 	}
-	return false
+	return periods
+}
+
+// Covers reports whether an instant is in one of the Periods of a node.
+func (d Drains) Covers(node string, at time.Time) bool {
+	return slices.ContainsFunc(d.Periods(node), func(p history.Span) bool { return !at.Before(p.First) && at.Before(p.Last) })
 }

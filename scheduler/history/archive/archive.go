@@ -12,6 +12,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -321,6 +322,6 @@ func (a *Archive) Usage() (u Usage) {
 	if last := a.keeper.usage.Load(); last != nil {
 		u = *last
 	}
-	u.Err = a.trouble()
+	u.Err = cmp.Or(a.trouble(), a.cfg.Recent.WriteError())
 	return u
 }

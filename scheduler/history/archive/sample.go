@@ -55,3 +55,19 @@ func (a *Archive) eachSample(q Query, visit func(sample)) error {
 		return nil
 	})
 }
+
+// LongestSuccess returns the duration of the longest successful run of a job since an instant. node is "" for all nodes.
+// It reads only the file, and returns 0 if that fails.
+func (a *Archive) LongestSuccess(job, node string, from time.Time) (longest time.Duration) {
+	if !a.hasFile() || a.stalled() {
+		return 0
+	}
+	q := Query{Job: job, Allow: func(name string) bool { return name == job }, Node: node, Status: []string{string(history.Success)}, From: from}
+	_ = a.file.view(func(t *txn) error {
+		for h := range t.scan(&q, q.end()) {
+			longest = max(longest, time.Duration(h.amount())*time.Microsecond)
+		}
+		return nil
+	})
+	return longest
+}

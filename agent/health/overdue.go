@@ -1,0 +1,144 @@
+package health
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+)
+
+// This file has the rule that does not depend on a cause: a job is overdue if it has not succeeded by the end of the
+// grace period of the oldest firing since its last success.
+
+const (
+	// maxInterval limits how much the time until the next firing adds to a grace period. It is also the grace period of
+	// a job whose run time is unknown.
+	maxInterval = 24 * time.Hour
+	// slowFactor is how many times longer than its longest successful run a job may take.
+	slowFactor = 3
+	// RunTimeWindow is how far back the longest successful run is searched for. It includes a monthly peak.
+	RunTimeWindow = 35 * 24 * time.Hour
+	// overdueGrace is the Problem.Grace of an overdue job. It allows for the replication of a success.
+	overdueGrace = 10 * time.Second
+)
+
+// GraceInput is what the grace period of a firing depends on, apart from health.minGrace.
+type GraceInput struct {
+	Interval time.Duration // until the next firing; 0 if there is none
+	Longest  time.Duration // the longest recent successful run
+	Measured bool          // false if no successful run is on record
+
+	Limit       time.Duration // the executionTimeout or sla.maxRuntimeSeconds of one attempt; 0 if there is none
+	Retries     int           // 0 if they are endless
+	RetryDelays time.Duration // the sum of the delays before those retries
+}
+
+// Period returns the grace period.
+func (g GraceInput) Period() time.Duration {
+	interval := min(cmp.Or(g.Interval, maxInterval), maxInterval)
+	usual := maxInterval
+	if g.Measured {
+		usual = slowFactor * g.Longest
+	}
+	attempts := float64(g.Retries+1)*float64(max(g.Limit, g.Longest)) + float64(g.RetryDelays)
+	return max(interval, usual, time.Duration(min(attempts, math.MaxInt64/2)))
+}
+
+// Outstanding describes the oldest firing since a job's last success. It has durations instead of a deadline, so that
+// another node can judge it with its own clock and its own health.minGrace. Its JSON form is stored.
+type Outstanding struct {
+	Firing time.Time `json:"firing"`
+	// Waited is the time since the firing became due. It does not include the start delay, pauses and drains.
+	Waited time.Duration `json:"waited"`
+	Grace  time.Duration `json:"grace"` // see GraceInput
+	Cause  string        `json:"cause,omitempty"`
+}
+
+// IsOverdue reports whether the grace period has ended. o may be nil.
+func (o *Outstanding) IsOverdue(minGrace time.Duration) bool {
+	return o != nil && o.Waited > max(o.Grace, minGrace)
+}
+
+// addOverdue applies the rule to the job as a whole, and to each host that runs its own firings.
+func (v *Verdict) addOverdue() {
+	s := v.subject
+	if s.Exempt {
+		return
+	}
+	v.addOverdueOn("", s.Outstanding)
+	for _, p := range s.Places {
+		v.addOverdueOn(p.Name, p.Outstanding)
+	}
+}
+
+// addOverdueOn reports an overdue job only once. If another rule has already found the cause, that finding is used, and
+// it is sent even if it would otherwise wait, for example for a retry.
+func (v *Verdict) addOverdueOn(node string, o *Outstanding) {
+	s := v.subject
+	if !o.IsOverdue(s.MinGrace) {
+		return
+	}
+	detail := "no run has succeeded since the firing of " + instantText(api.At(o.Firing)) +
+		" (grace period " + durationText(max(o.Grace, s.MinGrace)) + ")"
+	if o.Cause != "" {
+		detail += ": " + o.Cause
+	}
+
+	explains := func(f finding) bool { return !f.hidden && (node == "" || s.Alone || f.Node == "" || f.Node == node) }
+	i := slices.IndexFunc(v.findings, explains)
+	if i < 0 {
+		v.add(s.noSuccess(node, o, detail))
+		return
+	}
+	known := &v.findings[i]
+	known.overdue = true
+	if known.isQuiet() {
+		known.retryAhead, known.tolerated, known.drained = false, false, false
+		known.Detail += "; the job is overdue, because " + detail
+	}
+}
+
+func (s subject) noSuccess(node string, o *Outstanding, detail string) finding {
+	f := finding{since: api.At(o.Firing), overdue: true}
+	f.covered = s.NoQuorum && !s.PerHost // This node may lack the newest records.
+	f.Condition = api.Condition{Kind: api.ConditionOverdue, Code: api.CodeNoSuccess, Node: node}
+	running := slices.IndexFunc(s.RunningOn, func(r api.RunningRun) bool { return node == "" || r.Node == node })
+	switch {
+	case running >= 0:
+		f.Node = s.RunningOn[running].Node
+		f.RunID = s.RunningOn[running].ID
+		f.Advice = "If the run hangs"
+		f.Command = commandLine("job cancel", s.Name, "-node", f.Node)
+	case s.Host != "":
+		f.Advice = "For the cause"
+		f.Command = commandLine("why", s.Name, "-node", s.Host)
+	default:
+		f.Advice = "For the cause"
+		f.Command = commandLine("why", s.Name)
+	}
+	f.Detail = failureText(f.Node, detail)
+	return f
+}
+
+// holdOverdue keeps the problem of an overdue job open while a pause, a failure or a miss has taken its place.
+func (l *List) holdOverdue(v Verdict) {
+	s := v.subject
+	if s.Pause != nil || len(s.PausedOn) > 0 {
+		for _, p := range s.Places {
+			l.Hold(api.ConditionOverdue, s.Name, s.scope(p.Name), api.CodeNoSuccess)
+		}
+	}
+	for _, f := range v.findings {
+		if !f.hidden && f.Code != api.CodeNoSuccess {
+			l.Hold(api.ConditionOverdue, s.Name, s.scope(f.Node), api.CodeNoSuccess)
+		}
+	}
+}
+
+// durationText formats a duration in whole seconds, without trailing units that are zero.
+func durationText(d time.Duration) string {
+	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.Round(time.Second).String())
+}

@@ -1,0 +1,61 @@
+package history
+
+import (
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func failed(job string, n int) Run {
+	run := finished(job, n)
+	run.Outcome = Failure
+	return run
+}
+
+func TestOldRecordsExpireExceptTheNewestAndTheNewestSuccess(t *testing.T) {
+	limits := DefaultLimits()
+	limits.Age = 24 * time.Hour
+	for _, path := range []string{"", filepath.Join(t.TempDir(), "history.db")} {
+		synctest.Test(t, func(t *testing.T) {
+			<-time.After(time.Until(epoch))
+			o := opener{limits: limits, path: path, now: time.Now}
+			s := o.open(t)
+			for n, run := range []Run{finished("old", 0), finished("old", 1), failed("old", 2), failed("old", 3)} {
+				must(t, s.AddRun(run))
+				s.AddMissed(Missed{Job: "missed", Firing: epoch.Add(time.Duration(n) * time.Second), At: epoch})
+			}
+			<-time.After(limits.Age / 2)
+			for n := range 2 {
+				young := finished("young", n)
+				young.FinishedAt = time.Now()
+				must(t, s.AddRun(young))
+			}
+			<-time.After(limits.Age/2 + time.Hour)
+			must(t, s.AddRun(finished("other", 0)))
+			if path != "" {
+				must(t, s.Close())
+				s = o.open(t)
+			}
+			defer s.Close()
+			if runs := s.Runs("old"); len(runs) != 2 || runs[0].ID != finished("old", 1).ID || runs[1].ID != failed("old", 3).ID {
+				t.Errorf("old runs: %+v", runs)
+			}
+			if missed, young := len(s.Missed("missed", 9)), len(s.Runs("young")); missed != 1 || young != 2 {
+				t.Errorf("%d old misses and %d young runs are left, want 1 and 2", missed, young)
+			}
+		})
+	}
+}
+
+func TestFailuresDoNotDisplaceTheNewestSuccess(t *testing.T) {
+	s := NewMemoryWith(DefaultLimits(), func() time.Time { return epoch.AddDate(0, 0, 1) })
+	must(t, s.AddRun(finished("j", 0)))
+	for n := 1; n <= 100; n++ {
+		must(t, s.AddRun(failed("j", n)))
+	}
+	runs := s.Runs("j")
+	if runs[0].Outcome != Success || !s.RunsSince("j").Equal(runs[1].FinishedAt) {
+		t.Errorf("the oldest run is %+v, and the runs are complete since %s", runs[0], s.RunsSince("j"))
+	}
+}
