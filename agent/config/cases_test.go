@@ -10,12 +10,14 @@ import (
 
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/report"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // loadCase loads one file of testdata/cases.
 func loadCase(t *testing.T, name string) (*Config, Diagnostics) {
 	t.Helper()
-	return Load(Sources{Files: []string{filepath.Join(testdata, "cases", name)}, Host: testHost{}})
+	cases := testutil.CopyDir(t, filepath.Join(testdata, "cases"))
+	return Load(Sources{Files: []string{filepath.Join(cases, name)}, Host: testHost{}})
 }
 
 func mustLoadCase(t *testing.T, name string) *Config {

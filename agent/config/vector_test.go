@@ -5,12 +5,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// caseFiles returns the named case from testdata, and from the directory in YACRON2_VECTORS if it
+// caseFiles returns the named case from the directory cases, and from the directory in YACRON2_VECTORS if it
 // exists there.
-func caseFiles(name string) []string {
-	files := []string{filepath.Join(testdata, "cases", name)}
+func caseFiles(cases, name string) []string {
+	files := []string{filepath.Join(cases, name)}
 	if dir := os.Getenv("YACRON2_VECTORS"); dir != "" {
 		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
 			files = append(files, filepath.Join(dir, name))
@@ -22,6 +24,7 @@ func caseFiles(name string) []string {
 // TestVectorFiles checks the diagnostics of the case files. Each line has severity, line, column and a
 // part of the message or hint.
 func TestVectorFiles(t *testing.T) {
+	cases := testutil.CopyDir(t, filepath.Join(testdata, "cases"))
 	for name, want := range map[string][]string{
 		// Schedules that are not YAML.
 		"CONF-01-a.yaml": {"error 4:15 put it in quotes, e.g. \"* * * * *\""},
@@ -58,7 +61,7 @@ func TestVectorFiles(t *testing.T) {
 			`error 5:15 unknown time zone "Europe/Madird"`,
 		},
 	} {
-		for _, path := range caseFiles(name) {
+		for _, path := range caseFiles(cases, name) {
 			t.Run(name, func(t *testing.T) {
 				t.Chdir(filepath.Dir(path))
 				sources := Sources{Files: []string{name}, Host: testHost{}}

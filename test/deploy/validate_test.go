@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/yacron2/yacron2/test/testcluster"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // composeFiles are all compose files of the source tree.
@@ -120,6 +121,7 @@ func validate(t *testing.T, paths ...string) {
 // The example configurations that no compose file uses are valid.
 func TestConfigurationsAreValid(t *testing.T) {
 	t.Setenv("YACRON2_HTTP_TOKEN", "0123456789abcdef0123") // alone.yaml names it
+	examples := testutil.CopyDir(t, filepath.Join(root, "example"))
 	for _, paths := range [][]string{
 		{"kubernetes/jobs.yaml", "kubernetes/cluster.yaml"},
 		{"crontab"},
@@ -127,7 +129,7 @@ func TestConfigurationsAreValid(t *testing.T) {
 		{"docker/alone.yaml"},
 	} {
 		for i := range paths {
-			paths[i] = filepath.Join(root, "example", filepath.FromSlash(paths[i]))
+			paths[i] = filepath.Join(examples, filepath.FromSlash(paths[i]))
 		}
 		validate(t, paths...)
 	}
@@ -135,7 +137,8 @@ func TestConfigurationsAreValid(t *testing.T) {
 
 // A configuration of yacron2 1.2 is valid with warnings, and the migrated one has the same jobs.
 func TestMigration(t *testing.T) {
-	at := func(name string) string { return filepath.Join(root, "example", "migrate-from-yacron2", name) }
+	examples := testutil.CopyDir(t, filepath.Join(root, "example"))
+	at := func(name string) string { return filepath.Join(examples, "migrate-from-yacron2", name) }
 	stdout, stderr, code := testcluster.Command(t, "validate", "-format=json", at("before.yaml"))
 	var result struct {
 		Diagnostics []struct{ Severity, Message string }

@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run/cgroup"
+	"github.com/yacron2/yacron2/test/testutil"
 	"github.com/yacron2/yacron2/tools/hclform"
 )
 
@@ -205,13 +206,9 @@ func same(t *testing.T, a, b *config.Config, where string) {
 
 // Every example loads, and each YAML file has an equivalent HCL file.
 func TestExamples(t *testing.T) {
-	root, err := filepath.Abs("../../example")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Chdir(root)
+	t.Chdir(testutil.CopyDir(t, "../../example"))
 	groups := map[string]map[string]*config.Config{}
-	err = filepath.WalkDir(".", func(path string, e fs.DirEntry, err error) error {
+	err := filepath.WalkDir(".", func(path string, e fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
