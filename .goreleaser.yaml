@@ -47,7 +47,7 @@ nfpms:
       Cron agent, alone or as a cluster
       Runs jobs at times, from YAML, HCL and crontab files. Several agents
       form a cluster that decides for each firing which of them runs it.
-    license: MIT
+    license: MIT AND Apache-2.0 AND BSD-2-Clause AND BSD-3-Clause AND ISC AND MPL-2.0 # the program and its linked modules
     suggests: [ca-certificates, tzdata]
     contents:
       - {dst: /etc/yacron2.d, type: dir}

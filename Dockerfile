@@ -2,8 +2,8 @@
 # example/docker/alone.yaml says how to start it. scripts/oci-image builds the image of a
 # release, with the same settings.
 #
-# PROGRAM says where the agent comes from: "bin" copies bin/yacron2, "source" compiles it, as
-# the compose files do.
+# PROGRAM says where the agent comes from: "bin" copies what "make build notices" has written,
+# and "source" compiles it, as the compose files do.
 #
 # The agent reaps orphans itself; no other init is needed. It runs as root, so that
 # jobs can have a user. If no job has one, build it with
@@ -15,10 +15,11 @@ ARG PROGRAM=bin
 FROM golang:1.26 AS source
 WORKDIR /src
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -ldflags '-s -w' -o /yacron2 .
+RUN CGO_ENABLED=0 go build -trimpath -ldflags '-s -w' -o /yacron2 . \
+	&& CGO_ENABLED=0 go run -trimpath ./tools/release -notices /THIRD_PARTY_LICENSES.txt
 
 FROM scratch AS bin
-COPY bin/yacron2 /yacron2
+COPY bin/yacron2 bin/THIRD_PARTY_LICENSES.txt /
 
 FROM ${PROGRAM} AS program
 
@@ -31,6 +32,8 @@ RUN apt-get update \
 	&& chown nobody: /var/lib/yacron2
 
 COPY --from=program /yacron2 /usr/local/bin/yacron2
+COPY --from=program /THIRD_PARTY_LICENSES.txt /usr/share/doc/yacron2/
+COPY LICENSE /usr/share/doc/yacron2/
 
 ARG USER=root
 USER ${USER}

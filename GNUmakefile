@@ -287,9 +287,14 @@ release: ## Build archives, packages, images, SBOMs and their sums into dist/ (V
 	for file in SHA256SUMS $$(cut -c 67- .cache/release/dist/SHA256SUMS); do mv .cache/release/dist/$$file '$(DIST)' || exit; done
 	@cat '$(DIST)/SHA256SUMS'
 
+.PHONY: notices
+notices: ## Write the license and the third-party notices for an image into bin/
+	mkdir -p bin && cp LICENSE bin/
+	$(GO) run ./tools/release -notices bin/THIRD_PARTY_LICENSES.txt
+
 # podman 4.3 ignores the default of PROGRAM when it decides which stages to build.
 .PHONY: image
-image: build ## Build the container image IMAGE with ENGINE, docker or podman
+image: build notices ## Build the container image IMAGE with ENGINE, docker or podman
 	$(if $(BASE),sh scripts/base '$(ENGINE)' '$(BASE)')
 	$(ENGINE) build $(if $(findstring podman,$(ENGINE)),--format docker) --build-arg PROGRAM=bin $(IMAGEFLAGS) -t $(IMAGE) .
 
@@ -299,8 +304,8 @@ containers: ## Run podman's image IMAGE, alone and as clusters; needs Linux and 
 		-run '^Test(Image|Compose(Cluster|Acme|Large)$$)' ./test/deploy
 
 .PHONY: test-image
-test-image: build ## Build the image of a release with this machine's agent, and run it; needs root, mmdebstrap and podman
-	SOURCE_DATE_EPOCH=$(RELEASE_EPOCH) sh scripts/oci-image $(BIN) $$($(GO) env GOARCH) test . $(BIN).oci.tar
+test-image: build notices ## Build the image of a release with this machine's agent, and run it; needs root, mmdebstrap and podman
+	SOURCE_DATE_EPOCH=$(RELEASE_EPOCH) sh scripts/oci-image $(BIN) $$($(GO) env GOARCH) test bin $(BIN).oci.tar
 	YACRON2_IMAGE=yacron2:test YACRON2_E2E_BINARY=$(abspath $(BIN)) sh scripts/containers sh -ec \
 		'podman load -qi $(BIN).oci.tar; $(GO) test -count=1 -run "^TestImage(IsReadyForUse|InRecipe)$$" ./test/deploy'
 

@@ -202,6 +202,7 @@ func TestImageIsReadyForUse(t *testing.T) {
 	c := runAlone(t, file, "--user=nobody", "--network=none", "--health-cmd=yacron2 job list")
 	testcluster.Eventually(t, "a job that uses curl", c.says("ok for nobody at +0900"))
 	c.sh("openssl x509 -noout -in /etc/ssl/certs/ca-certificates.crt; awk 1 /etc/group; mktemp")
+	c.sh("cd /usr/share/doc/yacron2 && grep -q MIT LICENSE && grep -q MPL-2.0 THIRD_PARTY_LICENSES.txt")
 	c.sh("/usr/bin/bash -c /usr/bin/date; /bin/env which curl")
 	mustPodman(t, "exec", "--user=root", c.name, "sh", "-ec", "runuser -u nobody true; su -s /bin/sh -c true nobody")
 }

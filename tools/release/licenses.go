@@ -14,6 +14,9 @@ import (
 	"text/tabwriter"
 )
 
+// standardLibrary is the name under which Go itself is listed.
+const standardLibrary = "Go's standard library"
+
 // module is a module that is built into the agent on some system.
 type module struct {
 	path, version string
@@ -24,7 +27,7 @@ type module struct {
 // modules returns Go and the modules linked for any target, with their licenses. An unknown license is an
 // error, so that it gets reviewed.
 func modules(targets []string) ([]module, error) {
-	list, err := output(nil, "go", "list", "-f", "Go's standard library\t"+runtime.Version()+"\t{{.Root}}", "runtime")
+	list, err := output(nil, "go", "list", "-f", standardLibrary+"\t"+runtime.Version()+"\t{{.Root}}", "runtime")
 	if err != nil {
 		return nil, err
 	}
@@ -119,12 +122,26 @@ func printLicenses(to io.Writer, all []module) error {
 	return w.Flush()
 }
 
+var upperCase = regexp.MustCompile(`[A-Z]`)
+
+// sourceURL returns the address of an archive with the source code of exactly this version.
+func (m *module) sourceURL() string {
+	if m.path == standardLibrary {
+		return "https://go.dev/dl/" + m.version + ".src.tar.gz"
+	}
+	// The module proxy protocol writes "A" as "!a".
+	return "https://proxy.golang.org/" + strings.ToLower(upperCase.ReplaceAllString(m.path+"/@v/"+m.version, "!$0")) + ".zip"
+}
+
 // texts returns the license notices that ship with the program.
 func texts(all []module) []byte {
 	var b bytes.Buffer
-	b.WriteString("yacron2 contains the following software.\n")
+	b.WriteString("yacron2 contains the following software without modifications. You can get the\n" +
+		"source code of each part, including the parts under the Mozilla Public License\n" +
+		"(MPL-2.0), free of charge from the address below its name.\n")
 	for _, m := range all {
 		fmt.Fprintf(&b, "\n%s\n%s %s (%s)\n", strings.Repeat("=", 80), m.path, m.version, strings.Join(m.licenses, ", "))
+		fmt.Fprintf(&b, "Source: %s\n", m.sourceURL())
 		for _, text := range m.texts {
 			fmt.Fprintf(&b, "%s\n\n%s\n", strings.Repeat("-", 80), text)
 		}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -29,8 +30,16 @@ func run() error {
 	target := flag.String("target", "", "fail unless a release has this `OS/ARCH`")
 	epoch := flag.Int64("epoch", 0, "time of all files, in `SECONDS` since 1970")
 	out := flag.String("out", "", "new `DIR` for the files; without it, only list the licenses of all linked modules")
+	notices := flag.String("notices", "", "only write the third-party notices of a container image to this `FILE`")
 	flag.Parse()
 
+	if *notices != "" {
+		linked, err := modules([]string{"linux/" + runtime.GOARCH})
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(*notices, texts(linked), 0o644)
+	}
 	all, err := targets()
 	if err != nil {
 		return err

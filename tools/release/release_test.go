@@ -177,9 +177,30 @@ func TestLicenses(t *testing.T) {
 			t.Errorf("%s has %v, want %s", path, names[path], want)
 		}
 	}
+	packaging, err := os.ReadFile(".goreleaser.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range all {
+		for name := range strings.SplitSeq(strings.Join(m.licenses, " and "), " and ") {
+			if !strings.Contains(string(packaging), " "+name+" ") {
+				t.Errorf(".goreleaser.yaml does not declare %s, the license of %s", name, m.path)
+			}
+		}
+	}
 	text := string(texts(all))
 	if !strings.Contains(text, "github.com/hashicorp/memberlist") || strings.Count(text, strings.Repeat("=", 80)) < len(all) {
 		t.Errorf("the texts lack some of %d modules", len(all))
+	}
+}
+
+// MPL-2.0 requires that recipients of the program are told how to get the source.
+func TestNoticesSayWhereTheSourceIs(t *testing.T) {
+	text := string(texts([]module{{path: "example.org/Owner/name/v2", version: "v2.0.1"}, {path: standardLibrary, version: "go1.26.0"}}))
+	for _, want := range []string{"https://proxy.golang.org/example.org/!owner/name/v2/@v/v2.0.1.zip", "https://go.dev/dl/go1.26.0.src.tar.gz"} {
+		if !strings.Contains(text, "Source: "+want+"\n") {
+			t.Errorf("want %s in:\n%s", want, text)
+		}
 	}
 }
 
