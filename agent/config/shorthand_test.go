@@ -53,6 +53,7 @@ func TestUnitsRoundAsNumbers(t *testing.T) {
 
 // Advice on valid files is a note, so that validate -strict still passes.
 func TestAdviceIsANote(t *testing.T) {
+	t.Chdir(t.TempDir()) // The loader checks who owns the directories of relative paths.
 	const job, parameter = "jobs: [{name: a, command: x, ", "parameters: [{name: DAY, pattern: '[0-9]+'}]}]"
 	const cluster = "cluster: {listen: 'a:1', tls: {ca: c, cert: c, key: k}, peers: [{host: 'b:1'}, {host: 'c:1'}]"
 	for text, want := range map[string]string{
