@@ -21,7 +21,7 @@ func TestOldRecordsExpireExceptTheNewestAndTheNewestSuccess(t *testing.T) {
 			<-time.After(time.Until(epoch))
 			o := opener{limits: limits, path: path, now: time.Now}
 			s := o.open(t)
-			for n, run := range []Run{finished("old", 0), finished("old", 1), failed("old", 2), failed("old", 3)} {
+			for n, run := range []Run{finished("old", 0), finished("old", 3), failed("old", 4), failed("old", 5)} {
 				must(t, s.AddRun(run))
 				s.AddMissed(Missed{Job: "missed", Firing: epoch.Add(time.Duration(n) * time.Second), At: epoch})
 			}
@@ -38,7 +38,7 @@ func TestOldRecordsExpireExceptTheNewestAndTheNewestSuccess(t *testing.T) {
 				s = o.open(t)
 			}
 			defer s.Close()
-			if runs := s.Runs("old"); len(runs) != 2 || runs[0].ID != finished("old", 1).ID || runs[1].ID != failed("old", 3).ID {
+			if runs := s.Runs("old"); len(runs) != 2 || runs[0].ID != finished("old", 3).ID || runs[1].ID != failed("old", 5).ID {
 				t.Errorf("old runs: %+v", runs)
 			}
 			if missed, young := len(s.Missed("missed", 9)), len(s.Runs("young")); missed != 1 || young != 2 {
