@@ -96,7 +96,7 @@ func workload(s setup) []job {
 	if !s.oldKeys && !s.single() && !s.wipe && !s.Volatile {
 		jobs = append(jobs, job{Job: spec{Name: "local", Period: 4 * second, Policy: judge.EveryNode, Local: true, Nodes: []string{"b"}}})
 	}
-	if s.gossip() && !s.upgrade { // beside the previous version, readiness is ignored
+	if s.gossip() {
 		jobs = append(jobs, needyJob())
 	}
 	if s.Confined != nil {

@@ -81,9 +81,6 @@ func parseSetup(name string) (setup, error) {
 			return s, fmt.Errorf("setup %q: +%s is unknown or does not fit; CONTRIBUTING.md lists the options", name, option)
 		}
 	}
-	if s.Confined != nil && s.upgrade {
-		return s, fmt.Errorf("setup %q: the previous version has no confined workers", name)
-	}
 	if s.hasWorkers() && (s.wipe || s.apply || s.packets || s.Volatile) {
 		return s, fmt.Errorf("setup %q: +workers and +confined do not fit +wipe, +join, +apply, +packets or +volatile", name)
 	}

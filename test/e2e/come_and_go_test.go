@@ -134,11 +134,11 @@ func TestConfinedWorkerFindsTheSurvivor(t *testing.T) {
 	awaitRunOn(t, c, "named", web)
 }
 
-func TestPreviousVersionAndConfinedWorkers(t *testing.T) {
+func TestVersion040AndConfinedWorkers(t *testing.T) {
 	t.Parallel()
 	c := newWebCluster(t, "a", "b", "web1")
 	a, b, web := c.Nodes[0], c.Nodes[1], c.Nodes[2]
-	b.UseBinary(testcluster.PreviousBinary(t))
+	b.UseBinary(testcluster.BinaryOf040(t))
 	addWorker(a, b)
 	testcluster.Eventually(t, "b takes part", a.SeesPeer(b, "agreed"))
 	isRefused(t, a, "b runs version 0.4.0", "cluster", "invite", "-confined", "web1")
@@ -150,7 +150,7 @@ func TestPreviousVersionAndConfinedWorkers(t *testing.T) {
 
 	b.Stop() // Its member list has no confined worker yet.
 	joinIfNeeded(t, web, token, "Joined")
-	b.UseBinary(testcluster.PreviousBinary(t))
+	b.UseBinary(testcluster.BinaryOf040(t))
 	b.Start()
 	awaitAnswer(t, a, "/cluster", "does not know confined workers")
 	testutil.Must(t, a.SeesPeer(b, "unreachable", "untrusted")())

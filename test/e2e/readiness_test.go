@@ -12,7 +12,7 @@ import (
 
 // A job leaves a node without its secret once all nodes are upgraded, and returns when the file appears.
 func TestReadinessDuringAnUpgrade(t *testing.T) {
-	testutil.Long(t, "builds the previous version")
+	testutil.Long(t, "builds version 0.4.0")
 	t.Parallel()
 	const jobs = `jobs: [{name: export, schedule: "* * * * * * *", command: %q, nodes: [a, b], environment: [{key: DB, fromFile: %q}]}]`
 	c := testcluster.New(t, testcluster.Options{Names: []string{"a", "b", "c"}, Durable: true})
@@ -22,7 +22,7 @@ func TestReadinessDuringAnUpgrade(t *testing.T) {
 	}
 	write(t, filepath.Join(secrets, "b"), "test value", 0o600)
 	last := c.Node("c")
-	last.UseBinary(testcluster.PreviousBinary(t))
+	last.UseBinary(testcluster.BinaryOf040(t))
 	c.Start()
 	c.AwaitAgreement("a")
 	for _, n := range c.Others(c.Node("a")) {

@@ -306,7 +306,7 @@ func (h *inheritance) drain() {
 }
 
 // A single agent takes over from 0.2.0. Then rounds and a backlog pass to the previous version and back, and
-// through that to 0.3.0, from which this version takes them over too.
+// version by version down to 0.3.0, from which this version takes them over too.
 func TestStoredWorkOfASingleAgent(t *testing.T) {
 	testutil.Long(t, "builds the released version")
 	t.Parallel()
@@ -325,7 +325,7 @@ func TestStoredWorkOfASingleAgent(t *testing.T) {
 			h.mustContinue()
 
 			previous := testcluster.PreviousBinary(t)
-			for _, binary := range []string{previous, "", previous, testcluster.BinaryOf030(t), ""} {
+			for _, binary := range []string{previous, "", previous, testcluster.BinaryOf040(t), testcluster.BinaryOf030(t), ""} {
 				write(t, h.broken, "", 0o600)
 				waiting, failing := h.round("prepare"), h.round("dump")
 				h.awaitAttempt("check", failing, 1)

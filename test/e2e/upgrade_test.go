@@ -50,12 +50,17 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 	}
 }
 
-// An upgrade can skip the previous version.
-func TestUpgradeFrom030(t *testing.T) {
-	testutil.Long(t, "builds version 0.3.0")
+// An upgrade can skip versions.
+func TestUpgradeSkipsVersions(t *testing.T) {
+	testutil.Long(t, "builds older versions")
 	t.Parallel()
-	c := startVersion(t, testcluster.BinaryOf030(t))
-	changeVersion(t, c, "", upgradeOrders["leader first"], func() string { return awaitCommonLeader(c) })
+	for name, binary := range map[string]func(testing.TB) string{"0.3.0": testcluster.BinaryOf030, "0.4.0": testcluster.BinaryOf040} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := startVersion(t, binary(t))
+			changeVersion(t, c, "", upgradeOrders["leader first"], func() string { return awaitCommonLeader(c) })
+		})
+	}
 }
 
 // awaitCommonLeader waits until all nodes agree, and returns their leader.
