@@ -55,7 +55,8 @@ type announcer struct {
 	table    *table
 	registry *registry
 	activity *activity
-	timeout  time.Duration // syncTimeout
+	members  *memberlist.Memberlist // set by Manager.Start
+	timeout  time.Duration          // syncTimeout
 
 	broadcasts memberlist.TransmitLimitedQueue
 	pushing    sync.Mutex         // held during a push
@@ -118,9 +119,15 @@ func (a *announcer) toAll(version uint64) {
 	}
 }
 
+// to sends a version to one instance. If the announcement is lost, the next scheduled round finds the change.
 func (a *announcer) to(instance string, version uint64) {
-	if s := a.registry.route(instance); s != nil {
-		s.send(appendAnnouncement([]byte{msgUser}, a.self, version))
+	s, message := a.registry.route(instance), appendAnnouncement(nil, a.self, version)
+	switch {
+	case s == nil:
+	case s.duplex: // memberlist does not run over this session
+		s.send(append([]byte{msgUser}, message...))
+	default:
+		_ = a.members.SendBestEffort(&memberlist.Node{Name: instance, Addr: labelIP(instance), Port: labelPort}, message)
 	}
 }
 

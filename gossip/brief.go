@@ -79,7 +79,7 @@ func (m *Manager) fetchBriefing(c *checkpoint) (b briefing, hasOtherKeys bool) {
 	return c.fetched, !slices.Equal(before.brief.Keys, c.fetched.brief.Keys)
 }
 
-// askState takes the place of fetch on a duplex link.
+// askState requests the peer's state on a duplex link, where memberlist does not run.
 func (l *link) askState() (state, error) {
 	r, err := l.session.ask(l.ctx, &request{Type: typeState})
 	if err != nil {

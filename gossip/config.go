@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/go-metrics"
+	"github.com/hashicorp/memberlist"
 
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/core"
@@ -103,6 +104,8 @@ type Config struct {
 	// inboundKeepAlive is long because the accepting end of a session only has to clean up.
 	inboundKeepAlive time.Duration
 	timeouts         timeouts
+	// configureMemberlist may change the configuration of memberlist before it starts.
+	configureMemberlist func(*memberlist.Config)
 }
 
 // timeouts holds how long a peer may take; see pongTimeout and the like.

@@ -72,9 +72,9 @@ func TestChanges(t *testing.T) {
 	})
 }
 
-// While nothing changes, scheduled rounds send only news requests. Rows and summaries stay fresh, and
+// While nothing changes, scheduled rounds send only digests and deltas. Rows and summaries stay fresh, and
 // changes are still detected.
-func TestNews(t *testing.T) {
+func TestScheduledDeltas(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t)
 	var running atomic.Bool
@@ -95,8 +95,8 @@ func TestNews(t *testing.T) {
 	version := c.nodes["b"].table.reportNow().Version
 	seen, spared := a.row("b").LastSeen, sink.count("spared")
 	running.Store(true)
-	testutil.Await(t, "what runs on b, by news", func() bool { return a.Fleet()[1].Jobs["on-b"].Running })
-	testutil.Await(t, "more news", func() bool { return sink.count("spared") > spared })
+	testutil.Await(t, "what runs on b", func() bool { return a.Fleet()[1].Jobs["on-b"].Running })
+	testutil.Await(t, "more deltas", func() bool { return sink.count("spared") > spared })
 	if p := a.row("b"); !p.LastSeen.After(seen) || p.Status != election.StatusAgreed || len(p.MutualAgreeing) != 2 {
 		t.Errorf("%+v", p)
 	}
@@ -108,7 +108,7 @@ func TestNews(t *testing.T) {
 	c.nodes["b"].SetJobSet(JobSet{ID: "v1:other"})
 	a.sees("b", election.StatusDrifted)
 	spared = sink.count("spared")
-	testutil.Await(t, "news of a drifted peer", func() bool { return sink.count("spared") > spared+5 })
+	testutil.Await(t, "deltas of a drifted peer", func() bool { return sink.count("spared") > spared+5 })
 	if p := a.row("b"); p.Status != election.StatusDrifted || p.JobSetID != "v1:other" {
 		t.Errorf("%+v", p)
 	}
@@ -116,22 +116,23 @@ func TestNews(t *testing.T) {
 	a.sees("b", election.StatusAgreed)
 }
 
-// A peer that does not support the request is asked once per session. A malformed answer affects only
-// that peer's row.
-func TestNewsOfOddPeers(t *testing.T) {
+// If a peer does not answer a digest with a valid delta, a push/pull follows and the exchange still succeeds.
+func TestDeltasOfOddPeers(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		voice  string
+		delta  []byte
 		spared bool
-		mute   bool
 	}{
-		"an older version":       {`{"error":"unknown type of request"}`, false, true},
-		"no news":                {`{}`, false, false},
-		"changed":                {`{"news":{"unchanged":false,"job_summaries":{"x":{}}}}`, false, false},
-		"not JSON":               {`unchanged`, false, false},
-		"unchanged":              {`{"news":{"unchanged":true,"more":1}}`, true, false},
-		"summaries that are odd": {`{"news":{"unchanged":true,"job_summaries":[[[1]]]}}`, true, false},
-		"too many summaries":     {`{"news":{"unchanged":true,"job_summaries":"` + strings.Repeat("x", maxStateBytes) + `"}}`, false, false},
+		"an older version":       {nil, false},
+		"empty":                  {userMessage(t, `{}`), false},
+		"changes are missing":    {userMessage(t, `{"unchanged":false,"job_summaries":{"x":{}}}`), false},
+		"not JSON":               {userMessage(t, `unchanged`), false},
+		"more than announced":    {append(userMessage(t, `{"unchanged":true}`), ' '), false},
+		"less than announced":    {userMessage(t, `{"unchanged":true}`)[:20], false},
+		"a push":                 {push(t, nil, []byte(`{"node_name":"c"}`), nil), false},
+		"unchanged":              {userMessage(t, `{"unchanged":true,"more":1}`), true},
+		"summaries that are odd": {userMessage(t, `{"unchanged":true,"job_summaries":[[[1]]]}`), true},
+		"too many summaries":     {userMessage(t, `{"unchanged":true,"job_summaries":"`+strings.Repeat("x", maxStateBytes)+`"}`), false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := rogueCluster(t)
@@ -142,7 +143,7 @@ func TestNewsOfOddPeers(t *testing.T) {
 			serveManners(t, c, "c", manners{
 				hello:  hello{ProtocolMin: 1, ProtocolMax: 1, Instance: NewInstanceID()},
 				answer: push(t, nil, appendTrailer([]byte(`{"node_name":"c","job_set_id":"0.3-v1:same","version":1}`)), nil),
-				voice:  []byte(test.voice),
+				delta:  test.delta,
 			})
 			c.startAll("a")
 			a.sees("c", election.StatusAgreed)
@@ -156,9 +157,6 @@ func TestNewsOfOddPeers(t *testing.T) {
 				if spared := sink.count("spared") > before; spared != (test.spared && !whole) {
 					t.Errorf("whole %v: spared %v", whole, spared)
 				}
-			}
-			if l.unsupported[typeNews] != test.mute { // nothing else happens before the next round
-				t.Errorf("asked no more: %v", l.unsupported[typeNews])
 			}
 			if p := a.row("c"); p.Status != election.StatusAgreed {
 				t.Errorf("%+v", p)

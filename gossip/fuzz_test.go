@@ -153,9 +153,11 @@ func FuzzPacket(f *testing.F) {
 		if p, err := readFrame[uint16](bytes.NewReader(data), "a packet", maxPacket); err == nil && (len(p) == 0 || len(p) > maxPacket) {
 			t.Errorf("a packet of %d bytes", len(p))
 		}
-		_ = checkPushHeader(bytes.NewReader(data))
-		if state, err := cutState(data); err == nil && len(state) > maxStateBytes {
-			t.Errorf("a state of %d bytes", len(state))
+		if h, err := readStreamHeader(bytes.NewReader(data)); err == nil && max(h.UserStateLen-trailerLen, h.UserMsgLen) > maxStateBytes {
+			t.Errorf("accepted the header %+v", h)
+		}
+		if s := new(state); s.applyDelta(data) == nil {
+			checkState(t, *s)
 		}
 	})
 }

@@ -78,6 +78,9 @@ func TestImpersonation(t *testing.T) {
 			t.Fatal("the push was not answered; the test shows nothing")
 		}
 		closed(t, r.stream(kindMemberlist, push(t, members, nil, nil)))
+		unrequested := r.stream(kindMemberlist, userMessage(t, `{"changes":`+string(state)+`}`))
+		unrequested.Close()
+		closed(t, unrequested)
 
 		// A session in b's name must not get b's packets, nor b's vote.
 		if s := a.registry.route(b.InstanceID()); s == nil || !s.outgoing {
@@ -152,7 +155,7 @@ func TestHostileAnswers(t *testing.T) {
 		{"no JSON", func(t *testing.T) []byte { return push(t, nil, state("{"), nil) }, election.StatusUnreachable, "cannot be read"},
 		{"deep JSON", func(t *testing.T) []byte { return push(t, nil, state(strings.Repeat("[", 100000)), nil) }, election.StatusUnreachable, "cannot be read"},
 		{"no name", func(t *testing.T) []byte { return push(t, nil, state(`{"node_name":"\u0007"}`), nil) }, election.StatusUnreachable, "no valid node name"},
-		{"no trailer", func(t *testing.T) []byte { return push(t, nil, []byte(`{"node_name":"c"}`), nil) }, election.StatusUnreachable, "has no state"},
+		{"no trailer", func(t *testing.T) []byte { return push(t, nil, trimTrailer(honest), nil) }, election.StatusAgreed, ""},
 		{"no state", func(t *testing.T) []byte { return push(t, nil, nil, nil) }, election.StatusUnreachable, "has no state"},
 		{"more than announced", func(t *testing.T) []byte { return append(push(t, nil, honest, nil), 'x') }, election.StatusUnreachable, "has no state"},
 		{"a huge state", func(t *testing.T) []byte { return push(t, nil, huge, nil) }, election.StatusUnreachable, "at most"},

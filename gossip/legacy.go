@@ -4,6 +4,9 @@ package gossip
 // answered like all unknown ones.
 
 import (
+	"bytes"
+	"encoding/binary"
+	"slices"
 	"strings"
 
 	"github.com/yacron2/yacron2/election"
@@ -23,4 +26,24 @@ func encodeJobSet(id string) string { return generation + id }
 func decodeJobSet(sent string) (string, election.Legacy) {
 	id, current := strings.CutPrefix(sent, generation)
 	return id, election.Legacy{Older: !current}
+}
+
+// Versions before 0.6 require a trailer after the delegate state: the length of the state (32 bits) and a marker.
+const (
+	trailerLen  = 8
+	trailerMark = "Y2s1"
+)
+
+// appendTrailer returns state with its trailer.
+func appendTrailer(state []byte) []byte {
+	out := binary.BigEndian.AppendUint32(slices.Clip(state), uint32(len(state))) //nolint:gosec // far below 4 GiB
+	return append(out, trailerMark...)
+}
+
+// trimTrailer removes the trailer from a delegate state. The trailer is optional, so that a later version can omit it.
+func trimTrailer(payload []byte) []byte {
+	if len(payload) < trailerLen || !bytes.HasSuffix(payload, []byte(trailerMark)) {
+		return payload
+	}
+	return payload[:len(payload)-trailerLen]
 }

@@ -27,12 +27,11 @@ const (
 // link is this node's own connection to one configured peer: it keeps a session open,
 // exchanges state over it, and writes the peer's row.
 type link struct {
-	m      *Manager
-	number int // unique in its manager
-	row    *row
-	host   string
-	name   string       // that Pinned gives the host; "" without that
-	bound  atomic.Value // see instance
+	m     *Manager
+	row   *row
+	host  string
+	name  string       // that Pinned gives the host; "" without that
+	bound atomic.Value // see instance
 	// suspect is set if the peer may have a new certificate that this node does not accept. The next round checks that.
 	suspect atomic.Bool
 
@@ -60,10 +59,9 @@ type link struct {
 	lastAddress string // resolved address of the latest session
 
 	// Reset with each session.
-	session     *session
-	stale       bool            // the credentials of either end may have changed since it was opened
-	known       state           // the newest that it delivered
-	unsupported map[string]bool // request types that the peer's version lacks
+	session *session
+	stale   bool  // the credentials of either end may have changed since it was opened
+	known   state // the newest that it delivered
 }
 
 // roundCall asks a link for its part in a scheduled round; done is closed when its row
@@ -74,9 +72,8 @@ type roundCall struct {
 }
 
 func newLink(m *Manager, host, name string, peers int) *link {
-	m.linksMade++
 	return &link{
-		m: m, number: m.linksMade, host: host, name: name, pace: newPace(peers),
+		m: m, host: host, name: name, pace: newPace(peers),
 		row:  &row{peer: election.Peer{Host: host, NodeName: name, Status: election.StatusUnknown}},
 		kick: make(chan struct{}, 1), want: make(chan struct{}, 1), renew: make(chan struct{}, 1),
 		compare: make(chan struct{}, 1), rounds: make(chan *roundCall, 1), ended: make(chan struct{}),
@@ -166,7 +163,7 @@ func backoff(n int, longest time.Duration, random float64) time.Duration {
 // replaceSession starts using next, which may be nil, and then closes the previous session.
 func (l *link) replaceSession(next *session, reason error) {
 	old := l.session
-	l.session, l.stale, l.known, l.unsupported = next, false, state{}, map[string]bool{}
+	l.session, l.stale, l.known = next, false, state{}
 	if next != nil {
 		l.bind(next.instance, pki.ExpiryOf(next.chain[0]))
 		l.m.registry.add(next)

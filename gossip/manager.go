@@ -47,12 +47,11 @@ type Manager struct {
 
 	updates chan struct{}
 
-	life      sync.Mutex // serialises Start, Stop and SetPeers
-	linksMade int
-	stopped   bool
-	watcher   store.Watcher   // from a call of Watch before Start
-	ctx       context.Context // ends all goroutines and sessions
-	cancel    context.CancelCauseFunc
+	life    sync.Mutex // serialises Start, Stop and SetPeers
+	stopped bool
+	watcher store.Watcher   // from a call of Watch before Start
+	ctx     context.Context // ends all goroutines and sessions
+	cancel  context.CancelCauseFunc
 
 	transport *transport
 	members   *memberlist.Memberlist
@@ -172,7 +171,7 @@ func (m *Manager) sessionConfig(conn *tls.Conn, instance, host string) sessionCo
 func (m *Manager) serveStream(kind byte, stream *muxStream) {
 	switch kind {
 	case kindMemberlist:
-		m.transport.deliverStream(stream)
+		m.transport.deliverStream(m.transport.newStream(stream, false, nil))
 	case kindRequest:
 		serveRequest(stream, m.answer)
 	case kindClock:

@@ -2,14 +2,10 @@ package gossip
 
 import (
 	"encoding/hex"
-	"errors"
-	"fmt"
 	"net"
 	"time"
 
 	"github.com/hashicorp/memberlist"
-
-	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // leaveTimeout limits the wait for memberlist to broadcast the leave message.
@@ -38,7 +34,11 @@ func (m *Manager) startMembers() (err error) {
 	c.RequireNodeNames = true
 	c.Delegate, c.Events, c.Alive = d, d, d
 	c.LogOutput, c.Logger = nil, traceLogger(m.log.Named("memberlist"))
+	if m.cfg.configureMemberlist != nil {
+		m.cfg.configureMemberlist(c)
+	}
 	m.members, err = memberlist.Create(c)
+	m.announcer.members = m.members
 	return err
 }
 
@@ -56,65 +56,3 @@ func labelIP(instance string) net.IP {
 }
 
 func labelAddr(instance string) net.Addr { return &net.TCPAddr{IP: labelIP(instance), Port: labelPort} }
-
-// delegate implements memberlist's callbacks. Most run under memberlist's lock and must not block.
-type delegate struct{ m *Manager }
-
-// NodeMeta returns nothing: memberlist panics if the metadata is too long.
-func (d delegate) NodeMeta(int) []byte { return nil }
-
-// NotifyMsg takes a version announcement. It may be forged, so it only causes an exchange.
-func (d delegate) NotifyMsg(b []byte) {
-	instance, version, ok := parseAnnouncement(b)
-	if !ok || instance == d.m.cfg.InstanceID {
-		return
-	}
-	for _, l := range d.m.registry.linksTo(instance) {
-		if d.m.table.announced(l.row, version) {
-			notify.Send(l.want)
-		}
-	}
-}
-
-// GetBroadcasts returns the announcement that is still to be repeated.
-func (d delegate) GetBroadcasts(overhead, limit int) [][]byte {
-	return d.m.announcer.broadcasts.GetBroadcasts(overhead, limit)
-}
-
-// LocalState returns the advertised state with its trailer.
-func (d delegate) LocalState(bool) []byte { return appendTrailer(d.m.publisher.stateJSON(false)) }
-
-// MergeRemoteState discards the state, because its sender is unknown. See the package comment.
-func (d delegate) MergeRemoteState([]byte, bool) {}
-
-// errUnknownMember rejects instances that are not of this cluster.
-var errUnknownMember = errors.New("no configured host is bound to this instance")
-
-// NotifyAlive accepts this node and the instances bound to configured hosts. They must have their own label
-// and this build's protocol versions: one member with others would make every push fail.
-func (d delegate) NotifyAlive(n *memberlist.Node) error {
-	if n.Name != d.m.cfg.InstanceID && !d.m.registry.bound(n.Name) {
-		return errUnknownMember
-	}
-	if !n.Addr.Equal(labelIP(n.Name)) || n.Port != labelPort || len(n.Meta) > 0 {
-		return errors.New("address does not match the instance ID")
-	}
-	const version = memberlist.ProtocolVersion2Compatible
-	if n.PMin > version || n.PMax < version || n.PCur != version || n.DMin != 0 || n.DCur != 0 {
-		return fmt.Errorf("protocol versions %d-%d-%d, %d-%d-%d are incompatible", n.PMin, n.PCur, n.PMax, n.DMin, n.DCur, n.DMax)
-	}
-	return nil
-}
-
-// NotifyJoin does nothing: a member can only join through a link that is fetching its state.
-func (d delegate) NotifyJoin(*memberlist.Node) {}
-
-// NotifyLeave starts an exchange with the member, because only its own answer counts.
-func (d delegate) NotifyLeave(n *memberlist.Node) {
-	for _, l := range d.m.registry.linksTo(n.Name) {
-		notify.Send(l.want)
-	}
-}
-
-// NotifyUpdate does the same as NotifyLeave.
-func (d delegate) NotifyUpdate(n *memberlist.Node) { d.NotifyLeave(n) }

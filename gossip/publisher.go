@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"encoding/json"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -67,34 +68,34 @@ func (p *publisher) stateJSON(forPeople bool) []byte {
 	return data
 }
 
-// answerNews returns the job summaries, and what has changed since a version of this node's state.
-func (p *publisher) answerNews(version uint64) *response {
-	own := p.cachedSummaries()
-	r := &response{News: &wireNews{}}
-	if now, _ := p.table.reportSince(0); version != now.Version {
-		r.Changes = p.answerChanges(version).Changes
-		if r.Changes == nil {
-			return r
+// deltaJSON returns the encoded delta that answers an encoded digest.
+func (p *publisher) deltaJSON(digestJSON []byte) (_ []byte, err error) {
+	var known digest
+	if err := json.Unmarshal(digestJSON, &known); err != nil {
+		return nil, err
+	}
+	var d delta
+	if known.WantSummaries {
+		own := p.cachedSummaries()
+		d.SummariesTruncated = own.truncated
+		if d.Summaries, err = json.Marshal(own.jobs); err != nil {
+			return nil, err
 		}
 	}
-	r.News.Unchanged, r.News.SummariesTruncated = r.Changes == nil, own.truncated
-	if data, err := json.Marshal(own.jobs); err != nil || len(data) > maxStateBytes {
-		r.News.SummariesTruncated = true
-	} else if own.jobs != nil {
-		r.News.Summaries = data
-	}
-	return r
-}
 
-// answerChanges returns the changes since a version of this node's state.
-func (p *publisher) answerChanges(version uint64) *response {
-	now, then := p.table.reportSince(version)
+	now, then := p.table.reportSince(known.Version)
 	if then == nil {
-		return &response{Error: "version is no longer available"}
+		return nil, errors.New("the version that the peer has is no longer retained")
 	}
-	data, err := json.Marshal(changesOf(*then, now))
-	if err != nil {
-		return &response{Error: "the state cannot be encoded"}
+	d.Unchanged = now.Version == then.Version
+	if !d.Unchanged {
+		if d.Changes, err = json.Marshal(changesOf(*then, now)); err != nil {
+			return nil, err
+		}
 	}
-	return &response{Changes: data}
+	data, err := json.Marshal(d)
+	if len(data) > maxStateBytes {
+		return nil, errors.New("the changes are too large")
+	}
+	return data, err
 }

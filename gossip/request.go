@@ -24,7 +24,7 @@ const (
 type request struct {
 	Type    string           `json:"type"`
 	Ballot  *election.Ballot `json:"ballot,omitempty"`
-	Version uint64           `json:"version,omitempty"` // sync, news, changes
+	Version uint64           `json:"version,omitempty"` // for typeSync
 	Records json.RawMessage  `json:"records,omitempty"`
 }
 
@@ -32,8 +32,6 @@ type response struct {
 	Error   string            `json:"error,omitempty"`
 	Answer  *election.Answer  `json:"answer,omitempty"` // a refusal of the whole request
 	Votes   []election.Answer `json:"votes,omitempty"`
-	News    *wireNews         `json:"news,omitempty"`
-	Changes json.RawMessage   `json:"changes,omitempty"`
 	State   json.RawMessage   `json:"state,omitempty"`
 	Brief   *brief            `json:"brief,omitempty"`
 	Records json.RawMessage   `json:"records,omitempty"`
@@ -43,8 +41,6 @@ type response struct {
 const (
 	typeReboot  = "reboot"  // vote on these one-shots
 	typeSync    = "sync"    // exchange with me until you have this version, then answer
-	typeNews    = "news"    // is this version of your state still the newest?
-	typeChanges = "changes" // what has changed in your state since this version?
 	typeRecords = "records" // see Manager.Ask
 	typeState   = "state"   // what is your state? It takes the place of memberlist on a duplex session.
 )
@@ -147,10 +143,6 @@ func (m *Manager) answer(s *session, stream *muxStream) *response {
 		return m.ballots.answer(s.instance, q.Ballot)
 	case typeSync:
 		return m.announcer.answerSync(s, q.Version)
-	case typeNews:
-		return m.publisher.answerNews(q.Version)
-	case typeChanges:
-		return m.publisher.answerChanges(q.Version)
 	case typeState:
 		return m.answerState(s)
 	case typeRecords:

@@ -117,7 +117,8 @@ func serveRogue(t *testing.T, c *testCluster, host string, answer []byte) {
 // manners is how a rogue behaves that is dialled.
 type manners struct {
 	hello  any
-	answer []byte              // to an exchange
+	answer []byte              // to a push/pull
+	delta  []byte              // answers every digest; nil: does not know them
 	clock  func(*yamux.Stream) // serves questions for the time; nil: does not know them
 	voice  []byte              // answers every request; nil: does not know them
 	deaf   bool                // reads nothing after the hello
@@ -200,8 +201,11 @@ func (as *manners) serve(conn net.Conn, done <-chan struct{}) {
 			case kindPackets:
 				<-mux.CloseChan() // their end would be the end of the session
 			case kindMemberlist:
-				_, _ = stream.Read(make([]byte, 1))
-				_, _ = stream.Write(as.answer)
+				if _, _ = stream.Read(kind); kind[0] == msgUser {
+					_, _ = stream.Write(as.delta)
+				} else {
+					_, _ = stream.Write(as.answer)
+				}
 			case kindClock:
 				if as.clock != nil {
 					as.clock(stream)
@@ -274,6 +278,12 @@ func encodeMessage(t testing.TB, kind byte, v any) []byte {
 		t.Fatal(err)
 	}
 	return b.Bytes()
+}
+
+// userMessage returns a user message of memberlist as it is sent on a stream.
+func userMessage(t testing.TB, payload string) []byte {
+	t.Helper()
+	return append(encodeMessage(t, msgUser, map[string]int{"UserMsgLen": len(payload)}), payload...)
 }
 
 // honestVsn is what every honest node says of its versions.

@@ -13,15 +13,14 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// transport carries memberlist's packets and streams over the sessions. It routes by
-// the name in an address: an instance id, or the label of a configured peer. It never
-// dials; sessions are opened by the links alone.
+// transport carries memberlist's packets and streams over the sessions. It routes by the node name in an address, which
+// is an instance ID or the tag of an open stream. It never opens a connection itself, because the links do that.
 type transport struct {
 	self     string
 	registry *registry
 	count    func(name ...string)
 
-	exchanges sync.Map // link label → the *memberStream that the link has opened for a push/pull
+	tagged sync.Map // tag → open *memberStream
 
 	packets  chan *memberlist.Packet
 	streams  chan net.Conn
@@ -63,7 +62,7 @@ func (t *transport) WriteToAddress(b []byte, a memberlist.Address) (time.Time, e
 	// Noted even if it cannot be sent: memberlist still waits for an answer.
 	for _, m := range messages(b) {
 		var ping sequenced
-		if m[0] == msgPing && codec.NewDecoderBytes(m[1:], &codec.MsgpackHandle{}).Decode(&ping) == nil {
+		if m[0] == msgPing && codec.NewDecoderBytes(m[1:], msgpack).Decode(&ping) == nil {
 			t.lastPing.Store(ping.SeqNo)
 		}
 	}
@@ -101,11 +100,10 @@ func (t *transport) DialTimeout(string, time.Duration) (net.Conn, error) {
 	return nil, errNoRoute("address has no instance ID")
 }
 
-// DialAddressTimeout opens a stream to an instance. For the label of a link, it returns the stream that
-// the link has opened.
+// DialAddressTimeout opens a stream to an instance, or returns the open stream whose tag is the name in the address.
 func (t *transport) DialAddressTimeout(a memberlist.Address, _ time.Duration) (net.Conn, error) {
-	if stream, ok := t.exchanges.LoadAndDelete(a.Name); ok {
-		return stream.(*memberStream), nil
+	if stream, ok := t.tagged.Load(a.Name); ok {
+		return borrowedStream{stream.(*memberStream)}, nil
 	}
 	s := t.registry.route(a.Name)
 	if s == nil {
@@ -115,20 +113,23 @@ func (t *transport) DialAddressTimeout(a memberlist.Address, _ time.Duration) (n
 	if err != nil {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
 	}
-	return &memberStream{muxStream: stream, answer: true}, nil
+	return t.newStream(stream, true, nil), nil
 }
 
-// StreamCh delivers the streams that peers open.
+// StreamCh delivers the streams from which memberlist has to read a message.
 func (t *transport) StreamCh() <-chan net.Conn { return t.streams }
 
-// deliverStream passes a stream of a peer to memberlist, which closes it.
-func (t *transport) deliverStream(stream *muxStream) {
+// deliverStream passes a stream to memberlist, which handles one message from it and then closes it.
+func (t *transport) deliverStream(stream *memberStream) {
 	select {
-	case t.streams <- &memberStream{muxStream: stream}:
+	case t.streams <- stream:
 	case <-t.done:
 		stream.Close()
 	}
 }
+
+// msgpack is the encoding of memberlist's messages.
+var msgpack = new(codec.MsgpackHandle)
 
 // sequenced is the part of a ping or ack that matches the two.
 type sequenced struct{ SeqNo uint32 }
@@ -137,14 +138,17 @@ type sequenced struct{ SeqNo uint32 }
 // that it forwards for other members.
 const recentPings = 32
 
-// Shutdown refuses further packets and acknowledges the recent pings. The goroutines that wait for their
-// answers would otherwise outlive the Manager. memberlist calls Shutdown once, while it still reads packets.
+// Shutdown refuses further packets. memberlist calls it once, while it still reads packets.
+//
+// memberlist neither cancels nor awaits a probe that is in progress, so the goroutine of the probe would outlive
+// Manager.Stop by seconds. An acknowledgement is the only way to end a probe early, so Shutdown acknowledges the recent
+// pings locally. Nothing is sent to the peers.
 func (t *transport) Shutdown() error {
 	close(t.done)
 	last := t.lastPing.Load()
 	for i := range uint32(recentPings) {
 		ack := bytes.NewBuffer([]byte{msgAck})
-		if err := codec.NewEncoder(ack, &codec.MsgpackHandle{}).Encode(sequenced{last - i}); err != nil {
+		if err := codec.NewEncoder(ack, msgpack).Encode(sequenced{last - i}); err != nil {
 			return err
 		}
 		t.packets <- &memberlist.Packet{Buf: ack.Bytes(), From: labelAddr(t.self), Timestamp: time.Now()}

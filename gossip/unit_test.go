@@ -97,19 +97,16 @@ func TestBackoff(t *testing.T) {
 	})
 }
 
-// The bytes of a push give back exactly the state at their end.
-func TestCutState(t *testing.T) {
+func TestTrimTrailer(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		before := rapid.SliceOf(rapid.Byte()).Draw(t, "before")
 		state := rapid.SliceOf(rapid.Byte()).Draw(t, "state")
-		got, err := cutState(append(before, appendTrailer(state)...))
-		if err != nil || !bytes.Equal(got, state) {
-			t.Fatalf("%q, %v", got, err)
+		if got := trimTrailer(appendTrailer(state)); !bytes.Equal(got, state) {
+			t.Fatalf("got %q", got)
 		}
 	})
-	for _, bad := range [][]byte{nil, []byte("Y2s1"), append([]byte{0, 0, 0, 9}, "Y2s1"...), append([]byte("state\xff\xff\xff\xff"), "Y2s1"...), append(appendTrailer([]byte("x")), 0)} {
-		if got, err := cutState(bad); err == nil {
-			t.Errorf("%q gives %q", bad, got)
+	for _, bare := range []string{"", trailerMark, `{"node_name":"a"}`} {
+		if got := trimTrailer([]byte(bare)); string(got) != bare {
+			t.Errorf("%q gives %q", bare, got)
 		}
 	}
 }
@@ -222,8 +219,7 @@ func TestTransportNeverDials(t *testing.T) {
 	_, nameless := tr.WriteTo([]byte{msgPing}, to.Addr)
 	_, stream := tr.DialAddressTimeout(to, time.Second)
 	_, anonymous := tr.DialTimeout(to.Addr, time.Second)
-	_, label := tr.DialAddressTimeout(memberlist.Address{Addr: to.Addr, Name: linkLabel + "7"}, time.Second)
-	for _, err := range []error{packet, nameless, stream, anonymous, label} {
+	for _, err := range []error{packet, nameless, stream, anonymous} {
 		var op *net.OpError
 		if !errors.As(err, &op) || op.Op != "write" || op.Net != "tcp" {
 			t.Errorf("%v is not what memberlist looks for", err)
@@ -245,7 +241,7 @@ func TestLabels(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
-	for _, bad := range []string{"", "0", strings.Repeat("g", 32), strings.Repeat("A", 32), linkLabel + "1"} {
+	for _, bad := range []string{"", "0", strings.Repeat("g", 32), strings.Repeat("A", 32)} {
 		if validInstance(bad) {
 			t.Errorf("%q is taken for an instance id", bad)
 		}

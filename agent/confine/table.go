@@ -54,8 +54,6 @@ var (
 		"sync":    allow,
 		"reboot":  allow,
 		"records": allow,
-		"news":    refuse,
-		"changes": refuse,
 	}
 	recordsMessage = section{
 		"changes":    allowIf(typed((*sender).ownChanges)),
@@ -134,8 +132,6 @@ var (
 		"records": allowParts(recordsReply),
 		"answer":  ignore,
 		"votes":   ignore,
-		"news":    ignore,
-		"changes": ignore,
 		"brief":   ignore,
 	}
 	recordsReply = section{

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"os"
 	"slices"
@@ -187,7 +188,7 @@ func TestRogueSendsEachRequest(t *testing.T) {
 		t.Errorf("these reach the agent: %q", got)
 	}
 
-	for kind := range requestTypes {
+	for _, kind := range slices.AppendSeq([]string{"news", "changes"}, maps.Keys(requestTypes)) { // 0.5 had the first two
 		response := r.ask(t, fmt.Sprintf(`{"type":%q,"ballot":{"jobs":["sitemap"]}}`, kind))
 		refused := strings.Contains(response, ErrRefused.Error())
 		if refused != (kind == "news" || kind == "changes") || strings.Contains(response, "backup") {
