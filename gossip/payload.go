@@ -68,7 +68,7 @@ func wireReport(r election.Report) wireState {
 		NodeName: r.NodeName, InstanceID: r.InstanceID, JobSetID: jobSet, SchemeVersion: election.Scheme(jobSet),
 		ClusterSize: r.Size, Distribution: string(r.Policy), ElectLeader: r.ElectLeader != nil && *r.ElectLeader,
 		MutualAgreeing: orEmpty(r.MutualAgreeing), QuorateVouched: orEmpty(r.QuorateVouched),
-		RanRebootJobs: orEmpty(r.RanRebootJobs[:min(len(r.RanRebootJobs), maxRanJobs)]),
+		RanRebootJobs: orEmpty(advertisedOneShots(r.RanRebootJobs)),
 		Stopping:      r.Stopping,
 		Lacks:         r.Lacks,
 		Members:       make([]wireMember, len(r.Members)),
@@ -79,6 +79,23 @@ func wireReport(r election.Report) wireState {
 	}
 	w.RebootHolders = holdersOf(w.RanRebootJobs, r.RebootHolders)
 	return w
+}
+
+// maxRanBytes limits the encoded names of the @reboot jobs in a state, which contains each name twice.
+const maxRanBytes = 96 << 10
+
+// advertisedOneShots returns as many of the @reboot jobs as fit into a state. A state that exceeds maxStateBytes cannot
+// be sent, which would make this node unreachable for all its peers.
+func advertisedOneShots(jobs []string) []string {
+	size := 0
+	for i, job := range jobs {
+		encoded, _ := json.Marshal(job) // cannot fail for a string
+		size += len(encoded)
+		if i == maxRanJobs || size > maxRanBytes {
+			return jobs[:i]
+		}
+	}
+	return jobs
 }
 
 // holdersOf returns the valid holders of the given one-shots.

@@ -167,3 +167,17 @@ func TestUnknownSummaryFieldsAreNull(t *testing.T) {
 		t.Errorf("got %s, %v", data, err)
 	}
 }
+
+func TestStateWithManyLongOneShotsCanBeSent(t *testing.T) {
+	for _, letter := range []string{"x", "<", "\U0001F600"} {
+		r := election.Report{NodeName: "a", RebootHolders: make(map[string]string)}
+		for _, f := range oneShotsOf(strings.Repeat(letter, maxJobLen-4), maxRanJobs+1) {
+			r.RanRebootJobs = append(r.RanRebootJobs, f.Job)
+			r.RebootHolders[f.Job] = NewInstanceID()
+		}
+		w := wireReport(r)
+		if _, err := w.encode(); err != nil || len(w.RanRebootJobs) == 0 || letter == "x" && len(w.RanRebootJobs) != maxRanJobs {
+			t.Errorf("%s: %d jobs, %v", letter, len(w.RanRebootJobs), err)
+		}
+	}
+}
