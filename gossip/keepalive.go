@@ -23,6 +23,12 @@ const (
 
 var errUnacknowledged = errors.New("session timed out: the peer's machine does not acknowledge packets")
 
+// untilPing returns the time until the next multiple of an interval. Most of an idle node's CPU time goes into waking
+// up, so all sessions send their pings at the same moment, at which memberlist's tickers fire too.
+func (m *Manager) untilPing(interval time.Duration) time.Duration {
+	return interval - time.Since(m.tickOrigin)%interval
+}
+
 // keepAlives pings the peer until the session ends.
 func (s *session) keepAlives() {
 	first := min(ackTimeout, s.timeouts.pong)

@@ -53,8 +53,9 @@ type Manager struct {
 	ctx     context.Context // ends all goroutines and sessions
 	cancel  context.CancelCauseFunc
 
-	transport *transport
-	members   *memberlist.Memberlist
+	transport  *transport
+	members    *memberlist.Memberlist
+	tickOrigin time.Time // when memberlist started its tickers; see untilPing
 }
 
 // The reasons for which the manager ends a session.
@@ -162,8 +163,9 @@ func (m *Manager) sessionConfig(conn *tls.Conn, instance, host string) sessionCo
 	}
 	return sessionConfig{
 		conn: conn, instance: instance, outgoing: host != "", host: host, chain: conn.ConnectionState().PeerCertificates,
-		keepAlive: func() time.Duration { return pingInterval(m.pingedPeers(host), keepAlive) }, timeouts: m.cfg.timeouts,
-		log: m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
+		keepAlive: func() time.Duration { return m.untilPing(pingInterval(m.pingedPeers(host), keepAlive)) },
+		timeouts:  m.cfg.timeouts,
+		log:       m.log, onPacket: m.transport.deliver, onStream: m.serveStream,
 	}
 }
 

@@ -8,8 +8,17 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// leaveTimeout limits the wait for memberlist to broadcast the leave message.
-const leaveTimeout = 500 * time.Millisecond
+// The timing of memberlist.
+const (
+	// probeEvery is scaled by pingInterval. Probes remove dead instances from memberlist's own list. Failover does not
+	// wait for them, because each session has its own keep-alives.
+	probeEvery   = 2 * time.Second
+	probeTimeout = 500 * time.Millisecond
+	// gossipEvery is longer than memberlist's default to save wake-ups. Announcements are also sent directly.
+	gossipEvery = 500 * time.Millisecond
+	// leaveTimeout limits the wait for memberlist to broadcast the leave message.
+	leaveTimeout = gossipEvery
+)
 
 // startMembers creates memberlist with this package's transport.
 func (m *Manager) startMembers() (err error) {
@@ -21,14 +30,16 @@ func (m *Manager) startMembers() (err error) {
 	c.Transport = m.transport
 	c.BindPort, c.AdvertisePort = labelPort, labelPort
 	c.TCPTimeout = m.cfg.ConnectTimeout
-	c.ProbeInterval = pingInterval(len(m.links()), time.Second)
-	c.ProbeTimeout = c.ProbeInterval / 2
+	c.ProbeInterval = pingInterval(len(m.links()), probeEvery)
+	c.ProbeTimeout = pingInterval(len(m.links()), probeTimeout)
 	c.SuspicionMult = 2
 	c.RetransmitMult = 2
 	c.AwarenessMaxMultiplier = 1 // slower probes would only delay the exchange that decides
 	c.PushPullInterval = 0       // the links start all exchanges
-	// Broadcasts only repeat what was sent over the sessions, so a long interval saves idle wake-ups.
-	c.GossipInterval = 500 * time.Millisecond
+	c.GossipInterval = gossipEvery
+	if m.cfg.confined() {
+		c.ProbeInterval, c.GossipInterval = 0, 0 // memberlist has no peers here, so its timers would only cause wake-ups
+	}
 	c.GossipToTheDeadTime = 5 * time.Second
 	c.EnableCompression = false
 	c.RequireNodeNames = true
@@ -38,6 +49,7 @@ func (m *Manager) startMembers() (err error) {
 		m.cfg.configureMemberlist(c)
 	}
 	m.members, err = memberlist.Create(c)
+	m.tickOrigin = time.Now()
 	m.announcer.members = m.members
 	return err
 }

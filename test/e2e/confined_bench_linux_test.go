@@ -23,7 +23,7 @@ const runsPerWorker = 5 // each minute
 
 func measureConfinedWorkers(b *testing.B, count int) {
 	const window = time.Minute
-	c, workers := startConfinedWorkers(b, count)
+	c, workers := startConfinedWorkers(b, count, testcluster.Options{Jobs: webServerJobs})
 	roles := []*version{
 		{&testcluster.Cluster{Nodes: c.Nodes[:1]}, "voter", make(map[string][]float64)},
 		{&testcluster.Cluster{Nodes: workers}, "worker", make(map[string][]float64)},
@@ -56,17 +56,49 @@ func measureConfinedWorkers(b *testing.B, count int) {
 	c.Kill()
 }
 
+// BenchmarkQuietCluster compares the CPU time of idle nodes with the previous version: that of the median of three
+// voters, and that of a confined worker in a second cluster.
+func BenchmarkQuietCluster(b *testing.B) {
+	var roles []*version
+	for name, binary := range map[string]string{"0.5.0": testcluster.PreviousBinary(b), "current": testcluster.Binary(b)} {
+		o := testcluster.Options{Binary: binary, Jobs: func(testcluster.Journal) []testcluster.Job { return idleJobs(10) }}
+		voters, _ := startConfinedWorkers(b, 0, o)
+		_, workers := startConfinedWorkers(b, 1, o)
+		roles = append(roles,
+			&version{voters, name + "-voter", make(map[string][]float64)},
+			&version{&testcluster.Cluster{Nodes: workers}, name + "-worker", make(map[string][]float64)})
+	}
+	<-time.After(2 * settling)
+
+	for b.Loop() {
+		before := make(map[*testcluster.Node]time.Duration)
+		for _, role := range roles {
+			for _, n := range role.Nodes {
+				before[n] = n.CPU()
+			}
+		}
+		<-time.After(time.Minute)
+		for _, role := range roles {
+			for _, n := range role.Nodes {
+				role.add("cpu-ms/min", milliseconds(n.CPU()-before[n]))
+			}
+		}
+	}
+	reportMedians(b, roles)
+}
+
 // startConfinedWorkers returns a running cluster whose first three nodes are voters.
-func startConfinedWorkers(b *testing.B, count int) (c *testcluster.Cluster, workers []*testcluster.Node) {
+func startConfinedWorkers(b *testing.B, count int, o testcluster.Options) (c *testcluster.Cluster, workers []*testcluster.Node) {
 	names := []string{"a", "b", "c"}
 	for i := range count {
 		names = append(names, fmt.Sprintf("web%03d", i))
 	}
-	c = testcluster.New(b, testcluster.Options{Names: names, Joined: true, Jobs: webServerJobs, OmitLogs: true})
+	o.Names, o.Joined, o.OmitLogs = names, true, true
+	c = testcluster.New(b, o)
 	testcluster.Form(c.Nodes[:3]...)
 
 	workers = c.Nodes[3:]
-	token := c.Nodes[0].MustCommand("cluster", "invite", "-confined", "-tags", "web", "-reusable", "-max", strconv.Itoa(count), "web*")
+	token := c.Nodes[0].MustCommand("cluster", "invite", "-confined", "-tags", "web", "-reusable", "-max", strconv.Itoa(max(count, 1)), "web*")
 	for _, w := range workers {
 		w.Confined = true
 		w.Join(strings.TrimSpace(token))
