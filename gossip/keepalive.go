@@ -31,7 +31,8 @@ func (m *Manager) untilPing(interval time.Duration) time.Duration {
 
 // keepAlives pings the peer until the session ends.
 func (s *session) keepAlives() {
-	first := min(ackTimeout, s.timeouts.pong)
+	// Even a stopped timer can wake the process, so the first check coincides with a tick of memberlist.
+	first := min(gossipEvery, s.timeouts.pong)
 	for timing.Sleep(s.ctx, s.keepAlive()) == nil {
 		var answered atomic.Bool
 		began := time.Now()
