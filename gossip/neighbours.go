@@ -124,7 +124,8 @@ func (r *Replica) outletTo(node string) *outlet {
 // repeatBeat passes the newest beat of a peer to the node again, if the peer would not repeat it.
 func (r *Replica) repeatBeat(name string, p route) {
 	if in := r.inlets[p.instance]; in.answers() && in.quiet != nil {
-		r.node.Receive(register.Message{From: name, Members: in.members, Beat: in.quiet}, r.now)
+		r.node.Receive(register.Message{From: name, Members: in.members}, r.now)
+		r.node.Receive(register.Message{From: name, Members: in.beatMembers, Beat: in.quiet}, r.now)
 	}
 }
 
@@ -155,7 +156,7 @@ func (r *Replica) receive(instance string, in *inlet, m register.Message) {
 		if other := r.inlets[instance]; other == nil || other.opened.Before(in.opened) {
 			r.inlets[instance] = in
 		}
-		in.process, in.seen, in.quiet = b.Process, b.SeenProcess, nil
+		in.process, in.seen, in.quiet, in.beatMembers = b.Process, b.SeenProcess, nil, m.Members
 		if quiet(b) {
 			in.quiet = b
 		}

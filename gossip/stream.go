@@ -34,6 +34,9 @@ type outlet struct {
 
 // send queues a message, and reports whether there was room and it had something new.
 func (o *outlet) send(m register.Message) bool {
+	if m.Members.Version != o.version {
+		o.beat = nil // The next change of members waits for a beat under the new list, even an unchanged beat.
+	}
 	if a, b := o.beat, m.Beat; a != nil && b != nil && quiet(b) && a.Process == b.Process && a.Upto == b.Upto &&
 		a.SeenProcess == b.SeenProcess && a.SeenUpto == b.SeenUpto && slices.Equal(a.Configured, b.Configured) {
 		m.Beat = nil
@@ -104,8 +107,10 @@ type inlet struct {
 	// These are from the newest beat. The sender answers requests from its first beat on, except after one without
 	// a process: its disk has failed then.
 	process, seen uint64
-	quiet         *register.Beat // nil if it was not
-	members       register.Members
+	quiet         *register.Beat   // nil if it was not
+	beatMembers   register.Members // the list that came with the beat
+
+	members register.Members // from the newest message
 }
 
 func (in *inlet) answers() bool { return in != nil && in.process != 0 }

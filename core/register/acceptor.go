@@ -21,10 +21,12 @@ type Disk struct {
 
 func (n *Node) age() core.Time { return n.aged + n.now.Uptime }
 
+// horizon returns the time before which this acceptor may have answered requests with a disk that it has since lost.
+func (n *Node) horizon() core.Time { return n.now.Wall - n.age() + n.cfg.Margin }
+
 // answer is the whole acceptor. It does not answer while it is new, nor a node with an older list or another time.
 func (n *Node) answer(r Request) (reply Reply, ok bool) {
-	now := n.now.Wall
-	horizon := now - n.age() + n.cfg.Margin
+	now, horizon := n.now.Wall, n.horizon()
 	if now < horizon || n.hasOlderList(r) || n.clockDiffers(r) {
 		return reply, false
 	}

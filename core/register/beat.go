@@ -18,6 +18,7 @@ type peer struct {
 	values     int      // how many that are
 	upto       uint64   // this node has all of its changes up to here
 	synced     bool     // this node has some copy of each key in its newest beat
+	list       uint64   // the version of its list of members when it sent that beat
 	fetch      []string // the keys that this node asks it for
 
 	confirmed uint64   // it has all changes of this node up to here
@@ -40,9 +41,13 @@ func (n *Node) hears(node string) bool {
 }
 
 // KnowsAllKeys reports whether this node has some copy of each key that a majority has shown it.
-func (n *Node) KnowsAllKeys() bool {
-	return n.members.Majority(func(node string) bool { return n.answers(node) && n.peers[node].synced })
-}
+func (n *Node) KnowsAllKeys() bool { return n.members.Majority(n.knowsKeysOf) }
+
+func (n *Node) knowsKeysOf(node string) bool { return n.answers(node) && n.peers[node].synced }
+
+// hasPresentList reports whether a node had adopted this node's list of members when it sent its newest beat. After an
+// earlier beat, it may still have accepted the first write of a key under the previous list.
+func (n *Node) hasPresentList(node string) bool { return n.peers[node].list >= n.members.Version }
 
 // beat tells each node the ballots of the copies that it may not know of. It writes nothing.
 func (n *Node) beat() {
@@ -84,14 +89,15 @@ func (n *Node) beat() {
 	}
 }
 
-// beaten takes in a beat.
-func (n *Node) beaten(from string, b *Beat) {
+// beaten takes in a beat. list is the version of the sender's list of members.
+func (n *Node) beaten(from string, b *Beat, list uint64) {
 	p := n.peers[from]
 	if p == nil || p.process != b.Process {
 		p = &peer{process: b.Process}
 		n.peers[from] = p
 	}
 	p.heard, p.configured, p.wants, p.fetch, p.confirmed = n.now.Uptime, b.Configured, b.Fetch, nil, 0
+	p.list = list
 	if b.SeenProcess == n.cfg.Process {
 		p.confirmed = b.SeenUpto
 	}

@@ -15,7 +15,8 @@
 //   - Refill. Nodes tell each other the ballots of their copies. An owner rewrites the keys that a member lacks,
 //     so a rolling restart without disks stays exact. There are no periodic writes.
 //   - Members. The list of members has a version and a register of its own. It moves towards the configured
-//     list by one node at a time, after each key was written under the present list.
+//     list by one node at a time, after each key was written under the present list. The keys are those that
+//     a majority has reported since it adopted that list.
 //
 // A worker proposes and follows the values like any node, but never accepts. Majorities are counted only in the list
 // of members, so nodes that disagree on who is a worker lose messages, and nothing else.
@@ -23,4 +24,6 @@
 // Two things can still make two nodes act on different values: losing a disk during a change of members or
 // while clocks are set back, and a majority of the configured list that consists of new nodes, or of the
 // survivors of Config.RecoverAfter, while the other members are running out of its reach.
+//
+// exhaustive_test.go checks these rules in every order of events in a small cluster.
 package register

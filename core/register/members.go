@@ -130,14 +130,19 @@ func (c *membership) review() {
 // sweep rewrites the keys whose last write is not known to have used the present list, and reports whether
 // there are none.
 func (n *Node) sweep() (done bool) {
-	done = n.KnowsAllKeys()
+	done = n.members.Majority(func(node string) bool { return n.knowsKeysOf(node) && n.hasPresentList(node) })
 	for _, k := range n.ordered {
-		if key := k.cell.Key; key != MembersKey && k.newest.exists() && k.list != n.members.Version {
-			n.client.Rewrite(key)
+		if n.needsRewrite(k) {
+			n.client.Rewrite(k.cell.Key)
 			done = false
 		}
 	}
 	return done
+}
+
+// needsRewrite reports whether a key has a value that this node has not written under the present list.
+func (n *Node) needsRewrite(k *register) bool {
+	return k.cell.Key != MembersKey && k.newest.exists() && k.list != n.members.Version
 }
 
 // recover adopts the configured list behind a fence if a majority of the agreed list stays silent, and all

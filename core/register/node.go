@@ -147,7 +147,7 @@ func (n *Node) Receive(m Message, now core.Clock) {
 		n.replied(m.From, r)
 	}
 	if m.Beat != nil {
-		n.beaten(m.From, m.Beat)
+		n.beaten(m.From, m.Beat, m.Members.Version)
 	}
 }
 
