@@ -96,13 +96,11 @@ const mutantRuns = "60"
 // Each rule matters: once it is switched off, the simulation fails.
 func TestMutantsAreCaught(t *testing.T) {
 	testutil.Long(t, "it builds and runs the simulation for each rule")
-	binary := buildMutants(t)
+	binary := buildMutants(t, ".", mutants, "../../core", registerDir)
 	for _, m := range mutants {
 		t.Run(m.function, func(t *testing.T) {
 			t.Parallel()
-			cmd := exec.Command(binary, "-test.run", "^TestScenarios$/^"+regexp.QuoteMeta(strings.ReplaceAll(m.scenario, " ", "_"))+"$")
-			cmd.Env = append(os.Environ(), "YACRON2_MUTANT="+m.function, "YACRON2_SIM_SEED=0", "YACRON2_SIM_RUNS="+mutantRuns)
-			out, err := cmd.CombinedOutput()
+			out, err := m.run(binary, "TestScenarios", "YACRON2_SIM_SEED=0", "YACRON2_SIM_RUNS="+mutantRuns)
 			_, found, caught := bytes.Cut(out, []byte(": seed "))
 			if err == nil || !caught {
 				t.Fatalf("not noticed: %v\n%s", err, out)
@@ -112,20 +110,66 @@ func TestMutantsAreCaught(t *testing.T) {
 	}
 }
 
-// buildMutants builds these tests with all mutants, of which YACRON2_MUTANT chooses one. It changes only copies of the source.
-func buildMutants(t *testing.T) (binary string) {
+const registerDir = "../../core/register"
+
+// registerMutants remove the safety rules of the register. Their scenarios are those of its exhaustive check.
+var registerMutants = []mutant{
+	{"breaksPromise", "return false", "two writers"},
+	{"majority", "return a.count(match) > 0", "two writers"},
+	{"consents", "return r.arrived()", "two writers"},
+	{"read", "return a.had, 0", "two writers"},
+	{"sync", "return new(Disk)", "crash"},
+	{"exact", "return true", "lost disk, clock ahead"},
+	{"mayHaveForgotten", "return false", "lost disk, clock ahead"},
+	{"horizon", "return n.now.Wall - n.age()", "lost disk, clock ahead"},
+	{"clockDiffers", "return false", "lost disk, clock wrong"},
+	{"toward", "return Members{Version: m.Version + 1, Nodes: want}", "two voters leave, new job"},
+	{"hasOlderList", "return false", "two voters leave, new job"},
+	{"hasPresentList", "return true", "two voters leave, new job"},
+	{"knowsKeysOf", "return true", "two voters leave, new job"},
+	{"needsRewrite", "return false", "two voters leave"},
+	{"fenceFor", "return 0", "recovery"},
+}
+
+// Without any one of the safety rules, the exhaustive check of the register finds a firing that is granted twice.
+func TestMutantsOfTheRegister(t *testing.T) {
+	testutil.Long(t, "it runs the exhaustive check for each rule")
+	binary := buildMutants(t, registerDir, registerMutants, registerDir)
+	violation := regexp.MustCompile(`the firing is granted twice, found after \d+ states`)
+	for _, m := range registerMutants {
+		t.Run(m.function, func(t *testing.T) {
+			t.Parallel()
+			out, err := m.run(binary, "TestNoFiringIsGrantedTwice", "YACRON2_MODELCHECK=1")
+			if err == nil || !violation.Match(out) {
+				t.Fatalf("not noticed: %v\n%s", err, out)
+			}
+			t.Logf("%s", violation.Find(out))
+		})
+	}
+}
+
+// run runs the mutant's scenario, which is a subtest of test.
+func (m mutant) run(binary, test string, env ...string) ([]byte, error) {
+	cmd := exec.Command(binary, "-test.run", "^"+test+"$/^"+regexp.QuoteMeta(strings.ReplaceAll(m.scenario, " ", "_"))+"$")
+	cmd.Env = slices.Concat(os.Environ(), env, []string{"YACRON2_MUTANT=" + m.function})
+	return cmd.CombinedOutput()
+}
+
+// buildMutants builds the tests of a package with mutants in the given packages. YACRON2_MUTANT chooses one of the mutants.
+// It changes only copies of the source.
+func buildMutants(t *testing.T, tested string, mutants []mutant, packages ...string) (binary string) {
 	dir, replaced, found := t.TempDir(), make(map[string]string), make(map[string]int)
 	write := func(content []byte) string {
 		path := filepath.Join(dir, fmt.Sprint(len(replaced)))
 		must(t, os.WriteFile(path, content, 0o600))
 		return path
 	}
-	for _, pkg := range []string{"../../core", "../../core/register"} {
+	for _, pkg := range packages {
 		files, err := filepath.Glob(pkg + "/*.go")
 		must(t, err)
 		for _, file := range files {
 			if !strings.HasSuffix(file, "_test.go") {
-				replaced[file] = write(withMutants(t, file, found))
+				replaced[file] = write(withMutants(t, file, mutants, found))
 			}
 		}
 		replaced[pkg+"/mutant.go"] = write(fmt.Appendf(nil, `package %s; import "os"; var mutant = os.Getenv("YACRON2_MUTANT")`, filepath.Base(pkg)))
@@ -138,14 +182,14 @@ func buildMutants(t *testing.T) (binary string) {
 	overlay, err := json.Marshal(map[string]any{"Replace": replaced})
 	must(t, err)
 	binary = filepath.Join(dir, "mutants.test")
-	if out, err := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s", "-overlay", write(overlay), "-o", binary, ".").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s", "-overlay", write(overlay), "-o", binary, tested).CombinedOutput(); err != nil {
 		t.Fatalf("build the mutants: %v\n%s", err, out)
 	}
 	return binary
 }
 
 // withMutants returns a source file in which the functions of the mutants begin with their switch.
-func withMutants(t *testing.T, file string, found map[string]int) []byte {
+func withMutants(t *testing.T, file string, mutants []mutant, found map[string]int) []byte {
 	source, err := os.ReadFile(file)
 	must(t, err)
 	positions := token.NewFileSet()
