@@ -1,99 +1,137 @@
-// Package gossip lets the agents of one cluster attest each other and agree on the states
-// of their jobs, without a database: a static list of peers, and sessions with mutual TLS 1.3.
-// hashicorp/memberlist runs over these sessions, and exchanges the state of each node.
+// Package gossip lets the agents of one cluster elect a leader and agree on the states of their jobs, without a database.
+// It runs hashicorp/memberlist over mutual TLS 1.3, with a fixed list of peers. memberlist's delegate state carries each
+// node's job-set ID, its instance ID, and the nodes that it sees, agrees with and vouches for. Package election computes
+// the leader from these states. The size of the cluster comes from the list of peers, so a failure never lowers the quorum.
+//
+// A [Manager] is one node. Start reading with manager.go, delegate.go and link.go.
+//
+// # Terms
+//
+//   - Instance: one process of an agent, identified by a random ID.
+//   - Session: one authenticated connection, which yamux divides into streams.
+//   - Link: the goroutine that keeps this node's outgoing session to one configured peer open.
+//   - Bound: a configured host is bound to the instance that last answered this node's connection to that host.
+//   - Exchange: one request for a peer's state. A round is a scheduled exchange with every peer.
+//   - Row: what this node knows about one peer. The table of rows produces the view, an election.View.
+//   - Beat: a message in which a node of the store lists its new values. See register.Beat.
+//   - One-shot: the single run of an @reboot job in the cluster.
+//
+// # How a change spreads
+//
+//  1. A node's state changes and gets a new version. The node announces the version in a user message, both directly to
+//     each peer and through memberlist's broadcast queue.
+//  2. Each peer responds with a digest, which names the version that the peer already has, and receives a delta with the
+//     changes. Both are reliable user messages, and arrive in the delegate's NotifyMsg.
+//  3. The peer's link writes the state into the node's row. The new view may in turn change the peer's own state.
+//
+// The full state travels in memberlist's push/pull, from LocalState to MergeRemoteState. A link starts a push/pull on
+// every new session, and whenever it gets no usable delta. Each round also includes a push/pull with one of the peers.
+//
+// # Differences from a typical use of memberlist
+//
+// The election needs to know which nodes reach each other directly. A node therefore never relays another node's state,
+// and the delegate accepts a state only from a stream that this node opened on its own session to that peer. This also
+// prevents one member from impersonating another. memberStream explains how the delegate identifies the stream.
+//
+// memberlist's indirect probes would hide a broken connection between two nodes, so each outgoing session sends its own
+// keep-alive every second. When memberlist declares a member dead, that only triggers an exchange.
 //
 // # Connections
 //
-// One listener takes TLS connections whose client certificate is signed by the
-// cluster's CA. ALPN splits them: sessions of this package, and plain HTTPS for
-// GET /peer. To every configured peer one outgoing session is kept open, dialled to
-// the configured host with that host as the server name, so that the certificate must
-// name it. A session starts with a hello in both directions (the accepting end speaks
-// first) and is a yamux connection from there on:
+// One listener accepts TLS connections whose client certificate is signed by the cluster's CA. ALPN distinguishes sessions
+// from plain HTTPS for GET /peer. With [Pinned], a list of public keys replaces the CA, and a third protocol maintains
+// that list. An outgoing session requires a certificate for the configured host. A session has these layers:
 //
 //	TLS record layer
-//	  hello            u16 length, JSON: protocol range, instance id
+//	  hello            u16 length, JSON: protocol range, instance ID. The accepting end sends first.
 //	  yamux            one kind byte at the start of each stream:
 //	    'p'            packets of memberlist, u16 length before each; one per session
-//	    'm'            a stream of memberlist: push/pull, fallback ping
+//	    'm'            a stream of memberlist: push/pull, digest and delta, or fallback ping
 //	    'r'            one request and its answer, u32 length before each
-//	    't'            questions of one byte for the time, 16 bytes in answer to each
+//	    't'            one-byte requests for the time, each answered with 16 bytes
 //	    's'            messages of the store, u32 length before each; one per session
 //
-// With [Pinned], a list of public keys replaces the CA, and ALPN has a third protocol, which keeps that list.
-//
-// The instance ID of a configured host comes only from the hello of the session dialled to that host.
-//
-// An outgoing session is pinged each second. keepalive.go tells a failed network from a busy peer.
-//
-// # Attestation
-//
-// A row of the view is written only from bytes that were read on a stream which this
-// node opened on its own session to that host, under the instance id of that session's
-// hello. What a peer pushes on its own initiative reaches memberlist (which accepts
-// only instances bound to configured hosts) and no row.
-//
-// LocalState provides the state, but MergeRemoteState cannot receive it. memberlist does not tell it the
-// sender, and calls it alike for the answer to this node's request and for what any member pushes. A link
-// therefore takes the state from the end of its own stream (pushpull.go). Tagging the stream instead
-// would still mean finding the end of the state and rewriting it, and would add secret tags and a table
-// of them. Signatures would add to this code too, because released peers send none.
-//
-// A full state has one entry per node. This node fetches one on every new session, and from each peer in
-// turn in scheduled rounds. Otherwise it requests the changes since the version it has. If that
-// fails, it fetches the full state.
+// Every size, count and rate that a peer controls has a limit. Invalid fields of a state, and text that is not printable,
+// are dropped.
 //
 // # Store
 //
-// A Manager is a store.Store. The rules are those of package register, and the process's one [Replica] drives
-// them: it takes events, syncs once for all of them, and then replies. Its members are node names. Messages
-// count only on a session whose certificate names the configured host that the sender is bound to.
+// A Manager is a store.Store. Package register defines the protocol, and the process's one [Replica] drives it: the
+// Replica handles all waiting events, syncs the disk once, and then replies. The members of the store are node names. A
+// message is accepted only on a session whose certificate names the configured host to which the sender is bound.
 //
-//	replica.go     the goroutine, the clocks and the disk (package states)
-//	update.go      Update, as a client of the register
-//	neighbours.go  from hosts and processes to members
-//	stream.go      messages on the wire
+// A peer counts as available from its first beat on a stream. Streams are reliable, so a beat is sent only if the beat
+// or the list of members has changed, and an idle store sends nothing.
 //
-// A node answers from its first beat on a stream. Streams are reliable, so a beat is sent only if it differs from
-// the one before, and an idle store sends nothing.
+// The store requires closely synchronized clocks. This node periodically requests the time on each outgoing session and
+// reports the offset, accurate to half the round-trip time. Manager.Heard does not count peers that are too far off.
 //
 // # Workers
 //
-// With [Pinned], members can be workers. They have the same sessions as voters, so a change of roles closes none. Each
-// node takes the roles from its own list. Packages election and register leave workers out of all majorities.
+// With [Pinned], members can be workers, which packages election and register exclude from all majorities. Each node takes
+// the roles from its own member list. Ordinary workers have the same sessions as voters, so a change of roles does not
+// close any.
 //
-// # Confined workers
+// A confined worker does not listen. It opens one session to each voter, and the links at both ends share that session.
+// The worker's key identifies it, so the voter need not dial back. memberlist does not run over these sessions, because it
+// would let the worker see and make claims about all members. Workers that have no session with each other get their rows
+// from the voters' reports; see election.IndirectPeers.
 //
-// A confined worker does not listen. It dials one session to each voter, and the links at both ends share it. Its
-// key says who it is, so the voter need not dial back. memberlist does not run over these sessions, because its
-// messages name no sender.
+// # Goroutines
 //
-//	confined.go  the session
-//	guard.go     the [Guard] that all input of the worker passes, and the limit on its rate
-//	brief.go     the part of the voter's state that the worker gets
+// Stop waits for every goroutine that a Manager has started. The goroutines of memberlist and yamux end when those
+// libraries are shut down; see transport.Shutdown for memberlist's probes.
 //
-// Workers that have no session with each other get their rows from the voters' reports; see election.IndirectPeers.
+// # Files
 //
-// # One-shots
+// The node:
 //
-// Manager.Claim asks the peers for their votes on @reboot jobs, by the rules of package election. The process's
-// one [Voter] keeps them in memory.
+//	manager.go, activity.go   creating, starting and stopping
+//	config.go, peers.go       settings, and changes to the list of peers
+//	watch.go, meter.go        notifications, log messages and metrics
+//	pace.go                   intervals and rate limits, which grow with the cluster
+//	legacy.go                 compatibility with older versions
 //
-// # Clocks
+// memberlist:
 //
-// The store requires closely synchronized clocks. This node periodically requests the peer's time on each
-// outgoing session and reports the offset, accurate to half the round-trip time. Manager.Heard does not count
-// peers that are too far off.
+//	memberlist.go             its configuration
+//	delegate.go               its callbacks, which send and receive the state
+//	transport.go              its packets and streams, over the sessions
+//	memberstream.go           size limits, and finding the sender of a payload
 //
-// # Limits on input from peers
+// The state for the election:
 //
-// Every size, count and rate that depends on a peer has a limit: handshakes, sessions,
-// streams and their bytes, packets, frames that yamux answers by itself, the messages and
-// headers that memberlist reads, states, messages of the store, requests, and exchanges after announcements.
-// Invalid fields of a state, and text that is not printable, are dropped.
+//	announce.go, rounds.go    when exchanges happen
+//	exchange.go, publisher.go the requesting and the answering side of an exchange
+//	payload.go, delta.go      the format and validation of a full state, and of its changes
+//	summary.go, readiness.go  job summaries, and the jobs that a node cannot start
+//	table.go                  the rows, and the view that is computed from them
 //
-// # Ownership
+// Connections:
 //
-// A Manager owns every goroutine that it starts and waits for it in Stop. Those of memberlist and
-// yamux end when these are shut down; see transport.Shutdown for memberlist's probes.
+//	link.go, dial.go          outgoing sessions
+//	listener.go               incoming connections
+//	hello.go, session.go      the start of a session, and its streams
+//	keepalive*.go             detecting a failed network or a frozen peer
+//	frameguard.go             limiting pings, and combining small writes
+//	registry.go               the open sessions, and the instance of each host
+//	credentials.go, trust.go  certificates signed by a CA, and their error messages
+//	pinned.go                 public keys instead of a CA
+//	clock.go                  measuring the clocks of peers
+//	request.go, records.go    requests, including those that the agent sends with Manager.Ask
+//
+// The store and one-shots:
+//
+//	replica.go, disk.go       the event loop, and writes to the file of package states
+//	update.go                 Update and Read, as a client of the register
+//	neighbours.go, stream.go  routing and sending the register's messages
+//	claim.go, ballots.go      collecting and casting votes on one-shots
+//	voter.go                  remembering those votes
+//
+// Workers:
+//
+//	workers.go                roles, and comparing the jobs of workers
+//	confined.go               the session of a confined worker
+//	guard.go                  the [Guard] that checks all its input, and its rate limit
+//	brief.go                  the part of a voter's state that it receives
 package gossip
