@@ -45,8 +45,8 @@ func (a announcement) Invalidates(memberlist.Broadcast) bool { return true }
 func (a announcement) Message() []byte                       { return a }
 func (a announcement) Finished()                             {}
 
-// joinDelay is how long the announcement that nodes have joined is held back, scaled by perExtraPeers. Every
-// peer answers an announcement with an exchange, so a cluster that starts would otherwise need N³ of them.
+// joinDelay is how long a node waits before it announces that other nodes have joined, scaled by perExtraPeers. Every
+// peer answers an announcement with an exchange, so starting a cluster would otherwise take N³ exchanges.
 const joinDelay = time.Second
 
 // announcer makes the peers fetch this node's state when it has changed.
@@ -134,8 +134,8 @@ func (a *announcer) to(instance string, version uint64) {
 // syncTimeout limits how long a push waits for a peer to fetch the state.
 const syncTimeout = 3 * time.Second
 
-// push makes every reachable peer fetch this node's state, and returns when all have, or ctx ends. The
-// error names those that have not. All calls that arrive during one push share the next.
+// push makes every reachable peer fetch this node's state, and returns when all have done so or ctx ends. The error
+// names the peers that have not. All calls that arrive during one push share the next push.
 func (a *announcer) push(ctx context.Context) error {
 	result := a.nextPush.DoChan("", func() (any, error) {
 		if !a.activity.enter() {

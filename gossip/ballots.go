@@ -16,7 +16,7 @@ type ballots struct {
 	registry *registry
 	workerAt func(host string) bool
 	timeout  time.Duration   // of one poll
-	wg       *sync.WaitGroup // takes the requests that outlast their poll
+	wg       *sync.WaitGroup // tracks the requests that are still running when their poll returns
 }
 
 // poll asks all voters at once. This node's own vote is cast last, when it would make the majority.
@@ -65,7 +65,7 @@ func (s *session) askVotes(ctx context.Context, b *election.Ballot) []election.A
 	return nil
 }
 
-// castOwn casts this node's own votes that are due.
+// castOwn casts this node's own vote for each job whose tally is ready for it.
 func (x *ballots) castOwn(b election.Ballot, tallies []election.Tally) {
 	var jobs []string
 	var due []*election.Tally

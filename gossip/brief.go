@@ -14,14 +14,14 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
-// brief is what a voter tells a confined worker beside its state.
+// brief is the information that a voter sends to a confined worker in addition to the voter's state.
 type brief struct {
 	Scope
 	// RosterHint changes when the worker has to ask the voter for the member list again.
 	RosterHint string `json:"roster_hint"`
 }
 
-// briefing is all that a confined worker learns of the election from one voter.
+// briefing is everything that a confined worker learns about the election from one voter.
 type briefing struct {
 	state wireState
 	brief brief
@@ -61,7 +61,7 @@ func (m *Manager) answerState(s *session) *response {
 	}
 	b, hasOtherKeys := m.fetchBriefing(s.checkpoint)
 	if r := m.replica; r != nil && hasOtherKeys {
-		r.do(s.ctx, func() { r.beatWithin(beatSoon) }) // The beat offers their states.
+		r.do(s.ctx, func() { r.beatWithin(beatSoon) }) // The beat offers the states of the worker's new jobs.
 	}
 	state, err := b.state.encode()
 	if err != nil {
@@ -70,7 +70,7 @@ func (m *Manager) answerState(s *session) *response {
 	return &response{State: state, Brief: &b.brief}
 }
 
-// fetchBriefing returns the briefing that a worker is about to get, and notes it.
+// fetchBriefing returns the current briefing for a worker, and records it as sent.
 func (m *Manager) fetchBriefing(c *checkpoint) (b briefing, hasOtherKeys bool) {
 	c.briefing.Lock()
 	defer c.briefing.Unlock()
@@ -105,8 +105,8 @@ func (l *link) askState() (state, error) {
 // ErrImpostor is wrapped by an error of Guard.Report that makes the worker untrusted, and not merely unreachable.
 var ErrImpostor = errors.New("it has the data of another node")
 
-// announceBriefings makes each confined worker fetch its briefing when that has changed, until ctx ends. So a change
-// costs nothing on the workers that it does not concern.
+// announceBriefings notifies each confined worker when its briefing changes, until ctx ends. Workers that a change does
+// not concern are not notified.
 func (m *Manager) announceBriefings(ctx context.Context) {
 
 	for ctx.Err() == nil {
@@ -138,10 +138,10 @@ func (m *Manager) announceChangedBriefings() {
 	}
 }
 
-// briefs has the briefs that a confined worker has, by voter.
+// briefs maps the name of each voter to the brief that this confined worker has received from it.
 type briefs map[string]*brief
 
-// briefs returns those of the voters that answer.
+// briefs returns the briefs of the reachable voters.
 func (t *table) briefs() briefs {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -154,7 +154,8 @@ func (t *table) briefs() briefs {
 	return all
 }
 
-// permit is false if voters answer, and none of them lets this worker write a key.
+// permit reports whether any reachable voter lets this worker write a key. It also returns true if no voter is
+// reachable.
 func (all briefs) permit(key string) bool {
 	for _, b := range all {
 		if b.hasKey(key) {
@@ -164,7 +165,7 @@ func (all briefs) permit(key string) bool {
 	return len(all) == 0
 }
 
-// distantWorkers returns those that get an indirect row. t.mu is held.
+// distantWorkers returns the workers that this node knows only from the reports of voters. t.mu is held.
 func (t *table) distantWorkers() []election.Distant {
 	if !t.own.Confined {
 		return t.own.distant
@@ -182,8 +183,8 @@ func (t *table) distantWorkers() []election.Distant {
 	return slices.CompactFunc(rivals, func(a, b election.Distant) bool { return a.Name == b.Name })
 }
 
-// RosterHints returns a value for each voter that answers a confined worker. It changes when that voter restarts, and
-// with the voters or the worker's tags.
+// RosterHints returns an opaque value for each voter that this confined worker reaches. The value changes when the
+// voter restarts, and when the list of voters or the worker's tags change.
 func (m *Manager) RosterHints() map[string]string {
 	hints := make(map[string]string)
 	for voter, b := range m.table.briefs() {

@@ -10,8 +10,8 @@ import (
 // maxBallot is the number of jobs in one request for votes. Their names fit into maxRequest.
 const maxBallot = 1000
 
-// Claim asks the cluster for the @reboot one-shots of the firings' jobs, one verdict each in order. It does not
-// wait for slow peers once all are decided.
+// Claim asks the cluster for permission to run the @reboot jobs of the firings, and returns one verdict for each
+// firing, in order. It does not wait for slow peers once all verdicts are known.
 //
 // Votes are requested only after a probe shows that a majority would grant them. A premature vote would block the
 // node that leads once the cluster is ready.

@@ -35,7 +35,7 @@ type Config struct {
 	// counting a space after each. SetTags replaces them.
 	Tags []string
 
-	// Listen is the host:port of the one listener. Port 0 takes a free one. A confined worker has none.
+	// Listen is the host:port of the listener. Port 0 selects a free port. A confined worker does not listen.
 	Listen string
 	// Peers are the other nodes as host:port, without repeats. The host must be a
 	// name or an address of the peer's certificate.
@@ -50,8 +50,8 @@ type Config struct {
 	// Guard is required if Pinned can have confined workers.
 	Guard Guard
 
-	// Interval is the time from one scheduled round to the next, DriftAfter the number
-	// of rounds after which another job set counts as drift. Retune replaces both.
+	// Interval is the time from one scheduled round to the next. DriftAfter is the number of rounds after which a peer
+	// with a different job set counts as drifted. Retune replaces both.
 	Interval   time.Duration
 	DriftAfter int
 	// ConnectTimeout bounds one connection attempt, and one exchange.
@@ -68,17 +68,17 @@ type Config struct {
 	// limits is truncated. It is called from many goroutines and must return quickly.
 	Summaries func() map[string]api.JobSummary
 
-	// Serve answers what another node asked with Manager.Ask: instance is the ID of its
-	// process. It must return within a second or so; nil serves nothing.
+	// Serve answers the requests that other nodes send with Manager.Ask. instance identifies the sender. It must return
+	// within about a second. If it is nil, such requests fail with ErrUnsupported.
 	Serve func(instance string, body json.RawMessage) (json.RawMessage, error)
-	// Met is called after a session to a peer was opened, also if one to the same process
-	// was open before. A confined worker also calls it when a voter gives it other jobs. It must not block; nil: not called.
+	// Met is called after the first exchange on each new session, even if the peer's process is the same as before. A
+	// confined worker also calls it when a voter changes the worker's jobs. It must not block, and may be nil.
 	Met func(instance string)
 
-	// Voter is the process's voter; nil makes one that ends with the Manager.
+	// Voter remembers the process's votes. If it is nil, the votes are forgotten when the Manager stops.
 	Voter *Voter
-	// Replica is the process's part of the store. It is used only with ElectLeader; nil makes one that is kept in
-	// memory and ends with the Manager.
+	// Replica is the process's part of the store. It is used only with ElectLeader. If it is nil, the states are kept
+	// in memory until the Manager stops.
 	Replica *Replica
 	// Holder identifies this node's journal to the others; see Manager.Heard.
 	Holder core.Holder
@@ -90,8 +90,8 @@ type Config struct {
 	// sessions, with the label direction (outgoing, inbound).
 	Metrics metrics.MetricSink // nil: none
 
-	// Now reads the wall clock that is compared with those of the peers, and that of a
-	// Replica that New makes; nil is time.Now.
+	// Now reads the wall clock, for the comparison with the peers' clocks and for a Replica that New creates. The
+	// default is time.Now.
 	Now func() time.Time
 
 	// Bind and Dial replace TCP, unless they are nil.
@@ -215,8 +215,8 @@ func checkHostPort(addr string, listen bool) error {
 	return nil
 }
 
-// serverName returns the name that the certificate of a peer must carry: the host part
-// without brackets, and without the zone that no certificate can name.
+// serverName returns the name that a peer's certificate must contain: the host without brackets, and without an IPv6
+// zone, which certificates cannot express.
 func serverName(hostPort string) string {
 	host, _, err := net.SplitHostPort(hostPort)
 	if err != nil {

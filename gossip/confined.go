@@ -17,16 +17,16 @@ import (
 	"github.com/yacron2/yacron2/store"
 )
 
-// This file has the connections between voters and confined workers. The package comment describes them.
+// This file handles the connections between voters and confined workers. The package comment describes them.
 
-// arrivalWait is how long a voter waits for a confined worker before it counts as unreachable. A worker that runs
-// dials every longestPause.
+// arrivalWait is how long a voter waits before it marks a confined worker as unreachable. A running worker dials at
+// least every longestPause.
 const arrivalWait = 2 * longestPause
 
 var errNotArrived = errors.New("it has not connected to this node")
 
-// BindInstanceID returns an instance ID whose second half follows from the name of its node. A confined worker needs
-// such an ID, so it cannot pose as the process of another node.
+// BindInstanceID returns an instance ID whose second half is derived from the node name. Voters require such an ID from
+// a confined worker, so that the worker cannot pose as the process of another node.
 func BindInstanceID(instance, node string) string {
 	sum := sha256.Sum256([]byte(node))
 	return instance[:instanceLen/2] + hex.EncodeToString(sum[:instanceLen/4])
@@ -41,13 +41,15 @@ func (p *Pinned) isConfined(node string) bool {
 	return confined
 }
 
-// confined reports whether this node is a confined worker. Only a new key changes that, which needs a new Manager.
+// confined reports whether this node is a confined worker. The result never changes, because that would require a new
+// key and a new Manager.
 func (c *Config) confined() bool { return c.Pinned.isConfined(c.NodeName) }
 
 // listens reports whether this node accepts connections.
 func (c *Config) listens() bool { return c.Pinned == nil || c.Listen != "" && !c.confined() }
 
-// withConfinedHosts adds a placeholder for each confined worker to the peers of a voter, because links go by hosts.
+// withConfinedHosts adds a placeholder host for each confined worker to the peers of a voter, because links are
+// identified by their hosts.
 func (c *Config) withConfinedHosts(hosts []string, p *Pinned) ([]string, *Pinned) {
 	if p == nil || len(p.Confined) == 0 || p.isWorker(c.NodeName) {
 		return hosts, p
@@ -64,7 +66,8 @@ func (c *Config) withConfinedHosts(hosts []string, p *Pinned) ([]string, *Pinned
 	return hosts, &extended
 }
 
-// distantFrom returns the confined workers if a node is an ordinary worker. p may be nil.
+// distantFrom returns all confined workers if node is an ordinary worker, which has no sessions with them. Otherwise it
+// returns nil. p may be nil.
 func (p *Pinned) distantFrom(node string) (distant []election.Distant) {
 	if !p.isWorker(node) || p.isConfined(node) {
 		return nil
@@ -103,7 +106,7 @@ type arrival struct {
 }
 
 // serveConfined passes the connection of a confined worker to its link. A link has one session at a time, so the
-// connection may have to wait until the link notices that the one before is dead.
+// connection may have to wait until the link notices that the previous session is dead.
 func (l *listener) serveConfined(ctx context.Context, conn *tls.Conn) error {
 	name := l.m.clientName(conn)
 	link := l.m.registry.linkAt(election.ConfinedHost(name))
@@ -158,7 +161,7 @@ func (l *link) awaitArrivals(ctx context.Context) {
 	}
 }
 
-// serveArrival returns why the session on a connection has ended.
+// serveArrival runs a session on the connection of a confined worker, and returns why the session ended.
 func (l *link) serveArrival(ctx context.Context, a arrival) error {
 	s, err := l.newSession(a.conn, a.instance)
 	if err != nil {
@@ -171,7 +174,8 @@ func (l *link) serveArrival(ctx context.Context, a arrival) error {
 	return l.serve(ctx)
 }
 
-// readableBy implements register.Config.Confined. It goes by the session, which may outlast the member for a moment.
+// readableBy implements register.Config.Confined. It consults the session instead of the member list, because the
+// session of a removed worker stays open for a moment.
 func (r *Replica) readableBy(node string) (keys []string, confined bool) {
 	o := r.outletTo(node)
 	if o == nil || o.checkpoint == nil {
@@ -180,7 +184,8 @@ func (r *Replica) readableBy(node string) (keys []string, confined bool) {
 	return o.checkpoint.guard.Scope(node).Readable, true
 }
 
-// updateWithinScope is Update on a confined worker. The voters would ignore the other keys, which looks like an outage.
+// updateWithinScope implements Update on a confined worker. It rejects the keys that the worker may not write, because
+// the voters would silently ignore them, which would look like an outage.
 func (m *Manager) updateWithinScope(ctx context.Context, keys []string, change store.Change) []error {
 	errs := make([]error, len(keys))
 	briefs := m.table.briefs()

@@ -181,8 +181,8 @@ func (c *credentials) clientConfig(host string) *tls.Config {
 	m := c.get()
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
-		// Not Certificates: those are withheld from a peer that trusts another CA,
-		// which could then only complain that there is none.
+		// With the Certificates field, Go would send no certificate to a peer that trusts a different CA. The peer
+		// would then report a missing certificate instead of the real problem.
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &m.cert, nil },
 		RootCAs:              m.pool,
 		ServerName:           serverName(host),
@@ -198,7 +198,7 @@ func (c *credentials) own() []byte {
 	return c.get().cert.Certificate[0]
 }
 
-// names reports whether a certificate that has been verified is that of the configured peer at host.
+// names reports whether a verified certificate belongs to the configured peer at host.
 func (c *credentials) names(leaf *x509.Certificate, host string) bool {
 	if p := c.pinned.Load(); p != nil {
 		return p.verify(leaf, host) == nil

@@ -81,11 +81,12 @@ func (d delegate) GetBroadcasts(overhead, limit int) [][]byte {
 
 // memberlist calls the remaining methods while it holds its lock, so they must not block.
 
-// errUnknownMember rejects instances that are not of this cluster.
+// errUnknownMember rejects instances that do not belong to this cluster.
 var errUnknownMember = errors.New("no configured host is bound to this instance")
 
-// NotifyAlive accepts this node and the instances bound to configured hosts. They must have their own label
-// and this build's protocol versions: one member with others would make every push fail.
+// NotifyAlive admits only this node and the instances bound to configured hosts, which keeps the membership fixed. A
+// member must have the address from labelIP and this build's protocol versions, because one incompatible member would
+// make every push/pull fail.
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	if n.Name != d.m.cfg.InstanceID && !d.m.registry.bound(n.Name) {
 		return errUnknownMember
@@ -100,10 +101,10 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	return nil
 }
 
-// NotifyJoin does nothing: a member can only join through a link that is fetching its state.
+// NotifyJoin does nothing, because a member is admitted only after a link has connected to it.
 func (d delegate) NotifyJoin(*memberlist.Node) {}
 
-// NotifyLeave starts an exchange with the member, because only its own answer counts.
+// NotifyLeave starts an exchange with the member. Only the outcome of that exchange changes the member's row.
 func (d delegate) NotifyLeave(n *memberlist.Node) {
 	for _, l := range d.m.registry.linksTo(n.Name) {
 		notify.Send(l.want)

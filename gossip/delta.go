@@ -53,8 +53,7 @@ func (s *state) applyDelta(payload []byte) error {
 	return nil
 }
 
-// apply changes s by what a peer sent as wireChanges. It returns false, and changes nothing,
-// if that cannot be used.
+// apply updates s from an encoded wireChanges. If the input is invalid, it returns false and leaves s unchanged.
 func (s *state) apply(raw json.RawMessage) bool {
 	var w receivedState
 	next, err := w.decode(raw)
@@ -90,7 +89,8 @@ func without[T comparable](a, b []T) []T {
 	return rest
 }
 
-// patched returns a new list of the old entries whose keys are not gone, and the added ones; never nil.
+// patched returns a copy of old without the entries whose keys are in gone, followed by the added entries. The result
+// is never nil.
 func patched[T any](old, added []T, gone []string, key func(T) string) []T {
 	slices.Sort(gone)
 	kept := slices.DeleteFunc(append(make([]T, 0, len(old)+len(added)), old...), func(x T) bool {
@@ -100,7 +100,7 @@ func patched[T any](old, added []T, gone []string, key func(T) string) []T {
 	return append(kept, added...)
 }
 
-// changesOf returns what turns one state into the next.
+// changesOf returns the difference between two versions of a state.
 func changesOf(then, now wireState) wireChanges {
 	c := wireChanges{
 		wireState:    now,

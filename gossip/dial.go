@@ -136,7 +136,7 @@ func (l *link) admit(instance string, leaf *x509.Certificate, resolved bool) err
 			}
 		}
 	}
-	// The instance ID of another host needs a certificate for that host too: both are then addresses of one
+	// Two hosts may have the same instance ID only if the certificate names both. They are then two addresses of one
 	// process.
 	for _, s := range l.m.registry.list(func(s *session) bool { return s.outgoing && s.host != l.host && s.instance == instance }) {
 		if !l.m.creds.names(leaf, s.host) {

@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// A write hangs if it outlasts so many checks. They are counted, so that a process that was frozen does not blame its disk.
+	// A write counts as hanging after diskChecks checks. Counting checks instead of measuring time keeps a process that
+	// was frozen from blaming its disk.
 	diskChecks, diskCheckEvery = 6, 500 * time.Millisecond
 	diskRetry                  = 500 * time.Millisecond // after a failure
 	diskLogEvery               = time.Minute            // between two log lines about failures
@@ -18,8 +19,9 @@ const (
 
 var errDiskHangs = errors.New("the disk has not completed a write in " + (diskChecks * diskCheckEvery).String())
 
-// disk writes the states file of a Replica in the background, and holds back the messages that depend on it. So the
-// node can write to a majority of the others while its own disk is slow. While that fails or hangs, it does not answer.
+// disk writes the states file of a Replica in the background, and delays the messages that depend on each write. The
+// node can therefore write to a majority of the other nodes while its own disk is slow. While the disk fails or hangs,
+// the node does not answer requests.
 type disk struct {
 	r       *Replica
 	file    *states.File // nil: none
@@ -28,13 +30,13 @@ type disk struct {
 	log     limiter
 
 	writing, next *diskBatch // nil: none
-	incomplete    bool       // changes were dropped during a failure, so the next write must have all
+	incomplete    bool       // changes were dropped during a failure, so the next write must be a full snapshot
 	age           core.Time  // Disk.Age in the file
-	checks        int        // that the write has outlasted
-	wakeAt        core.Time  // the uptime of the next check, or before which a disk that has failed is left alone
+	checks        int        // how often the current write has been found unfinished
+	wakeAt        core.Time  // the uptime of the next check, or of the next attempt after a failure
 }
 
-// diskBatch has the changes that share a sync, and the messages that wait for it.
+// diskBatch holds the changes that share a sync, and the messages that wait for that sync.
 type diskBatch struct {
 	cells []register.Cell
 	held  []register.Message
@@ -50,7 +52,7 @@ func (m *Manager) DiskFailure() error {
 	return m.replica.disk.failure.load()
 }
 
-// take carries out the effects of a step. It returns when to call it again; 0: only after an event.
+// take carries out the effects of a step. It returns how soon it must be called again, or 0 if no timer is needed.
 func (d *disk) take(e register.Effects, beats bool) (sleep core.Time) {
 	r, now := d.r, d.r.now.Uptime
 	if d.writing != nil && d.checks < diskChecks && now >= d.wakeAt {
@@ -133,7 +135,7 @@ func (d *disk) content(changed []register.Cell) (c states.Content, all bool) {
 	return c, all
 }
 
-// written takes in the result of a write.
+// written handles the result of a write, and sends the messages that waited for it.
 func (d *disk) written(err error) {
 	if err != nil {
 		d.fail(err)
@@ -153,7 +155,7 @@ func (d *disk) written(err error) {
 	}
 }
 
-// fail drops the changes and the messages that wait.
+// fail marks the disk as failed, and drops the pending changes and messages.
 func (d *disk) fail(err error) {
 	if more, ok := d.log.allow(time.Now(), diskLogEvery); ok {
 		d.r.log.Error("cannot store the states of the jobs: this node does not count for a majority until storage recovers", "error", err, "more", more)

@@ -26,7 +26,7 @@ func (l *link) exchange() error {
 		if r.NodeName != l.name {
 			return &trustError{"it has the key of " + l.name + ", but another name"}
 		}
-		r.Size = 0 // all nodes follow one list, so a peer with another size is only behind or ahead
+		r.Size = 0 // All nodes share one member list, so a different size is only temporary.
 	}
 	l.m.count("exchange", "done")
 	l.failed = 0

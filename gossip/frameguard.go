@@ -26,7 +26,7 @@ const maxFrameKept = 16 << 10
 // Rate limit for incoming pings.
 const (
 	pingBurst = 32                    // pings at once
-	pingEvery = 50 * time.Millisecond // one more each
+	pingEvery = 50 * time.Millisecond // the sustained rate
 )
 
 var errPingFlood = errors.New("the peer exceeded the ping rate limit")
@@ -41,7 +41,7 @@ type frameGuard struct {
 	net.Conn
 	broken func(error) // called after each failure, before yamux sees it
 
-	out    *bytes.Buffer // held back; nil: nothing
+	out    *bytes.Buffer // the bytes that wait for the rest of their frame; nil if there are none
 	inBody bool          // out ends with a header whose body follows
 
 	header [frameHeader]byte

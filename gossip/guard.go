@@ -14,33 +14,33 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// Guard decides what a voter takes from confined workers, and what it tells them. Each input of such a worker passes
-// it before anything else reads that input. The name of the worker follows from the key of its connection.
-// No method blocks.
+// Guard decides what a voter accepts from confined workers, and what it reveals to them. All input from such a worker
+// passes the Guard before any other code reads it. The worker's name is derived from the key of its connection. The
+// methods must not block.
 type Guard interface {
 	// Trusts reports whether a node is a member, and is not confined.
 	Trusts(node string) bool
 	// AllowsProtocol reports whether a confined worker may use a protocol of the listener.
 	AllowsProtocol(protocol string) bool
-	// AllowsStream is the same for a kind of stream.
+	// AllowsStream reports whether a confined worker may open a kind of stream.
 	AllowsStream(kind byte) bool
-	// Request returns the part of a request that counts, or why it is refused.
+	// Request returns the permitted part of a worker's request, or an error if the request is refused.
 	Request(worker string, body json.RawMessage) (json.RawMessage, error)
-	// Response is the same for the answer to a request of this node.
+	// Response returns the permitted part of a worker's answer to a request of this node.
 	Response(worker string, body json.RawMessage) (json.RawMessage, error)
-	// Report is the same for the worker's part in the election. Its InstanceID is that of the session.
+	// Report returns the permitted part of a worker's election report. r.InstanceID comes from the session.
 	Report(worker string, r election.Report) (election.Report, error)
-	// StoreMessage returns the part of a message to this node's part of the store that counts.
+	// StoreMessage returns the permitted part of a worker's message to the store.
 	StoreMessage(worker string, m register.Message, acceptor *register.Node, now core.Time) register.Message
-	// Scope returns what a worker may know. Manager.ScopesChanged must follow a change.
+	// Scope returns what a worker may know. Call Manager.ScopesChanged whenever the result changes.
 	Scope(worker string) Scope
 }
 
 // Scope is the part of the cluster that concerns a confined worker.
 type Scope struct {
-	// Keys are those of the store that it may write, sorted. They are the names of its Leader and PreferLeader jobs.
+	// Keys are the sorted store keys that the worker may write: the names of its Leader and PreferLeader jobs.
 	Keys []string `json:"keys,omitempty"`
-	// Readable has the Keys and those that it may only read, sorted.
+	// Readable lists all keys that the worker may read, including Keys. It is sorted.
 	Readable []string `json:"-"`
 	// Rivals are the other workers that may run one of those jobs.
 	Rivals []election.Distant `json:"rivals,omitempty"`
@@ -62,21 +62,22 @@ const (
 	maxConfinedFrame = 2 << 20 // of the store
 )
 
-// checkpoint is what the sessions of one confined worker share on a voter. It is nil for all other sessions.
+// checkpoint holds the guard and the rate limit that a voter applies to all sessions of one confined worker. It is nil
+// for the sessions of other nodes.
 type checkpoint struct {
 	guard  Guard
 	worker string
 	budget *rate.Limiter
 
-	briefing sync.Mutex // held while a briefing is made, so that no change falls between that and its note
-	fetched  briefing   // the newest that the worker has got
+	briefing sync.Mutex // makes computing a briefing and recording it in fetched one atomic step
+	fetched  briefing   // the last briefing that was sent to the worker
 }
 
 func newCheckpoint(guard Guard, worker string) *checkpoint {
 	return &checkpoint{guard: guard, worker: worker, budget: rate.NewLimiter(confinedRate, confinedBurst)}
 }
 
-// await waits until the worker's rate has room for a message.
+// await waits until the worker's rate limit allows a message.
 func (c *checkpoint) await(ctx context.Context, message []byte) error {
 	if c == nil {
 		return nil
@@ -84,7 +85,7 @@ func (c *checkpoint) await(ctx context.Context, message []byte) error {
 	return c.budget.WaitN(ctx, max(len(message), minMessageCost))
 }
 
-// charge counts the answer to a request, which delays the next messages of the worker.
+// charge counts the size of a response against the worker's rate limit, which delays its next messages.
 func (c *checkpoint) charge(r *response) {
 	if c != nil {
 		c.budget.ReserveN(time.Now(), len(r.Records)+len(r.State))

@@ -44,7 +44,8 @@ type hello struct {
 	Instance    string `json:"instance_id"`
 }
 
-// hello returns that of this node. A cluster with confined workers refuses the versions that would trust them.
+// hello returns this node's hello. A cluster with confined workers refuses older versions, which would trust those
+// workers fully.
 func (m *Manager) hello() hello {
 	h := hello{ProtocolMin: protocolMin, ProtocolMax: protocolMax, Instance: m.cfg.InstanceID}
 	if p := m.creds.pinned.Load(); p != nil && len(p.Confined) > 0 {

@@ -11,12 +11,12 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
-// A session ends in two ways if the peer falls silent. The peer's kernel acknowledges packets however busy or
-// frozen its processes are, so missing acknowledgements show a failure of the network or the machine early. The
-// process itself gets much longer to answer.
+// A silent peer is detected in two ways. The peer's kernel acknowledges packets even if the agent is busy or frozen, so
+// missing acknowledgements quickly reveal a failed network or machine. The agent itself gets much longer to answer a
+// ping.
 const (
 	keepAliveEvery = time.Second            // on outgoing sessions, on which the view depends; scaled by pingInterval
-	ackTimeout     = 700 * time.Millisecond // plus two round trips; on a LAN, TCP sends a packet three times in it
+	ackTimeout     = 700 * time.Millisecond // plus two round trips; enough for TCP to send a packet three times on a LAN
 	pongTimeout    = 3 * time.Second
 	recheckAfter   = 50 * time.Millisecond
 )
@@ -51,8 +51,8 @@ func (s *session) keepAlives() {
 	}
 }
 
-// awaitAnswer ends the session if the packets of a ping are lost, or if no answer comes in the time that is left.
-// Only its own pauses count for that, not the time it waits for a processor: an overloaded or frozen process must
+// awaitAnswer ends the session if the packets of a ping are lost, or if no answer arrives in the remaining time. It
+// counts only the time that it sleeps, not the time that it waits for a processor. An overloaded or frozen process must
 // not blame its peers, because new sessions would overload it further.
 func (s *session) awaitAnswer(answered *atomic.Bool, began time.Time, left time.Duration) {
 	for ; !answered.Load() && !s.over(); left -= recheckAfter {

@@ -12,8 +12,9 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// generation precedes the job-set id between nodes. Versions before 0.3 take it for another scheme, and this one
-// does the same with an id without it. So the two see each other as drifted, and only one side can have a quorum.
+// generation is a prefix of the job-set IDs that nodes exchange. Versions before 0.3 read it as a different ID scheme,
+// and this version treats an ID without the prefix in the same way. The two versions therefore see each other as
+// drifted, and only one side can have a quorum.
 const generation = "0.3-"
 
 // legacyPeerText is the error of a peer whose job-set id has no generation.

@@ -19,9 +19,9 @@ import (
 const (
 	firstPause   = 100 * time.Millisecond // after the first failed dial
 	longestPause = 2 * time.Second        // scaled by paceInterval
-	kickGap      = 50 * time.Millisecond  // between two dials, however often it is kicked
+	kickGap      = 50 * time.Millisecond  // the minimum time between two dials that link.kick triggers
 	jitterMax    = 5 * time.Millisecond   // before an extra exchange
-	renewBefore  = 5 * time.Minute        // before its certificate expires, a peer may have a new one
+	renewBefore  = 5 * time.Minute        // a session is renewed this long before the peer's certificate expires
 )
 
 // link is this node's own connection to one configured peer: it keeps a session open,
@@ -30,12 +30,12 @@ type link struct {
 	m     *Manager
 	row   *row
 	host  string
-	name  string       // that Pinned gives the host; "" without that
+	name  string       // the peer's node name according to Pinned; "" without Pinned
 	bound atomic.Value // see instance
 	// suspect is set if the peer may have a new certificate that this node does not accept. The next round checks that.
 	suspect atomic.Bool
 
-	ctx    context.Context // ends it with its sessions; see start
+	ctx    context.Context // ends the link and its sessions; see start
 	cancel context.CancelCauseFunc
 	ended  chan struct{}
 
@@ -60,12 +60,12 @@ type link struct {
 
 	// Reset with each session.
 	session *session
-	stale   bool  // the credentials of either end may have changed since it was opened
-	known   state // the newest that it delivered
+	stale   bool  // the credentials of either end may have changed since the session was opened
+	known   state // the newest state received on the session
 }
 
-// roundCall asks a link for its part in a scheduled round; done is closed when its row
-// has been written. whole asks for the whole state, even if nothing has changed.
+// roundCall asks a link for the exchange of a scheduled round. The link closes done after it has written its row. If
+// whole is set, the link fetches the full state even if nothing has changed.
 type roundCall struct {
 	done  chan struct{}
 	whole bool
@@ -86,12 +86,12 @@ func (l *link) instance() string {
 	return id
 }
 
-// certified reports whether a verified certificate is that of the configured host.
+// certified reports whether a verified certificate belongs to the configured host.
 func (l *link) certified(leaf *x509.Certificate) bool { return l.m.creds.names(leaf, l.host) }
 
 func (l *link) bind(instance string, certExpiry pki.Expiry) {
 	if l.m.cfg.Pinned != nil {
-		certExpiry = pki.Expiry{} // it does not count
+		certExpiry = pki.Expiry{} // pinned keys do not expire
 	}
 	l.m.table.bind(l.row, certExpiry)
 	l.m.registry.bind(l, instance)
@@ -147,7 +147,7 @@ func (l *link) pause(ctx context.Context, self bool) {
 	case <-ctx.Done():
 	case <-expired:
 	case <-l.renew:
-	case l.round = <-l.rounds: // the dial that follows is its outcome
+	case l.round = <-l.rounds: // the next dial decides the outcome of this round
 	case <-kick:
 		_ = timing.Sleep(ctx, kickGap-time.Since(l.dialled))
 	}
@@ -194,7 +194,7 @@ func (l *link) serve(ctx context.Context) error {
 			continue
 		case <-l.want:
 			if due == nil {
-				// Tokens that ended sessions have reserved must not add up to a longer wait.
+				// Cap the delay, because earlier sessions may have reserved tokens without using them.
 				token := min(l.pace.Reserve().Delay(), paceInterval(len(l.m.links()), paceEvery))
 				wait := max(token, paceGap(len(l.m.links()))-time.Since(exchanged))
 				due = time.After(wait + rand.N(jitterMax)) //nolint:gosec // jitter

@@ -27,7 +27,7 @@ const (
 	refusalEvery  = 10 * time.Second // between two log lines about refused clients
 )
 
-// listener accepts connections and splits them by protocol. Its Accept returns those for HTTPS.
+// listener accepts connections and dispatches them by protocol. Its Accept method returns only the HTTPS connections.
 type listener struct {
 	net.Listener
 	m       *Manager
@@ -85,7 +85,8 @@ func (l *listener) run(ctx context.Context) {
 	}
 }
 
-// serve runs the TLS handshake and passes the connection on. authenticated takes it out of the gate.
+// serve runs the TLS handshake and dispatches the connection. Calling authenticated removes the connection from the
+// gate.
 func (l *listener) serve(ctx context.Context, raw net.Conn, config *tls.Config, authenticated func()) {
 	conn := tls.Server(raw, config)
 	ctx, cancel := context.WithTimeout(ctx, l.m.cfg.stallTimeout)
@@ -168,8 +169,8 @@ func (l *listener) refuse(conn net.Conn, err error) {
 	}
 }
 
-// suspectSender marks the peers that a refused certificate names. Anyone can send such a certificate, so only this
-// node's own connection to a peer decides what is shown.
+// suspectSender makes the next round reconnect to the peers that a refused certificate names. Anyone can send such a
+// certificate, so only this node's own connection to a peer decides the peer's status.
 func (l *listener) suspectSender(refusal error) {
 	failed, ok := errors.AsType[*tls.CertificateVerificationError](refusal)
 	if !ok {

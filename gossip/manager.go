@@ -155,7 +155,8 @@ func (m *Manager) Start(ctx context.Context) error {
 	return nil
 }
 
-// sessionConfig describes a session after the hello. host is that of its link; "" if it is inbound.
+// sessionConfig returns the parameters of a session after the hello. host is the configured peer, or "" for an inbound
+// session.
 func (m *Manager) sessionConfig(conn *tls.Conn, instance, host string) sessionConfig {
 	keepAlive := keepAliveEvery
 	if host == "" {
@@ -230,7 +231,8 @@ func (m *Manager) halt() {
 // View returns the newest snapshot; it is never nil.
 func (m *Manager) View() *election.View { return m.table.view() }
 
-// Updates is signalled, never blocking and coalesced, after the view or the result of Heard has changed.
+// Updates returns a channel that is signalled after the view or the result of Heard has changed. Several changes may
+// produce one signal.
 func (m *Manager) Updates() <-chan struct{} { return m.updates }
 
 // SetJobSet replaces the job set, as a reload does, and notifies the peers.
@@ -242,8 +244,8 @@ func (m *Manager) SetJobSet(set JobSet) {
 	}
 }
 
-// Retune changes Config.Interval and Config.DriftAfter. Sessions, statuses and streaks are kept. The next round
-// comes one interval after the newest.
+// Retune changes Config.Interval and Config.DriftAfter. Sessions, statuses and mismatch counts are kept. The next round
+// starts one interval after the previous round.
 func (m *Manager) Retune(interval time.Duration, driftAfter int) error {
 	if interval <= 0 || driftAfter < 1 {
 		return fmt.Errorf("interval %v, drift after %d rounds: both must be positive", interval, driftAfter)

@@ -34,7 +34,7 @@ func (m *Manager) startMembers() (err error) {
 	c.ProbeTimeout = pingInterval(len(m.links()), probeTimeout)
 	c.SuspicionMult = 2
 	c.RetransmitMult = 2
-	c.AwarenessMaxMultiplier = 1 // slower probes would only delay the exchange that decides
+	c.AwarenessMaxMultiplier = 1 // do not probe more slowly after failures
 	c.PushPullInterval = 0       // the links start all exchanges
 	c.GossipInterval = gossipEvery
 	if m.cfg.confined() {
@@ -54,11 +54,11 @@ func (m *Manager) startMembers() (err error) {
 	return err
 }
 
-// labelPort is the port of every label.
+// labelPort is the port that goes with every address from labelIP.
 const labelPort = 1
 
-// labelIP returns the unique local IPv6 address that stands for an instance. memberlist needs an address for
-// every member, but routing uses only the instance ID. Deriving it from the ID prevents conflicting ones.
+// labelIP returns a placeholder IPv6 address for an instance. memberlist needs an address for every member, but the
+// transport routes by instance ID. Deriving the address from the ID makes all nodes agree on it.
 func labelIP(instance string) net.IP {
 	raw, _ := hex.DecodeString(instance)
 	ip := make(net.IP, net.IPv6len)

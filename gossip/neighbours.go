@@ -8,35 +8,36 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// neighbours is how a Replica finds the members of the store, which are node names, among the configured hosts.
+// neighbours maps the members of the store, which are node names, to configured hosts and their streams.
 type neighbours struct {
-	names      map[string]string // by host, also of peers that are down; each name has one host
-	renamed    bool              // since the last write
+	names      map[string]string // node names by host, including peers that are down; no name appears twice
+	renamed    bool              // names has changed since the last write to the disk
 	configured []string          // sorted
-	complete   bool              // it has no placeholder
+	complete   bool              // configured contains no placeholder
 
-	routes  map[string]route   // by name, of the peers that answer
-	senders map[string]string  // their names by instance
+	routes  map[string]route   // the reachable peers, by node name
+	senders map[string]string  // the node names of the reachable peers, by instance ID
 	outlets map[string]*outlet // by host
 	inlets  map[string]*inlet  // by instance
 }
 
-// route is the process that has a name now.
+// route identifies the process that currently uses a node name.
 type route struct {
 	host     string
 	instance string
 	skewed   bool // its clock is too far from this node's
 }
 
-// placeholder begins the name of a configured peer whose own is not known. It never answers, but counts for the
-// size of the cluster. Names of nodes are printable.
+// placeholder is the prefix of the temporary name of a configured peer whose real name is not known yet. Such a member
+// never answers, but counts toward the size of the cluster. Real names are printable, so they cannot collide with it.
 const placeholder = "\x00"
 
-// nameHosts returns the names of the configured peers. A name stays with the host that had it first, so a second
-// process with that name gets none, and neither does a second address of one process.
+// nameHosts returns the node names of the configured peers, by host. A name stays with the host that used it first. A
+// second process with the same name is omitted, and so is a second address of one process.
 //
-// Until a list of members is agreed, majorities are counted in hosts. A name may then pass to another host while
-// its own is down. Later, that would pass off another disk as the member's.
+// Until a list of members is agreed, majorities are counted in hosts, so a name may move to a different host while its
+// first host is down. Afterwards it must not move, because the new host's disk lacks the promises that the member has
+// made.
 func nameHosts(self string, peers []election.Peer, before map[string]string, agreed bool) map[string]string {
 	hosts := map[string]*election.Peer{self: nil}
 	for i := range peers {
@@ -59,7 +60,8 @@ func nameHosts(self string, peers []election.Peer, before map[string]string, agr
 	return names
 }
 
-// reroute follows the view that was computed last. In a large cluster, computing one for each event costs too much.
+// reroute updates the routes from the last computed view. In a large cluster, computing a new view for each event would
+// cost too much.
 func (r *Replica) reroute() {
 	peers := r.m.table.viewNow.Load().Peers()
 	names, pinned := nameHosts(r.cfg.NodeName, peers, r.names, r.node.Members().Version > 0), r.m.creds.pinned.Load()
@@ -121,7 +123,7 @@ func (r *Replica) outletTo(node string) *outlet {
 	return nil
 }
 
-// repeatBeat passes the newest beat of a peer to the node again, if the peer would not repeat it.
+// repeatBeat passes a peer's last beat to the register again, because peers do not resend unchanged beats.
 func (r *Replica) repeatBeat(name string, p route) {
 	if in := r.inlets[p.instance]; in.answers() && in.quiet != nil {
 		r.node.Receive(register.Message{From: name, Members: in.members}, r.now)
@@ -129,10 +131,10 @@ func (r *Replica) repeatBeat(name string, p route) {
 	}
 }
 
-// send passes on a message, or drops it.
+// send queues a message for its receiver, or drops it if the receiver is not connected.
 func (r *Replica) send(m register.Message) {
 	if m.Beat != nil && !r.complete {
-		m.Beat.Configured = nil // it changes with each peer that is met, and only a whole one can be agreed
+		m.Beat.Configured = nil // an incomplete list changes with every new peer, and cannot be agreed anyway
 	}
 	if m.To != r.cfg.NodeName {
 		if o := r.outletTo(m.To); o != nil && o.send(m) && m.Beat != nil && !quiet(m.Beat) {
@@ -146,7 +148,7 @@ func (r *Replica) send(m register.Message) {
 	}
 }
 
-// receive takes in a message from the stream of a process.
+// receive handles a message from the stream of a peer.
 func (r *Replica) receive(instance string, in *inlet, m register.Message) {
 	r.beatWithin(beatLater)
 	if b := m.Beat; b != nil {

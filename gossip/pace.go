@@ -11,7 +11,8 @@ const (
 	// pacePeers is the number of peers above which intervals grow in proportion. The work of a node then stays
 	// the same, and one exchange covers more changes.
 	pacePeers = 8
-	// pingPeers is the same for pings and clock measurements, which are the cost of an idle node.
+	// pingPeers is the corresponding threshold for pings and clock measurements, which are the main work of an idle
+	// node.
 	pingPeers = 24
 	// viewGap is the minimum interval between background view updates, scaled by perExtraPeers. Computing a
 	// view is quadratic in the number of peers.
@@ -28,7 +29,7 @@ func pingInterval(peers int, d time.Duration) time.Duration {
 	return max(d, d*time.Duration(peers)/pingPeers)
 }
 
-// perExtraPeers returns d for each pacePeers peers after the first ones: 0 in a small cluster.
+// perExtraPeers returns 0 for up to pacePeers peers, and grows by d for every pacePeers peers above that.
 func perExtraPeers(peers int, d time.Duration) time.Duration { return paceInterval(peers, d) - d }
 
 // Limits on extra exchanges with one peer. Agreement after a change takes a few of them in a
@@ -45,7 +46,7 @@ func newPace(peers int) *rate.Limiter {
 // paceGap returns the least time between two exchanges with one peer, and between two announcements.
 func paceGap(peers int) time.Duration { return 2*time.Millisecond + perExtraPeers(peers, viewGap) }
 
-// How many dials and exchanges run at a time, and for how long each of them counts.
+// How many dials and exchanges run at a time, and for how long each may hold its slot.
 const (
 	maxDials      = 8
 	slotConnect   = time.Second     // until there is a connection
@@ -60,8 +61,8 @@ const (
 // peers do not block others.
 type slots chan struct{}
 
-// acquire waits for a slot, which must be released and is lost after d. It returns nil if done is closed
-// first.
+// acquire waits for a slot. The caller must release the slot, which is freed after d in any case. acquire returns nil
+// if done is closed first.
 func (s slots) acquire(done <-chan struct{}, d time.Duration) *slot {
 	select {
 	case s <- struct{}{}:
@@ -77,7 +78,7 @@ type slot struct {
 	free  func()
 }
 
-// extend keeps the slot for d from now on, unless it is lost already.
+// extend keeps the slot for d from now, unless it has already been freed.
 func (x *slot) extend(d time.Duration) { x.timer.Reset(d) }
 
 func (x *slot) release() {

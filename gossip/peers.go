@@ -31,7 +31,7 @@ func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 	gone, added := without(before, links), without(links, before)
 	m.table.setRows(rows, func(s *ownState) {
 		if slices.ContainsFunc(added, func(l *link) bool { return !l.toConfined() }) {
-			s.Rounds = 0 // they get time to notice this node
+			s.Rounds = 0 // give the new peers time to notice this node
 		}
 		worker := pinned.isWorker(m.cfg.NodeName)
 		for _, l := range links {
@@ -41,7 +41,7 @@ func (m *Manager) SetPeers(hosts []string, pinned *Pinned) {
 			}
 			if worker != s.Worker || pinned.isWorker(l.name) != l.row.peer.Worker {
 				l.row.peer.Worker = pinned.isWorker(l.name)
-				notify.Send(l.want) // The jobs of workers are compared in another way.
+				notify.Send(l.want) // The job sets of workers are compared differently.
 			}
 		}
 		s.distant = pinned.distantFrom(m.cfg.NodeName)
@@ -74,7 +74,7 @@ func (m *Manager) size() int {
 	pinned := m.creds.pinned.Load()
 	switch {
 	case !pinned.usesStore():
-		return 2 // so it has no quorum
+		return 2 // prevents this node from forming a quorum alone
 	case pinned.isWorker(m.cfg.NodeName):
 		return len(pinned.Voters)
 	}

@@ -10,29 +10,30 @@ import (
 	"github.com/yacron2/yacron2/core/register"
 )
 
-// Pinned replaces the CA by a list of members with their public keys. Names and dates in certificates do not count.
+// Pinned replaces the CA with a list of members and their public keys. Names and dates in certificates are ignored.
 type Pinned struct {
 	Roster      Roster
-	Certificate tls.Certificate   // of this node; without one, it does not listen
-	Names       map[string]string // of Config.Peers
-	// Voters are the sorted names that the store's members move toward. Without any, this node has no part in the
-	// store, and never a quorum.
+	Certificate tls.Certificate   // this node's certificate; without it, the node does not listen
+	Names       map[string]string // the node name of each host in Config.Peers
+	// Voters are the sorted names of the nodes that should be the members of the store. If the list is empty, this node
+	// does not use the store and never has a quorum.
 	Voters []string
-	// Workers has the members without a vote, which may include this node.
+	// Workers is the set of members without a vote, which may include this node.
 	Workers map[string]bool
-	// Confined has the tags of the confined ones among them. They have no address, and so are not in Names.
+	// Confined maps each confined worker to its tags. Confined workers have no address, so they are not in Names.
 	Confined map[string][]string
-	// Store is a list that the store's members have agreed on; zero if there is none yet.
+	// Store is an agreed list of the store's members, or the zero value if there is none yet.
 	Store register.Members
 }
 
 // Roster knows the members' keys, and has its own protocol on the listener. Only Serve may block.
 type Roster interface {
-	// NameOf returns the member that has the key of a certificate now; "" if there is none.
+	// NameOf returns the member to which the key of a certificate currently belongs, or "" if there is none.
 	NameOf(leaf *x509.Certificate) string
-	// Barred returns why this node runs no Leader or PreferLeader job; "" if it does once it is a member of the store.
+	// Barred returns why this node must not run Leader or PreferLeader jobs. It returns "" if the node may run them as
+	// soon as it is a member of the store.
 	Barred() string
-	// TLSConfig returns the configuration for a client of its protocol, and nil for others.
+	// TLSConfig returns the configuration for a client that asks for the Roster's protocol, and nil for other clients.
 	TLSConfig(*tls.ClientHelloInfo) *tls.Config
 	// Serve handles such a client, and closes the connection.
 	Serve(context.Context, *tls.Conn)
@@ -80,7 +81,8 @@ func (p *Pinned) verify(leaf *x509.Certificate, host string) error {
 	return nil
 }
 
-// barred returns election.State.Barred. A new node leads only once it is a member of the store: before, it has no states.
+// barred returns election.State.Barred. A new voter may lead only after it has become a member of the store, because it
+// does not have the states of the jobs until then.
 func (m *Manager) barred() string {
 	switch p := m.cfg.Pinned; {
 	case p == nil:
@@ -92,7 +94,7 @@ func (m *Manager) barred() string {
 	}
 }
 
-// CheckBarred takes in a change of Roster.Barred. It does not block.
+// CheckBarred updates the view after the result of Roster.Barred has changed. It does not block.
 func (m *Manager) CheckBarred() { m.table.update(func(s *ownState) { s.Barred = m.barred() }) }
 
 // StoreMembers returns the newest list of the store's members that this node has heard of. It is kept only with
@@ -104,7 +106,7 @@ func (m *Manager) StoreMembers() (list register.Members) {
 	return list
 }
 
-// noteStoreMembers publishes a list.
+// noteStoreMembers updates the result of StoreMembers, and notifies the Roster if the list is new.
 func (m *Manager) noteStoreMembers(list register.Members) {
 	p := m.cfg.Pinned
 	if before := m.storeMembers.Load(); p == nil || before != nil && before.Version == list.Version {

@@ -52,7 +52,8 @@ func (p *publisher) cachedSummaries() *snapshot {
 	return p.summaries.Load()
 }
 
-// stateJSON returns the advertised state; nil if it is too large. For people, the job-set id is decoded.
+// stateJSON returns the advertised state, or nil if it is too large. If forPeople is set, the job-set ID does not have
+// its wire prefix.
 func (p *publisher) stateJSON(forPeople bool) []byte {
 	own := p.cachedSummaries()
 	w, _ := p.table.reportSince(0)

@@ -36,7 +36,7 @@ type Member struct {
 	InstanceID string
 	NodeName   string
 	Confined   bool // it is a confined worker
-	Confining  bool // this node is one
+	Confining  bool // this node is a confined worker
 }
 
 // Reachable lists the processes that Ask can reach now, one per peer.
@@ -63,9 +63,8 @@ func (m *Manager) Reachable() []Member {
 	return members
 }
 
-// Ask sends body to the process with the given instance ID and returns what its
-// Config.Serve answers. Besides ErrUnsupported and ErrUnreachable, the error may be that of
-// Serve, of the connection or of ctx. The limit for one request is five seconds.
+// Ask sends body to the process with the given instance ID, and returns the answer of its Config.Serve. The error is
+// ErrUnsupported or ErrUnreachable, or comes from Serve, the connection or ctx. A request times out after five seconds.
 func (m *Manager) Ask(ctx context.Context, instance string, body json.RawMessage) (json.RawMessage, error) {
 	if len(body) > MaxBody {
 		return nil, fmt.Errorf("a request of %d bytes: at most %d are allowed", len(body), MaxBody)

@@ -91,7 +91,7 @@ func (r *registry) add(s *session) {
 	}
 	limit, alike := maxInboundOther, func(o *session) bool { return !r.bound(o.instance) }
 	if r.bound(s.instance) {
-		// Sessions of others that send this instance's ID must not replace its own.
+		// An impostor that sends this instance's ID must not displace the instance's real sessions.
 		limit, alike = maxInboundEach, func(o *session) bool { return o.instance == s.instance && r.authentic(o) == r.authentic(s) }
 	}
 	group := r.list(func(o *session) bool { return !o.outgoing && alike(o) })

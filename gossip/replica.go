@@ -26,14 +26,14 @@ const (
 	roundTripLimit = time.Second
 	recoverAfter   = 15 * time.Second
 	lockWait       = 5 * time.Second
-	firstAge       = 24 * time.Hour // of the disk with ReplicaConfig.First: longer than any firing can be late
+	firstAge       = 24 * time.Hour // the initial age of the disk with ReplicaConfig.First; longer than any firing can be late
 
-	// Beats follow a change of the connections soon, and other events a little later; both later in a large
-	// cluster. While nothing happens, a beat only looks for keys to refill and is not sent.
+	// A beat is due beatSoon after a connection changes, and beatLater after other events. Both delays grow in a large
+	// cluster. An idle node wakes every beatIdle to look for keys to refill, but sends nothing.
 	beatSoon, beatLater, beatIdle = 10 * time.Millisecond, 500 * time.Millisecond, 30 * time.Second
 )
 
-const maxEvents = 256 // that wait for a Replica, and that share one sync
+const maxEvents = 256 // the capacity of a Replica's event queue
 
 // ReplicaConfig holds the settings of a Replica.
 type ReplicaConfig struct {
@@ -49,8 +49,8 @@ type ReplicaConfig struct {
 	recoverAfter time.Duration // overridden by tests
 }
 
-// Replica is this process's part of the store: it drives a register.Node. It outlives the Managers that use it one
-// after the other, so that a changed cluster section does not make it forget anything.
+// Replica is this process's part of the store: it drives a register.Node. Successive Managers share one Replica, so
+// that a change to the cluster section of the configuration does not lose any state.
 type Replica struct {
 	cfg     ReplicaConfig
 	log     hclog.Logger
@@ -60,9 +60,9 @@ type Replica struct {
 	viewChanged chan struct{}
 	reachable   atomic.Bool
 	copying     atomic.Bool               // it started without data, and beats often until it has the values of the others
-	stuck       atomic.Pointer[time.Time] // since when it is not reachable although the election has a majority
+	stuck       atomic.Pointer[time.Time] // since when the store has lacked a majority although the election has one
 
-	// turn is held while the goroutine of the Manager runs. It alone uses the fields below then.
+	// turn is held while a Manager runs the event loop. Only that loop then uses the fields below.
 	turn sync.Mutex
 	m    *Manager
 	node *register.Node
@@ -74,12 +74,12 @@ type Replica struct {
 	beatAt core.Time          // uptime
 	joined core.Time          // the uptime at which it last became reachable
 	logged uint64             // the version of the members that was logged last
-	own    []register.Message // to itself
+	own    []register.Message // messages from this node to itself
 	aged   core.Time          // Disk.Age at the start
 }
 
-// OpenReplica returns the replica of a process that has just started, with what earlier ones left in the data
-// directory. See states.Open for the errors.
+// OpenReplica returns the replica of a process that has just started, with the states stored in the data directory. See
+// states.Open for the errors.
 func OpenReplica(cfg ReplicaConfig) (*Replica, error) {
 	if cfg.DataDir == "" {
 		return newReplica(cfg, nil, states.Content{}), nil
@@ -113,10 +113,11 @@ func newReplica(cfg ReplicaConfig, file *states.File, c states.Content) *Replica
 	return r
 }
 
-// margin is both how far clocks may differ and how long an empty node is silent.
+// margin is both the maximum difference between clocks, and how long a node that starts without data waits before it
+// answers.
 const margin = core.Time(election.ClockSkew / time.Millisecond)
 
-// copyLimit is for how long a node that reaches a majority counts as copying at most.
+// copyLimit is the longest time for which Replica.copying stays set after the node has reached a majority.
 const copyLimit = 5 * margin
 
 func millis(d time.Duration) core.Time { return core.Time(d.Milliseconds()) }
@@ -143,7 +144,7 @@ func (r *Replica) attach(m *Manager) {
 	r.m, r.beatAt = m, 0
 	r.outlets, r.inlets = make(map[string]*outlet), make(map[string]*inlet)
 	r.readClock()
-	for _, k := range r.calls { // they ended with the manager before, and must not keep their keys busy
+	for _, k := range r.calls { // These calls ended with the previous manager, and must not keep their keys busy.
 		k.retries, k.next = prepareRetries, nil
 	}
 	r.node.Abandon()
@@ -166,7 +167,7 @@ func (r *Replica) do(ctx context.Context, event func()) bool {
 	}
 }
 
-// run handles events until ctx ends. All that wait are handled together, so that they share a sync.
+// run handles events until ctx ends. All queued events are handled together, so that they share a sync.
 func (r *Replica) run(ctx context.Context) {
 	defer r.turn.Unlock()
 	defer r.reachable.Store(false)
@@ -227,7 +228,7 @@ func (r *Replica) step() core.Time {
 	return min(e.Sleep, r.beatAt-r.now.Uptime, cmp.Or(parked, e.Sleep), cmp.Or(check, e.Sleep))
 }
 
-// beat makes the node send beats. Those that repeat the one before are left out, so it repeats those of the peers.
+// beat makes the node send beats. Peers do not resend unchanged beats, so it also replays the last beat of each peer.
 func (r *Replica) beat() {
 	r.beatAt = r.now.Uptime + millis(beatIdle)
 	if young := margin - r.age(); young > 0 {
@@ -240,7 +241,8 @@ func (r *Replica) beat() {
 	}
 	for name, p := range r.routes {
 		r.repeatBeat(name, p)
-		// A clock that was set is noticed by the timeouts that follow, and one that was corrected by asking again.
+		// Timeouts may mean that a clock was changed, and a skewed clock may have been corrected. Measure again in both
+		// cases.
 		if r.timedOut || p.skewed {
 			if l := r.m.registry.linkAt(p.host); l != nil {
 				notify.Send(l.compare)
@@ -260,7 +262,8 @@ func (r *Replica) beatWithin(d time.Duration) {
 	r.beatAt = min(r.beatAt, r.now.Uptime+millis(d+perExtraPeers(r.m.dialledPeers(), max(d, beatLater/4))))
 }
 
-// survey publishes whether a majority would answer a request now, and returns whether one is connected.
+// survey records whether a majority would answer a request now. It returns whether a majority is connected, regardless
+// of their clocks.
 func (r *Replica) survey() (connected bool) {
 	list := r.node.Members()
 	r.m.noteStoreMembers(list)

@@ -39,8 +39,8 @@ const (
 type sessionConfig struct {
 	conn       net.Conn    // after the hello
 	instance   string      // of the other end, from its hello
-	outgoing   bool        // it is the session of a link
-	duplex     bool        // it is also the only session of the peer's link; see link.duplex
+	outgoing   bool        // the session belongs to a link of this node
+	duplex     bool        // the peer's link uses the same session; see link.duplex
 	checkpoint *checkpoint // nil unless the peer is a confined worker
 	host       string      // the configured peer that was dialled; "" if inbound
 	chain      []*x509.Certificate
@@ -67,13 +67,13 @@ type session struct {
 	close func(reason error) // only the first reason counts
 	wg    sync.WaitGroup
 
-	streams  sync.Map            // has the open ones as keys
+	streams  sync.Map            // the set of open streams
 	slots    chan struct{}       // one per stream of the peer
 	requests *semaphore.Weighted // one per request of the peer
 	asks     *semaphore.Weighted // one per request of Manager.Ask
 
-	paired    atomic.Bool // the one packet stream exists
-	storing   atomic.Bool // the one stream of the store exists
+	paired    atomic.Bool // the packet stream has been opened; only one is allowed
+	storing   atomic.Bool // the store's stream has been opened; only one is allowed
 	comparing atomic.Bool // the peer's clock is being measured
 }
 
@@ -142,15 +142,15 @@ func (s *session) wait() { s.wg.Wait() }
 // over reports whether the session has ended.
 func (s *session) over() bool { return s.ctx.Err() != nil }
 
-// fail ends the session after an error of a stream or ping. If yamux has shut down, that caused the error,
-// and accept knows the reason.
+// fail ends the session after a stream or ping has failed. If yamux has already shut down, the error is only a
+// consequence, and accept reports the real reason.
 func (s *session) fail(err error) {
 	if !s.mux.IsClosed() {
 		s.close(endReason(err))
 	}
 }
 
-// explain replaces the error of a stream by the reason for the end of its session, if that has ended.
+// explain returns the reason why the session has ended, or err if the session is still open.
 func (s *session) explain(err error) error {
 	if s.over() || s.mux.IsClosed() {
 		<-s.ctx.Done() // follows at once
@@ -196,7 +196,7 @@ func (s *session) serve(stream *muxStream) {
 	_ = stream.SetReadDeadline(time.Now().Add(kindTimeout))
 	_, err := io.ReadFull(stream, kind[:])
 	_ = stream.SetReadDeadline(time.Time{})
-	if err == nil && kind[0] != kindRequest { // A request counts by its size.
+	if err == nil && kind[0] != kindRequest { // Requests are charged to the rate limit later, by their size.
 		err = s.checkpoint.await(s.ctx, nil)
 	}
 	switch {
@@ -223,7 +223,7 @@ func (s *session) begin(kind byte) (*muxStream, error) {
 	return stream, nil
 }
 
-// open is begin for a stream that may stay silent.
+// open is like begin, but notifies the peer immediately. Use it for a stream that may have nothing to send for a while.
 func (s *session) open(kind byte) (*muxStream, error) {
 	stream, err := s.begin(kind)
 	if err != nil {

@@ -12,15 +12,15 @@ import (
 	"github.com/yacron2/yacron2/core/register"
 )
 
-// The messages of the store go one way, over one stream of the sender's outgoing session. Each frame is a length
-// of 32 bits and a register.Message. The nodes of its list are left out if the frame before had the same version.
+// The messages of the store go one way, over one stream of the sender's outgoing session. Each frame is a 32-bit length
+// and a register.Message. Members.Nodes is omitted if the previous frame had the same Members.Version.
 const (
 	frameTarget = 256 << 10 // bytes of requests or replies
-	maxFrame    = 32 << 20  // bytes; a beat has the keys of all jobs. As many may wait for the Replica.
+	maxFrame    = 32 << 20  // bytes; a beat can list all jobs. It also limits the bytes queued for the Replica.
 	outletQueue = 256       // messages
 )
 
-// quiet reports whether a beat only says where its sender stands. The same one is not sent again.
+// quiet reports whether a beat neither offers nor requests any values. An unchanged quiet beat is not sent again.
 func quiet(b *register.Beat) bool { return len(b.Copies)+len(b.Fetch) == 0 }
 
 // outlet is the sending end of a stream. Only the Replica uses it.
@@ -28,11 +28,11 @@ type outlet struct {
 	checkpoint *checkpoint // of the session
 	instance   string
 	queue      chan *register.Message
-	beat       *register.Beat // the newest that was queued, if it was quiet
+	beat       *register.Beat // the last queued beat, if it was quiet
 	version    uint64         // of the members in the newest message that was queued
 }
 
-// send queues a message, and reports whether there was room and it had something new.
+// send queues a message. It returns false if the message contains nothing new or the queue is full.
 func (o *outlet) send(m register.Message) bool {
 	if m.Members.Version != o.version {
 		o.beat = nil // The next change of members waits for a beat under the new list, even an unchanged beat.
@@ -104,10 +104,10 @@ func (m *Manager) sendStates(s *session) {
 // inlet is the receiving end of a stream. Only the Replica uses it.
 type inlet struct {
 	opened time.Time
-	// These are from the newest beat. The sender answers requests from its first beat on, except after one without
-	// a process: its disk has failed then.
+	// These fields come from the last beat. The sender answers requests from its first beat on. A beat with process 0
+	// means that its disk has failed, so it has stopped answering.
 	process, seen uint64
-	quiet         *register.Beat   // nil if it was not
+	quiet         *register.Beat   // the beat itself, if it was quiet
 	beatMembers   register.Members // the list that came with the beat
 
 	members register.Members // from the newest message
@@ -115,8 +115,8 @@ type inlet struct {
 
 func (in *inlet) answers() bool { return in != nil && in.process != 0 }
 
-// receiveStates reads the messages of a peer until its session ends. It begins when this node has connected to
-// the peer too, and so knows that it is a configured one.
+// receiveStates reads a peer's messages until the session ends. It first waits until this node has connected to the
+// peer too, which proves that the sender is a configured peer.
 func (m *Manager) receiveStates(stream *muxStream) {
 	defer stream.Close()
 	r, s, in := m.replica, stream.session, &inlet{opened: time.Now()}

@@ -75,8 +75,8 @@ func aged(jobs map[string]api.JobSummary, age time.Duration) map[string]api.JobS
 	return jobs
 }
 
-// Summarized returns the jobs for which Config.Summaries has to provide a summary. It sorts names. If some are left
-// out, one of them is included, so that the others count as truncated.
+// Summarized returns the jobs for which Config.Summaries has to provide a summary. It sorts names. If some jobs exceed
+// the limits, the result includes one of them, so that the summaries are marked as truncated.
 func Summarized(names []string) (needed []string) {
 	slices.Sort(names)
 	var omitted []string

@@ -28,7 +28,7 @@ type table struct {
 	newer    chan struct{} // closed and replaced after every change
 	closed   bool
 	viewNow  atomic.Pointer[election.View]
-	outdated atomic.Bool // viewNow does not have the newest change
+	outdated atomic.Bool // viewNow does not include the latest change
 }
 
 // ownState is the part of a view that does not come from the peers.
@@ -36,18 +36,18 @@ type ownState struct {
 	election.State
 	driftAfter int
 	appliedID  string             // see JobSet
-	distant    []election.Distant // on an ordinary worker, the confined ones
+	distant    []election.Distant // the confined workers, if this node is an ordinary worker
 }
 
-// reportsKept is how many versions a peer may miss and still fetch changes only, plus one for
-// each node that may join.
+// reportsKept is how many versions a peer may fall behind and still get a delta. The table keeps one more version for
+// each configured peer, because each peer that joins creates a version.
 const reportsKept = 32
 
 // row is what is known of one configured peer.
 type row struct {
 	peer       election.Peer
 	certExpiry pki.Expiry     // of the certificate in the newest handshake
-	refusal    string         // why a certificate keeps the open session from being renewed; "" if none does
+	refusal    string         // the certificate error that prevents renewing the open session, if any
 	shownSkew  *election.Skew // in the newest view
 	synced     string         // the newest job-set ID under which both ends agreed
 	version    uint64         // of the newest state
@@ -89,15 +89,15 @@ func (t *table) changed() <-chan struct{} {
 	return t.newer
 }
 
-// invalidate notes that something has changed. The view is computed when it is needed: in a large
-// cluster that starts, rows change far more often. t.mu is held.
+// invalidate marks the view as outdated. The view is computed on demand, because rows change far more often than they
+// are read while a large cluster starts. t.mu is held.
 func (t *table) invalidate() {
 	t.outdated.Store(true)
 	close(t.newer)
 	t.newer = make(chan struct{})
 }
 
-// current returns the view with the newest change. t.mu is held.
+// current returns an up-to-date view. t.mu is held.
 func (t *table) current() *election.View {
 	if t.outdated.Load() {
 		t.compute()
@@ -105,8 +105,7 @@ func (t *table) current() *election.View {
 	return t.viewNow.Load()
 }
 
-// compute makes the view of the rows, and a new version if peers must know of it. t.mu is
-// held.
+// compute builds the view from the rows, and creates a new version if the advertised state has changed. t.mu is held.
 func (t *table) compute() {
 	s := t.own.State
 	s.Peers = make([]election.Peer, len(t.rows))
@@ -174,7 +173,7 @@ func (t *table) reportSince(version uint64) (now wireState, then *wireState) {
 	return *t.report(), then
 }
 
-// reportNow returns the advertised state with the newest change.
+// reportNow returns the up-to-date advertised state.
 func (t *table) reportNow() wireState {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -209,7 +208,7 @@ func (t *table) self() election.Self {
 	return election.Self{NodeName: t.own.NodeName, InstanceID: t.own.InstanceID, JobSetID: t.own.JobSetID, DriftAfter: t.own.driftAfter}
 }
 
-// succeed records an answer of the peer in a row. instance is the one of the session.
+// succeed records a peer's state in its row. The authenticated instance ID of the session replaces the ID in the state.
 func (t *table) succeed(r *row, instance string, s state, scheduled bool) {
 	s.report.InstanceID = instance
 	t.mu.Lock()

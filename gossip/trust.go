@@ -27,8 +27,8 @@ func verifyChain(chain []*x509.Certificate, pool *x509.CertPool, host string, us
 	return err
 }
 
-// trustError is a failure of trust: a certificate of the peer that does not verify, a
-// certificate of ours that the peer refused, or an identity that is not the peer's.
+// trustError is a failed authentication: the peer's certificate is invalid, the peer has refused this node's
+// certificate, or the peer claims the identity of another node.
 type trustError struct{ text string }
 
 func (e *trustError) Error() string { return e.text }

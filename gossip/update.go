@@ -62,10 +62,10 @@ type keyUpdate struct {
 	changed bool
 	retries int
 	err     error
-	next    *keyUpdate // of a later call, which waits for this one because that was abandoned
+	next    *keyUpdate // a later update of the same key, which waits until this abandoned update has ended
 }
 
-// Update implements store.Store. Without a majority it waits a second for one.
+// Update implements store.Store. If no majority is connected, it waits up to a second before it fails.
 func (m *Manager) Update(ctx context.Context, keys []string, change store.Change) []error {
 	if m.cfg.confined() {
 		return m.updateWithinScope(ctx, keys, change)
@@ -127,8 +127,8 @@ type updates struct {
 	timedOut bool     // an update has failed since the last beat
 }
 
-// begin returns the keys whose update begins now. Without a majority, new calls wait or fail, and wait is the time
-// until the next one fails.
+// begin returns the keys whose update begins now. Without a majority, new calls wait until their deadline and then
+// fail. wait is the time until the next deadline.
 func (u *updates) begin(now core.Time, majority bool) (keys []string, wait core.Time) {
 	keys, u.again = u.again, nil
 	for ; len(u.parked) > 0; u.parked = u.parked[1:] {
@@ -171,9 +171,9 @@ func (u *updates) Change(key string, value []byte, fence core.Time, _ core.Clock
 	return next, k.err
 }
 
-// Failed implements register.Client. A prepare is repeated: the first one of a key only learns the epoch, and a
-// node whose margin ends just then refuses the second. So is a read that may have met a write, unless it has timed out.
-// An accept is not, because it may have been stored.
+// Failed implements register.Client. A failed prepare is retried, because the first prepare of a key may only learn the
+// epoch, and a node whose margin has just ended can refuse the second. A read is retried until its deadline, because it
+// may have overlapped a write. An accept is never retried, because it may have been stored.
 func (u *updates) Failed(key string, now core.Clock) {
 	k := u.calls[key]
 	if !k.changed && k.retries < prepareRetries && (!k.reads || now.Uptime < k.deadline) {

@@ -9,12 +9,13 @@ import (
 	"github.com/yacron2/yacron2/election"
 )
 
-// Voter keeps this process's votes on @reboot one-shots, and what it knows of their runs. It outlives the Managers
-// that share it, so that a changed cluster section does not run them again. The zero value is ready for use.
+// Voter keeps this process's votes on @reboot jobs, and records which of those jobs have run. Successive Managers share
+// one Voter, so that a change to the cluster section of the configuration does not run the jobs again. The zero value
+// is ready for use.
 type Voter struct {
 	mu      sync.Mutex
 	records election.OneShots
-	ran     atomic.Pointer[oneShots] // what they say
+	ran     atomic.Pointer[oneShots] // a summary of records that can be read without the lock
 }
 
 // oneShots is the advertised state of the @reboot jobs of the current job set.

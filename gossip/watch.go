@@ -18,7 +18,7 @@ import (
 	"github.com/yacron2/yacron2/internal/timing"
 )
 
-// watcher follows the views of a Manager.
+// watcher reacts to each new view of a Manager.
 type watcher struct {
 	m       *Manager
 	log     hclog.Logger
@@ -75,7 +75,7 @@ type loggedPeer struct {
 	skewed bool   // its clock was warned about
 }
 
-// logChanges logs the differences to the view before.
+// logChanges logs the differences from the previous view.
 func (w *watcher) logChanges(v *election.View) {
 	w.logPeers(v)
 	w.logConflicts(v)
@@ -128,7 +128,7 @@ func (w *watcher) logPeers(v *election.View) {
 	for i := range peers {
 		p := &peers[i]
 		if p.Indirect {
-			continue // The voters log those. Each worker would repeat it for all others.
+			continue // The voters log these peers. Otherwise every worker would log every other worker.
 		}
 		listed = listed || p.Status == election.StatusSelf
 		before := w.peers[p.Host]

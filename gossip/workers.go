@@ -8,9 +8,10 @@ var reservedKeys = []string{store.SettingKey(store.RosterSetting), store.Setting
 // JobSet describes the jobs that a node shares with the others.
 type JobSet struct {
 	ID string
-	// AppliedID is what a worker and its peers may have in common instead of the ID. It is "" without applied jobs.
+	// AppliedID is a fingerprint that ignores the variables of applied jobs, or "" if no jobs are applied. A worker
+	// agrees with a peer that has the same AppliedID, even if their IDs differ.
 	AppliedID string
-	// Empty says that there are no such jobs.
+	// Empty is set if the node has no shared jobs.
 	Empty bool
 }
 
@@ -27,7 +28,8 @@ type linkSlots struct{ dials, exchanges slots }
 
 func newLinkSlots() linkSlots { return linkSlots{make(slots, maxDials), make(slots, maxExchanges)} }
 
-// slots keeps the links to voters from waiting behind those to workers that do not answer.
+// slots returns the slots that the link uses. Workers have separate slots, so that unresponsive workers cannot delay
+// the links to voters.
 func (l *link) slots() linkSlots {
 	if l.m.isWorker(l.name) {
 		return l.m.workerSlots
@@ -35,8 +37,8 @@ func (l *link) slots() linkSlots {
 	return l.m.voterSlots
 }
 
-// pingedPeers returns the number of peers by which the pings to a host are paced. Voters notice each other's failure
-// equally fast with any number of workers.
+// pingedPeers returns the number of peers that determines the ping interval for a host. Between voters, it counts only
+// voters, so that adding workers does not slow down failover.
 func (m *Manager) pingedPeers(host string) int {
 	v := m.table.viewNow.Load()
 	if host == "" || v.Worker() || m.workerAt(host) {
@@ -52,7 +54,7 @@ func (t *table) appliedID() string {
 	return t.own.appliedID
 }
 
-// translate returns this node's job-set ID in place of another one, if the two have the same JobSet.AppliedID.
+// translate returns this node's job-set ID if appliedID matches this node's JobSet.AppliedID, and id otherwise.
 func (t *table) translate(id, appliedID string) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -62,8 +64,8 @@ func (t *table) translate(id, appliedID string) string {
 	return id
 }
 
-// lacksSharedJobs reports whether this node or a peer is a worker without shared jobs, so that they cannot differ.
-// t.mu is held.
+// lacksSharedJobs reports whether this node or the peer is a worker without shared jobs, in which case their job sets
+// cannot conflict. t.mu is held.
 func (t *table) lacksSharedJobs(r *row, s *state) bool {
 	return t.own.Worker && t.own.NoSharedJobs || r.peer.Worker && s.report.NoSharedJobs()
 }
