@@ -17,7 +17,10 @@ import (
 // never, which covers delay, reordering, duplication and loss. An attempt can time out at any moment.
 //
 // Replies are restricted, because they would multiply the states. A node receives the replies to an attempt in one batch,
-// in any selection and order, and later replies are lost. A scenario with unreduced has no such restriction.
+// in any selection and order, and later replies are lost. The scenario "unreduced" has no such restriction.
+//
+// model_test.go defines the machines, search_test.go the search, and reduce_test.go which states count as equal.
+// website/architecture.md lists the bounds, so keep it in step with the scenarios.
 
 var nodeNames = []string{"a", "b", "c", "d"}
 
@@ -57,8 +60,8 @@ var scenarios = []scenario{
 	{name: "lost disk", wroteLast: true, a: once, b: twice, fault: losesDisk, faulty: "abc", later: maxSkew},
 	{name: "lost disk, clock ahead", wroteLast: true, a: once, b: twice, fault: losesDisk, faulty: "c", later: maxSkew, due: maxSkew, aAhead: maxSkew},
 	{name: "lost disk, clock wrong", a: once, b: twice, fault: losesDisk, faulty: "c", later: 2 * maxSkew, due: 2 * maxSkew, aAhead: 2 * maxSkew},
-	{name: "voter joins", wroteLast: true, a: budget{updates: 1, listUpdates: 1}, b: once, members: "abcd"},
-	{name: "voter leaves", wroteLast: true, a: budget{updates: 1, listUpdates: 1}, b: once, members: "ac"},
+	{name: "voter joins", wroteLast: true, a: budget{updates: 1, listUpdates: 1}, b: once, members: "abcd", fault: crashes, faulty: "abc"},
+	{name: "voter leaves", wroteLast: true, a: budget{updates: 1, listUpdates: 1}, b: once, members: "ac", fault: crashes, faulty: "abc"},
 	// The majorities of two successive lists always overlap, so most rules about members matter only for a second change.
 	{name: "two voters leave", wroteLast: true, a: budget{updates: 2, listUpdates: 2, beats: 1}, b: once, c: budget{beats: 1},
 		members: "a", beats: "aa ca", cut: "ab ba"},
