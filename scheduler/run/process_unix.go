@@ -58,9 +58,25 @@ func ownPeak() int64 {
 func (s *Spec) attributes() *syscall.SysProcAttr {
 	attr := &syscall.SysProcAttr{Setsid: true}
 	if s.Cred != nil {
-		attr.Credential = &syscall.Credential{Uid: s.Cred.UID, Gid: s.Cred.GID, Groups: s.Cred.Groups}
+		attr.Credential = &syscall.Credential{Uid: s.Cred.UID, Gid: s.Cred.GID, Groups: s.Cred.groupsOn(runtime.GOOS)}
 	}
 	return attr
+}
+
+// groupsOn returns the argument of setgroups on an operating system. macOS rejects more than 16 groups, and uses the
+// first entry for the primary group.
+func (c *Credential) groupsOn(goos string) []uint32 {
+	if goos != "darwin" {
+		return c.Groups
+	}
+	const limit = 16
+	groups := []uint32{c.GID}
+	for _, g := range c.Groups {
+		if g != c.GID && len(groups) < limit {
+			groups = append(groups, g)
+		}
+	}
+	return groups
 }
 
 // SignalName returns the name of a signal, such as SIGKILL; "unknown" if it has none.
