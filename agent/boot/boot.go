@@ -3,7 +3,6 @@
 package boot
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -39,37 +38,11 @@ func Ran(log hclog.Logger, dataDir string, roots []string) (done map[string]bool
 	case filepath.Base(os.Getenv("RUNTIME_DIRECTORY")) == "yacron2": // set by the unit, also with User=
 		r.path = filepath.Join(os.Getenv("RUNTIME_DIRECTORY"), "reboot")
 	case os.Geteuid() == 0:
-		r.path = "/run/yacron2/reboot"
+		r.path = filepath.Join(systemRuntimeDir, "yacron2", "reboot")
 	case runtimeDir != "":
 		r.path = filepath.Join(runtimeDir, "yacron2", "reboot")
 	}
 	return r.ran(log, roots)
-}
-
-// bootID identifies the boot of the machine. A container starts at other times than the kernel that it
-// shares. If it runs systemd, the start of that counts as its boot. In other containers bootID returns "".
-func bootID() string {
-	text, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // only Linux has it
-	id := strings.TrimSpace(string(text))
-	switch {
-	case os.Getpid() == 1:
-		return ""
-	case exists("/run/systemd/container"):
-		return withInitStart(id)
-	case os.Getenv("KUBERNETES_SERVICE_HOST") != "" || os.Getenv("container") != "" || exists("/.dockerenv") || exists("/run/.containerenv"):
-		return ""
-	}
-	return id
-}
-
-// withInitStart appends the start time of process 1 to id. It returns "" if that is hidden.
-func withInitStart(id string) string {
-	const startTime = 19 // among the fields after the name
-	stat, _ := os.ReadFile("/proc/1/stat")
-	if fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:])); len(fields) > startTime {
-		return id + " " + fields[startTime]
-	}
-	return ""
 }
 
 func exists(path string) bool {

@@ -155,7 +155,7 @@ var errNoEntry = errors.New("no such entry")
 func outputFields(limit time.Duration, sep string, program ...string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, program[0], program[1:]...) //nolint:gosec // getent or id, with one word as its argument
+	cmd := exec.CommandContext(ctx, program[0], program[1:]...) //nolint:gosec // getent, id or ps, with one name or number as its argument
 	cmd.WaitDelay = time.Second
 	out, err := cmd.Output()
 	if ctx.Err() != nil {

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -97,18 +98,37 @@ func (System) Glob(pattern string) []string {
 	return slices.DeleteFunc(paths, func(path string) bool { return filepath.Base(path)[0] == '.' })
 }
 
-// CronRuns checks the PID file of Debian's cron and cronie.
-func (System) CronRuns() bool { return cronRuns("/run/crond.pid") }
+// CronRuns checks the PID file of Debian's cron and cronie, and the one of macOS and FreeBSD.
+func (System) CronRuns() bool {
+	if runtime.GOOS == "linux" {
+		return cronRuns("/run/crond.pid", programFromProc)
+	}
+	return cronRuns("/var/run/cron.pid", programFromPS)
+}
 
-func cronRuns(pidFile string) bool {
+func cronRuns(pidFile string, programOf func(pid int) string) bool {
 	text, _ := os.ReadFile(pidFile) // absent if no daemon runs
 	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	if err != nil {
 		return false
 	}
 	// The file outlives a killed daemon, and its number may belong to another process.
-	name, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "comm"))
-	return err == nil && slices.Contains([]string{"cron", "crond"}, strings.TrimSpace(string(name)))
+	return slices.Contains([]string{"cron", "crond"}, programOf(pid))
+}
+
+// programFromProc returns the name of the program that a process runs, or "" if the process does not exist.
+func programFromProc(pid int) string {
+	name, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "comm"))
+	return strings.TrimSpace(string(name))
+}
+
+// programFromPS is programFromProc for systems without /proc. On macOS, ps prints the whole path.
+func programFromPS(pid int) string {
+	path, err := outputFields(getentTimeout, "/", "/bin/ps", "-p", strconv.Itoa(pid), "-o", "comm=")
+	if err != nil {
+		return ""
+	}
+	return strings.TrimSpace(path[len(path)-1])
 }
 
 // KnowsZone looks for a zone file.

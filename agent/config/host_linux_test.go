@@ -6,9 +6,19 @@ import (
 	"path/filepath"
 	"strconv"
 	"testing"
+
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 func TestCronRuns(t *testing.T) {
+	t.Run("proc", func(t *testing.T) { testCronRuns(t, programFromProc) })
+	t.Run("ps", func(t *testing.T) {
+		testutil.Program(t, "/bin/ps", "procps")
+		testCronRuns(t, programFromPS)
+	})
+}
+
+func testCronRuns(t *testing.T, programOf func(int) string) {
 	program, err := exec.LookPath("sleep")
 	if err != nil {
 		t.Fatal(err)
@@ -28,11 +38,11 @@ func TestCronRuns(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if cronRuns(file) != want {
+		if cronRuns(file, programOf) != want {
 			t.Errorf("%q: not %v", text, want)
 		}
 	}
-	if cronRuns(filepath.Join(dir, "none")) {
+	if cronRuns(filepath.Join(dir, "none"), programOf) {
 		t.Error("cron runs without a file")
 	}
 }

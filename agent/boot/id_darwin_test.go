@@ -1,0 +1,9 @@
+package boot
+
+import "testing"
+
+func TestBootIDIsStable(t *testing.T) {
+	if first, second := bootID(), bootID(); first == "" || first != second {
+		t.Errorf("the boot IDs are %q and %q", first, second)
+	}
+}
