@@ -8,6 +8,13 @@ import (
 	"syscall"
 )
 
+// group needs no state here, because a process group is identified by the PID of its leader.
+type group struct{}
+
+func newGroup(*os.Process) (group, error) { return group{}, nil }
+
+func (group) close() {}
+
 func exitOfState(state *os.ProcessState, floor int64) exit {
 	return exitOf(state.Sys().(syscall.WaitStatus), state.SysUsage().(*syscall.Rusage), floor)
 }

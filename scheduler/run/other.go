@@ -16,6 +16,7 @@ type child struct {
 	pid     int
 	floor   int64 // own peak memory when it was started, see exitOf
 	process *os.Process
+	group   group
 }
 
 // startChild forks and executes. The error wraps the errno.
@@ -29,7 +30,13 @@ func startChild(l *launch) (*child, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &child{pid: process.Pid, floor: ownPeak(), process: process}, nil
+	g, err := newGroup(process)
+	if err != nil {
+		_ = process.Kill()
+		_ = process.Release()
+		return nil, err
+	}
+	return &child{pid: process.Pid, floor: ownPeak(), process: process, group: g}, nil
 }
 
 // wait blocks until the process has ended.
@@ -43,7 +50,7 @@ func (c *child) wait() (e exit, ok bool) {
 	return e, true
 }
 
-func (c *child) release() {}
+func (c *child) release() { c.group.close() }
 
 func (c *child) identity([2]*stream) Identity { return Identity{PID: c.pid} }
 

@@ -4,21 +4,29 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/windows"
 )
 
-// Windows has neither signals nor process groups that can be signalled to end, so both steps of a
-// cancellation terminate the process itself.
-
-func (c *child) terminateGroup() { _ = c.process.Kill() }
-
-func (c *child) killGroup() error { return c.process.Kill() }
-
-func (c *child) groupLives() bool { return false }
-
+// attributes returns how the child is started. It stays suspended until newGroup resumes it.
 func (s *Spec) attributes() *syscall.SysProcAttr {
-	return &syscall.SysProcAttr{HideWindow: true, CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
+	attr := &syscall.SysProcAttr{HideWindow: true, CreationFlags: windows.CREATE_NEW_PROCESS_GROUP | windows.CREATE_SUSPENDED}
+	if isCmdScript(s.Argv) {
+		// Go would escape quotes with backslashes, which cmd.exe does not understand. cmd.exe removes the outer
+		// pair of quotes, and interprets the text between them unchanged.
+		attr.CmdLine = syscall.EscapeArg(s.Argv[0]) + ` /c "` + s.Argv[2] + `"`
+	}
+	return attr
+}
+
+// isCmdScript reports whether argv has the form "cmd.exe /c SCRIPT".
+func isCmdScript(argv []string) bool {
+	program := strings.TrimSuffix(strings.ToLower(filepath.Base(argv[0])), ".exe")
+	return program == "cmd" && len(argv) == 3 && strings.EqualFold(argv[1], "/c")
 }
 
 func closeInherited() {}
