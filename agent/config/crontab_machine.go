@@ -39,7 +39,7 @@ func (jr *jobReader) crontabs(s *entry, defaults *node) []rawJob {
 		return nil
 	}
 	if jr.host.CronRuns() {
-		jr.warn(s.pos, "crontabs", "cron is running on this machine: both cron and the agent will start the jobs in these files", "systemctl disable --now cron (or crond)")
+		jr.warn(s.pos, "crontabs", "cron is running on this machine: both cron and the agent will start the jobs in these files", howToStopCron())
 	}
 	m := &machineCrontabs{jobReader: jr}
 	m.mailer, m.session, m.pam = m.defaultMail(defaults), m.sessionVariables(), m.readPAM()

@@ -106,6 +106,16 @@ func (System) CronRuns() bool {
 	return cronRuns("/var/run/cron.pid", programFromPS)
 }
 
+func howToStopCron() string {
+	switch runtime.GOOS {
+	case "darwin":
+		return "move the crontabs to a directory that cron does not read"
+	case "freebsd":
+		return "service cron stop && sysrc cron_enable=NO"
+	}
+	return "systemctl disable --now cron (or crond)"
+}
+
 func cronRuns(pidFile string, programOf func(pid int) string) bool {
 	text, _ := os.ReadFile(pidFile) // absent if no daemon runs
 	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
