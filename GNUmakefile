@@ -38,7 +38,7 @@ UNRACED_PKGS += ./agent/config
 UNRACED_PKGS += ./test/agentsim
 # These tests drive other processes, or read files. make race-long runs ./test/e2e with the detector in the agents.
 UNRACED_PKGS += ./test/browser ./test/chaos ./test/deploy ./test/doctest ./test/e2e ./test/hosttest ./test/monitoring \
-	./test/netcluster ./test/nettest ./test/realstore ./test/storetest ./test/testcluster ./test/uitest
+	./test/netcluster ./test/nettest ./test/realstore ./test/smoke ./test/storetest ./test/testcluster ./test/uitest
 # Generators and other programs for developers, which no release contains.
 UNRACED_PKGS += ./tools/...
 RACED       ?= $(filter-out $(shell $(GO) list $(UNRACED_PKGS)),$(shell $(GO) list $(PKGS)))
@@ -161,13 +161,19 @@ race: ## Run the short tests under the race detector; needs a C compiler
 precompile: ## Compile what make race needs, without running it
 	CGO_ENABLED=1 $(GO) list -race -export -deps -test $(RACED) >/dev/null
 
+.PHONY: test-wine
+test-wine: ## Run the smoke test with the Windows binary; needs Wine and the linker of mingw-w64
+	GOOS=windows GOARCH=amd64 $(GO) build -ldflags '-s -w' -o $(BIN).exe .
+	GOOS=windows GOARCH=amd64 YACRON2_E2E_BINARY='Z:$(abspath $(BIN)).exe' \
+		$(GOTEST) -count=1 -exec 'sh "$(CURDIR)/scripts/wine"' ./test/smoke
+
 PODMAN = $(shell command -v podman)
 
 # All parts are goals of one make, so that --keep-going runs the others after a failure.
 .PHONY: test-full
 test-full: stores uitools ## Run all tests, for a release; needs Linux, root and the programs in CONTRIBUTING.md
 	$(MAKE) -j 1 CHAOS_TIME=2m SOAK=2m FUZZTIME=1s ENGINE=podman \
-		test ui test-long race race-long netns systemd test-chaos upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
+		test ui test-wine test-long race race-long netns systemd test-chaos upgrades netchaos soak fuzz $(if $(PODMAN),test-image image containers)
 	$(if $(PODMAN),,@echo 'there is no podman: the image is not tested here')
 
 .PHONY: test-long
@@ -347,7 +353,7 @@ vet: fmtcheck ## Check formatting, go vet, and that go.mod is tidy
 	$(GO) vet $(PKGS)
 	$(GO) mod tidy -diff
 
-# The packages of the program. The test harnesses do not compile for Windows.
+# The packages of the program. Most test harnesses do not compile for Windows.
 PROGRAM := . ./agent/... ./api/... ./command/... ./election/... ./gossip/... ./lease/... ./scheduler/... \
 	./ui/... ./internal/exposition ./internal/pki ./internal/version
 
@@ -355,7 +361,7 @@ PROGRAM := . ./agent/... ./api/... ./command/... ./election/... ./gossip/... ./l
 cross: bin/sourcevet ## Type-check and vet everything for other systems, and the program for 32 bits
 	GOOS=darwin $< $(PKGS)
 	GOOS=freebsd $< $(PKGS)
-	GOOS=windows $< $(PROGRAM)
+	GOOS=windows $< $(PROGRAM) ./test/smoke
 	GOARCH=arm $< .
 
 bin/sourcevet: tools/lint/go.mod tools/lint/sourcevet/main.go
