@@ -14,9 +14,14 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  gate:
+  linux:
+    name: ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [basic, static, simulation, gossip, stores, chaos, browser, race] # defined in .ci/run
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 45
     container:
       image: golang:1.26-bookworm
       # Tests create namespaces, mounts and cgroups, and expect that orphans are reaped.
@@ -27,4 +32,34 @@ jobs:
           fetch-depth: 0 # tests build older versions from the history
           persist-credentials: false
       - uses: ./.github/actions/prepare
-      - run: .ci/run
+      - id: go
+        run: echo "version=$(go env GOVERSION)" >>"$GITHUB_OUTPUT"
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cache/go-build
+            ~/.cache/golangci-lint
+          key: ${{ matrix.part }}-${{ steps.go.outputs.version }}-${{ hashFiles('go.sum', 'tools/*/go.sum') }}
+      - run: .ci/run ${{ matrix.part }}
+
+  smoke:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    env:
+      CGO_ENABLED: "0"
+      YACRON2_E2E_BINARY: ${{ github.workspace }}/bin/yacron2${{ startsWith(matrix.os, 'windows') && '.exe' || '' }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - run: go build -o bin/ .
+      - run: go test -count=1 ./test/smoke
+      - if: runner.os == 'macOS'
+        run: go test -count=1 ./agent/boot
