@@ -130,7 +130,7 @@ test-gossip: ## Run the long tests of gossip and the agent, with clusters in one
 	$(GOTEST) -p 1 ./gossip ./agent ./agent/confine
 
 # Each mistake once, spread over the places. make test has those of a single agent, and make test-long has all.
-MISTAKES = voter-(program|env-file|dead|replaced)|worker-(tag|account|secret|crontab|cut-off)|confined-(tag|dead)|lease-(directory|job-file|frozen)
+MISTAKES = voter-(program|env-file|dead|replaced)|worker-(tag|account|secret|crontab|cut-off|behind)|confined-(tag|dead)|lease-(ahead|directory|job-file|frozen)
 
 .PHONY: test-problems
 test-problems: ## Check in simulated time that no job stops silently after MISTAKES, and that maintenance sends no message

@@ -114,7 +114,7 @@ func (a *Agent) installFirst(cfg *config.Config, diags config.Diagnostics) {
 	}
 	a.install(context.Background(), cfg, a.backends.plan(cfg), web)
 
-	now := time.Now()
+	now := a.clock.Now()
 	status := inspect.LoadStatus{Trigger: string(TriggerStart), At: now, LoadedAt: now, Problems: diags}
 	if diags.HasErrors() {
 		status.Failure = diags.Errors()
@@ -192,6 +192,7 @@ func (a *Agent) startSweeper() {
 func (a *Agent) startSelfReports() {
 	reporter := &hostjobs.SelfReporter{
 		Node: a.node, Report: a.inspector.SelfReport, History: a.history, Logger: a.logger("history"),
+		UsesLease: a.inspectorConfig().Local().UsesLease,
 		Clustered: func() bool { return a.config.Load().Cluster != nil },
 	}
 	reporter.Start()

@@ -31,6 +31,8 @@ type backend interface {
 	Adopt(next *backendPlan, set jobSet)
 	// PrepareHandover makes Stop omit what is not needed if another agent takes over at once.
 	PrepareHandover()
+	// CompareClocks is called after this node's clock was set.
+	CompareClocks()
 }
 
 // backendHealth is what a backend contributes to status and alarms.

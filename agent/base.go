@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -53,6 +54,10 @@ func newBase(opts Options, cfg *config.Config, dataDir string) (*base, error) {
 	}
 	b := &base{opts: opts, logs: logs, log: logs.Root.Named("agent"), instanceID: instance, dataInUse: dataDir}
 	b.clock = wallclock.New(nil)
+	if opts.Machine != nil {
+		b.clock = wallclock.New(func() (wall, monotonic time.Time) { return opts.Machine.Now(), time.Now() })
+		b.opts.now = opts.Machine.Now
+	}
 	b.name.Store(&node)
 	return b, nil
 }

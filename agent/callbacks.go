@@ -65,6 +65,11 @@ func (a *Agent) observe(e scheduler.Event) {
 		a.losses.ViewChanged()
 		a.schedules.ViewChanged(a.coordination.View())
 	}
+	if e.Kind == scheduler.ClockStepped {
+		if b := a.coordination.running(); b != nil {
+			b.CompareClocks()
+		}
+	}
 	a.reports.Observe(e)
 	a.metrics.Observe(e)
 	a.statsd.Observe(e)

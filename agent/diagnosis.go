@@ -47,7 +47,7 @@ func (d *diagnosis) findings() alarm.Findings {
 	}
 	err = cmp.Or(err, d.dispatcher.FailingWrites(time.Second))
 	f := alarm.FindingsOf(d.node(), view, err, d.away)
-	f.Troubles = append(f.Troubles, certificateTroubles(d.node(), d.certificates(), time.Now())...)
+	f.Troubles = append(f.Troubles, certificateTroubles(d.node(), d.certificates(), d.clock.Now())...)
 	if err := cmp.Or(disk, d.archive.Usage().Err); err != nil {
 		f.Troubles = append(f.Troubles, alarm.Trouble{Check: alarm.Disk, Node: d.node(), Grace: diskGrace,
 			Reason: "node " + d.node() + " cannot write to its dataDir: " + err.Error()})
@@ -76,7 +76,7 @@ func (d *diagnosis) Problems() (list health.List) {
 	}
 	view := d.coordination.View()
 	lacksStore := view != nil && view.Lease() != nil && !view.Quorate()
-	list.Partial = view == nil || lacksStore || !view.Settled() || !d.replicator.Synced()
+	list.Partial = view == nil || lacksStore || !view.Settled() || view.WrongClock() || !d.replicator.Synced()
 	return list
 }
 
@@ -93,6 +93,9 @@ func (d *diagnosis) OwnTroubles() (own []health.Problem) {
 	}
 	if texts := d.backendTroubles(); len(texts) > 0 && !repeatsFinding {
 		own = append(own, health.Trouble(health.CodeCluster, node, strings.Join(texts, "; ")))
+	}
+	if p := health.ClockTrouble(d.coordination.View()); p != nil {
+		own = append(own, *p)
 	}
 	if text := d.applied.Trouble(); text != "" {
 		own = append(own, health.Trouble(health.CodeApply, node, text))
@@ -149,6 +152,9 @@ func (d *diagnosis) dataDirTrouble() string {
 
 // backendTroubles lists what keeps this node from working with the others.
 func (d *diagnosis) backendTroubles() (list []string) {
+	if d.coordination.View().WrongClock() { // That is why the others refuse its writes.
+		return nil
+	}
 	if b := d.coordination.running(); b != nil {
 		list = b.Troubles()
 	}
@@ -161,6 +167,9 @@ func (d *diagnosis) backendTroubles() (list []string) {
 // Troubles lists the problems of the running backend and of the data directories.
 func (d *diagnosis) Troubles() []string {
 	list := d.backendTroubles()
+	if p := health.ClockTrouble(d.coordination.View()); p != nil {
+		list = append(list, strings.TrimSuffix(p.Cause, "."))
+	}
 	for _, trouble := range []string{d.applied.Trouble(), d.dataDirTrouble(), alarm.OtherJobs(d.coordination.View())} {
 		if trouble != "" {
 			list = append(list, trouble)

@@ -37,7 +37,7 @@ func TestChainsRespectRemoteStart(t *testing.T) {
 		open := startNode(t, "node-a", chainsOnTwoNodes+section("node-a"), "", nil)
 		protected := startNode(t, "node-b", chainsOnTwoNodes+section("node-b"), "  remoteStart: false\n", nil)
 		testutil.Await(t, "node-a knows node-b and its setting", func() bool {
-			report, _ := hostjobs.ReportOf(open.history.Host("node-b"), time.Now())
+			report, _ := hostjobs.ReportOf(open.history.Host("node-b"))
 			right, _ := open.dispatcher.Job("right")
 			return report.NoRemoteStart && right.Job.Decide(true, open.coordination.View()).Owner == "node-b"
 		})

@@ -53,6 +53,9 @@ func (b *leaseBackend) RemoveNode(ctx context.Context, node string, _ bool) (beh
 
 func (b *leaseBackend) Replication() (replication.Network, replication.Board) { return nil, b.Manager }
 
+// CompareClocks does nothing, because the manager notices a step of the clock by itself.
+func (*leaseBackend) CompareClocks() {}
+
 // A lease backend has no roster, no files and no connections between nodes.
 
 func (*leaseBackend) RosterState() roster.Cluster                    { return roster.Cluster{} }
@@ -152,6 +155,7 @@ func (b *backends) newLease(cluster *config.Cluster, set jobSet) (backend, error
 		JobSet:   leaseJobs(cluster, set),
 		Timing:   timing,
 		Store:    store,
+		Now:      b.opts.now,
 		Received: b.importPages,
 		Metrics:  b.metrics.Sink,
 		Logger:   b.logs.Root,

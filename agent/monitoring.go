@@ -105,6 +105,7 @@ func newSender(b *base, s storage, dispatcher *scheduler.Dispatcher) notifier.Se
 
 func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watcher {
 	return alarm.New(alarm.Config{
+		Clock:      b.clock,
 		Process:    b.instanceID,
 		Node:       b.node,
 		Store:      c.storage.history,

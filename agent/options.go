@@ -74,6 +74,8 @@ func (o Options) obstacle(spec run.Spec) string {
 // its files nor the clock.
 type Machine interface {
 	scheduler.Runner
+	// Now reads the machine's wall clock.
+	Now() time.Time
 	// Obstacle replaces run.Obstacle.
 	Obstacle(run.Spec) string
 	// Host is that of config.Sources.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/yacron2/yacron2/agent/config"
 	"github.com/yacron2/yacron2/agent/health"
@@ -43,7 +42,7 @@ func (a *Agent) reloadFor(ctx context.Context, trigger Trigger) error {
 	}
 	before := a.loaded.Load()
 	status := inspect.LoadStatus{
-		Trigger: string(trigger), By: scheduler.Origin(ctx), At: time.Now(), LoadedAt: before.LoadedAt,
+		Trigger: string(trigger), By: scheduler.Origin(ctx), At: a.clock.Now(), LoadedAt: before.LoadedAt,
 		Reloads: before.Reloads, Failures: before.Failures,
 	}
 	old := a.config.Load()

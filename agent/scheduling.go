@@ -43,6 +43,7 @@ func newScheduling(b *base, c schedulingConfig, down *cleanupStack) (scheduling,
 		TempDir: b.dataInUse,
 		Output:  c.storage.stored,
 
+		Now:      b.clock.Now,
 		ClockSet: watchClock(b, down),
 		Synced:   func() bool { return c.replicator().Synced() },
 		Shared:   func(peers int) uint64 { return c.replicator().Shared(peers) },

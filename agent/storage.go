@@ -36,7 +36,7 @@ func openStorage(b *base, previous *handover, ask archiveSource, down *cleanupSt
 	}
 	down.push("history", func(context.Context) error { return recent.Close() })
 
-	older := archive.Open(archive.Config{Dir: b.dataInUse, Recent: recent, Logger: log, Ask: ask})
+	older := archive.Open(archive.Config{Dir: b.dataInUse, Recent: recent, Logger: log, Ask: ask, Now: b.clock.Now, RetentionTime: recent.RetentionTime})
 	down.push("archive", func(context.Context) error { return older.Close() })
 
 	notes := trail.NoteStore{Node: b.node, History: recent, Archive: older, Logger: log}
@@ -55,13 +55,14 @@ func openHistory(b *base, previous *handover) (*history.DB, error) {
 		return history.Restore(previous.History)
 	}
 	if !b.durable() {
-		return history.NewMemory(), nil
+		return history.NewMemoryWith(history.DefaultLimits(), b.clock.Now), nil
 	}
 	if err := safefile.PrivateDir(b.dataInUse); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
 	file := history.DefaultFileConfig(filepath.Join(b.dataInUse, historyFile))
 	file.Logger = b.logger("history")
+	file.Now = b.clock.Now
 	file.Node = b.node()
 	file.HandedOver = previous.runIDs()
 	return history.OpenFile(file)

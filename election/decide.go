@@ -130,7 +130,7 @@ func (v *View) decideLeader(job string) Decision {
 	owner := v.JobOwner(job)
 	refusal, refused := v.refuseAsWorker(owner)
 	switch {
-	case v.Stopping():
+	case v.Stopping(), v.wrongClock:
 		return v.stopping(owner)
 	case refused:
 		return refusal
@@ -156,7 +156,7 @@ func (v *View) decidePreferLeader(job string) Decision {
 	owner, twin := v.AvailableOwner(job), v.lowerTwin(job)
 	refusal, refused := v.refuseAsWorker(owner)
 	switch l := v.Lease(); {
-	case v.Stopping():
+	case v.Stopping(), v.wrongClock:
 		return v.stopping(owner)
 	case refused:
 		return refusal
@@ -210,7 +210,7 @@ func (v *View) stopping(owner string) Decision {
 		return Decision{Code: CodeNoVote, Reason: v.state.Barred, Owner: owner}
 	}
 	d := Decision{Code: CodeStopping, Reason: "this node is stopping", Owner: owner}
-	if v.astray {
+	if v.wrongClock {
 		d.Reason = "this node hands over, because its clock differs from those of the others"
 	}
 	if owner != "" {

@@ -143,11 +143,10 @@ func (v *View) Among(s Selector) *View {
 	if l := v.state.Lease; l != nil {
 		among := *v
 		among.selector, among.state.Lease, among.state.ElectLeader, among.state.Distribution = s, nil, true, SingleLeader
+		among.wrongClock = false // The electorate has this node only if it is needed.
 		unchanged := len(l.Candidates) == 0
-		for _, c := range l.Candidates {
-			if s.Matches(c.NodeName, c.Tags) {
-				among.electorate, unchanged = append(among.electorate, c.NodeName), unchanged || c.Leads
-			}
+		for _, c := range l.candidatesFor(s) {
+			among.electorate, unchanged = append(among.electorate, c.NodeName), unchanged || c.Leads
 		}
 		among.availableElectorate = among.electorate
 		if unchanged {

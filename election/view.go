@@ -67,6 +67,10 @@ type Lease struct {
 	Differing []string
 	// Removed names the nodes that an operator has declared gone, and that have not returned. It is sorted.
 	Removed []string
+	// ClockOffsets has the live nodes whose clocks are too far from this node's, sorted by name. WrongClock is set if
+	// this node steps aside because of that.
+	ClockOffsets []ClockOffset
+	WrongClock   bool
 }
 
 // IsSilent reports whether a node is among Silent.
@@ -76,9 +80,10 @@ func (l *Lease) IsSilent(node string) bool {
 
 // Candidate is a node that can own a job with a Selector on a lease backend.
 type Candidate struct {
-	NodeName string
-	Tags     []string
-	Leads    bool
+	NodeName   string
+	Tags       []string
+	Leads      bool
+	WrongClock bool // see Lease.WrongClock
 }
 
 // View is an immutable snapshot with everything that follows from one State computed
@@ -115,7 +120,7 @@ type View struct {
 	availableElectorate []string // {me} ∪ mutual ∪ available contenders without stopping nodes
 	twins               []twin   // lower instances of this node's name
 	settled             bool
-	astray              bool // it hands over like a stopping node, because its clock is wrong
+	wrongClock          bool // it hands over like a stopping node, because its clock is wrong
 	unconfirmedMutual   bool // a mutual peer has not reported a quorum
 	conflicts           Conflicts
 }
@@ -127,6 +132,7 @@ func NewView(s State) *View {
 	if s.Lease != nil {
 		v.size, v.claimSize, v.quorum = 1, 1, 1
 		v.settled = true
+		v.wrongClock = s.Lease.WrongClock
 		return v
 	}
 	v.tags, v.impaired = s.tagsByNode(), s.impairedNames()
@@ -136,8 +142,8 @@ func NewView(s State) *View {
 	v.voters = s.Peers
 	v.size, v.claimSize = s.sizes()
 	v.quorum = Quorum(v.size)
-	v.astray = !s.Stopping && s.skewedPeers() >= v.quorum
-	v.state.Stopping = s.Stopping || v.astray || s.Barred != ""
+	v.wrongClock = !s.Stopping && s.skewedPeers() >= v.quorum
+	v.state.Stopping = s.Stopping || v.wrongClock || s.Barred != ""
 	v.conflicts, v.twins = findConflicts(&s, v.size), s.twins()
 	v.settled = s.converged()
 	mutual := s.mutualPeers(v.size)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
 )
 
 // The bounds of one comparison of two clocks.
@@ -53,6 +54,14 @@ func (r *roundTrip) skew() (ahead, maxError time.Duration, ok bool) {
 	back := r.answered.Sub(r.sent.Add(r.took))
 	// Halve first, so that arbitrary timestamps cannot overflow. The error includes the rounding.
 	return there/2 + back/2, (r.took-held)/2 + 2, true
+}
+
+// CompareClocks measures the clocks of all peers again. The agent calls it when this node's clock was set, so that the
+// node steps aside before it mistakes its refused writes for a lost majority.
+func (m *Manager) CompareClocks() {
+	for _, l := range m.links() {
+		notify.Send(l.compare)
+	}
 }
 
 // compareClock measures and records the peer's clock offset. After a failure, the last measurement stays.

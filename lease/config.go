@@ -32,7 +32,7 @@ type Config struct {
 	Metrics metrics.MetricSink
 	Logger  hclog.Logger // nil: silent
 
-	// Now reads the wall clock; nil means time.Now. Leadership does not depend on it.
+	// Now reads the wall clock; nil means time.Now. No deadline depends on it.
 	Now func() time.Time
 	// Clock measures all deadlines. It must be monotonic and should advance while the machine is
 	// suspended. nil means the system's clock, which does that on Linux.

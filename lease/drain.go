@@ -25,7 +25,7 @@ func (m *Manager) candidate() bool { return m.phase == running && !m.presence.yi
 func (p *presence) others(me string) (nodes []election.Candidate) {
 	for node, b := range p.beats {
 		if node != me && b.Phase == running {
-			nodes = append(nodes, election.Candidate{NodeName: node, Tags: b.Tags})
+			nodes = append(nodes, election.Candidate{NodeName: node, Tags: b.Tags, WrongClock: b.WrongClock})
 		}
 	}
 	slices.SortFunc(nodes, func(a, b election.Candidate) int { return cmp.Compare(a.NodeName, b.NodeName) })
@@ -36,6 +36,6 @@ func (p *presence) others(me string) (nodes []election.Candidate) {
 // read theirs.
 func (p *presence) mustYield(me string, others []election.Candidate, heard map[core.Holder]string, sentBeat bool) bool {
 	return slices.Contains(p.drained, me) && (!sentBeat || slices.ContainsFunc(others, func(c election.Candidate) bool {
-		return heard[p.beats[c.NodeName].Holder] != "" && !slices.Contains(p.drained, c.NodeName)
+		return heard[p.beats[c.NodeName].Holder] != "" && !slices.Contains(p.drained, c.NodeName) && !c.WrongClock
 	}))
 }

@@ -27,6 +27,7 @@ func (h *heartbeat) current() beat {
 	m := h.m
 	b := beat{Holder: m.cfg.Holder, Instance: m.cfg.Identity.InstanceID, Tags: m.jobs.Tags, JobSetID: m.jobs.ID,
 		Phase: m.phase, Regular: m.jobs.Placed, Count: h.sent.Count}
+	b.AsksTime, b.WrongClock = m.presence.clock.asks, m.presence.clock.wrong
 	if m.snapshot.Record.Own {
 		b.Hold = m.snapshot.Record.HoldID
 	}
@@ -48,12 +49,14 @@ func (h *heartbeat) run(ctx context.Context) {
 		}
 		m.mu.Lock()
 		p, w, now := &m.presence, m.watcher, m.clock()
-		if len(p.signs) > 0 {
+		if len(p.signs) > 0 || p.clock.asks || m.clockWasSet() {
 			m.publish()
 		}
 		own, stored := p.beats[m.cfg.Identity.NodeName]
+		timeIsDue := p.clock.wasAsked || now-h.sentAt >= clockBeatPause
+		owesTime := p.clock.wasSet || timeIsDue && p.mustTellTime(m.cfg.Identity.NodeName)
 		// A heartbeat also finds out whether a failing store accepts writes again.
-		needed := m.unwritten || own.Removed || !stored && now-h.sentAt < beatAge/2 || !reflect.DeepEqual(h.current(), h.sent)
+		needed := m.unwritten || owesTime || own.Removed || !stored && now-h.sentAt < beatAge/2 || !reflect.DeepEqual(h.current(), h.sent)
 		due, placed, fresh := now-h.sentAt >= pause, m.jobs.Placed || len(p.drained) > 0, m.view.Quorate()
 		differs := slices.Contains(m.view.Lease().Differing, m.cfg.Identity.NodeName) // the leader reports that
 		m.mu.Unlock()
@@ -69,12 +72,14 @@ func (h *heartbeat) send(ctx context.Context, final bool) {
 	m.mu.Lock()
 	p, b, now := &m.presence, h.current(), m.clock()
 	b.Count++
+	p.clock.wasSet, p.clock.wasAsked = false, false // After a failure, m.unwritten causes the next attempt.
 	if final {
 		b.Phase = stopped
 	}
 	m.mu.Unlock()
 	own, hashed := beatKey(m.cfg.Identity.NodeName)
 	stored := b
+	stored.Time = m.cfg.Now().UnixMilli()
 	if hashed {
 		stored.Node = m.cfg.Identity.NodeName
 	}

@@ -106,7 +106,7 @@ func New(cfg Config) (*Manager, error) {
 	m.recorder = m.newRecorder(cfg.JobSet.ID)
 	m.heartbeat = heartbeat{m: m, outdated: make(chan struct{}, 1)}
 	m.states = states{m: m, batches: newCoalescer(m.write), keys: map[string]bool{}, refollow: func() {}}
-	m.presence = presence{window: cfg.Timing.Duration, beats: map[string]seenBeat{}, signs: map[core.Holder]sign{}}
+	m.presence = presence{instance: cfg.Identity.InstanceID, window: cfg.Timing.Duration, beats: map[string]seenBeat{}, signs: map[core.Holder]sign{}}
 	m.pages = pages{cfg: &m.cfg, dirty: make(chan struct{}, 1)}
 	return m, nil
 }
@@ -237,9 +237,10 @@ func (m *Manager) View() *election.View {
 	return m.view
 }
 
-// catchUp recomputes the view if its time is over, because the process may have been frozen. mu is held.
+// catchUp recomputes the view if its time is over, because the process may have been frozen, or if the clock was set.
+// mu is held.
 func (m *Manager) catchUp() {
-	if m.expires != 0 && m.clock() >= m.expires {
+	if m.expires != 0 && m.clock() >= m.expires || m.view != nil && m.clockWasSet() {
 		m.publish()
 	}
 }

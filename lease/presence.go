@@ -37,6 +37,11 @@ type beat struct {
 	Removed  bool        `json:"removed,omitempty"` // see Manager.Remove
 	Regular  bool        `json:"regular,omitempty"` // the process writes heartbeats even while it is idle
 	Count    uint64      `json:"n"`
+
+	// Time is the node's wall clock in Unix milliseconds. It is 0 before version 0.6.
+	Time       int64 `json:"time,omitempty"`
+	AsksTime   bool  `json:"asks_time,omitempty"`   // the other nodes should write heartbeats
+	WrongClock bool  `json:"wrong_clock,omitempty"` // the node has stepped aside
 }
 
 // beatKey returns the key of a node's heartbeat, and whether that has a hash instead of a name that is too long.
@@ -54,6 +59,8 @@ type seenBeat struct {
 	key   string
 	value []byte
 	at    time.Duration
+	// timely is set if the heartbeat was seen when it was written. One that was already in the store can have any age.
+	timely bool
 }
 
 // sign is a sign of life of a holder.
@@ -64,9 +71,10 @@ type sign struct {
 
 // presence knows which nodes are running. The Manager's mu guards it.
 type presence struct {
-	window time.Duration       // for how long a heartbeat counts
-	beats  map[string]seenBeat // by node name
-	signs  map[core.Holder]sign
+	instance string              // the ID of this process
+	window   time.Duration       // for how long a heartbeat counts
+	beats    map[string]seenBeat // by node name
+	signs    map[core.Holder]sign
 
 	heard     map[core.Holder]string // replaced, never changed
 	reachable bool
@@ -74,17 +82,24 @@ type presence struct {
 	listened  time.Duration // when these were worked out
 
 	drained []string
+
+	following bool // the heartbeats that were already in the store have been read
+	clock     clockCheck
 }
 
 // saw takes the value of a heartbeat key.
 func (p *presence) saw(key string, value []byte, now time.Duration) {
-	b := seenBeat{key: key, value: value, at: now}
+	b := seenBeat{key: key, value: value, at: now, timely: p.following}
 	if json.Unmarshal(value, &b.beat) != nil {
 		maps.DeleteFunc(p.beats, func(_ string, old seenBeat) bool { return old.key == key })
 		return
 	}
 	node := cmp.Or(b.Node, strings.TrimPrefix(key, BeatPrefix))
-	switch before, known := p.beats[node]; {
+	before, known := p.beats[node]
+	if b.timely && b.Instance != p.instance && b.AsksTime && (b.Instance != before.Instance || !before.AsksTime) {
+		p.clock.wasAsked = true
+	}
+	switch {
 	case bytes.Equal(value, before.value):
 		return
 	case b.Phase == stopped: // the sign of an earlier holder would make this one gone
@@ -116,6 +131,7 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 			delete(p.signs, holder)
 		}
 	}
+	m.compareClocks(l, heard, now)
 	beats, leader := map[string]beat{}, ""
 	for node, b := range p.beats {
 		beats[node] = b.beat
@@ -137,7 +153,8 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 		case b.JobSetID != beats[leader].JobSetID:
 			l.Differing = append(l.Differing, node)
 		default:
-			l.Candidates = append(l.Candidates, election.Candidate{NodeName: node, Tags: b.Tags, Leads: node == leader})
+			wrongClock := b.WrongClock || node == me && l.WrongClock
+			l.Candidates = append(l.Candidates, election.Candidate{NodeName: node, Tags: b.Tags, Leads: node == leader, WrongClock: wrongClock})
 		}
 	}
 	slices.SortFunc(l.Candidates, func(a, b election.Candidate) int { return cmp.Compare(a.NodeName, b.NodeName) })
@@ -147,7 +164,7 @@ func (m *Manager) listen(l *election.Lease, now time.Duration) (changed bool) {
 	if !l.Full { // otherwise no node can write a heartbeat
 		l.Silent = p.silent(me, heard)
 	}
-	if yields := p.mustYield(me, l.Others, heard, m.heartbeat.sent.Count > 0); yields != p.yields {
+	if yields := l.WrongClock || p.mustYield(me, l.Others, heard, m.heartbeat.sent.Count > 0); yields != p.yields {
 		p.yields = yields
 		m.reread()
 	}

@@ -213,6 +213,7 @@ func (s *states) receive(ctx context.Context) {
 			beats = true
 		}
 	}
+	m.presence.following = true
 	if beats {
 		m.publish()
 	}

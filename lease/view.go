@@ -86,6 +86,7 @@ func differs(a, b *election.View) bool {
 	x, y := *a.Lease(), *b.Lease()
 	return a.JobSetID() != b.JobSetID() || a.Stopping() != b.Stopping() || !slices.Equal(a.State().Drained, b.State().Drained) ||
 		x.Fresh != y.Fresh || x.Leading != y.Leading || x.Own != y.Own || x.Full != y.Full || x.Holder != y.Holder || x.HolderID != y.HolderID ||
+		x.WrongClock != y.WrongClock || len(x.ClockOffsets) != len(y.ClockOffsets) ||
 		!reflect.DeepEqual(x.Candidates, y.Candidates) || !slices.Equal(x.Differing, y.Differing) || !slices.Equal(x.Removed, y.Removed)
 }
 
@@ -115,6 +116,8 @@ func (m *Manager) report(was, l *election.Lease) {
 			m.log.Info("this node leads now", "token", m.hold.Token, "expiry", l.Expiry.UTC().Format(time.RFC3339))
 		case m.phase != running:
 			m.log.Info("this node no longer leads: shutting down")
+		case l.WrongClock:
+			m.log.Info("this node no longer leads: its clock differs from those of the other nodes")
 		case m.presence.yields:
 			m.log.Info("this node no longer leads: it is drained")
 		case m.releasing: // wrote has logged the reason

@@ -46,6 +46,11 @@ func (c *clock) read(wall time.Time) time.Duration {
 	return step
 }
 
+// wasSet reports whether the wall clock was set since the last call of read.
+func (c *clock) wasSet() bool {
+	return (wallClock(c.source()).Sub(c.wall) - time.Since(c.mono)).Abs() >= stepLimit
+}
+
 // reading returns the clocks as the loop needs them.
 func (c *clock) reading() core.Clock {
 	wall, awake := wallClock(c.source()), time.Since(c.began)

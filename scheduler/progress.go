@@ -12,8 +12,10 @@ type Progress struct {
 	Shared bool // the state is that of the cluster, and not of this node alone
 	// Since is the instant after which each firing of the present schedule has an outcome, or is pending. It is
 	// zero if the state has another schedule.
-	Since   time.Time
-	Pending []history.Span // firings that are not decided, or whose records may not be written yet
+	Since time.Time
+	// FormerSince is the earlier value of Since, if that was lowered because the clock was set back.
+	FormerSince time.Time
+	Pending     []history.Span // firings that are not decided, or whose records may not be written yet
 	// Fenced is the instant up to which firings were decided in a state that was lost, or by an older version.
 	Fenced time.Time
 	// HeldUntil is set if the clock shows a time whose firings have already been decided. No firing starts until then.
@@ -38,6 +40,9 @@ func (d *Dispatcher) Progress(job string) *Progress {
 	p := &Progress{Shared: c.lane == sharedLane, Fenced: timeOf(max(own.Fence.UpTo, own.Fence.Lifted))}
 	if own.Progress.Follows(c.table) {
 		p.Since = timeOf(own.Progress.Since)
+		if own.Progress.Since <= own.Clocks.RewoundAt {
+			p.FormerSince = timeOf(own.Clocks.HighestSince)
+		}
 	}
 	p.SharesSchedule = len(c.firsts) > 1 && !e.job.step()
 	p.HeldUntil = timeOf(heldUntil(&own, millis(d.now())))

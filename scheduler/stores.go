@@ -50,6 +50,7 @@ type stores struct {
 var (
 	errNoStore  = errors.New("the cluster backend is not running")
 	errNoLease  = errors.New("this process does not hold the lease")
+	errClockSet = errors.New("the clock was set during the update")
 	errNoAnswer = errors.New("no majority has answered")
 )
 
@@ -136,6 +137,9 @@ func (s *stores) updateShared(keys []string) {
 			if l := s.roles.view; l != nil && l.Lease() != nil {
 				if l.Lease().Leading && read.Token == 0 && s.phase == phaseRunning {
 					return nil, errNoLease
+				}
+				if s.clock.wasSet() { // The roles are from before, and this node may have to step aside.
+					return nil, errClockSet
 				}
 				calls++
 				if calls > len(keys) && !l.Lease().Leading { // another node has written first, so the store works

@@ -58,7 +58,7 @@ func (w *Watcher) jobsOfDownHost(m Member, now time.Time) (jobs []*downJob) {
 		if switchedOff(job) || !w.isHostOf(job, m, len(runs) > 0) {
 			continue
 		}
-		j := &downJob{state: state{job: job, sum: job.TimesSum(), delay: delays[name]}, floor: w.cfg.Store.RunsSince(name)}
+		j := &downJob{state: state{clock: w.cfg.Clock, job: job, sum: job.TimesSum(), delay: delays[name]}, floor: w.cfg.Store.RunsSince(name)}
 		for _, r := range runs {
 			j.active = timing.Later(j.active, r.FinishedAt)
 			if r.Outcome == history.Success {

@@ -28,6 +28,7 @@ func MembersOf(view *election.View) (members []Member) {
 		for _, other := range lease.Others {
 			members = append(members, Member{
 				Name: other.NodeName, Tags: other.Tags, Described: true, Unreachable: !lease.Fresh, Majority: view.Quorate(),
+				Stopping: other.WrongClock,
 			})
 		}
 		return members

@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
 // state summarises a job's runs for the checks.
 type state struct {
+	clock   *wallclock.Clock
 	job     *scheduler.Job
 	sum     uint64        // job.TimesSum
 	delay   time.Duration // of its scheduled rounds on this node, by splay
@@ -84,12 +85,14 @@ func (c *check) appliesTo(job *scheduler.Job) bool {
 // sinceSuccess measures the time since the last success, excluding pauses. After a failure or a month, the record
 // stores the time of that success, because the history drops old runs.
 func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
-	start := timing.Later(r.Since, s.success)
+	start := s.clock.Latest(now, r.Since, s.success)
 	switch {
-	case start.IsZero(), r.Since.After(now.Add(maxSkew)):
-		r.Since = now // nothing is known of the job yet, or the clock was ahead
+	case start.IsZero() && r.Since.IsZero(): // nothing is known of the job yet
+		r.Since = now
 		return r, nil
-	case r.Since.IsZero(), s.success.After(r.Since) && (s.failed || now.Sub(s.success) >= checkRefresh):
+	case start.IsZero(): // The record is kept, because it may be this node's clock that is wrong.
+		start = s.clock.LastSet()
+	case r.Since.IsZero(), !start.Equal(r.Since) && (s.failed || now.Sub(s.success) >= checkRefresh):
 		r.Since = start
 	}
 	if !s.held.IsZero() {
@@ -97,10 +100,10 @@ func (s *state) sinceSuccess(limit time.Duration, r history.Alarm, now time.Time
 		return r, nil
 	}
 	if !r.Held.IsZero() {
-		start = s.heldUntil(r, now).Add(-max(0, r.Held.Sub(start)))
+		start = s.heldUntil(r, now).Add(-max(0, s.clock.Adjust(r.Held).Sub(s.clock.Adjust(start))))
 		r.Since, r.Held = start, time.Time{}
 	}
-	took := now.Sub(start)
+	took := now.Sub(s.clock.Adjust(start))
 	if s.success.IsZero() {
 		took -= s.delay // later successes are delayed alike
 	}
@@ -122,7 +125,7 @@ func (s *state) heldUntil(r history.Alarm, now time.Time) time.Time {
 // late checks for a due firing that has not started. It ignores firings that were due during a run on a node
 // that answered, during a pause or before the job had its schedule.
 func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
-	if r.Since.IsZero() || r.Since.After(now.Add(maxSkew)) || r.Schedule != s.sum {
+	if r.Since.IsZero() || wallclock.Misdated(s.clock.Adjust(r.Since), now) || r.Schedule != s.sum {
 		r.Since, r.Schedule, r.Held = now, s.sum, time.Time{}
 	}
 	if !s.held.IsZero() {
@@ -138,15 +141,12 @@ func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (histo
 	if s.running != nil && s.away.IsZero() || s.job.Schedule.Reboot() {
 		return r, nil
 	}
-	from := timing.Later(r.Since, s.active)
-	if !s.started.After(now) {
-		from = timing.Later(from, s.started)
+	from := s.clock.Latest(now, r.Since, s.active, s.started)
+	if !r.Open() { // the record may be from before the job was removed
+		from = s.clock.Latest(now, from, s.loaded, s.away)
 	}
-	if !r.Open() && !s.loaded.After(now) { // the record may be from before the job was removed
-		from = timing.Later(from, timing.Later(s.loaded, s.away))
-	}
-	due := s.job.Schedule.Next(from, s.job.Location)
-	waited := now.Sub(due.Add(s.delay))
+	due, dueAt := s.clock.NextDue(from, func(after time.Time) time.Time { return s.job.Schedule.Next(after, s.job.Location) })
+	waited := now.Sub(dueAt.Add(s.delay))
 	if due.IsZero() || waited < limit {
 		return r, nil
 	}
@@ -157,16 +157,16 @@ func (s *state) late(limit time.Duration, r history.Alarm, now time.Time) (histo
 // overlong checks for a run that has exceeded limit.
 func (s *state) overlong(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
 	run := s.running
-	if run == nil || !s.held.IsZero() || now.Sub(run.StartedAt) < limit {
+	if run == nil || !s.held.IsZero() || now.Sub(s.clock.Adjust(run.StartedAt)) < limit {
 		return r, nil
 	}
-	return r, &problem{id: run.ID, run: run.ID, observed: now.Sub(run.StartedAt),
+	return r, &problem{id: run.ID, run: run.ID, observed: now.Sub(s.clock.Adjust(run.StartedAt)),
 		reason: fmt.Sprintf("a run has been active since %s on node %s; maxRuntimeSeconds allows %s", instant(run.StartedAt), run.Node, limit)}
 }
 
 // unfinished looks for a round of the job's chain that has not finished in time.
 func (s *state) unfinished(limit time.Duration, r history.Alarm, now time.Time) (history.Alarm, *problem) {
-	began := s.round
+	began := s.clock.Adjust(s.round)
 	if s.delay > 0 && s.job.Schedule.Prev(s.round, s.job.Location).Equal(s.round) { // manual rounds have no delay
 		began = began.Add(s.delay)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -23,6 +24,7 @@ func evaluate(t *testing.T, name string, s state, r history.Alarm, from, to int,
 	t.Helper()
 	s.job = newJob(t, scheduler.SLA{MaxTimeSinceSuccess: 30 * time.Minute, LateAfter: 5 * time.Minute, MaxRuntime: 20 * time.Minute})
 	s.sum = s.job.ScheduleSum()
+	s.clock = wallclock.New(nil)
 	wrong := false
 	for minute := from; minute <= to; minute++ {
 		if change != nil {
@@ -167,9 +169,11 @@ func TestTurn(t *testing.T) {
 
 // A job is no longer late for a limit that a reload has removed.
 func TestRemovedLimit(t *testing.T) {
-	w := newWorld(t, 1, 1).nodes[0].watcher
+	m := newWorld(t, 1, 1).nodes[0]
+	w := m.watcher
 	for minute := range 15 {
-		w.evaluate(at(minute))
+		m.now = at(minute)
+		w.evaluate(m.now)
 	}
 	if late := w.Late("backup"); len(late) != 1 {
 		t.Fatalf("before the reload: late for %q", late)
@@ -194,7 +198,8 @@ func TestProblemIsStoredBeforeItIsReported(t *testing.T) {
 		stored = err == nil && bytes.Contains(file, []byte(`"problem":"`+a.Problem))
 	}
 	for minute := range 15 {
-		m.watcher.evaluate(at(minute))
+		m.now = at(minute)
+		m.watcher.evaluate(m.now)
 	}
 	if !stored {
 		t.Error("the file lacked the problem")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/yacron2/yacron2/agent/health"
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
@@ -215,12 +216,13 @@ func (w *Watcher) problemIsDue(c problemChange, now time.Time) bool {
 		isCertain := p.Kind == api.ConditionFailing && p.Grace == 0
 		return now.Sub(c.since) >= delayOf(p) || isCertain && w.inRestartLoop(now)
 	}
-	last := c.record.At
-	if last.After(now.Add(maxSkew)) { // it was written with a wrong clock
-		last = c.since
+	wall, last := w.cfg.Clock.Now(), w.cfg.Clock.Adjust(c.record.At)
+	waited := wall.Sub(last)
+	if wallclock.Misdated(last, wall) {
+		waited = now.Sub(c.since)
 	}
 	remindAfter := w.settings.Problems.RemindAfter
-	return remindAfter > 0 && !p.IsEvent() && isReported(c.record) && now.Sub(last) >= remindAfter
+	return remindAfter > 0 && !p.IsEvent() && isReported(c.record) && waited >= remindAfter
 }
 
 // endIsDue reports whether this node has to send the end of a problem. mu is held.
@@ -257,7 +259,7 @@ func (w *Watcher) recordChange(c problemChange, now time.Time) {
 		if next.Reminder {
 			r.Over = true // so that it is opened again, with a new ID
 		} else {
-			r.Since = now.UTC()
+			r.Since = w.cfg.Clock.Now().UTC()
 		}
 	}
 	if w.isDisputed(r, now) {

@@ -29,7 +29,7 @@ func (w *Watcher) retire(earlier map[string]*watched) {
 	for name, old := range earlier {
 		for _, c := range old.checks {
 			if key := (retiredKey{name, c.name, old.shared}); !w.has(key) {
-				w.retired[key] = &watched{state: state{job: old.job}, shared: old.shared, elect: old.elect, late: make(map[string]bool),
+				w.retired[key] = &watched{state: state{clock: old.clock, job: old.job}, shared: old.shared, elect: old.elect, late: make(map[string]bool),
 					checks: []*check{{c.name, c.limit, noProblem, "the job, its limit or the nodes that run it have changed, so this is no longer monitored"}}}
 			}
 		}

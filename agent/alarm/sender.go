@@ -18,6 +18,8 @@ type candidate struct {
 // rank prefers the nodes that know most: the voters, and among them those with a majority.
 func (c candidate) rank() int {
 	switch {
+	case c.Stopping: // It has stepped aside because of its clock, so the other nodes do not count on it.
+		return 3
 	case c.Worker:
 		return 2
 	case !c.Majority:
@@ -45,7 +47,8 @@ func (w *Watcher) senders() []string {
 	role := w.cfg.Role()
 	var candidates []candidate
 	if since := w.SendsProblemsSince(); !since.IsZero() {
-		candidates = append(candidates, candidate{Member{Name: w.cfg.Node(), Majority: role.Majority, Worker: role.Worker}, since})
+		self := Member{Name: w.cfg.Node(), Majority: role.Majority, Worker: role.Worker, Stopping: role.view.WrongClock()}
+		candidates = append(candidates, candidate{self, since})
 	}
 	others := w.cfg.ProblemSenders()
 	for _, m := range role.Members {

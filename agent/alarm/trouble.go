@@ -63,8 +63,8 @@ func FindingsOf(node string, view *election.View, err error, away Away) Findings
 		return f
 	}
 	switch {
-	case view.State().Barred != "", view.Worker():
-		return f // the voters report
+	case view.State().Barred != "", view.Worker(), view.WrongClock():
+		return f // the other voters report
 	case !view.Settled() || view.Stopping():
 	case leaderJobsRun(view):
 		f.Undecided = nil
@@ -75,7 +75,7 @@ func FindingsOf(node string, view *election.View, err error, away Away) Findings
 		allowForLegacyPeers(t, view)
 		f.Troubles = append(f.Troubles, *t)
 	} else if err != nil {
-		f.Troubles = append(f.Troubles, Trouble{Check: NoQuorum, Grace: store.OutageGrace, Reason: err.Error()})
+		f.Troubles = append(f.Troubles, Trouble{Check: NoQuorum, Grace: store.OutageGrace, Reason: clockObstacle(node, view) + err.Error()})
 	}
 	var others, older []string
 	for _, p := range view.Peers() {
@@ -107,6 +107,20 @@ func FindingsOf(node string, view *election.View, err error, away Away) Findings
 		f.Troubles = append(f.Troubles, legacyNodesTrouble(node, older))
 	}
 	return f
+}
+
+// clockObstacle names the voters that refuse this node's writes because of their clocks. It is "" if there are none.
+func clockObstacle(node string, view *election.View) string {
+	var voters []string
+	for _, other := range view.ClockOffsets() {
+		if view.Lease() == nil && !view.IsWorker(other.Node) {
+			voters = append(voters, other.Node)
+		}
+	}
+	if len(voters) == 0 {
+		return ""
+	}
+	return "the clock of " + node + " differs from that of " + strings.Join(voters, ", ") + ", so synchronize the clocks with NTP; "
 }
 
 // OtherJobs says which nodes have other jobs than the holder of the lease; "" if none has. view may be nil.

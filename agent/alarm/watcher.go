@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -23,9 +24,6 @@ const (
 	// startGrace suppresses reports while a new process catches up on due firings and syncs with its peers.
 	startGrace = 10 * time.Second
 
-	// maxSkew is how far ahead of this node's clock a recorded time may be.
-	maxSkew = time.Minute
-
 	// Delays between becoming the reporting node and sending the first message.
 	majorityDelay = 2 * time.Second
 	minorityDelay = 5 * time.Second
@@ -36,6 +34,7 @@ type Config struct {
 	Process string // the instance ID of this process
 	Node    func() string
 	Store   *history.DB
+	Clock   *wallclock.Clock
 	Role    func() Role
 	// Findings returns the current cluster problems.
 	Findings func() Findings
@@ -108,17 +107,18 @@ type Watcher struct {
 // watched is a job with limits.
 type watched struct {
 	state
-	shared  bool      // one node of the cluster runs each firing
-	elect   bool      // as in Settings
-	version [4]uint64 // of the runs that state was read from
-	read    bool
-	added   bool      // by a reload, and not evaluated since
-	edited  bool      // a reload has changed its limits or its schedule, and it was not evaluated since
-	ahead   time.Time // the newest time of a run that was in the future
-	noticed time.Time // when that was found
-	checks  []*check  // those with a limit
-	late    map[string]bool
-	counts  map[string]uint64 // problems that this node has reported
+	shared    bool      // one node of the cluster runs each firing
+	elect     bool      // as in Settings
+	version   [4]uint64 // of the runs that state was read from
+	read      bool
+	readSince time.Time // the clock had last been set then
+	added     bool      // by a reload, and not evaluated since
+	edited    bool      // a reload has changed its limits or its schedule, and it was not evaluated since
+	ahead     time.Time // the newest time of a run that was in the future
+	noticed   time.Time // when that was found
+	checks    []*check  // those with a limit
+	late      map[string]bool
+	counts    map[string]uint64 // problems that this node has reported
 }
 
 // New returns a Watcher that watches nothing yet.
@@ -166,7 +166,7 @@ func (w *Watcher) Apply(s Settings) {
 		if job.SLA == (scheduler.SLA{}) {
 			continue
 		}
-		j := &watched{state: state{job: job, sum: job.TimesSum()}, elect: s.Elect, shared: s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil}
+		j := &watched{state: state{clock: w.cfg.Clock, job: job, sum: job.TimesSum()}, elect: s.Elect, shared: s.Elect && job.ClusterPolicy != election.EveryNode && job.Crontab == nil}
 		j.delay = delays[job.Name]
 		if !j.shared && !job.Local && job.Crontab == nil {
 			w.everyNode[job.Name] = job
@@ -230,7 +230,7 @@ func (w *Watcher) evaluate(now time.Time) {
 	if s, _ := w.watching(); s.Cluster {
 		findings = w.cfg.Findings()
 	}
-	wall := now.UTC().Round(0) // what is recorded is compared with what comes from other nodes
+	wall := w.cfg.Clock.Now().UTC() // what is recorded is compared with what comes from other nodes
 	var send []func()
 	w.mu.Lock()
 	reports := w.mayReport(role, now)
@@ -296,8 +296,8 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 	if j.added {
 		j.added, j.loaded = false, now
 	}
-	if version := w.cfg.Store.RunsVersion(j.job.Name); !j.read || version != j.version || j.active.After(now.Add(maxSkew)) {
-		j.read, j.version = true, version
+	if version := w.cfg.Store.RunsVersion(j.job.Name); !j.read || version != j.version || !j.readSince.Equal(j.clock.LastSet()) {
+		j.version, j.readSince = version, j.clock.LastSet()
 		j.success, j.active, j.failed = time.Time{}, time.Time{}, false
 		j.failure = ""
 		runs := w.cfg.Store.Runs(j.job.Name) // those of other nodes would displace them
@@ -313,13 +313,14 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 			}
 			j.failed = r.Outcome != history.Success
 			if !j.failed {
-				j.success = timing.Later(j.success, j.clampedTime(r.FinishedAt, now))
+				j.success = j.clock.Latest(now, j.success, j.clampedTime(r.FinishedAt, now))
 				j.failure = ""
 			} else if r.Outcome != history.Cancelled {
 				j.failure = r.ID
 			}
-			j.active = timing.Later(j.active, j.clampedTime(timing.Later(r.Firing, timing.Later(r.StartedAt, r.FinishedAt)), now))
+			j.active = j.clock.Latest(now, j.active, j.clampedTime(timing.Later(r.Firing, timing.Later(r.StartedAt, r.FinishedAt)), now))
 		}
+		j.read = true
 	}
 	if j.job.SLA.MaxChainRuntime > 0 {
 		j.round, j.cause = w.cfg.Unfinished(j.job.Name)
@@ -346,14 +347,17 @@ func (w *Watcher) update(j *watched, node string, now time.Time) {
 	}
 }
 
-// clampedTime replaces a future timestamp with the time when it was first seen. Otherwise a run on a node whose clock
-// was ahead would hide that the job is late.
+// clampedTime replaces a future timestamp with the time when its record arrived. The result is zero for a record that
+// was there from the start. Otherwise a run on a node whose clock was ahead would hide that the job is late.
 func (j *watched) clampedTime(at, now time.Time) time.Time {
-	if !at.After(now.Add(maxSkew)) {
+	if !wallclock.InFuture(j.clock.Adjust(at), now) {
 		return at
 	}
-	if at.After(j.ahead) || j.noticed.After(now) {
-		j.ahead, j.noticed = at, now
+	if at.After(j.ahead) {
+		j.ahead = at
+		if j.read {
+			j.noticed = now
+		}
 	}
 	return j.noticed
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
@@ -131,7 +132,8 @@ func (m *member) start() {
 		}
 	}
 	m.up, m.process, m.rows = true, fmt.Sprint(m.host(), m.now.Unix()), map[int]election.Peer{}
-	m.watcher = New(Config{Process: m.process, Node: m.name, Store: m.store, Role: m.role, Report: m.notify, Beat: m.heartbeat, Findings: m.findings,
+	clock := wallclock.New(func() (wall, monotonic time.Time) { return m.now, m.now })
+	m.watcher = New(Config{Process: m.process, Clock: clock, Node: m.name, Store: m.store, Role: m.role, Report: m.notify, Beat: m.heartbeat, Findings: m.findings,
 		Reaches: func(node string) bool {
 			return slices.ContainsFunc(m.nodes, func(o *member) bool { return o.name() == node && (o == m || m.reaches(o)) })
 		},

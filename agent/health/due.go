@@ -65,7 +65,7 @@ func (s subject) missed() (found []finding) {
 		if f.Node != "" && !s.Alone && s.Host == "" { // otherwise the host goes without saying
 			f.Detail += " on " + f.Node
 		}
-		f.Detail += ": " + m.Reason
+		f.Detail += ": " + m.Reason + s.clockCause()
 		switch {
 		case m.Rerun:
 			f.Advice = "A later run has started, but has not succeeded. To see it"

@@ -29,15 +29,16 @@ type Facts struct {
 	Pause *api.Pause
 
 	// Where it should run.
-	Places      []Place
-	Excluded    bool // the node that judges is not among them
-	Unmatched   bool // it is certain that no member matches its nodes
-	Withheld    []api.Withheld
-	Runners     []string // the nodes to which a firing would go, whether or not they have paused the job
-	Unavailable string   // why none of the Places can own it
-	StateError  string   // why the shared state of its chain cannot be read or written
-	Outvoted    string   // why this node's version of the job does not run; see Dispute
-	CutOff      string   // why this node is not part of the cluster that has to assign the job
+	Places       []Place
+	Excluded     bool // the node that judges is not among them
+	Unmatched    bool // it is certain that no member matches its nodes
+	Withheld     []api.Withheld
+	Runners      []string // the nodes to which a firing would go, whether or not they have paused the job
+	SteppedAside []string // the Places whose clocks are wrong, if no node can run the job
+	Unavailable  string   // why none of the Places can own it
+	StateError   string   // why the shared state of its chain cannot be read or written
+	Outvoted     string   // why this node's version of the job does not run; see Dispute
+	CutOff       string   // why this node is not part of the cluster that has to assign the job
 
 	// What has happened. With PerHost, Latest and Misses have an entry for each host, the newest first.
 	Latest      []api.Run // the ended runs that count; successes may be left out
@@ -46,6 +47,8 @@ type Facts struct {
 	Interrupted []api.RunningRun // on nodes that do not answer
 	JustLost    []api.Run        // lost runs that have been out of Latest for less than LossKept
 	Unaccounted time.Time        // of a job that the nodes share; see Evidence
+	HeldUntil   time.Time        // of a job that the nodes share; see scheduler.Progress
+	Misdated    bool             // the newest run is dated in the future, and was left out
 	Outstanding *Outstanding     // of a job that the nodes share; may be nil
 	Killed      []string         // the IDs of the runs in Latest that their agent cancelled at shutdown
 	Obstacle    string           // what keeps the unaccounted firing from starting, if that is known

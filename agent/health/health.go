@@ -44,7 +44,7 @@ func (f *finding) isQuiet() bool { return f.retryAhead || f.tolerated || f.drain
 
 // rules find what is wrong with a job, the worst first.
 var rules = []func(subject) []finding{
-	subject.withoutState, subject.cutOff, subject.outvoted, subject.withoutHost, subject.unready,
+	subject.withoutState, subject.cutOff, subject.outvoted, subject.withoutHost, subject.unready, subject.heldByClock,
 	subject.failing, subject.interrupted, subject.lostBefore, subject.missed,
 	subject.stranded, subject.overdue, subject.unaccounted,
 }

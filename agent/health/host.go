@@ -60,8 +60,10 @@ func (s subject) withoutHost() []finding {
 		c.Advice = "Correct nodes, or add the tag to cluster.tags of a node. To see the tags"
 	case AllDown(s.Places):
 		return s.hostsDown(c)
+	case len(s.SteppedAside) > 0 && len(s.SteppedAside) == len(s.Places):
+		c.Detail = "no node can run it" + s.clockCause()
 	case s.Unavailable != "":
-		c.Detail = s.Unavailable
+		c.Detail = s.Unavailable + s.clockCause()
 	default:
 		return nil
 	}

@@ -2,6 +2,7 @@ package health
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -138,7 +139,10 @@ func (l *List) holdOverdue(v Verdict) {
 	}
 }
 
-// durationText formats a duration in whole seconds, without trailing units that are zero.
+// durationText formats a duration in whole seconds, without trailing units that are zero. Long durations are in days.
 func durationText(d time.Duration) string {
+	if days := int64(d / (24 * time.Hour)); days >= 10 {
+		return fmt.Sprint(days, " days")
+	}
 	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.Round(time.Second).String())
 }

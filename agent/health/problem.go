@@ -113,7 +113,7 @@ func (l *List) AddJob(v Verdict) {
 
 // holdUnknown keeps those problems of a job undecided whose end this node could not see.
 func (l *List) holdUnknown(s subject) {
-	if s.LastRun == nil { // the node may lack the records
+	if s.LastRun == nil || s.Misdated { // the node may lack the records
 		l.Hold(api.ConditionFailing, s.Name, s.scope(s.Host))
 		l.Hold(api.ConditionMissed, s.Name, s.scope(s.Host))
 	}
@@ -174,7 +174,7 @@ func (s subject) problemOf(f *finding) Problem {
 	case f.Code == api.CodeInterrupted:
 		p.Grace = interruptedGrace
 	case f.isResult():
-	case f.overdue:
+	case f.overdue, f.Code == CodeClock:
 		p.Grace = overdueGrace
 	default:
 		p.Grace = DefaultGrace

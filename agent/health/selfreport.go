@@ -32,6 +32,7 @@ type JobReport struct {
 	// The rest is set only if each host decides its own firings.
 	StateError  string       `json:"state_error,omitempty"`
 	Unaccounted time.Time    `json:"unaccounted,omitzero"` // see Evidence.Unaccounted
+	HeldUntil   time.Time    `json:"held_until,omitzero"`  // as in Facts
 	Outstanding *Outstanding `json:"outstanding,omitempty"`
 	Overdue     []string     `json:"overdue,omitempty"` // as in api.Job
 
@@ -45,7 +46,8 @@ type JobReport struct {
 
 // IsZero reports whether there is nothing to say.
 func (r *JobReport) IsZero() bool {
-	return r.Lacks == "" && r.StateError == "" && r.Unaccounted.IsZero() && len(r.Overdue) == 0 && r.Failed == nil && r.Missed == nil && r.Outstanding == nil
+	return r.Lacks == "" && r.StateError == "" && r.Unaccounted.IsZero() && len(r.Overdue) == 0 && r.Failed == nil && r.Missed == nil &&
+		r.Outstanding == nil && r.HeldUntil.IsZero()
 }
 
 // confinedGrace is the least Problem.Grace of a confined worker's trouble. It bounds the rate of messages.
@@ -97,7 +99,8 @@ func (r *SelfReport) Outline() string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Jobs)) {
 		j := r.Jobs[name]
-		fmt.Fprintln(&outline, name, j.Lacks == "", j.StateError == "", j.Unaccounted.IsZero(), j.Overdue, j.Failed == nil, j.FailedAgain, j.Missed == nil, j.Outstanding == nil)
+		fmt.Fprintln(&outline, name, j.Lacks == "", j.StateError == "", j.Unaccounted.IsZero(), j.Overdue, j.Failed == nil, j.FailedAgain, j.Missed == nil,
+			j.Outstanding == nil, j.HeldUntil.IsZero())
 	}
 	if r.NoRemoteStart {
 		fmt.Fprintln(&outline, "no remote start")
@@ -129,7 +132,7 @@ func (r *SelfReport) Within(room int, node string) SelfReport {
 		job := r.Jobs[name]
 		if fits(name, job) {
 			short.Jobs[name] = job
-		} else if job.StateError != "" || !job.Unaccounted.IsZero() || len(job.Overdue) > 0 || job.IsOverdue {
+		} else if job.StateError != "" || !job.Unaccounted.IsZero() || len(job.Overdue) > 0 || job.IsOverdue || !job.HeldUntil.IsZero() {
 			omitted = true
 		}
 	}

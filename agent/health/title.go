@@ -51,7 +51,7 @@ var troubleTitles = map[string]titles{
 	codeUndelivered:       {"Node HOST cannot deliver reports", "Node HOST no longer has undelivered reports"},
 	codeMember:            {"The membership of HOST needs attention", "The membership of HOST no longer needs attention"},
 	codeOneWay:            {"The connection to HOST works in only one direction", "The connection to HOST works again"},
-	codeClock:             {"The clock of HOST differs from the cluster's", "The clock of HOST agrees with the cluster's again"},
+	CodeClock:             {"The clock of HOST differs from the cluster's", "The clock of HOST agrees with the cluster's again"},
 	codeSettings:          {"Node HOST has different cluster settings", "Node HOST has the same cluster settings again"},
 	codeMore:              {"Node HOST has more problems than it can list", "Node HOST can list all its problems again"},
 }

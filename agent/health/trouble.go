@@ -14,6 +14,7 @@ const (
 	CodeReload  = "reload-failed"
 	CodeApply   = "apply-failed"
 	CodeCluster = "cluster" // of the backend or the member list on one node
+	CodeClock   = "clock"   // also for a job that a wrong clock has stopped
 	CodeSignal  = "cannot-signal"
 
 	codeDisk        = "disk" // as in onTrouble
@@ -24,7 +25,6 @@ const (
 	codeUndelivered = "undelivered"
 	codeMember      = "member"
 	codeOneWay      = "one-way"
-	codeClock       = "clock"
 	codeSettings    = "settings-differ"
 	codeMore        = "more"
 )
@@ -134,7 +134,7 @@ func peerTrouble(c *api.Cluster, p *api.Peer) (code, cause string) {
 	case p.Impaired:
 		return codeDisk, "The disk of " + name + " fails or hangs, so it does not count for a majority, and leads only if no other node can. Run `yacron2 status` there."
 	case p.Clock != nil && p.Clock.Excessive:
-		return codeClock, fmt.Sprintf("The clock of %s differs from this node's by %+.3fs: claims are rejected at 2 s or more. Synchronize both clocks with NTP.", name, p.Clock.Ahead)
+		return CodeClock, fmt.Sprintf("The clock of %s differs from this node's by %+.3fs: claims are rejected at 2 s or more. Synchronize both clocks with NTP.", name, p.Clock.Ahead)
 	}
 	return "", ""
 }

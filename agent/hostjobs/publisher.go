@@ -9,7 +9,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -71,27 +70,26 @@ func (p *Publisher) publish() {
 	for name := range p.own {
 		if status, ok := p.Status(name); ok {
 			data, _ := json.Marshal(summaryOf(status, now)) // it has only text, numbers and times
-			p.write(name, data, now)
+			p.write(name, data)
 		}
 	}
 	// This includes the jobs of a lost data directory, once other nodes have sent their notes back.
 	for _, known := range p.History.HostJobs() {
 		if known.Node == p.Node() && !p.own[known.Job] {
-			p.write(known.Job, nil, now)
+			p.write(known.Job, nil)
 		}
 	}
 	p.timer.Reset(checkEvery)
 }
 
 // write adds a note, unless the newest one says the same. data is nil for a job that is gone.
-func (p *Publisher) write(job string, data []byte, now time.Time) {
-	newest, noted := newestNote(p.History.Host(p.Node()), job)
-	fresh := data == nil || now.Sub(newest.At) < renewAfter
+func (p *Publisher) write(job string, data []byte) {
+	newest, age, noted := p.History.Host(p.Node()).Current(noteKind, job)
+	fresh := data == nil || age < renewAfter && p.History.RetentionTime().Sub(newest.At) < renewAfter // The age begins anew at a restart.
 	if noted && fresh && bytes.Equal(newest.Data, data) {
 		return
 	}
-	at := timing.Later(now, newest.At.Add(time.Millisecond))
-	err := p.History.AddNote(history.Note{Kind: noteKind, Job: job, Node: p.Node(), HostJob: true, At: at, Data: data})
+	err := p.History.SetNote(history.Note{Kind: noteKind, Job: job, Node: p.Node(), HostJob: true, Data: data})
 	if err != nil {
 		p.Logger.Warn("cannot show a job to other nodes", "job", job, "error", err)
 	}

@@ -15,9 +15,6 @@ import (
 	"github.com/yacron2/yacron2/scheduler/history"
 )
 
-// reportKind is the history.Note.Kind of a health.SelfReport.
-const reportKind = "self-report"
-
 const (
 	// reportEvery is how often a node examines itself.
 	reportEvery = 5 * time.Second
@@ -27,14 +24,15 @@ const (
 	repeatAfter = 5 * time.Minute
 	// reportValid ends the findings of a node that has gone back to a version without these notes.
 	reportValid = time.Hour
-	// reportSize is in bytes. The Kubernetes backend shares no record above 3 KiB.
-	reportSize = 2200
+	// reportSize and leaseReportSize are in bytes. The Kubernetes backend does not share records above 3 KiB.
+	reportSize, leaseReportSize = 12_000, 2200
 )
 
 // SelfReporter keeps the note with this node's health.SelfReport up to date.
 type SelfReporter struct {
 	Node      func() string
 	Clustered func() bool
+	UsesLease func() bool
 	Report    func() health.SelfReport
 	History   *history.DB
 	Logger    hclog.Logger
@@ -50,7 +48,7 @@ func (r *SelfReporter) Start() {
 	r.loop.Go(func() {
 		for timing.Sleep(ctx, reportEvery) == nil {
 			if r.Clustered() {
-				r.publish(time.Now())
+				r.publish()
 			}
 		}
 	})
@@ -63,14 +61,20 @@ func (r *SelfReporter) Stop(context.Context) error {
 	return nil
 }
 
-func (r *SelfReporter) publish(now time.Time) {
+func (r *SelfReporter) publish() {
 	whole := r.Report()
-	report := whole.Within(reportSize, r.Node())
+	size := reportSize
+	if r.UsesLease() {
+		size = leaseReportSize
+	}
+	report := whole.Within(size, r.Node())
 	data, _ := json.Marshal(report) // it has only text, numbers and times
-	before, note := newestReport(r.History.Host(r.Node()))
+	note, age, _ := r.History.Host(r.Node()).Current(history.SelfReportKind, "")
+	var before health.SelfReport
+	known := json.Unmarshal(note.Data, &before) == nil
 	var wait time.Duration
 	switch {
-	case report.Outline() != before.Outline(), !slices.Equal(report.Tags, before.Tags):
+	case !known, report.Outline() != before.Outline(), !slices.Equal(report.Tags, before.Tags):
 	case !bytes.Equal(data, note.Data):
 		wait = rewordAfter
 	case report.Outline() != "":
@@ -78,27 +82,25 @@ func (r *SelfReporter) publish(now time.Time) {
 	default:
 		wait = renewAfter
 	}
-	if now.Sub(note.At).Abs() < wait {
+	if age < wait {
 		return
 	}
-	at := timing.Later(now, note.At.Add(time.Millisecond))
-	if err := r.History.AddNote(history.Note{Kind: reportKind, Node: r.Node(), At: at, Data: data}); err != nil {
+	if err := r.History.SetNote(history.Note{Kind: history.SelfReportKind, Node: r.Node(), Data: data}); err != nil {
 		r.Logger.Warn("cannot show this node's problems to other nodes", "error", err)
 	}
 }
 
-// ReportOf returns what a host has last said about itself, and whether it has said anything.
-func ReportOf(host history.Host, now time.Time) (health.SelfReport, bool) {
-	report, note := newestReport(host)
-	report.Outdated = now.Sub(note.At) > reportValid
-	return report, !note.At.IsZero()
-}
-
-// newestReport returns zero values if the host has no readable report.
-func newestReport(host history.Host) (report health.SelfReport, note history.Note) {
-	notes := host.Notes(reportKind, "")
-	if len(notes) == 0 || json.Unmarshal(notes[len(notes)-1].Data, &report) != nil {
-		return health.SelfReport{}, history.Note{}
+// ReportOf returns what a host has last said about itself, and whether it has said anything readable.
+func ReportOf(host history.Host) (report health.SelfReport, ok bool) {
+	note, age, _ := host.Current(history.SelfReportKind, "")
+	if json.Unmarshal(note.Data, &report) != nil {
+		return health.SelfReport{}, false
 	}
-	return report, notes[len(notes)-1]
+	report.Outdated = age > reportValid
+	for _, job := range report.Jobs {
+		if job.Outstanding != nil {
+			job.Outstanding.Waited += min(age, rewordAfter) // The host would have sent a longer wait by now.
+		}
+	}
+	return report, true
 }

@@ -80,7 +80,7 @@ func summaryOf(status scheduler.JobStatus, now time.Time) summary {
 // Find describes the job of a host, as far as the history knows it. It reports whether the host has the job.
 func Find(host history.Host, name string, now time.Time) (scheduler.JobStatus, bool) {
 	s := summary{Text: UnknownSchedule, CaptureStdout: true, CaptureStderr: true}
-	note, noted := newestNote(host, name)
+	note, _, noted := host.Current(noteKind, name)
 	if noted && json.Unmarshal(note.Data, &s) != nil {
 		return scheduler.JobStatus{}, false
 	}
@@ -122,12 +122,4 @@ func (s summary) job(name string) *scheduler.Job {
 		j.Schedule, _ = schedule.Parse("manual", schedule.DayMatchAnd) // a valid constant
 	}
 	return j
-}
-
-func newestNote(host history.Host, job string) (history.Note, bool) {
-	notes := host.Notes(noteKind, job)
-	if len(notes) == 0 {
-		return history.Note{}, false
-	}
-	return notes[len(notes)-1], true
 }

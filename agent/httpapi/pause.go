@@ -137,6 +137,9 @@ func (h *pauseRoutes) replicatePause(w response, r *http.Request, p history.Paus
 	if reason := h.local.CutOff(); reason != "" {
 		return conflict("no other node can be reached: " + reason)
 	}
+	if h.local.View().WrongClock() {
+		return conflict("the clock of this node differs from those of the other nodes, so the change would apply at the wrong time: ask another node, or synchronize the clock")
+	}
 	// Replicate the pause even if the client disconnects.
 	unreached, err := h.peers.Pause(context.WithoutCancel(r.Context()), p, over, tokenOf(r).filter())
 	if errors.Is(err, history.ErrTooManyPauses) {

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/yacron2/yacron2/agent/hostjobs"
 	"github.com/yacron2/yacron2/scheduler"
@@ -61,7 +60,7 @@ func (h *controlRoutes) refusesStarts(ctx context.Context, node string) (bool, e
 	case node == h.local.Name():
 		return false, nil
 	case h.local.UsesLease():
-		report, _ := hostjobs.ReportOf(h.catalog.history.Host(node), time.Now())
+		report, _ := hostjobs.ReportOf(h.catalog.history.Host(node))
 		return report.NoRemoteStart, nil
 	}
 	return h.peers.RefusesStarts(ctx, node)

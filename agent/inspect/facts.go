@@ -1,7 +1,6 @@
 package inspect
 
 import (
-	"math"
 	"slices"
 
 	"github.com/yacron2/yacron2/agent/describe"
@@ -37,7 +36,7 @@ func (s *survey) judge(out *api.Job, status *scheduler.JobStatus) health.Verdict
 		s.addOwner(&facts, status, out.PausedOn)
 	}
 	records := s.runs.Of(*status)
-	results{survey: s, definition: job, job: out, facts: &facts, records: records, recent: records.Recent(job.Name, math.MaxInt)}.add()
+	results{survey: s, definition: job, job: out, facts: &facts, records: records, recent: s.pastRuns(records, job, &facts)}.add()
 	out.HostAway = status.Host != "" && health.AllDown(facts.Places)
 	facts.SwitchedOff = job.SwitchedOff() && !disabledByHost(out, facts.Places)
 	return health.Judge(out, facts)
@@ -92,10 +91,15 @@ func (s *survey) addOwner(facts *health.Facts, status *scheduler.JobStatus, paus
 
 	followsState := decision.Action == election.Run || s.view != nil && !s.view.Worker()
 	ownerHasPaused := slices.ContainsFunc(pauses, func(p api.Pause) bool { return p.Node == decision.Owner })
-	if !followsState {
+	if len(facts.Runners) == 0 {
+		facts.SteppedAside = slices.DeleteFunc(placeNames(facts.Places), func(node string) bool { return !s.hasSteppedAside(node) })
+	}
+	trustsClock := decision.Action == election.Run || !s.view.WrongClock() && s.sharesClockWith(decision.Owner)
+	if !followsState || !trustsClock {
 		return
 	}
 	progress := s.cfg.Dispatcher.Progress(status.Job.Name)
+	facts.HeldUntil = s.heldUntil(status.Job, progress)
 	if !ownerHasPaused {
 		facts.Unaccounted = s.evidence(status, progress).Unaccounted()
 	}

@@ -56,8 +56,10 @@ func (q *search) runsOf(job string) []*history.Run {
 	return q.cfg.History.ClusterRunRefs(job, math.MaxInt)
 }
 
+func (q *search) latest(events ...time.Time) time.Time { return q.clock.Latest(q.now, events...) }
+
 func (q *search) find() *health.Outstanding {
-	since := q.clock.Latest(q.lastResult(), q.watchedSince())
+	since := q.latest(q.lastResult(), q.watchedSince())
 	if firing, due := q.firstDue(since); firing.IsZero() || due.After(q.now) {
 		return nil // Nearly all jobs end here.
 	}
@@ -65,11 +67,11 @@ func (q *search) find() *health.Outstanding {
 		if q.status.Running && q.status.Waiting == "" || len(q.running) > 0 {
 			return nil
 		}
-		since = q.clock.Latest(since, q.serviceLastSeen())
+		since = q.latest(since, q.serviceLastSeen())
 	}
 
 	breaks := q.breaks()
-	since = q.clock.Latest(since, q.lastFiringIn(breaks))
+	since = q.latest(since, q.lastFiringIn(breaks))
 	o := q.measure(since, breaks, q.now)
 	if o == nil {
 		return nil
@@ -78,7 +80,7 @@ func (q *search) find() *health.Outstanding {
 	for _, run := range q.ended {
 		isExcuse := run.CancelledByUser() && run.FinishedAt.After(since)
 		if isExcuse && !q.measure(since, breaks, q.clock.Adjust(run.FinishedAt)).IsOverdue(q.local.Config().Health.MinGrace) {
-			since = q.clock.Latest(since, run.FinishedAt)
+			since = q.latest(since, run.FinishedAt)
 		}
 	}
 	if o = q.measure(since, breaks, q.now); o != nil {
@@ -96,9 +98,9 @@ func (q *search) lastResult() (last time.Time) {
 		switch {
 		case run.Outcome != history.Success && !failedForGood && !polled:
 		case run.IsBackfill() && !polled:
-			last = q.clock.Latest(last, run.Firing)
+			last = q.latest(last, run.Firing)
 		case !wallclock.Misdated(q.clock.Adjust(run.FinishedAt), q.now):
-			return q.clock.Latest(last, run.FinishedAt)
+			return q.latest(last, run.FinishedAt)
 		}
 	}
 	return last
@@ -107,7 +109,7 @@ func (q *search) lastResult() (last time.Time) {
 // watchedSince returns the instant from which the job's firings count.
 func (q *search) watchedSince() time.Time {
 	loaded := q.cfg.Loaded().LoadedAt
-	since := cmp.Or(q.clock.Latest(q.progress.Since), loaded)
+	since := cmp.Or(q.latest(q.progress.FormerSince), q.latest(q.progress.Since), loaded)
 	// The state does not show when one of several first jobs was enabled. And if no run is on record, this node may
 	// only lack the records. In both cases, older firings count only if they are still open.
 	if q.progress.SharesSchedule || len(q.ended) == 0 {
@@ -118,7 +120,7 @@ func (q *search) watchedSince() time.Time {
 		if open := q.progress.OldestReady; !open.IsZero() {
 			known = timing.Earlier(known, open.Add(-time.Millisecond))
 		}
-		since = q.clock.Latest(since, known)
+		since = q.latest(since, known)
 	}
 	return since
 }
@@ -138,7 +140,7 @@ func (q *search) serviceLastSeen() (seen time.Time) {
 	}
 	for _, run := range q.ended {
 		if run.RetryAt.IsZero() {
-			seen = q.clock.Latest(seen, run.FinishedAt)
+			seen = q.latest(seen, run.FinishedAt)
 		}
 	}
 	return seen
@@ -199,9 +201,9 @@ func (q *search) firstReadyRound(since time.Time) (round, due time.Time) {
 	if round.IsZero() {
 		return round, round
 	}
-	ready := q.clock.Latest(since, q.progress.Requested)
+	ready := q.latest(since, q.progress.Requested)
 	for _, before := range q.job.After {
-		ready = q.clock.Latest(ready, q.endOfUpstream(before, round))
+		ready = q.latest(ready, q.endOfUpstream(before, round))
 	}
 	return round, q.clock.Adjust(ready)
 }

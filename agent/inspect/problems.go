@@ -85,7 +85,9 @@ func (s *survey) troubles() health.List {
 		cluster := APICluster(s.view, nil)
 		s.local.MarkAway(cluster.Peers)
 		AddRoster(&cluster, s.local.Members.Status())
-		list.Add(health.MemberTroubles(&cluster)...)
+		if !s.view.WrongClock() { // Otherwise this node would blame the clocks of the others.
+			list.Add(health.MemberTroubles(&cluster)...)
+		}
 		list.Add(health.WorkerTroubles(&cluster)...)
 	}
 	return list

@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/yacron2/yacron2/api"
 	"github.com/yacron2/yacron2/election"
 	"github.com/yacron2/yacron2/internal/lists"
+	"github.com/yacron2/yacron2/internal/wallclock"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -21,6 +23,20 @@ type results struct {
 	facts      *health.Facts
 	records    Runs           // of the job's host, if it has one
 	recent     []*history.Run // oldest first
+}
+
+// pastRuns returns the recent runs of a job, except those that are dated in the future. Those say nothing about the
+// present, so they neither open nor end a problem.
+func (s *survey) pastRuns(records Runs, job *scheduler.Job, facts *health.Facts) []*history.Run {
+	inFuture := func(run *history.Run) bool { return wallclock.InFuture(run.FinishedAt, s.now) }
+	runs := records.Recent(job.Name, math.MaxInt)
+	facts.Misdated = len(runs) > 0 && inFuture(runs[len(runs)-1]) && !succeeded(runs[len(runs)-1])
+	return slices.DeleteFunc(runs, inFuture)
+}
+
+// isMisdated reports whether a miss was recorded with a wrong clock. A firing that is not due yet can still run.
+func (r results) isMisdated(firing, recorded time.Time) bool {
+	return firing.After(r.now.Add(election.ClockSkew)) || wallclock.Misdated(recorded, r.now)
 }
 
 // add completes the facts, which must have the job's places, and the job's entry.
@@ -140,7 +156,7 @@ var harmlessMisses = []string{scheduler.CodeRunning, scheduler.CodeCovered, sche
 func (r results) addMisses() {
 	var judged []string // nodes
 	for _, m := range slices.Backward(r.records.ClusterMissed(r.job.Name, ShownMissed)) {
-		if slices.Contains(harmlessMisses, m.Code) || slices.Contains(judged, m.Node) || !r.counts(m.Node) {
+		if slices.Contains(harmlessMisses, m.Code) || slices.Contains(judged, m.Node) || !r.counts(m.Node) || r.isMisdated(m.Firing, m.At) {
 			continue
 		}
 		judged = append(judged, m.Node)

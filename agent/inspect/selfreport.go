@@ -76,13 +76,15 @@ func (s *survey) jobReport(status *scheduler.JobStatus) health.JobReport {
 	report.StateError = status.StateError
 	progress := s.cfg.Dispatcher.Progress(status.Job.Name)
 	report.Unaccounted = s.evidence(status, progress).Unaccounted()
+	report.HeldUntil = s.heldUntil(status.Job, progress)
 	report.Outstanding = s.outstanding(status, progress, []string{s.runs.Node})
 	report.IsOverdue = report.Outstanding.IsOverdue(s.local.Config().Health.MinGrace) && !s.isExempt(status.Job)
 	if status.Job.Local { // other nodes keep its records and its summary apart from those of other hosts
 		return report
 	}
 	report.Overdue = status.Late
-	if s.runs.alone {
+	lastSucceeded := status.LastRun == nil || succeeded(status.LastRun) && !status.LastRun.IsBackfill()
+	if s.runs.alone || lastSucceeded && len(s.cfg.History.Missed(status.Job.Name, 1)) == 0 {
 		return report
 	}
 	own := s.ownResults(status)
@@ -108,8 +110,9 @@ func (s *survey) ownResults(status *scheduler.JobStatus) *health.Facts {
 	own := results{
 		survey: s, definition: status.Job, job: &api.Job{Name: status.Job.Name},
 		facts:   &health.Facts{PerHost: true, Chained: status.Chained},
-		records: records, recent: records.Recent(status.Job.Name, ShownRuns),
+		records: records,
 	}
+	own.recent = s.pastRuns(records, status.Job, own.facts)
 	own.addRuns()
 	own.addMisses()
 	return own.facts

@@ -27,6 +27,8 @@ type survey struct {
 	dispute *health.Dispute
 	cutOff  string
 
+	clockOffsets []election.ClockOffset
+
 	// Only jobs with problems need these.
 	drains    func() trail.Drains
 	followers func() map[hostJob][]string
@@ -39,6 +41,7 @@ func (in *Inspector) survey() *survey {
 		runs:   in.Runs(true),
 		drains: sync.OnceValue(in.cfg.Actions.Drains),
 	}
+	s.clockOffsets = s.view.ClockOffsets()
 	s.followers = sync.OnceValue(s.findFollowers)
 	return s
 }
@@ -88,7 +91,7 @@ func (s *survey) findHosts() []health.Host {
 	}
 	for i := range others {
 		host := &others[i]
-		report, known := hostjobs.ReportOf(s.cfg.History.Host(host.Name), s.now)
+		report, known := hostjobs.ReportOf(s.cfg.History.Host(host.Name))
 		if host.Confined {
 			report = report.Confine(host.Name)
 		}

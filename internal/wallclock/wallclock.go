@@ -36,9 +36,12 @@ type era struct {
 	offset      time.Duration // the sum of all earlier steps
 }
 
+// Source reads a simulated wall clock, and a clock that is never set.
+type Source func() (wall, monotonic time.Time)
+
 // Clock is a wall clock that remembers its steps. It is safe for concurrent use.
 type Clock struct {
-	source func() time.Time // nil means the system clock
+	source Source // nil means the system clock
 
 	mu         sync.Mutex
 	wall, mono time.Time // the previous reading
@@ -50,7 +53,7 @@ type Clock struct {
 }
 
 // New returns a Clock that reads source, or the system clock if source is nil.
-func New(source func() time.Time) *Clock {
+func New(source Source) *Clock {
 	c := &Clock{source: source, suspended: Suspended(), pinned: make(map[int64]time.Duration)}
 	c.wall, c.mono = c.readBoth()
 	c.eras = []era{{first: c.wall}}
@@ -58,11 +61,12 @@ func New(source func() time.Time) *Clock {
 }
 
 func (c *Clock) readBoth() (wall, mono time.Time) {
-	mono = time.Now()
-	if c.source == nil {
-		return mono.Round(0), mono
+	if c.source != nil {
+		wall, mono = c.source()
+		return wall.Round(0), mono
 	}
-	return c.source().Round(0), mono
+	now := time.Now()
+	return now.Round(0), now
 }
 
 // Now returns the time of the wall clock, without a monotonic reading.
@@ -174,9 +178,8 @@ func (c *Clock) NextDue(event time.Time, next func(time.Time) time.Time) (firing
 
 // Latest returns the timestamp of the most recent of some past events. It ignores misdated timestamps, and returns zero
 // if no other is left.
-func (c *Clock) Latest(events ...time.Time) (latest time.Time) {
+func (c *Clock) Latest(now time.Time, events ...time.Time) (latest time.Time) {
 	var latestAdjusted time.Time
-	now := c.Now()
 	for _, t := range events {
 		if adjusted := c.Adjust(t); adjusted.After(latestAdjusted) && !Misdated(adjusted, now) {
 			latest, latestAdjusted = t, adjusted

@@ -11,7 +11,7 @@ const day = 24 * time.Hour
 // withClock runs a test with a Clock whose offset from the true time it can set.
 func withClock(t *testing.T, offset time.Duration, test func(c *Clock, set func(time.Duration))) {
 	synctest.Test(t, func(*testing.T) {
-		c := New(func() time.Time { return time.Now().Add(offset) })
+		c := New(func() (wall, monotonic time.Time) { return time.Now().Add(offset), time.Now() })
 		test(c, func(to time.Duration) {
 			c.Now()
 			offset = to

@@ -23,6 +23,7 @@ type batch struct {
 	origin      string    // for keyOrigin
 	number      uint64    // of the newest change
 	now         time.Time // for keyAlive
+	aged        time.Time // for keyAged
 	walPosition int
 	waiting     []chan<- error // receive the result
 }
@@ -84,7 +85,8 @@ func (b *batch) write(tx *bolt.Tx) error {
 		}
 	}
 	meta, now := bucket(tx, bucketMeta), []byte(b.now.UTC().Format(time.RFC3339Nano))
-	return cmp.Or(meta.Put(keyOrigin, []byte(b.origin)), meta.Put(keyNumber, encodeNumber(b.number)), meta.Put(keyAlive, now), meta.Put(keyStamp, now))
+	return cmp.Or(meta.Put(keyOrigin, []byte(b.origin)), meta.Put(keyNumber, encodeNumber(b.number)), meta.Put(keyAlive, now), meta.Put(keyStamp, now),
+		meta.Put(keyAged, []byte(b.aged.UTC().Format(time.RFC3339Nano))))
 }
 
 // writeValue stores a value as JSON, or deletes the key if the value is nil.

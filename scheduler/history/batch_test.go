@@ -40,6 +40,7 @@ func TestSnapshotIsComplete(t *testing.T) {
 		}))
 		delete(all, key{bucketMeta, string(keyAlive)})
 		delete(all, key{bucketMeta, string(keyStamp)})
+		delete(all, key{bucketMeta, string(keyAged)})
 		return all
 	}
 	want := content()

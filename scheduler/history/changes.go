@@ -117,7 +117,7 @@ func (c *changes) publish(e Entry) {
 // keep passes a record to the file and the sink; mu is held.
 func (c *changes) keep(k key, r Record) {
 	c.writer.put(k, r.value())
-	if c.sink != nil {
+	if c.sink != nil && (r.Note == nil || r.Note.Kind != SelfReportKind) {
 		c.sink.Keep(r)
 	}
 }

@@ -51,11 +51,9 @@ type DB struct {
 	notes      notes
 	starting   map[string]*Run // by ID; see AddStarting
 	unreported map[string]any  // bucketUnreported; the records of an earlier agent are json.RawMessage
-	swept      time.Time       // when records were last checked for their age
+	aged       retentionClock
+	swept      time.Time // when records were last checked for their age
 }
-
-// sweepEvery is how often records are checked for their age.
-const sweepEvery = time.Hour
 
 // NewMemory returns an empty DB without a file, with the default limits.
 func NewMemory() *DB { return NewMemoryWith(DefaultLimits(), time.Now) }
@@ -236,25 +234,4 @@ func (h *DB) AddMissed(missed Missed) (added bool) {
 		h.sweep()
 	})
 	return added
-}
-
-// sweep drops what is too old, once in a while; mu is held.
-func (h *DB) sweep() {
-	if h.limits.Age <= 0 {
-		return
-	}
-	now := h.now()
-	if !h.swept.IsZero() && now.Sub(h.swept).Abs() < sweepEvery {
-		return
-	}
-	h.swept = now
-	oldest := now.Add(-h.limits.Age)
-	for _, r := range h.records.both() {
-		r.runs.expireOlder(func(run *Run) bool { return run.FinishedAt.Before(oldest) })
-		r.missed.expireOlder(func(x *Missed) bool { return x.At.Before(oldest) })
-	}
-	for _, index := range h.notes.indexes {
-		index.expireOlder(func(n *Note) bool { return n.At.Before(oldest) })
-	}
-	h.Alarms.expire(func(a *Alarm) bool { return a.At.Before(oldest) })
 }

@@ -3,6 +3,7 @@ package history
 import (
 	"container/list"
 	"slices"
+	"time"
 )
 
 // record is a value with its sequence number, which is per origin.
@@ -11,9 +12,10 @@ type record[T any] struct {
 	number uint64
 	value  T
 
-	arrival   uint64 // see changes.arrivals; 0 if it is from the file
-	hasOutput bool   // output was queued for the file since it was opened
-	resent    uint64 // the number under which this store has shared it again, see recordSet.correct; 0: none
+	arrival   uint64     // see changes.arrivals; 0 if it is from the file
+	stored    *time.Time // when this process got it; only set for the notes that are current values
+	hasOutput bool       // output was queued for the file since it was opened
+	resent    uint64     // the number under which this store has shared it again, see recordSet.correct; 0: none
 }
 
 func byValue[T any](compare func(a, b *T) int) func(a, b *record[T]) int {

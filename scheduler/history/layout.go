@@ -43,6 +43,7 @@ const (
 var (
 	keyFormat = []byte("format")
 	keyAlive  = []byte("alive")  // time of the last write, RFC 3339
+	keyAged   = []byte("aged")   // see retentionClock, RFC 3339
 	keyOrigin = []byte("origin") // DB.Origin, a space and the node name
 	keyNumber = []byte("number") // of the newest change
 )

@@ -71,6 +71,7 @@ func (h *DB) load(tx *bolt.Tx) error {
 	committed := decodeNumber(meta.Get(keyNumber))
 	h.number = max(h.number, committed) + numberGap
 	h.before = h.number
+	h.aged.reached, h.aged.readAt = cmp.Or(readTime(tx, keyAged), readTime(tx, keyAlive)), time.Now()
 	// A new file, or a copy of another node's, gets a new origin.
 	if origin, node, _ := strings.Cut(string(meta.Get(keyOrigin)), " "); origin != "" && node == w.cfg.Node {
 		h.origin = origin

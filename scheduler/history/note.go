@@ -113,6 +113,9 @@ func (n notes) add(k *record[Note]) bool {
 		}
 		index.remove(list, same)
 	}
+	if !n.makeRoomFor(k) {
+		return false
+	}
 	k.arrival = n.nextArrival()
 	n.keep(noteKey(k), Record{Note: &k.value})
 	index.add(list, k)
@@ -122,8 +125,12 @@ func (n notes) add(k *record[Note]) bool {
 func (n notes) load(name string, data []byte) error {
 	k := new(record[Note])
 	err := k.decode(name, data)
-	if err == nil {
+	switch {
+	case err != nil:
+	case n.makeRoomFor(k):
 		n.indexOf(&k.value).add(noteList(k), k)
+	default:
+		n.writer.delete(noteKey(k))
 	}
 	return err
 }

@@ -4,9 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
-	"time"
-
-	"github.com/yacron2/yacron2/internal/timing"
 )
 
 // NodePauseKind is the Note.Kind with which a node shows its own pause of a job to the others. The data is a Pause,
@@ -76,7 +73,7 @@ func (h *DB) NodePausePeriods(job, node, self string) (periods []Span) {
 func (h *DB) ShowPauses(self string, jobs ...string) error {
 	var errs []error
 	if !slices.ContainsFunc(h.Notes(NodePauseKind, ""), func(n Note) bool { return n.Node == self }) {
-		errs = append(errs, h.AddNote(Note{Kind: NodePauseKind, Node: self, At: h.now()}))
+		errs = append(errs, h.SetNote(Note{Kind: NodePauseKind, Node: self}))
 	}
 	for _, job := range jobs {
 		var newest Note
@@ -87,28 +84,34 @@ func (h *DB) ShowPauses(self string, jobs ...string) error {
 		}
 		shown := notedPause(newest)
 		own, paused := h.NodePauses(job, self)[self]
-		note := Note{Kind: NodePauseKind, Job: job, Node: self, At: timing.Later(h.now(), newest.At.Add(time.Millisecond))}
+		note := Note{Kind: NodePauseKind, Job: job, Node: self}
 		switch {
 		case paused && !own.Since.Equal(shown.Since):
 			note.Data, _ = json.Marshal(own) // it has only times and text
-			errs = append(errs, h.AddNote(note))
+			errs = append(errs, h.SetNote(note))
 		case !paused && shown.Active(h.now()):
-			errs = append(errs, h.AddNote(note))
+			errs = append(errs, h.SetNote(note))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// pauseNotes returns the notes on the pauses of a job, oldest first, without those from lost data.
+// pauseNotes returns the note of each node on its pause of a job, except those from a data directory that was lost.
 func (h *DB) pauseNotes(job string) []Note {
-	notes := h.Notes(NodePauseKind, job)
-	if len(notes) == 0 {
-		return nil
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	isAfter := func(reset, k *record[Note]) bool {
+		if reset.origin == k.origin {
+			return reset.number > k.number
+		}
+		return isNewerValue(reset, k, h.now())
 	}
-	for _, reset := range h.Notes(NodePauseKind, "") {
-		notes = slices.DeleteFunc(notes, func(n Note) bool { return n.Node == reset.Node && n.At.Before(reset.At) })
+	isLost := func(k *record[Note]) bool {
+		return slices.ContainsFunc(h.notes.of(NodePauseKind, ""), func(reset *record[Note]) bool {
+			return reset.value.Node == k.value.Node && isAfter(reset, k)
+		})
 	}
-	return notes
+	return values(slices.DeleteFunc(slices.Clone(h.notes.of(NodePauseKind, job)), isLost))
 }
 
 // notedPause returns the pause in a note; zero if it has none.

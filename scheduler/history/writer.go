@@ -249,5 +249,6 @@ func (w *writer) take() *batch {
 	}
 	b.origin = h.origin + " " + w.cfg.Node
 	b.number, b.now, b.walPosition = h.number, h.now(), w.wal.position()
+	b.aged = h.aged.advance(b.now)
 	return b
 }

@@ -31,6 +31,10 @@ var mistakes = []mistake{
 	{name: "frozen", make: (*fleet).freeze, clusterOnly: true},
 	{name: "cut-off", make: (*fleet).cutOff, clusterOnly: true},
 	{name: "replaced", make: (*fleet).replace},
+	{name: "ahead", make: setClock(day)},
+	{name: "behind", make: setClock(-10 * time.Minute)},
+	{name: "briefly-ahead", make: (*fleet).setClockBriefly},
+	{name: "booted-in-1970", make: (*fleet).bootIn1970},
 }
 
 // restore repairs the files of the victim.

@@ -32,7 +32,8 @@ type node struct {
 	running *machine // nil: no agent is running or stopping
 	timeout int      // a change of it restarts the backend
 	samples []sample
-	worker  bool // it joins without a vote
+	ahead   atomic.Int64 // the error of its wall clock
+	worker  bool         // it joins without a vote
 
 	// These are for its invitation.
 	confined    bool
@@ -66,6 +67,9 @@ func (m *machine) AwaitDisk() {
 		sleep(tick)
 	}
 }
+
+// Now implements agent.Machine.
+func (m *machine) Now() time.Time { return time.Now().Round(0).Add(time.Duration(m.ahead.Load())) }
 
 // Serve implements agent.Machine.
 func (m *machine) Serve(h http.Handler) { m.handler = h }

@@ -143,7 +143,9 @@ func (f *fleet) succeeds(k kind) bool {
 	hosts := make(map[*node]bool)
 	f.locked(func() {
 		for _, p := range f.processes {
-			if k.is(p.job) && p.firing.Equal(firing) && p.hasSucceeded() {
+			// A host with a wrong clock decides its firings by that clock, but a step has the firing of its round.
+			isNewest := p.firing.Equal(firing.Add(p.ahead)) || k.step && p.firing.Equal(firing)
+			if k.is(p.job) && isNewest && p.hasSucceeded() {
 				hosts[p.on.node] = true
 			}
 		}

@@ -19,7 +19,8 @@ type process struct {
 	id, command string
 	on          *machine
 	limited     bool
-	loaded      time.Time // of the last reload before it
+	ahead       time.Duration // the error of the wall clock at its start
+	loaded      time.Time     // of the last reload before it
 	cancel      context.CancelFunc
 	cancelled   atomic.Bool // by the agent
 	done        chan struct{}
@@ -47,6 +48,7 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 	}
 	p := &process{id: env["YACRON2_RUN_ID"], on: m, done: make(chan struct{}), result: run.Result{PID: 1, StartedAt: time.Now()}}
 	p.job = spec.JobName
+	p.ahead = time.Duration(m.ahead.Load())
 	p.firing, _ = time.Parse(time.RFC3339, env["YACRON2_FIRING"])
 	p.number, _ = strconv.Atoi(env["YACRON2_ATTEMPT"])
 	var lasts, fails uint32
@@ -91,6 +93,13 @@ func (m *machine) Start(spec run.Spec) scheduler.Process {
 func (p *process) PID() int              { return 1 }
 func (p *process) GivenPID() int         { return 1 }
 func (p *process) Done() <-chan struct{} { return p.done }
-func (p *process) Result() run.Result    { <-p.done; return p.result }
 func (p *process) Cancel()               { p.cancelled.Store(true); p.cancel() }
 func (p *process) Log() *run.Log         { return nil }
+
+// Result returns the times by the machine's clock. p.result has the true times.
+func (p *process) Result() run.Result {
+	<-p.done
+	result := p.result
+	result.StartedAt, result.FinishedAt = result.StartedAt.Add(p.ahead), result.FinishedAt.Add(p.ahead)
+	return result
+}

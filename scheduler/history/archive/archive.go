@@ -46,6 +46,8 @@ type Config struct {
 	Recent *history.DB // the source of the records
 	Logger hclog.Logger
 	Now    func() time.Time // nil: time.Now
+	// RetentionTime replaces Now for Limits.MaxAge, unless it is nil. See history.DB.RetentionTime.
+	RetentionTime func() time.Time
 	// Ask sends a request to Archive.Answer of another node. It returns the zero Reply if that has no archive.
 	// It is needed only for CatchUp.
 	Ask func(ctx context.Context, node string, r Request) (Reply, error)
@@ -86,6 +88,9 @@ var _ history.Sink = (*Archive)(nil)
 func Open(cfg Config) *Archive {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
+	}
+	if cfg.RetentionTime == nil {
+		cfg.RetentionTime = cfg.Now
 	}
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()

@@ -174,7 +174,6 @@ func (a *Archive) load(t *txn) error {
 	var stored []history.Gap
 	t.getJSON(bucketMeta, keyGaps, &stored)
 	began, alive := t.time(keyBegan), t.time(keyAlive)
-	a.keeper.checked = alive
 	a.puller.synced = timing.Later(began, alive)
 	a.gaps.mu.Lock()
 	a.gaps.began = began

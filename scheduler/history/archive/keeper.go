@@ -30,9 +30,6 @@ const (
 	retryAfter   = time.Minute
 )
 
-// A clock that has leapt further than maxLeap may be wrong, so the records do not age for leapGrace.
-const maxLeap, leapGrace = 7 * 24 * time.Hour, 6 * time.Hour
-
 // keeper applies the limits.
 type keeper struct {
 	*Archive
@@ -42,12 +39,9 @@ type keeper struct {
 
 	diskFull, outputFull atomic.Bool
 	usage                atomic.Pointer[Usage]
-	beforeLeap           atomic.Pointer[time.Time] // replaces the present time for leapGrace after a leap; otherwise nil
 
 	// The rest belongs to run.
 	applied Limits
-	checked time.Time // by the wall clock; at first, the last write of the previous agent
-	leapt   time.Time // when the newest leap was seen
 	expired time.Time // when the age was last checked
 	floor   int64     // the bytes that stayed when everything possible was pruned; 0: that was not necessary
 }
@@ -72,20 +66,9 @@ func (k *keeper) run() {
 // ageLimit returns the time up to which records are too old; zero without limits.
 func (k *keeper) ageLimit() time.Time {
 	if l := k.limits.Load(); l != nil {
-		return cmp.Or(k.beforeLeap.Load(), new(k.cfg.Now())).Add(-l.MaxAge)
+		return k.cfg.RetentionTime().Add(-l.MaxAge)
 	}
 	return time.Time{}
-}
-
-// watchClock updates beforeLeap.
-func (k *keeper) watchClock(now time.Time) {
-	if !k.checked.IsZero() && now.Sub(k.checked) > maxLeap {
-		k.leapt = now
-		k.beforeLeap.CompareAndSwap(nil, new(k.checked))
-	} else if now.Sub(k.leapt).Abs() >= leapGrace {
-		k.beforeLeap.Store(nil)
-	}
-	k.checked = now.Round(0) // a monotonic reading would hide the leap
 }
 
 // check removes what is too old or too much.
@@ -94,7 +77,6 @@ func (k *keeper) check() error {
 	if l == nil {
 		return nil
 	}
-	k.watchClock(now)
 	if *l != k.applied {
 		k.applied, k.expired, k.floor = *l, time.Time{}, 0
 	}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
@@ -164,15 +165,25 @@ func TestOutputGoesFirstAndInOrder(t *testing.T) {
 }
 
 func TestClockThatLeapsAheadRemovesNothingAtOnce(t *testing.T) {
-	now := today
-	a := open(t, Config{Now: func() time.Time { return now }})
-	fill(t, a, runs("j", 0, 100, history.Success)...)
-	a.SetLimits(Limits{MaxAge: 90 * 24 * time.Hour})
-	wrong := today.AddDate(1, 0, 0)
-	for _, now = range []time.Time{today, wrong, wrong.Add(2 * time.Hour), today, wrong, wrong.Add(leapGrace)} {
+	synctest.Test(t, func(t *testing.T) {
+		const day = 24 * time.Hour
+		now := today
+		recent := history.NewMemoryWith(history.DefaultLimits(), func() time.Time { return now })
+		a := open(t, Config{Now: func() time.Time { return now }, RetentionTime: recent.RetentionTime})
+		fill(t, a, runs("j", 0, 100, history.Success)...)
+		a.SetLimits(Limits{MaxAge: 90 * day})
 		check(t, a.keeper.check())
-		if n, kept := len(all(t, a, Query{})), now.Before(wrong.Add(leapGrace)); kept && n != 100 || !kept && n != 0 {
-			t.Errorf("%d records at %s", n, now)
+		now = today.AddDate(1, 0, 0)
+		for _, step := range []struct {
+			wait time.Duration
+			want int
+		}{{time.Second, 100}, {day, 100}, {10 * day, 0}} {
+			<-time.After(step.wait)
+			now = now.Add(step.wait)
+			check(t, a.keeper.check())
+			if n := len(all(t, a, Query{})); n != step.want {
+				t.Errorf("%d records at %s, want %d", n, now, step.want)
+			}
 		}
-	}
+	})
 }

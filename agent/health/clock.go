@@ -1,0 +1,60 @@
+package health
+
+import (
+	"time"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+)
+
+// ClockTrouble describes how the clock of a node differs from those of other nodes. It returns nil if they agree, or if
+// the others have already found that their clocks are the wrong ones.
+func ClockTrouble(view *election.View) *Problem {
+	var differences []string
+	for _, other := range view.ClockOffsets() {
+		// With gossip, MemberTroubles reports the clocks of other nodes.
+		if view.WrongClock() || view.Lease() != nil && !other.Wrong {
+			differences = append(differences, offsetText(-other.Ahead)+" "+other.Node)
+		}
+	}
+	if len(differences) == 0 {
+		return nil
+	}
+	cause := "The clock of " + view.NodeName() + " is " + list(differences[:min(len(differences), 3)])
+	if view.WrongClock() {
+		cause += ", so the node leaves the cluster's jobs to the others"
+	}
+	return new(Trouble(CodeClock, view.NodeName(), cause+". Synchronize the clocks with NTP."))
+}
+
+func offsetText(ahead time.Duration) string {
+	if ahead < 0 {
+		return durationText(ahead.Abs()) + " behind"
+	}
+	return durationText(ahead) + " ahead of"
+}
+
+// heldByClock finds a job whose firings do not start, because the clock shows a time that has been decided before.
+func (s subject) heldByClock() (found []finding) {
+	add := func(node string, until time.Time) {
+		if until.IsZero() || s.Pause != nil {
+			return
+		}
+		detail := "no firing starts until " + instantText(api.At(until)) + ", because the job's state is newer than the clock:" +
+			" the clock is behind, or it was ahead and has been set back"
+		found = append(found, stopped(CodeClock, node, failureText(node, detail), "Check the clock and NTP. To run the job now", s.startOn(node)))
+	}
+	add("", s.HeldUntil)
+	for _, p := range s.Places {
+		add(p.Name, p.HeldUntil)
+	}
+	return found
+}
+
+// clockCause returns an addition to the detail of a finding if a wrong clock keeps the job's hosts from running it.
+func (s subject) clockCause() string {
+	if len(s.SteppedAside) == 0 {
+		return ""
+	}
+	return "; the clock of " + list(s.SteppedAside) + " is wrong, so synchronize it with NTP"
+}

@@ -1,0 +1,41 @@
+package hostjobs
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/scheduler/history"
+)
+
+func TestWrongClockNeitherFloodsNorHidesSelfReports(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ahead := 30 * 24 * time.Hour
+		db := history.NewMemoryWith(history.DefaultLimits(), func() time.Time { return time.Now().Add(ahead) })
+		publish := func(node string, troubles ...health.Problem) {
+			r := SelfReporter{
+				Node: func() string { return node }, UsesLease: func() bool { return false }, History: db, Logger: hclog.NewNullLogger(),
+				Report: func() health.SelfReport { return health.SelfReport{Troubles: troubles} },
+			}
+			r.publish()
+		}
+		publish("a", health.Trouble("clock", "a", "the clock is ahead"))
+		ahead = 0
+		for range 2 * time.Hour / reportEvery {
+			publish("a")
+			publish("b", health.Trouble("disk", "b", "the disk is full"))
+			<-time.After(reportEvery)
+		}
+		for node, want := range map[string]int{"a": 0, "b": 1} {
+			if report, ok := ReportOf(db.Host(node)); !ok || want > 0 && report.Outdated || len(report.Troubles) != want {
+				t.Errorf("the report of %s is %+v", node, report)
+			}
+		}
+		if _, written := db.Origin(); written != 2+24 {
+			t.Errorf("%d notes were written, want two for a and one every five minutes for b", written)
+		}
+	})
+}

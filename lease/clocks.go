@@ -1,0 +1,134 @@
+package lease
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/core"
+	"github.com/yacron2/yacron2/election"
+	"github.com/yacron2/yacron2/internal/notify"
+)
+
+// The store has no clock that all backends expose, so each node writes its time into its heartbeat and compares its own
+// clock with those of the others. A node whose clock is wrong would start Leader firings early or not at all, so it steps
+// aside. Idle nodes write no heartbeats. A node that needs to know their time therefore sets beat.AsksTime.
+
+const (
+	// maxClockOffset is how far apart two clocks may be and still agree.
+	maxClockOffset = 30 * time.Second
+	// clockProbation is how long a node waits for answers after it has started or its clock was set. Until then it
+	// relies on older heartbeats, because it must stop deciding at once.
+	clockProbation = 3 * time.Second
+	// clockBeatPause is the pause between the heartbeats that a node writes only because clocks differ.
+	clockBeatPause = 5 * time.Minute
+	// minClockStep is the smallest change of the wall clock that the other nodes are told about.
+	minClockStep = 5 * time.Second
+)
+
+// clockCheck is what this node knows about its own clock. The Manager's mu guards it.
+type clockCheck struct {
+	origin time.Time     // the wall time at which the monotonic clock showed zero; it moves when the clock is set
+	setAt  time.Duration // when it last moved
+	ledAt  time.Duration // when the lease last had a holder
+
+	asks  bool // see beat.AsksTime
+	wrong bool // live nodes have confirmed that the clock is wrong
+
+	// These say what has happened since the last heartbeat.
+	wasSet, wasAsked bool
+}
+
+// clockOrigin returns the present value for clockCheck.origin.
+func (m *Manager) clockOrigin() time.Time { return m.cfg.Now().Round(0).Add(-m.clock()) }
+
+// clockWasSet reports whether the wall clock was set since the last call of compareClocks. mu is held.
+func (m *Manager) clockWasSet() bool {
+	return m.clockOrigin().Sub(m.presence.clock.origin).Abs() >= minClockStep
+}
+
+// compareClocks fills in the fields of l that are about clocks. mu is held.
+func (m *Manager) compareClocks(l *election.Lease, heard map[core.Holder]string, now time.Duration) {
+	p, c := &m.presence, &m.presence.clock
+	if m.clockWasSet() {
+		c.setAt = now
+		c.wasSet = true
+		notify.Send(m.heartbeat.outdated)
+	}
+	c.origin = m.clockOrigin()
+	if l.Holder != "" && !m.observation.free(now) {
+		c.ledAt = now
+	}
+
+	var confirmed []time.Duration // the offsets of the live nodes that could take over
+	unanswered := 0               // nodes whose last known time differs
+	for node, b := range p.beats {
+		if node == m.cfg.Identity.NodeName || b.Phase != running || b.Time == 0 {
+			continue
+		}
+		offset := time.UnixMilli(b.Time).Add(-b.at).Sub(c.origin)
+		differs := !agrees(offset)
+		isLive := p.hasCurrentTime(&b, heard, now)
+		if differs && isLive {
+			l.ClockOffsets = append(l.ClockOffsets, election.ClockOffset{Node: node, Ahead: offset.Round(time.Second), Wrong: b.WrongClock})
+		}
+		if isLive && b.JobSetID == m.jobs.ID {
+			confirmed = append(confirmed, offset)
+		}
+		if differs && b.JobSetID == m.jobs.ID {
+			unanswered++
+		}
+	}
+	slices.SortFunc(l.ClockOffsets, func(a, b election.ClockOffset) int { return cmp.Compare(a.Node, b.Node) })
+
+	wrong := isOutvoted(confirmed)
+	if wrong && !c.wrong {
+		m.log.Warn("this node's clock differs from those of the other nodes, so it leaves the cluster's jobs to them")
+	} else if c.wrong && !wrong {
+		m.log.Info("this node no longer steps aside because of its clock")
+	}
+	onProbation := now-c.setAt < clockProbation && unanswered >= 2 && !slices.ContainsFunc(confirmed, agrees)
+	c.wrong = wrong
+	c.asks = onProbation || wrong || slices.ContainsFunc(l.ClockOffsets, func(o election.ClockOffset) bool { return !o.Wrong })
+	l.WrongClock = wrong || onProbation
+}
+
+// hasCurrentTime reports whether a heartbeat shows the time of a node that counts as alive. Idle nodes are silent, so a
+// confirmed difference stays valid without further heartbeats. But a node stops stepping aside if nobody takes the lease.
+func (p *presence) hasCurrentTime(b *seenBeat, heard map[core.Holder]string, now time.Duration) bool {
+	mayBeIdle := !b.Regular && now-b.at < 2*clockBeatPause
+	othersLead := p.clock.wrong && now-p.clock.ledAt < 2*p.window
+	return b.timely && (heard[b.Holder] != "" || mayBeIdle && (othersLead || b.AsksTime))
+}
+
+func agrees(offset time.Duration) bool { return offset.Abs() <= maxClockOffset }
+
+// isOutvoted reports whether at least two nodes agree with each other but not with this node. They must also outnumber the
+// nodes that agree with this node, or else two halves of a cluster would both step aside.
+func isOutvoted(offsets []time.Duration) bool {
+	differing := slices.DeleteFunc(slices.Clone(offsets), agrees)
+	slices.Sort(differing)
+	agreeing := 1 + len(offsets) - len(differing)
+	for i := agreeing; i < len(differing); i++ {
+		if differing[i] <= differing[i-agreeing]+maxClockOffset {
+			return true
+		}
+	}
+	return false
+}
+
+// mustTellTime reports whether this node has to write heartbeats so that clocks can be compared. Only as many nodes
+// answer as are needed to outvote those that ask, because all writes compete for the store.
+func (p *presence) mustTellTime(me string) bool {
+	asking, answering := 0, 0
+	for node, b := range p.beats {
+		switch {
+		case b.Phase != running || !p.hasCurrentTime(&b, p.heard, p.listened):
+		case b.AsksTime:
+			asking++
+		case node < me && b.Time != 0:
+			answering++
+		}
+	}
+	return p.clock.asks || asking > 0 && answering <= asking
+}

@@ -1,0 +1,78 @@
+package history
+
+import (
+	"slices"
+	"time"
+
+	"github.com/yacron2/yacron2/internal/timing"
+	"github.com/yacron2/yacron2/internal/wallclock"
+)
+
+// Most notes are events. The kinds in this file are current values instead: the history keeps one for each node and job,
+// and a newer note replaces it whatever time the note carries.
+
+// SelfReportKind is the Note.Kind with which a node tells the others about its own problems. It is not archived.
+const SelfReportKind = "self-report"
+
+func (n *Note) isCurrentValue() bool {
+	return n.Kind == SelfReportKind || n.Kind == HostJobKind || n.Kind == NodePauseKind
+}
+
+// isNewerValue reports whether a note of a node replaces another note of that node.
+func isNewerValue(k, known *record[Note], now time.Time) bool {
+	switch {
+	case k.origin == known.origin && k.number > known.number:
+		return true
+	case k.origin != known.origin && (k.origin == "" || known.origin == ""):
+		return k.origin == "" // The other note is from a data directory that this node has lost.
+	}
+	// The node has a new or a restored data directory, so the numbers cannot be compared.
+	ahead, knownAhead := wallclock.InFuture(k.value.At, now), wallclock.InFuture(known.value.At, now)
+	if ahead != knownAhead {
+		return knownAhead && k.origin != known.origin
+	}
+	return k.value.At.After(known.value.At)
+}
+
+// makeRoomFor removes the value that a note replaces. It reports false if the note is outdated itself; mu is held.
+func (n notes) makeRoomFor(k *record[Note]) bool {
+	if !k.value.isCurrentValue() {
+		return true
+	}
+	index, now := n.indexOf(&k.value), n.now()
+	ofSameNode := func(known *record[Note]) bool { return known.value.Node == k.value.Node }
+	for _, list := range []string{k.value.list(), hostList(k.value.list(), k.value.Node)} {
+		if i := slices.IndexFunc(index.of(list), ofSameNode); i >= 0 && !isNewerValue(k, index.of(list)[i], now) {
+			return false
+		}
+		index.remove(list, ofSameNode)
+	}
+	k.stored = new(time.Now())
+	return true
+}
+
+// SetNote replaces a current value of this node, and dates it. See AddNote for the errors.
+func (h *DB) SetNote(n Note) error {
+	n.At = h.now()
+	// Version 0.5 orders these notes by their time.
+	if previous, _, ok := h.Host(n.Node).Current(n.Kind, n.Job); ok && !wallclock.InFuture(previous.At, n.At) {
+		n.At = timing.Later(n.At, previous.At.Add(time.Millisecond))
+	}
+	return h.AddNote(n)
+}
+
+// Current returns the node's current note of a kind about a job. age is the time since this process stored or loaded the
+// note, so it does not depend on any wall clock.
+func (h Host) Current(kind, job string) (note Note, age time.Duration, ok bool) {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	sample := &Note{Kind: kind, Job: job}
+	for _, list := range []string{sample.list(), hostList(sample.list(), h.node)} {
+		for _, k := range h.notes.indexOf(sample).of(list) {
+			if k.value.Node == h.node && k.stored != nil {
+				return k.value, time.Since(*k.stored), true
+			}
+		}
+	}
+	return Note{}, 0, false
+}
