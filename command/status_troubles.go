@@ -91,6 +91,8 @@ func hostTroubleText(p api.OpenProblem, connected string) string {
 	switch {
 	case p.Code == api.CodeMemberMissing && len(p.Jobs) > 0:
 		return "While " + p.Node + " does not answer, no other node takes over: " + namesText(p.Jobs, listedHosts) + ". " + p.Repair
+	case p.Code == health.CodeNoQuorum && len(p.Jobs) > 0:
+		return "Stopped without a majority: " + namesText(p.Jobs, listedHosts) + ". " + p.Repair
 	case p.SelfReported && (p.Node != connected || p.Code == health.CodeSignal):
 		return join(" ", "On "+p.Node+":", strings.TrimSuffix(p.Cause, ".")+".", p.Repair)
 	}

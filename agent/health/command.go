@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -11,7 +12,6 @@ import (
 
 const (
 	afterFix = "Once the cause is fixed"
-	ifGone   = "If the node is gone for good"
 	members  = "yacron2 members"
 	reload   = "yacron2 reload"
 )
@@ -43,14 +43,39 @@ func (s subject) history() string {
 
 // runOnce returns the command that runs only this job, on a node that it allows.
 func (s subject) runOnce() string {
-	if s.Host != "" {
-		return commandLine("job run", s.Name, "-node", s.Host)
-	}
-	mayBeRefusedHere := len(s.Nodes) > 0 || s.Excluded
-	if mayBeRefusedHere && len(s.Runners) > 0 {
-		return commandLine("job run", s.Name, "-node", s.Runners[0])
+	if host := s.startHost(); host != "" {
+		return commandLine("job run", s.Name, "-node", host)
 	}
 	return commandLine("job run", s.Name)
+}
+
+// startHost returns a host for a manual start, or "" if every node accepts one.
+func (s subject) startHost() string {
+	runsAnywhere := len(s.Nodes) == 0 && !s.Excluded
+	switch {
+	case s.Host != "", runsAnywhere:
+		return s.Host
+	case len(s.Runners) > 0:
+		return s.Runners[0]
+	case len(s.Places) > 0:
+		return s.Places[max(0, slices.IndexFunc(s.Places, func(p Place) bool { return !p.Down }))].Name
+	}
+	return ""
+}
+
+// cancelOn returns the command that cancels the runs of the job on a node, or on all nodes if node is "".
+func (s subject) cancelOn(node string) string {
+	if host := s.cancelHost(node); host != "" && !s.forwardsTo(host) {
+		node = host
+	}
+	return commandLine("job cancel", s.Name, "-node", cmp.Or(node, "all"))
+}
+
+func (s subject) cancelHost(node string) string {
+	if node == "" && len(s.RunningOn) > 0 {
+		return s.RunningOn[0].Node
+	}
+	return node
 }
 
 // startOn returns the command that runs the job now, with the steps after it. node is as in runOn.
@@ -70,16 +95,69 @@ func (s subject) runOn(node string) string {
 	return s.runOnce()
 }
 
-// onHost says where to type the command of a condition, if this node cannot pass it on to the host.
-func (s subject) onHost(c api.Condition) api.Condition {
-	host := s.Host
-	if host == "" && (s.onSeveralHosts() || c.Command == reload) {
+func (s subject) forwardsTo(host string) bool {
+	return s.Alone || s.ForwardsTo == nil || s.ForwardsTo(host)
+}
+
+// suggests reports whether a condition suggests one of the subcommands.
+func suggests(c *api.Condition, subcommands ...string) bool {
+	return slices.ContainsFunc(subcommands, func(name string) bool { return strings.HasPrefix(c.Command, "yacron2 "+name+" ") })
+}
+
+func startsJob(c *api.Condition) bool { return suggests(c, "job run", "chain run", "chain retry") }
+
+// targetOf returns the host on which the command of a condition acts, or "" if there is no particular one. forwarded
+// reports whether other nodes pass the command on to that host.
+func (s subject) targetOf(c *api.Condition) (host string, forwarded bool) {
+	switch {
+	case s.Alone, c.Code == api.CodeHostDown, c.Code == api.CodeInterrupted, c.Code == api.CodeStranded:
+		return "", false
+	case s.Host != "":
+		host = s.Host
+	case suggests(c, "job cancel"):
+		host = s.cancelHost(c.Node)
+	case s.onSeveralHosts() || c.Command == reload:
 		host = c.Node
+	case startsJob(c):
+		host = s.startHost()
+		if host == "" && !suggests(c, "job run") && len(s.Runners) > 0 { // the owner starts the jobs of a chain
+			host = s.Runners[0]
+		}
+		return host, s.forwardsTo(host)
 	}
-	passedOn := strings.HasPrefix(c.Command, "yacron2 job ") && !s.Unconnected
-	hostIsGone := c.Code == api.CodeHostDown || c.Code == api.CodeInterrupted || c.Code == api.CodeStranded
-	if host != "" && host != s.Self && !passedOn && !hostIsGone {
+	return host, suggests(c, "job") && s.forwardsTo(host)
+}
+
+// onHost adds to the advice of a condition what its command has to wait for, and where to type the command if this
+// node cannot pass it on.
+func (s subject) onHost(c api.Condition) api.Condition {
+	host, forwarded := s.targetOf(&c)
+	var awaited string
+	switch {
+	case !startsJob(&c):
+	case slices.ContainsFunc(s.Places, func(p Place) bool { return p.Name == host && p.Down }):
+		awaited = host + " is back"
+	case s.Unmatched:
+		awaited = "a node matches the job"
+	case s.NoQuorum && !s.PerHost:
+		awaited = "the cluster has a quorum"
+	}
+	if awaited != "" && c.Advice == afterFix {
+		awaited += " and the cause is fixed"
+	}
+	if awaited != "" {
+		c.Advice = "Once " + awaited
+	}
+	if host != "" && host != s.Self && !forwarded {
 		c.Advice += ", on " + host
 	}
 	return c
+}
+
+// repairOf returns the advice of a condition for a message. Its reader may use any node, so even this node is named.
+func (s subject) repairOf(c *api.Condition) string {
+	if host, forwarded := s.targetOf(c); host != "" && host == s.Self && !forwarded {
+		return c.Advice + ", on " + host + ": " + c.Command
+	}
+	return c.Advice + ": " + c.Command
 }

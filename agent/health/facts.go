@@ -8,14 +8,17 @@ import (
 
 // Facts are what a judgement needs besides the job's entry in the API.
 type Facts struct {
-	Now         time.Time
-	Self        string // the node that judges
-	Alone       bool   // no cluster is configured
-	Unconnected bool   // the nodes cannot pass commands on to each other
-	Pods        bool   // each rollout gives the nodes new names
-	NoQuorum    bool
+	Now      time.Time
+	Self     string // the node that judges
+	Alone    bool   // no cluster is configured
+	Pods     bool   // each rollout gives the nodes new names
+	NoQuorum bool
 
 	MinGrace time.Duration // health.minGrace of the node that judges
+
+	// What the suggested commands depend on.
+	Membership Membership
+	ForwardsTo func(host string) bool // whether job commands reach a host from another node; nil: always
 
 	// The job's settings.
 	Exempt            bool            // it matches health.except

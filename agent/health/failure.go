@@ -82,10 +82,11 @@ func (s subject) overdueOn(node string) []string {
 // interrupted finds the runs whose node does not answer. Later runs do not end that.
 func (s subject) interrupted() (found []finding) {
 	for _, run := range s.Interrupted {
+		advice, command := s.Membership.ifGone(run.Node)
 		found = append(found, finding{since: run.StartedAt, loss: lossID(run.ID, run.Firing, run.Attempt), Condition: api.Condition{
 			Kind: api.ConditionFailing, Code: api.CodeInterrupted, Node: run.Node, RunID: run.ID,
 			Detail: failureText(run.Node, "the node stopped answering during the run that began at "+instantText(run.StartedAt)),
-			Advice: ifGone, Command: commandLine("cluster remove", run.Node),
+			Advice: advice, Command: command,
 		}})
 	}
 	return found

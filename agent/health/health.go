@@ -173,9 +173,10 @@ func (s subject) stranded() []finding {
 	if len(s.Overdue) > 0 {
 		detail = "beyond its " + list(s.Overdue) + "; " + detail
 	}
+	advice, command := s.Membership.ifGone(s.WaitsFor[0])
 	return []finding{{covered: len(s.Interrupted) > 0, Condition: api.Condition{
 		Kind: api.ConditionOverdue, Code: api.CodeStranded, Node: s.WaitsFor[0], Detail: detail,
-		Advice: ifGone, Command: commandLine("cluster remove", s.WaitsFor[0]),
+		Advice: advice, Command: command,
 	}}}
 }
 
@@ -208,7 +209,7 @@ func (s subject) beyond(limits []string, node string) finding {
 	switch {
 	case slices.Contains(limits, "maxRuntime"):
 		f.Advice = "If the run hangs"
-		f.Command = commandLine("job cancel", s.Name, "-node", cmp.Or(node, "all"))
+		f.Command = s.cancelOn(node)
 	case len(s.After) > 0 || slices.Contains(limits, "maxChainRuntime"):
 		f.Advice = "To see what holds the round up"
 		f.Command = commandLine("chain show", s.Name)

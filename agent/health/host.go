@@ -101,14 +101,15 @@ func (s subject) unready() (found []finding) {
 }
 
 // MissingHost returns the one problem of a host that is down, with the jobs that no other host takes over.
-func MissingHost(h *Host, jobs []string) Problem {
+func MissingHost(h *Host, jobs []string, m Membership) Problem {
 	p := Trouble(api.CodeMemberMissing, h.Name, "node "+h.Name+" does not answer")
 	if h.Address != "" { // after a restart, a node may not know the name
 		p.Key = Key(api.KindTrouble, p.Code, h.Address)
 	}
 	p.Jobs = jobs
 	p.Since = api.At(h.LastSeen)
-	p.Repair = "Start its agent. " + ifGone + ": " + commandLine("cluster remove", h.Name)
+	advice, command := m.ifGone(h.Name)
+	p.Repair = "Start its agent. " + advice + ": " + command
 	return p
 }
 

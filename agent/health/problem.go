@@ -167,7 +167,7 @@ const interruptedGrace = 30 * time.Second
 func (s subject) problemOf(f *finding) Problem {
 	p := Problem{HostJob: s.Host != "", Past: f.hidden, OpenProblem: api.OpenProblem{
 		Key: s.keyOf(f), Kind: f.Kind, Code: f.Code, Job: s.Name, Jobs: f.Blocks, Node: f.Node, Since: f.since,
-		Cause: f.Detail, RunID: f.RunID, Repair: f.Advice + ": " + f.Command,
+		Cause: f.Detail, RunID: f.RunID, Repair: s.repairOf(&f.Condition),
 		RetryAhead: f.retryAhead, Tolerated: f.tolerated, Drained: f.drained,
 	}}
 	switch {

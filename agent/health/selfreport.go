@@ -18,7 +18,7 @@ type SelfReport struct {
 	Troubles []Problem            `json:"troubles,omitempty"`
 	Jobs     map[string]JobReport `json:"jobs,omitempty"` // only those with something to say
 
-	// NoRemoteStart is set if web.remoteStart is off on a node of a lease backend. Other nodes can be asked.
+	// NoRemoteStart is set if web.remoteStart is off.
 	NoRemoteStart bool `json:"no_remote_start,omitempty"`
 
 	// Outdated is set by the reader if the node should have repeated its findings by now.
@@ -56,7 +56,7 @@ const confinedGrace = time.Minute
 // Confine returns what counts of the report of a confined worker: findings about that node, and no tags. Readers
 // must look up only the jobs that it gets.
 func (r *SelfReport) Confine(node string) SelfReport {
-	confined := SelfReport{Outdated: r.Outdated, Jobs: make(map[string]JobReport, len(r.Jobs))}
+	confined := SelfReport{Outdated: r.Outdated, NoRemoteStart: r.NoRemoteStart, Jobs: make(map[string]JobReport, len(r.Jobs))}
 	for _, told := range r.Troubles {
 		if p, ok := ownTrouble(&told, node); ok {
 			confined.Troubles = append(confined.Troubles, p)

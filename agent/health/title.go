@@ -32,7 +32,7 @@ var endingTitles = map[Ending]string{
 
 // troubleTitles has the titles of each code. HOST stands for the affected node, or for the cluster.
 var troubleTitles = map[string]titles{
-	"no-quorum":           {"Leader jobs have stopped: no quorum", "Leader jobs run again: the quorum is back"},
+	CodeNoQuorum:          {"Leader jobs have stopped: no quorum", "Leader jobs run again: the quorum is back"},
 	"conflict":            {"Leader jobs have stopped: the nodes' settings conflict", "Leader jobs run again: the conflict is over"},
 	"jobs-differ":         {"The nodes have different jobs", "The nodes have the same jobs again"},
 	"no-data-dir":         {"Too few nodes have a dataDir", "Enough nodes have a dataDir"},

@@ -58,7 +58,7 @@ func NodeTroubles(node *api.Node, warnings []api.Problem) (troubles []Problem) {
 		}
 	}
 	for _, u := range node.Undelivered {
-		add(codeUndelivered, undeliveredText(u), u.Reporter)
+		add(codeUndelivered, undeliveredText(u, node.Name), u.Reporter)
 	}
 	return troubles
 }
@@ -90,15 +90,19 @@ func ConfigText(p api.Problem) string {
 	return text
 }
 
-func undeliveredText(u api.Undelivered) string {
+func undeliveredText(u api.Undelivered, node string) string {
+	// Without -node, the test would come from the node that has taken over.
+	retest := func(job ...string) string {
+		return "After a fix, on " + node + ", run `yacron2 report test " + shell.Join(append(job, "-node", node)...) + "`."
+	}
 	loss := fmt.Sprintf("was not delivered by %s at %s: %s.", u.Reporter, instantText(u.At), u.Error)
 	if u.Hook == "onProblem" {
-		return fmt.Sprintf("The %s report %s After a fix, run `yacron2 report test`.", u.Hook, loss)
+		return fmt.Sprintf("The %s report %s %s", u.Hook, loss, retest())
 	}
 	if u.Job == "" {
 		return fmt.Sprintf("The %s report %s", u.Hook, loss)
 	}
-	return fmt.Sprintf("The %s report of %s %s After a fix, run `%s`.", u.Hook, u.Job, loss, shell.Join("yacron2", "report", "test", u.Job))
+	return fmt.Sprintf("The %s report of %s %s %s", u.Hook, u.Job, loss, retest(u.Job))
 }
 
 // MemberTroubles returns what is wrong with the members that answer, besides what onTrouble reports.

@@ -17,10 +17,10 @@ func (s *survey) judge(out *api.Job, status *scheduler.JobStatus) health.Verdict
 	job := status.Job
 	facts := health.Facts{
 		Now: s.now, Self: s.runs.Node, Alone: s.runs.alone,
-		Unconnected: s.view != nil && s.view.Lease() != nil,
-		Pods:        s.view != nil && s.view.State().Backend == "kubernetes",
-		NoQuorum:    s.view == nil || !s.view.Quorate(),
-		PerHost:     s.perHost(job), Chained: status.Chained, Approval: job.Approval, Pause: out.Paused,
+		Membership: s.membership(), ForwardsTo: s.forwardsTo,
+		Pods:     s.view != nil && s.view.State().Backend == "kubernetes",
+		NoQuorum: s.view == nil || !s.view.Quorate(),
+		PerHost:  s.perHost(job), Chained: status.Chained, Approval: job.Approval, Pause: out.Paused,
 		ToleratesFailures: job.SLA.MaxConsecutiveFailures > 0,
 		MinGrace:          s.local.Config().Health.MinGrace, Exempt: s.isExempt(job),
 	}

@@ -68,6 +68,9 @@ func (s *survey) addJobs(list *health.List) {
 // troubles returns the problems of the cluster and of its nodes.
 func (s *survey) troubles() health.List {
 	list := s.local.Cluster.Problems()
+	if m := s.membership(); m.MajorityLost() {
+		list.ExplainLostMajority(m, s.leaderJobs())
+	}
 	s.addMissingHosts(&list)
 	s.hosts[0].Report.Troubles = s.ownTroubles()
 	for _, host := range s.hosts {
@@ -101,7 +104,7 @@ func (s *survey) addMissingHosts(list *health.List) {
 	for _, host := range s.hosts {
 		isNeeded := s.view.Lease() == nil || len(jobs[host.Name]) > 0 // a lease needs no majority of the nodes
 		if host.Down && !host.Away && isNeeded {
-			list.Add(health.MissingHost(&host, jobs[host.Name]))
+			list.Add(health.MissingHost(&host, jobs[host.Name], s.membership()))
 		}
 	}
 }

@@ -19,7 +19,7 @@ func (in *Inspector) SelfReport() health.SelfReport {
 	if s.view != nil {
 		report.Tags = s.view.State().Tags
 	}
-	if web := in.local.Config().Web; web != nil && in.local.UsesLease() {
+	if web := in.local.Config().Web; web != nil {
 		report.NoRemoteStart = !web.RemoteStart
 	}
 	for _, job := range in.local.Config().Jobs {

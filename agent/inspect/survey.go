@@ -30,8 +30,9 @@ type survey struct {
 	clockOffsets []election.ClockOffset
 
 	// Only jobs with problems need these.
-	drains    func() trail.Drains
-	followers func() map[hostJob][]string
+	drains     func() trail.Drains
+	membership func() health.Membership
+	followers  func() map[hostJob][]string
 }
 
 // survey asks no other node.
@@ -42,6 +43,7 @@ func (in *Inspector) survey() *survey {
 		drains: sync.OnceValue(in.cfg.Actions.Drains),
 	}
 	s.clockOffsets = s.view.ClockOffsets()
+	s.membership = sync.OnceValue(s.findMembership)
 	s.followers = sync.OnceValue(s.findFollowers)
 	return s
 }

@@ -105,6 +105,9 @@ func playFleet(t *testing.T, p place, script func(*fleet)) {
 		if p.size > 1 {
 			f.spare = w.nodes[1]
 		}
+		if p.size > 1 && !p.joins && !p.leases { // static peers would miss a node that is left over
+			f.hosts = slices.Clone(w.nodes)
+		}
 		f.form()
 		sleep(time.Until(w.began.Add(2*time.Minute + 20*time.Second)))
 		f.expectAllWell("at the start")

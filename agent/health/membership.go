@@ -1,0 +1,60 @@
+package health
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/election"
+)
+
+// CodeNoQuorum is also a check of onTrouble.
+const CodeNoQuorum = "no-quorum"
+
+// Membership determines which command takes a lost node out of the cluster, and where the command works. The zero
+// value describes a lease backend, on which any node can remove any other.
+type Membership struct {
+	Static   bool // the members are listed in cluster.peers
+	Worker   bool // the node that judges has no vote
+	Confined bool // it is a confined worker
+	// The voters, by whether they answer.
+	Present, Missing []string
+}
+
+// MajorityLost reports whether too few voters answer to run Leader jobs or to change the members.
+func (m Membership) MajorityLost() bool {
+	return len(m.Missing) > 0 && len(m.Present) < election.Quorum(len(m.Present)+len(m.Missing))
+}
+
+// ifGone returns the advice and the command for a node that may never return.
+func (m Membership) ifGone(node string) (advice, command string) {
+	const gone = "If the node is gone for good"
+	where := ""
+	if m.Worker && len(m.Present) > 0 {
+		where = ", on " + m.Present[0]
+	}
+	switch {
+	case m.Static:
+		return "Remove nodes that are gone for good from cluster.peers, then on each remaining node", reload
+	case m.Confined && len(m.Present) == 0:
+		return "To see why this worker reaches no voter", members
+	case m.MajorityLost():
+		return "Only if the missing voters (" + list(m.Missing) + ") are gone for good, and not just cut off" + where, "yacron2 cluster recover"
+	case slices.Contains(m.Missing, node) && len(m.Present)+len(m.Missing) == 3:
+		return gone + " (the cluster then tolerates no failure until a third node joins)" + where, commandLine("cluster remove", node, "-force")
+	}
+	return gone + where, commandLine("cluster remove", node)
+}
+
+// ExplainLostMajority makes the problem of a missing quorum name the missing voters, the jobs that have stopped and
+// the way out.
+func (l *List) ExplainLostMajority(m Membership, jobs []string) {
+	i, listed := l.index[Key(api.KindTrouble, CodeNoQuorum, "")]
+	if !listed {
+		return
+	}
+	advice, command := m.ifGone("")
+	p := &l.Problems[i]
+	p.Jobs = jobs
+	p.Cause = "there is no majority, so Leader jobs have stopped on " + list(m.Present) + ". Voters that do not answer: " + list(m.Missing)
+	p.Repair = "Start the missing agents, or repair the network. " + advice + ": " + command
+}

@@ -1,0 +1,53 @@
+package inspect
+
+import (
+	"slices"
+
+	"github.com/yacron2/yacron2/agent/health"
+	"github.com/yacron2/yacron2/election"
+)
+
+// findMembership describes the voters among the hosts.
+func (s *survey) findMembership() (m health.Membership) {
+	cluster := s.local.Config().Cluster
+	if cluster == nil || s.view == nil || s.view.Lease() != nil {
+		return m
+	}
+	m = health.Membership{Static: !cluster.HasRoster(), Worker: s.view.Worker(), Confined: s.view.Confined()}
+	for _, host := range s.hosts {
+		switch {
+		case host.Worker, slices.Contains(s.runs.outsiders, host.Name):
+		case host.Down:
+			m.Missing = append(m.Missing, host.Name)
+		default:
+			m.Present = append(m.Present, host.Name)
+		}
+	}
+	slices.Sort(m.Missing)
+	slices.Sort(m.Present)
+	return m
+}
+
+// forwardsTo reports whether job commands that are given to this node can act on a host. For this node itself, it
+// reports whether the commands of other nodes can.
+func (s *survey) forwardsTo(name string) bool {
+	if s.view == nil || s.view.Lease() != nil {
+		return false
+	}
+	if web := s.local.Config().Web; name == s.runs.Node {
+		return web == nil || web.RemoteStart
+	}
+	return !s.view.Confined() && !slices.ContainsFunc(s.hosts, func(h health.Host) bool {
+		return h.Name == name && (h.Report.NoRemoteStart || h.Confined && s.view.Worker())
+	})
+}
+
+// leaderJobs returns the names of the enabled jobs that need a majority.
+func (s *survey) leaderJobs() (names []string) {
+	for _, job := range s.local.Config().Jobs {
+		if job.ClusterPolicy == election.Leader && !job.SwitchedOff() {
+			names = append(names, job.Name)
+		}
+	}
+	return names
+}

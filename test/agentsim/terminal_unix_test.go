@@ -1,0 +1,80 @@
+//go:build unix
+
+package agentsim
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/yacron2/yacron2/command"
+	"github.com/yacron2/yacron2/test/testutil"
+)
+
+// terminal runs the real command line against simulated agents. A socket would stop the clock of a bubble, so the
+// command runs outside, and its requests are passed in.
+type terminal struct {
+	lines     chan string
+	results   chan commandResult
+	requests  chan *http.Request
+	responses chan *httptest.ResponseRecorder
+}
+
+type commandResult struct {
+	code   int
+	output string
+}
+
+// newTerminal must be called outside a bubble.
+func newTerminal(t *testing.T) *terminal {
+	term := &terminal{make(chan string), make(chan commandResult), make(chan *http.Request), make(chan *httptest.ResponseRecorder)}
+	server := httptest.NewServer(term)
+	t.Cleanup(server.Close)
+	t.Cleanup(func() { close(term.lines) })
+	variables := map[string]string{"YACRON2_HTTP_ADDR": server.URL, "YACRON2_HTTP_TOKEN": token}
+	go func() {
+		for line := range term.lines {
+			var output testutil.Buffer
+			code := command.Run(strings.Fields(line)[1:], command.Env{
+				Stdin: strings.NewReader("yes\n"), Stdout: &output, Stderr: &output, Now: time.Now,
+				Getenv: func(name string) string { return variables[name] }, Terminal: func(io.Writer) bool { return false },
+			})
+			term.results <- commandResult{code, output.String()}
+		}
+	}()
+	return term
+}
+
+func (term *terminal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, _ := io.ReadAll(r.Body)
+	inner := httptest.NewRequest(r.Method, "http://localhost"+r.RequestURI, bytes.NewReader(body))
+	inner.Header = r.Header
+	term.requests <- inner
+	response := <-term.responses
+	maps.Copy(w.Header(), response.Header())
+	w.WriteHeader(response.Code)
+	w.Write(response.Body.Bytes())
+}
+
+// run types a command line on a node.
+func (term *terminal) run(n *node, line string) commandResult {
+	term.lines <- line
+	for {
+		select {
+		case result := <-term.results:
+			return result
+		case request := <-term.requests:
+			ctx, cancel := context.WithTimeout(n.running.alive, time.Minute)
+			response := httptest.NewRecorder()
+			n.running.handler.ServeHTTP(response, request.WithContext(ctx))
+			cancel()
+			term.responses <- response
+		}
+	}
+}
