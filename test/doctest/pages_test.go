@@ -68,6 +68,7 @@ func TestGuidesForOneMachine(t *testing.T) {
 	for _, page := range []string{"chains.md", "notifications.md", "secrets.md", "expose.md"} {
 		blocks := readBlocks(t, page)
 		replaceText(blocks, "https://hooks.slack.com", slack.URL)
+		replaceText(blocks, "https://hc-ping.com", slack.URL)
 		replaceText(blocks, "0.0.0.0:8443", dashboard)
 		replaceText(blocks, "cron.example.org:8443", dashboard)
 		m.follow(nodes[0], blocks...)
