@@ -128,3 +128,24 @@ func TestWhyOnAFollowerKnowsTheSkipOfTheOwner(t *testing.T) {
 		return err == nil && last > 0 && why.Decisions[last].Code == "last-failed" && why.Decisions[last].Node == leader
 	})
 }
+
+func TestSplayOfTheSelectedNode(t *testing.T) {
+	t.Parallel()
+	a := startAgent(t, "jobs: [{name: update, command: 'true', schedule: '0 0 1 1 * 2099', clusterPolicy: EveryNode, splay: 24h}]\n", "")
+	due := time.Date(2099, 1, 1, 0, 0, 0, 0, time.UTC)
+	for _, node := range []string{"", "web1", "web2"} {
+		delay := (&scheduler.Job{Name: "update", Splay: 24 * time.Hour}).SplayOn(cmp.Or(node, "node-a"))
+		latest := time.Until(due.Add(delay)).Seconds()
+		job, err := a.client.OnNode(node).Job(t.Context(), "update")
+		testutil.Must(t, err)
+		earliest := time.Until(due.Add(delay)).Seconds()
+		if job.Delay != delay.Seconds() || job.DelayNode != node || *job.ScheduledIn < earliest || *job.ScheduledIn > latest {
+			t.Errorf("job on %q: delay %v on %q, starts in %v; want %v", node, job.Delay, job.DelayNode, *job.ScheduledIn, delay)
+		}
+		why, err := a.client.OnNode(node).Why(t.Context(), "update", time.Time{})
+		testutil.Must(t, err)
+		if why.Delay != delay.Seconds() || why.DelayNode != node {
+			t.Errorf("why on %q: delay %v on %q; want %v", node, why.Delay, why.DelayNode, delay)
+		}
+	}
+}

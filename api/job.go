@@ -43,9 +43,11 @@ type Job struct {
 	Remote bool `json:"remote,omitempty"`
 	// Crontab is set if the job is an entry of the crontabs of Host.
 	Crontab bool `json:"crontab,omitempty"`
-	// Delay is by how many seconds splay delays the scheduled starts on Host, or else on the answering node.
+	// Delay is by how many seconds splay delays the scheduled starts on DelayNode or Host, or else on the answering node.
 	// ScheduledIn includes it.
 	Delay float64 `json:"delay,omitempty"`
+	// DelayNode is set if the request asked about a different node (see [Client.OnNode]), and Delay applies to that node.
+	DelayNode string `json:"delay_node,omitempty"`
 	// ClusterPolicy is absent unless leader election is configured.
 	ClusterPolicy string `json:"clusterPolicy,omitempty"`
 	// ClusterOwner is absent (nil) unless a running backend chooses a node for this job, because

@@ -11,9 +11,10 @@ import (
 type Why struct {
 	Name string `json:"name"`
 	Node string `json:"node"`
-	// Host and Delay are those of Job.
-	Host  string  `json:"host,omitempty"`
-	Delay float64 `json:"delay,omitempty"`
+	// Host, Delay and DelayNode are those of Job.
+	Host      string  `json:"host,omitempty"`
+	Delay     float64 `json:"delay,omitempty"`
+	DelayNode string  `json:"delay_node,omitempty"`
 	// Now is the verdict on a firing due now; absent if the request names an instant.
 	Now *WhyNow `json:"now,omitempty"`
 	// Health is that of Job; absent if the request names an instant.

@@ -122,7 +122,7 @@ func printJob(e Env, job *api.Job) {
 	}
 	add("Policy", policyText(job))
 	add("Host", job.Host)
-	add("Splay", delayText(job.Delay, job.Host))
+	add("Splay", delayText(job.Delay, cmp.Or(job.DelayNode, job.Host)))
 	add("Waiting", textIf(job.Owed == nil, job.Waiting))
 	add("Uses", strings.Join(job.Uses, ", "))
 	add("Nodes", strings.Join(job.Nodes, ", "))

@@ -139,7 +139,7 @@ func printAnswer(e Env, why *api.Why, facts []fact, at time.Time) {
 	if failing := why.Health.Condition(api.ConditionFailing); failing != nil && hint == "" {
 		hint = "yacron2 job logs " + shellJoin(why.Name) + cmp.Or(prefixed(" -run ", failing.RunID), prefixed(" -node ", why.Host))
 	}
-	rows = append(rows, [2]string{"Splay", delayText(why.Delay, cmp.Or(why.Host, why.Node))})
+	rows = append(rows, [2]string{"Splay", delayText(why.Delay, cmp.Or(why.DelayNode, why.Host, why.Node))})
 	rows = append(rows, conditionRows(why.Health, e.Now())...)
 	rows = append(rows, changeRows(why.FailsSince)...)
 	owed := textIf(why.Health.Condition(api.ConditionApproval) == nil, owedText(why.Owed))

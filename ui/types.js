@@ -486,6 +486,7 @@
  * @property {boolean} [remote]
  * @property {boolean} [crontab]
  * @property {number} [delay]
+ * @property {string} [delay_node]
  * @property {"Leader"|"PreferLeader"|"EveryNode"|"Local"} [clusterPolicy]
  * @property {StringOrNull} [clusterOwner]
  * @property {Pause} [paused]
@@ -565,6 +566,7 @@
  * @property {string} node
  * @property {string} [host]
  * @property {number} [delay]
+ * @property {string} [delay_node]
  * @property {Owed} [owed]
  * @property {PendingRetry} [retry]
  * @property {JobHealth} [health]

@@ -70,7 +70,14 @@ func (h *jobRoutes) jobs(w response, r *http.Request) error {
 
 // job serves one entry of GET /jobs.
 func (h *jobRoutes) job(w response, r *http.Request, job scheduler.JobStatus) error {
-	return w.json(h.describer(r)(job))
+	answer, now := h.describer(r)(job), time.Now()
+	if delayed, node := h.withSplayOfNode(r, job, now); node != "" {
+		answer.Delay, answer.DelayNode = delayed.Delay.Seconds(), node
+		if answer.ScheduledIn != nil {
+			answer.ScheduledIn = inspect.ScheduledIn(&delayed, now)
+		}
+	}
+	return w.json(answer)
 }
 
 // visibleStatus returns the state of the jobs that the token of a request may see.

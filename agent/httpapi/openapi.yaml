@@ -2291,7 +2291,8 @@ components:
         host: {type: string, description: "The node of a cluster to which a Local job or crontab entry belongs. With scope=cluster, several jobs can have one name."}
         remote: {type: boolean, description: "The host is not the answering node, so command is empty and parameters are absent."}
         crontab: {type: boolean, description: The job is an entry of the host's crontabs.}
-        delay: {type: number, description: "Seconds by which splay delays scheduled starts on the host, or else on the answering node. scheduled_in includes it."}
+        delay: {type: number, description: "Seconds by which splay delays scheduled starts on delay_node or the host, or else on the answering node. scheduled_in includes it."}
+        delay_node: {type: string, description: "The node to which delay applies, if the parameter node has selected it for a shared job."}
         clusterPolicy: {type: string, enum: [Leader, PreferLeader, EveryNode, Local]}
         clusterOwner: {$ref: "#/components/schemas/StringOrNull"}
         paused: {$ref: "#/components/schemas/Pause"}
@@ -2419,6 +2420,7 @@ components:
         node: {type: string}
         host: {type: string, description: As in Job.}
         delay: {type: number, description: As in Job.}
+        delay_node: {type: string, description: As in Job.}
         owed: {$ref: "#/components/schemas/Owed"}
         retry: {$ref: "#/components/schemas/PendingRetry"}
         health: {$ref: "#/components/schemas/JobHealth"}
