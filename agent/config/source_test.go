@@ -2,9 +2,11 @@ package config
 
 import (
 	"encoding/binary"
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"unicode/utf16"
+	"unicode/utf8"
 )
 
 // The caret is in the last line of each text.
@@ -117,6 +119,28 @@ func TestUTF16(t *testing.T) {
 		}
 		if cfg := mustLoad(t, testHost{}, yamlFile(string(encoded))); cfg.Jobs[0].Name != "Über 🕒" {
 			t.Errorf("%v: %q", order, cfg.Jobs[0].Name)
+		}
+	}
+}
+
+// The scanner also reads files that the parsers reject, so it must cope with any text.
+func TestHiddenSpansOfArbitraryText(t *testing.T) {
+	pieces := strings.Split("jobs~job~command~value~é~\xff~: ~ = ~- ~ ~\t~\n~\n  ~\r~{~}~[~]~,~\"~'~\\~#~&~|~<<E\n~E~---~://u@~env(\"", "~")
+	random := rand.New(rand.NewPCG(1, 2))
+	for i := range 20_000 {
+		src := &source{dialect: []dialect{yamlDialect, hclDialect}[i%2]}
+		for range random.IntN(20) {
+			src.text = append(src.text, pieces[random.IntN(len(pieces))]...)
+		}
+		end := 0
+		for _, hidden := range src.hiddenFrom(0) {
+			if hidden.from < end || hidden.to <= hidden.from || hidden.to > len(src.text) {
+				t.Fatalf("%q has the spans %v", src.text, src.hidden)
+			}
+			end = hidden.to
+		}
+		if line, caret := src.excerpt(1+random.IntN(2), random.IntN(20)); caret < -1 || !utf8.ValidString(line) {
+			t.Fatalf("%q has the excerpt %q, %d", src.text, line, caret)
 		}
 	}
 }
