@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // Each run that was lost with an agent is reported once, also if the next agent is killed
@@ -81,13 +82,11 @@ func TestLostRunsAreReportedOnce(t *testing.T) {
 	first := start(killed)
 	both()
 	// While the receiver has not answered, this is what a killed agent leaves behind.
-	data, err := os.ReadFile(filepath.Join(killed, "history.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
 	left := t.TempDir()
-	if err := os.WriteFile(filepath.Join(left, "history.db"), data, 0o600); err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"history.db", "history.db.wal"} {
+		data, err := os.ReadFile(filepath.Join(killed, name))
+		testutil.Must(t, err)
+		testutil.Must(t, os.WriteFile(filepath.Join(left, name), data, 0o600))
 	}
 	close(answer)
 	stop(first)

@@ -13,6 +13,7 @@ import (
 	"github.com/yacron2/yacron2/agent/tlscheck"
 	"github.com/yacron2/yacron2/lease"
 	"github.com/yacron2/yacron2/scheduler"
+	"github.com/yacron2/yacron2/scheduler/history"
 	"github.com/yacron2/yacron2/scheduler/report"
 	"github.com/yacron2/yacron2/scheduler/run"
 )
@@ -85,6 +86,8 @@ type Machine interface {
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
 	// AwaitDisk is that of gossip.ReplicaConfig.
 	AwaitDisk()
+	// WrapWAL is that of history.FileConfig.
+	WrapWAL(history.WALFile) history.WALFile
 	// Connect replaces the store and the clock of a lease backend.
 	Connect(*lease.Config)
 	// Serve receives the handler of the HTTP API.

@@ -65,5 +65,8 @@ func openHistory(b *base, previous *handover) (*history.DB, error) {
 	file.Now = b.clock.Now
 	file.Node = b.node()
 	file.HandedOver = previous.runIDs()
+	if m := b.opts.Machine; m != nil {
+		file.WrapWAL = m.WrapWAL
+	}
 	return history.OpenFile(file)
 }

@@ -21,16 +21,38 @@ func openHistory(t *testing.T, path string) *history.DB {
 	return db
 }
 
+// syncedWAL keeps the content of a write-ahead log as it was at the last sync.
+type syncedWAL struct {
+	history.WALFile
+	path    string
+	content atomic.Pointer[[]byte]
+}
+
+func (w *syncedWAL) Sync() error {
+	data, err := os.ReadFile(w.path)
+	w.content.Store(&data)
+	return err
+}
+
 // The power fails at the moment at which a process starts. The next agent does not start it again.
 func TestRunIsOnDiskBeforeItStarts(t *testing.T) {
 	for _, elect := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			path, left := filepath.Join(t.TempDir(), "history.db"), filepath.Join(t.TempDir(), "history.db")
 			job, states, stored := testJob(t, "j", "1 0 * * *", leader, onMissed(MissedRunAll), retries(1, time.Second, time.Second)), newSharedStore(), newSharedStore()
-			h := newHarness(t, me, openHistory(t, path))
+			cfg, wal := history.DefaultFileConfig(path), &syncedWAL{path: path + ".wal"}
+			cfg.WrapWAL = func(file history.WALFile) history.WALFile {
+				wal.WALFile = file
+				wal.content.Store(new([]byte))
+				return wal
+			}
+			db, err := history.OpenFile(cfg)
+			must(t, err)
+			t.Cleanup(func() { must(t, db.Close()) })
+			h := newHarness(t, me, db)
 			h.runner.behave = func(string, int) behaviour {
 				data, err := os.ReadFile(path)
-				if err := errors.Join(err, os.WriteFile(left, data, 0o600)); err != nil {
+				if err := errors.Join(err, os.WriteFile(left, data, 0o600), os.WriteFile(left+".wal", *wal.content.Load(), 0o600)); err != nil {
 					t.Error(err)
 				}
 				states.locked(func() { maps.Copy(stored.values, states.values) })
@@ -63,7 +85,7 @@ func TestShortDeadlineWaitsForASlowDisk(t *testing.T) {
 		var slow, synced atomic.Bool
 		started := make(chan struct{})
 		cfg := history.DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
-		cfg.Now = func() time.Time { // each commit reads the clock
+		cfg.Now = func() time.Time { // each write reads the clock
 			if slow.Swap(false) {
 				select {
 				case <-time.After(1500 * time.Millisecond):

@@ -194,7 +194,7 @@ func TestProblemIsStoredBeforeItIsReported(t *testing.T) {
 	defer store.Close()
 	stored := false
 	m.watcher.cfg.Store, m.watcher.cfg.Report = store, func(_ *scheduler.Job, a report.Alarm, _ string, _ func()) {
-		file, err := os.ReadFile(cfg.Path)
+		file, err := os.ReadFile(cfg.Path + ".wal")
 		stored = err == nil && bytes.Contains(file, []byte(`"problem":"`+a.Problem))
 	}
 	for minute := range 15 {

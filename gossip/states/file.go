@@ -23,7 +23,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"time"
 
 	"github.com/yacron2/yacron2/core/register"
@@ -151,7 +150,7 @@ func Remove(dir string) error {
 	if err != nil {
 		return err
 	}
-	return syncDir(dir)
+	return boltfile.SyncDir(dir)
 }
 
 // Parse returns the content of a file, with the newest cell of each key. The error is ErrDamaged.
@@ -276,7 +275,7 @@ func (f *File) replace(c Content) error {
 	if err != nil {
 		return errors.Join(err, os.Remove(temp.Name()))
 	}
-	if err = syncDir(filepath.Dir(f.path)); err == nil {
+	if err = boltfile.SyncDir(filepath.Dir(f.path)); err == nil {
 		f.log, err = os.OpenFile(f.path, os.O_WRONLY, 0)
 	}
 	return err
@@ -298,16 +297,4 @@ func (f *File) Close() (err error) {
 		err, f.lock = errors.Join(err, f.lock.Close()), nil
 	}
 	return err
-}
-
-// syncDir makes the entries of a directory durable.
-func syncDir(dir string) error {
-	if runtime.GOOS == "windows" {
-		return nil // Windows cannot sync a directory
-	}
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }

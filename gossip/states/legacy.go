@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+
+	"github.com/yacron2/yacron2/internal/boltfile"
 )
 
 // retireLegacyVotes looks for the votes of a version before 0.3. If there are any, that version has used dir last, and
@@ -17,7 +19,7 @@ func retireLegacyVotes(dir string) error {
 		if err := Remove(dir); err != nil {
 			return err
 		}
-		if err := errors.Join(os.Rename(votes, votes+".old"), syncDir(dir)); err != nil {
+		if err := errors.Join(os.Rename(votes, votes+".old"), boltfile.SyncDir(dir)); err != nil {
 			return err
 		}
 	}

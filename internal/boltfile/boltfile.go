@@ -8,8 +8,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
 	"strings"
+	"syscall"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -97,8 +99,11 @@ func Create(path string) error {
 	if err := f.Close(); err != nil {
 		return err
 	}
-	if err = publish(temp, path); errors.Is(err, fs.ErrExist) {
-		return nil
+	if err = publish(temp, path); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	if err = SyncDir(filepath.Dir(path)); errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
+		return nil // Some network file systems cannot sync a directory.
 	}
 	return err
 }
@@ -119,4 +124,16 @@ func publish(temp, path string) error {
 		return err
 	}
 	return os.Rename(temp, path)
+}
+
+// SyncDir makes the entries of a directory durable.
+func SyncDir(dir string) error {
+	if runtime.GOOS == "windows" {
+		return nil // Windows cannot sync a directory
+	}
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
 }

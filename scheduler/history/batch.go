@@ -16,16 +16,28 @@ type batch struct {
 	changes map[key]any // a nil value deletes
 	// rewrite replaces the content of the file by a snapshot, after a failed write or too many changes.
 	rewrite bool
-	failed  bool // the write before this one failed
 
-	since time.Time // of the first change that asked for a commit; zero: none
+	progress    progress
+	origin      string // for keyOrigin
+	wal         string // for keyWAL
+	walSequence uint64 // for keyWALSequence
+}
 
-	origin      string    // for keyOrigin
-	number      uint64    // of the newest change
-	now         time.Time // for keyAlive
-	aged        time.Time // for keyAged
-	walPosition int
-	waiting     []chan<- error // receive the result
+// progress is stored with each commit, and with each entry of the write-ahead log.
+type progress struct {
+	Number uint64    `json:"number"` // for keyNumber
+	Alive  time.Time `json:"alive"`  // for keyAlive
+	Aged   time.Time `json:"aged"`   // for keyAged
+}
+
+func (p progress) write(tx *bolt.Tx) error {
+	meta, alive := bucket(tx, bucketMeta), []byte(p.Alive.Format(time.RFC3339Nano))
+	return cmp.Or(
+		meta.Put(keyNumber, encodeNumber(p.Number)),
+		meta.Put(keyAlive, alive),
+		meta.Put(keyStamp, alive),
+		meta.Put(keyAged, []byte(p.Aged.Format(time.RFC3339Nano))),
+	)
 }
 
 func newBatch() *batch { return &batch{changes: make(map[key]any)} }
@@ -84,9 +96,17 @@ func (b *batch) write(tx *bolt.Tx) error {
 			return err
 		}
 	}
-	meta, now := bucket(tx, bucketMeta), []byte(b.now.UTC().Format(time.RFC3339Nano))
-	return cmp.Or(meta.Put(keyOrigin, []byte(b.origin)), meta.Put(keyNumber, encodeNumber(b.number)), meta.Put(keyAlive, now), meta.Put(keyStamp, now),
-		meta.Put(keyAged, []byte(b.aged.UTC().Format(time.RFC3339Nano))))
+	meta, version := bucket(tx, bucketMeta), format
+	if b.wal != "" {
+		version = formatWithWAL
+	}
+	return cmp.Or(
+		b.progress.write(tx),
+		meta.Put(keyOrigin, []byte(b.origin)),
+		meta.Put(keyFormat, []byte(version)),
+		meta.Put(keyWAL, []byte(b.wal)),
+		meta.Put(keyWALSequence, encodeNumber(b.walSequence)),
+	)
 }
 
 // writeValue stores a value as JSON, or deletes the key if the value is nil.

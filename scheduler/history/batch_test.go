@@ -28,7 +28,7 @@ func TestSnapshotIsComplete(t *testing.T) {
 	must(t, here.Pauses.Set(Pause{Job: "local"}))
 
 	content := func() map[key]string {
-		must(t, here.flush(t.Context()))
+		must(t, here.commit(t.Context()))
 		all := make(map[key]string)
 		must(t, here.writer.view(func(tx *bolt.Tx) error {
 			return tx.ForEach(func(from []byte, b *bolt.Bucket) error {
@@ -41,10 +41,11 @@ func TestSnapshotIsComplete(t *testing.T) {
 		delete(all, key{bucketMeta, string(keyAlive)})
 		delete(all, key{bucketMeta, string(keyStamp)})
 		delete(all, key{bucketMeta, string(keyAged)})
+		delete(all, key{bucketMeta, string(keyWALSequence)})
 		return all
 	}
 	want := content()
-	must(t, here.change(func() { here.writer.pending.rewrite = true }))
+	must(t, here.change(func() { here.writer.uncommitted.rewrite = true }))
 	if got := content(); !maps.Equal(got, want) {
 		t.Errorf("after the rewrite: %q\nbefore: %q", got, want)
 	}

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -74,6 +75,11 @@ func (c *changes) flush(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+}
+
+// commit is like flush, and also moves the changes from the write-ahead log into the database. There must be a file.
+func (c *changes) commit(ctx context.Context) error {
+	return cmp.Or(c.change(func() { c.writer.pending.commit = true }), c.flush(ctx))
 }
 
 // AwaitStored waits until the shared records so far would survive a power failure, but at most a second. Nobody

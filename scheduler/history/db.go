@@ -95,7 +95,7 @@ type Starting struct {
 // writer retries by itself, or during one that is overdue.
 func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error {
 	err := h.change(func() {
-		sync = sync && h.writer != nil && !h.writer.pending.failed && !h.writer.overdue
+		sync = sync && h.writer != nil && h.writer.err == nil && !h.writer.overdue
 		for i := range runs {
 			s := &runs[i]
 			if s.Name != "" {
@@ -106,14 +106,14 @@ func (h *DB) AddStarting(ctx context.Context, runs []Starting, sync bool) error 
 			}
 			h.starting[s.ID] = &s.Run
 			h.writer.put(key{bucketStarted, s.ID}, &s.Run)
-			if !sync {
-				h.writer.writeAhead(*s, h.number+1)
-			}
 		}
 	})
-	if err != nil || !sync {
-		h.writer.awaitWAL()
+	if err != nil || h.writer == nil {
 		return err
+	}
+	if !sync {
+		h.writer.awaitWAL()
+		return nil
 	}
 	return h.flush(ctx)
 }
@@ -128,7 +128,7 @@ func (h *DB) AddStarted(run Run) error {
 		h.records.own.started.add(k)
 		h.writer.put(key{bucketStarted, run.ID}, &k.value)
 		if run.Process != nil {
-			h.writer.writeAhead(Starting{Run: k.value}, k.number)
+			h.writer.appendSoon()
 		}
 		delete(h.starting, run.ID)
 		h.records.dropMissed(&k.value)
@@ -145,7 +145,7 @@ func (h *DB) DropStarted(id string) error {
 		}
 		delete(h.starting, id)
 		h.writer.delete(key{bucketStarted, id})
-		h.writer.writeAhead(Starting{Run: Run{ID: id}}, h.number+1)
+		h.writer.appendSoon()
 	})
 }
 
@@ -158,7 +158,7 @@ func (h *DB) AddRun(run Run) error {
 		if k == nil {
 			return
 		}
-		h.writer.writeAhead(Starting{Run: k.value}, k.number)
+		h.writer.appendSoon()
 		h.publish(Entry{Number: k.number, Run: &k.value})
 		h.sweep()
 	})

@@ -4,8 +4,9 @@
 // is limited per job and in total, so that neither frequent jobs nor many short-lived names exhaust
 // memory. At the total limit, the job with the most records loses its oldest.
 //
-// A [DB] answers queries from memory. With [OpenFile] it also writes its changes to a bbolt file in the
-// background, survives a restart and detects interrupted runs. If a write fails, it logs the error,
+// A [DB] answers queries from memory. With [OpenFile] it also writes its changes to a write-ahead log and a
+// bbolt file in the background (writer.go, wal.go),
+// survives a restart and detects interrupted runs. If a write fails, it logs the error,
 // continues in memory and retries. If a write hangs, nothing waits for it for more than a few seconds.
 //
 // These are the recent records. Package archive keeps all of them for longer; see [DB.Feed].

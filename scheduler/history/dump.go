@@ -18,7 +18,7 @@ type Dump struct {
 type dumped struct {
 	Bucket string          `json:"bucket"`
 	Name   []byte          `json:"name"`
-	Value  json.RawMessage `json:"value"`
+	Value  json.RawMessage `json:"value,omitempty"` // in a log, nil deletes the key
 }
 
 // Dump returns the content of a closed DB, or nil if that is in a file.

@@ -37,6 +37,10 @@ type FileConfig struct {
 	// AliveEvery is the heartbeat interval while runs are active. The last heartbeat becomes the end time
 	// of runs lost in a crash.
 	AliveEvery time.Duration
+	// WALSize is the size in bytes of the write-ahead log at which its changes are committed to the database.
+	WALSize int64
+	// WrapWAL lets a simulation intercept the writes to that log. It may be nil.
+	WrapWAL func(WALFile) WALFile
 	// LockWait is how long to wait for a process that has the file open.
 	LockWait time.Duration
 
@@ -53,6 +57,7 @@ func DefaultFileConfig(path string) FileConfig {
 		WriteDelay: 100 * time.Millisecond,
 		QueueLimit: 65_536,
 		AliveEvery: 30 * time.Second,
+		WALSize:    1 << 20,
 		LockWait:   time.Second,
 	}
 }
@@ -96,29 +101,15 @@ func openFile(cfg FileConfig) (*DB, error) {
 			return nil, err
 		}
 	}
-	log, err := openWAL(cfg.Path)
-	if err != nil {
-		file.Close()
-		return nil, err
-	}
-	copies, err := openCopyLog(cfg.Path)
-	if err != nil {
-		log.file.Close()
-		file.Close()
-		return nil, err
-	}
 	h := NewMemoryWith(cfg.Limits, cfg.Now)
 	h.writer = &writer{
-		cfg: cfg, db: file.DB, memory: h, wal: log, copies: copies, pending: newBatch(),
+		cfg: cfg, db: file.DB, memory: h, wal: newWAL(), uncommitted: newBatch(), pending: new(request),
 		wake: make(chan struct{}, 1), flushNow: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
 	}
 	if err := h.writer.open(); err != nil {
-		copies.file.Close()
-		log.file.Close()
-		file.Close()
-		return nil, err
+		return nil, errors.Join(err, h.writer.closeFiles())
 	}
-	go log.work() // Close waits for both
+	go h.writer.appendEntries() // Close waits for both
 	go h.writer.loop()
 	return h, nil
 }
@@ -136,5 +127,12 @@ func (h *DB) Close() error {
 	}
 	close(w.quit)
 	<-w.done
-	return cmp.Or(w.err, w.wal.stop(), w.copies.file.Close(), w.db.Close())
+	return cmp.Or(w.err, w.closeFiles())
+}
+
+func (w *writer) closeFiles() (err error) {
+	if w.wal.file != nil {
+		err = w.wal.file.Close()
+	}
+	return cmp.Or(err, w.db.Close())
 }

@@ -31,7 +31,7 @@ func openPath(t *testing.T, path string) *DB {
 	return f
 }
 
-// openUncommitted opens a new file that only flush and Close commit to.
+// openUncommitted opens a new file that is synced only by flush, commit and Close.
 func openUncommitted(t *testing.T) (f *DB, path string) {
 	t.Helper()
 	cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
@@ -127,13 +127,13 @@ func TestTornWrites(t *testing.T) {
 	for i := range 40 {
 		must(t, f.AddRun(finished("j", i)))
 	}
-	must(t, f.flush(t.Context()))
+	must(t, f.commit(t.Context()))
 	before, err := os.ReadFile(path)
 	must(t, err)
 	for i := 40; i < 80; i++ {
 		must(t, f.AddRun(finished("j", i)))
 	}
-	must(t, f.flush(t.Context()))
+	must(t, f.commit(t.Context()))
 	after, err := os.ReadFile(path)
 	must(t, err)
 	must(t, f.Close())
@@ -266,7 +266,7 @@ func TestFileIsPrivate(t *testing.T) {
 		}
 		names = append(names, e.Name())
 	}
-	if !slices.Equal(names, []string{"history.db", filepath.Base(copyLogPath(path)), filepath.Base(walPath(path))}) {
+	if !slices.Equal(names, []string{"history.db", filepath.Base(walPath(path))}) {
 		t.Errorf("files %v", names)
 	}
 }
@@ -328,7 +328,7 @@ func TestFailedWritesAreRetried(t *testing.T) {
 		must(t, err)
 		must(t, f.AddRun(finished("j", 0)))
 		f.Values.Set("removed", []byte("x"))
-		must(t, f.flush(t.Context()))
+		must(t, f.commit(t.Context()))
 
 		// Simulate a full disk: MaxSize is below the current file size.
 		f.writer.db.MaxSize = 1
@@ -339,7 +339,7 @@ func TestFailedWritesAreRetried(t *testing.T) {
 		}
 		f.Values.Set("kept", []byte{0, 0xff})
 		f.Values.Set("removed", nil)
-		if err := f.flush(t.Context()); err == nil {
+		if err := f.commit(t.Context()); err == nil {
 			t.Error("written, though there is no room")
 		}
 		if err := f.Pauses.Set(Pause{Job: "p", Since: epoch}); err == nil {
@@ -352,7 +352,7 @@ func TestFailedWritesAreRetried(t *testing.T) {
 			t.Errorf("%d runs in memory", len(f.Runs("j")))
 		}
 		f.writer.db.MaxSize = 0
-		must(t, f.flush(t.Context()))
+		must(t, f.commit(t.Context()))
 		must(t, f.Close())
 		if n := strings.Count(log.String(), "failed to write history"); n != 1 {
 			t.Errorf("logged %d times: %s", n, log.String())
@@ -383,7 +383,13 @@ func TestLostRunEndsAtLastHeartbeat(t *testing.T) {
 	begun := time.Now()
 	must(t, f.AddStarted(Run{ID: "r", Job: "j", StartedAt: begun}))
 	alive := func() (at time.Time) {
-		must(t, f.writer.db.View(func(tx *bolt.Tx) error { at = readTime(tx, keyAlive); return nil }))
+		text, err := os.ReadFile(walPath(path))
+		must(t, err)
+		for line := range bytes.SplitSeq(text, []byte("\n")) {
+			if e, ok := decodeEntry(line); ok {
+				at = e.Alive
+			}
+		}
 		return at
 	}
 	testutil.Await(t, "a heartbeat in the file", func() bool { return alive().Sub(begun) >= 50*time.Millisecond })
@@ -438,7 +444,7 @@ func TestOpenReturnsFreePages(t *testing.T) {
 	}
 	large := size(func(h *DB) error {
 		h.Values.Set("large", make([]byte, 3<<20))
-		err := errors.Join(h.AddNote(Note{Kind: "action", At: time.Now()}), h.flush(t.Context()))
+		err := errors.Join(h.AddNote(Note{Kind: "action", At: time.Now()}), h.commit(t.Context()))
 		h.Values.Set("large", nil)
 		return err
 	})

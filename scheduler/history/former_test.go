@@ -55,3 +55,16 @@ func TestReleasedFile(t *testing.T) {
 		must(t, f.Close())
 	}
 }
+
+// The files are from version 0.5.0, which was killed before it had committed a run of its own and one of another node.
+func TestLogsOfVersion05AreRecovered(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.CopyFS(dir, os.DirFS("testdata/8c36d9a4")))
+	for range 2 {
+		h := openPath(t, filepath.Join(dir, "history.db"))
+		if own, copied := h.Runs("own"), h.ClusterRuns("j", 9); len(own) != 1 || len(copied) != 1 || string(h.Values.Get("grant")) != "x" {
+			t.Errorf("own runs %+v, copies %+v, values %q", own, copied, h.Values.All())
+		}
+		must(t, h.Close())
+	}
+}

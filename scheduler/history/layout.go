@@ -13,6 +13,10 @@ import (
 // format is the version of the file layout.
 const format = "1"
 
+// formatWithWAL replaces format while the file is incomplete without its write-ahead log. Version 0.5 would forget the
+// grants in the log. It refuses this value instead, and quotes it in its error message.
+const formatWithWAL = "1 with history.db.wal; before a downgrade, start yacron2 0.6 or later and stop it cleanly"
+
 // The buckets of the file. Values are JSON, except in bucketMeta. Numbers have eight bytes, big endian.
 const (
 	bucketMeta       = "meta"
@@ -46,10 +50,21 @@ var (
 	keyAged   = []byte("aged")   // see retentionClock, RFC 3339
 	keyOrigin = []byte("origin") // DB.Origin, a space and the node name
 	keyNumber = []byte("number") // of the newest change
+
+	keyWAL         = []byte("wal")          // wal.id; empty if the file is complete
+	keyWALSequence = []byte("wal sequence") // of the last entry that the file includes
 )
 
 // key locates a value in the file.
 type key struct{ bucket, name string }
+
+// validate returns an error if the database cannot store the key.
+func (k key) validate() error {
+	if k.name == "" || len(k.name) > bolt.MaxKeySize {
+		return fmt.Errorf("a key in %s has %d bytes", k.bucket, len(k.name))
+	}
+	return nil
+}
 
 func clusterKey(kind rune, name string) key { return key{bucketCluster, string(kind) + name} }
 
@@ -100,7 +115,7 @@ func prepare(tx *bolt.Tx) error {
 	switch found := meta.Get(keyFormat); {
 	case found == nil:
 		return meta.Put(keyFormat, []byte(format))
-	case string(found) != format:
+	case string(found) != format && string(found) != formatWithWAL:
 		return fmt.Errorf("format %q is not supported by this version, which writes %q", found, format)
 	}
 	return nil
@@ -142,4 +157,19 @@ func appendJSON[T any](values *[]T, data []byte) error {
 	}
 	*values = append(*values, value)
 	return nil
+}
+
+// isCopy reports whether a change follows from the records of another node, which that node has synced.
+func isCopy(k key, value any) bool {
+	switch k.bucket {
+	case bucketCluster:
+		kind := k.name[0]
+		return kind == kindRun || kind == kindMissed || kind == kindWatermark
+	case bucketNotes:
+		hasOrigin := len(k.name) > 8 // see noteKey
+		return hasOrigin || value == nil
+	case bucketOutput:
+		return value == nil // Each evicted run deletes its output.
+	}
+	return false
 }

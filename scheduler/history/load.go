@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -40,10 +39,7 @@ func (h *DB) decoders(started map[string]Run) map[string]decoder {
 	return map[string]decoder{
 		bucketRuns: h.records.loadRun, bucketMissed: h.records.loadMissed, bucketNotes: h.notes.load, bucketPauses: into(h.Pauses.own),
 		bucketValues: into(h.Values.byName), bucketStarted: into(started), bucketEndedPauses: into(h.Pauses.ended),
-		bucketUnreported: func(name string, data []byte) error {
-			h.unreported[name] = json.RawMessage(bytes.Clone(data))
-			return nil
-		},
+		bucketUnreported: h.loadUnreported,
 		bucketCluster: func(name string, data []byte) error {
 			if name == "" || cluster[name[0]] == nil {
 				return errors.New("unknown kind")
@@ -53,9 +49,17 @@ func (h *DB) decoders(started map[string]Run) map[string]decoder {
 	}
 }
 
+func (h *DB) loadUnreported(name string, data []byte) error {
+	h.unreported[name] = json.RawMessage(bytes.Clone(data))
+	return nil
+}
+
 // load reads the file into a new DB, and recovers the runs that were in progress.
 func (h *DB) load(tx *bolt.Tx) error {
 	if err := prepare(tx); err != nil {
+		return err
+	}
+	if err := cmp.Or(replayCopies(tx, h.writer.cfg.Path), h.writer.replayWAL(tx)); err != nil {
 		return err
 	}
 	started := make(map[string]Run)
@@ -76,44 +80,11 @@ func (h *DB) load(tx *bolt.Tx) error {
 	if origin, node, _ := strings.Cut(string(meta.Get(keyOrigin)), " "); origin != "" && node == w.cfg.Node {
 		h.origin = origin
 	}
-	if err := h.replayWAL(started, committed); err != nil {
+	if err := h.replayStarted(started, committed); err != nil {
 		return err
 	}
 	h.recoverRuns(started, readTime(tx, keyAlive))
 	h.sweep()
-	// The recovered runs are those of an earlier agent too, so their pending reports are read back.
-	return cmp.Or(w.take().write(tx), read(tx, bucketUnreported, decoders[bucketUnreported]))
-}
-
-// replayWAL applies the starts and ends in the write-ahead log. It ignores damaged lines, those up to the
-// committed change, and runs that already have a final record.
-func (h *DB) replayWAL(started map[string]Run, committed uint64) error {
-	text, err := io.ReadAll(io.LimitReader(h.writer.wal.file, walLimit))
-	if err != nil {
-		return err
-	}
-	h.writer.wal.size = len(text)
-	for line := range bytes.Lines(text) {
-		var note walLine
-		if json.Unmarshal(line, &note) != nil || note.Change != 0 && note.Change <= committed {
-			continue
-		}
-		if _, known := h.Values.byName[note.Name]; note.Name != "" && !known {
-			h.Values.set(note.Name, note.Value)
-		}
-		switch run := note.Run; {
-		case run.ID == "", slices.ContainsFunc(h.records.own.runs.of(run.Job), func(k *record[Run]) bool { return k.value.ID == run.ID }):
-		case run.Job == "": // see DropStarted
-			delete(started, run.ID)
-			h.writer.delete(key{bucketStarted, run.ID})
-		case run.Outcome != "":
-			delete(started, run.ID)
-			h.endRun(run, nil)
-		case run.Process != nil || started[run.ID].Process == nil:
-			started[run.ID] = run
-			h.writer.put(key{bucketStarted, run.ID}, run)
-		}
-	}
 	return nil
 }
 

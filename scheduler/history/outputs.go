@@ -59,7 +59,8 @@ func (o *outputs) get(id string) []Line {
 func (h *DB) Output(job, id string) ([]Line, error) {
 	h.mu.RLock()
 	lines := slices.Clone(h.records.outputs.get(id))
-	queued := slices.ContainsFunc(h.records.own.runs.of(job), func(k *record[Run]) bool { return k.hasOutput && k.value.ID == id })
+	isQueued := func(k *record[Run]) bool { return k.hasOutput && k.value.ID == id }
+	queued := slices.ContainsFunc(h.records.own.runs.of(job), isQueued) || slices.ContainsFunc(h.records.others.runs.of(job), isQueued)
 	h.mu.RUnlock()
 	if len(lines) > 0 || h.writer == nil {
 		return lines, nil
@@ -74,7 +75,7 @@ func (h *DB) Output(job, id string) ([]Line, error) {
 	}
 	err := read()
 	if err == nil && len(lines) == 0 && queued { // it may not be written yet
-		err = cmp.Or(h.flush(context.Background()), read())
+		err = cmp.Or(h.commit(context.Background()), read())
 	}
 	return lines, err
 }

@@ -25,7 +25,7 @@ func openNode(t *testing.T, path, node string) *DB {
 // copyFile copies a file that is in use.
 func copyFile(t *testing.T, f *DB, to string) {
 	t.Helper()
-	must(t, f.flush(context.Background()))
+	must(t, f.commit(context.Background()))
 	must(t, f.writer.db.View(func(tx *bolt.Tx) error { return tx.CopyFile(to, 0o600) }))
 }
 
@@ -53,7 +53,7 @@ func TestRestartKeepsRemoteRecords(t *testing.T) {
 		t.Fatalf("learnt %s\nfrom a node that knows %s", want, known)
 	}
 
-	must(t, here.flush(context.Background()))
+	must(t, here.commit(context.Background()))
 	must(t, here.writer.db.View(func(tx *bolt.Tx) error {
 		// 50 runs, 50 missed firings, one run in progress, one pause, one mark, two alarms
 		if shared, outputs := bucket(tx, bucketCluster).Stats().KeyN, bucket(tx, bucketOutput).Stats().KeyN; shared != 105 || outputs > 50 {

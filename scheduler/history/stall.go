@@ -7,13 +7,13 @@ import (
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// A commit is overdue when its oldest change has waited for stallLimit, and it has itself taken stallGrace.
+// A write is overdue when its oldest change has waited for stallLimit, and it has itself taken stallGrace.
 const stallLimit, stallGrace = 5 * time.Second, time.Second
 
 // ErrStalled means that the disk hangs or is very slow. The changes are written when it responds.
 var ErrStalled = errors.New("the disk of dataDir takes more than " + stallLimit.String() + " to store a change")
 
-// Stalled reports whether the disk hangs or is very slow: a commit was overdue, and none has been in time since.
+// Stalled reports whether the disk hangs or is very slow: a write was overdue, and none has been in time since.
 func (h *DB) Stalled() bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -30,26 +30,28 @@ func (h *DB) WriteError() error {
 	return h.writer.err
 }
 
-// watch ends all waits for the disk if the commit of b becomes overdue. Call finish after the commit.
-func (w *writer) watch(b *batch) (finish func()) {
+// watch takes the pending request, and ends all waits for the disk if its write becomes overdue.
+// Call finish after the write.
+func (w *writer) watch() (r *request, finish func()) {
 	mu := &w.memory.mu
 	mu.Lock()
 	defer mu.Unlock()
-	w.writing = b
-	if b.since.IsZero() || b.failed { // the pause before a retry is not the disk's
-		b.since = time.Now()
+	r, w.pending = w.pending, new(request)
+	w.writing = r
+	if r.since.IsZero() || w.err != nil { // the pause before a retry is not the disk's
+		r.since = time.Now()
 	}
 	// A second timer measures the grace, so that it also applies after this process was frozen.
-	timer := time.AfterFunc(stallLimit-stallGrace-time.Since(b.since), func() {
-		time.AfterFunc(stallGrace, func() { w.giveUp(b) })
+	timer := time.AfterFunc(stallLimit-stallGrace-time.Since(r.since), func() {
+		time.AfterFunc(stallGrace, func() { w.giveUp(r) })
 	})
-	return func() {
+	return r, func() {
 		timer.Stop()
 		mu.Lock()
 		recovered := w.slow && !w.overdue
 		w.slow, w.overdue, w.writing = w.overdue, false, nil
 		if w.slow {
-			notify.Send(w.wake) // only another commit shows that the disk has recovered
+			notify.Send(w.wake) // only another write shows that the disk has recovered
 		}
 		mu.Unlock()
 		if recovered {
@@ -58,15 +60,15 @@ func (w *writer) watch(b *batch) (finish func()) {
 	}
 }
 
-// giveUp marks the commit of b as overdue, unless it has finished.
-func (w *writer) giveUp(b *batch) {
+// giveUp marks the write of r as overdue, unless it has finished.
+func (w *writer) giveUp(r *request) {
 	w.memory.mu.Lock()
-	first := w.writing == b && !w.slow
-	if w.writing == b {
-		for _, waiting := range append(b.waiting, w.pending.waiting...) {
+	first := w.writing == r && !w.slow
+	if w.writing == r {
+		for _, waiting := range append(r.waiting, w.pending.waiting...) {
 			waiting <- ErrStalled
 		}
-		w.overdue, w.slow, b.waiting, w.pending.waiting = true, true, nil, nil
+		w.overdue, w.slow, r.waiting, w.pending.waiting = true, true, nil, nil
 	}
 	w.memory.mu.Unlock()
 	if first {

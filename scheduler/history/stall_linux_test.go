@@ -13,17 +13,20 @@ import (
 	"github.com/yacron2/yacron2/test/testutil"
 )
 
-// slowValue delays the commit that writes it.
-type slowValue time.Duration
+// slowSync delays one sync for each duration that it gets.
+type slowSync slowFile
 
-func (v slowValue) MarshalJSON() ([]byte, error) {
-	<-time.After(time.Duration(v))
-	return []byte(`"AA=="`), nil
+func (f slowSync) Sync() error {
+	if len(f.delays) > 0 {
+		<-time.After(<-f.delays)
+	}
+	return f.WALFile.Sync()
 }
 
-// delayCommit begins a commit that takes d.
-func delayCommit(h *DB, d time.Duration) {
-	_ = h.change(func() { h.writer.put(key{bucketValues, "slow"}, slowValue(d)) })
+// delaySync begins a sync that takes d.
+func delaySync(h *DB, d time.Duration) {
+	h.writer.wal.file.(slowSync).delays <- d
+	h.Values.Set("slow", []byte{0})
 	h.writer.flushNow <- struct{}{}
 	synctest.Wait()
 }
@@ -33,19 +36,20 @@ func TestNothingKeepsWaitingForADiskThatHangs(t *testing.T) {
 		var log testutil.Buffer
 		cfg := DefaultFileConfig(filepath.Join(t.TempDir(), "history.db"))
 		cfg.Logger = hclog.New(&hclog.LoggerOptions{Output: &log})
+		cfg.WrapWAL = func(f WALFile) WALFile { return slowSync{f, make(chan time.Duration, 1)} }
 		h, err := OpenFile(cfg)
 		must(t, err)
 		defer h.Close()
 
 		begin := time.Now()
-		delayCommit(h, stallLimit-time.Millisecond)
+		delaySync(h, stallLimit-time.Millisecond)
 		must(t, h.flush(t.Context()))
 		if h.Stalled() {
 			t.Errorf("stalled after a commit of %s", time.Since(begin))
 		}
 
 		begin = time.Now()
-		delayCommit(h, time.Minute)
+		delaySync(h, time.Minute)
 		for range 2 {
 			if err := h.Pauses.Set(Pause{Job: "j", Since: begin}); !errors.Is(err, ErrStalled) {
 				t.Errorf("pause: %v", err)
@@ -70,7 +74,7 @@ func TestNothingKeepsWaitingForADiskThatHangs(t *testing.T) {
 
 // slowFile delays one write for each duration that it gets.
 type slowFile struct {
-	walFile
+	WALFile
 	delays chan time.Duration
 }
 
@@ -78,7 +82,7 @@ func (f slowFile) WriteAt(data []byte, at int64) (int, error) {
 	if len(f.delays) > 0 {
 		<-time.After(<-f.delays)
 	}
-	return f.walFile.WriteAt(data, at)
+	return f.WALFile.WriteAt(data, at)
 }
 
 func TestOnlyOneStartWaitsForALogThatHangs(t *testing.T) {

@@ -1,171 +1,187 @@
 package history
 
 import (
-	"bytes"
-	"encoding/json"
+	"context"
+	"crypto/rand"
 	"io"
 	"os"
-	"sync"
+	"path/filepath"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/boltfile"
 	"github.com/yacron2/yacron2/internal/notify"
 )
 
-// The limits of the write-ahead log, in bytes and lines. Beyond them, a crash can lose the processes and the ends of
-// the runs since the last commit.
-const walLimit, walLines = 4 << 20, 1 << 15
+// A bbolt commit writes tens of kilobytes, which is too much for each start and end of a run. So all changes go to a
+// write-ahead log first, and the database is committed only occasionally.
+//
+// Each entry of the log has a sequence number, and the database stores the number of the last entry that it includes.
+// Recovery applies the following entries for as long as none is missing (wal_entry.go). If an entry cannot be written,
+// nothing counts as durable until the next commit. Once the database includes all entries, the file is overwritten from
+// its beginning, so that most syncs have no metadata to store.
+//
+// Appending has its own goroutine, which waits neither for a sync nor for a commit. A process keeps running when the
+// agent is killed, so its identity must reach the file at once.
 
-// wal is a write-ahead log beside the database, with the runs that have started or ended since its last
-// commit, one JSON object a line. A process keeps running when the agent is killed, so its identity must be
-// recorded at once; without fsync that is cheap, and a crash of the machine ends the processes anyway.
-// Only its goroutine writes.
-type wal struct {
-	file walFile
-	size int // of the file before work
-	wake chan struct{}
-	done chan struct{}
-
-	mu      sync.Mutex // guards what follows
-	lines   []walLine  // since the last commit
-	written int        // how many of them work has taken
-	clear   bool       // the file has older lines, which these replace
-	closed  bool
-	stalled bool // an await has timed out, and work has finished no write since
-	// waiting are closed when the lines before them are in the file or the database.
-	waiting []chan struct{}
-}
-
-// walLine is the start or the end of a run.
-type walLine struct {
-	Starting
-	// Change is the number of the change with which the database has the run; 0: not known.
-	Change uint64 `json:"change"`
-}
-
-// walFile is what a wal needs of an *os.File.
-type walFile interface {
-	io.ReadCloser
+// WALFile is what the write-ahead log needs of its file. Sync can be called during another method.
+type WALFile interface {
 	io.WriterAt
+	io.Closer
 	Truncate(size int64) error
+	Sync() error
 }
 
 // walPath returns the path of the write-ahead log of a history file.
-func walPath(path string) string { return path + ".started" }
+func walPath(path string) string { return path + ".wal" }
 
-func openWAL(path string) (*wal, error) {
-	file, err := os.OpenFile(walPath(path), os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return nil, err
+const (
+	// walGrowth is how many times larger than FileConfig.WALSize the log may grow while commits are slow or fail.
+	walGrowth = 8
+	// appendWait is how long a start waits for its entry, so that a disk that hangs does not stop jobs.
+	appendWait = time.Second
+)
+
+// wal is the state of the write-ahead log. The DB's mu guards the fields after done.
+type wal struct {
+	id   string // identifies the entries of this process
+	wake chan struct{}
+	quit chan struct{}
+	done chan struct{}
+
+	file   WALFile // nil if it could not be created
+	active bool    // the database refers to this log, so the entries of the previous process may be overwritten
+	size   int64   // where the next entry goes
+
+	changes map[key]any     // for the next entry
+	waiting []chan struct{} // closed when the next entry has been written
+	stalled bool            // a wait has timed out, and no write has finished since
+
+	last      uint64 // the sequence number of the newest entry
+	written   uint64 // that of the newest entry in the file
+	lost      uint64 // that of the newest entry that is not safely in the file
+	committed uint64 // that of the newest entry that the database includes
+}
+
+func newWAL() *wal {
+	return &wal{
+		id: rand.Text()[:16], changes: make(map[key]any),
+		wake: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
 	}
-	return &wal{file: file, wake: make(chan struct{}, 1), done: make(chan struct{})}, nil
 }
 
-// discardOld removes the lines of the previous agent, which the database has now. It is called before work.
-func (l *wal) discardOld() {
-	l.clear = true
-	notify.Send(l.wake)
+// hasGap reports whether recovery would stop before the newest entry.
+func (l *wal) hasGap() bool { return l.lost > l.committed }
+
+// skip gives up the changes that wait for an entry. They reach the disk with the next commit.
+func (l *wal) skip() {
+	l.last++
+	l.lost = l.last
+	l.changes = make(map[key]any)
 }
 
-// add queues the start or the end of a run, which must not change any more.
-func (l *wal) add(line walLine) {
-	l.mu.Lock()
-	if len(l.lines) < walLines {
-		l.lines = append(l.lines, line)
-	}
-	l.mu.Unlock()
-	notify.Send(l.wake)
-}
-
-// await waits until all lines are written, but at most a second, so that a disk that hangs does not
-// stop jobs. After that, no call waits until a write has returned.
-func (l *wal) await() {
-	written := make(chan struct{})
-	l.mu.Lock()
-	if l.stalled {
-		l.mu.Unlock()
+// openWAL creates the file of the log, unless it is open. If that fails, for example for lack of inodes, each change is
+// committed to the database instead.
+func (w *writer) openWAL() {
+	if w.wal.file != nil {
 		return
 	}
-	l.waiting = append(l.waiting, written)
-	l.mu.Unlock()
-	notify.Send(l.wake)
+	file, err := os.OpenFile(walPath(w.cfg.Path), os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return
+	}
+	if boltfile.SyncDir(filepath.Dir(w.cfg.Path)) != nil {
+		file.Close()
+		return
+	}
+	var opened WALFile = dataFile{file}
+	if w.cfg.WrapWAL != nil {
+		opened = w.cfg.WrapWAL(opened)
+	}
+	w.locked(func() { w.wal.file = opened })
+}
+
+// appendSoon makes the changes so far survive a crash of this process, without waiting for that.
+func (w *writer) appendSoon() {
+	if w != nil {
+		notify.Send(w.wal.wake)
+	}
+}
+
+// appended is like appendSoon, and returns a channel that is closed after the write.
+func (w *writer) appended() <-chan struct{} {
+	written := make(chan struct{})
+	w.locked(func() { w.wal.waiting = append(w.wal.waiting, written) })
+	w.appendSoon()
+	return written
+}
+
+// awaitWAL waits until the changes so far would survive a crash of this process, but at most appendWait. After a
+// timeout, no call waits until a write has returned.
+func (w *writer) awaitWAL() {
+	var stalled, needsCommit bool
+	w.locked(func() { stalled = w.wal.stalled })
+	if stalled {
+		w.appendSoon()
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), appendWait)
+	defer cancel()
 	select {
-	case <-written:
-	case <-l.done:
-	case <-time.After(time.Second):
-		l.mu.Lock()
-		l.stalled = true
-		l.mu.Unlock()
-		notify.Send(l.wake) // work may have finished just now
+	case <-w.appended():
+		w.locked(func() { needsCommit = w.wal.hasGap() && w.err == nil })
+	case <-w.wal.done:
+	case <-ctx.Done():
+		w.locked(func() { w.wal.stalled = true })
+		w.appendSoon() // The write may have finished just now.
+	}
+	if needsCommit {
+		_ = w.memory.flush(ctx) // The writer logs a failure.
 	}
 }
 
-// position returns the argument for committed.
-func (l *wal) position() int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return len(l.lines)
-}
-
-// committed removes the lines up to a position, which the database has now.
-func (l *wal) committed(position int) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if position > 0 {
-		l.lines, l.written, l.clear = append([]walLine(nil), l.lines[position:]...), 0, true
-		notify.Send(l.wake)
-	}
-}
-
-// work writes until stop.
-func (l *wal) work() {
-	defer close(l.done)
-	size := l.size
-	for range l.wake {
-		l.mu.Lock()
-		lines, waiting, anew, closed := l.lines[l.written:], l.waiting, l.clear, l.closed
-		l.written, l.waiting, l.clear = len(l.lines), nil, false
-		l.mu.Unlock()
-		at := size
-		if anew {
-			at = 0
-		}
-		var text []byte
-		for _, line := range lines {
-			if data, err := json.Marshal(line); err == nil && at+len(text)+len(data) < walLimit {
-				text = append(append(text, data...), '\n')
-			}
-		}
-		// The file is cut only afterwards, so that it always has the lines that the database lacks. Until then, no
-		// older line may follow the new ones.
-		end := at + len(text)
-		if len(text) > 0 && end < size {
-			text = append(text, bytes.Repeat([]byte{'\n'}, size-end)...)
-		}
-		_, err := l.file.WriteAt(text, int64(at)) // the database is written soon, and reports errors
-		if err == nil {
-			size = end
-		}
-		if anew || err != nil {
-			_ = l.file.Truncate(int64(size))
-		}
-		l.mu.Lock()
-		l.stalled = false
-		l.mu.Unlock()
-		for _, written := range waiting {
-			close(written)
-		}
-		if closed {
+// appendEntries writes an entry whenever one is requested, until Close.
+func (w *writer) appendEntries() {
+	defer close(w.wal.done)
+	for {
+		select {
+		case <-w.wal.wake:
+			w.appendEntry()
+		case <-w.wal.quit:
 			return
 		}
 	}
 }
 
-// stop ends work and closes the file.
-func (l *wal) stop() error {
-	l.mu.Lock()
-	l.closed = true
-	l.mu.Unlock()
-	notify.Send(l.wake)
-	<-l.done
-	return l.file.Close()
+func (w *writer) appendEntry() {
+	l, now := w.wal, w.memory.now()
+	w.memory.mu.Lock()
+	changes, waiting := l.changes, l.waiting
+	l.changes, l.waiting = make(map[key]any), nil
+	if l.written <= l.committed {
+		l.size = 0
+	}
+	l.last++
+	entry := walEntry{Log: l.id, Sequence: l.last, progress: w.progress(now)}
+	file, active, at := l.file, l.active, l.size
+	w.memory.mu.Unlock()
+
+	line, err := entry.encode(changes)
+	end := at + int64(len(line))
+	written := false
+	if err == nil && active && end <= walGrowth*w.cfg.WALSize {
+		_, err = file.WriteAt(line, at)
+		written = err == nil
+	}
+
+	w.locked(func() {
+		l.stalled = false
+		if written {
+			l.size, l.written = end, entry.Sequence
+		} else {
+			l.lost = max(l.lost, entry.Sequence) // The commit that follows reports a failing disk.
+		}
+	})
+	for _, done := range waiting {
+		close(done)
+	}
 }

@@ -1,281 +1,211 @@
-//go:build linux
-
 package history
 
 import (
 	"bytes"
-	"math"
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
+	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
-	"time"
 
-	"github.com/yacron2/yacron2/scheduler/run"
-	"github.com/yacron2/yacron2/test/testutil"
+	bolt "go.etcd.io/bbolt"
 )
 
-// crashed returns a copy of a history file as a crash at this moment would leave it.
-func crashed(t *testing.T, path string) string {
+// disk intercepts the write-ahead log of a history, and knows which part of it would survive a power failure.
+type disk struct {
+	WALFile
+	t    *testing.T
+	path string
+
+	mu              sync.Mutex
+	written, synced []byte
+	operations      int
+	failAt          int // the write or sync that fails; 0: none
+	afterWrite      func()
+}
+
+func newDisk(t *testing.T) *disk {
+	return &disk{t: t, path: filepath.Join(t.TempDir(), "history.db"), afterWrite: func() {}}
+}
+
+func (d *disk) open(walSize int64) *DB {
+	cfg := DefaultFileConfig(d.path)
+	cfg.WALSize = walSize
+	cfg.WrapWAL = func(f WALFile) WALFile {
+		d.WALFile = f
+		return d
+	}
+	h, err := OpenFile(cfg)
+	must(d.t, err)
+	return h
+}
+
+func (d *disk) database() []byte {
+	data, err := os.ReadFile(d.path)
+	must(d.t, err)
+	return data
+}
+
+func (d *disk) WriteAt(data []byte, at int64) (n int, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.operations++; d.operations == d.failAt {
+		data, err = data[:len(data)/2], syscall.ENOSPC
+	}
+	d.written = append(d.written, make([]byte, max(0, int(at)+len(data)-len(d.written)))...)
+	copy(d.written[at:], data)
+	d.afterWrite()
+	n, failure := d.WALFile.WriteAt(data, at)
+	return n, cmp.Or(err, failure)
+}
+
+func (d *disk) Sync() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.operations++; d.operations == d.failAt {
+		d.written = bytes.Clone(d.synced) // The kernel drops the pages.
+		return syscall.EIO
+	}
+	d.synced = bytes.Clone(d.written)
+	return nil
+}
+
+// torn returns the log after a power failure that has lost some of the blocks that were not synced.
+func (d *disk) torn(isLost func(block int) bool) []byte {
+	log, old := bytes.Clone(d.written), slices.Concat(d.synced, make([]byte, len(d.written)))
+	for i := range log {
+		if isLost(i / 128) {
+			log[i] = old[i]
+		}
+	}
+	return log
+}
+
+func recoverFrom(t *testing.T, database, log []byte) *DB {
+	path := filepath.Join(t.TempDir(), "history.db")
+	must(t, os.WriteFile(path, database, 0o600))
+	must(t, os.WriteFile(walPath(path), log, 0o600))
+	return openPath(t, path)
+}
+
+const (
+	grants    = 8
+	smallWAL  = 3000 // bytes, so that the log is overwritten several times
+	grantsKey = "grants"
+)
+
+// grantRuns grants and ends some runs. It calls durable with the number of grants whenever one more must survive.
+func grantRuns(t *testing.T, h *DB, durable func(int)) {
+	for n := range grants {
+		run := finished("j", n)
+		must(t, h.AddStarting(t.Context(), []Starting{{Run{ID: run.ID, Job: "j"}, grantsKey, make([]byte, n+1)}}, true))
+		durable(n + 1)
+		must(t, h.AddRun(run))
+		synctest.Wait()
+	}
+}
+
+// wantGrants checks that a recovered history has the durable grants, and exactly one record for each grant that it has.
+func wantGrants(t *testing.T, h *DB, durable int) {
 	t.Helper()
-	other := filepath.Join(t.TempDir(), "history.db")
-	for _, name := range []func(string) string{func(p string) string { return p }, walPath} {
-		data, err := os.ReadFile(name(path))
-		must(t, err)
-		must(t, os.WriteFile(name(other), data, 0o600))
-	}
-	return other
-}
-
-func TestStartedProcessIsKnownAtOnce(t *testing.T) {
-	sleep := run.Start(run.Spec{JobName: "long", Argv: []string{"sleep", "600"}})
-	end := func() { sleep.Cancel(); sleep.Result() }
-	defer end()
-	id := sleep.Identity()
-
-	f, path := openUncommitted(t)
-	started := Run{ID: "1", Job: "long", Trigger: "schedule", Attempt: 2, StartedAt: epoch, Process: &id, Token: 7}
-	must(t, f.AddStarted(started))
-	size := func() int64 {
-		info, err := os.Stat(walPath(path))
-		must(t, err)
-		return info.Size()
-	}
-	testutil.Await(t, "the log entry", func() bool { return size() > 0 })
-
-	check := func(what, path string) {
-		t.Helper()
-		next := openPath(t, path)
-		defer next.Close()
-		got := next.Started()
-		if len(got) != 1 || got[0].ID != "1" || got[0].Attempt != 2 || got[0].Token != 7 || *got[0].Process != id {
-			t.Errorf("%s: started %+v", what, got)
-		}
-		if runs := next.Runs("long"); len(runs) != 0 {
-			t.Errorf("%s: runs %+v", what, runs)
-		}
-	}
-	unwritten := crashed(t, path)
-	check("before the commit", unwritten)
-	check("after another crash", unwritten)
-	must(t, f.flush(t.Context()))
-	testutil.Await(t, "an empty log after the commit", func() bool { return size() == 0 })
-	written := crashed(t, path)
-	check("after the commit", written)
-
-	end()
-	for _, path := range []string{unwritten, written} {
-		next := openPath(t, path)
-		runs := next.Runs("long")
-		if len(next.Started()) != 0 || len(runs) != 1 || runs[0].Outcome != Lost || runs[0].Process != nil {
-			t.Errorf("the process has ended: runs %+v", runs)
-		}
-		must(t, next.Close())
+	defer h.Close()
+	got := len(h.Values.Get(grantsKey))
+	if runs := ids(h.Runs("j")); got < durable || !slices.Equal(runs, wantIDs("j", 0, got)) {
+		t.Errorf("%d grants and the runs %v, although %d grants were durable", got, runs, durable)
 	}
 }
 
-// A run that ended right before the agent was killed is not recorded as lost.
-func TestEndIsKnownAtOnce(t *testing.T) {
-	f, path := openUncommitted(t)
-	for _, id := range []string{"succeeded", "replaced"} {
-		must(t, f.AddStarted(Run{ID: id, Job: "j", StartedAt: epoch}))
-	}
-	must(t, f.flush(t.Context()))
-	for _, id := range []string{"short", "short, replaced"} {
-		must(t, f.AddStarted(Run{ID: id, Job: "j", StartedAt: epoch, Process: &run.Identity{PID: 1}}))
-	}
-	for _, id := range []string{"succeeded", "short"} {
-		must(t, f.AddRun(Run{ID: id, Job: "j", Outcome: Success, StartedAt: epoch, FinishedAt: time.Now()}))
-	}
-	must(t, f.DropStarted("replaced"))
-	must(t, f.DropStarted("short, replaced"))
-	testutil.Await(t, "the log entries", func() bool {
-		text, err := os.ReadFile(walPath(path))
-		must(t, err)
-		return bytes.Count(text, []byte("\n")) == 6
+func TestPowerFailsAtEachWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d, durable := newDisk(t), 0
+		var checks []func()
+		d.afterWrite = func() {
+			database, durable, last := d.database(), durable, (len(d.written)-2)/128
+			for _, log := range [][]byte{
+				d.synced,
+				bytes.Clone(d.written),
+				d.torn(func(block int) bool { return block == last }),
+				d.torn(func(block int) bool { return block%7 == d.operations%7 }),
+			} {
+				checks = append(checks, func() { wantGrants(t, recoverFrom(t, database, log), durable) })
+			}
+		}
+		h := d.open(smallWAL)
+		grantRuns(t, h, func(n int) { durable = n })
+		must(t, h.Close())
+		if len(d.written) > 2*smallWAL {
+			t.Errorf("the log has grown to %d bytes", len(d.written))
+		}
+		for _, check := range checks {
+			check()
+		}
 	})
-	left := crashed(t, path)
-	for range 2 {
-		next := openPath(t, left)
-		runs := next.Runs("j")
-		if len(runs) != 2 || runs[0].ID != "succeeded" || runs[1].ID != "short" || runs[0].Outcome != Success || runs[1].Outcome != Success {
-			t.Errorf("runs %+v", runs)
-		}
-		must(t, next.Close())
-	}
 }
 
-// A busy agent adds lines during each commit. The log must lose the others all the same, or it would fill up.
-func TestLogKeepsOnlyUncommittedLines(t *testing.T) {
-	f, path := openUncommitted(t)
-	log := f.writer.wal
-	for _, id := range []string{"a long first ID", "second", "third"} {
-		position := log.position()
-		log.add(walLine{Starting{Run: Run{ID: id}}, 7})
-		log.await()
-		log.committed(position)
-		testutil.Await(t, "a log with the line of "+id+" alone", func() bool {
-			text, err := os.ReadFile(walPath(path))
-			return err == nil && string(text) == `{"id":"`+id+`","job":"","trigger":"","attempt":0,"change":7}`+"\n"
+func TestEachWriteAndSyncOfTheLogFails(t *testing.T) {
+	for failAt, operations := 1, 1; failAt <= operations; failAt++ {
+		synctest.Test(t, func(t *testing.T) {
+			d := newDisk(t)
+			d.failAt = failAt
+			h := d.open(smallWAL)
+			grantRuns(t, h, func(n int) {
+				if since := d.operations - failAt; 0 <= since && since < 6 { // the next two grants
+					wantGrants(t, recoverFrom(t, d.database(), d.synced), n)
+				}
+			})
+			must(t, h.Close())
+			operations = d.operations
 		})
 	}
 }
 
-// The write-ahead log recovers runs that were not yet committed to the database. If it is damaged,
-// only the damaged lines are lost.
-func TestLoggedRunIsNeverWithoutRecord(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "history.db")
-	f := openPath(t, path)
-	must(t, f.AddRun(Run{ID: "recorded", Job: "j", Outcome: Success, FinishedAt: time.Now()}))
-	must(t, f.Close())
-	entry := func(id string) string { return `{"id":"` + id + `","job":"j","process":{"pid":1}}` + "\n" }
-	must(t, os.WriteFile(walPath(path), []byte(entry("first")+entry("")+strings.Repeat("\x00", 1<<20)+"\n"+
-		entry("recorded")+entry("second")+`{"id":"third","job":"j","proc`), 0o600))
-	for range 2 { // the log is replayed once
-		f = openPath(t, path)
-		var got []string
-		for _, r := range f.Runs("j") {
-			got = append(got, r.ID+" "+string(r.Outcome))
+func TestEntriesDuringACommitSurvive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newDisk(t)
+		h := d.open(smallWAL)
+		defer h.Close()
+		grant := func(n int) {
+			must(t, h.AddStarting(t.Context(), []Starting{{Run{ID: finished("j", n).ID, Job: "j"}, grantsKey, make([]byte, n+1)}}, false))
+			wantGrants(t, recoverFrom(t, d.database(), d.written), n+1)
 		}
-		if want := []string{"recorded success", "first lost", "second lost"}; !slices.Equal(got, want) {
-			t.Errorf("runs %q, want %q", got, want)
-		}
-		must(t, f.Close())
-		if info, err := os.Stat(walPath(path)); err != nil || info.Size() != 0 {
-			t.Errorf("log after the replay: %v, %v", info, err)
-		}
-	}
-}
-
-// A node never gets its own records back, so it must have those that other nodes have.
-func TestSharedRecordsSurviveAPowerFailure(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // the wait for the file cannot time out
-		f, path := openUncommitted(t)
-		for i, add := range []func(){
-			func() { must(t, f.AddNote(Note{Kind: "skip", Job: "job", At: time.Now()})) },
-			func() { f.AddMissed(Missed{Job: "job", Firing: time.Now(), At: time.Now()}) },
-			func() { must(t, f.AddRun(Run{ID: "1", Job: "job", Outcome: Success, FinishedAt: time.Now()})) },
-		} {
-			add()
-			if i == 0 {
-				f.Replica.Page(f.origin, Range{Upto: math.MaxUint64}, 1000, 1000)
-			} else {
-				f.Replica.Batch(f.origin, 0, 1000)
-			}
-			copied := crashed(t, path)
-			must(t, os.Remove(walPath(copied)))
-			next, err := OpenFile(DefaultFileConfig(copied))
-			must(t, err)
-			if got := len(next.Records()); got != i+1 {
-				t.Errorf("%d records, want %d", got, i+1)
-			}
-			must(t, next.Close())
-		}
+		grant(0)
+		synctest.Wait()
+		b := h.writer.take()
+		grant(1)
+		h.writer.commit(b)
+		grant(2)
 	})
 }
 
-// The agent dies before it has recorded which of three runs have started.
-func TestStartingRunsSurviveACrash(t *testing.T) {
-	t.Run("synced", func(t *testing.T) { startingRunsSurviveACrash(t, true, false) })
-	t.Run("in the log only", func(t *testing.T) { startingRunsSurviveACrash(t, false, false) })
-	t.Run("after a failed write", func(t *testing.T) { startingRunsSurviveACrash(t, true, true) })
-}
-
-func startingRunsSurviveACrash(t *testing.T, sync, failed bool) {
-	f, path := openUncommitted(t)
-	must(t, f.change(func() { f.writer.pending.failed = failed }))
-	id := func(name string) string { return f.origin + name }
-	must(t, f.AddStarting(t.Context(), []Starting{
-		{Run{ID: id("alive"), Job: "j"}, "grant", []byte("value")}, {Run: Run{ID: id("gone"), Job: "j"}}, {Run: Run{ID: id("refused"), Job: "j"}},
-	}, sync))
-	if runs := f.ClusterStarted(); len(runs) > 0 {
-		t.Errorf("this agent shows %+v", runs)
-	}
-	must(t, f.DropStarted(id("refused")))
-	testutil.Await(t, "the log entry", func() bool {
-		text, _ := os.ReadFile(walPath(path))
-		return bytes.Contains(text, []byte(id("refused")+`","job":""`))
-	})
-	sleep := run.Start(run.Spec{JobName: "j", Argv: []string{"sleep", "600"}, Env: []string{"PATH=" + os.Getenv("PATH"), run.IDVariable + "=" + id("alive")}})
-	defer func() { sleep.Cancel(); sleep.Result() }()
-	testutil.Await(t, "the environment of the process", func() bool { return run.Find()[id("alive")] != nil })
-
-	next := openPath(t, crashed(t, path))
-	defer next.Close()
-	if got := next.Started(); len(got) != 1 || got[0].ID != id("alive") || got[0].Process.PID != sleep.PID() {
-		t.Errorf("started: %+v", got)
-	}
-	if got := string(next.Values.All()["grant"]); got != "value" {
-		t.Errorf("value: %q", got)
-	}
-	if got := next.Runs("j"); len(got) != 1 || got[0].ID != id("gone") || got[0].Outcome != Lost {
-		t.Errorf("ended: %+v", got)
-	}
-}
-
-func TestAcceptedClusterPauseSurvivesACrash(t *testing.T) {
-	f, path := openUncommitted(t)
-	_, err := f.Pauses.SetEverywhere(Pause{Job: "j", Since: time.Now()}, false)
-	must(t, err)
-	testutil.Await(t, "the pause on disk", func() bool { // without the flush, nothing is written for an hour
-		next := openPath(t, crashed(t, path))
-		defer next.Close()
-		_, paused := next.Pause("j")
-		return paused
+func TestGrantsAreCommittedIfTheLogCannotBeCreated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newDisk(t)
+		must(t, os.Mkdir(walPath(d.path), 0o700))
+		h := d.open(smallWAL)
+		defer h.Close()
+		grantRuns(t, h, func(n int) { wantGrants(t, recoverFrom(t, d.database(), nil), n) })
 	})
 }
 
-// The file has another node's run as in progress, and only the log has the record that this node wrote in its place.
-func TestInferredRecordEndsItsRunAfterACrash(t *testing.T) {
-	f, path := openUncommitted(t)
-	run := Run{ID: "1", Job: "j", Node: "other", Firing: time.Now(), Attempt: 1, StartedAt: time.Now()}
-	f.Replica.Merge(Batch{Origin: "other", Node: "other", Upto: 1, Entries: []Entry{{Number: 1, Run: new(run)}}})
-	must(t, f.flush(t.Context()))
-	run.Inferred, run.Outcome, run.FinishedAt = true, Lost, time.Now()
-	must(t, f.AddRun(run))
-	must(t, f.AddStarting(t.Context(), nil, false)) // waits for the log
-	next := openPath(t, crashed(t, path))
-	defer next.Close()
-	if running, ended := next.Running("j"), next.ClusterRuns("j", 9); len(running) > 0 || len(ended) != 1 {
-		t.Errorf("running: %+v; ended: %+v", running, ended)
+// Version 0.5 opens only files with the format "1".
+func TestOnlyACompleteDatabaseHasTheOldFormat(t *testing.T) {
+	d := newDisk(t)
+	storedFormat := func() (found string) {
+		path := filepath.Join(t.TempDir(), "copy")
+		must(t, os.WriteFile(path, d.database(), 0o600))
+		db, err := bolt.Open(path, 0o600, nil)
+		must(t, err)
+		defer db.Close()
+		must(t, db.View(func(tx *bolt.Tx) error { found = string(bucket(tx, bucketMeta).Get(keyFormat)); return nil }))
+		return found
 	}
-}
-
-// The log is cut in the background and never synced, so a crash can leave lines that the database has outlived.
-func TestOutdatedLogRevivesNothing(t *testing.T) {
-	f, path := openUncommitted(t)
-	must(t, f.AddStarting(t.Context(), []Starting{{Run: Run{ID: "replaced", Job: "long"}, Name: "journal", Value: []byte("x")}}, false))
-	must(t, f.AddRun(finished("j", 0)))
-	f.writer.awaitWAL()
-	outdated, err := os.ReadFile(walPath(path))
-	must(t, err)
-	must(t, f.DropStarted("replaced"))
-	f.Values.Set("journal", nil)
-	for i := range DefaultLimits().RunsPerJob {
-		must(t, f.AddRun(finished("j", 1+i)))
-	}
-	must(t, f.flush(t.Context()))
-	copied := crashed(t, path)
-	must(t, os.WriteFile(walPath(copied), outdated, 0o600))
-
-	next := openPath(t, copied)
-	defer next.Close()
-	if last, _ := next.LastRun("j"); last.ID != finished("j", DefaultLimits().RunsPerJob).ID || len(next.Runs("long")) > 0 || len(next.Values.All()) > 0 {
-		t.Errorf("last run %s, lost %+v, values %q", last.ID, next.Runs("long"), next.Values.All())
-	}
-}
-
-// Version 0.3 leaves such results if it crashes while it starts many jobs.
-func TestResultAmongTheStartedRuns(t *testing.T) {
-	path, ended := filepath.Join(t.TempDir(), "history.db"), finished("j", 0)
-	f := openPath(t, path)
-	must(t, f.AddStarting(t.Context(), []Starting{{Run: ended}}, true))
-	must(t, f.Close())
-	f = openPath(t, path)
-	defer f.Close()
-	if got := f.Runs("j"); len(got) != 1 || got[0].Outcome != ended.Outcome {
-		t.Errorf("runs %+v", got)
+	h := d.open(smallWAL)
+	inUse := storedFormat()
+	must(t, h.Close())
+	if closed := storedFormat(); inUse == "1" || closed != "1" {
+		t.Errorf("the format is %q while the file is in use, and %q afterwards", inUse, closed)
 	}
 }

@@ -1,13 +1,10 @@
 package agentsim
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/yacron2/yacron2/api"
-	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // fault injects a fault, and plans its end. Faults can overlap.
@@ -22,12 +19,9 @@ func (w *world) fault() {
 	case "crash":
 		f.wipe = w.wipes && (!w.joins || w.claimChange())
 		n.crash(f.wipe)
-	case "power": // its connections do not end, and the logs of its history were not synced
-		heal, unsynced := w.net.cut(f.nodes, w.others(n)), n.running != nil
-		if n.crash(false); unsynced {
-			testutil.Must(w.t, os.RemoveAll(filepath.Join(n.dataDir(), "history.db.started")))
-			testutil.Must(w.t, os.RemoveAll(filepath.Join(n.dataDir(), "history.db.copies")))
-		}
+	case "power": // its connections do not end
+		heal := w.net.cut(f.nodes, w.others(n))
+		n.losePower()
 		if undo = func() { heal(); n.start() }; w.leases && !w.migrates {
 			w.after(length*9/10, func() { w.declareGone(n) })
 		}

@@ -48,6 +48,7 @@ type machine struct {
 	since    time.Time
 	loaded   time.Time // of its last reload; guarded by mu
 	handler  http.Handler
+	wal      *wal            // nil without a dataDir
 	alive    context.Context // until its power fails
 	kill     context.CancelFunc
 	stopping atomic.Bool

@@ -2,8 +2,6 @@ package history
 
 import (
 	"bytes"
-	"os"
-	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,13 +11,13 @@ import (
 type receiver struct {
 	*DB
 	t      *testing.T
-	path   string
+	disk   *disk
 	sender *DB
 }
 
 func newReceiver(t *testing.T) receiver {
-	path := filepath.Join(t.TempDir(), "history.db")
-	r := receiver{openPath(t, path), t, path, NewMemory()}
+	d := newDisk(t)
+	r := receiver{d.open(1 << 20), t, d, NewMemory()}
 	t.Cleanup(func() { must(t, r.Close()) })
 	return r
 }
@@ -30,6 +28,7 @@ func (r receiver) receive(n int) {
 		origin, _ := r.sender.Origin()
 		r.Replica.Merge(r.sender.Replica.Batch(origin, r.Replica.Marks()[origin], 1<<20))
 		<-time.After(time.Second)
+		synctest.Wait()
 	}
 	started := finished("j", n)
 	started.Outcome = ""
@@ -39,19 +38,10 @@ func (r receiver) receive(n int) {
 	send()
 }
 
-func (r receiver) read(path string) []byte {
-	data, err := os.ReadFile(path)
-	must(r.t, err)
-	return data
-}
-
-// wantAfterCrash opens the present database with a copy log. It must have so many ended runs, and their watermark.
+// wantAfterCrash opens the present database with a log. It must have so many ended runs, and their watermark.
 func (r receiver) wantAfterCrash(log []byte, runs int) {
 	r.t.Helper()
-	path := filepath.Join(r.t.TempDir(), "history.db")
-	must(r.t, os.WriteFile(path, r.read(r.path), 0o600))
-	must(r.t, os.WriteFile(copyLogPath(path), log, 0o600))
-	next := openPath(r.t, path)
+	next := recoverFrom(r.t, r.disk.database(), log)
 	defer next.Close()
 	origin, _ := r.sender.Origin()
 	mark := next.Replica.Marks()[origin]
@@ -60,39 +50,40 @@ func (r receiver) wantAfterCrash(log []byte, runs int) {
 	}
 }
 
-func TestCopiesSurviveACrashWithoutACommit(t *testing.T) {
+func TestCopiesSurviveACrashWithoutASync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReceiver(t)
-		before := r.read(r.path)
+		before := r.disk.database()
 		for n := range 3 {
 			r.receive(n)
 		}
-		if !bytes.Equal(r.read(r.path), before) {
+		if !bytes.Equal(r.disk.database(), before) {
 			t.Error("the database was written")
 		}
-		log := r.read(copyLogPath(r.path))
+		log := bytes.Clone(r.disk.written)
 		r.wantAfterCrash(log, 3)
-		r.wantAfterCrash(nil, 0)
+		r.wantAfterCrash(r.disk.synced, 0)
 
-		thirdLine := bytes.SplitAfter(log, []byte("\n"))[2]
+		thirdLine := bytes.SplitAfter(log, []byte("\n\n"))[2]
 		clear(thirdLine[:10])
 		r.wantAfterCrash(log, 1)
 	})
 }
 
-func TestCommitIncludesTheCopies(t *testing.T) {
+func TestSyncIncludesTheCopies(t *testing.T) {
 	for name, cause := range map[string]func(receiver){
 		"an own change": func(r receiver) {
 			r.receive(1)
 			r.Values.Set("own", []byte("1"))
 			<-time.After(2 * r.writer.cfg.WriteDelay)
+			synctest.Wait()
 		},
 		"a flush": func(r receiver) {
 			r.receive(1)
 			must(r.t, r.flush(r.t.Context()))
 		},
-		"the age of the last commit": func(r receiver) {
-			<-time.After(commitEvery - 3*time.Second)
+		"the age of the last sync": func(r receiver) {
+			<-time.After(syncEvery - 3*time.Second)
 			r.receive(1)
 		},
 	} {
@@ -100,10 +91,8 @@ func TestCommitIncludesTheCopies(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newReceiver(t)
 				r.receive(0)
-				outdated := r.read(copyLogPath(r.path))
 				cause(r)
-				r.wantAfterCrash(nil, 2)
-				r.wantAfterCrash(outdated, 2)
+				r.wantAfterCrash(r.disk.synced, 2)
 			})
 		})
 	}

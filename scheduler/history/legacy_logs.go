@@ -1,0 +1,99 @@
+package history
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+// After a crash, versions up to 0.5 leave two logs beside the database, with one JSON object on each line. One has the
+// starts and ends of this node's runs since the last commit, and the other has the changes to other nodes' records.
+
+func startedLogPath(path string) string { return path + ".started" }
+func copyLogPath(path string) string    { return path + ".copies" }
+
+func readIfExists(path string) ([]byte, error) {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return text, err
+}
+
+// removeLegacyLogs is called once the database has their content. A log that cannot be removed is outdated, and is ignored.
+func removeLegacyLogs(path string) {
+	_ = os.Remove(startedLogPath(path))
+	_ = os.Remove(copyLogPath(path))
+}
+
+// commitID tells the commits of a database apart.
+type commitID struct {
+	Alive  int64  `json:"alive"`  // keyAlive, in Unix nanoseconds
+	Number uint64 `json:"number"` // keyNumber
+}
+
+func lastCommit(tx *bolt.Tx) commitID {
+	return commitID{Alive: readTime(tx, keyAlive).UnixNano(), Number: decodeNumber(bucket(tx, bucketMeta).Get(keyNumber))}
+}
+
+// replayCopies writes the log of other nodes' records to the database. It stops at a damaged line, because the
+// watermarks of later lines would hide the loss.
+func replayCopies(tx *bolt.Tx, path string) error {
+	text, err := readIfExists(copyLogPath(path))
+	if err != nil {
+		return err
+	}
+	last := lastCommit(tx)
+	for data := range bytes.Lines(text) {
+		var line struct {
+			After   commitID `json:"after"` // The line applies only while this commit is the last.
+			Changes []dumped `json:"changes"`
+		}
+		if json.Unmarshal(data, &line) != nil || line.After != last {
+			break
+		}
+		if err := writeChanges(tx, line.Changes); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replayStarted applies the starts and ends in the log of started runs. It ignores damaged lines, those up to the
+// committed change, and runs that already have a final record.
+func (h *DB) replayStarted(started map[string]Run, committed uint64) error {
+	text, err := readIfExists(startedLogPath(h.writer.cfg.Path))
+	if err != nil {
+		return err
+	}
+	for line := range bytes.Lines(text) {
+		var note struct {
+			Starting
+			Change uint64 `json:"change"` // the number of the change with which the database has the run; 0: not known
+		}
+		if json.Unmarshal(line, &note) != nil || note.Change != 0 && note.Change <= committed {
+			continue
+		}
+		if _, known := h.Values.byName[note.Name]; note.Name != "" && !known {
+			h.Values.set(note.Name, note.Value)
+		}
+		switch run := note.Run; {
+		case run.ID == "", slices.ContainsFunc(h.records.own.runs.of(run.Job), func(k *record[Run]) bool { return k.value.ID == run.ID }):
+		case run.Job == "": // see DropStarted
+			delete(started, run.ID)
+			h.writer.delete(key{bucketStarted, run.ID})
+		case run.Outcome != "":
+			delete(started, run.ID)
+			h.endRun(run, nil)
+		case run.Process != nil || started[run.ID].Process == nil:
+			started[run.ID] = run
+			h.writer.put(key{bucketStarted, run.ID}, run)
+		}
+	}
+	return nil
+}

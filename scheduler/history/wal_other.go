@@ -1,0 +1,7 @@
+//go:build !linux
+
+package history
+
+import "os"
+
+type dataFile struct{ *os.File }
