@@ -39,6 +39,17 @@ type clockCheck struct {
 	wasSet, wasAsked bool
 }
 
+// noteQuestion notes whether a new heartbeat of another node asks for the time, or shows that it has enough answers.
+func (c *clockCheck) noteQuestion(before, b beat) {
+	hasAsked := before.AsksTime && before.Instance == b.Instance
+	switch {
+	case b.AsksTime && !hasAsked:
+		c.wasAsked = true
+	case b.WrongClock && !before.WrongClock:
+		c.wasAsked = false
+	}
+}
+
 // clockOrigin returns the present value for clockCheck.origin.
 func (m *Manager) clockOrigin() time.Time { return m.cfg.Now().Round(0).Add(-m.clock()) }
 
@@ -62,6 +73,7 @@ func (m *Manager) compareClocks(l *election.Lease, heard map[core.Holder]string,
 
 	var confirmed []time.Duration // the offsets of the live nodes that could take over
 	unanswered := 0               // nodes whose last known time differs
+	supporters := 0               // nodes whose last known time agrees
 	for node, b := range p.beats {
 		if node == m.cfg.Identity.NodeName || b.Phase != running || b.Time == 0 {
 			continue
@@ -75,7 +87,9 @@ func (m *Manager) compareClocks(l *election.Lease, heard map[core.Holder]string,
 		if isLive && b.JobSetID == m.jobs.ID {
 			confirmed = append(confirmed, offset)
 		}
-		if differs && b.JobSetID == m.jobs.ID {
+		if !differs {
+			supporters++
+		} else if b.JobSetID == m.jobs.ID {
 			unanswered++
 		}
 	}
@@ -89,7 +103,7 @@ func (m *Manager) compareClocks(l *election.Lease, heard map[core.Holder]string,
 	}
 	onProbation := now-c.setAt < clockProbation && unanswered >= 2 && !slices.ContainsFunc(confirmed, agrees)
 	c.wrong = wrong
-	c.asks = onProbation || wrong || slices.ContainsFunc(l.ClockOffsets, func(o election.ClockOffset) bool { return !o.Wrong })
+	c.asks = onProbation || wrong || len(l.ClockOffsets) > supporters
 	l.WrongClock = wrong || onProbation
 }
 
@@ -97,8 +111,9 @@ func (m *Manager) compareClocks(l *election.Lease, heard map[core.Holder]string,
 // confirmed difference stays valid without further heartbeats. But a node stops stepping aside if nobody takes the lease.
 func (p *presence) hasCurrentTime(b *seenBeat, heard map[core.Holder]string, now time.Duration) bool {
 	mayBeIdle := !b.Regular && now-b.at < 2*clockBeatPause
+	isAnswer := p.clock.asks && now-b.at < 2*p.window
 	othersLead := p.clock.wrong && now-p.clock.ledAt < 2*p.window
-	return b.timely && (heard[b.Holder] != "" || mayBeIdle && (othersLead || b.AsksTime))
+	return b.timely && (heard[b.Holder] != "" || mayBeIdle && (isAnswer || othersLead || b.AsksTime))
 }
 
 func agrees(offset time.Duration) bool { return offset.Abs() <= maxClockOffset }

@@ -6,11 +6,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/store"
 )
 
 // maxBeatPause is the longest pause between the heartbeats of a node that has to be heard.
 const maxBeatPause = 5 * time.Second
+
+// retryFactor is how many times as long as a failed heartbeat the pause after it can be.
+const retryFactor = 4
 
 // heartbeat writes this process's sign of life. presence reads those of all nodes.
 type heartbeat struct {
@@ -60,14 +64,16 @@ func (h *heartbeat) run(ctx context.Context) {
 		due, placed, fresh := now-h.sentAt >= pause, m.jobs.Placed || len(p.drained) > 0, m.view.Quorate()
 		differs := slices.Contains(m.view.Lease().Differing, m.cfg.Identity.NodeName) // the leader reports that
 		m.mu.Unlock()
-		if fresh && (needed || due && (placed || differs || w != nil && w.Busy())) {
-			h.send(ctx, false)
+		mustSend := fresh && (needed || due && (placed || differs || w != nil && w.Busy()))
+		if mustSend && !h.send(ctx, false) {
+			// On a slow store, nodes that retry at once keep making each other's writes conflict.
+			_ = timing.Sleep(ctx, jitter(min(retryFactor*(m.clock()-now), pause))) // The loop checks ctx.
 		}
 	}
 }
 
-// send writes this process's heartbeat, which is the last one if final is set.
-func (h *heartbeat) send(ctx context.Context, final bool) {
+// send writes this process's heartbeat, which is the last one if final is set. It reports whether that worked.
+func (h *heartbeat) send(ctx context.Context, final bool) bool {
 	m := h.m
 	m.mu.Lock()
 	p, b, now := &m.presence, h.current(), m.clock()
@@ -85,7 +91,7 @@ func (h *heartbeat) send(ctx context.Context, final bool) {
 	}
 	value := JSON(stored)
 	if m.Update(ctx, []string{own}, func(string, store.Read) ([]byte, error) { return value, nil })[0] != nil {
-		return // write has logged it
+		return false // write has logged it
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -94,4 +100,5 @@ func (h *heartbeat) send(ctx context.Context, final bool) {
 	if p.yields {
 		m.publish()
 	}
+	return true
 }

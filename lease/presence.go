@@ -96,8 +96,8 @@ func (p *presence) saw(key string, value []byte, now time.Duration) {
 	}
 	node := cmp.Or(b.Node, strings.TrimPrefix(key, BeatPrefix))
 	before, known := p.beats[node]
-	if b.timely && b.Instance != p.instance && b.AsksTime && (b.Instance != before.Instance || !before.AsksTime) {
-		p.clock.wasAsked = true
+	if b.timely && b.Instance != p.instance {
+		p.clock.noteQuestion(before.beat, b.beat)
 	}
 	switch {
 	case bytes.Equal(value, before.value):
