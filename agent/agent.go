@@ -58,7 +58,8 @@ type Agent struct {
 	seen     watch.Stamps // the files of the newest load, each before it was read; replaced, never changed
 	leftover leftover     // for the configuration in effect
 
-	quiescing atomic.Bool // for probes
+	reloaded  chan struct{} // wakes the self-reports
+	quiescing atomic.Bool   // for probes
 	stopping  sync.Once
 	stopErr   error
 }
@@ -94,7 +95,7 @@ func New(opts Options) (*Agent, error) {
 	if previous == nil {
 		previous = leftBehind(b.log, dataDir)
 	}
-	a := &Agent{base: b, seen: seen, leftover: left, previous: previous, change: newChanMutex()}
+	a := &Agent{base: b, seen: seen, leftover: left, previous: previous, change: newChanMutex(), reloaded: make(chan struct{}, 1)}
 	if err := a.wire(cfg); err != nil {
 		defer a.logs.Close()
 		return nil, errors.Join(err, a.down.unwind(context.Background()))
@@ -192,6 +193,7 @@ func (a *Agent) startSweeper() {
 func (a *Agent) startSelfReports() {
 	reporter := &hostjobs.SelfReporter{
 		Node: a.node, Report: a.inspector.SelfReport, History: a.history, Logger: a.logger("history"),
+		Reloaded:  a.reloaded,
 		UsesLease: a.inspectorConfig().Local().UsesLease,
 		Clustered: func() bool { return a.config.Load().Cluster != nil },
 	}

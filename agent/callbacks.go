@@ -62,6 +62,7 @@ func (a *Agent) observe(e scheduler.Event) {
 		a.replicator.Hurry()
 	}
 	if e.Kind == scheduler.ViewChanged {
+		a.inspector.ViewChanged()
 		a.losses.ViewChanged()
 		a.schedules.ViewChanged(a.coordination.View())
 	}

@@ -191,6 +191,7 @@ func (x *contractRun) answers() {
 		{"GET", "/calendar.ics", nil, "", 200, "text/calendar; charset=utf-8", "BEGIN:VCALENDAR\r\nVERSION:2.0\r\n"},
 		{"GET", "/calendar.ics?days=31&match=*", asJSON, "", 200, mediaJSON, `{"from":"`},
 		{"GET", "/problems?kind=trouble", nil, "", 200, mediaJSON, `[]`},
+		{"GET", "/overview", nil, "", 200, mediaJSON, `{"jobs":`},
 		{"GET", "/problems?kind=other", asJSON, "", 400, mediaJSON, `{`},
 		{"GET", "/node", nil, "", 200, mediaJSON, `{"name":"node-a"}`},
 		{"GET", "/actions", nil, "", 200, mediaJSON, `{"actions":[`},

@@ -66,7 +66,7 @@ func newMonitoring(b *base, c monitoringConfig, down *cleanupStack) (monitoring,
 		Away:         c.away,
 		Reports:      reports.Reporter,
 		Certificates: func() []api.Certificate { return c.diagnosis().certificates() },
-		Problems:     func() []health.Problem { return c.inspector().Problems(context.Background()).Problems },
+		Problems:     func() []health.Problem { return c.inspector().PolledProblems(context.Background()).Problems },
 		Limits:       alarms.Checks,
 	})
 	if err == nil && b.opts.ProcessMetrics {
@@ -119,7 +119,7 @@ func newAlarms(b *base, c monitoringConfig, reports notifier.Sender) *alarm.Watc
 			status, _ := c.dispatcher.Job(job) // a reload may have removed it
 			return status.Awaiting
 		},
-		Problems:       func(ctx context.Context) health.List { return c.inspector().Problems(ctx) },
+		Problems:       func(ctx context.Context) health.List { return c.inspector().PolledProblems(ctx) },
 		ReportProblems: reports.Problems,
 		ProblemSenders: func() map[string]time.Time { return c.replicator().ProblemSenders() },
 		SenderChanged:  func() { c.replicator().SeenChanged() },

@@ -11,6 +11,7 @@ import (
 	"github.com/yacron2/yacron2/agent/httpapi"
 	"github.com/yacron2/yacron2/agent/inspect"
 	"github.com/yacron2/yacron2/agent/watch"
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history/archive"
 )
@@ -239,6 +240,7 @@ func (a *Agent) install(ctx context.Context, cfg *config.Config, plan *backendPl
 	}
 	a.coordination.Apply(ctx, plan, jobSetOf(cfg))
 	a.membership.commitVoting(cfg)
+	notify.Send(a.reloaded)
 	a.applied.Configured()
 	_ = a.web.Apply(web) // it logs addresses that cannot be bound
 }

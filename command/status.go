@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -103,13 +104,9 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 	if err != nil {
 		return nil, err
 	}
-	jobs, jobsErr := client.AllNodes().Jobs(ctx)
-	if errors.Is(jobsErr, api.ErrNodeOnly) {
-		e.hintf("%s: showing only its own jobs", api.ErrNodeOnly)
-		jobs, jobsErr = client.Jobs(ctx)
-	}
-	if jobsErr != nil {
-		return nil, jobsErr
+	jobs, err := fetchOverview(ctx, e, client)
+	if err != nil {
+		return nil, err
 	}
 	s := &overall{State: stateOK, Cluster: &cluster}
 	if err := s.addTroubles(ctx, client, e.Now()); err != nil {
@@ -123,6 +120,30 @@ func fetchStatus(ctx context.Context, e Env, client *api.Client) (*overall, erro
 		s.State = stateJobs
 	}
 	return s, nil
+}
+
+// fetchOverview falls back on the list of all jobs if an older agent or a proxy refuses the route.
+func fetchOverview(ctx context.Context, e Env, client *api.Client) (api.Overview, error) {
+	overview, err := client.Overview(ctx)
+	if err == nil || ctx.Err() != nil {
+		return overview, err
+	}
+	jobs, err := client.AllNodes().Jobs(ctx)
+	if errors.Is(err, api.ErrNodeOnly) {
+		e.hintf("%s: showing only its own jobs", api.ErrNodeOnly)
+		jobs, err = client.Jobs(ctx)
+	}
+	return overviewOf(jobs), err
+}
+
+func overviewOf(jobs []api.Job) api.Overview {
+	overview := api.Overview{Jobs: len(jobs), Notable: jobs, Chained: slices.Collect(maps.Keys(chainedJobs(jobs)))}
+	for _, j := range jobs {
+		if j.Running {
+			overview.Running++
+		}
+	}
+	return overview
 }
 
 func (s *overall) exitCode() exitCode {
@@ -187,13 +208,13 @@ func (s *overall) problems() []jobNote {
 	return slices.Concat(s.Stopped, s.Failing, s.Missed, s.Overdue)
 }
 
-func (s *overall) addJobs(jobs []api.Job, now time.Time) {
-	s.Jobs = len(jobs)
-	chained := chainedJobs(jobs)
-	for _, j := range jobs {
-		if j.Running {
-			s.Running++
-		}
+func (s *overall) addJobs(overview api.Overview, now time.Time) {
+	s.Jobs, s.Running = overview.Jobs, overview.Running
+	chained := make(map[string]bool)
+	for _, name := range overview.Chained {
+		chained[name] = true
+	}
+	for _, j := range overview.Notable {
 		health := healthOf(&j, chained[j.Name])
 		for _, list := range s.lists() {
 			note, found := noteOn(&j, health, list.kind, now)

@@ -115,7 +115,7 @@ func TestStatusShowsACrontabThatIsNotUsed(t *testing.T) {
 func TestStatusListsAPauseOfTheConnectedNodeTwice(t *testing.T) {
 	pausedOnANode := &api.JobHealth{Conditions: []api.Condition{{Kind: api.ConditionNodePause}}}
 	var s overall
-	s.addJobs([]api.Job{{Name: "here", Paused: &api.Pause{}, Health: pausedOnANode}, {Name: "there", Health: pausedOnANode}}, noon)
+	s.addJobs(overviewOf([]api.Job{{Name: "here", Paused: &api.Pause{}, Health: pausedOnANode}, {Name: "there", Health: pausedOnANode}}), noon)
 	if got := s.forJSON(); len(got.Paused) != 1 || got.Paused[0].Job != "here" || len(got.NodePauses) != 2 {
 		t.Errorf("%+v", got)
 	}

@@ -226,6 +226,14 @@
  */
 
 /**
+ * @typedef {object} Overview
+ * @property {number} jobs
+ * @property {number} running
+ * @property {Array<Job>} [notable]
+ * @property {Array<string>} [chained]
+ */
+
+/**
  * @typedef {object} OpenProblem
  * @property {string} key
  * @property {"stopped"|"failing"|"missed"|"overdue"|"trouble"} kind

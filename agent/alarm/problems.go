@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// listInterval is how often the problems are listed, which reads the status of every job. A change counts once
+	// listInterval is how often the problems are listed. A change counts once
 	// two lists in a row show it.
 	listInterval = 3 * checkInterval
 	// gatherTime is how long a message waits for others, so that problems which begin together arrive as one list.

@@ -198,8 +198,10 @@ func (w *Watcher) run(ctx context.Context) {
 		urgent := s.Problems != nil && w.mustHurry(time.Now())
 		if urgent {
 			tick = time.After(loopCheckInterval)
-		} else if jobs || s.Cluster || s.Beats || s.Problems != nil {
+		} else if jobs || s.Cluster || s.Beats {
 			tick = time.After(checkInterval)
+		} else if s.Problems != nil {
+			tick = time.After(time.Until(nextList))
 		}
 		select {
 		case <-ctx.Done():

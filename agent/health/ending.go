@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/yacron2/yacron2/api"
+	"github.com/yacron2/yacron2/internal/lists"
 )
 
 // Ending says why the problem of a job is over. It is empty if the reason is not known. The values are stored.
@@ -21,12 +22,29 @@ const (
 // JobIsGone reports whether the job will not run again where it had the problem.
 func (e Ending) JobIsGone() bool { return e == EndDisabled || e == EndRemoved || e == EndMoved }
 
-// remember keeps the facts of a job for EndingOf.
-func (l *List) remember(s subject) {
-	if l.jobs == nil {
-		l.jobs = make(map[string][]subject)
+// standing has the facts about a job that EndingOf needs.
+type standing struct {
+	name, host                         string
+	alone, switchedOff, paused, hasRun bool
+	byHost                             bool     // each host has its own problems
+	places                             []string // only with byHost
+	unsuccessful                       []string // the scopes whose latest run did not succeed
+}
+
+func (s subject) standing() standing {
+	st := standing{
+		name: s.Name, host: s.Host, alone: s.Alone, switchedOff: s.SwitchedOff, paused: s.Pause != nil, hasRun: s.LastRun != nil,
+		byHost: s.hasProblemsByHost(),
 	}
-	l.jobs[s.Name] = append(l.jobs[s.Name], s)
+	if st.byHost {
+		st.places = lists.Map(s.Places, func(p Place) string { return p.Name })
+	}
+	for _, run := range s.Latest {
+		if run.Outcome != api.OutcomeSuccess {
+			st.unsuccessful = append(st.unsuccessful, s.scope(run.Node))
+		}
+	}
+	return st
 }
 
 // EndingOf returns why a problem that is no longer in the list has ended.
@@ -35,9 +53,9 @@ func (l *List) EndingOf(p *Problem) Ending {
 		return ""
 	}
 	namesakes := l.jobs[p.Job]
-	i := slices.IndexFunc(namesakes, func(s subject) bool { return s.Host == p.Node })
+	i := slices.IndexFunc(namesakes, func(s standing) bool { return s.host == p.Node })
 	if i < 0 {
-		i = slices.IndexFunc(namesakes, func(s subject) bool { return s.Host == "" || s.Alone })
+		i = slices.IndexFunc(namesakes, func(s standing) bool { return s.host == "" || s.alone })
 	}
 	if i < 0 {
 		return EndRemoved
@@ -45,18 +63,19 @@ func (l *List) EndingOf(p *Problem) Ending {
 	return namesakes[i].ending(p)
 }
 
-func (s subject) ending(p *Problem) Ending {
-	host := s.scope(p.Node)
-	isHost := func(place Place) bool { return place.Name == host }
-	unsuccessful := func(run api.Run) bool { return run.Outcome != api.OutcomeSuccess && s.scope(run.Node) == host }
+func (s standing) ending(p *Problem) Ending {
+	var host string
+	if s.byHost {
+		host = p.Node
+	}
 	switch {
-	case s.SwitchedOff:
+	case s.switchedOff:
 		return EndDisabled
-	case host != "" && !slices.ContainsFunc(s.Places, isHost):
+	case host != "" && !slices.Contains(s.places, host):
 		return EndMoved
-	case p.Kind == api.ConditionFailing && s.LastRun != nil && !slices.ContainsFunc(s.Latest, unsuccessful):
+	case p.Kind == api.ConditionFailing && s.hasRun && !slices.Contains(s.unsuccessful, host):
 		return EndSucceeded
-	case s.Pause != nil:
+	case s.paused:
 		return EndPaused
 	}
 	return ""

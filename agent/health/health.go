@@ -4,7 +4,7 @@
 // failed run or a missing host. It then applies a rule that needs no cause: a job that has not succeeded in time is
 // overdue (overdue.go).
 //
-// The commands and the dashboard show [Verdict.Health]. [List.AddJob] turns the same verdict into the problems that
+// The commands and the dashboard show [Verdict.Health]. [Verdict.Problems] turns the same verdict into the problems that
 // /problems, the metrics and onProblem report. Problems of nodes are called troubles (trouble.go).
 package health
 

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -37,8 +38,9 @@ type List struct {
 	// Undecided has the keys, or their first parts, of problems that are neither seen nor known to be over.
 	Undecided map[string]bool
 
-	index map[string]int       // of Problems, by key
-	jobs  map[string][]subject // by name
+	index      map[string]int        // of Problems, by key
+	jobs       map[string][]standing // by name
+	heldByJobs map[string]bool       // the rest of Undecided; see SetJobs
 }
 
 // Add appends problems. Of those with one key, it keeps the first that is not Quiet.
@@ -77,7 +79,7 @@ func (l *List) Hold(parts ...string) {
 func (l *List) IsOver(key string) bool {
 	parts := strings.Split(key, keySeparator)
 	for i := range parts {
-		if l.Undecided[Key(parts[:i+1]...)] {
+		if prefix := Key(parts[:i+1]...); l.Undecided[prefix] || l.heldByJobs[prefix] {
 			return false
 		}
 	}
@@ -90,10 +92,47 @@ const keySeparator = "\t"
 // Key joins the parts of an api.OpenProblem.Key, the most general one first.
 func Key(parts ...string) string { return strings.Join(parts, keySeparator) }
 
+// JobProblems is the part of a List that follows from the verdict on one job.
+type JobProblems struct {
+	Open []Problem
+	// Transient is set if a finding can end or change without a new record of the job.
+	Transient bool
+
+	held     []string // for List.Undecided
+	standing standing
+}
+
+// Problems returns the verdict as problems.
+func (v Verdict) Problems() JobProblems {
+	var l List
+	l.addFindings(v)
+	isTransient := func(f finding) bool { return !f.isResult() || f.hidden || f.isQuiet() }
+	return JobProblems{
+		Open: l.Problems, Transient: slices.ContainsFunc(v.findings, isTransient) || v.subject.Misdated,
+		held: slices.Sorted(maps.Keys(l.Undecided)), standing: v.subject.standing(),
+	}
+}
+
 // AddJob adds the problems of a job.
-func (l *List) AddJob(v Verdict) {
+func (l *List) AddJob(job JobProblems) {
+	l.Add(job.Open...)
+	for _, key := range job.held {
+		l.Hold(key)
+	}
+	if l.jobs == nil {
+		l.jobs = make(map[string][]standing)
+	}
+	l.jobs[job.standing.name] = append(l.jobs[job.standing.name], job.standing)
+}
+
+// SetJobs adds a list that was built with AddJob, without changing it. It is called once.
+func (l *List) SetJobs(jobs *List) {
+	l.Problems = append(l.Problems, jobs.Problems...)
+	l.jobs, l.heldByJobs = jobs.jobs, jobs.Undecided
+}
+
+func (l *List) addFindings(v Verdict) {
 	s := v.subject
-	l.remember(s)
 	for _, f := range v.findings {
 		if f.covered || v.repeatsResult(&f) {
 			l.Hold(s.keyOf(&f))
@@ -141,10 +180,15 @@ func (f *finding) isResult() bool {
 	return f.Kind == api.ConditionFailing || f.Kind == api.ConditionMissed
 }
 
-// scope returns the part of a key that tells the hosts of a job apart. It is "" if a problem must outlast their names.
-func (s subject) scope(node string) string {
+// hasProblemsByHost reports whether each host of the job has its own problems. That needs host names that do not change.
+func (s subject) hasProblemsByHost() bool {
 	namesChange := s.Alone || s.Pods && s.Host == ""
-	if s.PerHost && !namesChange {
+	return s.PerHost && !namesChange
+}
+
+// scope returns the part of a key that tells the hosts of a job apart, or "".
+func (s subject) scope(node string) string {
+	if s.hasProblemsByHost() {
 		return node
 	}
 	return ""

@@ -11,7 +11,7 @@ import (
 )
 
 func listOf(job api.Job, facts Facts) (l List) {
-	l.AddJob(judge(job, facts))
+	l.AddJob(judge(job, facts).Problems())
 	return l
 }
 

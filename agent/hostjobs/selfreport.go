@@ -32,6 +32,7 @@ const (
 type SelfReporter struct {
 	Node      func() string
 	Clustered func() bool
+	Reloaded  <-chan struct{} // is signalled when the result of Clustered may have changed
 	UsesLease func() bool
 	Report    func() health.SelfReport
 	History   *history.DB
@@ -49,6 +50,11 @@ func (r *SelfReporter) Start() {
 		for timing.Sleep(ctx, reportEvery) == nil {
 			if r.Clustered() {
 				r.publish()
+				continue
+			}
+			select {
+			case <-r.Reloaded:
+			case <-ctx.Done():
 			}
 		}
 	})

@@ -57,7 +57,7 @@ func (h *jobRoutes) jobs(w response, r *http.Request) error {
 	return h.answers.json(w, r, func() any {
 		jobs := h.visibleStatus(r)
 		if clusterScope(r) {
-			jobs = append(jobs, visible(r, h.catalog.OfOtherHosts(), func(j scheduler.JobStatus) string { return j.Job.Name })...)
+			jobs = append(jobs, h.visibleOfOtherHosts(r)...)
 		}
 		describe := h.describer(r)
 		list := make([]api.Job, len(jobs))
@@ -97,4 +97,9 @@ func (h *jobRoutes) runs(w response, r *http.Request, job scheduler.JobStatus) e
 	}
 	answer.Stats = answer.Sum()
 	return w.json(answer)
+}
+
+// visibleOfOtherHosts is like visibleStatus for the jobs that belong to other hosts.
+func (h *jobRoutes) visibleOfOtherHosts(r *http.Request) []scheduler.JobStatus {
+	return visible(r, h.catalog.OfOtherHosts(), func(j scheduler.JobStatus) string { return j.Job.Name })
 }

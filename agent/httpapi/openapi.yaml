@@ -165,6 +165,17 @@ paths:
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/TooMany"}
 
+  /overview:
+    get:
+      operationId: getOverview
+      tags: [agent]
+      summary: The number of jobs on all nodes, and the jobs that need attention.
+      responses:
+        "200": {description: The overview., content: {application/json: {schema: {$ref: "#/components/schemas/Overview"}}}}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/TooMany"}
+
   /node:
     get:
       operationId: getNode
@@ -1949,6 +1960,16 @@ components:
               node: {type: string, description: The node that it is about.}
               run_id: {type: string, description: The run that has caused it.}
               blocks: {type: array, description: The nearest 20 steps that need the job's success., items: {type: string}}
+    Overview:
+      type: object
+      required: [jobs, running]
+      additionalProperties: false
+      properties:
+        jobs: {type: integer}
+        running: {type: integer}
+        notable: {type: array, description: The jobs with a condition. Their history is empty., items: {$ref: "#/components/schemas/Job"}}
+        chained: {type: array, description: The names of the notable jobs that are part of a chain., items: {type: string}}
+
     OpenProblem:
       type: object
       required: [key, kind, code, cause]

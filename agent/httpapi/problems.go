@@ -52,9 +52,7 @@ func (h *jobRoutes) describer(r *http.Request) func(scheduler.JobStatus) api.Job
 	entryOf := h.catalog.ClusterDescriber(r.Context())
 	return func(status scheduler.JobStatus) api.Job {
 		job := entryOf(status)
-		for i, c := range job.Health.Conditions {
-			job.Health.Conditions[i].Blocks = visibleNames(r, c.Blocks)
-		}
+		hideSteps(r, job.Health)
 		return job
 	}
 }
@@ -62,4 +60,22 @@ func (h *jobRoutes) describer(r *http.Request) func(scheduler.JobStatus) api.Job
 // aboutCluster reports whether a request needs the records of other nodes.
 func (h *jobRoutes) aboutCluster(r *http.Request) bool {
 	return clusterScope(r) || h.local.otherNode(r) != ""
+}
+
+// overview serves the number of jobs, and the jobs that have a condition.
+func (h *jobRoutes) overview(w response, r *http.Request) error {
+	return h.answers.json(w, r, func() any {
+		overview := h.catalog.Overview(r.Context(), append(h.visibleStatus(r), h.visibleOfOtherHosts(r)...))
+		for _, job := range overview.Notable {
+			hideSteps(r, job.Health)
+		}
+		return overview
+	})
+}
+
+// hideSteps removes the blocked steps that the token of a request may not see.
+func hideSteps(r *http.Request, verdict *api.JobHealth) {
+	for i, c := range verdict.Conditions {
+		verdict.Conditions[i].Blocks = visibleNames(r, c.Blocks)
+	}
 }

@@ -58,6 +58,9 @@ func apiJob(j scheduler.JobStatus, now time.Time, elect bool, view *election.Vie
 	}
 	if recent := runs.Recent(j.Job.Name, shownHistory); len(recent) > 0 {
 		out.LastRun = new(APIRun(*recent[len(recent)-1]))
+		if runs.brief {
+			recent = nil
+		}
 		out.History = lists.Map(recent, func(r *history.Run) api.HistoryEntry {
 			return api.HistoryEntry{Outcome: string(r.Outcome), Duration: duration(r)}
 		})

@@ -54,6 +54,7 @@ type Inspector struct {
 	disputes  *disputes
 	clock     *wallclock.Clock
 	runTimes  runTimes
+	cache     cache
 	started   time.Time // by the monotonic clock
 	startedAt time.Time // by the wall clock
 }
@@ -80,4 +81,32 @@ func (in *Inspector) ClusterDescriber(ctx context.Context) func(scheduler.JobSta
 		job.Health = s.judge(&job, &status).Health()
 		return job
 	}
+}
+
+// briefJob returns the entry of a job in the cluster, without the list of its recent results.
+func (s *survey) briefJob(status scheduler.JobStatus) api.Job {
+	runs := s.runs
+	runs.brief = true
+	return apiJob(status, s.now, s.elect, s.view, runs)
+}
+
+// Overview judges some jobs, and returns the entries of only those that have a condition.
+func (in *Inspector) Overview(ctx context.Context, jobs []scheduler.JobStatus) api.Overview {
+	s := in.clusterSurvey(ctx)
+	overview := api.Overview{Jobs: len(jobs)}
+	for _, status := range jobs {
+		job := s.briefJob(status)
+		job.Health = s.judge(&job, &status).Health()
+		if job.Running {
+			overview.Running++
+		}
+		if len(job.Health.Conditions) == 0 {
+			continue
+		}
+		overview.Notable = append(overview.Notable, job)
+		if status.Chained {
+			overview.Chained = append(overview.Chained, job.Name)
+		}
+	}
+	return overview
 }

@@ -63,6 +63,7 @@ func (q *search) find() *health.Outstanding {
 	if firing, due := q.firstDue(since); firing.IsZero() || due.After(q.now) {
 		return nil // Nearly all jobs end here.
 	}
+	q.graceRuns = true
 	if isService(q.job, q.ended) {
 		if q.status.Running && q.status.Waiting == "" || len(q.running) > 0 {
 			return nil

@@ -14,8 +14,18 @@ import (
 // another node for a second.
 func (in *Inspector) Problems(ctx context.Context) health.List {
 	s := in.clusterSurvey(ctx)
+	return s.problems(listOf(s.judgeAll()))
+}
+
+// PolledProblems is Problems for callers that ask all the time. It judges only the jobs whose verdict may have changed.
+func (in *Inspector) PolledProblems(ctx context.Context) health.List {
+	s := in.clusterSurvey(ctx)
+	return s.problems(s.cachedJobProblems())
+}
+
+func (s *survey) problems(jobs *health.List) health.List {
 	list := s.troubles()
-	s.addJobs(&list)
+	list.SetJobs(jobs)
 	s.addRemovedHosts(&list)
 	s.holdUnknown(&list)
 	return list
@@ -48,19 +58,6 @@ func (s *survey) holdUnknown(list *health.List) {
 		}
 		for _, known := range s.cfg.History.HostJobs() {
 			list.HoldJob(known.Job, node)
-		}
-	}
-}
-
-// addJobs adds the problems of the jobs of all hosts to a list.
-func (s *survey) addJobs(list *health.List) {
-	for _, status := range slices.Concat(s.OfThisNode(), s.OfOtherHosts()) {
-		job := apiJob(status, s.now, s.elect, s.view, s.runs)
-		list.AddJob(s.judge(&job, &status))
-	}
-	for i := range list.Problems {
-		if p := &list.Problems[i]; p.RunID != "" {
-			p.LastLines = s.LastErrors(p.Job, p.RunID)
 		}
 	}
 }

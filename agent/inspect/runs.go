@@ -50,6 +50,7 @@ type Runs struct {
 	Cluster bool   // the scope is the whole cluster
 	Node    string // the name of this node
 	alone   bool   // no cluster is configured
+	brief   bool   // api.Job.History stays empty
 
 	// The rest is set only with cluster scope.
 	outsiders     []string // see roster.Node.Outsiders

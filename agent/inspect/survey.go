@@ -28,6 +28,8 @@ type survey struct {
 	cutOff  string
 
 	clockOffsets []election.ClockOffset
+	// graceRuns is set when a job is judged that has a due firing without a result.
+	graceRuns bool
 
 	// Only jobs with problems need these.
 	drains     func() trail.Drains

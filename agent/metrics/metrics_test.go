@@ -15,6 +15,7 @@ import (
 	"github.com/yacron2/yacron2/internal/exposition"
 	"github.com/yacron2/yacron2/scheduler"
 	"github.com/yacron2/yacron2/scheduler/history"
+	"github.com/yacron2/yacron2/test/testutil"
 )
 
 // nothing are the sources of an agent without jobs.
@@ -203,6 +204,21 @@ func TestMetricsCountTransitions(t *testing.T) {
 		m.ViewChanged(step.view)
 		if m.transitions.quorum != step.quorum || m.transitions.leader != step.leader {
 			t.Errorf("got %+v, want %v and %v", m.transitions, step.quorum, step.leader)
+		}
+	}
+}
+
+func TestProblemsAreExportedOnce(t *testing.T) {
+	failure := health.Problem{OpenProblem: api.OpenProblem{Kind: "failing", Code: "failure", Job: "j", Node: "a", RetryAhead: true}}
+	sources := nothing
+	sources.Problems = func() []health.Problem { return []health.Problem{failure, failure, {Past: true}} }
+	m, err := New(time.Now(), sources)
+	testutil.Must(t, err)
+	text, err := m.Scrape(exposition.Negotiate(nil))
+	testutil.Must(t, err)
+	for _, want := range []string{`yacron2_problem{code="failure",job_name="j",kind="failing",node_name="a",notify="false"} 1`, "yacron2_problems 1"} {
+		if strings.Count(string(text), want) != 1 {
+			t.Errorf("%s is not exported once:\n%s", want, text)
 		}
 	}
 }

@@ -27,6 +27,8 @@ type changes struct {
 	number   uint64 // of the newest change that is shared
 	arrivals uint64 // counts the records of all origins that were stored since the start
 
+	touched map[string]bool // see TakeChangedJobs; nil stands for all jobs
+
 	// awaited is the number up to which AwaitStored has waited.
 	awaited uint64
 	// recent holds the newest changes, so that peers that are up to date can be sent them without a search.
@@ -123,6 +125,7 @@ func (c *changes) publish(e Entry) {
 // keep passes a record to the file and the sink; mu is held.
 func (c *changes) keep(k key, r Record) {
 	c.writer.put(k, r.value())
+	c.touchRecord(r)
 	if c.sink != nil && (r.Note == nil || r.Note.Kind != SelfReportKind) {
 		c.sink.Keep(r)
 	}
@@ -131,6 +134,7 @@ func (c *changes) keep(k key, r Record) {
 // evict removes a record from the file, and tells the sink; mu is held.
 func (c *changes) evict(k key, r Record) {
 	c.writer.delete(k)
+	c.touchRecord(r)
 	if c.sink != nil {
 		c.sink.Evicted(r)
 	}

@@ -155,6 +155,7 @@ func (s *Pauses) Merge(pauses []ClusterPause) (news []ClusterPause) {
 
 func (s *Pauses) apply(p ClusterPause) {
 	s.index(p)
+	s.touch(AllJobs)
 	s.writer.put(clusterKey(kindPause, p.key()), &p)
 	if own, here := s.own[p.Job]; here && p.Over && !p.Pattern && !own.Since.After(p.Since) {
 		s.end(p.Job, p.Since)

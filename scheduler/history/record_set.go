@@ -94,6 +94,7 @@ func (b *recordSet) mergeRun(k *record[Run], output []Line) bool {
 		k.arrival = b.nextArrival()
 		b.writer.put(runKey(k), &k.value)
 		b.others.started.add(k)
+		b.touch(k.value.Job)
 	} else {
 		b.keepRun(k, LastOutput(output))
 	}

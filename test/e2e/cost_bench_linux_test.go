@@ -88,7 +88,7 @@ func BenchmarkClusterJobs(b *testing.B) {
 	jobs := manyJobs(1000, testcluster.Job{Schedule: fmt.Sprintf("0 %d * * *", inHalfADay.Hour()), Command: "true"})
 	versions := recentVersions(b, testcluster.Options{Durable: true, Jobs: func(testcluster.Journal) []testcluster.Job { return jobs }})
 	for _, v := range versions {
-		seedHistory(b, v.Nodes[0], jobs, runsPerJob)
+		seedHistory(b, v.Nodes[0], jobs, runsPerJob, history.Success)
 	}
 	startVersions(versions)
 	<-time.After(time.Minute) // An agent that has just started does not look for missing runs.
@@ -103,13 +103,14 @@ func BenchmarkClusterJobs(b *testing.B) {
 }
 
 // seedHistory gives a node that has not started some recent runs of each job.
-func seedHistory(b *testing.B, n *testcluster.Node, jobs []testcluster.Job, runsPerJob int) {
+func seedHistory(b *testing.B, n *testcluster.Node, jobs []testcluster.Job, runsPerJob int, outcome history.Outcome) {
 	testutil.Must(b, os.MkdirAll(n.DataDir, 0o700))
 	file := history.DefaultFileConfig(filepath.Join(n.DataDir, "history.db"))
 	file.Node = n.NodeName
 	db, err := history.OpenFile(file)
 	testutil.Must(b, err)
 	for run := range runsEachMinute(n.NodeName, jobs, time.Now().Add(-time.Hour), runsPerJob) {
+		run.Outcome = outcome
 		testutil.Must(b, db.AddRun(*run))
 	}
 	testutil.Must(b, db.Close())

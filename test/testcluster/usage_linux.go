@@ -131,3 +131,18 @@ func (n *Node) entries(list string) int {
 	testutil.Must(n.tb, err)
 	return len(entries)
 }
+
+// Wakeups returns how often the threads of the agent have gone to sleep, and so have had to be woken.
+func (n *Node) Wakeups() (count int64) {
+	n.tb.Helper()
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", n.PID())) // The pattern is valid.
+	for _, path := range threads {
+		status, _ := os.ReadFile(path) // The thread may have ended.
+		_, text, _ := strings.Cut(string(status), "\nvoluntary_ctxt_switches:")
+		var switches int64
+		if _, err := fmt.Sscan(text, &switches); err == nil {
+			count += switches
+		}
+	}
+	return count
+}

@@ -77,6 +77,7 @@ type Archive struct {
 	writing []history.Record        // what flush has taken from pending
 	fresh   map[history.Record]bool // those for which no write has begun
 	evicted bool                    // the history has evicted one of them
+	queued  chan struct{}           // signals a pending record
 	urgent  chan struct{}           // signals evicted
 	cursors map[string]cursor       // by node; those that are not in the file yet
 }
@@ -98,6 +99,7 @@ func Open(cfg Config) *Archive {
 	a := &Archive{cfg: cfg, created: cfg.Now(), stalled: cfg.Recent.Stalled, urgent: make(chan struct{}, 1)}
 	a.cursors = make(map[string]cursor)
 	a.keeper.Archive, a.keeper.wake = a, make(chan struct{}, 1)
+	a.keeper.active, a.queued = make(chan struct{}, 1), make(chan struct{}, 1)
 	a.puller.Archive, a.puller.wake = a, make(chan struct{}, 1)
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	a.gaps.began = a.created
@@ -171,6 +173,8 @@ func (a *Archive) Keep(r history.Record) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	notify.Send(a.queued)
+	notify.Send(a.keeper.active)
 	if a.fresh == nil {
 		a.fresh = make(map[history.Record]bool)
 	}
@@ -197,6 +201,7 @@ func (a *Archive) Evicted(r history.Record) {
 	defer a.mu.Unlock()
 	if a.fresh[r] {
 		a.evicted = true
+		notify.Send(a.queued)
 		notify.Send(a.urgent)
 	}
 }
@@ -300,6 +305,7 @@ func (a *Archive) trouble() error {
 
 // SetLimits replaces the limits, and applies them in the background. Nothing is pruned before the first call.
 func (a *Archive) SetLimits(l Limits) {
+	defer notify.Send(a.keeper.active)
 	if before := a.keeper.limits.Swap(&l); before != nil && *before != l {
 		notify.Send(a.keeper.wake)
 	}
@@ -311,6 +317,7 @@ func (a *Archive) SetOutputs(o Outputs) { a.keeper.outputs = o }
 // HasRoom reports whether more output may be stored. It is false while the disk is nearly full, or the output
 // still exceeds the limit after pruning. It measures the disk each time, because a job can fill it between two checks.
 func (a *Archive) HasRoom() bool {
+	notify.Send(a.keeper.active)
 	return !a.keeper.outputFull.Load() && diskOf(a.keeper.cfg.Dir).spare() >= 0
 }
 
@@ -322,7 +329,7 @@ type Usage struct {
 	Err         error // why records cannot be written; nil if they can
 }
 
-// Usage returns the state of the data directory as it was a few seconds ago.
+// Usage returns the state of the data directory as it was at most a minute ago.
 func (a *Archive) Usage() (u Usage) {
 	if last := a.keeper.usage.Load(); last != nil {
 		u = *last

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/yacron2/yacron2/internal/notify"
 	"github.com/yacron2/yacron2/internal/timing"
 	"github.com/yacron2/yacron2/scheduler/history"
 )
@@ -130,6 +131,7 @@ type gaps struct {
 
 // SetGap implements history.Sink.
 func (a *Archive) SetGap(gap history.Gap) {
+	defer notify.Send(a.queued)
 	a.gaps.mu.Lock()
 	began := a.gaps.began
 	a.gaps.mu.Unlock()

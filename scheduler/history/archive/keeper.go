@@ -26,6 +26,7 @@ const (
 
 const (
 	checkEvery   = 2 * time.Second
+	idleEvery    = time.Minute // replaces checkEvery while the agent stores nothing
 	releaseEvery = 20 * time.Second
 	retryAfter   = time.Minute
 )
@@ -36,6 +37,7 @@ type keeper struct {
 	limits  atomic.Pointer[Limits] // nil: none yet
 	outputs Outputs                // nil: none
 	wake    chan struct{}
+	active  chan struct{} // signalled when a record or output is stored, or the limits change
 
 	diskFull, outputFull atomic.Bool
 	usage                atomic.Pointer[Usage]
@@ -47,7 +49,7 @@ type keeper struct {
 }
 
 func (k *keeper) run() {
-	for released, wait := time.Now(), time.Duration(0); k.pause(wait, k.wake); {
+	for released, wait := time.Now(), time.Duration(0); k.rest(wait); {
 		wait = checkEvery
 		if !k.hasFile() && k.open() == nil {
 			k.cfg.Logger.Info("the archive is open now")
@@ -61,6 +63,15 @@ func (k *keeper) run() {
 			released = time.Now()
 		}
 	}
+}
+
+// rest waits for the next check, and returns false after Close.
+func (k *keeper) rest(least time.Duration) bool {
+	if !k.pause(least, k.wake) {
+		return false
+	}
+	awaitsRepair := !k.hasFile() || k.diskFull.Load() || k.outputFull.Load()
+	return least == 0 || awaitsRepair || k.pause(idleEvery-least, k.active)
 }
 
 // ageLimit returns the time up to which records are too old; zero without limits.

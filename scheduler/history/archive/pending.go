@@ -26,6 +26,9 @@ func (a *Archive) writeInBackground() {
 			_ = a.flushWithCursors() // flush logs errors, and the cursors stay pending
 			written = time.Now()
 		}
+		if !a.mustWrite() {
+			a.pause(writeEvery-writeSoon-time.Since(written), a.queued)
+		}
 	}
 }
 

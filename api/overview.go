@@ -1,0 +1,18 @@
+package api
+
+import "context"
+
+// Overview sums up the jobs of all nodes. It is much smaller than the list of all jobs.
+type Overview struct {
+	Jobs    int `json:"jobs"`
+	Running int `json:"running"`
+	// Notable has the jobs with a condition, such as a failure or a pause. Their History is empty.
+	Notable []Job `json:"notable,omitempty"`
+	// Chained names the notable jobs that are part of a chain.
+	Chained []string `json:"chained,omitempty"`
+}
+
+// Overview returns the number of jobs, and the jobs that need attention. Agents before 0.6 answer with 404.
+func (c *Client) Overview(ctx context.Context) (Overview, error) {
+	return get[Overview](ctx, c, "/overview")
+}
