@@ -228,6 +228,11 @@ sim: ## Simulate each scenario with SIM_RUNS seeds and print its digest; check t
 	YACRON2_SIM_RUNS=$(SIM_RUNS) $(GO) test -count=1 -timeout 0 -run '^Test(RandomRegrouping|Calendar|RandomPages)$$' ./scheduler ./scheduler/history/replication
 	$(GO) test -count=1 -timeout 0 ./election/... -rapid.checks=$(SIM_CHECKS)
 
+.PHONY: modelcheck
+modelcheck: ## Check the register in every order of events in small clusters, and that each safety rule is needed
+	YACRON2_MODELCHECK=1 $(GOTEST) -v -run '^TestNoFiringIsGrantedTwice$$' ./core/register
+	$(GOTEST) -count=1 -v -run '^TestMutantsOfTheRegister$$' ./test/simulation
+
 .PHONY: agentsim
 agentsim: ## Run whole agents in simulated time, with AGENT_RUNS seeds for each setup; logs of failures go to .cache
 	@mkdir -p .cache
