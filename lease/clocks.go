@@ -43,7 +43,7 @@ type clockCheck struct {
 func (c *clockCheck) noteQuestion(before, b beat) {
 	hasAsked := before.AsksTime && before.Instance == b.Instance
 	switch {
-	case b.AsksTime && !hasAsked:
+	case b.AsksTime && (!hasAsked || !b.WrongClock && !c.asks): // Two nodes that both ask must not answer each other forever.
 		c.wasAsked = true
 	case b.WrongClock && !before.WrongClock:
 		c.wasAsked = false
@@ -103,7 +103,7 @@ func (m *Manager) compareClocks(l *election.Lease, heard map[core.Holder]string,
 	}
 	onProbation := now-c.setAt < clockProbation && unanswered >= 2 && !slices.ContainsFunc(confirmed, agrees)
 	c.wrong = wrong
-	c.asks = onProbation || wrong || len(l.ClockOffsets) > supporters
+	c.asks = onProbation || wrong || unanswered >= 2 && supporters == 0 || len(l.ClockOffsets) > supporters
 	l.WrongClock = wrong || onProbation
 }
 
@@ -130,6 +130,12 @@ func isOutvoted(offsets []time.Duration) bool {
 		}
 	}
 	return false
+}
+
+// timeIsDue reports whether a node that tells its time must do so again. A question is repeated until it is settled.
+func (p *presence) timeIsDue(sinceLastBeat time.Duration) bool {
+	isUnsettled := p.clock.asks && !p.clock.wrong
+	return p.clock.wasAsked || sinceLastBeat >= clockBeatPause || isUnsettled && sinceLastBeat >= 2*p.window
 }
 
 // mustTellTime reports whether this node has to write heartbeats so that clocks can be compared. Only as many nodes

@@ -57,8 +57,7 @@ func (h *heartbeat) run(ctx context.Context) {
 			m.publish()
 		}
 		own, stored := p.beats[m.cfg.Identity.NodeName]
-		timeIsDue := p.clock.wasAsked || now-h.sentAt >= clockBeatPause
-		owesTime := p.clock.wasSet || timeIsDue && p.mustTellTime(m.cfg.Identity.NodeName)
+		owesTime := p.clock.wasSet || p.timeIsDue(now-h.sentAt) && p.mustTellTime(m.cfg.Identity.NodeName)
 		// A heartbeat also finds out whether a failing store accepts writes again.
 		needed := m.unwritten || owesTime || own.Removed || !stored && now-h.sentAt < beatAge/2 || !reflect.DeepEqual(h.current(), h.sent)
 		due, placed, fresh := now-h.sentAt >= pause, m.jobs.Placed || len(p.drained) > 0, m.view.Quorate()
@@ -67,7 +66,7 @@ func (h *heartbeat) run(ctx context.Context) {
 		mustSend := fresh && (needed || due && (placed || differs || w != nil && w.Busy()))
 		if mustSend && !h.send(ctx, false) {
 			// On a slow store, nodes that retry at once keep making each other's writes conflict.
-			_ = timing.Sleep(ctx, jitter(min(retryFactor*(m.clock()-now), pause))) // The loop checks ctx.
+			_ = timing.Sleep(ctx, jitter(min(retryFactor*(m.clock()-now), m.cfg.Timing.Duration))) // The loop checks ctx.
 		}
 	}
 }

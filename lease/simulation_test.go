@@ -286,6 +286,12 @@ func (r *simRun) heal(t *testing.T) {
 	synctest.Wait() // nothing is sent on its way any more
 	r.world.inFlight.Wait()
 	<-time.After(3 * simTTL)
+	if 0 <= r.Hour && r.Hour < r.Nodes { // Finding the wrong clock takes a question, the answers and a handover.
+		<-time.After(3 * 3 * simTTL)
+		if r.Nodes >= 3 && r.nodes[r.Hour].m.View().IsLeader() {
+			r.fail("after all faults, the node with the wrong clock leads")
+		}
+	}
 	leaders := map[string]bool{}
 	var leader *simNode
 	for _, n := range r.nodes {
