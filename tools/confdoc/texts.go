@@ -4,12 +4,12 @@ const head = `<!-- Written by "go generate ./tools/confdoc" from the schema. Do 
 
 # Reference of all keys
 
-This page lists each key with its type, range and default. Unknown keys are errors. For their spelling in HCL,
+This page lists each key with its type, range and default. Unknown keys are errors. For the spelling of keys in HCL files,
 see [HCL](hcl.md).
 
 - A *string* is used as written, quoted or not.
-- A *boolean* also accepts yes, on, 1, y and no, off, 0, n, in any case.
-- A *duration* is seconds, or has units: ` + "`90s`, `1h30m`, `7d`" + `. A *number* allows fractions, and ` + "`_`" + ` between digits.
+- A *boolean* also accepts yes, on, 1, y and no, off, 0, n, in upper or lower case.
+- A *duration* is a number of seconds, or a value with units such as ` + "`90s`, `1h30m`, `7d`" + `. A *number* allows fractions, and ` + "`_`" + ` between digits.
 - A *secret* is [read from a file, a variable or the configuration](configuration.md#secrets).
 - *Required* keys must be set if their parent mapping is present.
 - The keys of jobs and their reports make up the [job-set ID](configuration.md#the-job-set-id).
@@ -23,15 +23,15 @@ var parts = []part{
 	{title: "Jobs", path: "jobs", skip: map[string]string{
 		"onFailure.report": "See [reports](#reports)",
 		"schedule":         "A mapping has `second`, `minute`, `hour`, `dayOfMonth`, `month`, `dayOfWeek` and `year`",
-	}, plain: []string{"onFailure", "onFailure.retry", "sla", "statsd"}, intro: "All but `name`, `command` and `schedule` can also be set in `defaults`."},
+	}, plain: []string{"onFailure", "onFailure.retry", "sla", "statsd"}, intro: "All job keys except `name`, `command` and `schedule` can also be set in `defaults`."},
 	{title: "Reports", path: reportPath, plain: []string{"mail", "sentry", "shell", "webhook", "ntfy", "pagerduty"},
-		intro: "The keys of `report`, in every hook. Templates are [Jinja2](notification-reference.md#templates-and-variables)."},
+		intro: "These keys are valid under `report` in `onProblem` and in every hook. Templates are [Jinja2](notification-reference.md#templates-and-variables)."},
 	{title: "web", path: "web"},
 	{title: "cluster", path: "cluster", omit: []string{"kubernetes", "etcd", "consul"}},
 	{title: "cluster.kubernetes", path: "cluster.kubernetes"},
 	{title: "cluster.etcd", path: "cluster.etcd", plain: []string{"tls"}},
 	{title: "cluster.consul", path: "cluster.consul", plain: []string{"tls"}},
-	{title: "crontabs", path: "crontabs", intro: "Runs the machine's crontabs [in place](from-cron.md#replace-cron-in-place)."},
+	{title: "crontabs", path: "crontabs", intro: "This section makes the agent run the machine's crontabs [in place](from-cron.md#replace-cron-in-place)."},
 	{title: "logging", path: "logging",
 		omit:  []string{"version", "incremental", "disable_existing_loggers", "formatters", "filters", "handlers", "loggers", "root"},
 		intro: "With `version: 1`, this section is a [Python dictConfig](from-yacron2.md#changed-behaviour) instead."},
